@@ -12,16 +12,16 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
 // foreign returns another cluster with the same addresses and topics.
-func foreign() *fake {
-	f := newFake(3)
-	f.clusterID = "other"
-	f.stateTopic()
-	f.calm("orders", 3)
-	f.group("a-foreign-group", 3).commit("orders", 0, 1)
-	return f
+func foreign(t *testing.T) *cluster {
+	sim := startCluster(t, simbroker.Config{Brokers: 3, Seed: 1})
+	sim.stateTopic()
+	sim.calm("orders", 3)
+	sim.group("a-foreign-group", 3).commit("orders", 0, 2)
+	return sim
 }
 
 func clusterID(v *lag.View) string {
@@ -31,18 +31,18 @@ func clusterID(v *lag.View) string {
 
 func TestBrokerOfAnotherClusterIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, w := troubled(), new(wired)
-		r := started(t, w.client(t, f), Options{})
+		sim, w := troubled(t), new(wired)
+		r := started(t, w.client(t, sim), Options{})
 		time.Sleep(25 * time.Second)
-		w.route(3, foreign(), true)
+		w.route(3, foreign(t), true)
 		for range 8 {
 			time.Sleep(10 * time.Second)
 			v := r.View()
-			if got := missed(lag.Sample{Missed: v.Missed}); got != "[broker 3: wrong_cluster 1]" || clusterID(v) != "fake" || v.PartitionsRead() != 4 || len(v.Groups) != 1 {
+			if got := missed(lag.Sample{Missed: v.Missed}); got != "[broker 3: wrong_cluster 1]" || clusterID(v) != *sim.metadata().ClusterID || v.PartitionsRead() != 4 || len(v.Groups) != 1 {
 				t.Fatalf("cluster %s: %s, %d groups, missed %s", clusterID(v), summary(v), len(v.Groups), got)
 			}
 		}
-		w.route(3, f, false)
+		w.route(3, sim, false)
 		time.Sleep(10 * time.Second)
 		holds(t, r, time.Minute, allData, true)
 	})
@@ -51,8 +51,8 @@ func TestBrokerOfAnotherClusterIsRejected(t *testing.T) {
 func TestBootstrapAddressDefinesTheCluster(t *testing.T) {
 	for name, oldClusterEnds := range map[string]bool{"replaced": true, "moved": false} {
 		inBubble(t, name, func(t *testing.T) {
-			w, other := new(wired), foreign()
-			r := started(t, w.client(t, troubled()), Options{})
+			w, other := new(wired), foreign(t)
+			r := started(t, w.client(t, troubled(t)), Options{})
 			time.Sleep(5 * time.Second)
 			for id := range int32(4) {
 				w.route(id, other, oldClusterEnds)
@@ -61,8 +61,8 @@ func TestBootstrapAddressDefinesTheCluster(t *testing.T) {
 			if !oldClusterEnds {
 				time.Sleep(70 * time.Second)
 			}
-			holds(t, r, time.Minute, allOffsets+", lag 6, -", true)
-			if got := clusterID(r.View()); got != "other" {
+			holds(t, r, time.Minute, allOffsets+", lag 3, -", true)
+			if got := clusterID(r.View()); got != *other.metadata().ClusterID {
 				t.Errorf("cluster %s", got)
 			}
 		})
@@ -73,20 +73,22 @@ func TestBootstrapAddressDefinesTheCluster(t *testing.T) {
 func TestOffsetsComeFromTheCurrentCoordinator(t *testing.T) {
 	for _, former := range []int32{1, 3} {
 		for _, listed := range []bool{true, false} {
-			f, old := newFake(3), newFake(3)
-			f.calm("orders", 1)
+			sim, old := newCluster(t, 3), newCluster(t, 3)
+			sim.calm("orders", 1)
+			old.calm("orders", 1)
+			current := sim.group("g", 2).commit("orders", 0, 6)
 			if !listed {
-				f.calm(kafka.ConsumerOffsetsTopic, 1).partitions[0].leader = 2
+				sim.reveal(onTopics, kafka.ConsumerOffsetsTopic)
+				current.unlist()
 			}
-			f.group("g", 2).commit("orders", 0, 6).hidden = !listed
 			old.group("g", former).commit("orders", 0, 1)
-			f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+			sim.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 				if broker == former && slices.Contains([]string{"ListGroups", "DescribeGroups", "OffsetFetch"}, callName(req)) {
 					return old.Request(t.Context(), broker, req)
 				}
 				return nil, nil
 			}
-			sample := NewSweeper(f, Options{Serial: true}).Sweep(t.Context())
+			sample := NewSweeper(sim, Options{Serial: true}).Sweep(t.Context())
 			if g := groupNamed(sample, "g"); !strings.HasSuffix(showGroup(g), "orders-0@6") || g.Coordinator != 2 || len(sample.Missed) > 0 {
 				t.Errorf("former coordinator %d, listed %v: %s, missed %s", former, listed, showGroup(g), missed(sample))
 			}
@@ -95,11 +97,11 @@ func TestOffsetsComeFromTheCurrentCoordinator(t *testing.T) {
 }
 
 func TestAuditWithoutTheBootstrapBroker(t *testing.T) {
-	f := troubled()
-	r := NewRunner(f, Options{Serial: true})
+	sim := troubled(t)
+	r := NewRunner(sim, Options{Serial: true})
 	r.Sweep(t.Context())
-	f.dead[1] = true
-	f.before = func(broker int32, _ kmsg.Request) (kmsg.Response, error) {
+	sim.dead[1] = true
+	sim.before = func(broker int32, _ kmsg.Request) (kmsg.Response, error) {
 		if broker < 0 {
 			return nil, errRefused
 		}
@@ -113,10 +115,13 @@ func TestAuditWithoutTheBootstrapBroker(t *testing.T) {
 }
 
 func TestRedpandaLimitsAreUnknown(t *testing.T) {
-	f := newFake(1)
-	f.clusterID = "redpanda.1"
-	f.topic("orders", 1).partitions[0].producers = []fakeProducer{{id: 7, start: -1}}
-	r := NewRunner(f, Options{Serial: true})
+	sim := newCluster(t, 1)
+	sim.topic("orders", 1)
+	edit(sim, func(r *kmsg.MetadataResponse) { r.ClusterID = new("redpanda.1") })
+	edit(sim, func(r *kmsg.DescribeProducersResponse) {
+		r.Topics[0].Partitions[0].ActiveProducers[0].CurrentTxnStartOffset = -1
+	})
+	r := NewRunner(sim, Options{Serial: true})
 	r.Sweep(t.Context())
 	if v := r.View(); v.Topics[0].Partitions[0].LogEnd.IsKnown() || blocker(v, "orders", 0) != "unknown api_missing" {
 		t.Errorf("log end %v, blocker %s", v.Topics[0].Partitions[0].LogEnd, blocker(v, "orders", 0))
@@ -128,18 +133,19 @@ func TestRedpandaLimitsAreUnknown(t *testing.T) {
 
 // A two-phase commit (KIP-939) has the largest timeout and is never aborted.
 func TestTwoPhaseCommitHasNoDeadline(t *testing.T) {
-	w, x := pinned(t, Options{})
-	x.timeout, w.now = math.MaxInt32, w.now.Add(30*24*time.Hour)
+	w, _ := pinnedFor(t, math.MaxInt32*time.Millisecond, Options{})
+	w.now = w.now.Add(30 * 24 * time.Hour)
 	if v := w.sweep(); blocker(v, "orders", 0) != "ongoing none x" || v.Topics[1].Partitions[0].Blocker.Deadline.IsKnown() {
 		t.Errorf("blocker %+v", v.Topics[1].Partitions[0].Blocker)
 	}
 }
 
 func TestHiddenInternalTopics(t *testing.T) {
-	f := newFake(2)
-	f.transaction("x", 1, 7, f.topic("orders", 2), 0, 0)
-	f.group("g", 2).commit("orders", 0, 3).pending = map[string][]int32{"orders": {1}}
-	sample := NewSweeper(f, Options{Serial: true, CensusPeriod: time.Minute}).Sweep(t.Context())
+	sim := newCluster(t, 2)
+	sim.hide(onTopics, "__*")
+	sim.transaction("x", sim.calm("orders", 2), 0)
+	sim.group("g", 2).commit("orders", 0, 3).commitPending("orders", 1)
+	sample := NewSweeper(sim, Options{Serial: true, CensusPeriod: time.Minute}).Sweep(t.Context())
 	if got := pendingOf(sample, "g"); got != "[{orders [1]}]" {
 		t.Errorf("pending %s", got)
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // IAM hides transactional IDs without a trace in the ACLs, so an unlisted producer
@@ -11,8 +12,9 @@ import (
 func TestExternalAuthorizationRulesOutOwnerless(t *testing.T) {
 	for external, want := range map[bool]string{false: "ownerless none", true: "unknown api_missing"} {
 		for _, aclsError := range []int16{0, kerr.SecurityDisabled.Code} {
-			w, _ := pinned(t, Options{ExternalAuthorization: external})
-			w.transactions, w.aclsError = nil, aclsError
+			w, x := pinned(t, Options{ExternalAuthorization: external})
+			x.forget()
+			edit(w.cluster, func(r *kmsg.DescribeACLsResponse) { r.ErrorCode = aclsError })
 			w.sweep()
 			w.sweep()
 			if got := blocker(w.sweep(), "orders", 0); got != want {

@@ -2,15 +2,16 @@ package collector
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/lag"
+	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
 // Two of five brokers are network-partitioned together and are the first two
@@ -19,21 +20,21 @@ import (
 // others.
 func TestBrokersPartitionedTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(5)
-		stale(f, 2)
-		s := NewSweeper(f, Options{Serial: true, LookUpAfter: time.Nanosecond})
+		sim := newCluster(t, 5)
+		stale(sim, 2)
+		s := NewSweeper(sim, Options{Serial: true, LookUpAfter: time.Nanosecond})
 		tracker := lag.NewTracker(10 * time.Second)
 		s.advisor = tracker
 		for n := range 6 {
 			sample := s.Sweep(t.Context())
-			want := map[int]string{0: "unknown not_yet_confirmed z", 1: "unknown leader_changed z"}[n]
+			want := map[int]string{0: "unknown not_yet_confirmed y", 1: "unknown leader_changed y"}[n]
 			if want == "" {
 				want = "-"
 			}
 			if got := blocker(tracker.Observe(sample), "orders", 0); got != want {
 				t.Errorf("sweep %d: %s, want %s", n, got, want)
 			}
-			calls := f.take()
+			calls := sim.take()
 			if requested, want := count(calls)["Metadata"], map[int]int{0: 1, 1: 1 + 5}[n]; n < 2 && requested != want {
 				t.Errorf("sweep %d: Metadata was asked %d times, want %d", n, requested, want)
 			}
@@ -44,101 +45,98 @@ func TestBrokersPartitionedTogether(t *testing.T) {
 	})
 }
 
-// A verdict needs a majority of brokers to confirm the leader and coordinator.
-// They are asked once, in the sweep that would give the verdict.
-func TestConfirmation(t *testing.T) {
-	silent := func(brokers ...int32) func(*watch, int32, *kmsg.MetadataRequest) (kmsg.Response, error) {
-		return func(_ *watch, broker int32, _ *kmsg.MetadataRequest) (kmsg.Response, error) {
-			for _, id := range brokers {
-				if id == broker {
-					return nil, errRefused
-				}
+// namesTopics distinguishes a confirmation from the sweep's first Metadata request.
+func namesTopics(req kmsg.Request) bool {
+	r, ok := req.(*kmsg.MetadataRequest)
+	return ok && r.Topics != nil
+}
+
+// silent makes brokers refuse the connection for a confirmation.
+func silent(brokers ...int32) func(*watch) {
+	return func(w *watch) {
+		w.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+			if namesTopics(req) && slices.Contains(brokers, broker) {
+				return nil, errRefused
 			}
 			return nil, nil
 		}
 	}
-	// tells makes brokers report a different leader epoch and topic ID.
-	tells := func(topic string, number int32, epoch int32, id byte, brokers ...int32) func(*watch, int32, *kmsg.MetadataRequest) (kmsg.Response, error) {
-		return func(w *watch, broker int32, req *kmsg.MetadataRequest) (kmsg.Response, error) {
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			resp := w.respond(broker, req).(*kmsg.MetadataResponse)
-			for _, each := range brokers {
-				for i := range resp.Topics {
-					t := &resp.Topics[i]
-					if each != broker || *t.Topic != topic {
-						continue
-					}
-					if id != 0 {
-						t.TopicID[15] = id
-					}
-					for j := range t.Partitions {
-						if t.Partitions[j].Partition == number {
-							t.Partitions[j].LeaderEpoch = epoch
-						}
+}
+
+// A verdict needs a majority of brokers to confirm the leader and coordinator.
+// They are asked once, in the sweep that would give the verdict.
+func TestConfirmation(t *testing.T) {
+	editTopic := func(name string, brokers []int32, change func(*kmsg.MetadataResponseTopic)) func(*watch) {
+		return func(w *watch) {
+			override(w.cluster, func(broker int32, req kmsg.Request, r *kmsg.MetadataResponse) {
+				for i, topic := range r.Topics {
+					if namesTopics(req) && slices.Contains(brokers, broker) && *topic.Topic == name {
+						change(&r.Topics[i])
 					}
 				}
-			}
-			return resp, nil
+			})
 		}
 	}
-	// leads makes a broker report itself as leader, without epochs.
-	leads := func(brokers ...int32) func(*watch, int32, *kmsg.MetadataRequest) (kmsg.Response, error) {
-		return func(w *watch, broker int32, req *kmsg.MetadataRequest) (kmsg.Response, error) {
-			resp, err := tells("orders", 0, -1, 0, 1, 2, 3, 4)(w, broker, req)
-			for _, each := range brokers {
-				if topic := &resp.(*kmsg.MetadataResponse).Topics[1]; each == broker {
-					for j := range topic.Partitions {
-						topic.Partitions[j].Leader = broker
-					}
+	// reports makes brokers report a different leader epoch, and adds idChange to the topic ID.
+	reports := func(name string, number, epoch int32, idChange byte, brokers ...int32) func(*watch) {
+		return editTopic(name, brokers, func(topic *kmsg.MetadataResponseTopic) {
+			topic.TopicID[15] += idChange
+			for i, p := range topic.Partitions {
+				if p.Partition == number {
+					topic.Partitions[i].LeaderEpoch = epoch
 				}
 			}
-			return resp, err
+		})
+	}
+	// leads removes the epochs, and makes some brokers report broker 4 as leader.
+	leads := func(brokers ...int32) func(*watch) {
+		return func(w *watch) {
+			reports("orders", 0, -1, 0, w.brokers...)(w)
+			editTopic("orders", brokers, func(topic *kmsg.MetadataResponseTopic) {
+				for i := range topic.Partitions {
+					topic.Partitions[i].Leader = 4
+				}
+			})(w)
 		}
 	}
 	for _, c := range []struct {
-		reason   string
-		lost     bool // no coordinator knows the transaction; else one contradicts
-		response func(*watch, int32, *kmsg.MetadataRequest) (kmsg.Response, error)
-		want     string
+		reason string
+		lost   bool // no coordinator knows the transaction; else one contradicts
+		fault  func(*watch)
+		want   string
 	}{
 		{"all agree", false, silent(), "hanging none x"},
 		{"three of four respond", false, silent(4), "hanging none x"},
 		{"two of four respond", false, silent(3, 4), "unknown not_yet_confirmed x"},
-		{"one knows a newer leader", false, tells("orders", 0, 1, 0, 4), "unknown leader_changed x"},
-		{"one knows a newer leader of another partition", false, tells("orders", 1, 1, 0, 4), "hanging none x"},
-		{"one is behind", false, tells("orders", 0, -2, 0, 4), "hanging none x"},
-		{"one knows a topic of that name that was deleted", false, tells("orders", 0, 7, 99, 4), "hanging none x"},
-		{"two know a topic of that name that was deleted", false, tells("orders", 0, 7, 99, 2, 4), "unknown not_yet_confirmed x"},
-		{"one knows a newer coordinator", false, tells(kafka.TransactionStateTopic, partitionOfX, 1, 0, 4), "unknown coordinator_unavailable x"},
-		{"one knows a newer coordinator of other ids", false, tells(kafka.TransactionStateTopic, (partitionOfX+1)%4, 1, 0, 4), "hanging none x"},
+		{"one knows a newer leader", false, reports("orders", 0, 1, 0, 4), "unknown leader_changed x"},
+		{"one knows a newer leader of another partition", false, reports("orders", 1, 1, 0, 4), "hanging none x"},
+		{"one is behind", false, reports("orders", 0, -2, 0, 4), "hanging none x"},
+		{"one knows a topic of that name that was deleted", false, reports("orders", 0, 7, 99, 4), "hanging none x"},
+		{"two know a topic of that name that was deleted", false, reports("orders", 0, 7, 99, 2, 4), "unknown not_yet_confirmed x"},
+		{"one knows a newer coordinator", false, reports(kafka.TransactionStateTopic, partitionOfX, 1, 0, 4), "unknown coordinator_unavailable x"},
+		{"one knows a newer coordinator of other ids", false, reports(kafka.TransactionStateTopic, (partitionOfX+1)%4, 1, 0, 4), "hanging none x"},
 		{"no broker reports epochs", false, leads(), "hanging none x"},
 		{"no broker reports epochs, and one reports another leader", false, leads(4), "unknown leader_changed x"},
 		{"no coordinator knows it, and all brokers agree", true, silent(), "ownerless none"},
 		{"no coordinator knows it, and two of four brokers respond", true, silent(3, 4), "unknown not_yet_confirmed"},
-		{"no coordinator knows it, and one broker reports a newer coordinator", true, tells(kafka.TransactionStateTopic, (partitionOfX+1)%4, 1, 0, 4), "unknown coordinator_unavailable"},
+		{"no coordinator knows it, and one broker reports a newer coordinator", true, reports(kafka.TransactionStateTopic, (partitionOfX+1)%4, 1, 0, 4), "unknown coordinator_unavailable"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			w := newWatch(t, 4, Options{})
-			orders := w.calm("orders", 3)
-			orders.partitions[0].lso = 5
-			x := w.transaction("x", partitionOfX+1, 7, orders, 0, w.now.UnixMilli())
-			x.state, x.topics = "CompleteAbort", nil
+			x := w.hangingTransaction("x", w.calm("orders", 3), 0)
 			if c.lost {
-				w.transactions = nil
+				x.forget()
 			}
-			requested := 0
+			c.fault(w)
+			requested, refuse := 0, w.before
 			w.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
-				r, ok := req.(*kmsg.MetadataRequest)
-				if !ok || r.Topics == nil {
-					return nil, nil
+				if namesTopics(req) {
+					requested++
 				}
-				requested++
-				resp, err := c.response(w, broker, r)
-				if resp != nil {
-					resp.SetVersion(req.GetVersion())
+				if refuse != nil {
+					return refuse(broker, req)
 				}
-				return resp, err
+				return nil, nil
 			}
 			w.sweep()
 			if requested != 0 {
@@ -173,27 +171,13 @@ func TestConfirmationCountsBrokersThatTheSweepDoesNotList(t *testing.T) {
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			w := newWatch(t, 4, Options{})
-			orders := w.calm("orders", 3)
-			orders.partitions[0].lso = 5
-			x := w.transaction("x", partitionOfX+1, 7, orders, 0, w.now.UnixMilli())
-			x.state, x.topics = "CompleteAbort", nil
-			w.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
-				r, ok := req.(*kmsg.MetadataRequest)
-				switch {
-				case !ok:
-					return nil, nil
-				case r.Topics != nil && broker == c.silent:
-					return nil, errRefused
-				case r.Topics != nil:
-					return nil, nil
+			w.hangingTransaction("x", w.calm("orders", 3), 0)
+			silent(c.silent)(w)
+			override(w.cluster, func(_ int32, req kmsg.Request, r *kmsg.MetadataResponse) {
+				if !namesTopics(req) {
+					r.Brokers = r.Brokers[:3]
 				}
-				w.mu.Lock()
-				defer w.mu.Unlock()
-				resp := w.respond(broker, req).(*kmsg.MetadataResponse)
-				resp.SetVersion(req.GetVersion())
-				resp.Brokers = resp.Brokers[:3]
-				return resp, nil
-			}
+			})
 			w.sweep()
 			if got := blocker(w.sweep(), "orders", 0); got != c.want {
 				t.Errorf("%s, want %s", got, c.want)
@@ -203,7 +187,6 @@ func TestConfirmationCountsBrokersThatTheSweepDoesNotList(t *testing.T) {
 }
 
 // partitionOfX is the partition (of four) of __transaction_state that stores ID x.
-// Broker partitionOfX+1 leads it.
 const partitionOfX = int32('x' % 4)
 
 // Without Describe on __transaction_state, the current coordinator of an ID is
@@ -221,16 +204,19 @@ func TestRivalCoordinators(t *testing.T) {
 		{"one does not respond", false, true, "unknown coordinator_unavailable x"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			w, x := pinned(t, Options{})
-			w.topics = w.topics[1:] // without __transaction_state
-			x.state, x.topics = "CompleteAbort", nil
+			w := newWatch(t, 3, Options{})
+			w.hide(onTopics, kafka.TransactionStateTopic)
+			w.hangingTransaction("x", w.calm("orders", 3), 0)
 			if c.rival {
-				other := *x
-				other.coordinator = 3
-				w.transactions = append(w.transactions, &other)
+				w.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+					if broker == 3 && req.Key() == kmsg.ListTransactions.Int16() {
+						return w.Request(t.Context(), 2, req)
+					}
+					return nil, nil
+				}
 			}
 			if c.silent {
-				w.coordinators = map[int32]int16{3: 15}
+				w.failCoordinator(3, simkafka.ErrCoordinatorNotAvailable)
 			}
 			w.sweep()
 			if got := blocker(w.sweep(), "orders", 0); got != c.want {

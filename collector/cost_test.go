@@ -19,25 +19,23 @@ import (
 )
 
 // lagging returns a broker with 400 partitions on which a group is behind.
-func lagging(remoteStorage string) *fake {
-	f := newFake(1)
-	f.remoteStorage = remoteStorage
-	g := f.group("g", 1)
-	for i, p := range f.calm("orders", 400).partitions {
-		g.commit("orders", int32(i), 5)
-		for _, age := range []time.Duration{9000, 8000, 7000, 30, 20, 10, 1} {
-			p.dated = append(p.dated, time.Now().Add(-age*time.Minute).UnixMilli())
-		}
+func lagging(t *testing.T, remoteStorage string) *cluster {
+	sim := newCluster(t, 1)
+	sim.reportConfig(onTopics, "remote.storage.enable", remoteStorage)
+	orders := sim.emptyTopic("orders", 400)
+	for _, age := range []time.Duration{9000, 8000, 7000, 30, 20, 10, 1} {
+		orders.write(batchOf{time: time.Now().Add(-age * time.Minute)})
 	}
-	return f
+	sim.group("g", 1).commitEach("orders", orders.orAll(nil), 5)
+	return sim
 }
 
 func TestLookupsSpareRemoteStorage(t *testing.T) {
 	for property, want := range map[string]int{"true": records.RemoteBatch, "": records.RemoteBatch, "false": 400} {
 		inBubble(t, "remote.storage.enable="+property, func(t *testing.T) {
-			f := lagging(property)
+			sim := lagging(t, property)
 			largest, oldest := 0, time.Now().UnixMilli()
-			f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+			sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 				if r, ok := req.(*kmsg.ListOffsetsRequest); ok && stepOf(r) == timeIndex {
 					largest, oldest = max(largest, len(r.Topics[0].Partitions)), min(oldest, r.Topics[0].Partitions[0].Timestamp)
 				} else if r, ok := req.(*kmsg.FetchRequest); ok {
@@ -45,7 +43,7 @@ func TestLookupsSpareRemoteStorage(t *testing.T) {
 				}
 				return nil, nil
 			}
-			r := NewRunner(f, Options{Serial: true})
+			r := NewRunner(sim, Options{Serial: true})
 			for range 9 {
 				r.Sweep(t.Context())
 				time.Sleep(10 * time.Second)
@@ -64,20 +62,17 @@ func TestLookupsSpareRemoteStorage(t *testing.T) {
 
 func TestRefusedLookupsAreCountedAndBackOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := lagging("true")
-		f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
-			if callName(req) != string(lag.APITimestamps) {
-				return nil, nil
+		sim := lagging(t, "true")
+		override(sim, func(_ int32, req kmsg.Request, r *kmsg.ListOffsetsResponse) {
+			if callName(req) == string(lag.APITimestamps) {
+				r.Topics[0].Partitions[0].ErrorCode = kerr.UnknownServerError.Code
 			}
-			resp := f.respond(broker, req).(*kmsg.ListOffsetsResponse)
-			resp.Version, resp.Topics[0].Partitions[0].ErrorCode = req.GetVersion(), kerr.UnknownServerError.Code
-			return resp, nil
-		}
-		r := NewRunner(f, Options{Serial: true})
+		})
+		r := NewRunner(sim, Options{Serial: true})
 		for sweep, want := range []int{1, 0, 1, 0, 0, 0, 1} {
 			r.Sweep(t.Context())
 			errors := missed(lag.Sample{Missed: r.View().Missed})
-			if got := count(f.take())[string(lag.APITimestamps)]; got != want || strings.Count(errors, "topic orders: other 1") != want {
+			if got := count(sim.take())[string(lag.APITimestamps)]; got != want || strings.Count(errors, "topic orders: other 1") != want {
 				t.Errorf("sweep %d: %d requests, want %d; missed %s", sweep, got, want, errors)
 			}
 		}
@@ -87,28 +82,26 @@ func TestRefusedLookupsAreCountedAndBackOff(t *testing.T) {
 // Brokers log every denied group and transactional ID.
 func TestDeniedResourcesAreRarelyRequested(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.stateTopic()
-		f.hidesIDs = true
+		sim := newCluster(t, 1)
+		sim.stateTopic()
+		sim.hide(onIDs, "*")
+		sim.hide(onGroups, "*")
 		for i := range 100 {
-			g := f.group(fmt.Sprint("g", i), 1)
-			g.describeError, g.errorCode = 30, 30
+			sim.group(fmt.Sprint("g", i), 1)
 		}
-		s := NewSweeper(f, Options{Serial: true, CensusPeriod: time.Nanosecond})
+		s := NewSweeper(sim, Options{Serial: true, CensusPeriod: time.Nanosecond})
 		s.Sweep(t.Context())
 		described := 0
-		f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+		sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 			if r, ok := req.(*kmsg.DescribeGroupsRequest); ok {
 				described += len(r.Groups)
 			}
 			return nil, nil
 		}
-		if n, lists := len(s.Sweep(t.Context()).Missed), count(f.take())["ListTransactions"]; n != 100 || described != 5 || lists != 0 {
+		if n, lists := len(s.Sweep(t.Context()).Missed), count(sim.take())["ListTransactions"]; n != 100 || described != 5 || lists != 0 {
 			t.Errorf("%d errors, %d groups described, %d ListTransactions; want 100, 5, 0", n, described, lists)
 		}
-		for _, g := range f.groups {
-			g.describeError, g.errorCode = 0, 0
-		}
+		sim.reveal(onGroups, "*")
 		s.Sweep(t.Context())
 		if got := missed(s.Sweep(t.Context())); got != "[]" {
 			t.Errorf("two sweeps after the grant: missed %s", got)
@@ -118,14 +111,14 @@ func TestDeniedResourcesAreRarelyRequested(t *testing.T) {
 
 func TestUnbatchedGroupsWithMembersComeFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.highest = before30
-		f.calm("orders", 1)
+		sim := newCluster(t, 1)
+		sim.highest = before30
+		sim.calm("orders", 1)
 		for i := range groups.MaxUnbatched + 10 {
-			f.group(fmt.Sprint("console-consumer-", i), 1).members = 0
+			sim.group(fmt.Sprint("console-consumer-", i), 1).leave()
 		}
-		f.group("g", 1).commit("orders", 0, 3)
-		s := NewSweeper(f, Options{Serial: true})
+		sim.group("g", 1).commit("orders", 0, 3)
+		s := NewSweeper(sim, Options{Serial: true})
 		for sweep := range 2 {
 			if !groupNamed(s.Sweep(t.Context()), "g").CommitsRead {
 				t.Errorf("sweep %d: the only active group was not read", sweep)
@@ -137,10 +130,10 @@ func TestUnbatchedGroupsWithMembersComeFirst(t *testing.T) {
 // Event Hubs does not list groups without members.
 func TestNamedGroupNeedNotBeListed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(2)
-		f.calm("orders", 1)
-		f.group("g", 2).commit("orders", 0, 3).hidden = true
-		s := NewSweeper(f, Options{Serial: true, GroupNames: []string{"absent", "g"}})
+		sim := newCluster(t, 2)
+		sim.calm("orders", 1)
+		sim.group("g", 2).commit("orders", 0, 3).unlist()
+		s := NewSweeper(sim, Options{Serial: true, GroupNames: []string{"absent", "g"}})
 		for range 2 {
 			if sample := s.Sweep(t.Context()); len(sample.Groups) != 1 || !strings.HasSuffix(showGroup(&sample.Groups[0]), "orders-0@3") || len(sample.Missed) > 0 {
 				t.Errorf("groups %v, missed %s", sample.Groups, missed(sample))
@@ -149,14 +142,14 @@ func TestNamedGroupNeedNotBeListed(t *testing.T) {
 	})
 }
 
-// metered counts the bytes that a serial sweeper exchanges with a fake.
+// metered counts the bytes that a serial sweeper exchanges with a cluster.
 type metered struct {
-	*fake
+	*cluster
 	bytes int
 }
 
 func (m *metered) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	resp, err := m.fake.Request(ctx, broker, req)
+	resp, err := m.cluster.Request(ctx, broker, req)
 	if err == nil {
 		m.bytes += len(resp.AppendTo(req.AppendTo(nil)))
 	}
@@ -165,29 +158,29 @@ func (m *metered) Request(ctx context.Context, broker int32, req kmsg.Request) (
 
 // sidecarOf returns a cluster with many applications, and the options of a sidecar for
 // the only group that has a member.
-func sidecarOf(applications int) (*fake, Options) {
-	f := newFake(3)
-	f.calm("orders", 10)
-	f.group("g", 2).commit("orders", 0, 3).assigned = []string{"orders"}
+func sidecarOf(t *testing.T, applications int) (*cluster, Options) {
+	sim := newCluster(t, 3)
+	sim.calm("orders", 10)
+	sim.group("g", 2, "orders").commit("orders", 0, 3)
 	for i := range applications {
-		f.calm(fmt.Sprint("t", i), 10)
-		f.group(fmt.Sprint("other", i), int32(i%3+1)).members = 0
+		sim.emptyTopic(fmt.Sprint("t", i), 10)
+		sim.group(fmt.Sprint("o", i), int32(i%10%3+1)).leave()
 	}
-	return f, Options{Serial: true, Assigned: func(lag.Member) bool { return true }}
+	return sim, Options{Serial: true, Assigned: func(lag.Member) bool { return true }}
 }
 
 func TestSidecarCostIsIndependentOfTheCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cost := func(applications int) int {
-			f, options := sidecarOf(applications)
+			sim, options := sidecarOf(t, applications)
 			options.Groups, options.GroupNames = func(name string) bool { return name == "g" }, []string{"g"}
-			client := &metered{fake: f}
+			client := &metered{cluster: sim}
 			s := NewSweeper(client, options)
 			for sweep := range 10 {
 				if sweep == 2 {
 					client.bytes = 0
 				}
-				if sample := s.Sweep(t.Context()); showOffsets(partition(t, sample, "orders", 0)) != "0 7 7 9" || len(sample.Groups) != 1 {
+				if sample := s.Sweep(t.Context()); showOffsets(partition(t, sample, "orders", 0)) != "0 5 5 5" || len(sample.Groups) != 1 {
 					t.Fatalf("sweep %d: %+v", sweep, sample)
 				}
 			}
@@ -201,18 +194,18 @@ func TestSidecarCostIsIndependentOfTheCluster(t *testing.T) {
 
 func TestSidecarListsGroupsLessAndLessOften(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, options := sidecarOf(100)
-		s := NewSweeper(f, options)
+		sim, options := sidecarOf(t, 100)
+		s := NewSweeper(sim, options)
 		var listings []int
 		for sweep := 1; sweep <= 24; sweep++ {
 			switch sweep {
 			case 12:
-				f.group("second", 1).assigned = []string{"t0"}
+				sim.group("second", 1, "t0")
 			case 21:
-				f.groups[0].coordinator = 3
+				sim.groups[0].move(3)
 			}
 			sample := s.Sweep(t.Context())
-			if count(f.take())["ListGroups"] > 0 {
+			if count(sim.take())["ListGroups"] > 0 {
 				listings = append(listings, sweep)
 			}
 			if g := groupNamed(sample, "g"); g == nil || !g.CommitsRead || len(sample.Topics) != 1+sweep/16 {
@@ -227,12 +220,15 @@ func TestSidecarListsGroupsLessAndLessOften(t *testing.T) {
 
 func TestSidecarKeepsPartitionsUntilAnotherMemberOwnsThem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, options := sidecarOf(0)
+		sim, options := sidecarOf(t, 0)
 		ours := true
 		options.Assigned = func(lag.Member) bool { return ours }
-		s := NewSweeper(f, options)
+		s := NewSweeper(sim, options)
 		for sweep, c := range []struct{ members, topics int }{{1, 1}, {0, 1}, {0, 1}, {1, 0}, {0, 0}} {
-			f.groups[0].members, ours = c.members, sweep == 0
+			ours = sweep == 0
+			if g := sim.groups[0].leave(); c.members > 0 {
+				g.join().assign("orders")
+			}
 			if sample := s.Sweep(t.Context()); len(sample.Topics) != c.topics || len(sample.Groups) != c.topics {
 				t.Errorf("sweep %d: %d topics and %d groups, want %d", sweep, len(sample.Topics), len(sample.Groups), c.topics)
 			}
@@ -255,10 +251,10 @@ func TestUnmatchedSelections(t *testing.T) {
 			{Options{Topics: matches("^order$|^__")}, "topics [orders]"},
 			{Options{Groups: matches("h")}, "groups [g]"},
 			{Options{Assigned: func(lag.Member) bool { return false }}, "scope [client@127.0.0.1]"},
-			{Options{TransactionalIDs: regexp.MustCompile("^y$")}, "scope []"},
+			{Options{TransactionalIDs: regexp.MustCompile("^x$")}, "scope []"},
 		} {
 			got := ""
-			for _, u := range NewSweeper(troubled(), c.options).Sweep(t.Context()).Unmatched {
+			for _, u := range NewSweeper(troubled(t), c.options).Sweep(t.Context()).Unmatched {
 				got += fmt.Sprint(u.Selection, " ", u.Examples)
 			}
 			if got != c.want {

@@ -14,7 +14,7 @@ import (
 
 // producerCounter counts the partitions in DescribeProducers requests.
 type producerCounter struct {
-	*fake
+	*cluster
 	partitions int
 }
 
@@ -24,27 +24,22 @@ func (c *producerCounter) Request(ctx context.Context, broker int32, req kmsg.Re
 			c.partitions += len(topic.Partitions)
 		}
 	}
-	return c.fake.Request(ctx, broker, req)
+	return c.cluster.Request(ctx, broker, req)
 }
 
 // crowded returns a watch of one broker, with a topic "busy" whose partitions are all in one
 // open transaction. Its application is declared to take the given time.
 func crowded(t *testing.T, partitions int, usual time.Duration) (*watch, *producerCounter) {
 	w := newWatch(t, 1, Options{})
-	counter := &producerCounter{fake: w.fake}
+	counter := &producerCounter{cluster: w.cluster}
 	w.sweeper = NewSweeper(counter, Options{Serial: true, Now: func() time.Time { return w.now }})
 	w.tracker = lag.Settings{Period: 10 * time.Second, Policy: lag.Policy{TransactionDuration: func(string) time.Duration { return usual }}}.NewTracker()
 	w.sweeper.follow(w.tracker)
 	if partitions == 0 {
 		return w, counter
 	}
-	busy := w.topic("busy", partitions)
-	checkpoint := w.transaction("sink", 1, 1, busy, 0, w.now.UnixMilli())
-	checkpoint.timeout = int32(time.Hour.Milliseconds())
-	for n := 1; n < partitions; n++ {
-		checkpoint.topics["busy"] = append(checkpoint.topics["busy"], int32(n))
-		busy.partitions[n].producers = busy.partitions[0].producers
-	}
+	busy := w.emptyTopic("busy", partitions)
+	w.producer("sink", time.Hour).add(busy).write(busy)
 	return w, counter
 }
 
@@ -93,10 +88,8 @@ func TestHangIsFoundAsQuicklyInACrowd(t *testing.T) {
 			w, _ := crowded(t, ordinary, 10*time.Minute)
 			orders := w.calm("orders", 1)
 			w.sweep()
-			orders.partitions[0].lso = 5
-			w.transaction("zombie", 1, 7, orders, 0, w.now.UnixMilli()).state = "CompleteAbort"
-			w.transaction("live", 1, 8, orders, 0, w.now.UnixMilli())
-			orders.partitions[0].producers[1].start = 6
+			w.hangingTransaction("zombie", orders, 0)
+			w.transaction("live", orders, 0)
 			for _, want := range []string{"-", "unknown not_yet_confirmed zombie", "hanging none zombie"} {
 				if got := blocker(w.sweep(), "orders", 0); got != want {
 					t.Fatalf("%s, want %s", got, want)
@@ -111,7 +104,7 @@ func TestOrdinaryTransactionThatLosesItsMarkerHangs(t *testing.T) {
 	w, _ := crowded(t, 1, 10*time.Minute)
 	w.sweep()
 	w.sweep()
-	w.transactions[0].state, w.transactions[0].topics = "CompleteCommit", nil
+	w.loseMarkers()
 	for _, want := range []string{"unknown not_yet_confirmed sink", "hanging none sink"} {
 		if got := blocker(w.sweep(), "busy", 0); got != want {
 			t.Fatalf("%s, want %s", got, want)
@@ -120,15 +113,15 @@ func TestOrdinaryTransactionThatLosesItsMarkerHangs(t *testing.T) {
 }
 
 func TestOwnerlessIsProvenBeyondTheBudget(t *testing.T) {
-	w, _ := pinned(t, Options{})
-	w.transactions = nil
+	w, x := pinned(t, Options{})
+	x.forget()
 	for i, broker := range w.brokers {
-		w.group(fmt.Sprint("classic", i), broker).commit("orders", 1, 3)
-		w.group(fmt.Sprint("modern", i), broker).groupType = "consumer"
+		w.group(fmt.Sprint("c", i), broker).commit("orders", 1, 3)
+		w.emptyGroup(fmt.Sprint("m", i), broker).joinConsumer("m0")
 	}
-	w.group("unlisted", 1).commit("orders", 1, 3)
+	unlisted := w.group("unlisted", 1).commit("orders", 1, 3)
 	w.sweep()
-	w.groups[len(w.groups)-1].hidden = true // its lookup takes the last request in every sweep
+	unlisted.unlist() // its lookup takes the last request in every sweep
 	w.sweep()
 	if got := blocker(w.sweep(), "orders", 0); got != "ownerless none" {
 		t.Errorf("%s, want ownerless", got)

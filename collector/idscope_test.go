@@ -10,11 +10,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/simbroker"
+	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
 // teamA matches the transactional ids of one of the teams of these tests.
@@ -22,27 +23,30 @@ var teamA = regexp.MustCompile("^(?s:a-.*)$")
 
 // twoTeams returns a cluster on which a-1 and b-1 write orders-0 and payments-0,
 // coordinated by brokers 1 and 2.
-func twoTeams() (*fake, *fakeTransaction, *fakeTransaction) {
-	f := newFake(2)
-	f.topic(kafka.TransactionStateTopic, 2)
-	orders, payments := f.topic("orders", 2), f.topic("payments", 2)
-	f.group("billing", 1).commit("orders", 0, 3)
-	return f, f.transaction("a-1", 1, 100, orders, 0, 1), f.transaction("b-1", 2, 200, payments, 0, 1)
+func twoTeams(t *testing.T) (*cluster, *testProducer, *testProducer) {
+	sim := newCluster(t, 2)
+	orders, payments := sim.calm("orders", 2), sim.calm("payments", 2)
+	sim.group("billing", 1).commit("orders", 0, 3)
+	return sim, sim.transaction("a-1", orders, 0), sim.transaction("b-1", payments, 0)
 }
 
 // Only partitions written by IDs in scope are requested. They stay in scope
 // after a transaction ends, until the ID expires.
 func TestScopeOfIDs(t *testing.T) {
-	f, ours, _ := twoTeams()
-	s := NewSweeper(f, Options{Serial: true, TransactionalIDs: teamA, Disabled: noLookUps})
+	sim, ours, _ := twoTeams(t)
+	s := NewSweeper(sim, Options{Serial: true, TransactionalIDs: teamA, Disabled: noLookUps})
+	ignoresPattern := false
 	requested := make(map[string]bool)
-	f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+	sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 		switch r := req.(type) {
 		case *kmsg.ListOffsetsRequest:
 			noteOffsets(requested, r)
 		case *kmsg.ListTransactionsRequest:
 			if p := *r.TransactionalIDPattern; p != teamA.String()+"|"+lag.IntentPrefix+".*" {
 				t.Errorf("a broker is sent the expression %q", p)
+			}
+			if ignoresPattern {
+				r.TransactionalIDPattern = nil
 			}
 		case *kmsg.DescribeTransactionsRequest:
 			for _, id := range r.TransactionalIDs {
@@ -51,7 +55,9 @@ func TestScopeOfIDs(t *testing.T) {
 		}
 		return nil, nil
 	}
-	const first, both = "orders-0 0 5 7 9, ", "orders-0 0 5 7 9, orders-1 0 5 7 9, "
+	const first, ended, both = "orders-0 0 5 7 7, ", "orders-0 0 8 8 8, ", "orders-0 0 8 8 8, orders-1 0 5 7 7, "
+	orders := sim.topics["orders"].block(1)
+	restore := sim.simulator.Install(simbroker.HoldMarkers{})
 	for _, step := range []struct {
 		reason    string
 		change    func()
@@ -59,22 +65,30 @@ func TestScopeOfIDs(t *testing.T) {
 		requested []string
 	}{
 		{"open", func() {}, first, []string{"a-1", "orders-0"}},
-		{"on brokers that list all ids", func() { f.oldLists = true }, first, []string{"a-1", "orders-0"}},
-		{"transaction markers in flight", func() { ours.state = "PrepareCommit" }, first, []string{"a-1", "orders-0"}},
-		{"ended", func() { ours.state, ours.topics = "CompleteCommit", nil }, first, []string{"orders-0"}},
-		{"another transaction", func() { ours.state, ours.topics = "Ongoing", map[string][]int32{"orders": {1}} }, both, []string{"a-1", "orders-0", "orders-1"}},
-		{"loading", func() { f.coordinators = map[int32]int16{1: 14} }, both, []string{"orders-0", "orders-1"}},
+		{"on brokers that list all ids", func() { ignoresPattern = true }, first, []string{"a-1", "orders-0"}},
+		{"transaction markers in flight", func() { ours.end(kgo.TryCommit) }, first, []string{"a-1", "orders-0"}},
+		{"ended", restore, ended, []string{"orders-0"}},
+		{"another transaction", func() { ours.add(orders, 1) }, both, []string{"a-1", "orders-0", "orders-1"}},
+		{"loading", func() { restore = sim.failCoordinator(1, simkafka.ErrCoordinatorLoadInProgress) }, both, []string{"orders-0", "orders-1"}},
 		{"loading on", func() {}, both, []string{"orders-0", "orders-1"}},
 		{"loading still", func() {}, both, []string{"orders-0", "orders-1"}},
-		{"unaware", func() { f.coordinators, f.unaware = nil, map[int32]bool{1: true} }, both, []string{"orders-0", "orders-1"}},
+		{"unaware", func() {
+			restore()
+			restore = sim.unaware(1)
+		}, both, []string{"orders-0", "orders-1"}},
 		{"unaware still", func() {}, both, []string{"orders-0", "orders-1"}},
-		{"back", func() { f.unaware, ours.state, ours.topics = nil, "Empty", nil }, both, []string{"orders-0", "orders-1"}},
-		{"forgotten", func() { ours.id = "b-2" }, both, []string{"orders-0", "orders-1"}},
+		{"back", func() {
+			restore()
+			ours.forget()
+			sim.producer("a-1", time.Minute)
+		}, both, []string{"orders-0", "orders-1"}},
+		{"forgotten", ours.forget, both, []string{"orders-0", "orders-1"}},
 		{"forgotten still", func() {}, both, []string{"orders-0", "orders-1"}},
 		{"forgotten for good", func() {}, "", nil},
 	} {
 		step.change()
-		f.take()
+		sim.simulator.Advance(time.Millisecond) // delivers released markers
+		sim.take()
 		clear(requested)
 		sample := s.Sweep(t.Context())
 		if got := shownBy(sample); got != step.want {
@@ -84,10 +98,10 @@ func TestScopeOfIDs(t *testing.T) {
 		if got := slices.Sorted(maps.Keys(requested)); !slices.Equal(got, step.requested) {
 			t.Errorf("%s: asked for %v, want %v", step.reason, got, step.requested)
 		}
-		if loads := f.coordinators != nil; (len(sample.Missed) > 0) != loads {
+		if loads := strings.HasPrefix(step.reason, "loading"); (len(sample.Missed) > 0) != loads {
 			t.Errorf("%s: missed %s", step.reason, missed(sample))
 		}
-		calls := f.take()
+		calls := sim.take()
 		for _, c := range calls {
 			if slices.Contains([]string{"ListGroups", "DescribeGroups", "ConsumerGroupDescribe", "OffsetFetch"}, c.name) {
 				t.Errorf("%s: asked broker %d %s", step.reason, c.broker, c.name)
@@ -102,8 +116,8 @@ func TestScopeOfIDs(t *testing.T) {
 // If a broker rejects the ID pattern, it is asked for all IDs. This costs one
 // extra request, once.
 func TestScopeOfIDsInAnotherSyntax(t *testing.T) {
-	f, _, _ := twoTeams()
-	f.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+	sim, _, _ := twoTeams(t)
+	sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 		if r, ok := req.(*kmsg.ListTransactionsRequest); ok && r.TransactionalIDPattern != nil {
 			resp := kmsg.NewPtrListTransactionsResponse()
 			resp.ErrorCode = 128
@@ -111,15 +125,15 @@ func TestScopeOfIDsInAnotherSyntax(t *testing.T) {
 		}
 		return nil, nil
 	}
-	s := NewSweeper(f, Options{Serial: true, TransactionalIDs: teamA, Disabled: noLookUps})
+	s := NewSweeper(sim, Options{Serial: true, TransactionalIDs: teamA, Disabled: noLookUps})
 	for _, lists := range []int{3, 2} {
-		f.take()
+		sim.take()
 		sample := s.Sweep(t.Context())
-		if got := shownBy(sample); got != "orders-0 0 5 7 9, " || len(sample.Missed) > 0 {
+		if got := shownBy(sample); got != "orders-0 0 5 7 7, " || len(sample.Missed) > 0 {
 			t.Errorf("got %q, missed %s", got, missed(sample))
 		}
 		n := 0
-		for _, c := range f.take() {
+		for _, c := range sim.take() {
 			if c.name == "ListTransactions" {
 				n++
 			}
@@ -134,14 +148,14 @@ func TestScopeOfIDsInAnotherSyntax(t *testing.T) {
 func TestScopeOfIDsAfterAHang(t *testing.T) { synctest.Test(t, scopeOfIDsAfterAHang) }
 
 func scopeOfIDsAfterAHang(t *testing.T) {
-	f, _, _ := twoTeams()
-	s := NewSweeper(f, Options{TransactionalIDs: teamA, Disabled: noLookUps, BrokerTimeout: 20 * time.Millisecond})
-	f.set(func() { f.hung[1] = true })
+	sim, _, _ := twoTeams(t)
+	s := NewSweeper(sim, Options{TransactionalIDs: teamA, Disabled: noLookUps, BrokerTimeout: 20 * time.Millisecond})
+	sim.set(func() { sim.hung[1] = true })
 	s.Sweep(t.Context())
 	if !s.brokers.Suspended(1) {
 		t.Error("a broker that hangs is not suspended")
 	}
-	f.set(func() { f.hung[1] = false })
+	sim.set(func() { sim.hung[1] = false })
 	s.brokers.Wait()
 	got := ""
 	for range 100 { // the grace of a broker that is back is short
@@ -151,7 +165,7 @@ func scopeOfIDsAfterAHang(t *testing.T) {
 		}
 		s.brokers.Wait()
 	}
-	if got != "orders-0 0 5 7 9, " {
+	if got != "orders-0 0 5 7 7, " {
 		t.Errorf("got %q", got)
 	}
 }
@@ -160,9 +174,14 @@ func scopeOfIDsAfterAHang(t *testing.T) {
 // without details. IDs in scope are counted, even if the principal may describe
 // no others.
 func TestScopeReportsOnlyItsOwnIDs(t *testing.T) {
-	f, ours, theirs := twoTeams()
-	f.scanPeriod, f.oldLists = "10000", true
-	runner := NewRunner(f, Options{Serial: true, TransactionalIDs: teamA, ACLProbeID: "a-", CensusPeriod: time.Second})
+	sim, ours, theirs := twoTeams(t)
+	sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
+		if r, ok := req.(*kmsg.ListTransactionsRequest); ok {
+			r.TransactionalIDPattern = nil // old brokers list all IDs
+		}
+		return nil, nil
+	}
+	runner := NewRunner(sim, Options{LookUpAfter: time.Nanosecond, Serial: true, TransactionalIDs: teamA, ACLProbeID: "a-", CensusPeriod: time.Second})
 	blocker := func() *lag.Blocker {
 		t.Helper()
 		view := runner.View()
@@ -181,7 +200,7 @@ func TestScopeReportsOnlyItsOwnIDs(t *testing.T) {
 		}
 		return fmt.Sprint(text, known)
 	}
-	f.take()
+	sim.take()
 	runner.Sweep(t.Context())
 	if b := blocker(); b == nil || b.TransactionalID != "a-1" {
 		t.Errorf("blocker %+v, want a-1", b)
@@ -190,15 +209,15 @@ func TestScopeReportsOnlyItsOwnIDs(t *testing.T) {
 		t.Errorf("ids %s", got)
 	}
 	// One each for the sweep, the lookup and the ID count.
-	if n := len(f.take()); n > (1+6*2)+(4*2+1)+2*2 {
+	if n := len(sim.take()); n > (1+6*2)+(4*2+1)+2*2 {
 		t.Errorf("%d requests", n)
 	}
 
 	// Another team's transaction blocks the same partition.
-	orders := f.topics[1].partitions[0]
-	orders.producers = []fakeProducer{{theirs.producer, 0, orders.lso, 1}}
-	theirs.topics = map[string][]int32{"orders": {0}}
-	ours.state, ours.topics = "CompleteCommit", nil
+	orders := sim.topics["orders"]
+	theirs.add(orders, 0).write(orders, 0)
+	ours.end(kgo.TryCommit)
+	runner.Sweep(t.Context()) // the LSO has moved, so only the next sweep finds a stall
 	runner.Sweep(t.Context())
 	if b := blocker(); b != nil {
 		t.Errorf("reported another team's %+v", b)
@@ -208,9 +227,9 @@ func TestScopeReportsOnlyItsOwnIDs(t *testing.T) {
 	}
 
 	// A producer without a known ID may belong to the team.
-	f.onlyIDs = "a-"
-	runner = NewRunner(f, Options{Serial: true, TransactionalIDs: teamA, ACLProbeID: "a-", CensusPeriod: time.Second})
-	ours.state, ours.topics = "Ongoing", map[string][]int32{"orders": {0}}
+	sim.allowOnly(onIDs, "a-*")
+	runner = NewRunner(sim, Options{Serial: true, TransactionalIDs: teamA, ACLProbeID: "a-", CensusPeriod: time.Second})
+	ours.add(orders, 0)
 	for range 3 {
 		runner.Sweep(t.Context())
 	}
@@ -220,8 +239,9 @@ func TestScopeReportsOnlyItsOwnIDs(t *testing.T) {
 	if got := ids(); got != "Ongoing 1 true" {
 		t.Errorf("ids %s for who may not describe others", got)
 	}
-	f.onlyIDs, f.denials = "", []fakeDenial{{"a-", true}}
-	runner = NewRunner(f, Options{Serial: true, TransactionalIDs: teamA, ACLProbeID: "a-", CensusPeriod: time.Second})
+	sim.allowOnly(onIDs, "*")
+	sim.hide(onIDs, "a-*")
+	runner = NewRunner(sim, Options{Serial: true, TransactionalIDs: teamA, ACLProbeID: "a-", CensusPeriod: time.Second})
 	runner.Sweep(t.Context())
 	if got := ids(); got != " false" && got != "false" {
 		t.Errorf("ids %s for who may not describe them", got)

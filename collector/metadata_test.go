@@ -8,47 +8,27 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/simbroker"
+	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
 // stale makes broker 1, and any brokers partitioned with it, report the state
 // from before the network partition: it leads orders-0, which is blocked at
 // offset 5. The other brokers report the next broker as leader and the
 // transaction as ended.
-func stale(f *fake, others ...int32) {
-	f.stateTopic()
-	orders := f.calm("orders", 3)
-	held := orders.partitions[0]
-	held.lso = 5
-	f.transaction("z", 3, 7, orders, 0, 0)
-	f.transactions[0].state, f.transactions[0].topics = "CompleteCommit", nil
-	original := f.respond(1, kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
-	held.leader, held.epoch, held.lso = int32(len(others)+2), 1, 7
-	led := *held
-	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		leads := broker == 1 || broker == -100
-		if r, ok := req.(*kmsg.MetadataRequest); ok && (leads || slices.Contains(others, broker)) {
-			copied := *original
-			copied.SetVersion(req.GetVersion())
-			copied.Topics = slices.DeleteFunc(slices.Clone(original.Topics), func(t kmsg.MetadataResponseTopic) bool {
-				return r.Topics != nil && !slices.ContainsFunc(r.Topics, func(requested kmsg.MetadataRequestTopic) bool { return *requested.Topic == *t.Topic })
-			})
-			return &copied, nil
-		}
-		if !leads {
-			return nil, nil
-		}
-		*held = led
-		held.leader, held.epoch, held.lso = 1, 0, 5
-		resp := f.respond(1, req)
-		resp.SetVersion(req.GetVersion())
-		*held = led
-		return resp, nil
+func stale(sim *cluster, others ...int32) {
+	next := int32(len(others) + 2)
+	orders := sim.placed("orders", []int32{1, next}, []int32{2, 3}, []int32{3, 2}).write(batchOf{last: 4})
+	y := sim.transaction("y", orders, 0)
+	for _, id := range append(others, 1) {
+		sim.simulator.Install(simbroker.CutOff{Broker: simkafka.BrokerID(id)})
 	}
+	orders.move(0, next)
+	y.end(kgo.TryCommit)
 }
 
 // A network-partitioned broker keeps acting as leader and returns stale
@@ -58,22 +38,22 @@ func stale(f *fake, others ...int32) {
 func TestNetworkPartitionedBroker(t *testing.T) {
 	for _, oneAddress := range []bool{false, true} {
 		t.Run(fmt.Sprintf("one address %v", oneAddress), func(t *testing.T) {
-			f := newFake(3)
-			f.oneAddress = oneAddress
-			stale(f)
-			s := NewSweeper(f, Options{Serial: true, LookUpAfter: time.Nanosecond})
+			sim := newCluster(t, 3)
+			sim.oneAddress = oneAddress
+			stale(sim)
+			s := NewSweeper(sim, Options{Serial: true, LookUpAfter: time.Nanosecond})
 			tracker := lag.NewTracker(10 * time.Second)
 			for n := range 9 {
 				sample := s.Sweep(t.Context())
 				v := tracker.Observe(sample)
 				want := "-"
 				if n == 0 { // nobody else has been asked
-					want = "unknown not_yet_confirmed z"
+					want = "unknown not_yet_confirmed y"
 				}
 				if got := blocker(v, "orders", 0); got != want {
 					t.Errorf("sweep %d: %s, want %s", n, got, want)
 				}
-				if calls := f.take(); len(calls) > 2+8*3 {
+				if calls := sim.take(); len(calls) > 2+8*3 {
 					t.Errorf("sweep %d: %d requests", n, len(calls))
 				}
 				if p := partition(t, sample, "orders", 0); n > 0 && p.Leader != 2 {
@@ -110,43 +90,35 @@ func TestStaleTopicListsDoNotFlap(t *testing.T) {
 // newsOf reports whether changes that some brokers have missed appear within
 // one rotation and then stay visible.
 func newsOf(t *testing.T, brokers int, cutOff []int32) string {
-	f := newFake(brokers)
-	f.topic("orders", 3)
-	f.topic("old", 1)
-	again := f.topic("again", 1)
-	s := NewSweeper(f, Options{Serial: true, Disabled: noLookUps})
-	shown := func() string {
+	sim := newCluster(t, brokers)
+	orders, deleted, again := sim.topic("orders", 3), sim.topic("old", 1), sim.topic("again", 1)
+	s := NewSweeper(sim, Options{Serial: true, Disabled: noLookUps})
+	shows := func(want ...*testTopic) bool {
 		sample := s.Sweep(t.Context())
-		var names []string
-		for _, topic := range sample.Topics {
-			names = append(names, fmt.Sprint(topic.Name, " ", topic.ID[15]))
-		}
-		if calls := f.take(); len(calls) > 2+8*brokers {
+		if calls := sim.take(); len(calls) > 2+8*brokers {
 			t.Errorf("%d requests", len(calls))
 		}
-		return fmt.Sprint(names)
+		return slices.EqualFunc(sample.Topics, want, func(got lag.Topic, want *testTopic) bool {
+			return got.Name == want.name && got.ID == want.id
+		})
 	}
 	for range 2 {
-		if got, want := shown(), "[again 3 old 2 orders 1]"; got != want {
-			t.Fatalf("at first: %s, want %s", got, want)
+		if !shows(again, deleted, orders) {
+			t.Fatal("the first sweeps do not show the original topics")
 		}
 	}
-	original := f.respond(4, kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
-	f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
-		if req.Key() != kmsg.Metadata.Int16() || !slices.Contains(cutOff, broker) {
-			return nil, nil
+	original := sim.metadata()
+	override(sim, func(broker int32, _ kmsg.Request, r *kmsg.MetadataResponse) {
+		if slices.Contains(cutOff, broker) {
+			r.Topics = slices.Clone(original.Topics)
 		}
-		copied := *original
-		copied.SetVersion(req.GetVersion())
-		copied.Topics = slices.Clone(original.Topics)
-		return &copied, nil
-	}
-	f.topics = slices.DeleteFunc(f.topics, func(topic *fakeTopic) bool { return topic.name == "old" })
-	again.id = 9
-	f.topic("fresh", 1).id = 5
+	})
+	deleted.delete()
+	again.delete()
+	again, fresh := sim.topic("again", 1), sim.topic("fresh", 1)
 	first, old := -1, 0
 	for n := range 12 {
-		isNew := shown() == "[again 9 fresh 5 orders 1]"
+		isNew := shows(again, fresh, orders)
 		switch {
 		case isNew && first < 0:
 			first = n
@@ -166,18 +138,19 @@ func newsOf(t *testing.T, brokers int, cutOff []int32) string {
 // If every broker reports older state, as after a restore from backup, that
 // state is accepted.
 func TestClusterThatIsRestored(t *testing.T) {
-	f := newFake(3)
-	f.topic("orders", 3).partitions[0].epoch = 7
-	s := NewSweeper(f, Options{Serial: true})
+	sim, backup := newCluster(t, 3), newCluster(t, 3) // with the same cluster and topic IDs
+	sim.topic("orders", 3).reelect(0)
+	backup.topic("orders", 3)
+	s := NewSweeper(sim, Options{Serial: true})
 	s.Sweep(t.Context())
-	f.topics[0].partitions[0].epoch = 2
+	sim.simulator = backup.simulator
 	for n := range 3 {
-		f.take()
+		sim.take()
 		sample := s.Sweep(t.Context())
-		if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 5 7 9"; got != want || len(sample.Missed) > 0 {
+		if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 5 7 7"; got != want || len(sample.Missed) > 0 {
 			t.Errorf("sweep %d: offsets %s, want %s; missed %s", n, got, want, missed(sample))
 		}
-		if n, requested := n, count(f.take())["Metadata"]; n > 0 && requested != 1 {
+		if n, requested := n, count(sim.take())["Metadata"]; n > 0 && requested != 1 {
 			t.Errorf("sweep %d: Metadata was asked %d times", n, requested)
 		}
 	}
@@ -194,21 +167,21 @@ func TestSilentBrokerIsNotWaitedForAlone(t *testing.T) {
 				t.Run(fmt.Sprintf("%v, broker %d since sweep %d", timeout, silent, since), func(t *testing.T) {
 					synctest.Test(t, func(t *testing.T) {
 						ctx, cancel := context.WithCancel(t.Context())
-						f := newFake(3)
-						f.latency = time.Millisecond
-						f.topic("orders", 3)
-						s := NewSweeper(f, Options{Period: period, BrokerTimeout: timeout})
+						sim := newCluster(t, 3)
+						sim.latency = time.Millisecond
+						sim.topic("orders", 3)
+						s := NewSweeper(sim, Options{Period: period, BrokerTimeout: timeout})
 						for n := range 8 {
 							if n == since {
-								f.set(func() {
-									f.hung[silent] = true
-									f.topic("refunds", 1).partitions[0].leader = silent%3 + 1
+								sim.set(func() {
+									sim.hung[silent] = true
+									sim.placed("refunds", []int32{silent%3 + 1})
 								})
 							}
 							begun := time.Now()
 							sample := s.Sweep(ctx)
 							for id := range int32(3) {
-								if p := partition(t, sample, "orders", int(id)); id+1 != silent && showOffsets(p) != "0 5 7 9" {
+								if p := partition(t, sample, "orders", int(id)); id+1 != silent && showOffsets(p) != "0 5 7 7" {
 									t.Errorf("sweep %d: orders-%d has %s; missed %s", n, id, showOffsets(p), missed(sample))
 								}
 							}

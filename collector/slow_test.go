@@ -19,20 +19,16 @@ import (
 )
 
 // troubled returns three brokers with a lagging group and a hanging transaction.
-func troubled() *fake {
-	f := newFake(3)
-	f.stateTopic()
-	orders := f.calm("orders", 3)
-	orders.partitions[0].lso = 5
-	x := f.transaction("z", 3, 7, orders, 0, 0)
-	x.state, x.topics = "CompleteCommit", nil
-	f.group("g", 2).commit("orders", 1, 3)
-	return f
+func troubled(t *testing.T) *cluster {
+	sim := newCluster(t, 3)
+	sim.hangingTransaction("y", sim.calm("orders", 3), 0)
+	sim.group("g", 2).commit("orders", 1, 1)
+	return sim
 }
 
 const (
 	allOffsets = "6 partitions"
-	allData    = allOffsets + ", lag 4, hanging none z"
+	allData    = allOffsets + ", lag 4, hanging none y"
 )
 
 // summary renders what a scrape of troubled would show now.
@@ -68,9 +64,9 @@ func holds(t *testing.T, r *Runner, d time.Duration, want string, complete bool)
 }
 
 // delay slows down the requests that match.
-func (f *fake) delay(d time.Duration, match func(broker int32, req kmsg.Request) bool) {
-	f.set(func() {
-		f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+func (c *cluster) delay(d time.Duration, match func(broker int32, req kmsg.Request) bool) {
+	c.set(func() {
+		c.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 			if match(broker, req) {
 				time.Sleep(d)
 			}
@@ -92,15 +88,15 @@ func TestSlowClusterGivesCompleteDataLessOften(t *testing.T) {
 	for _, latency := range []time.Duration{550 * time.Millisecond, 600 * time.Millisecond, 1200 * time.Millisecond, 3 * time.Second} {
 		for _, healthyFor := range []time.Duration{0, 5 * time.Second} {
 			inBubble(t, fmt.Sprint(latency, " after ", healthyFor), func(t *testing.T) {
-				f, slowFrom := troubled(), time.Now().Add(healthyFor)
-				f.delay(latency, func(int32, kmsg.Request) bool { return !time.Now().Before(slowFrom) })
-				r := started(t, new(wired).client(t, f), Options{})
+				sim, slowFrom := troubled(t), time.Now().Add(healthyFor)
+				sim.delay(latency, func(int32, kmsg.Request) bool { return !time.Now().Before(slowFrom) })
+				r := started(t, new(wired).client(t, sim), Options{})
 				time.Sleep(healthyFor + 2*time.Minute)
 				holds(t, r, 4*time.Minute, allData, true)
 				if v := r.View(); v.Period < v.Ended.Sub(v.Started) {
 					t.Errorf("the interval %v is shorter than a sweep", v.Period)
 				}
-				f.set(func() { f.before = nil })
+				sim.set(func() { sim.before = nil })
 				holds(t, r, 2*time.Minute, allData, true)
 				if got := r.View().Period; got != 10*time.Second {
 					t.Errorf("the interval is %v after recovery", got)
@@ -116,9 +112,9 @@ func TestSlowConnectionsGiveCompleteData(t *testing.T) {
 		{3 * time.Second, 9 * time.Second}, {6 * time.Second, 0}, {6 * time.Second, 18 * time.Second}, {0, 25 * time.Second},
 	} {
 		inBubble(t, fmt.Sprint(c), func(t *testing.T) {
-			f := troubled()
-			f.latency = c.latency
-			r := started(t, (&wired{dialTime: c.latency + c.authentication}).client(t, f), Options{})
+			sim := troubled(t)
+			sim.latency = c.latency
+			r := started(t, (&wired{dialTime: c.latency + c.authentication}).client(t, sim), Options{})
 			time.Sleep(6 * time.Minute)
 			holds(t, r, 4*time.Minute, allData, true)
 		})
@@ -127,9 +123,9 @@ func TestSlowConnectionsGiveCompleteData(t *testing.T) {
 
 func TestSuspendedBrokerKeepsNamingTheLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := troubled()
-		f.delay(5*time.Second, func(broker int32, _ kmsg.Request) bool { return broker == 2 })
-		r := started(t, new(wired).client(t, f), Options{ConnectTimeout: 2 * time.Second})
+		sim := troubled(t)
+		sim.delay(5*time.Second, func(broker int32, _ kmsg.Request) bool { return broker == 2 })
+		r := started(t, new(wired).client(t, sim), Options{ConnectTimeout: 2 * time.Second})
 		time.Sleep(time.Minute)
 		if missed := showMisses(r.View().Missed); !strings.Contains(missed, "kafka.connect_timeout") || strings.Contains(missed, "kafka.request_timeout") {
 			t.Errorf("missed %s", missed)
@@ -140,9 +136,9 @@ func TestSuspendedBrokerKeepsNamingTheLimit(t *testing.T) {
 func TestOneExplicitLimitLeavesTheOthersAdaptive(t *testing.T) {
 	for name, options := range map[string]Options{"interval": {Period: time.Minute}, "request timeout": {BrokerTimeout: 5 * time.Second}} {
 		inBubble(t, name, func(t *testing.T) {
-			f := troubled()
-			f.latency = 1200 * time.Millisecond
-			r := started(t, new(wired).client(t, f), options)
+			sim := troubled(t)
+			sim.latency = 1200 * time.Millisecond
+			r := started(t, new(wired).client(t, sim), options)
 			time.Sleep(2 * time.Minute)
 			holds(t, r, 2*time.Minute, allData, true)
 		})
@@ -156,9 +152,9 @@ func TestExplicitLimitsHoldAndAreNamed(t *testing.T) {
 		"kafka.connect_timeout": {ConnectTimeout: time.Second},
 	} {
 		inBubble(t, setting, func(t *testing.T) {
-			f := troubled()
-			f.latency = 1200 * time.Millisecond
-			r := started(t, new(wired).client(t, f), options)
+			sim := troubled(t)
+			sim.latency = 1200 * time.Millisecond
+			r := started(t, new(wired).client(t, sim), options)
 			time.Sleep(time.Minute)
 			if v := r.View(); !strings.Contains(showMisses(v.Missed), setting) || v.Ended.Sub(v.Started) > 5*time.Second || v.Period != 10*time.Second {
 				t.Errorf("took %v of %v, missed %s", v.Ended.Sub(v.Started), v.Period, showMisses(v.Missed))
@@ -169,9 +165,9 @@ func TestExplicitLimitsHoldAndAreNamed(t *testing.T) {
 
 func TestLimitsAboveTenSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := troubled()
-		f.delay(20*time.Second, isAPI(kmsg.ListGroups))
-		sample := NewSweeper(new(wired).client(t, f), Options{Period: 2 * time.Minute, BrokerTimeout: 30 * time.Second}).Sweep(t.Context())
+		sim := troubled(t)
+		sim.delay(20*time.Second, isAPI(kmsg.ListGroups))
+		sample := NewSweeper(new(wired).client(t, sim), Options{Period: 2 * time.Minute, BrokerTimeout: 30 * time.Second}).Sweep(t.Context())
 		if len(sample.Missed) > 0 || len(sample.Groups) != 1 {
 			t.Errorf("%d groups, missed %s", len(sample.Groups), showMisses(sample.Missed))
 		}
@@ -181,9 +177,9 @@ func TestLimitsAboveTenSeconds(t *testing.T) {
 func TestConnectingHasItsOwnLimit(t *testing.T) {
 	for _, dialTime := range []time.Duration{1500 * time.Millisecond, 8 * time.Second} {
 		inBubble(t, dialTime.String(), func(t *testing.T) {
-			f := troubled()
-			f.latency = 300 * time.Millisecond
-			r := NewRunner((&wired{dialTime: dialTime}).client(t, f), Options{BrokerTimeout: time.Second})
+			sim := troubled(t)
+			sim.latency = 300 * time.Millisecond
+			r := NewRunner((&wired{dialTime: dialTime}).client(t, sim), Options{BrokerTimeout: time.Second})
 			r.Sweep(t.Context())
 			if !r.View().Complete() || r.View().PartitionsRead() != 6 {
 				t.Errorf("first sweep: %s, missed %s", summary(r.View()), showMisses(r.View().Missed))
@@ -197,18 +193,18 @@ func TestSlowAPICostsOnlyItsOwnData(t *testing.T) {
 		api     kmsg.Key
 		without string // the summary if it never responds
 	}{
-		{kmsg.ListGroups, allOffsets + ", lag unknown, hanging none z"},
+		{kmsg.ListGroups, allOffsets + ", lag unknown, hanging none y"},
 		{kmsg.DescribeGroups, allData},
-		{kmsg.OffsetFetch, allOffsets + ", lag unknown, hanging none z"},
+		{kmsg.OffsetFetch, allOffsets + ", lag unknown, hanging none y"},
 		{kmsg.DescribeProducers, allOffsets + ", lag 4, unknown budget"},
 		{kmsg.ListTransactions, allOffsets + ", lag 4, unknown budget"},
 		{kmsg.Fetch, allData},
 	} {
 		for delay, want := range map[time.Duration]string{1200 * time.Millisecond: allData, 5 * time.Second: allData, time.Hour: c.without} {
 			inBubble(t, fmt.Sprint(c.api.Name(), " ", delay), func(t *testing.T) {
-				f := troubled()
-				f.delay(delay, isAPI(c.api))
-				r := started(t, new(wired).client(t, f), Options{})
+				sim := troubled(t)
+				sim.delay(delay, isAPI(c.api))
+				r := started(t, new(wired).client(t, sim), Options{})
 				time.Sleep(5 * time.Second)
 				holds(t, r, 90*time.Second, allOffsets, false)
 				holds(t, r, time.Minute, want, delay < time.Hour)
@@ -219,14 +215,14 @@ func TestSlowAPICostsOnlyItsOwnData(t *testing.T) {
 
 func TestOneSlowBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := troubled()
-		r := started(t, new(wired).client(t, f), Options{})
+		sim := troubled(t)
+		r := started(t, new(wired).client(t, sim), Options{})
 		time.Sleep(15 * time.Second)
-		f.delay(3*time.Second, func(broker int32, _ kmsg.Request) bool { return broker == 2 })
+		sim.delay(3*time.Second, func(broker int32, _ kmsg.Request) bool { return broker == 2 })
 		time.Sleep(2 * time.Minute)
 		holds(t, r, 3*time.Minute, allData, true)
 
-		f.set(func() { f.hung[2] = true })
+		sim.set(func() { sim.hung[2] = true })
 		for range 180 {
 			time.Sleep(time.Second)
 			if v := r.View(); v.Expired(time.Now()) || v.PartitionsRead() < 4 {
@@ -249,9 +245,9 @@ func (o *throttles) Throttle(_ int32, d time.Duration) { o.total.Add(int64(d)) }
 
 func TestThrottling(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, w, o := troubled(), &wired{throttle: time.Second}, &throttles{}
-		f.latency = time.Millisecond
-		r := started(t, w.client(t, f), Options{Observer: o})
+		sim, w, o := troubled(t), &wired{throttle: time.Second}, &throttles{}
+		sim.latency = time.Millisecond
+		r := started(t, w.client(t, sim), Options{Observer: o})
 		time.Sleep(20 * time.Second)
 		holds(t, r, time.Minute, allOffsets+", lag 4", false)
 		holds(t, r, 3*time.Minute, allData, false)
@@ -260,7 +256,7 @@ func TestThrottling(t *testing.T) {
 		if len(o.errors) == 0 || slices.ContainsFunc(o.errors, func(e string) bool { return !strings.HasPrefix(e, "throttled ") }) {
 			t.Errorf("errors %v, want only postponed lookups", o.errors)
 		}
-		if fetches := count(f.take())["Fetch"]; w.early.Load() > 0 || time.Duration(o.total.Load()) < time.Minute || fetches == 0 {
+		if fetches := count(sim.take())["Fetch"]; w.early.Load() > 0 || time.Duration(o.total.Load()) < time.Minute || fetches == 0 {
 			t.Errorf("%d early requests, %v reported, %d Fetch requests", w.early.Load(), time.Duration(o.total.Load()), fetches)
 		}
 	})
@@ -269,7 +265,7 @@ func TestThrottling(t *testing.T) {
 func TestOnThrottleReplacesThrottleObserver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		option, observer := &throttles{}, &throttles{}
-		started(t, (&wired{throttle: time.Second}).client(t, troubled()), Options{Observer: observer, OnThrottle: option.Throttle})
+		started(t, (&wired{throttle: time.Second}).client(t, troubled(t)), Options{Observer: observer, OnThrottle: option.Throttle})
 		time.Sleep(20 * time.Second)
 		if option.total.Load() == 0 || observer.total.Load() != 0 {
 			t.Errorf("reported to the option: %d, to the observer: %d", option.total.Load(), observer.total.Load())
@@ -279,7 +275,7 @@ func TestOnThrottleReplacesThrottleObserver(t *testing.T) {
 
 func TestIdleConnectionIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := started(t, (&wired{idleTimeout: 5 * time.Second}).client(t, troubled()), Options{})
+		r := started(t, (&wired{idleTimeout: 5 * time.Second}).client(t, troubled(t)), Options{})
 		time.Sleep(15 * time.Second)
 		holds(t, r, 2*time.Minute, allData, true)
 	})
@@ -287,26 +283,26 @@ func TestIdleConnectionIsRetried(t *testing.T) {
 
 func TestOversizedRequestsAreSplit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(1)
-		f.stateTopic()
-		f.calm("other", 200)
-		orders := f.topic("orders", 60)
-		for i, p := range orders.partitions {
-			f.transaction(fmt.Sprint("x", i), 1, int64(i), orders, int32(i), time.Now().UnixMilli())
-			for id := range int64(50) {
-				p.producers = append(p.producers, fakeProducer{id: 1000 + id, start: -1})
-			}
+		sim := newCluster(t, 1)
+		sim.stateTopic()
+		sim.calm("other", 200)
+		orders := sim.calm("orders", 60)
+		for i := range 50 { // idle producers enlarge the DescribeProducers response
+			sim.producer(fmt.Sprint("idle", i), time.Minute).add(orders).write(orders).end(kgo.TryCommit)
 		}
-		client := (&wired{maxRequest: 2000}).client(t, f, kgo.FetchMaxBytes(20_000), kgo.BrokerMaxReadBytes(20_000))
+		for i := range int32(60) {
+			sim.transaction(fmt.Sprint("x", i), orders, i)
+		}
+		client := (&wired{maxRequest: 2000}).client(t, sim, kgo.FetchMaxBytes(20_000), kgo.BrokerMaxReadBytes(20_000))
 		r := NewRunner(client, Options{})
 		for sweep := range 2 {
-			f.take()
+			sim.take()
 			r.Sweep(t.Context())
 			if v := r.View(); !v.Complete() || v.PartitionsRead() != 261 || blocker(v, "orders", 59) != "ongoing none x59" {
 				t.Errorf("sweep %d: %s, missed %s", sweep, summary(v), showMisses(v.Missed))
 			}
 		}
-		if n := count(f.take())["ApiVersions"]; n > 0 {
+		if n := count(sim.take())["ApiVersions"]; n > 0 {
 			t.Errorf("the second sweep lost %d connections, although it knew the sizes", n)
 		}
 	})
@@ -314,14 +310,14 @@ func TestOversizedRequestsAreSplit(t *testing.T) {
 
 func TestDebugLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := troubled()
-		f.latency = 5 * time.Millisecond
+		sim := troubled(t)
+		sim.latency = 5 * time.Millisecond
 		var out bytes.Buffer
 		logger := slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelDebug}))
-		NewSweeper(new(wired).client(t, f), Options{Logger: logger}).Sweep(t.Context())
+		NewSweeper(new(wired).client(t, sim), Options{Logger: logger}).Sweep(t.Context())
 		for _, want := range []string{
-			"msg=connected broker=2 address=127.0.0.1:9002 took=10ms",
-			`msg="request completed" broker=2 address=127.0.0.1:9002 api=OffsetFetch took=5ms timeout=1s version=9`,
+			"msg=connected broker=2 address=broker-2:9092 took=10ms",
+			`msg="request completed" broker=2 address=broker-2:9092 api=OffsetFetch took=5ms timeout=1s version=9`,
 		} {
 			if !strings.Contains(out.String(), want) {
 				t.Errorf("the log lacks %s:\n%s", want, &out)

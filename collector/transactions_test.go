@@ -12,18 +12,20 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
-	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/simbroker"
+	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// watch combines a sweeper of a fake, a tracker and their own clock.
+// watch combines a sweeper of a cluster, a tracker and their own clock.
 type watch struct {
-	t *testing.T
-	*fake
+	*cluster
 	sweeper *Sweeper
 	tracker *lag.Tracker
 	now     time.Time
@@ -32,30 +34,15 @@ type watch struct {
 // newWatch returns a watch of a cluster with one __transaction_state partition
 // per broker and no open transactions.
 func newWatch(t *testing.T, brokers int, options Options) *watch {
-	w := &watch{t: t, fake: newFake(brokers), now: time.UnixMilli(1_800_000_000_000)}
+	w := &watch{cluster: newCluster(t, brokers)}
 	w.stateTopic()
+	w.now = w.simulator.Now()
 	options.Serial = true
 	options.Now = func() time.Time { return w.now }
-	w.sweeper = NewSweeper(w.fake, options)
+	w.sweeper = NewSweeper(w.cluster, options)
 	w.tracker = lag.NewTracker(10 * time.Second)
 	w.sweeper.follow(w.tracker)
 	return w
-}
-
-// stateTopic adds __transaction_state, with a partition at each broker.
-func (f *fake) stateTopic() {
-	for _, p := range f.topic(kafka.TransactionStateTopic, len(f.brokers)).partitions {
-		p.lso, p.hwm = 9, 9
-	}
-}
-
-// calm adds a topic whose LSOs equal their HWMs.
-func (f *fake) calm(name string, partitions int) *fakeTopic {
-	t := f.topic(name, partitions)
-	for _, p := range t.partitions {
-		p.lso = p.hwm
-	}
-	return t
 }
 
 // sweep sweeps once, 10 s after the sweep before.
@@ -100,17 +87,23 @@ func blocker(v *lag.View, topic string, number int) string {
 	return "no topic " + topic
 }
 
-// pinned returns a watch where transaction x of producer 7 blocks orders-0 at
+// pinned returns a watch where transaction x blocks orders-0 at
 // offset 5. Broker 1 is the leader and broker 2 the coordinator.
-func pinned(t *testing.T, options Options) (*watch, *fakeTransaction) {
+func pinned(t *testing.T, options Options) (*watch, *testProducer) {
+	return pinnedFor(t, time.Minute, options)
+}
+
+// pinnedFor is like pinned, with the given transaction timeout.
+func pinnedFor(t *testing.T, timeout time.Duration, options Options) (*watch, *testProducer) {
 	w := newWatch(t, 3, options)
 	orders := w.calm("orders", 3)
-	orders.partitions[0].lso = 5
-	return w, w.transaction("x", 2, 7, orders, 0, w.now.UnixMilli())
+	x := w.producer("x", timeout).add(orders, 0).write(orders, 0)
+	w.now = w.simulator.Now().Truncate(time.Millisecond) // the transaction's start time
+	return w, x
 }
 
 func TestLookupOrder(t *testing.T) {
-	w, _ := pinned(t, Options{})
+	w, x := pinned(t, Options{})
 	v := w.sweep()
 	if got, want := w.lookUps(), "1 DescribeProducers, 1 ListTransactions, 2 ListTransactions, 3 ListTransactions, 2 DescribeTransactions, 1 again"; got != want {
 		t.Errorf("asked %s, want %s", got, want)
@@ -122,7 +115,7 @@ func TestLookupOrder(t *testing.T) {
 	if deadline, _ := b.Deadline.Get(); b.Age != 10*time.Second || b.AgeSource != lag.AgeByCoordinator || !deadline.Equal(w.now.Add(50*time.Second)) {
 		t.Errorf("age %v by %s, deadline %v", b.Age, b.AgeSource, deadline)
 	}
-	if p, _ := b.Producer.Get(); p.ID != 7 || b.Coordinator != 2 {
+	if p, _ := b.Producer.Get(); int64(p.ID) != x.producerID || b.Coordinator != 2 {
 		t.Errorf("producer %+v, coordinator %d", p, b.Coordinator)
 	}
 	if len(v.Missed) > 0 {
@@ -149,9 +142,10 @@ func TestLookupTrigger(t *testing.T) {
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			w := newWatch(t, 1, Options{LookUpAfter: c.after})
-			p := w.calm("orders", 1).partitions[0]
+			orders := w.topic("orders", 1)
 			looked := ""
-			for _, p.lso = range c.lsos {
+			for _, lso := range c.lsos {
+				orders.reportOffset(0, lso, lastStable)
 				w.sweep()
 				if w.lookUps() == "" {
 					looked += "-"
@@ -173,10 +167,11 @@ func TestLookUpAtOnceAfterStartIsPerBroker(t *testing.T) {
 	orders := w.calm("orders", 2)
 	w.dead[2] = true
 	w.sweep()
-	orders.partitions[0].lso, orders.partitions[1].lso = 5, 5
+	w.transaction("y", orders, 0)
+	w.transaction("x", orders, 1)
 	w.dead[2] = false
 	w.sweep()
-	if got, want := w.lookUps(), "2 DescribeProducers, 2 again"; got != want {
+	if got, want := w.lookUps(), "2 DescribeProducers, 1 ListTransactions, 2 ListTransactions, 2 DescribeTransactions, 2 again"; got != want {
 		t.Errorf("asked %s, want %s", got, want)
 	}
 }
@@ -186,19 +181,22 @@ func TestLookUpAtOnceAfterStartIsPerBroker(t *testing.T) {
 func TestStallStateMatchesViews(t *testing.T) {
 	w := newWatch(t, 1, Options{LookUpAfter: 20 * time.Second})
 	topic := w.calm("orders", 1)
-	p := topic.partitions[0]
 	w.sweep()
-	p.lso = 5
+	topic.block()
+	var restore func()
 	for i, step := range []struct {
 		do     func()
 		looked bool
 	}{
 		{func() {}, false},
-		{func() { p.errors[lastStable] = 78 }, false}, // not read
-		{func() { delete(p.errors, lastStable) }, true},
-		{func() { topic.id++ }, false},
+		{func() { restore = topic.failOffsets(0, kerr.OffsetNotAvailable, lastStable) }, false}, // not read
+		{func() { restore() }, true},
+		{func() {
+			topic.delete()
+			topic = w.topic("orders", 1)
+		}, false},
 		{func() {}, false},
-		{func() { p.start, p.lso = 6, 6 }, true}, // retention moves it along
+		{func() { topic.deleteRecords(0, 6) }, true}, // retention moves it along
 	} {
 		step.do()
 		v := w.sweep()
@@ -216,9 +214,8 @@ func TestLookUpRequestsDoNotGrow(t *testing.T) {
 		t.Run(fmt.Sprint(partitions), func(t *testing.T) {
 			w := newWatch(t, 3, Options{})
 			orders := w.calm("orders", partitions)
-			for i, p := range orders.partitions {
-				p.lso = 5
-				w.transaction(fmt.Sprint("x", i), int32(i%3+1), int64(i), orders, int32(i), w.now.UnixMilli())
+			for i := range int32(partitions) {
+				w.transaction(fmt.Sprint("x", i), orders, i)
 			}
 			for n := range 3 {
 				v := w.sweep()
@@ -232,7 +229,7 @@ func TestLookUpRequestsDoNotGrow(t *testing.T) {
 				for _, id := range w.brokers {
 					want := map[string]int{"ListGroups": 1, "log start offset": 1, "high watermark": 1, "last stable offset": 2, "log end offset": 1,
 						"DescribeProducers": 1, "ListTransactions": 1, "DescribeTransactions": 1}
-					if n == 0 && len(orders.partitions) > 3*kafka.FirstProducerBatch { // the size of the response is still unknown
+					if n == 0 && partitions > 3*kafka.FirstProducerBatch { // the size of the response is still unknown
 						want["DescribeProducers"] = 2
 					}
 					if n > 0 && id == w.sweeper.metadata.Source() { // the first is asked as a seed
@@ -242,7 +239,7 @@ func TestLookUpRequestsDoNotGrow(t *testing.T) {
 						t.Errorf("sweep %d: broker %d was asked %v, want %v", n, id, got, want)
 					}
 				}
-				for i := range orders.partitions {
+				for i := range orders.leaders {
 					if got, want := blocker(v, "orders", i), fmt.Sprint("ongoing none x", i); got != want {
 						t.Fatalf("orders-%d: %s, want %s", i, got, want)
 					}
@@ -254,8 +251,8 @@ func TestLookUpRequestsDoNotGrow(t *testing.T) {
 
 // Missing data has a reason and never leads to a hanging or ownerless verdict.
 func TestReasons(t *testing.T) {
-	refuse := func(api kmsg.Key, err error) func(*watch, *fakeTransaction) {
-		return func(w *watch, _ *fakeTransaction) {
+	refuse := func(api kmsg.Key, err error) func(*watch, *testProducer) {
+		return func(w *watch, _ *testProducer) {
 			w.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 				if req.Key() == api.Int16() {
 					return nil, err
@@ -264,20 +261,26 @@ func TestReasons(t *testing.T) {
 			}
 		}
 	}
-	producersError := func(code int16) func(*watch, *fakeTransaction) {
-		return func(w *watch, _ *fakeTransaction) { w.topics[1].partitions[0].producersError = code }
+	producersError := func(err simkafka.Error) func(*watch, *testProducer) {
+		return func(w *watch, _ *testProducer) { w.fail(1, err, kmsg.DescribeProducers) }
 	}
-	lost := func(w *watch) { w.transactions = nil } // nobody knows the producer
+	// lost adds a fault to a cluster in which no coordinator knows the producer.
+	lost := func(fault func(*watch)) func(*watch, *testProducer) {
+		return func(w *watch, x *testProducer) {
+			x.forget()
+			fault(w)
+		}
+	}
 	for _, c := range []struct {
 		reason string
-		fault  func(*watch, *fakeTransaction)
+		fault  func(*watch, *testProducer)
 		want   string // from the third sweep on
 		missed string
 	}{
-		{"no Read ACL on the topic", producersError(29), "unknown no_read_on_topic", "[{unauthorized topic orders 1 DescribeProducers: TOPIC_AUTHORIZATION_FAILED}]"},
-		{"the leader does not lead any more", producersError(6), "unknown leader_changed", "[{leader_changed topic orders 1 DescribeProducers: NOT_LEADER_FOR_PARTITION}]"},
-		{"the topic is gone", producersError(3), "unknown leader_changed", "[{topic_gone topic orders 1 DescribeProducers: UNKNOWN_TOPIC_OR_PARTITION}]"},
-		{"another error", producersError(-1), "unknown error", "[{other topic orders 1 DescribeProducers: UNKNOWN_SERVER_ERROR}]"},
+		{"no Read ACL on the topic", func(w *watch, _ *testProducer) { w.deny(kmsg.ACLOperationRead, onTopics, "orders") }, "unknown no_read_on_topic", "[{unauthorized topic orders 1 DescribeProducers: TOPIC_AUTHORIZATION_FAILED}]"},
+		{"the leader does not lead any more", producersError(simkafka.ErrNotLeaderOrFollower), "unknown leader_changed", "[{leader_changed topic orders 1 DescribeProducers: NOT_LEADER_FOR_PARTITION}]"},
+		{"the topic is gone", producersError(simkafka.ErrUnknownTopicOrPartition), "unknown leader_changed", "[{topic_gone topic orders 1 DescribeProducers: UNKNOWN_TOPIC_OR_PARTITION}]"},
+		{"another error", producersError(simkafka.ErrUnknownServerError), "unknown error", "[{other topic orders 1 DescribeProducers: UNKNOWN_SERVER_ERROR}]"},
 		{"no DescribeProducers", refuse(kmsg.DescribeProducers, ErrAPIMissing), "unknown api_missing", "[{api_missing broker 1 1 DescribeProducers}]"},
 		{"no ListTransactions", refuse(kmsg.ListTransactions, ErrAPIMissing), "unknown api_missing",
 			"[{api_missing broker 1 1 ListTransactions} {api_missing broker 2 1 ListTransactions} {api_missing broker 3 1 ListTransactions}]"},
@@ -285,81 +288,64 @@ func TestReasons(t *testing.T) {
 		{"the leader breaks the connection", refuse(kmsg.DescribeProducers, errRefused), "unknown leader_unreachable", "[{unreachable broker 1 1 DescribeProducers: connection refused}]"},
 		{"the coordinator breaks the connection", refuse(kmsg.DescribeTransactions, errRefused), "unknown coordinator_unreachable x", "[{unreachable broker 2 1 DescribeTransactions: connection refused}]"},
 		{"the leader times out", refuse(kmsg.DescribeProducers, context.DeadlineExceeded), "unknown budget", "[{timeout broker 1 1 DescribeProducers: no response within 1s (kafka.request_timeout)}]"},
-		{"one coordinator loads", func(w *watch, _ *fakeTransaction) { lost(w); w.coordinators = map[int32]int16{3: 14} },
+		{"one coordinator loads", lost(func(w *watch) { w.failCoordinator(3, simkafka.ErrCoordinatorLoadInProgress) }),
 			"unknown coordinator_loading", "[{no_coordinator broker 3 1 ListTransactions: COORDINATOR_LOAD_IN_PROGRESS}]"},
-		{"one coordinator is not available", func(w *watch, _ *fakeTransaction) { lost(w); w.coordinators = map[int32]int16{3: 15} },
+		{"one coordinator is not available", lost(func(w *watch) { w.failCoordinator(3, simkafka.ErrCoordinatorNotAvailable) }),
 			"unknown coordinator_unavailable", "[{no_coordinator broker 3 1 ListTransactions: COORDINATOR_NOT_AVAILABLE}]"},
-		{"one coordinator does not know yet that it is one", func(w *watch, _ *fakeTransaction) { lost(w); w.unaware = map[int32]bool{3: true} },
+		{"one coordinator does not know yet that it is one", lost(func(w *watch) { w.unaware(3) }),
 			"unknown coordinator_unavailable", "[{no_coordinator broker 3 1 DescribeTransactions: NOT_COORDINATOR}]"},
-		{"a coordinator is elected during the request", func(w *watch, _ *fakeTransaction) {
-			lost(w)
-			w.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
-				if req.Key() == kmsg.DescribeTransactions.Int16() {
-					w.set(func() { w.topics[0].partitions[2].epoch++ })
+		{"a coordinator is elected during the request", lost(func(w *watch) {
+			edit(w.cluster, func(*kmsg.DescribeTransactionsResponse) { w.stateTopic().reelect(1) })
+		}), "unknown coordinator_unavailable", "[]"},
+		{"a coordinator was not one yet when the offsets were read", lost(func(w *watch) {
+			w.stateTopic().failOffsets(1, kerr.OffsetNotAvailable, highWatermark)
+		}), "unknown coordinator_unavailable", "[{offset_not_available topic __transaction_state 1 ListOffsets: OFFSET_NOT_AVAILABLE}]"},
+		{"an id is denied", func(w *watch, _ *testProducer) { w.hide(onIDs, "x") },
+			"unknown no_describe_on_transactional_id", "[{unauthorized transactional ids 1 DescribeTransactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED}]"},
+		{"ids that begin with it are denied", lost(func(w *watch) { w.hide(onIDs, "secret-*") }),
+			"unknown no_describe_on_transactional_id", "[{unauthorized transactional ids 1 DescribeTransactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED}]"},
+		{"ACLs may not be described", lost(func(w *watch) { w.hide(onCluster, "*") }),
+			"unknown no_describe_on_cluster", "[{unauthorized cluster 1 DescribeACLs: CLUSTER_AUTHORIZATION_FAILED}]"},
+		{"there is no authorizer", lost(func(w *watch) { w.fail(0, simkafka.ErrSecurityDisabled, kmsg.DescribeACLs) }), "ownerless none", "[]"},
+		{"no DescribeAcls", lost(func(w *watch) { refuse(kmsg.DescribeACLs, ErrAPIMissing)(w, nil) }),
+			"unknown api_missing", "[{api_missing broker 1 1 DescribeACLs}]"},
+		{"a partition of __transaction_state has no leader", lost(func(w *watch) { w.stateTopic().reportLeader(1, -1) }),
+			"unknown coordinator_unavailable", "[{no_leader topic __transaction_state 1 }]"},
+		{"a partition of __transaction_state is led by a broker that is gone", lost(func(w *watch) { w.stateTopic().reportLeader(1, 9) }),
+			"unknown coordinator_unreachable", "[{unreachable broker 9 1 not among the brokers in Metadata}]"},
+		{"__transaction_state is not listed", lost(func(w *watch) { w.hide(onTopics, kafka.TransactionStateTopic) }),
+			"unknown no_describe_on_transaction_state", "[]"},
+		{"__transaction_state cannot be described", lost(func(w *watch) {
+			w.stateTopic().editMetadata(func(topic *kmsg.MetadataResponseTopic) { topic.ErrorCode = kerr.LeaderNotAvailable.Code })
+		}),
+			"unknown no_describe_on_transaction_state", "[{leader_changed topic __transaction_state 1 Metadata: LEADER_NOT_AVAILABLE}]"},
+		{"ids are hidden", func(w *watch, _ *testProducer) { w.hide(onIDs, "*") },
+			"unknown no_describe_on_transactional_id", "[{unauthorized transactional ids 1 DescribeTransactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED}]"},
+		{"the ID's coordinator moves between responses", func(w *watch, _ *testProducer) {
+			w.fail(2, simkafka.ErrNotCoordinator, kmsg.DescribeTransactions)
+		}, "unknown coordinator_unavailable x", "[{no_coordinator broker 2 1 DescribeTransactions: NOT_COORDINATOR}]"},
+		{"the ID disappears between responses", func(w *watch, _ *testProducer) {
+			w.fail(2, simkafka.ErrTransactionalIDNotFound, kmsg.DescribeTransactions)
+		}, "unknown not_yet_confirmed x", "[]"},
+		{"all coordinators were queried and none knows the producer", lost(func(*watch) {}), "ownerless none", "[]"},
+		{"the coordinator contradicts", func(w *watch, _ *testProducer) { w.loseMarkers() }, "hanging none x", "[]"},
+		{"another broker than leads the id's partition of __transaction_state contradicts", func(w *watch, _ *testProducer) {
+			w.stateTopic().move(0, 1)
+			former, _ := pinned(t, Options{})
+			former.loseMarkers()
+			w.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+				if strings.HasSuffix(callName(req), "Transactions") {
+					return former.Request(t.Context(), broker, req)
 				}
 				return nil, nil
 			}
-		}, "unknown coordinator_unavailable", "[]"},
-		{"a coordinator was not one yet when the offsets were read", func(w *watch, _ *fakeTransaction) {
-			lost(w)
-			w.topics[0].partitions[2].errors[highWatermark] = 78
-		}, "unknown coordinator_unavailable", "[{offset_not_available topic __transaction_state 1 ListOffsets: OFFSET_NOT_AVAILABLE}]"},
-		{"an id is denied", func(w *watch, _ *fakeTransaction) { w.denials = []fakeDenial{{name: "x"}} },
-			"unknown no_describe_on_transactional_id", "[{unauthorized transactional ids 1 DescribeTransactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED}]"},
-		{"ids that begin with it are denied", func(w *watch, _ *fakeTransaction) { lost(w); w.denials = []fakeDenial{{name: "secret-", prefix: true}} },
-			"unknown no_describe_on_transactional_id", "[{unauthorized transactional ids 1 DescribeTransactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED}]"},
-		{"ACLs may not be described", func(w *watch, _ *fakeTransaction) { lost(w); w.aclsError = 31 },
-			"unknown no_describe_on_cluster", "[{unauthorized cluster 1 DescribeACLs: CLUSTER_AUTHORIZATION_FAILED}]"},
-		{"there is no authorizer", func(w *watch, _ *fakeTransaction) { lost(w); w.aclsError = 54 }, "ownerless none", "[]"},
-		{"no DescribeAcls", func(w *watch, x *fakeTransaction) { lost(w); refuse(kmsg.DescribeACLs, ErrAPIMissing)(w, x) },
-			"unknown api_missing", "[{api_missing broker 1 1 DescribeACLs}]"},
-		{"a partition of __transaction_state has no leader", func(w *watch, _ *fakeTransaction) { lost(w); w.topics[0].partitions[2].leader = -1 },
-			"unknown coordinator_unavailable", "[{no_leader topic __transaction_state 1 }]"},
-		{"a partition of __transaction_state is led by a broker that is gone", func(w *watch, _ *fakeTransaction) { lost(w); w.topics[0].partitions[2].leader = 9 },
-			"unknown coordinator_unreachable", "[{unreachable broker 9 1 not among the brokers in Metadata}]"},
-		{"__transaction_state is not listed", func(w *watch, _ *fakeTransaction) { lost(w); w.topics = w.topics[1:] },
-			"unknown no_describe_on_transaction_state", "[]"},
-		{"__transaction_state cannot be described", func(w *watch, _ *fakeTransaction) { lost(w); w.topics[0].errorCode = 5 },
-			"unknown no_describe_on_transaction_state", "[{leader_changed topic __transaction_state 1 Metadata: LEADER_NOT_AVAILABLE}]"},
-		{"ids are hidden", func(w *watch, _ *fakeTransaction) { w.hidesIDs = true },
-			"unknown no_describe_on_transactional_id", "[{unauthorized transactional ids 1 DescribeTransactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED}]"},
-		{"the ID's coordinator moves between responses", func(w *watch, x *fakeTransaction) {
-			w.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
-				w.set(func() {
-					switch req.Key() {
-					case kmsg.ListTransactions.Int16():
-						x.coordinator = 2
-					case kmsg.DescribeTransactions.Int16():
-						x.coordinator = 3
-					}
-				})
-				return nil, nil
-			}
-		}, "unknown coordinator_unavailable x", "[{no_coordinator broker 2 1 DescribeTransactions: NOT_COORDINATOR}]"},
-		{"the ID disappears between responses", func(w *watch, x *fakeTransaction) {
-			w.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
-				w.set(func() {
-					switch req.Key() {
-					case kmsg.ListTransactions.Int16():
-						w.transactions = []*fakeTransaction{x}
-					case kmsg.DescribeTransactions.Int16():
-						w.transactions = nil
-					}
-				})
-				return nil, nil
-			}
-		}, "unknown not_yet_confirmed x", "[]"},
-		{"all coordinators were queried and none knows the producer", func(w *watch, _ *fakeTransaction) { lost(w) }, "ownerless none", "[]"},
-		{"the coordinator contradicts", func(_ *watch, x *fakeTransaction) { x.coordinator, x.state, x.topics = 1, "CompleteAbort", nil }, "hanging none x", "[]"},
-		{"another broker than leads the id's partition of __transaction_state contradicts", func(_ *watch, x *fakeTransaction) {
-			x.coordinator, x.state, x.topics = 2, "CompleteAbort", nil
 		}, "unknown coordinator_unavailable x", "[]"},
-		{"it is reported late", func(w *watch, _ *fakeTransaction) {
+		{"it is reported late", func(w *watch, _ *testProducer) {
 			w.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 				if req.Key() == kmsg.ListTransactions.Int16() {
-					w.set(func() { w.topics[1].partitions[0].lso = w.topics[1].partitions[0].hwm })
+					w.topics["orders"].reportOffset(0, 7, lastStable)
 				} else if req.Key() == kmsg.Metadata.Int16() {
-					w.set(func() { w.topics[1].partitions[0].lso = 5 })
+					w.topics["orders"].reportOffset(0, 5, lastStable)
 				}
 				return nil, nil
 			}
@@ -387,12 +373,7 @@ func TestReasons(t *testing.T) {
 // another leader proves nothing.
 func TestLeaderChangesBeforeTheOffsetIsReadAgain(t *testing.T) {
 	w, _ := pinned(t, Options{})
-	w.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
-		if req.Key() == kmsg.ListTransactions.Int16() {
-			w.set(func() { w.topics[1].partitions[0].epoch++ })
-		}
-		return nil, nil
-	}
+	edit(w.cluster, func(*kmsg.ListTransactionsResponse) { w.topics["orders"].reelect(0) })
 	v := w.sweep()
 	if got, want := blocker(v, "orders", 0), "unknown leader_changed"; got != want {
 		t.Errorf("%s, want %s", got, want)
@@ -403,9 +384,7 @@ func TestLeaderChangesBeforeTheOffsetIsReadAgain(t *testing.T) {
 // reason. Lookups on other brokers continue.
 func TestBackOff(t *testing.T) {
 	w, _ := pinned(t, Options{})
-	orders := w.topics[1]
-	orders.partitions[1].lso = 5
-	w.transaction("y", 3, 8, orders, 1, w.now.UnixMilli())
+	w.transaction("y", w.topics["orders"], 1)
 	failing := true
 	w.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 		if broker == 1 && failing && req.Key() == kmsg.DescribeProducers.Int16() {
@@ -454,7 +433,7 @@ func TestBackOff(t *testing.T) {
 // A broker that hangs in a lookup delays one sweep and does not affect other
 // brokers' partitions.
 func TestHangingCoordinatorCostsItsTimeoutOnce(t *testing.T) {
-	w, _ := pinned(t, Options{BrokerTimeout: 20 * time.Millisecond})
+	w, x := pinned(t, Options{BrokerTimeout: 20 * time.Millisecond})
 	hang := true
 	w.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 		if broker == 3 && hang && req.Key() == kmsg.ListTransactions.Int16() {
@@ -469,7 +448,7 @@ func TestHangingCoordinatorCostsItsTimeoutOnce(t *testing.T) {
 	if got, want := w.lookUps(), "1 DescribeProducers, 1 ListTransactions, 2 ListTransactions, 3 ListTransactions, 2 DescribeTransactions, 1 again"; got != want {
 		t.Errorf("asked %s, want %s", got, want)
 	}
-	w.transactions = nil
+	x.forget()
 	w.sweep()
 	if got := w.lookUps(); strings.Contains(got, "3 ListTransactions") {
 		t.Errorf("the broker that hung was asked: %s", got)
@@ -494,7 +473,7 @@ func TestScanPeriod(t *testing.T) {
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			w, _ := pinned(t, Options{})
-			w.scanPeriod = c.period
+			w.reportConfig(onCluster, "transaction.abort.timed.out.transaction.cleanup.interval.ms", c.period)
 			requested := 0
 			for n := 1; n <= 14; n++ {
 				v := w.sweep()
@@ -528,8 +507,7 @@ func TestScanPeriod(t *testing.T) {
 // After a restart of the exporter in the middle of a stall the first view has
 // the transaction with its age and deadline.
 func TestRestartInTheMiddleOfAStall(t *testing.T) {
-	w, x := pinned(t, Options{})
-	x.timeout, x.start = 3_600_000, w.now.UnixMilli()
+	w, _ := pinnedFor(t, time.Hour, Options{})
 	w.now = w.now.Add(1190 * time.Second)
 	v := w.sweep()
 	p := v.Topics[1].Partitions[0]
@@ -542,8 +520,8 @@ func TestRestartInTheMiddleOfAStall(t *testing.T) {
 // Excluded topics and groups do not affect coverage, and excluded topics get no
 // lookup.
 func TestLookUpAndFilters(t *testing.T) {
-	w, _ := pinned(t, Options{Topics: func(name string) bool { return name == "orders" }})
-	w.transactions = nil
+	w, x := pinned(t, Options{Topics: func(name string) bool { return name == "orders" }})
+	x.forget()
 	w.sweep()
 	if got, want := blocker(w.sweep(), "orders", 0), "ownerless none"; got != want {
 		t.Errorf("without __transaction_state: %s, want %s", got, want)
@@ -560,29 +538,26 @@ func TestLookUpAndFilters(t *testing.T) {
 // described.
 func TestMarkerAboveTheHighWatermark(t *testing.T) {
 	w := newWatch(t, 3, Options{})
-	orders := w.calm("orders", 1)
-	p := orders.partitions[0]
-	p.lso = 0
-	a := w.transaction("a", 2, 1, orders, 0, w.now.UnixMilli())
-	a.state = "PrepareCommit"
-	b := w.transaction("b", 3, 2, orders, 0, w.now.UnixMilli())
-	p.producers = []fakeProducer{{1, 1, -1, 900_000}, {2, 0, 2, 800_000}}
-	for i := range int64(1000 + 10) { // finished before a
-		p.producers = append(p.producers, fakeProducer{100 + i, 0, -1, i})
-		w.transactions = append(w.transactions, &fakeTransaction{id: fmt.Sprint("old", i), coordinator: 1, producer: 100 + i, state: "CompleteCommit"})
+	orders := w.placed("orders", []int32{1, 2})
+	for i := range 1000 + 10 {
+		w.transaction(fmt.Sprint("old", i), orders, 0).end(kgo.TryCommit)
 	}
+	w.simulator.Advance(10 * time.Millisecond)
+	x := w.transaction("x", orders, 0)
+	w.transaction("y", orders, 0)
+	w.simulator.Install(simbroker.HoldFetches{Topic: "orders"})
+	x.end(kgo.TryCommit)
 	v := w.sweep()
-	if got, want := blocker(v, "orders", 0), "completing none a"; got != want {
+	if got, want := blocker(v, "orders", 0), "completing none x"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 	if got, want := w.lookUps(), "1 DescribeProducers, 1 ListTransactions, 2 ListTransactions, 3 ListTransactions, 2 DescribeTransactions, 1 again"; got != want {
 		t.Errorf("asked %s, want %s", got, want)
 	}
 	if n, _ := v.Topics[1].Partitions[0].Blocker.OpenTransactions.Get(); n != 1 {
-		t.Errorf("%d open transactions, want b alone", n)
+		t.Errorf("%d open transactions, want y alone", n)
 	}
-	b.coordinator = 2
-	a.state, a.topics = "CompleteCommit", nil
+	w.loseMarkers()
 	if got, want := blocker(w.sweep(), "orders", 0), "completing none"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
@@ -667,15 +642,17 @@ func census(v *lag.View) string {
 
 func TestCensus(t *testing.T) {
 	w := newWatch(t, 3, Options{CensusPeriod: time.Minute, Application: func(id string) string { return id[:1] }})
-	orders := w.calm("orders", 1)
-	for i, c := range []struct {
-		state       string
-		coordinator int32
-	}{{"Ongoing", 1}, {"PrepareCommit", 2}, {"CompleteCommit", 3}, {"PrepareCommit", 2}} {
-		x := w.transaction(fmt.Sprint(string(rune('a'+i/2)), i), c.coordinator, int64(i), orders, 0, w.now.UnixMilli())
-		x.state = c.state
+	orders := w.calm("orders", 3)
+	w.producer("a1", time.Minute).add(orders, 0)                    // on broker 1
+	w.producer("b2", time.Minute).add(orders, 0).end(kgo.TryCommit) // on broker 3
+	prepare := func(p *testProducer, partition int32) (complete func()) {
+		complete = w.simulator.Install(simbroker.HoldMarkers{Topic: "orders", Partitions: []int32{partition}})
+		p.add(orders, partition).end(kgo.TryCommit)
+		return complete
 	}
-	orders.partitions[0].producers = nil
+	a, b := w.producer("a2", time.Minute), w.producer("b1", time.Minute) // on broker 2
+	completeA, completeB := prepare(a, 1), prepare(b, 2)
+	var restore func()
 	refusing := func(api kmsg.Key, broker int32) func(int32, kmsg.Request) (kmsg.Response, error) {
 		return func(id int32, req kmsg.Request) (kmsg.Response, error) {
 			if id == broker && req.Key() == api.Int16() {
@@ -692,15 +669,26 @@ func TestCensus(t *testing.T) {
 		requested string
 	}{
 		{"the first", func() {}, "1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit a, 1 PrepareCommit b [{2 0s}]", "1 DescribeTransactions, " + all},
-		{"one completes, and another has started again", func() { w.transactions[1].state = "CompleteCommit"; w.transactions[3].start += 9 },
+		{"one completes, and another has started again", func() {
+			completeA()
+			completeB()
+			w.simulator.Advance(9 * time.Millisecond)
+			prepare(b, 2)
+		},
 			"1 CompleteCommit a, 1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit b [{2 0s}]", all},
 		{"one completes for long", func() {}, "1 CompleteCommit a, 1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit b [{2 1m0s}]", all},
-		{"a coordinator has not learned of its election", func() { w.unaware = map[int32]bool{3: true} }, "unknown [{2 2m0s}]", all},
-		{"a coordinator loads", func() { w.unaware, w.coordinators = nil, map[int32]int16{2: 14} }, "unknown []", all},
-		{"it has loaded", func() { w.coordinators = nil }, "1 CompleteCommit a, 1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit b [{2 4m0s}]", all},
+		{"a coordinator has not learned of its election", func() { restore = w.unaware(3) }, "unknown [{2 2m0s}]", all},
+		{"a coordinator loads", func() {
+			restore()
+			restore = w.failCoordinator(2, simkafka.ErrCoordinatorLoadInProgress)
+		}, "unknown []", all},
+		{"it has loaded", func() { restore() }, "1 CompleteCommit a, 1 CompleteCommit b, 1 Ongoing a, 1 PrepareCommit b [{2 4m0s}]", all},
 		{"a broker does not list", func() { w.before = refusing(kmsg.ListTransactions, 1) }, "unknown [{2 5m0s}]", all},
 		{"a broker does not describe", func() { w.before = refusing(kmsg.DescribeTransactions, 1) }, "unknown [{2 6m0s}]", all},
-		{"ids are hidden", func() { w.before, w.hidesIDs = nil, true }, "unknown []", all},
+		{"ids are hidden", func() {
+			w.before = nil
+			w.hide(onIDs, "*")
+		}, "unknown []", all},
 		{"hidden ids are not listed again", func() {}, "unknown []", "1 DescribeTransactions"},
 	} {
 		step.do()
@@ -728,8 +716,8 @@ func TestCensus(t *testing.T) {
 // An ownerless verdict costs at most four requests per broker, plus one for the
 // ACLs.
 func TestRequestsOfAnOwnerlessVerdict(t *testing.T) {
-	w, _ := pinned(t, Options{})
-	w.transactions = nil
+	w, x := pinned(t, Options{})
+	x.forget()
 	w.sweep()
 	v := w.sweep()
 	if got, want := w.lookUps(), "1 DescribeProducers, 1 ListTransactions, 2 ListTransactions, 3 ListTransactions, 1 DescribeACLs, "+
@@ -739,7 +727,7 @@ func TestRequestsOfAnOwnerlessVerdict(t *testing.T) {
 	if got, want := blocker(v, "orders", 0), "ownerless none"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	w.topics[0].partitions[0].lso = 5 // it is pinned itself, by a marker
+	w.stateTopic().reportOffset(0, 0, lastStable) // it is pinned itself, by a marker
 	if got, want := blocker(w.sweep(), "orders", 0), "ownerless none"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
@@ -748,10 +736,10 @@ func TestRequestsOfAnOwnerlessVerdict(t *testing.T) {
 // A coordinator elected between two lookups may still have been loading when
 // the second one listed its transactions.
 func TestEvidenceNeedsOneLeaderEpoch(t *testing.T) {
-	w, _ := pinned(t, Options{})
-	w.transactions = nil
+	w, x := pinned(t, Options{})
+	x.forget()
 	w.sweep()
-	w.topics[0].partitions[2].epoch++
+	w.stateTopic().reelect(1)
 	if got, want := blocker(w.sweep(), "orders", 0), "unknown not_yet_confirmed"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
@@ -764,18 +752,17 @@ func TestEvidenceNeedsOneLeaderEpoch(t *testing.T) {
 // have responded to the previous one.
 func TestLookUpStepsNeverOverlap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(3)
-		f.stateTopic()
-		orders := f.calm("orders", 3)
-		for i, p := range orders.partitions {
-			p.lso = 5
-			f.transaction(fmt.Sprint("x", i), int32((i+1)%3+1), int64(i), orders, int32(i), time.Now().UnixMilli())
+		sim := newCluster(t, 3)
+		sim.stateTopic()
+		orders := sim.calm("orders", 3)
+		for i := range int32(3) {
+			sim.transaction(fmt.Sprint("x", i), orders, i)
 		}
 		steps := []string{"log end offset", "DescribeProducers", "ListTransactions", "DescribeTransactions", "last stable offset"}
 		var mu sync.Mutex
 		begun, ended := make(map[string]time.Time), make(map[string]time.Time)
-		f.latency = time.Millisecond
-		f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+		sim.latency = time.Millisecond
+		sim.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 			name := callName(req)
 			mu.Lock()
 			defer mu.Unlock()
@@ -788,13 +775,13 @@ func TestLookUpStepsNeverOverlap(t *testing.T) {
 			ended[name] = time.Now()
 			return nil, nil
 		}
-		v := lag.NewTracker(10 * time.Second).Observe(NewSweeper(f, Options{}).Sweep(t.Context()))
+		v := lag.NewTracker(10 * time.Second).Observe(NewSweeper(sim, Options{}).Sweep(t.Context()))
 		for i := 1; i < len(steps); i++ {
 			if begun[steps[i]].Before(ended[steps[i-1]]) {
 				t.Errorf("%s began %v before %s ended", steps[i], ended[steps[i-1]].Sub(begun[steps[i]]), steps[i-1])
 			}
 		}
-		for i := range orders.partitions {
+		for i := range orders.leaders {
 			if got, want := blocker(v, "orders", i), fmt.Sprint("ongoing none x", i); got != want {
 				t.Errorf("orders-%d: %s, want %s", i, got, want)
 			}
@@ -809,18 +796,16 @@ func TestLookUpStepsNeverOverlap(t *testing.T) {
 // timeout, and is suspended like any hanging broker.
 func TestBrokerHangsInALookUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake(3)
-		f.stateTopic()
-		orders := f.calm("orders", 3)
-		for i := range 2 {
-			orders.partitions[i].lso = 5
-			f.transaction(fmt.Sprint("x", i), 3, int64(i), orders, int32(i), time.Now().UnixMilli())
-		}
-		s := NewSweeper(f, Options{})
+		sim := newCluster(t, 3)
+		sim.stateTopic()
+		orders := sim.calm("orders", 3)
+		sim.transaction("y", orders, 0)
+		sim.transaction("x1", orders, 1) // broker 3 coordinates both
+		s := NewSweeper(sim, Options{})
 		tracker := lag.NewTracker(10 * time.Second)
-		f.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
+		sim.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 			if broker == 1 && callName(req) == logEnd.String() {
-				f.set(func() { f.hung[1] = true }) // from the next request on
+				sim.set(func() { sim.hung[1] = true }) // from the next request on
 			}
 			return nil, nil
 		}
@@ -846,7 +831,7 @@ func TestBrokerHangsInALookUp(t *testing.T) {
 // resetBrokers ends every suspension and backoff.
 func (w *watch) resetBrokers() {
 	_, policy := w.sweeper.options.resolve()
-	w.sweeper.brokers = broker.NewPool(w.fake, policy)
+	w.sweeper.brokers = broker.NewPool(w.cluster, policy)
 }
 
 // showMisses renders errors with their details.

@@ -3,9 +3,9 @@ package collector
 import (
 	"context"
 	"encoding/binary"
+	"fmt"
 	"io"
 	"net"
-	"net/netip"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -14,16 +14,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 )
 
-// wired connects the real client to fakes through in-memory pipes, so that connection
+// wired connects the real client to clusters through in-memory pipes, so that connection
 // handling can be tested on the simulated clock of testing/synctest. Like a broker, it
 // serves each connection in order.
 type wired struct {
 	mu     sync.Mutex
-	routes map[int32]*fake // by broker; 0 is the bootstrap address, which leads to broker 1
+	routes map[int32]*cluster // by broker; 0 is the bootstrap address, which leads to broker 1
 	conns  map[int32][]net.Conn
 
 	dialTime    time.Duration // for TCP, TLS and SASL together
@@ -33,11 +31,11 @@ type wired struct {
 	early       atomic.Int32  // requests that ignored a throttle time
 }
 
-// client returns a client of f.
-func (w *wired) client(t *testing.T, f *fake, options ...kgo.Opt) *Kafka {
-	w.routes, w.conns = map[int32]*fake{0: f}, map[int32][]net.Conn{}
-	for _, id := range f.brokers {
-		w.routes[id] = f
+// client returns a client of sim.
+func (w *wired) client(t *testing.T, sim *cluster, options ...kgo.Opt) *Kafka {
+	w.routes, w.conns = map[int32]*cluster{0: sim}, map[int32][]net.Conn{}
+	for _, id := range sim.brokers {
+		w.routes[id] = sim
 	}
 	dial := func(ctx context.Context, _, address string) (net.Conn, error) {
 		select {
@@ -45,7 +43,10 @@ func (w *wired) client(t *testing.T, f *fake, options ...kgo.Opt) *Kafka {
 			return nil, ctx.Err()
 		case <-time.After(w.dialTime):
 		}
-		id := int32(netip.MustParseAddrPort(address).Port() - 9000)
+		var id int32
+		if _, err := fmt.Sscanf(address, "broker-%d:9092", &id); err != nil {
+			return nil, err
+		}
 		near, far := net.Pipe()
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -53,7 +54,7 @@ func (w *wired) client(t *testing.T, f *fake, options ...kgo.Opt) *Kafka {
 		go w.serve(t.Context(), far, w.routes[id], max(id, 1))
 		return near, nil
 	}
-	k, err := NewKafka(append(options, kgo.SeedBrokers("127.0.0.1:9000"), kgo.Dialer(dial))...)
+	k, err := NewKafka(append(options, kgo.SeedBrokers("broker-0:9092"), kgo.Dialer(dial))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,11 +65,11 @@ func (w *wired) client(t *testing.T, f *fake, options ...kgo.Opt) *Kafka {
 	return k
 }
 
-// route sends new connections for an address to f, and optionally closes the old ones.
-func (w *wired) route(id int32, f *fake, disconnect bool) {
+// route sends new connections for an address to sim, and optionally closes the old ones.
+func (w *wired) route(id int32, sim *cluster, disconnect bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.routes[id] = f
+	w.routes[id] = sim
 	for _, conn := range w.conns[id] {
 		if disconnect {
 			conn.Close()
@@ -76,7 +77,7 @@ func (w *wired) route(id int32, f *fake, disconnect bool) {
 	}
 }
 
-func (w *wired) serve(ctx context.Context, conn net.Conn, f *fake, id int32) {
+func (w *wired) serve(ctx context.Context, conn net.Conn, sim *cluster, id int32) {
 	defer conn.Close()
 	for last, muted := time.Now(), time.Now(); ; last = time.Now() {
 		var size uint32
@@ -101,16 +102,11 @@ func (w *wired) serve(ctx context.Context, conn net.Conn, f *fake, id int32) {
 		if req.ReadFrom(frame.Src) != nil {
 			return
 		}
-		resp, err := f.Request(ctx, id, req)
+		resp, err := sim.Request(ctx, id, req)
 		if err != nil {
 			return
 		}
-		if versions, ok := resp.(*kmsg.ApiVersionsResponse); ok {
-			_, highest := kafka.VersionLimits()
-			highest.EachMaxKeyVersion(func(key, version int16) {
-				versions.ApiKeys = append(versions.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: key, MaxVersion: version})
-			})
-		} else {
+		if req.Key() != kmsg.ApiVersions.Int16() {
 			resp.(kmsg.SetThrottleResponse).SetThrottle(int32(w.throttle.Milliseconds()))
 			muted, out = time.Now().Add(w.throttle), append(out, 0) // all other responses are flexible
 		}
