@@ -26,7 +26,8 @@ type growth struct {
 
 // observe applies a sweep, and reports whether the lag implies a record.
 func (a *arrivals) observe(g growth) bool {
-	if g.position > 0 && g.position == g.highWatermark {
+	// The end of an open transaction does not count, because its marker is still to come.
+	if g.position > 0 && g.position == g.highWatermark && g.lastStable == g.highWatermark {
 		*a = arrivals{wasAtEnd: true, reachesEnd: true}
 	}
 	if g.before > 0 && g.lastStable > max(g.before, g.position) {
