@@ -23,7 +23,7 @@ var MayBeStopped = &Kind{
 }
 
 func findMayBeStopped(s *evaluation) {
-	replaced := make(map[Subject]bool) // by family and topic
+	ticketed := make(deployments)
 	for _, h := range s.history.Subjects {
 		g := h.GroupView
 		if !h.HasStopped() || h.TopicView.Left || g.Duty == lag.DutyNone || g.Duty == lag.DutyLapsed || s.pagesFirst(h) {
@@ -37,12 +37,8 @@ func findMayBeStopped(s *evaluation) {
 		if g.Duty == lag.DutyUnknown && Dormant(g) && !s.mayBeExpected(h) {
 			continue
 		}
-		if g.Duty == lag.DutyReplaced {
-			family := Subject{Group: lag.Family(g.Name), Topic: h.Topic}
-			if replaced[family] {
-				continue // one ticket stands for a deployment
-			}
-			replaced[family] = true
+		if g.Duty == lag.DutyReplaced && !ticketed.add(h) {
+			continue
 		}
 		c := ofRows(h, waiting)
 		c.For, c.DueAfter = wait-s.policy.StillAfter, s.doubtAfter(h)-s.policy.StillAfter
@@ -54,6 +50,24 @@ func findMayBeStopped(s *evaluation) {
 		c.hint(s.doubt(h, waiting))
 		s.put(c)
 	}
+}
+
+// rollout is the time within which one deployment replaces its groups. A group that leaves later may
+// have failed, and needs its own ticket.
+const rollout = 10 * time.Minute
+
+// deployments holds how long ago each one replaced a group, by family and topic. One ticket stands for
+// all groups of a deployment.
+type deployments map[Subject][]time.Duration
+
+// add records the deployment that replaced a group, and reports whether it is a new one.
+func (d deployments) add(h *history.Subject) bool {
+	family, left := Subject{Group: lag.Family(h.Group), Topic: h.Topic}, h.GroupView.EmptyFor
+	if slices.ContainsFunc(d[family], func(other time.Duration) bool { return (left - other).Abs() < rollout }) {
+		return false
+	}
+	d[family] = append(d[family], left)
+	return true
 }
 
 // pagesFirst reports whether a subject's page is due, or will be no later than a ticket.
