@@ -307,6 +307,8 @@ func (r *reporter) selects(a *alert.Alert) bool {
 	case r.ofProducers():
 		ofID := a.Transaction != nil && slices.Contains(r.TransactionalIDs, a.Transaction.TransactionalID)
 		return (ofID || slices.Contains(r.Applications, a.Application())) && (a.Topic == "" || selected(r.Topics, a.Topic))
+	case a.Kind.Level == condition.Application:
+		return r.writesSelectedTopic(a.Application())
 	case a.Topic == "" || !selected(r.Topics, a.Topic):
 		return false
 	case a.Kind.Level != condition.Partition:
@@ -314,6 +316,18 @@ func (r *reporter) selects(a *alert.Alert) bool {
 	}
 	partition, _ := strconv.ParseInt(a.Partition, 10, 32) // a condition wrote it
 	return len(r.Groups) == 0 || r.reads(a.Topic, int32(partition))
+}
+
+// writesSelectedTopic reports whether only topics are selected, and an application had the last open
+// transaction on one of their partitions. Between two timeouts, nothing else shows there.
+func (r *reporter) writesSelectedTopic(application string) bool {
+	if len(r.Groups) > 0 || r.ofProducers() {
+		return false
+	}
+	written := func(p lag.PartitionView) bool { return p.Application == application }
+	return slices.ContainsFunc(r.Topics, func(topic string) bool {
+		return r.topics[topic] != nil && slices.ContainsFunc(r.topics[topic].Partitions, written)
+	})
 }
 
 // firstDue returns the most urgent alert of the selection, if that is due.
@@ -365,7 +379,7 @@ func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
 	case c.Kind.Level == condition.Broker:
 		return !r.narrowed()
 	case c.Kind.Level == condition.Application:
-		return !r.narrowed() || slices.Contains(r.Applications, c.Application)
+		return !r.narrowed() || slices.Contains(r.Applications, c.Application) || r.writesSelectedTopic(c.Application)
 	case r.ofProducers():
 		return listed && c.Kind.OfTransaction
 	}
