@@ -26,16 +26,25 @@ func (g *GroupView) sum(lag func(*GroupTopicView) Optional[Count]) Optional[Coun
 }
 
 // LSOLagFor returns the maximum over all the group's partitions; see GroupTopicView.
-func (g *GroupView) LSOLagFor() Optional[time.Duration] { return g.oldest(lsoAge) }
+func (g *GroupView) LSOLagFor() Optional[time.Duration] {
+	return g.oldest(lsoAge, func(t *GroupTopicView) Optional[time.Duration] { return t.LSOLagFor })
+}
 
 // HWMLagFor is like LSOLagFor, up to the high watermark.
-func (g *GroupView) HWMLagFor() Optional[time.Duration] { return g.oldest(hwmAge) }
+func (g *GroupView) HWMLagFor() Optional[time.Duration] {
+	return g.oldest(hwmAge, func(t *GroupTopicView) Optional[time.Duration] { return t.HWMLagFor })
+}
 
-// oldest is the greatest age over the group's partitions; see maxAge.
-func (g *GroupView) oldest(age rowAge) Optional[time.Duration] {
+// oldest is the greatest age over the group's partitions; see maxAge. It visits only the partitions of
+// topics whose own maximum is unknown.
+func (g *GroupView) oldest(age rowAge, ofTopic func(*GroupTopicView) Optional[time.Duration]) Optional[time.Duration] {
 	var o oldest
 	for i := range g.Topics {
-		o.add(g.Topics[i].Partitions, age)
+		if greatest, known := ofTopic(&g.Topics[i]).Get(); known {
+			o.greatest = Known(max(o.greatest.value, greatest))
+		} else {
+			o.add(g.Topics[i].Partitions, age)
+		}
 	}
 	return o.age()
 }

@@ -30,11 +30,14 @@ var alertSources = []source{
 		Meaning: "Age of the problem behind an alert. The label due is the exporter's verdict, and the labels hold the alert's text. Labels that do not apply are empty.",
 		Sparse:  "while an alert is due, or can become due",
 	}, func(o *objects, add emit) {
+		var values []string
 		for _, a := range o.alerts {
-			subject := []string{a.Name, a.Severity(), a.Group, a.Topic, a.Partition, a.Broker, a.Objective, a.Application()}
-			verdict := []string{strconv.FormatBool(a.State == alert.Due), ifTrue(a.Configured), shardLabel(o.shard)}
-			text := []string{a.Title, a.NextStep(), a.Detail}
-			add(a.For.Seconds(), slices.Concat(joinedBy(a), subject, verdict, text, transactionOf(a))...)
+			values = append(values[:0], joinedBy(a)...)
+			values = append(values, a.Name, a.Severity(), a.Group, a.Topic, a.Partition, a.Broker, a.Objective, a.Application())
+			values = append(values, strconv.FormatBool(a.State == alert.Due), ifTrue(a.Configured), shardLabel(o.shard))
+			values = append(values, a.Title, a.NextStep(), a.Detail)
+			values = append(values, transactionOf(a)...)
+			add(a.For.Seconds(), values...)
 		}
 	}, slices.Concat(joinLabels, subjectLabels, verdictLabels, textLabels, transactionLabels)...),
 

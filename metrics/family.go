@@ -49,6 +49,7 @@ func declare[T any](m Metric, base, extra []string, pick func(*objects) []labell
 // declareSeq is declare for objects that are not stored in a list.
 func declareSeq[T any](m Metric, base, extra []string, pick func(*objects) iter.Seq[labelled[T]], samples func(T, emit)) source {
 	m.Labels, m.Cluster = slices.Concat(base, extra), true
+	rank := ranks(extra)
 	return source{Metric: m, each: func(o *objects, yield func([]*label, float64)) {
 		var labels, extended []*label
 		// Consecutive samples share most values, and a new label allocates.
@@ -62,12 +63,11 @@ func declareSeq[T any](m Metric, base, extra []string, pick func(*objects) iter.
 				return
 			}
 			for i, v := range values {
-				if pairs[i] == nil || v != previous[i] {
-					previous[i], pairs[i] = v, o.pair(extra[i], v)
+				if at := rank[i]; pairs[at] == nil || v != previous[at] {
+					previous[at], pairs[at] = v, o.pair(extra[i], v)
 				}
 			}
-			extended = append(append(extended[:0], labels...), pairs...)
-			sortPairs(extended)
+			extended = mergePairs(extended[:0], labels, pairs)
 			yield(extended, value)
 		}
 		for l := range pick(o) {
@@ -75,6 +75,27 @@ func declareSeq[T any](m Metric, base, extra []string, pick func(*objects) iter.
 			samples(l.object, add)
 		}
 	}}
+}
+
+// ranks returns the index that each name has in sorted order.
+func ranks(names []string) []int {
+	sorted, rank := slices.Sorted(slices.Values(names)), make([]int, len(names))
+	for i, name := range names {
+		rank[i] = slices.Index(sorted, name)
+	}
+	return rank
+}
+
+// mergePairs appends two sorted lists of labels in sorted order.
+func mergePairs(merged, a, b []*label) []*label {
+	for len(a) > 0 && len(b) > 0 {
+		if b[0].name < a[0].name {
+			a, b = b, a
+		}
+		merged = append(merged, a[0])
+		a = a[1:]
+	}
+	return append(append(merged, a...), b...)
 }
 
 func sortPairs(pairs []*label) {

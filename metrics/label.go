@@ -3,7 +3,6 @@ package metrics
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 )
@@ -17,10 +16,14 @@ const MaxLabelBytes = 511
 // Deprecated: use MaxLabelBytes, which is the limit.
 const MaxLabelValue = 1024
 
-// alteredSuffix ends every altered value: "~" and 128 bits of a hash.
-var alteredSuffix = regexp.MustCompile(`~[0-9a-f]{32}$`)
-
+// alteredSuffixLength is the length of what ends every altered value: "~" and 128 bits of a hash.
 const alteredSuffixLength = 33
+
+// looksAltered reports whether a name has such a suffix.
+func looksAltered(name string) bool {
+	at := len(name) - alteredSuffixLength
+	return at >= 0 && name[at] == '~' && strings.Trim(name[at+1:], "0123456789abcdef") == ""
+}
 
 // LabelValue returns the label value for a Kafka name, and whether it had to be
 // altered. Valid UTF-8 of up to MaxLabelBytes is unchanged. In any other
@@ -30,10 +33,7 @@ const alteredSuffixLength = 33
 // Different names get different values. A name that already ends like an altered value
 // is therefore altered too.
 func LabelValue(name string) (value string, altered bool) {
-	if len(name) < alteredSuffixLength && utf8.ValidString(name) {
-		return name, false // the common case
-	}
-	if len(name) <= MaxLabelBytes && utf8.ValidString(name) && !alteredSuffix.MatchString(name) {
+	if len(name) <= MaxLabelBytes && utf8.ValidString(name) && !looksAltered(name) {
 		return name, false
 	}
 	shown := strings.ToValidUTF8(name, "\uFFFD")

@@ -148,13 +148,13 @@ func (o *objects) addGroup(g *lag.GroupView, compact bool) {
 		}
 	}
 	for i, p := range g.Pending {
-		ascending("pending commits", g.Pending, i, func(p *lag.PendingCommit) string { return sortKey(p.Topic, p.Partition) })
+		ascendingPartitions("pending commits", g.Pending, i, func(p *lag.PendingCommit) (string, int32) { return p.Topic, p.Partition })
 		if !compact || o.commitInTrouble(g.Name, p) {
 			o.pending = append(o.pending, labelled[*lag.PendingCommit]{&g.Pending[i], o.labels(group, o.partition(p.Partition), o.pair("topic", p.Topic))})
 		}
 	}
 	for i, p := range g.Shares {
-		ascending("share partitions", g.Shares, i, func(p *lag.ShareView) string { return sortKey(p.Topic, p.Partition) })
+		ascendingPartitions("share partitions", g.Shares, i, func(p *lag.ShareView) (string, int32) { return p.Topic, p.Partition })
 		o.shares = append(o.shares, labelled[*lag.ShareView]{&g.Shares[i], o.labels(group, o.partition(p.Partition), o.pair("topic", p.Topic))})
 	}
 }
@@ -210,16 +210,22 @@ func (o *objects) partition(n int32) *label {
 	return l
 }
 
-// sortKey orders partitions by topic and number.
-func sortKey(topic string, partition int32) string {
-	return fmt.Sprintf("%s\x00%010d", topic, partition)
-}
-
 // ascending panics unless the key of list[i] is above that of list[i-1]. A duplicate
 // object would produce a duplicate series, and Prometheus rejects such a scrape.
 func ascending[T any, K int32 | lag.BrokerID | string](what string, list []T, i int, key func(*T) K) {
 	if i > 0 && key(&list[i-1]) >= key(&list[i]) {
 		panic(fmt.Sprintf("metrics: %s of a view are not in order: %v before %v", what, key(&list[i-1]), key(&list[i])))
+	}
+}
+
+// ascendingPartitions is ascending for a list that is ordered by topic and partition.
+func ascendingPartitions[T any](what string, list []T, i int, key func(*T) (topic string, partition int32)) {
+	if i == 0 {
+		return
+	}
+	topicBefore, numberBefore := key(&list[i-1])
+	if topic, number := key(&list[i]); topicBefore > topic || topicBefore == topic && numberBefore >= number {
+		panic(fmt.Sprintf("metrics: %s of a view are not in order: %s-%d before %s-%d", what, topicBefore, numberBefore, topic, number))
 	}
 }
 
