@@ -4,17 +4,23 @@ package quote
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 )
 
-var plainName = regexp.MustCompile(`^[A-Za-z0-9_.:/=+,@-]+$`)
+// plain reports whether a name needs no quotes in a sentence or a shell.
+func plain(name string) bool {
+	special := func(r rune) bool {
+		alphanumeric := 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9'
+		return !alphanumeric && !strings.ContainsRune("_.:/=+,@-", r)
+	}
+	return name != "" && !strings.ContainsFunc(name, special)
+}
 
 // Name quotes a name if it has special characters.
 func Name(s string) string {
-	if plainName.MatchString(s) {
+	if plain(s) {
 		return s
 	}
 	return strconv.Quote(s)
@@ -24,7 +30,7 @@ func Name(s string) string {
 // $'…' quoting (POSIX.1-2024, bash, zsh).
 func Shell(s string) string {
 	switch {
-	case plainName.MatchString(s):
+	case plain(s):
 		return s
 	case Printable(s) == s:
 		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
@@ -66,6 +72,9 @@ func prints(r rune, size int) bool {
 
 // Printable escapes the non-printing characters of untrusted text.
 func Printable(s string) string {
+	if plain(s) {
+		return s
+	}
 	var b strings.Builder
 	for i := 0; i < len(s); {
 		r, size := utf8.DecodeRuneInString(s[i:])

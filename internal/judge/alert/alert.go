@@ -83,7 +83,9 @@ type Text struct {
 }
 
 // NextStep returns the step with its command.
-func (t Text) NextStep() string { return t.Step + " Run: " + t.Command }
+func (t Text) NextStep() string { return t.Step + beforeCommand + t.Command }
+
+const beforeCommand = " Run: "
 
 // Transaction is the transaction behind an alert.
 type Transaction struct {

@@ -74,16 +74,12 @@ func observesGroup(view *lag.View, a *Alert) bool {
 
 // partitionOf returns the partition of a subject, or nil.
 func partitionOf(view *lag.View, s condition.Subject) *lag.PartitionView {
-	number, err := strconv.Atoi(s.Partition)
+	number, err := strconv.ParseInt(s.Partition, 10, 32)
 	t := history.Topic(view, s.Topic)
 	if err != nil || t == nil {
 		return nil
 	}
-	i, found := slices.BinarySearchFunc(t.Partitions, number, func(p lag.PartitionView, number int) int { return int(p.Number) - number })
-	if !found {
-		return nil
-	}
-	return &t.Partitions[i]
+	return history.Partition(t, int32(number))
 }
 
 // groupOf returns a group of a view, or nil.

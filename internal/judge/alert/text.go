@@ -38,15 +38,18 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		t.Detail = sentences("Its objective is "+strconv.Quote(c.Objective)+".", t.Detail)
 	}
 	t.Detail = sentences(t.Detail, w.began(a))
-	if len(t.NextStep()) > MaxNextStep {
+	if !t.fits() {
 		t.Command = w.diagnose(condition.Subject{})
 	}
-	if len(t.NextStep()) > MaxNextStep {
+	if !t.fits() {
 		t.Detail = sentences(t.Step, t.Detail)
 		t.Step = "Read the detail of this alert."
 	}
 	return t
 }
+
+// fits reports whether NextStep is within MaxNextStep.
+func (t *Text) fits() bool { return len(t.Step)+len(beforeCommand)+len(t.Command) <= MaxNextStep }
 
 // began says when a problem began. One that the exporter found at its start may be older.
 func (w *writer) began(a *Alert) string {

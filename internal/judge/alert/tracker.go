@@ -52,12 +52,12 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 		return t.set
 	}
 	w := newWriter(view, conditions, &t.options)
-	chosen := candidates(conditions)
+	chosen, present := candidates(conditions)
 	alerts := make([]Alert, 0, len(chosen))
 	for _, c := range chosen {
 		alerts = append(alerts, t.alertOf(w, c))
 	}
-	alerts = append(alerts, t.without(alerts, view)...)
+	alerts = append(alerts, t.without(present, view)...)
 	supersede(alerts, t.wasDue)
 	alerts = slices.DeleteFunc(alerts, func(a Alert) bool { return a.State == incomplete })
 	sortByUrgency(alerts)
@@ -75,9 +75,9 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 }
 
 // candidates returns the conditions that can lead to an alert. Of several with one alert, it
-// returns the one that is due first.
-func candidates(conditions *condition.Set) (chosen []*condition.Condition) {
-	index := make(map[Key]int)
+// returns the one that is due first. index has the position of each.
+func candidates(conditions *condition.Set) (chosen []*condition.Condition, index map[Key]int) {
+	index = make(map[Key]int)
 	for i := range conditions.All {
 		c := &conditions.All[i]
 		if !canAlert(c) {
@@ -91,7 +91,7 @@ func candidates(conditions *condition.Set) (chosen []*condition.Condition) {
 			chosen[at] = c
 		}
 	}
-	return chosen
+	return chosen, index
 }
 
 func keyOf(c *condition.Condition) Key { return Key{c.Kind.Alert, c.Subject} }
@@ -113,10 +113,10 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 	a := Alert{
 		Key: keyOf(c), Kind: c.Kind, Since: w.view.Ended.Add(-c.For), For: c.For, DueAfter: c.DueAfter,
 		Episode: episodeOf(c), Unlearned: c.Unlearned, Objective: c.Objective, Configured: c.Configured,
-		Transaction: w.transaction(c), seen: w.view.Ended,
+		Transaction: w.transaction(c), seen: w.view.Ended, partitions: make([]int32, len(c.Rows)),
 	}
-	for _, row := range c.Rows {
-		a.partitions = append(a.partitions, row.Partition)
+	for i, row := range c.Rows {
+		a.partitions[i] = row.Partition
 	}
 	if before := t.previous[a.Key]; before != nil && before.continuesAs(&a) {
 		t.resume(before, &a)
@@ -177,17 +177,13 @@ func (t *Tracker) awaitsOutcome(w *writer, c *condition.Condition) bool {
 
 // without returns what becomes of the previous alerts that have no condition any more. One that was
 // due stays so until the view shows its subject.
-func (t *Tracker) without(found []Alert, view *lag.View) (kept []Alert) {
+func (t *Tracker) without(present map[Key]int, view *lag.View) (kept []Alert) {
 	if t.set == nil {
 		return nil
 	}
-	present := make(map[Key]bool, len(found))
-	for i := range found {
-		present[found[i].Key] = true
-	}
 	for _, a := range t.set.All {
-		switch {
-		case present[a.Key]:
+		switch _, found := present[a.Key]; {
+		case found:
 			continue
 		case a.State == Due && !observes(view, &a):
 			a.For += view.Ended.Sub(t.view.Ended)

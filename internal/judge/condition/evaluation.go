@@ -83,7 +83,7 @@ func (s *evaluation) put(c Condition) *Condition {
 	c.Kind = s.kind
 	s.setDue(&c)
 	if c.Dormant && s.set.Retired[c.Group] {
-		return &c
+		return new(c) // a copy, so that no other condition is allocated
 	}
 	s.set.index[key{c.Kind, c.Subject}] = len(s.set.All)
 	s.set.All = append(s.set.All, c)

@@ -104,13 +104,14 @@ func longestIdle(waiting []*lag.GroupPartitionView) (longest time.Duration) {
 // that their application could have. It reads a changelog without committing offsets there.
 func (s *evaluation) hangingChangelogs() map[string]*Condition {
 	suspects := make(map[string]*Condition)
-	for _, c := range s.set.All {
+	for i := range s.set.All {
+		c := &s.set.All[i]
 		if c.Kind != Hanging && c.Kind != Ownerless || !strings.HasSuffix(c.Topic, "-changelog") {
 			continue
 		}
 		for end, r := range c.Topic {
 			if r == '-' {
-				suspects[c.Topic[:end]] = &c
+				suspects[c.Topic[:end]] = c
 			}
 		}
 	}

@@ -64,7 +64,9 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 		Limits: make(map[string]Limit), Provisional: make(map[Subject]time.Duration), Removals: slices.Clone(t.history.Removals),
 	}}
 	if t.set != nil {
-		s.set.All = slices.Grow(s.set.All, len(t.set.All)) // most conditions continue
+		const growth = 8 // most conditions continue, and an eighth more need no copy of the list
+		expected := len(t.set.All) + len(t.set.All)/growth
+		s.set.All, s.set.index = slices.Grow(s.set.All, expected), make(map[key]int, expected)
 	}
 	for i := range view.Groups {
 		if g := &view.Groups[i]; retired(g) {

@@ -68,8 +68,11 @@ func Topic(view *lag.View, name string) *lag.TopicView {
 }
 
 // Partition returns a partition of the subject's topic, or nil.
-func (s *Subject) Partition(number int32) *lag.PartitionView {
-	all := s.Log.Partitions
+func (s *Subject) Partition(number int32) *lag.PartitionView { return Partition(s.Log, number) }
+
+// Partition returns a partition of a topic, or nil.
+func Partition(topic *lag.TopicView, number int32) *lag.PartitionView {
+	all := topic.Partitions
 	if i := int(number); i >= 0 && i < len(all) && all[i].Number == number {
 		return &all[i]
 	}
