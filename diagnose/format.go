@@ -76,7 +76,6 @@ func plural(noun string) string {
 	return noun + "s"
 }
 
-// plainName matches names that need no quotes in a sentence or a shell.
 // The quoting of names in sentences and in commands.
 func name(s string) string             { return quote.Name(s) }
 func shell(s string) string            { return quote.Shell(s) }

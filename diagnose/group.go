@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -141,10 +142,14 @@ func (r *reporter) groups() {
 
 // addEntries adds one entry for each kind among the rows of a group on a topic.
 func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []lag.GroupPartitionView) {
+	log := r.topics[t.Topic]
+	if log == nil || len(rows) == 0 {
+		return
+	}
 	byKind, causes := make(map[Kind]*Group), r.causesOf(g, t)
 	for i := range rows {
 		row := &rows[i]
-		kind := r.kindOf(g, t, row, causes[row])
+		kind := r.kindOf(g, t, row, history.Partition(log, row.Partition))
 		healthy := kind == KindConsuming || kind == KindCaughtUp
 		if kind == "" || healthy && len(r.Groups) == 0 { // most rows, and never reported
 			continue
@@ -211,13 +216,11 @@ func (r *reporter) worthReporting(f *Group) bool {
 }
 
 // kindOf returns a row's state, or a remark that refines it; empty if unknown.
-func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.GroupPartitionView, cause *condition.Condition) Kind {
-	p := r.partition(t.Topic, row.Partition)
+func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView) Kind {
 	if row.State == "" || p == nil {
 		return ""
 	}
 	behind, _ := row.LSOLag.Get()
-	late, _ := r.lagFor(g.Name, t, row).Get()
 	switch state := row.State; {
 	case t.Left && (row.HasUnread || state == lag.StateInactive):
 		return KindUnassigned
@@ -230,12 +233,18 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 			return KindConsuming
 		}
 		return KindUndetermined
-	case state == lag.StateConsuming && late >= r.StillAfter+usualDelay(g, p):
+	case state == lag.StateConsuming && r.isSlow(g, t, row, p):
 		return KindSlow
 	case state == lag.StateCaughtUp && behind > 0 && !p.Below && !g.CommitsLastRecord:
 		return KindEndMarkers
 	}
 	return Kind(row.State)
+}
+
+// isSlow reports whether a group's next record is older than its usual delay explains.
+func (r *reporter) isSlow(g *lag.GroupView, t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView) bool {
+	late, _ := r.lagFor(g.Name, t, row).Get()
+	return late >= r.StillAfter+usualDelay(g, p)
 }
 
 // usualDelay is how long a record normally waits for its producer's commit and then

@@ -17,6 +17,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -276,10 +277,5 @@ func (r *reporter) partition(topic string, number int32) *lag.PartitionView {
 	if t == nil {
 		return nil
 	}
-	i, found := slices.BinarySearchFunc(t.Partitions, number,
-		func(p lag.PartitionView, number int32) int { return int(p.Number) - int(number) })
-	if !found {
-		return nil
-	}
-	return &t.Partitions[i]
+	return history.Partition(t, number)
 }

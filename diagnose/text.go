@@ -19,11 +19,17 @@ const (
 	maxPartitions = 10 // partitions per transaction
 )
 
-// JSON writes the report as one JSON document. The error is w's.
+// maxIndented is the number of findings up to which a person may read the JSON. Indenting takes
+// longer than building the report, and adds half to its size.
+const maxIndented = 500
+
+// JSON writes the report as one JSON document, indented unless it is very large. The error is w's.
 func (r *Report) JSON(w io.Writer) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
-	encoder.SetIndent("", "  ")
+	if len(r.Conditions)+len(r.Groups) <= maxIndented {
+		encoder.SetIndent("", "  ")
+	}
 	return encoder.Encode(r)
 }
 

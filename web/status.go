@@ -145,7 +145,10 @@ func (s *Status) serveReport(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, s.snapshot().NotReady, http.StatusServiceUnavailable)
 		return
 	}
-	render(w, "application/json", report.JSON)
+	w.Header().Set("Content-Type", "application/json")
+	if err := report.JSON(w); err != nil { // it writes all or nothing, so megabytes need no second buffer
+		http.Error(w, "failed to render the response", http.StatusInternalServerError)
+	}
 }
 
 // selectionOf returns the selection of a report, and whether the query has one.
