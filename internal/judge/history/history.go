@@ -1,5 +1,5 @@
-// Package history keeps one bounded history for each group on each topic. It holds observations
-// only: packages forecast and condition are functions of it, with no state of their own.
+// Package history keeps one bounded history for each group on each topic. It holds the group's
+// progress, and the skips and removals that show only between two views.
 //
 // A subject's history starts again if its topic is re-created, and a partition's if it leaves
 // the scope. The package is pure: it has no clock, goroutine or I/O.
@@ -46,9 +46,13 @@ type Subject struct {
 	now     Seconds // of the last view that had it
 	running bool    // the group was more than a test, which outlasts the view
 	// expected is that of the previous view, because the wait that a commit ends must not excuse it.
-	expected  lag.Expectation
-	positions []position // by partition number
-	stops     map[int32]Stops
+	expected lag.Expectation
+	readers  []reader // by partition number
+	stops    map[int32]Stops
+
+	previous   []lag.GroupPartitionView // the rows of the previous view
+	previousAt Seconds
+	missing    map[int32]lastKnown // the committed offsets that it lacked
 }
 
 // Stops is the latest series of stops on a partition since the group last caught up there. A stop

@@ -82,7 +82,7 @@ func TestReadingsAreBoundedAndEndWithTheTopic(t *testing.T) {
 func TestSubjectsAndRemovalsExpire(t *testing.T) {
 	var store Store
 	store.Observe(viewAt(0), time.Minute)
-	const removedIn, sweepsOfMemory = 2, int(memory / period)
+	const removedIn, sweepsOfMemory = 2, int(subjectRetention / period)
 	for sweep := 1; sweep <= removedIn+sweepsOfMemory+1; sweep++ {
 		view := viewAt(sweep)
 		view.Groups = nil

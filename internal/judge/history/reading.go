@@ -100,7 +100,7 @@ func (s *Subject) recordReading(jumped bool) {
 	}
 	present := &s.Readings[len(s.Readings)-1]
 	present.At = s.now
-	present.cells = grown(present.cells, len(s.positions))
+	present.cells = grown(present.cells, len(s.readers))
 	for i := range rows {
 		present.cells[rows[i].Partition] = cellOf(&rows[i])
 	}

@@ -35,25 +35,25 @@ func (s *Store) Rescope() {
 // recordRemovals forgets the committed offsets that a view has shown to be gone. They left the
 // scope if there is one, and were removed otherwise.
 func (s *Store) recordRemovals(view *lag.View, now Seconds) {
-	s.Removals = slices.DeleteFunc(s.Removals, func(r Removal) bool { return view.Ended.Sub(r.At) > memory })
+	s.Removals = slices.DeleteFunc(s.Removals, func(r Removal) bool { return view.Ended.Sub(r.At) > subjectRetention })
 	// It takes two sweeps. Deleting a topic deletes its offsets, and one sweep may see only that.
 	oneSweep := cadence.LateAfter(0, view.Period)
 	known := len(s.Removals)
 	for _, subject := range s.all {
 		var gone []Offset
-		for partition := range subject.positions {
-			p := &subject.positions[partition]
-			if p.read == 0 || (now-p.read).Duration() <= oneSweep || !subject.absent(view) {
+		for partition, last := range subject.missing {
+			if (now-last.listed).Duration() <= oneSweep || !subject.absent(view) {
 				continue
 			}
-			gone = append(gone, Offset{int32(partition), p.committed})
-			*p = position{}
-			delete(subject.stops, int32(partition))
+			gone = append(gone, Offset{partition, last.committed})
+			delete(subject.missing, partition)
+			delete(subject.stops, partition)
 		}
 		if len(gone) == 0 || view.Coverage.Scoped || !subject.running {
 			continue
 		}
 		if log := Topic(view, subject.Topic); log != nil && log.ID == subject.id {
+			slices.SortFunc(gone, func(a, b Offset) int { return cmp.Compare(a.Partition, b.Partition) })
 			s.Removals = append(s.Removals, Removal{subject.Key, view.Ended, gone})
 		}
 	}

@@ -54,19 +54,14 @@ const (
 // purgedTopic matches the topics whose records Kafka Streams deletes once it has committed them.
 var purgedTopic = regexp.MustCompile(`(?i)(-repartition|-subscription-(registration|response)(-\d+)?-topic)$`)
 
-// position is what the previous view showed of one committed offset, which a skip or a removal is
-// measured against. Package lag tracks its waits. There is one for each committed
-// offset of the cluster, so its size matters.
-type position struct {
-	committed lag.Offset
-	lost      uint32  // offsets between committed and the log start
-	empty     uint32  // offsets after committed that are known to hold no record
-	read      Seconds // when it was observed; 0 for never
-	waiting   Seconds // when it last changed or had nothing to read
-	rate      float32 // the recent peak of its progress, in offsets per second
-	record    bool    // a record was seen after committed
-	pace      pace
-	rewound   bool // in the last view
+// reader is how a group has been reading one partition, which tells a skip from an ordinary commit.
+// There is one for each committed offset of the cluster, so its size matters.
+type reader struct {
+	rate   float32 // the recent peak of its progress, in offsets per second
+	since  Seconds // the start of the next measurement of that rate
+	empty  uint32  // offsets after the committed one that are known to hold no record
+	record bool    // a record was seen after it
+	pace   pace
 }
 
 // pace is how a group was doing before deletion reached its committed offset.
@@ -81,27 +76,30 @@ const (
 // RecordDeleted reports whether the offsets below the log start that a group has not committed
 // may hold a record. A single one is usually the last transaction marker of an idle topic.
 func (s *Subject) RecordDeleted(row *lag.GroupPartitionView) bool {
-	return value(row.Lost) > 1 || s.positions[row.Partition].record
+	return value(row.Lost) > 1 || s.readers[row.Partition].record
 }
 
-// recordPositions applies the committed offsets of a view, and returns the skips that they reveal.
-func (s *Subject) recordPositions(view *lag.View) (skips []Skip) {
+// recordSkips applies the committed offsets of a view, and returns the skips that they reveal.
+func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 	rows, now := s.TopicView.Partitions, s.now
 	if len(rows) > 0 {
-		s.positions = grown(s.positions, int(rows[len(rows)-1].Partition)+1)
+		s.readers = grown(s.readers, int(rows[len(rows)-1].Partition)+1)
 	}
 	retention, cycle := view.Retention[s.Topic], s.Cycle()
 	for i := range rows {
 		row, log := &rows[i], s.Partition(rows[i].Partition)
-		p := &s.positions[row.Partition]
-		if log == nil || row.State == "" || !row.HWMLag.IsKnown() {
-			if p.read > 0 {
-				p.read = now // the offset still exists
-			}
+		if log == nil || !measured(row) {
 			continue
 		}
-		if p.read > 0 && value(row.Committed) > p.committed {
-			skips = append(skips, s.advance(view, row, value(log.LogStart), now)...)
+		p := &s.readers[row.Partition]
+		switch last, known := s.before(row.Partition); {
+		case !known:
+			*p = reader{since: now}
+		case value(row.Committed) > last.committed:
+			skips = append(skips, s.advance(view, row, last, value(log.LogStart))...)
+			*p = reader{since: now, rate: p.rate}
+		case value(row.Committed) < last.committed:
+			*p = reader{since: now, rate: p.rate}
 		}
 		p.observe(row, now, cadence.LateAfter(BehindAfter, cycle))
 	}
@@ -123,25 +121,17 @@ func (s *Subject) recordPositions(view *lag.View) (skips []Skip) {
 }
 
 // observe applies a row whose offsets are known. ordinary is the age that its rhythm explains.
-func (p *position) observe(row *lag.GroupPartitionView, now Seconds, ordinary time.Duration) {
-	switch committed := value(row.Committed); {
-	case p.read == 0:
-		*p = position{committed: committed, waiting: now}
-	case committed != p.committed:
-		*p = position{committed: committed, waiting: now, rate: p.rate, rewound: committed < p.committed}
-	default:
-		p.rewound = false
-	}
-	p.read, p.lost = now, saturated(value(row.Lost))
-	if !row.HasUnread && row.State != lag.StateBlocked && p.lost == 0 {
-		p.waiting = now
+func (p *reader) observe(row *lag.GroupPartitionView, now Seconds, ordinary time.Duration) {
+	lost := saturated(value(row.Lost))
+	if !row.HasUnread && row.State != lag.StateBlocked && lost == 0 {
+		p.since = now
 	}
 	switch {
-	case p.lost == 0:
+	case lost == 0:
 		p.empty, p.pace = row.Empty, keepingUp
 		p.record = p.record || row.RecordSeen || row.State == lag.StateBlocked || row.State == lag.StateStopped
 	case row.LostNoRecords:
-		p.empty = max(p.empty, p.lost)
+		p.empty = max(p.empty, lost)
 	}
 	switch {
 	case row.State == lag.StateStopped || row.State == lag.StateBlocked || row.State == lag.StateLost:
@@ -157,13 +147,13 @@ func (p *position) observe(row *lag.GroupPartitionView, now Seconds, ordinary ti
 // pass a committed offset although every record was read. A commit therefore skipped records
 // only if the group was stuck, or trailed and then jumped or was passed by more than one ordinary
 // commit.
-func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, logStart lag.Offset, now Seconds) (skips []Skip) {
-	p, committed, expected := &s.positions[row.Partition], value(row.Committed), s.expected
-	took := max(1, now-p.waiting).Duration()
+func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last lastKnown, logStart lag.Offset) (skips []Skip) {
+	p, committed, expected := &s.readers[row.Partition], value(row.Committed), s.expected
+	took := max(1, s.now-p.since).Duration()
 	ordinary := lag.Offset(float64(p.rate) * min(took, cadence.LateAfter(sampledSweeps*view.Period, expected.Usual)).Seconds())
-	from, overtaken := p.committed+lag.Offset(p.empty), p.lost > 0
+	from, overtaken := last.committed+lag.Offset(p.empty), last.lost > 0
 	if committed < logStart {
-		logStart = p.committed + lag.Offset(p.lost) // deletion has overtaken it again
+		logStart = last.committed + lag.Offset(last.lost) // deletion has overtaken it again
 	}
 	skip := func(cause Cause, from, to lag.Offset) []Skip {
 		return append(skips, Skip{view.Ended, s.Group, s.Topic, row.Partition, cause, from, to})
@@ -190,12 +180,12 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, logStart 
 		}
 		return skips
 	}
-	p.rate = max(rateDecay*p.rate, float32(float64(committed-p.committed)/took.Seconds()))
+	p.rate = max(rateDecay*p.rate, float32(float64(committed-last.committed)/took.Seconds()))
 	return nil
 }
 
 // mayHaveRead reports whether the group's speed, if it is known, suffices for some offsets.
-func (p *position) mayHaveRead(offsets lag.Offset, within time.Duration) bool {
+func (p *reader) mayHaveRead(offsets lag.Offset, within time.Duration) bool {
 	return p.rate == 0 || float64(offsets) <= cadence.Tolerance*float64(p.rate)*within.Seconds()
 }
 

@@ -7,9 +7,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// memory is how long a subject that the views no longer show is kept. It spans the outage of a
+// subjectRetention is how long a subject that the views no longer show is kept. It spans the outage of a
 // coordinator.
-const memory = time.Hour
+const subjectRetention = time.Hour
 
 // Store holds the histories of one cluster. The zero value is ready. It is not safe for
 // concurrent use.
@@ -41,17 +41,23 @@ func (s *Store) Observe(view *lag.View, stillAfter time.Duration) {
 		for t := range g.AllTopics {
 			subject := s.subject(view, g, t)
 			subject.now = now
-			skips := subject.recordPositions(view)
+			skips := subject.recordSkips(view)
 			subject.recordReading(len(skips) > 0)
 			for row := range t.AllPartitions {
 				subject.recordStop(row, stillAfter)
 			}
+			subject.replacePrevious(t.Partitions)
 			s.Subjects = append(s.Subjects, subject)
 			s.Skips = append(s.Skips, skips...)
 		}
 	}
+	for _, subject := range s.all {
+		if subject.TopicView == nil {
+			subject.replacePrevious(nil)
+		}
+	}
 	s.recordRemovals(view, now)
-	maps.DeleteFunc(s.all, func(_ Key, subject *Subject) bool { return (now - subject.now).Duration() > memory })
+	maps.DeleteFunc(s.all, func(_ Key, subject *Subject) bool { return (now - subject.now).Duration() > subjectRetention })
 }
 
 // subject returns the history of a group on a topic. A re-created topic keeps only the counters.
