@@ -3,6 +3,7 @@ package metrics
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,13 +44,15 @@ var alertSources = []source{
 
 	ofConditions(Metric{
 		Name: "kafka_alert_due_after_seconds", Unit: "seconds",
-		Meaning: "Value of kafka_alert_seconds from which this exporter finds the alert due.",
-		Sparse:  "for an alert that this exporter can make due",
+		Meaning: "Value of kafka_alert_seconds from which this exporter finds the alert due, or +Inf if it never does.",
+		Sparse:  "while an alert is due, or can become due",
 	}, func(o *objects, add emit) {
 		for _, a := range o.alerts {
+			dueAfter := math.Inf(1)
 			if a.DueAfter != condition.Never {
-				add(a.DueAfter.Seconds(), joinedBy(a)...)
+				dueAfter = a.DueAfter.Seconds()
 			}
+			add(dueAfter, joinedBy(a)...)
 		}
 	}, joinLabels...),
 
@@ -129,7 +132,7 @@ func (o *objects) setAlerts(decided *alert.Set) {
 	o.decided = decided
 	for i := range decided.All {
 		a := &decided.All[i]
-		if a.State != alert.Ended && (a.Kind.Level != condition.Partition || o.shard.Owns(a.Topic)) {
+		if a.Forwarded() && (a.Kind.Level != condition.Partition || o.shard.Owns(a.Topic)) {
 			o.alerts = append(o.alerts, a)
 		}
 	}

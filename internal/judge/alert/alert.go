@@ -68,6 +68,9 @@ type Alert struct {
 	seen, ended time.Time
 	// notBefore is the least DueAfter of an alert that was superseded.
 	notBefore time.Duration
+	// newerThanExporter means that it cannot have been due before this exporter started. Only the
+	// coordinator's time of a transaction proves that.
+	newerThanExporter bool
 }
 
 // Text is what an alert says. It changes only when a fact does, because every text is a series.
@@ -117,6 +120,12 @@ func (a *Alert) Application() string {
 		return a.Transaction.Application
 	}
 	return a.Subject.Application
+}
+
+// Forwarded reports whether the rules can use the alert. They need a superseded one only to continue
+// what an earlier exporter has raised.
+func (a *Alert) Forwarded() bool {
+	return a.State != Ended && !(a.State == Superseded && a.newerThanExporter)
 }
 
 // DueIn returns the time until a pending alert is due.

@@ -114,6 +114,7 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 		Key: keyOf(c), Kind: c.Kind, Since: w.view.Ended.Add(-c.For), For: c.For, DueAfter: c.DueAfter,
 		Episode: episodeOf(c), Unlearned: c.Unlearned, Objective: c.Objective, Configured: c.Configured,
 		Transaction: w.transaction(c), seen: w.view.Ended, partitions: make([]int32, len(c.Rows)),
+		newerThanExporter: c.Cause.Verdict == lag.OngoingTransaction && c.For-w.conditions.Observed < c.DueAfter,
 	}
 	for i, row := range c.Rows {
 		a.partitions[i] = row.Partition

@@ -175,6 +175,19 @@ func TestAStallPagesOnlyIfNothingMoreSpecificHas(t *testing.T) {
 	s.expect(t, "LSOStalled due, TransactionNearTimeout due")
 }
 
+func TestASupersededStallIsForwardedOnlyIfItMayBeFiring(t *testing.T) {
+	for ageAtStart, want := range map[time.Duration]bool{0: false, 9 * time.Minute: false, 10 * time.Minute: true} {
+		s := newScene()
+		s.open("sink", lag.OngoingTransaction, 15*time.Minute)
+		s.now += ageAtStart
+		s.run(14*time.Minute-ageAtStart, s.catchUp)
+		stall, deadline := s.find(condition.Stalled), s.find(condition.NearTimeout)
+		if stall.State != Superseded || stall.Forwarded() != want || !deadline.Forwarded() {
+			t.Errorf("%v old at the start: the stall is %s, forwarded %t; the deadline forwarded %t", ageAtStart, stall.State, stall.Forwarded(), deadline.Forwarded())
+		}
+	}
+}
+
 func TestAStallThatTurnsOutToHangTakesItsAdvice(t *testing.T) {
 	s := working()
 	s.open("import", lag.OngoingTransaction, time.Hour)

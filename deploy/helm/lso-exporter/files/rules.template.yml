@@ -10,17 +10,17 @@ groups:
           # A new exporter that finds the same episode within 15 minutes continues its predecessor's wait.
           min by(__cluster__,id,episode) (
             timestamp(kafka_alert_seconds) - kafka_alert_seconds
-            or last_over_time(lso_exporter:began{episode!=""}[15m]) and on(__cluster__,id,episode) kafka_alert_seconds
+            or last_over_time(lso_exporter:began{episode!=""}[15m]) and on(__cluster__,id,episode) kafka_alert_due_after_seconds{episode!=""}
           )
       - record: lso_exporter:overdue
         expr: |
           # The seconds since each alert became due, as of its last scrape. They are negative while it is pending.
           max by(__cluster__,id) (
-            max by(__cluster__,id,episode) (timestamp(kafka_alert_seconds))
+            max by(__cluster__,id,episode) (timestamp(kafka_alert_due_after_seconds))
             - on(__cluster__,id,episode) min by(__cluster__,id,episode) (lso_exporter:began)
             - on(__cluster__,id,episode) min by(__cluster__,id,episode) (
               # An exporter sets the label subject while it has not learned the group or application.
-              group by(__cluster__,id,episode,subject) (kafka_alert_seconds{subject!=""})
+              group by(__cluster__,id,episode,subject) (kafka_alert_due_after_seconds{subject!=""})
                 * on(__cluster__,subject) group_left() max by(__cluster__,subject) (lso_exporter:limit)
               or on(__cluster__,id,episode,subject) kafka_alert_due_after_seconds
             )
@@ -33,8 +33,8 @@ groups:
             label_join(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")
             or label_join(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic=""}, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective", "application")
             # An alert that fired just before these rules were loaded counts too, as in an upgrade.
-            or on(__cluster__,id) label_join(last_over_time(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}[10m]), "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")
-              unless on() lso_exporter:reading offset 10m
+            or on(__cluster__,id) label_join(last_over_time(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}[10m])
+              unless on() lso_exporter:reading offset 10m, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")
             or on(__cluster__,id) label_replace(
               group by(__cluster__,id,group,application,job,mass_stop) (
                 # A stop is part of a mass stop if 10 groups become due together, unless an older one still fires.
@@ -54,8 +54,9 @@ groups:
                 or on(__cluster__,id) kafka_alert_seconds{writes="true"}
                 or on(__cluster__,id) kafka_alert_seconds{partial="",job=~"(.+)/.+-lso-exporter"}
                 or on(__cluster__,id) kafka_alert_seconds{partial=""}
-                or on(__cluster__,id) kafka_alert_seconds
-                or on(__cluster__,id) lso_exporter:reported
+                or on(__cluster__,id) kafka_alert_seconds{partial="true"}
+                # An alert on a threshold that only the rules have lacks an exporter's verdict.
+                or on(__cluster__,id) lso_exporter:reported{due=""}
               ),
               "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
             )
@@ -66,7 +67,7 @@ groups:
           # A firing alert continues while an exporter has it at all, because a new one needs time to find it due.
           kafka_alert_seconds and on(__cluster__,id) lso_exporter:routing{alertstate="firing"}
             # A wait that a remembered limit shows to be a usual one does not count.
-            unless (kafka_alert_seconds and on(__cluster__,subject) lso_exporter:limit and on(__cluster__,id) lso_exporter:overdue < -300)
+            unless on(__cluster__,id,subject) (kafka_alert_due_after_seconds{subject!=""} and on(__cluster__,subject) lso_exporter:limit and on(__cluster__,id) lso_exporter:overdue < -300)
           # An alert begins on an exporter's verdict, or on what its predecessors knew.
           or (
             kafka_alert_seconds{due="true"} unless on(__cluster__,subject) lso_exporter:limit
@@ -77,7 +78,7 @@ groups:
           # One report of each alert, preferably a complete one, with its labels. The value is when it was last reported.
           topk by(__cluster__,id) (1, lso_exporter:routing)
             + on(__cluster__,id) group_right(application,namespace,mass_stop)
-            0 * topk by(__cluster__,id) (1, lso_exporter:reported{partial=""} or on(__cluster__,id) lso_exporter:reported)
+            0 * topk by(__cluster__,id) (1, lso_exporter:reported{partial=""} or on(__cluster__,id) lso_exporter:reported{partial="true"})
           # The last report stays for up to a day, until its absence shows that the problem has ended:
           or on(__cluster__,id) (
             lso_exporter:alert > time() - 86400
