@@ -49,10 +49,7 @@ type Subject struct {
 	expected lag.Expectation
 	readers  []reader // by partition number
 	stops    map[int32]Stops
-
-	previous   []lag.GroupPartitionView // the rows of the previous view
-	previousAt Seconds
-	missing    map[int32]lastKnown // the committed offsets that it lacked
+	previous previousView
 }
 
 // Stops is the latest series of stops on a partition since the group last caught up there. A stop
@@ -93,10 +90,4 @@ func usualTransaction(log *lag.TopicView) (longest time.Duration) {
 		longest = max(longest, value(log.Partitions[i].UsualTransaction))
 	}
 	return longest
-}
-
-// value returns a value that may be unknown, or its zero value.
-func value[T any](o lag.Optional[T]) T {
-	v, _ := o.Get()
-	return v
 }

@@ -3,18 +3,24 @@ package history
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Package lag tracks the committed offsets, so a skip or a removal is measured against its previous
-// view. An offset is copied only while the views lack it.
+// previousView is what a skip or a removal is measured against. Package lag tracks the committed
+// offsets, so one is copied only while the views lack it.
+type previousView struct {
+	rows    []lag.GroupPartitionView
+	ended   time.Time
+	missing map[int32]lastKnown // the committed offsets that it lacked
+}
 
 // lastKnown is a committed offset in the last view that had it together with its partition's offsets.
 type lastKnown struct {
 	committed lag.Offset
 	lost      lag.Count // offsets between committed and the log start
-	listed    Seconds   // when a view last showed that it exists
+	listed    time.Time // when a view last showed that it exists
 }
 
 // measured reports whether a row, which may be nil, has all its offsets.
@@ -34,42 +40,48 @@ func rowOf(rows []lag.GroupPartitionView, partition int32) *lag.GroupPartitionVi
 	return &rows[i]
 }
 
-// before returns a committed offset as it was last known before the present view.
-func (s *Subject) before(partition int32) (last lastKnown, known bool) {
-	if row := rowOf(s.previous, partition); measured(row) {
-		return lastKnown{value(row.Committed), value(row.Lost), s.previousAt}, true
+// offset returns a committed offset as it was last known before the present view.
+func (v *previousView) offset(partition int32) (last lastKnown, known bool) {
+	if row := rowOf(v.rows, partition); measured(row) {
+		return lastKnown{value(row.Committed), value(row.Lost), v.ended}, true
 	}
-	last, known = s.missing[partition]
+	last, known = v.missing[partition]
 	return last, known
 }
 
 // rewound reports whether a committed offset has decreased in the present view.
-func (s *Subject) rewound(row *lag.GroupPartitionView) bool {
-	last, known := s.before(row.Partition)
+func (v *previousView) rewound(row *lag.GroupPartitionView) bool {
+	last, known := v.offset(row.Partition)
 	return known && measured(row) && value(row.Committed) < last.committed
 }
 
-// replacePrevious makes the rows of the present view the previous ones, and copies the offsets that
+// replace makes the rows of the present view the previous ones, and copies the offsets that
 // they lack.
-func (s *Subject) replacePrevious(rows []lag.GroupPartitionView) {
-	for i := range s.previous {
-		if row := &s.previous[i]; measured(row) && !measured(rowOf(rows, row.Partition)) {
-			if s.missing == nil {
-				s.missing = make(map[int32]lastKnown)
+func (v *previousView) replace(rows []lag.GroupPartitionView, now time.Time) {
+	for i := range v.rows {
+		if row := &v.rows[i]; measured(row) && !measured(rowOf(rows, row.Partition)) {
+			if v.missing == nil {
+				v.missing = make(map[int32]lastKnown)
 			}
-			s.missing[row.Partition], _ = s.before(row.Partition)
+			v.missing[row.Partition], _ = v.offset(row.Partition)
 		}
 	}
-	for partition, last := range s.missing {
+	for partition, last := range v.missing {
 		if row := rowOf(rows, partition); measured(row) {
-			delete(s.missing, partition)
+			delete(v.missing, partition)
 		} else if row != nil {
-			last.listed = s.now
-			s.missing[partition] = last
+			last.listed = now
+			v.missing[partition] = last
 		}
 	}
-	if len(s.missing) == 0 {
-		s.missing = nil // a map keeps its size, and one failed sweep fills them all
+	if len(v.missing) == 0 {
+		v.missing = nil // a map keeps its size, and one failed sweep fills them all
 	}
-	s.previous, s.previousAt = rows, s.now
+	v.rows, v.ended = rows, now
+}
+
+// value returns a value that may be unknown, or its zero value.
+func value[T any](o lag.Optional[T]) T {
+	v, _ := o.Get()
+	return v
 }

@@ -34,19 +34,19 @@ func (s *Store) Rescope() {
 
 // recordRemovals forgets the committed offsets that a view has shown to be gone. They left the
 // scope if there is one, and were removed otherwise.
-func (s *Store) recordRemovals(view *lag.View, now Seconds) {
+func (s *Store) recordRemovals(view *lag.View) {
 	s.Removals = slices.DeleteFunc(s.Removals, func(r Removal) bool { return view.Ended.Sub(r.At) > subjectRetention })
 	// It takes two sweeps. Deleting a topic deletes its offsets, and one sweep may see only that.
 	oneSweep := cadence.LateAfter(0, view.Period)
 	known := len(s.Removals)
 	for _, subject := range s.all {
 		var gone []Offset
-		for partition, last := range subject.missing {
-			if (now-last.listed).Duration() <= oneSweep || !subject.absent(view) {
+		for partition, last := range subject.previous.missing {
+			if view.Ended.Sub(last.listed) <= oneSweep || !subject.absent(view) {
 				continue
 			}
 			gone = append(gone, Offset{partition, last.committed})
-			delete(subject.missing, partition)
+			delete(subject.previous.missing, partition)
 			delete(subject.stops, partition)
 		}
 		if len(gone) == 0 || view.Coverage.Scoped || !subject.running {

@@ -92,7 +92,7 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 			continue
 		}
 		p := &s.readers[row.Partition]
-		switch last, known := s.before(row.Partition); {
+		switch last, known := s.previous.offset(row.Partition); {
 		case !known:
 			*p = reader{since: now}
 		case value(row.Committed) > last.committed:

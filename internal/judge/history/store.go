@@ -46,17 +46,17 @@ func (s *Store) Observe(view *lag.View, stillAfter time.Duration) {
 			for row := range t.AllPartitions {
 				subject.recordStop(row, stillAfter)
 			}
-			subject.replacePrevious(t.Partitions)
+			subject.previous.replace(t.Partitions, view.Ended)
 			s.Subjects = append(s.Subjects, subject)
 			s.Skips = append(s.Skips, skips...)
 		}
 	}
 	for _, subject := range s.all {
 		if subject.TopicView == nil {
-			subject.replacePrevious(nil)
+			subject.previous.replace(nil, view.Ended)
 		}
 	}
-	s.recordRemovals(view, now)
+	s.recordRemovals(view)
 	maps.DeleteFunc(s.all, func(_ Key, subject *Subject) bool { return (now - subject.now).Duration() > subjectRetention })
 }
 
