@@ -25,7 +25,8 @@ const (
 	Pending State = "pending"
 	// Undecided: this exporter lacks the evidence for it, which an earlier one may have had.
 	Undecided State = "undecided"
-	// Superseded: a more specific alert on the same subject is due.
+	// Superseded: a more specific alert on the same subject is due, or one on the same transaction
+	// stands for it.
 	Superseded State = "superseded"
 	// Ended: its subject is healthy again, but Prometheus keeps it firing for a few minutes.
 	Ended State = "ended"
@@ -68,8 +69,7 @@ type Alert struct {
 	seen, ended time.Time
 	// notBefore is the least DueAfter of an alert that was superseded.
 	notBefore time.Duration
-	// newerThanExporter means that it cannot have been due before this exporter started. Only the
-	// coordinator's time of a transaction proves that.
+	// newerThanExporter means that it cannot have been due before this exporter started.
 	newerThanExporter bool
 }
 

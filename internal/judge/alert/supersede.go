@@ -43,7 +43,7 @@ const settle = 5 * time.Minute
 // supersede keeps alerts from beginning while a more specific one is due. One that is due already
 // continues, because its end would tell on-call that the problem is over. Either takes the advice of
 // the more specific one, because the advice for a stall can lose the records of a hang.
-func supersede(alerts []Alert, wasDue func(Key) bool) {
+func (t *Tracker) supersede(alerts []Alert) {
 	due := make(map[Key]*Alert)
 	for i := range alerts {
 		if a := &alerts[i]; a.State == Due || a.State == incomplete {
@@ -59,12 +59,17 @@ func supersede(alerts []Alert, wasDue func(Key) bool) {
 		}
 		specific := due[Key{others[at].Alert, a.Subject}]
 		a.Step, a.Command = specific.Step, specific.Command
-		if wasDue(a.Key) {
+		if t.was(a.Key, Due) {
 			continue
 		}
-		a.State = Superseded
+		a.withhold()
 		a.notBefore = a.For + settle
-		a.DueAfter = condition.Never
-		a.Unlearned = ""
 	}
+}
+
+// withhold makes an alert superseded, so that the rules cannot begin it either.
+func (a *Alert) withhold() {
+	a.State = Superseded
+	a.DueAfter = condition.Never
+	a.Unlearned = ""
 }

@@ -58,7 +58,8 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 		alerts = append(alerts, t.alertOf(w, c))
 	}
 	alerts = append(alerts, t.without(present, view)...)
-	supersede(alerts, t.wasDue)
+	t.supersede(alerts)
+	t.shareAlerts(alerts)
 	alerts = slices.DeleteFunc(alerts, func(a Alert) bool { return a.State == incomplete })
 	sortByUrgency(alerts)
 
@@ -114,7 +115,7 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 		Key: keyOf(c), Kind: c.Kind, Since: w.view.Ended.Add(-c.For), For: c.For, DueAfter: c.DueAfter,
 		Episode: episodeOf(c), Unlearned: c.Unlearned, Objective: c.Objective, Configured: c.Configured,
 		Transaction: w.transaction(c), seen: w.view.Ended, partitions: make([]int32, len(c.Rows)),
-		newerThanExporter: c.Cause.Verdict == lag.OngoingTransaction && c.For-w.conditions.Observed < c.DueAfter,
+		newerThanExporter: newerThanExporter(w, c),
 	}
 	for i, row := range c.Rows {
 		a.partitions[i] = row.Partition
@@ -123,7 +124,7 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 		t.resume(before, &a)
 	}
 	switch {
-	case t.awaitsOutcome(w, c) && !t.wasDue(a.Key):
+	case t.awaitsOutcome(w, c) && !t.was(a.Key, Due):
 		a.State = incomplete
 	case a.For >= a.DueAfter:
 		a.State = Due
@@ -134,6 +135,17 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 	}
 	a.Text = w.text(&a, c)
 	return a
+}
+
+// newerThanExporter reports whether the alert of a condition cannot have been due before this exporter
+// started. Only a coordinator's time of a transaction proves that.
+func newerThanExporter(w *writer, c *condition.Condition) bool {
+	earliest := c.DueAfter
+	if c.Kind == condition.NearTimeout {
+		timeout := c.For + c.Cause.Deadline.Sub(w.view.Ended)
+		earliest = timeout / 2 // its condition never begins sooner
+	}
+	return c.Cause.Verdict == lag.OngoingTransaction && c.For-w.conditions.Observed < earliest
 }
 
 // episodeOf adds the topic's ID to a condition's episode, because offsets recur in a re-created topic.
@@ -165,7 +177,8 @@ func (t *Tracker) resume(before, a *Alert) {
 	}
 }
 
-func (t *Tracker) wasDue(k Key) bool { return t.previous[k] != nil && t.previous[k].State == Due }
+// was reports whether an alert had a state in the previous view.
+func (t *Tracker) was(k Key, s State) bool { return t.previous[k] != nil && t.previous[k].State == s }
 
 // awaitsOutcome reports whether a condition is a hang whose outcome is still being read.
 func (t *Tracker) awaitsOutcome(w *writer, c *condition.Condition) bool {

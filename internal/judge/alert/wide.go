@@ -1,0 +1,54 @@
+package alert
+
+import (
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// wideIncident is how many due or pending alerts the partitions of open transactions get before further ones share
+// an alert. Those of one transaction have one text and are one notification, but a ruler expands each
+// one in every evaluation.
+const wideIncident = 100
+
+// sharedAlert ends the detail of an alert that stands for other partitions.
+const sharedAlert = "It blocks further partitions of this topic, which the report lists."
+
+// shareAlerts keeps the alerts of a wide incident from beginning on further partitions of a topic, if
+// their transaction has that alert there. It ends no alert. A hang shares none, because each of its
+// partitions needs its own repair.
+func (t *Tracker) shareAlerts(alerts []Alert) {
+	type problem struct {
+		name, transaction, topic, step string
+		state                          State
+	}
+	first, count := make(map[problem]*Alert), make(map[State]int)
+	shared := make(map[*Alert]bool)
+	for i := range alerts {
+		a := &alerts[i]
+		if !a.ofOpenTransaction() || a.State != Due && a.State != Pending {
+			continue
+		}
+		count[a.State]++
+		p := problem{a.Name, a.Transaction.TransactionalID, a.Topic, a.Step, a.State}
+		switch {
+		case first[p] == nil:
+			first[p] = a
+		case t.was(a.Key, Due):
+		case count[a.State] > wideIncident, t.was(a.Key, Superseded): // it must not begin as others recover
+			a.withhold()
+			shared[first[p]] = true
+		}
+	}
+	for a := range shared {
+		if !strings.HasSuffix(a.Detail, sharedAlert) { // an unreadable partition keeps its text
+			a.Detail = sentences(a.Detail, sharedAlert)
+		}
+	}
+}
+
+// ofOpenTransaction reports whether an alert is on a partition that an ongoing transaction holds.
+func (a *Alert) ofOpenTransaction() bool {
+	return a.Kind.Level == condition.Partition && a.Transaction != nil && a.Transaction.Verdict == lag.OngoingTransaction
+}
