@@ -40,6 +40,9 @@ func (r *reporter) conclude() {
 	if limits := r.limits(); len(limits) > 0 && (out.Status == Healthy || r.Shard != "") {
 		out.Summary += " (only " + strings.Join(limits, " and ") + " was examined)"
 	}
+	if out.Status == Healthy && r.Unending && r.judged.Observed < condition.EventLasts {
+		out.Summary += "; skips, timeouts and removed offsets before the exporter's start are unknown"
+	}
 }
 
 // AddDownstream adds the result of following pipelines to a finished report.

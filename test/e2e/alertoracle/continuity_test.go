@@ -122,11 +122,12 @@ func TestRestartsChangeNoPage(t *testing.T) {
 // Each incident runs alone, because any other one would keep the cluster's report from being HEALTHY.
 func TestStoriesOfReportsAfterARestart(t *testing.T) {
 	const restart, length = 36*minute + 10*time.Second, 45 * minute
+	const event = "deleted offsets"
 	incidents := map[string]func(*topic){
 		"gone":       func(orders *topic) { orders.consumer("billing", orders.lives(0, fault)) },
 		"frozen":     func(orders *topic) { orders.groupNamed("billing").until(fault, func(*group) {}) },
 		"crash loop": func(orders *topic) { orders.groupNamed("billing").until(fault, crashLoop(110*time.Second)) },
-		"deleted offsets": func(orders *topic) {
+		event: func(orders *topic) {
 			orders.once(34*minute, orders.consumer("billing", orders.lives(0, 33*minute)).delete)
 		},
 	}
@@ -142,7 +143,10 @@ func TestStoriesOfReportsAfterARestart(t *testing.T) {
 				w.swept = func(p *monitor.Pipeline) {
 					reports.follow(p)
 					for subject, selection := range selections {
-						if reports.watch.ReportOn(selection).Status == diagnose.Healthy {
+						report := reports.watch.ReportOn(selection)
+						// An event leaves no trace in Kafka. Its group is UNKNOWN, and wider reports state that limit.
+						statesLimit := name == event && subject != "group" && strings.Contains(report.Summary, "before the exporter's start are unknown")
+						if report.Status == diagnose.Healthy && !statesLimit {
 							healthy[subject] = append(healthy[subject], w.now)
 						}
 					}
