@@ -290,7 +290,8 @@ func (r *reporter) conditions() {
 func (r *reporter) alerts() {
 	for i := range r.decided.All {
 		a := &r.decided.All[i]
-		if !r.selects(a) {
+		cannotFire := a.State == alert.Superseded && !a.Forwarded()
+		if cannotFire || !r.selects(a) {
 			continue
 		}
 		if a.State != alert.Ended {
