@@ -32,6 +32,9 @@ type scene struct {
 	// The faults of a sweep.
 	failed, ordersOffline, sessionsOffline, groupMissing, incomplete bool
 
+	// amend changes each view, if it is set.
+	amend func(*lag.View)
+
 	policy     condition.Policy
 	views      *lag.Tracker
 	conditions *condition.Tracker
@@ -72,6 +75,9 @@ func (s *scene) run(length time.Duration, steps ...func()) {
 			step()
 		}
 		view := s.view()
+		if s.amend != nil {
+			s.amend(view)
+		}
 		s.set = s.alerts.Decide(view, s.conditions.Judge(view))
 	}
 }
@@ -147,6 +153,9 @@ func (s *scene) sample(at time.Time) lag.Sample {
 	}
 	return sample
 }
+
+// sessions returns the topic of a scene's transaction.
+func sessions(v *lag.View) *lag.TopicView { return &v.Topics[1] }
 
 // states lists the alerts of the last sweep, most urgent first.
 func (s *scene) states() string {

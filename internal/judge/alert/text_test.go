@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,40 @@ func hangsWith(verdict lag.Verdict, evidence lag.Evidence, continued bool) func(
 		s.open("import", verdict, 0)
 		s.blocker.Evidence, s.blocker.Continued = &evidence, continued
 		s.run(time.Minute, s.catchUp)
+	}
+}
+
+// endsAs returns the steps of hangs in one partition that have ended with a result.
+func endsAs(result lag.HangResult, hangs ...lag.EndedHang) func(*scene) {
+	return func(s *scene) {
+		for i := range hangs {
+			e := &hangs[i]
+			e.Topic, e.TransactionalID, e.ProducerID = "sessions", "import-0", 13
+			e.Start, e.First, e.Last, e.Records = 7, 7, 8, 2
+			e.Result, e.Since = result, origin.Add(s.now)
+		}
+		s.amend = func(v *lag.View) { v.EndedHangs = hangs }
+		s.run(time.Minute, s.catchUp)
+	}
+}
+
+// keptFor returns undelivered records that have some time left at the end of endsAs.
+func keptFor(left time.Duration) lag.EndedHang {
+	return lag.EndedHang{Remains: lag.Known(lag.Remains{Until: origin.Add(21*time.Minute + left)})}
+}
+
+// stopsBesideOffsetsOf returns the steps of a stop with a pending offset commit, while a transaction
+// holds the partition of __consumer_offsets that stores the offsets of a group.
+func stopsBesideOffsetsOf(group string) func(*scene) {
+	return func(s *scene) {
+		s.open("processor", lag.OngoingTransaction, 15*time.Minute)
+		s.blocker.Groups = []string{group}
+		s.amend = func(v *lag.View) {
+			sessions(v).Name = offsetsTopic
+			slices.Reverse(v.Topics) // they are sorted by name
+			v.Groups[0].Pending = []lag.PendingCommit{{Topic: "orders"}}
+		}
+		s.run(7 * time.Minute)
 	}
 }
 
@@ -97,6 +132,51 @@ var causes = []struct {
 	{"merged transactions hang", hangsWith(lag.Hanging, lag.Evidence{Committed: true, Aborted: true}, false)},
 	{"merged transactions hang, and their producer continues", hangsWith(lag.Hanging, lag.Evidence{Committed: true, Aborted: true}, true)},
 	{"the outcome of a hang needs an ACL", hangsWith(lag.Hanging, lag.Evidence{Incomplete: true, Reason: lag.OutcomeNotAuthorized}, false)},
+	{"a hang's outcome is unknown, and its producer continues", hangsWith(lag.Hanging, lag.Evidence{Incomplete: true, Reason: lag.OutcomeNotAuthorized}, true)},
+	{"a hang's outcome was not read", func(s *scene) {
+		s.open("import", lag.Hanging, 0)
+		s.run(2*time.Minute, s.catchUp)
+	}},
+	{"a transaction reaches its deadline", func(s *scene) {
+		s.open("invoices", lag.OngoingTransaction, 15*time.Minute)
+		s.run(15*time.Minute, s.catchUp)
+	}},
+	{"a consumer waits for a transaction", func(s *scene) {
+		s.open("invoices", lag.OngoingTransaction, time.Hour)
+		s.amend = func(v *lag.View) {
+			waits := lag.GroupTopicView{Topic: "sessions", Partitions: []lag.GroupPartitionView{{State: lag.StateBlocked, Waits: true}}}
+			v.Groups[0].Topics = append(v.Groups[0].Topics, waits)
+		}
+		s.run(6*time.Minute, s.catchUp)
+	}},
+	{"no member is assigned a partition", func(s *scene) {
+		s.amend = func(v *lag.View) {
+			row := &v.Groups[0].Topics[0].Partitions[1]
+			row.Owner, row.Unassigned = nil, true
+		}
+		s.run(7*time.Minute, func() { s.committed[0] = s.end[0] })
+	}},
+	{"one of two members is frozen", func(s *scene) {
+		s.members = 2
+		s.amend = func(v *lag.View) { v.Groups[0].Topics[0].Partitions[0].Owner = &lag.Member{ID: "other"} }
+		s.run(7*time.Minute, func() { s.committed[0] = s.end[0] })
+	}},
+	{"a consumer stops with a transaction whose ID extends its name", func(s *scene) {
+		s.open("billing-sink", lag.OngoingTransaction, 15*time.Minute)
+		s.run(7 * time.Minute)
+	}},
+	{"a consumer stops with a transaction that has no deadline", func(s *scene) {
+		s.open("billing", lag.Unknown, 0)
+		s.run(7 * time.Minute)
+	}},
+	{"a consumer stops with its offsets in a transaction", stopsBesideOffsetsOf("billing")},
+	{"a consumer stops while a transaction holds another group's offsets", stopsBesideOffsetsOf("shipping")},
+	{"committed records were aborted, and a coordinator lists them", endsAs(lag.HangUndelivered, lag.EndedHang{Announced: true})},
+	{"committed records were aborted in a compacted topic", endsAs(lag.HangUndelivered, lag.EndedHang{Remains: lag.Known(lag.Remains{Compacted: true})})},
+	{"committed records were aborted, and have days left", endsAs(lag.HangUndelivered, keptFor(72*time.Hour))},
+	{"committed records were aborted, and some have an hour left", endsAs(lag.HangUndelivered, keptFor(time.Hour), keptFor(72*time.Hour))},
+	{"committed records were aborted, and their retention is over", endsAs(lag.HangUndelivered, keptFor(0))},
+	{"aborted records were committed", endsAs(lag.HangExposed, lag.EndedHang{})},
 }
 
 // Each cause has its own text. Review a change of testdata/texts.txt as on-call would read it.
@@ -176,6 +256,14 @@ func TestTimesLeftAreRoundedUp(t *testing.T) {
 	} {
 		if got := within(left); got != "within "+want {
 			t.Errorf("%v is %s, want within %s", left, got, want)
+		}
+	}
+}
+
+func TestTitlesWithoutATopic(t *testing.T) {
+	for subject, want := range map[condition.Subject]string{{Broker: "2"}: "Broker 2 fails", {Application: "a b"}: `Application "a b" fails`} {
+		if got := title(subject, "fails"); got != want {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }

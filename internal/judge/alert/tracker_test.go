@@ -262,3 +262,40 @@ func TestANewExporterIsCurrentOnceItHasReadEverything(t *testing.T) {
 		t.Error("an error after a complete sweep holds the alerts of other exporters")
 	}
 }
+
+func TestAnOfflinePartitionProlongsOnlyItsOwnStop(t *testing.T) {
+	for offline, want := range []State{Ended, Due} {
+		s := working()
+		s.run(7*time.Minute, func() { s.committed[0] = s.end[0] })
+		s.amend = func(v *lag.View) { v.Groups[0].Topics[0].Partitions[offline].State = "" }
+		s.run(sweepInterval, s.catchUp)
+		if got := s.find(condition.Stopped).State; got != want {
+			t.Errorf("with partition %d offline, the stop on partition 1 is %s", offline, got)
+		}
+	}
+}
+
+func TestAnEventEndsOnTimeWithoutABroker(t *testing.T) {
+	s := working()
+	s.amend = func(v *lag.View) {
+		v.TransactionLog = &lag.TransactionLog{Ended: []lag.EndedTransaction{{Application: "sink", Result: lag.TimedOut}}}
+	}
+	s.run(sweepInterval, s.catchUp)
+	s.amend, s.failed = nil, true
+	s.run(condition.EventLasts)
+	s.expect(t, "TransactionTimedOut due")
+	s.run(sweepInterval)
+	s.expect(t, "TransactionTimedOut ended")
+}
+
+// The rules replace the wait of such a group with what an earlier exporter has learned.
+func TestAStopAtTheStartNamesItsUnlearnedLimit(t *testing.T) {
+	for members, want := range []string{"group/billing", "members/billing"} {
+		s := newScene()
+		s.members = members
+		s.run(7 * time.Minute)
+		if a := s.find(condition.Stopped); a.Unlearned != want || a.State == Due {
+			t.Errorf("with %d members, the stop is %q with the limit %q", members, a.State, a.Unlearned)
+		}
+	}
+}
