@@ -64,8 +64,10 @@ func (r Rhythm) Habit(p Presence) Habit {
 }
 
 // Established reports whether the group has been seen working for long enough to judge any
-// wait. served is its longest time with members, which counts if it commits promptly.
+// wait. served is its longest time with members, which counts if it commits promptly or has waited
+// a few times. Input in batches, as from checkpoints, leaves the waits a small part of that time.
 func (r Rhythm) Established(threshold, served time.Duration) bool {
 	members := r.Habits[WithMembers]
-	return r.Evidence >= enoughEvidence || served >= enoughEvidence && members.Count > 0 && LateAfter(threshold, members.Usual) == threshold
+	prompt := members.Count > 0 && LateAfter(threshold, members.Usual) == threshold
+	return r.Evidence >= enoughEvidence || served >= enoughEvidence && (prompt || members.Count >= sampleSize)
 }
