@@ -52,7 +52,9 @@ func findNotRecovered(s *evaluation, h *history.Subject) {
 func futileStops(h *history.Subject, rows []*lag.GroupPartitionView) (lasted, running time.Duration) {
 	now, input := &h.Readings[len(h.Readings)-1], inputRate(h.Readings, rows)
 	from, to := now.At, history.Seconds(0)
+	var lastCommit history.Seconds // what it has read since is unknown, so that time does not count
 	for _, row := range rows {
+		lastCommit = max(lastCommit, now.At-now.Of(row.Partition).Waited())
 		if stops := h.Stops(row.Partition); stops.To > 0 {
 			from = min(from, stops.From)
 			to = max(to, stops.To)
@@ -61,7 +63,7 @@ func futileStops(h *history.Subject, rows []*lag.GroupPartitionView) (lasted, ru
 	committed := false
 	for i := len(h.Readings) - 2; i >= 0 && h.Readings[i+1].At > from; i-- {
 		read, _ := history.Progress(rows, &h.Readings[i], now)
-		span := max((now.At - h.Readings[i].At).Duration(), history.LongestRun)
+		span := max((lastCommit - h.Readings[i].At).Duration(), history.LongestRun)
 		if float64(read) > leastShare*input*span.Seconds() {
 			from = h.Readings[i+1].At
 			break
