@@ -67,12 +67,12 @@ func (h *history) expectations(p *pipeline) []expectation {
 		}
 	case abortLoop:
 		return []expectation{
-			{alert: "KafkaTransactionsAborting", due: h.after(p.from, 150*time.Second) + pending, end: p.to, over: p.to, needsLog: true},
+			{alert: "KafkaTransactionsAborting", due: h.after(p.from, 150*time.Second+pending), end: p.to, over: p.to, needsLog: true},
 			{alert: "KafkaProducersNotCommitting", due: h.after(p.from, 10*time.Minute), end: p.to, over: p.to, needsLog: true},
 			h.abortedLag(p),
 		}
 	case twinProducers:
-		return []expectation{{alert: "KafkaProducersFencing", due: h.after(p.from, 30*time.Second) + pending, end: p.to, over: p.to + 4*time.Minute, needsLog: true}}
+		return []expectation{{alert: "KafkaProducersFencing", due: h.after(p.from, 30*time.Second+pending), end: p.to, over: p.to + 4*time.Minute, needsLog: true}}
 	}
 	return nil
 }
@@ -99,9 +99,20 @@ func (h *history) abortedLag(p *pipeline) expectation {
 func (h *history) timedOut(at time.Duration) expectation {
 	e := expectation{alert: "KafkaTransactionTimedOut", over: at + 10*time.Minute, needsLog: true}
 	if h.after(at, 0) == at {
-		e.due, e.end = at, e.over
+		e.due, e.end = at, h.eventEnds(at)
 	}
 	return e
+}
+
+// eventEnds returns until when the alert on an event must fire. The next exporter does not know it.
+func (h *history) eventEnds(at time.Duration) time.Duration {
+	end := at + condition.EventLasts
+	for _, restart := range h.restarts {
+		if restart > at {
+			end = min(end, restart+keepFiring)
+		}
+	}
+	return end - scrapeInterval
 }
 
 // after returns when an exporter has observed something for a time. A restart takes
@@ -176,13 +187,7 @@ func (h *history) expectOfReader(db *database, r *reader) (required int) {
 	}
 	// A new exporter cannot know a skip that began before it.
 	if h.after(r.overtaken, at-r.overtaken) == at {
-		end := at + condition.EventLasts - scrapeInterval
-		for _, restart := range h.restarts {
-			if restart > at { // the next exporter does not know it either
-				end = min(end, restart+keepFiring-scrapeInterval)
-			}
-		}
-		must(skipped, at, end)
+		must(skipped, at, h.eventEnds(at))
 	}
 	return required
 }

@@ -154,7 +154,7 @@ func (j *job) run(now time.Duration, watched bool) {
 
 // expectationsOf returns the alerts of a job.
 func (h *history) expectationsOf(j *job) []expectation {
-	const stopped, lagging = "KafkaGroupStopped", "KafkaGroupLSOLagSeconds"
+	const stopped, doubted, lagging = "KafkaGroupStopped", "KafkaGroupMayBeStopped", "KafkaGroupLSOLagSeconds"
 	due := h.after(j.from, 2*time.Minute) + pending
 	switch j.habit {
 	case crashLooping, offByOne:
@@ -172,13 +172,13 @@ func (h *history) expectationsOf(j *job) []expectation {
 		return []expectation{{alert: stopped, due: due, end: end, over: j.to + time.Minute}, {alert: lagging, over: j.to}}
 	case retiring:
 		if !j.known { // it gets as long as an hourly job
-			return []expectation{{alert: stopped, over: length}, {alert: lagging, over: length}}
+			return []expectation{{alert: stopped, over: length}, {alert: doubted, over: length}, {alert: lagging, over: length}}
 		}
 		due = h.after(j.lastRun, allowed(time.Minute, jobPeriod)+time.Minute) + pending
-		return []expectation{{alert: stopped, due: due, end: length, over: length}, {alert: lagging, over: length}}
+		return []expectation{{alert: stopped, due: due, end: length, over: length}, {alert: doubted, over: length}, {alert: lagging, over: length}}
 	case nightlyDead:
 		due = h.after(time.Hour, 2*time.Minute) + pending
-		return []expectation{{alert: stopped, due: due, end: length, over: length}, {alert: lagging, due: due, end: length, over: length}}
+		return []expectation{{alert: stopped, due: due, end: length, over: length}, {alert: lagging, over: length}} // the page supersedes the ticket
 	}
 	return nil
 }

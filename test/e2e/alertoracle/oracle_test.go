@@ -86,6 +86,20 @@ func TestOneFailedSweepProlongsNoAlert(t *testing.T) {
 	}
 }
 
+// In this history, a group's input comes with checkpoints, so its records wait for a small part of the time.
+func TestAReaderOfCheckpointsIsLearned(t *testing.T) {
+	for _, failure := range check(t, withIncidents, shipped, 63, 64) {
+		t.Error(failure)
+	}
+}
+
+// In this history, a group that commits every ten minutes slows down to a sixth of its input.
+func TestASlowGroupWithRareCommitsIsNoCrashLoop(t *testing.T) {
+	for _, failure := range check(t, withIncidents, shipped, 36, 37) {
+		t.Error(failure)
+	}
+}
+
 // In this history, incomplete sweeps hide the first commits of a replay.
 func TestReplayWithGaps(t *testing.T) {
 	for _, failure := range check(t, withRetention, shipped, 163, 164) {

@@ -6,7 +6,6 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -80,10 +79,10 @@ func databaseOf(t *testing.T, content []byte, step, length time.Duration) *datab
 	if db.rules, err = yaml.Marshal(file); err != nil {
 		t.Fatal(err)
 	}
-	db.jobs = strings.Contains(string(db.rules), "kafka_condition_seconds")
 	for _, name := range regexp.MustCompile(`(kafka|lso_exporter)_\w+`).FindAllString(string(db.rules), -1) {
 		db.queried[name] = true
 	}
+	db.jobs = db.queried["kafka_alert_seconds"] || db.queried["kafka_condition_seconds"]
 	// Deployments of one simulated cluster are judged apart by giving them different names, which
 	// the rules would rightly report as a conflict.
 	delete(db.queried, "lso_exporter_cluster_info")
