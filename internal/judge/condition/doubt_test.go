@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -103,6 +104,20 @@ func TestDoubtGivesATicket(t *testing.T) {
 				t.Errorf("due in the minutes %v with the hint %q, want %v and %q", got, hint, c.want, c.hint)
 			}
 		})
+	}
+}
+
+func TestGroupsThatLeaveTogetherAreOneDeployment(t *testing.T) {
+	seen := make(deployments)
+	for _, c := range []struct {
+		group string
+		left  time.Duration
+		isNew bool
+	}{{"cache-1", hour, true}, {"cache-2", hour - 9*minute, false}, {"cache-3", hour - rollout, true}, {"tenant-1", hour, true}} {
+		h := &history.Subject{Key: history.Key{Group: c.group, Topic: "t"}, GroupView: &lag.GroupView{EmptyFor: c.left}}
+		if got := seen.add(h); got != c.isNew {
+			t.Errorf("%s is of a new deployment: %t", c.group, got)
+		}
 	}
 }
 

@@ -1,0 +1,54 @@
+package condition
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+func TestEachPartitionListsItsOwnUndeliveredRecords(t *testing.T) {
+	hang := func(topic string, partition int32, id string, result lag.HangResult) lag.EndedHang {
+		return lag.EndedHang{Topic: topic, Partition: partition, TransactionalID: id, ProducerID: 13, Start: 7, Result: result}
+	}
+	view := &lag.View{EndedHangs: slices.Concat(
+		[]lag.EndedHang{hang("a", 0, "sink-0", lag.HangDelivered), hang("a", 0, "sink-1", lag.HangUndelivered), hang("a", 1, "", lag.HangUndelivered)},
+		slices.Repeat([]lag.EndedHang{hang("b", 0, "sink-2", lag.HangUndelivered)}, 3),
+		slices.Repeat([]lag.EndedHang{hang("b", 1, "sink-3", lag.HangUndelivered)}, 5),
+		[]lag.EndedHang{hang("c", 0, "sink-4", lag.HangDelivered)},
+	)}
+	want := []struct {
+		producer      string
+		listed        int
+		ending, flags string
+	}{
+		{"transactional ID sink-1", 1, "on the topic.", "[[--transactional-id sink-1] [--backup undelivered-a-0-7.jsonl]]"},
+		{"producer 13", 1, "on the topic.", "[[--topic a] [--backup undelivered-a-1-7.jsonl]]"},
+		{"transactional ID sink-2", 3, "on the topic.", "[[--topic b] [--backup undelivered-b-0-7.jsonl]]"},
+		{"transactional ID sink-3", 3, "Further transactions in the partition: 2.", "[[--topic b] [--backup undelivered-b-1-7.jsonl]]"},
+	}
+	found := NewTracker(Policy{}).Judge(view).All
+	if len(found) != len(want) {
+		t.Fatalf("%d conditions, want %d", len(found), len(want))
+	}
+	for i, c := range found {
+		flags := fmt.Sprint(DeliveryFlags(EndedIn(view, c.Subject, lag.HangUndelivered)))
+		if w := want[i]; !c.Due() || strings.Count(c.Detail, w.producer) != w.listed || !strings.HasSuffix(c.Detail, w.ending) || flags != w.flags {
+			t.Errorf("%+v: %s %s, want %+v", c.Subject, c.Detail, flags, w)
+		}
+	}
+}
+
+func TestAnUncheckedMarkerAlertsAfterItsRetries(t *testing.T) {
+	hangs := []lag.EndedHang{{Topic: "out", Start: 7, Result: lag.HangUnchecked, Since: origin, Failure: "timeout"}}
+	tracker := NewTracker(Policy{})
+	if c := tracker.Judge(&lag.View{Ended: origin.Add(uncheckedFor - 1), EndedHangs: hangs}).Find(Unchecked, out); c != nil {
+		t.Errorf("too early: %+v", c)
+	}
+	c := tracker.Judge(&lag.View{Ended: origin.Add(uncheckedFor), EndedHangs: hangs}).Find(Unchecked, out)
+	if c == nil || !c.Due() || c.Detail != "It began at offset 7. The last error: timeout." {
+		t.Errorf("got %+v", c)
+	}
+}
