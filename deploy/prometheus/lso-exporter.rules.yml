@@ -22,6 +22,9 @@ groups:
               # An exporter sets the label subject while it has not learned the group or application.
               group by(cluster,id,episode,subject) (kafka_alert_due_after_seconds{subject!=""})
                 * on(cluster,subject) group_left() max by(cluster,subject) (lso_exporter:limit)
+              # One that cannot decide at all keeps its predecessor's threshold for the same episode.
+              or on(cluster,id,episode,subject) last_over_time(kafka_alert_due_after_seconds{subject!="",episode!=""}[15m])
+                and on(cluster,id,episode,subject) kafka_alert_due_after_seconds{subject!=""} == +Inf
               or on(cluster,id,episode,subject) kafka_alert_due_after_seconds
             )
           )

@@ -66,12 +66,12 @@ func (c *Condition) hint(cause string) {
 	c.Detail = strings.TrimSpace(cause + " " + c.Detail)
 }
 
-// episodeOf returns a partition and its committed offset, or "" if it has none.
+// episodeOf returns a partition and its committed offset. A wait for the first commit is an episode too.
 func episodeOf(row *lag.GroupPartitionView) string {
 	if committed, known := row.Committed.Get(); known {
 		return strconv.Itoa(int(row.Partition)) + "@" + offset(committed)
 	}
-	return ""
+	return strconv.Itoa(int(row.Partition)) + "@none"
 }
 
 // A detail is a label value, which some Prometheus services limit. The client IDs of Kafka

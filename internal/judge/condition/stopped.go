@@ -132,7 +132,7 @@ func waitOf(h *history.Subject, stopped []*lag.GroupPartitionView) string {
 		return "" // its member has worked since, so its offset does not identify this stop
 	}
 	episode := episodeOf(row)
-	if episode != "" && row.State != lag.StateStopped && !row.RecordSeen {
+	if row.State != lag.StateStopped && !row.RecordSeen {
 		return episode + "?" // the lag may be aborted records, and a real record would start a new wait
 	}
 	return episode

@@ -365,6 +365,16 @@ var dailyLife = []story{{
 	},
 	wanted: map[string]wanted{"soon": firesBetween("KafkaTransactionNearTimeout", 43*minute, 47*minute), "later": firesBetween("KafkaTransactionNearTimeout", 68*minute, 72*minute)},
 }, {
+	name: "the exporter restarts before it has learned a failed group", length: 25 * minute, scrape: minute,
+	setup: func(w *world) {
+		w.restarts = func() bool { return w.now == 9*minute }
+		orders := w.busy("orders", 1)
+		orders.consumer("killed-at-once", w.lives(0, 3*minute))
+		orders.consumer("killed-soon", w.lives(0, 6*minute))
+		orders.consumer("never-commits", at(frozen))
+	},
+	wanted: map[string]wanted{"killed-at-once": ticketBy(21 * minute), "killed-soon": onePage(11*minute, 15*minute), "never-commits": ticketBy(18 * minute)},
+}, {
 	name: "timeouts", length: 12 * minute, scrape: minute,
 	setup: func(w *world) {
 		w.tick = time.Second
