@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -14,7 +15,7 @@ var TimedOut = &Kind{
 	Summary:  "had a transaction time out",
 	Impact:   "The coordinator aborted it. A two-phase sink such as Flink has lost its records if they were part of a completed checkpoint.",
 	NextStep: "Check that the application is running. For a two-phase sink, check its output for missing records.",
-	Meaning:  "A coordinator aborted a transaction by timeout in the last 10 minutes. Without the txnlog collector, it takes two in a row.",
+	Meaning:  "A coordinator aborted a transaction by timeout in the last 10 minutes. Without the txnlog collector, a timeout of under 6m takes two in a row.",
 	Runbook:  "transaction-timed-out",
 	finder: func() func(*evaluation) {
 		last := make(map[string]time.Time) // by application
@@ -24,9 +25,11 @@ var TimedOut = &Kind{
 					last[e.Application] = s.Ended
 				}
 			}
-			// A Fetch sees only some timeouts, so they count once they repeat.
+			// A Fetch sees only some timeouts, so they count once they repeat. One whose deadline can page
+			// counts at once, because the end of that page would otherwise read as a rescue.
 			for _, e := range s.Fetched {
-				if e.Result == lag.TimedOut && slices.Contains(s.notCommitting, e.Application) {
+				_, pages := cadence.AtRisk(e.Timeout, 0)
+				if e.Result == lag.TimedOut && (pages || slices.Contains(s.notCommitting, e.Application)) {
 					last[e.Application] = s.Ended
 				}
 			}

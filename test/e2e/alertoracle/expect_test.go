@@ -57,6 +57,7 @@ func (h *history) expectations(p *pipeline) []expectation {
 			{alert: "KafkaTransactionNearTimeout", due: h.after(near, 0), end: deadline, over: deadline},
 			{alert: "KafkaLSOStalled", over: deadline}, // the page on the deadline supersedes it
 			{alert: "KafkaGroupBlockedByTransaction", due: h.after(blocked, 0), end: deadline, over: deadline},
+			{alert: "KafkaTransactionTimedOut", over: deadline + condition.EventLasts}, // a sidecar needs one Fetch, which may fail
 			h.timedOut(deadline), h.abortedLag(p),
 		}
 	case lateWrite:

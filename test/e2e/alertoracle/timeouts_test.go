@@ -156,6 +156,19 @@ func TestProducersThatCommitStayQuiet(t *testing.T) {
 	}
 }
 
+// The page on a deadline resolves after a commit and after a timeout alike.
+func TestAMissedDeadlineGivesATicket(t *testing.T) {
+	t.Parallel()
+	v := judge(t, 8*minute, nil, func(w *world) {
+		worker{timeout: 6 * minute, work: takes(hour)}.start(w, "missed")
+		worker{timeout: 6 * minute, work: takes(6*minute - 2*time.Second)}.start(w, "rescued")
+	})
+	missed, rescued := v.first[condition.TimedOut.Alert+" missed"], v.first[condition.TimedOut.Alert+" rescued"]
+	if missed < 6*minute || missed > 7*minute || rescued != 0 {
+		t.Errorf("due: %v", v.first)
+	}
+}
+
 func TestHealthyProducersCostNoFetch(t *testing.T) {
 	t.Parallel()
 	const second = time.Second
