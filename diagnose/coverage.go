@@ -65,10 +65,10 @@ func (r *reporter) coverage() {
 		add("filtered", "topics", "the topic filter can hide partitions that the transactional ID blocks; remove it, or name the topics with --topic")
 	}
 	if len(r.Applications) > 0 && !r.view.Coverage.TransactionLog {
-		add("disabled", "collector txnlog", "timeouts, aborts and fencing are not read; ask a standalone exporter with --collector.txnlog, or its shard 0")
+		add("disabled", "collector txnlog", "single timeouts, quick aborts and fencing are not read; ask a standalone exporter with --collector.txnlog, or its shard 0")
 	}
 	if observed := r.judged.Observed; r.Unending && r.narrowed() && observed < r.historyNeeded() {
-		add("starting", "exporter", fmt.Sprintf("the exporter has run for only %s, so an alert may rest on what it has not seen; try again in %s",
+		add("starting", "exporter", fmt.Sprintf("the exporter has run for only %s, so an alert may be firing for an earlier event; try again in %s",
 			span(observed), span(r.historyNeeded()-observed)))
 	}
 	if blocked := r.blockedUpstream(); blocked != "" {

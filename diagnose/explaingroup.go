@@ -170,7 +170,7 @@ func (r *reporter) explainPage(f *Group) {
 	case f.cause.DueAfter == condition.Never:
 		f.meaning("No page is due, because this exporter has not seen the group work for long enough. An earlier exporter may have.")
 	case e.Provisional:
-		f.meaning("The page %s. The group has not been seen working, so it gets as long as an hourly job, unless an earlier exporter knew it.", when)
+		f.meaning("The page %s. The group has not been seen working for long enough, so it gets as long as an hourly job, unless an earlier exporter knew it.", when)
 	case e.Basis == lag.BasisConfigured:
 		f.meaning("The page %s. By the configuration, a commit is late after %s.", when, span(max(r.StillAfter, e.LateAfter)))
 	default:
@@ -240,14 +240,14 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 	if f.beyond {
 		f.Headline = fmt.Sprintf("%s on %s may be ahead: its committed offset is above the high watermark", who, where)
 		f.meaning("A leader change can cause this for one sweep.")
-		f.remedy("Run again with a longer --wait.")
+		f.remedy("%s", r.watchLonger())
 		return
 	}
 	if f.overtaken {
 		most := f.most(func(p *GroupPartition) *lag.Count { return p.Lost })
 		f.Headline = fmt.Sprintf("%s on %s may have lost up to %s: its committed offset is below the log start offset", who, where, count(most, "offset"))
 		f.meaning("Its consumers may have fetched these records before they were deleted. The next commit will show that.")
-		f.remedy("Run again with a longer --wait.")
+		f.remedy("%s", r.watchLonger())
 		return
 	}
 	behind, _ := f.unread()
@@ -259,7 +259,7 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 	}
 	if limit := max(r.StillAfter, f.topic.Expectation.LateAfter); f.waited() < limit {
 		f.meaning("This group counts as stopped after %s without a commit.", span(limit))
-		f.remedy("Run again with a longer --wait.")
+		f.remedy("%s", r.watchLonger())
 		return
 	}
 	f.meaning("The lag may consist only of transaction markers. The records could not be fetched to check.")
@@ -335,4 +335,12 @@ func (r *reporter) explainPending(f *Group) {
 	}
 	f.remedy("Follow the advice for the transaction that blocks %s.", partition)
 	f.Runbook = pendingRunbook
+}
+
+// watchLonger returns the advice for a state that more sweeps will settle.
+func (r *reporter) watchLonger() string {
+	if r.Unending {
+		return "Ask the exporter again in a few minutes."
+	}
+	return "Run again with a longer --wait."
 }

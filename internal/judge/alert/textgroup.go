@@ -85,7 +85,8 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 		return
 	}
 	var wrong string
-	switch at := position(c.Rows[0]); w.causeOfStop(g, c) {
+	cause := w.causeOfStop(g, c)
+	switch at := position(c.Rows[0]); cause {
 	case unexplained:
 		wrong, t.Step = c.Kind.Summary, "Check the application and its log."
 	case hinted:
@@ -105,7 +106,12 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 		wrong, t.Step = "stops again and again, as in a crash loop", "Find the exception or rebalance that repeats in the application's log. Another restart will not help."
 	}
 	if slices.ContainsFunc(c.Rows, func(row *lag.GroupPartitionView) bool { return !row.Committed.IsKnown() }) {
-		t.Step = "A partition has no committed offset, so a restart can skip its records. " + t.Step
+		const warning = "A partition has no committed offset, so a restart can skip its records."
+		if cause == hinted { // that step advises no restart, and its cause matters more
+			t.Step = sentences(t.Step, warning)
+		} else {
+			t.Step = sentences(warning, t.Step)
+		}
 	}
 	wrong += w.addDeadline(t, g, c)
 	t.Title = title(c.Subject, wrong, w.podAtFault(c.Rows)...)

@@ -58,7 +58,7 @@ func (m abortSeries) find(s *evaluation) {
 		}
 		c.Excused = a.timeouts < repeatedAborts-1 && !c.Due()
 		if !c.Excused && a.timeouts > 0 {
-			c.hint("Its transactions take longer than their transaction.timeout.ms of " + a.timeout.String() + ".")
+			c.hint("Its transactions take longer than their transaction.timeout.ms of " + a.timeout.String() + ". Make them shorter, or increase it.")
 		}
 		s.put(c)
 		if !c.Excused {
