@@ -64,6 +64,24 @@ func pageOrMassStop(from, to time.Duration) wanted {
 	}}
 }
 
+// looksLikeAService reports whether a job runs when the first exporter starts, and works for four more
+// minutes. Nothing tells its first pause from a consumer that was killed to test the installation.
+func (c *consumer) looksLikeAService() bool {
+	const startWindow, earlyRun = 2 * minute, 4 * minute
+	startsSoon := c.period-c.phase <= startWindow
+	return c.run-c.phase >= earlyRun || startsSoon && c.run >= earlyRun
+}
+
+// afterOnePage tolerates a first page that has resolved by a time.
+func afterOnePage(resolvedBy time.Duration, then wanted) wanted {
+	return wanted{then.text + ", after at most one early page", func(s seen) bool {
+		if len(s.resolutions) > 0 && s.resolutions[0].at <= resolvedBy {
+			s.pages, s.resolutions = s.pages[1:], s.resolutions[1:]
+		}
+		return then.holds(s)
+	}}
+}
+
 // failures are the ways in which a consumer stops working.
 var failures = []func(*consumer, *group){
 	func(*consumer, *group) {}, // it freezes
@@ -104,10 +122,14 @@ func (c *consumer) add(w *world, random *rand.Rand, restart time.Duration, dies 
 			fail(c, g)
 		}
 	})
+	if c.looksLikeAService() {
+		const resolving = 15 * minute // keep_firing_for, group_interval and latency
+		return afterOnePage(c.period+resolving, want)
+	}
 	return want
 }
 
-// Steady rhythms never page, a new rhythm pages at most twice, and a failure pages in time.
+// Steady rhythms never page once they are known, a new rhythm pages at most twice, and a failure pages in time.
 func TestVariations(t *testing.T) {
 	if *variations == 0 {
 		t.Skip("not run: use make stories")
