@@ -36,8 +36,8 @@ func TestFirstNotification(t *testing.T) {
 	s.loadRules()
 	const working = "Next step: Nothing. The exporter reads Kafka"
 	for path, parts := range map[string][]string{
-		"/pagerduty": {`"routing_key":"INTEGRATION_KEY"`, `"summary":"[FIRING:1] Test of`, "LSOExporterTestPage", working},
-		"/WEBHOOK":   {`"title":"[FIRING:1] Test of`, "LSOExporterTestTicket", working},
+		"/pagerduty": {`"routing_key":"INTEGRATION_KEY"`, `"summary":"[FIRING:1] LSOExporterTestPage: Test of`, working},
+		"/WEBHOOK":   {`"title":"[FIRING:1] LSOExporterTestTicket: Test of`, working},
 	} {
 		s.await(func() string {
 			body, _ := received.Load(path)

@@ -239,7 +239,7 @@ func (s *story) awaitAlertOf(pod, name, label, value string) (a alert) {
 	s.t.Helper()
 	s.await(func() string {
 		a = firingWith(s.t, name, label, value)
-		if a.Labels["namespace"] != "default" || !regexp.MustCompile(`\(pod (default/|")?`+pod).MatchString(a.Annotations["summary"]) {
+		if a.Labels["namespace"] != "default" || !regexp.MustCompile(`\bpod (default/)?`+pod).MatchString(a.Annotations["summary"]) {
 			return fmt.Sprintf("want %s for the pod %s, have %+v", name, pod, a)
 		}
 		return ""

@@ -91,15 +91,17 @@ func firing(t *testing.T, name, topic string) alert {
 	return firingWith(t, name, "topic", topic)
 }
 
-// firingWith is firing for any label.
-func firingWith(t *testing.T, name, label, value string) alert {
+// firingWith is firing for any label. It returns the oldest of several alerts, because a pod that
+// ends in a transaction stalls a further partition.
+func firingWith(t *testing.T, name, label, value string) (oldest alert) {
 	t.Helper()
 	for _, a := range getData[struct{ Alerts []alert }](t, "alerts").Alerts {
-		if a.State == "firing" && a.Labels["alertname"] == name && a.Labels[label] == value {
-			return a
+		matches := a.State == "firing" && a.Labels["alertname"] == name && a.Labels[label] == value
+		if matches && (oldest.State == "" || a.ActiveAt.Before(oldest.ActiveAt)) {
+			oldest = a
 		}
 	}
-	return alert{}
+	return oldest
 }
 
 // scrapeTotals returns one metric of an exporter, by group and topic.
