@@ -48,7 +48,11 @@ func (h *history) expectations(p *pipeline) []expectation {
 			{alert: "KafkaGroupMayBeStopped", over: recovered}, // by an exporter that started since
 		}
 	case consumerSlow: // it consumes at most a sixth of the records
-		due := h.after(p.from+allowed(10*time.Minute, commit+time.Minute)*6/5, pending)
+		wait := pending
+		if p.member == noMember { // an exporter that has not learned it waits as long as for its stop
+			wait += allowed(time.Minute, commit) - time.Minute
+		}
+		due := h.after(p.from+allowed(10*time.Minute, commit+time.Minute)*6/5, wait)
 		return []expectation{{alert: "KafkaGroupLSOLagSeconds", due: due, end: p.to, over: recovered}, {alert: "KafkaGroupFallingBehind", over: recovered}}
 	case producerKilled:
 		near, deadline := p.opened+max(transactionTimeout*6/10, checkpoint+90*time.Second), p.opened+transactionTimeout
