@@ -208,17 +208,7 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	row.WaitingFor, row.UnchangedFor = m.waited, m.watched
 	c.waits = c.waits || m.waited >= c.tracker.settings.StillAfter
 	if age, known := row.LSOLagFor.Get(); known && c.result.Rhythm.Declared {
-		s.works = s.works || age < c.overall.LateAfter // no commit was seen yet, but none is due
-		if c.declaredJob() && m.waited >= c.tracker.settings.StillAfter {
-			// The job's period may be longer than this process has run. Its oldest unread
-			// record shows when it last ran.
-			row.WaitingFor = max(age, m.waited)
-			s.waited, s.expected = row.WaitingFor >= c.overall.LateAfter, age < c.expectedFor
-			s.idle = !s.expected
-			if s.expected {
-				c.result.Duty = DutyExpected
-			}
-		}
+		c.applyDeclaration(row, &s, age)
 	}
 	row.State, row.Waits, row.RecordSeen = s.state(), s.waits(), s.recordSeen()
 	row.ReachesEnd = m.arrivals.reachesEnd
@@ -229,6 +219,25 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	}
 	m.end = s.lastStable
 	c.learnLastRecord(row, p, m)
+}
+
+// applyDeclaration judges a row of a group with a declared interval. Until the tracker has seen the
+// group run, the age of its next record shows when it last did.
+func (c *classifier) applyDeclaration(row *GroupPartitionView, s *stateInputs, age time.Duration) {
+	s.works = s.works || age < c.overall.LateAfter // no commit was seen yet, but none is due
+	if !c.tracked.active.IsZero() || c.ephemeral || row.WaitingFor < c.tracker.settings.StillAfter {
+		return
+	}
+	if c.declaredJob() { // its period may be longer than this process has run
+		row.WaitingFor = max(age, row.WaitingFor)
+		s.waited = row.WaitingFor >= c.overall.LateAfter
+		s.idle = age >= c.expectedFor
+	}
+	s.expected = age < c.expectedFor
+	if s.expected {
+		c.result.Duty = DutyExpected
+		c.result.Abandoned = false
+	}
 }
 
 // learnLastRecord recognizes a group that commits the offset of its last record. One

@@ -26,7 +26,7 @@ const (
 // Duty is the evidence that a group should be running (docs/reference/learning.md).
 //
 // A group with members has DutyTrying or DutyExpected. Every other duty implies that it has none.
-// From DutyUnproven on, the tracker has seen the group run, or its declared interval has not passed.
+// From DutyUnproven on, the tracker has seen the group run, or it is declared and its records are recent.
 type Duty uint8
 
 // The duties, from the least evidence to the most.

@@ -54,6 +54,7 @@ func diedAt(before time.Duration) func(*consumer) {
 func TestDoubtGivesATicket(t *testing.T) {
 	const page, ticket, lagging = "stopped", "may_be_stopped", "lag_seconds"
 	objective := Objective{Age: 10 * minute}
+	declared := lag.Policy{CommitInterval: func(string) time.Duration { return 5 * time.Second }}
 	for name, c := range map[string]struct {
 		run
 		want alerts // within two hours
@@ -77,8 +78,10 @@ func TestDoubtGivesATicket(t *testing.T) {
 		"a test loses records": {run{behave: with(retained(12*minute, 0), visits(30*minute, leaves))}, alerts{}, ""},
 		"a new service loses records": {run{behave: with(retained(40*minute, 0), visits(hour, leaves))},
 			alerts{ticket: {{75, 120}}, "retention_near": {{80, 120}}}, "It has worked for less than two hours"},
-		"died just before the start": {run{behave: diedAt(50 * minute)}, alerts{ticket: {{90, 120}}}, "This exporter has not seen it work"},
-		"died long before":           {run{behave: diedAt(2 * hour)}, alerts{}, ""},
+		"died just before the start":          {run{behave: diedAt(50 * minute)}, alerts{ticket: {{90, 120}}}, "This exporter has not seen it work"},
+		"declared, and died before the start": {run{behave: diedAt(2 * hour), settings: declared}, alerts{page: {{6, 120}}}, ""},
+		"declared, and abandoned days ago":    {run{behave: diedAt(48 * hour), settings: declared}, alerts{}, ""},
+		"died long before":                    {run{behave: diedAt(2 * hour)}, alerts{}, ""},
 
 		"freezes, without Read":                 {run{behave: with(withoutRead, service(1, 1, freezes))}, alerts{page: {{36, 120}}}, ""},
 		"freezes on transactions, without Read": {run{behave: with(withoutRead, inTransactions(minute, fault))}, alerts{page: {{35, 120}}}, ""},

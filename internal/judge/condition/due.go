@@ -19,7 +19,7 @@ type Limit struct {
 	DueAfter time.Duration
 	// Group or Application is what it is about. The rules keep the limit while that exists.
 	Group, Application string
-	// Declared means that it follows from a setting. The rules then forget it with its exporter.
+	// Declared means that it follows from a declared interval. The rules then forget it with its exporter.
 	Declared bool
 }
 

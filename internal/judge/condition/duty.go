@@ -63,7 +63,7 @@ func (s *evaluation) limitGroups() {
 	for i := range s.Groups {
 		g := &s.Groups[i]
 		limit := func(prefix string, dueAfter time.Duration) {
-			s.set.Limits[prefix+g.Name] = Limit{DueAfter: dueAfter, Group: g.Name, Declared: g.Familiarity == lag.Declared}
+			s.set.Limits[prefix+g.Name] = Limit{DueAfter: dueAfter, Group: g.Name, Declared: g.Rhythm.Declared}
 		}
 		known := g.Familiarity != lag.Learning
 		switch {

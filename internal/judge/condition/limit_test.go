@@ -43,9 +43,10 @@ func TestWhichRememberedLimitsApply(t *testing.T) {
 	}
 }
 
+// A lowered groups.still_after does not tell the next exporter that the group should run.
 func TestOnlyADeclaredLimitEndsWithItsExporter(t *testing.T) {
 	for interval, declared := range map[time.Duration]bool{0: false, hour: true} {
-		settings := lag.Policy{CommitInterval: func(string) time.Duration { return interval }}
+		settings := lag.Policy{CommitInterval: func(string) time.Duration { return interval }, FixedStillAfter: func(string) bool { return true }}
 		limit, found := run{length: fault, behave: service(1, 1, freezes), settings: settings}.last().Limits["group/g"]
 		if !found || limit.Declared != declared {
 			t.Errorf("with an interval of %v: %+v", interval, limit)
