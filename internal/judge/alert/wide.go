@@ -24,18 +24,26 @@ func (t *Tracker) shareAlerts(alerts []Alert) {
 		state                          State
 	}
 	first, count := make(map[problem]*Alert), make(map[State]int)
+	for _, before := range t.previous { // they count first, wherever they are in the list
+		if before.ofOpenTransaction() {
+			count[before.State]++
+		}
+	}
 	shared := make(map[*Alert]bool)
 	for i := range alerts {
 		a := &alerts[i]
 		if !a.ofOpenTransaction() || a.State != Due && a.State != Pending {
 			continue
 		}
-		count[a.State]++
+		continues := t.was(a.Key, a.State)
+		if !continues {
+			count[a.State]++
+		}
 		p := problem{a.Name, a.Transaction.TransactionalID, a.Topic, a.Step, a.State}
 		switch {
 		case first[p] == nil:
 			first[p] = a
-		case t.was(a.Key, Due):
+		case continues:
 		case count[a.State] > wideIncident, t.was(a.Key, Superseded): // it must not begin as others recover
 			a.withhold()
 			shared[first[p]] = true

@@ -53,7 +53,7 @@ func TestPartitionsOfAWideIncidentShareAlerts(t *testing.T) {
 		},
 		"due alerts continue as it grows": {
 			stuck: []stuck{{"a", 100, lag.OngoingTransaction, 4 * time.Minute, time.Hour}, open("b", 20)},
-			want:  map[string]int{"a due": 100, "b due": 20},
+			want:  map[string]int{"a due": 79, "a due shared": 1, "b due": 20},
 		},
 		"none begins as it shrinks": {
 			stuck: []stuck{{"a", 100, lag.OngoingTransaction, 0, 11 * time.Minute}, open("b", 20)},
