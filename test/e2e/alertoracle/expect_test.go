@@ -174,6 +174,9 @@ func (h *history) expectOfReader(db *database, r *reader) (required int) {
 		deadline := due + left
 		observe := allowed(time.Minute, r.commits.cycle) + time.Minute
 		due = h.after(max(due-observe, r.from), observe)
+		if r.conduct == backfills { // its deadline is near at once, so it first waits as long as a stop does
+			due = max(due, r.from+allowed(time.Minute, r.commits.cycle)+pending)
+		}
 		if restart, found := h.restartDuringStop(r, due); found && alert == "KafkaGroupRetentionNear" {
 			// With so short a retention, a new exporter waits for a third of the time left.
 			due = max(due, restart+(deadline-restart)/3)
