@@ -20,7 +20,7 @@ const (
 )
 
 // maxIndented is the number of findings up to which a person may read the JSON. Indenting takes
-// longer than building the report, and adds half to its size.
+// longer than the encoding itself.
 const maxIndented = 500
 
 // JSON writes the report as one JSON document, indented unless it is very large. The error is w's.
