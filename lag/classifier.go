@@ -125,6 +125,7 @@ func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTrack
 		topic.longestWait = max(topic.longestWait, m.waited)
 	}
 	ended.Presence = c.tracked.presence(at.Add(-ended.Length))
+	ended.LastEmpty = c.tracked.emptyAt
 	topic.waits.Add(ended)
 	topic.waits.Advance(at, func(partition int32) int64 {
 		if m := topic.commit(partition); m != nil && m.unread {

@@ -26,6 +26,8 @@ const (
 	// longestIdle limits the healthy time that one commit proves for a group without members. A
 	// record that arrives just before a rare checkpoint is committed promptly by chance.
 	longestIdle = 30 * time.Minute
+	// afterPause is how long a group without members may still be a frequent job after a long wait.
+	afterPause = 15 * time.Minute
 )
 
 // Presence says whether a group had members throughout a wait.
@@ -42,6 +44,8 @@ type Wait struct {
 	Ended    time.Time
 	Length   time.Duration
 	Presence Presence
+	// LastEmpty is when the group was last seen without members.
+	LastEmpty time.Time
 	// Resolution is the length that sweeps can measure for an immediate commit.
 	Resolution time.Duration
 	// The wait is confirmed once the group has committed Until on Partition.
@@ -65,6 +69,10 @@ type Waits struct {
 	lastShort, lastLong Wait
 	// run is the healthy time since the last long wait, and longestRun its maximum.
 	run, longestRun time.Duration
+	// resumed is the end of the last long wait, or of the first wait, which may have followed one.
+	resumed time.Time
+	// unproven is the idle time that does not count as healthy. The group was watched all the same.
+	unproven time.Duration
 }
 
 // longWait is a wait with the healthy time before it.
@@ -93,8 +101,15 @@ func (h *Waits) Add(w Wait) {
 	if w.Length <= 0 || w.Length > Remembered || overlaps && w.Length < LateAfter(0, last.Length) {
 		return
 	}
-	h.Idled(w.Ended, h.idleBefore(w))
+	if idle := h.idleBefore(w); h.mayHavePaused(w, idle) {
+		h.unproven += idle
+	} else {
+		h.Idled(w.Ended, idle)
+	}
 	*last = w
+	if !w.short() || h.resumed.IsZero() {
+		h.resumed = w.Ended
+	}
 	if w.short() {
 		h.count(w)
 		h.worked(w.Length)
@@ -125,6 +140,14 @@ func (h *Waits) idleBefore(next Wait) time.Duration {
 		return min(idle, longestIdle)
 	}
 	return idle
+}
+
+// mayHavePaused reports whether the idle time before a wait may have been a job's next pause. A job
+// is prompt whenever its input arrives during a run, so a short wait soon after a pause proves nothing.
+func (h *Waits) mayHavePaused(next Wait, idle time.Duration) bool {
+	began := next.Ended.Add(-next.Length - idle)
+	likePause := idle > ShortWait && idle < longestIdle
+	return likePause && next.LastEmpty.After(began) && began.Sub(h.resumed) < afterPause
 }
 
 // Idled records healthy time in which nothing waited.
@@ -206,7 +229,7 @@ func (h *Waits) Rhythm() (r Rhythm) {
 	}
 	with, without := r.Habits[WithMembers], r.Habits[WithoutMembers]
 	if with.Count+without.Count >= sampleSize {
-		waited = r.Total
+		waited = r.Total + h.unproven
 	}
 	r.Evidence = waited - max(with.Longest, without.Longest)
 	return r

@@ -9,7 +9,7 @@ import (
 // diary feeds waits that follow each other into a history.
 type diary struct {
 	Waits
-	now time.Time
+	now, lastEmpty time.Time
 }
 
 func readsEverything(int32) int64 { return math.MaxInt64 }
@@ -18,7 +18,10 @@ func readsEverything(int32) int64 { return math.MaxInt64 }
 func (d *diary) spend(total, length time.Duration, p Presence) *diary {
 	for ; total > 0; total -= length {
 		d.now = d.now.Add(length)
-		d.Add(Wait{Ended: d.now, Length: length, Presence: p})
+		if p == WithoutMembers {
+			d.lastEmpty = d.now
+		}
+		d.Add(Wait{Ended: d.now, Length: length, Presence: p, LastEmpty: d.lastEmpty})
 		d.Advance(d.now, readsEverything)
 	}
 	return d
@@ -88,6 +91,17 @@ func TestUsualWaitWithoutMembers(t *testing.T) {
 	} {
 		if got := c.Rhythm().Habit(WithoutMembers); got.Usual != c.want || got.Recurs != c.recurs {
 			t.Errorf("%s: %+v, want %v and recurs %t", reason, got, c.want, c.recurs)
+		}
+	}
+}
+
+// A job whose input comes about as often as it runs has short waits by chance, and idle time beside them.
+func TestAJobsIdlePausesAreNotHealthy(t *testing.T) {
+	const wait, idle = 8 * time.Minute, 14 * time.Minute
+	for p, want := range map[Presence]time.Duration{WithoutMembers: wait, WithMembers: 10 * time.Second} {
+		d := newDiary().repeat(3, func(d *diary) { d.away(wait).rarely(2*idle, idle, p) })
+		if got := d.Rhythm().Habit(WithoutMembers).Usual; got != want {
+			t.Errorf("presence %d while idle: the usual wait is %v, want %v", p, got, want)
 		}
 	}
 }
