@@ -101,7 +101,7 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 		case value(row.Committed) < last.committed:
 			*p = reader{since: now, rate: p.rate}
 		}
-		p.observe(row, now, cadence.LateAfter(BehindAfter, cycle))
+		p.observe(row, now, cadence.LateAfter(BehindAfter, cycle), s.TopicView.Expectation.LateAfter)
 	}
 	s.expected = s.TopicView.Expectation
 	// Without the policy "delete", only compaction can have removed the records.
@@ -120,8 +120,9 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 	return skips
 }
 
-// observe applies a row whose offsets are known. ordinary is the age that its rhythm explains.
-func (p *reader) observe(row *lag.GroupPartitionView, now Seconds, ordinary time.Duration) {
+// observe applies a row whose offsets are known. ordinary is the age that its rhythm explains,
+// and late the wait after which its commit is late.
+func (p *reader) observe(row *lag.GroupPartitionView, now Seconds, ordinary, late time.Duration) {
 	lost := saturated(value(row.Lost))
 	if !row.HasUnread && row.State != lag.StateBlocked && lost == 0 {
 		p.since = now
@@ -133,8 +134,11 @@ func (p *reader) observe(row *lag.GroupPartitionView, now Seconds, ordinary time
 	case row.LostNoRecords:
 		p.empty = max(p.empty, lost)
 	}
+	// After a time without input, the state is lost as soon as new records are deleted, although their
+	// commit is not late yet. No wait is measured for a single deleted offset.
+	overdue := row.State == lag.StateLost && (row.WaitingFor >= late || lost == 1)
 	switch {
-	case row.State == lag.StateStopped || row.State == lag.StateBlocked || row.State == lag.StateLost:
+	case row.State == lag.StateStopped || row.State == lag.StateBlocked || overdue:
 		p.pace = stuck
 	case value(Age(row)) >= ordinary:
 		p.pace = max(p.pace, trailing)

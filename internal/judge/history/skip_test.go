@@ -46,6 +46,11 @@ func TestSkips(t *testing.T) {
 	}
 	jump, stopped := slow(log{start: 400, committed: 1000, end: 1000}), log{committed: 10, end: 1000, state: lag.StateStopped}
 	provisional := func(_ int, v *lag.View) { firstTopic(v).Expectation.Provisional = true }
+	// A burst is deleted as it arrives, and committed after a wait.
+	burst := func(waited time.Duration) []log {
+		return []log{{}, {start: 50, end: 50, state: lag.StateLost, waited: waited}, {start: 50, committed: 50, end: 50}}
+	}
+	lateAfterAMinute := func(_ int, v *lag.View) { firstTopic(v).Expectation.LateAfter = time.Minute }
 	for name, c := range map[string]struct {
 		topic string
 		logs  []log
@@ -78,9 +83,12 @@ func TestSkips(t *testing.T) {
 		"a loss after an earlier purge": {want: "deleted 20-410 reset 410-1010", logs: []log{
 			{}, {start: 5, committed: 10, end: 10}, {start: 5, committed: 10, end: 1000}, {start: 5, committed: 20, end: 1010}, {start: 410, committed: 1010, end: 1010}}},
 
+		"a burst committed in time": {logs: burst(50 * time.Second), amend: lateAfterAMinute},
+		"a burst committed late":    {logs: burst(time.Minute), amend: lateAfterAMinute, want: "deleted 0-50"},
+
 		"a marker": {logs: []log{{committed: 9, end: 10}, {start: 10, committed: 9, end: 10, state: lag.StateLost}, {start: 10, committed: 11, end: 11}}},
 		"one record": {logs: []log{{committed: 9, end: 10, record: true}, {start: 10, committed: 9, end: 10, state: lag.StateLost}, {start: 10, committed: 11, end: 11}},
-			want: "deleted 9-10"},
+			want: "deleted 9-10", amend: lateAfterAMinute},
 		"one record of an open transaction": {logs: []log{{committed: 9, end: 10, state: lag.StateBlocked}, {start: 10, committed: 11, end: 11}}, want: "deleted 9-10"},
 		"aborted records": {logs: slow(stopped, log{start: 400, committed: 410, end: 1000}), want: "deleted 60-400",
 			amend: func(_ int, v *lag.View) { firstTopic(v).Partitions[0].Empty = 50 }},

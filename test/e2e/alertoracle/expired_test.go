@@ -1,0 +1,58 @@
+package alertoracle
+
+import (
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// expired returns a topic that gets 50 records with expired timestamps at an interval. They are
+// deleted five seconds later.
+func (w *world) expired(name string, interval time.Duration) *topic {
+	t := w.topic(name, 1)
+	t.age = 30 * day
+	w.each(func() {
+		switch w.now % interval {
+		case 0:
+			t.write(50)
+		case 5 * time.Second:
+			send(w.client, &kmsg.DeleteRecordsRequest{Version: 2, TimeoutMillis: 5000, Topics: []kmsg.DeleteRecordsRequestTopic{{
+				Topic: name, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: t.end[0]}},
+			}}}, func(r *kmsg.DeleteRecordsResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+		}
+	})
+	return t
+}
+
+// Deletion passes every committed offset here, so only the wait for a commit shows a skip.
+func TestSkipsOfExpiredRecords(t *testing.T) {
+	const outage = 4*minute + 30*time.Second
+	for name, blind := range map[string]func(*world) bool{
+		"every sweep":    func(*world) bool { return false },
+		"missing sweeps": func(w *world) bool { return w.now >= fault && !w.every(30*time.Second) },
+		"an outage":      func(w *world) bool { return w.within(fault, fault+outage) },
+	} {
+		s := story{length: 32 * minute, scrape: minute, wanted: make(map[string]wanted)}
+		s.setup = func(w *world) {
+			w.tick, w.blind = 5*time.Second, func() bool { return blind(w) }
+			for input, interval := range map[string]time.Duration{"steady": 10 * time.Second, "bursts": 2 * minute} {
+				records := w.expired(input, interval)
+				add := func(conduct string, want wanted, commits func() bool) {
+					s.wanted[input+"-"+conduct] = want
+					records.groupNamed(input+"-"+conduct).until(time.Second, func(g *group) {
+						if w.now%(30*time.Second) == 20*time.Second && commits() {
+							g.read(plenty)
+						}
+					})
+				}
+				skipped := notifiedBy("SkippedRecords", 30*minute)
+				add("punctual", nothing, always)
+				add("late", nothing, w.except(fault+6*minute, fault+6*minute+30*time.Second))
+				add("stops-before", skipped, w.except(fault-2*minute, fault+outage-30*time.Second))
+				add("resumes-after", skipped, w.except(fault, fault+outage+2*minute))
+			}
+		}
+		t.Run(name, s.check)
+	}
+}
