@@ -53,7 +53,8 @@ type observation struct {
 	at     time.Time
 }
 
-// NewWatch returns a watch that has seen nothing yet.
+// NewWatch returns a watch that has seen nothing yet. Without Options.Principal, ACL commands have
+// the placeholder "User:NAME".
 func NewWatch(o Options) *Watch {
 	if o.Judge == nil {
 		o.Judge = condition.NewTracker(condition.Policy{HeldAfter: o.HeldAfter, StillAfter: o.StillAfter}).Judge
@@ -61,6 +62,9 @@ func NewWatch(o Options) *Watch {
 	if o.Alerts == nil {
 		tracker, judge := alert.NewTracker(alert.Options{}), o.Judge
 		o.Alerts = func(view *lag.View) *alert.Set { return tracker.Decide(view, judge(view)) }
+	}
+	if o.Principal == nil {
+		o.Principal = func() string { return "User:NAME" }
 	}
 	o.AbandonedAfter = cmp.Or(o.AbandonedAfter, 24*time.Hour)
 	return &Watch{options: o, first: make(map[commitKey]observation), unreadable: make(map[string]bool)}
