@@ -97,7 +97,7 @@ func (r *reporter) inactiveWithLag() int {
 func (r *reporter) heldSummary() string {
 	var parts []string
 	var held []Transaction
-	blocked := make(map[string]bool)
+	blocked := make(map[groupOn]bool)
 	unknown := 0 // partitions
 	for _, t := range r.report.Transactions {
 		if !t.HeldBack {
@@ -110,7 +110,7 @@ func (r *reporter) heldSummary() string {
 		}
 		for _, p := range t.Partitions {
 			for _, g := range p.Groups {
-				blocked[g] = true
+				blocked[groupOn{g, p.Topic}] = true
 			}
 		}
 	}
@@ -120,27 +120,27 @@ func (r *reporter) heldSummary() string {
 	if unknown > 0 {
 		parts = append(parts, count(unknown, "partition")+be(unknown)+"stalled by an unknown transaction")
 	}
-	byKind := make(map[Kind]map[string]bool)
+	byKind := make(map[Kind]map[groupOn]bool)
 	for _, g := range r.report.Groups {
 		if g.HeldBack {
 			if byKind[g.Kind] == nil {
-				byKind[g.Kind] = make(map[string]bool)
+				byKind[g.Kind] = make(map[groupOn]bool)
 			}
-			byKind[g.Kind][g.Group] = true
+			byKind[g.Kind][groupOn{g.Group, g.Topic}] = true
 		}
 	}
 	for g := range byKind[KindBlocked] {
 		blocked[g] = true
 	}
 	for _, each := range []struct {
-		groups map[string]bool
+		groups map[groupOn]bool
 		what   string
 	}{
 		{blocked, "blocked"}, {byKind[KindPending], "waiting for a pending offset commit"}, {byKind[KindStopped], "stopped"},
 		{byKind[KindLost], "below the log start offset"}, {byKind[KindAhead], "above the high watermark"},
 	} {
-		if n := len(each.groups); n > 0 {
-			parts = append(parts, count(n, "group")+be(n)+each.what)
+		if len(each.groups) > 0 {
+			parts = append(parts, groupsAre(each.groups, each.what))
 		}
 	}
 	switch others := r.report.unexplained(); {
@@ -152,6 +152,20 @@ func (r *reporter) heldSummary() string {
 		parts = append(parts, others[0].Headline, count(len(others)-1, "more finding"))
 	}
 	return strings.Join(parts, "; ")
+}
+
+// groupsAre counts the groups in a state. Findings and table rows are per group and topic, so it
+// adds their number if that differs.
+func groupsAre(pairs map[groupOn]bool, state string) string {
+	groups := make(map[string]bool)
+	for pair := range pairs {
+		groups[pair.group] = true
+	}
+	text := count(len(groups), "group") + be(len(groups)) + state
+	if len(pairs) > len(groups) {
+		text += " (" + count(len(pairs), "group-topic pair") + ")"
+	}
+	return text
 }
 
 // be returns " is " or " are " for n things.
