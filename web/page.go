@@ -44,6 +44,7 @@ type page struct {
 	Conditions   []diagnose.Condition // of the subject, that no finding or table explains
 	Charts       []*chart
 	SeriesAdvice string
+	GroupsNotice string // set if groups could not be read
 	Scope        *scopeSection
 
 	Transactions *table[api.Transaction]
@@ -85,6 +86,9 @@ func (p *page) load(data api.Snapshot) error {
 		all := diagnose.Notifications(data.SelectAlerts(p.Query))
 		p.Alerts = all[:min(len(all), previewRows)]
 		p.MoreAlerts = len(all) - len(p.Alerts)
+	}
+	if listsGroups := p.View == "groups" || p.View == "" && p.Kind != "transaction"; listsGroups && p.Exporter.View() != nil {
+		p.GroupsNotice = groupsNotice(data.View)
 	}
 	err := loadTable(p, &p.Incidents, "incidents", true, data.Incidents)
 	if err != nil || data.View == nil {

@@ -1,0 +1,55 @@
+package web
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// stateCell is the state in a row of the groups table. Class selects its colour.
+type stateCell struct{ Class, Text string }
+
+// StateOf returns the state of a row. The headline counts a group as stopped even if another
+// partition has a worse state, so the row then shows both.
+func (p *page) StateOf(g api.Group) stateCell {
+	counted := func(f diagnose.Group) bool {
+		return f.HeldBack && f.Kind == diagnose.KindStopped && f.Group == g.Group && f.Topic == g.Topic
+	}
+	due := func(a diagnose.Alert) bool {
+		return a.Due() && a.Name == condition.Stopped.Alert && a.Group == g.Group && a.Topic == g.Topic
+	}
+	state := string(g.State)
+	switch {
+	case g.State == lag.StateStopped && g.CatchUp != nil && !slices.ContainsFunc(p.Report.Alerts, due):
+		return stateCell{string(lag.StateUndetermined), "partly stopped, catching up"}
+	case g.State != lag.StateStopped && slices.ContainsFunc(p.Report.Groups, counted):
+		return stateCell{state, state + ", stopped"}
+	}
+	return stateCell{state, cmp.Or(state, "–")}
+}
+
+// groupsNotice says that a view, which may be nil, lacks groups. It is empty if none is missing.
+func groupsNotice(view *lag.View) string {
+	switch {
+	case view == nil:
+		return "The groups could not be read. Their state is unknown."
+	case slices.ContainsFunc(view.Missed, hidesGroups) && !slices.Contains(view.Coverage.Disabled, "groups"):
+		return "Some or all groups could not be read in the last sweep. They are missing here, or have no values."
+	}
+	return ""
+}
+
+// hidesGroups reports whether a collection error can hide a group or its committed offsets.
+func hidesGroups(m lag.Miss) bool {
+	switch m.API {
+	case lag.APIListGroups, lag.APIOffsetFetch, lag.APIDescribeGroups, lag.APIConsumerGroupDescribe, lag.APIStreamsGroupDescribe:
+		return true
+	case lag.APIShareGroupDescribe, lag.APIDescribeShareGroupOffsets:
+		return m.Kind != lag.MissAPIMissing
+	}
+	return m.Resource.Type == lag.ResourceGroup || m.Resource.Type == lag.ResourceBroker && m.API == ""
+}
