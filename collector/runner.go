@@ -95,6 +95,8 @@ func (r *Runner) Run(ctx context.Context) {
 	defer r.sweeper.brokers.Wait()
 	var audits sync.WaitGroup
 	defer audits.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel() // otherwise, a panic would wait for the audits and leave a process that never sweeps
 	o := &r.sweeper.options
 	if o.AuditPeriod > 0 && o.enabled(Audits) {
 		audits.Go(func() { r.runAudits(ctx) })

@@ -325,3 +325,23 @@ func TestDebugLog(t *testing.T) {
 		}
 	})
 }
+
+func TestAPanicInASweepEndsRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := NewRunner(newCluster(t, 1), Options{AuditPeriod: time.Hour})
+		r.Subscribe(func(*lag.View) { panic("a bug") })
+		ended := make(chan bool, 1)
+		go func() {
+			defer func() { ended <- recover() != nil }()
+			r.Run(t.Context())
+		}()
+		select {
+		case panicked := <-ended:
+			if !panicked {
+				t.Error("Run swallowed the panic")
+			}
+		case <-time.After(time.Minute):
+			t.Error("Run still waits")
+		}
+	})
+}
