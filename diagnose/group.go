@@ -112,7 +112,7 @@ type Owner struct {
 // pointer returns a pointer to a known value, or nil.
 func pointer[T any](o lag.Optional[T]) *T {
 	if v, known := o.Get(); known {
-		return &v
+		return new(v)
 	}
 	return nil
 }

@@ -291,7 +291,8 @@ func (c *classifier) selfAssigned() bool {
 // partition returns a partition of the sample and its state.
 func (c *classifier) partition(topic string, number int32) (*Partition, *partitionTracker) {
 	if c.topic == nil || c.topic.Name != topic {
-		c.topic, c.topicTracker = c.sample.topic(topic), c.tracker.topics[topic]
+		c.topic = &c.sample.Topics[c.tracker.index[topic]] // the view has the topics of the sample
+		c.topicTracker = c.tracker.topics[topic]
 	}
 	return partitionOf(c.topic, number), c.topicTracker.partition(number)
 }
@@ -340,7 +341,10 @@ func assignedOn(assignment []TopicAssignment, topic string) []AssignedPartition 
 
 // setOwner sets Owner or Unassigned. A partition that moves between members has neither.
 func (r *GroupPartitionView) setOwner(assigned []AssignedPartition, members []Member) {
-	at, found := slices.BinarySearchFunc(assigned, r.Partition, func(a AssignedPartition, number int32) int { return int(a.Partition) - int(number) })
+	at, found := int(r.Partition), true
+	if at < 0 || at >= len(assigned) || assigned[at].Partition != r.Partition { // usually, all are assigned
+		at, found = slices.BinarySearchFunc(assigned, r.Partition, func(a AssignedPartition, number int32) int { return int(a.Partition) - int(number) })
+	}
 	switch {
 	case !found:
 		r.Unassigned = len(members) > 0

@@ -203,8 +203,11 @@ func (t *Tracker) trackGroup(view *View, g *Group) *groupTracker {
 	return m
 }
 
-// commitsOn returns the group's state on a topic, or nil.
+// commitsOn returns the group's state on a topic, or nil. m may be nil.
 func (m *groupTracker) commitsOn(topic string) *topicCommitsTracker {
+	if m == nil {
+		return nil
+	}
 	i, found := slices.BinarySearchFunc(m.topics, topic,
 		func(m *topicCommitsTracker, name string) int { return strings.Compare(m.topic, name) })
 	if !found {

@@ -25,7 +25,8 @@ func (t *Tracker) WantDates(s *Sample) []WantedDate { return t.SearchDates(s)(s)
 // offsets only once. Call the result before each pass, with the Datings so far.
 func (t *Tracker) SearchDates(s *Sample) func(*Sample) []WantedDate {
 	search := &dateSearch{period: t.settings.Period}
-	t.eachUnread(s, func(u *unread) {
+	all := t.readers(s, func(string, *topicCommitsTracker) bool { return true })
+	t.eachUnread(s, all, func(u *unread) {
 		if !u.settledBefore(search.period) {
 			search.open = append(search.open, undated{u.topic, u.partition.Number, u.position, u.tracked})
 		}

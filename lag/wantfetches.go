@@ -40,7 +40,9 @@ func (t *Tracker) WantFetches(s *Sample) []WantedFetch {
 			candidates = append(candidates, c)
 		}
 	}
-	t.eachUnread(s, consider)
+	stalled := t.stalledTopics(s)
+	waiting := t.readers(s, func(topic string, before *topicCommitsTracker) bool { return stalled[topic] || t.mayWait(before) })
+	t.eachUnread(s, waiting, consider)
 	t.eachUncommitted(s, consider)
 	slices.SortFunc(candidates, func(a, b fetchCandidate) int {
 		switch {
@@ -58,6 +60,40 @@ func (t *Tracker) WantFetches(s *Sample) []WantedFetch {
 		wants[i] = c.WantedFetch
 	}
 	return slices.Compact(wants)
+}
+
+// stalledTopics returns the topics that have a partition with a long enough stall for a fetch.
+func (t *Tracker) stalledTopics(s *Sample) map[string]bool {
+	stalled := make(map[string]bool)
+	var u unread
+	for i := range s.Topics {
+		topic := &s.Topics[i]
+		tracked := t.topics[topic.Name]
+		for j := range topic.Partitions {
+			p := &topic.Partitions[j]
+			below := u.locate(p, 0) && u.view.LastStable != u.view.HighWatermark
+			if below && tracked.partition(p.Number).stalledFor(&u) >= t.settings.StalledAfter {
+				stalled[topic.Name] = true
+				break
+			}
+		}
+	}
+	return stalled
+}
+
+// mayWait reports whether a group can need a fetch on a topic without a stall. It spares most groups
+// the visit of fetchFor to each partition. m may be nil.
+func (t *Tracker) mayWait(m *topicCommitsTracker) bool {
+	if m == nil {
+		return false
+	}
+	least := t.settings.StillAfter - intervalPeriods*t.settings.Period // the next sample adds no more
+	for i := range m.partitions {
+		if p := &m.partitions[i]; p.waited >= least || p.fetches != nil && p.fetches.emptyUntil > 0 {
+			return true
+		}
+	}
+	return t.settings.Policy.FetchEarly
 }
 
 // fetchFor returns the fetch that one unread position needs, if any.

@@ -90,34 +90,48 @@ func (u *unread) locate(p *Partition, committed Offset) bool {
 // at is the time to which ages refer.
 func (u *unread) at() time.Time { return u.partition.LastStable.Within.Answered }
 
-// eachUnread calls f for each committed offset below the high watermark, those of
-// live groups first. f must not keep its argument.
-//
-// It visits one topic after the other. The groups of a topic share the state of its partitions,
-// and loading that from memory is most of the cost.
-func (t *Tracker) eachUnread(s *Sample, f func(*unread)) {
-	type reader struct {
-		group   *Group
-		commits *TopicCommits
-		live    bool
-	}
-	readers := make(map[string][]reader)
+// A topicReader is a group's committed offsets on one topic of a sample, with the state before it.
+type topicReader struct {
+	commits []Commit
+	before  *topicCommitsTracker // nil if the group is new there
+	skipped Offset
+
+	live, readUncommitted bool
+}
+
+// readers returns the groups that read each topic, as far as they pass a test.
+func (t *Tracker) readers(s *Sample, test func(topic string, before *topicCommitsTracker) bool) map[string][]topicReader {
+	readers := make(map[string][]topicReader)
 	for i := range s.Groups {
 		g, _ := t.positions(&s.Groups[i], s)
 		if !g.CommitsRead {
 			continue
 		}
-		live := t.live(g, s.Ended)
-		for j, c := range g.Commits {
-			readers[c.Topic] = append(readers[c.Topic], reader{g, &g.Commits[j], live})
+		tracked := t.groups[g.Name]
+		r := topicReader{skipped: t.skipped(g.Name), live: t.live(g, s.Ended), readUncommitted: t.readsUncommitted(g)}
+		for _, c := range g.Commits {
+			r.commits = c.Partitions
+			r.before = tracked.commitsOn(c.Topic)
+			if test(c.Topic, r.before) {
+				readers[c.Topic] = append(readers[c.Topic], r)
+			}
 		}
 	}
+	return readers
+}
+
+// eachUnread calls f for each committed offset of some readers below the high watermark, those of
+// live groups first. f must not keep its argument.
+//
+// It visits one topic after the other. The groups of a topic share the state of its partitions,
+// and loading that from memory is most of the cost.
+func (t *Tracker) eachUnread(s *Sample, readers map[string][]topicReader, f func(*unread)) {
 	for _, live := range []bool{true, false} {
 		u := &unread{live: live}
 		for i := range s.Topics {
 			for _, r := range readers[s.Topics[i].Name] {
 				if r.live == live {
-					t.eachUnreadOn(s, &s.Topics[i], r.group, r.commits, u, f)
+					t.eachUnreadOn(s, &s.Topics[i], r, u, f)
 				}
 			}
 		}
@@ -131,21 +145,18 @@ func (t *Tracker) live(g *Group, now time.Time) bool {
 }
 
 // eachUnreadOn is eachUnread for one group on one topic.
-func (t *Tracker) eachUnreadOn(s *Sample, topic *Topic, g *Group, commits *TopicCommits, u *unread, f func(*unread)) {
+func (t *Tracker) eachUnreadOn(s *Sample, topic *Topic, r topicReader, u *unread, f func(*unread)) {
 	topicTracker := t.topics[topic.Name]
 	if topicTracker != nil && recreated(topicTracker.id, topic.ID) {
 		topicTracker = nil
 	}
 	before := &topicCommitsTracker{}
-	if tracked := t.groups[g.Name]; tracked != nil {
-		if m := tracked.commitsOn(topic.Name); m != nil && !recreated(m.id, topic.ID) {
-			before = m
-		}
+	if r.before != nil && !recreated(r.before.id, topic.ID) {
+		before = r.before
 	}
-	readUncommitted := t.readsUncommitted(g) || s.Ended.Sub(before.uncommitted) < readUncommittedRetention
-	skipped := t.skipped(g.Name)
-	for _, c := range commits.Partitions {
-		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed+skipped) {
+	readUncommitted := r.readUncommitted || s.Ended.Sub(before.uncommitted) < readUncommittedRetention
+	for _, c := range r.commits {
+		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed+r.skipped) {
 			u.topic, u.tracked, u.commit = topic.Name, topicTracker.partition(c.Partition), before.commit(c.Partition)
 			u.readUncommitted = readUncommitted || committed > u.view.LastStable.value
 			f(u)

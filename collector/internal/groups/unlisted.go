@@ -24,12 +24,12 @@ func (r *Reader) CheckTopics(ctx context.Context, round *broker.Round, source *m
 // calls refresh only for orphans that the previous sweep did not have.
 func (r *Reader) dropNewPartitions(topo *topology.Topology, result *Result, refresh func() *topology.Topology) {
 	orphans, changed := make(map[topology.Key]bool), false
-	for key := range result.Committed {
-		if _, exists := topo.Index(key.Topic, key.Partition); exists {
-			continue
-		}
-		if topic := topo.Topic(key.Topic); topic == nil || topic.ErrorCode == 0 {
-			orphans[key], changed = true, changed || !r.orphans[key]
+	for i := range result.Groups {
+		for _, commits := range result.Groups[i].Commits {
+			for _, key := range orphansOf(topo, commits) {
+				orphans[key] = true
+				changed = changed || !r.orphans[key]
+			}
 		}
 	}
 	r.orphans = orphans
@@ -78,4 +78,18 @@ func reportHiddenTopics(ctx context.Context, c broker.Caller, source *metadata.R
 			}
 		}
 	}
+}
+
+// orphansOf returns the partitions of committed offsets that the topology shows not to exist.
+func orphansOf(topo *topology.Topology, commits lag.TopicCommits) (orphans []topology.Key) {
+	topic := topo.Topic(commits.Topic)
+	if topic == nil {
+		topic = &topology.Topic{} // it has no partitions
+	}
+	for _, c := range commits.Partitions {
+		if _, exists := topo.IndexIn(topic, c.Partition); !exists && topic.ErrorCode == 0 {
+			orphans = append(orphans, topology.Key{Topic: commits.Topic, Partition: c.Partition})
+		}
+	}
+	return orphans
 }

@@ -107,9 +107,17 @@ func (p *Pass) readBatch(ctx context.Context, c broker.Caller, leader int32, b b
 }
 
 func (p *Pass) apply(offset lag.API, resp *kmsg.ListOffsetsResponse, from broker.Origin) {
-	for topic, result := range kafka.Offsets(resp) {
-		switch i, led := p.topo.LedBy(from.Broker, topic, result.Partition); {
-		case !led:
+	for _, t := range resp.Topics {
+		if topic := p.topo.Topic(t.Topic); topic != nil {
+			p.applyTopic(offset, topic, t.Partitions, from)
+		}
+	}
+}
+
+func (p *Pass) applyTopic(offset lag.API, topic *topology.Topic, results []kmsg.ListOffsetsResponseTopicPartition, from broker.Origin) {
+	for _, result := range results {
+		switch i, exists := p.topo.IndexIn(topic, result.Partition); {
+		case !exists || int32(p.topo.Partitions[i].Leader) != from.Broker:
 		case result.ErrorCode == 0:
 			*field(&p.topo.Partitions[i], offset) = lag.Reading{Offset: lag.Offset(result.Offset), Within: from.Window}
 		case p.codes[i] != 0:

@@ -26,7 +26,9 @@ func (r *Reader) ReadRetention(ctx context.Context, round *broker.Round, topo *t
 	}
 	searches := r.searchesOf(topo, waits, now)
 	r.readProperties(ctx, round, now)
-	r.readStamps(ctx, round, topo, searches)
+	if len(searches) > 0 {
+		r.readStamps(ctx, round, topo, searches)
+	}
 	if len(r.retention) == 0 {
 		return nil
 	}
@@ -113,8 +115,7 @@ func (r *Reader) readProperties(ctx context.Context, round *broker.Round, now ti
 	}
 }
 
-// readStamps continues the searches and stores their results. Views share the old maps of
-// stamps, so it builds new ones.
+// readStamps continues the searches and stores their results.
 func (r *Reader) readStamps(ctx context.Context, round *broker.Round, topo *topology.Topology, searches []search) {
 	var active []int
 	for i := range searches {
@@ -144,15 +145,31 @@ func (r *Reader) readStamps(ctx context.Context, round *broker.Round, topo *topo
 		r.lookUp(ctx, round, topo, active, open, func(i int) time.Time { return next[i] },
 			func(i int, d lag.Dating) { searches[i].Add(d, topo.Partitions[i].HighWatermark.Offset) })
 	}
-	var replaced *retention // the partitions of a topic are adjacent
-	for i := range searches {
-		t := searches[i].topic
-		if t == nil {
-			continue
+	for _, topic := range topo.Topics {
+		storeStamps(searches[topic.First:topic.End], topo.Partitions[topic.First:topic.End])
+	}
+}
+
+// storeStamps keeps the results of one topic's searches. Views share the old map of stamps, so any
+// change needs a new one.
+func storeStamps(searches []search, partitions []lag.Partition) {
+	var topic *retention
+	searched, changed := 0, false
+	for i, s := range searches {
+		if s.topic != nil {
+			topic = s.topic
+			searched++
+			before, stored := topic.Stamps[partitions[i].Number]
+			changed = changed || !stored || !slices.Equal(s.Stamps, before)
 		}
-		if t != replaced {
-			replaced, t.Stamps = t, make(map[int32][]lag.Stamp, len(t.Stamps))
+	}
+	if topic == nil || !changed && searched == len(topic.Stamps) {
+		return
+	}
+	topic.Stamps = make(map[int32][]lag.Stamp, searched)
+	for i, s := range searches {
+		if s.topic != nil {
+			topic.Stamps[partitions[i].Number] = s.Stamps
 		}
-		t.Stamps[topo.Partitions[i].Number] = searches[i].Stamps
 	}
 }

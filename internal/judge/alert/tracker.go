@@ -52,7 +52,7 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 		return t.set
 	}
 	w := newWriter(view, conditions, &t.options)
-	chosen, present := candidates(conditions)
+	chosen, present := candidates(conditions, len(t.previous))
 	alerts := make([]Alert, 0, len(chosen))
 	for _, c := range chosen {
 		alerts = append(alerts, t.alertOf(w, c))
@@ -76,9 +76,9 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 }
 
 // candidates returns the conditions that can lead to an alert. Of several with one alert, it
-// returns the one that is due first. index has the position of each.
-func candidates(conditions *condition.Set) (chosen []*condition.Condition, index map[Key]int) {
-	index = make(map[Key]int)
+// returns the one that is due first. index has the position of each, and room for the expected number.
+func candidates(conditions *condition.Set, expected int) (chosen []*condition.Condition, index map[Key]int) {
+	index = make(map[Key]int, expected)
 	for i := range conditions.All {
 		c := &conditions.All[i]
 		if !canAlert(c) {
