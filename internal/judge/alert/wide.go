@@ -23,12 +23,7 @@ func (t *Tracker) shareAlerts(alerts []Alert) {
 		name, transaction, topic, step string
 		state                          State
 	}
-	first, count := make(map[problem]*Alert), make(map[State]int)
-	for _, before := range t.previous { // they count first, wherever they are in the list
-		if before.ofOpenTransaction() {
-			count[before.State]++
-		}
-	}
+	first, count := make(map[problem]*Alert), t.countPrevious()
 	shared := make(map[*Alert]bool)
 	for i := range alerts {
 		a := &alerts[i]
@@ -50,9 +45,26 @@ func (t *Tracker) shareAlerts(alerts []Alert) {
 		}
 	}
 	for a := range shared {
-		if !strings.HasSuffix(a.Detail, sharedAlert) { // an unreadable partition keeps its text
-			a.Detail = sentences(a.Detail, sharedAlert)
+		a.markShared()
+	}
+}
+
+// countPrevious counts the previous alerts on open transactions by state. They use the limit first,
+// wherever they are in the list.
+func (t *Tracker) countPrevious() map[State]int {
+	count := make(map[State]int)
+	for _, before := range t.previous {
+		if before.ofOpenTransaction() {
+			count[before.State]++
 		}
+	}
+	return count
+}
+
+// markShared says in an alert's text that it stands for other partitions.
+func (a *Alert) markShared() {
+	if !strings.HasSuffix(a.Detail, sharedAlert) { // an unreadable partition keeps its text
+		a.Detail = sentences(a.Detail, sharedAlert)
 	}
 }
 
