@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"syscall"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -20,6 +19,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/app/simcmd"
+	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 )
 
@@ -50,7 +50,7 @@ func main() {
 	// there is no cgroup, and so no limit.
 	_, _ = memlimit.Set(memlimit.WithRatio(0.85))
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(60) // containers are sized for the peak; the default of 100 doubles the heap
+		monitor.ManageGCPercent()
 	}
 	stop, release := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	// A second signal ends the process immediately.

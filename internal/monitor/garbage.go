@@ -2,15 +2,35 @@ package monitor
 
 import (
 	"runtime"
+	"runtime/debug"
 	"runtime/metrics"
 	"sync/atomic"
 )
 
-// minGarbage is the allocation, in bytes, below which an early collection saves too little.
-const minGarbage = 16 << 20
+const (
+	// minGarbage is the allocation, in bytes, below which an early collection saves too little.
+	minGarbage = 16 << 20
+	// largeHeap is the live heap, in bytes, from which a collection is a notable part of a sweep's cost.
+	largeHeap = 48 << 20
 
-// allocatedAtCollection is shared by all monitors, as the heap is.
-var allocatedAtCollection atomic.Uint64
+	// tightPercent is the usual GOGC. Containers are sized for the peak, and Go's default doubles the heap.
+	tightPercent = 60
+	// roomyPercent lets a sweep allocate as much as is live without a collection. Go can start one
+	// after 70% of the allowed growth.
+	roomyPercent = 150
+)
+
+// These are shared by all monitors, as the heap is.
+var (
+	allocatedAtCollection atomic.Uint64
+	managesGCPercent      atomic.Bool
+)
+
+// ManageGCPercent lets the monitors choose GOGC for this process.
+func ManageGCPercent() {
+	managesGCPercent.Store(true)
+	debug.SetGCPercent(tightPercent)
+}
 
 // collectGarbage runs the garbage collector between two sweeps of a large cluster.
 //
@@ -21,7 +41,23 @@ func collectGarbage() {
 	before := allocatedAtCollection.Load()
 	metrics.Read(samples)
 	allocated, live := samples[0].Value.Uint64(), samples[1].Value.Uint64()
-	if allocated-before >= max(minGarbage, live/3) && allocatedAtCollection.CompareAndSwap(before, allocated) {
-		runtime.GC()
+	garbage := allocated - before
+	if garbage < max(minGarbage, live/3) || !allocatedAtCollection.CompareAndSwap(before, allocated) {
+		return
 	}
+	runtime.GC()
+	if managesGCPercent.Load() {
+		debug.SetGCPercent(gcPercent(garbage, live))
+	}
+}
+
+// gcPercent returns the GOGC for the next sweep, from the bytes that the last one allocated. An
+// ordinary sweep gets the room to finish, because a collection within it would free little. The
+// lookups after a start allocate much more, and must not raise the peak.
+func gcPercent(garbage, live uint64) int {
+	const spare = 4 // sweeps differ by a quarter, for example if one is scraped and the next is not
+	if live >= largeHeap && garbage <= live+live/spare {
+		return roomyPercent
+	}
+	return tightPercent
 }
