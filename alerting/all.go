@@ -20,7 +20,9 @@ func All(cluster string, thresholds config.Alerts) []Group {
 		Alerts:  append(s.forwarded(isUrgent), s.massStopAlert()),
 	}, {
 		Name: "tickets", Title: "Other tickets", Interval: ticketInterval(s.GroupLagFor),
-		Records: s.objectiveRecords(), Alerts: s.forwarded(func(k *condition.Kind) bool { return !isUrgent(k) }),
+		Records: s.objectiveRecords(), Alerts: s.forwarded(func(k *condition.Kind) bool { return !isUrgent(k) && !isLag(k) }),
+	}, {
+		Name: "lag", Title: "Lag tickets", Interval: lagInterval(s.GroupLagFor), Alerts: s.forwarded(isLag),
 	}, {
 		Name: "exporter", Title: "The exporter itself",
 		Records: []Record{s.staleRecord(), s.readingRecord()}, Alerts: s.exporterAlerts(),

@@ -37,6 +37,10 @@ func ticketInterval(threshold time.Duration) time.Duration {
 	return min(max(threshold/evaluations, shortest), longest)
 }
 
+// lagInterval returns the evaluation interval of lag tickets. They are the most numerous alerts of a
+// large cluster, and the least urgent.
+func lagInterval(threshold time.Duration) time.Duration { return 2 * ticketInterval(threshold) }
+
 // isUrgent reports whether a kind's alert is evaluated with the pages. A blocked group's is, so that it
 // begins and ends with the page that inhibits it.
 func isUrgent(k *condition.Kind) bool { return k.Critical || k == condition.Blocked }
@@ -67,6 +71,7 @@ func (s scope) forward(k *condition.Kind) Alert {
 		a.KeepFiring = s.KeepFiring * 3 / 5
 	}
 	if isLag(k) {
+		a.KeepFiring = s.KeepFiring * 2 / 5 // its longer interval adds the rest
 		a.Thresholds = []Threshold{{"alerts.group_lag", s.objectives()}}
 	}
 	if k.Setting != "" {

@@ -477,34 +477,6 @@ groups:
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-ahead.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
-      - alert: KafkaGroupLSOLagOffsets
-        expr: topk by(cluster,group,topic,objective) (1, max by(cluster,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagOffsets"}))
-        keep_firing_for: 3m
-        labels:
-          detail: ""
-          next_step: ""
-          severity: warning
-          summary: ""
-        annotations:
-          description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
-          detail: '{{$labels.detail}}'
-          next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
-          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is more offsets behind than its objective allows{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
-      - alert: KafkaGroupLSOLagSeconds
-        expr: topk by(cluster,group,topic,objective) (1, max by(cluster,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagSeconds"}))
-        keep_firing_for: 3m
-        labels:
-          detail: ""
-          next_step: ""
-          severity: warning
-          summary: ""
-        annotations:
-          description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
-          detail: '{{$labels.detail}}'
-          next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
-          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} has an older unread record than its objective allows{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupPartitionsUnread
         expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupPartitionsUnread"}))
         keep_firing_for: 5m
@@ -561,6 +533,37 @@ groups:
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/falling-behind.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
+  - name: lso-exporter-lag
+    interval: 2m
+    rules:
+      - alert: KafkaGroupLSOLagOffsets
+        expr: topk by(cluster,group,topic,objective) (1, max by(cluster,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagOffsets"}))
+        keep_firing_for: 2m
+        labels:
+          detail: ""
+          next_step: ""
+          severity: warning
+          summary: ""
+        annotations:
+          description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
+          detail: '{{$labels.detail}}'
+          next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
+          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is more offsets behind than its objective allows{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
+      - alert: KafkaGroupLSOLagSeconds
+        expr: topk by(cluster,group,topic,objective) (1, max by(cluster,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagSeconds"}))
+        keep_firing_for: 2m
+        labels:
+          detail: ""
+          next_step: ""
+          severity: warning
+          summary: ""
+        annotations:
+          description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
+          detail: '{{$labels.detail}}'
+          next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
+          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} has an older unread record than its objective allows{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
   - name: lso-exporter-exporter
     rules:
       - record: lso_exporter:stale

@@ -52,6 +52,7 @@ func TestRuleTemplate(t *testing.T) {
 	_, rules, _ := strings.Cut(strings.Join(template, ""), "\ngroups:")
 	// This setting also adds a line, so it cannot be varied alone.
 	rules = strings.Replace(rules, "tickets\n    interval: 1m", "tickets\n    interval: __duration/alerts.group_lag_for/20/5000/60000__", 1)
+	rules = strings.Replace(rules, "lag\n    interval: 2m", "lag\n    interval: __duration/alerts.group_lag_for/40/10000/120000__", 1)
 	same(t, filepath.Join(helm, "lso-exporter/files/rules.template.yml"), []byte("# "+generated+"\ngroups:"+rules))
 }
 

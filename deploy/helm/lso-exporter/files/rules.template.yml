@@ -477,34 +477,6 @@ groups:
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__commits-ahead.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
-      - alert: KafkaGroupLSOLagOffsets
-        expr: topk by(__cluster__,group,topic,objective) (1, max by(__cluster__,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagOffsets"}))
-        keep_firing_for: __duration/alerts.keep_firing/60/0/0__
-        labels:
-          detail: ""
-          next_step: ""
-          severity: warning
-          summary: ""
-        annotations:
-          description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
-          detail: '{{$labels.detail}}'
-          next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
-          runbook_url: __runbooks__group-lag.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is more offsets behind than its objective allows{{end}}{{with $labels.__cluster__}} in {{.}}{{end}}'
-      - alert: KafkaGroupLSOLagSeconds
-        expr: topk by(__cluster__,group,topic,objective) (1, max by(__cluster__,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagSeconds"}))
-        keep_firing_for: __duration/alerts.keep_firing/60/0/0__
-        labels:
-          detail: ""
-          next_step: ""
-          severity: warning
-          summary: ""
-        annotations:
-          description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
-          detail: '{{$labels.detail}}'
-          next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
-          runbook_url: __runbooks__group-lag.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} has an older unread record than its objective allows{{end}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupPartitionsUnread
         expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupPartitionsUnread"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -561,6 +533,37 @@ groups:
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__falling-behind.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
+  - name: lso-exporter-lag
+    interval: __duration/alerts.group_lag_for/40/10000/120000__
+    rules:
+      - alert: KafkaGroupLSOLagOffsets
+        expr: topk by(__cluster__,group,topic,objective) (1, max by(__cluster__,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagOffsets"}))
+        keep_firing_for: __duration/alerts.keep_firing/40/0/0__
+        labels:
+          detail: ""
+          next_step: ""
+          severity: warning
+          summary: ""
+        annotations:
+          description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
+          detail: '{{$labels.detail}}'
+          next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
+          runbook_url: __runbooks__group-lag.md
+          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is more offsets behind than its objective allows{{end}}{{with $labels.__cluster__}} in {{.}}{{end}}'
+      - alert: KafkaGroupLSOLagSeconds
+        expr: topk by(__cluster__,group,topic,objective) (1, max by(__cluster__,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagSeconds"}))
+        keep_firing_for: __duration/alerts.keep_firing/40/0/0__
+        labels:
+          detail: ""
+          next_step: ""
+          severity: warning
+          summary: ""
+        annotations:
+          description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
+          detail: '{{$labels.detail}}'
+          next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
+          runbook_url: __runbooks__group-lag.md
+          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} has an older unread record than its objective allows{{end}}{{with $labels.__cluster__}} in {{.}}{{end}}'
   - name: lso-exporter-exporter
     rules:
       - record: lso_exporter:stale
