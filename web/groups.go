@@ -5,28 +5,29 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
+const stoppedAlert = "KafkaGroupStopped"
+
 // stateCell is the state in a row of the groups table. Class selects its colour.
 type stateCell struct{ Class, Text string }
 
-// StateOf returns the state of a row. The headline counts a group as stopped even if another
+// stateOf returns the state of a row. The headline counts a group as stopped even if another
 // partition has a worse state, so the row then shows both.
-func (p *page) StateOf(g api.Group) stateCell {
+func stateOf(report *diagnose.Report, g api.Group) stateCell {
 	counted := func(f diagnose.Group) bool {
 		return f.HeldBack && f.Kind == diagnose.KindStopped && f.Group == g.Group && f.Topic == g.Topic
 	}
 	due := func(a diagnose.Alert) bool {
-		return a.Due() && a.Name == condition.Stopped.Alert && a.Group == g.Group && a.Topic == g.Topic
+		return a.Due() && a.Name == stoppedAlert && a.Group == g.Group && a.Topic == g.Topic
 	}
 	state := string(g.State)
 	switch {
-	case g.State == lag.StateStopped && g.CatchUp != nil && !slices.ContainsFunc(p.Report.Alerts, due):
+	case g.State == lag.StateStopped && g.CatchUp != nil && !slices.ContainsFunc(report.Alerts, due):
 		return stateCell{string(lag.StateUndetermined), "partly stopped, catching up"}
-	case g.State != lag.StateStopped && slices.ContainsFunc(p.Report.Groups, counted):
+	case g.State != lag.StateStopped && slices.ContainsFunc(report.Groups, counted):
 		return stateCell{state, state + ", stopped"}
 	}
 	return stateCell{state, cmp.Or(state, "–")}

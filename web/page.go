@@ -222,3 +222,6 @@ func (t *table[T]) Step(pages int) string {
 	}
 	return t.With("page", strconv.Itoa(n))
 }
+
+// StateOf returns the state in a row of the groups table.
+func (p *page) StateOf(g api.Group) stateCell { return stateOf(p.Report, g) }
