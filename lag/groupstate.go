@@ -176,7 +176,7 @@ func (c *classifier) excuseTurns(v *GroupView) {
 			}
 		}
 		if t.State == StateStopped {
-			t.State = firstState(slices.Concat(t.Partitions, t.Uncommitted))
+			t.State = firstState(append(slices.Clip(t.Partitions), t.Uncommitted...))
 		}
 	}
 }

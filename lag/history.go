@@ -318,7 +318,8 @@ func (s span) accurate(age, period time.Duration) bool {
 // milliseconds, like Kafka's timestamps: more digits would only make scrapes compress
 // worse.
 func (s span) age(at time.Time) time.Duration {
-	return max(0, at.Sub(time.UnixMilli(s.best))).Truncate(time.Millisecond)
+	const longest = math.MaxInt64 / int64(time.Millisecond) // a client can set any timestamp
+	return time.Duration(min(max(0, at.UnixMilli()-s.best), longest)) * time.Millisecond
 }
 
 // settled reports whether an offset needs no further lookup. An age from lookups must

@@ -76,6 +76,9 @@ func withoutOwners(assignment []TopicAssignment) []TopicAssignment {
 // uncommittedRows returns the rows of one topic.
 func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedPartition) (rows []GroupPartitionView) {
 	topic, commits := c.tracker.topic(c.view, t.Topic), c.tracked.commitsOn(t.Topic)
+	if len(t.Partitions) == len(topic.Partitions) && len(c.tracked.uncommitted) == 0 {
+		return nil
+	}
 	for i := range topic.Partitions {
 		p := &topic.Partitions[i]
 		key := topicPartition{t.Topic, p.Number}

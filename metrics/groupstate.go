@@ -88,6 +88,9 @@ func (o *objects) addPartitionStates(g *lag.GroupView, t *lag.GroupTopicView, ro
 	if o.compact && mayAwaitCheckpoint(g, t) {
 		return
 	}
+	if !sidecar && (t.State == lag.StateConsuming || t.State == lag.StateCaughtUp) {
+		return // no partition has a worse state
+	}
 	var group, topic *label
 	end := -1 // of the last run
 	for i := range rows {

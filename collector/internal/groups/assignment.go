@@ -61,7 +61,10 @@ func (a *assignments) assign(g *lag.Group) {
 	var topics []lag.TopicAssignment
 	for name, owners := range a.owners {
 		slices.SortStableFunc(owners, func(a, b lag.AssignedPartition) int {
-			return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(min(b.Member, 0), min(a.Member, 0)))
+			if a.Partition != b.Partition {
+				return cmp.Compare(a.Partition, b.Partition)
+			}
+			return cmp.Compare(min(b.Member, 0), min(a.Member, 0))
 		})
 		owners = slices.CompactFunc(owners, func(a, b lag.AssignedPartition) bool { return a.Partition == b.Partition })
 		topics = append(topics, lag.TopicAssignment{Topic: name, Partitions: owners})

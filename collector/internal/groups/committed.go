@@ -104,7 +104,10 @@ func deduplicate(commits []lag.Commit) []lag.Commit {
 		return -1
 	}
 	slices.SortFunc(commits, func(a, b lag.Commit) int {
-		return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(height(b), height(a)))
+		if a.Partition != b.Partition {
+			return cmp.Compare(a.Partition, b.Partition)
+		}
+		return cmp.Compare(height(b), height(a))
 	})
 	return slices.CompactFunc(commits, func(a, b lag.Commit) bool { return a.Partition == b.Partition })
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sort"
 	"strings"
+	"unique"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -52,6 +53,8 @@ type Topic struct {
 	Internal   bool
 	ErrorCode  int16
 	First, End int
+
+	interned unique.Handle[string] // keeps Name shared with the next topology
 }
 
 // Key identifies a partition across sweeps.
@@ -121,7 +124,9 @@ func (t *Topology) add(from *kmsg.MetadataResponseTopic) {
 	if t.Topic(*from.Topic) != nil {
 		return
 	}
-	topic := Topic{Name: *from.Topic, ID: from.TopicID, Internal: from.IsInternal, ErrorCode: from.ErrorCode, First: len(t.Partitions)}
+	// Trackers compare their names with those of each sweep, which is fastest if they are the same string.
+	name := unique.Make(*from.Topic)
+	topic := Topic{Name: name.Value(), interned: name, ID: from.TopicID, Internal: from.IsInternal, ErrorCode: from.ErrorCode, First: len(t.Partitions)}
 	slices.SortFunc(from.Partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return cmp.Compare(a.Partition, b.Partition) })
 	for i := range from.Partitions {
 		if p := &from.Partitions[i]; i == 0 || p.Partition != from.Partitions[i-1].Partition {
