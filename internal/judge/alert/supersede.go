@@ -67,6 +67,27 @@ func (t *Tracker) supersede(alerts []Alert) {
 	}
 }
 
+// imminent is how soon a page must be due for a ticket on the same problem to wait for it.
+const imminent = 2 * time.Minute
+
+// awaitStops keeps a ticket pending while the page on its group's stop is imminent. A busy group
+// exceeds its lag objective as soon as it stops, and would get a ticket just before its page.
+func (t *Tracker) awaitStops(alerts []Alert) {
+	stopping := make(map[condition.Subject]bool)
+	for i := range alerts {
+		if a := &alerts[i]; a.Kind == condition.Stopped && a.State == Pending && a.DueIn() <= imminent {
+			stopping[a.Subject] = true
+		}
+	}
+	for i := range alerts {
+		a := &alerts[i]
+		if a.State == Due && stopping[a.Subject] && !t.was(a.Key, Due) && slices.Contains(supersededBy[a.Kind], condition.Stopped) {
+			a.State = Pending
+			a.DueAfter = a.For + imminent
+		}
+	}
+}
+
 // withhold makes an alert superseded, so that the rules cannot begin it either.
 func (a *Alert) withhold() {
 	a.State = Superseded

@@ -58,6 +58,7 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 		alerts = append(alerts, t.alertOf(w, c))
 	}
 	alerts = append(alerts, t.without(present, view)...)
+	t.awaitStops(alerts)
 	t.supersede(alerts)
 	t.shareAlerts(alerts)
 	alerts = slices.DeleteFunc(alerts, func(a Alert) bool { return a.State == incomplete })

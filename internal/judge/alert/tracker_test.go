@@ -211,6 +211,24 @@ func TestARecoveredGroupGetsTimeToCatchUp(t *testing.T) {
 	s.expect(t, "GroupLSOLagSeconds due, GroupStopped ended")
 }
 
+func TestALagTicketWaitsForAnImminentPage(t *testing.T) {
+	stopped := func() *scene {
+		s := working()
+		s.policy.Objective = func(string) condition.Objective { return condition.Objective{Name: "tight", Offsets: 30} }
+		s.conditions.Reconfigure(s.policy)
+		s.run(5*time.Minute + 40*time.Second)
+		s.expect(t, "GroupStopped pending, GroupLSOLagOffsets pending")
+		return s
+	}
+	s := stopped()
+	s.run(time.Minute)
+	s.expect(t, "GroupStopped due, GroupLSOLagOffsets superseded")
+
+	s = stopped()
+	s.run(sweepInterval, func() { s.committed[0], s.committed[1] = s.committed[0]+100, s.committed[1]+100 })
+	s.expect(t, "GroupLSOLagOffsets due")
+}
+
 func TestARaisedThresholdEndsAnAlert(t *testing.T) {
 	s := working()
 	s.open("sink", lag.OngoingTransaction, 2*time.Hour)
