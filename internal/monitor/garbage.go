@@ -15,9 +15,8 @@ const (
 
 	// tightPercent is the usual GOGC. Containers are sized for the peak, and Go's default doubles the heap.
 	tightPercent = 60
-	// roomyPercent lets a sweep allocate as much as is live without a collection. Go can start one
-	// after 70% of the allowed growth.
-	roomyPercent = 150
+	// roomiestPercent is the most that an ordinary sweep needs.
+	roomiestPercent = 150
 )
 
 // These are shared by all monitors, as the heap is.
@@ -47,7 +46,8 @@ func collectGarbage() {
 	}
 	runtime.GC()
 	if managesGCPercent.Load() {
-		debug.SetGCPercent(gcPercent(garbage, live))
+		metrics.Read(samples) // the earlier collection may have been within a sweep
+		debug.SetGCPercent(gcPercent(garbage, samples[1].Value.Uint64()))
 	}
 }
 
@@ -55,9 +55,13 @@ func collectGarbage() {
 // ordinary sweep gets the room to finish, because a collection within it would free little. The
 // lookups after a start allocate much more, and must not raise the peak.
 func gcPercent(garbage, live uint64) int {
-	const spare = 4 // sweeps differ by a quarter, for example if one is scraped and the next is not
-	if live >= largeHeap && garbage <= live+live/spare {
-		return roomyPercent
+	if live < largeHeap {
+		return tightPercent
 	}
-	return tightPercent
+	const withSpare = 120 // percent; sweeps differ, and Go starts a collection before the heap reaches its goal
+	needed := int(withSpare * garbage / live)
+	if needed > roomiestPercent {
+		return tightPercent
+	}
+	return max(needed, tightPercent)
 }
