@@ -279,6 +279,9 @@ func (r *reporter) conditions() {
 			groups[subject] = cmp.Or(groups[subject], g)
 		}
 	}
+	if !r.narrowed() {
+		r.report.Conditions = slices.Grow(r.report.Conditions, 2*len(entries)) // a stall often has a deadline too
+	}
 	for i := range r.judged.All {
 		c := &r.judged.All[i]
 		subject := c.Subject
@@ -406,5 +409,11 @@ func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
 
 // unexplained returns the conditions that no entry describes.
 func (r *Report) unexplained() []Condition {
-	return slices.DeleteFunc(slices.Clone(r.Conditions), func(c Condition) bool { return c.Explained })
+	var others []Condition
+	for _, c := range r.Conditions {
+		if !c.Explained {
+			others = append(others, c)
+		}
+	}
+	return others
 }

@@ -146,13 +146,20 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 	if log == nil || len(rows) == 0 {
 		return
 	}
-	byKind, causes := make(map[Kind]*Group), r.causesOf(g, t)
+	byKind := make(map[Kind]*Group)
+	var causes map[*lag.GroupPartitionView]*condition.Condition
 	for i := range rows {
 		row := &rows[i]
 		kind := r.kindOf(g, t, row, history.Partition(log, row.Partition))
 		healthy := kind == KindConsuming || kind == KindCaughtUp
 		if kind == "" || healthy && len(r.Groups) == 0 { // most rows, and never reported
 			continue
+		}
+		if kind == KindBlocked && r.named[groupOn{g.Name, t.Topic}] { // the blocker's entry already lists the group
+			continue
+		}
+		if causes == nil {
+			causes = r.causesOf(g, t)
 		}
 		f := byKind[kind]
 		if f == nil {
@@ -209,8 +216,6 @@ func (r *reporter) worthReporting(f *Group) bool {
 		return false // its entry of KindShare has the coordinator's lag
 	case f.Kind == KindConsuming, f.Kind == KindCaughtUp, f.Kind == KindShare:
 		return len(r.Groups) > 0
-	case f.Kind == KindBlocked:
-		return !r.named[groupOn{f.Group, f.Topic}] // the blocker's entry already lists the group
 	}
 	return true
 }

@@ -93,7 +93,7 @@ type HeldPartition struct {
 	// Abort is set for hanging and ownerless transactions.
 	Abort *Abort `json:"abort,omitempty"`
 
-	abort *Abort // for any verdict
+	abort *Abort // also for an unknown verdict
 }
 
 // name returns "topic-partition".
@@ -239,7 +239,9 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 	if t.Outcome == lag.OutcomeUnknown && !t.Merged {
 		t.OutcomeReason = cmp.Or(r.evidence[b].Reason, lag.OutcomeNotRead)
 	}
-	held.abort = r.abortOf(b, &held)
+	if b.Verdict != lag.OngoingTransaction {
+		held.abort = r.abortOf(b, &held)
+	}
 	if b.Verdict.NeedsRepair() {
 		held.Abort = held.abort
 	}

@@ -16,7 +16,7 @@ const (
 	// tightPercent is the usual GOGC. Containers are sized for the peak, and Go's default doubles the heap.
 	tightPercent = 60
 	// roomiestPercent is the most that an ordinary sweep needs.
-	roomiestPercent = 150
+	roomiestPercent = 160
 )
 
 // These are shared by all monitors, as the heap is.
@@ -58,7 +58,7 @@ func gcPercent(garbage, live uint64) int {
 	if live < largeHeap {
 		return tightPercent
 	}
-	const withSpare = 120 // percent; sweeps differ, and Go starts a collection before the heap reaches its goal
+	const withSpare = 130 // percent; sweeps differ, and Go starts a collection before the heap reaches its goal
 	needed := int(withSpare * garbage / live)
 	if needed > roomiestPercent {
 		return tightPercent

@@ -8,7 +8,7 @@ func TestGCPercent(t *testing.T) {
 		garbage, live uint64
 		want          int
 	}{
-		"an ordinary sweep of a large cluster": {90 * mib, 100 * mib, 108},
+		"an ordinary sweep of a large cluster": {90 * mib, 100 * mib, 117},
 		"the lookups after a start":            {200 * mib, 100 * mib, tightPercent},
 		"a busy sidecar":                       {16 * mib, 20 * mib, tightPercent},
 	} {

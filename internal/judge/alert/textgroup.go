@@ -149,9 +149,10 @@ func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition) 
 // links the two only through a pending offset commit. Otherwise the transaction must have the group's
 // name. Either way it has been open throughout the stop, which a working application's has not.
 func (w *writer) ownTransaction(g *lag.GroupView, stop *condition.Condition) (own *condition.Condition) {
+	prefix := g.Name + "-"
 	for _, stall := range w.stalls {
 		id := stall.Cause.TransactionalID
-		named := stall.Cause.Application == g.Name || id == g.Name || strings.HasPrefix(id, g.Name+"-")
+		named := stall.Cause.Application == g.Name || id == g.Name || strings.HasPrefix(id, prefix)
 		if stall.For < stop.For || !named && !w.holdsOffsets(g, stall) {
 			continue
 		}
