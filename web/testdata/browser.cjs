@@ -19,10 +19,9 @@ async function check(browser, width, colorScheme) {
   const search = async (text) => { await page.fill("[name=q]", text); await follow("button"); };
 
   await page.goto(url);
-  const worst = page.locator("#transactions td").first();
-  const box = await worst.boundingBox();
-  assert.equal(await worst.textContent(), "checkout-sink-27");
-  assert.ok(box.y + box.height < height, "the worst blocker is below the first screen");
+  const box = await page.locator("h2:text('Alerts') + *").first().boundingBox();
+  assert.ok(box.y + box.height < height, "the most urgent alert is below the first screen");
+  assert.equal(await page.textContent("#transactions td"), "checkout-sink-27");
   await shot("overview");
   await follow("#transactions td a");
   assert.equal(await page.locator("#partitions svg").count(), 6);

@@ -59,7 +59,7 @@ func TestSidecarCredentialsFromASecret(t *testing.T) {
 func TestUmbrella(t *testing.T) {
 	dir := t.TempDir()
 	stage(t, consumer, filepath.Join(dir, "charts/consumer"))
-	writeFile(t, filepath.Join(dir, "Chart.yaml"), "{apiVersion: v2, name: shop, version: 1.0.0, dependencies: [{name: consumer, version: 0.5.0, alias: a}, {name: consumer, version: 0.4.0, alias: b}]}")
+	writeFile(t, filepath.Join(dir, "Chart.yaml"), "{apiVersion: v2, name: shop, version: 1.0.0, dependencies: [{name: consumer, version: '*', alias: a}, {name: consumer, version: '*', alias: b}]}")
 	text, err := runHelm(t, "template --kube-version=1.37.2", dir, "a: {"+library+": {config: {cluster: a}}}", "b: {"+library+": {config: {cluster: b}}}")
 	if err != nil {
 		t.Fatal(err)
