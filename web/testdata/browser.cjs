@@ -28,7 +28,7 @@ async function check(browser, width, colorScheme) {
   await shot("transaction");
 
   await follow("article dd a");
-  assert.equal(await page.locator("article a:text('Runbook')").count(), 1);
+  assert.equal(await page.locator("article a:text('Runbook')").count(), 2, "the alert and the finding each link a runbook");
   await shot("group");
 
   await search("billing-277");

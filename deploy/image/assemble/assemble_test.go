@@ -107,7 +107,7 @@ func TestPublishFromAFork(t *testing.T) {
 	}
 	chart := " oci://$OWNER/charts/lso-exporter --plain-http --version " + version
 	for script, want := range map[string]string{
-		"helm template" + chart + " --set bootstrapServer=kafka-1:9092,rules.enabled=true,dashboard.enabled=true": image,
+		"helm template" + chart + " --kube-version 1.29.0 --set bootstrapServer=kafka-1:9092,rules.enabled=true,dashboard.enabled=true": image,
 		"helm show all" + chart: fork + "/blob/main/docs/guides/kubernetes.md",
 		"helm show all oci://$OWNER/charts/lso-exporter-sidecar --plain-http --version " + version: owner + "/lso-exporter",
 		`"$CLONE/dist/image/$ARCH/lso-exporter" rules`:                                             fork + "/blob/main/docs/runbooks/",

@@ -69,8 +69,8 @@ func (l *live) check(notices []notice) {
 	for _, n := range notices {
 		i := slices.IndexFunc(l.wanted, func(p page) bool { return p.subject == n.subject && p.alert == n.alert })
 		switch {
-		case n.receiver == "kafka-tickets" && (i < 0 || n.at > prometheusDown.duration()):
-			// Prometheus does not restore an alert whose "for" is under its grace period.
+		case n.receiver == "kafka-tickets" && (i < 0 || n.at > prometheusDown.duration() && arrived[l.wanted[i]] > 0):
+			// A ticket can come again, because Prometheus does not restore an alert whose "for" is under its grace period.
 		case i < 0:
 			l.t.Errorf("false page: %+v", n)
 		case n.status == "resolved" && n.at < l.wanted[i].ends.duration():
