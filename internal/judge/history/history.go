@@ -84,10 +84,15 @@ func Partition(topic *lag.TopicView, number int32) *lag.PartitionView {
 	return &all[i]
 }
 
-// usualTransaction returns the longest usual transaction duration on a topic, or 0.
-func usualTransaction(log *lag.TopicView) (longest time.Duration) {
+// usualTransaction returns the longest usual transaction duration on a topic, or 0. The previous
+// result stands while a hang blocks a partition, because the hang hides the partition's producer.
+func usualTransaction(log *lag.TopicView, previous time.Duration) (longest time.Duration) {
 	for i := range log.Partitions {
-		longest = max(longest, value(log.Partitions[i].UsualTransaction))
+		p := &log.Partitions[i]
+		longest = max(longest, value(p.UsualTransaction))
+		if p.Blocker != nil && p.Blocker.Verdict != lag.OngoingTransaction {
+			longest = max(longest, previous)
+		}
 	}
 	return longest
 }

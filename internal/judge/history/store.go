@@ -78,7 +78,7 @@ func (s *Store) subject(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView)
 		subject.stops = make(map[int32]Stops)
 	}
 	subject.GroupView, subject.TopicView, subject.Log = g, t, log
-	subject.UsualTransaction = usualTransaction(log)
+	subject.UsualTransaction = usualTransaction(log, subject.UsualTransaction)
 	subject.running = (g.Duty >= lag.DutyLikely || g.Duty == lag.DutyLapsed) && !t.Left && g.Type != lag.ShareGroup
 	return subject
 }
