@@ -69,8 +69,8 @@ groups:
           # The exporters' reports of each alert that must fire.
           # A firing alert continues while an exporter has it at all, because a new one needs time to find it due.
           kafka_alert_seconds and on(cluster,id) lso_exporter:routing{alertstate="firing"}
-            # A wait that a remembered limit shows to be a usual one does not count.
-            unless on(cluster,id,subject) (kafka_alert_due_after_seconds{subject!=""} and on(cluster,subject) lso_exporter:limit and on(cluster,id) lso_exporter:overdue < -300)
+            # A wait that a remembered limit shows to be a usual one does not count. Only an episode's wait survives a restart.
+            unless on(cluster,id,subject) (kafka_alert_due_after_seconds{subject!="",episode!=""} and on(cluster,subject) lso_exporter:limit and on(cluster,id) lso_exporter:overdue < -300)
           # An alert begins on an exporter's verdict, or on what its predecessors knew.
           or (
             kafka_alert_seconds{due="true"} unless on(cluster,subject) lso_exporter:limit

@@ -100,6 +100,20 @@ func TestASlowGroupWithRareCommitsIsNoCrashLoop(t *testing.T) {
 	}
 }
 
+// In this history, the exporter restarts while a slow group with rare commits has a ticket on its lag.
+func TestALagTicketContinuesAcrossARestart(t *testing.T) {
+	for _, failure := range check(t, withIncidents, shipped, 92, 93) {
+		t.Error(failure)
+	}
+}
+
+// In this history, another application's hang hides the producer whose checkpoints explain a group's lag.
+func TestAHangKeepsTheUsualLag(t *testing.T) {
+	for _, failure := range check(t, withIncidents, shipped, 170, 171) {
+		t.Error(failure)
+	}
+}
+
 // In this history, incomplete sweeps hide the first commits of a replay.
 func TestReplayWithGaps(t *testing.T) {
 	for _, failure := range check(t, withRetention, shipped, 163, 164) {
