@@ -50,6 +50,7 @@ type page struct {
 // a broker outage and a restart of Prometheus.
 func TestLivePages(t *testing.T) {
 	l := &live{site: newSite(t, "clients")}
+	t.Parallel()
 	l.producer = l.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MaxBufferedRecords(1<<20), kgo.DisableIdempotentWrite())
 	l.admin = kadm.NewClient(l.client())
 	pager := l.monitor()
