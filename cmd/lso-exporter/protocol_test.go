@@ -215,6 +215,13 @@ func (tr *trial) otherRun(first bool) {
 	tr.start(tr.t.Context(), tr.line("")+" "+selection)
 }
 
+// After killAndCommit, a second run can find nothing to repair. The killed run's transaction then
+// holds the LSO for killedRunLasts, which is its timeout.
+const (
+	killAndCommit  = "kill, and hanging producer commits"
+	killedRunLasts = 5 * time.Minute
+)
+
 // events return the backup file for a rerun of repair.
 var events = map[string]func(tr *trial, kill func()) string{
 	"plain write": func(tr *trial, _ func()) string {
@@ -241,7 +248,7 @@ var events = map[string]func(tr *trial, kill func()) string{
 		tr.abortNext(tr.hanging[0])
 		return "again.jsonl"
 	},
-	"kill, and hanging producer commits": func(tr *trial, kill func()) string {
+	killAndCommit: func(tr *trial, kill func()) string {
 		kill()
 		tr.commitRecord(tr.hanging[0], keyed("shared", "next"))
 		tr.exposed = tr.job == rewriting
@@ -356,6 +363,9 @@ func TestRestoreProtocol(t *testing.T) {
 						if status != 0 {
 							_, stdout, stderr := tr.start(t.Context(), tr.line(backup))
 							output += "\nThe second run:\n" + stdout + stderr
+						}
+						if name == killAndCommit {
+							time.Sleep(killedRunLasts)
 						}
 						if err := tr.judge(); err != nil {
 							t.Errorf("step %d: %v\n%s", step, err, output)
