@@ -72,53 +72,47 @@ func checkSeeds(t *testing.T, generate generator, count int) {
 	}
 }
 
-// In this history, a new exporter sees a crash loop's next commit while the alert fires.
-func TestCrashLoopAcrossARestart(t *testing.T) {
-	for _, failure := range check(t, withIncidents, shipped, 84, 85) {
+// checkSeed runs one history against the shipped rules.
+func checkSeed(t *testing.T, generate generator, seed int) {
+	t.Helper()
+	for _, failure := range check(t, generate, shipped, seed, seed+1) {
 		t.Error(failure)
 	}
+}
+
+// In this history, a new exporter sees a crash loop's next commit while the alert fires.
+func TestCrashLoopAcrossARestart(t *testing.T) {
+	checkSeed(t, withIncidents, 84)
 }
 
 // In this history, a group recovers during a restart, and the new exporter then misses one sweep.
 func TestOneFailedSweepProlongsNoAlert(t *testing.T) {
-	for _, failure := range check(t, withIncidents, shipped, 28, 29) {
-		t.Error(failure)
-	}
+	checkSeed(t, withIncidents, 28)
 }
 
 // In this history, a group's input comes with checkpoints, so its records wait for a small part of the time.
 func TestAReaderOfCheckpointsIsLearned(t *testing.T) {
-	for _, failure := range check(t, withIncidents, shipped, 63, 64) {
-		t.Error(failure)
-	}
+	checkSeed(t, withIncidents, 63)
 }
 
 // In this history, a group that commits every ten minutes slows down to a sixth of its input.
 func TestASlowGroupWithRareCommitsIsNoCrashLoop(t *testing.T) {
-	for _, failure := range check(t, withIncidents, shipped, 36, 37) {
-		t.Error(failure)
-	}
+	checkSeed(t, withIncidents, 36)
 }
 
 // In this history, the exporter restarts while a slow group with rare commits has a ticket on its lag.
 func TestALagTicketContinuesAcrossARestart(t *testing.T) {
-	for _, failure := range check(t, withIncidents, shipped, 92, 93) {
-		t.Error(failure)
-	}
+	checkSeed(t, withIncidents, 92)
 }
 
 // In this history, another application's hang hides the producer whose checkpoints explain a group's lag.
 func TestAHangKeepsTheUsualLag(t *testing.T) {
-	for _, failure := range check(t, withIncidents, shipped, 170, 171) {
-		t.Error(failure)
-	}
+	checkSeed(t, withIncidents, 170)
 }
 
 // In this history, incomplete sweeps hide the first commits of a replay.
 func TestReplayWithGaps(t *testing.T) {
-	for _, failure := range check(t, withRetention, shipped, 163, 164) {
-		t.Error(failure)
-	}
+	checkSeed(t, withRetention, 163)
 }
 
 // A rule file of an earlier release still works with today's metrics.
