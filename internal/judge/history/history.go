@@ -85,7 +85,7 @@ func Partition(topic *lag.TopicView, number int32) *lag.PartitionView {
 }
 
 // usualTransaction returns the longest usual transaction duration on a topic, or 0. The previous
-// result stands while a hang blocks a partition, because the hang hides the partition's producer.
+// result stands while a blocker is not known to be ongoing, because a hang hides the usual producer.
 func usualTransaction(log *lag.TopicView, previous time.Duration) (longest time.Duration) {
 	for i := range log.Partitions {
 		p := &log.Partitions[i]
