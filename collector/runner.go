@@ -11,6 +11,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
+	"github.com/lso-exporter/lso-exporter/internal/garbage"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -203,6 +204,7 @@ func (r *Runner) Sweep(ctx context.Context) {
 	}
 	sample.Coverage = r.coverage
 	r.tracker.SetPeriod(r.sweeper.brokers.Interval())
+	garbage.Collect() // the view reuses the memory of the responses
 	view := r.tracker.Observe(sample)
 	view.Audit = view.Audit.WithGroups(view)
 	r.sweeper.waiting = forecast.Waits(view, r.sweeper.waiting)
@@ -211,6 +213,7 @@ func (r *Runner) Sweep(ctx context.Context) {
 	for _, f := range r.subscribers {
 		f(view)
 	}
+	garbage.Collect() // the next responses reuse the memory of the sample and the previous view
 }
 
 func (r *Runner) report(view *lag.View) {

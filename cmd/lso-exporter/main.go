@@ -19,7 +19,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/app/simcmd"
-	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/internal/garbage"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 )
 
@@ -49,9 +49,7 @@ func main() {
 	// The rest of the container's memory is for the binary itself. An error means that
 	// there is no cgroup, and so no limit.
 	_, _ = memlimit.Set(memlimit.WithRatio(0.85))
-	if os.Getenv("GOGC") == "" {
-		monitor.ManageGCPercent()
-	}
+	garbage.Manage()
 	stop, release := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	// A second signal ends the process immediately.
 	context.AfterFunc(stop, release)

@@ -99,7 +99,6 @@ func (m *Monitor) subscribe() {
 	if m.onView != nil {
 		p.subscribers = append(p.subscribers, m.onView)
 	}
-	p.subscribers = append(p.subscribers, func(*lag.View) { collectGarbage() })
 }
 
 // LogAs adds the field "cluster" to all further log lines.

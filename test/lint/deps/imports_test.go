@@ -43,7 +43,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "alerts follow from views and conditions alone, so that every presenter can import them",
 	},
 	{
-		packages: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "internal/judge/forecast", "collector/security", "internal/monitor/shard", "internal/input/podname"), others: []string{"github.com/twmb/franz-go"},
+		packages: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "internal/garbage", "internal/judge/forecast", "collector/security", "internal/monitor/shard", "internal/input/podname"), others: []string{"github.com/twmb/franz-go"},
 		why: "the collector reads Kafka and returns only samples",
 	},
 	{
