@@ -39,12 +39,26 @@ func encodingOf(format expfmt.Format) (encoding, bool) {
 }
 
 // label is a label pair with its text form, name="value".
-type label struct{ name, value, text string }
+type label struct {
+	name, value string
+	text        []byte
+}
 
 var labelEscaper = strings.NewReplacer(`\`, `\\`, "\n", `\n`, `"`, `\"`)
 
 func newLabel(name, value string) *label {
-	return &label{name, value, name + `="` + labelEscaper.Replace(value) + `"`}
+	l := &label{name: name, text: make([]byte, 0, len(name)+len(`=""`)+len(value))}
+	l.set(value)
+	return l
+}
+
+// set replaces the value, and reuses the memory of the text.
+func (l *label) set(value string) {
+	l.value = value
+	l.text = append(l.text[:0], l.name...)
+	l.text = append(l.text, `="`...)
+	l.text = append(l.text, labelEscaper.Replace(value)...)
+	l.text = append(l.text, '"')
 }
 
 // family returns the metric's family without samples.
@@ -63,7 +77,7 @@ func (s *source) sample(labels []*label, value float64) *dto.Metric {
 		m = &dto.Metric{Counter: &dto.Counter{Value: &value}}
 	}
 	for _, l := range labels {
-		m.Label = append(m.Label, &dto.LabelPair{Name: &l.name, Value: &l.value})
+		m.Label = append(m.Label, &dto.LabelPair{Name: &l.name, Value: new(l.value)})
 	}
 	return m
 }

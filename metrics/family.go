@@ -52,8 +52,11 @@ func declareSeq[T any](m Metric, base, extra []string, pick func(*objects) iter.
 	rank := ranks(extra)
 	return source{Metric: m, each: func(o *objects, yield func([]*label, float64)) {
 		var labels, extended []*label
-		// Consecutive samples share most values, and a new label allocates.
+		// The next sample overwrites the extra labels, because new ones would allocate.
 		previous, pairs := make([]string, len(extra)), make([]*label, len(extra))
+		for i, name := range extra {
+			pairs[rank[i]] = newLabel(name, "")
+		}
 		add := func(value float64, values ...string) {
 			if len(values) != len(extra) {
 				panic(fmt.Sprintf("metrics: %s has %d values for the labels %v", m.Name, len(values), extra))
@@ -63,8 +66,10 @@ func declareSeq[T any](m Metric, base, extra []string, pick func(*objects) iter.
 				return
 			}
 			for i, v := range values {
-				if at := rank[i]; pairs[at] == nil || v != previous[at] {
-					previous[at], pairs[at] = v, o.pair(extra[i], v)
+				if v != previous[i] {
+					shown, _ := LabelValue(v)
+					pairs[rank[i]].set(shown)
+					previous[i] = v
 				}
 			}
 			extended = mergePairs(extended[:0], labels, pairs)

@@ -14,8 +14,13 @@ func ofForecast(m Metric, samples func(*objects, *forecast.Forecast, emit), extr
 	m.Collector, m.Section = "groups", 5
 	s := declare(m, nil, slices.Concat(groupTopicLabels, extra), func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.base}} },
 		func(o *objects, add emit) {
+			var all []string
 			for _, f := range o.conditions.Forecasts.All {
-				samples(o, f, func(value float64, values ...string) { add(value, append([]string{f.Group, f.Topic}, values...)...) })
+				samples(o, f, func(value float64, values ...string) {
+					all = append(all[:0], f.Group, f.Topic)
+					all = append(all, values...)
+					add(value, all...)
+				})
 			}
 		})
 	s.level, s.everyScope = perTopic, true

@@ -73,9 +73,7 @@ func objectsOf(view *lag.View, options *Options, applications *applicationLabels
 	}
 	compact := options.Granularity == Compact
 	o.compact = compact
-	if !compact {
-		o.reserve(view)
-	}
+	o.reserve(view)
 	for i := range view.Topics {
 		ascending("topics", view.Topics, i, func(t *lag.TopicView) string { return t.Name })
 		if options.Shard.Owns(view.Topics[i].Name) {
@@ -98,8 +96,16 @@ func objectsOf(view *lag.View, options *Options, applications *applicationLabels
 	return o
 }
 
-// reserve sizes the longest list. Growing it would allocate five times as much.
+// reserve sizes the longest lists. Growing them would allocate five times as much.
 func (o *objects) reserve(view *lag.View) {
+	groupTopics := 0
+	for i := range view.Groups {
+		groupTopics += len(view.Groups[i].Topics)
+	}
+	o.groupTopics = slices.Grow(o.groupTopics, groupTopics)
+	if o.compact {
+		return
+	}
 	partitions := 0
 	for i := range view.Topics {
 		partitions += len(view.Topics[i].Partitions)
