@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // OtherApplication is the application of transactional IDs that match no pattern. The
@@ -52,14 +53,14 @@ var builtinPatterns = map[string][]string{
 // defaultPatterns are ordered from most to least specific.
 var defaultPatterns = []string{"streams", "flink", "kubernetes", "connect", "spring", "plain"}
 
-// defaultApplications compiles defaultPatterns.
-func defaultApplications() *Applications {
+// defaultApplications compiles defaultPatterns once, because the flags of every command need them.
+var defaultApplications = sync.OnceValue(func() *Applications {
 	a, err := parseApplications(defaultPatterns)
 	if err != nil {
 		panic("config: a built-in pattern " + err.Error())
 	}
 	return a
-}
+})
 
 // Applications maps transactional IDs to application names. It is immutable.
 type Applications struct {
