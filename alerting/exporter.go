@@ -69,14 +69,16 @@ func (s scope) exporterAbsent() Alert {
 // failing continues a query of targets by keeping those without a success in alerts.exporter_down.
 // It takes the place of "for", which would start again with each new pod of a failing job.
 // present selects a series of every target, and recent those of the jobs that may count as a whole.
-func (s scope) failing(present, recent string, succeeded func(window time.Duration) string) string {
+func (s scope) failing(alert, present, recent string, succeeded func(window time.Duration) string) string {
 	window := max(s.ExporterDown, shortestWindow)
 	job := fmt.Sprintf("last_over_time(%s[%s] offset %[2]s) unless on(job) %s", recent, duration(window), succeeded(2*window))
-	return "\nunless on(job,instance) " + succeeded(window) + "\n" + comment("It is old enough, or its whole job has been failing.",
-		"and on(job,instance) "+block(fmt.Sprintf("%s offset %s\nor %s and on(job) %s", present, duration(window), recent, block(job))))
+	due := fmt.Sprintf("%s offset %s\nor %s and on(job) %s\nor ALERTS{alertname=%q}", present, duration(window), recent, block(job), alert)
+	return "\nunless on(job,instance) " + succeeded(window) + "\n" +
+		comment("It is old enough, its whole job has been failing, or its alert already fires.", "and on(job,instance) "+block(due))
 }
 
 func (s scope) exporterTargetDown() Alert {
+	const name = "LSOExporterTargetDown"
 	// Another program on the exporter's port can respond too.
 	own := "up{" + ownJobs + "}"
 	silent := fmt.Sprintf("%s unless on(job,instance) (%s or %s)", own, alive, reloadSuccessful)
@@ -86,8 +88,8 @@ func (s scope) exporterTargetDown() Alert {
 	targets := s.perTarget(s.series(pastTarget)+" and on(job,instance,pod) (up == 0 or "+silent+")") +
 		"\nor max by(job,instance,pod) (" + unknownTargets(silent) + ")"
 	return Alert{
-		Name: "LSOExporterTargetDown", Severity: Warning, Subject: s.subject(ofTarget),
-		Expr:        block(targets) + s.failing("up", own, responded),
+		Name: name, Severity: Warning, Subject: s.subject(ofTarget),
+		Expr:        block(targets) + s.failing(name, "up", own, responded),
 		Summary:     "Exporter " + s.ofExporter() + " cannot be scraped",
 		Description: "Its metrics are missing, unless another exporter has them.",
 		NextStep:    "Check the target's error in Prometheus, then network policies and the exporter's log.",
@@ -98,12 +100,13 @@ func (s scope) exporterTargetDown() Alert {
 }
 
 func (s scope) exporterTargetBlind() Alert {
+	const name = "LSOExporterTargetBlind"
 	// blindAfter keeps this alert from firing while all exporters lose or regain the brokers.
 	const blindAfter = 90 * time.Second
 	others := s.maxBy("", s.series(reading)) + s.on("and", "", s.series(reading)+" offset "+duration(blindAfter))
 	return Alert{
-		Name: "LSOExporterTargetBlind", Severity: Warning, Subject: s.subject(ofTarget),
-		Expr: s.fresh(s.latest(partitionsRead)+" == 0 and on(job,instance) up") + s.failing(s.series(alive), s.series(alive), s.readWithin) +
+		Name: name, Severity: Warning, Subject: s.subject(ofTarget),
+		Expr: s.fresh(s.latest(partitionsRead)+" == 0 and on(job,instance) up") + s.failing(name, s.series(alive), s.series(alive), s.readWithin) +
 			"\n" + comment("Otherwise LSOExporterBlind fires.", "and on("+s.by("")+") "+block(others)),
 		Summary:     "Exporter " + s.ofExporter() + " reads no offsets",
 		Description: "It cannot reach the brokers, although other exporters do. What only it watches cannot alert.",

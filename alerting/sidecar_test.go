@@ -66,6 +66,11 @@ func rollouts(workload string, change func(e *exporter, running present)) (pods 
 	return pods
 }
 
+// blindPod is a sidecar of the workload cut that reaches no broker.
+func blindPod(pod string, running present) *exporter {
+	return sidecarOf("cut", pod, empty(blue)).with(func(e *exporter) { e.listed, e.up, e.incomplete = running, running, always })
+}
+
 func ofClusterID(name, id, instance string) *exporter {
 	return &exporter{of: &cluster{name: name, extra: []extra{{clusterInfo, []string{"cluster_id", id}, 1, nil}}}, instance: instance}
 }
@@ -137,6 +142,11 @@ var sidecarStories = []story{
 			{"LSOExporterTargetBlind", ofPod("cut", "p1"), 5, 6},
 			{"LSOExporterTargetBlind", ofPod("cut", "p2"), 6, 8},
 		},
+	},
+	{
+		name: "the alert of a blind workload that is created again does not flap", minutes: 17,
+		exporters: []*exporter{healthySidecar(), blindPod("p0", between(0, 3)), blindPod("p1", between(10, 18))},
+		firing:    []firing{{"LSOExporterTargetBlind", ofPod("cut", "p1"), 10, 17}},
 	},
 	{
 		name: "the first scrape of each new pod fails", minutes: 12,

@@ -621,7 +621,7 @@ groups:
                 last_over_time(lso_exporter_last_sweep_success[5m])
                 or last_over_time(lso_exporter_config_last_reload_successful[5m])
               )
-              # It is old enough, or its whole job has been failing.
+              # It is old enough, its whole job has been failing, or its alert already fires.
               and on(job,instance) (
                 up offset 5m
                 or up{job=~".*lso-exporter"} and on(job) (
@@ -630,6 +630,7 @@ groups:
                     or last_over_time(lso_exporter_config_last_reload_successful[10m])
                   )
                 )
+                or ALERTS{alertname="LSOExporterTargetDown"}
               )
             ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
@@ -669,7 +670,7 @@ groups:
                 max_over_time(lso_exporter_partitions_read[5m]) > 0
                 or max_over_time(lso_exporter_last_sweep_success[5m]) > 0
               )
-              # It is old enough, or its whole job has been failing.
+              # It is old enough, its whole job has been failing, or its alert already fires.
               and on(job,instance) (
                 lso_exporter_last_sweep_success offset 5m
                 or lso_exporter_last_sweep_success and on(job) (
@@ -678,6 +679,7 @@ groups:
                     or max_over_time(lso_exporter_last_sweep_success[10m]) > 0
                   )
                 )
+                or ALERTS{alertname="LSOExporterTargetBlind"}
               )
               # Otherwise LSOExporterBlind fires.
               and on(cluster) (

@@ -621,7 +621,7 @@ groups:
                 last_over_time(lso_exporter_last_sweep_success[__duration/alerts.exporter_down/100/65000/0__])
                 or last_over_time(lso_exporter_config_last_reload_successful[__duration/alerts.exporter_down/100/65000/0__])
               )
-              # It is old enough, or its whole job has been failing.
+              # It is old enough, its whole job has been failing, or its alert already fires.
               and on(job,instance) (
                 up offset __duration/alerts.exporter_down/100/65000/0__
                 or up{job=~".*lso-exporter"} and on(job) (
@@ -630,6 +630,7 @@ groups:
                     or last_over_time(lso_exporter_config_last_reload_successful[__duration/alerts.exporter_down/200/130000/0__])
                   )
                 )
+                or ALERTS{alertname="LSOExporterTargetDown"}
               )
             ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
@@ -669,7 +670,7 @@ groups:
                 max_over_time(lso_exporter_partitions_read[__duration/alerts.exporter_down/100/65000/0__]) > 0
                 or max_over_time(lso_exporter_last_sweep_success[__duration/alerts.exporter_down/100/65000/0__]) > 0
               )
-              # It is old enough, or its whole job has been failing.
+              # It is old enough, its whole job has been failing, or its alert already fires.
               and on(job,instance) (
                 lso_exporter_last_sweep_success offset __duration/alerts.exporter_down/100/65000/0__
                 or lso_exporter_last_sweep_success and on(job) (
@@ -678,6 +679,7 @@ groups:
                     or max_over_time(lso_exporter_last_sweep_success[__duration/alerts.exporter_down/200/130000/0__]) > 0
                   )
                 )
+                or ALERTS{alertname="LSOExporterTargetBlind"}
               )
               # Otherwise LSOExporterBlind fires.
               and on(__cluster__) (
