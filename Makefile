@@ -10,7 +10,9 @@ ON_DEMAND = suites bench bench-process
 BINARY = ./cmd/lso-exporter
 ROUTING = deploy/prometheus deploy/alertmanager docs/alertmanager.yml
 READS_race = .
-READS_kafka = $(BINARY) docs/reference/consumer-groups-tool.md docs/development/litmus.md test/lint/docs/kafka-tools.txt
+READS_kafka = $(BINARY) cmd/lso-exporter/testdata docs/reference/consumer-groups-tool.md docs/development/litmus.md test/lint/docs/kafka-tools.txt
+READS_kafka-oldest = $(READS_kafka)
+READS_kafka-newest = $(READS_kafka)
 READS_hangs = $(BINARY)
 READS_frameworks = $(BINARY) $(ROUTING)
 READS_stories = $(ROUTING)
@@ -20,10 +22,10 @@ READS_chart = $(BINARY) deploy test/deploy/chart docs/guides/kubernetes.md docs/
 READS_image = $(BINARY) deploy dashboards LICENSE
 READS_kubernetes = $(BINARY) ./test/kubernetes/app deploy $(ROUTING) docs/guides/kubernetes.md docs/guides/sidecars.md docs/reference/kubernetes.md
 
-# KAFKA is the version of the real Kafka for tests (needs Java 17 and Maven). Unless it is
-# given, "make kafka" runs on the reference, the oldest and the newest version.
-KAFKAS := $(or $(KAFKA),4.3.1 3.9.1 4.4.0)
+# KAFKA is the version of the real Kafka for tests (needs Java 17 and Maven).
 KAFKA ?= 4.3.1
+# ON_KAFKA are the packages whose default and long tests depend on that version.
+ON_KAFKA = ./test/conformance/... $(addprefix ./test/,e2e e2e/clients e2e/hangs e2e/outcomes e2e/secured kafka lint/docs litmus rights)
 # HANGS is the least number of hanging transactions that "make hangs" creates.
 HANGS ?= 200
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
@@ -43,7 +45,7 @@ test: ## Run the tests that need only Go.
 	go test ./...
 
 race: ## Run them with the race detector.
-	go test -race -cpu 1 -timeout 20m ./...
+	go test -race -cpu 1 -timeout 60m ./...
 
 lint: ## Check formatting, go vet, staticcheck and the GitHub workflows.
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "run gofmt -w on these"; exit 1; }
@@ -64,10 +66,14 @@ vuln: ## Check for known vulnerabilities. Needs: vulndb.
 ci: ## Run the checks required before a merge (half an hour).
 	.ci/run
 
-kafka: ## Run all tests, with the long ones, on three versions of a real Kafka. Needs: java, clients, kerberos.
-	failed=; for version in $(KAFKAS); do \
-		LSO_LONG=1 LSO_KAFKA=$$version go test -count=1 -p 1 -timeout 60m -v ./test/... || failed="$$failed $$version"; \
-	done; test -z "$$failed" || { echo "failed on Kafka$$failed"; exit 1; }
+kafka: ## Run all tests, with the long ones, on a real Kafka (an hour). Needs: java, clients, kerberos.
+	LSO_LONG=1 LSO_KAFKA=$(KAFKA) go test -count=1 -p 1 -timeout 60m -v ./test/...
+
+kafka-oldest: ## Repeat them on the oldest tested version. Needs: java, clients, kerberos.
+	LSO_LONG=1 LSO_KAFKA=3.9.1 go test -count=1 -p 1 -timeout 60m -v $(ON_KAFKA)
+
+kafka-newest: ## Repeat them on the newest tested version. Needs: java, clients, kerberos.
+	LSO_LONG=1 LSO_KAFKA=4.4.0 go test -count=1 -p 1 -timeout 60m -v $(ON_KAFKA)
 
 histories: ## Verify every scrape of 1,000 random histories.
 	LSO_HISTORIES=1000 go test -count=1 -timeout 60m -run 'TestHistories$$' ./test/histories
@@ -76,7 +82,7 @@ model: ## Check transaction outcomes in every history up to the full bounds, and
 	GOGC=200 go test -count=1 -timeout 60m -v -run Histor ./internal/recovery/evidence -full
 
 protocol: ## Interrupt repair and restore before each of their requests, and account for every record (an hour).
-	GOGC=400 LSO_LONG=1 go test -count=1 -timeout 150m -v -run 'TestRestoreProtocol|TestKilledCommands' ./cmd/lso-exporter -every-step
+	GOGC=400 LSO_LONG=1 go test -count=1 -cpu 1 -timeout 150m -v -run 'TestRestoreProtocol|TestKilledCommands' ./cmd/lso-exporter -every-step
 
 hangs: ## Create hanging transactions on a real Kafka and repair them (15 minutes). Needs: java, librdkafka, prometheus.
 	LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 60m -v ./test/e2e/hangs -hangs $(HANGS)

@@ -21,6 +21,7 @@ type project struct {
 const makefile = `
 READS_slow = slow.txt
 READS_good = good.txt
+READS_compiled = ./cmd/built
 list-checks:
 	@echo good bad needy skipped slow last
 good last:
@@ -145,10 +146,13 @@ func TestInputsFollowImports(t *testing.T) {
 	p.write("imported/b.go", "package imported\n")
 	p.write("imported/b_test.go", "package imported\n")
 	p.write("imported/testdata/golden.txt", "")
+	p.write("cmd/built/main.go", "package main\n")
+	p.write("cmd/built/main_test.go", "package main\n")
+	p.write("cmd/built/testdata/golden.txt", "")
 	p.write("unrelated/c.go", "package unrelated\n")
 
 	output, err := exec.Command(filepath.Join(p.dir, ".ci/inputs"), "compiled").CombinedOutput()
-	if want := "go.mod imported/b.go tested/a_test.go tested/testdata/scenario.txt"; err != nil || oneLine(string(output)) != want {
+	if want := "cmd/built/main.go go.mod imported/b.go tested/a_test.go tested/testdata/scenario.txt"; err != nil || oneLine(string(output)) != want {
 		t.Errorf("got %v and\n%s\nwant %s", err, output, want)
 	}
 }
