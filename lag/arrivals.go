@@ -4,11 +4,16 @@ package lag
 // it grow once or twice.
 const steadyInput = 3
 
+// inputEnded is after how many sweeps without growth a steady input has ended. A producer that
+// writes every few seconds misses single sweeps.
+const inputEnded = 6
+
 // arrivals is what offsets alone show about the lag after one committed offset. It stands in for a
 // Fetch, which needs the Read ACL. A lag without records consists of transaction markers and aborted
 // records, which some clients never commit.
 type arrivals struct {
 	grew       uint8 // the sweeps in which the lag has grown, up to steadyInput
+	paused     uint8 // the sweeps since it last grew, up to inputEnded
 	stalled    bool  // a long transaction was open meanwhile, and may have timed out
 	wasAtEnd   bool  // this committed offset was the high watermark
 	reachesEnd bool  // so was an earlier one
@@ -16,6 +21,9 @@ type arrivals struct {
 
 // afterCommit returns the state for the next committed offset.
 func (a arrivals) afterCommit() arrivals { return arrivals{reachesEnd: a.reachesEnd} }
+
+// steady reports whether more records are likely to arrive soon.
+func (a arrivals) steady() bool { return a.grew == steadyInput && a.paused < inputEnded }
 
 // growth is one sweep of a partition, from a group's position.
 type growth struct {
@@ -30,8 +38,10 @@ func (a *arrivals) observe(g growth) bool {
 	if g.position > 0 && g.position == g.highWatermark && g.lastStable == g.highWatermark {
 		*a = arrivals{wasAtEnd: true, reachesEnd: true}
 	}
+	a.paused = min(a.paused+1, inputEnded)
 	if g.before > 0 && g.lastStable > max(g.before, g.position) {
 		a.grew = min(a.grew+1, steadyInput)
+		a.paused = 0
 	}
 	a.stalled = a.stalled || g.stalled
 	// A group at the very end either reads no transactions, or commits past their markers.

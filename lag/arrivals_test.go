@@ -33,3 +33,23 @@ func TestWhenOffsetsImplyARecord(t *testing.T) {
 		}
 	}
 }
+
+func TestInputIsSteadyDespiteShortPauses(t *testing.T) {
+	for reason, c := range map[string]struct {
+		ends []Offset
+		want bool
+	}{
+		"one burst":         {[]Offset{1, 2, 3}, false},
+		"a short pause":     {[]Offset{1, 2, 3, 4, 4, 4, 4, 4, 4}, true},
+		"its end":           {[]Offset{1, 2, 3, 4, 4, 4, 4, 4, 4, 4}, false},
+		"after it restarts": {[]Offset{1, 2, 3, 4, 4, 4, 4, 4, 4, 4, 5}, true},
+	} {
+		var a arrivals
+		for i, end := range c.ends[1:] {
+			a.observe(growth{before: c.ends[i], lastStable: end, highWatermark: end})
+		}
+		if got := a.steady(); got != c.want {
+			t.Errorf("%s: %t", reason, got)
+		}
+	}
+}

@@ -175,7 +175,8 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	position := s.position()
 	if s.found.whole && position < s.lastStable {
 		row.Readable = Known(s.found.committed)
-		row.ReadableExpires = s.found.all > maxFollowed && s.recordSeen() && m.end != 0 && m.end != s.lastStable
+		grows := m.end != 0 && m.end != s.lastStable || m.arrivals.steady()
+		row.ReadableExpires = s.found.all > maxFollowed && s.recordSeen() && grows
 		row.recordless = s.found.all == 0 && s.lastStable == s.highWatermark
 		if s.found.committed == 0 {
 			m.fetches.readableFrom = m.fetches.emptyUntil
