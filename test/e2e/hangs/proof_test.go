@@ -43,8 +43,14 @@ func TestKeptProof(t *testing.T) {
 		r.await("the page on "+topic, func() bool { return strings.Contains(pageOn(prometheus, topic), "Outcome: "+string(outcome)) })
 		t.Log(pageOn(prometheus, topic))
 	}
+	// Prometheus lists an alert before it has stored the alert's series.
+	var series string
+	r.await("the series of the alerts", func() bool {
+		series = prometheus.Get(`/api/v1/series?match[]=ALERTS_FOR_STATE{alertname="KafkaTransactionHanging"}`)
+		return strings.Count(series, `"topic"`) >= len(outcomes)
+	})
 	// A label that changed with the outcome would have started a second alert.
-	if series := prometheus.Get(`/api/v1/series?match[]=ALERTS_FOR_STATE{alertname="KafkaTransactionHanging"}`); strings.Count(series, `"topic"`) != len(outcomes) {
+	if strings.Count(series, `"topic"`) != len(outcomes) {
 		t.Errorf("want one alert per hang: %s", series)
 	}
 

@@ -1,5 +1,8 @@
 """Admin calls of librdkafka."""
 
+from collections import deque
+from collections.abc import Callable
+
 from confluent_kafka import (
     ConsumerGroupState,
     ConsumerGroupTopicPartitions,
@@ -30,6 +33,20 @@ from confluent_kafka.admin import (
 
 from librdkafka import admin, attempt, consumer, ends, error, producer, read, section, transactional, until
 
+# With three brokers, this many requests in a row almost surely reach each of them.
+AGREEING_RESPONSES = 20
+
+
+def until_propagated(what: str, ready: Callable[[], object]) -> None:
+    """Waits for a metadata change on all brokers, because librdkafka may ask any of them."""
+    responses = deque([False], maxlen=AGREEING_RESPONSES)
+
+    def agree() -> bool:
+        responses.append(bool(ready()))
+        return all(responses)
+
+    until(what, agree)
+
 
 def each(futures, show=lambda r: "ok"):
     """Prints what came of each part of a request."""
@@ -42,7 +59,7 @@ topic = "ra-orders"
 section("topics")
 print("create")
 each(admin.create_topics([NewTopic(topic, 2, 3, config={"retention.ms": "-1"}), NewTopic("ra-other", 1, 1)]))
-until(
+until_propagated(
     "it is served",
     lambda: (
         all(p.leader > 0 for p in admin.list_topics(topic, timeout=30).topics[topic].partitions.values())
@@ -71,7 +88,9 @@ print("create, only validated")
 each(admin.create_topics([NewTopic("ra-validated", 3, 3), NewTopic("ra-validated-wrongly", 3, 4)], validate_only=True))
 print("create as assigned")
 each(admin.create_topics([NewTopic("ra-by-hand", 2, replica_assignment=[[1, 2], [3, 1]])]))
-until("it is there", lambda: len(admin.list_topics("ra-by-hand", timeout=30).topics["ra-by-hand"].partitions) == 2)
+until_propagated(
+    "it is there", lambda: len(admin.list_topics("ra-by-hand", timeout=30).topics["ra-by-hand"].partitions) == 2
+)
 print("list:", *(t for t in sorted(admin.list_topics(timeout=30).topics) if t.startswith("ra-")))
 for p in admin.list_topics("ra-by-hand", timeout=30).topics["ra-by-hand"].partitions.values():
     print("  partition", p.id, "replicas", p.replicas, "leader", p.leader, "isr", sorted(p.isrs))
@@ -95,7 +114,7 @@ each(admin.create_partitions([NewPartitions("ra-by-hand", 4, [[9], [1]])]))
 each(admin.create_partitions([NewPartitions("ra-by-hand", 3, [[2, 3]])], validate_only=True))
 print("delete")
 each(admin.delete_topics(["ra-by-hand", "ra-nothing"]))
-until("it is gone", lambda: admin.list_topics("ra-by-hand", timeout=30).topics["ra-by-hand"].error)
+until_propagated("it is gone", lambda: admin.list_topics("ra-by-hand", timeout=30).topics["ra-by-hand"].error)
 
 section("cluster")
 attempt(
@@ -148,14 +167,14 @@ told = admin.describe_configs([resource])[resource].result(30)
 for name in sorted(told):
     print(f"  {name} = {told[name].value}, source {told[name].source}")
 alter(ConfigEntry("retention.ms", "1000000", incremental_operation=AlterConfigOpType.SET))
-until("it is altered", lambda: configs("retention.ms")[0][1] == "1000000")
+until_propagated("it is altered", lambda: configs("retention.ms")[0][1] == "1000000")
 print(*configs("retention.ms"))
 alter(ConfigEntry("cleanup.policy", "compact", incremental_operation=AlterConfigOpType.APPEND))
-until("it is altered", lambda: "compact" in configs("cleanup.policy")[0][1])
+until_propagated("it is altered", lambda: "compact" in configs("cleanup.policy")[0][1])
 print(*configs("cleanup.policy"))
 alter(ConfigEntry("cleanup.policy", "compact", incremental_operation=AlterConfigOpType.SUBTRACT))
 alter(ConfigEntry("retention.ms", None, incremental_operation=AlterConfigOpType.DELETE))
-until(
+until_propagated(
     "it is altered",
     lambda: configs("retention.ms")[0][1] == "604800000" and configs("cleanup.policy")[0][1] == "delete",
 )
@@ -365,7 +384,9 @@ each(
         ]
     )
 )
-until("she is there", lambda: not admin.describe_user_scram_credentials(["ra-alice"])["ra-alice"].exception(30))
+until_propagated(
+    "she is there", lambda: not admin.describe_user_scram_credentials(["ra-alice"])["ra-alice"].exception(30)
+)
 users("ra-alice")
 each(admin.alter_user_scram_credentials([UserScramCredentialDeletion("ra-alice", ScramMechanism.SCRAM_SHA_512)]))
 each(admin.alter_user_scram_credentials([UserScramCredentialDeletion("ra-alice", ScramMechanism.SCRAM_SHA_256)]))
