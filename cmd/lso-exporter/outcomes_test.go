@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"encoding/binary"
 	"fmt"
 	"maps"
@@ -18,7 +17,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/test/kit"
@@ -44,15 +42,14 @@ func (c tappedConn) Write(b []byte) (int, error) {
 }
 
 func (s *site) tap() *wiretap {
-	w, dial, brokers := &wiretap{sent: make(map[string]int)}, socket.Dial, s.cluster.Bootstrap()
-	socket.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := dial(ctx, network, address)
-		if err != nil || !slices.Contains(brokers, address) {
-			return conn, err
+	w, brokers := &wiretap{sent: make(map[string]int)}, s.cluster.Bootstrap()
+	release := intercept(func(conn net.Conn, address string) net.Conn {
+		if !slices.Contains(brokers, address) {
+			return conn
 		}
-		return tappedConn{conn, w}, nil
-	}
-	s.t.Cleanup(func() { socket.Dial = dial })
+		return tappedConn{conn, w}
+	})
+	s.t.Cleanup(release)
 	return w
 }
 

@@ -17,8 +17,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
 )
 
 var everyStep = flag.Bool("every-step", false, "check the restore protocol at every step instead of a sample")
@@ -61,15 +59,8 @@ func (s *site) interrupt(line string, before func(kmsg.Key) bool, event func(kil
 	stop, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	st := &stepper{before: before, paused: make(chan struct{}), resumed: make(chan struct{})}
-	dial := socket.Dial
-	socket.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := dial(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		return steppedConn{conn, st}, nil
-	}
-	defer func() { socket.Dial = dial }()
+	release := intercept(func(conn net.Conn, _ string) net.Conn { return steppedConn{conn, st} })
+	defer release()
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)

@@ -22,20 +22,12 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
-	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/repair"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
-	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
-
-// inDirectory runs a test on an in-memory network, in an empty working directory.
-func inDirectory(t *testing.T, test func(*testing.T)) {
-	t.Chdir(t.TempDir())
-	memnet.Test(t, test)
-}
 
 func (s *site) must(err error) {
 	s.t.Helper()
@@ -389,16 +381,10 @@ func (c mortalConn) Write(b []byte) (int, error) {
 func (s *site) killAfter(requests int, line string) bool {
 	stop, die := context.WithCancel(context.Background())
 	defer die()
-	left, dial := new(atomic.Int64), socket.Dial
+	left := new(atomic.Int64)
 	left.Store(int64(requests))
-	socket.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := dial(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		return mortalConn{conn, left, die}, nil
-	}
-	defer func() { socket.Dial = dial }()
+	release := intercept(func(conn net.Conn, _ string) net.Conn { return mortalConn{conn, left, die} })
+	defer release()
 	s.start(stop, line)
 	return left.Load() < 0
 }
