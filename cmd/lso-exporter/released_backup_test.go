@@ -103,3 +103,43 @@ func TestRepairDecidesFromAVersion1Proof(t *testing.T) {
 		s.mustShow("orders", 0, "a", "b", "")
 	})
 }
+
+// The release 8133b021 wrote testdata/backup-v4.jsonl for the transactions of newReleasedHang. Its
+// checksums cover the cluster's ID, so the test restores the unchanged file into another topic.
+func TestRestoreOpensAVersion4Backup(t *testing.T) {
+	content, err := os.ReadFile("testdata/backup-v4.jsonl")
+	inDirectory(t, func(t *testing.T) {
+		s := newFragile(t, "")
+		s.must(err)
+		s.create("copies", fragile)
+		s.must(os.WriteFile("saved.jsonl", content, 0o600))
+		s.command(0, restoreAll+" --source-topic orders --topic copies", "Records restored: 3", "Skipped 1: the transaction was aborted")
+		s.mustShow("copies", 0, "a", "b", "")
+	})
+}
+
+// The release 8133b021 wrote testdata/proof-v2.json for a committed transaction with an offset commit.
+func TestRepairDecidesFromAVersion2Proof(t *testing.T) {
+	content, err := os.ReadFile("testdata/proof-v2.json")
+	inDirectory(t, func(t *testing.T) {
+		s := newOrders(t)
+		s.must(err)
+		writer := s.writer("app")
+		s.process(writer, 1)
+		s.endOffline(writer, kgo.TryCommit)
+		p, err := proof.Decode(content)
+		s.must(err)
+		if len(p.OpenOffsets) != 1 {
+			t.Errorf("the proof has the offset commits %+v, want one", p.OpenOffsets)
+		}
+		p.ClusterID, p.TopicID, p.ProducerID = s.identities()
+		local, err := p.Encode()
+		s.must(err)
+		s.must(os.WriteFile("proof.json", local, 0o600))
+		_, _, err = s.writer("app").ProducerID(t.Context()) // a new session replaces the coordinator's state
+		s.must(err)
+		s.compactStateLog()
+		s.command(0, "repair --topic orders", "Outcome: unknown")
+		s.command(0, "repair --topic orders --proof proof.json", "Outcome: committed")
+	})
+}

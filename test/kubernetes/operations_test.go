@@ -153,7 +153,7 @@ func (s *story) deploy(tag string) {
 		"config: {topics: {exclude: %s}, alerts: {stalled: 1m, group_stopped: 30s, exporter_down: 1m, keep_firing: %s}}", books.input, outlast))
 	commands := standalone.fromGuide(t, installStandalone) + writer.prepare(t, s.dir)
 	if tag != os.Getenv("TAG") {
-		// The previous release could not publish its charts, so they come from its checkout.
+		// The charts of the previous release come from its checkout.
 		commands = fmt.Sprintf(`charts=$NODE_DIR/previous/deploy/helm
 			helm install lso-exporter "$charts/lso-exporter" --namespace monitoring --values values.yaml --set image.repository=%[1]s,image.tag=%[2]s
 			sed -i "s|oci://.*|file://$charts/lso-exporter-sidecar|; s|version: $TAG|version: '*'|" writer/Chart.yaml

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -176,10 +175,7 @@ func TestAnUpgradeResolvesNoPage(t *testing.T) {
 		// Alertmanager keeps an alert for four minutes after Prometheus last sent it.
 		resumed = rulesReplaced + minute
 	)
-	released, err := os.ReadFile("testdata/rules-0.4.0.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	released := releasedRules(t, "0.4.0")
 	for _, exportersReplaced := range []time.Duration{rulesReplaced - 5*minute, rulesReplaced} {
 		t.Run(fmt.Sprint("exporters at ", exportersReplaced), func(t *testing.T) {
 			promtool.Require(t)

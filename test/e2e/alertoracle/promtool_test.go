@@ -64,6 +64,15 @@ func newDatabase(t *testing.T, path string) *database {
 	return databaseOf(t, content, scrapeInterval, length)
 }
 
+// releasedRules returns the default rule file of a release, for story.rules.
+func releasedRules(t *testing.T, release string) []byte {
+	content, err := os.ReadFile("testdata/rules-" + release + ".yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return content
+}
+
 func databaseOf(t *testing.T, content []byte, step, length time.Duration) *database {
 	var file ruleFile
 	if err := yaml.Unmarshal(content, &file); err != nil {
