@@ -11,22 +11,17 @@ import (
 // held a partition. Names that are used only once must not pile up.
 const unlearnedRetention = time.Hour
 
-// commonCheckpoint is the least duration assumed while the learned one is tentative. Flink takes
-// its first checkpoint after a random part of the interval, and the second must not look late.
-const commonCheckpoint = time.Minute
-
 // applicationTracker learns how long an application keeps its transactions open.
 //
-// Only transactions that stall a partition are looked up. The time in which its partitions
-// did not stall stands for the others, and is healthy time. A duration counts only if the
-// next long transaction follows soon, as with checkpoints.
+// Only transactions that stall a partition are looked up. Time in which its partitions advance
+// without a stall counts as fast transactions, so an outage of a fast producer does not become usual.
 type applicationTracker struct {
 	durations cadence.Waits
 	habit     cadence.Habit // of durations
 	seen      time.Time     // when it last held a partition
 
-	// candidate is the duration of the transaction that was last seen open at
-	// ended. It is 0 once it was learned or discarded.
+	// candidate is the duration of the longest transaction that has ended in this sweep, or 0.
+	// ended is when that transaction was last seen open.
 	candidate time.Duration
 	ended     time.Time
 }
@@ -88,15 +83,14 @@ func (t *Tracker) hold(m *partitionTracker, b *Blocker) {
 	if m.holder == nil || m.holder.application != name {
 		m.holder = &holder{application: name}
 	}
-	switch b.Verdict {
-	case OngoingTransaction:
+	switch {
+	case b.Verdict == Overdue, b.Verdict.NeedsRepair():
+		m.holder.open = false
+	case b.Verdict == OngoingTransaction, b.Deadline.known:
 		*m.holder = holder{
 			application: name, id: b.TransactionalID, lso: m.lastStable.value, open: true,
 			age: b.Age, seen: m.readAt, deadline: b.Deadline.value, timeout: b.Timeout.value,
 		}
-		a.begin(m.readAt.Add(-b.Age))
-	case Overdue, Hanging, Ownerless:
-		m.holder.open = false
 	}
 }
 
@@ -116,44 +110,39 @@ func (a *applicationTracker) end(h *holder) {
 	a.candidate, a.ended = max(a.candidate, h.age), h.seen
 }
 
-// begin records an open transaction by its start time. A two-phase sink starts the
-// next transaction shortly before it commits the previous one.
-func (a *applicationTracker) begin(started time.Time) {
-	pause := started.Sub(a.ended)
-	if a.candidate == 0 || pause < -a.candidate/2 {
-		return // a parallel transaction of the same cycle
-	}
-	if pause <= max(time.Minute, a.candidate/4) {
-		a.durations.Add(cadence.Wait{Ended: a.ended, Length: a.candidate})
-		a.learn(a.ended)
-	}
-	a.candidate = 0
-}
-
 // learn updates the habit. Unlike a group's wait, a transaction needs no confirmation.
 func (a *applicationTracker) learn(now time.Time) {
 	a.durations.Advance(now, func(int32) int64 { return 0 })
 	a.habit = a.durations.Rhythm().Habits[cadence.WithoutMembers]
 }
 
-// forgetApplications drops idle applications, and the candidates that are known to
-// have been aborted.
-func (t *Tracker) forgetApplications(view *View) {
+// settleApplications ends a sweep. It learns the durations of the transactions that have ended,
+// unless they are known to have been aborted, and drops idle applications.
+func (t *Tracker) settleApplications(view *View) {
 	t.matched = make(map[string]string)
-	for name, a := range t.applications {
-		idle := view.Ended.Sub(a.seen)
-		if idle > cadence.Remembered || idle > unlearnedRetention && a.habit.Count == 0 {
-			delete(t.applications, name)
-		}
-	}
 	for e := range view.EndedTransactions {
 		if a := t.applications[e.Application]; a != nil && e.Result != Committed {
 			a.candidate = 0
 		}
 	}
+	for name, a := range t.applications {
+		if a.candidate > 0 {
+			a.durations.Add(cadence.Wait{Ended: a.ended, Length: a.candidate})
+			a.learn(a.ended)
+			a.candidate = 0
+		}
+		retention := cadence.Remembered
+		if a.habit.Count == 0 {
+			retention = unlearnedRetention
+		}
+		if view.Ended.Sub(a.seen) > retention {
+			delete(t.applications, name)
+		}
+	}
 }
 
-// EndedTransactions yields those of the transaction log, and then Fetched. Both can hold the same one.
+// EndedTransactions yields the transactions of the transaction log, and then Fetched. A transaction
+// can be in both.
 func (v *View) EndedTransactions(yield func(*EndedTransaction) bool) {
 	var logged []EndedTransaction
 	if v.TransactionLog != nil {
@@ -201,11 +190,7 @@ func (p *PartitionView) HeldAt(age, threshold time.Duration) bool {
 		}
 		timeout = b.Timeout.value
 	}
-	usual := p.UsualTransaction.value
-	if p.Tentative {
-		usual = max(usual, commonCheckpoint)
-	}
-	return age >= max(threshold, cadence.Allowance(usual, timeout))
+	return age >= max(threshold, cadence.Allowance(p.UsualTransaction.value, timeout))
 }
 
 // A transaction is near its timeout once it has used NearTimeoutShare of it and has

@@ -23,27 +23,11 @@ func runTransactions(tracker *Tracker, m *partitionTracker, application string, 
 				p.Blocker = &Blocker{Verdict: OngoingTransaction, TransactionalID: application, Age: age, Deadline: Known(deadline)}
 			}
 			tracker.observeHolder(m, &p)
+			tracker.settleApplications(&View{Ended: m.readAt})
 			m.readAt = m.readAt.Add(tick)
 		}
 	}
 	return p
-}
-
-func TestOneShortTransactionDoesNotMakeTheNextLate(t *testing.T) {
-	const short = 20 * time.Second
-	for _, c := range []struct {
-		lengths []time.Duration
-		held    bool
-	}{
-		{[]time.Duration{short}, true},
-		{[]time.Duration{short, 80 * time.Second}, false},
-		{[]time.Duration{short, 90 * time.Second}, true},
-		{[]time.Duration{short, short, 30 * time.Second}, true},
-	} {
-		if p := afterTransactions(NewTracker(tick), "sink", c.lengths...); p.Held(tick) != c.held {
-			t.Errorf("%v: held %t, want %t", c.lengths, !c.held, c.held)
-		}
-	}
 }
 
 func TestEveryApplicationHasItsOwnCadence(t *testing.T) {
@@ -78,14 +62,12 @@ func TestOnlyTimeWithoutAStallIsHealthy(t *testing.T) {
 	}
 }
 
-func TestWhichTransactionsFormACycle(t *testing.T) {
-	for pause, want := range map[time.Duration]time.Duration{
-		-4*minute - 1: 0, -4 * minute: 8 * minute, 2 * minute: 8 * minute, 2*minute + 1: 0,
-	} {
-		a := &applicationTracker{candidate: 8 * minute, ended: start}
-		if a.begin(start.Add(pause)); a.habit.Usual != want {
-			t.Errorf("the next one after %v: usual %v, want %v", pause, a.habit.Usual, want)
-		}
+func TestAScheduledTransactionIsLearned(t *testing.T) {
+	tracker, m := NewTracker(tick), &partitionTracker{readAt: start}
+	runTransactions(tracker, m, "job", 12*minute, 0)
+	m.readAt = start.Add(24 * hour)
+	if p := runTransactions(tracker, m, "job", 12*minute); p.UsualTransaction != Known(12*minute) || p.Held(tick) {
+		t.Errorf("in the second run: usual %v, held %t", p.UsualTransaction.value, p.Held(tick))
 	}
 }
 
@@ -97,7 +79,7 @@ func TestApplicationsAreForgotten(t *testing.T) {
 	}{{0, hour, true}, {0, hour + 1, false}, {1, cadence.Remembered, true}, {1, cadence.Remembered + 1, false}} {
 		tracker := NewTracker(tick)
 		tracker.applications["app"] = &applicationTracker{seen: start, habit: cadence.Habit{Count: c.learned}}
-		if tracker.forgetApplications(&View{Ended: start.Add(c.idle)}); (tracker.applications["app"] != nil) != c.kept {
+		if tracker.settleApplications(&View{Ended: start.Add(c.idle)}); (tracker.applications["app"] != nil) != c.kept {
 			t.Errorf("%+v", c)
 		}
 	}
@@ -108,9 +90,9 @@ func TestAnAbortedTransactionIsNotLearned(t *testing.T) {
 		ended := []EndedTransaction{{Application: "app", Result: result}}
 		for _, view := range []*View{{Ended: start, Fetched: ended}, {Ended: start, TransactionLog: &TransactionLog{Ended: ended}}} {
 			tracker := NewTracker(tick)
-			tracker.applications["app"] = &applicationTracker{seen: start, candidate: minute}
-			if tracker.forgetApplications(view); tracker.applications["app"].candidate != want {
-				t.Errorf("%s: the candidate is %v, want %v", result, tracker.applications["app"].candidate, want)
+			tracker.applications["app"] = &applicationTracker{seen: start, candidate: minute, ended: start}
+			if tracker.settleApplications(view); tracker.applications["app"].habit.Usual != want {
+				t.Errorf("%s: the usual duration is %v, want %v", result, tracker.applications["app"].habit.Usual, want)
 			}
 		}
 	}

@@ -51,23 +51,26 @@ func TestCommitIntervalIsLearned(t *testing.T) {
 func TestTransactionDurationIsLearned(t *testing.T) {
 	const timeout = 15 * time.Minute
 	for _, c := range []struct {
-		reason            string
-		open, pause, want time.Duration
+		reason           string
+		open, fast, want time.Duration
 	}{
-		{"checkpoints", 8 * time.Minute, tick, 8 * time.Minute},
-		{"a loop of timeouts", timeout, tick, 0},
-		{"outages of a fast application", 8 * time.Minute, 5 * time.Minute, 0},
+		{"checkpoints", 8 * time.Minute, 0, 8 * time.Minute},
+		{"a loop of timeouts", timeout, 0, 0},
+		{"outages of a fast application", 8 * time.Minute, 30 * time.Minute, 0},
 	} {
 		tracker, m := NewTracker(tick), &partitionTracker{readAt: start}
 		var p PartitionView
 		for range 4 {
+			m.readAt = m.readAt.Add(c.fast)
+			m.flowed = c.fast
 			deadline := m.readAt.Add(timeout)
-			for age := time.Duration(0); age < c.open+c.pause+tick; age += tick {
+			for age := time.Duration(0); age < c.open+2*tick; age += tick {
 				p = PartitionView{LastStable: Known[Offset](1)}
 				if age > 0 && age <= c.open {
 					p.StalledFor, p.Blocker = age, &Blocker{Verdict: OngoingTransaction, TransactionalID: "sink", Age: age, Deadline: Known(deadline)}
 				}
 				tracker.observeHolder(m, &p)
+				tracker.settleApplications(&View{Ended: m.readAt})
 				m.readAt = m.readAt.Add(tick)
 			}
 		}

@@ -167,7 +167,7 @@ func (t *Tracker) Observe(s Sample) *View {
 	t.observeGroups(view, &s)
 	t.dropHistories(view)
 	t.forgetGroups(s.Ended)
-	t.forgetApplications(view)
+	t.settleApplications(view)
 	view.setBlockedGroups()
 	if view.Complete() {
 		t.complete = view.Ended
