@@ -43,19 +43,19 @@ type endingTracker struct {
 	rested    bool // the LSO did not move in the previous sweep
 	suspected bool // a transaction looked like a timeout, and none has looked healthy since
 	cleared   *time.Time
-	followed  *followed // nil unless a transaction was aborted recently
+	// failing holds the producers that have not committed since a recent abort.
+	// While it has any, the partition is followed: every end of a transaction is fetched.
+	failing []failingProducer
 }
 
-// followed is the state of a partition on which every end of a transaction is fetched.
-type followed struct {
-	last        time.Time // of the last abort
-	producer    ProducerID
-	application string       // of producer; empty if unknown
-	committers  []ProducerID // since the first abort
+// failingProducer is a producer whose last transaction on a partition was aborted.
+type failingProducer struct {
+	producer        ProducerID
+	id, application string // empty if no lookup has identified the producer
+	aborted         time.Time
 }
 
-// maxCommitters bounds followed.committers.
-const maxCommitters = 100
+func (e *endingTracker) followed() bool { return len(e.failing) > 0 }
 
 // lastRead is a partition as the previous sweep read it.
 type lastRead struct {
@@ -89,7 +89,7 @@ func (m *partitionTracker) heldBy(before lastRead) *holder {
 func (m *partitionTracker) signOf(before lastRead, lso Offset, at time.Time, period time.Duration) sign {
 	held, recent := m.heldBy(before), m.holder
 	switch {
-	case held != nil && (!at.Before(held.deadline) || !m.ordinary && held.age >= unusualAge):
+	case held != nil && (!at.Before(held.deadline) || (!m.ordinary && held.age >= unusualAge)):
 		return lateEnd
 	case held != nil, !before.below:
 		return healthySign
@@ -107,11 +107,11 @@ func (m *partitionTracker) signOf(before lastRead, lso Offset, at time.Time, per
 // wantsEnding reports whether a move of the LSO is worth a Fetch.
 func (m *partitionTracker) wantsEnding(lso Offset, at time.Time, period time.Duration) bool {
 	before, e := m.lastRead(), &m.ending
-	if !before.lso.known || lso <= before.lso.value || e.cleared != nil && at.Before(*e.cleared) {
+	if !before.lso.known || lso <= before.lso.value || (e.cleared != nil && at.Before(*e.cleared)) {
 		return false
 	}
 	sign := m.signOf(before, lso, at, period)
-	return e.followed != nil || sign == lateEnd || sign == shortTimeout && e.suspected
+	return e.followed() || sign == lateEnd || (sign == shortTimeout && e.suspected)
 }
 
 // WantEndings returns the fetches that show whether transactions have timed out. It changes nothing.
@@ -124,7 +124,7 @@ func (t *Tracker) WantEndings(s *Sample) (wants []WantedEnding) {
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
 			m := tracked.partition(p.Number)
-			if m == nil || !m.below && m.ending.followed == nil {
+			if m == nil || (!m.below && !m.ending.followed()) {
 				continue
 			}
 			lso, logStart, _, known := p.Pinned()
@@ -146,7 +146,7 @@ func (t *Tracker) WantEndings(s *Sample) (wants []WantedEnding) {
 // times out after ten seconds may be gone by the next sweep.
 func (t *Tracker) WantBlocker(topic string, partition int32) bool {
 	m := t.topics[topic].partition(partition)
-	return m != nil && m.ending.followed != nil
+	return m != nil && m.ending.followed()
 }
 
 // observeEnding applies a sweep. It must precede the blocker and the holder of that sweep.
@@ -160,13 +160,11 @@ func (t *Tracker) observeEnding(view *View, m *partitionTracker, before lastRead
 			e.suspected = true
 		}
 	}
-	if moved && (!before.below || !e.rested && m.blocker == nil) {
+	if moved && (!before.below || (!e.rested && m.blocker == nil)) {
 		m.flowed += t.settings.Period
 	}
 	e.rested = !moved
-	if e.followed != nil && m.readAt.Sub(e.followed.last) > followFor {
-		e.followed = nil
-	}
+	e.failing = slices.DeleteFunc(e.failing, func(f failingProducer) bool { return m.readAt.Sub(f.aborted) > followFor })
 	if result != nil {
 		view.Fetched = append(view.Fetched, e.apply(result, m.heldBy(before), m.readAt)...)
 	}
@@ -175,38 +173,44 @@ func (t *Tracker) observeEnding(view *View, m *partitionTracker, before lastRead
 // apply returns the ended transactions that a Fetch proves. held may be nil.
 func (e *endingTracker) apply(result *Ending, held *holder, at time.Time) (ended []EndedTransaction) {
 	if result.Failed {
-		e.followed, e.cleared = nil, new(at.Add(followFor)) // the broker logs each denied request
+		e.failing = nil
+		e.cleared = new(at.Add(followFor)) // the broker logs each denied request
 		return nil
 	}
-	producer, aborted := result.Aborted.Get()
-	if aborted && e.followed == nil {
-		e.followed = &followed{}
+	if producer, aborted := result.Aborted.Get(); aborted {
+		f := e.follow(producer)
+		f.aborted = at
+		if held != nil {
+			f.id, f.application = held.id, held.application
+			ended = append(ended, held.aborted(result.Marked, at))
+		}
+	} else if held != nil {
+		ended = append(ended, EndedTransaction{ID: held.id, Application: held.application, Result: Committed})
+		// A restart can give a transactional ID another producer ID.
+		e.failing = slices.DeleteFunc(e.failing, func(f failingProducer) bool { return f.id == held.id })
 	}
-	f := e.followed
-	if f == nil {
+	committed := func(f failingProducer) bool { return slices.Contains(result.Committers, f.producer) }
+	for _, f := range e.failing {
+		if committed(f) && f.id != "" {
+			ended = append(ended, EndedTransaction{ID: f.id, Application: f.application, Result: Committed})
+		}
+	}
+	e.failing = slices.DeleteFunc(e.failing, committed)
+	if !e.followed() {
 		e.cleared = new(at.Add(clearedFor))
-		return nil
-	}
-	if aborted {
-		f.last, f.producer = at, producer
-	}
-	if aborted && held != nil {
-		f.application = held.application
-		ended = append(ended, held.aborted(result.Marked, at))
-	}
-	for _, committer := range result.Committers {
-		if len(f.committers) < maxCommitters && !slices.Contains(f.committers, committer) {
-			f.committers = append(f.committers, committer)
-		}
-	}
-	// A restart can give the application another producer ID, but not another name.
-	if slices.Contains(f.committers, f.producer) || !aborted && held != nil && held.application == f.application {
-		e.followed, e.cleared = nil, new(at.Add(clearedFor))
-		if f.application != "" {
-			ended = append(ended, EndedTransaction{Application: f.application, Result: Committed})
-		}
 	}
 	return ended
+}
+
+// follow returns a producer's entry in failing, which it adds if necessary. A sweep adds at most
+// one entry, so followFor bounds the list.
+func (e *endingTracker) follow(producer ProducerID) *failingProducer {
+	i := slices.IndexFunc(e.failing, func(f failingProducer) bool { return f.producer == producer })
+	if i < 0 {
+		i = len(e.failing)
+		e.failing = append(e.failing, failingProducer{producer: producer})
+	}
+	return &e.failing[i]
 }
 
 // aborted returns the transaction after its abort. Without the marker's time, the sweep's is the

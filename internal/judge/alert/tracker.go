@@ -59,6 +59,7 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 	}
 	alerts = append(alerts, t.without(present, view)...)
 	t.awaitStops(alerts)
+	t.withholdRepeats(alerts, conditions)
 	t.supersede(alerts)
 	t.shareAlerts(alerts)
 	alerts = slices.DeleteFunc(alerts, func(a Alert) bool { return a.State == incomplete })

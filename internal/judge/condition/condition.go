@@ -139,6 +139,8 @@ type Condition struct {
 
 	// excusedFor is the age up to which a stall is usual for its application.
 	excusedFor time.Duration
+	// lead is how long a failing producer's transaction is open before its abort. For omits that time.
+	lead time.Duration
 }
 
 // Holds reports whether reports count the condition.
@@ -182,7 +184,8 @@ type Set struct {
 	// Observed is the time since the tracker's first view.
 	Observed time.Duration
 
-	index map[key]int
+	index     map[key]int
+	timingOut map[producer]bool // see KeepsTimingOut
 }
 
 // key identifies a condition within a set.

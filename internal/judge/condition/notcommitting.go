@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -9,15 +10,16 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// NotCommitting holds while an application's transactions end in aborts, and none commits. Unlike
-// Aborting it needs no transaction log, if they time out. Its duration is the time since the first.
+// NotCommitting holds while the transactions of an application, or of one of its transactional IDs,
+// end in aborts and none commits. Unlike Aborting it needs no transaction log, if they time out. Its
+// duration is the time since the first abort.
 var NotCommitting = &Kind{
 	Name: "not_committing", Alert: "KafkaProducersNotCommitting", Level: Application, Critical: true,
 	Setting:  "alerts.producers_failing",
-	Summary:  "commits none of its transactions",
-	Impact:   "read_committed consumers get no records from it, and their lag looks normal.",
+	Summary:  "has a producer that commits none of its transactions",
+	Impact:   "read_committed consumers get no records from that producer, and their lag looks normal.",
 	NextStep: "Check the application's log. If its transactions time out, make them shorter or increase transaction.timeout.ms.",
-	Meaning:  "At least three transactions of a producer have timed out, and it has committed none since. Aborts for other reasons need twice the threshold.",
+	Meaning:  "The transactions of an application, or of one transactional ID, keep timing out without a commit. Aborts for other reasons need twice the threshold.",
 	Runbook:  "producers-not-committing",
 	finder:   func() func(*evaluation) { return make(abortSeries).find },
 }
@@ -25,97 +27,197 @@ var NotCommitting = &Kind{
 const (
 	// repeatedAborts is how many aborts are a pattern. Two may be one restart.
 	repeatedAborts = 3
+	// repeatedTimeouts is how many timeouts are a pattern. One may be a killed process.
+	repeatedTimeouts = 2
+	// sameOnset is how far apart a group's stop and its producer's failures can seem to begin. A
+	// Fetch can find the first timeout two minutes late.
+	sameOnset = 3 * time.Minute
 	// restartPause is the longest time between an abort and the next transaction of one series. It
 	// is Kubernetes' longest backoff, and two minutes to start.
 	restartPause = 7 * time.Minute
 )
 
-// abortSeries holds the aborts of each application since its last commit.
-type abortSeries map[string]*series
+// producer is one transactional ID of an application. Without an ID it is the whole application,
+// whose IDs may change with every restart.
+type producer struct{ application, id string }
+
+// producersOf returns the producers that a transaction counts for.
+func producersOf(application, id string) [2]producer {
+	return [2]producer{{application, ""}, {application, id}}
+}
+
+// abortSeries holds the aborts of each producer since its last commit.
+type abortSeries map[producer]*series
 
 type series struct {
+	producer
 	first, last      time.Time
-	aborts, timeouts int           // the sweeps that had one
+	aborts, timeouts int           // counted once per sweep
 	lasted           time.Duration // the last transaction
 	timeout          time.Duration // of the last transaction that timed out
 }
 
 func (m abortSeries) find(s *evaluation) {
 	m.observe(s.View)
-	for _, application := range slices.Sorted(maps.Keys(m)) {
-		a := m[application]
-		c := Condition{Subject: Subject{Application: application}, For: s.Ended.Sub(a.first), DueAfter: s.threshold(s.kind)}
-		if a.timeouts < repeatedAborts-1 {
-			c.DueAfter *= 2 // the ticket of Aborting comes first
-		}
-		// Only the next abort shows that the producer is still failing.
-		if a.aborts < repeatedAborts || a.last.Sub(a.first) < c.DueAfter {
-			c.DueAfter = Never
-		}
-		// A pattern is listed before it is due, because it continues the page of an earlier exporter.
-		if a.timeouts == 0 && a.aborts < repeatedAborts {
+	threshold := s.threshold(s.kind)
+	worst := make(map[string]*series) // by application
+	s.set.timingOut = make(map[producer]bool)
+	for _, a := range m {
+		stage := a.stage(threshold)
+		if stage == isolated {
 			continue
 		}
-		c.Excused = a.timeouts < repeatedAborts-1 && !c.Due()
-		if !c.Excused && a.timeouts > 0 {
-			c.hint("Its transactions take longer than their transaction.timeout.ms of " + a.timeout.String() + ". Make them shorter, or increase it.")
+		s.set.timingOut[a.producer] = stage == lasting && a.timeouts >= repeatedTimeouts
+		if other := worst[a.application]; other == nil || a.outranks(other, threshold) {
+			worst[a.application] = a
 		}
-		s.put(c)
-		if !c.Excused {
+	}
+	for _, application := range slices.Sorted(maps.Keys(worst)) {
+		if c := s.put(worst[application].condition(s.Ended, threshold)); !c.Excused {
 			s.notCommitting = append(s.notCommitting, application)
 		}
 	}
 }
 
-// observe applies the transactions that have ended. Those of one sweep have no order, so any
-// commit ends the series.
+// A stage is how much a series of aborts shows.
+type stage int
+
+const (
+	// isolated: a restart explains the aborts.
+	isolated stage = iota
+	// suspected: the aborts only continue the page of an earlier exporter.
+	suspected
+	// repeating: reports show the timeouts.
+	repeating
+	// lasting: the page is due.
+	lasting
+)
+
+func (a *series) stage(threshold time.Duration) stage {
+	timesOut := a.timeouts >= repeatedTimeouts
+	// Each long timeout pages for its deadline, so waiting for a third would only add a page.
+	pattern := a.aborts >= repeatedAborts || (timesOut && a.id != "" && a.timeout >= threshold)
+	switch {
+	case pattern && a.last.Sub(a.first) >= a.dueAfter(threshold): // only an abort shows that it still fails
+		return lasting
+	case timesOut:
+		return repeating
+	case pattern, a.timeouts > 0 && a.id == "":
+		return suspected
+	}
+	return isolated
+}
+
+// dueAfter returns how long the series must last for a page.
+func (a *series) dueAfter(threshold time.Duration) time.Duration {
+	if a.timeouts < repeatedTimeouts {
+		return 2 * threshold // the ticket of Aborting comes first
+	}
+	return threshold
+}
+
+// outranks reports whether a series describes its application better than another. At the same
+// stage the older series does, and then that of a transactional ID, because it names the instance.
+func (a *series) outranks(other *series, threshold time.Duration) bool {
+	return cmp.Or(cmp.Compare(a.stage(threshold), other.stage(threshold)), other.first.Compare(a.first), cmp.Compare(a.id, other.id)) > 0
+}
+
+// condition returns the condition of a series that is not isolated.
+func (a *series) condition(now time.Time, threshold time.Duration) Condition {
+	c := Condition{Subject: Subject{Application: a.application}, For: now.Sub(a.first), DueAfter: Never, lead: a.lasted}
+	switch a.stage(threshold) {
+	case suspected:
+		c.Excused = true
+		return c
+	case lasting:
+		c.DueAfter = a.dueAfter(threshold)
+	}
+	var causes []string
+	if a.id != "" {
+		causes = append(causes, "Transactional ID "+text(a.id)+" keeps failing.")
+	}
+	if a.timeouts > 0 {
+		causes = append(causes, "Its transactions take longer than their transaction.timeout.ms of "+a.timeout.String()+". Make them shorter, or increase it.")
+	}
+	c.hint(strings.Join(causes, " "))
+	return c
+}
+
+// observe applies the transactions that have ended. The transactions of one sweep have no order, so
+// any commit of a producer ends its series.
 func (m abortSeries) observe(view *lag.View) {
-	maps.DeleteFunc(m, func(_ string, a *series) bool { return view.Ended.Sub(a.last) > a.lasted+restartPause })
+	maps.DeleteFunc(m, func(_ producer, a *series) bool { return view.Ended.Sub(a.last) > a.lasted+restartPause })
 	for e := range view.EndedTransactions {
 		if e.Result == lag.Committed {
 			continue
 		}
-		a := m[e.Application]
-		if a == nil {
-			a = &series{first: view.Ended}
-			m[e.Application] = a
-		}
-		// One abort shows on each of its partitions, and in the log a sweep later.
-		if a.aborts > 0 && view.Ended.Sub(a.last) <= a.lasted/2 {
-			continue
-		}
-		a.last, a.lasted = view.Ended, value(e.Duration)
-		a.aborts++
-		if e.Result == lag.TimedOut {
-			a.timeouts++
-			a.timeout, a.lasted = e.Timeout, e.Timeout
+		for _, p := range producersOf(e.Application, e.ID) {
+			if m[p] == nil {
+				m[p] = &series{producer: p, first: view.Ended}
+			}
+			m[p].add(e, view.Ended)
 		}
 	}
 	for e := range view.EndedTransactions {
-		if e.Result == lag.Committed {
-			delete(m, e.Application)
+		if e.Result != lag.Committed {
+			continue
+		}
+		for _, p := range producersOf(e.Application, e.ID) {
+			delete(m, p)
 		}
 	}
 }
 
+// add counts an aborted transaction.
+func (a *series) add(e *lag.EndedTransaction, at time.Time) {
+	// One abort shows on each of its partitions, and in the log a sweep later.
+	if a.aborts > 0 && at.Sub(a.last) <= a.lasted/2 {
+		return
+	}
+	a.last = at
+	a.lasted = value(e.Duration)
+	a.aborts++
+	if e.Result == lag.TimedOut {
+		a.timeouts++
+		a.timeout = e.Timeout
+		a.lasted = e.Timeout
+	}
+}
+
+// KeepsTimingOut reports whether a page already says that the transactions of a cause's producer
+// time out.
+func (s *Set) KeepsTimingOut(c Cause) bool {
+	return s.timingOut[producer{c.Application, c.TransactionalID}] || s.timingOut[producer{application: c.Application}]
+}
+
 // joinProducer makes one incident of a group's stop and its own producer that commits nothing. The
-// group's page then names the cause, and the producer has none. Only names link the two.
+// group's page then names the cause, and the producer has no page.
 func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
-	if stop.Dormant || stop.Excused && !neverCommitted(g) || !shouldRun(g) {
+	if stop.Dormant || (stop.Excused && !neverCommitted(g)) || !shouldRun(g) {
 		return
 	}
 	for _, application := range s.notCommitting {
-		if !extends(application, g.Name) && !extends(g.Name, application) {
+		failure := s.set.Find(NotCommitting, Subject{Application: application})
+		if !s.sameIncident(stop, failure) {
 			continue
 		}
-		producer := s.set.Find(NotCommitting, Subject{Application: application})
-		producer.DueAfter = Never
-		stop.DueAfter, stop.Unlearned = min(stop.DueAfter, s.policy.StoppedAlertsAfter), ""
-		stop.DueIn, stop.Excused = stop.DueAfter-stop.For, false
+		failure.DueAfter = Never
+		stop.DueAfter = min(stop.DueAfter, s.policy.StoppedAlertsAfter)
+		stop.Unlearned = ""
+		stop.DueIn = stop.DueAfter - stop.For
+		stop.Excused = false
 		stop.Detail = strings.TrimPrefix(stop.Detail, stop.Hint+" ") // this cause replaces any guess
-		stop.hint(strings.TrimSpace("Its application " + text(application) + " commits none of its transactions. " + producer.Hint))
+		stop.hint(strings.TrimSpace("Its application " + text(application) + " " + NotCommitting.Summary + ". " + failure.Hint))
 		return
 	}
+}
+
+// sameIncident reports whether a stopped group and a failing producer are one application. Kafka
+// does not link them. A name that is only similar counts if both began to fail together.
+func (s *evaluation) sameIncident(stop, failure *Condition) bool {
+	similar := extends(failure.Application, stop.Group) || extends(stop.Group, failure.Application)
+	stoppedFor, failingFor := stop.For+s.policy.StillAfter, failure.For+failure.lead
+	return stop.Group == failure.Application || (similar && (stoppedFor-failingFor).Abs() <= sameOnset)
 }
 
 // extends reports whether a name is another one, or adds words to it.

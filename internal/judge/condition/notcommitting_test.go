@@ -63,3 +63,10 @@ func TestAGroupPagesForItsOwnProducer(t *testing.T) {
 		}
 	}
 }
+
+func TestASimilarNameAloneRemovesNoPage(t *testing.T) {
+	set := ending("g-sink", "...............tttttt")
+	if producer := set.Find(NotCommitting, Subject{Application: "g-sink"}); !producer.Due() {
+		t.Errorf("a group that stopped 15 minutes earlier took its page: %+v", producer)
+	}
+}
