@@ -3,6 +3,7 @@ package diagnose
 import (
 	"fmt"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -39,7 +40,7 @@ func (r *reporter) abortOf(b *lag.Blocker, p *HeldPartition) *Abort {
 		Command: fmt.Sprintf("%s --start-offset %d", abort, *p.StartOffset),
 		OlderCommand: fmt.Sprintf("%s --producer-id %d --producer-epoch %d --coordinator-epoch %d",
 			abort, producer.ID, producer.Epoch, max(0, producer.CoordinatorEpoch)),
-		SaveCommand: r.saveCommand(*p),
+		SaveCommand: r.commands().Save(advice.TransactionOf(p.Topic, p.Partition, b)),
 		Discards:    discards,
 	}
 }
@@ -59,7 +60,7 @@ func (r *reporter) explainOldBroker(t *Transaction) {
 		"It hangs if the LSO is still the same after that time.", stateTopic)
 	if t.endangered {
 		t.remedy("Do not abort it: records that were acknowledged as committed appear to lack their marker. Save them, so that the restore command can produce them again:")
-		t.Commands = append(t.Commands, r.saveCommand(t.Partitions...))
+		t.Commands = append(t.Commands, r.saveCommand(*t))
 		return
 	}
 	t.remedy("Stop the producer. If it is a two-phase sink such as Flink, restore it from its checkpoint first, which commits the transaction.")

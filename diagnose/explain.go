@@ -132,7 +132,7 @@ func (r *reporter) explainOngoing(t *Transaction) {
 		return
 	}
 	t.remedy("Before any abort, save the records, so that the restore command can produce them again. If a partition was offline when the stall began, they can include a committed transaction that lost its marker:\n%s",
-		r.saveCommand(t.Partitions...))
+		r.saveCommand(*t))
 	t.remedy("If the application is stuck or dead, restart it with the same transactional ID, which aborts the transaction.")
 	if t.TransactionalID != "" {
 		t.remedy("Abort the transaction only if the application will not be restored from its checkpoint. This discards its records in every partition and fences the producer. It needs the tools of Kafka 4.1 or later:")
@@ -147,7 +147,7 @@ func (r *reporter) explainOverdue(t *Transaction) {
 	}
 	t.remedy(twoPhaseTooLate)
 	if !t.endangered { // otherwise warnOfCommitted prints the command
-		t.remedy("Save the records first. After the abort, restore --include unknown can produce them again:\n%s", r.saveCommand(t.Partitions...))
+		t.remedy("Save the records first. After the abort, restore --include unknown can produce them again:\n%s", r.saveCommand(*t))
 	}
 	t.remedy("Bring %s back to min.insync.replicas and check the coordinator's log. The coordinator aborts the transaction as soon as it can write.", stateTopic)
 	t.remedy("Do not abort it manually. That affects one partition only, so a later commit would expose part of the transaction.")

@@ -1,11 +1,11 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -49,6 +49,7 @@ func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
 	t.Outcome, t.Merged = e.Outcome(), merged(b, e)
 	t.endangered = t.endangered || e.Committed || e.Suspect
 	t.compacted = t.compacted || e.Reason == lag.OutcomeCompacted
+	t.topicCompacted = t.topicCompacted || e.TopicCompacted
 	t.tainted = t.tainted || e.Aborted
 	if offset, known := e.Boundary.Get(); known {
 		t.boundaries = append(t.boundaries, offset)
@@ -90,9 +91,9 @@ func (r *reporter) warnOfCommitted(t *Transaction) {
 		t.remedy("Save the records now. Then keep the transaction from committing: have %s abort it, or restart that application. Finally, run the restore command on the file. "+
 			"A two-phase sink such as Flink also loses its current transaction that way, unless you restore it with --include unknown:", t.owner())
 	} else {
-		t.remedy("Let the transaction commit if you can. An abort, a restart or a timeout also loses the earlier committed records. Save them now, so that the restore command can produce them again:")
+		t.remedy("Let the transaction commit if you can. %s The restore command can then produce them again:", advice.SaveCommitted)
 	}
-	t.Commands = append(t.Commands, r.saveCommand(t.Partitions...))
+	t.Commands = append(t.Commands, r.saveCommand(*t))
 }
 
 // explainRestore says whether committed records need a copy once they are aborted, and when.
@@ -135,81 +136,83 @@ func (r *reporter) explainOutcome(t *Transaction) {
 		r.warnOfCommitted(t)
 		return
 	}
-	step := "Write the missing marker. If repair cannot prove the outcome, check the application's log, then pass --commit or --abort."
+	hang := advice.Hang{Outcome: t.Outcome, Continued: t.continued, Compacted: t.topicCompacted}
 	switch {
 	case t.Merged:
 		t.meaning("Committed and aborted transactions have merged in the partition. A COMMIT marker would expose aborted records, and an ABORT marker alone would lose committed ones.")
 		r.explainRestore(t)
-		step = "Let repair save the records, produce the committed ones again and abort the originals."
+		hang.Outcome = lag.OutcomeMerged
 	case t.Outcome == lag.OutcomeCommitted:
-		t.meaning("The transaction was committed, but its marker is missing here. Do not abort it: that loses records that were acknowledged as committed.")
-		step = "Write the missing COMMIT marker."
+		t.meaning("The transaction was committed, but its marker is missing here.")
 	case t.Outcome == lag.OutcomeAborted:
 		t.meaning("The transaction was aborted. Its marker is missing here, or the records arrived after it.")
-		step = "Write the missing ABORT marker."
 	default:
-		t.meaning("The outcome is unknown. The records may have been acknowledged as committed, in which case an abort loses them.")
+		t.meaning("The outcome is unknown. If repair cannot prove it either, check the application's log, then pass --commit or --abort.")
 	}
 	if t.compacted && t.Outcome == lag.OutcomeUnknown && !t.Merged {
-		step = "Kafka has compacted the evidence. If an exporter saw the hang, it has kept the proof: add --proof with its HOST:PORT or its proof directory. " + step
+		t.meaning("Kafka has compacted the evidence. If an exporter saw the hang, it has kept the proof: add --proof with its HOST:PORT or its proof directory.")
 	}
 	switch {
 	case t.continued && t.Outcome == lag.OutcomeUnknown:
-		t.meaning("The ID's live transaction, of a later epoch, has added the partition and will end these records with its own outcome. Once it has written there, repair can only save the records (--save). Until they are repaired or saved, do not restart %s or abort its transaction.", t.owner())
+		t.meaning("The ID's live transaction, of a later epoch, has added the partition and will end these records with its own outcome. Once it has written there, repair can only save the records (--save).")
 	case t.continued:
 		t.meaning("The ID's live transaction, of a later epoch, has added the partition and will end these records with its own outcome. Repair now. Until then, do not restart %s or abort its transaction.", t.owner())
 	case t.Verdict == lag.Hanging:
 		t.meaning("Repair soon: the ID's next transaction in the partition would commit or abort these records along with its own.")
 	}
-	if r.Unending && (t.Merged || t.Outcome != lag.OutcomeUnknown) { // an exporter does not know the address at which it is reached
-		step += " Add --proof with this exporter's HOST:PORT, because Kafka may have compacted the evidence since."
+	if !hang.Repairable() {
+		t.remedy("%s", hang.Step())
+		t.Commands = append(t.Commands, r.saveCommand(*t))
+		return
 	}
-	t.remedy("%s %s", step, dryRun)
+	t.remedy("%s %s", hang.Step(), dryRun)
 	if r.repairAll == "" {
 		r.repairAll = r.repairCommand(slices.DeleteFunc(slices.Clone(r.report.Transactions), func(x Transaction) bool { return !x.Verdict.NeedsRepair() })...)
 	}
 	t.Commands = append(t.Commands, r.repairAll)
 }
 
-// repairCommand returns the one command that repairs some transactions. It stays within
-// the report's selection.
-func (r *reporter) repairCommand(list ...Transaction) string {
-	var partitions []HeldPartition
-	var ids, topics []string
-	for _, t := range list {
-		partitions, ids = append(partitions, t.Partitions...), append(ids, t.TransactionalID)
-		for _, p := range t.Partitions {
-			topics = append(topics, p.Topic)
-		}
+// commands returns the writer of lso-exporter's own commands. A running exporter prints the same
+// commands as in its alerts.
+func (r *reporter) commands() advice.Commands {
+	if c := r.decided.Commands; len(c.Connection) > 0 || c.Container != nil {
+		return c
 	}
-	limited := r.TopicsFiltered || r.Shard != "" || len(r.Topics)+len(r.Groups) > 0
-	byID := !slices.Contains(ids, "") && (len(r.TransactionalIDs) > 0 || len(distinct(ids)) == 1)
-	var flags []string
-	if byID {
-		flags = repeated("--transactional-id", ids)
-	}
-	switch {
-	case len(partitions) == 1 && partitions[0].StartOffset != nil:
-		flags = []string{partitions[0].flags(), fmt.Sprint("--start-offset ", *partitions[0].StartOffset)}
-	case limited, !byID && len(distinct(topics)) == 1:
-		flags = append(flags, repeated("--topic", topics)...)
-	case !byID:
-		flags = []string{"--all"}
-	}
-	return fmt.Sprintf("lso-exporter repair %s %s", r.connection(), strings.Join(flags, " "))
+	return advice.Commands{Connection: r.connection()}
 }
 
-// PassToRepair adds flags to the report's repair commands.
-func (r *Report) PassToRepair(flags [][2]string) {
-	var suffix string
-	for _, flag := range flags {
-		suffix += " " + option(flag[0], flag[1])
+// repairCommand returns the one command that repairs some transactions.
+func (r *reporter) repairCommand(list ...Transaction) string {
+	selection := advice.Select(partsOf(list...)...)
+	limited := r.TopicsFiltered || r.Shard != "" || r.narrowed()
+	if len(selection) > 1 && !limited {
+		selection = []advice.Flag{{Name: "--all"}}
 	}
+	return r.commands().Repair(selection...)
+}
+
+// saveCommand returns the command that saves every open record of a transaction.
+func (r *reporter) saveCommand(t Transaction) string { return r.commands().Save(partsOf(t)...) }
+
+// partsOf returns an entry for each partition of some transactions.
+func partsOf(list ...Transaction) (parts []advice.Transaction) {
+	for _, t := range list {
+		for _, p := range t.Partitions {
+			part := advice.Transaction{TransactionalID: t.TransactionalID, Topic: p.Topic, Partition: p.Partition, Start: p.LastStableOffset}
+			if t.ProducerID != nil {
+				part.ProducerID = lag.Known(int64(*t.ProducerID))
+			}
+			parts = append(parts, part)
+		}
+	}
+	return parts
+}
+
+// PassToRepair sets the flags with which the report's repair commands get their proof.
+func (r *Report) PassToRepair(flags [][2]string) {
 	extend := func(commands []string) {
 		for i, command := range commands {
-			if strings.HasPrefix(command, "lso-exporter repair ") {
-				commands[i] += suffix
-			}
+			commands[i] = advice.WithProof(command, flags)
 		}
 	}
 	for _, t := range r.Transactions {
@@ -220,42 +223,17 @@ func (r *Report) PassToRepair(flags [][2]string) {
 	}
 }
 
-// saveCommand returns a command that saves every open record of some partitions, or fails.
-func (r *reporter) saveCommand(partitions ...HeldPartition) string {
-	var topics []string
-	for _, p := range partitions {
-		topics = append(topics, p.Topic)
+// connection returns the flags with which the commands of a single diagnosis connect.
+func (r *reporter) connection() (flags []string) {
+	for _, flag := range r.Connection {
+		flags = append(flags, flag[0]+"="+shell(flag[1]))
 	}
-	first := partitions[0]
-	flags, offset := strings.Join(repeated("--topic", topics), " "), first.LastStableOffset
-	if len(partitions) == 1 && first.StartOffset != nil {
-		flags, offset = fmt.Sprintf("%s --start-offset %d", first.flags(), *first.StartOffset), *first.StartOffset
+	if len(flags) > 0 {
+		return flags
 	}
-	return fmt.Sprintf("lso-exporter repair %s %s --save %s", r.connection(), flags, option("--backup", fmt.Sprintf("open-%s-%d-%d.jsonl", first.Topic, first.Partition, offset)))
-}
-
-func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
-
-// repeated repeats a flag for each distinct value.
-func repeated(flag string, values []string) []string {
-	values = distinct(values)
-	for i, v := range values {
-		values[i] = option(flag, v)
+	flags = []string{"--kafka.brokers=" + shell(r.Bootstrap)}
+	if r.CommandConfig != "" {
+		flags = append(flags, "--command-config="+shell(r.CommandConfig))
 	}
-	return values
-}
-
-// connection returns the flags with which lso-exporter's own commands connect.
-func (r *reporter) connection() string {
-	if len(r.Connection) == 0 {
-		return "--kafka.brokers " + shell(r.Bootstrap) + r.clientConfig("--command-config")
-	}
-	flags := make([]string, len(r.Connection))
-	for i, flag := range r.Connection {
-		flags[i] = option(flag[0], flag[1])
-		if flag[1] == "true" || flag[1] == "false" {
-			flags[i] = flag[0] + "=" + flag[1] // a boolean takes no separate value
-		}
-	}
-	return strings.Join(flags, " ")
+	return flags
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -15,8 +16,8 @@ func TestOutcomeComesFromEvidenceOnly(t *testing.T) {
 		advice   string
 	}{
 		{nil, lag.OutcomeUnknown, "may have been acknowledged as committed"},
-		{&lag.Evidence{Committed: true}, lag.OutcomeCommitted, "Write the missing COMMIT marker"},
-		{&lag.Evidence{Aborted: true}, lag.OutcomeAborted, "Write the missing ABORT marker"},
+		{&lag.Evidence{Committed: true}, lag.OutcomeCommitted, "Write its COMMIT marker"},
+		{&lag.Evidence{Aborted: true}, lag.OutcomeAborted, "Write its ABORT marker"},
 		{&lag.Evidence{Aborted: true, Incomplete: true}, lag.OutcomeUnknown, "--commit or --abort"},
 		{&lag.Evidence{Committed: true, Aborted: true}, lag.OutcomeUnknown, "have merged"},
 	} {
@@ -82,11 +83,11 @@ func TestEveryAbortFollowsASaveCommand(t *testing.T) {
 }
 
 func TestAnExporterPointsToItsProof(t *testing.T) {
-	for _, exporter := range []bool{false, true} {
-		s := once(func(v *lag.View) { held(v, "orders", 3, blocker(lag.Hanging, lag.CompleteCommit, time.Hour)) })
-		s.evidence, s.options.Unending = &lag.Evidence{Committed: true}, exporter
-		if text := s.flat(); strings.Contains(text, "Add --proof") != exporter {
-			t.Errorf("exporter %t: %s", exporter, text)
-		}
+	s := once(func(v *lag.View) { held(v, "orders", 3, blocker(lag.Hanging, lag.CompleteCommit, time.Hour)) })
+	s.options.Alerts = func(*lag.View) *alert.Set {
+		return &alert.Set{Commands: advice.Commands{Connection: []string{"--bootstrap-server=kafka:9092"}, Exporter: "exporter:10308"}}
+	}
+	if text := s.flat(); !strings.Contains(text, "repair --bootstrap-server=kafka:9092 --transactional-id=billing-7 --proof=exporter:10308") {
+		t.Error(text)
 	}
 }

@@ -64,6 +64,8 @@ type Transaction struct {
 	tainted bool
 	// compacted: the coordinator's log no longer has the evidence.
 	compacted bool
+	// topicCompacted means that one of its topics is compacted.
+	topicCompacted bool
 }
 
 // HeldPartition is a partition with a stalled last stable offset.

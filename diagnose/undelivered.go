@@ -33,23 +33,13 @@ func (r *reporter) endedBehind(c *condition.Condition) []lag.EndedHang {
 }
 
 func (r *reporter) adviseOnUndelivered(out *Condition, c *condition.Condition) {
-	out.NextStep = "Deliver the records. The command saves them, and produces them again at new offsets. " +
-		"read_uncommitted consumers then have them twice. Without --execute, it prints the plan. To give the records up instead, add --accept-loss."
-	ends := r.endedBehind(c)
-	command := "lso-exporter repair " + r.connection() + " --execute"
-	for _, flag := range condition.DeliveryFlags(ends) {
-		command += " " + option(flag[0], flag[1])
-	}
-	out.Commands = []string{command}
-	if r.Unending && slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return !e.Announced }) {
-		out.NextStep += " It needs --proof with this exporter's HOST:PORT."
-	}
+	step, command := r.commands().Deliver(r.endedBehind(c))
+	out.NextStep, out.Commands = step, []string{command}
 }
 
 func (r *reporter) adviseOnExposed(out *Condition, c *condition.Condition) {
 	for _, e := range r.endedBehind(c) {
-		out.Commands = append(out.Commands, fmt.Sprintf("lso-exporter inspect %s %s --partition %d --producer-id %d --from %d --to %d --records",
-			r.connection(), option("--topic", e.Topic), e.Partition, e.ProducerID, e.First, e.Last))
+		out.Commands = append(out.Commands, r.commands().Inspect(e))
 	}
 }
 

@@ -77,6 +77,8 @@ type Evidence struct {
 	Boundary Optional[Offset]
 	// Behind lists the partition's other hanging transactions, oldest first.
 	Behind []Hang
+	// TopicCompacted means that compaction can delete the records as soon as they are aborted.
+	TopicCompacted bool
 }
 
 // Hang is a hanging transaction that will hold the LSO once those before it have ended.

@@ -136,6 +136,9 @@ func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
 	}
 	report, err := d.Run(p.Stop, c)
 	progress.end()
+	if err == nil && report.Status == diagnose.Healthy {
+		err = flags.proof.unreachable // only proof shows undelivered records
+	}
 	return printReport(p, flags, report, err)
 }
 

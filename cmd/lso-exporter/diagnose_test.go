@@ -188,8 +188,8 @@ func TestDiagnoseHanging(t *testing.T) {
 		brokers := regexp.QuoteMeta(strings.Join(s.cluster.Bootstrap(), ","))
 		d.mustSay(t, 1,
 			`^Hanging transaction `+id+` blocks orders-0\n.* on broker 2: LSO 5, .*\n.* billing is blocked$`, `latest state CompleteCommit$`,
-			`The transaction was committed`, `__transaction_state-\d has PrepareCommit`, `1\. Write the missing COMMIT marker`,
-			`^ +lso-exporter repair --kafka.brokers `+brokers+` --topic orders --partition 0 --start-offset 5$`,
+			`The transaction was committed`, `__transaction_state-\d has PrepareCommit`, `1\. Do not abort it`,
+			`^ +lso-exporter repair --kafka.brokers=`+brokers+` --transactional-id=\S+$`,
 			`docs/runbooks/hanging-transaction\.md$`)
 
 		// The printed command connects as diagnose did.
@@ -198,7 +198,7 @@ func TestDiagnoseHanging(t *testing.T) {
 			t.Fatal(err)
 		}
 		d = s.diagnose("--output=json", "--config.file="+configFile, "--no-kafka.tls.enabled", "--kafka.client-id=on call", "--log.level=warn")
-		if want := "lso-exporter repair --config.file " + configFile + " --kafka.tls.enabled=false --kafka.client-id 'on call' --topic orders"; !strings.Contains(d.stdout, want) {
+		if want := "lso-exporter repair --config.file=" + configFile + " --kafka.tls.enabled=false --kafka.client-id='on call' --transactional-id="; !strings.Contains(d.stdout, want) {
 			t.Errorf("no command %q in\n%s", want, d.stdout)
 		}
 		var r diagnose.Report

@@ -145,7 +145,7 @@ func TestOutcomeWithoutTheReadACL(t *testing.T) {
 		allow(kadm.OpRead)
 		time.Sleep(5 * time.Minute)
 		e.await(has(outcomeSeries("committed", "none")))
-		e.awaitText("/api/v1/conditions", "its next abort in this partition would lose the records")
+		e.awaitText("/api/v1/conditions", "either loses committed records")
 	})
 }
 

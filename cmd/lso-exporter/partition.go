@@ -37,13 +37,18 @@ func partitionFlag(command *kingpin.CmdClause, flag, help string, value *lag.Opt
 // int64Flag adds a flag for an optional offset or producer ID.
 func int64Flag(command *kingpin.CmdClause, flag, placeholder, help string, value *lag.Optional[int64]) {
 	command.Flag(flag, help).PlaceHolder(placeholder).SetValue(cli.Checked{Flag: flag, Parse: func(text string) error {
-		n, err := strconv.ParseInt(text, 10, 64)
-		if err != nil || n < 0 {
-			return errors.New("must be a non-negative integer")
-		}
+		n, err := parseNonNegative(text)
 		*value = lag.Known(n)
-		return nil
+		return err
 	}})
+}
+
+func parseNonNegative(text string) (int64, error) {
+	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || n < 0 {
+		return 0, errors.New("must be a non-negative integer")
+	}
+	return n, nil
 }
 
 func checkRange(from, to lag.Optional[int64]) error {

@@ -21,6 +21,8 @@ import (
 type proofFlags struct {
 	sources    []string
 	httpConfig string
+	// unreachable is set by load if an exporter did not return its proof.
+	unreachable error
 }
 
 func (f *proofFlags) add(command *kingpin.CmdClause) {
@@ -41,7 +43,8 @@ func (f *proofFlags) given() (flags [][2]string) {
 }
 
 // load reads the sources and transactions.proof_directory. It returns nil if there are none.
-// A source that cannot be reached is an error, and damaged content a warning.
+// A missing file is an error. Damaged content and an unreachable exporter are warnings, because
+// Kafka may still have the evidence.
 func (f *proofFlags) load(p *cli.Process, c config.Config) (*proof.Set, error) {
 	if len(f.sources) == 0 && c.Transactions.ProofDirectory == "" {
 		return nil, nil
@@ -79,7 +82,11 @@ func (f *proofFlags) read(p *cli.Process, c config.Config, kept *proof.Set, sour
 	if err != nil {
 		return cli.Usage(fmt.Errorf("command line: --exporter.http-config: %w", err))
 	}
-	return cli.Failed(monitor.FetchProofs(p.Stop, client, exporter, c.Cluster, kept))
+	if err := monitor.FetchProofs(p.Stop, client, exporter, c.Cluster, kept); err != nil {
+		warnTo(p)("proof is not used: " + err.Error())
+		f.unreachable = fmt.Errorf("the result depends on the proof of the exporter at %s, which could not be read: pass another source to --proof, or remove the flag", exporter)
+	}
+	return nil
 }
 
 // isExporter reports whether a source is an address. An existing path takes precedence.

@@ -67,7 +67,7 @@ func TestProofOutlastsCompaction(t *testing.T) {
 					s.command(0, "repair --all --proof cut.json", "Outcome: unknown", "it is truncated")
 					s.must(os.WriteFile("edited.json", []byte(strings.Replace(kept, `"app"`, `"other"`, 1)), 0o600))
 					s.command(0, "repair --all --proof edited.json", "Outcome: unknown", "checksum does not match")
-					s.command(1, "diagnose --proof proofs", "Outcome: "+outcome, "--proof proofs")
+					s.command(1, "diagnose --proof proofs", "Outcome: "+outcome, "--proof=proofs")
 
 					second := exporterOf(t, s.cluster, "proofs")
 					second.await(has(outcomeSeries(outcome, "none")))

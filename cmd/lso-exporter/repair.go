@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -27,6 +28,12 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 	f := &repairFlags{}
 	command.Flag("all", "Repair every hanging transaction in the cluster.").BoolVar(&f.all)
 	command.Flag("transactional-id", "Repair this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&f.TransactionalIDs)
+	command.Flag("producer-id", "Repair this producer ID. May be repeated.").PlaceHolder("ID").
+		SetValue(cli.Checked{Flag: "producer-id", Repeatable: true, Parse: func(text string) error {
+			id, err := parseNonNegative(text)
+			f.ProducerIDs = append(f.ProducerIDs, id)
+			return err
+		}})
 	command.Flag("topic", "Repair this topic. May be repeated.").PlaceHolder("NAME").StringsVar(&f.Topics)
 	partitionFlag(command, "partition", "Repair one transaction in this partition of --topic.", &f.Partition)
 	int64Flag(command, "start-offset", "OFFSET", "With --partition, where the transaction starts. Default: the oldest.", &f.StartOffset)
@@ -58,6 +65,7 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 		if err != nil {
 			return err
 		}
+		f.Unreachable = f.proof.unreachable
 		if f.execute || f.Save {
 			p.OutliveOutput()
 		}
@@ -80,8 +88,8 @@ func (f *repairFlags) check() error {
 		return errors.New("--partition needs exactly one --topic, for example --topic orders --partition 3")
 	case f.StartOffset.IsKnown() && !f.Partition.IsKnown():
 		return errors.New("--start-offset needs --topic and --partition")
-	case f.all == (len(named) > 0), slices.Contains(named, ""):
-		return errors.New("select the transactions either with --transactional-id ID and --topic NAME, or with --all")
+	case f.all == (len(named)+len(f.ProducerIDs) > 0), slices.Contains(named, ""):
+		return errors.New("select the transactions either with --transactional-id ID, --producer-id ID and --topic NAME, or with --all")
 	}
 	return nil
 }
@@ -116,8 +124,13 @@ func runRepair(p *cli.Process, c config.Config, f *repairFlags) error {
 	case f.output == "text" && len(plan.Transactions) > 0:
 		_, err = fmt.Fprint(p.Stdout, plan.DryRunText())
 	}
-	if f.output == "json" {
-		err = errors.Join(err, writeJSON(p.Stdout, plan))
+	err = cmp.Or(err, plan.ProofErr())
+	if unread := repairer.FindRemaining(p.Stop, plan); unread != nil {
+		warnTo(p)("the transactions may also hang outside the selection: " + unread.Error())
 	}
+	if f.output == "json" {
+		return errors.Join(err, writeJSON(p.Stdout, plan))
+	}
+	fmt.Fprint(p.Stdout, plan.RemainingText())
 	return err
 }

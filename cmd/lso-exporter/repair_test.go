@@ -187,7 +187,7 @@ func TestFollowingTheAdvice(t *testing.T) {
 				if found.Merged {
 					outcome = "merged"
 				}
-				if advice := strings.Join(found.Remedy, " "); found.Verdict != "hanging" || outcome != c.outcome || regexp.MustCompile("restart|Stop|Flink").MatchString(advice) {
+				if advice := strings.ReplaceAll(strings.Join(found.Remedy, " "), "do not restart", ""); found.Verdict != "hanging" || outcome != c.outcome || regexp.MustCompile("restart|Stop|Flink").MatchString(advice) {
 					t.Fatalf("want hanging and %s, got %+v", c.outcome, found)
 				}
 				command += " --execute --backup saved.jsonl "
@@ -303,12 +303,12 @@ func TestSavedRecordsSurviveALiveAbort(t *testing.T) {
 		s.begin(cl, "orders", 0, 150)
 		time.Sleep(2 * time.Minute)
 		_, save := s.advice()
-		s.command(0, save, "open-orders-0-0.jsonl: 151")
+		s.command(0, save, "open-0-0-0.jsonl: 151")
 		s.command(1, "repair --topic orders --partition 0 --execute --backup x --abort --producer-stopped", "refused")
-		s.command(1, "restore --execute --backup open-orders-0-0.jsonl", "has not ended")
+		s.command(1, "restore --execute --backup open-0-0-0.jsonl", "has not ended")
 		s.end(cl, kgo.TryAbort)
 		time.Sleep(time.Second)
-		s.command(0, "restore --execute --backup open-orders-0-0.jsonl", "Records restored: 1", "Skipped 150: the outcome is unknown")
+		s.command(0, "restore --execute --backup open-0-0-0.jsonl", "Records restored: 1", "Skipped 150: the outcome is unknown")
 		s.mustShow("orders", 0, "paid")
 	})
 }
@@ -355,7 +355,7 @@ func TestAdviceWithoutTransactionAPIs(t *testing.T) {
 		if text := s.command(1, "diagnose"); !strings.Contains(text, "\n    "+dryRun+"\n  2. ") {
 			t.Errorf("step 1 lacks its command:\n%s", text)
 		}
-		s.command(0, save, "Records saved to open-orders-0-0.jsonl: 1")
+		s.command(0, save, "Records saved to open-0-0-0.jsonl: 1")
 		s.command(0, "repair --all --execute --backup saved.jsonl --producer-stopped", "Wrote the ABORT marker")
 		s.command(0, "restore --backup saved.jsonl --include aborted --execute")
 		s.mustShow("orders", 0, "v")

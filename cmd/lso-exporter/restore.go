@@ -57,6 +57,9 @@ func restoreCommand(app *kingpin.Application, p *cli.Process) {
 		if err != nil {
 			return err
 		}
+		if f.proof.unreachable != nil {
+			return cli.Failed(f.proof.unreachable)
+		}
 		if f.execute {
 			p.OutliveOutput()
 		}

@@ -103,7 +103,7 @@ func TestThePrintedCommandDeliversAbortedRecords(t *testing.T) {
 			found := e.awaitUndelivered("transactional ID app: 2, at offsets 0 to 1", "at least until 2000-01-08 00:00 UTC")
 			e.awaitText("/api/v1/incidents", `"ending":"records_undelivered"`)
 			s.compactStateLog()
-			s.command(1, "diagnose --proof "+e.base, "has committed records that were aborted", "--accept-loss")
+			s.command(1, "diagnose --proof "+e.base, "has committed records that were aborted", "--execute")
 			s.command(0, "diagnose --topic __consumer_offsets --proof "+e.base)
 			s.command(0, "repair --all --proof "+e.base, "Deliver the records", "to produce again: 2")
 			s.mustShow("orders", 0)
@@ -147,7 +147,7 @@ func TestEachEndOfUndeliveredRecords(t *testing.T) {
 	for ending, act := range map[string]func(s *site, command string){
 		"loss_accepted": func(s *site, command string) {
 			s.command(0, dryRunOf(command)+" --accept-loss", "Accept the loss", "Dry run")
-			s.command(0, command+" --accept-loss", "Records saved to undelivered-orders-0-0.jsonl", "Accepted the loss")
+			s.command(0, command+" --accept-loss", "Records saved to undelivered-0-0-0.jsonl", "Accepted the loss")
 			s.command(0, command, "Nothing to repair")
 			s.mustShow("orders", 0)
 		},
@@ -164,7 +164,7 @@ func TestEachEndOfUndeliveredRecords(t *testing.T) {
 				act(s, e.awaitUndelivered().Commands[0])
 				e.awaitEnding(ending)
 				if ending == "loss_accepted" {
-					s.command(0, "restore --execute --backup undelivered-orders-0-0.jsonl")
+					s.command(0, "restore --execute --backup undelivered-0-0-0.jsonl")
 					s.mustShow("orders", 0, "1", "2")
 				}
 			})

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
@@ -138,6 +139,8 @@ type Set struct {
 	// Current means that the absence of an alert shows that it has ended. It is false while the
 	// exporter reads nothing, and until a new exporter has read everything once.
 	Current bool
+	// Commands has written the commands of the alerts. Reports use it for theirs.
+	Commands advice.Commands
 }
 
 // sortByUrgency orders alerts by state. Due ones follow their severity, then their deadline, and

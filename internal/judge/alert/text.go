@@ -38,14 +38,27 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		t.Detail = sentences("Its objective is "+strconv.Quote(c.Objective)+".", t.Detail)
 	}
 	t.Detail = sentences(t.Detail, w.began(a))
-	if !t.fits() {
-		t.Command = w.diagnose(condition.Subject{})
-	}
-	if !t.fits() {
-		t.Detail = sentences(t.Step, t.Detail)
-		t.Step = "Read the detail of this alert."
-	}
+	w.shorten(&t, c.Subject)
 	return t
+}
+
+// shorten makes a text fit into MaxNextStep. A step never stays beside a command that does
+// something else.
+func (w *writer) shorten(t *Text, s condition.Subject) {
+	if !t.fits() && t.Command == w.diagnose(s) {
+		t.Command = w.diagnose(condition.Subject{}) // the whole report includes the subject
+	}
+	if t.fits() {
+		return
+	}
+	step := t.Step
+	t.Step = "Read the detail of this alert first."
+	if t.fits() {
+		t.Detail = sentences(step, t.Detail)
+		return
+	}
+	t.Step = "Read the report before you restart or abort anything. It has the next step and its command."
+	t.Command = w.diagnose(condition.Subject{})
 }
 
 // fits reports whether NextStep is within MaxNextStep.

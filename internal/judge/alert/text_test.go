@@ -128,6 +128,7 @@ var causes = []struct {
 		s.run(13*time.Minute, s.catchUp)
 	}},
 	{"a committed transaction hangs", hangsWith(lag.Hanging, lag.Evidence{Committed: true}, false)},
+	{"a committed transaction hangs in a compacted topic", hangsWith(lag.Hanging, lag.Evidence{Committed: true, TopicCompacted: true}, false)},
 	{"an aborted transaction is ownerless", hangsWith(lag.Ownerless, lag.Evidence{Aborted: true}, false)},
 	{"merged transactions hang", hangsWith(lag.Hanging, lag.Evidence{Committed: true, Aborted: true}, false)},
 	{"merged transactions hang, and their producer continues", hangsWith(lag.Hanging, lag.Evidence{Committed: true, Aborted: true}, true)},
@@ -264,6 +265,19 @@ func TestTitlesWithoutATopic(t *testing.T) {
 	for subject, want := range map[condition.Subject]string{{Broker: "2"}: "Broker 2 fails", {Application: "a b"}: `Application "a b" fails`} {
 		if got := title(subject, "fails"); got != want {
 			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestAStepAgreesWithItsCommandAtAnyLength(t *testing.T) {
+	w := newWriter(&lag.View{}, &condition.Set{}, &options)
+	const step = "Deliver the records, which read_uncommitted consumers then receive twice."
+	for length := range MaxNextStep {
+		command := "lso-exporter repair " + strings.Repeat("x", length)
+		text := Text{Step: step, Command: command}
+		w.shorten(&text, condition.OfPartition("t", 0))
+		if hasStep := strings.Contains(text.Step+text.Detail, step); !text.fits() || hasStep != (text.Command == command) {
+			t.Fatalf("%+v", text)
 		}
 	}
 }

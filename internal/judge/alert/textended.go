@@ -1,12 +1,7 @@
 package alert
 
 import (
-	"fmt"
-	"slices"
-	"strings"
-
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -27,25 +22,11 @@ func (w *writer) writeUndelivered(t *Text, c *condition.Condition) {
 	case !t.Deadline.IsZero() && left <= near:
 		t.Title += ", and Kafka can delete them " + within(left)
 	}
-	t.Step = "Deliver them. The command produces them again at new offsets, so read_uncommitted consumers get them twice. To give them up instead, add --accept-loss."
-	words := slices.Concat([]string{"lso-exporter repair"}, w.Connection, []string{"--execute"})
-	for _, flag := range condition.DeliveryFlags(ends) {
-		words = append(words, flag[0]+"="+quote.Shell(flag[1]))
-	}
-	switch {
-	case !slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return !e.Announced }):
-	case w.Address != "":
-		words = append(words, w.exporter("--proof")...)
-	default:
-		t.Step += " Add --proof with this exporter's HOST:PORT."
-	}
-	t.Command = strings.Join(words, " ")
+	t.Step, t.Command = w.commands().Deliver(ends)
 }
 
 func (w *writer) writeExposed(t *Text, c *condition.Condition) {
 	e := condition.EndedIn(w.view, c.Subject, lag.HangExposed)[0]
 	t.Title = "Aborted records in " + place(c.Subject) + " were committed"
-	t.Command = strings.Join(slices.Concat([]string{"lso-exporter inspect"}, w.Connection, []string{
-		"--topic=" + quote.Shell(e.Topic), fmt.Sprintf("--partition=%d --producer-id=%d --from=%d --to=%d --records", e.Partition, e.ProducerID, e.First, e.Last),
-	}), " ")
+	t.Command = w.commands().Inspect(e)
 }

@@ -2,11 +2,9 @@ package alert
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -87,48 +85,38 @@ func (w *writer) writeNearTimeout(t *Text, c *condition.Condition) {
 	w.warnOfCommitted(t, c)
 }
 
+// reportSaves follows a step that saves records. Only the report has room for the choices after it.
+const reportSaves = "The report has the command."
+
 // warnOfCommitted replaces the step if a live transaction will also end the records of a committed one.
 func (w *writer) warnOfCommitted(t *Text, c *condition.Condition) {
 	if b := w.blocker(c.Subject); b != nil && b.Evidence != nil && (b.Evidence.Committed || b.Evidence.Suspect) {
-		t.Step = "Save its records now, as the report describes. An abort, a restart or the timeout would also lose earlier, committed records."
+		t.Step = advice.SaveCommitted + " " + reportSaves
 	}
+}
+
+// hangTitles has the start of a hang's title for each outcome.
+var hangTitles = map[lag.Outcome]string{
+	lag.OutcomeCommitted: "A committed transaction",
+	lag.OutcomeAborted:   "An aborted transaction",
+	lag.OutcomeMerged:    "A partly committed transaction",
+	lag.OutcomeUnknown:   "A transaction",
 }
 
 func (w *writer) writeHang(t *Text, c *condition.Condition) {
-	b := w.blocker(c.Subject)
-	if b == nil {
+	p := partitionOf(w.view, c.Subject)
+	if p == nil || p.Blocker == nil {
 		return
 	}
-	const plan = " The command first prints its plan."
-	outcome, reason := b.Outcome()
-	var what string
-	switch outcome {
-	case lag.OutcomeCommitted:
-		what, t.Step = "A committed transaction", "Do not abort it, and do not restart its producer: either loses committed records. Write its COMMIT marker."+plan
-	case lag.OutcomeAborted:
-		what, t.Step = "An aborted transaction", "Write its ABORT marker, before its producer commits again and exposes the records."+plan
-	case lag.OutcomeMerged:
-		what, t.Step = "A partly committed transaction", "Do not abort it yourself, which loses committed records. Let repair produce them again."+plan
-	default:
-		what, t.Step = "A transaction", "Do not abort it: its records may have been acknowledged as committed. Let repair look for its outcome."+plan
-	}
-	t.Title = what + of(c.Cause) + " hangs, and blocks " + place(c.Subject)
-	t.Detail = sentences(describeOutcome(outcome, reason), describeProducer(b), "No timeout ends it.")
-	if b.Continued && (outcome == lag.OutcomeMerged || outcome == lag.OutcomeUnknown) {
-		t.Step = "Do not abort it, and do not restart its producer, whose next transaction has begun in this partition. Save the records as the report describes."
+	hang := advice.HangOf(p.Blocker)
+	t.Title = hangTitles[hang.Outcome] + of(c.Cause) + " hangs, and blocks " + place(c.Subject)
+	t.Detail = sentences(advice.Outcome(p.Blocker.Outcome()), describeProducer(p.Blocker), "No timeout ends it.")
+	if !hang.Repairable() {
+		t.Step = sentences(hang.Step(), reportSaves)
 		return
 	}
-	t.Command = w.repair(c.Subject, b)
-}
-
-func describeOutcome(outcome lag.Outcome, reason lag.OutcomeReason) string {
-	switch {
-	case outcome != lag.OutcomeUnknown:
-		return fmt.Sprintf("Outcome: %s.", outcome)
-	case reason == lag.OutcomeNotAuthorized:
-		return "Outcome: unknown (not_authorized). Reading it needs the Read ACL on the topic and on __transaction_state."
-	}
-	return fmt.Sprintf("Outcome: unknown (%s).", reason)
+	t.Step = sentences(hang.Step(), advice.PrintsPlan)
+	t.Command = w.commands().Repair(advice.Select(advice.TransactionOf(c.Topic, p.Number, p.Blocker))...)
 }
 
 // describeProducer gives the values that Kafka's own tools need for a hang.
@@ -138,20 +126,6 @@ func describeProducer(b *lag.Blocker) string {
 		return ""
 	}
 	return fmt.Sprintf("Its producer ID is %d, and its producer epoch %d.", p.ID, p.Epoch)
-}
-
-// repair returns the dry run that repairs a hang. It takes the proof from this exporter, because Kafka
-// may have compacted the evidence by then.
-func (w *writer) repair(s condition.Subject, b *lag.Blocker) string {
-	words := slices.Concat([]string{"lso-exporter repair"}, w.Connection, []string{"--topic=" + quote.Shell(s.Topic), "--partition=" + s.Partition})
-	producer, _ := b.Producer.Get()
-	if start, known := producer.Start.Get(); known {
-		words = append(words, fmt.Sprint("--start-offset=", start))
-	}
-	if w.Address != "" && b.Evidence != nil {
-		words = append(words, w.exporter("--proof")...)
-	}
-	return strings.Join(words, " ")
 }
 
 func (w *writer) writeBlocked(t *Text, c *condition.Condition) {

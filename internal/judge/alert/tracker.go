@@ -67,7 +67,7 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 
 	t.hasReadAll = t.hasReadAll || view.Complete()
 	reads := view.Complete() || view.PartitionsRead() > 0
-	t.set = &Set{All: alerts, Current: reads && (t.hasReadAll || conditions.Observed >= warmUp)}
+	t.set = &Set{All: alerts, Commands: t.options.commands(), Current: reads && (t.hasReadAll || conditions.Observed >= warmUp)}
 	t.previous = make(map[Key]*Alert, len(alerts))
 	for i := range alerts {
 		t.previous[alerts[i].Key] = &alerts[i]

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -20,6 +21,8 @@ type Options struct {
 	Connection []string
 	// Cluster is the cluster's name, if it has one. An exporter can monitor several.
 	Cluster string
+	// Container is where commands run. It is nil outside Kubernetes.
+	Container *advice.Container
 	// Pod is the name of this exporter's pod, and InPod reports whether a member runs in it. Both are
 	// optional.
 	Pod   string
@@ -28,6 +31,10 @@ type Options struct {
 	ReadsOutcomes bool
 	// KeepFiring is how long Prometheus keeps an alert firing after it has ended.
 	KeepFiring time.Duration
+}
+
+func (o *Options) commands() advice.Commands {
+	return advice.Commands{Connection: o.Connection, Exporter: o.Address, Cluster: o.Cluster, Container: o.Container}
 }
 
 // A writer writes the texts of one view.
@@ -106,31 +113,15 @@ func within(left time.Duration) string {
 	return fmt.Sprintf("within %d days", (left+day-1)/day)
 }
 
-// diagnose returns the command for the report on a subject. It asks this exporter, because the alert
-// rests on what that has learned and on the proof that it keeps.
+// diagnose returns the command for the report on a subject.
 func (w *writer) diagnose(s condition.Subject) string {
-	words := []string{"lso-exporter diagnose"}
-	if w.Address != "" {
-		words = append(words, w.exporter("--exporter")...)
-	} else {
-		words = append(words, w.Connection...)
-	}
 	switch {
 	case s.Group != "":
-		words = append(words, "--group="+quote.Shell(s.Group))
+		return w.commands().Diagnose(advice.Flag{Name: "--group", Value: s.Group})
 	case s.Topic != "":
-		words = append(words, "--topic="+quote.Shell(s.Topic))
-	case s.Application != "" && w.Address != "":
-		words = append(words, "--application="+quote.Shell(s.Application))
+		return w.commands().Diagnose(advice.Flag{Name: "--topic", Value: s.Topic})
+	case s.Application != "":
+		return w.commands().Diagnose(advice.Flag{Name: "--application", Value: s.Application})
 	}
-	return strings.Join(words, " ")
-}
-
-// exporter returns a flag with this exporter's address, and the one that selects its cluster.
-func (w *writer) exporter(flag string) []string {
-	words := []string{flag + "=" + quote.Shell(w.Address)}
-	if w.Cluster != "" {
-		words = append(words, "--cluster="+quote.Shell(w.Cluster))
-	}
-	return words
+	return w.commands().Diagnose()
 }

@@ -1,8 +1,7 @@
 package condition
 
 import (
-	"fmt"
-
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -23,33 +22,11 @@ var Hanging = &Kind{
 // describeOutcome returns the outcome of a blocker's open records and the next step, or "" if
 // it is no hang. It is part of a condition's detail, so learning it starts no new alert.
 func describeOutcome(b *lag.Blocker) string {
-	committed := b.Evidence != nil && (b.Evidence.Committed || b.Evidence.Suspect)
-	if !b.Verdict.NeedsRepair() {
-		if committed {
-			return "It continues a hang with committed records, which an abort would lose. Save them now with lso-exporter repair --save. "
-		}
-		return ""
-	}
-	danger := ""
 	switch {
-	case b.Verdict == lag.Ownerless:
-	case b.Continued || b.State == lag.Ongoing:
-		danger = " Its producer is running: its next abort in this partition would lose the records."
-	default:
-		danger = " If its producer still runs, its next abort in this partition would lose the records."
+	case b.Verdict.NeedsRepair():
+		return advice.Outcome(b.Outcome()) + " " + advice.HangOf(b).Step() + " "
+	case b.Evidence != nil && (b.Evidence.Committed || b.Evidence.Suspect):
+		return advice.SaveCommitted + " "
 	}
-	switch outcome, reason := b.Outcome(); {
-	case outcome == lag.OutcomeCommitted:
-		return "Outcome: committed. Do not abort it." + danger + " Write the COMMIT marker with lso-exporter repair. "
-	case outcome == lag.OutcomeAborted:
-		return "Outcome: aborted. Write the ABORT marker with lso-exporter repair. "
-	case outcome == lag.OutcomeMerged:
-		return "Outcome: merged, so some records are committed. Do not abort it." + danger + " Let lso-exporter repair produce them again. "
-	case committed:
-		return fmt.Sprintf("Outcome: unknown (%s), but records appear committed.%s Run lso-exporter diagnose. ", reason, danger)
-	case reason == lag.OutcomeNotAuthorized:
-		return "Outcome: unknown (not_authorized). Run lso-exporter repair --save soon, with the Read ACL on the topic and on __transaction_state. "
-	default:
-		return fmt.Sprintf("Outcome: unknown (%s). Run lso-exporter diagnose. ", reason)
-	}
+	return ""
 }

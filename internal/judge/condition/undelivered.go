@@ -84,18 +84,6 @@ var Unchecked = &Kind{
 	}),
 }
 
-// DeliveryFlags returns the flags of the repair command that selects the undelivered records of
-// a partition, and names its backup. A transactional ID also covers the transaction's other
-// partitions and its offset commits.
-func DeliveryFlags(ends []lag.EndedHang) [][2]string {
-	e := ends[0]
-	selection := [2]string{"--transactional-id", e.TransactionalID}
-	if e.TransactionalID == "" || len(ends) > 1 {
-		selection = [2]string{"--topic", e.Topic}
-	}
-	return [][2]string{selection, {"--backup", fmt.Sprintf("undelivered-%s-%d-%d.jsonl", e.Topic, e.Partition, e.Start)}}
-}
-
 // EndedIn returns the hangs of a partition that have a result, oldest first.
 func EndedIn(view *lag.View, subject Subject, result lag.HangResult) (ends []lag.EndedHang) {
 	for _, e := range view.EndedHangs {

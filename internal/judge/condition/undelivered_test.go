@@ -1,7 +1,6 @@
 package condition
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -20,23 +19,22 @@ func TestEachPartitionListsItsOwnUndeliveredRecords(t *testing.T) {
 		[]lag.EndedHang{hang("c", 0, "sink-4", lag.HangDelivered)},
 	)}
 	want := []struct {
-		producer      string
-		listed        int
-		ending, flags string
+		producer string
+		listed   int
+		ending   string
 	}{
-		{"transactional ID sink-1", 1, "on the topic.", "[[--transactional-id sink-1] [--backup undelivered-a-0-7.jsonl]]"},
-		{"producer 13", 1, "on the topic.", "[[--topic a] [--backup undelivered-a-1-7.jsonl]]"},
-		{"transactional ID sink-2", 3, "on the topic.", "[[--topic b] [--backup undelivered-b-0-7.jsonl]]"},
-		{"transactional ID sink-3", 3, "Further transactions in the partition: 2.", "[[--topic b] [--backup undelivered-b-1-7.jsonl]]"},
+		{"transactional ID sink-1", 1, "on the topic."},
+		{"producer 13", 1, "on the topic."},
+		{"transactional ID sink-2", 3, "on the topic."},
+		{"transactional ID sink-3", 3, "Further transactions in the partition: 2."},
 	}
 	found := NewTracker(Policy{}).Judge(view).All
 	if len(found) != len(want) {
 		t.Fatalf("%d conditions, want %d", len(found), len(want))
 	}
 	for i, c := range found {
-		flags := fmt.Sprint(DeliveryFlags(EndedIn(view, c.Subject, lag.HangUndelivered)))
-		if w := want[i]; !c.Due() || strings.Count(c.Detail, w.producer) != w.listed || !strings.HasSuffix(c.Detail, w.ending) || flags != w.flags {
-			t.Errorf("%+v: %s %s, want %+v", c.Subject, c.Detail, flags, w)
+		if w := want[i]; !c.Due() || strings.Count(c.Detail, w.producer) != w.listed || !strings.HasSuffix(c.Detail, w.ending) {
+			t.Errorf("%+v: %s, want %+v", c.Subject, c.Detail, w)
 		}
 	}
 }

@@ -64,6 +64,7 @@ func ForView(ctx context.Context, source logread.Source, view *lag.View, kept *p
 		o.Kept, o.Limits = kept, Bounded
 	}
 	Examine(ctx, cluster, all)
+	noteCompaction(ctx, cluster, all)
 	for i, b := range examined {
 		found[b.Blocker] = open[i].report()
 	}
@@ -102,6 +103,7 @@ func ForHangs(ctx context.Context, cluster *logread.Cluster, hangs []Blocked, no
 		o.Kept, o.Limits = kept(o.Key()), Bounded
 	}
 	examine(ctx, cluster, all)
+	noteCompaction(ctx, cluster, all)
 	AddOffsets(ctx, cluster, slices.DeleteFunc(slices.Clone(all), func(o *Open) bool { return !o.Committed }))
 	findings := make([]Finding, len(hangs))
 	for i, o := range open {
@@ -122,6 +124,19 @@ func ForHangs(ctx context.Context, cluster *logread.Cluster, hangs []Blocked, no
 		findings[i] = f
 	}
 	return findings
+}
+
+// noteCompaction marks the transactions in compacted topics. It leaves out offset commits, which no
+// backup can restore.
+func noteCompaction(ctx context.Context, cluster *logread.Cluster, open []*Open) {
+	compacted := map[string]bool{offsetsTopic: false}
+	for _, o := range open {
+		if _, read := compacted[o.Partition.Topic]; !read {
+			settings, _ := cluster.TopicConfig(ctx, o.Partition) // an error only costs a sentence of advice
+			compacted[o.Partition.Topic] = settings.Compacted
+		}
+		o.TopicCompacted = compacted[o.Partition.Topic]
+	}
 }
 
 // Failure returns the evidence that a failed read leaves.

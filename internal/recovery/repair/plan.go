@@ -16,8 +16,9 @@ const offsetsTopic = "__consumer_offsets"
 
 // Request is the operator's input.
 type Request struct {
-	// Topics and TransactionalIDs restrict the repair. Empty means all.
+	// Topics, TransactionalIDs and ProducerIDs restrict the repair. Empty means all.
 	Topics, TransactionalIDs []string
+	ProducerIDs              []int64
 	// Partition selects a single transaction in the only topic: the one that starts at
 	// StartOffset, or else the oldest.
 	Partition   lag.Optional[int32]
@@ -26,6 +27,8 @@ type Request struct {
 	Marker logread.Marker
 	// Kept is proof from earlier, or nil.
 	Kept *proof.Set
+	// Unreachable is why Kept lacks the proof of an exporter, or nil.
+	Unreachable error
 	// Rewrite consents to a rewrite that leaves some records in the backup only.
 	Rewrite bool
 	// ProducerStopped confirms that no producer can write during the repair.
@@ -76,6 +79,7 @@ var (
 	ErrNotHanging     = &Refusal{"not_hanging", "only a confirmed hanging or ownerless transaction can be repaired: run lso-exporter diagnose for advice"}
 	ErrOtherStart     = &Refusal{"other_start", "no open transaction starts at --start-offset: check the offset"}
 	ErrUnread         = &Refusal{"evidence_unread", "the evidence could not be read: run repair again"}
+	ErrProofUnread    = &Refusal{"proof_unread", "Kafka does not prove the outcome, and --proof could not be read: pass another source, or remove --proof to decide without it"}
 	ErrMerged         = &Refusal{"merged", "committed and aborted transactions have merged, so either marker alone would be wrong: remove --commit or --abort"}
 	ErrContradiction  = &Refusal{"contradiction", "the requested marker contradicts the proven outcome of open records"}
 	ErrUnknownOutcome = &Refusal{"unknown_outcome", "the outcome is unknown: pass --proof if an exporter saw the hang; or check the application's log, then pass --commit (exposes the records) or --abort (loses them, even if they were acknowledged)"}
@@ -116,6 +120,8 @@ type Plan struct {
 	Transactions []*Item `json:"transactions"`
 	// Unread describes the partitions and brokers that could not be examined.
 	Unread []string `json:"unread,omitempty"`
+	// Remaining is set by FindRemaining.
+	Remaining []Remaining `json:"still_hanging,omitempty"`
 
 	request Request
 	live    int // selected open transactions that were not examined
@@ -186,6 +192,8 @@ func (req Request) decide(i *Item) (Action, *Refusal) {
 		return None, ErrNotHanging
 	case i.open.Err != nil:
 		return None, ErrUnread
+	case i.open.Incomplete && req.Unreachable != nil:
+		return None, ErrProofUnread
 	}
 	action, refusal := req.choose(i.open)
 	if refusal == nil && !i.open.Fenced() && !req.ProducerStopped {
@@ -231,6 +239,15 @@ func single(items []*Item) bool {
 // oneProducer reports whether the items have the same producer.
 func oneProducer(items []*Item) bool {
 	return !slices.ContainsFunc(items, func(i *Item) bool { return i.ProducerID != items[0].ProducerID })
+}
+
+// ProofErr returns the error of an unreachable exporter, unless Kafka itself has proven every outcome.
+// An empty plan proves nothing, because only proof shows undelivered records.
+func (p *Plan) ProofErr() error {
+	if len(p.Transactions) == 0 || slices.ContainsFunc(p.Transactions, func(i *Item) bool { return i.Refusal == ErrProofUnread }) {
+		return p.request.Unreachable
+	}
+	return nil
 }
 
 // Err summarizes what an execution left undone.

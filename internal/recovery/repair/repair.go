@@ -48,7 +48,9 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 		}
 	}
 	// The log may still name the ID of a transaction that has no owner.
-	selected := slices.DeleteFunc(survey.Open, func(o *evidence.Open) bool { return o.Owner != nil && !req.wantsID(o.Owner.ID) })
+	selected := slices.DeleteFunc(survey.Open, func(o *evidence.Open) bool {
+		return !req.wantsProducer(o.Producer.ProducerID) || (o.Owner != nil && !req.wantsID(o.Owner.ID))
+	})
 	open := req.narrow(selected)
 	if !req.Partition.IsKnown() && !req.AcceptLoss {
 		plan.live = len(selected) - len(open)
@@ -123,6 +125,10 @@ func (req Request) partitions(cluster *logread.Cluster) ([]logread.TopicPartitio
 
 func (req Request) wantsID(id string) bool {
 	return len(req.TransactionalIDs) == 0 || slices.Contains(req.TransactionalIDs, id)
+}
+
+func (req Request) wantsProducer(id int64) bool {
+	return len(req.ProducerIDs) == 0 || slices.Contains(req.ProducerIDs, id)
 }
 
 // narrow returns the transactions to examine.

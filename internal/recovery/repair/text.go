@@ -49,6 +49,9 @@ func (p *Plan) Text() string {
 	}
 	if len(p.Transactions) == 0 {
 		out.WriteString(p.request.nothingFound())
+		if p.request.Kept != nil && !p.request.Save {
+			out.WriteString("The proof shows no undelivered records in the selection. An exporter without transactions.proof_directory loses its proof when it restarts, so check any records that an alert named with inspect.\n")
+		}
 	}
 	return out.String()
 }

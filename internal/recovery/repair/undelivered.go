@@ -30,6 +30,9 @@ func (p *Plan) findAborted(ctx context.Context, cluster *logread.Cluster, partit
 		if start, restricted := p.request.StartOffset.Get(); restricted && start != a.StartOffset {
 			continue
 		}
+		if !p.request.wantsProducer(a.ProducerID) {
+			continue
+		}
 		i := &Item{
 			Topic: a.Topic, Partition: a.Partition, StartOffset: a.StartOffset, TransactionalID: a.TransactionalID, ProducerID: a.ProducerID,
 			Verdict: lag.Hanging, Outcome: lag.OutcomeCommitted, Action: Finish,

@@ -35,11 +35,11 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "forecasts follow from views alone",
 	},
 	{
-		packages: []string{"internal/judge/condition"}, own: []string{"lag", "internal/judge/cadence", "internal/judge/history", "internal/judge/forecast"},
+		packages: []string{"internal/judge/advice", "internal/judge/condition"}, own: []string{"lag", "internal/quote", "internal/judge/advice", "internal/judge/cadence", "internal/judge/history", "internal/judge/forecast"},
 		why: "conditions follow from views and a policy alone, so that every presenter can import them",
 	},
 	{
-		packages: []string{"internal/judge/alert"}, own: []string{"lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/quote"},
+		packages: []string{"internal/judge/alert"}, own: []string{"lag", "internal/judge/advice", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/quote"},
 		why: "alerts follow from views and conditions alone, so that every presenter can import them",
 	},
 	{
@@ -60,7 +60,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
-		packages: []string{"diagnose"}, own: []string{"internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/cadence", "internal/judge/condition", "internal/quote", "internal/judge/alert"}, testsToo: true,
+		packages: []string{"diagnose"}, own: []string{"internal/judge/advice", "internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/cadence", "internal/judge/condition", "internal/quote", "internal/judge/alert"}, testsToo: true,
 		why: "a renderer of views must not depend on the collector",
 	},
 	{

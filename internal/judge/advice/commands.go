@@ -1,0 +1,141 @@
+package advice
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Commands writes command lines that run as they are printed.
+type Commands struct {
+	// Connection holds the quoted flags with which a command connects to Kafka.
+	Connection []string
+	// Exporter is the running exporter's address, as --exporter and --proof take it, or empty.
+	Exporter string
+	// Cluster is the cluster's name, if it has one. An exporter can monitor several.
+	Cluster string
+	// Container is where the commands run. It is nil outside Kubernetes.
+	Container *Container
+}
+
+// Container locates an exporter for kubectl exec.
+type Container struct {
+	Namespace, Name string
+	// Target outlasts the pod, if the pod's workload is known.
+	Target string
+	// ProofTarget leads to the proof that this exporter keeps. Another replica of Target may lack it.
+	ProofTarget string
+}
+
+// Line returns the command line of a subcommand.
+func (c Commands) Line(subcommand string, flags ...Flag) string {
+	var words []string
+	if k := c.Container; k != nil {
+		words = append(words, "kubectl -n", quote.Shell(k.Namespace), "exec")
+		if subcommand != "diagnose" {
+			words = append(words, "-i") // for the operator's credentials
+		}
+		words = append(words, quote.Shell(k.Target), "-c", quote.Shell(k.Name), "--")
+	}
+	words = append(words, "lso-exporter", subcommand)
+	words = append(words, c.Connection...)
+	if c.Cluster != "" {
+		words = append(words, "--cluster="+quote.Shell(c.Cluster))
+	}
+	for _, f := range flags {
+		if f.Value == "" {
+			words = append(words, f.Name)
+		} else {
+			words = append(words, f.Name+"="+quote.Shell(f.Value))
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// Diagnose returns the command for a report. It asks the exporter, because an alert rests on what
+// the exporter has learned. In a pod, diagnose finds the exporter by itself, and reads Kafka if
+// kubectl has chosen a replica that watches other partitions.
+func (c Commands) Diagnose(selection ...Flag) string {
+	needsExporter := slices.ContainsFunc(selection, func(f Flag) bool { return f.Name == "--application" })
+	switch {
+	case c.Exporter == "" && needsExporter:
+		return c.Line("diagnose")
+	case c.Exporter == "", c.Container != nil && !needsExporter:
+		return c.Line("diagnose", selection...)
+	}
+	c.Connection = []string{"--exporter=" + quote.Shell(c.Exporter)}
+	return c.Line("diagnose", selection...)
+}
+
+// Repair returns a repair command. It takes the exporter's proof, because Kafka may have compacted
+// the evidence by the time that it runs.
+func (c Commands) Repair(flags ...Flag) string {
+	if c.Exporter != "" {
+		flags = append(slices.Clip(flags), Flag{"--proof", c.Exporter})
+	}
+	return c.Line("repair", flags...)
+}
+
+// exportersProof matches the last flag of Repair. Only an IPv6 address is quoted.
+var exportersProof = regexp.MustCompile(` --proof=([\w.:/-]+|'[][\w.:/]+')$`)
+
+// WithProof replaces the proof in a repair command that runs on the reader's machine, which may
+// reach the exporter at another address. Any other command is returned unchanged.
+func WithProof(command string, flags [][2]string) string {
+	if len(flags) == 0 || !strings.HasPrefix(command, "lso-exporter repair ") {
+		return command
+	}
+	command = exportersProof.ReplaceAllString(command, "")
+	for _, flag := range flags {
+		command += " " + flag[0] + "=" + quote.Shell(flag[1])
+	}
+	return command
+}
+
+// Save returns the command that saves every open record of a transaction, or fails.
+func (c Commands) Save(parts ...Transaction) string {
+	flags, file := append(Select(parts...), Flag{Name: "--save"}), parts[0].backupName("open")
+	if c.Container != nil {
+		// The shell must not overwrite an earlier backup, whose records Kafka may no longer have.
+		return "(set -C; " + c.Repair(append(flags, Flag{"--backup", "-"})...) + " > " + file + ")"
+	}
+	return c.Repair(append(flags, Flag{"--backup", file})...)
+}
+
+// Deliver returns the step and the command for undelivered records. The step does not offer
+// --accept-loss, because the command also selects the transactions' other topics.
+func (c Commands) Deliver(ends []lag.EndedHang) (step, command string) {
+	step = "Deliver them. They get new offsets, so read_uncommitted consumers receive them twice."
+	var parts []Transaction
+	for _, e := range ends {
+		parts = append(parts, Transaction{e.TransactionalID, lag.Known(e.ProducerID), e.Topic, e.Partition, e.Start})
+	}
+	if needsProof := slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return !e.Announced }); needsProof {
+		c = c.AtProof()
+	} else {
+		c.Exporter = ""
+	}
+	if c.Container != nil { // the plan has the commands that take the backup out of the pod
+		return step + " " + PrintsPlan, c.Repair(Select(parts...)...)
+	}
+	return step, c.Repair(append(Select(parts...), Flag{Name: "--execute"}, Flag{"--backup", parts[0].backupName("undelivered")})...)
+}
+
+// AtProof returns commands that run where the exporter's proof is.
+func (c Commands) AtProof() Commands {
+	if c.Container != nil {
+		c.Container = new(*c.Container)
+		c.Container.Target = c.Container.ProofTarget
+	}
+	return c
+}
+
+// Inspect returns the command that lists the records of an ended hang.
+func (c Commands) Inspect(e lag.EndedHang) string {
+	return c.Line("inspect", Flag{"--topic", e.Topic}, Flag{"--partition", fmt.Sprint(e.Partition)}, Flag{"--producer-id", fmt.Sprint(e.ProducerID)},
+		Flag{"--from", fmt.Sprint(e.First)}, Flag{"--to", fmt.Sprint(e.Last)}, Flag{Name: "--records"})
+}
