@@ -18,6 +18,10 @@ const uuidPattern = `(?i:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})`
 // withUUID matches a name, a random UUID and any counters after it.
 const withUUID = `(.+?)[-._:]?` + uuidPattern + `[-._:\d]*`
 
+// withHex matches a name, a hexadecimal number and perhaps a counter. Docker's host names have
+// twelve digits, and a shortened UUID has eight.
+const withHex = `(.+)[-._][0-9a-f]{8,}(?:[-._]\d+)?`
+
 // nameless matches an ID that is only a UUID. The built-in patterns would take its last digits
 // for a counter, and the rest for a new application.
 var nameless = regexp.MustCompile(`^` + uuidPattern + `$`)
@@ -40,10 +44,11 @@ var builtinPatterns = map[string][]string{
 	"spring": {withUUID, `(.*[^-._\d])[-._]?\d+`},
 	// Pod names: <name>-<hash>-<random> in a Deployment, <name>-<index> in a StatefulSet,
 	// <name>-<random> in a DaemonSet or Job, with a Job's time or index before the random part.
-	// A number may follow.
+	// A container outside Kubernetes has a hexadecimal name. A number may follow.
 	"kubernetes": {
 		`(.+)-` + generated + `{6,10}-` + generated + `{5}(?:[-._]\d+)?`,
 		`(.+?)(?:-\d+)?-` + generated + `{5}(?:[-._]\d+)?`,
+		withHex,
 		`(.+)-\d+(?:[-._]\d+)?`,
 	},
 	// An ID without digits is the application name.
