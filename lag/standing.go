@@ -40,9 +40,9 @@ const (
 	DutyReplaced
 	// DutyLapsed: it had DutyExpected until its records had waited for Policy.ActiveFor.
 	DutyLapsed
-	// DutyUnproven: it ran recently, but briefly, as a test does.
+	// DutyUnproven: it ran recently, but is new and ran briefly, as a test does, or has not committed.
 	DutyUnproven
-	// DutyLikely: it worked for longer than a test, but not for as long as a service.
+	// DutyLikely: it was seen working and is no test, but has not worked for as long as a service.
 	DutyLikely
 	// DutyTrying: it has members, or they keep joining and leaving without a commit.
 	DutyTrying
@@ -118,6 +118,7 @@ func (m *groupTracker) crashes(now time.Time) bool {
 func (c *classifier) duty() Duty {
 	m, now := c.tracked, c.sample.Ended
 	outlivedTest := max(c.rhythm.Total, m.served) >= briefRun
+	worked := outlivedTest || (m.debut != appeared && m.commits > 0) // only a new group can be a test
 	scheduled := outlivedTest && c.rhythm.Habits[cadence.WithoutMembers].Recurs
 	service := max(c.rhythm.Evidence, m.served) >= cadence.LongRun
 	proven := m.debut == runningAtStart || service || scheduled || c.result.Familiarity == Declared
@@ -142,7 +143,7 @@ func (c *classifier) duty() Duty {
 		return DutyLapsed
 	case m.crashes(now):
 		return DutyTrying
-	case outlivedTest && waited < c.expectedFor:
+	case worked && waited < c.expectedFor:
 		return DutyLikely
 	case waited < briefRun:
 		return DutyUnproven

@@ -128,9 +128,9 @@ func TestDuty(t *testing.T) {
 		"listed later still":           {alone(3*minute, joins(2*minute+tick)), "2m10s trying"},
 		"found later by a sidecar":     {cast{length: 10 * minute, scoped: true, lives: map[string]life{"g1": joins(5 * minute)}}, "5m0s expected"},
 		"an old group starts at once":  {alone(3*minute, from(away, change{2 * minute, works})), "0s unknown, 2m0s expected"},
-		"an old group runs briefly":    {alone(40*minute, from(away, change{3 * minute, works}, change{5 * minute, away})), "0s unknown, 3m0s trying, 5m0s unproven, 34m50s unknown"},
+		"an old group runs briefly":    {alone(40*minute, from(away, change{3 * minute, works}, change{5 * minute, away})), "0s unknown, 3m0s trying, 5m0s likely"},
 		"a first checkpoint":           {alone(21*minute, from(away, change{20 * minute, checkpoint})), "0s unknown, 20m0s expected"},
-		"a first checkpoint, too late": {alone(21*minute, from(away, change{20*minute + tick, checkpoint})), "0s unknown, 20m10s unproven"},
+		"a first checkpoint, too late": {alone(21*minute, from(away, change{20*minute + tick, checkpoint})), "0s unknown, 20m10s likely"},
 		"a test":                       {alone(70*minute, visits(35*minute)), "5m0s trying, 35m0s unproven, 1h4m50s none"},
 		"more than a test":             {alone(70*minute, visits(35*minute+tick)).with(day), "5m0s trying, 35m10s likely, 55m0s unproven, 1h5m0s none"},
 		"a new service":                {alone(130*minute, visits(128*minute)), "5m0s trying, 2h5m0s expected"},
@@ -211,6 +211,7 @@ func TestWhenTheUsualWaitIsKnown(t *testing.T) {
 func TestFamily(t *testing.T) {
 	for name, want := range map[string]string{
 		"cache-7f3a": "cache", "cache-e7f3a": "cache", "app.cache-5d9f7c-xzxbz": "app.cache", "report3": "report", "billing": "", "7f3a": "", "-7": "",
+		"prod-eu1-billing": "prod-billing", "k8s-search-v2": "k-search", "cache-9b2c7b36-fade-4b2f": "cache",
 	} {
 		if got := Family(name); got != want {
 			t.Errorf("%s: %q, want %q", name, got, want)

@@ -1,6 +1,7 @@
 package lag
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,17 +17,30 @@ type newcomer struct {
 	tracked      *groupTracker
 }
 
-// Family returns the part of a group's name that deployments keep: what precedes the word with
-// the first digit. It is empty for a name without digits, which nothing has generated.
+var (
+	// word matches a word of a name, with the separator before it.
+	word = regexp.MustCompile(`[-._][^-._]*`)
+	// generatedWord matches a word with a digit, a hexadecimal number, or the suffix of a pod's name,
+	// which has no vowels.
+	generatedWord = regexp.MustCompile(`\d|^.(?:[a-f]{4,}|[b-df-hj-np-tv-xz]{5})$`)
+	// counter matches the rest of a word from its first digit.
+	counter = regexp.MustCompile(`\d[^-._]*`)
+)
+
+// Family returns the part of a group's name that deployments keep: the name without its generated
+// words. The first word keeps its letters up to a digit. The family is empty for a name without
+// digits, which nothing has generated.
 func Family(group string) string {
-	digit := strings.IndexAny(group, "0123456789")
-	if digit < 0 {
+	if !strings.ContainsAny(group, "0123456789") {
 		return ""
 	}
-	if word := strings.LastIndexAny(group[:digit], "-._"); word >= 0 {
-		return group[:word]
-	}
-	return group[:digit]
+	kept := word.ReplaceAllStringFunc(group, func(w string) string {
+		if generatedWord.MatchString(w) {
+			return ""
+		}
+		return w
+	})
+	return counter.ReplaceAllString(kept, "")
 }
 
 // findNewcomers lists the groups that may replace another one, as of the previous sweep.
@@ -48,13 +62,14 @@ func (c *classifier) findSuccessor() {
 		m.successor = ""
 		return
 	}
-	if m.successor != "" || c.selfAssigned() || len(m.topics) == 0 {
+	if m.successor != "" || c.selfAssigned() || len(m.topics) == 0 || len(c.tracker.newcomers) == 0 {
 		return
 	}
+	family := Family(c.group.Name)
 	for _, n := range c.tracker.newcomers {
 		together := n.tracked.first.Sub(m.active).Abs() <= handover && n.tracked.first.After(m.first)
 		lacks := func(t *topicCommitsTracker) bool { return !t.left && n.tracked.commitsOn(t.topic) == nil }
-		if together && n.family != "" && n.family == Family(c.group.Name) && !slices.ContainsFunc(m.topics, lacks) {
+		if together && family != "" && n.family == family && !slices.ContainsFunc(m.topics, lacks) {
 			m.successor = n.name
 			return
 		}

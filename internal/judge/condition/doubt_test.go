@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -72,12 +71,12 @@ func TestDoubtGivesATicket(t *testing.T) {
 		})}, alerts{}, ""},
 
 		"a test ends":        {run{behave: visits(30*minute, leaves), objective: objective}, alerts{}, ""},
-		"a new service ends": {run{behave: visits(hour, leaves), objective: objective}, alerts{ticket: {{75, 120}}}, "It has worked for less than two hours"},
+		"a new service ends": {run{behave: visits(hour, leaves), objective: objective}, alerts{ticket: {{75, 120}}}, "This exporter has seen it work for less than two hours"},
 		"a written objective applies to a test": {run{behave: visits(30*minute, leaves), objective: Objective{Age: 10 * minute, Absolute: true}},
 			alerts{lagging: {{45, 59}}}, ""},
 		"a test loses records": {run{behave: with(retained(12*minute, 0), visits(30*minute, leaves))}, alerts{}, ""},
 		"a new service loses records": {run{behave: with(retained(40*minute, 0), visits(hour, leaves))},
-			alerts{ticket: {{75, 120}}, "retention_near": {{80, 120}}}, "It has worked for less than two hours"},
+			alerts{ticket: {{75, 120}}, "retention_near": {{80, 120}}}, "This exporter has seen it work for less than two hours"},
 		"died just before the start":          {run{behave: diedAt(50 * minute)}, alerts{ticket: {{90, 120}}}, "This exporter has not seen it work"},
 		"declared, and died before the start": {run{behave: diedAt(2 * hour), settings: declared}, alerts{page: {{6, 120}}}, ""},
 		"declared, and abandoned days ago":    {run{behave: diedAt(48 * hour), settings: declared}, alerts{}, ""},
@@ -107,20 +106,6 @@ func TestDoubtGivesATicket(t *testing.T) {
 				t.Errorf("due in the minutes %v with the hint %q, want %v and %q", got, hint, c.want, c.hint)
 			}
 		})
-	}
-}
-
-func TestGroupsThatLeaveTogetherAreOneDeployment(t *testing.T) {
-	seen := make(deployments)
-	for _, c := range []struct {
-		group string
-		left  time.Duration
-		isNew bool
-	}{{"cache-1", hour, true}, {"cache-2", hour - 9*minute, false}, {"cache-3", hour - rollout, true}, {"tenant-1", hour, true}} {
-		h := &history.Subject{Key: history.Key{Group: c.group, Topic: "t"}, GroupView: &lag.GroupView{EmptyFor: c.left}}
-		if got := seen.add(h); got != c.isNew {
-			t.Errorf("%s is of a new deployment: %t", c.group, got)
-		}
 	}
 }
 

@@ -23,7 +23,6 @@ var MayBeStopped = &Kind{
 }
 
 func findMayBeStopped(s *evaluation) {
-	ticketed := make(deployments)
 	for _, h := range s.history.Subjects {
 		g := h.GroupView
 		if !h.HasStopped() || h.TopicView.Left || g.Duty == lag.DutyNone || g.Duty == lag.DutyLapsed || s.pagesFirst(h) {
@@ -37,9 +36,6 @@ func findMayBeStopped(s *evaluation) {
 		if g.Duty == lag.DutyUnknown && Dormant(g) && !s.mayBeExpected(h) {
 			continue
 		}
-		if g.Duty == lag.DutyReplaced && !ticketed.add(h) {
-			continue
-		}
 		c := ofRows(h, waiting)
 		c.For, c.DueAfter = wait-s.policy.StillAfter, s.doubtAfter(h)-s.policy.StillAfter
 		c.Episode, c.Unlearned = episodeOf(waiting[0]), s.unlearned(g, ofDoubt+g.Name)
@@ -50,24 +46,6 @@ func findMayBeStopped(s *evaluation) {
 		c.hint(s.doubt(h, waiting))
 		s.put(c)
 	}
-}
-
-// rollout is the time within which one deployment replaces its groups. A group that leaves later may
-// have failed, and needs its own ticket.
-const rollout = 10 * time.Minute
-
-// deployments holds how long ago each one replaced a group, by family and topic. One ticket stands for
-// all groups of a deployment.
-type deployments map[Subject][]time.Duration
-
-// add records the deployment that replaced a group, and reports whether it is a new one.
-func (d deployments) add(h *history.Subject) bool {
-	family, left := Subject{Group: lag.Family(h.Group), Topic: h.Topic}, h.GroupView.EmptyFor
-	if slices.ContainsFunc(d[family], func(other time.Duration) bool { return (left - other).Abs() < rollout }) {
-		return false
-	}
-	d[family] = append(d[family], left)
-	return true
 }
 
 // pagesFirst reports whether a subject's page is due, or will be no later than a ticket.
@@ -109,7 +87,7 @@ func (s *evaluation) doubt(h *history.Subject, waiting []*lag.GroupPartitionView
 	case !shouldRun(g) && g.Duty == lag.DutyUnknown:
 		return "This exporter has not seen it work, so it does not page. If it should run, add it to groups.commit_intervals."
 	case !shouldRun(g):
-		return "It has worked for less than two hours, so it does not page. If it should run, add it to groups.commit_intervals."
+		return "This exporter has seen it work for less than two hours, so it does not page. If it should run, add it to groups.commit_intervals."
 	case !slices.ContainsFunc(waiting, func(row *lag.GroupPartitionView) bool { return row.RecordSeen || row.State == lag.StateStopped }) &&
 		s.set.Find(Stopped, Subject{Group: h.Group, Topic: h.Topic}) == nil:
 		return "Its lag may be only transaction markers or aborted records. It pages once a Fetch finds a record, " +
