@@ -13,7 +13,8 @@ type Blocker struct {
 	Reason  Reason
 
 	// TransactionalID is empty if unknown. An Unknown verdict keeps the ID found earlier
-	// for the same producer ID and start offset.
+	// for the same producer ID and start offset. Without DescribeProducers, it has the ID of
+	// the oldest ongoing transaction in the partition, although an older hang may hold the LSO.
 	TransactionalID string
 	// State is the state that the coordinator returned in this sweep, if any.
 	State TransactionState
@@ -40,8 +41,9 @@ type Blocker struct {
 	AgeSource AgeSource
 
 	// Deadline is when the coordinator may abort the transaction. It is known for the
-	// verdicts OngoingTransaction and Overdue. It is at most Timeout after the first
-	// sweep that found the transaction, even if the coordinator's clock is ahead.
+	// verdicts OngoingTransaction and Overdue, and for Unknown without DescribeProducers. It is at
+	// most Timeout after the first sweep that found the transaction, even if the coordinator's
+	// clock is ahead.
 	Deadline Optional[time.Time]
 	// Timeout is the producer's transaction.timeout.ms. It is known with Deadline.
 	Timeout Optional[time.Duration]
@@ -242,6 +244,10 @@ const (
 	// registrationDelay is how much older than its transaction a record usually is at
 	// most. The client stamps it before it adds the partition.
 	registrationDelay = time.Second
+
+	// startSkew is how far a coordinator's clock may be ahead when a transaction's start is
+	// compared with the start of a stall.
+	startSkew = 30 * time.Second
 )
 
 // blockerTracker tracks one blocker across sweeps.
@@ -279,7 +285,8 @@ type evidence struct {
 	brokers      []Broker          // of the cluster
 	lso          Offset            // as reported
 	logStart     Optional[Offset]
-	at           time.Time // of the offsets
+	at           time.Time     // of the offsets
+	stalled      time.Duration // the partition's StalledFor
 	sweep        uint64
 	tracked      *blockerTracker // from earlier sweeps, or nil
 }
@@ -310,7 +317,7 @@ func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
 		return
 	}
 	e.lso, e.logStart, e.at = v.LastStable.value, v.LogStart, e.partition.LastStable.Within.Answered
-	e.tracked = m.blocker
+	e.tracked, e.stalled = m.blocker, v.StalledFor
 	f := e.find()
 	if f.verdict == "" {
 		return
@@ -326,6 +333,9 @@ func (e *evidence) find() finding {
 	l := e.partition.Lookup
 	if l.LastStableFailed == ReasonNone && e.moved() {
 		return finding{}
+	}
+	if l.ProducersRefused() {
+		return e.findByPartition()
 	}
 	if l.ProducersFailed != ReasonNone {
 		return unknown(l.ProducersFailed)
@@ -358,6 +368,24 @@ func (e *evidence) moved() bool {
 		again = max(again, start)
 	}
 	return again != e.lso
+}
+
+// findByPartition finds the probable blocker without DescribeProducers, so that its deadline is
+// known. The verdict stays Unknown, because no coordinator lists a hanging transaction.
+func (e *evidence) findByPartition() finding {
+	f := unknown(e.partition.Lookup.ProducersFailed)
+	if e.transactions == nil {
+		return f
+	}
+	t := e.transactions.oldestOngoing(topicPartition{e.topic, e.partition.Number})
+	if t == nil || t.Start.value.After(e.at.Add(startSkew-e.stalled)) {
+		return f // a transaction that began during the stall has not caused it
+	}
+	if b := e.tracked; b != nil && b.producer >= 0 && !b.startedAt.Equal(t.Start.value) {
+		return f // an earlier sweep has identified another blocker
+	}
+	f.transaction, f.startValid = t, true
+	return f
 }
 
 // findCompleted handles an LSO that waits for a marker to replicate. It picks the
@@ -619,11 +647,11 @@ func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) 
 		v.OpenStarts = l.openStarts()
 		v.OpenTransactions = Known(Count(len(v.OpenStarts)))
 	}
-	if t := f.transaction; v.Verdict == OngoingTransaction && t.Start.known && t.Timeout != twoPhaseTimeout {
+	if t := f.transaction; f.startValid && t.State == Ongoing && t.Start.known && t.Timeout != twoPhaseTimeout {
 		start, _ := b.startedBy()
 		deadline := start.Add(t.Timeout)
 		v.Deadline, v.Timeout = Known(deadline), positive(t.Timeout)
-		if e.at.After(deadline.Add(t.scanPeriod() + overdueGrace)) {
+		if v.Verdict == OngoingTransaction && e.at.After(deadline.Add(t.scanPeriod()+overdueGrace)) {
 			v.Verdict = Overdue
 		}
 	}

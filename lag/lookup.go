@@ -48,6 +48,12 @@ type Lookup struct {
 	Confirmed Reason
 }
 
+// ProducersRefused reports whether an ACL or the broker's version rules out DescribeProducers. Only
+// the coordinators can then say which transactions are open in the partition.
+func (l *Lookup) ProducersRefused() bool {
+	return l.ProducersFailed == ReasonNoReadOnTopic || l.ProducersFailed == ReasonAPIMissing
+}
+
 // Producer is one producer of a partition, as DescribeProducers describes it.
 type Producer struct {
 	ID               ProducerID
@@ -67,7 +73,7 @@ type Producer struct {
 // Lookups.
 type Transactions struct {
 	// Found holds the transactions listed for those producer IDs, sorted by transactional
-	// ID and coordinator.
+	// ID and coordinator. If a Lookup has ProducersRefused, it also holds all ongoing transactions.
 	Found []Transaction
 
 	// Uncovered is why the listing may be incomplete. ReasonNone requires a successful
@@ -92,6 +98,7 @@ type transactionIndex struct {
 	*Transactions
 	byProducer map[ProducerID]*Transaction
 	decided    map[topicPartition][]*Transaction // by the partitions that lack their marker
+	oldest     map[topicPartition]*Transaction   // nil until oldestOngoing needs it
 }
 
 // indexOf returns the index of some transactions, or nil for nil.
@@ -99,7 +106,11 @@ func indexOf(all *Transactions) *transactionIndex {
 	if all == nil {
 		return nil
 	}
-	index := &transactionIndex{all, make(map[ProducerID]*Transaction, len(all.Found)), make(map[topicPartition][]*Transaction)}
+	index := &transactionIndex{
+		Transactions: all,
+		byProducer:   make(map[ProducerID]*Transaction, len(all.Found)),
+		decided:      make(map[topicPartition][]*Transaction),
+	}
 	for i := range all.Found {
 		t := &all.Found[i]
 		if t.authority() > index.byProducer[t.Producer].authority() {
@@ -108,14 +119,30 @@ func indexOf(all *Transactions) *transactionIndex {
 		if t.Undescribed != ReasonNone || !t.State.preparing() {
 			continue
 		}
-		for _, topic := range t.Topics {
-			for _, number := range topic.Partitions {
-				key := topicPartition{topic.Topic, number}
-				index.decided[key] = append(index.decided[key], t)
-			}
+		for key := range t.partitions {
+			index.decided[key] = append(index.decided[key], t)
 		}
 	}
 	return index
+}
+
+// oldestOngoing returns the oldest ongoing transaction that includes a partition, or nil.
+func (index *transactionIndex) oldestOngoing(partition topicPartition) *Transaction {
+	if index.oldest != nil {
+		return index.oldest[partition]
+	}
+	index.oldest = make(map[topicPartition]*Transaction)
+	for _, t := range index.byProducer {
+		if t.State != Ongoing || !t.Start.known {
+			continue
+		}
+		for key := range t.partitions {
+			if other := index.oldest[key]; other == nil || t.startedBefore(other) {
+				index.oldest[key] = t
+			}
+		}
+	}
+	return index.oldest[partition]
 }
 
 // authority ranks the listings of one producer ID. A former coordinator may still list it, so a
@@ -175,6 +202,17 @@ type Transaction struct {
 type TopicPartitions struct {
 	Topic      string
 	Partitions []int32
+}
+
+// partitions yields the partitions that the transaction includes.
+func (t *Transaction) partitions(yield func(topicPartition) bool) {
+	for _, topic := range t.Topics {
+		for _, number := range topic.Partitions {
+			if !yield(topicPartition{topic.Topic, number}) {
+				return
+			}
+		}
+	}
 }
 
 // lists reports whether the transaction includes a partition.

@@ -144,6 +144,16 @@ func (l leaders) wantedProducers() map[lag.ProducerID]bool {
 	return wanted
 }
 
+// refused reports whether a leader has refused to describe the producers of a target.
+func (l leaders) refused() bool {
+	for _, targets := range l.targets {
+		if slices.ContainsFunc(targets, func(t target) bool { return l.topo.Partitions[t.index].Lookup.ProducersRefused() }) {
+			return true
+		}
+	}
+	return false
+}
+
 // producersOf returns the producers with or without an open transaction, by ID.
 func producersOf(rows []kmsg.DescribeProducersResponseTopicPartitionActiveProducer, open bool) []lag.Producer {
 	var producers []lag.Producer

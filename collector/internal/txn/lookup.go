@@ -53,20 +53,21 @@ func NewReader(options Options) *Reader {
 // to hang.
 //
 //	DescribeProducers     on the leaders, unless a partition's holder is known
-//	ListTransactions      on all brokers, for the blocking producers
+//	ListTransactions      on all brokers, for the blocking producers; for all ongoing
+//	                      transactions if a leader refuses to name its producers
 //	DescribeTransactions  on the brokers that listed one
 //	ListOffsets           on the leaders, for the LSO again
 func (r *Reader) Lookup(ctx context.Context, round *broker.Round, topo *topology.Topology, wanted Wanted) *lag.Transactions {
 	c := round.Caller(broker.Lookup, broker.Transactions)
 	stalled := leaders{c, topo, r.stalls.update(topo, r.options.LookUpAfter, wanted.AtOnce)}
 	stalled.describeProducers(ctx, wanted.Producers)
-	producers := stalled.wantedProducers()
-	if len(producers) == 0 {
+	producers, allOngoing := stalled.wantedProducers(), stalled.refused()
+	if len(producers) == 0 && !allOngoing {
 		stalled.readAgain(ctx, nil)
 		return nil
 	}
 	coverage := newCoverage(c, topo)
-	found := listTransactions(ctx, coverage, producers)
+	found := listTransactions(ctx, coverage, producers, allOngoing)
 	result := &lag.Transactions{Found: found, Uncovered: coverage.unlistedReason()}
 	ids := make(map[int32][]string)
 	for _, t := range found {
@@ -112,8 +113,8 @@ func compareTransactions(a, b lag.Transaction) int {
 }
 
 // listTransactions returns the sorted transactions of the blockers, and the decided
-// ones of the other producers.
-func listTransactions(ctx context.Context, coverage *coverage, producers map[lag.ProducerID]bool) (found []lag.Transaction) {
+// ones of the other producers. allOngoing adds every ongoing transaction.
+func listTransactions(ctx context.Context, coverage *coverage, producers map[lag.ProducerID]bool, allOngoing bool) (found []lag.Transaction) {
 	var ids []int64
 	for _, id := range slices.Sorted(maps.Keys(producers)) {
 		ids = append(ids, int64(id))
@@ -124,8 +125,15 @@ func listTransactions(ctx context.Context, coverage *coverage, producers map[lag
 		req.ProducerIDFilters = part
 		requests = append(requests, req)
 	}
+	if allOngoing {
+		req := kmsg.NewListTransactionsRequest()
+		req.StateFilters = []string{string(lag.Ongoing)}
+		requests = append(requests, req)
+	}
 	coverage.list(ctx, requests, func(coordinator int32, s kmsg.ListTransactionsResponseTransactionState) {
-		if blocker, wanted := producers[lag.ProducerID(s.ProducerID)]; blocker || wanted && decided(s.TransactionState) {
+		blocker, wanted := producers[lag.ProducerID(s.ProducerID)]
+		ongoing := s.TransactionState == string(lag.Ongoing)
+		if blocker || (wanted && decided(s.TransactionState)) || (allOngoing && ongoing) {
 			found = append(found, lag.Transaction{ID: s.TransactionalID, Producer: lag.ProducerID(s.ProducerID), Coordinator: lag.BrokerID(coordinator)})
 		}
 	})

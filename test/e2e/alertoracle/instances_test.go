@@ -102,3 +102,17 @@ func TestTimeoutsInStepWithTheSweepsAreFoundIfASweepSeesThemOpen(t *testing.T) {
 		}
 	}
 }
+
+func TestADeadlinePagesWithOnlyDescribeACLs(t *testing.T) {
+	t.Parallel()
+	began := onsets(t, story{length: 32 * minute, describeOnly: true, setup: func(w *world) {
+		worker{timeout: 6 * minute, work: takes(hour)}.start(w, "stuck")
+		commitsAlways(w, "neighbour-0", "stuck")
+		worker{timeout: 15 * minute, work: takes(minute)}.start(w, "healthy")
+		worker{timeout: 15 * minute, work: takes(10 * minute)}.start(w, "learned")
+	}})
+	stuck, learned := began[condition.NearTimeout.Alert+" stuck"], began[condition.NearTimeout.Alert+" learned"]
+	if len(began) != 2 || len(learned) != 1 || len(stuck) != 1 || stuck[0] != 3*minute+10*time.Second {
+		t.Errorf("alerts began at %v", began)
+	}
+}
