@@ -3,6 +3,7 @@ package monitor
 import (
 	"fmt"
 	"net"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -138,7 +139,6 @@ func (p *Pipeline) connect(newRunner func(collector.Client, collector.Options) *
 func (p *Pipeline) publish(view *lag.View) {
 	p.Outcomes.Attach(view)
 	if failure := p.expose(view); failure != "" {
-		p.warn(failure)
 		view, p.result = &lag.View{Started: view.Started, Ended: view.Ended, Period: view.Period, Failure: failure}, collector.Failed
 		p.expose(view)
 	}
@@ -149,18 +149,29 @@ func (p *Pipeline) publish(view *lag.View) {
 	}
 }
 
-// expose judges a view and publishes it as metrics, or returns why that failed.
+// expose judges a view and publishes it as metrics, or logs and returns why that failed.
 func (p *Pipeline) expose(view *lag.View) (failure string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if cause, stack := panicOf(func() { p.judge(view) }); cause != nil {
+		failure = fmt.Sprint("internal error while judging a sweep; please report this bug: ", cause)
+		p.warn(failure + "\n" + stack)
+	} else if cause, _ := panicOf(func() { p.exposition.Publish(view) }); cause != nil {
+		failure = fmt.Sprint("invalid data from the cluster: ", cause)
+		p.warn(failure)
+	}
+	return failure
+}
+
+// panicOf runs a step, and returns the value and the stack of its panic, if any.
+func panicOf(step func()) (cause any, stack string) {
 	defer func() {
-		if cause := recover(); cause != nil {
-			failure = fmt.Sprint("invalid data from the cluster: ", cause)
+		if cause = recover(); cause != nil {
+			stack = string(debug.Stack())
 		}
 	}()
-	p.judge(view)
-	p.exposition.Publish(view)
-	return ""
+	step()
+	return nil, ""
 }
 
 func (p *Pipeline) count(result collector.Result, took time.Duration) {
