@@ -30,15 +30,16 @@ func observes(view *lag.View, a *Alert) bool {
 	return observesGroup(view, a)
 }
 
-// deleted reports whether the subject of an alert no longer exists, given that the view lacks it.
-func deleted(view *lag.View, a *Alert) bool {
-	return view.Complete() || view.Ended.Sub(a.seen) > missingFor
+// Deleted reports whether a topic, partition or group that a view lacks no longer exists. seen is
+// when a view last had it.
+func Deleted(view *lag.View, seen time.Time) bool {
+	return view.Complete() || view.Ended.Sub(seen) > missingFor
 }
 
 func observesPartition(view *lag.View, a *Alert) bool {
 	p := partitionOf(view, a.Subject)
 	if p == nil {
-		return deleted(view, a)
+		return Deleted(view, a.seen)
 	}
 	lso, read := p.LastStable.Get()
 	if !read {
@@ -61,7 +62,7 @@ func observesGroup(view *lag.View, a *Alert) bool {
 	}
 	t := groupTopicOf(g, a.Topic)
 	if t == nil {
-		return deleted(view, a)
+		return Deleted(view, a.seen)
 	}
 	for row := range t.AllPartitions {
 		concerned := len(a.partitions) == 0 || slices.Contains(a.partitions, row.Partition)

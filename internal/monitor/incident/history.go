@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -82,12 +83,8 @@ type hold struct {
 	cluster string
 	topic   lag.TopicID
 	lso     lag.Offset
-	missed  int // consecutive views with metadata that lacked its partition
+	existed time.Time // the last view that listed its partition, or could not have listed it
 }
-
-// topicGrace is for how many incomplete views a missing partition keeps its incident open. A
-// sidecar that fails to read its group has no partitions in that view.
-const topicGrace = 100
 
 // History turns views into incidents. The zero value is empty and ready. It is safe
 // for concurrent use.
@@ -128,7 +125,7 @@ func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.
 			if !read || !p.Below && unseen[at] == nil {
 				continue
 			}
-			now := hold{cluster: cluster.ID, topic: topic.ID, lso: lso}
+			now := hold{cluster: cluster.ID, topic: topic.ID, lso: lso, existed: view.Ended}
 			now.Incident = unseen[at].continues(&now, p)
 			if now.Incident == nil {
 				now.Incident = h.start(at, p, judged, view.Ended, threshold)
@@ -141,10 +138,10 @@ func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.
 		}
 	}
 	for at, held := range unseen {
-		if described && !listed[at] && !unreadable[at.Topic] {
-			held.missed++
+		if !described || listed[at] || unreadable[at.Topic] {
+			held.existed = view.Ended
 		}
-		if view.Complete() || held.missed > topicGrace {
+		if alert.Deleted(view, held.existed) {
 			held.holding, held.unproven = held.holding-1, true
 		} else {
 			h.held[at] = held

@@ -112,11 +112,11 @@ func TestRepairNeedsEvidence(t *testing.T) {
 func TestLastingErrorStopsNoCleanup(t *testing.T) {
 	var h History
 	h.observe(view(3, lag.Hanging))
-	for n := range topicGrace + 1 {
+	for n := range time.Duration(31) {
 		if !h.List()[0].End.IsZero() {
-			t.Fatalf("ended after %d incomplete views", n)
+			t.Fatalf("ended after %d minutes of incomplete views", n)
 		}
-		deleted := view(4, "")
+		deleted := view(4+n, "")
 		deleted.Topics, deleted.Missed = nil, []lag.Miss{{Kind: lag.MissUnauthorized}}
 		h.observe(deleted)
 	}

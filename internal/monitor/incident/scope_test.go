@@ -11,7 +11,7 @@ import (
 func TestIncidentEndsWhenItsPartitionLeavesTheScope(t *testing.T) {
 	var h History
 	h.observe(view(3, lag.OngoingTransaction))
-	for n := range time.Duration(topicGrace + 1) {
+	for n := range time.Duration(31) {
 		v := view(4+n, "")
 		v.Topics[0].Partitions, v.Missed = v.Topics[0].Partitions[:1], []lag.Miss{{Kind: lag.MissUnauthorized}}
 		h.observe(v)
