@@ -64,9 +64,7 @@ func (r *reporter) coverage() {
 	if r.TopicsFiltered && len(r.TransactionalIDs) > 0 && len(r.Topics) == 0 {
 		add("filtered", "topics", "the topic filter can hide partitions that the transactional ID blocks; remove it, or name the topics with --topic")
 	}
-	if len(r.Applications) > 0 && !r.view.Coverage.TransactionLog {
-		add("disabled", "collector txnlog", "single timeouts, quick aborts and fencing are not read; ask a standalone exporter with --collector.txnlog, or its shard 0")
-	}
+	r.withoutTransactionLog()
 	if observed := r.judged.Observed; r.Unending && r.narrowed() && observed < r.historyNeeded() {
 		add("starting", "exporter", fmt.Sprintf("the exporter has run for only %s, so an alert may be firing for an earlier event; try again in %s",
 			span(observed), span(r.historyNeeded()-observed)))
@@ -76,6 +74,18 @@ func (r *reporter) coverage() {
 			"run the command with --bootstrap-server instead of --exporter to follow the pipeline", name(blocked)))
 	}
 	r.report.Untold = append(r.report.Untold, r.missingIDs...)
+}
+
+// withoutTransactionLog says what a report on producers or their topics cannot show without the txnlog
+// collector. Only the status of an application depends on that, because these failures block nobody.
+func (r *reporter) withoutTransactionLog() {
+	if r.view.Coverage.TransactionLog || len(r.Applications)+len(r.Topics)+len(r.TransactionalIDs) == 0 {
+		return
+	}
+	r.report.Untold = append(r.report.Untold, NotChecked{
+		Kind: "disabled", Subject: "collector txnlog", Count: 1, Harmless: len(r.Applications) == 0,
+		Sentence: "single timeouts, quick aborts and fencing are not read; ask a standalone exporter with --collector.txnlog, or its shard 0",
+	})
 }
 
 // blockedUpstream returns a blocked group whose output a selected group may lack, or "". A running

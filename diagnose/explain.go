@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/manual"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -101,14 +102,12 @@ func (t *Transaction) owner() string {
 	return "the application that uses " + name(t.TransactionalID)
 }
 
-// twoPhaseWarning precedes all advice to abort, wait or shorten the timeout. It
-// is unconditional because a transactional ID does not identify the framework.
-const twoPhaseWarning = "If the producer is a two-phase sink such as Flink and is down, restore it from its checkpoint before the deadline. " +
-	"The restore commits a checkpointed transaction. An abort or a timeout loses its records, because the job does not write them again."
-
-// twoPhaseTooLate replaces twoPhaseWarning once the deadline has passed.
-const twoPhaseTooLate = "If the producer is a two-phase sink such as Flink, it had to be restored from its checkpoint before the deadline. " +
-	"Restore it now and check its output: the abort loses checkpointed records unless you replay them from the source."
+// remedyIfTwoPhase adds a step that only a two-phase sink needs.
+func (t *Transaction) remedyIfTwoPhase(step string) {
+	if advice.MayBeTwoPhase(t.TransactionalID) {
+		t.remedy("%s", step)
+	}
+}
 
 func (r *reporter) explainOngoing(t *Transaction) {
 	const impact = "read_committed consumers cannot read past it until it ends."
@@ -119,7 +118,7 @@ func (r *reporter) explainOngoing(t *Transaction) {
 		t.meaning("The transaction is open and within its timeout. The coordinator aborts it after %s. "+impact, clock(*t.Deadline))
 	default:
 		t.meaning("The transaction reached its deadline at %s. The coordinator will abort it within seconds.", clock(*t.Deadline))
-		t.remedy(twoPhaseTooLate)
+		t.remedyIfTwoPhase(advice.RestoreTooLate)
 		return
 	}
 	if failing := r.judged.Find(condition.NotCommitting, condition.Subject{Application: t.Application}); failing != nil && failing.Holds() {
@@ -127,7 +126,7 @@ func (r *reporter) explainOngoing(t *Transaction) {
 	} else {
 		t.remedy("Check %s. If it is meant to take this long, do nothing.", t.owner())
 	}
-	t.remedy(twoPhaseWarning)
+	t.remedyIfTwoPhase(advice.RestoreFirst)
 	if t.endangered {
 		return
 	}
@@ -145,7 +144,7 @@ func (r *reporter) explainOverdue(t *Transaction) {
 	if weak := r.outOfSync(stateTopic); len(weak) > 0 {
 		t.meaning("Under-replicated: %s.", enumerate(weak))
 	}
-	t.remedy(twoPhaseTooLate)
+	t.remedyIfTwoPhase(advice.RestoreTooLate)
 	if !t.endangered { // otherwise warnOfCommitted prints the command
 		t.remedy("Save the records first. After the abort, restore --include unknown can produce them again:\n%s", r.saveCommand(*t))
 	}

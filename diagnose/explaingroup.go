@@ -5,8 +5,10 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -136,38 +138,57 @@ func (f *Group) waited() time.Duration {
 	return f.longest(func(p *GroupPartition) float64 { return p.UnmovedSeconds })
 }
 
-const checkConsumers = "Check that the application is running. Then check its log for a record that fails repeatedly or for failing checkpoints."
-
 func (r *reporter) explainStopped(f *Group, who, where string) {
 	behind, _ := f.unread()
 	f.Headline = fmt.Sprintf("%s on %s is stopped: %s to read and no commit for %s", who, where, lagOf(behind, "offset"), span(f.waited()))
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
-	r.explainPage(f)
+	step := alert.CheckApplication
+	if page := r.stopAlert(f); page != nil {
+		step = page.Step
+		r.explainPage(f, page)
+	}
 	switch pending := r.explainCommitInside(f); {
 	case f.cause != nil && f.cause.Hint != "":
-		f.remedy("%s", f.cause.Hint)
+		if !strings.Contains(step, f.cause.Hint) {
+			f.meaning("%s", f.cause.Hint)
+		}
+		f.remedy("%s", step)
 	case pending == 0:
-		f.remedy("No transaction blocks it. " + checkConsumers)
+		f.remedy("No transaction blocks it. %s", step)
 	case pending < len(f.Partitions):
-		f.remedy("No transaction blocks its other partitions. " + checkConsumers)
+		// The alert's step may be about a pending partition.
+		f.remedy("No transaction blocks its other partitions. %s", alert.CheckApplication)
 	}
 	if f.Members != nil && *f.Members == 0 {
-		f.remedy("If it is retired, or a copy of offsets that MirrorMaker keeps, add it to alerts.ephemeral_groups.")
+		f.remedy("If it stops by design, or is a copy of offsets that MirrorMaker keeps, add it to alerts.ephemeral_groups.")
 	}
 }
 
+// stopAlert returns the alert on the stop of an entry's group, or nil.
+func (r *reporter) stopAlert(f *Group) *alert.Alert {
+	if r.stops == nil {
+		r.stops = make(map[groupOn]*alert.Alert)
+		for i := range r.decided.All {
+			if a := &r.decided.All[i]; a.Name == condition.Stopped.Alert && a.State != alert.Ended {
+				r.stops[groupOn{a.Group, a.Topic}] = a
+			}
+		}
+	}
+	return r.stops[groupOn{f.Group, f.Topic}]
+}
+
 // explainPage says when a running exporter's alert on a stop fires, and why then.
-func (r *reporter) explainPage(f *Group) {
-	if f.cause == nil || !r.Unending {
+func (r *reporter) explainPage(f *Group, page *alert.Alert) {
+	if !r.Unending || page.State == alert.Superseded {
 		return
 	}
 	when := "is due"
-	if f.cause.DueIn > 0 {
-		when = "is due in " + span(f.cause.DueIn)
+	if page.State == alert.Pending {
+		when = "is due in " + span(page.DueIn())
 	}
 	switch e := f.topic.Expectation; {
-	case f.cause.DueAfter == condition.Never:
+	case page.State == alert.Undecided:
 		f.meaning("No page is due, because this exporter has not seen the group work for long enough. An earlier exporter may have.")
 	case e.Provisional:
 		f.meaning("The page %s. The group has not been seen working for long enough, so it gets as long as an hourly job, unless an earlier exporter knew it.", when)

@@ -198,6 +198,8 @@ type reporter struct {
 	consumed map[condition.Subject]bool
 	// alerting holds the selection's alerts that have not ended, most urgent first.
 	alerting []*alert.Alert
+	// stops holds the alerts on stopped groups, once they were needed.
+	stops map[groupOn]*alert.Alert
 	// repairAll is the command that repairs every transaction, once it was needed.
 	repairAll string
 }

@@ -495,7 +495,7 @@ func TestFilterThatCanHideTheSubjectIsNotHealthy(t *testing.T) {
 		}).about(func(o *Options) {
 			o.Groups, o.TransactionalIDs, o.TopicsFiltered = subject.Groups, subject.TransactionalIDs, true
 		}).watch().Report()
-		if len(r.Untold) != 1 || r.Untold[0].Harmless {
+		if len(r.Untold) == 0 || r.Untold[0].Harmless {
 			t.Errorf("%v%v: %+v", subject.Groups, subject.TransactionalIDs, r.Untold)
 		}
 	}

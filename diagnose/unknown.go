@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -14,6 +15,10 @@ func (r *reporter) explainUnknown(t *Transaction) {
 		panic(fmt.Sprintf("diagnose: no sentence for the reason %q of an unknown verdict", t.Reason))
 	}
 	t.meaning("%s", e.meaning)
+	if t.Deadline != nil {
+		t.meaning("This is the oldest ongoing transaction in the partition, and its coordinator aborts it after %s. An older, hanging transaction cannot be ruled out.", clock(*t.Deadline))
+		t.remedyIfTwoPhase(advice.RestoreFirst)
+	}
 	switch {
 	case t.Reason == lag.ReasonAPIMissing && t.HeldBack && t.Partitions[0].abort != nil:
 		r.explainOldBroker(t)

@@ -9,28 +9,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-const stoppedAlert = "KafkaGroupStopped"
-
 // stateCell is the state in a row of the groups table. Class selects its colour.
 type stateCell struct{ Class, Text string }
 
-// stateOf returns the state of a row. The headline counts a group as stopped even if another
-// partition has a worse state, so the row then shows both.
+// stateOf returns the state of a row.
 func stateOf(report *diagnose.Report, g api.Group) stateCell {
-	counted := func(f diagnose.Group) bool {
-		return f.HeldBack && f.Kind == diagnose.KindStopped && f.Group == g.Group && f.Topic == g.Topic
-	}
-	due := func(a diagnose.Alert) bool {
-		return a.Due() && a.Name == stoppedAlert && a.Group == g.Group && a.Topic == g.Topic
-	}
-	state := string(g.State)
-	switch {
-	case g.State == lag.StateStopped && g.CatchUp != nil && !slices.ContainsFunc(report.Alerts, due):
-		return stateCell{string(lag.StateUndetermined), "partly stopped, catching up"}
-	case g.State != lag.StateStopped && slices.ContainsFunc(report.Groups, counted):
-		return stateCell{state, state + ", stopped"}
-	}
-	return stateCell{state, cmp.Or(state, "–")}
+	state, description := report.GroupState(g.Group, g.Topic, g.State, g.CatchUp != nil)
+	return stateCell{string(state), cmp.Or(description, "–")}
 }
 
 // groupsNotice says that a view, which may be nil, lacks groups. It is empty if none is missing.

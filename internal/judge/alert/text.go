@@ -1,7 +1,6 @@
 package alert
 
 import (
-	"strconv"
 	"strings"
 	"time"
 
@@ -22,7 +21,12 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		w.writeNearTimeout(&t, c)
 	case condition.Hanging, condition.Ownerless:
 		w.writeHang(&t, c)
-	case condition.Overdue, condition.Completing:
+	case condition.TimedOut:
+		t.Step = sentences(t.Step, c.Hint)
+		t.Detail = "" // it has only the hint
+	case condition.Overdue:
+		w.writeOverdue(&t, c)
+	case condition.Completing:
 		t.Title += ofApplication(c.Cause)
 	case condition.Undelivered:
 		w.writeUndelivered(&t, c)
@@ -34,8 +38,6 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		w.writeStop(&t, c)
 	case condition.RetentionNear, condition.RetentionImminent:
 		w.writeRetention(&t, c)
-	case condition.LagOffsets, condition.LagSeconds:
-		t.Detail = sentences("Its objective is "+strconv.Quote(c.Objective)+".", t.Detail)
 	}
 	t.Detail = sentences(t.Detail, w.began(a))
 	w.shorten(&t, c.Subject)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/internal/quote"
@@ -75,6 +76,9 @@ func worksElsewhere(g *lag.GroupView, stopped []*lag.GroupPartitionView) bool {
 	return false
 }
 
+// CheckApplication is the first step for a stop whose cause is unknown.
+const CheckApplication = "Check the application and its log."
+
 // retentionMatters is the time from which a stop names the retention. A later deadline would only
 // suggest that there is no hurry.
 const retentionMatters = 12 * time.Hour
@@ -88,7 +92,7 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 	cause := w.causeOfStop(g, c)
 	switch at := position(c.Rows[0]); cause {
 	case unexplained:
-		wrong, t.Step = c.Kind.Summary, "Check the application and its log."
+		wrong, t.Step = c.Kind.Summary, CheckApplication
 	case hinted:
 		wrong, t.Step = c.Kind.Summary, c.Hint+" Check the application's log."
 		t.Detail = strings.TrimSpace(strings.TrimPrefix(t.Detail, c.Hint))
@@ -121,7 +125,7 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition) string {
 	if own := w.ownTransaction(g, c); own != nil {
 		t.Deadline = own.Cause.Deadline
-		t.Step = "If it is a two-phase sink such as Flink, restore it from its checkpoint before the deadline, or its records are lost. " + t.Step
+		t.Step = sentences(advice.IfTwoPhase(own.Cause.TransactionalID, advice.RestoreFirst), t.Step)
 		t.Detail = sentences(fmt.Sprintf("Its transaction %s is open on %s, and times out at %s.",
 			own.Cause.Name(), place(own.Subject), own.Cause.Deadline.UTC().Format("15:04 MST")), t.Detail)
 		if w.deadlineIsNear(own.Cause) {

@@ -66,27 +66,37 @@ func (w *writer) deadlineIsNear(cause condition.Cause) bool {
 
 func (w *writer) writeStall(t *Text, c *condition.Condition) {
 	switch {
-	case c.Cause.Verdict == lag.Unknown:
+	case c.Cause.Verdict == lag.Unknown && c.Cause.Deadline.IsZero():
 		t.Title = "An unidentified transaction" + of(c.Cause) + " blocks " + place(c.Subject)
 		t.Step = "Identify the transaction before you restart or abort anything. The report says what the exporter lacks for that."
 	case w.deadlineIsNear(c.Cause):
 		w.writeNearTimeout(t, c)
 	default:
 		t.Title = "An open transaction" + of(c.Cause) + " blocks " + place(c.Subject)
-		t.Step = "Check whether its producer still works. " + t.Step
+		t.Step = checkProducer(c.Cause)
 	}
 	w.warnOfCommitted(t, c)
 }
 
 func (w *writer) writeNearTimeout(t *Text, c *condition.Condition) {
 	t.Title = "A transaction" + of(c.Cause) + " " + w.timesOut(c.Cause) + ", and blocks " + place(c.Subject)
-	t.Step = "Check whether its producer still works. " + c.Kind.NextStep
+	t.Step = checkProducer(c.Cause)
 	t.Deadline = c.Cause.Deadline
 	w.warnOfCommitted(t, c)
 }
 
 // reportSaves follows a step that saves records. Only the report has room for the choices after it.
 const reportSaves = "The report has the command."
+
+// checkProducer returns the first step for an open transaction.
+func checkProducer(cause condition.Cause) string {
+	return sentences("Check whether its producer still works.", advice.IfTwoPhase(cause.TransactionalID, advice.RestoreFirst))
+}
+
+func (w *writer) writeOverdue(t *Text, c *condition.Condition) {
+	t.Title += ofApplication(c.Cause)
+	t.Step = sentences(advice.IfTwoPhase(c.Cause.TransactionalID, t.Step), "Check the replicas of __transaction_state and the coordinator's log.")
+}
 
 // warnOfCommitted replaces the step if a live transaction will also end the records of a committed one.
 func (w *writer) warnOfCommitted(t *Text, c *condition.Condition) {

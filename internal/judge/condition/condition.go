@@ -134,8 +134,6 @@ type Condition struct {
 	Hint string
 	// Deadline is the nearest one behind a condition on retention.
 	Deadline forecast.Deadline
-	// DueIn is the time until a stopped group pages, unless the rules know the group better. It may be Never.
-	DueIn time.Duration
 
 	// excusedFor is the age up to which a stall is usual for its application.
 	excusedFor time.Duration

@@ -78,7 +78,7 @@ func episodeOf(row *lag.GroupPartitionView) string {
 // Streams have about 100 characters.
 const (
 	maxPartitions = 10
-	maxMembers    = 3
+	maxMembers    = 1
 )
 
 // owners names a group's affected partitions and the members that they are assigned to.

@@ -209,9 +209,9 @@ func TestDetails(t *testing.T) {
 		{Stopped, run{behave: service(1, 1, freezes), settings: lag.Policy{FixedStillAfter: func(string) bool { return true }}}, first, "0@3620", ""},
 		{Stopped, run{behave: func(c *consumer) { c.end += 20 }}, first + " Its usual wait is not known yet.", "0@0", "members/g"},
 		{Stopped, run{behave: service(12, 4, freezes)}, "It concerns partitions 0, 1, 2, 3, 4, 5, 6, 7, 8, 9 and more. " +
-			"Assigned to pod-0 at 10.0.0.0, pod-1 at 10.0.0.1, pod-2 at 10.0.0.2 and more. The group has 4 members." + prompt, "0@3620", "members/g"},
+			"Assigned to pod-0 at 10.0.0.0 and more. The group has 4 members." + prompt, "0@3620", "members/g"},
 		{Stopped, run{behave: service(3, 3, freezes)}, "It concerns partitions 0, 1, 2. " +
-			"Assigned to pod-0 at 10.0.0.0, pod-1 at 10.0.0.1, pod-2 at 10.0.0.2. The group has 3 members." + prompt, "0@3620", "members/g"},
+			"Assigned to pod-0 at 10.0.0.0 and more. The group has 3 members." + prompt, "0@3620", "members/g"},
 		{Stopped, run{behave: service(2, 2, func(c *consumer) { // the longer wait names the episode
 			if c.now < 40*minute {
 				c.catchUp()
@@ -226,7 +226,8 @@ func TestDetails(t *testing.T) {
 		{Lost, run{behave: with(retained(10*hour, 10*hour-5*minute), service(1, 1, freezes))}, "The records have timestamps that are much older*", "0@3620", "lost/*"},
 		{RetentionNear, run{behave: with(limited(lag.Retention{Tombstones: lag.Known(20 * minute)}), service(1, 1, freezes))}, "The limit is delete.retention.ms*", "", ""},
 		{RetentionNear, run{behave: with(limited(lag.Retention{Offsets: lag.Known(20 * minute), Tombstones: lag.Known(30 * minute)}), service(1, 1, leaves))}, "The limit is offsets.retention.minutes*", "", ""},
-		{LagOffsets, run{behave: service(2, 2, reads(19)), objective: Objective{Offsets: 100}}, "It concerns partition 1. Assigned to pod-1 at 10.0.0.1. The group has 2 members.", "", ""},
+		{LagOffsets, run{behave: service(2, 2, reads(19)), objective: Objective{Offsets: 100}},
+			"Its objective is a lag of at most 100 offsets. It concerns partition 1. Assigned to pod-1 at 10.0.0.1. The group has 2 members.", "", ""},
 		{Skipped, run{behave: service(2, 2, resets(4000, 1<<20))}, "Up to 380 offsets were deleted before it read them. It concerns partition 0. " +
 			"Assigned to pod-0 at 10.0.0.0. The group has 2 members. It may also have jumped over 1420 to the end of the log.", "", ""},
 		{Skipped, run{behave: service(1, 1, resets(4000, 4010))}, "Up to 380 offsets were deleted before it read them. " + first, "", ""},
@@ -267,7 +268,8 @@ func TestTimeUntilAStopPages(t *testing.T) {
 			}
 		},
 	} {
-		if got := (run{length: fault + 3*minute, behave: behave}).last().Find(Stopped, reader).DueIn; got != want {
+		stop := (run{length: fault + 3*minute, behave: behave}).last().Find(Stopped, reader)
+		if got := stop.DueAfter - stop.For; got != want {
 			t.Errorf("due in %v, want %v", got, want)
 		}
 	}

@@ -1,6 +1,8 @@
 package condition
 
 import (
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
@@ -65,7 +67,33 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 	if f := s.set.Forecasts.Of(h.Group, h.Topic); f != nil && f.CatchUp.IsKnown() {
 		c.Detail = "At this rate, it catches up within " + roughly(roundUp(value(f.CatchUp))) + ". " + c.Detail
 	}
+	c.Detail = objective.sentence() + " " + c.Detail
 	s.addTimed(c)
+}
+
+// sentence states the limits of an objective, which must have at least one.
+func (o Objective) sentence() string {
+	var limits []string
+	if o.Offsets > 0 {
+		limits = append(limits, quantity(o.Offsets, "offset"))
+	}
+	switch {
+	case o.Age == 0:
+	case o.Age%time.Hour == 0:
+		limits = append(limits, quantity(int64(o.Age.Hours()), "hour"))
+	case o.Age%time.Minute == 0:
+		limits = append(limits, quantity(int64(o.Age.Minutes()), "minute"))
+	default:
+		limits = append(limits, quantity(o.Age.Seconds(), "second"))
+	}
+	return "Its objective is a lag of at most " + strings.Join(limits, " and ") + "."
+}
+
+func quantity[N int64 | float64](n N, unit string) string {
+	if n != 1 {
+		unit += "s"
+	}
+	return fmt.Sprint(n, " ", unit)
 }
 
 // roundUp returns the next of 15m, 30m, 1h, 2h and so on, because each detail is a series.

@@ -84,7 +84,7 @@ func TestCadenceExtendsTheDefaultObjective(t *testing.T) {
 
 func TestLagNamesThePartitionsThatAreFarBehind(t *testing.T) {
 	set := NewTracker(Policy{Objective: func(string) Objective { return Objective{Offsets: 1} }}).Judge(readerView(behind(101, 0), behind(10, 0), behind(9, 0)))
-	if got := set.Find(LagOffsets, reader).Detail; !matches(got, "It concerns partitions 0, 1. *") {
+	if got := set.Find(LagOffsets, reader).Detail; !matches(got, "Its objective is a lag of at most 1 offset. It concerns partitions 0, 1. *") {
 		t.Error(got)
 	}
 }
@@ -111,11 +111,24 @@ func TestLagNamesItsForecastInFewSteps(t *testing.T) {
 		c.read(100)
 	}}.each(func(_ time.Duration, set *Set) {
 		if c := set.Find(LagOffsets, reader); c != nil {
-			forecast, _, _ := strings.Cut(c.Detail, "It concerns")
+			forecast, _, _ := strings.Cut(strings.TrimPrefix(c.Detail, "Its objective is a lag of at most 1000 offsets. "), "It concerns")
 			said = append(said, strings.TrimPrefix(forecast, "At this rate, it catches up "))
 		}
 	})
 	if got, want := slices.Compact(said), []string{"", "within 1h0m. ", "within 30m. ", "within 15m. "}; !slices.Equal(got, want) {
 		t.Errorf("it says %q, want %q", got, want)
+	}
+}
+
+func TestAnObjectiveInWords(t *testing.T) {
+	for want, o := range map[string]Objective{
+		"5000000 offsets and 10 minutes": {Offsets: 5000000, Age: 10 * minute},
+		"1 offset":                       {Offsets: 1},
+		"1 hour":                         {Age: hour},
+		"90 seconds":                     {Age: 3 * minute / 2},
+	} {
+		if got := o.sentence(); got != "Its objective is a lag of at most "+want+"." {
+			t.Errorf("%+v: %s", o, got)
+		}
 	}
 }

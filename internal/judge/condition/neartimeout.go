@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -11,7 +12,7 @@ var NearTimeout = &Kind{
 	Name: "near_timeout", Alert: "KafkaTransactionNearTimeout", Level: Partition, Critical: true, OfTransaction: true, Relaxed: true,
 	Summary:  "is held by a transaction that is close to its timeout",
 	Impact:   "The coordinator aborts the transaction at its deadline. If that has passed, check for missing records.",
-	NextStep: restoreFirst,
+	NextStep: advice.RestoreFirst,
 	Meaning:  "A transaction has used 60% of its timeout and is open 90s longer than usual, or has 3m left. Timeouts under 6m leave no time to act and do not count.",
 	Runbook:  "transaction-near-timeout",
 	finder: stateless(func(s *evaluation) {

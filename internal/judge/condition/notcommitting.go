@@ -204,7 +204,6 @@ func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
 		failure.DueAfter = Never
 		stop.DueAfter = min(stop.DueAfter, s.policy.StoppedAlertsAfter)
 		stop.Unlearned = ""
-		stop.DueIn = stop.DueAfter - stop.For
 		stop.Excused = false
 		stop.Detail = strings.TrimPrefix(stop.Detail, stop.Hint+" ") // this cause replaces any guess
 		stop.hint(strings.TrimSpace("Its application " + text(application) + " " + NotCommitting.Summary + ". " + failure.Hint))

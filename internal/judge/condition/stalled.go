@@ -5,12 +5,10 @@ import (
 	"maps"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
-
-// restoreFirst precedes any advice that could end an open transaction.
-const restoreFirst = "If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records."
 
 // Stalled holds while a transaction keeps the LSO from moving. Its duration is the
 // transaction's age, and its episode the LSO.
@@ -19,7 +17,7 @@ var Stalled = &Kind{
 	Setting: "alerts.stalled", Relaxed: true,
 	Summary:  "is stalled by an open transaction",
 	Impact:   "read_committed consumers and log compaction cannot get past the last stable offset.",
-	NextStep: restoreFirst,
+	NextStep: advice.RestoreFirst,
 	Meaning:  "The last stable offset stays below the high watermark and does not move. The transaction need not be known.",
 	Runbook:  "lso-stalled",
 	finder: func() func(*evaluation) {

@@ -25,10 +25,10 @@ func (s *evaluation) pagesAfter(h *history.Subject) time.Duration {
 // ofWait returns the condition of partitions that have waited for too long.
 func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionView, wait time.Duration) Condition {
 	c, e := ofRows(h, affected), h.TopicView.Expectation
-	c.For, c.DueIn = wait-s.policy.StillAfter, s.pagesAfter(h)-wait
+	c.For = wait - s.policy.StillAfter
 	c.DueAfter = s.pagesAfter(h) - s.policy.StillAfter
 	if !shouldRun(h.GroupView) {
-		c.DueAfter, c.DueIn = Never, Never
+		c.DueAfter = Never
 	}
 	if !Dormant(h.GroupView) && e.Basis != lag.BasisTopic || s.mayBeExpected(h) {
 		c.Unlearned = s.unlearned(h.GroupView, waitKey(h))
