@@ -44,7 +44,7 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	if !p.LastStable.known {
 		return
 	}
-	if h := m.holder; h != nil && h.open && p.StalledFor == 0 {
+	if h := m.holder; h != nil && h.open && p.StalledFor == 0 && p.LastStable.value != h.lso {
 		h.open = false
 		if a := t.applications[h.application]; a != nil && m.readAt.Before(h.deadline) {
 			a.end(h)
@@ -63,8 +63,12 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	}
 	p.Application = m.holder.application
 	declared := t.settings.Policy.TransactionDuration(p.Application)
-	p.UsualTransaction = positive(cmp.Or(declared, a.habit.Usual))
-	p.Tentative = declared == 0 && a.habit.Count == 1 && a.habit.Usual > 0
+	learned := a.habit.Usual
+	if a.habit.Count == 1 && learned < t.settings.Policy.HeldAfter {
+		learned = 0 // one brief transaction excuses nothing, and is not worth a series
+	}
+	p.UsualTransaction = positive(cmp.Or(declared, learned))
+	p.Tentative = declared == 0 && a.habit.Count == 1 && learned > 0
 }
 
 // hold records the transaction that holds a partition in this sweep.
