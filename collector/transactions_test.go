@@ -277,11 +277,11 @@ func TestReasons(t *testing.T) {
 		want   string // from the third sweep on
 		missed string
 	}{
-		{"no Read ACL on the topic", func(w *watch, _ *testProducer) { w.deny(kmsg.ACLOperationRead, onTopics, "orders") }, "unknown no_read_on_topic", "[{unauthorized topic orders 1 DescribeProducers: TOPIC_AUTHORIZATION_FAILED}]"},
+		{"no Read ACL on the topic", func(w *watch, _ *testProducer) { w.deny(kmsg.ACLOperationRead, onTopics, "orders") }, "unknown no_read_on_topic x", "[{unauthorized topic orders 1 DescribeProducers: TOPIC_AUTHORIZATION_FAILED}]"},
 		{"the leader does not lead any more", producersError(simkafka.ErrNotLeaderOrFollower), "unknown leader_changed", "[{leader_changed topic orders 1 DescribeProducers: NOT_LEADER_FOR_PARTITION}]"},
 		{"the topic is gone", producersError(simkafka.ErrUnknownTopicOrPartition), "unknown leader_changed", "[{topic_gone topic orders 1 DescribeProducers: UNKNOWN_TOPIC_OR_PARTITION}]"},
 		{"another error", producersError(simkafka.ErrUnknownServerError), "unknown error", "[{other topic orders 1 DescribeProducers: UNKNOWN_SERVER_ERROR}]"},
-		{"no DescribeProducers", refuse(kmsg.DescribeProducers, ErrAPIMissing), "unknown api_missing", "[{api_missing broker 1 1 DescribeProducers}]"},
+		{"no DescribeProducers", refuse(kmsg.DescribeProducers, ErrAPIMissing), "unknown api_missing x", "[{api_missing broker 1 1 DescribeProducers}]"},
 		{"no ListTransactions", refuse(kmsg.ListTransactions, ErrAPIMissing), "unknown api_missing",
 			"[{api_missing broker 1 1 ListTransactions} {api_missing broker 2 1 ListTransactions} {api_missing broker 3 1 ListTransactions}]"},
 		{"no DescribeTransactions", refuse(kmsg.DescribeTransactions, ErrAPIMissing), "unknown api_missing x", "[{api_missing broker 2 1 DescribeTransactions}]"},

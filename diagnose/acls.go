@@ -251,7 +251,7 @@ func (r *reporter) aclsForAudit() {
 		case lag.GapNoDescribeConfigsOnTopic:
 			r.addMissing(describeConfigs, topicResource, wildcard, true, "min.insync.replicas, unclean.leader.election.enable, and the retention, which the alerts on deadlines need")
 		case lag.GapNoReadOnTopic:
-			r.addMissing(read, topicResource, wildcard, true, "what some pages need: the blocking transactions, repeated timeouts, and whether a small lag is a record")
+			r.addMissing(read, topicResource, wildcard, true, "what some pages need: hanging transactions, repeated timeouts, and whether a small lag is a record")
 		}
 	}
 }

@@ -119,8 +119,9 @@ func (v *verdict) deadline(s sample) {
 	if !ok {
 		return // its series was cut
 	}
-	if said := info.labels["verdict"]; said != ongoing && said != overdue {
-		v.wrong(s, "nothing: there is a deadline only for ongoing and overdue", "a deadline of a transaction that is "+said)
+	withoutProducers := info.labels["reason"] == "no_read_on_topic" || info.labels["reason"] == "api_missing"
+	if said := info.labels["verdict"]; said != ongoing && said != overdue && !withoutProducers {
+		v.wrong(s, "nothing: there is a deadline only for ongoing and overdue, or without DescribeProducers", "a deadline of a transaction that is "+said)
 		return
 	}
 	list := v.whole(s)

@@ -67,6 +67,7 @@ func startClusterWithACLs(t *testing.T, user string) client {
 	allow(kmsg.ACLResourceTypeCluster, "kafka-cluster")
 	allow(kmsg.ACLResourceTypeTopic, "*")
 	allow(kmsg.ACLResourceTypeGroup, "*")
+	allow(kmsg.ACLResourceTypeTransactionalId, "*")
 	return c
 }
 
