@@ -388,7 +388,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
-          description: The coordinator aborted it. A two-phase sink such as Flink has lost its records if they were part of a completed checkpoint.
+          description: The coordinator aborted it, so read_committed consumers never get its records.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__transaction-timed-out.md
