@@ -233,16 +233,13 @@ func TestDescriptionOfABlocker(t *testing.T) {
 	const id = "Transactional ID: a, verdict "
 	committed, aborted := &lag.Evidence{Committed: true}, &lag.Evidence{Aborted: true}
 	for want, b := range map[string]lag.Blocker{
-		id + "ongoing, producer ID 7, producer epoch 2, coordinator broker 0.": {Verdict: lag.OngoingTransaction, Producer: lag.Known(lag.Producer{ID: 7, Epoch: 2})},
-		"It continues a hang with committed records*":                          {Verdict: lag.OngoingTransaction, Evidence: &lag.Evidence{Suspect: true}},
-		"Outcome: aborted. Write the ABORT marker*":                            {Verdict: lag.Hanging, Evidence: aborted},
-		"Outcome: committed. Do not abort it. If its producer still runs*":     {Verdict: lag.Hanging, Evidence: committed},
-		"Outcome: committed. Do not abort it. Its producer is running*":        {Verdict: lag.Hanging, Evidence: committed, Continued: true},
-		"Outcome: committed. Do not abort it. Write*":                          {Verdict: lag.Ownerless, Evidence: committed},
+		id + "ongoing, producer ID 7, producer epoch 2, coordinator broker 0.":  {Verdict: lag.OngoingTransaction, Producer: lag.Known(lag.Producer{ID: 7, Epoch: 2})},
+		"An abort, a restart or the timeout would also lose*":                   {Verdict: lag.OngoingTransaction, Evidence: &lag.Evidence{Suspect: true}},
+		"Outcome: aborted. Write its ABORT marker*":                             {Verdict: lag.Hanging, Evidence: aborted},
+		"Outcome: committed. Do not abort it, and do not restart its producer*": {Verdict: lag.Hanging, Evidence: committed},
 		"Outcome: merged*": {Verdict: lag.Hanging, Evidence: &lag.Evidence{Committed: true, Aborted: true}},
-		"Outcome: unknown (x), but records appear committed*":         {Verdict: lag.Hanging, Evidence: &lag.Evidence{Suspect: true, Reason: "x"}},
-		"Outcome: unknown (not_authorized). Run lso-exporter repair*": {Verdict: lag.Hanging, Evidence: &lag.Evidence{Reason: lag.OutcomeNotAuthorized}},
-		"Outcome: unknown (x). Run lso-exporter diagnose*":            {Verdict: lag.Hanging, Evidence: &lag.Evidence{Reason: "x"}},
+		"Outcome: unknown (not_authorized). Reading it needs the Read ACL*": {Verdict: lag.Hanging, Evidence: &lag.Evidence{Reason: lag.OutcomeNotAuthorized}},
+		"Outcome: unknown (x). Do not abort it*":                            {Verdict: lag.Hanging, Evidence: &lag.Evidence{Reason: "x"}},
 	} {
 		b.TransactionalID, b.Reason = "a", lag.ReasonNone
 		if got := describe(&b); !matches(got, want) {

@@ -41,6 +41,10 @@ type Request struct {
 	Backup string
 }
 
+func (req Request) wantsProducer(id int64) bool {
+	return len(req.ProducerIDs) == 0 || slices.Contains(req.ProducerIDs, id)
+}
+
 // Action is what a repair does with an open transaction.
 type Action string
 
@@ -125,6 +129,14 @@ type Plan struct {
 
 	request Request
 	live    int // selected open transactions that were not examined
+}
+
+// Remaining is a hang of a selected producer in a partition outside the selection.
+type Remaining struct {
+	Topic       string `json:"topic"`
+	Partition   int32  `json:"partition"`
+	StartOffset int64  `json:"start_offset"`
+	ProducerID  int64  `json:"producer_id"`
 }
 
 // Item is one producer's open transaction in one partition.

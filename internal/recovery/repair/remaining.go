@@ -10,14 +10,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 )
 
-// Remaining is a hang of a selected producer in a partition outside the selection.
-type Remaining struct {
-	Topic       string `json:"topic"`
-	Partition   int32  `json:"partition"`
-	StartOffset int64  `json:"start_offset"`
-	ProducerID  int64  `json:"producer_id"`
-}
-
 // FindRemaining adds to a plan what a selection by topic leaves of its transactions. The error means
 // that the list may be incomplete.
 func (r *Repairer) FindRemaining(ctx context.Context, plan *Plan) error {

@@ -127,10 +127,6 @@ func (req Request) wantsID(id string) bool {
 	return len(req.TransactionalIDs) == 0 || slices.Contains(req.TransactionalIDs, id)
 }
 
-func (req Request) wantsProducer(id int64) bool {
-	return len(req.ProducerIDs) == 0 || slices.Contains(req.ProducerIDs, id)
-}
-
 // narrow returns the transactions to examine.
 func (req Request) narrow(open []*evidence.Open) []*evidence.Open {
 	if req.AcceptLoss {
