@@ -11,6 +11,10 @@ import (
 // held a partition. Names that are used only once must not pile up.
 const unlearnedRetention = time.Hour
 
+// briefTransaction is the duration below which a single transaction gives no usual duration. That
+// duration would excuse nothing with default settings, and would keep its series for days.
+const briefTransaction = 10 * time.Second
+
 // applicationTracker learns how long an application keeps its transactions open.
 //
 // Only transactions that stall a partition are looked up. Time in which its partitions advance
@@ -64,8 +68,8 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	p.Application = m.holder.application
 	declared := t.settings.Policy.TransactionDuration(p.Application)
 	learned := a.habit.Usual
-	if a.habit.Count == 1 && learned < t.settings.Policy.HeldAfter {
-		learned = 0 // one brief transaction excuses nothing, and is not worth a series
+	if a.habit.Count == 1 && learned < briefTransaction {
+		learned = 0
 	}
 	p.UsualTransaction = positive(cmp.Or(declared, learned))
 	p.Tentative = declared == 0 && a.habit.Count == 1 && learned > 0
