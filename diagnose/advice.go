@@ -21,8 +21,10 @@ func (r *reporter) advise(out *Condition, c *condition.Condition) {
 	switch c.Kind {
 	case condition.Undelivered:
 		r.adviseOnUndelivered(out, c)
-	case condition.Exposed:
-		r.adviseOnExposed(out, c)
+	case condition.Exposed, condition.Unproven:
+		r.adviseOnRecords(out, c)
+	case condition.OutageUnchecked:
+		r.adviseOnDoubts(out, c)
 	case condition.Skipped:
 		r.adviseOnSkips(out, c, f.Skips)
 	case condition.OffsetsRemoved:

@@ -393,7 +393,9 @@ func (r *reporter) forecasts() {
 // subject has an entry.
 func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
 	switch {
-	case c.Kind == condition.Undelivered, c.Kind == condition.Exposed, c.Kind == condition.Unchecked:
+	case c.Kind == condition.OutageUnchecked:
+		return len(r.doubtsBehind(c)) > 0
+	case c.Kind.OfEndedHangs():
 		return len(r.endedBehind(c)) > 0
 	case c.Kind.Level == condition.Partition:
 		return listed

@@ -25,11 +25,14 @@ func (r *reporter) selectsEnded(e lag.EndedHang) bool {
 
 // endedBehind returns the selected ended hangs behind a condition.
 func (r *reporter) endedBehind(c *condition.Condition) []lag.EndedHang {
-	result := map[*condition.Kind]lag.HangResult{condition.Undelivered: lag.HangUndelivered, condition.Exposed: lag.HangExposed, condition.Unchecked: lag.HangUnchecked}[c.Kind]
-	if result == "" {
-		return nil
-	}
-	return slices.DeleteFunc(condition.EndedIn(r.view, c.Subject, result), func(e lag.EndedHang) bool { return !r.selectsEnded(e) })
+	return slices.DeleteFunc(condition.EndedBehind(r.view, c), func(e lag.EndedHang) bool { return !r.selectsEnded(e) })
+}
+
+// doubtsBehind returns the selected ranges behind the condition on an unchecked outage.
+func (r *reporter) doubtsBehind(c *condition.Condition) []lag.Doubt {
+	return slices.DeleteFunc(condition.Doubts(r.view, c.Subject), func(d lag.Doubt) bool {
+		return !r.selectsEnded(lag.EndedHang{Topic: d.Topic, Partition: d.Partition})
+	})
 }
 
 func (r *reporter) adviseOnUndelivered(out *Condition, c *condition.Condition) {
@@ -37,9 +40,15 @@ func (r *reporter) adviseOnUndelivered(out *Condition, c *condition.Condition) {
 	out.NextStep, out.Commands = step, []string{command}
 }
 
-func (r *reporter) adviseOnExposed(out *Condition, c *condition.Condition) {
+func (r *reporter) adviseOnRecords(out *Condition, c *condition.Condition) {
 	for _, e := range r.endedBehind(c) {
 		out.Commands = append(out.Commands, r.commands().Inspect(e))
+	}
+}
+
+func (r *reporter) adviseOnDoubts(out *Condition, c *condition.Condition) {
+	for _, d := range r.doubtsBehind(c) {
+		out.Commands = append(out.Commands, r.commands().InspectDoubt(d))
 	}
 }
 

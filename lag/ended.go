@@ -13,8 +13,12 @@ type HangResult string
 const (
 	// HangUnchecked: the marker has not been compared with the proof yet.
 	HangUnchecked HangResult = "unchecked"
-	// HangMarked: the marker contradicts nothing that is proven.
+	// HangMarked: the marker agrees with the proven outcome.
 	HangMarked HangResult = "marker_written"
+	// HangUnproven: the outcome or the marker is unknown, so the marker may be wrong.
+	HangUnproven HangResult = "marker_unproven"
+	// HangOffsetsAborted: committed offsets got an ABORT marker, so their group may repeat its input.
+	HangOffsetsAborted HangResult = "offsets_aborted"
 	// HangExposed: aborted records got a COMMIT marker.
 	HangExposed HangResult = "aborted_records_exposed"
 	// HangUndelivered: committed records got an ABORT marker, and have no committed copies. It
@@ -52,6 +56,8 @@ type EndedHang struct {
 	// which is 0 if it is unknown.
 	First, Last Offset
 	Records     Count
+	// Marker is COMMIT or ABORT, or empty if it is unknown.
+	Marker string
 
 	// The remaining fields are set for HangUndelivered.
 

@@ -43,7 +43,7 @@ type partitionTracker struct {
 // observe applies one partition of a sample and returns its view. If the offsets are
 // inconsistent, it returns false and a view without offsets.
 func (m *partitionTracker) observe(p *Partition, ended time.Time, period time.Duration) (PartitionView, bool) {
-	view := PartitionView{Number: p.Number, Leader: p.Leader, Replicas: p.Replicas, InSync: p.InSync, Preferred: p.Preferred}
+	view := PartitionView{Number: p.Number, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, Replicas: p.Replicas, InSync: p.InSync, Preferred: p.Preferred}
 	consistent := view.setOffsets(p)
 	m.countRegressions(&view)
 

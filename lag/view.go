@@ -32,6 +32,8 @@ type View struct {
 	// EndedHangs are the hanging transactions with undelivered records, and others that got a
 	// marker recently. A sweep leaves it empty; the exporter sets it once it has read the logs.
 	EndedHangs []EndedHang
+	// OutageChecks are the checks of recent outages, oldest first. The exporter sets them too.
+	OutageChecks []OutageCheck
 
 	// TransactionLog summarizes the new records of __transaction_state, or is nil if
 	// there are none. Each record appears in exactly one view.
@@ -140,6 +142,8 @@ type PartitionView struct {
 	Replicas  int
 	InSync    int
 	Preferred BrokerID // the first of the replicas; NoBroker: there are none
+	// LeaderEpoch rises whenever the partition gets or loses a leader.
+	LeaderEpoch LeaderEpoch
 
 	// The four offsets; LastStable is known only with HighWatermark.
 	LogStart, LastStable, HighWatermark, LogEnd Optional[Offset]

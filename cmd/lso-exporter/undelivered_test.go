@@ -151,7 +151,6 @@ func TestEachEndOfUndeliveredRecords(t *testing.T) {
 			s.command(0, command, "Nothing to repair")
 			s.mustShow("orders", 0)
 		},
-		"records_deleted": func(s *site, _ string) { s.purge() },
 		"copies_not_needed": func(s *site, _ string) {
 			s.configure("orders", "cleanup.policy", "compact")
 			s.commitAs("other", keyed("a", "new"), keyed("b", "new"))
@@ -188,7 +187,7 @@ func TestPartlyDeliveredRecordsStayReported(t *testing.T) {
 		time.Sleep(time.Minute)
 		s.command(0, e.awaitUndelivered("live: 1, at offsets 2 to 2").Commands[0], "Kafka has deleted 1 of the 3")
 		s.mustShow("orders", 0, "2", "3")
-		e.awaitEnding("records_delivered")
+		e.awaitLoss("live at offsets 0 to 0")
 	})
 }
 

@@ -48,6 +48,8 @@ func (m *Monitor) logEnd(e lag.EndedHang) {
 		level, message = zerolog.ErrorLevel, "undelivered records were deleted"
 	case lag.HangExposed:
 		level, message = zerolog.ErrorLevel, "aborted records were committed"
+	case lag.HangUnproven, lag.HangOffsetsAborted:
+		level = zerolog.WarnLevel
 	}
 	line := m.logger.WithLevel(level).Str("topic", e.Topic).Int32("partition", e.Partition).Int64("start_offset", int64(e.Start)).
 		Int64("producer_id", e.ProducerID).Str("transactional_id", e.TransactionalID).Str("result", string(e.Result))

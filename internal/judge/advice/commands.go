@@ -139,3 +139,9 @@ func (c Commands) Inspect(e lag.EndedHang) string {
 	return c.Line("inspect", Flag{"--topic", e.Topic}, Flag{"--partition", fmt.Sprint(e.Partition)}, Flag{"--producer-id", fmt.Sprint(e.ProducerID)},
 		Flag{"--from", fmt.Sprint(e.First)}, Flag{"--to", fmt.Sprint(e.Last)}, Flag{Name: "--records"})
 }
+
+// InspectDoubt returns the command that lists the batches of an unchecked range.
+func (c Commands) InspectDoubt(d lag.Doubt) string {
+	return c.Line("inspect", Flag{"--topic", d.Topic}, Flag{"--partition", fmt.Sprint(d.Partition)},
+		Flag{"--from", fmt.Sprint(d.First)}, Flag{"--to", fmt.Sprint(d.Last)}, Flag{Name: "--records"})
+}

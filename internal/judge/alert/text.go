@@ -32,6 +32,10 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		w.writeUndelivered(&t, c)
 	case condition.Exposed:
 		w.writeExposed(&t, c)
+	case condition.Unproven:
+		t.Command = w.commands().Inspect(condition.EndedBehind(w.view, c)[0])
+	case condition.OutageUnchecked:
+		t.Command = w.commands().InspectDoubt(condition.Doubts(w.view, c.Subject)[0])
 	case condition.Blocked:
 		w.writeBlocked(&t, c)
 	case condition.Stopped, condition.NotRecovered:

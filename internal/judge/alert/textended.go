@@ -1,12 +1,9 @@
 package alert
 
-import (
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/lag"
-)
+import "github.com/lso-exporter/lso-exporter/internal/judge/condition"
 
 func (w *writer) writeUndelivered(t *Text, c *condition.Condition) {
-	ends := condition.EndedIn(w.view, c.Subject, lag.HangUndelivered)
+	ends := condition.EndedBehind(w.view, c)
 	t.Title = "Committed records in " + place(c.Subject) + " were aborted"
 	compacted := false
 	for _, e := range ends {
@@ -26,7 +23,7 @@ func (w *writer) writeUndelivered(t *Text, c *condition.Condition) {
 }
 
 func (w *writer) writeExposed(t *Text, c *condition.Condition) {
-	e := condition.EndedIn(w.view, c.Subject, lag.HangExposed)[0]
+	e := condition.EndedBehind(w.view, c)[0]
 	t.Title = "Aborted records in " + place(c.Subject) + " were committed"
 	t.Command = w.commands().Inspect(e)
 }

@@ -14,7 +14,7 @@ import (
 func Kinds() []*Kind {
 	return []*Kind{
 		Stalled, NearTimeout, Hanging, Ownerless, Overdue, Completing, Blocked,
-		Undelivered, Exposed, Unchecked,
+		Undelivered, Deleted, Exposed, Unchecked, Unproven, OutageUnchecked,
 		NotCommitting, TimedOut, Aborting, Fencing, CoordinatorCompleting,
 		Stopped, NotRecovered, MayBeStopped, PendingCommit, Ahead, Lost, LagOffsets, LagSeconds,
 		PartitionsUnread, OffsetsRemoved, Skipped, RetentionNear, RetentionImminent, FallingBehind,

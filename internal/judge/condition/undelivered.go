@@ -3,6 +3,7 @@ package condition
 import (
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
@@ -46,48 +47,41 @@ var Exposed = &Kind{
 	NextStep: "List the records, and correct their effects in the consumers.",
 	Meaning:  "Aborted records of a hanging transaction got a COMMIT marker in the last 10 minutes.",
 	Runbook:  "exposed-records",
-	finder: stateless(func(s *evaluation) {
-		for subject, ends := range s.endedWith(lag.HangExposed) {
+	finder:   endedEvent(func(e lag.EndedHang) string { return "They are the " + recordsOf(e) + "." }, lag.HangExposed),
+}
+
+// Deleted holds after Kafka has deleted committed records that were never delivered. It has the
+// alert of Undelivered, so that one loss pages once.
+var Deleted = &Kind{
+	Name: "undelivered_deleted", Alert: Undelivered.Alert, Level: Partition, Critical: true, Event: true,
+	Summary:  "has lost committed records",
+	Impact:   "Their producer was told that they are committed, but Kafka deleted them before read_committed consumers received them.",
+	NextStep: "Restore them if repair has saved a backup. Otherwise the application must produce them again.",
+	Meaning:  "Compaction or retention has deleted undelivered records of a hanging transaction in the last 10 minutes.",
+	Runbook:  Undelivered.Runbook,
+	finder:   endedEvent(func(e lag.EndedHang) string { return "Kafka has deleted the undelivered " + recordsOf(e) + "." }, lag.HangDeleted),
+}
+
+// endedEvent returns the finder of an event: a hang has got one of some final results.
+func endedEvent(describe func(lag.EndedHang) string, results ...lag.HangResult) func() func(*evaluation) {
+	return stateless(func(s *evaluation) {
+		for subject, ends := range s.endedWith(results...) {
 			c := Condition{Subject: subject, For: EventLasts}
 			var details []string
 			for _, e := range ends {
 				c.For = min(c.For, s.Ended.Sub(e.Since))
-				details = append(details, fmt.Sprintf("They are the records of %s at offsets %d to %d.", producerOf(e), e.First, e.Last))
+				details = append(details, describe(e))
 			}
 			c.Detail = firstOf(details)
 			s.put(c)
 		}
-	}),
+	})
 }
 
-// uncheckedFor is how long the marker of a hang may stay unread. It spans several retries.
-const uncheckedFor = 10 * time.Minute
-
-// Unchecked holds while the exporter fails to compare the marker of a hang with its proof.
-var Unchecked = &Kind{
-	Name: "unchecked", Alert: "KafkaTransactionUnchecked", Level: Partition,
-	Summary:  "had a hang whose marker the exporter cannot check",
-	Impact:   "Committed records may have been aborted, and no page would say so.",
-	NextStep: "Fix the error in the detail, or check the hang with lso-exporter repair --proof.",
-	Meaning:  "A hanging transaction has ended, and for 10 minutes the exporter has failed to read what became of its records.",
-	Runbook:  "undelivered-records",
-	finder: stateless(func(s *evaluation) {
-		for subject, ends := range s.endedWith(lag.HangUnchecked) {
-			if e := ends[0]; s.Ended.Sub(e.Since) >= uncheckedFor {
-				detail := fmt.Sprintf("It began at offset %d.", e.Start)
-				if e.Failure != "" {
-					detail += " The last error: " + text(e.Failure) + "."
-				}
-				s.put(Condition{Subject: subject, For: s.Ended.Sub(e.Since), Detail: detail})
-			}
-		}
-	}),
-}
-
-// EndedIn returns the hangs of a partition that have a result, oldest first.
-func EndedIn(view *lag.View, subject Subject, result lag.HangResult) (ends []lag.EndedHang) {
+// endedIn returns the hangs of a partition that have one of some results, oldest first.
+func endedIn(view *lag.View, subject Subject, results ...lag.HangResult) (ends []lag.EndedHang) {
 	for _, e := range view.EndedHangs {
-		if e.Result == result && e.Topic == subject.Topic && OfPartition(e.Topic, e.Partition) == subject {
+		if slices.Contains(results, e.Result) && e.Topic == subject.Topic && OfPartition(e.Topic, e.Partition) == subject {
 			ends = append(ends, e)
 		}
 	}
@@ -95,16 +89,16 @@ func EndedIn(view *lag.View, subject Subject, result lag.HangResult) (ends []lag
 }
 
 // endedWith yields the partitions with hangs that have a result.
-func (s *evaluation) endedWith(result lag.HangResult) iter.Seq2[Subject, []lag.EndedHang] {
+func (s *evaluation) endedWith(results ...lag.HangResult) iter.Seq2[Subject, []lag.EndedHang] {
 	return func(yield func(Subject, []lag.EndedHang) bool) {
 		var last Subject // the list is sorted
 		for _, e := range s.EndedHangs {
 			subject := OfPartition(e.Topic, e.Partition)
-			if e.Result != result || subject == last {
+			if !slices.Contains(results, e.Result) || subject == last {
 				continue
 			}
 			last = subject
-			if !yield(subject, EndedIn(s.View, subject, result)) {
+			if !yield(subject, endedIn(s.View, subject, results...)) {
 				return
 			}
 		}
@@ -125,6 +119,10 @@ func producerOf(e lag.EndedHang) string {
 		return fmt.Sprint("producer ", e.ProducerID)
 	}
 	return "transactional ID " + text(e.TransactionalID)
+}
+
+func recordsOf(e lag.EndedHang) string {
+	return fmt.Sprintf("records of %s at offsets %d to %d", producerOf(e), e.First, e.Last)
 }
 
 func describeUndelivered(e lag.EndedHang, now time.Time) string {

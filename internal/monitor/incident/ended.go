@@ -25,7 +25,9 @@ type hangKey struct {
 }
 
 // bySeverity orders the results that become an incident's ending, worst first.
-var bySeverity = []lag.HangResult{lag.HangUndelivered, lag.HangDeleted, lag.HangExposed, lag.HangAccepted, lag.HangDelivered, lag.HangNotNeeded}
+var bySeverity = []lag.HangResult{
+	lag.HangUndelivered, lag.HangDeleted, lag.HangExposed, lag.HangAccepted, lag.HangUnproven, lag.HangOffsetsAborted, lag.HangDelivered, lag.HangNotNeeded,
+}
 
 // results are those of the ended hangs in the last view.
 type results map[hangKey]lag.HangResult

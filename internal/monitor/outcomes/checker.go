@@ -22,7 +22,7 @@ func NewChecker(client logread.Client, kept *proof.Set) *Checker {
 }
 
 // Attach sets the ended hangs of a view. Unlike a Finder, it waits for the reads, and it leaves
-// out final results: old proof would repeat them in every diagnosis.
+// out final results other than a loss: old proof would repeat them in every diagnosis.
 func (c *Checker) Attach(ctx context.Context, view *lag.View) {
 	if c.claims.cluster == "" {
 		for _, key := range c.kept.Unsettled() {
@@ -38,5 +38,5 @@ func (c *Checker) Attach(ctx context.Context, view *lag.View) {
 			a.apply(view.Ended)
 		}
 	}
-	view.EndedHangs = slices.DeleteFunc(c.claims.ended(), func(e lag.EndedHang) bool { return e.Result.Final() })
+	view.EndedHangs = slices.DeleteFunc(c.claims.ended(), func(e lag.EndedHang) bool { return e.Result.Final() && e.Result != lag.HangDeleted })
 }

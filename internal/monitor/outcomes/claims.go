@@ -22,6 +22,8 @@ type claim struct {
 	end    lag.EndedHang
 	seen   time.Time // the last view with its partition
 	queued bool
+	// proven means that the last read of the hang has decided on all its records.
+	proven bool
 
 	// The last audit, the partition's offsets before it, and the time until the next.
 	at      time.Time
@@ -38,10 +40,18 @@ type claims struct {
 	cluster string // of the last view that had one
 }
 
-// add returns the claim on a transaction, which it creates if necessary.
-func (cs *claims) add(at place, key proof.Key, now time.Time) *claim {
+// find returns the claim on a transaction, or nil.
+func (cs *claims) find(at place, key proof.Key) *claim {
 	if i := slices.IndexFunc(cs.byPlace[at], func(c *claim) bool { return c.Key == key }); i >= 0 {
 		return cs.byPlace[at][i]
+	}
+	return nil
+}
+
+// add returns the claim on a transaction, which it creates if necessary.
+func (cs *claims) add(at place, key proof.Key, now time.Time) *claim {
+	if c := cs.find(at, key); c != nil {
+		return c
 	}
 	if cs.byPlace == nil {
 		cs.byPlace = make(map[place][]*claim)
@@ -117,12 +127,18 @@ func (cs *claims) addIntents(view *lag.View) {
 	eachPartition(view, func(at place, _ *lag.PartitionView) {
 		for _, i := range announced.In(at.cluster, at.topicID, at.TopicPartition) {
 			c := cs.add(at, proof.Key{Topic: at.Topic, Partition: at.Number, ProducerID: i.ProducerID, StartOffset: i.StartOffset}, view.Ended)
-			if c.end.Result == lag.HangMarked { // the intent can know more than the proof did
-				c.Claim, c.end = restore.Claim{Key: c.Key, TopicID: c.TopicID}, lag.EndedHang{}
-			}
+			c.reopen()
 			cs.intents[i.ID] = time.Time{}
 		}
 	})
+}
+
+// reopen discards a result that new proof or an intent can improve on.
+func (c *claim) reopen() {
+	if c.end.Result == lag.HangMarked || c.end.Result == lag.HangUnproven {
+		c.Claim = restore.Claim{Key: c.Key, TopicID: c.TopicID, OpenLogStart: c.OpenLogStart}
+		c.end = lag.EndedHang{}
+	}
 }
 
 // pending reports whether the transaction has ended, and its result can still change.
@@ -141,12 +157,15 @@ func (c *claim) expired(now time.Time, ofThisCluster bool) bool {
 // observe applies the claim's partition in a view.
 func (c *claim) observe(p *lag.PartitionView, now time.Time) {
 	c.seen = now
+	if logStart, known := p.LogStart.Get(); known && p.LastStable.IsKnown() && !endedIn(p, lag.Offset(c.StartOffset)) {
+		c.OpenLogStart = int64(logStart)
+	}
 	if c.queued || now.Sub(c.at) < c.pause {
 		return
 	}
 	offsets := [2]lag.Optional[lag.Offset]{p.LogStart, p.HighWatermark}
 	switch {
-	case c.end.Result == "" && c.endedIn(p):
+	case c.end.Result == "" && endedIn(p, lag.Offset(c.StartOffset)):
 		c.end = c.named(lag.EndedHang{Result: lag.HangUnchecked, Since: now})
 	case !c.pending():
 		return
@@ -157,9 +176,8 @@ func (c *claim) observe(p *lag.PartitionView, now time.Time) {
 	c.queued, c.offsets = true, offsets
 }
 
-// endedIn reports whether a partition no longer shows the transaction as open.
-func (c *claim) endedIn(p *lag.PartitionView) bool {
-	start := lag.Offset(c.StartOffset)
+// endedIn reports whether a partition no longer shows an open transaction at an offset.
+func endedIn(p *lag.PartitionView, start lag.Offset) bool {
 	if b := p.Blocker; b != nil && b.OpenStarts != nil {
 		return !slices.Contains(b.OpenStarts, start)
 	}

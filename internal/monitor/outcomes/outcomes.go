@@ -2,8 +2,11 @@
 // and keeps the proof. Once the transaction has a marker, it compares the two, and follows
 // committed records that were aborted until they are delivered.
 //
-// The reads run beside the sweeps, on connections of their own. A cluster without a hang gets
-// no request.
+// A running producer ends a hang before a sweep can confirm it. A partition that returns from an
+// outage is therefore checked for hangs that have already ended.
+//
+// The reads run beside the sweeps, on connections of their own. A cluster without a hang or an
+// outage gets no request.
 package outcomes
 
 import (
@@ -43,6 +46,7 @@ type Finder struct {
 	now     time.Time // of the last view
 	proofs  store
 	claims  claims
+	outages outages
 
 	ctx     context.Context
 	stop    context.CancelFunc
@@ -89,6 +93,9 @@ func (f *Finder) Start(ctx context.Context, o Options) {
 	f.ctx, f.stop = context.WithCancel(ctx)
 	f.options = o
 	if o.Directory != f.proofs.directory {
+		if err := o.Directory.Probe(); err != nil {
+			f.warn(o, unsavedWarning(o.Directory, err))
+		}
 		for p := range o.Directory.Unsettled() { // an earlier exporter has not seen their end
 			f.claims.add(placeOf(p), p.Key, f.now)
 		}
@@ -129,7 +136,8 @@ func (f *Finder) Attach(view *lag.View) {
 		f.proofs.drop(c.place, c.Key)
 	}
 	view.EndedHangs = f.claims.ended()
-	due = due || len(f.claims.queued()) > 0
+	view.OutageChecks = f.outages.observe(view, &f.claims)
+	due = due || len(f.claims.queued()) > 0 || len(f.outages.due()) > 0
 	if due && !f.working && f.ctx.Err() == nil {
 		f.working = true
 		ctx, options := f.ctx, f.options
@@ -146,6 +154,7 @@ func (f *Finder) observe(at place, p *lag.PartitionView) (due bool) {
 	case b.Blocker != nil && b.Located() && b.Verdict.NeedsRepair():
 		if h == nil || h.blocker.Key() != b.Key() {
 			h = f.add(at)
+			f.claims.add(at, b.Key(), f.now) // its end counts even if it gets no proof
 		}
 		h.blocker, h.seen = evidence.Blocked{Partition: b.Partition, Blocker: new(*p.Blocker)}, f.now
 		h.observeStarts(p.Blocker.OpenStarts)

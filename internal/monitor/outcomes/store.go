@@ -2,6 +2,8 @@ package outcomes
 
 import (
 	"cmp"
+	"errors"
+	"io/fs"
 	"maps"
 	"slices"
 	"strings"
@@ -122,4 +124,12 @@ func (s *store) shrink() (dropped bool) {
 		s.byPlace[at] = slices.DeleteFunc(list, func(k *kept) bool { return excess[k] })
 	}
 	return len(excess) > 0
+}
+
+// unsavedWarning leaves out the name of the file that failed, so that the warning repeats less.
+func unsavedWarning(directory proof.Directory, failure error) string {
+	if cause, ofFile := errors.AsType[*fs.PathError](failure); ofFile {
+		return "proof is kept only in memory: write to " + string(directory) + ": " + cause.Err.Error() + "; check transactions.proof_directory"
+	}
+	return "proof is kept only in memory: " + failure.Error()
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
@@ -31,48 +33,69 @@ type job struct {
 	behindOnly bool
 }
 
-// work reads batches until none is due.
+// turn is what the worker reads before it looks for new work.
+type turn struct {
+	hangs    []job
+	readings []*reading
+	audits   []*audit
+	now      time.Time
+}
+
+func (t turn) empty() bool { return len(t.hangs)+len(t.readings)+len(t.audits) == 0 }
+
+// unconnected is a client that could not be created. Each read reports its error.
+type unconnected struct{ err error }
+
+func (unconnected) Seeds() []int32 { return []int32{-1} }
+
+func (u unconnected) Request(context.Context, int32, kmsg.Request) (kmsg.Response, error) {
+	return nil, u.err
+}
+
+// work takes turns until nothing is due. Audits come last, because they use the proof of the others.
 func (f *Finder) work(ctx context.Context, o Options) {
 	client, closeClient, err := o.Connect()
-	if err == nil {
-		defer closeClient()
+	if err != nil {
+		client, closeClient = unconnected{err}, func() {}
 	}
+	defer closeClient()
+	paced := &logread.Paced{Client: client, RequestsPerSecond: checkRequestsPerSecond, BytesPerSecond: checkBytesPerSecond}
 	for {
 		f.save(o)
-		batch, audits, now := f.next(ctx)
-		if len(batch)+len(audits) == 0 {
+		t := f.next(ctx)
+		if t.empty() {
 			return
 		}
-		findings := failed(batch, err)
-		for _, a := range audits {
-			a.err = err
+		if findings := f.read(ctx, client, o.Directory, t.hangs, t.now); ctx.Err() == nil {
+			f.record(o, t.hangs, findings)
 		}
-		if err == nil && len(batch) > 0 {
-			findings = f.read(ctx, client, o.Directory, batch, now)
+		if done := runReadings(ctx, paced, t.readings); ctx.Err() == nil {
+			f.recordReadings(done)
 		}
-		if ctx.Err() == nil {
-			f.record(o, batch, findings)
-		}
-		if err == nil && len(audits) > 0 {
+		if len(t.audits) > 0 {
 			limited, cancel := context.WithTimeout(ctx, batchTimeout)
-			runAudits(limited, client, audits, func(at place, key proof.Key) *proof.Set { return f.kept(o.Directory, at, key) })
+			runAudits(limited, client, t.audits, func(at place, key proof.Key) *proof.Set { return f.kept(o.Directory, at, key) })
 			cancel()
 		}
 		if ctx.Err() == nil {
-			f.recordAudits(o, audits)
+			f.recordAudits(o, t.audits)
 		}
 	}
 }
 
-// next returns the next hangs to read and claims to audit. If there are none, the worker must end.
-func (f *Finder) next(ctx context.Context) (batch []job, audits []*audit, now time.Time) {
+// next returns the next turn. If it is empty, the worker must end.
+func (f *Finder) next(ctx context.Context) (t turn) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if ctx.Err() == nil {
-		batch, audits = f.nextHangs(), f.claims.queued()
+		audits := f.claims.queued()
+		t = turn{hangs: f.nextHangs(), audits: audits[:min(len(audits), batchSize)], now: f.now}
+		for _, c := range f.outages.due() {
+			t.readings = append(t.readings, newReading(c, f.now))
+		}
 	}
-	f.working = len(batch)+len(audits) > 0
-	return batch, audits[:min(len(audits), batchSize)], f.now
+	f.working = !t.empty()
+	return t
 }
 
 func (f *Finder) nextHangs() (batch []job) {
@@ -100,20 +123,16 @@ func (f *Finder) nextHangs() (batch []job) {
 	return batch
 }
 
-func failed(batch []job, err error) []evidence.Finding {
-	if err == nil {
-		return nil
-	}
-	return slices.Repeat([]evidence.Finding{{Evidence: evidence.Failure(err), Provisional: true}}, len(batch))
-}
-
 // read returns a finding for each job. Proof from memory and from the directory counts too.
 func (f *Finder) read(ctx context.Context, client logread.Client, directory proof.Directory, batch []job, now time.Time) []evidence.Finding {
+	if len(batch) == 0 {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
 	defer cancel()
 	cluster, err := logread.Source{Client: client}.Connect(ctx)
 	if err != nil {
-		return failed(batch, err)
+		return slices.Repeat([]evidence.Finding{{Evidence: evidence.Failure(err), Provisional: true}}, len(batch))
 	}
 	var blockers []evidence.Blocked
 	for _, j := range batch {
@@ -170,6 +189,11 @@ func (f *Finder) record(o Options, batch []job, findings []evidence.Finding) {
 		for _, k := range packed {
 			f.claims.add(h.place, k.key, f.now)
 		}
+		f.claims.add(h.place, j.blocker.Key(), f.now).proven = !h.evidence.Incomplete
+		for _, behind := range found.Behind {
+			key := evidence.Blocked{Partition: h.place.TopicPartition, Blocker: behind.Blocker}.Key()
+			f.claims.add(h.place, key, f.now).proven = !behind.Evidence.Incomplete
+		}
 		f.mu.Unlock()
 		if changed && o.Found != nil {
 			o.Found(j.blocker.Key(), found.Evidence)
@@ -208,6 +232,36 @@ func (h *hang) addBehind(found evidence.Finding, now time.Time) {
 	h.queued, h.behindAt = false, now
 }
 
+// recordReadings applies readings. A wrong marker becomes a claim, like a hang that has just ended.
+func (f *Finder) recordReadings(readings []*reading) {
+	for _, r := range readings {
+		f.mu.Lock()
+		for _, s := range r.apply(&f.claims, f.now) {
+			r.of.claims = append(r.of.claims, f.claimSuspect(r.of.place, s))
+		}
+		f.mu.Unlock()
+	}
+}
+
+// claimSuspect keeps a suspect's proof, and queues its audit. The caller holds the lock.
+func (f *Finder) claimSuspect(at place, s *evidence.Stretch) *claim {
+	c := f.claims.add(at, s.Key(), f.now)
+	// Proof from the time of the hang had fewer transactions to choose from.
+	improves := !s.Incomplete || f.proofs.find(at, c.Key) == nil
+	if s.Proof == nil || c.proven || !improves {
+		return c
+	}
+	if k, err := pack(s.Proof); err == nil { // without proof, the claim ends as unproven
+		f.proofs.put(at, []*kept{k})
+	}
+	c.reopen()
+	if c.end.Result == "" {
+		c.end = c.named(lag.EndedHang{Result: lag.HangUnchecked, Since: f.now})
+		c.queued = true
+	}
+	return c
+}
+
 // recordAudits applies audits. It keeps the proof on undelivered records in memory, from where
 // the repair command fetches it, and releases the proof behind a final result.
 func (f *Finder) recordAudits(o Options, audits []*audit) {
@@ -221,6 +275,7 @@ func (f *Finder) recordAudits(o Options, audits []*audit) {
 		changed := a.apply(f.now)
 		end := c.end
 		switch inMemory := f.proofs.find(c.place, key); {
+		case end.Result == lag.HangDeleted: // repair needs the proof to explain the page
 		case end.Result.Final():
 			f.proofs.drop(c.place, key)
 		case needed != nil:
@@ -257,17 +312,15 @@ func (f *Finder) save(o Options) {
 	if len(unsaved) > 0 {
 		failure = cmp.Or(failure, o.Directory.Prune(func(name string) bool { return needed[name] }))
 	}
-	switch cause, _ := errors.AsType[*fs.PathError](failure); {
-	case cause != nil: // without the file's name, so that the warning repeats less
-		f.warn(o, "proof is kept only in memory: write to "+string(o.Directory)+": "+cause.Err.Error()+"; check transactions.proof_directory")
+	switch {
 	case failure != nil:
-		f.warn(o, "proof is kept only in memory: "+failure.Error())
+		f.warn(o, unsavedWarning(o.Directory, failure))
 	case dropped && o.Directory == "":
 		f.warn(o, "not all proof fits into memory: set transactions.proof_directory, or repair soon")
 	}
 }
 
-// warn passes on a message unless it is the last one. Only the worker calls it.
+// warn passes on a message unless it is the last one. It must not run beside the worker.
 func (f *Finder) warn(o Options, message string) {
 	if message != f.warned {
 		f.warned = message

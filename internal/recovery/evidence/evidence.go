@@ -18,14 +18,20 @@ import (
 // outcomes unknown.
 func Gather(ctx context.Context, cluster *logread.Cluster, subjects []*Subject) {
 	shared := &session{cluster: cluster, markers: make(markerCache)}
-	searches := make(map[int64]*search)
 	var inquiries []*inquiry
 	for _, s := range subjects {
-		q := &inquiry{Subject: s, session: shared}
-		if q.readPartition(ctx) {
+		if q := (&inquiry{Subject: s, session: shared}); q.readPartition(ctx) {
 			inquiries = append(inquiries, q)
-			searches[s.Producer.ProducerID] = q.widen(searches[s.Producer.ProducerID])
 		}
+	}
+	concludeAll(ctx, cluster, inquiries)
+}
+
+// concludeAll reads the coordinators' log once for all inquiries, and decides on each.
+func concludeAll(ctx context.Context, cluster *logread.Cluster, inquiries []*inquiry) {
+	searches := make(map[int64]*search)
+	for _, q := range inquiries {
+		searches[q.Producer.ProducerID] = q.widen(searches[q.Producer.ProducerID])
 	}
 	if len(inquiries) > 0 {
 		readHistories(ctx, cluster, searches, inquiries[0].Limits)
@@ -39,7 +45,7 @@ func Gather(ctx context.Context, cluster *logread.Cluster, subjects []*Subject) 
 func AllPartitions(cluster *logread.Cluster) []logread.TopicPartition {
 	var all []logread.TopicPartition
 	for _, topic := range cluster.Topics() {
-		if topic != stateTopic {
+		if topic != StateTopic {
 			partitions, _ := cluster.Partitions(topic) // it is listed
 			all = append(all, partitions...)
 		}

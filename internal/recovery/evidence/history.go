@@ -2,9 +2,11 @@ package evidence
 
 import (
 	"math"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -81,6 +83,24 @@ func (h history) bumpedPast(epoch int16) bool {
 		}
 	}
 	return false
+}
+
+// through returns the history up to the last transaction that can have written a marker. Later ones
+// have written nothing before that marker. If no transaction fits, an operator wrote the marker, and
+// the whole history counts.
+func (h history) through(m proof.Marker) history {
+	for _, t := range slices.Backward(h.transactions()) {
+		sameType := (t.decision() == lag.OutcomeCommitted) == (m.Type == logread.Commit)
+		fits := t.Added && t.decision() != lag.OutcomeUnknown && sameType && t.ProducerEpoch == m.ProducerEpoch
+		switch {
+		case !fits, t.UpdatedMs > m.WrittenMs+maxSkewMs:
+			continue
+		case !t.complete(), t.end.AppendedMs < m.WrittenMs-maxSkewMs:
+			return h
+		}
+		return h[:slices.IndexFunc(h, func(r proof.State) bool { return r.Offset == t.end.Offset })+1]
+	}
+	return h
 }
 
 // transactions replays the history as the coordinator's state machine applied it.

@@ -37,6 +37,7 @@ type inquiry struct {
 	records  []proof.Records
 	gap      bool // epochs may be missing among the records
 	previous lag.Optional[proof.Markers]
+	ending   *proof.Marker // the marker after the records, or nil while they are open
 	verified bool
 	failure  error // of the first read that failed or stopped early
 }
@@ -60,11 +61,16 @@ func (q *inquiry) readPartition(ctx context.Context) bool {
 		q.note("Retention has deleted all open records, so no marker affects any record.")
 		return false
 	}
-	// The epoch has had earlier transactions. Their last marker bounds the history that matters.
+	q.boundHistory(ctx)
+	return true
+}
+
+// boundHistory reads the previous marker if the records' epoch has had earlier transactions. That
+// marker bounds the history that matters.
+func (q *inquiry) boundHistory(ctx context.Context) {
 	if first := q.records[0].First; first != nil && first.FirstSequence != 0 {
 		q.readPrevious(ctx)
 	}
-	return true
 }
 
 func (q *inquiry) readRecords(ctx context.Context) error {
@@ -145,7 +151,10 @@ func (q *inquiry) conclude(ctx context.Context, found *search) {
 	for i := range h {
 		h[i].Added = slices.Contains(h[i].Partitions, q.Partition)
 	}
-	observe := func() []observations { return q.observations(ctx, cmp.Or(found.source, stateTopic), h) }
+	if q.ending != nil {
+		h = h.through(*q.ending)
+	}
+	observe := func() []observations { return q.observations(ctx, cmp.Or(found.source, StateTopic), h) }
 	if slices.ContainsFunc(observe(), func(o observations) bool { return o.needsPrevious() }) {
 		q.readPrevious(ctx)
 	}

@@ -43,12 +43,17 @@ type Proven struct {
 	First, Last int64
 }
 
-// Recollection is what kept proof says about the retained records of a transaction.
+// Recollection is what kept proof says about the records of a transaction.
 type Recollection struct {
 	TransactionalID string
-	// Ranges are in log order.
-	Ranges []Proven
+	// Ranges cover the retained records, and Original those that the proof describes. Both are in
+	// log order.
+	Ranges, Original []Proven
+	// Decided reports that the proof has the outcome of every record that hung.
+	Decided bool
 	proof.Offsets
+
+	from *proof.Proof
 }
 
 // Recollect is like Recall, but takes the extent of the records from the proof.
@@ -65,18 +70,58 @@ func Recollect(ctx context.Context, cluster *logread.Cluster, log *logread.Parti
 	if furthest == nil {
 		return Recollection{}, nil
 	}
-	records, err := recordsOf(ctx, log, furthest)
-	if err != nil || len(records) == 0 {
-		return Recollection{}, err
+	found := Recollection{TransactionalID: furthest.TransactionalID, Offsets: furthest.Offsets, from: furthest}
+	var described []proof.Records
+	for _, e := range furthest.Epochs {
+		described = append(described, e.Records)
 	}
+	found.Original = q.provenIn(described)
+	// The records of an unfinished transaction did not hang: they get their own marker.
+	fromStart := len(found.Original) > 0 && (described[0].First != nil || log.LogStart > key.StartOffset)
+	found.Decided = fromStart && (!q.Incomplete || q.Reason == lag.OutcomeUnfinished || q.Reason == lag.OutcomeStale)
+	retained, err := recordsOf(ctx, log, furthest)
+	if err == nil && len(retained) > 0 {
+		found.Ranges = q.provenIn(retained)
+	}
+	return found, err
+}
+
+// provenIn returns the ranges of some records that the kept proof decides.
+func (q *inquiry) provenIn(records []proof.Records) (ranges []Proven) {
 	q.recall(records)
-	found := Recollection{TransactionalID: furthest.TransactionalID, Offsets: furthest.Offsets}
 	for _, r := range records {
 		if c := q.claims[r.ProducerEpoch]; c.outcome != lag.OutcomeUnknown {
-			found.Ranges = append(found.Ranges, Proven{c.outcome, r.Runs[0].FirstOffset, min(c.through, r.Runs[len(r.Runs)-1].LastOffset)})
+			ranges = append(ranges, Proven{c.outcome, r.Runs[0].FirstOffset, min(c.through, r.Runs[len(r.Runs)-1].LastOffset)})
 		}
 	}
-	return found, nil
+	return ranges
+}
+
+// NextMarker returns the marker of the producer's first transaction in the partition after the
+// proof, according to the coordinator's log. It stands in for a marker that retention has deleted.
+// It is empty if the log does not show one.
+func (r Recollection) NextMarker(ctx context.Context, cluster *logread.Cluster) logread.Marker {
+	if r.from == nil {
+		return ""
+	}
+	last := r.from.Epochs[len(r.from.Epochs)-1]
+	hung := inEpoch(history(last.History).transactions(), last.ProducerEpoch)
+	hung = slices.DeleteFunc(hung, func(t transaction) bool { return !t.complete() })
+	if len(hung) == 0 {
+		return ""
+	}
+	after := hung[len(hung)-1].end
+	s := &search{oldest: last.ProducerEpoch, latest: math.MaxInt16, sinceMs: after.AppendedMs, id: r.TransactionalID}
+	readHistories(ctx, cluster, map[int64]*search{r.from.ProducerID: s}, Bounded)
+	if len(s.history) == 0 || s.history[0].Offset > after.Offset {
+		return ""
+	}
+	for _, t := range s.history.transactions() {
+		if t.Offset > after.Offset && slices.Contains(t.Partitions, logread.TopicPartition{Topic: r.from.Topic, Number: r.from.Partition}) {
+			return map[lag.Outcome]logread.Marker{lag.OutcomeCommitted: logread.Commit, lag.OutcomeAborted: logread.Abort}[t.outcome]
+		}
+	}
+	return ""
 }
 
 // recordsOf locates the retained records that a proof describes.

@@ -14,7 +14,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-const stateTopic = "__transaction_state"
+// StateTopic is the coordinators' log.
+const StateTopic = "__transaction_state"
 
 // search is one producer's part in a scan of __transaction_state.
 type search struct {
@@ -38,7 +39,7 @@ func (s *search) add(r proof.State) (more bool) {
 
 // statePartition returns the partition of __transaction_state that stores an ID.
 func statePartition(cluster *logread.Cluster, id string) (logread.TopicPartition, error) {
-	all, err := cluster.Partitions(stateTopic)
+	all, err := cluster.Partitions(StateTopic)
 	if err != nil {
 		return logread.TopicPartition{}, err
 	}
@@ -49,7 +50,7 @@ func statePartition(cluster *logread.Cluster, id string) (logread.TopicPartition
 // partition for all its producers at once. Producers without a transactional ID are
 // then looked for in every partition.
 func readHistories(ctx context.Context, cluster *logread.Cluster, searches map[int64]*search, limits Limits) {
-	partitions, err := cluster.Partitions(stateTopic)
+	partitions, err := cluster.Partitions(StateTopic)
 	if err != nil {
 		for _, s := range searches {
 			s.err = err

@@ -44,7 +44,7 @@ func Find(ctx context.Context, cluster *logread.Cluster, partitions []logread.To
 	s := &Survey{}
 	before := cluster.Producers(ctx, partitions...)
 	var occupied []logread.TopicPartition
-	topics := []string{stateTopic}
+	topics := []string{StateTopic}
 	producers := make(map[int64]bool)
 	for _, tp := range partitions {
 		if err := before[tp].Err; err != nil {

@@ -251,3 +251,13 @@ func (d *decoder) spans() (spans Spans) {
 	}
 	return spans
 }
+
+// Before returns the parts of the spans below an offset.
+func (s Spans) Before(offset int64) (below Spans) {
+	for _, span := range s {
+		if span.First < offset {
+			below = append(below, Span{First: span.First, Last: min(span.Last, offset-1)})
+		}
+	}
+	return below
+}

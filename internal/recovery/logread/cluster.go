@@ -162,6 +162,12 @@ func (c *Cluster) Absent(ctx context.Context, topic string) bool {
 	return err == nil && len(resp.Topics) == 1 && resp.Topics[0].ErrorCode == kerr.UnknownTopicOrPartition.Code
 }
 
+// Deleted reports whether the topic with a name and an ID no longer exists.
+func (c *Cluster) Deleted(ctx context.Context, topic, id string) bool {
+	current := c.TopicID(topic)
+	return (current != "" && current != id) || c.Absent(ctx, topic)
+}
+
 // Brokers returns the IDs of the live brokers.
 func (c *Cluster) Brokers() []int32 { return c.brokers }
 

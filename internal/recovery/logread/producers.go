@@ -26,6 +26,16 @@ func (p Producers) Open(id int64) (Producer, bool) {
 	return producer, found && producer.CurrentTxnStartOffset >= 0
 }
 
+// Transactional reports whether a producer has an open transaction or a marker in the partition.
+func (p Producers) Transactional() bool {
+	for _, producer := range p.ByID {
+		if producer.CurrentTxnStartOffset >= 0 || producer.CoordinatorEpoch >= 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // describeBatch limits the partitions of one DescribeProducers request, whose
 // response lists every idempotent producer of the past day.
 const describeBatch = 200

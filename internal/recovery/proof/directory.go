@@ -34,12 +34,28 @@ func FileName(clusterID, topicID string, key Key) string {
 	return fmt.Sprintf("%s-%d-%d-%d-%s%s", topic[:min(len(topic), topicLength)], key.Partition, key.StartOffset, key.ProducerID, digest[:digestLength], suffix)
 }
 
-// Write stores an encoded proof. After a failure, an earlier file of that name is unchanged.
-func (d Directory) Write(name string, encoded []byte) error {
+func (d Directory) createTemp() (*os.File, error) {
 	if err := os.MkdirAll(string(d), 0o755); err != nil {
+		return nil, err
+	}
+	return os.CreateTemp(string(d), ".incomplete-*")
+}
+
+// Probe returns an error if a configured directory is not writable.
+func (d Directory) Probe() error {
+	if d == "" {
+		return nil
+	}
+	file, err := d.createTemp()
+	if err != nil {
 		return err
 	}
-	file, err := os.CreateTemp(string(d), ".incomplete-*")
+	return errors.Join(file.Close(), os.Remove(file.Name()))
+}
+
+// Write stores an encoded proof. After a failure, an earlier file of that name is unchanged.
+func (d Directory) Write(name string, encoded []byte) error {
+	file, err := d.createTemp()
 	if err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ type AbortedTransaction struct {
 	Saved bool
 	// Announced is the number of records that an unfinished intent lists, or 0.
 	Announced int64
-	// Gone reports that the log has none of the announced records.
+	// Gone reports that the log has none of the committed records.
 	Gone bool
 }
 
@@ -109,7 +109,7 @@ func (s Search) examine(ctx context.Context, cluster *logread.Cluster, l *ledger
 		a.Transaction, a.Saved = saved, true
 	case state == marked && c.copyable():
 		a.Transaction = c.transaction(ctx, cluster)
-	case known.announced() && !c.hasCopies(l, known[0].Partition):
+	case (known.announced() || c.copyable()) && !hasCopies(l, partitionDigest(cluster.ID, c.TopicID, c.partition()), c.committed):
 		a.Transaction, a.Gone = c.transaction(ctx, cluster), true
 		a.Records = func(func(backup.Record, error) bool) {}
 	default:

@@ -41,19 +41,35 @@ func (a *Auditor) Audit(ctx context.Context, c *Claim, kept *proof.Set) (lag.End
 	switch {
 	case err != nil || state == unmarked:
 		return lag.EndedHang{}, err
+	case c.copyable(), state == vanished && c.count > 0:
+		return a.auditCopies(ctx, c, state, known)
+	case len(c.lost) > 0 && !internal(c.Topic):
+		return c.report(lag.HangDeleted, c.lost, 0), nil
 	case c.marker == logread.Commit && len(c.aborted) > 0:
 		return c.report(lag.HangExposed, c.aborted, 0), nil
-	case state == vanished && c.count == 0, state == marked && !c.copyable():
-		return c.report(lag.HangMarked, nil, 0), nil
+	case c.marker == logread.Abort && len(c.committed) > 0 && c.Topic == offsetsTopic:
+		return c.report(lag.HangOffsetsAborted, c.committed, 0), nil
+	case len(c.unproven) > 0:
+		return c.report(lag.HangUnproven, c.unproven, 0), nil
 	}
-	end, copied := c.report(lag.HangDeleted, c.committed, c.count), c.hasCopies(a.ledger, digest)
+	return c.report(lag.HangMarked, nil, 0), nil
+}
+
+// auditCopies returns the result of committed records that got an ABORT marker.
+func (a *Auditor) auditCopies(ctx context.Context, c *Claim, state standing, known intents) (end lag.EndedHang, err error) {
+	digest := partitionDigest(a.cluster.ID, c.TopicID, c.partition())
+	copied := hasCopies(a.ledger, digest, c.committed)
+	end = c.report(lag.HangDeleted, c.committed, c.count)
 	if state == marked {
 		end, err = a.compare(ctx, c, copied)
 	}
 	end.Announced = known.announced()
 	switch {
 	case end.Result == lag.HangDelivered, end.Result == lag.HangNotNeeded:
-	case copied && (end.Result == lag.HangDeleted || end.Result == lag.HangUnchecked && known.closed()):
+		if len(c.lost) > 0 && !hasCopies(a.ledger, digest, c.lost) {
+			end = c.report(lag.HangDeleted, c.lost, 0)
+		}
+	case copied && end.Result == lag.HangDeleted, copied && end.Result == lag.HangUnchecked && known.closed():
 		end.Result = lag.HangDelivered // the coordinator stands in for a log that cannot tell
 	case known.closed():
 		end.Result = lag.HangAccepted
@@ -63,21 +79,22 @@ func (a *Auditor) Audit(ctx context.Context, c *Claim, kept *proof.Set) (lag.End
 
 // locate resolves a claim once, and notices if its topic is deleted.
 func (a *Auditor) locate(ctx context.Context, c *Claim, known intents, kept *proof.Set) (standing, error) {
-	if id := a.cluster.TopicID(c.Topic); id != "" && id != c.TopicID || a.cluster.Absent(ctx, c.Topic) {
+	if a.cluster.Deleted(ctx, c.Topic, c.TopicID) {
 		return vanished, nil
 	}
-	if c.marker != "" {
-		return marked, nil
+	if c.standing != unmarked {
+		return c.standing, nil
 	}
 	log, err := a.cluster.Partition(ctx, c.partition())
 	if err != nil {
 		return unmarked, err
 	}
-	return c.resolve(ctx, a.cluster, log, known, kept)
+	c.standing, err = c.resolve(ctx, a.cluster, log, known, kept)
+	return c.standing, err
 }
 
 func (c *Claim) report(result lag.HangResult, spans ledger.Spans, count int64) lag.EndedHang {
-	end := lag.EndedHang{TransactionalID: c.transactionalID, Result: result, Records: lag.Count(count)}
+	end := lag.EndedHang{TransactionalID: c.transactionalID, Result: result, Records: lag.Count(count), Marker: string(c.marker)}
 	if len(spans) > 0 {
 		end.First, end.Last = lag.Offset(spans[0].First), lag.Offset(spans[len(spans)-1].Last)
 	}
@@ -96,6 +113,9 @@ func (a *Auditor) compare(ctx context.Context, c *Claim, copied bool) (lag.Ended
 			return lag.EndedHang{}, err
 		}
 		retained += w.committed
+		if w.committed > 0 && retained == w.committed { // Kafka deletes the oldest records first
+			c.lost = slices.Concat(c.lost, c.committed.Before(w.firstOffset))
+		}
 		delivered = delivered || slices.ContainsFunc(w.saved.records, func(r *record) bool { return r.delivery != undelivered })
 		if !c.narrow(w) {
 			continue
@@ -109,7 +129,7 @@ func (a *Auditor) compare(ctx context.Context, c *Claim, copied bool) (lag.Ended
 	}
 	result := lag.HangNotNeeded
 	switch {
-	case retained < before.count:
+	case retained == 0, retained < before.count:
 		result = lag.HangDeleted
 	case delivered:
 		result = lag.HangDelivered
@@ -125,12 +145,13 @@ type window struct {
 	configured bool
 	// committed counts the committed records in the window, and beyond those after it.
 	committed, beyond int64
-	oldestMs          int64
+	// oldestMs and firstOffset are the least timestamp and offset of the committed records.
+	oldestMs, firstOffset int64
 }
 
 func (a *Auditor) read(ctx context.Context, c *Claim) (*window, error) {
 	d, err := newDestination(ctx, a.cluster, c.partition())
-	w := &window{destination: d, configured: err == nil, oldestMs: math.MaxInt64}
+	w := &window{destination: d, configured: err == nil, oldestMs: math.MaxInt64, firstOffset: math.MaxInt64}
 	if errors.Is(err, logread.ErrNoConfig) {
 		d.Partition, err = a.cluster.Partition(ctx, c.partition())
 	}
@@ -165,6 +186,7 @@ func (w *window) fill(records iter.Seq2[backup.Record, error]) iter.Seq2[backup.
 				w.beyond++
 			default:
 				w.committed++
+				w.firstOffset = min(w.firstOffset, r.Offset)
 				w.oldestMs = min(w.oldestMs, r.TimestampMs)
 			}
 			if (err != nil || !full) && !yield(r, err) {

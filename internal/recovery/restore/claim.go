@@ -22,14 +22,22 @@ type Claim struct {
 	proof.Key
 	// TopicID is in Kafka's notation. It is empty if the brokers report none.
 	TopicID string
+	// OpenLogStart is the highest log start offset that was seen while the transaction was open. No
+	// read_committed consumer has received the records below it.
+	OpenLogStart int64
 
 	transactionalID    string
 	committed, aborted ledger.Spans
 	offsets            proof.Offsets
+	// lost has the committed records that Kafka deleted before they were delivered.
+	lost ledger.Spans
+	// unproven encloses the records if their outcome or their marker is unknown.
+	unproven ledger.Spans
 	// count is the number of records in committed, or 0 if it is unknown.
 	count int64
-	// marker is empty until the claim is resolved.
-	marker logread.Marker
+	// standing and marker are set when the claim is resolved. A deleted marker stays empty.
+	standing standing
+	marker   logread.Marker
 	// resume is the offset before which the log has no copy of the records in committed.
 	resume int64
 }
@@ -67,15 +75,18 @@ const (
 
 // resolve determines the proven records, and reads their marker.
 func (c *Claim) resolve(ctx context.Context, cluster *logread.Cluster, log *logread.Partition, known intents, kept *proof.Set) (standing, error) {
-	if open, err := isOpen(ctx, cluster, c.partition(), c.ProducerID, c.StartOffset); open || err != nil {
+	if open, err := isOpen(ctx, cluster, c.partition(), c.ProducerID, c.StartOffset); err != nil {
 		return unmarked, err
+	} else if open {
+		c.OpenLogStart = log.LogStart
+		return unmarked, nil
 	}
 	proven, err := evidence.Recollect(ctx, cluster, log, c.Key, kept)
 	if err != nil {
 		return unmarked, err
 	}
 	c.transactionalID, c.offsets = proven.TransactionalID, proven.Offsets
-	c.committed, c.aborted = spansWith(proven, lag.OutcomeCommitted), spansWith(proven, lag.OutcomeAborted)
+	c.committed, c.aborted = spansWith(proven.Ranges, lag.OutcomeCommitted), spansWith(proven.Ranges, lag.OutcomeAborted)
 	c.count = 0
 	// The command behind an intent had no read limit, and has left out reprocessed output.
 	for _, i := range known {
@@ -89,23 +100,65 @@ func (c *Claim) resolve(ctx context.Context, cluster *logread.Cluster, log *logr
 			c.transactionalID = t.TransactionalID
 		}
 	}
-	for _, span := range slices.Concat(c.committed, c.aborted) {
-		b, err := log.FirstRetained(ctx, c.ProducerID, span.First, span.Last)
-		if b != nil {
-			c.marker, err = log.MarkerOf(ctx, b, new(evidence.Bounded.Scan))
-		}
-		switch {
-		case c.marker != "":
-			return marked, nil
-		case b != nil, err != nil:
-			return unmarked, err // without an error, the marker is not replicated yet
-		}
+	first, err := c.firstRetained(ctx, log)
+	if err != nil {
+		return unmarked, err
 	}
-	return vanished, nil
+	original := spansWith(proven.Original, lag.OutcomeCommitted)
+	c.lost = original.Before(c.OpenLogStart)
+	if first == nil {
+		return vanished, c.resolveVanished(ctx, cluster, log, proven)
+	}
+	c.marker, err = log.MarkerOf(ctx, first, new(evidence.Bounded.Scan))
+	if c.marker == "" {
+		return unmarked, err // without an error, the marker is not replicated yet
+	}
+	if c.marker == logread.Abort && c.count == 0 {
+		c.lost = original.Before(first.FirstOffset)
+	}
+	if !proven.Decided && c.count == 0 {
+		var end ending
+		end, err = readEnding(ctx, log, c.Key, first.LastOffset())
+		c.unproven = ledger.Spans{{First: c.StartOffset, Last: end.last}}
+	}
+	return marked, err
 }
 
-func spansWith(proven evidence.Recollection, outcome lag.Outcome) (spans ledger.Spans) {
-	for _, r := range proven.Ranges {
+// firstRetained returns the first batch of proven records that the log still has, or nil. Committed
+// records take precedence.
+func (c *Claim) firstRetained(ctx context.Context, log *logread.Partition) (*logread.Batch, error) {
+	for _, span := range slices.Concat(c.committed, c.aborted) {
+		if b, err := log.FirstRetained(ctx, c.ProducerID, span.First, span.Last); b != nil || err != nil {
+			return b, err
+		}
+	}
+	return nil, nil
+}
+
+// resolveVanished reads the marker of a transaction without retained, proven records.
+func (c *Claim) resolveVanished(ctx context.Context, cluster *logread.Cluster, log *logread.Partition, proven evidence.Recollection) error {
+	if c.count > 0 {
+		return nil // an intent says that they are aborted
+	}
+	c.committed = spansWith(proven.Original, lag.OutcomeCommitted)
+	c.aborted = spansWith(proven.Original, lag.OutcomeAborted).After(c.OpenLogStart - 1)
+	last := c.StartOffset
+	for _, r := range proven.Original {
+		last = max(last, r.Last)
+	}
+	end, err := readEnding(ctx, log, c.Key, max(last, c.OpenLogStart-1))
+	c.marker = end.marker
+	if c.marker == "" && log.LogStart > last {
+		c.marker = proven.NextMarker(ctx, cluster)
+	}
+	if c.marker == "" || !proven.Decided {
+		c.unproven = ledger.Spans{{First: c.StartOffset, Last: max(last, end.last)}}
+	}
+	return err
+}
+
+func spansWith(ranges []evidence.Proven, outcome lag.Outcome) (spans ledger.Spans) {
+	for _, r := range ranges {
 		if r.Outcome == outcome {
 			spans = append(spans, ledger.Span{First: r.First, Last: r.Last})
 		}
@@ -169,9 +222,9 @@ func (c *Claim) outcomeAt(offset int64) lag.Outcome {
 }
 
 // hasCopies reports whether a coordinator lists a committed restore of some of the records.
-func (c *Claim) hasCopies(l *ledger.Ledger, partition ledger.Digest) bool {
+func hasCopies(l *ledger.Ledger, partition ledger.Digest, records ledger.Spans) bool {
 	for _, entry := range l.Producers {
-		if copies := entry.Manifest.In(partition); entry.Committed() && copies != nil && copies.Source == partition && copies.Originals.Overlaps(c.committed) {
+		if copies := entry.Manifest.In(partition); entry.Committed() && copies != nil && copies.Source == partition && copies.Originals.Overlaps(records) {
 			return true
 		}
 	}

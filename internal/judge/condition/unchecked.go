@@ -1,0 +1,127 @@
+package condition
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// uncheckedFor is how long the marker of a hang may stay unread. It spans several retries.
+const uncheckedFor = 10 * time.Minute
+
+// Unchecked holds while the exporter fails to compare the marker of a hang with its proof.
+var Unchecked = &Kind{
+	Name: "unchecked", Alert: "KafkaTransactionUnchecked", Level: Partition,
+	Summary:  "had a hang whose marker the exporter cannot check",
+	Impact:   "Records may be lost or duplicated, and no other alert would say so.",
+	NextStep: "Fix the error in the detail, or check the hang with lso-exporter repair --proof.",
+	Meaning:  "A transaction may have lost its marker in a hang or an outage, and the exporter cannot determine what became of its records.",
+	Runbook:  "unchecked-records",
+	finder: stateless(func(s *evaluation) {
+		for subject, ends := range s.endedWith(lag.HangUnchecked) {
+			if e := ends[0]; s.Ended.Sub(e.Since) >= uncheckedFor {
+				detail := fmt.Sprintf("It began at offset %d.", e.Start)
+				if e.Failure != "" {
+					detail += " The last error: " + text(e.Failure) + "."
+				}
+				s.put(Condition{Subject: subject, For: s.Ended.Sub(e.Since), Detail: detail})
+			}
+		}
+	}),
+}
+
+const compareRecords = "List the records, and compare them with the application's log."
+
+// Unproven holds after a hang has ended, if nothing shows that its marker did no harm.
+var Unproven = &Kind{
+	Name: "unproven", Alert: Unchecked.Alert, Level: Partition, Event: true,
+	Summary:  "had a hang that may have lost or duplicated records",
+	Impact:   Unchecked.Impact,
+	NextStep: compareRecords,
+	Meaning:  "A hang of unknown outcome has ended in the last 10 minutes, or committed offsets got an ABORT marker.",
+	Runbook:  Unchecked.Runbook,
+	finder:   endedEvent(describeUnproven, lag.HangUnproven, lag.HangOffsetsAborted),
+}
+
+func describeUnproven(e lag.EndedHang) string {
+	switch {
+	case e.Result == lag.HangOffsetsAborted:
+		return fmt.Sprintf("The %s are committed offsets, but got an ABORT marker. Their group may process that input again.", recordsOf(e))
+	case e.Marker == "":
+		return fmt.Sprintf("The marker of the %s is deleted, or beyond the read limit.", recordsOf(e))
+	}
+	return fmt.Sprintf("The %s got the marker %s, and their outcome is unknown.", recordsOf(e), e.Marker)
+}
+
+// OutageUnchecked holds after the check of an outage has left records in doubt. One condition, on
+// the first such partition, stands for the whole outage.
+var OutageUnchecked = &Kind{
+	Name: "outage_unchecked", Alert: Unchecked.Alert, Level: Partition, Event: true,
+	Summary:  "may have lost a transaction marker in an outage",
+	Impact:   Unchecked.Impact,
+	NextStep: compareRecords,
+	Meaning:  "Partitions have returned from an outage, and in the last 10 minutes the exporter gave up comparing their markers with the coordinators' log.",
+	Runbook:  Unchecked.Runbook,
+	finder: stateless(func(s *evaluation) {
+		reported := make(map[Subject]bool)
+		for _, check := range slices.Backward(s.OutageChecks) {
+			if subject, doubted := doubtedIn(s.View, check); doubted && !reported[subject] {
+				reported[subject] = true
+				s.put(Condition{Subject: subject, For: s.Ended.Sub(check.DoubtedAt), Detail: describeDoubts(Doubts(s.View, subject))})
+			}
+		}
+	}),
+}
+
+// doubtedIn returns the subject of an outage's condition, if it has one.
+func doubtedIn(view *lag.View, check lag.OutageCheck) (Subject, bool) {
+	if len(check.Doubts) == 0 || view.Ended.Sub(check.DoubtedAt) >= EventLasts {
+		return Subject{}, false
+	}
+	return OfPartition(check.Doubts[0].Topic, check.Doubts[0].Partition), true
+}
+
+// Doubts returns the ranges behind a condition of the kind OutageUnchecked, newest outage first.
+func Doubts(view *lag.View, subject Subject) (doubts []lag.Doubt) {
+	for _, check := range slices.Backward(view.OutageChecks) {
+		if first, doubted := doubtedIn(view, check); doubted && first == subject {
+			doubts = append(doubts, check.Doubts...)
+		}
+	}
+	return doubts
+}
+
+func describeDoubts(doubts []lag.Doubt) string {
+	const most = 3 // a label has no room for more
+	var ranges []string
+	for _, d := range doubts[:min(len(doubts), most)] {
+		ranges = append(ranges, fmt.Sprintf("%s-%d at offsets %d to %d (%s)", text(d.Topic), d.Partition, d.First, d.Last, d.Reason))
+	}
+	detail := "Not checked: " + strings.Join(ranges, ", ") + "."
+	if len(doubts) > most {
+		detail += " The outage's incident has more."
+	}
+	if slices.ContainsFunc(doubts, func(d lag.Doubt) bool { return d.Reason == lag.OutcomeNotAuthorized }) {
+		detail = "The check needs the Read ACL on the topics and on __transaction_state. " + detail
+	}
+	return detail
+}
+
+// EndedBehind returns the ended hangs behind a condition, oldest first.
+func EndedBehind(view *lag.View, c *Condition) []lag.EndedHang {
+	return endedIn(view, c.Subject, hangResults[c.Kind]...)
+}
+
+// OfEndedHangs reports whether the conditions of a kind are about ended hangs.
+func (k *Kind) OfEndedHangs() bool { return hangResults[k] != nil }
+
+var hangResults = map[*Kind][]lag.HangResult{
+	Undelivered: {lag.HangUndelivered},
+	Deleted:     {lag.HangDeleted},
+	Exposed:     {lag.HangExposed},
+	Unchecked:   {lag.HangUnchecked},
+	Unproven:    {lag.HangUnproven, lag.HangOffsetsAborted},
+}
