@@ -88,6 +88,21 @@ func (t *Tracker) awaitStops(alerts []Alert) {
 	}
 }
 
+// withholdRepeats keeps the next transaction of a producer that only times out from paging again.
+// The page on that producer stays open until it commits. A hang is another problem, and still pages.
+func (t *Tracker) withholdRepeats(alerts []Alert, conditions *condition.Set) {
+	for i := range alerts {
+		a := &alerts[i]
+		if a.Kind != condition.Stalled && a.Kind != condition.NearTimeout {
+			continue
+		}
+		begun := a.State == Ended || t.was(a.Key, Due)
+		if !begun && conditions.KeepsTimingOut(a.Transaction.Cause) {
+			a.withhold()
+		}
+	}
+}
+
 // withhold makes an alert superseded, so that the rules cannot begin it either.
 func (a *Alert) withhold() {
 	a.State = Superseded
