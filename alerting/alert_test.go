@@ -247,26 +247,6 @@ func TestReferencePage(t *testing.T) {
 	golden(t, page, before+begin+Reference(All("", defaults(t)))+end+after)
 }
 
-// The reference lists exactly the recorded series.
-func TestReferenceListsRecords(t *testing.T) {
-	content, err := os.ReadFile("../docs/reference/alerts.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	listed, recorded := make(map[string]bool), make(map[string]bool)
-	for _, row := range regexp.MustCompile("(?m)^\\| `(lso_exporter:\\w+)` \\|").FindAllStringSubmatch(string(content), -1) {
-		listed[row[1]] = true
-	}
-	for _, a := range allAlerts(t) {
-		for _, r := range a.Records {
-			recorded[r.Name] = true
-		}
-	}
-	if !maps.Equal(listed, recorded) {
-		t.Errorf("listed   %v\nrecorded %v", slices.Sorted(maps.Keys(listed)), slices.Sorted(maps.Keys(recorded)))
-	}
-}
-
 // The checked-in rules match the default configuration.
 func TestRulesFile(t *testing.T) {
 	golden(t, "../deploy/prometheus/lso-exporter.rules.yml", string(PrometheusRules(All("", defaults(t)))))

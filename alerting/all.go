@@ -2,10 +2,8 @@ package alerting
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
 // All returns the alerts for the given thresholds. They cover only the named cluster,
@@ -14,20 +12,22 @@ func All(cluster string, thresholds config.Alerts) []Group {
 	s := scope{cluster: cluster, Alerts: thresholds}
 	s.ClusterLabel = cmp.Or(s.ClusterLabel, config.DefaultClusterLabel)
 	groups := []Group{{
-		// The records are in this group, because a page cannot wait for the evaluation of another.
-		Name: "pages", Interval: s.pageInterval(), Title: "Pages, and the groups that a transaction blocks",
-		Records: []Record{s.beganRecord(), s.overdueRecord(), s.routingRecord(), s.reportedRecord(), s.alertRecord()},
-		Alerts:  append(s.forwarded(isUrgent), s.massStopAlert()),
+		// The records are in this group, so that these pages do not wait for the evaluation of another.
+		Name: "pages", Interval: s.pageInterval(), Title: "The most urgent pages",
+		Records: s.alertRecords(), Alerts: append(s.forwarded(isUrgent), s.massStopAlert()),
+	}, {
+		Name: "other-pages", Interval: s.pageInterval(), Title: "Other pages, and the groups that a transaction blocks",
+		Alerts: append(s.forwarded(isOtherPage), s.exporterAlertsDropped()),
 	}, {
 		Name: "tickets", Title: "Other tickets", Interval: ticketInterval(s.GroupLagFor),
-		Records: s.objectiveRecords(), Alerts: s.forwarded(func(k *condition.Kind) bool { return !isUrgent(k) && !isLag(k) }),
+		Records: s.objectiveRecords(), Alerts: s.forwarded(isOtherTicket),
 	}, {
 		Name: "lag", Title: "Lag tickets", Interval: lagInterval(s.GroupLagFor), Alerts: s.forwarded(isLag),
 	}, {
 		Name: "exporter", Title: "The exporter itself",
 		Records: []Record{s.staleRecord(), s.readingRecord()}, Alerts: s.exporterAlerts(),
 	}, {
-		Name: "history", Interval: historyInterval, Records: slices.Concat([]Record{s.limitRecord()}, s.targetRecords()),
+		Name: "history", Interval: historyInterval, Records: s.historyRecords(),
 	}}
 	for i := range groups {
 		g := &groups[i]

@@ -31,7 +31,7 @@ func TestAnnotations(t *testing.T) {
 			"summary": "The title in blue", "next_step": "The step. Run: the command",
 			"description":      "The detail. read_committed consumers and log compaction cannot get past the last stable offset.",
 			"impact":           "Its coordinator no longer tracks it here, so it will never time out. The producer's next transaction on this partition would end it with its own outcome.",
-			"transactional_id": "billing-7", "verdict": "hanging", "last_stable_offset": "unknown", "blocked_groups": "none known",
+			"transactional_id": "billing-7", "verdict": "hanging", "last_stable_offset": "1200", "blocked_groups": "none known",
 			"runbook_url": "https://runbooks/hanging-transaction.md",
 		}),
 		expect("LSOExporterTargetDown", Warning, ofUnscraped("walled", "walled-0"), map[string]string{
@@ -43,6 +43,22 @@ func TestAnnotations(t *testing.T) {
 	for name, rules := range map[string][]Group{"from labels": groups, "from queries": WithQueries(groups)} {
 		if differences := s.input(t, PrometheusRules(rules)).Compare(t, expected); differences != "" {
 			t.Errorf("%s: %s", name, differences)
+		}
+	}
+}
+
+// A producer's sidecar watches no group. Its report is the oldest here, and the only due report.
+func TestThePageHasTheBlockedGroupsOfAnyExporter(t *testing.T) {
+	promtool.Require(t)
+	for wantedInstance, other := range map[string]report{"a:10308": stall(1, forever), "billing-0": unknownStall(1, forever)} {
+		other.blocked = []string{"fraud"}
+		s := story{minutes: 10, exporters: []*exporter{
+			watched(having(other)), sidecarOf("billing", "billing-0", having(stall(0, forever).with(func(r *report) { r.writes = true }))),
+		}}
+		query := chosen + `{blocked_groups="fraud",transactional_id="billing-7",namespace="shop"}`
+		got := s.input(t, PrometheusRules(All("", defaults(t)))).Query(t, query, 10*time.Minute)
+		if len(got) != 1 || got[0].Labels["instance"] != wantedInstance {
+			t.Errorf("got %v, want the report of %s with the group, the ID and the producer's namespace", got, wantedInstance)
 		}
 	}
 }

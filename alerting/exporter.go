@@ -264,3 +264,18 @@ func (s scope) exporterOutdated() Alert {
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }
+
+// exporterAlertsDropped compares an alert's two series. A limit on labels drops only the series with
+// the text, and only during an incident.
+func (s scope) exporterAlertsDropped() Alert {
+	const partialWrites = 2 * time.Minute // remote write can deliver the series of one scrape apart
+	return Alert{
+		Name: "LSOExporterAlertsDropped", Severity: Critical, Subject: s.subject(""), For: partialWrites, KeepFiring: s.KeepFiring,
+		Expr:        s.expand(`count by($cluster) (kafka_alert_due_after_seconds{} unless on($cluster,id) kafka_alert_seconds{})`),
+		Summary:     "Alerts on " + s.toCluster() + " are dropped before they reach the rules",
+		Description: "An exporter has due or pending alerts that cannot fire. A limit on labels is the usual cause.",
+		NextStep:    "Read the alerts on the exporter's status page, and handle those first. Then raise the label limit for kafka_alert_seconds.",
+		Runbook:     "exporter-alerts-dropped",
+		Meaning:     "An alert has had no series of `kafka_alert_seconds` for " + duration(partialWrites) + ", although its other series arrives.",
+	}
+}

@@ -41,9 +41,20 @@ func ticketInterval(threshold time.Duration) time.Duration {
 // large cluster, and the least urgent.
 func lagInterval(threshold time.Duration) time.Duration { return 2 * ticketInterval(threshold) }
 
-// isUrgent reports whether a kind's alert is evaluated with the pages. A blocked group's is, so that it
-// begins and ends with the page that inhibits it.
-func isUrgent(k *condition.Kind) bool { return k.Critical || k == condition.Blocked }
+// urgent are the pages that share the group of the recording rules. Mimir accepts 20 rules in a group,
+// so the other pages have a second group, and can fire one evaluation later.
+var urgent = []*condition.Kind{condition.Stalled, condition.NearTimeout, condition.Hanging, condition.Stopped}
+
+func isUrgent(k *condition.Kind) bool {
+	return slices.ContainsFunc(urgent, func(u *condition.Kind) bool { return u.Alert == k.Alert })
+}
+
+// isOtherPage includes a blocked group's ticket, which must not begin before the page that inhibits it.
+func isOtherPage(k *condition.Kind) bool {
+	return (k.Critical && !isUrgent(k)) || k == condition.Blocked
+}
+
+func isOtherTicket(k *condition.Kind) bool { return !k.Critical && k != condition.Blocked && !isLag(k) }
 
 // forwarded returns a rule for each alert that exporters decide, if its kind passes a test.
 func (s scope) forwarded(test func(*condition.Kind) bool) (alerts []Alert) {
@@ -86,8 +97,12 @@ func (s scope) forward(k *condition.Kind) Alert {
 	if isLag(k) {
 		identity = append(slices.Clone(identity), "objective")
 	}
+	matchers := []string{"alertname=" + quote(k.Alert)}
+	if k == condition.Stopped {
+		matchers = append(matchers, `topic!=""`) // a report without a topic is meant for the rules of 0.5.0
+	}
 	a.Expr = fmt.Sprintf("topk by(%s) (1, max by(%s) (%s))", strings.Join(identity, ","),
-		strings.Join(slices.Concat(a.Subject, a.Routing, texts), ","), s.series(chosen, "alertname="+quote(k.Alert)))
+		strings.Join(slices.Concat(a.Subject, a.Routing, texts), ","), s.series(chosen, matchers...))
 	if k == condition.Stalled {
 		a.Expr += s.expand(fmt.Sprintf(`
 

@@ -115,13 +115,31 @@ var memoryStories = []story{
 		firing: []firing{{"KafkaLSOStalled", held0(), 15, 16}},
 	},
 	{
+		name: "a withdrawn limit leaves the verdict to the new exporter", minutes: 14,
+		exporters: replacedAt(3, knowing(condition.Always.Minutes(), false), having(unlearnedStop(6, 5))),
+		firing:    []firing{{"KafkaGroupStopped", billing(), 11, 14}},
+	},
+	{
+		name: "a report without an episode interrupts a wait", minutes: 14,
+		exporters: replacedAt(7, having(stop(0, 3), stop(3, forever).with(func(r *report) { r.episode = "" })), having(stop(0, forever))),
+		firing:    []firing{{"KafkaGroupStopped", billing(), 13, 14}},
+	},
+	{
+		name: "without an episode, one exporter's age does not meet another's threshold", minutes: 12,
+		exporters: []*exporter{
+			watched(having(stop(0, forever).with(func(r *report) { r.episode, r.dueAfter = "", 20 }))),
+			{of: having(stop(6, forever).with(func(r *report) { r.episode = "" })), instance: "b:10308"},
+		},
+		firing: []firing{{"KafkaGroupStopped", billing(), 11, 12}},
+	},
+	{
 		name: "a declared interval ends with its exporter", minutes: 14,
 		exporters: replacedAt(3, knowing(1440, true), having(unlearnedStop(6, 5))),
 		firing:    []firing{{"KafkaGroupStopped", billing(), 11, 14}},
 	},
 }
 
-// A cluster's only exporter has a page and two limits, and is then removed for good. Another exporter
+// A cluster's only exporter has a page and three limits, and is then removed for good. Another exporter
 // of that job has the group of one limit.
 func TestWhatIsRememberedExpires(t *testing.T) {
 	promtool.Require(t)
@@ -130,6 +148,7 @@ func TestWhatIsRememberedExpires(t *testing.T) {
 	for _, group := range []string{"deleted", "dormant"} {
 		before.limits = append(before.limits, knownLimit{"group/" + group, condition.Limit{DueAfter: time.Minute, Group: group}})
 	}
+	before.limits = append(before.limits, knownLimit{"stalled/billing", condition.Limit{DueAfter: time.Hour, Application: "billing"}})
 	after := &cluster{name: blue, extra: []extra{{metric: "kafka_group_dormant", labels: []string{"group", "dormant"}, value: 1}}}
 	s := story{minutes: 50 * 60, scrape: step, exporters: []*exporter{
 		{of: before, instance: "a:10308", up: between(0, 8), removed: true},
@@ -137,12 +156,12 @@ func TestWhatIsRememberedExpires(t *testing.T) {
 	}}
 	input := s.input(t, PrometheusRules(All("", defaults(t))))
 	input.Evaluation = step
-	const remembered = `ALERTS{alertname="KafkaTransactionHanging"} or last_over_time(lso_exporter:limit[1d])`
+	const remembered = `ALERTS{alertname="KafkaTransactionHanging"} or last_over_time(lso_exporter:limit{group!=""}[1d]) or lso_exporter:limit`
 	hours := make(map[string]float64)
-	for _, sample := range input.Query(t, fmt.Sprintf("max_over_time((time() / 3600 * group by(alertname,group) (%s))[50h:1h])", remembered), 50*time.Hour) {
-		hours[sample.Labels["alertname"]+sample.Labels["group"]] = sample.Value
+	for _, sample := range input.Query(t, fmt.Sprintf("max_over_time((time() / 3600 * group by(alertname,subject) (%s))[50h:1h])", remembered), 50*time.Hour) {
+		hours[sample.Labels["alertname"]+sample.Labels["subject"]] = sample.Value
 	}
-	if got, want := fmt.Sprint(hours), "map[KafkaTransactionHanging:24 deleted:24 dormant:50]"; got != want {
+	if got, want := fmt.Sprint(hours), "map[KafkaTransactionHanging:24 group/deleted:24 group/dormant:50 stalled/billing:24]"; got != want {
 		t.Errorf("remembered until the hours %s, want %s", got, want)
 	}
 }

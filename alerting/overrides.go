@@ -16,8 +16,8 @@ import (
 // objective that only the rules know therefore adds a line to the record of reported alerts. With
 // default settings, this file adds nothing.
 
-// overrides returns those lines. The ones that remove alerts come first, because they must apply only
-// to alerts that begin on an exporter's verdict.
+// overrides returns those lines. The lines that remove alerts come first, so that they do not apply
+// to the added alerts.
 func (s scope) overrides() string {
 	var remove, add []string
 	thresholds := s.Thresholds()
@@ -57,9 +57,9 @@ func kindsOf(setting string) (first *condition.Kind, alerts string) {
 func (s scope) raised(setting string, threshold time.Duration) string {
 	k, alerts := kindsOf(setting)
 	if k.Relaxed {
-		return s.expand(fmt.Sprintf(`unless kafka_alert_seconds{alertname=~%q} < %s # %s`, alerts, seconds(threshold), setting))
+		return s.expand(fmt.Sprintf(`unless (kafka_alert_seconds{alertname=~%q} < %s unless on($cluster,id) lso_exporter:firing{}) # %s`, alerts, seconds(threshold), setting))
 	}
-	return s.expand(fmt.Sprintf(`unless (kafka_alert_seconds{alertname=~%q,configured=""} and on($cluster,id) lso_exporter:overdue{} < %s) # %s`,
+	return s.expand(fmt.Sprintf(`unless (kafka_alert_seconds{alertname=~%q,configured=""} unless on($cluster,id) (lso_exporter:overdue{} >= %s or lso_exporter:firing{})) # %s`,
 		alerts, seconds(threshold-condition.DefaultThresholds[setting]), setting))
 }
 
@@ -68,11 +68,17 @@ func (s scope) raised(setting string, threshold time.Duration) string {
 func (s scope) lowered(setting string, threshold time.Duration) string {
 	k, alerts := kindsOf(setting)
 	if k.Relaxed {
-		ordinary := withID(fmt.Sprintf(`label_replace(kafka_condition_seconds{condition=%q}, "alertname", %q, "", "")`, k.Name, k.Alert), false)
+		ordinary := withID(fmt.Sprintf(`label_replace(kafka_condition_seconds{condition=%q}, "alertname", %q, "", "")`, k.Name, k.Alert))
 		return s.expand(fmt.Sprintf(`or (kafka_alert_seconds{alertname=%q} or on($cluster,id) %s) > %s # %s`, k.Alert, ordinary, seconds(threshold), setting))
 	}
 	return s.expand(fmt.Sprintf(`or kafka_alert_seconds{alertname=~%q,configured=""} and on($cluster,id) lso_exporter:overdue{} >= %s # %s`,
 		alerts, seconds(threshold-condition.DefaultThresholds[setting]), setting))
+}
+
+// withID adds the label id to series that have the labels of an alert on a topic. Exporters give the
+// alert the same id.
+func withID(query string) string {
+	return `label_join(` + query + `, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")`
 }
 
 // rulesCanRaise reports whether an override can raise a kind's alert without a text from an exporter.
@@ -107,7 +113,7 @@ func (s scope) notOfDefaultObjective() string {
 func (s scope) overObjective() string {
 	window := duration(max(s.GroupLagFor, time.Second))
 	over := fmt.Sprintf(`lso_exporter:objective{} == 1 and lso_exporter:objective{} offset %[1]s unless min_over_time(lso_exporter:objective{}[%[1]s]) == 0`, window)
-	return s.expand(`or ` + withID(over, false) + ` unless on($cluster,id) kafka_alert_seconds{} unless on($cluster,group) kafka_group_dormant{} # alerts.group_lag`)
+	return s.expand(`or ` + withID(over) + ` unless on($cluster,id) kafka_alert_seconds{} unless on($cluster,group) kafka_group_dormant{} # alerts.group_lag`)
 }
 
 // objectiveRecords compare each group's backlog with the first objective that matches it.
@@ -119,18 +125,7 @@ func (s scope) objectiveRecords() []Record {
 	for _, o := range s.GroupLag {
 		lines += s.compare(o) + " or on(" + s.by("group, topic") + ")\n"
 	}
-	return []Record{{Name: backlog, Expr: s.expand(`
-# Each group's backlog on a topic, under the name of its alert. An exporter has the metrics of unread
-# records only where they differ from the totals, and sidecars have them for single partitions.
-label_replace(
-  max by($cluster,group,topic) (kafka_group_unread_offsets{partition=""} or on($cluster,group,topic) kafka_group_topic_lso_lag{})
-  or sum by($cluster,group,topic) (max by($cluster,group,topic,partition) (kafka_group_unread_offsets{})),
-  "alertname", "KafkaGroupLSOLagOffsets", "", ""
-)
-or label_replace(
-  max by($cluster,group,topic) (kafka_group_unread_seconds{} or on($cluster,group,topic) kafka_group_topic_max_lso_lag_seconds{}),
-  "alertname", "KafkaGroupLSOLagSeconds", "", ""
-)`)}, {
+	return []Record{s.record("backlog"), {
 		Name: objective,
 		Expr: comment("Whether each backlog exceeds the first objective that matches its group.", lines+"0 * "+s.series(backlog)),
 	}}

@@ -40,7 +40,7 @@ var overrideStories = []story{
 	{
 		name: "a lowered threshold applies to a transaction that the exporter finds ordinary", minutes: 6, settings: []string{"ALERTS_STALLED=3m"},
 		exporters: []*exporter{watched(ordinaryTransaction())},
-		firing:    []firing{{"KafkaLSOStalled", held0(), 4, 6}},
+		firing:    []firing{{"KafkaLSOStalled", held0(), 3, 6}},
 	},
 	{
 		name: "the rules raise thresholds", minutes: 18, settings: []string{"ALERTS_STALLED=15m", "ALERTS_GROUP_STOPPED=10m"},
@@ -53,7 +53,7 @@ var overrideStories = []story{
 			watched(behind("billing", 2000, 900, lagging("billing"))),
 			{of: behind("batch-1", 2000, 900, lagging("batch-1")), instance: "b:10308"},
 		},
-		firing: []firing{{"KafkaGroupLSOLagOffsets", objectiveOf(billing(), "bill.*$ 1000 1h"), 8, 10}},
+		firing: []firing{{"KafkaGroupLSOLagOffsets", objectiveOf(billing(), "bill.*$ 1000 1h"), 7, 10}},
 	},
 	{
 		name: "the default objective stays with the exporter", minutes: 10, settings: []string{"ALERTS_GROUP_LAG=other 10 1m,.* 100000 10m"},

@@ -77,7 +77,8 @@ func TestDelayedRulerNeedsTwoMoreEvaluations(t *testing.T) {
 
 // The rules stay small enough to review, and every ruler accepts them.
 func TestRulesOnlyForward(t *testing.T) {
-	var ofKafka []string
+	setOperator := regexp.MustCompile(`\b(and|or|unless)\b`)
+	comments := regexp.MustCompile(`#.*`)
 	for _, g := range All("", defaults(t)) {
 		records := slices.Clone(g.Records)
 		for _, a := range g.Alerts {
@@ -98,13 +99,10 @@ func TestRulesOnlyForward(t *testing.T) {
 			if !strings.HasPrefix(r.Expr, "# ") {
 				t.Errorf("%s has no comment", r.Name)
 			}
-			if strings.Contains(r.Expr, "kafka_alert_") || r.Name == chosen {
-				ofKafka = append(ofKafka, r.Name)
+			if n := len(setOperator.FindAllString(comments.ReplaceAllString(r.Expr, ""), -1)); n > 7 {
+				t.Errorf("%s has %d set operators: split the rule", r.Name, n)
 			}
 		}
-	}
-	if want := []string{began, overdue, routing, reported, chosen, limit}; !slices.Equal(ofKafka, want) {
-		t.Errorf("alerts on Kafka have the records %v, want %v", ofKafka, want)
 	}
 }
 

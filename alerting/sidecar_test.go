@@ -206,7 +206,7 @@ var sidecarStories = []story{
 	{
 		name: "alerts end after their workload", minutes: 36,
 		exporters: []*exporter{healthySidecar(), sidecarOf("billing", "billing-a", stalledFor(30)).with(func(e *exporter) { e.up, e.removed = between(0, 15), true })},
-		firing:    []firing{{"KafkaGroupStopped", inShop(billing()), 5, 34}, {"KafkaLSOStalled", inShop(held0()), 12, 34}},
+		firing:    []firing{{"KafkaGroupStopped", inShop(billing()), 5, 35}, {"KafkaLSOStalled", inShop(held0()), 12, 35}},
 	},
 	{
 		name: "healthy sidecars do not resolve the alerts of a blind standalone exporter", minutes: 24,

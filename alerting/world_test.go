@@ -62,6 +62,7 @@ type report struct {
 	// cause is the transaction behind it. Its title changes in each minute if it is ticking.
 	cause           condition.Cause
 	writes, ticking bool
+	blocked         []string
 }
 
 // undecided is the dueAfter of an alert that an exporter cannot make due.
@@ -298,7 +299,10 @@ func (r report) alert(m, started float64) alert.Alert {
 		a.Objective = config.DefaultLagObjective().String()
 	}
 	if r.kind.OfTransaction {
-		a.Transaction = &alert.Transaction{Cause: r.cause, Partial: r.cause.Verdict == lag.Unknown, Writes: r.writes}
+		a.Transaction = &alert.Transaction{Cause: r.cause, Partial: r.cause.Verdict == lag.Unknown, Writes: r.writes, Blocked: r.blocked}
+		if r.Group == "" {
+			a.Transaction.LastStable = r.episode
+		}
 	}
 	return a
 }

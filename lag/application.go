@@ -15,6 +15,9 @@ const unlearnedRetention = time.Hour
 // duration would excuse nothing with default settings, and would keep its series for days.
 const briefTransaction = 10 * time.Second
 
+// clearlyFast is more time without a stall than the end of one long transaction can explain.
+const clearlyFast = 2 * time.Minute
+
 // applicationTracker learns how long an application keeps its transactions open.
 //
 // Only transactions that stall a partition are looked up. Time in which its partitions advance
@@ -23,6 +26,7 @@ type applicationTracker struct {
 	durations cadence.Waits
 	habit     cadence.Habit // of durations
 	seen      time.Time     // when it last held a partition
+	fast      time.Duration // the time that has counted as fast transactions
 
 	// candidate is the duration of the longest transaction that has ended in this sweep, or 0.
 	// ended is when that transaction was last seen open.
@@ -73,6 +77,7 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	}
 	p.UsualTransaction = positive(cmp.Or(declared, learned))
 	p.Tentative = declared == 0 && a.habit.Count == 1 && learned > 0
+	p.ApplicationLearned = a.habit.Count > 1 || a.fast >= clearlyFast
 }
 
 // hold records the transaction that holds a partition in this sweep.
@@ -84,6 +89,7 @@ func (t *Tracker) hold(m *partitionTracker, b *Blocker) {
 		t.applications[name] = a
 	}
 	if flowed := min(m.flowed, m.readAt.Sub(a.seen)); flowed > 0 {
+		a.fast += flowed
 		a.durations.Idled(m.readAt, flowed)
 		a.learn(m.readAt)
 	}

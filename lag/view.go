@@ -171,6 +171,9 @@ type PartitionView struct {
 	// Tentative means that UsualTransaction was learned from one transaction, which may have been
 	// a short one.
 	Tentative bool
+	// ApplicationLearned means that the tracker has seen several of the application's transactions,
+	// whether they were long or fast.
+	ApplicationLearned bool
 
 	// Regressions counts how often each offset decreased. It is reset when the topic is
 	// re-created.

@@ -44,7 +44,7 @@ var alertSources = []source{
 
 	ofConditions(Metric{
 		Name: "kafka_alert_due_after_seconds", Unit: "seconds",
-		Meaning: "Value of kafka_alert_seconds from which this exporter finds the alert due, or +Inf if it never does.",
+		Meaning: "Value of kafka_alert_seconds from which this exporter finds the alert due, or +Inf if it never does. With witnessed=true, the rules add nothing that earlier exporters knew.",
 		Sparse:  "while an alert is due, or can become due",
 	}, func(o *objects, add emit) {
 		for _, a := range o.alerts {
@@ -52,9 +52,9 @@ var alertSources = []source{
 			if a.DueAfter != condition.Never {
 				dueAfter = a.DueAfter.Seconds()
 			}
-			add(dueAfter, joinedBy(a)...)
+			add(dueAfter, append(joinedBy(a), ifTrue(a.Witnessed()))...)
 		}
-	}, joinLabels...),
+	}, append(slices.Clone(joinLabels), "witnessed")...),
 
 	ofConditions(Metric{
 		Name: "kafka_alert_limit_seconds", Unit: "seconds",

@@ -70,6 +70,8 @@ type Alert struct {
 	seen, ended time.Time
 	// notBefore is the least DueAfter of an alert that was superseded.
 	notBefore time.Duration
+	// standing is decided when the alert appears.
+	standing standing
 	// newerThanExporter means that it cannot have been due before this exporter started.
 	newerThanExporter bool
 }

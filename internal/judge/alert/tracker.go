@@ -30,6 +30,7 @@ type Tracker struct {
 	reconfigured bool
 	// hasReadAll means that some view was complete.
 	hasReadAll bool
+	start      start
 
 	view *lag.View // the last one
 	set  *Set
@@ -51,6 +52,7 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 	if view == t.view {
 		return t.set
 	}
+	t.start.observe(t.view, view, t.set != nil && t.set.Current)
 	w := newWriter(view, conditions, &t.options)
 	chosen, present := candidates(conditions, len(t.previous))
 	alerts := make([]Alert, 0, len(chosen))
@@ -117,7 +119,7 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 		Key: keyOf(c), Kind: c.Kind, Since: w.view.Ended.Add(-c.For), For: c.For, DueAfter: c.DueAfter,
 		Episode: episodeOf(c), Unlearned: c.Unlearned, Objective: c.Objective, Configured: c.Configured,
 		Transaction: w.transaction(c), seen: w.view.Ended, partitions: make([]int32, len(c.Rows)),
-		newerThanExporter: newerThanExporter(w, c),
+		newerThanExporter: newerThanExporter(w, c), standing: t.start.standing(),
 	}
 	for i, row := range c.Rows {
 		a.partitions[i] = row.Partition
@@ -172,6 +174,13 @@ func (t *Tracker) resume(before, a *Alert) {
 	if before.notBefore > 0 && a.For >= before.For {
 		a.notBefore = before.notBefore
 		a.DueAfter = max(a.DueAfter, a.notBefore)
+		a.Unlearned = ""
+	}
+	a.standing = before.standing
+	if t.reconfigured && a.DueAfter > max(before.DueAfter, a.For) {
+		a.standing = postponed
+	}
+	if a.standing == postponed {
 		a.Unlearned = ""
 	}
 	if before.State == Due && !t.reconfigured {

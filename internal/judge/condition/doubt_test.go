@@ -125,7 +125,7 @@ func TestWhatTheNextExporterIsTold(t *testing.T) {
 		"a service":             {run{length: fault, behave: service(1, 1, freezes)}, "doubt/g never, group/g 5m, members/g 5m"},
 		"it has left":           {run{length: hour, behave: service(1, 1, leaves)}, "doubt/g never, group/g 5m, loss/g 5m, members/g 5m"},
 		"for too long":          {run{length: hour, behave: service(1, 1, leaves), settings: lag.Policy{ActiveFor: 20 * minute}}, "doubt/g never, group/g never, loss/g 5m, members/g 5m"},
-		"a new group":           {run{length: 15 * minute, behave: visits(hour, leaves)}, "group/g never"},
+		"a new group":           {run{length: 15 * minute, behave: visits(hour, leaves)}, ""},
 		"a test has ended":      {run{length: 70 * minute, behave: visits(15*minute, leaves)}, "doubt/g never"},
 		"it ended long ago":     {run{length: 80 * minute, behave: visits(15*minute, leaves)}, ""},
 		"a new service is gone": {run{length: 70 * minute, behave: visits(hour, leaves)}, "doubt/g 14m, members/g 5m"},

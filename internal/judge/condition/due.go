@@ -17,7 +17,7 @@ const Always = 365 * 24 * time.Hour
 // it for an exporter that has not learned it yet.
 type Limit struct {
 	DueAfter time.Duration
-	// Group or Application is what it is about. The rules keep the limit while that exists.
+	// Group or Application is the subject of the limit.
 	Group, Application string
 	// Declared means that it follows from a declared interval. The rules then forget it with its exporter.
 	Declared bool
@@ -60,12 +60,20 @@ const (
 	ofDeadline = "deadline/"
 )
 
+// applicationBridge is the time after an exporter's start in which a transaction must begin to get a
+// remembered limit. An hourly job has run once by then. A longer bridge would let an outdated limit
+// hide a deadline for longer.
+const applicationBridge = time.Hour
+
 // limitApplication sets the limits of an application, where its usual duration extends them. Most
-// applications have none, because their transactions are short. timeout is 0 if unknown.
-func (s *evaluation) limitApplication(name string, usual, timeout time.Duration) {
+// applications have none, because their transactions are short. A limit that was once extended stays
+// exported, so that its new value replaces the remembered value. extended holds the prefixes of those
+// limits. timeout is 0 if unknown.
+func (s *evaluation) limitApplication(name string, usual, timeout time.Duration, extended map[string]bool) {
 	extend := func(prefix string, unlearned, learned time.Duration) {
-		if learned > unlearned {
-			s.set.Limits[prefix+name] = Limit{DueAfter: learned, Application: name}
+		if learned > unlearned || extended[prefix] {
+			extended[prefix] = true
+			s.set.Limits[prefix+name] = Limit{DueAfter: max(learned, unlearned), Application: name}
 		}
 	}
 	extend(ofStall, s.policy.Thresholds["alerts.stalled"], cadence.Allowance(usual, timeout))

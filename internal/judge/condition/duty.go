@@ -57,8 +57,9 @@ func (s *evaluation) unlearned(g *lag.GroupView, key string) string {
 	return key
 }
 
-// limitGroups sets the limits of the groups that this exporter knows. A limit of Always replaces
-// what the rules remember, and keeps the next exporter from alerting while it learns.
+// limitGroups sets the limits of the groups that this exporter knows. Always on a wait with or without
+// members withdraws the remembered limit, so the next exporter's verdict stands. Any other limit of
+// Always keeps the next exporter from alerting while it learns.
 func (s *evaluation) limitGroups() {
 	for i := range s.Groups {
 		g := &s.Groups[i]
@@ -85,8 +86,6 @@ func (s *evaluation) limitGroups() {
 			limit(ofDoubt, max(s.stopDueAfter(g, lag.Known(usualPause(g))), doubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter))
 		case g.Appeared && g.Duty <= lag.DutyUnproven && g.EmptyFor <= recentStop:
 			limit(ofDoubt, Always)
-		case g.Appeared && g.Duty == lag.DutyTrying:
-			limit(withoutMembers, Always) // the next exporter may find it running at its start
 		}
 		if g.Members == lag.Known(0) && (g.Duty == lag.DutyExpected && known || g.Duty == lag.DutyLapsed) {
 			limit(ofLoss, s.policy.Thresholds["alerts.commits"])

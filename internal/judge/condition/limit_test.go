@@ -54,28 +54,51 @@ func TestOnlyADeclaredLimitEndsWithItsExporter(t *testing.T) {
 	}
 }
 
+// sinkView returns a view in which the application sink has held a partition for four minutes.
+func sinkView(at time.Duration, lso lag.Offset, usual, timeout time.Duration) *lag.View {
+	view := stalledView(at, 1, lso, 4*minute, &lag.Blocker{Verdict: lag.OngoingTransaction, Age: 4 * minute, Timeout: lag.Known(timeout)})
+	p := &view.Topics[0].Partitions[0]
+	p.Application = "sink"
+	if usual > 0 {
+		p.UsualTransaction = lag.Known(usual)
+	}
+	return view
+}
+
 func TestLimitsOfApplications(t *testing.T) {
 	type limits = map[string]time.Duration
 	for name, c := range map[string]struct {
-		usual, timeout time.Duration
-		tentative      bool
-		want           limits
-		unlearned      string
+		usualBefore, usual, timeout time.Duration
+		want                        limits
 	}{
-		"short transactions need none":  {usual: minute, timeout: 15 * minute, want: limits{}},
-		"one transaction is not enough": {usual: minute, timeout: 15 * minute, tentative: true, want: limits{}, unlearned: "stalled/sink"},
-		"checkpoints near the timeout":  {usual: 8 * minute, timeout: 15 * minute, want: limits{"blocked/sink": 570 * time.Second, "deadline/sink": 570 * time.Second}},
-		"a long timeout":                {usual: 8 * minute, timeout: hour, want: limits{"blocked/sink": 12 * minute, "stalled/sink": 12 * minute}},
+		"short transactions need none":              {usual: minute, timeout: 15 * minute, want: limits{}},
+		"checkpoints near the timeout":              {usual: 8 * minute, timeout: 15 * minute, want: limits{"blocked/sink": 570 * time.Second, "deadline/sink": 570 * time.Second}},
+		"a long timeout":                            {usual: 8 * minute, timeout: hour, want: limits{"blocked/sink": 12 * minute, "stalled/sink": 12 * minute}},
+		"an unlearned limit returns to the default": {usualBefore: 8 * minute, timeout: 15 * minute, want: limits{"blocked/sink": 5 * minute, "deadline/sink": 9 * minute}},
 	} {
-		view := stalledView(0, 1, 5, 4*minute, &lag.Blocker{Verdict: lag.OngoingTransaction, Age: 4 * minute, Timeout: lag.Known(c.timeout)})
-		p := &view.Topics[0].Partitions[0]
-		p.Application, p.UsualTransaction, p.Tentative = "sink", lag.Known(c.usual), c.tentative
-		set, got := NewTracker(Policy{}).Judge(view), limits{}
-		for key, limit := range set.Limits {
+		tracker, got := NewTracker(Policy{}), limits{}
+		tracker.Judge(sinkView(0, 5, c.usualBefore, c.timeout))
+		for key, limit := range tracker.Judge(sinkView(5*minute, 6, c.usual, c.timeout)).Limits {
 			got[key] = limit.DueAfter
 		}
-		if stall := set.Find(Stalled, out); !maps.Equal(got, c.want) || stall.Unlearned != c.unlearned || stall.Configured {
-			t.Errorf("%s: %v, want %v; the stall is %+v", name, got, c.want, stall)
+		if !maps.Equal(got, c.want) {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyANewExporterAsksForTheLimitOfAnApplication(t *testing.T) {
+	for learnedAt, want := range map[time.Duration]time.Duration{Never: hour, 10 * minute: 5 * minute} {
+		tracker, lastAsked := NewTracker(Policy{}), time.Duration(0)
+		for at := time.Duration(0); at < 2*hour; at += 5 * minute {
+			view := sinkView(at, lag.Offset(at/minute), 0, hour)
+			view.Topics[0].Partitions[0].ApplicationLearned = at >= learnedAt
+			if tracker.Judge(view).Find(Stalled, out).Unlearned == "stalled/sink" {
+				lastAsked = at
+			}
+		}
+		if lastAsked != want {
+			t.Errorf("learned at %v, the exporter asks until %v, want %v", learnedAt, lastAsked, want)
 		}
 	}
 }

@@ -21,14 +21,20 @@ var Stalled = &Kind{
 	Meaning:  "The last stable offset stays below the high watermark and does not move. The transaction need not be known.",
 	Runbook:  "lso-stalled",
 	finder: func() func(*evaluation) {
-		return (&stallTracker{partitions: make(map[Subject]*stall), timeouts: make(map[string]time.Duration)}).find
+		return (&stallTracker{partitions: make(map[Subject]*stall), learned: make(map[string]*learnedApplication)}).find
 	},
 }
 
 // stallTracker remembers what lookups found, because the next one may fail.
 type stallTracker struct {
 	partitions map[Subject]*stall
-	timeouts   map[string]time.Duration // of the applications with a usual duration
+	learned    map[string]*learnedApplication
+}
+
+// learnedApplication is an application that has, or once had, a usual duration.
+type learnedApplication struct {
+	timeout  time.Duration   // 0 if unknown
+	extended map[string]bool // see limitApplication
 }
 
 // stall is the current or last stall of a partition.
@@ -88,7 +94,7 @@ func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionVi
 	}
 	if p.Application != "" && !configured && !outlivesTimeout(c.Cause.Verdict) {
 		c.Allowance = applicationKey(p.Application)
-		if !p.UsualTransaction.IsKnown() || p.Tentative {
+		if began := s.set.Observed - age; !p.ApplicationLearned && began < applicationBridge {
 			c.Unlearned = ofStall + p.Application
 		}
 	}
@@ -220,20 +226,30 @@ func (m *stallTracker) allow(s *evaluation) {
 	usual := make(map[string]time.Duration)
 	for i := range s.Topics {
 		for j := range s.Topics[i].Partitions {
-			if p := &s.Topics[i].Partitions[j]; p.UsualTransaction.IsKnown() && s.policy.TransactionDuration(p.Application) == 0 {
-				usual[p.Application] = value(p.UsualTransaction)
-				if b := p.Blocker; b != nil && b.Timeout.IsKnown() {
-					m.timeouts[p.Application] = value(b.Timeout)
-				}
+			p := &s.Topics[i].Partitions[j]
+			if p.UsualTransaction.IsKnown() && m.learned[p.Application] == nil {
+				m.learned[p.Application] = &learnedApplication{extended: make(map[string]bool)}
+			}
+			if m.learned[p.Application] == nil || s.policy.TransactionDuration(p.Application) > 0 {
+				continue
+			}
+			usual[p.Application] = value(p.UsualTransaction)
+			if b := p.Blocker; b != nil && b.Timeout.IsKnown() {
+				m.learned[p.Application].timeout = value(b.Timeout)
 			}
 		}
 	}
-	if s.Complete() {
-		maps.DeleteFunc(m.timeouts, func(name string, _ time.Duration) bool { return usual[name] == 0 })
-	}
-	for name, duration := range usual {
-		s.set.Allowances[applicationKey(name)] = cadence.Allowance(duration, m.timeouts[name])
-		s.limitApplication(name, duration, m.timeouts[name])
+	for name, application := range m.learned {
+		duration, present := usual[name]
+		if duration > 0 {
+			s.set.Allowances[applicationKey(name)] = cadence.Allowance(duration, application.timeout)
+		}
+		switch {
+		case present:
+			s.limitApplication(name, duration, application.timeout, application.extended)
+		case s.Complete():
+			delete(m.learned, name)
+		}
 	}
 }
 

@@ -80,7 +80,7 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 	case OneRecordBehind(h.GroupView, h.TopicView):
 		c.hint("It is exactly one record behind on every partition. If it commits the offset of its last record instead of the next one, fix the client or add it to groups.commits_last_record.")
 		c.Allowance = s.allowanceOf(h, ofOneRecord)
-		if h.GroupView.Familiarity == lag.Learned {
+		if h.GroupView.Familiarity == lag.Learned || c.For >= c.DueAfter {
 			c.Unlearned = ofOneRecord + h.Group
 		}
 	}

@@ -198,7 +198,7 @@ func TestApplicationAllowanceRemembersTheTimeout(t *testing.T) {
 	tracker := started(Policy{})
 	for _, step := range []struct{ timeout, usual, want time.Duration }{
 		{0, 8 * minute, 12 * minute}, {15 * minute, 8 * minute, 570 * time.Second}, {0, 8 * minute, 570 * time.Second},
-		{0, 0, 0}, {0, 8 * minute, 12 * minute},
+		{0, 0, 0}, {0, 8 * minute, 570 * time.Second},
 	} {
 		if got := tracker.Judge(open(minute, step.timeout, step.usual, lag.OngoingTransaction)).Allowances["application/app"]; got != step.want {
 			t.Errorf("%+v: allowance %v", step, got)

@@ -211,6 +211,7 @@ func TestAnUpgradeResolvesNoPage(t *testing.T) {
 
 // forgetBefore drops the samples before a time, so that the rules record nothing until then.
 func (db *database) forgetBefore(at time.Duration) {
+	db.verdicts.from = max(db.verdicts.from, at)
 	for _, values := range db.series {
 		for i := range at / db.step {
 			values[i] = math.NaN()

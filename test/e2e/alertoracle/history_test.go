@@ -202,6 +202,7 @@ func (e *exporter) scrape(db *database, now time.Duration) {
 // scrape stores the metrics that the rules read. start is the time 0.
 func (db *database) scrape(t *testing.T, p *monitor.Pipeline, target string, start time.Time, now time.Duration) {
 	db.add("up{"+target+"}", now, 1)
+	db.verdicts.record(p, now, db.step)
 	families, _, err := p.Exposition().Gather()
 	if err != nil {
 		t.Fatal(err)

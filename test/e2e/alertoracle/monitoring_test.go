@@ -85,6 +85,11 @@ func TestStoriesOfMonitoring(t *testing.T) {
 
 // addReplica adds the scrapes of another run of the same workload, as those of a second exporter.
 func (db *database) addReplica(other *database) {
+	for key, verdicts := range other.verdicts.of {
+		for at, verdict := range verdicts {
+			db.verdicts.add(key, at, verdict)
+		}
+	}
 	for series, values := range other.series {
 		db.series[strings.Replace(series, `instance="`, `instance="replica-`, 1)] = values
 	}
@@ -130,6 +135,7 @@ func (r prometheusRestart) alerts(t *testing.T, db *database) []*alert {
 
 // alertOnlyFrom changes the alerting rules so that they have no result before a time.
 func (db *database) alertOnlyFrom(t *testing.T, at time.Duration) {
+	db.verdicts.from = max(db.verdicts.from, at)
 	var file ruleFile
 	if err := yaml.Unmarshal(db.rules, &file); err != nil {
 		t.Fatal(err)

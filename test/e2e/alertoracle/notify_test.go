@@ -39,7 +39,7 @@ groups:
       - {record: edge, labels: {kind: stop}, expr: 'count_values without () ("at", time() * (firing offset %[1]ds unless firing))'}
 `
 
-// alerts evaluates the rules and returns when each alert fired.
+// alerts evaluates the rules and returns when each alert fired. The alerts must follow the exporters' verdicts.
 func (db *database) alerts(t *testing.T) (alerts []*alert) {
 	edges, labelsOf := make(map[string][]time.Duration), make(map[string]map[string]string)
 	for _, sample := range db.evaluate(t, fmt.Sprintf(edgeRules, int(db.step.Seconds())), "last_over_time(edge[30d])") {
@@ -58,6 +58,9 @@ func (db *database) alerts(t *testing.T) (alerts []*alert) {
 		for i := 0; i+1 < len(times); i += 2 {
 			alerts = append(alerts, &alert{labelsOf[key], times[i], times[i+1]})
 		}
+	}
+	for _, difference := range db.overruled(alerts) {
+		t.Errorf("the rules overrule the exporter: %s", difference)
 	}
 	return alerts
 }
@@ -139,6 +142,9 @@ func notify(t *testing.T, alerts []*alert, length time.Duration) (sent []notific
 	groups := make(map[string][]*alert)
 	for _, a := range alerts {
 		r := am.Route.find(a.labels)
+		if r.Receiver == "nobody" {
+			continue
+		}
 		key := fmt.Sprint(r.Receiver, r.GroupBy)
 		for _, label := range r.GroupBy {
 			key += "|" + a.labels[label]

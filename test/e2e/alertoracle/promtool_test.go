@@ -45,13 +45,18 @@ type database struct {
 	jobs    bool                 // the rules are new enough for the habits of jobs
 	queried map[string]bool      // the metrics that the rules use
 	series  map[string][]float64 // one value per scrape interval; NaN for none
+
+	verdicts decisions
+	// delay is the longest time from a scrape to the evaluation of an alert.
+	delay time.Duration
 }
 
-// ruleFile is a Prometheus rule file without the intervals of its groups.
+// ruleFile is a Prometheus rule file.
 type ruleFile struct {
 	Groups []struct {
-		Name  string
-		Rules []map[string]yaml.Node
+		Name     string
+		Interval time.Duration `yaml:",omitempty"`
+		Rules    []map[string]yaml.Node
 	}
 }
 
@@ -78,7 +83,7 @@ func databaseOf(t *testing.T, content []byte, step, length time.Duration) *datab
 	if err := yaml.Unmarshal(content, &file); err != nil {
 		t.Fatal(err)
 	}
-	db := &database{step: step, length: length, queried: map[string]bool{}, series: map[string][]float64{}}
+	db := &database{step: step, length: length, queried: map[string]bool{}, series: map[string][]float64{}, verdicts: newDecisions()}
 	for _, g := range file.Groups {
 		for _, rule := range g.Rules {
 			delete(rule, "annotations")

@@ -19,8 +19,9 @@ type story struct {
 	name           string
 	length, scrape time.Duration
 	settings       []string
-	rules          []byte // instead of those for the settings
-	describeOnly   bool   // the exporter has only Describe ACLs
+	rules          []byte             // instead of those for the settings
+	foreign        map[string]float64 // constant series that are not the exporter's
+	describeOnly   bool               // the exporter has only Describe ACLs
 	setup          func(*world)
 	wanted         map[string]wanted // by a pattern for the subject
 }

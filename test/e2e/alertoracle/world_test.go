@@ -81,6 +81,14 @@ func play(t *testing.T, s *story) *database {
 		rules = alerting.PrometheusRules(alerting.All(c.Cluster, c.Alerts))
 	}
 	db := databaseOf(t, rules, s.scrape, s.length)
+	if s.rules != nil {
+		db.verdicts.from = never // released rules overrule the exporter
+	}
+	for series, value := range s.foreign {
+		for at := time.Duration(0); at <= s.length; at += s.scrape {
+			db.add(series, at, value)
+		}
+	}
 	w := &world{tick: max(10*time.Second, c.Sweep.Interval)}
 	if s.describeOnly {
 		w.user = "exporter"

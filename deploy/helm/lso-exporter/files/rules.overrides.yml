@@ -2,43 +2,43 @@
 thresholds:
     alerts.commits:
         default: 5m
-        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaGroupCommitsAhead|KafkaGroupCommitsLost",configured=""} and on(__cluster__,id) lso_exporter:overdue < __difference__) # alerts.commits'
+        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaGroupCommitsAhead|KafkaGroupCommitsLost",configured=""} unless on(__cluster__,id) (lso_exporter:overdue >= __difference__ or lso_exporter:firing)) # alerts.commits'
         add: 'or kafka_alert_seconds{alertname=~"KafkaGroupCommitsAhead|KafkaGroupCommitsLost",configured=""} and on(__cluster__,id) lso_exporter:overdue >= __difference__ # alerts.commits'
     alerts.completing:
         default: 1m
-        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaTransactionCompleting",configured=""} and on(__cluster__,id) lso_exporter:overdue < __difference__) # alerts.completing'
+        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaTransactionCompleting",configured=""} unless on(__cluster__,id) (lso_exporter:overdue >= __difference__ or lso_exporter:firing)) # alerts.completing'
         add: 'or kafka_alert_seconds{alertname=~"KafkaTransactionCompleting",configured=""} and on(__cluster__,id) lso_exporter:overdue >= __difference__ # alerts.completing'
     alerts.coordinator_completing:
         default: 5m
-        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaCoordinatorCompleting",configured=""} and on(__cluster__,id) lso_exporter:overdue < __difference__) # alerts.coordinator_completing'
+        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaCoordinatorCompleting",configured=""} unless on(__cluster__,id) (lso_exporter:overdue >= __difference__ or lso_exporter:firing)) # alerts.coordinator_completing'
         add: 'or kafka_alert_seconds{alertname=~"KafkaCoordinatorCompleting",configured=""} and on(__cluster__,id) lso_exporter:overdue >= __difference__ # alerts.coordinator_completing'
     alerts.group_blocked:
         default: 5m
-        remove: 'unless kafka_alert_seconds{alertname=~"KafkaGroupBlockedByTransaction"} < __seconds__ # alerts.group_blocked'
+        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaGroupBlockedByTransaction"} < 7777 unless on(__cluster__,id) lso_exporter:firing) # alerts.group_blocked'
         add: 'or (kafka_alert_seconds{alertname="KafkaGroupBlockedByTransaction"} or on(__cluster__,id) label_join(label_replace(kafka_condition_seconds{condition="blocked"}, "alertname", "KafkaGroupBlockedByTransaction", "", ""), "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")) > __seconds__ # alerts.group_blocked'
     alerts.group_lag_for:
         default: 5m
-        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaGroupLSOLagOffsets|KafkaGroupLSOLagSeconds",configured=""} and on(__cluster__,id) lso_exporter:overdue < __difference__) # alerts.group_lag_for'
+        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaGroupLSOLagOffsets|KafkaGroupLSOLagSeconds",configured=""} unless on(__cluster__,id) (lso_exporter:overdue >= __difference__ or lso_exporter:firing)) # alerts.group_lag_for'
         add: 'or kafka_alert_seconds{alertname=~"KafkaGroupLSOLagOffsets|KafkaGroupLSOLagSeconds",configured=""} and on(__cluster__,id) lso_exporter:overdue >= __difference__ # alerts.group_lag_for'
     alerts.group_stopped:
         default: 5m
-        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaGroupStopped|KafkaGroupMayBeStopped|KafkaGroupPartitionsUnread",configured=""} and on(__cluster__,id) lso_exporter:overdue < __difference__) # alerts.group_stopped'
+        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaGroupStopped|KafkaGroupMayBeStopped|KafkaGroupPartitionsUnread",configured=""} unless on(__cluster__,id) (lso_exporter:overdue >= __difference__ or lso_exporter:firing)) # alerts.group_stopped'
         add: 'or kafka_alert_seconds{alertname=~"KafkaGroupStopped|KafkaGroupMayBeStopped|KafkaGroupPartitionsUnread",configured=""} and on(__cluster__,id) lso_exporter:overdue >= __difference__ # alerts.group_stopped'
     alerts.overdue:
         default: 1m
-        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaTransactionOverdue",configured=""} and on(__cluster__,id) lso_exporter:overdue < __difference__) # alerts.overdue'
+        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaTransactionOverdue",configured=""} unless on(__cluster__,id) (lso_exporter:overdue >= __difference__ or lso_exporter:firing)) # alerts.overdue'
         add: 'or kafka_alert_seconds{alertname=~"KafkaTransactionOverdue",configured=""} and on(__cluster__,id) lso_exporter:overdue >= __difference__ # alerts.overdue'
     alerts.pending_commit:
         default: 5m
-        remove: 'unless kafka_alert_seconds{alertname=~"KafkaGroupOffsetCommitPending"} < __seconds__ # alerts.pending_commit'
+        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaGroupOffsetCommitPending"} < 7777 unless on(__cluster__,id) lso_exporter:firing) # alerts.pending_commit'
         add: 'or (kafka_alert_seconds{alertname="KafkaGroupOffsetCommitPending"} or on(__cluster__,id) label_join(label_replace(kafka_condition_seconds{condition="pending_commit"}, "alertname", "KafkaGroupOffsetCommitPending", "", ""), "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")) > __seconds__ # alerts.pending_commit'
     alerts.producers_failing:
         default: 5m
-        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaProducersNotCommitting|KafkaTransactionsAborting|KafkaProducersFencing",configured=""} and on(__cluster__,id) lso_exporter:overdue < __difference__) # alerts.producers_failing'
+        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaProducersNotCommitting|KafkaTransactionsAborting|KafkaProducersFencing",configured=""} unless on(__cluster__,id) (lso_exporter:overdue >= __difference__ or lso_exporter:firing)) # alerts.producers_failing'
         add: 'or kafka_alert_seconds{alertname=~"KafkaProducersNotCommitting|KafkaTransactionsAborting|KafkaProducersFencing",configured=""} and on(__cluster__,id) lso_exporter:overdue >= __difference__ # alerts.producers_failing'
     alerts.stalled:
         default: 10m
-        remove: 'unless kafka_alert_seconds{alertname=~"KafkaLSOStalled"} < __seconds__ # alerts.stalled'
+        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaLSOStalled"} < 7777 unless on(__cluster__,id) lso_exporter:firing) # alerts.stalled'
         add: 'or (kafka_alert_seconds{alertname="KafkaLSOStalled"} or on(__cluster__,id) label_join(label_replace(kafka_condition_seconds{condition="stalled"}, "alertname", "KafkaLSOStalled", "", ""), "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")) > __seconds__ # alerts.stalled'
 objectives:
     default: .* 100000 10m

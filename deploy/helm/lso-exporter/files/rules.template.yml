@@ -7,102 +7,151 @@ groups:
         expr: |
           # When each problem began. The label id identifies an alert, whichever exporter reports it.
           # An episode is a value in Kafka, such as the offset at which a group waits.
-          # A new exporter that finds the same episode within 15 minutes continues its predecessor's wait.
           min by(__cluster__,id,episode) (
             timestamp(kafka_alert_seconds) - kafka_alert_seconds
-            or last_over_time(lso_exporter:began{episode!=""}[15m]) and on(__cluster__,id,episode) kafka_alert_due_after_seconds{episode!=""}
+            # A new exporter that finds the same episode within 15 minutes continues its predecessor's wait.
+            or last_over_time(lso_exporter:began{episode!=""}[15m])
+              and on(__cluster__,id,episode) kafka_alert_due_after_seconds{episode!="",witnessed=""}
+              # A report without an episode has interrupted the wait.
+              unless on(__cluster__,id) last_over_time(lso_exporter:began{episode=""}[15m])
+          )
+      - record: lso_exporter:remembered_due_after
+        expr: |
+          # The threshold that earlier exporters had for an alert. An exporter asks for it by the label
+          # subject, until it has learned the group or application.
+          min by(__cluster__,id,episode,subject) (
+            group by(__cluster__,id,episode,subject) (kafka_alert_due_after_seconds{subject!=""})
+            * on(__cluster__,subject) group_left() max by(__cluster__,subject) (
+              # A year on a group's wait means that the limit was withdrawn.
+              lso_exporter:limit{subject=~"(group|members)/.*"} < 365 * 86400 or lso_exporter:limit{subject!~"(group|members)/.*"}
+            )
+            # An exporter that cannot decide the alert keeps its predecessor's threshold for 15 minutes.
+            or on(__cluster__,id,episode,subject) last_over_time(kafka_alert_due_after_seconds{subject!="",episode!=""}[15m])
+              and on(__cluster__,id,episode,subject) kafka_alert_due_after_seconds{subject!=""} == +Inf
           )
       - record: lso_exporter:overdue
         expr: |
           # The seconds since each alert became due, as of its last scrape. They are negative while it is pending.
-          max by(__cluster__,id) (
-            max by(__cluster__,id,episode) (timestamp(kafka_alert_due_after_seconds))
-            - on(__cluster__,id,episode) min by(__cluster__,id,episode) (lso_exporter:began)
-            - on(__cluster__,id,episode) min by(__cluster__,id,episode) (
-              # An exporter sets the label subject while it has not learned the group or application.
-              group by(__cluster__,id,episode,subject) (kafka_alert_due_after_seconds{subject!=""})
-                * on(__cluster__,subject) group_left() max by(__cluster__,subject) (lso_exporter:limit)
-              # One that cannot decide at all keeps its predecessor's threshold for the same episode.
-              or on(__cluster__,id,episode,subject) last_over_time(kafka_alert_due_after_seconds{subject!="",episode!=""}[15m])
-                and on(__cluster__,id,episode,subject) kafka_alert_due_after_seconds{subject!=""} == +Inf
-              or on(__cluster__,id,episode,subject) kafka_alert_due_after_seconds
+          max by(__cluster__,id,episode,subject,witnessed) (timestamp(kafka_alert_due_after_seconds))
+          - on(__cluster__,id,episode) group_left() min by(__cluster__,id,episode) (lso_exporter:began)
+          - on(__cluster__,id,episode,subject) group_left() min by(__cluster__,id,episode,subject) (
+            lso_exporter:remembered_due_after or on(__cluster__,id,episode,subject) kafka_alert_due_after_seconds
+          )
+      - record: lso_exporter:due_by_memory
+        expr: |
+          # The alerts of new exporters that are due by a remembered threshold or a remembered start.
+          group by(__cluster__,id) (
+            lso_exporter:overdue{subject!=""} >= 0 or lso_exporter:overdue{subject="",episode!="",witnessed=""} >= 0
+          )
+      - record: lso_exporter:firing
+        expr: |
+          # The alerts that fire, with the id that exporters give them.
+          group by(__cluster__,id,group,application,namespace,mass_stop) (
+            label_join(
+              group without(id) (
+                ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}
+                # For ten minutes after an upgrade, the alerts of the earlier rules count too.
+                or on(__cluster__,alertname,group,topic,partition) last_over_time(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}[10m])
+                  unless on() lso_exporter:job_current offset 10m
+              ),
+              "id", "/", "alertname", "group", "topic", "partition", "broker", "objective"
+            )
+            or label_join(
+              group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",topic=""}),
+              "id", "/", "alertname", "group", "topic", "partition", "broker", "objective", "application"
             )
           )
-      - record: lso_exporter:routing
+      - record: lso_exporter:continued
         expr: |
-          # The labels that an alert has beyond its subject, and whether it fires.
-          time() * topk by(__cluster__,id) (1, group by(__cluster__,id,alertstate,group,application,namespace,mass_stop) (
-            # A firing alert keeps its labels, or it would page again.
-            label_join(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")
-            or label_join(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic=""}, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective", "application")
-            # An alert that fired just before these rules were loaded counts too, as in an upgrade.
-            or on(__cluster__,id) label_join(last_over_time(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}[10m])
-              unless on() lso_exporter:reading offset 10m, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")
-            or on(__cluster__,id) label_replace(
-              group by(__cluster__,id,group,application,job,mass_stop) (
-                # A stop is part of a mass stop if 10 groups become due together, unless an older one still fires.
-                label_replace(
-                  kafka_alert_seconds{alertname="KafkaGroupStopped"}
-                  and on(__cluster__,id) lso_exporter:overdue > -150
-                  unless on(__cluster__,group,topic) ALERTS{alertname="KafkaGroupStopped"} offset 2m30s
-                  and on(__cluster__) count by(__cluster__) (group by(__cluster__,group) (
-                    kafka_alert_seconds{alertname="KafkaGroupStopped"}
-                    and on(__cluster__,id) lso_exporter:overdue > -150
-                    unless on(__cluster__,group,topic) ALERTS{alertname="KafkaGroupStopped"} offset 2m30s
-                  )) >= 10
-                  unless on(__cluster__) ALERTS{alertname="KafkaGroupMassStop"} offset 10m,
-                  "mass_stop", "true", "", ""
-                )
-                # The namespace is that of a sidecar. A producer's comes first, then one that knows the transaction.
-                or on(__cluster__,id) kafka_alert_seconds{writes="true"}
-                or on(__cluster__,id) kafka_alert_seconds{partial="",job=~"(.+)/.+-lso-exporter"}
-                or on(__cluster__,id) kafka_alert_seconds{partial=""}
-                or on(__cluster__,id) kafka_alert_seconds{partial="true"}
-                # An alert on a threshold that only the rules have lacks an exporter's verdict.
-                or on(__cluster__,id) lso_exporter:reported{due=""}
-              ),
-              "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
-            )
-          ))
+          # The firing alerts that a new exporter reports, but needs more time to find due.
+          group by(__cluster__,id) (
+            lso_exporter:overdue{witnessed=""}
+            # A wait that is five minutes short of its remembered limit is a usual wait, and no problem.
+            unless (lso_exporter:overdue{subject!="",episode!=""} < -300 and on(__cluster__,subject) lso_exporter:limit)
+          )
+          and on(__cluster__,id) lso_exporter:firing
+          unless on(__cluster__,id) lso_exporter:due_by_memory
       - record: lso_exporter:reported
         expr: |
           # The exporters' reports of each alert that must fire.
-          # A firing alert continues while an exporter has it at all, because a new one needs time to find it due.
-          kafka_alert_seconds and on(__cluster__,id) lso_exporter:routing{alertstate="firing"}
-            # A wait that a remembered limit shows to be a usual one does not count. Only an episode's wait survives a restart.
-            unless on(__cluster__,id,subject) (kafka_alert_due_after_seconds{subject!="",episode!=""} and on(__cluster__,subject) lso_exporter:limit and on(__cluster__,id) lso_exporter:overdue < -300)
-          # An alert begins on an exporter's verdict, or on what its predecessors knew.
-          or (
-            kafka_alert_seconds{due="true"} unless on(__cluster__,subject) lso_exporter:limit
-            or kafka_alert_seconds and on(__cluster__,id) lso_exporter:overdue >= 0
+          kafka_alert_seconds and on(__cluster__,id) (
+            # An exporter's verdict stands, unless the exporter asks for a limit that is remembered.
+            (kafka_alert_seconds{due="true"} unless on(__cluster__,subject) lso_exporter:limit)
+            or lso_exporter:due_by_memory
+            or lso_exporter:continued
+          )
+      - record: lso_exporter:job_current
+        expr: |
+          # 1 if all of a job's exporters of a cluster read that cluster. An exporter that is down counts as 0.
+          min by(__cluster__,job) (
+            0 * lso_exporter:past_target and on(job,instance,pod) up == 0
+            or lso_exporter_alerts_current
+          )
+      - record: lso_exporter:held
+        expr: |
+          # The alerts whose end no exporter can see. Each is held for up to a day, until
+          lso_exporter:alert > time() - 86400
+          # its own exporter reads the cluster,
+          unless on(__cluster__,job,instance) lso_exporter_alerts_current == 1
+          # or the exporters of its job do, and they include its shard,
+          unless on(__cluster__,job,shard) (lso_exporter_alerts_current == 1 and on(__cluster__,job) lso_exporter:job_current == 1)
+          # or any exporter does, if the alert has no job or its workload has gone.
+          unless on(__cluster__,job) (group by(__cluster__) (lso_exporter_alerts_current == 1) or lso_exporter:workload_gone)
+      - record: lso_exporter:stopping
+        expr: |
+          # The stops of groups that become due within 150 s, or did so in the last 150 s. That covers a
+          # rolling deployment, and leaves a later, unrelated stop its own page.
+          group by(__cluster__,id,group,job) (
+            kafka_alert_seconds{alertname="KafkaGroupStopped",group!=""}
+            and on(__cluster__,id) lso_exporter:overdue > -150
+            unless on(__cluster__,group,topic) ALERTS{alertname="KafkaGroupStopped"} offset 150s
+          )
+      - record: lso_exporter:mass_stop_member
+        expr: |
+          # The stops of a mass stop, in which ten groups become due together.
+          label_replace(lso_exporter:stopping, "mass_stop", "true", "", "")
+          and on(__cluster__) count by(__cluster__) (group by(__cluster__,group) (lso_exporter:stopping)) >= 10
+          # A mass stop takes no groups after ten minutes, because its page has long been sent.
+          unless on(__cluster__) ALERTS{alertname="KafkaGroupMassStop"} offset 10m
+      - record: lso_exporter:first_labels
+        expr: |
+          # The labels with which an alert would begin. The first matching line gives them, and a sidecar's
+          # job gives the namespace.
+          topk by(__cluster__,id) (1, group by(__cluster__,id,group,application,namespace,mass_stop) (label_replace(
+            group by(__cluster__,id,group,application,job,mass_stop) (
+              lso_exporter:mass_stop_member
+              or on(__cluster__,id) kafka_alert_seconds{writes="true"} # the producer's sidecar
+              or on(__cluster__,id) kafka_alert_seconds{partial="",job=~"(.+)/.+-lso-exporter"}
+              or on(__cluster__,id) kafka_alert_seconds{partial=""}
+              or on(__cluster__,id) kafka_alert_seconds{partial="true"} # the transaction is not fully known
+              or on(__cluster__,id) lso_exporter:reported{due=""} # a threshold that only the rules have
+            ) unless on(__cluster__,id) lso_exporter:firing,
+            "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
+          )))
+      - record: lso_exporter:report_with_groups
+        expr: |
+          # The best report on each partition that blocks groups. A producer's sidecar watches no group, so
+          # its report takes the groups from another exporter.
+          topk by(__cluster__,id) (1,
+            kafka_alert_seconds{partial="",blocked_groups!=""}
+            or on(__cluster__,id) kafka_alert_seconds{partial="",blocked_groups="",last_stable_offset!=""}
+              + on(__cluster__,id) group_left(blocked_groups) 0 * topk by(__cluster__,id) (1, kafka_alert_seconds{partial="true",blocked_groups!=""})
+            or on(__cluster__,id) kafka_alert_seconds{partial="true",blocked_groups!=""}
           )
       - record: lso_exporter:alert
         expr: |
-          # One report of each alert, preferably a complete one, with its labels. The value is when it was last reported.
-          topk by(__cluster__,id) (1, lso_exporter:routing)
-            + on(__cluster__,id) group_right(application,namespace,mass_stop)
-            0 * topk by(__cluster__,id) (1, lso_exporter:reported{partial=""} or on(__cluster__,id) lso_exporter:reported{partial="true"})
-          # The last report stays for up to a day, until its absence shows that the problem has ended:
-          or on(__cluster__,id) (
-            lso_exporter:alert > time() - 86400
-            # its own exporter reads the cluster,
-            unless on(__cluster__,job,instance) lso_exporter_alerts_current == 1
-            # or every exporter of its job does,
-            unless on(__cluster__,job,shard) (
-              lso_exporter_alerts_current == 1
-              unless on(job) (up unless on(job,instance) lso_exporter_alerts_current == 1)
-            )
-            # or its sidecar's workload has had no pod for 15 minutes, and another exporter reads the cluster.
-            unless on(__cluster__,id) (
-              lso_exporter:alert{job=~"(.+)/.+-lso-exporter|"}
-              unless on(job) last_over_time(up{job=~"(.+)/.+-lso-exporter"}[15m])
-              and on(__cluster__) lso_exporter_alerts_current == 1
-            )
+          # The best report of each alert, with the alert's labels. The value is when it was last reported.
+          # A firing alert keeps its labels, or it would page again.
+          time() * topk by(__cluster__,id) (1, lso_exporter:firing or on(__cluster__,id) lso_exporter:first_labels)
+          + on(__cluster__,id) group_right(application,namespace,mass_stop) 0 * topk by(__cluster__,id) (1,
+            (lso_exporter:report_with_groups and on(__cluster__,id) lso_exporter:reported{last_stable_offset!=""})
+            or on(__cluster__,id) lso_exporter:reported{partial=""}
+            or on(__cluster__,id) lso_exporter:reported{partial="true"}
           )
+          or on(__cluster__,id) lso_exporter:held
       - alert: KafkaLSOStalled
         expr: |
-          topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaLSOStalled"}))
-          # Another exporter may know more. A stall that has not paged yet then needs no page of its own.
+          topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaLSOStalled"}))# Another exporter may know more. A stall that has not paged yet then needs no page of its own.
           unless on(__cluster__,topic,partition) ((lso_exporter:alert{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"} or ALERTS{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}) unless on(__cluster__,topic,partition) ALERTS{alertname="KafkaLSOStalled"})
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
@@ -169,6 +218,35 @@ groups:
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
+      - alert: KafkaGroupStopped
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped", topic!=""}))
+        keep_firing_for: __duration/alerts.keep_firing/100/0/0__
+        labels:
+          detail: ""
+          next_step: ""
+          severity: critical
+          summary: ""
+        annotations:
+          description: It does not commit in time, although records are readable.
+          detail: '{{$labels.detail}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: __runbooks__group-stopped.md
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
+      - alert: KafkaGroupMassStop
+        expr: |
+          count by(__cluster__) (group by(__cluster__,group) (lso_exporter:firing{mass_stop="true"} or lso_exporter:first_labels{mass_stop="true"})) >= 10
+          and on(__cluster__) (lso_exporter:alert{mass_stop="true"} or ALERTS{alertname="KafkaGroupStopped",mass_stop="true"})
+        keep_firing_for: __duration/alerts.keep_firing/40/0/0__
+        labels:
+          severity: critical
+        annotations:
+          description: They probably share a cause, such as a database, a deployment or a credential. Their own pages are inhibited.
+          next_step: List them with the query ALERTS{mass_stop="true"}, and look for what they share.
+          runbook_url: __runbooks__groups-stopped.md
+          summary: '{{$value}} groups{{with $labels.__cluster__}} in {{.}}{{end}} have stopped together'
+  - name: lso-exporter-other-pages
+    interval: 1m
+    rules:
       - alert: KafkaTransactionOwnerless
         expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionOwnerless"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -259,20 +337,6 @@ groups:
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__producers-not-committing.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
-      - alert: KafkaGroupStopped
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped"}))
-        keep_firing_for: __duration/alerts.keep_firing/100/0/0__
-        labels:
-          detail: ""
-          next_step: ""
-          severity: critical
-          summary: ""
-        annotations:
-          description: It does not commit in time, although records are readable.
-          detail: '{{$labels.detail}}'
-          next_step: '{{$labels.next_step}}'
-          runbook_url: __runbooks__group-stopped.md
-          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupCommitsLost
         expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsLost"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
@@ -315,18 +379,17 @@ groups:
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__retention-deadline.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
-      - alert: KafkaGroupMassStop
-        expr: |
-          count by(__cluster__) (group by(__cluster__,group) (lso_exporter:routing{mass_stop="true"})) >= 10
-          and on(__cluster__) (lso_exporter:alert{mass_stop="true"} or ALERTS{mass_stop="true"})
-        keep_firing_for: __duration/alerts.keep_firing/40/0/0__
+      - alert: LSOExporterAlertsDropped
+        expr: count by(__cluster__) (kafka_alert_due_after_seconds unless on(__cluster__,id) kafka_alert_seconds)
+        for: 2m
+        keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: critical
         annotations:
-          description: They probably share a cause, such as a database, a deployment or a credential. Their own pages are inhibited.
-          next_step: List them with the query ALERTS{mass_stop="true"}, and look for what they share.
-          runbook_url: __runbooks__groups-stopped.md
-          summary: '{{$value}} groups{{with $labels.__cluster__}} in {{.}}{{end}} have stopped together'
+          description: An exporter has due or pending alerts that cannot fire. A limit on labels is the usual cause.
+          next_step: Read the alerts on the exporter's status page, and handle those first. Then raise the label limit for kafka_alert_seconds.
+          runbook_url: __runbooks__exporter-alerts-dropped.md
+          summary: Alerts on {{with $labels.__cluster__}}cluster {{.}}{{else}}the cluster{{end}} are dropped before they reach the rules
   - name: lso-exporter-tickets
     interval: __duration/alerts.group_lag_for/20/5000/60000__
     rules:
@@ -885,15 +948,22 @@ groups:
     rules:
       - record: lso_exporter:limit
         expr: |
-          # How long each group or application may take. What a running exporter has learned replaces what is remembered.
+          # How long each group or application may take. A running exporter's value replaces a remembered value.
           max by(__cluster__,subject,group,application,declared) (
             kafka_alert_limit_seconds
-            # A learned limit is renewed while its group or application exists, and expires a day later.
-            or on(__cluster__,subject) last_over_time(lso_exporter:limit{declared=""}[1d])
-              and on(__cluster__,group,application) (kafka_group_running or kafka_group_dormant or kafka_transactional_ids or kafka_alert_seconds or ALERTS)
-            # An application's limit has no gap, because a new exporter can find its transaction due at once.
-            or on(__cluster__,subject) last_over_time(kafka_alert_limit_seconds{application!=""}[1d])
+            # A group's limit is renewed while the group exists, and ends a day later.
+            or on(__cluster__,subject) last_over_time(lso_exporter:limit{application="",declared=""}[1d])
+              and on(__cluster__,group) (kafka_group_running or kafka_group_dormant or kafka_alert_seconds or lso_exporter:firing)
+            # An application's limit ends a day after an exporter last had the limit.
+            or on(__cluster__,subject) last_over_time(lso_exporter:limit{application!=""}[1d])
+              and on(__cluster__,subject) last_over_time(kafka_alert_limit_seconds{application!=""}[1d])
           )
+      - record: lso_exporter:workload_gone
+        expr: |
+          # The jobs of sidecars that have had no pod for 15 minutes, while another exporter reads the cluster.
+          group by(__cluster__,job) (lso_exporter:alert{job=~"(.+)/.+-lso-exporter"})
+          unless on(job) last_over_time(up{job=~"(.+)/.+-lso-exporter"}[15m])
+          and on(__cluster__) lso_exporter_alerts_current == 1
       - record: lso_exporter:past_target
         expr: |
           # The exporters that were scraped within a day.

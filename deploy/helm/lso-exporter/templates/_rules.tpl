@@ -17,7 +17,7 @@ names and numbers. The placeholders are described in test/deploy/rules_test.go.
       {{- $_ := set . "expr" (print (prepend $added (trim .expr) | join "\n") "\n") -}}
     {{- end -}}
   {{- end -}}
-  {{- if and (eq .name "lso-exporter-pages") $lines.add -}}
+  {{- if and (hasSuffix "-pages" .name) $lines.add -}}
     {{- $_ := unset . "interval" -}}
   {{- end -}}
   {{- if eq .name "lso-exporter-tickets" -}}

@@ -1,0 +1,68 @@
+package alert
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// startPeriod is how long a new exporter may need to find a problem that is older than the exporter.
+// It spans two restarts of a pod in a crash loop, and a usual checkpoint interval.
+const startPeriod = 15 * time.Minute
+
+// A standing says whether the rules may add to an alert what earlier exporters knew.
+type standing int
+
+const (
+	// foundAtStart: an earlier exporter may have seen the problem, and may have raised its alert.
+	foundAtStart standing = iota
+	// foundLater: the problem began while this exporter was watching.
+	foundLater
+	// postponed: a reload raised the threshold, which outranks everything that is remembered.
+	postponed
+)
+
+// Witnessed reports whether the rules must follow this exporter alone. The exporter then knows both
+// when the problem began and how long its subject may take.
+func (a *Alert) Witnessed() bool { return a.standing != foundAtStart && a.Unlearned == "" }
+
+// start measures how long an exporter has been reading its present partitions.
+type start struct{ watched time.Duration }
+
+// observe applies a view. previous may be nil, and current is the previous view's Set.Current. A
+// sidecar starts again when it gains a partition, because another sidecar had that partition before.
+func (s *start) observe(previous, view *lag.View, current bool) {
+	switch {
+	case previous == nil, gainsPartition(previous, view):
+		s.watched = 0
+	case current:
+		s.watched += view.Ended.Sub(previous.Ended)
+	}
+}
+
+// standing returns the standing of an alert that appears now.
+func (s *start) standing() standing {
+	if s.watched < startPeriod {
+		return foundAtStart
+	}
+	return foundLater
+}
+
+// gainsPartition reports whether the scope of a view has a partition that the previous scope lacked.
+func gainsPartition(previous, view *lag.View) bool {
+	before, _ := previous.Scope.Get()
+	now, _ := view.Scope.Get()
+	had := make(map[string][]int32, len(before))
+	for _, watch := range before {
+		had[watch.Topic] = append(had[watch.Topic], watch.Partitions...)
+	}
+	for _, watch := range now {
+		for _, partition := range watch.Partitions {
+			if !slices.Contains(had[watch.Topic], partition) {
+				return true
+			}
+		}
+	}
+	return false
+}
