@@ -1,0 +1,178 @@
+// Package outage decides whether Kafka can serve a group or a transaction, and keeps the times in
+// which it could not. Those times do not count against an application, and are never learned.
+//
+// The package is pure: it has no clock, goroutine or I/O. docs/concepts/kafka-faults.md explains
+// the rules to operators.
+package outage
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// The internal topics. The leaders of their partitions are the coordinators.
+const (
+	OffsetsTopic     = "__consumer_offsets"
+	TransactionTopic = "__transaction_state"
+)
+
+// Availability says whether Kafka serves a partition.
+type Availability string
+
+// The availabilities.
+const (
+	// Available means that nothing shows a fault.
+	Available Availability = "available"
+	// NoLeader means that the partition serves no reads and no writes.
+	NoLeader Availability = "no_leader"
+	// TooFewReplicas means that the ISR is below its minimum. Reads work, but the high watermark stops,
+	// and the leader refuses writes with acks=all. Offset commits and transactions are such writes.
+	TooFewReplicas Availability = "too_few_replicas"
+	// Unknown means that a fault is likely, but ACLs or outdated metadata hide the proof.
+	Unknown Availability = "unknown"
+)
+
+// Proven reports whether Kafka certainly cannot serve the partition.
+func (a Availability) Proven() bool { return a == NoLeader || a == TooFewReplicas }
+
+// AnyPartition stands for a partition whose number is not known.
+const AnyPartition = -1
+
+// Key names a partition.
+type Key struct {
+	Topic     string
+	Partition int32
+}
+
+// String returns the name that Kafka's logs use, or the topic for AnyPartition.
+func (k Key) String() string {
+	if k.Partition == AnyPartition {
+		return k.Topic
+	}
+	return k.Topic + "-" + strconv.Itoa(int(k.Partition))
+}
+
+// Replication is the state of a partition's replicas, as Metadata describes it.
+type Replication struct {
+	Key
+	// Leader is negative if there is no leader.
+	Leader           int32
+	Replicas, InSync []int32
+	// MinInSync is the topic's min.insync.replicas, or 0 if that is unknown.
+	MinInSync int
+}
+
+// Reading is what a sweep has read about availability. The zero value shows no fault.
+type Reading struct {
+	// Brokers are the brokers that Metadata lists. Silent is the part of them that did not respond.
+	Brokers, Silent []int32
+	// Degraded holds the partitions that lack a leader or a replica. If the metadata is outdated,
+	// Degraded also holds those with a replica on a silent broker.
+	Degraded []Replication
+	// Coordinators is the number of partitions of each internal topic. A hidden topic has 0.
+	Coordinators map[string]int
+}
+
+// Outdated reports whether the metadata probably lists dead brokers. The controller removes a dead
+// broker within seconds, so a silent broker is normally the exporter's own problem. But if most brokers
+// fail together with their controllers, no quorum is left to remove them.
+func (r *Reading) Outdated() bool { return 2*len(r.Silent) > len(r.Brokers) }
+
+// Troubled reports whether a partition is unavailable, or may be about to lose its leader.
+func (r *Reading) Troubled() bool {
+	return len(r.Silent) > 0 || slices.ContainsFunc(r.Degraded, func(p Replication) bool { return r.availability(&p) != Available })
+}
+
+// tolerated is how many replicas the usual setup can lose: three replicas with a minimum ISR of two.
+const tolerated = 1
+
+// availability follows Partition.isUnderMinIsr in Kafka, which limits the minimum ISR to the number of
+// replicas.
+func (r *Reading) availability(p *Replication) Availability {
+	onlyLeaderLeft := len(p.InSync) == 1 && len(p.Replicas)-1 > tolerated
+	switch {
+	case p.Leader < 0:
+		return NoLeader
+	case len(p.InSync) < min(p.MinInSync, len(p.Replicas)):
+		return TooFewReplicas
+	case p.MinInSync == 0 && onlyLeaderLeft:
+		return Unknown
+	case slices.ContainsFunc(p.InSync, r.missing) && r.Outdated():
+		return Unknown // without a controller the ISR cannot shrink, so writes wait for a dead replica
+	}
+	return Available
+}
+
+// missing reports whether the broker of a replica is down.
+func (r *Reading) missing(broker int32) bool {
+	return !slices.Contains(r.Brokers, broker) || (r.Outdated() && slices.Contains(r.Silent, broker))
+}
+
+// Impairment is a partition that is not Available.
+type Impairment struct {
+	Replication
+	Availability Availability
+}
+
+// cluster indexes the impairments of one reading.
+type cluster struct {
+	impaired         []*Impairment
+	byKey            map[Key]*Impairment // AnyPartition has the most certain impairment of a topic
+	missing, lagging []int32             // brokers, sorted
+}
+
+func newCluster(r *Reading) cluster {
+	c := cluster{byKey: make(map[Key]*Impairment)}
+	for i := range r.Degraded {
+		p := &r.Degraded[i]
+		for _, broker := range p.Replicas {
+			if r.missing(broker) && !slices.Contains(c.missing, broker) {
+				c.missing = append(c.missing, broker)
+			}
+		}
+		if availability := r.availability(p); availability != Available {
+			c.add(&Impairment{*p, availability})
+		}
+	}
+	slices.Sort(c.missing)
+	slices.Sort(c.lagging)
+	for _, topic := range []string{OffsetsTopic, TransactionTopic} {
+		if r.Coordinators[topic] == 0 && len(c.missing) > tolerated {
+			c.add(&Impairment{Replication{Key: Key{topic, AnyPartition}}, Unknown})
+		}
+	}
+	// Each broker lists topics in an order of its own, and a text must not change with that.
+	slices.SortFunc(c.impaired, func(a, b *Impairment) int {
+		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+	return c
+}
+
+func (c *cluster) add(i *Impairment) {
+	c.impaired = append(c.impaired, i)
+	c.byKey[i.Key] = i
+	for _, broker := range i.Replicas {
+		if !slices.Contains(i.InSync, broker) && !slices.Contains(c.lagging, broker) {
+			c.lagging = append(c.lagging, broker)
+		}
+	}
+	topic := Key{i.Topic, AnyPartition}
+	if first := c.byKey[topic]; first == nil || (i.Availability.Proven() && !first.Availability.Proven()) {
+		c.byKey[topic] = i
+	}
+}
+
+// Impairment returns the impairment of a partition, or nil. With AnyPartition, it returns an impairment
+// of the topic.
+func (c *cluster) Impairment(k Key) *Impairment { return c.byKey[k] }
+
+// Impaired returns every partition that is not Available, sorted. Callers must not modify the result.
+func (c *cluster) Impaired() []*Impairment { return c.impaired }
+
+// MissingBrokers returns the brokers that have a replica and are down, sorted.
+func (c *cluster) MissingBrokers() []int32 { return c.missing }
+
+// LaggingBrokers returns the brokers with a replica outside the ISR of an impaired partition, sorted.
+func (c *cluster) LaggingBrokers() []int32 { return c.lagging }
