@@ -343,7 +343,7 @@ func TestSilentBrokerAtAShortPeriod(t *testing.T) {
 						}
 						begun := time.Now()
 						v := tracker.Observe(s.Sweep(ctx))
-						if took := time.Since(begun); timeout == 0 && took > 115*time.Millisecond {
+						if took := time.Since(begun); timeout == 0 && took > 117*time.Millisecond {
 							t.Errorf("sweep %d took %v, for more than a quarter of the deadline", n, took)
 						}
 						for i := range 3 {

@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"github.com/lso-exporter/lso-exporter/collector/internal/availability"
 	"github.com/lso-exporter/lso-exporter/collector/internal/groups"
 	"github.com/lso-exporter/lso-exporter/collector/internal/offsets"
 	"github.com/lso-exporter/lso-exporter/collector/internal/records"
@@ -27,6 +28,8 @@ type readers struct {
 	counter  *txn.Counter
 	records  *records.Reader
 	tail     *records.Tail
+
+	availability availability.Reader
 }
 
 func newReaders(o *Options, clusterID string) *readers {

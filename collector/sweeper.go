@@ -105,6 +105,8 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 		sample.Offsetless = pass.ReadEnds(ctx, func() *topology.Topology { return s.metadata.Refresh(ctx, round) })
 		watch.lap(Offsets)
 	}
+	sample.Availability = s.readers.availability.Read(ctx, round, topo)
+	watch.lap(Replicas)
 	soFar := func() *lag.Sample {
 		sample.Topics, sample.Ended = topo.Sample(shown), round.Now()
 		return sample
@@ -116,6 +118,9 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 		}
 		if s.advisor != nil && !o.NoReadableLag {
 			records.ReadEndings(ctx, round, topo, s.advisor.WantEndings(soFar()))
+		}
+		if followsProducers := !o.scoped() || s.readers.ids != nil; followsProducers && sample.Availability.Troubled() {
+			sample.Unfinished = s.readers.ids.Unfinished(ctx, round, topo)
 		}
 		sample.Census = s.readers.counter.Read(ctx, round, topo)
 		sample.Intents = s.readers.counter.Intents()

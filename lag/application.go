@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 )
 
 // unlearnedRetention is how long an application without a usual duration is kept after it last
@@ -54,7 +55,8 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	}
 	if h := m.holder; h != nil && h.open && p.StalledFor == 0 && p.LastStable.value != h.lso {
 		h.open = false
-		if a := t.applications[h.application]; a != nil && m.readAt.Before(h.deadline) {
+		interrupted := t.outages.Clock(outage.Application(h.application)).PausedWithin(m.readAt.Sub(h.seen)+h.age) > 0
+		if a := t.applications[h.application]; a != nil && m.readAt.Before(h.deadline) && !interrupted {
 			a.end(h)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 )
 
 // classifier determines the state of one group on each of its partitions. Metrics,
@@ -43,7 +44,7 @@ const rareJob = 20 * time.Minute
 func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	policy := &t.settings.Policy
 	c := &classifier{
-		tracker: t, view: view, sample: s, group: g, result: v, tracked: t.trackGroup(view, g),
+		tracker: t, view: view, sample: s, group: g, result: v, tracked: t.trackGroup(view, s, g),
 		readUncommitted: t.readsUncommitted(g),
 	}
 	c.ephemeral = t.ephemeral(g.Name, c.tracked)
@@ -69,6 +70,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	}
 	c.classifyUncommitted(v)
 	c.excuseTurns(v)
+	m.awaited = v.Duty.Awaited()
 	v.setFormerFlags()
 }
 
@@ -108,6 +110,7 @@ func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTrack
 	topic.longestWait = 0
 	for k, commit := range commits.Partitions {
 		m := &topic.partitions[k]
+		m.paused = c.paused(commits.Topic, commit.Partition)
 		committed, known := commit.Offset.Get()
 		switch {
 		case !known:
@@ -123,6 +126,9 @@ func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTrack
 		}
 		m.observe(committed+skipped, c.tracker.ended, period)
 		topic.longestWait = max(topic.longestWait, m.waited)
+	}
+	if c.tracker.outages.Clock(outage.Group(c.group.Name)).Paused() {
+		topic.waits.Interrupt()
 	}
 	ended.Presence = c.tracked.presence(at.Add(-ended.Length))
 	ended.LastEmpty = c.tracked.emptyAt
@@ -159,6 +165,7 @@ func (c *classifier) classifyTopic(v *GroupTopicView) {
 	v.ReadUncommitted = at.Sub(tracked.uncommitted) < readUncommittedRetention
 	for i := range v.Partitions {
 		row := &v.Partitions[i]
+		row.Paused = c.paused(v.Topic, row.Partition)
 		if p := topic.partition(row.Partition); p != nil && row.Committed.known && p.LogStart.known && p.LastStable.known {
 			c.classifyRow(v, row, p, tracked.commit(row.Partition))
 		}
@@ -259,7 +266,8 @@ func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, 
 func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTracker, readUncommitted bool) stateInputs {
 	s := inputsAt(m.committed, p)
 	s.still, s.waited = m.watched >= topic.Expectation.LateAfter, m.waited >= topic.Expectation.LateAfter
-	s.works, s.left = m.works, topic.Left
+	waitsForKafka := m.paused && s.still
+	s.works, s.left = m.works && !waitsForKafka, topic.Left
 	s.idle, s.expected, s.empty = c.idle, c.result.Duty.Awaited(), c.group.Members == Known(0)
 	s.selfAssigned = c.selfAssigned()
 	s.stalled, s.readUncommitted = p.Held(c.tracker.settings.Policy.HeldAfter), readUncommitted

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 )
 
 // readUncommittedRetention is how long a group counts as read_uncommitted after it last committed
@@ -39,6 +40,11 @@ type groupTracker struct {
 	served       time.Duration // its longest time with members, up to a wait that has not ended
 	selfAssigned bool          // it commits without members
 	lastRecord   bool          // it was seen to commit its last record's offset instead of the next
+
+	committedAt   time.Time            // the last sweep in which an offset changed
+	awaited       bool                 // by its last Duty
+	transactional bool                 // it was seen to commit offsets in a transaction
+	causes        []*outage.Impairment // what keeps the group from committing in this sweep
 
 	shares      map[topicPartition]sharePosition  // of a share group
 	assigned    []TopicAssignment                 // the last one, while it has no committed offset
@@ -81,6 +87,7 @@ type commitTracker struct {
 	end, endAtCommit Offset
 	partition        int32
 	unread           bool // the previous sweep saw something to commit
+	paused           bool // Kafka cannot serve the group here, or has only just recovered
 	cycled           bool // the start of the current cycle was seen
 	advanced         bool // its last change was no rewind
 	works            bool // it was seen to move, or with nothing to read
@@ -125,10 +132,11 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 	default:
 		elapsed := observedTime(*m.read, *at, period)
 		m.watched += elapsed
-		if m.unread {
+		if m.unread && !m.paused {
 			m.waited += elapsed
 		}
 	}
+	m.cycled = m.cycled && !m.paused // a wait that includes an outage is never learned
 	m.busy = min(m.busy, m.waited)
 	m.committed, m.read = committed, at
 }
@@ -144,7 +152,7 @@ func (m *commitTracker) impliesRecord(s *stateInputs, p *PartitionView) bool {
 func (m *commitTracker) setUnread(unread bool) {
 	m.unread = unread
 	if !unread {
-		m.works, m.cycled = true, true
+		m.works, m.cycled = true, !m.paused
 		m.waited, m.oneLeftAgain = 0, false
 	}
 }
@@ -175,11 +183,12 @@ func observedTime(from, to time.Time, period time.Duration) time.Duration {
 
 // trackGroup returns a group's state, with one entry per committed offset in the order
 // of the sample.
-func (t *Tracker) trackGroup(view *View, g *Group) *groupTracker {
+func (t *Tracker) trackGroup(view *View, s *Sample, g *Group) *groupTracker {
 	m := t.groups[g.Name]
 	if m == nil {
 		m = &groupTracker{first: view.Ended, debut: t.debutOfNew(view)}
 		t.groups[g.Name] = m
+		t.stopGroup(s, g.Name, m)
 	}
 	topics := make([]*topicCommitsTracker, 0, len(g.Commits))
 	for i := range g.Commits {
@@ -251,6 +260,7 @@ func (m *groupTracker) endSweep(moved, complete bool, at time.Time, period time.
 	case moved:
 		m.quiet, m.starts = 0, 0
 		m.commits++
+		m.committedAt = at
 	case complete && !m.read.IsZero():
 		m.quiet += observedTime(m.read, at, period)
 	}
@@ -279,10 +289,10 @@ func (m *groupTracker) observeMembers(members int, moved bool, waiting time.Dura
 	}
 }
 
-// forgetGroups drops the groups that were not read for groupRetention.
+// forgetGroups drops the groups that were not read for groupRetention, unless Kafka is the cause.
 func (t *Tracker) forgetGroups(now time.Time) {
 	for name, m := range t.groups {
-		if now.Sub(m.read) > groupRetention {
+		if now.Sub(m.read) > groupRetention && !t.outages.Clock(outage.Group(name)).Paused() {
 			delete(t.groups, name)
 		}
 	}

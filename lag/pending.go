@@ -50,6 +50,7 @@ func (t *Tracker) observePending(view *View, s *Sample, g *Group, v *GroupView) 
 				p.until = log.HighWatermark
 			}
 			p.seen = t.sweeps
+			m.transactional = true
 			if m.pending == nil {
 				m.pending = make(map[topicPartition]pendingTracker)
 			}

@@ -146,7 +146,7 @@ const leastRead = 100
 // wait returns the wait that a commit in this sweep ends. Its length is 0 if its start was not
 // observed. m is the state before the commit.
 func (m *commitTracker) wait(at time.Time, period time.Duration) cadence.Wait {
-	if !m.cycled {
+	if !m.cycled || m.paused {
 		return cadence.Wait{}
 	}
 	length := m.waited

@@ -1,6 +1,10 @@
 package lag
 
-import "time"
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
+)
 
 // Sample holds the data that one sweep read from a cluster. Data that was not read is
 // absent, with the reason in Missed. A Tracker neither retains nor modifies a sample.
@@ -22,6 +26,12 @@ type Sample struct {
 	// Transactions holds the coordinators' responses for partitions with a Lookup. It is
 	// nil if no request was needed.
 	Transactions *Transactions
+
+	// Availability has the partitions that lack a leader or a replica, regardless of filters.
+	Availability outage.Reading
+	// Unfinished holds the transactions that are open or lack a marker. A sweep reads them only during a
+	// broker fault.
+	Unfinished []Transaction
 
 	// TransactionRecords are the records appended to __transaction_state since the
 	// previous sweep. They are in log order for each transactional ID.

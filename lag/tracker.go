@@ -16,6 +16,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 )
 
 // intervalPeriods is the longest interval between sweeps, in periods, that counts as
@@ -42,6 +44,8 @@ type Tracker struct {
 	log          logTracker
 	takeovers    takeoverTracker
 	applications map[string]*applicationTracker
+	outages      outage.Tracker
+	writers      map[string]*writer          // by application
 	above        map[groupPartition]struct{} // committed offsets above the HWM in the previous sweep
 
 	// Buffers that Observe reuses.
@@ -128,6 +132,7 @@ func (s Settings) NewTracker() *Tracker {
 	return &Tracker{
 		settings:     s,
 		generation:   1,
+		writers:      make(map[string]*writer),
 		applications: make(map[string]*applicationTracker),
 		takeovers:    takeoverTracker{inUse: make(map[string]time.Time), initialized: make(map[string]time.Time)},
 		log:          make(logTracker),
@@ -160,11 +165,16 @@ func (t *Tracker) Observe(s Sample) *View {
 		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,
 		Unmatched: s.Unmatched, Scope: s.Scope, Coverage: s.Coverage, Storage: s.Storage, Retention: s.Retention,
 	}
+	t.beginOutages(&s)
+	t.stopGroups(&s)
 	t.observeTopics(view, s)
 	t.observeCensus(view, s.Census)
 	view.Intents = slices.Clone(s.Intents)
 	t.observeLog(view, s.TransactionRecords)
 	t.observeGroups(view, &s)
+	t.findWaitingProducers(view)
+	t.findWaitingGroups(view, &s)
+	view.Outages = t.outages.End()
 	t.dropHistories(view)
 	t.forgetGroups(s.Ended)
 	t.settleApplications(view)

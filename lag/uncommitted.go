@@ -86,7 +86,7 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 			delete(c.tracked.uncommitted, key)
 			continue
 		}
-		row := GroupPartitionView{Partition: p.Number}
+		row := GroupPartitionView{Partition: p.Number, Paused: c.paused(t.Topic, p.Number)}
 		row.setOwner(assigned, c.group.MemberList)
 		failedHere := len(c.result.Topics) == 0 && c.tracked.uncommitted[key] != nil
 		if !failedHere && !c.shouldRead(t, &row) {
@@ -147,6 +147,7 @@ func (c *classifier) baseline(key topicPartition, highWatermark Offset) *commitT
 		}
 		c.tracked.uncommitted[key] = m
 	}
+	m.paused = c.paused(key.topic, key.partition)
 	m.observe(m.committed, c.tracker.ended, c.tracker.settings.Period)
 	return m
 }

@@ -3,6 +3,8 @@ package lag
 import (
 	"strings"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 )
 
 // View is the result of a sweep. It is immutable, so renderers share it without locks.
@@ -17,6 +19,9 @@ type View struct {
 
 	Topics []TopicView // by name
 	Groups []GroupView // by name
+
+	// Outages says which groups and transactions Kafka cannot serve (docs/concepts/kafka-faults.md).
+	Outages outage.Set
 
 	// Audit is the latest audit, or nil. It has its own timestamp.
 	Audit *Audit
@@ -365,6 +370,9 @@ type GroupPartitionView struct {
 	Owner      *Member
 	Unassigned bool
 
+	// Paused means that Kafka cannot serve the group here, or has only just recovered. WaitingFor does not
+	// grow meanwhile.
+	Paused bool
 	// Waits means that the group has read everything up to an open transaction. It is
 	// StateBlocked once that transaction is open for longer than normal.
 	Waits bool

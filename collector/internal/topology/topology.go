@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -38,12 +39,13 @@ type Topology struct {
 	// Rejected counts the topics of the response that the filter rejected.
 	Rejected int
 
-	replicas [][]int32 // by partition index
-	byName   map[string]int
-	rejected Examples
-	skipped  map[string]bool        // accepted, but not needed
-	response *kmsg.MetadataResponse // until Reindex
-	filter   func(topic string) bool
+	replicas    [][]int32            // by partition index
+	replication []outage.Replication // see noteReplication
+	byName      map[string]int
+	rejected    Examples
+	skipped     map[string]bool        // accepted, but not needed
+	response    *kmsg.MetadataResponse // until Reindex
+	filter      func(topic string) bool
 }
 
 // Topic is one topic. Its partitions are Topology.Partitions[First:End].
@@ -96,6 +98,7 @@ func NewPartial(resp *kmsg.MetadataResponse, filter, needed func(topic string) b
 		case name == kafka.ConsumerOffsetsTopic:
 			t.ConsumerOffsets = coordinatorsOf(topic.Partitions)
 		}
+		t.noteReplication(name, topic.Partitions)
 		switch {
 		case name == "":
 		case !filter(name):

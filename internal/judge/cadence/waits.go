@@ -150,6 +150,10 @@ func (h *Waits) mayHavePaused(next Wait, idle time.Duration) bool {
 	return likePause && next.LastEmpty.After(began) && began.Sub(h.resumed) < afterPause
 }
 
+// Interrupt records that Kafka cannot serve the group now. The time until the next wait is then not
+// healthy time.
+func (h *Waits) Interrupt() { h.lastShort, h.lastLong = Wait{}, Wait{} }
+
 // Idled records healthy time in which nothing waited.
 func (h *Waits) Idled(ended time.Time, length time.Duration) {
 	if length > 0 {
