@@ -12,8 +12,8 @@
 // [All] lists the rules. The rule files ([PrometheusRules], [PrometheusRule]) and the reference table
 // ([Reference]) are generated from that list.
 //
-// An alert's labels do not change while it fires. No annotation runs a query, and no rule looks back
-// more than a day. Every match names its labels, so the rules work on rulers that add labels or lack
+// An alert's labels do not change while it fires. Only the annotations on a Kafka fault run a query.
+// No rule looks back more than a day. Every match names its labels, so the rules work on rulers that add labels or lack
 // staleness markers.
 package alerting
 

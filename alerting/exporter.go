@@ -3,6 +3,8 @@ package alerting
 import (
 	"fmt"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
 // absentAfter is how long rules may exist without any exporter. It leaves time to install one.
@@ -154,17 +156,21 @@ func (s scope) exporterBlind() Alert {
 	latest := func(metric string) string {
 		return s.maxBy("", s.fresh(s.recent(metric)))
 	}
-	return Alert{
+	a := Alert{
 		Name: "LSOExporterBlind", Severity: Critical, Subject: s.subject(""), For: s.ExporterDown,
 		Expr: latest(partitionsRead) + " == 0\n" + comment("A cluster without topics is not an error.",
-			fmt.Sprintf("and (%s == 0\n  or %s)", s.maxBy("", s.recent(alive)), s.maxBy("", s.recent(selectionEmpty)))),
-		Summary:     "No exporter reads any offsets of " + s.toCluster(),
+			fmt.Sprintf("and (%s == 0\n  or %s)", s.maxBy("", s.recent(alive)), s.maxBy("", s.recent(selectionEmpty)))) +
+			"\n" + comment("Partitions without a leader have their own page.", "unless "+s.maxBy("", s.series("kafka_fault_partitions"))),
+		Summary:     "Kafka is down, or no exporter reads any offsets of " + s.toCluster(),
 		Description: "The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.",
-		NextStep:    "Check that the brokers are up. The exporter's log names the cause.",
-		Runbook:     "exporter-incomplete",
+		NextStep:    "If the brokers are down, restore them, and leave the applications as they are. Otherwise the exporter's log names the cause.",
+		Runbook:     condition.Unavailable.Runbook,
 		Meaning:     "No exporter of a cluster reads the offsets of any partition.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
+	s.describeFault(&a)
+	a.Extra["detail"] = s.names("No response from the brokers", "kafka_fault_missing_broker_info", "broker")
+	return a
 }
 
 func (s scope) exporterSelectsNothing() Alert {

@@ -43,7 +43,7 @@ func lagInterval(threshold time.Duration) time.Duration { return 2 * ticketInter
 
 // urgent are the pages that share the group of the recording rules. Mimir accepts 20 rules in a group,
 // so the other pages have a second group, and can fire one evaluation later.
-var urgent = []*condition.Kind{condition.Stalled, condition.NearTimeout, condition.Hanging, condition.Stopped}
+var urgent = []*condition.Kind{condition.Unavailable, condition.Stalled, condition.NearTimeout, condition.Hanging, condition.Stopped}
 
 func isUrgent(k *condition.Kind) bool {
 	return slices.ContainsFunc(urgent, func(u *condition.Kind) bool { return u.Alert == k.Alert })
@@ -89,6 +89,9 @@ func (s scope) forward(k *condition.Kind) Alert {
 		a.Thresholds = append(a.Thresholds, Threshold{k.Setting, duration(s.Thresholds()[k.Setting])})
 	}
 	texts := s.annotate(&a, k)
+	if k == condition.Unavailable {
+		s.describeFault(&a)
+	}
 	for _, label := range texts {
 		a.Labels[label] = ""
 	}
@@ -118,7 +121,7 @@ func (s scope) routingOf(k *condition.Kind) (labels []string) {
 	if k.OfTransaction {
 		labels = append(labels, "application")
 	}
-	if k.Level != condition.Broker && s.ClusterLabel != namespaceLabel {
+	if k.Level != condition.Broker && k.Level != condition.Cluster && s.ClusterLabel != namespaceLabel {
 		labels = append(labels, namespaceLabel)
 	}
 	if isLag(k) {

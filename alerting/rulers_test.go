@@ -87,7 +87,7 @@ func TestRulesOnlyForward(t *testing.T) {
 				t.Errorf("%s has %d lines", a.Name, lines)
 			}
 			for name, text := range a.Annotations() {
-				if strings.Contains(text, "| query") {
+				if onePerCluster := len(a.Subject) == 1; strings.Contains(text, "| query") && !onePerCluster {
 					t.Errorf("%s runs a query in its %s", a.Name, name)
 				}
 			}

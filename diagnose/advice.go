@@ -7,9 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -18,7 +20,12 @@ const fixTimestamps = "Fix the producer's timestamps, which must be in milliseco
 // advise adds figures and commands to the conditions on deadlines and losses.
 func (r *reporter) advise(out *Condition, c *condition.Condition) {
 	f := r.judged.Forecasts.Of(c.Group, c.Topic)
+	if c.Service != outage.Served && c.Kind.Timing != condition.WallTime {
+		out.NextStep = alert.StepDuringOutage(c.Service, &r.view.Outages)
+	}
 	switch c.Kind {
+	case condition.Unavailable:
+		r.describeFault(out)
 	case condition.Undelivered:
 		r.adviseOnUndelivered(out, c)
 	case condition.Exposed, condition.Unproven:

@@ -40,7 +40,7 @@ type Alert struct {
 func newAlert(a *alert.Alert) Alert {
 	out := Alert{
 		Name: a.Name, Severity: a.Severity(), State: string(a.State), Group: a.Group, Topic: a.Topic, Application: a.Application(),
-		Since: a.Since, Deadline: a.Deadline, Summary: a.Title, NextStep: a.Step, Command: a.Command, Detail: a.Detail, Runbook: runbookOf(a.Kind),
+		Since: a.Since, Deadline: a.Deadline, Summary: a.Title, NextStep: a.Step, Command: a.Command, Detail: a.WholeDetail(), Runbook: runbookOf(a.Kind),
 	}
 	if n, err := strconv.ParseInt(a.Partition, 10, 32); err == nil {
 		out.Partition = new(int32(n))

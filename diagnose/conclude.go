@@ -96,6 +96,9 @@ func (r *reporter) inactiveWithLag() int {
 // heldSummary counts the blocked partitions and groups.
 func (r *reporter) heldSummary() string {
 	var parts []string
+	if fault := r.report.fault(); fault != nil {
+		parts = append(parts, fault.Headline)
+	}
 	var held []Transaction
 	blocked := make(map[groupOn]bool)
 	unknown := 0 // partitions
@@ -325,6 +328,8 @@ func (r *reporter) selects(a *alert.Alert) bool {
 	switch {
 	case !r.narrowed():
 		return true
+	case a.Kind == condition.Unavailable:
+		return r.report.KafkaFault != nil
 	case r.ofProducers():
 		ofID := a.Transaction != nil && slices.Contains(r.TransactionalIDs, a.Transaction.TransactionalID)
 		return (ofID || slices.Contains(r.Applications, a.Application())) && (a.Topic == "" || selected(r.Topics, a.Topic))
@@ -397,6 +402,8 @@ func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
 		return len(r.doubtsBehind(c)) > 0
 	case c.Kind.OfEndedHangs():
 		return len(r.endedBehind(c)) > 0
+	case c.Kind == condition.Unavailable:
+		return r.report.KafkaFault != nil
 	case c.Kind.Level == condition.Partition:
 		return listed
 	case c.Kind.Level == condition.Broker:
@@ -409,11 +416,11 @@ func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
 	return selected(r.Groups, c.Group) && selected(r.Topics, c.Topic)
 }
 
-// unexplained returns the conditions that no entry describes.
+// unexplained returns the conditions that no entry describes, apart from the Kafka fault.
 func (r *Report) unexplained() []Condition {
 	var others []Condition
 	for _, c := range r.Conditions {
-		if !c.Explained {
+		if !c.Explained && c.Condition != condition.Unavailable.Name {
 			others = append(others, c)
 		}
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// outage returns a view with one group per topic. All groups are stopped, or all are blocked.
-func outage(groups int, state lag.GroupState, verdict lag.Verdict) *lag.View {
+// wideIncident returns a view with one group per topic. All groups are stopped, or all are blocked.
+func wideIncident(groups int, state lag.GroupState, verdict lag.Verdict) *lag.View {
 	offset, count := lag.Known[lag.Offset], lag.Known[lag.Count]
 	p := lag.PartitionView{LogStart: offset(0), LastStable: offset(100), HighWatermark: offset(100)}
 	row := lag.GroupPartitionView{
@@ -68,7 +68,7 @@ func TestReportsTakeLinearTime(t *testing.T) {
 	} {
 		cost := func(groups int) time.Duration {
 			w := NewWatch(Options{Unending: true, Judge: condition.NewTracker(policy).Judge, Groups: c.selected, HeldAfter: 10 * time.Second, StillAfter: time.Minute})
-			w.See(outage(groups, c.state, c.verdict))
+			w.See(wideIncident(groups, c.state, c.verdict))
 			runtime.GC()
 			began := userTime(t)
 			for range large / groups {

@@ -130,6 +130,8 @@ type Report struct {
 
 	Cluster Cluster `json:"cluster"`
 
+	// KafkaFault is absent unless a part of the selection waits for Kafka.
+	KafkaFault *KafkaFault `json:"kafka_fault,omitempty"`
 	// Alerts lists a running exporter's alerts, most urgent first.
 	Alerts []Alert `json:"alerts,omitempty"`
 	// Conditions lists everything that is wrong. The status is HeldBack if there is any.
@@ -246,6 +248,7 @@ func (r *reporter) build() *Report {
 	r.count()
 	r.transactions()
 	r.groups()
+	r.deferToKafka()
 	r.conditions()
 	r.alerts()
 	r.forecasts()

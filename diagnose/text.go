@@ -38,6 +38,10 @@ func (r *Report) Text(w io.Writer, colours bool) error {
 	t := &text{colours: colours}
 	t.status(r)
 	t.alerts(r)
+	if fault := r.fault(); fault != nil {
+		t.section(red, "KAFKA")
+		t.condition(fault)
+	}
 	t.held(r)
 	t.downstream(r)
 	t.forecasts(r)
@@ -133,13 +137,15 @@ func (t *text) held(r *Report) {
 	t.section(red, "FINDINGS")
 	t.transactions(transactions, r.At)
 	t.groups(groups)
-	t.entries(len(others), func(i int) {
-		c := &others[i]
-		t.headline(c.Headline)
-		t.fact("Details", c.Meaning...)
-		t.steps([]string{c.NextStep}, c.Commands)
-		t.fact("Runbook", c.Runbook)
-	}, func(i int) { t.headline(others[i].Headline) }, func(i int) bool { return len(others[i].Commands) > 0 })
+	t.entries(len(others), func(i int) { t.condition(&others[i]) },
+		func(i int) { t.headline(others[i].Headline) }, func(i int) bool { return len(others[i].Commands) > 0 })
+}
+
+func (t *text) condition(c *Condition) {
+	t.headline(c.Headline)
+	t.fact("Details", c.Meaning...)
+	t.steps([]string{c.NextStep}, c.Commands)
+	t.fact("Runbook", c.Runbook)
 }
 
 func (t *text) transactions(list []Transaction, now time.Time) {

@@ -39,6 +39,11 @@ inhibit_rules:
     target_matchers: [alertname = "LSOExporterTargetDown"]
     equal: [cluster]
 
+  # A Kafka fault explains what the exporters cannot read.
+  - source_matchers: [alertname = "KafkaCoordinatorOrPartitionDown"]
+    target_matchers: [alertname =~ "LSOExporterBlind|LSOExporterTargetBlind|LSOExporterIncomplete"]
+    equal: [cluster]
+
   # Reading nothing implies incomplete sweeps.
   - source_matchers: [alertname = "LSOExporterBlind"]
     target_matchers: [alertname = "LSOExporterIncomplete"]

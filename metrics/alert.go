@@ -72,7 +72,7 @@ var alertSources = []source{
 // has it from its start, so the rules also notice one that is too old for them.
 var alertsCurrent = Metric{
 	Name: "lso_exporter_alerts_current", Type: Gauge, Cluster: true, Labels: []string{"shard"},
-	Meaning: "1 if an alert that this exporter lacks has ended. 0 while it reads nothing, and after its start until a sweep is complete, for at most 10 minutes.",
+	Meaning: "1 if an alert that this exporter lacks has ended. 0 while it reads nothing, and after its start until a sweep is complete, for at most 10 minutes. An exporter that starts during a Kafka fault has 0 until the recovery.",
 }
 
 // joinedBy returns the labels on which the rules join. They build the same id from the labels of a
@@ -85,7 +85,11 @@ func joinedBy(a *alert.Alert) []string {
 	for i := range parts {
 		parts[i], _ = LabelValue(parts[i])
 	}
-	return []string{strings.Join(parts, "/"), a.Episode, a.Unlearned}
+	episode := a.Episode
+	if a.Interrupted {
+		episode = ""
+	}
+	return []string{strings.Join(parts, "/"), episode, a.Unlearned}
 }
 
 // maxBlockedGroups limits the names in the label blocked_groups.
@@ -127,6 +131,14 @@ func shardLabel(s shard.Shard) string {
 // application and group, so that the limit costs nobody a notification.
 const maxAlerts = 10_000
 
+// forEarlierRules returns the alert on a Kafka fault under a name that the rule file of 0.5.0 forwards.
+// Later rule files ignore a stop without a topic.
+func forEarlierRules(fault alert.Alert) *alert.Alert {
+	fault.Name = condition.Stopped.Alert
+	fault.Detail = fault.WholeDetail()
+	return &fault
+}
+
 // setAlerts lists the alerts that have series.
 func (o *objects) setAlerts(decided *alert.Set) {
 	o.decided = decided
@@ -134,6 +146,9 @@ func (o *objects) setAlerts(decided *alert.Set) {
 		a := &decided.All[i]
 		if a.Forwarded() && (a.Kind.Level != condition.Partition || o.shard.Owns(a.Topic)) {
 			o.alerts = append(o.alerts, a)
+		}
+		if a.Forwarded() && a.Kind == condition.Unavailable {
+			o.alerts = append(o.alerts, forEarlierRules(*a))
 		}
 	}
 	if len(o.alerts) <= maxAlerts {

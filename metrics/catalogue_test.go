@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -65,6 +66,15 @@ func viewWithRareValues() *lag.View {
 	return v
 }
 
+// anOutage returns a fault in which a transaction waits for a partition without a leader.
+func anOutage(at time.Time) outage.Set {
+	var tracker outage.Tracker
+	tracker.Begin(at, &outage.Reading{Degraded: []outage.Replication{{Key: outage.Key{Topic: "scores"}, Leader: -1, Replicas: []int32{3}}}})
+	tracker.Wait(outage.Application("scorer"), tracker.Impaired()...)
+	tracker.AddDeadline("scorer", at.Add(time.Minute))
+	return tracker.End()
+}
+
 // Every declared metric can be exported. Every exported metric matches its
 // declared labels, type and help.
 func TestCatalogueMatchesScrapes(t *testing.T) {
@@ -84,6 +94,7 @@ func TestCatalogueMatchesScrapes(t *testing.T) {
 	maps.Copy(shown, familiesOf(t, text(t, forecasting(Options{Cluster: "blue"}, func(*lag.View) {}))))
 	hanging, held := at(0, Options{Cluster: "blue"}), viewWithRareValues()
 	held.Topics[0].Partitions[0].Blocker = &lag.Blocker{Verdict: lag.Hanging, Evidence: &lag.Evidence{Committed: true}}
+	held.Outages = anOutage(held.Ended)
 	hanging.Publish(held)
 	maps.Copy(shown, familiesOf(t, text(t, hanging)))
 	maps.Copy(shown, familiesOf(t, text(t, e)))

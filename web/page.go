@@ -188,6 +188,8 @@ func (l links) ToSubject(a diagnose.Alert) string {
 		return l.To("group", a.Group)
 	case a.Topic != "":
 		return l.To("topic", a.Topic)
+	case a.Application == "":
+		return l.To("view", "incidents")
 	}
 	return l.To("q", a.Application)
 }

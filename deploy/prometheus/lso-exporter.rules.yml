@@ -149,6 +149,22 @@ groups:
             or on(cluster,id) lso_exporter:reported{partial="true"}
           )
           or on(cluster,id) lso_exporter:held
+      - alert: KafkaCoordinatorOrPartitionDown
+        expr: topk by(cluster) (1, max by(cluster,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaCoordinatorOrPartitionDown"}))
+        keep_firing_for: 5m
+        labels:
+          detail: ""
+          next_step: ""
+          severity: critical
+          summary: ""
+        annotations:
+          deadline: '{{range printf `bottomk(1, kafka_fault_deadline_timestamp_seconds{cluster=%q})` (or $labels.cluster "") | query}}{{.Value | humanizeTimestamp}}, when a transaction of {{printf "%q" .Labels.application}} times out{{end}}'
+          description: The applications that wait get no page of their own until Kafka has recovered.
+          detail: '{{$labels.detail}}'
+          impact: '{{with printf `group by(group) (kafka_fault_waiting_info{group!="",cluster=%q})` (or $labels.cluster "") | query}}Waiting groups:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.group}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}{{with printf `group by(application) (kafka_fault_waiting_info{application!="",cluster=%q})` (or $labels.cluster "") | query}}Waiting producers:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.application}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/kafka-unavailable.md
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaLSOStalled
         expr: |
           topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaLSOStalled"}))# Another exporter may know more. A stall that has not paged yet then needs no page of its own.
@@ -714,14 +730,19 @@ groups:
           # A cluster without topics is not an error.
           and (max by(cluster) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0
             or max by(cluster) ((lso_exporter_selection_empty or last_over_time(lso_exporter_selection_empty[2m30s]))))
+          # Partitions without a leader have their own page.
+          unless max by(cluster) (kafka_fault_partitions)
         for: 5m
         labels:
           severity: critical
         annotations:
+          deadline: '{{range printf `bottomk(1, kafka_fault_deadline_timestamp_seconds{cluster=%q})` (or $labels.cluster "") | query}}{{.Value | humanizeTimestamp}}, when a transaction of {{printf "%q" .Labels.application}} times out{{end}}'
           description: The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.
-          next_step: Check that the brokers are up. The exporter's log names the cause.
-          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-incomplete.md
-          summary: No exporter reads any offsets of {{with $labels.cluster}}cluster {{.}}{{else}}the cluster{{end}}
+          detail: '{{with printf `group by(broker) (kafka_fault_missing_broker_info{broker!="",cluster=%q})` (or $labels.cluster "") | query}}No response from the brokers:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.broker}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}'
+          impact: '{{with printf `group by(group) (kafka_fault_waiting_info{group!="",cluster=%q})` (or $labels.cluster "") | query}}Waiting groups:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.group}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}{{with printf `group by(application) (kafka_fault_waiting_info{application!="",cluster=%q})` (or $labels.cluster "") | query}}Waiting producers:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.application}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}'
+          next_step: If the brokers are down, restore them, and leave the applications as they are. Otherwise the exporter's log names the cause.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/kafka-unavailable.md
+          summary: Kafka is down, or no exporter reads any offsets of {{with $labels.cluster}}cluster {{.}}{{else}}the cluster{{end}}
       - alert: LSOExporterTargetBlind
         expr: |
           label_replace(

@@ -28,6 +28,9 @@ func logIncidents(logger zerolog.Logger, changed []incident.Incident) {
 		}
 		line := logger.With().Int("incident", i.ID).Str("transactional_id", i.TransactionalID).Str("verdict", string(i.Verdict)).
 			Strs("partitions", partitions).Strs("blocked_groups", i.Groups).Time("start", i.Start).Logger()
+		if i.Outage != nil {
+			line = line.With().Interface("outage", i.Outage).Logger()
+		}
 		if i.Outcome != "" {
 			line = line.With().Str("outcome", string(i.Outcome)).Logger()
 		}

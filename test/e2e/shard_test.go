@@ -37,12 +37,18 @@ func (w *world) shards(whole *exporter, options collector.Options, page metrics.
 // ofShard matches the labels of an alert that depend on the shard. It names only its own groups.
 var ofShard = regexp.MustCompile(`(shard|blocked_groups)="[^"]*",`)
 
+// ofFault matches the series of a Kafka fault. Each shard reports what it sees, and the rules join that.
+var ofFault = regexp.MustCompile(`^kafka_fault_|kafka_unavailable|id="\w+//////"`)
+
 // compareShards sweeps with each shard, and expects each sample of whole exactly once.
 func compareShards(t *testing.T, whole string, shards []*exporter) {
 	t.Helper()
 	surplus := make(map[string]int)
 	count := func(text string, n int) {
 		for line := range strings.Lines(text) {
+			if ofFault.MatchString(line) {
+				continue
+			}
 			if strings.HasPrefix(line, "kafka_") || strings.HasPrefix(line, "lso_exporter_selection_empty") {
 				surplus[ofShard.ReplaceAllString(line, "")] += n
 			}

@@ -239,6 +239,10 @@ var rules = map[string]func(*verdict, sample){
 	"kafka_transactions_max_completing_seconds": nil,
 	"kafka_group_partition_state":               (*verdict).one1,
 	// Conclusions over many sweeps: scenarios assert the values, and test/e2e/alertoracle their effect.
+	"kafka_fault_missing_broker_info":                      nil,
+	"kafka_fault_partitions":                               nil,
+	"kafka_fault_waiting_info":                             nil,
+	"kafka_fault_deadline_timestamp_seconds":               nil,
 	"kafka_alert_seconds":                                  nil,
 	"kafka_alert_due_after_seconds":                        nil,
 	"kafka_alert_limit_seconds":                            nil,

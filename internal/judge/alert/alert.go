@@ -60,6 +60,9 @@ type Alert struct {
 	Episode, Unlearned, Objective string
 	Configured                    bool
 
+	// Interrupted means that For leaves out an outage, so the rules must not continue the episode.
+	Interrupted bool
+
 	Text
 	// Transaction is the one that causes it. It is nil unless Kind.OfTransaction is set.
 	Transaction *Transaction
@@ -68,6 +71,8 @@ type Alert struct {
 	partitions []int32
 	// seen is when a view last had its condition, and ended when its subject was seen healthy.
 	seen, ended time.Time
+	// ofOutage means that Kafka does not serve its subject, and that the alert was not due before.
+	ofOutage bool
 	// notBefore is the least DueAfter of an alert that was superseded.
 	notBefore time.Duration
 	// standing is decided when the alert appears.
@@ -84,9 +89,15 @@ type Text struct {
 	Step, Command string
 	// Detail has the further facts.
 	Detail string
+	// Waiting names the applications that wait for a Kafka fault, as far as this exporter knows. It is no
+	// part of Detail, because the rules join what all exporters know.
+	Waiting string
 	// Deadline is when records can be lost. It is zero if that is unknown or far away.
 	Deadline time.Time
 }
+
+// WholeDetail returns the detail with the applications that wait.
+func (t Text) WholeDetail() string { return sentences(t.Detail, t.Waiting) }
 
 // NextStep returns the step with its command.
 func (t Text) NextStep() string { return t.Step + beforeCommand + t.Command }

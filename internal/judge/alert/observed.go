@@ -8,6 +8,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -22,6 +23,8 @@ func observes(view *lag.View, a *Alert) bool {
 		return true
 	case view.Failure != "":
 		return false
+	case a.Kind.Level == condition.Application && !a.Kind.Event:
+		return !view.Outages.Clock(outage.Application(a.Application())).Paused() // its failures are ignored meanwhile
 	case a.Kind.Event, a.Topic == "":
 		return true
 	case a.Group == "":
@@ -62,7 +65,7 @@ func observesGroup(view *lag.View, a *Alert) bool {
 	}
 	t := groupTopicOf(g, a.Topic)
 	if t == nil {
-		return Deleted(view, a.seen)
+		return Deleted(view, a.seen) && !view.Outages.Clock(outage.Group(a.Group)).Paused()
 	}
 	for row := range t.AllPartitions {
 		concerned := len(a.partitions) == 0 || slices.Contains(a.partitions, row.Partition)

@@ -15,6 +15,10 @@ const MaxNextStep = 511
 func (w *writer) text(a *Alert, c *condition.Condition) Text {
 	t := Text{Title: title(c.Subject, c.Kind.Summary), Step: c.Kind.NextStep, Command: w.diagnose(c.Subject), Detail: c.Detail}
 	switch c.Kind {
+	case condition.Unavailable:
+		fault := FaultText(&w.view.Outages)
+		fault.Command = t.Command
+		t = fault
 	case condition.Stalled:
 		w.writeStall(&t, c)
 	case condition.NearTimeout:
@@ -43,6 +47,7 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 	case condition.RetentionNear, condition.RetentionImminent:
 		w.writeRetention(&t, c)
 	}
+	w.nameKafka(&t, a, c)
 	t.Detail = sentences(t.Detail, w.began(a))
 	w.shorten(&t, c.Subject)
 	return t

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -28,9 +29,12 @@ type Tracker struct {
 	previous map[Key]*Alert
 	// reconfigured means that the settings have changed since the last view.
 	reconfigured bool
-	// hasReadAll means that some view was complete.
+	// hasReadAll means that some view was complete, with every partition available.
 	hasReadAll bool
-	start      start
+	// hasSeenKafkaWork means that some view had no Kafka fault. A new exporter cannot tell before that
+	// whether the problems of its predecessor's alerts have ended.
+	hasSeenKafkaWork bool
+	start            start
 
 	view *lag.View // the last one
 	set  *Set
@@ -67,9 +71,11 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 	alerts = slices.DeleteFunc(alerts, func(a Alert) bool { return a.State == incomplete })
 	sortByUrgency(alerts)
 
-	t.hasReadAll = t.hasReadAll || view.Complete()
+	t.hasReadAll = t.hasReadAll || (view.Complete() && len(view.Outages.Impaired()) == 0)
 	reads := view.Complete() || view.PartitionsRead() > 0
-	t.set = &Set{All: alerts, Commands: t.options.commands(), Current: reads && (t.hasReadAll || conditions.Observed >= warmUp)}
+	warm := t.hasReadAll || conditions.Observed >= warmUp
+	t.hasSeenKafkaWork = t.hasSeenKafkaWork || (warm && reads && !view.Outages.Clock(outage.Anybody).Paused())
+	t.set = &Set{All: alerts, Commands: t.options.commands(), Current: reads && t.hasSeenKafkaWork}
 	t.previous = make(map[Key]*Alert, len(alerts))
 	for i := range alerts {
 		t.previous[alerts[i].Key] = &alerts[i]
@@ -92,7 +98,7 @@ func candidates(conditions *condition.Set, expected int) (chosen []*condition.Co
 		case !found:
 			index[keyOf(c)] = len(chosen)
 			chosen = append(chosen, c)
-		case c.DueAfter-c.For < chosen[at].DueAfter-chosen[at].For:
+		case c.DueAfter-c.Counted() < chosen[at].DueAfter-chosen[at].Counted():
 			chosen[at] = c
 		}
 	}
@@ -116,7 +122,7 @@ func canAlert(c *condition.Condition) bool {
 // alertOf returns the alert of a condition, before other alerts are considered.
 func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 	a := Alert{
-		Key: keyOf(c), Kind: c.Kind, Since: w.view.Ended.Add(-c.For), For: c.For, DueAfter: c.DueAfter,
+		Key: keyOf(c), Kind: c.Kind, Since: w.view.Ended.Add(-c.For), For: c.Counted(), DueAfter: c.DueAfter, Interrupted: c.Interrupted,
 		Episode: episodeOf(c), Unlearned: c.Unlearned, Objective: c.Objective, Configured: c.Configured,
 		Transaction: w.transaction(c), seen: w.view.Ended, partitions: make([]int32, len(c.Rows)),
 		newerThanExporter: newerThanExporter(w, c), standing: t.start.standing(),
@@ -127,7 +133,11 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 	if before := t.previous[a.Key]; before != nil && before.continuesAs(&a) {
 		t.resume(before, &a)
 	}
+	dueBefore := t.was(a.Key, Due) && !t.previous[a.Key].ofOutage
+	a.ofOutage = c.Service != outage.Served && !dueBefore
 	switch {
+	case c.AwaitsKafka && !t.was(a.Key, Due):
+		a.withhold()
 	case t.awaitsOutcome(w, c) && !t.was(a.Key, Due):
 		a.State = incomplete
 	case a.For >= a.DueAfter:

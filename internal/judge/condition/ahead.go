@@ -7,7 +7,7 @@ import (
 
 // Ahead holds while a committed offset is above the high watermark.
 var Ahead = &Kind{
-	Name: "ahead", Alert: "KafkaGroupCommitsAhead", Level: GroupTopic,
+	Name: "ahead", Alert: "KafkaGroupCommitsAhead", Level: GroupTopic, Timing: WallTime,
 	Setting:  "alerts.commits",
 	Summary:  "has committed offsets above the high watermark",
 	Impact:   "The topic was re-created or truncated, or the offsets come from another cluster. The group will skip records or start over, depending on auto.offset.reset.",

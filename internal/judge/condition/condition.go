@@ -18,6 +18,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -31,6 +32,7 @@ const (
 	GroupPartition
 	Application
 	Broker
+	Cluster
 )
 
 // Kind declares one thing that can be wrong.
@@ -46,6 +48,8 @@ type Kind struct {
 	Setting string
 	// Relaxed means that learned cadence extends that time, unless the operator lowered it.
 	Relaxed bool
+	// Timing says how an outage of Kafka affects the kind.
+	Timing Timing
 	// Event marks something that happened at one moment. It holds for EventLasts after the
 	// last occurrence, and its duration is the time since then.
 	Event bool
@@ -92,7 +96,15 @@ type Condition struct {
 	Subject
 	// For is how long it has held.
 	For time.Duration
-	// DueAfter is the value of For from which its alert is due, or Never.
+	// Paused is the part of For that does not count toward its alert, because of outages.
+	Paused time.Duration
+	// Service says whether Kafka serves its subject now.
+	Service outage.Service
+	// AwaitsKafka means that its alert must not begin now, because Kafka is the likely cause.
+	AwaitsKafka bool
+	// Interrupted means that an outage fell into its duration, so the rules must not count that duration.
+	Interrupted bool
+	// DueAfter is the value of Counted from which its alert is due, or Never.
 	DueAfter time.Duration
 	// Unlearned is set while this exporter has not learned the group or application. It is the key
 	// of the limit with which the rules replace DueAfter, if an earlier exporter had one.

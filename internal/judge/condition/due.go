@@ -24,7 +24,10 @@ type Limit struct {
 }
 
 // Due reports whether the condition's alert is due.
-func (c *Condition) Due() bool { return c.For >= c.DueAfter }
+func (c *Condition) Due() bool { return c.Counted() >= c.DueAfter && !c.AwaitsKafka }
+
+// Counted returns the part of the condition's duration that counts toward its alert.
+func (c *Condition) Counted() time.Duration { return c.For - c.Paused }
 
 // threshold returns the time for which a kind must hold at least.
 func (s *evaluation) threshold(k *Kind) time.Duration { return s.policy.Thresholds[k.Setting] }

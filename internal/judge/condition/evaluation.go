@@ -60,14 +60,19 @@ func (s *evaluation) add(c Condition) *Condition {
 // addTimed records a condition whose duration is the time since it was first found. One that a
 // few views lack continues.
 func (s *evaluation) addTimed(c Condition) {
-	k := key{s.kind, c.Subject}
+	c.For = s.seenFor(key{s.kind, c.Subject}, c.Episode)
+	s.put(c)
+}
+
+// seenFor records that this view has an episode, and returns the time since the first such view.
+func (s *evaluation) seenFor(k key, id string) time.Duration {
 	e := s.episodes[k]
-	if e == nil || e.id != c.Episode || s.Ended.Sub(e.seen) > max(longestGap, missedSweeps*s.Period) {
-		e = &episode{id: c.Episode, since: s.Ended}
+	if e == nil || e.id != id || s.Ended.Sub(e.seen) > max(longestGap, missedSweeps*s.Period) {
+		e = &episode{id: id, since: s.Ended}
 		s.episodes[k] = e
 	}
-	e.seen, c.For = s.Ended, s.Ended.Sub(e.since)
-	s.put(c)
+	e.seen = s.Ended
+	return s.Ended.Sub(e.since)
 }
 
 // longestGap is how long a condition may be missing and still continue. It spans a few failed

@@ -10,7 +10,7 @@ import (
 
 // Lost holds while a committed offset stays below the log start offset.
 var Lost = &Kind{
-	Name: "lost", Alert: "KafkaGroupCommitsLost", Level: GroupTopic, Critical: true,
+	Name: "lost", Alert: "KafkaGroupCommitsLost", Level: GroupTopic, Critical: true, Timing: WallTime,
 	Setting:  "alerts.commits",
 	Summary:  "has lost records: they were deleted before it read them",
 	Impact:   "Retention or DeleteRecords was faster than the group.",

@@ -12,7 +12,7 @@ import (
 // MayBeStopped holds while records wait for a group, and the evidence does not suffice for a page.
 // Its hint says what is missing and when it would page. Its duration is that of Stopped.
 var MayBeStopped = &Kind{
-	Name: "may_be_stopped", Alert: "KafkaGroupMayBeStopped", Level: GroupTopic,
+	Name: "may_be_stopped", Alert: "KafkaGroupMayBeStopped", Level: GroupTopic, Timing: ServedTime,
 	Setting:  "alerts.group_stopped",
 	Summary:  "may have stopped",
 	Impact:   "It has offsets to read and does not commit. The evidence is not enough for a page.",

@@ -9,7 +9,7 @@ import (
 // NearTimeout holds while an open transaction is at risk of timing out, provided that an
 // operator can still act. Its duration is the transaction's age.
 var NearTimeout = &Kind{
-	Name: "near_timeout", Alert: "KafkaTransactionNearTimeout", Level: Partition, Critical: true, OfTransaction: true, Relaxed: true,
+	Name: "near_timeout", Alert: "KafkaTransactionNearTimeout", Level: Partition, Critical: true, OfTransaction: true, Relaxed: true, Timing: ByDeadline,
 	Summary:  "is held by a transaction that is close to its timeout",
 	Impact:   "The coordinator aborts the transaction at its deadline. If that has passed, check for missing records.",
 	NextStep: advice.RestoreFirst,

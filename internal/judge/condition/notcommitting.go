@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -137,7 +138,10 @@ func (a *series) condition(now time.Time, threshold time.Duration) Condition {
 // observe applies the transactions that have ended. The transactions of one sweep have no order, so
 // any commit of a producer ends its series.
 func (m abortSeries) observe(view *lag.View) {
-	maps.DeleteFunc(m, func(_ producer, a *series) bool { return view.Ended.Sub(a.last) > a.lasted+restartPause })
+	maps.DeleteFunc(m, func(_ producer, a *series) bool {
+		quiet := view.Ended.Sub(a.last)
+		return quiet-view.Outages.Clock(outage.Application(a.application)).PausedWithin(quiet) > a.lasted+restartPause
+	})
 	for e := range view.EndedTransactions {
 		if e.Result == lag.Committed {
 			continue

@@ -13,7 +13,7 @@ import (
 // RetentionNear holds while a group's next record is close to deletion, unless the group is
 // moving away from it. A replay from the start of the log is close, but safe.
 var RetentionNear = &Kind{
-	Name: "retention_near", Alert: "KafkaGroupRetentionNear", Level: GroupTopic,
+	Name: "retention_near", Alert: "KafkaGroupRetentionNear", Level: GroupTopic, Timing: WallTime,
 	Summary:  "has unread records near the end of their retention",
 	Impact:   "Kafka deletes them whether or not they were read.",
 	NextStep: "Increase the retention, then find out why the group is behind.",
@@ -24,7 +24,7 @@ var RetentionNear = &Kind{
 
 // RetentionImminent holds while a group will lose records unless somebody acts.
 var RetentionImminent = &Kind{
-	Name: "retention_imminent", Alert: "KafkaGroupRetentionImminent", Level: GroupTopic, Critical: true,
+	Name: "retention_imminent", Alert: "KafkaGroupRetentionImminent", Level: GroupTopic, Critical: true, Timing: WallTime,
 	Summary:  "is about to lose unread records to retention",
 	Impact:   RetentionNear.Impact,
 	NextStep: RetentionNear.NextStep,

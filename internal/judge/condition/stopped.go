@@ -13,7 +13,7 @@ import (
 // the wait beyond Policy.StillAfter, whatever the group's cadence. The rules subtract the
 // allowance, so the duration means the same in a process that has not learned it.
 var Stopped = &Kind{
-	Name: "stopped", Alert: "KafkaGroupStopped", Level: GroupTopic, Critical: true,
+	Name: "stopped", Alert: "KafkaGroupStopped", Level: GroupTopic, Critical: true, Timing: ServedTime,
 	Setting: "alerts.group_stopped",
 	Summary: "has stopped with records to read",
 	Impact:  "It does not commit in time, although records are readable.",

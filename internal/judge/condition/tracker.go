@@ -13,6 +13,7 @@ import (
 // Kinds lists every kind in the order of evaluation. A kind may build on those before it.
 func Kinds() []*Kind {
 	return []*Kind{
+		Unavailable,
 		Stalled, NearTimeout, Hanging, Ownerless, Overdue, Completing, Blocked,
 		Undelivered, Deleted, Exposed, Unchecked, Unproven, OutageUnchecked,
 		NotCommitting, TimedOut, Aborting, Fencing, CoordinatorCompleting,
@@ -58,7 +59,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 		t.first = view.Ended
 	}
 	t.history.Observe(view, t.policy.StillAfter)
-	s := &evaluation{View: view, policy: &t.policy, history: &t.history, episodes: t.episodes, set: &Set{
+	s := &evaluation{View: withoutExcusedFailures(view), policy: &t.policy, history: &t.history, episodes: t.episodes, set: &Set{
 		Allowances: make(map[string]time.Duration), UsualLags: make(map[Subject]time.Duration), Retired: make(map[string]bool),
 		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: forecast.From(view, &t.history),
 		Limits: make(map[string]Limit), Provisional: make(map[Subject]time.Duration), Removals: slices.Clone(t.history.Removals),
@@ -79,6 +80,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 			t.finders[i](s)
 		}
 	}
+	s.discountOutages()
 	maps.DeleteFunc(t.episodes, func(_ key, e *episode) bool { return view.Ended.Sub(e.seen) > memory })
 	t.view, t.set = view, s.set
 	return s.set

@@ -16,7 +16,7 @@ const copyingFor = time.Minute
 
 // Undelivered holds while committed records of a partition are aborted and have no copies.
 var Undelivered = &Kind{
-	Name: "undelivered", Alert: "KafkaTransactionUndelivered", Level: Partition, Critical: true,
+	Name: "undelivered", Alert: "KafkaTransactionUndelivered", Level: Partition, Critical: true, Timing: WallTime,
 	Summary:  "has committed records that were aborted",
 	Impact:   "Their producer was told that they are committed, but read_committed consumers have skipped them.",
 	NextStep: "Deliver them with lso-exporter repair before Kafka deletes them.",

@@ -15,6 +15,9 @@ func (h *History) NoteAlerts(alerts *alert.Set) {
 	noted := make(map[*Incident]bool)
 	for i := range alerts.All {
 		a := &alerts.All[i]
+		if a.State == alert.Due && a.Kind == condition.Unavailable && h.fault != nil {
+			h.fault.Alert, h.fault.Summary = a.Name, a.Title
+		}
 		if a.State != alert.Due || a.Kind.Level != condition.Partition {
 			continue
 		}

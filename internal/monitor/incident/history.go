@@ -1,4 +1,4 @@
-// Package incident keeps a bounded, in-memory history of abnormal stalls, skipped records and
+// Package incident keeps a bounded, in-memory history of abnormal stalls, Kafka faults, skipped records and
 // removed committed offsets.
 package incident
 
@@ -35,6 +35,8 @@ const (
 	// MarkerWritten: a repair or a later transaction ended a hanging one.
 	MarkerWritten Ending = "marker_written"
 	Unknown       Ending = "unknown"
+	// KafkaRecovered: the incident is a Kafka fault, and no application waits any more.
+	KafkaRecovered Ending = "kafka_recovered"
 	// RecordsSkipped: the incident is no stall, but a group that skipped records.
 	RecordsSkipped Ending = "records_skipped"
 	// OffsetsRemoved: the incident is no stall, but committed offsets that expired or were deleted.
@@ -47,7 +49,7 @@ type Partition struct {
 	Partition int32  `json:"partition"`
 }
 
-// Incident is one transaction that held partitions for abnormally long, or what one group
+// Incident is one transaction that held partitions for abnormally long, a Kafka fault, or what one group
 // skipped or lost on a topic.
 type Incident struct {
 	ID              int         `json:"id"`
@@ -64,6 +66,7 @@ type Incident struct {
 	Skipped    []forecast.Skip    `json:"skipped,omitempty"`
 	Removed    *condition.Removal `json:"removed,omitempty"`
 	Records    []Records          `json:"records,omitempty"`
+	Outage     *Outage            `json:"outage,omitempty"`
 	// Alert and Summary are the name and the title of the last alert that was due for it.
 	Alert   string `json:"alert,omitempty"`
 	Summary string `json:"summary,omitempty"`
@@ -92,6 +95,7 @@ type History struct {
 	mu          sync.Mutex
 	held        map[Partition]*hold
 	open, ended []*Incident // oldest first
+	fault       *Incident   // the open Kafka fault, or nil
 	count       int
 	results     results
 }
@@ -158,6 +162,7 @@ func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.
 	}
 	h.open = slices.DeleteFunc(h.open, func(i *Incident) bool { return i.holding == 0 })
 	h.ended = slices.DeleteFunc(h.ended, func(i *Incident) bool { return i.wasCheckpoint(usual[i.application]) })
+	changed = append(changed, h.observeFault(view, threshold)...)
 	if view.Failure == "" {
 		changed = append(changed, h.addResults(view.EndedHangs, view.Ended)...)
 	}
@@ -352,6 +357,9 @@ func (h *History) List() []Incident {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var list []Incident
+	if h.fault != nil {
+		list = append(list, *h.fault)
+	}
 	for _, i := range slices.Backward(slices.Concat(h.ended, h.open)) {
 		list = append(list, *i)
 	}

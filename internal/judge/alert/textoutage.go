@@ -1,0 +1,147 @@
+package alert
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
+	"github.com/lso-exporter/lso-exporter/internal/quote"
+)
+
+// A text is a label value with a limited length, so its lists end after some items. The report has all.
+const (
+	maxBrokers = 6
+	maxTopics  = 4
+	maxWaiting = 5
+)
+
+// effects says what each availability means, in the order of a text.
+var effects = []struct {
+	outage.Availability
+	text string
+}{
+	{outage.NoLeader, "No leader"},
+	{outage.TooFewReplicas, "Too few in-sync replicas"},
+	{outage.Unknown, "Probably unavailable"},
+}
+
+// FaultText returns the text on the fault of a set, without a command. The set must have a fault.
+func FaultText(outages *outage.Set) Text {
+	f := outages.Fault
+	t := Text{
+		Title: "Kafka " + condition.Unavailable.Summary + ": " + describeBrokers(outages), Step: restoreStep(outages),
+		Detail: describeImpairments(f.Partitions), Deadline: f.Deadline,
+	}
+	if !f.Deadline.IsZero() {
+		t.Waiting = fmt.Sprintf("A transaction of %q times out at %s.", f.DeadlineOf, f.Deadline.UTC().Format("15:04 MST"))
+	}
+	t.Waiting = sentences(t.Waiting, describeWaiting("groups", f.Groups), describeWaiting("producers", f.Applications))
+	return t
+}
+
+// describeBrokers names the brokers that are down, or else those whose replicas have fallen behind.
+func describeBrokers(outages *outage.Set) string {
+	brokers, state := outages.MissingBrokers(), "down"
+	if len(brokers) == 0 {
+		brokers, state = outages.LaggingBrokers(), "out of sync"
+	}
+	var ids []string
+	for _, id := range brokers {
+		ids = append(ids, strconv.Itoa(int(id)))
+	}
+	switch len(ids) {
+	case 0:
+		return "partitions have no leader"
+	case 1:
+		return "broker " + ids[0] + " is " + state
+	}
+	return "brokers " + listUpTo(ids, maxBrokers) + " are " + state
+}
+
+func restoreStep(outages *outage.Set) string {
+	if len(outages.MissingBrokers()) == 0 {
+		return condition.Unavailable.NextStep + " The brokers run, so check their disks and the network between them."
+	}
+	return condition.Unavailable.NextStep
+}
+
+// describeImpairments names a topic's only impaired partition, and counts them if there are more.
+func describeImpairments(impaired []*outage.Impairment) (text string) {
+	for _, effect := range effects {
+		var first []outage.Key
+		counts := make(map[string]int)
+		for _, i := range impaired {
+			if i.Availability != effect.Availability {
+				continue
+			}
+			if counts[i.Topic] == 0 {
+				first = append(first, i.Key)
+			}
+			counts[i.Topic]++
+		}
+		var names []string
+		for _, key := range first {
+			name := quote.Name(key.String())
+			if n := counts[key.Topic]; n > 1 {
+				name = fmt.Sprintf("%s (%d partitions)", quote.Name(key.Topic), n)
+			}
+			names = append(names, name)
+		}
+		if len(names) > 0 {
+			text = sentences(text, effect.text+": "+listUpTo(names, maxTopics)+".")
+		}
+	}
+	return text
+}
+
+func describeWaiting(noun string, names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	names = slices.Clone(names)
+	for i := range names {
+		names[i] = quote.Name(names[i])
+	}
+	return "Waiting " + noun + ": " + listUpTo(names, maxWaiting) + "."
+}
+
+// listUpTo joins some items, of which there is at least one. It does not count the rest, because each
+// text is a series.
+func listUpTo(items []string, limit int) string {
+	last := len(items) - 1
+	switch {
+	case last == 0:
+		return items[0]
+	case last >= limit:
+		return strings.Join(items[:limit], ", ") + " and more"
+	}
+	return strings.Join(items[:last], ", ") + " and " + items[last]
+}
+
+// StepDuringOutage returns the advice for a group or a transaction whose clock has stopped.
+func StepDuringOutage(service outage.Service, outages *outage.Set) string {
+	if service == outage.Recovering {
+		return "Kafka has just recovered from a fault. Check that the application reconnects."
+	}
+	return "Kafka cannot serve it: " + describeBrokers(outages) + ". " + condition.Unavailable.NextStep
+}
+
+// nameKafka makes Kafka the cause of an alert that began during an outage of its subject.
+func (w *writer) nameKafka(t *Text, a *Alert, c *condition.Condition) {
+	outages := &w.view.Outages
+	switch {
+	case c.Kind == condition.Unavailable:
+	case a.ofOutage && c.Kind.Timing != condition.WallTime:
+		t.Step = StepDuringOutage(c.Service, outages)
+	case c.Service == outage.Unserved:
+		t.Detail = sentences("Kafka cannot serve it now: "+describeBrokers(outages)+".", t.Detail)
+	case c.Interrupted:
+		t.Detail = sentences("It has not recovered since a fault of Kafka.", t.Detail)
+	case c.Kind.Alert == condition.Stopped.Alert && len(outages.Impaired()) > 0:
+		// Kafka does not show where a consumer writes without a transaction.
+		t.Detail = sentences("If it writes to one of these partitions, restore the brokers first.", describeImpairments(outages.Impaired()), t.Detail)
+	}
+}

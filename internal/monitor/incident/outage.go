@@ -1,0 +1,62 @@
+package incident
+
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Outage is the part of an incident that only a Kafka fault has. It is immutable, because callers hold
+// copies of the incident.
+type Outage struct {
+	// Brokers were missing at some time during the fault, and the producers of Applications waited.
+	Brokers      []int32  `json:"brokers,omitempty"`
+	Applications []string `json:"applications,omitempty"`
+}
+
+// observeFault applies the Kafka fault of a view, and returns its incident if that starts or ends. A fault
+// is an incident once it has lasted for threshold.
+func (h *History) observeFault(view *lag.View, threshold time.Duration) (changed []Incident) {
+	outages := &view.Outages
+	switch began := outages.Clock(outage.Anybody).Began(); {
+	case h.fault == nil && outages.Fault != nil && view.Ended.Sub(began) >= threshold:
+		h.fault = h.newOutage(began)
+		h.fault.addFault(outages)
+		changed = append(changed, *h.fault)
+	case h.fault == nil:
+	case outages.Fault != nil:
+		h.fault.addFault(outages)
+	case view.Failure == "":
+		h.fault.End, h.fault.Ending = view.Ended, KafkaRecovered
+		h.ended = append(h.ended, h.fault)
+		changed = append(changed, *h.fault)
+		h.fault = nil
+	}
+	return changed
+}
+
+func (h *History) newOutage(began time.Time) *Incident {
+	h.count++
+	return &Incident{ID: h.count, Start: began, Partitions: []Partition{}, Groups: []string{}, Outage: &Outage{}}
+}
+
+// addFault adds the names of one view's fault to its incident.
+func (i *Incident) addFault(outages *outage.Set) {
+	o := *i.Outage
+	for _, broker := range outages.MissingBrokers() {
+		o.Brokers = appendNew(o.Brokers, broker)
+	}
+	for _, application := range outages.Fault.Applications {
+		o.Applications = appendNew(o.Applications, application)
+	}
+	for _, group := range outages.Fault.Groups {
+		i.Groups = appendNew(i.Groups, group)
+	}
+	for _, p := range outages.Fault.Partitions {
+		if p.Partition != outage.AnyPartition {
+			i.Partitions = appendNew(i.Partitions, Partition(p.Key))
+		}
+	}
+	i.Outage, i.Deadline = &o, outages.Fault.Deadline
+}
