@@ -30,6 +30,10 @@ func startCluster(t *testing.T) client { return startClusterWith(t, nil) }
 
 // startClusterWith is startCluster with further broker properties.
 func startClusterWith(t *testing.T, further map[string]string) client {
+	return startBrokers(t, 1, further)
+}
+
+func startBrokers(t *testing.T, brokers int, further map[string]string) client {
 	const never = "2000000000"
 	properties := map[string]string{
 		"offsets.topic.num.partitions": "1", "offsets.topic.replication.factor": "1",
@@ -40,7 +44,7 @@ func startClusterWith(t *testing.T, further map[string]string) client {
 		"transaction.partition.verification.enable": "false", // lets a transaction hang
 	}
 	maps.Copy(properties, further)
-	sim, err := simbroker.Start(simbroker.Config{Brokers: 1, Clock: simbroker.Simulated(epoch), Seed: 1, Properties: properties})
+	sim, err := simbroker.Start(simbroker.Config{Brokers: brokers, Clock: simbroker.Simulated(epoch), Seed: 1, Properties: properties})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,9 +59,14 @@ func startClusterWith(t *testing.T, further map[string]string) client {
 // startClusterWithACLs starts a cluster in which a user has the usual ACLs of a lag exporter:
 // Describe on the cluster, topics and groups. The applications may do everything.
 func startClusterWithACLs(t *testing.T, user string) client {
-	c := startClusterWith(t, map[string]string{
-		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
-	})
+	return startClusterWith(t, authorizer).allowDescribe(user)
+}
+
+var authorizer = map[string]string{
+	"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
+}
+
+func (c client) allowDescribe(user string) client {
 	allow := func(resource kmsg.ACLResourceType, name string) {
 		send(c, &kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{{
 			ResourceType: resource, ResourceName: name, ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,

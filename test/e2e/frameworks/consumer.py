@@ -19,6 +19,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--stuck", type=int, help="stop reading this partition once the file 'fault' exists")
     parser.add_argument("--small-fetches", action="store_true", help="do not buffer records that Kafka then deletes")
     parser.add_argument("--output", help="copy the records to this topic, exactly once")
+    parser.add_argument("--timeout", type=int, default=900, help="transaction timeout in seconds")
     parser.add_argument("--freeze", action="store_true", help="freeze in a transaction once the file 'fault' exists")
     return parser.parse_args()
 
@@ -42,7 +43,7 @@ def read(consumer: Consumer, args: argparse.Namespace) -> None:
 
 
 def copy(consumer: Consumer, args: argparse.Namespace) -> None:
-    producer = Producer({"bootstrap.servers": args.bootstrap, "transactional.id": args.group, "transaction.timeout.ms": 900_000})
+    producer = Producer({"bootstrap.servers": args.bootstrap, "transactional.id": args.group, "transaction.timeout.ms": args.timeout * 1000})
     producer.init_transactions()
     while True:
         records = [record for record in consumer.consume(1000, args.commit) if not record.error()]
@@ -50,7 +51,7 @@ def copy(consumer: Consumer, args: argparse.Namespace) -> None:
             continue
         producer.begin_transaction()
         for record in records:
-            producer.produce(args.output, record.value())
+            producer.produce(args.output, record.value(), record.key())
         producer.flush()
         if args.freeze and faulty():
             signal.pause()

@@ -17,7 +17,7 @@ import (
 )
 
 func (s *site) client(options ...kgo.Opt) *kgo.Client {
-	cl, err := kgo.NewClient(append(options, kgo.SeedBrokers(s.bootstrap), kgo.FetchIsolationLevel(kgo.ReadCommitted()))...)
+	cl, err := kgo.NewClient(append(options, kgo.SeedBrokers(s.cluster.Bootstrap()...), kgo.FetchIsolationLevel(kgo.ReadCommitted()))...)
 	s.must(err)
 	s.t.Cleanup(cl.Close)
 	return cl

@@ -5,6 +5,7 @@ package frameworks
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -55,14 +56,19 @@ func TestLivePages(t *testing.T) {
 	l.admin = kadm.NewClient(l.client())
 	pager := l.monitor()
 	l.situations()
+	l.play(liveEnd)
+	l.check(pager.received())
+}
+
+// play runs the schedule until a time.
+func (l *live) play(end minutes) {
 	slices.SortStableFunc(l.events, func(a, b event) int { return cmp.Compare(a.at, b.at) })
 	l.began = time.Now()
 	for _, e := range l.events {
 		time.Sleep(time.Until(l.began.Add(e.at.duration())))
 		e.do()
 	}
-	time.Sleep(time.Until(l.began.Add(liveEnd.duration())))
-	l.check(pager.received())
+	time.Sleep(time.Until(l.began.Add(end.duration())))
 }
 
 func (l *live) check(notices []notice) {
@@ -103,7 +109,7 @@ func (l *live) topic(topic kit.Topic, interval, age time.Duration) {
 // produce writes a record to each partition.
 func (l *live) produce(topic kit.Topic, age time.Duration) {
 	for partition := range topic.NumPartitions {
-		l.producer.Produce(l.t.Context(), &kgo.Record{Topic: topic.Topic, Partition: partition, Key: []byte("0"), Value: []byte("0"), Timestamp: time.Now().Add(-age)}, nil)
+		l.producer.Produce(l.t.Context(), &kgo.Record{Topic: topic.Topic, Partition: partition, Key: []byte(fmt.Sprint(time.Now().Second())), Value: []byte("0"), Timestamp: time.Now().Add(-age)}, nil)
 	}
 }
 

@@ -9,7 +9,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -64,29 +66,68 @@ func (p *pager) received() []notice {
 const liveConfig = `global: {scrape_interval: 30s, evaluation_interval: 30s}
 rule_files: [rules.yml]
 alerting: {alertmanagers: [{static_configs: [{targets: [%q]}]}]}
-scrape_configs: [{job_name: lso-exporter, static_configs: [{targets: [%q, %q]}]}]
+scrape_configs: [{job_name: lso-exporter, static_configs: [{targets: [%s]}]}]
 `
 
-// monitor runs two exporters, Prometheus and Alertmanager as they are shipped. It replaces the
-// exporters one at a time and together, and restarts Prometheus.
+// monitor runs two exporters, Prometheus and Alertmanager. It replaces the exporters one at a time and
+// together, and restarts Prometheus.
 func (l *live) monitor() *pager {
-	p := &pager{live: l, status: make(map[string]string)}
-	receiver := httptest.NewServer(p)
-	l.t.Cleanup(receiver.Close)
-	routes, err := os.ReadFile("../../../docs/alertmanager.yml")
-	l.must(err)
-	l.write("alertmanager.yml", strings.ReplaceAll(string(routes), "http://127.0.0.1:9095", receiver.URL))
-	alertmanager, exporters := l.freeAddress(), []string{l.freeAddress(), l.freeAddress()}
-	l.write("rules.yml", l.run(l.path("lso-exporter"), "rules"))
-	l.write("prometheus.yml", fmt.Sprintf(liveConfig, alertmanager, exporters[0], exporters[1]))
-	l.process("alertmanager", "prometheus-alertmanager", "--config.file=alertmanager.yml", "--storage.path=notifications",
-		"--cluster.listen-address=", "--web.listen-address="+alertmanager).from(0)
-	l.process("prometheus", "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb",
-		"--web.listen-address="+l.freeAddress()).from(0).away(prometheusDown, prometheusDown+0.5)
-	for i, address := range exporters {
+	p, prometheus, exporters := l.monitorWith(2)
+	prometheus.away(prometheusDown, prometheusDown+0.5)
+	for i, exporter := range exporters {
 		alone := 19 + minutes(i)
-		l.process(fmt.Sprint("exporter-", i), l.path("lso-exporter"), "--kafka.brokers="+l.bootstrap,
-			"--web.listen-address="+address).from(0).away(alone, alone+0.25).away(25, 25.25)
+		exporter.away(alone, alone+0.25).away(25, 25.25)
 	}
 	return p
+}
+
+// monitorWith runs some exporters, Prometheus and Alertmanager as they are shipped.
+func (l *live) monitorWith(replicas int) (p *pager, prometheus *process, exporters []*process) {
+	p = &pager{live: l, status: make(map[string]string)}
+	l.write("alertmanager.yml", l.routesTo(p))
+	var targets []string
+	for i := range replicas {
+		address := l.freeAddress()
+		targets = append(targets, strconv.Quote(address))
+		exporters = append(exporters, l.process(fmt.Sprint("exporter-", i), l.path("lso-exporter"),
+			"--kafka.brokers="+l.bootstrap, "--web.listen-address="+address).from(0))
+	}
+	alertmanager := l.freeAddress()
+	l.write("rules.yml", l.run(l.path("lso-exporter"), "rules"))
+	l.write("prometheus.yml", fmt.Sprintf(liveConfig, alertmanager, strings.Join(targets, ", ")))
+	l.process("alertmanager", "prometheus-alertmanager", "--config.file=alertmanager.yml", "--storage.path=notifications",
+		"--cluster.listen-address=", "--web.listen-address="+alertmanager).from(0)
+	prometheus = l.process("prometheus", "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb",
+		"--web.listen-address="+l.freeAddress()).from(0)
+	return p, prometheus, exporters
+}
+
+// renderedForSlack makes a receiver also send its notifications as on-call reads them.
+const renderedForSlack = `    slack_configs:
+      - {api_url: %q, title: '{{ template "lso-exporter.title" . }}', text: '{{ template "lso-exporter.text" . }}'}
+`
+
+// routesTo returns the shipped routes with a pager as their webhook. The test's log gets each rendered text.
+func (l *live) routesTo(p *pager) string {
+	webhook := httptest.NewServer(p)
+	l.t.Cleanup(webhook.Close)
+	slack := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var message struct {
+			Attachments []struct{ Title, Text string }
+		}
+		if err := json.NewDecoder(r.Body).Decode(&message); err != nil {
+			l.t.Error(err)
+		}
+		for _, a := range message.Attachments {
+			l.t.Logf("%s\n%s", a.Title, a.Text)
+		}
+	}))
+	l.t.Cleanup(slack.Close)
+	routes, err := os.ReadFile("../../../docs/alertmanager.yml")
+	l.must(err)
+	templates, err := filepath.Abs("../../../deploy/alertmanager/lso-exporter.tmpl")
+	l.must(err)
+	const webhooks = "    webhook_configs:"
+	replacer := strings.NewReplacer("http://127.0.0.1:9095", webhook.URL, webhooks, fmt.Sprintf(renderedForSlack, slack.URL)+webhooks)
+	return replacer.Replace(string(routes)) + fmt.Sprintf("templates: [%q]\n", templates)
 }

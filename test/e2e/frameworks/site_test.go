@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -26,23 +27,27 @@ type site struct {
 // sources are the Java programs, by their Maven module.
 var sources = map[string]string{"flink": "FlinkJobs.java", "clients": "ClientJobs.java"}
 
-// newSite builds the exporter and some modules, and starts Kafka.
+// newSite builds the exporter and some modules, and starts Kafka with one broker.
 func newSite(t *testing.T, modules ...string) *site {
+	return newSiteOn(t, kafka.Config{Brokers: 1, Properties: map[string]string{
+		"offsets.topic.replication.factor": "1", "transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
+		"log.retention.check.interval.ms": "5000",
+	}}, modules...)
+}
+
+func newSiteOn(t *testing.T, cluster kafka.Config, modules ...string) *site {
 	if os.Getenv("LSO_FRAMEWORKS") == "" {
 		t.Skip("not run: use make frameworks")
 	}
-	version := kafka.Version(t)
+	cluster.Version, cluster.Parent = kafka.Version(t), kafka.InMemory()
 	s := &site{t: t, dir: t.ArtifactDir()}
 	s.run("go", "build", "-o", s.path("lso-exporter"), "../../../cmd/lso-exporter")
 	for _, module := range modules {
 		s.run("mvn", "-q", "-B", "-f", module+"/pom.xml", "dependency:copy-dependencies", "-DoutputDirectory="+s.path(module))
 		s.run("javac", "-proc:none", "-cp", s.path(module)+"/*", "-d", s.path(module), filepath.Join(module, sources[module]))
 	}
-	s.cluster = kafka.StartFor(t, kafka.Config{Version: version, Brokers: 1, Parent: kafka.InMemory(), Properties: map[string]string{
-		"offsets.topic.replication.factor": "1", "transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
-		"log.retention.check.interval.ms": "5000",
-	}})
-	s.bootstrap = s.cluster.Bootstrap()[0]
+	s.cluster = kafka.StartFor(t, cluster)
+	s.bootstrap = strings.Join(s.cluster.Bootstrap(), ",")
 	return s
 }
 

@@ -1,0 +1,351 @@
+package alertoracle
+
+import (
+	"bytes"
+	"cmp"
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/alerting"
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	decision "github.com/lso-exporter/lso-exporter/internal/judge/alert"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/test/promtool"
+)
+
+var outages = flag.Int("outages", 3, "the number of seeded broker faults")
+
+// breaks is when most outages begin. The exporter knows the applications by then.
+const breaks = 14 * minute
+
+// outageStory is a story in an estate.
+type outageStory struct {
+	name         string
+	length       time.Duration
+	exporters    [][]string // the settings of each; by default, one exporter without settings
+	describeOnly bool
+	setup        func(estate)
+
+	// paged has every subject with a page that is no deadline, and the time by which that page is due.
+	paged map[string]time.Duration
+	// says are parts of the text on the Kafka fault.
+	says []string
+	// wanted are the notifications.
+	wanted map[string]wanted
+}
+
+// dueAlert is an alert at the time when an exporter first found it due.
+type dueAlert struct {
+	decision.Alert
+	at time.Duration
+}
+
+// run returns the scrapes for each rule file, and the first due page of each subject.
+func (s *outageStory) run(t *testing.T, ruleFiles ...[]byte) (scrapes []*database, due map[string]dueAlert) {
+	e := startEstate(t, s.describeOnly)
+	s.setup(e)
+	for _, rules := range ruleFiles {
+		scrapes = append(scrapes, databaseOf(t, rules, scrapeInterval, s.length))
+	}
+	exporters := s.exporters
+	if exporters == nil {
+		exporters = [][]string{nil}
+	}
+	due = make(map[string]dueAlert)
+	pipelines := make([]*monitor.Pipeline, len(exporters))
+	for start := e.sim.Now(); e.now <= s.length; e.now += e.tick {
+		e.sim.Advance(max(0, start.Add(e.now).Sub(e.sim.Now())))
+		for _, step := range e.steps {
+			step()
+		}
+		for i := range pipelines {
+			if pipelines[i] == nil || (e.restarts != nil && e.restarts()) {
+				pipelines[i] = monitor.NewSerialPipeline(e, settings(t, exporters[i]...), e.sim.Now)
+			}
+			p := pipelines[i]
+			p.Runner.Sweep(t.Context())
+			if e.swept != nil {
+				e.swept(p)
+			}
+			notePages(due, p, e.now)
+			for _, db := range scrapes {
+				if e.every(scrapeInterval) {
+					db.scrape(t, p, fmt.Sprintf(`job="team-%d/app-lso-exporter",instance="pod"`, i), start, e.now)
+				}
+			}
+		}
+	}
+	must(t, e.sim.Close())
+	return scrapes, due
+}
+
+func notePages(due map[string]dueAlert, p *monitor.Pipeline, now time.Duration) {
+	for _, a := range p.Alerts(p.View()).All {
+		subject := cmp.Or(a.Group, a.Application(), a.Topic, "cluster")
+		deadline := a.Kind == condition.NearTimeout && strings.HasPrefix(a.Step, "Kafka ")
+		if _, seen := due[subject]; !seen && a.State == decision.Due && a.Critical() && !deadline {
+			due[subject] = dueAlert{a, now}
+		}
+	}
+}
+
+// check compares the exporters' decisions, and with Prometheus also the notifications.
+func (s *outageStory) check(t *testing.T) {
+	t.Parallel()
+	c := settings(t)
+	scrapes, due := s.run(t, alerting.PrometheusRules(alerting.All(c.Cluster, c.Alerts)))
+	for subject, a := range due {
+		if by, wanted := s.paged[subject]; !wanted || a.at > by {
+			t.Errorf("at %v: %s: %+v", a.at, a.Name, a.Text)
+		}
+	}
+	for subject, by := range s.paged {
+		if _, paged := due[subject]; !paged && by != never {
+			t.Errorf("%s does not page", subject)
+		}
+	}
+	for _, part := range s.says {
+		if text := fmt.Sprint(due["cluster"].Text); !strings.Contains(text, part) {
+			t.Errorf("the page lacks %q: %s", part, text)
+		}
+	}
+	t.Run("notifications", func(t *testing.T) {
+		promtool.Require(t)
+		(&story{length: s.length, wanted: s.wanted}).compare(t, scrapes[0].alerts(t))
+	})
+}
+
+// healthy adds a reader, a Streams application and a Flink job with a reader, all on replicated topics.
+func (e estate) healthy(suffix string, runs func() bool) {
+	events := e.replicated("events"+suffix).fed().readBy("ok-search"+suffix, runs)
+	streams("ok-pricing"+suffix, events, e.replicated("prices"+suffix), runs)
+	flink("ok-sessions"+suffix, events, e.replicated("sessions"+suffix).readBy("ok-billing"+suffix, runs), runs)
+}
+
+// oneKafkaPage wants one page on an outage, which resolves after the outage.
+func oneKafkaPage(from, to time.Duration) wanted {
+	return wanted{"one page on the outage and no ticket", func(s seen) bool {
+		paged := len(s.pages) == 1 && s.pages[0].at <= from+9*minute
+		return paged && len(s.tickets) == 0 && len(s.resolutions) == 1 && s.resolutions[0].at >= to
+	}}
+}
+
+func twoBrokersDown(e estate) {
+	e.healthy("", e.except(breaks+8*minute, breaks+10*minute)) // they take two minutes to recover
+	e.down(breaks, breaks+8*minute, 2, 3)
+}
+
+var (
+	onlyKafka     = map[string]time.Duration{"cluster": breaks + 8*minute}
+	eightMinutes  = map[string]wanted{"cluster": oneKafkaPage(breaks, breaks+8*minute), "ok-.*|prices|sessions": nothing}
+	outageStories = []*outageStory{
+		{
+			name: "two of three brokers are down", length: 36 * minute, setup: twoBrokersDown, paged: onlyKafka, wanted: eightMinutes,
+			says: []string{
+				"brokers 2 and 3 are down", "Restore the brokers", "Too few in-sync replicas: __consumer_offsets (3 partitions), __transaction_state (3 partitions)",
+				"Waiting groups: ok-billing, ok-pricing, ok-search and ok-sessions.", "Waiting producers: ok-pricing and ok-sessions.", `"ok-sessions" times out at`,
+			},
+		},
+		{
+			name: "ACLs hide the minimum ISR", length: 36 * minute, setup: twoBrokersDown, paged: onlyKafka, describeOnly: true,
+			says:   []string{"brokers 2 and 3 are down", "Probably unavailable: __consumer_offsets"},
+			wanted: map[string]wanted{"cluster": pages(1, 1), "ok-.*|prices|sessions": nothing},
+		},
+		{
+			name: "only sidecars watch", length: 36 * minute, setup: twoBrokersDown, paged: onlyKafka, wanted: eightMinutes,
+			exporters: [][]string{
+				{"SCOPE_KIND=auto", "GROUPS_INCLUDE=ok-search"}, {"SCOPE_KIND=auto", "GROUPS_INCLUDE=ok-billing"},
+				{"SCOPE_KIND=auto", "GROUPS_INCLUDE=ok-pricing", "SCOPE_TRANSACTIONAL_IDS=ok-pricing-.*"},
+			},
+			says: []string{"brokers 2 and 3 are down", "__consumer_offsets"},
+		},
+		{
+			name: "a stage writes to an offline partition, and another application fails", length: 46 * minute,
+			setup: func(e estate) {
+				events := e.replicated("events").fed().readBy("frozen", e.except(breaks+minute, never))
+				streams("ok-scorer", events, e.fragile("scores").readBy("ok-reader", always), always)
+				e.down(breaks, breaks+18*minute, 3)
+			},
+			exporters: [][]string{nil, {"COLLECTORS_TXNLOG=true"}},
+			paged:     map[string]time.Duration{"cluster": breaks + 6*minute, "frozen": breaks + 8*minute, "scores": never},
+			says:      []string{"broker 3 is down", "No leader: scores-1.", "Waiting groups: ok-reader and ok-scorer."},
+			wanted:    map[string]wanted{"cluster": oneKafkaPage(breaks, breaks+18*minute), "ok-.*": nothing, "frozen": onePage(breaks, breaks+10*minute)},
+		},
+		{
+			name: "all brokers are down, and one job does not return", length: 44 * minute,
+			setup: func(e estate) {
+				e.healthy("", e.except(breaks, breaks+13*minute))
+				flink("gone", e.replicated("clicks").fed(), e.replicated("visits"), e.except(breaks, never))
+				e.down(breaks, breaks+12*minute, allBrokers...)
+			},
+			paged:  map[string]time.Duration{"gone": breaks + 23*minute},
+			wanted: map[string]wanted{"cluster": oneKafkaPage(breaks, breaks+12*minute), "ok-.*": nothing, "gone": notifiedBy("GroupStopped", breaks+25*minute)},
+		},
+		{
+			name: "a rolling restart, and offline partitions that nobody waits for", length: 34 * minute,
+			setup: func(e estate) {
+				e.healthy("", always)
+				e.fragile("unread").fed()
+				e.fragile("idle").readBy("ok-idle", always)
+				e.down(breaks, breaks+minute, 1)
+				e.down(breaks+2*minute, breaks+3*minute, 2)
+				e.down(breaks+4*minute, breaks+16*minute, 3)
+			},
+			wanted: map[string]wanted{".*": nothing},
+		},
+		{
+			name: "an earlier page stays open, although the exporter is replaced", length: 62 * minute,
+			setup: func(e estate) {
+				e.replicated("events").fed().readBy("frozen", e.except(breaks, never)).readBy("ok-search", always)
+				e.down(24*minute, 50*minute, 2, 3)
+				e.restarts = func() bool { return e.now == 32*minute }
+			},
+			paged:  map[string]time.Duration{"frozen": breaks + 7*minute, "cluster": 30 * minute},
+			wanted: map[string]wanted{"frozen": onePage(breaks, 24*minute), "ok-.*": nothing, "cluster": oneKafkaPage(24*minute, 50*minute)},
+		},
+		{
+			name: "a broker keeps restarting", length: 50 * minute,
+			setup: func(e estate) {
+				e.placed("events", []int32{3}).fed().readBy("frozen", e.except(breaks, never)).readBy("ok-search", always)
+				for at := breaks; at < 50*minute; at += 3 * minute {
+					e.down(at, at+minute, 3)
+				}
+			},
+			paged:  map[string]time.Duration{"frozen": breaks + 28*minute, "cluster": breaks + 25*minute},
+			wanted: map[string]wanted{"frozen": onePage(breaks, breaks+32*minute), "ok-.*": nothing, "cluster": pages(1, 1)},
+		},
+	}
+)
+
+func TestOutageStories(t *testing.T) {
+	for _, s := range outageStories {
+		t.Run(s.name, s.check)
+	}
+}
+
+func TestAKafkaFaultPagesWithTheRulesOfEarlierReleases(t *testing.T) {
+	promtool.Require(t)
+	t.Parallel()
+	s := &outageStory{length: 36 * minute, setup: twoBrokersDown}
+	scrapes, _ := s.run(t, releasedRules(t, "0.5.0"))
+	scrapes[0].verdicts.from = never // that file sends the page under another name
+	(&story{length: s.length, wanted: eightMinutes}).compare(t, scrapes[0].alerts(t))
+}
+
+func TestAnOutageIsNeitherAWaitNorLearned(t *testing.T) {
+	t.Parallel()
+	const from, to = 5 * minute, 14 * minute // the outage is most of what the exporter has seen
+	s := &outageStory{length: 20 * minute, setup: func(e estate) {
+		e.fragile("legacy").fed().readBy("reader", e.except(to, to+minute))
+		flink("sink", e.replicated("events").fed(), e.replicated("sessions"), always)
+		e.down(from, to, 2, 3)
+		e.swept = func(p *monitor.Pipeline) {
+			for _, g := range p.View().Groups {
+				for _, topic := range g.Topics {
+					if longest := max(topic.Expectation.Usual, topic.Partitions[len(topic.Partitions)-1].WaitingFor); longest > 2*minute {
+						t.Fatalf("at %v, %s waits or is expected to wait for %v", e.now, g.Name, longest)
+					}
+				}
+			}
+			for _, topic := range p.View().Topics {
+				if usual, _ := topic.Partitions[0].UsualTransaction.Get(); usual > 2*minute {
+					t.Fatalf("at %v, transactions on %s usually take %v", e.now, topic.Name, usual)
+				}
+			}
+		}
+	}}
+	if _, due := s.run(t); !slices.Equal(slices.Collect(maps.Keys(due)), []string{"cluster"}) {
+		t.Errorf("due: %v", due)
+	}
+}
+
+func TestReportsDuringAnOutageNameKafka(t *testing.T) {
+	t.Parallel()
+	const length = 18 * minute // the deadline of the sink is near
+	blame := regexp.MustCompile(`(?i)restart|forceTerminate|transaction\.timeout\.ms|thread dump|repair`)
+	var reports reporter
+	s := &outageStory{length: length, setup: func(e estate) {
+		e.healthy("", always)
+		e.down(5*minute, never, 2, 3)
+		e.swept = reports.follow
+	}}
+	s.run(t)
+	for _, selection := range []diagnose.Selection{{}, {Groups: []string{"ok-search"}}, {Topics: []string{"sessions"}}, {Applications: []string{"ok-pricing"}}} {
+		var text bytes.Buffer
+		report := reports.watch.ReportOn(selection)
+		must(t, report.Text(&text, false))
+		if !strings.HasPrefix(text.String(), "HELD BACK: Kafka cannot serve its applications: brokers 2 and 3 are down") || blame.Match(text.Bytes()) {
+			t.Errorf("%+v:\n%s", selection, &text)
+		}
+		for _, a := range report.Alerts {
+			if !strings.Contains(a.NextStep, "Restore the brokers") {
+				t.Errorf("%s: %s", a.Name, a.NextStep)
+			}
+		}
+	}
+}
+
+// randomOutage returns a series of broker faults beside some copies of the healthy applications. The
+// faults depend only on the seed.
+func randomOutage(seed, copies int, failed bool) *outageStory {
+	random := rand.New(rand.NewPCG(uint64(seed), 0))
+	between := func(least, most time.Duration) time.Duration {
+		return (least + time.Duration(random.Int64N(int64(most-least)))).Truncate(10 * time.Second)
+	}
+	type brokerFault struct {
+		from, to time.Duration
+		brokers  []int32
+	}
+	var faults []brokerFault
+	end := breaks
+	for range 1 + random.IntN(3) {
+		f := brokerFault{from: end + between(30*time.Second, 4*minute)}
+		f.to = f.from + between(20*time.Second, 12*minute)
+		for _, n := range random.Perm(len(allBrokers))[:1+random.IntN(len(allBrokers))] {
+			f.brokers = append(f.brokers, allBrokers[n])
+		}
+		faults, end = append(faults, f), f.to
+	}
+	recovery, fails := between(0, 3*minute), between(breaks, end)
+	s := &outageStory{length: end.Truncate(minute) + 14*minute, paged: map[string]time.Duration{"cluster": never}}
+	s.setup = func(e estate) {
+		for n := range copies {
+			e.healthy(fmt.Sprint("-", string(rune('a'+n))), e.except(end, end+recovery))
+		}
+		e.fragile("legacy").fed().readBy("ok-legacy", always)
+		if failed {
+			e.replicated("orders").fed().readBy("failed", e.except(fails, never))
+		}
+		for _, f := range faults {
+			e.down(f.from, f.to, f.brokers...)
+		}
+	}
+	s.wanted = map[string]wanted{"cluster": allOf(pages(0, len(faults)), silentFrom(end+3*minute)), "ok-.*": onlyDeadlines}
+	if failed {
+		s.paged["failed"] = end + 10*minute
+		s.wanted["failed"] = pages(1, 1)
+	}
+	return s
+}
+
+var onlyDeadlines = wanted{"only notifications on deadlines", func(s seen) bool {
+	return !slices.ContainsFunc(s.alerts, func(a *alert) bool {
+		return a.labels["alertname"] != condition.NearTimeout.Alert && a.labels["alertname"] != condition.TimedOut.Alert
+	})
+}}
+
+// Healthy applications get no notification, so the number of notifications cannot grow with theirs.
+func TestRandomBrokerFaults(t *testing.T) {
+	for seed := range *outages {
+		copies, failed := 1+seed%3, seed%2 == 1
+		t.Run(fmt.Sprint("seed ", seed), randomOutage(seed, copies, failed).check)
+	}
+}

@@ -1,0 +1,116 @@
+//go:build linux
+
+package frameworks
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/test/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
+)
+
+// Each broker fault is one page that names Kafka, and a consumer that fails meanwhile has its own.
+func TestLiveBrokerFaults(t *testing.T) {
+	l := &live{site: newSiteOn(t, kafka.Config{Brokers: 3, Properties: map[string]string{
+		"offsets.topic.replication.factor": "3", "transaction.state.log.replication.factor": "3", "transaction.state.log.min.isr": "2",
+		"default.replication.factor": "3", "min.insync.replicas": "2", "offsets.topic.num.partitions": "6", "transaction.state.log.num.partitions": "6",
+	}}, "clients", "flink")}
+	t.Parallel()
+	l.producer = l.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MaxBufferedRecords(1<<20), kgo.DisableIdempotentWrite())
+	pager, _, _ := l.monitorWith(1)
+	l.healthyApplications()
+
+	l.at(5, l.rollingRestart)
+	l.brokersDown(10, 18, 3)
+	l.consumer("frozen", "input").from(0).killed(11)
+	l.brokersDown(24, 32, 2, 3)
+	l.brokersDown(38, 50, 1, 2, 3)
+	l.play(62)
+
+	const unavailable = "KafkaCoordinatorOrPartitionDown"
+	wanted := []page{
+		{subject: "cluster", alert: unavailable, from: 10, to: 18},
+		{subject: "frozen", alert: "KafkaGroupStopped", from: 17, to: 21},
+		{subject: "cluster", alert: unavailable, from: 29, to: 32},
+		{subject: "cluster", alert: "LSOExporterBlind", from: 43, to: 48},
+	}
+	for _, n := range pager.received() {
+		i := slices.IndexFunc(wanted, func(p page) bool {
+			return p.subject == n.subject && p.alert == n.alert && n.at >= p.from.duration() && n.at <= p.to.duration()
+		})
+		switch {
+		case n.status == "resolved" && n.subject == "frozen":
+			t.Errorf("an outage has resolved an earlier page: %+v", n)
+		case n.status == "resolved", slices.Contains(ofDamage, n.alert):
+		case i < 0:
+			t.Errorf("unwanted: %+v", n)
+		default:
+			wanted = slices.Delete(wanted, i, i+1)
+		}
+	}
+	if len(wanted) > 0 {
+		t.Errorf("missing: %+v", wanted)
+	}
+}
+
+// ofDamage are the alerts on what an outage can really cost: a marker, or a transaction at its deadline.
+var ofDamage = []string{
+	"KafkaTransactionHanging", "KafkaTransactionExposed", "KafkaTransactionUndelivered", "KafkaTransactionUnchecked",
+	"KafkaTransactionNearTimeout", "KafkaTransactionTimedOut",
+}
+
+// healthyApplications runs exactly-once copies with their readers. Two of them write to a topic with one
+// replica, and so need every broker.
+func (l *live) healthyApplications() {
+	l.topic(kit.Sized("input", 3, 3), time.Second, 0)
+	for _, topic := range []kit.Topic{
+		kit.Sized("flink-copy", 3, 3), kit.Sized("stage-0", 3, 3), kit.Placed("scores", []int32{1}, []int32{2}, []int32{3}),
+		kit.Placed("streams-healthy", []int32{1}, []int32{2}, []int32{3}),
+	} {
+		kit.Create(l.t, l.producer, topic)
+		l.consumer(topic.Topic+"-reader", topic.Topic).from(0)
+	}
+	l.consumer("scorer", "input", "--output=scores", "--timeout=60").supervised().from(0)
+	l.flink("flink", "flink-copy,input,30,900,HEALTHY")
+	l.clients("streams", "streams-healthy", "stage-0")
+}
+
+// supervised makes a process start again whenever it exits, as Kubernetes does.
+func (p *process) supervised() *process {
+	p.command = append([]string{"sh", "-c", `while :; do setpriv --pdeathsig KILL "$@"; sleep 10; done`, "sh"}, p.command...)
+	return p
+}
+
+func (l *live) rollingRestart() {
+	const catchUp = 15 * time.Second // of the replicas, before the next broker stops
+	for id := int32(1); id <= 3; id++ {
+		l.must(l.cluster.Stop(l.t.Context(), id))
+		l.must(l.cluster.Start(l.t.Context(), id))
+		time.Sleep(catchUp)
+	}
+}
+
+// brokersDown kills some brokers for a time.
+func (l *live) brokersDown(from, to minutes, ids ...int32) {
+	together := func(action func(context.Context, int32) error) func() {
+		return func() {
+			var running sync.WaitGroup
+			for _, id := range ids {
+				running.Go(func() {
+					if err := action(l.t.Context(), id); err != nil {
+						l.t.Error(err)
+					}
+				})
+			}
+			running.Wait()
+		}
+	}
+	l.at(from, together(l.cluster.Kill))
+	l.at(to, together(l.cluster.Start))
+}
