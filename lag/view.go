@@ -174,7 +174,7 @@ type PartitionView struct {
 	Application      string
 	UsualTransaction Optional[time.Duration]
 	// Tentative means that UsualTransaction was learned from one transaction, which may have been
-	// a short one.
+	// a short one. No decision depends on it.
 	Tentative bool
 	// ApplicationLearned means that the tracker has seen several of the application's transactions,
 	// whether they were long or fast.

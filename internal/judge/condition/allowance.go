@@ -58,3 +58,23 @@ func (s *evaluation) allowGroups() {
 		}
 	}
 }
+
+func applicationKey(name string) string { return "application/" + name }
+
+// allowApplication sets the age up to which an application's transactions are normal. usual and
+// timeout are 0 if unknown.
+func (s *evaluation) allowApplication(name string, usual, timeout time.Duration) {
+	if usual > 0 {
+		s.set.Allowances[applicationKey(name)] = cadence.Allowance(usual, timeout)
+	}
+}
+
+func pendingKey(group string) string { return "pending/" + group }
+
+// allowPending sets the allowance of a group's pending commits from their learned limit. A short
+// allowance excuses nothing. It only has to replace a longer value that the rules remember.
+func (s *evaluation) allowPending(g *lag.GroupView, limit time.Duration) {
+	if limit > Brief || (limit > 0 && len(g.Pending) > 0) {
+		s.set.Allowances[pendingKey(g.Name)] = limit
+	}
+}

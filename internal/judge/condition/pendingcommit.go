@@ -29,10 +29,7 @@ func findPendingCommits(s *evaluation) {
 			log = &offsets.Partitions[lag.CoordinatorPartition(g.Name, len(offsets.Partitions))]
 		}
 		limit := pendingLimitOf(s, g, log)
-		// A short allowance excuses nothing. It only has to replace one that the rules remember.
-		if limit.learned > Brief || limit.learned > 0 && len(g.Pending) > 0 {
-			s.set.Allowances[pendingKey(g.Name)] = limit.learned
-		}
+		s.allowPending(g, limit.learned)
 		if limit.learned > s.threshold(s.kind) {
 			s.set.Limits[pendingKey(g.Name)] = Limit{DueAfter: limit.learned, Group: g.Name}
 		}
@@ -59,8 +56,6 @@ func pendingLimitOf(s *evaluation, g *lag.GroupView, log *lag.PartitionView) (li
 	add(log.UsualTransaction, log.Application != "" && s.policy.TransactionDuration(log.Application) > 0)
 	return limit
 }
-
-func pendingKey(group string) string { return "pending/" + group }
 
 // addPendingCommits adds a group's conditions. stall is that of its partition of
 // __consumer_offsets, or nil. If it holds, the transaction is known to be abnormal.

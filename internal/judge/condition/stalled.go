@@ -181,7 +181,7 @@ func (st *stall) concern(s *evaluation, p *lag.PartitionView, held bool) Concern
 	case verdict == lag.Unknown:
 		// Its age may be far more than this process has seen. The rules know, by its episode.
 		return Trouble
-	case first, p.Tentative:
+	case first:
 		return Unfamiliar
 	}
 	return Trouble
@@ -218,8 +218,6 @@ func describe(b *lag.Blocker) string {
 	return describeOutcome(b) + sentence + "." // first, because a long ID is cut off
 }
 
-func applicationKey(name string) string { return "application/" + name }
-
 // allow sets the allowance of each application with a learned duration: the age up to which
 // its transactions are neither late nor at risk of timing out.
 func (m *stallTracker) allow(s *evaluation) {
@@ -241,9 +239,7 @@ func (m *stallTracker) allow(s *evaluation) {
 	}
 	for name, application := range m.learned {
 		duration, present := usual[name]
-		if duration > 0 {
-			s.set.Allowances[applicationKey(name)] = cadence.Allowance(duration, application.timeout)
-		}
+		s.allowApplication(name, duration, application.timeout)
 		switch {
 		case present:
 			s.limitApplication(name, duration, application.timeout, application.extended)
