@@ -317,3 +317,38 @@ func TestAStopAtTheStartNamesItsUnlearnedLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedSweepEndsNoAlertOnAnApplication(t *testing.T) {
+	tracker, subject := NewTracker(options), condition.Subject{Application: "sink"}
+	tracker.Decide(&lag.View{Ended: origin}, &condition.Set{All: []condition.Condition{{Kind: condition.Fencing, Subject: subject}}})
+	for _, sweep := range []struct {
+		failure string
+		want    State
+	}{{"no broker reachable", Due}, {"", Ended}} {
+		set := tracker.Decide(&lag.View{Ended: origin, Failure: sweep.failure}, &condition.Set{})
+		if got := set.All[0].State; got != sweep.want {
+			t.Errorf("after a sweep with the failure %q, the alert is %s", sweep.failure, got)
+		}
+	}
+}
+
+func TestOnlyTheSweepAfterAReloadPostponesADueAlert(t *testing.T) {
+	s := working()
+	s.alerts.Reconfigure(options)
+	s.open("sink", lag.OngoingTransaction, 2*time.Hour)
+	s.run(11*time.Minute, s.catchUp)
+	s.policy.Thresholds = maps.Clone(condition.DefaultThresholds)
+	s.policy.Thresholds["alerts.stalled"] = time.Hour
+	s.conditions.Reconfigure(s.policy) // to the tracker of alerts, this looks like learning
+	s.run(time.Minute, s.catchUp)
+	s.expect(t, "LSOStalled due")
+}
+
+func TestAnExporterThatReadsNoPartitionIsNotCurrent(t *testing.T) {
+	s := working()
+	s.ordersOffline, s.sessionsOffline = true, true
+	s.run(sweepInterval)
+	if s.set.Current {
+		t.Error("the rules would end the alerts of its predecessor")
+	}
+}

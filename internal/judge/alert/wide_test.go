@@ -92,3 +92,19 @@ func TestPartitionsOfAWideIncidentShareAlerts(t *testing.T) {
 		}
 	}
 }
+
+func TestTransactionsOnOneTopicShareNoAlert(t *testing.T) {
+	const age, partitions = 10 * time.Minute, wideIncident + 10
+	topic := stuck{"a", partitions, lag.OngoingTransaction, 0, time.Hour}.viewAt(age)
+	topic.Partitions[partitions-1].Blocker.TransactionalID = "a-1"
+	view := &lag.View{Ended: origin.Add(age), Period: time.Minute, Topics: []lag.TopicView{topic}}
+	due := make(map[string]int)
+	for _, a := range NewTracker(Options{}).Decide(view, condition.NewTracker(condition.Policy{}).Judge(view)).All {
+		if a.State == Due {
+			due[a.Transaction.TransactionalID]++
+		}
+	}
+	if want := map[string]int{"a-0": wideIncident, "a-1": 1}; !maps.Equal(due, want) {
+		t.Errorf("due alerts: %v, want %v", due, want)
+	}
+}
