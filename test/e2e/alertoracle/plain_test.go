@@ -1,0 +1,38 @@
+package alertoracle
+
+import (
+	"os"
+	"testing"
+)
+
+func TestPlainRules(t *testing.T) {
+	rules, err := os.ReadFile("../../../deploy/prometheus/plain.rules.yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const outage = 45 * minute
+	for _, granularity := range []string{"partition", "compact"} {
+		s := &story{
+			length: 55 * minute, scrape: minute, rules: rules, settings: []string{"GRANULARITY=" + granularity},
+			setup: func(w *world) {
+				lastingIncidents(w)
+				w.sink("checkpoints", 3*minute, 15*minute, func() int { return 1 })
+				w.busy("clicks", 1).consumer("slow", w.unless(at(plenty), at(3), fault, never))
+				w.topic("imports", partitions)
+				w.once(fault, func() { w.initProducer("zombie").write("imports") })
+				w.blind = w.except(0, outage)
+			},
+			wanted: map[string]wanted{
+				"healthy|deployed|checkpoints.*": nothing,
+
+				"ledger":  firesBetween("KafkaLSOStalled", fault+10*minute, fault+12*minute),
+				"imports": firesBetween("KafkaTransactionHanging", fault+minute, fault+3*minute),
+				"gone":    firesBetween("KafkaGroupStopped", fault+6*minute, fault+8*minute),
+				"frozen":  firesBetween("KafkaGroupStopped", fault+6*minute, fault+8*minute),
+				"slow":    allOf(noPage, notifiedBy("LagSeconds", outage)),
+				"cluster": firesBetween("LSOExporterBlind", outage+5*minute, outage+7*minute),
+			},
+		}
+		t.Run(granularity, s.check)
+	}
+}
