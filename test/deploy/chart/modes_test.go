@@ -150,3 +150,25 @@ func TestShards(t *testing.T) {
 
 // configVariable ends the variables of every container of the charts.
 const configVariable = "map[name:LSO_EXPORTER_CONFIG_FILE value:/etc/lso-exporter/config/lso-exporter.yml]"
+
+func TestAnAlertKeepsItsOwnApplication(t *testing.T) {
+	text := manifests(mustRender(t, standalone, "1.37.2", rulesOnly, `rules: {alertLabels: {application: shop}}`))
+	const label = `{{if $labels.application}}{{$labels.application}}{{else}}shop{{end}}`
+	if alerts, labeled := strings.Count(text, "- alert: "), strings.Count(text, label); alerts == 0 || labeled != alerts {
+		t.Errorf("%d of %d alerts prefer their own label", labeled, alerts)
+	}
+}
+
+func TestRulesOfOneClusterLimitTheRoutes(t *testing.T) {
+	const routes = `alertmanager: {enabled: true, pager: {webhookConfigs: [{url: "http://a"}]}, tickets: {webhookConfigs: [{url: "http://a"}]}}`
+	for group, want := range map[string]string{
+		"lso-exporter-exporter":            "[]",
+		"lso-exporter-exporter-staging.eu": `[map[matchType:=~ name:cluster value:staging\.eu|]]`,
+	} {
+		files := mustRender(t, standalone, "1.37.2", minimal, routes, fmt.Sprintf(`rules: {enabled: true, file: "groups: [{name: %s, rules: []}]"}`, group))
+		matchers := only(t, files, "AlertmanagerConfig").at("spec", "route", "matchers").([]any)
+		if got := fmt.Sprint(matchers[1:]); got != want {
+			t.Errorf("the group %s adds the matchers %s, want %s", group, got, want)
+		}
+	}
+}

@@ -1,6 +1,21 @@
 {{- if and (include "lso-exporter.enabled" .) (.Values.alertmanager).enabled }}
 {{- $name := print (include "lso-exporter.fullname" .) "-receivers" }}
-{{- $shipped := .Files.Get "files/alertmanager.yaml" | replace "__cluster__" (.Values.config.cluster_label | default "cluster") | fromYaml }}
+{{- $clusterLabel := .Values.config.cluster_label | default "cluster" }}
+{{- $shipped := .Files.Get "files/alertmanager.yaml" | replace "__cluster__" $clusterLabel | fromYaml }}
+{{- /*
+Rules for one cluster have its name in the names of their groups. The release then routes only that
+cluster, and the alerts on exporters whose cluster is unknown.
+*/}}
+{{- $clusters := list }}
+{{- range (.Values.rules.file | default "" | fromYaml).groups }}
+  {{- if hasPrefix "lso-exporter-exporter-" .name }}
+    {{- $clusters = append $clusters (trimPrefix "lso-exporter-exporter-" .name | regexQuoteMeta) }}
+  {{- end }}
+{{- end }}
+{{- with $clusters }}
+  {{- $matcher := dict "name" $clusterLabel "matchType" "=~" "value" (append . "" | join "|") }}
+  {{- $_ := set $shipped.route "matchers" (append $shipped.route.matchers $matcher) }}
+{{- end }}
 {{- /* The Operator takes these fields only from a Secret. A text in one of them goes into the chart's own. */}}
 {{- $secretFields := dict "slackConfigs" "apiURL" "pagerdutyConfigs" "routingKey" "opsgenieConfigs" "apiKey" "emailConfigs" "authPassword" "webhookConfigs" "urlSecret" }}
 {{- $secrets := dict }}
