@@ -31,11 +31,10 @@ var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // history is one seeded run. Its two deployments are two clusters to Prometheus.
 type history struct {
-	client
+	*world
 	config    config.Config
 	seed      int
 	random    *rand.Rand
-	start     time.Time
 	gaps      float64 // share of sweeps with a failed request
 	pipelines []*pipeline
 	job       *job // nil for none
@@ -85,20 +84,18 @@ func settings(t *testing.T, variables ...string) config.Config {
 
 // run runs the history of a seed and stores its scrapes.
 func run(t *testing.T, seed int, db *database) *history {
-	h := &history{client: startCluster(t), config: settings(t, declarations...), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 0))}
+	h := &history{world: &world{client: startCluster(t), tick: time.Second}, config: settings(t, declarations...), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 0))}
 	h.gaps = 0.1 * h.random.Float64()
-	h.pipelines = []*pipeline{newPipeline(h.client, "steady", healthy, h.random)}
+	h.pipelines = []*pipeline{newPipeline(h.world, "steady", healthy, h.random)}
 	for i, name := range []string{"orders", "ledger"} {
-		h.pipelines = append(h.pipelines, newPipeline(h.client, name, incidents[(2*seed+i)%len(incidents)], h.random))
+		h.pipelines = append(h.pipelines, newPipeline(h.world, name, incidents[(2*seed+i)%len(incidents)], h.random))
 	}
 	if db.jobs {
-		h.job = newJob(h.client, habits[seed%len(habits)], rand.New(rand.NewPCG(uint64(seed), 1)))
+		h.job = newJob(h.world, habits[seed%len(habits)], rand.New(rand.NewPCG(uint64(seed), 1)))
 	}
-	h.start = h.sim.Now()
 	var exporters []*exporter
 	up, down := time.Duration(0), between(h.random, time.Minute, time.Hour)
-	for now := time.Duration(0); now <= length; now += time.Second {
-		h.sim.Advance(max(0, h.start.Add(now).Sub(h.sim.Now())))
+	for now := range h.ticks(length) {
 		switch now {
 		case up:
 			exporters = []*exporter{h.newExporter(""), h.newExporter(pod(0)), h.newExporter(pod(1))}
@@ -127,9 +124,6 @@ func run(t *testing.T, seed int, db *database) *history {
 				e.report(db, now)
 			}
 		}
-	}
-	if err := h.sim.Close(); err != nil {
-		t.Error(err)
 	}
 	return h
 }

@@ -5,10 +5,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 )
 
 // habit is how a job consumes.
@@ -34,42 +30,41 @@ const jobPeriod, jobRuns = 15 * time.Minute, 2 * time.Minute
 // job is a consumer with an unusual rhythm on a topic without transactions. Topic and group
 // share its name.
 type job struct {
-	client
-	name     string
+	*group
 	habit    habit
 	joins    bool // it has members while it runs
-	member   member
 	phase    time.Duration
 	backoff  time.Duration // of the crash loop
 	from, to time.Duration // of the incident
 
-	written, committed int64
-	lastRun            time.Duration // the end of the last run
-	runs               int           // whole runs that the current exporters have seen
-	learned            time.Duration // when one process had seen two
-	known              bool          // one process has seen two whole waits between runs
+	lastRun time.Duration // the end of the last run
+	runs    int           // whole runs that the current exporters have seen
+	learned time.Duration // when one process had seen two
+	known   bool          // one process has seen two whole waits between runs
 }
 
-func newJob(c client, what habit, random *rand.Rand) *job {
+func newJob(w *world, what habit, random *rand.Rand) *job {
 	j := &job{
-		client: c, name: "job", habit: what, joins: random.IntN(2) == 0, member: noMember, learned: length,
+		habit: what, joins: random.IntN(2) == 0, learned: length,
 		phase: between(random, 0, jobPeriod).Truncate(writeInterval), backoff: time.Duration(5+5*random.IntN(2)) * time.Minute,
 		from: between(random, 50*time.Minute, 60*time.Minute).Truncate(writeInterval),
 	}
 	j.to = j.from + 45*time.Minute
-	age := map[habit]time.Duration{nightly: 20 * time.Hour, nightlyDead: 35 * time.Hour}[what]
+	name := "job"
 	switch what {
 	case nightly, nightlyDead:
-		j.name, j.joins = "nightly", false
+		name, j.joins = "nightly", false
 	case offByOne:
-		j.name, j.joins = "legacy", true
+		name, j.joins = "legacy", true
 	}
-	c.createTopic(j.name)
-	j.write(c.sim.Now().Add(-age))
-	j.commit(0)
+	j.group = w.topic(name, partitions).group()
+	j.input.age = map[habit]time.Duration{nightly: 20 * time.Hour, nightlyDead: 35 * time.Hour}[what]
+	j.input.write(1)
+	j.input.age = 0
+	j.seekAll(0)
 	if !j.byRuns() {
 		j.learned = 0
-		j.attend(true)
+		j.attendInPods(j.joins)
 	}
 	return j
 }
@@ -81,34 +76,6 @@ func (j *job) String() string {
 
 func (j *job) byRuns() bool { return j.habit == intermittent || j.habit == retiring }
 
-func (j *job) write(at time.Time) {
-	for n := range int32(partitions) {
-		j.written = j.produceAt(j.name, n, commitlog.Plainly(), nil, at)
-	}
-}
-
-func (j *job) commit(offset int64) {
-	for n := range int32(partitions) {
-		j.client.commit(j.name, j.member, j.name, n, offset)
-	}
-	j.committed = offset
-}
-
-// attend lets the members join or leave.
-func (j *job) attend(present bool) {
-	switch {
-	case !j.joins || present == (j.member != noMember):
-	case present:
-		j.member = j.join(j.name, j.name)
-	default:
-		for n := range partitions {
-			send(j.client, &kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: j.name, MemberID: pod(n), MemberEpoch: -1},
-				func(r *kmsg.ConsumerGroupHeartbeatResponse) int16 { return r.ErrorCode })
-		}
-		j.member = noMember
-	}
-}
-
 // step runs one second. watched reports whether exporters run.
 func (j *job) step(now time.Duration, watched bool) {
 	if !watched {
@@ -119,18 +86,18 @@ func (j *job) step(now time.Duration, watched bool) {
 	}
 	failing, since := now >= j.from && now < j.to, now-j.from
 	if j.habit != offByOne || now%(25*time.Minute) == 0 || failing {
-		j.write(j.sim.Now())
+		j.input.write(1)
 	}
 	switch {
 	case j.byRuns():
 		j.run(now, watched)
 	case j.habit == nightly, j.habit == nightlyDead:
 	case j.habit == offByOne && !failing:
-		j.commit(j.written - 1)
+		j.seekAll(j.input.end[0] - 1)
 	case !failing, j.habit == degrading && since%jobPeriod == 0:
-		j.commit(j.written)
+		j.seekAll(j.input.end[0])
 	case j.habit == crashLooping && since%j.backoff == 0:
-		j.commit(j.committed + 1)
+		j.seekAll(j.at[0] + 1)
 	}
 }
 
@@ -138,9 +105,9 @@ func (j *job) step(now time.Duration, watched bool) {
 func (j *job) run(now time.Duration, watched bool) {
 	into := (now + j.phase) % jobPeriod
 	running := into < jobRuns && (j.habit != retiring || now-into < j.from)
-	j.attend(running)
+	j.attendInPods(j.joins && running)
 	if running {
-		j.commit(min(j.written, j.committed+30))
+		j.seekAll(j.at[0] + 30)
 		j.lastRun = now
 	}
 	if running && into == 0 && watched {

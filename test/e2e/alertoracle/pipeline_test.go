@@ -4,9 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
-
-	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 )
 
 // incident is a failure in a pipeline.
@@ -57,33 +56,30 @@ func (r *rhythm) complete() {
 // pipeline is a producer and a consumer group on one topic. Topic, group and
 // application share its name.
 type pipeline struct {
-	client
-	name                 string
+	*group
 	commits, checkpoints rhythm // no checkpoint cycle: the producer is not transactional
 	pooling              bool   // it alternates between two transactional IDs, as Flink does
-	member               member
 
 	incident incident
 	from, to time.Duration // of the incident
 	learned  time.Duration // when two cycles had been seen
 
-	producer          *producer // nil while it is dead
-	sessions          int
-	open              bool
-	hung              int64         // offset of the hanging transaction; 0 for none
-	opened            time.Duration // when the last transaction before the incident began
-	written, readable int64
-	committed         [partitions]int64
+	producer *producer // nil while it is dead
+	sessions int
+	open     bool
+	hung     int64         // offset of the hanging transaction; 0 for none
+	opened   time.Duration // when the last transaction before the incident began
+	written  int64         // the end of the topic, including records that are not readable
 
 	diagnosis *diagnosis // nil unless the command runs
 }
 
-func newPipeline(c client, name string, what incident, random *rand.Rand) *pipeline {
+func newPipeline(w *world, name string, what incident, random *rand.Rand) *pipeline {
 	pick := func(from []time.Duration) rhythm {
 		cycle := from[random.IntN(len(from))]
 		return rhythm{cycle: cycle, next: between(random, 0, cycle)}
 	}
-	p := &pipeline{client: c, name: name, incident: what, member: noMember, commits: pick(cycles), checkpoints: pick(cycles)}
+	p := &pipeline{group: w.topic(name, partitions).group(), incident: what, commits: pick(cycles), checkpoints: pick(cycles)}
 	switch what {
 	case consumerSlow:
 		p.checkpoints = rhythm{}
@@ -98,13 +94,10 @@ func newPipeline(c client, name string, what incident, random *rand.Rand) *pipel
 	p.pooling = what != abortLoop && what != twinProducers && random.IntN(2) == 0
 	p.from = between(random, 50*time.Minute, 60*time.Minute)
 	p.to = p.from + between(random, 35*time.Minute, 45*time.Minute)
-	c.createTopic(name)
 	if random.IntN(3) > 0 {
-		p.member = c.join(name, name)
+		p.attendInPods(true)
 	} else { // a group that appears after the exporter's start must work for two hours before it pages
-		for partition := range int32(partitions) {
-			c.commit(name, noMember, name, partition, 0)
-		}
+		p.seekAll(0)
 	}
 	return p
 }
@@ -133,9 +126,7 @@ func (p *pipeline) step(now time.Duration) {
 	case p.checkpoints.cycle > 0:
 		p.transact(now, fault)
 	case now%writeInterval == 0:
-		for n := range int32(partitions) {
-			p.readable = p.produce(p.name, n, commitlog.Plainly(), nil)
-		}
+		p.input.write(1)
 	}
 	if p.commits.seen < 2 || p.checkpoints.cycle > 0 && p.checkpoints.seen < 2 {
 		p.learned = now
@@ -182,7 +173,8 @@ func (p *pipeline) checkpoint(fault incident) {
 	}
 	previous.end(fault != abortLoop)
 	if fault != abortLoop {
-		p.readable = min(p.written, cmp.Or(p.hung, p.written))
+		readable := min(p.written, cmp.Or(p.hung, p.written))
+		p.input.end = slices.Repeat([]int64{readable}, partitions)
 	}
 	if fault == twinProducers {
 		p.newSession()
@@ -193,8 +185,8 @@ func (p *pipeline) checkpoint(fault incident) {
 
 // consume commits the offset after the last readable record, so a marker stays unread.
 func (p *pipeline) consume(fault incident) {
-	for n, before := range p.committed {
-		offset := p.readable
+	for n, before := range p.at {
+		offset := p.input.end[n]
 		switch {
 		case offset == before, fault == partitionStuck && n == 1:
 			continue
@@ -203,8 +195,7 @@ func (p *pipeline) consume(fault incident) {
 			offset = before + int64((p.commits.cycle+partitions*delay)/writeInterval/6)
 			p.commits.next += delay
 		}
-		p.commit(p.name, p.member, p.name, int32(n), offset)
-		p.committed[n] = offset
+		p.seek(n, offset)
 		if n == 0 {
 			p.commits.complete()
 		}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 )
 
 var retentionCount = flag.Int("retention", 5, "number of histories with retention; five cover every workload")
@@ -42,6 +41,7 @@ var (
 type reader struct {
 	client
 	name, topic string
+	input       *topic
 	conduct     conduct
 	member      member
 	retention   time.Duration
@@ -61,9 +61,9 @@ type reader struct {
 	estimates                      map[time.Duration]time.Duration
 }
 
-func newReader(c client, name string, h conduct, random *rand.Rand) *reader {
+func newReader(w *world, name string, h conduct, random *rand.Rand) *reader {
 	r := &reader{
-		client: c, name: name, topic: name, conduct: h, retention: between(random, 30*time.Minute, 45*time.Minute),
+		client: w.client, name: name, topic: name, conduct: h, retention: between(random, 30*time.Minute, 45*time.Minute),
 		from: between(random, 10*time.Minute, 15*time.Minute), batch: 10 + random.Int64N(20), latest: random.IntN(2) == 0,
 		promises: make(map[int64]time.Duration), estimates: make(map[time.Duration]time.Duration),
 	}
@@ -78,13 +78,9 @@ func newReader(c client, name string, h conduct, random *rand.Rand) *reader {
 	case crawls, isCut:
 		r.commits.cycle, r.speed = 0, r.batch/5
 	}
-	send(c, &kmsg.CreateTopicsRequest{Version: 5, TimeoutMillis: 5000, Topics: []kmsg.CreateTopicsRequestTopic{{
-		Topic: r.topic, NumPartitions: partitions, ReplicationFactor: 1, Configs: []kmsg.CreateTopicsRequestTopicConfig{
-			{Name: "retention.ms", Value: new(fmt.Sprint(r.retention.Milliseconds()))},
-			{Name: "segment.ms", Value: new(fmt.Sprint(between(random, 10*time.Second, 4*time.Minute).Milliseconds()))},
-		},
-	}}}, func(r *kmsg.CreateTopicsResponse) int16 { return r.Topics[0].ErrorCode })
-	r.member = c.join(name, r.topic)
+	segment := between(random, 10*time.Second, 4*time.Minute)
+	r.input = w.topic(r.topic, partitions, "retention.ms", fmt.Sprint(r.retention.Milliseconds()), "segment.ms", fmt.Sprint(segment.Milliseconds()))
+	r.member = w.join(name, r.topic)
 	return r
 }
 
@@ -117,22 +113,16 @@ func (r *reader) age() time.Duration {
 }
 
 func (r *reader) write(now time.Duration) {
-	timestamp := r.sim.Now()
 	switch {
 	case r.conduct == backfills:
-		timestamp = timestamp.Add(-backfillAge)
+		r.input.age = backfillAge
 	case r.conduct == isBlocked && now >= r.from && r.hung == 0:
 		r.hung = r.produce(r.topic, 0, r.initProducer("zombie").as, new("zombie")) - 1
 	case r.conduct == isCut && now >= r.from+10*time.Minute && r.overtaken == 0:
 		r.deleteBefore((r.position + r.end) / 2)
 	}
-	records := make([]commitlog.Record, r.batch)
-	for i := range records {
-		records[i].TimestampMs = timestamp.UnixMilli()
-	}
-	r.end = r.batch + send(r.client, &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: 5000, Topics: []kmsg.ProduceRequestTopic{{
-		Topic: r.topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: commitlog.Build(commitlog.Plainly(), records).Raw}},
-	}}}, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }).Topics[0].Partitions[0].BaseOffset
+	r.input.writeTo(0, int(r.batch))
+	r.end = r.input.end[0]
 }
 
 func (r *reader) read(now time.Duration) {
@@ -247,18 +237,16 @@ func TestRetentionHistories(t *testing.T) {
 // runRetention runs the history of a seed. Without a database, one exporter's conditions and
 // counters are checked. With one, the exporter restarts, and its scrapes are stored.
 func runRetention(t *testing.T, seed int, db *database) *history {
-	h := &history{client: startCluster(t), config: settings(t), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 1))}
+	h := &history{world: &world{client: startCluster(t), tick: sweepInterval}, config: settings(t), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 1))}
 	h.readers = []*reader{
-		newReader(h.client, "healthy", harmless[seed%len(harmless)], h.random),
-		newReader(h.client, "failing", harmful[(seed+seed/len(harmless))%len(harmful)], h.random),
+		newReader(h.world, "healthy", harmless[seed%len(harmless)], h.random),
+		newReader(h.world, "failing", harmful[(seed+seed/len(harmless))%len(harmful)], h.random),
 	}
 	gaps, e, restart := 0.05*h.random.Float64(), h.newExporter(""), 2*length
 	if db != nil {
 		restart = between(h.random, 5*time.Minute, 70*time.Minute).Truncate(sweepInterval)
 	}
-	h.start = h.sim.Now()
-	for now := time.Duration(0); now <= length; now += sweepInterval {
-		h.sim.Advance(max(0, h.start.Add(now).Sub(h.sim.Now())))
+	for now := range h.ticks(length) {
 		for _, r := range h.readers {
 			r.write(now)
 			r.read(now)
@@ -285,9 +273,6 @@ func runRetention(t *testing.T, seed int, db *database) *history {
 			e.scrape(db, now)
 			e.report(db, now)
 		}
-	}
-	if err := h.sim.Close(); err != nil {
-		t.Error(err)
 	}
 	return h
 }

@@ -78,7 +78,7 @@ func TestSidecarsThroughPodChanges(t *testing.T) {
 	promtool.Require(t)
 	db := newDatabase(t, "../../../deploy/prometheus/lso-exporter.rules.yml")
 	for name, stuck := range map[string]bool{"healthy": false, "stuck": true} {
-		h := podHistory{&history{client: startCluster(t), config: settings(t), random: rand.New(rand.NewPCG(1, 0)), gaps: 0.03}, name, stuck}
+		h := podHistory{&history{world: &world{client: startCluster(t), tick: sweepInterval}, config: settings(t), random: rand.New(rand.NewPCG(1, 0)), gaps: 0.03}, name, stuck}
 		workloads := newWorkloads()
 		h.expect(db, workloads)
 		if stuck {
@@ -130,9 +130,7 @@ func (h podHistory) run(db *database, workloads []*workload) {
 			w.producer = h.initProducer(w.name + "-0")
 		}
 	}
-	h.start = h.sim.Now()
-	for now := time.Duration(0); now <= podsEndAt; now += sweepInterval {
-		h.sim.Advance(max(0, h.start.Add(now).Sub(h.sim.Now())))
+	for now := range h.ticks(podsEndAt) {
 		for _, w := range workloads {
 			h.changePods(w, now)
 			h.work(w, now)
@@ -145,9 +143,6 @@ func (h podHistory) run(db *database, workloads []*workload) {
 				}
 			}
 		}
-	}
-	if err := h.sim.Close(); err != nil {
-		h.t.Error(err)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"iter"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -24,9 +25,11 @@ const (
 	plenty = 1 << 40
 )
 
-// world runs workloads beside one exporter.
+// world runs the workloads of a story or a seeded history. A story has one exporter, which the
+// last fields control.
 type world struct {
 	client
+	start     time.Time // of the first tick
 	now, tick time.Duration
 	steps     []func()
 	// user is the exporter's user. It is empty in a cluster without ACLs.
@@ -57,6 +60,24 @@ func (w *world) once(at time.Duration, step func()) {
 	})
 }
 
+// ticks runs the workloads for a time, and yields after each tick. It then closes the cluster.
+func (w *world) ticks(length time.Duration) iter.Seq[time.Duration] {
+	return func(yield func(time.Duration) bool) {
+		for w.start = w.sim.Now(); w.now <= length; w.now += w.tick {
+			w.sim.Advance(max(0, w.start.Add(w.now).Sub(w.sim.Now())))
+			for _, step := range w.steps {
+				step()
+			}
+			if !yield(w.now) {
+				break
+			}
+		}
+		if err := w.sim.Close(); err != nil {
+			w.t.Error(err)
+		}
+	}
+}
+
 func always() bool { return true }
 
 // Seeds implements collector.Client.
@@ -82,7 +103,7 @@ func play(t *testing.T, s *story) *database {
 	}
 	db := databaseOf(t, rules, s.scrape, s.length)
 	if s.rules != nil {
-		db.verdicts.from = never // released rules overrule the exporter
+		db.verdicts.from = never // released and plain rules have their own verdicts
 	}
 	for series, value := range s.foreign {
 		for at := time.Duration(0); at <= s.length; at += s.scrape {
@@ -97,13 +118,8 @@ func play(t *testing.T, s *story) *database {
 		w.client = startCluster(t)
 	}
 	s.setup(w)
-	start, instance := w.sim.Now(), 0
-	pipeline := monitor.NewSerialPipeline(w, c, w.sim.Now)
-	for ; w.now <= s.length; w.now += w.tick {
-		w.sim.Advance(max(0, start.Add(w.now).Sub(w.sim.Now())))
-		for _, step := range w.steps {
-			step()
-		}
+	pipeline, instance := monitor.NewSerialPipeline(w, c, w.sim.Now), 0
+	for range w.ticks(s.length) {
 		if w.absent != nil && w.absent() {
 			pipeline = nil
 			continue
@@ -118,11 +134,8 @@ func play(t *testing.T, s *story) *database {
 			}
 		}
 		if w.every(s.scrape) {
-			db.scrape(t, pipeline, fmt.Sprintf(`job="exporter",instance="%d"`, instance), start, w.now)
+			db.scrape(t, pipeline, fmt.Sprintf(`job="exporter",instance="%d"`, instance), w.start, w.now)
 		}
-	}
-	if err := w.sim.Close(); err != nil {
-		t.Error(err)
 	}
 	return db
 }
@@ -188,7 +201,7 @@ func (w *world) sparse(seed int, from, to, meanGap time.Duration) func() int {
 	}
 }
 
-// group is a consumer group with at most one member.
+// group is a consumer group, and member is the member that commits.
 type group struct {
 	*world
 	name   string
@@ -225,6 +238,27 @@ func (g *group) attend(present bool) {
 func (g *group) seek(partition int, offset int64) {
 	g.at[partition] = min(offset, g.input.end[partition])
 	g.commit(g.name, g.member, g.input.name, int32(partition), g.at[partition])
+}
+
+// seekAll commits one offset on every partition.
+func (g *group) seekAll(offset int64) {
+	for partition := range g.at {
+		g.seek(partition, offset)
+	}
+}
+
+// attendInPods is attend for a group with one member per partition. Each member can have a sidecar.
+func (g *group) attendInPods(present bool) {
+	switch {
+	case present == (g.member != noMember):
+	case present:
+		g.member = g.join(g.name, g.input.name)
+	default:
+		for n := range partitions {
+			send(g.client, &kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: g.name, MemberID: pod(n), MemberEpoch: -1}, heartbeatCode)
+		}
+		g.member = noMember
+	}
 }
 
 // read commits up to n more records of each partition.
