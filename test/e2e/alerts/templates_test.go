@@ -165,13 +165,17 @@ func TestNotificationOfOneAlert(t *testing.T) {
 	}
 	for name, a := range all {
 		for _, service := range serviceNames {
-			m := n.await(t, service, "[FIRING:1] ", name+": ")
+			m := n.await(t, service, "[FIRING:1] "+name+": ", "")
 			if !strings.HasPrefix("[FIRING:1] "+name+": "+a.Annotations["summary"], strings.TrimSuffix(m.title, "…")) {
 				t.Errorf("%s: %s has the title %q", service, name, m.title)
 			}
 			for _, key := range []string{"summary", "next_step", "deadline", "description", "impact", "detail", "transactional_id", "blocked_groups", "runbook_url"} {
-				m.check(t, a.Annotations[key])
+				fact := strings.Replace(a.Annotations[key], " +0000", "", 1)
+				if n := strings.Count(m.title+m.text, fact); fact != "" && n != 1 {
+					t.Errorf("%s: the %s appears %d times in\n%s\n%s", service, key, n, m.title, m.text)
+				}
 			}
+			m.check(t)
 		}
 	}
 }
@@ -184,7 +188,7 @@ func TestNotificationOf600Alerts(t *testing.T) {
 	n.post(t, alerts...)
 	for _, service := range serviceNames {
 		m := n.await(t, service, "[FIRING:600] Kafka", "")
-		m.check(t, stalled.Annotations["next_step"], hanging.Annotations["next_step"], "Firing (5 of 600):\n")
+		m.check(t, stalled.Annotations["next_step"], hanging.Annotations["next_step"], "- and 593 more\n")
 		if !strings.Contains(m.title, " + Kafka") {
 			t.Errorf("%s: the title %q omits the second alert", service, m.title)
 		}
@@ -225,7 +229,7 @@ func TestNotificationLeadsWithTheApplicationsTopic(t *testing.T) {
 		if !strings.HasPrefix(m.title, "[FIRING:2] KafkaLSOStalled: orders-1") {
 			t.Errorf("%s: the title %q does not begin with orders-1", service, m.title)
 		}
-		m.check(t, "KafkaLSOStalled: orders-1", orders.Annotations["next_step"], "- __consumer_offsets-0")
+		m.check(t, orders.Annotations["next_step"], "- __consumer_offsets-0")
 	}
 }
 
@@ -267,6 +271,7 @@ func TestNotificationOfANameWithTemplateSyntax(t *testing.T) {
 	n := startNotifier(t)
 	a := examples(t)["KafkaGroupStopped"]
 	a.Annotations["summary"] = "Group " + name + " has stopped"
+	a.Annotations["next_step"] = "Restart " + name
 	n.post(t, a)
 	n.await(t, "pagerduty", "[FIRING:1] ", "").check(t, name)
 
@@ -288,7 +293,7 @@ func TestNotificationOfADeadlineOrLossIsANewIncident(t *testing.T) {
 	for _, service := range []string{"pagerduty", "opsgenie"} {
 		opened := make(map[string]string)
 		for _, name := range names {
-			incident := n.await(t, service, "[FIRING:", name+": ").incident
+			incident := n.await(t, service, "[FIRING:1] "+name+": ", "").incident
 			if earlier, ok := opened[incident]; ok {
 				t.Errorf("%s adds %s to the incident of %s", service, name, earlier)
 			}
