@@ -21,7 +21,7 @@ receivers:
 
             {{ template "lso-exporter.text" . }}
           resolved: ''
-    opsgenie_configs:
+    opsgenie_configs: # for Jira Service Management, also set api_url
       - api_key: API_KEY
         message: '{{ template "lso-exporter.title" . }}'
         description: '{{ template "lso-exporter.text" . }}'
