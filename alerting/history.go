@@ -5,7 +5,7 @@ import "time"
 const (
 	// historyInterval is the evaluation interval of the rules that look far back.
 	historyInterval = time.Minute
-	// remembered is how far they look back. It is the shortest common retention of Prometheus.
+	// remembered is how far these rules look back: the shortest common retention of Prometheus.
 	remembered = 24 * time.Hour
 )
 

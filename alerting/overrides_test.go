@@ -11,7 +11,10 @@ import (
 // behind returns a cluster in which a group has a backlog on orders from minute 2.
 func behind(group string, offsets, seconds float64, reports ...report) *cluster {
 	c, labels := having(reports...), []string{"group", group, "topic", "orders"}
-	c.extra = []extra{{"kafka_group_topic_lso_lag", labels, offsets, from(2)}, {"kafka_group_topic_max_lso_lag_seconds", labels, seconds, from(2)}}
+	c.extra = []extra{
+		{metric: "kafka_group_topic_lso_lag", labels: labels, value: offsets, when: from(2)},
+		{metric: "kafka_group_topic_max_lso_lag_seconds", labels: labels, value: seconds, when: from(2)},
+	}
 	return c
 }
 
@@ -30,11 +33,14 @@ func ordinaryTransaction() *cluster {
 	return c
 }
 
-// overrideStories give settings only to the rules.
+// slowStop is a stop from minute 0. Its group's cadence adds three minutes to the default threshold.
+var slowStop = stop(0, forever).with(func(r *report) { r.dueAfter = 8 })
+
+// overrideStories give settings only to the rules. The exporters have the defaults. Times are minutes.
 var overrideStories = []story{
 	{
 		name: "the rules lower thresholds", minutes: 8, settings: []string{"ALERTS_STALLED=3m", "ALERTS_GROUP_STOPPED=1m"},
-		exporters: []*exporter{watched(having(stall(2, forever), stop(0, forever).with(func(r *report) { r.dueAfter = 8 })))},
+		exporters: []*exporter{watched(having(stall(2, forever), slowStop))},
 		firing:    []firing{{"KafkaLSOStalled", held0(), 6, 8}, {"KafkaGroupStopped", billing(), 4, 8}},
 	},
 	{
@@ -44,7 +50,7 @@ var overrideStories = []story{
 	},
 	{
 		name: "the rules raise thresholds", minutes: 18, settings: []string{"ALERTS_STALLED=15m", "ALERTS_GROUP_STOPPED=10m"},
-		exporters: []*exporter{watched(having(stall(2, forever), stop(0, forever).with(func(r *report) { r.dueAfter = 8 })))},
+		exporters: []*exporter{watched(having(stall(2, forever), slowStop))},
 		firing:    []firing{{"KafkaLSOStalled", held0(), 17, 18}, {"KafkaGroupStopped", billing(), 13, 18}},
 	},
 	{

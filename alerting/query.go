@@ -28,7 +28,7 @@ func (s scope) by(labels string) string {
 	return strings.TrimSuffix(s.ClusterLabel+","+strings.ReplaceAll(labels, " ", ""), ",")
 }
 
-// subject is by for Alert.Subject.
+// subject returns the cluster's label and further labels, for Alert.Subject.
 func (s scope) subject(labels string) []string { return strings.Split(s.by(labels), ",") }
 
 // series selects the series of a metric. Matchers are in PromQL, without braces.

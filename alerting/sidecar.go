@@ -13,15 +13,15 @@ const (
 	// sidecarJob is NAMESPACE/WORKLOAD-lso-exporter.
 	sidecarJob  = `"(.+)/.+-lso-exporter"`
 	sidecarJobs = "job=~" + sidecarJob
-	// namespaceOfJob captures the namespace of a sidecar's job, and nothing of any other. It must match
-	// those too: VictoriaMetrics 1.79 otherwise fills the new label with another label's value.
+	// namespaceOfJob captures the namespace of a sidecar's job, and nothing of other jobs. The pattern
+	// must match all jobs: VictoriaMetrics 1.79 otherwise fills the new label with another label's value.
 	namespaceOfJob = `"(.+)/.+-lso-exporter|.*"`
 )
 
 const namespaceLabel = "namespace"
 
-// namespace returns the label that records have for a sidecar's namespace. If the usual one holds the
-// cluster, they get another, which no alert has.
+// namespace returns the label that records have for a sidecar's namespace. If cluster_label is
+// "namespace", the records use a label that no alert has.
 func (s scope) namespace() string {
 	if s.ClusterLabel == namespaceLabel {
 		return "sidecar_namespace"
@@ -30,7 +30,8 @@ func (s scope) namespace() string {
 }
 
 // locateExporter gives an alert on a sidecar, or on a job of them, its namespace. The summary of an
-// alert on one exporter names its pod, which is no label because it would outlast the address.
+// alert on one exporter names its pod, which is no label: a new pod at the same address would be a
+// new alert.
 func (s scope) locateExporter(a *Alert) {
 	if slices.Contains(a.Subject, "instance") {
 		a.Expr = fmt.Sprintf("topk by(%s) %s", s.by(ofTarget), block("1,\n"+a.Expr))
