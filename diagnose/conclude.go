@@ -426,3 +426,11 @@ func (r *Report) unexplained() []Condition {
 	}
 	return others
 }
+
+// fault returns the condition of the Kafka fault, or nil.
+func (r *Report) fault() *Condition {
+	if i := slices.IndexFunc(r.Conditions, func(c Condition) bool { return c.Condition == condition.Unavailable.Name }); i >= 0 {
+		return &r.Conditions[i]
+	}
+	return nil
+}

@@ -40,7 +40,7 @@ type Topology struct {
 	Rejected int
 
 	replicas    [][]int32            // by partition index
-	replication []outage.Replication // see noteReplication
+	replication []outage.Replication // see appendReplication
 	byName      map[string]int
 	rejected    Examples
 	skipped     map[string]bool        // accepted, but not needed
@@ -98,7 +98,7 @@ func NewPartial(resp *kmsg.MetadataResponse, filter, needed func(topic string) b
 		case name == kafka.ConsumerOffsetsTopic:
 			t.ConsumerOffsets = coordinatorsOf(topic.Partitions)
 		}
-		t.noteReplication(name, topic.Partitions)
+		t.replication = appendReplication(t.replication, name, topic.Partitions)
 		switch {
 		case name == "":
 		case !filter(name):
@@ -288,3 +288,27 @@ func isInternal(topic string) bool { return strings.HasPrefix(topic, "__") }
 
 // IsRedpanda reports whether the cluster ID has the prefix that Redpanda adds.
 func (t *Topology) IsRedpanda() bool { return strings.HasPrefix(t.Cluster.ID, "redpanda.") }
+
+// Degraded returns the partitions that lack a leader or a replica, or have a replica on one of some
+// brokers that Metadata wrongly lists as alive.
+func (t *Topology) Degraded(dead []int32) (list []outage.Replication) {
+	isDead := func(broker int32) bool { return slices.Contains(dead, broker) }
+	for _, p := range t.replication {
+		if degraded(p.Leader, len(p.InSync), len(p.Replicas)) || slices.ContainsFunc(p.Replicas, isDead) {
+			list = append(list, p)
+		}
+	}
+	if len(dead) == 0 {
+		return list
+	}
+	for i, topic := range t.All() {
+		p, replicas := &t.Partitions[i], t.replicas[i]
+		noted := hasCoordinators(topic.Name) || degraded(int32(p.Leader), p.InSync, p.Replicas)
+		if !noted && slices.ContainsFunc(replicas, isDead) {
+			list = append(list, outage.Replication{
+				Key: outage.Key{Topic: topic.Name, Partition: p.Number}, Leader: int32(p.Leader), Replicas: replicas, InSync: replicas,
+			})
+		}
+	}
+	return list
+}
