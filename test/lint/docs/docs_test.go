@@ -46,7 +46,7 @@ func pages(t *testing.T) map[string]string {
 var metricName = regexp.MustCompile(`\b(?:kafka|lso_exporter)_[a-z_]*[a-z]\b`)
 
 func TestMetricsExist(t *testing.T) {
-	known := []string{"kafka_exporter", "kafka_cluster"} // a program, and an example label
+	known := []string{"kafka_exporter", "kafka_cluster", "kafka_fault", "kafka_recovered"} // a program, an example label and names in JSON
 	for _, m := range metrics.Catalogue() {
 		known = append(known, m.Name)
 	}
