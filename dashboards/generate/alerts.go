@@ -2,6 +2,7 @@ package generate
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/grafana/grafana-foundation-sdk/go/cog"
 	"github.com/grafana/grafana-foundation-sdk/go/common"
@@ -23,18 +24,23 @@ var wrapped = []dashboard.DynamicConfigValue{
 	{Id: "custom.inspect", Value: true},
 }
 
+// alertsOf selects the exporters' alerts. It omits the copy of a Kafka fault for the rules of 0.5.0.
+func alertsOf(matchers ...string) string {
+	return ofCluster(alertSeconds, append(matchers, `id!="KafkaGroupStopped//////"`)...)
+}
+
 // dueAlerts shows each alert with the text of its notification.
 func dueAlerts() *table.PanelBuilder {
 	// A new exporter needs time to find an alert due, while the rules keep it firing.
-	firing := of(alertSeconds) + ` and on (cluster, alertname, group, topic, partition, application) ALERTS{alertstate="firing"}`
-	due := fmt.Sprintf("(%s or %s)", of(alertSeconds, `due="true"`), firing)
+	firing := alertsOf() + ` and on (cluster, alertname, group, topic, partition, application) ALERTS{alertstate="firing"}`
+	due := fmt.Sprintf("(%s or %s)", alertsOf(`due="true"`), firing)
 	// Like the rules, it prefers the report of an exporter that knows the whole text.
-	reports := fmt.Sprintf("(%s or %s) and on (%s) %s", of(alertSeconds, `partial=""`),
-		of(alertSeconds)+" unless on ("+byAlert+") "+of(alertSeconds, `partial=""`), byAlert, due)
+	reports := fmt.Sprintf("(%s or %s) and on (%s) %s", alertsOf(`partial=""`),
+		alertsOf()+" unless on ("+byAlert+") "+alertsOf(`partial=""`), byAlert, due)
 	rows := maxBy(byAlert+", severity, summary, next_step", fmt.Sprintf("topk by (%s) (1, %s)", byAlert, reports))
 	criticalFirst := common.NewTableSortByFieldStateBuilder().DisplayName("severity").Desc(false)
 	return columns("Due alerts", "guides/handling-a-page.md",
-		"The alerts on Kafka that are due, with the text of their notifications. An empty table means healthy only while Data age is green.",
+		"The alerts on Kafka that are due, with the text of their notifications. Only the cluster selects them. An empty table means healthy only while Data age is green.",
 		fullWidth, 11, "severity", []column{
 			{label: "cluster", title: "cluster", width: 80},
 			{label: "id"},
@@ -46,11 +52,34 @@ func dueAlerts() *table.PanelBuilder {
 		}).SortBy([]cog.Builder[common.TableSortByFieldState]{criticalFirst})
 }
 
+// kafkaFault shows what Kafka does not serve, and who waits for that.
+func kafkaFault(width uint32) *table.PanelBuilder {
+	// rows gives each series a finding, which can refer to the series' reason as $1, and a name from a label.
+	rows := func(metric, finding, label string) string {
+		series := ofCluster(metric, label+`!=""`)
+		return fmt.Sprintf(`label_replace(label_replace(%s, "finding", %q, "reason", "(.*)"), "name", "$1", %q, "(.*)")`, series, finding, label)
+	}
+	const waiting = "kafka_fault_waiting_info"
+	all := strings.Join([]string{
+		rows("kafka_fault_missing_broker_info", "broker is down", "broker"), rows("kafka_fault_partitions", "topic: $1", "topic"),
+		rows(waiting, "waiting group", "group"), rows(waiting, "waiting producer", "application"),
+	}, "\nor ")
+	causesFirst := common.NewTableSortByFieldStateBuilder().DisplayName("finding").Desc(false)
+	return columns("Kafka fault", "runbooks/kafka-unavailable.md",
+		"Missing brokers, topics with unavailable partitions, and the applications that wait for them. It is empty while nobody waits for Kafka.",
+		width, tableHeight, "finding", []column{
+			{label: "cluster", title: "cluster", width: 65},
+			{value: maxBy("cluster, finding, name", all)},
+			{label: "finding", title: "finding", width: 180},
+			{label: "name", title: "name"},
+		}).SortBy([]cog.Builder[common.TableSortByFieldState]{causesFirst})
+}
+
 // timeouts shows the applications whose transactions time out.
 func timeouts(width uint32) *table.PanelBuilder {
 	counted := "round(" + maxBy(byApplication, "increase("+of("kafka_transactions_completed_total", `result="timed_out"`)+"[$__range])") + ") > 0"
-	sinceLast := "min by (" + byApplication + ") (" + of(conditionSeconds, `condition="timed_out"`) + ")"
-	failingFor := maxBy(byApplication, of(alertSeconds, `alertname="KafkaProducersNotCommitting"`))
+	sinceLast := "min by (" + byApplication + ") (" + ofCluster(conditionSeconds, `condition="timed_out"`) + ")"
+	failingFor := maxBy(byApplication, ofCluster(alertSeconds, `alertname="KafkaProducersNotCommitting"`))
 	return columns("Transaction timeouts", "runbooks/transaction-timed-out.md",
 		"Applications whose transactions the coordinator has aborted by timeout. Any exporter finds repeated timeouts. The count covers the time range."+needsLog,
 		width, tableHeight, "timeouts", []column{

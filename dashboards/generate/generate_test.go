@@ -118,10 +118,11 @@ func TestQueriesAreOfTheCatalogue(t *testing.T) {
 		"condition": {condition.Stopped.Name, condition.Lost.Name, condition.Ahead.Name, condition.TimedOut.Name},
 		"alertname": {condition.NotCommitting.Alert},
 		"due":       {"true"},
-		"partial":   {""},
+		"id":        {condition.Stopped.Alert + "//////"},
+		"job":       {".+/.+-lso-exporter"},
 	}
 	for _, q := range queries(t) {
-		has := map[string]bool{"cluster": true, "instance": true, "le": true}
+		has := map[string]bool{"cluster": true, "instance": true, "le": true, "finding": true, "name": true}
 		found := selector.FindAllStringSubmatch(q.expr, -1)
 		if len(found) == 0 {
 			t.Errorf("%s asks for no metric: %s", q.panel, q.expr)
@@ -142,7 +143,7 @@ func TestQueriesAreOfTheCatalogue(t *testing.T) {
 			}
 			for _, matcher := range matched.FindAllStringSubmatch(m[2], -1) {
 				label, value := matcher[1], matcher[3]
-				if label != "cluster" && !slices.Contains(metric.Labels, label) {
+				if label != "cluster" && label != "job" && !slices.Contains(metric.Labels, label) {
 					t.Errorf("%s asks for %s by %s, which it has not", q.panel, name, label)
 				}
 				if variable, ok := strings.CutPrefix(value, "$"); ok {
@@ -152,14 +153,16 @@ func TestQueriesAreOfTheCatalogue(t *testing.T) {
 					continue
 				}
 				for _, alternative := range strings.Split(value, "|") {
-					if !slices.Contains(values[label], alternative) {
+					if alternative != "" && !slices.Contains(values[label], alternative) {
 						t.Errorf("%s asks for %s=%q, and none of %v is that", q.panel, label, alternative, values[label])
 					}
 				}
 			}
-			// What can be picked is picked everywhere, but where it is asked whether
-			// a group has topics at all.
+			// Every variable applies, except in the tables of pages and in the test for a group without topics.
 			for _, label := range variableLabels {
+				if label != "cluster" && slices.Contains([]string{"Due alerts", "Transaction timeouts", "Kafka fault"}, q.panel) {
+					continue
+				}
 				if label == "topic" && strings.Contains(q.expr, "unless on ("+byGroup+") "+m[0]) {
 					continue
 				}

@@ -23,6 +23,11 @@ func groupRow() row {
 	headroom, catchUp := least(retentionHeadroom, ""), maxBy(byGroupTopic, of(catchUpSeconds))
 	// A row for each group and topic with a state or a lag.
 	rows := groupStates() + "\nor on (" + byGroupTopic + ") (" + groupLag(hwmLag, "") + ")"
+	// Grafana merges results by the labels that all of them have, and takes quadratic time if one is empty.
+	// A column that is usually empty therefore always has one cell, which is not shown.
+	padded := func(query string) string {
+		return query + " or NaN * topk(1, " + maxBy(byGroupTopic, of(topicState)) + ")"
+	}
 	return row{title: "Consumer groups", panels: []cog.Builder[dashboard.Panel]{
 		columns("Group state and lag", "concepts/offsets-and-lag.md",
 			"LSO lag is readable under read_committed and not yet committed. HWM lag is what other tools call lag. Times are the age of the next unread record. An empty cell is unknown. With sidecars, totals cover the partitions they report, and members is empty.",
@@ -36,8 +41,8 @@ func groupRow() row {
 				{value: groupLag(hwmLag, ""), title: "HWM lag", unit: unitExact, width: 120},
 				{value: groupLag(lsoSeconds, ""), title: "LSO lag in time", unit: unitSeconds, width: 140},
 				{value: groupLag(hwmSeconds, ""), title: "HWM lag in time", unit: unitSeconds, width: 140},
-				{value: headroom, title: "retention left", unit: unitSeconds, width: 120},
-				{value: catchUp, title: "catches up in", unit: unitSeconds, width: 120},
+				{value: padded(headroom), title: "retention left", unit: unitSeconds, width: 120, properties: hideNaN},
+				{value: padded(catchUp), title: "catches up in", unit: unitSeconds, width: 120, properties: hideNaN},
 				{value: each(maxBy(byGroupTopic, rows)) + "\n* on (" + byGroup + ") group_left () " + maxBy(byGroup, of("kafka_group_members")),
 					title: "members", unit: unitExact, width: 90},
 			}),

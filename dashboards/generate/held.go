@@ -51,9 +51,9 @@ func heldRow() row {
 			4, unitExact, steps(good, from(1, bad)),
 			number(groupsIn(stuckStates...), anyGroup())),
 		figure("Data age", "runbooks/exporter-stale.md",
-			"Time since the last sweep, for the cluster with the oldest data. A cluster drops out after an hour.",
+			"Time since the last sweep, for the cluster with the oldest data. Sidecars count only without a standalone exporter. An exporter drops out after an hour.",
 			4, unitSeconds, steps(good, from(60, attention), from(defaults.Alerts.ExporterStale.Seconds(), bad)),
-			"max(time() - "+maxBy(byCluster, "last_over_time("+of("lso_exporter_last_sweep_timestamp_seconds")+"[1h])")+")"),
+			"max(time() - ("+lastSweep(standalone)+" or "+lastSweep()+"))"),
 		columns("Blocking transactions", "concepts/blocking-transactions.md",
 			"One row per blocked partition. A red verdict never times out. Click a verdict for its meaning, or a topic for the partition's history.",
 			fullWidth, tableHeight, "stalled for", blockerColumns()),
@@ -61,13 +61,22 @@ func heldRow() row {
 			"Blocked groups per partition, with the transaction. Stopped, lost and ahead groups per topic.",
 			15, tableHeight, "HWM lag", stuckColumns()),
 		timeouts(fullWidth - 15),
+		kafkaFault(fullWidth - 15),
 		coloured(graph("Stall duration", "runbooks/lso-stalled.md",
 			"Time since each stalled last stable offset advanced. Stalls that always end at the same height are transactions that time out.",
-			fullWidth, unitSeconds,
+			15, unitSeconds,
 			over(ofBlocker(held, "transactional_id, verdict")+"\nor\n"+held+"\nunless on ("+byPartition+") "+of(info),
 				"{{topic}}-{{partition}} {{transactional_id}} {{verdict}} {{cluster}}")),
 			byVerdict()),
 	}}
+}
+
+// standalone matches the exporters whose job is not named like that of a sidecar.
+const standalone = `job!~".+/.+-lso-exporter"`
+
+// lastSweep returns the time of each cluster's latest sweep by some exporters.
+func lastSweep(matchers ...string) string {
+	return maxBy(byCluster, "last_over_time("+of("lso_exporter_last_sweep_timestamp_seconds", matchers...)+"[1h])")
 }
 
 // byVerdict colours each series by the verdict in its name.
@@ -83,18 +92,18 @@ func byVerdict() map[string]string {
 func blockerColumns() []column {
 	const labels = "transactional_id, verdict, reason, producer_id, coordinator"
 	heldOnly := func(name string) string { return "\nand on (" + byPartition + ") " + of(name) }
-	age := maxBy(byPartition, of("kafka_partition_blocking_transaction_age_seconds"))
+	age := maxBy(byPartition, of("kafka_partition_blocking_transaction_age_seconds")) + heldOnly(info)
 	deadline := maxBy(byPartition, of("kafka_partition_blocking_transaction_deadline_timestamp_seconds"))
 	return []column{
 		{label: "cluster", title: "cluster", width: 80},
 		{label: "topic", title: "topic", properties: toPartition},
 		{label: "partition", title: "partition", width: 80},
-		{value: ofBlocker(each(age), labels)},
+		{value: ofBlocker(each("("+age+")"), labels)},
 		{label: "verdict", title: "verdict", width: 110, properties: slices.Concat(
 			inColours(verdictColours), leadsTo("Verdicts", docs+"concepts/blocking-transactions.md#verdicts", true))},
 		{label: "transactional_id", title: "transactional ID"},
 		{value: age, title: "age", unit: unitSeconds, width: 90},
-		{value: "1000 * " + deadline, title: "deadline", unit: unitFromNow, width: 150},
+		{value: "1000 * " + deadline + heldOnly(info), title: "deadline", unit: unitFromNow, width: 150},
 		{value: maxBy(byPartition, of(stalled)) + heldOnly(info), title: "stalled for", unit: unitSeconds, width: 90},
 		{value: maxBy(byPartition, of("kafka_partition_unstable_offsets")) + heldOnly(info), title: "unstable offsets", unit: unitExact, width: 135},
 		{value: numberBy(byPartition, maxBy(byGroupPartition, of("kafka_group_partition_blocked_seconds"))) + heldOnly(info), title: "groups", unit: unitExact, width: 75},

@@ -229,6 +229,12 @@ func instead(word, shown string) []dashboard.DynamicConfigValue {
 	}}}}
 }
 
+// hideNaN leaves a cell blank whose value is NaN.
+var hideNaN = []dashboard.DynamicConfigValue{{Id: "mappings", Value: []dashboard.SpecialValueMap{{
+	Type:    dashboard.MappingTypeSpecialValue,
+	Options: dashboard.DashboardSpecialValueMapOptions{Match: dashboard.SpecialValueMatchNaN, Result: dashboard.ValueMappingResult{Text: new(" ")}},
+}}}}
+
 // leadsTo links the cells of a column to a URL.
 func leadsTo(title, url string, elsewhere bool) []dashboard.DynamicConfigValue {
 	return []dashboard.DynamicConfigValue{{Id: "links", Value: []map[string]any{

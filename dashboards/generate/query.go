@@ -52,6 +52,12 @@ func without(label string) string { return "-" + label }
 // Matchers are in PromQL, without braces.
 func of(name string, matchers ...string) string { return suffixed(name, "", matchers...) }
 
+// ofCluster is like of, but only the cluster variable applies. A page often lacks the label of a topic or
+// a group that it affects, and a selection must not hide that page.
+func ofCluster(name string, matchers ...string) string {
+	return of(name, append(matchers, without("topic"), without("partition"), without("group"))...)
+}
+
 // buckets selects the buckets of a histogram.
 func buckets(name string, matchers ...string) string {
 	if m := catalogue[name]; m.Type != metrics.Histogram {

@@ -48,13 +48,10 @@ type dueAlert struct {
 	at time.Duration
 }
 
-// run returns the scrapes for each rule file, and the first due page of each subject.
-func (s *outageStory) run(t *testing.T, ruleFiles ...[]byte) (scrapes []*database, due map[string]dueAlert) {
+// run fills some databases with the scrapes, and returns the first due page of each subject.
+func (s *outageStory) run(t *testing.T, scrapes ...*database) (due map[string]dueAlert) {
 	e := startEstate(t, s.describeOnly)
 	s.setup(e)
-	for _, rules := range ruleFiles {
-		scrapes = append(scrapes, databaseOf(t, rules, scrapeInterval, s.length))
-	}
 	exporters := s.exporters
 	if exporters == nil {
 		exporters = [][]string{nil}
@@ -84,7 +81,7 @@ func (s *outageStory) run(t *testing.T, ruleFiles ...[]byte) (scrapes []*databas
 		}
 	}
 	must(t, e.sim.Close())
-	return scrapes, due
+	return due
 }
 
 func notePages(due map[string]dueAlert, p *monitor.Pipeline, now time.Duration) {
@@ -101,7 +98,8 @@ func notePages(due map[string]dueAlert, p *monitor.Pipeline, now time.Duration) 
 func (s *outageStory) check(t *testing.T) {
 	t.Parallel()
 	c := settings(t)
-	scrapes, due := s.run(t, alerting.PrometheusRules(alerting.All(c.Cluster, c.Alerts)))
+	db := databaseOf(t, alerting.PrometheusRules(alerting.All(c.Cluster, c.Alerts)), scrapeInterval, s.length)
+	due := s.run(t, db)
 	for subject, a := range due {
 		if by, wanted := s.paged[subject]; !wanted || a.at > by {
 			t.Errorf("at %v: %s: %+v", a.at, a.Name, a.Text)
@@ -119,7 +117,7 @@ func (s *outageStory) check(t *testing.T) {
 	}
 	t.Run("notifications", func(t *testing.T) {
 		promtool.Require(t)
-		(&story{length: s.length, wanted: s.wanted}).compare(t, scrapes[0].alerts(t))
+		(&story{length: s.length, wanted: s.wanted}).compare(t, db.alerts(t))
 	})
 }
 
@@ -235,9 +233,10 @@ func TestAKafkaFaultPagesWithTheRulesOfEarlierReleases(t *testing.T) {
 	promtool.Require(t)
 	t.Parallel()
 	s := &outageStory{length: 36 * minute, setup: twoBrokersDown}
-	scrapes, _ := s.run(t, releasedRules(t, "0.5.0"))
-	scrapes[0].verdicts.from = never // that file sends the page under another name
-	(&story{length: s.length, wanted: eightMinutes}).compare(t, scrapes[0].alerts(t))
+	db := databaseOf(t, releasedRules(t, "0.5.0"), scrapeInterval, s.length)
+	s.run(t, db)
+	db.verdicts.from = never // that file sends the page under another name
+	(&story{length: s.length, wanted: eightMinutes}).compare(t, db.alerts(t))
 }
 
 func TestAnOutageIsNeitherAWaitNorLearned(t *testing.T) {
@@ -262,7 +261,7 @@ func TestAnOutageIsNeitherAWaitNorLearned(t *testing.T) {
 			}
 		}
 	}}
-	if _, due := s.run(t); !slices.Equal(slices.Collect(maps.Keys(due)), []string{"cluster"}) {
+	if due := s.run(t); !slices.Equal(slices.Collect(maps.Keys(due)), []string{"cluster"}) {
 		t.Errorf("due: %v", due)
 	}
 }
