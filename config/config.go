@@ -50,6 +50,9 @@ type Config struct {
 	Web    Web
 	Reload Reload
 	Log    Log
+
+	// Pod is nil outside Kubernetes. It is no setting.
+	Pod *Pod
 }
 
 // Fingerprint identifies a configuration without revealing it. Secrets do not

@@ -286,6 +286,7 @@ func (l *Loaded) ValidatedOffline() (Config, error) { return l.validated(false) 
 
 func (l *Loaded) validated(connects bool) (Config, error) {
 	c := l.config
+	c.Pod = l.pod()
 	var problems Problems
 	complain := func(key, fault string) {
 		p := l.problem(key, fault)

@@ -28,6 +28,8 @@ func inspectCommand(app *kingpin.Application, p *cli.Process) {
 	int64Flag(command, "producer-id", "ID", "List only this producer's batches and markers.", &query.Producer)
 	cli.NumberFlag(command, "max-batches", "Maximum number of batches to list. Default: 100.", &query.MaxBatches, 1, 1_000_000)
 	command.Flag("records", "Also print record keys, values and headers.").BoolVar(&query.Records)
+	var operator operatorInput
+	operator.add(command)
 	outputFlag(command, &output)
 	settings := config.AddFlags(command)
 	command.Action(func(*kingpin.ParseContext) error {
@@ -38,7 +40,7 @@ func inspectCommand(app *kingpin.Application, p *cli.Process) {
 		if err := checkRange(query.From, query.To); err != nil {
 			return err
 		}
-		c, err := validConfig(p, settings)
+		c, err := operator.config(p, settings)
 		if err != nil {
 			return err
 		}

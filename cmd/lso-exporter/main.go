@@ -53,7 +53,7 @@ func main() {
 	stop, release := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	// A second signal ends the process immediately.
 	context.AfterFunc(stop, release)
-	p := &cli.Process{Stop: stop, Environment: os.Environ(), Stdout: os.Stdout, Stderr: os.Stderr}
+	p := &cli.Process{Stop: stop, Environment: os.Environ(), Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
 	p.NotifyHangUp = func(signals chan<- os.Signal) { signal.Notify(signals, syscall.SIGHUP) }
 	p.IgnoreDisconnect = func() { signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP) }
 	os.Exit(runProgram(p, os.Args[1:]))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/repair"
@@ -20,6 +21,9 @@ type repairFlags struct {
 	all, execute, commit, abort bool
 	output                      string
 	proof                       proofFlags
+	operator                    operatorInput
+	// given has the flags that the commands of a dry run in a pod repeat.
+	given []advice.Flag
 }
 
 // repairCommand adds the command that ends hanging transactions.
@@ -38,7 +42,7 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 	partitionFlag(command, "partition", "Repair one transaction in this partition of --topic.", &f.Partition)
 	int64Flag(command, "start-offset", "OFFSET", "With --partition, where the transaction starts. Default: the oldest.", &f.StartOffset)
 	command.Flag("execute", "Apply the plan. Needs --backup. Default: only print the plan.").BoolVar(&f.execute)
-	command.Flag("backup", "New file that receives the transactions' records, as JSON Lines.").PlaceHolder("FILE").StringVar(&f.Backup)
+	command.Flag("backup", "New file that receives the records. With -, a dry run or --save prints the backup, and --execute reads it from standard input.").PlaceHolder("FILE").StringVar(&f.Backup)
 	command.Flag("save", "Only save the open records to --backup, also those of live transactions.").BoolVar(&f.Save)
 	command.Flag("commit", "Commit one transaction of unknown outcome. Its records become visible.").BoolVar(&f.commit)
 	command.Flag("abort", "Abort one transaction whose outcome is unknown. Its records are lost.").BoolVar(&f.abort)
@@ -46,9 +50,10 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 	command.Flag("accept-loss", "Give up committed records that were aborted, and end their alert.").BoolVar(&f.AcceptLoss)
 	command.Flag("producer-stopped", "Confirm that the producers are stopped, if the plan asks for it.").BoolVar(&f.ProducerStopped)
 	f.proof.add(command)
+	f.operator.add(command)
 	outputFlag(command, &f.output)
 	settings := config.AddFlags(command)
-	command.Action(func(*kingpin.ParseContext) error {
+	command.Action(func(parsed *kingpin.ParseContext) error {
 		if err := f.check(); err != nil {
 			return cli.Usage(err)
 		}
@@ -57,7 +62,7 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 		} else if f.abort {
 			f.Marker = logread.Abort
 		}
-		c, err := validConfig(p, settings)
+		c, err := f.operator.config(p, settings)
 		if err != nil {
 			return err
 		}
@@ -65,6 +70,8 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 		if err != nil {
 			return err
 		}
+		f.given = planFlags(parsed)
+		f.OtherPrincipal = c.Pod != nil && c.Kafka.Authenticates() && f.operator.credentials == "" && !f.execute
 		f.Unreachable = f.proof.unreachable
 		if f.execute || f.Save {
 			p.OutliveOutput()
@@ -94,7 +101,19 @@ func (f *repairFlags) check() error {
 	return nil
 }
 
-func runRepair(p *cli.Process, c config.Config, f *repairFlags) error {
+func runRepair(p *cli.Process, c config.Config, f *repairFlags) (err error) {
+	out := p.Stdout
+	exports := f.Backup == standardStream && !f.execute
+	switch {
+	case exports:
+		out = p.Stderr
+	case f.Backup == standardStream:
+		if f.Supplied, err = f.operator.openBackup(f.Backup); err != nil {
+			return fmt.Errorf("no marker was written: %w", err)
+		}
+		defer f.Supplied.Close()
+		f.Backup = "standard input"
+	}
 	restorer, closeRestorer, err := openRestorer(p, c)
 	if err != nil {
 		return err
@@ -107,7 +126,7 @@ func runRepair(p *cli.Process, c config.Config, f *repairFlags) error {
 	defer closeAdmin()
 	repairer := repair.Repairer{
 		Restorer: restorer, Admin: admin, Sweep: monitor.VerdictOptions(c),
-		Log: func(line string) { fmt.Fprintln(p.Stdout, line) },
+		Log: func(line string) { fmt.Fprintln(out, line) },
 	}
 	plan, err := repairer.Plan(p.Stop, f.Request)
 	if err != nil {
@@ -115,22 +134,32 @@ func runRepair(p *cli.Process, c config.Config, f *repairFlags) error {
 	}
 	if f.output == "json" {
 		repairer.Log = warnTo(p)
-	} else if _, err := fmt.Fprint(p.Stdout, plan.Text()); err != nil {
+	} else if _, err := fmt.Fprint(out, plan.Text()); err != nil {
 		return err
 	}
 	switch {
+	case exports:
+		err = repairer.Export(p.Stop, plan, p.Stdout)
 	case f.execute || f.Save:
 		err = repairer.Execute(p.Stop, plan)
 	case f.output == "text" && len(plan.Transactions) > 0:
-		_, err = fmt.Fprint(p.Stdout, plan.DryRunText())
+		_, err = fmt.Fprint(out, plan.DryRunText(f.howToApply(c)))
 	}
 	err = cmp.Or(err, plan.ProofErr())
 	if unread := repairer.FindRemaining(p.Stop, plan); unread != nil {
 		warnTo(p)("the transactions may also hang outside the selection: " + unread.Error())
 	}
 	if f.output == "json" {
-		return errors.Join(err, writeJSON(p.Stdout, plan))
+		return errors.Join(err, writeJSON(out, plan))
 	}
-	fmt.Fprint(p.Stdout, plan.RemainingText())
+	fmt.Fprint(out, plan.RemainingText())
 	return err
+}
+
+// howToApply returns the last part of a dry run.
+func (f *repairFlags) howToApply(c config.Config) func(unfenced bool) string {
+	if c.Pod == nil {
+		return repair.ApplyWithFlags
+	}
+	return func(unfenced bool) string { return applyInPod(c, f.given, unfenced) }
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 )
 
@@ -18,13 +17,14 @@ type restoreFlags struct {
 	execute        bool
 	backup, output string
 	proof          proofFlags
+	operator       operatorInput
 }
 
 // restoreCommand adds the command that produces the records of a backup again.
 func restoreCommand(app *kingpin.Application, p *cli.Process) {
 	command := app.Command("restore", "Produce the committed records of a repair backup again.")
 	f := &restoreFlags{}
-	command.Flag("backup", "File that repair wrote. Required.").PlaceHolder("FILE").StringVar(&f.backup)
+	command.Flag("backup", "File that repair wrote, or - for standard input. Required.").PlaceHolder("FILE").StringVar(&f.backup)
 	command.Flag("execute", "Produce the records. Default: only print the plan.").BoolVar(&f.execute)
 	command.Flag("topic", "Destination topic. Required in another cluster. Default: the saved topic.").PlaceHolder("NAME").StringVar(&f.Topic)
 	command.Flag("include", "Also restore a kind of record that the plan skips, such as unknown. May be repeated.").PlaceHolder("KIND").
@@ -40,6 +40,7 @@ func restoreCommand(app *kingpin.Application, p *cli.Process) {
 	int64Flag(command, "from", "OFFSET", "First saved offset to restore.", &f.From)
 	int64Flag(command, "to", "OFFSET", "Last saved offset to restore.", &f.To)
 	f.proof.add(command)
+	f.operator.add(command)
 	outputFlag(command, &f.output)
 	settings := config.AddFlags(command)
 	command.Action(func(*kingpin.ParseContext) error {
@@ -49,7 +50,7 @@ func restoreCommand(app *kingpin.Application, p *cli.Process) {
 		if err := checkRange(f.From, f.To); err != nil {
 			return err
 		}
-		c, err := validConfig(p, settings)
+		c, err := f.operator.config(p, settings)
 		if err != nil {
 			return err
 		}
@@ -68,7 +69,7 @@ func restoreCommand(app *kingpin.Application, p *cli.Process) {
 }
 
 func runRestore(p *cli.Process, c config.Config, f *restoreFlags) error {
-	file, err := backup.Open(f.backup)
+	file, err := f.operator.openBackup(f.backup)
 	if err != nil {
 		return err
 	}

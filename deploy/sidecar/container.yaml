@@ -11,6 +11,11 @@
   env:
     - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
     - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+    # With these, alerts print their commands for kubectl exec.
+    - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+    - {name: POD_CONTAINER, value: lso-exporter}
+    - {name: POD_TEMPLATE_HASH, valueFrom: {fieldRef: {fieldPath: "metadata.labels['pod-template-hash']"}}}
+    - {name: POD_TEMPLATE_GENERATION, valueFrom: {fieldRef: {fieldPath: "metadata.labels['pod-template-generation']"}}}
   ports:
     - {name: lso-exporter, containerPort: 10308}
   resources:

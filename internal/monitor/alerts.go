@@ -9,6 +9,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/input/podname"
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -23,6 +24,13 @@ func alertOptions(c config.Config) alert.Options {
 	if file := commandConfig(c.Kafka); file != "" {
 		o.Connection = append(o.Connection, "--command-config="+quote.Shell(file))
 	}
+	if c.Pod != nil { // commands run beside the exporter, and inherit its settings
+		o.Container, o.Connection = Container(c), nil
+		o.Address = ExporterAddress(c.Web, func() string { return "localhost" })
+		for _, flag := range c.Pod.Flags {
+			o.Connection = append(o.Connection, flag[0]+"="+quote.Shell(flag[1]))
+		}
+	}
 	o.Cluster = c.Cluster
 	if pod := c.Scope.Pod; pod != "" {
 		local := atAddress(c.Scope.Host)
@@ -35,6 +43,16 @@ func alertOptions(c config.Config) alert.Options {
 		}
 	}
 	return o
+}
+
+// Container returns where the commands of an exporter in a pod run.
+func Container(c config.Config) *advice.Container {
+	pod := c.Pod
+	container := &advice.Container{Namespace: pod.Namespace, Name: pod.Container, Target: pod.Workload, ProofTarget: pod.Workload}
+	if pod.Name != "" && c.Transactions.ProofDirectory == "" { // the proof ends with this pod
+		container.ProofTarget = pod.Name
+	}
+	return container
 }
 
 // ExporterAddress returns the value of --exporter for an exporter's listener, or "" if it has none.

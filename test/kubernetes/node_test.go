@@ -147,17 +147,25 @@ func publish(t *testing.T) {
 	t.Log(shell(t, repository, "ARCH="+runtime.GOARCH+" "+workload{}.fromGuide(t, "deploy/publish")))
 }
 
-// startKafka starts a broker that pods reach at three addresses. At natBrokers it sees all
+// startKafka starts brokers that pods reach at three addresses. At natBrokers they see all
 // of them come from natAddress. It writes the CA of securedBrokers to ca.crt in a directory.
-func startKafka(t *testing.T, dir string) *kafka.Cluster {
+// Everything is allowed until a test creates ACLs.
+func startKafka(t *testing.T, dir string, brokers int) *kafka.Cluster {
 	ca := certificates.NewAuthority(t, "Cluster CA")
 	certificates.WriteFile(t, dir, "ca.crt", ca.PEM)
 	keystore := certificates.WriteFile(t, dir, "broker.pem", ca.Issue(t, certificates.Request{Names: []string{nodeAddress}}).KeyStore())
+	advertised := map[string]map[int32]string{
+		"DIRECT": {1: directBrokers, 2: nodeAddress + ":9192"},
+		"NAT":    {1: natBrokers, 2: nodeAddress + ":9193"},
+		"SCRAM":  {1: securedBrokers, 2: nodeAddress + ":9194"},
+	}
 	cluster := kafka.StartFor(t, kafka.Config{
-		Version: kafka.Version(t), Brokers: 1, Parent: kafka.InMemory(),
+		Version: kafka.Version(t), Brokers: brokers, Parent: kafka.InMemory(),
 		Listeners:  map[string]string{"DIRECT": "PLAINTEXT", "NAT": "PLAINTEXT", "SCRAM": "SASL_SSL"},
-		Advertised: map[string]map[int32]string{"DIRECT": {1: directBrokers}, "NAT": {1: natBrokers}, "SCRAM": {1: securedBrokers}},
+		Advertised: advertised,
 		Properties: map[string]string{
+			"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+			"super.users":           "User:ANONYMOUS", "allow.everyone.if.no.acl.found": "true",
 			"ssl.keystore.type": "PEM", "ssl.keystore.location": keystore,
 			"listener.name.scram.sasl.enabled.mechanisms":        "SCRAM-SHA-512",
 			"listener.name.scram.scram-sha-512.sasl.jaas.config": "org.apache.kafka.common.security.scram.ScramLoginModule required;",
@@ -166,17 +174,17 @@ func startKafka(t *testing.T, dir string) *kafka.Cluster {
 			"transaction.state.log.num.partitions": "5", "transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
 		},
 	})
-	direct, nat := cluster.Listener("DIRECT")[1], cluster.Listener("NAT")[1]
-	_, natPort, err := net.SplitHostPort(nat)
+	_, natPort, err := net.SplitHostPort(cluster.Listener("NAT")[1])
 	if err != nil {
 		t.Fatal(err)
 	}
-	forward := func(from, to string) string {
-		return fmt.Sprintf("iptables -t nat -A PREROUTING -p tcp -d %s -j DNAT --to-destination %s\n", strings.Replace(from, ":", " --dport ", 1), to)
+	// The brokers listen on the loopback interface of the node's own network namespace.
+	script := "sysctl -qw net.ipv4.conf.pods.route_localnet=1\n"
+	for listener, addresses := range advertised {
+		for id, bound := range cluster.Listener(listener) {
+			script += fmt.Sprintf("iptables -t nat -A PREROUTING -p tcp -d %s -j DNAT --to-destination %s\n", strings.Replace(addresses[id], ":", " --dport ", 1), bound)
+		}
 	}
-	// The broker listens on the loopback interface of the node's own network namespace.
-	shell(t, ".", "sysctl -qw net.ipv4.conf.pods.route_localnet=1\n"+forward(directBrokers, direct)+forward(natBrokers, nat)+
-		forward(securedBrokers, cluster.Listener("SCRAM")[1])+
-		"iptables -t nat -A INPUT -p tcp --dport "+natPort+" -j SNAT --to-source "+natAddress)
+	shell(t, ".", script+"iptables -t nat -A INPUT -p tcp --dport "+natPort+" -j SNAT --to-source "+natAddress)
 	return cluster
 }

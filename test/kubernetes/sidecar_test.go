@@ -13,6 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
 const (
@@ -40,6 +42,7 @@ type story struct {
 	t          *testing.T
 	dir        string     // has the files of the guide's commands
 	workloads  []workload // those whose transactions get stuck
+	kafka      *kafka.Cluster
 	bootstrap  []string
 	control    *control
 	feeding    atomic.Bool
@@ -47,12 +50,15 @@ type story struct {
 	stalled    map[string]alert // by workload, once KafkaLSOStalled fires
 }
 
-func newStory(t *testing.T, workloads []workload) *story {
+func newStory(t *testing.T, workloads []workload) *story { return newStoryWith(t, workloads, 1) }
+
+func newStoryWith(t *testing.T, workloads []workload, brokers int) *story {
 	publish(t)
 	dir := t.TempDir()
 	shell(t, repository, "cp -R deploy "+dir)
 	shell(t, dir, operatorKinds+"kubectl label namespace default pod-security.kubernetes.io/enforce=restricted")
-	return &story{t: t, dir: dir, workloads: workloads, bootstrap: startKafka(t, dir).Bootstrap(), control: startControl(t), stalled: make(map[string]alert)}
+	cluster := startKafka(t, dir, brokers)
+	return &story{t: t, dir: dir, workloads: workloads, kafka: cluster, bootstrap: cluster.Bootstrap()[:1], control: startControl(t), stalled: make(map[string]alert)}
 }
 
 func TestSidecarsInPods(t *testing.T) {

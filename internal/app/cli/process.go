@@ -21,6 +21,7 @@ type Process struct {
 	NotifyHangUp func(chan<- os.Signal)
 	// IgnoreDisconnect keeps SIGPIPE and SIGHUP from ending the process. It may be nil.
 	IgnoreDisconnect func()
+	Stdin            io.Reader
 	Stdout, Stderr   io.Writer
 }
 

@@ -64,7 +64,7 @@ func (c Commands) Diagnose(selection ...Flag) string {
 	switch {
 	case c.Exporter == "" && needsExporter:
 		return c.Line("diagnose")
-	case c.Exporter == "", c.Container != nil && !needsExporter:
+	case c.Exporter == "", c.Container != nil && len(c.Connection) == 0 && !needsExporter:
 		return c.Line("diagnose", selection...)
 	}
 	c.Connection = []string{"--exporter=" + quote.Shell(c.Exporter)}
@@ -100,10 +100,15 @@ func WithProof(command string, flags [][2]string) string {
 func (c Commands) Save(parts ...Transaction) string {
 	flags, file := append(Select(parts...), Flag{Name: "--save"}), parts[0].backupName("open")
 	if c.Container != nil {
-		// The shell must not overwrite an earlier backup, whose records Kafka may no longer have.
-		return "(set -C; " + c.Repair(append(flags, Flag{"--backup", "-"})...) + " > " + file + ")"
+		return IntoNewFile(c.Repair(append(flags, Flag{"--backup", "-"})...), file)
 	}
 	return c.Repair(append(flags, Flag{"--backup", file})...)
+}
+
+// IntoNewFile redirects a backup to a private file. The shell must not overwrite an earlier backup,
+// whose records Kafka may no longer have.
+func IntoNewFile(command, file string) string {
+	return "(set -C; umask 077; " + command + " > " + file + ")"
 }
 
 // Deliver returns the step and the command for undelivered records. The step does not offer

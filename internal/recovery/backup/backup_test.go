@@ -185,3 +185,11 @@ func TestLongLinesAreRefused(t *testing.T) {
 		t.Errorf("a pipe: %v", err)
 	}
 }
+
+func TestARecordWithMillionsOfHeadersIsNotDecoded(t *testing.T) {
+	const header = `{"type":"header","version":3,"topic":"t","partition":0,"producer_id":1,"start_offset":0,"transaction_outcome":"committed"}`
+	record := `{"type":"record","offset":0,"transaction_outcome":"committed","headers":[` + strings.Repeat("{},", 2_000_000) + "{}]}"
+	if _, err := Read(strings.NewReader(header + "\n" + record + "\n")); !errors.Is(err, errTooManyFields) {
+		t.Errorf("got %v", err)
+	}
+}

@@ -17,6 +17,12 @@ const (
 	maxHeaderLine = 4 << 20
 )
 
+// maxFields limits the commas in a line, because a decoded header takes far more memory than its
+// text. A record of 1 MiB, Kafka's default limit, has at most half a million headers with two fields.
+const maxFields = 1_100_000
+
+var errTooManyFields = errors.New("the record has more than 500,000 headers, which a backup cannot hold")
+
 // longLineError rejects a line that exceeds a limit.
 type longLineError struct{ limit int64 }
 
@@ -75,10 +81,11 @@ func nextLine(reader *bufio.Reader, start, limit int64) (textLine, error) {
 	}
 }
 
-// lineLimiter fails once a line exceeds maxRecordLine.
+// lineLimiter fails once a line exceeds maxRecordLine or maxFields.
 type lineLimiter struct {
 	io.Writer
 	length int64 // of the unfinished line
+	fields int
 }
 
 func (w *lineLimiter) Write(data []byte) (int, error) {
@@ -87,8 +94,12 @@ func (w *lineLimiter) Write(data []byte) (int, error) {
 		if w.length > maxRecordLine {
 			return 0, longLineError{maxRecordLine}
 		}
+		w.fields += bytes.Count(part, []byte(","))
+		if w.fields > maxFields {
+			return 0, errTooManyFields
+		}
 		if bytes.HasSuffix(part, []byte("\n")) {
-			w.length = 0
+			w.length, w.fields = 0, 0
 		}
 	}
 	return w.Writer.Write(data)

@@ -34,15 +34,23 @@ func Open(path string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &File{file: file}
-	if !plain(file) {
-		err = f.spool()
-	}
-	if err == nil {
-		f.Transactions, err = Read(f.file)
+	var f *File
+	if plain(file) {
+		f, err = (&File{file: file}).validated()
+	} else {
+		defer file.Close()
+		f, err = Receive(file)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return f, nil
+}
+
+// validated reads the transactions, or closes the file.
+func (f *File) validated() (_ *File, err error) {
+	if f.Transactions, err = Read(f.file); err != nil {
+		return nil, errors.Join(err, f.Close())
 	}
 	return f, nil
 }
@@ -54,17 +62,17 @@ func plain(file *os.File) bool {
 	return err == io.EOF || err == nil && first[0] < 0x80
 }
 
-// spool replaces the file with a temporary copy in UTF-8.
-func (f *File) spool() error {
-	copied, err := os.CreateTemp("", "lso-exporter-backup-*")
+// Receive validates a whole backup from a stream. It keeps a temporary copy in UTF-8.
+func Receive(stream io.Reader) (*File, error) {
+	copied, err := createScratch()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	_ = os.Remove(copied.Name()) // so that a kill leaves nothing; Windows needs Close for that
-	_, err = io.Copy(&lineLimiter{Writer: copied}, transform.NewReader(f.file, unicode.BOMOverride(transform.Nop)))
-	err = errors.Join(err, f.file.Close())
-	f.file, f.temporary = copied, true
-	return err
+	f := &File{file: copied, temporary: true}
+	if _, err := io.Copy(&lineLimiter{Writer: copied}, transform.NewReader(stream, unicode.BOMOverride(transform.Nop))); err != nil {
+		return nil, errors.Join(explainFull(err), f.Close())
+	}
+	return f.validated()
 }
 
 // Close ends the access to the records.
@@ -134,6 +142,9 @@ func (p *parser) limit() int64 {
 }
 
 func (p *parser) parse(l textLine) error {
+	if bytes.Count(l.text, []byte(",")) > maxFields {
+		return errTooManyFields
+	}
 	if p.open != nil {
 		switch r, err := p.open.decode(l); {
 		case err == nil && r.Offset >= p.open.least:

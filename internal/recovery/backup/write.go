@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"iter"
+	"math"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -17,6 +18,7 @@ import (
 // name when it is complete and synced.
 type Writer struct {
 	path    string
+	stream  io.Writer // replaces path, if set
 	file    *os.File
 	trailer *trailerLine // of the last transaction; written once it is known what follows
 }
@@ -31,6 +33,12 @@ func Create(path string) (*Writer, error) {
 		return nil, fmt.Errorf("cannot create %s: %w: choose a directory that exists and is writable", path, cause.Err)
 	}
 	return &Writer{path: path, file: file}, err
+}
+
+// Send starts a backup that is written to a stream once it is complete.
+func Send(stream io.Writer) (*Writer, error) {
+	file, err := createScratch()
+	return &Writer{stream: stream, file: file}, err
 }
 
 func existsError(path string) error {
@@ -49,7 +57,7 @@ func (w *Writer) Add(h Header, records iter.Seq2[Record, error]) (int, error) {
 		if undone := w.file.Truncate(start); undone != nil {
 			return 0, errors.Join(err, undone, w.file.Close()) // Close makes Commit fail
 		}
-		return 0, err
+		return 0, explainFull(err)
 	}
 	w.trailer = &trailerLine{Type: "end", Records: n}
 	return n, nil
@@ -78,7 +86,7 @@ func (w *Writer) encode(h Header, records iter.Seq2[Record, error]) (n int, err 
 }
 
 // Discard removes what has been written.
-func (w *Writer) Discard() error { return errors.Join(w.file.Close(), os.Remove(w.file.Name())) }
+func (w *Writer) Discard() error { return errors.Join(w.file.Close(), os.RemoveAll(w.file.Name())) }
 
 // Commit completes the file. It creates none if no transaction was added.
 func (w *Writer) Commit() error {
@@ -87,7 +95,12 @@ func (w *Writer) Commit() error {
 	}
 	defer os.Remove(w.file.Name())
 	_, err := w.file.Seek(0, io.SeekEnd)
-	if err = errors.Join(err, json.NewEncoder(w.file).Encode(w.trailer), w.file.Sync(), w.file.Close()); err != nil {
+	err = errors.Join(err, json.NewEncoder(w.file).Encode(w.trailer))
+	if err == nil && w.stream != nil {
+		_, err = io.Copy(w.stream, io.NewSectionReader(w.file, 0, math.MaxInt64))
+		return errors.Join(err, w.file.Close())
+	}
+	if err = errors.Join(err, w.file.Sync(), w.file.Close()); err != nil {
 		return err
 	}
 	// Unlike a rename, a link cannot replace a file. Some file systems have no links.

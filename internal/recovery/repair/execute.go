@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 )
@@ -57,11 +56,11 @@ func (r *Repairer) apply(ctx context.Context, cluster *logread.Cluster, plan *Pl
 		}
 	}
 	if rewrites := plan.pending(); len(rewrites) > 0 {
-		saved, err := backup.Open(plan.Backup)
+		saved, release, err := plan.request.openBackup()
 		if err != nil {
 			return err
 		}
-		defer saved.Close()
+		defer release()
 		for _, items := range byPartition(rewrites) {
 			r.rewrite(ctx, cluster, plan.request, items, saved.Transactions)
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
@@ -39,6 +40,11 @@ type Request struct {
 	AcceptLoss bool
 	// Backup is the file that receives the records. An interrupted run may have left it.
 	Backup string
+	// Supplied is a backup that the operator already holds, or nil. It replaces the file Backup, and
+	// must have all the records.
+	Supplied *backup.File
+	// OtherPrincipal means that another principal will apply the plan, so missing write ACLs refuse nothing.
+	OtherPrincipal bool
 }
 
 func (req Request) wantsProducer(id int64) bool {
@@ -190,6 +196,11 @@ func (i *Item) String() string {
 // pending returns the items whose action is still to be taken.
 func (p *Plan) pending() []*Item {
 	return slices.DeleteFunc(slices.Clone(p.Transactions), func(i *Item) bool { return i.Refusal != nil || i.Error != "" || i.Done })
+}
+
+// feasible returns the items that are ready, or will be once their producer is stopped.
+func (p *Plan) feasible() []*Item {
+	return slices.DeleteFunc(slices.Clone(p.Transactions), func(i *Item) bool { return i.Refusal != nil && i.Refusal != ErrNotFenced })
 }
 
 // decide returns the action for an item, and any reason against taking it.

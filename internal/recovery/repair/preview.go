@@ -3,6 +3,7 @@ package repair
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
@@ -37,7 +38,7 @@ func rank(i *Item) int {
 // checkAccess refuses the markers that the principal may not write.
 func (p *Plan) checkAccess(ctx context.Context, cluster *logread.Cluster) {
 	marked := slices.DeleteFunc(p.feasible(), func(i *Item) bool { return i.Action == Save || i.aborted != nil })
-	if len(marked) == 0 {
+	if len(marked) == 0 || p.request.OtherPrincipal {
 		return
 	}
 	if access, _ := cluster.Access(ctx, marked[0].open.Partition); access.MarkerDenied { // after an error, the marker's response tells
@@ -68,11 +69,6 @@ func (r *Repairer) checkCopies(ctx context.Context, cluster *logread.Cluster, pl
 	}
 }
 
-// feasible returns the items that are ready, or will be once their producer is stopped.
-func (p *Plan) feasible() []*Item {
-	return slices.DeleteFunc(slices.Clone(p.Transactions), func(i *Item) bool { return i.Refusal != nil && i.Refusal != ErrNotFenced })
-}
-
 // previewRewrites adds the plan of its restore to each rewrite, and refuses those that
 // would lose committed records.
 func (r *Repairer) previewRewrites(ctx context.Context, cluster *logread.Cluster, plan *Plan) {
@@ -87,7 +83,8 @@ func (r *Repairer) previewRewrites(ctx context.Context, cluster *logread.Cluster
 		}
 	}
 	for _, items := range byPartition(rewrites) {
-		if err := r.preview(ctx, cluster, items, req); err != nil {
+		err := r.preview(ctx, cluster, items, req)
+		if excused := plan.request.OtherPrincipal && errors.Is(err, restore.ErrUnauthorized); err != nil && !excused {
 			refusal := refusalOf(err)
 			for _, i := range items {
 				i.Refusal = refusal

@@ -55,9 +55,9 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	if !req.Partition.IsKnown() && !req.AcceptLoss {
 		plan.live = len(selected) - len(open)
 	}
-	earlier := openEarlier(req.Backup)
+	earlier, release, _ := req.openBackup()
+	defer release() // Execute opens it again
 	if earlier != nil {
-		defer earlier.Close() // Execute opens it again
 		req.Kept = cmp.Or(req.Kept, &proof.Set{})
 		earlier.AddProofs(req.Kept, req.Backup)
 	}

@@ -1,9 +1,11 @@
 package repair
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"iter"
 	"os"
 	"reflect"
@@ -18,17 +20,47 @@ import (
 // gets an error. The backup of an interrupted run is reused if it has them all.
 func (r *Repairer) save(ctx context.Context, cluster *logread.Cluster, plan *Plan) error {
 	items := plan.pending()
-	if earlier := openEarlier(plan.Backup); earlier != nil {
-		defer earlier.Close()
-		if !slices.ContainsFunc(items, func(i *Item) bool { return !i.savedIn(ctx, cluster, earlier.Transactions) }) {
-			r.logf("The records are already saved in %s.", plan.Backup)
-			return nil
-		}
+	earlier, release, _ := plan.request.openBackup() // any other existing file makes backup.Create fail
+	defer release()
+	if earlier != nil && !slices.ContainsFunc(items, func(i *Item) bool { return !i.savedIn(ctx, cluster, earlier.Transactions) }) {
+		r.logf("The records are already saved in %s.", plan.Backup)
+		return nil
+	}
+	if plan.request.Supplied != nil {
+		return errors.New("the supplied backup does not match the plan: keep it, and start again with the dry run")
 	}
 	file, err := backup.Create(plan.Backup)
 	if err != nil {
 		return err
 	}
+	return r.write(ctx, cluster, items, file, plan.Backup)
+}
+
+// Export writes the backup that a plan needs to a stream, and changes nothing in Kafka.
+func (r *Repairer) Export(ctx context.Context, plan *Plan, stream io.Writer) error {
+	items := plan.feasible()
+	if len(items) == 0 {
+		return cmp.Or(plan.Err(), errors.New("the plan has no records to save"))
+	}
+	cluster, err := r.Source.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	file, err := backup.Send(stream)
+	if err != nil {
+		return err
+	}
+	if err := r.write(ctx, cluster, items, file, "standard output"); err != nil {
+		return err
+	}
+	if at := slices.IndexFunc(items, func(i *Item) bool { return i.Error != "" }); at >= 0 {
+		return fmt.Errorf("%s: %s", items[at], items[at].Error)
+	}
+	return nil
+}
+
+// write adds the records of some items to a backup, and completes it.
+func (r *Repairer) write(ctx context.Context, cluster *logread.Cluster, items []*Item, file *backup.Writer, name string) error {
 	total := 0
 	for _, i := range items {
 		n := 0
@@ -45,21 +77,26 @@ func (r *Repairer) save(ctx context.Context, cluster *logread.Cluster, plan *Pla
 	if ctx.Err() != nil {
 		return errors.Join(ctx.Err(), file.Discard())
 	}
-	if err := file.Commit(); err != nil || len(plan.pending()) == 0 {
+	if err := file.Commit(); err != nil || !slices.ContainsFunc(items, func(i *Item) bool { return i.Error == "" }) {
 		return err
 	}
-	r.logf("Records saved to %s: %d", plan.Backup, total)
+	r.logf("Records saved to %s: %d", name, total)
 	return nil
 }
 
-// openEarlier returns the backup of an earlier run, or nil. Any other existing file makes
-// backup.Create fail.
-func openEarlier(path string) *backup.File {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-		return nil
+// openBackup returns the request's backup if it exists. release is valid after an error too.
+func (req Request) openBackup() (file *backup.File, release func(), err error) {
+	release = func() {}
+	if req.Supplied != nil {
+		return req.Supplied, release, nil
 	}
-	file, _ := backup.Open(path)
-	return file
+	if info, err := os.Stat(req.Backup); err != nil || !info.Mode().IsRegular() {
+		return nil, release, cmp.Or(err, fmt.Errorf("%s is no regular file", req.Backup))
+	}
+	if file, err = backup.Open(req.Backup); err != nil {
+		return nil, release, err
+	}
+	return file, func() { file.Close() }, nil
 }
 
 // transaction returns the item's header with a way to read its records.

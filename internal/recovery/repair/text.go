@@ -126,8 +126,16 @@ func writeGroup(out *strings.Builder, group []*Item) {
 	out.WriteString("\n")
 }
 
-// DryRunText says how to apply the plan.
-func (p *Plan) DryRunText() string {
+// ApplyWithFlags says how to apply a plan on a machine that can store the backup.
+func ApplyWithFlags(unfenced bool) string {
+	if unfenced {
+		return "To apply the plan, add --execute --backup FILE --producer-stopped\n"
+	}
+	return "To apply the plan, add --execute --backup FILE\n"
+}
+
+// DryRunText sums up the plan. apply says how to apply it, and learns whether producers must be stopped.
+func (p *Plan) DryRunText(apply func(unfenced bool) string) string {
 	var ready, unfenced, refused int
 	for _, i := range p.Transactions {
 		switch i.Refusal {
@@ -147,9 +155,9 @@ func (p *Plan) DryRunText() string {
 	switch {
 	case unfenced > 0:
 		text += "Stop the producers marked above. Stop a two-phase sink such as Flink only with a savepoint: its other open transactions would time out and lose their records.\n" +
-			"To apply the plan, add --execute --backup FILE --producer-stopped\n"
+			apply(true)
 	case ready > 0:
-		text += "To apply the plan, add --execute --backup FILE\n"
+		text += apply(false)
 	}
 	if slices.ContainsFunc(p.Transactions, func(i *Item) bool { return i.Refusal == ErrUnknownOutcome || i.Refusal == ErrPartlyKnown }) && len(p.Transactions) > 1 {
 		text += "To decide on one transaction, select it with --topic, --partition and --start-offset.\n"

@@ -182,7 +182,8 @@ on a wrong unit and on a request above its limit: either keeps the pod from runn
 {{- end -}}
 
 {{/*
-The container's variables, as a YAML list. Takes env and resources. GOMEMLIMIT is
+The container's variables, as a YAML list. Takes env and resources, and further
+variables as values or as fields of the pod, which env overrides. GOMEMLIMIT is
 85% of the memory limit, so that Go collects garbage before the kernel kills it. The
 configuration's path lets a command in kubectl exec run without flags.
 */}}
@@ -193,9 +194,17 @@ configuration's path lets a command in kubectl exec run without flags.
 {{- with mulf (include "lso-exporter-sidecar.quantity" $limit) 0.85 | int64 -}}
   {{- $env = append $env (dict "name" "GOMEMLIMIT" "value" (printf "%dMiB" (div . 1048576))) -}}
 {{- end -}}
-{{- $file := list (dict "name" "LSO_EXPORTER_CONFIG_FILE" "value" "/etc/lso-exporter/config/lso-exporter.yml") -}}
-{{- range $env }}{{ if eq .name "LSO_EXPORTER_CONFIG_FILE" }}{{ $file = list }}{{ end }}{{ end -}}
-{{- toYaml (concat $env $file) -}}
+{{- /* With the POD variables, alerts print their commands for kubectl exec. */ -}}
+{{- $defaults := dict -}}
+{{- range $name, $value := merge (dict "LSO_EXPORTER_CONFIG_FILE" "/etc/lso-exporter/config/lso-exporter.yml" "POD_CONTAINER" "lso-exporter") (.values | default dict) -}}
+  {{- $_ := set $defaults $name (dict "name" $name "value" $value) -}}
+{{- end -}}
+{{- range $name, $path := merge (dict "POD_NAMESPACE" "metadata.namespace") (.fields | default dict) -}}
+  {{- $_ := set $defaults $name (dict "name" $name "valueFrom" (dict "fieldRef" (dict "fieldPath" $path))) -}}
+{{- end -}}
+{{- range $env }}{{ $_ := unset $defaults .name }}{{ end -}}
+{{- range $defaults }}{{ $env = append $env . }}{{ end -}}
+{{- toYaml $env -}}
 {{- end -}}
 
 {{/* Where the Secret of commandConfig is mounted; empty without one. Takes the values. */}}

@@ -142,12 +142,11 @@ readiness or liveness probe would make its pod unready.
         fieldRef:
           fieldPath: status.podIP
     {{- $env := deepCopy ($values.env | default list) }}
-    {{- $podName := list (dict "name" "POD_NAME" "valueFrom" (dict "fieldRef" (dict "fieldPath" "metadata.name"))) }}
+    {{- $fields := dict "POD_NAME" "metadata.name" "POD_TEMPLATE_HASH" "metadata.labels['pod-template-hash']" "POD_TEMPLATE_GENERATION" "metadata.labels['pod-template-generation']" }}
     {{- range $env }}
       {{- with or (.valueFrom).secretKeyRef (.valueFrom).configMapKeyRef }}{{ $_ := set . "optional" true }}{{ end }}
-      {{- if eq .name "POD_NAME" }}{{ $podName = list }}{{ end }}
     {{- end }}
-    {{- with include "lso-exporter-sidecar.env" (dict "env" (concat $env $podName) "resources" $values.resources) }}
+    {{- with include "lso-exporter-sidecar.env" (dict "env" $env "fields" $fields "resources" $values.resources) }}
     {{- . | nindent 4 }}
     {{- end }}
   ports:

@@ -97,7 +97,9 @@ spec:
           {{- with include "lso-exporter.clientPath" $.Values }}
           workingDir: {{ . }}
           {{- end }}
-          {{- with include "lso-exporter.env" (dict "env" $env "resources" .resources) }}
+          {{- $workload := dict "values" (dict "POD_WORKLOAD" (print "deployment/" .name)) }}
+          {{- if $shards }}{{ $workload = dict "fields" (dict "POD_WORKLOAD" "metadata.name") }}{{ end }}
+          {{- with include "lso-exporter.env" (merge (dict "env" $env "resources" .resources) $workload) }}
           env:
             {{- . | nindent 12 }}
           {{- end }}

@@ -1,0 +1,117 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/internal/app/cli"
+)
+
+// sidecarOf starts a sidecar of the Deployment "writer". It returns the environment of its container.
+func sidecarOf(s *site) (exporter *site, environment []string) {
+	environment = []string{
+		"POD_NAMESPACE=shop", "POD_CONTAINER=lso-exporter", "POD_NAME=writer-7d9f8b6c5-x2x4z", "POD_TEMPLATE_HASH=7d9f8b6c5",
+	}
+	return newSiteWith(s.t, s.cluster, environment, atFixedPort), environment
+}
+
+// kubectlExec matches a printed command, and captures the arguments that the container gets.
+var kubectlExec = regexp.MustCompile(`kubectl -n shop exec -i \S+ -c lso-exporter -- lso-exporter ([^<>\n]*)`)
+
+// exec runs a printed command as kubectl would, and requires an exit status.
+func (s *site) exec(status int, environment []string, command, stdin string) (stdout, stderr string) {
+	s.t.Helper()
+	var out, errs bytes.Buffer
+	p := &cli.Process{Stop: s.t.Context(), Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &errs, Environment: environment}
+	match := kubectlExec.FindStringSubmatch(command)
+	if match == nil {
+		s.t.Fatalf("no kubectl command: %s", command)
+	}
+	if got := runProgram(p, strings.Fields(match[1])); got != status {
+		s.t.Fatalf("%s: status %d, want %d\n%s%s", command, got, status, &out, &errs)
+	}
+	return out.String(), errs.String()
+}
+
+func TestThreeCommandsRepairInAPod(t *testing.T) {
+	for name, c := range map[string]struct {
+		alert, target string
+		hang          func(*site)
+	}{
+		"fenced":     {"KafkaTransactionHanging", "deployment/writer", func(s *site) { s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("a", "1")) }},
+		"not fenced": {"KafkaTransactionHanging", "deployment/writer", func(s *site) { s.leaveOpen(s.writerOf("app", 1), kgo.TryCommit, keyed("a", "1")) }},
+		"merged":     {"KafkaTransactionHanging", "deployment/writer", func(s *site) { s.merge("app", keyed("a", "1")) }},
+		"undelivered": {"KafkaTransactionUndelivered", "writer-7d9f8b6c5-x2x4z", func(s *site) {
+			writer := s.writer("app")
+			s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"))
+			s.abortNext(writer)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inDirectory(t, func(t *testing.T) {
+				s := newOrders(t)
+				e, pod := sidecarOf(s)
+				time.Sleep(time.Second)
+				c.hang(s)
+				time.Sleep(time.Minute)
+				page := e.pageCommand(c.alert)
+				plan, _ := s.exec(0, pod, page, "")
+				commands := kubectlExec.FindAllString(plan, -1)
+				if !strings.Contains(page, " "+c.target+" ") || len(commands) != 2 {
+					t.Fatalf("%s\n%s", page, plan)
+				}
+				saved, _ := s.exec(0, pod, commands[0], "")
+				for _, damaged := range []string{"", saved[:len(saved)-10]} {
+					s.exec(1, pod, commands[1], damaged)
+				}
+				s.mustShow("orders", 0)
+
+				// The backup carries the proof, so the last command needs neither this pod nor the log.
+				s.compactStateLog()
+				s.exec(0, pod, strings.Replace(commands[1], ":10308", ":10309", 1), saved)
+				s.mustShow("orders", 0, "1")
+				if files, _ := os.ReadDir("."); len(files) > 0 {
+					t.Errorf("files in the pod: %v", files)
+				}
+			})
+		})
+	}
+}
+
+func TestASuppliedBackupMustHaveEveryRecord(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newOrders(t)
+		s.hangInTwoTopics(s.writer("app"))
+		e, pod := sidecarOf(s)
+		command := e.pageCommand("KafkaTransactionHanging") + " --backup=-"
+		part, _ := s.exec(0, pod, command+" --topic=orders", "")
+		if _, stderr := s.exec(1, pod, command+" --execute", part); !strings.Contains(stderr, "does not match the plan") {
+			t.Error(stderr)
+		}
+		s.mustShow("orders", 0)
+	})
+}
+
+func TestCredentialsReplaceThoseOfThePod(t *testing.T) {
+	const alice = "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=alice\nsasl.password=right"
+	inDirectory(t, func(t *testing.T) {
+		s := &site{t: t, cluster: newSASLCluster(t)}
+		pod := []string{
+			"LSO_EXPORTER_KAFKA_BROKERS=" + s.cluster.Bootstrap()[0], "LSO_EXPORTER_KAFKA_SASL_MECHANISM=SCRAM-SHA-512",
+			"LSO_EXPORTER_KAFKA_SASL_USERNAME=exporter", "LSO_EXPORTER_KAFKA_SASL_PASSWORD=other",
+		}
+		const command = "kubectl -n shop exec -i pod -c lso-exporter -- lso-exporter repair --all --credentials=-"
+		s.exec(0, pod, command, alice)
+		s.exec(0, pod, command, alice+`{"type":"header"}`) // cat adds no line break
+		s.exec(1, pod, command, strings.Replace(alice, "SASL_PLAINTEXT", "SASL_SSL", 1))
+		if _, stderr := s.exec(2, pod, command, ""); !strings.Contains(stderr, "standard input: has no credentials") {
+			t.Error(stderr)
+		}
+	})
+}
