@@ -23,6 +23,8 @@ type OutageCheck struct {
 	ID int
 	// Began is the first sweep that missed a partition, and Returned the last in which one returned.
 	Began, Returned time.Time
+	// Partitions are the first that returned.
+	Partitions []ReturnedPartition
 	// Intact, Damaged, Unchecked and Pending count the partitions by result.
 	Intact, Damaged, Unchecked, Pending int
 	// Doubts are the first ranges that could not be checked. DoubtedAt is when the last was found.
@@ -41,6 +43,12 @@ func (c OutageCheck) Result() OutageResult {
 		return OutageChecking
 	}
 	return OutageIntact
+}
+
+// ReturnedPartition names a partition of an OutageCheck.
+type ReturnedPartition struct {
+	Topic     string
+	Partition int32
 }
 
 // Doubt is a range of offsets whose records may have got another transaction's marker.

@@ -94,7 +94,7 @@ func TestARunningProducersLostMarker(t *testing.T) {
 		{1, commit, commit, "intact", nil},
 		{1, abort, abort, "intact", nil},
 	} {
-		for _, outage := range []time.Duration{time.Second, 25 * time.Second} { // the first lies between two sweeps
+		for _, outage := range []time.Duration{time.Second, 75 * time.Second} { // between two sweeps, and a fault with an incident
 			t.Run(fmt.Sprintf("version %d, commits %v then %v, %v", c.version, c.lost, c.next, outage), func(t *testing.T) {
 				inDirectory(t, func(t *testing.T) {
 					s := newOrders(t)
@@ -104,7 +104,10 @@ func TestARunningProducersLostMarker(t *testing.T) {
 					s.begin(writer, "orders", 0, 1) // a running producer always has a live transaction
 					e.mustReport(c.want...)
 					s.end(writer, abort)
-					//INCIDENT
+					if incidents := e.awaitText("/api/v1/incidents", `"exactly_once":{"result":"`+c.result); strings.Count(incidents, `"outage"`) != 1 {
+						t.Errorf("want one outage: %s", incidents)
+					}
+					e.awaitText("/", "exactly-once: "+c.result)
 					if slices.Contains(c.want, undeliveredAt2) {
 						s.command(0, e.pageCommand("KafkaTransactionUndelivered"))
 						s.mustShow("orders", 0, "next", "hung")

@@ -90,6 +90,10 @@ func TestASuppliedBackupMustHaveEveryRecord(t *testing.T) {
 		s.hangInTwoTopics(s.writer("app"))
 		e, pod := sidecarOf(s)
 		command := e.pageCommand("KafkaTransactionHanging") + " --backup=-"
+		report, _ := s.exec(1, pod, "kubectl -n shop exec -i pod -c lso-exporter -- lso-exporter diagnose --kafka.brokers="+s.cluster.Bootstrap()[0], "")
+		if !kubectlExec.MatchString(report) {
+			t.Errorf("a diagnosis in the pod prints no kubectl command:\n%s", report)
+		}
 		part, _ := s.exec(0, pod, command+" --topic=orders", "")
 		if _, stderr := s.exec(1, pod, command+" --execute", part); !strings.Contains(stderr, "does not match the plan") {
 			t.Error(stderr)

@@ -456,7 +456,7 @@ groups:
           description: Records may be lost or duplicated, and no other alert would say so.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
-          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/unchecked-records.md
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/undelivered-records.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionTimedOut
         expr: topk by(cluster,application) (1, max by(cluster,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))

@@ -13,6 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
@@ -69,6 +70,10 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 	about.Groups, about.Topics, about.TransactionalIDs = d.Groups, d.Topics, d.TransactionalIDs
 	seen := &observed{tracker: condition.NewTracker(Policy(c))}
 	about.Connection, about.Judge = d.Connection, seen.judge
+	if c.Pod != nil { // the reader is outside the pod, and needs the commands for kubectl
+		alerts := alert.NewTracker(alertOptions(c))
+		about.Alerts = func(view *lag.View) *alert.Set { return alerts.Decide(view, seen.judge(view)) }
+	}
 	watch := diagnose.NewWatch(about)
 	if !d.watch(ctx, watch, kafka, c) {
 		return nil, errors.New("interrupted before the first sweep finished")

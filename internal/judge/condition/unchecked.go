@@ -19,7 +19,7 @@ var Unchecked = &Kind{
 	Impact:   "Records may be lost or duplicated, and no other alert would say so.",
 	NextStep: "Fix the error in the detail, or check the hang with lso-exporter repair --proof.",
 	Meaning:  "A transaction may have lost its marker in a hang or an outage, and the exporter cannot determine what became of its records.",
-	Runbook:  "unchecked-records",
+	Runbook:  Undelivered.Runbook,
 	finder: stateless(func(s *evaluation) {
 		for subject, ends := range s.endedWith(lag.HangUnchecked) {
 			if e := ends[0]; s.Ended.Sub(e.Since) >= uncheckedFor {

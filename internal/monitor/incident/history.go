@@ -166,6 +166,7 @@ func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.
 	if view.Failure == "" {
 		changed = append(changed, h.addResults(view.EndedHangs, view.Ended)...)
 	}
+	changed = append(changed, h.addChecks(view)...)
 	changed = append(changed, h.addSkips(judged.Forecasts.Skips)...)
 	changed = append(changed, h.addRemovals(judged.Removals, view.Ended)...)
 	h.ended = slices.Delete(h.ended, 0, max(0, len(h.ended)-maxEnded))

@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
@@ -13,6 +14,8 @@ type Outage struct {
 	// Brokers were missing at some time during the fault, and the producers of Applications waited.
 	Brokers      []int32  `json:"brokers,omitempty"`
 	Applications []string `json:"applications,omitempty"`
+	// ExactlyOnce is set once a partition has returned from having no leader.
+	ExactlyOnce ExactlyOnce `json:"exactly_once,omitzero"`
 }
 
 // observeFault applies the Kafka fault of a view, and returns its incident if that starts or ends. A fault
@@ -59,4 +62,43 @@ func (i *Incident) addFault(outages *outage.Set) {
 		}
 	}
 	i.Outage, i.Deadline = &o, outages.Fault.Deadline
+}
+
+// addChecks records the checks of returned partitions, and returns the incidents that get a new result.
+func (h *History) addChecks(view *lag.View) (changed []Incident) {
+	for _, check := range view.OutageChecks {
+		i := h.incidentOfCheck(check)
+		if i == nil && h.fault == nil && view.Outages.Fault != nil {
+			continue // the fault can still become an incident
+		}
+		if i == nil {
+			i = h.newOutage(check.Began)
+			i.End, i.Ending = check.Returned, KafkaRecovered
+			h.ended = append(h.ended, i)
+		}
+		for _, p := range check.Partitions {
+			i.Partitions = appendNew(i.Partitions, Partition(p))
+		}
+		before := i.Outage.ExactlyOnce
+		i.Outage = new(*i.Outage)
+		i.Outage.ExactlyOnce = before.with(check)
+		if result := i.Outage.ExactlyOnce.Result; result != before.Result && result != lag.OutageChecking && i != h.fault {
+			changed = append(changed, *i)
+		}
+	}
+	return changed
+}
+
+// incidentOfCheck returns the incident of the outage that a check follows, or nil.
+func (h *History) incidentOfCheck(check lag.OutageCheck) (overlapping *Incident) {
+	for _, i := range append(slices.Clip(h.ended), h.fault) {
+		switch {
+		case i == nil, i.Outage == nil:
+		case i.Outage.ExactlyOnce.has(check):
+			return i
+		case !i.Start.After(check.Returned) && (i.End.IsZero() || !i.End.Before(check.Began)):
+			overlapping = i
+		}
+	}
+	return overlapping
 }

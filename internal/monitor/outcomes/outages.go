@@ -7,8 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// maxDoubts limits the ranges that an outage lists. The counts include the others.
-const maxDoubts = 100
+// maxListed limits the partitions and the ranges that an outage lists. The counts include the others.
+const maxListed = 100
 
 // An outage is the checks of partitions whose absences overlap.
 type outage struct {
@@ -58,7 +58,8 @@ func (all *outages) observe(view *lag.View, known *claims) (results []lag.Outage
 		all.add(a, now)
 	}
 	all.list = slices.DeleteFunc(all.list, func(o *outage) bool {
-		return now.Sub(o.pendingAt) > resultLasts || now.Sub(o.Returned) > forgetAfter || o.checks[0].place.cluster != all.absences.cluster
+		finished := o.Pending == 0 && now.Sub(o.pendingAt) > resultLasts
+		return finished || now.Sub(o.Returned) > forgetAfter || o.checks[0].place.cluster != all.absences.cluster
 	})
 	for _, o := range all.list {
 		for _, c := range o.checks {
@@ -86,6 +87,9 @@ func (all *outages) add(a *absence, now time.Time) {
 		c.state = checkDone
 	}
 	o.checks = append(o.checks, c)
+	if len(o.Partitions) < maxListed {
+		o.Partitions = append(o.Partitions, lag.ReturnedPartition{Topic: a.place.Topic, Partition: a.place.Number})
+	}
 }
 
 // due returns up to a batch of the checks that must be read.
@@ -168,8 +172,8 @@ func (c *check) doubt(first, last int64, reason lag.OutcomeReason, now time.Time
 	d := lag.Doubt{Topic: c.place.Topic, Partition: c.place.Number, First: lag.Offset(first), Last: lag.Offset(max(first, last)), Reason: reason}
 	c.doubted = true
 	o := c.outage
-	o.DoubtedAt = now
-	if len(o.Doubts) < maxDoubts && !slices.Contains(o.Doubts, d) {
+	o.DoubtedAt, o.pendingAt = now, now
+	if len(o.Doubts) < maxListed && !slices.Contains(o.Doubts, d) {
 		o.Doubts = append(o.Doubts, d)
 	}
 }

@@ -3,6 +3,7 @@ package outcomes
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -117,9 +118,10 @@ func (r *reading) scan(ctx context.Context, cluster *logread.Cluster, producers 
 	return cmp.Or(err, unlocated)
 }
 
-// retries reports whether the check is read again for a reason that can pass.
-func (r *reading) retries(reason lag.OutcomeReason) bool {
-	return !r.overdue && (reason == lag.OutcomeReadFailed || reason == lag.OutcomeUnfinished)
+// retries reports whether the check is read again. A missing ACL and a read limit are lasting.
+func (r *reading) retries(err error, reason lag.OutcomeReason) bool {
+	passing := err != nil && !errors.Is(err, logread.ErrNoAccess) && !errors.Is(err, logread.ErrBudget)
+	return !r.overdue && (passing || reason == lag.OutcomeUnfinished)
 }
 
 // apply records a reading in its check. It returns the suspects whose proof a claim needs.
@@ -132,7 +134,7 @@ func (r *reading) apply(known *claims, now time.Time) (claimed []*evidence.Stret
 	} else if r.Gap {
 		unread = lag.OutcomeDeleted
 	}
-	if r.retries(unread) {
+	if r.retries(r.err, unread) {
 		c.state = checkFailed
 		return nil
 	}
@@ -146,7 +148,7 @@ func (r *reading) apply(known *claims, now time.Time) (claimed []*evidence.Stret
 		c.open = append(c.open, s.Key().StartOffset)
 	}
 	for _, s := range r.Suspects {
-		if s.Incomplete && r.retries(s.Reason) {
+		if s.Incomplete && r.retries(s.Err, s.Reason) {
 			c.state = checkFailed
 			c.open = append(c.open, s.Key().StartOffset)
 			continue

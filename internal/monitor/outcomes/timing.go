@@ -23,3 +23,10 @@ const (
 	// resultLasts is how long the views have a final result. It is the duration of an event.
 	resultLasts = 10 * time.Minute
 )
+
+// A batch shares its scans of __transaction_state. Its limits bound the memory, and the time
+// until the first results appear.
+const (
+	batchSize    = 100
+	batchTimeout = 2 * time.Minute
+)

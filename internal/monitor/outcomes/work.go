@@ -18,13 +18,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// A batch shares its scans of __transaction_state. Its limits bound the memory, and the time
-// until the first results appear.
-const (
-	batchSize    = 100
-	batchTimeout = 2 * time.Minute
-)
-
 // job is one hang in a batch. The worker reads only the copies.
 type job struct {
 	hang    *hang

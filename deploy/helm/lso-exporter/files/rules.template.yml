@@ -456,7 +456,7 @@ groups:
           description: Records may be lost or duplicated, and no other alert would say so.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
-          runbook_url: __runbooks__unchecked-records.md
+          runbook_url: __runbooks__undelivered-records.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaTransactionTimedOut
         expr: topk by(__cluster__,application) (1, max by(__cluster__,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
