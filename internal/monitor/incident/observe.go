@@ -1,0 +1,83 @@
+package incident
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Observe applies the next view and returns the incidents that started or ended with
+// it. A stall is an incident once its condition has held for threshold, or at once if the
+// transaction is in trouble.
+func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.Duration) (changed []Incident) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	known, unseen := h.count, h.held
+	h.held = make(map[Partition]*hold, len(unseen))
+	usual := make(map[string]time.Duration)
+	cluster, described := view.Cluster.Get()
+	listed := make(map[Partition]bool) // of unseen, whether or not their offsets were read
+	unreadable := make(map[string]bool)
+	for _, topic := range view.Topics {
+		if topic.Unreadable {
+			unreadable[topic.Name] = true
+		}
+		for j := range topic.Partitions {
+			p := &topic.Partitions[j]
+			if d, ok := p.UsualTransaction.Get(); ok {
+				usual[p.Application] = d
+			}
+			at := Partition{topic.Name, p.Number}
+			if unseen[at] != nil {
+				listed[at] = true
+			}
+			lso, read := p.LastStable.Get()
+			if !read || !p.Below && unseen[at] == nil {
+				continue
+			}
+			now := hold{cluster: cluster.ID, topic: topic.ID, lso: lso, existed: view.Ended}
+			now.Incident = unseen[at].continues(&now, p)
+			if now.Incident == nil {
+				now.Incident = h.start(at, p, judged, view.Ended, threshold)
+			}
+			delete(unseen, at)
+			if now.Incident != nil {
+				h.held[at], now.seen = new(now), view.Ended
+				now.update(p, topic.Name)
+			}
+		}
+	}
+	for at, held := range unseen {
+		if !described || listed[at] || unreadable[at.Topic] {
+			held.existed = view.Ended
+		}
+		if alert.Deleted(view, held.existed) {
+			held.holding, held.unproven = held.holding-1, true
+		} else {
+			h.held[at] = held
+		}
+	}
+	for _, i := range h.open {
+		if i.holding == 0 {
+			i.End, i.Ending = view.Ended, i.ending(view)
+			h.ended = append(h.ended, i)
+		}
+		if i.holding == 0 || i.ID > known {
+			changed = append(changed, *i)
+		}
+	}
+	h.open = slices.DeleteFunc(h.open, func(i *Incident) bool { return i.holding == 0 })
+	h.ended = slices.DeleteFunc(h.ended, func(i *Incident) bool { return i.wasCheckpoint(usual[i.application]) })
+	changed = append(changed, h.observeFault(view, threshold)...)
+	if view.Failure == "" {
+		changed = append(changed, h.addResults(view.EndedHangs, view.Ended)...)
+	}
+	changed = append(changed, h.addChecks(view)...)
+	changed = append(changed, h.addSkips(judged.Forecasts.Skips)...)
+	changed = append(changed, h.addRemovals(judged.Removals, view.Ended)...)
+	h.ended = slices.Delete(h.ended, 0, max(0, len(h.ended)-maxEnded))
+	return changed
+}
