@@ -166,6 +166,10 @@ func (r *reporter) deferToKafka() {
 	for i := range r.report.Groups {
 		g := &r.report.Groups[i]
 		service := outages.Clock(outage.Group(g.Group)).Service()
+		if service == outage.Unserved && g.Kind == KindUndetermined && !g.beyond && !g.overtaken {
+			g.Headline = fmt.Sprintf("group %s on %s waits for Kafka", name(g.Group), g.names())
+			g.Meaning = []string{"This time does not count toward its alerts."}
+		}
 		if service != outage.Served && len(g.Remedy) > 0 && g.Kind != KindLost && g.Kind != KindAhead {
 			g.Remedy, g.Commands, g.Runbook = r.stepsDuringOutage(service), nil, runbookOf(condition.Unavailable)
 			deferred = true

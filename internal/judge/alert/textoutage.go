@@ -139,7 +139,7 @@ func (w *writer) nameKafka(t *Text, a *Alert, c *condition.Condition) {
 	case c.Service == outage.Unserved:
 		t.Detail = sentences("Kafka cannot serve it now: "+describeBrokers(outages)+".", t.Detail)
 	case c.Interrupted:
-		t.Detail = sentences("It has not recovered since a fault of Kafka.", t.Detail)
+		t.Detail = sentences("Kafka had a fault meanwhile, and has recovered.", t.Detail)
 	case c.Kind.Alert == condition.Stopped.Alert && len(outages.Impaired()) > 0:
 		// Kafka does not show where a consumer writes without a transaction.
 		t.Detail = sentences("If it writes to one of these partitions, restore the brokers first.", describeImpairments(outages.Impaired()), t.Detail)

@@ -269,7 +269,7 @@ func TestAnOutageIsNeitherAWaitNorLearned(t *testing.T) {
 func TestReportsDuringAnOutageNameKafka(t *testing.T) {
 	t.Parallel()
 	const length = 18 * minute // the deadline of the sink is near
-	blame := regexp.MustCompile(`(?i)restart|forceTerminate|transaction\.timeout\.ms|thread dump|repair`)
+	blame := regexp.MustCompile(`(?i)restart|forceTerminate|transaction\.timeout\.ms|thread dump|repair|may be stopped`)
 	var reports reporter
 	s := &outageStory{length: length, setup: func(e estate) {
 		e.healthy("", always)
