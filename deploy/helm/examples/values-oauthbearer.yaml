@@ -6,6 +6,8 @@ image:
   repository: registry.example/lso-exporter
 
 config:
+  # Omits the offsets and lags of healthy partitions, and keeps their totals per topic.
+  granularity: compact
   kafka:
     brokers: [kafka.example:9093]
     tls:

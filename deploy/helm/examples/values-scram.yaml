@@ -8,6 +8,8 @@ image:
   repository: registry.example/lso-exporter
 
 config:
+  # Omits the offsets and lags of healthy partitions, and keeps their totals per topic.
+  granularity: compact
   kafka:
     brokers: [my-cluster-kafka-bootstrap:9093]
     tls:

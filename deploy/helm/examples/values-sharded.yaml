@@ -4,6 +4,8 @@ image:
   repository: registry.example/lso-exporter
 
 config:
+  # Omits the offsets and lags of healthy partitions, and keeps their totals per topic.
+  granularity: compact
   kafka:
     brokers: [kafka-1:9092, kafka-2:9092, kafka-3:9092]
   # Only one instance needs to audit the cluster.
