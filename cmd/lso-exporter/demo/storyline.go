@@ -139,9 +139,9 @@ func (s script) holdFollower(ctx context.Context) error {
 			return nil
 		}
 		remove := s.cluster.Install(simbroker.HoldFetches{Topic: s.Held.Topic})
-		notableState := wait(ctx, s.Held.Standing)
+		elapsed := wait(ctx, s.Held.Standing)
 		remove()
-		if !notableState {
+		if !elapsed {
 			return nil
 		}
 	}

@@ -14,14 +14,14 @@ import (
 )
 
 // Table displays views. On a terminal it redraws one table that fits the screen.
-// Otherwise it prints one line for each row whose state has changed.
+// Otherwise it prints one line when an incident begins, changes or ends.
 type Table struct {
 	out    io.Writer
 	size   func() (width, height int) // nil if out is not a terminal
 	header Header
 	drawn  bool              // something is on the screen
-	before map[string]string // row states in the previous view, by name
-	shown  map[string]string // row states as last printed
+	before map[string]string // incidents in the previous view, by row name
+	shown  map[string]string // incidents as last printed, by row name
 }
 
 // Header is the text above the table on a terminal.
@@ -49,8 +49,10 @@ func (t *Table) Show(v *lag.View) error {
 type row struct {
 	name  string
 	cells []cell
-	// state summarizes the row without its changing numbers. It is empty if healthy.
+	// state summarizes a partition without its changing numbers. It is empty if healthy.
 	state string
+	// incident is what piped output reports. It is empty for a passing difference between offsets.
+	incident string
 }
 
 // cell is one column of a row. An unknown value is empty.
@@ -68,8 +70,12 @@ func partitionRows(v *lag.View) []row {
 				continue
 			}
 			text, state := partitionState(p)
+			var incident string
+			if p.Leader == lag.NoBroker || !p.LastStable.IsKnown() || p.Blocker != nil {
+				incident = state
+			}
 			rows = append(rows, row{
-				name: fmt.Sprintf("%s-%d", topic.Name, p.Number), state: state,
+				name: fmt.Sprintf("%s-%d", topic.Name, p.Number), state: state, incident: incident,
 				cells: []cell{
 					{"START", offset(p.LogStart), true}, {"LSO", offset(p.LastStable), false},
 					{"HWM", offset(p.HighWatermark), false}, {"LEO", offset(p.LogEnd), true},
@@ -129,7 +135,7 @@ func groupRows(v *lag.View) []row {
 	for _, g := range v.Groups {
 		for _, topic := range g.Topics {
 			rows = append(rows, row{
-				name: g.Name + " on " + topic.Topic, state: notableState(topic.State),
+				name: g.Name + " on " + topic.Topic, incident: notableState(topic.State),
 				cells: []cell{
 					{"LSO LAG", count(topic.LSOLag), false}, {"HWM LAG", count(topic.HWMLag), false}, {"WAITING", age(topic.HWMLagFor), false},
 					{"STATE", string(topic.State), false}, {"GROUP", groupState(g), true},
@@ -303,22 +309,26 @@ func columns(heading string, rows []row, wide bool) []string {
 	return lines
 }
 
-// print writes new rows, removed rows, and rows whose state has changed and then stayed
-// the same for two views.
+// print writes the rows whose incident has begun, changed or ended. A change must last for
+// two views, so that a state between two commits is not reported.
 func (t *Table) print(v *lag.View, rows []row) error {
 	var b strings.Builder
 	at := v.Ended.Format(time.TimeOnly)
 	now := make(map[string]string, len(rows))
 	for _, r := range rows {
-		now[r.name] = r.state
-		before, known := t.before[r.name]
-		if shown, ever := t.shown[r.name]; ever && (shown == r.state || !known || before != r.state) {
+		now[r.name] = r.incident
+		if r.incident == t.shown[r.name] || r.incident != t.before[r.name] {
 			continue
 		}
-		t.shown[r.name] = r.state
+		if r.incident == "" {
+			delete(t.shown, r.name)
+			fmt.Fprintf(&b, "%s  %s  recovered\n", at, r.name)
+			continue
+		}
+		t.shown[r.name] = r.incident
 		fmt.Fprintf(&b, "%s  %s\n", at, r.line())
 	}
-	for _, name := range slices.Sorted(maps.Keys(t.before)) {
+	for _, name := range slices.Sorted(maps.Keys(t.shown)) {
 		if _, ok := now[name]; !ok {
 			delete(t.shown, name)
 			fmt.Fprintf(&b, "%s  %s  gone\n", at, name)

@@ -141,40 +141,47 @@ func TestTableNamesTheBlocker(t *testing.T) {
 		v := pinned(12*time.Second, 9)
 		v.Topics[1].Partitions[0].Blocker = &c.blocker
 		var out strings.Builder
-		if err := NewTable(&out, nil, Header{}).Show(v); err != nil {
+		if err := NewTable(&out, screen(200, 50), Header{}).Show(v); err != nil {
 			t.Fatal(err)
 		}
-		if want := "UNREPLICATED 0  STATE " + c.want + "\n"; !strings.Contains(out.String(), want) {
+		if want := "  " + c.want + clearLine; !strings.Contains(out.String(), want) {
 			t.Errorf("the table has no %q:\n%s", want, out.String())
 		}
 	}
 }
 
-// Piped output reports lasting changes, not every value.
-func TestTableInAPipePrintsWhatChanged(t *testing.T) {
+// Piped output reports incidents, and no passing difference between offsets.
+func TestTableInAPipePrintsIncidents(t *testing.T) {
 	var out strings.Builder
 	table := NewTable(&out, nil, Header{})
 	caughtUp := func(v *lag.View) *lag.View {
 		v.Groups[0].Topics[0].State = lag.StateCaughtUp
 		return v
 	}
+	unreplicated := pinned(0, 9)
+	unreplicated.Topics[1].Partitions[0].LogEnd = lag.Known[lag.Offset](10)
+	held := pinned(6*time.Second, 10)
+	held.Topics[1].Partitions[0].Blocker = &lag.Blocker{
+		Verdict: lag.Hanging, Reason: lag.ReasonNone, TransactionalID: "import", Age: 6 * time.Second,
+	}
 	gone := pinned(0, 12)
 	gone.Groups = nil
 	gone.Missed = []lag.Miss{{Kind: lag.MissTimeout, Subject: "broker 2", Count: 1}}
 	for _, v := range []*lag.View{
-		pinned(0, 9), pinned(0, 10), // numbers
-		pinned(5*time.Second, 10), pinned(6*time.Second, 10), pinned(7*time.Second, 10), // a state
-		caughtUp(pinned(8*time.Second, 10)), pinned(9*time.Second, 11), // for a moment
+		unreplicated, unreplicated,
+		pinned(time.Second, 10), pinned(2*time.Second, 10), // a stall that is too short for a lookup
+		held, held, held,
+		caughtUp(pinned(0, 10)), pinned(0, 11), // the group catches up only for a moment
 		gone,
 	} {
 		if err := table.Show(v); err != nil {
 			t.Fatal(err)
 		}
 	}
-	want := `03:04:05  orders-0  START 0  LSO 7  HWM 9  LEO 9  UNSTABLE 2  UNREPLICATED 0  STATE LSO below HWM
-03:04:05  orders-1  STATE no leader
+	want := `03:04:05  orders-1  STATE no leader
 03:04:05  billing on orders  LSO LAG 0  HWM LAG 2  WAITING 12s  STATE blocked  GROUP Stable, 1 member
-03:04:05  orders-0  START 0  LSO 7  HWM 10  LEO 10  UNSTABLE 3  UNREPLICATED 0  STATE LSO stalled for 6s
+03:04:05  orders-0  START 0  LSO 7  HWM 10  LEO 10  UNSTABLE 3  UNREPLICATED 0  STATE held by import: hanging, 6s
+03:04:05  orders-0  recovered
 03:04:05  billing on orders  gone
 03:04:05  sweep, broker 2 not read (timeout)
 `
