@@ -7,7 +7,7 @@
 //
 // A failure costs only the data that depends on it, and is listed in the sample. A
 // hanging broker delays the first sweep by one request timeout, and later sweeps by a
-// twentieth of it. docs/development/sweeps.md describes the policy.
+// twentieth of it. docs/concepts/sweeps.md describes the policy.
 package collector
 
 import (

@@ -327,7 +327,7 @@ func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
 	v.Blocker = b.conclude(f, e, v.StalledFor)
 }
 
-// find evaluates the table in docs/reference/verdicts.md for one sweep, in
+// find evaluates the table in docs/concepts/blocking-transactions.md for one sweep, in
 // row order.
 func (e *evidence) find() finding {
 	l := e.partition.Lookup

@@ -83,7 +83,7 @@ func (m *partitionTracker) hasRecordFrom(offset Offset) bool {
 }
 
 // setOffsets clamps the offsets so that log start ≤ LSO ≤ HWM ≤ LEO
-// (docs/development/sweeps.md). DeleteRecords inside a batch can leave the LSO below the
+// (docs/concepts/sweeps.md). DeleteRecords inside a batch can leave the LSO below the
 // log start offset, and an LSO read after the HWM can exceed it.
 //
 // It returns false and sets nothing if the log start offset exceeds the HWM or the LEO.

@@ -11,7 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
-// The limits on series that only transactions or failures create. docs/reference/series.md
+// The limits on series that only transactions or failures create. docs/guides/scaling.md
 // states them.
 const (
 	// maxCompactPartitions and maxCompactRows limit the partitions, and the partitions of groups,

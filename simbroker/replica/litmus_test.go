@@ -7,7 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// These tests follow the litmus tests of section K. Each step's outcome is
+// These tests follow the litmus tests in test/litmus. Each step's outcome is
 // Kafka 4.3.1's output, as far as one replica's log determines it.
 
 func latest(tp kafka.TopicPartition, timestamp int64, level IsolationLevel) ListOffsetsRequest {

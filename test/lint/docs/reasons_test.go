@@ -15,7 +15,7 @@ var row = regexp.MustCompile("(?m)^\\| `([a-z_]+)` \\|")
 // every source of ages, and none that does not exist.
 func TestBlockingTransactionsAreExplained(t *testing.T) {
 	var explained []string
-	for _, m := range row.FindAllStringSubmatch(pages(t)["docs/concepts/blocking-transactions.md"]+pages(t)["docs/reference/verdicts.md"], -1) {
+	for _, m := range row.FindAllStringSubmatch(pages(t)["docs/concepts/blocking-transactions.md"], -1) {
 		explained = append(explained, m[1])
 	}
 	var want []string
