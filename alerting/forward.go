@@ -18,7 +18,11 @@ var subjects = map[condition.Level]string{
 
 // inhibited are the tickets that Alertmanager inhibits during a page (docs/alertmanager.yml). They end
 // before that page, or they would be sent as it resolves.
-var inhibited = []*condition.Kind{condition.Blocked, condition.MayBeStopped, condition.LagSeconds, condition.LagOffsets, condition.FallingBehind}
+var inhibited = []*condition.Kind{
+	condition.MayBeStopped, condition.LagSeconds, condition.LagOffsets, condition.FallingBehind,
+	condition.TimedOut, condition.Aborting, condition.PendingCommit,
+	condition.Blocked, // by the inhibitions of 0.5.0
+}
 
 // pageInterval returns the evaluation interval of pages. One transaction can raise a thousand, and a
 // ruler expands the annotations of each one in every evaluation. An operator who has lowered a
@@ -49,7 +53,7 @@ func isUrgent(k *condition.Kind) bool {
 	return slices.ContainsFunc(urgent, func(u *condition.Kind) bool { return u.Alert == k.Alert })
 }
 
-// isOtherPage includes a blocked group's ticket, which must not begin before the page that inhibits it.
+// isOtherPage includes a blocked group's ticket, whose threshold can be lowered with that of a stall.
 func isOtherPage(k *condition.Kind) bool {
 	return (k.Critical && !isUrgent(k)) || k == condition.Blocked
 }
@@ -107,22 +111,33 @@ func (s scope) forward(k *condition.Kind) Alert {
 	a.Expr = fmt.Sprintf("topk by(%s) (1, max by(%s) (%s))", strings.Join(identity, ","),
 		strings.Join(slices.Concat(a.Subject, a.Routing, texts), ","), s.series(chosen, matchers...))
 	if k == condition.Stalled {
-		a.Expr += s.expand(fmt.Sprintf(`
-
-# Another exporter may know more. A stall that has not paged yet then needs no page of its own.
-unless on($cluster,topic,partition) ((lso_exporter:alert{alertname=~%[1]q} or ALERTS{alertname=~%[1]q}) unless on($cluster,topic,partition) ALERTS{alertname=%[2]q})`,
-			strings.Join(alert.SupersededBy(k), "|"), k.Alert))
+		a.Expr += "\n" + s.unlessPagedElsewhere()
 	}
 	return a
 }
 
+// unlessPagedElsewhere continues the rule of a stall. An exporter withholds a stall for which another
+// of its pages stands, but that page may come from another exporter.
+func (s scope) unlessPagedElsewhere() string {
+	return s.expand(fmt.Sprintf(`
+# A stall does not begin while another exporter pages for its transaction or its application's group.
+unless on($cluster,topic,partition) ((
+  lso_exporter:alert{alertname=~%[1]q}
+  or ALERTS{alertname=~%[1]q}
+  or lso_exporter:alert{alertname="KafkaLSOStalled"} and on($cluster,application) ALERTS{alertname="KafkaGroupStopped",application!=""}
+) unless on($cluster,topic,partition) ALERTS{alertname="KafkaLSOStalled"})`, strings.Join(alert.SupersededBy(condition.Stalled), "|")))
+}
+
 // routingOf returns the labels that a kind's alert can have beyond its subject.
 func (s scope) routingOf(k *condition.Kind) (labels []string) {
-	if k.OfTransaction {
+	if k.OfTransaction || k.Alert == condition.Stopped.Alert {
 		labels = append(labels, "application")
 	}
 	if k.Level != condition.Broker && k.Level != condition.Cluster && s.ClusterLabel != namespaceLabel {
 		labels = append(labels, namespaceLabel)
+	}
+	if k == condition.TimedOut {
+		labels = append(labels, "missed_deadline")
 	}
 	if isLag(k) {
 		labels = append(labels, "objective")

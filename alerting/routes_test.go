@@ -20,7 +20,7 @@ type route struct {
 	Routes   []route
 }
 
-var routeMatcher = regexp.MustCompile(`^(\w+) (=~?) "(.*)"$`)
+var routeMatcher = regexp.MustCompile(`^(\w+) (=~?|!=) "(.*)"$`)
 
 func (r route) matches(t *testing.T, labels map[string]string) bool {
 	return !slices.ContainsFunc(r.Matchers, func(matcher string) bool {
@@ -28,7 +28,10 @@ func (r route) matches(t *testing.T, labels map[string]string) bool {
 		if m == nil {
 			t.Fatalf("unsupported matcher %s", matcher)
 		}
-		if m[2] == "=" {
+		switch m[2] {
+		case "!=":
+			return labels[m[1]] == m[3]
+		case "=":
 			return labels[m[1]] != m[3]
 		}
 		return !regexp.MustCompile("^(?:" + m[3] + ")$").MatchString(labels[m[1]])
@@ -75,7 +78,7 @@ func TestNotificationsAreSeparatePerGroupAndApplication(t *testing.T) {
 	for _, a := range allAlerts(t) {
 		labels := slices.Concat(a.Subject, a.Routing)
 		owner := "application" // a blocked group belongs to the incident of its blocker
-		if !slices.Contains(labels, owner) {
+		if !slices.Contains(labels, owner) || a.Name == "KafkaGroupStopped" {
 			owner = "group"
 		}
 		if !slices.Contains(labels, owner) {
@@ -84,8 +87,13 @@ func TestNotificationsAreSeparatePerGroupAndApplication(t *testing.T) {
 		checked[owner] = true
 		got := exampleRoute(t).of(t, map[string]string{"alertname": a.Name, "severity": string(a.Severity)}).GroupBy
 		want := []string{"cluster", owner}
-		if slices.Contains([]string{"KafkaTransactionNearTimeout", "KafkaGroupRetentionImminent", "KafkaGroupCommitsLost", "KafkaGroupSkippedRecords"}, a.Name) {
+		switch a.Name {
+		case "KafkaTransactionNearTimeout", "KafkaGroupRetentionImminent", "KafkaGroupCommitsLost", "KafkaGroupSkippedRecords":
 			want = []string{"cluster", "alertname", "application", "group"} // it pages again after an acknowledged page
+		case "KafkaTransactionTimedOut", "KafkaTransactionsAborting", "KafkaGroupOffsetCommitPending":
+			want = []string{"cluster", "application", "group"}
+		case "KafkaGroupMayBeStopped":
+			want = []string{"cluster", "topic"}
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("%s is grouped by %s, want %s", a.Name, strings.Join(got, ", "), strings.Join(want, ", "))

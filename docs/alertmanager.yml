@@ -20,8 +20,19 @@ route:
           receiver: kafka-pager
           group_interval: 1m
           repeat_interval: 2h
-        # A transaction spans partitions and topics, and blocks many groups.
-        - matchers: [alertname =~ "Kafka(LSO|Transaction|Producers|GroupBlocked).*"]
+        # The page on a stall lists the blocked groups. Their teams get a ticket only if the stall lasts.
+        - matchers: [alertname = "KafkaGroupBlockedByTransaction"]
+          group_by: [cluster, application]
+          group_wait: 25m
+        # These tickets often precede a page. They wait, so that the page can inhibit them.
+        - matchers: [alertname =~ "KafkaTransactionTimedOut|KafkaTransactionsAborting|KafkaGroupOffsetCommitPending", missed_deadline != "true"]
+          group_by: [cluster, application, group]
+          group_wait: 9m
+        # One deployment can replace many groups of a topic.
+        - matchers: [alertname = "KafkaGroupMayBeStopped"]
+          group_by: [cluster, topic]
+        # A transaction spans partitions and topics.
+        - matchers: [alertname =~ "Kafka(LSO|Transaction|Producers).*"]
           group_by: [cluster, application]
           routes:
             - {matchers: [severity = "critical"], receiver: kafka-pager, repeat_interval: 2h, group_interval: 1m}
@@ -62,15 +73,16 @@ inhibit_rules:
     target_matchers: [alertname = "KafkaGroupStopped", mass_stop = "true"]
     equal: [cluster]
 
-  # A blocked group is a consequence of the stall.
-  - source_matchers: [alertname =~ "KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue|KafkaTransactionCompleting|KafkaLSOStalled"]
-    target_matchers: [alertname = "KafkaGroupBlockedByTransaction"]
-    equal: [cluster, topic]
+  # The page on a producer that commits nothing covers its aborts and timeouts. A missed deadline
+  # is news, because the end of its page would read as a rescue.
+  - source_matchers: [alertname =~ "KafkaProducersNotCommitting|KafkaGroupStopped"]
+    target_matchers: [alertname =~ "KafkaTransactionTimedOut|KafkaTransactionsAborting", missed_deadline != "true"]
+    equal: [cluster, application]
 
   # A group that has stopped or lost records also lags. An exporter omits those tickets itself,
   # but the page may come from another one.
   - source_matchers: [alertname =~ "KafkaGroupStopped|KafkaGroupCommitsLost"]
-    target_matchers: [alertname =~ "KafkaGroupMayBeStopped|KafkaGroupLSOLag.*|KafkaGroupFallingBehind"]
+    target_matchers: [alertname =~ "KafkaGroupMayBeStopped|KafkaGroupLSOLag.*|KafkaGroupFallingBehind|KafkaGroupOffsetCommitPending"]
     equal: [cluster, group, topic]
 
 receivers:

@@ -38,9 +38,10 @@ var alertSources = []source{
 			values = append(values, strconv.FormatBool(a.State == alert.Due), ifTrue(a.Configured), shardLabel(o.shard))
 			values = append(values, a.Title, a.NextStep(), a.Detail)
 			values = append(values, transactionOf(a)...)
+			values = append(values, ifTrue(a.MissedDeadline))
 			add(a.For.Seconds(), values...)
 		}
-	}, slices.Concat(joinLabels, subjectLabels, verdictLabels, textLabels, transactionLabels)...),
+	}, slices.Concat(joinLabels, subjectLabels, verdictLabels, textLabels, transactionLabels, []string{"missed_deadline"})...),
 
 	ofConditions(Metric{
 		Name: "kafka_alert_due_after_seconds", Unit: "seconds",

@@ -101,7 +101,7 @@ groups:
         expr: |
           # The stops of groups that become due within 150 s, or did so in the last 150 s. That covers a
           # rolling deployment, and leaves a later, unrelated stop its own page.
-          group by(cluster,id,group,job) (
+          group by(cluster,id,group,application,job) (
             kafka_alert_seconds{alertname="KafkaGroupStopped",group!=""}
             and on(cluster,id) lso_exporter:overdue > -150
             unless on(cluster,group,topic) ALERTS{alertname="KafkaGroupStopped"} offset 150s
@@ -167,8 +167,13 @@ groups:
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaLSOStalled
         expr: |
-          topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaLSOStalled"}))# Another exporter may know more. A stall that has not paged yet then needs no page of its own.
-          unless on(cluster,topic,partition) ((lso_exporter:alert{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"} or ALERTS{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}) unless on(cluster,topic,partition) ALERTS{alertname="KafkaLSOStalled"})
+          topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaLSOStalled"}))
+          # A stall does not begin while another exporter pages for its transaction or its application's group.
+          unless on(cluster,topic,partition) ((
+            lso_exporter:alert{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}
+            or ALERTS{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}
+            or lso_exporter:alert{alertname="KafkaLSOStalled"} and on(cluster,application) ALERTS{alertname="KafkaGroupStopped",application!=""}
+          ) unless on(cluster,topic,partition) ALERTS{alertname="KafkaLSOStalled"})
         keep_firing_for: 5m
         labels:
           blocked_groups: ""
@@ -235,7 +240,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaGroupStopped
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped", topic!=""}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped", topic!=""}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -459,8 +464,8 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/undelivered-records.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionTimedOut
-        expr: topk by(cluster,application) (1, max by(cluster,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
-        keep_firing_for: 5m
+        expr: topk by(cluster,application) (1, max by(cluster,application,namespace,missed_deadline,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
+        keep_firing_for: 3m
         labels:
           detail: ""
           next_step: ""
@@ -474,7 +479,7 @@ groups:
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionsAborting
         expr: topk by(cluster,application) (1, max by(cluster,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionsAborting"}))
-        keep_firing_for: 5m
+        keep_firing_for: 3m
         labels:
           detail: ""
           next_step: ""
@@ -530,7 +535,7 @@ groups:
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupOffsetCommitPending
         expr: topk by(cluster,group,topic,partition) (1, max by(cluster,group,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetCommitPending"}))
-        keep_firing_for: 5m
+        keep_firing_for: 3m
         labels:
           detail: ""
           next_step: ""

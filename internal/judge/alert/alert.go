@@ -62,6 +62,8 @@ type Alert struct {
 
 	// Interrupted means that For leaves out an outage, so the rules must not continue the episode.
 	Interrupted bool
+	// MissedDeadline is that of the condition. No page stands for such a timeout.
+	MissedDeadline bool
 
 	Text
 	// Transaction is the one that causes it. It is nil unless Kind.OfTransaction is set.
@@ -75,6 +77,8 @@ type Alert struct {
 	ofOutage bool
 	// notBefore is the least DueAfter of an alert that was superseded.
 	notBefore time.Duration
+	// producer is the application that has failed together with a stopped group, if that is known.
+	producer string
 	// standing is decided when the alert appears.
 	standing standing
 	// newerThanExporter means that it cannot have been due before this exporter started.
@@ -133,7 +137,7 @@ func (a *Alert) Application() string {
 	if a.Transaction != nil {
 		return a.Transaction.Application
 	}
-	return a.Subject.Application
+	return cmp.Or(a.Subject.Application, a.producer)
 }
 
 // Forwarded reports whether the rules can use the alert. They need a superseded one only to continue

@@ -59,12 +59,16 @@ func (t *Tracker) supersede(alerts []Alert) {
 		}
 		specific := due[Key{others[at].Alert, a.Subject}]
 		a.Step, a.Command = specific.Step, specific.Command
-		if t.was(a.Key, Due) {
-			continue
+		if !t.was(a.Key, Due) {
+			a.yield()
 		}
-		a.withhold()
-		a.notBefore = a.For + settle
 	}
+}
+
+// yield withholds an alert for which another alert stands, until some time after that alert ends.
+func (a *Alert) yield() {
+	a.withhold()
+	a.notBefore = a.For + settle
 }
 
 // imminent is how soon a page must be due for a ticket on the same problem to wait for it.

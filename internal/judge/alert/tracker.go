@@ -67,6 +67,7 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 	t.awaitStops(alerts)
 	t.withholdRepeats(alerts, conditions)
 	t.supersede(alerts)
+	t.joinSymptoms(alerts)
 	t.shareAlerts(alerts)
 	alerts = slices.DeleteFunc(alerts, func(a Alert) bool { return a.State == incomplete })
 	sortByUrgency(alerts)
@@ -126,6 +127,7 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 		Episode: episodeOf(c), Unlearned: c.Unlearned, Objective: c.Objective, Configured: c.Configured,
 		Transaction: w.transaction(c), seen: w.view.Ended, partitions: make([]int32, len(c.Rows)),
 		newerThanExporter: newerThanExporter(w, c), standing: t.start.standing(),
+		producer: w.producerOf(c), MissedDeadline: c.MissedDeadline,
 	}
 	for i, row := range c.Rows {
 		a.partitions[i] = row.Partition

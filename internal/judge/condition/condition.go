@@ -142,6 +142,10 @@ type Condition struct {
 	Rows []*lag.GroupPartitionView
 	// Objective is the lag objective that a group exceeds, as configured.
 	Objective string
+	// Producer is the application of a stopped group, if that application commits nothing either.
+	Producer string
+	// MissedDeadline marks a timeout that was long enough for a page on its deadline.
+	MissedDeadline bool
 	// Hint names the likely cause, if one is known. Detail includes it.
 	Hint string
 	// Deadline is the nearest one behind a condition on retention.

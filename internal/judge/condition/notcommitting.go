@@ -200,6 +200,7 @@ func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
 		stop.DueAfter = min(stop.DueAfter, s.policy.StoppedAlertsAfter)
 		stop.Unlearned = ""
 		stop.Excused = false
+		stop.Producer = application
 		stop.Detail = strings.TrimPrefix(stop.Detail, stop.Hint+" ") // this cause replaces any guess
 		stop.hint(strings.TrimSpace("Its application " + text(application) + " " + NotCommitting.Summary + ". " + failure.Hint))
 		return

@@ -48,7 +48,8 @@ func TestWhenAProducerCommitsNothing(t *testing.T) {
 		if got != want {
 			t.Errorf("%s: %q, want %q", minutes, got, want)
 		}
-		if repeated := strings.Count(minutes, "t") > 1; set.Holds(TimedOut, subject) != repeated {
+		// The ticket ends together with the page.
+		if repeated := strings.Count(minutes, "t") > 1 && want != ""; set.Holds(TimedOut, subject) != repeated {
 			t.Errorf("%s: the ticket on timeouts is not %t", minutes, repeated)
 		}
 	}

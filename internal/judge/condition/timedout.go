@@ -30,12 +30,15 @@ type lastTimeouts map[string]lastTimeout
 type lastTimeout struct {
 	at              time.Time
 	transactionalID string
+	timeout         time.Duration
+	// paged means that the timeout belongs to a series that has paged.
+	paged bool
 }
 
 func (m lastTimeouts) find(s *evaluation) {
 	for _, e := range s.log().Ended {
 		if e.Result == lag.TimedOut {
-			m[e.Application] = lastTimeout{s.Ended, e.ID}
+			m[e.Application] = lastTimeout{at: s.Ended, transactionalID: e.ID, timeout: e.Timeout}
 		}
 	}
 	// A Fetch sees only some timeouts, so they count once they repeat. A timeout whose deadline can
@@ -43,15 +46,31 @@ func (m lastTimeouts) find(s *evaluation) {
 	for _, e := range s.Fetched {
 		_, pages := cadence.AtRisk(e.Timeout, 0)
 		if e.Result == lag.TimedOut && (pages || slices.Contains(s.notCommitting, e.Application)) {
-			m[e.Application] = lastTimeout{s.Ended, e.ID}
+			m[e.Application] = lastTimeout{at: s.Ended, transactionalID: e.ID, timeout: e.Timeout}
 		}
 	}
-	maps.DeleteFunc(m, func(_ string, last lastTimeout) bool { return s.Ended.Sub(last.at) >= EventLasts })
+	m.expire(s)
 	for _, name := range slices.Sorted(maps.Keys(m)) {
 		c := Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(m[name].at)}
+		_, c.MissedDeadline = cadence.AtRisk(m[name].timeout, 0)
 		if advice.MayBeTwoPhase(m[name].transactionalID) {
 			c.hint(checkOutput)
 		}
 		s.add(c)
+	}
+}
+
+// expire drops old timeouts. The timeouts of a series end with its page, or their ticket would follow
+// the page's resolution.
+func (m lastTimeouts) expire(s *evaluation) {
+	for name, last := range m {
+		series := s.set.Find(NotCommitting, Subject{Application: name})
+		switch {
+		case s.Ended.Sub(last.at) >= EventLasts, last.paged && series == nil:
+			delete(m, name)
+		case series != nil && series.Due():
+			last.paged = true
+			m[name] = last
+		}
 	}
 }

@@ -104,17 +104,17 @@ func (h *history) abortedLag(p *pipeline) expectation {
 func (h *history) timedOut(at time.Duration) expectation {
 	e := expectation{alert: "KafkaTransactionTimedOut", over: at + 10*time.Minute, needsLog: true}
 	if h.after(at, 0) == at {
-		e.due, e.end = at, h.eventEnds(at)
+		e.due, e.end = at, h.eventEnds(at, keepFiring*3/5) // a page can inhibit this ticket
 	}
 	return e
 }
 
 // eventEnds returns until when the alert on an event must fire. The next exporter does not know it.
-func (h *history) eventEnds(at time.Duration) time.Duration {
+func (h *history) eventEnds(at, keptFor time.Duration) time.Duration {
 	end := at + condition.EventLasts
 	for _, restart := range h.restarts {
 		if restart > at {
-			end = min(end, restart+keepFiring)
+			end = min(end, restart+keptFor)
 		}
 	}
 	return end - scrapeInterval
@@ -195,7 +195,7 @@ func (h *history) expectOfReader(db *database, r *reader) (required int) {
 	}
 	// A new exporter cannot know a skip that began before it.
 	if h.after(r.overtaken, at-r.overtaken) == at {
-		must(skipped, at, h.eventEnds(at))
+		must(skipped, at, h.eventEnds(at, keepFiring))
 	}
 	return required
 }

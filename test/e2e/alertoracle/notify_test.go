@@ -90,26 +90,28 @@ func (r route) find(labels map[string]string) route {
 	return r
 }
 
-// matcher is one of Alertmanager's, with the operator = or =~.
+// matcher is one of Alertmanager's, with the operator =, != or =~.
 type matcher struct {
-	label string
-	value *regexp.Regexp
+	label   string
+	value   *regexp.Regexp
+	negated bool
 }
 
 func (m *matcher) UnmarshalText(text []byte) (err error) {
-	parts := regexp.MustCompile(`^(\w+) =~? "(.*)"$`).FindSubmatch(text)
+	parts := regexp.MustCompile(`^(\w+) (=~?|!=) "(.*)"$`).FindSubmatch(text)
 	if parts == nil {
 		return fmt.Errorf("the model does not support the matcher %s", text)
 	}
 	m.label = string(parts[1])
-	m.value, err = regexp.Compile("^(" + string(parts[2]) + ")$")
+	m.negated = string(parts[2]) == "!="
+	m.value, err = regexp.Compile("^(" + string(parts[3]) + ")$")
 	return err
 }
 
 type matchers []matcher
 
 func (all matchers) match(labels map[string]string) bool {
-	return !slices.ContainsFunc(all, func(m matcher) bool { return !m.value.MatchString(labels[m.label]) })
+	return !slices.ContainsFunc(all, func(m matcher) bool { return m.value.MatchString(labels[m.label]) == m.negated })
 }
 
 // alertmanager is a model of Alertmanager with the shipped configuration. It sends no reminders.
@@ -145,7 +147,7 @@ func notify(t *testing.T, alerts []*alert, length time.Duration) (sent []notific
 		if r.Receiver == "nobody" {
 			continue
 		}
-		key := fmt.Sprint(r.Receiver, r.GroupBy)
+		key := fmt.Sprint(r.Receiver, r.GroupBy, r.GroupWait)
 		for _, label := range r.GroupBy {
 			key += "|" + a.labels[label]
 		}

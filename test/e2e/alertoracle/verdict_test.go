@@ -35,10 +35,11 @@ const (
 // decisions holds the exporters' verdicts, by the time of the scrape.
 type decisions struct {
 	// from is the time from which the rules must follow the decisions.
-	from      time.Duration
-	of        map[judged.Key]map[time.Duration]verdict
-	current   map[time.Duration]bool // all scraped exporters can see that an alert has ended
-	processes map[*monitor.Pipeline]*process
+	from         time.Duration
+	of           map[judged.Key]map[time.Duration]verdict
+	current      map[time.Duration]bool // all scraped exporters can see that an alert has ended
+	applications map[judged.Key]string
+	processes    map[*monitor.Pipeline]*process
 }
 
 // process is one run of an exporter.
@@ -48,7 +49,10 @@ type process struct {
 }
 
 func newDecisions() decisions {
-	return decisions{of: map[judged.Key]map[time.Duration]verdict{}, current: map[time.Duration]bool{}, processes: map[*monitor.Pipeline]*process{}}
+	return decisions{
+		of: map[judged.Key]map[time.Duration]verdict{}, current: map[time.Duration]bool{},
+		applications: map[judged.Key]string{}, processes: map[*monitor.Pipeline]*process{},
+	}
 }
 
 func (v *decisions) add(key judged.Key, at time.Duration, value verdict) {
@@ -75,6 +79,7 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 		if !a.Forwarded() {
 			continue
 		}
+		v.applications[a.Key] = a.Application()
 		foundAtStart[a.Key] = exporter.foundAtStart[a.Key] || exporter.watched <= startPeriod
 		hasPredecessor := exporter.started > 0
 		unlearned := a.Unlearned != "" && (a.Transaction == nil || now-a.For <= exporter.started+applicationBridge)
@@ -111,7 +116,7 @@ func (db *database) overruled(alerts []*alert) (found []string) {
 		}
 	}
 	for key := range db.verdicts.of {
-		if difference := db.firstDifference(key, fired); difference != "" {
+		if difference := db.firstDifference(key, alerts, fired); difference != "" {
 			found = append(found, fmt.Sprintf("%s of %s %s", key.Name, strings.Trim(fmt.Sprint(key.Subject), "{ }"), difference))
 		}
 	}
@@ -120,15 +125,19 @@ func (db *database) overruled(alerts []*alert) (found []string) {
 }
 
 // firstDifference compares one alert with its verdicts.
-func (db *database) firstDifference(key judged.Key, fired map[judged.Key][]*alert) string {
+func (db *database) firstDifference(key judged.Key, alerts []*alert, fired map[judged.Key][]*alert) string {
 	var lastNotDue, lastJustified time.Duration
 	for at := time.Duration(0); at <= db.length; at += db.step {
 		fires := func(name string) bool {
 			return slices.ContainsFunc(fired[judged.Key{Name: name, Subject: key.Subject}], func(a *alert) bool { return a.firesAt(at) })
 		}
 		verdict := db.verdicts.of[key][at]
-		// The page on a hang or a deadline stands for the stall while that page keeps firing.
-		replaced := key.Name == condition.Stalled.Alert && slices.ContainsFunc(judged.SupersededBy(condition.Stalled), fires)
+		groupPages := slices.ContainsFunc(alerts, func(a *alert) bool {
+			linked := a.labels["application"] != "" && a.labels["application"] == db.verdicts.applications[key]
+			return linked && a.labels["alertname"] == condition.Stopped.Alert && a.firesAt(at-db.step)
+		})
+		// The page on a hang, a deadline or the group stands for the stall while that page keeps firing.
+		replaced := key.Name == condition.Stalled.Alert && (groupPages || slices.ContainsFunc(judged.SupersededBy(condition.Stalled), fires))
 		if verdict != due || replaced {
 			lastNotDue = at
 		}

@@ -259,12 +259,11 @@ func TestAlertsArrive(t *testing.T) {
 		t.Errorf("promtool check metrics says\n%s", lint)
 	}
 
-	// Alerts for consequences fire, but the alert for their cause inhibits
-	// them.
-	inhibited := []string{"KafkaGroupBlockedByTransaction shipments", "KafkaGroupBlockedByTransaction ledger"}
+	// Alerts for consequences fire, but their route holds them back.
+	heldBack := []string{"KafkaGroupBlockedByTransaction shipments", "KafkaGroupBlockedByTransaction ledger"}
 	kit.Await(t, patience, 200*time.Millisecond, func() string {
 		firing := strings.Join(s.rulesAreHealthy(t), "\n")
-		for _, name := range inhibited {
+		for _, name := range heldBack {
 			if !strings.Contains(firing, name) {
 				return fmt.Sprintf("%s does not fire; these do:\n%s", name, firing)
 			}
@@ -279,7 +278,7 @@ func TestAlertsArrive(t *testing.T) {
 	s.webhook.await(t, "KafkaLSOStalled", "resolved", "shipments") // its timeout is over
 	alerts := s.webhook.received()
 	for _, a := range alerts {
-		for _, name := range inhibited {
+		for _, name := range heldBack {
 			if name == a.Labels["alertname"]+" "+a.Labels["topic"] && a.Status == "firing" {
 				t.Errorf("%s arrived, although what causes it did", name)
 			}

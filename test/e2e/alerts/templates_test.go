@@ -114,6 +114,8 @@ func startNotifier(t *testing.T) notifier {
 		"  - name: kafka-tickets\n", "",
 		"receiver: kafka-tickets", "receiver: kafka-pager",
 		"group_wait: 30s", "group_wait: 200ms",
+		"group_wait: 9m", "group_wait: 200ms",
+		"group_wait: 25m", "group_wait: 200ms",
 		"group_interval: 5m", "group_interval: 200ms",
 		"group_interval: 1m", "group_interval: 200ms",
 	)

@@ -48,11 +48,11 @@ inhibitRules:
   - sourceMatch: [{matchType: =, name: alertname, value: KafkaGroupMassStop}]
     targetMatch: [{matchType: =, name: alertname, value: KafkaGroupStopped}, {matchType: =, name: mass_stop, value: "true"}]
     equal: [__cluster__]
-  - sourceMatch: [{matchType: =~, name: alertname, value: KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue|KafkaTransactionCompleting|KafkaLSOStalled}]
-    targetMatch: [{matchType: =, name: alertname, value: KafkaGroupBlockedByTransaction}]
-    equal: [__cluster__, topic]
+  - sourceMatch: [{matchType: =~, name: alertname, value: KafkaProducersNotCommitting|KafkaGroupStopped}]
+    targetMatch: [{matchType: =~, name: alertname, value: KafkaTransactionTimedOut|KafkaTransactionsAborting}, {matchType: '!=', name: missed_deadline, value: "true"}]
+    equal: [__cluster__, application]
   - sourceMatch: [{matchType: =~, name: alertname, value: KafkaGroupStopped|KafkaGroupCommitsLost}]
-    targetMatch: [{matchType: =~, name: alertname, value: KafkaGroupMayBeStopped|KafkaGroupLSOLag.*|KafkaGroupFallingBehind}]
+    targetMatch: [{matchType: =~, name: alertname, value: KafkaGroupMayBeStopped|KafkaGroupLSOLag.*|KafkaGroupFallingBehind|KafkaGroupOffsetCommitPending}]
     equal: [__cluster__, group, topic]
 route:
   receiver: kafka-tickets
@@ -73,9 +73,29 @@ route:
       groupInterval: 1m
       repeatInterval: 2h
     - matchers:
+        - matchType: =
+          name: alertname
+          value: KafkaGroupBlockedByTransaction
+      groupBy: [__cluster__, application]
+      groupWait: 25m
+    - matchers:
         - matchType: =~
           name: alertname
-          value: Kafka(LSO|Transaction|Producers|GroupBlocked).*
+          value: KafkaTransactionTimedOut|KafkaTransactionsAborting|KafkaGroupOffsetCommitPending
+        - matchType: '!='
+          name: missed_deadline
+          value: "true"
+      groupBy: [__cluster__, application, group]
+      groupWait: 9m
+    - matchers:
+        - matchType: =
+          name: alertname
+          value: KafkaGroupMayBeStopped
+      groupBy: [__cluster__, topic]
+    - matchers:
+        - matchType: =~
+          name: alertname
+          value: Kafka(LSO|Transaction|Producers).*
       groupBy: [__cluster__, application]
       routes:
         - receiver: kafka-pager

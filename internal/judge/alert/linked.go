@@ -1,0 +1,63 @@
+package alert
+
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+)
+
+// An application that reads and writes in transactions has two symptoms when it is stuck: its group
+// stops, and its transactions stall or abort. The symptom that is due first pages, and stands for the
+// other. A deadline or a hang still pages.
+
+// sameOnset is the most by which a stall may be older than a stop that it stands for. A stop counts
+// from a minute after the first unread record. A later stop is a new problem.
+const sameOnset = 3 * time.Minute
+
+// producerOf returns the application that has failed together with a stopped group, or "". A name that
+// is only similar to the group's does not link a transaction.
+func (w *writer) producerOf(stop *condition.Condition) string {
+	g := groupOf(w.view, stop.Group)
+	if stop.Kind.Alert != condition.Stopped.Alert || g == nil {
+		return ""
+	}
+	for _, stall := range w.stalls {
+		cause := stall.Cause
+		linked := cause.Application == g.Name || cause.TransactionalID == g.Name || w.holdsOffsets(g, stall)
+		if linked && stall.For >= stop.For && cause.Application != unnamedApplication {
+			return cause.Application
+		}
+	}
+	return stop.Producer
+}
+
+// unnamedApplication is config.OtherApplication, which unrelated producers share.
+const unnamedApplication = "other"
+
+// joinSymptoms keeps the second symptom of an application from paging.
+func (t *Tracker) joinSymptoms(alerts []Alert) {
+	ofProducers := make(map[string][]*Alert) // by application
+	for i := range alerts {
+		a := &alerts[i]
+		if (a.Kind == condition.Stalled || a.Kind == condition.NotCommitting) && a.State != Ended {
+			ofProducers[a.Application()] = append(ofProducers[a.Application()], a)
+		}
+	}
+	for i := range alerts {
+		stop := &alerts[i]
+		if stop.producer == "" || stop.State == Ended {
+			continue
+		}
+		for _, producer := range ofProducers[stop.producer] {
+			producerHasPaged := producer.State == Due && t.was(producer.Key, Due)
+			stopPages := stop.State == Due && stop.Unlearned == "" // otherwise the rules may delay the stop
+			stalledTogether := producer.Kind == condition.Stalled && producer.For-stop.For <= sameOnset
+			switch {
+			case producerHasPaged && stalledTogether && !t.was(stop.Key, Due):
+				stop.yield()
+			case stopPages && !producerHasPaged:
+				producer.yield()
+			}
+		}
+	}
+}
