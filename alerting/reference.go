@@ -15,7 +15,7 @@ func Reference(groups []Group) string {
 		if len(g.Alerts) == 0 {
 			continue
 		}
-		fmt.Fprintf(&b, "\n### %s\n\n| alert | severity | labels | thresholds | meaning | runbook |\n|---|---|---|---|---|---|\n", g.Title)
+		fmt.Fprintf(&b, "\n### %s\n\n| alert | severity | labels | thresholds | meaning |\n|---|---|---|---|---|\n", g.Title)
 		for _, a := range g.Alerts {
 			labels := slices.Concat(a.Subject, a.Routing)
 			for _, name := range slices.Sorted(maps.Keys(a.Labels)) {
@@ -30,8 +30,8 @@ func Reference(groups []Group) string {
 			for i, t := range a.Thresholds {
 				thresholds[i] = fmt.Sprintf("`%s`: `%s`", t.Setting, t.Value)
 			}
-			fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s | [%s](../runbooks/%s.md) |\n",
-				a.Name, a.Severity, strings.Join(labels, ", "), strings.Join(thresholds, "<br>"), a.Meaning, a.Runbook, a.Runbook)
+			fmt.Fprintf(&b, "| [`%s`](../runbooks/%s.md) | %s | %s | %s | %s |\n",
+				a.Name, a.Runbook, a.Severity, strings.Join(labels, ", "), strings.Join(thresholds, "<br>"), a.Meaning)
 		}
 	}
 	return b.String()
