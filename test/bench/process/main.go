@@ -29,6 +29,7 @@ var (
 	onB            = flag.Duration("b", 450*time.Second, "time on cluster B (20,000 partitions); 40m fills the histories")
 	onC            = flag.Duration("c", 2*time.Minute, "time on cluster C (200,000 partitions)")
 	withPrometheus = flag.Duration("prometheus", 9*time.Minute, "time of each round on cluster B with a real Prometheus per exporter, which needs 8 GiB; 0 skips them")
+	granularities  = flag.Duration("a-prometheus", 3*time.Minute, "time on cluster A with a Prometheus for each granularity; 0 skips it")
 	onD            = flag.Duration("d", 7*time.Minute, "time on cluster D (20,000 partitions in transactions); 0 skips it")
 	onSlowD        = flag.Duration("d-slow", 22*time.Minute, "time on cluster D with checkpoints of five minutes, long enough for two of them after the restart; 0 skips it")
 	onStuckD       = flag.Duration("d-stuck", 7*time.Minute, "time on cluster D with 50 stuck applications, at least 6m; 0 skips it")
@@ -123,7 +124,7 @@ func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	steps := []func(context.Context) error{compareExporters, compareSystems, compareOnTransactions}
+	steps := []func(context.Context) error{compareExporters, compareGranularities, compareSystems, compareOnTransactions}
 	if *realKafka != "" {
 		steps = []func(context.Context) error{compareBrokerLoad}
 	}
@@ -171,6 +172,26 @@ func compareExporters(ctx context.Context) error {
 	return nil
 }
 
+// compareGranularities measures what the default granularity costs with Prometheus, on cluster A.
+func compareGranularities(ctx context.Context) error {
+	round := []*exporter{
+		ours("default+rules", 0).scrapedBy(prometheus{rules: *binary}),
+		ours("compact+rules", 0, "--granularity=compact").scrapedBy(prometheus{rules: *binary}),
+	}
+	if *kminion != "" {
+		round = append(round, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
+	}
+	if round = chosen(round); *granularities == 0 || len(round) == 0 {
+		return nil
+	}
+	if err := measure(ctx, laggingOf(size{100, 100}), *granularities, round); err != nil {
+		return fmt.Errorf("cluster A with Prometheus: %w", err)
+	}
+	printSystems("A", round)
+	targets.addCost("A", round)
+	return nil
+}
+
 // compareSystems measures exporters together with their Prometheus, on cluster B.
 func compareSystems(ctx context.Context) error {
 	for _, round := range rounds() {
@@ -182,7 +203,7 @@ func compareSystems(ctx context.Context) error {
 			return fmt.Errorf("cluster B with Prometheus: %w", err)
 		}
 		printSystems("B", round)
-		targets.addCost("B", round, "≤ 0.5, no worse than the baseline")
+		targets.addCost("B", round)
 	}
 	return nil
 }

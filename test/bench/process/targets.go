@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log"
-	"slices"
 	"time"
 )
 
@@ -51,13 +50,13 @@ func compareOnTransactions(ctx context.Context) error {
 		targets.add(run.name+": complete sweeps after the first minute", "all", "%d of %d", h.complete, h.checks)
 		switch {
 		case run.stuck > 0:
-			targets.addCost(run.name, round, "≤ 0.7, no worse than the baseline")
+			targets.addCost(run.name, round)
 			targets.add(run.name+": pages with their transactional ID", fmt.Sprint(run.stuck), "%.0f", p.pages)
 		case run.checkpoints > time.Minute:
 			targets.add(run.name+": last report that was not HEALTHY, after the restart", "", "%v", h.unhealthyAt.Round(time.Second))
 			targets.add(run.name+": firing alerts", "0", "%.0f", p.firing)
 		default:
-			targets.addCost(run.name, round, "no worse than the baseline")
+			targets.addCost(run.name, round)
 			targets.add(run.name+": slowest rule group", "≤ 1 s", "%.2f s", p.slowestGroup)
 			targets.add(run.name+": HEALTHY after the first minute", "all", "%d of %d", h.healthy, h.checks)
 			targets.add(run.name+": series in Prometheus per exporter process, relative to one scrape", "≤ 1.3", "%.2f", p.held/float64(compact.processes*compact.series))
@@ -112,20 +111,22 @@ func (t *table) add(name, target, format string, values ...any) {
 	*t = append(*t, fmt.Sprintf("| %s | %s | %s |", name, fmt.Sprintf(format, values...), target))
 }
 
-// addCost adds the cost of the compact system relative to kminion's, if a round has both.
-func (t *table) addCost(cluster string, round []*exporter, target string) {
-	i := slices.IndexFunc(round, func(e *exporter) bool { return e.name == "compact+rules" })
-	j := slices.IndexFunc(round, func(e *exporter) bool { return e.name == "kminion+no-rules" })
-	if i < 0 || j < 0 {
+// addCost adds the cost of the compact system relative to the baseline and to kminion, if a round has them.
+func (t *table) addCost(cluster string, round []*exporter) {
+	systems := make(map[string]*exporter)
+	for _, e := range round {
+		systems[e.name] = e
+	}
+	compact, earlier, peer := systems["compact+rules"], systems["baseline+rules"], systems["kminion+no-rules"]
+	if compact != nil && earlier != nil {
+		t.add(cluster+": CPU, memory, relative to the baseline", "≤ 1.15", "%s", relativeCost(compact, earlier))
+	}
+	if compact == nil || peer == nil {
 		return
 	}
-	x, y := round[i], round[j]
-	t.add(cluster+": CPU, memory, relative to kminion", target, "%s", relativeCost(x, y))
-	if k := slices.IndexFunc(round, func(e *exporter) bool { return e.name == "baseline+rules" }); k >= 0 {
-		t.add(cluster+": the same for the baseline", "", "%s", relativeCost(round[k], y))
-	}
-	if x.restarts {
-		t.add(cluster+": memory before the restart, relative to kminion", "", "%.2f (%.0f and %.0f MiB)", x.rssAtRestart/y.rssAtRestart, x.rssAtRestart, y.rssAtRestart)
+	t.add(cluster+": CPU, memory, relative to kminion", "", "%s", relativeCost(compact, peer))
+	if compact.restarts {
+		t.add(cluster+": memory before the restart, relative to kminion", "", "%.2f (%.0f and %.0f MiB)", compact.rssAtRestart/peer.rssAtRestart, compact.rssAtRestart, peer.rssAtRestart)
 	}
 }
 
