@@ -25,7 +25,7 @@ import (
 const (
 	hangs, busyProducers, earlierTransactions = 1000, 100, 200
 	fillerRecords, fillerBytes                = 150, 900_000
-	sidecarMiB                                = 64
+	sidecarMiB                                = 128 // the limit in the sidecar chart
 )
 
 // BenchmarkSidecar measures the peak memory of a sidecar that reads and serves proof.
