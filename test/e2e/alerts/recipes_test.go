@@ -35,8 +35,8 @@ func TestRecipesForTopics(t *testing.T) {
 		}
 		return firing
 	}
-	const byDefault = "kafka_partition_high_watermark"
-	for _, metric := range []string{byDefault, "kafka_topic_high_watermark_offsets"} {
+	const byDefault, compact = "kafka_partition_high_watermark", "kafka_topic_high_watermark_offsets"
+	for _, metric := range []string{byDefault, compact} {
 		series := map[string]string{
 			metric + `{instance="old", topic="orders-dlt"}`: "7x40 stale",
 			metric + `{instance="new", topic="orders-dlt"}`: "_x41 8x40",
@@ -46,7 +46,7 @@ func TestRecipesForTopics(t *testing.T) {
 		if metric == byDefault {
 			series[metric+`{instance="other", topic="orders", partition="1"}`] = "0x80"
 		}
-		rules := strings.ReplaceAll(recipe(t, "topics.rules.yml"), byDefault, metric)
+		rules := strings.ReplaceAll(recipe(t, "topics.rules.yml"), compact, metric)
 		input := promtool.Input{Rules: [][]byte{[]byte(rules)}, Scrape: time.Minute, Evaluation: time.Minute, Series: series}
 		if differences := input.Compare(t, []promtool.Firing{
 			at(1, "DeadLetters"), at(40, "DeadLetters"), at(41, "DeadLetters", "orders-dlt"), at(52, "DeadLetters"),

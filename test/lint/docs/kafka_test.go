@@ -104,7 +104,6 @@ func fill(text, brokers, offset, segment string) string {
 		"--group GROUP", "--group billing", "--group …", "--group billing",
 		"--transactional-id ID", "--transactional-id billing-7", "--transactionalId ID", "--transactionalId billing-7", "--transactionalId …", "--transactionalId billing-7",
 		"--start-offset OFFSET", "--start-offset "+offset, "--start-offset …", "--start-offset "+offset, "9123", offset,
-		"--broker-id B", "--broker-id 1",
 		"--to-offset N", "--to-offset 0", "--to-datetime …", "--to-datetime 2026-01-01T00:00:00.000", "retention.ms=…", "retention.ms=604800000",
 		"--files …", "--files "+segment,
 		"User:PRINCIPAL", "User:lso-exporter", "--entity-name USER", "--entity-name lso-exporter",

@@ -84,3 +84,20 @@ func TestReleasedLinksResolve(t *testing.T) {
 		}
 	}
 }
+
+// Dashboards, charts and status pages of later releases link to these pages and headings.
+func TestReleasedTargetsStay(t *testing.T) {
+	all := pages(t)
+	for _, target := range []string{
+		"blocking-transactions.md#reasons", "blocking-transactions.md#verdicts",
+		"concepts/blocking-transactions.md#reasons", "concepts/blocking-transactions.md#verdicts",
+		"concepts/offsets-and-lag.md", "concepts/sweeps.md", "guides/scopes.md",
+		"guides/kubernetes.md#sidecar", "reference/kubernetes.md#alertmanagerconfig",
+	} {
+		page, anchor, _ := strings.Cut(target, "#")
+		content, found := all["docs/"+page]
+		if !found || (anchor != "" && !slices.Contains(anchors(content), anchor)) {
+			t.Errorf("a released file links to docs/%s, which is missing", target)
+		}
+	}
+}
