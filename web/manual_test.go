@@ -17,7 +17,8 @@ func TestRunbookRoutes(t *testing.T) {
 	for path, want := range map[string]string{
 		"/runbooks/hanging-transaction":    `<h2 id="mitigation">Mitigation</h2>`,
 		"/runbooks/hanging-transaction.md": `<h2 id="mitigation">Mitigation</h2>`,
-		"/runbooks/":                       "<table>",
+		"/runbooks/":                       "../reference/alerts.md#all-alerts",
+		"/reference/alerts.md":             "<table>",
 	} {
 		w := get(h, http.MethodGet, path)
 		if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), want) || w.Header().Get("Content-Security-Policy") == "" {
