@@ -27,7 +27,7 @@ func TestAnnotations(t *testing.T) {
 			"summary": "The title in blue", "next_step": "The step. Run: the command", "detail": "The detail.",
 			"description": "It does not commit in time, although records are readable.", "runbook_url": "https://runbooks/group-stopped.md",
 		}),
-		expect("KafkaTransactionHanging", Critical, held0(), map[string]string{
+		expect("KafkaTransactionHanging", Critical, stalledPartitionLabels(), map[string]string{
 			"summary": "The title in blue", "next_step": "The step. Run: the command",
 			"description":      "The detail. read_committed consumers and log compaction cannot get past the last stable offset.",
 			"impact":           "Its coordinator no longer tracks it here, so it will never time out. The producer's next transaction on this partition would end it with its own outcome.",

@@ -84,7 +84,7 @@ var forwardStories = []story{
 	{
 		name: "an alert fires when it is due, and keeps firing for five minutes", minutes: 30,
 		exporters: []*exporter{watched(having(stall(2, 20), stop(3, 7.5)))},
-		firing:    []firing{{"KafkaLSOStalled", held0(), 12, 24}},
+		firing:    []firing{{"KafkaLSOStalled", stalledPartitionLabels(), 12, 24}},
 	},
 	{
 		name: "an alert that an exporter cannot decide does not fire", minutes: 30,
@@ -93,7 +93,7 @@ var forwardStories = []story{
 	{
 		name: "a new text is no new alert", minutes: 16,
 		exporters: []*exporter{watched(having(stall(0, forever).with(func(r *report) { r.ticking = true })))},
-		firing:    []firing{{"KafkaLSOStalled", held0(), 10, 16}},
+		firing:    []firing{{"KafkaLSOStalled", stalledPartitionLabels(), 10, 16}},
 	},
 	{
 		name: "the application is learned while the alert fires", minutes: 22,
@@ -103,22 +103,22 @@ var forwardStories = []story{
 	{
 		name: "the application is learned before the alert fires", minutes: 14,
 		exporters: []*exporter{watched(having(unknownStall(2, 9), stall(9, forever)))},
-		firing:    []firing{{"KafkaLSOStalled", held0(), 12, 14}},
+		firing:    []firing{{"KafkaLSOStalled", stalledPartitionLabels(), 12, 14}},
 	},
 	{
 		name: "of two exporters, the one that knows the transaction gives the labels", minutes: 14,
 		exporters: []*exporter{watched(having(unknownStall(2, forever))), {of: having(stall(2, forever)), instance: "b:10308"}},
-		firing:    []firing{{"KafkaLSOStalled", held0(), 12, 14}},
+		firing:    []firing{{"KafkaLSOStalled", stalledPartitionLabels(), 12, 14}},
 	},
 	{
 		name: "one exporter's page on a hang replaces another's on the stall", minutes: 14,
 		exporters: []*exporter{watched(having(unknownStall(2, forever))), {of: having(hang(2, forever)), instance: "b:10308"}},
-		firing:    []firing{{"KafkaTransactionHanging", held0(), 2, 14}},
+		firing:    []firing{{"KafkaTransactionHanging", stalledPartitionLabels(), 2, 14}},
 	},
 	{
 		name: "a stall that has paged continues beside the page on a hang", minutes: 22,
 		exporters: []*exporter{watched(having(stall(2, forever), hang(14, forever)))},
-		firing:    []firing{{"KafkaLSOStalled", held0(), 12, 22}, {"KafkaTransactionHanging", held0(), 14, 22}},
+		firing:    []firing{{"KafkaLSOStalled", stalledPartitionLabels(), 12, 22}, {"KafkaTransactionHanging", stalledPartitionLabels(), 14, 22}},
 	},
 	{
 		name: "the alert of one application does not raise that of another", minutes: 8,
@@ -130,7 +130,7 @@ var forwardStories = []story{
 	{
 		name: "two clusters, and rules for one of them", minutes: 4, settings: []string{"CLUSTER=blue"},
 		exporters: []*exporter{watched(having(hang(2, forever))), {of: &cluster{name: green, partitions: 1, reports: []report{hang(0, forever)}}, instance: "g:10308"}},
-		firing:    []firing{{"KafkaTransactionHanging", held0(), 2, 4}},
+		firing:    []firing{{"KafkaTransactionHanging", stalledPartitionLabels(), 2, 4}},
 	},
 	{
 		name: "a cluster without a name", minutes: 3,
@@ -151,12 +151,12 @@ var forwardStories = []story{
 	{
 		name: "with scrapes every two minutes, a page resolves", minutes: 30, scrape: 2 * time.Minute,
 		exporters: []*exporter{watched(having(hang(10, 20)))},
-		firing:    []firing{{"KafkaTransactionHanging", held0(), 10, 24}},
+		firing:    []firing{{"KafkaTransactionHanging", stalledPartitionLabels(), 10, 24}},
 	},
 	{
 		name: "with scrapes every four minutes, only a problem that was seen due pages", minutes: 32, scrape: 4 * time.Minute,
 		exporters: []*exporter{watched(having(hang(8, 20), stop(0, 4.5)))},
-		firing:    []firing{{"KafkaTransactionHanging", held0(), 8, 24}},
+		firing:    []firing{{"KafkaTransactionHanging", stalledPartitionLabels(), 8, 24}},
 	},
 	{
 		name: "with scrapes every four minutes, a lasting error alerts", minutes: 24, scrape: 4 * time.Minute,
@@ -171,7 +171,7 @@ var forwardStories = []story{
 			{of: having(hang(2, forever)), instance: "a:10308", up: between(0, 10), removed: true},
 			{of: having(), instance: "b:10308", up: from(30), removed: true},
 		},
-		firing: []firing{{"KafkaTransactionHanging", held0(), 2, 34}, {"LSOExporterDown", of(), 15, 29}},
+		firing: []firing{{"KafkaTransactionHanging", stalledPartitionLabels(), 2, 34}, {"LSOExporterDown", of(), 15, 29}},
 	},
 	{
 		name: "a page lasts while its shard is gone", minutes: 20,
@@ -179,6 +179,6 @@ var forwardStories = []story{
 			shardOf("0", "2", always),
 			shardOf("1", "2", always).with(func(e *exporter) { e.of, e.up, e.removed = having(hang(2, forever)), between(0, 5), true }),
 		},
-		firing: []firing{{"KafkaTransactionHanging", held0(), 2, 20}, {"LSOExporterShardMissing", of("shard", "1", "shards", "2"), 10, 20}},
+		firing: []firing{{"KafkaTransactionHanging", stalledPartitionLabels(), 2, 20}, {"LSOExporterShardMissing", of("shard", "1", "shards", "2"), 10, 20}},
 	},
 }

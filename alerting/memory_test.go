@@ -112,7 +112,7 @@ var memoryStories = []story{
 			before.limits = []knownLimit{{"stalled/billing", condition.Limit{DueAfter: 15 * time.Minute, Application: "billing"}}}
 			return replacedAt(11, before, having(stall(0, forever).with(func(r *report) { r.unlearned = "stalled/billing" })))
 		}(),
-		firing: []firing{{"KafkaLSOStalled", held0(), 15, 16}},
+		firing: []firing{{"KafkaLSOStalled", stalledPartitionLabels(), 15, 16}},
 	},
 	{
 		name: "a withdrawn limit leaves the verdict to the new exporter", minutes: 14,

@@ -41,17 +41,17 @@ var overrideStories = []story{
 	{
 		name: "the rules lower thresholds", minutes: 8, settings: []string{"ALERTS_STALLED=3m", "ALERTS_GROUP_STOPPED=1m"},
 		exporters: []*exporter{watched(having(stall(2, forever), slowStop))},
-		firing:    []firing{{"KafkaLSOStalled", held0(), 6, 8}, {"KafkaGroupStopped", billing(), 4, 8}},
+		firing:    []firing{{"KafkaLSOStalled", stalledPartitionLabels(), 6, 8}, {"KafkaGroupStopped", billing(), 4, 8}},
 	},
 	{
 		name: "a lowered threshold applies to a transaction that the exporter finds ordinary", minutes: 6, settings: []string{"ALERTS_STALLED=3m"},
 		exporters: []*exporter{watched(ordinaryTransaction())},
-		firing:    []firing{{"KafkaLSOStalled", held0(), 3, 6}},
+		firing:    []firing{{"KafkaLSOStalled", stalledPartitionLabels(), 3, 6}},
 	},
 	{
 		name: "the rules raise thresholds", minutes: 18, settings: []string{"ALERTS_STALLED=15m", "ALERTS_GROUP_STOPPED=10m"},
 		exporters: []*exporter{watched(having(stall(2, forever), slowStop))},
-		firing:    []firing{{"KafkaLSOStalled", held0(), 17, 18}, {"KafkaGroupStopped", billing(), 13, 18}},
+		firing:    []firing{{"KafkaLSOStalled", stalledPartitionLabels(), 17, 18}, {"KafkaGroupStopped", billing(), 13, 18}},
 	},
 	{
 		name: "the first objective that matches applies", minutes: 10, settings: []string{"ALERTS_GROUP_LAG=batch-.* - -,bill.*$ 1000 1h,.* 10 1m"},

@@ -96,7 +96,7 @@ var sidecarStories = []story{
 		name: "a standalone exporter beside sidecars raises one alert, in the producer's namespace", minutes: 14,
 		exporters: besideStandalone(),
 		firing: []firing{
-			{"KafkaLSOStalled", inShop(held0()), 12, 14},
+			{"KafkaLSOStalled", inShop(stalledPartitionLabels()), 12, 14},
 			{"KafkaGroupStopped", of("group", "billing", "topic", "orders", "namespace", "accounts"), 5, 14},
 		},
 	},
@@ -106,7 +106,7 @@ var sidecarStories = []story{
 			watched(stalledFor(30)),
 			sidecarOf("billing", "billing-0", stalledFor(30)).with(func(e *exporter) { e.up, e.removed = between(8, 15), true }),
 		},
-		firing: []firing{{"KafkaGroupStopped", billing(), 5, 20}, {"KafkaLSOStalled", inShop(held0()), 12, 20}},
+		firing: []firing{{"KafkaGroupStopped", billing(), 5, 20}, {"KafkaLSOStalled", inShop(stalledPartitionLabels()), 12, 20}},
 	},
 	{
 		name: "one healthy sidecar does not hide those that are blind from the start", minutes: 8,
@@ -182,7 +182,7 @@ var sidecarStories = []story{
 		name: "alerts continue while their sidecar cannot be scraped", minutes: 44,
 		exporters: []*exporter{healthySidecar(), sidecarOf("billing", "billing-a", stalledFor(30)).with(func(e *exporter) { e.up = between(15, 36).not() })},
 		firing: []firing{
-			{"KafkaGroupStopped", inShop(billing()), 5, 40}, {"KafkaLSOStalled", inShop(held0()), 12, 40},
+			{"KafkaGroupStopped", inShop(billing()), 5, 40}, {"KafkaLSOStalled", inShop(stalledPartitionLabels()), 12, 40},
 			{"LSOExporterTargetDown", ofPod("billing", "billing-a"), 20, 35},
 		},
 	},
@@ -190,7 +190,7 @@ var sidecarStories = []story{
 		name: "alerts continue while their sidecar's successor reaches no broker", minutes: 38,
 		exporters: blindFrom(15, 29, "billing-b"),
 		firing: []firing{
-			{"KafkaGroupStopped", inShop(billing()), 5, 36}, {"KafkaLSOStalled", inShop(held0()), 12, 36},
+			{"KafkaGroupStopped", inShop(billing()), 5, 36}, {"KafkaLSOStalled", inShop(stalledPartitionLabels()), 12, 36},
 			{"LSOExporterTargetBlind", ofPod("billing", "billing-b"), 21, 28},
 			{"LSOExporterIncomplete", ofPod("billing", "billing-b"), 31, 31},
 		},
@@ -199,20 +199,20 @@ var sidecarStories = []story{
 		name: "another exporter resolves the alerts of a blind sidecar", minutes: 26,
 		exporters: []*exporter{watched(stalledFor(18)), sidecarOf("billing", "billing-a", stalledFor(18)).with(func(e *exporter) { e.up = between(0, 15) })},
 		firing: []firing{
-			{"KafkaGroupStopped", inShop(billing()), 5, 24}, {"KafkaLSOStalled", inShop(held0()), 12, 24},
+			{"KafkaGroupStopped", inShop(billing()), 5, 24}, {"KafkaLSOStalled", inShop(stalledPartitionLabels()), 12, 24},
 			{"LSOExporterTargetDown", ofPod("billing", "billing-a"), 20, 26},
 		},
 	},
 	{
 		name: "alerts end after their workload", minutes: 36,
 		exporters: []*exporter{healthySidecar(), sidecarOf("billing", "billing-a", stalledFor(30)).with(func(e *exporter) { e.up, e.removed = between(0, 15), true })},
-		firing:    []firing{{"KafkaGroupStopped", inShop(billing()), 5, 35}, {"KafkaLSOStalled", inShop(held0()), 12, 35}},
+		firing:    []firing{{"KafkaGroupStopped", inShop(billing()), 5, 35}, {"KafkaLSOStalled", inShop(stalledPartitionLabels()), 12, 35}},
 	},
 	{
 		name: "healthy sidecars do not resolve the alerts of a blind standalone exporter", minutes: 24,
 		exporters: []*exporter{healthySidecar(), watched(stalledFor(30)).with(func(e *exporter) { e.up = between(0, 15) })},
 		firing: []firing{
-			{"KafkaGroupStopped", billing(), 5, 24}, {"KafkaLSOStalled", held0(), 12, 24}, {"LSOExporterTargetDown", exporterA(), 20, 24},
+			{"KafkaGroupStopped", billing(), 5, 24}, {"KafkaLSOStalled", stalledPartitionLabels(), 12, 24}, {"LSOExporterTargetDown", exporterA(), 20, 24},
 		},
 	},
 	{

@@ -24,10 +24,10 @@ func in(cluster string, l map[string]string) map[string]string {
 }
 
 var (
-	orders0   = func() map[string]string { return of("topic", "orders", "partition", "0") }
-	held0     = func() map[string]string { return of("topic", "orders", "partition", "0", "application", "billing") }
-	billing   = func() map[string]string { return of("group", "billing", "topic", "orders") }
-	exporterA = func() map[string]string { return of("job", "lso-exporter", "instance", "a:10308") }
+	orders0                = func() map[string]string { return of("topic", "orders", "partition", "0") }
+	stalledPartitionLabels = func() map[string]string { return of("topic", "orders", "partition", "0", "application", "billing") }
+	billing                = func() map[string]string { return of("group", "billing", "topic", "orders") }
+	exporterA              = func() map[string]string { return of("job", "lso-exporter", "instance", "a:10308") }
 )
 
 // watched returns one exporter that monitors a cluster.

@@ -128,7 +128,7 @@ func TestSecurityErrors(t *testing.T) {
 			`exporter.yml:3: invalid kafka.tls.ca_file "missing": cannot be read (no such file or directory); check the path and its permissions`},
 		{"no certificate", "  tls: {enabled: true, ca_file: password}\n",
 			`exporter.yml:3: invalid kafka.tls.ca_file "password": contains no certificate; use a PEM, DER, PKCS#12 or JKS file`},
-		{"insecure, and not", "  tls: {enabled: true, ca_file: ca.pem, insecure_skip_verify: true}\n",
+		{"insecure_skip_verify with ca_file", "  tls: {enabled: true, ca_file: ca.pem, insecure_skip_verify: true}\n",
 			`exporter.yml:3: invalid kafka.tls.insecure_skip_verify "true": conflicts with kafka.tls.ca_file; remove one of the two`},
 		{"a user in a URL", oauth + "token_url: 'https://a:b@c/t'}}\n",
 			`exporter.yml:3: invalid kafka.sasl.oauth.token_url "https://<secret>@c/t": contains credentials; move them to their own settings`},

@@ -47,7 +47,7 @@ const whetherDenied = "the Deny ACLs on transactional IDs, which are needed to p
 // wildcard is the resource name that matches all resources.
 const wildcard = "*"
 
-// addMissing adds a missing ACL once. A narrowed report omits harmless ones.
+// addMissing adds a missing ACL once. A narrowed report omits harmless ACLs.
 func (r *reporter) addMissing(op operation, on resource, object string, harmless bool, hides string, a ...any) {
 	if harmless && r.narrowed() {
 		return
@@ -92,8 +92,8 @@ func (r *reporter) grant(op operation, target string) string {
 		r.tool("kafka-acls.sh"), shell(r.Principal()), op.option, target)
 }
 
-// collectMissingACLs lists the missing ACLs, harmless ones last. They come from denied
-// requests, unknown verdicts and ACL probes.
+// collectMissingACLs lists the missing ACLs, harmless ACLs last. They come from denied requests,
+// unknown verdicts and ACL probes.
 func (r *reporter) collectMissingACLs() {
 	r.aclsForVerdicts()
 	r.aclsForErrors()

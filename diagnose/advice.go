@@ -97,7 +97,7 @@ func (r *reporter) describeOffsets(group string) string {
 	kind := r.typeOf(group)
 	command := r.toolFor(kind) + " --describe " + option("--group", group)
 	if kind == lag.StreamsGroup {
-		command += " --offsets --verbose" // otherwise it prints only the lag
+		command += " --offsets --verbose" // otherwise the tool prints only the lag
 	}
 	return command
 }
@@ -148,8 +148,8 @@ func extension(r lag.Retention, least time.Duration) string {
 	return strings.Join(values, ",")
 }
 
-// deferToKafka replaces the advice of the entries that Kafka does not serve, and adds the fault if it
-// concerns the selection. It runs after the entries are added.
+// deferToKafka replaces the advice of the entries that Kafka does not serve, and adds the fault if
+// that fault concerns the selection. It runs after the entries are added.
 func (r *reporter) deferToKafka() {
 	outages, deferred := &r.view.Outages, false
 	if !outages.Recent() && outages.Fault == nil {

@@ -82,7 +82,7 @@ type Notification struct {
 }
 
 // Notifications joins the alerts that have one name, state and application or group. It keeps their
-// order, and omits superseded ones.
+// order, and omits superseded alerts.
 func Notifications(alerts []Alert) (joined []Notification) {
 	type cause struct{ name, state, owner string }
 	index := make(map[cause]int)

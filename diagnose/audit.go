@@ -10,7 +10,7 @@ import (
 
 // Audit lists configuration risks to exactly-once. It does not affect the status.
 type Audit struct {
-	// At is when the audit ran. It is absent if none has.
+	// At is when the audit ran. It is absent if no audit has run.
 	At *time.Time `json:"at,omitempty"`
 	// Failure is the error if nothing could be read.
 	Failure string    `json:"failure,omitempty"`

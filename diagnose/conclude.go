@@ -17,7 +17,7 @@ import (
 func (r *reporter) conclude() {
 	out, doubt := r.report, cmp.Or(r.uncertainty(), r.unconfirmedAlerts(), r.unseenGroups())
 	switch {
-	// A lookup of outcomes can also find a hanging transaction behind the blocking one.
+	// A lookup of outcomes can also find a hanging transaction behind the blocking transaction.
 	case len(out.Conditions) > 0, slices.ContainsFunc(out.Transactions, func(t Transaction) bool { return t.HeldBack }):
 		out.Status = HeldBack
 		out.Summary = r.heldSummary()
@@ -62,8 +62,8 @@ func (r *Report) AddDownstream(groups []Downstream, untraced []Untraced) {
 }
 
 // unseenGroups returns why inactive groups keep a report from being healthy, or "". A service that
-// died just before this process started looks like an abandoned group, but another exporter pages
-// for it. Once the process has watched for long enough, its own alerts say the same.
+// died just before this process started looks like an abandoned group, but another exporter pages for
+// that service. Once the process has watched for long enough, its own alerts say the same.
 func (r *reporter) unseenGroups() string {
 	if r.judged.Observed > 2*r.StillAfter {
 		return ""

@@ -14,8 +14,8 @@ var runbooks = manual.URL("runbooks/")
 // runbookOf returns the URL of the runbook of a kind's alert.
 func runbookOf(k *condition.Kind) string { return runbooks + k.Runbook + ".md" }
 
-// Condition is one thing that is wrong with one subject (docs/concepts/conditions.md). Its
-// alert fires once it has held for that alert's threshold.
+// Condition is one thing that is wrong with one subject (docs/concepts/conditions.md). Its alert fires
+// once the condition has held for that alert's threshold.
 type Condition struct {
 	Condition string `json:"condition"`
 	Alert     string `json:"alert"`
@@ -27,7 +27,7 @@ type Condition struct {
 	Application string        `json:"application,omitempty"`
 	Broker      *lag.BrokerID `json:"broker,omitempty"`
 
-	// Seconds is how long it has held.
+	// Seconds is how long the condition has held.
 	Seconds  float64  `json:"seconds"`
 	Headline string   `json:"headline"`
 	Meaning  []string `json:"meaning"`

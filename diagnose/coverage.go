@@ -19,8 +19,8 @@ func (w *Watch) IDNotFound(id string, cause error) {
 	})
 }
 
-// ReportOnSeen is ReportOn for a caller that knows which applications exist. The report is
-// not healthy if the selection has one that seen rejects.
+// ReportOnSeen is ReportOn for a caller that knows which applications exist. The report is not healthy
+// if the selection has an application that seen rejects.
 func (w *Watch) ReportOnSeen(s Selection, seen func(application string) bool) *Report {
 	own := *w
 	own.missingIDs = slices.Clone(w.missingIDs)
@@ -95,7 +95,7 @@ func (r *reporter) blockedUpstream() string {
 		if !slices.Contains(r.Groups, g.Name) || g.QuietFor < r.StillAfter {
 			return false
 		}
-		// An alert of its own already says why it does not commit.
+		// The group's own alert already says why the group does not commit.
 		return !slices.ContainsFunc(r.decided.All, func(a alert.Alert) bool { return a.Group == g.Name })
 	}
 	if !r.Unending || len(r.Groups) == 0 || !slices.ContainsFunc(r.view.Groups, idle) {

@@ -28,8 +28,8 @@ var errorSentences = map[lag.MissKind]string{
 	lag.MissOther:              "%s returned an error",
 }
 
-// apiGap is the data that an unsupported API hides. It is harmless if a report
-// without findings does not depend on it.
+// apiGap is the data that an unsupported API hides. A gap is harmless if a report without findings
+// does not depend on that data.
 type apiGap struct {
 	hides    string
 	harmless bool

@@ -68,8 +68,8 @@ func (r *reporter) explain(t *Transaction) {
 	}
 }
 
-// storedGroups is a clause that names the groups whose offsets the blocked
-// partitions of __consumer_offsets store. It is empty if none is known.
+// storedGroups is a clause that names the groups whose offsets the blocked partitions of
+// __consumer_offsets store. It is empty if no group is known.
 func (t *Transaction) storedGroups() string {
 	var groups []string
 	for _, p := range t.Partitions {

@@ -92,7 +92,7 @@ func (r *reporter) explainGroup(f *Group) {
 	}
 }
 
-// adviseAhead offers the resets that suit the causes that are still possible. The one that skips
+// adviseAhead offers the resets that suit the causes that are still possible. The reset that skips
 // records comes last.
 func (r *reporter) adviseAhead(f *Group) {
 	reset := r.groupsTool(f, "--reset-offsets")

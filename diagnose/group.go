@@ -15,8 +15,8 @@ import (
 // it.
 type Kind string
 
-// The kinds, worst first. Those before KindUndetermined make a report HeldBack, and
-// KindUndetermined makes it Unknown.
+// The kinds, worst first. The kinds before KindUndetermined make a report HeldBack, and
+// KindUndetermined makes a report Unknown.
 const (
 	KindAhead        = Kind(lag.StateAhead)
 	KindLost         = Kind(lag.StateLost)
@@ -78,7 +78,7 @@ type Group struct {
 	// cause is the condition that the entry describes, or nil.
 	cause *condition.Condition
 	pace  float64
-	// mayBeAborted means that transactions write to its partitions, and no record was seen there.
+	// mayBeAborted means that transactions write to the entry's partitions, and no record was seen there.
 	mayBeAborted bool
 }
 
@@ -213,7 +213,7 @@ func (r *reporter) worthReporting(f *Group) bool {
 	case r.ofProducers():
 		return false // blocking transactions have their own entries
 	case f.Type == lag.ShareGroup && (f.Kind == KindConsuming || f.Kind == KindCaughtUp):
-		return false // its entry of KindShare has the coordinator's lag
+		return false // the group's entry of KindShare has the coordinator's lag
 	case f.Kind == KindConsuming, f.Kind == KindCaughtUp, f.Kind == KindShare:
 		return len(r.Groups) > 0
 	}

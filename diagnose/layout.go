@@ -62,7 +62,7 @@ func (t *text) fact(label string, values ...string) {
 	}
 }
 
-// steps writes numbered steps. The commands belong to the last one.
+// steps writes numbered steps. The commands belong to the last step.
 func (t *text) steps(steps, commands []string) {
 	if len(steps) > 0 {
 		t.prose("", "What to do:")

@@ -21,8 +21,8 @@ func (w *Watch) Investigate(gather func(*lag.View) map[*lag.Blocker]lag.Evidence
 	}
 }
 
-// withHangs returns a partition once for its blocker, and once for each transaction
-// that hangs behind it.
+// withHangs returns a partition once for its blocker, and once for each transaction that hangs behind
+// the blocker.
 func (r *reporter) withHangs(p *lag.PartitionView) []*lag.PartitionView {
 	if p == nil {
 		return nil
@@ -68,16 +68,16 @@ func (r *reporter) lostMarker(b *lag.Blocker) bool {
 	return b.Verdict.NeedsRepair() || r.evidence[b].Committed || r.evidence[b].Suspect
 }
 
-// merged reports whether committed records are proven to be open together with aborted
-// ones, or with those of a live transaction.
+// merged reports whether committed records are proven to be open together with aborted records, or
+// with the records of a live transaction.
 func merged(b *lag.Blocker, e lag.Evidence) bool {
 	return e.Merged() || e.Committed && e.Incomplete && (b.Continued || !b.Verdict.NeedsRepair())
 }
 
 const dryRun = "This dry run prints the plan and the flags that apply it:"
 
-// warnOfCommitted gives the advice for a live transaction whose marker will also end the
-// records of a committed one.
+// warnOfCommitted gives the advice for a live transaction whose marker will also end the records of a
+// committed transaction.
 func (r *reporter) warnOfCommitted(t *Transaction) {
 	t.meaning("The open records appear to begin in an earlier transaction that was committed but has no marker here. They will share the outcome of the current transaction.")
 	if len(t.boundaries) == 1 && len(t.Partitions) == 1 {

@@ -25,7 +25,7 @@ import (
 type Options struct {
 	// Groups, Topics and TransactionalIDs restrict the report. Empty means all.
 	Groups, Topics, TransactionalIDs []string
-	// Applications restricts it like TransactionalIDs, and adds their timeouts, aborts and
+	// Applications restricts the report like TransactionalIDs, and adds their timeouts, aborts and
 	// fencing.
 	Applications []string
 
@@ -111,8 +111,8 @@ func (s Status) ExitCode() int {
 	}
 }
 
-// Format is the version of the JSON schema. It increases when a field is removed or
-// changes its meaning, but not when one is added.
+// Format is the version of the JSON schema. It increases when a field is removed or changes its
+// meaning, but not when a field is added.
 const Format = 1
 
 // Report is the result of a diagnosis. docs/reference/report.md documents its JSON form.

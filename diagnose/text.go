@@ -23,7 +23,8 @@ const (
 // longer than the encoding itself.
 const maxIndented = 500
 
-// JSON writes the report as one JSON document, indented unless it is very large. The error is w's.
+// JSON writes the report as one JSON document, indented unless the report is very large. The error is
+// w's.
 func (r *Report) JSON(w io.Writer) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)

@@ -11,8 +11,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Transaction is a blocking transaction with all partitions that it blocks. For the
-// verdict unknown, it groups the partitions with the same reason and known fields.
+// Transaction is a blocking transaction with all partitions that it blocks. For the verdict unknown,
+// an entry groups the partitions with the same reason and known fields.
 type Transaction struct {
 	Verdict lag.Verdict `json:"verdict"`
 	Reason  lag.Reason  `json:"reason"`
@@ -26,7 +26,7 @@ type Transaction struct {
 	// AgeSeconds is the maximum age over Partitions, and AgeSource is its source.
 	AgeSeconds float64       `json:"age_seconds"`
 	AgeSource  lag.AgeSource `json:"age_source"`
-	// Deadline is when its coordinator may abort it.
+	// Deadline is when the coordinator may abort the transaction.
 	Deadline *time.Time `json:"deadline,omitempty"`
 
 	// Application is derived from the transactional ID. UsualSeconds is its configured
@@ -40,7 +40,7 @@ type Transaction struct {
 	Evidence []string    `json:"outcome_evidence,omitempty"`
 	// OutcomeReason says why the outcome is unknown.
 	OutcomeReason lag.OutcomeReason `json:"outcome_reason,omitempty"`
-	// Merged reports that committed records are open together with aborted or undecided ones.
+	// Merged reports that committed records are open together with aborted or undecided records.
 	Merged bool `json:"merged,omitempty"`
 
 	// HeldBack is false while the transaction may still turn out to be normal.
@@ -59,12 +59,12 @@ type Transaction struct {
 	urgency int
 	// endangered: committed records are open, or appear to be. continued: see lag.Blocker.
 	endangered, continued bool
-	boundaries            []lag.Offset // see lag.Evidence, for those of its partitions that have one
+	boundaries            []lag.Offset // the known values of lag.Evidence.Boundary in the partitions
 	// tainted: aborted records are open, which a commit would expose.
 	tainted bool
 	// compacted: the coordinator's log no longer has the evidence.
 	compacted bool
-	// topicCompacted means that one of its topics is compacted.
+	// topicCompacted means that a topic of the transaction is compacted.
 	topicCompacted bool
 }
 
@@ -259,8 +259,8 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 	t.HeldBack = t.HeldBack || r.lostMarker(b) || r.held(topic, p.Number)
 }
 
-// urgency orders transactions with the same verdict: those near their timeout, then
-// those that take longer than usual, then those of unknown cadence.
+// urgency orders transactions with the same verdict. Transactions near their timeout come first, then
+// unusually long transactions, then transactions of unknown cadence.
 func urgency(p *lag.PartitionView) int {
 	switch {
 	case p.NearTimeout():
@@ -271,7 +271,7 @@ func urgency(p *lag.PartitionView) int {
 	return 0
 }
 
-// byDeadline orders transactions by their deadlines, those without one last.
+// byDeadline orders transactions by their deadlines. A transaction without a deadline comes last.
 func byDeadline(a, b *time.Time) int {
 	switch {
 	case a != nil && b != nil:

@@ -26,7 +26,7 @@ const clearlyFast = 2 * time.Minute
 type applicationTracker struct {
 	durations cadence.Waits
 	habit     cadence.Habit // of durations
-	seen      time.Time     // when it last held a partition
+	seen      time.Time     // when the application last held a partition
 	fast      time.Duration // the time that has counted as fast transactions
 
 	// candidate is the duration of the longest transaction that has ended in this sweep, or 0.
@@ -178,12 +178,12 @@ func (p *PartitionView) OpenFor() time.Duration {
 	switch b := p.Blocker; {
 	case b == nil:
 	case b.Verdict == Completing:
-		// A marker takes a moment. That does not make a normal transaction a long one.
+		// A marker takes a moment. That does not make a normal transaction long.
 	case b.AgeSource == AgeByCoordinator, b.Timeout.known:
 		return max(p.StalledFor, b.Age)
 	case b.Verdict.NeedsRepair():
-		// Only here do a producer's timestamps count. They may be those of a backfill, and so
-		// they must never be the reason why a transaction is reported.
+		// Only here do a producer's timestamps count. They may come from a backfill, and so they must never be
+		// the reason why a transaction is reported.
 		return max(p.StalledFor, b.Age)
 	}
 	return p.StalledFor
@@ -209,10 +209,9 @@ func (p *PartitionView) HeldAt(age, threshold time.Duration) bool {
 	return age >= max(threshold, cadence.Allowance(p.UsualTransaction.value, timeout))
 }
 
-// A transaction is near its timeout once it has used NearTimeoutShare of it and has
-// lasted NearTimeoutSlack longer than usual. From LastTimeoutShare on, its usual
-// duration no longer matters. A long timeout is near three minutes before it ends, at
-// the latest.
+// A transaction is near its timeout once it has used NearTimeoutShare of the timeout and has lasted
+// NearTimeoutSlack longer than usual. From LastTimeoutShare on, its usual duration no longer matters.
+// A long timeout is near three minutes before it ends, at the latest.
 //
 // Deprecated: the rule is internal and can change. Read the condition from a report or from
 // the metric kafka_condition_seconds.

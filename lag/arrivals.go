@@ -1,7 +1,7 @@
 package lag
 
 // steadyInput is in how many sweeps a lag must grow to imply a record. One aborted transaction makes
-// it grow once or twice.
+// the lag grow once or twice.
 const steadyInput = 3
 
 // inputEnded is after how many sweeps without growth a steady input has ended. A producer that
@@ -16,7 +16,7 @@ type arrivals struct {
 	paused     uint8 // the sweeps since it last grew, up to inputEnded
 	stalled    bool  // a long transaction was open meanwhile, and may have timed out
 	wasAtEnd   bool  // this committed offset was the high watermark
-	reachesEnd bool  // so was an earlier one
+	reachesEnd bool  // the same held for an earlier commit
 }
 
 // afterCommit returns the state for the next committed offset.
@@ -28,7 +28,7 @@ func (a arrivals) steady() bool { return a.grew == steadyInput && a.paused < inp
 // growth is one sweep of a partition, from a group's position.
 type growth struct {
 	position, highWatermark Offset
-	before, lastStable      Offset // the LSO in the previous sweep, or 0, and in this one
+	before, lastStable      Offset // the LSO in the previous sweep, or 0, and in this sweep
 	stalled                 bool
 }
 

@@ -142,7 +142,7 @@ type Audit struct {
 	// Checks holds every check, in the order of CheckNames.
 	Checks []Check
 	Sight  Sight
-	// StateCompaction is that of __transaction_state.
+	// StateCompaction is the compaction of __transaction_state.
 	StateCompaction Optional[Compaction]
 }
 
@@ -232,7 +232,7 @@ const (
 	consumerOffsetsTopic  = "__consumer_offsets"
 )
 
-// Judge runs every check on the sample. [Audit.WithGroups] completes the one on groups.
+// Judge runs every check on the sample. [Audit.WithGroups] completes the check on groups.
 func (s *AuditSample) Judge() *Audit {
 	a := &Audit{At: s.At, Failure: s.Failure, Sight: s.Sight}
 	if s.Failure != "" {

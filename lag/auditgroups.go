@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// WithGroups returns the audit with its check of a view's groups. Kafka does not report a
-// group's isolation level, so only sweeps can show it. A nil audit stays nil.
+// WithGroups returns the audit with its check of a view's groups. Kafka does not report a group's
+// isolation level, so only sweeps can show the level. A nil audit stays nil.
 func (a *Audit) WithGroups(view *View) *Audit {
 	if a == nil {
 		return nil

@@ -22,8 +22,8 @@ type Blocker struct {
 	// verdict keeps the previous coordinator while it is in the cluster.
 	Coordinator BrokerID
 
-	// Continued reports that the ID's live transaction includes the partition, although
-	// the oldest open records belong to an earlier one. Its marker will end them too.
+	// Continued reports that the ID's live transaction includes the partition, although the oldest open
+	// records belong to an earlier transaction. The live transaction's marker will end those records too.
 	Continued bool
 
 	// Producer is the transaction's producer, from DescribeProducers.
@@ -53,15 +53,14 @@ type Blocker struct {
 	// they have offsets in the transaction.
 	Groups []string
 
-	// Evidence is what is known about the outcome of its open records. A sweep leaves it
-	// nil; the exporter sets it once it has read the logs on a hang.
+	// Evidence is what is known about the outcome of the open records. A sweep leaves the field nil; the
+	// exporter sets the field after reading the logs on a hang.
 	Evidence *Evidence
 }
 
-// Evidence is what is known about the records that a hanging transaction left
-// open in one partition. They can belong to several transactions, because a
-// producer's next transaction in the partition merges with the open one. The
-// zero value means that nothing is known.
+// Evidence is what is known about the records that a hanging transaction left open in one partition.
+// They can belong to several transactions, because a producer's next transaction in the partition
+// merges with the open transaction. The zero value means that nothing is known.
 type Evidence struct {
 	// Committed and Aborted report whether some open records are proven to have
 	// that outcome.
@@ -83,7 +82,7 @@ type Evidence struct {
 	TopicCompacted bool
 }
 
-// Hang is a hanging transaction that will hold the LSO once those before it have ended.
+// Hang is a hanging transaction that will hold the LSO once the earlier transactions have ended.
 type Hang struct {
 	Blocker  *Blocker
 	Evidence Evidence
@@ -241,8 +240,8 @@ const (
 	// transaction is overdue.
 	overdueGrace = 5 * time.Second
 
-	// registrationDelay is how much older than its transaction a record usually is at
-	// most. The client stamps it before it adds the partition.
+	// registrationDelay is how much older than its transaction a record usually is at most. The client
+	// stamps the record before adding the partition.
 	registrationDelay = time.Second
 
 	// startSkew is how far a coordinator's clock may be ahead when a transaction's start is
@@ -513,7 +512,7 @@ func (t *Transaction) scanPeriod() time.Duration {
 func (m *partitionTracker) trackBlocker(f finding, e evidence) *blockerTracker {
 	b, holder := m.blocker, f.producer
 	if holder != nil && !holder.Start.known {
-		holder = nil // its transaction has ended
+		holder = nil // the producer's transaction has ended
 	}
 	switch {
 	case holder == nil && b != nil && b.lso == e.lso:
@@ -621,7 +620,7 @@ func (e *evidence) contradictsOwnerless(f finding) bool {
 	return false
 }
 
-// conclude combines this sweep's finding with the earlier ones.
+// conclude combines this sweep's finding with the earlier findings.
 func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) *Blocker {
 	v := &Blocker{Verdict: f.verdict, Reason: f.reason, Continued: f.continued, Coordinator: NoBroker}
 	if v.Verdict == Unknown && b.proven != "" {
@@ -640,7 +639,7 @@ func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) 
 	case f.verdict == Unknown:
 		v.TransactionalID = b.transactionalID
 		if slices.ContainsFunc(e.brokers, func(broker Broker) bool { return broker.ID == b.coordinator }) {
-			v.Coordinator = b.coordinator // while it is in the cluster
+			v.Coordinator = b.coordinator // while the broker is in the cluster
 		}
 	}
 	if l := e.partition.Lookup; l.ProducersFailed == ReasonNone && !l.Remembered {
@@ -662,9 +661,9 @@ func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) 
 	return v
 }
 
-// age returns the transaction's age from the best available source. It ignores the
-// coordinator's start time if that belongs to another transaction: a completed one, or
-// an ongoing one that does not list this partition or has a later epoch.
+// age returns the transaction's age from the best available source. It ignores the coordinator's start
+// time if that belongs to another transaction: a completed transaction, or an ongoing transaction that
+// does not list this partition or has a later epoch.
 func (b *blockerTracker) age(f finding, e evidence) (time.Duration, AgeSource) {
 	if f.startValid && f.transaction.Start.known {
 		start, source := b.startedBy()

@@ -20,14 +20,14 @@ type classifier struct {
 	result  *GroupView
 	tracked *groupTracker
 
-	rhythm  cadence.Rhythm // of all its topics
-	overall Expectation    // the most patient one
+	rhythm  cadence.Rhythm // of all the group's topics
+	overall Expectation    // the most patient expectation
 
 	idle            bool          // no members, and no commit for overall.LateAfter
 	waits           bool          // some partition has waited for Settings.StillAfter
 	ephemeral       bool          // by configuration
 	readUncommitted bool          // by configuration
-	expectedFor     time.Duration // how long its records may wait before it counts as abandoned
+	expectedFor     time.Duration // how long the group's records may wait before the group counts as abandoned
 
 	// The topic of the last call to partition.
 	topic        *Topic
@@ -55,7 +55,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	m, late := c.tracked, c.overall.LateAfter
 	c.expectedFor = policy.ActiveFor + late - t.settings.StillAfter
 	c.idle = g.Members == Known(0) && m.quiet >= late
-	v.Duty, v.Appeared, v.QuietFor = c.duty(), m.debut == appeared, m.quiet
+	v.Duty, v.Appeared, v.QuietFor = c.duty(), m.firstSeen == appeared, m.quiet
 	if v.Duty == DutyReplaced {
 		v.Successor = m.successor
 	}
@@ -231,13 +231,13 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 }
 
 // applyDeclaration judges a row of a group with a declared interval. Until the tracker has seen the
-// group run, the age of its next record shows when it last did.
+// group run, the age of its next record shows when the group last ran.
 func (c *classifier) applyDeclaration(row *GroupPartitionView, s *stateInputs, age time.Duration) {
-	s.works = s.works || age < c.overall.LateAfter // no commit was seen yet, but none is due
+	s.works = s.works || age < c.overall.LateAfter // no commit was seen yet, but no commit is due
 	if !c.tracked.active.IsZero() || c.ephemeral || row.WaitingFor < c.tracker.settings.StillAfter {
 		return
 	}
-	if c.declaredJob() { // its period may be longer than this process has run
+	if c.declaredJob() { // the job's period may be longer than this process has run
 		row.WaitingFor = max(age, row.WaitingFor)
 		s.waited = row.WaitingFor >= c.overall.LateAfter
 		s.idle = age >= c.expectedFor
@@ -249,9 +249,9 @@ func (c *classifier) applyDeclaration(row *GroupPartitionView, s *stateInputs, a
 	}
 }
 
-// learnLastRecord recognizes a group that commits the offset of its last record. One
-// unread record may be a failing one. But a member that goes on when more records arrive,
-// and again stays exactly one behind, has processed it.
+// learnLastRecord recognizes a group that commits the offset of its last record. One unread record may
+// be a record that fails. But a member that goes on when more records arrive, and again stays exactly
+// one behind, has processed that record.
 func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, m *commitTracker) {
 	m.oneLeft = m.oneLeft || c.group.Members.value > 0 && row.Readable == Known(Count(1)) && m.waited >= c.tracker.settings.StillAfter
 	switch committed := row.Committed.value; {

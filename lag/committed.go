@@ -19,36 +19,36 @@ const groupRetention = time.Hour
 
 // groupTracker is the state of one group.
 type groupTracker struct {
-	first  time.Time              // when its offsets were first read
+	first  time.Time              // when the group's offsets were first read
 	read   time.Time              // when they were last read
-	quiet  time.Duration          // how long all its offsets were observed unchanged
+	quiet  time.Duration          // how long all the group's offsets were observed unchanged
 	topics []*topicCommitsTracker // by name
 
-	debut debut
+	firstSeen firstSeen
 	// ephemeral is the result of Policy.Ephemeral with the settings of that generation.
 	ephemeral  bool
 	generation int
 	successor  string // the group that has replaced it, if any
 
-	active       time.Time     // when it last had a member or committed
-	settled      time.Time     // when it was last active, or had no record waiting
-	emptyAt      time.Time     // when it was last described without members
-	joined       time.Time     // since when it has members; zero while it has none
-	emptied      time.Time     // since when it has none
+	active       time.Time     // when the group last had a member or committed
+	settled      time.Time     // when the group was last active, or had no record waiting
+	emptyAt      time.Time     // when the group was last described without members
+	joined       time.Time     // since when the group has members; zero without members
+	emptied      time.Time     // since when the group has no members
 	commits      int           // the sweeps in which an offset changed
 	starts       int           // how often members have joined since then, while records waited
-	served       time.Duration // its longest time with members, up to a wait that has not ended
-	selfAssigned bool          // it commits without members
-	lastRecord   bool          // it was seen to commit its last record's offset instead of the next
+	served       time.Duration // the longest time with members, up to a wait that has not ended
+	selfAssigned bool          // the group commits without members
+	lastRecord   bool          // the group was seen to commit its last record's offset instead of the next
 
 	committedAt   time.Time            // the last sweep in which an offset changed
-	awaited       bool                 // by its last Duty
-	transactional bool                 // it was seen to commit offsets in a transaction
+	awaited       bool                 // by the group's last Duty
+	transactional bool                 // the group was seen to commit offsets in a transaction
 	causes        []*outage.Impairment // what keeps the group from committing in this sweep
 
 	shares      map[topicPartition]sharePosition  // of a share group
-	assigned    []TopicAssignment                 // the last one, while it has no committed offset
-	pending     map[topicPartition]pendingTracker // nil while there is none
+	assigned    []TopicAssignment                 // the last assignment, while the group has no committed offset
+	pending     map[topicPartition]pendingTracker // nil without a pending commit
 	uncommitted map[topicPartition]*commitTracker // partitions without a committed offset
 }
 
@@ -78,7 +78,7 @@ type topicCommitsTracker struct {
 type commitTracker struct {
 	committed Offset
 	read      *time.Time    // the end of the sweep that last read it; nil: never
-	watched   time.Duration // how long it was observed unchanged
+	watched   time.Duration // how long the offset was observed unchanged
 	waited    time.Duration // the last part of watched in which there was something to read
 	busy      time.Duration // the first part of waited, in which its member worked elsewhere
 	blocked   *time.Time    // since when the group is blocked here; nil if it is not
@@ -89,10 +89,10 @@ type commitTracker struct {
 	unread           bool // the previous sweep saw something to commit
 	paused           bool // Kafka cannot serve the group here, or has only just recovered
 	cycled           bool // the start of the current cycle was seen
-	advanced         bool // its last change was no rewind
-	works            bool // it was seen to move, or with nothing to read
-	oneLeft          bool // it is stopped with exactly one record to read
-	oneLeftAgain     bool // so it was before its last commit, and it has not caught up since
+	advanced         bool // the offset's last change was no rewind
+	works            bool // the offset was seen to move, or with nothing to read
+	oneLeft          bool // the group is stopped with exactly one record to read
+	oneLeftAgain     bool // oneLeft held before the last commit, and the group has not caught up since
 	arrivals         arrivals
 }
 
@@ -157,7 +157,7 @@ func (m *commitTracker) setUnread(unread bool) {
 	}
 }
 
-// skipped returns how many offsets after its committed one a group has processed.
+// skipped returns how many offsets after its committed offset a group has processed.
 func (t *Tracker) skipped(group string) Offset {
 	if m := t.groups[group]; m != nil && m.lastRecord || t.settings.Policy.CommitsLastRecord(group) {
 		return 1
@@ -186,7 +186,7 @@ func observedTime(from, to time.Time, period time.Duration) time.Duration {
 func (t *Tracker) trackGroup(view *View, s *Sample, g *Group) *groupTracker {
 	m := t.groups[g.Name]
 	if m == nil {
-		m = &groupTracker{first: view.Ended, debut: t.debutOfNew(view)}
+		m = &groupTracker{first: view.Ended, firstSeen: t.firstSeenOfNew(view)}
 		t.groups[g.Name] = m
 		t.stopGroup(s, g.Name, m)
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Coverage says which part of the cluster a sweep was meant to read. The zero value is all
-// of it. View.Missed says what it failed to read within that part.
+// Coverage says which part of the cluster a sweep was meant to read. The zero value is the whole
+// cluster. View.Missed says what the sweep failed to read within that part.
 type Coverage struct {
 	// Scoped means that a scope selects the partitions, as in a sidecar.
 	Scoped bool

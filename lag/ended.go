@@ -49,14 +49,14 @@ type EndedHang struct {
 	// Result has been known since Since.
 	Result HangResult
 	Since  time.Time
-	// Failure is the error of the last check, or empty. The other fields are from the one before.
+	// Failure is the error of the last check, or empty. The other fields are from the check before.
 	Failure string
 
 	// First and Last enclose the records that the result is about. Records is their number,
 	// which is 0 if it is unknown.
 	First, Last Offset
 	Records     Count
-	// Marker is COMMIT or ABORT, or empty if it is unknown.
+	// Marker is COMMIT or ABORT, or empty if the marker is unknown.
 	Marker string
 
 	// The remaining fields are set for HangUndelivered.

@@ -37,8 +37,9 @@ const (
 	clearedFor = 2 * time.Minute
 )
 
-// endingTracker finds transactions that time out, without the transaction log. A Fetch shows whether
-// one was aborted. Healthy partitions must not cost that request, so it needs a suspicion first.
+// endingTracker finds transactions that time out, without the transaction log. A Fetch shows whether a
+// transaction was aborted. Healthy partitions must not cost that request, so a Fetch needs a suspicion
+// first.
 type endingTracker struct {
 	rested    bool // the LSO did not move in the previous sweep
 	suspected bool // a transaction looked like a timeout, and none has looked healthy since
@@ -73,8 +74,8 @@ type sign uint8
 const (
 	noSign       sign = iota
 	healthySign       // they were too short to be seen, or ended before their deadline
-	shortTimeout      // one ended before its lookup, as it would with a timeout of ten seconds
-	lateEnd           // one ended at about its deadline, or after an unusual time, as when a restart aborts it
+	shortTimeout      // a transaction ended before its lookup, as it would with a timeout of ten seconds
+	lateEnd           // a transaction ended at about its deadline, or after an unusual time, as when a restart aborts the transaction
 )
 
 // heldBy returns the transaction that held an LSO, or nil if it was not identified.
@@ -94,7 +95,7 @@ func (m *partitionTracker) signOf(before lastRead, lso Offset, at time.Time, per
 	case held != nil, !before.below:
 		return healthySign
 	case m.blocker != nil:
-		return noSign // its lookup found no deadline, so an abort would name nobody
+		return noSign // the lookup found no deadline, so an abort would name nobody
 	case recent != nil && recent.timeout > intervalPeriods*period && at.Sub(recent.seen) < clearedFor:
 		return healthySign // a transaction of that producer would be looked up before it times out
 	case m.ending.rested, lso == before.hwm.value+1:
@@ -142,8 +143,8 @@ func (t *Tracker) WantEndings(s *Sample) (wants []WantedEnding) {
 	return wants
 }
 
-// WantBlocker reports whether a partition's open transaction should be looked up at once. One that
-// times out after ten seconds may be gone by the next sweep.
+// WantBlocker reports whether a partition's open transaction should be looked up at once. A
+// transaction that times out after ten seconds may be gone by the next sweep.
 func (t *Tracker) WantBlocker(topic string, partition int32) bool {
 	m := t.topics[topic].partition(partition)
 	return m != nil && m.ending.followed()

@@ -14,7 +14,7 @@ type Miss struct {
 
 	Resource Resource
 	API      API    // the request that failed; empty if the whole broker did
-	Code     int16  // Kafka's error code; 0 if there was none
+	Code     int16  // Kafka's error code; 0 without a code
 	Topic    string // for a group, the topic that the error concerns, if any
 }
 
@@ -128,7 +128,7 @@ const (
 	MissWrongBroker MissKind = "wrong_broker"
 	// MissNoLeader: the partition has no leader.
 	MissNoLeader MissKind = "no_leader"
-	// MissLeaderChanged: the leader changed and the sweep could not reach the new one.
+	// MissLeaderChanged: the leader changed and the sweep could not reach the new leader.
 	MissLeaderChanged MissKind = "leader_changed"
 	// MissOffsetNotAvailable: a new leader has no high watermark yet (KIP-207).
 	MissOffsetNotAvailable MissKind = "offset_not_available"

@@ -14,7 +14,7 @@ type Fetch struct {
 	Empty Count
 	// Large means that the response was too small for the batch at From.
 	Large bool
-	// Failed is why there is no response; empty if there is one.
+	// Failed is why there is no response; empty after a response.
 	Failed MissKind
 }
 
@@ -41,8 +41,8 @@ type fetchTracker struct {
 
 // found is what fetches found between a group's position and the end of fetchEnd.
 type found struct {
-	// committed counts the records that a read_committed consumer gets. all includes
-	// those of aborted and open transactions.
+	// committed counts the records that a read_committed consumer gets. all includes the records of
+	// aborted and open transactions.
 	committed, all Count
 	// whole means that the entire range was read.
 	whole bool
@@ -71,8 +71,8 @@ func (m *fetchTracker) next(s *stateInputs) Offset {
 	return s.position()
 }
 
-// record applies a Fetch if it starts at the group's position or continues the
-// remembered range. It reports whether it did.
+// record applies a Fetch if the Fetch starts at the group's position or continues the remembered
+// range. It reports whether the Fetch was applied.
 func (m *fetchTracker) record(f *Fetch, s *stateInputs, sweep uint64) bool {
 	end, unstable := s.fetchEnd()
 	if f.From >= end || f.From != s.position() && f.From != m.next(s) {

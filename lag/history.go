@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// maxPoints limits the size of one history. Beyond it, points are thinned so that gaps
-// grow with age.
+// maxPoints limits the size of one history. Beyond that size, points are thinned so that gaps grow
+// with age.
 const maxPoints = 128
 
 // plausibleAge is the maximum age accepted from a client-supplied timestamp.
@@ -266,7 +266,7 @@ func (s span) width() time.Duration { return time.Duration(s.to-s.from) * time.M
 func (h *history) appended(offset Offset) (s span, ok bool) {
 	i := h.floor(offset)
 	if i < 0 && len(h.points) > 0 && h.points[0].exact() && h.points[0].before <= 0 {
-		i, offset = 0, h.points[0].offset // the oldest record: compaction removed those before it
+		i, offset = 0, h.points[0].offset // the oldest record: compaction removed earlier records
 	}
 	if i < 0 || i+1 == len(h.points) {
 		return span{}, false
@@ -336,9 +336,8 @@ func (h *history) settled(offset Offset, at time.Time, period time.Duration) boo
 // probe returns the timestamp of the next lookup for an offset. ok is false if no
 // lookup can help or no tokens are left.
 //
-// The first lookup finds the oldest record. Later ones alternate between linear
-// interpolation, which is fast on an evenly growing log, and bisection of the age,
-// which converges on any log.
+// The first lookup finds the oldest record. Later lookups alternate between linear interpolation,
+// which is fast on an evenly growing log, and bisection of the age, which converges on any log.
 func (h *history) probe(offset Offset, at time.Time) (timestamp time.Time, ok bool) {
 	i := h.floor(offset)
 	if h.tokens <= 0 || i+1 == len(h.points) || i >= 0 && h.points[i].skewed() {

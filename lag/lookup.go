@@ -19,9 +19,9 @@ type CoordinatorEpoch int32
 // order, with Transactions between Producers and LastStable
 // (docs/concepts/blocking-transactions.md).
 type Lookup struct {
-	// Producers come from the broker that served this sweep's ListOffsets. They include
-	// every producer with an open transaction and, up to the collector's limit, those of
-	// WantedProducers. They are valid if ProducersFailed is ReasonNone.
+	// Producers come from the broker that served this sweep's ListOffsets. They include every producer
+	// with an open transaction and, up to the collector's limit, the producers of WantedProducers. They
+	// are valid if ProducersFailed is ReasonNone.
 	Producers       []Producer
 	ProducersFailed Reason
 
@@ -58,14 +58,13 @@ func (l *Lookup) ProducersRefused() bool {
 type Producer struct {
 	ID               ProducerID
 	Epoch            ProducerEpoch
-	CoordinatorEpoch CoordinatorEpoch // −1 before its first marker
+	CoordinatorEpoch CoordinatorEpoch // −1 before the producer's first marker
 
 	// LastTimestamp is the timestamp of its last marker or record, or zero. Record
 	// timestamps come from the client.
 	LastTimestamp time.Time
 
-	// Start is the first offset of its open transaction; unknown if none is
-	// open.
+	// Start is the first offset of the producer's open transaction; unknown if no transaction is open.
 	Start Optional[Offset]
 }
 
@@ -98,7 +97,7 @@ type transactionIndex struct {
 	*Transactions
 	byProducer map[ProducerID]*Transaction
 	decided    map[topicPartition][]*Transaction // by the partitions that lack their marker
-	oldest     map[topicPartition]*Transaction   // nil until oldestOngoing needs it
+	oldest     map[topicPartition]*Transaction   // nil until oldestOngoing needs the index
 }
 
 // indexOf returns the index of some transactions, or nil for nil.
@@ -145,8 +144,9 @@ func (index *transactionIndex) oldestOngoing(partition topicPartition) *Transact
 	return index.oldest[partition]
 }
 
-// authority ranks the listings of one producer ID. A former coordinator may still list it, so a
-// described transaction takes precedence, and among those the one from the current coordinator.
+// authority ranks the listings of one producer ID. A former coordinator may still list the ID, so a
+// described transaction takes precedence, and among described transactions the listing from the
+// current coordinator.
 func (t *Transaction) authority() int {
 	switch {
 	case t == nil:
@@ -159,8 +159,8 @@ func (t *Transaction) authority() int {
 	return 3
 }
 
-// Term is a partition's leader and leader epoch. A coordinator neither loses nor
-// reloads its state within one.
+// Term is a partition's leader and leader epoch. A coordinator neither loses nor reloads its state
+// within a term.
 type Term struct {
 	Leader BrokerID
 	Epoch  LeaderEpoch // −1 if the broker does not return it
@@ -189,9 +189,8 @@ type Transaction struct {
 	Epoch     ProducerEpoch
 	Start     Optional[time.Time] // by the coordinator's clock
 	Timeout   time.Duration
-	// Topics are the transaction's partitions: all in Ongoing, those without a marker in
-	// Prepare*, and none otherwise. Kafka omits topics that the principal may not
-	// describe.
+	// Topics are the transaction's partitions: all in Ongoing, the partitions without a marker in
+	// Prepare*, and none otherwise. Kafka omits topics that the principal may not describe.
 	Topics []TopicPartitions
 	// ScanPeriod is how often the coordinator checks for timed-out transactions. It is
 	// unknown if the broker configuration cannot be read.
@@ -243,9 +242,9 @@ func (p *Partition) Pinned() (lso Offset, logStart Optional[Offset], below, know
 	return lso, v.LogStart, known && lso < v.HighWatermark.value, known
 }
 
-// WantedProducers returns the producer IDs to look up at the coordinators. If a
-// producer holds the LSO, it returns that ID and true. If an unreplicated marker holds
-// it, it returns the producers without an open transaction and false.
+// WantedProducers returns the producer IDs to look up at the coordinators. If a producer holds the
+// LSO, it returns that ID and true. If an unreplicated marker holds the LSO, it returns the producers
+// without an open transaction and false.
 func (p *Partition) WantedProducers() (ids []ProducerID, holder bool) {
 	if p.Lookup == nil || p.Lookup.ProducersFailed != ReasonNone {
 		return nil, false

@@ -39,8 +39,8 @@ func (o Optional[T]) Get() (T, bool) { return o.value, o.known }
 // IsKnown reports whether there is a value.
 func (o Optional[T]) IsKnown() bool { return o.known }
 
-// Window is the time from a request to its response. The response was true at some
-// instant in it.
+// Window is the time from a request to its response. The response was true at some instant in the
+// window.
 type Window struct {
 	Sent, Answered time.Time
 }

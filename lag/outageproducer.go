@@ -17,8 +17,9 @@ const writerRetention = 2 * time.Minute
 
 // writer is what an application's transactions have needed during a broker fault.
 type writer struct {
-	// needs has the partitions of its coordinators, and its topics with outage.AnyPartition. A whole topic
-	// counts, because with transaction version 2 a transaction never lists a partition without a leader.
+	// needs has the partitions of the application's coordinators, and its topics with outage.AnyPartition.
+	// A whole topic counts, because with transaction version 2 a transaction never lists a partition
+	// without a leader.
 	needs map[outage.Key]bool
 	// deadlines has this sweep's deadline of each transactional ID whose timeout leaves time to act.
 	deadlines map[string]time.Time
@@ -170,7 +171,7 @@ func (t *Tracker) findWaitingProducers(view *View) {
 	}
 }
 
-// observeStalledProducer applies the transaction that holds a partition, if there is one.
+// observeStalledProducer applies the transaction that holds a partition, if any.
 func (t *Tracker) observeStalledProducer(topic string, p *PartitionView) {
 	if p.StalledFor == 0 || (p.Blocker != nil && p.Blocker.Verdict.NeedsRepair()) {
 		return // no broker's return ends a hang

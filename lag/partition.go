@@ -106,7 +106,7 @@ func (p *PartitionView) setOffsets(read *Partition) bool {
 	if hwm.known {
 		lso.value = min(lso.value, hwm.value)
 	} else {
-		lso = Optional[Offset]{} // it cannot be clamped without the HWM
+		lso = Optional[Offset]{} // the LSO cannot be clamped without the HWM
 	}
 	p.LogStart, p.LastStable, p.HighWatermark, p.LogEnd = start, lso, hwm, end
 	return true

@@ -1,8 +1,7 @@
 package lag
 
-// point bounds append times around an offset. Lower offsets were appended no later than
-// before. This offset and higher ones were appended no earlier than after. Times are Unix
-// milliseconds.
+// point bounds append times around an offset. Lower offsets were appended no later than before. This
+// offset and higher offsets were appended no earlier than after. Times are Unix milliseconds.
 //
 // Points are a large part of the exporter's heap, so after and its origin share a word.
 type point struct {

@@ -30,8 +30,8 @@ type Policy struct {
 	// commit interval. It may be nil.
 	FixedStillAfter func(group string) bool
 
-	// CommitsLastRecord reports whether a group commits the offset of its last processed
-	// record instead of the next one. Default: only groups that were seen to.
+	// CommitsLastRecord reports whether a group commits the offset of its last processed record instead of
+	// the next offset. Default: only groups that were seen to.
 	CommitsLastRecord func(group string) bool
 
 	// ReadsPartially reports whether a group without members reads only some partitions of

@@ -32,6 +32,6 @@ type Stamp struct {
 	// Every record below Offset has a timestamp below Asked.
 	Asked  int64
 	Offset Offset
-	// Timestamp is that of the record at Offset. It is unknown if the log ended there.
+	// Timestamp belongs to the record at Offset. It is unknown if the log ended there.
 	Timestamp Optional[int64]
 }

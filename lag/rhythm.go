@@ -15,9 +15,9 @@ type Rhythm struct {
 	//
 	// Deprecated: use GroupView.Familiarity.
 	Established bool
-	// WithMembers and WithoutMembers are the usual waits. Each is known if it extends
-	// Settings.StillAfter and rests on more than one wait. In a learned rhythm, one wait
-	// of that length is enough, even an unusual one.
+	// WithMembers and WithoutMembers are the usual waits. Each is known if it extends Settings.StillAfter
+	// and rests on more than one wait. In a learned rhythm, one wait of that length is enough, even an
+	// unusual wait.
 	WithMembers, WithoutMembers Optional[time.Duration]
 }
 
@@ -42,7 +42,7 @@ const (
 	BasisConfigured
 )
 
-// startingUp is how long a group counts as without members after one has joined. A job has
+// startingUp is how long a group counts as without members after a member has joined. A job has
 // members before its first commit, and so has a consumer in a crash loop.
 const startingUp = 5 * time.Minute
 
@@ -125,10 +125,10 @@ func (c *classifier) knownEarly(presence cadence.Presence) bool {
 	if presence == cadence.WithMembers {
 		return prompt
 	}
-	// A job commits once it has members. Those of a failing service do not.
+	// A job commits once it has members. The members of a failing service do not.
 	failsToStart := m.crashes(now) || !m.joined.IsZero() && now.Sub(m.joined) >= startingUp
 	neverPaused := len(m.topics) > 0 && c.rhythm.Habit(presence).Longest <= cadence.ShortWait
-	return prompt && failsToStart || m.debut == runningAtStart && neverPaused && max(m.served, c.rhythm.Evidence) >= earlyRun
+	return prompt && failsToStart || m.firstSeen == runningAtStart && neverPaused && max(m.served, c.rhythm.Evidence) >= earlyRun
 }
 
 // presence returns whether the group has had members ever since a time.
@@ -161,9 +161,9 @@ func (m *commitTracker) wait(at time.Time, period time.Duration) cadence.Wait {
 	}
 }
 
-// backdate applies the age of the next record to a wait that began before the tracker, as the pause
-// of a nightly job does. Timestamps can be those of a backfill, so they count only once the observed
-// part of the wait is longer than any checkpoint or hourly pause.
+// backdate applies the age of the next record to a wait that began before the tracker, as the pause of
+// a nightly job does. Timestamps can come from a backfill, so they count only once the observed part
+// of the wait is longer than any checkpoint or hourly pause.
 func (m *commitTracker) backdate(age time.Duration) {
 	if !m.cycled && m.waited >= cadence.LateAfter(0, cadence.ProvisionalWait) {
 		m.waited = max(m.waited, age)

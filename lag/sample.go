@@ -37,8 +37,8 @@ type Sample struct {
 	// previous sweep. They are in log order for each transactional ID.
 	TransactionRecords []TransactionRecord
 
-	// Census is the latest listing of transactional IDs, or nil if there is none or it
-	// has expired.
+	// Census is the latest listing of transactional IDs, or nil if no listing exists or the listing has
+	// expired.
 	Census *Census
 
 	// Intents are the transactional IDs with IntentPrefix that have not committed, as of the last

@@ -16,7 +16,7 @@ const (
 	WatchMember WatchReason = "member"
 	// WatchGroup: a named group, of which no member is recognized, consumes it.
 	WatchGroup WatchReason = "group"
-	// WatchTopic: its topic is named.
+	// WatchTopic: the partition's topic is named.
 	WatchTopic WatchReason = "topic"
 	// WatchTransactionalID: a named transactional ID has written to it.
 	WatchTransactionalID WatchReason = "transactional_id"
@@ -26,7 +26,7 @@ const (
 // partitions, it stands for an idle member, or for a name that selects nothing yet.
 type Watch struct {
 	Reason WatchReason
-	// Why is the reason in words. It names the group, if there is one.
+	// Why is the reason in words. It names the group, if any.
 	Why        string
 	Topic      string
 	Partitions []int32 // sorted

@@ -3,7 +3,7 @@ package lag
 // sharePosition is the next offset that a share group reads, and the start offset that it follows from.
 type sharePosition struct{ start, next Offset }
 
-// advance returns the position after a sweep. m is the previous one, if known.
+// advance returns the position after a sweep. m is the previous position, if known.
 //
 // Kafka reports the start offset from before the last acknowledgement, and only the lag includes
 // that. The lag is read after the high watermark, so their difference varies while records arrive.
@@ -24,8 +24,8 @@ func (m sharePosition) advance(known bool, p SharePartition, highWatermark Optio
 	return now
 }
 
-// positions returns the group with its positions as Commits. A share group commits nothing, but
-// every record below its position is processed. next is its state after the sample.
+// positions returns the group with its positions as Commits. A share group commits nothing, but every
+// record below its position is processed. next is the group's state after the sample.
 func (t *Tracker) positions(g *Group, s *Sample) (with *Group, next map[topicPartition]sharePosition) {
 	shares, known := g.Shares.Get()
 	if !known {

@@ -5,7 +5,7 @@ import "time"
 // Stall tracks how long an LSO has stayed unchanged below the HWM
 // (docs/concepts/blocking-transactions.md). The zero value is not stalled.
 type Stall struct {
-	since time.Time // zero while there is none
+	since time.Time // zero without a stall
 	at    Offset
 }
 

@@ -17,7 +17,7 @@ const (
 	// Learning: the group has not been seen working for long enough. Only in this state can an
 	// Expectation be Provisional.
 	Learning Familiarity = iota
-	// Learned: its usual waits rest on about ten minutes of work, or on two long waits.
+	// Learned: the group's usual waits rest on about ten minutes of work, or on two long waits.
 	Learned
 	// Declared: the configuration says when a commit is late. Every Expectation has BasisConfigured.
 	Declared
@@ -25,28 +25,30 @@ const (
 
 // Duty is the evidence that a group should be running (docs/reference/learning.md).
 //
-// A group with members has DutyTrying or DutyExpected. Every other duty implies that it has none.
-// From DutyUnproven on, the tracker has seen the group run, or it is declared and its records are recent.
+// A group with members has DutyTrying or DutyExpected. Every other duty implies that the group has no
+// members. From DutyUnproven on, the tracker has seen the group run, or the group is declared and its
+// records are recent.
 type Duty uint8
 
 // The duties, from the least evidence to the most.
 const (
-	// DutyUnknown: the group is older than the tracker, which has not seen enough of it. It may be
-	// abandoned, a rare job, or a service that has just died.
+	// DutyUnknown: the group is older than the tracker, which has not seen enough of the group. The group
+	// may be abandoned, a rare job, or a service that has just died.
 	DutyUnknown Duty = iota
 	// DutyNone: the group is ephemeral by configuration, or it came and went.
 	DutyNone
-	// DutyReplaced: it left when a group with a similar name began to read its topics.
+	// DutyReplaced: the group left when a group with a similar name began to read its topics.
 	DutyReplaced
-	// DutyLapsed: it had DutyExpected until its records had waited for Policy.ActiveFor.
+	// DutyLapsed: the group had DutyExpected until its records had waited for Policy.ActiveFor.
 	DutyLapsed
-	// DutyUnproven: it ran recently, but is new and ran briefly, as a test does, or has not committed.
+	// DutyUnproven: the group ran recently, but is new and ran briefly, as a test does, or has not
+	// committed.
 	DutyUnproven
-	// DutyLikely: it was seen working and is no test, but has not worked for as long as a service.
+	// DutyLikely: the group was seen working and is no test, but has not worked for as long as a service.
 	DutyLikely
-	// DutyTrying: it has members, or they keep joining and leaving without a commit.
+	// DutyTrying: the group has members, or they keep joining and leaving without a commit.
 	DutyTrying
-	// DutyExpected: it ran when the tracker started, has worked for two hours, keeps returning
+	// DutyExpected: the group ran when the tracker started, has worked for two hours, keeps returning
 	// after its pauses, or is declared.
 	DutyExpected
 )
@@ -54,13 +56,13 @@ const (
 // Awaited reports whether the group's next commit is awaited, so that it can be stopped.
 func (d Duty) Awaited() bool { return d >= DutyUnproven }
 
-// debut is how a group came to the tracker's notice.
-type debut uint8
+// firstSeen is how a group came to the tracker's notice.
+type firstSeen uint8
 
 const (
-	appeared       debut = iota // while the tracker was watching
-	idleAtStart                 // it existed, but did not run
-	runningAtStart              // this is evidence, because few groups are short-lived at any one time
+	appeared       firstSeen = iota // while the tracker was watching
+	idleAtStart                     // the group existed, but did not run
+	runningAtStart                  // this is evidence, because few groups are short-lived at any one time
 )
 
 const (
@@ -88,24 +90,24 @@ func (t *Tracker) observeListing(s *Sample) {
 	}
 }
 
-// debutOfNew returns the debut of a group that the tracker sees for the first time. A scope names
+// firstSeenOfNew classifies a group that the tracker sees for the first time. A scope names
 // or finds an application that somebody deployed, whenever it first shows.
-func (t *Tracker) debutOfNew(view *View) debut {
+func (t *Tracker) firstSeenOfNew(view *View) firstSeen {
 	if view.Coverage.Scoped || view.Ended.Sub(t.began) <= startWindow {
 		return idleAtStart
 	}
 	return appeared
 }
 
-// observeStart recognizes a group that was running when it was first seen. One that commits without
-// members shows that only with its next checkpoint.
+// observeStart recognizes a group that was running when it was first seen. A group that commits
+// without members shows that only with its next checkpoint.
 func (m *groupTracker) observeStart(members int, at time.Time) {
 	window := startWindow
 	if members == 0 {
 		window = rareJob
 	}
-	if m.debut == idleAtStart && m.active.Equal(at) && at.Sub(m.first) <= window {
-		m.debut = runningAtStart
+	if m.firstSeen == idleAtStart && m.active.Equal(at) && at.Sub(m.first) <= window {
+		m.firstSeen = runningAtStart
 	}
 }
 
@@ -118,10 +120,10 @@ func (m *groupTracker) crashes(now time.Time) bool {
 func (c *classifier) duty() Duty {
 	m, now := c.tracked, c.sample.Ended
 	outlivedTest := max(c.rhythm.Total, m.served) >= briefRun
-	worked := outlivedTest || (m.debut != appeared && m.commits > 0) // only a new group can be a test
+	worked := outlivedTest || (m.firstSeen != appeared && m.commits > 0) // only a new group can be a test
 	scheduled := outlivedTest && c.rhythm.Habits[cadence.WithoutMembers].Recurs
 	service := max(c.rhythm.Evidence, m.served) >= cadence.LongRun
-	proven := m.debut == runningAtStart || service || scheduled || c.result.Familiarity == Declared
+	proven := m.firstSeen == runningAtStart || service || scheduled || c.result.Familiarity == Declared
 	// Only time with records to read counts, so a quiet weekend does not retire a group.
 	waited := now.Sub(m.settled)
 	switch {
@@ -152,9 +154,9 @@ func (c *classifier) duty() Duty {
 }
 
 // withoutEvidence returns the duty of a group that the tracker has no reason to await. An earlier
-// exporter may know better, unless the group is newer than this one.
+// exporter may know better, unless the group is newer than this exporter.
 func (m *groupTracker) withoutEvidence() Duty {
-	if m.debut == appeared {
+	if m.firstSeen == appeared {
 		return DutyNone
 	}
 	return DutyUnknown

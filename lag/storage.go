@@ -21,7 +21,7 @@ type Replica struct {
 type LogDir struct {
 	Broker BrokerID
 	Path   string
-	// Bytes is the size of all log segments, and TopicBytes that of each monitored topic.
+	// Bytes is the size of all log segments, and TopicBytes the size of each monitored topic.
 	Bytes      int64
 	TopicBytes map[string]int64
 	// The total and usable size of the directory's volume, from Kafka 3.3 on.

@@ -43,19 +43,19 @@ func Family(group string) string {
 	return counter.ReplaceAllString(kept, "")
 }
 
-// findNewcomers lists the groups that may replace another one, as of the previous sweep.
+// findNewcomers lists the groups that may replace another group, as of the previous sweep.
 func (t *Tracker) findNewcomers(s *Sample) {
 	t.newcomers = t.newcomers[:0]
 	for i := range s.Groups {
 		g := &s.Groups[i]
-		if m := t.groups[g.Name]; m != nil && m.debut == appeared && m.commits > 0 && g.Members.value > 0 && s.Ended.Sub(m.first) <= 2*handover {
+		if m := t.groups[g.Name]; m != nil && m.firstSeen == appeared && m.commits > 0 && g.Members.value > 0 && s.Ended.Sub(m.first) <= 2*handover {
 			t.newcomers = append(t.newcomers, newcomer{g.Name, Family(g.Name), m})
 		}
 	}
 }
 
-// findSuccessor records the group that has taken over from one whose members have left. The
-// result stands until the group runs again.
+// findSuccessor records the group that has taken over from a group whose members have left. The result
+// stands until the group runs again.
 func (c *classifier) findSuccessor() {
 	m := c.tracked
 	if m.active.Equal(c.sample.Ended) {

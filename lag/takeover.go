@@ -26,13 +26,12 @@ var pooledID = regexp.MustCompile(`-\d+-\d+$`)
 // takeoverTracker finds initializations of transactional IDs that another producer
 // was using.
 //
-// The transaction log has no record of a fenced producer, only of the InitProducerId
-// request that fenced it. A pooling sink such as Flink's also initializes IDs that
-// it has just used. It differs in that it initializes its next ID while the
-// transaction is still open, and then commits.
+// The transaction log has no record of a fenced producer, only of the InitProducerId request that
+// fenced the producer. A pooling sink such as Flink's also initializes IDs that it has just used. But
+// such a sink initializes its next ID while the transaction is still open, and then commits.
 type takeoverTracker struct {
-	inUse       map[string]time.Time // by ID: when it was last seen in use
-	initialized map[string]time.Time // by application: its last initialization
+	inUse       map[string]time.Time // by ID: when the ID was last seen in use
+	initialized map[string]time.Time // by application: the last initialization
 }
 
 // observe returns the application of each takeover among the records of a sweep.

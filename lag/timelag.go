@@ -82,8 +82,8 @@ func (r *GroupPartitionView) setAges(s *stateInputs, h *history, at time.Time, p
 // rowAge returns one time lag of a row, and whether the row has nothing to read.
 type rowAge func(*GroupPartitionView) (age Optional[time.Duration], nothing bool)
 
-// oldest accumulates the maximum time lag of rows, ignoring those with nothing to read.
-// The result is unknown if any time lag is unknown or no row has one.
+// oldest accumulates the maximum time lag of rows, ignoring rows with nothing to read. The result is
+// unknown if any time lag is unknown or no row has a time lag.
 type oldest struct {
 	greatest Optional[time.Duration]
 	unknown  bool
@@ -116,8 +116,8 @@ func maxAge(rows []GroupPartitionView, age rowAge) Optional[time.Duration] {
 	return o.age()
 }
 
-// LSOTimeLag is LSOLagFor, or 0 for a group that is caught up. Such a group may wait for an
-// ordinary transaction. A blocked one has no time lag, because 0 would make it look healthy.
+// LSOTimeLag is LSOLagFor, or 0 for a group that is caught up. Such a group may wait for an ordinary
+// transaction. A blocked group has no time lag, because 0 would make the group look healthy.
 func (r *GroupPartitionView) LSOTimeLag() Optional[time.Duration] {
 	if r.State == StateCaughtUp {
 		return Known(time.Duration(0))

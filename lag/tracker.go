@@ -24,8 +24,8 @@ import (
 // observed. A view older than this has expired.
 const intervalPeriods = 3
 
-// Tracker turns consecutive samples of one cluster into views and keeps the state
-// between them. Create one with NewTracker. It is not safe for concurrent use.
+// Tracker turns consecutive samples of one cluster into views and keeps the state between them. Create
+// a tracker with NewTracker. It is not safe for concurrent use.
 type Tracker struct {
 	settings   Settings
 	generation int        // of settings, from 1
@@ -94,8 +94,8 @@ type Settings struct {
 	// Application returns the application of a transactional ID. Default: the ID.
 	Application func(id string) string
 
-	// Assigned reports whether the committed offsets of a member's partitions are
-	// read. Default: those of all members.
+	// Assigned reports whether the committed offsets of a member's partitions are read. Default: the
+	// offsets of all members.
 	Assigned func(Member) bool
 
 	Policy Policy
@@ -185,7 +185,7 @@ func (t *Tracker) Observe(s Sample) *View {
 	return view
 }
 
-// observeTopics fills in the view's topics and forgets those that are gone.
+// observeTopics fills in the view's topics and forgets the topics that are gone.
 func (t *Tracker) observeTopics(view *View, s Sample) {
 	clear(t.index)
 	partitions := 0
@@ -282,8 +282,8 @@ func (m *topicTracker) align(partitions []Partition) {
 // sidecar that fails to read its group has no topics in that sample.
 const topicGrace = 100
 
-// handleMissingTopics handles the topics that the sample does not describe. It drops deleted
-// topics and ends the observed interval of those that may still exist.
+// handleMissingTopics handles the topics that the sample does not describe. It drops deleted topics
+// and ends the observed interval of the topics that may still exist.
 func (t *Tracker) handleMissingTopics(s Sample) {
 	for name, tracked := range t.topics {
 		if tracked.seen == t.sweeps {

@@ -17,15 +17,15 @@ type TransactionRecord struct {
 	Appended, Start, LastUpdate time.Time
 	Timeout                     time.Duration
 
-	// Partitions is the number of partitions in the record. A Complete* record has none,
-	// so the count of an ended transaction comes from its Prepare* record.
+	// Partitions is the number of partitions in the record. A Complete* record has no partitions, so the
+	// count of an ended transaction comes from its Prepare* record.
 	Partitions int
 }
 
 // TransactionResult is how a transaction ended.
 type TransactionResult string
 
-// The results. The log does not distinguish a fenced producer from one that aborted
+// The results. The log does not distinguish a fenced producer from a producer that aborted
 // (docs/concepts/offsets-and-lag.md).
 const (
 	Committed TransactionResult = "committed"

@@ -8,9 +8,11 @@ const turnShare = 0.5
 
 // memberWork is what one member has done recently, on any topic.
 type memberWork struct {
-	// age is that of the oldest record that one of its commits left unread, and ago the time since.
+	// age is the age of the oldest record that a commit of the member left unread. ago is the time since
+	// that commit.
 	age, ago time.Duration
-	// advancing counts the partitions on which it works off a backlog, and waiting those without a commit.
+	// advancing counts the partitions on which the member works off a backlog, and waiting the partitions
+	// without a commit.
 	advancing, waiting int
 }
 
@@ -22,10 +24,10 @@ func (w *memberWork) advance(age, ago time.Duration) {
 	}
 }
 
-// explains reports whether a partition of the member only waits for its turn. A client may finish
-// what it has fetched of one partition before it reads the next. One that reads several partitions
-// at once and omits a single one takes no turns. That shows only in prompt commits, because a rare
-// one can cover several turns.
+// explains reports whether a partition of the member only waits for its turn. A client may finish what
+// it has fetched of one partition before it reads the next. A client that reads several partitions at
+// once and omits a single partition takes no turns. That shows only in prompt commits, because a rare
+// commit can cover several turns.
 func (w *memberWork) explains(wait time.Duration, prompt bool) bool {
 	omitsOne := prompt && w.advancing > 1 && w.waiting == 1
 	return !omitsOne && float64(w.age) >= turnShare*float64(wait)

@@ -113,7 +113,7 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 			row.State = StateCaughtUp // librdkafka commits only where it has consumed a record
 		case commitsElsewhere && c.group.Members.value > 0 && s.waited && row.RecordSeen:
 			row.State = StateStopped
-		default: // it may store its offsets elsewhere, or omit the partition on purpose
+		default: // the group may store its offsets elsewhere, or omit the partition on purpose
 			row.State = StateUndetermined
 		}
 		rows = append(rows, row)

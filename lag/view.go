@@ -32,10 +32,10 @@ type View struct {
 	TransactionalIDs Optional[[]IDCount]
 	Completing       []Completion
 
-	// Intents are those of the sample.
+	// Intents come from the sample.
 	Intents []string
-	// EndedHangs are the hanging transactions with undelivered records, and others that got a
-	// marker recently. A sweep leaves it empty; the exporter sets it once it has read the logs.
+	// EndedHangs are the hanging transactions with undelivered records, and others that got a marker
+	// recently. A sweep leaves the list empty; the exporter fills the list after reading the logs.
 	EndedHangs []EndedHang
 	// OutageChecks are the checks of recent outages, oldest first. The exporter sets them too.
 	OutageChecks []OutageCheck
@@ -165,16 +165,16 @@ type PartitionView struct {
 	// StalledFor is how long the LSO has been seen unchanged below the HWM, or 0.
 	StalledFor time.Duration
 
-	// Blocker is the transaction that holds the last stable offset; nil if none
-	// does, or if it was not looked up.
+	// Blocker is the transaction that holds the last stable offset; nil if no transaction does, or if the
+	// blocker was not looked up.
 	Blocker *Blocker
 
 	// Application is the application whose transaction last held the partition, and
 	// UsualTransaction its configured or learned transaction duration.
 	Application      string
 	UsualTransaction Optional[time.Duration]
-	// Tentative means that UsualTransaction was learned from one transaction, which may have been
-	// a short one. No decision depends on it.
+	// Tentative means that UsualTransaction was learned from one transaction, which may have been short.
+	// No decision depends on this field.
 	Tentative bool
 	// ApplicationLearned means that the tracker has seen several of the application's transactions,
 	// whether they were long or fast.
@@ -232,8 +232,8 @@ type GroupView struct {
 	// ShareTopics is Topics for a share group, with start offsets as committed offsets.
 	ShareTopics []GroupTopicView
 
-	// CommitInterval is the configured time between two commits, or the group's longest usual
-	// wait for one.
+	// CommitInterval is the configured time between two commits, or the group's longest usual wait for a
+	// commit.
 	CommitInterval Optional[time.Duration]
 	Rhythm         Rhythm
 	// QuietFor is how long all committed offsets have been observed unchanged.
@@ -245,7 +245,7 @@ type GroupView struct {
 	Duty        Duty
 	// Appeared means that the group was created while the tracker was watching.
 	Appeared bool
-	// Successor is the group that has replaced it. It is set with DutyReplaced.
+	// Successor is the group that has replaced this group. It is set with DutyReplaced.
 	Successor string
 	// Abandoned means that the group is not awaited, and that its next commit is overdue.
 	Abandoned bool
@@ -255,9 +255,9 @@ type GroupView struct {
 	//
 	// Deprecated: use Duty.
 	Seen, Expected bool
-	// CommitsLastRecord means that the group commits the offset of its last processed
-	// record, by configuration or by evidence. Its states and time lags start after that
-	// record. Its lags in offsets include it.
+	// CommitsLastRecord means that the group commits the offset of its last processed record, by
+	// configuration or by evidence. Its states and time lags start after that record. Its lags in offsets
+	// include that record.
 	CommitsLastRecord bool
 	// ReadUncommitted means that the group is configured as read_uncommitted, in the exporter or
 	// as a share group in Kafka.
@@ -289,7 +289,7 @@ type ShareView struct {
 // GroupTopicView holds a group's lag and state on one topic.
 type GroupTopicView struct {
 	Topic      string
-	Partitions []GroupPartitionView // those with a committed offset, by number
+	Partitions []GroupPartitionView // the partitions with a committed offset, by number
 
 	// Uncommitted holds the partitions that have records and no committed offset, by number,
 	// if the group should read them. They have a state but no lag.
@@ -299,16 +299,16 @@ type GroupTopicView struct {
 	// all its parts are.
 	LSOLag, HWMLag Optional[Count]
 
-	// LSOLagFor and HWMLagFor are the maxima over the Partitions that have something to
-	// read or are caught up. Each is unknown if any of its parts is. The parts of LSOLagFor
-	// are those of GroupPartitionView.LSOTimeLag.
+	// LSOLagFor and HWMLagFor are the maxima over the Partitions that have something to read or are caught
+	// up. Each is unknown if any of its parts is. The parts of LSOLagFor are the values of
+	// GroupPartitionView.LSOTimeLag.
 	LSOLagFor, HWMLagFor Optional[time.Duration]
 
 	// State is the partition state with the highest precedence. It is empty if an unknown
 	// partition might take precedence.
 	State GroupState
 
-	// Expectation is how long its records may wait for a commit.
+	// Expectation is how long the topic's records may wait for a commit.
 	Expectation Expectation
 	// Slowed means that the group used to commit promptly here, whatever its usual wait is now.
 	Slowed bool
@@ -331,9 +331,8 @@ type GroupPartitionView struct {
 	// Committed is unknown if the broker returned an error for this partition.
 	Committed Optional[Offset]
 
-	// LSOLag is the lag of a read_committed consumer, and HWMLag that of a
-	// read_uncommitted one. Both start at max(Committed, LogStart) and are never negative
-	// (docs/concepts/offsets-and-lag.md).
+	// LSOLag is the lag of a read_committed consumer, and HWMLag the lag of a read_uncommitted consumer.
+	// Both start at max(Committed, LogStart) and are never negative (docs/concepts/offsets-and-lag.md).
 	LSOLag, HWMLag Optional[Count]
 
 	// Lost counts the offsets deleted before the group read them: max(0, LogStart −
@@ -365,8 +364,8 @@ type GroupPartitionView struct {
 	// UnchangedFor is how long the committed offset has been observed unchanged.
 	UnchangedFor time.Duration
 
-	// Owner is the assigned member, or nil if there is none or it is unknown. Unassigned
-	// means that the group has members but none is a current or target owner.
+	// Owner is the assigned member, or nil if no owner is known. Unassigned means that the group has
+	// members but no member is a current or target owner.
 	Owner      *Member
 	Unassigned bool
 
@@ -376,8 +375,8 @@ type GroupPartitionView struct {
 	// Waits means that the group has read everything up to an open transaction. It is
 	// StateBlocked once that transaction is open for longer than normal.
 	Waits bool
-	// HasUnread means that the group may have something to read. Without a committed
-	// offset it means that the partition has grown since it was first seen assigned.
+	// HasUnread means that the group may have something to read. Without a committed offset HasUnread
+	// means that the partition has grown since the partition was first seen assigned.
 	HasUnread bool
 	// RecordSeen means that a Fetch has found a record for the group to read. Without a committed
 	// offset, steady input is enough.

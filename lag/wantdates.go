@@ -54,7 +54,7 @@ type undated struct {
 	tracked   *partitionTracker // nil if the partition is new
 }
 
-// next returns the lookups for unknown time lags, then those that only refine one.
+// next returns the lookups for unknown time lags, then the lookups that only refine a time lag.
 func (d *dateSearch) next(s *Sample) []WantedDate {
 	var unknown, refining []WantedDate
 	chosen := make(map[*Partition]int) // index in refining, or -1
@@ -122,7 +122,7 @@ func (u *unread) settledBefore(period time.Duration) bool {
 	case u.position < last.offset:
 		return h.settled(u.position, u.at(), period)
 	}
-	// The record was appended between the last sweep and this one.
+	// The record was appended between the last sweep and this sweep.
 	_, within, _ := u.partition.end()
 	return !last.exact() && span{from: last.after(), to: within.Answered.UnixMilli()}.accurate(0, period)
 }

@@ -26,8 +26,8 @@ type fetchCandidate struct {
 	requested uint64 // sweep of the last request
 }
 
-// fairSweeps is how often urgent fetches that were served before queue with all
-// others, so that they starve none.
+// fairSweeps is how often urgent fetches that were served before queue with all others, so that they
+// starve no other fetch.
 const fairSweeps = 4
 
 // WantFetches returns the fetches that show whether a waiting group has records to

@@ -71,7 +71,7 @@ type unread struct {
 	partition *Partition
 	tracked   *partitionTracker // nil if the partition is new
 	commit    *commitTracker    // before the sample; nil if the committed offset is new
-	view      PartitionView     // its offsets only
+	view      PartitionView     // the partition's offsets only
 
 	committed, position Offset
 	readUncommitted     bool
@@ -90,7 +90,8 @@ func (u *unread) locate(p *Partition, committed Offset) bool {
 // at is the time to which ages refer.
 func (u *unread) at() time.Time { return u.partition.LastStable.Within.Answered }
 
-// A topicReader is a group's committed offsets on one topic of a sample, with the state before it.
+// A topicReader is a group's committed offsets on one topic of a sample, with the state before that
+// sample.
 type topicReader struct {
 	commits []Commit
 	before  *topicCommitsTracker // nil if the group is new there
@@ -120,8 +121,8 @@ func (t *Tracker) readers(s *Sample, test func(topic string, before *topicCommit
 	return readers
 }
 
-// eachUnread calls f for each committed offset of some readers below the high watermark, those of
-// live groups first. f must not keep its argument.
+// eachUnread calls f for each committed offset of some readers below the high watermark, starting with
+// the live groups. f must not keep its argument.
 //
 // It visits one topic after the other. The groups of a topic share the state of its partitions,
 // and loading that from memory is most of the cost.

@@ -49,8 +49,8 @@ func (c *cluster) beat(id kafka.BrokerID, shutDown bool) HeartbeatResult {
 	return r
 }
 
-// live lets time pass in which only these brokers are heard of.
-func (c *cluster) live(d time.Duration, ids ...kafka.BrokerID) {
+// advanceWithHeartbeats lets time pass in which only these brokers are heard of.
+func (c *cluster) advanceWithHeartbeats(d time.Duration, ids ...kafka.BrokerID) {
 	for range d / time.Second {
 		c.loop.Advance(time.Second)
 		for _, id := range ids {
@@ -98,9 +98,9 @@ func TestSilentBrokerIsFenced(t *testing.T) {
 	c := newCluster(t, 3, nil)
 	c.create("t", nil, replicas(1, 2, 3))
 	c.want(t0, "leader 1 epoch 0 ISR [1 2 3] ELR []")
-	c.live(8*time.Second, 2, 3)
+	c.advanceWithHeartbeats(8*time.Second, 2, 3)
 	c.want(t0, "leader 1 epoch 0 ISR [1 2 3] ELR []")
-	c.live(time.Second, 2, 3)
+	c.advanceWithHeartbeats(time.Second, 2, 3)
 	c.want(t0, "leader 2 epoch 1 ISR [2 3] ELR []")
 	if b, _ := c.image.Broker(1); !b.Fenced {
 		t.Error("broker 1 is not fenced")
@@ -112,9 +112,9 @@ func TestSilentBrokerIsFenced(t *testing.T) {
 func TestUncleanElection(t *testing.T) {
 	c := newCluster(t, 2, nil)
 	c.create("t", nil, replicas(1, 2))
-	c.live(9*time.Second, 1)
+	c.advanceWithHeartbeats(9*time.Second, 1)
 	c.want(t0, "leader 1 epoch 0 ISR [1] ELR []")
-	c.live(9 * time.Second)
+	c.advanceWithHeartbeats(9 * time.Second)
 	c.want(t0, "leader -1 epoch 1 ISR [] ELR [1]")
 	c.join(2, -1)
 	c.want(t0, "leader -1 epoch 1 ISR [] ELR [1]")
@@ -136,7 +136,7 @@ func TestUncleanElection(t *testing.T) {
 func TestOnlyReplicaRestarts(t *testing.T) {
 	c := newCluster(t, 1, nil)
 	c.create("t", nil, replicas(1))
-	c.live(9 * time.Second)
+	c.advanceWithHeartbeats(9 * time.Second)
 	c.want(t0, "leader -1 epoch 1 ISR [] ELR [1]")
 	c.join(1, -1)
 	c.want(t0, "leader 1 epoch 2 ISR [1] ELR []")
@@ -159,11 +159,11 @@ func TestOnlyReplicaRestarts(t *testing.T) {
 func TestEligibleLeaderReplicas(t *testing.T) {
 	c := newCluster(t, 3, nil)
 	c.create("t", map[string]string{"min.insync.replicas": "2"}, replicas(1, 2, 3))
-	c.live(9*time.Second, 1, 2)
+	c.advanceWithHeartbeats(9*time.Second, 1, 2)
 	c.want(t0, "leader 1 epoch 0 ISR [1 2] ELR []")
-	c.live(9*time.Second, 1)
+	c.advanceWithHeartbeats(9*time.Second, 1)
 	c.want(t0, "leader 1 epoch 0 ISR [1] ELR [2]")
-	c.live(9 * time.Second)
+	c.advanceWithHeartbeats(9 * time.Second)
 	c.want(t0, "leader -1 epoch 1 ISR [] ELR [1 2]")
 	c.join(2, -1)
 	c.want(t0, "leader -1 epoch 1 ISR [] ELR [1]")
@@ -177,7 +177,7 @@ func TestWithoutELRTheLastMemberStaysInTheISR(t *testing.T) {
 	c.Controller = New(loop, nil, map[string]int16{"metadata.version": 21}, 1, func(kafka.BrokerID, *Update) {})
 	c.join(1, -1)
 	c.create("t", nil, replicas(1))
-	c.live(9 * time.Second)
+	c.advanceWithHeartbeats(9 * time.Second)
 	c.want(t0, "leader -1 epoch 1 ISR [1] ELR []")
 	c.join(1, c.epochs[1])
 	c.want(t0, "leader 1 epoch 2 ISR [1] ELR []")
@@ -198,16 +198,16 @@ func TestControlledShutdownMovesLeadersFirst(t *testing.T) {
 func TestPreferredElectionNeedsAnISRMember(t *testing.T) {
 	c := newCluster(t, 2, nil)
 	c.create("t", nil, replicas(1, 2))
-	c.live(9*time.Second, 2)
+	c.advanceWithHeartbeats(9*time.Second, 2)
 	c.join(1, -1)
 	c.want(t0, "leader 2 epoch 1 ISR [2] ELR []")
-	c.live(300*time.Second, 1, 2) // auto.leader.rebalance.enable
+	c.advanceWithHeartbeats(300*time.Second, 1, 2) // auto.leader.rebalance.enable
 	c.want(t0, "leader 2 epoch 1 ISR [2] ELR []")
 	p, _ := c.image.Partition(t0)
 	if _, err := c.AlterPartition(2, ISRChange{t0, p.LeaderEpoch, p.Epoch, replicas(2, 1)}); err != nil {
 		t.Fatal(err)
 	}
-	c.live(300*time.Second, 1, 2)
+	c.advanceWithHeartbeats(300*time.Second, 1, 2)
 	c.want(t0, "leader 1 epoch 2 ISR [2 1] ELR []")
 }
 
@@ -234,7 +234,7 @@ func TestAlterPartitionRefusals(t *testing.T) {
 	if err != nil || p.Epoch != 1 || p.LeaderEpoch != 0 {
 		t.Errorf("shrink: %+v, %v", p, err)
 	}
-	c.live(9*time.Second, 1)
+	c.advanceWithHeartbeats(9*time.Second, 1)
 	if _, err := c.AlterPartition(1, ISRChange{t0, 0, 1, replicas(1, 2)}); err != ErrIneligibleReplica {
 		t.Errorf("fenced member: %v", err)
 	}
@@ -456,7 +456,7 @@ func TestAlterConfigs(t *testing.T) {
 		{"value that is too long", BrokerResource(1), ConfigChange{Name: "my.plugin", Value: strings.Repeat("x", 32768)}, kafka.ErrInvalidConfig},
 		{"rate of a running broker", BrokerResource(1), ConfigChange{Name: "leader.replication.throttled.rate", Value: "1"}, nil},
 		{"rate that is none", BrokerResource(1), ConfigChange{Name: "leader.replication.throttled.rate", Value: "abc"}, kafka.ErrInvalidRequest},
-		{"listeners that are none", BrokerResource(1), ConfigChange{Name: "listeners", Value: "garbage"}, kafka.ErrInvalidRequest},
+		{"malformed listeners", BrokerResource(1), ConfigChange{Name: "listeners", Value: "garbage"}, kafka.ErrInvalidRequest},
 		{"key without a listener", BrokerResource(1), ConfigChange{Name: "ssl.keystore.key", Value: "x"}, kafka.ErrInvalidRequest},
 		{"minimum of ISRs of one broker", BrokerResource(1), ConfigChange{Name: "min.insync.replicas", Value: "1"}, kafka.ErrInvalidConfig},
 		{"minimum of ISRs", ConfigResource{Type: property.Broker}, ConfigChange{Name: "min.insync.replicas", Value: "1"}, nil},

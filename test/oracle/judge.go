@@ -230,14 +230,14 @@ var rules = map[string]func(*verdict, sample){
 	shareLag:      (*verdict).share,
 
 	"kafka_broker_info":  (*verdict).brokerInfo,
-	"kafka_cluster_info": (*verdict).one1,
+	"kafka_cluster_info": (*verdict).requireValueOne,
 	// No scenario's clients set a cluster up: texts demand the values.
-	"kafka_cluster_audit_info": (*verdict).one1,
+	"kafka_cluster_audit_info": (*verdict).requireValueOne,
 	"kafka_topic_info":         (*verdict).topicInfo,
 	// Of all transactional ids, as of an earlier sweep: texts demand the values.
 	"kafka_transactional_ids":                   nil,
 	"kafka_transactions_max_completing_seconds": nil,
-	"kafka_group_partition_state":               (*verdict).one1,
+	"kafka_group_partition_state":               (*verdict).requireValueOne,
 	// Conclusions over many sweeps: scenarios assert the values, and test/e2e/alertoracle their effect.
 	"kafka_fault_missing_broker_info":                      nil,
 	"kafka_fault_partitions":                               nil,

@@ -251,12 +251,12 @@ func (v *verdict) group(s sample) *group {
 }
 
 func (v *verdict) groupInfo(s sample) {
-	v.one1(s)
+	v.requireValueOne(s)
 	v.group(s)
 }
 
 func (v *verdict) groupState(s sample) {
-	v.one1(s)
+	v.requireValueOne(s)
 	g := v.group(s)
 	if g == nil {
 		return
@@ -370,7 +370,7 @@ func (v *verdict) orphans(s sample) {
 }
 
 func (v *verdict) topicInfo(s sample) {
-	v.one1(s)
+	v.requireValueOne(s)
 	name := s.labels["topic"]
 	if !internal(name) && len(v.truth().lives(name, v.s, v.e)) == 0 {
 		v.wrong(s, "nothing: the topic did not exist", "a topic that does not exist is shown")
@@ -378,7 +378,7 @@ func (v *verdict) topicInfo(s sample) {
 }
 
 func (v *verdict) brokerInfo(s sample) {
-	v.one1(s)
+	v.requireValueOne(s)
 	for _, b := range v.truth().fleet.brokers {
 		if s.labels["broker"] == strconv.Itoa(int(b)) {
 			return
@@ -387,8 +387,8 @@ func (v *verdict) brokerInfo(s sample) {
 	v.wrong(s, fmt.Sprint(v.truth().fleet.brokers), "a broker that does not exist is shown")
 }
 
-// one1 judges an info metric or a state: its value is 1.
-func (v *verdict) one1(s sample) {
+// requireValueOne judges an info metric or a state: its value is 1.
+func (v *verdict) requireValueOne(s sample) {
 	if s.value != 1 {
 		v.wrong(s, "1", "an info metric is not 1")
 	}

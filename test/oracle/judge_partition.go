@@ -109,7 +109,7 @@ func (v *verdict) below(s sample) {
 // id is known: the record must have a transaction of that producer that began
 // there, or below it if the log starts there, and may not have ended.
 func (v *verdict) blocker(s sample) {
-	v.one1(s)
+	v.requireValueOne(s)
 	v.below(s)
 	v.verdictOf(s)
 	id := s.labels["producer_id"]

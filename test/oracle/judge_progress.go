@@ -65,7 +65,7 @@ func (v *verdict) unreadHWM(r ref) bool {
 }
 
 func (v *verdict) topicState(s sample) {
-	v.one1(s)
+	v.requireValueOne(s)
 	if v.group(s) == nil {
 		return
 	}
@@ -385,7 +385,7 @@ func (v *verdict) rememberBlocked() {
 }
 
 func (v *verdict) unassigned(s sample) {
-	v.one1(s)
+	v.requireValueOne(s)
 	if g := v.group(s); g != nil {
 		if _, most := g.count(v.s, v.e); most == 0 {
 			v.wrong(s, "nothing: the group has no members", "nobody is there to be assigned")
@@ -413,7 +413,7 @@ func (v *verdict) pending(s sample) {
 }
 
 func (v *verdict) evidence(s sample) {
-	v.one1(s)
+	v.requireValueOne(s)
 	v.group(s)
 }
 

@@ -16,7 +16,7 @@ type Commands struct {
 	Connection []string
 	// Exporter is the running exporter's address, as --exporter and --proof take it, or empty.
 	Exporter string
-	// Cluster is the cluster's name, if it has one. An exporter can monitor several.
+	// Cluster is the cluster's name, or empty. An exporter can monitor several clusters.
 	Cluster string
 	// Container is where the commands run. It is nil outside Kubernetes.
 	Container *Container
@@ -71,8 +71,8 @@ func (c Commands) Diagnose(selection ...Flag) string {
 	return c.Line("diagnose", selection...)
 }
 
-// Repair returns a repair command. It takes the exporter's proof, because Kafka may have compacted
-// the evidence by the time that it runs.
+// Repair returns a repair command. It takes the exporter's proof, because Kafka may have compacted the
+// evidence by the time that the command runs.
 func (c Commands) Repair(flags ...Flag) string {
 	if c.Exporter != "" {
 		flags = append(slices.Clip(flags), Flag{"--proof", c.Exporter})

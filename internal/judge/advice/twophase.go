@@ -17,7 +17,7 @@ const (
 var streamsID = regexp.MustCompile(`-(?:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}-\d+|\d+_\d+)$`)
 
 // MayBeTwoPhase reports whether a transactional ID, which may be empty, can belong to a two-phase
-// sink. Only Kafka Streams is ruled out. It processes its input again after an abort.
+// sink. Only Kafka Streams is ruled out. Streams processes its input again after an abort.
 func MayBeTwoPhase(transactionalID string) bool { return !streamsID.MatchString(transactionalID) }
 
 // IfTwoPhase returns a step for a two-phase sink, or "" if the producer cannot be such a sink.

@@ -1,8 +1,8 @@
-// Package alert turns conditions into alerts. An [Alert] is the whole decision: whether it is due,
-// whether a more specific one replaces it, and what it says. Metrics, reports, the status page and
-// the API only present it, and the Prometheus rules only forward it.
+// Package alert turns conditions into alerts. An [Alert] holds the whole decision: the state, any
+// replacement by a more specific alert, and the text. Metrics, reports, the status page and the API
+// only present alerts, and the Prometheus rules only forward them.
 //
-// The package is pure: it has no clock, goroutine or I/O. docs/reference/alerts.md explains it to
+// The package is pure: it has no clock, goroutine or I/O. docs/reference/alerts.md explains alerts to
 // operators.
 package alert
 
@@ -20,19 +20,19 @@ type State string
 
 // The states, most urgent first.
 const (
-	// Due: on-call must be told. It stays due until a sweep sees its subject healthy.
+	// Due: on-call must be told. The alert stays due until a sweep sees its subject healthy.
 	Due State = "due"
-	// Pending: it becomes due if its condition lasts until DueAfter.
+	// Pending: the alert becomes due if its condition lasts until DueAfter.
 	Pending State = "pending"
-	// Undecided: this exporter lacks the evidence for it, which an earlier one may have had.
+	// Undecided: this exporter lacks the evidence for the alert, which an earlier exporter may have had.
 	Undecided State = "undecided"
-	// Superseded: a more specific alert on the same subject is due, or one on the same transaction
-	// stands for it.
+	// Superseded: a more specific alert on the same subject is due, or an alert on the same transaction
+	// stands for this alert.
 	Superseded State = "superseded"
-	// Ended: its subject is healthy again, but Prometheus keeps it firing for a few minutes.
+	// Ended: the subject is healthy again, but Prometheus keeps the alert firing for a few minutes.
 	Ended State = "ended"
 
-	// incomplete: it is not published, because its text still lacks a fact that is being read.
+	// incomplete: the alert is not published, because its text still lacks a fact that is being read.
 	incomplete State = "incomplete"
 )
 
@@ -47,7 +47,7 @@ type Key struct {
 // Alert is one thing that on-call is told, or may be told soon.
 type Alert struct {
 	Key
-	// Kind is that of the condition behind it.
+	// Kind is the kind of the alert's condition.
 	Kind  *condition.Kind
 	State State
 
@@ -55,25 +55,25 @@ type Alert struct {
 	// the age from which the alert is due, or condition.Never.
 	Since         time.Time
 	For, DueAfter time.Duration
-	// Episode, Unlearned, Objective and Configured are those of the condition. The rules use them to
-	// add what earlier exporters knew.
+	// Episode, Unlearned, Objective and Configured come from the condition. The rules use them to add what
+	// earlier exporters knew.
 	Episode, Unlearned, Objective string
 	Configured                    bool
 
 	// Interrupted means that For leaves out an outage, so the rules must not continue the episode.
 	Interrupted bool
-	// MissedDeadline is that of the condition. No page stands for such a timeout.
+	// MissedDeadline comes from the condition. No page stands for such a timeout.
 	MissedDeadline bool
 
 	Text
-	// Transaction is the one that causes it. It is nil unless Kind.OfTransaction is set.
+	// Transaction is the cause of the alert. It is nil unless Kind.OfTransaction is set.
 	Transaction *Transaction
 
-	// partitions are those that an alert on a group concerns, or none for all.
+	// partitions are the partitions that an alert on a group concerns. An empty list means all.
 	partitions []int32
-	// seen is when a view last had its condition, and ended when its subject was seen healthy.
+	// seen is when a view last had the alert's condition, and ended when the subject was seen healthy.
 	seen, ended time.Time
-	// ofOutage means that Kafka does not serve its subject, and that the alert was not due before.
+	// ofOutage means that Kafka does not serve the alert's subject, and that the alert was not due before.
 	ofOutage bool
 	// notBefore is the least DueAfter of an alert that was superseded.
 	notBefore time.Duration
@@ -81,7 +81,7 @@ type Alert struct {
 	producer string
 	// standing is decided when the alert appears.
 	standing standing
-	// newerThanExporter means that it cannot have been due before this exporter started.
+	// newerThanExporter means that the alert cannot have been due before this exporter started.
 	newerThanExporter bool
 }
 
@@ -115,7 +115,7 @@ type Transaction struct {
 	LastStable string
 	// Blocked are the groups that wait on its topic, sorted.
 	Blocked []string
-	// Partial means that its verdict or outcome is unknown. Another exporter may know more.
+	// Partial means that the transaction's verdict or outcome is unknown. Another exporter may know more.
 	Partial bool
 	// Writes means that this exporter is the sidecar of an application that writes to the topic.
 	Writes bool
@@ -153,15 +153,16 @@ func (a *Alert) DueIn() time.Duration { return a.DueAfter - a.For }
 type Set struct {
 	// All holds the alerts, most urgent first.
 	All []Alert
-	// Current means that the absence of an alert shows that it has ended. It is false while the
-	// exporter reads nothing, and until a new exporter has read everything once.
+	// Current means that the absence of an alert shows that the alert has ended. Current is false while
+	// the exporter reads nothing, and until a new exporter has read everything once.
 	Current bool
 	// Commands has written the commands of the alerts. Reports use it for theirs.
 	Commands advice.Commands
 }
 
-// sortByUrgency orders alerts by state. Due ones follow their severity, then their deadline, and
-// pending ones the time until they are due. The order is otherwise that of the conditions.
+// sortByUrgency orders alerts by state. Due alerts follow their severity, then their deadline, and
+// pending alerts follow the time until they are due. The order is otherwise the order of the
+// conditions.
 func sortByUrgency(alerts []Alert) {
 	slices.SortStableFunc(alerts, func(a, b Alert) int {
 		if a.State != b.State {

@@ -13,7 +13,7 @@ import (
 )
 
 // missingFor is how long a topic or group must be absent from incomplete views before it counts as
-// deleted. It spans an outage of a coordinator. A lasting error must not keep its alerts for good.
+// deleted. The time spans an outage of a coordinator. A lasting error must not keep alerts for good.
 const missingFor = 30 * time.Minute
 
 // observes reports whether a view would have the condition of an alert if that still held.
@@ -24,7 +24,7 @@ func observes(view *lag.View, a *Alert) bool {
 	case view.Failure != "":
 		return false
 	case a.Kind.Level == condition.Application && !a.Kind.Event:
-		return !view.Outages.Clock(outage.Application(a.Application())).Paused() // its failures are ignored meanwhile
+		return !view.Outages.Clock(outage.Application(a.Application())).Paused() // the application's failures are ignored meanwhile
 	case a.Kind.Event, a.Topic == "":
 		return true
 	case a.Group == "":
@@ -51,7 +51,8 @@ func observesPartition(view *lag.View, a *Alert) bool {
 	if a.Transaction == nil || !p.Below || strconv.FormatInt(int64(lso), 10) != a.Transaction.LastStable {
 		return true
 	}
-	// The same transaction still holds it. A hang stays one when its producer begins another.
+	// The same transaction still holds the partition. A hang continues when its producer begins another
+	// transaction.
 	if p.Blocker == nil || p.Blocker.Verdict == lag.Unknown {
 		return false
 	}
@@ -61,7 +62,7 @@ func observesPartition(view *lag.View, a *Alert) bool {
 func observesGroup(view *lag.View, a *Alert) bool {
 	g := groupOf(view, a.Group)
 	if g != nil && a.Kind.Level == condition.GroupPartition {
-		return g.Orphans.IsKnown() // its offsets were read
+		return g.Orphans.IsKnown() // the group's offsets were read
 	}
 	t := groupTopicOf(g, a.Topic)
 	if t == nil {

@@ -36,13 +36,13 @@ func SupersededBy(k *condition.Kind) (names []string) {
 	return names
 }
 
-// settle is how long an alert waits after the one that superseded it has ended. A group that
-// recovers from a stop needs that time to catch up, and its lag is no news until then.
+// settle is how long an alert waits after the superseding alert has ended. A group that recovers from
+// a stop needs that time to catch up, and its lag is no news until then.
 const settle = 5 * time.Minute
 
-// supersede keeps alerts from beginning while a more specific one is due. One that is due already
-// continues, because its end would tell on-call that the problem is over. Either takes the advice of
-// the more specific one, because the advice for a stall can lose the records of a hang.
+// supersede keeps alerts from beginning while a more specific alert is due. An alert that is already
+// due continues, because its end would tell on-call that the problem is over. In both cases the alert
+// takes the more specific advice, because the advice for a stall can lose the records of a hang.
 func (t *Tracker) supersede(alerts []Alert) {
 	due := make(map[Key]*Alert)
 	for i := range alerts {

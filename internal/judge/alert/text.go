@@ -7,8 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
-// MaxNextStep is the most bytes of Text.NextStep. It is a label value, and a command that was cut to
-// the limit of those would be wrong.
+// MaxNextStep is the most bytes of Text.NextStep. The step is a label value, and a command that was
+// cut to that limit would be wrong.
 const MaxNextStep = 511
 
 // text writes the alert of a condition. A kind without a case says what it declares.
@@ -27,7 +27,7 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		w.writeHang(&t, c)
 	case condition.TimedOut:
 		t.Step = sentences(t.Step, c.Hint)
-		t.Detail = "" // it has only the hint
+		t.Detail = "" // the detail has only the hint
 	case condition.Overdue:
 		w.writeOverdue(&t, c)
 	case condition.Completing:
@@ -75,7 +75,7 @@ func (w *writer) shorten(t *Text, s condition.Subject) {
 // fits reports whether NextStep is within MaxNextStep.
 func (t *Text) fits() bool { return len(t.Step)+len(beforeCommand)+len(t.Command) <= MaxNextStep }
 
-// began says when a problem began. One that the exporter found at its start may be older.
+// began says when a problem began. A problem that the exporter found at its start may be older.
 func (w *writer) began(a *Alert) string {
 	at := a.Since.UTC().Format("2006-01-02 15:04 MST")
 	switch started := w.view.Ended.Add(-w.conditions.Observed); {

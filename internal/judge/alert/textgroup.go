@@ -19,19 +19,19 @@ type stopCause int
 const (
 	// unexplained: it is unknown whether the group has members.
 	unexplained stopCause = iota
-	// gone: its members have left.
+	// gone: the group's members have left.
 	gone
-	// silent: it never had members, like Flink, and no longer commits.
+	// silent: the group never had members, like Flink, and no longer commits.
 	silent
-	// unassigned: it has members, but none has the partitions.
+	// unassigned: the group has members, but no member has the partitions.
 	unassigned
-	// hinted: its condition names a cause.
+	// hinted: the condition names a cause.
 	hinted
-	// frozen: its member commits nothing.
+	// frozen: the group's member commits nothing.
 	frozen
-	// stuckOnRecord: its member commits on other partitions.
+	// stuckOnRecord: the group's member commits on other partitions.
 	stuckOnRecord
-	// crashLooping: it commits between its stops.
+	// crashLooping: the group commits between its stops.
 	crashLooping
 )
 
@@ -58,8 +58,8 @@ func (w *writer) causeOfStop(g *lag.GroupView, c *condition.Condition) stopCause
 	return frozen
 }
 
-// worksElsewhere reports whether the member of the first stopped partition keeps up with another one,
-// while the group still commits.
+// worksElsewhere reports whether the member of the first stopped partition keeps up with another
+// partition, while the group still commits.
 func worksElsewhere(g *lag.GroupView, stopped []*lag.GroupPartitionView) bool {
 	first := stopped[0]
 	if first.Owner == nil || g.QuietFor > first.WaitingFor/2 {
@@ -169,7 +169,7 @@ func (w *writer) ownTransaction(g *lag.GroupView, stop *condition.Condition) (ow
 
 const offsetsTopic = "__consumer_offsets"
 
-// holdsOffsets reports whether a stall is that of the partition in which a group has pending commits.
+// holdsOffsets reports whether a stall is on the partition in which a group has pending commits.
 func (w *writer) holdsOffsets(g *lag.GroupView, stall *condition.Condition) bool {
 	if len(g.Pending) == 0 || stall.Topic != offsetsTopic {
 		return false

@@ -42,7 +42,8 @@ func FaultText(outages *outage.Set) Text {
 	return t
 }
 
-// describeBrokers names the brokers that are down, or else those whose replicas have fallen behind.
+// describeBrokers names the brokers that are down, or else the brokers whose replicas have fallen
+// behind.
 func describeBrokers(outages *outage.Set) string {
 	brokers, state := outages.MissingBrokers(), "down"
 	if len(brokers) == 0 {

@@ -16,7 +16,7 @@ func (w *writer) blocker(s condition.Subject) *lag.Blocker {
 	return nil
 }
 
-// transaction returns the transaction behind a condition, or nil if its kind has none.
+// transaction returns the transaction behind a condition, or nil if no transaction causes that kind.
 func (w *writer) transaction(c *condition.Condition) *Transaction {
 	if !c.Kind.OfTransaction {
 		return nil
@@ -98,7 +98,8 @@ func (w *writer) writeOverdue(t *Text, c *condition.Condition) {
 	t.Step = sentences(advice.IfTwoPhase(c.Cause.TransactionalID, t.Step), "Check the replicas of __transaction_state and the coordinator's log.")
 }
 
-// warnOfCommitted replaces the step if a live transaction will also end the records of a committed one.
+// warnOfCommitted replaces the step if a live transaction will also end the records of a committed
+// transaction.
 func (w *writer) warnOfCommitted(t *Text, c *condition.Condition) {
 	if b := w.blocker(c.Subject); b != nil && b.Evidence != nil && (b.Evidence.Committed || b.Evidence.Suspect) {
 		t.Step = advice.SaveCommitted + " " + reportSaves

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// outcomeWait is how long the page on a hang waits for its outcome. Alertmanager sends no
-	// notification for a changed text, so the first one must have it. A read takes about a second.
+	// outcomeWait is how long the page on a hang waits for its outcome. Alertmanager sends no notification
+	// for a changed text, so the first notification must have the outcome. A read takes about a second.
 	outcomeWait = time.Minute
 
 	// warmUp is how long a new exporter may go without a complete sweep before it counts as current
@@ -36,7 +36,7 @@ type Tracker struct {
 	hasSeenKafkaWork bool
 	start            start
 
-	view *lag.View // the last one
+	view *lag.View // the last view
 	set  *Set
 }
 
@@ -63,7 +63,7 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 	for _, c := range chosen {
 		alerts = append(alerts, t.alertOf(w, c))
 	}
-	alerts = append(alerts, t.without(present, view)...)
+	alerts = append(alerts, t.carryOverMissing(present, view)...)
 	t.awaitStops(alerts)
 	t.withholdRepeats(alerts, conditions)
 	t.supersede(alerts)
@@ -86,8 +86,9 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 	return t.set
 }
 
-// candidates returns the conditions that can lead to an alert. Of several with one alert, it
-// returns the one that is due first. index has the position of each, and room for the expected number.
+// candidates returns the conditions that can lead to an alert. If several conditions have the same
+// alert, the condition that is due first is chosen. index has the position of each chosen condition,
+// and capacity for the expected number.
 func candidates(conditions *condition.Set, expected int) (chosen []*condition.Condition, index map[Key]int) {
 	index = make(map[Key]int, expected)
 	for i := range conditions.All {
@@ -159,7 +160,7 @@ func newerThanExporter(w *writer, c *condition.Condition) bool {
 	earliest := c.DueAfter
 	if c.Kind == condition.NearTimeout {
 		timeout := c.For + c.Cause.Deadline.Sub(w.view.Ended)
-		earliest = timeout / 2 // its condition never begins sooner
+		earliest = timeout / 2 // the condition never begins sooner
 	}
 	return c.Cause.Verdict == lag.OngoingTransaction && c.For-w.conditions.Observed < earliest
 }
@@ -172,8 +173,8 @@ func episodeOf(c *condition.Condition) string {
 	return c.Episode + "/" + base64.RawURLEncoding.EncodeToString(c.TopicID[:])
 }
 
-// continuesAs reports whether an alert of the next view is about the same problem. A group's
-// episode changes with every commit of a crash loop, so only that of a transaction counts.
+// continuesAs reports whether an alert of the next view is about the same problem. A group's episode
+// changes with every commit of a crash loop, so only the episode of a transaction counts.
 func (a *Alert) continuesAs(next *Alert) bool {
 	return a.State != Ended && (a.Transaction == nil || a.Episode == next.Episode)
 }
@@ -212,9 +213,9 @@ func (t *Tracker) awaitsOutcome(w *writer, c *condition.Condition) bool {
 	return b != nil && b.Evidence == nil && c.For < outcomeWait
 }
 
-// without returns what becomes of the previous alerts that have no condition any more. One that was
-// due stays so until the view shows its subject.
-func (t *Tracker) without(present map[Key]int, view *lag.View) (kept []Alert) {
+// carryOverMissing returns what becomes of the previous alerts that have no condition any more. An
+// alert that was due stays so until the view shows its subject.
+func (t *Tracker) carryOverMissing(present map[Key]int, view *lag.View) (kept []Alert) {
 	if t.set == nil {
 		return nil
 	}

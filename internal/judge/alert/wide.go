@@ -7,17 +7,17 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// wideIncident is how many due or pending alerts the partitions of open transactions get before further ones share
-// an alert. Those of one transaction have one text and are one notification, but a ruler expands each
-// one in every evaluation.
+// wideIncident is how many due or pending alerts the partitions of open transactions get before
+// further partitions share an alert. The alerts of one transaction have one text and are one
+// notification, but a ruler expands each alert in every evaluation.
 const wideIncident = 100
 
 // sharedAlert ends the detail of an alert that stands for other partitions.
 const sharedAlert = "It blocks further partitions of this topic, which the report lists."
 
 // shareAlerts keeps the alerts of a wide incident from beginning on further partitions of a topic, if
-// their transaction has that alert there. It ends no alert. A hang shares none, because each of its
-// partitions needs its own repair.
+// their transaction has that alert there. It ends no alert. A hang shares no alert, because each of
+// its partitions needs its own repair.
 func (t *Tracker) shareAlerts(alerts []Alert) {
 	type problem struct {
 		name, transaction, topic, step string
@@ -39,7 +39,7 @@ func (t *Tracker) shareAlerts(alerts []Alert) {
 		case first[p] == nil:
 			first[p] = a
 		case continues:
-		case count[a.State] > wideIncident, t.was(a.Key, Superseded): // it must not begin as others recover
+		case count[a.State] > wideIncident, t.was(a.Key, Superseded): // the alert must not begin as other partitions recover
 			a.withhold()
 			shared[first[p]] = true
 		}

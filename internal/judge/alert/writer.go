@@ -14,12 +14,12 @@ import (
 
 // Options are what the texts and the lifetime of alerts need beyond conditions.
 type Options struct {
-	// Address is where this exporter is reached, as --exporter and --proof take it. Without one,
+	// Address is where this exporter is reached, as --exporter and --proof take it. Without an address,
 	// commands read Kafka.
 	Address string
 	// Connection holds the flags with which a command connects to Kafka.
 	Connection []string
-	// Cluster is the cluster's name, if it has one. An exporter can monitor several.
+	// Cluster is the cluster's name, or empty. An exporter can monitor several clusters.
 	Cluster string
 	// Container is where commands run. It is nil outside Kubernetes.
 	Container *advice.Container
@@ -44,7 +44,7 @@ type writer struct {
 	*Options
 
 	blocked map[string][]string    // the groups that wait, by topic
-	stalls  []*condition.Condition // those whose transaction has a deadline
+	stalls  []*condition.Condition // the stalls whose transaction has a deadline
 	written map[string]bool        // the topics that this sidecar's application writes to
 }
 

@@ -44,7 +44,7 @@ func (h Habit) Prompt(threshold time.Duration) bool {
 	return h.Count > 1 && LateAfter(threshold, h.Usual) == threshold
 }
 
-// Merge returns the rhythm of a group from those of its topics. The slowest topic counts,
+// Merge returns the rhythm of a group from the rhythms of its topics. The slowest topic counts,
 // because a topic with sparse input shows only a part of each cycle.
 func (r Rhythm) Merge(o Rhythm) Rhythm {
 	for p := range r.Habits {
@@ -54,8 +54,8 @@ func (r Rhythm) Merge(o Rhythm) Rhythm {
 	return r
 }
 
-// Habit returns the habit that applies to a wait. Losing its members does not make a group
-// faster, so a wait without them may take as long as one with them.
+// Habit returns the habit that applies to a wait. Losing its members does not make a group faster, so
+// a wait without members may take as long as a wait with members.
 func (r Rhythm) Habit(p Presence) Habit {
 	h := r.Habits[p]
 	h.Usual = max(h.Usual, r.Habits[WithMembers].Usual)
@@ -63,9 +63,10 @@ func (r Rhythm) Habit(p Presence) Habit {
 	return h
 }
 
-// Established reports whether the group has been seen working for long enough to judge any
-// wait. served is its longest time with members, which counts if it commits promptly or has waited
-// a few times. Input in batches, as from checkpoints, leaves the waits a small part of that time.
+// Established reports whether the group has been seen working for long enough to judge any wait.
+// served is the group's longest time with members, which counts if the group commits promptly or has
+// waited a few times. Input in batches, as from checkpoints, leaves the waits a small part of that
+// time.
 func (r Rhythm) Established(threshold, served time.Duration) bool {
 	members := r.Habits[WithMembers]
 	prompt := members.Count > 0 && LateAfter(threshold, members.Usual) == threshold

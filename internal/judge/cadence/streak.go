@@ -15,7 +15,7 @@ const (
 )
 
 // A streak learns a rhythm from long waits that follow each other. It takes three cycles to learn a
-// new rhythm, which would need days to outweigh the old one by its share of the time.
+// new rhythm, which would need days to outweigh the old rhythm by its share of the time.
 type streak struct {
 	last [sampleSize]time.Duration // newest first; 0 for none
 

@@ -69,7 +69,7 @@ type Waits struct {
 	lastShort, lastLong Wait
 	// run is the healthy time since the last long wait, and longestRun its maximum.
 	run, longestRun time.Duration
-	// resumed is the end of the last long wait, or of the first wait, which may have followed one.
+	// resumed is the end of the last long wait, or of the first wait, which may have followed a long wait.
 	resumed time.Time
 	// unproven is the idle time that does not count as healthy. The group was watched all the same.
 	unproven time.Duration
@@ -90,8 +90,8 @@ type tally struct {
 	short          bool
 }
 
-// Add records a wait. Partitions wait in parallel, so a wait that overlaps a similar one is
-// the same event and is dropped.
+// Add records a wait. Partitions wait in parallel, so a wait that overlaps a similar wait is the same
+// event and is dropped.
 func (h *Waits) Add(w Wait) {
 	last := &h.lastLong
 	if w.short() {
@@ -121,8 +121,8 @@ func (h *Waits) Add(w Wait) {
 	h.run = 0
 }
 
-// idleBefore returns the healthy time between the previous wait and the next. Time without input
-// is healthy only beside a short wait: between two long ones it says nothing.
+// idleBefore returns the healthy time between the previous wait and the next. Time without input is
+// healthy only beside a short wait: between two long waits such time says nothing.
 func (h *Waits) idleBefore(next Wait) time.Duration {
 	previous := h.lastShort
 	if h.lastLong.Ended.After(previous.Ended) {
@@ -239,8 +239,8 @@ func (h *Waits) Rhythm() (r Rhythm) {
 	return r
 }
 
-// usualLong returns the greatest length that long waits reach for their share of all time, or 0.
-// A longer wait counts only with that length, so one great outage does not carry a small one.
+// usualLong returns the greatest length that long waits reach for their share of all time, or 0. A
+// longer wait counts only with that length, so one great outage does not carry a small outage.
 func (h *Waits) usualLong(p Presence, total time.Duration) (usual time.Duration, recurs bool) {
 	var count time.Duration
 	for _, t := range h.tallies {
@@ -280,5 +280,5 @@ func (h *Waits) usualShort(p Presence) time.Duration {
 }
 
 // Slowed reports whether short waits were ever the rule for long enough to make a group known. Its
-// long waits are then a change for the worse, and not how it was built.
+// long waits are then a change for the worse, and not how the group was built.
 func (h *Waits) Slowed() bool { return h.longestRun >= enoughEvidence }

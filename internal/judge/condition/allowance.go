@@ -11,8 +11,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// configured is the prefix of a declared allowance. Those rules remember the ones with the prefixes of
-// limits, and a configured value must end with its setting.
+// configured is the prefix of a declared allowance. Those rules remember the allowances with the
+// prefixes of limits, and a configured value must end with its setting.
 const configured = "configured/"
 
 // allowWait sets the allowances of a subject's wait.
@@ -40,8 +40,8 @@ func (s *evaluation) allowanceOf(h *history.Subject, learned string) (key string
 	return learned + h.Group
 }
 
-// allowGroups sets the learned allowances. A group that has only had short waits gets none,
-// because it may be within one run of a batch job whose period only the rules remember.
+// allowGroups sets the learned allowances. A group that has only had short waits gets no allowance,
+// because the group may be within one run of a batch job whose period only the rules remember.
 func (s *evaluation) allowGroups() {
 	for i := range s.Groups {
 		g := &s.Groups[i]

@@ -6,23 +6,24 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 )
 
-// Concern is how likely a transaction is to need an operator. Transactions are open all the time
-// where applications use them, so metrics spend series only on those of concern. Reports do
-// not depend on it.
+// Concern is how likely a transaction is to need an operator. Transactions are open all the time where
+// applications use them, so metrics spend series only on transactions of concern. Reports do not
+// depend on the concern.
 type Concern int
 
 // The concerns, most serious first. Conditions that no transaction causes are always Trouble.
 const (
-	// Trouble: it alerts, or it will if it lasts.
+	// Trouble: the transaction alerts now, or will alert if the stall lasts.
 	Trouble Concern = iota
-	// Unfamiliar: it is slow, but that may be normal for an application that is not known yet.
+	// Unfamiliar: the transaction is slow, but that may be normal for an application that is not known
+	// yet.
 	Unfamiliar
-	// Ordinary: cadence excuses it, or earlier transactions took as long and ended in time.
+	// Ordinary: cadence excuses the transaction, or earlier transactions took as long and ended in time.
 	Ordinary
 )
 
-// Brief is the age below which a transaction is no Trouble, unless it is known to outlive its
-// timeout. It covers checkpoints of one minute, which are common.
+// Brief is the age below which a transaction is no Trouble, unless it is known to outlive its timeout.
+// The age covers checkpoints of one minute, which are common.
 const Brief = 90 * time.Second
 
 // Remembered is how long the exporter keeps a transaction duration, and so must the rules.
@@ -32,8 +33,8 @@ const Remembered = cadence.Remembered
 // threshold on the age of a transaction is lower.
 const earliestAlert = 5 * time.Minute
 
-// exceedsOwn reports whether an age is above the threshold that the operator has lowered for one
-// of some settings. Cadence does not extend those.
+// exceedsOwn reports whether an age is above the threshold that the operator has lowered for one of
+// some settings. Cadence does not extend such thresholds.
 func (p *Policy) exceedsOwn(age time.Duration, settings ...string) bool {
 	for _, setting := range settings {
 		if limit, lowered := p.Absolute[setting]; lowered && age > limit {

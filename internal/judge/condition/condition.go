@@ -5,8 +5,8 @@
 // alert. An alert fires when a condition has held for a threshold, which may be known only
 // to the rules. A condition therefore starts early and says how long it has held.
 //
-// The package is pure: it has no clock, goroutine or I/O. docs/concepts/conditions.md
-// explains it to operators.
+// The package is pure: it has no clock, goroutine or I/O. docs/concepts/conditions.md explains
+// conditions to operators.
 package condition
 
 import (
@@ -43,22 +43,22 @@ type Kind struct {
 	// Critical means that records are unreadable or lost.
 	Critical bool
 
-	// Setting is the key of the time for which it must hold before the alert fires. It is
-	// empty if the alert fires at once.
+	// Setting is the key of the time for which a condition must hold before the alert fires. It is empty
+	// if the alert fires at once.
 	Setting string
 	// Relaxed means that learned cadence extends that time, unless the operator lowered it.
 	Relaxed bool
 	// Timing says how an outage of Kafka affects the kind.
 	Timing Timing
-	// Event marks something that happened at one moment. It holds for EventLasts after the
-	// last occurrence, and its duration is the time since then.
+	// Event marks something that happened at one moment. The condition holds for EventLasts after the last
+	// occurrence, and its duration is the time since then.
 	Event bool
-	// OfTransaction means that a blocking transaction causes it. Its alert has the label
+	// OfTransaction means that a blocking transaction causes the condition. Its alert has the label
 	// "application".
 	OfTransaction bool
 
-	// Summary follows the subject in a sentence. Impact says what it means for users, and
-	// NextStep what to do first. Meaning defines it for the reference.
+	// Summary follows the subject in a sentence. Impact says what the condition means for users, and
+	// NextStep what to do first. Meaning defines the kind for the reference.
 	Summary, Impact, NextStep, Meaning string
 	// Runbook is the page in docs/runbooks, without ".md".
 	Runbook string
@@ -94,43 +94,43 @@ func OfPartition(topic string, number int32) Subject {
 type Condition struct {
 	Kind *Kind
 	Subject
-	// For is how long it has held.
+	// For is how long the condition has held.
 	For time.Duration
 	// Paused is the part of For that does not count toward its alert, because of outages.
 	Paused time.Duration
-	// Service says whether Kafka serves its subject now.
+	// Service says whether Kafka serves the subject now.
 	Service outage.Service
-	// AwaitsKafka means that its alert must not begin now, because Kafka is the likely cause.
+	// AwaitsKafka means that the alert must not begin now, because Kafka is the likely cause.
 	AwaitsKafka bool
 	// Interrupted means that an outage fell into its duration, so the rules must not count that duration.
 	Interrupted bool
 	// DueAfter is the value of Counted from which its alert is due, or Never.
 	DueAfter time.Duration
-	// Unlearned is set while this exporter has not learned the group or application. It is the key
-	// of the limit with which the rules replace DueAfter, if an earlier exporter had one.
+	// Unlearned is set while this exporter has not learned the group or application. It is the key of the
+	// limit with which the rules replace DueAfter, if an earlier exporter had that limit.
 	Unlearned string
 	// Configured means that the threshold of its kind is not the default.
 	Configured bool
 
-	// Episode distinguishes this occurrence from others of the same subject, by a value in
-	// Kafka such as the stalled offset. Every exporter derives the same one, which lets the
-	// rules continue the duration across a restart. It is empty if there is no such value.
+	// Episode distinguishes this occurrence from others of the same subject, by a value in Kafka such as
+	// the stalled offset. Every exporter derives the same episode, which lets the rules continue the
+	// duration across a restart. It is empty if there is no such value.
 	Episode string
-	// TopicID tells a re-created topic from the one before, whose offsets recur. It may be zero.
+	// TopicID tells a re-created topic from the earlier topic, whose offsets recur. It may be zero.
 	TopicID lag.TopicID
 	// Allowance is the key in Set.Allowances of the cadence that can excuse it, or empty.
 	// The rules remember allowances for a process that has not learned them yet.
 	Allowance string
 
-	// Excused means that cadence explains it. Dormant means that this process has no
-	// evidence that the group should run. Reports count neither, but both are exported: the
-	// rules may have a stricter threshold or a longer memory.
+	// Excused means that cadence explains the condition. Dormant means that this process has no evidence
+	// that the group should run. Reports count neither, but both are exported: the rules may have a
+	// stricter threshold or a longer memory.
 	Excused, Dormant bool
 	// Ended marks a condition that no longer holds. It is exported as 0 for a while, where
 	// the rules could not otherwise tell its end from a missed scrape.
 	Ended bool
 
-	// Concern decides how many series it is worth.
+	// Concern decides how many series the condition is worth.
 	Concern Concern
 
 	// Cause is the blocking transaction, as far as it is known.
@@ -146,7 +146,7 @@ type Condition struct {
 	Producer string
 	// MissedDeadline marks a timeout that was long enough for a page on its deadline.
 	MissedDeadline bool
-	// Hint names the likely cause, if one is known. Detail includes it.
+	// Hint names the likely cause, if a cause is known. Detail includes the hint.
 	Hint string
 	// Deadline is the nearest one behind a condition on retention.
 	Deadline forecast.Deadline

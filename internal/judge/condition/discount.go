@@ -18,7 +18,8 @@ const (
 	Discounted Timing = iota
 	// ServedTime is like Discounted, for a duration from which package lag has already left outages out.
 	ServedTime
-	// ByDeadline is for a timeout that keeps running during an outage. Its alert waits for as long as it can.
+	// ByDeadline is for a timeout that keeps running during an outage. Its alert waits for as long as
+	// possible.
 	ByDeadline
 	// WallTime is for damage that the return of the brokers does not undo. An outage changes nothing.
 	WallTime
@@ -85,8 +86,8 @@ func (s *evaluation) deadlineCannotWait(c *Condition) bool {
 	return visibleFor >= reconnect && left > 0 && left <= cadence.TimeToAct
 }
 
-// withoutExcusedFailures returns a view without the aborts and restarts of producers that Kafka does not
-// serve. A long timeout stays, because it can have cost a sink its records.
+// withoutExcusedFailures returns a view without the aborts and restarts of producers that Kafka does
+// not serve. A long timeout stays, because that timeout can have cost a sink its records.
 func withoutExcusedFailures(view *lag.View) *lag.View {
 	if !view.Outages.Recent() {
 		return view

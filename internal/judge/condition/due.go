@@ -13,13 +13,14 @@ const Never = time.Duration(math.MaxInt64)
 // Always is an allowance that excuses any duration.
 const Always = 365 * 24 * time.Hour
 
-// A Limit is a DueAfter that this exporter has learned, or that was declared. The rules remember
-// it for an exporter that has not learned it yet.
+// A Limit is a DueAfter that this exporter has learned, or that was declared. The rules remember the
+// limit for an exporter that has not learned the subject yet.
 type Limit struct {
 	DueAfter time.Duration
 	// Group or Application is the subject of the limit.
 	Group, Application string
-	// Declared means that it follows from a declared interval. The rules then forget it with its exporter.
+	// Declared means that the limit follows from a declared interval. The rules then forget the limit with
+	// its exporter.
 	Declared bool
 }
 
@@ -48,12 +49,12 @@ func (s *evaluation) setDue(c *Condition) {
 
 // The prefixes of a group's limits.
 const (
-	withoutMembers = "group/"
-	withMembers    = "members/"
-	ofOneRecord    = "one-record/" // Always if it commits its last record's offset
-	ofEmptyLoss    = "lost/"       // Always if deleted offsets held no record
-	ofDoubt        = "doubt/"      // the wait after which it gets a ticket
-	ofLoss         = "loss/"       // it has run, so a loss of its records pages
+	withoutMembers    = "group/"
+	withMembers       = "members/"
+	ofOneRecord       = "one-record/" // Always if the group commits its last record's offset
+	ofEmptyLoss       = "lost/"       // Always if deleted offsets held no record
+	ticketLimitPrefix = "doubt/"      // the wait after which it gets a ticket
+	ofLoss            = "loss/"       // the group has run, so a loss of its records pages
 )
 
 // The prefixes of an application's limits.
@@ -69,9 +70,9 @@ const (
 const applicationBridge = time.Hour
 
 // limitApplication sets the limits of an application, where its usual duration extends them. Most
-// applications have none, because their transactions are short. A limit that was once extended stays
-// exported, so that its new value replaces the remembered value. extended holds the prefixes of those
-// limits. timeout is 0 if unknown.
+// applications have no limit, because their transactions are short. A limit that was once extended
+// stays exported, so that its new value replaces the remembered value. extended holds the prefixes of
+// those limits. timeout is 0 if unknown.
 func (s *evaluation) limitApplication(name string, usual, timeout time.Duration, extended map[string]bool) {
 	extend := func(prefix string, unlearned, learned time.Duration) {
 		if learned > unlearned || extended[prefix] {

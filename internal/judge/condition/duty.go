@@ -25,17 +25,18 @@ func retired(g *lag.GroupView) bool { return g.Duty == lag.DutyNone || g.Duty ==
 // shouldRun reports whether there is enough evidence to page for a group's stop.
 func shouldRun(g *lag.GroupView) bool { return g.Members != lag.Known(0) || g.Duty >= lag.DutyTrying }
 
-// neverSeen reports whether a dormant group has not run during this process either. One that
-// has is still warned before it loses records.
+// neverSeen reports whether a dormant group has not run during this process either. A group that has
+// run is still warned before it loses records.
 func neverSeen(g *lag.GroupView) bool { return Dormant(g) && g.Duty != lag.DutyLapsed }
 
-// mayHaveEnded reports whether a group has stopped committing, and nothing shows that it should
+// mayHaveEnded reports whether a group has stopped committing, and nothing shows that the group should
 // go on. Its lag and its losses then begin no alert.
 func mayHaveEnded(g *lag.GroupView) bool {
 	return !shouldRun(g) && !g.Running && g.Duty != lag.DutyLapsed
 }
 
-// mayBeExpected reports whether an earlier exporter can still await a group that this one does not know.
+// mayBeExpected reports whether an earlier exporter can still await a group that this exporter does
+// not know.
 func (s *evaluation) mayBeExpected(h *history.Subject) bool {
 	return h.GroupView.Duty == lag.DutyUnknown && value(UnreadOf(h.TopicView, h.TopicView.Partitions).Age) <= s.policy.ActiveFor+longestPause
 }
@@ -77,15 +78,15 @@ func (s *evaluation) limitGroups() {
 		switch {
 		case g.Duty == lag.DutyExpected && known:
 			limit(withoutMembers, s.stopDueAfter(g, g.Rhythm.WithoutMembers))
-			limit(ofDoubt, Always)
+			limit(ticketLimitPrefix, Always)
 		case g.Duty == lag.DutyLapsed, g.Duty == lag.DutyReplaced:
 			limit(withoutMembers, Always)
-			limit(ofDoubt, Always)
+			limit(ticketLimitPrefix, Always)
 		case g.Duty == lag.DutyLikely && (g.Appeared || usualPause(g) > cadence.LongRun):
 			// One exporter rarely sees the second pause of a nightly job.
-			limit(ofDoubt, max(s.stopDueAfter(g, lag.Known(usualPause(g))), doubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter))
+			limit(ticketLimitPrefix, max(s.stopDueAfter(g, lag.Known(usualPause(g))), doubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter))
 		case g.Appeared && g.Duty <= lag.DutyUnproven && g.EmptyFor <= recentStop:
-			limit(ofDoubt, Always)
+			limit(ticketLimitPrefix, Always)
 		}
 		if g.Members == lag.Known(0) && (g.Duty == lag.DutyExpected && known || g.Duty == lag.DutyLapsed) {
 			limit(ofLoss, s.policy.Thresholds["alerts.commits"])

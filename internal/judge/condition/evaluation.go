@@ -30,8 +30,8 @@ type evaluation struct {
 // an outage of a broker or coordinator.
 const memory = 30 * time.Minute
 
-// episode is the memory of a condition. An incomplete view may lack the condition, and
-// the next one continues it.
+// episode is the memory of a condition. An incomplete view may lack the condition, and the next view
+// continues the episode.
 type episode struct {
 	id          string
 	topic       lag.TopicID
@@ -57,7 +57,7 @@ func (s *evaluation) add(c Condition) *Condition {
 	return s.put(c)
 }
 
-// addTimed records a condition whose duration is the time since it was first found. One that a
+// addTimed records a condition whose duration is the time since it was first found. A condition that a
 // few views lack continues.
 func (s *evaluation) addTimed(c Condition) {
 	c.For = s.seenFor(key{s.kind, c.Subject}, c.Episode)
@@ -82,7 +82,7 @@ const longestGap = 2 * time.Minute
 // missedSweeps replaces longestGap if sweeps are slow. It is the gap that package lag counts as observed.
 const missedSweeps = 3
 
-// put records a condition with the duration that it has. A dormant one of a retired group is
+// put records a condition with the duration that it has. A dormant condition of a retired group is
 // dropped. The result is valid until the next call.
 func (s *evaluation) put(c Condition) *Condition {
 	c.Kind = s.kind

@@ -31,7 +31,7 @@ type failing struct {
 	last   time.Time // of any failure
 	since  time.Time // of the condition; zero if it does not hold
 	found  time.Time // when the condition was first reported
-	held   time.Time // when it last held
+	held   time.Time // when the condition last held
 }
 
 // failure counts the failures of one sweep.

@@ -47,8 +47,8 @@ func ofRows(h *history.Subject, affected []*lag.GroupPartitionView) Condition {
 	return Condition{Subject: Subject{Group: h.Group, Topic: h.Topic}, Rows: affected, Detail: owners(h.GroupView, affected)}
 }
 
-// TooEarly is the allowance of a condition whose cause may be an ordinary pause. It continues an
-// alert that is firing, but starts none.
+// TooEarly is the allowance of a condition whose cause may be an ordinary pause. It continues an alert
+// that is firing, but starts no alert.
 const TooEarly = "too-early"
 
 // continueAlert records a condition of some partitions that keeps an alert firing, but begins none.

@@ -19,8 +19,9 @@ var Hanging = &Kind{
 	finder:   ofVerdict(lag.Hanging),
 }
 
-// describeOutcome returns the outcome of a blocker's open records and the next step, or "" if
-// it is no hang. It is part of a condition's detail, so learning it starts no new alert.
+// describeOutcome returns the outcome of a blocker's open records and the next step, or "" if the
+// blocker is no hang. The text is part of a condition's detail, so learning the outcome starts no new
+// alert.
 func describeOutcome(b *lag.Blocker) string {
 	switch {
 	case b.Verdict.NeedsRepair():

@@ -71,7 +71,7 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 	s.addTimed(c)
 }
 
-// sentence states the limits of an objective, which must have at least one.
+// sentence states the limits of an objective, which must have at least one limit.
 func (o Objective) sentence() string {
 	var limits []string
 	if o.Offsets > 0 {
@@ -105,7 +105,8 @@ func roundUp(d time.Duration) time.Duration {
 	return bound
 }
 
-// objectiveOf returns a group's objective. Matching its name is slow, and its subjects are adjacent.
+// objectiveOf returns a group's objective. Matching the name is slow, and a group's subjects are
+// adjacent.
 func (s *evaluation) objectiveOf(group string) Objective {
 	if s.objective.group != group {
 		s.objective.group, s.objective.Objective = group, s.policy.Objective(group)
@@ -117,7 +118,7 @@ func (s *evaluation) objectiveOf(group string) Objective {
 // records behind an open transaction, and topics that the group has left.
 type Unread struct {
 	Offsets lag.Optional[lag.Count]
-	// Age is that of the oldest unread record.
+	// Age is the age of the oldest unread record.
 	Age lag.Optional[time.Duration]
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// MayBeStopped holds while records wait for a group, and the evidence does not suffice for a page.
-// Its hint says what is missing and when it would page. Its duration is that of Stopped.
+// MayBeStopped holds while records wait for a group, and the evidence does not suffice for a page. Its
+// hint says what is missing and when the group would page. Its duration is the same as for Stopped.
 var MayBeStopped = &Kind{
 	Name: "may_be_stopped", Alert: "KafkaGroupMayBeStopped", Level: GroupTopic, Timing: ServedTime,
 	Setting:  "alerts.group_stopped",
@@ -38,7 +38,7 @@ func findMayBeStopped(s *evaluation) {
 		}
 		c := ofRows(h, waiting)
 		c.For, c.DueAfter = wait-s.policy.StillAfter, s.doubtAfter(h)-s.policy.StillAfter
-		c.Episode, c.Unlearned = episodeOf(waiting[0]), s.unlearned(g, ofDoubt+g.Name)
+		c.Episode, c.Unlearned = episodeOf(waiting[0]), s.unlearned(g, ticketLimitPrefix+g.Name)
 		if !s.deservesTicket(g, wait) {
 			c.DueAfter = Never
 		}
@@ -67,7 +67,7 @@ func (s *evaluation) mayWait(h *history.Subject, row *lag.GroupPartitionView) bo
 	return unread(row) || row.ReachesEnd
 }
 
-// deservesTicket reports whether anything suggests that a group should run. One that stopped just
+// deservesTicket reports whether anything suggests that a group should run. A group that stopped just
 // before the exporter started does, once it has missed an hourly run.
 func (s *evaluation) deservesTicket(g *lag.GroupView, wait time.Duration) bool {
 	if g.Duty == lag.DutyUnknown && Dormant(g) {

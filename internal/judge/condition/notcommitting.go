@@ -108,8 +108,8 @@ func (a *series) dueAfter(threshold time.Duration) time.Duration {
 	return threshold
 }
 
-// outranks reports whether a series describes its application better than another. At the same
-// stage the older series does, and then that of a transactional ID, because it names the instance.
+// outranks reports whether a series describes its application better than another. At the same stage
+// the older series does, and then the series of a transactional ID, because the ID names the instance.
 func (a *series) outranks(other *series, threshold time.Duration) bool {
 	return cmp.Or(cmp.Compare(a.stage(threshold), other.stage(threshold)), other.first.Compare(a.first), cmp.Compare(a.id, other.id)) > 0
 }
@@ -215,7 +215,7 @@ func (s *evaluation) sameIncident(stop, failure *Condition) bool {
 	return stop.Group == failure.Application || (similar && (stoppedFor-failingFor).Abs() <= sameOnset)
 }
 
-// extends reports whether a name is another one, or adds words to it.
+// extends reports whether a name equals a stem, or adds words to the stem.
 func extends(name, stem string) bool {
 	rest, found := strings.CutPrefix(name, stem)
 	return found && (rest == "" || strings.ContainsRune("-._", rune(rest[0])))

@@ -8,8 +8,8 @@ import (
 )
 
 // NotRecovered continues Stopped for a member that commits between its stops but reads next to
-// nothing. A consumer in a crash loop commits once per restart, which ends each wait before it
-// alerts. The duration is that of all its stops, as if they were one wait.
+// nothing. A consumer in a crash loop commits once per restart, which ends each wait before the wait
+// alerts. The duration spans all stops, as if they were one wait.
 var NotRecovered = &Kind{
 	Name: "not_recovered", Alert: Stopped.Alert, Level: GroupTopic, Critical: true,
 	Setting:  Stopped.Setting,
@@ -20,8 +20,8 @@ var NotRecovered = &Kind{
 	finder:   ofEachSubject(findNotRecovered),
 }
 
-// leastShare is the part of its input that a consumer must read to be working. One that reads more
-// is slow, and gets a ticket.
+// leastShare is the part of its input that a consumer must read to be working. A consumer that reads
+// more is slow, and gets a ticket.
 const leastShare = 0.1
 
 func findNotRecovered(s *evaluation, h *history.Subject) {
@@ -32,7 +32,7 @@ func findNotRecovered(s *evaluation, h *history.Subject) {
 	var longest time.Duration
 	for _, rows := range h.ByMember(func(row *lag.GroupPartitionView) bool { return history.Behind(row) && row.HasUnread }) {
 		lasted, running := futileStops(h, rows)
-		// Until it is due, a member that runs again may just have recovered from one pause.
+		// Until the alert is due, a member that runs again may just have recovered from one pause.
 		due := lasted >= s.lateAfter(h)+s.policy.StoppedAlertsAfter
 		if running == 0 && lasted >= s.lateAfter(h) || due && running < history.LongestRun {
 			affected = append(affected, rows...)
@@ -47,12 +47,13 @@ func findNotRecovered(s *evaluation, h *history.Subject) {
 	}
 }
 
-// futileStops returns the time from a member's first stop to its last one, as far back as it has read
-// next to nothing, and the time since. lasted is 0 if it has not committed at all in that time.
+// futileStops measures the series of stops in which a member has read next to nothing. lasted is the
+// time from the first stop to the last stop, and running the time since. lasted is 0 if the member has
+// not committed at all in the series.
 func futileStops(h *history.Subject, rows []*lag.GroupPartitionView) (lasted, running time.Duration) {
 	now, input := &h.Readings[len(h.Readings)-1], inputRate(h.Readings, rows)
 	from, to := now.At, history.Seconds(0)
-	var lastCommit history.Seconds // what it has read since is unknown, so that time does not count
+	var lastCommit history.Seconds // what the member has read since is unknown, so that time does not count
 	for _, row := range rows {
 		lastCommit = max(lastCommit, now.At-now.Of(row.Partition).Waited())
 		if stops := h.Stops(row.Partition); stops.To > 0 {

@@ -39,9 +39,10 @@ func findPendingCommits(s *evaluation) {
 	}
 }
 
-// pendingLimit is how long a group's offset commit is normally pending. It lasts as long as its
-// transaction, which is the group's commit cycle, or that of the application on its partition of
-// __consumer_offsets. The rules remember only what was learned, so that a setting ends at once.
+// pendingLimit is how long a group's offset commit is normally pending. The commit lasts as long as
+// its transaction, which is the group's commit cycle, or the cycle of the application on the group's
+// partition of __consumer_offsets. The rules remember only what was learned, so that a setting ends at
+// once.
 type pendingLimit struct{ declared, learned time.Duration }
 
 func pendingLimitOf(s *evaluation, g *lag.GroupView, log *lag.PartitionView) (limit pendingLimit) {
@@ -57,8 +58,8 @@ func pendingLimitOf(s *evaluation, g *lag.GroupView, log *lag.PartitionView) (li
 	return limit
 }
 
-// addPendingCommits adds a group's conditions. stall is that of its partition of
-// __consumer_offsets, or nil. If it holds, the transaction is known to be abnormal.
+// addPendingCommits adds a group's conditions. stall is the stall of the group's partition of
+// __consumer_offsets, or nil. If the stall holds, the transaction is known to be abnormal.
 func addPendingCommits(s *evaluation, g *lag.GroupView, limit pendingLimit, stall *Condition) {
 	abnormal := stall != nil && stall.Holds()
 	for _, commit := range g.Pending {

@@ -12,8 +12,8 @@ type Policy struct {
 	// StillAfter is how long a group may have records to read without committing.
 	// Default: 1m.
 	StillAfter time.Duration
-	// CommitsLastRecord is that of lag.Policy. A view has its effect, but does not say whether it
-	// was configured or learned.
+	// CommitsLastRecord comes from lag.Policy. A view has the effect, but does not say whether the
+	// behaviour was configured or learned.
 	CommitsLastRecord func(group string) bool
 	// StoppedAlertsAfter is how long a group may be stopped before it alerts.
 	StoppedAlertsAfter time.Duration
@@ -38,7 +38,7 @@ type Objective struct {
 	Age     time.Duration
 	// Name is the objective as configured.
 	Name string
-	// Absolute means that cadence does not extend it.
+	// Absolute means that cadence does not extend the objective.
 	Absolute bool
 }
 

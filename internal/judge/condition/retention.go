@@ -128,8 +128,8 @@ func (s *evaluation) trouble(h *history.Subject, row *lag.GroupPartitionView) (l
 	return lasted, row.State == lag.StateLost || row.State == lag.StateInactive
 }
 
-// cannotWait reports whether a deadline must alert. It waits as long as a stop does, unless that
-// leaves no time to act and a third of the time is used. A record that was past its deadline from
+// cannotWait reports whether a deadline must alert. The alert waits as long as a stop does, unless
+// that leaves no time to act and a third of the time is used. A record that was past its deadline from
 // the start, as in a replay, shows nothing by that.
 func (s *evaluation) cannotWait(h *history.Subject, stuck bool, lasted, left time.Duration) bool {
 	patience := s.lateAfter(h) + s.policy.StoppedAlertsAfter

@@ -25,7 +25,7 @@ var Stalled = &Kind{
 	},
 }
 
-// stallTracker remembers what lookups found, because the next one may fail.
+// stallTracker remembers what lookups found, because the next lookup may fail.
 type stallTracker struct {
 	partitions map[Subject]*stall
 	learned    map[string]*learnedApplication
@@ -63,7 +63,7 @@ func (m *stallTracker) find(s *evaluation) {
 	}
 }
 
-// judge adds the condition of a partition whose LSO is below its HWM, if it has one.
+// judge adds the condition of a partition whose LSO is below its HWM, if the partition is stalled.
 func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionView) {
 	if p.StalledFor == 0 && p.Blocker == nil {
 		return // the LSO has just moved
@@ -83,7 +83,7 @@ func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionVi
 	held := p.HeldAt(age, s.policy.HeldAfter)
 	concern := st.concern(s, p, held)
 	if !held && (configured || concern == Ordinary && age < Brief) {
-		return // otherwise it is exported, for rules with a lower threshold than the exporter's
+		return // otherwise the stall is exported, for rules with a lower threshold than the exporter's
 	}
 	c := Condition{
 		Subject: subject, For: age, Episode: offset(st.lso), TopicID: t.ID, Cause: causeOf(st.blocker, st.application),
@@ -110,14 +110,14 @@ func (st *stall) continues(s *evaluation, t *lag.TopicView, p *lag.PartitionView
 	return st != nil && st.topic == t.ID && st.lso == value(p.LastStable) && s.Ended.Sub(st.seen) <= memory
 }
 
-// next returns the stall that follows this one, which may be nil.
+// next returns the stall that follows st, which may be nil.
 func (st *stall) next(s *evaluation, t *lag.TopicView, p *lag.PartitionView) *stall {
 	next := &stall{topic: t.ID, lso: value(p.LastStable), since: s.Ended}
 	if st == nil || st.topic != t.ID {
 		return next
 	}
 	next.earlier = st.earlier
-	lasted := st.age() + s.Period // it ended at some time before the next sweep
+	lasted := st.age() + s.Period // the stall ended at some time before the next sweep
 	if st.age() < earliestAlert && !st.mayHaveTimedOut(lasted) {
 		next.earlier.add(lasted)
 	}
@@ -164,7 +164,7 @@ func (st *stall) verdict() lag.Verdict { return causeOf(st.blocker, "").Verdict 
 // concern rates the stall. held is the decision of package lag.
 func (st *stall) concern(s *evaluation, p *lag.PartitionView, held bool) Concern {
 	age, verdict := st.age(), st.verdict()
-	// No earlier transaction can have been seen if this one is older than the process.
+	// No earlier transaction can have been seen if this transaction is older than the process.
 	first := age >= s.set.Observed
 	switch {
 	case outlivesTimeout(verdict), s.policy.exceedsOwn(age, "alerts.stalled", "alerts.group_blocked"):
@@ -176,10 +176,10 @@ func (st *stall) concern(s *evaluation, p *lag.PartitionView, held bool) Concern
 	case st.earlier.cover(age):
 		return Ordinary
 	case age < Brief:
-		// That needs no verdict, because a transaction that ends during its lookup has none.
+		// That needs no verdict, because a transaction that ends during its lookup has no verdict.
 		return Unfamiliar
 	case verdict == lag.Unknown:
-		// Its age may be far more than this process has seen. The rules know, by its episode.
+		// The stall's age may be far more than this process has seen. The rules know, by the episode.
 		return Trouble
 	case first:
 		return Unfamiliar

@@ -9,9 +9,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Stopped holds while a group has records to read and its commit is late. Its duration is
-// the wait beyond Policy.StillAfter, whatever the group's cadence. The rules subtract the
-// allowance, so the duration means the same in a process that has not learned it.
+// Stopped holds while a group has records to read and its commit is late. Its duration is the wait
+// beyond Policy.StillAfter, whatever the group's cadence. The rules subtract the allowance, so the
+// duration means the same in a process that has not learned the cadence.
 var Stopped = &Kind{
 	Name: "stopped", Alert: "KafkaGroupStopped", Level: GroupTopic, Critical: true, Timing: ServedTime,
 	Setting: "alerts.group_stopped",
@@ -34,7 +34,7 @@ func findStopped(s *evaluation) {
 		}
 		if stopped := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.overdue(h, row) }); len(stopped) > 0 {
 			c := s.ofStop(h, stopped, suspects[h.Group])
-			// Until its ticket, a report does not accuse a group that may store its offsets elsewhere.
+			// Until the ticket, a report does not accuse a group that may store its offsets elsewhere.
 			c.Excused = neverCommitted(h.GroupView) && !c.Due() && c.For < s.doubtAfter(h)-s.policy.StillAfter
 			s.joinProducer(s.put(c), h.GroupView)
 			continue
@@ -118,9 +118,9 @@ func (s *evaluation) hangingChangelogs() map[string]*Condition {
 	return suspects
 }
 
-// waitOf returns the episode of a stopped group. To a process that does not know the
-// cadence, healthy partitions look stopped too. The age of the unread records tells every
-// process the same partition: the first of those that have waited longest.
+// waitOf returns the episode of a stopped group. To a process that does not know the cadence, healthy
+// partitions look stopped too. The age of the unread records tells every process the same partition:
+// the first of the partitions that have waited longest.
 func waitOf(h *history.Subject, stopped []*lag.GroupPartitionView) string {
 	const ageError = 5 // two processes' ages of one record differ by up to a fifth
 	var oldest time.Duration
@@ -129,7 +129,7 @@ func waitOf(h *history.Subject, stopped []*lag.GroupPartitionView) string {
 	}
 	row := stopped[slices.IndexFunc(stopped, func(row *lag.GroupPartitionView) bool { return value(row.LSOLagFor) >= oldest-oldest/ageError })]
 	if row.IdleFor() < row.WaitingFor {
-		return "" // its member has worked since, so its offset does not identify this stop
+		return "" // the member has worked since, so the offset does not identify this stop
 	}
 	episode := episodeOf(row)
 	if row.State != lag.StateStopped && !row.RecordSeen {

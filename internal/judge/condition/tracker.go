@@ -10,7 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Kinds lists every kind in the order of evaluation. A kind may build on those before it.
+// Kinds lists every kind in the order of evaluation. A kind may build on earlier kinds.
 func Kinds() []*Kind {
 	return []*Kind{
 		Unavailable,
@@ -30,7 +30,7 @@ type Tracker struct {
 	first    time.Time
 	history  history.Store
 
-	view *lag.View // the last one
+	view *lag.View // the last view
 	set  *Set
 }
 

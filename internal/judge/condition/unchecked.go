@@ -76,7 +76,7 @@ var OutageUnchecked = &Kind{
 	}),
 }
 
-// doubtedIn returns the subject of an outage's condition, if it has one.
+// doubtedIn returns the subject of an outage's condition, if the outage has a condition.
 func doubtedIn(view *lag.View, check lag.OutageCheck) (Subject, bool) {
 	if len(check.Doubts) == 0 || view.Ended.Sub(check.DoubtedAt) >= EventLasts {
 		return Subject{}, false

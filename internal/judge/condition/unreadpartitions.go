@@ -5,8 +5,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// PartitionsUnread holds while a group without members commits on a topic, but never on some of
-// its partitions that get records. It may omit them on purpose, so this is no page.
+// PartitionsUnread holds while a group without members commits on a topic, but never on some of its
+// partitions that get records. The group may omit them on purpose, so this is no page.
 var PartitionsUnread = &Kind{
 	Name: "partitions_unread", Alert: "KafkaGroupPartitionsUnread", Level: GroupTopic,
 	Setting:  Stopped.Setting,

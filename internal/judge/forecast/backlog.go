@@ -23,8 +23,8 @@ func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown l
 			return unknown
 		}
 		if len(rows) == 0 || rows[0].Partition != p.Number {
-			// One keeps a consumer running, even on an empty partition. A consumer that started
-			// later would skip the records before it, unless auto.offset.reset is earliest.
+			// A backlog of 1 keeps a consumer running, even on an empty partition. A consumer that started later
+			// would skip the records before its start, unless auto.offset.reset is earliest.
 			total++
 			continue
 		}

@@ -42,8 +42,8 @@ const (
 	Incomplete  Reason = "partition_not_read"
 )
 
-// backdatedShare is the part of the retention by which a timestamp must precede its record's
-// arrival to be named as a cause. A skewed clock or a buffering producer stays below it.
+// backdatedShare is the part of the retention by which a timestamp must precede its record's arrival
+// to be named as a cause. A skewed clock or a buffering producer stays below that share.
 const backdatedShare = 0.1
 
 // limits computes the deadlines of one subject.
@@ -64,9 +64,9 @@ func limitsOf(view *lag.View, s *history.Subject) limits {
 	return l
 }
 
-// deadlines returns those of a group's next record, and the reason if the earliest time limit
-// is unknown. Retention stops at the high watermark, not at the last stable offset, so a blocked
-// group has deadlines too. The list is valid until the next call.
+// deadlines returns the deadlines of a group's next record, and the reason if the earliest time limit
+// is unknown. Retention stops at the high watermark, not at the last stable offset, so a blocked group
+// has deadlines too. The list is valid until the next call.
 func (l *limits) deadlines(row *lag.GroupPartitionView) (list []Deadline, why Reason) {
 	r := &l.retention
 	switch {
@@ -120,8 +120,8 @@ func (l *limits) unused(row *lag.GroupPartitionView) time.Duration {
 	return used
 }
 
-// bySize estimates the deadline that retention.bytes sets, if it can. Kafka keeps at least that
-// many bytes of each partition, so a record is safe until as many follow it.
+// bySize estimates the deadline that retention.bytes sets, if possible. Kafka keeps at least that many
+// bytes of each partition, so a record is safe until as many bytes follow the record.
 func (l *limits) bySize(row *lag.GroupPartitionView) []Deadline {
 	readings := l.subject.Readings
 	if l.bytesPerOffset <= 0 || len(readings) == 0 {
@@ -146,7 +146,7 @@ func bytesPerOffset(view *lag.View, topic *lag.TopicView) float64 {
 	brokers := make(map[lag.BrokerID]bool)
 	for i := range view.Storage.LogDirs {
 		dir := &view.Storage.LogDirs[i]
-		if !strings.HasPrefix(dir.Path, "remote://") { // Redpanda's overlaps with the local ones
+		if !strings.HasPrefix(dir.Path, "remote://") { // Redpanda's remote directory overlaps with the local directories
 			bytes += float64(dir.TopicBytes[topic.Name])
 		}
 		brokers[dir.Broker] = true

@@ -40,8 +40,8 @@ func (s *Set) Of(group, topic string) *Forecast {
 // Forecast is the outlook of a group on a topic.
 type Forecast struct {
 	Subject
-	// Behind means that the group is behind on some partition, and Waiting that it is stopped
-	// or blocked on one.
+	// Behind means that the group is behind on some partition, and Waiting that the group is stopped or
+	// blocked on some partition.
 	Behind, Waiting bool
 	// Notable holds the partitions that fall behind or have used half their time, by number.
 	Notable []Partition
@@ -57,7 +57,7 @@ type Forecast struct {
 	// member that is behind is on its way.
 	CatchUp lag.Optional[time.Duration]
 
-	// Deleted, Reset and Skips are those of the history.
+	// Deleted, Reset and Skips come from the history.
 	Deleted, Reset lag.Count
 	Skips          []Skip
 }
@@ -68,9 +68,9 @@ type Partition struct {
 	// Deadlines holds the limits of which half is used.
 	Deadlines []Deadline
 	Heading   Heading
-	// CatchUp is that of the partition's member.
+	// CatchUp is the time for the partition's member.
 	CatchUp lag.Optional[time.Duration]
-	// FallingFor is how long the lag has grown, once it has for several windows. It is 0
+	// FallingFor is how long the lag has grown, once the lag has grown for several windows. It is 0
 	// otherwise.
 	FallingFor time.Duration
 }

@@ -16,7 +16,7 @@ func value[T any](o lag.Optional[T]) T {
 // fits into calculations.
 func seconds(s float64) (unknown lag.Optional[time.Duration]) {
 	const century = 100 * 365 * 24 * 3600
-	if !(s <= century) { // also if it is not a number
+	if !(s <= century) { // also if s is not a number
 		return unknown
 	}
 	return lag.Known(time.Duration(max(0, s)+0.5) * time.Second)

@@ -43,10 +43,10 @@ func waitOf(view *lag.View, topic string, row *lag.GroupPartitionView) Wait {
 
 // Search finds the timestamps by which retention deletes some records of one partition.
 //
-// The time lag cannot serve: it mostly comes from observed append times, but retention
-// follows record timestamps, which are older in a backfill. Kafka deletes segments in order,
-// each by its newest timestamp. So the timestamp of any record up to an offset bounds that
-// offset's deletion, and timestamp lookups find the newest of those.
+// The time lag cannot serve: it mostly comes from observed append times, but retention follows record
+// timestamps, which are older in a backfill. Kafka deletes segments in order, each by its newest
+// timestamp. So the timestamp of any record up to an offset bounds that offset's deletion, and
+// timestamp lookups find the newest of those records.
 type Search struct {
 	Waits     []Wait
 	Retention time.Duration
@@ -80,7 +80,7 @@ type bracket struct {
 func bracketOf(stamps []lag.Stamp, offset lag.Offset) (b bracket) {
 	for i := range stamps {
 		switch s := &stamps[i]; {
-		case s.Timestamp.IsKnown() && (s.Offset == offset || s.Offset > offset && s.Asked == 0): // or the first one that compaction left
+		case s.Timestamp.IsKnown() && (s.Offset == offset || s.Offset > offset && s.Asked == 0): // or the first record that compaction left
 			return bracket{low: s, exact: true}
 		case s.Offset > offset && (b.high == nil || s.Asked < b.high.Asked):
 			b.high = s
@@ -110,7 +110,7 @@ func tolerance(timestamp int64, retention time.Duration, now int64) int64 {
 	return max(precision, (min(timestamp, now)+retention.Milliseconds()-now)/leftError)
 }
 
-// Trim drops the stamps that no wait needs, and those outside the log.
+// Trim drops the stamps that no wait needs, and the stamps outside the log.
 func (s *Search) Trim(logStart, highWatermark lag.Offset) {
 	kept := make([]lag.Stamp, 0, 8) // on the stack
 	for _, w := range s.Waits {
@@ -139,7 +139,7 @@ func (s *Search) Add(d lag.Dating, highWatermark lag.Offset) {
 	s.Stamps = append(slices.Clip(s.Stamps), stamp)
 }
 
-// Next returns the timestamp of the next lookup, for the oldest record that needs one.
+// Next returns the timestamp of the next lookup, for the oldest record that needs a lookup.
 func (s *Search) Next(now time.Time) (timestamp time.Time, wanted bool) {
 	oldest := lag.Offset(math.MaxInt64)
 	for _, w := range s.Waits {

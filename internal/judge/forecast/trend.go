@@ -39,7 +39,7 @@ func trendsOf(view *lag.View, s *history.Subject) *trends {
 		catchUp:  make(map[*lag.Member]lag.Optional[time.Duration]),
 	}
 	if len(s.Readings) > 1 {
-		// A member's partitions share its capacity, and a client may work on one at a time.
+		// A member's partitions share its capacity, and a client may work on one partition at a time.
 		for _, rows := range s.ByMember(func(*lag.GroupPartitionView) bool { return true }) {
 			t.catchUp[rows[0].Owner] = t.timeToCatchUp(rows, s.TopicView.Expectation.LateAfter)
 		}
@@ -84,8 +84,8 @@ func (t *trends) timeToCatchUp(rows []*lag.GroupPartitionView, late time.Duratio
 	return left
 }
 
-// totals returns the backlog of some partitions, and the time since the last commit on any that
-// has one.
+// totals returns the backlog of some partitions, and the time since the last commit on any partition
+// with a backlog.
 func totals(rows []*lag.GroupPartitionView, r *history.Reading) (backlog float64, idle history.Seconds) {
 	idle = math.MaxUint16
 	for _, row := range rows {
@@ -97,8 +97,8 @@ func totals(rows []*lag.GroupPartitionView, r *history.Reading) (backlog float64
 	return backlog, idle
 }
 
-// minima returns the least backlog and age of a partition in a window. The last one is 0.
-// known is false if the window has no reading of the partition.
+// minima returns the least backlog and age of a partition in a window. Window 0 is the latest. known
+// is false if the window has no reading of the partition.
 func (t *trends) minima(partition int32, window int) (backlog uint32, age history.Seconds, known bool) {
 	backlog, age = math.MaxUint32, math.MaxInt32
 	end := len(t.readings) - window*history.ReadingsPerWindow
@@ -119,7 +119,7 @@ func (t *trends) fallingFor(partition int32) time.Duration {
 		return 0
 	}
 	if read, _ := now.Of(partition).Since(t.readings[len(t.readings)-1-history.ReadingsPerWindow].Of(partition)); read <= 0 {
-		return 0 // it is stopped or blocked, not slow
+		return 0 // the group is stopped or blocked, not slow
 	}
 	backlog, age := now.Of(partition).Backlog+1, now.Of(partition).Age()+t.period+1
 	for window := range history.Windows {
@@ -132,7 +132,7 @@ func (t *trends) fallingFor(partition int32) time.Duration {
 	return (now.At - t.readings[1].At).Duration()
 }
 
-// heading compares a partition's age with that of the last two windows.
+// heading compares a partition's age with the age in the last two windows.
 func (t *trends) heading(p *Partition) Heading {
 	now := &t.readings[len(t.readings)-1]
 	age := now.Of(p.Row.Partition).Age()

@@ -1,8 +1,8 @@
 // Package history keeps one bounded history for each group on each topic. It holds the group's
 // progress, and the skips and removals that show only between two views.
 //
-// A subject's history starts again if its topic is re-created, and a partition's if it leaves
-// the scope. The package is pure: it has no clock, goroutine or I/O.
+// A subject's history starts again if its topic is re-created, and a partition's history if the
+// partition leaves the scope. The package is pure: it has no clock, goroutine or I/O.
 package history
 
 import (
@@ -26,14 +26,15 @@ type Key struct {
 // Subject is the history of a group on a topic. It is valid until the next view.
 type Subject struct {
 	Key
-	// GroupView, TopicView and Log are the subject and its topic in the last view that had it.
+	// GroupView, TopicView and Log are the subject and its topic in the last view that had the subject.
 	GroupView *lag.GroupView
 	TopicView *lag.GroupTopicView
 	Log       *lag.TopicView
 	// UsualTransaction is the longest usual transaction duration on that topic, or 0.
 	UsualTransaction time.Duration
 
-	// Readings are its progress since it fell behind, oldest first. The last one is the present.
+	// Readings are the group's progress since the group fell behind, oldest first. The last reading is the
+	// present.
 	Readings []Reading
 	// Skips holds the most recent skips, oldest first. It is only appended to. Deleted and Reset
 	// count the offsets of all.
@@ -45,7 +46,8 @@ type Subject struct {
 	id      lag.TopicID
 	now     Seconds // of the last view that had it
 	running bool    // the group was more than a test, which outlasts the view
-	// expected is that of the previous view, because the wait that a commit ends must not excuse it.
+	// expected comes from the previous view, because the wait that a commit ends must not excuse that
+	// commit.
 	expected lag.Expectation
 	readers  []reader // by partition number
 	stops    map[int32]Stops
@@ -55,7 +57,7 @@ type Subject struct {
 // Stops is the latest series of stops on a partition since the group last caught up there. A stop
 // is a long time without work for the partition, or a rewind.
 type Stops struct {
-	// From is when the first one began, and To when the last one was last seen. To is 0 for none.
+	// From is when the first stop began, and To when the last stop was last seen. To is 0 without a stop.
 	From, To Seconds
 }
 

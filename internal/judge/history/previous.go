@@ -9,14 +9,15 @@ import (
 )
 
 // previousView is what a skip or a removal is measured against. Package lag tracks the committed
-// offsets, so one is copied only while the views lack it.
+// offsets, so an offset is copied only while the views lack it.
 type previousView struct {
 	rows    []lag.GroupPartitionView
 	ended   time.Time
 	missing map[int32]lastKnown // the committed offsets that it lacked
 }
 
-// lastKnown is a committed offset in the last view that had it together with its partition's offsets.
+// lastKnown is a committed offset in the last view that had the offset together with its partition's
+// offsets.
 type lastKnown struct {
 	committed lag.Offset
 	lost      lag.Count // offsets between committed and the log start
@@ -55,8 +56,7 @@ func (v *previousView) rewound(row *lag.GroupPartitionView) bool {
 	return known && measured(row) && value(row.Committed) < last.committed
 }
 
-// replace makes the rows of the present view the previous ones, and copies the offsets that
-// they lack.
+// replace makes the rows of the present view the previous rows, and copies the offsets that they lack.
 func (v *previousView) replace(rows []lag.GroupPartitionView, now time.Time) {
 	for i := range v.rows {
 		if row := &v.rows[i]; measured(row) && !measured(rowOf(rows, row.Partition)) {
@@ -75,7 +75,7 @@ func (v *previousView) replace(rows []lag.GroupPartitionView, now time.Time) {
 		}
 	}
 	if len(v.missing) == 0 {
-		v.missing = nil // a map keeps its size, and one failed sweep fills them all
+		v.missing = nil // a map keeps its size, and one failed sweep fills the maps of all subjects
 	}
 	v.rows, v.ended = rows, now
 }

@@ -80,8 +80,8 @@ func (c Cell) Since(earlier Cell) (read, arrived int64) {
 // Cycle returns how long a record usually waits: for its producer's commit, then for the group's.
 func (s *Subject) Cycle() time.Duration { return s.TopicView.Expectation.Usual + s.UsualTransaction }
 
-// recordReading updates the present reading, or starts a new one if that is old enough. A
-// subject that keeps up has none, and a jump makes the earlier ones meaningless.
+// recordReading updates the present reading, or starts a new reading if the present reading is old
+// enough. A subject that keeps up has no readings, and a jump makes the earlier readings meaningless.
 func (s *Subject) recordReading(jumped bool) {
 	rows := s.TopicView.Partitions
 	if jumped {
@@ -127,7 +127,7 @@ func cellOf(row *lag.GroupPartitionView) Cell {
 	}
 }
 
-// Age returns the age of a group's next record, if it has one.
+// Age returns the age of a group's next record, if such a record exists.
 func Age(row *lag.GroupPartitionView) lag.Optional[time.Duration] {
 	if row.LSOLagFor.IsKnown() {
 		return row.LSOLagFor

@@ -32,11 +32,11 @@ func (s *Store) Rescope() {
 	}
 }
 
-// recordRemovals forgets the committed offsets that a view has shown to be gone. They left the
-// scope if there is one, and were removed otherwise.
+// recordRemovals forgets the committed offsets that a view has shown to be gone. They left the scope
+// if the exporter has a scope, and were removed otherwise.
 func (s *Store) recordRemovals(view *lag.View) {
 	s.Removals = slices.DeleteFunc(s.Removals, func(r Removal) bool { return view.Ended.Sub(r.At) > subjectRetention })
-	// It takes two sweeps. Deleting a topic deletes its offsets, and one sweep may see only that.
+	// A removal takes two sweeps. Deleting a topic deletes its offsets, and one sweep may see only that.
 	oneSweep := cadence.LateAfter(0, view.Period)
 	known := len(s.Removals)
 	for _, subject := range s.all {

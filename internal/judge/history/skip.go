@@ -29,7 +29,7 @@ type Skip struct {
 	Topic     string    `json:"topic"`
 	Partition int32     `json:"partition"`
 	Cause     Cause     `json:"reason"`
-	// From is the first skipped offset, and To the first one after them.
+	// From is the first skipped offset, and To the first offset after the skip.
 	From lag.Offset `json:"from"`
 	To   lag.Offset `json:"to"`
 }
@@ -46,8 +46,8 @@ const (
 	// rateDecay is the weight of the previous peak rate at each commit. A burst then counts for
 	// about ten commits.
 	rateDecay = 0.8
-	// sampledSweeps is how many sweeps of reading one observed commit can hold, if the group
-	// commits more often than it is read.
+	// sampledSweeps is how many sweeps of reading one observed commit can hold, if the group commits more
+	// often than sweeps run.
 	sampledSweeps = 3
 )
 
@@ -55,11 +55,11 @@ const (
 var purgedTopic = regexp.MustCompile(`(?i)(-repartition|-subscription-(registration|response)(-\d+)?-topic)$`)
 
 // reader is how a group has been reading one partition, which tells a skip from an ordinary commit.
-// There is one for each committed offset of the cluster, so its size matters.
+// There is a reader for each committed offset of the cluster, so its size matters.
 type reader struct {
 	rate   float32 // the recent peak of its progress, in offsets per second
 	since  Seconds // the start of the next measurement of that rate
-	empty  uint32  // offsets after the committed one that are known to hold no record
+	empty  uint32  // offsets after the committed offset that are known to hold no record
 	record bool    // a record was seen after it
 	pace   pace
 }
@@ -68,13 +68,13 @@ type reader struct {
 type pace uint8
 
 const (
-	keepingUp pace = iota // its next record was no older than an ordinary commit explains
+	keepingUp pace = iota // the group's next record was no older than an ordinary commit explains
 	trailing
-	stuck // it was stopped or blocked
+	stuck // the group was stopped or blocked
 )
 
-// RecordDeleted reports whether the offsets below the log start that a group has not committed
-// may hold a record. A single one is usually the last transaction marker of an idle topic.
+// RecordDeleted reports whether the offsets below the log start that a group has not committed may
+// hold a record. A single offset is usually the last transaction marker of an idle topic.
 func (s *Subject) RecordDeleted(row *lag.GroupPartitionView) bool {
 	return value(row.Lost) > 1 || s.readers[row.Partition].record
 }
@@ -120,8 +120,8 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 	return skips
 }
 
-// observe applies a row whose offsets are known. ordinary is the age that its rhythm explains,
-// and late the wait after which its commit is late.
+// observe applies a row whose offsets are known. ordinary is the age that the group's rhythm explains,
+// and late the wait after which a commit is late.
 func (p *reader) observe(row *lag.GroupPartitionView, now Seconds, ordinary, late time.Duration) {
 	lost := saturated(value(row.Lost))
 	if !row.HasUnread && row.State != lag.StateBlocked && lost == 0 {
@@ -145,7 +145,7 @@ func (p *reader) observe(row *lag.GroupPartitionView, now Seconds, ordinary, lat
 	}
 }
 
-// advance returns the skips of a commit, and learns the rate from one without any.
+// advance returns the skips of a commit, and learns the rate from a commit without a skip.
 //
 // Deletion close to the end of the log, or an application that deletes what it has read, can
 // pass a committed offset although every record was read. A commit therefore skipped records
@@ -157,7 +157,7 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last last
 	ordinary := lag.Offset(float64(p.rate) * min(took, cadence.LateAfter(sampledSweeps*view.Period, expected.Usual)).Seconds())
 	from, overtaken := last.committed+lag.Offset(p.empty), last.lost > 0
 	if committed < logStart {
-		logStart = last.committed + lag.Offset(last.lost) // deletion has overtaken it again
+		logStart = last.committed + lag.Offset(last.lost) // deletion has overtaken the group again
 	}
 	skip := func(cause Cause, from, to lag.Offset) []Skip {
 		return append(skips, Skip{view.Ended, s.Group, s.Topic, row.Partition, cause, from, to})
@@ -167,11 +167,11 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last last
 	jumpedToEnd := s.GroupView.Type != lag.ShareGroup && jump > max(1, jumpFactor*ordinary) && float64(value(row.LSOLag)) <= atEndShare*float64(jump)
 	switch gap := logStart - from; {
 	case p.pace == keepingUp:
-	case expected.Provisional && took < firstCycle && p.mayHaveRead(gap, took): // it may be an ordinary commit
+	case expected.Provisional && took < firstCycle && p.mayHaveRead(gap, took): // the jump may be an ordinary commit
 	case p.rate == 0 && p.pace != stuck && !overtaken:
 	case value(row.Lost) > 0 && (gap <= 0 || committed < logStart):
-		// A consumer that resets to the log start can be overtaken before every commit. Only its
-		// speed tells it from one that commits records that it had fetched.
+		// A consumer that resets to the log start can be overtaken before every commit. Only its speed
+		// distinguishes it from a consumer that commits records that it had fetched.
 		if p.rate > 0 && committed-from > jumpFactor*ordinary+1 {
 			return skip(Deleted, from, committed)
 		}

@@ -10,7 +10,7 @@ import (
 // restart backoff, and the time for which an alert outlasts its condition.
 const LongestRun = 5 * time.Minute
 
-// Stops returns those of a partition.
+// Stops returns the stops of a partition.
 func (s *Subject) Stops(partition int32) Stops { return s.stops[partition] }
 
 // HasStopped reports whether any partition has had a long wait since the group last caught up there.

@@ -14,7 +14,8 @@ const subjectRetention = time.Hour
 // Store holds the histories of one cluster. The zero value is ready. It is not safe for
 // concurrent use.
 type Store struct {
-	// Subjects are those of the last view, in its order, and Skips those that it revealed.
+	// Subjects are the subjects of the last view, in that view's order. Skips are the skips that the view
+	// revealed.
 	Subjects []*Subject
 	Skips    []Skip
 	// Removals holds the committed offsets that disappeared within the last hour, oldest first.

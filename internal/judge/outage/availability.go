@@ -68,8 +68,8 @@ type Replication struct {
 type Reading struct {
 	// Brokers are the brokers that Metadata lists. Silent is the part of them that did not respond.
 	Brokers, Silent []int32
-	// Degraded holds the partitions that lack a leader or a replica. If the metadata is outdated,
-	// Degraded also holds those with a replica on a silent broker.
+	// Degraded holds the partitions that lack a leader or a replica. If the metadata is outdated, Degraded
+	// also holds the partitions with a replica on a silent broker.
 	Degraded []Replication
 	// Coordinators is the number of partitions of each internal topic. A hidden topic has 0.
 	Coordinators map[string]int

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Fault is an outage for which applications wait. A cluster has at most one, because a broker
+// Fault is an outage for which applications wait. A cluster has at most one fault, because a broker
 // has a part of nearly every topic.
 type Fault struct {
 	// Partitions holds the impairments of the topics for which somebody waits, sorted. It is empty if no

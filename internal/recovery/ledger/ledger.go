@@ -1,6 +1,6 @@
 // Package ledger keeps the state of restores in the names of transactional IDs.
 //
-// A copy must equal its original, so it cannot say what it is. A restore also may not
+// Restored records carry no header that identifies them. A restore also may not
 // write anywhere but to the destination topic and to IDs with the prefix [Prefix]. Each
 // transaction therefore gets a new ID that lists the originals which it copies. The
 // coordinators map a batch's producer ID back to that list, and the batch's sequence
