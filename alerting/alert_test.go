@@ -83,7 +83,7 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 				}
 				for _, matcher := range matched.FindAllStringSubmatch(m[2], -1) {
 					label, operator := matcher[1], matcher[2]
-					ofTarget := label == "job" || label == "instance" || label == "namespace" || label == "cluster" && metric.Cluster
+					ofTarget := label == "job" || label == "instance" || label == "namespace" || (label == "cluster" && metric.Cluster)
 					if !ofTarget && !slices.Contains(metric.Labels, label) {
 						t.Errorf("%s asks for %s by %s, which it has not", a.Name, m[1], label)
 					}

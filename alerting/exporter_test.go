@@ -80,7 +80,7 @@ var exporterStories = []story{
 		name: "an exporter that cannot read everything for a while, then for good", minutes: 60,
 		exporters: func() []*exporter {
 			e := watched(readable(blue))
-			e.incomplete = func(m float64) bool { return m >= 5 && m < 15 || m >= 30 }
+			e.incomplete = func(m float64) bool { return (m >= 5 && m < 15) || m >= 30 }
 			return []*exporter{e}
 		}(),
 		firing: []firing{{"LSOExporterIncomplete", exporterA(), 45, 60}},

@@ -157,7 +157,7 @@ var sidecarStories = []story{
 	{
 		name: "the only workload is a CronJob, and is then scaled to zero", minutes: 30,
 		exporters: []*exporter{healthySidecar().with(func(e *exporter) {
-			e.up, e.removed = func(m float64) bool { return m < 1 || m >= 8 && m < 9 }, true
+			e.up, e.removed = func(m float64) bool { return m < 1 || (m >= 8 && m < 9) }, true
 		})},
 	},
 	{

@@ -57,7 +57,7 @@ func TestAlertScenariosOnVictoriaMetrics(t *testing.T) {
 			l["alertname"] = f.alert
 			// keep_firing_for is off, so an alert may end five minutes earlier.
 			got, found := fired[i][labels(l)]
-			if f.from+2 <= end && (!found || got[0] < f.from-2 || got[0] > f.from+2 || got[1] < min(f.to, end)-7 || f.to < end && got[1] > f.to+2) {
+			if f.from+2 <= end && (!found || got[0] < f.from-2 || got[0] > f.from+2 || got[1] < min(f.to, end)-7 || (f.to < end && got[1] > f.to+2)) {
 				t.Errorf("%s: %s fires in the minutes %v, want %d to %d", s.name, labels(l), got, f.from, f.to)
 			}
 			delete(fired[i], labels(l))

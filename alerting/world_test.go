@@ -131,13 +131,13 @@ func watch(exporters []*exporter, minutes int, interval time.Duration) *world {
 		for tick := range w.ticks {
 			m := float64(tick) * interval.Minutes()
 			up := e.up == nil || e.up(m)
-			if slices.Contains(e.starts, m) || up && math.IsNaN(e.started) {
+			if slices.Contains(e.starts, m) || (up && math.IsNaN(e.started)) {
 				e.started, e.errors = m, 0
 			}
 			if page == nil || e.frozen == nil || !e.frozen(m) {
 				page = e.page(m)
 			}
-			if up || !e.removed && (e.listed == nil || e.listed(m)) {
+			if up || (!e.removed && (e.listed == nil || e.listed(m))) {
 				w.set(tick, "up{"+labels(e.target())+"}", boolean(up))
 			}
 			if !up {

@@ -297,7 +297,7 @@ func (r *reporter) conditions() {
 		// An entry says more than the conditions of a transaction, and lag is a consequence of it.
 		lagging := c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds
 		covered := c.Kind.OfTransaction || c.Kind.Level == condition.GroupPartition || c.Kind == condition.Stopped || c.Kind == condition.MayBeStopped || lagging
-		out := newCondition(c, described[c] || entries[subject] && covered)
+		out := newCondition(c, described[c] || (entries[subject] && covered))
 		r.advise(&out, c)
 		if g := groups[subject]; g != nil && lagging {
 			g.meaning("As a result, %s.", out.Headline)

@@ -44,7 +44,7 @@ func (r *reporter) coverage() {
 		r.report.Untold = append(r.report.Untold, NotChecked{Kind: kind, Subject: subject, Count: 1, Sentence: sentence})
 	}
 	for _, u := range r.view.Unmatched {
-		if u.Selection == lag.SelectTopics && len(r.Topics) > 0 || u.Selection == lag.SelectGroups && len(r.Groups) > 0 {
+		if (u.Selection == lag.SelectTopics && len(r.Topics) > 0) || (u.Selection == lag.SelectGroups && len(r.Groups) > 0) {
 			continue // reported by name
 		}
 		sentence := u.String()

@@ -101,7 +101,7 @@ func (r *reporter) collectionErrors() {
 		}
 		r.report.Untold = append(r.report.Untold, NotChecked{
 			Kind: string(m.Kind), Subject: m.Subject, Count: m.Count, Detail: m.Detail, Sentence: sentence,
-			Harmless: gap.harmless && !r.hidesVerdict(m.API) || r.elsewhere(m.Resource),
+			Harmless: (gap.harmless && !r.hidesVerdict(m.API)) || r.elsewhere(m.Resource),
 		})
 	}
 	for _, g := range r.Groups {
@@ -156,7 +156,7 @@ func (r *reporter) hasGroupError(group string) bool {
 
 // elsewhere reports whether a resource is a topic or group outside the report.
 func (o *Options) elsewhere(r lag.Resource) bool {
-	return r.Type == lag.ResourceTopic && !selected(o.Topics, r.Name) || r.Type == lag.ResourceGroup && !selected(o.Groups, r.Name)
+	return (r.Type == lag.ResourceTopic && !selected(o.Topics, r.Name)) || (r.Type == lag.ResourceGroup && !selected(o.Groups, r.Name))
 }
 
 // groupsWithoutCommits reports the selected groups that have no visible committed

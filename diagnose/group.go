@@ -152,7 +152,7 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 		row := &rows[i]
 		kind := r.kindOf(g, t, row, history.Partition(log, row.Partition))
 		healthy := kind == KindConsuming || kind == KindCaughtUp
-		if kind == "" || healthy && len(r.Groups) == 0 { // most rows, and never reported
+		if kind == "" || (healthy && len(r.Groups) == 0) { // most rows, and never reported
 			continue
 		}
 		if kind == KindBlocked && r.named[groupOn{g.Name, t.Topic}] { // the blocker's entry already lists the group
@@ -333,7 +333,7 @@ func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartiti
 	switch f.Kind {
 	case KindSlow:
 		log := r.partition(t.Topic, row.Partition)
-		f.mayBeAborted = f.mayBeAborted || !f.uncommitted && !row.RecordSeen && (log.Below || log.BelowFor > 0)
+		f.mayBeAborted = f.mayBeAborted || (!f.uncommitted && !row.RecordSeen && (log.Below || log.BelowFor > 0))
 	case KindUndetermined:
 		f.beyond = f.beyond || beyond(row, r.partition(t.Topic, row.Partition))
 		f.overtaken = f.overtaken || mayHaveLost(row)
@@ -347,7 +347,7 @@ func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartiti
 		f.waiting = f.waiting || observed < r.StillAfter
 	case KindInactive, KindLost:
 		// A group that the user selected by name is expected to run.
-		f.doubtful = f.doubtful || len(r.Groups) > 0 && (row.HasUnread || f.Kind == KindLost)
+		f.doubtful = f.doubtful || (len(r.Groups) > 0 && (row.HasUnread || f.Kind == KindLost))
 	}
 }
 

@@ -71,7 +71,7 @@ func (r *reporter) lostMarker(b *lag.Blocker) bool {
 // merged reports whether committed records are proven to be open together with aborted records, or
 // with the records of a live transaction.
 func merged(b *lag.Blocker, e lag.Evidence) bool {
-	return e.Merged() || e.Committed && e.Incomplete && (b.Continued || !b.Verdict.NeedsRepair())
+	return e.Merged() || (e.Committed && e.Incomplete && (b.Continued || !b.Verdict.NeedsRepair()))
 }
 
 const dryRun = "This dry run prints the plan and the flags that apply it:"

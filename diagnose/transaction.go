@@ -161,7 +161,7 @@ func (r *reporter) about(topic string, p *lag.PartitionView) bool {
 	if id := p.Blocker.TransactionalID; id != "" && !selected(r.TransactionalIDs, id) {
 		return false
 	}
-	return r.storesSelectedOffsets(topic, p.Number) || selected(r.Topics, topic) && (len(r.Groups) == 0 || r.reads(topic, p.Number))
+	return r.storesSelectedOffsets(topic, p.Number) || (selected(r.Topics, topic) && (len(r.Groups) == 0 || r.reads(topic, p.Number)))
 }
 
 // reads reports whether a selected group has a committed offset on a partition.

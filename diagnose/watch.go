@@ -146,7 +146,7 @@ func (w *Watch) recordFirst(g *lag.GroupView) {
 
 // readsUncommitted reports whether a group is known to use read_uncommitted on a topic.
 func (w *Watch) readsUncommitted(group string, topic *lag.GroupTopicView) bool {
-	return topic.ReadUncommitted || w.options.ReadUncommitted != nil && w.options.ReadUncommitted(group)
+	return topic.ReadUncommitted || (w.options.ReadUncommitted != nil && w.options.ReadUncommitted(group))
 }
 
 // watched is the time from the first sweep to the last.
@@ -228,7 +228,7 @@ func (r *reporter) unsettled(topic string, p *lag.PartitionView) bool {
 	case lag.Completing:
 		return !r.held(topic, p.Number)
 	case lag.Unknown:
-		return !r.held(topic, p.Number) || transientReasons[b.Reason] && r.watched() < r.HeldAfter+time.Minute/2
+		return !r.held(topic, p.Number) || (transientReasons[b.Reason] && r.watched() < r.HeldAfter+time.Minute/2)
 	}
 	return false
 }

@@ -80,7 +80,7 @@ type AuditedPartition struct {
 // partition has one replica, or min.insync.replicas is 1.
 func (t *AuditedTopic) Fragile(p *AuditedPartition) (fragile, known bool) {
 	minInSync, known := t.MinInSync.Get()
-	return p.Replicas == 1 || known && minInSync <= 1, known || p.Replicas == 1
+	return p.Replicas == 1 || (known && minInSync <= 1), known || p.Replicas == 1
 }
 
 // Gap is the reason why an audit could not read a value.

@@ -309,7 +309,7 @@ func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
 	switch {
 	case !v.LastStable.known:
 		return // not read: keep the state
-	case !v.Below || v.StalledFor == 0 && m.blocker != nil && m.blocker.lso != v.LastStable.value:
+	case !v.Below || (v.StalledFor == 0 && m.blocker != nil && m.blocker.lso != v.LastStable.value):
 		m.blocker = nil // the transaction ended
 	}
 	if !v.Below || e.partition.Lookup == nil {
@@ -487,7 +487,7 @@ func (e *evidence) predates(holder *Producer, t *Transaction) bool {
 		return true
 	case t.Epoch <= holder.Epoch:
 		return false
-	case t.Epoch-holder.Epoch > 1 || seen && (b.proven == Hanging || b.suspected == Hanging):
+	case t.Epoch-holder.Epoch > 1 || (seen && (b.proven == Hanging || b.suspected == Hanging)):
 		return true
 	}
 	// A coordinator that fails to persist an abort is also one epoch ahead, with the

@@ -36,7 +36,7 @@ func TestCommitIntervalIsLearned(t *testing.T) {
 				if c.crawls {
 					end = 1000
 				}
-				if c.idle || c.wait > 0 && offset <= 1 && (offset == 0 || until-now > c.wait) {
+				if c.idle || (c.wait > 0 && offset <= 1 && (offset == 0 || until-now > c.wait)) {
 					end = Offset(offset)
 				}
 				view = tracker.Observe(sampled(float64(now), topic(1, four(float64(now), 0, 0, end, end, end)), committed(Offset(offset))))

@@ -147,7 +147,7 @@ func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTrack
 // within the last sweeps. It may also have been unreadable, or out of scope.
 func (c *classifier) firstCommit(topic string, partition int32) bool {
 	recently := c.sample.Ended.Sub(c.tracker.complete) <= 2*intervalPeriods*c.tracker.settings.Period
-	return c.tracked.uncommitted[topicPartition{topic, partition}] != nil || recently && c.group.Members.value == 0
+	return c.tracked.uncommitted[topicPartition{topic, partition}] != nil || (recently && c.group.Members.value == 0)
 }
 
 // classifyTopic fills in the rows of one topic and their aggregates.
@@ -182,7 +182,7 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	position := s.position()
 	if s.found.whole && position < s.lastStable {
 		row.Readable = Known(s.found.committed)
-		grows := m.end != 0 && m.end != s.lastStable || m.arrivals.steady()
+		grows := (m.end != 0 && m.end != s.lastStable) || m.arrivals.steady()
 		row.ReadableExpires = s.found.all > maxFollowed && s.recordSeen() && grows
 		row.recordless = s.found.all == 0 && s.lastStable == s.highWatermark
 		if s.found.committed == 0 {
@@ -253,7 +253,7 @@ func (c *classifier) applyDeclaration(row *GroupPartitionView, s *stateInputs, a
 // be a record that fails. But a member that goes on when more records arrive, and again stays exactly
 // one behind, has processed that record.
 func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, m *commitTracker) {
-	m.oneLeft = m.oneLeft || c.group.Members.value > 0 && row.Readable == Known(Count(1)) && m.waited >= c.tracker.settings.StillAfter
+	m.oneLeft = m.oneLeft || (c.group.Members.value > 0 && row.Readable == Known(Count(1)) && m.waited >= c.tracker.settings.StillAfter)
 	switch committed := row.Committed.value; {
 	case committed > 0 && committed >= p.HighWatermark.value:
 		c.tracked.lastRecord = false // such a group never reaches the end
@@ -391,7 +391,7 @@ func (r *GroupPartitionView) setBlocked(m *commitTracker, at time.Time, stalledF
 // groups, so it keeps what any group needed in the last sweeps. A lasting error then
 // delays the cleanup but does not stop it.
 func (t *Tracker) dropHistories(view *View) {
-	if !view.Cluster.IsKnown() || !view.Complete() && t.sweeps-t.trimmedIn < historyGrace {
+	if !view.Cluster.IsKnown() || (!view.Complete() && t.sweeps-t.trimmedIn < historyGrace) {
 		return
 	}
 	defer func() { t.trimmedIn = t.sweeps }()

@@ -159,7 +159,7 @@ func (m *commitTracker) setUnread(unread bool) {
 
 // skipped returns how many offsets after its committed offset a group has processed.
 func (t *Tracker) skipped(group string) Offset {
-	if m := t.groups[group]; m != nil && m.lastRecord || t.settings.Policy.CommitsLastRecord(group) {
+	if m := t.groups[group]; (m != nil && m.lastRecord) || t.settings.Policy.CommitsLastRecord(group) {
 		return 1
 	}
 	return 0
@@ -272,7 +272,7 @@ func (m *groupTracker) endSweep(moved, complete bool, at time.Time, period time.
 func (m *groupTracker) observeMembers(members int, moved bool, waiting time.Duration, at time.Time) {
 	// The last commit of a member that leaves is seen together with its leaving.
 	wasEmpty := !m.emptyAt.IsZero() && m.joined.IsZero()
-	m.selfAssigned = members == 0 && (m.selfAssigned || moved && wasEmpty)
+	m.selfAssigned = members == 0 && (m.selfAssigned || (moved && wasEmpty))
 	switch {
 	case members == 0 && !wasEmpty:
 		m.emptyAt, m.emptied = at, at

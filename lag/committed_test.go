@@ -77,7 +77,7 @@ func TestTheWaitThatACommitEnds(t *testing.T) {
 		"or read a hundred offsets":     {commitTracker{cycled: true, committed: 10, endAtCommit: 9000, end: 9000}, tick, 110},
 	} {
 		c.read = &start
-		if w := c.wait(start.Add(tick), tick); w.Length != c.length || w.Until != c.until || w.Length > 0 && w.Resolution != 2*tick {
+		if w := c.wait(start.Add(tick), tick); w.Length != c.length || w.Until != c.until || (w.Length > 0 && w.Resolution != 2*tick) {
 			t.Errorf("%s: %+v", reason, w)
 		}
 	}

@@ -75,7 +75,7 @@ func (m *fetchTracker) next(s *stateInputs) Offset {
 // range. It reports whether the Fetch was applied.
 func (m *fetchTracker) record(f *Fetch, s *stateInputs, sweep uint64) bool {
 	end, unstable := s.fetchEnd()
-	if f.From >= end || f.From != s.position() && f.From != m.next(s) {
+	if f.From >= end || (f.From != s.position() && f.From != m.next(s)) {
 		return false
 	}
 	switch f.Failed {

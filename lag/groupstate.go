@@ -77,9 +77,9 @@ func (s *stateInputs) position() Offset { return max(s.committed, s.logStart) }
 func (s *stateInputs) nothingReadable() bool {
 	if s.readUncommitted {
 		end, _ := s.fetchEnd()
-		return s.position() >= s.highWatermark || s.found.whole && s.found.all == 0 && end == s.highWatermark
+		return s.position() >= s.highWatermark || (s.found.whole && s.found.all == 0 && end == s.highWatermark)
 	}
-	return s.position() >= s.lastStable || s.found.whole && s.found.committed == 0
+	return s.position() >= s.lastStable || (s.found.whole && s.found.committed == 0)
 }
 
 // recordsDeleted reports whether deletion has passed more than a marker that the group has not
@@ -90,7 +90,7 @@ func (s *stateInputs) recordsDeleted() bool { return s.logStart-s.committed > 1 
 func (s *stateInputs) recordSeen() bool {
 	if s.readUncommitted {
 		// An open transaction has its first record at the last stable offset.
-		return s.recordAhead || s.found.all > 0 || s.position() < s.lastStable && s.lastStable < s.highWatermark
+		return s.recordAhead || s.found.all > 0 || (s.position() < s.lastStable && s.lastStable < s.highWatermark)
 	}
 	return s.recordAhead || s.found.committed > 0
 }
@@ -99,7 +99,7 @@ func (s *stateInputs) recordSeen() bool {
 // transaction. A group whose members have left does not wait, however long ago they left,
 // so the result does not depend on the age of this process.
 func (s *stateInputs) waits() bool {
-	running := !s.empty && !s.idle || s.selfAssigned
+	running := (!s.empty && !s.idle) || s.selfAssigned
 	return running && !s.left && !s.readUncommitted && s.lastStable < s.highWatermark && s.nothingReadable()
 }
 
@@ -115,7 +115,7 @@ func (s *stateInputs) state() GroupState {
 		return StateLost
 	case s.stalled && s.waits():
 		return StateBlocked
-	case s.idle && (!s.expected || nothing && !s.selfAssigned):
+	case s.idle && (!s.expected || (nothing && !s.selfAssigned)):
 		return StateInactive
 	case nothing:
 		return StateCaughtUp
@@ -146,7 +146,7 @@ func firstState(rows []GroupPartitionView) GroupState {
 	if inactive && first == len(groupStateOrder) && !unknown {
 		return StateInactive
 	}
-	if first == len(groupStateOrder) || unknown && first >= slices.Index(groupStateOrder, StateUndetermined) {
+	if first == len(groupStateOrder) || (unknown && first >= slices.Index(groupStateOrder, StateUndetermined)) {
 		return ""
 	}
 	return groupStateOrder[first]

@@ -273,7 +273,7 @@ func (h *history) appended(offset Offset) (s span, ok bool) {
 	}
 	low, high := &h.points[i], &h.points[i+1]
 	s = span{from: low.after(), to: low.after(), best: low.after(), lookedUp: low.exact()}
-	if low.skewed() || low.exact() && low.offset == offset {
+	if low.skewed() || (low.exact() && low.offset == offset) {
 		return s, true
 	}
 	s.to = max(low.after(), high.before)
@@ -340,7 +340,7 @@ func (h *history) settled(offset Offset, at time.Time, period time.Duration) boo
 // which is fast on an evenly growing log, and bisection of the age, which converges on any log.
 func (h *history) probe(offset Offset, at time.Time) (timestamp time.Time, ok bool) {
 	i := h.floor(offset)
-	if h.tokens <= 0 || i+1 == len(h.points) || i >= 0 && h.points[i].skewed() {
+	if h.tokens <= 0 || i+1 == len(h.points) || (i >= 0 && h.points[i].skewed()) {
 		return time.Time{}, false
 	}
 	if i < 0 {
@@ -348,7 +348,7 @@ func (h *history) probe(offset Offset, at time.Time) (timestamp time.Time, ok bo
 	}
 	low, high := &h.points[i], &h.points[i+1]
 	from, to := low.after(), high.before
-	if low.exact() && low.offset == offset || to-from <= 1 {
+	if (low.exact() && low.offset == offset) || to-from <= 1 {
 		return time.Time{}, false
 	}
 	guess := from + int64(float64(offset-low.offset+1)/float64(high.offset-low.offset+1)*float64(to-from))

@@ -225,7 +225,7 @@ func (t *Transaction) lists(topic string, partition int32) bool {
 // may just have done so.
 func (t *Transaction) Tracks(topic string, partition int32) bool {
 	listed := t.lists(topic, partition)
-	return t.State == Ongoing && listed || t.State.preparing() && (listed || t.empty())
+	return (t.State == Ongoing && listed) || (t.State.preparing() && (listed || t.empty()))
 }
 
 // empty reports whether the transaction includes no partition.
@@ -291,7 +291,7 @@ func (l *Lookup) holder(lso Offset, logStart Optional[Offset]) (*Producer, holdK
 	switch start, known := logStart.Get(); {
 	case first == nil || first.Start.value > lso:
 		return first, heldByMarker
-	case first.Start.value == lso || known && lso == start:
+	case first.Start.value == lso || (known && lso == start):
 		return first, heldByProducer
 	default:
 		return first, holdStale

@@ -97,7 +97,7 @@ func (p *PartitionView) setOffsets(read *Partition) bool {
 	if hwm.known && end.known {
 		end.value = max(end.value, hwm.value)
 	}
-	if start.known && (hwm.known && hwm.value < start.value || end.known && end.value < start.value) {
+	if start.known && ((hwm.known && hwm.value < start.value) || (end.known && end.value < start.value)) {
 		return false
 	}
 	if start.known && lso.known {

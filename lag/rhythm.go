@@ -83,7 +83,7 @@ func (c *classifier) learned() (r Rhythm) {
 	usual := func(p cadence.Presence) Optional[time.Duration] {
 		habit := c.rhythm.Habit(p)
 		repeated := habit.Count > 1 && !habit.Prompt(threshold)
-		if c.result.Familiarity == Learning && !repeated || cadence.LateAfter(threshold, habit.Longest) == threshold {
+		if (c.result.Familiarity == Learning && !repeated) || cadence.LateAfter(threshold, habit.Longest) == threshold {
 			return Optional[time.Duration]{}
 		}
 		return Known(habit.Usual)
@@ -126,9 +126,9 @@ func (c *classifier) knownEarly(presence cadence.Presence) bool {
 		return prompt
 	}
 	// A job commits once it has members. The members of a failing service do not.
-	failsToStart := m.crashes(now) || !m.joined.IsZero() && now.Sub(m.joined) >= startingUp
+	failsToStart := m.crashes(now) || (!m.joined.IsZero() && now.Sub(m.joined) >= startingUp)
 	neverPaused := len(m.topics) > 0 && c.rhythm.Habit(presence).Longest <= cadence.ShortWait
-	return prompt && failsToStart || m.firstSeen == runningAtStart && neverPaused && max(m.served, c.rhythm.Evidence) >= earlyRun
+	return (prompt && failsToStart) || (m.firstSeen == runningAtStart && neverPaused && max(m.served, c.rhythm.Evidence) >= earlyRun)
 }
 
 // presence returns whether the group has had members ever since a time.

@@ -60,7 +60,7 @@ func (t *Tracker) positions(g *Group, s *Sample) (with *Group, next map[topicPar
 // readsUncommitted reports whether a group reads up to the high watermark by its configuration, or by
 // the operator's. That is Kafka's default for share groups.
 func (t *Tracker) readsUncommitted(g *Group) bool {
-	return g.Type == ShareGroup && !g.ShareReadCommitted || t.settings.ReadUncommitted(g.Name)
+	return (g.Type == ShareGroup && !g.ShareReadCommitted) || t.settings.ReadUncommitted(g.Name)
 }
 
 // setShareLags makes each lag the backlog at the group's isolation level. It is at most the

@@ -16,7 +16,7 @@ func (s *Stall) Observe(lso Offset, logStart Optional[Offset], below bool, at ti
 	switch start, known := logStart.Get(); {
 	case !below:
 		s.since = time.Time{}
-	case !s.since.IsZero() && (lso == s.at || known && lso == start && lso > s.at):
+	case !s.since.IsZero() && (lso == s.at || (known && lso == start && lso > s.at)):
 	default:
 		s.since, begins = at, true
 	}

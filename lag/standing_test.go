@@ -154,7 +154,7 @@ func TestDuty(t *testing.T) {
 	} {
 		got := c.timeline(func(g *GroupView) string {
 			hasMembers, seen := g.Members.value > 0, g.Duty >= DutyLapsed
-			if hasMembers && g.Duty < DutyTrying || (g.Duty == DutyReplaced) != (g.Successor != "") || g.Seen != seen || g.Expected != (seen && g.Duty != DutyLapsed) {
+			if (hasMembers && g.Duty < DutyTrying) || (g.Duty == DutyReplaced) != (g.Successor != "") || g.Seen != seen || g.Expected != (seen && g.Duty != DutyLapsed) {
 				t.Errorf("%s: an invariant is broken: %+v", reason, g)
 			}
 			return names[g.Duty]
@@ -187,7 +187,7 @@ func TestWhenTheUsualWaitIsKnown(t *testing.T) {
 	} {
 		got := c.timeline(func(g *GroupView) string {
 			e := g.Topics[0].Expectation
-			if e.Provisional && g.Familiarity != Learning || (e.Basis == BasisConfigured) != (g.Familiarity == Declared) || g.Rhythm.Established != (g.Familiarity != Learning) {
+			if (e.Provisional && g.Familiarity != Learning) || (e.Basis == BasisConfigured) != (g.Familiarity == Declared) || g.Rhythm.Established != (g.Familiarity != Learning) {
 				t.Errorf("%s: an invariant is broken: %+v", reason, g)
 			}
 			state := []string{"early", "learned", "declared"}[g.Familiarity]

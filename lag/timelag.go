@@ -45,7 +45,7 @@ func (h *history) record(p *Partition) (skewed int) {
 func (h *history) trackTruncation(p *Partition, end Offset, back bool, now int64) {
 	hwm := offsetOf(p.HighWatermark)
 	switch {
-	case end < h.durable || hwm.known && hwm.value < h.durable:
+	case end < h.durable || (hwm.known && hwm.value < h.durable):
 		h.truncate(0, end, now)
 		h.durable = 0
 	case back || p.LeaderEpoch != h.epoch:

@@ -39,7 +39,7 @@ func TestWorkOnABacklogRestartsAWait(t *testing.T) {
 			}
 			view = tracker.Observe(sampled(now, topic(1, partitions...), g))
 			row := view.Groups[0].Topics[0].Partitions[0]
-			if stopped := row.State == StateStopped; stopped != (row.IdleFor() >= minute) || stopped && view.Groups[0].Topics[0].State != StateStopped {
+			if stopped := row.State == StateStopped; stopped != (row.IdleFor() >= minute) || (stopped && view.Groups[0].Topics[0].State != StateStopped) {
 				t.Fatalf("%s: %s after %v idle", reason, row.State, row.IdleFor())
 			}
 		}

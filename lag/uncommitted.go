@@ -19,7 +19,7 @@ const baselineRetention = 20 * time.Minute
 // place of the committed offset.
 func (c *classifier) classifyUncommitted(v *GroupView) {
 	assignment, known := c.group.Assignment.Get()
-	if c.ephemeral || c.group.Members.value > 0 && !c.group.assigns() {
+	if c.ephemeral || (c.group.Members.value > 0 && !c.group.assigns()) {
 		return
 	}
 	if len(v.Topics) == 0 && len(assignment) == 0 {
@@ -106,7 +106,7 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 		implied := m.impliesRecord(&s, p)
 		m.end, m.arrivals.wasAtEnd = s.lastStable, false // a baseline is no commit
 		m.setUnread(!s.nothingReadable())
-		row.HasUnread, row.WaitingFor, row.RecordSeen = m.unread, m.waited, s.recordSeen() || implied && s.waited
+		row.HasUnread, row.WaitingFor, row.RecordSeen = m.unread, m.waited, s.recordSeen() || (implied && s.waited)
 		c.waits = c.waits || m.waited >= c.tracker.settings.StillAfter
 		switch commitsElsewhere := len(c.result.Topics) > 0; {
 		case commitsElsewhere && !m.unread:

@@ -89,7 +89,7 @@ func (t *Tracker) mayWait(m *topicCommitsTracker) bool {
 	}
 	least := t.settings.StillAfter - intervalPeriods*t.settings.Period // the next sample adds no more
 	for i := range m.partitions {
-		if p := &m.partitions[i]; p.waited >= least || p.fetches != nil && p.fetches.emptyUntil > 0 {
+		if p := &m.partitions[i]; p.waited >= least || (p.fetches != nil && p.fetches.emptyUntil > 0) {
 			return true
 		}
 	}
@@ -104,7 +104,7 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 		m.observe(u.committed, &sample.Ended, t.settings.Period)
 	}
 	fetched := m.fetched()
-	waiting := m.waited >= t.settings.StillAfter || t.settings.Policy.FetchEarly && m.waited > 0
+	waiting := m.waited >= t.settings.StillAfter || (t.settings.Policy.FetchEarly && m.waited > 0)
 	// A range without records is followed in every sweep: its producer may abort everything.
 	empty := fetched.emptyUntil > u.position && fetched.emptyUntil == fetched.until
 	if !waiting && !empty && u.tracked.stalledFor(u) < t.settings.StalledAfter {

@@ -321,7 +321,7 @@ func (f *fleet) loads(s, e moment) bool {
 	for b, list := range f.outages {
 		for _, o := range list {
 			over, back := f.shrunk(o), excuse{o.up.early, o.up.late.add(f.timing.Settle)}
-			if over.early <= o.up.late && (excuse{over.early, over.late.add(f.timing.Settle)}).meets(s, e) || f.overlapped(b, o) && back.meets(s, e) {
+			if (over.early <= o.up.late && (excuse{over.early, over.late.add(f.timing.Settle)}).meets(s, e)) || (f.overlapped(b, o) && back.meets(s, e)) {
 				return true
 			}
 		}
@@ -354,7 +354,7 @@ func anotherAfter(list []possibleLeaders, from moment) moment {
 		if i+1 < len(list) && list[i+1].from <= from {
 			continue
 		}
-		if before != nil && !slices.Equal(before, st.who) || len(st.who) != 1 {
+		if (before != nil && !slices.Equal(before, st.who)) || len(st.who) != 1 {
 			return max(from, st.from)
 		}
 		before = st.who

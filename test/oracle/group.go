@@ -37,7 +37,7 @@ func (c *commitLog) settle() {
 		ev := &c.events[i]
 		if t := ev.txn; t != nil {
 			ev.effect = t.end
-			if !t.ended || t.responded && !t.committed {
+			if !t.ended || (t.responded && !t.committed) {
 				ev.effect = window{never, never}
 			}
 			if !t.responded {

@@ -420,7 +420,7 @@ func (v *verdict) missing() {
 // excused says whether what excuses an absence was so in this sweep, or in the
 // exporter's sweep before: it may take one to find out that a broker is back.
 func (v *verdict) excused(by func(s, e moment) bool) bool {
-	return by(v.s, v.e) || v.before != nil && by(v.before.s, v.before.e)
+	return by(v.s, v.e) || (v.before != nil && by(v.before.s, v.before.e))
 }
 
 // show says whether a metric is to be shown at all.

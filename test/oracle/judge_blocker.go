@@ -132,7 +132,7 @@ func (v *verdict) deadline(s sample) {
 	allowed := ""
 	for _, t := range list[0].counted("producer "+info.labels["producer_id"], v.s, v.e) {
 		least, most := t.begun+t.timeout-slack, v.e+t.timeout+slack
-		if t.timeout == never || at >= least && at <= most {
+		if t.timeout == never || (at >= least && at <= most) {
 			return
 		}
 		allowed += fmt.Sprintf("between %.3f and %.3f; ", float64(least)/1e9, float64(most)/1e9)

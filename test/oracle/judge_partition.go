@@ -86,7 +86,7 @@ func (v *verdict) regressions(s sample) {
 	list := v.whole(s)
 	for _, p := range list {
 		byStart := s.labels["offset"] == "log_start_offset" || s.labels["offset"] == "last_stable_offset"
-		if s.value == 0 || byStart && p.start.reverts <= v.e {
+		if s.value == 0 || (byStart && p.start.reverts <= v.e) {
 			return
 		}
 	}
@@ -122,7 +122,7 @@ func (v *verdict) blocker(s sample) {
 	var allowed []string
 	for _, p := range list {
 		for _, sp := range p.active(v.s, v.e) {
-			if ambiguous && sp.first >= int64(lso) || sp.first == int64(lso) || sp.first < int64(lso) && p.stableAtStart(int64(lso), v.s, v.e) {
+			if (ambiguous && sp.first >= int64(lso)) || sp.first == int64(lso) || (sp.first < int64(lso) && p.stableAtStart(int64(lso), v.s, v.e)) {
 				if sp.id == "producer "+id {
 					return
 				}

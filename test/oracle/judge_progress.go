@@ -49,7 +49,7 @@ var states = map[string]struct {
 	"caught_up": {"a group that has something to read is said to be caught up", false, func(v *verdict, r ref) bool {
 		lag, ok := v.page.get(lsoLag, r)
 		n, looked := v.page.get(readable, r)
-		return !ok || lag == 0 || looked && n == 0
+		return !ok || lag == 0 || (looked && n == 0)
 	}},
 }
 
@@ -61,7 +61,7 @@ func (v *verdict) has(name string, r ref) bool {
 // unreadHWM says whether the page has something unread on a partition.
 func (v *verdict) unreadHWM(r ref) bool {
 	lag, ok := v.page.get(hwmLag, r)
-	return ok && lag > 0 || !v.show(hwmLag)
+	return (ok && lag > 0) || !v.show(hwmLag)
 }
 
 func (v *verdict) topicState(s sample) {
@@ -87,7 +87,7 @@ func (v *verdict) topicState(s sample) {
 		return
 	}
 	n, counted := v.page.get(members, ref{group: s.labels["group"]})
-	awaited := s.labels["state"] == "undetermined" || s.labels["state"] == "stopped" && (!counted || n > 0)
+	awaited := s.labels["state"] == "undetermined" || (s.labels["state"] == "stopped" && (!counted || n > 0))
 	if awaited && v.uncommittedRecords(s.labels["group"], s.labels["topic"]) {
 		return
 	}
@@ -100,7 +100,7 @@ func (v *verdict) topicState(s sample) {
 			}
 		}
 	}
-	if state.some && holds == 0 || !state.some && holds < any {
+	if (state.some && holds == 0) || (!state.some && holds < any) {
 		v.wrong(s, "another state", state.rule)
 	}
 }
@@ -268,7 +268,7 @@ func (v *verdict) lsoAge(s sample) {
 	r := refOf(s)
 	lag, ok := v.page.get(lsoLag, r)
 	n, looked := v.page.get(readable, r)
-	nothing := lag == 0 && !v.readAll(r) || looked && n == 0
+	nothing := (lag == 0 && !v.readAll(r)) || (looked && n == 0)
 	if ok && nothing && s.value == 0 && !v.has(blockedFor, r) {
 		return
 	}
@@ -279,8 +279,8 @@ func (v *verdict) lsoAge(s sample) {
 	// Offsets that were shown to hold no readable record count only for the other age.
 	commit, _ := v.page.get(committed, r)
 	at, shown := v.life.unreadable[r]
-	unreadable := shown && at == commit || looked && n < lag
-	if age, ok := v.page.get(hwmAge, r); v.show(hwmAge) && (!ok || s.value > age || s.value < age && !unreadable && !v.ofLaterRecord(s)) {
+	unreadable := (shown && at == commit) || (looked && n < lag)
+	if age, ok := v.page.get(hwmAge, r); v.show(hwmAge) && (!ok || s.value > age || (s.value < age && !unreadable && !v.ofLaterRecord(s))) {
 		v.wrong(s, fmt.Sprint(age), "two ages of one record differ")
 	}
 }
@@ -343,7 +343,7 @@ func (v *verdict) readable(s sample) {
 func (v *verdict) blockedFor(s sample) {
 	r := refOf(s)
 	at := ref{topic: r.topic, partition: r.partition}
-	if still, ok := v.page.get(stalled, at); v.show(stalled) && (!ok || still <= 0 && !v.has("kafka_partition_blocking_transaction_age_seconds", at)) {
+	if still, ok := v.page.get(stalled, at); v.show(stalled) && (!ok || (still <= 0 && !v.has("kafka_partition_blocking_transaction_age_seconds", at))) {
 		v.wrong(s, "nothing: the last stable offset does not stand still", "a group is blocked where nothing holds it")
 	}
 	lag, _ := v.page.get(lsoLag, r)

@@ -41,7 +41,7 @@ func TestProgress(t *testing.T) {
 			page = edit(t, page, state, "")
 		}
 		found := judgeAt(t, resting(), page+tt.series+"\n")
-		if tt.rule == "" && len(found) > 0 || tt.rule != "" && (len(found) != 1 || found[0].Rule != tt.rule) {
+		if (tt.rule == "" && len(found) > 0) || (tt.rule != "" && (len(found) != 1 || found[0].Rule != tt.rule)) {
 			t.Errorf("%s: found %v, want %q", tt.series, found, tt.rule)
 		}
 	}

@@ -675,7 +675,7 @@ func TestBlockers(t *testing.T) {
 		{`kafka_partition_blocking_transaction_age_seconds{topic="t",partition="1"} 3`, "a blocker is shown though nothing is held back"},
 	} {
 		found := judgeAt(t, acts, page+tt.series+"\n")
-		if tt.rule == "" && len(found) > 0 || tt.rule != "" && (len(found) != 1 || found[0].Rule != tt.rule) {
+		if (tt.rule == "" && len(found) > 0) || (tt.rule != "" && (len(found) != 1 || found[0].Rule != tt.rule)) {
 			t.Errorf("%s: found %v, want %q", tt.series, found, tt.rule)
 		}
 	}
@@ -722,7 +722,7 @@ func TestVerdicts(t *testing.T) {
 	} {
 		t.Run(tt.reason, func(t *testing.T) {
 			found := judgeAt(t, resting(tt.acts...), page+fmt.Sprintf("kafka_partition_blocking_transaction_info{topic=\"t\",partition=\"0\",producer_id=\"7\",verdict=%q} 1\n", tt.verdict))
-			if tt.rule == "" && len(found) > 0 || tt.rule != "" && (len(found) != 1 || found[0].Rule != tt.rule) {
+			if (tt.rule == "" && len(found) > 0) || (tt.rule != "" && (len(found) != 1 || found[0].Rule != tt.rule)) {
 				t.Errorf("found %v, want %q", found, tt.rule)
 			}
 		})
@@ -740,7 +740,7 @@ func TestVerdicts(t *testing.T) {
 	} {
 		found := judgeAt(t, resting(long, batch), page+fmt.Sprintf("kafka_partition_blocking_transaction_info{topic=\"t\",partition=\"0\",producer_id=\"7\",verdict=%q} 1\n"+
 			"kafka_partition_blocking_transaction_deadline_timestamp_seconds{topic=\"t\",partition=\"0\"} %v\n", tt.verdict, float64(at(tt.deadline).UnixMilli())/1000))
-		if tt.rule == "" && len(found) > 0 || tt.rule != "" && (len(found) != 1 || found[0].Rule != tt.rule) {
+		if (tt.rule == "" && len(found) > 0) || (tt.rule != "" && (len(found) != 1 || found[0].Rule != tt.rule)) {
 			t.Errorf("%s with a deadline at %v: found %v, want %q", tt.verdict, tt.deadline, found, tt.rule)
 		}
 	}

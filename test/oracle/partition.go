@@ -84,7 +84,7 @@ func (w written) before(t *transaction) (before, known bool) {
 	}
 	sent, responded := momentOf(w.act.Sent), momentOf(w.act.Answered)
 	switch {
-	case responded < t.end.early || w.txn == nil && sent < t.end.early:
+	case responded < t.end.early || (w.txn == nil && sent < t.end.early):
 		return true, true
 	case sent > t.end.late:
 		return false, true
@@ -191,7 +191,7 @@ func (p *partition) closings(acts, known []written, markers map[string][]int64, 
 		if !touched || t.end.early == never {
 			continue
 		}
-		c := closing{txn: t, id: t.id, hi: beyond, exact: -1, maybe: !certain || t.byHand && !t.responded}
+		c := closing{txn: t, id: t.id, hi: beyond, exact: -1, maybe: !certain || (t.byHand && !t.responded)}
 		for _, w := range byID[t.id] {
 			switch before, known := w.before(t); {
 			case !known:
@@ -369,7 +369,7 @@ func (p *partition) mayLack(f *fleet, acts []written) moment {
 		case w.act.Acks != -1:
 			held.late = f.replicatedBy(p, held)
 		}
-		if f.cutOff(p, held) || w.act.Acks != -1 && f.outOfDate(p, w.act.window()) {
+		if f.cutOff(p, held) || (w.act.Acks != -1 && f.outOfDate(p, w.act.window())) {
 			first = min(first, held.early)
 		}
 	}

@@ -112,7 +112,7 @@ func (t *transaction) mayHaveEnded(at moment) bool {
 		return false
 	}
 	timedOut := t.timeout != never && t.begun != never && t.begun+t.timeout <= at
-	return t.ended && t.end.early <= at || timedOut
+	return (t.ended && t.end.early <= at) || timedOut
 }
 
 // touch says that a batch of the transaction, or a request to add a partition, was

@@ -389,7 +389,7 @@ func (t *Truth) leaderExcused(p *partition, s, e moment) bool {
 // groups lists none (COORDINATOR_LOAD_IN_PROGRESS).
 func (t *Truth) groupExcused(g *group, s, e moment) bool {
 	moves := len(t.fleet.brokers) > 1 && !t.fleet.timing.FixedCoordinators
-	return t.fleet.excused(holders(g.leaderHistory, s, e), func(int32, outage) bool { return moves }, s, e) || moves && t.fleet.loads(s, e)
+	return t.fleet.excused(holders(g.leaderHistory, s, e), func(int32, outage) bool { return moves }, s, e) || (moves && t.fleet.loads(s, e))
 }
 
 // Below bounds how long between two moments the last stable offset of a

@@ -157,7 +157,7 @@ func (w *writer) ownTransaction(g *lag.GroupView, stop *condition.Condition) (ow
 	for _, stall := range w.stalls {
 		id := stall.Cause.TransactionalID
 		named := stall.Cause.Application == g.Name || id == g.Name || strings.HasPrefix(id, prefix)
-		if stall.For < stop.For || !named && !w.holdsOffsets(g, stall) {
+		if stall.For < stop.For || (!named && !w.holdsOffsets(g, stall)) {
 			continue
 		}
 		if own == nil || stall.Cause.Deadline.Before(own.Cause.Deadline) || own.Topic == offsetsTopic {

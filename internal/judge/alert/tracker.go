@@ -181,7 +181,7 @@ func (a *Alert) continuesAs(next *Alert) bool {
 
 // resume carries over to an alert what was decided for the same problem in the previous view.
 func (t *Tracker) resume(before, a *Alert) {
-	if before.State == Due && !a.Kind.Event || a.Since.Sub(before.Since).Abs() < sameStart {
+	if (before.State == Due && !a.Kind.Event) || a.Since.Sub(before.Since).Abs() < sameStart {
 		a.Since = before.Since
 	}
 	if before.notBefore > 0 && a.For >= before.For {
@@ -206,7 +206,7 @@ func (t *Tracker) was(k Key, s State) bool { return t.previous[k] != nil && t.pr
 
 // awaitsOutcome reports whether a condition is a hang whose outcome is still being read.
 func (t *Tracker) awaitsOutcome(w *writer, c *condition.Condition) bool {
-	if !t.options.ReadsOutcomes || c.Kind != condition.Hanging && c.Kind != condition.Ownerless {
+	if !t.options.ReadsOutcomes || (c.Kind != condition.Hanging && c.Kind != condition.Ownerless) {
 		return false
 	}
 	b := w.blocker(c.Subject)

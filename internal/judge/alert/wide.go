@@ -27,7 +27,7 @@ func (t *Tracker) shareAlerts(alerts []Alert) {
 	shared := make(map[*Alert]bool)
 	for i := range alerts {
 		a := &alerts[i]
-		if !a.ofOpenTransaction() || a.State != Due && a.State != Pending {
+		if !a.ofOpenTransaction() || (a.State != Due && a.State != Pending) {
 			continue
 		}
 		continues := t.was(a.Key, a.State)

@@ -98,7 +98,7 @@ func (h *Waits) Add(w Wait) {
 		last = &h.lastShort
 	}
 	overlaps := w.Ended.Add(-w.Length / 2).Before(last.Ended)
-	if w.Length <= 0 || w.Length > Remembered || overlaps && w.Length < LateAfter(0, last.Length) {
+	if w.Length <= 0 || w.Length > Remembered || (overlaps && w.Length < LateAfter(0, last.Length)) {
 		return
 	}
 	if idle := h.idleBefore(w); h.mayHavePaused(w, idle) {

@@ -121,7 +121,7 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 			}
 		}), want: spans{{37, 90}}},
 		"two short pauses, and slow recoveries": {behave: degrades(func(c *consumer) {
-			if minute := c.now / time.Minute; minute >= 32 && minute < 36 || minute >= 38 {
+			if minute := c.now / time.Minute; (minute >= 32 && minute < 36) || minute >= 38 {
 				c.committed = min(c.end, c.committed+21)
 			}
 		})},

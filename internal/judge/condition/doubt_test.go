@@ -150,7 +150,7 @@ func TestOneOutageOfAQuietServiceIsNotUsual(t *testing.T) {
 		if c.every(20 * minute) {
 			c.end++
 		}
-		if down := c.now >= 6*hour && c.now < 6*hour+45*minute || c.now >= 9*hour; !down {
+		if down := (c.now >= 6*hour && c.now < 6*hour+45*minute) || c.now >= 9*hour; !down {
 			c.catchUp()
 		}
 	})

@@ -42,7 +42,7 @@ func (s *evaluation) setDue(c *Condition) {
 		c.Unlearned = ""
 	}
 	c.DueAfter = max(c.DueAfter, threshold)
-	if c.Dormant || c.Ended || c.Excused && c.Due() {
+	if c.Dormant || c.Ended || (c.Excused && c.Due()) {
 		c.DueAfter = Never
 	}
 }

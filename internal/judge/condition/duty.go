@@ -88,7 +88,7 @@ func (s *evaluation) limitGroups() {
 		case g.Appeared && g.Duty <= lag.DutyUnproven && g.EmptyFor <= recentStop:
 			limit(ticketLimitPrefix, Always)
 		}
-		if g.Members == lag.Known(0) && (g.Duty == lag.DutyExpected && known || g.Duty == lag.DutyLapsed) {
+		if g.Members == lag.Known(0) && ((g.Duty == lag.DutyExpected && known) || g.Duty == lag.DutyLapsed) {
 			limit(ofLoss, s.policy.Thresholds["alerts.commits"])
 		}
 	}

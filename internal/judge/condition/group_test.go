@@ -256,7 +256,7 @@ func resets(logStart, to lag.Offset) func(*consumer) {
 // matches compares a text with a pattern, which may end with a star.
 func matches(text, pattern string) bool {
 	prefix, open := strings.CutSuffix(pattern, "*")
-	return text == pattern || open && strings.HasPrefix(text, prefix)
+	return text == pattern || (open && strings.HasPrefix(text, prefix))
 }
 
 func TestTimeUntilAStopPages(t *testing.T) {

@@ -58,7 +58,7 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 		return unread(row) && value(row.LSOLag) >= value(backlog.Offsets)/lag.Count(farBehindShare*len(t.Partitions))
 	}))
 	c.Dormant, c.Objective = Dormant(h.GroupView), objective.Name
-	if g := h.GroupView; s.mayBeExpected(h) || !c.Dormant && !objective.Absolute && t.Expectation.Provisional && g.Members == lag.Known(0) {
+	if g := h.GroupView; s.mayBeExpected(h) || (!c.Dormant && !objective.Absolute && t.Expectation.Provisional && g.Members == lag.Known(0)) {
 		c.Unlearned = s.unlearned(g, withoutMembers+g.Name)
 	}
 	if mayHaveEnded(h.GroupView) && !objective.Absolute {

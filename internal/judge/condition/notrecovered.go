@@ -34,7 +34,7 @@ func findNotRecovered(s *evaluation, h *history.Subject) {
 		lasted, running := futileStops(h, rows)
 		// Until the alert is due, a member that runs again may just have recovered from one pause.
 		due := lasted >= s.lateAfter(h)+s.policy.StoppedAlertsAfter
-		if running == 0 && lasted >= s.lateAfter(h) || due && running < history.LongestRun {
+		if (running == 0 && lasted >= s.lateAfter(h)) || (due && running < history.LongestRun) {
 			affected = append(affected, rows...)
 			longest = max(longest, lasted)
 		}
@@ -69,7 +69,7 @@ func futileStops(h *history.Subject, rows []*lag.GroupPartitionView) (lasted, ru
 			from = h.Readings[i+1].At
 			break
 		}
-		committed = committed || read != 0 && h.Readings[i].At >= from
+		committed = committed || (read != 0 && h.Readings[i].At >= from)
 	}
 	if !committed {
 		return 0, 0

@@ -70,7 +70,7 @@ func endangered(worst forecast.Heading, m margin) func() func(*evaluation) {
 				}
 				// A group that works off a burst loses ground, but may finish in half the time left.
 				inTime := !stuck && p.CatchUp.IsKnown() && value(p.CatchUp) <= d.Left/safetyFactor
-				if inTime || !stuck && p.Heading < worst {
+				if inTime || (!stuck && p.Heading < worst) {
 					continue
 				}
 				if len(affected) == 0 || d.Left < nearest.Left {
@@ -136,7 +136,7 @@ func (s *evaluation) cannotWait(h *history.Subject, stuck bool, lasted, left tim
 	if stuck && !Dormant(h.GroupView) {
 		patience = s.pagesAfter(h)
 	}
-	return lasted >= patience || left > 0 && left <= min(patience-lasted, safetyFactor*lasted)+cadence.TimeToAct
+	return lasted >= patience || (left > 0 && left <= min(patience-lasted, safetyFactor*lasted)+cadence.TimeToAct)
 }
 
 // nameTimestamps says so if the timestamps of a group's records are why retention deletes them.

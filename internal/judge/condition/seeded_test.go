@@ -105,7 +105,7 @@ func (a *application) arrivals(c *consumer, partition int) lag.Offset {
 		return a.rate
 	case a.input == batched && c.every(a.gap):
 		return a.rate * lag.Offset(a.gap/sweepInterval)
-	case a.input != batched && (c.every(a.gap) && c.now < a.at || a.random.Int64N(int64(a.gap/sweepInterval)) == 0):
+	case a.input != batched && ((c.every(a.gap) && c.now < a.at) || a.random.Int64N(int64(a.gap/sweepInterval)) == 0):
 		return 1
 	}
 	return 0

@@ -50,7 +50,7 @@ type stall struct {
 func (m *stallTracker) find(s *evaluation) {
 	maps.DeleteFunc(m.partitions, func(at Subject, st *stall) bool {
 		idle := s.Ended.Sub(st.seen)
-		return idle > cadence.Remembered || idle > memory && s.topic(at.Topic) == nil
+		return idle > cadence.Remembered || (idle > memory && s.topic(at.Topic) == nil)
 	})
 	m.allow(s)
 	for i := range s.Topics {
@@ -82,7 +82,7 @@ func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionVi
 	age, configured := st.age(), s.policy.TransactionDuration(p.Application) > 0
 	held := p.HeldAt(age, s.policy.HeldAfter)
 	concern := st.concern(s, p, held)
-	if !held && (configured || concern == Ordinary && age < Brief) {
+	if !held && (configured || (concern == Ordinary && age < Brief)) {
 		return // otherwise the stall is exported, for rules with a lower threshold than the exporter's
 	}
 	c := Condition{
@@ -130,7 +130,7 @@ func (st *stall) mayHaveTimedOut(age time.Duration) bool {
 		return false
 	}
 	timeout, known := st.blocker.Timeout.Get()
-	return known && age >= timeout || outlivesTimeout(st.blocker.Verdict)
+	return (known && age >= timeout) || outlivesTimeout(st.blocker.Verdict)
 }
 
 // update applies a sweep to the stall.

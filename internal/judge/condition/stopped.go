@@ -51,7 +51,7 @@ func findStopped(s *evaluation) {
 func (s *evaluation) overdue(h *history.Subject, row *lag.GroupPartitionView) bool {
 	// A process that started after the group's last run cannot give it the state stopped.
 	unproven := h.GroupView.Members == lag.Known(0) && (row.State == lag.StateInactive || row.State == lag.StateUndetermined) && row.Committed.IsKnown()
-	stopped := row.State == lag.StateStopped || (unproven || row.State == lag.StateLost) && unread(row)
+	stopped := row.State == lag.StateStopped || ((unproven || row.State == lag.StateLost) && unread(row))
 	if neverCommitted(h.GroupView) {
 		stopped = row.RecordSeen && shouldRun(h.GroupView)
 	}
@@ -106,7 +106,7 @@ func (s *evaluation) hangingChangelogs() map[string]*Condition {
 	suspects := make(map[string]*Condition)
 	for i := range s.set.All {
 		c := &s.set.All[i]
-		if c.Kind != Hanging && c.Kind != Ownerless || !strings.HasSuffix(c.Topic, "-changelog") {
+		if (c.Kind != Hanging && c.Kind != Ownerless) || !strings.HasSuffix(c.Topic, "-changelog") {
 			continue
 		}
 		for end, r := range c.Topic {

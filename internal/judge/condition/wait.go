@@ -30,7 +30,7 @@ func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionVi
 	if !shouldRun(h.GroupView) {
 		c.DueAfter = Never
 	}
-	if !Dormant(h.GroupView) && e.Basis != lag.BasisTopic || s.mayBeExpected(h) {
+	if (!Dormant(h.GroupView) && e.Basis != lag.BasisTopic) || s.mayBeExpected(h) {
 		c.Unlearned = s.unlearned(h.GroupView, waitKey(h))
 	}
 	s.allowWait(&c, h)

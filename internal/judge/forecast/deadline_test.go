@@ -87,7 +87,7 @@ func TestHeadroom(t *testing.T) {
 		}), why: Incomplete},
 	} {
 		f := outlook(c.amend)
-		if left, known := f.Headroom.Get(); f.NoHeadroom != c.why || known != (c.why == "") || known && (f.Nearest != c.want || left != c.want.Left) {
+		if left, known := f.Headroom.Get(); f.NoHeadroom != c.why || known != (c.why == "") || (known && (f.Nearest != c.want || left != c.want.Left)) {
 			t.Errorf("%s: %+v (%q), want %+v (%q)", reason, f.Nearest, f.NoHeadroom, c.want, c.why)
 		}
 		if notable := c.want.Left <= c.want.Of/2; c.why == "" && notable != (len(f.Notable) == 1) {
@@ -121,7 +121,7 @@ func TestSizeHeadroom(t *testing.T) {
 			v.Storage.LogDirs = []lag.LogDir{{TopicBytes: map[string]int64{"orders": 2 * 100 * int64(value(p.HighWatermark)-100)}}}
 			c.amend(v, r)
 		})
-		if left, known := f.SizeHeadroom.Get(); known != c.known || known && left != 30*minute {
+		if left, known := f.SizeHeadroom.Get(); known != c.known || (known && left != 30*minute) {
 			t.Errorf("%s: %v, known %t", reason, left, known)
 		}
 	}
@@ -152,7 +152,7 @@ func TestSizeHeadroomIsThatOfTheWorstPartition(t *testing.T) {
 		for _, p := range f.Notable {
 			got = append(got, p.Deadlines...)
 		}
-		if !slices.Equal(got, c.want) || f.SizeHeadroom.IsKnown() != (c.want != nil) || c.want != nil && value(f.SizeHeadroom) != c.want[1].Left {
+		if !slices.Equal(got, c.want) || f.SizeHeadroom.IsKnown() != (c.want != nil) || (c.want != nil && value(f.SizeHeadroom) != c.want[1].Left) {
 			t.Errorf("%+v: deadlines %+v, headroom %v", c, got, f.SizeHeadroom)
 		}
 	}

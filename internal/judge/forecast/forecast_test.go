@@ -71,7 +71,7 @@ func TestOnlySubjectsThatAreBehindOrSkippedHaveAForecast(t *testing.T) {
 		view := viewOf(sweep, "orders", 1, step.log)
 		view.Groups[0].Topics[0].Partitions[0].State = step.state
 		f := tracker.Observe(view).Of("app", "orders")
-		if f == nil != (sweep == 0) || f != nil && (f.Behind != step.behind || f.Waiting != step.waiting || f.Deleted != step.deleted) {
+		if f == nil != (sweep == 0) || (f != nil && (f.Behind != step.behind || f.Waiting != step.waiting || f.Deleted != step.deleted)) {
 			t.Errorf("sweep %d: %+v", sweep, f)
 		}
 	}

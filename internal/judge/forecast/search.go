@@ -80,7 +80,7 @@ type bracket struct {
 func bracketOf(stamps []lag.Stamp, offset lag.Offset) (b bracket) {
 	for i := range stamps {
 		switch s := &stamps[i]; {
-		case s.Timestamp.IsKnown() && (s.Offset == offset || s.Offset > offset && s.Asked == 0): // or the first record that compaction left
+		case s.Timestamp.IsKnown() && (s.Offset == offset || (s.Offset > offset && s.Asked == 0)): // or the first record that compaction left
 			return bracket{low: s, exact: true}
 		case s.Offset > offset && (b.high == nil || s.Asked < b.high.Asked):
 			b.high = s

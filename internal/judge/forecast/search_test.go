@@ -126,7 +126,7 @@ func TestNextLookup(t *testing.T) {
 		"precise enough":                  {[]lag.Stamp{found(400, 100_000), found(800, 110_000)}, 0},
 	} {
 		search := Search{Waits: []Wait{{offset: 500, appended: appended}}, Stamps: c.stamps}
-		if got, wanted := search.Next(time.UnixMilli(now)); wanted != (c.want > 0) || wanted && got.UnixMilli() != c.want {
+		if got, wanted := search.Next(time.UnixMilli(now)); wanted != (c.want > 0) || (wanted && got.UnixMilli() != c.want) {
 			t.Errorf("%s: %d, %t; want %d", reason, got.UnixMilli(), wanted, c.want)
 		}
 	}

@@ -65,7 +65,7 @@ func (t *trends) timeToCatchUp(rows []*lag.GroupPartitionView, late time.Duratio
 	for i := last - 1; i >= 0 && idle.Duration() < max(late, history.BehindAfter); i-- {
 		from := &t.readings[i]
 		_, idleThen := totals(rows, from)
-		if idleThen.Duration() >= max(late, history.BehindAfter) || left.IsKnown() && last-i > history.ReadingsPerWindow {
+		if idleThen.Duration() >= max(late, history.BehindAfter) || (left.IsKnown() && last-i > history.ReadingsPerWindow) {
 			break
 		}
 		// Reading is measured from commit to commit, which cancels the sawtooth.

@@ -57,7 +57,7 @@ func TestRemovals(t *testing.T) {
 			store.Observe(view, time.Minute)
 		}
 		removed := len(store.Removals) == 1 && slices.Equal(store.Removals[0].Offsets, []Offset{{0, 100}})
-		if removed != c.removed || !removed && len(store.Removals) > 0 {
+		if removed != c.removed || (!removed && len(store.Removals) > 0) {
 			t.Errorf("%s: %+v", reason, store.Removals)
 		}
 	}

@@ -111,7 +111,7 @@ func (s *Subject) recordReading(jumped bool) {
 func (s *Subject) followed() bool {
 	rows := s.TopicView.Partitions
 	for i := range rows {
-		if Behind(&rows[i]) && !s.GroupView.Abandoned || rows[i].State == "" && len(s.Readings) > 0 {
+		if (Behind(&rows[i]) && !s.GroupView.Abandoned) || (rows[i].State == "" && len(s.Readings) > 0) {
 			return !s.TopicView.Left
 		}
 	}

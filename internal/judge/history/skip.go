@@ -105,7 +105,7 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 	}
 	s.expected = s.TopicView.Expectation
 	// Without the policy "delete", only compaction can have removed the records.
-	if len(skips) == 0 || retention.Read && !retention.Deletes || strings.HasPrefix(s.Topic, s.Group) && purgedTopic.MatchString(s.Topic) {
+	if len(skips) == 0 || (retention.Read && !retention.Deletes) || (strings.HasPrefix(s.Topic, s.Group) && purgedTopic.MatchString(s.Topic)) {
 		return nil
 	}
 	for _, k := range skips {
