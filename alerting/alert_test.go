@@ -229,22 +229,22 @@ func TestRunbooks(t *testing.T) {
 
 // The documentation lists all alerts with their default thresholds between two
 // markers.
-func TestReferencePage(t *testing.T) {
+func TestReferenceDocument(t *testing.T) {
 	const (
-		page  = "../docs/reference/alerts.md"
-		begin = "<!-- alerts: made by go test ./alerting -update -->\n"
-		end   = "<!-- end of alerts -->\n"
+		document = "../docs/reference/alerts.md"
+		begin    = "<!-- alerts: made by go test ./alerting -update -->\n"
+		end      = "<!-- end of alerts -->\n"
 	)
-	content, err := os.ReadFile(page)
+	content, err := os.ReadFile(document)
 	if err != nil {
 		t.Fatal(err)
 	}
 	before, rest, found := strings.Cut(string(content), begin)
 	_, after, closed := strings.Cut(rest, end)
 	if !found || !closed {
-		t.Fatalf("%s has no marks %q and %q", page, begin, end)
+		t.Fatalf("%s has no marks %q and %q", document, begin, end)
 	}
-	golden(t, page, before+begin+Reference(All("", defaults(t)))+end+after)
+	golden(t, document, before+begin+Reference(All("", defaults(t)))+end+after)
 }
 
 // The checked-in rules match the default configuration.
@@ -258,7 +258,7 @@ func TestDocumentedAlertsExist(t *testing.T) {
 	for _, a := range allAlerts(t) {
 		known[a.Name] = true
 	}
-	pages, err := filepath.Glob("../docs/*")
+	documents, err := filepath.Glob("../docs/*")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -267,11 +267,11 @@ func TestDocumentedAlertsExist(t *testing.T) {
 		t.Fatal(err)
 	}
 	named := 0
-	for _, page := range append(pages, runbooks...) {
-		if !strings.HasSuffix(page, ".md") && !strings.HasSuffix(page, ".yml") {
+	for _, document := range append(documents, runbooks...) {
+		if !strings.HasSuffix(document, ".md") && !strings.HasSuffix(document, ".yml") {
 			continue
 		}
-		content, err := os.ReadFile(page)
+		content, err := os.ReadFile(document)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -279,7 +279,7 @@ func TestDocumentedAlertsExist(t *testing.T) {
 			named++
 			whole := regexp.MustCompile("^" + name + "$")
 			if !slices.ContainsFunc(slices.Collect(maps.Keys(known)), whole.MatchString) {
-				t.Errorf("%s names the alert %s, which does not exist", page, name)
+				t.Errorf("%s names the alert %s, which does not exist", document, name)
 			}
 		}
 	}

@@ -127,15 +127,15 @@ func watch(exporters []*exporter, minutes int, interval time.Duration) *world {
 	w := &world{ticks: int(time.Duration(minutes)*time.Minute/interval) + 1, series: make(map[string][]float64)}
 	for _, e := range exporters {
 		e.started, e.errors = math.NaN(), 0
-		var page map[string]float64
+		var scrape map[string]float64
 		for tick := range w.ticks {
 			m := float64(tick) * interval.Minutes()
 			up := e.up == nil || e.up(m)
 			if slices.Contains(e.starts, m) || (up && math.IsNaN(e.started)) {
 				e.started, e.errors = m, 0
 			}
-			if page == nil || e.frozen == nil || !e.frozen(m) {
-				page = e.page(m)
+			if scrape == nil || e.frozen == nil || !e.frozen(m) {
+				scrape = e.scrape(m)
 			}
 			if up || (!e.removed && (e.listed == nil || e.listed(m))) {
 				w.set(tick, "up{"+labels(e.target())+"}", boolean(up))
@@ -143,7 +143,7 @@ func watch(exporters []*exporter, minutes int, interval time.Duration) *world {
 			if !up {
 				continue
 			}
-			for series, value := range page {
+			for series, value := range scrape {
 				w.set(tick, series, value)
 			}
 		}
@@ -186,9 +186,9 @@ func (e *exporter) target() map[string]string {
 	return map[string]string{"job": "lso-exporter", "instance": e.instance}
 }
 
-// page returns the scrape response after a sweep.
-func (e *exporter) page(m float64) map[string]float64 {
-	page := make(map[string]float64)
+// scrape returns the scrape response after a sweep.
+func (e *exporter) scrape(m float64) map[string]float64 {
+	scrape := make(map[string]float64)
 	add := func(value float64, name string, pairs ...string) {
 		for _, prefix := range e.without {
 			if strings.HasPrefix(name, prefix) {
@@ -202,7 +202,7 @@ func (e *exporter) page(m float64) map[string]float64 {
 		for i := 0; i < len(pairs); i += 2 {
 			l[pairs[i]] = pairs[i+1]
 		}
-		page[name+"{"+labels(l)+"}"] = value
+		scrape[name+"{"+labels(l)+"}"] = value
 	}
 	complete := (e.incomplete == nil || !e.incomplete(m)) && !e.sweepless
 	if !complete {
@@ -243,7 +243,7 @@ func (e *exporter) page(m float64) map[string]float64 {
 			add(sample.Gauge.GetValue(), family.GetName(), pairs...)
 		}
 	}
-	return page
+	return scrape
 }
 
 func (e *exporter) shardIndex() string {

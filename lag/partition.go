@@ -82,44 +82,6 @@ func (m *partitionTracker) hasRecordFrom(offset Offset) bool {
 	return m != nil && m.recordFrom.known && offset <= m.recordFrom.value
 }
 
-// setOffsets clamps the offsets so that log start ≤ LSO ≤ HWM ≤ LEO
-// (docs/concepts/sweeps.md). DeleteRecords inside a batch can leave the LSO below the
-// log start offset, and an LSO read after the HWM can exceed it.
-//
-// It returns false and sets nothing if the log start offset exceeds the HWM or the LEO.
-// The log was then truncated or replaced between the reads.
-func (p *PartitionView) setOffsets(read *Partition) bool {
-	start := offsetOf(read.LogStart)
-	hwm := offsetOf(read.HighWatermark)
-	lso := offsetOf(read.LastStable)
-	end := offsetOf(read.LogEnd)
-
-	if hwm.known && end.known {
-		end.value = max(end.value, hwm.value)
-	}
-	if start.known && ((hwm.known && hwm.value < start.value) || (end.known && end.value < start.value)) {
-		return false
-	}
-	if start.known && lso.known {
-		lso.value = max(lso.value, start.value)
-	}
-	if hwm.known {
-		lso.value = min(lso.value, hwm.value)
-	} else {
-		lso = Optional[Offset]{} // the LSO cannot be clamped without the HWM
-	}
-	p.LogStart, p.LastStable, p.HighWatermark, p.LogEnd = start, lso, hwm, end
-	return true
-}
-
-// offsetOf returns a reading's offset. A negative offset is unknown.
-func offsetOf(r Reading) Optional[Offset] {
-	if !r.OK() || r.Offset < 0 {
-		return Optional[Offset]{}
-	}
-	return Known(r.Offset)
-}
-
 // countRegressions counts the offsets that decreased and stores the new values.
 func (m *partitionTracker) countRegressions(v *PartitionView) {
 	for _, o := range []struct {

@@ -20,10 +20,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 )
 
-// intervalPeriods is the longest interval between sweeps, in periods, that counts as
-// observed. A view older than this has expired.
-const intervalPeriods = 3
-
 // Tracker turns consecutive samples of one cluster into views and keeps the state between them. Create
 // a tracker with NewTracker. It is not safe for concurrent use.
 type Tracker struct {

@@ -77,6 +77,10 @@ type View struct {
 	Skewed int
 }
 
+// intervalPeriods is the longest interval between sweeps, in periods, that counts as
+// observed. A view older than this has expired.
+const intervalPeriods = 3
+
 // Expired reports whether the view is too old to show: it ended more than three periods
 // ago (docs/concepts/sweeps.md).
 func (v *View) Expired(now time.Time) bool { return now.Sub(v.Ended) > intervalPeriods*v.Period }
@@ -183,6 +187,44 @@ type PartitionView struct {
 	// Regressions counts how often each offset decreased. It is reset when the topic is
 	// re-created.
 	Regressions Regressions
+}
+
+// setOffsets clamps the offsets so that log start ≤ LSO ≤ HWM ≤ LEO
+// (docs/concepts/sweeps.md). DeleteRecords inside a batch can leave the LSO below the
+// log start offset, and an LSO read after the HWM can exceed it.
+//
+// It returns false and sets nothing if the log start offset exceeds the HWM or the LEO.
+// The log was then truncated or replaced between the reads.
+func (p *PartitionView) setOffsets(read *Partition) bool {
+	start := offsetOf(read.LogStart)
+	hwm := offsetOf(read.HighWatermark)
+	lso := offsetOf(read.LastStable)
+	end := offsetOf(read.LogEnd)
+
+	if hwm.known && end.known {
+		end.value = max(end.value, hwm.value)
+	}
+	if start.known && ((hwm.known && hwm.value < start.value) || (end.known && end.value < start.value)) {
+		return false
+	}
+	if start.known && lso.known {
+		lso.value = max(lso.value, start.value)
+	}
+	if hwm.known {
+		lso.value = min(lso.value, hwm.value)
+	} else {
+		lso = Optional[Offset]{} // the LSO cannot be clamped without the HWM
+	}
+	p.LogStart, p.LastStable, p.HighWatermark, p.LogEnd = start, lso, hwm, end
+	return true
+}
+
+// offsetOf returns a reading's offset. A negative offset is unknown.
+func offsetOf(r Reading) Optional[Offset] {
+	if !r.OK() || r.Offset < 0 {
+		return Optional[Offset]{}
+	}
+	return Known(r.Offset)
 }
 
 // Unstable returns HighWatermark − LastStable: the replicated offsets that

@@ -37,7 +37,7 @@ func TestFileCyclesAreSmall(t *testing.T) {
 
 // entangled holds the size of the largest cycle in packages that spread one type or
 // table over their files. These sizes must not grow.
-var entangled = map[string]int{"collector/security": 9, "config": 33, "diagnose": 17, "lag": 23, "metrics": 22}
+var entangled = map[string]int{"collector/security": 9, "config": 33, "diagnose": 17, "lag": 21, "metrics": 22}
 
 // goPackage is one package in the output of "go list".
 type goPackage struct {

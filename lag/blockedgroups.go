@@ -1,0 +1,45 @@
+package lag
+
+import "slices"
+
+// setBlockedGroups sets Blocker.Groups. See GroupPartitionView.Waits.
+func (v *View) setBlockedGroups() {
+	held := make(map[string]*TopicView)
+	for i := range v.Topics {
+		topic := &v.Topics[i]
+		if slices.ContainsFunc(topic.Partitions, func(p PartitionView) bool { return p.Blocker != nil }) {
+			held[topic.Name] = topic
+		}
+	}
+	if len(held) == 0 {
+		return
+	}
+	for i := range v.Groups {
+		g := &v.Groups[i]
+		if topic := held[offsetsTopic]; topic != nil {
+			if p := topic.partition(CoordinatorPartition(g.Name, len(topic.Partitions))); p != nil && p.Blocker != nil {
+				p.Blocker.Groups = append(p.Blocker.Groups, g.Name)
+			}
+		}
+		for j := range g.Topics {
+			t := &g.Topics[j]
+			if topic := held[t.Topic]; topic != nil && t.Topic != offsetsTopic {
+				t.addBlockedGroup(g.Name, topic)
+			}
+		}
+	}
+}
+
+// addBlockedGroup adds a group to the topic's blockers that it waits for.
+func (t *GroupTopicView) addBlockedGroup(group string, topic *TopicView) {
+	for i := range t.Partitions {
+		row := &t.Partitions[i]
+		p := topic.partition(row.Partition)
+		if p == nil || p.Blocker == nil {
+			continue
+		}
+		if row.Waits {
+			p.Blocker.Groups = append(p.Blocker.Groups, group)
+		}
+	}
+}

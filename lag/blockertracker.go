@@ -1,0 +1,229 @@
+package lag
+
+import (
+	"slices"
+	"time"
+)
+
+// blockerTracker tracks one blocker across sweeps.
+type blockerTracker struct {
+	producer ProducerID
+	start    Offset
+	epoch    ProducerEpoch // when first seen
+	since    time.Time     // first seen by this tracker
+	lso      Offset        // when last seen
+
+	// The latest responses of the leader and the coordinator.
+	last            Producer
+	transactionalID string
+	coordinator     BrokerID
+
+	// startedAt is the transaction's start by the coordinator's clock. startSeenAt is
+	// when the tracker first saw that start, which bounds it if that clock is ahead.
+	startedAt, startSeenAt time.Time
+
+	// suspected is the verdict that sweep suspectedIn supported, if any. For Ownerless,
+	// suspectedTerms are the coordinators' leader epochs in that sweep.
+	suspected      Verdict
+	suspectedIn    uint64
+	suspectedTerms []Term
+
+	// proven is Hanging, Ownerless or empty.
+	proven Verdict
+}
+
+// classifyBlocker sets the view's Blocker.
+func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
+	switch {
+	case !v.LastStable.known:
+		return // not read: keep the state
+	case !v.Below || (v.StalledFor == 0 && m.blocker != nil && m.blocker.lso != v.LastStable.value):
+		m.blocker = nil // the transaction ended
+	}
+	if !v.Below || e.partition.Lookup == nil {
+		return
+	}
+	e.lso, e.logStart, e.at = v.LastStable.value, v.LogStart, e.partition.LastStable.Within.Answered
+	e.tracked, e.stalled = m.blocker, v.StalledFor
+	f := e.find()
+	if f.verdict == "" {
+		return
+	}
+	b := m.trackBlocker(f, e)
+	b.recordStart(f, e)
+	v.Blocker = b.conclude(f, e, v.StalledFor)
+}
+
+// trackBlocker applies a finding and returns the state of its transaction. The state is
+// reset when a different transaction holds the partition.
+func (m *partitionTracker) trackBlocker(f finding, e evidence) *blockerTracker {
+	b, holder := m.blocker, f.producer
+	if holder != nil && !holder.Start.known {
+		holder = nil // the producer's transaction has ended
+	}
+	switch {
+	case holder == nil && b != nil && b.lso == e.lso:
+		// The producer is unknown, but an unchanged LSO means the same blocker.
+	case holder == nil:
+		fresh := &blockerTracker{producer: -1, since: e.at, lso: e.lso, coordinator: NoBroker}
+		if b == nil {
+			m.blocker = fresh
+		}
+		// The LSO moved to the log start offset. Keep the old state, because the next sweep
+		// may find the same transaction there.
+		return fresh
+	case b == nil || !b.isOf(*holder):
+		b = &blockerTracker{producer: holder.ID, start: holder.Start.value, epoch: holder.Epoch, since: e.at, coordinator: NoBroker}
+		m.blocker = b
+	}
+	b.lso = e.lso
+	if holder != nil {
+		b.last = *holder
+		if f.transaction != nil {
+			b.transactionalID, b.coordinator = f.transaction.ID, f.transaction.Coordinator
+		}
+	}
+	b.updateProof(f, e)
+	return b
+}
+
+// isOf reports whether b tracks the producer's open transaction.
+func (b *blockerTracker) isOf(p Producer) bool {
+	return p.Start.known && b.producer == p.ID && b.start == p.Start.value
+}
+
+// recordStart records the start time of the finding's transaction.
+func (b *blockerTracker) recordStart(f finding, e evidence) {
+	if !f.startValid || !f.transaction.Start.known {
+		return
+	}
+	if start := f.transaction.Start.value; !start.Equal(b.startedAt) {
+		b.startedAt, b.startSeenAt = start, e.at
+	}
+}
+
+// startedBy returns the latest possible start time and its source: the coordinator's
+// clock, unless that is ahead.
+func (b *blockerTracker) startedBy() (time.Time, AgeSource) {
+	if b.startedAt.After(b.startSeenAt) {
+		return b.startSeenAt, AgeByObservation
+	}
+	return b.startedAt, AgeByCoordinator
+}
+
+// updateProof tracks the two consecutive sweeps that prove Hanging or Ownerless.
+//
+// Ownerless requires the same leader epochs for all coordinators in both lookups. Each
+// coordinator had loaded its partition by the end of the first lookup, so the second
+// listing was complete.
+//
+// The second sweep also needs a majority of brokers to confirm the leaders
+// (Lookup.Confirmed). Brokers that are partitioned from the controller return the same
+// stale metadata.
+func (b *blockerTracker) updateProof(f finding, e evidence) {
+	if b.proven == Ownerless && e.contradictsOwnerless(f) {
+		b.proven = ""
+	}
+	if f.suspect == "" {
+		b.suspected = ""
+		if f.verdict != Unknown {
+			b.proven = ""
+		}
+		return
+	}
+	if b.completes(f, e) && e.partition.Lookup.Confirmed == ReasonNone {
+		b.proven = f.suspect
+	}
+	b.suspected, b.suspectedIn = f.suspect, e.sweep
+	if f.suspect == Ownerless {
+		b.suspectedTerms = e.transactions.Terms
+	}
+}
+
+// completes reports whether a finding is the second half of a new proof.
+func (b *blockerTracker) completes(f finding, e evidence) bool {
+	switch {
+	case f.suspect == "" || b.suspected != f.suspect || b.suspectedIn+1 != e.sweep || b.proven == f.suspect:
+		return false
+	case f.suspect == Ownerless:
+		return b.proven == "" && slices.Equal(b.suspectedTerms, e.transactions.Terms)
+	}
+	return true
+}
+
+// contradictsOwnerless reports whether a coordinator knows the transaction, or a
+// partition of __transaction_state has no working coordinator.
+func (e *evidence) contradictsOwnerless(f finding) bool {
+	if f.transaction != nil {
+		return true
+	}
+	if e.transactions == nil {
+		return false
+	}
+	switch e.transactions.Uncovered {
+	case ReasonCoordinatorLoading, ReasonCoordinatorUnavailable, ReasonCoordinatorUnreachable:
+		return true
+	}
+	return false
+}
+
+// conclude combines this sweep's finding with the earlier findings.
+func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) *Blocker {
+	v := &Blocker{Verdict: f.verdict, Reason: f.reason, Continued: f.continued, Coordinator: NoBroker}
+	if v.Verdict == Unknown && b.proven != "" {
+		v.Verdict, v.Reason = b.proven, ReasonNone
+	}
+	switch {
+	case f.producer != nil:
+		v.Producer = Known(*f.producer)
+	case f.verdict == Unknown && b.producer >= 0:
+		v.Producer = Known(b.last)
+	}
+	switch {
+	case f.transaction != nil:
+		v.TransactionalID, v.Coordinator = f.transaction.ID, f.transaction.Coordinator
+		v.State = f.transaction.State
+	case f.verdict == Unknown:
+		v.TransactionalID = b.transactionalID
+		if slices.ContainsFunc(e.brokers, func(broker Broker) bool { return broker.ID == b.coordinator }) {
+			v.Coordinator = b.coordinator // while the broker is in the cluster
+		}
+	}
+	if l := e.partition.Lookup; l.ProducersFailed == ReasonNone && !l.Remembered {
+		v.OpenStarts = l.openStarts()
+		v.OpenTransactions = Known(Count(len(v.OpenStarts)))
+	}
+	if t := f.transaction; f.startValid && t.State == Ongoing && t.Start.known && t.Timeout != twoPhaseTimeout {
+		start, _ := b.startedBy()
+		deadline := start.Add(t.Timeout)
+		v.Deadline, v.Timeout = Known(deadline), positive(t.Timeout)
+		if v.Verdict == OngoingTransaction && e.at.After(deadline.Add(t.scanPeriod()+overdueGrace)) {
+			v.Verdict = Overdue
+		}
+	}
+	v.Age, v.AgeSource = b.age(f, e)
+	if v.Age < stalled {
+		v.Age, v.AgeSource = stalled, AgeByObservation
+	}
+	return v
+}
+
+// age returns the transaction's age from the best available source. It ignores the coordinator's start
+// time if that belongs to another transaction: a completed transaction, or an ongoing transaction that
+// does not list this partition or has a later epoch.
+func (b *blockerTracker) age(f finding, e evidence) (time.Duration, AgeSource) {
+	if f.startValid && f.transaction.Start.known {
+		start, source := b.startedBy()
+		return e.at.Sub(start), source
+	}
+	producer := f.producer
+	if producer == nil && f.verdict == Unknown && b.producer >= 0 {
+		producer = &b.last
+	}
+	if producer != nil && producer.Start.known && !producer.LastTimestamp.IsZero() {
+		if age := e.at.Sub(producer.LastTimestamp); age > 0 && age < plausibleAge {
+			return age, AgeByProducer
+		}
+	}
+	return e.at.Sub(b.since), AgeByObservation
+}

@@ -1,0 +1,236 @@
+package lag
+
+import (
+	"math"
+	"time"
+)
+
+const (
+	// twoPhaseTimeout marks a transaction that its coordinator never aborts (KIP-939).
+	twoPhaseTimeout = math.MaxInt32 * time.Millisecond
+
+	// defaultScanPeriod is Kafka's default of
+	// transaction.abort.timed.out.transaction.cleanup.interval.ms.
+	defaultScanPeriod = 10 * time.Second
+
+	// overdueGrace is the time from the coordinator's next timeout scan until an open
+	// transaction is overdue.
+	overdueGrace = 5 * time.Second
+
+	// registrationDelay is how much older than its transaction a record usually is at most. The client
+	// stamps the record before adding the partition.
+	registrationDelay = time.Second
+
+	// startSkew is how far a coordinator's clock may be ahead when a transaction's start is
+	// compared with the start of a stall.
+	startSkew = 30 * time.Second
+)
+
+// evidence holds the inputs for classifying one partition's blocker.
+type evidence struct {
+	topic        string
+	partition    *Partition
+	transactions *transactionIndex // nil if no coordinator was queried
+	brokers      []Broker          // of the cluster
+	lso          Offset            // as reported
+	logStart     Optional[Offset]
+	at           time.Time     // of the offsets
+	stalled      time.Duration // the partition's StalledFor
+	sweep        uint64
+	tracked      *blockerTracker // from earlier sweeps, or nil
+}
+
+// finding is the result of the verdict table for a single sweep.
+type finding struct {
+	verdict     Verdict // empty if the partition is no longer stalled
+	reason      Reason
+	suspect     Verdict // proven if two consecutive sweeps agree
+	producer    *Producer
+	transaction *Transaction
+	startValid  bool // the coordinator's start time belongs to this transaction
+	continued   bool // see Blocker.Continued
+}
+
+// unknown returns a finding with the verdict Unknown.
+func unknown(reason Reason) finding { return finding{verdict: Unknown, reason: reason} }
+
+// find evaluates the table in docs/concepts/blocking-transactions.md for one sweep, in
+// row order.
+func (e *evidence) find() finding {
+	l := e.partition.Lookup
+	if l.LastStableFailed == ReasonNone && e.moved() {
+		return finding{}
+	}
+	if l.ProducersRefused() {
+		return e.findByPartition()
+	}
+	if l.ProducersFailed != ReasonNone {
+		return unknown(l.ProducersFailed)
+	}
+	if l.LastStableFailed != ReasonNone {
+		return unknown(l.LastStableFailed) // a single read does not prove a stall
+	}
+	first, hold := l.holder(e.lso, e.logStart)
+	switch hold {
+	case heldByMarker:
+		if f := e.findCompleted(); f.transaction != nil || !l.StartsUnreliable {
+			return f
+		}
+		return unknown(ReasonAPIMissing) // the transaction may be open
+	case holdStale:
+		return unknown(ReasonStaleAnswer)
+	}
+	f := e.findOwner(first)
+	f.producer = first
+	if c := l.Confirmed; f.suspect != "" && c != "" && c != ReasonNone && c != ReasonNotYetConfirmed {
+		f.reason, f.suspect = c, "" // the responding broker may no longer be the leader
+	}
+	return f
+}
+
+// moved reports whether the LSO changed between the sweep's two reads.
+func (e *evidence) moved() bool {
+	again := e.partition.Lookup.LastStable.Offset
+	if start, known := e.logStart.Get(); known {
+		again = max(again, start)
+	}
+	return again != e.lso
+}
+
+// findByPartition finds the probable blocker without DescribeProducers, so that its deadline is
+// known. The verdict stays Unknown, because no coordinator lists a hanging transaction.
+func (e *evidence) findByPartition() finding {
+	f := unknown(e.partition.Lookup.ProducersFailed)
+	if e.transactions == nil {
+		return f
+	}
+	t := e.transactions.oldestOngoing(topicPartition{e.topic, e.partition.Number})
+	if t == nil || t.Start.value.After(e.at.Add(startSkew-e.stalled)) {
+		return f // a transaction that began during the stall has not caused it
+	}
+	if b := e.tracked; b != nil && b.producer >= 0 && !b.startedAt.Equal(t.Start.value) {
+		return f // an earlier sweep has identified another blocker
+	}
+	f.transaction, f.startValid = t, true
+	return f
+}
+
+// findCompleted handles an LSO that waits for a marker to replicate. It picks the
+// oldest decided transaction that still lists this partition.
+func (e *evidence) findCompleted() finding {
+	f := finding{verdict: Completing, reason: ReasonNone}
+	if e.transactions == nil {
+		return f
+	}
+	several := false
+	for _, t := range e.transactions.decided[topicPartition{e.topic, e.partition.Number}] {
+		switch {
+		case f.transaction == nil:
+			f.transaction = t
+		case t.ID == f.transaction.ID:
+		default:
+			several = true
+			if t.startedBefore(f.transaction) {
+				f.transaction = t
+			}
+		}
+	}
+	switch {
+	case several:
+		f.reason = ReasonAmbiguous
+	case f.transaction == nil:
+		f.reason = e.transactions.Uncovered
+	}
+	if f.transaction != nil {
+		f.startValid = true
+		f.producer = e.partition.Lookup.producer(f.transaction.Described)
+	}
+	return f
+}
+
+// startedBefore orders transactions by start time, then by ID.
+func (t *Transaction) startedBefore(other *Transaction) bool {
+	a, b := t.Start, other.Start
+	switch {
+	case a.known && b.known && !a.value.Equal(b.value):
+		return a.value.Before(b.value)
+	case a.known != b.known:
+		return a.known
+	}
+	return t.ID < other.ID
+}
+
+// findOwner classifies the producer that holds the LSO by the coordinators' responses.
+func (e *evidence) findOwner(holder *Producer) finding {
+	if e.transactions == nil {
+		return unknown(ReasonBudget)
+	}
+	t := e.transactions.byProducer[holder.ID]
+	switch {
+	case t != nil:
+		return e.findState(t, holder)
+	case e.transactions.Unseen != ReasonNone:
+		return unknown(e.transactions.Unseen)
+	case e.transactions.Uncovered != ReasonNone:
+		return unknown(e.transactions.Uncovered)
+	}
+	f := unknown(ReasonNotYetConfirmed)
+	f.suspect = Ownerless
+	return f
+}
+
+// findState classifies a transaction by its state at the coordinator.
+func (e *evidence) findState(t *Transaction, holder *Producer) finding {
+	f := unknown(t.Undescribed)
+	f.transaction = t
+	if t.Undescribed != ReasonNone {
+		return f
+	}
+	tracks := t.Tracks(e.topic, e.partition.Number)
+	f.continued = t.State == Ongoing && tracks && e.predates(holder, t)
+	switch {
+	case t.Described != t.Producer:
+		f.reason = ReasonNotYetConfirmed // the transactional ID just got a new producer ID
+	case t.State == Ongoing && tracks && !f.continued:
+		f.verdict, f.reason, f.startValid = OngoingTransaction, ReasonNone, true
+	case t.State.preparing() && tracks:
+		f.verdict, f.reason, f.startValid = Completing, ReasonNone, !t.empty()
+	case !t.State.ended() && t.State != Ongoing && !t.State.preparing():
+		f.reason = ReasonUnexpectedState
+	case t.Displaced:
+		f.reason = ReasonCoordinatorUnavailable // a former coordinator's state proves nothing
+	default:
+		f.reason, f.suspect = ReasonNotYetConfirmed, Hanging
+	}
+	return f
+}
+
+// predates reports whether the holder's oldest open records have an earlier epoch than
+// the live transaction t.
+func (e *evidence) predates(holder *Producer, t *Transaction) bool {
+	b := e.tracked
+	seen := b != nil && b.isOf(*holder)
+	switch {
+	case seen && b.epoch < holder.Epoch:
+		return true
+	case t.Epoch <= holder.Epoch:
+		return false
+	case t.Epoch-holder.Epoch > 1 || (seen && (b.proven == Hanging || b.suspected == Hanging)):
+		return true
+	}
+	// A coordinator that fails to persist an abort is also one epoch ahead, with the
+	// same transaction. Only the start time distinguishes the two.
+	start, known := t.Start.Get()
+	if seen && !b.startedAt.IsZero() {
+		return known && !start.Equal(b.startedAt)
+	}
+	return known && e.at.Before(start.Add(t.Timeout)) && start.Sub(holder.LastTimestamp) > registrationDelay
+}
+
+// scanPeriod returns how often the coordinator checks for timed-out transactions.
+func (t *Transaction) scanPeriod() time.Duration {
+	if t.ScanPeriod.known {
+		return t.ScanPeriod.value
+	}
+	return defaultScanPeriod
+}
