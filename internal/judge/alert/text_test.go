@@ -178,6 +178,17 @@ var causes = []struct {
 	{"committed records were aborted, and some have an hour left", endsAs(lag.HangUndelivered, keptFor(time.Hour), keptFor(72*time.Hour))},
 	{"committed records were aborted, and their retention is over", endsAs(lag.HangUndelivered, keptFor(0))},
 	{"aborted records were committed", endsAs(lag.HangExposed, lag.EndedHang{})},
+	{"undelivered records were deleted", endsAs(lag.HangDeleted, lag.EndedHang{})},
+	{"hangs of unknown outcome have ended", endsAs(lag.HangUnproven, lag.EndedHang{Marker: "ABORT"}, lag.EndedHang{})},
+	{"committed offsets were aborted", endsAs(lag.HangOffsetsAborted, lag.EndedHang{})},
+	{"an outage leaves four partitions unchecked", func(s *scene) {
+		check := lag.OutageCheck{DoubtedAt: origin.Add(s.now)}
+		for partition := range int32(4) {
+			check.Doubts = append(check.Doubts, lag.Doubt{Topic: "sessions", Partition: partition, First: 7, Last: 8, Reason: lag.OutcomeNotAuthorized})
+		}
+		s.amend = func(v *lag.View) { v.OutageChecks = []lag.OutageCheck{{}, check} }
+		s.run(time.Minute, s.catchUp)
+	}},
 }
 
 // Each cause has its own text. Review a change of testdata/texts.txt as on-call would read it.

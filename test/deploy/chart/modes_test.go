@@ -40,7 +40,7 @@ func TestMemoryLimitReachesGo(t *testing.T) {
 		`resources: null`:                           "",
 	} {
 		d := only(t, mustRender(t, standalone, "1.37.2", minimal, values), "Deployment")
-		if got := fmt.Sprint(d.at("spec", "template", "spec", "containers", 0, "env")); got != "["+want+configVariable+"]" {
+		if got := fmt.Sprint(d.at("spec", "template", "spec", "containers", 0, "env")); got != "["+want+commonVariables+" map[name:POD_WORKLOAD value:deployment/"+d.text("metadata", "name")+"]]" {
 			t.Errorf("%s: %s", values, got)
 		}
 	}
@@ -142,14 +142,16 @@ func TestShards(t *testing.T) {
 	if set.at("spec", "replicas") != 3.0 || set.at("spec", "strategy") != nil || set.text("spec", "serviceName") != only(t, files, "Service").text("metadata", "name") {
 		t.Errorf("%v", set)
 	}
-	const want = "[map[name:LSO_EXPORTER_SHARD_COUNT value:3] map[name:LSO_EXPORTER_SHARD_INDEX valueFrom:map[fieldRef:map[fieldPath:metadata.name]]] " + configVariable + "]"
+	const want = "[map[name:LSO_EXPORTER_SHARD_COUNT value:3] map[name:LSO_EXPORTER_SHARD_INDEX valueFrom:map[fieldRef:map[fieldPath:metadata.name]]] " + commonVariables +
+		" map[name:POD_WORKLOAD valueFrom:map[fieldRef:map[fieldPath:metadata.name]]]]"
 	if got := fmt.Sprint(set.at("spec", "template", "spec", "containers", 0, "env")); got != want {
 		t.Errorf("env: %s", got)
 	}
 }
 
-// configVariable ends the variables of every container of the charts.
-const configVariable = "map[name:LSO_EXPORTER_CONFIG_FILE value:/etc/lso-exporter/config/lso-exporter.yml]"
+// commonVariables are in every container of the charts.
+const commonVariables = "map[name:LSO_EXPORTER_CONFIG_FILE value:/etc/lso-exporter/config/lso-exporter.yml] " +
+	"map[name:POD_CONTAINER value:lso-exporter] map[name:POD_NAMESPACE valueFrom:map[fieldRef:map[fieldPath:metadata.namespace]]]"
 
 func TestAnAlertKeepsItsOwnApplication(t *testing.T) {
 	text := manifests(mustRender(t, standalone, "1.37.2", rulesOnly, `rules: {alertLabels: {application: shop}}`))

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -47,9 +48,14 @@ func TestSidecarFormsAreEqual(t *testing.T) {
 	deployment := only(t, mustRender(t, application, "1.37.2", library+`: {bootstrapServer: "a:1"}`), "Deployment")
 	chart := object(deployment.at("spec", "template", "spec", "initContainers", 0).(map[string]any))
 	plain := parseYAML(t, "containers:\n"+read(t, "../../../deploy/sidecar/container.yaml"))
-	for _, path := range [][]any{{"name"}, {"image"}, {"args", 0}, {"args", 1}, {"env", 0}, {"env", 1}, {"ports"}, {"resources"}, {"securityContext"}} {
+	for _, path := range [][]any{{"name"}, {"image"}, {"args", 0}, {"args", 1}, {"ports"}, {"resources"}, {"securityContext"}} {
 		if a, b := chart.at(path...), plain.at(append([]any{"containers", 0}, path...)...); a == nil || !reflect.DeepEqual(a, b) {
 			t.Errorf("%v: the chart has %v, the plain container %v", path, a, b)
+		}
+	}
+	for _, variable := range plain.at("containers", 0, "env").([]any) {
+		if !slices.ContainsFunc(chart.at("env").([]any), func(v any) bool { return reflect.DeepEqual(v, variable) }) {
+			t.Errorf("the chart lacks the variable %v", variable)
 		}
 	}
 }
