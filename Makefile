@@ -90,9 +90,9 @@ hangs: ## Create hanging transactions on a real Kafka and repair them (15 minute
 suites: ## Run other clients' own tests, on the simulator and on a real Kafka (half an hour). Needs: java.
 	cd test/conformance/suites && go vet ./... && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .
 
-frameworks: ## Check the pages for real Flink, Streams, Connect, Spring and plain consumers (50 minutes). Needs: linux, java, librdkafka, prometheus.
+frameworks: ## Check the pages for real Flink, Streams, Connect, Spring and plain consumers, also in broker faults (90 minutes). Needs: linux, java, librdkafka, prometheus.
 	mkdir -p dist
-	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -parallel 3 -timeout 90m -v -artifacts -outputdir $(CURDIR)/dist ./test/e2e/frameworks
+	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -parallel 3 -timeout 150m -v -artifacts -outputdir $(CURDIR)/dist ./test/e2e/frameworks
 
 alerts: ## Test the rules, routes and notification templates. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 20m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle

@@ -15,8 +15,34 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
-// Each broker fault is one page that names Kafka, and a consumer that fails meanwhile has its own.
-func TestLiveBrokerFaults(t *testing.T) {
+const unavailable = "KafkaCoordinatorOrPartitionDown"
+
+// A rolling restart pages nobody. An offline partition is one page, and a consumer that fails meanwhile
+// has its own.
+func TestLiveFaultsOfOneBroker(t *testing.T) {
+	l, pager := onThreeBrokers(t)
+	l.at(5, l.rollingRestart)
+	l.brokersDown(10, 18, 3)
+	l.consumer("frozen", "input").from(0).killed(11)
+	l.play(30)
+	checkOutagePages(t, pager.received(),
+		page{subject: "cluster", alert: unavailable, from: 10, to: 18},
+		page{subject: "frozen", alert: "KafkaGroupStopped", from: 17, to: 21})
+}
+
+// The faults are far enough apart for the first page to resolve.
+func TestLiveFaultsOfMostBrokers(t *testing.T) {
+	l, pager := onThreeBrokers(t)
+	l.brokersDown(5, 12, 2, 3)
+	l.brokersDown(21, 33, 1, 2, 3)
+	l.play(45)
+	checkOutagePages(t, pager.received(),
+		page{subject: "cluster", alert: unavailable, from: 10, to: 14},
+		page{subject: "cluster", alert: "LSOExporterBlind", from: 26, to: 31})
+}
+
+// onThreeBrokers returns a schedule with monitoring and healthy applications.
+func onThreeBrokers(t *testing.T) (*live, *pager) {
 	l := &live{site: newSiteOn(t, kafka.Config{Brokers: 3, Properties: map[string]string{
 		"offsets.topic.replication.factor": "3", "transaction.state.log.replication.factor": "3", "transaction.state.log.min.isr": "2",
 		"default.replication.factor": "3", "min.insync.replicas": "2", "offsets.topic.num.partitions": "6", "transaction.state.log.num.partitions": "6",
@@ -25,22 +51,12 @@ func TestLiveBrokerFaults(t *testing.T) {
 	l.producer = l.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MaxBufferedRecords(1<<20), kgo.DisableIdempotentWrite())
 	pager, _, _ := l.monitorWith(1)
 	l.healthyApplications()
+	return l, pager
+}
 
-	l.at(5, l.rollingRestart)
-	l.brokersDown(10, 18, 3)
-	l.consumer("frozen", "input").from(0).killed(11)
-	l.brokersDown(24, 32, 2, 3)
-	l.brokersDown(38, 50, 1, 2, 3)
-	l.play(62)
-
-	const unavailable = "KafkaCoordinatorOrPartitionDown"
-	wanted := []page{
-		{subject: "cluster", alert: unavailable, from: 10, to: 18},
-		{subject: "frozen", alert: "KafkaGroupStopped", from: 17, to: 21},
-		{subject: "cluster", alert: unavailable, from: 29, to: 32},
-		{subject: "cluster", alert: "LSOExporterBlind", from: 43, to: 48},
-	}
-	for _, n := range pager.received() {
+// checkOutagePages requires each wanted page once. Any other notification must be on real damage.
+func checkOutagePages(t *testing.T, notices []notice, wanted ...page) {
+	for _, n := range notices {
 		i := slices.IndexFunc(wanted, func(p page) bool {
 			return p.subject == n.subject && p.alert == n.alert && n.at >= p.from.duration() && n.at <= p.to.duration()
 		})
@@ -70,15 +86,15 @@ var ofDamage = []string{
 func (l *live) healthyApplications() {
 	l.topic(kit.Sized("input", 3, 3), time.Second, 0)
 	for _, topic := range []kit.Topic{
-		kit.Sized("flink-copy", 3, 3), kit.Sized("stage-0", 3, 3), kit.Placed("scores", []int32{1}, []int32{2}, []int32{3}),
-		kit.Placed("streams-healthy", []int32{1}, []int32{2}, []int32{3}),
+		kit.Sized("flink-copy", 3, 3), kit.Sized("streams-resilient-a", 3, 3), kit.Placed("scores", []int32{1}, []int32{2}, []int32{3}),
+		kit.Placed("streams-resilient-b", []int32{1}, []int32{2}, []int32{3}),
 	} {
 		kit.Create(l.t, l.producer, topic)
 		l.consumer(topic.Topic+"-reader", topic.Topic).from(0)
 	}
 	l.consumer("scorer", "input", "--output=scores", "--timeout=60").supervised().from(0)
 	l.flink("flink", "flink-copy,input,30,900,HEALTHY")
-	l.clients("streams", "streams-healthy", "stage-0")
+	l.clients("streams", "streams-resilient-a", "streams-resilient-b")
 }
 
 // supervised makes a process start again whenever it exits, as Kubernetes does.

@@ -16,6 +16,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
+import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.DefaultTransactionIdSuffixStrategy;
@@ -39,7 +40,7 @@ public class ClientJobs {
         for (int i = 1; i < args.length; i++) {
             String name = args[i];
             switch (name) {
-                case "streams-healthy", "streams-frozen" -> streams(name, v -> v);
+                case "streams-healthy", "streams-resilient-a", "streams-resilient-b", "streams-frozen" -> streams(name, v -> v);
                 case "streams-poisoned" -> streams(name, ClientJobs::poison);
                 case "java-bulk" -> new Thread(() -> slowConsumer(name)).start();
                 case "streams-bulk" -> slowStreams(name);
@@ -105,9 +106,14 @@ public class ClientJobs {
     }
 
     static void start(String name, StreamsBuilder builder, String guarantee) {
-        new KafkaStreams(builder.build(), new StreamsConfig(Map.of(
+        var streams = new KafkaStreams(builder.build(), new StreamsConfig(Map.of(
             "bootstrap.servers", bootstrap, "application.id", name, "processing.guarantee", guarantee, "state.dir", "state",
-            "default.key.serde", Serdes.StringSerde.class, "default.value.serde", Serdes.StringSerde.class))).start();
+            "default.key.serde", Serdes.StringSerde.class, "default.value.serde", Serdes.StringSerde.class)));
+        if (name.startsWith("streams-resilient")) {
+            // By default, a commit that fails in an outage can shut the client down for good.
+            streams.setUncaughtExceptionHandler(e -> StreamThreadExceptionResponse.REPLACE_THREAD);
+        }
+        streams.start();
     }
 
     static DefaultKafkaProducerFactory<String, String> producers(String prefix) {
