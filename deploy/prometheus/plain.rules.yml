@@ -33,6 +33,14 @@ groups:
         annotations:
           summary: Group {{ $labels.group }} is over ten minutes behind on {{ $labels.topic }}
 
+      - alert: KafkaCoordinatorOrPartitionDown
+        expr: group by (cluster) (kafka_fault_partitions)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Applications wait for partitions that Kafka does not serve
+          next_step: Restore the brokers.
+
       - alert: LSOExporterBlind
         expr: max by (cluster) (lso_exporter_partitions_read) == 0 or absent(lso_exporter_partitions_read)
         for: 5m

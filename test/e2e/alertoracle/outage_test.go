@@ -13,11 +13,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/lso-exporter/lso-exporter/alerting"
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	decision "github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	incidentlog "github.com/lso-exporter/lso-exporter/internal/monitor/incident"
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
@@ -288,6 +291,37 @@ func TestReportsDuringAnOutageNameKafka(t *testing.T) {
 			if !strings.Contains(a.NextStep, "Restore the brokers") {
 				t.Errorf("%s: %s", a.Name, a.NextStep)
 			}
+		}
+	}
+}
+
+func TestAKafkaFaultIsOneIncident(t *testing.T) {
+	t.Parallel()
+	var incidents incidentlog.History
+	(&outageStory{length: 26 * minute, setup: func(e estate) {
+		twoBrokersDown(e)
+		e.swept = func(p *monitor.Pipeline) { incidents.Observe(p.View(), p.Judge(p.View()), minute) }
+	}}).run(t)
+	list := incidents.List()
+	if len(list) != 1 || list[0].Ending != incidentlog.KafkaRecovered || !slices.Equal(list[0].Outage.Brokers, []int32{2, 3}) || len(list[0].Groups) != 4 {
+		t.Errorf("incidents: %+v", list)
+	}
+}
+
+// A fault adds DescribeConfigs and the listing of open transactions. Both must end with the fault.
+func TestOnlyAFaultCostsRequests(t *testing.T) {
+	t.Parallel()
+	minutes := make(map[kmsg.Key][]int)
+	(&outageStory{length: 10 * minute, exporters: [][]string{{"TRANSACTIONS_CENSUS_INTERVAL=1h"}}, setup: func(e estate) {
+		e.replicated("events")
+		e.down(4*minute, 6*minute+20*time.Second, 2, 3)
+		e.once(minute, func() { // after the census
+			e.requested = func(key int16) { minutes[kmsg.Key(key)] = append(minutes[kmsg.Key(key)], int(e.now/minute)) }
+		})
+	}}).run(t)
+	for _, key := range []kmsg.Key{kmsg.DescribeConfigs, kmsg.ListTransactions} {
+		if got := slices.Compact(minutes[key]); !slices.Equal(got, []int{4, 5, 6}) {
+			t.Errorf("%s was sent in the minutes %v", key.Name(), got)
 		}
 	}
 }

@@ -3,6 +3,8 @@ package alertoracle
 import (
 	"os"
 	"testing"
+
+	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
 func TestPlainRules(t *testing.T) {
@@ -10,6 +12,14 @@ func TestPlainRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Run("a Kafka fault", func(t *testing.T) {
+		promtool.Require(t)
+		s := &outageStory{length: 30 * minute, setup: twoBrokersDown}
+		db := databaseOf(t, rules, scrapeInterval, s.length)
+		db.verdicts.from = never
+		s.run(t, db)
+		(&story{length: s.length, wanted: map[string]wanted{"cluster": pages(1, 1), "ok-.*": nothing}}).compare(t, db.alerts(t))
+	})
 	const outage = 45 * minute
 	for _, granularity := range []string{"partition", "compact"} {
 		s := &story{
