@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -132,6 +133,8 @@ func (o *objects) setConditions() {
 		case c.Dormant && (c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds):
 			// The rules compare the backlog themselves. They need these only for its members.
 		case (c.Kind == condition.MayBeStopped || c.Kind == condition.NotCommitting) && !c.Due():
+		case c.Kind == condition.Unavailable:
+			o.exported = append(o.exported, c, o.faultAsStop(c))
 		case !c.Kind.OfTransaction && c.Kind != condition.PendingCommit:
 			o.exported = append(o.exported, c)
 		case c.Concern == condition.Trouble:
@@ -143,6 +146,12 @@ func (o *objects) setConditions() {
 	limited := slices.Concat(limitConditions(trouble, maxTrouble), limitConditions(others, maxOthers))
 	o.noteCut("kafka_condition_seconds", len(trouble)+len(others)-len(limited))
 	o.exported = append(limited, o.exported...)
+}
+
+// faultAsStop returns a Kafka fault as a stop without a group, for which the rules of 0.3 and 0.4 page.
+func (o *objects) faultAsStop(fault *condition.Condition) *condition.Condition {
+	text := alert.FaultText(&o.views[0].object.Outages)
+	return &condition.Condition{Kind: condition.Stopped, For: fault.Counted(), Detail: text.Title + ". " + text.Step}
 }
 
 // conditionsInfo lets those rules notice an exporter that lacks conditionSources.

@@ -38,7 +38,7 @@ func (w *world) shards(whole *exporter, options collector.Options, page metrics.
 var ofShard = regexp.MustCompile(`(shard|blocked_groups)="[^"]*",`)
 
 // ofFault matches the series of a Kafka fault. Each shard reports what it sees, and the rules join that.
-var ofFault = regexp.MustCompile(`^kafka_fault_|kafka_unavailable|id="\w+//////"`)
+var ofFault = regexp.MustCompile(`^kafka_fault_|kafka_unavailable|Kafka cannot serve its|id="\w+//////"`)
 
 // compareShards sweeps with each shard, and expects each sample of whole exactly once.
 func compareShards(t *testing.T, whole string, shards []*exporter) {

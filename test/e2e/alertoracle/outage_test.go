@@ -235,11 +235,16 @@ func TestOutageStories(t *testing.T) {
 func TestAKafkaFaultPagesWithTheRulesOfEarlierReleases(t *testing.T) {
 	promtool.Require(t)
 	t.Parallel()
-	s := &outageStory{length: 36 * minute, setup: twoBrokersDown}
-	db := databaseOf(t, releasedRules(t, "0.5.0"), scrapeInterval, s.length)
-	s.run(t, db)
-	db.verdicts.from = never // that file sends the page under another name
-	(&story{length: s.length, wanted: eightMinutes}).compare(t, db.alerts(t))
+	pagesForKafka := map[string]wanted{"cluster": notifiedBy("GroupStopped", breaks+8*minute)}
+	for release, wanted := range map[string]map[string]wanted{"0.5.0": eightMinutes, "0.4.0": pagesForKafka, "0.3.0": pagesForKafka} {
+		t.Run(release, func(t *testing.T) {
+			s := &outageStory{length: 32 * minute, setup: twoBrokersDown}
+			db := databaseOf(t, releasedRules(t, release), scrapeInterval, s.length)
+			db.verdicts.from = never // those files send the page under another name
+			s.run(t, db)
+			(&story{length: s.length, wanted: wanted}).compare(t, db.alerts(t))
+		})
+	}
 }
 
 func TestAnOutageIsNeitherAWaitNorLearned(t *testing.T) {
