@@ -184,3 +184,20 @@ func trueFirst(a, b bool) int {
 	}
 	return 1
 }
+
+// settle is how long an alert waits after the superseding alert has ended. A group that recovers from
+// a stop needs that time to catch up, and its lag is no news until then.
+const settle = 5 * time.Minute
+
+// yield withholds an alert for which another alert stands, until some time after that alert ends.
+func (a *Alert) yield() {
+	a.withhold()
+	a.notBefore = a.For + settle
+}
+
+// withhold makes an alert superseded, so that the rules cannot begin it either.
+func (a *Alert) withhold() {
+	a.State = Superseded
+	a.DueAfter = condition.Never
+	a.Unlearned = ""
+}

@@ -34,8 +34,9 @@ func (w *writer) producerOf(stop *condition.Condition) string {
 // unnamedApplication is config.OtherApplication, which unrelated producers share.
 const unnamedApplication = "other"
 
-// joinSymptoms keeps the second symptom of an application from paging.
-func (t *Tracker) joinSymptoms(alerts []Alert) {
+// joinSymptoms keeps the second symptom of an application from paging. was tests the state
+// that an alert had in the previous view.
+func joinSymptoms(alerts []Alert, was func(Key, State) bool) {
 	ofProducers := make(map[string][]*Alert) // by application
 	for i := range alerts {
 		a := &alerts[i]
@@ -49,11 +50,11 @@ func (t *Tracker) joinSymptoms(alerts []Alert) {
 			continue
 		}
 		for _, producer := range ofProducers[stop.producer] {
-			producerHasPaged := producer.State == Due && t.was(producer.Key, Due)
+			producerHasPaged := producer.State == Due && was(producer.Key, Due)
 			stopPages := stop.State == Due && stop.Unlearned == "" // otherwise the rules may delay the stop
 			stalledTogether := producer.Kind == condition.Stalled && producer.For-stop.For <= sameOnset
 			switch {
-			case producerHasPaged && stalledTogether && !t.was(stop.Key, Due):
+			case producerHasPaged && stalledTogether && !was(stop.Key, Due):
 				stop.yield()
 			case stopPages && !producerHasPaged:
 				producer.yield()

@@ -36,10 +36,6 @@ func SupersededBy(k *condition.Kind) (names []string) {
 	return names
 }
 
-// settle is how long an alert waits after the superseding alert has ended. A group that recovers from
-// a stop needs that time to catch up, and its lag is no news until then.
-const settle = 5 * time.Minute
-
 // supersede keeps alerts from beginning while a more specific alert is due. An alert that is already
 // due continues, because its end would tell on-call that the problem is over. In both cases the alert
 // takes the more specific advice, because the advice for a stall can lose the records of a hang.
@@ -63,12 +59,6 @@ func (t *Tracker) supersede(alerts []Alert) {
 			a.yield()
 		}
 	}
-}
-
-// yield withholds an alert for which another alert stands, until some time after that alert ends.
-func (a *Alert) yield() {
-	a.withhold()
-	a.notBefore = a.For + settle
 }
 
 // imminent is how soon a page must be due for a ticket on the same problem to wait for it.
@@ -105,11 +95,4 @@ func (t *Tracker) withholdRepeats(alerts []Alert, conditions *condition.Set) {
 			a.withhold()
 		}
 	}
-}
-
-// withhold makes an alert superseded, so that the rules cannot begin it either.
-func (a *Alert) withhold() {
-	a.State = Superseded
-	a.DueAfter = condition.Never
-	a.Unlearned = ""
 }

@@ -67,7 +67,7 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 	t.awaitStops(alerts)
 	t.withholdRepeats(alerts, conditions)
 	t.supersede(alerts)
-	t.joinSymptoms(alerts)
+	joinSymptoms(alerts, t.was)
 	t.shareAlerts(alerts)
 	alerts = slices.DeleteFunc(alerts, func(a Alert) bool { return a.State == incomplete })
 	sortByUrgency(alerts)
