@@ -42,7 +42,7 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 		twist func(client collector.Client) collector.Client
 	}{
 		{"right", nil, func(c collector.Client) collector.Client { return c }},
-		{"the last stable offset is read before the high watermark", []string{"the last stable offset is not true", "time below though no transaction was open"},
+		{"the last stable offset is read before the high watermark", []string{"wrong last stable offset", "time below though no transaction was open"},
 			func(c collector.Client) collector.Client {
 				early := map[int32]kmsg.Response{}
 				return &twisted{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
@@ -61,7 +61,7 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 					return c.Request(ctx, broker, req)
 				}}
 			}},
-		{"isolation is ignored", []string{"the last stable offset is not true", "time below is missing though a transaction was open all the time"},
+		{"isolation is ignored", []string{"wrong last stable offset", "time below is missing though a transaction was open all the time"},
 			func(c collector.Client) collector.Client {
 				return &twisted{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 					if isLatest(req, 1) {
@@ -72,7 +72,7 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 					return c.Request(ctx, broker, req)
 				}}
 			}},
-		{"high watermarks are those of the sweep before", []string{"the high watermark is not true"},
+		{"high watermarks are those of the sweep before", []string{"wrong high watermark"},
 			func(c collector.Client) collector.Client {
 				last := map[int32]kmsg.Response{}
 				return &twisted{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
@@ -86,7 +86,7 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 					return resp, err
 				}}
 			}},
-		{"commits are those of the sweep before", []string{"the committed offset is not true"},
+		{"commits are those of the sweep before", []string{"wrong committed offset"},
 			func(c collector.Client) collector.Client {
 				last := map[int32]kmsg.Response{}
 				return &twisted{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
@@ -186,7 +186,7 @@ func TestOracleFindsHighWatermarkAsLogEnd(t *testing.T) {
 			e.sweep()
 			found := false
 			for _, v := range oracle.NewJudge(truth).Judge(e.scrapes[0]) {
-				found = found || v.Rule == "the log end offset is not true"
+				found = found || v.Rule == "wrong log end offset"
 			}
 			if found != tt.want {
 				t.Errorf("found out: %v, want %v", found, tt.want)

@@ -12,8 +12,8 @@ import (
 // Kind names what an Act did.
 type Kind string
 
-// The kinds of acts. Each says which fields of Act it uses, beyond Kind, Sent
-// and Answered.
+// The kinds of acts. Each comment lists the fields of Act that the kind uses, besides Kind,
+// Sent and Answered.
 const (
 	// Cluster is the first act of a record: Brokers and Timing.
 	Cluster Kind = "cluster"
@@ -23,17 +23,15 @@ const (
 	CreatePartitions Kind = "create_partitions"
 	// DeleteTopic: Topic.
 	DeleteTopic Kind = "delete_topic"
-	// Append is one record batch: Topic, Partition, Offset (the base offset that
-	// was answered, -1 when it is not known), Records, Acks, and for a
-	// transactional one TransactionalID. Unregistered marks a batch that the
-	// coordinator does not count to the transaction (KIP-890's late write).
+	// Append is one record batch: Topic, Partition, Offset (the base offset, or -1 if
+	// unknown), Records, Acks, and optionally TransactionalID. Unregistered marks a batch
+	// whose partition is not in the coordinator's transaction (KIP-890's late write).
 	Append Kind = "append"
-	// BeginTransaction: TransactionalID, Timeout (zero: that of the id's
-	// transaction before; without one, longer than the record). Later transactions
-	// of the id may begin with their first batch.
+	// BeginTransaction: TransactionalID, Timeout. Zero keeps the ID's previous timeout, which
+	// is initially unlimited. The ID's later transactions may begin with their first batch.
 	BeginTransaction Kind = "begin_transaction"
-	// AddPartition puts a partition into the transaction though no record of it
-	// may be there: TransactionalID, Topic, Partition.
+	// AddPartition adds a partition to a transaction without writing records: TransactionalID,
+	// Topic, Partition.
 	AddPartition Kind = "add_partition"
 	// EndTransaction is a commit or an abort, by the client or by whoever fenced
 	// it: TransactionalID, Committed. Answered means that the outcome is
@@ -48,73 +46,68 @@ const (
 	// Partition, Offset. It makes the order of the log exact where several
 	// transactions end at about the same time.
 	Marker Kind = "marker"
-	// WriteMarker is an end marker that a client wrote past the coordinator, as
-	// the tool that ends hanging transactions does: TransactionalID, Topic,
-	// Partition, Committed.
+	// WriteMarker is a marker that a client wrote directly, as a repair tool does:
+	// TransactionalID, Topic, Partition, Committed.
 	WriteMarker Kind = "write_marker"
 	// LostMarker says that a transaction that ended leaves no marker in a
 	// partition (rule G17, or a fault that drops it): TransactionalID, Topic,
 	// Partition.
 	LostMarker Kind = "lost_marker"
-	// CommitOffset: Group, Topic, Partition, Offset; with TransactionalID it takes
-	// effect with that transaction's commit (rule H5). Maybe marks one that was
-	// refused and may stand in the log all the same (rule H4): Answered bounds when
-	// it was written, if it was.
+	// CommitOffset: Group, Topic, Partition, Offset. With TransactionalID, the offset takes
+	// effect when that transaction commits (rule H5). Maybe marks a failed commit that may
+	// still have been written by Answered (rule H4).
 	CommitOffset Kind = "commit_offset"
 	// DeleteOffset removes a group's commit: Group, Topic, Partition.
 	DeleteOffset Kind = "delete_offset"
-	// DeleteRecords: Topic, Partition, Offset (the low watermark that was
-	// answered: every live replica's log starts there). Without a response it may
-	// have been done by the leader alone, whose successor's log may start lower.
+	// DeleteRecords: Topic, Partition, Offset (the returned low watermark, where every live
+	// replica's log starts). Without a response, only the leader may have deleted records, so
+	// the next leader's log may start lower.
 	DeleteRecords Kind = "delete_records"
-	// LogStart is an observation of a log start that no DeleteRecords is known to have
-	// made: Topic, Partition, Offset. It moved there between Sent and Answered;
-	// if Answered is zero, perhaps only on a replica that does not lead. A leader
-	// that comes later may have a log that starts lower.
+	// LogStart is an observed log start offset that no DeleteRecords explains: Topic,
+	// Partition, Offset. The offset moved between Sent and Answered. If Answered is zero, the
+	// offset may have moved only on a follower. A later leader's log may start lower.
 	LogStart Kind = "log_start"
-	// Retention says that a topic's records are deleted when they are old: Topic.
-	// Between the log starts that the record has, each may stand at any batch.
+	// Retention enables the deletion of old records: Topic. Between recorded values, a log
+	// start offset may then be at any batch boundary.
 	Retention Kind = "retention"
-	// LoseRecords says that a change of leader lost records of a partition: Topic,
-	// Partition. From Sent on its offsets are no longer judged but for their
-	// order, and may go back.
+	// LoseRecords is a leader change that lost records: Topic, Partition. After Sent, the
+	// partition's offsets may decrease, and only their order is checked.
 	LoseRecords Kind = "lose_records"
 	// ElectLeader is an election that an administrator asked for: Topic, Partition.
 	// A sweep in which the leader changes may leave the partition out.
 	ElectLeader Kind = "elect_leader"
-	// MakeGroup is a group that begins without members and commits, as a share group
-	// whose offsets somebody sets: Group.
+	// MakeGroup creates a group without members or commits, as setting a share group's offsets
+	// does: Group.
 	MakeGroup Kind = "make_group"
 	// DeleteGroup: Group.
 	DeleteGroup Kind = "delete_group"
 	// JoinGroup: Group, Member, Topics (those it may be assigned partitions of).
 	// A member that joins again stays one member; "*" stands for any topic.
 	JoinGroup Kind = "join_group"
-	// LeaveGroup: Group, Member. A member that fell silent leaves at an unknown
-	// moment: Answered is zero.
+	// LeaveGroup: Group, Member. Answered is zero if the member stopped sending heartbeats,
+	// because the time of its removal is unknown.
 	LeaveGroup Kind = "leave_group"
 	// PauseBroker, ResumeBroker: Broker is paused (SIGSTOP) and resumes.
 	PauseBroker  Kind = "pause_broker"
 	ResumeBroker Kind = "resume_broker"
-	// KillBroker, StopBroker, StartBroker: Broker ends at once, ends by a
-	// controlled shutdown, is started again.
+	// KillBroker, StopBroker, StartBroker: Broker crashes, does a controlled shutdown, or
+	// restarts.
 	KillBroker  Kind = "kill_broker"
 	StopBroker  Kind = "stop_broker"
 	StartBroker Kind = "start_broker"
-	// Leader is an observation of a partition's leader in the metadata: Topic,
-	// Partition, Broker. What was true before and after it is not said.
+	// Leader is an observation of a partition's leader at one time: Topic, Partition, Broker.
 	Leader Kind = "leader"
 	// Coordinator is an observation of a group's coordinator: Group, Broker.
 	Coordinator Kind = "coordinator"
 )
 
-// Act is one thing that a scenario did, or saw, as its client knows it.
+// Act is an action or observation of a scenario's client. A run's acts form its record.
 type Act struct {
 	Kind Kind `json:"kind"`
-	// Sent is when the request left; nothing happened before.
+	// Sent is when the request was sent, and so the earliest time of any effect.
 	Sent time.Time `json:"sent"`
-	// Answered is when its success was known. Zero: it may have happened at any
-	// moment from Sent on, or never. An act that was refused is not recorded.
+	// Answered is when the successful response arrived. Zero means that the act may have
+	// happened at any time after Sent, or never. Rejected acts are not recorded.
 	Answered time.Time `json:"answered,omitzero"`
 
 	Topic     string `json:"topic,omitempty"`
@@ -123,8 +116,8 @@ type Act struct {
 	Records   int64  `json:"records,omitempty"`
 	Acks      int16  `json:"acks,omitempty"`
 
-	// TransactionalID names whose transaction it is: the transactional id, or, so
-	// that blockers can be judged, "producer N" for producer id N.
+	// TransactionalID identifies the producer. Blockers can be checked only if the value is
+	// "producer N", for producer ID N.
 	TransactionalID string        `json:"transactional_id,omitempty"`
 	Timeout         time.Duration `json:"timeout,omitempty"`
 	Committed       bool          `json:"committed,omitempty"`
@@ -142,8 +135,8 @@ type Act struct {
 	Timing    *Timing   `json:"timing,omitempty"`
 }
 
-// Timing is what bounds the moments at which the cluster does things of its
-// own accord. Zero values stand for the defaults that each field names.
+// Timing bounds the delays of the cluster's own actions. A zero field takes the default in
+// its comment.
 type Timing struct {
 	// SessionTimeout is broker.session.timeout.ms: 9 s.
 	SessionTimeout time.Duration `json:"session_timeout,omitempty"`
@@ -154,8 +147,8 @@ type Timing struct {
 	ReplicaLagTimeMax time.Duration `json:"replica_lag_time_max,omitempty"`
 	// ReplicationDelay bounds how long an undisturbed follower is behind: 1 s.
 	ReplicationDelay time.Duration `json:"replication_delay,omitempty"`
-	// FixedCoordinators: the groups' internal topic has one replica, so that a
-	// group's coordinator stays where it is, and is away when its broker is.
+	// FixedCoordinators means that __consumer_offsets has one replica, so coordinators cannot
+	// fail over.
 	FixedCoordinators bool `json:"fixed_coordinators,omitempty"`
 	// Settle bounds how long it takes until a topic, a group, a deletion, a new
 	// leader or a broker's return shows everywhere: 3 s.
@@ -214,7 +207,7 @@ func (r *Recorder) Acts() []Act {
 	return append([]Act(nil), r.acts...)
 }
 
-// Encode writes acts as JSON, one a line.
+// Encode writes acts as JSON, one per line.
 func Encode(w io.Writer, acts []Act) error {
 	enc := json.NewEncoder(w)
 	for i := range acts {

@@ -5,29 +5,29 @@ import (
 	"time"
 )
 
-// outage is a stretch of time in which a broker did not serve: paused, killed
-// or stopped. up is {never, never} while it lasts.
+// outage is an interval in which a broker was paused, killed or stopped. up is {never,
+// never} until the broker returns.
 type outage struct {
 	down, up window
 	// controlled: the broker left every ISR and gave up leadership by itself.
 	controlled bool
-	// killed: what it had not written to its disk is lost.
+	// killed: the broker lost its unflushed state.
 	killed bool
 }
 
-// fleet is the brokers and what befell them.
-type fleet struct {
+// brokerSet holds the brokers and their outages.
+type brokerSet struct {
 	timing  Timing
 	brokers []int32
 	outages map[int32][]outage
 }
 
-func (f *fleet) learn(a Act) {
+func (f *brokerSet) learn(a Act) {
 	switch a.Kind {
 	case PauseBroker, KillBroker, StopBroker:
 		if list := f.outages[a.Broker]; len(list) > 0 && list[len(list)-1].up.early == never {
 			list[len(list)-1].killed = list[len(list)-1].killed || a.Kind == KillBroker
-			return // it was away before
+			return // the broker was already offline
 		}
 		f.outages[a.Broker] = append(f.outages[a.Broker], outage{
 			down: a.window(), up: window{never, never}, controlled: a.Kind == StopBroker, killed: a.Kind == KillBroker})
@@ -38,8 +38,8 @@ func (f *fleet) learn(a Act) {
 	}
 }
 
-// anyAway says whether a broker is down as far as the record goes.
-func (f *fleet) anyAway() bool {
+// anyOffline reports whether a broker is offline after the acts applied so far.
+func (f *brokerSet) anyOffline() bool {
 	for _, list := range f.outages {
 		if list[len(list)-1].up.early == never {
 			return true
@@ -48,18 +48,18 @@ func (f *fleet) anyAway() bool {
 	return false
 }
 
-// shrunk is when the broker of an outage left the ISR of a partition that needs
-// no more than the replicas that are left: the earliest and latest moment.
-func (f *fleet) shrunk(o outage) window {
+// leftISR returns when an offline broker left the ISRs of partitions that have enough other
+// replicas.
+func (f *brokerSet) leftISR(o outage) window {
 	if o.controlled {
 		return window{o.down.early, o.down.late.add(f.timing.Settle)}
 	}
 	return window{o.down.early.add(f.timing.shrinkEarliest()), o.down.late.add(f.timing.shrinkLatest())}
 }
 
-// spare says whether a partition can do without the broker of an outage: there
-// is another replica, and enough of them in sync for min.insync.replicas.
-func (f *fleet) spare(p *partition, broker int32, o outage) bool {
+// survives reports whether a partition certainly meets min.insync.replicas without the
+// offline broker.
+func (f *brokerSet) survives(p *partition, broker int32, o outage) bool {
 	inSync := 0
 	for _, r := range p.replicas {
 		if r != broker && f.surelyInSync(p, r, o.down.early) {
@@ -69,11 +69,11 @@ func (f *fleet) spare(p *partition, broker int32, o outage) bool {
 	return inSync >= max(1, min(p.minInSync, len(p.replicas)))
 }
 
-// relieved is the earliest moment from which on a partition may do without the broker
-// of an outage: when it may have left the ISR, and as many others as are needed may be
-// in it.
-func (f *fleet) relieved(p *partition, broker int32, o outage) moment {
-	from := f.shrunk(o).early
+// mayAdvanceWithout returns the earliest time at which the HWM may advance without the
+// offline broker. The broker must have left the ISR, and enough other replicas must be
+// online.
+func (f *brokerSet) mayAdvanceWithout(p *partition, broker int32, o outage) moment {
+	from := f.leftISR(o).early
 	moments := []moment{from}
 	for _, r := range p.replicas {
 		for _, x := range f.outages[r] {
@@ -97,8 +97,8 @@ func (f *fleet) relieved(p *partition, broker int32, o outage) moment {
 	return never
 }
 
-// surelyDown says whether a broker was away at a moment for certain.
-func (f *fleet) surelyDown(broker int32, t moment) bool {
+// surelyDown reports whether a broker was certainly offline at t.
+func (f *brokerSet) surelyDown(broker int32, t moment) bool {
 	for _, o := range f.outages[broker] {
 		if o.down.late <= t && t < o.up.early {
 			return true
@@ -107,10 +107,9 @@ func (f *fleet) surelyDown(broker int32, t moment) bool {
 	return false
 }
 
-// surelyInSync says whether a replica was in sync at a moment for certain: it is
-// up, and was back from its last outage for long enough, undisturbed by outages
-// of the others, to have rejoined (rule F4).
-func (f *fleet) surelyInSync(p *partition, replica int32, at moment) bool {
+// surelyInSync reports whether a replica was certainly in the ISR at the given time. After
+// an outage, a replica needs time to rejoin while the other replicas are online (rule F4).
+func (f *brokerSet) surelyInSync(p *partition, replica int32, at moment) bool {
 	for _, o := range f.outages[replica] {
 		if o.down.early <= at && at <= f.rejoined(p, replica, o) {
 			return false
@@ -119,8 +118,8 @@ func (f *fleet) surelyInSync(p *partition, replica int32, at moment) bool {
 	return true
 }
 
-// rejoined is when the replica of an outage was in sync again for certain.
-func (f *fleet) rejoined(p *partition, replica int32, o outage) moment {
+// rejoined returns when a replica was certainly back in the ISR after an outage.
+func (f *brokerSet) rejoined(p *partition, replica int32, o outage) moment {
 	t := o.up.late
 	for again := true; again && t != never; {
 		again = false
@@ -135,7 +134,7 @@ func (f *fleet) rejoined(p *partition, replica int32, o outage) moment {
 	return t.add(f.timing.Settle)
 }
 
-func (f *fleet) downAt(broker int32, t moment) bool {
+func (f *brokerSet) downAt(broker int32, t moment) bool {
 	for _, o := range f.outages[broker] {
 		if o.down.early <= t && t <= o.up.late {
 			return true
@@ -144,18 +143,17 @@ func (f *fleet) downAt(broker int32, t moment) bool {
 	return false
 }
 
-// unblocked is the earliest moment from t on at which no replica that is in the
-// ISR for certain keeps the partition's high watermark from moving (rules F1,
-// F2).
-func (f *fleet) unblocked(p *partition, t moment) moment {
+// unblocked returns the earliest time, not before t, at which no offline ISR member
+// certainly holds back the HWM (rules F1, F2).
+func (f *brokerSet) unblocked(p *partition, t moment) moment {
 	for again := true; again; {
 		again = false
 		for _, r := range p.replicas {
 			for i, o := range f.outages[r] {
 				if i > 0 && o.down.early < f.rejoined(p, r, f.outages[r][i-1]) {
-					continue // it may not have been back in the ISR
+					continue // the replica may not have rejoined the ISR
 				}
-				free := min(o.up.early, f.relieved(p, r, o))
+				free := min(o.up.early, f.mayAdvanceWithout(p, r, o))
 				if o.down.late < t && t < free {
 					t, again = free, true
 				}
@@ -165,11 +163,10 @@ func (f *fleet) unblocked(p *partition, t moment) moment {
 	return t
 }
 
-// killedAfter is when a replica of the partition was first killed after a moment.
-// A broker writes log starts down only now and then
-// (log.flush.start.offset.checkpoint.interval.ms): one that is killed may come
-// back with an earlier one.
-func (f *fleet) killedAfter(p *partition, t moment) moment {
+// killedAfter returns when a replica of the partition was first killed after t. A killed
+// broker may return with an earlier log start offset, because that offset is saved only
+// every log.flush.start.offset.checkpoint.interval.ms.
+func (f *brokerSet) killedAfter(p *partition, t moment) moment {
 	first := never
 	for _, r := range p.replicas {
 		for _, o := range f.outages[r] {
@@ -181,9 +178,9 @@ func (f *fleet) killedAfter(p *partition, t moment) moment {
 	return first
 }
 
-// replicatedBy bounds when what was appended within w stands below the high
-// watermark.
-func (f *fleet) replicatedBy(p *partition, w window) moment {
+// replicatedBy returns the latest time at which the HWM passes an entry that was appended
+// within w.
+func (f *brokerSet) replicatedBy(p *partition, w window) moment {
 	if len(p.replicas) <= 1 || w.late == never {
 		return w.late
 	}
@@ -193,8 +190,8 @@ func (f *fleet) replicatedBy(p *partition, w window) moment {
 		for _, r := range p.replicas {
 			for _, o := range f.outages[r] {
 				free := o.up.late.add(f.timing.Settle)
-				if f.spare(p, r, o) {
-					free = min(free, f.shrunk(o).late)
+				if f.survives(p, r, o) {
+					free = min(free, f.leftISR(o).late)
 				}
 				free = free.add(f.timing.ReplicationDelay)
 				if o.down.early <= t && w.early <= free && free > t {
@@ -206,31 +203,30 @@ func (f *fleet) replicatedBy(p *partition, w window) moment {
 	return t
 }
 
-// excuse is one stretch of time in which a broker may not have answered.
-type excuse struct{ from, to moment }
+// downtime is an interval in which a broker may not have responded.
+type downtime struct{ from, to moment }
 
-func (x excuse) meets(s, e moment) bool { return x.from <= e && s <= x.to }
+func (x downtime) meets(s, e moment) bool { return x.from <= e && s <= x.to }
 
-// excuses are the stretches in which an outage may cost the samples of a
-// partition that the broker leads or of a group that it coordinates. moves says
-// that another broker takes over.
-func (f *fleet) excuses(o outage, moves bool) []excuse {
+// downtimes returns the intervals in which an outage may make the broker's partitions or
+// groups unreadable. failsOver means that another broker replaces the offline broker.
+func (f *brokerSet) downtimes(o outage, failsOver bool) []downtime {
 	back := o.up.late.add(f.timing.Settle)
-	if !moves {
-		return []excuse{{o.down.early, back}}
+	if !failsOver {
+		return []downtime{{o.down.early, back}}
 	}
-	return []excuse{
-		{o.down.early, min(back, f.shrunk(o).late.add(f.timing.Settle))},
+	return []downtime{
+		{o.down.early, min(back, f.leftISR(o).late.add(f.timing.Settle))},
 		{o.up.early, back},
 	}
 }
 
-// all says whether every broker may have been silent within [s, e].
-func (f *fleet) allSilent(s, e moment) bool {
+// allSilent reports whether every broker may have been unresponsive within [s, e].
+func (f *brokerSet) allSilent(s, e moment) bool {
 	for _, b := range f.brokers {
 		silent := false
 		for _, o := range f.outages[b] {
-			silent = silent || (excuse{o.down.early, o.up.late.add(f.timing.Settle)}).meets(s, e)
+			silent = silent || (downtime{o.down.early, o.up.late.add(f.timing.Settle)}).meets(s, e)
 		}
 		if !silent {
 			return false
@@ -239,16 +235,16 @@ func (f *fleet) allSilent(s, e moment) bool {
 	return len(f.brokers) > 0
 }
 
-// possibleLeaders holds the brokers that may lead a partition or coordinate a group:
-// from a moment on, one of the set; nil stands for "any broker".
+// possibleLeaders holds the brokers that may lead a partition or coordinate a group from a
+// given time.
 type possibleLeaders struct {
 	from moment
 	who  []int32
 }
 
-// leaderHistory returns the history of a leadership, from the first leader and observations of
-// later ones. An outage of a holder, or an election, opens it to every candidate.
-func (f *fleet) leaderHistory(first []int32, candidates []int32, from moment, observations []Act, elections []window) []possibleLeaders {
+// leaderHistory returns the possible leaders over time. After a leader's outage or an
+// election, any candidate may lead until an observation identifies the new leader.
+func (f *brokerSet) leaderHistory(first []int32, candidates []int32, from moment, observations []Act, elections []window) []possibleLeaders {
 	list := []possibleLeaders{{always, first}}
 	for _, r := range first {
 		if f.downAt(r, from) {
@@ -287,9 +283,9 @@ func (f *fleet) leaderHistory(first []int32, candidates []int32, from moment, ob
 	}
 }
 
-// stale reports whether an observed leader proves nothing about the time after a moment
-// at which the leadership became vacant: it is older, or the broker was offline then or soon after.
-func (f *fleet) stale(observation Act, open moment) bool {
+// stale reports whether an observation fails to identify the leader after the time open.
+// Either the observation is older, or the observed broker was offline then or soon after.
+func (f *brokerSet) stale(observation Act, open moment) bool {
 	t := momentOf(observation.Answered)
 	if t <= open {
 		return true
@@ -302,9 +298,9 @@ func (f *fleet) stale(observation Act, open moment) bool {
 	return false
 }
 
-// justBack says whether a broker had come back shortly before a moment, and may have
+// justBack reports whether a broker had come back shortly before a moment, and may have
 // returned stale metadata then.
-func (f *fleet) justBack(t moment) bool {
+func (f *brokerSet) justBack(t moment) bool {
 	for _, list := range f.outages {
 		for _, o := range list {
 			if o.up.early <= t && t <= o.up.late.add(f.timing.Settle) {
@@ -315,13 +311,13 @@ func (f *fleet) justBack(t moment) bool {
 	return false
 }
 
-// loads says whether a broker may be loading groups within [s, e], as it takes over
-// for another that is away, or comes back when nobody could.
-func (f *fleet) loads(s, e moment) bool {
+// mayLoadGroups reports whether a broker may be loading groups within [s, e]. That happens
+// on a failover, and on a return from overlapping outages.
+func (f *brokerSet) mayLoadGroups(s, e moment) bool {
 	for b, list := range f.outages {
 		for _, o := range list {
-			over, back := f.shrunk(o), excuse{o.up.early, o.up.late.add(f.timing.Settle)}
-			if (over.early <= o.up.late && (excuse{over.early, over.late.add(f.timing.Settle)}).meets(s, e)) || (f.overlapped(b, o) && back.meets(s, e)) {
+			over, back := f.leftISR(o), downtime{o.up.early, o.up.late.add(f.timing.Settle)}
+			if (over.early <= o.up.late && (downtime{over.early, over.late.add(f.timing.Settle)}).meets(s, e)) || (f.overlapped(b, o) && back.meets(s, e)) {
 				return true
 			}
 		}
@@ -329,8 +325,8 @@ func (f *fleet) loads(s, e moment) bool {
 	return false
 }
 
-// holders returns the brokers that may have been the leader within [s, e].
-func holders(list []possibleLeaders, s, e moment) map[int32]bool {
+// leadersWithin returns the brokers that may have been the leader within [s, e].
+func leadersWithin(list []possibleLeaders, s, e moment) map[int32]bool {
 	out := map[int32]bool{}
 	for i, st := range list {
 		until := never
@@ -346,9 +342,9 @@ func holders(list []possibleLeaders, s, e moment) map[int32]bool {
 	return out
 }
 
-// anotherAfter is the first moment, from one on, at which somebody else may have
-// become the leader.
-func anotherAfter(list []possibleLeaders, from moment) moment {
+// nextLeaderChange returns the earliest time, not before from, at which the leader may have
+// changed.
+func nextLeaderChange(list []possibleLeaders, from moment) moment {
 	var before []int32
 	for i, st := range list {
 		if i+1 < len(list) && list[i+1].from <= from {
@@ -362,14 +358,14 @@ func anotherAfter(list []possibleLeaders, from moment) moment {
 	return never
 }
 
-// excused says whether an outage of one of the holders may have cost the data that the
-// leader's responses hold within [s, e].
-func (f *fleet) excused(who map[int32]bool, moves func(broker int32, o outage) bool, s, e moment) bool {
+// excused reports whether an outage of any given broker may have made that broker's data
+// unreadable within [s, e].
+func (f *brokerSet) excused(who map[int32]bool, failsOver func(broker int32, o outage) bool, s, e moment) bool {
 	for b := range who {
 		for _, o := range f.outages[b] {
-			list := f.excuses(o, moves(b, o))
+			list := f.downtimes(o, failsOver(b, o))
 			if f.overlapped(b, o) {
-				list = append(list, excuse{o.down.early, f.calm(o).add(f.timing.Settle)})
+				list = append(list, downtime{o.down.early, f.allRecovered(o).add(f.timing.Settle)})
 			}
 			for _, x := range list {
 				if x.meets(s, e) {
@@ -381,14 +377,14 @@ func (f *fleet) excused(who map[int32]bool, moves func(broker int32, o outage) b
 	return false
 }
 
-// seenSince is the earliest moment of which a broker that takes over for one of the
-// given may show the state within [s, e]: before an outage, while it lasts or others
-// that overlap it, and until replicas have caught up. It is s if there was none.
-func (f *fleet) seenSince(who map[int32]bool, s, e moment) moment {
+// oldestVisibleState returns the earliest time whose state the given brokers or their
+// successors may return within [s, e]. Until all brokers have recovered, that time is just
+// before the outage. Without an outage, the result is s.
+func (f *brokerSet) oldestVisibleState(who map[int32]bool, s, e moment) moment {
 	since := s
 	for b := range who {
 		for _, o := range f.outages[b] {
-			if o.down.early <= e && s <= f.calm(o) {
+			if o.down.early <= e && s <= f.allRecovered(o) {
 				since = min(since, o.down.early.add(-f.timing.ReplicationDelay))
 			}
 		}
@@ -396,8 +392,9 @@ func (f *fleet) seenSince(who map[int32]bool, s, e moment) moment {
 	return since
 }
 
-// calm is when every broker is back from an outage, and from those that overlap it.
-func (f *fleet) calm(o outage) moment {
+// allRecovered returns when the brokers have recovered from o and from all overlapping
+// outages.
+func (f *brokerSet) allRecovered(o outage) moment {
 	t := o.up.late.add(f.timing.Settle)
 	for again := true; again && t != never; {
 		again = false
@@ -412,8 +409,8 @@ func (f *fleet) calm(o outage) moment {
 	return t
 }
 
-// overlapped says whether another broker was away at about the time of an outage.
-func (f *fleet) overlapped(broker int32, o outage) bool {
+// overlapped reports whether another broker was offline or recovering during o.
+func (f *brokerSet) overlapped(broker int32, o outage) bool {
 	for b, list := range f.outages {
 		for _, x := range list {
 			if b != broker && x.down.early <= o.up.late.add(f.timing.Settle) && o.down.early <= x.up.late.add(f.timing.Settle) {
@@ -424,5 +421,5 @@ func (f *fleet) overlapped(broker int32, o outage) bool {
 	return false
 }
 
-// slack is how long after an act its effects may still be on their way.
-func (f *fleet) slack() time.Duration { return f.timing.Settle }
+// slack returns how long an act's effects may take to reach all brokers.
+func (f *brokerSet) slack() time.Duration { return f.timing.Settle }

@@ -10,6 +10,8 @@
 // keeps the sets small: a log always ends at a batch boundary, and an LSO below the HWM
 // is always the first offset of a transaction that may be open.
 //
+// Throughout the package, the parameters s and e are the start and end of a sweep.
+//
 // The package shares no code with the simulator or the exporter. It imports only the
 // standard library and an exposition parser, and knows metrics by name. It checks the
 // four offsets, committed offsets, lags, sums, states and counters against the record,

@@ -6,29 +6,29 @@ import (
 	"sort"
 )
 
-// commitKey names the commit of a group on one partition.
+// commitKey identifies a group's committed offset on one partition.
 type commitKey struct {
 	group string
-	placeKey
+	partitionKey
 }
 
-// commitEvent changes a commit. A commit of a transaction is written at one
-// moment and takes effect, with the transaction's marker, at a later one.
+// commitEvent sets or removes a committed offset. A transactional commit takes effect only
+// with the transaction's marker.
 type commitEvent struct {
 	written window
 	effect  window
 	value   int64
 	none    bool // the commit is removed
-	maybe   bool // it may not have been written at all
+	maybe   bool // the event may never have been written
 	txn     *transaction
 }
 
-// commitLog is what became of one commit, in the order of its records.
+// commitLog is the history of one committed offset, in the order of writing.
 type commitLog struct {
 	events     []commitEvent
 	superseded []moment // when a later record took effect for certain (rule H6)
-	latest     []moment // of superseded[:i+1]: for cutting a search short
-	first      moment   // when there was a commit for certain
+	latest     []moment // latest[i] is the maximum of superseded[:i+1], which lets a search stop early
+	first      moment   // when the first commit had certainly taken effect
 }
 
 func (c *commitLog) settle() {
@@ -41,7 +41,7 @@ func (c *commitLog) settle() {
 				ev.effect = window{never, never}
 			}
 			if !t.responded {
-				ev.effect.late = never // it may have been aborted
+				ev.effect.late = never // the transaction may have been aborted
 			}
 		}
 		if ev.maybe {
@@ -67,8 +67,8 @@ func (c *commitLog) settle() {
 	}
 }
 
-// values are the commits that may have stood at some moment of [s, e]; none
-// says whether there may have been no commit at all.
+// values returns the possible committed offsets within [s, e]. none reports whether the
+// group may have had no committed offset.
 func (c *commitLog) values(s, e moment) (values []int64, none bool) {
 	if c == nil {
 		return nil, true
@@ -91,7 +91,7 @@ func (c *commitLog) values(s, e moment) (values []int64, none bool) {
 	return values, none || c.first >= s
 }
 
-// member is one stay of a member in a group.
+// member is one membership in a group, from joining to leaving.
 type member struct {
 	joined, left window
 	topics       []string
@@ -100,9 +100,9 @@ type member struct {
 // group is one consumer group.
 type group struct {
 	name          string
-	born          window // the first act that makes it
+	created       window // the act that created the group
 	deleted       []window
-	revived       []window // the first act after each deletion that makes it again
+	recreated     []window // the act that re-created the group after each deletion
 	members       map[string][]member
 	observations  []Act
 	leaderHistory []possibleLeaders
@@ -113,17 +113,17 @@ func (g *group) learn(a Act) {
 	case MakeGroup:
 		g.made(a.window())
 	case JoinGroup:
-		stays := g.members[a.Member]
-		if n := len(stays); n > 0 && stays[n-1].left.early == never {
-			stays[n-1].topics = append(stays[n-1].topics, a.Topics...)
-			stays[n-1].joined.late = min(stays[n-1].joined.late, momentOf(a.Answered))
+		memberships := g.members[a.Member]
+		if n := len(memberships); n > 0 && memberships[n-1].left.early == never {
+			memberships[n-1].topics = append(memberships[n-1].topics, a.Topics...)
+			memberships[n-1].joined.late = min(memberships[n-1].joined.late, momentOf(a.Answered))
 		} else {
-			g.members[a.Member] = append(stays, member{joined: a.window(), left: window{never, never}, topics: a.Topics})
+			g.members[a.Member] = append(memberships, member{joined: a.window(), left: window{never, never}, topics: a.Topics})
 		}
 		g.made(a.window())
 	case LeaveGroup:
-		if stays := g.members[a.Member]; len(stays) > 0 {
-			stays[len(stays)-1].left = a.window()
+		if memberships := g.members[a.Member]; len(memberships) > 0 {
+			memberships[len(memberships)-1].left = a.window()
 		}
 	case CommitOffset:
 		w := a.window()
@@ -140,26 +140,26 @@ func (g *group) learn(a Act) {
 
 func (g *group) made(w window) {
 	switch {
-	case g.born.early == never:
-		g.born = w
+	case g.created.early == never:
+		g.created = w
 	case len(g.deleted) == 0:
-		g.born.late = min(g.born.late, w.late)
+		g.created.late = min(g.created.late, w.late)
 	}
-	if len(g.revived) < len(g.deleted) {
-		g.revived = append(g.revived, w)
+	if len(g.recreated) < len(g.deleted) {
+		g.recreated = append(g.recreated, w)
 	}
 }
 
-// exists says whether the group may, and whether it must, exist within [s, e].
+// exists reports whether the group may, and whether it must, exist within [s, e].
 func (g *group) exists(s, e moment) (may, must bool) {
-	if g == nil || g.born.early > e {
+	if g == nil || g.created.early > e {
 		return false, false
 	}
-	may, must = true, g.born.late < s
+	may, must = true, g.created.late < s
 	for i, d := range g.deleted {
 		back := window{never, never}
-		if i < len(g.revived) {
-			back = g.revived[i]
+		if i < len(g.recreated) {
+			back = g.recreated[i]
 		}
 		if d.late < s && back.early > e {
 			may = false
@@ -173,8 +173,8 @@ func (g *group) exists(s, e moment) (may, must bool) {
 
 // count bounds the number of members within [s, e].
 func (g *group) count(s, e moment) (least, most int) {
-	for _, stays := range g.members {
-		for _, m := range stays {
+	for _, memberships := range g.members {
+		for _, m := range memberships {
 			if m.joined.late < s && m.left.early > e {
 				least++
 			}
@@ -189,10 +189,10 @@ func (g *group) count(s, e moment) (least, most int) {
 // anyTopic stands in JoinGroup's Topics for topics that are not known by name.
 const anyTopic = "*"
 
-// subscribed says whether a member of [s, e] may have partitions of the topic.
+// subscribed reports whether a member of [s, e] may have partitions of the topic.
 func (g *group) subscribed(topic string, s, e moment) (may bool) {
-	for _, stays := range g.members {
-		for _, m := range stays {
+	for _, memberships := range g.members {
+		for _, m := range memberships {
 			if m.joined.early <= e && m.left.late >= s && (slices.Contains(m.topics, topic) || slices.Contains(m.topics, anyTopic)) {
 				may = true
 			}

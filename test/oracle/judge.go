@@ -11,32 +11,31 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// Judge judges the scrapes of any number of exporters, each in order. It keeps
-// of each exporter's scrape before what counters and durations are held to.
+// Judge verifies the scrapes of any number of exporters. Pass each exporter's scrapes in
+// order, because counters and durations are compared with the previous scrape.
 type Judge struct {
 	truth *Truth
-	// Without names metrics that the exporters are configured not to export: those of
-	// collectors that are switched off, of a coarser granularity.
+	// Without names the metrics that disabled collectors or a coarser granularity omit.
 	Without map[string]bool
-	// Hidden says which topics and groups the exporters are configured to omit;
-	// nil means none. For a topic of no group, group is empty, and the reverse.
+	// Hidden reports whether the exporters' filters omit a topic or group. An argument that
+	// does not apply is empty. With nil, nothing is omitted.
 	Hidden func(topic, group string) bool
 
-	lives map[string]*life
+	histories map[string]*exporterHistory
 }
 
-// life is what one exporter showed before.
-type life struct {
-	last       *verdict
-	counters   map[string]counted
+// exporterHistory holds values from the earlier scrapes of one exporter process.
+type exporterHistory struct {
+	last       *verifier
+	counters   map[string]counterSample
 	seen       map[ref]*observation
 	blocked    map[ref]blockage
 	unreadable map[ref]float64 // the committed offset at which readable lag was last 0
 	watched    map[ref]*watched
 }
 
-// counted is a counter as it was last shown, by a sweep that began at s.
-type counted struct {
+// counterSample is a counter's latest value, from the sweep that began at s.
+type counterSample struct {
 	value float64
 	s     moment
 }
@@ -45,50 +44,52 @@ type counted struct {
 type observation struct {
 	s, e            moment
 	sweeps          float64
-	first           moment // of the look at which this exporter first saw it
+	first           moment // the start of the first sweep that read the partition
 	lso, high       float64
 	below, observed float64
 	stalled         float64
 }
 
-// blockage is the last look at a group that was blocked.
+// blockage is a group's latest blocked time, from the sweep that began at s.
 type blockage struct {
 	s     moment
 	value float64
 }
 
 // NewJudge returns a judge of scrapes of the cluster that truth describes.
-func NewJudge(truth *Truth) *Judge { return &Judge{truth: truth, lives: map[string]*life{}} }
+func NewJudge(truth *Truth) *Judge {
+	return &Judge{truth: truth, histories: map[string]*exporterHistory{}}
+}
 
-// Learned replaces what the judge knows of the cluster by a later state of the
-// same record, and keeps what it knows of exporters.
+// Learned replaces the model with a later model of the same run. The exporters' histories
+// are kept.
 func (j *Judge) Learned(truth *Truth) { j.truth = truth }
 
-// Judge returns everything in the scrape that cannot be true, and every sample
-// that is missing and must not be.
+// Judge returns a violation for each impossible sample, and for each required sample that
+// is missing.
 func (j *Judge) Judge(sc Scrape) []Violation {
-	l := j.lives[sc.Exporter]
+	l := j.histories[sc.Exporter]
 	if l == nil {
-		l = &life{counters: map[string]counted{}, seen: map[ref]*observation{}, unreadable: map[ref]float64{}, blocked: map[ref]blockage{}, watched: map[ref]*watched{}}
-		j.lives[sc.Exporter] = l
+		l = &exporterHistory{counters: map[string]counterSample{}, seen: map[ref]*observation{}, unreadable: map[ref]float64{}, blocked: map[ref]blockage{}, watched: map[ref]*watched{}}
+		j.histories[sc.Exporter] = l
 	}
-	v := &verdict{judge: j, life: l, scrape: sc, s: momentOf(sc.Start), e: momentOf(sc.End)}
-	page, err := parse(sc.Text)
+	v := &verifier{judge: j, history: l, scrape: sc, s: momentOf(sc.Start), e: momentOf(sc.End)}
+	parsed, err := parse(sc.Text)
 	if err != nil {
-		v.add("", math.NaN(), "a page that parses", err.Error())
+		v.add("", math.NaN(), "valid exposition format", err.Error())
 		return v.found
 	}
-	v.page = page
-	v.sweeps, _ = page.sum("lso_exporter_sweeps_total")
-	v.sweepBefore()
-	v.types()
+	v.parsed = parsed
+	v.sweeps, _ = parsed.sum("lso_exporter_sweeps_total")
+	v.linkPreviousSweep()
+	v.checkTypes()
 	if sc.Period > 0 && sc.At.Sub(sc.End) > 3*sc.Period+tolerance {
 		v.expired()
 		return v.found
 	}
 	v.watch()
-	for _, s := range page.samples {
-		v.one(s)
+	for _, s := range parsed.samples {
+		v.checkSample(s)
 	}
 	v.missing()
 	v.rememberBlocked()
@@ -96,25 +97,25 @@ func (j *Judge) Judge(sc Scrape) []Violation {
 	return v.found
 }
 
-// tolerance is how exactly durations are compared.
+// tolerance is the error allowed when durations are compared.
 const tolerance = 5 * time.Millisecond
 
-// verdict is the judgement of one scrape.
-type verdict struct {
-	before *verdict // of the last scrape of the sweep before; nil if there was none
-	judge  *Judge
-	life   *life
-	scrape Scrape
-	page   *page
-	s, e   moment
-	sweeps float64
-	found  []Violation
+// verifier collects the violations of one scrape, whose sweep ran within [s, e].
+type verifier struct {
+	before  *verifier // verified the last scrape of the previous sweep; may be nil
+	judge   *Judge
+	history *exporterHistory
+	scrape  Scrape
+	parsed  *parsedScrape
+	s, e    moment
+	sweeps  float64
+	found   []Violation
 }
 
-// sweepBefore finds the verdict on the sweep before, of which this may not be the
-// first scrape since. On a clock that is simulated two sweeps may begin at one moment.
-func (v *verdict) sweepBefore() {
-	switch last := v.life.last; {
+// linkPreviousSweep sets v.before. A sweep can be scraped repeatedly. The sweep counter is
+// compared too, because two sweeps can begin at the same simulated time.
+func (v *verifier) linkPreviousSweep() {
+	switch last := v.history.last; {
 	case last != nil && last.s == v.s && last.sweeps == v.sweeps:
 		v.before = last.before
 	case last != nil:
@@ -123,16 +124,16 @@ func (v *verdict) sweepBefore() {
 	}
 }
 
-func (v *verdict) truth() *Truth { return v.judge.truth }
+func (v *verifier) truth() *Truth { return v.judge.truth }
 
-func (v *verdict) add(series string, value float64, allowed, rule string) {
+func (v *verifier) add(series string, value float64, allowed, rule string) {
 	v.found = append(v.found, Violation{
 		Series: series, Value: value, Allowed: allowed, From: v.scrape.Start, To: v.scrape.End, Rule: rule})
 }
 
-func (v *verdict) wrong(s sample, allowed, rule string) { v.add(s.String(), s.value, allowed, rule) }
+func (v *verifier) wrong(s sample, allowed, rule string) { v.add(s.String(), s.value, allowed, rule) }
 
-func (v *verdict) absent(name string, r ref, rule string) {
+func (v *verifier) absent(name string, r ref, rule string) {
 	s := sample{name: name, labels: map[string]string{}}
 	for k, val := range map[string]string{"group": r.group, "topic": r.topic, "partition": r.partition} {
 		if val != "" {
@@ -142,102 +143,102 @@ func (v *verdict) absent(name string, r ref, rule string) {
 	v.add(s.String(), math.NaN(), "a value", rule)
 }
 
-// types judges what holds of every sample by its type alone.
-func (v *verdict) types() {
+// checkTypes rejects duplicate series, NaN, negative values and decreasing counters.
+func (v *verifier) checkTypes() {
 	seen := map[string]bool{}
-	for _, s := range v.page.samples {
+	for _, s := range v.parsed.samples {
 		series := s.String()
 		if seen[series] {
-			v.wrong(s, "one value", "a series is shown twice")
+			v.wrong(s, "one value", "duplicate series")
 		}
 		seen[series] = true
 		if math.IsNaN(s.value) {
-			v.wrong(s, "a number", "NaN is shown")
+			v.wrong(s, "a number", "value is NaN")
 		}
 		if s.value < 0 {
-			v.wrong(s, "0 or more", "a negative value is shown")
+			v.wrong(s, "0 or more", "negative value")
 		}
 		if s.kind == dto.MetricType_COUNTER || s.kind == dto.MetricType_HISTOGRAM {
-			before, ok := v.life.counters[series]
-			if ok && s.value < before.value && !v.truth().renewed(s.labels["topic"], before.s, v.e) {
-				v.wrong(s, fmt.Sprintf("%v or more", before.value), "a counter falls")
+			before, ok := v.history.counters[series]
+			if ok && s.value < before.value && !v.truth().recreated(s.labels["topic"], before.s, v.e) {
+				v.wrong(s, fmt.Sprintf("%v or more", before.value), "counter decreased")
 			}
-			v.life.counters[series] = counted{s.value, v.s}
+			v.history.counters[series] = counterSample{s.value, v.s}
 		}
 	}
 }
 
-// expired judges a page whose view is too old: it says nothing of Kafka.
-func (v *verdict) expired() {
-	for _, s := range v.page.samples {
+// expired checks that a scrape of an expired view has no Kafka metrics.
+func (v *verifier) expired() {
+	for _, s := range v.parsed.samples {
 		if strings.HasPrefix(s.name, "kafka_") {
-			v.wrong(s, "nothing: no sweep has ended for three periods", "a view outlives its time")
+			v.wrong(s, "nothing: no sweep has ended for three periods", "expired view is exported")
 		}
 	}
 }
 
-// rules is how the samples of each metric are judged. A metric of Kafka that is
-// not among them is a violation, so that none goes unjudged.
-var rules = map[string]func(*verdict, sample){
-	logStart:     (*verdict).logStart,
-	lastStable:   (*verdict).lastStable,
-	highWater:    (*verdict).highWatermark,
-	logEnd:       (*verdict).logEnd,
-	unstable:     (*verdict).unstable,
-	unreplicated: (*verdict).unreplicated,
-	belowTotal:   (*verdict).seconds,
+// rules maps each Kafka metric to its check. A nil entry means that the metric is checked
+// elsewhere. An unlisted metric is a violation, so that new metrics cannot be overlooked.
+var rules = map[string]func(*verifier, sample){
+	logStart:     (*verifier).logStart,
+	lastStable:   (*verifier).lastStable,
+	highWater:    (*verifier).highWatermark,
+	logEnd:       (*verifier).logEnd,
+	unstable:     (*verifier).unstable,
+	unreplicated: (*verifier).unreplicated,
+	belowTotal:   (*verifier).seconds,
 	observed:     nil,
 	stalled:      nil,
-	regressions:  (*verdict).regressions,
-	blocker:      (*verdict).blocker,
-	blockerAge:   (*verdict).blockerAge,
-	blockerEnd:   (*verdict).deadline,
+	regressions:  (*verifier).regressions,
+	blocker:      (*verifier).blocker,
+	blockerAge:   (*verifier).blockerAge,
+	blockerEnd:   (*verifier).deadline,
 	"kafka_partition_hanging_transaction_outcome": nil, // the model in package evidence judges outcomes
-	openCount: (*verdict).openTransactions,
-	leader:    (*verdict).leader,
-	replicas:  (*verdict).replicas,
-	inSync:    (*verdict).inSync,
+	openCount: (*verifier).openTransactions,
+	leader:    (*verifier).leader,
+	replicas:  (*verifier).replicas,
+	inSync:    (*verifier).inSync,
 
-	committed:   (*verdict).committed,
-	hwmLag:      (*verdict).hwmLag,
-	lsoLag:      (*verdict).lsoLag,
-	lost:        (*verdict).lost,
-	ahead:       (*verdict).ahead,
-	topicHWMLag: (*verdict).topicHWMLag,
-	topicLSOLag: (*verdict).topicLSOLag,
-	groupHWMLag: (*verdict).groupHWMLag,
-	groupLSOLag: (*verdict).groupLSOLag,
+	committed:   (*verifier).committed,
+	hwmLag:      (*verifier).hwmLag,
+	lsoLag:      (*verifier).lsoLag,
+	lost:        (*verifier).lost,
+	ahead:       (*verifier).ahead,
+	topicHWMLag: (*verifier).topicHWMLag,
+	topicLSOLag: (*verifier).topicLSOLag,
+	groupHWMLag: (*verifier).groupHWMLag,
+	groupLSOLag: (*verifier).groupLSOLag,
 
-	groupInfo:   (*verdict).groupInfo,
-	groupState:  (*verdict).groupState,
-	members:     (*verdict).members,
-	uncommitted: (*verdict).uncommitted,
-	orphans:     (*verdict).orphans,
+	groupInfo:   (*verifier).groupInfo,
+	groupState:  (*verifier).groupState,
+	members:     (*verifier).members,
+	uncommitted: (*verifier).uncommitted,
+	orphans:     (*verifier).orphans,
 
-	topicState:    (*verdict).topicState,
-	hwmAge:        (*verdict).hwmAge,
-	lsoAge:        (*verdict).lsoAge,
-	topicHWMAge:   (*verdict).topicHWMAge,
-	topicLSOAge:   (*verdict).topicLSOAge,
-	groupHWMAge:   (*verdict).groupHWMAge,
-	groupLSOAge:   (*verdict).groupLSOAge,
-	readable:      (*verdict).readable,
-	blockedFor:    (*verdict).blockedFor,
-	unassigned:    (*verdict).unassigned,
-	pendingCommit: (*verdict).pending,
-	evidence:      (*verdict).evidence,
-	shareStart:    (*verdict).share,
-	shareLag:      (*verdict).share,
+	topicState:    (*verifier).topicState,
+	hwmAge:        (*verifier).hwmAge,
+	lsoAge:        (*verifier).lsoAge,
+	topicHWMAge:   (*verifier).topicHWMAge,
+	topicLSOAge:   (*verifier).topicLSOAge,
+	groupHWMAge:   (*verifier).groupHWMAge,
+	groupLSOAge:   (*verifier).groupLSOAge,
+	readable:      (*verifier).readable,
+	blockedFor:    (*verifier).blockedFor,
+	unassigned:    (*verifier).unassigned,
+	pendingCommit: (*verifier).pending,
+	evidence:      (*verifier).evidence,
+	shareStart:    (*verifier).share,
+	shareLag:      (*verifier).share,
 
-	"kafka_broker_info":  (*verdict).brokerInfo,
-	"kafka_cluster_info": (*verdict).requireValueOne,
-	// No scenario's clients set a cluster up: texts demand the values.
-	"kafka_cluster_audit_info": (*verdict).requireValueOne,
-	"kafka_topic_info":         (*verdict).topicInfo,
-	// Of all transactional ids, as of an earlier sweep: texts demand the values.
+	"kafka_broker_info":  (*verifier).brokerInfo,
+	"kafka_cluster_info": (*verifier).requireValueOne,
+	// The record omits the cluster's configuration, so scenarios assert the findings.
+	"kafka_cluster_audit_info": (*verifier).requireValueOne,
+	"kafka_topic_info":         (*verifier).topicInfo,
+	// These summarize an earlier sweep, so scenarios assert the values.
 	"kafka_transactional_ids":                   nil,
 	"kafka_transactions_max_completing_seconds": nil,
-	"kafka_group_partition_state":               (*verdict).requireValueOne,
+	"kafka_group_partition_state":               (*verifier).requireValueOne,
 	// Conclusions over many sweeps: scenarios assert the values, and test/e2e/alertoracle their effect.
 	"kafka_fault_missing_broker_info":                      nil,
 	"kafka_fault_partitions":                               nil,
@@ -254,7 +255,7 @@ var rules = map[string]func(*verdict, sample){
 	"kafka_group_topic_retention_headroom_seconds":         nil,
 	"kafka_group_topic_size_headroom_estimate_seconds":     nil,
 	"kafka_group_provisional_allowance_seconds":            nil,
-	"kafka_group_cadence_known":                            (*verdict).groupInfo,
+	"kafka_group_cadence_known":                            (*verifier).groupInfo,
 	"kafka_group_dormant":                                  nil,
 	"kafka_group_running":                                  nil,
 	"kafka_group_unread_offsets":                           nil,
@@ -266,7 +267,7 @@ var rules = map[string]func(*verdict, sample){
 	"kafka_partition_usual_transaction_seconds":            nil,
 	"kafka_partition_blocking_transaction_timeout_seconds": nil,
 	"kafka_transactional_id_takeovers_total":               nil,
-	// Of the records of coordinators: texts demand the values.
+	// These come from the transaction log, so scenarios assert the values.
 	"kafka_transactions_completed_total":           nil,
 	"kafka_transactional_id_initializations_total": nil,
 	"kafka_transaction_duration_seconds":           nil,
@@ -275,18 +276,18 @@ var rules = map[string]func(*verdict, sample){
 
 	"kafka_brokers":                                    countOf("kafka_broker_info"),
 	"kafka_topic_partitions":                           countOf(replicas),
-	"kafka_topic_partition_current_offset":             as(highWater),
-	"kafka_topic_partition_oldest_offset":              as(logStart),
-	"kafka_topic_partition_leader":                     as(leader),
-	"kafka_topic_partition_leader_is_preferred":        (*verdict).preferred,
-	"kafka_topic_partition_replicas":                   as(replicas),
-	"kafka_topic_partition_in_sync_replica":            as(inSync),
-	"kafka_topic_partition_under_replicated_partition": (*verdict).underReplicated,
-	"kafka_consumergroup_current_offset":               as(committed),
+	"kafka_topic_partition_current_offset":             aliasOf(highWater),
+	"kafka_topic_partition_oldest_offset":              aliasOf(logStart),
+	"kafka_topic_partition_leader":                     aliasOf(leader),
+	"kafka_topic_partition_leader_is_preferred":        (*verifier).preferred,
+	"kafka_topic_partition_replicas":                   aliasOf(replicas),
+	"kafka_topic_partition_in_sync_replica":            aliasOf(inSync),
+	"kafka_topic_partition_under_replicated_partition": (*verifier).underReplicated,
+	"kafka_consumergroup_current_offset":               aliasOf(committed),
 	"kafka_consumergroup_current_offset_sum":           sumOf("kafka_consumergroup_current_offset"),
-	"kafka_consumergroup_lag":                          (*verdict).lagWithLost,
+	"kafka_consumergroup_lag":                          (*verifier).lagWithLost,
 	"kafka_consumergroup_lag_sum":                      sumOf("kafka_consumergroup_lag"),
-	"kafka_consumergroup_members":                      as(members),
+	"kafka_consumergroup_members":                      aliasOf(members),
 }
 
 // The metrics by name.
@@ -326,8 +327,8 @@ const (
 	orphans     = "kafka_group_orphan_commits"
 )
 
-// one judges one sample by its metric's rule.
-func (v *verdict) one(s sample) {
+// checkSample applies the rule of the sample's metric.
+func (v *verifier) checkSample(s sample) {
 	if !strings.HasPrefix(s.name, "kafka_") {
 		return
 	}
@@ -338,14 +339,14 @@ func (v *verdict) one(s sample) {
 	}
 	topic, group := s.labels["topic"], s.labels["group"]
 	if v.judge.Without[s.name] || v.hidden(topic, group) {
-		v.wrong(s, "nothing: it was to be left out", "a series that was filtered is shown")
+		v.wrong(s, "nothing: the configuration omits the series", "filtered series is exported")
 	}
 	if rule != nil {
 		rule(v, s)
 	}
 }
 
-func (v *verdict) hidden(topic, group string) bool {
+func (v *verifier) hidden(topic, group string) bool {
 	return v.judge.Hidden != nil && v.judge.Hidden(topic, group)
 }
 
@@ -353,9 +354,10 @@ func refOf(s sample) ref {
 	return ref{s.labels["group"], s.labels["topic"], s.labels["partition"]}
 }
 
-// partitions are those that the sample may be of; none is a violation, but for
-// internal topics, whose content is not judged.
-func (v *verdict) partitions(s sample) []*partition {
+// partitions returns the incarnations of the sample's partition that may have existed in
+// the sweep, and adds a violation if there are none. Internal topics are not modeled, and
+// return nil.
+func (v *verifier) partitions(s sample) []*partition {
 	name := s.labels["topic"]
 	if internal(name) {
 		return nil
@@ -366,24 +368,24 @@ func (v *verdict) partitions(s sample) []*partition {
 			return list
 		}
 	}
-	v.wrong(s, "nothing: the partition did not exist", "a partition that does not exist is shown")
+	v.wrong(s, "nothing: the partition did not exist", "nonexistent partition is exported")
 	return nil
 }
 
-// whole is partitions, or none if records of one may have been lost.
-func (v *verdict) whole(s sample) []*partition {
+// losslessPartitions is like partitions, but returns nil if records may have been lost.
+func (v *verifier) losslessPartitions(s sample) []*partition {
 	list := v.partitions(s)
 	for _, p := range list {
-		if p.lossy <= v.e {
+		if p.lossyFrom <= v.e {
 			return nil
 		}
 	}
 	return list
 }
 
-// among judges a sample that must be a value of one of the partitions' steps.
-func (v *verdict) among(s sample, rule string, of func(*partition) *steps) {
-	list := v.whole(s)
+// checkOffset checks that the sample is a possible value of the selected offset.
+func (v *verifier) checkOffset(s sample, rule string, of func(*partition) *steps) {
+	list := v.losslessPartitions(s)
 	if len(list) == 0 {
 		return
 	}
@@ -411,23 +413,23 @@ func (q *steps) describe(s, e moment) string {
 	return strings.Join(out, ", ")
 }
 
-// missing judges what is not there.
-func (v *verdict) missing() {
+// missing checks that all required samples are present.
+func (v *verifier) missing() {
 	v.missingPartitions()
 	v.missingGroups()
 }
 
-// excused says whether what excuses an absence was so in this sweep, or in the
-// exporter's sweep before: it may take one to find out that a broker is back.
-func (v *verdict) excused(by func(s, e moment) bool) bool {
+// excused reports whether a reason for missing samples applies to this sweep or the
+// previous sweep. The exporter can need one sweep to notice that a broker is back.
+func (v *verifier) excused(by func(s, e moment) bool) bool {
 	return by(v.s, v.e) || (v.before != nil && by(v.before.s, v.before.e))
 }
 
-// show says whether a metric is to be shown at all.
-func (v *verdict) show(name string) bool { return !v.judge.Without[name] }
+// exports reports whether the exporter is configured to export a metric.
+func (v *verifier) exports(name string) bool { return !v.judge.Without[name] }
 
-func (v *verdict) require(name string, r ref, rule string) {
-	if _, ok := v.page.get(name, r); !ok && v.show(name) {
+func (v *verifier) require(name string, r ref, rule string) {
+	if _, ok := v.parsed.get(name, r); !ok && v.exports(name) {
 		v.absent(name, r, rule)
 	}
 }

@@ -7,19 +7,19 @@ import (
 	"strings"
 )
 
-// commitLogs are those of the partitions that a group's sample may be of.
-func (v *verdict) commitLogs(s sample) (parts []*partition, logs []*commitLog) {
+// commitLogs returns the sample's possible partitions, and the group's commit log for each.
+func (v *verifier) commitLogs(s sample) (parts []*partition, logs []*commitLog) {
 	if internal(s.labels["topic"]) {
 		return nil, nil
 	}
 	parts = v.partitions(s)
 	for _, p := range parts {
-		logs = append(logs, v.truth().commits[commitKey{s.labels["group"], p.placeKey}])
+		logs = append(logs, v.truth().commits[commitKey{s.labels["group"], p.partitionKey}])
 	}
 	return parts, logs
 }
 
-func (v *verdict) committed(s sample) {
+func (v *verifier) committed(s sample) {
 	_, logs := v.commitLogs(s)
 	var allowed []string
 	for _, log := range logs {
@@ -35,39 +35,41 @@ func (v *verdict) committed(s sample) {
 		allowed = []string{"nothing: there was no commit"}
 	}
 	if len(logs) > 0 {
-		v.wrong(s, strings.Join(allowed, ", "), "the committed offset is not true")
+		v.wrong(s, strings.Join(allowed, ", "), "wrong committed offset")
 	}
 }
 
-// commitsSince is the moment from which on a group's commits may be what is shown: the
-// sweep's beginning, or before an outage of which the sweep sees something. A
-// coordinator that takes over shows what its high watermark, which trails, covers.
-func (v *verdict) commitsSince(group string) moment {
+// commitsSince returns the earliest time whose committed offsets the sweep may have read.
+// That is normally the sweep's start. After a failover, the new coordinator can return
+// older offsets, because its HWM trails the old leader's.
+func (v *verifier) commitsSince(group string) moment {
 	g := v.truth().groups[group]
 	if g == nil {
 		return v.s
 	}
-	return v.truth().fleet.seenSince(holders(g.leaderHistory, always, v.e), v.s, v.e)
+	return v.truth().brokerSet.oldestVisibleState(leadersWithin(g.leaderHistory, always, v.e), v.s, v.e)
 }
 
-func (v *verdict) hwmLag(s sample) { v.lag(s, highWater, func(p *partition) *steps { return &p.high }) }
+func (v *verifier) hwmLag(s sample) {
+	v.lag(s, highWater, func(p *partition) *steps { return &p.high })
+}
 
-func (v *verdict) lsoLag(s sample) { v.lag(s, lastStable, nil) }
+func (v *verifier) lsoLag(s sample) { v.lag(s, lastStable, nil) }
 
-// lag judges a lag by the samples it is made of, all of one sweep, and against
-// the record by bounds.
-func (v *verdict) lag(s sample, end string, steps func(*partition) *steps) {
+// lag checks a lag against the offsets in the same scrape. If steps is not nil, the lag
+// must also be within the model's bounds.
+func (v *verifier) lag(s sample, end string, steps func(*partition) *steps) {
 	r := refOf(s)
 	at := ref{topic: r.topic, partition: r.partition}
-	commit, ok := v.page.get(committed, r)
-	bound, also := v.page.get(end, at)
-	start, too := v.page.get(logStart, at)
+	commit, ok := v.parsed.get(committed, r)
+	bound, also := v.parsed.get(end, at)
+	start, too := v.parsed.get(logStart, at)
 	if ok && also && too {
 		if want := max(0, bound-max(commit, start)); s.value != want {
-			v.wrong(s, fmt.Sprintf("max(0, %v − max(%v, %v))", bound, commit, start), "a lag is not made of its parts")
+			v.wrong(s, fmt.Sprintf("max(0, %v − max(%v, %v))", bound, commit, start), "lag does not match the exported offsets")
 		}
-	} else if v.show(committed) && v.show(end) && v.show(logStart) {
-		v.wrong(s, "nothing without a commit, "+end+" and "+logStart, "a lag lacks a part")
+	} else if v.exports(committed) && v.exports(end) && v.exports(logStart) {
+		v.wrong(s, "nothing without a commit, "+end+" and "+logStart, "lag is exported without its offsets")
 	}
 	if steps == nil {
 		return
@@ -75,7 +77,7 @@ func (v *verdict) lag(s sample, end string, steps func(*partition) *steps) {
 	parts, logs := v.commitLogs(s)
 	allowed, rule := "nothing: there was no commit", "a lag is shown without a commit"
 	for i, p := range parts {
-		if p.lossy <= v.e {
+		if p.lossyFrom <= v.e {
 			return
 		}
 		least, most, none := v.lagBounds(p, s.labels["group"], logs[i])
@@ -85,7 +87,7 @@ func (v *verdict) lag(s sample, end string, steps func(*partition) *steps) {
 		if s.value >= float64(least) && s.value <= float64(most) {
 			return
 		}
-		allowed, rule = fmt.Sprintf("%d to %d", least, most), "a lag is not true"
+		allowed, rule = fmt.Sprintf("%d to %d", least, most), "wrong lag"
 	}
 	if len(parts) > 0 {
 		v.wrong(s, allowed, rule)
@@ -93,7 +95,7 @@ func (v *verdict) lag(s sample, end string, steps func(*partition) *steps) {
 }
 
 // lagBounds bounds the lag against the high watermark.
-func (v *verdict) lagBounds(p *partition, group string, log *commitLog) (least, most int64, none bool) {
+func (v *verifier) lagBounds(p *partition, group string, log *commitLog) (least, most int64, none bool) {
 	values, _ := log.values(v.commitsSince(group), v.e)
 	if len(values) == 0 {
 		return 0, 0, true
@@ -106,109 +108,110 @@ func (v *verdict) lagBounds(p *partition, group string, log *commitLog) (least, 
 	return least, most, false
 }
 
-func (v *verdict) lost(s sample) {
+func (v *verifier) lost(s sample) {
 	r := refOf(s)
-	commit, ok := v.page.get(committed, r)
-	start, also := v.page.get(logStart, ref{topic: r.topic, partition: r.partition})
+	commit, ok := v.parsed.get(committed, r)
+	start, also := v.parsed.get(logStart, ref{topic: r.topic, partition: r.partition})
 	if !ok || !also || s.value != start-commit || s.value <= 0 {
-		v.wrong(s, fmt.Sprintf("%v − %v where that is above 0", start, commit), "what was lost is not true")
+		v.wrong(s, fmt.Sprintf("%v − %v where that is above 0", start, commit), "wrong number of lost offsets")
 	}
 }
 
-func (v *verdict) ahead(s sample) {
+func (v *verifier) ahead(s sample) {
 	r := refOf(s)
-	commit, ok := v.page.get(committed, r)
-	high, also := v.page.get(highWater, ref{topic: r.topic, partition: r.partition})
+	commit, ok := v.parsed.get(committed, r)
+	high, also := v.parsed.get(highWater, ref{topic: r.topic, partition: r.partition})
 	if !ok || !also || s.value != commit-high || s.value <= 0 {
-		v.wrong(s, fmt.Sprintf("%v − %v where that is above 0", commit, high), "what is ahead is not true")
+		v.wrong(s, fmt.Sprintf("%v − %v where that is above 0", commit, high), "wrong number of offsets ahead")
 		return
 	}
 	if last := v.before; last == nil || !last.isAhead(r) {
-		v.wrong(s, "nothing: this is the first sweep that saw it", "a commit is called ahead after one look")
+		v.wrong(s, "nothing: the offset was not ahead in the previous sweep", "committed offset is reported as ahead after only one sweep")
 	}
 }
 
-// isAhead says whether the page has a commit above the high watermark.
-func (v *verdict) isAhead(r ref) bool {
-	commit, ok := v.page.get(committed, r)
-	high, also := v.page.get(highWater, ref{topic: r.topic, partition: r.partition})
+// isAhead reports whether the scrape has a commit above the high watermark.
+func (v *verifier) isAhead(r ref) bool {
+	commit, ok := v.parsed.get(committed, r)
+	high, also := v.parsed.get(highWater, ref{topic: r.topic, partition: r.partition})
 	return ok && also && commit > high
 }
 
-func (v *verdict) topicHWMLag(s sample) { v.sum(s, hwmLag) }
-func (v *verdict) topicLSOLag(s sample) { v.sum(s, lsoLag) }
+func (v *verifier) topicHWMLag(s sample) { v.sum(s, hwmLag) }
+func (v *verifier) topicLSOLag(s sample) { v.sum(s, lsoLag) }
 
-// sum judges a sum: it is that of its parts, and all its parts are there.
-func (v *verdict) sum(s sample, part string) {
+// sum checks that a topic's lag is the sum over its partitions, and that no partition is
+// missing.
+func (v *verifier) sum(s sample, part string) {
 	group, topic := s.labels["group"], s.labels["topic"]
 	if internal(topic) {
 		return
 	}
-	if lives := v.truth().lives(topic, v.s, v.e); len(lives) == 0 {
-		v.wrong(s, "nothing: the topic did not exist", "a topic that does not exist is shown")
+	if incarnations := v.truth().incarnations(topic, v.s, v.e); len(incarnations) == 0 {
+		v.wrong(s, "nothing: the topic did not exist", "nonexistent topic is exported")
 		return
 	}
-	for _, r := range v.parts(group, topic) {
-		if _, ok := v.page.get(part, r); !ok && v.show(part) {
-			v.wrong(s, "nothing: partition "+r.partition+" is missing", "a sum lacks a part")
+	for _, r := range v.committedPartitions(group, topic) {
+		if _, ok := v.parsed.get(part, r); !ok && v.exports(part) {
+			v.wrong(s, "nothing: partition "+r.partition+" is missing", "sum is exported although a term is missing")
 			return
 		}
 	}
-	if !v.show(part) {
+	if !v.exports(part) {
 		v.sumBounds(s, group, topic)
 		return
 	}
 	want, any := 0.0, false
-	for r, p := range v.page.byName[part] {
+	for r, p := range v.parsed.byName[part] {
 		if r.group == group && r.topic == topic {
 			want, any = want+p.value, true
 		}
 	}
 	if !any {
-		v.wrong(s, "nothing: none of its parts is shown", "a sum has no part")
+		v.wrong(s, "nothing: none of its parts is shown", "sum is exported without any term")
 	} else if s.value != want {
-		v.wrong(s, fmt.Sprint(want), "a sum is not the sum of its parts")
+		v.wrong(s, fmt.Sprint(want), "sum does not match its terms")
 	}
 }
 
-func (v *verdict) groupHWMLag(s sample) { v.sumOfTopics(s, topicHWMLag) }
-func (v *verdict) groupLSOLag(s sample) { v.sumOfTopics(s, topicLSOLag) }
+func (v *verifier) groupHWMLag(s sample) { v.sumOfTopics(s, topicHWMLag) }
+func (v *verifier) groupLSOLag(s sample) { v.sumOfTopics(s, topicLSOLag) }
 
-// sumOfTopics judges a sum over all topics of a group.
-func (v *verdict) sumOfTopics(s sample, part string) {
-	if !v.show(part) {
+// sumOfTopics checks a sum over all topics of a group.
+func (v *verifier) sumOfTopics(s sample, part string) {
+	if !v.exports(part) {
 		return
 	}
 	group := s.labels["group"]
 	want, topics := 0.0, map[string]bool{}
-	for r, p := range v.page.byName[part] {
+	for r, p := range v.parsed.byName[part] {
 		if r.group == group {
 			want += p.value
 			topics[r.topic] = true
 		}
 	}
-	for r := range v.page.byName[committed] {
+	for r := range v.parsed.byName[committed] {
 		if r.group == group && !topics[r.topic] {
-			v.wrong(s, "nothing: topic "+r.topic+" is missing", "a sum lacks a part")
+			v.wrong(s, "nothing: topic "+r.topic+" is missing", "sum is exported although a term is missing")
 			return
 		}
 	}
 	if len(topics) == 0 {
-		v.wrong(s, "nothing: none of its parts is shown", "a sum has no part")
+		v.wrong(s, "nothing: none of its parts is shown", "sum is exported without any term")
 	} else if s.value != want {
-		v.wrong(s, fmt.Sprint(want), "a sum is not the sum of its parts")
+		v.wrong(s, fmt.Sprint(want), "sum does not match its terms")
 	}
 }
 
-// sumBounds judges a sum whose parts are not shown.
-func (v *verdict) sumBounds(s sample, group, topic string) {
+// sumBounds checks a topic's HWM lag against the model, for scrapes without partition lags.
+func (v *verifier) sumBounds(s sample, group, topic string) {
 	if s.name != topicHWMLag {
 		return
 	}
 	var least, most int64
-	for _, life := range v.truth().lives(topic, v.s, v.e) {
-		for _, p := range life.partitions {
-			log := v.truth().commits[commitKey{group, p.placeKey}]
+	for _, incarnation := range v.truth().incarnations(topic, v.s, v.e) {
+		for _, p := range incarnation.partitions {
+			log := v.truth().commits[commitKey{group, p.partitionKey}]
 			lo, hi, none := v.lagBounds(p, group, log)
 			if none {
 				continue
@@ -220,49 +223,50 @@ func (v *verdict) sumBounds(s sample, group, topic string) {
 		}
 	}
 	if s.value < float64(least) || s.value > float64(most) {
-		v.wrong(s, fmt.Sprintf("%d to %d", least, most), "a sum is not true")
+		v.wrong(s, fmt.Sprintf("%d to %d", least, most), "wrong sum")
 	}
 }
 
-// parts are the partitions of a topic on which the group has a commit at every
-// moment that the sweep may show.
-func (v *verdict) parts(group, topic string) []ref {
-	life := v.truth().certain(topic, v.s, v.e)
-	if life == nil {
+// committedPartitions returns the topic's partitions on which the group certainly had a
+// committed offset throughout the sweep.
+func (v *verifier) committedPartitions(group, topic string) []ref {
+	incarnation := v.truth().certainTopic(topic, v.s, v.e)
+	if incarnation == nil {
 		return nil
 	}
 	var out []ref
-	for _, p := range life.partitions {
-		if _, none := v.truth().commits[commitKey{group, p.placeKey}].values(v.commitsSince(group), v.e); !none {
+	for _, p := range incarnation.partitions {
+		if _, none := v.truth().commits[commitKey{group, p.partitionKey}].values(v.commitsSince(group), v.e); !none {
 			out = append(out, ref{group, topic, strconv.Itoa(int(p.index))})
 		}
 	}
 	return out
 }
 
-// group is the sample's group; one that cannot exist is a violation.
-func (v *verdict) group(s sample) *group {
+// group returns the sample's group. If that group cannot exist, the result is nil and a
+// violation is added.
+func (v *verifier) group(s sample) *group {
 	g := v.truth().groups[s.labels["group"]]
 	if may, _ := g.exists(v.s, v.e); !may {
-		v.wrong(s, "nothing: the group did not exist", "a group that does not exist is shown")
+		v.wrong(s, "nothing: the group did not exist", "nonexistent group is exported")
 		return nil
 	}
 	return g
 }
 
-func (v *verdict) groupInfo(s sample) {
+func (v *verifier) groupInfo(s sample) {
 	v.requireValueOne(s)
 	v.group(s)
 }
 
-func (v *verdict) groupState(s sample) {
+func (v *verifier) groupState(s sample) {
 	v.requireValueOne(s)
 	g := v.group(s)
 	if g == nil {
 		return
 	}
 	states := 0
-	for _, o := range v.page.samples {
+	for _, o := range v.parsed.samples {
 		if o.name == groupState && o.labels["group"] == s.labels["group"] {
 			states++
 		}
@@ -273,39 +277,39 @@ func (v *verdict) groupState(s sample) {
 	least, most := g.count(v.s, v.e)
 	idle := slices.Contains([]string{"Empty", "Dead"}, s.labels["state"])
 	if idle && least > 0 {
-		v.wrong(s, "a state with members", "a group with members is said to have none")
+		v.wrong(s, "a state with members", "state is Empty or Dead, but the group has members")
 	}
 	if !idle && most == 0 {
-		v.wrong(s, "Empty", "a group without members is said to have some")
+		v.wrong(s, "Empty", "state implies members, but the group is empty")
 	}
 }
 
-func (v *verdict) members(s sample) {
+func (v *verifier) members(s sample) {
 	if g := v.group(s); g != nil {
 		if least, most := g.count(v.s, v.e); s.value < float64(least) || s.value > float64(most) {
-			v.wrong(s, fmt.Sprintf("%d to %d", least, most), "the number of members is not true")
+			v.wrong(s, fmt.Sprintf("%d to %d", least, most), "wrong number of members")
 		}
 	}
 }
 
-func (v *verdict) uncommitted(s sample) {
+func (v *verifier) uncommitted(s sample) {
 	g := v.group(s)
 	if g == nil {
 		return
 	}
 	least, most := v.uncommittedBounds(g)
 	if s.value < float64(least) || s.value > float64(most) {
-		v.wrong(s, fmt.Sprintf("%d to %d", least, most), "the number of partitions without a commit is not true")
+		v.wrong(s, fmt.Sprintf("%d to %d", least, most), "wrong number of partitions without a commit")
 	}
 }
 
-func (v *verdict) uncommittedBounds(g *group) (least, most int) {
+func (v *verifier) uncommittedBounds(g *group) (least, most int) {
 	for name := range v.truth().topics {
-		certain := v.truth().certain(name, v.s, v.e)
-		for _, life := range v.truth().lives(name, v.s, v.e) {
+		certain := v.truth().certainTopic(name, v.s, v.e)
+		for _, incarnation := range v.truth().incarnations(name, v.s, v.e) {
 			with, maybe, without := 0, 0, 0
-			for _, p := range life.partitions {
-				values, none := v.truth().commits[commitKey{g.name, p.placeKey}].values(v.commitsSince(g.name), v.e)
+			for _, p := range incarnation.partitions {
+				values, none := v.truth().commits[commitKey{g.name, p.partitionKey}].values(v.commitsSince(g.name), v.e)
 				switch {
 				case len(values) == 0:
 					without++
@@ -315,10 +319,10 @@ func (v *verdict) uncommittedBounds(g *group) (least, most int) {
 					with++
 				}
 			}
-			if with > 0 && life == certain {
+			if with > 0 && incarnation == certain {
 				least += without
 			}
-			if with+maybe > 0 || g.subscribed(name, v.s, v.e) || v.outlived(g.name, name) {
+			if with+maybe > 0 || g.subscribed(name, v.s, v.e) || v.hasOldCommits(g.name, name) {
 				most += without + maybe
 			}
 		}
@@ -326,22 +330,23 @@ func (v *verdict) uncommittedBounds(g *group) (least, most int) {
 	return least, most
 }
 
-// shown says whether a commit for the place is one for a partition that exists for
-// certain: a topic that was re-created takes the commits of the one before, where it
-// has their partitions.
-func (v *verdict) shown(at placeKey) bool {
-	life := v.truth().certain(at.topic, v.s, v.e)
-	return life != nil && (life == v.truth().topics[at.topic][at.life] || int(at.index) < len(life.partitions))
+// partitionExists reports whether a committed offset's partition certainly exists. A
+// partition of a re-created topic counts, because committed offsets refer to topics by
+// name.
+func (v *verifier) partitionExists(at partitionKey) bool {
+	incarnation := v.truth().certainTopic(at.topic, v.s, v.e)
+	return incarnation != nil && (incarnation == v.truth().topics[at.topic][at.incarnation] || int(at.index) < len(incarnation.partitions))
 }
 
-// outlived says whether a group may have commits for earlier lives of a topic.
-func (v *verdict) outlived(group, topic string) bool {
-	lives := len(v.truth().topics[topic])
-	if lives < 2 {
+// hasOldCommits reports whether a group may have committed offsets from before a topic was
+// re-created.
+func (v *verifier) hasOldCommits(group, topic string) bool {
+	incarnations := len(v.truth().topics[topic])
+	if incarnations < 2 {
 		return false
 	}
 	for key, log := range v.truth().commits {
-		if key.group == group && key.topic == topic && key.life < lives-1 {
+		if key.group == group && key.topic == topic && key.incarnation < incarnations-1 {
 			if values, _ := log.values(v.s, v.e); len(values) > 0 {
 				return true
 			}
@@ -350,53 +355,53 @@ func (v *verdict) outlived(group, topic string) bool {
 	return false
 }
 
-func (v *verdict) orphans(s sample) {
+func (v *verifier) orphans(s sample) {
 	g := v.group(s)
 	if g == nil || s.value == 0 {
 		return
 	}
 	most := 0
 	for key, log := range v.truth().commits {
-		if key.group != g.name || v.shown(key.placeKey) {
+		if key.group != g.name || v.partitionExists(key.partitionKey) {
 			continue
 		}
-		if values, _ := log.values(v.s, v.e.add(v.truth().fleet.slack())); len(values) > 0 {
+		if values, _ := log.values(v.s, v.e.add(v.truth().brokerSet.slack())); len(values) > 0 {
 			most++
 		}
 	}
 	if s.value > float64(most) {
-		v.wrong(s, fmt.Sprintf("at most %d", most), "commits are called orphans though their partitions exist")
+		v.wrong(s, fmt.Sprintf("at most %d", most), "orphan commits are reported for existing partitions")
 	}
 }
 
-func (v *verdict) topicInfo(s sample) {
+func (v *verifier) topicInfo(s sample) {
 	v.requireValueOne(s)
 	name := s.labels["topic"]
-	if !internal(name) && len(v.truth().lives(name, v.s, v.e)) == 0 {
-		v.wrong(s, "nothing: the topic did not exist", "a topic that does not exist is shown")
+	if !internal(name) && len(v.truth().incarnations(name, v.s, v.e)) == 0 {
+		v.wrong(s, "nothing: the topic did not exist", "nonexistent topic is exported")
 	}
 }
 
-func (v *verdict) brokerInfo(s sample) {
+func (v *verifier) brokerInfo(s sample) {
 	v.requireValueOne(s)
-	for _, b := range v.truth().fleet.brokers {
+	for _, b := range v.truth().brokerSet.brokers {
 		if s.labels["broker"] == strconv.Itoa(int(b)) {
 			return
 		}
 	}
-	v.wrong(s, fmt.Sprint(v.truth().fleet.brokers), "a broker that does not exist is shown")
+	v.wrong(s, fmt.Sprint(v.truth().brokerSet.brokers), "nonexistent broker is exported")
 }
 
-// requireValueOne judges an info metric or a state: its value is 1.
-func (v *verdict) requireValueOne(s sample) {
+// requireValueOne checks that an info or state metric has the value 1.
+func (v *verifier) requireValueOne(s sample) {
 	if s.value != 1 {
 		v.wrong(s, "1", "an info metric is not 1")
 	}
 }
 
-// kept says whether something keeps the group in being at every moment of
-// [s, e]: a member, or a commit. One without either may be removed at any time.
-func (t *Truth) kept(g *group, s, e moment) bool {
+// groupPersists reports whether the group has a member or a committed offset throughout [s,
+// e]. Kafka may remove any other group at any time.
+func (t *Truth) groupPersists(g *group, s, e moment) bool {
 	if least, _ := g.count(s, e); least > 0 {
 		return true
 	}
@@ -408,8 +413,8 @@ func (t *Truth) kept(g *group, s, e moment) bool {
 	return false
 }
 
-// missingGroups judges the groups and commits that must be there.
-func (v *verdict) missingGroups() {
+// missingGroups requires the samples of every readable group.
+func (v *verifier) missingGroups() {
 	if v.scrape.Lost.Groups {
 		return
 	}
@@ -418,15 +423,15 @@ func (v *verdict) missingGroups() {
 		g := v.truth().groups[name]
 		_, must := g.exists(v.s, v.e)
 		away := v.excused(func(s, e moment) bool { return v.truth().groupExcused(g, s, e) })
-		if !must || !v.truth().kept(g, v.s, v.e) || away || v.hidden("", name) {
+		if !must || !v.truth().groupPersists(g, v.s, v.e) || away || v.hidden("", name) {
 			continue
 		}
 		required := []string{groupInfo, groupState, members, orphans}
-		if v.settled(name) {
+		if v.assignmentKnown(name) {
 			required = append(required, uncommitted)
 		}
-		if v.page.byName[groupInfo][ref{group: name}].labels["type"] == "share" {
-			required = required[:3] // it has no commits
+		if v.parsed.byName[groupInfo][ref{group: name}].labels["type"] == "share" {
+			required = required[:3] // a share group has no committed offsets
 		}
 		for _, metric := range required {
 			v.require(metric, ref{group: name}, rule)
@@ -439,10 +444,9 @@ func (v *verdict) missingGroups() {
 	}
 }
 
-// settled says whether the page's state of a group is one in which it is known
-// what is assigned to its members.
-func (v *verdict) settled(group string) bool {
-	for _, s := range v.page.samples {
+// assignmentKnown reports whether the group is Stable or Empty in this scrape.
+func (v *verifier) assignmentKnown(group string) bool {
+	for _, s := range v.parsed.samples {
 		if s.name == groupState && s.labels["group"] == group {
 			return slices.Contains([]string{"Stable", "Empty"}, s.labels["state"])
 		}
@@ -450,12 +454,12 @@ func (v *verdict) settled(group string) bool {
 	return false
 }
 
-func (v *verdict) missingCommits(group, topic, rule string) {
-	parts := v.parts(group, topic)
+func (v *verifier) missingCommits(group, topic, rule string) {
+	parts := v.committedPartitions(group, topic)
 	whole := len(parts) > 0
 	for _, r := range parts {
 		v.require(committed, r, rule)
-		readable := v.bounded(topic, r.partition)
+		readable := v.hasOffsets(topic, r.partition)
 		whole = whole && readable
 		if readable {
 			v.require(hwmLag, r, rule)
@@ -463,8 +467,8 @@ func (v *verdict) missingCommits(group, topic, rule string) {
 			v.requireLost(r)
 		}
 	}
-	for _, at := range v.maybeParts(group, topic) {
-		whole = whole && v.bounded(topic, at)
+	for _, at := range v.possiblyCommitted(group, topic) {
+		whole = whole && v.hasOffsets(topic, at)
 	}
 	if whole {
 		v.require(topicHWMLag, ref{group: group, topic: topic}, rule)
@@ -473,23 +477,23 @@ func (v *verdict) missingCommits(group, topic, rule string) {
 	}
 }
 
-// bounded says whether the page has the offsets of a partition that lags are made of.
-func (v *verdict) bounded(topic, partition string) bool {
+// hasOffsets reports whether the scrape has the partition offsets that a lag needs.
+func (v *verifier) hasOffsets(topic, partition string) bool {
 	for _, metric := range []string{logStart, highWater, lastStable} {
-		if _, ok := v.page.get(metric, ref{topic: topic, partition: partition}); !ok && v.show(metric) {
+		if _, ok := v.parsed.get(metric, ref{topic: topic, partition: partition}); !ok && v.exports(metric) {
 			return false
 		}
 	}
 	return true
 }
 
-// maybeParts are the partitions of a topic on which the group may have a commit: one
-// that cannot be read withholds the sums.
-func (v *verdict) maybeParts(group, topic string) []string {
+// possiblyCommitted returns the topic's partitions on which the group may have a committed
+// offset. The exporter omits the topic's sums if any such partition is unreadable.
+func (v *verifier) possiblyCommitted(group, topic string) []string {
 	var out []string
-	for _, life := range v.truth().lives(topic, v.s, v.e) {
-		for _, p := range life.partitions {
-			if values, _ := v.truth().commits[commitKey{group, p.placeKey}].values(v.commitsSince(group), v.e); len(values) > 0 {
+	for _, incarnation := range v.truth().incarnations(topic, v.s, v.e) {
+		for _, p := range incarnation.partitions {
+			if values, _ := v.truth().commits[commitKey{group, p.partitionKey}].values(v.commitsSince(group), v.e); len(values) > 0 {
 				out = append(out, strconv.Itoa(int(p.index)))
 			}
 		}
@@ -497,14 +501,14 @@ func (v *verdict) maybeParts(group, topic string) []string {
 	return out
 }
 
-// requireLost holds the sparse series of a commit to be there where they apply.
-func (v *verdict) requireLost(r ref) {
-	commit, ok := v.page.get(committed, r)
-	start, also := v.page.get(logStart, ref{topic: r.topic, partition: r.partition})
+// requireLost requires the lost or ahead offsets if a committed offset is out of range.
+func (v *verifier) requireLost(r ref) {
+	commit, ok := v.parsed.get(committed, r)
+	start, also := v.parsed.get(logStart, ref{topic: r.topic, partition: r.partition})
 	if ok && also && start > commit {
-		v.require(lost, r, "offsets were lost and no sample says so")
+		v.require(lost, r, "lost offsets are not reported")
 	}
 	if last := v.before; last != nil && v.isAhead(r) && last.isAhead(r) {
-		v.require(ahead, r, "a commit is ahead and no sample says so")
+		v.require(ahead, r, "offsets ahead are not reported")
 	}
 }

@@ -5,53 +5,53 @@ import (
 	"strconv"
 )
 
-func (v *verdict) logStart(s sample) {
-	v.among(s, "the log start offset is not true", func(p *partition) *steps { return &p.start })
+func (v *verifier) logStart(s sample) {
+	v.checkOffset(s, "wrong log start offset", func(p *partition) *steps { return &p.start })
 	v.notAbove(s, lastStable)
 }
 
-func (v *verdict) highWatermark(s sample) {
-	v.among(s, "the high watermark is not true", func(p *partition) *steps { return &p.high })
+func (v *verifier) highWatermark(s sample) {
+	v.checkOffset(s, "wrong high watermark", func(p *partition) *steps { return &p.high })
 	v.notAbove(s, logEnd)
 }
 
-func (v *verdict) logEnd(s sample) {
-	v.among(s, "the log end offset is not true", func(p *partition) *steps { return &p.end })
+func (v *verifier) logEnd(s sample) {
+	v.checkOffset(s, "wrong log end offset", func(p *partition) *steps { return &p.end })
 }
 
-// notAbove holds a sample to be no greater than its sibling.
-func (v *verdict) notAbove(s sample, sibling string) {
-	if bound, ok := v.page.get(sibling, refOf(s)); ok && s.value > bound {
-		v.wrong(s, fmt.Sprintf("at most %v, as %s says", bound, sibling), "the order of the four offsets is broken")
+// notAbove checks that a sample does not exceed another offset of the same partition.
+func (v *verifier) notAbove(s sample, sibling string) {
+	if bound, ok := v.parsed.get(sibling, refOf(s)); ok && s.value > bound {
+		v.wrong(s, fmt.Sprintf("at most %v, as %s says", bound, sibling), "offsets are out of order")
 	}
 }
 
-func (v *verdict) lastStable(s sample) {
+func (v *verifier) lastStable(s sample) {
 	v.notAbove(s, highWater)
-	high, ok := v.page.get(highWater, refOf(s))
+	high, ok := v.parsed.get(highWater, refOf(s))
 	if !ok {
-		v.wrong(s, "nothing without a high watermark", "a last stable offset stands alone")
+		v.wrong(s, "nothing without a high watermark", "LSO is exported without the HWM")
 		return
 	}
-	list := v.whole(s)
+	list := v.losslessPartitions(s)
 	if len(list) == 0 {
 		return
 	}
 	for _, p := range list {
-		if p.stable(int64(s.value), int64(high), v.s, v.e) {
+		if p.allowsLSO(int64(s.value), int64(high), v.s, v.e) {
 			return
 		}
 	}
-	v.wrong(s, list[len(list)-1].describeStable(int64(high), v.s, v.e), "the last stable offset is not true")
+	v.wrong(s, list[len(list)-1].describeStable(int64(high), v.s, v.e), "wrong last stable offset")
 }
 
 func (p *partition) describeStable(high int64, s, e moment) string {
 	out := ""
-	if p.stable(high, high, s, e) {
+	if p.allowsLSO(high, high, s, e) {
 		out = strconv.FormatInt(high, 10)
 	}
 	for _, sp := range p.active(s, e) {
-		if p.stable(sp.first, high, s, e) {
+		if p.allowsLSO(sp.first, high, s, e) {
 			if out != "" {
 				out += ", "
 			}
@@ -64,26 +64,25 @@ func (p *partition) describeStable(high int64, s, e moment) string {
 	return out
 }
 
-// difference judges a metric that is a − b. A sparse one has a sample only
-// where that is not 0.
-func (v *verdict) difference(s sample, a, b string, sparse bool) {
-	x, ok := v.page.get(a, refOf(s))
-	y, also := v.page.get(b, refOf(s))
+// difference checks that a sample equals a − b. A sparse metric must omit the value 0.
+func (v *verifier) difference(s sample, a, b string, sparse bool) {
+	x, ok := v.parsed.get(a, refOf(s))
+	y, also := v.parsed.get(b, refOf(s))
 	switch {
 	case !ok || !also:
-		v.wrong(s, "nothing without "+a+" and "+b, "a difference lacks a part")
+		v.wrong(s, "nothing without "+a+" and "+b, "difference is exported without an operand")
 	case s.value != x-y:
-		v.wrong(s, fmt.Sprintf("%v − %v", x, y), "a difference is not the difference of its parts")
+		v.wrong(s, fmt.Sprintf("%v − %v", x, y), "difference does not match its operands")
 	case sparse && s.value == 0:
-		v.wrong(s, "nothing where the amount is 0", "a sparse series is shown though it does not apply")
+		v.wrong(s, "nothing where the amount is 0", "sparse series has the value 0")
 	}
 }
 
-func (v *verdict) unstable(s sample)     { v.difference(s, highWater, lastStable, false) }
-func (v *verdict) unreplicated(s sample) { v.difference(s, logEnd, highWater, true) }
+func (v *verifier) unstable(s sample)     { v.difference(s, highWater, lastStable, false) }
+func (v *verifier) unreplicated(s sample) { v.difference(s, logEnd, highWater, true) }
 
-func (v *verdict) regressions(s sample) {
-	list := v.whole(s)
+func (v *verifier) regressions(s sample) {
+	list := v.losslessPartitions(s)
 	for _, p := range list {
 		byStart := s.labels["offset"] == "log_start_offset" || s.labels["offset"] == "last_stable_offset"
 		if s.value == 0 || (byStart && p.start.reverts <= v.e) {
@@ -91,31 +90,31 @@ func (v *verdict) regressions(s sample) {
 		}
 	}
 	if len(list) > 0 {
-		v.wrong(s, "0: no offset of the record goes back", "an offset is said to have gone back")
+		v.wrong(s, "0: no offset decreased", "false offset regression")
 	}
 }
 
-// below holds a sample to stand beside a last stable offset below the high
-// watermark: nothing else has a blocker.
-func (v *verdict) below(s sample) {
-	lso, ok := v.page.get(lastStable, refOf(s))
-	high, also := v.page.get(highWater, refOf(s))
+// below checks that the sample's partition has an LSO below its HWM. No other partition can
+// have a blocker.
+func (v *verifier) below(s sample) {
+	lso, ok := v.parsed.get(lastStable, refOf(s))
+	high, also := v.parsed.get(highWater, refOf(s))
 	if !ok || !also || lso >= high {
-		v.wrong(s, "nothing: the last stable offset is not below the high watermark", "a blocker is shown though nothing is held back")
+		v.wrong(s, "nothing: the last stable offset is not below the high watermark", "blocker is exported, but the LSO is not below the HWM")
 	}
 }
 
-// blocker judges who is said to hold the last stable offset, where its producer
-// id is known: the record must have a transaction of that producer that began
-// there, or below it if the log starts there, and may not have ended.
-func (v *verdict) blocker(s sample) {
+// blocker checks the producer ID of a blocking transaction. That producer needs a possibly
+// open transaction that begins at the LSO, or earlier if the LSO is at the log start
+// offset.
+func (v *verifier) blocker(s sample) {
 	v.requireValueOne(s)
 	v.below(s)
-	v.verdictOf(s)
+	v.checkVerdict(s)
 	id := s.labels["producer_id"]
-	ambiguous := s.labels["reason"] == "ambiguous" // one of those that have ended above the high watermark
-	lso, ok := v.page.get(lastStable, refOf(s))
-	list := v.whole(s)
+	ambiguous := s.labels["reason"] == "ambiguous" // the exporter chose among transactions with markers above the HWM
+	lso, ok := v.parsed.get(lastStable, refOf(s))
+	list := v.losslessPartitions(s)
 	if id == "" || !ok || len(list) == 0 {
 		return
 	}
@@ -129,26 +128,26 @@ func (v *verdict) blocker(s sample) {
 				allowed = append(allowed, sp.id)
 			}
 		}
-		if len(p.wild) > 0 {
+		if len(p.unlocated) > 0 {
 			return
 		}
 	}
 	v.wrong(s, fmt.Sprintf("a transaction of %q", allowed), "the blocker is not the transaction that holds the last stable offset")
 }
 
-// blockerAge is never below the time for which the exporter has seen the stall.
-func (v *verdict) blockerAge(s sample) {
+// blockerAge checks that a blocker is at least as old as the observed stall.
+func (v *verifier) blockerAge(s sample) {
 	v.below(s)
-	if stall, ok := v.page.get(stalled, refOf(s)); ok && s.value < stall-tolerance.Seconds() {
-		v.wrong(s, fmt.Sprintf("%v or more, as %s says", stall, stalled), "a blocker is younger than what it blocks")
+	if stall, ok := v.parsed.get(stalled, refOf(s)); ok && s.value < stall-tolerance.Seconds() {
+		v.wrong(s, fmt.Sprintf("%v or more, as %s says", stall, stalled), "blocker is younger than the stall")
 	}
 }
 
 // openTransactions bounds the number of producers with an open transaction.
-func (v *verdict) openTransactions(s sample) {
-	list := v.whole(s)
+func (v *verifier) openTransactions(s sample) {
+	list := v.losslessPartitions(s)
 	for _, p := range list {
-		if s.value <= float64(len(p.active(v.s, v.e))+len(p.wild)) {
+		if s.value <= float64(len(p.active(v.s, v.e))+len(p.unlocated)) {
 			return
 		}
 	}
@@ -157,24 +156,24 @@ func (v *verdict) openTransactions(s sample) {
 	}
 }
 
-func (v *verdict) leader(s sample) {
+func (v *verifier) leader(s sample) {
 	list := v.partitions(s)
 	if len(list) == 0 {
 		return
 	}
 	var allowed []int32
 	for _, p := range list {
-		for b := range holders(p.leaders, v.s, v.e) {
+		for b := range leadersWithin(p.leaders, v.s, v.e) {
 			allowed = append(allowed, b)
 			if float64(b) == s.value {
 				return
 			}
 		}
 	}
-	v.wrong(s, fmt.Sprint(allowed), "the leader is not true")
+	v.wrong(s, fmt.Sprint(allowed), "wrong leader")
 }
 
-func (v *verdict) replicas(s sample) {
+func (v *verifier) replicas(s sample) {
 	list := v.partitions(s)
 	for _, p := range list {
 		if s.value == float64(len(p.replicas)) {
@@ -182,11 +181,11 @@ func (v *verdict) replicas(s sample) {
 		}
 	}
 	if len(list) > 0 {
-		v.wrong(s, strconv.Itoa(len(list[0].replicas)), "the number of replicas is not true")
+		v.wrong(s, strconv.Itoa(len(list[0].replicas)), "wrong number of replicas")
 	}
 }
 
-func (v *verdict) inSync(s sample) {
+func (v *verifier) inSync(s sample) {
 	list := v.partitions(s)
 	if len(list) == 0 {
 		return
@@ -199,21 +198,21 @@ func (v *verdict) inSync(s sample) {
 		}
 		allowed = fmt.Sprintf("%d to %d", least, most)
 	}
-	v.wrong(s, allowed, "the number of in-sync replicas is not true")
+	v.wrong(s, allowed, "wrong number of in-sync replicas")
 }
 
 // inSync bounds the number of in-sync replicas that metadata of [s, e] may show.
 func (t *Truth) inSync(p *partition, s, e moment) (least, most int) {
 	for _, r := range p.replicas {
-		may, must := true, t.fleet.surelyInSync(p, r, e)
-		for _, o := range t.fleet.outages[r] {
-			// One that comes back to a log of which records were deleted may have some
-			// that do not fit, and cannot follow.
+		may, must := true, t.brokerSet.surelyInSync(p, r, e)
+		for _, o := range t.brokerSet.outages[r] {
+			// A replica that returns after records were deleted may have a diverging log, and be
+			// unable to follow.
 			deleted := len(p.start.windows) > 0 && p.start.windows[0].early <= e
-			if o.down.early <= e && (deleted || s <= t.fleet.rejoined(p, r, o)) {
+			if o.down.early <= e && (deleted || s <= t.brokerSet.rejoined(p, r, o)) {
 				must = false
 			}
-			if t.fleet.shrunk(o).late.add(t.fleet.slack()) < s && e < o.up.early && t.fleet.spare(p, r, o) {
+			if t.brokerSet.leftISR(o).late.add(t.brokerSet.slack()) < s && e < o.up.early && t.brokerSet.survives(p, r, o) {
 				may = false
 			}
 		}
@@ -227,41 +226,42 @@ func (t *Truth) inSync(p *partition, s, e moment) (least, most int) {
 	return least, most
 }
 
-// seconds judges the three durations of a partition together: they are bound
-// to each other, to the previous observation, and to the record.
-func (v *verdict) seconds(s sample) {
+// seconds checks a partition's below, observed and stalled seconds against each other, the
+// previous observation and the model.
+func (v *verifier) seconds(s sample) {
 	r := refOf(s)
 	below := s.value
-	total, ok := v.page.get(observed, r)
-	stall, also := v.page.get(stalled, r)
-	lso, read := v.page.get(lastStable, r)
-	high, _ := v.page.get(highWater, r)
+	total, ok := v.parsed.get(observed, r)
+	stall, also := v.parsed.get(stalled, r)
+	lso, read := v.parsed.get(lastStable, r)
+	high, _ := v.parsed.get(highWater, r)
 	if !ok || !also || !read {
-		v.wrong(s, "nothing without "+observed+", "+stalled+" and "+lastStable, "the seconds of a partition are not complete")
+		v.wrong(s, "nothing without "+observed+", "+stalled+" and "+lastStable, "partition lacks a duration metric or its LSO")
 		return
 	}
 	if below > total+tolerance.Seconds() {
 		v.wrong(s, fmt.Sprintf("at most the %v s observed", total), "more time below than observed")
 	}
 	now := &observation{s: v.s, e: v.e, sweeps: v.sweeps, first: v.s, lso: lso, high: high, below: below, observed: total, stalled: stall}
-	before := v.life.seen[r]
-	v.life.seen[r] = now
-	list := v.whole(s)
-	if before != nil && v.truth().renewed(s.labels["topic"], before.s, v.e) {
-		before = nil // perhaps of an earlier life of the topic
+	before := v.history.seen[r]
+	v.history.seen[r] = now
+	list := v.losslessPartitions(s)
+	if before != nil && v.truth().recreated(s.labels["topic"], before.s, v.e) {
+		before = nil // the observation may be of the deleted topic
 	}
 	if before != nil {
 		now.first = before.first
-		v.grown(s, before, now, list)
+		v.checkIncrease(s, before, now, list)
 	}
 	v.stall(sample{name: stalled, labels: s.labels, value: stall}, before, now, list)
 }
 
-// grown judges how far observed and below came since the previous observation.
-func (v *verdict) grown(s sample, before, now *observation, list []*partition) {
+// checkIncrease checks how much the observed and below seconds rose since the previous
+// observation.
+func (v *verifier) checkIncrease(s sample, before, now *observation, list []*partition) {
 	total := now.observed - before.observed
 	below := now.below - before.below
-	most := span2(before.s, now.e)
+	most := maxSeconds(before.s, now.e)
 	obs := sample{name: observed, labels: s.labels, value: now.observed}
 	if total > most {
 		v.wrong(obs, fmt.Sprintf("at most %v + %v", before.observed, most), "more time observed than passed")
@@ -279,7 +279,7 @@ func (v *verdict) grown(s sample, before, now *observation, list []*partition) {
 			want = total
 		}
 		if d := below - want; d > tolerance.Seconds() || d < -tolerance.Seconds() {
-			v.wrong(s, fmt.Sprintf("%v + %v", before.below, want), "an interval below is counted by something else than the sweep at its beginning")
+			v.wrong(s, fmt.Sprintf("%v + %v", before.below, want), "time below the HWM does not match the previous sweep's offsets")
 		}
 	}
 	if len(list) != 1 {
@@ -293,41 +293,41 @@ func (v *verdict) grown(s sample, before, now *observation, list []*partition) {
 	}
 }
 
-// short says whether the interval between two observations counts: it is no longer
-// than three periods.
-func (v *verdict) short(before, now *observation) bool {
+// short reports whether two observations are at most three periods apart. The exporter must
+// count such an interval.
+func (v *verifier) short(before, now *observation) bool {
 	return v.scrape.Period > 0 && float64(now.e-before.s) <= float64(3*v.scrape.Period)
 }
 
-// span2 is the time from a to b in seconds, with the tolerance.
-func span2(a, b moment) float64 { return float64(b-a)/1e9 + tolerance.Seconds() }
+// maxSeconds returns the seconds from a to b, plus the tolerance.
+func maxSeconds(a, b moment) float64 { return float64(b-a)/1e9 + tolerance.Seconds() }
 
-// stall judges for how long the last stable offset is said to stand still.
-func (v *verdict) stall(s sample, before, now *observation, list []*partition) {
+// stall checks the time since the LSO last moved.
+func (v *verifier) stall(s sample, before, now *observation, list []*partition) {
 	if now.lso == now.high {
 		if s.value != 0 {
-			v.wrong(s, "0: the last stable offset is the high watermark", "stalled though nothing is held back")
+			v.wrong(s, "0: the last stable offset is the high watermark", "stall is reported, but the LSO equals the HWM")
 		}
 		return
 	}
-	// A move to the log start does not count as one, so such a value may have
-	// been reached from another; what an earlier observation allows still binds it.
+	// A stall continues when the LSO only follows the log start offset. Such a stall may have
+	// begun at another offset, so only earlier observations bound its length.
 	fromStart := len(list) != 1 || list[0].start.holds(int64(now.lso), v.s, v.e)
-	most, least := span2(now.first, now.e), 0.0
+	most, least := maxSeconds(now.first, now.e), 0.0
 	if !fromStart {
-		most = min(most, span2(list[0].heldSince(int64(now.lso), v.s, v.e), now.e))
+		most = min(most, maxSeconds(list[0].heldSince(int64(now.lso), v.s, v.e), now.e))
 	}
 	if before != nil {
-		most = min(most, before.stalled+span2(before.s, now.e))
+		most = min(most, before.stalled+maxSeconds(before.s, now.e))
 		if before.lso == now.lso && before.lso < before.high {
 			least = before.stalled + float64(now.s-before.e)/1e9 - tolerance.Seconds()
 		}
 		if before.lso != now.lso && !fromStart {
-			most = min(most, span2(before.s, now.e))
+			most = min(most, maxSeconds(before.s, now.e))
 		}
 	}
 	if s.value > most || s.value < least {
-		v.wrong(s, fmt.Sprintf("%.3f to %.3f", max(0, least), most), "the time since the last stable offset moved is not true")
+		v.wrong(s, fmt.Sprintf("%.3f to %.3f", max(0, least), most), "wrong time since the last stable offset moved")
 	}
 }
 
@@ -340,7 +340,7 @@ func (p *partition) heldSince(v int64, s, e moment) moment {
 			at = min(at, sp.opened.early)
 		}
 	}
-	for _, w := range p.wild {
+	for _, w := range p.unlocated {
 		if w.early <= e && s <= w.late {
 			at = min(at, w.early)
 		}
@@ -348,20 +348,20 @@ func (p *partition) heldSince(v int64, s, e moment) moment {
 	return at
 }
 
-// missingPartitions judges the partitions that must be there.
-func (v *verdict) missingPartitions() {
+// missingPartitions requires the samples of every readable partition.
+func (v *verifier) missingPartitions() {
 	if v.scrape.Lost.Offsets {
 		return
 	}
 	const rule = "a partition that can be read lacks a sample"
 	for _, name := range sortedKeys(v.truth().topics) {
-		life := v.truth().certain(name, v.s, v.e)
-		if life == nil || v.hidden(name, "") {
+		incarnation := v.truth().certainTopic(name, v.s, v.e)
+		if incarnation == nil || v.hidden(name, "") {
 			continue
 		}
-		silent := v.truth().fleet.allSilent(v.s, v.e)
-		for _, p := range life.partitions {
-			if p.created.late.add(v.truth().fleet.slack()) >= v.s {
+		silent := v.truth().brokerSet.allSilent(v.s, v.e)
+		for _, p := range incarnation.partitions {
+			if p.created.late.add(v.truth().brokerSet.slack()) >= v.s {
 				continue
 			}
 			r := ref{topic: name, partition: strconv.Itoa(int(p.index))}
@@ -380,11 +380,11 @@ func (v *verdict) missingPartitions() {
 	}
 }
 
-// requireUnreplicated holds a sparse series to be there where it applies.
-func (v *verdict) requireUnreplicated(r ref) {
-	end, ok := v.page.get(logEnd, r)
-	high, also := v.page.get(highWater, r)
+// requireUnreplicated requires the unreplicated offsets if the LEO exceeds the HWM.
+func (v *verifier) requireUnreplicated(r ref) {
+	end, ok := v.parsed.get(logEnd, r)
+	high, also := v.parsed.get(highWater, r)
 	if ok && also && end > high {
-		v.require(unreplicated, r, "records are not replicated and no sample says so")
+		v.require(unreplicated, r, "unreplicated offsets are not reported")
 	}
 }

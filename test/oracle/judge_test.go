@@ -66,20 +66,20 @@ func TestWrongScrapesAreFound(t *testing.T) {
 		change func(sweep int, now map[int]*reading)
 		rule   string
 	}{
-		{name: "the high watermark is called the log end offset", rule: "the log end offset is not true",
+		{name: "the high watermark is called the log end offset", rule: "wrong log end offset",
 			change: func(_ int, now map[int]*reading) {
 				for _, x := range now {
 					x.end = x.high
 				}
 			}},
-		{name: "the last stable offset is read first", order: []string{"commits", "lso", "high", "end"}, rule: "the last stable offset is not true"},
-		{name: "the last stable offset is the high watermark", rule: "the last stable offset is not true",
+		{name: "the last stable offset is read first", order: []string{"commits", "lso", "high", "end"}, rule: "wrong last stable offset"},
+		{name: "the last stable offset is the high watermark", rule: "wrong last stable offset",
 			change: func(_ int, now map[int]*reading) {
 				for _, x := range now {
 					x.lso, x.stall = x.high, 0
 				}
 			}},
-		{name: "offsets of the sweep before are shown", rule: "the high watermark is not true",
+		{name: "offsets of the sweep before are shown", rule: "wrong high watermark",
 			change: func(_ int, now map[int]*reading) {
 				for i, x := range now {
 					if old := before[i]; old != nil {
@@ -90,7 +90,7 @@ func TestWrongScrapesAreFound(t *testing.T) {
 				}
 				before = now
 			}},
-		{name: "a commit is one too high", rule: "the committed offset is not true",
+		{name: "a commit is one too high", rule: "wrong committed offset",
 			change: func(_ int, now map[int]*reading) {
 				for _, x := range now {
 					for g := range x.commits {
@@ -98,7 +98,7 @@ func TestWrongScrapesAreFound(t *testing.T) {
 					}
 				}
 			}},
-		{name: "a commit is shown where there is none", rule: "the committed offset is not true",
+		{name: "a commit is shown where there is none", rule: "wrong committed offset",
 			change: func(_ int, now map[int]*reading) { now[2].commits["b"] = 0 }},
 		{name: "a commit is left out", rule: "a group that can be read lacks a sample",
 			change: func(sweep int, now map[int]*reading) {
@@ -108,9 +108,9 @@ func TestWrongScrapesAreFound(t *testing.T) {
 			}},
 		{name: "a partition is left out", rule: "a partition that can be read lacks a sample",
 			change: func(sweep int, now map[int]*reading) { now[1].hidden = sweep == 40 }},
-		{name: "the log start is 0 for ever", rule: "the log start offset is not true",
+		{name: "the log start is 0 for ever", rule: "wrong log start offset",
 			change: func(_ int, now map[int]*reading) { now[0].start = 0 }},
-		{name: "an interval below is counted twice", rule: "an interval below is counted by something else than the sweep at its beginning",
+		{name: "an interval below is counted twice", rule: "time below the HWM does not match the previous sweep's offsets",
 			change: func(sweep int, now map[int]*reading) {
 				for _, x := range now {
 					x.below = min(2*x.below, x.observed)
@@ -124,7 +124,7 @@ func TestWrongScrapesAreFound(t *testing.T) {
 					x.observed = x.below
 				}
 			}},
-		{name: "the stall is counted from the exporter's start", rule: "the time since the last stable offset moved is not true",
+		{name: "the stall is counted from the exporter's start", rule: "wrong time since the last stable offset moved",
 			change: func(sweep int, now map[int]*reading) {
 				for _, x := range now {
 					if x.lso < x.high {
@@ -132,7 +132,7 @@ func TestWrongScrapesAreFound(t *testing.T) {
 					}
 				}
 			}},
-		{name: "the stall goes on without a transaction", rule: "stalled though nothing is held back",
+		{name: "the stall goes on without a transaction", rule: "stall is reported, but the LSO equals the HWM",
 			change: func(sweep int, now map[int]*reading) { now[2].stall = time.Second }},
 	}
 	for _, tt := range tests {
@@ -182,8 +182,8 @@ func resting(more ...Act) []Act {
 	return append(acts, more...)
 }
 
-// restingPage is what a right exporter shows of it.
-const restingPage = `
+// restingScrape is what a right exporter shows of it.
+const restingScrape = `
 kafka_partition_log_start_offset{topic="t",partition="0"} 0
 kafka_partition_log_start_offset{topic="t",partition="1"} 0
 kafka_partition_last_stable_offset{topic="t",partition="0"} 10
@@ -222,33 +222,33 @@ kafka_group_uncommitted_partitions{group="g"} 0
 kafka_group_orphan_commits{group="g"} 0
 `
 
-// edit replaces lines of a page; an empty replacement takes the line away.
-func edit(t *testing.T, page string, replace ...string) string {
+// edit replaces lines of a scrape; an empty replacement takes the line away.
+func edit(t *testing.T, scrape string, replace ...string) string {
 	t.Helper()
 	for i := 0; i < len(replace); i += 2 {
-		if !strings.Contains(page, replace[i]) {
-			t.Fatalf("the page has no %q", replace[i])
+		if !strings.Contains(scrape, replace[i]) {
+			t.Fatalf("the scrape has no %q", replace[i])
 		}
-		page = strings.ReplaceAll(page, replace[i], replace[i+1])
+		scrape = strings.ReplaceAll(scrape, replace[i], replace[i+1])
 	}
-	return page
+	return scrape
 }
 
-// judgeAt judges one page of a sweep at second 0.
-func judgeAt(t *testing.T, acts []Act, page string) []Violation {
+// judgeAt checks one scrape of a sweep at second 0.
+func judgeAt(t *testing.T, acts []Act, scrape string) []Violation {
 	t.Helper()
 	truth, err := Learn(acts)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return NewJudge(truth).Judge(Scrape{Exporter: "e", Start: at(0), End: at(0.1), At: at(0.2), Period: time.Second, Text: []byte(page)})
+	return NewJudge(truth).Judge(Scrape{Exporter: "e", Start: at(0), End: at(0.1), At: at(0.2), Period: time.Second, Text: []byte(scrape)})
 }
 
 func TestRestingCluster(t *testing.T) {
 	const gone = ""
 	withoutPartition1 := func(t *testing.T) string {
 		var kept []string
-		for line := range strings.Lines(restingPage) {
+		for line := range strings.Lines(restingScrape) {
 			if !strings.Contains(line, `partition="1"`) || strings.Contains(line, "replicas{") {
 				kept = append(kept, line)
 			}
@@ -257,7 +257,7 @@ func TestRestingCluster(t *testing.T) {
 	}
 	withoutTopic := func() string {
 		var kept []string
-		for line := range strings.Lines(restingPage) {
+		for line := range strings.Lines(restingScrape) {
 			if !strings.Contains(line, `topic="t"`) {
 				kept = append(kept, line)
 			}
@@ -265,70 +265,70 @@ func TestRestingCluster(t *testing.T) {
 		return strings.Join(kept, "")
 	}
 	tests := []struct {
-		name  string
-		acts  []Act
-		page  func(t *testing.T) string
-		rules []string // in order of appearance; none: the page is true
+		name   string
+		acts   []Act
+		scrape func(t *testing.T) string
+		rules  []string // in order of appearance; none: the scrape is true
 	}{
-		{name: "all true", page: func(*testing.T) string { return restingPage }},
-		{name: "a negative lag", rules: []string{"a negative value is shown", "a lag is not made of its parts", "a lag is not true", "a sum is not the sum of its parts"},
-			page: func(t *testing.T) string {
-				return edit(t, restingPage, `hwm_lag{group="g",topic="t",partition="1"} 0`, `hwm_lag{group="g",topic="t",partition="1"} -5`)
+		{name: "all true", scrape: func(*testing.T) string { return restingScrape }},
+		{name: "a negative lag", rules: []string{"negative value", "lag does not match the exported offsets", "wrong lag", "sum does not match its terms"},
+			scrape: func(t *testing.T) string {
+				return edit(t, restingScrape, `hwm_lag{group="g",topic="t",partition="1"} 0`, `hwm_lag{group="g",topic="t",partition="1"} -5`)
 			}},
-		{name: "a lag of NaN", rules: []string{"NaN is shown", "a lag is not made of its parts", "a sum is not the sum of its parts"},
-			page: func(t *testing.T) string {
-				return edit(t, restingPage, `lso_lag{group="g",topic="t",partition="1"} 0`, `lso_lag{group="g",topic="t",partition="1"} NaN`)
+		{name: "a lag of NaN", rules: []string{"value is NaN", "lag does not match the exported offsets", "sum does not match its terms"},
+			scrape: func(t *testing.T) string {
+				return edit(t, restingScrape, `lso_lag{group="g",topic="t",partition="1"} 0`, `lso_lag{group="g",topic="t",partition="1"} NaN`)
 			}},
-		{name: "a lag against the log's end though it has no commit", rules: []string{"a lag lacks a part", "a lag is shown without a commit", "a sum is not the sum of its parts"},
+		{name: "a lag against the log's end though it has no commit", rules: []string{"lag is exported without its offsets", "a lag is shown without a commit", "sum does not match its terms"},
 			acts: []Act{did(DeleteOffset, -60, Act{Group: "g", Topic: "t", Partition: 1})},
-			page: func(t *testing.T) string {
-				return edit(t, restingPage,
+			scrape: func(t *testing.T) string {
+				return edit(t, restingScrape,
 					`kafka_group_partition_committed_offset{group="g",topic="t",partition="1"} 10`, gone,
 					`kafka_group_partition_lso_lag{group="g",topic="t",partition="1"} 0`, gone,
 					`hwm_lag{group="g",topic="t",partition="1"} 0`, `hwm_lag{group="g",topic="t",partition="1"} 10`,
 					`uncommitted_partitions{group="g"} 0`, `uncommitted_partitions{group="g"} 1`)
 			}},
 		{name: "the same without the sample", acts: []Act{did(DeleteOffset, -60, Act{Group: "g", Topic: "t", Partition: 1})},
-			page: func(t *testing.T) string {
-				return edit(t, restingPage,
+			scrape: func(t *testing.T) string {
+				return edit(t, restingScrape,
 					`kafka_group_partition_committed_offset{group="g",topic="t",partition="1"} 10`, gone,
 					`kafka_group_partition_lso_lag{group="g",topic="t",partition="1"} 0`, gone,
 					`kafka_group_partition_hwm_lag{group="g",topic="t",partition="1"} 0`, gone,
 					`uncommitted_partitions{group="g"} 0`, `uncommitted_partitions{group="g"} 1`)
 			}},
-		{name: "a sum that lacks a part which an outage excuses", rules: []string{"a sum lacks a part", "a sum lacks a part"},
-			acts: []Act{did(KillBroker, -1, Act{Broker: 2})}, page: withoutPartition1},
+		{name: "a sum that lacks a part which an outage excuses", rules: []string{"sum is exported although a term is missing", "sum is exported although a term is missing"},
+			acts: []Act{did(KillBroker, -1, Act{Broker: 2})}, scrape: withoutPartition1},
 		{name: "a part that an outage excuses, without the sum", acts: []Act{did(KillBroker, -1, Act{Broker: 2})},
-			page: func(t *testing.T) string {
+			scrape: func(t *testing.T) string {
 				return edit(t, withoutPartition1(t), `kafka_group_topic_hwm_lag{group="g",topic="t"} 6`, gone, `kafka_group_topic_lso_lag{group="g",topic="t"} 6`, gone)
 			}},
 		{name: "a part that an election excuses, without the sum", acts: []Act{did(ElectLeader, -0.5, Act{Topic: "t", Partition: 1})},
-			page: func(t *testing.T) string {
+			scrape: func(t *testing.T) string {
 				return edit(t, withoutPartition1(t), `kafka_group_topic_hwm_lag{group="g",topic="t"} 6`, gone, `kafka_group_topic_lso_lag{group="g",topic="t"} 6`, gone) +
 					"kafka_group_partition_committed_offset{group=\"g\",topic=\"t\",partition=\"1\"} 10\n"
 			}},
 		{name: "an election long over excuses nothing", rules: slices.Repeat([]string{"a partition that can be read lacks a sample"}, 9),
 			acts: []Act{did(ElectLeader, -50, Act{Topic: "t", Partition: 1})},
-			page: func(t *testing.T) string {
+			scrape: func(t *testing.T) string {
 				return edit(t, withoutPartition1(t), `kafka_group_topic_hwm_lag{group="g",topic="t"} 6`, gone, `kafka_group_topic_lso_lag{group="g",topic="t"} 6`, gone) +
 					"kafka_group_partition_committed_offset{group=\"g\",topic=\"t\",partition=\"1\"} 10\n"
 			}},
 		{name: "an outage costs samples of another broker", rules: slices.Repeat([]string{"a partition that can be read lacks a sample"}, 9),
 			acts: []Act{did(KillBroker, -1, Act{Broker: 1}), did(Coordinator, -60, Act{Group: "g", Broker: 1})},
-			page: func(t *testing.T) string {
+			scrape: func(t *testing.T) string {
 				return edit(t, withoutPartition1(t), `kafka_group_topic_hwm_lag{group="g",topic="t"} 6`, gone, `kafka_group_topic_lso_lag{group="g",topic="t"} 6`, gone)
 			}},
 		{name: "an outage long over excuses nothing", rules: slices.Repeat([]string{"a partition that can be read lacks a sample"}, 9),
 			acts: []Act{did(KillBroker, -50, Act{Broker: 2}), did(StartBroker, -30, Act{Broker: 2}), did(Leader, -20, Act{Topic: "t", Partition: 1, Broker: 1}), did(Coordinator, -60, Act{Group: "g", Broker: 2})},
-			page: func(t *testing.T) string {
+			scrape: func(t *testing.T) string {
 				return edit(t, withoutPartition1(t), `kafka_group_topic_hwm_lag{group="g",topic="t"} 6`, gone, `kafka_group_topic_lso_lag{group="g",topic="t"} 6`, gone) +
 					"kafka_group_partition_committed_offset{group=\"g\",topic=\"t\",partition=\"1\"} 10\n"
 			}},
-		{name: "a deleted topic lingers", rules: slices.Repeat([]string{"a partition that does not exist is shown"}, 8),
+		{name: "a deleted topic lingers", rules: slices.Repeat([]string{"nonexistent partition is exported"}, 8),
 			acts: []Act{did(DeleteTopic, -50, Act{Topic: "t"})},
-			page: func(t *testing.T) string {
+			scrape: func(t *testing.T) string {
 				var kept []string
-				for line := range strings.Lines(restingPage) {
+				for line := range strings.Lines(restingScrape) {
 					if strings.Contains(line, `kafka_partition_`) && strings.Contains(line, `partition="1"`) {
 						kept = append(kept, line)
 					}
@@ -337,100 +337,100 @@ func TestRestingCluster(t *testing.T) {
 					`kafka_group_uncommitted_partitions{group="g"} 0`, "\n", `kafka_group_orphan_commits{group="g"} 0`, "\n")
 				return strings.Join(kept, "")
 			}},
-		{name: "commits of a deleted topic are called orphans", rules: []string{"commits are called orphans though their partitions exist"},
+		{name: "commits of a deleted topic are called orphans", rules: []string{"orphan commits are reported for existing partitions"},
 			acts: []Act{did(DeleteTopic, -50, Act{Topic: "t"})},
-			page: func(t *testing.T) string {
+			scrape: func(t *testing.T) string {
 				return edit(t, withoutTopic(), "orphan_commits{group=\"g\"} 0", "orphan_commits{group=\"g\"} 2")
 			}},
 		{name: "their coordinator may have been away",
 			acts: []Act{did(KillBroker, -60, Act{Broker: 2}), did(DeleteTopic, -50, Act{Topic: "t"}), did(StartBroker, -40, Act{Broker: 2})},
-			page: func(t *testing.T) string {
+			scrape: func(t *testing.T) string {
 				return edit(t, withoutTopic(), "orphan_commits{group=\"g\"} 0", "orphan_commits{group=\"g\"} 2")
 			}},
-		{name: "a deleted group lingers", rules: slices.Repeat([]string{"a group that does not exist is shown"}, 5),
+		{name: "a deleted group lingers", rules: slices.Repeat([]string{"nonexistent group is exported"}, 5),
 			acts: []Act{did(DeleteGroup, -50, Act{Group: "g"})},
-			page: func(t *testing.T) string {
+			scrape: func(t *testing.T) string {
 				var kept []string
-				for line := range strings.Lines(restingPage) {
+				for line := range strings.Lines(restingScrape) {
 					if !strings.Contains(line, "kafka_group_partition_") && !strings.Contains(line, "kafka_group_topic_") {
 						kept = append(kept, line)
 					}
 				}
 				return strings.Join(kept, "")
 			}},
-		{name: "a group that loses its last member", rules: []string{"a group with members is said to have none", "the number of members is not true"},
-			acts: []Act{did(JoinGroup, -50, Act{Group: "g", Member: "m", Topics: []string{"t"}})},
-			page: func(*testing.T) string { return restingPage }},
-		{name: "two states", rules: []string{"a group has more than one state", "a group has more than one state", "a group without members is said to have some"},
-			page: func(t *testing.T) string {
-				return restingPage + "kafka_group_state{group=\"g\",state=\"Stable\"} 1\n"
+		{name: "a group that loses its last member", rules: []string{"state is Empty or Dead, but the group has members", "wrong number of members"},
+			acts:   []Act{did(JoinGroup, -50, Act{Group: "g", Member: "m", Topics: []string{"t"}})},
+			scrape: func(*testing.T) string { return restingScrape }},
+		{name: "two states", rules: []string{"a group has more than one state", "a group has more than one state", "state implies members, but the group is empty"},
+			scrape: func(t *testing.T) string {
+				return restingScrape + "kafka_group_state{group=\"g\",state=\"Stable\"} 1\n"
 			}},
-		{name: "a series twice", rules: []string{"a series is shown twice"},
-			page: func(t *testing.T) string { return restingPage + "kafka_group_members{group=\"g\"} 0\n" }},
+		{name: "a series twice", rules: []string{"duplicate series"},
+			scrape: func(t *testing.T) string { return restingScrape + "kafka_group_members{group=\"g\"} 0\n" }},
 		{name: "a metric without a rule", rules: []string{"no rule of the oracle covers the metric"},
-			page: func(t *testing.T) string { return restingPage + "kafka_partition_colour 3\n" }},
-		{name: "log start above the last stable offset", rules: []string{"the last stable offset is not true", "the log start offset is not true", "the order of the four offsets is broken", "a difference is not the difference of its parts", "a lag is not made of its parts", "a lag is not made of its parts", "offsets were lost and no sample says so"},
-			page: func(t *testing.T) string {
-				return edit(t, restingPage,
+			scrape: func(t *testing.T) string { return restingScrape + "kafka_partition_colour 3\n" }},
+		{name: "log start above the last stable offset", rules: []string{"wrong last stable offset", "wrong log start offset", "offsets are out of order", "difference does not match its operands", "lag does not match the exported offsets", "lag does not match the exported offsets", "lost offsets are not reported"},
+			scrape: func(t *testing.T) string {
+				return edit(t, restingScrape,
 					`log_start_offset{topic="t",partition="0"} 0`, `log_start_offset{topic="t",partition="0"} 5`,
 					`last_stable_offset{topic="t",partition="0"} 10`, `last_stable_offset{topic="t",partition="0"} 4`)
 			}},
-		{name: "ahead at the first observation", rules: []string{"a commit is called ahead after one look"},
+		{name: "ahead at the first observation", rules: []string{"committed offset is reported as ahead after only one sweep"},
 			acts: []Act{did(CommitOffset, -50, Act{Group: "g", Topic: "t", Partition: 1, Offset: 15})},
-			page: func(t *testing.T) string {
-				return edit(t, restingPage, `committed_offset{group="g",topic="t",partition="1"} 10`, `committed_offset{group="g",topic="t",partition="1"} 15`) +
+			scrape: func(t *testing.T) string {
+				return edit(t, restingScrape, `committed_offset{group="g",topic="t",partition="1"} 10`, `committed_offset{group="g",topic="t",partition="1"} 15`) +
 					"kafka_group_partition_ahead_offsets{group=\"g\",topic=\"t\",partition=\"1\"} 5\n"
 			}},
 		{name: "a refused commit that was not written", acts: []Act{did(CommitOffset, -50, Act{Group: "g", Topic: "t", Partition: 1, Offset: 8, Maybe: true})},
-			page: func(*testing.T) string { return restingPage }},
+			scrape: func(*testing.T) string { return restingScrape }},
 		{name: "a refused commit that was written", acts: []Act{did(CommitOffset, -50, Act{Group: "g", Topic: "t", Partition: 1, Offset: 8, Maybe: true})},
-			page: committedEight},
-		{name: "a refused commit behind which another was written", rules: []string{"the committed offset is not true", "a lag is not true"},
+			scrape: committedEight},
+		{name: "a refused commit behind which another was written", rules: []string{"wrong committed offset", "wrong lag"},
 			acts: []Act{
 				did(CommitOffset, -50, Act{Group: "g", Topic: "t", Partition: 1, Offset: 8, Maybe: true}),
 				did(CommitOffset, -40, Act{Group: "g", Topic: "t", Partition: 1, Offset: 10}),
-			}, page: committedEight},
-		{name: "lost without a word", rules: []string{"offsets were lost and no sample says so"},
+			}, scrape: committedEight},
+		{name: "lost without a word", rules: []string{"lost offsets are not reported"},
 			acts: []Act{did(DeleteRecords, -50, Act{Topic: "t", Partition: 0, Offset: 9})},
-			page: func(t *testing.T) string {
-				return edit(t, restingPage, `log_start_offset{topic="t",partition="0"} 0`, `log_start_offset{topic="t",partition="0"} 9`,
+			scrape: func(t *testing.T) string {
+				return edit(t, restingScrape, `log_start_offset{topic="t",partition="0"} 0`, `log_start_offset{topic="t",partition="0"} 9`,
 					`hwm_lag{group="g",topic="t",partition="0"} 6`, `hwm_lag{group="g",topic="t",partition="0"} 1`,
 					`lso_lag{group="g",topic="t",partition="0"} 6`, `lso_lag{group="g",topic="t",partition="0"} 1`,
 					`kafka_group_topic_hwm_lag{group="g",topic="t"} 6`, `kafka_group_topic_hwm_lag{group="g",topic="t"} 1`,
 					`kafka_group_topic_lso_lag{group="g",topic="t"} 6`, `kafka_group_topic_lso_lag{group="g",topic="t"} 1`)
 			}},
-		{name: "a log start that goes back", rules: []string{"the log start offset is not true"},
-			acts: []Act{did(DeleteRecords, -50, Act{Topic: "t", Partition: 0, Offset: 3}), did(PauseBroker, -40, Act{Broker: 1}), did(ResumeBroker, -39, Act{Broker: 1})},
-			page: func(*testing.T) string { return restingPage }},
+		{name: "a log start that goes back", rules: []string{"wrong log start offset"},
+			acts:   []Act{did(DeleteRecords, -50, Act{Topic: "t", Partition: 0, Offset: 3}), did(PauseBroker, -40, Act{Broker: 1}), did(ResumeBroker, -39, Act{Broker: 1})},
+			scrape: func(*testing.T) string { return restingScrape }},
 		{name: "a log start that a kill takes back",
 			acts: []Act{did(DeleteRecords, -50, Act{Topic: "t", Partition: 0, Offset: 3}), did(KillBroker, -40, Act{Broker: 1}), did(StartBroker, -30, Act{Broker: 1}),
 				did(Leader, -20, Act{Topic: "t", Partition: 0, Broker: 1})},
-			page: func(*testing.T) string { return restingPage }},
-		{name: "a log start that was seen at the leader, which stays", rules: []string{"the log start offset is not true"},
-			acts: []Act{did(LogStart, -50, Act{Topic: "t", Partition: 0, Offset: 3})},
-			page: func(*testing.T) string { return restingPage }},
+			scrape: func(*testing.T) string { return restingScrape }},
+		{name: "a log start that was seen at the leader, which stays", rules: []string{"wrong log start offset"},
+			acts:   []Act{did(LogStart, -50, Act{Topic: "t", Partition: 0, Offset: 3})},
+			scrape: func(*testing.T) string { return restingScrape }},
 		{name: "a log start that the next leader had not heard of",
 			acts: []Act{did(LogStart, -50, Act{Topic: "t", Partition: 0, Offset: 3}), did(StopBroker, -40, Act{Broker: 1}), did(StartBroker, -30, Act{Broker: 1}),
 				did(Leader, -20, Act{Topic: "t", Partition: 0, Broker: 1})},
-			page: func(*testing.T) string { return restingPage }},
-		{name: "a log start that every replica had", rules: []string{"the log start offset is not true"},
+			scrape: func(*testing.T) string { return restingScrape }},
+		{name: "a log start that every replica had", rules: []string{"wrong log start offset"},
 			acts: []Act{did(DeleteRecords, -50, Act{Topic: "t", Partition: 0, Offset: 3}), did(StopBroker, -40, Act{Broker: 1}), did(StartBroker, -30, Act{Broker: 1}),
 				did(Leader, -20, Act{Topic: "t", Partition: 0, Broker: 1})},
-			page: func(*testing.T) string { return restingPage }},
+			scrape: func(*testing.T) string { return restingScrape }},
 		{name: "a log start that may have been moved",
-			acts: []Act{{Kind: DeleteRecords, Sent: at(-50), Topic: "t", Partition: 0, Offset: 3}},
-			page: func(*testing.T) string { return restingPage }},
+			acts:   []Act{{Kind: DeleteRecords, Sent: at(-50), Topic: "t", Partition: 0, Offset: 3}},
+			scrape: func(*testing.T) string { return restingScrape }},
 		{name: "a log start that was moved, behind a lower one that may have been",
 			acts: []Act{did(DeleteRecords, -50, Act{Topic: "t", Partition: 0, Offset: 3}), {Kind: LogStart, Sent: at(10), Topic: "t", Partition: 0, Offset: 2}},
-			page: func(t *testing.T) string {
-				return edit(t, restingPage, `log_start_offset{topic="t",partition="0"} 0`, `log_start_offset{topic="t",partition="0"} 3`)
+			scrape: func(t *testing.T) string {
+				return edit(t, restingScrape, `log_start_offset{topic="t",partition="0"} 0`, `log_start_offset{topic="t",partition="0"} 3`)
 			}},
-		{name: "not a page", rules: []string{"text format parsing error"},
-			page: func(*testing.T) string { return "kafka_partition_leader{topic=\"t\n" }},
+		{name: "invalid exposition format", rules: []string{"text format parsing error"},
+			scrape: func(*testing.T) string { return "kafka_partition_leader{topic=\"t\n" }},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			found := judgeAt(t, resting(tt.acts...), tt.page(t))
+			found := judgeAt(t, resting(tt.acts...), tt.scrape(t))
 			var rules []string
 			for _, v := range found {
 				rules = append(rules, v.Rule)
@@ -451,9 +451,9 @@ func TestRestingCluster(t *testing.T) {
 	}
 }
 
-// committedEight is the page of a group that has committed 8 of partition 1.
+// committedEight is the scrape of a group that has committed 8 of partition 1.
 func committedEight(t *testing.T) string {
-	return edit(t, restingPage,
+	return edit(t, restingScrape,
 		`committed_offset{group="g",topic="t",partition="1"} 10`, `committed_offset{group="g",topic="t",partition="1"} 8`,
 		`hwm_lag{group="g",topic="t",partition="1"} 0`, `hwm_lag{group="g",topic="t",partition="1"} 2`,
 		`lso_lag{group="g",topic="t",partition="1"} 0`, `lso_lag{group="g",topic="t",partition="1"} 2`,
@@ -465,12 +465,12 @@ func committedEight(t *testing.T) string {
 // own costs the group's samples for as long as it lasts, and no other does.
 func TestFixedCoordinators(t *testing.T) {
 	var kept []string
-	for line := range strings.Lines(restingPage) {
+	for line := range strings.Lines(restingScrape) {
 		if !strings.Contains(line, "kafka_group_") {
 			kept = append(kept, line)
 		}
 	}
-	page := strings.Join(kept, "")
+	scrape := strings.Join(kept, "")
 	for _, tt := range []struct {
 		fixed       bool
 		coordinator int32
@@ -480,7 +480,7 @@ func TestFixedCoordinators(t *testing.T) {
 			did(Leader, -30, Act{Topic: "t", Partition: 1, Broker: 1}), did(Coordinator, -30, Act{Group: "g", Broker: 1}))
 		acts[0].Timing.FixedCoordinators = tt.fixed
 		missing := false
-		for _, v := range judgeAt(t, acts, page) {
+		for _, v := range judgeAt(t, acts, scrape) {
 			missing = missing || v.Rule == "a group that can be read lacks a sample"
 		}
 		if missing != tt.want {
@@ -494,7 +494,7 @@ func TestFixedCoordinators(t *testing.T) {
 // identify its successor.
 func TestCoordinatorsThatMove(t *testing.T) {
 	var kept []string
-	for line := range strings.Lines(restingPage) {
+	for line := range strings.Lines(restingScrape) {
 		if !strings.Contains(line, "kafka_group_") {
 			kept = append(kept, line)
 		}
@@ -537,7 +537,7 @@ func TestCoordinatorsThatMove(t *testing.T) {
 // TestCommitThatASuccessorDoesNotShowYet: a coordinator that takes over shows what its
 // high watermark covers, which trails, and stands while too few replicas are in sync.
 func TestCommitThatASuccessorDoesNotShowYet(t *testing.T) {
-	page := edit(t, restingPage, `kafka_group_partition_committed_offset{group="g",topic="t",partition="0"} 4`+"\n", "",
+	scrape := edit(t, restingScrape, `kafka_group_partition_committed_offset{group="g",topic="t",partition="0"} 4`+"\n", "",
 		`kafka_group_partition_hwm_lag{group="g",topic="t",partition="0"} 6`+"\n", "", `kafka_group_partition_lso_lag{group="g",topic="t",partition="0"} 6`+"\n", "",
 		`kafka_group_topic_hwm_lag{group="g",topic="t"} 6`, `kafka_group_topic_hwm_lag{group="g",topic="t"} 0`,
 		`kafka_group_topic_lso_lag{group="g",topic="t"} 6`, `kafka_group_topic_lso_lag{group="g",topic="t"} 0`,
@@ -549,8 +549,8 @@ func TestCommitThatASuccessorDoesNotShowYet(t *testing.T) {
 	}{{"at once", -69.9, false}, {"later", -60, true}} {
 		acts := resting(did(Coordinator, -80, Act{Group: "g", Broker: 2}), did(StopBroker, tt.stop, Act{Broker: 2}), did(Leader, -20, Act{Topic: "t", Partition: 1, Broker: 1}))
 		missing := false
-		for _, v := range judgeAt(t, acts, page) {
-			missing = missing || strings.Contains(v.Rule, "commit") || strings.Contains(v.Rule, "lacks a part")
+		for _, v := range judgeAt(t, acts, scrape) {
+			missing = missing || strings.Contains(v.Rule, "commit") || strings.Contains(v.Rule, "a term is missing") || strings.Contains(v.Rule, "is exported without")
 		}
 		if missing != tt.want {
 			t.Errorf("%s: missed %v, want %v", tt.reason, missing, tt.want)
@@ -595,7 +595,7 @@ func TestRecreatedTopic(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		values, none := truth.commits[commitKey{"g", placeKey{"t", 1, 0}}].values(momentOf(at(0)), momentOf(at(0.1)))
+		values, none := truth.commits[commitKey{"g", partitionKey{"t", 1, 0}}].values(momentOf(at(0)), momentOf(at(0.1)))
 		if got := len(values) > 0; got != tt.want || !none {
 			t.Errorf("%s: commits %v, none %v", tt.reason, values, none)
 		}
@@ -611,7 +611,7 @@ func TestRecreatedTopic(t *testing.T) {
 		text   string
 	}{{-50, observed + `{topic="t",partition="0"} 9` + "\n"}, {-35, ""}, {-26, ""}, {-10, observed + `{topic="t",partition="0"} 1` + "\n"}, {-5, observed + `{topic="t",partition="0"} 0` + "\n"}} {
 		for _, v := range judge.Judge(Scrape{Exporter: "e", Start: at(sc.second), End: at(sc.second + 0.1), At: at(sc.second + 0.1), Period: time.Second, Text: []byte("# TYPE " + observed + " counter\n" + sc.text)}) {
-			if v.Rule == "a counter falls" {
+			if v.Rule == "counter decreased" {
 				falls = true
 				if sc.second != -5 {
 					t.Errorf("at %v: %v", sc.second, v)
@@ -647,7 +647,7 @@ func TestForgottenTransaction(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := truth.topics["t"][0].partitions[0].stable(20, 20, momentOf(at(0)), momentOf(at(0.1))); got != tt.want {
+		if got := truth.topics["t"][0].partitions[0].allowsLSO(20, 20, momentOf(at(0)), momentOf(at(0.1))); got != tt.want {
 			t.Errorf("%s: %v, want %v", tt.reason, got, tt.want)
 		}
 	}
@@ -659,7 +659,7 @@ func TestBlockers(t *testing.T) {
 	acts := resting(
 		did(Append, -50, Act{Topic: "t", Partition: 0, Offset: 10, Records: 5, Acks: -1, TransactionalID: "producer 7"}),
 		did(Append, -40, Act{Topic: "t", Partition: 0, Offset: 15, Records: 5, Acks: -1, TransactionalID: "producer 8"}))
-	page := edit(t, restingPage,
+	scrape := edit(t, restingScrape,
 		`high_watermark{topic="t",partition="0"} 10`, `high_watermark{topic="t",partition="0"} 20`,
 		`log_end_offset{topic="t",partition="0"} 10`, `log_end_offset{topic="t",partition="0"} 20`,
 		`unstable_offsets{topic="t",partition="0"} 0`, `unstable_offsets{topic="t",partition="0"} 10`,
@@ -669,12 +669,12 @@ func TestBlockers(t *testing.T) {
 		{`kafka_partition_blocking_transaction_info{topic="t",partition="0",producer_id="7"} 1`, ""},
 		{`kafka_partition_blocking_transaction_info{topic="t",partition="0",producer_id=""} 1`, ""},
 		{`kafka_partition_blocking_transaction_info{topic="t",partition="0",producer_id="8"} 1`, "the blocker is not the transaction that holds the last stable offset"},
-		{`kafka_partition_blocking_transaction_info{topic="t",partition="1",producer_id=""} 1`, "a blocker is shown though nothing is held back"},
+		{`kafka_partition_blocking_transaction_info{topic="t",partition="1",producer_id=""} 1`, "blocker is exported, but the LSO is not below the HWM"},
 		{`kafka_partition_open_transactions{topic="t",partition="0"} 2`, ""},
 		{`kafka_partition_open_transactions{topic="t",partition="0"} 3`, "more transactions are open than were begun"},
-		{`kafka_partition_blocking_transaction_age_seconds{topic="t",partition="1"} 3`, "a blocker is shown though nothing is held back"},
+		{`kafka_partition_blocking_transaction_age_seconds{topic="t",partition="1"} 3`, "blocker is exported, but the LSO is not below the HWM"},
 	} {
-		found := judgeAt(t, acts, page+tt.series+"\n")
+		found := judgeAt(t, acts, scrape+tt.series+"\n")
 		if (tt.rule == "" && len(found) > 0) || (tt.rule != "" && (len(found) != 1 || found[0].Rule != tt.rule)) {
 			t.Errorf("%s: found %v, want %q", tt.series, found, tt.rule)
 		}
@@ -693,18 +693,18 @@ func TestVerdicts(t *testing.T) {
 	long := did(BeginTransaction, -60, Act{TransactionalID: "producer 7", Timeout: time.Hour})
 	lost := did(LostMarker, -38, Act{TransactionalID: "producer 7", Topic: "t", Partition: 0})
 	complete := did(CompleteTransaction, -39, Act{TransactionalID: "producer 7"})
-	page := edit(t, restingPage,
+	scrape := edit(t, restingScrape,
 		`high_watermark{topic="t",partition="0"} 10`, `high_watermark{topic="t",partition="0"} 15`,
 		`log_end_offset{topic="t",partition="0"} 10`, `log_end_offset{topic="t",partition="0"} 15`,
 		`unstable_offsets{topic="t",partition="0"} 0`, `unstable_offsets{topic="t",partition="0"} 5`,
 		`hwm_lag{group="g",topic="t",partition="0"} 6`, `hwm_lag{group="g",topic="t",partition="0"} 11`,
 		`kafka_group_topic_hwm_lag{group="g",topic="t"} 6`, `kafka_group_topic_hwm_lag{group="g",topic="t"} 11`)
-	const hasEnded, tooEarly = "a transaction is called open that has ended", "a transaction is called overdue too early"
+	const hasEnded, tooEarly = "ended transaction is reported as open", "a transaction is called overdue too early"
 	for _, tt := range []struct {
-		reason  string
-		acts    []Act
-		verdict string
-		rule    string
+		reason   string
+		acts     []Act
+		verifier string
+		rule     string
 	}{
 		{"an open one is ongoing", []Act{long, batch}, "ongoing", ""},
 		{"an open one is not hanging", []Act{long, batch}, "hanging", "an open transaction is called hanging"},
@@ -721,16 +721,16 @@ func TestVerdicts(t *testing.T) {
 		{"and is not ongoing", []Act{long, stray}, "ongoing", hasEnded},
 	} {
 		t.Run(tt.reason, func(t *testing.T) {
-			found := judgeAt(t, resting(tt.acts...), page+fmt.Sprintf("kafka_partition_blocking_transaction_info{topic=\"t\",partition=\"0\",producer_id=\"7\",verdict=%q} 1\n", tt.verdict))
+			found := judgeAt(t, resting(tt.acts...), scrape+fmt.Sprintf("kafka_partition_blocking_transaction_info{topic=\"t\",partition=\"0\",producer_id=\"7\",verdict=%q} 1\n", tt.verifier))
 			if (tt.rule == "" && len(found) > 0) || (tt.rule != "" && (len(found) != 1 || found[0].Rule != tt.rule)) {
 				t.Errorf("found %v, want %q", found, tt.rule)
 			}
 		})
 	}
-	const off = "the deadline is not begin and timeout"
+	const off = "deadline is not the start plus the timeout"
 	for _, tt := range []struct {
-		verdict  string
-		deadline float64 // seconds from the page's epoch
+		verifier string
+		deadline float64 // seconds from the scrape's epoch
 		rule     string
 	}{
 		{"ongoing", 3550, ""},
@@ -738,10 +738,10 @@ func TestVerdicts(t *testing.T) {
 		{"ongoing", 3602, off},
 		{"unknown", 3550, "a deadline of a transaction that is unknown"},
 	} {
-		found := judgeAt(t, resting(long, batch), page+fmt.Sprintf("kafka_partition_blocking_transaction_info{topic=\"t\",partition=\"0\",producer_id=\"7\",verdict=%q} 1\n"+
-			"kafka_partition_blocking_transaction_deadline_timestamp_seconds{topic=\"t\",partition=\"0\"} %v\n", tt.verdict, float64(at(tt.deadline).UnixMilli())/1000))
+		found := judgeAt(t, resting(long, batch), scrape+fmt.Sprintf("kafka_partition_blocking_transaction_info{topic=\"t\",partition=\"0\",producer_id=\"7\",verdict=%q} 1\n"+
+			"kafka_partition_blocking_transaction_deadline_timestamp_seconds{topic=\"t\",partition=\"0\"} %v\n", tt.verifier, float64(at(tt.deadline).UnixMilli())/1000))
 		if (tt.rule == "" && len(found) > 0) || (tt.rule != "" && (len(found) != 1 || found[0].Rule != tt.rule)) {
-			t.Errorf("%s with a deadline at %v: found %v, want %q", tt.verdict, tt.deadline, found, tt.rule)
+			t.Errorf("%s with a deadline at %v: found %v, want %q", tt.verifier, tt.deadline, found, tt.rule)
 		}
 	}
 }
@@ -757,7 +757,7 @@ func TestExpiredView(t *testing.T) {
 		age  float64
 		want bool
 	}{{2.9, false}, {3.1, true}} {
-		sc := Scrape{Exporter: fmt.Sprint(tt.age), Start: at(0), End: at(0.1), At: at(0.1 + tt.age), Period: time.Second, Text: []byte(restingPage)}
+		sc := Scrape{Exporter: fmt.Sprint(tt.age), Start: at(0), End: at(0.1), At: at(0.1 + tt.age), Period: time.Second, Text: []byte(restingScrape)}
 		if found := NewJudge(truth).Judge(sc); (len(found) > 0) != tt.want {
 			t.Errorf("%v s after the sweep: %v", tt.age, found)
 		}
@@ -768,26 +768,26 @@ func TestExpiredView(t *testing.T) {
 // held to the record.
 func TestAggregatesStandAlone(t *testing.T) {
 	var kept []string
-	for line := range strings.Lines(restingPage) {
+	for line := range strings.Lines(restingScrape) {
 		if !strings.Contains(line, "kafka_group_partition_") {
 			kept = append(kept, line)
 		}
 	}
-	page := strings.Join(kept, "")
+	scrape := strings.Join(kept, "")
 	truth, err := Learn(resting())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, tt := range []struct {
-		page string
-		want int
+		scrape string
+		want   int
 	}{
-		{page, 0},
-		{edit(t, page, `topic_hwm_lag{group="g",topic="t"} 6`, `topic_hwm_lag{group="g",topic="t"} 7`), 1},
+		{scrape, 0},
+		{edit(t, scrape, `topic_hwm_lag{group="g",topic="t"} 6`, `topic_hwm_lag{group="g",topic="t"} 7`), 1},
 	} {
 		judge := NewJudge(truth)
 		judge.Without = map[string]bool{committed: true, hwmLag: true, lsoLag: true}
-		found := judge.Judge(Scrape{Exporter: "e", Start: at(0), End: at(0.1), At: at(0.1), Period: time.Second, Text: []byte(tt.page)})
+		found := judge.Judge(Scrape{Exporter: "e", Start: at(0), End: at(0.1), At: at(0.1), Period: time.Second, Text: []byte(tt.scrape)})
 		if len(found) != tt.want {
 			t.Errorf("found %v, want %d", found, tt.want)
 		}

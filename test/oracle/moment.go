@@ -9,8 +9,7 @@ import (
 // moment is nanoseconds since the Unix epoch.
 type moment int64
 
-// The two ends of time. What never happened for certain has the latest moment
-// never.
+// always precedes every real time, and never follows every real time.
 const (
 	always moment = math.MinInt64
 	never  moment = math.MaxInt64
@@ -23,7 +22,7 @@ func momentOf(t time.Time) moment {
 	return moment(t.UnixNano())
 }
 
-// add moves a moment; the ends of time stay where they are.
+// add returns m+d, but leaves always and never unchanged.
 func (m moment) add(d time.Duration) moment {
 	if m == never || m == always {
 		return m
@@ -31,20 +30,19 @@ func (m moment) add(d time.Duration) moment {
 	return m + moment(d)
 }
 
-// window is an event that happened once, at an unknown moment from early to
-// late; late is never where it may not have happened at all.
+// window bounds the unknown time of one event. late is never if the event may not have
+// happened.
 type window struct{ early, late moment }
 
 func (a Act) window() window { return window{momentOf(a.Sent), momentOf(a.Answered)} }
 
-// possibleIn says whether the event may have happened by the end of [s, e].
+// possibleBy reports whether the event may have happened by e.
 func (w window) possibleBy(e moment) bool { return w.early <= e }
 
-// certainBy says whether the event has happened before s.
+// certainBy reports whether the event has happened before s.
 func (w window) certainBy(s moment) bool { return w.late < s }
 
-// order makes windows agree with the order of their events: none happened
-// before the one in front of it, nor after the one behind it.
+// order narrows the windows of events that are known to have happened in the order of ws.
 func order(ws []window) {
 	for i := 1; i < len(ws); i++ {
 		ws[i].early = max(ws[i].early, ws[i-1].early)
@@ -57,25 +55,25 @@ func order(ws []window) {
 	}
 }
 
-// steps is a quantity that only grows: before the first event it is first, and
-// event i makes it values[i]. Its windows are in order.
+// steps models an offset that grows over time. The offset starts at first, and becomes
+// values[i] within windows[i]. The windows are in order.
 type steps struct {
 	first   int64
 	values  []int64
 	windows []window
-	// reverts is a moment from which on it may stand at any earlier value again;
-	// never if it is not set. See fleet.killedAfter.
+	// reverts is the time from which the offset may return to any earlier value, or never. See
+	// brokerSet.killedAfter.
 	reverts moment
-	// amid says of a value between two of values whether it may have stood there, at
-	// any moment, on its way from one to the other; nil: at none.
-	amid func(int64) bool
+	// intermediate reports whether the offset may take a value that lies between two of
+	// values. With nil, the offset takes no such value.
+	intermediate func(int64) bool
 }
 
-// most is the greatest value of [s, e], those amid included.
+// most returns the greatest possible value within [s, e], including intermediate values.
 func (q *steps) most(s, e moment) int64 {
 	_, hi := q.between(s, e)
 	switch {
-	case q.amid == nil:
+	case q.intermediate == nil:
 		return q.value(hi)
 	case hi+1 < len(q.values):
 		return q.value(hi + 1)
@@ -83,10 +81,10 @@ func (q *steps) most(s, e moment) int64 {
 	return math.MaxInt64
 }
 
-// between is the range of events [lo, hi] after which the quantity may have
-// stood at some moment of [s, e]; -1 stands for "before the first event".
+// between returns the indexes [lo, hi] of the values that are possible within [s, e]. Index
+// -1 means the initial value.
 func (q *steps) between(s, e moment) (lo, hi int) {
-	// The quantity may still stand after event i unless event i+1 is certain.
+	// Value i remains possible until event i+1 has certainly happened.
 	lo = sort.Search(len(q.windows), func(i int) bool { return !q.windows[i].certainBy(s) }) - 1
 	if q.reverts <= e {
 		lo = -1
@@ -102,7 +100,7 @@ func (q *steps) value(i int) int64 {
 	return q.values[i]
 }
 
-// holds says whether v is among the values of some moment of [s, e].
+// holds reports whether the offset may have been v within [s, e].
 func (q *steps) holds(v int64, s, e moment) bool {
 	lo, hi := q.between(s, e)
 	for i := lo; i <= hi; i++ {
@@ -110,10 +108,10 @@ func (q *steps) holds(v int64, s, e moment) bool {
 			return true
 		}
 	}
-	return q.amid != nil && q.value(lo) < v && v < q.most(s, e) && q.amid(v)
+	return q.intermediate != nil && q.value(lo) < v && v < q.most(s, e) && q.intermediate(v)
 }
 
-// earliest is the first moment from s on at which the quantity may be at least v.
+// earliest returns the first time, not before s, at which the offset may be at least v.
 func (q *steps) earliest(v int64, s moment) moment {
 	if q.first >= v {
 		return s

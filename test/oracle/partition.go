@@ -7,30 +7,30 @@ import (
 	"sort"
 )
 
-// placeKey names a partition of one life of a topic.
-type placeKey struct {
-	topic string
-	life  int // of the topic's name: 0 for its first creation
-	index int32
+// partitionKey identifies a partition of one incarnation of a topic.
+type partitionKey struct {
+	topic       string
+	incarnation int // counts how often the topic was re-created before
+	index       int32
 }
 
-// partition is the truth of one partition in one life of its topic.
+// partition models the possible offsets and leaders of a partition over time.
 type partition struct {
-	placeKey
+	partitionKey
 	replicas  []int32
 	minInSync int
 	created   window
-	lossy     moment // from when on records may be lost: its offsets are not known
-	// registered are the transactions that coordinators count the partition to.
+	lossyFrom moment // from this time, records may be lost and the offsets are unknown
+	// registered holds the transactions that added this partition at their coordinator.
 	registered []registration
-	risky      []window // appends that only the leader may have, until they are replicated
+	leaderOnly []window // appends that only the leader may have, until they are replicated
 
 	start steps // log start offset
-	// alone is since when the log may have started lower on replicas than it did at
-	// the leader; never if it did not.
-	alone moment
+	// startDiverged is the time from which a follower's log start offset may be below the
+	// leader's, or never.
+	startDiverged moment
 
-	end  steps // log end offset: one event an entry of the log
+	end  steps // log end offset, with one event per log entry
 	high steps // high watermark: the same entries, when they were replicated
 
 	// batchEnds maps each possible base offset to the highest possible end (exclusive)
@@ -40,46 +40,44 @@ type partition struct {
 	// delivered holds the batches that a read_committed consumer certainly gets, in order.
 	delivered []written
 
-	spans   []span
-	latest  []moment // of spans[:i+1], the latest closing: for cutting a search short
-	wild    []window // open transactions whose first offset is not known
-	leaders []possibleLeaders
+	spans     []span
+	latest    []moment // latest[i] is the latest end of spans[:i+1], which lets a search stop early
+	unlocated []window // open transactions whose first offset is not known
+	leaders   []possibleLeaders
 
-	elections []window // that an administrator asked for
+	elections []window // requested by an administrator
 }
 
-// span is a stretch of a partition's log from the first record of a producer's
-// transaction until its end marker: while it is pinned, the last stable offset
-// is at most first (rules C9, C10).
+// span is the part of a log from a transaction's first record to its marker. While a span
+// is open, the LSO is at most the span's first offset (rules C9, C10).
 type span struct {
-	id     string // of the producer's transactions in the record
+	id     string // the producer's Act.TransactionalID
 	first  int64
 	opened window // when the first record was appended
-	closed window // when the marker stood below the high watermark
-	// forgotten is from when on a replica may lead that does not know of it; never if
-	// none may.
+	closed window // when the HWM passed the marker
+	// forgotten is the time from which the leader may be unaware of this span, or never.
 	forgotten moment
 }
 
-// surely is the stretch in which the span is pinned whatever the order of events.
+// surely returns the interval in which the span is open in every possible order of events.
 func (s span) surely() (from, to moment) { return s.opened.late, min(s.closed.early, s.forgotten) }
 
-// possibly is the stretch in which the span may be pinned.
+// possibly returns the interval in which the span may be open.
 func (s span) possibly() (from, to moment) { return s.opened.early, s.closed.late }
 
-// written is a batch whose place in the log is known.
+// written is a batch that a client sent. base is negative if the offset is unknown.
 type written struct {
 	act  Act
 	base int64
 	next int64
-	txn  *transaction // nil: plain, or not registered
+	txn  *transaction // nil if the batch is not transactional or not registered
 }
 
-// before says whether a batch of the transaction's id lies before its marker.
-// It is not known of a batch that the coordinator does not count, and that was
-// sent after the end was asked for and before it was seen complete (rule G4).
+// before reports whether the batch precedes the marker of t, a transaction of the same
+// producer. The order is unknown for an unregistered batch that was sent while t was
+// completing (rule G4).
 func (w written) before(t *transaction) (before, known bool) {
-	if w.txn != nil && !t.byHand {
+	if w.txn != nil && !t.markerOnly {
 		return w.txn.number <= t.number, true
 	}
 	sent, responded := momentOf(w.act.Sent), momentOf(w.act.Answered)
@@ -89,42 +87,43 @@ func (w written) before(t *transaction) (before, known bool) {
 	case sent > t.end.late:
 		return false, true
 	}
-	return false, t.byHand && !t.responded
+	return false, t.markerOnly && !t.responded
 }
 
-// closing is an end marker that a transaction leaves in one partition.
-type closing struct {
+// txnMarker holds the possible positions of a transaction's marker in one partition.
+type txnMarker struct {
 	txn        *transaction
 	id         string
-	lo, hi     int64 // it lies at lo or above, and below hi
-	exact      int64 // where it was seen, -1 if it was not
-	candidates []int // gap entries that it may be, by index of the log
-	tail       bool  // it may lie behind everything that is known
-	maybe      bool  // it may not have been written at all
+	lo, hi     int64 // the marker's offset is in [lo, hi)
+	exact      int64 // the observed offset, or -1
+	candidates []int // indexes of the log entries that may be this marker
+	tail       bool  // the marker may follow all known entries
+	maybe      bool  // the marker may never have been written
 }
 
 // logEntry is one append of the reconstructed log.
 type logEntry struct {
 	next       int64
-	known      int // index of written, -1 for a gap that markers or unanswered batches fill
+	known      int // index of the known batch; -1 for a marker or an unacknowledged record
 	appended   window
 	replicated window
 }
 
-const beyond = int64(1) << 62
+const noOffsetLimit = int64(1) << 62
 
-// rebuild derives the partition's quantities from what was written to it.
-func (p *partition) rebuild(f *fleet, acts []written, markers map[string][]int64, txns []*transaction) error {
-	p.lossy = min(p.lossy, p.mayLack(f, acts))
-	acts = slices.DeleteFunc(slices.Clone(acts), func(w written) bool { return momentOf(w.act.Sent) >= p.lossy })
+// rebuild reconstructs the log, and derives the LEO, the HWM and the open transactions over
+// time.
+func (p *partition) rebuild(f *brokerSet, acts []written, markers map[string][]int64, txns []*transaction) error {
+	p.lossyFrom = min(p.lossyFrom, p.mayDivergeAt(f, acts))
+	acts = slices.DeleteFunc(slices.Clone(acts), func(w written) bool { return momentOf(w.act.Sent) >= p.lossyFrom })
 	known, unsure := splitKnown(acts)
 	if err := p.overlap(known); err != nil {
 		return err
 	}
-	closings := p.closings(acts, known, markers, txns)
-	log := layOut(known, unsure, closings)
-	p.stamp(f, log, known, unsure, closings)
-	p.pin(acts, log, known, closings)
+	txnMarkers := p.txnMarkers(acts, known, markers, txns)
+	log := layOut(known, unsure, txnMarkers)
+	p.timeEntries(f, log, known, unsure, txnMarkers)
+	p.findSpans(acts, log, known, txnMarkers)
 	p.batchEnds = batchEnds(log, known, unsure)
 	p.delivered = slices.DeleteFunc(slices.Clone(known), func(w written) bool {
 		return w.act.TransactionalID != "" && (w.txn == nil || !w.txn.committed || !w.txn.responded)
@@ -140,7 +139,7 @@ func batchEnds(log []logEntry, known, unsure []written) map[int64]int64 {
 		longest = max(longest, w.act.Records)
 	}
 	ends := make(map[int64]int64, len(log))
-	nextKnown := beyond
+	nextKnown := noOffsetLimit
 	for _, e := range slices.Backward(log) {
 		if e.known >= 0 {
 			nextKnown = known[e.known].base
@@ -174,10 +173,9 @@ func (p *partition) overlap(known []written) error {
 	return nil
 }
 
-// closings lists the end markers that the partition gets, each with the room in
-// which it may lie: behind the last batch of its transaction and before the
-// next batch of the same id.
-func (p *partition) closings(acts, known []written, markers map[string][]int64, txns []*transaction) []closing {
+// txnMarkers lists the partition's markers with their possible offsets. A marker follows
+// the last batch of its transaction, and precedes the producer's next batch.
+func (p *partition) txnMarkers(acts, known []written, markers map[string][]int64, txns []*transaction) []txnMarker {
 	byID := map[string][]written{}
 	for _, w := range known {
 		if id := w.act.TransactionalID; id != "" {
@@ -185,13 +183,13 @@ func (p *partition) closings(acts, known []written, markers map[string][]int64, 
 		}
 	}
 	seen := map[string]int{}
-	var out []closing
+	var out []txnMarker
 	for _, t := range txns {
-		certain, touched := t.partitions[p.placeKey]
+		certain, touched := t.partitions[p.partitionKey]
 		if !touched || t.end.early == never {
 			continue
 		}
-		c := closing{txn: t, id: t.id, hi: beyond, exact: -1, maybe: !certain || (t.byHand && !t.responded)}
+		c := txnMarker{txn: t, id: t.id, hi: noOffsetLimit, exact: -1, maybe: !certain || (t.markerOnly && !t.responded)}
 		for _, w := range byID[t.id] {
 			switch before, known := w.before(t); {
 			case !known:
@@ -211,27 +209,27 @@ func (p *partition) closings(acts, known []written, markers map[string][]int64, 
 	return out
 }
 
-// layOut is the log in order: what is known, one entry an offset for the gaps
-// between, and behind it one entry for each marker or record that may follow.
-// It notes in closings which entries each of them may be.
-func layOut(known, unsure []written, closings []closing) []logEntry {
+// layOut returns the log's entries in order: one per known batch, one per offset between
+// those batches, and one per marker or record that may follow. layOut also sets each
+// marker's candidate entries.
+func layOut(known, unsure []written, txnMarkers []txnMarker) []logEntry {
 	var log []logEntry
 	var at int64
-	byLo := make([]int, len(closings))
+	byLo := make([]int, len(txnMarkers))
 	for i := range byLo {
 		byLo[i] = i
 	}
-	slices.SortStableFunc(byLo, func(a, b int) int { return cmp.Compare(closings[a].lo, closings[b].lo) })
-	var near []int // closings whose room has begun and has not ended
+	slices.SortStableFunc(byLo, func(a, b int) int { return cmp.Compare(txnMarkers[a].lo, txnMarkers[b].lo) })
+	var near []int // the markers whose range contains the current offset
 	gap := func(until int64) {
 		for ; at < until; at++ {
-			for len(byLo) > 0 && closings[byLo[0]].lo <= at {
+			for len(byLo) > 0 && txnMarkers[byLo[0]].lo <= at {
 				near = append(near, byLo[0])
 				byLo = byLo[1:]
 			}
-			near = slices.DeleteFunc(near, func(i int) bool { return closings[i].hi <= at })
+			near = slices.DeleteFunc(near, func(i int) bool { return txnMarkers[i].hi <= at })
 			for _, i := range near {
-				closings[i].candidates = append(closings[i].candidates, len(log))
+				txnMarkers[i].candidates = append(txnMarkers[i].candidates, len(log))
 			}
 			log = append(log, logEntry{next: at + 1, known: -1})
 		}
@@ -242,7 +240,7 @@ func layOut(known, unsure []written, closings []closing) []logEntry {
 		log = append(log, logEntry{next: w.next, known: i})
 	}
 	last := at
-	for _, c := range closings {
+	for _, c := range txnMarkers {
 		last = max(last, c.exact+1)
 	}
 	gap(last)
@@ -252,11 +250,11 @@ func layOut(known, unsure []written, closings []closing) []logEntry {
 			gaps++
 		}
 	}
-	settleSingles(closings)
+	eliminateCandidates(txnMarkers)
 	behind, placeable := 0, 0
-	for i := range closings {
-		c := &closings[i]
-		c.tail = c.exact < 0 && c.hi == beyond
+	for i := range txnMarkers {
+		c := &txnMarkers[i]
+		c.tail = c.exact < 0 && c.hi == noOffsetLimit
 		if c.tail {
 			behind++
 		}
@@ -264,42 +262,43 @@ func layOut(known, unsure []written, closings []closing) []logEntry {
 			placeable++
 		}
 	}
-	room := behind
+	tailEntries := behind
 	if len(unsure) == 0 {
-		room = min(behind, max(0, placeable-gaps))
+		tailEntries = min(behind, max(0, placeable-gaps))
 	}
 	for _, w := range unsure {
-		room += int(w.act.Records)
+		tailEntries += int(w.act.Records)
 	}
-	if room == 0 {
-		for i := range closings {
-			closings[i].tail = false
+	if tailEntries == 0 {
+		for i := range txnMarkers {
+			txnMarkers[i].tail = false
 		}
 	}
-	for range room {
+	for range tailEntries {
 		at++
 		log = append(log, logEntry{next: at, known: -1})
 	}
 	return log
 }
 
-// settleSingles gives a marker that was written for certain and can be one entry
-// only that entry, and takes the entry from the others, until nothing more follows.
-func settleSingles(closings []closing) {
+// eliminateCandidates narrows the markers' positions. If a marker was certainly written and
+// has only one candidate entry, no other marker can be that entry. Each removal can leave
+// another marker with a single candidate.
+func eliminateCandidates(txnMarkers []txnMarker) {
 	rivals := map[int][]int{}
 	var queue []int
-	for i := range closings {
-		for _, g := range closings[i].candidates {
+	for i := range txnMarkers {
+		for _, g := range txnMarkers[i].candidates {
 			rivals[g] = append(rivals[g], i)
 		}
 		queue = append(queue, i)
 	}
 	settled := map[int]bool{}
 	for len(queue) > 0 {
-		c := &closings[queue[0]]
+		c := &txnMarkers[queue[0]]
 		self := queue[0]
 		queue = queue[1:]
-		if len(c.candidates) != 1 || c.hi == beyond || c.maybe || settled[c.candidates[0]] {
+		if len(c.candidates) != 1 || c.hi == noOffsetLimit || c.maybe || settled[c.candidates[0]] {
 			continue
 		}
 		g := c.candidates[0]
@@ -308,17 +307,17 @@ func settleSingles(closings []closing) {
 			if j == self {
 				continue
 			}
-			closings[j].candidates = slices.DeleteFunc(closings[j].candidates, func(h int) bool { return h == g })
+			txnMarkers[j].candidates = slices.DeleteFunc(txnMarkers[j].candidates, func(h int) bool { return h == g })
 			queue = append(queue, j)
 		}
 	}
 }
 
-// stamp finds the windows in which every entry was appended and replicated.
-func (p *partition) stamp(f *fleet, log []logEntry, known, unsure []written, closings []closing) {
+// timeEntries computes the windows in which each entry was appended and replicated.
+func (p *partition) timeEntries(f *brokerSet, log []logEntry, known, unsure []written, txnMarkers []txnMarker) {
 	appended := make([]window, len(log))
 	replicated := make([]window, len(log))
-	fill, lastKnown := p.fillers(log, unsure, closings)
+	fill, lastKnown := p.gapWindows(log, unsure, txnMarkers)
 	for i := range log {
 		switch {
 		case log[i].known >= 0:
@@ -338,10 +337,10 @@ func (p *partition) stamp(f *fleet, log []logEntry, known, unsure []written, clo
 		}
 	}
 	order(replicated)
-	p.risky = nil
+	p.leaderOnly = nil
 	for i := range log {
 		if k := log[i].known; k < 0 || known[k].act.Acks != -1 {
-			p.risky = append(p.risky, window{appended[i].early, replicated[i].late})
+			p.leaderOnly = append(p.leaderOnly, window{appended[i].early, replicated[i].late})
 		}
 	}
 	p.end = steps{windows: appended, reverts: never}
@@ -353,10 +352,10 @@ func (p *partition) stamp(f *fleet, log []logEntry, known, unsure []written, clo
 	}
 }
 
-// mayLack is the first moment from which on the log of a leader that goes away may
-// have held a batch that its successor's does not: one that was under way then, or one
-// that it appended on its own when it went on (rule F5). It is never if there is none.
-func (p *partition) mayLack(f *fleet, acts []written) moment {
+// mayDivergeAt returns the earliest time at which a failing leader may have had a batch
+// that the next leader lacks, or never. Such a batch was in flight at the failure, or was
+// appended by a stale leader after a pause (rule F5).
+func (p *partition) mayDivergeAt(f *brokerSet, acts []written) moment {
 	if len(p.replicas) < 2 {
 		return never
 	}
@@ -365,20 +364,20 @@ func (p *partition) mayLack(f *fleet, acts []written) moment {
 		held := window{momentOf(w.act.Sent), momentOf(w.act.Answered)}
 		switch {
 		case w.base < 0 || w.act.Answered.IsZero():
-			held.late = pinned(acts, held.early)
+			held.late = nextAcknowledged(acts, held.early)
 		case w.act.Acks != -1:
 			held.late = f.replicatedBy(p, held)
 		}
-		if f.cutOff(p, held) || (w.act.Acks != -1 && f.outOfDate(p, w.act.window())) {
+		if f.leaderMayFail(p, held) || (w.act.Acks != -1 && f.staleLeaderMayAppend(p, w.act.window())) {
 			first = min(first, held.early)
 		}
 	}
 	return first
 }
 
-// pinned is when a batch was replicated that was sent after a moment: its offset shows
-// what lies before it.
-func pinned(acts []written, after moment) moment {
+// nextAcknowledged returns the first acknowledgment of an acks=all batch that was sent
+// after the given time. That batch's offset reveals which earlier batches were appended.
+func nextAcknowledged(acts []written, after moment) moment {
 	at := never
 	for _, w := range acts {
 		if w.base >= 0 && w.act.Acks == -1 && momentOf(w.act.Sent) > after {
@@ -388,11 +387,11 @@ func pinned(acts []written, after moment) moment {
 	return at
 }
 
-// cutOff says whether a leader of the partition may have gone away within w.
-func (f *fleet) cutOff(p *partition, w window) bool {
+// leaderMayFail reports whether the partition's leader may have gone offline within w.
+func (f *brokerSet) leaderMayFail(p *partition, w window) bool {
 	for _, r := range p.replicas {
 		for _, o := range f.outages[r] {
-			if w.early <= o.down.late && w.late > o.down.early && holders(p.leaders, o.down.early, o.down.late)[r] {
+			if w.early <= o.down.late && w.late > o.down.early && leadersWithin(p.leaders, o.down.early, o.down.late)[r] {
 				return true
 			}
 		}
@@ -400,13 +399,13 @@ func (f *fleet) cutOff(p *partition, w window) bool {
 	return false
 }
 
-// outOfDate says whether a request that was under way within w may have waited at a
-// leader that stood still until it had a successor: when it goes on it appends what
-// lies there before it learns of that.
-func (f *fleet) outOfDate(p *partition, w window) bool {
+// staleLeaderMayAppend reports whether a request in flight within w may have waited at a
+// leader that was paused and replaced. On resuming, such a broker appends queued batches
+// before learning of the new leader.
+func (f *brokerSet) staleLeaderMayAppend(p *partition, w window) bool {
 	for _, r := range p.replicas {
 		for _, o := range f.outages[r] {
-			if !o.killed && !o.controlled && w.early <= o.up.late && w.late >= o.up.early && o.up.late >= f.shrunk(o).early && holders(p.leaders, o.down.early, o.down.late)[r] {
+			if !o.killed && !o.controlled && w.early <= o.up.late && w.late >= o.up.early && o.up.late >= f.leftISR(o).early && leadersWithin(p.leaders, o.down.early, o.down.late)[r] {
 				return true
 			}
 		}
@@ -414,19 +413,19 @@ func (f *fleet) outOfDate(p *partition, w window) bool {
 	return false
 }
 
-// mayLose is the first moment at which a leader that went away may have taken
-// records with it that no other replica had (rule F5); never if none did.
-func (p *partition) mayLose(f *fleet) moment {
+// mayLose returns the earliest time at which a leader may have failed with unreplicated
+// records (rule F5), or never.
+func (p *partition) mayLose(f *brokerSet) moment {
 	if len(p.replicas) < 2 {
 		return never
 	}
 	first := never
 	for _, r := range p.replicas {
 		for _, o := range f.outages[r] {
-			if !holders(p.leaders, o.down.early, o.down.late)[r] {
+			if !leadersWithin(p.leaders, o.down.early, o.down.late)[r] {
 				continue
 			}
-			for _, w := range p.risky {
+			for _, w := range p.leaderOnly {
 				if w.early <= o.down.late && w.late > o.down.early {
 					first = min(first, o.down.early)
 				}
@@ -436,17 +435,17 @@ func (p *partition) mayLose(f *fleet) moment {
 	return first
 }
 
-// fillers are the windows of the entries that are no known batch. Within the
-// known log an entry is one of the markers that may lie there; behind it, the
-// first entry comes with whichever marker or record comes first.
-func (p *partition) fillers(log []logEntry, unsure []written, closings []closing) (fill map[int]window, lastKnown int) {
+// gapWindows returns the append windows of the entries that are not known batches. Within
+// the known log, a window covers all of the entry's candidates. After the known log,
+// markers and records take the entries in order of time.
+func (p *partition) gapWindows(log []logEntry, unsure []written, txnMarkers []txnMarker) (fill map[int]window, lastKnown int) {
 	fill = map[int]window{}
 	lastKnown = -1
 	within := map[int][]window{}
 	var behind []window
 	markersBehind, certain := 0, true
-	for i := range closings {
-		c := &closings[i]
+	for i := range txnMarkers {
+		c := &txnMarkers[i]
 		for _, g := range c.candidates {
 			within[g] = append(within[g], c.txn.end)
 		}
@@ -467,8 +466,8 @@ func (p *partition) fillers(log []logEntry, unsure []written, closings []closing
 		}
 	}
 	slices.SortFunc(behind, func(a, b window) int { return cmp.Compare(a.early, b.early) })
-	room := len(log) - 1 - lastKnown
-	exact := room == markersBehind && certain && len(unsure) == 0
+	tailEntries := len(log) - 1 - lastKnown
+	exact := tailEntries == markersBehind && certain && len(unsure) == 0
 	late := make([]moment, 0, len(behind))
 	for _, w := range behind {
 		late = append(late, w.late)
@@ -495,7 +494,7 @@ func (p *partition) fillers(log []logEntry, unsure []written, closings []closing
 				w.late = late[k]
 			}
 		}
-		if w.early == never { // nothing in the record explains it
+		if w.early == never { // no recorded act explains this entry
 			w = window{always, never}
 		}
 		fill[i] = w
@@ -503,8 +502,8 @@ func (p *partition) fillers(log []logEntry, unsure []written, closings []closing
 	return fill, lastKnown
 }
 
-// pin finds the spans in which open transactions hold the last stable offset.
-func (p *partition) pin(acts []written, log []logEntry, known []written, closings []closing) {
+// findSpans computes the spans in which open transactions hold back the LSO.
+func (p *partition) findSpans(acts []written, log []logEntry, known []written, txnMarkers []txnMarker) {
 	entryOf := make([]int, len(known))
 	for i, e := range log {
 		if e.known >= 0 {
@@ -515,18 +514,18 @@ func (p *partition) pin(acts []written, log []logEntry, known []written, closing
 	for i := len(log) - 1; i >= 0 && log[i].known < 0; i-- {
 		tail.early = log[i].replicated.early
 	}
-	ends := map[string][]closing{}
-	for _, c := range closings {
+	ends := map[string][]txnMarker{}
+	for _, c := range txnMarkers {
 		ends[c.id] = append(ends[c.id], c)
 	}
 	for _, list := range ends {
-		slices.SortStableFunc(list, func(a, b closing) int { return cmp.Compare(a.txn.end.early, b.txn.end.early) })
+		slices.SortStableFunc(list, func(a, b txnMarker) int { return cmp.Compare(a.txn.end.early, b.txn.end.early) })
 	}
 	open := map[string]span{}
 	taken := map[string]int{}
-	// shut ends the open span of an id with the markers that lie before an
-	// offset. One that may not have been written may leave it to the next.
-	shut := func(id string, before int64) {
+	// closeSpan applies a producer's markers below an offset to that producer's open span. If
+	// a marker may not have been written, the span may last until the next marker.
+	closeSpan := func(id string, before int64) {
 		for taken[id] < len(ends[id]) && ends[id][taken[id]].lo < before {
 			c := ends[id][taken[id]]
 			taken[id]++
@@ -550,12 +549,12 @@ func (p *partition) pin(acts []written, log []logEntry, known []written, closing
 		}
 		if w.txn == nil && len(ends[id]) > taken[id] {
 			if _, known := w.before(ends[id][taken[id]].txn); !known {
-				// It belongs to the open span, or begins one of its own.
-				p.wild = append(p.wild, window{momentOf(w.act.Sent), never})
+				// The batch may belong to the open span, or begin a new span.
+				p.unlocated = append(p.unlocated, window{momentOf(w.act.Sent), never})
 				continue
 			}
 		}
-		shut(id, w.next)
+		closeSpan(id, w.next)
 		if _, is := open[id]; !is {
 			open[id] = span{id: id, first: w.base, opened: log[entryOf[i]].appended, closed: window{never, never}}
 		}
@@ -566,7 +565,7 @@ func (p *partition) pin(acts []written, log []logEntry, known []written, closing
 	}
 	slices.Sort(ids)
 	for _, id := range ids {
-		shut(id, beyond)
+		closeSpan(id, noOffsetLimit)
 		if s, is := open[id]; is {
 			p.spans = append(p.spans, s)
 		}
@@ -577,7 +576,7 @@ func (p *partition) pin(acts []written, log []logEntry, known []written, closing
 			if w.txn != nil {
 				late = w.txn.end.late
 			}
-			p.wild = append(p.wild, window{momentOf(w.act.Sent), late})
+			p.unlocated = append(p.unlocated, window{momentOf(w.act.Sent), late})
 		}
 	}
 	slices.SortFunc(p.spans, func(a, b span) int { return cmp.Compare(a.first, b.first) })
@@ -588,9 +587,9 @@ func (p *partition) pin(acts []written, log []logEntry, known []written, closing
 	}
 }
 
-// closedWithin is when a marker stood below the high watermark: with whichever
-// entry it may be, but no later than an observation of its completion.
-func closedWithin(c closing, log []logEntry, tail window) window {
+// closedWithin returns when the HWM passed a marker. The window covers all candidate
+// entries, but ends once the transaction was observed to be complete.
+func closedWithin(c txnMarker, log []logEntry, tail window) window {
 	w := window{never, always}
 	for _, g := range c.candidates {
 		w.early = min(w.early, log[g].replicated.early)
@@ -607,14 +606,14 @@ func closedWithin(c closing, log []logEntry, tail window) window {
 	return w
 }
 
-// forget finds from when on replicas may not know of transactions whose first records
-// were deleted: one that comes back then has a log that begins behind them (rule C12).
-func (p *partition) forget(f *fleet) {
+// markForgotten sets span.forgotten. A replica that returns after a transaction's first
+// records were deleted may never learn of that transaction (rule C12).
+func (p *partition) markForgotten(f *brokerSet) {
 	for i := range p.spans {
 		s := &p.spans[i]
 		s.forgotten = never
 		deleted := p.start.earliest(s.first+1, always)
-		if p.start.amid != nil {
+		if p.start.intermediate != nil {
 			deleted = always
 		}
 		for _, r := range p.replicas {
@@ -627,7 +626,7 @@ func (p *partition) forget(f *fleet) {
 	}
 }
 
-// active are the spans that may be pinned within [s, e].
+// active returns the spans that may be open within [s, e].
 func (p *partition) active(s, e moment) []span {
 	hi := sort.Search(len(p.spans), func(i int) bool { return p.spans[i].opened.early > e })
 	var out []span
@@ -639,9 +638,9 @@ func (p *partition) active(s, e moment) []span {
 	return out
 }
 
-// reachable says whether [from, to] has a moment at which no span that starts
-// below limit is pinned for certain.
-func reachable(from, to moment, spans []span, limit int64) bool {
+// lsoMayReach reports whether the LSO may reach limit within [from, to]. That requires an
+// instant at which no span below limit is certainly open.
+func lsoMayReach(from, to moment, spans []span, limit int64) bool {
 	var held []span
 	for _, s := range spans {
 		if s.first < limit {
@@ -662,16 +661,16 @@ func reachable(from, to moment, spans []span, limit int64) bool {
 	return t <= to
 }
 
-// stable says whether v may be reported as the last stable offset by a sweep of
-// [s, e] that read the high watermark high before it: min(high, max(LSO, log
-// start)), each read at a moment of its own in that order.
-func (p *partition) stable(v, high int64, s, e moment) bool {
+// allowsLSO reports whether a sweep of [s, e] that read the HWM high may export the LSO v.
+// The exporter computes min(HWM, max(LSO, log start)), from three separate reads in that
+// order.
+func (p *partition) allowsLSO(v, high int64, s, e moment) bool {
 	spans := p.active(s, e)
 	starts := func(v int64) bool { return p.stableAtStart(v, s, e) }
 	if v == high {
 		from := p.high.earliest(v, s)
 		_, start := p.start.bounds(s, e)
-		return reachable(from, e, spans, v) || start >= v
+		return lsoMayReach(from, e, spans, v) || start >= v
 	}
 	if v > high {
 		return false
@@ -682,13 +681,13 @@ func (p *partition) stable(v, high int64, s, e moment) bool {
 		}
 		from, to := sp.possibly()
 		limit := sp.first
-		if reachable(max(from, s), min(to, e), spans, limit) {
+		if lsoMayReach(max(from, s), min(to, e), spans, limit) {
 			return true
 		}
 	}
-	for _, w := range p.wild {
+	for _, w := range p.unlocated {
 		if w.early <= e && s <= w.late && (v == p.end.first || p.isBase(v) || starts(v)) &&
-			reachable(max(w.early, s), min(w.late, e), spans, v) {
+			lsoMayReach(max(w.early, s), min(w.late, e), spans, v) {
 			return true
 		}
 	}
@@ -712,13 +711,13 @@ func (p *partition) stableAtStart(v int64, s, e moment) bool {
 	return false
 }
 
-// isBase says whether v is the offset right behind an entry of the log.
+// isBase reports whether a log entry ends just before offset v.
 func (p *partition) isBase(v int64) bool {
 	_, found := slices.BinarySearch(p.end.values, v)
 	return found
 }
 
-// surelyBelow says whether the last stable offset was below the high watermark
+// surelyBelow reports whether the last stable offset was below the high watermark
 // at every moment of [s, e].
 func (p *partition) surelyBelow(s, e moment) bool {
 	for _, sp := range p.active(s, e) {
@@ -733,8 +732,7 @@ func (p *partition) surelyBelow(s, e moment) bool {
 	return false
 }
 
-// possiblyBelow says whether there is a moment of [s, e] at which it may have
-// been.
+// possiblyBelow reports whether the LSO may have been below the HWM within [s, e].
 func (p *partition) possiblyBelow(s, e moment) bool {
 	_, most := p.high.bounds(s, e)
 	for _, sp := range p.active(s, e) {
@@ -742,7 +740,7 @@ func (p *partition) possiblyBelow(s, e moment) bool {
 			return true
 		}
 	}
-	for _, w := range p.wild {
+	for _, w := range p.unlocated {
 		if w.early <= e && s <= w.late {
 			return true
 		}
@@ -750,8 +748,7 @@ func (p *partition) possiblyBelow(s, e moment) bool {
 	return false
 }
 
-// below measures how long within [s, e] the last stable offset was below the
-// high watermark: at least, and at most.
+// below bounds the time within [s, e] for which the LSO was below the HWM.
 func (p *partition) below(s, e moment) (least, most moment) {
 	type stretch struct{ from, to moment }
 	measure := func(list []stretch) (sum moment) {

@@ -14,8 +14,8 @@ func TestDeleteRecordsInsideBatch(t *testing.T) {
 	timedOut := Act{Kind: Append, Sent: at(-49), Topic: "t", Offset: -1, Records: 5, Acks: -1}
 	const before, during, after = -10, 0.05, 10 // the sweep
 	const (
-		wrongLSO     = "the last stable offset is not true"
-		wrongOrder   = "the order of the four offsets is broken"
+		wrongLSO     = "wrong last stable offset"
+		wrongOrder   = "offsets are out of order"
 		wrongBlocker = "the blocker is not the transaction that holds the last stable offset"
 	)
 	for _, tt := range []struct {

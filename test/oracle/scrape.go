@@ -17,14 +17,14 @@ import (
 
 // Scrape is one scrape of one exporter.
 type Scrape struct {
-	// Exporter names one life of one exporter process: what it counts and
-	// remembers ends with it.
+	// Exporter identifies an exporter process. Use a new name after a restart, which resets
+	// the counters.
 	Exporter string
-	// Start and End enclose the sweep whose view was rendered. Wider is safe
-	// and judges less.
+	// Start and End enclose the sweep whose view was rendered. A wider interval is safe, but
+	// finds fewer errors.
 	Start, End time.Time
-	// At is when the scrape was answered, Period the time between two sweeps. A
-	// view whose sweep ended more than three periods before At must not show.
+	// At is the time of the scrape, and Period is the sweep interval. A view must not be
+	// exported more than three periods after its sweep ended.
 	At     time.Time
 	Period time.Duration
 	// Text is the body, in the text exposition format.
@@ -33,8 +33,8 @@ type Scrape struct {
 	Lost Lost
 }
 
-// Lost names the samples that a scrape may lack because responses were withheld. The
-// samples that it has are judged as always.
+// Lost names the samples that a scrape may lack because responses were withheld. Samples
+// that are present are still checked.
 type Lost struct{ Offsets, Groups bool }
 
 // sample is one value of one series.
@@ -59,25 +59,25 @@ func (s sample) String() string {
 	return s.name + "{" + strings.Join(parts, ",") + "}"
 }
 
-// ref is what a sample is about: the labels by which samples meet.
+// ref holds the labels that join samples of different metrics.
 type ref struct {
 	group, topic, partition string
 }
 
-// page is a parsed scrape.
-type page struct {
+// parsedScrape holds a scrape's samples, indexed by metric name and ref.
+type parsedScrape struct {
 	samples []sample
 	byName  map[string]map[ref]sample
 }
 
-// get is the sample of a metric about r.
-func (p *page) get(name string, r ref) (float64, bool) {
+// get returns the value of the named metric for r.
+func (p *parsedScrape) get(name string, r ref) (float64, bool) {
 	s, ok := p.byName[name][r]
 	return s.value, ok
 }
 
 // sum adds the samples of a metric up.
-func (p *page) sum(name string) (sum float64, found bool) {
+func (p *parsedScrape) sum(name string) (sum float64, found bool) {
 	for _, s := range p.samples {
 		if s.name == name {
 			sum, found = sum+s.value, true
@@ -86,7 +86,7 @@ func (p *page) sum(name string) (sum float64, found bool) {
 	return sum, found
 }
 
-func parse(text []byte) (*page, error) {
+func parse(text []byte) (*parsedScrape, error) {
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(bytes.NewReader(text))
 	if err != nil {
@@ -97,7 +97,7 @@ func parse(text []byte) (*page, error) {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	p := &page{byName: map[string]map[ref]sample{}}
+	p := &parsedScrape{byName: map[string]map[ref]sample{}}
 	for _, name := range names {
 		p.byName[name] = map[ref]sample{}
 		for _, m := range families[name].GetMetric() {
@@ -112,8 +112,7 @@ func parse(text []byte) (*page, error) {
 	return p, nil
 }
 
-// valueOf is a metric's value; of a histogram or summary the number of
-// observations.
+// valueOf returns a metric's value, or the count of a histogram or summary.
 func valueOf(m *dto.Metric) float64 {
 	switch {
 	case m.Gauge != nil:
@@ -133,17 +132,17 @@ func valueOf(m *dto.Metric) float64 {
 	return math.NaN()
 }
 
-// Violation is one thing in a scrape that cannot be true.
+// Violation is an impossible or missing sample.
 type Violation struct {
-	// Series is the series with its labels, or the one that is missing.
+	// Series is the metric name with its labels.
 	Series string
-	// Value is what was shown; NaN where nothing was and something had to be.
+	// Value is the exported value, or NaN if the sample is missing.
 	Value float64
-	// Allowed says which values would have been true.
+	// Allowed describes the possible values.
 	Allowed string
 	// From and To enclose the sweep.
 	From, To time.Time
-	// Rule says what is broken.
+	// Rule describes the failed check.
 	Rule string
 }
 
@@ -153,6 +152,6 @@ func (v Violation) String() string {
 	if math.IsNaN(v.Value) {
 		shown = "nothing"
 	}
-	return fmt.Sprintf("%s: %s shows %s, true in [%s, %s] is %s", v.Rule, v.Series, shown,
+	return fmt.Sprintf("%s: %s is %s in [%s, %s], want %s", v.Rule, v.Series, shown,
 		v.From.UTC().Format("15:04:05.000000"), v.To.UTC().Format("15:04:05.000000"), v.Allowed)
 }

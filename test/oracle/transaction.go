@@ -8,18 +8,19 @@ import (
 // transaction is one transaction of a transactional id, as recorded.
 type transaction struct {
 	id     string
-	number int // in the life of the id
-	// partitions are those that it may have touched: true where it did for certain.
-	partitions map[placeKey]bool
-	byHand     bool // no transaction: a marker that a client wrote
+	number int // counts the ID's earlier transactions
+	// partitions holds the partitions that may have been added. The value is true if the
+	// addition is certain.
+	partitions map[partitionKey]bool
+	markerOnly bool // only an extra marker, from a client or a coordinator failover
 
 	begun     moment // when its first partition may have been added
-	sure      moment // and when one was for certain
-	timeout   moment // from when on the coordinator may abort it
-	ended     bool   // an end was asked for
-	responded bool   // and granted
-	// end is when its markers are written: after the end was asked for, or the
-	// timeout ran out, and before it was seen complete.
+	sure      moment // when a partition had certainly been added
+	timeout   moment // the duration after which the coordinator may abort; never if unknown
+	ended     bool   // a commit or abort was requested
+	responded bool   // that request succeeded
+	// end bounds when the markers are written: after the end request or the timeout, and
+	// before the observed completion.
 	end       window
 	committed bool
 }
@@ -35,7 +36,7 @@ func newLedger() *ledger { return &ledger{cur: map[string]*transaction{}} }
 func (l *ledger) begin(a Act) *transaction {
 	t := &transaction{
 		id: a.TransactionalID, number: l.count(a.TransactionalID),
-		partitions: map[placeKey]bool{}, begun: never, sure: never, timeout: never, end: window{never, never},
+		partitions: map[partitionKey]bool{}, begun: never, sure: never, timeout: never, end: window{never, never},
 	}
 	if prev := l.cur[a.TransactionalID]; prev != nil {
 		prev.close()
@@ -56,9 +57,8 @@ func (l *ledger) count(id string) int {
 	return 0
 }
 
-// open is the transaction that a new batch belongs to: the current one, or a
-// new one if that was ended. The success of the batch proves that the one
-// before is complete (rule G4).
+// open returns the transaction of a new batch, and begins a transaction if the last has
+// ended. An acknowledged batch proves that the previous transaction is complete (rule G4).
 func (l *ledger) open(a Act) *transaction {
 	t := l.cur[a.TransactionalID]
 	if t == nil || t.ended {
@@ -76,7 +76,7 @@ func (l *ledger) open(a Act) *transaction {
 
 func (l *ledger) complete(id string, number int, at moment) {
 	for i := len(l.all) - 1; i >= 0; i-- {
-		if t := l.all[i]; t.id == id && t.number == number && !t.byHand {
+		if t := l.all[i]; t.id == id && t.number == number && !t.markerOnly {
 			t.end.late = min(t.end.late, at)
 			return
 		}
@@ -104,9 +104,9 @@ func (l *ledger) end(a Act) {
 	t.responded = !a.Answered.IsZero()
 }
 
-// mayHaveEnded says whether the transaction may have been ended by a moment; if
-// not, what was seen complete then is the one before. So it is where neither its
-// beginning nor its end is certain.
+// mayHaveEnded reports whether the transaction may have ended by the given time. If not, a
+// completion observed then belongs to the previous transaction. The result is also false if
+// neither the start nor the end is certain.
 func (t *transaction) mayHaveEnded(at moment) bool {
 	if t.sure > at && !t.responded {
 		return false
@@ -115,36 +115,35 @@ func (t *transaction) mayHaveEnded(at moment) bool {
 	return (t.ended && t.end.early <= at) || timedOut
 }
 
-// touch says that a batch of the transaction, or a request to add a partition, was
-// sent, and whether it was granted.
-func (t *transaction) touch(key placeKey, certain bool) {
+// touch records a batch or a request that adds a partition. certain means that the request
+// succeeded.
+func (t *transaction) touch(key partitionKey, certain bool) {
 	t.partitions[key] = t.partitions[key] || certain
 }
 
-// mark is a marker by hand, in one partition: it ends what is open there and
-// leaves the transaction as it is.
-func (l *ledger) mark(a Act, key placeKey) {
+// mark records a marker that a client wrote. The marker ends the open records of one
+// partition, and leaves the coordinator's state unchanged.
+func (l *ledger) mark(a Act, key partitionKey) {
 	l.all = append(l.all, &transaction{
-		id: a.TransactionalID, number: l.count(a.TransactionalID) - 1, byHand: true,
-		partitions: map[placeKey]bool{key: true}, begun: never, timeout: never,
+		id: a.TransactionalID, number: l.count(a.TransactionalID) - 1, markerOnly: true,
+		partitions: map[partitionKey]bool{key: true}, begun: never, timeout: never,
 		ended: true, responded: !a.Answered.IsZero(), end: a.window(), committed: a.Committed,
 	})
 }
 
-// close settles what the record leaves open: once its timeout had run out
-// before its end was asked for, the coordinator may have aborted it (rule G16).
+// close allows for a timeout. If the deadline preceded the end request, the coordinator may
+// have aborted the transaction then (rule G16).
 func (t *transaction) close() {
 	if t.timeout != never && t.begun != never && t.begun+t.timeout < t.end.early {
 		t.end.early = t.begun + t.timeout
 	}
 }
 
-// failedOver adds the markers that a coordinator sends again when it takes over
-// a transaction that is not complete (rule G18): for each outage meanwhile one
-// more in each of its partitions, perhaps.
-func (l *ledger) failedOver(f *fleet) {
+// failedOver adds the markers that a new coordinator may resend for an incomplete
+// transaction (rule G18). Each outage adds one possible marker per partition.
+func (l *ledger) failedOver(f *brokerSet) {
 	for _, t := range slices.Clone(l.all) {
-		if t.byHand || t.end.early == never {
+		if t.markerOnly || t.end.early == never {
 			continue
 		}
 		for _, b := range f.brokers {
@@ -153,7 +152,7 @@ func (l *ledger) failedOver(f *fleet) {
 					continue
 				}
 				l.all = append(l.all, &transaction{
-					id: t.id, number: t.number, byHand: true, partitions: maps.Clone(t.partitions),
+					id: t.id, number: t.number, markerOnly: true, partitions: maps.Clone(t.partitions),
 					begun: never, timeout: never, ended: true, end: window{max(o.down.early, t.end.early), never}, committed: t.committed,
 				})
 			}

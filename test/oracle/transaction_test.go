@@ -14,7 +14,7 @@ func TestPossibleAbortCommitsNoOffsets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	values, _ := truth.commits[commitKey{"g", placeKey{"t", 0, 0}}].values(momentOf(at(0)), momentOf(at(0.1)))
+	values, _ := truth.commits[commitKey{"g", partitionKey{"t", 0, 0}}].values(momentOf(at(0)), momentOf(at(0.1)))
 	if !slices.Equal(values, []int64{4}) {
 		t.Errorf("possible committed offsets are %v, want [4]", values)
 	}

@@ -8,36 +8,34 @@ import (
 	"time"
 )
 
-// topic is one life of a topic's name.
+// topic is one incarnation of a topic, from its creation to its deletion.
 type topic struct {
 	name             string
 	created, deleted window
 	partitions       []*partition
 }
 
-// Truth is what a record says of a cluster: for every quantity the values that
-// it may have had at every moment.
+// Truth is the model of a cluster: the values that each quantity may have had at each time.
 type Truth struct {
-	fleet   *fleet
-	topics  map[string][]*topic // lives, in order
-	groups  map[string]*group
-	commits map[commitKey]*commitLog
+	brokerSet *brokerSet
+	topics    map[string][]*topic // incarnations, oldest first
+	groups    map[string]*group
+	commits   map[commitKey]*commitLog
 }
 
-// Learn works a record out. The acts may come in any order. It refuses a record
-// that contradicts itself.
+// Learn builds the model from acts in any order. Contradictory acts cause an error.
 func Learn(acts []Act) (*Truth, error) {
 	acts = slices.Clone(acts)
 	slices.SortStableFunc(acts, func(a, b Act) int { return a.Sent.Compare(b.Sent) })
 	l := &learner{
 		Truth: &Truth{
-			fleet:  &fleet{outages: map[int32][]outage{}},
-			topics: map[string][]*topic{}, groups: map[string]*group{}, commits: map[commitKey]*commitLog{},
+			brokerSet: &brokerSet{outages: map[int32][]outage{}},
+			topics:    map[string][]*topic{}, groups: map[string]*group{}, commits: map[commitKey]*commitLog{},
 		},
-		ledger: newLedger(), written: map[placeKey][]written{},
-		markers: map[placeKey]map[string][]int64{}, observations: map[placeKey][]Act{}, retained: map[string]bool{},
+		ledger: newLedger(), written: map[partitionKey][]written{},
+		markers: map[partitionKey]map[string][]int64{}, observations: map[partitionKey][]Act{}, retained: map[string]bool{},
 	}
-	l.fleet.timing = (*Timing)(nil).withDefaults()
+	l.brokerSet.timing = (*Timing)(nil).withDefaults()
 	for _, a := range acts {
 		if err := l.learn(a); err != nil {
 			return nil, err
@@ -49,20 +47,20 @@ func Learn(acts []Act) (*Truth, error) {
 type learner struct {
 	*Truth
 	ledger       *ledger
-	written      map[placeKey][]written
-	markers      map[placeKey]map[string][]int64
-	observations map[placeKey][]Act
+	written      map[partitionKey][]written
+	markers      map[partitionKey]map[string][]int64
+	observations map[partitionKey][]Act
 
-	retained map[string]bool // topics that retention is on
+	retained map[string]bool // topics with retention enabled
 }
 
 func (l *learner) learn(a Act) error {
 	switch a.Kind {
 	case Cluster:
-		l.fleet.timing = a.Timing.withDefaults()
-		l.fleet.brokers = a.Brokers
+		l.brokerSet.timing = a.Timing.withDefaults()
+		l.brokerSet.brokers = a.Brokers
 	case PauseBroker, ResumeBroker, KillBroker, StopBroker, StartBroker:
-		l.fleet.learn(a)
+		l.brokerSet.learn(a)
 	case CreateTopic, CreatePartitions, DeleteTopic:
 		return l.learnTopic(a)
 	case Retention:
@@ -82,31 +80,31 @@ func (l *learner) learn(a Act) error {
 }
 
 func (l *learner) learnTopic(a Act) error {
-	lives := l.topics[a.Topic]
+	incarnations := l.topics[a.Topic]
 	switch a.Kind {
 	case CreateTopic:
 		t := &topic{name: a.Topic, created: a.window(), deleted: window{never, never}}
-		l.topics[a.Topic] = append(lives, t)
-		l.addPartitions(t, len(lives), a)
-		l.inheritCommits(t, len(lives))
+		l.topics[a.Topic] = append(incarnations, t)
+		l.addPartitions(t, len(incarnations), a)
+		l.inheritCommits(t, len(incarnations))
 		return nil
 	case CreatePartitions:
-		if len(lives) == 0 {
+		if len(incarnations) == 0 {
 			return fmt.Errorf("record: partitions of %q, which was never created", a.Topic)
 		}
-		l.addPartitions(lives[len(lives)-1], len(lives)-1, a)
+		l.addPartitions(incarnations[len(incarnations)-1], len(incarnations)-1, a)
 		return nil
 	}
-	if len(lives) == 0 {
+	if len(incarnations) == 0 {
 		return fmt.Errorf("record: deletion of %q, which was never created", a.Topic)
 	}
-	lives[len(lives)-1].deleted = a.window()
+	incarnations[len(incarnations)-1].deleted = a.window()
 	for key, log := range l.commits {
-		if key.topic == a.Topic && key.life == len(lives)-1 {
+		if key.topic == a.Topic && key.incarnation == len(incarnations)-1 {
 			w := a.window()
-			w.late = w.late.add(l.fleet.slack())
-			if l.fleet.anyAway() {
-				w.late = never // a coordinator that is away does not learn of it
+			w.late = w.late.add(l.brokerSet.slack())
+			if l.brokerSet.anyOffline() {
+				w.late = never // an offline coordinator misses the deletion
 			}
 			log.events = append(log.events, commitEvent{written: w, effect: w, none: true})
 		}
@@ -114,23 +112,23 @@ func (l *learner) learnTopic(a Act) error {
 	return nil
 }
 
-// inheritCommits has a topic that is re-created take the commits of the one before, as
-// far as coordinators have not heard of the deletion.
-func (l *learner) inheritCommits(t *topic, life int) {
+// inheritCommits copies committed offsets to a re-created topic, because a coordinator may
+// have missed the deletion.
+func (l *learner) inheritCommits(t *topic, incarnation int) {
 	for _, p := range t.partitions {
 		for key, log := range l.commits {
-			if key.placeKey == (placeKey{t.name, life - 1, p.index}) {
-				l.commits[commitKey{key.group, p.placeKey}] = &commitLog{events: slices.Clone(log.events)}
+			if key.partitionKey == (partitionKey{t.name, incarnation - 1, p.index}) {
+				l.commits[commitKey{key.group, p.partitionKey}] = &commitLog{events: slices.Clone(log.events)}
 			}
 		}
 	}
 }
 
-func (l *learner) addPartitions(t *topic, life int, a Act) {
+func (l *learner) addPartitions(t *topic, incarnation int, a Act) {
 	for _, replicas := range a.Replicas {
 		t.partitions = append(t.partitions, &partition{
-			placeKey: placeKey{t.name, life, int32(len(t.partitions))},
-			replicas: replicas, minInSync: max(1, a.MinInSync), created: a.window(), lossy: never, alone: never,
+			partitionKey: partitionKey{t.name, incarnation, int32(len(t.partitions))},
+			replicas:     replicas, minInSync: max(1, a.MinInSync), created: a.window(), lossyFrom: never, startDiverged: never,
 		})
 	}
 }
@@ -151,7 +149,7 @@ func (l *learner) learnTransaction(a Act) {
 func (l *learner) group(name string) *group {
 	g := l.groups[name]
 	if g == nil {
-		g = &group{name: name, born: window{never, never}, members: map[string][]member{}}
+		g = &group{name: name, created: window{never, never}, members: map[string][]member{}}
 		l.groups[name] = g
 	}
 	return g
@@ -170,11 +168,11 @@ func (l *learner) learnGroup(a Act) {
 }
 
 func (l *learner) learnCommit(a Act) error {
-	p, err := l.place(a)
+	p, err := l.partitionOf(a)
 	if err != nil {
 		return err
 	}
-	key := commitKey{a.Group, p.placeKey}
+	key := commitKey{a.Group, p.partitionKey}
 	log := l.commits[key]
 	if log == nil {
 		log = &commitLog{}
@@ -191,13 +189,13 @@ func (l *learner) learnCommit(a Act) error {
 	return nil
 }
 
-// place is the partition that an act means: of the newest life of its topic.
-func (l *learner) place(a Act) (*partition, error) {
-	lives := l.topics[a.Topic]
-	if len(lives) == 0 {
+// partitionOf returns the act's partition in the newest incarnation of the topic.
+func (l *learner) partitionOf(a Act) (*partition, error) {
+	incarnations := l.topics[a.Topic]
+	if len(incarnations) == 0 {
 		return nil, fmt.Errorf("record: %s on %q, which was never created", a.Kind, a.Topic)
 	}
-	t := lives[len(lives)-1]
+	t := incarnations[len(incarnations)-1]
 	if a.Partition < 0 || int(a.Partition) >= len(t.partitions) {
 		return nil, fmt.Errorf("record: %s on %s-%d, which was never created", a.Kind, a.Topic, a.Partition)
 	}
@@ -205,11 +203,11 @@ func (l *learner) place(a Act) (*partition, error) {
 }
 
 func (l *learner) learnPartition(a Act) error {
-	p, err := l.place(a)
+	p, err := l.partitionOf(a)
 	if err != nil {
 		return err
 	}
-	key := p.placeKey
+	key := p.partitionKey
 	switch a.Kind {
 	case Append:
 		w := written{act: a, base: a.Offset, next: a.Offset + a.Records}
@@ -235,10 +233,10 @@ func (l *learner) learnPartition(a Act) error {
 		p.start.values = append(p.start.values, a.Offset)
 		p.start.windows = append(p.start.windows, a.window())
 		if a.Kind == LogStart || a.Answered.IsZero() || l.retained[a.Topic] {
-			p.alone = min(p.alone, momentOf(a.Sent))
+			p.startDiverged = min(p.startDiverged, momentOf(a.Sent))
 		}
 	case LoseRecords:
-		p.lossy = min(p.lossy, momentOf(a.Sent))
+		p.lossyFrom = min(p.lossyFrom, momentOf(a.Sent))
 	case ElectLeader:
 		p.elections = append(p.elections, a.window())
 	case Leader:
@@ -251,19 +249,19 @@ func (l *learner) finish() error {
 	for _, t := range l.ledger.cur {
 		t.close()
 	}
-	l.ledger.failedOver(l.fleet)
+	l.ledger.failedOver(l.brokerSet)
 	for _, log := range l.commits {
 		log.settle()
 	}
 	for _, g := range l.groups {
-		g.observations = slices.DeleteFunc(g.observations, func(a Act) bool { return l.fleet.justBack(momentOf(a.Answered)) })
-		g.leaderHistory = l.fleet.leaderHistory(l.fleet.brokers, l.fleet.brokers, always, g.observations, nil)
-		if l.fleet.timing.FixedCoordinators && len(g.observations) > 0 {
+		g.observations = slices.DeleteFunc(g.observations, func(a Act) bool { return l.brokerSet.justBack(momentOf(a.Answered)) })
+		g.leaderHistory = l.brokerSet.leaderHistory(l.brokerSet.brokers, l.brokerSet.brokers, always, g.observations, nil)
+		if l.brokerSet.timing.FixedCoordinators && len(g.observations) > 0 {
 			g.leaderHistory = []possibleLeaders{{always, []int32{g.observations[0].Broker}}}
 		}
 	}
-	for _, lives := range l.topics {
-		for _, t := range lives {
+	for _, incarnations := range l.topics {
+		for _, t := range incarnations {
 			for _, p := range t.partitions {
 				if err := l.finishPartition(p); err != nil {
 					return err
@@ -275,7 +273,7 @@ func (l *learner) finish() error {
 }
 
 func (l *learner) finishPartition(p *partition) error {
-	key := p.placeKey
+	key := p.partitionKey
 	var txns []*transaction
 	for _, t := range l.ledger.all {
 		if _, touched := t.partitions[key]; touched {
@@ -287,30 +285,29 @@ func (l *learner) finishPartition(p *partition) error {
 	if len(p.replicas) > 0 {
 		first = p.replicas[:1]
 	}
-	p.leaders = l.fleet.leaderHistory(first, p.replicas, p.created.early, l.observations[key], p.elections)
-	p.settleStart()
+	p.leaders = l.brokerSet.leaderHistory(first, p.replicas, p.created.early, l.observations[key], p.elections)
+	p.sortLogStarts()
 	if len(p.start.windows) > 0 {
-		p.start.reverts = min(l.fleet.killedAfter(p, p.start.windows[0].early), anotherAfter(p.leaders, p.alone))
+		p.start.reverts = min(l.brokerSet.killedAfter(p, p.start.windows[0].early), nextLeaderChange(p.leaders, p.startDiverged))
 	}
 	for id, offsets := range l.markers[key] {
 		slices.Sort(offsets)
 		l.markers[key][id] = offsets
 	}
-	if err := p.rebuild(l.fleet, l.written[key], l.markers[key], txns); err != nil {
+	if err := p.rebuild(l.brokerSet, l.written[key], l.markers[key], txns); err != nil {
 		return err
 	}
-	p.lossy = min(p.lossy, p.mayLose(l.fleet))
+	p.lossyFrom = min(p.lossyFrom, p.mayLose(l.brokerSet))
 	if l.retained[p.topic] {
-		p.start.amid = p.isBase
+		p.start.intermediate = p.isBase
 	}
-	p.forget(l.fleet)
+	p.markForgotten(l.brokerSet)
 	return nil
 }
 
-// settleStart puts the log starts in order. One that is no higher than one before
-// it changes nothing: the log starts at a value or above as soon, and as surely, as
-// at any that is higher.
-func (p *partition) settleStart() {
+// sortLogStarts sorts the log start offsets by value. Reaching an offset implies reaching
+// all lower offsets, so each window is capped by the next window.
+func (p *partition) sortLogStarts() {
 	values, windows := p.start.values, p.start.windows
 	byValue := make([]int, len(values))
 	for i := range byValue {
@@ -328,82 +325,80 @@ func (p *partition) settleStart() {
 	}
 }
 
-// lives are the lives of a topic that some moment of [s, e] may belong to, with
-// what the deletion of a topic leaves visible for a while.
-func (t *Truth) lives(name string, s, e moment) []*topic {
+// incarnations returns the incarnations of a topic that may be visible within [s, e]. A
+// deleted topic stays visible until the deletion has propagated.
+func (t *Truth) incarnations(name string, s, e moment) []*topic {
 	var out []*topic
-	for _, life := range t.topics[name] {
-		if life.created.early <= e && s <= life.deleted.late.add(t.fleet.slack()) {
-			out = append(out, life)
+	for _, incarnation := range t.topics[name] {
+		if incarnation.created.early <= e && s <= incarnation.deleted.late.add(t.brokerSet.slack()) {
+			out = append(out, incarnation)
 		}
 	}
 	return out
 }
 
-// certain is the life of a topic that existed, and was known everywhere, at
-// every moment of [s, e]; nil if there is none.
-func (t *Truth) certain(name string, s, e moment) *topic {
-	for _, life := range t.topics[name] {
-		if life.created.late.add(t.fleet.slack()) < s && e < life.deleted.early {
-			return life
+// certainTopic returns the incarnation that all brokers knew throughout [s, e], or nil.
+func (t *Truth) certainTopic(name string, s, e moment) *topic {
+	for _, incarnation := range t.topics[name] {
+		if incarnation.created.late.add(t.brokerSet.slack()) < s && e < incarnation.deleted.early {
+			return incarnation
 		}
 	}
 	return nil
 }
 
-// renewed says whether a topic of that name may have been re-created within
-// [s, e].
-func (t *Truth) renewed(name string, s, e moment) bool {
-	lives := t.topics[name]
-	for i := 1; i < len(lives); i++ {
-		if lives[i].created.early <= e && s <= lives[i].created.late.add(t.fleet.slack()) {
+// recreated reports whether the topic may have been re-created within [s, e].
+func (t *Truth) recreated(name string, s, e moment) bool {
+	incarnations := t.topics[name]
+	for i := 1; i < len(incarnations); i++ {
+		if incarnations[i].created.early <= e && s <= incarnations[i].created.late.add(t.brokerSet.slack()) {
 			return true
 		}
 	}
 	return false
 }
 
-// partitions are those that a sample of [s, e] may be of.
+// partitions returns the incarnations of a partition that may be visible within [s, e].
 func (t *Truth) partitions(name string, index int32, s, e moment) []*partition {
 	var out []*partition
-	for _, life := range t.lives(name, s, e) {
-		if int(index) < len(life.partitions) && life.partitions[index].created.early <= e {
-			out = append(out, life.partitions[index])
+	for _, incarnation := range t.incarnations(name, s, e) {
+		if int(index) < len(incarnation.partitions) && incarnation.partitions[index].created.early <= e {
+			out = append(out, incarnation.partitions[index])
 		}
 	}
 	return out
 }
 
-// leaderExcused says whether an outage or an election may have cost the partition's
-// offsets in a sweep of [s, e].
+// leaderExcused reports whether an outage or an election may have made the partition
+// unreadable within [s, e].
 func (t *Truth) leaderExcused(p *partition, s, e moment) bool {
 	for _, w := range p.elections {
-		if w.early <= e && s <= w.late.add(t.fleet.slack()) {
+		if w.early <= e && s <= w.late.add(t.brokerSet.slack()) {
 			return true
 		}
 	}
-	return t.fleet.excused(holders(p.leaders, s, e), func(b int32, o outage) bool { return t.fleet.spare(p, b, o) }, s, e)
+	return t.brokerSet.excused(leadersWithin(p.leaders, s, e), func(b int32, o outage) bool { return t.brokerSet.survives(p, b, o) }, s, e)
 }
 
-// groupExcused says the same of a group's commits and members. A broker that loads any
-// groups lists none (COORDINATOR_LOAD_IN_PROGRESS).
+// groupExcused reports whether a group may have been unreadable within [s, e]. A broker
+// lists no groups while loading any group (COORDINATOR_LOAD_IN_PROGRESS).
 func (t *Truth) groupExcused(g *group, s, e moment) bool {
-	moves := len(t.fleet.brokers) > 1 && !t.fleet.timing.FixedCoordinators
-	return t.fleet.excused(holders(g.leaderHistory, s, e), func(int32, outage) bool { return moves }, s, e) || (moves && t.fleet.loads(s, e))
+	failsOver := len(t.brokerSet.brokers) > 1 && !t.brokerSet.timing.FixedCoordinators
+	return t.brokerSet.excused(leadersWithin(g.leaderHistory, s, e), func(int32, outage) bool { return failsOver }, s, e) || (failsOver && t.brokerSet.mayLoadGroups(s, e))
 }
 
 // Below bounds how long between two moments the last stable offset of a
 // partition was below its high watermark. It is zero for a topic that the
 // record does not know.
 func (t *Truth) Below(topic string, partition int32, from, to time.Time) (least, most time.Duration) {
-	lives := t.topics[topic]
-	if len(lives) == 0 || int(partition) >= len(lives[len(lives)-1].partitions) {
+	incarnations := t.topics[topic]
+	if len(incarnations) == 0 || int(partition) >= len(incarnations[len(incarnations)-1].partitions) {
 		return 0, 0
 	}
-	lo, hi := lives[len(lives)-1].partitions[partition].below(momentOf(from), momentOf(to))
+	lo, hi := incarnations[len(incarnations)-1].partitions[partition].below(momentOf(from), momentOf(to))
 	return time.Duration(lo), time.Duration(hi)
 }
 
-// internal says whether a topic is one of Kafka's own, whose content is not
+// internal reports whether a topic is one of Kafka's own, whose content is not
 // recorded.
 func internal(topic string) bool { return strings.HasPrefix(topic, "__") }

@@ -170,7 +170,7 @@ func (w *world) append(index int, id string, n int64, acks int16, done func()) {
 	})
 }
 
-// mark writes an end marker and calls done once it is replicated.
+// mark writes a transaction marker and calls done once it is replicated.
 func (w *world) mark(index int, id string, done func()) {
 	l := w.logs[index]
 	w.after(w.some(2*time.Millisecond), func() {

@@ -62,7 +62,7 @@ func TestAbortOfUnacknowledgedTransaction(t *testing.T) {
 		for end := range 4 {
 			text := fmt.Appendf(nil, "kafka_partition_log_end_offset{topic=\"t\",partition=\"0\"} %d\n", end)
 			found := oracle.NewJudge(truth).Judge(oracle.Scrape{Exporter: "e", Start: at(10), End: at(11), At: at(11), Text: text})
-			if !slices.ContainsFunc(found, func(v oracle.Violation) bool { return v.Rule == "the log end offset is not true" }) {
+			if !slices.ContainsFunc(found, func(v oracle.Violation) bool { return v.Rule == "wrong log end offset" }) {
 				got = append(got, end)
 			}
 		}
