@@ -1,0 +1,172 @@
+package oracle
+
+import "strings"
+
+// rules maps each Kafka metric to its check. A nil entry means that the metric is checked
+// elsewhere. An unlisted metric is a violation, so that new metrics cannot be overlooked.
+var rules = map[string]func(*verifier, sample){
+	logStart:     (*verifier).logStart,
+	lastStable:   (*verifier).lastStable,
+	highWater:    (*verifier).highWatermark,
+	logEnd:       (*verifier).logEnd,
+	unstable:     (*verifier).unstable,
+	unreplicated: (*verifier).unreplicated,
+	belowTotal:   (*verifier).seconds,
+	observed:     nil,
+	stalled:      nil,
+	regressions:  (*verifier).regressions,
+	blocker:      (*verifier).blocker,
+	blockerAge:   (*verifier).blockerAge,
+	blockerEnd:   (*verifier).deadline,
+	"kafka_partition_hanging_transaction_outcome": nil, // the model in package evidence judges outcomes
+	openCount: (*verifier).openTransactions,
+	leader:    (*verifier).leader,
+	replicas:  (*verifier).replicas,
+	inSync:    (*verifier).inSync,
+
+	committed:   (*verifier).committed,
+	hwmLag:      (*verifier).hwmLag,
+	lsoLag:      (*verifier).lsoLag,
+	lost:        (*verifier).lost,
+	ahead:       (*verifier).ahead,
+	topicHWMLag: (*verifier).topicHWMLag,
+	topicLSOLag: (*verifier).topicLSOLag,
+	groupHWMLag: (*verifier).groupHWMLag,
+	groupLSOLag: (*verifier).groupLSOLag,
+
+	groupInfo:   (*verifier).groupInfo,
+	groupState:  (*verifier).groupState,
+	members:     (*verifier).members,
+	uncommitted: (*verifier).uncommitted,
+	orphans:     (*verifier).orphans,
+
+	topicState:    (*verifier).topicState,
+	hwmAge:        (*verifier).hwmAge,
+	lsoAge:        (*verifier).lsoAge,
+	topicHWMAge:   (*verifier).topicHWMAge,
+	topicLSOAge:   (*verifier).topicLSOAge,
+	groupHWMAge:   (*verifier).groupHWMAge,
+	groupLSOAge:   (*verifier).groupLSOAge,
+	readable:      (*verifier).readable,
+	blockedFor:    (*verifier).blockedFor,
+	unassigned:    (*verifier).unassigned,
+	pendingCommit: (*verifier).pending,
+	evidence:      (*verifier).evidence,
+	shareStart:    (*verifier).share,
+	shareLag:      (*verifier).share,
+
+	"kafka_broker_info":  (*verifier).brokerInfo,
+	"kafka_cluster_info": (*verifier).requireValueOne,
+	// The record omits the cluster's configuration, so scenarios assert the findings.
+	"kafka_cluster_audit_info": (*verifier).requireValueOne,
+	"kafka_topic_info":         (*verifier).topicInfo,
+	// These summarize an earlier sweep, so scenarios assert the values.
+	"kafka_transactional_ids":                   nil,
+	"kafka_transactions_max_completing_seconds": nil,
+	"kafka_group_partition_state":               (*verifier).requireValueOne,
+	// Conclusions over many sweeps: scenarios assert the values, and test/e2e/alertoracle their effect.
+	"kafka_fault_missing_broker_info":                      nil,
+	"kafka_fault_partitions":                               nil,
+	"kafka_fault_waiting_info":                             nil,
+	"kafka_fault_deadline_timestamp_seconds":               nil,
+	"kafka_alert_seconds":                                  nil,
+	"kafka_alert_due_after_seconds":                        nil,
+	"kafka_alert_limit_seconds":                            nil,
+	"kafka_condition_seconds":                              nil,
+	"kafka_condition_allowance_seconds":                    nil,
+	"kafka_group_skipped_offsets_total":                    nil,
+	"kafka_group_topic_backlog":                            nil,
+	"kafka_group_topic_catch_up_seconds":                   nil,
+	"kafka_group_topic_retention_headroom_seconds":         nil,
+	"kafka_group_topic_size_headroom_estimate_seconds":     nil,
+	"kafka_group_provisional_allowance_seconds":            nil,
+	"kafka_group_cadence_known":                            (*verifier).groupInfo,
+	"kafka_group_dormant":                                  nil,
+	"kafka_group_running":                                  nil,
+	"kafka_group_unread_offsets":                           nil,
+	"kafka_group_unread_seconds":                           nil,
+	"kafka_group_usual_unread_seconds":                     nil,
+	"kafka_group_commit_interval_seconds":                  nil,
+	"kafka_group_partition_commit_interval_seconds":        nil,
+	"kafka_group_partition_lost_empty_offsets":             nil,
+	"kafka_partition_usual_transaction_seconds":            nil,
+	"kafka_partition_blocking_transaction_timeout_seconds": nil,
+	"kafka_transactional_id_takeovers_total":               nil,
+	// These come from the transaction log, so scenarios assert the values.
+	"kafka_transactions_completed_total":           nil,
+	"kafka_transactional_id_initializations_total": nil,
+	"kafka_transaction_duration_seconds":           nil,
+	"kafka_transaction_completion_seconds":         nil,
+	"kafka_transaction_partitions":                 nil,
+
+	"kafka_brokers":                                    countOf("kafka_broker_info"),
+	"kafka_topic_partitions":                           countOf(replicas),
+	"kafka_topic_partition_current_offset":             aliasOf(highWater),
+	"kafka_topic_partition_oldest_offset":              aliasOf(logStart),
+	"kafka_topic_partition_leader":                     aliasOf(leader),
+	"kafka_topic_partition_leader_is_preferred":        (*verifier).preferred,
+	"kafka_topic_partition_replicas":                   aliasOf(replicas),
+	"kafka_topic_partition_in_sync_replica":            aliasOf(inSync),
+	"kafka_topic_partition_under_replicated_partition": (*verifier).underReplicated,
+	"kafka_consumergroup_current_offset":               aliasOf(committed),
+	"kafka_consumergroup_current_offset_sum":           sumOf("kafka_consumergroup_current_offset"),
+	"kafka_consumergroup_lag":                          (*verifier).lagWithLost,
+	"kafka_consumergroup_lag_sum":                      sumOf("kafka_consumergroup_lag"),
+	"kafka_consumergroup_members":                      aliasOf(members),
+}
+
+// The metrics by name.
+const (
+	logStart     = "kafka_partition_log_start_offset"
+	lastStable   = "kafka_partition_last_stable_offset"
+	highWater    = "kafka_partition_high_watermark"
+	logEnd       = "kafka_partition_log_end_offset"
+	unstable     = "kafka_partition_unstable_offsets"
+	unreplicated = "kafka_partition_unreplicated_offsets"
+	belowTotal   = "kafka_partition_lso_below_hwm_seconds_total"
+	observed     = "kafka_partition_observed_seconds_total"
+	stalled      = "kafka_partition_lso_stalled_seconds"
+	regressions  = "kafka_partition_offset_regressions_total"
+	blocker      = "kafka_partition_blocking_transaction_info"
+	blockerAge   = "kafka_partition_blocking_transaction_age_seconds"
+	blockerEnd   = "kafka_partition_blocking_transaction_deadline_timestamp_seconds"
+	openCount    = "kafka_partition_open_transactions"
+	leader       = "kafka_partition_leader"
+	replicas     = "kafka_partition_replicas"
+	inSync       = "kafka_partition_in_sync_replicas"
+
+	committed   = "kafka_group_partition_committed_offset"
+	hwmLag      = "kafka_group_partition_hwm_lag"
+	lsoLag      = "kafka_group_partition_lso_lag"
+	lost        = "kafka_group_partition_lost_offsets"
+	ahead       = "kafka_group_partition_ahead_offsets"
+	topicHWMLag = "kafka_group_topic_hwm_lag"
+	topicLSOLag = "kafka_group_topic_lso_lag"
+	groupHWMLag = "kafka_group_hwm_lag"
+	groupLSOLag = "kafka_group_lso_lag"
+
+	groupInfo   = "kafka_group_info"
+	groupState  = "kafka_group_state"
+	members     = "kafka_group_members"
+	uncommitted = "kafka_group_uncommitted_partitions"
+	orphans     = "kafka_group_orphan_commits"
+)
+
+// checkSample applies the rule of the sample's metric.
+func (v *verifier) checkSample(s sample) {
+	if !strings.HasPrefix(s.name, "kafka_") {
+		return
+	}
+	rule, ok := rules[s.name]
+	if !ok {
+		v.wrong(s, "a metric that the oracle knows", "no rule of the oracle covers the metric")
+		return
+	}
+	topic, group := s.labels["topic"], s.labels["group"]
+	if v.judge.Without[s.name] || v.hidden(topic, group) {
+		v.wrong(s, "nothing: the configuration omits the series", "filtered series is exported")
+	}
+	if rule != nil {
+		rule(v, s)
+	}
+}
