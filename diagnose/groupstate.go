@@ -7,9 +7,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// GroupState returns the state of a group on a topic, and its description, so that both agree with the
-// report. worst is the worst state of the group's partitions. The summary counts a group as stopped
-// even if another partition has a worse state, so the description then has both.
+// GroupState returns a group's state on a topic and a description, both consistent with the
+// report. worst is the worst state of the group's partitions. A partly stopped group that
+// is catching up is undetermined until its page is due. If the report counts the group as
+// stopped but a partition has a worse state, the description names both states.
 func (r *Report) GroupState(group, topic string, worst lag.GroupState, catchingUp bool) (state lag.GroupState, description string) {
 	counted := func(f Group) bool {
 		return f.HeldBack && f.Kind == KindStopped && f.Group == group && f.Topic == topic

@@ -117,7 +117,7 @@ func (w *Watch) Snapshot() *Watch {
 	return &own
 }
 
-// forgetDenials clears the topics from which records have been fetched.
+// forgetDenials removes a topic from w.unreadable once a Fetch has returned its records.
 func (w *Watch) forgetDenials(view *lag.View) {
 	fetched := func(row lag.GroupPartitionView) bool {
 		readable, _ := row.Readable.Get()
@@ -223,7 +223,7 @@ func (r *reporter) unsettled(topic string, p *lag.PartitionView) bool {
 	}
 	switch b := p.Blocker; b.Verdict {
 	case lag.OngoingTransaction:
-		// It may be a short checkpoint, which shows by ending.
+		// The transaction may be a short checkpoint, so wait for its end.
 		return r.held(topic, p.Number) && !p.NearTimeout() && !p.UsualTransaction.IsKnown() && b.Age < min(r.StillAfter, 6*r.HeldAfter)
 	case lag.Completing:
 		return !r.held(topic, p.Number)

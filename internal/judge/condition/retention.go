@@ -11,7 +11,7 @@ import (
 )
 
 // RetentionNear holds while a group's next record is close to deletion, unless the group is
-// moving away from it. A replay from the start of the log is close, but safe.
+// catching up. A replay from the start of the log is close to deletion, but safe.
 var RetentionNear = &Kind{
 	Name: "retention_near", Alert: "KafkaGroupRetentionNear", Level: GroupTopic, Timing: WallTime,
 	Summary:  "has unread records near the end of their retention",
@@ -33,17 +33,18 @@ var RetentionImminent = &Kind{
 	finder:   endangered(forecast.Losing, margin{share: 5, least: time.Hour, mostShare: 3}),
 }
 
-// A margin is how long before a deadline a condition begins. It is a share of the limit, so that
-// one rule suits every topic. The least value leaves a person time to act. The greatest share
-// keeps a group with ordinary lag on a short-lived topic from alerting.
+// A margin is how long before a deadline a condition begins. The margin is limit/share, so
+// that one rule suits every topic. A short margin is raised to least, which leaves a person
+// time to act, but never above limit/mostShare. Ordinary lag would otherwise alert on a
+// topic with a short retention.
 type margin struct{ share, least, mostShare time.Duration }
 
 func (m margin) of(limit time.Duration) time.Duration {
 	return max(limit/m.share, min(limit/m.mostShare, m.least))
 }
 
-// safetyFactor is how many times a recovery or a pause must fit into the time left. Either may take
-// as long again.
+// safetyFactor is how many times a recovery or a pause must fit into the time left, because
+// either may take twice as long as expected.
 const safetyFactor = 2
 
 // consequences says what each limit other than the retention of records costs.
@@ -52,8 +53,9 @@ var consequences = map[forecast.Limit]string{
 	forecast.OffsetExpiry: "The limit is offsets.retention.minutes: the committed offsets expire, and the group then follows auto.offset.reset.",
 }
 
-// endangered returns the finder of groups that have a deadline within a margin, and that are stuck
-// or have at least the heading worst.
+// endangered returns a finder of groups with a deadline within the margin m. A group must
+// also be stuck, or the trend of its time lag (the heading) must be at least as bad as
+// worst.
 func endangered(worst forecast.Heading, m margin) func() func(*evaluation) {
 	return ofEachSubject(func(s *evaluation, h *history.Subject) {
 		var affected, undecided []*lag.GroupPartitionView
@@ -88,7 +90,8 @@ func endangered(worst forecast.Heading, m margin) func() func(*evaluation) {
 		}
 		c := ofRows(h, slices.Compact(affected))
 		c.Allowance, c.Dormant, c.Deadline = allowance, neverSeen(h.GroupView), nearest
-		// A group that has worked for some time still gets the ticket.
+		// A group that may have ended on purpose gets no page. If that group was seen working
+		// (DutyLikely), the ticket is still due.
 		doubted := mayHaveEnded(h.GroupView) && (s.kind.Critical || h.GroupView.Duty != lag.DutyLikely)
 		if allowance == TooEarly || doubted {
 			c.DueAfter = Never
@@ -128,9 +131,10 @@ func (s *evaluation) trouble(h *history.Subject, row *lag.GroupPartitionView) (l
 	return lasted, row.State == lag.StateLost || row.State == lag.StateInactive
 }
 
-// cannotWait reports whether a deadline must alert. The alert waits as long as a stop does, unless
-// that leaves no time to act and a third of the time is used. A record that was past its deadline from
-// the start, as in a replay, shows nothing by that.
+// cannotWait reports whether a deadline must alert now. The alert normally waits as long as
+// the page on a stopped group. The wait ends early if no time to act would remain, and the
+// trouble has used about a third of the available time. A deadline that has already passed,
+// as in a replay, does not shorten the wait.
 func (s *evaluation) cannotWait(h *history.Subject, stuck bool, lasted, left time.Duration) bool {
 	patience := s.lateAfter(h) + s.policy.StoppedAlertsAfter
 	if stuck && !Dormant(h.GroupView) {
@@ -139,7 +143,7 @@ func (s *evaluation) cannotWait(h *history.Subject, stuck bool, lasted, left tim
 	return lasted >= patience || (left > 0 && left <= min(patience-lasted, safetyFactor*lasted)+cadence.TimeToAct)
 }
 
-// nameTimestamps says so if the timestamps of a group's records are why retention deletes them.
+// nameTimestamps adds a hint if backdated record timestamps cause the early deletion.
 func (c *Condition) nameTimestamps(f *forecast.Forecast) {
 	if f != nil && f.Nearest.Backdated > 0 {
 		c.hint("The records have timestamps that are much older than their arrival, and retention follows the timestamps.")

@@ -14,11 +14,12 @@ type Wait struct {
 	Topic     string
 	Partition int32
 	offset    lag.Offset
-	appended  int64 // by the time lag, in Unix milliseconds
+	appended  int64 // the append time as estimated from the time lag, in Unix milliseconds
 }
 
-// Waits returns the next record of each group on each partition where it is behind. A view
-// that failed to read any group keeps the previous result, whose memory is otherwise reused.
+// Waits returns the next record of each group on each partition with lag. If no group could
+// be read, Waits returns previous unchanged. Otherwise the result reuses the memory of
+// previous.
 func Waits(view *lag.View, previous []Wait) []Wait {
 	if len(view.Groups) == 0 && !view.Complete() {
 		return previous
@@ -50,28 +51,30 @@ func waitOf(view *lag.View, topic string, row *lag.GroupPartitionView) Wait {
 type Search struct {
 	Waits     []Wait
 	Retention time.Duration
-	// Stamps may be shared with views. The methods never modify it in place.
+	// Stamps holds the results of earlier lookups. Views may share the slice, so the methods
+	// never modify its elements.
 	Stamps []lag.Stamp
 }
 
 const (
 	// precision is the least error that a search tolerates, in milliseconds. It is about one sweep.
 	precision = 10_000
-	// usable is an error that is too small for a false alert, so the search need not have ended.
+	// usable is an error, in milliseconds, that is too small to cause a false alert. A bound
+	// with that error is used before the search ends.
 	usable = 60_000
-	// lagError divides an age into its error: the time lag is accurate to an eighth.
+	// The time lag is accurate to 1/lagError of its value.
 	lagError = 8
-	// leftError divides the time left into the error that ends a search, so that a distant deadline
-	// costs few lookups. Between lookups, a bound may become staleFactor times as wrong.
+	// A search ends at an error of 1/leftError of the time left, so that a distant deadline
+	// costs few lookups. Between lookups, the error may grow by staleFactor.
 	leftError, staleFactor = 100, 2
 	// backfillFactor multiplies the age of each lookup that finds no older record. Eight lookups then
 	// span five years.
 	backfillFactor = 8
-	// leastStep divides a bracket into the part that a lookup removes even if interpolation fails.
+	// Each lookup narrows a bracket by at least 1/leastStep, even if interpolation fails.
 	leastStep = 8
 )
 
-// bracket holds the stamps closest to a record.
+// bracket holds the closest lookup results below and above a record's offset.
 type bracket struct {
 	low, high *lag.Stamp // nil if there is none
 	exact     bool       // low is the record itself
@@ -91,8 +94,8 @@ func bracketOf(stamps []lag.Stamp, offset lag.Offset) (b bracket) {
 	return b
 }
 
-// timestamp returns the bound of a record's timestamp. ok is false while it may be much too
-// early, which would raise a false alert.
+// timestamp returns a lower bound of the timestamp by which retention deletes the record.
+// ok is false while the bound may be much too early, which would raise a false alert.
 func (w Wait) timestamp(stamps []lag.Stamp, retention time.Duration, now int64) (timestamp int64, ok bool) {
 	b := bracketOf(stamps, w.offset)
 	if b.low == nil {
@@ -150,7 +153,9 @@ func (s *Search) Next(now time.Time) (timestamp time.Time, wanted bool) {
 	return timestamp, wanted
 }
 
-// probe returns the next lookup for one record.
+// probe returns the timestamp to look up next for one record. The search starts at the
+// estimated append time, moves outward until the record is bracketed, and then
+// interpolates.
 func (s *Search) probe(w Wait, now int64) (timestamp int64, wanted bool) {
 	b := bracketOf(s.Stamps, w.offset)
 	switch {
