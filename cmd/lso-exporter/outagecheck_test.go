@@ -136,6 +136,18 @@ func TestEveryKindOfExporterChecksAnOutage(t *testing.T) {
 	})
 }
 
+func TestRecordsThatAreDeletedBeforeTheCheckAreNotIntact(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newOrders(t)
+		e, writer := newSite(t, s.cluster), s.writer("app")
+		s.quickHang(writer, 20*time.Second, kgo.TryCommit, kgo.TryAbort, func() {})
+		time.Sleep(time.Second)
+		s.purge()
+		s.transact(writer, kgo.TryCommit)
+		e.mustReport("Unchecked: Not checked: orders-0 at offsets 2 to 6 (deleted).")
+	})
+}
+
 func TestAnOutageWithoutTheReadACLIsOneTicket(t *testing.T) {
 	for _, denied := range []string{"orders", "__transaction_state"} {
 		inDirectory(t, func(t *testing.T) {

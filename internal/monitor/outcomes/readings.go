@@ -29,6 +29,8 @@ type reading struct {
 	window evidence.Window
 	// located means that window.From is the LSO before the outage, or the start of a transaction.
 	located bool
+	// stable means that no transaction was open at window.Until, so that the scan ends there.
+	stable bool
 	// overdue means that the check has reached checkLimit, so that no further read follows.
 	overdue bool
 
@@ -51,6 +53,7 @@ func newReading(c *check, now time.Time) *reading {
 		r.located = true
 	case known && !truncated:
 		r.window.From, r.window.MarkedFrom = int64(before.lastStable), int64(before.highWatermark)
+		r.stable = read && after.lastStable == after.highWatermark
 		r.located = true
 	}
 	if r.overdue && c.readAt.Before(c.dueSince) {
@@ -105,7 +108,7 @@ func (r *reading) scan(ctx context.Context, cluster *logread.Cluster, producers 
 	if producers.Err != nil || (!producers.Transactional() && len(r.window.Starts) == 0) {
 		return producers.Err
 	}
-	log, err := cluster.Partition(ctx, at.TopicPartition)
+	log, err := r.locate(ctx, cluster)
 	if err != nil {
 		return err
 	}
@@ -116,6 +119,14 @@ func (r *reading) scan(ctx context.Context, cluster *logread.Cluster, producers 
 	}
 	r.Scan, err = r.window.Scan(ctx, log)
 	return cmp.Or(err, unlocated)
+}
+
+// locate saves the three ListOffsets requests of a partition if the view's offsets suffice.
+func (r *reading) locate(ctx context.Context, cluster *logread.Cluster) (*logread.Partition, error) {
+	if r.stable {
+		return cluster.StablePart(r.of.place.TopicPartition, r.window.Until)
+	}
+	return cluster.Partition(ctx, r.of.place.TopicPartition)
 }
 
 // retries reports whether the check is read again. A missing ACL and a read limit are lasting.

@@ -54,6 +54,13 @@ func (c *Cluster) Partition(ctx context.Context, tp TopicPartition) (*Partition,
 	return p, err
 }
 
+// StablePart returns a partition up to an offset that its LSO has reached, without a request. A scan
+// finds the log start offset when it needs to.
+func (c *Cluster) StablePart(tp TopicPartition, end int64) (*Partition, error) {
+	l, err := c.leadership(tp)
+	return &Partition{TopicPartition: tp, Leader: l.leader, LastStable: end, HighWatermark: end, cluster: c}, err
+}
+
 // Update reads the high watermark again.
 func (p *Partition) Update(ctx context.Context) error {
 	offset, err := p.listOffset(ctx, latest, readUncommitted)

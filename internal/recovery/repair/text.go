@@ -154,7 +154,7 @@ func (p *Plan) DryRunText(apply func(unfenced bool) string) string {
 	}
 	switch {
 	case unfenced > 0:
-		text += "Stop the producers marked above. Stop a two-phase sink such as Flink only with a savepoint: its other open transactions would time out and lose their records.\n" +
+		text += "The producers marked above must be stopped for --execute. Stop a two-phase sink such as Flink only with a savepoint: its other open transactions would time out and lose their records.\n" +
 			apply(true)
 	case ready > 0:
 		text += apply(false)

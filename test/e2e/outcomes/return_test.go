@@ -42,7 +42,7 @@ func (m *meter) Request(ctx context.Context, broker int32, req kmsg.Request) (km
 }
 
 // BenchmarkReturn measures the check of 20,000 partitions that return together. Each has had a
-// transaction since the last sweep, so none can be skipped. It takes about eight minutes.
+// transaction since the last sweep, so none can be skipped. It takes about three minutes.
 func BenchmarkReturn(b *testing.B) {
 	const (
 		topics, partitionsPerTopic, leader = 100, 200, 2
