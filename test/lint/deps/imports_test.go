@@ -92,7 +92,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "queries use the catalogue's metrics and label values, and colours use the default alert thresholds",
 	},
 	{
-		packages: []string{"config"}, own: []string{"internal/manual", "internal/input/configtext", "internal/input", "internal/connect/keystore", "internal/input/properties", "internal/monitor/shard", "internal/connect/tunnel", "internal/connect/ciphers"},
+		packages: []string{"config"}, own: []string{"internal/manual", "internal/input/configtext", "internal/input", "internal/connect/keystore", "internal/input/properties", "internal/input/podname", "internal/monitor/shard", "internal/connect/tunnel", "internal/connect/ciphers"},
 		others: []string{"gopkg.in/yaml.v3", "github.com/prometheus/common/model", "github.com/alecthomas/kingpin/v2", "github.com/prometheus/exporter-toolkit", "github.com/aws/aws-sdk-go-v2/service/sts"},
 		why:    "configuration is plain values, so that every package can be used without a file or flags",
 	},
