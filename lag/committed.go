@@ -52,12 +52,6 @@ type groupTracker struct {
 	uncommitted map[topicPartition]*commitTracker // partitions without a committed offset
 }
 
-// topicPartition names a partition.
-type topicPartition struct {
-	topic     string
-	partition int32
-}
-
 // topicCommitsTracker is the state of a group's committed offsets on one topic.
 type topicCommitsTracker struct {
 	topic      string

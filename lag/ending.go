@@ -15,18 +15,6 @@ type WantedEnding struct {
 	Held Optional[Offset]
 }
 
-// Ending is what one bounded Fetch shows about the transactions that have just ended.
-type Ending struct {
-	// Failed means that the broker refused the Fetch.
-	Failed bool
-	// Aborted is the producer of the transaction at WantedEnding.Held, if it was aborted.
-	Aborted Optional[ProducerID]
-	// Marked is the timestamp of that abort's marker, if the response reached it.
-	Marked Optional[time.Time]
-	// Committers are the producers of the committed transactional records in the response.
-	Committers []ProducerID
-}
-
 const (
 	// followFor is how long a partition is followed after an abort. It spans a restart backoff.
 	followFor = 10 * time.Minute

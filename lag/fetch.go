@@ -1,23 +1,5 @@
 package lag
 
-// Fetch is the result of one bounded Fetch request.
-type Fetch struct {
-	From Offset
-	// Until is where the response ends: it holds every record from From up to there.
-	// It equals From if the response holds nothing readable.
-	Until Offset
-	// Committed counts the records that a read_committed consumer gets, from From up
-	// to the sample's last stable offset. All includes aborted records. Control
-	// records count in neither.
-	Committed, All Count
-	// Empty counts the offsets from From to the first record in Committed.
-	Empty Count
-	// Large means that the response was too small for the batch at From.
-	Large bool
-	// Failed is why there is no response; empty after a response.
-	Failed MissKind
-}
-
 const (
 	// fetchRetry is the number of sweeps to wait after a Fetch was refused or could
 	// not be decoded.

@@ -148,18 +148,6 @@ func (e *evidence) findCompleted() finding {
 	return f
 }
 
-// startedBefore orders transactions by start time, then by ID.
-func (t *Transaction) startedBefore(other *Transaction) bool {
-	a, b := t.Start, other.Start
-	switch {
-	case a.known && b.known && !a.value.Equal(b.value):
-		return a.value.Before(b.value)
-	case a.known != b.known:
-		return a.known
-	}
-	return t.ID < other.ID
-}
-
 // findOwner classifies the producer that holds the LSO by the coordinators' responses.
 func (e *evidence) findOwner(holder *Producer) finding {
 	if e.transactions == nil {

@@ -319,3 +319,21 @@ func (l *Lookup) openStarts() []Offset {
 	slices.Sort(starts)
 	return starts
 }
+
+// startedBefore orders transactions by start time, then by ID.
+func (t *Transaction) startedBefore(other *Transaction) bool {
+	a, b := t.Start, other.Start
+	switch {
+	case a.known && b.known && !a.value.Equal(b.value):
+		return a.value.Before(b.value)
+	case a.known != b.known:
+		return a.known
+	}
+	return t.ID < other.ID
+}
+
+// topicPartition names a partition.
+type topicPartition struct {
+	topic     string
+	partition int32
+}

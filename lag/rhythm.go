@@ -6,42 +6,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 )
 
-// Rhythm is what a tracker has learned about how long a group's records wait for a commit
-// (docs/reference/learning.md).
-type Rhythm struct {
-	// Declared means that the operator has set the commit interval, so nothing is learned.
-	Declared bool
-	// Established means that GroupView.Familiarity is not Learning.
-	//
-	// Deprecated: use GroupView.Familiarity.
-	Established bool
-	// WithMembers and WithoutMembers are the usual waits. Each is known if it extends Settings.StillAfter
-	// and rests on more than one wait. In a learned rhythm, one wait of that length is enough, even an
-	// unusual wait.
-	WithMembers, WithoutMembers Optional[time.Duration]
-}
-
-// Expectation is how long records may wait for a group's commit on one topic.
-type Expectation struct {
-	// Usual is the usual wait, or 0. A longer wait than LateAfter makes the group stopped.
-	Usual, LateAfter time.Duration
-	Basis            Basis
-	// Provisional means that the group has not been seen working for long enough to call a
-	// longer wait abnormal.
-	Provisional bool
-}
-
-// Basis is where an Expectation comes from.
-type Basis uint8
-
-// The bases.
-const (
-	BasisWithoutMembers Basis = iota // the group's waits without members
-	BasisWithMembers                 // the group's waits with members
-	BasisTopic                       // the topic's own waits, which are short although the group's are long
-	BasisConfigured
-)
-
 // startingUp is how long a group counts as without members after a member has joined. A job has
 // members before its first commit, and so has a consumer in a crash loop.
 const startingUp = 5 * time.Minute

@@ -1,0 +1,33 @@
+package lag
+
+import "time"
+
+// Fetch is the result of one bounded Fetch request.
+type Fetch struct {
+	From Offset
+	// Until is where the response ends: it holds every record from From up to there.
+	// It equals From if the response holds nothing readable.
+	Until Offset
+	// Committed counts the records that a read_committed consumer gets, from From up
+	// to the sample's last stable offset. All includes aborted records. Control
+	// records count in neither.
+	Committed, All Count
+	// Empty counts the offsets from From to the first record in Committed.
+	Empty Count
+	// Large means that the response was too small for the batch at From.
+	Large bool
+	// Failed is why there is no response; empty after a response.
+	Failed MissKind
+}
+
+// Ending is what one bounded Fetch shows about the transactions that have just ended.
+type Ending struct {
+	// Failed means that the broker refused the Fetch.
+	Failed bool
+	// Aborted is the producer of the transaction at WantedEnding.Held, if it was aborted.
+	Aborted Optional[ProducerID]
+	// Marked is the timestamp of that abort's marker, if the response reached it.
+	Marked Optional[time.Time]
+	// Committers are the producers of the committed transactional records in the response.
+	Committers []ProducerID
+}
