@@ -169,6 +169,7 @@ func (r *reporter) deferToKafka() {
 		if service == outage.Unserved && g.Kind == KindUndetermined && !g.beyond && !g.overtaken {
 			g.Headline = fmt.Sprintf("group %s on %s waits for Kafka", name(g.Group), g.names())
 			g.Meaning = []string{"This time does not count toward its alerts."}
+			g.unserved = outages.Fault != nil && slices.Contains(outages.Fault.Groups, g.Group)
 		}
 		if service != outage.Served && len(g.Remedy) > 0 && g.Kind != KindLost && g.Kind != KindAhead {
 			g.Remedy, g.Commands, g.Runbook = r.stepsDuringOutage(service), nil, runbookOf(condition.Unavailable)

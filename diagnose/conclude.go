@@ -37,6 +37,7 @@ func (r *reporter) conclude() {
 			out.Summary += "; " + count(n, "group") + be(n) + "inactive with unread offsets"
 		}
 	}
+	out.Summary += describeOutage(r.view)
 	if limits := r.limits(); len(limits) > 0 && (out.Status == Healthy || r.Shard != "") {
 		out.Summary += " (only " + strings.Join(limits, " and ") + " was examined)"
 	}
@@ -420,7 +421,7 @@ func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
 func (r *Report) unexplained() []Condition {
 	var others []Condition
 	for _, c := range r.Conditions {
-		if !c.Explained && c.Condition != condition.Unavailable.Name {
+		if !c.Explained && !c.OfKafka() {
 			others = append(others, c)
 		}
 	}
@@ -429,7 +430,7 @@ func (r *Report) unexplained() []Condition {
 
 // fault returns the condition of the Kafka fault, or nil.
 func (r *Report) fault() *Condition {
-	if i := slices.IndexFunc(r.Conditions, func(c Condition) bool { return c.Condition == condition.Unavailable.Name }); i >= 0 {
+	if i := slices.IndexFunc(r.Conditions, Condition.OfKafka); i >= 0 {
 		return &r.Conditions[i]
 	}
 	return nil

@@ -39,6 +39,9 @@ type Condition struct {
 	Explained bool `json:"explained,omitempty"`
 }
 
+// OfKafka reports whether the condition is a fault of Kafka itself.
+func (c Condition) OfKafka() bool { return c.Condition == condition.Unavailable.Name }
+
 func newCondition(c *condition.Condition, explained bool) Condition {
 	out := Condition{
 		Condition: c.Kind.Name, Alert: c.Kind.Alert, Group: c.Group, Topic: c.Topic, Application: c.Application + c.Cause.Application,

@@ -68,6 +68,7 @@ type Group struct {
 	Commands []string `json:"commands,omitempty"`
 	Runbook  string   `json:"runbook,omitempty"`
 
+	unserved    bool // the section on the Kafka fault says all about the entry
 	doubtful    bool // the report cannot be Healthy
 	waiting     bool // another sweep may settle the state
 	beyond      bool // a committed offset is above the HWM, not yet confirmed

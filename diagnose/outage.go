@@ -1,9 +1,12 @@
 package diagnose
 
 import (
+	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // KafkaFault is an outage of Kafka for which applications wait (docs/concepts/kafka-faults.md).
@@ -42,4 +45,16 @@ func newKafkaFault(outages *outage.Set) *KafkaFault {
 		out.Partitions = append(out.Partitions, p)
 	}
 	return out
+}
+
+// describeOutage continues a summary. If no broker responds, it adds who waits. After an outage, it
+// adds whether exactly-once held.
+func describeOutage(view *lag.View) string {
+	switch checks := view.OutageChecks; {
+	case view.Outages.Unreachable() && view.Outages.Fault != nil:
+		return strings.TrimSuffix(". "+alert.FaultText(&view.Outages).Waiting, ".")
+	case view.Outages.Fault == nil && len(checks) > 0:
+		return "; exactly-once after the last outage: " + string(checks[len(checks)-1].Result())
+	}
+	return ""
 }

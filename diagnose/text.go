@@ -215,7 +215,7 @@ func (t *text) forecasts(r *Report) {
 // unconfirmed writes pending verdicts and collection errors other than missing ACLs.
 func (t *text) unconfirmed(r *Report) {
 	transactions := slices.DeleteFunc(slices.Clone(r.Transactions), func(x Transaction) bool { return x.HeldBack })
-	groups := slices.DeleteFunc(slices.Clone(r.Groups), func(g Group) bool { return g.Kind != KindUndetermined })
+	groups := slices.DeleteFunc(slices.Clone(r.Groups), func(g Group) bool { return g.Kind != KindUndetermined || g.unserved })
 	misses := slices.DeleteFunc(slices.Clone(r.Untold), func(u NotChecked) bool { return u.Kind == "failure" })
 	if len(transactions)+len(groups)+len(misses) == 0 {
 		return

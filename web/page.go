@@ -103,7 +103,8 @@ func (p *page) load(data api.Snapshot) error {
 	}
 	for _, c := range data.Report.Conditions {
 		concerned := p.Kind == "topic" && c.Topic == p.Subject || p.Kind == "group" && c.Group == p.Subject
-		if concerned && !c.Explained && len(p.Conditions) < previewRows {
+		pendingFault := p.Kind == "" && c.OfKafka() && !slices.ContainsFunc(p.Alerts, func(n diagnose.Notification) bool { return n.Name == c.Alert && n.Due() })
+		if (concerned || pendingFault) && !c.Explained && len(p.Conditions) < previewRows {
 			p.Conditions = append(p.Conditions, c)
 		}
 	}

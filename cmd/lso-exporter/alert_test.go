@@ -131,11 +131,12 @@ func TestAReportOnASelectionHasNoAudit(t *testing.T) {
 	})
 }
 
-// Only the annotations that released rule files filled from queries need one, and only on request.
+// Annotations run queries only on request, apart from the few on a Kafka fault.
 func TestAnnotationsQueryOnlyOnRequest(t *testing.T) {
 	query := regexp.MustCompile(`[{(|] *query\b`)
+	ofFault := regexp.MustCompile(`.*kafka_fault_.*`)
 	for arguments, want := range map[string]bool{"rules": false, "rules --query-annotations": true} {
-		if status, stdout, _ := execute(t, strings.Fields(arguments)...); status != cli.ExitOK || query.MatchString(stdout) != want {
+		if status, stdout, _ := execute(t, strings.Fields(arguments)...); status != cli.ExitOK || query.MatchString(ofFault.ReplaceAllString(stdout, "")) != want {
 			t.Errorf("%s: status %d, want queries: %v", arguments, status, want)
 		}
 	}

@@ -353,7 +353,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
-          description: read_committed consumers get no records from that producer, and their lag looks normal.
+          description: read_committed consumers get no records from that producer, and their lag can look normal.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/producers-not-committing.md

@@ -126,8 +126,8 @@ func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition) 
 	if own := w.ownTransaction(g, c); own != nil {
 		t.Deadline = own.Cause.Deadline
 		t.Step = sentences(advice.IfTwoPhase(own.Cause.TransactionalID, advice.RestoreFirst), t.Step)
-		t.Detail = sentences(fmt.Sprintf("Its transaction %s is open on %s, and times out at %s.",
-			own.Cause.Name(), place(own.Subject), own.Cause.Deadline.UTC().Format("15:04 MST")), t.Detail)
+		t.Detail = sentences(t.Detail, fmt.Sprintf("Its transaction %s is open on %s, and times out at %s.",
+			own.Cause.Name(), place(own.Subject), own.Cause.Deadline.UTC().Format("15:04 MST")), describeWaiting("groups", w.blocked[own.Topic]))
 		if w.deadlineIsNear(own.Cause) {
 			return ", and its open transaction " + w.timesOut(own.Cause)
 		}

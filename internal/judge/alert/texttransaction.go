@@ -121,7 +121,7 @@ func (w *writer) writeHang(t *Text, c *condition.Condition) {
 	}
 	hang := advice.HangOf(p.Blocker)
 	t.Title = hangTitles[hang.Outcome] + of(c.Cause) + " hangs, and blocks " + place(c.Subject)
-	t.Detail = sentences(advice.Outcome(p.Blocker.Outcome()), describeProducer(p.Blocker), "No timeout ends it.")
+	t.Detail = sentences(advice.Outcome(p.Blocker.Outcome()), describeProducer(p.Blocker))
 	if !hang.Repairable() {
 		t.Step = sentences(hang.Step(), reportSaves)
 		return

@@ -300,6 +300,19 @@ func TestReportsDuringAnOutageNameKafka(t *testing.T) {
 	}
 }
 
+func TestAReportSaysWhoWaitsIfNoBrokerResponds(t *testing.T) {
+	t.Parallel()
+	var reports reporter
+	(&outageStory{length: 4 * minute, setup: func(e estate) {
+		e.healthy("", always)
+		e.down(150*time.Second, never, allBrokers...)
+		e.swept = reports.follow
+	}}).run(t)
+	if r := reports.watch.Report(); r.Status != diagnose.Unknown || !strings.Contains(r.Summary, `"ok-sessions" times out at 00:17 UTC. Waiting groups: ok-billing`) {
+		t.Errorf("%s: %s", r.Status, r.Summary)
+	}
+}
+
 func TestAKafkaFaultIsOneIncident(t *testing.T) {
 	t.Parallel()
 	var incidents incidentlog.History
