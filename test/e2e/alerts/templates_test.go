@@ -68,7 +68,12 @@ func expand(t *testing.T, annotation, alert string) string {
 		"next_step": fmt.Sprintf("Do what %s needs. Run: lso-exporter diagnose --topic=orders --group=billing", alert),
 		"detail":    "Transactional ID: billing-0, verdict ongoing.",
 	}
-	parsed, err := template.New(alert).Option("missingkey=zero").Parse("{{$labels := .}}{{$value := 1}}" + annotation)
+	// The page on a Kafka fault queries the reports of other exporters. This test has none.
+	functions := template.FuncMap{
+		"query":             func(string) []any { return nil },
+		"humanizeTimestamp": fmt.Sprint,
+	}
+	parsed, err := template.New(alert).Funcs(functions).Option("missingkey=zero").Parse("{{$labels := .}}{{$value := 1}}" + annotation)
 	var text strings.Builder
 	if err == nil {
 		err = parsed.Execute(&text, labels)
