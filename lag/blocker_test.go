@@ -795,7 +795,7 @@ func TestWantConfirmations(t *testing.T) {
 // Reasons and Verdicts list every constant of their type, once.
 func TestListsOfReasonsAndVerdictsAreWhole(t *testing.T) {
 	declared := map[string][]string{}
-	file, err := parser.ParseFile(token.NewFileSet(), "blocker.go", nil, 0)
+	file, err := parser.ParseFile(token.NewFileSet(), "verdict.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -99,19 +99,6 @@ func (t *Tracker) observeCommits(g *GroupView, topic *TopicView, commits *TopicC
 	return rows
 }
 
-// partition returns a partition of the topic, or nil.
-func (v *TopicView) partition(number int32) *PartitionView {
-	if i := int(number); i >= 0 && i < len(v.Partitions) && v.Partitions[i].Number == number {
-		return &v.Partitions[i]
-	}
-	i, found := slices.BinarySearchFunc(v.Partitions, number,
-		func(p PartitionView, number int32) int { return int(p.Number) - int(number) })
-	if !found {
-		return nil
-	}
-	return &v.Partitions[i]
-}
-
 // setLags computes the lags (docs/concepts/offsets-and-lag.md). They are unknown
 // without the log start offset, which the position depends on.
 func (r *GroupPartitionView) setLags(committed Offset, p *PartitionView) {

@@ -6,9 +6,6 @@ import (
 	"time"
 )
 
-// offsetsTopic stores the committed offsets of all groups.
-const offsetsTopic = "__consumer_offsets"
-
 // pendingTracker tracks an offset commit in an open transaction.
 type pendingTracker struct {
 	since time.Time

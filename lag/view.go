@@ -1,11 +1,15 @@
 package lag
 
 import (
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 )
+
+// offsetsTopic stores the committed offsets of all groups.
+const offsetsTopic = "__consumer_offsets"
 
 // View is the result of a sweep. It is immutable, so renderers share it without locks.
 // All durations are as of the sweep, and renderers do not extrapolate them.
@@ -438,3 +442,16 @@ type GroupPartitionView struct {
 
 // IdleFor returns how long the partition has waited while its member did not work off a backlog.
 func (r *GroupPartitionView) IdleFor() time.Duration { return r.WaitingFor - r.BusyFor }
+
+// partition returns a partition of the topic, or nil.
+func (v *TopicView) partition(number int32) *PartitionView {
+	if i := int(number); i >= 0 && i < len(v.Partitions) && v.Partitions[i].Number == number {
+		return &v.Partitions[i]
+	}
+	i, found := slices.BinarySearchFunc(v.Partitions, number,
+		func(p PartitionView, number int32) int { return int(p.Number) - int(number) })
+	if !found {
+		return nil
+	}
+	return &v.Partitions[i]
+}
