@@ -19,6 +19,10 @@ const briefTransaction = 10 * time.Second
 // clearlyFast is more time without a stall than the end of one long transaction can explain.
 const clearlyFast = 2 * time.Minute
 
+// commonCheckpoint is the least duration assumed while the learned one is tentative. Flink takes
+// its first checkpoint after a random part of the interval, and the second must not look late.
+const commonCheckpoint = time.Minute
+
 // applicationTracker learns how long an application keeps its transactions open.
 //
 // Only transactions that stall a partition are looked up. Time in which its partitions advance
@@ -206,7 +210,11 @@ func (p *PartitionView) HeldAt(age, threshold time.Duration) bool {
 		}
 		timeout = b.Timeout.value
 	}
-	return age >= max(threshold, cadence.Allowance(p.UsualTransaction.value, timeout))
+	usual := p.UsualTransaction.value
+	if p.Tentative {
+		usual = max(usual, commonCheckpoint)
+	}
+	return age >= max(threshold, cadence.Allowance(usual, timeout))
 }
 
 // A transaction is near its timeout once it has used NearTimeoutShare of the timeout and has lasted

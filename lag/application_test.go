@@ -30,6 +30,23 @@ func runTransactions(tracker *Tracker, m *partitionTracker, application string, 
 	return p
 }
 
+func TestOneShortTransactionDoesNotMakeTheNextLate(t *testing.T) {
+	const short = 20 * time.Second
+	for _, c := range []struct {
+		lengths []time.Duration
+		held    bool
+	}{
+		{[]time.Duration{short}, true},
+		{[]time.Duration{short, 80 * time.Second}, false},
+		{[]time.Duration{short, 90 * time.Second}, true},
+		{[]time.Duration{short, short, 30 * time.Second}, true},
+	} {
+		if p := afterTransactions(NewTracker(tick), "sink", c.lengths...); p.Held(tick) != c.held {
+			t.Errorf("%v: held %t, want %t", c.lengths, !c.held, c.held)
+		}
+	}
+}
+
 func TestEveryApplicationHasItsOwnCadence(t *testing.T) {
 	tracker := NewTracker(tick)
 	for n := range 1000 {

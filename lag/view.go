@@ -182,7 +182,6 @@ type PartitionView struct {
 	Application      string
 	UsualTransaction Optional[time.Duration]
 	// Tentative means that UsualTransaction was learned from one transaction, which may have been short.
-	// No decision depends on this field.
 	Tentative bool
 	// ApplicationLearned means that the tracker has seen several of the application's transactions,
 	// whether they were long or fast.

@@ -181,7 +181,7 @@ func (st *stall) concern(s *evaluation, p *lag.PartitionView, held bool) Concern
 	case verdict == lag.Unknown:
 		// The stall's age may be far more than this process has seen. The rules know, by the episode.
 		return Trouble
-	case first:
+	case first, p.Tentative:
 		return Unfamiliar
 	}
 	return Trouble
