@@ -305,7 +305,7 @@ func TestAReportSaysWhoWaitsIfNoBrokerResponds(t *testing.T) {
 	var reports reporter
 	(&outageStory{length: 4 * minute, setup: func(e estate) {
 		e.healthy("", always)
-		e.down(150*time.Second, never, allBrokers...)
+		e.down(170*time.Second, never, allBrokers...) // after the lookup of the transaction
 		e.swept = reports.follow
 	}}).run(t)
 	if r := reports.watch.Report(); r.Status != diagnose.Unknown || !strings.Contains(r.Summary, `"ok-sessions" times out at 00:17 UTC. Waiting groups: ok-billing`) {
