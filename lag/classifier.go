@@ -210,11 +210,13 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	m.setUnread(row.HasUnread || s.recordsDeleted())
 	if topic.Left {
 		m.waited, m.cycled = 0, false // if the group returns, its wait begins then
+		m.excused = 0
 	}
 	if age, known := row.LSOLagFor.Get(); known && c.group.Members == Known(0) {
 		m.backdate(age)
 	}
 	row.WaitingFor, row.UnchangedFor = m.waited, m.watched
+	row.PausedFor = m.excused
 	c.waits = c.waits || m.waited >= c.tracker.settings.StillAfter
 	if age, known := row.LSOLagFor.Get(); known && c.result.Rhythm.Declared {
 		c.applyDeclaration(row, &s, age)

@@ -74,6 +74,7 @@ type commitTracker struct {
 	read      *time.Time    // the end of the sweep that last read it; nil: never
 	watched   time.Duration // how long the offset was observed unchanged
 	waited    time.Duration // the last part of watched in which there was something to read
+	excused   time.Duration // what waited leaves out, because Kafka did not serve the group
 	busy      time.Duration // the first part of waited, in which its member worked elsewhere
 	blocked   *time.Time    // since when the group is blocked here; nil if it is not
 	fetches   *fetched      // nil before the first Fetch
@@ -117,7 +118,7 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 		m.oneLeft = false
 		m.works, m.cycled = true, true
 		m.advanced = committed > m.committed
-		m.watched, m.waited = 0, 0
+		m.watched, m.waited, m.excused = 0, 0, 0
 		m.endAtCommit = m.end
 		m.arrivals = m.arrivals.afterCommit()
 		if f := m.fetches; f != nil && (f.emptyUntil != 0 || f.readableFrom != 0) {
@@ -126,7 +127,9 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 	default:
 		elapsed := observedTime(*m.read, *at, period)
 		m.watched += elapsed
-		if m.unread && !m.paused {
+		if m.unread && m.paused {
+			m.excused += elapsed
+		} else if m.unread {
 			m.waited += elapsed
 		}
 	}
@@ -147,7 +150,8 @@ func (m *commitTracker) setUnread(unread bool) {
 	m.unread = unread
 	if !unread {
 		m.works, m.cycled = true, !m.paused
-		m.waited, m.oneLeftAgain = 0, false
+		m.waited, m.excused = 0, 0
+		m.oneLeftAgain = false
 	}
 }
 

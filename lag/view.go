@@ -408,6 +408,8 @@ type GroupPartitionView struct {
 	BusyFor time.Duration
 	// UnchangedFor is how long the committed offset has been observed unchanged.
 	UnchangedFor time.Duration
+	// PausedFor is the part of the present wait that WaitingFor leaves out, because the row was Paused.
+	PausedFor time.Duration
 
 	// Owner is the assigned member, or nil if no owner is known. Unassigned means that the group has
 	// members but no member is a current or target owner.

@@ -135,8 +135,9 @@ func (p *reader) observe(row *lag.GroupPartitionView, now Seconds, ordinary, lat
 		p.empty = max(p.empty, lost)
 	}
 	// After a time without input, the state is lost as soon as new records are deleted, although their
-	// commit is not late yet. No wait is measured for a single deleted offset.
-	overdue := row.State == lag.StateLost && (row.WaitingFor >= late || lost == 1)
+	// commit is not late yet. No wait is measured for a single deleted offset. Retention continues
+	// during an outage of Kafka, so that time counts here.
+	overdue := row.State == lag.StateLost && (row.WaitingFor+row.PausedFor >= late || lost == 1)
 	switch {
 	case row.State == lag.StateStopped || row.State == lag.StateBlocked || overdue:
 		p.pace = stuck
