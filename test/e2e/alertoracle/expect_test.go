@@ -43,7 +43,7 @@ func (h *history) expectations(p *pipeline) []expectation {
 	case consumerStops, partitionStuck:
 		due := h.after(p.from+checkpoint, allowed(time.Minute, interval)+time.Minute) + pending
 		return []expectation{
-			{alert: "KafkaGroupStopped", due: due, end: p.to, over: recovered},
+			{alert: "KafkaGroupStopped", due: due, end: p.to, over: h.stopEnds(recovered, commit)},
 			{alert: "KafkaGroupLSOLagSeconds", over: recovered},
 			{alert: "KafkaGroupMayBeStopped", over: recovered}, // by an exporter that started since
 		}
@@ -80,6 +80,19 @@ func (h *history) expectations(p *pipeline) []expectation {
 		return []expectation{{alert: "KafkaProducersFencing", due: h.after(p.from, 30*time.Second+pending), end: p.to, over: p.to + 4*time.Minute, needsLog: true}}
 	}
 	return nil
+}
+
+// stopEnds returns when the reports of a stop must end. An outage keeps a firing page open, and a new
+// exporter cannot tell the interrupted wait from the stop. That page ends with the next commit.
+func (h *history) stopEnds(recovered, commit time.Duration) time.Duration {
+	for _, outage := range h.outages {
+		firing := outage > recovered-commit && outage < recovered+keepFiring
+		justStarted := slices.ContainsFunc(h.restarts, func(at time.Duration) bool { return at < outage && outage < at+startPeriod })
+		if firing && justStarted {
+			return recovered + commit
+		}
+	}
+	return recovered
 }
 
 // lateButWorking reports whether a healthy pipeline exceeds the default objective for long enough

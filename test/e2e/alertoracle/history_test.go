@@ -42,6 +42,7 @@ type history struct {
 	restarts  []time.Duration
 
 	sweeps, incomplete int
+	outages            []time.Duration // the sweeps to which no broker responded
 }
 
 func (h *history) cluster(sidecars bool) string {
@@ -182,6 +183,9 @@ func (e *exporter) sweep() {
 	e.sweeps++
 	if !e.Runner.View().Complete() {
 		e.incomplete++
+	}
+	if e.Runner.View().Outages.Unreachable() {
+		e.outages = append(e.outages, e.now)
 	}
 }
 
