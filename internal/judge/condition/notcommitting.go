@@ -22,7 +22,7 @@ var NotCommitting = &Kind{
 	NextStep: "Check the application's log.",
 	Meaning:  "The transactions of an application, or of one transactional ID, keep timing out without a commit. Aborts for other reasons need twice the threshold.",
 	Runbook:  "producers-not-committing",
-	finder:   func() func(*evaluation) { return make(abortSeries).find },
+	finder:   func() func(*evaluation) { return abortEvidence{make(abortSeries), make(abortSeries)}.find },
 }
 
 const (
@@ -38,6 +38,11 @@ const (
 	restartPause = 7 * time.Minute
 )
 
+// abortEvidence keeps the two sources of aborts apart, and the worse result counts. The transaction log
+// can thus only add a page. In a common series, the commits of healthy instances that only the log shows
+// would hide an instance that takes a new ID after each timeout.
+type abortEvidence struct{ fetched, logged abortSeries }
+
 // abortSeries holds the aborts of each producer since its last commit.
 type abortSeries map[producer]*series
 
@@ -49,17 +54,20 @@ type series struct {
 	timeout          time.Duration // of the last transaction that timed out
 }
 
-func (m abortSeries) find(s *evaluation) {
-	m.observe(s.View)
+func (e abortEvidence) find(s *evaluation) {
+	e.fetched.observe(s.View, s.Fetched)
+	e.logged.observe(s.View, s.log().Ended)
 	threshold := s.threshold(s.kind)
 	worst := make(map[string]*series) // by application
 	s.set.timingOut = make(map[producer]bool)
-	for _, a := range m {
+	for _, a := range slices.AppendSeq(slices.Collect(maps.Values(e.logged)), maps.Values(e.fetched)) {
 		stage := a.stage(threshold)
 		if stage == isolated {
 			continue
 		}
-		s.set.timingOut[a.producer] = stage == lasting && a.timeouts >= repeatedTimeouts
+		if stage == lasting && a.timeouts >= repeatedTimeouts {
+			s.set.timingOut[a.producer] = true
+		}
 		if other := worst[a.application]; other == nil || a.outranks(other, threshold) {
 			worst[a.application] = a
 		}
@@ -137,12 +145,12 @@ func (a *series) condition(now time.Time, threshold time.Duration) Condition {
 
 // observe applies the transactions that have ended. The transactions of one sweep have no order, so
 // any commit of a producer ends its series.
-func (m abortSeries) observe(view *lag.View) {
+func (m abortSeries) observe(view *lag.View, ended []lag.EndedTransaction) {
 	maps.DeleteFunc(m, func(_ producer, a *series) bool {
 		quiet := view.Ended.Sub(a.last)
 		return quiet-view.Outages.Clock(outage.Application(a.application)).PausedWithin(quiet) > a.lasted+restartPause
 	})
-	for e := range view.EndedTransactions {
+	for _, e := range ended {
 		if e.Result == lag.Committed {
 			continue
 		}
@@ -153,7 +161,7 @@ func (m abortSeries) observe(view *lag.View) {
 			m[p].add(e, view.Ended)
 		}
 	}
-	for e := range view.EndedTransactions {
+	for _, e := range ended {
 		if e.Result != lag.Committed {
 			continue
 		}
@@ -164,8 +172,8 @@ func (m abortSeries) observe(view *lag.View) {
 }
 
 // add counts an aborted transaction.
-func (a *series) add(e *lag.EndedTransaction, at time.Time) {
-	// One abort shows on each of its partitions, and in the log a sweep later.
+func (a *series) add(e lag.EndedTransaction, at time.Time) {
+	// One abort shows on each of its partitions, perhaps in different sweeps.
 	if a.aborts > 0 && at.Sub(a.last) <= a.lasted/2 {
 		return
 	}

@@ -1,6 +1,7 @@
 package alertoracle
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -62,6 +63,30 @@ func TestAHealthyInstanceDoesNotHideAFailingOne(t *testing.T) {
 			page := condition.NotCommitting.Alert
 			if !strings.Contains(v.hints[page+" failing"], "Transactional ID failing-0 ") || v.first[page+" killed"] != 0 {
 				t.Errorf("due: %v, hints: %q", v.first, v.hints)
+			}
+		})
+	}
+}
+
+// Only the transaction log shows the commits of the healthy instance, because it has its own topic.
+func TestTheTransactionLogRemovesNoPage(t *testing.T) {
+	for _, setting := range []string{"COLLECTORS_TXNLOG=false", "COLLECTORS_TXNLOG=true"} {
+		t.Run(setting, func(t *testing.T) {
+			t.Parallel()
+			began := onsets(t, story{length: 15 * minute, settings: []string{setting}, setup: func(w *world) {
+				w.topic("healthy", partitions)
+				commitsAlways(w, "billing-0", "healthy")
+				w.topic("failing", partitions)
+				w.each(func() {
+					if w.every(80 * time.Second) {
+						restarted := w.initProducerFor(fmt.Sprint("billing-", 1+int(w.now.Seconds())), minute)
+						restarted.begin("failing")
+						restarted.write("failing")
+					}
+				})
+			}})
+			if pages := began[condition.NotCommitting.Alert+" billing"]; len(pages) != 1 || pages[0] > 8*minute {
+				t.Errorf("alerts began at %v", began)
 			}
 		})
 	}
