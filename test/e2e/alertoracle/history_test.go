@@ -1,24 +1,13 @@
 package alertoracle
 
 import (
-	"context"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"slices"
-	"strconv"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/monitor"
-	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
 const (
@@ -127,98 +116,4 @@ func run(t *testing.T, seed int, db *database) *history {
 		}
 	}
 	return h
-}
-
-// exporter is one process. Each has a new instance name, like a new pod.
-type exporter struct {
-	*history
-	*monitor.Pipeline
-	target  string
-	reports *diagnose.Watch // of a standalone exporter
-	failing kmsg.Key        // the API that fails in this sweep; Produce for none
-}
-
-// newExporter starts the sidecar of a pod, or a standalone exporter for "".
-func (h *history) newExporter(pod string) *exporter {
-	sidecar := pod != ""
-	e := &exporter{history: h, target: fmt.Sprintf(`job=%q,instance="%s:%d"`, h.cluster(sidecar), pod, len(h.restarts))}
-	options := collector.Options{Serial: true, Now: h.sim.Now, Application: func(id string) string { return strings.Split(id, "-")[0] }}
-	options.Policy = lag.Policy{CommitInterval: h.config.GroupStates.CommitIntervals.Of, CommitsLastRecord: func(group string) bool { return group == "legacy" }}
-	if sidecar {
-		options.Assigned = func(m lag.Member) bool { return m.ClientID == pod }
-	} else {
-		options.TransactionLog, options.CensusPeriod = true, time.Minute
-	}
-	page := metrics.Options{Cluster: h.cluster(sidecar), Scoped: sidecar, Now: h.sim.Now}
-	if h.seed%3 == 0 {
-		page.Granularity = metrics.Compact
-	}
-	e.Pipeline = monitor.NewPipeline(e, options, page)
-	e.SetPolicy(monitor.Policy(h.config))
-	if !sidecar {
-		e.reports = diagnose.NewWatch(diagnose.Options{Unending: true, Judge: e.Judge, Alerts: e.Alerts, HeldAfter: sweepInterval, StillAfter: time.Minute})
-		e.Runner.Subscribe(e.reports.See)
-	}
-	return e
-}
-
-// Seeds implements collector.Client.
-func (e *exporter) Seeds() []int32 { return []int32{1} }
-
-// Request implements collector.Client.
-func (e *exporter) Request(ctx context.Context, _ int32, req kmsg.Request) (kmsg.Response, error) {
-	if req.Key() == e.failing.Int16() {
-		return nil, io.ErrUnexpectedEOF
-	}
-	return e.sim.Request(context.WithoutCancel(ctx), 1, req)
-}
-
-func (e *exporter) sweep() {
-	apis := []kmsg.Key{kmsg.Metadata, kmsg.ListGroups, kmsg.ConsumerGroupDescribe, kmsg.OffsetFetch, kmsg.ListOffsets, kmsg.DescribeProducers, kmsg.Fetch}
-	e.failing = kmsg.Produce
-	if e.random.Float64() < e.gaps {
-		e.failing = apis[e.random.IntN(len(apis))]
-	}
-	e.Runner.Sweep(e.t.Context())
-	e.sweeps++
-	if !e.Runner.View().Complete() {
-		e.incomplete++
-	}
-	if e.Runner.View().Outages.Unreachable() {
-		e.outages = append(e.outages, e.now)
-	}
-}
-
-func (e *exporter) scrape(db *database, now time.Duration) {
-	if e.random.Float64() < e.gaps/5 {
-		db.add("up{"+e.target+"}", now, 0)
-		return
-	}
-	db.scrape(e.t, e.Pipeline, e.target, e.start, now)
-}
-
-// scrape stores the metrics that the rules read. start is the time 0.
-func (db *database) scrape(t *testing.T, p *monitor.Pipeline, target string, start time.Time, now time.Duration) {
-	db.add("up{"+target+"}", now, 1)
-	db.verdicts.record(p, now, db.step)
-	families, _, err := p.Exposition().Gather()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, family := range families {
-		if !db.queried[family.GetName()] {
-			continue
-		}
-		for _, m := range family.Metric {
-			series := family.GetName() + "{" + target
-			for _, l := range m.Label {
-				series += "," + l.GetName() + "=" + strconv.Quote(l.GetValue())
-			}
-			value := m.Gauge.GetValue() + m.Counter.GetValue()
-			if strings.HasSuffix(family.GetName(), "_timestamp_seconds") {
-				value -= float64(start.Unix()) // promtool's time starts at 0
-			}
-			db.add(series+"}", now, value)
-		}
-	}
 }

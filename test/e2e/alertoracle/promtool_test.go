@@ -6,11 +6,14 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
@@ -108,6 +111,32 @@ func (db *database) add(series string, at time.Duration, value float64) {
 		db.series[series] = slices.Repeat([]float64{math.NaN()}, int(db.length/db.step)+1)
 	}
 	db.series[series][at/db.step] = value
+}
+
+// scrape stores the metrics that the rules read. start is the time 0.
+func (db *database) scrape(t *testing.T, p *monitor.Pipeline, target string, start time.Time, now time.Duration) {
+	db.add("up{"+target+"}", now, 1)
+	db.verdicts.record(p, now, db.step)
+	families, _, err := p.Exposition().Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, family := range families {
+		if !db.queried[family.GetName()] {
+			continue
+		}
+		for _, m := range family.Metric {
+			series := family.GetName() + "{" + target
+			for _, l := range m.Label {
+				series += "," + l.GetName() + "=" + strconv.Quote(l.GetValue())
+			}
+			value := m.Gauge.GetValue() + m.Counter.GetValue()
+			if strings.HasSuffix(family.GetName(), "_timestamp_seconds") {
+				value -= float64(start.Unix()) // promtool's time starts at 0
+			}
+			db.add(series+"}", now, value)
+		}
+	}
 }
 
 // fill sets a series to 1 for a time range.

@@ -1,6 +1,7 @@
 package alertoracle
 
 import (
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -29,6 +30,20 @@ func (w *world) trickle(from, to, interval time.Duration) func() int {
 		case !w.within(from, to):
 			return 10
 		case w.now%interval == interval-2*minute:
+			return 1
+		}
+		return 0
+	}
+}
+
+// sparse gives ten records per tick, but for some time only single ones at random.
+func (w *world) sparse(seed int, from, to, meanGap time.Duration) func() int {
+	random := rand.New(rand.NewPCG(uint64(seed), 0))
+	return func() int {
+		switch {
+		case !w.within(from, to):
+			return 10
+		case random.Float64() < float64(w.tick)/float64(meanGap):
 			return 1
 		}
 		return 0
@@ -213,4 +228,21 @@ func (w *world) pausesBeforeAMarker(name string) {
 		}
 	})
 	t.group().serves(plenty, w.except(fault, fault+100*time.Second))
+}
+
+// exactlyOnce reads a topic and commits a transaction in each tick, until it freezes inside one.
+func (t *topic) exactlyOnce(name string, timeout, freezes time.Duration) {
+	output, p := t.world.topic(name+"-out", partitions), t.initProducerFor(name+"-0", timeout)
+	t.consumer(name, t.unless(at(plenty), at(frozen), freezes, never))
+	output.consumer(name+"-reader", at(plenty))
+	t.each(func() {
+		if t.now > freezes {
+			return
+		}
+		p.begin(output.name)
+		if end := p.write(output.name); t.now < freezes {
+			p.end(true)
+			output.end = []int64{end, end}
+		}
+	})
 }
