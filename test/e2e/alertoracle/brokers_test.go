@@ -32,7 +32,7 @@ var threeReplicas = map[string]string{
 func startEstate(t *testing.T, describeOnly bool) estate {
 	properties := maps.Clone(threeReplicas)
 	maps.Copy(properties, authorizer)
-	e := estate{&world{client: startBrokers(t, len(allBrokers), properties), tick: sweepInterval}}
+	e := estate{newWorld(startBrokers(t, len(allBrokers), properties), sweepInterval)}
 	if describeOnly {
 		e.user = "exporter"
 		e.allowDescribe(e.user)
@@ -45,9 +45,7 @@ func (estate) Seeds() []int32 { return allBrokers }
 
 // Request implements collector.Client.
 func (e estate) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	if e.requested != nil {
-		e.requested(req.Key())
-	}
+	e.requested(req.Key())
 	resp, err := e.sim.RequestBy(context.WithoutCancel(ctx), simbroker.Client{User: e.user}, kafka.BrokerID(broker), req)
 	if err != nil {
 		return nil, io.ErrUnexpectedEOF

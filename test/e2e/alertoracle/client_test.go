@@ -1,7 +1,6 @@
 package alertoracle
 
 import (
-	"fmt"
 	"maps"
 	"testing"
 	"time"
@@ -84,56 +83,12 @@ func send[R kmsg.Response](c client, req kmsg.Request, code func(R) int16) R {
 	return kit.Send(kit.Client{T: c.t, Cluster: c.sim, ID: c.id}, 1, req, req.GetVersion(), code)
 }
 
-func (c client) createTopic(name string) {
-	kit.Client{T: c.t, Cluster: c.sim}.Create(kit.Sized(name, partitions, 1))
-}
-
-// produce appends one record and returns the offset after it.
-func (c client) produce(topic string, partition int32, as commitlog.Producing, transactionalID *string) int64 {
-	return c.produceAt(topic, partition, as, transactionalID, c.sim.Now())
-}
-
-// produceAt is produce with the record's timestamp.
-func (c client) produceAt(topic string, partition int32, as commitlog.Producing, transactionalID *string, at time.Time) int64 {
-	batch := commitlog.Build(as, []commitlog.Record{{TimestampMs: at.UnixMilli(), Value: []byte("v")}})
-	resp := send(c, &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: 5000, TransactionID: transactionalID,
-		Topics: []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: batch.Raw}}}}},
-		func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
-	return resp.Topics[0].Partitions[0].BaseOffset + 1
-}
-
-// member commits for a group. noMember is a consumer that assigns partitions itself.
-type member struct {
-	id    string
-	epoch int32
-}
-
-var noMember = member{epoch: -1}
-
-func pod(n int) string { return fmt.Sprint("pod-", n) }
-
-// join gives a group one member per partition and returns the first.
-func (c client) join(group, topic string) member {
-	requests := make([]*kmsg.ConsumerGroupHeartbeatRequest, partitions)
-	for n := range requests {
-		requests[n] = &kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: group, MemberID: pod(n), RebalanceTimeoutMillis: 60_000,
-			SubscribedTopicNames: []string{topic}, Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{}}
-	}
-	for range 5 {
-		for n, req := range requests {
-			c.id = pod(n)
-			resp := send(c, req, func(r *kmsg.ConsumerGroupHeartbeatResponse) int16 { return r.ErrorCode })
-			req.MemberEpoch = resp.MemberEpoch
-			if resp.Assignment != nil {
-				req.Topics = req.Topics[:0]
-				for _, t := range resp.Assignment.Topics {
-					req.Topics = append(req.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: t.TopicID, Partitions: t.Partitions})
-				}
-			}
-		}
-		c.sim.Advance(time.Second)
-	}
-	return member{pod(0), requests[0].MemberEpoch}
+// produce appends records to a partition, and returns the offset after them.
+func (c client) produce(topic string, partition int, as commitlog.Producing, transactionalID *string, records []commitlog.Record) int64 {
+	resp := send(c, &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: 5000, TransactionID: transactionalID, Topics: []kmsg.ProduceRequestTopic{{
+		Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: int32(partition), Records: commitlog.Build(as, records).Raw}},
+	}}}, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+	return resp.Topics[0].Partitions[0].BaseOffset + int64(len(records))
 }
 
 func (c client) commit(group string, m member, topic string, partition int32, offset int64) {

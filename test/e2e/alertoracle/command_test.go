@@ -14,31 +14,21 @@ import (
 // report stores what diagnose --exporter would report now: the series
 // reported exists if the report shows the alert, or is UNKNOWN. In an incomplete sweep, or
 // until a new exporter can have seen a late commit, any result but healthy will do.
-func (e *exporter) report(db *database, now time.Duration) {
+func (e *exporter) report(db *database) {
 	if e.reports == nil {
 		return
 	}
-	names := []string{}
-	for _, p := range e.pipelines {
-		names = append(names, p.name)
-	}
-	if e.job != nil {
-		names = append(names, e.job.name)
-	}
-	for _, r := range e.readers {
-		names = append(names, r.name)
-	}
 	view, reports := e.Runner.View(), make(map[string]*diagnose.Report)
 	unsure := !view.Complete() || e.Judge(view).Observed < allowed(condition.EventLasts, slices.Max(cycles))+latency
-	db.add(fmt.Sprintf("reporting{cluster=%q}", e.cluster(false)), now, 1)
-	for _, name := range names {
+	db.add(fmt.Sprintf("reporting{cluster=%q}", e.cluster(false)), e.now, 1)
+	for _, g := range e.groups {
 		for _, k := range condition.Kinds() {
 			if k.OfTransaction {
 				continue // its command asks Kafka
 			}
-			selection := diagnose.Selection{Groups: []string{name}}
+			selection := diagnose.Selection{Groups: []string{g.name}}
 			if k.Level == condition.Application {
-				selection = diagnose.Selection{Applications: []string{name}}
+				selection = diagnose.Selection{Applications: []string{g.name}}
 			}
 			key := fmt.Sprint(selection)
 			if reports[key] == nil {
@@ -46,8 +36,9 @@ func (e *exporter) report(db *database, now time.Duration) {
 			}
 			r := reports[key]
 			shown := slices.ContainsFunc(r.Alerts, func(a diagnose.Alert) bool { return a.Name == k.Alert })
-			if r.Status == diagnose.Unknown || r.Status == diagnose.HeldBack && (shown || unsure) {
-				db.add(e.reported(k.Alert, name), now, 1)
+			heldBack := r.Status == diagnose.HeldBack && (shown || unsure)
+			if r.Status == diagnose.Unknown || heldBack {
+				db.add(e.reported(k.Alert, g.name), e.now, 1)
 			}
 		}
 	}
@@ -73,28 +64,27 @@ func (h *history) newDiagnosis(topic string) *diagnosis {
 	})}
 }
 
-// diagnoseOnce runs one second of diagnose --topic, the command of the alerts on a transaction.
-// It starts without any history ten seconds before each scrape, and its report is stored then.
-func (h *history) diagnoseOnce(db *database, p *pipeline, now time.Duration) {
+// diagnoseRepeatedly runs diagnose --topic, the command of the alerts on a transaction, from a time on.
+// The command starts without any history ten seconds before each scrape, and its report is stored then.
+func (h *history) diagnoseRepeatedly(db *database, topic string, from time.Duration) {
 	const pause, wait = 2 * time.Second, 10 * time.Second
-	if now < p.from || p.incident != producerKilled && p.incident != lateWrite {
-		return
-	}
-	if (now+wait)%scrapeInterval == 0 {
-		p.diagnosis = h.newDiagnosis(p.name)
-	}
-	d := p.diagnosis
-	if d == nil || now%pause != 0 {
-		return
-	}
-	if d.runner.View() == nil || len(d.watch.Pending()) > 0 {
-		d.runner.Sweep(h.t.Context())
-		d.watch.See(d.runner.View())
-	}
-	if now%scrapeInterval == 0 {
-		for _, c := range d.watch.Report().Conditions {
-			db.add(h.reported(c.Alert, p.name), now, 1)
+	var d *diagnosis // nil unless the command runs
+	h.each(func() {
+		if h.now >= from && (h.now+wait)%scrapeInterval == 0 {
+			d = h.newDiagnosis(topic)
 		}
-		p.diagnosis = nil
-	}
+		if d == nil || !h.every(pause) {
+			return
+		}
+		if d.runner.View() == nil || len(d.watch.Pending()) > 0 {
+			d.runner.Sweep(h.t.Context())
+			d.watch.See(d.runner.View())
+		}
+		if h.every(scrapeInterval) {
+			for _, c := range d.watch.Report().Conditions {
+				db.add(h.reported(c.Alert, topic), h.now, 1)
+			}
+			d = nil
+		}
+	})
 }

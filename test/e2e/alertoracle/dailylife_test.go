@@ -221,10 +221,7 @@ var dailyLife = []story{{
 
 		doomed := w.topic("doomed", 3).fed(func() int { return int(w.unless(at(10), at(0), clock(5, 49), never)()) })
 		doomed.consumer("topic-deleted", at(plenty))
-		w.once(clock(5, 50), func() {
-			send(w.client, &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 5000, TopicNames: []string{"doomed"}},
-				func(r *kmsg.DeleteTopicsResponse) int16 { return r.Topics[0].ErrorCode })
-		})
+		w.once(clock(5, 50), doomed.delete)
 	},
 	wanted: map[string]wanted{
 		"peak|upstream-gap|hourly-short|replay": noPage, "quiet|topic-deleted": nothing, "quiet-dies": stays(clock(7, 5)),

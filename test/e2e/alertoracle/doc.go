@@ -8,4 +8,12 @@
 //
 // A story is a workload and the notifications that on-call wants for it. Its alerts also pass
 // a model of Alertmanager with the shipped routes.
+//
+// Histories and stories build their workloads from one model. A world is a simulated cluster with
+// a clock. A topic knows how far each partition is readable, a producer writes transactions to a
+// topic, and a group reads a topic, with or without members. Each of these types has the file of its
+// name. A workload creates the parts that it needs, and registers its steps with world.each or
+// world.once. world.ticks runs the steps in that order, and its caller sweeps and scrapes after each
+// tick. Only the workloads of an estate send their own requests, because a broker fault makes
+// requests fail.
 package alertoracle

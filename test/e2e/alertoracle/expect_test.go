@@ -49,7 +49,7 @@ func (h *history) expectations(p *pipeline) []expectation {
 		}
 	case consumerSlow: // it consumes at most a sixth of the records
 		wait := pending
-		if p.member == noMember { // an exporter that has not learned it waits as long as for its stop
+		if !p.hasMembers() { // an exporter that has not learned it waits as long as for its stop
 			wait += allowed(time.Minute, commit) - time.Minute
 		}
 		due := h.after(p.from+allowed(10*time.Minute, commit+time.Minute)*6/5, wait)
@@ -99,7 +99,7 @@ func (h *history) stopEnds(recovered, commit time.Duration) time.Duration {
 // to warn. Only the producer's cycle excuses the lag of a group with members.
 func (p *pipeline) lateButWorking() bool {
 	oldest := p.checkpoints.cycle + p.commits.cycle
-	return p.member != noMember && oldest >= allowed(10*time.Minute, p.checkpoints.cycle)+pending
+	return p.hasMembers() && oldest >= allowed(10*time.Minute, p.checkpoints.cycle)+pending
 }
 
 // abortedLag tolerates a lag alert if the exporter restarts while a slow group
@@ -145,9 +145,9 @@ func (h *history) after(from, observe time.Duration) time.Duration {
 }
 
 // marker returns a function that stores the series learning, may or must for a time range.
-func (h *history) marker(db *database, sidecars bool) func(series, alert, subject string, from, to time.Duration) {
+func (db *database) marker(cluster string) func(series, alert, subject string, from, to time.Duration) {
 	return func(series, alert, subject string, from, to time.Duration) {
-		db.fill(fmt.Sprintf("%s{cluster=%q,alertname=%q,subject=%q}", series, h.cluster(sidecars), alert, subject), from, to)
+		db.fill(fmt.Sprintf("%s{cluster=%q,alertname=%q,subject=%q}", series, cluster, alert, subject), from, to)
 	}
 }
 
@@ -155,10 +155,10 @@ func (h *history) marker(db *database, sidecars bool) func(series, alert, subjec
 // many alerts must fire.
 func (h *history) expectOfReader(db *database, r *reader) (required int) {
 	const skipped = "KafkaGroupSkippedRecords"
-	mark := h.marker(db, false)
+	mark := db.marker(h.cluster(false))
 	must := func(alert string, from, to time.Duration) {
 		if from+latency < to {
-			mark("must", alert, r.topic, from+latency, to)
+			mark("must", alert, r.input.name, from+latency, to)
 			required++
 		}
 	}
@@ -168,19 +168,19 @@ func (h *history) expectOfReader(db *database, r *reader) (required int) {
 		others = append(others, "KafkaLSOStalled", "KafkaTransactionOwnerless", "KafkaTransactionHanging", "KafkaGroupBlockedByTransaction")
 	}
 	for _, alert := range others {
-		mark("may", alert, r.topic, 0, length)
+		mark("may", alert, r.input.name, 0, length)
 	}
 	if slices.Contains(harmless, r.conduct) {
 		return 0
 	}
-	mark("may", "KafkaGroupFallingBehind", r.topic, r.from, length)
-	mark("may", "KafkaGroupCommitsLost", r.topic, r.overtaken, length)
+	mark("may", "KafkaGroupFallingBehind", r.input.name, r.from, length)
+	mark("may", "KafkaGroupCommitsLost", r.input.name, r.overtaken, length)
 
 	for alert, left := range map[string]time.Duration{"KafkaGroupRetentionNear": r.retention / 2, "KafkaGroupRetentionImminent": r.retention / 3} {
 		for step, age := range r.ages {
 			// The deadline is a lower bound, which may overstate the age by an eighth.
 			if now := time.Duration(step) * sweepInterval; age+age/7+time.Minute >= r.retention-left {
-				mark("may", alert, r.topic, now, now+keepFiring+latency)
+				mark("may", alert, r.input.name, now, now+keepFiring+latency)
 			}
 		}
 		due := time.Duration(slices.IndexFunc(r.ages, func(age time.Duration) bool { return age >= r.retention-left })) * sweepInterval
@@ -200,7 +200,7 @@ func (h *history) expectOfReader(db *database, r *reader) (required int) {
 	}
 	// Commits cannot show that a consumer had fetched the deleted records.
 	for _, at := range r.skips {
-		mark("may", skipped, r.topic, at, at+condition.EventLasts+keepFiring+latency)
+		mark("may", skipped, r.input.name, at, at+condition.EventLasts+keepFiring+latency)
 	}
 	at := r.skips[0]
 	if restart, found := h.restartDuringStop(r, at); found && at-restart < firstCycle {
@@ -230,8 +230,8 @@ func (h *history) restartDuringStop(r *reader, until time.Duration) (at time.Dur
 // expect stores the expectations of the pipelines and the job. It returns how many alerts
 // must fire.
 func (h *history) expect(db *database, sidecars bool) (required int) {
-	mark := h.marker(db, sidecars)
-	watched := slices.DeleteFunc(slices.Clone(h.pipelines), func(p *pipeline) bool { return sidecars && p.member == noMember })
+	mark := db.marker(h.cluster(sidecars))
+	watched := slices.DeleteFunc(slices.Clone(h.pipelines), func(p *pipeline) bool { return sidecars && !p.hasMembers() })
 	if j := h.job; j != nil && (!sidecars || j.joins) {
 		mark("learning", "", j.name, 0, j.learned)
 		for _, e := range h.expectationsOf(j) {

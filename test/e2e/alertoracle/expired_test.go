@@ -3,8 +3,6 @@ package alertoracle
 import (
 	"testing"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // expired returns a topic that gets 50 records with expired timestamps at an interval. They are
@@ -17,9 +15,7 @@ func (w *world) expired(name string, interval time.Duration) *topic {
 		case 0:
 			t.write(50)
 		case 5 * time.Second:
-			send(w.client, &kmsg.DeleteRecordsRequest{Version: 2, TimeoutMillis: 5000, Topics: []kmsg.DeleteRecordsRequestTopic{{
-				Topic: name, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: t.end[0]}},
-			}}}, func(r *kmsg.DeleteRecordsResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+			t.deleteBefore(t.end[0])
 		}
 	})
 	return t

@@ -76,10 +76,10 @@ func (e *exporter) sweep() {
 	}
 }
 
-func (e *exporter) scrape(db *database, now time.Duration) {
+func (e *exporter) scrape(db *database) {
 	if e.random.Float64() < e.gaps/5 {
-		db.add("up{"+e.target+"}", now, 0)
+		db.add("up{"+e.target+"}", e.now, 0)
 		return
 	}
-	db.scrape(e.t, e.Pipeline, e.target, e.start, now)
+	db.scrape(e.t, e.Pipeline, e.target, e.start, e.now)
 }

@@ -18,7 +18,8 @@ const (
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// history is one seeded run. Its two deployments are two clusters to Prometheus.
+// history is a world whose workloads and exporters follow from a seed. Its standalone exporter and
+// its sidecars are two clusters to Prometheus.
 type history struct {
 	*world
 	config    config.Config
@@ -32,6 +33,11 @@ type history struct {
 
 	sweeps, incomplete int
 	outages            []time.Duration // the sweeps to which no broker responded
+}
+
+// newHistory returns a history without workloads. stream selects one of the seed's random sequences.
+func newHistory(t *testing.T, tick time.Duration, seed int, stream uint64) *history {
+	return &history{world: newWorld(startCluster(t), tick), config: settings(t), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), stream))}
 }
 
 func (h *history) cluster(sidecars bool) string {
@@ -74,7 +80,23 @@ func settings(t *testing.T, variables ...string) config.Config {
 
 // run runs the history of a seed and stores its scrapes.
 func run(t *testing.T, seed int, db *database) *history {
-	h := &history{world: &world{client: startCluster(t), tick: time.Second}, config: settings(t, declarations...), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 0))}
+	h := newHistory(t, time.Second, seed, 0)
+	h.config = settings(t, declarations...)
+	var exporters []*exporter
+	var up, down time.Duration // when the exporters start and end
+	h.absent = func() bool { return exporters == nil }
+	h.each(func() {
+		switch h.now {
+		case up:
+			exporters = []*exporter{h.newExporter(""), h.newExporter(pod(0)), h.newExporter(pod(1))}
+		case down:
+			exporters = nil
+			h.restarts = append(h.restarts, h.now)
+			up = h.now + between(h.random, time.Second, time.Minute)
+			down = h.now + between(h.random, 25*time.Minute, time.Hour)
+		}
+	})
+
 	h.gaps = 0.1 * h.random.Float64()
 	h.pipelines = []*pipeline{newPipeline(h.world, "steady", healthy, h.random)}
 	for i, name := range []string{"orders", "ledger"} {
@@ -83,35 +105,21 @@ func run(t *testing.T, seed int, db *database) *history {
 	if db.jobs {
 		h.job = newJob(h.world, habits[seed%len(habits)], rand.New(rand.NewPCG(uint64(seed), 1)))
 	}
-	var exporters []*exporter
-	up, down := time.Duration(0), between(h.random, time.Minute, time.Hour)
+	for _, p := range h.pipelines {
+		if p.incident == producerKilled || p.incident == lateWrite {
+			h.diagnoseRepeatedly(db, p.name, p.from)
+		}
+	}
+	down = between(h.random, time.Minute, time.Hour)
+
 	for now := range h.ticks(length) {
-		switch now {
-		case up:
-			exporters = []*exporter{h.newExporter(""), h.newExporter(pod(0)), h.newExporter(pod(1))}
-		case down:
-			exporters, h.restarts = nil, append(h.restarts, now)
-			up, down = now+between(h.random, time.Second, time.Minute), now+between(h.random, 25*time.Minute, time.Hour)
-		}
-		for _, p := range h.pipelines {
-			p.step(now)
-			if exporters == nil {
-				p.commits.watched, p.checkpoints.watched = false, false
-			}
-		}
-		if h.job != nil {
-			h.job.step(now, exporters != nil)
-		}
-		for _, p := range h.pipelines {
-			h.diagnoseOnce(db, p, now)
-		}
 		for _, e := range exporters {
 			if (now-up)%sweepInterval == 0 {
 				e.sweep()
 			}
-			if now%scrapeInterval == 0 {
-				e.scrape(db, now)
-				e.report(db, now)
+			if h.every(scrapeInterval) {
+				e.scrape(db)
+				e.report(db)
 			}
 		}
 	}

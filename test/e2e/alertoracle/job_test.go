@@ -28,11 +28,11 @@ var declarations = []string{"GROUPS_COMMIT_INTERVALS=nightly 24h", "GROUPS_COMMI
 const jobPeriod, jobRuns = 15 * time.Minute, 2 * time.Minute
 
 // job is a consumer with an unusual rhythm on a topic without transactions. Topic and group
-// share its name.
+// share the job's name.
 type job struct {
 	*group
 	habit    habit
-	joins    bool // it has members while it runs
+	joins    bool // the job has members while running
 	phase    time.Duration
 	backoff  time.Duration // of the crash loop
 	from, to time.Duration // of the incident
@@ -66,6 +66,7 @@ func newJob(w *world, what habit, random *rand.Rand) *job {
 		j.learned = 0
 		j.attendInPods(j.joins)
 	}
+	w.each(j.step)
 	return j
 }
 
@@ -76,21 +77,20 @@ func (j *job) String() string {
 
 func (j *job) byRuns() bool { return j.habit == intermittent || j.habit == retiring }
 
-// step runs one second. watched reports whether exporters run.
-func (j *job) step(now time.Duration, watched bool) {
-	if !watched {
+func (j *job) step() {
+	if j.absent() {
 		j.runs = 0
 	}
-	if now%writeInterval != 0 {
+	if !j.every(writeInterval) {
 		return
 	}
-	failing, since := now >= j.from && now < j.to, now-j.from
-	if j.habit != offByOne || now%(25*time.Minute) == 0 || failing {
+	failing, since := j.within(j.from, j.to), j.now-j.from
+	if j.habit != offByOne || j.every(25*time.Minute) || failing {
 		j.input.write(1)
 	}
 	switch {
 	case j.byRuns():
-		j.run(now, watched)
+		j.run()
 	case j.habit == nightly, j.habit == nightlyDead:
 	case j.habit == offByOne && !failing:
 		j.seekAll(j.input.end[0] - 1)
@@ -102,20 +102,23 @@ func (j *job) step(now time.Duration, watched bool) {
 }
 
 // run lets an intermittent job read its backlog in half a minute, follow the topic and leave.
-func (j *job) run(now time.Duration, watched bool) {
-	into := (now + j.phase) % jobPeriod
-	running := into < jobRuns && (j.habit != retiring || now-into < j.from)
+func (j *job) run() {
+	into := (j.now + j.phase) % jobPeriod
+	running := into < jobRuns && (j.habit != retiring || j.now-into < j.from)
 	j.attendInPods(j.joins && running)
 	if running {
 		j.seekAll(j.at[0] + 30)
-		j.lastRun = now
+		j.lastRun = j.now
 	}
-	if running && into == 0 && watched {
+	watched := running && !j.absent()
+	if watched && into == 0 {
 		j.runs++
 	}
-	j.known = j.known || j.runs >= 3 && running && into >= time.Minute && watched
+	if watched && j.runs >= 3 && into >= time.Minute {
+		j.known = true
+	}
 	if j.runs >= 2 && into == jobRuns+2*time.Minute {
-		j.learned = min(j.learned, now)
+		j.learned = min(j.learned, j.now)
 	}
 }
 

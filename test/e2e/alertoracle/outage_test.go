@@ -61,29 +61,22 @@ func (s *outageStory) run(t *testing.T, scrapes ...*database) (due map[string]du
 	}
 	due = make(map[string]dueAlert)
 	pipelines := make([]*monitor.Pipeline, len(exporters))
-	for start := e.sim.Now(); e.now <= s.length; e.now += e.tick {
-		e.sim.Advance(max(0, start.Add(e.now).Sub(e.sim.Now())))
-		for _, step := range e.steps {
-			step()
-		}
+	for range e.ticks(s.length) {
 		for i := range pipelines {
-			if pipelines[i] == nil || (e.restarts != nil && e.restarts()) {
+			if pipelines[i] == nil || e.restarts() {
 				pipelines[i] = monitor.NewSerialPipeline(e, settings(t, exporters[i]...), e.sim.Now)
 			}
 			p := pipelines[i]
 			p.Runner.Sweep(t.Context())
-			if e.swept != nil {
-				e.swept(p)
-			}
+			e.swept(p)
 			notePages(due, p, e.now)
 			for _, db := range scrapes {
 				if e.every(scrapeInterval) {
-					db.scrape(t, p, fmt.Sprintf(`job="team-%d/app-lso-exporter",instance="pod"`, i), start, e.now)
+					db.scrape(t, p, fmt.Sprintf(`job="team-%d/app-lso-exporter",instance="pod"`, i), e.start, e.now)
 				}
 			}
 		}
 	}
-	must(t, e.sim.Close())
 	return due
 }
 

@@ -1,10 +1,8 @@
 package alertoracle
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"time"
 )
 
@@ -30,8 +28,7 @@ var cycles = []time.Duration{
 
 const writeInterval = 5 * time.Second
 
-// rhythm is a recurring event. It counts the complete cycles that exporters
-// observed.
+// rhythm is a recurring event, with the number of complete cycles that exporters observed.
 type rhythm struct {
 	cycle, next time.Duration
 	watched     bool // the current cycle began while the exporters ran
@@ -54,24 +51,19 @@ func (r *rhythm) complete() {
 }
 
 // pipeline is a producer and a consumer group on one topic. Topic, group and
-// application share its name.
+// application share the pipeline's name.
 type pipeline struct {
 	*group
 	commits, checkpoints rhythm // no checkpoint cycle: the producer is not transactional
-	pooling              bool   // it alternates between two transactional IDs, as Flink does
+	pooling              bool   // the producer alternates between two transactional IDs, as Flink does
 
 	incident incident
 	from, to time.Duration // of the incident
 	learned  time.Duration // when two cycles had been seen
 
-	producer *producer // nil while it is dead
+	producer *producer // nil while the producer is dead
 	sessions int
-	open     bool
-	hung     int64         // offset of the hanging transaction; 0 for none
 	opened   time.Duration // when the last transaction before the incident began
-	written  int64         // the end of the topic, including records that are not readable
-
-	diagnosis *diagnosis // nil unless the command runs
 }
 
 func newPipeline(w *world, name string, what incident, random *rand.Rand) *pipeline {
@@ -99,6 +91,7 @@ func newPipeline(w *world, name string, what incident, random *rand.Rand) *pipel
 	} else { // a group that appears after the exporter's start must work for two hours before it pages
 		p.seekAll(0)
 	}
+	w.each(p.step)
 	return p
 }
 
@@ -109,54 +102,57 @@ func between(random *rand.Rand, least, most time.Duration) time.Duration {
 
 func (p *pipeline) String() string {
 	return fmt.Sprintf("%s: commits every %v, members %t, checkpoints every %v, learned at %.0f s; %s from %.0f s to %.0f s",
-		p.name, p.commits.cycle, p.member != noMember, p.checkpoints.cycle, p.learned.Seconds(), p.incident, p.from.Seconds(), p.to.Seconds())
+		p.name, p.commits.cycle, p.hasMembers(), p.checkpoints.cycle, p.learned.Seconds(), p.incident, p.from.Seconds(), p.to.Seconds())
 }
 
-// step runs one second.
-func (p *pipeline) step(now time.Duration) {
-	fault := healthy
-	if now >= p.from && now < p.to {
-		fault = p.incident
+func (p *pipeline) step() {
+	current := healthy
+	if p.within(p.from, p.to) {
+		current = p.incident
 	}
+	transactional := p.checkpoints.cycle > 0
 	// The consumer goes first: the markers of this second's commit are not written yet.
-	if p.commits.due(now) && fault != consumerStops {
-		p.consume(fault)
+	if p.commits.due(p.now) && current != consumerStops {
+		p.consume(current)
 	}
 	switch {
-	case p.checkpoints.cycle > 0:
-		p.transact(now, fault)
-	case now%writeInterval == 0:
+	case transactional:
+		p.transact(current)
+	case p.every(writeInterval):
 		p.input.write(1)
 	}
-	if p.commits.seen < 2 || p.checkpoints.cycle > 0 && p.checkpoints.seen < 2 {
-		p.learned = now
+	if p.commits.seen < 2 || (transactional && p.checkpoints.seen < 2) {
+		p.learned = p.now
+	}
+	if p.absent() {
+		p.commits.watched = false
+		p.checkpoints.watched = false
 	}
 }
 
-func (p *pipeline) transact(now time.Duration, fault incident) {
+func (p *pipeline) transact(current incident) {
 	switch {
-	case fault == producerKilled && (p.open || p.producer == nil):
-		p.producer, p.open = nil, false
+	case current == producerKilled && (p.producer == nil || p.producer.inTransaction()):
+		p.producer = nil
 		return
-	case fault == lateWrite && p.hung == 0:
-		p.hung = p.initProducer("zombie-"+p.name).write(p.name) - 1
+	case current == lateWrite && p.input.hung == 0:
+		p.input.hang("zombie-" + p.name)
 	case p.producer == nil:
 		p.newSession()
 	}
-	if p.checkpoints.due(now) && p.open {
-		p.checkpoint(fault)
+	if p.checkpoints.due(p.now) && p.producer.inTransaction() {
+		p.checkpoint(current)
 	}
-	if now%writeInterval != 0 {
+	if !p.every(writeInterval) {
 		return
 	}
-	if !p.open {
+	if !p.producer.inTransaction() {
 		p.producer.begin(p.name)
-		p.open = true
-		if now < p.to {
-			p.opened = now
+		if p.now < p.to {
+			p.opened = p.now
 		}
 	}
-	p.written = p.producer.write(p.name)
+	p.producer.write(p.name)
 }
 
 func (p *pipeline) newSession() {
@@ -166,31 +162,26 @@ func (p *pipeline) newSession() {
 	p.producer = p.initProducer(fmt.Sprintf("%s-0-%d", p.name, p.sessions%2))
 }
 
-func (p *pipeline) checkpoint(fault incident) {
+func (p *pipeline) checkpoint(current incident) {
 	previous := p.producer
 	if p.pooling {
 		p.newSession()
 	}
-	previous.end(fault != abortLoop)
-	if fault != abortLoop {
-		readable := min(p.written, cmp.Or(p.hung, p.written))
-		p.input.end = slices.Repeat([]int64{readable}, partitions)
-	}
-	if fault == twinProducers {
+	previous.end(current != abortLoop)
+	if current == twinProducers {
 		p.newSession()
 	}
-	p.open = false
 	p.checkpoints.complete()
 }
 
 // consume commits the offset after the last readable record, so a marker stays unread.
-func (p *pipeline) consume(fault incident) {
+func (p *pipeline) consume(current incident) {
 	for n, before := range p.at {
 		offset := p.input.end[n]
 		switch {
-		case offset == before, fault == partitionStuck && n == 1:
+		case offset == before, current == partitionStuck && n == 1:
 			continue
-		case fault == consumerSlow: // it reads a sixth, and each partition delays the next commit
+		case current == consumerSlow: // the consumer reads a sixth, and each partition delays the next commit
 			const delay = 15 * time.Second
 			offset = before + int64((p.commits.cycle+partitions*delay)/writeInterval/6)
 			p.commits.next += delay

@@ -28,8 +28,8 @@ func TestPlainRules(t *testing.T) {
 				lastingIncidents(w)
 				w.sink("checkpoints", 3*minute, 15*minute, func() int { return 1 })
 				w.busy("clicks", 1).consumer("slow", w.unless(at(plenty), at(3), fault, never))
-				w.topic("imports", partitions)
-				w.once(fault, func() { w.initProducer("zombie").write("imports") })
+				imports := w.topic("imports", partitions)
+				w.once(fault, func() { imports.hang("zombie") })
 				w.blind = w.except(0, outage)
 			},
 			wanted: map[string]wanted{

@@ -19,12 +19,10 @@ func (w *world) Seeds() []int32 { return []int32{1} }
 
 // Request implements collector.Client.
 func (w *world) Request(ctx context.Context, _ int32, req kmsg.Request) (kmsg.Response, error) {
-	if w.blind != nil && w.blind() {
+	if w.blind() {
 		return nil, io.ErrUnexpectedEOF
 	}
-	if w.requested != nil {
-		w.requested(req.Key())
-	}
+	w.requested(req.Key())
 	return w.sim.RequestBy(context.WithoutCancel(ctx), simbroker.Client{User: w.user}, 1, req)
 }
 
@@ -44,28 +42,29 @@ func play(t *testing.T, s *story) *database {
 			db.add(series, at, value)
 		}
 	}
-	w := &world{tick: max(10*time.Second, c.Sweep.Interval)}
+	tick := max(10*time.Second, c.Sweep.Interval)
+	var w *world
 	if s.describeOnly {
-		w.user = "exporter"
-		w.client = startClusterWithACLs(t, w.user)
+		const user = "exporter"
+		w = newWorld(startClusterWithACLs(t, user), tick)
+		w.user = user
 	} else {
-		w.client = startCluster(t)
+		w = newWorld(startCluster(t), tick)
 	}
 	s.setup(w)
 	pipeline, instance := monitor.NewSerialPipeline(w, c, w.sim.Now), 0
 	for range w.ticks(s.length) {
-		if w.absent != nil && w.absent() {
+		if w.absent() {
 			pipeline = nil
 			continue
 		}
-		if pipeline == nil || w.restarts != nil && w.restarts() {
-			pipeline, instance = monitor.NewSerialPipeline(w, c, w.sim.Now), instance+1
+		if pipeline == nil || w.restarts() {
+			pipeline = monitor.NewSerialPipeline(w, c, w.sim.Now)
+			instance++
 		}
 		if w.every(c.Sweep.Interval) {
 			pipeline.Runner.Sweep(t.Context())
-			if w.swept != nil {
-				w.swept(pipeline)
-			}
+			w.swept(pipeline)
 		}
 		if w.every(s.scrape) {
 			db.scrape(t, pipeline, fmt.Sprintf(`job="exporter",instance="%d"`, instance), w.start, w.now)

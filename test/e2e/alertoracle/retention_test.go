@@ -8,8 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -37,50 +35,61 @@ var (
 	harmful  = []conduct{halts, crawls, isBlocked, backfills, isCut}
 )
 
-// reader is a producer and a consumer on partition 0 of a topic. It knows what really happens.
+// reader is a producer and a consumer on partition 0 of a topic, and the record of what really
+// happens to them.
 type reader struct {
-	client
-	name, topic string
-	input       *topic
-	conduct     conduct
-	member      member
-	retention   time.Duration
-	from        time.Duration // when its conduct begins
-	commits     rhythm
-	batch       int64 // records per step
-	latest      bool  // auto.offset.reset
-	speed       int64 // records per step while it catches up
+	*group
+	conduct   conduct
+	retention time.Duration
+	from      time.Duration // when the conduct begins
+	commits   rhythm
+	batch     int64 // records per step
+	latest    bool  // auto.offset.reset
+	speed     int64 // records per step while the reader catches up
 
-	end, hung, position, committed int64
-	lost, jumped                   int64           // records, as of the last commit
-	unsaved                        [2]int64        // the same since then
-	overtaken, warned, paged       time.Duration   // when that first happened
-	skips                          []time.Duration // the commits from below the log start
-	ages                           []time.Duration // of the next record by the commit, in each step
-	promises                       map[int64]time.Duration
-	estimates                      map[time.Duration]time.Duration
+	hung, position           int64
+	missed, unsaved          loss            // as of the last commit, and since then
+	overtaken, warned, paged time.Duration   // when that first happened
+	skips                    []time.Duration // the commits from below the log start
+	ages                     []time.Duration // of the next record by the commit, in each step
+	promises                 map[int64]time.Duration
+	estimates                map[time.Duration]time.Duration
+}
+
+// loss counts the records that a reader never read.
+type loss struct {
+	deleted int64
+	reset   int64 // still in the log when the reader jumped to the end
 }
 
 func newReader(w *world, name string, h conduct, random *rand.Rand) *reader {
 	r := &reader{
-		client: w.client, name: name, topic: name, conduct: h, retention: between(random, 30*time.Minute, 45*time.Minute),
+		conduct: h, retention: between(random, 30*time.Minute, 45*time.Minute),
 		from: between(random, 10*time.Minute, 15*time.Minute), batch: 10 + random.Int64N(20), latest: random.IntN(2) == 0,
 		promises: make(map[int64]time.Duration), estimates: make(map[time.Duration]time.Duration),
 	}
 	r.speed, r.commits.cycle = r.batch*(15+random.Int64N(15))/10, []time.Duration{0, 30 * time.Second, time.Minute, 3 * time.Minute}[random.IntN(4)]
+	topicName := name
 	switch h {
 	case keepsUp:
 		r.commits.cycle = cycles[random.IntN(len(cycles))]
 	case replays:
 		r.from, r.speed = 50*time.Minute, 5*r.batch
 	case purges:
-		r.topic = name + []string{"-repartition", "-queue"}[random.IntN(2)]
+		topicName = name + []string{"-repartition", "-queue"}[random.IntN(2)]
 	case crawls, isCut:
 		r.commits.cycle, r.speed = 0, r.batch/5
 	}
 	segment := between(random, 10*time.Second, 4*time.Minute)
-	r.input = w.topic(r.topic, partitions, "retention.ms", fmt.Sprint(r.retention.Milliseconds()), "segment.ms", fmt.Sprint(segment.Milliseconds()))
-	r.member = w.join(name, r.topic)
+	input := w.topic(topicName, partitions, "retention.ms", fmt.Sprint(r.retention.Milliseconds()), "segment.ms", fmt.Sprint(segment.Milliseconds()))
+	r.group = input.groupNamed(name)
+	r.attendInPods(true)
+	w.each(func() {
+		r.write()
+		r.checkPromises()
+		r.consume()
+		r.ages = append(r.ages, r.age())
+	})
 	return r
 }
 
@@ -88,112 +97,128 @@ func (r *reader) String() string {
 	return fmt.Sprintf("%s from %v (retention %v, commits every %v, latest %t)", r.conduct, r.from, r.retention, r.commits.cycle, r.latest)
 }
 
-func (r *reader) logStart() int64 {
-	return send(r.client, &kmsg.ListOffsetsRequest{Version: 6, ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{{
-		Topic: r.topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: -1, Timestamp: -2}},
-	}}}, func(r *kmsg.ListOffsetsResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }).Topics[0].Partitions[0].Offset
-}
-
-func (r *reader) deleteBefore(offset int64) {
-	send(r.client, &kmsg.DeleteRecordsRequest{Version: 2, TimeoutMillis: 5000, Topics: []kmsg.DeleteRecordsRequestTopic{{
-		Topic: r.topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: offset}},
-	}}}, func(r *kmsg.DeleteRecordsResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
-}
+func (r *reader) end() int64       { return r.input.end[0] }
+func (r *reader) committed() int64 { return r.at[0] }
 
 // backfillAge is how old the timestamps of a backfill are.
 const backfillAge = 10 * time.Minute
 
 // age returns the age of the record at the committed offset, by its timestamp.
 func (r *reader) age() time.Duration {
-	age := time.Duration((r.end-r.committed)/r.batch) * sweepInterval
+	age := time.Duration((r.end()-r.committed())/r.batch) * sweepInterval
 	if r.conduct == backfills {
 		age += backfillAge
 	}
 	return age
 }
 
-func (r *reader) write(now time.Duration) {
+func (r *reader) write() {
 	switch {
 	case r.conduct == backfills:
 		r.input.age = backfillAge
-	case r.conduct == isBlocked && now >= r.from && r.hung == 0:
-		r.hung = r.produce(r.topic, 0, r.initProducer("zombie").as, new("zombie")) - 1
-	case r.conduct == isCut && now >= r.from+10*time.Minute && r.overtaken == 0:
-		r.deleteBefore((r.position + r.end) / 2)
+	case r.conduct == isBlocked && r.now >= r.from && r.hung == 0:
+		// Unlike the hang of topic.hang, this hang ends when retention deletes its record.
+		r.hung = r.initProducer("zombie").writeTo(r.input.name, 0) - 1
+	case r.conduct == isCut && r.now >= r.from+10*time.Minute && r.overtaken == 0:
+		r.input.deleteBefore((r.position + r.end()) / 2)
 	}
 	r.input.writeTo(0, int(r.batch))
-	r.end = r.input.end[0]
 }
 
-func (r *reader) read(now time.Duration) {
-	start, target, begun := r.logStart(), r.end, now >= r.from
+// checkPromises checks that retention deletes no record before the deadline that the exporter gave.
+func (r *reader) checkPromises() {
+	start := r.input.logStart()
 	for offset, until := range r.promises {
-		if offset < start && now < until && r.conduct != isCut && r.conduct != purges {
-			r.t.Errorf("%v: offset %d is deleted at %v, before its deadline %v", r, offset, now, until)
+		if offset >= start {
+			continue
 		}
-		if offset < start {
-			delete(r.promises, offset)
+		if r.now < until && r.conduct != isCut && r.conduct != purges {
+			r.t.Errorf("%v: offset %d is deleted at %v, before its deadline %v", r, offset, r.now, until)
 		}
+		delete(r.promises, offset)
 	}
+}
+
+// paused reports whether the reader's conduct keeps the reader from reading now.
+func (r *reader) paused() bool {
+	switch r.conduct {
+	case halts, backfills:
+		resumed := r.overtaken > 0 && r.now >= r.overtaken+2*time.Minute
+		return r.now >= r.from && !resumed
+	case recovers:
+		return r.within(r.from, r.from+10*time.Minute)
+	case replays:
+		return r.now < r.from
+	}
+	return false
+}
+
+func (r *reader) consume() {
+	start, target := r.input.logStart(), r.end()
 	if r.position < start && r.overtaken == 0 && r.conduct != replays {
-		r.overtaken = now
+		r.overtaken = r.now
 	}
-	stopped := begun && (r.overtaken == 0 || now < r.overtaken+2*time.Minute)
 	switch {
-	case (r.conduct == halts || r.conduct == backfills) && stopped, r.conduct == recovers && begun && now < r.from+10*time.Minute, r.conduct == replays && !begun:
+	case r.paused():
 		return
-	case r.conduct == replays && r.committed == 0:
-		r.position, target = start, start+r.speed
+	case r.conduct == replays && r.committed() == 0:
+		target = start + r.speed
 	case r.conduct == trails:
-		target = max(0, r.end-30*r.batch)
+		target = max(0, r.end()-30*r.batch)
 	case r.conduct == isBlocked && r.hung >= start && r.hung > 0:
 		target = r.hung
 	case r.position < start && r.latest:
-		r.unsaved[0], r.unsaved[1], r.position = r.unsaved[0]+start-r.position, r.unsaved[1]+r.end-start, r.end
+		r.unsaved.deleted += start - r.position
+		r.unsaved.reset += r.end() - start
 	case r.position < start:
-		r.unsaved[0], r.position, target = r.unsaved[0]+start-r.position, start, start+r.speed
-	case begun && r.conduct != keepsUp:
+		r.unsaved.deleted += start - r.position
+		target = start + r.speed
+	case r.now >= r.from && r.conduct != keepsUp:
 		target = r.position + r.speed
 	}
-	r.position = min(r.end, target)
-	if r.position != r.committed && r.commits.due(now) {
-		r.commit(r.name, r.member, r.topic, 0, r.position)
-		if r.committed < start {
-			r.skips = append(r.skips, now)
-		}
-		r.committed, r.lost, r.jumped, r.unsaved = r.position, r.lost+r.unsaved[0], r.jumped+r.unsaved[1], [2]int64{}
-		if r.conduct == purges {
-			r.deleteBefore(r.committed)
-		}
+	r.position = min(r.end(), target)
+	if r.position == r.committed() || !r.commits.due(r.now) {
+		return
+	}
+	if r.committed() < start {
+		r.skips = append(r.skips, r.now)
+	}
+	r.seek(0, r.position)
+	r.missed.deleted += r.unsaved.deleted
+	r.missed.reset += r.unsaved.reset
+	r.unsaved = loss{}
+	if r.conduct == purges {
+		r.input.deleteBefore(r.committed())
 	}
 }
 
 // judge compares a sweep's results with what is known so far.
-func (r *reader) judge(now time.Duration, set *condition.Set) {
+func (r *reader) judge(set *condition.Set) {
 	holds := func(kind *condition.Kind) bool {
-		c := set.Find(kind, condition.Subject{Group: r.name, Topic: r.topic})
+		c := set.Find(kind, condition.Subject{Group: r.name, Topic: r.input.name})
 		return c != nil && c.Holds() && c.Allowance != condition.TooEarly
 	}
 	for _, kind := range []*condition.Kind{condition.Skipped, condition.RetentionNear, condition.RetentionImminent, condition.FallingBehind} {
-		if holds(kind) && (r.name == "healthy" || now < r.from || kind == condition.Skipped && r.lost == 0) {
-			r.t.Fatalf("%v: %s at %v", r, kind.Name, now)
+		skipWithoutLoss := kind == condition.Skipped && r.missed.deleted == 0
+		if holds(kind) && (r.name == "healthy" || r.now < r.from || skipWithoutLoss) {
+			r.t.Fatalf("%v: %s at %v", r, kind.Name, r.now)
 		}
 	}
 	if r.warned == 0 && holds(condition.RetentionNear) {
-		r.warned = now
+		r.warned = r.now
 	}
 	if r.paged == 0 && holds(condition.RetentionImminent) {
-		r.paged = now
+		r.paged = r.now
 	}
-	f := set.Forecasts.Of(r.name, r.topic)
+	f := set.Forecasts.Of(r.name, r.input.name)
 	if f == nil {
 		return
 	}
-	if left, known := f.Headroom.Get(); known && left > 0 && r.committed >= r.logStart() {
-		r.promises[r.committed] = max(r.promises[r.committed], now+left)
+	if left, known := f.Headroom.Get(); known && left > 0 && r.committed() >= r.input.logStart() {
+		r.promises[r.committed()] = max(r.promises[r.committed()], r.now+left)
 	}
 	if left, known := f.CatchUp.Get(); known && r.conduct == recovers {
-		steps := time.Duration(r.end-r.position) * sweepInterval / time.Duration(r.speed-r.batch)
+		steps := time.Duration(r.end()-r.position) * sweepInterval / time.Duration(r.speed-r.batch)
 		r.estimates[left] = steps
 	}
 }
@@ -201,16 +226,20 @@ func (r *reader) judge(now time.Duration, set *condition.Set) {
 // conclude checks a finished history.
 func (r *reader) conclude(set *condition.Set) {
 	var deleted, reset lag.Count
-	if f := set.Forecasts.Of(r.name, r.topic); f != nil {
+	if f := set.Forecasts.Of(r.name, r.input.name); f != nil {
 		deleted, reset = f.Deleted, f.Reset
 	}
 	// Sweeps see only commits. A range includes what was read since the previous one, and a
 	// loss within one commit's progress looks like reading.
 	slack := lag.Count(r.speed * int64(r.commits.cycle/sweepInterval+1) * 2)
-	if r.lost > 0 && deleted == 0 || deleted < lag.Count(r.lost)-slack || deleted+reset < lag.Count(r.lost+r.jumped)-slack || deleted+reset > lag.Count(r.lost+r.jumped)*11/10+slack {
-		r.t.Errorf("%v: counted %d deleted and %d reset, want %d and %d", r, deleted, reset, r.lost, r.jumped)
+	total := lag.Count(r.missed.deleted + r.missed.reset)
+	unnoticed := r.missed.deleted > 0 && deleted == 0
+	tooFew := deleted < lag.Count(r.missed.deleted)-slack || deleted+reset < total-slack
+	tooMany := deleted+reset > total*11/10+slack
+	if unnoticed || tooFew || tooMany {
+		r.t.Errorf("%v: counted %d deleted and %d reset, want %d and %d", r, deleted, reset, r.missed.deleted, r.missed.reset)
 	}
-	if r.name == "failing" && r.lost == 0 {
+	if r.name == "failing" && r.missed.deleted == 0 {
 		r.t.Errorf("%v: nothing was lost", r)
 	}
 	if r.overtaken > 0 && r.conduct != isCut && (r.paged == 0 || r.overtaken-r.paged < 5*time.Minute || r.warned > r.paged) {
@@ -235,9 +264,9 @@ func TestRetentionHistories(t *testing.T) {
 }
 
 // runRetention runs the history of a seed. Without a database, one exporter's conditions and
-// counters are checked. With one, the exporter restarts, and its scrapes are stored.
+// counters are checked. With a database, the exporter restarts, and its scrapes are stored.
 func runRetention(t *testing.T, seed int, db *database) *history {
-	h := &history{world: &world{client: startCluster(t), tick: sweepInterval}, config: settings(t), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), 1))}
+	h := newHistory(t, sweepInterval, seed, 1)
 	h.readers = []*reader{
 		newReader(h.world, "healthy", harmless[seed%len(harmless)], h.random),
 		newReader(h.world, "failing", harmful[(seed+seed/len(harmless))%len(harmful)], h.random),
@@ -247,11 +276,6 @@ func runRetention(t *testing.T, seed int, db *database) *history {
 		restart = between(h.random, 5*time.Minute, 70*time.Minute).Truncate(sweepInterval)
 	}
 	for now := range h.ticks(length) {
-		for _, r := range h.readers {
-			r.write(now)
-			r.read(now)
-			r.ages = append(r.ages, r.age())
-		}
 		h.gaps = gaps
 		if now == length {
 			h.gaps = 0
@@ -264,14 +288,14 @@ func runRetention(t *testing.T, seed int, db *database) *history {
 		switch {
 		case db == nil:
 			for _, r := range h.readers {
-				r.judge(now, e.Judge(e.View()))
+				r.judge(e.Judge(e.View()))
 				if now == length {
 					r.conclude(e.Judge(e.View()))
 				}
 			}
-		case now%scrapeInterval == 0:
-			e.scrape(db, now)
-			e.report(db, now)
+		case h.every(scrapeInterval):
+			e.scrape(db)
+			e.report(db)
 		}
 	}
 	return h

@@ -3,8 +3,6 @@ package alertoracle
 import (
 	"fmt"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // pagedAtFault is what a service that fails at the time fault gets.
@@ -98,12 +96,8 @@ var stories = []story{{
 	name: "deadlines", length: 50 * minute, scrape: minute,
 	setup: func(w *world) {
 		w.busy("short-retention", 1, "retention.ms", "720000", "segment.ms", "30000").group().serves(plenty, w.except(fault, never))
-		w.busy("deleted", 1).group().serves(plenty, w.except(fault, never))
-		w.each(func() {
-			if w.now == fault+minute {
-				send(w.client, &kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{"deleted"}}, func(r *kmsg.DeleteGroupsResponse) int16 { return r.Groups[0].ErrorCode })
-			}
-		})
+		deleted := w.busy("deleted", 1).group().serves(plenty, w.except(fault, never))
+		w.once(fault+minute, deleted.delete)
 		partial := w.busy("partial", 2).group()
 		w.each(func() { partial.seek(0, plenty) })
 	},
@@ -135,11 +129,9 @@ var stories = []story{{
 		w.busy("healthy", 1).group().serves(plenty, always)
 		w.topic("stuck", partitions)
 		p := w.initProducerFor("stuck-0", hour)
-		w.each(func() {
-			if w.now == 18*minute {
-				p.begin("stuck")
-				p.write("stuck")
-			}
+		w.once(18*minute, func() {
+			p.begin("stuck")
+			p.write("stuck")
 		})
 	},
 	wanted: map[string]wanted{

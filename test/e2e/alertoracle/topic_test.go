@@ -7,25 +7,28 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
-// topic knows the end of each of its partitions.
+
+// topic is a topic of a world.
 type topic struct {
 	*world
 	name string
-	end  []int64
+	end  []int64       // of each partition: the offset up to which groups read
+	hung int64         // the offset of a hanging transaction, which no end passes; 0 for none
 	age  time.Duration // of the records' timestamps
 }
 
-// topic creates a topic. config has the names and values of its properties.
+// topic creates a topic. config has the names and values of the topic's properties.
 func (w *world) topic(name string, partitions int, config ...string) *topic {
-	created := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: int32(partitions), ReplicationFactor: 1}
+	created := kit.Sized(name, partitions, 1)
 	for pair := range slices.Chunk(config, 2) {
-		created.Configs = append(created.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: pair[0], Value: &pair[1]})
+		created = created.With(pair[0] + "=" + pair[1])
 	}
-	send(w.client, &kmsg.CreateTopicsRequest{Version: 5, TimeoutMillis: 5000, Topics: []kmsg.CreateTopicsRequestTopic{created}},
-		func(r *kmsg.CreateTopicsResponse) int16 { return r.Topics[0].ErrorCode })
-	return &topic{world: w, name: name, end: make([]int64, partitions)}
+	kit.Client{T: w.t, Cluster: w.sim}.Create(created)
+	w.topics[name] = &topic{world: w, name: name, end: make([]int64, partitions)}
+	return w.topics[name]
 }
 
 // write appends n records to each partition.
@@ -37,12 +40,23 @@ func (t *topic) write(n int) {
 
 // writeTo appends n records to a partition.
 func (t *topic) writeTo(p, n int) {
-	records := slices.Repeat([]commitlog.Record{{TimestampMs: t.sim.Now().Add(-t.age).UnixMilli()}}, n)
 	if n > 0 {
-		t.end[p] = int64(n) + send(t.client, &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: 5000, Topics: []kmsg.ProduceRequestTopic{{
-			Topic: t.name, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: int32(p), Records: commitlog.Build(commitlog.Plainly(), records).Raw}},
-		}}}, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }).Topics[0].Partitions[0].BaseOffset
+		records := slices.Repeat([]commitlog.Record{{TimestampMs: t.sim.Now().Add(-t.age).UnixMilli()}}, n)
+		t.extend(p, t.produce(t.name, p, commitlog.Plainly(), nil, records))
 	}
+}
+
+// extend lets groups read a partition up to an offset, or up to a hanging transaction.
+func (t *topic) extend(partition int, offset int64) {
+	if t.hung > 0 {
+		offset = min(offset, t.hung)
+	}
+	t.end[partition] = offset
+}
+
+// hang writes a record outside any transaction of its producer, so that no marker ever follows.
+func (t *topic) hang(transactionalID string) {
+	t.hung = t.initProducer(transactionalID).write(t.name) - 1
 }
 
 // fed makes each partition get some records in every tick.
@@ -54,4 +68,23 @@ func (t *topic) fed(records func() int) *topic {
 // busy returns a topic that gets ten records per partition in every tick.
 func (w *world) busy(name string, partitions int, config ...string) *topic {
 	return w.topic(name, partitions, config...).fed(func() int { return 10 })
+}
+
+// logStart returns the log start offset of partition 0.
+func (t *topic) logStart() int64 {
+	return send(t.client, &kmsg.ListOffsetsRequest{Version: 6, ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{{
+		Topic: t.name, Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: -1, Timestamp: -2}},
+	}}}, func(r *kmsg.ListOffsetsResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }).Topics[0].Partitions[0].Offset
+}
+
+// deleteBefore deletes the records of partition 0 before an offset.
+func (t *topic) deleteBefore(offset int64) {
+	send(t.client, &kmsg.DeleteRecordsRequest{Version: 2, TimeoutMillis: 5000, Topics: []kmsg.DeleteRecordsRequestTopic{{
+		Topic: t.name, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: offset}},
+	}}}, func(r *kmsg.DeleteRecordsResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+}
+
+func (t *topic) delete() {
+	send(t.client, &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 5000, TopicNames: []string{t.name}},
+		func(r *kmsg.DeleteTopicsResponse) int16 { return r.Topics[0].ErrorCode })
 }

@@ -2,10 +2,7 @@ package alertoracle
 
 import (
 	"math/rand/v2"
-	"slices"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // runs is a job with a member for two minutes of each period, until a time.
@@ -115,7 +112,8 @@ func scalesToZero(threshold int64) func(*group) {
 		if g.input.end[0]-g.at[0] >= threshold {
 			wakes, busy = min(wakes, g.now+minute), g.now
 		}
-		running := g.now >= wakes || g.member != noMember && g.now-busy <= 5*minute
+		lingers := g.hasMembers() && g.now-busy <= 5*minute
+		running := g.now >= wakes || lingers
 		g.attend(running)
 		if running {
 			wakes = never
@@ -128,15 +126,13 @@ func scalesToZero(threshold int64) func(*group) {
 func (w *world) sink(name string, cycle, timeout time.Duration, records func() int) {
 	output, p := w.topic(name, partitions), w.initProducerFor(name+"-0-0", timeout)
 	output.groupNamed(name+"-reader").serves(plenty, always)
-	var written int64
 	w.each(func() {
 		switch {
-		case w.every(cycle) && written > 0:
+		case w.every(cycle) && p.inTransaction():
 			p.end(true)
-			output.end, written = slices.Repeat([]int64{written}, partitions), 0
 		case records() > 0:
 			p.begin(name)
-			written = p.write(name)
+			p.write(name)
 		}
 	})
 }
@@ -147,9 +143,7 @@ func (w *world) transactional(name string, records func() int) *topic {
 	t, p := w.topic(name, partitions), w.initProducerFor(name+"-0", minute)
 	w.each(func() {
 		if records() > 0 {
-			p.begin(name)
-			t.end = slices.Repeat([]int64{p.write(name)}, partitions)
-			p.end(true)
+			p.transact(name)
 			w.sim.Advance(time.Second) // the marker is written
 		}
 	})
@@ -188,8 +182,7 @@ func creeps(dies time.Duration) func(*group) {
 func (w *world) recreated(name string, at time.Duration) {
 	g := w.busy(name, 1).group().serves(plenty, w.except(at, at+minute))
 	w.once(at, func() {
-		send(w.client, &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 5000, TopicNames: []string{name}},
-			func(r *kmsg.DeleteTopicsResponse) int16 { return r.Topics[0].ErrorCode })
+		g.input.delete()
 		w.sim.Advance(time.Second)
 		w.topic(name, 1)
 		clear(g.at)
@@ -221,16 +214,15 @@ func (w *world) pausesBeforeAMarker(name string) {
 	t.end = t.end[:partitions]
 	w.each(func() {
 		if w.now <= fault {
-			p.begin(name)
-			t.end = slices.Repeat([]int64{p.write(name)}, partitions)
-			p.end(true)
+			p.transact(name)
 			w.sim.Advance(time.Second)
 		}
 	})
 	t.group().serves(plenty, w.except(fault, fault+100*time.Second))
 }
 
-// exactlyOnce reads a topic and commits a transaction in each tick, until it freezes inside one.
+// exactlyOnce reads a topic and commits a transaction in each tick, until the application
+// freezes inside a transaction.
 func (t *topic) exactlyOnce(name string, timeout, freezes time.Duration) {
 	output, p := t.world.topic(name+"-out", partitions), t.initProducerFor(name+"-0", timeout)
 	t.consumer(name, t.unless(at(plenty), at(frozen), freezes, never))
@@ -240,9 +232,9 @@ func (t *topic) exactlyOnce(name string, timeout, freezes time.Duration) {
 			return
 		}
 		p.begin(output.name)
-		if end := p.write(output.name); t.now < freezes {
+		p.write(output.name)
+		if t.now < freezes {
 			p.end(true)
-			output.end = []int64{end, end}
 		}
 	})
 }

@@ -14,23 +14,35 @@ const (
 	plenty = 1 << 40
 )
 
-// world runs the workloads of a story or a seeded history. A story has one exporter, which the
-// last fields control.
+// world is a simulated cluster and the workloads that run on that cluster.
 type world struct {
 	client
 	start     time.Time // of the first tick
 	now, tick time.Duration
-	steps     []func()
+	steps     []func() // in the order in which each tick runs them
+	topics    map[string]*topic
+	groups    []*group
+
 	// user is the exporter's user. It is empty in a cluster without ACLs.
 	user string
 	// restarts and blind report whether the exporter is replaced, or reaches no broker, now.
 	restarts, blind func() bool
-	// absent reports whether no exporter runs now. A new one starts afterwards.
+	// absent reports whether no exporter runs now. A new exporter starts afterwards.
 	absent func() bool
 	// swept is called after each sweep.
 	swept func(*monitor.Pipeline)
 	// requested is called with the API key of each of the exporter's requests.
 	requested func(key int16)
+}
+
+// newWorld returns a world without workloads, whose exporter runs undisturbed.
+func newWorld(c client, tick time.Duration) *world {
+	no := func() bool { return false }
+	return &world{
+		client: c, tick: tick, topics: make(map[string]*topic),
+		restarts: no, blind: no, absent: no,
+		swept: func(*monitor.Pipeline) {}, requested: func(int16) {},
+	}
 }
 
 func (w *world) each(step func())                   { w.steps = append(w.steps, step) }
@@ -49,7 +61,7 @@ func (w *world) once(at time.Duration, step func()) {
 	})
 }
 
-// ticks runs the workloads for a time, and yields after each tick. It then closes the cluster.
+// ticks runs the workloads for a time, and yields after each tick. The cluster is closed at the end.
 func (w *world) ticks(length time.Duration) iter.Seq[time.Duration] {
 	return func(yield func(time.Duration) bool) {
 		for w.start = w.sim.Now(); w.now <= length; w.now += w.tick {
