@@ -1,8 +1,6 @@
 package alertoracle
 
 import (
-	"context"
-	"io"
 	"maps"
 	"slices"
 	"testing"
@@ -32,25 +30,11 @@ var threeReplicas = map[string]string{
 func startEstate(t *testing.T, describeOnly bool) estate {
 	properties := maps.Clone(threeReplicas)
 	maps.Copy(properties, authorizer)
-	e := estate{newWorld(startBrokers(t, len(allBrokers), properties), sweepInterval)}
+	e := estate{newWorld(t, len(allBrokers), sweepInterval, properties)}
 	if describeOnly {
-		e.user = "exporter"
-		e.allowDescribe(e.user)
+		e.describeOnly()
 	}
 	return e
-}
-
-// Seeds implements collector.Client.
-func (estate) Seeds() []int32 { return allBrokers }
-
-// Request implements collector.Client.
-func (e estate) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	e.requested(req.Key())
-	resp, err := e.sim.RequestBy(context.WithoutCancel(ctx), simbroker.Client{User: e.user}, kafka.BrokerID(broker), req)
-	if err != nil {
-		return nil, io.ErrUnexpectedEOF
-	}
-	return resp, nil
 }
 
 // down kills some brokers for a time.

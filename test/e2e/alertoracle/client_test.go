@@ -17,21 +17,15 @@ const (
 	transactionTimeout = 15 * time.Minute
 )
 
-// client sends the applications' requests to a simulated cluster of one broker.
+// client sends the applications' requests to broker 1 of a simulated cluster.
 type client struct {
 	t   *testing.T
 	sim *simbroker.Cluster
 	id  string
 }
 
-func startCluster(t *testing.T) client { return startClusterWith(t, nil) }
-
-// startClusterWith is startCluster with further broker properties.
-func startClusterWith(t *testing.T, further map[string]string) client {
-	return startBrokers(t, 1, further)
-}
-
-func startBrokers(t *testing.T, brokers int, further map[string]string) client {
+// startCluster starts some brokers. further has broker properties that replace or add to the usual.
+func startCluster(t *testing.T, brokers int, further map[string]string) client {
 	const never = "2000000000"
 	properties := map[string]string{
 		"offsets.topic.num.partitions": "1", "offsets.topic.replication.factor": "1",
@@ -54,28 +48,25 @@ func startBrokers(t *testing.T, brokers int, further map[string]string) client {
 	return c
 }
 
-// startClusterWithACLs starts a cluster in which a user has the usual ACLs of a lag exporter:
-// Describe on the cluster, topics and groups. The applications may do everything.
-func startClusterWithACLs(t *testing.T, user string) client {
-	return startClusterWith(t, authorizer).allowDescribe(user)
-}
-
+// authorizer has the properties of a cluster with ACLs, in which the applications may do everything.
 var authorizer = map[string]string{
 	"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
 }
 
-func (c client) allowDescribe(user string) client {
+// describeOnly gives the exporter a user with the usual ACLs of a lag exporter: Describe on the
+// cluster, topics, groups and transactional IDs. The cluster must have the authorizer.
+func (w *world) describeOnly() {
+	w.user = "exporter"
 	allow := func(resource kmsg.ACLResourceType, name string) {
-		send(c, &kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{{
+		send(w.client, &kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{{
 			ResourceType: resource, ResourceName: name, ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
-			Principal: "User:" + user, Host: "*", Operation: kmsg.ACLOperationDescribe, PermissionType: kmsg.ACLPermissionTypeAllow,
+			Principal: "User:" + w.user, Host: "*", Operation: kmsg.ACLOperationDescribe, PermissionType: kmsg.ACLPermissionTypeAllow,
 		}}}, func(r *kmsg.CreateACLsResponse) int16 { return r.Results[0].ErrorCode })
 	}
 	allow(kmsg.ACLResourceTypeCluster, "kafka-cluster")
 	allow(kmsg.ACLResourceTypeTopic, "*")
 	allow(kmsg.ACLResourceTypeGroup, "*")
 	allow(kmsg.ACLResourceTypeTransactionalId, "*")
-	return c
 }
 
 // send repeats a request until its response has no error code.

@@ -16,7 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
-// exporter is one process. Each has a new instance name, like a new pod.
+// exporter is one process. Each exporter has a new instance name, like a new pod.
 type exporter struct {
 	*history
 	*monitor.Pipeline
@@ -49,15 +49,12 @@ func (h *history) newExporter(pod string) *exporter {
 	return e
 }
 
-// Seeds implements collector.Client.
-func (e *exporter) Seeds() []int32 { return []int32{1} }
-
 // Request implements collector.Client.
-func (e *exporter) Request(ctx context.Context, _ int32, req kmsg.Request) (kmsg.Response, error) {
+func (e *exporter) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	if req.Key() == e.failing.Int16() {
 		return nil, io.ErrUnexpectedEOF
 	}
-	return e.sim.Request(context.WithoutCancel(ctx), 1, req)
+	return e.world.Request(ctx, broker, req)
 }
 
 func (e *exporter) sweep() {

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/alerting"
+	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
@@ -112,6 +114,52 @@ func notifiedBy(name string, at time.Duration) wanted {
 			return n.at <= at && slices.ContainsFunc(n.alerts, func(a *alert) bool { return strings.Contains(a.labels["alertname"], name) })
 		})
 	}}
+}
+
+// play runs a story and returns its scrapes.
+func play(t *testing.T, s *story) *database {
+	c := settings(t, s.settings...)
+	rules := s.rules
+	if rules == nil {
+		rules = alerting.PrometheusRules(alerting.All(c.Cluster, c.Alerts))
+	}
+	db := databaseOf(t, rules, s.scrape, s.length)
+	if s.rules != nil {
+		db.verdicts.from = never // released and plain rules have their own verdicts
+	}
+	for series, value := range s.foreign {
+		for at := time.Duration(0); at <= s.length; at += s.scrape {
+			db.add(series, at, value)
+		}
+	}
+	var properties map[string]string
+	if s.describeOnly {
+		properties = authorizer
+	}
+	w := newWorld(t, 1, max(10*time.Second, c.Sweep.Interval), properties)
+	if s.describeOnly {
+		w.describeOnly()
+	}
+	s.setup(w)
+	pipeline, instance := monitor.NewSerialPipeline(w, c, w.sim.Now), 0
+	for range w.ticks(s.length) {
+		if w.absent() {
+			pipeline = nil
+			continue
+		}
+		if pipeline == nil || w.restarts() {
+			pipeline = monitor.NewSerialPipeline(w, c, w.sim.Now)
+			instance++
+		}
+		if w.every(c.Sweep.Interval) {
+			pipeline.Runner.Sweep(t.Context())
+			w.swept(pipeline)
+		}
+		if w.every(s.scrape) {
+			db.scrape(t, pipeline, fmt.Sprintf(`job="exporter",instance="%d"`, instance), w.start, w.now)
+		}
+	}
+	return db
 }
 
 func (s *story) check(t *testing.T) {

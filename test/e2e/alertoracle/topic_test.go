@@ -10,7 +10,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
-
 // topic is a topic of a world.
 type topic struct {
 	*world

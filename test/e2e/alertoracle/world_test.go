@@ -1,10 +1,17 @@
 package alertoracle
 
 import (
+	"context"
+	"io"
 	"iter"
+	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
 const (
@@ -17,6 +24,7 @@ const (
 // world is a simulated cluster and the workloads that run on that cluster.
 type world struct {
 	client
+	brokers   int
 	start     time.Time // of the first tick
 	now, tick time.Duration
 	steps     []func() // in the order in which each tick runs them
@@ -36,10 +44,10 @@ type world struct {
 }
 
 // newWorld returns a world without workloads, whose exporter runs undisturbed.
-func newWorld(c client, tick time.Duration) *world {
+func newWorld(t *testing.T, brokers int, tick time.Duration, properties map[string]string) *world {
 	no := func() bool { return false }
 	return &world{
-		client: c, tick: tick, topics: make(map[string]*topic),
+		client: startCluster(t, brokers, properties), brokers: brokers, tick: tick, topics: make(map[string]*topic),
 		restarts: no, blind: no, absent: no,
 		swept: func(*monitor.Pipeline) {}, requested: func(int16) {},
 	}
@@ -80,3 +88,19 @@ func (w *world) ticks(length time.Duration) iter.Seq[time.Duration] {
 }
 
 func always() bool { return true }
+
+// Seeds implements collector.Client.
+func (w *world) Seeds() []int32 { return allBrokers[:w.brokers] }
+
+// Request implements collector.Client.
+func (w *world) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+	if w.blind() {
+		return nil, io.ErrUnexpectedEOF
+	}
+	w.requested(req.Key())
+	resp, err := w.sim.RequestBy(context.WithoutCancel(ctx), simbroker.Client{User: w.user}, kafka.BrokerID(broker), req)
+	if err != nil {
+		return nil, io.ErrUnexpectedEOF
+	}
+	return resp, nil
+}
