@@ -45,7 +45,7 @@ var alertSources = []source{
 
 	ofConditions(Metric{
 		Name: "kafka_alert_due_after_seconds", Unit: "seconds",
-		Meaning: "Value of kafka_alert_seconds from which this exporter finds the alert due, or +Inf if it never does. With witnessed=true, the rules add nothing that earlier exporters knew.",
+		Meaning: "Value of kafka_alert_seconds from which this exporter finds the alert due, or +Inf if it never does. With witnessed=true, the rules continue no earlier wait or alert.",
 		Sparse:  "while an alert is due, or can become due",
 	}, func(o *objects, add emit) {
 		for _, a := range o.alerts {

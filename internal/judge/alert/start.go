@@ -23,9 +23,9 @@ const (
 	postponed
 )
 
-// Witnessed reports whether the rules must follow this exporter alone. The exporter then knows both
-// when the problem began and how long its subject may take.
-func (a *Alert) Witnessed() bool { return a.standing != foundAtStart && a.Unlearned == "" }
+// Witnessed reports whether this exporter knows when the problem began. The rules then continue no
+// earlier wait and no earlier alert. A remembered limit can still apply, through Unlearned.
+func (a *Alert) Witnessed() bool { return a.standing != foundAtStart }
 
 // start measures how long an exporter has been reading its present partitions.
 type start struct{ watched time.Duration }

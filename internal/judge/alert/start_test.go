@@ -56,3 +56,14 @@ func TestOnlyAReloadThatRaisesTheThresholdOutranksEarlierExporters(t *testing.T)
 		}
 	}
 }
+
+// The rules would otherwise take the second wait for the first, whose ticket is still firing.
+func TestALaterWaitOfAnUnlearnedGroupIsWitnessed(t *testing.T) {
+	s := newScene()
+	s.run(20 * time.Minute)
+	s.run(sweepInterval, s.catchUp)
+	s.run(40 * time.Minute)
+	if a := s.find(condition.MayBeStopped); a.Unlearned == "" || !a.Witnessed() {
+		t.Errorf("the ticket is %q, asks for the limit %q and has witnessed %t", a.State, a.Unlearned, a.Witnessed())
+	}
+}

@@ -107,6 +107,13 @@ func TestTheRulesOnlyBridgeAStart(t *testing.T) {
 		raisedThreshold("a reload raises the threshold", never),
 		raisedThreshold("a reload raises the threshold of a new exporter", 30*minute),
 		{
+			name: "the first run of a job ends its ticket", length: 50 * minute, scrape: minute,
+			setup: func(w *world) {
+				w.busy("orders", 1).consumer("billing", w.unless(at(frozen), at(plenty), 20*minute, 20*minute+10*time.Second))
+			},
+			wanted: map[string]wanted{"billing": noPage},
+		},
+		{
 			name: "a new service never starts, and the exporter is replaced", length: 3 * hour, scrape: minute,
 			setup: func(w *world) {
 				w.restarts = func() bool { return w.now == hour }
