@@ -1,10 +1,7 @@
 package condition
 
 import (
-	"slices"
 	"strconv"
-	"strings"
-	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -60,12 +57,6 @@ func (s *evaluation) continueAlert(h *history.Subject, undecided []*lag.GroupPar
 	}
 }
 
-// hint names the likely cause.
-func (c *Condition) hint(cause string) {
-	c.Hint = cause
-	c.Detail = strings.TrimSpace(cause + " " + c.Detail)
-}
-
 // episodeOf returns a partition and its committed offset. A wait for the first commit is an episode too.
 func episodeOf(row *lag.GroupPartitionView) string {
 	if committed, known := row.Committed.Get(); known {
@@ -73,58 +64,3 @@ func episodeOf(row *lag.GroupPartitionView) string {
 	}
 	return strconv.Itoa(int(row.Partition)) + "@none"
 }
-
-// A detail is a label value, which some Prometheus services limit. The client IDs of Kafka
-// Streams have about 100 characters.
-const (
-	maxPartitions = 10
-	maxMembers    = 1
-)
-
-// owners names a group's affected partitions and the members that they are assigned to.
-func owners(g *lag.GroupView, affected []*lag.GroupPartitionView) string {
-	var numbers, members, sentences []string
-	var previous *lag.Member
-	for _, row := range affected {
-		if len(numbers) <= maxPartitions {
-			numbers = append(numbers, strconv.Itoa(int(row.Partition)))
-		}
-		if m := row.Owner; m != nil && m != previous && len(members) <= maxMembers {
-			member := text(m.ClientID) + " at " + text(strings.TrimPrefix(m.Host, "/"))
-			if m.InstanceID != "" { // Kafka keeps a static member's first address
-				member = text(m.ClientID) + " (instance " + text(m.InstanceID) + ")"
-			}
-			if !slices.Contains(members, member) {
-				members = append(members, member)
-			}
-		}
-		previous = row.Owner
-	}
-	if len(numbers) > 0 {
-		sentences = append(sentences, "It concerns "+plural(len(numbers), "partition")+" "+enumerate(numbers, maxPartitions)+".")
-	}
-	if len(members) > 0 {
-		sentences = append(sentences, "Assigned to "+enumerate(members, maxMembers)+".")
-	}
-	if n, known := g.Members.Get(); known {
-		sentences = append(sentences, "The group has "+strconv.Itoa(n)+" "+plural(n, "member")+".")
-	}
-	return strings.Join(sentences, " ")
-}
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return noun
-	}
-	return noun + "s"
-}
-
-func enumerate(items []string, limit int) string {
-	if len(items) > limit {
-		return strings.Join(items[:limit], ", ") + " and more"
-	}
-	return strings.Join(items, ", ")
-}
-
-// roughly formats a duration in whole minutes, so that a detail does not change in every sweep.
-func roughly(d time.Duration) string { return strings.TrimSuffix(d.Round(time.Minute).String(), "0s") }

@@ -1,0 +1,197 @@
+package lag
+
+import "time"
+
+// GroupView is one group of a view.
+type GroupView struct {
+	Name         string
+	Type         GroupType
+	ProtocolType string
+	Coordinator  BrokerID // NoBroker: not known
+	State        string   // Kafka's group state; empty if unknown
+	Members      Optional[int]
+	MemberList   []Member // as in the sample
+
+	// Uncommitted counts the partitions without a committed offset, in the topics that
+	// the group commits on or is assigned. It is known if both offsets and assignment
+	// are.
+	Uncommitted Optional[Count]
+
+	// Orphans counts the committed offsets on partitions that do not exist. It is known
+	// if the offsets were read.
+	Orphans Optional[Count]
+
+	// Topics holds the topics with committed offsets, sorted by name.
+	Topics []GroupTopicView
+	// UncommittedTopics holds the assigned topics without a committed offset, by name. Only
+	// their Topic, State, Expectation and Uncommitted are set.
+	UncommittedTopics []GroupTopicView
+	// ShareTopics is Topics for a share group, with start offsets as committed offsets.
+	ShareTopics []GroupTopicView
+
+	// CommitInterval is the configured time between two commits, or the group's longest usual wait for a
+	// commit.
+	CommitInterval Optional[time.Duration]
+	Rhythm         Rhythm
+	// QuietFor is how long all committed offsets have been observed unchanged.
+	QuietFor time.Duration
+	// EmptyFor is how long the group has been observed without members.
+	EmptyFor time.Duration
+	// Familiarity says whether the group's usual wait is known, and Duty whether it should run.
+	Familiarity Familiarity
+	Duty        Duty
+	// Appeared means that the group was created while the tracker was watching.
+	Appeared bool
+	// Successor is the group that has replaced this group. It is set with DutyReplaced.
+	Successor string
+	// Abandoned means that the group is not awaited, and that its next commit is overdue.
+	Abandoned bool
+	// Running means that the group has members, or that its next commit is not due yet.
+	Running bool
+	// Expected is Duty.Awaited, and Seen also includes DutyLapsed.
+	//
+	// Deprecated: use Duty.
+	Seen, Expected bool
+	// CommitsLastRecord means that the group commits the offset of its last processed record, by
+	// configuration or by evidence. Its states and time lags start after that record. Its lags in offsets
+	// include that record.
+	CommitsLastRecord bool
+	// ReadUncommitted means that the group is configured as read_uncommitted, in the exporter or
+	// as a share group in Kafka.
+	ReadUncommitted bool
+
+	// Pending holds the offset commits in open transactions, sorted by topic and
+	// partition.
+	Pending []PendingCommit
+
+	// Shares holds a share group's offsets, sorted by topic and partition.
+	Shares []ShareView
+}
+
+// PendingCommit is an offset commit in an open transaction. Consumers that require
+// stable offsets cannot start until the transaction ends (KIP-447).
+type PendingCommit struct {
+	Topic     string
+	Partition int32
+	// For is the time since the tracker first saw the commit.
+	For time.Duration
+}
+
+// ShareView holds a share group's offsets on one partition.
+type ShareView struct {
+	Topic string
+	SharePartition
+}
+
+// GroupTopicView holds a group's lag and state on one topic.
+type GroupTopicView struct {
+	Topic      string
+	Partitions []GroupPartitionView // the partitions with a committed offset, by number
+
+	// Uncommitted holds the partitions that have records and no committed offset, by number,
+	// if the group should read them. They have a state but no lag.
+	Uncommitted []GroupPartitionView
+
+	// LSOLag and HWMLag are the sums over Partitions. Each is known only when
+	// all its parts are.
+	LSOLag, HWMLag Optional[Count]
+
+	// LSOLagFor and HWMLagFor are the maxima over the Partitions that have something to read or are caught
+	// up. Each is unknown if any of its parts is. The parts of LSOLagFor are the values of
+	// GroupPartitionView.LSOTimeLag.
+	LSOLagFor, HWMLagFor Optional[time.Duration]
+
+	// State is the partition state with the highest precedence. It is empty if an unknown
+	// partition might take precedence.
+	State GroupState
+
+	// Expectation is how long the topic's records may wait for a commit.
+	Expectation Expectation
+	// Slowed means that the group used to commit promptly here, whatever its usual wait is now.
+	Slowed bool
+	// Left means that the group has changed its subscription and no longer reads the topic.
+	Left bool
+
+	// ReadUncommitted means that a committed offset was above the LSO within the last
+	// day, which indicates a read_uncommitted consumer.
+	ReadUncommitted bool
+}
+
+// GroupPartitionView holds a group's lag and state on one partition.
+type GroupPartitionView struct {
+	Partition int32
+
+	// Empty counts the offsets at the start of the lag that are known to hold no record for
+	// the group: markers, aborted records and gaps. Its next record lies after them.
+	Empty uint32
+
+	// Committed is unknown if the broker returned an error for this partition.
+	Committed Optional[Offset]
+
+	// LSOLag is the lag of a read_committed consumer, and HWMLag the lag of a read_uncommitted consumer.
+	// Both start at max(Committed, LogStart) and are never negative (docs/concepts/offsets-and-lag.md).
+	LSOLag, HWMLag Optional[Count]
+
+	// Lost counts the offsets deleted before the group read them: max(0, LogStart −
+	// Committed). It is not part of the lag.
+	Lost Optional[Count]
+
+	// Ahead is Committed − HighWatermark if that was positive in two consecutive sweeps,
+	// and 0 otherwise.
+	Ahead Optional[Count]
+
+	// LSOLagFor and HWMLagFor are the age of the next unread record below the LSO and the
+	// HWM. Both are 0 if the group has reached the HWM. Otherwise each is unknown if its
+	// range has no readable record.
+	LSOLagFor, HWMLagFor Optional[time.Duration]
+
+	// Readable is LSOLag without markers, aborted records and gaps: the records that a
+	// read_committed consumer would get. It is known only if the range was fetched.
+	Readable Optional[Count]
+
+	// State is empty if unknown. BlockedFor is the time in StateBlocked, and is known
+	// only in that state.
+	State      GroupState
+	BlockedFor Optional[time.Duration]
+
+	// WaitingFor is how long the group has had something to read without committing.
+	WaitingFor time.Duration
+	// BusyFor is the first part of that wait, in which its member worked off a backlog elsewhere.
+	BusyFor time.Duration
+	// UnchangedFor is how long the committed offset has been observed unchanged.
+	UnchangedFor time.Duration
+	// PausedFor is the part of the present wait that WaitingFor leaves out, because the row was Paused.
+	PausedFor time.Duration
+
+	// Owner is the assigned member, or nil if no owner is known. Unassigned means that the group has
+	// members but no member is a current or target owner.
+	Owner      *Member
+	Unassigned bool
+
+	// Paused means that Kafka cannot serve the group here, or has only just recovered. WaitingFor does not
+	// grow meanwhile.
+	Paused bool
+	// Waits means that the group has read everything up to an open transaction. It is
+	// StateBlocked once that transaction is open for longer than normal.
+	Waits bool
+	// HasUnread means that the group may have something to read. Without a committed offset HasUnread
+	// means that the partition has grown since the partition was first seen assigned.
+	HasUnread bool
+	// RecordSeen means that a Fetch has found a record for the group to read. Without a committed
+	// offset, steady input is enough.
+	RecordSeen bool
+	// ReachesEnd means that the group has been seen to commit the high watermark here. It then
+	// leaves no transaction marker unread.
+	ReachesEnd bool
+	// ReadableExpires means that Readable will not last: new records are arriving, and a
+	// backlog of this size is not counted again.
+	ReadableExpires bool
+	// LostNoRecords means that the Lost offsets are known to have held no record.
+	LostNoRecords bool
+
+	// recordless means that only markers lie between the position and the HWM.
+	recordless bool
+}
+
+// IdleFor returns how long the partition has waited while its member did not work off a backlog.
+func (r *GroupPartitionView) IdleFor() time.Duration { return r.WaitingFor - r.BusyFor }
