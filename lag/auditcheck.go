@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 )
 
 // Check is the result of one audit check.
@@ -73,9 +75,6 @@ const (
 	completeTransactions = 2
 	// consumerProtocol is the group.version that enables KIP-848.
 	consumerProtocol = 1
-
-	transactionStateTopic = "__transaction_state"
-	consumerOffsetsTopic  = "__consumer_offsets"
 )
 
 // Judge runs every check on the sample. [Audit.WithGroups] completes the check on groups.
@@ -84,7 +83,7 @@ func (s *AuditSample) Judge() *Audit {
 	if s.Failure != "" {
 		return a
 	}
-	state, offsets := s.topic(transactionStateTopic), s.topic(consumerOffsetsTopic)
+	state, offsets := s.topic(outage.TransactionTopic), s.topic(outage.OffsetsTopic)
 	a.Checks = []Check{
 		replication(TransactionStateReplication, state),
 		minInSync(TransactionStateMinInSync, state),

@@ -1,6 +1,10 @@
 package lag
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
+)
 
 // setBlockedGroups sets Blocker.Groups. See GroupPartitionView.Waits.
 func (v *View) setBlockedGroups() {
@@ -16,14 +20,14 @@ func (v *View) setBlockedGroups() {
 	}
 	for i := range v.Groups {
 		g := &v.Groups[i]
-		if topic := held[offsetsTopic]; topic != nil {
+		if topic := held[outage.OffsetsTopic]; topic != nil {
 			if p := topic.partition(CoordinatorPartition(g.Name, len(topic.Partitions))); p != nil && p.Blocker != nil {
 				p.Blocker.Groups = append(p.Blocker.Groups, g.Name)
 			}
 		}
 		for j := range g.Topics {
 			t := &g.Topics[j]
-			if topic := held[t.Topic]; topic != nil && t.Topic != offsetsTopic {
+			if topic := held[t.Topic]; topic != nil && t.Topic != outage.OffsetsTopic {
 				t.addBlockedGroup(g.Name, topic)
 			}
 		}

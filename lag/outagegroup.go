@@ -32,7 +32,7 @@ func (t *Tracker) stopGroup(s *Sample, name string, m *groupTracker) {
 	if len(t.outages.Impaired()) == 0 {
 		return
 	}
-	coordinator := s.coordinatorOf(offsetsTopic, name)
+	coordinator := s.coordinatorOf(outage.OffsetsTopic, name)
 	m.causes = t.impairments(coordinator)
 	if len(m.causes) == 0 {
 		m.causes = t.impairedOutputs(s, name, m, coordinator)
@@ -91,7 +91,7 @@ func (t *Tracker) findWaitingGroups(view *View, s *Sample) {
 // waitIfBusy lets a group wait for the proven impairments of its input and its coordinator. A fault also
 // stops the input, so input before the fault is the only sign of work.
 func (t *Tracker) waitIfBusy(s *Sample, name string, m *groupTracker) {
-	coordinator := s.coordinatorOf(offsetsTopic, name)
+	coordinator := s.coordinatorOf(outage.OffsetsTopic, name)
 	for _, topic := range m.topics {
 		for i := range topic.partitions {
 			commit := &topic.partitions[i]
@@ -132,8 +132,8 @@ func (t *Tracker) waitIfLate(g *GroupView, m *groupTracker) {
 // during a fault cannot list the groups there, or cannot see them commit.
 func (t *Tracker) waitForUnseenGroups() {
 	for _, i := range t.outages.Impaired() {
-		if i.Topic == offsetsTopic && i.Availability.Proven() {
-			t.outages.Wait(outage.Unidentified(offsetsTopic), i)
+		if i.Topic == outage.OffsetsTopic && i.Availability.Proven() {
+			t.outages.Wait(outage.Unidentified(outage.OffsetsTopic), i)
 		}
 	}
 }

@@ -136,7 +136,7 @@ func (t *Tracker) noteWrite(s *Sample, id string, partition outage.Key) *writer 
 
 // neededFor returns what a producer needs that writes to a partition. Its offsets go to only one partition.
 func neededFor(partition outage.Key) outage.Key {
-	if partition.Topic == offsetsTopic {
+	if partition.Topic == outage.OffsetsTopic {
 		return partition
 	}
 	return anyPartitionOf(partition.Topic)

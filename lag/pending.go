@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 )
 
 // pendingTracker tracks an offset commit in an open transaction.
@@ -87,7 +89,7 @@ func (t *Tracker) offsetsPartition(view *View, g *Group) *PartitionView {
 		return log
 	}
 	number, known := g.OffsetsPartition.Get()
-	topic := t.topic(view, offsetsTopic)
+	topic := t.topic(view, outage.OffsetsTopic)
 	if !known || topic == nil {
 		return nil
 	}

@@ -3,6 +3,8 @@ package lag
 import (
 	"fmt"
 	"testing"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 )
 
 // TestPendingCommits checks how long a group has had a pending commit. Activity
@@ -62,7 +64,7 @@ func TestPendingCommits(t *testing.T) {
 			for _, s := range c.sights {
 				g := committed(5)
 				g.OffsetsPartition, g.Pending = Known(int32(3)), s.pending
-				topics := []Topic{named(offsetsTopic, 1, four(s.seconds, 3, 0, s.lso, s.hwm, s.hwm)), named("t", 2, four(s.seconds, 0, 0, 9, 9, 9))}
+				topics := []Topic{named(outage.OffsetsTopic, 1, four(s.seconds, 3, 0, s.lso, s.hwm, s.hwm)), named("t", 2, four(s.seconds, 0, 0, 9, 9, 9))}
 				if got := fmt.Sprint(tracker.Observe(sampled(s.seconds, topics, g)).Groups[0].Pending); got != s.want {
 					t.Errorf("after %v s: %s, want %s", s.seconds, got, s.want)
 				}

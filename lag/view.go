@@ -8,9 +8,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 )
 
-// offsetsTopic stores the committed offsets of all groups.
-const offsetsTopic = "__consumer_offsets"
-
 // View is the result of a sweep. It is immutable, so renderers share it without locks.
 // All durations are as of the sweep, and renderers do not extrapolate them.
 type View struct {

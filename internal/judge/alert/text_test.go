@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -50,7 +51,7 @@ func stopsBesideOffsetsOf(group string) func(*scene) {
 		s.open("processor", lag.OngoingTransaction, 15*time.Minute)
 		s.blocker.Groups = []string{group}
 		s.amend = func(v *lag.View) {
-			sessions(v).Name = offsetsTopic
+			sessions(v).Name = outage.OffsetsTopic
 			slices.Reverse(v.Topics) // they are sorted by name
 			v.Groups[0].Pending = []lag.PendingCommit{{Topic: "orders"}}
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -160,18 +161,16 @@ func (w *writer) ownTransaction(g *lag.GroupView, stop *condition.Condition) (ow
 		if stall.For < stop.For || (!named && !w.holdsOffsets(g, stall)) {
 			continue
 		}
-		if own == nil || stall.Cause.Deadline.Before(own.Cause.Deadline) || own.Topic == offsetsTopic {
+		if own == nil || stall.Cause.Deadline.Before(own.Cause.Deadline) || own.Topic == outage.OffsetsTopic {
 			own = stall
 		}
 	}
 	return own
 }
 
-const offsetsTopic = "__consumer_offsets"
-
 // holdsOffsets reports whether a stall is on the partition in which a group has pending commits.
 func (w *writer) holdsOffsets(g *lag.GroupView, stall *condition.Condition) bool {
-	if len(g.Pending) == 0 || stall.Topic != offsetsTopic {
+	if len(g.Pending) == 0 || stall.Topic != outage.OffsetsTopic {
 		return false
 	}
 	b := w.blocker(stall.Subject)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -21,7 +22,7 @@ var PendingCommit = &Kind{
 }
 
 func findPendingCommits(s *evaluation) {
-	offsets := s.topic("__consumer_offsets")
+	offsets := s.topic(outage.OffsetsTopic)
 	for i := range s.Groups {
 		g := &s.Groups[i]
 		log := &lag.PartitionView{}
@@ -34,7 +35,7 @@ func findPendingCommits(s *evaluation) {
 			s.set.Limits[pendingKey(g.Name)] = Limit{DueAfter: limit.learned, Group: g.Name}
 		}
 		if len(g.Pending) > 0 {
-			addPendingCommits(s, g, limit, s.set.Find(Stalled, OfPartition("__consumer_offsets", log.Number)))
+			addPendingCommits(s, g, limit, s.set.Find(Stalled, OfPartition(outage.OffsetsTopic, log.Number)))
 		}
 	}
 }
