@@ -15,6 +15,15 @@ import (
 // prefixes of limits, and a configured value must end with its setting.
 const configured = "configured/"
 
+// TooEarly is the allowance of a condition whose cause may be an ordinary pause.
+const TooEarly = "too-early"
+
+// tooEarly lets a condition continue a firing alert but begin no alert, in old and new rule files.
+func (c *Condition) tooEarly() {
+	c.DueAfter = Never
+	c.Allowance = TooEarly
+}
+
 // allowWait sets the allowances of a subject's wait.
 func (s *evaluation) allowWait(c *Condition, h *history.Subject) {
 	e := h.TopicView.Expectation

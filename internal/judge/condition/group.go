@@ -44,15 +44,12 @@ func ofRows(h *history.Subject, affected []*lag.GroupPartitionView) Condition {
 	return Condition{Subject: Subject{Group: h.Group, Topic: h.Topic}, Rows: affected, Detail: owners(h.GroupView, affected)}
 }
 
-// TooEarly is the allowance of a condition whose cause may be an ordinary pause. It continues an alert
-// that is firing, but starts no alert.
-const TooEarly = "too-early"
-
 // continueAlert records a condition of some partitions that keeps an alert firing, but begins none.
 func (s *evaluation) continueAlert(h *history.Subject, undecided []*lag.GroupPartitionView) {
 	if len(undecided) > 0 {
 		c := ofRows(h, undecided)
-		c.Allowance, c.Excused, c.DueAfter = TooEarly, true, Never
+		c.Excused = true
+		c.tooEarly()
 		s.put(c)
 	}
 }

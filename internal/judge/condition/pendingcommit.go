@@ -66,6 +66,7 @@ func addPendingCommits(s *evaluation, g *lag.GroupView, limit pendingLimit, stal
 	for _, commit := range g.Pending {
 		c := Condition{Subject: Subject{Group: g.Name, Topic: commit.Topic, Partition: strconv.Itoa(int(commit.Partition))}, For: commit.For}
 		c.DueAfter = max(limit.declared, limit.learned)
+		c.Allowance = pendingKey(g.Name)
 		if c.DueAfter == 0 {
 			c.Unlearned = pendingKey(g.Name)
 		}
@@ -76,11 +77,9 @@ func addPendingCommits(s *evaluation, g *lag.GroupView, limit pendingLimit, stal
 		case commit.For < max(s.policy.HeldAfter, limit.declared):
 			continue
 		case commit.For < limit.learned:
-			c.Allowance, c.Excused, c.Concern = pendingKey(g.Name), true, Ordinary
+			c.Excused, c.Concern = true, Ordinary
 		case commit.For < earliestAlert:
-			c.Allowance, c.Concern = pendingKey(g.Name), Unfamiliar
-		default:
-			c.Allowance = pendingKey(g.Name)
+			c.Concern = Unfamiliar
 		}
 		if s.policy.exceedsOwn(commit.For, s.kind.Setting) {
 			c.Concern = Trouble

@@ -60,7 +60,7 @@ func endangered(worst forecast.Heading, m margin) func() func(*evaluation) {
 	return ofEachSubject(func(s *evaluation, h *history.Subject) {
 		var affected, undecided []*lag.GroupPartitionView
 		var nearest forecast.Deadline
-		allowance := TooEarly
+		urgent := false
 		for _, p := range s.notable(h) {
 			lasted, stuck := s.trouble(h, p.Row)
 			for _, d := range p.Deadlines {
@@ -78,9 +78,7 @@ func endangered(worst forecast.Heading, m margin) func() func(*evaluation) {
 				if len(affected) == 0 || d.Left < nearest.Left {
 					nearest = d
 				}
-				if s.cannotWait(h, stuck, lasted, d.Left) {
-					allowance = ""
-				}
+				urgent = urgent || s.cannotWait(h, stuck, lasted, d.Left)
 				affected = append(affected, p.Row)
 			}
 		}
@@ -89,17 +87,19 @@ func endangered(worst forecast.Heading, m margin) func() func(*evaluation) {
 			return
 		}
 		c := ofRows(h, slices.Compact(affected))
-		c.Allowance, c.Dormant, c.Deadline = allowance, neverSeen(h.GroupView), nearest
+		c.Dormant = neverSeen(h.GroupView)
+		c.Deadline = nearest
+		if !urgent {
+			c.tooEarly()
+		}
 		// A group that may have ended on purpose gets no page. If that group was seen working
 		// (DutyLikely), the ticket is still due.
 		doubted := mayHaveEnded(h.GroupView) && (s.kind.Critical || h.GroupView.Duty != lag.DutyLikely)
-		if allowance == TooEarly || doubted {
-			c.DueAfter = Never
-		}
 		switch {
 		case doubted:
+			c.DueAfter = Never
 			c.Unlearned = ofLoss + h.Group
-		case allowance == TooEarly && h.TopicView.Expectation.Provisional && s.set.Find(Stopped, c.Subject) != nil:
+		case !urgent && h.TopicView.Expectation.Provisional && s.set.Find(Stopped, c.Subject) != nil:
 			c.Unlearned = s.unlearned(h.GroupView, waitKey(h))
 		}
 		c.hint(consequences[nearest.Limit])
