@@ -35,7 +35,7 @@ type Condition struct {
 	// Commands carry out NextStep.
 	Commands []string `json:"commands,omitempty"`
 	Runbook  string   `json:"runbook"`
-	// Explained means that an entry in Transactions or Groups describes it in more detail.
+	// Explained means that an entry in Transactions or Groups describes the condition in more detail.
 	Explained bool `json:"explained,omitempty"`
 }
 

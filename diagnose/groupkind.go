@@ -47,7 +47,7 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 		return KindUnassigned
 	case state == lag.StateAhead, state == lag.StateLost, state == lag.StateBlocked:
 	case beyond(row, p), (state == lag.StateCaughtUp || state == lag.StateConsuming) && mayHaveLost(row):
-		return KindUndetermined // the classifier has yet to confirm it
+		return KindUndetermined // the classifier has yet to confirm the state
 	case state == lag.StateStopped && row.WaitingFor < r.StillAfter:
 		// Only a tracker with a shorter StillAfter than the report's gets here.
 		if r.Watch.pace(g.Name, t.Topic, row) > 0 {

@@ -96,7 +96,7 @@ func (r *reporter) selects(a *alert.Alert) bool {
 	case a.Kind.Level != condition.Partition:
 		return selected(r.Groups, a.Group)
 	}
-	partition, _ := strconv.ParseInt(a.Partition, 10, 32) // a condition wrote it
+	partition, _ := strconv.ParseInt(a.Partition, 10, 32) // a condition wrote this number
 	return len(r.Groups) == 0 || r.reads(a.Topic, int32(partition))
 }
 

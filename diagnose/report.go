@@ -174,7 +174,7 @@ type NotChecked struct {
 	Count    int    `json:"count"`
 	Detail   string `json:"detail,omitempty"`
 	Sentence string `json:"sentence"`
-	// Harmless means that the status does not depend on it.
+	// Harmless means that the status does not depend on the missing data.
 	Harmless bool `json:"harmless,omitempty"`
 }
 

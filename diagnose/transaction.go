@@ -56,12 +56,15 @@ type Transaction struct {
 	Runbook string `json:"runbook"`
 
 	urgency int
-	// endangered: committed records are open, or appear to be. continued: see lag.Blocker.
-	endangered, continued bool
-	boundaries            []lag.Offset // the known values of lag.Evidence.Boundary in the partitions
-	// tainted: aborted records are open, which a commit would expose.
+	// endangered means that committed records are open, or appear to be.
+	endangered bool
+	// continued means that the producer has begun a later transaction (lag.Blocker.Continued).
+	continued bool
+	// boundaries are the known values of lag.Evidence.Boundary in the partitions.
+	boundaries []lag.Offset
+	// tainted means that aborted records are open, which a commit would expose.
 	tainted bool
-	// compacted: the coordinator's log no longer has the evidence.
+	// compacted means that the coordinator's log no longer has the evidence.
 	compacted bool
 	// topicCompacted means that a topic of the transaction is compacted.
 	topicCompacted bool
@@ -83,7 +86,7 @@ type HeldPartition struct {
 	Replicas int `json:"replicas"`
 	InSync   int `json:"in_sync_replicas"`
 
-	// Groups are the groups that have nothing to read because of it.
+	// Groups are the groups that have nothing to read because of the transaction.
 	Groups []string `json:"groups"`
 	// Keeps lists the groups whose offsets a partition of __consumer_offsets stores.
 	Keeps []string `json:"keeps,omitempty"`

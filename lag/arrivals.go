@@ -13,7 +13,7 @@ const inputEnded = 6
 // records, which some clients never commit.
 type arrivals struct {
 	grew       uint8 // the sweeps in which the lag has grown, up to steadyInput
-	paused     uint8 // the sweeps since it last grew, up to inputEnded
+	paused     uint8 // the sweeps since the lag last grew, up to inputEnded
 	stalled    bool  // a long transaction was open meanwhile, and may have timed out
 	wasAtEnd   bool  // this committed offset was the high watermark
 	reachesEnd bool  // the same held for an earlier commit

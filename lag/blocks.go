@@ -3,14 +3,14 @@ package lag
 // blockLength is the number of elements that are allocated together.
 const blockLength = 2048
 
-// blocks allocates many short lists that die together. Go would round up each one by up to
-// an eighth.
+// blocks cuts many short lists with the same lifetime from a few large arrays. Go would round up the
+// size of each separate list by up to an eighth.
 type blocks[T any] struct {
 	free    []T
 	pending int // how many elements can still be needed
 }
 
-// take returns an empty list with room for n elements.
+// take returns an empty list with capacity for n elements.
 func (b *blocks[T]) take(n int) []T {
 	if n > len(b.free) {
 		b.free = make([]T, max(n, min(b.pending, blockLength)))

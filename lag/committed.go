@@ -28,7 +28,7 @@ type groupTracker struct {
 	// ephemeral is the result of Policy.Ephemeral with the settings of that generation.
 	ephemeral  bool
 	generation int
-	successor  string // the group that has replaced it, if any
+	successor  string // the group that has replaced this group, if any
 
 	active       time.Time     // when the group last had a member or committed
 	settled      time.Time     // when the group was last active, or had no record waiting
@@ -71,7 +71,7 @@ type topicCommitsTracker struct {
 // only a few of them need is behind a pointer.
 type commitTracker struct {
 	committed Offset
-	read      *time.Time    // the end of the sweep that last read it; nil: never
+	read      *time.Time    // the end of the sweep that last read the offset; nil: never
 	watched   time.Duration // how long the offset was observed unchanged
 	waited    time.Duration // the last part of watched in which there was something to read
 	excused   time.Duration // what waited leaves out, because Kafka did not serve the group

@@ -111,7 +111,7 @@ const beforeCommand = " Run: "
 // Transaction is the transaction behind an alert.
 type Transaction struct {
 	condition.Cause
-	// LastStable is the offset at which it holds the partition of the alert.
+	// LastStable is the offset at which the transaction holds the partition of the alert.
 	LastStable string
 	// Blocked are the groups that wait on its topic, sorted.
 	Blocked []string

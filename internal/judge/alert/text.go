@@ -11,7 +11,7 @@ import (
 // cut to that limit would be wrong.
 const MaxNextStep = 511
 
-// text writes the alert of a condition. A kind without a case says what it declares.
+// text writes the alert of a condition. A kind without a case gets the texts of its declaration.
 func (w *writer) text(a *Alert, c *condition.Condition) Text {
 	t := Text{Title: title(c.Subject, c.Kind.Summary), Step: c.Kind.NextStep, Command: w.diagnose(c.Subject), Detail: c.Detail}
 	switch c.Kind {

@@ -152,7 +152,7 @@ func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition) 
 
 // ownTransaction returns the stall of a transaction that a stopped group has left open, or nil. Kafka
 // links the two only through a pending offset commit. Otherwise the transaction must have the group's
-// name. Either way it has been open throughout the stop, which a working application's has not.
+// name. In both cases the transaction has been open throughout the stop, which rules out a working application.
 func (w *writer) ownTransaction(g *lag.GroupView, stop *condition.Condition) (own *condition.Condition) {
 	prefix := g.Name + "-"
 	for _, stall := range w.stalls {

@@ -4,7 +4,7 @@ import "time"
 
 const (
 	// ProvisionalWait stands in for the usual wait of a group that has not been seen working.
-	// Nothing shows yet that it is not an hourly job.
+	// Nothing shows yet that the group is not an hourly job.
 	ProvisionalWait = time.Hour
 	// LongRun is the time of work that tells a service from a job, a test or a developer's session.
 	LongRun = 2 * time.Hour

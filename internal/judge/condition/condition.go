@@ -118,7 +118,7 @@ type Condition struct {
 	Episode string
 	// TopicID tells a re-created topic from the earlier topic, whose offsets recur. It may be zero.
 	TopicID lag.TopicID
-	// Allowance is the key in Set.Allowances of the cadence that can excuse it, or empty.
+	// Allowance is the key in Set.Allowances of the cadence that can excuse the condition, or empty.
 	// The rules remember allowances for a process that has not learned them yet.
 	Allowance string
 

@@ -53,7 +53,7 @@ const (
 	withMembers       = "members/"
 	ofOneRecord       = "one-record/" // Always if the group commits its last record's offset
 	ofEmptyLoss       = "lost/"       // Always if deleted offsets held no record
-	ticketLimitPrefix = "doubt/"      // the wait after which it gets a ticket
+	ticketLimitPrefix = "doubt/"      // the wait after which the group gets a ticket
 	ofLoss            = "loss/"       // the group has run, so a loss of its records pages
 )
 

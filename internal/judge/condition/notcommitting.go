@@ -98,7 +98,7 @@ func (a *series) stage(threshold time.Duration) stage {
 	// Each long timeout pages for its deadline, so waiting for a third would only add a page.
 	pattern := a.aborts >= repeatedAborts || (timesOut && a.id != "" && a.timeout >= threshold)
 	switch {
-	case pattern && a.last.Sub(a.first) >= a.dueAfter(threshold): // only an abort shows that it still fails
+	case pattern && a.last.Sub(a.first) >= a.dueAfter(threshold): // only an abort shows that the producer still fails
 		return lasting
 	case timesOut:
 		return repeating

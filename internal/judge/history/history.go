@@ -44,7 +44,7 @@ type Subject struct {
 	Recreated bool
 
 	id      lag.TopicID
-	now     Seconds // of the last view that had it
+	now     Seconds // of the last view that had the subject
 	running bool    // the group was more than a test, which outlasts the view
 	// expected comes from the previous view, because the wait that a commit ends must not excuse that
 	// commit.

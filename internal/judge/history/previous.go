@@ -13,7 +13,7 @@ import (
 type previousView struct {
 	rows    []lag.GroupPartitionView
 	ended   time.Time
-	missing map[int32]lastKnown // the committed offsets that it lacked
+	missing map[int32]lastKnown // the committed offsets that rows lacks
 }
 
 // lastKnown is a committed offset in the last view that had the offset together with its partition's
@@ -21,7 +21,7 @@ type previousView struct {
 type lastKnown struct {
 	committed lag.Offset
 	lost      lag.Count // offsets between committed and the log start
-	listed    time.Time // when a view last showed that it exists
+	listed    time.Time // when a view last showed that the committed offset exists
 }
 
 // measured reports whether a row, which may be nil, has all its offsets.

@@ -135,8 +135,8 @@ func Age(row *lag.GroupPartitionView) lag.Optional[time.Duration] {
 	return row.HWMLagFor
 }
 
-// Behind reports whether a group has had a record to read for some time, be it behind an
-// open transaction.
+// Behind reports whether a group has had a record to read for some time. A record behind an
+// open transaction counts too.
 func Behind(row *lag.GroupPartitionView) bool {
 	unread := value(row.HWMLag) - lag.Count(row.Empty)
 	switch {
@@ -151,7 +151,7 @@ func Behind(row *lag.GroupPartitionView) bool {
 	}
 }
 
-// ByMember returns the rows that pass a test, by their assigned member. Partitions without one
+// ByMember returns the rows that pass a test, by their assigned member. Unassigned partitions
 // belong together, because a group without members is usually one job.
 func (s *Subject) ByMember(test func(*lag.GroupPartitionView) bool) (members [][]*lag.GroupPartitionView) {
 	index := make(map[*lag.Member]int)

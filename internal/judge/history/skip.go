@@ -60,7 +60,7 @@ type reader struct {
 	rate   float32 // the recent peak of its progress, in offsets per second
 	since  Seconds // the start of the next measurement of that rate
 	empty  uint32  // offsets after the committed offset that are known to hold no record
-	record bool    // a record was seen after it
+	record bool    // a record was seen after the committed offset
 	pace   pace
 }
 
