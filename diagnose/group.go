@@ -11,6 +11,36 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
+// Kind is a group's state on a topic (docs/concepts/group-states.md), or a remark that refines
+// it.
+type Kind string
+
+// The kinds, worst first. The kinds before KindUndetermined make a report HeldBack, and
+// KindUndetermined makes a report Unknown.
+const (
+	KindAhead        = Kind(lag.StateAhead)
+	KindLost         = Kind(lag.StateLost)
+	KindBlocked      = Kind(lag.StateBlocked)
+	KindPending      = Kind("pending_offset_commit") // an offset commit is in an open transaction
+	KindStopped      = Kind(lag.StateStopped)
+	KindUndetermined = Kind(lag.StateUndetermined)
+	KindSlow         = Kind("slow")       // consuming, and far behind
+	KindUnassigned   = Kind("unassigned") // no longer assigned to a member
+	KindInactive     = Kind(lag.StateInactive)
+	KindEndMarkers   = Kind("end_markers") // caught up; the lag is only markers or aborted records
+	KindConsuming    = Kind(lag.StateConsuming)
+	KindCaughtUp     = Kind(lag.StateCaughtUp)
+	KindShare        = Kind("share") // a share group, which has no committed offsets
+)
+
+// Kinds lists all kinds in their order.
+func Kinds() []Kind {
+	return []Kind{
+		KindAhead, KindLost, KindBlocked, KindPending, KindStopped, KindUndetermined,
+		KindSlow, KindUnassigned, KindInactive, KindEndMarkers, KindConsuming, KindCaughtUp, KindShare,
+	}
+}
+
 // Group is a finding on one group and the partitions of one topic that share a Kind.
 type Group struct {
 	Group string `json:"group"`
@@ -191,6 +221,59 @@ func (r *reporter) worthReporting(f *Group) bool {
 	return true
 }
 
+// kindOf returns a row's state, or a remark that refines it; empty if unknown.
+func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView) Kind {
+	if row.State == "" || p == nil {
+		return ""
+	}
+	behind, _ := row.LSOLag.Get()
+	switch state := row.State; {
+	case t.Left && (row.HasUnread || state == lag.StateInactive):
+		return KindUnassigned
+	case state == lag.StateAhead, state == lag.StateLost, state == lag.StateBlocked:
+	case beyond(row, p), (state == lag.StateCaughtUp || state == lag.StateConsuming) && mayHaveLost(row):
+		return KindUndetermined // the classifier has yet to confirm the state
+	case state == lag.StateStopped && row.WaitingFor < r.StillAfter:
+		// Only a tracker with a shorter StillAfter than the report's gets here.
+		if r.Watch.pace(g.Name, t.Topic, row) > 0 {
+			return KindConsuming
+		}
+		return KindUndetermined
+	case state == lag.StateConsuming && r.isSlow(g, t, row, p):
+		return KindSlow
+	case state == lag.StateCaughtUp && behind > 0 && !p.Below && !g.CommitsLastRecord:
+		return KindEndMarkers
+	}
+	return Kind(row.State)
+}
+
+// isSlow reports whether a group's next record is older than its usual delay explains.
+func (r *reporter) isSlow(g *lag.GroupView, t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView) bool {
+	late, _ := r.lagFor(g.Name, t, row).Get()
+	return late >= r.StillAfter+usualDelay(g, p)
+}
+
+// usualDelay is how long a record normally waits for its producer's commit and then
+// for the group's.
+func usualDelay(g *lag.GroupView, p *lag.PartitionView) time.Duration {
+	commit, _ := g.CommitInterval.Get()
+	transaction, _ := p.UsualTransaction.Get()
+	return commit + transaction
+}
+
+// mayHaveLost reports whether records may have been deleted before they were read.
+func mayHaveLost(row *lag.GroupPartitionView) bool {
+	lost, _ := row.Lost.Get()
+	return lost > 0 && !row.LostNoRecords
+}
+
+// beyond reports whether a committed offset is above the high watermark in this sweep.
+func beyond(row *lag.GroupPartitionView, p *lag.PartitionView) bool {
+	committed, known := row.Committed.Get()
+	hwm, hwmKnown := p.HighWatermark.Get()
+	return known && hwmKnown && committed > hwm
+}
+
 // lagFor returns the time lag at the group's isolation level.
 func (r *reporter) lagFor(group string, t *lag.GroupTopicView, row *lag.GroupPartitionView) lag.Optional[time.Duration] {
 	if r.readsUncommitted(group, t) {
@@ -276,6 +359,62 @@ func sum(a, b *lag.Count) *lag.Count {
 	}
 	s := *a + *b
 	return &s
+}
+
+// pendingOf adds a group's offset commits in open transactions.
+func (r *reporter) pendingOf(g *lag.GroupView) {
+	byTopic := make(map[string]*Group)
+	for _, c := range g.Pending {
+		if r.ofProducers() || !selected(r.Topics, c.Topic) || !r.isPending(g, c) {
+			continue
+		}
+		f := byTopic[c.Topic]
+		if f == nil {
+			f = newGroup(g, c.Topic, KindPending)
+			f.HeldBack, byTopic[c.Topic] = true, f
+		}
+		f.Partitions = append(f.Partitions, GroupPartition{Partition: c.Partition, PendingSeconds: c.For.Seconds()})
+	}
+	for _, topic := range slices.Sorted(keys(byTopic)) {
+		f := byTopic[topic]
+		r.explainPending(f)
+		r.report.Groups = append(r.report.Groups, *f)
+	}
+}
+
+// isPending reports whether a transactional offset commit has been pending for too
+// long.
+func (r *reporter) isPending(g *lag.GroupView, c lag.PendingCommit) bool {
+	subject := condition.OfPartition(c.Topic, c.Partition)
+	subject.Group = g.Name
+	return r.judged.Holds(condition.PendingCommit, subject)
+}
+
+// pendingAmong lists the entry's partitions that have a pending offset commit.
+func (r *reporter) pendingAmong(f *Group) []string {
+	var list []string
+	for _, c := range f.view.Pending {
+		if c.Topic == f.Topic && r.isPending(f.view, c) &&
+			slices.ContainsFunc(f.Partitions, func(p GroupPartition) bool { return p.Partition == c.Partition }) {
+			list = append(list, fmt.Sprintf("%s-%d", name(c.Topic), c.Partition))
+		}
+	}
+	return list
+}
+
+// offsetsBlocker names the group's partition of __consumer_offsets and, if known, the
+// transaction that blocks it.
+func (r *reporter) offsetsBlocker(group string) (partition, transaction string) {
+	number := r.offsetsPartitionOf(group)
+	log := r.partition(offsetsTopic, number)
+	if log == nil {
+		return "its partition of " + offsetsTopic, ""
+	}
+	if b := log.Blocker; b != nil && (b.TransactionalID != "" || b.Producer.IsKnown()) {
+		t := newTransaction(b)
+		transaction = t.subject(nil)
+	}
+	return fmt.Sprintf("%s-%d", offsetsTopic, number), transaction
 }
 
 // sharesOf adds a share group's lag as its coordinator reports it.
