@@ -102,9 +102,14 @@ func TestBlockingTransactionsAreCut(t *testing.T) {
 			if got := strings.Count(page, "\nkafka_partition_blocking_transaction_age_seconds{"); got != len(blockers) {
 				t.Errorf("%d ages, want %d: they have no labels that could be too many", got, len(blockers))
 			}
-			for i := range blockers {
-				if shown := strings.Contains(page, fmt.Sprintf(`reason="none",topic="orders",transactional_id="id-%d"`, i)); shown != (i >= beyond) {
-					t.Errorf("%d held for %d s: shown %t", i, i+1, shown)
+			shown := make(map[string]bool)
+			for _, rest := range strings.Split(page, `reason="none",topic="orders",transactional_id="`)[1:] {
+				id, _, _ := strings.Cut(rest, `"`)
+				shown[id] = true
+			}
+			for i, b := range blockers {
+				if shown[b.TransactionalID] != (i >= beyond) {
+					t.Errorf("%d held for %d s: shown %t", i, i+1, shown[b.TransactionalID])
 				}
 			}
 			want := fmt.Sprintf("\nlso_exporter_series_cut_total{metric=%q} %d\n", blockingTransactionInfo, n*beyond)

@@ -7,6 +7,7 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -156,8 +157,14 @@ func TestUnreachableAdvertisedAddress(t *testing.T) {
 	seed := portForward(t, w.seed)
 	flags := []string{"--bootstrap-server", seed, "--kafka.socks5-proxy", socksProxy(t, map[string]string{seed: seed}, "")}
 	const advice = "a bootstrap server answered, but this address, which the cluster advertises, has never been reached"
+	var commands sync.WaitGroup
+	defer commands.Wait()
 	for command, status := range map[string]int{"diagnose --wait=0s": 2, "inspect --topic=orders --partition=0": 1, "repair --topic=orders --partition=0": 1} {
-		expect(t, nil, append(strings.Fields(command), flags...), status, w.seed, advice, "kafka.address_map")
+		commands.Go(func() {
+			t.Run(command, func(t *testing.T) {
+				expect(t, nil, append(strings.Fields(command), flags...), status, w.seed, advice, "kafka.address_map")
+			})
+		})
 	}
 	s := serve(t, nil, flags...)
 	s.until("the log and /readyz explain the address", func() bool {

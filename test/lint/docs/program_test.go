@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -51,15 +52,23 @@ func TestCommandsOfTheProgram(t *testing.T) {
 			blocks[block] = append(blocks[block], d.translate(text))
 		}
 	}
+	// Most commands wait for a second sweep, so more can run at once than t.Parallel allows.
+	const atOnce = 8
+	slots := make(chan struct{}, atOnce)
+	var running sync.WaitGroup
 	for block, texts := range blocks {
-		t.Run(block, func(t *testing.T) {
-			t.Parallel()
-			folder := d.folder(t)
-			for _, text := range texts {
-				d.check(t, folder, text)
-			}
+		slots <- struct{}{}
+		running.Go(func() {
+			t.Run(block, func(t *testing.T) {
+				folder := d.folder(t)
+				for _, text := range texts {
+					d.check(t, folder, text)
+				}
+			})
+			<-slots
 		})
 	}
+	running.Wait()
 }
 
 // ofTheProgram returns the part of a command that runs the program or processes
