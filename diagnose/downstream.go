@@ -19,8 +19,8 @@ type Downstream struct {
 	Root Root  `json:"root"`
 }
 
-// Hop is an application, proven by a producer that commits the group's offsets and writes to
-// the topic.
+// Hop is an application that reads as a group and writes to a topic. The evidence is a producer that
+// both commits the group's offsets and writes to the topic.
 type Hop struct {
 	Group      string         `json:"group"`
 	Topic      string         `json:"writes_topic"`

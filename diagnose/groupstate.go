@@ -9,8 +9,9 @@ import (
 
 // GroupState returns a group's state on a topic and a description, both consistent with the
 // report. worst is the worst state of the group's partitions. A partly stopped group that
-// is catching up is undetermined until its page is due. If the report counts the group as
-// stopped but a partition has a worse state, the description names both states.
+// is catching up is undetermined until its page is due, because a member may work on one
+// partition at a time. If the report counts the group as stopped but a partition has a
+// worse state, the description names both states.
 func (r *Report) GroupState(group, topic string, worst lag.GroupState, catchingUp bool) (state lag.GroupState, description string) {
 	counted := func(f Group) bool {
 		return f.HeldBack && f.Kind == KindStopped && f.Group == group && f.Topic == topic

@@ -28,7 +28,8 @@ func (r *reporter) endedBehind(c *condition.Condition) []lag.EndedHang {
 	return slices.DeleteFunc(condition.EndedBehind(r.view, c), func(e lag.EndedHang) bool { return !r.selectsEnded(e) })
 }
 
-// doubtsBehind returns the selected ranges behind the condition on an unchecked outage.
+// doubtsBehind returns the offset ranges that could not be checked after an outage, on the selected
+// partitions of a condition.
 func (r *reporter) doubtsBehind(c *condition.Condition) []lag.Doubt {
 	return slices.DeleteFunc(condition.Doubts(r.view, c.Subject), func(d lag.Doubt) bool {
 		return !r.selectsEnded(lag.EndedHang{Topic: d.Topic, Partition: d.Partition})

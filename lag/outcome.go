@@ -19,7 +19,7 @@ type OutcomeReason string
 
 // The reasons for an unknown outcome.
 const (
-	// OutcomeKnown stands for no reason, where a reason must be named.
+	// OutcomeKnown: the outcome is known. It is the value for outputs that always have a reason.
 	OutcomeKnown OutcomeReason = "none"
 	// OutcomeNotRead: the evidence has not been read yet, or reading it is turned off.
 	OutcomeNotRead OutcomeReason = "not_read"

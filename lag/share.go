@@ -1,13 +1,14 @@
 package lag
 
-// sharePosition is the next offset that a share group reads, and the start offset that it follows from.
+// sharePosition is the start offset that Kafka reports for a share group, and the offset that the group
+// reads next.
 type sharePosition struct{ start, next Offset }
 
 // advance returns the position after a sweep. m is the previous position, if known.
 //
-// Kafka reports the start offset from before the last acknowledgement, and only the lag includes
-// that. The lag is read after the high watermark, so their difference varies while records arrive.
-// It therefore counts only when the group is known to have moved.
+// Kafka's start offset omits the last acknowledgement, but Kafka's lag includes it. The high watermark
+// minus the lag is therefore the better position. The lag is read after the high watermark, so that
+// difference varies while records arrive. The difference counts only when the group is known to have moved.
 func (m sharePosition) advance(known bool, p SharePartition, highWatermark Optional[Offset]) sharePosition {
 	now := sharePosition{p.Start.value, p.Start.value}
 	if known && now.start >= m.start { // otherwise the group was reset

@@ -12,7 +12,8 @@ const (
 	// counts as a takeover.
 	takeoverWithin = time.Minute
 
-	// initializationRetention exceeds the duration of a transaction.
+	// initializationRetention is how long the initialization of an ID is remembered. It must outlast the
+	// transaction that follows.
 	initializationRetention = 24 * time.Hour
 
 	// coordinatorSkew is the tolerated clock difference between coordinators.

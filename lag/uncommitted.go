@@ -104,7 +104,7 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 		}
 		s := c.inputs(t, p, m, false)
 		implied := m.impliesRecord(&s, p)
-		m.end, m.arrivals.wasAtEnd = s.lastStable, false // a baseline is no commit
+		m.end, m.arrivals.wasAtEnd = s.lastStable, false // starting at the HWM does not show that the group read up to the HWM
 		m.setUnread(!s.nothingReadable())
 		row.HasUnread, row.WaitingFor, row.RecordSeen = m.unread, m.waited, s.recordSeen() || (implied && s.waited)
 		c.waits = c.waits || m.waited >= c.tracker.settings.StillAfter
