@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -28,7 +29,12 @@ const (
 func (a *Alert) Witnessed() bool { return a.standing != foundAtStart }
 
 // start measures how long an exporter has been reading its present partitions.
-type start struct{ watched time.Duration }
+type start struct {
+	watched time.Duration
+	// unobserved holds the alerts that were found at the start, and whose subjects the views have since
+	// failed to show. A failed request must not make their problems look new.
+	unobserved map[Key]Alert
+}
 
 // observe applies a view. previous may be nil, and current is the previous view's Set.Current. A
 // sidecar starts again when it gains a partition, because another sidecar had that partition before.
@@ -42,11 +48,24 @@ func (s *start) observe(previous, view *lag.View, current bool) {
 }
 
 // standing returns the standing of an alert that appears now.
-func (s *start) standing() standing {
-	if s.watched < startPeriod {
+func (s *start) standing(k Key) standing {
+	if _, returns := s.unobserved[k]; returns || s.watched < startPeriod {
 		return foundAtStart
 	}
 	return foundLater
+}
+
+// noteMissing updates unobserved from the alerts of the previous view. present has those of this view.
+func (s *start) noteMissing(previous map[Key]*Alert, present map[Key]int, view *lag.View) {
+	for k, a := range previous {
+		if _, found := present[k]; !found && a.standing == foundAtStart && a.State != Ended {
+			s.unobserved[k] = *a
+		}
+	}
+	maps.DeleteFunc(s.unobserved, func(k Key, a Alert) bool {
+		_, found := present[k]
+		return found || observes(view, &a)
+	})
 }
 
 // gainsPartition reports whether the scope of a view has a partition that the previous scope lacked.

@@ -67,3 +67,20 @@ func TestALaterWaitOfAnUnlearnedGroupIsWitnessed(t *testing.T) {
 		t.Errorf("the ticket is %q, asks for the limit %q and has witnessed %t", a.State, a.Unlearned, a.Witnessed())
 	}
 }
+
+func TestAGapDoesNotMakeAProblemOfTheStartWitnessed(t *testing.T) {
+	for name, gap := range map[string]func(*scene, bool){
+		"a failed sweep":       func(s *scene, on bool) { s.failed = on },
+		"a group is not found": func(s *scene, on bool) { s.groupMissing, s.incomplete = on, on },
+	} {
+		s := newScene()
+		s.run(startPeriod + 5*time.Minute)
+		gap(s, true)
+		s.run(2 * sweepInterval)
+		gap(s, false)
+		s.run(time.Minute)
+		if a := s.find(condition.Stopped); a.State != Pending || a.Witnessed() {
+			t.Errorf("%s: the stop is %q, witnessed %t", name, a.State, a.Witnessed())
+		}
+	}
+}

@@ -41,7 +41,9 @@ type Tracker struct {
 }
 
 // NewTracker returns a tracker that has seen no view.
-func NewTracker(o Options) *Tracker { return &Tracker{options: o} }
+func NewTracker(o Options) *Tracker {
+	return &Tracker{options: o, start: start{unobserved: make(map[Key]Alert)}}
+}
 
 // Reconfigure replaces the options from the next view on. An alert that is due must then be due
 // under the new settings, or the operator could not end it by changing them.
@@ -64,6 +66,7 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 		alerts = append(alerts, t.alertOf(w, c))
 	}
 	alerts = append(alerts, t.carryOverMissing(present, view)...)
+	t.start.noteMissing(t.previous, present, view)
 	t.awaitStops(alerts)
 	t.withholdRepeats(alerts, conditions)
 	t.supersede(alerts)
@@ -127,7 +130,7 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 		Key: keyOf(c), Kind: c.Kind, Since: w.view.Ended.Add(-c.For), For: c.Counted(), DueAfter: c.DueAfter, Interrupted: c.Interrupted,
 		Episode: episodeOf(c), Unlearned: c.Unlearned, Objective: c.Objective, Configured: c.Configured,
 		Transaction: w.transaction(c), seen: w.view.Ended, partitions: make([]int32, len(c.Rows)),
-		newerThanExporter: newerThanExporter(w, c), standing: t.start.standing(),
+		newerThanExporter: newerThanExporter(w, c), standing: t.start.standing(keyOf(c)),
 		producer: w.producerOf(c), MissedDeadline: c.MissedDeadline,
 	}
 	for i, row := range c.Rows {

@@ -110,6 +110,11 @@ func TestAHangKeepsTheUsualLag(t *testing.T) {
 	checkSeed(t, withIncidents, 170)
 }
 
+// In this history, sweeps fail while a new exporter continues the page on a job that it has never seen run.
+func TestAGapEndsNoContinuedPage(t *testing.T) {
+	checkSeed(t, withIncidents, 108)
+}
+
 // In this history, incomplete sweeps hide the first commits of a replay.
 func TestReplayWithGaps(t *testing.T) {
 	checkSeed(t, withRetention, 163)
