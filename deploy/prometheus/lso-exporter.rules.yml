@@ -67,7 +67,11 @@ groups:
           group by(cluster,id) (
             lso_exporter:overdue{witnessed=""}
             # A wait that is five minutes short of its remembered limit is a usual wait, and no problem.
-            unless (lso_exporter:overdue{subject!="",episode!=""} < -300 and on(cluster,subject) lso_exporter:limit)
+            unless (
+              lso_exporter:overdue{subject!="",episode!=""} < -300 and on(cluster,subject) lso_exporter:limit
+              # A wait that the last exporter reported without an episode, as after an outage, may be much older.
+              unless on(cluster,id) last_over_time(lso_exporter:began{episode=""}[15m])
+            )
           )
           and on(cluster,id) lso_exporter:firing
           unless on(cluster,id) lso_exporter:due_by_memory
