@@ -32,7 +32,6 @@ type history struct {
 	restarts  []time.Duration
 
 	sweeps, incomplete int
-	outages            []time.Duration // the sweeps to which no broker responded
 }
 
 // newHistory returns a history without workloads. stream selects one of the seed's random sequences.

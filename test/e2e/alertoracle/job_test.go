@@ -78,7 +78,7 @@ func (j *job) String() string {
 func (j *job) byRuns() bool { return j.habit == intermittent || j.habit == retiring }
 
 func (j *job) step() {
-	if j.absent() {
+	if j.unwatched() {
 		j.runs = 0
 	}
 	if !j.every(writeInterval) {

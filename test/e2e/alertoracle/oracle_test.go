@@ -115,6 +115,11 @@ func TestAGapEndsNoContinuedPage(t *testing.T) {
 	checkSeed(t, withIncidents, 108)
 }
 
+// In this history, a short outage and then a restart fall into the page on a job.
+func TestAnOutageAndARestartEndNoPage(t *testing.T) {
+	checkSeed(t, withIncidents, 150)
+}
+
 // In this history, incomplete sweeps hide the first commits of a replay.
 func TestReplayWithGaps(t *testing.T) {
 	checkSeed(t, withRetention, 163)

@@ -124,7 +124,7 @@ func (p *pipeline) step() {
 	if p.commits.seen < 2 || (transactional && p.checkpoints.seen < 2) {
 		p.learned = p.now
 	}
-	if p.absent() {
+	if p.unwatched() {
 		p.commits.watched = false
 		p.checkpoints.watched = false
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"iter"
+	"slices"
 	"testing"
 	"time"
 
@@ -37,6 +38,8 @@ type world struct {
 	restarts, blind func() bool
 	// absent reports whether no exporter runs now. A new exporter starts afterwards.
 	absent func() bool
+	// outages are the times at which an exporter of a history found that no broker responds.
+	outages []time.Duration
 	// swept is called after each sweep.
 	swept func(*monitor.Pipeline)
 	// requested is called with the API key of each of the exporter's requests.
@@ -52,6 +55,10 @@ func newWorld(t *testing.T, brokers int, tick time.Duration, properties map[stri
 		swept: func(*monitor.Pipeline) {}, requested: func(int16) {},
 	}
 }
+
+// unwatched reports whether the exporters cannot learn from the present cycle of a workload. No exporter
+// runs, or the last tick had an outage, whose time is never learned.
+func (w *world) unwatched() bool { return w.absent() || slices.Contains(w.outages, w.now-w.tick) }
 
 func (w *world) each(step func())                   { w.steps = append(w.steps, step) }
 func (w *world) every(period time.Duration) bool    { return w.now%period == 0 }
