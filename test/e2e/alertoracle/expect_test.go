@@ -42,6 +42,9 @@ func (h *history) expectations(p *pipeline) []expectation {
 	switch p.incident {
 	case consumerStops, partitionStuck:
 		due := h.after(p.from+checkpoint, allowed(time.Minute, interval)+time.Minute) + pending
+		if h.mayLookLikeATest(p) {
+			due = p.to // the page is not required
+		}
 		return []expectation{
 			{alert: "KafkaGroupStopped", due: due, end: p.to, over: h.stopEnds(recovered, commit)},
 			{alert: "KafkaGroupLSOLagSeconds", over: recovered},
@@ -80,6 +83,13 @@ func (h *history) expectations(p *pipeline) []expectation {
 		return []expectation{{alert: "KafkaProducersFencing", due: h.after(p.from, 30*time.Second+pending), end: p.to, over: p.to + 4*time.Minute, needsLog: true}}
 	}
 	return nil
+}
+
+// mayLookLikeATest reports whether an outage may have kept every exporter from learning that a group
+// should run. A slow group without members must return twice after its usual pause, and has few cycles
+// before its incident.
+func (h *history) mayLookLikeATest(p *pipeline) bool {
+	return !p.hasMembers() && p.commits.cycle > pending && len(h.outages) > 0 && h.outages[0] < p.from
 }
 
 // stopEnds returns when the reports of a stop must end. An outage keeps a firing page open, and a new
