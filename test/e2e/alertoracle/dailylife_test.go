@@ -371,7 +371,11 @@ var dailyLife = []story{{
 		orders.consumer("killed-soon", w.lives(0, 6*minute))
 		orders.consumer("never-commits", at(frozen))
 	},
-	wanted: map[string]wanted{"killed-at-once": ticketBy(21 * minute), "killed-soon": onePage(11*minute, 15*minute), "never-commits": ticketBy(18 * minute)},
+	wanted: map[string]wanted{
+		"killed-soon": onePage(11*minute, 15*minute), "never-commits": ticketBy(18 * minute),
+		// The tickets of one topic share a notification, so the second waits for its group_interval.
+		"killed-at-once": allOf(firesFrom("KafkaGroupMayBeStopped", 20*minute), ticketBy(24*minute)),
+	},
 }, {
 	name: "timeouts", length: 12 * minute, scrape: minute,
 	setup: func(w *world) {
