@@ -35,11 +35,12 @@ func (s scope) notOfDefaultObjective() string {
 }
 
 // overObjective selects the groups that have exceeded their objective for long enough. An exporter
-// that has the same objective decides the alert itself.
+// that has the same objective decides the alert itself. Its report counts for five more minutes, because
+// the record of the objective is evaluated less often, and would raise an alert that has just ended.
 func (s scope) overObjective() string {
 	window := duration(max(s.GroupLagFor, time.Second))
 	over := fmt.Sprintf(`lso_exporter:objective{} == 1 and lso_exporter:objective{} offset %[1]s unless min_over_time(lso_exporter:objective{}[%[1]s]) == 0`, window)
-	return s.expand(`or ` + withID(over) + ` unless on($cluster,id) kafka_alert_seconds{} unless on($cluster,group) kafka_group_dormant{} # alerts.group_lag`)
+	return s.expand(`or ` + withID(over) + ` unless on($cluster,id) last_over_time(kafka_alert_seconds{objective!=""}[5m]) unless on($cluster,group) kafka_group_dormant{} # alerts.group_lag`)
 }
 
 // objectiveRecords compare each group's backlog with the first objective that matches it.

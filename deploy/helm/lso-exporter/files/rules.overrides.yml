@@ -43,7 +43,7 @@ thresholds:
 objectives:
     default: .* 100000 10m
     remove: 'unless (kafka_alert_seconds{objective=".* 100000 10m"} and on(__cluster__,group,topic) lso_exporter:objective{objective!=".* 100000 10m"}) # alerts.group_lag'
-    add: 'or label_join(lso_exporter:objective == 1 and lso_exporter:objective offset __duration/alerts.group_lag_for/100/1000/0__ unless min_over_time(lso_exporter:objective[__duration/alerts.group_lag_for/100/1000/0__]) == 0, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective") unless on(__cluster__,id) kafka_alert_seconds unless on(__cluster__,group) kafka_group_dormant # alerts.group_lag'
+    add: 'or label_join(lso_exporter:objective == 1 and lso_exporter:objective offset __duration/alerts.group_lag_for/100/1000/0__ unless min_over_time(lso_exporter:objective[__duration/alerts.group_lag_for/100/1000/0__]) == 0, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective") unless on(__cluster__,id) last_over_time(kafka_alert_seconds{objective!=""}[__duration/alerts.group_lag_for/100/1000/0__]) unless on(__cluster__,group) kafka_group_dormant # alerts.group_lag'
     backlog:
         record: lso_exporter:backlog
         expr: |
