@@ -68,4 +68,9 @@ func enumerate(items []string, limit int) string {
 }
 
 // roughly formats a duration in whole minutes, so that a detail does not change in every sweep.
-func roughly(d time.Duration) string { return strings.TrimSuffix(d.Round(time.Minute).String(), "0s") }
+func roughly(d time.Duration) string { return exactly(d.Round(time.Minute)) }
+
+// exactly formats a duration as the configuration file does: 45s, 1m30s, 1h.
+func exactly(d time.Duration) string { return withoutZeroUnits.Replace(d.String()) }
+
+var withoutZeroUnits = strings.NewReplacer("h0m0s", "h", "m0s", "m")

@@ -129,7 +129,7 @@ func TestWhatTheNextExporterIsTold(t *testing.T) {
 		"a test has ended":      {run{length: 70 * minute, behave: visits(15*minute, leaves)}, "doubt/g never"},
 		"it ended long ago":     {run{length: 80 * minute, behave: visits(15*minute, leaves)}, ""},
 		"a new service is gone": {run{length: 70 * minute, behave: visits(hour, leaves)}, "doubt/g 14m, members/g 5m"},
-		"a nightly job":         {run{length: 3 * hour, behave: nightly}, "doubt/g 33h4m, pending/g 33h0m"},
+		"a nightly job":         {run{length: 3 * hour, behave: nightly}, "doubt/g 33h4m, pending/g 33h"},
 		"declared": {run{length: minute, behave: service(1, 1, freezes), settings: lag.Policy{CommitInterval: func(string) time.Duration { return hour }}},
 			"doubt/g never, group/g 1h34m, members/g 1h34m"},
 	} {

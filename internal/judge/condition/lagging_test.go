@@ -115,7 +115,7 @@ func TestLagNamesItsForecastInFewSteps(t *testing.T) {
 			said = append(said, strings.TrimPrefix(forecast, "At this rate, it catches up "))
 		}
 	})
-	if got, want := slices.Compact(said), []string{"", "within 1h0m. ", "within 30m. ", "within 15m. "}; !slices.Equal(got, want) {
+	if got, want := slices.Compact(said), []string{"", "within 1h. ", "within 30m. ", "within 15m. "}; !slices.Equal(got, want) {
 		t.Errorf("it says %q, want %q", got, want)
 	}
 }

@@ -137,7 +137,7 @@ func (a *series) condition(now time.Time, threshold time.Duration) Condition {
 		causes = append(causes, "Transactional ID "+text(a.id)+" keeps failing.")
 	}
 	if a.timeouts > 0 {
-		causes = append(causes, "Its transactions take longer than their transaction.timeout.ms of "+a.timeout.String()+". Make them shorter, or increase it.")
+		causes = append(causes, "Its transactions take longer than their transaction.timeout.ms of "+exactly(a.timeout)+". Make them shorter, or increase it.")
 	}
 	c.hint(strings.Join(causes, " "))
 	return c

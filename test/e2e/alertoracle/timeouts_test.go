@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/common/model"
+
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
@@ -107,7 +109,8 @@ func TestAProducerThatOnlyTimesOutPages(t *testing.T) {
 			})
 			for name, k := range workers {
 				key := condition.NotCommitting.Alert + " " + name
-				if at := v.first[key]; at < 5*minute || at > 8*minute || !strings.Contains(v.hints[key], fmt.Sprint("transaction.timeout.ms of ", k.timeout)) {
+				hint := fmt.Sprintf("transaction.timeout.ms of %v.", model.Duration(k.timeout))
+				if at := v.first[key]; at < 5*minute || at > 8*minute || !strings.Contains(v.hints[key], hint) {
 					t.Errorf("%s: due at %v with the hint %q", name, at, v.hints[key])
 				}
 			}
