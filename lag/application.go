@@ -78,7 +78,7 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	p.Application = m.holder.application
 	declared := t.settings.Policy.TransactionDuration(p.Application)
 	learned := a.habit.Usual
-	if a.habit.Count == 1 && learned < briefTransaction {
+	if a.hasOnlyOneBriefTransaction() {
 		learned = 0
 	}
 	p.UsualTransaction = positive(cmp.Or(declared, learned))
@@ -136,6 +136,10 @@ func (a *applicationTracker) learn(now time.Time) {
 	a.habit = a.durations.Rhythm().Habits[cadence.WithoutMembers]
 }
 
+func (a *applicationTracker) hasOnlyOneBriefTransaction() bool {
+	return a.habit.Count == 1 && a.habit.Usual < briefTransaction
+}
+
 // settleApplications ends a sweep. It learns the durations of the transactions that have ended,
 // unless they are known to have been aborted, and drops idle applications.
 func (t *Tracker) settleApplications(view *View) {
@@ -152,7 +156,7 @@ func (t *Tracker) settleApplications(view *View) {
 			a.candidate = 0
 		}
 		retention := cadence.Remembered
-		if a.habit.Count == 0 {
+		if a.habit.Count == 0 || a.hasOnlyOneBriefTransaction() {
 			retention = unlearnedRetention
 		}
 		if view.Ended.Sub(a.seen) > retention {

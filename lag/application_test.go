@@ -89,13 +89,22 @@ func TestAScheduledTransactionIsLearned(t *testing.T) {
 }
 
 func TestApplicationsAreForgotten(t *testing.T) {
+	var (
+		unlearned = cadence.Habit{}
+		oneBrief  = cadence.Habit{Count: 1, Usual: briefTransaction - 1}
+		twoBrief  = cadence.Habit{Count: 2, Usual: briefTransaction - 1}
+		oneLong   = cadence.Habit{Count: 1, Usual: briefTransaction}
+	)
 	for _, c := range []struct {
-		learned int
-		idle    time.Duration
-		kept    bool
-	}{{0, hour, true}, {0, hour + 1, false}, {1, cadence.Remembered, true}, {1, cadence.Remembered + 1, false}} {
+		habit cadence.Habit
+		idle  time.Duration
+		kept  bool
+	}{
+		{unlearned, hour, true}, {unlearned, hour + 1, false}, {oneBrief, hour + 1, false}, {twoBrief, hour + 1, true},
+		{oneLong, cadence.Remembered, true}, {oneLong, cadence.Remembered + 1, false},
+	} {
 		tracker := NewTracker(tick)
-		tracker.applications["app"] = &applicationTracker{seen: start, habit: cadence.Habit{Count: c.learned}}
+		tracker.applications["app"] = &applicationTracker{seen: start, habit: c.habit}
 		if tracker.settleApplications(&View{Ended: start.Add(c.idle)}); (tracker.applications["app"] != nil) != c.kept {
 			t.Errorf("%+v", c)
 		}
