@@ -121,6 +121,7 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 		}
 		if followsProducers := !o.scoped() || s.readers.ids != nil; followsProducers && sample.Availability.Troubled() {
 			sample.Unfinished = s.readers.ids.Unfinished(ctx, round, topo)
+			sample.RecentWriters = s.readers.ids.RecentWriters(ctx, round, topo)
 		}
 		sample.Census = s.readers.counter.Read(ctx, round, topo)
 		sample.Intents = s.readers.counter.Intents()

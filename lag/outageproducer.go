@@ -40,6 +40,7 @@ func (t *Tracker) beginOutages(s *Sample) {
 	if s.Availability.Troubled() {
 		t.noteHolders(s)
 		t.noteTransactions(s, s.Unfinished)
+		t.noteTransactions(s, s.RecentWriters)
 		if s.Transactions != nil {
 			t.noteTransactions(s, s.Transactions.Found)
 		}
@@ -109,8 +110,8 @@ func (t *Tracker) noteTransactions(s *Sample, described []Transaction) {
 	}
 }
 
-// noteWrite notes that an unfinished transaction includes a partition, and returns its application.
-// The transaction cannot end well without that partition and its coordinator, so it waits for both.
+// noteWrite notes that a producer writes to a partition, and returns its application. Its transactions
+// cannot end well without that partition and their coordinator, so it waits for both.
 func (t *Tracker) noteWrite(s *Sample, id string, partition outage.Key) *writer {
 	application := t.applicationOf(id)
 	w := t.writers[application]

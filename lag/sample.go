@@ -32,6 +32,9 @@ type Sample struct {
 	// Unfinished holds the transactions that are open or lack a marker. A sweep reads them only during a
 	// broker fault.
 	Unfinished []Transaction
+	// RecentWriters holds the transactional IDs that have lately written to a topic with a leaderless
+	// partition. Only ID and Topics are set.
+	RecentWriters []Transaction
 
 	// TransactionRecords are the records appended to __transaction_state since the
 	// previous sweep. They are in log order for each transactional ID.

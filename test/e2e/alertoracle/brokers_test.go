@@ -172,6 +172,16 @@ func streams(name string, input, output *stream, runs func() bool) {
 	input.each((&stage{name: name, input: input, output: output, timeout: 30 * time.Second, runs: runs}).step)
 }
 
+// sparse has a transaction open for only a moment, so that no sweep sees one.
+func sparse(name string, input, output *stream, runs func() bool) {
+	s := &stage{name: name, input: input, output: output, timeout: 10 * time.Second}
+	input.each(func() {
+		if runs() && s.initialize() == 0 && s.write() == 0 {
+			s.commit()
+		}
+	})
+}
+
 // step commits the open transaction if that is due, and begins the next. It repeats a failed request in
 // the next tick, and starts a new session if the error is final.
 func (s *stage) step() {

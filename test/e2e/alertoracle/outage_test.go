@@ -174,6 +174,19 @@ var (
 			wanted:    map[string]wanted{"cluster": oneKafkaPage(breaks, breaks+18*minute), "ok-.*": nothing, "frozen": onePage(breaks, breaks+10*minute)},
 		},
 		{
+			// With transaction version 2, the leader begins the transaction. The blocked stage therefore has none.
+			name: "the first record of a transaction is for an offline partition", length: 36 * minute,
+			setup: func(e estate) {
+				events, scores := e.replicated("events").fed(), e.fragile("scores")
+				sparse("ok-scorer", events, scores, e.except(breaks, breaks+12*minute))
+				sparse("failed", events, e.replicated("prices"), e.except(breaks, never))
+				e.down(breaks, breaks+12*minute, 3)
+			},
+			paged:  map[string]time.Duration{"cluster": breaks + 8*minute, "failed": breaks + 8*minute},
+			says:   []string{"broker 3 is down", "No leader: scores-1.", "Waiting groups: ok-scorer."},
+			wanted: map[string]wanted{"cluster": oneKafkaPage(breaks, breaks+12*minute), "ok-.*": nothing, "failed": onePage(breaks, breaks+10*minute)},
+		},
+		{
 			name: "all brokers are down, and one job does not return", length: 44 * minute,
 			setup: func(e estate) {
 				e.healthy("", e.except(breaks, breaks+13*minute))
