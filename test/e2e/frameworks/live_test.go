@@ -45,6 +45,8 @@ type page struct {
 	subject, alert string
 	from, to, ends minutes
 	optional       bool
+	// returns means that the problem outlasts ends, so that a resolved page must come again.
+	returns bool
 }
 
 // Every failure pages once and in time, and no working consumer pages, through replaced exporters,
@@ -72,7 +74,7 @@ func (l *live) play(end minutes) {
 }
 
 func (l *live) check(notices []notice) {
-	arrived := make(map[page]int)
+	arrived, resolved := make(map[page]int), make(map[page]bool)
 	for _, n := range notices {
 		i := slices.IndexFunc(l.wanted, func(p page) bool { return p.subject == n.subject && p.alert == n.alert })
 		switch {
@@ -83,6 +85,9 @@ func (l *live) check(notices []notice) {
 		case n.status == "resolved" && n.at < l.wanted[i].ends.duration():
 			l.t.Errorf("resolved during the incident: %+v", n)
 		case n.status == "resolved":
+			resolved[l.wanted[i]] = true
+		case l.wanted[i].returns && resolved[l.wanted[i]]:
+			resolved[l.wanted[i]] = false
 		case n.at < l.wanted[i].from.duration() || n.at > l.wanted[i].to.duration():
 			l.t.Errorf("got %+v, want %+v", n, l.wanted[i])
 		default:
@@ -92,6 +97,9 @@ func (l *live) check(notices []notice) {
 	for _, p := range l.wanted {
 		if arrived[p] != 1 && !p.optional {
 			l.t.Errorf("%+v arrived %d times", p, arrived[p])
+		}
+		if p.returns && resolved[p] {
+			l.t.Errorf("%+v did not come again", p)
 		}
 	}
 }

@@ -39,11 +39,13 @@ func (l *live) situations() {
 	l.transactions()
 }
 
-// wantStop wants the page for a consumer that does not work for some time. It is due after six
+// stopPage returns the page for a consumer that does not work for some time. It is due after six
 // minutes. Sweep, scrape, evaluation and group_wait take up to two more, and a restart one.
-func (l *live) wantStop(group string, from, to minutes) {
-	l.want(page{subject: group, alert: stopped, from: from + 5.5, to: from + 9, ends: to})
+func stopPage(group string, from, to minutes) page {
+	return page{subject: group, alert: stopped, from: from + 5.5, to: from + 9, ends: to}
 }
+
+func (l *live) wantStop(group string, from, to minutes) { l.want(stopPage(group, from, to)) }
 
 func (l *live) workingConsumers() {
 	l.consumer("steady", "events").from(0)
@@ -86,7 +88,10 @@ func (l *live) failingConsumers() {
 	for start := liveFault + 3; start < liveEnd; start += 3 {
 		l.consumer("crash-loop", "events", "--limit=3").from(start)
 	}
-	l.wantStop("crash-loop", liveFault, liveEnd)
+	// The outage begins before the new exporters have seen the loop, which can interrupt its page.
+	loop := stopPage("crash-loop", liveFault, brokerUp)
+	loop.returns = true
+	l.want(loop)
 }
 
 func (l *live) unusualTimestamps() {
