@@ -158,3 +158,38 @@ func TestAFaultLastsUntilItsPartitionReturns(t *testing.T) {
 		t.Errorf("after the return: %+v", f)
 	}
 }
+
+// A producer depends on whole topics, and waits only for a proven fault.
+func TestATopicHasItsMostCertainImpairment(t *testing.T) {
+	hidden := Replication{Key: Key{"orders", 0}, Leader: 1, Replicas: ids(1, 2, 3), InSync: ids(1)}
+	short := Replication{Key: Key{"orders", 1}, Leader: 1, Replicas: ids(1, 2, 3), InSync: ids(1), MinInSync: 2}
+	leaderless := Replication{Key: Key{"orders", 2}, Leader: -1, Replicas: ids(2)}
+	for _, c := range []struct {
+		degraded []Replication
+		want     string
+		proven   bool
+	}{
+		{[]Replication{hidden}, "orders-0", false},
+		{[]Replication{hidden, short, leaderless}, "orders-1", true},
+		{[]Replication{leaderless, hidden}, "orders-2", true},
+	} {
+		cluster := newCluster(&Reading{Brokers: ids(1, 2, 3), Degraded: c.degraded})
+		if i := cluster.Impairment(Key{"orders", AnyPartition}); i.Key.String() != c.want || i.Availability.Proven() != c.proven {
+			t.Errorf("%+v: got %s, which is %s", c, i.Key, i.Availability)
+		}
+	}
+}
+
+func TestAnOutageStopsOnlyItsSubjects(t *testing.T) {
+	var tracker Tracker
+	tracker.Begin(time.Unix(10, 0), &Reading{Brokers: ids(1)})
+	if set := tracker.End(); !tracker.IsFirstReading() || set.Recent() || set.Unreachable() {
+		t.Errorf("a healthy first sweep: %+v", set)
+	}
+	tracker.Begin(time.Unix(20, 0), &Reading{Brokers: ids(1)})
+	tracker.Stop(Group("waiting"))
+	set := tracker.End()
+	if tracker.IsFirstReading() || !set.Recent() || !set.Clock(Group("waiting")).Paused() || set.Clock(Group("other")).Paused() {
+		t.Errorf("a sweep that stops one group: %+v", set)
+	}
+}
