@@ -18,6 +18,9 @@ const (
 	brokerUp       minutes = 33
 	prometheusDown minutes = 38
 	liveEnd        minutes = 46
+
+	// recovery is how long a client's clock stays stopped after an outage.
+	recovery minutes = 3
 )
 
 const (
@@ -78,7 +81,7 @@ func (l *live) failingConsumers() {
 	l.consumer("killed-before-exporters", "events").from(0).killed(22)
 	l.wantStop("killed-before-exporters", 22, liveEnd)
 	l.consumer("killed-in-outage", "events").from(0).killed(brokerDown + 1)
-	l.wantStop("killed-in-outage", brokerUp+0.5, liveEnd)
+	l.wantStop("killed-in-outage", brokerUp+recovery, liveEnd)
 	l.consumer("one-partition", "events", "--stuck=1").from(0)
 	l.wantStop("one-partition", liveFault, liveEnd)
 	l.consumer("away", "events", "--rate=4").from(0).away(liveFault, 20)
