@@ -1,6 +1,7 @@
 package mutants
 
 import (
+	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -27,9 +28,25 @@ var replacements = map[token.Token][]string{
 
 // mutant is a copy of a function's body, to be inserted at its start.
 type mutant struct {
-	name, file, code string
+	name, file, call string
 	offset           int
 }
+
+// original selects no mutant.
+const original = -1
+
+// selector is added to the package. It also prints the number of each mutant whose function runs.
+const selector = `package %s
+import ("os"; "strconv")
+var selectedMutant, _ = strconv.Atoi(os.Getenv("MUTANT"))
+var reachedMutants [%d]bool
+func isSelectedMutant(number int) bool {
+	if !reachedMutants[number] {
+		reachedMutants[number] = true
+		println("reached mutant", number)
+	}
+	return number == selectedMutant
+}`
 
 func must[T any](value T, err error) T {
 	if err != nil {
@@ -58,9 +75,7 @@ func mutantsOf(file string) (mutants []mutant) {
 				at := files.Position(e.OpPos)
 				name := fmt.Sprintf("%s line %d column %d to %s", filepath.Base(file), at.Line, at.Column, operator)
 				changed := text(body.Pos(), e.OpPos) + " " + operator + " " + text(e.Y.Pos(), body.End())
-				// The line directive puts the name into the compiler's errors.
-				code := fmt.Sprintf("\n//line [%x]:1\nif selectedMutant == %q { %s }\n", name, name, fmt.Sprintf(call, changed))
-				mutants = append(mutants, mutant{name, file, code, files.Position(body.Lbrace).Offset + 1})
+				mutants = append(mutants, mutant{name, file, fmt.Sprintf(call, changed), files.Position(body.Lbrace).Offset + 1})
 			}
 		}
 	}
@@ -88,13 +103,15 @@ func build(t *testing.T, dir, binary string, mutants []mutant) []mutant {
 		return file
 	}
 	sources := map[string][]byte{
-		filepath.Join(dir, "selected.go"): fmt.Appendf(nil, `package %s; import "os"; var selectedMutant = os.Getenv("MUTANT")`, filepath.Base(dir)),
+		filepath.Join(dir, "selected.go"): fmt.Appendf(nil, selector, filepath.Base(dir), len(mutants)),
 	}
-	for _, m := range slices.Backward(mutants) {
+	for number, m := range slices.Backward(mutants) {
 		if sources[m.file] == nil {
 			sources[m.file] = must(os.ReadFile(m.file))
 		}
-		sources[m.file] = slices.Insert(sources[m.file], m.offset, []byte(m.code)...)
+		// The line directive puts the name into the compiler's errors.
+		code := fmt.Appendf(nil, "\n//line [%x]:1\nif isSelectedMutant(%d) { %s }\n", m.name, number, m.call)
+		sources[m.file] = slices.Insert(sources[m.file], m.offset, code...)
 	}
 	overlay := struct{ Replace map[string]string }{make(map[string]string)}
 	for file, source := range sources {
@@ -111,13 +128,51 @@ func build(t *testing.T, dir, binary string, mutants []mutant) []mutant {
 	return build(t, dir, binary, valid)
 }
 
-// passes runs a test with a mutant. usual is how long it takes without one.
-func passes(dir, binary, test, mutant string, usual time.Duration) bool {
+// run runs a test with a mutant, and returns the output. usual is how long the test takes without one.
+func run(dir, binary, test string, mutant int, usual time.Duration) (output string, passed bool) {
 	endless := 5*time.Second + 20*usual // generous, because a busy machine must not kill a mutant
 	command := exec.Command(binary, "-test.failfast", "-test.timeout="+endless.String(), "-test.run=^"+test+"$")
 	command.Dir = dir
-	command.Env = append(os.Environ(), "MUTANT="+mutant, "GOMAXPROCS=1", "GOGC=400")
-	return command.Run() == nil
+	command.Env = append(os.Environ(), fmt.Sprint("MUTANT=", mutant), "GOMAXPROCS=1", "GOGC=400")
+	printed, err := command.CombinedOutput()
+	return string(printed), err == nil
+}
+
+// baseline is a run of a test without a mutant.
+type baseline struct {
+	test, output string
+	took         time.Duration
+}
+
+// baselines runs each test of a package, and returns the runs from the quickest to the slowest.
+func baselines(t *testing.T, dir, binary string) (runs []baseline) {
+	for test := range strings.FieldsSeq(string(must(exec.Command(binary, "-test.list=^Test").Output()))) {
+		began := time.Now()
+		output, passed := run(dir, binary, test, original, time.Minute)
+		if !passed {
+			t.Fatalf("%s fails without a mutant", test)
+		}
+		runs = append(runs, baseline{test, output, time.Since(began)})
+	}
+	slices.SortFunc(runs, func(a, b baseline) int { return cmp.Compare(a.took, b.took) })
+	return runs
+}
+
+// quickTogether merges the quick tests into one run, because starting a process takes longer than they do.
+func quickTogether(runs []baseline) []baseline {
+	quick := slices.IndexFunc(runs, func(b baseline) bool { return b.took > 10*runs[len(runs)/2].took })
+	if quick == -1 {
+		quick = len(runs)
+	}
+	var together baseline
+	var tests []string
+	for _, b := range runs[:quick] {
+		tests = append(tests, b.test)
+		together.output += b.output
+		together.took += b.took
+	}
+	together.test = "(" + strings.Join(tests, "|") + ")"
+	return slices.Replace(runs, 0, quick, together)
 }
 
 // learning lists the files of package lag that learn, and that decide whether a group should run.
@@ -133,25 +188,16 @@ func kill(t *testing.T, dir string) (killed, total int) {
 	}
 	binary := filepath.Join(t.TempDir(), "tests")
 	mutants = build(t, dir, binary, mutants)
-	tests, took := strings.Fields(string(must(exec.Command(binary, "-test.list=^Test").Output()))), make(map[string]time.Duration)
-	for _, test := range tests {
-		began := time.Now()
-		if !passes(dir, binary, test, "", time.Minute) {
-			t.Fatalf("%s fails without a mutant", test)
+	runs := quickTogether(baselines(t, dir, binary))
+	for number, m := range mutants {
+		kills := func(b baseline) bool {
+			if !strings.Contains(b.output, fmt.Sprintln("reached mutant", number)) {
+				return false
+			}
+			_, passed := run(dir, binary, b.test, number, b.took)
+			return !passed
 		}
-		took[test] = time.Since(began)
-	}
-	slices.SortFunc(tests, func(a, b string) int { return int(took[a] - took[b]) })
-	// Starting a process takes longer than most tests, so the quick ones share one.
-	if quick := slices.IndexFunc(tests, func(test string) bool { return took[test] > 10*took[tests[len(tests)/2]] }); quick > 1 {
-		together := "(" + strings.Join(tests[:quick], "|") + ")"
-		for _, test := range tests[:quick] {
-			took[together] += took[test]
-		}
-		tests = slices.Replace(tests, 0, quick, together)
-	}
-	for _, m := range mutants {
-		if slices.ContainsFunc(tests, func(test string) bool { return !passes(dir, binary, test, m.name, took[test]) }) {
+		if slices.ContainsFunc(runs, kills) {
 			killed++
 		} else {
 			t.Log("survived:", m.name)
