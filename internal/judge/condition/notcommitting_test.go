@@ -71,3 +71,41 @@ func TestASimilarNameAloneRemovesNoPage(t *testing.T) {
 		t.Errorf("a group that stopped 15 minutes earlier took its page: %+v", producer)
 	}
 }
+
+// timingOut returns the judgement after two timeouts of each transactional ID of the application app.
+// Each ID begins a minute after the one before.
+func timingOut(timeout time.Duration, ids ...string) (set *Set) {
+	tracker := NewTracker(Policy{})
+	for round := range time.Duration(2) {
+		for i, id := range ids {
+			ended := []lag.EndedTransaction{
+				{Application: "app", ID: id, Result: lag.TimedOut, Timeout: timeout},
+				{Application: "app", ID: "healthy", Result: lag.Committed},
+			}
+			set = tracker.Judge(&lag.View{Ended: origin.Add(round*timeout + time.Duration(i)*minute), Fetched: ended})
+		}
+	}
+	return set
+}
+
+func TestTwoLongTimeoutsOfOneIDPage(t *testing.T) {
+	for timeout, want := range map[time.Duration]bool{alertAfter - time.Second: false, alertAfter: true} {
+		set := timingOut(timeout, "app-1")
+		if got := set.Find(NotCommitting, Subject{Application: "app"}).Due(); got != want {
+			t.Errorf("%v: due is %t, want %t", timeout, got, want)
+		}
+		if got := set.KeepsTimingOut(Cause{Application: "app", TransactionalID: "app-1"}); got != want {
+			t.Errorf("%v: the ID keeps timing out is %t, want %t", timeout, got, want)
+		}
+		if set.KeepsTimingOut(Cause{Application: "app", TransactionalID: "healthy"}) {
+			t.Errorf("%v: an ID that commits keeps timing out", timeout)
+		}
+	}
+}
+
+func TestThePageNamesTheIDThatFailedFirst(t *testing.T) {
+	c := timingOut(10*minute, "app-2", "app-1", "app-3").Find(NotCommitting, Subject{Application: "app"})
+	if !strings.HasPrefix(c.Hint, "Transactional ID app-2 keeps failing.") || c.For != 12*minute {
+		t.Errorf("for %v: %s", c.For, c.Hint)
+	}
+}

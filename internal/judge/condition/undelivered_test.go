@@ -50,3 +50,16 @@ func TestAnUncheckedMarkerAlertsAfterItsRetries(t *testing.T) {
 		t.Errorf("got %+v", c)
 	}
 }
+
+func TestHowLongKafkaKeepsUndeliveredRecords(t *testing.T) {
+	for want, remains := range map[string]lag.Remains{
+		"Compaction can delete them at any time.":                                                                     {Compacted: true, Until: origin.Add(hour)},
+		"Kafka keeps them without a time limit.":                                                                      {},
+		"They are older than retention.ms, so Kafka can delete them at any time.":                                     {Until: origin},
+		"Kafka keeps them at least until 2026-01-01 01:00 UTC, unless the partition reaches retention.bytes earlier.": {Until: origin.Add(hour), SizeLimited: true},
+	} {
+		if got := describeRemains(lag.Known(remains), origin); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
