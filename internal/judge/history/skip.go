@@ -185,6 +185,10 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last last
 		}
 		return skips
 	}
+	// A commit that deletion had passed can hide a small skip. Learning its speed would hide each larger one.
+	if passed := overtaken || value(row.Lost) > 0; passed && p.pace != keepingUp && p.rate > 0 {
+		return nil
+	}
 	p.rate = max(rateDecay*p.rate, float32(float64(committed-last.committed)/took.Seconds()))
 	return nil
 }

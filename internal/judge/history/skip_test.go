@@ -77,6 +77,10 @@ func TestSkips(t *testing.T) {
 		"three commits of prefetched records": {logs: slow(log{start: 400, committed: 41, end: 1000})},
 		"resets that never reach the log start": {logs: slow(log{start: 200, committed: 110, end: 1000}, log{start: 300, committed: 190, end: 1000}),
 			want: "deleted 10-110 deleted 110-190"},
+		"a first reset that looks like prefetched records": {want: "deleted 50-140 deleted 140-230", logs: slow(log{start: 150, committed: 20, end: 1000},
+			log{start: 240, committed: 50, end: 1000}, log{start: 330, committed: 140, end: 1000}, log{start: 420, committed: 230, end: 1000})},
+		"a first reset within an ordinary commit": {want: "deleted 45-75", logs: slow(log{start: 35, committed: 20, end: 1000},
+			log{start: 35, committed: 45, end: 1000}, log{start: 75, committed: 85, end: 1000})},
 		"overtaken again after a reset": {logs: slow(log{start: 200, committed: 10, end: 1000}, log{start: 300, committed: 210, end: 1000}), want: "deleted 10-200"},
 		"deletion passes a group that keeps up": {logs: []log{
 			{committed: 10, end: 15}, {committed: 20, end: 25}, {start: 2025, committed: 20, end: 2030}, {start: 2025, committed: 2030, end: 2030}}},
