@@ -98,10 +98,10 @@ alerts: ## Test the rules, routes and notification templates. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 20m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle
 
 stories: ## Check the notifications of every story, of 1,000 seeded consumers and of 200 seeded histories. Needs: prometheus.
-	LSO_PROMETHEUS=1 go test -timeout 180m -v -run 'ShippedRules|RetentionHistories' ./test/e2e/alertoracle -histories 200 -retention 200
+	go test -run SeededApplications ./internal/judge/condition -seeds 2000
 	LSO_PROMETHEUS=1 go test -timeout 90m -run 'TestStories|TestVariations|TestRandomBrokerFaults' ./test/e2e/alertoracle -outages 60 -long-stories -variations 1000
 	LSO_PROMETHEUS=1 go test -timeout 30m -run 'TestReleasedRules|TestWhatIsRememberedExpires|TestShippedIntervals' ./alerting ./test/e2e/alertoracle
-	go test -run SeededApplications ./internal/judge/condition -seeds 2000
+	LSO_PROMETHEUS=1 go test -timeout 180m -v -run 'ShippedRules|RetentionHistories' ./test/e2e/alertoracle -histories 200 -retention 200
 
 mutants: ## Require the tests of each package in internal/judge, and of the learning in lag, to kill 85% of its mutants.
 	go test -count=1 -timeout 90m -v ./test/mutants -least 85
