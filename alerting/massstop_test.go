@@ -27,6 +27,7 @@ var massStopStories = []story{
 		return story{
 			name: "a mass stop counts groups that stop within three minutes from the first, and ends after them", minutes: 22,
 			exporters: []*exporter{watched(having(reports...))}, firing: append(alerts, firing{"KafkaGroupMassStop", of(), 7, 18}),
+			borderline: "app-0", // due 42 s after the tenth group is counted
 		}
 	}(),
 	func() story {
@@ -37,6 +38,7 @@ var massStopStories = []story{
 			exporters: []*exporter{watched(having(append(reports, earlier, stop(8, forever))...))},
 			firing: append(alerts, firing{"KafkaGroupMassStop", of(), 9, 14},
 				firing{"KafkaGroupStopped", of("group", "earlier", "topic", "orders"), 5, 14}, firing{"KafkaGroupStopped", billing(), 13, 14}),
+			borderline: "billing", // due 90 s after the others are no longer counted
 		}
 	}(),
 	func() story {

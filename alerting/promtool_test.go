@@ -28,6 +28,8 @@ type story struct {
 	scrape    time.Duration // default: usualScrape
 	exporters []*exporter
 	firing    []firing
+	// borderline is a group whose place in a mass stop is decided by less than two minutes.
+	borderline string
 }
 
 // firing is an alert that fires from one minute to another, both included.

@@ -55,6 +55,7 @@ func TestAlertScenariosOnVictoriaMetrics(t *testing.T) {
 		for _, f := range s.firing {
 			l := maps.Clone(f.labels)
 			l["alertname"] = f.alert
+			s.ignoreBorderline(l)
 			// keep_firing_for is off, so an alert may end five minutes earlier.
 			got, found := fired[i][labels(l)]
 			if f.from+2 <= end && (!found || got[0] < f.from-2 || got[0] > f.from+2 || got[1] < min(f.to, end)-7 || (f.to < end && got[1] > f.to+2)) {
@@ -75,6 +76,14 @@ func TestAlertScenariosOnVictoriaMetrics(t *testing.T) {
 // shareable reports whether a scenario can share a database and a rule file with others.
 func (s *story) shareable() bool {
 	return s.settings == nil && s.scrape == 0 && s.exporters != nil && !slices.ContainsFunc(s.exporters, func(e *exporter) bool { return e.of.name == "" })
+}
+
+// ignoreBorderline removes the label of a mass stop from an alert on the borderline group. vmalert
+// needs one evaluation for each chained rule, so it counts the stopped groups about a minute late.
+func (s *story) ignoreBorderline(alert map[string]string) {
+	if s.borderline != "" && alert["group"] == s.borderline {
+		delete(alert, massLabel)
+	}
 }
 
 // expose writes the current sample of each series.
@@ -155,6 +164,7 @@ func firedAlerts(t *testing.T, server string, origin time.Time) map[int]map[stri
 		for _, name := range []string{"__name__", "alertstate", "alertgroup", "severity"} {
 			delete(l, name)
 		}
+		stories[number].ignoreBorderline(l)
 		if fired[number] == nil {
 			fired[number] = make(map[string][2]int)
 		}
