@@ -173,13 +173,26 @@ type (
 
 func TestRuleOverrides(t *testing.T) {
 	// These values appear nowhere else in the rules.
-	const raised, lowered = 7777 * time.Second, 17 * time.Second
+	file := overridesFrom(t, 7777*time.Second, 17*time.Second)
+	if other := overridesFrom(t, 8888*time.Second, 19*time.Second); !reflect.DeepEqual(file, other) {
+		t.Fatalf("a setting's value has no placeholder, so the chart would ignore the setting:\n%+v\n%+v", file, other)
+	}
+	content, err := yaml.Marshal(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	same(t, filepath.Join(helm, "lso-exporter/files/rules.overrides.yml"), append([]byte("# "+generated+"\n"), content...))
+}
+
+// overridesFrom generates the rules with each setting above and below its default, and replaces
+// those values with placeholders.
+func overridesFrom(t *testing.T, raised, lowered time.Duration) overrides {
 	file := overrides{Thresholds: make(map[string]override)}
 	for key, standard := range condition.DefaultThresholds {
 		line := func(value time.Duration) string {
 			alerts := withPlaceholders()
 			*fieldsOf(&alerts)[key] = value
-			numbers := strings.NewReplacer(fmt.Sprint(" ", value.Seconds(), " #"), " __seconds__ #", fmt.Sprint(" ", (value-standard).Seconds()), " __difference__")
+			numbers := strings.NewReplacer(fmt.Sprint(" ", value.Seconds(), " "), " __seconds__ ", fmt.Sprint(" ", (value-standard).Seconds()), " __difference__")
 			return numbers.Replace(addedLines(t, alerts)[0])
 		}
 		file.Thresholds[key] = override{model.Duration(standard).String(), line(raised), line(lowered)}
@@ -187,16 +200,13 @@ func TestRuleOverrides(t *testing.T) {
 
 	alerts := withPlaceholders()
 	alerts.GroupLag = []config.LagObjective{{Groups: regexp.MustCompile("__groups__"), Offsets: math.MaxInt64, Age: raised}}
+	alerts.GroupLagFor = lowered // adds a line between the two of the objectives
 	added, o := addedLines(t, alerts), &file.Objectives
-	o.override = override{config.DefaultLagObjective().String(), added[0], strings.ReplaceAll(added[1], "5m", "__duration/alerts.group_lag_for/100/1000/0__")}
+	add := strings.ReplaceAll(added[2], lowered.String(), "__duration/alerts.group_lag_for/100/1000/0__")
+	o.override = override{config.DefaultLagObjective().String(), added[0], add}
 	o.Backlog.Record, o.Backlog.Expr = "lso_exporter:backlog", recordOf(t, alerts, "lso_exporter:backlog")+"\n"
 	names := strings.NewReplacer(alerts.GroupLag[0].String(), "__objective__", fmt.Sprint(alerts.GroupLag[0].Offsets), "__offsets__", fmt.Sprint(raised.Seconds()), "__age__")
 	compared := strings.Split(names.Replace(recordOf(t, alerts, "lso_exporter:objective")), "\n")
 	o.First, o.Comparison, o.Last = compared[0]+"\n", compared[1], compared[2]+"\n"
-
-	content, err := yaml.Marshal(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	same(t, filepath.Join(helm, "lso-exporter/files/rules.overrides.yml"), append([]byte("# "+generated+"\n"), content...))
+	return file
 }

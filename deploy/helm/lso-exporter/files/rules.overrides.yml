@@ -14,7 +14,7 @@ thresholds:
         add: 'or kafka_alert_seconds{alertname=~"KafkaCoordinatorCompleting",configured=""} and on(__cluster__,id) lso_exporter:overdue >= __difference__ # alerts.coordinator_completing'
     alerts.group_blocked:
         default: 5m
-        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaGroupBlockedByTransaction"} < 7777 unless on(__cluster__,id) lso_exporter:firing) # alerts.group_blocked'
+        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaGroupBlockedByTransaction"} < __seconds__ unless on(__cluster__,id) lso_exporter:firing) # alerts.group_blocked'
         add: 'or (kafka_alert_seconds{alertname="KafkaGroupBlockedByTransaction"} or on(__cluster__,id) label_join(label_replace(kafka_condition_seconds{condition="blocked"}, "alertname", "KafkaGroupBlockedByTransaction", "", ""), "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")) > __seconds__ # alerts.group_blocked'
     alerts.group_lag_for:
         default: 5m
@@ -30,7 +30,7 @@ thresholds:
         add: 'or kafka_alert_seconds{alertname=~"KafkaTransactionOverdue",configured=""} and on(__cluster__,id) lso_exporter:overdue >= __difference__ # alerts.overdue'
     alerts.pending_commit:
         default: 5m
-        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaGroupOffsetCommitPending"} < 7777 unless on(__cluster__,id) lso_exporter:firing) # alerts.pending_commit'
+        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaGroupOffsetCommitPending"} < __seconds__ unless on(__cluster__,id) lso_exporter:firing) # alerts.pending_commit'
         add: 'or (kafka_alert_seconds{alertname="KafkaGroupOffsetCommitPending"} or on(__cluster__,id) label_join(label_replace(kafka_condition_seconds{condition="pending_commit"}, "alertname", "KafkaGroupOffsetCommitPending", "", ""), "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")) > __seconds__ # alerts.pending_commit'
     alerts.producers_failing:
         default: 5m
@@ -38,12 +38,12 @@ thresholds:
         add: 'or kafka_alert_seconds{alertname=~"KafkaProducersNotCommitting|KafkaTransactionsAborting|KafkaProducersFencing",configured=""} and on(__cluster__,id) lso_exporter:overdue >= __difference__ # alerts.producers_failing'
     alerts.stalled:
         default: 10m
-        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaLSOStalled"} < 7777 unless on(__cluster__,id) lso_exporter:firing) # alerts.stalled'
+        remove: 'unless (kafka_alert_seconds{alertname=~"KafkaLSOStalled"} < __seconds__ unless on(__cluster__,id) lso_exporter:firing) # alerts.stalled'
         add: 'or (kafka_alert_seconds{alertname="KafkaLSOStalled"} or on(__cluster__,id) label_join(label_replace(kafka_condition_seconds{condition="stalled"}, "alertname", "KafkaLSOStalled", "", ""), "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")) > __seconds__ # alerts.stalled'
 objectives:
     default: .* 100000 10m
     remove: 'unless (kafka_alert_seconds{objective=".* 100000 10m"} and on(__cluster__,group,topic) lso_exporter:objective{objective!=".* 100000 10m"}) # alerts.group_lag'
-    add: 'or label_join(lso_exporter:objective == 1 and lso_exporter:objective offset __duration/alerts.group_lag_for/100/1000/0__ unless min_over_time(lso_exporter:objective[__duration/alerts.group_lag_for/100/1000/0__]) == 0, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective") unless on(__cluster__,id) last_over_time(kafka_alert_seconds{objective!=""}[__duration/alerts.group_lag_for/100/1000/0__]) unless on(__cluster__,group) kafka_group_dormant # alerts.group_lag'
+    add: 'or label_join(lso_exporter:objective == 1 and lso_exporter:objective offset __duration/alerts.group_lag_for/100/1000/0__ unless min_over_time(lso_exporter:objective[__duration/alerts.group_lag_for/100/1000/0__]) == 0, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective") unless on(__cluster__,id) last_over_time(kafka_alert_seconds{objective!=""}[5m]) unless on(__cluster__,group) kafka_group_dormant # alerts.group_lag'
     backlog:
         record: lso_exporter:backlog
         expr: |
