@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
 	"time"
 
@@ -32,6 +33,10 @@ var (
 )
 
 const pace = 500 * time.Millisecond
+
+// transacting is held during each transaction that will end. Shutdown waits for this lock, so that a
+// replaced pod leaves only the transaction open that the test asked for.
+var transacting sync.Mutex
 
 func main() {
 	flag.Parse()
@@ -58,6 +63,7 @@ func main() {
 		}
 	}()
 	<-stop.Done()
+	transacting.Lock()
 	client.LeaveGroup() // but no open transaction is aborted
 }
 
@@ -117,11 +123,14 @@ func step(client *kgo.Client, end ender, pod string) error {
 }
 
 func transact(ctx context.Context, client *kgo.Client, end ender, pod string) error {
+	transacting.Lock()
+	defer transacting.Unlock()
 	if err := client.BeginTransaction(); err != nil {
 		return err
 	}
 	err := client.ProduceSync(ctx, kgo.StringRecord(pod)).FirstErr()
 	if err == nil && confirmed("/hang?"+url.Values{"workload": {*name}, "id": {pod}}.Encode()) {
+		transacting.Unlock()
 		select {}
 	}
 	return errors.Join(err, end(ctx, err == nil))
