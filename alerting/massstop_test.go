@@ -31,13 +31,13 @@ var massStopStories = []story{
 		}
 	}(),
 	func() story {
-		reports, alerts := stopping("app-", massStop, 4, forever, 0, 14, massLabel, "true")
+		reports, alerts := stopping("app-", massStop, 4, forever, 0, 15, massLabel, "true")
 		earlier := stop(0, forever).with(func(r *report) { r.Group = "earlier" })
 		return story{
-			name: "a mass stop counts neither an earlier stop nor a later one", minutes: 14,
+			name: "a mass stop counts neither an earlier stop nor a later one", minutes: 15,
 			exporters: []*exporter{watched(having(append(reports, earlier, stop(8, forever))...))},
-			firing: append(alerts, firing{"KafkaGroupMassStop", of(), 9, 14},
-				firing{"KafkaGroupStopped", of("group", "earlier", "topic", "orders"), 5, 14}, firing{"KafkaGroupStopped", billing(), 13, 14}),
+			firing: append(alerts, firing{"KafkaGroupMassStop", of(), 9, 15},
+				firing{"KafkaGroupStopped", of("group", "earlier", "topic", "orders"), 5, 15}, firing{"KafkaGroupStopped", billing(), 13, 15}),
 			borderline: "billing", // due 90 s after the others are no longer counted
 		}
 	}(),
