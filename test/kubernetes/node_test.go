@@ -35,7 +35,7 @@ const (
 	appImage      = "registry.example/app:1"
 	repository    = "../.."
 	// previousRelease is the commit from which the test upgrades.
-	previousRelease = "8133b021"
+	previousRelease = "32f680bc"
 )
 
 // shell runs a script in a directory, with the installed tools first on its path.

@@ -242,7 +242,7 @@ func TestAKafkaFaultPagesWithTheRulesOfEarlierReleases(t *testing.T) {
 	promtool.Require(t)
 	t.Parallel()
 	pagesForKafka := map[string]wanted{"cluster": notifiedBy("GroupStopped", breaks+8*minute)}
-	for release, wanted := range map[string]map[string]wanted{"0.5.0": eightMinutes, "0.4.0": pagesForKafka, "0.3.0": pagesForKafka} {
+	for release, wanted := range map[string]map[string]wanted{"0.6.0": eightMinutes, "0.5.0": eightMinutes, "0.4.0": pagesForKafka, "0.3.0": pagesForKafka} {
 		t.Run(release, func(t *testing.T) {
 			s := &outageStory{length: 32 * minute, setup: twoBrokersDown}
 			db := databaseOf(t, releasedRules(t, release), scrapeInterval, s.length)
