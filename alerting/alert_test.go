@@ -1,7 +1,6 @@
 package alerting
 
 import (
-	"flag"
 	"maps"
 	"net/url"
 	"os"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
@@ -244,12 +244,12 @@ func TestReferenceDocument(t *testing.T) {
 	if !found || !closed {
 		t.Fatalf("%s has no marks %q and %q", document, begin, end)
 	}
-	golden(t, document, before+begin+Reference(All("", defaults(t)))+end+after)
+	golden.Check(t, document, before+begin+Reference(All("", defaults(t)))+end+after)
 }
 
 // The checked-in rules match the default configuration.
 func TestRulesFile(t *testing.T) {
-	golden(t, "../deploy/prometheus/lso-exporter.rules.yml", string(PrometheusRules(All("", defaults(t)))))
+	golden.Check(t, "../deploy/prometheus/lso-exporter.rules.yml", string(PrometheusRules(All("", defaults(t)))))
 }
 
 // Every alert name in the documentation exists.
@@ -355,24 +355,5 @@ func TestCausesOutlastConsequences(t *testing.T) {
 	}
 	if pairs < 12 {
 		t.Errorf("the example for Alertmanager silences %d alerts that go on", pairs)
-	}
-}
-
-var update = flag.Bool("update", false, "rewrite the generated files")
-
-// golden compares a text with a file, or rewrites the file with -update.
-func golden(t *testing.T, file, got string) {
-	t.Helper()
-	if *update {
-		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got != string(want) {
-		t.Errorf("%s is out of date; run make generate", file)
 	}
 }

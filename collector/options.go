@@ -12,6 +12,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/internal/defaults"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -182,13 +183,13 @@ func (o Options) Validate() error {
 }
 
 func (o Options) withDefaults() Options {
-	o.Period = cmp.Or(o.Period, 10*time.Second)
+	o.Period = cmp.Or(o.Period, defaults.SweepInterval)
 	o.Jitter = max(cmp.Or(o.Jitter, 0.1), 0)
-	o.Deadline = cmp.Or(o.Deadline, o.Period*3/4)
-	o.BrokerTimeout = cmp.Or(o.BrokerTimeout, min(max(o.Period/10, 250*time.Millisecond), 2*time.Second, o.Deadline/4))
+	o.Deadline = cmp.Or(o.Deadline, defaults.SweepTimeout(o.Period))
+	o.BrokerTimeout = cmp.Or(o.BrokerTimeout, defaults.RequestTimeout(o.Period, o.Deadline))
 	o.ConnectTimeout = cmp.Or(o.ConnectTimeout, DefaultConnectTimeout)
-	o.LookUpAfter = cmp.Or(o.LookUpAfter, 10*time.Second)
-	o.StillAfter = cmp.Or(o.StillAfter, time.Minute)
+	o.LookUpAfter = cmp.Or(o.LookUpAfter, defaults.LookUpAfter)
+	o.StillAfter = cmp.Or(o.StillAfter, defaults.StillAfter)
 	o.ACLProbeTopic = cmp.Or(o.ACLProbeTopic, o.SightTopic, kafka.UnusedTopic)
 	o.ACLProbeGroup = cmp.Or(o.ACLProbeGroup, o.SightGroup, kafka.UnusedGroup)
 	o.ACLProbeID = cmp.Or(o.ACLProbeID, o.SightID, kafka.UnusedID)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/defaults"
 	"github.com/lso-exporter/lso-exporter/internal/manual"
 )
 
@@ -71,20 +72,30 @@ func (a Alerts) EphemeralPattern() string {
 
 // Thresholds returns the durations that conditions have before they alert, by setting.
 func (a Alerts) Thresholds() map[string]time.Duration {
-	return map[string]time.Duration{
-		"alerts.stalled": a.Stalled, "alerts.overdue": a.Overdue, "alerts.completing": a.Completing,
-		"alerts.coordinator_completing": a.CoordinatorCompleting, "alerts.pending_commit": a.PendingCommit,
-		"alerts.group_blocked": a.GroupBlocked, "alerts.group_stopped": a.GroupStopped, "alerts.group_lag_for": a.GroupLagFor,
-		"alerts.commits": a.Commits, "alerts.producers_failing": a.ProducersFailing,
+	thresholds := make(map[string]time.Duration)
+	for key, field := range thresholdFields(&Config{Alerts: a}) {
+		thresholds[key] = *field
 	}
+	return thresholds
+}
+
+// thresholdFields returns the field of each setting in defaults.Thresholds.
+func thresholdFields(c *Config) map[string]*time.Duration {
+	fields := make(map[string]*time.Duration)
+	for _, s := range alertSettings {
+		if _, isThreshold := defaults.Thresholds[s.key]; isThreshold {
+			fields[s.key] = s.duration(c)
+		}
+	}
+	return fields
 }
 
 // Absolute returns the Thresholds that are below their defaults. The operator wants these alerts
 // sooner, so learned cadence does not extend them. It extends all others, so that raising a
 // threshold never makes an alert fire earlier.
 func (a Alerts) Absolute() map[string]time.Duration {
-	chosen, defaults := a.Thresholds(), defaultAlerts().Thresholds()
-	maps.DeleteFunc(chosen, func(key string, d time.Duration) bool { return d >= defaults[key] })
+	chosen := a.Thresholds()
+	maps.DeleteFunc(chosen, func(key string, d time.Duration) bool { return d >= defaults.Thresholds[key] })
 	return chosen
 }
 
@@ -145,18 +156,21 @@ var alertSettings = []setting{
 }
 
 func defaultAlerts() Alerts {
-	return Alerts{
-		Stalled: 10 * time.Minute, Overdue: time.Minute, Completing: time.Minute, PendingCommit: 5 * time.Minute,
-		CoordinatorCompleting: 5 * time.Minute,
-		GroupBlocked:          5 * time.Minute, GroupStopped: 5 * time.Minute,
-		GroupLag:    []LagObjective{defaultObjective},
-		GroupLagFor: 5 * time.Minute,
-		Commits:     5 * time.Minute, GroupSeen: 24 * time.Hour,
-		ExporterDown: 5 * time.Minute, ExporterIncomplete: 15 * time.Minute, ExporterReload: 10 * time.Minute,
-		EphemeralGroups: regexp.MustCompile("^(?s:(console|perf)-consumer-.*|.*[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}.*)$"), ProducersFailing: 5 * time.Minute,
-		ClusterLabel: DefaultClusterLabel, KeepFiring: 5 * time.Minute,
-		Runbooks: manual.URL("runbooks/"),
+	c := Config{Alerts: Alerts{
+		GroupLag:           []LagObjective{defaultObjective},
+		GroupSeen:          defaults.GroupSeen,
+		EphemeralGroups:    regexp.MustCompile("^(?s:(console|perf)-consumer-.*|.*[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}.*)$"),
+		ExporterDown:       5 * time.Minute,
+		ExporterIncomplete: 15 * time.Minute,
+		ExporterReload:     10 * time.Minute,
+		ClusterLabel:       DefaultClusterLabel,
+		KeepFiring:         5 * time.Minute,
+		Runbooks:           manual.URL("runbooks/"),
+	}}
+	for key, field := range thresholdFields(&c) {
+		*field = defaults.Thresholds[key]
 	}
+	return c.Alerts
 }
 
 // resolveAlerts derives the thresholds that depend on the sweep interval.

@@ -51,7 +51,7 @@ func (l *Loaded) UseCredentials(name string, content []byte) error {
 
 // reset gives some settings their defaults.
 func (l *Loaded) reset(selected func(key string) bool) {
-	initial := defaults()
+	initial := defaultConfig()
 	if selected("kafka.sasl.mechanism") {
 		l.config.Kafka.SASL = initial.Kafka.SASL
 	}

@@ -158,7 +158,7 @@ func boolean(key, flag, help string, field func(*Config) *bool) setting {
 
 func duration(key, flag, help string, field func(*Config) *time.Duration, least, most time.Duration) setting {
 	return setting{
-		key: key, flag: flag, help: help, kind: durationKind, least: least, most: most,
+		key: key, flag: flag, help: help, kind: durationKind, least: least, most: most, duration: field,
 		set: func(c *Config, texts []string) error {
 			d, err := ParseDuration(texts[0], least, most)
 			if err != nil {

@@ -32,7 +32,7 @@ var needsValue = regexp.MustCompile(`^(?:kafka\.tls|kafka\.sasl|scope|shard)\.`)
 // emptyMeansUnset reports whether an empty variable is ignored. It is not if empty
 // is a valid value, or for lists and expressions, whose defaults select everything.
 func (s setting) emptyMeansUnset() bool {
-	c := defaults()
+	c := defaultConfig()
 	return !s.repeatable() && !needsValue.MatchString(s.key) && s.set(&c, []string{""}) != nil
 }
 

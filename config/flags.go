@@ -25,7 +25,7 @@ func AddFlags(command *kingpin.CmdClause) *Flags {
 	flags := &Flags{}
 	command.Flag("config.file", "Configuration file (YAML). Environment variable "+configFileVariable+".").
 		PlaceHolder("FILE").StringVar(&flags.File)
-	c := defaults()
+	c := defaultConfig()
 	for _, s := range settings {
 		help := s.help
 		// The help text explains a default that has a special meaning.

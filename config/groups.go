@@ -3,6 +3,8 @@ package config
 import (
 	"regexp"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/defaults"
 )
 
 // GroupStates configures how group states are determined.
@@ -32,7 +34,7 @@ type GroupStates struct {
 // That is so if the operator lowered StillAfter and declared no interval for the group. Raising it
 // never makes an alert fire earlier.
 func (g GroupStates) Fixed(group string) bool {
-	return g.StillAfter < defaultGroupStates().StillAfter && g.CommitIntervals.Of(group) == 0
+	return g.StillAfter < defaults.StillAfter && g.CommitIntervals.Of(group) == 0
 }
 
 var groupSettings = []setting{
@@ -55,5 +57,5 @@ var groupSettings = []setting{
 }
 
 func defaultGroupStates() GroupStates {
-	return GroupStates{StillAfter: time.Minute, ReadableLag: true, TimeIndex: true, PendingCommits: true}
+	return GroupStates{StillAfter: defaults.StillAfter, ReadableLag: true, TimeIndex: true, PendingCommits: true}
 }

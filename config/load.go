@@ -150,7 +150,7 @@ func load(ctx context.Context, sources Sources) (*Loaded, Problems) {
 
 func newLoaded(file string, environment map[string]string) *Loaded {
 	return &Loaded{
-		config: defaults(), file: file, environment: environment,
+		config: defaultConfig(), file: file, environment: environment,
 		origins: make(map[string]Origin), written: make(map[string][]string), digests: digests{},
 	}
 }

@@ -3,10 +3,12 @@ package config
 import (
 	"context"
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -14,6 +16,9 @@ import (
 	"unicode"
 
 	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/lso-exporter/lso-exporter/internal/defaults"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 )
 
 // inFile writes content to a file and changes to its directory, so that errors
@@ -48,189 +53,107 @@ func loadAndValidate(sources Sources) (Config, error) {
 
 const brokers = "kafka: {brokers: [kafka-1:9092]}\n"
 
-func TestDefaults(t *testing.T) {
+// TestPrintedDefaults checks the declared defaults. Validation adds only those that depend on them.
+func TestDerivedDefaults(t *testing.T) {
 	got, err := loadAndValidate(Sources{File: inFile(t, brokers)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := regexp.MustCompile("^(?s:.*)$")
-	want := Config{
-		Kafka:        Kafka{Brokers: []string{"kafka-1:9092"}, ClientID: "lso-exporter", RequestTimeout: time.Second, SASL: SASL{Mechanism: "none"}},
-		Sweep:        Sweep{Interval: 10 * time.Second, Timeout: 7500 * time.Millisecond},
-		Collectors:   Collectors{Offsets: true, Groups: true, Transactions: true, Replicas: true, Audit: true},
-		Transactions: Transactions{LookUpAfter: 10 * time.Second, CensusInterval: time.Minute, Applications: defaultApplications(), Outcomes: true},
-		GroupStates:  GroupStates{StillAfter: time.Minute, ReadableLag: true, TimeIndex: true, PendingCommits: true},
-		Audit:        Audit{Interval: 10 * time.Minute},
-		Alerts: Alerts{
-			Stalled: 10 * time.Minute, Overdue: time.Minute, Completing: time.Minute, PendingCommit: 5 * time.Minute,
-			CoordinatorCompleting: 5 * time.Minute,
-			GroupBlocked:          5 * time.Minute, GroupStopped: 5 * time.Minute,
-			GroupLag:    []LagObjective{{Groups: all, Offsets: 100_000, Age: 10 * time.Minute}},
-			GroupLagFor: 5 * time.Minute, Commits: 5 * time.Minute, GroupSeen: 24 * time.Hour,
-			ExporterDown: 5 * time.Minute, ExporterStale: 150 * time.Second, ExporterIncomplete: 15 * time.Minute,
-			ExporterReload:  10 * time.Minute,
-			EphemeralGroups: regexp.MustCompile("^(?s:(console|perf)-consumer-.*|.*[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}.*)$"), ProducersFailing: 5 * time.Minute,
-			ClusterLabel: "cluster", KeepFiring: 5 * time.Minute,
-			Runbooks: "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/",
-		},
-		Granularity: GranularityPartition,
-		Topics:      Filter{Include: all},
-		Groups:      Filter{Include: all},
-		Scope:       Scope{Kind: ScopeAll},
-		Shard:       Shard{Count: 1},
-		Web:         Web{ListenAddresses: []string{":10308"}, TelemetryPath: "/metrics"},
-		Reload:      Reload{Interval: 5 * time.Second},
-		Log:         Log{Level: "info", Format: "text"},
-	}
+	want := defaultConfig()
+	want.Kafka.Brokers = []string{"kafka-1:9092"}
+	want.Kafka.RequestTimeout = time.Second
+	want.Sweep.Timeout = 7500 * time.Millisecond
+	want.Alerts.ExporterStale = 150 * time.Second
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v\nwant %+v", got, want)
 	}
+	if got := got.Alerts.Thresholds(); !maps.Equal(got, defaults.Thresholds) {
+		t.Errorf("alertSettings declares the thresholds\n%v\nwant those of defaults.Thresholds\n%v", got, defaults.Thresholds)
+	}
+}
+
+// otherValue returns a valid value that is not the default, unless the setting has its own syntax.
+func otherValue(s setting, initial *Config) string {
+	switch {
+	case s.kind == boolKind:
+		return strconv.FormatBool(inline(s.get(initial)) == "false")
+	case s.kind == durationKind:
+		return brief(*s.duration(initial) + time.Second)
+	case s.kind.secret:
+		return "file:secret"
+	}
+	return "x"
 }
 
 // Every setting from every source is stored in its own field.
 func TestEverySettingFromEverySource(t *testing.T) {
+	// A setting needs an entry only if it rejects the result of otherValue.
 	values := map[string]struct{ text, yaml string }{
-		"cluster":                              {text: "blue"},
-		"cluster_label":                        {text: "kafka_cluster"},
-		"groups.reads_partially":               {text: "sampler-.*"},
-		"groups.commits_last_record":           {text: "legacy-.*"},
-		"granularity":                          {text: "topic"},
-		"kafka.brokers":                        {text: "a:1,b:2", yaml: "[a:1, b:2]"},
-		"kafka.client_id":                      {text: "me"},
-		"kafka.request_timeout":                {text: "3s"},
-		"kafka.address_map":                    {text: "a:1=b:2,c:3=d:4", yaml: `["a:1=b:2", "c:3=d:4"]`},
-		"kafka.socks5_proxy":                   {text: "localhost:1080"},
-		"kafka.socks5_username":                {text: "alice"},
-		"kafka.socks5_password":                {text: "file:password"},
-		"kafka.jaas_file":                      {text: "jaas.conf"},
-		"kafka.tls.cipher_suites":              {text: "TLS_AES_256_GCM_SHA384,X", yaml: "[TLS_AES_256_GCM_SHA384, X]"},
-		"kafka.command_config":                 {text: "/dev/null"},
-		"kafka.authorization":                  {text: "external"},
-		"kafka.tls.ca_password":                {text: "file:secret"},
-		"kafka.tls.key_password":               {text: "file:secret"},
-		"kafka.tls.keystore_password":          {text: "file:secret"},
-		"kafka.tls.ca_pem":                     {text: "file:secret"},
-		"kafka.tls.cert_pem":                   {text: "file:secret"},
-		"kafka.tls.key_pem":                    {text: "file:secret"},
-		"kafka.sasl.oauth.ca_password":         {text: "file:secret"},
-		"kafka.sasl.aws.access_key_id":         {text: "file:secret"},
-		"kafka.sasl.aws.secret_access_key":     {text: "file:secret"},
-		"kafka.sasl.aws.session_token":         {text: "file:secret"},
-		"kafka.tls.skip_hostname_verification": {text: "true"},
-		"kafka.tls.require_tls13":              {text: "true"},
-		"kafka.sasl.oauth.source":              {text: "azure"},
-		"kafka.sasl.oauth.client_auth":         {text: "body"},
-		"kafka.sasl.oauth.parameters":          {text: "audience=kafka"},
-		"kafka.sasl.aws.credentials":           {text: "profile"},
-		"kafka.sasl.oauth.metadata_url":        {text: "http://127.0.0.1:1"},
-		"kafka.sasl.aws.credentials_url":       {text: "http://127.0.0.1:1"},
-		"kafka.sasl.aws.sts_url":               {text: "http://127.0.0.1:1"},
-		"kafka.tls.keystore_file":              {text: "x"},
-		"kafka.sasl.oauth.assertion_file":      {text: "x"},
-		"kafka.sasl.oauth.token_file":          {text: "x"},
-		"kafka.sasl.oauth.principal":           {text: "x"},
-		"kafka.sasl.aws.region":                {text: "x"},
-		"kafka.sasl.aws.profile":               {text: "x"},
-		"kafka.sasl.aws.credentials_file":      {text: "x"},
-		"kafka.sasl.aws.config_file":           {text: "x"},
-		"kafka.sasl.aws.web_identity_role_arn": {text: "x"},
-		"kafka.sasl.aws.token_file":            {text: "x"},
-		"kafka.sasl.aws.role_arn":              {text: "x"},
-		"kafka.sasl.aws.external_id":           {text: "x"},
-		"kafka.sasl.aws.session_name":          {text: "x"},
-		"kafka.sasl.aws.sts_region":            {text: "x"},
-		"kafka.sasl.kerberos.principal":        {text: "x"},
-		"kafka.sasl.kerberos.keytab_file":      {text: "x"},
-		"kafka.sasl.kerberos.config_file":      {text: "x"},
-		"kafka.sasl.kerberos.service_name":     {text: "x"},
-		"kafka.tls.enabled":                    {text: "true"},
-		"kafka.tls.ca_file":                    {text: "ca.pem"},
-		"kafka.tls.cert_file":                  {text: "client.crt"},
-		"kafka.tls.key_file":                   {text: "client.key"},
-		"kafka.tls.server_name":                {text: "kafka"},
-		"kafka.tls.insecure_skip_verify":       {text: "true"},
-		"kafka.sasl.mechanism":                 {text: "SCRAM-SHA-256"},
-		"kafka.sasl.username":                  {text: "alice"},
-		"kafka.sasl.password":                  {text: "file:password"},
-		"kafka.sasl.oauth.token_url":           {text: "https://sso.example/token"},
-		"kafka.sasl.oauth.client_id":           {text: "exporter"},
-		"kafka.sasl.oauth.client_secret":       {text: "file:secret"},
-		"kafka.sasl.oauth.scopes":              {text: "kafka,read", yaml: "[kafka, read]"},
-		"kafka.sasl.oauth.extensions":          {text: "a=1,b=2", yaml: "[a=1, b=2]"},
-		"kafka.sasl.oauth.ca_file":             {text: "sso.pem"},
-		"sweep.interval":                       {text: "20s"},
-		"sweep.timeout":                        {text: "15s"},
-		"collectors.offsets":                   {text: "false"},
-		"collectors.groups":                    {text: "false"},
-		"collectors.transactions":              {text: "false"},
-		"collectors.replicas":                  {text: "false"},
-		"kafka.connect_timeout":                {text: "20s"},
-		"collectors.replica_offsets":           {text: "true"},
-		"collectors.log_dirs":                  {text: "true"},
-		"collectors.txnlog":                    {text: "true"},
-		"collectors.audit":                     {text: "false"},
-		"transactions.look_up_after":           {text: "30s"},
-		"transactions.outcomes":                {text: "false"},
-		"transactions.proof_directory":         {text: "/var/lib/proof"},
-		"transactions.census_interval":         {text: "2m"},
-		"transactions.applications":            {text: "streams,team-(.*)-x", yaml: "[streams, team-(.*)-x]"},
-		"alerts.coordinator_completing":        {text: "2m"},
-		"audit.interval":                       {text: "1m", yaml: "1m"},
-		"alerts.stalled":                       {text: "3m"},
-		"alerts.overdue":                       {text: "2m"},
-		"alerts.completing":                    {text: "2m"},
-		"alerts.pending_commit":                {text: "2m"},
-		"alerts.group_blocked":                 {text: "2m"},
-		"alerts.group_stopped":                 {text: "2m"},
-		"alerts.group_lag":                     {text: "billing-.* 1000 1m30s,batch - 1h,.* 5 -", yaml: `["billing-.* 1000 1m30s", "batch  - 60m", .* 5 -]`},
-		"alerts.group_lag_for":                 {text: "2m"},
-		"alerts.commits":                       {text: "2m"},
-		"alerts.group_seen":                    {text: "48h"},
-		"alerts.exporter_down":                 {text: "2m"},
-		"alerts.exporter_stale":                {text: "2m"},
-		"alerts.exporter_incomplete":           {text: "2m"},
-		"alerts.exporter_reload":               {text: "2m"},
-		"alerts.ephemeral_groups":              {text: "debug-.*"},
-		"alerts.producers_failing":             {text: "7m"},
-		"groups.commit_intervals":              {text: "flink-.* 10m,batch 1h", yaml: "[flink-.* 10m, batch 60m]"},
-		"transactions.durations":               {text: "sessions 10m", yaml: "[sessions 10m]"},
-		"alerts.keep_firing":                   {text: "0s"},
-		"alerts.runbooks":                      {text: "https://wiki.example/"},
-		"topics.include":                       {text: "orders-.*"},
-		"topics.exclude":                       {text: "orders-old"},
-		"groups.include":                       {text: "g.*"},
-		"groups.exclude":                       {text: "gone"},
-		"groups.still_after":                   {text: "2m"},
-		"groups.read_uncommitted":              {text: "dirty-.*"},
-		"groups.readable_lag":                  {text: "false"},
-		"groups.time_index":                    {text: "false"},
-		"groups.pending_commits":               {text: "false"},
-		"compatibility.kafka_exporter":         {text: "true"},
-		"scope.kind":                           {text: "assigned"},
-		"shard.count":                          {text: "3"},
-		"shard.index":                          {text: "2"},
-		"scope.host":                           {text: "10.1.2.3"},
-		"scope.client_id":                      {text: "app-.*"},
-		"scope.pod":                            {text: "app-0"},
-		"scope.transactional_ids":              {text: "app-.*"},
-		"web.listen_address":                   {text: "127.0.0.1:0,[::1]:0", yaml: `["127.0.0.1:0", "[::1]:0"]`},
-		"web.config_file":                      {text: "web.yml"},
-		"web.health_listen_address":            {text: "127.0.0.1:0"},
-		"web.pprof":                            {text: "true"},
-		"web.telemetry_path":                   {text: "/m"},
-		"reload.interval":                      {text: "1m"},
-		"log.level":                            {text: "debug"},
-		"log.format":                           {text: "json"},
+		"cluster":                        {text: "blue"},
+		"cluster_label":                  {text: "kafka_cluster"},
+		"groups.reads_partially":         {text: "sampler-.*"},
+		"groups.commits_last_record":     {text: "legacy-.*"},
+		"granularity":                    {text: "topic"},
+		"kafka.brokers":                  {text: "a:1,b:2", yaml: "[a:1, b:2]"},
+		"kafka.client_id":                {text: "me"},
+		"kafka.address_map":              {text: "a:1=b:2,c:3=d:4", yaml: `["a:1=b:2", "c:3=d:4"]`},
+		"kafka.socks5_proxy":             {text: "localhost:1080"},
+		"kafka.socks5_username":          {text: "alice"},
+		"kafka.jaas_file":                {text: "jaas.conf"},
+		"kafka.tls.cipher_suites":        {text: "TLS_AES_256_GCM_SHA384,X", yaml: "[TLS_AES_256_GCM_SHA384, X]"},
+		"kafka.command_config":           {text: "/dev/null"},
+		"kafka.authorization":            {text: "external"},
+		"kafka.sasl.oauth.source":        {text: "azure"},
+		"kafka.sasl.oauth.client_auth":   {text: "body"},
+		"kafka.sasl.oauth.parameters":    {text: "audience=kafka"},
+		"kafka.sasl.aws.credentials":     {text: "profile"},
+		"kafka.sasl.oauth.metadata_url":  {text: "http://127.0.0.1:1"},
+		"kafka.sasl.aws.credentials_url": {text: "http://127.0.0.1:1"},
+		"kafka.sasl.aws.sts_url":         {text: "http://127.0.0.1:1"},
+		"kafka.tls.ca_file":              {text: "ca.pem"},
+		"kafka.tls.cert_file":            {text: "client.crt"},
+		"kafka.tls.key_file":             {text: "client.key"},
+		"kafka.tls.server_name":          {text: "kafka"},
+		"kafka.sasl.mechanism":           {text: "SCRAM-SHA-256"},
+		"kafka.sasl.username":            {text: "alice"},
+		"kafka.sasl.oauth.token_url":     {text: "https://sso.example/token"},
+		"kafka.sasl.oauth.client_id":     {text: "exporter"},
+		"kafka.sasl.oauth.scopes":        {text: "kafka,read", yaml: "[kafka, read]"},
+		"kafka.sasl.oauth.extensions":    {text: "a=1,b=2", yaml: "[a=1, b=2]"},
+		"kafka.sasl.oauth.ca_file":       {text: "sso.pem"},
+		"transactions.proof_directory":   {text: "/var/lib/proof"},
+		"transactions.applications":      {text: "streams,team-(.*)-x", yaml: "[streams, team-(.*)-x]"},
+		"alerts.group_lag":               {text: "billing-.* 1000 1m30s,batch - 1h,.* 5 -", yaml: `["billing-.* 1000 1m30s", "batch  - 60m", .* 5 -]`},
+		"alerts.ephemeral_groups":        {text: "debug-.*"},
+		"groups.commit_intervals":        {text: "flink-.* 10m,batch 1h", yaml: "[flink-.* 10m, batch 60m]"},
+		"transactions.durations":         {text: "sessions 10m", yaml: "[sessions 10m]"},
+		"alerts.keep_firing":             {text: "0s"},
+		"alerts.runbooks":                {text: "https://wiki.example/"},
+		"topics.include":                 {text: "orders-.*"},
+		"topics.exclude":                 {text: "orders-old"},
+		"groups.include":                 {text: "g.*"},
+		"groups.exclude":                 {text: "gone"},
+		"groups.read_uncommitted":        {text: "dirty-.*"},
+		"scope.kind":                     {text: "assigned"},
+		"shard.count":                    {text: "3"},
+		"shard.index":                    {text: "2"},
+		"scope.host":                     {text: "10.1.2.3"},
+		"scope.client_id":                {text: "app-.*"},
+		"scope.pod":                      {text: "app-0"},
+		"scope.transactional_ids":        {text: "app-.*"},
+		"web.listen_address":             {text: "127.0.0.1:0,[::1]:0", yaml: `["127.0.0.1:0", "[::1]:0"]`},
+		"web.config_file":                {text: "web.yml"},
+		"web.health_listen_address":      {text: "127.0.0.1:0"},
+		"web.telemetry_path":             {text: "/m"},
+		"log.level":                      {text: "debug"},
+		"log.format":                     {text: "json"},
 	}
-	if len(values) != len(settings) {
-		t.Errorf("%d settings are declared and %d tried", len(settings), len(values))
-	}
-	fallback := defaults()
+	fallback := defaultConfig()
 	for _, s := range settings {
 		t.Run(s.key, func(t *testing.T) {
 			value, ok := values[s.key]
 			if !ok {
-				t.Fatal("not tried")
+				value.text = otherValue(s, &fallback)
 			}
 			inYAML := value.yaml
 			if inYAML == "" {
@@ -1020,7 +943,7 @@ func TestFilesThatSetNothing(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if want := defaults(); !reflect.DeepEqual(loaded.config, want) {
+			if want := defaultConfig(); !reflect.DeepEqual(loaded.config, want) {
 				t.Errorf("got %+v\nwant %+v", loaded.config, want)
 			}
 			if _, err := loaded.Validated(); err == nil || !strings.HasPrefix(err.Error(), "exporter.yml: kafka.brokers is required") {
@@ -1164,7 +1087,7 @@ func TestPrintedDefaults(t *testing.T) {
 	if err := loaded.Print(&printed); err != nil {
 		t.Fatal(err)
 	}
-	golden(t, filepath.Join("testdata", "defaults.yml"), printed.String())
+	golden.Check(t, filepath.Join("testdata", "defaults.yml"), printed.String())
 }
 
 // Durations left at 0s are derived from the interval and never conflict with
@@ -1245,7 +1168,7 @@ func TestFilter(t *testing.T) {
 			t.Errorf("Match(%q) = %v, want %v", name, got, want)
 		}
 	}
-	c := defaults()
+	c := defaultConfig()
 	if !c.Groups.All() || f.All() || (Filter{Include: c.Groups.Include, Exclude: f.Exclude}).All() {
 		t.Error("All is wrong about which filter picks all")
 	}

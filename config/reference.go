@@ -8,7 +8,7 @@ import (
 // Reference returns all settings as a Markdown table, for the documentation.
 func Reference() string {
 	var b strings.Builder
-	c := defaults()
+	c := defaultConfig()
 	heading := func(key, help string) {
 		fmt.Fprintf(&b, "\n### `%s`\n\n%s\n\n| key | flag, environment | kind | default | meaning |\n|---|---|---|---|---|\n", key, help)
 	}

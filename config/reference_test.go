@@ -1,35 +1,12 @@
 package config
 
 import (
-	"flag"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 )
-
-var update = flag.Bool("update", false, "rewrite golden files and docs/reference/configuration.md")
-
-// golden compares got with the file, or writes it there with -update.
-func golden(t *testing.T, file, got string) {
-	t.Helper()
-	if *update {
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got != string(want) {
-		t.Errorf("%s differs; run go test ./config -update and read the difference\ngot:\n%s", file, got)
-	}
-}
 
 // The documentation lists all settings between two markers.
 func TestReferencePage(t *testing.T) {
@@ -47,7 +24,7 @@ func TestReferencePage(t *testing.T) {
 	if !found || !closed {
 		t.Fatalf("%s has no marks %q and %q", page, begin, end)
 	}
-	golden(t, page, before+begin+Reference()+end+after)
+	golden.Check(t, page, before+begin+Reference()+end+after)
 }
 
 // Keys, flags and variables are unique, and every section is declared.

@@ -11,7 +11,7 @@ import (
 // Schema returns the JSON Schema (draft 7) of the configuration file. It checks
 // keys and types; bounds and conflicts between settings are left to Load.
 func Schema() []byte {
-	c := defaults()
+	c := defaultConfig()
 	root := newObject("Configuration of lso-exporter.", "object")
 	root.Schema = "http://json-schema.org/draft-07/schema#"
 	objects := map[string]*schemaNode{"": root}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"gopkg.in/yaml.v3"
+
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 )
 
 // compiledSchema returns the schema as an editor would load it.
@@ -27,7 +29,7 @@ func compiledSchema(t *testing.T) *jsonschema.Schema {
 }
 
 func TestSchemaFile(t *testing.T) {
-	golden(t, "../docs/config.schema.json", string(Schema()))
+	golden.Check(t, "../docs/config.schema.json", string(Schema()))
 }
 
 // The schema and the exporter agree on whether a file is valid.

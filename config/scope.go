@@ -29,7 +29,7 @@ type Scope struct {
 // filters name its application, so they are removed with the scope. That also holds for
 // another command that runs with the sidecar's settings in its pod.
 func (c Config) WithoutScope() Config {
-	whole := defaults()
+	whole := defaultConfig()
 	if c.Scope.Kind == ScopeAuto || c.Scope.autoWithSidecar {
 		c.Topics, c.Groups = whole.Topics, whole.Groups
 	}

@@ -85,6 +85,8 @@ type setting struct {
 	files func(c *Config) []string
 	// secret returns the field of a secret; nil for other kinds.
 	secret func(c *Config) *Secret
+	// duration returns the field of a duration; nil for other kinds.
+	duration func(c *Config) *time.Duration
 }
 
 // environment is the name of the variable that holds the setting.

@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/defaults"
 )
 
 // Sweep configures how often the cluster is read.
@@ -31,21 +33,20 @@ var sweepSettings = []setting{
 }
 
 func defaultSweep() Sweep {
-	return Sweep{Interval: 10 * time.Second}
+	return Sweep{Interval: defaults.SweepInterval}
 }
 
 // resolveTimeouts derives the timeouts that are not set and checks their order.
 func (c *Config) resolveTimeouts(complain func(key, fault string)) {
 	c.Sweep.FixedTimeout, c.Sweep.FixedRequestTimeout = c.Sweep.Timeout != 0, c.Kafka.RequestTimeout != 0
 	if c.Sweep.Timeout == 0 {
-		c.Sweep.Timeout = c.Sweep.Interval * 3 / 4
+		c.Sweep.Timeout = defaults.SweepTimeout(c.Sweep.Interval)
 	}
 	if c.Sweep.Timeout > c.Sweep.Interval {
 		complain("sweep.timeout", fmt.Sprintf("must not exceed sweep.interval (%s); shorten it or lengthen the interval", brief(c.Sweep.Interval)))
 	}
 	if c.Kafka.RequestTimeout == 0 {
-		tenth := min(max(c.Sweep.Interval/10, 250*time.Millisecond), 2*time.Second)
-		c.Kafka.RequestTimeout = min(tenth, c.Sweep.Timeout/4)
+		c.Kafka.RequestTimeout = defaults.RequestTimeout(c.Sweep.Interval, c.Sweep.Timeout)
 	}
 	if c.Kafka.RequestTimeout > c.Sweep.Timeout {
 		complain("kafka.request_timeout", fmt.Sprintf("is longer than sweep.timeout (%s); shorten it or lengthen sweep.timeout", brief(c.Sweep.Timeout)))

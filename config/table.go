@@ -51,8 +51,8 @@ var settings = slices.Concat(
 	processSettings,
 )
 
-// defaults returns the default configuration.
-func defaults() Config {
+// defaultConfig returns the default configuration.
+func defaultConfig() Config {
 	all := regexp.MustCompile(matchAll)
 	return Config{
 		Granularity:  GranularityPartition,
@@ -85,7 +85,7 @@ func lookUp(key string) (setting, bool) {
 
 // nonDefault returns the keys of the settings that differ from their defaults.
 func (c *Config) nonDefault(among []setting) (keys []string) {
-	fallback := defaults()
+	fallback := defaultConfig()
 	for _, s := range among {
 		if !slices.Equal(s.get(c), s.get(&fallback)) {
 			keys = append(keys, s.key)

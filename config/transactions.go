@@ -1,6 +1,10 @@
 package config
 
-import "time"
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/defaults"
+)
 
 // Transactions is how transactions are looked up and counted.
 type Transactions struct {
@@ -36,5 +40,5 @@ var transactionSettings = []setting{
 }
 
 func defaultTransactions() Transactions {
-	return Transactions{LookUpAfter: 10 * time.Second, CensusInterval: time.Minute, Applications: defaultApplications(), Outcomes: true}
+	return Transactions{LookUpAfter: defaults.LookUpAfter, CensusInterval: time.Minute, Applications: defaultApplications(), Outcomes: true}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -143,7 +144,7 @@ func TestVerdicts(t *testing.T) { play(t, "verdict", verdicts) }
 // play compares each scene's report with its golden file.
 func play(t *testing.T, prefix string, scenes map[string]scene) {
 	for name, s := range scenes {
-		t.Run(name, func(t *testing.T) { golden(t, prefix+"-"+name+".txt", s.report()) })
+		t.Run(name, func(t *testing.T) { golden.Check(t, "testdata/"+prefix+"-"+name+".txt", s.report()) })
 	}
 }
 
@@ -421,7 +422,7 @@ func TestReasons(t *testing.T) {
 			fmt.Fprintf(&b, "  %s\n", s)
 		}
 	}
-	golden(t, "reasons.txt", b.String())
+	golden.Check(t, "testdata/reasons.txt", b.String())
 }
 
 // One golden file covers every kind of collection error and whether it prevents
@@ -441,7 +442,7 @@ func TestCollectionErrors(t *testing.T) {
 			v.Missed = append(v.Missed, lag.Miss{Kind: kind, Subject: subject, Count: i%2 + 1, Detail: "detail"})
 		}
 	})
-	golden(t, "misses.txt", s.report())
+	golden.Check(t, "testdata/misses.txt", s.report())
 	for kind := range errorSentences {
 		r := once(func(v *lag.View) {
 			v.Missed = []lag.Miss{{Kind: kind, Subject: "topic orders", Resource: lag.TopicResource("orders"), Count: 1}}
@@ -751,7 +752,7 @@ func TestJSON(t *testing.T) {
 	if err := everythingAtOnce().watch().Report().JSON(&b); err != nil {
 		t.Fatal(err)
 	}
-	golden(t, "report.json", b.String())
+	golden.Check(t, "testdata/report.json", b.String())
 }
 
 // everythingAtOnce fills every field of a report.

@@ -2,19 +2,13 @@ package diagnose
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
-
-var update = flag.Bool("update", false, "write the golden texts again")
 
 // noon is when the last sweep of a scene ended.
 var noon = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
@@ -181,26 +175,4 @@ func (s scene) report() string {
 	}
 	fmt.Fprintf(&b, "\nexit %d; pending: %s\n", r.Status.ExitCode(), strings.Join(w.Pending(), ", "))
 	return b.String()
-}
-
-// golden compares a text with a file, or writes it there with -update.
-func golden(t *testing.T, file, got string) {
-	t.Helper()
-	path := filepath.Join("testdata", file)
-	if *update {
-		if err := os.MkdirAll("testdata", 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got != string(want) {
-		t.Errorf("%s differs; run go test ./diagnose -update and read the difference\ngot:\n%s", path, got)
-	}
 }

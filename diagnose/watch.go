@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/defaults"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -66,7 +67,7 @@ func NewWatch(o Options) *Watch {
 	if o.Principal == nil {
 		o.Principal = func() string { return "User:NAME" }
 	}
-	o.AbandonedAfter = cmp.Or(o.AbandonedAfter, 24*time.Hour)
+	o.AbandonedAfter = cmp.Or(o.AbandonedAfter, defaults.GroupSeen)
 	return &Watch{options: o, first: make(map[commitKey]observation), unreadable: make(map[string]bool)}
 }
 

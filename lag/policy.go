@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/defaults"
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 )
 
@@ -65,7 +66,7 @@ func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
 	if p.CommitsLastRecord == nil {
 		p.CommitsLastRecord = func(string) bool { return false }
 	}
-	p.ActiveFor = cmp.Or(p.ActiveFor, 24*time.Hour)
+	p.ActiveFor = cmp.Or(p.ActiveFor, defaults.GroupSeen)
 	p.HeldAfter = cmp.Or(p.HeldAfter, stalledAfter)
 	return p
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -34,7 +35,7 @@ func TestReferencePage(t *testing.T) {
 	if !found || !closed {
 		t.Fatalf("%s has no marks %q and %q", page, begin, end)
 	}
-	golden(t, page, before+begin+Reference()+end+after)
+	golden.Check(t, page, before+begin+Reference()+end+after)
 
 	for _, kind := range errorKinds {
 		if !strings.Contains(after, "| `"+string(kind)+"` |") {

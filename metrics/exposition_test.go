@@ -3,14 +3,12 @@ package metrics
 import (
 	"bytes"
 	"compress/gzip"
-	"flag"
 	"fmt"
 	"io"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,28 +23,9 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
-
-var update = flag.Bool("update", false, "write golden files and docs/reference/metrics.md again")
-
-// golden compares got with the file, or writes it there with -update.
-func golden(t *testing.T, file, got string) {
-	t.Helper()
-	if *update {
-		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got != string(want) {
-		t.Errorf("%s differs; run go test ./metrics -update and read the difference\ngot:\n%s", file, got)
-	}
-}
 
 // at returns an exposition whose clock is fixed at the given time after
 // sweepEnd.
@@ -97,11 +76,11 @@ func TestPage(t *testing.T) {
 	e.Self.Sweep("partial", 100*time.Millisecond)
 	e.Self.Sweep("skipped", 0)
 	e.Publish(aView())
-	golden(t, "testdata/page.txt", text(t, e))
+	golden.Check(t, "testdata/page.txt", text(t, e))
 }
 
 func TestPageWithoutView(t *testing.T) {
-	golden(t, "testdata/page_without_view.txt", text(t, at(0, Options{})))
+	golden.Check(t, "testdata/page_without_view.txt", text(t, at(0, Options{})))
 }
 
 func TestLint(t *testing.T) {

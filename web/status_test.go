@@ -3,14 +3,11 @@ package web
 import (
 	"bytes"
 	"errors"
-	"flag"
 	"fmt"
 	"html"
 	"io"
 	"net/http"
 	"net/url"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,29 +18,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden pages")
-
-// golden compares a page with the one in testdata.
-func golden(t *testing.T, name, got string) {
-	t.Helper()
-	name = filepath.Join("testdata", name)
-	if *update {
-		if err := os.WriteFile(name, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	want, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got != string(want) {
-		t.Errorf("not what is in %s:\n%s", name, got)
-	}
-}
 
 // statusOf returns the status of an exporter that has seen the view twice, a
 // minute apart.
@@ -179,7 +156,7 @@ func TestStatusPage(t *testing.T) {
 			if w.Code != http.StatusOK {
 				t.Fatalf("status %d", w.Code)
 			}
-			golden(t, "status-"+name+".html", strings.Replace(w.Body.String(), statusStyle, "", 1))
+			golden.Check(t, "testdata/status-"+name+".html", strings.Replace(w.Body.String(), statusStyle, "", 1))
 			for _, fault := range harm(w.Body.String()) {
 				t.Error(fault)
 			}

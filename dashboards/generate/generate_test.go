@@ -1,10 +1,8 @@
 package generate
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -20,25 +18,16 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
 	"github.com/grafana/grafana-foundation-sdk/go/prometheus"
 
-	"github.com/lso-exporter/lso-exporter/dashboards"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
-var update = flag.Bool("update", false, "rewrite the dashboard")
-
 // The committed files are the generated ones.
 func TestDashboardsAreGenerated(t *testing.T) {
 	for _, l := range layouts() {
-		want, file := encoded(t, l), l.uid+".json"
-		if *update {
-			if err := os.WriteFile(filepath.Join("..", file), want, 0o644); err != nil {
-				t.Fatal(err)
-			}
-		} else if got, err := dashboards.Files.ReadFile(file); err != nil || !bytes.Equal(got, want) {
-			t.Errorf("%s is outdated; run make generate", file)
-		}
+		golden.Check(t, "../"+l.uid+".json", encoded(t, l))
 	}
 }
 

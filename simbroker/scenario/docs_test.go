@@ -1,13 +1,12 @@
 package scenario
 
 import (
-	"flag"
 	"os"
 	"strings"
 	"testing"
-)
 
-var update = flag.Bool("update", false, "write the list of commands in docs/simulator/scenarios.md")
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
+)
 
 const (
 	page          = "../../docs/simulator/scenarios.md"
@@ -22,20 +21,11 @@ func TestPageListsCommands(t *testing.T) {
 		t.Fatal(err)
 	}
 	before, rest, found := strings.Cut(string(content), commandsBegin)
-	listed, after, ended := strings.Cut(rest, commandsEnd)
+	_, after, ended := strings.Cut(rest, commandsEnd)
 	if !found || !ended {
 		t.Fatalf("%s has no list of commands", page)
 	}
-	want := commandList()
-	if *update {
-		if err := os.WriteFile(page, []byte(before+commandsBegin+want+commandsEnd+after), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if listed != want {
-		t.Errorf("%s lists\n%s\nbut the commands are\n%s\nrun go test ./simbroker/scenario -update", page, listed, want)
-	}
+	golden.Check(t, page, before+commandsBegin+commandList()+commandsEnd+after)
 }
 
 // The page documents every directive, mode and symbol of the language.

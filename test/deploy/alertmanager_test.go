@@ -13,6 +13,8 @@ import (
 	"text/template/parse"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 )
 
 // The types below have the fields of Alertmanager's file that the shipped routes use. Decoding
@@ -100,7 +102,7 @@ func TestAlertmanagerConfig(t *testing.T) {
 	if err := encoder.Encode(map[string]any{"route": shipped.Route.Routes[0], "inhibitRules": shipped.Inhibitions, "defaults": messageFormats(t)}); err != nil {
 		t.Fatal(err)
 	}
-	same(t, filepath.Join(helm, "lso-exporter/files/alertmanager.yaml"), file.Bytes())
+	golden.Check(t, filepath.Join(helm, "lso-exporter/files/alertmanager.yaml"), file.Bytes())
 }
 
 // usersFields are the keys and addresses in receivers.yml, which have only placeholders.
@@ -170,5 +172,5 @@ func camelCase(name string) string {
 }
 
 func TestRulesForATest(t *testing.T) {
-	same(t, filepath.Join(helm, "lso-exporter/files/test.rules.yml"), read(t, "../../deploy/prometheus/test.rules.yml"))
+	golden.Check(t, filepath.Join(helm, "lso-exporter/files/test.rules.yml"), read(t, "../../deploy/prometheus/test.rules.yml"))
 }

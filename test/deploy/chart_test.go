@@ -5,7 +5,6 @@ package deploy
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -17,9 +16,8 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 )
-
-var update = flag.Bool("update", false, "write what the charts take over")
 
 const helm = "../../deploy/helm"
 
@@ -35,20 +33,6 @@ func read(t *testing.T, file string) []byte {
 	return text
 }
 
-// same compares a file with what it must be, or makes it so with -update.
-func same(t *testing.T, file string, want []byte) {
-	t.Helper()
-	if *update {
-		if err := os.WriteFile(file, want, 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if !bytes.Equal(read(t, file), want) {
-		t.Errorf("%s is not what it is made from; run make generate", file)
-	}
-}
-
 // The chart's dashboards are the generated ones.
 func TestDashboards(t *testing.T) {
 	files, err := filepath.Glob("../../dashboards/*.json")
@@ -56,7 +40,7 @@ func TestDashboards(t *testing.T) {
 		t.Fatalf("no dashboards: %v", err)
 	}
 	for _, file := range files {
-		same(t, filepath.Join(helm, "lso-exporter/files", filepath.Base(file)), read(t, file))
+		golden.Check(t, filepath.Join(helm, "lso-exporter/files", filepath.Base(file)), read(t, file))
 	}
 }
 
@@ -77,7 +61,7 @@ func TestSchemaOfTheConfiguration(t *testing.T) {
 		if at < 0 {
 			t.Fatalf("%s has no definition of config", file)
 		}
-		same(t, file, slices.Concat(text[:at], []byte(key), own, []byte("\n  }\n}\n")))
+		golden.Check(t, file, slices.Concat(text[:at], []byte(key), own, []byte("\n  }\n}\n")))
 	}
 }
 

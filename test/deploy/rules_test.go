@@ -20,6 +20,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/alerting"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 )
 
 // The chart's rule template is the output of package alerting with placeholders:
@@ -53,7 +54,7 @@ func TestRuleTemplate(t *testing.T) {
 	// This setting also adds a line, so it cannot be varied alone.
 	rules = strings.Replace(rules, "tickets\n    interval: 1m", "tickets\n    interval: __duration/alerts.group_lag_for/20/5000/60000__", 1)
 	rules = strings.Replace(rules, "lag\n    interval: 2m", "lag\n    interval: __duration/alerts.group_lag_for/40/10000/120000__", 1)
-	same(t, filepath.Join(helm, "lso-exporter/files/rules.template.yml"), []byte("# "+generated+"\ngroups:"+rules))
+	golden.Check(t, filepath.Join(helm, "lso-exporter/files/rules.template.yml"), []byte("# "+generated+"\ngroups:"+rules))
 }
 
 const (
@@ -181,7 +182,7 @@ func TestRuleOverrides(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	same(t, filepath.Join(helm, "lso-exporter/files/rules.overrides.yml"), append([]byte("# "+generated+"\n"), content...))
+	golden.Check(t, filepath.Join(helm, "lso-exporter/files/rules.overrides.yml"), append([]byte("# "+generated+"\n"), content...))
 }
 
 // overridesFrom generates the rules with each setting above and below its default, and replaces

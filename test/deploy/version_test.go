@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 )
 
 const versionFile = "internal/version/VERSION"
@@ -23,7 +25,7 @@ func TestOneVersion(t *testing.T) {
 		if !line.Match(read(t, file)) {
 			t.Errorf("%s has no version", file)
 		}
-		same(t, file, line.ReplaceAll(read(t, file), []byte("${1}"+version)))
+		golden.Check(t, file, line.ReplaceAll(read(t, file), []byte("${1}"+version)))
 	}
 	if newest := regexp.MustCompile(`(?m)^## .*`).Find(read(t, "../../CHANGELOG.md")); !strings.Contains(string(newest), version) {
 		t.Errorf("the changelog begins with %q, not with %s", newest, version)

@@ -1,9 +1,7 @@
 package alert
 
 import (
-	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -11,10 +9,9 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
-
-var update = flag.Bool("update", false, "rewrite testdata/texts.txt")
 
 // hangsWith returns the steps of a hang that has some evidence.
 func hangsWith(verdict lag.Verdict, evidence lag.Evidence, continued bool) func(*scene) {
@@ -206,15 +203,7 @@ func TestTexts(t *testing.T) {
 		}
 		got.WriteString("\n")
 	}
-	const file = "testdata/texts.txt"
-	if *update {
-		if err := os.WriteFile(file, []byte(got.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if want, err := os.ReadFile(file); err != nil || got.String() != string(want) {
-		t.Errorf("%s differs (%v); run make generate, and review the change:\n%s", file, err, &got)
-	}
+	golden.Check(t, "testdata/texts.txt", got.String())
 }
 
 // Each text is a series.

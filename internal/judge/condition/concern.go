@@ -3,6 +3,7 @@ package condition
 import (
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/defaults"
 	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
 )
 
@@ -29,9 +30,8 @@ const Brief = 90 * time.Second
 // Remembered is how long the exporter keeps a transaction duration, and so must the rules.
 const Remembered = cadence.Remembered
 
-// earliestAlert is the default of alerts.group_blocked and alerts.pending_commit. No default
-// threshold on the age of a transaction is lower.
-const earliestAlert = 5 * time.Minute
+// earliestAlert is the lowest default threshold on the age of a transaction.
+var earliestAlert = min(defaults.Thresholds["alerts.group_blocked"], defaults.Thresholds["alerts.pending_commit"], defaults.Thresholds["alerts.stalled"])
 
 // exceedsOwn reports whether an age is above the threshold that the operator has lowered for one of
 // some settings. Cadence does not extend such thresholds.

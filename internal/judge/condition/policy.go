@@ -3,14 +3,15 @@ package condition
 import (
 	"cmp"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/defaults"
 )
 
 // Policy holds the operator's settings. The zero value of each field selects its default.
 type Policy struct {
-	// HeldAfter is the age from which an open transaction is a condition. Default: 10s.
+	// HeldAfter is the age from which an open transaction is a condition.
 	HeldAfter time.Duration
 	// StillAfter is how long a group may have records to read without committing.
-	// Default: 1m.
 	StillAfter time.Duration
 	// CommitsLastRecord comes from lag.Policy. A view has the effect, but does not say whether the
 	// behaviour was configured or learned.
@@ -43,24 +44,14 @@ type Objective struct {
 }
 
 // DefaultThresholds holds the defaults of Policy.Thresholds. It must not be modified.
-var DefaultThresholds = map[string]time.Duration{
-	"alerts.stalled":                10 * time.Minute,
-	"alerts.overdue":                time.Minute,
-	"alerts.completing":             time.Minute,
-	"alerts.coordinator_completing": 5 * time.Minute,
-	"alerts.pending_commit":         5 * time.Minute,
-	"alerts.group_blocked":          5 * time.Minute,
-	"alerts.group_stopped":          5 * time.Minute,
-	"alerts.group_lag_for":          5 * time.Minute,
-	"alerts.commits":                5 * time.Minute,
-	"alerts.producers_failing":      5 * time.Minute,
-}
+var DefaultThresholds = defaults.Thresholds
 
 func (p Policy) withDefaults() Policy {
-	p.HeldAfter, p.StillAfter = cmp.Or(p.HeldAfter, 10*time.Second), cmp.Or(p.StillAfter, time.Minute)
+	p.HeldAfter = cmp.Or(p.HeldAfter, defaults.LookUpAfter)
+	p.StillAfter = cmp.Or(p.StillAfter, defaults.StillAfter)
 	if p.Thresholds == nil { // otherwise the operator may have chosen 0
-		p.StoppedAlertsAfter = cmp.Or(p.StoppedAlertsAfter, earliestAlert)
-		p.ActiveFor = cmp.Or(p.ActiveFor, 24*time.Hour)
+		p.StoppedAlertsAfter = cmp.Or(p.StoppedAlertsAfter, defaults.Thresholds["alerts.group_stopped"])
+		p.ActiveFor = cmp.Or(p.ActiveFor, defaults.GroupSeen)
 		p.Thresholds = DefaultThresholds
 	}
 	if p.TransactionDuration == nil {

@@ -84,6 +84,10 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why:      "they hold only pages and an address, so that every package can import them",
 	},
 	{
+		packages: []string{"internal/defaults", "internal/testutil/golden", "internal/testutil/matrix"},
+		why:      "every layer may import them, so they must not bring other packages along",
+	},
+	{
 		packages: []string{"dashboards"},
 		why:      "the binary embeds the generated dashboards, not their generator",
 	},
@@ -162,11 +166,16 @@ func TestBoundaries(t *testing.T) {
 			continue
 		}
 		for _, imported := range s.imports {
-			if !rule.allows(imported, s.pkg()) {
+			if !rule.allows(imported, s.pkg()) && !isTestUtility(s, imported) {
 				t.Errorf("%s imports %s: %s", s.path, imported, rule.why)
 			}
 		}
 	}
+}
+
+// isTestUtility reports whether an import is a test's use of internal/testutil, which is always allowed.
+func isTestUtility(s source, imported string) bool {
+	return s.test && within(imported, module+"/internal/testutil")
 }
 
 func boundaryOf(pkg string) *boundary {
@@ -180,7 +189,8 @@ func boundaryOf(pkg string) *boundary {
 
 func (b *boundary) allows(imported, pkg string) bool {
 	if own, ok := strings.CutPrefix(imported, module+"/"); ok {
-		return own == pkg || slices.Contains(b.own, own)
+		// The defaults of settings are plain values, which every layer may use.
+		return own == pkg || own == "internal/defaults" || slices.Contains(b.own, own)
 	}
 	first, _, _ := strings.Cut(imported, "/")
 	if !strings.Contains(first, ".") {
@@ -225,7 +235,7 @@ func TestSimulatorSharesNoCode(t *testing.T) {
 		}
 		for _, imported := range s.imports {
 			own, ok := strings.CutPrefix(imported, module+"/")
-			if !ok {
+			if !ok || isTestUtility(s, imported) {
 				continue
 			}
 			if inSimulator && !within(own, "simbroker") || !inSimulator && within(own, "simbroker") {
