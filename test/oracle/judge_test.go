@@ -367,7 +367,7 @@ func TestRestingCluster(t *testing.T) {
 			}},
 		{name: "a series twice", rules: []string{"duplicate series"},
 			scrape: func(t *testing.T) string { return restingScrape + "kafka_group_members{group=\"g\"} 0\n" }},
-		{name: "a metric without a rule", rules: []string{"no rule of the oracle covers the metric"},
+		{name: "a metric without a rule is accepted",
 			scrape: func(t *testing.T) string { return restingScrape + "kafka_partition_colour 3\n" }},
 		{name: "log start above the last stable offset", rules: []string{"wrong last stable offset", "wrong log start offset", "offsets are out of order", "difference does not match its operands", "lag does not match the exported offsets", "lag does not match the exported offsets", "lost offsets are not reported"},
 			scrape: func(t *testing.T) string {

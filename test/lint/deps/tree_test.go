@@ -1,6 +1,5 @@
 // Package deps enforces the project's architecture: which packages may import which,
-// which must be deterministic, and which files may depend on each other. Each rule
-// states its reason.
+// and which must be deterministic. Each rule states its reason.
 package deps
 
 import (

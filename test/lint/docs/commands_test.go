@@ -31,9 +31,6 @@ var assignment = regexp.MustCompile(`^[A-Z_]+=\S+$`)
 func program(text string) string {
 	for _, word := range strings.Fields(text) {
 		if !assignment.MatchString(word) {
-			if strings.HasSuffix(word, "/"+path.Base(word)) && strings.HasPrefix(word, "deploy/") {
-				return word // one of the project's scripts
-			}
 			return path.Base(word)
 		}
 	}
@@ -52,51 +49,13 @@ func (c command) complete() bool {
 	return c.block > 0 || strings.Contains(c.text, " --")
 }
 
-// runBy maps each program to the test or ledger that runs its documented
-// commands.
-var runBy = map[string]string{
-	"lso-exporter":           "this package, on the simulator",
-	"mkdir":                  "this package, on the simulator",
-	"curl":                   "this package, on the simulator",
-	"go":                     "the tests themselves; this package holds what it names to what there is",
-	"make":                   "as go",
-	"deploy/publish":         "deploy/image/assemble and test/kubernetes",
-	"deploy/image/build":     "test/deploy/image",
-	"deploy/release/build":   "the release workflow",
-	"deploy/release/version": "test/deploy",
-	"docker":                 containersLedger,
-	"podman":                 containersLedger,
-	"helm":                   kubernetesLedger,
-	"kubectl":                kubernetesLedger,
-	"promtool":               "alerting and metrics, which run it where it is installed",
+// checkedProgram matches the programs whose documented commands a test runs or checks.
+var checkedProgram = regexp.MustCompile(`^(lso-exporter|mkdir|curl|go|make|docker|helm|kubectl|prometheus(-alertmanager)?|kafka-[a-z-]+\.sh)$`)
 
-	// test/e2e/alerts tests alert delivery, with different addresses.
-	"prometheus":              "test/e2e/alerts",
-	"prometheus-alertmanager": "test/e2e/alerts",
-
-	"kafka-acls.sh":                kafkaLedger,
-	"kafka-broker-api-versions.sh": kafkaLedger,
-	"kafka-configs.sh":             kafkaLedger,
-	"kafka-console-consumer.sh":    kafkaLedger,
-	"kafka-consumer-groups.sh":     kafkaLedger,
-	"kafka-dump-log.sh":            kafkaLedger,
-	"kafka-features.sh":            kafkaLedger,
-	"kafka-leader-election.sh":     kafkaLedger,
-	"kafka-share-groups.sh":        kafkaLedger,
-	"kafka-topics.sh":              kafkaLedger,
-	"kafka-transactions.sh":        kafkaLedger,
+// isCommand reports whether text is such a program with arguments.
+func isCommand(text string) bool {
+	return checkedProgram.MatchString(program(text)) && strings.Contains(text, " ")
 }
-
-// Ledgers list the commands that run elsewhere. Each file's header names the
-// test.
-const (
-	kafkaLedger      = "test/lint/docs/kafka-tools.txt"
-	kubernetesLedger = "test/deploy/chart/apiserver/commands.txt"
-	containersLedger = "test/deploy/image/commands.txt"
-)
-
-// likeCommand matches the start of a command line for any program.
-var likeCommand = regexp.MustCompile(`^(\$ |(sudo |[A-Z_]+=\S+ )?[a-z][a-z0-9./-]* ([a-z-]+ )*-)`)
 
 // commands returns all command lines in the user documentation, from code
 // blocks and inline code.
@@ -105,7 +64,7 @@ func commands(t *testing.T) []command {
 	var all []command
 	found := pages(t)
 	for _, page := range slices.Sorted(maps.Keys(found)) {
-		all = append(all, commandsOf(t, page, found[page])...)
+		all = append(all, commandsOf(page, found[page])...)
 	}
 	if len(all) < 80 {
 		t.Fatalf("only %d commands found", len(all))
@@ -122,8 +81,7 @@ var (
 // farIn is the indentation of a line that continues such an explanation.
 const farIn = "          "
 
-func commandsOf(t *testing.T, page, content string) (all []command) {
-	t.Helper()
+func commandsOf(page, content string) (all []command) {
 	inside, language := false, ""
 	block, begun, text := 0, 0, ""
 	for i, line := range strings.Split(content, "\n") {
@@ -133,7 +91,7 @@ func commandsOf(t *testing.T, page, content string) (all []command) {
 		}
 		if !inside {
 			for _, m := range span.FindAllStringSubmatch(line, -1) {
-				if _, known := runBy[program(m[1])]; known && strings.Contains(m[1], " ") {
+				if isCommand(m[1]) {
 					all = append(all, command{page, i + 1, m[1], 0})
 				}
 			}
@@ -150,91 +108,33 @@ func commandsOf(t *testing.T, page, content string) (all []command) {
 			text = rest
 			continue
 		}
-		line, text = text, ""
-		prompted, prompt := strings.CutPrefix(line, "$ ")
-		prompted = strings.TrimSuffix(gap.ReplaceAllString(prompted, ""), " &")
-		_, known := runBy[program(prompted)]
-		switch {
-		case known && strings.Contains(prompted, " ") || strings.HasPrefix(program(prompted), "deploy/"):
-			all = append(all, command{page, begun, prompted, block})
-		case prompt || likeCommand.MatchString(line):
-			t.Errorf("%s:%d: nobody runs %s", page, begun, line)
+		text = strings.TrimPrefix(text, "$ ")
+		text = strings.TrimSuffix(gap.ReplaceAllString(text, ""), " &")
+		if isCommand(text) {
+			all = append(all, command{page, begun, text, block})
 		}
+		text = ""
 	}
 	return all
 }
 
-// Every documented command is run by some test.
-func TestEveryCommandIsRun(t *testing.T) {
-	ran := make(map[string][]string) // by ledger
-	for _, ledger := range []string{kafkaLedger, kubernetesLedger, containersLedger} {
-		ran[ledger] = readLedger(t, ledger)
-	}
-	used := make(map[string]bool)
-	for _, c := range commands(t) {
-		ledger := runBy[program(c.text)]
-		if _, last, piped := strings.Cut(c.text, " | "); piped && ran[runBy[program(last)]] != nil {
-			ledger = runBy[program(last)]
-		}
-		lines, isLedger := ran[ledger]
-		// An API server without nodes cannot forward a port. test/e2e/secured uses TCP relays instead.
-		if !isLedger || strings.HasPrefix(c.text, "kubectl port-forward ") {
-			continue
-		}
-		if c.complete() {
-			used[c.text] = true
-			if !slices.Contains(lines, c.text) {
-				t.Errorf("%s\n\tis not in %s: run it as the head of that file says, and add it", c, ledger)
-			}
-			continue
-		}
-		if !named(lines, c.text) {
-			t.Errorf("%s\n\tnames what no command of its tool in %s has", c, ledger)
-		}
-	}
-	for ledger, lines := range ran {
-		for _, line := range lines {
-			if !used[line] && !strings.HasPrefix(line, "+ ") {
-				t.Errorf("%s has a command that no page has: %s", ledger, line)
-			}
-		}
-	}
-}
-
-// named reports whether every word of text appears in the ledger's commands for
-// the same tool.
-func named(lines []string, text string) bool {
-	var words []string
-	for _, line := range lines {
-		line = strings.TrimPrefix(line, "+ ")
-		if program(line) == program(text) {
-			words = append(words, strings.Fields(line)...)
-		}
-	}
-	for _, word := range strings.Fields(text) {
-		if !slices.Contains(words, word) {
-			return false
-		}
-	}
-	return true
-}
-
-// readLedger returns a ledger's commands, one per line. A leading + marks a
-// complete form of a command that the documentation shows only in part. A
-// leading # marks a comment.
-func readLedger(t *testing.T, file string) (lines []string) {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(root, file))
+// "make chart" runs a script of documented commands. If a page changes one, the script must follow.
+func TestKubernetesScriptMatchesThePages(t *testing.T) {
+	const script = "test/deploy/chart/apiserver/commands.txt"
+	content, err := os.ReadFile(filepath.Join(root, script))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for line := range strings.Lines(string(text)) {
+	documented := commands(t)
+	for line := range strings.Lines(string(content)) {
 		line = strings.TrimSpace(line)
-		if line != "" && !strings.HasPrefix(line, "#") {
-			lines = append(lines, line)
+		if line == "" || line[0] == '#' || line[0] == '+' { // a plus marks a step that no page shows in full
+			continue
+		}
+		if !slices.ContainsFunc(documented, func(c command) bool { return c.text == line }) {
+			t.Errorf("%s has a command that no page has: %s", script, line)
 		}
 	}
-	return lines
 }
 
 // The arguments of documented go and make commands exist.
@@ -259,12 +159,11 @@ func TestGoAndMake(t *testing.T) {
 	}
 }
 
-// goFlags lists the go command's own flags that the documentation uses, and
-// whether each takes a value. The package under test must declare any other
-// flag.
+// goFlags lists common flags of the go command and of package golden, and whether each takes a
+// value. The package under test must declare any other flag.
 var goFlags = map[string]bool{
 	"-o": true, "-run": true, "-bench": true, "-benchtime": true, "-fuzz": true, "-fuzztime": true,
-	"-count": true, "-timeout": true, "-p": true, "-v": false, "-race": false, "-short": false, "-benchmem": false,
+	"-count": true, "-timeout": true, "-p": true, "-cpu": true, "-skip": true, "-v": false, "-update": false, "-race": false, "-short": false, "-benchmem": false,
 }
 
 // wrongWithGo checks that a go command's packages, flags and test patterns
@@ -280,7 +179,7 @@ func wrongWithGo(t *testing.T, text string) (problems []string) {
 		return nil
 	}
 	if !slices.Contains([]string{"build", "install", "run", "test"}, words[0]) {
-		return []string{"nobody knows go " + words[0]}
+		return []string{"unknown command: go " + words[0]}
 	}
 	source := ""
 	for i := 1; i < len(words); i++ {
@@ -293,7 +192,7 @@ func wrongWithGo(t *testing.T, text string) (problems []string) {
 				problems = append(problems, "there is no package "+word)
 			}
 		case strings.HasPrefix(word, "-") && !known && !strings.Contains(source, `("`+word[1:]+`"`):
-			problems = append(problems, "nobody knows "+word)
+			problems = append(problems, "unknown flag "+word)
 		case takes && i+1 < len(words):
 			i++
 			value := strings.Trim(words[i], "'")

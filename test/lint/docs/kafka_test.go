@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,15 +41,47 @@ func TestKafkaTools(t *testing.T) {
 	defer client.Close()
 	admin := kadm.NewClient(client)
 	begin(t, cluster.Bootstrap())
-	for _, line := range readLedger(t, kafkaLedger) {
+	user := kadm.UpsertSCRAM{User: "lso-exporter", Mechanism: kadm.ScramSha512, Iterations: 4096, Password: "secret"}
+	if _, err := admin.AlterUserSCRAMs(t.Context(), nil, []kadm.UpsertSCRAM{user}); err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range toolCommands(t) {
+		// An earlier command may have deleted the group or ended the transaction.
+		createGroup(t, admin)
 		offset := held(t, admin, cluster.Bootstrap())
-		text := strings.TrimPrefix(line, "+ ")
 		text = fill(text, strings.Join(cluster.Bootstrap(), ","), fmt.Sprint(offset), segment(t, admin))
 		status, output := run(t, folder, text)
 		if status != 0 || complaint.MatchString(output) {
 			t.Errorf("%s\nended with status %d:\n%s", text, status, output)
 		}
 		t.Logf("%s\n%s", text, output)
+	}
+}
+
+// toolCommands returns the distinct documented commands of Kafka's tools.
+func toolCommands(t *testing.T) []string {
+	// The pages show these only in part.
+	texts := []string{
+		"kafka-dump-log.sh --print-data-log --files …",
+		"kafka-features.sh --bootstrap-server BROKER upgrade --feature transaction.version=2",
+		"kafka-features.sh --bootstrap-server BROKER upgrade --feature group.version=1",
+		"kafka-share-groups.sh --bootstrap-server BROKER --describe --all-groups",
+	}
+	for _, c := range commands(t) {
+		if strings.HasPrefix(program(c.text), "kafka-") && c.complete() && !slices.Contains(texts, c.text) {
+			texts = append(texts, c.text)
+		}
+	}
+	return texts
+}
+
+// createGroup commits an offset for the group billing.
+func createGroup(t *testing.T, admin *kadm.Client) {
+	t.Helper()
+	var offsets kadm.Offsets
+	offsets.AddOffset("orders", 3, 0, -1)
+	if err := admin.CommitAllOffsets(t.Context(), "billing", offsets); err != nil {
+		t.Fatal(err)
 	}
 }
 
