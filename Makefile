@@ -5,35 +5,29 @@ TASKS = help build generate pictures list-checks judge
 PARTS_OF_CI = test lint alerts
 ON_DEMAND = suites bench bench-process
 
-# A check's result is valid until one of its inputs changes (see .ci/inputs). The packages in
-# its recipe are inputs. READS_CHECK adds the packages that it builds, and other paths.
-BINARY = ./cmd/lso-exporter
-ROUTING = deploy/prometheus deploy/alertmanager docs/alertmanager.yml
-READS_race = .
-READS_kafka = $(BINARY) cmd/lso-exporter/testdata docs/reference/consumer-groups-tool.md test/lint/docs/kafka-tools.txt
-READS_kafka-oldest = $(READS_kafka)
-READS_kafka-newest = $(READS_kafka)
-READS_hangs = $(BINARY)
-READS_frameworks = $(BINARY) $(ROUTING)
-READS_stories = $(ROUTING)
-READS_mutants = ./lag ./internal/judge/...
-READS_rulers = $(ROUTING) test/e2e/alertoracle/testdata
-READS_chart = $(BINARY) deploy test/deploy/chart docs/guides/kubernetes.md docs/guides/sidecars.md docs/reference/kubernetes.md
-READS_image = $(BINARY) deploy dashboards LICENSE
-READS_kubernetes = $(BINARY) ./test/kubernetes/app deploy $(ROUTING) docs/guides/kubernetes.md docs/guides/sidecars.md docs/reference/kubernetes.md
-
 # KAFKA is the version of the real Kafka for tests (needs Java 17 and Maven).
 KAFKA ?= 4.3.1
 # ON_KAFKA are the packages whose default and long tests depend on that version.
 ON_KAFKA = ./test/conformance/... $(addprefix ./test/,e2e e2e/clients e2e/hangs e2e/outcomes e2e/secured kafka lint/docs litmus rights)
 # HANGS is the least number of hanging transactions that "make hangs" creates.
 HANGS ?= 200
+# GENERATORS are the packages whose tests write generated files.
+GENERATORS = $(shell go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | awk '/ .*testutil\/golden/ {print $$1}')
+# MODULES are those that "make lint" checks. "make chart" checks the two that compile Kubernetes.
+MODULES = . deploy/image test/conformance/suites test/deploy/chart
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 ACTIONLINT = github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
+# analyze runs go vet and staticcheck on a list of modules.
+analyze = for module in $(1); do go -C $$module vet ./... && go -C $$module run $(STATICCHECK) ./... || exit; done
+
 TARGETS := $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile)
+CHECKS = $(filter-out $(TASKS) $(PARTS_OF_CI) $(ON_DEMAND),$(TARGETS))
 .PHONY: $(TARGETS)
+
+# Checks run every case of a test, where "go test ./..." runs a sample.
+$(CHECKS) alerts: export LSO_FULL = 1
 
 help: ## Show this list.
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 15
@@ -49,13 +43,12 @@ race: ## Run them with the race detector.
 
 lint: ## Check formatting, go vet, staticcheck and the GitHub workflows.
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "run gofmt -w on these"; exit 1; }
-	go vet ./...
-	go run $(STATICCHECK) ./...
+	$(call analyze,$(MODULES))
 	go run $(ACTIONLINT)
 
-generate: ## Regenerate golden files and the generated parts of docs/.
-	go test ./config ./internal/judge/alert ./metrics ./alerting ./dashboards/generate ./web -update
-	go test ./test/deploy -update # the chart files derived from them
+generate: ## Update every generated file: golden files, rules, dashboards, chart files and reference tables.
+	go test $(filter-out %/test/deploy,$(GENERATORS)) -update
+	go test ./test/deploy -update # last, because the charts copy other generated files
 
 soak: ## Watch a tenth of cluster D for a simulated day, and check that heap and series do not grow.
 	go test -count=1 -timeout 60m -v -run TestSoak ./test/bench/process -soak 24h
@@ -88,7 +81,7 @@ hangs: ## Create hanging transactions on a real Kafka and repair them (15 minute
 	LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 60m -v ./test/e2e/hangs -hangs $(HANGS)
 
 suites: ## Run other clients' own tests, on the simulator and on a real Kafka (half an hour). Needs: java.
-	cd test/conformance/suites && go vet ./... && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .
+	cd test/conformance/suites && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .
 
 frameworks: ## Check the pages for real Flink, Streams, Connect, Spring and plain consumers, also in broker faults (90 minutes). Needs: linux, java, librdkafka, prometheus.
 	mkdir -p dist
@@ -118,9 +111,8 @@ pictures: ## Draw the pictures in docs/images. Needs: prometheus, chromium.
 	test/pictures/run
 
 chart: ## Validate the charts with Helm, Kubernetes and an API server (the first build takes half an hour).
-	go -C test/deploy/chart/judge vet .
-	go -C test/deploy/chart/apiserver vet .
-	cd test/deploy/chart && go vet . && LSO_APISERVER=1 go test -count=1 -timeout 90m -v .
+	$(call analyze,test/deploy/chart/judge test/deploy/chart/apiserver)
+	cd test/deploy/chart && LSO_APISERVER=1 go test -count=1 -timeout 90m -v .
 
 image: ## Build the image twice, compare and run it, and publish from a fork to a local registry. Needs: linux, root, helm.
 	cd deploy/image && LSO_IMAGE=1 go test -count=1 -timeout 30m -v work
@@ -137,7 +129,7 @@ bench-process: ## Measure whole processes. Add peers with ARGS="-kminion PATH". 
 	go run ./test/bench/process $(ARGS)
 
 list-checks: ## Print the names of the checks.
-	@echo $(filter-out $(TASKS) $(PARTS_OF_CI) $(ON_DEMAND),$(TARGETS))
+	@echo $(CHECKS)
 
-judge: ## Run each check that has no valid result, and print a table of all.
+judge: ## Run each check that has not run on this commit, and print a table of all.
 	@.ci/checks

@@ -14,7 +14,7 @@ concurrency:
 
 jobs:
   ci:
-    runs-on: ubuntu-24.04 # includes Maven, JDK 17, gcc and jq
+    runs-on: ubuntu-24.04 # includes Maven, JDK 17 and gcc
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6

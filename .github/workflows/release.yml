@@ -26,7 +26,7 @@ jobs:
         with: {install-only: true, version: "~> v2"}
       - uses: anchore/sbom-action/download-syft@v0
       - uses: azure/setup-helm@v5
-      - run: env --unset RELEASE_TAG make test
+      - run: env --unset RELEASE_TAG LSO_FULL=1 make test
       # An owner's name can have capitals, but an image's cannot.
       - run: echo "REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" >> "$GITHUB_ENV"
       - run: deploy/release/build

@@ -67,8 +67,6 @@ jobs:
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/download-artifact@v4
         with: {path: dist/checks, merge-multiple: true}
-      - uses: actions/setup-go@v6
-        with: {go-version: stable}
       - env:
           CHECKS: ${{ needs.list.outputs.checks }}
         run: jq --raw-output '.[]' <<< "$CHECKS" | xargs .ci/checks --table | tee -a "$GITHUB_STEP_SUMMARY"

@@ -19,9 +19,6 @@ type project struct {
 }
 
 const makefile = `
-READS_slow = slow.txt
-READS_good = good.txt
-READS_compiled = ./cmd/built
 list-checks:
 	@echo good bad needy skipped slow last
 good last:
@@ -34,25 +31,16 @@ skipped:
 	test -e fixed || echo '--- SKIP: TestNothing'
 slow:
 	echo $@ >> ran; sh meanwhile
-compiled:
-	echo $@ >> ran; true ./tested
 `
 
 func newProject(t *testing.T) project {
-	for _, tool := range []string{"bash", "git", "make"} {
+	for _, tool := range []string{"bash", "make"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skip("not run: ", err)
 		}
 	}
 	p := project{t, t.TempDir()}
 	p.write(".ci/checks", read(t, root, ".ci/checks"))
-	p.write(".ci/inputs", read(t, root, ".ci/inputs"))
-	p.write(".gitignore", "/dist\n/ran\n/fixed\n/meanwhile\n")
-	p.write("good.txt", "")
-	p.write("slow.txt", "")
-	if output, err := exec.Command("git", "init", "--quiet", p.dir).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, output)
-	}
 	p.write(".ci/needs", read(t, root, ".ci/needs")+"need_tool() { test -e fixed || lacks install the tool; }\n")
 	p.write("deploy/release/version", "#!/bin/sh\necho v1\n")
 	p.write("Makefile", makefile)
@@ -120,39 +108,9 @@ func TestContinuesAfterAnInterruption(t *testing.T) {
 	}
 }
 
-func TestAChangeRepeatsOnlyItsOwnChecks(t *testing.T) {
+func TestResultsBelongToOneCommit(t *testing.T) {
 	p := newProject(t)
-	p.write("fixed", "")
-	p.expect("", 0, "good bad needy slow last")
-
-	// The checks that declare no inputs depend on every file.
-	p.write("good.txt", "changed")
-	p.expect("--table good slow", 3, "", "| good | not run | 0 | its inputs changed |", "| slow | passed |")
-	p.expect("", 0, "good bad needy last")
-
-	p.write("Makefile", strings.Replace(makefile, "sh meanwhile", "bash meanwhile", 1))
-	p.expect("--table good slow", 3, "", "| good | passed |", "| slow | not run |")
-
-	p.write("meanwhile", "echo changed > slow.txt")
-	p.expect("slow", 3, "slow", "| slow | not run |")
-}
-
-func TestInputsFollowImports(t *testing.T) {
-	p := newProject(t)
-	p.write("go.mod", "module example.org/m\n")
-	p.write("tested/a_test.go", "package tested\nimport _ \"example.org/m/imported\"\n")
-	p.write("tested/testdata/scenario.txt", "")
-	p.write("tested/README.md", "")
-	p.write("imported/b.go", "package imported\n")
-	p.write("imported/b_test.go", "package imported\n")
-	p.write("imported/testdata/golden.txt", "")
-	p.write("cmd/built/main.go", "package main\n")
-	p.write("cmd/built/main_test.go", "package main\n")
-	p.write("cmd/built/testdata/golden.txt", "")
-	p.write("unrelated/c.go", "package unrelated\n")
-
-	output, err := exec.Command(filepath.Join(p.dir, ".ci/inputs"), "compiled").CombinedOutput()
-	if want := "cmd/built/main.go go.mod imported/b.go tested/a_test.go tested/testdata/scenario.txt"; err != nil || oneLine(string(output)) != want {
-		t.Errorf("got %v and\n%s\nwant %s", err, output, want)
-	}
+	p.expect("good", 0, "good", "v1: 1 passed")
+	p.write("deploy/release/version", "#!/bin/sh\necho v2\n")
+	p.expect("--table good", 3, "", "v2: 0 passed, 0 failed, 1 not run")
 }
