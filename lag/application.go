@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
-	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
+	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 )
 
 // unlearnedRetention is how long an application without a usual duration is kept after it last

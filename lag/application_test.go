@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 )
 
 // afterTransactions runs consecutive transactions of an application on one partition. It returns

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 )
 
 // This file finds the groups that Kafka cannot serve. Package outage keeps their clocks.

@@ -3,7 +3,7 @@ package lag
 import (
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 )
 
 // Sample holds the data that one sweep read from a cluster. Data that was not read is

@@ -17,7 +17,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 )
 
 // Tracker turns consecutive samples of one cluster into views and keeps the state between them. Create

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 )
 
 // View is the result of a sweep. It is immutable, so renderers share it without locks.

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 )
 
 // Never is the DueAfter of a condition for which this exporter begins no alert.

@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/cadence"
-	"github.com/lso-exporter/lso-exporter/internal/judge/outage"
+	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

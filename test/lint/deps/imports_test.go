@@ -23,23 +23,23 @@ type boundary struct {
 // simulator's own packages.
 var boundaries = append(layerBoundaries(), []boundary{
 	{
-		packages: []string{"lag", "internal/judge/cadence", "internal/judge/outage"}, own: []string{"internal/judge/cadence", "internal/judge/outage"}, testsToo: true,
+		packages: []string{"lag", "internal/lag/cadence", "internal/lag/outage"}, own: []string{"internal/lag/cadence", "internal/lag/outage"}, testsToo: true,
 		why: "lag is pure arithmetic: it must not depend on Prometheus or on the Kafka client, whose types carry sentinels such as -1",
 	},
 	{
-		packages: []string{"internal/judge/history"}, own: []string{"lag", "internal/judge/cadence"},
+		packages: []string{"internal/judge/history"}, own: []string{"lag", "internal/lag/cadence"},
 		why: "a history follows from views alone",
 	},
 	{
-		packages: []string{"internal/judge/forecast"}, own: []string{"lag", "internal/judge/cadence", "internal/judge/history"},
+		packages: []string{"internal/judge/forecast"}, own: []string{"lag", "internal/lag/cadence", "internal/judge/history"},
 		why: "forecasts follow from views alone",
 	},
 	{
-		packages: []string{"internal/judge/advice", "internal/judge/condition"}, own: []string{"internal/judge/outage", "lag", "internal/quote", "internal/judge/advice", "internal/judge/cadence", "internal/judge/history", "internal/judge/forecast"},
+		packages: []string{"internal/judge/advice", "internal/judge/condition"}, own: []string{"internal/lag/outage", "lag", "internal/quote", "internal/judge/advice", "internal/lag/cadence", "internal/judge/history", "internal/judge/forecast"},
 		why: "conditions follow from views and a policy alone, so that every presenter can import them",
 	},
 	{
-		packages: []string{"internal/judge/alert"}, own: []string{"internal/judge/outage", "lag", "internal/judge/advice", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/quote"},
+		packages: []string{"internal/judge/alert"}, own: []string{"internal/lag/outage", "lag", "internal/judge/advice", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/quote"},
 		why: "alerts follow from views and conditions alone, so that every presenter can import them",
 	},
 	{
@@ -52,7 +52,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why:    "it only opens connections, and its callers supply the secrets",
 	},
 	{
-		packages: []string{"metrics"}, own: []string{"internal/judge/outage", "lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/monitor/shard", "internal/judge/alert", "internal/quote"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
+		packages: []string{"metrics"}, own: []string{"internal/lag/outage", "lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/monitor/shard", "internal/judge/alert", "internal/quote"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
@@ -60,7 +60,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
-		packages: []string{"diagnose"}, own: []string{"internal/judge/outage", "internal/judge/advice", "internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/cadence", "internal/judge/condition", "internal/quote", "internal/judge/alert"}, testsToo: true,
+		packages: []string{"diagnose"}, own: []string{"internal/lag/outage", "internal/judge/advice", "internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "internal/lag/cadence", "internal/judge/condition", "internal/quote", "internal/judge/alert"}, testsToo: true,
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
@@ -142,7 +142,7 @@ var collectorLayers = [][]string{
 func layerBoundaries() (rules []boundary) {
 	for i, layer := range collectorLayers {
 		rules = append(rules, boundary{
-			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "internal/judge/outage", "internal/judge/forecast", "collector/security", "internal/monitor/shard", "internal/connect/tunnel"), others: []string{"github.com/twmb/franz-go"},
+			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "internal/lag/outage", "internal/judge/forecast", "collector/security", "internal/monitor/shard", "internal/connect/tunnel"), others: []string{"github.com/twmb/franz-go"},
 			why: "a package of the collector imports only lower layers, so no reader depends on another",
 		})
 	}
