@@ -50,9 +50,10 @@ inhibit_rules:
     target_matchers: [alertname = "LSOExporterTargetDown"]
     equal: [cluster]
 
-  # A Kafka fault explains what the exporters cannot read.
+  # A Kafka fault explains what the exporters cannot read. It never inhibits LSOExporterBlind,
+  # because the loss of all brokers must page again.
   - source_matchers: [alertname = "KafkaCoordinatorOrPartitionDown"]
-    target_matchers: [alertname =~ "LSOExporterBlind|LSOExporterTargetBlind|LSOExporterIncomplete"]
+    target_matchers: [alertname =~ "LSOExporterTargetBlind|LSOExporterIncomplete"]
     equal: [cluster]
 
   # Reading nothing implies incomplete sweeps.

@@ -34,7 +34,7 @@ inhibitRules:
     targetMatch: [{matchType: =, name: alertname, value: LSOExporterTargetDown}]
     equal: [__cluster__]
   - sourceMatch: [{matchType: =, name: alertname, value: KafkaCoordinatorOrPartitionDown}]
-    targetMatch: [{matchType: =~, name: alertname, value: LSOExporterBlind|LSOExporterTargetBlind|LSOExporterIncomplete}]
+    targetMatch: [{matchType: =~, name: alertname, value: LSOExporterTargetBlind|LSOExporterIncomplete}]
     equal: [__cluster__]
   - sourceMatch: [{matchType: =, name: alertname, value: LSOExporterBlind}]
     targetMatch: [{matchType: =, name: alertname, value: LSOExporterIncomplete}]
