@@ -106,13 +106,23 @@ func parseApplications(entries []string) (*Applications, error) {
 
 // Of returns the application of a transactional ID: the capture group of the first
 // matching pattern.
-func (a *Applications) Of(id string) string {
+func (a *Applications) Of(id string) string { return a.without("", id) }
+
+// formerName returns the application that a transactional ID had in release 0.5.0.
+func (a *Applications) formerName(id string) string { return a.without(withHex, id) }
+
+// without returns the application of a transactional ID, and ignores one built-in expression.
+func (a *Applications) without(ignored, id string) string {
 	hasName := !nameless.MatchString(id)
 	for _, p := range a.patterns {
-		if !hasName && builtinPatterns[p.text] != nil {
+		builtin := builtinPatterns[p.text]
+		if !hasName && builtin != nil {
 			continue
 		}
-		for _, re := range p.all {
+		for i, re := range p.all {
+			if builtin != nil && builtin[i] == ignored {
+				continue
+			}
 			if at := re.FindStringSubmatchIndex(id); at != nil && at[2] >= 0 && at[3] > at[2] {
 				return id[at[2]:at[3]]
 			}

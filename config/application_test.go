@@ -1,7 +1,9 @@
 package config
 
 import (
+	"strings"
 	"testing"
+	"time"
 )
 
 // The built-in patterns extract the application name from the IDs that clients
@@ -61,6 +63,34 @@ func TestOwnPatterns(t *testing.T) {
 	for id, want := range map[string]string{"team-red-7": "red", "x-7": "x", "x": OtherApplication} {
 		if got := a.Of(id); got != want {
 			t.Errorf("%q is of %q, want %q", id, got, want)
+		}
+	}
+}
+
+func TestADeclaredDurationAppliesUnderEveryReleasedName(t *testing.T) {
+	for _, c := range []struct {
+		id, entries string
+		want        time.Duration
+	}{
+		{"ledger-3fa85f64-1", "ledger-3fa85f64 8m", 8 * time.Minute},
+		{"ledger-3fa85f64-1", "ledger 8m", 8 * time.Minute},
+		{"ledger-3fa85f64-1", "ledger-3fa85f64 8m,.* 1m", 8 * time.Minute},
+		{"ledger-3fa85f64-1", "ledger 8m,.* 1m", 8 * time.Minute},
+		{"ledger-0badcafe-1", "ledger-3fa85f64 8m", 0},
+		{"billing-3fa9c07be41d", "other 8m", 8 * time.Minute},
+		{"billing-3fa9c07be41d", "other 1m,billing 8m", 8 * time.Minute},
+		{"s3-export", "other 8m", 8 * time.Minute},
+	} {
+		var entries Cadences
+		for text := range strings.SplitSeq(c.entries, ",") {
+			entry, err := parseCadence(text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			entries = append(entries, entry)
+		}
+		if got := (Transactions{Applications: defaultApplications(), Durations: &entries}).DurationOf(c.id); got != c.want {
+			t.Errorf("%s with %q: %v, want %v", c.id, c.entries, got, c.want)
 		}
 	}
 }

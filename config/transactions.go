@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
@@ -20,6 +21,22 @@ type Transactions struct {
 	Outcomes bool
 	// ProofDirectory receives the proof of those outcomes, unless it is empty.
 	ProofDirectory string
+}
+
+// DurationOf returns the declared transaction duration of a transactional ID, or 0. An entry applies to
+// the name of the ID's application, and to the name that release 0.5.0 derived. An entry that matches
+// only the present name takes precedence.
+func (t Transactions) DurationOf(id string) time.Duration {
+	entries := t.Durations.entries()
+	if len(entries) == 0 {
+		return 0 // the names are slow to derive
+	}
+	name, former := t.Applications.Of(id), t.Applications.formerName(id)
+	at := slices.IndexFunc(entries, func(c Cadence) bool { return c.Names.MatchString(name) })
+	if at >= 0 && !entries[at].Names.MatchString(former) {
+		return entries[at].Cycle
+	}
+	return t.Durations.Of(former)
 }
 
 var transactionSettings = []setting{

@@ -76,12 +76,13 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 		return
 	}
 	p.Application = m.holder.application
-	declared := t.settings.Policy.TransactionDuration(p.Application)
+	declared := t.declaredDuration(m.holder)
 	learned := a.habit.Usual
 	if a.hasOnlyOneBriefTransaction() {
 		learned = 0
 	}
 	p.UsualTransaction = positive(cmp.Or(declared, learned))
+	p.DurationDeclared = declared > 0
 	p.Tentative = declared == 0 && a.habit.Count == 1 && learned > 0
 	p.ApplicationLearned = a.habit.Count > 1 || a.fast >= clearlyFast
 }
@@ -101,7 +102,7 @@ func (t *Tracker) hold(m *partitionTracker, b *Blocker) {
 	}
 	a.seen, m.flowed = m.readAt, 0
 	if m.holder == nil || m.holder.application != name {
-		m.holder = &holder{application: name}
+		m.holder = &holder{application: name, id: b.TransactionalID}
 	}
 	switch {
 	case b.Verdict == Overdue, b.Verdict.NeedsRepair():
@@ -124,6 +125,17 @@ func (t *Tracker) applicationOf(id string) string {
 	return name
 }
 
+// declaredDuration returns the configured duration of a holder's transactions, or 0. It matches an ID
+// once per sweep.
+func (t *Tracker) declaredDuration(h *holder) time.Duration {
+	declared, matched := t.declared[h.id]
+	if !matched {
+		declared = cmp.Or(t.settings.Policy.DurationOfID(h.id), t.settings.Policy.TransactionDuration(h.application))
+		t.declared[h.id] = declared
+	}
+	return declared
+}
+
 // end records a transaction that ended before its deadline. Parallel transactions
 // make one cycle, as long as the longest of them.
 func (a *applicationTracker) end(h *holder) {
@@ -144,6 +156,7 @@ func (a *applicationTracker) hasOnlyOneBriefTransaction() bool {
 // unless they are known to have been aborted, and drops idle applications.
 func (t *Tracker) settleApplications(view *View) {
 	t.matched = make(map[string]string)
+	clear(t.declared)
 	for e := range view.EndedTransactions {
 		if a := t.applications[e.Application]; a != nil && e.Result != Committed {
 			a.candidate = 0

@@ -22,6 +22,8 @@ type Policy struct {
 	// TransactionDuration the configured transaction duration of an application.
 	// With 0, the default, the tracker learns the value.
 	CommitInterval, TransactionDuration func(name string) time.Duration
+	// DurationOfID is TransactionDuration by transactional ID, and takes precedence.
+	DurationOfID func(id string) time.Duration
 
 	// Ephemeral reports whether a group may leave for good, as a console consumer
 	// does. Default: none.
@@ -59,6 +61,9 @@ func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
 	}
 	if p.TransactionDuration == nil {
 		p.TransactionDuration = learned
+	}
+	if p.DurationOfID == nil {
+		p.DurationOfID = learned
 	}
 	if p.Ephemeral == nil {
 		p.Ephemeral = func(string) bool { return false }

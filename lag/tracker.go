@@ -47,8 +47,9 @@ type Tracker struct {
 	// Buffers that Observe reuses.
 	newcomers []newcomer
 	aboveNow  map[groupPartition]struct{}
-	matched   map[string]string // transactional ID → application, in this sweep
-	index     map[string]int    // topic name → index in the view being built
+	matched   map[string]string        // transactional ID → application, in this sweep
+	declared  map[string]time.Duration // transactional ID → configured duration, in this sweep
+	index     map[string]int           // topic name → index in the view being built
 }
 
 // topicTracker is the state of one topic.
@@ -137,6 +138,7 @@ func (s Settings) NewTracker() *Tracker {
 		above:        make(map[groupPartition]struct{}),
 		aboveNow:     make(map[groupPartition]struct{}),
 		matched:      make(map[string]string),
+		declared:     make(map[string]time.Duration),
 		index:        make(map[string]int),
 	}
 }

@@ -44,7 +44,7 @@ func collectorOptions(c config.Config) collector.Options {
 		options.BrokerTimeout = c.Kafka.RequestTimeout
 	}
 	options.Policy = lag.Policy{
-		CommitInterval: c.GroupStates.CommitIntervals.Of, TransactionDuration: c.Transactions.Durations.Of, ActiveFor: c.Alerts.GroupSeen,
+		CommitInterval: c.GroupStates.CommitIntervals.Of, DurationOfID: c.Transactions.DurationOf, ActiveFor: c.Alerts.GroupSeen,
 		FixedStillAfter: c.GroupStates.Fixed,
 	}
 	if re := c.Alerts.EphemeralGroups; re != nil {
@@ -116,8 +116,7 @@ func matcher(f config.Filter) func(string) bool {
 func policyOf(o collector.Options) condition.Policy {
 	return condition.Policy{
 		HeldAfter: o.LookUpAfter, StillAfter: o.StillAfter,
-		TransactionDuration: o.Policy.TransactionDuration,
-		CommitsLastRecord:   o.Policy.CommitsLastRecord,
+		CommitsLastRecord: o.Policy.CommitsLastRecord,
 	}
 }
 

@@ -35,10 +35,9 @@ func TestInvalidViewFailsOnlyItsSweep(t *testing.T) {
 func TestAPanicInTheJudgeIsLoggedWithItsStack(t *testing.T) {
 	var warning string
 	p := &Pipeline{exposition: metrics.NewExposition(metrics.Options{}), Activity: web.NewActivity(), warn: func(message string) { warning = message }}
-	p.conditions = condition.NewTracker(condition.Policy{TransactionDuration: func(string) time.Duration { panic("broken policy") }})
+	p.conditions = condition.NewTracker(condition.Policy{CommitsLastRecord: func(string) bool { panic("broken policy") }})
 	p.alerts = alert.NewTracker(alert.Options{})
-	stalled := lag.PartitionView{Below: true, StalledFor: time.Hour}
-	p.publish(&lag.View{Ended: time.Now(), Period: time.Hour, Topics: []lag.TopicView{{Name: "orders", Partitions: []lag.PartitionView{stalled}}}})
+	p.publish(&lag.View{Ended: time.Now(), Period: time.Hour, Groups: []lag.GroupView{{Name: "billing", CommitsLastRecord: true}}})
 	const want = "internal error while judging a sweep; please report this bug: broken policy"
 	if p.View().Failure != want || !strings.HasPrefix(warning, want) || !strings.Contains(warning, "condition.(*Tracker).Judge") {
 		t.Errorf("failure %q, warning %q", p.View().Failure, warning)

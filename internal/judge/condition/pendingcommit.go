@@ -29,7 +29,7 @@ func findPendingCommits(s *evaluation) {
 		if offsets != nil && len(offsets.Partitions) > 0 {
 			log = &offsets.Partitions[lag.CoordinatorPartition(g.Name, len(offsets.Partitions))]
 		}
-		limit := pendingLimitOf(s, g, log)
+		limit := pendingLimitOf(g, log)
 		s.allowPending(g, limit.learned)
 		if limit.learned > s.threshold(s.kind) {
 			s.set.Limits[pendingKey(g.Name)] = Limit{DueAfter: limit.learned, Group: g.Name}
@@ -46,7 +46,7 @@ func findPendingCommits(s *evaluation) {
 // once.
 type pendingLimit struct{ declared, learned time.Duration }
 
-func pendingLimitOf(s *evaluation, g *lag.GroupView, log *lag.PartitionView) (limit pendingLimit) {
+func pendingLimitOf(g *lag.GroupView, log *lag.PartitionView) (limit pendingLimit) {
 	add := func(usual lag.Optional[time.Duration], declared bool) {
 		if allowed := cadence.LateAfter(0, value(usual)); declared {
 			limit.declared = max(limit.declared, allowed)
@@ -55,7 +55,7 @@ func pendingLimitOf(s *evaluation, g *lag.GroupView, log *lag.PartitionView) (li
 		}
 	}
 	add(g.CommitInterval, g.Rhythm.Declared)
-	add(log.UsualTransaction, log.Application != "" && s.policy.TransactionDuration(log.Application) > 0)
+	add(log.UsualTransaction, log.DurationDeclared)
 	return limit
 }
 

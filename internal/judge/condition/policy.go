@@ -24,11 +24,8 @@ type Policy struct {
 	// Thresholds holds the least time for which a condition must hold to alert, by Kind.Setting.
 	Thresholds map[string]time.Duration
 	// Absolute holds the thresholds that the operator lowered, by Kind.Setting. Learned cadence
-	// does not extend them.
+	// does not extend them. A declared transaction duration is more specific, and takes precedence.
 	Absolute map[string]time.Duration
-	// TransactionDuration returns the configured transaction duration of an application, or
-	// 0. Being more specific, it takes precedence over Absolute.
-	TransactionDuration func(application string) time.Duration
 	// Objective returns a group's lag objective. Default: no limits.
 	Objective func(group string) Objective
 }
@@ -53,9 +50,6 @@ func (p Policy) withDefaults() Policy {
 		p.StoppedAlertsAfter = cmp.Or(p.StoppedAlertsAfter, defaults.Thresholds["alerts.group_stopped"])
 		p.ActiveFor = cmp.Or(p.ActiveFor, defaults.GroupSeen)
 		p.Thresholds = DefaultThresholds
-	}
-	if p.TransactionDuration == nil {
-		p.TransactionDuration = func(string) time.Duration { return 0 }
 	}
 	if p.CommitsLastRecord == nil {
 		p.CommitsLastRecord = func(string) bool { return false }

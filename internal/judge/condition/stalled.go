@@ -79,7 +79,7 @@ func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionVi
 	}
 	st.update(s, p)
 
-	age, configured := st.age(), s.policy.TransactionDuration(p.Application) > 0
+	age, configured := st.age(), p.DurationDeclared
 	held := p.HeldAt(age, s.policy.HeldAfter)
 	concern := st.concern(s, p, held)
 	if !held && (configured || (concern == Ordinary && age < Brief)) {
@@ -228,7 +228,7 @@ func (m *stallTracker) allow(s *evaluation) {
 			if p.UsualTransaction.IsKnown() && m.learned[p.Application] == nil {
 				m.learned[p.Application] = &learnedApplication{extended: make(map[string]bool)}
 			}
-			if m.learned[p.Application] == nil || s.policy.TransactionDuration(p.Application) > 0 {
+			if m.learned[p.Application] == nil || p.DurationDeclared {
 				continue
 			}
 			usual[p.Application] = value(p.UsualTransaction)

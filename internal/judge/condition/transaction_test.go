@@ -65,8 +65,8 @@ func TestRecurringTimeoutIsNeverOrdinary(t *testing.T) {
 func TestDeclaredDurationCoversAPendingCommit(t *testing.T) {
 	const declared = 10 * time.Minute
 	for pending, want := range map[time.Duration]bool{8 * time.Minute: false, 16 * time.Minute: true} {
-		set := NewTracker(Policy{TransactionDuration: func(string) time.Duration { return declared }}).Judge(&lag.View{
-			Topics: []lag.TopicView{{Name: "__consumer_offsets", Partitions: []lag.PartitionView{{Application: "app", UsualTransaction: lag.Known(declared)}}}},
+		set := NewTracker(Policy{}).Judge(&lag.View{
+			Topics: []lag.TopicView{{Name: "__consumer_offsets", Partitions: []lag.PartitionView{{Application: "app", UsualTransaction: lag.Known(declared), DurationDeclared: true}}}},
 			Groups: []lag.GroupView{{Name: "g", Pending: []lag.PendingCommit{{Topic: "in", For: pending}}}},
 		})
 		if got := set.Find(PendingCommit, Subject{Group: "g", Topic: "in", Partition: "0"}) != nil; got != want {
@@ -131,7 +131,10 @@ func rating(c *Condition) string {
 
 func TestStalls(t *testing.T) {
 	const s, ongoing = time.Second, lag.OngoingTransaction
-	declared := Policy{TransactionDuration: func(string) time.Duration { return 8 * minute }}
+	declared := func(view *lag.View) *lag.View {
+		view.Topics[0].Partitions[0].DurationDeclared = true
+		return view
+	}
 	lowered := Policy{Absolute: map[string]time.Duration{"alerts.stalled": 3 * minute}}
 	for reason, c := range map[string]struct {
 		policy Policy
@@ -146,8 +149,8 @@ func TestStalls(t *testing.T) {
 		"brief and usual":            {view: open(Brief-s, 0, 8*minute, ongoing), want: "none"},
 		"long, but usual":            {view: open(Brief, 0, 8*minute, ongoing), want: "ordinary, excused, application/app"},
 		"longer than usual":          {view: open(12*minute, 0, 8*minute, ongoing), want: "trouble, application/app"},
-		"declared":                   {policy: declared, view: open(7*minute, 0, 8*minute, ongoing), want: "none"},
-		"longer than declared":       {policy: declared, view: open(12*minute, 0, 8*minute, ongoing), want: "trouble"},
+		"declared":                   {view: declared(open(7*minute, 0, 8*minute, ongoing)), want: "none"},
+		"longer than declared":       {view: declared(open(12*minute, 0, 8*minute, ongoing)), want: "trouble"},
 		"at a lowered threshold":     {policy: lowered, view: open(3*minute, 0, 8*minute, ongoing), want: "ordinary, excused, application/app"},
 		"beyond a lowered threshold": {policy: lowered, view: open(3*minute+s, 0, 8*minute, ongoing), want: "trouble, application/app"},
 		"no cadence explains a hang": {view: open(s, 0, 8*minute, lag.Hanging), want: "trouble"},
