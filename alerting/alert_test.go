@@ -78,14 +78,14 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 			for _, m := range metricSelector.FindAllStringSubmatch(query, -1) {
 				metric, ok := declared[m[1]]
 				if !ok {
-					t.Errorf("%s asks for %s, which is not in the catalogue", a.Name, m[1])
+					t.Errorf("%s selects %s, which is not in the catalogue", a.Name, m[1])
 					continue
 				}
 				for _, matcher := range matched.FindAllStringSubmatch(m[2], -1) {
 					label, operator := matcher[1], matcher[2]
 					ofTarget := label == "job" || label == "instance" || label == "namespace" || (label == "cluster" && metric.Cluster)
 					if !ofTarget && !slices.Contains(metric.Labels, label) {
-						t.Errorf("%s asks for %s by %s, which it has not", a.Name, m[1], label)
+						t.Errorf("%s selects %s by %s, a label that it lacks", a.Name, m[1], label)
 					}
 					value, err := strconv.Unquote(matcher[3])
 					if err != nil {
@@ -103,7 +103,7 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 					for _, alternative := range alternatives {
 						whole := regexp.MustCompile("^(?:" + alternative + ")$")
 						if !slices.ContainsFunc(values, whole.MatchString) {
-							t.Errorf("%s asks for %s=%q, and none of %v is that", a.Name, label, alternative, values)
+							t.Errorf("%s selects %s=%q, which is not among %v", a.Name, label, alternative, values)
 						}
 					}
 				}
@@ -145,7 +145,7 @@ func TestRulesOfOneCluster(t *testing.T) {
 					continue
 				}
 				if !strings.Contains(m[2], `cluster="blue"`) {
-					t.Errorf("%s asks for %s of all clusters", a.Name, m[0])
+					t.Errorf("%s selects %s of all clusters", a.Name, m[0])
 				}
 			}
 		}
@@ -348,7 +348,7 @@ func TestCausesOutlastConsequences(t *testing.T) {
 				}
 				pairs++
 				if cause.KeepFiring <= consequence.KeepFiring {
-					t.Errorf("%s goes on for %v, and %s, which it silences, for %v", cause.Name, cause.KeepFiring, consequence.Name, consequence.KeepFiring)
+					t.Errorf("%s keeps firing for %v, but %s, which it inhibits, for %v", cause.Name, cause.KeepFiring, consequence.Name, consequence.KeepFiring)
 				}
 			}
 		}

@@ -75,7 +75,7 @@ func everyAlert() (reports []report, alerts []firing) {
 	return reports, alerts
 }
 
-// forwardStories cover the way of a report to an alert.
+// forwardStories cover how the rules turn an exporter's report into an alert.
 var forwardStories = []story{
 	func() story {
 		reports, alerts := everyAlert()

@@ -33,7 +33,8 @@ var (
 // watched returns one exporter that monitors a cluster.
 func watched(c *cluster) *exporter { return &exporter{of: c, instance: "a:10308"} }
 
-// readable returns a cluster with a partition and no alert, and empty one of which nothing is read.
+// readable returns a cluster with one partition and no alert. empty returns a cluster without
+// data.
 func readable(name string) *cluster { return &cluster{name: name, partitions: 1} }
 func empty(name string) *cluster    { return &cluster{name: name} }
 

@@ -22,7 +22,7 @@ func TestACLProbe(t *testing.T) {
 		build     func(*cluster)
 		options   Options
 		missed    string
-		requested map[string]int // beyond Metadata and ListGroups, which are always asked
+		requested map[string]int // in addition to Metadata and ListGroups, which are always sent
 	}{
 		{"an empty cluster", func(*cluster) {}, Options{}, "[]", map[string]int{"Metadata": 1}},
 		{"no ACLs at all", func(sim *cluster) {
@@ -85,7 +85,7 @@ func TestACLProbe(t *testing.T) {
 					want[name] += n
 				}
 				if !maps.Equal(got, want) {
-					t.Errorf("asked %v, want %v", got, want)
+					t.Errorf("requested %v, want %v", got, want)
 				}
 			})
 		})

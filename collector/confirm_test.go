@@ -36,7 +36,7 @@ func TestBrokersPartitionedTogether(t *testing.T) {
 			}
 			calls := sim.take()
 			if requested, want := count(calls)["Metadata"], map[int]int{0: 1, 1: 1 + 5}[n]; n < 2 && requested != want {
-				t.Errorf("sweep %d: Metadata was asked %d times, want %d", n, requested, want)
+				t.Errorf("sweep %d: Metadata was requested %d times, want %d", n, requested, want)
 			}
 			if p := partition(t, sample, "orders", 0); n > 1 && p.Leader != 3 {
 				t.Errorf("sweep %d: led by %d", n, p.Leader)
@@ -192,7 +192,7 @@ const partitionOfX = int32('x' % 4)
 // Without Describe on __transaction_state, the current coordinator of an ID is
 // unknown. Two competing coordinators are both distrusted, and so is a single
 // one while another broker is unresponsive.
-func TestRivalCoordinators(t *testing.T) {
+func TestCompetingCoordinators(t *testing.T) {
 	for _, c := range []struct {
 		reason string
 		rival  bool

@@ -30,7 +30,7 @@ func lagging(t *testing.T, remoteStorage string) *cluster {
 	return sim
 }
 
-func TestLookupsSpareRemoteStorage(t *testing.T) {
+func TestLookupsAvoidRemoteStorage(t *testing.T) {
 	for property, want := range map[string]int{"true": records.RemoteBatch, "": records.RemoteBatch, "false": 400} {
 		inBubble(t, "remote.storage.enable="+property, func(t *testing.T) {
 			sim := lagging(t, property)

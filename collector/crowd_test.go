@@ -99,7 +99,7 @@ func TestHangIsFoundAsQuicklyInACrowd(t *testing.T) {
 	}
 }
 
-// The coordinator's answer is never remembered.
+// The coordinator's response is never cached.
 func TestOrdinaryTransactionThatLosesItsMarkerHangs(t *testing.T) {
 	w, _ := crowded(t, 1, 10*time.Minute)
 	w.sweep()

@@ -284,11 +284,11 @@ func TestTimestampLookupsRunInRounds(t *testing.T) {
 		for i, want := range []int{2, 4, 4, 0} {
 			p := partition(t, sample, "orders", i)
 			if len(p.Datings) != want {
-				t.Errorf("partition %d: %d answers, want %d", i, len(p.Datings), want)
+				t.Errorf("partition %d: %d responses, want %d", i, len(p.Datings), want)
 			}
 			for n, d := range p.Datings {
 				if offset, ok := d.Offset.Get(); !ok || int(offset) != 11+n || !d.Dated.Equal(milli(11_000+1000*n)) {
-					t.Errorf("partition %d: answer %d is %+v", i, n, d)
+					t.Errorf("partition %d: response %d is %+v", i, n, d)
 				}
 			}
 		}
@@ -305,7 +305,7 @@ func TestTimestampLookupsRunInRounds(t *testing.T) {
 
 // Optional requests are counted under their own names, so that they are not
 // mistaken for the base cost of a sweep.
-func TestOptionalRequestsAreCountedApart(t *testing.T) {
+func TestOptionalRequestsAreCountedSeparately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sim := newCluster(t, 1)
 		sim.topic("orders", 1)

@@ -42,7 +42,7 @@ func TestFilters(t *testing.T) {
 		}).Sweep(t.Context())
 
 		if slices.Contains(requested, "secret") || slices.Contains(requested, "shadow") || !slices.Contains(requested, "orders") || !slices.Contains(requested, "billing") {
-			t.Errorf("asked for %v", requested)
+			t.Errorf("requested %v", requested)
 		}
 		got := fmt.Sprint(len(sample.Topics), " ", sample.Topics[0].Name)
 		for i := range sample.Groups {

@@ -272,7 +272,7 @@ func TestUnlistedGroupDuringFailover(t *testing.T) {
 
 // A broker that is loading groups returns an error instead of its list. The
 // previous sweep's groups are then requested by name.
-func TestBrokerThatLoads(t *testing.T) {
+func TestBrokerLoadingGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sim := newCluster(t, 2)
 		sim.topic("orders", 2)

@@ -88,7 +88,7 @@ func TestHangingBrokerIsProbedOncePerSweep(t *testing.T) {
 				}
 			}
 			want := 1
-			if i == 0 { // its turn for Metadata, after which it has a chance in step 1
+			if i == 0 { // it is the Metadata source, and is then retried in the committed-offset phase
 				want = 2
 			}
 			if n != want {
@@ -177,7 +177,7 @@ func TestDeadBrokerLosesOnlyItsOwnSamples(t *testing.T) {
 		edit(sim, func(r *kmsg.DescribeProducersResponse) { r.Topics[0].Partitions[0].ActiveProducers = nil })
 		o := &recorder{}
 		s.options.Observer = o
-		sim.set(func() { sim.dead[1] = true }) // the one that answers Metadata, too
+		sim.set(func() { sim.dead[1] = true }) // it is also the Metadata source
 		for i := range 3 {
 			begun := time.Now()
 			sample := s.Sweep(t.Context())

@@ -18,7 +18,7 @@ import (
 	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// teamA matches the transactional ids of one of the teams of these tests.
+// teamA matches the transactional IDs of one of the teams of these tests.
 var teamA = regexp.MustCompile("^(?s:a-.*)$")
 
 // twoTeams returns a cluster on which a-1 and b-1 write orders-0 and payments-0,
@@ -96,7 +96,7 @@ func TestScopeOfIDs(t *testing.T) {
 		}
 		maps.DeleteFunc(requested, func(partition string, _ bool) bool { return strings.HasPrefix(partition, "__") }) // identity checks
 		if got := slices.Sorted(maps.Keys(requested)); !slices.Equal(got, step.requested) {
-			t.Errorf("%s: asked for %v, want %v", step.reason, got, step.requested)
+			t.Errorf("%s: requested %v, want %v", step.reason, got, step.requested)
 		}
 		if loads := strings.HasPrefix(step.reason, "loading"); (len(sample.Missed) > 0) != loads {
 			t.Errorf("%s: missed %s", step.reason, missed(sample))
@@ -158,7 +158,7 @@ func scopeOfIDsAfterAHang(t *testing.T) {
 	sim.set(func() { sim.hung[1] = false })
 	s.brokers.Wait()
 	got := ""
-	for range 100 { // the grace of a broker that is back is short
+	for range 100 { // a recovered broker has only a short grace period
 		got = shownBy(s.Sweep(t.Context()))
 		if got != "" && !s.brokers.Suspended(1) {
 			break
@@ -247,6 +247,6 @@ func TestScopeReportsOnlyItsOwnIDs(t *testing.T) {
 		t.Errorf("ids %s for who may not describe them", got)
 	}
 	if !slices.ContainsFunc(runner.View().Missed, func(m lag.Miss) bool { return m.Kind == lag.MissUnauthorized }) {
-		t.Errorf("missed %v, want that rights lack", runner.View().Missed)
+		t.Errorf("collection errors %v, want an authorization error", runner.View().Missed)
 	}
 }

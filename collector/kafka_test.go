@@ -60,7 +60,7 @@ func serveOne(r io.Reader, w io.Writer, host string, port int32) error {
 	case kmsg.ApiVersions.Int16():
 		response := kmsg.NewPtrApiVersionsResponse()
 		response.ApiKeys = []kmsg.ApiVersionsResponseApiKey{
-			{ApiKey: kmsg.Produce.Int16(), MaxVersion: 8}, // without it franz-go takes the list for none
+			{ApiKey: kmsg.Produce.Int16(), MaxVersion: 8}, // franz-go otherwise treats the list as absent
 			{ApiKey: kmsg.ApiVersions.Int16(), MaxVersion: 2},
 			{ApiKey: kmsg.Metadata.Int16(), MaxVersion: 8},
 			{ApiKey: kmsg.OffsetFetch.Int16(), MaxVersion: 7},
@@ -91,7 +91,7 @@ func TestAPIsThatABrokerLacks(t *testing.T) {
 	}
 	defer k.Close()
 	if _, err := k.Request(t.Context(), 7, kmsg.NewPtrListGroupsRequest()); err == nil || errors.Is(err, ErrAPIMissing) {
-		t.Errorf("a broker that nobody listed: error %v", err)
+		t.Errorf("an unlisted broker: error %v", err)
 	}
 	resp, err := k.Request(t.Context(), k.Seeds()[0], kmsg.NewPtrMetadataRequest())
 	if err != nil {

@@ -47,7 +47,7 @@ func TestNetworkPartitionedBroker(t *testing.T) {
 				sample := s.Sweep(t.Context())
 				v := tracker.Observe(sample)
 				want := "-"
-				if n == 0 { // nobody else has been asked
+				if n == 0 { // no other broker has been queried
 					want = "unknown not_yet_confirmed y"
 				}
 				if got := blocker(v, "orders", 0); got != want {
@@ -81,7 +81,7 @@ func TestStaleTopicListsDoNotFlap(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint(c.cutOff, " of ", c.brokers), func(t *testing.T) {
 			if got := newsOf(t, c.brokers, c.cutOff); got != c.want {
-				t.Errorf("what is new: %s, want %s", got, c.want)
+				t.Errorf("changes: %s, want %s", got, c.want)
 			}
 		})
 	}
@@ -151,7 +151,7 @@ func TestClusterThatIsRestored(t *testing.T) {
 			t.Errorf("sweep %d: offsets %s, want %s; missed %s", n, got, want, missed(sample))
 		}
 		if n, requested := n, count(sim.take())["Metadata"]; n > 0 && requested != 1 {
-			t.Errorf("sweep %d: Metadata was asked %d times", n, requested)
+			t.Errorf("sweep %d: Metadata was requested %d times", n, requested)
 		}
 	}
 }
@@ -159,7 +159,7 @@ func TestClusterThatIsRestored(t *testing.T) {
 // An unresponsive broker affects only its own data, for any request timeout.
 // The cases are: it is the first seed, its turn in the rotation comes, or it is
 // the second source after a topic change.
-func TestSilentBrokerIsNotWaitedForAlone(t *testing.T) {
+func TestUnresponsiveBrokerDoesNotBlockMetadata(t *testing.T) {
 	const period = time.Second
 	for _, timeout := range []time.Duration{0, 750 * time.Millisecond} {
 		for silent := int32(1); silent <= 3; silent++ {

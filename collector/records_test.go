@@ -268,6 +268,6 @@ func TestOptionalRequestFailuresAreIsolated(t *testing.T) {
 		}
 	}
 	if want := map[string]int{"[broker 1: suspended 1]": 16, "[broker 1: timeout 1]": 4}; !maps.Equal(sweeps, want) || requested != 4 {
-		t.Errorf("asked %d times, missed %v, want %v", requested, sweeps, want)
+		t.Errorf("requested %d times, missed %v, want %v", requested, sweeps, want)
 	}
 }

@@ -76,7 +76,7 @@ func TestScope(t *testing.T) {
 			{"another assignment", func() { g.assign("payments") }, "payments-0 0 5 7 7, billing payments-0@6; "},
 			{"none", func() { g.assign() }, ""},
 			{"a rebalance after none", func() { g.join() }, ""},
-			{"the consumer protocol, on its way", func() {
+			{"the consumer protocol, during a reassignment", func() {
 				g.assign().leave().joinConsumer(member, "payments")
 				edit(sim, func(r *kmsg.ConsumerGroupDescribeResponse) {
 					r.Groups[0].State, r.Groups[0].Members[0].Assignment.TopicPartitions = "Reconciling", nil
@@ -107,7 +107,7 @@ func TestScope(t *testing.T) {
 				may[sample.Topics[0].Name+"-0"] = true
 			}
 			if !maps.Equal(requested, may) {
-				t.Errorf("%s: asked for %v, want %v", step.reason, requested, may)
+				t.Errorf("%s: requested %v, want %v", step.reason, requested, may)
 			}
 			if n := len(sim.take()); n > 2+8*2 {
 				t.Errorf("%s: %d requests", step.reason, n)
@@ -135,7 +135,7 @@ func TestOnlyNeededOffsetsAreRead(t *testing.T) {
 		}
 		sample := NewSweeper(sim, Options{Serial: true, Disabled: []Collector{Offsets, Transactions}}).Sweep(t.Context())
 		if got := showOffsets(partition(t, sample, "orders", 1)); got != "0 5 7 -" || requested != 3 {
-			t.Errorf("offsets %s, asked for %d of partitions", got, requested)
+			t.Errorf("offsets %s, requested %d of partitions", got, requested)
 		}
 		if got := showOffsets(partition(t, sample, "orders", 0)); got != "- - - -" || len(sample.Missed) > 0 {
 			t.Errorf("offsets %s, missed %s", got, missed(sample))
@@ -177,7 +177,7 @@ func TestScopeLooksUpItsOwnBlockers(t *testing.T) {
 			t.Errorf("blocker %+v, want producer 100", b)
 		}
 		if slices.Contains(requested, "orders[1]") || !slices.Contains(requested, "orders[0]") {
-			t.Errorf("asked who writes to %v", requested)
+			t.Errorf("described the producers of %v", requested)
 		}
 		if rows := view.Groups[0].Topics[0].Partitions; len(rows) != 1 || rows[0].LSOLag != lag.Known(lag.Count(2)) {
 			t.Errorf("rows %+v", rows)

@@ -70,7 +70,7 @@ func (c inProcess) Seeds() []int32 {
 func (c inProcess) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	resp, err := c.cluster.Request(ctx, kafka.BrokerID(broker), req)
 	if errors.Is(err, simbroker.ErrTimeout) {
-		err = context.DeadlineExceeded // what a simulated clock calls it
+		err = context.DeadlineExceeded // the simulator's equivalent of a deadline
 	}
 	return resp, err
 }
@@ -298,7 +298,7 @@ func TestClusterComesUpLater(t *testing.T) {
 		t.Fatal(err)
 	}
 	address := listener.Addr().String()
-	listener.Close() // a port on which nobody listens
+	listener.Close() // a closed port
 	k, err := collector.NewKafka(kgo.SeedBrokers(address))
 	if err != nil {
 		t.Fatal(err)
@@ -306,7 +306,7 @@ func TestClusterComesUpLater(t *testing.T) {
 	defer k.Close()
 	s := collector.NewSweeper(k, collector.Options{})
 	if sample := s.Sweep(t.Context()); sample.Failure == "" {
-		t.Error("a sweep of nothing did not fail")
+		t.Error("a sweep without a cluster did not fail")
 	}
 	c, err := simbroker.Start(simbroker.Config{Properties: properties, ListenAddress: address})
 	if err != nil {

@@ -291,7 +291,7 @@ func TestLeaderChangeStartsAgainAtTheHighWatermark(t *testing.T) {
 				t.Errorf("missed %s", missed(sample))
 			}
 			if p.LastStable.Within.Sent.Before(p.HighWatermark.Within.Answered) {
-				t.Error("the last stable offset was asked for before the high watermark was known")
+				t.Error("the last stable offset was requested before the high watermark was known")
 			}
 			calls := sim.take()
 			if len(calls) > 2+8*3 {
@@ -304,7 +304,7 @@ func TestLeaderChangeStartsAgainAtTheHighWatermark(t *testing.T) {
 				}
 			}
 			if len(metadata) != 2 || metadata[0] == metadata[1] {
-				t.Errorf("Metadata was asked of brokers %v, want two of them: the first was wrong", metadata)
+				t.Errorf("Metadata was sent to brokers %v, want two of them: the first was wrong", metadata)
 			}
 			sample = s.Sweep(t.Context())
 			if got, want := showOffsets(partition(t, sample, "orders", 0)), "0 15 17 17"; got != want || len(sample.Missed) > 0 {
@@ -472,14 +472,14 @@ func TestBrokerThatIgnoresTheReplicaIDHasNoLogEnd(t *testing.T) {
 			t.Errorf("sweep %d: missed %s, want %s", i, got, want)
 		}
 		for p := range int32(4) {
-			topic.reportOffset(p, 7, lastStable) // nothing gives the broker away any more
+			topic.reportOffset(p, 7, lastStable) // responses no longer show that the broker ignores the replica ID
 		}
 	}
 	sim.dead[2] = true
 	s.Sweep(t.Context())
-	sim.dead[2], sim.before = false, nil // it was replaced by one that knows better
+	sim.dead[2], sim.before = false, nil // it was replaced by a broker that supports the replica ID
 	if got, want := showOffsets(partition(t, s.Sweep(t.Context()), "orders", 1)), "0 7 7 9"; got != want {
-		t.Errorf("after it was away: offsets %s, want %s", got, want)
+		t.Errorf("after its outage: offsets %s, want %s", got, want)
 	}
 }
 
@@ -527,7 +527,7 @@ func TestOutdatedResponseVersionsCountAsMissing(t *testing.T) {
 	sim.group("g", 1).commit("orders", 0, 3)
 	sim.before = func(_ int32, req kmsg.Request) (kmsg.Response, error) {
 		if req.Key() == kmsg.OffsetFetch.Int16() {
-			req.SetVersion(1) // cannot be asked for all commits of a group
+			req.SetVersion(1) // this version cannot return all committed offsets of a group
 		}
 		return nil, nil
 	}
@@ -536,7 +536,7 @@ func TestOutdatedResponseVersionsCountAsMissing(t *testing.T) {
 		t.Errorf("missed %s, want %s", got, want)
 	}
 	if groupNamed(sample, "g").CommitsRead {
-		t.Error("commits were taken from an answer that lacks some")
+		t.Error("commits were taken from a response that lacks some")
 	}
 }
 
@@ -579,7 +579,7 @@ func TestMetadataSourceRotates(t *testing.T) {
 		}
 	}
 	if want := []int32{5, 1, 3, 4, -100, -99, -98, -97, -96, 2}; !slices.Equal(got, want) {
-		t.Errorf("asked in the order %v, want %v", got, want)
+		t.Errorf("requested in the order %v, want %v", got, want)
 	}
 }
 

@@ -106,7 +106,7 @@ func TestLookupOrder(t *testing.T) {
 	w, x := pinned(t, Options{})
 	v := w.sweep()
 	if got, want := w.lookUps(), "1 DescribeProducers, 1 ListTransactions, 2 ListTransactions, 3 ListTransactions, 2 DescribeTransactions, 1 again"; got != want {
-		t.Errorf("asked %s, want %s", got, want)
+		t.Errorf("requested %s, want %s", got, want)
 	}
 	b := v.Topics[1].Partitions[0].Blocker
 	if got, want := blocker(v, "orders", 0), "ongoing none x"; got != want {
@@ -135,7 +135,7 @@ func TestLookupTrigger(t *testing.T) {
 		{"nothing is below", 10 * time.Second, []int64{7, 7, 7}, "---"},
 		{"a busy topic, after the first sweep", 10 * time.Second, []int64{1, 2, 3, 4, 5}, "x----"},
 		{"it is stalled from the second sweep on", 10 * time.Second, []int64{7, 5, 5, 5}, "--xx"},
-		{"longer is asked for", 25 * time.Second, []int64{7, 5, 5, 5, 5, 5}, "----xx"},
+		{"a longer wait is configured", 25 * time.Second, []int64{7, 5, 5, 5, 5, 5}, "----xx"},
 		{"it moves after it was looked up", 10 * time.Second, []int64{5, 5, 6, 6, 7}, "xx-x-"},
 		{"a partition looked up at startup is looked up until its LSO moves", 25 * time.Second, []int64{5, 5, 5, 5, 6, 6}, "xxxx--"},
 		{"it is not below in between", 10 * time.Second, []int64{7, 5, 7, 5, 5}, "----x"},
@@ -172,7 +172,7 @@ func TestLookUpAtOnceAfterStartIsPerBroker(t *testing.T) {
 	w.dead[2] = false
 	w.sweep()
 	if got, want := w.lookUps(), "2 DescribeProducers, 1 ListTransactions, 2 ListTransactions, 2 DescribeTransactions, 2 again"; got != want {
-		t.Errorf("asked %s, want %s", got, want)
+		t.Errorf("requested %s, want %s", got, want)
 	}
 }
 
@@ -416,7 +416,7 @@ func TestBackOff(t *testing.T) {
 		}
 	}
 	if want := []int{0, 2, 6, 14}; !slices.Equal(requested, want) {
-		t.Errorf("asked in sweeps %v, want %v", requested, want)
+		t.Errorf("requested in sweeps %v, want %v", requested, want)
 	}
 	failing = false
 	for range 32 {
@@ -437,7 +437,7 @@ func TestHangingCoordinatorCostsItsTimeoutOnce(t *testing.T) {
 	hang := true
 	w.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 		if broker == 3 && hang && req.Key() == kmsg.ListTransactions.Int16() {
-			return nil, fmt.Errorf("no answer: %w", context.DeadlineExceeded)
+			return nil, fmt.Errorf("no response: %w", context.DeadlineExceeded)
 		}
 		return nil, nil
 	}
@@ -446,7 +446,7 @@ func TestHangingCoordinatorCostsItsTimeoutOnce(t *testing.T) {
 		t.Errorf("%s, want %s: its coordinator is well", got, want)
 	}
 	if got, want := w.lookUps(), "1 DescribeProducers, 1 ListTransactions, 2 ListTransactions, 3 ListTransactions, 2 DescribeTransactions, 1 again"; got != want {
-		t.Errorf("asked %s, want %s", got, want)
+		t.Errorf("requested %s, want %s", got, want)
 	}
 	x.forget()
 	w.sweep()
@@ -455,7 +455,7 @@ func TestHangingCoordinatorCostsItsTimeoutOnce(t *testing.T) {
 	}
 	v = w.sweep()
 	if got, want := blocker(v, "orders", 0), "unknown budget x"; got != want {
-		t.Errorf("%s, want %s: it may be the coordinator of what nobody lists", got, want)
+		t.Errorf("%s, want %s: it may coordinate the unlisted producer", got, want)
 	}
 }
 
@@ -486,14 +486,14 @@ func TestScanPeriod(t *testing.T) {
 					t.Errorf("after %d s: %s, want %s", n*10, got, want)
 				}
 				if n < 6 && requested > 0 {
-					t.Errorf("asked after %d s, before the deadline", n*10)
+					t.Errorf("requested after %d s, before the deadline", n*10)
 				}
 				if len(v.Missed) > 0 {
 					t.Errorf("missed %v", v.Missed)
 				}
 			}
 			if requested != 1 {
-				t.Errorf("asked %d times, want once", requested)
+				t.Errorf("requested %d times, want once", requested)
 			}
 			w.now = w.now.Add(time.Hour)
 			w.sweep()
@@ -529,7 +529,7 @@ func TestLookUpAndFilters(t *testing.T) {
 	w, _ = pinned(t, Options{Topics: func(name string) bool { return name != "orders" }})
 	w.sweep()
 	if got := w.lookUps(); got != "" {
-		t.Errorf("a topic that is left out: asked %s", got)
+		t.Errorf("a topic that is left out: requested %s", got)
 	}
 }
 
@@ -552,7 +552,7 @@ func TestMarkerAboveTheHighWatermark(t *testing.T) {
 		t.Errorf("%s, want %s", got, want)
 	}
 	if got, want := w.lookUps(), "1 DescribeProducers, 1 ListTransactions, 2 ListTransactions, 3 ListTransactions, 2 DescribeTransactions, 1 again"; got != want {
-		t.Errorf("asked %s, want %s", got, want)
+		t.Errorf("requested %s, want %s", got, want)
 	}
 	if n, _ := v.Topics[1].Partitions[0].Blocker.OpenTransactions.Get(); n != 1 {
 		t.Errorf("%d open transactions, want y alone", n)
@@ -590,9 +590,9 @@ func TestTransactionsCollectorSucceeds(t *testing.T) {
 		err    error
 		want   string
 	}{
-		{"all is answered", nil, "transactions true 0s"},
+		{"every request succeeds", nil, "transactions true 0s"},
 		{"the API is missing", ErrAPIMissing, "transactions true 0s"},
-		{"no answer", errRefused, "transactions false 0s"},
+		{"no response", errRefused, "transactions false 0s"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			o := &recorder{}
@@ -620,7 +620,7 @@ func TestTransactionsSwitchedOff(t *testing.T) {
 	w, _ := pinned(t, Options{Disabled: []Collector{Transactions}})
 	v := w.sweep()
 	if got := w.lookUps(); got != "" || blocker(v, "orders", 0) != "-" {
-		t.Errorf("asked %q, %s", got, blocker(v, "orders", 0))
+		t.Errorf("requested %q, %s", got, blocker(v, "orders", 0))
 	}
 }
 
@@ -695,7 +695,7 @@ func TestCensus(t *testing.T) {
 		w.resetBrokers()
 		v := w.sweep()
 		if got := w.lookUps(); got != step.requested {
-			t.Errorf("%s: asked %s, want %s", step.reason, got, step.requested)
+			t.Errorf("%s: requested %s, want %s", step.reason, got, step.requested)
 		}
 		for range 5 {
 			if got := census(v); got != step.want {
@@ -706,7 +706,7 @@ func TestCensus(t *testing.T) {
 			w.resetBrokers()
 			v = w.sweep()
 			if got := w.lookUps(); got != "" {
-				t.Errorf("%s: within the minute, asked %s", step.reason, got)
+				t.Errorf("%s: within the minute, requested %s", step.reason, got)
 			}
 			w.before = before
 		}
@@ -722,12 +722,12 @@ func TestRequestsOfAnOwnerlessVerdict(t *testing.T) {
 	v := w.sweep()
 	if got, want := w.lookUps(), "1 DescribeProducers, 1 ListTransactions, 2 ListTransactions, 3 ListTransactions, 1 DescribeACLs, "+
 		"1 DescribeTransactions, 2 DescribeTransactions, 3 DescribeTransactions, 1 again, 2 again, 3 again"; got != want {
-		t.Errorf("asked %s, want %s", got, want)
+		t.Errorf("requested %s, want %s", got, want)
 	}
 	if got, want := blocker(v, "orders", 0), "ownerless none"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	w.stateTopic().reportOffset(0, 0, lastStable) // it is pinned itself, by a marker
+	w.stateTopic().reportOffset(0, 0, lastStable) // a transaction marker stalls this partition too
 	if got, want := blocker(w.sweep(), "orders", 0), "ownerless none"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}

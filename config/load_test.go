@@ -261,7 +261,7 @@ func TestProblems(t *testing.T) {
 			want: []string{`exporter.yml:3: invalid alerts.group_lag "[.* 5]": entry ".* 5" must be a regular expression for groups, offsets and an age, such as "billing-.* 10000 5m", with - for no limit`},
 		},
 		{
-			name: "objectives that are none",
+			name: "objective with an invalid expression",
 			file: brokers,
 			args: []string{"--alerts.group-lag=( 1 1s"},
 			want: []string{`command line: invalid --alerts.group-lag "( 1 1s": entry "( 1 1s" is not a regular expression (missing closing ): ` + "`(`" + `); use RE2 syntax, https://github.com/google/re2/wiki/Syntax`},
@@ -488,7 +488,7 @@ func TestProblems(t *testing.T) {
 			want: []string{`exporter.yml:2: invalid cluster "${CLUSTER}": refers to the environment variable CLUSTER, which is not set; set it, or use a literal value`},
 		},
 		{
-			name: "reference that is none",
+			name: "invalid reference",
 			file: brokers + "cluster: ${CLUSTER\n",
 			want: []string{`exporter.yml:2: invalid cluster "${CLUSTER": has ${CLUSTER, which is not a valid reference; use ${NAME} for an environment variable, or $${ for a literal ${`},
 		},
@@ -656,7 +656,7 @@ func TestProblems(t *testing.T) {
 			want: []string{`exporter.yml:2: ` + strings.Repeat("x", 80) + `… is an unknown key; remove it`},
 		},
 		{
-			name: "an alias of nothing",
+			name: "an alias without an anchor",
 			file: brokers + "topics:\n  include: *all\n",
 			want: []string{`exporter.yml:3: YAML aliases are not supported; use the value itself, or quote a value that starts with * (a regular expression needs .*)`},
 		},
@@ -756,7 +756,7 @@ func TestProblems(t *testing.T) {
 		},
 		// Values out of bounds.
 		{
-			name: "durations that look like ones",
+			name: "malformed durations",
 			file: brokers + "sweep: {interval: 1d, timeout: 10 s}\naudit: {interval: 99999999999999h}\n",
 			want: []string{
 				`exporter.yml:2: invalid sweep.interval "1d": must be at most 1h`,
@@ -1044,7 +1044,7 @@ func TestReferences(t *testing.T) {
 		}
 	}
 	if strings.Contains(printed.String(), "x: y") {
-		t.Error("printed configuration shows what a reference stands for")
+		t.Error("printed configuration shows the value of a reference")
 	}
 }
 

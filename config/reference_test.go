@@ -41,7 +41,7 @@ func TestSettingsAreConsistent(t *testing.T) {
 			t.Errorf("%s would be taken for a variable that Kubernetes sets", s.environment())
 		}
 		if !strings.HasSuffix(s.help, ".") {
-			t.Errorf("help of %s is no sentence: %q", s.key, s.help)
+			t.Errorf("help of %s is not a sentence: %q", s.key, s.help)
 		}
 		if section := s.section(); section != "" {
 			found := false

@@ -108,7 +108,7 @@ func TestSecurityErrors(t *testing.T) {
 			`exporter.yml:3: invalid kafka.sasl.oauth.token_url "sso.example/token": must be a URL that starts with https:// or http://`},
 		{"a scope with a space", oauth + "token_url: 'https://a/t', scopes: [a b]}}\n",
 			`exporter.yml:3: invalid kafka.sasl.oauth.scopes "[a b]": entry "a b" must be an OAuth scope without spaces, quotes or backslashes`},
-		{"an extension that is none", oauth + "token_url: 'https://a/t', extensions: [auth=x]}}\n",
+		{"an invalid extension", oauth + "token_url: 'https://a/t', extensions: [auth=x]}}\n",
 			`exporter.yml:3: invalid kafka.sasl.oauth.extensions "[auth=x]": entry "auth=x" must be NAME=VALUE, where NAME has only letters and is not auth`},
 		{"an extension twice", oauth + "token_url: 'https://a/t', extensions: [a=x, a=y]}}\n",
 			`exporter.yml:3: invalid kafka.sasl.oauth.extensions "[a=x, a=y]": has "a" twice; remove one of the two`},

@@ -42,7 +42,7 @@ func TestWatch(t *testing.T) {
 		{"the same is written", write("a", "11"), false},
 		{"and was no change", func() {}, false},
 		{"a file is being written", write("a", "11\n2"), false},
-		{"and goes on", write("a", "11\n22"), false},
+		{"and keeps changing", write("a", "11\n22"), false},
 		{"and is complete", func() {}, true},
 		{"the link leads elsewhere", link("b"), false},
 		{"and stays", func() {}, true},
@@ -50,10 +50,10 @@ func TestWatch(t *testing.T) {
 		{"that is taken back", write("b", "2"), false},
 		{"is none", func() {}, false},
 		{"the file is gone", func() { os.Remove("b") }, false},
-		{"and stays away", func() {}, true},
+		{"and stays deleted", func() {}, true},
 		{"the file is there again", write("b", "2"), false},
 		{"and stays", func() {}, true},
-		{"what is known already", func() { write("b", "4")(); w.KnowPresent(files) }, false},
+		{"already known content", func() { write("b", "4")(); w.KnowPresent(files) }, false},
 		{"is no change", func() {}, false},
 	} {
 		step.do()

@@ -20,7 +20,7 @@ func ongoing(age time.Duration) lag.Blocker {
 	return b
 }
 
-// verdicts has a scene for every verdict and every relevant coordinator state.
+// verdicts has a scene forevery verdict and every relevant coordinator state.
 var verdicts = map[string]scene{
 	"ongoing": once(func(v *lag.View) {
 		held(v, "orders", 3, ongoing(12*time.Minute))
@@ -151,7 +151,7 @@ func play(t *testing.T, prefix string, scenes map[string]scene) {
 // stood makes a group stall for a minute.
 func stood(change func(v *lag.View)) scene { return over(time.Minute, change) }
 
-// states has a scene for every group finding.
+// states has a scene forevery group finding.
 var states = map[string]scene{
 	"ahead": over(2*time.Second, func(v *lag.View) { group(v, "billing", "orders", 3, 10600, lag.StateAhead) }),
 	"ahead-at-first": once(func(v *lag.View) {
@@ -317,7 +317,7 @@ func unknownFor(reason lag.Reason) func(*lag.View) {
 	}
 }
 
-// rightScenes has a scene for every ACL that can be missing.
+// rightScenes has a scene forevery ACL that can be missing.
 var rightScenes = map[string]scene{
 	"describe-topic":            over(0, refused(lag.Miss{Resource: lag.TopicResource("orders")}, "TOPIC_AUTHORIZATION_FAILED")),
 	"describe-group":            over(0, refused(lag.Miss{Resource: lag.GroupResource("billing")}, "DescribeGroups: GROUP_AUTHORIZATION_FAILED")),
@@ -389,7 +389,7 @@ func TestAuditFindings(t *testing.T) {
 }
 
 // Every value that package lag can report has a message.
-func TestEverySentence(t *testing.T) {
+func TestEveryValueHasAMessage(t *testing.T) {
 	for _, reason := range lag.Reasons() {
 		if unknownReasons[reason].meaning == "" {
 			t.Errorf("no sentence for the reason %s", reason)
@@ -448,7 +448,7 @@ func TestCollectionErrors(t *testing.T) {
 			v.Missed = []lag.Miss{{Kind: kind, Subject: "topic orders", Resource: lag.TopicResource("orders"), Count: 1}}
 		}).watch().Report()
 		if r.Status != Unknown {
-			t.Errorf("after a miss of the kind %s the answer is %s, want %s", kind, r.Status, Unknown)
+			t.Errorf("after a collection error of the kind %s the result is %s, want %s", kind, r.Status, Unknown)
 		}
 	}
 }
@@ -467,7 +467,7 @@ func TestAPIsThatAreMissing(t *testing.T) {
 			v.Missed = []lag.Miss{{Kind: lag.MissAPIMissing, Subject: "broker 2", Count: 1, API: api}}
 		}).watch().Report()
 		if r.Status != want {
-			t.Errorf("without %q the answer is %s, want %s", api, r.Status, want)
+			t.Errorf("without %q the result is %s, want %s", api, r.Status, want)
 		}
 	}
 }
@@ -612,7 +612,7 @@ func TestCommandsOfManyEntries(t *testing.T) {
 
 // Names and responses from the cluster cannot inject terminal escapes, and no
 // name is parsed as an option.
-func TestNamesThatDoNotPrint(t *testing.T) {
+func TestUnprintableNames(t *testing.T) {
 	const red = "\x1b[31mred"
 	for what, s := range map[string]scene{
 		"commands": stood(func(v *lag.View) {
@@ -728,8 +728,8 @@ func TestWaitForMissingDataIsBounded(t *testing.T) {
 	}
 }
 
-// The same views give the same report, and a report changes no view.
-func TestReportsAgain(t *testing.T) {
+// Equal views give equal reports, and building a report does not modify a view.
+func TestReportsAreDeterministic(t *testing.T) {
 	for name, s := range verdicts {
 		w := s.watch()
 		var a, b bytes.Buffer

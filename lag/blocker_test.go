@@ -63,12 +63,12 @@ type lookedUp struct {
 
 	producers   []Producer
 	found       []Transaction
-	uncovered   Reason // ReasonNone if empty, as the others
+	uncovered   Reason // empty means ReasonNone, as in the other reasons
 	unseen      Reason
 	epochs      []LeaderEpoch // of the coordinators
 	leader      Reason        // why the leader did not describe producers
 	reread      Reason        // why the last stable offset was not read again
-	confirmed   Reason        // whether the brokers agree on who leads
+	confirmed   Reason        // whether the brokers agree on the leader
 	unrequested bool          // no coordinator was asked
 	not         bool          // nothing was looked up
 	brokers     []Broker      // of the cluster; nil for all
@@ -494,7 +494,7 @@ func TestVerdicts(t *testing.T) {
 				{ID: "x", Producer: 1, Coordinator: 1, Undescribed: ReasonCoordinatorUnavailable}, transaction("x", 1, Ongoing, 8, 60, 0)},
 				want: "ongoing x at 2 (1,0) of 1, 12s coordinator, 48s left"},
 		}},
-		{"a state that says neither", []lookedUp{
+		{"an inconclusive state", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, "PrepareEpochFence", 8, 60, 0)}, want: "unknown unexpected_state x at 2 (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, "Dead", 8, 60)}, want: "unknown unexpected_state x at 2 (1,0) of 1, 10s observed"},
 		}},
@@ -586,7 +586,7 @@ func TestBlockersAreForgotten(t *testing.T) {
 		{"it is not below", lookedUp{at: 10, lso: 9, hwm: 9, not: true}, false},
 		{"it has moved", lookedUp{at: 10, lso: 5, hwm: 9, not: true}, false},
 		{"it has moved, to the log start", lookedUp{at: 10, start: 5, lso: 5, hwm: 9, not: true}, true},
-		{"it stands", lookedUp{at: 10, lso: 3, hwm: 9, not: true}, true},
+		{"the LSO is stalled", lookedUp{at: 10, lso: 3, hwm: 9, not: true}, true},
 		{"it was not read", lookedUp{at: 10, unread: true}, true},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
@@ -793,7 +793,7 @@ func TestWantConfirmations(t *testing.T) {
 }
 
 // Reasons and Verdicts list every constant of their type, once.
-func TestListsOfReasonsAndVerdictsAreWhole(t *testing.T) {
+func TestListsOfReasonsAndVerdictsAreComplete(t *testing.T) {
 	declared := map[string][]string{}
 	file, err := parser.ParseFile(token.NewFileSet(), "verdict.go", nil, 0)
 	if err != nil {

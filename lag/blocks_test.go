@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Lists must not overlap, also across blocks and if one grows beyond its room.
+// Lists must not overlap, also across blocks and if one grows beyond its capacity.
 func TestBlocks(t *testing.T) {
 	lengths := []int{3, 0, blockLength - 4, 2, 3 * blockLength, 1}
 	var b blocks[int]

@@ -13,7 +13,7 @@ func TestCompleting(t *testing.T) {
 	}
 	tracker := NewTracker(seconds(10))
 	for i, step := range []struct {
-		at, taken float64 // of the sweep, of its census; 0: none
+		at, taken float64 // the times of the sweep and of its ID count; 0 for none
 		deciding  []DecidingTransaction
 		want      string
 		partial   bool

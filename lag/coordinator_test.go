@@ -13,7 +13,7 @@ func TestCoordinatorPartition(t *testing.T) {
 		{"a", 50, 47},
 		{"billing", 1, 0},
 		{"billing", 50, 9},
-		{"polygenelubricants", 50, 0}, // hashes to the least number
+		{"polygenelubricants", 50, 0}, // hashes to Integer.MIN_VALUE
 		{"zzzzzz", 50, 14},            // overflows
 		{"ünïcødé", 50, 27},
 		{"😀x", 50, 39}, // of two units

@@ -65,7 +65,7 @@ const tick = 10 * time.Second
 // look records a poll of a fully replicated log.
 func (h *history) look(end Offset, at time.Time) { h.record(looked(0, end, end, at)) }
 
-// looked is a partition as a sweep reads it, at one moment.
+// looked returns a partition whose offsets were all read at one time.
 func looked(epoch LeaderEpoch, highWatermark, end Offset, at time.Time) *Partition {
 	return &Partition{LeaderEpoch: epoch, HighWatermark: Reading{highWatermark, instant(at)}, LogEnd: Reading{end, instant(at)}}
 }
@@ -119,16 +119,16 @@ func TestHistoryFindsTheAgeAtStart(t *testing.T) {
 					age, ok := h.age(offset, now, tick)
 					truth := now.Sub(l.appended[offset])
 					if !ok {
-						t.Fatalf("offset %d of %d: not known after %d questions: %+v", offset, l.end(), requested, h.points)
+						t.Fatalf("offset %d of %d: not known after %d lookups: %+v", offset, l.end(), requested, h.points)
 					}
 					if off := (age - truth).Abs(); off > max(2*tick, truth/7) {
 						t.Errorf("offset %d: age %v, in truth %v", offset, age, truth)
 					}
 				}
 				if worst > 16 {
-					t.Errorf("%d questions", worst)
+					t.Errorf("%d lookups", worst)
 				}
-				t.Logf("at most %d questions", worst)
+				t.Logf("at most %d lookups", worst)
 			})
 		}
 	}
@@ -208,7 +208,7 @@ func TestHistory(t *testing.T) {
 			h.look(14, second(8))
 			return second(8)
 		}, 13, "1s"},
-		{"a rest before a record says that it is young", func(h *history, l *logbook) time.Time {
+		{"an idle period before a record bounds its age", func(h *history, l *logbook) time.Time {
 			h.look(10, second(0))
 			h.look(10, second(1000))
 			h.look(11, second(1010))
@@ -309,12 +309,12 @@ func TestHistoryOfATruncatedLog(t *testing.T) {
 	type view struct {
 		second   int
 		epoch    LeaderEpoch
-		hwm, end Offset // end −1: the broker does not tell
+		hwm, end Offset // an end of −1 means that the broker does not return it
 	}
 	for _, c := range []struct {
 		reason string
 		looks  []view
-		dating int // the second for which the index is asked at the last look, in vain; 0: it is not
+		dating int // the timestamp of a failed lookup in the last poll; 0 for no lookup
 		offset Offset
 		want   string
 	}{
@@ -329,7 +329,7 @@ func TestHistoryOfATruncatedLog(t *testing.T) {
 			[]view{{0, 1, 2, 2}, {10, 1, 5, 9}, {20, 1, 9, 9}, {30, 2, 12, 12}}, 0, 7, "0 to 10"},
 		{"the LEO decreases under a leader with an unknown epoch",
 			[]view{{0, -1, 5, 5}, {10, -1, 5, 12}, {20, -1, 5, 9}, {30, -1, 9, 12}}, 0, 10, "20 to 30"},
-		{"and what is there above the high watermark may be as young as that",
+		{"a record above the high watermark may be equally recent",
 			[]view{{0, -1, 5, 5}, {4, -1, 5, 8}, {8, -1, 5, 12}, {12, -1, 5, 9}, {16, -1, 9, 9}}, 0, 6, "0 to 12"},
 		{"an unclean election may have changed every timestamp",
 			[]view{{0, 1, 5, 5}, {10, 1, 10, 10}, {20, 2, 8, 8}, {30, 2, 12, 12}}, 0, 6, "0 to 20"},
@@ -414,7 +414,7 @@ func TestHistoryOfALogWhoseLeadersFail(t *testing.T) {
 // and then once a minute.
 func TestHistoryGivesUp(t *testing.T) {
 	l := &logbook{first: 100}
-	l.append(start, 100, 0) // the log start has moved behind the offset in question
+	l.append(start, 100, 0) // the log start offset has passed the wanted offset
 	var h history
 	h.look(100, start)
 	requested := 0
@@ -423,7 +423,7 @@ func TestHistoryGivesUp(t *testing.T) {
 		requested += n
 	}
 	if requested < maxTokens || requested > maxTokens+10 {
-		t.Errorf("%d questions in 10 minutes, want %d to %d", requested, maxTokens, maxTokens+10)
+		t.Errorf("%d lookups in 10 minutes, want %d to %d", requested, maxTokens, maxTokens+10)
 	}
 }
 

@@ -156,7 +156,7 @@ func TestBelowObservedAndStalled(t *testing.T) {
 			{at: 30, lso: 7, hwm: 9, below: 30, observed: 30},
 			{at: 45, lso: 7, hwm: 12, below: 45, observed: 45, stalled: 15},
 		}},
-		{"released, then pinned at the same offset by the next", []look{
+		{"released, then stalled at the same offset by the next transaction", []look{
 			{at: 0, lso: 5, hwm: 9},
 			{at: 15, lso: 9, hwm: 9, below: 15, observed: 15},
 			{at: 30, lso: 9, hwm: 12, below: 15, observed: 30},
@@ -198,7 +198,7 @@ func TestBelowObservedAndStalled(t *testing.T) {
 			for i, l := range c.looks {
 				sample := sampled(l.at, topic(topicByte(l.id), four(l.at, 0, l.start, l.lso, l.hwm, l.hwm)))
 				if l.failed {
-					sample = Sample{Started: at(l.at).Sent, Ended: at(l.at).Sent, Failure: "nobody answered"}
+					sample = Sample{Started: at(l.at).Sent, Ended: at(l.at).Sent, Failure: "no broker responded"}
 				} else if topicByte(l.id) == 255 {
 					sample.Topics[0].ID = TopicID{}
 				}
@@ -209,7 +209,7 @@ func TestBelowObservedAndStalled(t *testing.T) {
 				got := view.Topics[0].Partitions[0]
 				if l.notInThisView {
 					if got.LastStable.IsKnown() {
-						t.Errorf("look %d: a last stable offset that was not read", i)
+						t.Errorf("sweep %d: a last stable offset that was not read", i)
 					}
 					continue
 				}
@@ -219,7 +219,7 @@ func TestBelowObservedAndStalled(t *testing.T) {
 				}
 				if got.Below != want.Below || got.BelowFor != want.BelowFor || got.ObservedFor != want.ObservedFor ||
 					got.StalledFor != want.StalledFor || got.Regressions != want.Regressions {
-					t.Errorf("look %d at %v s:\n got below %v %v, observed %v, stalled %v, regressions %v\nwant below %v %v, observed %v, stalled %v, regressions %v",
+					t.Errorf("sweep %d at %v s:\n got below %v %v, observed %v, stalled %v, regressions %v\nwant below %v %v, observed %v, stalled %v, regressions %v",
 						i, l.at, got.Below, got.BelowFor, got.ObservedFor, got.StalledFor, got.Regressions,
 						want.Below, want.BelowFor, want.ObservedFor, want.StalledFor, want.Regressions)
 				}
@@ -248,7 +248,7 @@ func TestIntervalsUseEachPartitionsResponseTimes(t *testing.T) {
 	view := tracker.Observe(late(12, 10.25))
 	p := view.Topics[0].Partitions[0]
 	if p.ObservedFor != seconds(9.75) || p.StalledFor != seconds(9.75) {
-		t.Errorf("observed %v, stalled %v; want 9.75s between the two answers", p.ObservedFor, p.StalledFor)
+		t.Errorf("observed %v, stalled %v; want 9.75s between the two responses", p.ObservedFor, p.StalledFor)
 	}
 }
 
@@ -321,7 +321,7 @@ func TestViewIsComplete(t *testing.T) {
 		{"nothing is missing", sampled(0, nil), true},
 		{"a broker lacks an API", Sample{Missed: []Miss{{Kind: MissAPIMissing, Count: 1}}}, true},
 		{"a partition has no leader", Sample{Missed: []Miss{{Kind: MissAPIMissing, Count: 1}, {Kind: MissNoLeader, Count: 1}}}, false},
-		{"nobody answered", Sample{Failure: "nobody answered"}, false},
+		{"no broker responded", Sample{Failure: "no broker responded"}, false},
 	} {
 		if got := NewTracker(time.Second).Observe(c.sample).Complete(); got != c.want {
 			t.Errorf("%s: complete %v, want %v", c.reason, got, c.want)

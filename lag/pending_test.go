@@ -96,7 +96,7 @@ func TestOwners(t *testing.T) {
 		{"a partition that is no longer assigned", Classic, "consumer", members, at(0, 1), "unassigned a"},
 		{"a topic that is no longer assigned", ConsumerGroup, "consumer", members, assignedTo(0, "new"), "unassigned unassigned"},
 		{"a group without members reports no partition as unassigned", Classic, "consumer", nil, Known[[]TopicAssignment](nil), "- -"},
-		{"a partition on its way to its next owner", ConsumerGroup, "consumer", members, at(-1, 0, 1), "- -"},
+		{"a partition that is being reassigned", ConsumerGroup, "consumer", members, at(-1, 0, 1), "- -"},
 		{"a classic group in a rebalance", Classic, "consumer", members, Optional[[]TopicAssignment]{}, "- -"},
 		{"Connect assigns connectors, not partitions", Classic, "connect", members, Known[[]TopicAssignment](nil), "- -"},
 		{"a group that only commits", Classic, "", nil, Known[[]TopicAssignment](nil), "- -"},

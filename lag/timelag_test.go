@@ -106,7 +106,7 @@ func (s *story) play(t *testing.T) {
 			t.Fatalf("step %d, %d since the exporter began: offset %d of %d: age %v, in truth %v", i, sinceStart, position, l.end(), age, truth)
 		}
 	}
-	t.Logf("known %d of %d times, %d questions", known, due, questions)
+	t.Logf("known %d of %d times, %d lookups", known, due, questions)
 	if known < due*9/10 && !s.noIndex {
 		t.Errorf("the age is known in %d of %d sweeps", known, due)
 	}
@@ -144,7 +144,7 @@ func TestHealthyGroupsNeedNoLookups(t *testing.T) {
 		now := start.Add(time.Duration(i) * tick)
 		committed := l.end()
 		if _, requested := s.sweep(tracker, l, committed, l.end(), now); requested > 0 {
-			t.Fatalf("sweep %d: %d questions", i, requested)
+			t.Fatalf("sweep %d: %d lookups", i, requested)
 		}
 		l.append(now.Add(time.Second), 10, 0)
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// logged is a record of transactional id x, of application a, with a timeout of
+// logged is a record of transactional ID x, of application a, with a timeout of
 // 60 s.
 func logged(state TransactionState, appended, start, lastUpdate float64, partitions int) TransactionRecord {
 	r := TransactionRecord{ID: "x", Application: "a", State: state, Timeout: seconds(60), Partitions: partitions}

@@ -82,7 +82,7 @@ kafka_partition_open_transactions{partition="0",topic="orders"} 4
 
 // Series with transactional IDs are capped. The longest-blocked partitions are
 // kept, and dropped series are counted once per view.
-func TestBlockingTransactionsAreCut(t *testing.T) {
+func TestBlockingTransactionSeriesAreCapped(t *testing.T) {
 	const beyond = 7
 	var blockers []*lag.Blocker
 	for i := range MaxBlockingTransactions + beyond {

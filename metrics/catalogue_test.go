@@ -139,7 +139,7 @@ func TestCatalogueIsConsistent(t *testing.T) {
 			t.Errorf("%s has neither prefix", m.Name)
 		}
 		if m.Meaning == "" || !strings.HasSuffix(m.Meaning, ".") {
-			t.Errorf("%s: the meaning is no sentence: %q", m.Name, m.Meaning)
+			t.Errorf("%s: the meaning is not a sentence: %q", m.Name, m.Meaning)
 		}
 		if info := strings.HasSuffix(m.Name, "_info"); info && m.Unit != "" {
 			t.Errorf("%s is always 1 and has the unit %q", m.Name, m.Unit)

@@ -79,7 +79,7 @@ func TestPage(t *testing.T) {
 	golden.Check(t, "testdata/page.txt", text(t, e))
 }
 
-func TestPageWithoutView(t *testing.T) {
+func TestScrapeWithoutView(t *testing.T) {
 	golden.Check(t, "testdata/page_without_view.txt", text(t, at(0, Options{})))
 }
 
@@ -227,7 +227,7 @@ func TestFailedSweepShowsNothing(t *testing.T) {
 // Deleted groups and topics disappear with the next view. A group without members keeps
 // its lag. A scrape shows one view with that view's timestamp, even while others are
 // published.
-func TestPageIsOfOneView(t *testing.T) {
+func TestScrapeShowsOneView(t *testing.T) {
 	var e *Exposition
 	published := 0
 	publish := func() {
@@ -249,7 +249,7 @@ func TestPageIsOfOneView(t *testing.T) {
 	want := strconv.FormatFloat(ended, 'f', -1, 64)
 	group := families["kafka_group_info"].GetMetric()[0].GetLabel()
 	if !slices.ContainsFunc(group, func(l *dto.LabelPair) bool { return l.GetName() == "group" && l.GetValue() == want }) {
-		t.Errorf("a page of %v says that its sweep ended at %s", group, want)
+		t.Errorf("a scrape of %v has the sweep time %s", group, want)
 	}
 	if published != 5 {
 		t.Errorf("%d views were published", published)
@@ -371,7 +371,7 @@ func TestAlteredNames(t *testing.T) {
 		long, long + "y", long + "z", strings.Repeat("界", MaxLabelBytes+1),
 		"\xff", "\xfe", "a\xffb", "a\xfeb", "a\xff\xffb", "a\uFFFDb", "\xed\xa0\x80", "\xc3(",
 	}
-	for _, name := range slices.Clone(names) { // a group may bear the altered name of another
+	for _, name := range slices.Clone(names) { // a group's real name can equal another's sanitized name
 		value, _ := LabelValue(name)
 		again, _ := LabelValue(value)
 		names = append(names, value, again)

@@ -8,7 +8,7 @@ import (
 
 // An OpenMetrics response declares each metric once, keeps its samples together
 // and ends with the EOF marker.
-func TestOpenMetricsPage(t *testing.T) {
+func TestOpenMetricsResponse(t *testing.T) {
 	e := at(0, Options{Process: Process()})
 	e.Publish(aView())
 	r := httptest.NewRequest("GET", "/metrics", nil)
@@ -32,7 +32,7 @@ func TestOpenMetricsPage(t *testing.T) {
 		case fields[1] == "HELP":
 			name, kind = fields[2], ""
 			if seen[name] {
-				t.Errorf("%s stands twice", name)
+				t.Errorf("%s appears twice", name)
 			}
 			seen[name] = true
 		case fields[1] == "TYPE":

@@ -98,8 +98,7 @@ func latestOffsets(partitions int) *kmsg.ListOffsetsRequest {
 	return req
 }
 
-// produceRound returns how many microseconds a record takes, acknowledged by
-// all.
+// produceRound returns the latency of one record with acks=all, in microseconds.
 func produceRound(b *testing.B, c *simbroker.Cluster) float64 {
 	const rounds = 100
 	begun := time.Now()
@@ -116,8 +115,7 @@ func produceRound(b *testing.B, c *simbroker.Cluster) float64 {
 	return float64(time.Since(begun).Microseconds()) / rounds
 }
 
-// BenchmarkIdleDay is a day in which nothing happens on 100 partitions with three
-// replicas each.
+// BenchmarkIdleDay simulates an idle day on 100 partitions with three replicas each.
 func BenchmarkIdleDay(b *testing.B) {
 	c := many(b)
 	createTopics(b, c, 100, 3)

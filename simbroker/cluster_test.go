@@ -27,7 +27,7 @@ import (
 
 var _ control.Cluster = (*simbroker.Cluster)(nil)
 
-// small are the properties of a cluster whose internal topics are quickly made.
+// small holds properties that keep the internal topics small, so that they are created quickly.
 var small = map[string]string{
 	"offsets.topic.num.partitions":             "5",
 	"offsets.topic.replication.factor":         "1",
@@ -37,8 +37,8 @@ var small = map[string]string{
 	"group.initial.rebalance.delay.ms":         "0",
 }
 
-// overTCP returns a cluster of three brokers on the wall clock, closed and
-// checked with the test.
+// overTCP starts three brokers on the wall clock. The test's cleanup closes them and checks their
+// invariants.
 func overTCP(t *testing.T, properties map[string]string) *simbroker.Cluster {
 	t.Helper()
 	c, err := simbroker.Start(simbroker.Config{Brokers: 3, Properties: properties, ListenAddress: "127.0.0.1:0"})
@@ -84,7 +84,7 @@ func client(t *testing.T, c *simbroker.Cluster, opts ...kgo.Opt) *kgo.Client {
 	return cl
 }
 
-// within returns a context that ends a test that hangs.
+// within returns a context whose deadline ends a hanging test.
 func within(t *testing.T, d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), d)
 	t.Cleanup(cancel)
@@ -169,7 +169,7 @@ func TestTransactionsOverTCP(t *testing.T) {
 	}
 }
 
-// Two members share a topic, and the one that stays takes over.
+// Two members share a topic. When one leaves, the other gets its partitions.
 func TestConsumerGroupOverTCP(t *testing.T) {
 	c := overTCP(t, small)
 	ctx := within(t, 30*time.Second)
@@ -405,7 +405,7 @@ func TestStartRefuses(t *testing.T) {
 		{"properties of no broker", simbroker.Config{BrokerProperties: map[kafka.BrokerID]map[string]string{2: {}}}, "no such broker"},
 		{"fewer than no brokers", simbroker.Config{Brokers: -1}, "invalid broker count -1"},
 		{"address without a port", simbroker.Config{ListenAddress: "127.0.0.1"}, "missing port"},
-		{"port that is no number", simbroker.Config{ListenAddress: "127.0.0.1:kafka"}, `port "kafka"`},
+		{"non-numeric port", simbroker.Config{ListenAddress: "127.0.0.1:kafka"}, `port "kafka"`},
 		{"simulated clock over TCP", simbroker.Config{ListenAddress: "127.0.0.1:0", Clock: simbroker.Simulated(epoch)}, "cannot be used with TCP"},
 	} {
 		cluster, err := simbroker.Start(c.config)
@@ -419,7 +419,7 @@ func TestStartRefuses(t *testing.T) {
 }
 
 func TestConsecutivePorts(t *testing.T) {
-	// A free port is likely to have a free one behind it; try a few.
+	// The port after a free port is usually free too, so a few attempts suffice.
 	for range 20 {
 		free, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {

@@ -43,7 +43,7 @@ func runStoryline(b *testing.B, pace time.Duration, length time.Duration) {
 	}
 }
 
-// day is the storyline under way.
+// day is a running storyline.
 type day struct {
 	storyline.Story
 	*simbroker.Cluster
@@ -67,7 +67,7 @@ func newDay(b *testing.B, pace time.Duration) *day {
 	b.Helper()
 	const brokers = 3
 	properties := storyline.Properties(brokers)
-	properties["transaction.max.timeout.ms"] = "3600000" // transactions are open for so many times as long, too
+	properties["transaction.max.timeout.ms"] = "3600000" // also multiplies the duration of transactions
 	c, err := simbroker.Start(simbroker.Config{Brokers: brokers, Clock: simbroker.Simulated(epoch), Properties: properties})
 	if err != nil {
 		b.Fatal(err)
@@ -95,7 +95,7 @@ func newDay(b *testing.B, pace time.Duration) *day {
 	return d
 }
 
-// rhythm returns how often there is something to read in a topic.
+// rhythm returns the interval at which a topic gets readable records.
 func (d *day) rhythm(topic string) time.Duration {
 	for _, p := range d.Producers {
 		if p.Topic == topic {
@@ -112,8 +112,8 @@ func (d *day) add(do func() (again time.Duration)) { d.acts = append(d.acts, &ac
 // slow scales a demo duration to this run's pace.
 func (d *day) slow(demo time.Duration) time.Duration { return demo * d.pace }
 
-// next lets time pass until an application has something to do, and has it do
-// that. Of several, the one that was added first is first.
+// next advances the clock to the next scheduled action and runs it. Simultaneous actions run in
+// the order in which they were added.
 func (d *day) next() {
 	first := slices.MinFunc(d.acts, func(a, b *act) int { return a.at.Compare(b.at) })
 	if wait := first.at.Sub(d.Now()); wait > 0 {
@@ -160,7 +160,7 @@ func (d *day) createTopic(name string, partitions, replicas int) {
 	}
 }
 
-// coordinator finds a group's (kind 0) or a transactional ID's (kind 1).
+// coordinator finds the coordinator of a group (kind 0) or a transactional ID (kind 1).
 func (d *day) coordinator(kind int8, key string) kafka.BrokerID {
 	d.b.Helper()
 	req := kmsg.NewPtrFindCoordinatorRequest()
@@ -213,7 +213,7 @@ type member struct {
 	position     []int64
 }
 
-// join makes a member, which sends its heartbeats at Kafka's own rhythm.
+// join adds a member that sends heartbeats at Kafka's default interval.
 func (d *day) join(group, topic string) *member {
 	m := &member{day: d, group: group, topic: topic, coordinator: d.coordinator(0, group), position: make([]int64, len(d.leaders[topic]))}
 	d.add(func() time.Duration {
@@ -333,8 +333,8 @@ func (d *day) initialize(id string, timeout time.Duration) *transaction {
 	return nil
 }
 
-// finish ends a transaction in the second protocol, which gives the producer its
-// next epoch, or in the first (version 4).
+// finish ends a transaction. Protocol 2 gives the producer its next epoch, and protocol 1 (request
+// version 4) does not.
 func (d *day) finish(p *transaction, commit bool, version int16) {
 	req := kmsg.NewPtrEndTxnRequest()
 	req.TransactionalID, req.Commit = p.id, commit
@@ -346,7 +346,7 @@ func (d *day) finish(p *transaction, commit bool, version int16) {
 	}
 }
 
-// invoicing makes invoices of orders, exactly once (KIP-447).
+// invoicing transforms orders into invoices, exactly once (KIP-447).
 func (d *day) invoicing() {
 	of := d.Invoicing
 	m, p, next := d.join(of.Group, of.From), d.initialize(of.TransactionalID, time.Minute), 0

@@ -36,7 +36,7 @@ func (s *story) topic(broker kafka.BrokerID, name string) (id [16]byte, ok bool)
 // A broker that was paused with a pending deletion by topic ID forwards it
 // unchanged. A topic created with that name in the meantime has another ID and
 // survives.
-func TestDeletionOfATopicThatWasMadeAnew(t *testing.T) {
+func TestDeletionByIDKeepsARecreatedTopic(t *testing.T) {
 	s := simulated(t, small)
 	s.createTopic("t", 1, 2)
 	first, _ := s.topic(3, "t")

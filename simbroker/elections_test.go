@@ -33,7 +33,7 @@ func (s *story) list(broker kafka.BrokerID) string {
 	return text
 }
 
-// stateLog returns the partition that keeps a transactional ID.
+// stateLog returns the partition that stores a transactional ID.
 func stateLog(id string) int32 { return kafka.PartitionFor(id, 5) }
 
 // elect requests a preferred leader election for an internal partition.
@@ -111,8 +111,8 @@ func (s *story) coordinatorFrom(broker kafka.BrokerID, id string) kafka.BrokerID
 	return kafka.BrokerID(got.NodeID)
 }
 
-// A preferred election and a reassignment move a coordinator of living brokers.
-// The one that has lost the partition knows nothing of its IDs any more.
+// A preferred election or a reassignment moves a coordinator between live brokers. The former
+// coordinator forgets the partition's IDs.
 func TestCoordinatorMoves(t *testing.T) {
 	s := simulated(t, replicated)
 	p := s.begin("x", 10*time.Minute)
@@ -149,16 +149,16 @@ func TestCoordinatorMoves(t *testing.T) {
 	s.await("Ongoing t[0]", func() string { return s.describe(p) })
 	p.coordinator = preferred
 	if got := s.describe(p); got != "NOT_COORDINATOR" {
-		t.Errorf("the one before answers %s", got)
+		t.Errorf("the former coordinator returns %s", got)
 	}
 	p.coordinator = temporary
 	s.must(s.end(p, true))
 	s.awaitOffsets(1, "t", "2/2/2")
 }
 
-// A coordinator that is moved while it waits for one marker sends all of them
-// again under its new epoch, so that the partitions that had theirs get another
-// (rule G18); one of the old epoch that was on its way comes too late.
+// If a coordinator moves while it waits for one marker, the new coordinator sends all markers
+// again with its own epoch (rule G18). Some partitions therefore get two. An in-flight marker of
+// the old epoch arrives too late.
 func TestMarkersAreSentAgainAfterAMove(t *testing.T) {
 	s := simulated(t, replicated)
 	p := s.begin("x", 10*time.Minute)
@@ -182,12 +182,12 @@ func TestMarkersAreSentAgainAfterAMove(t *testing.T) {
 	s.Advance(time.Second)
 	release()
 	s.await("CompleteCommit", func() string { return s.describe(p) })
-	// The marker of the old epoch was on its way first, and arrives first.
+	// The marker of the old epoch was sent first, and arrives first.
 	s.wantOffsets(1, "done", "3/3/3")
 	s.wantOffsets(1, "late", "3/3/3")
 }
 
-// A group coordinator moves in the same way; commits come with it.
+// A group coordinator moves in the same way, and keeps the committed offsets.
 func TestGroupCoordinatorMoves(t *testing.T) {
 	s := simulated(t, replicated)
 	s.createTopic("t", 1)

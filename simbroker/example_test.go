@@ -12,8 +12,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
-// An application commits, and for as long as the transaction marker is on its
-// way a read_committed consumer sees nothing of it.
+// An application commits a transaction. A read_committed consumer receives its records only after
+// the transaction marker has arrived.
 func Example() {
 	cluster, err := simbroker.Start(simbroker.Config{Brokers: 3, ListenAddress: "127.0.0.1:0"})
 	if err != nil {

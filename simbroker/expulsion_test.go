@@ -14,7 +14,7 @@ import (
 // A member whose removal after session expiry could not be written is not
 // removed once it rejoins. The retry uses its session timer, which joining
 // resets.
-func TestExpulsionOfAMemberThatHasJoinedAgain(t *testing.T) {
+func TestRejoiningCancelsAPendingRemoval(t *testing.T) {
 	s := simulated(t, map[string]string{
 		"offsets.topic.num.partitions": "1", "min.insync.replicas": "2", "group.consumer.min.session.timeout.ms": "1000",
 		"group.consumer.session.timeout.ms": "8000", "group.consumer.min.heartbeat.interval.ms": "1000", "group.consumer.heartbeat.interval.ms": "2000",
@@ -53,7 +53,7 @@ func TestExpulsionOfAMemberThatHasJoinedAgain(t *testing.T) {
 		}
 	}
 	s.Advance(7900 * time.Millisecond)
-	s.must(s.Pause(coordinator%3 + 1)) // in sync for seven seconds or more, and nothing is written in five
+	s.must(s.Pause(coordinator%3 + 1)) // the follower stays in the ISR for at least seven seconds, and the write times out after five
 	s.Advance(5300 * time.Millisecond) // the expulsion has failed, and is tried again in a moment
 	again := send(coordinator, 0)
 	s.none(again.ErrorCode)

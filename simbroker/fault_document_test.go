@@ -13,7 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Every kind of fault is read from the document that it is written as.
+// Every kind of fault survives encoding and decoding.
 func TestFaultDocuments(t *testing.T) {
 	for document, want := range map[string]simbroker.Fault{
 		`{"fault":"hold_markers","topic":"orders","partitions":[0,2]}`:             simbroker.HoldMarkers{Topic: "orders", Partitions: []int32{0, 2}},
@@ -41,7 +41,7 @@ func TestFaultDocuments(t *testing.T) {
 	}
 }
 
-func TestFaultDocumentMistakes(t *testing.T) {
+func TestInvalidFaultDocuments(t *testing.T) {
 	for document, want := range map[string]string{
 		`hold markers`:                                                   `not a JSON object; expected one such as {"fault": "hold_markers", "topic": "orders"} (invalid character 'h' looking for beginning of value, at byte 1)`,
 		`["hold_markers"]`:                                               `not a JSON object; expected one`,
@@ -79,7 +79,7 @@ func TestFaultDocumentMistakes(t *testing.T) {
 }
 
 // A fault that can never apply is rejected.
-func TestFaultsThatNeverStrike(t *testing.T) {
+func TestInapplicableFaultsAreRejected(t *testing.T) {
 	s := simulated(t, small)
 	for _, tt := range []struct {
 		fault simbroker.Fault

@@ -13,7 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-func TestFaultsPrintThemselves(t *testing.T) {
+func TestFaultStrings(t *testing.T) {
 	for _, c := range []struct {
 		fault simbroker.Fault
 		want  string
@@ -57,7 +57,7 @@ func TestHeldMarkers(t *testing.T) {
 		t.Error(got)
 	}
 	s.must(s.end(p, true))
-	s.Advance(3 * time.Minute) // past the coordinator's own patience
+	s.Advance(3 * time.Minute) // beyond the coordinator's request timeout
 	s.wantOffsets(1, "held", "2/2/0")
 	s.wantOffsets(1, "free", "3/3/3")
 	if got := s.describe(p); got != "PrepareCommit held[0]" {
@@ -126,7 +126,7 @@ func TestFailedRequests(t *testing.T) {
 	s.wantOffsets(1, "t", "1/1/1")
 	remove := s.Install(simbroker.FailRequests{APIs: []kmsg.Key{kmsg.ListOffsets}, Err: kafka.ErrRequestTimedOut})
 	if got := s.offset(1, "t", -1, 0); got != "REQUEST_TIMED_OUT" {
-		t.Errorf("ListOffsets answers %s", got)
+		t.Errorf("ListOffsets returns %s", got)
 	}
 	remove()
 	s.wantOffsets(1, "t", "1/1/1")
@@ -155,15 +155,14 @@ func TestForgottenTransactionalID(t *testing.T) {
 	}
 }
 
-// A follower that does not fetch holds the high watermark until it has been
-// behind for replica.lag.time.max.ms, which is longer than a session lasts: its
-// broker is alive (rules F1, F4).
+// A follower that does not fetch holds the high watermark for replica.lag.time.max.ms. The shorter
+// session timeout does not apply, because its broker is alive (rules F1, F4).
 func TestHeldFetches(t *testing.T) {
 	s := simulated(t, small)
 	s.createTopic("held", 1, 2)
 	s.createTopic("free", 1, 2)
 	release := s.Install(simbroker.HoldFetches{Broker: 2, Topic: "held"})
-	s.Advance(time.Second) // the fetch that is under way
+	s.Advance(time.Second) // the in-flight fetch
 	s.mustProduce(1, "held", 1, 3, nil)
 	s.mustProduce(1, "free", -1, 3, nil)
 	s.Advance(25 * time.Second)
@@ -183,7 +182,7 @@ func TestHeldFetches(t *testing.T) {
 
 // A follower whose fetches are restarted while it is paused opens one session,
 // not two that confuse each other's responses.
-func TestFetchAnewOfAPausedFollower(t *testing.T) {
+func TestRestartedFetchOfAPausedFollower(t *testing.T) {
 	s := simulated(t, small)
 	s.createTopic("idle", 1, 2)
 	s.createTopic("t", 1, 2)
@@ -206,7 +205,7 @@ func TestFetchAnewOfAPausedFollower(t *testing.T) {
 // A broker partitioned from the controller does not know that it was replaced.
 // It keeps leading in its old epoch and returns stale metadata until it
 // reconnects.
-func TestBrokerThatIsCutOff(t *testing.T) {
+func TestBrokerPartitionedFromTheController(t *testing.T) {
 	s := simulated(t, small)
 	s.createTopic("t", 3, 2)
 	s.mustProduce(3, "t", -1, 2, nil)
@@ -225,6 +224,6 @@ func TestBrokerThatIsCutOff(t *testing.T) {
 	s.await("leader 2 epoch 1 ISR [2 3], leader 2 epoch 1 ISR [2 3]", leaders)
 	s.await("false", func() string { return fmt.Sprint(s.Fenced(3)) })
 	if got := s.offset(3, "t", -1, 0); got != "NOT_LEADER_FOR_PARTITION" {
-		t.Errorf("ListOffsets at the former leader answers %s", got)
+		t.Errorf("ListOffsets at the former leader returns %s", got)
 	}
 }

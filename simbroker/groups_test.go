@@ -17,8 +17,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// brisk returns the properties of a cluster whose groups of the newer protocols
-// come to rest quickly.
+// brisk returns properties with which groups of the newer protocols stabilize quickly.
 func brisk() map[string]string {
 	properties := maps.Clone(small)
 	for _, kind := range []string{"consumer", "share", "streams"} {
@@ -49,8 +48,8 @@ func describeConsumer(ctx context.Context, cl *kgo.Client, group string) (kmsg.C
 	return resp.Groups[0], kerr.ErrorForCode(resp.Groups[0].ErrorCode)
 }
 
-// awaitSpread waits until a group is Stable and its members have so many
-// partitions each, the fewest first.
+// awaitSpread waits until a group is Stable and its members have the given partition counts, in
+// ascending order.
 func awaitSpread(t *testing.T, ctx context.Context, cl *kgo.Client, group string, want ...int) kmsg.ConsumerGroupDescribeResponseGroup {
 	t.Helper()
 	for {
@@ -70,12 +69,12 @@ func awaitSpread(t *testing.T, ctx context.Context, cl *kgo.Client, group string
 		if ctx.Err() != nil {
 			t.Fatalf("group %s is %s with %v, want %v; %v", group, g.State, spread, want, err)
 		}
-		time.Sleep(10 * time.Millisecond) // the other side is a real client, on real time
+		time.Sleep(10 * time.Millisecond) // the real client runs on the wall clock
 	}
 }
 
-// franz-go's consumers of the consumer protocol share a topic, get new
-// partitions, commit, leave, and live through the move of their coordinator.
+// With the consumer protocol, franz-go consumers share a topic, get new partitions, commit, leave
+// and survive a coordinator failover.
 func TestConsumerProtocolOverTCP(t *testing.T) {
 	c := overTCP(t, brisk())
 	ctx := within(t, 60*time.Second)
@@ -154,7 +153,7 @@ func moveCoordinator(t *testing.T, ctx context.Context, c *simbroker.Cluster, gr
 	}
 }
 
-// A subscription by a regular expression is the coordinator's to resolve.
+// The coordinator resolves a subscription by regular expression.
 func TestConsumerProtocolRegexOverTCP(t *testing.T) {
 	c := overTCP(t, brisk())
 	ctx := within(t, 30*time.Second)
@@ -168,8 +167,8 @@ func TestConsumerProtocolRegexOverTCP(t *testing.T) {
 	}
 }
 
-// Clients of both protocols in one group: it becomes one of the consumer
-// protocol when a member of that comes, and classic again when that leaves.
+// A classic group is upgraded when a consumer protocol member joins, and downgraded when that
+// member leaves.
 func TestMigrationOverTCP(t *testing.T) {
 	c := overTCP(t, brisk())
 	ctx := within(t, 60*time.Second)
@@ -237,7 +236,7 @@ func TestExactlyOnceConsumerProtocolOverTCP(t *testing.T) {
 	expectCommitted(t, ctx, admin, "g", 1)
 }
 
-// A cluster that has not finalized group.version 1 knows no consumer protocol.
+// The consumer protocol is unavailable until group.version 1 is finalized.
 func TestConsumerProtocolNeedsGroupVersion(t *testing.T) {
 	c, err := simbroker.Start(simbroker.Config{Properties: small, Features: map[string]int16{"group.version": 0}, Clock: simbroker.Simulated(time.UnixMilli(0))})
 	if err != nil {

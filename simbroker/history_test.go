@@ -37,9 +37,8 @@ type history struct {
 	gentle bool
 	// next is the value of the next record: they are numbered.
 	next int
-	// kept are the values that were acknowledged by all replicas, hidden those
-	// of transactions that were aborted for sure, and shown those of transactions
-	// that were committed for sure.
+	// kept holds the values that all replicas acknowledged. hidden and shown hold the values of
+	// transactions that are known to be aborted and committed.
 	kept, hidden, shown map[int]bool
 	producers           []*player
 }

@@ -26,8 +26,7 @@ type story struct {
 	log strings.Builder
 }
 
-// simulated returns a cluster of three brokers, closed and checked with the
-// test.
+// simulated starts three brokers. The test's cleanup closes them and checks their invariants.
 func simulated(t testing.TB, properties map[string]string) *story {
 	t.Helper()
 	c, err := simbroker.Start(simbroker.Config{Brokers: 3, Properties: properties, Clock: simbroker.Simulated(epoch), Seed: 7})
@@ -65,7 +64,7 @@ func query[R kmsg.Response](s *story, broker kafka.BrokerID, req kmsg.Request, v
 	return resp
 }
 
-// createTopic has one partition, with these replicas.
+// createTopic creates a topic with one partition on the given replicas.
 func (s *story) createTopic(topic string, replicas ...int32) {
 	s.t.Helper()
 	req := kmsg.NewPtrCreateTopicsRequest()
@@ -308,12 +307,12 @@ func TestFailoverTruncatesTheDeposedLeader(t *testing.T) {
 		t.Errorf("deposed leader's log ends at %s, want 8", got)
 	}
 	if got := s.offset(1, "t", -1, 0); got != "NOT_LEADER_FOR_PARTITION" {
-		t.Errorf("deposed leader answers %s", got)
+		t.Errorf("deposed leader returns %s", got)
 	}
 }
 
-// A deposed leader whose own records end amid the batch in which the new leader's log
-// starts cannot follow it: it is left out, and the others go on (rule F9).
+// A former leader cannot follow if its log ends inside the new leader's first batch. It stays out
+// of the ISR, and the other replicas continue (rule F9).
 func TestDeposedLeaderThatCannotFollow(t *testing.T) {
 	s := simulated(t, small)
 	s.createTopic("t", 1, 2, 3)
@@ -332,7 +331,7 @@ func TestDeposedLeaderThatCannotFollow(t *testing.T) {
 	topic.Partitions = append(topic.Partitions, partition)
 	req.Topics = append(req.Topics, topic)
 	s.none(query[*kmsg.DeleteRecordsResponse](s, 2, req, 2).Topics[0].Partitions[0].ErrorCode)
-	s.must(s.Resume(1)) // finds the records in its socket, and takes itself for the leader
+	s.must(s.Resume(1)) // it reads the queued records while it still acts as leader
 	s.Advance(time.Minute)
 	s.mustProduce(2, "t", -1, 1, nil)
 	if got := s.leader(1, "t"); got != "leader 2 epoch 1 ISR [2 3]" {
@@ -358,7 +357,7 @@ func TestMarkerLostInFailoverIsWrittenAgain(t *testing.T) {
 	s.createTopic("t", int32(leader), int32(follower))
 	s.mustProduce(leader, "t", -1, 3, p)
 	s.must(s.Pause(follower))
-	s.mustProduce(leader, "t", 1, 1, p) // uses up the fetch that was under way
+	s.mustProduce(leader, "t", 1, 1, p) // consumes the in-flight fetch
 	s.must(s.end(p, false))
 	s.awaitOffsets(leader, "t", "5/3/0")
 	s.must(s.Kill(leader))
@@ -441,7 +440,7 @@ func TestCoordinatorFailsOver(t *testing.T) {
 	old := p.coordinator
 	s.must(s.Kill(old))
 	if _, err := tryRequest[*kmsg.DescribeTransactionsResponse](s, old, kmsg.NewPtrDescribeTransactionsRequest(), 0); !errors.Is(err, simbroker.ErrConnectionRefused) {
-		t.Errorf("the dead coordinator answers: %v", err)
+		t.Errorf("the dead coordinator returns: %v", err)
 	}
 	p.coordinator = leader
 	s.Advance(10 * time.Second)
@@ -457,7 +456,7 @@ func TestCoordinatorFailsOver(t *testing.T) {
 	s.awaitOffsets(leader, "t", "4/4/4")
 }
 
-// The same seed and the same requests make the same history, to the byte.
+// The same seed and requests give a byte-identical history.
 func TestHistoriesReplay(t *testing.T) {
 	history := func() string {
 		s := simulated(t, small)
@@ -524,7 +523,7 @@ func TestRequestErrors(t *testing.T) {
 	}
 }
 
-func TestStatesAndWhatTheyAllow(t *testing.T) {
+func TestBrokerStateTransitions(t *testing.T) {
 	s := simulated(t, small)
 	for _, step := range []struct {
 		name string

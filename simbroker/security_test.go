@@ -24,8 +24,8 @@ import (
 	simsasl "github.com/lso-exporter/lso-exporter/simbroker/sasl"
 )
 
-// secured are the properties of a cluster with a plaintext listener, whose users
-// may do everything, and one with SASL beside it.
+// secured holds the properties of a cluster with an unrestricted plaintext listener and a SASL
+// listener.
 var secured = with(small, map[string]string{
 	"listeners":                                         "PLAINTEXT://:0,SASL://:0",
 	"listener.security.protocol.map":                    "PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT",
@@ -76,7 +76,7 @@ func login(t *testing.T, c *simbroker.Cluster, mechanism sasl.Mechanism, opts ..
 
 // Clients authenticate with every mechanism and can use every broker, because
 // they receive the SASL listeners' addresses.
-func TestLoginOverTCP(t *testing.T) {
+func TestAuthenticationOverTCP(t *testing.T) {
 	c := securedOverTCP(t)
 	ctx := within(t, 20*time.Second)
 	admin := kadm.NewClient(client(t, c))
@@ -117,7 +117,7 @@ func awaitBrokers(t *testing.T, ctx context.Context, admin *kadm.Client, user st
 	}
 }
 
-// A wrong password is SASL_AUTHENTICATION_FAILED, with Kafka's words.
+// A wrong password gets SASL_AUTHENTICATION_FAILED, with Kafka's message.
 func TestWrongPasswordOverTCP(t *testing.T) {
 	c := securedOverTCP(t)
 	ctx := within(t, 20*time.Second)
@@ -136,7 +136,7 @@ func TestWrongPasswordOverTCP(t *testing.T) {
 	}
 }
 
-// kadm makes, lists and deletes ACLs, and they take effect.
+// kadm creates, lists and deletes ACLs, and they take effect.
 func TestACLsByAdmin(t *testing.T) {
 	c := securedOverTCP(t)
 	ctx := within(t, 20*time.Second)
@@ -144,7 +144,7 @@ func TestACLsByAdmin(t *testing.T) {
 	admin := kadm.NewClient(client(t, c))
 	alice := kadm.NewClient(login(t, c, plain.Auth{User: "alice", Pass: "alicepw"}.AsMechanism()))
 
-	// see waits until the topics that alice sees are these.
+	// see waits until alice can list exactly the given topics.
 	see := func(when string, want ...string) {
 		t.Helper()
 		for {
@@ -215,8 +215,8 @@ func TestACLsWithoutAuthorizer(t *testing.T) {
 	}
 }
 
-// Properties that a broker would not start with.
-func TestSecurityMistakes(t *testing.T) {
+// Invalid security properties prevent a broker from starting.
+func TestInvalidSecurityProperties(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		change map[string]string
@@ -288,7 +288,7 @@ func TestOnlySASL(t *testing.T) {
 		t.Error(err)
 	}
 	if err := client(t, c, kgo.RequestRetries(0)).Ping(ctx); err == nil {
-		t.Error("a client that does not log in is served")
+		t.Error("an unauthenticated client is served")
 	}
 }
 

@@ -52,7 +52,7 @@ func awaitShare(t *testing.T, ctx context.Context, cl *kgo.Client, group string,
 		if ctx.Err() != nil {
 			t.Fatalf("start offset and lag are %v, want %d and %d", got, start, lag)
 		}
-		time.Sleep(10 * time.Millisecond) // the other side is a real client, on real time
+		time.Sleep(10 * time.Millisecond) // the real client runs on the wall clock
 	}
 }
 
@@ -72,7 +72,7 @@ func setGroup(t *testing.T, ctx context.Context, cl *kgo.Client, group, name, va
 	}
 }
 
-// shared polls until so many records were acquired.
+// shared polls until the given number of records were acquired.
 func shared(t *testing.T, ctx context.Context, cl *kgo.Client, n int) []*kgo.Record {
 	t.Helper()
 	var records []*kgo.Record
@@ -130,7 +130,7 @@ func TestShareGroupOverTCP(t *testing.T) {
 	awaitShare(t, ctx, admin, "s", 2, 0)
 }
 
-// A broker has as many share sessions as it is set to (group.share.max.share.sessions).
+// group.share.max.share.sessions limits a broker's share sessions.
 func TestShareSessionLimit(t *testing.T) {
 	c, err := simbroker.Start(simbroker.Config{
 		Brokers: 1, Clock: simbroker.Simulated(time.UnixMilli(1_000_000)),

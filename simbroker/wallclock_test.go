@@ -23,7 +23,7 @@ func checkWallClock(t *testing.T, file string) {
 			return true
 		}
 		if pkg, ok := s.X.(*ast.Ident); ok && pkg.Name == "time" && slices.Contains(wallClock, s.Sel.Name) {
-			t.Errorf("%s: time.%s reads the wall clock, which only room clock may", files.Position(n.Pos()), s.Sel.Name)
+			t.Errorf("%s: time.%s reads the wall clock, which only package clock may", files.Position(n.Pos()), s.Sel.Name)
 		}
 		return true
 	})

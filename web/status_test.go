@@ -257,7 +257,7 @@ func TestStatusPagesOfALargeCluster(t *testing.T) {
 	}
 }
 
-func TestStatusPageLoadsAgain(t *testing.T) {
+func TestStatusPageRefreshes(t *testing.T) {
 	for query, want := range map[string]string{
 		"": "", "?refresh=10": `data-refresh="10"`, "?refresh=0": "", "?refresh=-1": "", "?refresh=3601": "", "?refresh=1;url=//x": "", "?refresh=x": "",
 	} {
@@ -314,7 +314,7 @@ func TestSubjectPagesExplainTheBlocker(t *testing.T) {
 }
 
 // A command that runs into its step's text cannot be copied.
-func TestAStepShowsItsCommandApart(t *testing.T) {
+func TestAStepShowsItsCommandSeparately(t *testing.T) {
 	var page strings.Builder
 	advice := diagnose.Transaction{Remedy: []string{"Try this.\nrepair --topic '<t>'", "Wait."}}
 	if err := templates.ExecuteTemplate(&page, "advice", advice); err != nil {

@@ -25,7 +25,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
-// newPatient is a cluster with clients, and no exporter.
+// newPatient returns a cluster with clients and without an exporter.
 func newPatient(t *testing.T, properties map[string]string) *site {
 	t.Helper()
 	all := map[string]string{

@@ -173,7 +173,7 @@ func TestAnApplicationsEqualRecordIsNoCopy(t *testing.T) {
 	})
 }
 
-func TestSelectionsOfEqualRecordsAreToldApart(t *testing.T) {
+func TestSelectionsOfEqualRecordsAreDistinguished(t *testing.T) {
 	inDirectory(t, func(t *testing.T) {
 		s := newOrders(t)
 		s.lose(stamped("a", "v"), stamped("a", "v"), stamped("a", "v"))

@@ -25,8 +25,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
-// site is a simulated cluster of three brokers, a client of it, and "serve"
-// watching it.
+// site is a simulated cluster of three brokers, with a client and a running exporter.
 type site struct {
 	t       *testing.T
 	cluster *simbroker.Cluster
@@ -224,7 +223,7 @@ func everywhere(first int32) []int32 {
 
 // The exporter starts with all brokers offline, reports this and recovers when
 // they come online.
-func TestRecoversWhenBrokersCome(t *testing.T) {
+func TestRecoversWhenBrokersStart(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		cluster := newCluster(t)
 		for id := range 3 {

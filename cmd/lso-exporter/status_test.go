@@ -66,7 +66,7 @@ func TestPagesShowNoSecrets(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := newSite(t, newCluster(t), "--config.file="+file)
-		s.awaitText("/", "UNKNOWN:</b> <span>no broker") // the cluster knows no logins
+		s.awaitText("/", "UNKNOWN:</b> <span>no broker") // the cluster has no authentication
 		if _, body := get(t, s.base+"/config"); !strings.Contains(body, "username: \"exporter\"\n") {
 			t.Errorf("the configuration is\n%s", body)
 		}

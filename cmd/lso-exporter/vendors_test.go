@@ -25,7 +25,7 @@ func TestOtherBrokers(t *testing.T) {
 	for vendor, offers := range map[string]struct {
 		transactions bool   // producers can begin any
 		groupType    string // as the broker reports it
-		blocker      string // what is said of the transaction that holds the partition
+		blocker      string // the expected labels of the blocking transaction
 		lacking      bool   // APIs are counted as missing
 	}{
 		"kafka-2.8":  {true, "", unlisted, true},

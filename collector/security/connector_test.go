@@ -184,7 +184,7 @@ func TestPortWithoutTLS(t *testing.T) {
 		err = connect(newConnector(t, Settings{TLS: &TLS{}}), listener.Addr().String())
 		var explained *Error
 		if !errors.As(err, &explained) || explained.Kind != KindTLS || !strings.HasSuffix(explained.Text, "connect to a TLS listener, or disable TLS") {
-			t.Errorf("a port that answers %q: %v", responses, err)
+			t.Errorf("a port that returns %q: %v", responses, err)
 		}
 		listener.Close()
 	}
@@ -363,7 +363,7 @@ func TestPrincipal(t *testing.T) {
 }
 
 // Errors unrelated to security are unchanged.
-func TestExplainLeavesOthersAlone(t *testing.T) {
+func TestExplainKeepsUnrelatedErrors(t *testing.T) {
 	c := InClear()
 	for _, err := range []error{nil, kgo.ErrClientClosed, context.DeadlineExceeded, x509.ErrUnsupportedAlgorithm} {
 		if got := c.Explain(err, "a:1"); got != err {

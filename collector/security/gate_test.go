@@ -74,7 +74,7 @@ func TestGate(t *testing.T) {
 	fail()
 	g.succeeded("a:1")
 	if !open("a:1") {
-		t.Error("closed after a login")
+		t.Error("closed after authentication")
 	}
 }
 

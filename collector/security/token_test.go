@@ -173,7 +173,7 @@ func TestTokenIsKeptAndRenewed(t *testing.T) {
 		t.Errorf("%d requests for a first token, want 1", n)
 	}
 	if scopes := a.issuer.Scopes(); scopes[0] != "kafka read" {
-		t.Errorf("asked for the scopes %q", scopes)
+		t.Errorf("requested the scopes %q", scopes)
 	}
 	a.advance(79 * time.Second)
 	if _, n, err := a.requests(); n != 0 || err != nil {
@@ -283,7 +283,7 @@ func TestTokenEndpointIsNotTrusted(t *testing.T) {
 	}
 	a.settings.Login.OAuth.TokenURL = "http://127.0.0.1:1/token"
 	if _, _, err := a.requests(); err == nil || !strings.HasPrefix(err.Error(), "the token endpoint http://127.0.0.1:1/token cannot be reached (dial tcp 127.0.0.1:1: ") {
-		t.Errorf("nobody there: %v", err)
+		t.Errorf("unreachable endpoint: %v", err)
 	}
 }
 

@@ -70,7 +70,7 @@ func panels(t *testing.T, of ...layout) (all []*dashboard.Panel) {
 	return all
 }
 
-// A query is one of a panel.
+// A query belongs to a panel.
 type query struct{ panel, expr, legend string }
 
 func queries(t *testing.T) []query {
@@ -96,9 +96,8 @@ var (
 	braces   = regexp.MustCompile(`\{\{([a-z_]+)\}\}`)
 )
 
-// Every metric is one of the catalogue, and is matched, distinguished and named in
-// legends by labels that it has, and by values that those take.
-func TestQueriesAreOfTheCatalogue(t *testing.T) {
+// Selectors, groupings and legends use only the catalogue's metrics, labels and label values.
+func TestQueriesUseCatalogueMetrics(t *testing.T) {
 	values := map[string][]string{
 		"verdict":   textsOf(lag.Verdicts()),
 		"state":     textsOf(lag.GroupStates()),
@@ -114,7 +113,7 @@ func TestQueriesAreOfTheCatalogue(t *testing.T) {
 		has := map[string]bool{"cluster": true, "instance": true, "le": true, "finding": true, "name": true}
 		found := selector.FindAllStringSubmatch(q.expr, -1)
 		if len(found) == 0 {
-			t.Errorf("%s asks for no metric: %s", q.panel, q.expr)
+			t.Errorf("%s selects no metric: %s", q.panel, q.expr)
 		}
 		for _, m := range found {
 			name := m[1]
@@ -123,7 +122,7 @@ func TestQueriesAreOfTheCatalogue(t *testing.T) {
 				name = strings.TrimSuffix(name, "_bucket")
 				metric, declared = catalogue[name]
 				if !declared || metric.Type != metrics.Histogram {
-					t.Errorf("%s asks for %s, which is not in the catalogue", q.panel, m[1])
+					t.Errorf("%s selects %s, which is not in the catalogue", q.panel, m[1])
 					continue
 				}
 			}
@@ -133,17 +132,17 @@ func TestQueriesAreOfTheCatalogue(t *testing.T) {
 			for _, matcher := range matched.FindAllStringSubmatch(m[2], -1) {
 				label, value := matcher[1], matcher[3]
 				if label != "cluster" && label != "job" && !slices.Contains(metric.Labels, label) {
-					t.Errorf("%s asks for %s by %s, which it has not", q.panel, name, label)
+					t.Errorf("%s selects %s by %s, a label that it lacks", q.panel, name, label)
 				}
 				if variable, ok := strings.CutPrefix(value, "$"); ok {
 					if variable != label || !slices.Contains(variableLabels, label) || matcher[2] != "=~" {
-						t.Errorf("%s asks for %s with %s", q.panel, name, matcher[0])
+						t.Errorf("%s selects %s with %s", q.panel, name, matcher[0])
 					}
 					continue
 				}
 				for _, alternative := range strings.Split(value, "|") {
 					if alternative != "" && !slices.Contains(values[label], alternative) {
-						t.Errorf("%s asks for %s=%q, and none of %v is that", q.panel, label, alternative, values[label])
+						t.Errorf("%s selects %s=%q, which is not among %v", q.panel, label, alternative, values[label])
 					}
 				}
 			}
@@ -156,14 +155,14 @@ func TestQueriesAreOfTheCatalogue(t *testing.T) {
 					continue
 				}
 				if (slices.Contains(metric.Labels, label) || label == "cluster" && metric.Cluster) && !strings.Contains(m[2], label+`=~"$`+label+`"`) {
-					t.Errorf("%s asks for %s whatever is picked as %s", q.panel, name, label)
+					t.Errorf("%s selects %s regardless of the variable %s", q.panel, name, label)
 				}
 			}
 		}
 		for _, list := range lists.FindAllStringSubmatch(q.expr, -1) {
 			for label := range strings.SplitSeq(list[1], ", ") {
 				if label != "" && !has[label] {
-					t.Errorf("%s tells series apart by %s, which no metric of it has: %s", q.panel, label, q.expr)
+					t.Errorf("%s groups by %s, which none of its metrics has: %s", q.panel, label, q.expr)
 				}
 			}
 		}
@@ -175,8 +174,8 @@ func TestQueriesAreOfTheCatalogue(t *testing.T) {
 	}
 }
 
-// Every word that the exporter has for a verdict or a state has a colour.
-func TestEveryWordHasAColour(t *testing.T) {
+// Every verdict and every state has a colour.
+func TestEveryVerdictAndStateHasAColour(t *testing.T) {
 	for _, verdict := range lag.Verdicts() {
 		if verdictColours[string(verdict)] == "" {
 			t.Errorf("the verdict %s has no colour", verdict)
@@ -189,7 +188,7 @@ func TestEveryWordHasAColour(t *testing.T) {
 	}
 }
 
-// A name that is not of the catalogue ends the generation.
+// Generation fails for a metric that is not in the catalogue.
 func TestUnknownMetric(t *testing.T) {
 	for name, send := range map[string]func(){
 		"no metric":    func() { of("kafka_partition_lso_stalled") },
@@ -206,7 +205,7 @@ func TestUnknownMetric(t *testing.T) {
 	}
 }
 
-// Grafana's own declaration of the format takes the file, strictly.
+// The file passes the strict decoder of Grafana's SDK.
 func TestDashboardIsWellFormed(t *testing.T) { forEachDashboard(t, checkFormat) }
 
 func checkFormat(t *testing.T, l layout) {
@@ -226,8 +225,7 @@ func checkFormat(t *testing.T, l layout) {
 	}
 }
 
-// What a variable offers depends on those before it, so that Grafana can ask for
-// one after the other.
+// A variable depends only on earlier variables, so that Grafana can resolve them in order.
 func TestVariablesDependOnEarlierOnes(t *testing.T) {
 	d, err := Dashboard()
 	if err != nil {
@@ -247,8 +245,7 @@ func TestVariablesDependOnEarlierOnes(t *testing.T) {
 	}
 }
 
-// Panels stand side by side without gaps, say what they show, and lead to pages
-// that exist.
+// Panels leave no gaps, have descriptions, and link to existing pages.
 func TestPanels(t *testing.T) { forEachDashboard(t, checkPanels) }
 
 func checkPanels(t *testing.T, l layout) {
@@ -256,7 +253,7 @@ func checkPanels(t *testing.T, l layout) {
 	width := uint32(0)
 	for _, p := range panels(t, l) {
 		if ids[*p.Id] || titles[*p.Title] {
-			t.Errorf("%s: its id or title stands twice", *p.Title)
+			t.Errorf("%s: duplicate ID or title", *p.Title)
 		}
 		ids[*p.Id], titles[*p.Title] = true, true
 		if len(*p.Description) < 20 {
@@ -294,7 +291,7 @@ func checkPanels(t *testing.T, l layout) {
 	}
 }
 
-// Prometheus' own parser takes every query.
+// Prometheus' parser accepts every query.
 func TestQueriesParse(t *testing.T) {
 	if _, err := exec.LookPath("promtool"); err != nil {
 		t.Skip("promtool is not here; Debian's package is prometheus")

@@ -36,10 +36,10 @@ func TestAllows(t *testing.T) {
 		resource string
 		want     bool
 	}{
-		{name: "nothing is said of a resource", op: Read, kind: Topic, resource: "orders", want: false},
+		{name: "a resource without ACLs", op: Read, kind: Topic, resource: "orders", want: false},
 		{name: "allow.everyone.if.no.acl.found", cfg: Config{AllowIfNoACL: true}, op: Read, kind: Topic, resource: "orders", want: true},
 		{
-			name: "allow.everyone.if.no.acl.found, but there is one for somebody else", cfg: Config{AllowIfNoACL: true},
+			name: "allow.everyone.if.no.acl.found, with an ACL for another principal", cfg: Config{AllowIfNoACL: true},
 			rules: []string{"ALLOW User:bob READ on TOPIC LITERAL orders from *"}, op: Read, kind: Topic, resource: "orders", want: false,
 		},
 		{
@@ -77,7 +77,7 @@ func TestAllows(t *testing.T) {
 			op:    Read, kind: Topic, resource: "orders", want: false,
 		},
 		{
-			name:  "a denial of everybody by the wildcard",
+			name:  "a deny ACL for the wildcard principal",
 			rules: []string{"ALLOW User:alice READ on TOPIC LITERAL orders from *", "DENY User:* ALL on TOPIC LITERAL * from *"},
 			op:    Read, kind: Topic, resource: "orders", want: false,
 		},

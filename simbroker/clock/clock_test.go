@@ -31,7 +31,7 @@ func (r *record) want(t *testing.T, names ...string) {
 	}
 }
 
-func TestEventsRunByTimeThenInTheOrderOfAsking(t *testing.T) {
+func TestEventsRunByTimeThenInSchedulingOrder(t *testing.T) {
 	l := NewSimulated(start)
 	r := &record{loop: l}
 	l.Do(func() {
@@ -49,7 +49,7 @@ func TestEventsRunByTimeThenInTheOrderOfAsking(t *testing.T) {
 		t.Errorf("at %v, want %v", r.at, want)
 	}
 	if got := l.Now().Sub(start); got != 1010*time.Millisecond {
-		t.Errorf("time stands at %v", got)
+		t.Errorf("the time is %v", got)
 	}
 }
 
@@ -81,16 +81,16 @@ func TestRunUntilStopsAsSoonAsDone(t *testing.T) {
 	l.After(2*time.Second, r.note("later"))
 	responded := func() bool { return len(r.got) > 0 }
 	if !l.RunUntil(responded, start.Add(time.Minute)) {
-		t.Error("no answer")
+		t.Error("no response")
 	}
 	if got := l.Now().Sub(start); got != time.Second {
-		t.Errorf("time stands at %v, want 1s", got)
+		t.Errorf("the time is %v, want 1s", got)
 	}
 	if l.RunUntil(func() bool { return false }, start.Add(time.Minute)) {
 		t.Error("done though it is not")
 	}
 	if got := l.Now().Sub(start); got != time.Minute {
-		t.Errorf("time stands at %v, want the limit", got)
+		t.Errorf("the time is %v, want the limit", got)
 	}
 }
 
@@ -107,7 +107,7 @@ func TestPostedFunctionsRunInOrder(t *testing.T) {
 
 // On the wall clock too, Advance runs each event at its scheduled time, so
 // heartbeats arrive before their sessions expire.
-func TestAdvanceOnTheWallClockGoesThroughEveryMoment(t *testing.T) {
+func TestAdvanceOnTheWallClockRunsEventsOnTime(t *testing.T) {
 	l := NewWall()
 	defer l.Close()
 	expired, beats := false, 0
@@ -163,7 +163,7 @@ func TestConcurrentPostAndDo(t *testing.T) {
 	l.Close()
 }
 
-func TestPausedHostHoldsItsEventsBack(t *testing.T) {
+func TestPausedHostDefersItsEvents(t *testing.T) {
 	l := NewSimulated(start)
 	r := &record{loop: l}
 	h := NewHost(l)
@@ -197,7 +197,7 @@ func TestPausedAgainWhileResuming(t *testing.T) {
 	r.want(t, "left")
 }
 
-func TestKilledHostForgets(t *testing.T) {
+func TestKilledHostDropsItsEvents(t *testing.T) {
 	l := NewSimulated(start)
 	r := &record{loop: l}
 	h := NewHost(l)
@@ -214,7 +214,7 @@ func TestKilledHostForgets(t *testing.T) {
 	r.want(t, "timer of the new life")
 }
 
-func TestResetMovesAnEventOrHasItHappenOnceMore(t *testing.T) {
+func TestResetReschedulesPendingAndFiredTimers(t *testing.T) {
 	l := NewSimulated(start)
 	r := &record{loop: l}
 	h := NewHost(l)
@@ -246,7 +246,7 @@ func TestResetMovesAnEventOrHasItHappenOnceMore(t *testing.T) {
 	r.want(t, "other", "timer", "timer", "timer")
 }
 
-// However many events come and go, they happen in order.
+// Events run in order, however many are scheduled and cancelled.
 func TestManyEventsInOrder(t *testing.T) {
 	l := NewSimulated(start)
 	random := rand.New(rand.NewPCG(1, 2))

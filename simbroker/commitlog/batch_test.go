@@ -185,9 +185,8 @@ func FuzzBatch(f *testing.F) {
 	})
 }
 
-// Small batches that were appended one after the other are read without a
-// copy; others are put together.
-func TestRecordsInARow(t *testing.T) {
+// Consecutive small batches are read without a copy. Other batches are concatenated.
+func TestConsecutiveBatchesAreNotCopied(t *testing.T) {
 	l := newLog(t)
 	for range 3 {
 		l.plain(1)

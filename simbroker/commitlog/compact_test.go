@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// compactedLog is a log whose cleaner has work with every segment, of which each
-// batch begins one: they are a minute apart, and segment.ms is less.
+// compactedLog is a log in which every segment is eligible for cleaning. Each batch starts a
+// segment, because batches are a minute apart and segment.ms is shorter.
 type compactedLog struct {
 	*testLog
 	nowMs        int64
@@ -105,8 +105,8 @@ func (l *compactedLog) compact(want bool) {
 	}
 }
 
-// B10: the last record of each key stays, with its offset; the last segment is
-// left alone, and a log that is clean already, too.
+// B10: the last record of each key keeps its offset. The cleaner skips the active segment and a
+// log that is already clean.
 func TestB10LastOfEachKey(t *testing.T) {
 	l := newCompactedLog(t)
 	l.plain("a=1", "b=1", "a=2")
@@ -183,7 +183,7 @@ func TestB10Transactions(t *testing.T) {
 	l.end(true, 2)
 	l.plain("a=3")
 	l.plain("z=1")
-	// Of a producer that is known the header of its last data stays.
+	// A known producer keeps the header of its last batch.
 	l.compact(true)
 	l.holds("0-1 2:A 3-3 4:C 5:a=3 6:z=1")
 	if ab := l.aborted(0, l.segments[0], 1<<30); len(ab) != 1 {
@@ -206,7 +206,7 @@ func TestB10Transactions(t *testing.T) {
 	l.holds("5:a=3 8:z=3 9:z=4")
 }
 
-// B10: nothing is cleaned in the segment of the last stable offset or behind it.
+// B10: cleaning stops before the segment that contains the last stable offset.
 func TestB10StopsAtTheLastStableOffset(t *testing.T) {
 	l := newCompactedLog(t)
 	l.plain("a=1")
@@ -222,8 +222,8 @@ func TestB10StopsAtTheLastStableOffset(t *testing.T) {
 	l.holds("2:t=1 4:a=4 5:C 6:z=1")
 }
 
-// B10: min.compaction.lag.ms protects young records, max.compaction.lag.ms makes
-// old ones due, and min.cleanable.dirty.ratio is the share that is worth it.
+// B10: min.compaction.lag.ms protects recent records, and max.compaction.lag.ms forces the
+// cleaning of old ones. Otherwise, the dirty ratio must exceed min.cleanable.dirty.ratio.
 func TestB10WhenToClean(t *testing.T) {
 	young := newCompactedLog(t, func(c *Config) { c.MinCompactionLag = 24*time.Hour - 150*time.Second })
 	young.plain("a=1")
@@ -238,7 +238,7 @@ func TestB10WhenToClean(t *testing.T) {
 	lazy.plain("a=2")
 	lazy.compact(true)
 	lazy.plain("a=3")
-	lazy.compact(false) // half of it is not more than half
+	lazy.compact(false) // the ratio must exceed the limit, not only reach it
 	lazy.plain("a=4")
 	lazy.compact(true)
 	lazy.holds("2:a=3 3:a=4")
@@ -256,8 +256,8 @@ func TestB10WhenToClean(t *testing.T) {
 	}
 }
 
-// Segments that have become small are put together, up to segment.bytes.
-func TestB10SegmentsArePutTogether(t *testing.T) {
+// Small segments are merged, up to segment.bytes.
+func TestB10SmallSegmentsAreMerged(t *testing.T) {
 	l := newCompactedLog(t)
 	for i := range 6 {
 		l.plain(fmt.Sprintf("a=%d", i))

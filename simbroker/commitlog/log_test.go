@@ -69,7 +69,7 @@ func (l *testLog) mark(commit bool, p kafka.ProducerID, e kafka.ProducerEpoch) {
 	l.AdvanceHighWatermark(l.LogEndOffset())
 }
 
-// expect is log start..log end/high watermark/last stable offset.
+// expect checks the offsets, written as log start..log end/high watermark/last stable offset.
 func (l *testLog) expect(want string) {
 	l.t.Helper()
 	got := fmt.Sprintf("%d..%d/%d/%d", l.LogStartOffset(), l.LogEndOffset(), l.HighWatermark(), l.LastStableOffset())
@@ -102,7 +102,7 @@ func TestB6Roll(t *testing.T) {
 		l := newLog(t, func(c *Config) { c.SegmentTime = time.Hour })
 		hour := time.Hour.Milliseconds()
 		l.plain(1, now-2*hour)
-		l.plain(1, now-hour) // an hour is not more than an hour
+		l.plain(1, now-hour) // the age must exceed the limit, not only reach it
 		l.plain(1, now-hour+1)
 		l.plain(1, now-5*hour) // an older one does not roll
 		l.segmentsExpect("[0 2]")
@@ -147,7 +147,7 @@ func TestB6Roll(t *testing.T) {
 			l.segmentsExpect(r.want)
 		}
 	})
-	t.Run("an index that was cut off has room again", func(t *testing.T) {
+	t.Run("a truncated index has space again", func(t *testing.T) {
 		l := newLog(t, func(c *Config) { c.SegmentIndexBytes, c.IndexIntervalBytes = 5*12, 0 })
 		for i := range int64(5) {
 			l.plain(1, now+i)
@@ -238,9 +238,9 @@ func TestB9LastStableOffsetBelowTheLogStart(t *testing.T) {
 	}
 }
 
-// A committed transaction below the high watermark pins the last stable offset
-// until its marker is below it too (rule C10).
-func TestC10UnreplicatedMarkerPinsTheLastStableOffset(t *testing.T) {
+// A committed transaction holds the last stable offset until its marker is below the high
+// watermark (rule C10).
+func TestC10UnreplicatedMarkerHoldsTheLastStableOffset(t *testing.T) {
 	l := newLog(t)
 	l.txn(1, 0, 0, 3)
 	a := Append{NowMs: now}
@@ -257,8 +257,8 @@ func TestC10UnreplicatedMarkerPinsTheLastStableOffset(t *testing.T) {
 	l.expect("0..6/6/6")
 }
 
-// The search for aborted transactions ends at the first index entry behind the
-// bytes that are returned (rule D5).
+// The search for aborted transactions ends at the first index entry after the returned bytes (rule
+// D5).
 func TestD5UpperBoundOfTheAbortedList(t *testing.T) {
 	abort := func(l *testLog, e kafka.ProducerEpoch) {
 		l.txn(1, e, 0, 1)
@@ -392,7 +392,7 @@ func TestC13TruncationOverSegments(t *testing.T) {
 }
 
 // Data already read stays valid when the log is truncated and rewritten.
-func TestTruncationLeavesReadersAlone(t *testing.T) {
+func TestTruncationKeepsReadDataValid(t *testing.T) {
 	l := newLog(t)
 	l.plain(1)
 	l.plain(2)
@@ -472,8 +472,7 @@ func TestC12Recovery(t *testing.T) {
 	}
 }
 
-// After a kill the producers are those that replaying the whole log gives, over
-// segments and their snapshots.
+// After a kill, the producer state from snapshots equals that from replaying all segments.
 func TestC12RecoveryOverSegments(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		l := newLog(t, func(c *Config) { c.SegmentBytes = 200 })
@@ -491,8 +490,7 @@ func TestC12RecoveryOverSegments(t *testing.T) {
 	}
 }
 
-// Segments that fall behind take their snapshots along; a restart then knows
-// only later producers.
+// Retention deletes a segment's snapshot too, so a restart restores only later producers.
 func TestC12RestartAfterRetention(t *testing.T) {
 	l := newLog(t, func(c *Config) { c.RetentionTime = time.Hour })
 	old := now - 2*time.Hour.Milliseconds()

@@ -105,7 +105,7 @@ func TestA5UncompressedBatches(t *testing.T) {
 	}
 }
 
-// bomb returns a batch of one record of so many bytes, gzipped.
+// bomb returns a gzipped batch with one record of the given size.
 func bomb(size int) Batch {
 	var out bytes.Buffer
 	w := gzip.NewWriter(&out)
@@ -120,10 +120,9 @@ func bomb(size int) Batch {
 	return packed(Gzip, 1, out.Bytes())
 }
 
-// A batch that decompresses to a thousand times its size is taken, as Kafka
-// takes it, and neither that nor a lookup costs memory. Where its records are
-// wanted whole, it is rejected.
-func TestBatchesThatDecompressToALot(t *testing.T) {
+// As in Kafka, a batch with a compression ratio of 1,000 is accepted. Appending and timestamp
+// lookups do not hold its records in memory. Decoding all its records is rejected.
+func TestHighlyCompressedBatches(t *testing.T) {
 	const size = 33 << 20
 	b := bomb(size)
 	again := bytes.Clone(b.Raw)
@@ -147,7 +146,7 @@ func TestBatchesThatDecompressToALot(t *testing.T) {
 	if _, err := recompressing.AppendClient(again, Append{NowMs: now}); err != kafka.ErrMessageTooLarge {
 		t.Errorf("to be compressed again: %v", err)
 	}
-	// Nor does a snappy block that only declares a large size.
+	// A snappy block that only declares a large size allocates little too.
 	if _, err := newLog(t).AppendClient(packed(Snappy, 1, []byte{0xff, 0xff, 0xff, 0xff, 0x0f, 0}).Raw, Append{NowMs: now}); err != kafka.ErrUnknownServerError {
 		t.Errorf("snappy: %v", err)
 	}
@@ -195,7 +194,7 @@ func TestCompressionType(t *testing.T) {
 	}
 }
 
-// Every record that is wrong is named, in Kafka's words.
+// Each invalid record is reported with Kafka's message.
 func TestRecordErrors(t *testing.T) {
 	l := newLog(t, func(c *Config) { c.Compact = true })
 	keyless := Record{TimestampMs: now, Value: []byte("v")}

@@ -15,8 +15,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// process is a cluster of brokers 1 and 2 that knows their states, the faults
-// and the time only.
+// process is a fake cluster of brokers 1 and 2. It tracks only their states, the faults and the
+// time.
 type process struct {
 	states map[kafka.BrokerID]string
 	faults []simbroker.Injection

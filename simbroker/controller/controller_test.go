@@ -13,7 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )
 
-// cluster is a controller whose brokers are played by the test.
+// cluster is a controller. The test acts as its brokers.
 type cluster struct {
 	*Controller
 	t      *testing.T
@@ -49,7 +49,7 @@ func (c *cluster) beat(id kafka.BrokerID, shutDown bool) HeartbeatResult {
 	return r
 }
 
-// advanceWithHeartbeats lets time pass in which only these brokers are heard of.
+// advanceWithHeartbeats advances the clock while only the given brokers send heartbeats.
 func (c *cluster) advanceWithHeartbeats(d time.Duration, ids ...kafka.BrokerID) {
 	for range d / time.Second {
 		c.loop.Advance(time.Second)
@@ -130,9 +130,9 @@ func TestUncleanElection(t *testing.T) {
 	}
 }
 
-// The only replica's restart counts two elections (rule G1): leader lost, leader
-// again, after a kill by way of the last known leader, after a clean stop by way
-// of the ELR.
+// Restarting the only replica raises the leader epoch twice (rule G1): when it loses leadership
+// and when it regains it. It is elected as the last known leader after a kill, and from the ELR
+// after a clean shutdown.
 func TestOnlyReplicaRestarts(t *testing.T) {
 	c := newCluster(t, 1, nil)
 	c.create("t", nil, replicas(1))
@@ -149,7 +149,7 @@ func TestOnlyReplicaRestarts(t *testing.T) {
 	c.join(1, c.epochs[1])
 	c.want(t0, "leader 1 epoch 4 ISR [1] ELR []")
 
-	// Back before its session expires, it is fenced by its own registration.
+	// If the broker returns before its session expires, its new registration fences the old one.
 	c.join(1, -1)
 	c.want(t0, "leader 1 epoch 6 ISR [1] ELR []")
 }
@@ -255,7 +255,7 @@ func TestReassignment(t *testing.T) {
 	}
 	p, _ := c.image.Partition(t0)
 	if !slices.Equal(p.Replicas, replicas(3, 2, 1)) || !slices.Equal(p.Adding, replicas(3)) || !slices.Equal(p.Removing, replicas(1)) {
-		t.Errorf("under way: %+v", p)
+		t.Errorf("in progress: %+v", p)
 	}
 	if err := move(nil); err != nil {
 		t.Fatal(err)
@@ -329,8 +329,8 @@ func TestCreateTopicRefusals(t *testing.T) {
 	}
 }
 
-// Clients print the words of a refusal.
-func TestWordsOfRefusals(t *testing.T) {
+// Error messages match Kafka's, because clients print them.
+func TestErrorMessages(t *testing.T) {
 	c := newCluster(t, 2, nil)
 	c.create("t", nil, replicas(1, 2))
 	elect := func(tp kafka.TopicPartition) error {
@@ -447,15 +447,15 @@ func TestAlterConfigs(t *testing.T) {
 		{"read-only broker property", BrokerResource(1), ConfigChange{Name: "broker.session.timeout.ms", Value: "5"}, kafka.ErrInvalidRequest},
 		{"cluster-wide", ConfigResource{Type: property.Broker}, ConfigChange{Name: "transaction.partition.verification.enable", Value: "false"}, nil},
 		{"per-broker property cluster-wide", ConfigResource{Type: property.Broker}, ConfigChange{Name: "listeners", Value: "PLAINTEXT://:1"}, kafka.ErrInvalidRequest},
-		{"broker that is no number", ConfigResource{property.Broker, "one"}, ConfigChange{Name: "producer.id.expiration.ms", Value: "5"}, kafka.ErrInvalidRequest},
+		{"non-numeric broker", ConfigResource{property.Broker, "one"}, ConfigChange{Name: "producer.id.expiration.ms", Value: "5"}, kafka.ErrInvalidRequest},
 		{"unknown broker property", BrokerResource(1), ConfigChange{Name: "my.plugin", Value: "x"}, nil},
 		{"properties that do not agree", topic, ConfigChange{Name: "max.compaction.lag.ms", Value: "10"}, nil},
 		{"properties that do not agree", topic, ConfigChange{Name: "min.compaction.lag.ms", Value: "11"}, kafka.ErrInvalidConfig},
-		{"tiered storage that there is not", topic, ConfigChange{Name: "remote.storage.enable", Value: "true"}, kafka.ErrInvalidConfig},
+		{"tiered storage is unavailable", topic, ConfigChange{Name: "remote.storage.enable", Value: "true"}, kafka.ErrInvalidConfig},
 		{"value as long as can be", BrokerResource(1), ConfigChange{Name: "my.plugin", Value: strings.Repeat("x", 32767)}, nil},
 		{"value that is too long", BrokerResource(1), ConfigChange{Name: "my.plugin", Value: strings.Repeat("x", 32768)}, kafka.ErrInvalidConfig},
 		{"rate of a running broker", BrokerResource(1), ConfigChange{Name: "leader.replication.throttled.rate", Value: "1"}, nil},
-		{"rate that is none", BrokerResource(1), ConfigChange{Name: "leader.replication.throttled.rate", Value: "abc"}, kafka.ErrInvalidRequest},
+		{"invalid rate", BrokerResource(1), ConfigChange{Name: "leader.replication.throttled.rate", Value: "abc"}, kafka.ErrInvalidRequest},
 		{"malformed listeners", BrokerResource(1), ConfigChange{Name: "listeners", Value: "garbage"}, kafka.ErrInvalidRequest},
 		{"key without a listener", BrokerResource(1), ConfigChange{Name: "ssl.keystore.key", Value: "x"}, kafka.ErrInvalidRequest},
 		{"minimum of ISRs of one broker", BrokerResource(1), ConfigChange{Name: "min.insync.replicas", Value: "1"}, kafka.ErrInvalidConfig},
@@ -526,7 +526,7 @@ func TestAgentFollowsTheController(t *testing.T) {
 			t.Error(r[0].Err)
 		}
 		if topic, _ := agents[1].Image().Topic("a"); len(topic.Partitions) != 3 {
-			t.Error("the answer came before the update")
+			t.Error("the response came before the update")
 		}
 	})
 	loop.Advance(20 * time.Second)

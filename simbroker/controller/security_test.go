@@ -27,8 +27,7 @@ func names(bindings []acl.Binding) []string {
 	return names
 }
 
-// A binding that is there is made again without an effect, and deleted by all
-// filters that choose it.
+// Creating an existing binding has no effect. Every matching filter deletes it.
 func TestACLs(t *testing.T) {
 	c := newCluster(t, 1, nil)
 	before := c.Image().Offset()
@@ -100,7 +99,7 @@ func TestSecurityIsInSnapshots(t *testing.T) {
 	image.apply(&Update{Snapshot: true, NewACLs: []acl.Binding{reads("bob", "old")}})
 	image.apply(c.Image().snapshot())
 	if got := names(image.ACLs()); !slices.Equal(got, []string{"a"}) {
-		t.Errorf("rights %v", got)
+		t.Errorf("ACLs %v", got)
 	}
 	if got, ok := image.Credential(sasl.ScramSHA256, "alice"); !ok || got.Iterations != 5000 {
 		t.Errorf("credential %+v, %v", got, ok)

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// everything is one of each field.
+// everything has one field of each type.
 type everything struct {
 	I8    int8
 	I16   int16
@@ -96,7 +96,7 @@ func TestLayout(t *testing.T) {
 	}
 }
 
-// Null reads as nothing where nothing will do.
+// Null decodes as the empty value where that is allowed.
 func TestNull(t *testing.T) {
 	r := Reader{B: []byte{255, 255, 255, 255, 255, 255, 255, 255, 255, 255}}
 	if s, b, n := r.String(), r.Bytes(), r.Length(); s != "" || b != nil || n != 0 || r.Err != nil {
@@ -104,7 +104,7 @@ func TestNull(t *testing.T) {
 	}
 }
 
-// Lengths that no bytes can have are errors, and cost no memory.
+// An impossible length is an error, and allocates no memory.
 func TestHostileLengths(t *testing.T) {
 	huge := []byte{255, 255, 255, 255, 255, 255, 255, 255, 255, 1}
 	for name, b := range map[string][]byte{"i32": {127, 255, 255, 255}, "negative string": {255, 0}} {

@@ -145,9 +145,8 @@ func TestC1OrderOfChecks(t *testing.T) {
 	}
 }
 
-// A pending verification keeps the lowest sequence, per epoch; its guard is
-// shared, and dies with the first transactional batch or a marker (rules C4,
-// G11).
+// A pending verification keeps the lowest sequence per epoch. Its shared guard is cleared by the
+// first transactional batch or by a marker (rules C4, G11).
 func TestC4LowestSequence(t *testing.T) {
 	p := kafka.Producer{ID: 1}
 	h := newHistory(t)
@@ -275,8 +274,8 @@ func TestC11Expiry(t *testing.T) {
 	}
 }
 
-// Snapshots keep the last batch only and nothing of unreplicated transactions;
-// a truncation loads the newest that fits (rules B5, C12, C13).
+// A snapshot keeps only the last batch, and omits unreplicated transactions. A truncation loads
+// the newest snapshot within the log (rules B5, C12, C13).
 func TestC13TruncationLoadsASnapshot(t *testing.T) {
 	h := newHistory(t)
 	h.must(h.batch(1, 0, 0, 2, true))

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestTableHoldsTogether(t *testing.T) {
+func TestTableIsConsistent(t *testing.T) {
 	for _, r := range []Resource{Broker, Topic, Group} {
 		for _, name := range Names(r) {
 			d, _ := Lookup(r, name)
@@ -110,7 +110,7 @@ func TestKnown(t *testing.T) {
 	}
 }
 
-func TestLevelsOverEachOther(t *testing.T) {
+func TestPrecedenceOfLevels(t *testing.T) {
 	c := NewConfig(Values{"log.retention.hours": "2", "transaction.max.timeout.ms": "1000", "ssl.keystore.password": "secret"})
 	if got := c.Topic(nil).Duration("retention.ms"); got != 2*time.Hour {
 		t.Errorf("retention.ms from log.retention.hours = %v", got)
@@ -215,7 +215,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestErrorsNamePlaceValueAndRemedy(t *testing.T) {
+func TestErrorsNameLocationValueAndFix(t *testing.T) {
 	settings, err := Parse("s.properties", strings.NewReader("\nbroker.session.timeout.ms=soon\n"))
 	if err != nil {
 		t.Fatal(err)

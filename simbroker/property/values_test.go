@@ -18,7 +18,7 @@ func kafkasOwn(r Resource, name string) bool {
 // testdata/values.txt, written by test/conformance/java, holds the validation
 // results of Kafka 4.3.1's classes: LogConfig.validate for topics,
 // GroupConfig.validate for groups and KafkaConfig for broker startup.
-func TestValuesAreThoseOfKafka(t *testing.T) {
+func TestValidationMatchesKafka(t *testing.T) {
 	compared := 0
 	for _, v := range readVerdicts(t) {
 		if len(v.settings) == 1 && kafkasOwn(v.resource, v.settings[0].Name) {

@@ -84,8 +84,8 @@ func BenchmarkFetch(b *testing.B) {
 	}
 }
 
-// BenchmarkReplicate is one record's way to two followers that follow many
-// partitions, on a simulated clock.
+// BenchmarkReplicate measures the replication of one record to two followers of many partitions,
+// on a simulated clock.
 func BenchmarkReplicate(b *testing.B) {
 	for _, n := range []int{1, 100, 1000} {
 		b.Run(fmt.Sprintf("partitions=%d", n), func(b *testing.B) {

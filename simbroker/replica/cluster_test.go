@@ -126,7 +126,7 @@ func (c *cluster) unchanged(what string, message any) (check func()) {
 	sent := fmt.Sprintf("%+v", message)
 	return func() {
 		if now := fmt.Sprintf("%+v", message); now != sent {
-			c.t.Errorf("%s has changed on its way from %s to %s", what, sent, now)
+			c.t.Errorf("%s was modified after sending, from %s to %s", what, sent, now)
 		}
 	}
 }
@@ -291,7 +291,7 @@ func (c *cluster) send(r ProduceRequest) string {
 	var s []string
 	for _, p := range got.Partitions {
 		var name kafka.Error
-		if errors.As(p.Err, &name) { // some have a text of their own
+		if errors.As(p.Err, &name) { // some errors have their own message
 			p.Err = name
 		}
 		switch {

@@ -208,8 +208,8 @@ func TestB8DeleteRecordsRefusals(t *testing.T) {
 	c.rc(tp, 1, "OFFSET_OUT_OF_RANGE")
 }
 
-// Deleted records are back after a kill, unless the log start was written down since
-// (rule C12).
+// Deleted records reappear after a kill, unless the log start offset has been checkpointed (rule
+// C12).
 func TestC12LogStartCheckpoint(t *testing.T) {
 	for _, test := range []struct {
 		clean bool
@@ -228,8 +228,8 @@ func TestC12LogStartCheckpoint(t *testing.T) {
 	}
 }
 
-// A killed broker finds the high watermark of its last checkpoint, one that was
-// stopped the last it had (rule C12).
+// After a kill, a broker restores the checkpointed high watermark. After a clean shutdown, it
+// restores the latest one (rule C12).
 func TestC12HighWatermarkCheckpoint(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		c := newCluster(t, 2)

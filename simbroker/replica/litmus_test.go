@@ -366,7 +366,7 @@ func TestL38RetentionUnderAnOpenTransaction(t *testing.T) {
 		c.list(c.states[tp].Leader, latest(tp, Earliest, ReadUncommitted), "4 ts -1 epoch 0")
 		c.producers(c.states[tp].Leader, tp, "P1 epoch 0 seq 1 ce -1 start 0")
 	}
-	t.Run("open transaction goes on; a new replica does not know it", func(t *testing.T) {
+	t.Run("the transaction stays open; a new replica does not know it", func(t *testing.T) {
 		c := newCluster(t, 2, scans)
 		tp := c.topic("T1", one(0))
 		expire(c, tp)

@@ -118,8 +118,7 @@ func TestG10VerificationErrors(t *testing.T) {
 	}
 }
 
-// An open transaction is not verified again (L29), one that a marker has ended
-// is.
+// An open transaction is not verified again (L29). Verification resumes after its marker.
 func TestG10OpenPartitionsAreNotVerified(t *testing.T) {
 	c := newCluster(t, 1)
 	tp := c.topic("T1", one(0))
@@ -186,8 +185,8 @@ func TestG11RetriedVerificationHasAGuardOfItsOwn(t *testing.T) {
 	c.offsets(tp, "3/3/2")
 }
 
-// Adding comes before every check of the log (rule G10), so a refused batch has
-// been added; an unknown producer must begin at sequence 0 (rule C4).
+// The partition is added to the transaction before the log's checks, even if they reject the batch
+// (rule G10). An unknown producer must begin at sequence 0 (rule C4).
 func TestC4FirstSequenceOfAVerifiedProducer(t *testing.T) {
 	c := newCluster(t, 1)
 	tp := c.topic("T1", one(0))
@@ -199,13 +198,13 @@ func TestC4FirstSequenceOfAVerifiedProducer(t *testing.T) {
 	c.expect("asked", "3", fmt.Sprint(len(c.queried)))
 }
 
-// lateVerifier keeps the verdict back.
+// lateVerifier delays the verification result.
 type lateVerifier struct{ done []func([]error) }
 
 func (v *lateVerifier) Verify(_ VerifyRequest, done func([]error)) { v.done = append(v.done, done) }
 
 // A marker between verification and append invalidates the guard (rule G11).
-func TestG11GuardDiesWithAMarker(t *testing.T) {
+func TestG11MarkerInvalidatesTheGuard(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		markerEpoch kafka.ProducerEpoch
@@ -255,8 +254,8 @@ func TestLogAppendTime(t *testing.T) {
 	c.list(0, latest(tp, MaxTimestamp, ReadUncommitted), fmt.Sprintf("0 ts %d epoch 0", now))
 }
 
-// S05: idle producers are forgotten by record timestamp, those with an open
-// transaction never (rule C11).
+// S05: idle producers expire by record timestamp. A producer with an open transaction never
+// expires (rule C11).
 func TestC11ProducerExpiry(t *testing.T) {
 	c := newCluster(t, 1, func(cfg *Config) {
 		cfg.ProducerIDExpiration = 30 * time.Minute

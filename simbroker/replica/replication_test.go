@@ -112,7 +112,7 @@ func TestL30PausedFollower(t *testing.T) {
 // A follower abandons a fetch after replica.socket.timeout.ms, or when it has
 // another partition to follow, and ignores its response. The leader still
 // receives the fetches unmodified.
-func TestFollowerGivesAFetchUp(t *testing.T) {
+func TestFollowerAbandonsAFetch(t *testing.T) {
 	c := newCluster(t, 2)
 	tp := c.topic("T1", both())
 	c.produce(tp, N(5), "ok @0")
@@ -437,7 +437,7 @@ func TestD1ConsumersReadFromFollowers(t *testing.T) {
 }
 
 // Each role change is reported once, with the log ready.
-func TestRoleChangesAreTold(t *testing.T) {
+func TestRoleChangesAreReported(t *testing.T) {
 	c := newCluster(t, 2)
 	tp := c.topic("T1", both())
 	c.change(tp, func(s *PartitionState) { s.ISR = one(0) })
@@ -452,7 +452,7 @@ func TestRoleChangesAreTold(t *testing.T) {
 	}
 }
 
-func TestBrokersPrintThemselves(t *testing.T) {
+func TestBrokerString(t *testing.T) {
 	c := newCluster(t, 2)
 	second, first := c.topic("T2", one(1)), c.topic("T1", both())
 	c.produce(first, T(1, 0, 0, 2), "ok @0")

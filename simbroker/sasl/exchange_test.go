@@ -13,7 +13,7 @@ import (
 	client "github.com/twmb/franz-go/pkg/sasl"
 )
 
-// The exchange of RFC 7677, section 3, to the letter.
+// The exact exchange of RFC 7677, section 3.
 func TestScramSHA256OfTheRFC(t *testing.T) {
 	salt, err := base64.StdEncoding.DecodeString("W22ZaJ0SNY7soEsUEjb6gQ==")
 	if err != nil {
@@ -45,7 +45,7 @@ func TestScramSHA256OfTheRFC(t *testing.T) {
 	}
 }
 
-// keep returns a cluster's users with one password, for all mechanisms.
+// keep returns credentials with one password for all mechanisms.
 func keep(user, password string) func(Mechanism) Users {
 	return func(m Mechanism) Users {
 		salt := []byte("salt of " + user)
@@ -83,12 +83,12 @@ func login(t *testing.T, mechanism client.Mechanism, e Exchange) error {
 		}
 		token = next
 	}
-	t.Fatal("the login does not end")
+	t.Fatal("authentication does not end")
 	return nil
 }
 
 // franz-go's mechanisms authenticate only with the correct password.
-func TestLogin(t *testing.T) {
+func TestAuthentication(t *testing.T) {
 	type credentials struct{ zid, user, password string }
 	mechanisms := map[Mechanism]func(credentials) client.Mechanism{
 		Plain: func(c credentials) client.Mechanism {

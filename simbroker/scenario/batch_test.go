@@ -21,7 +21,7 @@ func TestMarkerBatchIsKafkas(t *testing.T) {
 	}
 }
 
-func TestBatchesComeBack(t *testing.T) {
+func TestBatchesRoundTrip(t *testing.T) {
 	sent := []batch{
 		{magic: 2, producerID: -1, producerEpoch: -1, baseSequence: -1, records: 3, count: 3, timestamp: 1000},
 		{magic: 2, attributes: attrTransactional, producerID: 7, producerEpoch: 1, baseSequence: 5, records: 1, count: 1},

@@ -14,7 +14,7 @@ const (
 	commandsEnd   = "<!-- end commands -->\n"
 )
 
-// The page's list of commands is that of the language.
+// The page lists exactly the commands of the language.
 func TestPageListsCommands(t *testing.T) {
 	content, err := os.ReadFile(page)
 	if err != nil {

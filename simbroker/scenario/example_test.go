@@ -30,8 +30,8 @@ func (b *biller) work(ctx context.Context, orders application.Partition) (n int,
 	return n, err
 }
 
-// verb makes a command of the biller: its words are understood when the text is
-// read, and it works when the step is carried out.
+// verb returns a scenario command for the biller. Its arguments are parsed with the scenario, and
+// its action runs with the step.
 func (b *biller) verb() scenario.Verb {
 	return scenario.Verb{
 		Name:  "bill",
@@ -53,7 +53,7 @@ func (b *biller) verb() scenario.Verb {
 	}
 }
 
-// A text has a command of the test's own between those of the language.
+// A scenario can mix a custom command with the built-in ones.
 func ExampleVerb() {
 	cluster, err := simbroker.Start(simbroker.Config{Clock: simbroker.Simulated(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)), Seed: 1})
 	if err != nil {

@@ -12,11 +12,10 @@ import (
 	"testing"
 )
 
-// scenarioFolders hold this project's texts, and nothing else that is called
-// .txt.
+// scenarioFolders are the directories in which every .txt file is a scenario.
 var scenarioFolders = []string{"../../test/litmus", "../../test/rights", "../../test/e2e/testdata"}
 
-// projectTexts returns all texts of this project, by file.
+// projectTexts returns all scenarios of this project, by file.
 func projectTexts(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -40,9 +39,8 @@ func projectTexts(t *testing.T) map[string]string {
 	return all
 }
 
-// Every text of the project is in the canonical form; "lso-exporter scenario fmt"
-// writes it.
-func TestTextsAreFormatted(t *testing.T) {
+// Every scenario of the project is in the canonical form; "lso-exporter scenario fmt" writes it.
+func TestScenariosAreFormatted(t *testing.T) {
 	for path, text := range projectTexts(t) {
 		got, err := Format(path, text)
 		if err != nil {
@@ -55,8 +53,8 @@ func TestTextsAreFormatted(t *testing.T) {
 	}
 }
 
-// However a text is spaced, its canonical form is the same one.
-func TestFormatOfSpacedTexts(t *testing.T) {
+// Whitespace does not affect a scenario's canonical form.
+func TestFormatIgnoresWhitespace(t *testing.T) {
 	seed := rand.Uint64()
 	random := rand.New(rand.NewPCG(seed, 0))
 	for path, text := range projectTexts(t) {
@@ -70,7 +68,7 @@ func TestFormatOfSpacedTexts(t *testing.T) {
 	}
 }
 
-// space adds spaces and empty lines where they mean nothing.
+// space adds insignificant spaces and empty lines.
 func space(text string, random *rand.Rand) string {
 	var out []string
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
@@ -106,7 +104,7 @@ func spaceWords(line string, random *rand.Rand) string {
 	return line + strings.Repeat(" ", random.IntN(2))
 }
 
-// The canonical form of a text has the same steps.
+// Formatting preserves a scenario's steps.
 func TestFormatKeepsSteps(t *testing.T) {
 	for path, text := range projectTexts(t) {
 		if !strings.Contains(path, "litmus") {
@@ -135,14 +133,14 @@ func TestFormat(t *testing.T) {
 		{"one line of output below", "a  b=>\n  | c\n", "a b => c\n"},
 		{"a line of output that is spaced", "a =>\n  |  c \n", "a =>\n  |  c \n"},
 		{"an empty line of output", "a =>\n  | \n", "a =>\n  | \n"},
-		{"no output, and said so", "a=>\n", "a =>\n"},
+		{"explicitly empty output", "a=>\n", "a =>\n"},
 		{"several lines of output", "a =>\n  | b  c\n  | d\n", "a =>\n  | b  c\n  | d\n"},
 		{"lone carriage returns", "# a\rb => c\r", "# a\nb => c\n"},
 		{"line breaks of other systems", "a\r\nb => c\r\nd =>\r\n  | e\r\n  | f\r\n", "a\nb => c\nd =>\n  | e\n  | f\n"},
 		{"a mark of the encoding", "\ufeff# a\n", "# a\n"},
 		{"an indented comment", "  #x\n\t# y\n", "# x\n# y\n"},
 		{"an indented directive", "\ttopic\tT1\n", "topic T1\n"},
-		{"a comment of nothing", "#\r\r\n# \t\n", "#\n#\n"},
+		{"an empty comment", "#\r\r\n# \t\n", "#\n#\n"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if got, err := Format("text", tt.text); err != nil || got != tt.want {
@@ -170,7 +168,7 @@ func FuzzFormat(f *testing.F) {
 }
 
 // The same holds for scenarios assembled at random from valid parts.
-func TestFormatOfRandomTexts(t *testing.T) {
+func TestFormatOfRandomScenarios(t *testing.T) {
 	fragments := []string{
 		"#", "# ", "#x", "##", "a", "await", "5s", "hold", "send", "as", "U1", "topic", "T1", "property", "n=v", "brokers", "3",
 		"=>", "=> ", " => ", "x", "  | ", "|", "  |", " ", "  ", "\t", "\r", "\r\r", "\v", "\u00a0", "\u0085", "\ufeff", "\n", "\n", "\n", "\n  | ", "\r\n",
@@ -195,8 +193,8 @@ func TestFormatOfRandomTexts(t *testing.T) {
 	}
 }
 
-// checkFormat formats a text twice and parses both forms with a verb that
-// accepts any words. understood reports whether it is a valid scenario.
+// checkFormat formats a scenario twice and parses both forms with a verb that accepts any words.
+// understood reports whether it is a valid scenario.
 func checkFormat(t *testing.T, text string) (understood bool) {
 	t.Helper()
 	once, err := Format("text", text)
@@ -216,7 +214,7 @@ func checkFormat(t *testing.T, text string) (understood bool) {
 		t.Errorf("%q: %v, but in the form %q: %v", text, err, once, errAfter)
 	case err == nil && (before.Title != after.Title || !reflect.DeepEqual(before.Topics, after.Topics) ||
 		!reflect.DeepEqual(before.Properties, after.Properties) || before.Brokers != after.Brokers || !slices.EqualFunc(before.Steps, after.Steps, sameStep)):
-		t.Errorf("%q says something else as %q", text, once)
+		t.Errorf("%q changes its meaning when formatted as %q", text, once)
 	}
 	return err == nil
 }

@@ -38,7 +38,7 @@ func (q *quiet) Request(_ context.Context, _ int32, _ string, req kmsg.Request) 
 	return resp, nil
 }
 
-// counter returns a command that prints how often it was carried out.
+// counter returns a command that prints how often it has run.
 func counter() Verb {
 	n := 0
 	return Verb{Name: "count", Usage: "count", Doc: "counts", Parse: func([]string) (Action, error) {
@@ -68,8 +68,8 @@ func TestModes(t *testing.T) {
 		{"once and right", "count => I", true, 1, 0},
 		{"once and wrong", "count => II", false, 1, 0},
 		{"awaited", "await count => III", true, 3, 2 * pollPeriod},
-		{"awaited in vain", "await 100ms count => never", false, 6, 100 * time.Millisecond},
-		{"sent and answered at once", "send count => I", true, 1, 0},
+		{"await times out", "await 100ms count => never", false, 6, 100 * time.Millisecond},
+		{"send with an immediate response", "send count => I", true, 1, 0},
 		{"held and broken", "hold count => I", false, 2, pollPeriod},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -171,7 +171,7 @@ func TestRequestsOfAStepAreBounded(t *testing.T) {
 	}
 }
 
-// A broker that the text left paused is resumed at the end.
+// A broker that the scenario left paused is resumed at the end.
 func TestRestore(t *testing.T) {
 	s, err := Parse("text", "brokers 1\npause A")
 	if err != nil {

@@ -107,7 +107,7 @@ func TestThrottlingByAnotherLeader(t *testing.T) {
 	w.fetch("m").is("4-5*4") // of 4-7
 }
 
-// Records that the log has lost before those that were read are given up.
+// Offsets that are missing from the log before the fetched records are skipped.
 func TestHole(t *testing.T) {
 	w := newWorld(t)
 	w.produce(2, 3)
@@ -135,7 +135,7 @@ func TestHole(t *testing.T) {
 }
 
 // An acquisition ends after a time, unless it is renewed.
-func TestLocksEnd(t *testing.T) {
+func TestLocksExpire(t *testing.T) {
 	w := newWorld(t)
 	w.produce(3)
 	w.fetch("m").is("0-2*1")
@@ -214,7 +214,7 @@ func TestSessions(t *testing.T) {
 	}
 }
 
-// A broker has no more sessions than it may have: none is given up for another.
+// At the session limit, a broker rejects a new session and evicts none.
 func TestTooManySessions(t *testing.T) {
 	w := newWorld(t)
 	for _, member := range []string{"a", "b", "c", "d"} {
@@ -278,7 +278,7 @@ func TestOffsetsSetBetweenConnections(t *testing.T) {
 
 // A fetch acquires the requested number of records, plus the rest of their
 // batch unless the limit is exact. The in-flight limit always applies.
-func TestHowMany(t *testing.T) {
+func TestAcquiredRecordCount(t *testing.T) {
 	w := newWorld(t)
 	w.produce(2, 3, 3)
 	w.fetch("m", atMost(3)).is("0-4*1")
@@ -369,7 +369,7 @@ func TestLeaderLostWhileWaiting(t *testing.T) {
 	w.fetch("m").is("Read operation on uninitialized share partition not allowed.")
 }
 
-// Where the log begins later, so does the group, once a fetch has found that out.
+// The group's start offset follows the log start offset, once a fetch has noticed the change.
 func TestLogStart(t *testing.T) {
 	w := newWorld(t)
 	w.produce(5)
@@ -389,8 +389,8 @@ func TestLogStart(t *testing.T) {
 	w.fetch("m").is("5-5*1")
 }
 
-// No size of batches makes a run of nothing, or one that begins before the group does.
-func TestBatchSizeOfNothing(t *testing.T) {
+// No batch size produces an empty range, or a range below the group's start offset.
+func TestDegenerateBatchSizes(t *testing.T) {
 	for _, size := range []int{-1, 0} {
 		w := newWorld(t)
 		w.produce(3)

@@ -54,7 +54,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// restart is a new life of the broker, whose log stays.
+// restart restarts the broker, which keeps its log.
 func (w *world) restart() {
 	w.sessions = make(map[string]int32)
 	w.Broker = New(w.host, Environment{
@@ -88,7 +88,7 @@ func (alone) Verify(r replica.VerifyRequest, done func([]error)) {
 	done(make([]error, len(r.Partitions)))
 }
 
-// produce appends batches of so many records each.
+// produce appends batches with the given record counts.
 func (w *world) produce(batches ...int) {
 	w.t.Helper()
 	for _, n := range batches {
@@ -121,7 +121,7 @@ type requested struct {
 	err    error
 }
 
-// fetch lets a member fetch in its session, which begins with it.
+// fetch sends a member's fetch. The first one opens its session.
 func (w *world) fetch(member string, change ...func(*FetchRequest)) *requested {
 	req := FetchRequest{
 		Member:  Member{GroupID: "G1", MemberID: member, Epoch: w.sessions[member]},

@@ -11,7 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Rule G2: the records are Kafka's, byte for byte; kmsg is the second opinion.
+// Rule G2: the records match Kafka's, byte for byte. kmsg is the independent reference.
 func TestG2KeyBytes(t *testing.T) {
 	want := kmsg.NewTxnMetadataKey()
 	want.TransactionalID = "payments-é"
@@ -97,8 +97,7 @@ func reference(e entry, version int16) []byte {
 	return v.AppendTo(nil)
 }
 
-// A record that a newer or a broken writer left is no reason to fall over:
-// unknown versions and tags are skipped, the rest is an error.
+// Unknown versions and tags are skipped. A corrupt record gives an error, not a panic.
 func TestG2OtherRecords(t *testing.T) {
 	if _, known, err := decodeKey([]byte{0, 1, 0, 0}); known || err != nil {
 		t.Errorf("key version 1: %t, %v", known, err)

@@ -159,8 +159,7 @@ func TestG18LoadedTwice(t *testing.T) {
 	cl.expectMarkers("C(0,1)@orders-1 ce 0 v2", "C(0,1)@sales-0 ce 0 v2", "C(0,1)@orders-1 ce 2 v2", "C(0,1)@sales-0 ce 2 v2")
 }
 
-// Rule G18: a step whose record is replicated under another owner, or none, is
-// not the old one's to make.
+// Rule G18: a coordinator that loses its partition during an append does not apply the transition.
 func TestG18OwnerChangesDuringAnAppend(t *testing.T) {
 	tests := []struct {
 		name   string
@@ -254,7 +253,7 @@ func TestG19Expiry(t *testing.T) {
 	cl.expect("X3", "TRANSACTIONAL_ID_NOT_FOUND")
 }
 
-// Rule G19: a tombstone that cannot be written buries nothing.
+// Rule G19: an ID does not expire if its tombstone cannot be written.
 func TestG19LogRefuses(t *testing.T) {
 	cl := newCluster(t)
 	p := cl.mustInit("X1")

@@ -23,8 +23,8 @@ type cluster struct {
 	loop *clock.Loop
 
 	records   map[int32][]Record
-	appendErr error // of the next appends, which then leave no record
-	version   int16 // of transactions, finalized
+	appendErr error // fails the next appends, which then write nothing
+	version   int16 // the finalized transaction.version
 
 	leaders   map[kafka.TopicPartition]kafka.BrokerID
 	markerErr map[kafka.TopicPartition]error
@@ -35,7 +35,7 @@ type cluster struct {
 	blocks    int
 	blockErr  error
 
-	host *clock.Host // of the broker's present life
+	host *clock.Host // replaced when the broker restarts
 	*Coordinator
 }
 
@@ -135,7 +135,7 @@ func (cl *cluster) Block(done func(kafka.ProducerID, int64, error)) {
 func (cl *cluster) responded(done *bool) {
 	cl.t.Helper()
 	if !cl.loop.RunUntil(func() bool { return *done }, cl.loop.Now().Add(time.Minute)) {
-		cl.t.Fatal("no answer")
+		cl.t.Fatal("no response")
 	}
 }
 

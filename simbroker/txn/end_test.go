@@ -9,12 +9,12 @@ import (
 
 // Rule G12: the response follows the replication of Prepare. The markers come
 // next, and then Complete.
-func TestG12AnswerBeforeMarkers(t *testing.T) {
+func TestG12ResponsePrecedesMarkers(t *testing.T) {
 	cl := newCluster(t)
 	p := cl.mustInit("X1")
 	cl.mustAdd(TV2, "X1", p, orders0, orders1)
 	if q := cl.mustEnd(TV2, "X1", p, true); q != producer(0, 1) {
-		t.Errorf("answer %s", q)
+		t.Errorf("response %s", q)
 	}
 	cl.expectMarkers()
 	cl.expect("X1", "PrepareCommit (0,1) start set topics [orders-0 orders-1]")
@@ -27,7 +27,7 @@ func TestG12AnswerBeforeMarkers(t *testing.T) {
 }
 
 // Each way to end a transaction leaves its own records.
-func TestG2RecordsOfALife(t *testing.T) {
+func TestG2RecordsOfATransaction(t *testing.T) {
 	tests := []struct {
 		name    string
 		version int16
@@ -64,7 +64,7 @@ func TestG2RecordsOfALife(t *testing.T) {
 			cl.mustAdd(TV2, "X1", p, orders0)
 			cl.pass(2 * time.Minute)
 		}, []string{"Empty (0,0)", "Ongoing (0,0) [orders-0] v2", "PrepareAbort (0,1) [orders-0] v2", "CompleteAbort (0,1) v2"}},
-		{"TV2 abort of nothing", 2, func(cl *cluster, p kafka.Producer) {
+		{"TV2 abort without a transaction", 2, func(cl *cluster, p kafka.Producer) {
 			cl.mustEnd(TV2, "X1", p, false)
 		}, []string{"Empty (0,0)", "PrepareAbort (0,1) v2", "CompleteAbort (0,1) v2"}},
 		{"id expiry", 2, func(cl *cluster, p kafka.Producer) {
@@ -87,8 +87,8 @@ func TestG2RecordsOfALife(t *testing.T) {
 	}
 }
 
-// The times in the records: Complete carries the moment at which Prepare was
-// replicated, and an abort of nothing has its own moment as its start.
+// A Complete record has the time at which Prepare was replicated. An abort without a transaction
+// uses its own time as the start time.
 func TestG2Times(t *testing.T) {
 	cl := newCluster(t)
 	p := cl.mustInit("X1")
@@ -120,7 +120,7 @@ func (cl *cluster) last(id string) entry {
 	return e
 }
 
-// Rule G2: the finalized version decides the record's.
+// Rule G2: the finalized transaction.version selects the record's version.
 func TestG2ValueVersion(t *testing.T) {
 	for version, want := range []byte{0, 1, 1} {
 		cl := newCluster(t)
@@ -140,7 +140,7 @@ func TestG13EndTxnTV1(t *testing.T) {
 		q, err := cl.end(TV1, "X1", p, commit)
 		expectErr(t, what, err, want)
 		if q != noProducer {
-			t.Errorf("%s: answered %s", what, q)
+			t.Errorf("%s: responded %s", what, q)
 		}
 	}
 	try("unknown id", producer(0, 0), true, kafka.ErrInvalidProducerIDMapping)
@@ -224,8 +224,8 @@ func TestG14EndTxnTV2(t *testing.T) {
 	}
 }
 
-// Rule G4: TV2 looks for a pending step first, TV1 at the producer first
-// (litmus 25, S07).
+// Rule G4: TV2 first checks for a pending transition, and TV1 first checks the producer (litmus
+// 25, S07).
 func TestG4EndTxnWhilePreparing(t *testing.T) {
 	cl := newCluster(t)
 	p := cl.mustInit("X1")
@@ -271,7 +271,7 @@ func TestG15Exhaustion(t *testing.T) {
 	}
 	cl.mustAdd(TV2, "X1", last, orders0)
 	if p := cl.mustEnd(TV2, "X1", last, true); p != producer(0, 0) {
-		t.Errorf("commit answers %s", p)
+		t.Errorf("commit returns %s", p)
 	}
 	cl.expect("X1", "PrepareCommit (77,32767) start set topics [orders-0]")
 	cl.settle()
@@ -313,7 +313,7 @@ func TestG15ExhaustionAndFailover(t *testing.T) {
 	cl.expectMarkers("A(77,32767)@orders-0 ce 1 v2")
 }
 
-// A timeout or fence at epoch 32766 exchanges the producer ID at completion.
+// A timeout or fence at epoch 32766 rotates the producer ID at completion.
 func TestG15TimeoutOfAnExhaustedEpoch(t *testing.T) {
 	cl := newCluster(t)
 	cl.forge("X1", entry{producer: producer(77, 32766), timeout: time.Minute, state: Ongoing, start: cl.loop.Now().UnixMilli(),

@@ -10,7 +10,7 @@ import (
 // Rule G0: IDs come in blocks of 1000. A broker without a block returns error
 // 14.
 func TestG0ProducerIDBlocks(t *testing.T) {
-	cl := newCluster(t) // it has seen 14 and then a block
+	cl := newCluster(t) // it got error 14, and then a block
 	for want := range kafka.ProducerID(2500) {
 		p, err := cl.init("", 0)
 		if err != nil || p != (kafka.Producer{ID: want}) {
@@ -23,7 +23,7 @@ func TestG0ProducerIDBlocks(t *testing.T) {
 	}
 }
 
-func TestG0BlockThatDoesNotCome(t *testing.T) {
+func TestG0BlockAllocationFails(t *testing.T) {
 	cl := newCluster(t)
 	for range 899 {
 		cl.init("", 0)
@@ -42,7 +42,7 @@ func TestG0BlockThatDoesNotCome(t *testing.T) {
 	expectErr(t, "a new transactional id without a block", err, kafka.ErrCoordinatorLoadInProgress)
 	cl.expect("X1", "TRANSACTIONAL_ID_NOT_FOUND")
 	if cl.blocks != requested {
-		t.Errorf("asked again within the back-off")
+		t.Errorf("requested again within the back-off")
 	}
 	cl.blockErr = nil
 	cl.pass(idRetryBackoff)

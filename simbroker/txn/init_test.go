@@ -30,8 +30,8 @@ func TestG5EpochOfAnIdleID(t *testing.T) {
 	}
 }
 
-// Rule G5: a live transaction is aborted first; the client that comes back gets
-// the epoch after that of the markers (litmus 21).
+// Rule G5: a live transaction is aborted first. The client's retry gets the markers' epoch plus
+// one (litmus 21).
 func TestG5FencingALiveTransaction(t *testing.T) {
 	cl := newCluster(t)
 	p := cl.mustInit("X1")
@@ -99,8 +99,7 @@ func TestG6ExpectedProducer(t *testing.T) {
 	}
 }
 
-// Rule G6: a client without expectations makes a retry of the one before it
-// recognisable as fenced.
+// Rule G6: after a request without an expected producer, a retry by the previous client is fenced.
 func TestG6AnotherIncarnationForgetsTheLastEpoch(t *testing.T) {
 	cl := newCluster(t)
 	p := cl.mustInit("X1")
@@ -124,7 +123,7 @@ func TestG6WhileOngoing(t *testing.T) {
 	cl.expect("X1", "CompleteAbort (0,1) start set topics []")
 }
 
-// Rule G6: at epoch 32766 the ID is exchanged, and its retry recognised.
+// Rule G6: at epoch 32766 the producer ID is rotated, and a retry of that request is recognized.
 func TestG6ExhaustedEpoch(t *testing.T) {
 	cl := newCluster(t)
 	cl.forge("X1", entry{producer: producer(0, 32766), timeout: time.Minute, state: Empty, start: noTime})
@@ -146,8 +145,7 @@ func TestG6ExhaustedEpoch(t *testing.T) {
 	expectErr(t, "retry after one without expectations", err, kafka.ErrProducerFenced)
 }
 
-// forge writes an entry into the log and has it loaded, as a tool for disasters
-// could.
+// forge writes an entry directly to the log and reloads it, as a recovery tool could.
 func (cl *cluster) forge(id string, e entry) {
 	p := cl.PartitionFor(id)
 	cl.records[p] = append(cl.records[p], Record{Key: encodeKey(id), Value: encodeValue(e, 0)})
@@ -175,8 +173,8 @@ func TestG5NotTheCoordinator(t *testing.T) {
 	cl.expect("X1", "NOT_COORDINATOR")
 }
 
-// A record that cannot be written leaves the ID as it is in memory: epoch -1,
-// and the next request has another go.
+// If the record cannot be written, the ID stays in memory with epoch -1. The next request tries
+// again.
 func TestG5LogRefuses(t *testing.T) {
 	tests := []struct{ log, client kafka.Error }{
 		{kafka.ErrNotEnoughReplicas, kafka.ErrCoordinatorNotAvailable},

@@ -59,7 +59,7 @@ func TestG21ListTransactions(t *testing.T) {
 		for _, l := range got.Transactions {
 			lines = append(lines, fmt.Sprintf("%s %d %s", l.TransactionalID, l.ProducerID, l.State))
 		}
-		slices.Sort(lines) // Kafka's order is by partition of the log, then any
+		slices.Sort(lines) // Kafka sorts only by coordinator partition
 		if list := strings.Join(lines, "; "); list != test.want {
 			t.Errorf("%s: %s, want %s", test.name, list, test.want)
 		}

@@ -39,7 +39,7 @@ func TestG8AddPartitions(t *testing.T) {
 	}
 }
 
-// Rule G4: while a step is pending, everybody waits, even with a wrong epoch.
+// Rule G4: during a pending transition, every request must retry, even one with a wrong epoch.
 func TestG4AddPartitionsWhileAppending(t *testing.T) {
 	cl := newCluster(t)
 	p := cl.mustInit("X1")
@@ -87,7 +87,7 @@ func TestG10Verification(t *testing.T) {
 	expectErr(t, "other epoch", cl.verify("X1", producer(0, 4), orders1)[0], kafka.ErrProducerFenced)
 	cl.expect("X1", "Ongoing (0,0) start set topics [orders-1]")
 
-	// A pending step is not looked at, the state is.
+	// Verification checks the state and ignores a pending transition.
 	cl.loop.Do(func() {
 		cl.EndTxn(EndTxnRequest{TransactionalID: "X1", Producer: p, Commit: true}, func(kafka.Producer, error) {})
 	})

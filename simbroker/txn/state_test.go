@@ -8,8 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// Rule G3: the legal transitions, drawn. A row is the state left, a column the
-// state entered.
+// Rule G3: the legal transitions. Rows are the old states, and columns the new states.
 func TestG3Transitions(t *testing.T) {
 	const table = `
                   Empty Ongoing PrepareCommit PrepareAbort CompleteCommit CompleteAbort Dead PrepareEpochFence

@@ -18,7 +18,7 @@ func (b *table) check(t *testing.T) {
 	ongoing, producers := make(map[*transaction]struct{}), make(map[kafka.ProducerID]int)
 	for id, each := range b.all {
 		if each.id != id {
-			t.Fatalf("%s stands under %s", each.id, id)
+			t.Fatalf("%s is indexed under %s", each.id, id)
 		}
 		if each.state == Ongoing {
 			ongoing[each] = struct{}{}

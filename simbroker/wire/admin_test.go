@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// KIP-546: quotas are remembered, by entity, and found by a filter.
+// KIP-546: quotas are stored by entity, and can be filtered.
 func TestClientQuotas(t *testing.T) {
 	c := newCluster(t, nil)
 	name := func(s string) *string { return &s }
@@ -91,7 +91,7 @@ func TestClientQuotas(t *testing.T) {
 	}
 }
 
-// KIP-584: levels change together or not at all, and every broker learns them.
+// KIP-584: feature levels change atomically, and reach every broker.
 func TestUpdateFeatures(t *testing.T) {
 	c := newCluster(t, nil)
 	update := func(version int16, validate bool, updates ...kmsg.UpdateFeaturesRequestFeatureUpdate) string {
@@ -194,7 +194,7 @@ func TestAlterConfigsReplaces(t *testing.T) {
 			got = *text
 		}
 		if got != want {
-			t.Errorf("documentation, asked for: %v: %s, want %s", requested, got, want)
+			t.Errorf("documentation, requested: %v: %s, want %s", requested, got, want)
 		}
 	}
 	if code := alter("missing", nil); code != 3 {
@@ -205,8 +205,8 @@ func TestAlterConfigsReplaces(t *testing.T) {
 	}
 }
 
-// The quorum is one controller, which every broker observes; a dead broker can be
-// unregistered, a live one not.
+// The quorum has one controller, and every broker is an observer. Only a dead broker can be
+// unregistered.
 func TestQuorumAndBrokers(t *testing.T) {
 	c := newCluster(t, nil)
 	quorum := kmsg.NewPtrDescribeQuorumRequest()

@@ -59,7 +59,7 @@ var forbidden = []kafka.Error{
 
 // Without ACLs, every version of every API that requires one fails before
 // calling a component. This broker's components are nil.
-func TestNothingIsDoneWithoutRights(t *testing.T) {
+func TestEveryAPIChecksItsACLsFirst(t *testing.T) {
 	loop := clock.NewSimulated(time.UnixMilli(0))
 	metadata := controller.New(loop, nil, controller.DefaultFeatures(), 1, func(kafka.BrokerID, *controller.Update) {})
 	epoch := metadata.Register(controller.Registration{ID: 1, Endpoints: []controller.Endpoint{{Host: "127.0.0.1", Port: 9092}}, PreviousEpoch: -1})
@@ -97,11 +97,11 @@ func TestNothingIsDoneWithoutRights(t *testing.T) {
 		server.Handle(ConnInfo{}, req, func(resp kmsg.Response) {
 			responded = true
 			if !refusesRights(resp) {
-				t.Errorf("%s v%d answered %+v", name, req.GetVersion(), resp)
+				t.Errorf("%s v%d responded %+v", name, req.GetVersion(), resp)
 			}
 		})
 		if !responded {
-			t.Errorf("%s v%d: no answer", name, req.GetVersion())
+			t.Errorf("%s v%d: no response", name, req.GetVersion())
 		}
 	})
 }

@@ -71,7 +71,7 @@ func produceRound(b *testing.B, c *kgo.Client, value []byte) {
 	}
 }
 
-// BenchmarkProduce is an idempotent producer with acks=all at full speed.
+// BenchmarkProduce measures an idempotent producer with acks=all at full speed.
 func BenchmarkProduce(b *testing.B) {
 	value := bytes.Repeat([]byte("x"), recordSize)
 	for _, cluster := range clusters {

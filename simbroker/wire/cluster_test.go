@@ -74,7 +74,7 @@ func roundTrip[R kmsg.Response](c *cluster, broker kafka.BrokerID, req kmsg.Requ
 		c.t.Fatal(err)
 	}
 	if resp.GetVersion() != req.GetVersion() {
-		c.t.Errorf("%T v%d answers v%d", resp, resp.GetVersion(), req.GetVersion())
+		c.t.Errorf("%T v%d responses v%d", resp, resp.GetVersion(), req.GetVersion())
 	}
 	return resp.(R)
 }
@@ -301,7 +301,7 @@ func withCodec(batch []byte, codec byte) []byte {
 
 // acks=0 gets no response. Null records never get one either (rule A5), unless
 // the topic is rejected first.
-func TestProduceSilences(t *testing.T) {
+func TestProduceWithoutAResponse(t *testing.T) {
 	c := newCluster(t, nil)
 	noAcks := produceRequest(12, "orders", [16]byte{}, 0, records(1))
 	noAcks.Acks = 0
@@ -316,7 +316,7 @@ func TestProduceSilences(t *testing.T) {
 		t.Errorf("null records for a topic that does not exist: error %d", code)
 	}
 	again := produceRequest(12, "orders", [16]byte{}, 0, records(1))
-	for _, base := range []int64{1, 2} { // the log keeps no memory of the caller's
+	for _, base := range []int64{1, 2} { // the log must not alias the caller's buffer
 		if p := roundTrip[*kmsg.ProduceResponse](c, 1, again).Topics[0].Partitions[0]; p.ErrorCode != 0 || p.BaseOffset != base {
 			t.Errorf("the same request again: %+v", p)
 		}
@@ -376,8 +376,8 @@ func TestFetchForms(t *testing.T) {
 	}
 }
 
-// initProducer initialises a transactional ID at its coordinator, which has no
-// producer IDs to give at first (rule G0).
+// initProducer initializes a transactional ID. It retries until the coordinator has a block of
+// producer IDs (rule G0).
 func initProducer(c *cluster, at kafka.BrokerID, id string) *kmsg.InitProducerIDResponse {
 	c.t.Helper()
 	req := kmsg.NewPtrInitProducerIDRequest()
@@ -393,8 +393,8 @@ func initProducer(c *cluster, at kafka.BrokerID, id string) *kmsg.InitProducerID
 	return nil
 }
 
-// The old names of errors, for clients that do not know the new ones (rule G7).
-func TestFencedProducerIsToldByVersion(t *testing.T) {
+// Older request versions get the error codes that their clients know (rule G7).
+func TestFencingErrorDependsOnTheVersion(t *testing.T) {
 	c := newCluster(t, nil)
 	at := c.coordinator(1, "x")
 	id := "x"
@@ -508,8 +508,8 @@ func TestOffsetForms(t *testing.T) {
 	}
 }
 
-// fetchOffset reads the commit of orders-0 by all topics where the version has
-// that, otherwise by name.
+// fetchOffset returns the committed offset of orders-0. It requests all topics if the version
+// supports that.
 func fetchOffset(c *cluster, at kafka.BrokerID, version int16, id [16]byte) (offset int64, code int16) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.Version, req.Group = version, "g"
@@ -537,8 +537,8 @@ func fetchOffset(c *cluster, at kafka.BrokerID, version int16, id [16]byte) (off
 	return p.Offset, p.ErrorCode
 }
 
-// A group that does not exist: Dead, and from v6 on an error (rule H10).
-func TestDescribeGroupsOfNoGroup(t *testing.T) {
+// An unknown group is described as Dead, and from v6 with an error (rule H10).
+func TestDescribeUnknownGroup(t *testing.T) {
 	c := newCluster(t, nil)
 	at := c.coordinator(0, "nobody")
 	for version, want := range map[int16]int16{0: 0, 5: 0, 6: 69} {
@@ -735,7 +735,7 @@ func TestElectionsAndReassignments(t *testing.T) {
 	c.Advance(5 * time.Second)
 	list := kmsg.NewPtrListPartitionReassignmentsRequest()
 	if still := roundTrip[*kmsg.ListPartitionReassignmentsResponse](c, 3, list).Topics; len(still) != 0 {
-		t.Errorf("reassignments under way: %+v", still)
+		t.Errorf("reassignments in progress: %+v", still)
 	}
 	name := "orders"
 	metadata := kmsg.NewPtrMetadataRequest()
@@ -745,7 +745,7 @@ func TestElectionsAndReassignments(t *testing.T) {
 	}
 }
 
-func TestDescribeTopicPartitionsGoesByCursor(t *testing.T) {
+func TestDescribeTopicPartitionsPaginates(t *testing.T) {
 	c := newCluster(t, nil)
 	c.coordinator(0, "g") // makes __consumer_offsets, of 3 partitions
 	req := kmsg.NewPtrDescribeTopicPartitionsRequest()

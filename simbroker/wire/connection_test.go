@@ -139,8 +139,8 @@ func (c *client) read(correlationID int32, code int16) {
 	}
 }
 
-// closed waits for the end of the connection, which must come without a byte,
-// as an orderly close or, with reset, as a reset.
+// closed waits for the connection to end without further data. It requires a reset if reset is
+// set, and an orderly close otherwise.
 func (c *client) closed(reset bool) {
 	c.t.Helper()
 	n, err := c.from.Read(make([]byte, 1))
@@ -191,7 +191,7 @@ func TestPausedBrokerIsSilentUntilResumed(t *testing.T) {
 	d.quiet("at a paused broker")
 	c.SetReadDeadline(time.Now().Add(time.Millisecond))
 	if _, err := c.from.Peek(1); err == nil {
-		t.Error("a paused broker answered")
+		t.Error("a paused broker responded")
 	}
 	c.SetReadDeadline(time.Now().Add(deadline))
 
@@ -331,7 +331,7 @@ func TestSlowClientHoldsUpOnlyItself(t *testing.T) {
 		quick.read(i, -1)
 	}
 	if n := handled.Load(); n == requests {
-		t.Error("requests were handled beyond what their answers had room for")
+		t.Error("requests were handled beyond the response buffer's limit")
 	}
 	for i := range requests {
 		content, err := readFrame(slow.from, 1<<20)
@@ -339,7 +339,7 @@ func TestSlowClientHoldsUpOnlyItself(t *testing.T) {
 			t.Fatal(err)
 		}
 		if id := binary.BigEndian.Uint32(content); int(id) != i {
-			t.Fatalf("answer %d came in place of %d", id, i)
+			t.Fatalf("response %d came in place of %d", id, i)
 		}
 	}
 	if err := <-sent; err != nil {

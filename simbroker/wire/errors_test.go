@@ -14,8 +14,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// The codes are those that a client knows under the same names.
-func TestCodesAreThoseOfKafka(t *testing.T) {
+// Each error has the code that franz-go has for the same name.
+func TestErrorCodesMatchKafka(t *testing.T) {
 	for err, code := range codes {
 		known := kerr.TypedErrorForCode(code)
 		if err == kafka.ErrNotLeaderOrFollower && known == kerr.NotLeaderForPartition {
@@ -28,7 +28,7 @@ func TestCodesAreThoseOfKafka(t *testing.T) {
 }
 
 // Every error that a component can return has a code.
-func TestEveryRoomErrorHasACode(t *testing.T) {
+func TestEveryComponentErrorHasACode(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "../kafka/errors.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)

@@ -114,7 +114,7 @@ func TestFetchSessions(t *testing.T) {
 		c.expect(wrong.want)
 	}
 	c.id, c.epoch, c.version = id, epoch, 12
-	c.expect("", "-single-0") // nothing is left: the session is over
+	c.expect("", "-single-0") // a session without partitions is closed
 	if c.id != 0 {
 		t.Errorf("session %d is still there", c.id)
 	}
@@ -127,8 +127,8 @@ func TestFetchSessions(t *testing.T) {
 	}
 }
 
-// A full fetch with a session's ID replaces it; a broker that restarts knows
-// none; and there are only so many.
+// A full fetch replaces the session that it names. A restart ends all sessions, and their number
+// is limited.
 func TestFetchSessionsEnd(t *testing.T) {
 	c := &sessionClient{cluster: newCluster(t, map[string]string{"max.incremental.fetch.session.cache.slots": "2"}), version: 12}
 	open := func() (id int32) {

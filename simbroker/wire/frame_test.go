@@ -176,7 +176,7 @@ func FuzzDecodeRequest(f *testing.F) {
 			return
 		}
 		if !offered[req.body.Key()].Contains(req.body.GetVersion()) {
-			return // ApiVersions of the future
+			return // a future version of ApiVersions
 		}
 		resp := handlers[req.body.Key()].refuse(req.body, -1)
 		if resp == nil {

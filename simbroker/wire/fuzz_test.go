@@ -16,7 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// themes are APIs that work on the same state. Most requests of a run are of one.
+// themes group the APIs that share state. Most requests of a run come from one theme.
 var themes = [][]kmsg.Key{
 	{kmsg.Produce, kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.DeleteRecords, kmsg.InitProducerID, kmsg.AddPartitionsToTxn,
 		kmsg.AddOffsetsToTxn, kmsg.EndTxn, kmsg.WriteTxnMarkers, kmsg.TxnOffsetCommit, kmsg.IncrementalAlterConfigs},
@@ -43,7 +43,7 @@ func FuzzRequests(f *testing.F) {
 		for range 3000 {
 			req := g.request(served, themes[seed%uint64(len(themes))])
 			broker := oneOf(g, 1, 2, 3, 2, coordinator, coordinator)
-			_, _ = c.Send(simbroker.Client{}, broker, req) // some versions are shown and not served
+			_, _ = c.Send(simbroker.Client{}, broker, req) // some versions are advertised but not served
 			c.Advance(oneOf[time.Duration](g, 0, 10, 50) * time.Millisecond)
 			if req.Key() == kmsg.JoinGroup.Int16() {
 				g.members = roundTrip[*kmsg.DescribeGroupsResponse](c, coordinator, &kmsg.DescribeGroupsRequest{Groups: []string{"g"}}).Groups[0].Members
@@ -71,7 +71,7 @@ type generator struct {
 
 func oneOf[T any](g *generator, all ...T) T { return all[g.IntN(len(all))] }
 
-// request is one as it would come off the wire.
+// request returns a request as the broker would decode it.
 func (g *generator) request(served []kmsg.ApiVersionsResponseApiKey, theme []kmsg.Key) kmsg.Request {
 	api := oneOf(g, served...)
 	if key := oneOf(g, theme...).Int16(); g.IntN(20) > 0 {

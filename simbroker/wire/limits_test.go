@@ -48,12 +48,12 @@ func request(t *testing.T, socket net.Conn) {
 	}
 }
 
-// ends waits for the end of a connection from the other side.
+// ends waits until the broker closes a connection.
 func ends(t *testing.T, socket net.Conn) {
 	t.Helper()
 	rest, err := io.ReadAll(socket)
 	if timeout, ok := err.(net.Error); ok && timeout.Timeout() || len(rest) > 0 {
-		t.Fatalf("the connection goes on: %d bytes, %v", len(rest), err)
+		t.Fatalf("the connection stays open: %d bytes, %v", len(rest), err)
 	}
 }
 

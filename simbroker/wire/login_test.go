@@ -114,7 +114,7 @@ func versionsRequest(version int16) *kmsg.ApiVersionsRequest {
 	return req
 }
 
-func TestLogin(t *testing.T) {
+func TestAuthentication(t *testing.T) {
 	g := newGuarded(t, nil)
 
 	t.Run("after it, requests are served", func(t *testing.T) {
@@ -124,7 +124,7 @@ func TestLogin(t *testing.T) {
 		}
 		c.logIn()
 		if got := roundTrip[*kmsg.ApiVersionsResponse](c, versionsRequest(4)); got.ErrorCode != 0 {
-			t.Errorf("ApiVersions after the login: %d", got.ErrorCode)
+			t.Errorf("ApiVersions after authentication: %d", got.ErrorCode)
 		}
 		if got := roundTrip[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, "PLAIN")); got.ErrorCode != 34 {
 			t.Errorf("a second handshake: %d, want ILLEGAL_SASL_STATE(34)", got.ErrorCode)
@@ -158,7 +158,7 @@ func TestLogin(t *testing.T) {
 			t.Fatalf("token: %x, %v", received, err)
 		}
 		if got := roundTrip[*kmsg.ApiVersionsResponse](c, versionsRequest(4)); got.ErrorCode != 0 {
-			t.Errorf("ApiVersions after the login: %d", got.ErrorCode)
+			t.Errorf("ApiVersions after authentication: %d", got.ErrorCode)
 		}
 	})
 	t.Run("without Kafka's header, with a wrong password", func(t *testing.T) {
@@ -176,11 +176,11 @@ func TestLogin(t *testing.T) {
 			t.Errorf("%+v", got)
 		}
 		if took := time.Since(begun); took < 100*time.Millisecond {
-			t.Errorf("answered after %v: guessing is quick", took)
+			t.Errorf("responded after %v, which allows quick password guessing", took)
 		}
 		c.closed(false)
 	})
-	t.Run("by a mechanism that there is not", func(t *testing.T) {
+	t.Run("with an unknown mechanism", func(t *testing.T) {
 		c := g.dial()
 		got := roundTrip[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, "SCRAM-SHA-256"))
 		if got.ErrorCode != 33 || len(got.SupportedMechanisms) != 1 || got.SupportedMechanisms[0] != "PLAIN" {
@@ -191,7 +191,7 @@ func TestLogin(t *testing.T) {
 }
 
 // An unexpected request during authentication closes the connection.
-func TestLoginOutOfTurn(t *testing.T) {
+func TestUnexpectedRequestDuringAuthentication(t *testing.T) {
 	g := newGuarded(t, nil)
 	metadata := kmsg.NewPtrMetadataRequest()
 	metadata.Version = 12
@@ -225,7 +225,7 @@ func TestLoginOutOfTurn(t *testing.T) {
 
 // A paused broker does not respond to authentication, and a fault can reject
 // it.
-func TestLoginMeetsFaults(t *testing.T) {
+func TestAuthenticationUnderFaults(t *testing.T) {
 	refuseLogin := false
 	g := newGuarded(t, func(_ ConnInfo, req kmsg.Request, handle func(), refuse func(error)) {
 		if refuseLogin && req.Key() == int16(kmsg.SASLAuthenticate) {
@@ -239,7 +239,7 @@ func TestLoginMeetsFaults(t *testing.T) {
 	c.send(1, handshakeRequest(1, "PLAIN"))
 	c.SetReadDeadline(time.Now().Add(50 * time.Millisecond))
 	if b, err := c.from.ReadByte(); err == nil {
-		t.Fatalf("a paused broker answered %d", b)
+		t.Fatalf("a paused broker responded %d", b)
 	}
 	c.SetReadDeadline(time.Now().Add(deadline))
 	g.dispatcher.broker.Loop.Do(g.host.Resume)

@@ -15,7 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 )
 
-// A byte limit cuts the last batch, but the first one is whole.
+// A byte limit truncates the last batch, but never the first.
 func TestFetchCutsAtTheLimit(t *testing.T) {
 	c := newCluster(t, nil)
 	one := len(records(1))
@@ -32,17 +32,17 @@ func TestFetchCutsAtTheLimit(t *testing.T) {
 		whole := fetchRequest(12, "orders", [16]byte{}, 0)
 		whole.MaxBytes = int32(limit)
 		if got := roundTrip[*kmsg.FetchResponse](c, 1, whole).Topics[0].Partitions[0].RecordBatches; len(got) != want {
-			t.Errorf("limit %d of the answer: %d bytes, want %d", limit, len(got), want)
+			t.Errorf("limit %d of the response: %d bytes, want %d", limit, len(got), want)
 		}
 	}
-	// Nothing at the high watermark or beyond it is in the cut.
+	// The truncated batch has no data at or above the high watermark.
 	bounded := fetchRequest(12, "orders", [16]byte{}, 2)
 	if got := roundTrip[*kmsg.FetchResponse](c, 1, bounded).Topics[0].Partitions[0].RecordBatches; len(got) != one {
 		t.Errorf("at the end: %d bytes", len(got))
 	}
 }
 
-// Odd fields of requests for offsets, as a real Kafka takes them.
+// Offset requests with unusual fields get the same responses as from Kafka.
 func TestOddOffsetRequests(t *testing.T) {
 	c := newCluster(t, nil)
 	roundTrip[*kmsg.ProduceResponse](c, 1, produceRequest(12, "orders", [16]byte{}, 0, records(3)))
@@ -124,8 +124,8 @@ func TestOffsetsOfOnePartitionTwice(t *testing.T) {
 	}
 }
 
-// Metadata for neither name nor ID fails as a whole.
-func TestMetadataOfNothing(t *testing.T) {
+// A Metadata request fails entirely if a topic has neither a name nor an ID.
+func TestMetadataWithoutNameOrID(t *testing.T) {
 	c := newCluster(t, nil)
 	for version, code := range map[int16]int16{12: 0, 13: -1} {
 		req := kmsg.NewPtrMetadataRequest()
@@ -141,7 +141,7 @@ func TestMetadataOfNothing(t *testing.T) {
 	}
 }
 
-// Names that would collide are only compared with topics of before.
+// The collision check compares a name only with topics that existed before the request.
 func TestCollidingNamesInOneRequest(t *testing.T) {
 	c := newCluster(t, nil)
 	create := func(names ...string) (codes []int16) {
@@ -293,7 +293,7 @@ func TestSlowReaders(t *testing.T) {
 	for i := range int32(requested) {
 		content := readFrame(t, socket)
 		if got := int32(content[3]); got != i || len(content) < 10_000_000 {
-			t.Fatalf("answer %d: correlation id %d, %d bytes", i, got, len(content))
+			t.Fatalf("response %d: correlation id %d, %d bytes", i, got, len(content))
 		}
 	}
 }

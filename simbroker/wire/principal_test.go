@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// named returns a certificate with attributes in this order, one a part.
+// named returns a certificate whose subject has the given attributes in order, one per RDN.
 func named(t *testing.T, attributes ...pkix.AttributeTypeAndValue) *x509.Certificate {
 	t.Helper()
 	var parts pkix.RDNSequence

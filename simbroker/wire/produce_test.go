@@ -32,7 +32,7 @@ func produced(resp *kmsg.ProduceResponse) string {
 }
 
 // The responses to unusual requests match a real Kafka's.
-func TestProduceOddForms(t *testing.T) {
+func TestUnusualProduceRequests(t *testing.T) {
 	c := newCluster(t, nil)
 	one := func(partition int32, batch []byte) kmsg.ProduceRequestTopicPartition {
 		return kmsg.ProduceRequestTopicPartition{Partition: partition, Records: batch}
@@ -76,7 +76,7 @@ func TestProduceOddForms(t *testing.T) {
 
 // A rejected batch's response has the log start offset and, from v8, its record
 // errors (KIP-467).
-func TestProduceTellsWhatIsWrong(t *testing.T) {
+func TestProduceReturnsRecordErrors(t *testing.T) {
 	c := newCluster(t, map[string]string{"log.cleanup.policy": "compact", "log.message.timestamp.before.max.ms": "9223372036854775807"})
 	now := c.Now().UnixMilli()
 	refused := func() []byte {

@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Every API can refuse in every version, and its client can read the refusal.
+// Every version of every API has an error response that a client can decode.
 func TestEveryRefusalCanBeRead(t *testing.T) {
 	requestFrames(func(name string, _ []byte, req kmsg.Request) {
 		if produce, ok := req.(*kmsg.ProduceRequest); ok {
@@ -25,6 +25,6 @@ func TestRefusedProduceWithoutAcksIsSilent(t *testing.T) {
 	req := kmsg.NewPtrProduceRequest()
 	req.Acks = 0
 	if resp := refuseProduce(req, 42); resp != nil {
-		t.Errorf("answered %v", resp)
+		t.Errorf("responded %v", resp)
 	}
 }

@@ -34,7 +34,7 @@ func write(t *testing.T, socket net.Conn, req kmsg.Request) {
 }
 
 // A throttled response arrives complete, before the next one.
-func TestTrickledAnswers(t *testing.T) {
+func TestThrottledResponses(t *testing.T) {
 	cluster, _ := listen(t, 1)
 	socket := dialled(t, cluster.Bootstrap()[0])
 	whole := exchange(t, cluster.Bootstrap()[0], kmsg.NewPtrMetadataRequest())
@@ -55,7 +55,7 @@ func TestTrickledAnswers(t *testing.T) {
 }
 
 // A truncated response closes the connection. Other responses are complete.
-func TestCutAnswers(t *testing.T) {
+func TestTruncatedResponses(t *testing.T) {
 	cluster, _ := listen(t, 1)
 	cluster.Install(simbroker.CutAnswers{Bytes: 9, Times: 1})
 	socket := dialled(t, cluster.Bootstrap()[0])
@@ -66,8 +66,8 @@ func TestCutAnswers(t *testing.T) {
 	exchange(t, cluster.Bootstrap()[0], kmsg.NewPtrMetadataRequest())
 }
 
-// A lost request leaves a connection silent for good; a client that opens another
-// is served again when the fault is gone.
+// After a lost request, the connection never responds again. A new connection works once the fault
+// is removed.
 func TestLostRequests(t *testing.T) {
 	cluster, _ := listen(t, 1)
 	remove := cluster.Install(simbroker.LoseRequests{APIs: []kmsg.Key{kmsg.Metadata}})

@@ -20,7 +20,7 @@ import (
 func TestVendors(t *testing.T) {
 	for _, test := range []struct {
 		vendor  string
-		highest map[kmsg.Key]int16 // -1 for an API that there is not
+		highest map[kmsg.Key]int16 // -1 for an unsupported API
 		feature string             // reported by ApiVersions; empty for none
 	}{
 		{"kafka-2.8", map[kmsg.Key]int16{kmsg.Fetch: 12, kmsg.ListTransactions: -1, kmsg.ListGroups: 4, kmsg.ConsumerGroupDescribe: -1}, ""},
@@ -62,13 +62,13 @@ func TestVendors(t *testing.T) {
 	}
 }
 
-// Features of Kafka 4.0 to 4.2 are those of their own classes (Feature.java),
-// and no others can be finalized.
+// The features of Kafka 4.0 to 4.2 match Feature.java of each version. No other feature can be
+// finalized.
 func TestFeaturesOfVendors(t *testing.T) {
 	const elr = "eligible.leader.replicas.version"
 	for _, test := range []struct {
 		vendor            string
-		levels, supported map[string]int16 // the lowest of each is 0, but for metadata.version's 7
+		levels, supported map[string]int16 // each minimum is 0, except 7 for metadata.version
 		share             int16            // error code of ShareGroupHeartbeat, if supported
 	}{
 		{"kafka-3.9", nil, nil, -1},

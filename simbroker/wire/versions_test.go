@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Everything offered has a handler and a codec, and every handler is offered.
+// Every advertised version has a handler and a codec, and every handler is advertised.
 func TestEveryOfferedVersionCanBeServed(t *testing.T) {
 	offered := Kafka43()
 	for key, r := range offered {

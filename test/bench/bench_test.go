@@ -21,8 +21,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
-// The cluster of the benchmarks: as large as the one on which peers were
-// measured.
+// The benchmark cluster has the size at which other exporters were measured.
 const (
 	brokers    = 3
 	partitions = 2000
@@ -30,7 +29,7 @@ const (
 	commits    = 100 // of each group
 )
 
-// side is one of several that do the same.
+// side is one of the implementations that a benchmark compares.
 type side struct {
 	name string
 	do   func()
@@ -42,8 +41,8 @@ func versus(b *testing.B, name string, ours, theirs func()) {
 	inTurn(b, ours, side{name, theirs})
 }
 
-// inTurn runs ours and the other sides in turn, b.N times each after once for
-// warming up, and reports the time of each and the ratios.
+// inTurn alternates between ours and the other sides. Each runs once to warm up, and then b.N
+// times. It reports the times and their ratios.
 func inTurn(b *testing.B, ours func(), others ...side) {
 	b.Helper()
 	sides := append([]side{{"", ours}}, others...)
@@ -86,7 +85,7 @@ func start(b *testing.B) (*simbroker.Cluster, *kgo.Client) {
 	return sim, client
 }
 
-// fill gives the cluster its topic, a record in each partition, and its groups.
+// fill creates the topic, one record per partition, and the groups.
 func fill(b *testing.B, client *kgo.Client) {
 	b.Helper()
 	ctx := context.Background()
@@ -108,9 +107,9 @@ func fill(b *testing.B, client *kgo.Client) {
 	}
 }
 
-// BenchmarkSweep is a sweep, and the view that is made of it, beside the calls
-// by which an exporter on kadm learns less: log start, high watermark, last
-// stable offset (there is no call for the log end) and the commits.
+// BenchmarkSweep measures a sweep and its view. The baseline uses kadm to read the log start
+// offset, high watermark, last stable offset and committed offsets. kadm cannot read the log end
+// offset.
 func BenchmarkSweep(b *testing.B) {
 	sim, client := start(b)
 	fill(b, client)
@@ -140,9 +139,8 @@ func BenchmarkSweep(b *testing.B) {
 	})
 }
 
-// BenchmarkScrape is a scrape of the page of such a cluster over HTTP, as
-// Prometheus makes it (compressed), beside one of a page with as many samples
-// that client_golang collects and encodes for each scrape.
+// BenchmarkScrape measures a compressed scrape over HTTP. The baseline has the same number of
+// samples, which client_golang collects and encodes for each scrape.
 func BenchmarkScrape(b *testing.B) {
 	sim, client := start(b)
 	fill(b, client)
@@ -163,7 +161,7 @@ func BenchmarkScrape(b *testing.B) {
 	versus(b, "client_golang", func() { scrape(b, ours.URL) }, func() { scrape(b, theirs.URL) })
 }
 
-// scrape fetches a page as Prometheus does: compressed, and not unpacked here.
+// scrape requests a compressed response, as Prometheus does. It does not decompress it.
 func scrape(b *testing.B, url string) {
 	req, err := http.NewRequest(http.MethodGet, url, nil)
 	must(b, err)

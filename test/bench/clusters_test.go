@@ -18,14 +18,14 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
-// cluster is one of those that do the same work.
+// cluster is one of the compared clusters.
 type cluster struct {
 	name  string // empty for the simulator
 	seeds []string
 }
 
-// BenchmarkClusters is franz-go at work on the simulator, beside the same on
-// kfake and, where LSO_KAFKA names a version, on a real Kafka of as many brokers.
+// BenchmarkClusters runs the same franz-go workloads on the simulator and on kfake. If LSO_KAFKA
+// is set, it also runs them on a real Kafka of the same size.
 func BenchmarkClusters(b *testing.B) {
 	b.Run("start", startClusters)
 	b.Run("brokers=3", func(b *testing.B) {
@@ -39,19 +39,19 @@ func BenchmarkClusters(b *testing.B) {
 	b.Run("brokers=8", func(b *testing.B) {
 		f := newField(b, kafka.Config{Brokers: 8, JVM: []string{"-Xmx1g"}, Parent: kafka.InMemory(), Properties: map[string]string{
 			"log.index.size.max.bytes":  "4096",
-			"broker.session.timeout.ms": "120000", // nobody is fenced for being busy with making them
+			"broker.session.timeout.ms": "120000", // creating the partitions must not expire a broker's session
 		}})
 		b.Run("offsets", f.offsets)
 	})
 }
 
-// field is where clusters of one size meet.
+// field compares clusters of one size.
 type field struct {
 	brokers int
 	real    []string // the addresses of the real Kafka; nil if there is none
 }
 
-// newField starts the real Kafka, if one is asked for.
+// newField starts the real Kafka if LSO_KAFKA is set.
 func newField(b *testing.B, config kafka.Config) field {
 	b.Helper()
 	f := field{brokers: config.Brokers}
@@ -66,9 +66,8 @@ func newField(b *testing.B, config kafka.Config) field {
 	return f
 }
 
-// clusters are a new simulator, a new kfake and the real Kafka, if there is one,
-// each with the topics, which have so many partitions and replicas (but for
-// kfake, which knows no replicas).
+// clusters returns a new simulator, a new kfake and the optional real Kafka. Each gets the topics
+// with the given partition and replica counts. kfake has no replicas.
 func (f field) clusters(b *testing.B, partitions, replicas int, topics ...string) []cluster {
 	b.Helper()
 	sim, err := simbroker.Start(simbroker.Config{Brokers: f.brokers, ListenAddress: "127.0.0.1:0"})
@@ -101,7 +100,7 @@ func (f field) clusters(b *testing.B, partitions, replicas int, topics ...string
 	return all
 }
 
-// until asks again and again, for at most a minute.
+// until polls a condition for at most a minute.
 func until(b *testing.B, done func() bool) {
 	b.Helper()
 	for end := time.Now().Add(time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
@@ -119,7 +118,7 @@ func client(b *testing.B, c cluster, opts ...kgo.Opt) *kgo.Client {
 	return cl
 }
 
-// compare has the clusters do their work in turn.
+// compare runs a workload on each cluster in turn.
 func compare(b *testing.B, all []cluster, work func(cluster) func()) {
 	b.Helper()
 	var sides []side
@@ -129,7 +128,7 @@ func compare(b *testing.B, all []cluster, work func(cluster) func()) {
 	inTurn(b, sides[0].do, sides[1:]...)
 }
 
-// startClusters is three brokers that listen, from nothing to nothing.
+// startClusters measures starting and stopping three listening brokers.
 func startClusters(b *testing.B) {
 	versus(b, "kfake", func() {
 		sim, err := simbroker.Start(simbroker.Config{Brokers: brokers, ListenAddress: "127.0.0.1:0"})
@@ -142,7 +141,7 @@ func startClusters(b *testing.B) {
 	})
 }
 
-// produce is 10,000 records of 100 bytes: plainly, with three replicas,
+// produce measures writing 10,000 records of 100 bytes: without replication, with three replicas,
 // and in one transaction.
 func (f field) produce(b *testing.B) {
 	for _, tt := range []struct {
@@ -156,7 +155,7 @@ func (f field) produce(b *testing.B) {
 	}
 }
 
-// producing returns what produces so many records to the topic t.
+// producing returns a function that writes the given number of records to the topic t.
 func producing(b *testing.B, c cluster, records int, transaction bool) func() {
 	b.Helper()
 	opts := []kgo.Opt{kgo.DefaultProduceTopic("t"), kgo.ProducerBatchCompression(kgo.NoCompression())}
@@ -184,9 +183,8 @@ func producing(b *testing.B, c cluster, records int, transaction bool) func() {
 	}
 }
 
-// fetch is a consumer that begins at the start and reads 100,000 records
-// of 100 bytes: those that were written plainly, and read_committed those of
-// transactions of 10,000 records.
+// fetch measures reading 100,000 records of 100 bytes from the log start: plain records, and
+// transactions of 10,000 records with read_committed.
 func (f field) fetch(b *testing.B) {
 	const records = 100_000
 	for _, tt := range []struct {
@@ -212,7 +210,7 @@ func (f field) fetch(b *testing.B) {
 	}
 }
 
-// consume reads so many records with a client of its own.
+// consume reads the given number of records with a new client.
 func consume(b *testing.B, records int, opts []kgo.Opt) {
 	cl, err := kgo.NewClient(opts...)
 	must(b, err)
@@ -226,8 +224,8 @@ func consume(b *testing.B, records int, opts []kgo.Opt) {
 	}
 }
 
-// transactions is 1,000 transactions, of a record each: one after the
-// other, and in ten producers at the same time.
+// transactions measures 1,000 transactions of one record each, from one producer and from ten
+// concurrent producers.
 func (f field) transactions(b *testing.B) {
 	const transactions = 1000
 	for _, producers := range []int{1, 10} {
@@ -268,7 +266,7 @@ func transact(b *testing.B, cl *kgo.Client) {
 	}
 }
 
-// offsets is the high watermark of each of 100,000 partitions.
+// offsets measures reading the high watermarks of 100,000 partitions.
 func (f field) offsets(b *testing.B) {
 	const partitions = 5000
 	var topics []string

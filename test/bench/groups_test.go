@@ -72,7 +72,7 @@ func get(b *testing.B, url string) string {
 	return string(body)
 }
 
-// value is that of a metric without labels; 0 where the page lacks it.
+// value returns the value of a metric without labels, or 0 if the scrape lacks it.
 func value(page, metric string) float64 {
 	_, rest, _ := strings.Cut(page, "\n"+metric+" ")
 	text, _, _ := strings.Cut(rest, "\n")

@@ -22,29 +22,27 @@ import (
 )
 
 const (
-	// knownIDs is how many transactional ids the coordinators of the benchmark
-	// know, as where a sink makes thousands of them an hour.
+	// knownIDs is the number of transactional IDs in the cluster. A sink can create thousands per
+	// hour.
 	knownIDs = 200_000
 
 	// statePartitions is how many partitions __transaction_state has.
 	statePartitions = 6
 
-	// warmUp is how many ids hold a partition before memory is measured the first
-	// time.
+	// warmUp is the number of IDs that block a partition before the first heap measurement.
 	warmUp = 200
 )
 
-// idOf is one of the transactional ids, which come again after the last.
+// idOf returns the nth transactional ID, modulo knownIDs.
 func idOf(n int) string {
 	n %= knownIDs
 	return fmt.Sprintf("Source: Custom Source -> Sink: Unnamed-%032d-%d", n, n%7)
 }
 
-// application is what comes before the number of an id of idOf.
+// application returns the part of such an ID before its number.
 func application(id string) string { return id[:strings.IndexByte(id, '-')] }
 
-// known is a simulated cluster, in process and on simulated time, whose
-// coordinators know knownIDs transactional ids; it is a collector.Client.
+// known is a collector.Client of a simulated cluster with knownIDs transactional IDs.
 type known struct {
 	b      *testing.B
 	sim    *simbroker.Cluster
@@ -53,8 +51,8 @@ type known struct {
 	listed bool          // all ids were asked for
 }
 
-// newKnown starts the cluster and has producers initialize all ids. Commits of
-// two groups are kept by two partitions of __consumer_offsets.
+// newKnown starts the cluster and initializes all IDs. Its two groups use different partitions of
+// __consumer_offsets.
 func newKnown(b *testing.B) *known {
 	sim, err := simbroker.Start(simbroker.Config{
 		Brokers: brokers, Seed: 1, Clock: simbroker.Simulated(time.Unix(1_800_000_000, 0)),
@@ -81,7 +79,7 @@ func newKnown(b *testing.B) *known {
 
 func (k *known) sender() kit.Client { return kit.Client{T: k.b, Cluster: k.sim} }
 
-// groupOf is one of two groups, kept by different partitions.
+// groupOf returns one of the two groups.
 func groupOf(n int) string { return "g" + string(rune('0'+n%2)) }
 
 func (k *known) coordinator(kind int8, key string) int32 {
@@ -101,8 +99,8 @@ func (k *known) initialize(id string) (producer int64, epoch int16) {
 	return r.ProducerID, r.ProducerEpoch
 }
 
-// hold opens a transaction of the n-th id that holds the partition of
-// __consumer_offsets which keeps its group, and returns what ends it.
+// hold opens a transaction of the nth ID, which blocks its group's partition of
+// __consumer_offsets. It returns a function that aborts the transaction.
 func (k *known) hold(n int) (end func()) {
 	id := idOf(n)
 	producer, epoch := k.initialize(id)
@@ -131,15 +129,14 @@ func (k *known) Request(ctx context.Context, broker int32, req kmsg.Request) (km
 	return k.sim.Request(ctx, kafka.BrokerID(broker), req)
 }
 
-// heldExporter is an exporter that watches partitions which one transaction
-// after the other holds.
+// heldExporter monitors partitions that successive transactions block.
 type heldExporter struct {
 	k          *known
 	runner     *collector.Runner
 	exposition *metrics.Exposition
-	end        func() // of the transaction that began last
+	end        func() // ends the latest transaction
 
-	sweeping, censuses time.Duration // what sweeps took, those with a census apart
+	sweeping, censuses time.Duration // total time of the sweeps without and with an ID count
 	counted            int           // sweeps with a census
 }
 
@@ -150,7 +147,7 @@ func newHeldExporter(k *known) *heldExporter {
 	})
 	e.exposition = metrics.NewExposition(metrics.Options{Now: k.sim.Now})
 	e.runner.Subscribe(e.exposition.Publish)
-	e.sweep() // the next one finds what it sees standing
+	e.sweep() // the next sweep then finds the LSO stalled
 	return e
 }
 
@@ -200,7 +197,7 @@ func blockingIDs(view *lag.View) (ids []string) {
 	return ids
 }
 
-// size is what an exporter has on the heap, which it takes from its owner.
+// size releases an exporter and returns the heap that this frees.
 func size(e **heldExporter) float64 {
 	(*e).end()
 	with := heap()
@@ -219,14 +216,12 @@ func heap() float64 {
 	return float64(m.HeapAlloc)
 }
 
-// BenchmarkTransactionalIDs is a sweep of a cluster whose coordinators know
-// 200,000 transactional ids, and a scrape. In each sweep another one of them
-// begins to hold a partition, and the one that began in the sweep before is
-// looked up; every 180th takes a census of all ids. Ordinary ones get no
-// series. What the exporter has on the heap after all of it is what one
-// has that has seen warmUp ids. -benchtime 200000x goes through all ids.
+// BenchmarkTransactionalIDs measures a sweep and a scrape of a cluster with 200,000 transactional
+// IDs. In each sweep, a new ID blocks a partition and the previous one is looked up. Every 180th
+// sweep counts all IDs. Ordinary transactions get no series. The exporter's final heap must match
+// its heap after warmUp IDs. -benchtime 200000x uses every ID.
 func BenchmarkTransactionalIDs(b *testing.B) {
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // most of what lives is the simulator's
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the simulator owns most of the live heap
 	begun := time.Now()
 	k := newKnown(b)
 	b.Logf("%d producers initialized in %v", knownIDs, time.Since(begun).Round(time.Millisecond))

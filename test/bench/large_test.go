@@ -26,11 +26,10 @@ const (
 	largeGroups     = 1000
 )
 
-// BenchmarkLargeCluster is a sweep of 100,000 partitions and 1,000 groups with
-// 100 commits each, its view, and the page that is made of it: over TCP, by the
-// call in process, and with answers that were kept, which is what the exporter
-// itself takes. It reports how large the page is, and what lives on the heap for
-// the exporter after a sweep.
+// BenchmarkLargeCluster measures a sweep, its view and its encoding, for 100,000 partitions and
+// 1,000 groups with 100 committed offsets each. It runs over TCP, in process, and with cached
+// responses, which isolates the exporter's own cost. It also reports the size of a scrape response
+// and the exporter's live heap.
 func BenchmarkLargeCluster(b *testing.B) {
 	sim, err := simbroker.Start(simbroker.Config{Brokers: brokers, ListenAddress: "127.0.0.1:0"})
 	must(b, err)
@@ -53,7 +52,7 @@ func sweepLarge(b *testing.B, client collector.Client) {
 	exposition := metrics.NewExposition(metrics.Options{})
 	runner.Subscribe(exposition.Publish)
 	sweep := func() {
-		page(exposition, "gzip") // a page is made in the forms that were asked for before
+		page(exposition, "gzip") // a view is pre-encoded only in encodings that were scraped before
 		runner.Sweep(context.Background())
 		if view := runner.View(); !view.Complete() || len(view.Topics) < largeTopics || len(view.Groups) != largeGroups {
 			b.Fatalf("%d topics and %d groups; the sweep missed %v", len(view.Topics), len(view.Groups), view.Missed)
@@ -70,7 +69,7 @@ func sweepLarge(b *testing.B, client collector.Client) {
 	runtime.KeepAlive(runner)
 }
 
-// page is how many bytes a scrape gets.
+// page returns the size of a scrape response, in bytes.
 func page(exposition http.Handler, encoding string) int {
 	w := httptest.NewRecorder()
 	r := httptest.NewRequest(http.MethodGet, "/metrics", nil)
@@ -79,8 +78,8 @@ func page(exposition http.Handler, encoding string) int {
 	return w.Body.Len()
 }
 
-// fillLarge gives the cluster its topics, of so many partitions each, and groups with
-// so many commits each.
+// fillLarge creates the topics and groups, with the given numbers of partitions and committed
+// offsets.
 func fillLarge(b *testing.B, sim *simbroker.Cluster, partitions int32, groups int, commits int32) {
 	b.Helper()
 	client, err := kgo.NewClient(kgo.SeedBrokers(sim.Bootstrap()...))
@@ -118,8 +117,7 @@ func (c inProcess) Request(ctx context.Context, broker int32, req kmsg.Request) 
 	return c.sim.Request(ctx, kafka.BrokerID(broker), req)
 }
 
-// kept is a client of a cluster on which nothing happens: what was asked before
-// has its response. It keeps them for good.
+// kept is a client of an idle cluster. It caches every response indefinitely.
 type kept struct {
 	client    collector.Client
 	responses map[string]kmsg.Response

@@ -19,16 +19,16 @@ import (
 	"time"
 )
 
-// Authority signs certificates.
+// Authority is a certificate authority (CA).
 type Authority struct {
-	// PEM is the authority's own certificate.
+	// PEM is the CA certificate.
 	PEM []byte
 
 	certificate *x509.Certificate
 	key         *ecdsa.PrivateKey
 }
 
-// NewAuthority returns an authority with a key of its own.
+// NewAuthority returns a CA with a new key.
 func NewAuthority(t testing.TB, name string) *Authority {
 	t.Helper()
 	a := &Authority{key: newKey(t)}
@@ -41,11 +41,10 @@ func NewAuthority(t testing.TB, name string) *Authority {
 	return a
 }
 
-// Request says what certificate is wanted. The zero value is one that nobody
-// should accept: for no name.
+// Request describes a certificate to issue. The zero value is valid for no host name.
 type Request struct {
-	// Subject is whose it is; Raw, if not nil, is the same in DER, for orders and
-	// attributes that pkix.Name does not have.
+	// Subject is the certificate's subject. Raw, if not nil, replaces it with DER, which allows
+	// orders and attributes that pkix.Name cannot express.
 	Subject pkix.Name
 	Raw     []byte
 	// Names are host names and addresses.
@@ -54,18 +53,18 @@ type Request struct {
 	NotBefore, NotAfter time.Time
 	// KeyUsage defaults to digital signatures.
 	KeyUsage x509.KeyUsage
-	// Signature is the algorithm with which the authority signs; 0 for the default.
+	// Signature is the CA's signature algorithm; 0 for the default.
 	Signature x509.SignatureAlgorithm
 }
 
 // Pair is a certificate and its key, as PEM.
 type Pair struct {
 	Certificate, Key []byte
-	// Chain is the certificate and the authority's.
+	// Chain is the certificate followed by the CA certificate.
 	Chain []byte
 }
 
-// Issue signs a certificate, good for servers and clients.
+// Issue signs a certificate that is valid for servers and clients.
 func (a *Authority) Issue(t testing.TB, r Request) Pair {
 	t.Helper()
 	key := newKey(t)
@@ -99,18 +98,17 @@ func (a *Authority) Issue(t testing.TB, r Request) Pair {
 	}
 }
 
-// KeyStore is a pair as Kafka takes it in a file: the key, then the chain.
+// KeyStore returns the pair as a PEM key store for Kafka: the key, then the chain.
 func (p Pair) KeyStore() []byte { return slices.Concat(p.Key, p.Chain) }
 
-// Write puts a certificate and its key into files of a folder, NAME.crt and
-// NAME.key, and returns their paths.
+// Write writes the certificate and its key to NAME.crt and NAME.key in a directory, and returns
+// their paths.
 func (p Pair) Write(t testing.TB, dir, name string) (certificate, key string) {
 	t.Helper()
 	return WriteFile(t, dir, name+".crt", p.Certificate), WriteFile(t, dir, name+".key", p.Key)
 }
 
-// WriteFile puts content into a file of a folder, in the place of what was there,
-// and returns its path.
+// WriteFile creates or replaces a file in a directory, and returns its path.
 func WriteFile(t testing.TB, dir, name string, content []byte) string {
 	t.Helper()
 	path := filepath.Join(dir, name)

@@ -44,8 +44,7 @@ func TestDashboards(t *testing.T) {
 	}
 }
 
-// The charts know the keys of the exporter's configuration by its own schema, which
-// stands as the last definition in theirs.
+// Each chart's schema embeds the exporter's configuration schema as its last definition.
 func TestSchemaOfTheConfiguration(t *testing.T) {
 	own, found := bytes.CutPrefix(config.Schema(), []byte("{\n  \"$schema\": \"http://json-schema.org/draft-07/schema#\",\n"))
 	if !found {
@@ -65,7 +64,7 @@ func TestSchemaOfTheConfiguration(t *testing.T) {
 	}
 }
 
-// An object of the schemas that takes keys it does not name would take misspelt ones.
+// The schemas reject unknown keys, so that a misspelled key is an error.
 func TestSchemasAreClosed(t *testing.T) {
 	for _, chart := range charts {
 		file := filepath.Join(helm, chart, "values.schema.json")
@@ -73,7 +72,7 @@ func TestSchemasAreClosed(t *testing.T) {
 		if err := json.Unmarshal(read(t, file), &schema); err != nil {
 			t.Fatalf("%s: %v", file, err)
 		}
-		// What stands in "global" is the business of the chart around it.
+		// The parent chart owns "global".
 		for _, path := range open("", schema) {
 			if path != "/properties/global" {
 				t.Errorf("%s: %s takes keys that it does not name", file, path)
@@ -82,7 +81,7 @@ func TestSchemasAreClosed(t *testing.T) {
 	}
 }
 
-// open is the paths of all objects that take any key.
+// open returns the paths of the objects that accept any key.
 func open(path string, schema any) (paths []string) {
 	switch s := schema.(type) {
 	case []any:
@@ -92,7 +91,7 @@ func open(path string, schema any) (paths []string) {
 	case map[string]any:
 		_, isSchema := s["type"]
 		if isSchema && strings.Contains(fmt.Sprint(s["type"]), "object") {
-			// A schema for other keys is good as well: labels have any.
+			// A schema for additional keys is allowed, because labels have arbitrary keys.
 			if _, closed := s["additionalProperties"]; !closed || s["additionalProperties"] == true {
 				paths = append(paths, path)
 			}
@@ -104,8 +103,7 @@ func open(path string, schema any) (paths []string) {
 	return paths
 }
 
-// values.yaml names every value that the schema knows, and no other; the chart's page
-// says what each makes.
+// values.yaml has exactly the values of the schema, and the chart's README documents each.
 func TestValuesAndSchema(t *testing.T) {
 	for _, chart := range charts {
 		var values map[string]any
@@ -117,7 +115,7 @@ func TestValuesAndSchema(t *testing.T) {
 			t.Fatal(err)
 		}
 		delete(schema.Properties, "global")
-		if chart == "lso-exporter-sidecar" { // known only to be refused with directions
+		if chart == "lso-exporter-sidecar" { // declared only to give a helpful error
 			delete(schema.Properties, "rules")
 			delete(schema.Properties, "dashboard")
 		}
@@ -128,14 +126,13 @@ func TestValuesAndSchema(t *testing.T) {
 		page := string(read(t, filepath.Join(helm, chart, "README.md")))
 		for _, value := range known {
 			if !strings.Contains(page, "`"+value+"`") && !strings.Contains(page, "`"+value+".") {
-				t.Errorf("%s: README.md does not tell of %s", chart, value)
+				t.Errorf("%s: README.md does not document %s", chart, value)
 			}
 		}
 	}
 }
 
-// The exporter knows every key and value of the examples' configurations, and finds
-// them to agree. That the charts render them so is seen by test/deploy/chart.
+// The configuration of every example is valid. test/deploy/chart checks that the charts render it.
 func TestConfigurationsOfExamples(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(helm, "examples", "values-*.yaml"))
 	if err != nil || len(files) == 0 {
@@ -177,7 +174,7 @@ func TestConfigurationsOfExamples(t *testing.T) {
 	}
 }
 
-// What both charts define means the same in both.
+// Definitions that both charts have are identical.
 func TestDefinitionsAgree(t *testing.T) {
 	definitions := make([]struct{ Definitions map[string]any }, len(charts))
 	for i, chart := range charts {

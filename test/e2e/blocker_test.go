@@ -35,7 +35,7 @@ func TestRequestsOfLookUps(t *testing.T) {
 		}
 		w.createTopic("t", replicas...)
 		e, client := w.exporter(collector.Options{}, metrics.Options{})
-		e.judged = false // the other tests have the oracle look
+		e.judged = false // other tests verify this with the oracle
 		sweep := func() map[string]int {
 			clear(client.counts)
 			e.sweep()
@@ -45,7 +45,7 @@ func TestRequestsOfLookUps(t *testing.T) {
 		sweep()
 		healthy := sweep()
 		if healthy["DescribeProducers"]+healthy["ListTransactions"]+healthy["DescribeTransactions"]+healthy["DescribeConfigs"] > 0 {
-			t.Errorf("a healthy cluster is asked %v", healthy)
+			t.Errorf("a healthy cluster got the requests %v", healthy)
 		}
 		pinned := 0
 		for _, n := range []int{3, 1000} {
@@ -63,7 +63,7 @@ func TestRequestsOfLookUps(t *testing.T) {
 					want["DescribeProducers"] = 6
 				}
 				if got := lookUps(sweep(), healthy); !maps.Equal(got, want) {
-					t.Errorf("%d pinned partitions cost %v, want %v", n, got, want)
+					t.Errorf("%d stalled partitions cost %v, want %v", n, got, want)
 				}
 			}
 			page := parsePage(e.scrape())
@@ -74,7 +74,7 @@ func TestRequestsOfLookUps(t *testing.T) {
 	})
 }
 
-// coordinators are the brokers that coordinate the first n transactional ids.
+// coordinators are the brokers that coordinate the first n transactional IDs.
 func (w *world) coordinators(n int) map[int32]bool {
 	all := map[int32]bool{}
 	for i := range n {
@@ -106,10 +106,10 @@ func TestScanPeriodIsRequestedOnce(t *testing.T) {
 			w.wait(period)
 		}
 		if requested != 1 {
-			t.Errorf("the scan period was asked for %d times, want once", requested)
+			t.Errorf("the scan period was requested %d times, want once", requested)
 		}
 		if page := parsePage(e.scrape()); value(t, page, "kafka_partition_blocking_transaction_info", "verdict", "ongoing") != 1 {
-			t.Error("the transaction is not ongoing, though its coordinator looks once an hour")
+			t.Error("the transaction is not ongoing, although its coordinator scans only once an hour")
 		}
 	})
 }

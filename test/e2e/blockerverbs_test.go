@@ -187,9 +187,9 @@ func (s *stage) bootstrap(words []string) (scenario.Action, error) {
 func (s *stage) cut(words []string) (scenario.Action, error) {
 	return ofBroker(words, func(broker int32) error {
 		if s.sim == nil {
-			return fmt.Errorf("%w: a broker that is cut off from the controller", scenario.ErrNotOffered)
+			return fmt.Errorf("%w: a broker that is partitioned from the controller", scenario.ErrNotOffered)
 		}
-		s.witness.Add(s.done(oracle.PauseBroker, broker)) // for the cluster it is as if it stood still
+		s.witness.Add(s.done(oracle.PauseBroker, broker)) // to the other brokers, this equals a pause
 		s.faults[words[0]] = s.sim.Install(simbroker.CutOff{Broker: kafka.BrokerID(broker)})
 		return nil
 	})

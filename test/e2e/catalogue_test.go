@@ -42,7 +42,7 @@ func proven(t *testing.T) map[string]bool {
 
 // Every catalogue metric has a scenario that asserts an exact value. Scenarios
 // use no other metrics.
-func TestCatalogueIsProven(t *testing.T) {
+func TestEveryMetricHasAScenario(t *testing.T) {
 	proven := proven(t)
 	for _, m := range metrics.Catalogue() {
 		if !proven[m.Name] {

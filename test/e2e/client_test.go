@@ -69,7 +69,7 @@ type producer struct {
 	sequence        map[topicPartition]int32
 }
 
-// newProducer gets a producer id for a transactional id.
+// newProducer gets a producer ID for a transactional ID.
 func (w *world) newProducer(transactionalID string, timeout time.Duration) *producer {
 	w.t.Helper()
 	p := &producer{transactionalID: transactionalID, coordinator: w.coordinator(1, transactionalID)}
@@ -164,7 +164,7 @@ func (w *world) latest(leader int32, topic string, partition int32, committed bo
 }
 
 // batch is a record batch in format v2 (rule A1): transactional if it has a
-// producer id.
+// producer ID.
 func batch(now time.Time, records int, id int64, epoch int16, sequence int32) []byte {
 	const header, crcFrom = 61, 21
 	b := make([]byte, header)

@@ -115,7 +115,7 @@ func (s *stage) setMeanwhile(words []string) (scenario.Action, error) {
 // groups and transactional IDs.
 func (s *stage) diagnose(words []string) (scenario.Action, error) {
 	if len(words) == 0 {
-		return nil, fmt.Errorf("nothing to tell of")
+		return nil, fmt.Errorf("needs a topic, a group or a transactional ID")
 	}
 	return func(ctx context.Context, p *scenario.Play) (string, error) {
 		var o diagnose.Options

@@ -39,7 +39,7 @@ type exporter struct {
 	mu      sync.Mutex
 	sweeps  map[int64]sweepTime // by the millisecond of their end
 	scrapes []oracle.Scrape
-	judged  bool // the oracle is to judge the scrapes
+	judged  bool // whether the oracle verifies the scrapes
 }
 
 // sweepTime is when a sweep began and ended.

@@ -87,7 +87,7 @@ func TestCoordinatorFailoverOnKafka(t *testing.T) {
 			t.Fatalf("%d of %d groups are shown; missed %v", len(shown), len(coordinators), e.runner.View().Missed)
 		}
 	}
-	t.Logf("groups of the broker were absent in %d sweeps; %d answers said that a coordinator loads", absent, loading)
+	t.Logf("groups of the broker were absent in %d sweeps; %d responses said that a coordinator loads", absent, loading)
 }
 
 // commitAll commits an offset for a group without members on some partitions.

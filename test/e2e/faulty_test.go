@@ -38,7 +38,7 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 	kafka.Long(t)
 	tests := []struct {
 		name  string
-		rules []string // some of which must be found broken
+		rules []string // the oracle must report some of these
 		twist func(client collector.Client) collector.Client
 	}{
 		{"right", nil, func(c collector.Client) collector.Client { return c }},

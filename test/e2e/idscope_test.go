@@ -92,7 +92,7 @@ func tellIDScope(t *testing.T, bootstrap []string) {
 	})
 	s.await("b", "while both are open", map[string]string{
 		"scope-b-payments-1": "lso 0 hwm 4 end 4 held by team-b-1",
-		"scope-audit-1":      "lso 0 hwm 3 end 3 stalled", // by whom is not for b to tell
+		"scope-audit-1":      "lso 0 hwm 3 end 3 stalled", // team b's exporter must not name the blocker
 		"ids":                "Ongoing 1",
 	})
 	s.compare("while both are open")

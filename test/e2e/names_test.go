@@ -34,7 +34,7 @@ func TestOddNames(t *testing.T) {
 			offsets[name] = int64(i)
 			w.mustCommit(name, "topic.with_all-3", 0, int64(i))
 			if name == "" {
-				continue // no transactional id, for Kafka
+				continue // Kafka does not accept it as a transactional ID
 			}
 			// The same name as a transactional ID must not break the scrape either.
 			p := w.newProducer(name, time.Minute)
@@ -44,7 +44,7 @@ func TestOddNames(t *testing.T) {
 			w.end(p, true)
 		}
 		e, _ := w.exporter(collector.Options{}, metrics.Options{Cluster: `the "cluster"`})
-		e.judged = false // altered names are not those of the record
+		e.judged = false // the oracle knows only the original names
 		p := parsePage(e.sweep())
 
 		got := map[string]float64{}

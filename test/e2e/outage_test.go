@@ -20,7 +20,7 @@ import (
 type outage struct {
 	collector.Client
 	now       func() time.Time
-	after     int           // requests that are answered before it
+	after     int           // requests that succeed before the outage
 	lasts     time.Duration // 0: it costs one request
 	requested int
 	over      time.Time // zero before it has begun

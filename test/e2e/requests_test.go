@@ -98,7 +98,7 @@ func TestRequestsOfASweep(t *testing.T) {
 
 // The budget holds when a broker dies or hangs, leaders and coordinators
 // change, and groups and topics are deleted.
-func TestRequestsWhenThingsGoWrong(t *testing.T) {
+func TestRequestsDuringFaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 3, map[string]string{"offsets.topic.replication.factor": "3"})
 		w.createTopic("t", []int32{1, 2}, []int32{2, 3}, []int32{3, 1})
@@ -119,7 +119,7 @@ func TestRequestsWhenThingsGoWrong(t *testing.T) {
 			{"broker 1 hangs", func() error { return w.Pause(ctx, 1) }},
 			{"it still hangs", func() error { return nil }},
 			{"its partitions are led by others", func() error { w.wait(5 * time.Second); return nil }},
-			{"it goes on", func() error { return w.Resume(ctx, 1) }},
+			{"it resumes", func() error { return w.Resume(ctx, 1) }},
 			{"broker 3 is shut down", func() error { return w.Stop(ctx, 3) }},
 			{"broker 3 is started", func() error { return w.Start(ctx, 3) }},
 		}

@@ -100,7 +100,7 @@ var security = map[string]string{
 }
 
 // Scenarios of an exporter with limited ACLs, on the simulator.
-func TestRightsOnSimulator(t *testing.T) {
+func TestLimitedACLsOnSimulator(t *testing.T) {
 	for name, text := range texts(t, "rights") {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -126,7 +126,7 @@ func TestRightsOnSimulator(t *testing.T) {
 }
 
 // The same scenarios on a real Kafka, where the exporter authenticates.
-func TestRightsOnKafka(t *testing.T) {
+func TestLimitedACLsOnKafka(t *testing.T) {
 	cluster := kafka.StartFor(t, kafka.Config{Version: kafka.Version(t), Brokers: 3, Properties: litmus.Properties(), Secured: &kafka.Security{}})
 	network, err := scenario.Dial(context.Background(), cluster.Bootstrap(), cluster)
 	if err != nil {

@@ -203,7 +203,7 @@ func (s *scopeStory) compare(when string, partitions map[string]int) {
 		n, sum, parts := 0, 0.0, 0.0
 		for _, m := range whole[name] {
 			if labelsOf(m)["topic"] != scopeTopic {
-				continue // the internal topics are nobody's
+				continue // no sidecar exports the internal topics
 			}
 			n++
 			sum += valueOf(m)

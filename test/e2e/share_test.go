@@ -88,7 +88,7 @@ func (tt *timetable) transactions(p *producer, from time.Time, length time.Durat
 
 // The share of time with LSO < HWM matches the share with an open transaction
 // to within 5 points, for any share and request latency.
-func TestShareOfTimeBelow(t *testing.T) {
+func TestShareOfTimeWithLSOBelowHWM(t *testing.T) {
 	kafka.Long(t)
 	const sweeps = 600
 	for _, share := range []float64{0, 0.1, 0.5, 1} {
@@ -151,7 +151,7 @@ func (tt *timetable) openFor(share float64) {
 	length := time.Duration(share * float64(cycle))
 	switch share {
 	case 0:
-	case 1: // two, of which each begins before the other ends
+	case 1: // two producers with overlapping transactions
 		for i := range 2 {
 			p := tt.newProducer(fmt.Sprint("x", i), time.Minute)
 			tt.transactions(p, tt.Now().Add(time.Duration(i)*cycle/2), cycle*7/10)

@@ -41,7 +41,7 @@ type stage struct {
 	pages    metrics.Options   // of its pages
 	sessions map[string]*shareSession
 	topicIDs map[string][16]byte
-	partial  *lag.View // of the last sweep that missed something
+	partial  *lag.View // of the last sweep with collection errors
 	seeds    []int32   // the only bootstrap broker of the next exporter; nil: all
 	// meanwhile runs between the first two sweeps of the next report.
 	meanwhile func(context.Context) error

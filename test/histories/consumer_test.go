@@ -9,8 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
-// consumerProperties are those of brokers whose groups of the consumer protocol notice
-// as soon as classic ones that a member is silent.
+// consumerProperties give consumer protocol groups the same session timeout as classic groups.
 var consumerProperties = map[string]string{
 	"group.consumer.session.timeout.ms":        fmt.Sprint(sessionTimeout.Milliseconds()),
 	"group.consumer.min.session.timeout.ms":    "1000",
@@ -18,8 +17,8 @@ var consumerProperties = map[string]string{
 	"group.consumer.min.heartbeat.interval.ms": "1000",
 }
 
-// joinConsumers joins by the consumer protocol (KIP-848), in which the coordinator
-// assigns, and tells each member by its heartbeats.
+// joinConsumers joins with the consumer protocol (KIP-848), whose heartbeat responses carry the
+// assignment.
 func (p *pipeline) joinConsumers() error {
 	if p.member == "" {
 		p.member, p.heard = fmt.Sprintf("%s-%016x", p.name, p.random.Uint64()), p.sim.Now()
@@ -28,10 +27,9 @@ func (p *pipeline) joinConsumers() error {
 	return p.beat()
 }
 
-// beat sends a heartbeat of the consumer protocol: with epoch 0 it joins. It says
-// everything of the member when what it owns has changed, or a response may have been
-// lost: only then does it receive its assignment again. What it is to give up it gives up
-// at once, as it is between two transactions.
+// beat sends a consumer protocol heartbeat. Epoch 0 joins the group. It sends a full request if
+// its owned partitions changed or a response may have been lost, because only that returns the
+// assignment again. It runs between transactions, so it revokes partitions immediately.
 func (p *pipeline) beat() error {
 	req := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	req.Group, req.MemberID, req.MemberEpoch = pipelineGroup, p.member, p.generation
@@ -67,7 +65,7 @@ func (p *pipeline) beat() error {
 	p.reported = true
 	p.generation = resp.MemberEpoch
 	p.known()
-	p.heard = sent // the answer may have waited
+	p.heard = sent // the response may have been delayed
 	if resp.Assignment == nil {
 		return nil
 	}
@@ -94,8 +92,8 @@ func (p *pipeline) beat() error {
 	return nil
 }
 
-// consumerHeartbeat is heartbeat in the consumer protocol: at once when there is
-// something to tell, as what was given up.
+// consumerHeartbeat is heartbeat for the consumer protocol. It reports a change, such as a
+// revocation, immediately.
 func (p *pipeline) consumerHeartbeat() error {
 	for range 4 {
 		if p.reported && p.sim.Now().Sub(p.heard) < sessionTimeout/4 {

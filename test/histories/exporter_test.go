@@ -19,7 +19,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
-// exporter is one life of the exporter: its collector and its page, in process.
+// exporter is one in-process run of the exporter, with its collector and its metrics.
 type exporter struct {
 	*actor
 	life    string
@@ -34,7 +34,7 @@ type exporter struct {
 	lost  oracle.Lost         // in the last sweep
 }
 
-// sweepPeriod is the period of the exporter, which it keeps to only on average.
+// sweepPeriod is the average interval between sweeps.
 const sweepPeriod = 5 * time.Second
 
 // newExporter starts the exporter.
@@ -71,8 +71,8 @@ func (e *exporter) Request(ctx context.Context, broker int32, req kmsg.Request) 
 	return resp, err
 }
 
-// observe sweeps and is scraped until the history is over, and once more then. It is
-// restarted now and then.
+// observe sweeps and scrapes until the history ends, and once afterwards. It restarts the exporter
+// at random.
 func (a *actor) observe(scrapes *[]oracle.Scrape) {
 	e := a.newExporter(0, scrapes)
 	for n := 1; ; {
@@ -105,7 +105,7 @@ func (e *exporter) sweep() {
 	}
 }
 
-// scrape keeps the page for the oracle.
+// scrape records a scrape response for the oracle.
 func (e *exporter) scrape() {
 	w := httptest.NewRecorder()
 	e.page.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
@@ -120,7 +120,7 @@ func (e *exporter) scrape() {
 	*e.scrapes = append(*e.scrapes, oracle.Scrape{Exporter: e.life, Start: e.began, End: e.ended, At: e.sim.Now(), Period: e.runner.View().Period, Lost: e.lost, Text: text})
 }
 
-// withoutHelp is a page without its help texts and buckets, which are most of it.
+// withoutHelp removes help texts and buckets, which are most of a scrape response.
 func withoutHelp(page []byte) []byte {
 	var b bytes.Buffer
 	for line := range strings.Lines(string(page)) {

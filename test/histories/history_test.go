@@ -25,13 +25,13 @@ import (
 )
 
 var (
-	count      = flag.Int("histories", everyday(), "how many histories to play; LSO_HISTORIES says it too")
+	count      = flag.Int("histories", everyday(), "number of histories; LSO_HISTORIES sets the default")
 	firstSeed  = flag.Uint64("first", 1, "the seed of the first history")
 	onlySeed   = flag.Uint64("seed", 0, "play the history of this seed alone")
 	transcript = flag.String("transcript", "", "write the transcript of the history to this file, the oracle's record to FILE.acts, and the exporter's pages to FILE.pages")
 )
 
-// everyday is how many histories are played unless somebody asks for more.
+// everyday returns the default number of histories.
 func everyday() int {
 	if n, err := strconv.Atoi(os.Getenv("LSO_HISTORIES")); err == nil {
 		return n
@@ -39,24 +39,24 @@ func everyday() int {
 	return 8
 }
 
-// temper is how rough a history is, and with it what is promised in it.
+// temper is the severity of a history's faults. It determines which guarantees apply.
 type temper int
 
 const (
-	// gentle: one broker is away at a time. Everything is promised.
+	// gentle: at most one broker is offline. All guarantees apply.
 	gentle temper = iota
-	// rough: brokers go and come as they like, and partitions may be without a
-	// leader when a marker is due: their transactions may hang, or end otherwise
-	// than was reported to them (rule G17).
+	// rough: any brokers may be offline, so a partition may be leaderless when a marker is due.
+	// Its transaction may then hang, or end with another outcome than the producer received (rule
+	// G17).
 	rough
-	// unclean: elections of a topic may lose records besides (rule F6).
+	// unclean: in addition, unclean elections may lose records of one topic (rule F6).
 	unclean
 )
 
 // String names the temper.
 func (t temper) String() string { return [...]string{"gentle", "rough", "unclean"}[t] }
 
-// temperOf is the temper of the history of a seed: every other is gentle.
+// temperOf returns the severity for a seed. Every second history is gentle.
 func temperOf(seed uint64) temper {
 	switch seed % 4 {
 	case 1:
@@ -67,8 +67,8 @@ func temperOf(seed uint64) temper {
 	return gentle
 }
 
-// consumersOf says which instances of the pipeline are members of its group by the
-// consumer protocol in the history of a seed: none, both, or one beside a classic one.
+// consumersOf returns which pipeline instances use the consumer protocol for a seed: none, one or
+// both.
 func consumersOf(seed uint64) [2]bool {
 	switch seed % 7 {
 	case 1, 2:
@@ -81,7 +81,7 @@ func consumersOf(seed uint64) [2]bool {
 
 const brokers = 3
 
-// The topics, of three replicas each but for the loose one.
+// The topics. All but the loose one have three replicas.
 const (
 	inputTopic  = "input"
 	outputTopic = "output"
@@ -103,7 +103,7 @@ func partitionsOf(topic string) int {
 	return 0
 }
 
-// all are the partitions of some topics.
+// all returns the partitions of some topics.
 func all(names ...string) []partition {
 	var list []partition
 	for _, name := range names {
@@ -116,8 +116,8 @@ func all(names ...string) []partition {
 
 var transactionalIDs = []string{"tx-0", "tx-1", "tx-2", "pipe-0", "pipe-1"}
 
-// properties are those of every broker: Kafka's defaults, but for smaller internal
-// topics and transactions that all replicas take part in.
+// properties are Kafka's defaults, except that internal topics are smaller and transactions
+// involve all replicas.
 var properties = map[string]string{
 	"offsets.topic.num.partitions":         "2",
 	"transaction.state.log.num.partitions": "2",
@@ -125,20 +125,20 @@ var properties = map[string]string{
 	"group.initial.rebalance.delay.ms":     "0",
 }
 
-// retention has brokers delete segments all the time, and segments be small.
+// retention holds properties for small segments that are deleted continuously.
 var retention = struct{ brokers, topics map[string]string }{
 	map[string]string{"log.retention.check.interval.ms": "7000"},
 	map[string]string{"retention.ms": "40000", "segment.ms": "5000"},
 }
 
-// retained are the topics that retention is on in the histories that have it.
+// retained lists the topics with retention, in the histories that enable it.
 var retained = []string{mixedTopic, looseTopic}
 
-// timing is what the oracle is to expect of the brokers. Fetches that are held back make
-// followers late.
+// timing bounds the brokers' delays for the oracle. It allows for followers whose fetches a fault
+// delays.
 var timing = oracle.Timing{ReplicationDelay: 4 * time.Second}
 
-// play is what the actors of a history share.
+// play is the state that a history's actors share.
 type play struct {
 	temper   temper
 	hangs    bool                // brokers do not verify, so that late writes hang (rule G24)
@@ -165,8 +165,8 @@ func (p *play) noLeader(at partition) {
 	}
 }
 
-// TestHistories plays histories of seeds 1, 2, …; they end without a complaint, and
-// when they are played again every request, answer and page is the same.
+// TestHistories runs the seeds 1, 2, …. No history may have a violation, and a second run must
+// give identical requests, responses and scrapes.
 func TestHistories(t *testing.T) {
 	first := *firstSeed
 	last := first + uint64(*count) - 1
@@ -190,7 +190,7 @@ func TestHistories(t *testing.T) {
 	}
 }
 
-// sameStory demands that two transcripts are the same, and tells where they part.
+// sameStory requires two identical transcripts, and reports the first difference.
 func sameStory(t *testing.T, one, other []byte) {
 	t.Helper()
 	if bytes.Equal(one, other) {
@@ -205,12 +205,12 @@ func sameStory(t *testing.T, one, other []byte) {
 	t.Fatalf("%d lines, and played again %d", len(first), len(second))
 }
 
-// again says how to play the history again.
+// again returns the command that replays the history.
 func (h *history) again() string {
 	return fmt.Sprintf("to play it again: go test ./test/histories -run 'TestHistories$' -seed %d -transcript FILE", h.seed)
 }
 
-// write writes down what the flag transcript asks for.
+// write writes the files for the flag -transcript.
 func (h *history) write(t testing.TB) {
 	if *transcript == "" {
 		return
@@ -229,20 +229,20 @@ func (h *history) write(t testing.TB) {
 	}
 }
 
-// tail is the last lines of a text.
+// tail returns the last lines of a text.
 func tail(text []byte, lines int) string {
 	all := strings.Split(strings.TrimSpace(string(text)), "\n")
 	return strings.Join(all[max(0, len(all)-lines):], "\n")
 }
 
-// history is one that was played.
+// history is the result of one run.
 type history struct {
 	*stage
 	*play
 	seed uint64
 }
 
-// playHistory plays the history of a seed.
+// playHistory runs the history of a seed.
 func playHistory(t testing.TB, seed uint64) *history {
 	p := &play{temper: temperOf(seed), hangs: seed%5 == 0, retains: seed%3 == 2, renews: seed%4 == 2, consumer: consumersOf(seed), ids: map[string][16]byte{}, ledger: check.NewLedger(), offsets: check.NewOffsets(), logs: map[partition]check.Log{}}
 	all := maps.Clone(properties)
@@ -277,7 +277,7 @@ func playHistory(t testing.TB, seed uint64) *history {
 	return h
 }
 
-// direct sets the stage, has everybody play, and brings all to an end.
+// direct sets up the cluster, runs all actors and ends the history.
 func (h *history) direct(c *client) {
 	h.createTopics(c)
 	for i := range 3 {
@@ -293,8 +293,8 @@ func (h *history) direct(c *client) {
 	}
 	for i := range 2 {
 		id := transactionalIDs[3+i]
-		// Without verification only protocol 2 keeps a late batch out of the next
-		// transaction, and the pipeline its promise.
+		// Without verification, only protocol 2 keeps a late batch out of the next transaction.
+		// The pipeline's guarantee depends on that.
 		pipe := &pipeline{transactor: h.newActor(id).transactor(id, i == 0 || h.hangs, 20*time.Second), consumer: h.consumer[i]}
 		h.begin(pipe.actor, pipe.run)
 	}
@@ -331,7 +331,7 @@ func (h *history) newActor(name string) *client {
 	return h.prepare(name, h.seed).client(h.play)
 }
 
-// end brings everything to rest and reads what is there.
+// end lets the cluster settle and reads the final logs.
 func (h *history) end(c *client) {
 	h.over = true
 	c.pause(45 * time.Second) // whatever is under way
@@ -350,7 +350,8 @@ func (h *history) end(c *client) {
 	for _, at := range all(inputTopic, mixedTopic, looseTopic) {
 		c.until("ends what hangs in "+at.String(), func() bool { return c.endHanging(at, 0) == nil })
 	}
-	// Where the pipeline works, what hangs is what is older than its transactions.
+	// In the pipeline's partitions, only a transaction older than the pipeline's own counts as
+	// hanging.
 	for _, at := range append(all(outputTopic), partition{Topic: kafka.ConsumerOffsetsTopic}, partition{Topic: kafka.ConsumerOffsetsTopic, Index: 1}) {
 		c.until("ends what hangs in "+at.String(), func() bool { return c.endHanging(at, time.Minute) == nil })
 	}
@@ -364,7 +365,7 @@ func (h *history) end(c *client) {
 	h.judgePipeline(c)
 }
 
-// until does something until it succeeds, for two minutes at most.
+// until retries an action for at most two minutes.
 func (c *client) until(what string, do func() bool) bool {
 	for limit := c.since() + 2*time.Minute; c.since() < limit; {
 		if do() {
@@ -393,7 +394,7 @@ func (h *history) drain(c *client) {
 	})
 }
 
-// readLog reads a partition whole, in both isolation levels.
+// readLog reads an entire partition at both isolation levels.
 func (h *history) readLog(c *client, at partition) bool {
 	start, err := c.offsetOf(at, check.LogStart, -1)
 	if err != nil {
@@ -429,7 +430,7 @@ func (h *history) readLog(c *client, at partition) bool {
 	return true
 }
 
-// judgePipeline judges the pipeline by its topics.
+// judgePipeline compares the pipeline's input and output topics.
 func (h *history) judgePipeline(c *client) {
 	for _, at := range all(inputTopic, outputTopic) {
 		if h.ledger.Loose(at) {
@@ -452,7 +453,7 @@ func (h *history) judgePipeline(c *client) {
 	h.pipeline.Judge(input, committed, output)
 }
 
-// judge reports everything that is wrong.
+// judge reports all violations.
 func (h *history) judge() {
 	h.ledger.Judge(h.logs)
 	for _, complaints := range [][]string{h.ledger.List(), h.offsets.List(), h.pipeline.List()} {

@@ -12,8 +12,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
-// disturb takes brokers away and brings them back. In gentle histories one is away
-// at a time, and is in every ISR again before the next.
+// disturb takes brokers offline and back online. In gentle histories, a broker rejoins every ISR
+// before the next one fails.
 func (c *client) disturb() {
 	for !c.over {
 		c.pause(c.some(500*time.Millisecond, 12*time.Second))
@@ -45,9 +45,8 @@ func (c *client) disturb() {
 	}
 }
 
-// loseSight tells the record that offsets are not to be foretold any more: with two
-// brokers away at a time, who is in an ISR, and what a leader takes with it, depends
-// on moments that no client sees.
+// loseSight makes the oracle stop predicting offsets. With two brokers offline, the ISRs and the
+// lost records depend on timing that no client observes.
 func (c *client) loseSight() {
 	if c.blurred {
 		return
@@ -60,7 +59,7 @@ func (c *client) loseSight() {
 	}
 }
 
-// act does something to a broker, if its state allows it.
+// act applies a fault to a broker, if its state allows that.
 func (c *client) act(kind oracle.Kind, id kafka.BrokerID, do func(kafka.BrokerID) error) {
 	sent := c.sim.Now()
 	err := do(id)
@@ -84,8 +83,8 @@ func (c *client) bringBack(id kafka.BrokerID) {
 	c.act(oracle.StartBroker, id, c.sim.BeginStart)
 }
 
-// whole says whether every broker is up and in the ISR of everything that it has a
-// replica of, internal topics too.
+// whole reports whether every broker is online and every replica is in sync, including those of
+// internal topics.
 func (c *client) whole() bool {
 	for _, id := range c.sim.Brokers() {
 		if c.sim.State(id) != simbroker.Running || c.sim.Fenced(id) {
@@ -132,7 +131,7 @@ func (c *client) meddle() {
 	}
 }
 
-// fault is one of those that cost clients time, and nothing else.
+// fault returns a random fault that only delays clients.
 func (c *client) fault() simbroker.Fault {
 	topic := topics[c.random.IntN(len(topics))].name
 	broker := kafka.BrokerID(c.random.IntN(brokers + 1))
@@ -153,8 +152,8 @@ func (c *client) fault() simbroker.Fault {
 	return simbroker.HoldFetches{Broker: broker, Topic: topic}
 }
 
-// manage does what an administrator does: deletes records, moves leaders, ends what
-// hangs.
+// manage acts as an administrator: it deletes records, moves leaders and aborts hanging
+// transactions.
 func (c *client) manage() {
 	for !c.over {
 		c.pause(c.some(3*time.Second, 15*time.Second))
@@ -171,7 +170,7 @@ func (c *client) manage() {
 	}
 }
 
-// deleteRecords deletes what lies below some offset, amid a batch perhaps.
+// deleteRecords deletes the records below a random offset, which may be inside a batch.
 func (c *client) deleteRecords(at partition) {
 	high, err := c.offsetOf(at, "high watermark", -1)
 	if err != nil || high == 0 {
@@ -194,7 +193,7 @@ func (c *client) deleteRecords(at partition) {
 	}
 }
 
-// elect asks for an election: 0 a preferred one, 1 an unclean one.
+// elect requests a preferred (0) or an unclean (1) election.
 func (c *client) elect(at partition, kind int8) {
 	req := kmsg.NewPtrElectLeadersRequest()
 	req.ElectionType, req.TimeoutMillis = kind, 2000
@@ -207,8 +206,8 @@ func (c *client) elect(at partition, kind int8) {
 	send[*kmsg.ElectLeadersResponse](c, c.anyBroker(), 2, req)
 }
 
-// endHanging aborts, as Kafka's tool does, what producers left open that no
-// coordinator knows of: whatever has had no record for so long.
+// endHanging aborts hanging transactions as Kafka's tool does. A transaction counts as hanging if
+// it has had no record for the given time.
 func (c *client) endHanging(at partition, quiet time.Duration) error {
 	leader := c.leader(at)
 	if leader < 0 {

@@ -18,24 +18,24 @@ const (
 	sessionTimeout = 8 * time.Second
 )
 
-// pipeline is one instance of an exactly-once application (KIP-447): a member of a
-// group that reads partitions of one topic in read_committed, writes a record to
-// another for each that it has read, and commits both in one transaction.
+// pipeline is one instance of an exactly-once application (KIP-447). As a group member, it reads
+// one topic with read_committed and writes one output record per input record. It commits output
+// and offsets in one transaction.
 type pipeline struct {
 	*transactor
-	consumer   bool // it is a member by the consumer protocol (KIP-848)
+	consumer   bool // it uses the consumer protocol (KIP-848)
 	member     string
 	generation int32               // or epoch
-	reported   bool                // its partitions to the coordinator, by the consumer protocol
+	reported   bool                // the coordinator knows its owned partitions (consumer protocol)
 	position   map[partition]int64 // of what it is assigned
-	heard      time.Time           // when a coordinator last knew it
+	heard      time.Time           // when a coordinator last confirmed its membership
 }
 
-// errRejoin: the group has moved on.
+// errRejoin means that the group has rebalanced.
 var errRejoin = errors.New("the group has moved on")
 
-// run lives until the history is over and everything is read. It crashes now and
-// then: it is silent for a while, or until its session is over, and restarts.
+// run works until the history has ended and all input is read. It crashes at random, and restarts
+// after a short pause or after its session has expired.
 func (p *pipeline) run() {
 	for !p.finished {
 		if !p.join() {
@@ -46,7 +46,7 @@ func (p *pipeline) run() {
 		switch {
 		case p.finished:
 			p.leave()
-		case err == nil && p.chance(2): // a crash, and another process soon
+		case err == nil && p.chance(2): // a crash with a quick restart
 			p.gone(time.Time{})
 			p.member = ""
 			p.pause(p.some(0, sessionTimeout/2))
@@ -58,16 +58,16 @@ func (p *pipeline) run() {
 	}
 }
 
-// gone records that the group may be without it since its last heartbeat, or is by
-// a moment.
+// gone records that the member may have been removed since its last heartbeat, or was removed by
+// the given time.
 func (p *pipeline) gone(by time.Time) {
 	p.witness.Add(oracle.Act{Kind: oracle.LeaveGroup, Group: pipelineGroup, Member: p.member, Sent: p.heard, Answered: by})
 }
 
-// known notes that a coordinator knows it. After a session without a word the group
-// may have been without it meanwhile: a coordinator that stood still knows it as before
-// though another took it out, and so does one that loads the group if the generation
-// without it was not written (rule H2).
+// known records that a coordinator confirmed the membership. After a session timeout without a
+// heartbeat, the member may still have been removed in between. A paused coordinator misses a
+// removal by its successor. So does a loading coordinator, if the new generation was not written
+// (rule H2).
 func (p *pipeline) known() {
 	now := p.sim.Now()
 	if now.Sub(p.heard) > sessionTimeout {
@@ -77,7 +77,7 @@ func (p *pipeline) known() {
 	p.heard = now
 }
 
-// expelled says whether an error says that the group is without it, and records it.
+// expelled reports whether an error means that the member was removed, and records that.
 func (p *pipeline) expelled(err error) bool {
 	if err != kerr.UnknownMemberID {
 		return false
@@ -89,8 +89,7 @@ func (p *pipeline) expelled(err error) bool {
 	return true
 }
 
-// join becomes a member of the group with an assignment, a producer id of its own,
-// and positions.
+// join joins the group, and gets an assignment, a producer ID and the start positions.
 func (p *pipeline) join() bool {
 	if !p.initialise() {
 		return false
@@ -113,7 +112,7 @@ func (p *pipeline) join() bool {
 	return false
 }
 
-// joinGroup joins and gets an assignment; the leader makes it.
+// joinGroup joins and gets an assignment from the group leader.
 func (p *pipeline) joinGroup() error {
 	meta := kmsg.NewConsumerMemberMetadata()
 	meta.Version, meta.Topics = 1, []string{inputTopic}
@@ -145,7 +144,7 @@ func (p *pipeline) joinGroup() error {
 	p.member, p.generation = joined.MemberID, joined.Generation
 	p.known()
 	if err := p.sync(joined); err != nil {
-		p.gone(time.Time{}) // a coordinator that takes over knows only members that were synced
+		p.gone(time.Time{}) // a new coordinator knows only members that have synced
 		return err
 	}
 	return nil
@@ -193,7 +192,7 @@ func (p *pipeline) sync(joined *kmsg.JoinGroupResponse) error {
 	return nil
 }
 
-// assigned are its partitions, in order.
+// assigned returns the member's partitions, sorted.
 func (p *pipeline) assigned() []partition {
 	var list []partition
 	for n := range int32(partitionsOf(inputTopic)) {
@@ -204,8 +203,8 @@ func (p *pipeline) assigned() []partition {
 	return list
 }
 
-// resumeAt sets the positions in partitions to what the group has committed. A commit that is
-// still to be decided is waited for (KIP-447).
+// resumeAt sets the positions to the group's committed offsets. It waits for pending transactional
+// commits (KIP-447).
 func (p *pipeline) resumeAt(of ...partition) bool {
 	for range 60 {
 		offsets, err := p.committed(pipelineGroup, of, true)
@@ -226,7 +225,7 @@ func (p *pipeline) resumeAt(of ...partition) bool {
 	return false
 }
 
-// committed are the commits of a group; -1 where there is none.
+// committed returns a group's committed offsets, with -1 for none.
 func (c *client) committed(group string, of []partition, stable bool) (map[partition]int64, error) {
 	out := map[partition]int64{}
 	if len(of) == 0 {
@@ -260,7 +259,7 @@ func (c *client) committed(group string, of []partition, stable bool) (map[parti
 	return out, nil
 }
 
-// heartbeat tells the coordinator that it lives, if that is due.
+// heartbeat sends a heartbeat if one is due.
 func (p *pipeline) heartbeat() error {
 	if p.consumer {
 		return p.consumerHeartbeat()
@@ -286,8 +285,8 @@ func (p *pipeline) heartbeat() error {
 	return errRejoin
 }
 
-// process reads, writes and commits until something makes it restart, which is
-// reported as an error, except for a crash.
+// process reads, writes and commits until it must restart. It returns the cause as an error,
+// except for a crash.
 func (p *pipeline) process() error {
 	for !p.finished {
 		if err := p.heartbeat(); err != nil {
@@ -301,7 +300,7 @@ func (p *pipeline) process() error {
 		if len(read) == 0 {
 			continue
 		}
-		if p.chance(80) && !p.over { // a crash amid a transaction
+		if p.chance(80) && !p.over { // a crash during a transaction
 			p.transform(read)
 			return nil
 		}
@@ -320,7 +319,7 @@ func (p *pipeline) process() error {
 	return nil
 }
 
-// read is what there is to read in the assigned partitions.
+// read fetches the available records of the assigned partitions.
 func (p *pipeline) read() map[partition][]check.Record {
 	read := map[partition][]check.Record{}
 	for _, at := range p.assigned() {
@@ -337,8 +336,7 @@ func (p *pipeline) read() map[partition][]check.Record {
 	return read
 }
 
-// transform writes what was made of the records, and commits the positions in the
-// same transaction.
+// transform writes the output for the records, and commits the positions in the same transaction.
 func (p *pipeline) transform(read map[partition][]check.Record) error {
 	for _, at := range p.assigned() {
 		for _, r := range read[at] {

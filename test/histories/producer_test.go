@@ -13,7 +13,7 @@ import (
 // partition is a partition of a topic.
 type partition = check.Partition
 
-// values are new values, which no other record has.
+// values returns new, unique record values.
 func (p *play) values(who string, n int) []string {
 	list := make([]string, n)
 	for i := range list {
@@ -23,7 +23,7 @@ func (p *play) values(who string, n int) []string {
 	return list
 }
 
-// batch is one batch on its way to a partition.
+// batch is a batch to be sent to a partition.
 type batch struct {
 	at            partition
 	producer      check.Producer
@@ -70,9 +70,8 @@ func (c *client) produce(b batch) (base int64, err error) {
 	return got.BaseOffset, nil
 }
 
-// plain writes records outside of transactions. With a producer id it sends a batch
-// again until it is acknowledged; without one it does not know what became of a
-// batch that was not.
+// plain writes records without transactions. An idempotent producer retries a batch until it is
+// acknowledged. For other producers, the result of an unacknowledged batch is unknown.
 func (c *client) plain(targets []partition, idempotent bool) {
 	producer, sequence := check.NoProducer, map[partition]int32{}
 	for !c.over {
@@ -105,7 +104,7 @@ func (c *client) plain(targets []partition, idempotent bool) {
 	}
 }
 
-// freshProducer asks for a producer id outside of transactions.
+// freshProducer requests a producer ID without a transactional ID.
 func (c *client) freshProducer() check.Producer {
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.ProducerID, req.ProducerEpoch = -1, -1

@@ -89,8 +89,7 @@ func (c *client) offsetOf(at partition, what string, epoch int32) (int64, error)
 	return got.Offset, nil
 }
 
-// consumer reads partitions one after the other and commits how far it came, as a
-// member of no group.
+// consumer reads partitions in turn and commits its positions, without joining its group.
 type consumer struct {
 	*client
 	group     string
@@ -141,8 +140,8 @@ func (c *consumer) commit(at partition) {
 	}
 }
 
-// watcher asks for offsets in the order in which each bounds the next, and now and
-// then what is known of transactions.
+// watcher requests offsets in an order in which each bounds the next. It also describes
+// transactions at random.
 func (c *client) watch(of []partition) {
 	for !c.over {
 		c.pause(c.some(50*time.Millisecond, time.Second))
@@ -163,7 +162,7 @@ func (c *client) watch(of []partition) {
 	}
 }
 
-// epochOf is a partition's leader epoch by the metadata, with its leader.
+// epochOf returns a partition's leader and leader epoch from the metadata.
 func (c *client) epochOf(at partition) (epoch int32, ok bool) {
 	req := kmsg.NewPtrMetadataRequest()
 	t := kmsg.NewMetadataRequestTopic()
@@ -187,7 +186,7 @@ func (c *client) epochOf(at partition) (epoch int32, ok bool) {
 	return epoch, leaders[at.Index] >= 0
 }
 
-// describe looks at a transactional id.
+// describe describes a transactional ID.
 func (c *client) describe(id string) {
 	req := kmsg.NewPtrDescribeTransactionsRequest()
 	req.TransactionalIDs = []string{id}

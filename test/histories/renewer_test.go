@@ -17,10 +17,9 @@ import (
 // fleetingTopic is created, written to, deleted, and created again.
 const fleetingTopic = "fleeting"
 
-// renew gives the topic one life after the other until the history is over. A group
-// commits offsets of each. A broker that stands still with a request would do it when
-// it goes on, to another life: creations go to brokers that run, and deletions name
-// the topic by its id.
+// renew recreates the topic until the history ends. A group commits offsets on each incarnation. A
+// paused broker could apply a request to a later incarnation, so creations go only to running
+// brokers and deletions use the topic ID.
 func (c *client) renew() {
 	at := partition{Topic: fleetingTopic}
 	reader := &consumer{client: c, group: "fleeting-group", position: map[partition]int64{}}
@@ -44,7 +43,7 @@ func (c *client) renew() {
 	}
 }
 
-// createFleeting creates the topic. It asks again until it knows that it is there.
+// createFleeting creates the topic, and retries until that is confirmed.
 func (c *client) createFleeting() bool {
 	var replicas []int32
 	first := int32(c.random.IntN(brokers))
@@ -68,7 +67,7 @@ func (c *client) createFleeting() bool {
 	})
 }
 
-// deleteFleeting deletes the topic. It asks again until it knows that it is gone.
+// deleteFleeting deletes the topic, and retries until that is confirmed.
 func (c *client) deleteFleeting() bool {
 	req := kmsg.NewPtrDeleteTopicsRequest()
 	req.TimeoutMillis = 2000
@@ -85,8 +84,8 @@ func (c *client) deleteFleeting() bool {
 	})
 }
 
-// change does something to a topic until a response confirms it. The error done,
-// after a request without a response, says that this had done it: then it is recorded.
+// change retries a topic change until a response confirms it. If a retry gets the error done, an
+// earlier request without a response has succeeded, and change records that.
 func (c *client) change(act oracle.Act, done error, do func() error) bool {
 	withoutResponse := false
 	for ; !c.over; c.pause(c.some(20*time.Millisecond, time.Second)) {

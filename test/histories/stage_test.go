@@ -21,20 +21,18 @@ import (
 // epoch is when the time of each history begins.
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// stage is where a history plays: a cluster on a simulated clock, and actors that
-// use it. Each actor is a goroutine, of which one runs at a time: the one whose
-// answer has come, or whose time is over, first. So requests of several are under
-// way together, and yet the same seed gives the same history.
+// stage runs a history's actors against a cluster on a simulated clock. Each actor is a goroutine,
+// but only one runs at a time: the first whose response or timeout is due. Requests therefore
+// overlap, and a seed still determines the history.
 type stage struct {
 	t       testing.TB
 	sim     *simbroker.Cluster
 	witness *witness.Witness
 	actors  []*actor
-	// transcript tells every request with its response, everything that was done to
-	// brokers, and every page of the exporter.
+	// transcript records every request and response, every broker fault and every scrape.
 	transcript bytes.Buffer
-	// begun is when the history began by the clock of package time, which stands
-	// still but for stage.keepUp.
+	// begun is the history's start on the clock of package time. Only stage.keepUp advances that
+	// clock.
 	begun time.Time
 	over  bool // actors are to end
 }
@@ -48,8 +46,7 @@ func (s *stage) tell(format string, args ...any) {
 // since is the time since the history began.
 func (s *stage) since() time.Duration { return s.sim.Now().Sub(epoch) }
 
-// keepUp has the clock of package time show as much time gone as the cluster's:
-// it is what contexts go by.
+// keepUp advances the clock of package time to match the cluster's, because contexts use it.
 func (s *stage) keepUp() {
 	if behind := s.since() - time.Since(s.begun); behind > 0 {
 		time.Sleep(behind)
@@ -57,7 +54,7 @@ func (s *stage) keepUp() {
 	}
 }
 
-// actor is one who does something to the cluster, or with it.
+// actor is a client or an operator of the cluster.
 type actor struct {
 	*stage
 	name   string
@@ -66,11 +63,11 @@ type actor struct {
 	paused chan struct{}
 	ended  bool
 
-	call *simbroker.Call // it waits for this answer, if not nil
-	till time.Time       // and no longer than until then
+	call *simbroker.Call // the response that it waits for, or nil
+	till time.Time       // the deadline of that wait
 }
 
-// prepare makes an actor, whose random numbers are its own.
+// prepare creates an actor with its own random source.
 func (s *stage) prepare(name string, seed uint64) *actor {
 	a := &actor{
 		stage: s, name: name, random: rand.New(rand.NewPCG(seed, uint64(len(s.actors))+100)),
@@ -80,12 +77,12 @@ func (s *stage) prepare(name string, seed uint64) *actor {
 	return a
 }
 
-// begin has an actor play from now on.
+// begin starts an actor.
 func (s *stage) begin(a *actor, play func()) {
 	a.till = s.sim.Now()
 	go func() {
 		<-a.resume
-		defer func() { // also when the test is given up
+		defer func() { // also after t.Fatal
 			a.ended = true
 			a.paused <- struct{}{}
 		}()
@@ -93,7 +90,7 @@ func (s *stage) begin(a *actor, play func()) {
 	}()
 }
 
-// run plays until every actor has ended.
+// run schedules the actors until all have ended.
 func (s *stage) run() {
 	for {
 		soonest := time.Time{}
@@ -126,7 +123,7 @@ func (a *actor) due(now time.Time) bool {
 	return a.call != nil && a.call.Done() || !a.till.After(now)
 }
 
-// responded says whether a response has come that somebody waits for.
+// responded reports whether an awaited response has arrived.
 func (s *stage) responded() bool {
 	for _, a := range s.actors {
 		if !a.ended && a.call != nil && a.call.Done() {
@@ -136,7 +133,7 @@ func (s *stage) responded() bool {
 	return false
 }
 
-// pause lets the others play for a time.
+// pause yields to the other actors for a time.
 func (a *actor) pause(d time.Duration) {
 	a.till = a.sim.Now().Add(d)
 	a.yield()
@@ -155,14 +152,14 @@ func (a *actor) some(least, most time.Duration) time.Duration {
 // chance is true one time in n.
 func (a *actor) chance(n int) bool { return a.random.IntN(n) == 0 }
 
-// errNoResponse is what request returns when there was no response in time, and errRefused
-// when nobody was there to take the request.
+// request returns errNoResponse after a timeout, and errRefused if the broker refused the
+// connection.
 var (
 	errNoResponse = errors.New("no answer")
 	errRefused    = errors.New("connection refused")
 )
 
-// request sends a request on a way that takes its time, and waits for the response.
+// request sends a request with network latency, and waits for the response.
 func (a *actor) request(broker int32, version int16, req kmsg.Request, timeout time.Duration) (kmsg.Response, error) {
 	req.SetVersion(version)
 	name := kmsg.NameForKey(req.Key())
@@ -195,11 +192,10 @@ func (a *actor) request(broker int32, version int16, req kmsg.Request, timeout t
 	return resp, nil
 }
 
-// way is how long a request or a response is on its way between a client and a
-// broker.
+// way returns the one-way latency between a client and a broker.
 func (a *actor) way() time.Duration { return a.some(100*time.Microsecond, 3*time.Millisecond) }
 
-// short is bytes in a few characters: all of them, or what tells them from others.
+// short formats bytes for the transcript. Long data is replaced by a digest.
 func short(b []byte) string {
 	const most = 160
 	if len(b) <= most {
@@ -208,13 +204,13 @@ func short(b []byte) string {
 	return fmt.Sprintf("%x…%d bytes, SHA-256 %x", b[:most/2], len(b), sha256.Sum256(b))
 }
 
-// later says whether an error means that a client is to try again.
+// later reports whether an error is retriable.
 func later(err error) bool {
 	return errors.Is(err, errNoResponse) || errors.Is(err, errRefused) || errors.Is(err, errNowhere) ||
 		kerr.IsRetriable(err) || errors.Is(err, kerr.ConcurrentTransactions)
 }
 
-// client is a client of the cluster, whose doings are recorded.
+// client is an actor whose requests are recorded.
 type client struct {
 	*actor
 	*play
@@ -229,7 +225,7 @@ func (a *actor) client(p *play) *client {
 // patience is how long clients wait for a response.
 const patience = 3 * time.Second
 
-// send sends a request to a broker. The error says that there was no response.
+// send sends a request to a broker. An error means that there was no response.
 func send[R kmsg.Response](c *client, broker int32, version int16, req kmsg.Request) (R, error) {
 	return sendWithin[R](c, broker, version, req, patience)
 }
@@ -248,10 +244,10 @@ func sendWithin[R kmsg.Response](c *client, broker int32, version int16, req kms
 	return resp.(R), nil
 }
 
-// anyBroker is one of the brokers, whatever its state.
+// anyBroker returns a random broker, which may be offline.
 func (c *client) anyBroker() int32 { return int32(1 + c.random.IntN(brokers)) }
 
-// leader is the leader of a partition as far as is known: -1 if none is.
+// leader returns the last known leader of a partition, or -1.
 func (c *client) leader(at partition) int32 {
 	if leaders := c.leaders[at.Topic]; int(at.Index) < len(leaders) {
 		return leaders[at.Index]
@@ -291,7 +287,7 @@ func (c *client) metadata(topics ...string) {
 	}
 }
 
-// forget drops what is known of a topic's leaders.
+// forget drops a topic's cached leaders.
 func (c *client) forget(topic string) { delete(c.leaders, topic) }
 
 // Kinds of coordinators.
@@ -300,8 +296,7 @@ const (
 	ofTransaction int8 = 1
 )
 
-// coordinator is the broker that coordinates a group or a transactional id; -1 if
-// that is not to be found out now.
+// coordinator returns the coordinator of a group or a transactional ID, or -1 if the lookup fails.
 func (c *client) coordinator(kind int8, key string) int32 {
 	name := fmt.Sprint(kind, key)
 	if id, known := c.seat[name]; known {
@@ -317,10 +312,10 @@ func (c *client) coordinator(kind int8, key string) int32 {
 	return resp.Coordinators[0].NodeID
 }
 
-// forgetCoordinator has the next request find the coordinator again.
+// forgetCoordinator drops a cached coordinator.
 func (c *client) forgetCoordinator(kind int8, key string) { delete(c.seat, fmt.Sprint(kind, key)) }
 
-// errNowhere: nobody is known to send a request to.
+// errNowhere means that the leader or coordinator is unknown.
 var errNowhere = errors.New("no broker is known to be responsible")
 
 // toCoordinator sends a request to a coordinator.
@@ -337,7 +332,7 @@ func toCoordinator[R kmsg.Response](c *client, kind int8, key string, version in
 	return resp, err
 }
 
-// settle finds a coordinator again if a code says that it is another.
+// settle drops the cached coordinator if an error code shows that it has moved.
 func (c *client) settle(kind int8, key string, code int16) error {
 	err := kerr.ErrorForCode(code)
 	switch err {

@@ -21,7 +21,7 @@ type transactor struct {
 	txn      *check.Transaction // nil: it has no producer id
 	begun    int
 	joined   map[partition]bool // partitions of the transaction, protocol 1
-	late     bool               // a request of the transaction may still be on its way
+	late     bool               // a request of the transaction may still be in flight
 	last     partition          // that was written to
 }
 
@@ -29,8 +29,8 @@ func (c *client) transactor(id string, second bool, timeout time.Duration) *tran
 	return &transactor{client: c, id: id, second: second, timeout: timeout}
 }
 
-// initialise gets an epoch of its own, which ends what is open. It reports whether
-// it has one.
+// initialise requests a new epoch, which aborts an open transaction. It reports whether that
+// succeeded.
 func (t *transactor) initialise() bool {
 	for range 20 {
 		req := kmsg.NewPtrInitProducerIDRequest()
@@ -60,15 +60,15 @@ func (t *transactor) initialise() bool {
 	return false
 }
 
-// begin makes what comes a new transaction.
+// begin starts a new transaction.
 func (t *transactor) begin() {
 	t.begun++
 	t.txn = &check.Transaction{Name: fmt.Sprintf("transaction %d of %s", t.begun, t.id)}
 	t.joined = map[partition]bool{}
 }
 
-// write writes a batch in the transaction, again and again until it is known what
-// became of it. An error means that the transaction must end.
+// write sends a batch in the transaction, and retries until the result is known. After an error,
+// the transaction must end.
 func (t *transactor) write(at partition, values ...string) error {
 	t.ledger.Wrote(at, t.txn, true, values...)
 	t.last = at
@@ -92,7 +92,7 @@ func (t *transactor) write(at partition, values ...string) error {
 	return err
 }
 
-// join adds a partition to the transaction, which protocol 1 asks for.
+// join adds a partition to the transaction, as protocol 1 requires.
 func (t *transactor) join(at partition) error {
 	if t.joined[at] {
 		return nil
@@ -113,7 +113,7 @@ func (t *transactor) join(at partition) error {
 	return err
 }
 
-// retry does something until it has a response that is not "later".
+// retry repeats an action while its error is retriable.
 func (t *transactor) retry(do func() error) error {
 	var err error
 	for range 12 {
@@ -127,10 +127,9 @@ func (t *transactor) retry(do func() error) error {
 	return err
 }
 
-// end commits or aborts. After an error the outcome is not known, unless it was an
-// abort: then it is what InitProducerId makes it. Under protocol 1 a commit that is
-// still on its way would be taken for one of the next transaction, be it of the
-// transaction or of offsets: then the producer restarts, which fences it.
+// end commits or aborts. After an error, a commit's outcome is unknown, and InitProducerId
+// completes an abort. Under protocol 1, an in-flight EndTxn or offset commit could apply to the
+// next transaction. The producer then restarts to fence it.
 func (t *transactor) end(commit bool) error {
 	if commit {
 		t.txn.Outcome = check.Unknown
@@ -168,8 +167,8 @@ func (t *transactor) end(commit bool) error {
 	return nil
 }
 
-// work runs transactions until the history is over. Some are left to their timeout,
-// and some of those written to after it.
+// work runs transactions until the history ends. It lets some time out, and writes to some of
+// those afterwards.
 func (t *transactor) work(targets []partition) {
 	for {
 		for t.txn == nil || t.txn.Outcome != check.Open {
@@ -214,16 +213,16 @@ func (t *transactor) transaction(targets []partition) bool {
 	return t.end(!t.chance(3)) == nil
 }
 
-// fail aborts after an error. Under protocol 1 a batch that is still on its way
-// would carry the epoch of the next transaction, so that the producer restarts;
-// without verification it may still open a transaction that nobody ends.
+// fail aborts after an error. Under protocol 1, an in-flight batch would have the next
+// transaction's epoch, so the producer restarts. Without verification, that batch can still open a
+// hanging transaction.
 func (t *transactor) fail(err error) bool {
 	t.txn.Wild = t.hangs && !t.second && later(err)
 	return t.end(false) == nil && t.second
 }
 
-// hang commits, and writes on as if it had not: without verification the broker
-// takes it, and nobody will end what that opens (rule G24).
+// hang writes after a commit. Without verification, the broker accepts the batch, which opens a
+// hanging transaction (rule G24).
 func (t *transactor) hang() bool {
 	at, sequence := t.last, t.sequence[t.last]
 	if t.end(true) != nil {

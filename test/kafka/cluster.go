@@ -20,45 +20,41 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Config says what cluster to start.
+// Config describes a cluster to start.
 type Config struct {
-	// Version is Kafka's, such as 4.3.1.
+	// Version is the Kafka version, such as 4.3.1.
 	Version string
-	// Brokers is how many there are, with ids from 1; the controller is 0.
+	// Brokers is the number of brokers. Their IDs start at 1, and the controller has ID 0.
 	Brokers int
-	// Properties are those of every node, by Kafka's names. Identity,
-	// addresses and the sizes of thread pools are the package's own.
+	// Properties are Kafka properties forevery node. The package itself sets IDs, addresses and
+	// thread pool sizes.
 	Properties map[string]string
 	// Features are levels of features to format with, such as
 	// transaction.version=1; others get the version's default.
 	Features map[string]string
-	// Secured gives each broker a further listener, on which users log in, and
-	// switches Kafka's authorizer on: who comes by the first listener, as the
-	// brokers do themselves, may do everything.
+	// Secured adds a SASL listener to each broker and enables Kafka's authorizer. Clients of the
+	// first listener, including the brokers, are superusers.
 	Secured *Security
-	// Listeners are further listeners of each broker, with their security
-	// protocols by their names. What else they need is for Properties to say.
+	// Listeners maps the names of additional listeners to their security protocols. Their other
+	// settings go into Properties.
 	Listeners map[string]string
-	// Advertised are the addresses, host:port, that clients receive for further
-	// listeners, by name and broker id, where they are not those of the listeners
-	// themselves: such as those of a proxy.
+	// Advertised overrides the advertised host:port of additional listeners, by listener name and
+	// broker ID, for example with a proxy's.
 	Advertised map[string]map[int32]string
-	// Own are properties of single brokers, by id, laid over Properties.
+	// Own overrides Properties for single brokers, by ID.
 	Own map[int32]map[string]string
-	// JVM are options of the brokers' virtual machines.
+	// JVM holds options for the brokers' JVMs.
 	JVM []string
-	// Parent is the folder in which the cluster's own folder is made; empty for
-	// the system's folder for temporary files.
+	// Parent is where the cluster's directory is created. Default: the system's temporary
+	// directory.
 	Parent string
 }
 
-// Security are the users of a cluster to begin with. All may log in by SCRAM
-// once they have a credential (AlterUserScramCredentials).
+// Security lists a cluster's initial users. AlterUserScramCredentials can add SCRAM users later.
 type Security struct {
 	// Plain are the users of PLAIN with their passwords.
 	Plain map[string]string
-	// Scram are users that the storage is formatted with, as kafka-storage.sh
-	// takes them after --add-scram.
+	// Scram lists the SCRAM users, in the format of kafka-storage.sh --add-scram.
 	Scram []string
 }
 
@@ -73,7 +69,7 @@ type Cluster struct {
 	guard  *watchdog
 }
 
-// controllerID is the node id of the controller.
+// controllerID is the node ID of the controller.
 const controllerID = 0
 
 const (
@@ -82,9 +78,8 @@ const (
 	poll        = 50 * time.Millisecond
 )
 
-// Start fetches, formats and starts a cluster and returns when all brokers are
-// registered. The error wraps ErrNotRun if the machine lacks what it takes.
-// The caller must Close the cluster.
+// Start fetches, formats and starts a cluster and returns when all brokers are registered. The
+// error wraps ErrNotRun if a prerequisite is missing. The caller must Close the cluster.
 func Start(ctx context.Context, config Config) (*Cluster, error) {
 	c := &Cluster{config: config}
 	var err error
@@ -139,8 +134,8 @@ func (c *Cluster) prepare(ctx context.Context) error {
 	return c.each(c.nodes, func(n *node) error { return n.format(ctx) })
 }
 
-// newClusterID draws an id as Kafka does: one that begins with a hyphen would be
-// an option to its tools.
+// newClusterID returns a random ID. As in Kafka, it never begins with a hyphen, which tools would
+// parse as an option.
 func newClusterID() (string, error) {
 	for id := make([]byte, 16); ; {
 		if _, err := rand.Read(id); err != nil {
@@ -163,7 +158,7 @@ func (c *Cluster) startAll(ctx context.Context) error {
 	return c.each(c.nodes[controllerID+1:], func(n *node) error { return n.awaitRegistered(ctx, c.config.Brokers) })
 }
 
-// each runs f for every node at once.
+// each runs f forevery node at once.
 func (c *Cluster) each(nodes []*node, f func(*node) error) error {
 	errs := make([]error, len(nodes))
 	var wg sync.WaitGroup
@@ -174,7 +169,7 @@ func (c *Cluster) each(nodes []*node, f func(*node) error) error {
 	return errors.Join(errs...)
 }
 
-// Bootstrap lists the brokers' addresses, host:port, by id.
+// Bootstrap lists the brokers' addresses, host:port, by ID.
 func (c *Cluster) Bootstrap() []string {
 	var addresses []string
 	for _, n := range c.nodes[controllerID+1:] {
@@ -183,8 +178,8 @@ func (c *Cluster) Bootstrap() []string {
 	return addresses
 }
 
-// UserListeners are the addresses, host:port by id, at which users log in; nil if
-// the cluster is not Secured.
+// UserListeners returns the host:port of each broker's SASL listener, by ID. It returns nil if the
+// cluster is not Secured.
 func (c *Cluster) UserListeners() map[int32]string {
 	if c.config.Secured == nil {
 		return nil
@@ -196,7 +191,7 @@ func (c *Cluster) UserListeners() map[int32]string {
 	return addresses
 }
 
-// Listener are the addresses, host:port by id, of one of the further listeners.
+// Listener returns the host:port of an additional listener, by broker ID.
 func (c *Cluster) Listener(name string) map[int32]string {
 	addresses := map[int32]string{}
 	for _, n := range c.nodes[controllerID+1:] {
@@ -205,7 +200,7 @@ func (c *Cluster) Listener(name string) map[int32]string {
 	return addresses
 }
 
-// Log is what a node has written to its log, for the report of a failure.
+// Log returns a node's log, for a failure report.
 func (c *Cluster) Log(id int32) string {
 	b, err := os.ReadFile(c.nodes[id].logFile())
 	if err != nil {
@@ -229,7 +224,7 @@ func (c *Cluster) Close() error {
 	return errors.Join(errs...)
 }
 
-// broker is the node of a broker id.
+// broker returns the node with a broker ID.
 func (c *Cluster) broker(id int32) (*node, error) {
 	if id <= controllerID || int(id) >= len(c.nodes) {
 		return nil, fmt.Errorf("no broker %d", id)
@@ -237,7 +232,7 @@ func (c *Cluster) broker(id int32) (*node, error) {
 	return c.nodes[id], nil
 }
 
-// Pause stops a broker's process (SIGSTOP) and returns when it stands still.
+// Pause stops a broker's process (SIGSTOP) and returns when it has stopped.
 func (c *Cluster) Pause(ctx context.Context, id int32) error {
 	n, err := c.broker(id)
 	if err != nil {
@@ -375,7 +370,7 @@ func (c *Cluster) advertise(n *node, all map[string]string) {
 	all["advertised.listeners"] = strings.Join(advertised, ",")
 }
 
-// secure adds what makes a cluster Secured.
+// secure adds the properties for Config.Secured.
 func (c *Cluster) secure(n *node, all map[string]string) {
 	all["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 	all["super.users"] = "User:ANONYMOUS"
@@ -407,8 +402,8 @@ rootLogger.level=INFO
 rootLogger.appenderRef.out.ref=OUT
 `
 
-// awaitRegistered waits until a broker serves metadata that has itself and at
-// least so many brokers in it.
+// awaitRegistered waits until a broker's metadata lists that broker, and at least the given number
+// of brokers.
 func (n *node) awaitRegistered(ctx context.Context, brokers int) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(n.address), kgo.DialTimeout(time.Second))
 	if err != nil {
@@ -430,8 +425,8 @@ func (n *node) awaitRegistered(ctx context.Context, brokers int) error {
 	}
 }
 
-// registered lists the brokers in a broker's metadata. It asks that very broker:
-// the client's own view of the cluster may be an older one.
+// registered lists the brokers in a broker's metadata. It queries that broker directly, because
+// the client's cache may be stale.
 func registered(ctx context.Context, broker *kgo.Broker) ([]int32, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = []kmsg.MetadataRequestTopic{}

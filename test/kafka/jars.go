@@ -15,8 +15,7 @@ import (
 //go:embed pom.xml
 var pom []byte
 
-// ErrNotRun is wrapped by errors that say what the machine lacks for running a
-// Kafka.
+// ErrNotRun is wrapped by errors that name a missing prerequisite.
 var ErrNotRun = errors.New("not run")
 
 // javaMinimum is the oldest Java that Kafka's brokers run on.

@@ -23,7 +23,7 @@ func TestFreePortsDiffer(t *testing.T) {
 	}
 }
 
-func TestClusterIDsAreNoOptions(t *testing.T) {
+func TestClusterIDsDoNotStartWithAHyphen(t *testing.T) {
 	for range 2000 { // one in 64 would be
 		id, err := newClusterID()
 		if err != nil {
@@ -35,8 +35,8 @@ func TestClusterIDsAreNoOptions(t *testing.T) {
 	}
 }
 
-// A test that dies leaves nothing behind: the watchdog's input ends with it.
-func TestWatchdogKillsWhatIsLeft(t *testing.T) {
+// The watchdog cleans up after a test that dies, because the test's exit closes its input.
+func TestWatchdogKillsRemainingProcesses(t *testing.T) {
 	if _, err := exec.LookPath("sleep"); err != nil {
 		t.Skip("not run: the sleep command is missing")
 	}

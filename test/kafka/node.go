@@ -11,11 +11,11 @@ import (
 	"strings"
 )
 
-// node is one process of a cluster, or the place for one.
+// node is a broker or controller, whose process may not be running.
 type node struct {
 	id          int
 	address     string
-	userAddress string // of the listener on which users log in
+	userAddress string // of the SASL listener
 	listeners   map[string]string
 	dir         string
 	cluster     *Cluster
@@ -79,7 +79,7 @@ func (n *node) start() error {
 	n.cluster.guard.remember(n.pid())
 	n.exited = make(chan struct{})
 	go func(cmd *exec.Cmd, exited chan struct{}) {
-		_ = cmd.Wait() // how it ended does not matter: signals do it
+		_ = cmd.Wait() // a signal ends it, so the status is irrelevant
 		close(exited)
 	}(n.cmd, n.exited)
 	return nil
@@ -87,7 +87,7 @@ func (n *node) start() error {
 
 func (n *node) pid() int { return n.cmd.Process.Pid }
 
-// running says whether there is a process, paused or not.
+// running reports whether there is a process, paused or not.
 func (n *node) running() bool {
 	if n.cmd == nil || n.exited == nil {
 		return false

@@ -19,7 +19,7 @@ const (
 	signalEnd      = syscall.SIGTERM
 )
 
-// pause returns when every thread of the process stands still.
+// pause returns when every thread of the process has stopped.
 func (n *node) pause(ctx context.Context) error {
 	if err := n.signal(signalStop); err != nil {
 		return err
@@ -36,8 +36,8 @@ func (n *node) pause(ctx context.Context) error {
 	return nil
 }
 
-// stopped looks at the threads' states where the system shows them (Linux);
-// elsewhere the signal has to do.
+// stopped checks the threads' states on Linux. On other systems, it assumes that the signal has
+// taken effect.
 func stopped(pid int) bool {
 	stats, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
 	if err != nil {
@@ -67,8 +67,8 @@ type watchdog struct {
 	}
 }
 
-// watch starts the watchdog of a folder. Its standard input lists the processes
-// to kill; the input's end, which comes with the test's, is the signal.
+// watch starts the watchdog for a directory. It reads the process IDs from its standard input, and
+// cleans up when the test's exit closes that input.
 func watch(dir string) (*watchdog, error) {
 	const script = `pids=" "
 while read -r act pid; do

@@ -10,9 +10,8 @@ import (
 	"strings"
 )
 
-// Tool runs one of Kafka's own command-line tools, a class of
-// org.apache.kafka.tools such as TransactionsCommand, and returns what it
-// printed. The error tells that too.
+// Tool runs one of Kafka's own command-line tools, a class of org.apache.kafka.tools such as
+// TransactionsCommand, and returns its output. An error includes the output too.
 func (c *Cluster) Tool(ctx context.Context, class string, args ...string) (string, error) {
 	out, err := c.nodes[controllerID].java(ctx, nil, "org.apache.kafka.tools."+class, args...).CombinedOutput()
 	if err != nil {
@@ -22,8 +21,8 @@ func (c *Cluster) Tool(ctx context.Context, class string, args ...string) (strin
 }
 
 // Command is the command line that runs a class of a version's jars, such as
-// org.apache.kafka.tools.consumer.ConsoleConsumer, on the cluster that its
-// arguments name. The error wraps ErrNotRun if the machine lacks what it takes.
+// org.apache.kafka.tools.consumer.ConsoleConsumer, on the cluster that its arguments name. The
+// error wraps ErrNotRun if a prerequisite is missing.
 func Command(ctx context.Context, version, class string, args ...string) (*exec.Cmd, error) {
 	path, err := java(ctx)
 	if err != nil {
@@ -37,7 +36,7 @@ func Command(ctx context.Context, version, class string, args ...string) (*exec.
 	return exec.CommandContext(ctx, path, line...), nil
 }
 
-// Tools are the classes behind the scripts that Kafka brings along, by their names.
+// Tools maps the names of Kafka's scripts to their classes.
 var Tools = map[string]string{
 	"kafka-acls.sh":                     "org.apache.kafka.tools.AclCommand",
 	"kafka-broker-api-versions.sh":      "org.apache.kafka.tools.BrokerApiVersionsCommand",
@@ -66,9 +65,8 @@ var Tools = map[string]string{
 	"kafka-verifiable-consumer.sh":      "org.apache.kafka.tools.VerifiableConsumer",
 }
 
-// WriteScripts writes a shell script for each of Tools into a folder, which runs it
-// with a version's jars. The error wraps ErrNotRun if the machine lacks what it
-// takes.
+// WriteScripts writes a shell script for each of Tools into a folder, which runs it with a
+// version's jars. The error wraps ErrNotRun if a prerequisite is missing.
 func WriteScripts(ctx context.Context, folder, version string) error {
 	for name, class := range Tools {
 		if name == "kafka-configs.sh" && strings.HasPrefix(version, "4.4.") {

@@ -16,13 +16,12 @@ var (
 	control   = flag.String("control", "", "URL of its control surface, http://HOST:PORT, as \"lso-exporter sim\" has it")
 )
 
-// The litmus tests on a cluster that somebody else runs with the properties of
-// server.properties:
+// This runs the litmus tests on an external cluster that uses server.properties:
 //
 //	lso-exporter sim --brokers 3 --server.properties test/litmus/server.properties --control.listen-address 127.0.0.1:0
 //	go test ./test/litmus -run AgainstCluster -bootstrap ADDRESSES -control URL
 //
-// Without a control surface those with faults are skipped.
+// Without a control API, the tests that inject faults are skipped.
 func TestAgainstCluster(t *testing.T) {
 	if *bootstrap == "" {
 		t.Skip("not run: -bootstrap is not set")
@@ -36,7 +35,7 @@ func TestAgainstCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer network.Close()
-	namespace := fmt.Sprintf("run%d-", os.Getpid()) // the cluster may have seen these texts before
+	namespace := fmt.Sprintf("run%d-", os.Getpid()) // the cluster may have run these scenarios before
 	for _, s := range scenarios(t) {
 		t.Run(s.Name, func(t *testing.T) {
 			if ownCluster(s) {

@@ -12,11 +12,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
-// update rewrites the texts with what a real Kafka printed.
+// update rewrites the scenarios with the output of a real Kafka.
 var update = flag.Bool("update", false, "rewrite the texts with the outputs of a real Kafka")
 
-// dynamic are the properties of the texts that a running Kafka can change. A
-// text with another one needs a cluster of its own.
+// dynamic lists the properties that a running Kafka can change. A scenario that sets any other
+// needs its own cluster.
 var dynamic = map[string]bool{
 	"transaction.partition.verification.enable": true,
 	"producer.id.expiration.ms":                 true,
@@ -26,14 +26,13 @@ var dynamic = map[string]bool{
 	"group.streams.assignment.interval.ms":      true,
 }
 
-// later are texts with outputs that Kafka 4.4 does not print any more, and what it
-// does instead.
+// later lists the scenarios whose output changed in Kafka 4.4, with the new behaviour.
 var later = map[string]string{
 	"s11-group-kinds":    "a group that its last member has left has the assignment epoch of its group epoch",
 	"s14-streams-groups": "a group that its last member has left has the assignment epoch of its group epoch",
 }
 
-// ownCluster says whether a scenario cannot share a running cluster.
+// ownCluster reports whether a scenario cannot share a running cluster.
 func ownCluster(s *scenario.Scenario) bool {
 	for _, property := range s.Properties {
 		if !dynamic[property.Name] {
@@ -43,8 +42,8 @@ func ownCluster(s *scenario.Scenario) bool {
 	return false
 }
 
-// Every litmus test prints on a real Kafka what stands in its text, line by
-// line. Those that can share a cluster, with fresh topics and ids each.
+// Every litmus test gives its expected output on a real Kafka. Where possible, they share a
+// cluster and use new topics and IDs.
 func TestOnKafka(t *testing.T) {
 	version := kafka.Version(t)
 	var own []*scenario.Scenario

@@ -40,8 +40,7 @@ func Scenarios() ([]*scenario.Scenario, error) {
 	return scenarios, nil
 }
 
-// Properties are the broker properties with which the litmus tests are played,
-// by Kafka's names.
+// Properties returns the broker properties for the litmus tests.
 func Properties() map[string]string {
 	properties := map[string]string{}
 	for _, line := range strings.Split(serverProperties, "\n") {

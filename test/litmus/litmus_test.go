@@ -7,7 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 )
 
-// scenarios parses the texts, or ends the test.
+// scenarios parses the litmus tests, and fails the test on an error.
 func scenarios(t *testing.T) []*scenario.Scenario {
 	t.Helper()
 	all, err := Scenarios()
@@ -34,7 +34,7 @@ func report(t *testing.T) func(*scenario.Result, error) {
 	}
 }
 
-// propertiesFor are the broker properties of a cluster that plays s alone.
+// propertiesFor returns the broker properties of a cluster that runs only s.
 func propertiesFor(s *scenario.Scenario) map[string]string {
 	properties := Properties()
 	for _, property := range s.Properties {
@@ -43,8 +43,8 @@ func propertiesFor(s *scenario.Scenario) map[string]string {
 	return properties
 }
 
-// Each text tells its story before its first line, with the rules it is about.
-func TestTextsTellTheirStory(t *testing.T) {
+// Each scenario begins with a comment that describes it and names its rules.
+func TestScenariosHaveADescription(t *testing.T) {
 	for _, s := range scenarios(t) {
 		if s.Title == "" || len(s.Steps) == 0 {
 			t.Errorf("%s: no title or no steps", s.Name)

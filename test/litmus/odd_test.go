@@ -18,8 +18,8 @@ import (
 // oddTopic has one partition, at broker 1.
 const oddTopic = "odd"
 
-// oddRequest is one that texts have no words for, with every error code of its response
-// in their order.
+// oddRequest is a request that the scenario language cannot express, with the expected error codes
+// in order.
 type oddRequest struct {
 	name  string
 	req   kmsg.Request
@@ -80,7 +80,7 @@ func oddRequests(id [16]byte) []oddRequest {
 	}
 }
 
-// Odd requests get on the simulator the errors that TestOnKafka sees them get.
+// Unusual requests get the same errors on the simulator as in TestOnKafka.
 func TestOddRequests(t *testing.T) {
 	cluster, err := simbroker.Start(simbroker.Config{Brokers: 3, Properties: Properties(), Clock: simbroker.Simulated(start)})
 	if err != nil {
@@ -92,7 +92,7 @@ func TestOddRequests(t *testing.T) {
 	}
 }
 
-// sendOddly puts the odd requests to broker 1.
+// sendOddly sends the unusual requests to broker 1.
 func sendOddly(t *testing.T, c scenario.Cluster) {
 	send := func(req kmsg.Request) kmsg.Response {
 		resp, err := c.Request(t.Context(), 1, "odd", req)
@@ -122,7 +122,7 @@ func sendOddly(t *testing.T, c scenario.Cluster) {
 	}
 }
 
-// errorCodes are those of a response, at whatever depth.
+// errorCodes returns all error codes of a response, including nested ones.
 func errorCodes(v reflect.Value) (codes []int16) {
 	v = reflect.Indirect(v)
 	switch v.Kind() {

@@ -17,8 +17,7 @@ import (
 // start is when simulated time begins.
 var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// playOnSimulator plays a scenario on a cluster of its own, which is checked for
-// its invariants afterwards.
+// playOnSimulator runs a scenario on a new cluster, and then checks the cluster's invariants.
 func playOnSimulator(s *scenario.Scenario, config simbroker.Config) (*scenario.Result, error) {
 	config.Brokers, config.Properties, config.Seed = s.Brokers, propertiesFor(s), 1
 	cluster, err := simbroker.Start(config)
@@ -38,8 +37,7 @@ func playOnSimulator(s *scenario.Scenario, config simbroker.Config) (*scenario.R
 	return result, errors.Join(err, cluster.Close())
 }
 
-// Every litmus test prints on the simulator, in process under simulated time,
-// what a real Kafka printed.
+// Every litmus test gives Kafka's output on the simulator, in process and on the simulated clock.
 func TestInProcess(t *testing.T) {
 	for _, s := range scenarios(t) {
 		t.Run(s.Name, func(t *testing.T) {

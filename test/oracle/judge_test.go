@@ -12,7 +12,7 @@ import (
 
 var contract = []string{"commits", "high", "lso", "end"}
 
-// watch runs a world for three seconds under a reader and judges every sweep.
+// watch sweeps a world for three seconds and verifies every scrape.
 func watch(t *testing.T, seed uint64, order []string, pause time.Duration, change func(sweep int, now map[int]*reading)) []Violation {
 	t.Helper()
 	const period, sweeps = 37 * time.Millisecond, 80
@@ -56,8 +56,8 @@ func TestTrueScrapesPass(t *testing.T) {
 	}
 }
 
-// TestWrongScrapesAreFound runs faulty exporters over the same worlds: each
-// must be found out, by the rule that its fault breaks.
+// TestWrongScrapesAreFound runs faulty exporters on the same worlds. The oracle must report the
+// rule that each fault breaks.
 func TestWrongScrapesAreFound(t *testing.T) {
 	var before map[int]*reading
 	tests := []struct {
@@ -132,7 +132,7 @@ func TestWrongScrapesAreFound(t *testing.T) {
 					}
 				}
 			}},
-		{name: "the stall goes on without a transaction", rule: "stall is reported, but the LSO equals the HWM",
+		{name: "the stall continues without a transaction", rule: "stall is reported, but the LSO equals the HWM",
 			change: func(sweep int, now map[int]*reading) { now[2].stall = time.Second }},
 	}
 	for _, tt := range tests {
@@ -158,7 +158,7 @@ func TestWrongScrapesAreFound(t *testing.T) {
 	}
 }
 
-// The rest are single scrapes of a cluster at rest.
+// The remaining tests use single scrapes of an idle cluster.
 
 func at(seconds float64) time.Time { return epoch.Add(time.Duration(seconds * float64(time.Second))) }
 
@@ -182,7 +182,7 @@ func resting(more ...Act) []Act {
 	return append(acts, more...)
 }
 
-// restingScrape is what a right exporter shows of it.
+// restingScrape is the correct scrape of that cluster.
 const restingScrape = `
 kafka_partition_log_start_offset{topic="t",partition="0"} 0
 kafka_partition_log_start_offset{topic="t",partition="1"} 0
@@ -222,7 +222,7 @@ kafka_group_uncommitted_partitions{group="g"} 0
 kafka_group_orphan_commits{group="g"} 0
 `
 
-// edit replaces lines of a scrape; an empty replacement takes the line away.
+// edit replaces lines of a scrape; an empty replacement deletes the line.
 func edit(t *testing.T, scrape string, replace ...string) string {
 	t.Helper()
 	for i := 0; i < len(replace); i += 2 {
@@ -268,7 +268,7 @@ func TestRestingCluster(t *testing.T) {
 		name   string
 		acts   []Act
 		scrape func(t *testing.T) string
-		rules  []string // in order of appearance; none: the scrape is true
+		rules  []string // in order of appearance; empty for a correct scrape
 	}{
 		{name: "all true", scrape: func(*testing.T) string { return restingScrape }},
 		{name: "a negative lag", rules: []string{"negative value", "lag does not match the exported offsets", "wrong lag", "sum does not match its terms"},
@@ -342,7 +342,7 @@ func TestRestingCluster(t *testing.T) {
 			scrape: func(t *testing.T) string {
 				return edit(t, withoutTopic(), "orphan_commits{group=\"g\"} 0", "orphan_commits{group=\"g\"} 2")
 			}},
-		{name: "their coordinator may have been away",
+		{name: "their coordinator may have been offline",
 			acts: []Act{did(KillBroker, -60, Act{Broker: 2}), did(DeleteTopic, -50, Act{Topic: "t"}), did(StartBroker, -40, Act{Broker: 2})},
 			scrape: func(t *testing.T) string {
 				return edit(t, withoutTopic(), "orphan_commits{group=\"g\"} 0", "orphan_commits{group=\"g\"} 2")
@@ -461,8 +461,8 @@ func committedEight(t *testing.T) string {
 		`kafka_group_topic_lso_lag{group="g",topic="t"} 6`, `kafka_group_topic_lso_lag{group="g",topic="t"} 8`)
 }
 
-// TestFixedCoordinators: where coordinators do not move, an outage of the group's
-// own costs the group's samples for as long as it lasts, and no other does.
+// If coordinators cannot fail over, a group's samples may be missing during its own coordinator's
+// outage, and during no other.
 func TestFixedCoordinators(t *testing.T) {
 	var kept []string
 	for line := range strings.Lines(restingScrape) {
@@ -489,9 +489,8 @@ func TestFixedCoordinators(t *testing.T) {
 	}
 }
 
-// TestCoordinatorsThatMove: a group may be missing while its coordinator is away, or
-// takes over for another; observing a coordinator that goes offline does not
-// identify its successor.
+// A group may be missing while its coordinator is offline or loads another broker's groups.
+// Observing a coordinator that then fails does not identify its successor.
 func TestCoordinatorsThatMove(t *testing.T) {
 	var kept []string
 	for line := range strings.Lines(restingScrape) {
@@ -509,7 +508,7 @@ func TestCoordinatorsThatMove(t *testing.T) {
 	}{
 		{"its coordinator is paused", []Act{observation(-60, 2), did(PauseBroker, -1, Act{Broker: 2})}, false},
 		{"another has just been paused", []Act{observation(-60, 1), did(PauseBroker, -1, Act{Broker: 2})}, true},
-		{"it takes over for another", []Act{observation(-60, 1), did(KillBroker, -8, Act{Broker: 2})}, false},
+		{"it loads another broker's groups", []Act{observation(-60, 1), did(KillBroker, -8, Act{Broker: 2})}, false},
 		{"it took over long ago", []Act{observation(-60, 1), did(KillBroker, -30, Act{Broker: 2})}, true},
 		{"another was back before it had to", []Act{observation(-60, 1), did(PauseBroker, -8, Act{Broker: 2}), did(ResumeBroker, -7, Act{Broker: 2})}, true},
 		{"it was seen where it was no more", []Act{
@@ -534,8 +533,8 @@ func TestCoordinatorsThatMove(t *testing.T) {
 	}
 }
 
-// TestCommitThatASuccessorDoesNotShowYet: a coordinator that takes over shows what its
-// high watermark covers, which trails, and stands while too few replicas are in sync.
+// A new coordinator returns only the commits below its high watermark. That trails the old
+// leader's, and stalls while too few replicas are in sync.
 func TestCommitThatASuccessorDoesNotShowYet(t *testing.T) {
 	scrape := edit(t, restingScrape, `kafka_group_partition_committed_offset{group="g",topic="t",partition="0"} 4`+"\n", "",
 		`kafka_group_partition_hwm_lag{group="g",topic="t",partition="0"} 6`+"\n", "", `kafka_group_partition_lso_lag{group="g",topic="t",partition="0"} 6`+"\n", "",
@@ -558,8 +557,7 @@ func TestCommitThatASuccessorDoesNotShowYet(t *testing.T) {
 	}
 }
 
-// TestLogStartUnderRetention: between two log starts of the record a log may have
-// started at any batch.
+// Between two recorded log start offsets, a log may have started at any batch.
 func TestLogStartUnderRetention(t *testing.T) {
 	truth, err := Learn(resting(did(Retention, -79, Act{Topic: "t"}), did(Append, -75, Act{Topic: "t", Partition: 0, Offset: 10, Records: 5, Acks: -1}),
 		did(Append, -74, Act{Topic: "t", Partition: 0, Offset: 15, Records: 5, Acks: -1}),
@@ -580,9 +578,8 @@ func TestLogStartUnderRetention(t *testing.T) {
 	}
 }
 
-// TestRecreatedTopic: a topic that is re-created has the commits that its coordinator,
-// away when it was deleted, has not dropped; its counters begin at 0, however long
-// nothing was shown of it.
+// A recreated topic keeps old committed offsets if their coordinator was offline at the deletion.
+// Its counters restart at 0, however long it had no samples.
 func TestRecreatedTopic(t *testing.T) {
 	recreated := []Act{did(DeleteTopic, -40, Act{Topic: "t"}), did(CreateTopic, -30, Act{Topic: "t", Replicas: [][]int32{{1, 2}, {2, 1}}})}
 	away := []Act{did(KillBroker, -45, Act{Broker: 2}), did(Leader, -20, Act{Topic: "t", Partition: 1, Broker: 1})}
@@ -624,8 +621,8 @@ func TestRecreatedTopic(t *testing.T) {
 	}
 }
 
-// TestForgottenTransaction: a replica that comes back after the first records of an
-// open transaction were deleted may lead without knowing of it.
+// A replica that returns after an open transaction's first records were deleted may become leader
+// without knowing that transaction.
 func TestForgottenTransaction(t *testing.T) {
 	open := []Act{
 		did(Append, -50, Act{Topic: "t", Partition: 0, Offset: 10, Records: 5, Acks: -1, TransactionalID: "producer 7"}),
@@ -653,8 +650,8 @@ func TestForgottenTransaction(t *testing.T) {
 	}
 }
 
-// TestBlockers: a blocker is a transaction of the record that holds the last
-// stable offset, no younger than the stall.
+// A blocker must be a recorded transaction that holds the last stable offset, and at least as old
+// as the stall.
 func TestBlockers(t *testing.T) {
 	acts := resting(
 		did(Append, -50, Act{Topic: "t", Partition: 0, Offset: 10, Records: 5, Acks: -1, TransactionalID: "producer 7"}),
@@ -681,8 +678,7 @@ func TestBlockers(t *testing.T) {
 	}
 }
 
-// TestVerdicts: what is said of a transaction agrees with what its coordinator
-// knows by the record.
+// A verdict must agree with the coordinator's state in the record.
 func TestVerdicts(t *testing.T) {
 	begin := did(BeginTransaction, -60, Act{TransactionalID: "producer 7", Timeout: 30 * time.Second})
 	batch := did(Append, -50, Act{Topic: "t", Partition: 0, Offset: 10, Records: 5, Acks: -1, TransactionalID: "producer 7"})
@@ -746,8 +742,7 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// TestExpiredView: when no sweep ends for three periods, nothing of Kafka is
-// shown any more.
+// After three periods without a completed sweep, a scrape must have no Kafka metrics.
 func TestExpiredView(t *testing.T) {
 	truth, err := Learn(resting())
 	if err != nil {
@@ -764,9 +759,8 @@ func TestExpiredView(t *testing.T) {
 	}
 }
 
-// TestAggregatesStandAlone: where partitions of groups are not shown, sums are
-// held to the record.
-func TestAggregatesStandAlone(t *testing.T) {
+// If a scrape has no per-partition group series, its sums are checked against the record.
+func TestAggregatesWithoutPartitionSeries(t *testing.T) {
 	var kept []string
 	for line := range strings.Lines(restingScrape) {
 		if !strings.Contains(line, "kafka_group_partition_") {
@@ -794,7 +788,7 @@ func TestAggregatesStandAlone(t *testing.T) {
 	}
 }
 
-// TestRecordRoundTrip: a record survives being written and read.
+// A record survives encoding and decoding.
 func TestRecordRoundTrip(t *testing.T) {
 	acts := resting(Act{Kind: EndTransaction, Sent: at(1), TransactionalID: "x", Committed: true}, did(JoinGroup, 1, Act{Group: "g", Member: "m", Topics: []string{"t"}}))
 	var b strings.Builder
@@ -813,14 +807,14 @@ func TestRecordRoundTrip(t *testing.T) {
 	}
 }
 
-// TestContradictions: a record that cannot be is refused.
+// A contradictory record is rejected.
 func TestContradictions(t *testing.T) {
 	for name, act := range map[string]Act{
-		"batches that overlap":  did(Append, 0, Act{Topic: "t", Offset: 5, Records: 3}),
-		"an unknown topic":      did(Append, 0, Act{Topic: "u", Records: 3}),
-		"an unknown partition":  did(Append, 0, Act{Topic: "t", Partition: 2, Records: 3}),
-		"an unknown kind":       did("paint", 0, Act{}),
-		"a deletion of nothing": did(DeleteTopic, 0, Act{Topic: "u"}),
+		"batches that overlap":      did(Append, 0, Act{Topic: "t", Offset: 5, Records: 3}),
+		"an unknown topic":          did(Append, 0, Act{Topic: "u", Records: 3}),
+		"an unknown partition":      did(Append, 0, Act{Topic: "t", Partition: 2, Records: 3}),
+		"an unknown kind":           did("paint", 0, Act{}),
+		"a deletion without effect": did(DeleteTopic, 0, Act{Topic: "u"}),
 	} {
 		if _, err := Learn(resting(act)); err == nil {
 			t.Errorf("%s: accepted", name)
@@ -828,8 +822,8 @@ func TestContradictions(t *testing.T) {
 	}
 }
 
-// TestOutOfDateLeader: a leader that stood still until it had a successor may answer
-// for a batch that is lost; one that stood still for less loses nothing.
+// A leader that was paused until it was replaced may acknowledge a batch that is lost. A shorter
+// pause loses nothing.
 func TestOutOfDateLeader(t *testing.T) {
 	for _, tt := range []struct {
 		name    string

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// transaction is one transaction of a transactional id, as recorded.
+// transaction is one transaction of a transactional ID, as recorded.
 type transaction struct {
 	id     string
 	number int // counts the ID's earlier transactions

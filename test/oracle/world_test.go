@@ -9,9 +9,8 @@ import (
 	"time"
 )
 
-// world is a cluster so small that its truth is plain: every event happens at
-// one moment, which is not recorded. The tests compare the oracle's
-// judgement with it.
+// world is a minimal cluster model in which the exact time of each event is known. The oracle does
+// not get these times. The tests compare its results with them.
 type world struct {
 	rnd    *rand.Rand
 	now    time.Duration
@@ -20,7 +19,7 @@ type world struct {
 	rec    Recorder
 	logs   []*worldLog
 	groups map[string]map[int]*timeline // commits by group and log
-	paused [2]time.Duration             // the follower is paused from, until
+	paused [2]time.Duration             // the start and end of the follower's pause
 }
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -121,8 +120,8 @@ func (w *world) some(d time.Duration) time.Duration {
 	return time.Duration(w.rnd.Int64N(int64(d))) + 1
 }
 
-// replicate moves the high watermark over what is in the log now, a moment
-// later, or when the follower goes on.
+// replicate advances the high watermark to the current log end, after a short delay or when the
+// follower resumes.
 func (w *world) replicate(l *worldLog, then func()) {
 	until := l.leo
 	delay := time.Duration(0)
@@ -184,7 +183,7 @@ func (w *world) mark(index int, id string, done func()) {
 	})
 }
 
-// transact runs transactions of one id for ever.
+// transact runs transactions of one id forever.
 func (w *world) transact(id string) {
 	n := 1 + w.rnd.IntN(4)
 	used := map[int]bool{}
@@ -224,7 +223,7 @@ func (w *world) end(id string, used map[int]bool, done func()) {
 	})
 }
 
-// produce appends plain records to a log for ever.
+// produce appends plain records to a log forever.
 func (w *world) produce(index int) {
 	acks := int16(1)
 	if index == 1 {
@@ -233,7 +232,7 @@ func (w *world) produce(index int) {
 	w.append(index, "", 1+w.rnd.Int64N(9), acks, func() { w.after(w.some(4*time.Millisecond), func() { w.produce(index) }) })
 }
 
-// consume commits what a reader of the log has seen, for ever.
+// consume commits what a reader of the log has seen, forever.
 func (w *world) consume(group string, index int) {
 	l := w.logs[index]
 	a := Act{Kind: CommitOffset, Sent: stampAt(w.now), Group: group, Topic: l.topic, Offset: l.lso.value[len(l.lso.value)-1]}
@@ -247,7 +246,7 @@ func (w *world) consume(group string, index int) {
 	})
 }
 
-// purge deletes records up to the high watermark, now and then.
+// purge deletes records up to the high watermark, occasionally.
 func (w *world) purge(index int) {
 	l := w.logs[index]
 	a := Act{Kind: DeleteRecords, Sent: stampAt(w.now), Topic: l.topic, Offset: l.first + w.rnd.Int64N(l.hwm-l.first+1)}
@@ -262,9 +261,8 @@ func (w *world) purge(index int) {
 	})
 }
 
-// newWorld is a world with a topic of one replica, one of two, and a plain one,
-// with producers and consumers at work. The second replica is paused for a
-// while.
+// newWorld returns a world with running producers and consumers. It has a topic with one replica,
+// a topic with two, and a topic without transactions. The second replica is paused for a while.
 func newWorld(seed uint64) *world {
 	w := &world{
 		rnd:    rand.New(rand.NewPCG(seed, 1)),
@@ -300,8 +298,7 @@ func newWorld(seed uint64) *world {
 	return w
 }
 
-// reader reads a world as an exporter does: in the order of reads that the
-// steps give, one moment after the other.
+// reader reads a world as an exporter does, one step at a time in the given order.
 type reader struct {
 	w      *world
 	order  []string
@@ -320,8 +317,8 @@ type reading struct {
 	hidden                 bool // not shown
 }
 
-// sweep reads every log from moment at on, and returns the scrape of it after
-// change had its way with what was read.
+// sweep reads every log, starting at the time at. change can modify the readings before they
+// become the returned scrape.
 func (r *reader) sweep(at time.Duration, change func(map[int]*reading)) Scrape {
 	now := map[int]*reading{}
 	t := at

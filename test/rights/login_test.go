@@ -15,8 +15,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 )
 
-// Logins with the wrong words, with the error that a client gets and its
-// message; alice may log in by PLAIN, and somebody by SCRAM-SHA-256.
+// Invalid credentials get Kafka's error code and message. alice has a PLAIN password, and another
+// user has a SCRAM-SHA-256 credential.
 func checkLogins(t *testing.T, w *world) {
 	w.enrol([]string{"somebody"})
 	const scramRefused = "Authentication failed during authentication due to invalid credentials with SASL mechanism "
@@ -36,7 +36,7 @@ func checkLogins(t *testing.T, w *world) {
 		{"SCRAM, unknown user", scram.Auth{User: "nobody", Pass: "wrong"}.AsSha256Mechanism(), kerr.SaslAuthenticationFailed, scramRefused + "SCRAM-SHA-256"},
 		{"SCRAM, a user of the other mechanism", scram.Auth{User: "somebody", Pass: scenario.Password("somebody")}.AsSha512Mechanism(), kerr.SaslAuthenticationFailed, scramRefused + "SCRAM-SHA-512"},
 		{"SCRAM, in another's name", scram.Auth{Zid: "bob", User: "somebody", Pass: scenario.Password("somebody")}.AsSha256Mechanism(), kerr.SaslAuthenticationFailed, otherID},
-		{"a mechanism that there is not", oauth.Auth{Token: "token"}.AsMechanism(), kerr.UnsupportedSaslMechanism, ""},
+		{"an unknown mechanism", oauth.Auth{Token: "token"}.AsMechanism(), kerr.UnsupportedSaslMechanism, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			cl, err := kgo.NewClient(kgo.SeedBrokers(w.cluster.Listener(broker)), kgo.SASL(test.mechanism), kgo.RequestRetries(0))

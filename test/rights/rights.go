@@ -16,7 +16,7 @@ var texts embed.FS
 //go:embed server.properties
 var serverProperties string
 
-// Scenarios are the stories of users who see less than there is, by name.
+// Scenarios returns the scenarios of users with partial access, by name.
 func Scenarios() ([]*scenario.Scenario, error) {
 	names, err := fs.Glob(texts, "*.txt")
 	if err != nil {
@@ -37,8 +37,8 @@ func Scenarios() ([]*scenario.Scenario, error) {
 	return scenarios, nil
 }
 
-// Properties are the broker properties with which the stories are played, on a
-// cluster that is secured besides.
+// Properties returns the broker properties for the scenarios. The cluster also needs
+// authentication and an authorizer.
 func Properties() map[string]string {
 	settings, err := property.Parse("server.properties", strings.NewReader(serverProperties))
 	if err != nil {

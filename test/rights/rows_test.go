@@ -12,7 +12,7 @@ import (
 
 var mine = kmsg.StringPtr("mine")
 
-// nobodyReads is an ACL for a user that there is not.
+// nobodyReads is an ACL for a user that does not exist.
 var nobodyReads = kmsg.CreateACLsRequestCreation{
 	ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: "orders", ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
 	Principal: "User:nobody", Host: "*", Operation: kmsg.ACLOperationRead, PermissionType: kmsg.ACLPermissionTypeAllow,
@@ -35,7 +35,7 @@ func text(s *string) string {
 	return *s
 }
 
-// table lists what each API asks for, in the order of their numbers.
+// table lists the ACLs that each API requires, in the order of API keys.
 var table = []row{
 	{
 		send: func(*world) kmsg.Request { return produce("orders", commitlog.Plainly(), nil) },
@@ -217,7 +217,7 @@ var table = []row{
 		want: []response{{"", "0 none"}, {"DESCRIBE cluster", "0 [g h]"}},
 	},
 	{
-		name: "after the login",
+		name: "after authentication",
 		send: func(*world) kmsg.Request {
 			req := kmsg.NewPtrSASLHandshakeRequest()
 			req.Version, req.Mechanism = 1, "PLAIN"
@@ -389,7 +389,7 @@ var table = []row{
 		want: []response{{"", "31"}, {"DESCRIBE cluster", "31"}, {"ALTER cluster", "0"}},
 	},
 	{
-		name: "with mistakes",
+		name: "with invalid entries",
 		send: func(*world) kmsg.Request {
 			req := kmsg.NewPtrCreateACLsRequest()
 			for _, spoil := range []func(*kmsg.CreateACLsRequestCreation){
@@ -490,7 +490,7 @@ var table = []row{
 		want: []response{{"", "31"}, {"DESCRIBE topic orders", "31"}, {"DESCRIBE cluster", "0 0"}},
 	},
 	{
-		name: "after the login",
+		name: "after authentication",
 		send: func(*world) kmsg.Request {
 			req := kmsg.NewPtrSASLAuthenticateRequest()
 			req.SASLAuthBytes = []byte("token")
@@ -596,7 +596,7 @@ var table = []row{
 		want: []response{{"", "31"}, {"DESCRIBE cluster", "31"}, {"ALTER cluster", "91"}},
 	},
 	{
-		name: "with mistakes",
+		name: "with invalid entries",
 		send: func(*world) kmsg.Request {
 			req := kmsg.NewPtrAlterUserSCRAMCredentialsRequest()
 			req.Deletions = []kmsg.AlterUserSCRAMCredentialsRequestDeletion{{Name: "a", Mechanism: 2}, {Name: "b", Mechanism: 9}, {Name: "c", Mechanism: 1}}
@@ -800,7 +800,7 @@ var table = []row{
 		},
 	},
 	{
-		name: "without a right on topics",
+		name: "without an ACL on topics",
 		send: func(*world) kmsg.Request {
 			req := kmsg.NewPtrDescribeTransactionsRequest()
 			req.TransactionalIDs = []string{"billing"}

@@ -15,7 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
-// update rewrites the texts with what a real Kafka printed.
+// update rewrites the scenarios with the output of a real Kafka.
 var update = flag.Bool("update", false, "rewrite the texts with the outputs of a real Kafka")
 
 func scenarios(t *testing.T) []*scenario.Scenario {
@@ -27,14 +27,14 @@ func scenarios(t *testing.T) []*scenario.Scenario {
 	return all
 }
 
-// secured are the properties of a simulated cluster for a story.
+// secured returns the properties of a simulated cluster for a scenario.
 func secured() map[string]string {
 	all := Properties()
 	maps.Copy(all, security)
 	return all
 }
 
-// tell plays a story and reports each line that differs.
+// tell runs a scenario and reports each line that differs.
 func tell(t *testing.T, s *scenario.Scenario, cluster scenario.Cluster, opts scenario.Options) *scenario.Result {
 	t.Helper()
 	result, err := s.Run(context.Background(), cluster, opts)
@@ -65,8 +65,8 @@ func startSimulator(t *testing.T, config simbroker.Config) *simbroker.Cluster {
 	return cluster
 }
 
-// Each story, in process and under simulated time.
-func TestStoriesInProcess(t *testing.T) {
+// Each scenario passes in process, on the simulated clock.
+func TestScenariosInProcess(t *testing.T) {
 	for _, s := range scenarios(t) {
 		t.Run(s.Name, func(t *testing.T) {
 			start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -76,9 +76,9 @@ func TestStoriesInProcess(t *testing.T) {
 	}
 }
 
-// The same over TCP, with logins, one after the other on one cluster: a story
-// leaves neither users nor rights behind.
-func TestStoriesOverTCP(t *testing.T) {
+// The scenarios pass over TCP with authentication. They share one cluster, so none may leave users
+// or ACLs behind.
+func TestScenariosOverTCP(t *testing.T) {
 	cluster := startSimulator(t, simbroker.Config{Brokers: 3, ListenAddress: "127.0.0.1:0", Seed: 1})
 	network, err := simulated.DialSecured(context.Background(), cluster, "SASL")
 	if err != nil {
@@ -89,12 +89,12 @@ func TestStoriesOverTCP(t *testing.T) {
 		t.Run(s.Name, func(t *testing.T) { tell(t, s, network, scenario.Options{}) })
 	}
 	if left := cluster.Snapshot(); len(left.Users)+len(left.ACLs) > 0 {
-		t.Errorf("users %v and rights %v are left", left.Users, left.ACLs)
+		t.Errorf("users %v and ACLs %v are left", left.Users, left.ACLs)
 	}
 }
 
-// The same on a real Kafka.
-func TestStoriesOnKafka(t *testing.T) {
+// The scenarios pass on a real Kafka.
+func TestScenariosOnKafka(t *testing.T) {
 	cluster := kafka.StartFor(t, kafka.Config{Version: kafka.Version(t), Brokers: 3, Properties: Properties(), Secured: &kafka.Security{}})
 	network, err := scenario.Dial(context.Background(), cluster.Bootstrap(), cluster)
 	if err != nil {

@@ -15,21 +15,19 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
-// row is one way to use an API. Its user begins without a right, and is given
-// one after the other.
+// row is one use of an API. Its user starts without ACLs, and is granted them one step at a time.
 type row struct {
-	name string // what is asked for, beyond the API's name
+	name string // distinguishes the rows of one API
 	send func(*world) kmsg.Request
-	// show is what matters of the response; all error codes unless it says
-	// otherwise.
+	// show formats the relevant part of the response. Default: all error codes.
 	show func(kmsg.Response) string
 	want []response
 	// feature must be finalised by the cluster; empty for none.
 	feature string
 }
 
-// response is what comes once the user has one right more, which is empty at
-// first. Several rights of one step have commas between them.
+// response is the expected result after one more grant. The first grant is empty. Commas separate
+// the ACLs of one grant.
 type response struct{ right, shown string }
 
 // codes are the error codes of a response, in the order of its fields.
@@ -56,7 +54,7 @@ func collectCodes(v reflect.Value, found *[]string) {
 	}
 }
 
-// The same on the simulator and on a real Kafka.
+// The table holds on the simulator, as on a real Kafka.
 func TestSimulator(t *testing.T) { check(t, onSimulator(t)) }
 
 func TestKafka(t *testing.T) { check(t, onKafka(t)) }
@@ -96,7 +94,7 @@ func play(t *testing.T, w *world) {
 	}
 }
 
-// settle asks again while a coordinator is not ready.
+// settle retries while a coordinator is not ready.
 func settle(send func() string) string {
 	got := send()
 	for deadline := time.Now().Add(30 * time.Second); (got == "14" || got == "15" || got == "0 15") && time.Now().Before(deadline); {
@@ -276,7 +274,7 @@ func fetchedTopics(resp kmsg.Response) string {
 	return fmt.Sprint(g.ErrorCode, " ", list(names))
 }
 
-// transactions shows the ids that ListTransactions tells of.
+// transactions shows the IDs that ListTransactions returns.
 func transactions(resp kmsg.Response) string {
 	got := resp.(*kmsg.ListTransactionsResponse)
 	var names []string
@@ -288,7 +286,7 @@ func transactions(resp kmsg.Response) string {
 	return fmt.Sprint(got.ErrorCode, " ", list(names))
 }
 
-// described shows what DescribeTransactions tells of a transaction.
+// described shows a transaction from a DescribeTransactions response.
 func described(resp kmsg.Response) string {
 	got := resp.(*kmsg.DescribeTransactionsResponse).TransactionStates[0]
 	var names []string
@@ -298,7 +296,7 @@ func described(resp kmsg.Response) string {
 	return fmt.Sprintf("%d %s %s", got.ErrorCode, got.State, list(names))
 }
 
-// groups shows the groups that ListGroups tells of.
+// groups shows the groups that ListGroups returns.
 func groups(resp kmsg.Response) string {
 	got := resp.(*kmsg.ListGroupsResponse)
 	var names []string

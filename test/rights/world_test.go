@@ -20,7 +20,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
-// properties are those of both clusters: one broker, few internal partitions.
+// properties apply to both clusters: one broker, few internal partitions.
 var properties = map[string]string{
 	"auto.create.topics.enable":                        "false",
 	"group.initial.rebalance.delay.ms":                 "0",
@@ -47,9 +47,9 @@ var security = map[string]string{
 	"super.users":                                       "User:ANONYMOUS",
 }
 
-// world is a cluster of one broker on which there is something to see: topics
-// orders and hidden with records, groups g and h with commits on both, and a
-// transaction of id billing that is open on both.
+// world is a cluster of one broker. It has the topics orders and hidden with records, and the
+// groups g and h with committed offsets on both. The transactional ID billing has an open
+// transaction on both.
 type world struct {
 	t       *testing.T
 	ctx     context.Context
@@ -60,7 +60,7 @@ type world struct {
 	levels  map[string]int16    // of finalised features
 }
 
-// broker is the only one's id.
+// broker is the ID of the only broker.
 const broker = 1
 
 func onSimulator(t *testing.T) *world {
@@ -103,7 +103,7 @@ func (w *world) must(err error) {
 	}
 }
 
-// furnish puts in what there is to see.
+// furnish creates the topics, the groups and the transaction.
 func furnish(t *testing.T, network *scenario.Secured, seeds []string) *world {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
@@ -123,7 +123,7 @@ func furnish(t *testing.T, network *scenario.Secured, seeds []string) *world {
 	return w
 }
 
-// client is a client of one who may do everything.
+// client returns a superuser's client.
 func (w *world) client(opts ...kgo.Opt) *kgo.Client {
 	w.t.Helper()
 	cl, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(w.seeds...)}, opts...)...)
@@ -133,7 +133,7 @@ func (w *world) client(opts ...kgo.Opt) *kgo.Client {
 
 var topics = []string{"orders", "hidden"}
 
-// transact makes the topics, and a transaction that stays open.
+// transact creates the topics, and a transaction that stays open.
 func (w *world) transact() {
 	cl := w.client(kgo.TransactionalID("billing"), kgo.TransactionTimeout(10*time.Minute))
 	w.t.Cleanup(cl.Close)
@@ -149,7 +149,7 @@ func (w *world) transact() {
 	}
 }
 
-// commit makes the groups.
+// commit creates the groups.
 func (w *world) commit() {
 	cl := w.client()
 	defer cl.Close()
@@ -164,8 +164,8 @@ func (w *world) commit() {
 	}
 }
 
-// send sends a request as a user, "" for one who may do everything, in the
-// version that is set, or in the highest.
+// send sends a request as a user, or as a superuser for "". It uses the highest version unless the
+// request has one.
 func (w *world) send(user string, req kmsg.Request) kmsg.Response {
 	w.t.Helper()
 	if req.GetVersion() == 0 {
@@ -184,14 +184,14 @@ func (w *world) send(user string, req kmsg.Request) kmsg.Response {
 	return resp
 }
 
-// offers says whether the cluster has the API in the version that is set, and has
+// offers reports whether the cluster has the API in the version that is set, and has
 // finalised the feature, if one is named.
 func (w *world) offers(req kmsg.Request, feature string) bool {
 	highest, known := w.offered[req.Key()]
 	return known && req.GetVersion() <= highest && (feature == "" || w.levels[feature] > 0)
 }
 
-// enrol makes users, none of whom has a right, and waits until all can log in.
+// enrol creates users without ACLs, and waits until all can authenticate.
 func (w *world) enrol(users []string) {
 	w.t.Helper()
 	admin := w.client()
@@ -220,8 +220,7 @@ var resourceTypes = map[string]kmsg.ACLResourceType{
 	"id": kmsg.ACLResourceTypeTransactionalId, "cluster": kmsg.ACLResourceTypeCluster,
 }
 
-// grant gives a user a right, such as READ topic orders, and waits until the
-// broker knows of it.
+// grant gives a user an ACL, such as READ topic orders, and waits until the broker applies it.
 func (w *world) grant(user, right string) {
 	w.t.Helper()
 	words := strings.Fields(right)

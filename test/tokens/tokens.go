@@ -19,12 +19,11 @@ import (
 
 // Issuer signs tokens. Its fields may be set before the first request.
 type Issuer struct {
-	// Clients are the secrets by client id.
+	// Clients are the secrets by client ID.
 	Clients map[string]string
 	// Lifetime is how long a token lives; an hour unless set.
 	Lifetime time.Duration
-	// Claims are laid over those of a token: sub, iat, exp and, if one was asked
-	// for, scope.
+	// Claims override a token's default claims: sub, iat, exp and the requested scope.
 	Claims map[string]any
 	// Unsecured leaves tokens unsigned, as Kafka accepts them by default.
 	Unsecured bool
@@ -53,28 +52,28 @@ func NewIssuer(t testing.TB) *Issuer {
 	return &Issuer{Clients: map[string]string{}, Lifetime: time.Hour, key: key}
 }
 
-// Requests is how many requests there were for a token.
+// Requests returns the number of token requests.
 func (i *Issuer) Requests() int {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.requests
 }
 
-// Issued are the tokens that were given out.
+// Issued returns the issued tokens.
 func (i *Issuer) Issued() []string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return append([]string(nil), i.issued...)
 }
 
-// Scopes are what was asked for, request by request.
+// Scopes returns the scope of each request.
 func (i *Issuer) Scopes() []string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return append([]string(nil), i.scopes...)
 }
 
-// Fail has all requests answered with a status and a body; 0 ends that.
+// Fail makes all requests fail with a status and a body. Status 0 restores normal responses.
 func (i *Issuer) Fail(status int, body string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -169,7 +168,7 @@ func encode(document any) string {
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-// keys is the set with which tokens are checked.
+// keys returns the key set that verifies the tokens.
 func (i *Issuer) keys() any {
 	public := i.key().PublicKey
 	return map[string]any{"keys": []any{map[string]any{
@@ -179,7 +178,7 @@ func (i *Issuer) keys() any {
 	}}}
 }
 
-// Keys is that set as a document.
+// Keys returns that key set as JSON.
 func (i *Issuer) Keys() []byte {
 	b, err := json.Marshal(i.keys())
 	if err != nil {

@@ -9,13 +9,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
-// Cluster is a scenario.Cluster under a witness' eyes.
+// Cluster is a scenario.Cluster whose requests and faults are recorded.
 type Cluster struct {
 	scenario.Cluster
 	witness *Witness
 }
 
-// Watch returns the cluster as scenarios are to use it so that w records them.
+// Watch wraps a cluster so that w records its use.
 func (w *Witness) Watch(cluster scenario.Cluster) *Cluster { return &Cluster{cluster, w} }
 
 // Request implements scenario.Cluster.
@@ -54,8 +54,7 @@ func (c *Cluster) Start(ctx context.Context, broker int32) error {
 	return c.fault(ctx, oracle.StartBroker, broker, c.Cluster.Start)
 }
 
-// fault records what was done to a broker. One that began and failed may have
-// happened.
+// fault records a broker fault. A fault that returned an error may still have happened.
 func (c *Cluster) fault(ctx context.Context, kind oracle.Kind, broker int32, do func(context.Context, int32) error) error {
 	act := oracle.Act{Kind: kind, Broker: broker, Sent: c.Now()}
 	err := do(ctx, broker)

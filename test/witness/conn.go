@@ -22,7 +22,7 @@ func (w *Witness) Dial(ctx context.Context, network, address string) (net.Conn, 
 	return &tapped{Conn: conn, witness: w, pending: map[int32]pending{}}, nil
 }
 
-// tapped is a connection whose frames are read along.
+// tapped is a connection whose frames are recorded.
 type tapped struct {
 	net.Conn
 	witness *Witness
@@ -40,11 +40,10 @@ type pending struct {
 // frames gathers length-prefixed frames from pieces of a stream.
 type frames struct {
 	buffer []byte
-	since  time.Time // when the first piece of the buffer came
+	since  time.Time // when the buffer's first bytes arrived
 }
 
-// add takes a piece and hands out each frame that is whole, with the moment at
-// which it began.
+// add appends bytes, and passes on each complete frame with the time at which it began.
 func (f *frames) add(piece []byte, at time.Time, frame func([]byte, time.Time)) {
 	if len(f.buffer) == 0 {
 		f.since = at
@@ -82,7 +81,7 @@ func (c *tapped) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Close implements net.Conn: what was not answered never will be.
+// Close implements net.Conn. It records the pending requests as having no response.
 func (c *tapped) Close() error {
 	c.mu.Lock()
 	for id, p := range c.pending {
@@ -137,7 +136,7 @@ func (c *tapped) response(frame []byte, _ time.Time) {
 		body = skipTags(body)
 	}
 	if err := resp.ReadFrom(append([]byte(nil), body...)); err != nil {
-		return // the client will not understand it either
+		return // the client cannot decode it either
 	}
 	c.witness.Exchange(p.sent, time.Now(), p.req, resp)
 }

@@ -52,8 +52,8 @@ const (
 	notCoordinator          = 16 // the coordinator lost its partition before it was replicated
 )
 
-// commit records a commit that was granted, or not answered, or whose answer leaves
-// open whether it was written.
+// commit records a commit that succeeded, got no response, or may have been written despite an
+// error.
 func (x exchange) commit(act oracle.Act, at topicPartition, codes map[topicPartition]int16) {
 	code, responded := codes[at]
 	act.Maybe = code == coordinatorNotAvailable || code == notCoordinator
@@ -77,7 +77,7 @@ func (x exchange) offsetDelete(req *kmsg.OffsetDeleteRequest, resp *kmsg.OffsetD
 	}
 }
 
-// alterShareGroupOffsets records a share group that is made by its offsets.
+// alterShareGroupOffsets records a share group that is created by setting its offsets.
 func (x exchange) alterShareGroupOffsets(req *kmsg.AlterShareGroupOffsetsRequest, resp *kmsg.AlterShareGroupOffsetsResponse) {
 	if resp == nil || resp.ErrorCode != 0 {
 		return
@@ -106,7 +106,7 @@ func (x exchange) joinGroup(req *kmsg.JoinGroupRequest, resp *kmsg.JoinGroupResp
 	if resp == nil || resp.ErrorCode != 0 && resp.ErrorCode != memberIDRequired {
 		return
 	}
-	if req.InstanceID != nil { // a static member takes the place of the one before (KIP-345)
+	if req.InstanceID != nil { // a static member replaces its predecessor (KIP-345)
 		place := instance{req.Group, *req.InstanceID}
 		if before, held := x.static[place]; held && before != resp.MemberID {
 			x.record(oracle.Act{Kind: oracle.LeaveGroup, Group: req.Group, Member: before})
@@ -122,7 +122,7 @@ func (x exchange) joinGroup(req *kmsg.JoinGroupRequest, resp *kmsg.JoinGroupResp
 		}
 	}
 	i := x.record(act)
-	if resp.ErrorCode != 0 { // the group is there, and the member is still to come
+	if resp.ErrorCode != 0 { // the group exists, but the member has not joined yet
 		x.acts[i].Answered = time.Time{}
 	}
 }

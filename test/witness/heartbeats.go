@@ -8,9 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
-// consumerHeartbeat records who joins and leaves a group of the consumer
-// protocol (KIP-848): epoch 0 joins, −1 leaves. With −2 a static member leaves
-// that may come back, and is still listed for a while.
+// consumerHeartbeat records joins and leaves in a consumer protocol group (KIP-848). Epoch 0 joins
+// and −1 leaves. With −2, a static member leaves temporarily and stays listed for a while.
 func (x exchange) consumerHeartbeat(req *kmsg.ConsumerGroupHeartbeatRequest, resp *kmsg.ConsumerGroupHeartbeatResponse) {
 	if resp != nil && resp.ErrorCode == 0 {
 		id := req.MemberID
@@ -46,8 +45,8 @@ func (x exchange) streamsHeartbeat(req *kmsg.StreamsGroupHeartbeatRequest, resp 
 	x.heartbeat(req.Group, req.MemberID, req.MemberEpoch, topics)
 }
 
-// heartbeat records what a heartbeat that was granted says of a member. One that
-// names topics later on changes its subscription.
+// heartbeat records the membership change of a successful heartbeat. A later heartbeat with topics
+// changes the subscription.
 func (x exchange) heartbeat(group, member string, epoch int32, topics []string) {
 	switch {
 	case epoch < -1:

@@ -38,8 +38,8 @@ func (x exchange) createTopics(req *kmsg.CreateTopicsRequest, resp *kmsg.CreateT
 	}
 }
 
-// place records a topic's partitions, at once if it is known where they are,
-// else when Metadata reports them.
+// place records a topic's partitions. If their replicas are unknown, it waits for a Metadata
+// response.
 func (x exchange) place(act oracle.Act) {
 	if len(act.Replicas) == 0 {
 		x.unplaced[act.Topic] = append(x.unplaced[act.Topic], act)
@@ -94,8 +94,8 @@ func (x exchange) createPartitions(req *kmsg.CreatePartitionsRequest, resp *kmsg
 	}
 }
 
-// metadata records the IDs of topics, and the replicas of those that were created
-// without saying where.
+// metadata records the IDs of topics, and the replicas of those that were created without an
+// assignment.
 func (x exchange) metadata(resp *kmsg.MetadataResponse) {
 	if resp == nil {
 		return
@@ -109,7 +109,7 @@ func (x exchange) metadata(resp *kmsg.MetadataResponse) {
 			parts := slices.Clone(t.Partitions)
 			slices.SortFunc(parts, func(a, b kmsg.MetadataResponseTopicPartition) int { return cmp.Compare(a.Partition, b.Partition) })
 			if len(parts) <= x.partCount[*t.Topic] {
-				continue // the answer is older than the partitions
+				continue // the response predates the partitions
 			}
 			for _, p := range parts[x.partCount[*t.Topic]:] {
 				act.Replicas = append(act.Replicas, p.Replicas)
@@ -143,9 +143,8 @@ func (x exchange) deleteTopics(req *kmsg.DeleteTopicsRequest, resp *kmsg.DeleteT
 	}
 }
 
-// deleteRecords records what was deleted (rule B8). A leader whose followers did not
-// come along in time has done it alone; one that has lost the partition meanwhile, or
-// did not answer, may have.
+// deleteRecords records a deletion (rule B8). After a timeout, only the leader is known to have
+// deleted the records. After a leader change or without a response, it may have.
 func (x exchange) deleteRecords(req *kmsg.DeleteRecordsRequest, resp *kmsg.DeleteRecordsResponse) {
 	responses := map[topicPartition]kmsg.DeleteRecordsResponseTopicPartition{}
 	if resp != nil {
@@ -166,7 +165,7 @@ func (x exchange) deleteRecords(req *kmsg.DeleteRecordsRequest, resp *kmsg.Delet
 				act.Offset = reply.LowWatermark
 				x.record(act)
 				x.starts[at] = start{act.Offset, x.responded}
-			case responded && reply.ErrorCode == 0: // it was further already, and this is the lowest replica's
+			case responded && reply.ErrorCode == 0: // the log already started later; this is the lowest replica's offset
 				x.sawStartSomewhere(at, reply.LowWatermark)
 			case p.Offset == toHighWatermark: // a later observation determines it
 			case responded && reply.ErrorCode == requestTimedOut:
@@ -180,8 +179,8 @@ func (x exchange) deleteRecords(req *kmsg.DeleteRecordsRequest, resp *kmsg.Delet
 	}
 }
 
-// sawStart records an observation of a leader's log start that nobody's DeleteRecords is
-// known to have made: retention moved it since the previous observation.
+// sawStart records a leader's log start offset that no DeleteRecords explains. Retention has moved
+// it since the previous observation.
 func (x exchange) sawStart(at topicPartition, offset int64) {
 	if before := x.starts[at]; offset != before.offset && !kafka.IsInternal(at.topic) {
 		x.acts = append(x.acts, oracle.Act{Kind: oracle.LogStart, Sent: x.since(at), Answered: x.responded,
@@ -234,8 +233,8 @@ func (x exchange) listOffsets(req *kmsg.ListOffsetsRequest, resp *kmsg.ListOffse
 	}
 }
 
-// fetch records the log start offsets of a response. From version 11 on any replica
-// answers (rule D1).
+// fetch records the log start offsets of a response. From version 11, any replica can respond
+// (rule D1).
 func (x exchange) fetch(req *kmsg.FetchRequest, resp *kmsg.FetchResponse) {
 	if resp == nil {
 		return
@@ -255,8 +254,8 @@ func (x exchange) fetch(req *kmsg.FetchRequest, resp *kmsg.FetchResponse) {
 	}
 }
 
-// electLeaders records the elections that were held, or may have been, and that an
-// unclean one may lose records (rule F6).
+// electLeaders records certain and possible elections. An unclean election may lose records (rule
+// F6).
 func (x exchange) electLeaders(req *kmsg.ElectLeadersRequest, resp *kmsg.ElectLeadersResponse) {
 	const unclean = 1
 	codes := map[topicPartition]int16{}

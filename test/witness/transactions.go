@@ -11,19 +11,19 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
-// Error codes whose meaning for the record is not plain refusal.
+// Error codes after which a request may still have had an effect.
 const (
-	notLeaderOrFollower      = 6  // with acks -1 as 7, if the leader lost the partition meanwhile
+	notLeaderOrFollower      = 6  // with acks=-1, like error 7 if the leader changed meanwhile
 	requestTimedOut          = 7  // appended, perhaps not replicated (rule F8)
-	messageTooLarge          = 10 // refused behind the coordinator
+	messageTooLarge          = 10 // rejected after the coordinator was contacted
 	notEnoughReplicasAfter   = 20 // as 7
 	invalidTimestamp         = 32 // as 10
 	outOfOrderSequenceNumber = 45 // as 10
 	concurrentTransactions   = 51
 )
 
-// implicitRegistration is the version of Produce from which on a batch puts its
-// partition into the transaction (rule G10).
+// implicitRegistration is the first Produce version that adds its partition to the transaction
+// (rule G10).
 const implicitRegistration = 12
 
 func (x exchange) produce(req *kmsg.ProduceRequest, resp *kmsg.ProduceResponse) {
@@ -48,7 +48,7 @@ func (x exchange) produce(req *kmsg.ProduceRequest, resp *kmsg.ProduceResponse) 
 	}
 }
 
-// batch records what became of one batch.
+// batch records the result of one batch.
 func (x exchange) batch(req *kmsg.ProduceRequest, at topicPartition, h header, reply kmsg.ProduceResponseTopicPartition, responded bool) {
 	act := oracle.Act{Kind: oracle.Append, Topic: at.topic, Partition: at.partition, Offset: -1, Records: h.records, Acks: req.Acks}
 	if h.transactional {
@@ -76,7 +76,7 @@ func (x exchange) batch(req *kmsg.ProduceRequest, at topicPartition, h header, r
 	x.keep(act, at, h, certain)
 }
 
-// keep records a batch, once however often it was sent.
+// keep records a batch once, even if it was retried.
 func (x exchange) keep(act oracle.Act, at topicPartition, h header, certain bool) {
 	key := batchKey{at, h.producer, h.epoch, h.sequence}
 	if h.producer >= 0 && h.sequence >= 0 {
@@ -135,7 +135,7 @@ func (x exchange) initProducerID(req *kmsg.InitProducerIDRequest, resp *kmsg.Ini
 		if t := x.transaction(producer); len(t.registered) > 0 && !t.ended {
 			t.ended = resp != nil
 			i := x.record(oracle.Act{Kind: oracle.EndTransaction, TransactionalID: ProducerKey(producer)})
-			if t.requested { // it may be on its way to be committed
+			if t.requested { // its commit may be in flight
 				x.acts[i].Answered = time.Time{}
 			}
 			return

@@ -34,7 +34,7 @@ type Witness struct {
 	static    map[instance]string      // the member ids of static members
 }
 
-// instance is a static member's place in a classic group.
+// instance identifies a static member of a classic group.
 type instance struct{ group, id string }
 
 type topicPartition struct {
@@ -52,10 +52,10 @@ type start struct {
 type transaction struct {
 	registered map[topicPartition]bool
 	ended      bool
-	requested  bool // to commit, without an answer
+	requested  bool // a commit was sent and has no response
 }
 
-// batchKey is how a broker knows a batch that is sent again (rule C2).
+// batchKey holds the fields by which a broker recognizes a retried batch (rule C2).
 type batchKey struct {
 	topicPartition
 	producer int64
@@ -81,16 +81,16 @@ func (w *Witness) Add(a oracle.Act) {
 	w.acts = append(w.acts, a)
 }
 
-// Acts is a copy of the record so far. It lacks the requests that are under
-// way: judge with it once they are answered.
+// Acts returns a copy of the record. It omits in-flight requests, so wait for their responses
+// before verifying with it.
 func (w *Witness) Acts() []oracle.Act {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.acts)
 }
 
-// ProducerKey is the name under which the record knows the transactions of a
-// producer id: markers carry it, not the transactional id.
+// ProducerKey returns the record's key for the transactions of a producer ID. Markers have that
+// ID, and no transactional ID.
 func ProducerKey(id int64) string { return fmt.Sprintf("producer %d", id) }
 
 // Exchange records a request with its response; resp is nil when there was none.
@@ -155,13 +155,13 @@ func (w *Witness) Exchange(sent, responded time.Time, req kmsg.Request, resp kms
 	}
 }
 
-// as is a response by its type; nil when there was none.
+// as converts a response to its type. It returns nil if there was none.
 func as[T kmsg.Response](resp kmsg.Response) T {
 	t, _ := resp.(T)
 	return t
 }
 
-// exchange is one request with its response, on its way into the record.
+// exchange is a request and its response.
 type exchange struct {
 	*Witness
 	sent, responded time.Time
@@ -174,10 +174,10 @@ func (x exchange) record(a oracle.Act) int {
 	return len(x.acts) - 1
 }
 
-// silent says whether there was no response.
+// silent reports whether there was no response.
 func (x exchange) silent() bool { return x.responded.IsZero() }
 
-// topic is a topic's name, given by name or by id.
+// topic returns the name of a topic that is given by name or by ID.
 func (x exchange) topic(name string, id [16]byte) string {
 	if name != "" {
 		return name
@@ -209,7 +209,8 @@ func headerOf(batch []byte) (header, bool) {
 		epoch:    int16(be.Uint16(batch[epoch:])),
 		sequence: int32(be.Uint32(batch[sequence:])),
 	}
-	// Without a producer id a batch opens no transaction, whatever it says (rule A5).
+	// A batch without a producer ID opens no transaction, even if it has the transactional flag
+	// (rule A5).
 	h.transactional = h.producer >= 0 && be.Uint16(batch[attributes:])&0x10 != 0
 	return h, true
 }

@@ -17,9 +17,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/witness"
 )
 
-// TestClientUnderWatch has a franz-go client use a cluster over watched
-// connections: the record shows what it did, in numbers.
-func TestClientUnderWatch(t *testing.T) {
+// The record counts the actions of a franz-go client that uses the witness as its dialer.
+func TestClientActionsAreRecorded(t *testing.T) {
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(2))
 	if err != nil {
 		t.Fatal(err)
@@ -75,11 +74,11 @@ func TestClientUnderWatch(t *testing.T) {
 	var got []string
 	for _, a := range acts {
 		if !a.Answered.After(a.Sent) && a.Kind != oracle.Cluster {
-			t.Errorf("%s: sent %v, answered %v", a.Kind, a.Sent, a.Answered)
+			t.Errorf("%s: sent %v, responded %v", a.Kind, a.Sent, a.Answered)
 		}
 		switch a.Kind {
 		case oracle.AddPartition, oracle.CompleteTransaction:
-			continue // as the client's protocol has it
+			continue // depends on the client's transaction protocol
 		case oracle.BeginTransaction:
 			got = append(got, fmt.Sprint(a.Kind, " ", a.Timeout))
 			continue
@@ -99,9 +98,8 @@ func TestClientUnderWatch(t *testing.T) {
 	}
 }
 
-// TestCommitsByTheirAnswers: a commit that was refused is no act, unless the response
-// leaves open whether it was written.
-func TestCommitsByTheirAnswers(t *testing.T) {
+// A rejected commit is recorded only if it may have been written.
+func TestCommitResponses(t *testing.T) {
 	req := kmsg.NewPtrOffsetCommitRequest()
 	req.Group = "g"
 	req.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: "t", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Partition: 1, Offset: 5}}}}
@@ -121,7 +119,7 @@ func TestCommitsByTheirAnswers(t *testing.T) {
 		{"COORDINATOR_NOT_AVAILABLE", 15, []oracle.Act{maybe}},
 		{"NOT_COORDINATOR", 16, []oracle.Act{maybe}},
 		{"UNKNOWN_MEMBER_ID", 25, nil},
-		{"no answer", -1, []oracle.Act{act}},
+		{"no response", -1, []oracle.Act{act}},
 	} {
 		w := witness.New([]int32{1}, oracle.Timing{}, sent)
 		if tt.code < 0 {
@@ -137,9 +135,8 @@ func TestCommitsByTheirAnswers(t *testing.T) {
 	}
 }
 
-// TestBatchesByTheirAnswers: a batch that was refused is no act, unless the response
-// leaves open whether it was appended.
-func TestBatchesByTheirAnswers(t *testing.T) {
+// A rejected batch is recorded only if it may have been appended.
+func TestProduceResponses(t *testing.T) {
 	sent := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	responded := sent.Add(time.Second)
 	for _, tt := range []struct {
@@ -175,8 +172,8 @@ func TestBatchesByTheirAnswers(t *testing.T) {
 	}
 }
 
-// TestElectionsByTheirAnswers: an election that was not held is no act.
-func TestElectionsByTheirAnswers(t *testing.T) {
+// An election that did not happen is not recorded.
+func TestElectionResponses(t *testing.T) {
 	sent := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	responded := sent.Add(time.Second)
 	act := oracle.Act{Kind: oracle.ElectLeader, Sent: sent, Topic: "t", Partition: 1}
@@ -190,7 +187,7 @@ func TestElectionsByTheirAnswers(t *testing.T) {
 		{"held", 0, []oracle.Act{held}},
 		{"ELECTION_NOT_NEEDED", 84, nil},
 		{"REQUEST_TIMED_OUT", 7, []oracle.Act{act}},
-		{"no answer", -1, []oracle.Act{act}},
+		{"no response", -1, []oracle.Act{act}},
 	} {
 		req, resp := kmsg.NewPtrElectLeadersRequest(), kmsg.NewPtrElectLeadersResponse()
 		req.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: "t", Partitions: []int32{1}}}
@@ -207,16 +204,16 @@ func TestElectionsByTheirAnswers(t *testing.T) {
 	}
 }
 
-// TestDeletionsByTheirAnswers: records were deleted everywhere, by their leader alone,
-// perhaps, or not at all.
-func TestDeletionsByTheirAnswers(t *testing.T) {
+// The response determines whether a deletion happened on all replicas, only on the leader,
+// possibly, or not at all.
+func TestDeleteRecordsResponses(t *testing.T) {
 	sent := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	responded := sent.Add(time.Second)
 	everywhere := oracle.Act{Kind: oracle.DeleteRecords, Sent: sent, Answered: responded, Topic: "t", Partition: 1, Offset: 8}
 	perhaps, alone, observed := everywhere, everywhere, everywhere
 	perhaps.Answered = time.Time{}
 	alone.Kind = oracle.LogStart
-	observed.Kind, observed.Offset, observed.Answered = oracle.LogStart, 9, time.Time{} // the leader may be further
+	observed.Kind, observed.Offset, observed.Answered = oracle.LogStart, 9, time.Time{} // the leader's log may start later
 	for _, tt := range []struct {
 		name string
 		to   int64
@@ -231,7 +228,7 @@ func TestDeletionsByTheirAnswers(t *testing.T) {
 		{"NOT_LEADER_OR_FOLLOWER", 8, 6, -1, []oracle.Act{perhaps}},
 		{"NOT_LEADER_OR_FOLLOWER, up to the high watermark", -1, 6, -1, nil},
 		{"REQUEST_TIMED_OUT", 8, 7, 0, []oracle.Act{alone}},
-		{"no answer", 8, -1, 0, []oracle.Act{perhaps}},
+		{"no response", 8, -1, 0, []oracle.Act{perhaps}},
 	} {
 		req, resp := kmsg.NewPtrDeleteRecordsRequest(), kmsg.NewPtrDeleteRecordsResponse()
 		req.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: "t", Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: 1, Offset: tt.to}}}}
@@ -248,9 +245,9 @@ func TestDeletionsByTheirAnswers(t *testing.T) {
 	}
 }
 
-// TestSightsOfLogStarts: what a leader says of its log start is true of the partition,
-// what a replica says may be of that alone.
-func TestSightsOfLogStarts(t *testing.T) {
+// A leader's log start offset applies to the partition. A follower's may apply only to that
+// replica.
+func TestObservedLogStartOffsets(t *testing.T) {
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	at := func(second int) time.Time { return begin.Add(time.Duration(second) * time.Second) }
 	w := witness.New([]int32{1, 2}, oracle.Timing{}, begin)

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A record of __transaction_state yields nothing that its bytes do not hold.
+// Decoding a record of __transaction_state never returns more data than the record contains.
 func FuzzTransactionRecord(f *testing.F) {
 	key := (&kmsg.TxnMetadataKey{TransactionalID: "billing"}).AppendTo(nil)
 	for version := range int16(3) {

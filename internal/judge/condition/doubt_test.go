@@ -109,7 +109,7 @@ func TestDoubtGivesATicket(t *testing.T) {
 	}
 }
 
-func TestWhatTheNextExporterIsTold(t *testing.T) {
+func TestLimitsPassedToTheNextExporter(t *testing.T) {
 	nightly := func(c *consumer) {
 		diedAt(20 * hour)(c)
 		if c.end += 20; c.now > 2*hour && c.now < 2*hour+5*minute {
@@ -172,7 +172,7 @@ func TestSlowSweepsDoNotRestartACondition(t *testing.T) {
 	}
 }
 
-// erratic is a consumer that changes its conduct at random times.
+// erratic is a consumer that changes its behaviour at random times.
 type erratic struct {
 	random            *rand.Rand
 	appears, gap      time.Duration
@@ -206,7 +206,7 @@ func (e *erratic) behave(c *consumer) {
 
 // If records have waited for 30 minutes for a group that has had members all that time, or that
 // is more than a test, an alert is due. Only a usual wait excuses that.
-func TestSomebodyIsToldWithinHalfAnHour(t *testing.T) {
+func TestUnreadRecordsAlertWithinHalfAnHour(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		r := rand.New(rand.NewPCG(uint64(seed), 1))
 		e := &erratic{

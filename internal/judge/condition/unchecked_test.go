@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-func TestWhatIsSaidOfAnEndedHang(t *testing.T) {
+func TestConditionsOfAnEndedHang(t *testing.T) {
 	const records = "records of transactional ID sink at offsets 7 to 9"
 	for _, c := range []struct {
 		result lag.HangResult

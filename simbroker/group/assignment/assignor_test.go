@@ -17,7 +17,7 @@ var (
 	idB = kafka.TopicID{0: 2, 15: 9}
 )
 
-// show is targets as "a: A0 A1, b: B0".
+// show formats target assignments, as in "a: A0 A1, b: B0".
 func show(targets map[string]Set) string {
 	var parts []string
 	for _, id := range slices.Sorted(maps.Keys(targets)) {
@@ -77,14 +77,14 @@ func TestAssignors(t *testing.T) {
 			[]Assignee{{ID: "a", Topics: sizes(0, 1), Has: set(idA, 0)}}, "a: B0"},
 		{"uniform: different topics, as even as it goes", Uniform,
 			[]Assignee{{ID: "a", Topics: sizes(4, 0), Has: set(idA, 0, 1)}, {ID: "b", Topics: sizes(4, 4), Has: set(idA, 2, 3)}}, "a: A0 A1 A2 A3, b: B0 B1 B2 B3"},
-		{"uniform: nobody subscribes to anything", Uniform, []Assignee{{ID: "a"}}, "a: "},
+		{"uniform: no subscriptions", Uniform, []Assignee{{ID: "a"}}, "a: "},
 		{"shared: fewer members than partitions", Simple,
 			[]Assignee{{ID: "a", Topics: sizes(3, 0)}, {ID: "b", Topics: sizes(3, 0)}}, "a: A0 A2, b: A1"},
 		{"shared: more members than partitions share them", Simple,
 			[]Assignee{{ID: "a", Topics: sizes(1, 0)}, {ID: "b", Topics: sizes(1, 0)}}, "a: A0, b: A0"},
-		{"shared: what somebody has stays", Simple,
+		{"shared: existing assignments are kept", Simple,
 			[]Assignee{{ID: "a", Topics: sizes(2, 0), Has: set(idA, 1)}, {ID: "b", Topics: sizes(2, 0)}}, "a: A1, b: A0"},
-		{"shared: a new member takes over", Simple,
+		{"shared: a new member gets partitions", Simple,
 			[]Assignee{{ID: "a", Topics: sizes(2, 0), Has: set(idA, 0, 1)}, {ID: "b", Topics: sizes(2, 0)}}, "a: A0, b: A1"},
 		{"shared: no partitions", Simple, []Assignee{{ID: "a"}}, "a: "},
 	} {

@@ -8,8 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group"
 )
 
-// Rule H2: the table of states, drawn. A row is the state left, a column the
-// state entered.
+// Rule H2: the legal transitions. Rows are the old states, and columns the new states.
 func TestH2Transitions(t *testing.T) {
 	const table = `
                     Empty PreparingRebalance CompletingRebalance Stable Dead
@@ -39,7 +38,7 @@ Dead                .     .                  .                   .      x`
 	}
 }
 
-// Rule H2: the protocol that all support and most prefer.
+// Rule H2: of the protocols that all members support, the one with the most votes wins.
 func TestH2Vote(t *testing.T) {
 	tests := []struct {
 		members [][]string

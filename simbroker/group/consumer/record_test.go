@@ -12,7 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// topicA and topicB are IDs as the records below have them.
+// topicA and topicB are the topic IDs in the records below.
 var (
 	topicA = kafka.TopicID{0: 1, 15: 9}
 	topicB = kafka.TopicID{0: 2, 15: 9}
@@ -30,7 +30,7 @@ func aConsumerMember() *member {
 	}
 }
 
-// aClassicMember is one that speaks the classic protocol.
+// aClassicMember returns a member that uses the classic protocol.
 func aClassicMember() *member {
 	return &member{
 		id: "m", instanceID: new("i"), rebalanceTimeout: time.Minute, clientID: "c", clientHost: "h", topics: []string{"orders"},
@@ -38,8 +38,7 @@ func aClassicMember() *member {
 	}
 }
 
-// The records of consumer protocol groups are those that the classes of Apache
-// Kafka 4.3.1 write (KIP-848), byte for byte.
+// The records of consumer protocol groups (KIP-848) match those of Kafka 4.3.1, byte for byte.
 func TestConsumerRecordBytes(t *testing.T) {
 	target := assignment.Set{{Topic: topicA, Number: 0}: true, {Topic: topicA, Number: 2}: true, {Topic: topicB, Number: 1}: true}
 	resolved := resolvedRegex{topics: []string{"orders", "orders2"}, version: 12, at: 1000}
@@ -104,7 +103,7 @@ func TestConsumerReplayWithoutAssignmentEpochs(t *testing.T) {
 	}
 	value[2], value[3], value[4], value[5] = 0xff, 0xff, 0xff, 0xfe // a static member that has left temporarily
 	if !decodeCurrent(value, m) || m.Epoch != group.StaticLeaveEpoch || m.Assigned[assignment.Partition{Topic: topicA, Number: 0}] != 0 {
-		t.Errorf("away: %+v", m)
+		t.Errorf("temporarily left: %+v", m)
 	}
 	value[10] = 9 // a state that this version does not know
 	decodeCurrent(value, m)

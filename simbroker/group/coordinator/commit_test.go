@@ -61,8 +61,8 @@ func TestH4LiveGroup(t *testing.T) {
 	}
 }
 
-// Rule H4: between joining and syncing a commit has to wait, one in a
-// transaction has not.
+// Rule H4: between JoinGroup and SyncGroup, a plain commit is rejected and a transactional commit
+// is accepted.
 func TestH4CompletingRebalance(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 1)
@@ -74,7 +74,7 @@ func TestH4CompletingRebalance(t *testing.T) {
 	expectErr(t, "TxnOffsetCommit", err, nil)
 }
 
-// A commit is a sign of life.
+// An offset commit extends the member's session.
 func TestH4CommitKeepsTheSession(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.stable("G1")

@@ -99,7 +99,7 @@ func (b *beater) leave(epoch int32) error {
 	req.MemberEpoch, req.Owned = epoch, nil
 	r, err := b.cl.heartbeat(req)
 	if err == nil && (r.MemberEpoch != epoch || r.Interval != 0 || r.Assignment != nil) {
-		b.cl.t.Errorf("answer to %s leaving at %d: %+v", b.id, epoch, r)
+		b.cl.t.Errorf("response to %s leaving at %d: %+v", b.id, epoch, r)
 	}
 	b.epoch, b.owned = group.JoinEpoch, nil
 	return err
@@ -130,9 +130,8 @@ func rounds(n int, members ...*beater) {
 	}
 }
 
-// expectGroup compares a group's description with a text: state, epochs,
-// assignor, and each member's epoch and partitions, with its target if it is
-// another.
+// expectGroup compares a group's description with a text: state, epochs, assignor, and each
+// member's epoch and partitions, with its target if that differs.
 func (cl *cluster) expectGroup(what, groupID, want string) {
 	cl.t.Helper()
 	var got string
@@ -160,7 +159,7 @@ func (cl *cluster) drawConsumer(d group.ConsumerDescription) string {
 	return strings.Join(parts, " ")
 }
 
-// Rule H3: the first member of a group, and its last.
+// Rule H3: the first member joins a group, and the last member leaves.
 func TestH3JoinAndLeave(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 3)
@@ -178,7 +177,7 @@ func TestH3JoinAndLeave(t *testing.T) {
 	before := cl.leo(cl.PartitionFor("G1"))
 	b.mustBeat()
 	if after := cl.leo(cl.PartitionFor("G1")); after != before {
-		t.Errorf("a heartbeat that says nothing wrote %d records", after-before)
+		t.Errorf("a heartbeat without changes wrote %d records", after-before)
 	}
 	full := b.request()
 	full.RebalanceTimeout, full.SubscribedTopics = time.Minute, b.topics
@@ -351,8 +350,8 @@ func TestH3StaticMember(t *testing.T) {
 	cl.expectGroup("away for too long; the other's session is over as well", "G1", "Empty 5/3 uniform")
 }
 
-// Rule H3: sessions are the broker's (group.consumer.session.timeout.ms), or the
-// group's own.
+// Rule H3: the session timeout is the broker's group.consumer.session.timeout.ms, unless the group
+// overrides it.
 func TestH3SessionTimeout(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 2)
@@ -371,8 +370,8 @@ func TestH3SessionTimeout(t *testing.T) {
 	expectErr(t, "b", b.beat(), kafka.ErrUnknownMemberID)
 }
 
-// Rule H3: a member that does not give partitions up within its rebalance
-// timeout is out, however often it shows that it lives.
+// Rule H3: a member that does not revoke partitions within its rebalance timeout is removed, even
+// if it sends heartbeats.
 func TestH3RebalanceTimeout(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 2)
@@ -455,9 +454,8 @@ func TestH3SubscriptionChange(t *testing.T) {
 	cl.expectGroup("changed", "G1", "Stable 3/3 uniform a@3[sales: 0]")
 }
 
-// Rule H3: subscriptions by regular expressions (RE2) are resolved by the
-// coordinator, of topics that the member may describe, and again when topics
-// are created, at most every ten seconds.
+// Rule H3: the coordinator resolves a regular expression (RE2) against the topics that the member
+// may describe. It repeats that when topics are created, at most every ten seconds.
 func TestH3Regex(t *testing.T) {
 	cl := newCluster(t)
 	for _, name := range []string{"orders", "orders-eu", "pre-orders", "orders-secret"} {
@@ -551,7 +549,7 @@ func TestH4ConsumerCommit(t *testing.T) {
 		want := test.want
 		switch {
 		case want == error(kafka.ErrStaleMemberEpoch):
-			want = kafka.ErrIllegalGeneration // all that transactional producers know
+			want = kafka.ErrIllegalGeneration // transactional producers know only this error
 		case test.req.MemberID == "":
 			want = nil
 		}
@@ -565,8 +563,7 @@ func TestH4ConsumerCommit(t *testing.T) {
 	expectErr(t, "an administrator, once it is empty", cl.commit(commit("", -1, 0)), nil)
 }
 
-// Rule H9: OffsetFetch may name a member of the consumer protocol, which must
-// then be one.
+// Rule H9: if OffsetFetch names a consumer protocol member, that member must exist.
 func TestH9ConsumerFetch(t *testing.T) {
 	cl := newCluster(t)
 	id := cl.topic("orders", 1)
@@ -591,8 +588,8 @@ func TestH9ConsumerFetch(t *testing.T) {
 	}
 }
 
-// Rules H10, H11: how a consumer protocol group is listed, described, deleted
-// from and deleted.
+// Rules H10, H11: listing, describing and deleting a consumer protocol group, and deleting its
+// offsets.
 func TestH11ConsumerGroup(t *testing.T) {
 	cl := newCluster(t)
 	id := cl.topic("orders", 1)
@@ -630,8 +627,8 @@ func TestH11ConsumerGroup(t *testing.T) {
 	cl.expectGroup("deleted for good", "G1", "Group G1 not found.")
 }
 
-// Rule H11: offsets of a consumer protocol group expire from each commit,
-// unless members subscribe to the topic; then the group.
+// Rule H11: each offset of a consumer protocol group expires relative to its commit time, unless
+// members subscribe to the topic. The group expires after its offsets.
 func TestH11ConsumerExpiry(t *testing.T) {
 	cl := newCluster(t)
 	id := cl.topic("orders", 1)
@@ -648,8 +645,7 @@ func TestH11ConsumerExpiry(t *testing.T) {
 	cl.expectGroup("all", "G1", "Group G1 not found.")
 }
 
-// A coordinator that loads a partition has the groups that were there, and
-// waits for their members.
+// A coordinator that loads a partition restores its groups and waits for their members.
 func TestH3Failover(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 4)
@@ -715,7 +711,7 @@ func TestH3AppendFails(t *testing.T) {
 }
 
 // A response waits until the state that it reports is replicated.
-func TestH3AnswerWaitsForReplication(t *testing.T) {
+func TestH3ResponseWaitsForReplication(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 1)
 	a := cl.joined("G1", "a", "orders")
@@ -727,11 +723,11 @@ func TestH3AnswerWaitsForReplication(t *testing.T) {
 	})
 	cl.pass(time.Second)
 	if responded != 0 {
-		t.Errorf("%d answers before", responded)
+		t.Errorf("%d responses before", responded)
 	}
 	cl.resume()
 	if responded != 2 {
-		t.Errorf("%d answers after", responded)
+		t.Errorf("%d responses after", responded)
 	}
 }
 

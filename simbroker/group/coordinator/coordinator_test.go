@@ -24,14 +24,14 @@ const latency = time.Millisecond
 type cluster struct {
 	t    *testing.T
 	loop *clock.Loop
-	host *clock.Host // of the broker's present life
+	host *clock.Host // replaced when the broker restarts
 
 	entries   map[int32][]group.Entry
 	hwm       map[int32]kafka.Offset
 	stalled   bool // the high watermark is stalled
 	instant   bool // appends are replicated and completed before they return
 	waiting   []wait
-	appendErr error // of the next appends, which then leave nothing
+	appendErr error // fails the next appends, which then write nothing
 
 	verifyErr error
 	verified  []group.Verification
@@ -233,7 +233,7 @@ func (cl *cluster) Delete(groupID string, done func(error)) {
 func (cl *cluster) responded(done *bool) {
 	cl.t.Helper()
 	if !cl.loop.RunUntil(func() bool { return *done }, cl.loop.Now().Add(time.Minute)) {
-		cl.t.Fatal("no answer")
+		cl.t.Fatal("no response")
 	}
 }
 
@@ -249,8 +249,7 @@ func offsetsOf(offsets ...kafka.Offset) []group.CommitTopic {
 	return []group.CommitTopic{topic}
 }
 
-// commit commits offsets and gives the error of all, or the first of a
-// partition.
+// commit commits offsets. It returns the request's error, or the first partition error.
 func (cl *cluster) commit(req group.CommitRequest) (err error) {
 	cl.t.Helper()
 	responded := false
@@ -288,7 +287,7 @@ func (cl *cluster) pending(groupID string, p kafka.Producer, offsets ...kafka.Of
 	}
 }
 
-// mark writes a transaction marker where a group's offsets are.
+// mark writes a transaction marker to a group's partition of __consumer_offsets.
 func (cl *cluster) mark(groupID string, p kafka.Producer, commit bool) (err error) {
 	cl.t.Helper()
 	responded := false
@@ -423,7 +422,7 @@ func TestNotTheCoordinator(t *testing.T) {
 		check("DescribeGroups", cl.Describe([]string{"G1"})[0].Err, want)
 		cl.CompleteTransaction(cl.PartitionFor("G1"), group.Marker{}, func(err error) { check("marker", err, kafka.ErrNotLeaderOrFollower) })
 		if loading {
-			want = nil // the member is not to be alarmed
+			want = nil // the member must not get an error
 		}
 		check("Heartbeat", cl.Heartbeat(group.HeartbeatRequest{GroupID: "G1"}), want)
 		if _, err := cl.List(group.ListRequest{}); loading {
@@ -432,7 +431,7 @@ func TestNotTheCoordinator(t *testing.T) {
 			check("ListGroups", err, nil)
 		}
 		if refused != 12 {
-			t.Errorf("loading %t: %d of 12 answers", loading, refused)
+			t.Errorf("loading %t: %d of 12 responses", loading, refused)
 		}
 	}
 }
@@ -449,7 +448,7 @@ func TestInstantLog(t *testing.T) {
 		})
 	})
 	if len(seen) != 1 || seen[0].Partitions[0].Offset != 5 {
-		t.Errorf("seen with the answer: %+v", seen)
+		t.Errorf("seen with the response: %+v", seen)
 	}
 	cl.pending("G1", producerOf(1, 0), 8)
 	cl.mark("G1", producerOf(1, 0), true)

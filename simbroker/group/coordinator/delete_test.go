@@ -122,7 +122,7 @@ func TestH11Retention(t *testing.T) {
 		cl.pass(time.Hour)
 		cl.expectState("after the abort", "G1", group.Dead)
 	})
-	t.Run("a group of nothing but an aborted commit goes", func(t *testing.T) {
+	t.Run("a group with only an aborted commit is removed", func(t *testing.T) {
 		cl := newCluster(t)
 		cl.pending("G1", producerOf(1, 0), 8)
 		cl.pass(time.Hour)
@@ -151,7 +151,7 @@ func TestH11Retention(t *testing.T) {
 	})
 }
 
-// A deleted topic takes its commits along, by ID where they know one.
+// Deleting a topic deletes its committed offsets. Offsets that have a topic ID are matched by ID.
 func TestTopicsDeleted(t *testing.T) {
 	cl := newCluster(t)
 	one, two := kafka.TopicID{1}, kafka.TopicID{2}

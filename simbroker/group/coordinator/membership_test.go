@@ -77,7 +77,7 @@ func (c *consumers) send(req group.JoinRequest) *joining {
 	return j
 }
 
-// join joins as a client does, coming back with the ID it is given.
+// join sends JoinGroup and repeats it with the assigned member ID, as a client does.
 func (c *consumers) join(i int) *joining {
 	j := c.send(c.request(i))
 	if j.err == kafka.ErrMemberIDRequired {
@@ -97,7 +97,7 @@ func (c *consumers) joinAll() []*joining {
 	c.cl.pass(10 * time.Second)
 	for i, j := range joins {
 		if !j.responded || j.err != nil {
-			c.cl.t.Fatalf("member %d: answered %t, %v", i, j.responded, j.err)
+			c.cl.t.Fatalf("member %d: responded %t, %v", i, j.responded, j.err)
 		}
 		c.members[i], c.generation, c.leader = j.MemberID, j.GenerationID, j.Leader
 	}
@@ -111,8 +111,7 @@ type syncing struct {
 	responded bool
 }
 
-// sync syncs one member; the leader gives everybody an assignment of the
-// member's own ID.
+// sync sends one member's SyncGroup. The leader uses each member's ID as its assignment.
 func (c *consumers) sync(i int) *syncing {
 	req := group.SyncRequest{GroupID: c.group, GenerationID: c.generation, MemberID: c.members[i], InstanceID: c.instances[i]}
 	if c.members[i] == c.leader {
@@ -140,7 +139,7 @@ func (c *consumers) syncAll() {
 	c.cl.settle()
 	for i, s := range syncs {
 		if !s.responded || s.err != nil || string(s.Assignment) != c.members[i] {
-			c.cl.t.Fatalf("member %d: answered %t, %v, assignment %q", i, s.responded, s.err, s.Assignment)
+			c.cl.t.Fatalf("member %d: responded %t, %v, assignment %q", i, s.responded, s.err, s.Assignment)
 		}
 	}
 }
@@ -173,7 +172,7 @@ func (cl *cluster) leave(req group.LeaveRequest) (left []group.LeftMember, err e
 	return left, err
 }
 
-// leave takes a member out by its own wish.
+// leave sends a member's LeaveGroup.
 func (c *consumers) leave(i int) error {
 	c.cl.t.Helper()
 	left, err := c.cl.leave(group.LeaveRequest{GroupID: c.group, Members: []group.LeavingMember{{MemberID: c.members[i], InstanceID: c.instances[i]}}})
@@ -199,7 +198,7 @@ func TestH2FirstGeneration(t *testing.T) {
 	k := c.join(1)
 	cl.pass(900 * time.Millisecond)
 	if j.responded {
-		t.Error("answered within group.initial.rebalance.delay.ms")
+		t.Error("responded within group.initial.rebalance.delay.ms")
 	}
 	cl.pass(100*time.Millisecond + 3*time.Second) // a second member extends the delay once
 	cl.expectState("joined", "G1", group.CompletingRebalance)
@@ -297,8 +296,7 @@ func TestH2RefusedJoins(t *testing.T) {
 	expectErr(t, "an unknown member id", c.send(req).err, kafka.ErrUnknownMemberID)
 }
 
-// Rule H2: a protocol without a name or type cannot begin a group, which is
-// made all the same.
+// Rule H2: a join without a protocol name or type is rejected, but still creates the group.
 func TestH2JoinWithoutProtocol(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 1)
@@ -348,7 +346,7 @@ func TestH2Validation(t *testing.T) {
 	}
 }
 
-// Rule H2: a member that falls silent is removed, and the others rebalance.
+// Rule H2: a member that stops sending heartbeats is removed, and the others rebalance.
 func TestH2SessionExpires(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 2)
@@ -370,8 +368,7 @@ func TestH2SessionExpires(t *testing.T) {
 	}
 }
 
-// Rule H2: an ID that was given out and never used expires too; it does not
-// hold up the others for longer.
+// Rule H2: an unused member ID expires too, and then no longer delays the rebalance.
 func TestH2UnusedMemberID(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.stable("G1")
@@ -452,7 +449,7 @@ func TestH2Rejoin(t *testing.T) {
 	}
 }
 
-// Rule H2: a member with something new while the others sync sends them back.
+// Rule H2: a join with changed metadata during the sync phase makes the other members rejoin.
 func TestH2RejoinWhileCompleting(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 2)
@@ -464,7 +461,7 @@ func TestH2RejoinWhileCompleting(t *testing.T) {
 	cl.expectState("another subscription", "G1", group.PreparingRebalance)
 }
 
-// An assignment that cannot be written sends everybody back.
+// If the assignment cannot be written, all members must rejoin.
 func TestH2AssignmentIsNotWritten(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 2)
@@ -483,13 +480,13 @@ func TestH2AssignmentIsNotWritten(t *testing.T) {
 	leader = c.sync(0)
 	cl.pass(4 * time.Second)
 	if leader.responded {
-		t.Error("answered before the assignment was replicated")
+		t.Error("responded before the assignment was replicated")
 	}
 	cl.pass(time.Second)
 	expectErr(t, "unreplicated", leader.err, kafka.ErrCoordinatorNotAvailable)
 }
 
-// A group whose first record cannot be written is none.
+// A group is not created if its first record cannot be written.
 func TestH2GroupIsNotWritten(t *testing.T) {
 	cl := newCluster(t)
 	cl.appendErr = kafka.ErrNotEnoughReplicas
@@ -509,8 +506,8 @@ func TestH2GroupIsNotWritten(t *testing.T) {
 	cl.expectState("unreplicated, but in the log", "G1", group.PreparingRebalance)
 }
 
-// Rule H2: a static member that comes back takes its place without a
-// rebalance; its predecessor is fenced, and closing does not leave.
+// Rule H2: a restarted static member rejoins without a rebalance, and its predecessor is fenced.
+// Closing the client does not leave the group.
 func TestH2StaticMember(t *testing.T) {
 	for _, skips := range []bool{true, false} {
 		cl := newCluster(t)
@@ -523,7 +520,7 @@ func TestH2StaticMember(t *testing.T) {
 		req.MemberID, req.SupportsSkipAssignment = "", skips
 		j := c.send(req)
 		if j.responded {
-			t.Error("answered before the new id was replicated")
+			t.Error("responded before the new id was replicated")
 		}
 		cl.settle()
 		if !j.responded || j.err != nil || j.GenerationID != 1 || j.MemberID == old || !strings.HasPrefix(j.MemberID, "i1-") {
@@ -553,7 +550,7 @@ func TestH2StaticMember(t *testing.T) {
 	}
 }
 
-// Rule H2: a static member that comes back otherwise.
+// Rule H2: the cases in which a returning static member causes a rebalance.
 func TestH2StaticMemberRebalances(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 2)
@@ -586,7 +583,7 @@ func TestH2StaticMemberRebalances(t *testing.T) {
 
 // Rule H2: a static member that does not rejoin stays until its session
 // expires, but cannot lead. The group keeps waiting while no member joins.
-func TestH2StaticLeaderIsAway(t *testing.T) {
+func TestH2StaticLeaderIsOffline(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 2)
 	c.session = 5 * time.Minute
@@ -611,7 +608,7 @@ func TestH2StaticLeaderIsAway(t *testing.T) {
 	cl.expectState("and the last session ends", "G1", group.Empty)
 }
 
-// A static member's new ID that cannot be written is taken back.
+// A static member's new ID is rolled back if it cannot be written.
 func TestH2StaticMemberIsNotWritten(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 1)
@@ -678,8 +675,8 @@ func TestH2LeaveWhileWaiting(t *testing.T) {
 	expectErr(t, "SyncGroup", sync.err, kafka.ErrUnknownMemberID)
 }
 
-// Rule H2: a member that waits for its first generation is not expired by its
-// session, but for ever it does not wait.
+// Rule H2: the session timeout does not apply while a member waits for its first generation, but
+// that wait has its own limit.
 func TestH2NewMemberWaits(t *testing.T) {
 	cl := newCluster(t)
 	cfg := group.DefaultConfig()
@@ -722,7 +719,7 @@ func TestH2Failover(t *testing.T) {
 }
 
 // A coordinator that unloads its partition fails the pending requests.
-func TestUnloadTellsThoseWhoWait(t *testing.T) {
+func TestUnloadFailsPendingRequests(t *testing.T) {
 	cl := newCluster(t)
 	a, b := cl.consumers("G1", 1), cl.consumers("G2", 2)
 	b.joinAll()
@@ -741,10 +738,10 @@ func TestUnloadTellsThoseWhoWait(t *testing.T) {
 	expectErr(t, "JoinGroup", join.err, kafka.ErrNotCoordinator)
 	expectErr(t, "SyncGroup", sync.err, kafka.ErrNotCoordinator)
 	expectErr(t, "OffsetFetch", read, kafka.ErrNotCoordinator)
-	cl.pass(time.Hour) // no timer of a group that is gone does anything
+	cl.pass(time.Hour) // the timers of an unloaded group have no effect
 }
 
-// A loaded group that is larger than it may be has to rebalance.
+// A loaded group that exceeds the maximum size must rebalance.
 func TestLoadedGroupIsTooLarge(t *testing.T) {
 	cl := newCluster(t)
 	c := cl.consumers("G1", 2)

@@ -84,7 +84,7 @@ func (c *consumers) rejoins(i int, partitions ...int32) string {
 	j := c.send(c.owning(i, partitions...))
 	c.cl.settle()
 	if j.err != nil || !j.responded {
-		c.cl.t.Fatalf("member %d rejoins: answered %t, %v", i, j.responded, j.err)
+		c.cl.t.Fatalf("member %d rejoins: responded %t, %v", i, j.responded, j.err)
 	}
 	c.generation = j.GenerationID
 	return c.synced(i)
@@ -96,7 +96,7 @@ func (c *consumers) synced(i int) string {
 	s := c.sendSync(group.SyncRequest{GroupID: c.group, GenerationID: c.generation, MemberID: c.members[i]})
 	c.cl.settle()
 	if s.err != nil || !s.responded {
-		c.cl.t.Fatalf("member %d syncs: answered %t, %v", i, s.responded, s.err)
+		c.cl.t.Fatalf("member %d syncs: responded %t, %v", i, s.responded, s.err)
 	}
 	topics, _, err := embedded.DecodeAssignment(s.Assignment)
 	if err != nil {
@@ -147,8 +147,8 @@ func TestOnlineMigration(t *testing.T) {
 	cl.expectFetch("its offsets are there", "G1", false, "orders-0=5")
 }
 
-// A classic member in a consumer protocol group has to give up before another
-// gets, as any.
+// A classic member of a consumer protocol group must also revoke a partition before another member
+// gets it.
 func TestMixedRevocation(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 2)
@@ -298,7 +298,7 @@ func TestMixedTimeouts(t *testing.T) {
 	rounds(2, b)
 	c.generation = 3
 	c.sendSync(group.SyncRequest{GroupID: "G1", GenerationID: 3, MemberID: c.members[0]})
-	c.heartbeat(0) // there is a later target: it is to rejoin
+	c.heartbeat(0) // a newer target assignment requires it to rejoin
 	cl.pass(59 * time.Second)
 	cl.expectMembers("before", "G1", 3)
 	cl.pass(2 * time.Second)
@@ -342,8 +342,8 @@ func TestEmbeddedProtocol(t *testing.T) {
 	}
 }
 
-// A static member keeps its partitions over a change of its protocol; the last
-// one of the consumer protocol takes the group back with it.
+// A static member keeps its partitions when it changes its protocol. If it was the last consumer
+// protocol member, the group is downgraded.
 func TestMixedStaticMembers(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 2)

@@ -118,7 +118,7 @@ func TestShareGroup(t *testing.T) {
 	before := cl.leo(cl.PartitionFor("G1"))
 	b.mustBeat()
 	if cl.leo(cl.PartitionFor("G1")) != before {
-		t.Error("a heartbeat that says nothing wrote records")
+		t.Error("a heartbeat without changes wrote records")
 	}
 	if old := a.request(); old.MemberEpoch != 4 {
 		t.Errorf("a is at %d", old.MemberEpoch)
@@ -268,7 +268,7 @@ func TestShareFailover(t *testing.T) {
 	cl.expectShare("b did not come back", "G1", "Stable 5/4 simple a@4[orders: 0]")
 }
 
-// sharesText returns all that can be seen of a share group.
+// sharesText formats the observable state of a share group.
 func (cl *cluster) sharesText(groupID string) (text string) {
 	cl.loop.Do(func() {
 		partitions, err := cl.SharedPartitions(groupID)
@@ -326,7 +326,7 @@ func TestShareDeleteRaces(t *testing.T) {
 			})
 			cl.pass(time.Second)
 			if len(errs) != 1 {
-				t.Fatal("no answer")
+				t.Fatal("no response")
 			}
 			expectErr(t, "DeleteGroups", errs[0], c.want)
 		})

@@ -170,7 +170,7 @@ func TestStreamsGroup(t *testing.T) {
 	before := cl.leo(cl.PartitionFor("G1"))
 	b.mustBeat()
 	if cl.leo(cl.PartitionFor("G1")) != before {
-		t.Error("a heartbeat that says nothing wrote records")
+		t.Error("a heartbeat without changes wrote records")
 	}
 	old := a.request()
 	old.MemberEpoch = 2
@@ -208,9 +208,8 @@ func newStandbyCluster(t *testing.T) *cluster {
 	return cl
 }
 
-// Standbys (streams.num.standby.replicas) are with another process than their active
-// task, which is given up before its process becomes a standby, and the other way
-// round. Tasks without state have none.
+// A standby task (streams.num.standby.replicas) never shares a process with its active task. A
+// process revokes one role before it gets the other. Stateless tasks have no standbys.
 func TestStreamsStandbys(t *testing.T) {
 	cl := newStandbyCluster(t)
 	topology := &group.Topology{Subtopologies: []group.Subtopology{
@@ -467,7 +466,7 @@ func TestStreamsGroupAndOffsets(t *testing.T) {
 	cl.expectFetch("with its offsets", "G1", false, "orders-0=5")
 }
 
-// A member that does not give tasks up in time is out.
+// A member that does not revoke its tasks in time is removed.
 func TestStreamsRebalanceTimeout(t *testing.T) {
 	cl := newCluster(t)
 	cl.noStreamsDelay()

@@ -58,7 +58,7 @@ func TestH7Unknown(t *testing.T) {
 	cl.expectFetch("unknown partition", "G1", false, "orders-0=5 orders-7=-1", 0, 7)
 }
 
-// A commit for another topic of the same name is none (OffsetFetch v10).
+// An offset of an earlier topic with the same name is not returned (OffsetFetch v10).
 func TestFetchByTopicID(t *testing.T) {
 	cl := newCluster(t)
 	one, two := kafka.TopicID{1}, kafka.TopicID{2}
@@ -155,7 +155,7 @@ func TestH6LaterRecordWins(t *testing.T) {
 
 // A marker completes only the commits that precede it in the log, even if its
 // response arrives after the next transaction has begun.
-func TestH6MarkerEndsWhatLiesBefore(t *testing.T) {
+func TestH6MarkerCompletesOnlyEarlierCommits(t *testing.T) {
 	cl := newCluster(t)
 	cl.simple("G1", 5, 5)
 	p := producerOf(1, 0)

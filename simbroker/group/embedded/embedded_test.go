@@ -8,8 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group"
 )
 
-// An assignment is written in the version of the member's subscription, as far
-// as the coordinator knows it, and comes back.
+// An assignment is encoded in the version of the member's subscription, up to the highest
+// supported version, and decodes unchanged.
 func TestAssignment(t *testing.T) {
 	topics := []group.AssignedTopic{{Topic: "orders", Partitions: []int32{0, 2}}}
 	const rest = "0000000100066f72646572730000000200000000" + "00000002" + "ffffffff"

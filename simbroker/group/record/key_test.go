@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Rule H1: the records are Kafka's, byte for byte; kmsg is the second opinion.
+// Rule H1: the records match Kafka's, byte for byte. kmsg is the independent reference.
 func TestH1KeyBytes(t *testing.T) {
 	tp := kafka.TopicPartition{Topic: "orders", Partition: 3}
 	offset := kmsg.NewOffsetCommitKey()

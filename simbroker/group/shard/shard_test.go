@@ -21,7 +21,7 @@ type rig struct {
 	log     []group.Entry
 	hwm     kafka.Offset
 	instant bool          // appends are replicated before they return
-	refusal error         // of the next appends, which leave nothing
+	refusal error         // fails the next appends, which then write nothing
 	open    []func(error) // callbacks of pending appends
 	notes   []string
 }
@@ -62,7 +62,7 @@ func (r *rig) HighWatermark(int32) kafka.Offset { return r.hwm }
 
 func (r *rig) Entries(int32) iter.Seq[group.Entry] { return slices.Values(r.log) }
 
-// replicate passes the high watermark over all that was appended.
+// replicate advances the high watermark to the log end offset.
 func (r *rig) replicate() {
 	r.hwm = kafka.Offset(len(r.log))
 	open := r.open
@@ -117,7 +117,7 @@ func TestWriteIsReplayedFirst(t *testing.T) {
 
 // A response without writes waits for earlier writes, up to
 // offsets.commit.timeout.ms.
-func TestAnswersWaitForReplication(t *testing.T) {
+func TestResponsesWaitForReplication(t *testing.T) {
 	r := newRig()
 	r.WriteChanges(Changes{}, r.note("nothing before"))
 	r.expect(t, "nothing before: <nil>")
@@ -148,7 +148,7 @@ type waiter struct {
 
 func (w waiter) Kill(int64) { w.kill() }
 
-// A shard that is given up lets go of all that wait for it, and of its timers.
+// Unloading a shard fails its pending requests and cancels its timers.
 func TestGiveUp(t *testing.T) {
 	r := newRig()
 	r.Groups["G1"] = waiter{kill: func() { r.notes = append(r.notes, "killed") }}
@@ -165,7 +165,7 @@ func TestGiveUp(t *testing.T) {
 	}
 }
 
-// A timer takes the place of the one of its name, and a member's go together.
+// A timer replaces the timer with the same name. A member's timers are cancelled together.
 func TestTimers(t *testing.T) {
 	r := newRig()
 	set := func(member string, kind TimerKind, d time.Duration) {

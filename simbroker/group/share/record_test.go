@@ -10,14 +10,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// ordersID and salesID are IDs as the records below have them.
+// ordersID and salesID are the topic IDs in the records below.
 var (
 	ordersID = kafka.TopicID{0: 1, 15: 9}
 	salesID  = kafka.TopicID{0: 2, 15: 9}
 )
 
-// The records of share groups are those that the classes of Apache Kafka 4.3.1
-// write (KIP-932), byte for byte.
+// The records of share groups (KIP-932) match those of Kafka 4.3.1, byte for byte.
 func TestShareRecordBytes(t *testing.T) {
 	m := &member{id: "m", epoch: 7, previous: 6, clientID: "c", clientHost: "/127.0.0.1", topics: []string{"orders"}, assigned: assignment.Set{{Topic: ordersID, Number: 0}: true, {Topic: ordersID, Number: 2}: true}}
 	all := New("G1")
@@ -35,7 +34,8 @@ func TestShareRecordBytes(t *testing.T) {
 			"000000000007000000060002010000000000000000000000000000090300000000000000020000"},
 		{"state", stateRecord("G1", map[kafka.TopicID]sharedTopic{ordersID: {name: "orders", partitions: []int32{1}}},
 			map[kafka.TopicID]sharedTopic{salesID: {name: "sales", partitions: []int32{0}}}), "000f00024731",
-			// Kafka's has a topic on its way out behind these, which the simulator never has.
+			// Kafka's record continues with a topic that is being deleted. The simulator has no
+			// such state.
 			"00000201000000000000000000000000000009076f726465727302000000010002020000000000000000000000000000090673616c6573020000000000" + "0100"},
 	} {
 		if got := hex.EncodeToString(test.record.Key); got != test.key {

@@ -11,8 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/group/record"
 )
 
-// The records of streams groups are those that the classes of Apache Kafka
-// 4.3.1 write (KIP-1071), byte for byte.
+// The records of streams groups (KIP-1071) match those of Kafka 4.3.1, byte for byte.
 func TestStreamsRecordBytes(t *testing.T) {
 	g := New("G1")
 	m := &member{

@@ -49,7 +49,7 @@ func TestStickyAsKafka(t *testing.T) {
 	}
 }
 
-func TestNobodyToAssignTo(t *testing.T) {
+func TestAssignmentWithoutMembers(t *testing.T) {
 	if got := assignTasks(nil, nil, configured{tasks: map[task]bool{{"0", 0, false}: true}}, 1); len(got) > 0 {
 		t.Errorf("got %v", got)
 	}

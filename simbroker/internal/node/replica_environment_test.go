@@ -48,10 +48,10 @@ func TestFetchesBetweenBrokers(t *testing.T) {
 		t.Helper()
 		loop.Advance(10 * time.Millisecond)
 		if !slices.Equal(responses, want) {
-			t.Errorf("%s: got answers %q, want %q", step, responses, want)
+			t.Errorf("%s: got responses %q, want %q", step, responses, want)
 		}
 		if leader.Pending() > 0 && !leader.Host.Paused() {
-			t.Errorf("%s: %d calls wait for an answer", step, leader.Pending())
+			t.Errorf("%s: %d calls wait for a response", step, leader.Pending())
 		}
 		responses = nil
 	}

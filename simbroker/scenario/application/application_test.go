@@ -92,9 +92,8 @@ func arrived(t *testing.T, cluster application.Cluster, of application.Partition
 	return keys
 }
 
-// crashing runs instances of an application one after the other; each crashes at
-// a moment, the first at its nth, the others at the first that they come to. The
-// last one continues.
+// crashing runs instances of an application in sequence. The first crashes at its nth crash point,
+// and later ones at their first. The last instance does not crash.
 func crashing(t *testing.T, cluster application.Cluster, app application.App, at application.Moment, n int) {
 	t.Helper()
 	ctx := context.Background()
@@ -198,7 +197,7 @@ func TestExactlyOnceWhereverItCrashes(t *testing.T) {
 // A consumer keeps its guarantee wherever it crashes. At most once never
 // duplicates, at least once never loses, and a deduplicating consumer does
 // neither. At some moments the first does lose and the second does duplicate.
-func TestPromisesWhereverTheConsumerCrashes(t *testing.T) {
+func TestGuaranteesHoldWhereverTheConsumerCrashes(t *testing.T) {
 	const rows = 10
 	for _, promise := range []application.Promise{application.AtMostOnce, application.AtLeastOnce, application.Once} {
 		lost, doubled := 0, 0

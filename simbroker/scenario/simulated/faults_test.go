@@ -85,7 +85,7 @@ ListOffsets ru T3-0 MAX => 0 ts now
 fault hold_markers => F10
 `
 
-// connectionStory is about connections, which there are none of in process.
+// connectionStory has faults of connections, so it cannot run in process.
 const connectionStory = `# Answers that do not come, or come bit by bit.
 topic T4
 
@@ -145,7 +145,7 @@ func TestFaultsInProcess(t *testing.T) {
 	}
 }
 
-// The same over TCP, with the faults caused over HTTP.
+// The scenarios also pass over TCP, with faults injected through the control API.
 func TestFaultsByControl(t *testing.T) {
 	cluster := start(t, simbroker.Config{ListenAddress: "127.0.0.1:0"})
 	surface := httptest.NewServer(control.Handler(cluster))

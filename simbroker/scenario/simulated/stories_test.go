@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
 )
 
-// stories are of applications that meet faults, deletions and each other.
+// stories run applications with faults, deletions and competing instances.
 var stories = map[string]string{
 	"an answer is cut": `topic T1
 insert S1 6

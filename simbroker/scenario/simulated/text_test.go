@@ -14,7 +14,7 @@ import (
 
 // An impossible cluster configuration in a scenario is detected before a
 // cluster starts.
-func TestConfigMistakes(t *testing.T) {
+func TestInvalidClusterConfig(t *testing.T) {
 	for text, want := range map[string]string{
 		"property log.retention.ms=abc":                                    "text:1: log.retention.ms=abc: Not a number",
 		"topic T1 retention.ms=x":                                          "text:1: Invalid value x for configuration retention.ms: Not a number of type LONG; expected ",
@@ -39,7 +39,7 @@ func TestConfigMistakes(t *testing.T) {
 	}
 }
 
-// A cluster is started with the features and the vendor of a text.
+// A cluster starts with the features and the vendor that a scenario declares.
 func TestConfig(t *testing.T) {
 	s, err := scenario.Parse("text", `# An older broker, with the first transaction protocol.
 brokers 2
@@ -78,7 +78,7 @@ EndTxn/v4 X1 COMMIT (P1,0) => ok
 		t.Error(err)
 	}
 	if other := start(t, simbroker.Config{Clock: config.Clock}); !errors.Is(s.Offered(context.Background(), New(other)), scenario.ErrNotOffered) {
-		t.Error("a cluster of another vendor is said to be one")
+		t.Error("a cluster of another vendor was accepted")
 	}
 }
 
@@ -101,7 +101,7 @@ consume T1-0 from 0 => reads 0-2, position 3
 	}
 }
 
-// On a cluster that runs, the features of a text are put in force for its time.
+// On a running cluster, a scenario's features apply until the scenario ends.
 func TestFeaturesOfARunningCluster(t *testing.T) {
 	cluster := start(t, simbroker.Config{Clock: simbroker.Simulated(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))})
 	stage := New(cluster)

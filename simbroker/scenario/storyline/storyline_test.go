@@ -27,7 +27,7 @@ func TestTopicsOfStory(t *testing.T) {
 	}
 	for _, topic := range s.Topics {
 		if !slices.Contains(named, topic.Name) {
-			t.Errorf("topic %s is created, and nobody works on it", topic.Name)
+			t.Errorf("topic %s is created but unused", topic.Name)
 		}
 	}
 }

@@ -19,8 +19,8 @@ const (
 	replicas = 3
 )
 
-// properties are those of both clusters: small internal topics that are
-// replicated as everything else, and no delay before a first rebalance.
+// properties apply to both clusters. Internal topics are small but fully replicated, and the first
+// rebalance has no delay.
 var properties = map[string]string{
 	"auto.create.topics.enable":                "false",
 	"group.initial.rebalance.delay.ms":         "0",
@@ -34,10 +34,10 @@ var properties = map[string]string{
 // site is a cluster that is measured.
 type site struct {
 	seeds []string
-	names atomic.Int32 // of topics and ids that were made
+	names atomic.Int32 // counts the generated topic names and IDs
 }
 
-// measures are what is measured on each cluster.
+// measures lists the benchmarks that run on each cluster.
 var measures = []struct {
 	name    string
 	measure func(b *testing.B, s *site)
@@ -70,10 +70,10 @@ func must(b *testing.B, err error) {
 	}
 }
 
-// name is one that nothing else on the cluster has.
+// name returns a name that is unique in the cluster.
 func (s *site) name(prefix string) string { return fmt.Sprintf("%s-%d", prefix, s.names.Add(1)) }
 
-// client is a client that ends with the benchmark.
+// client returns a client that is closed when the benchmark ends.
 func (s *site) client(b *testing.B, opts ...kgo.Opt) *kgo.Client {
 	b.Helper()
 	cl, err := kgo.NewClient(append([]kgo.Opt{
@@ -84,7 +84,7 @@ func (s *site) client(b *testing.B, opts ...kgo.Opt) *kgo.Client {
 	return cl
 }
 
-// topic makes a topic and returns its name.
+// topic creates a topic and returns its name.
 func (s *site) topic(b *testing.B, partitions int32) string {
 	b.Helper()
 	name := s.name("topic")
@@ -94,9 +94,8 @@ func (s *site) topic(b *testing.B, partitions int32) string {
 	return name
 }
 
-// compare does the same work at least once and exactly once, b.N times in turn,
-// and reports the time of each and their ratio. Either returns how long its work
-// took.
+// compare alternates b.N times between the at-least-once and the exactly-once variant of a
+// workload. Each variant returns its duration. It reports both times and their ratio.
 func compare(b *testing.B, atLeastOnce, exactlyOnce func() time.Duration) {
 	b.Helper()
 	atLeastOnce()
@@ -115,7 +114,7 @@ func compare(b *testing.B, atLeastOnce, exactlyOnce func() time.Duration) {
 	b.ReportMetric(exactly.Seconds()/least.Seconds(), "times")
 }
 
-// timed is how long work takes.
+// timed returns the duration of work.
 func timed(work func()) func() time.Duration {
 	return func() time.Duration {
 		begin := time.Now()

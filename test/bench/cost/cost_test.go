@@ -15,10 +15,10 @@ import (
 
 var ctx = context.Background()
 
-// recordSize is that of the value of a record, in bytes.
+// recordSize is the size of a record's value, in bytes.
 const recordSize = 100
 
-// producing sends so many records in a go, and waits for what wait says.
+// producing sends the given number of records asynchronously.
 type producing struct {
 	b       *testing.B
 	cl      *kgo.Client
@@ -37,8 +37,7 @@ func (p producing) sent() {
 	must(p.b, p.cl.Flush(ctx))
 }
 
-// batches sends the records so many at a time, each batch when the one before is
-// acknowledged.
+// batches sends the records in batches of the given size, and waits for each acknowledgement.
 func (p producing) batches(size int) {
 	part := p
 	part.records = size
@@ -47,7 +46,7 @@ func (p producing) batches(size int) {
 	}
 }
 
-// transactions sends the records in transactions of so many each.
+// transactions sends the records in transactions of the given size.
 func (p producing) transactions(size int) {
 	part := p
 	part.records = size
@@ -58,10 +57,9 @@ func (p producing) transactions(size int) {
 	}
 }
 
-// produce is a producer that writes records to a partition as fast as it can,
-// 10,000 or those of 100 transactions: at least once, idempotent and waiting for
-// nothing, and in transactions of some size. offsets/record is how many offsets
-// of the log a record takes, with the marker of its transaction.
+// produce measures writing to one partition at full speed: 10,000 records, or those of 100
+// transactions. It compares an asynchronous idempotent producer with transactions of several
+// sizes. offsets/record is the number of log offsets per record, including transaction markers.
 func produce(b *testing.B, s *site) {
 	for _, size := range []int{10, 100, 1000, 10_000} {
 		b.Run(fmt.Sprintf("%d-a-transaction", size), func(b *testing.B) {
@@ -78,9 +76,8 @@ func produce(b *testing.B, s *site) {
 	}
 }
 
-// commit is how long one transaction takes from its beginning to the response to
-// its commit, with one record in each of some partitions, beside the same records
-// sent and acknowledged.
+// commit measures a transaction with one record per partition, from its start to the commit
+// response. The baseline sends the same records and waits for their acknowledgement.
 func commit(b *testing.B, s *site) {
 	const rounds = 5
 	for _, partitions := range []int32{1, 10, 100} {
@@ -103,8 +100,8 @@ func commit(b *testing.B, s *site) {
 	}
 }
 
-// initialize is a producer from nothing to its first record: idempotent,
-// and with a transactional id that nobody had before.
+// initialize measures the time from creating a producer to its first record. It compares an
+// idempotent producer with one that has a new transactional ID.
 func initialize(b *testing.B, s *site) {
 	topic := s.topic(b, 1)
 	first := func(transaction bool) func() {
@@ -126,9 +123,8 @@ func initialize(b *testing.B, s *site) {
 	compare(b, timed(first(false)), timed(first(true)))
 }
 
-// consume is a consumer that reads records, 10,000 or those of 100 transactions:
-// plain ones read_uncommitted, and those of transactions of some size
-// read_committed.
+// consume measures reading 10,000 records, or those of 100 transactions. It compares plain records
+// under read_uncommitted with transactions of several sizes under read_committed.
 func consume(b *testing.B, s *site) {
 	for _, size := range []int{1, 10, 100, 1000} {
 		b.Run(fmt.Sprintf("%d-a-transaction", size), func(b *testing.B) {
@@ -153,9 +149,9 @@ func consume(b *testing.B, s *site) {
 	}
 }
 
-// delay is how long a record takes from its producer to a consumer, the
-// median of a second with a record every 2 milliseconds: at least once, and
-// exactly once with a commit now and then. Both linger for the configured time.
+// delay measures the median latency from producer to consumer, with one record every 2 ms for a
+// second. It compares at-least-once delivery with periodically committed transactions. Both use
+// the configured linger time.
 func delay(b *testing.B, s *site) {
 	const (
 		every  = 2 * time.Millisecond
@@ -186,7 +182,7 @@ func delay(b *testing.B, s *site) {
 	}
 }
 
-// steadily sends records that carry their time, and commits now and then.
+// steadily sends records that contain their send time, and commits periodically.
 func steadily(b *testing.B, cl *kgo.Client, transaction bool, every, length, interval time.Duration) {
 	begin := func() {
 		if transaction {
@@ -223,7 +219,7 @@ func steadily(b *testing.B, cl *kgo.Client, transaction bool, every, length, int
 	end()
 }
 
-// median is the middle of the delays of so many records.
+// median returns the median latency of the given number of records.
 func median(b *testing.B, cl *kgo.Client, records int) time.Duration {
 	var delays []time.Duration
 	for len(delays) < records {
@@ -241,9 +237,8 @@ func median(b *testing.B, cl *kgo.Client, records int) time.Duration {
 	return delays[len(delays)/2]
 }
 
-// transform is a pipeline that reads 10,000 records, and writes as many,
-// 500 at a time: with its offsets committed after each, and with both in one
-// transaction.
+// transform measures a pipeline that reads and writes 10,000 records in batches of 500. It
+// compares an offset commit after each batch with a transaction that covers records and offsets.
 func transform(b *testing.B, s *site) {
 	const records, batch = 10_000, 500
 	from := s.topic(b, 1)

@@ -101,7 +101,7 @@ func send[R kmsg.Response](w client, clientID string, broker int32, req kmsg.Req
 	}
 }
 
-// fill creates the topics, their past and the groups.
+// fill creates the topics, their earlier records and the groups.
 func (w *lagging) fill() error {
 	w.random, w.ends = rand.New(rand.NewPCG(1, 1)), make([][topicPartitions]int64, 1)
 	for first := 0; first < w.topics; first += 100 {

@@ -12,7 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// exporter sweeps a cluster when a program says what it takes for a group's lag.
+// exporter sweeps a cluster whenever a program prints a group's lag.
 type exporter struct{ runner *collector.Runner }
 
 func newExporter(t *testing.T, bootstrap []string) *exporter {
@@ -22,12 +22,12 @@ func newExporter(t *testing.T, bootstrap []string) *exporter {
 		t.Fatal(err)
 	}
 	t.Cleanup(client.Close)
-	// On a busy machine a broker may take its time.
+	// A broker may respond slowly on a busy machine.
 	return &exporter{collector.NewRunner(client, collector.Options{Period: time.Minute, BrokerTimeout: 10 * time.Second})}
 }
 
-// figures are those of a group in a partition after a sweep, in the words in which
-// a program says what it believes.
+// figures sweeps, and returns a group's metrics for a partition in the format that the programs
+// print.
 func (e *exporter) figures(ctx context.Context, group, topic string, partition int32) string {
 	e.runner.Sweep(ctx)
 	view := e.runner.View()

@@ -17,26 +17,26 @@ import (
 	"time"
 )
 
-// update rewrites the golden texts with what a real Kafka prints.
+// update rewrites the golden files with the output on a real Kafka.
 var update = flag.Bool("update", false, "rewrite golden/ with what a real Kafka prints")
 
-// patience is how long a program may take. It takes tens of seconds by itself,
-// most of which it waits for timeouts and rebalances.
+// patience is the timeout for a program. A program takes tens of seconds, mostly waiting for
+// timeouts and rebalances.
 const patience = 6 * time.Minute
 
-// program is one of those in programs/.
+// program describes a client program in programs/.
 type program struct {
 	name string
-	// variable is the environment variable that says where its client is; check
-	// fails where the client is not there.
+	// variable is the environment variable that locates the client. check fails if the client is
+	// missing.
 	variable, client string
 	check            func(place string) error
-	// command is the command line, given that place and the bootstrap addresses.
+	// command returns the command line for that location and the bootstrap addresses.
 	command func(place, bootstrap string) *exec.Cmd
 	topics  assigned
 }
 
-// programs are all of them.
+// programs lists all client programs.
 func programs() []program {
 	python := func(name, module string) program {
 		return program{
@@ -82,11 +82,12 @@ func programs() []program {
 	}
 }
 
-// kcatVersion is in what kcat says of itself: others print other words.
+// kcatVersion must appear in kcat's version output, because other versions print different
+// messages.
 const kcatVersion = "Version 1.7.1 "
 
-// place is where the environment says that the client is. The error tells why a
-// program cannot run.
+// place returns the client's location from the environment, or the reason why the program cannot
+// run.
 func (p program) place() (string, error) {
 	place := os.Getenv(p.variable)
 	if place == "" {
@@ -98,12 +99,12 @@ func (p program) place() (string, error) {
 	return place, nil
 }
 
-// Each program prints on the simulator what a real Kafka printed.
+// Each program's output on the simulator matches its golden file.
 func TestOnSimulator(t *testing.T) {
 	runAll(t, func() []string { return startSimulator(t) }, compare)
 }
 
-// The golden texts are what a real Kafka prints.
+// Each program's output on a real Kafka matches its golden file.
 func TestOnKafka(t *testing.T) {
 	judge := compare
 	if *update {
@@ -113,11 +114,11 @@ func TestOnKafka(t *testing.T) {
 	runAll(t, clusterOf(startKafka(t)), judge)
 }
 
-// clusterOf is one cluster for all programs, which keep to names of their own.
+// clusterOf shares one cluster between all programs. Each program uses its own names.
 func clusterOf(bootstrap []string) func() []string { return func() []string { return bootstrap } }
 
-// runAll runs all programs at once, as they mostly wait, each on the cluster that
-// it is given, and judges what each has printed.
+// runAll runs each program on its cluster and checks the output. The programs run concurrently,
+// because they mostly wait.
 func runAll(t *testing.T, cluster func() []string, judge func(*testing.T, program, []string)) {
 	type outcome struct {
 		printed      []string
@@ -153,11 +154,11 @@ func runAll(t *testing.T, cluster func() []string, judge func(*testing.T, progra
 	}
 }
 
-// write regenerates the golden text of a program.
+// write regenerates the golden file of a program.
 func write(t *testing.T, p program, printed []string) {
 	t.Helper()
 	if t.Failed() {
-		return // what a program printed that failed is no golden text
+		return // the output of a failed program must not become a golden file
 	}
 	if err := os.WriteFile(p.golden(), []byte(strings.Join(printed, "\n")+"\n"), 0o644); err != nil {
 		t.Fatal(err)
@@ -166,7 +167,7 @@ func write(t *testing.T, p program, printed []string) {
 
 func (p program) golden() string { return filepath.Join("golden", p.name+".txt") }
 
-// compare fails the test where a program did not print its golden text.
+// compare fails the test if a program's output differs from its golden file.
 func compare(t *testing.T, p program, printed []string) {
 	t.Helper()
 	b, err := os.ReadFile(p.golden())
@@ -196,8 +197,8 @@ func lineOf(lines []string, n int) string {
 	return "(nothing)"
 }
 
-// run runs a program and returns what it printed. The error tells how the program
-// failed, or where the exporter says something else of a group's lag than it does.
+// run runs a program and returns its output. It returns an error if the program fails, or if the
+// exporter reports a different lag.
 func (p program) run(place string, bootstrap []string, watching *exporter) (printed []string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -228,11 +229,12 @@ func (p program) run(place string, bootstrap []string, watching *exporter) (prin
 	return printed, errors.Join(err, ctx.Err())
 }
 
-// belief is what a program prints of a group's lag before it waits for a line.
+// belief matches the line in which a program prints a group's lag. The program then waits for
+// input.
 var belief = regexp.MustCompile(`^client: (group (\S+), (\S+)-(\d+): committed .*)$`)
 
-// follow reads what a program prints, and lets it go on where it waits. The error
-// tells where the exporter's figures are others.
+// follow reads a program's output, and resumes the program after each lag line. It returns an
+// error if the exporter's values differ.
 func follow(ctx context.Context, printed io.Reader, responses io.Writer, watching *exporter, w words) (lines []string, err error) {
 	for scanner := bufio.NewScanner(printed); scanner.Scan(); {
 		line := scanner.Text()
@@ -280,7 +282,7 @@ func newWords(bootstrap []string) words {
 	add(`TxnCoordinator/\d`, "TxnCoordinator/ID")
 	add(`\(broker \d PID\{Id:\d+`, "(broker ID PID{Id:ID")
 	add(`after \d+ms`, "after TIME")
-	// Who answers a client is chance, and so is who is its controller.
+	// The responding broker and the reported controller are random.
 	add(`from broker \d`, "from broker ID")
 	add(`"originating_broker":\{"id":\d`, `"originating_broker":{"id":ID`)
 	add(`"controllerid":\d`, `"controllerid":ID`)

@@ -17,13 +17,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
-// judge is the version of Kafka that printed the golden texts.
+// judge is the Kafka version that produced the golden files.
 const judge = "4.3.1"
 
 //go:embed server.properties
 var serverProperties string
 
-// properties are those of both clusters.
+// properties apply to both clusters.
 func properties(t *testing.T) map[string]string {
 	t.Helper()
 	settings, err := property.Parse("server.properties", strings.NewReader(serverProperties))
@@ -55,7 +55,7 @@ func startSimulator(t *testing.T) []string {
 	return sim.Bootstrap()
 }
 
-// startKafka returns those of a real one.
+// startKafka returns the bootstrap addresses of a real cluster.
 func startKafka(t *testing.T) []string {
 	t.Helper()
 	if version := kafka.Version(t); version != judge {
@@ -65,11 +65,10 @@ func startKafka(t *testing.T) []string {
 	return kafka.StartFor(t, kafka.Config{Version: judge, Brokers: brokers, Properties: properties(t)}).Bootstrap()
 }
 
-// assigned are the topics that a program finds when it starts, each with the
-// replicas of its partitions.
+// assigned lists the topics that exist before a program starts, with their replica assignments.
 type assigned map[string][][]int32
 
-// create makes the topics and waits until their leaders serve them.
+// create creates the topics and waits until their leaders serve them.
 func (a assigned) create(ctx context.Context, bootstrap []string) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(bootstrap...))
 	if err != nil {
@@ -92,7 +91,7 @@ func (a assigned) create(ctx context.Context, bootstrap []string) error {
 	return nil
 }
 
-// served says whether a partition's leader tells its end.
+// served reports whether a partition's leader returns its end offset.
 func served(ctx context.Context, client *kgo.Client, topic string, partition int32) bool {
 	req, of, at := kmsg.NewPtrListOffsetsRequest(), kmsg.NewListOffsetsRequestTopic(), kmsg.NewListOffsetsRequestTopicPartition()
 	of.Topic, at.Partition, at.Timestamp = topic, partition, -1

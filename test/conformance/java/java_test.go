@@ -13,15 +13,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
-// update rewrites the texts with what a real Kafka made the programs print.
+// update rewrites the transcripts with the output on a real Kafka.
 var update = flag.Bool("update", false, "rewrite the texts with what a real Kafka printed")
 
-// suite are texts that share a cluster, in this order.
+// suite is a sequence of transcripts that share a cluster.
 type suite struct {
 	name  string
 	short bool // short enough for every run
 	texts []string
-	// properties are the brokers', beside those of all.
+	// properties are added to the common broker properties.
 	properties map[string]string
 }
 
@@ -42,7 +42,7 @@ var suites = []suite{
 	}},
 }
 
-// properties are those of every broker.
+// properties apply to every broker.
 var properties = map[string]string{
 	"auto.create.topics.enable":                                   "false",
 	"group.initial.rebalance.delay.ms":                            "0",
@@ -64,8 +64,8 @@ func (s suite) all() map[string]string {
 	return all
 }
 
-// version is that of the Kafka that printed the texts, and of the libraries that
-// the programs are written on.
+// version is the Kafka version that produced the transcripts. The programs use its client
+// libraries.
 const version = "4.3.1"
 
 // requested skips the test unless the environment asks for that version.
@@ -76,7 +76,7 @@ func requested(t *testing.T) {
 	}
 }
 
-// Every program prints on the simulator what its text says.
+// Every program's output on the simulator matches its transcript.
 func TestOnSimulator(t *testing.T) {
 	requested(t)
 	classes := compile(t, version)
@@ -102,7 +102,7 @@ func TestOnSimulator(t *testing.T) {
 	}
 }
 
-// Every program prints on a real Kafka what its text says.
+// Every program's output on a real Kafka matches its transcript.
 func TestOnKafka(t *testing.T) {
 	requested(t)
 	if !*update {
@@ -120,8 +120,8 @@ func TestOnKafka(t *testing.T) {
 	}
 }
 
-// A text that is read and written stays the same.
-func TestTextsStayTheSame(t *testing.T) {
+// Parsing and rendering a transcript does not change it.
+func TestTranscriptsRoundTrip(t *testing.T) {
 	for _, s := range suites {
 		for _, name := range s.texts {
 			text, err := readText(name)
@@ -170,8 +170,7 @@ func TestSymbols(t *testing.T) {
 	}
 }
 
-// playAll plays the texts of a suite, and compares what comes with what stands
-// there, or writes it there.
+// playAll runs a suite's transcripts, and compares or updates their expected output.
 func playAll(t *testing.T, s suite, p *player, write bool) {
 	for _, name := range s.texts {
 		t.Run(name, func(t *testing.T) {

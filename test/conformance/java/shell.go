@@ -17,7 +17,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
-// patience is how long a command may take.
+// patience is the timeout for a command.
 const patience = 8 * time.Minute
 
 // compile compiles the programs against the jars of a version, and returns the
@@ -44,7 +44,7 @@ func compile(t *testing.T, version string) string {
 	return classes
 }
 
-// shell is a virtual machine in which commands run one after the other.
+// shell is a JVM that runs commands in sequence.
 type shell struct {
 	cmd    *exec.Cmd
 	input  io.Writer
@@ -65,7 +65,7 @@ func openShell(t *testing.T, version, classes string) *shell {
 			cmd.Args[i+1] = classes + string(os.PathListSeparator) + cmd.Args[i+1]
 		}
 	}
-	// What the libraries log is not what programs print.
+	// The libraries' logs are not part of the programs' output.
 	cmd.Args = append(cmd.Args[:1], append([]string{"-Dlog4j2.level=" + logLevel()}, cmd.Args[1:]...)...)
 	cmd.Stderr = &s.said
 	if s.input, err = cmd.StdinPipe(); err != nil {
@@ -89,7 +89,7 @@ func openShell(t *testing.T, version, classes string) *shell {
 	return s
 }
 
-// logLevel is how much the libraries log.
+// logLevel returns the log level of the client libraries.
 func logLevel() string {
 	if level := os.Getenv("LSO_JAVA_LOG"); level != "" {
 		return level

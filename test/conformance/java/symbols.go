@@ -8,11 +8,10 @@ import (
 	"strings"
 )
 
-// symbols stand in a text for what differs from run to run, each for one value, in
-// order of appearance: U1 for an id that somebody drew, P1 for a producer id, and so
-// on. What has no identity is a word: TIME, AGE, NUMBER. Addresses of brokers are
-// broker1:port. Runs of spaces are one; empty lines and where an exception was
-// thrown are left out.
+// symbols replaces values that differ between runs. Identifiers are numbered in order of
+// appearance: U1 for a random ID, P1 for a producer ID, and so on. Other values become TIME, AGE
+// or NUMBER, and broker addresses become broker1:port. Repeated spaces are collapsed. Empty lines
+// and stack traces are removed.
 type symbols struct {
 	addresses map[string]string // to their symbol
 	values    map[string]string // symbol to value
@@ -33,7 +32,7 @@ func (s *symbols) clone() *symbols {
 	return &symbols{s.addresses, maps.Clone(s.values), maps.Clone(s.known), maps.Clone(s.count)}
 }
 
-// value is what a symbol stands for, or the word itself.
+// value returns the value of a symbol. Any other word is returned unchanged.
 func (s *symbols) value(word string) string {
 	if value, ok := s.values[word]; ok {
 		return value
@@ -41,7 +40,7 @@ func (s *symbols) value(word string) string {
 	return word
 }
 
-// symbol is the symbol for a value, a new one the first time.
+// symbol returns the symbol for a value, and assigns one on first use.
 func (s *symbols) symbol(kind, value string) string {
 	if known, ok := s.known[kind+value]; ok {
 		return known
@@ -52,8 +51,8 @@ func (s *symbols) symbol(kind, value string) string {
 	return symbol
 }
 
-// pattern is something that differs, wherever it stands: the groups of the
-// expression. Without a kind the word takes its place.
+// pattern matches a varying value anywhere in a line, with the expression's capture groups.
+// Without a kind, the value is replaced by a fixed word.
 type pattern struct {
 	expression *regexp.Regexp
 	kind       string
@@ -62,25 +61,25 @@ type pattern struct {
 
 var patterns = []pattern{
 	{expression: regexp.MustCompile(`\b([0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12})\b`), kind: "U"},
-	// An id in base 64, by what stands before it.
+	// A Base64 ID, recognized by its prefix.
 	{expression: regexp.MustCompile(`(?:TopicId: |topicId=|Cluster ID: |ClusterId: |"topicId":"|member |owned by |ID )([A-Za-z0-9_-]{22})(?:[^A-Za-z0-9_-]|$)`), kind: "I"},
 	{expression: regexp.MustCompile(`\{([A-Za-z0-9_-]{22}):`), kind: "I"},
 	{expression: regexp.MustCompile(`(?:producerId[=: ]|ProducerId )([0-9]+)\b`), kind: "P"},
 	{expression: regexp.MustCompile(`\b(\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d[.,:]\d{1,9}(?:Z)?)`), word: "TIME"},
 	{expression: regexp.MustCompile(`\b(1[6-9]\d{11})\b`), word: "TIME"},
-	// Whichever of several brokers answers first.
+	// The broker that responds first.
 	{expression: regexp.MustCompile(`ListTransactions request sent to broker (\d+)`), word: "ID"},
 	{expression: regexp.MustCompile(` in (\d+)ms`), word: "AGE"},
 	// The end of the controller's log, which grows all the time.
 	{expression: regexp.MustCompile(`FinalizedVersionLevel: \S+ Epoch: (\d+)`), word: "EPOCH"},
-	// What the performance tools measure.
+	// The results of the performance tools.
 	{expression: regexp.MustCompile(`\b(\d+(?:\.\d+)?) (?:records/sec|MB/sec|ms (?:avg|max|[\d.]+th))`), word: "NUMBER"},
 	{expression: regexp.MustCompile(`^TIME, TIME, [^,]+, ([^,]+), [^,]+, ([^,]+), ([^,]+), ([^,]+), ([^,]+), ([^,]+)$`), word: "NUMBER"},
 	{expression: regexp.MustCompile(`(/[^ ",]*/data)\b`), word: "DIR"},
 	{expression: regexp.MustCompile(`"logDir":"([^"]+)"`), word: "DIR"},
 }
 
-// columns are those of the tools' tables that differ, by their titles.
+// columns lists the varying columns of the tools' tables, by title.
 var columns = map[string]pattern{
 	"ProducerId":             {kind: "P"},
 	"CONSUMER-ID":            {kind: "M"},
@@ -95,7 +94,7 @@ var columns = map[string]pattern{
 	"LatestCoordinatorEpoch": {word: "EPOCH"},
 }
 
-// replace is what was printed, line by line, with symbols.
+// replace returns the lines of an output, with symbols for the varying values.
 func (s *symbols) replace(printed string) []string {
 	addresses := slices.SortedFunc(maps.Keys(s.addresses), func(a, b string) int { return len(b) - len(a) })
 	for _, address := range addresses {
@@ -128,20 +127,20 @@ func (s *symbols) replace(printed string) []string {
 	return lines
 }
 
-// bracket stands between the address and the id of a coordinator.
+// bracket separates the address and the ID of a coordinator.
 var bracket = regexp.MustCompile(` +(\((?:ID|[0-9]+)\))`)
 
 // firstTitles begin tables.
 var firstTitles = map[string]bool{"GROUP": true, "TOPIC": true, "Topic": true, "TransactionalId": true, "CoordinatorId": true, "ProducerId": true}
 
-// table is what a tool prints beneath titles, up to the next empty line.
+// table is a tool's output from a header line to the next empty line.
 type table struct {
 	titles []string
 	rows   [][]string
 }
 
-// table is the lines of a table. Its rows come from several brokers, or out of a
-// hash table: they are sorted by what does not differ, and then by all.
+// table returns the normalized lines of a table. Rows arrive in any order, so they are sorted by
+// their stable columns and then by all columns.
 func (s *symbols) table(t table) []string {
 	slices.SortFunc(t.rows, func(a, b []string) int { return slices.Compare(t.masked(a), t.masked(b)) })
 	var rows []string
@@ -152,7 +151,7 @@ func (s *symbols) table(t table) []string {
 	return append([]string{strings.Join(t.titles, " ")}, rows...)
 }
 
-// masked is a row without what differs.
+// masked returns a row without its varying columns.
 func (t table) masked(row []string) []string {
 	masked := slices.Clone(row)
 	for i := range min(len(t.titles), len(row)) {
@@ -163,7 +162,7 @@ func (t table) masked(row []string) []string {
 	return masked
 }
 
-// row replaces what differs in a row of a table.
+// row replaces the varying values in a row of a table.
 func (s *symbols) row(titles, words []string) []string {
 	for i := range min(len(titles), len(words)) {
 		p, ok := columns[titles[i]]
@@ -178,7 +177,7 @@ func (s *symbols) row(titles, words []string) []string {
 	return words
 }
 
-// line replaces what differs in any line.
+// line replaces the varying values in any line.
 func (s *symbols) line(line string) string {
 	for _, p := range patterns {
 		var rest strings.Builder

@@ -14,15 +14,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
-// text is a file of testdata: lines for the reader and commands.
+// text is a transcript in testdata. It has comments, commands and their output.
 type text struct {
 	name  string
 	steps []step
-	// end are the lines behind the last command's output.
+	// end holds the lines after the last command's output.
 	end []string
 }
 
-// step is a command, with the lines before it and what it has to print.
+// step is a command, with its preceding comments and its expected output.
 type step struct {
 	before  []string // comments and empty lines
 	command string
@@ -65,10 +65,10 @@ func readText(name string) (*text, error) {
 	return t, nil
 }
 
-// path is where the text is.
+// path returns the transcript's file.
 func (t *text) path() string { return filepath.Join("testdata", t.name+".txt") }
 
-// render is the text with what the steps printed.
+// render returns the transcript with the output of its steps.
 func (t *text) render(printed [][]string) string {
 	var lines []string
 	for i, s := range t.steps {
@@ -83,13 +83,13 @@ func (t *text) render(printed [][]string) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// machinery is what a text can do to the processes of a cluster's brokers.
+// machinery controls the broker processes of a cluster.
 type machinery interface {
 	Kill(ctx context.Context, broker int32) error
 	Start(ctx context.Context, broker int32) error
 }
 
-// player plays texts on a cluster.
+// player runs transcripts on a cluster.
 type player struct {
 	shell     *shell
 	machinery machinery
@@ -101,16 +101,16 @@ type player struct {
 // tools nor a program.
 var errUnknownCommand = errors.New("no such command")
 
-// errUnsettled is returned for a command that prints something else each time.
+// errUnsettled is returned for a command whose output keeps changing.
 var errUnsettled = errors.New("the output goes on changing: what differs wants a symbol")
 
 const (
-	// eventually marks a command whose output is what comes of something that
-	// takes its time: it is repeated.
+	// eventually marks a command that is repeated, because its output depends on an asynchronous
+	// change.
 	eventually = "eventually "
-	settled    = 30 * time.Second // within which the output has come, or stays
+	settled    = 30 * time.Second // the timeout for the expected or a stable output
 	again      = 200 * time.Millisecond
-	still      = 2 * time.Second // without a change is the end of it
+	still      = 2 * time.Second // an output that is unchanged for this long is final
 )
 
 // play runs a step and returns its lines.
@@ -129,8 +129,8 @@ func (p *player) play(s step) ([]string, error) {
 	return lines, err
 }
 
-// settle runs a step and returns its lines when they do not change any more.
-// What goes on changing is an error with the last two outputs.
+// settle repeats a step until its output is stable. Otherwise, it returns an error with the last
+// two outputs.
 func (p *player) settle(s step) ([]string, error) {
 	command, repeated := strings.CutPrefix(s.command, eventually)
 	known := p.symbols.clone()
@@ -184,7 +184,7 @@ func (p *player) once(command string, input []string) ([]string, error) {
 	return lines, nil
 }
 
-// broker kills or starts one.
+// broker kills or starts a broker.
 func (p *player) broker(words []string) error {
 	if len(words) != 2 {
 		return fmt.Errorf("%w: broker kill|start ID", errUnknownCommand)
@@ -204,8 +204,7 @@ func (p *player) broker(words []string) error {
 	return fmt.Errorf("%w: broker %s", errUnknownCommand, words[0])
 }
 
-// splitWords splits a command at spaces; what stands between single quotes is one
-// word.
+// splitWords splits a command at spaces, except within single quotes.
 func splitWords(command string) []string {
 	var words []string
 	for i, part := range strings.Split(command, "'") {

@@ -7,11 +7,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
-// valuesFile is what Kafka says to values of configuration, to which
-// simbroker/property is held.
+// valuesFile holds Kafka's validation results for configuration values. simbroker/property must
+// match them.
 const valuesFile = "../../../simbroker/property/testdata/values.txt"
 
-// Kafka's own classes say to values of configuration what is written down.
+// The recorded results match those of Kafka's own classes.
 func TestValues(t *testing.T) {
 	requested(t)
 	if !*update {

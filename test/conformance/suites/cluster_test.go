@@ -14,16 +14,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
-// setting is the cluster that a suite wants.
+// setting describes the cluster that a suite needs.
 type setting struct {
 	brokers    int
 	properties map[string]string
-	// own are properties of single brokers, by id.
+	// own holds per-broker properties, by broker ID.
 	own map[int32]map[string]string
-	// logins adds a listener on which users log in, by SCRAM-SHA-256 or with
-	// tokens that nobody has signed.
+	// logins adds a SASL listener that accepts SCRAM-SHA-256 and unsigned tokens.
 	logins bool
-	// advertised are the addresses that clients receive, by broker id; nil for
+	// advertised are the addresses that clients receive, by broker ID; nil for
 	// those of the brokers.
 	advertised map[int32]string
 	// parent is where a real Kafka keeps its files; empty for the system's folder
@@ -31,19 +30,19 @@ type setting struct {
 	parent string
 }
 
-// cluster is what a suite runs on.
+// cluster is a simulated or real cluster for a suite.
 type cluster interface {
-	// addresses are where the brokers listen, by id.
+	// addresses returns the brokers' listen addresses, by ID.
 	addresses() map[int32]string
-	// loginAddresses are where users log in.
+	// loginAddresses returns the addresses of the SASL listeners.
 	loginAddresses() []string
 	stop(id int32) error
 	start(id int32) error
-	// log is what a broker has logged since a moment.
+	// log returns a broker's log since the given time.
 	log(id int32, since time.Time) string
 }
 
-// loginListener is the listener on which users log in, and with what.
+// loginListener configures the SASL listener and its mechanisms.
 const loginListener = "LOGIN"
 
 var loginProperties = map[string]string{
@@ -52,7 +51,7 @@ var loginProperties = map[string]string{
 	"listener.name.login.oauthbearer.sasl.jaas.config":   "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;",
 }
 
-// on runs a test on the simulator and, where one is asked for, on a real Kafka.
+// on runs a test on the simulator, and on a real Kafka if LSO_KAFKA is set.
 func on(t *testing.T, want setting, test func(*testing.T, cluster)) {
 	t.Run("simulator", func(t *testing.T) { test(t, onSimulator(t, want)) })
 	t.Run("kafka", func(t *testing.T) { test(t, onKafka(t, want)) })
@@ -135,8 +134,8 @@ func (s *simulated) log(_ int32, since time.Time) string {
 
 type real struct{ *kafka.Cluster }
 
-// clients is the listener of a real Kafka by which suites come, if what it
-// advertises is not where it listens.
+// clients is the listener that suites use on a real Kafka, if the advertised addresses differ from
+// the listen addresses.
 const clients = "CLIENTS"
 
 func onKafka(t *testing.T, want setting) cluster {
@@ -176,8 +175,8 @@ func (r real) loginAddresses() []string {
 func (r real) stop(id int32) error  { return r.Stop(context.Background(), id) }
 func (r real) start(id int32) error { return r.Start(context.Background(), id) }
 
-// log leaves out the lines before a moment; lines without a time belong to the
-// one before.
+// log omits the lines before the given time. A line without a timestamp belongs to the previous
+// line.
 func (r real) log(id int32, since time.Time) string {
 	const layout = "2006-01-02 15:04:05,000"
 	var text strings.Builder
@@ -195,7 +194,7 @@ func (r real) log(id int32, since time.Time) string {
 	return text.String()
 }
 
-// bootstrap is the addresses of all brokers, as clients take them.
+// bootstrap returns the addresses of all brokers as a bootstrap list.
 func bootstrap(c cluster) string {
 	at := c.addresses()
 	all := make([]string, 0, len(at))

@@ -17,16 +17,15 @@ import (
 	"time"
 )
 
-// sarama's tests have docker start and stop brokers, show their logs, and run
-// Kafka's tools beside them. The stand-in does that on the cluster that is
-// there. What it must know is in its environment.
+// sarama's tests call docker to start and stop brokers, show their logs and run Kafka's tools. A
+// stand-in does this on the test's cluster. These environment variables configure it.
 const (
-	dockerControl = "LSO_SUITES_CONTROL" // URL of the cluster's keeper
+	dockerControl = "LSO_SUITES_CONTROL" // URL of the cluster's control server
 	dockerTools   = "LSO_SUITES_TOOLS"   // folder with Kafka's tools
-	dockerBrokers = "LSO_SUITES_BROKERS" // addresses that stand for kafka-1:9091
+	dockerBrokers = "LSO_SUITES_BROKERS" // addresses that replace kafka-1:9091
 )
 
-// dockerStandIn is the program docker.
+// dockerStandIn implements the docker command.
 func dockerStandIn(args []string) int {
 	status, err := dockerCompose(args)
 	if err != nil {
@@ -40,9 +39,8 @@ func dockerStandIn(args []string) int {
 	return status
 }
 
-// linger is for how long the stand-in outlives the output of a tool. The tests close
-// its pipes as soon as it has ended, and fail if their own readers had not come to the
-// end of them by then.
+// linger is how long the stand-in waits after a tool's output. The tests close its pipes when it
+// exits, and fail if they have not read everything by then.
 const linger = 250 * time.Millisecond
 
 func dockerCompose(args []string) (int, error) {
@@ -54,7 +52,7 @@ func dockerCompose(args []string) (int, error) {
 	}
 	switch command, rest := args[1], args[2:]; command {
 	case "up", "down", "rm":
-		return 0, nil // the cluster is up, and is not the tests' to take down
+		return 0, nil // the cluster already runs, and must outlive the tests
 	case "start", "stop":
 		return keeper(command, url.Values{"id": {brokerID(rest[len(rest)-1])}})
 	case "logs":
@@ -72,7 +70,7 @@ func dockerCompose(args []string) (int, error) {
 
 func brokerID(service string) string { return strings.TrimPrefix(service, "kafka-") }
 
-// keeper asks whoever keeps the cluster, and prints the response.
+// keeper sends a request to the control server and prints the response.
 func keeper(command string, values url.Values) (int, error) {
 	resp, err := http.PostForm(os.Getenv(dockerControl)+"/"+command, values)
 	if err != nil {
@@ -108,16 +106,16 @@ func insideBroker(words []string) (int, error) {
 	return 0, nil
 }
 
-// dockered is a cluster that tests reach by the stand-in.
+// dockered is a cluster that tests control through the stand-in.
 type dockered struct {
 	env []string // in which they find it
-	// tools is the folder for the tools that are beside the brokers.
+	// tools is the directory of Kafka's tools.
 	tools string
 	// restore starts the brokers that a test has left stopped.
 	restore func() error
 }
 
-// docker keeps the cluster for the stand-in.
+// docker starts the stand-in's control server.
 func docker(t *testing.T, c cluster) dockered {
 	t.Helper()
 	keeper, restore := keeperOf(c)

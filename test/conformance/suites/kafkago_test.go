@@ -23,8 +23,8 @@ import (
 
 var update = flag.Bool("update", false, "write what a real Kafka prints to testdata")
 
-// kafka-go has no transactional producer, but the calls of which one is made.
-// The program prints what each call says; a real Kafka wrote the file.
+// kafka-go has no transactional producer, so the program sends the transaction requests itself. It
+// prints each result. The expected output comes from a real Kafka.
 func TestKafkaGo(t *testing.T) {
 	file := filepath.Join("testdata", "kafka-go.txt")
 	on(t, setting{brokers: 3, properties: map[string]string{
@@ -89,7 +89,7 @@ func (p *kafkagoProgram) run(t *testing.T) {
 	}
 }
 
-// said is an error in short: Kafka's name of it.
+// said returns Kafka's name for an error.
 func said(err error) string {
 	if err == nil {
 		return "ok"
@@ -148,7 +148,7 @@ func (p *kafkagoProgram) topics(ctx context.Context) error {
 	})
 }
 
-// await asks again until something holds.
+// await polls until a condition holds.
 func (p *kafkagoProgram) await(ctx context.Context, holds func() (bool, error)) error {
 	for {
 		ok, err := holds()
@@ -204,7 +204,7 @@ func (p *kafkagoProgram) readAndWrite(ctx context.Context) error {
 	return p.committed(ctx)
 }
 
-// committed prints where the group is.
+// committed prints the group's committed offsets.
 func (p *kafkagoProgram) committed(ctx context.Context) error {
 	r, err := p.client.OffsetFetch(ctx, &kafkago.OffsetFetchRequest{GroupID: goGroup, Topics: map[string][]int{goTopic: {0, 1, 2}}})
 	if err != nil {
@@ -238,8 +238,7 @@ func (p *kafkagoProgram) ends(ctx context.Context) (last int64, err error) {
 	return last, nil
 }
 
-// initialise asks again while the coordinator is on its way, and while the last
-// transaction is.
+// initialise retries while the coordinator is loading or the previous transaction is completing.
 func (p *kafkagoProgram) initialise(ctx context.Context) (session *kafkago.ProducerSession, err error) {
 	err = p.await(ctx, func() (bool, error) {
 		r, err := p.client.InitProducerID(ctx, &kafkago.InitProducerIDRequest{TransactionalID: goID, TransactionTimeoutMs: 60000, ProducerID: -1, ProducerEpoch: -1})
@@ -313,7 +312,7 @@ func (p *kafkagoProgram) transaction(ctx context.Context, commit bool) error {
 	return p.afterwards(ctx, last)
 }
 
-// afterwards waits for the markers, and prints what there is to read.
+// afterwards waits for the markers, and prints the readable records.
 func (p *kafkagoProgram) afterwards(ctx context.Context, from int64) error {
 	err := p.await(ctx, func() (bool, error) {
 		r, err := p.client.Fetch(ctx, &kafkago.FetchRequest{Topic: goTopic, Partition: 1, Offset: from - 1, MinBytes: 1, MaxBytes: 1 << 20, MaxWait: time.Second, IsolationLevel: kafkago.ReadCommitted})
@@ -370,7 +369,7 @@ func transactionalBatch(id int64, epoch int16, value string) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(batch))), batch...)
 }
 
-// fencing has an older session go on.
+// fencing continues with a producer session that has been fenced.
 func (p *kafkagoProgram) fencing(ctx context.Context) error {
 	older, err := p.initialise(ctx)
 	if err != nil {

@@ -40,8 +40,8 @@ func TestKgo(t *testing.T) {
 	})
 }
 
-// addUser gives a user a password for SCRAM-SHA-256, and returns the addresses at
-// which users log in.
+// addUser gives a user a password for SCRAM-SHA-256, and returns the addresses of the SASL
+// listeners.
 func addUser(t *testing.T, c cluster, name, password string) string {
 	t.Helper()
 	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(bootstrap(c), ",")...))
@@ -61,8 +61,8 @@ func addUser(t *testing.T, c cluster, name, password string) string {
 	return strings.Join(c.loginAddresses(), ",")
 }
 
-// again gives tests that failed more chances, each alone, and judges what came of
-// them. On the simulator alone there are none, but for one test of sarama.
+// again retries each failed test alone and checks the results. On the simulator without Java
+// clients, only one sarama test is retried.
 func again(t *testing.T, s suite, o *outcomes, excepted exceptions, env []string) {
 	t.Helper()
 	o.save(t)
@@ -76,8 +76,8 @@ func again(t *testing.T, s suite, o *outcomes, excepted exceptions, env []string
 	t.Logf("%d passed, %d skipped, %d failed", o.count(passed), o.count(skipped), o.count(failed)+o.count(cutShort))
 }
 
-// still runs each of the tests at fault by itself, those within others first, and
-// returns what is still at fault. A test that has others within it is as they are.
+// still reruns each failed test alone, subtests first, and returns those that still fail. A parent
+// test gets the result of its subtests.
 func (s suite) still(t *testing.T, wrong []string, env []string) (left []string) {
 	t.Helper()
 	within := func(lines []string, name string) bool {
@@ -104,9 +104,8 @@ func (s suite) still(t *testing.T, wrong []string, env []string) (left []string)
 	return left
 }
 
-// chances are how many more a test has that failed, where processes of Java share
-// few cores with tests that are written for more: on a real Kafka, and beside
-// Java's clients; and where sarama's leader came too late.
+// chances is the number of retries for a failed test. Retries apply on a real Kafka and beside
+// Java clients, where JVMs compete with the tests for CPU. They also apply to lateLeader.
 func chances(test string, output []byte) int {
 	switch {
 	case strings.Contains(test, "/kafka"):
@@ -119,22 +118,22 @@ func chances(test string, output []byte) int {
 	return 0
 }
 
-// lateLeader is a test in which sarama's leader may come too late with its
-// SyncGroup, and expelled is the error that it then gets. A Fetch of sarama's holds its
-// connection's lock until it is answered, here for 0.5 s, and whoever waits for the
-// lock often gets it after one more Fetch only. The leader wants the lock of each
-// broker, to see how busy it is, then of one for Metadata, then of the coordinator:
-// six waits at most. It is expelled after 6 s. On a real Kafka, whose brokers answer
-// at different moments, the next broker is half way through its Fetch, and all of it
-// took up to 5.1 s. Brokers that answer at the same moment, as those of one process
-// do, make each wait as long as it can be; so does a real Kafka behind a network that
-// holds answers back to the same moments.
+// lateLeader is a test in which sarama's group leader can send its SyncGroup too late. expelled is
+// the resulting error.
+//
+// A sarama Fetch holds its connection's lock until the response arrives, here for 0.5 s. A waiter
+// often gets the lock only after a second Fetch. The leader waits up to six times: for each
+// broker's load, for Metadata and for the coordinator. It is removed from the group after 6 s.
+//
+// Real brokers respond at different times, which shortens the waits to at most 5.1 s in total.
+// Brokers in one process respond simultaneously, so every wait has its full length. The same
+// happens on a real Kafka if the network aligns the responses.
 const (
 	lateLeader = "TestFuncConsumerGroupCooperative"
 	expelled   = "The provided member is not known in the current generation"
 )
 
-// tailOf is the end of what a suite printed; LSO_SUITES_OUTPUT keeps the whole.
+// tailOf returns the end of a suite's output. LSO_SUITES_OUTPUT saves all of it.
 func tailOf(output []byte) string {
 	const most = 4000
 	if len(output) > most {

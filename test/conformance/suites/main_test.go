@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The program is also what sarama's tests find under the name of docker.
+// The test binary also serves as the docker command for sarama's tests.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "docker" {
 		os.Exit(dockerStandIn(os.Args[1:]))

@@ -27,14 +27,13 @@ const (
 	saramaBrokers   = 5
 )
 
-// sarama's functional tests: producers, transactions, consumers, groups, static
-// members, mixed groups with Java's consumer, and the calls of its admin client,
-// with brokers that are stopped and started, and connections that are slow or
-// torn by toxiproxy. Each test is a process of its own, with topics of its own.
+// sarama's functional tests cover producers, transactions, consumers, groups, static members,
+// groups shared with Java consumers, and the admin client. They restart brokers, and toxiproxy
+// slows or resets connections. Each test has its own process and topics.
 func TestSarama(t *testing.T) {
 	proxies := startToxiproxy(t)
 	s := compile(t, source{module: saramaModule, tags: "functional", changes: []change{
-		// The tests know toxiproxy and brokers by ports that others may have here.
+		// The tests hard-code the ports of toxiproxy and the brokers, which may be in use.
 		{"functional_test.go", `"http://localhost:8474"`, fmt.Sprintf("%q", proxies)},
 		{"functional_test.go", `fmt.Sprintf("127.0.0.1:%d", 29090+i)`, "proxy.ListenAddr"},
 	}})
@@ -46,10 +45,10 @@ func TestSarama(t *testing.T) {
 		advertised[id+1] = makeProxy(t, proxies, id+1)
 		own[id+1] = map[string]string{"broker.rack": fmt.Sprint(id + 1)}
 	}
-	// Each test recreates topics, goes on when one broker lists them, and ends at
-	// the first NOT_LEADER_OR_FOLLOWER.
+	// Each test recreates its topics and continues once one broker lists them. It fails at the
+	// first NOT_LEADER_OR_FOLLOWER.
 	on(t, setting{brokers: saramaBrokers, advertised: advertised, own: own, parent: kafka.InMemory(), properties: map[string]string{
-		// As sarama's own cluster has it, except for fewer partitions of internal topics.
+		// These match sarama's own cluster, except that internal topics have fewer partitions.
 		"default.replication.factor":               "2",
 		"offsets.topic.replication.factor":         "2",
 		"transaction.state.log.replication.factor": "2",
@@ -84,7 +83,7 @@ func TestSarama(t *testing.T) {
 	})
 }
 
-// of are the exceptions that are about tests that ran.
+// of returns the exceptions for the tests that ran.
 func (all exceptions) of(o outcomes) exceptions {
 	some := maps.Clone(all)
 	maps.DeleteFunc(some, func(name string, _ exception) bool { return o.ended[name] == "" })
@@ -93,7 +92,7 @@ func (all exceptions) of(o outcomes) exceptions {
 
 var functionalTest = regexp.MustCompile(`(?m)^func (Test\w+)\(t \*testing\.T\)`)
 
-// functionalTests are the tests in files that are for a cluster.
+// functionalTests returns the tests that need a cluster.
 func functionalTests(t *testing.T, dir string) []string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, "functional_*_test.go"))
@@ -148,8 +147,7 @@ func startToxiproxy(t *testing.T) string {
 	}
 }
 
-// makeProxy makes the proxy for a broker, and returns the address at which it
-// listens from now on. It leads nowhere yet.
+// makeProxy creates a broker's proxy without an upstream, and returns its listen address.
 func makeProxy(t *testing.T, proxies string, id int32) (address string) {
 	t.Helper()
 	made := postProxy(t, proxies+"/proxies", http.StatusCreated, map[string]string{
@@ -158,16 +156,16 @@ func makeProxy(t *testing.T, proxies string, id int32) (address string) {
 	return made.Listen
 }
 
-// pointProxy has the proxy for a broker lead to where the broker listens.
+// pointProxy sets a proxy's upstream to its broker.
 func pointProxy(t *testing.T, proxies string, id int32, address string) {
 	t.Helper()
 	postProxy(t, proxies+"/proxies/"+proxyName(id), http.StatusOK, map[string]string{"upstream": address})
 }
 
-// proxyName is what sarama's tests call the proxy for a broker.
+// proxyName returns the name that sarama's tests use for a broker's proxy.
 func proxyName(id int32) string { return fmt.Sprintf("kafka%d", id) }
 
-// proxy is what toxiproxy says of one.
+// proxy is toxiproxy's description of a proxy.
 type proxy struct{ Listen string }
 
 func postProxy(t *testing.T, url string, want int, fields map[string]string) proxy {
@@ -191,7 +189,7 @@ func postProxy(t *testing.T, url string, want int, fields map[string]string) pro
 	return said
 }
 
-// freeAddress is an address that the system has free just now.
+// freeAddress returns a loopback address that is currently unused.
 func freeAddress(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

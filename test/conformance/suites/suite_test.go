@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// suite is the tests of a module, compiled.
+// suite is the compiled test binary of a module.
 type suite struct {
 	dir     string // the package's folder, in which its tests run
 	program string
@@ -29,14 +29,13 @@ type source struct {
 	module  string // with version
 	folder  string // of the package, below the module's
 	tags    string
-	changes []change // to be made before compiling
+	changes []change // applied before compiling
 }
 
-// change is a text in a file of a module that is other than its authors have it:
-// an address that they have written down.
+// change replaces a hard-coded address in a module's file.
 type change struct{ file, from, to string }
 
-// fetch is a module's folder, in the module cache.
+// fetch downloads a module and returns its directory in the module cache.
 func fetch(t *testing.T, module string) string {
 	t.Helper()
 	cmd := exec.Command("go", "mod", "download", "-json", module)
@@ -49,8 +48,8 @@ func fetch(t *testing.T, module string) string {
 	return got.Dir
 }
 
-// compile compiles a suite in its own module: with the versions that its authors
-// test with, by their checksums.
+// compile builds a suite in its own module, so that it uses its authors' dependency versions and
+// checksums.
 func compile(t *testing.T, from source) suite {
 	t.Helper()
 	module := fetch(t, from.module)
@@ -73,7 +72,7 @@ func build(t *testing.T, dir string, args ...string) {
 	}
 }
 
-// changed is a copy of a module with changes: the module cache is not ours.
+// changed returns a patched copy of a module, because the module cache must not be modified.
 func changed(t *testing.T, module string, changes []change) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -118,11 +117,11 @@ const (
 	passed   = "PASS"
 	failed   = "FAIL"
 	skipped  = "SKIP"
-	cutShort = "cut short" // it began, and its process ended before it did
+	cutShort = "cut short" // the process exited during the test
 	neverRan = "did not run"
 )
 
-// outcomes are how tests ended, by name, and what they printed.
+// outcomes holds the result and the output of each test, by name.
 type outcomes struct {
 	ended  map[string]string
 	output []byte
@@ -137,7 +136,7 @@ var (
 func (s suite) run(ctx context.Context, pattern string, timeout time.Duration, env ...string) outcomes {
 	ctx, cancel := context.WithTimeout(ctx, timeout+time.Minute)
 	defer cancel()
-	// The marks of test2json keep apart what tests and what the frame prints.
+	// test2json's markers separate the tests' output from the framework's.
 	cmd := exec.CommandContext(ctx, s.program, "-test.v=test2json", "-test.run", pattern, "-test.timeout", timeout.String())
 	cmd.Dir = s.dir
 	cmd.Env = append(os.Environ(), env...)
@@ -164,7 +163,7 @@ func (s suite) run(ctx context.Context, pattern string, timeout time.Duration, e
 type exceptions map[string]exception
 
 type exception struct {
-	ends   string // FAIL, SKIP, or MAY where it is either
+	ends   string // FAIL, SKIP, or MAY if the result varies
 	reason string
 }
 
@@ -190,11 +189,11 @@ func readExceptions(t *testing.T, name string) exceptions {
 	return all
 }
 
-// mayFail marks tests that pass at times on a real Kafka and fail at others.
+// mayFail marks tests that are flaky on a real Kafka.
 const mayFail = "MAY"
 
-// judge holds what came out to what is written down: every test passes but the
-// exceptions, and these end as it says. It returns the tests at fault.
+// judge returns the tests with an unexpected result. A listed exception must have its listed
+// result, and every other test must pass.
 func (o outcomes) judge(t *testing.T, excepted exceptions) (wrong []string) {
 	t.Helper()
 	if len(o.ended) == 0 {
@@ -219,7 +218,7 @@ func (o outcomes) judge(t *testing.T, excepted exceptions) (wrong []string) {
 	return wrong
 }
 
-// count is how many tests ended in a way.
+// count returns the number of tests with a result.
 func (o outcomes) count(way string) int {
 	n := 0
 	for _, ended := range o.ended {
@@ -230,7 +229,7 @@ func (o outcomes) count(way string) int {
 	return n
 }
 
-// save keeps what a run has printed where LSO_SUITES_OUTPUT names a folder.
+// save writes a run's output to the directory in LSO_SUITES_OUTPUT, if that is set.
 func (o outcomes) save(t *testing.T) {
 	t.Helper()
 	dir := os.Getenv("LSO_SUITES_OUTPUT")

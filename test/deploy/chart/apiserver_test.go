@@ -17,10 +17,10 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// apiserverVariable asks for the tests that take an API server of Kubernetes.
+// apiserverVariable enables the tests that need a Kubernetes API server.
 const apiserverVariable = "LSO_APISERVER"
 
-// The server's version, which is the one of apiserver/go.mod.
+// The server's version must match apiserver/go.mod.
 const apiserverVersion = "1.37.2"
 
 // strimziVariable names a file with the definition (CRD) of Strimzi's KafkaUser.
@@ -28,22 +28,22 @@ const strimziVariable = "LSO_STRIMZI_CRD"
 
 const controllerGen = "sigs.k8s.io/controller-tools/cmd/controller-gen@v0.23.0"
 
-// A desk is where somebody sits who follows the pages: with a clone, helm, kubectl and
-// the exporter, and a cluster of Kubernetes that has an API server and nothing else.
+// A desk is the environment of a reader who follows the manual: a clone, helm, kubectl, the
+// exporter, and a Kubernetes API server without nodes.
 type desk struct {
-	clone      string // what commands run in: the charts, and the files that pages speak of
+	clone      string // the working directory, with the charts and the manual's files
 	bin        string // where the programs are
 	kubeconfig string
 }
 
-// Kubernetes itself takes what the charts install, upgrade and roll back, and what the
-// pages say; nothing is left behind by what is uninstalled.
+// The API server accepts the charts' installs, upgrades and rollbacks, and the documented
+// commands. Uninstalling leaves no objects behind.
 func TestAPIServer(t *testing.T) {
 	if os.Getenv(apiserverVariable) == "" {
 		t.Skipf("not run: set %s=1 to test against an API server (the first build takes about 15 minutes)", apiserverVariable)
 	}
 	d := sit(t)
-	t.Run("it refuses what is wrong", func(t *testing.T) { refusals(t, d) })
+	t.Run("it rejects invalid objects", func(t *testing.T) { refusals(t, d) })
 	t.Run("commands of the pages", func(t *testing.T) { commandsOfThePages(t, d) })
 	t.Run("commands of the examples", func(t *testing.T) { commandsOfTheExamples(t, d) })
 	t.Run("a release, from its installation to its end", func(t *testing.T) { life(t, d) })
@@ -114,7 +114,7 @@ func (d *desk) serve(t *testing.T) {
 	d.kubeconfig = strings.TrimSpace(string(line[:n]))
 }
 
-// run gives a command to a shell, in a folder of the clone.
+// run runs a shell command in a directory of the clone.
 func (d *desk) run(t *testing.T, folder, command string, environment ...string) (output string, err error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -127,7 +127,7 @@ func (d *desk) run(t *testing.T, folder, command string, environment ...string) 
 	return string(text), err
 }
 
-// must is run, of what has to succeed.
+// must is like run, but requires success.
 func (d *desk) must(t *testing.T, folder, command string, environment ...string) string {
 	t.Helper()
 	output, err := d.run(t, folder, command, environment...)
@@ -149,7 +149,7 @@ func (d *desk) write(t *testing.T, file, text string) {
 	}
 }
 
-// standIn is the definition of a kind of which nothing is known but its name.
+// standIn defines a custom resource without a schema.
 const standIn = `apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: kafkausers.kafka.strimzi.io}
@@ -160,8 +160,8 @@ spec:
   versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
 `
 
-// define tells the server of the kinds of the Prometheus operator, as its own types have
-// them, and of Strimzi's.
+// define installs the CRDs of the Prometheus Operator, generated from its Go types, and that of
+// Strimzi.
 func (d *desk) define(t *testing.T) {
 	t.Helper()
 	folder := filepath.Join(d.clone, "definitions")
@@ -184,23 +184,23 @@ func (d *desk) define(t *testing.T) {
 	}
 }
 
-// namespace makes one whose pods are held to the restricted level of pod security.
+// namespace creates a namespace that enforces the restricted Pod Security Standard.
 func (d *desk) namespace(t *testing.T, name string) {
 	t.Helper()
 	d.must(t, ".", fmt.Sprintf("kubectl create namespace %[1]s --dry-run=client --output yaml | kubectl apply -f - && "+
 		"kubectl label --overwrite namespace %[1]s pod-security.kubernetes.io/enforce=restricted && "+
-		// A controller makes this account in every namespace; there is none here.
+		// A controller normally creates this account, but no controller runs here.
 		"kubectl --namespace %[1]s create serviceaccount default --dry-run=client --output yaml | kubectl apply -f -", name))
 }
 
-// refusals holds that the server judges at all: each of these is refused, in its words.
+// refusals is the control: the server must reject each invalid object with the expected message.
 func refusals(t *testing.T, d *desk) {
 	d.namespace(t, "refusals")
 	const pod = `{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {containers: [{name: c, image: i}]}}`
 	for _, c := range []struct{ name, manifest, says string }{
 		{"a field that does not exist", `{apiVersion: v1, kind: ConfigMap, metadata: {name: c}, dat: {a: b}}`, `unknown field "dat"`},
 		{"a field that a monitor has not", `{apiVersion: monitoring.coreos.com/v1, kind: PodMonitor, metadata: {name: m}, spec: {selector: {}, podMetricsEndpoints: [{prt: metrics}]}}`, `unknown field "spec.podMetricsEndpoints[0].prt"`},
-		{"an interval that is none", `{apiVersion: monitoring.coreos.com/v1, kind: PodMonitor, metadata: {name: m}, spec: {selector: {}, podMetricsEndpoints: [{port: metrics, interval: "15"}]}}`, `podMetricsEndpoints[0].interval`},
+		{"an invalid interval", `{apiVersion: monitoring.coreos.com/v1, kind: PodMonitor, metadata: {name: m}, spec: {selector: {}, podMetricsEndpoints: [{port: metrics, interval: "15"}]}}`, `podMetricsEndpoints[0].interval`},
 		{"a pod that may do what it likes", pod, `violates PodSecurity "restricted:latest"`},
 		{"a pod without its account", strings.Replace(pod, "spec: {", "spec: {serviceAccountName: nobody, ", 1), `nobody`},
 	} {
@@ -210,13 +210,13 @@ func refusals(t *testing.T, d *desk) {
 			t.Errorf("%s: %v, and the server says\n%s\nwant %s", c.name, err, output, c.says)
 		}
 	}
-	// Helm hands on what the schema of the values says, and nothing is installed.
+	// Helm reports the schema violation and installs nothing.
 	output, err := d.run(t, ".", "helm install wrong deploy/helm/lso-exporter --namespace refusals --set image.repository=r --set 'config.kafka.brokers={a:1}' --set monitor.kind=podmonitor")
 	if err == nil || !strings.Contains(output, "value must be one of 'none', 'PodMonitor', 'ServiceMonitor'") {
 		t.Errorf("a wrong value: %v, and Helm says\n%s", err, output)
 	}
 	if output := d.must(t, ".", "helm list --namespace refusals --all --short"); output != "" {
-		t.Errorf("what was refused is installed: %s", output)
+		t.Errorf("a rejected release is installed: %s", output)
 	}
 }
 
@@ -230,8 +230,8 @@ var fromClone = strings.NewReplacer(
 	"version: TAG", "version: '*'",
 )
 
-// commandsOfThePages runs what apiserver/commands.txt lists, which a test of the pages
-// holds to what they say.
+// commandsOfThePages runs apiserver/commands.txt. test/lint/docs checks that file against the
+// manual.
 func commandsOfThePages(t *testing.T, d *desk) {
 	page := read(t, "../../../docs/guides/kubernetes.md") + read(t, "../../../docs/guides/sidecars.md")
 	d.write(t, "lso-exporter.yml", "kafka: {brokers: [kafka-1.example:9092, kafka-2.example:9092]}\ncluster: main\nalerts: {stalled: 15m}\n")
@@ -239,7 +239,7 @@ func commandsOfThePages(t *testing.T, d *desk) {
 	d.write(t, "values.yaml", block(t, strings.ReplaceAll(page, "\n   ", "\n"), "# values.yaml\n"))
 	d.write(t, "client.properties", "security.protocol=SSL\n")
 	d.write(t, "truststore.p12", "a truststore\n")
-	// The application is that of the examples, as a chart and as a kustomization.
+	// The application comes from the examples, as a chart and as a kustomization.
 	if err := os.CopyFS(filepath.Join(d.clone, "my-application"), os.DirFS(filepath.Join(charts, consumer))); err != nil {
 		t.Fatal(err)
 	}
@@ -266,7 +266,7 @@ func commandsOfThePages(t *testing.T, d *desk) {
 			d.must(t, ".", "helm uninstall --ignore-not-found "+m[1]+" --namespace "+namespace)
 		}
 		if strings.Contains(command, " exec ") {
-			// As far as one gets that has no nodes.
+			// Without nodes, the command cannot get further.
 			d.pod(t, "monitoring", "lso-exporter")
 			output, err := d.run(t, ".", command)
 			if err == nil || !strings.Contains(output, "does not have a host assigned") {
@@ -284,8 +284,8 @@ func commandsOfThePages(t *testing.T, d *desk) {
 // exampleCommand matches the commands in the head of an example.
 var exampleCommand = regexp.MustCompile(`(?m)^# {2,}((?:kubectl|helm) .*)$`)
 
-// commandsOfTheExamples runs those that the examples begin with, in a namespace of their
-// own, and installs the others.
+// commandsOfTheExamples runs the commands in each example's header, in a separate namespace. It
+// installs the examples that have none.
 func commandsOfTheExamples(t *testing.T, d *desk) {
 	const folder = "deploy/helm/examples"
 	d.write(t, folder+"/ca.crt", "a certificate\n")
@@ -319,8 +319,8 @@ func commandsOfTheExamples(t *testing.T, d *desk) {
 	}
 }
 
-// pod makes a pod of a Deployment's template, as its controller would, and so has it
-// admitted: by pod security, and by the account that it names.
+// pod creates a pod from a Deployment's template, as its controller would. This runs the admission
+// checks for pod security and the service account.
 func (d *desk) pod(t *testing.T, namespace, deployment string) {
 	t.Helper()
 	var object struct {
@@ -344,7 +344,7 @@ func (d *desk) pod(t *testing.T, namespace, deployment string) {
 	d.must(t, ".", fmt.Sprintf("kubectl --namespace %s create -f pod.yaml", namespace))
 }
 
-// life installs a release, changes it, goes back, and ends it.
+// life installs, upgrades, rolls back and uninstalls a release.
 func life(t *testing.T, d *desk) {
 	d.namespace(t, "life")
 	const chart = " watch deploy/helm/lso-exporter --namespace life --set image.repository=r --set 'config.kafka.brokers={kafka-1:9092}'"
@@ -366,7 +366,7 @@ func life(t *testing.T, d *desk) {
 		t.Errorf("installed are %v, want %v", first, want)
 	}
 
-	// What the notes say comes next.
+	// Follow the next step in the chart's notes.
 	d.must(t, ".", "helm upgrade watch deploy/helm/lso-exporter --namespace life --reuse-values --set monitor.kind=PodMonitor")
 	if notes := d.must(t, ".", "helm get notes watch --namespace life"); !strings.Contains(notes, "The PodMonitor watch-lso-exporter configures scraping.") {
 		t.Errorf("the notes do not speak of the monitor:\n%s", notes)
@@ -389,7 +389,7 @@ func life(t *testing.T, d *desk) {
 	}
 }
 
-// everyCase has the server judge all that the charts can render.
+// everyCase validates every rendered case on the server.
 func everyCase(t *testing.T, d *desk) {
 	d.namespace(t, "monitoring")
 	for _, c := range cases(t) {
@@ -400,7 +400,7 @@ func everyCase(t *testing.T, d *desk) {
 	}
 }
 
-// block is the first of a page's blocks that begins with a text.
+// block returns a page's first code block that begins with a text.
 func block(t *testing.T, page, begin string) string {
 	t.Helper()
 	_, rest, found := strings.Cut(page, "```yaml\n"+begin)
@@ -411,7 +411,7 @@ func block(t *testing.T, page, begin string) string {
 	return begin + text + "\n"
 }
 
-// read is the text of a file.
+// read returns the content of a file.
 func read(t *testing.T, file string) string {
 	t.Helper()
 	text, err := os.ReadFile(file)

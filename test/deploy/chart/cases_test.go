@@ -8,20 +8,20 @@ import (
 	"testing"
 )
 
-// A renderCase is a chart with values that are right.
+// A renderCase is a chart with valid values.
 type renderCase struct {
 	name   string
 	chart  string
 	values []string
 }
 
-// minimal is the least that must be set.
+// minimal holds only the required values.
 const (
 	minimal        = `{image: {repository: registry.example/lso-exporter}, config: {kafka: {brokers: ["kafka-1:9092"]}}}`
 	minimalSidecar = `lso-exporter-sidecar: {image: {repository: registry.example/lso-exporter}, config: {kafka: {brokers: ["kafka-1:9092"]}}}`
 )
 
-// toggles are what can be switched on, one at a time and all at once.
+// toggles are the optional features. Each is tested alone and with all others.
 var toggles = []struct{ name, values string }{
 	{"another image", `{image: {tag: "1.2.3", pullPolicy: Always, pullSecrets: [registry]}}`},
 	{"an image by digest", `{image: {digest: "sha256:` + strings.Repeat("0", 64) + `"}}`},
@@ -106,7 +106,7 @@ instances:
   twenty-characters-xx:`},
 }
 
-// sidecarToggles are those of the library.
+// sidecarToggles are the optional features of the library chart.
 var sidecarToggles = []struct{ name, values string }{
 	{"off", `enabled: false`},
 	{"native always", `native: always`},
@@ -138,7 +138,7 @@ func cases(t *testing.T) []renderCase {
 	everything = []string{minimalSidecar}
 	for _, toggle := range sidecarToggles {
 		values := "lso-exporter-sidecar:\n  " + toggle.values + "\n"
-		// Native always is not for every version of Kubernetes.
+		// Not every Kubernetes version supports native sidecars.
 		if toggle.name != "native always" {
 			all = append(all, renderCase{"sidecar, " + toggle.name, application, []string{minimalSidecar, values}})
 		}
@@ -168,7 +168,7 @@ func examples(t *testing.T) []string {
 	return files
 }
 
-// The cases set every value that there is, so that one without a case is noticed.
+// Every chart value is set by some case.
 func TestCasesSetEveryValue(t *testing.T) {
 	set := make(map[string]bool)
 	for _, toggle := range toggles {
@@ -193,7 +193,7 @@ func TestCasesSetEveryValue(t *testing.T) {
 	}
 }
 
-// collect notes the paths of all that values set.
+// collect records the path of each value that is set.
 func collect(t *testing.T, set map[string]bool, name, text string) {
 	t.Helper()
 	values := parseYAML(t, text)
@@ -209,7 +209,7 @@ func collect(t *testing.T, set map[string]bool, name, text string) {
 	note(name, map[string]any(values))
 }
 
-// leaves are the paths of values that hold no others by default.
+// leaves returns the paths of the values whose defaults have no children.
 func leaves(path string, values map[string]any) []string {
 	var all []string
 	for key, value := range values {

@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// The versions of Kubernetes that judge: the last without native sidecars, the first
+// The versions of Kubernetes that validate the charts: the last without native sidecars, the first
 // with them, and the current one.
 var versions = []struct {
 	version string // as passed to Helm
@@ -24,12 +24,12 @@ var versions = []struct {
 	{"1.37.2", "go.mod"},
 }
 
-// A verdict is what the judge says of a set of manifests.
+// A verdict is the validation result of a set of manifests.
 type verdict struct {
 	Problems, Foreign []string
 }
 
-// judge puts manifests, by name, before a version of Kubernetes.
+// judge validates named manifests with a version of Kubernetes.
 func judge(t *testing.T, modfile string, sets map[string]string) map[string]verdict {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "judge")
@@ -56,8 +56,8 @@ func judge(t *testing.T, modfile string, sets map[string]string) map[string]verd
 	return verdicts
 }
 
-// Kubernetes takes what the charts render in every mode and with every toggle.
-func TestKubernetesTakesEverything(t *testing.T) {
+// Kubernetes accepts the rendered charts in every mode and with every toggle.
+func TestKubernetesAcceptsEveryCase(t *testing.T) {
 	for _, v := range versions {
 		t.Run(v.version, func(t *testing.T) {
 			sets := make(map[string]string)
@@ -73,7 +73,7 @@ func TestKubernetesTakesEverything(t *testing.T) {
 				for _, foreign := range verdict.Foreign {
 					kind, _, _ := strings.Cut(foreign, "/")
 					if operatorKinds[kind] == nil {
-						t.Errorf("%s: nobody judges %s", name, foreign)
+						t.Errorf("%s: %s is not validated", name, foreign)
 					}
 				}
 			}
@@ -81,9 +81,9 @@ func TestKubernetesTakesEverything(t *testing.T) {
 	}
 }
 
-// A judge that takes everything would be of no use. Each of these is one that
-// kubeconform, which only knows the schemas, lets pass or could not know.
-func TestJudgeRefuses(t *testing.T) {
+// This is the control for the validator. kubeconform checks only schemas, and misses each of these
+// errors.
+func TestValidatorRejectsInvalidManifests(t *testing.T) {
 	const pod = `apiVersion: apps/v1
 kind: Deployment
 metadata: {name: x}
@@ -120,7 +120,7 @@ spec:
 			sets["native sidecar"] = sidecar
 			verdicts := judge(t, v.modfile, sets)
 			if p := verdicts["right"].Problems; len(p) > 0 {
-				t.Errorf("what is right is refused: %v", p)
+				t.Errorf("valid manifests are rejected: %v", p)
 			}
 			for _, r := range refused {
 				says := fmt.Sprint(verdicts[r.name].Problems)

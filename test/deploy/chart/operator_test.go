@@ -19,8 +19,8 @@ var operatorKinds = map[string]func() any{
 	"AlertmanagerConfig": func() any { return new(alpha.AlertmanagerConfig) },
 }
 
-// What is for the Prometheus operator has only fields that it knows.
-func TestOperatorTakesEverything(t *testing.T) {
+// Resources for the Prometheus Operator have no unknown fields.
+func TestOperatorAcceptsEveryCase(t *testing.T) {
 	seen := make(map[string]bool)
 	for _, c := range cases(t) {
 		all := objects(t, manifests(mustRender(t, c.chart, "1.37.2", c.values...)))

@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// Values that are wrong are refused before anything is rendered, in a line that
-// says where and what.
+// Invalid values are rejected before rendering, with one line that names the value and the cause.
 func TestWrongValuesAreRefused(t *testing.T) {
 	for _, c := range []struct {
 		name, values string
@@ -18,20 +17,20 @@ func TestWrongValuesAreRefused(t *testing.T) {
 		{"a test without rules", `rules: {test: true}`, []string{"rules.test needs rules.enabled"}},
 		{"negative replicas", `replicas: -1`, []string{"at '/replicas'", "minimum: got -1, want 0"}},
 		{"a text for a number", `port: "10308"`, []string{"at '/port'", "got string, want integer"}},
-		{"a port that is none", `port: 70000`, []string{"at '/port'", "maximum: got 70,000, want 65,535"}},
+		{"an invalid port", `port: 70000`, []string{"at '/port'", "maximum: got 70,000, want 65,535"}},
 		{"root", `user: 0`, []string{"at '/user'", "minimum: got 0, want 1"}},
 		{"a monitor of another kind", `monitor: {kind: podmonitor}`, []string{"at '/monitor/kind'", "value must be one of 'none', 'PodMonitor', 'ServiceMonitor'"}},
 		{"an interval without a unit", `monitor: {interval: "15"}`, []string{"at '/monitor/interval'", "does not match pattern"}},
 		{"a label that is no text", `podLabels: {a: 1}`, []string{"at '/podLabels/a'", "got number, want string"}},
 		{"a secret in the wrong place", `secrets: {password: hunter2}`, []string{"at '/secrets/password'", "got string, want object"}},
 		{"a secret that is existing and made", `secrets: {login: {existingSecret: a, data: {b: c}}}`, []string{"at '/secrets/login'", "maxProperties: got 2, want 1"}},
-		{"a name that is none", `secrets: {Login: {existingSecret: a}}`, []string{"at '/secrets'", "additional properties 'Login' not allowed"}},
+		{"an invalid name", `secrets: {Login: {existingSecret: a}}`, []string{"at '/secrets'", "additional properties 'Login' not allowed"}},
 		{"an instance with a value of the release", `instances: {a: {port: 1}}`, []string{"at '/instances/a'", "additional properties 'port' not allowed"}},
 		{"an instance with a long name", `instances: {` + strings.Repeat("a", 21) + `: {}}`, []string{"at '/instances'", "additional properties '" + strings.Repeat("a", 21) + "' not allowed"}},
-		{"a quantity that is none", `resources: {limits: {memory: 1 GB}}`, []string{"at '/resources/limits/memory'", "does not match pattern"}},
+		{"an invalid quantity", `resources: {limits: {memory: 1 GB}}`, []string{"at '/resources/limits/memory'", "does not match pattern"}},
 		{"a resource that a container has not", `resources: {limits: {disk: 1Gi}}`, []string{"at '/resources/limits'", "additional properties 'disk' not allowed"}},
 		{"a peer with another key", `networkPolicy: {from: [{pods: {}}]}`, []string{"at '/networkPolicy/from/0'", "additional properties 'pods' not allowed"}},
-		{"a digest that is none", `image: {digest: "sha256:0"}`, []string{"at '/image/digest'", "does not match pattern"}},
+		{"an invalid digest", `image: {digest: "sha256:0"}`, []string{"at '/image/digest'", "does not match pattern"}},
 		{"an affinity with another key", `affinity: {nodeAffinity: {required: []}}`, []string{"at '/affinity/nodeAffinity'", "additional properties 'required' not allowed"}},
 		{"a folder of the host", `volumes: [{name: a, hostPath: {path: /}}]`, []string{"at '/volumes/0'", "additional properties 'hostPath' not allowed"}},
 		{"a label by which pods are found", `commonLabels: {app.kubernetes.io/name: other}`, []string{"at '/commonLabels/app.kubernetes.io~1name'"}},
@@ -60,7 +59,7 @@ func TestWrongValuesAreRefused(t *testing.T) {
 	}{
 		{"a key that does not exist", `replicas: 2`, []string{"lso-exporter-sidecar", "additional properties 'replicas' not allowed"}},
 		{"rules", `rules: {enabled: true}`, []string{"exporter.enabled=false,rules.enabled=true"}},
-		{"a choice that is none", `native: true`, []string{"at '/native'", "value must be one of 'auto', 'always', 'never'"}},
+		{"an invalid choice", `native: true`, []string{"at '/native'", "value must be one of 'auto', 'always', 'never'"}},
 		{"root", `user: 0`, []string{"at '/user'", "minimum: got 0, want 1"}},
 		{"no image", `image: {repository: ""}`, []string{"image.repository is not set"}},
 		{"no brokers", `config: {kafka: {brokers: []}}`, []string{"lso-exporter-sidecar: config: kafka.brokers is empty"}},
@@ -92,7 +91,7 @@ func TestWrongResourcesAreRefused(t *testing.T) {
 	mustRender(t, standalone, "1.37.2", minimal, `resources: {requests: {cpu: 700m, memory: 1073741824}, limits: {cpu: 0.7, memory: 1Gi}}`)
 }
 
-// longestMessage is what a person still reads of a refusal.
+// longestMessage limits an error to a readable length.
 const longestMessage = 600
 
 func refused(t *testing.T, name, chart string, values, says []string) {
@@ -116,9 +115,8 @@ func refused(t *testing.T, name, chart string, values, says []string) {
 	}
 }
 
-// The schemas allow the values that the charts have by themselves, once what is
-// required is set.
-func TestDefaultsAreRight(t *testing.T) {
+// The charts' default values pass their schemas once the required values are set.
+func TestDefaultsAreValid(t *testing.T) {
 	for _, version := range []string{"1.28.15", "1.29.15", "1.37.2"} {
 		mustRender(t, standalone, version, minimal)
 		mustRender(t, application, version, minimalSidecar)

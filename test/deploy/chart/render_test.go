@@ -26,7 +26,7 @@ const (
 	standalone = "lso-exporter"
 	consumer   = "examples/consumer"
 	library    = "lso-exporter-sidecar"
-	// application is the chart consumer without what its values say of the sidecar.
+	// application is the chart consumer without its sidecar values.
 	application = "application"
 )
 
@@ -130,7 +130,7 @@ func parseYAML(t *testing.T, text string) (o object) {
 	return o
 }
 
-// mustRender is render, of values that are right.
+// mustRender is like render, but requires success.
 func mustRender(t *testing.T, name, kubernetes string, values ...string) map[string]string {
 	t.Helper()
 	files, err := render(t, name, kubernetes, values...)
@@ -152,7 +152,7 @@ func manifests(files map[string]string) string {
 // An object is a document of manifests.
 type object map[string]any
 
-// objects is every document, by kind/name.
+// objects returns every document, by kind/name.
 func objects(t *testing.T, text string) map[string]object {
 	t.Helper()
 	all := make(map[string]object)
@@ -168,8 +168,7 @@ func objects(t *testing.T, text string) map[string]object {
 	return all
 }
 
-// at is what stands at a path; nil where there is nothing. A path's parts are keys,
-// and indexes of lists.
+// at returns the value at a path of keys and list indexes, or nil.
 func (o object) at(path ...any) any {
 	var here any = map[string]any(o)
 	for _, part := range path {
@@ -188,7 +187,7 @@ func (o object) at(path ...any) any {
 	return here
 }
 
-// text is the text at a path.
+// text returns the string at a path.
 func (o object) text(path ...any) string {
 	s, _ := o.at(path...).(string)
 	return s

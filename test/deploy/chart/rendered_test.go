@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// only is the one object of a kind.
+// only returns the single object of a kind.
 func only(t *testing.T, files map[string]string, kind string) object {
 	t.Helper()
 	var found object
@@ -37,8 +37,8 @@ func only(t *testing.T, files map[string]string, kind string) object {
 	return found
 }
 
-// The sidecar is a native one from Kubernetes 1.29 on, and a container among others
-// below; either is forced by the value native.
+// The sidecar is native from Kubernetes 1.29, and an ordinary container before. The value native
+// overrides this.
 func TestSidecarByVersion(t *testing.T) {
 	for _, c := range []struct {
 		version, native, want string
@@ -68,8 +68,8 @@ func TestSidecarByVersion(t *testing.T) {
 	}
 }
 
-// Nothing of the sidecar can hold up the application or take it out of its Services.
-func TestSidecarLeavesTheApplicationAlone(t *testing.T) {
+// The sidecar cannot delay the application or remove it from its Services.
+func TestSidecarCannotBlockTheApplication(t *testing.T) {
 	for _, version := range []string{"1.28.15", "1.37.2"} {
 		d := only(t, mustRender(t, application, version, minimalSidecar, "lso-exporter-sidecar: {secrets: {user: {existingSecret: u}}}"), "Deployment")
 		sidecar := d.at("spec", "template", "spec", "initContainers", 0)
@@ -94,7 +94,7 @@ func TestSidecarLeavesTheApplicationAlone(t *testing.T) {
 	}
 }
 
-// Without a sidecar nothing is left of it.
+// A disabled sidecar renders nothing.
 func TestSidecarOff(t *testing.T) {
 	text := manifests(mustRender(t, application, "1.37.2", minimalSidecar, "lso-exporter-sidecar: {enabled: false}"))
 	if strings.Contains(text, "lso-exporter") {
@@ -102,8 +102,8 @@ func TestSidecarOff(t *testing.T) {
 	}
 }
 
-// The standalone exporter is alive while its process is, whatever Kafka does, and
-// ready by its view; a Service leads to it in either case.
+// The standalone exporter's liveness does not depend on Kafka, and its readiness requires a view.
+// Its Service includes it even while it is not ready.
 func TestStandaloneProbes(t *testing.T) {
 	files := mustRender(t, standalone, "1.37.2", minimal)
 	container := object(only(t, files, "Deployment").at("spec", "template", "spec", "containers", 0).(map[string]any))
@@ -121,13 +121,14 @@ func TestStandaloneProbes(t *testing.T) {
 	}
 }
 
-// Where the pages may want a password, the probes ask on a port that does not.
+// If the web configuration can require a password, the probes use a separate port without
+// authentication.
 func TestProbesWithoutPassword(t *testing.T) {
 	files := mustRender(t, standalone, "1.37.2", minimal, `web: {existingSecret: web, https: true}`)
 	container := object(only(t, files, "Deployment").at("spec", "template", "spec", "containers", 0).(map[string]any))
 	for _, probe := range []string{"livenessProbe", "readinessProbe"} {
 		if port, scheme := container.text(probe, "httpGet", "port"), container.at(probe, "httpGet", "scheme"); port != "health" || scheme != nil {
-			t.Errorf("the %s asks at %s, scheme %v", probe, port, scheme)
+			t.Errorf("the %s uses port %s, scheme %v", probe, port, scheme)
 		}
 	}
 	if got := container.at("ports", 1, "containerPort"); got != float64(10309) {
@@ -138,7 +139,7 @@ func TestProbesWithoutPassword(t *testing.T) {
 	}
 }
 
-// No pod of the charts has a token of Kubernetes' API.
+// No pod mounts a service account token.
 func TestNoToken(t *testing.T) {
 	files := mustRender(t, standalone, "1.37.2", minimal)
 	if got := only(t, files, "Deployment").at("spec", "template", "spec", "automountServiceAccountToken"); got != false {
@@ -149,9 +150,8 @@ func TestNoToken(t *testing.T) {
 	}
 }
 
-// Without a user of the chart's, the platform or the pod chooses one, which must not
-// be root all the same.
-func TestUserOfThePlatform(t *testing.T) {
+// If the chart sets no user, the platform or the pod chooses one. It still must not be root.
+func TestPlatformAssignedUserIsNotRoot(t *testing.T) {
 	pod := only(t, mustRender(t, standalone, "1.37.2", minimal, `user: null`), "Deployment").at("spec", "template", "spec", "securityContext")
 	sidecar := only(t, mustRender(t, application, "1.37.2", minimalSidecar, `lso-exporter-sidecar: {user: null}`), "Deployment").at("spec", "template", "spec", "initContainers", 0, "securityContext")
 	for name, context := range map[string]any{"the pod": pod, "the sidecar": sidecar} {
@@ -167,8 +167,7 @@ func TestUserOfThePlatform(t *testing.T) {
 	}
 }
 
-// A change of the configuration or of a Secret that the chart makes changes the pods
-// where that is asked for, and only there.
+// A changed configuration or generated Secret restarts the pods only if that option is enabled.
 func TestRestartOnChange(t *testing.T) {
 	pods := func(values ...string) any {
 		return only(t, mustRender(t, standalone, "1.37.2", append([]string{minimal}, values...)...), "Deployment").at("spec", "template")
@@ -186,7 +185,7 @@ func TestRestartOnChange(t *testing.T) {
 	}
 }
 
-// Rules and dashboard arrive as the exporter makes them, byte for byte.
+// The rendered rules and dashboard match the exporter's output, byte for byte.
 func TestRulesAndDashboardAsGenerated(t *testing.T) {
 	files := mustRender(t, standalone, "1.37.2", minimal, `{rules: {enabled: true}, dashboard: {enabled: true}, service: {enabled: false}}`)
 	want, err := os.ReadFile("../../../dashboards/lso-exporter.json")
@@ -211,7 +210,7 @@ func TestRulesAndDashboardAsGenerated(t *testing.T) {
 	}
 }
 
-// Each exporter of a release has what its instance says over what all have.
+// An instance's values override the release's shared values.
 func TestInstances(t *testing.T) {
 	all := objects(t, manifests(mustRender(t, standalone, "1.37.2", minimal, `
 config: {cluster: main, topics: {include: "all", exclude: "__.*"}}
@@ -261,7 +260,7 @@ func TestNotes(t *testing.T) {
 }
 
 // The exporter starts with every configuration that the charts render.
-func TestConfigurationsAreGood(t *testing.T) {
+func TestRenderedConfigurationsAreValid(t *testing.T) {
 	checked := 0
 	for _, c := range cases(t) {
 		for name, o := range objects(t, manifests(mustRender(t, c.chart, "1.37.2", c.values...))) {
@@ -288,8 +287,8 @@ func TestConfigurationsAreGood(t *testing.T) {
 	}
 }
 
-// mounted is a configuration with all files that it names in a folder, where they
-// are as a pod would have them mounted.
+// mounted returns a configuration whose referenced files exist in a directory, as if a pod had
+// mounted them.
 func mounted(t *testing.T, text, folder string) string {
 	t.Helper()
 	const mounts = "/etc/lso-exporter/"

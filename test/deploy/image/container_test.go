@@ -21,14 +21,14 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
-// listening is what the exporter logs once it does.
+// listening matches the log line that the exporter writes when it starts serving.
 var listening = regexp.MustCompile(`Listening on address=(\S+)`)
 
 // deadline is how long the exporter may take to listen and to see the cluster.
 const deadline = 30 * time.Second
 
-// checkRun runs the exporter of an unpacked image against a simulated cluster, as
-// little trusted as a pod of the restricted level.
+// checkRun runs the exporter of an unpacked image against a simulated cluster, with the privileges
+// of a restricted pod.
 func checkRun(t *testing.T, root string) {
 	cluster, err := simbroker.Start(simbroker.Config{Brokers: 3, ListenAddress: "127.0.0.1:0"})
 	if err != nil {
@@ -101,7 +101,7 @@ func checkRun(t *testing.T, root string) {
 	}
 }
 
-// checkProcess looks at what the kernel says of the process.
+// checkProcess checks the process's status in /proc.
 func checkProcess(t *testing.T, pid int) {
 	proc := filepath.Join("/proc", strconv.Itoa(pid))
 	status, err := os.ReadFile(filepath.Join(proc, "status"))
@@ -146,11 +146,11 @@ const (
 	prSetNoNewPriv = 38
 )
 
-// contained starts a command on a root that is mounted read-only, as user and group
-// 65532, without any capability and without a way to get one.
+// contained starts a command on a read-only root file system, as user and group 65532. It has no
+// capabilities and cannot gain any.
 //
-// Mounts and what a thread may gain are of one thread, and what it starts has them
-// too. The thread ends with the goroutine, as it is never unlocked.
+// The mount namespace and the privilege limits belong to one thread, and its child inherits them.
+// The thread is never unlocked, so it ends with the goroutine.
 func contained(command *exec.Cmd, root string) error {
 	started := make(chan error)
 	go func() {
@@ -173,7 +173,7 @@ func contained(command *exec.Cmd, root string) error {
 			}
 			for capability := uintptr(0); ; capability++ {
 				if _, _, err := syscall.RawSyscall(syscall.SYS_PRCTL, prCapBSetDrop, capability, 0); err == syscall.EINVAL {
-					break // after the last that this kernel knows
+					break // beyond the kernel's last capability
 				} else if err != 0 {
 					return os.NewSyscallError("prctl", err)
 				}
@@ -187,8 +187,7 @@ func contained(command *exec.Cmd, root string) error {
 			}
 			return command.Start()
 		}()
-		// The thread must outlive the start alone; the child is killed by nobody
-		// when it ends.
+		// The thread is needed only for the start. Its exit does not kill the child.
 	}()
 	return <-started
 }

@@ -18,7 +18,7 @@ import (
 	"testing"
 )
 
-// tools skips the test where it is not asked for, or cannot run.
+// tools skips the test if it is not enabled or cannot run.
 func tools(t *testing.T) {
 	t.Helper()
 	if os.Getenv("LSO_IMAGE") == "" {
@@ -43,8 +43,8 @@ func run(t *testing.T, folder, name string, arguments ...string) string {
 	return string(output)
 }
 
-// build makes the image of the last commit in a clone of its own, and returns the
-// archive and its digest.
+// build builds the image of the last commit in a new clone, and returns the archive and its
+// digest.
 func build(t *testing.T, clone string) (archive, digest string) {
 	t.Helper()
 	run(t, ".", "git", "clone", "--quiet", "../../..", clone)
@@ -69,7 +69,7 @@ func TestImage(t *testing.T) {
 	t.Run("it runs with the least", func(t *testing.T) { checkRun(t, root) })
 }
 
-// A reference is how one part of an image names another.
+// A reference is an OCI descriptor.
 type reference struct {
 	Digest string `json:"digest"`
 }
@@ -79,7 +79,7 @@ type imageManifest struct {
 	Layers []reference `json:"layers"`
 }
 
-// unpack is the parts of an OCI archive by digest.
+// unpack returns the blobs of an OCI archive, by digest.
 func unpack(t *testing.T, archive string) map[string][]byte {
 	t.Helper()
 	f, err := os.Open(archive)
@@ -191,8 +191,8 @@ func extract(t *testing.T, blobs map[string][]byte, m imageManifest, root string
 	return slices.Compact(lines)
 }
 
-// checkFiles looks at every file: nobody but root owns one, so that the exporter
-// could change none even if the root could be written.
+// checkFiles requires that root owns every file. The exporter then cannot change any, even on a
+// writable file system.
 func checkFiles(t *testing.T, lines []string, root string) {
 	want := []string{
 		"0644 0:0 LICENSE", "0644 0:0 THIRD_PARTY_NOTICES", "0644 0:0 etc/ssl/certs/ca-certificates.crt",
@@ -207,6 +207,6 @@ func checkFiles(t *testing.T, lines []string, root string) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(authorities) || strings.Count(string(authorities), "BEGIN CERTIFICATE") < 100 {
-		t.Error("the authorities are not there")
+		t.Error("the CA certificates are missing")
 	}
 }

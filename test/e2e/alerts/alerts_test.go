@@ -24,7 +24,7 @@ import (
 // A site runs the demo, Prometheus and Alertmanager.
 type site struct {
 	exporter, prometheus string // addresses
-	crowd                string // that of a Prometheus with several exporters
+	crowd                string // the address of a Prometheus with several exporters
 	brokers              []string
 	webhook              *webhook
 }

@@ -137,7 +137,7 @@ func TestWebWithTLSAndPasswords(t *testing.T) {
 	if response, err := http.Get(s.url + "/metrics"); err == nil {
 		response.Body.Close()
 		if response.StatusCode == http.StatusOK {
-			t.Error("served in clear")
+			t.Error("served in plaintext")
 		}
 	}
 }

@@ -104,7 +104,7 @@ func (s *served) until(what string, is func() bool) {
 	s.t.Helper()
 	for end := time.Now().Add(patience); !is(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
-			s.t.Fatalf("waited in vain until %s\n%s", what, s.log)
+			s.t.Fatalf("timed out waiting until %s\n%s", what, s.log)
 		}
 	}
 }

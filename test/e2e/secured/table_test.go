@@ -14,7 +14,7 @@ type row struct {
 	// want is the /readyz text after "not ready: no broker reachable: ", or ""
 	// for success. ADDRESS is the listener's address, and … matches anything.
 	want string
-	kind string // as which the failure counts
+	kind string // the kind of collection error
 }
 
 // Configuration fragments.
@@ -43,7 +43,7 @@ var rows = []row{
 
 	{name: "wrong authority", listener: "TLS", section: "  tls: {enabled: true, ca_file: '${FILE:other-ca.crt}'}\n", kind: "tls",
 		want: "the certificate of ADDRESS is signed by an untrusted CA (CN=Cluster CA); add that CA to kafka.tls.ca_file"},
-	{name: "authorities of the system", listener: "TLS", section: "  tls: {enabled: true}\n", kind: "tls",
+	{name: "system trust store", listener: "TLS", section: "  tls: {enabled: true}\n", kind: "tls",
 		want: "the certificate of ADDRESS is signed by an untrusted CA (CN=Cluster CA); add that CA to kafka.tls.ca_file"},
 	{name: "expired", listener: "EXPIRED", section: trusting, kind: "tls",
 		want: "the certificate of ADDRESS is only valid from … to …; renew it, or check the clock"},

@@ -83,7 +83,7 @@ func (w *world) hang(t *testing.T, cluster *kafka.Cluster, topics ...string) {
 	await := func(what string, is func() bool) {
 		for end := time.Now().Add(patience); !is(); time.Sleep(200 * time.Millisecond) {
 			if time.Now().After(end) {
-				t.Fatalf("waited in vain until %s", what)
+				t.Fatalf("timed out waiting until %s", what)
 			}
 		}
 	}

@@ -134,7 +134,7 @@ func TestProxy(t *testing.T) {
 }
 
 // ssh -D and kubectl port-forward accept a connection, and close it if the broker is unreachable.
-func TestTunnelThatLeadsNowhere(t *testing.T) {
+func TestTunnelToAnUnreachableBroker(t *testing.T) {
 	t.Parallel() // the commands retry before they give up
 	const broker, nowhere = "kafka.invalid:9092", "127.0.0.1:1"
 	for setting, flag := range map[string]string{

@@ -26,12 +26,12 @@ import (
 // protocols are the listeners of both clusters, in addition to PLAINTEXT.
 var protocols = map[string]string{
 	"TLS":       "SSL",
-	"MTLS":      "SSL",            // wants a client certificate
+	"MTLS":      "SSL",            // requires a client certificate
 	"EXPIRED":   "SSL",            // has a certificate that has expired
 	"ELSEWHERE": "SSL",            // has the certificate of kafka.elsewhere
-	"LOGIN":     "SASL_SSL",       // by every mechanism; tokens are signed
+	"LOGIN":     "SASL_SSL",       // accepts every mechanism; tokens are signed
 	"BRIEF":     "SASL_PLAINTEXT", // sessions of three seconds
-	"UNSIGNED":  "SASL_PLAINTEXT", // by tokens that need no signature, and nothing else
+	"UNSIGNED":  "SASL_PLAINTEXT", // accepts only unsigned tokens
 }
 
 // order is the order of the listeners in properties.
@@ -50,7 +50,7 @@ const (
 type world struct {
 	dir     string
 	address map[string]string // by listener
-	seed    string            // in clear, as a user who may do everything
+	seed    string            // plaintext, as a superuser
 
 	issuer, unsigned, alien *tokens.Issuer
 	tokenURL, unsignedURL   string // of endpoints with TLS

@@ -10,13 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Producer says who writes a batch; the zero ID is a producer id like any other.
+// Producer identifies the writer of a batch. ID 0 is a valid producer ID.
 type Producer struct {
 	ID    int64
 	Epoch int16
 }
 
-// NoProducer writes without a producer id.
+// NoProducer writes without a producer ID.
 var NoProducer = Producer{ID: -1, Epoch: -1}
 
 // Attributes of a record batch (rule A2).
@@ -59,10 +59,9 @@ type Record struct {
 	Value  string
 }
 
-// Consume returns what a consumer that asked for an offset makes of the response
-// (rule D6): the records that it surfaces, and where it asks next. In isolation
-// read_committed it leaves out those of transactions that the response calls
-// aborted. The error tells of bytes that are no batches.
+// Consume processes a Fetch response as a consumer does (rule D6). It returns the delivered
+// records and the next fetch offset. With read_committed, it omits the transactions that the
+// response lists as aborted. Malformed batches give an error.
 func Consume(response *kmsg.FetchResponseTopicPartition, from int64, committed bool) (records []Record, next int64, err error) {
 	begun := slices.Clone(response.AbortedTransactions)
 	slices.SortFunc(begun, func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int {
@@ -78,7 +77,7 @@ func Consume(response *kmsg.FetchResponseTopicPartition, from int64, committed b
 		}
 		size += int(binary.BigEndian.Uint32(raw[8:]))
 		if size > len(raw) {
-			break // cut off by the limit of bytes
+			break // truncated by the byte limit
 		}
 		if size < 61 {
 			return nil, 0, fmt.Errorf("a batch of %d bytes", size)
@@ -92,7 +91,7 @@ func Consume(response *kmsg.FetchResponseTopicPartition, from int64, committed b
 		raw = raw[size:]
 		last := b.FirstOffset + int64(b.LastOffsetDelta)
 		if last < next {
-			continue // before what was asked for: cannot be, or the whole batch was read
+			continue // the batch ends before the fetch offset
 		}
 		for len(begun) > 0 && begun[0].FirstOffset <= last {
 			aborted[begun[0].ProducerID] = true
@@ -120,8 +119,7 @@ func Consume(response *kmsg.FetchResponseTopicPartition, from int64, committed b
 	return records, next, nil
 }
 
-// rawRecord is a record of a batch; of a control batch commit says which marker it
-// is (rule A4).
+// rawRecord is a record of a batch. In a control batch, commit is the marker's type (rule A4).
 type rawRecord struct {
 	Record
 	commit bool

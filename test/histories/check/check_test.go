@@ -11,7 +11,7 @@ import (
 
 var at = Partition{Topic: "t", Index: 0}
 
-// complain compares complaints with the beginnings that are wanted, one each.
+// complain requires one violation for each expected prefix.
 func complain(t *testing.T, got []string, want ...string) {
 	t.Helper()
 	if len(got) != len(want) {
@@ -24,7 +24,7 @@ func complain(t *testing.T, got []string, want ...string) {
 	}
 }
 
-// batchAt is a batch as a broker has it, at an offset.
+// batchAt returns a batch with its base offset assigned.
 func batchAt(offset int64, p Producer, inTransaction bool, values ...string) []byte {
 	raw := Batch(p, 0, inTransaction, 1, values...)
 	for i := range 8 {
@@ -33,8 +33,8 @@ func batchAt(offset int64, p Producer, inTransaction bool, values ...string) []b
 	return raw
 }
 
-// What a consumer is to leave out is what the response calls aborted, and no more: a
-// batch that the limit of bytes cut off is neither.
+// A consumer omits exactly the aborted transactions. A truncated batch is neither delivered nor
+// skipped.
 func TestConsume(t *testing.T) {
 	one, two := Producer{ID: 1}, Producer{ID: 2}
 	cut := batchAt(5, two, true, "e")
@@ -80,7 +80,7 @@ func TestOffsets(t *testing.T) {
 	complain(t, o.List(), "log end offset 9 after high watermark 10", "log end offset 9 after log end offset 10")
 }
 
-func TestOffsetsTogether(t *testing.T) {
+func TestOffsetsOfOneResponse(t *testing.T) {
 	o := NewOffsets()
 	o.Together(at, 3, 5, 7)
 	o.Together(at, 0, -1, -1)
@@ -93,7 +93,7 @@ func TestOffsetsTogether(t *testing.T) {
 	complain(t, o.List(), "last stable offset 8 above", "log start offset 8 above high", "log start offset 6 above last stable")
 }
 
-// Each promise that is broken is one complaint.
+// Each broken guarantee gives one violation.
 func TestLedger(t *testing.T) {
 	whole := []Record{{0, "plain"}, {1, "kept"}, {2, "gone"}}
 	for _, c := range []struct {
@@ -142,8 +142,8 @@ func TestLedgerAtOnce(t *testing.T) {
 	complain(t, l.List(), "which is open, was read in read_committed", "acknowledged at 5", "which nobody wrote", "which was written to t-0")
 }
 
-// A transaction of which nobody knows how it ended is whole all the same.
-func TestLedgerWhole(t *testing.T) {
+// A transaction with an unknown outcome must still be atomic.
+func TestLedgerRequiresAtomicity(t *testing.T) {
 	l := NewLedger()
 	l.Wrote(at, &Transaction{Name: "x", Outcome: Unknown}, true, "a", "b")
 	l.Acknowledged(0, true, "a", "b")
@@ -176,7 +176,7 @@ func TestPipeline(t *testing.T) {
 		{"gap", 6, made(0, 5), []string{"t-0@2 was read, and nothing was written for it"}},
 		{"duplicate", 6, made(0, 2, 2, 5), []string{"t-0@2 was written 2 times"}},
 		{"uncommitted", 3, made(0, 2, 5), []string{"t-0@5 was not committed as read"}},
-		{"out of nothing", 6, made(0, 1, 2, 5), []string{"of no committed record"}},
+		{"output without input", 6, made(0, 1, 2, 5), []string{"of no committed record"}},
 		{"out of order", 6, made(2, 0, 5), []string{"comes before what stands before it"}},
 	} {
 		t.Run(c.reason, func(t *testing.T) {

@@ -15,15 +15,15 @@ type Partition struct {
 	Index int32
 }
 
-// String is the partition as Kafka's logs name it.
+// String formats the partition as Kafka's logs do.
 func (p Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.Index) }
 
-// Complaints gathers what is wrong, in the order in which it was found.
+// Complaints collects violations in the order of detection.
 type Complaints struct{ list []string }
 
 func (c *Complaints) add(format string, args ...any) {
 	c.list = append(c.list, fmt.Sprintf(format, args...))
 }
 
-// List returns a line for each; nil if all is well.
+// List returns one line per violation, or nil.
 func (c *Complaints) List() []string { return c.list }

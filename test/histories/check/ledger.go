@@ -9,8 +9,7 @@ import (
 // Outcome is how a transaction ended, as its producer knows it.
 type Outcome int
 
-// The outcomes. Of an Unknown one it is only known that it is whole: all of it is
-// seen, or nothing.
+// The outcomes. An Unknown transaction is only required to be atomic.
 const (
 	Open Outcome = iota
 	Unknown
@@ -25,13 +24,13 @@ func (o Outcome) String() string {
 
 // Transaction is one transaction of a producer.
 type Transaction struct {
-	// Name is for complaints.
+	// Name identifies the transaction in violations.
 	Name string
-	// Outcome is kept up to date by who runs it, before any reader can see what it
-	// leads to: it is Unknown, not Open, from when the commit is sent.
+	// Outcome must be updated before a reader can see its effect. It changes from Open to Unknown
+	// when the commit is sent.
 	Outcome Outcome
-	// Wild: Kafka promises nothing of it. It hangs, or its producer broke the
-	// protocol.
+	// Wild means that Kafka's guarantees do not apply, because the transaction hangs or its
+	// producer violated the protocol.
 	Wild bool
 }
 
@@ -40,12 +39,11 @@ type entry struct {
 	at     Partition
 	txn    *Transaction // nil: plain
 	acked  bool         // by all in-sync replicas
-	once   bool         // its producer is idempotent: it is there at most once
+	once   bool         // its producer is idempotent, so it has no duplicate
 	offset int64        // -1: not known
 }
 
-// Ledger follows records by their values, each of which is written by one call of
-// Wrote only.
+// Ledger tracks records by value. Each value must be passed to Wrote only once.
 type Ledger struct {
 	Complaints
 	entries map[string]*entry
@@ -72,8 +70,8 @@ func (l *Ledger) Wrote(at Partition, txn *Transaction, once bool, values ...stri
 	}
 }
 
-// Acknowledged notes that records have their offsets, from base on, and with all
-// that every in-sync replica has them.
+// Acknowledged records the offsets of records, starting at base. all means that every in-sync
+// replica has them.
 func (l *Ledger) Acknowledged(base int64, all bool, values ...string) {
 	for i, v := range values {
 		e := l.entries[v]
@@ -81,16 +79,16 @@ func (l *Ledger) Acknowledged(base int64, all bool, values ...string) {
 	}
 }
 
-// Loosen says that a partition may lose records, or mistake the outcome of
-// transactions: it had no leader, or one that was not in sync.
+// Loosen allows a partition to lose records or to give transactions a wrong outcome. That applies
+// once it was leaderless or had an unclean leader.
 func (l *Ledger) Loosen(at Partition) { l.loose[at] = true }
 
-// Loose says whether Loosen was called for the partition.
+// Loose reports whether Loosen was called for the partition.
 func (l *Ledger) Loose(at Partition) bool { return l.loose[at] }
 
-// Saw judges records as a consumer surfaces them, at once: in isolation
-// read_committed none of a transaction that was aborted, or whose commit was not
-// even asked for. Whoever reads the same offset gets the same record.
+// Saw checks records as a consumer receives them. With read_committed, no record may belong to an
+// aborted transaction, or to one whose commit has not been sent. All readers of an offset must get
+// the same record.
 func (l *Ledger) Saw(reader string, at Partition, committed bool, records []Record) {
 	for _, r := range records {
 		e := l.entries[r.Value]
@@ -121,14 +119,13 @@ func (l *Ledger) Saw(reader string, at Partition, committed bool, records []Reco
 	}
 }
 
-// Log is the content of a partition in the end, in both isolation levels, from its
-// log start offset on.
+// Log is the final content of a partition from its log start offset, at both isolation levels.
 type Log struct {
 	Start          int64
 	All, Committed []Record
 }
 
-// Judge judges the logs as they are in the end, when no transaction is open.
+// Judge verifies the final logs. No transaction may be open.
 func (l *Ledger) Judge(logs map[Partition]Log) {
 	for _, at := range slices.SortedFunc(maps.Keys(logs), comparePartitions) {
 		if l.loose[at] {
@@ -149,7 +146,7 @@ func comparePartitions(a, b Partition) int {
 	return int(a.Index - b.Index)
 }
 
-// judgeLog judges one log record by record.
+// judgeLog verifies each record of one log.
 func (l *Ledger) judgeLog(at Partition, log Log) {
 	all, committed := offsetsOf(log.All), offsetsOf(log.Committed)
 	for _, v := range l.order {
@@ -191,8 +188,8 @@ func offsetsOf(records []Record) map[string][]int64 {
 	return out
 }
 
-// judgeWhole judges that of each transaction everything acknowledged is read, or
-// nothing.
+// judgeWhole verifies atomicity: a consumer receives all acknowledged records of a transaction, or
+// none.
 func (l *Ledger) judgeWhole(logs map[Partition]Log) {
 	shown := map[Partition]map[string][]int64{}
 	for at, log := range logs {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// The offsets of a partition, by what they are called.
+// The names of a partition's offsets.
 const (
 	LogStart      = "log start offset"
 	LastStable    = "last stable offset"
@@ -16,12 +16,12 @@ const (
 // ascending is the order that always holds between them.
 var ascending = []string{LogStart, LastStable, HighWatermark, LogEnd}
 
-// Offsets holds what leaders say of their partitions' offsets to
+// Offsets verifies that the offsets from a partition's leaders satisfy
 //
 //	log start ≤ last stable ≤ high watermark ≤ log end
 //
-// and to none of them going back under one leader epoch. A last stable offset may
-// lie below the log start where records were deleted amid a batch (rule B9).
+// and that none decreases within a leader epoch. The last stable offset may be below the log start
+// offset if records were deleted inside a batch (rule B9).
 type Offsets struct {
 	Complaints
 	last map[lastKey]Sight
@@ -34,9 +34,8 @@ type lastKey struct {
 	what  string
 }
 
-// Sight is one offset as a response reported it. No two answers of one broker are about
-// the same moment: Sent and Answered, of any clock that does not go back, enclose
-// it.
+// Sight is an offset from one response. The broker read it between Sent and Answered, which can
+// come from any monotonic clock.
 type Sight struct {
 	Epoch          int32
 	What           string
@@ -44,7 +43,7 @@ type Sight struct {
 	Sent, Answered int64
 }
 
-// String is the sight in words.
+// String describes the observation.
 func (s Sight) String() string { return fmt.Sprintf("%s %d", s.What, s.Offset) }
 
 // NewOffsets returns a checker that has seen nothing.
@@ -52,12 +51,11 @@ func NewOffsets() *Offsets {
 	return &Offsets{last: map[lastKey]Sight{}, cut: map[Partition]bool{}}
 }
 
-// Cut notes that records of a partition may have been deleted amid a batch.
+// Cut notes that records of a partition may have been deleted inside a batch.
 func (o *Offsets) Cut(at Partition) { o.cut[at] = true }
 
-// See judges an offset by those that were seen before. As none goes back, one that
-// was answered before this was asked for bounds it: what is lower in rank, or the
-// same, was no greater.
+// See checks an offset against earlier observations. Offsets never decrease, so a response that
+// arrived before this request is a lower bound for the same and for higher-ranked offsets.
 func (o *Offsets) See(at Partition, s Sight) {
 	for _, what := range ascending[:slices.Index(ascending, s.What)+1] {
 		before, known := o.last[lastKey{at, s.Epoch, what}]
@@ -75,8 +73,8 @@ func (o *Offsets) See(at Partition, s Sight) {
 	}
 }
 
-// Together judges offsets of one response, which are all of one moment: those of a
-// Fetch. -1 stands for one that is not reported.
+// Together checks the offsets of one Fetch response, which were all read at the same time. -1
+// means not reported.
 func (o *Offsets) Together(at Partition, logStart, lastStable, highWatermark int64) {
 	switch {
 	case lastStable < 0 || highWatermark < 0:

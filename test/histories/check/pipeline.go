@@ -7,14 +7,12 @@ import (
 	"strings"
 )
 
-// Pipeline judges an exactly-once pipeline by what stands in its topics: each
-// record that it could read has led to one record that can be read, no less and no
-// more, and those of one partition in its order.
+// Pipeline verifies an exactly-once pipeline from the content of its topics. Each committed input
+// record must have exactly one committed output record, in the order of its partition.
 type Pipeline struct{ Complaints }
 
-// Output is the value that a pipeline is to write for a record that it has read: it
-// names the place of that record. attempt tells it from what was written for the
-// same record in a transaction that was aborted.
+// Output returns the value that a pipeline writes for an input record. It contains that record's
+// position. attempt distinguishes it from the output of an aborted transaction.
 func Output(at Partition, offset int64, attempt int) string {
 	return fmt.Sprintf("%s#%d", sourceOf(at, offset), attempt)
 }
@@ -54,7 +52,7 @@ func (p *Pipeline) Judge(input map[Partition][]Record, committed map[Partition]i
 	}
 }
 
-// inOrder judges that what was made of a partition stands in its order.
+// inOrder verifies that the output keeps the order of an input partition.
 func (p *Pipeline) inOrder(at Partition, records []Record, output map[Partition][]Record) {
 	rank := map[string]int{}
 	for i, r := range records {

@@ -14,7 +14,7 @@ var quoted = regexp.MustCompile("`([a-z_]+)`")
 
 // The report reference has a table for each JSON object, with
 // exactly its fields.
-func TestDiagnoseFormIsDocumented(t *testing.T) {
+func TestReportFieldsAreDocumented(t *testing.T) {
 	form, found := pages(t)["docs/reference/report.md"]
 	if !found {
 		t.Fatal("the report reference is missing")

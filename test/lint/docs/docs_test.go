@@ -134,7 +134,7 @@ func TestLogLines(t *testing.T) {
 		for _, m := range logLine.FindAllStringSubmatch(content, -1) {
 			quoted++
 			if !strings.Contains(program.String(), `Msg("`+m[1]+`")`) {
-				t.Errorf("%s quotes a line of the log that nobody writes: %s", page, m[1])
+				t.Errorf("%s quotes a log message that does not exist: %s", page, m[1])
 			}
 		}
 	}

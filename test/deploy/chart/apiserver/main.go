@@ -41,7 +41,7 @@ func main() {
 	}
 }
 
-// serve runs both until the process receives a signal.
+// serve runs etcd and the API server until the process receives a signal.
 func serve(folder string) error {
 	etcd, err := startEtcd(filepath.Join(folder, "etcd"))
 	if err != nil {
@@ -80,7 +80,7 @@ func serve(folder string) error {
 	return command.Execute()
 }
 
-// startEtcd starts a store of one member, at ports that the system chooses.
+// startEtcd starts a single-member etcd on free ports.
 func startEtcd(folder string) (*embed.Etcd, error) {
 	config := embed.NewConfig()
 	config.Dir = folder
@@ -89,7 +89,7 @@ func startEtcd(folder string) (*embed.Etcd, error) {
 	config.ListenClientUrls, config.AdvertiseClientUrls = anywhere, anywhere
 	config.ListenPeerUrls, config.AdvertisePeerUrls = anywhere, anywhere
 	config.InitialCluster = config.InitialClusterFromName(config.Name)
-	config.UnsafeNoFsync = true // what it keeps is of no use to anybody later
+	config.UnsafeNoFsync = true // the data is discarded after the test
 	etcd, err := embed.StartEtcd(config)
 	if err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func startEtcd(folder string) (*embed.Etcd, error) {
 	}
 }
 
-// freePort is one that was free a moment ago: the API server wants a number.
+// freePort returns a currently unused port, because the API server does not accept port 0.
 func freePort() (int, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -113,7 +113,7 @@ func freePort() (int, error) {
 	return listener.Addr().(*net.TCPAddr).Port, nil
 }
 
-// writeKey writes the key by which tokens of service accounts are signed.
+// writeKey writes the signing key for service account tokens.
 func writeKey(file string) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -126,7 +126,7 @@ func writeKey(file string) error {
 	return os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der}), 0o600)
 }
 
-// announce waits until the server is ready, and says how to reach it.
+// announce waits until the server is ready, and prints the path of its kubeconfig.
 func announce(folder, address, token string) {
 	authority := filepath.Join(folder, "certificates", "apiserver.crt")
 	for ; ; time.Sleep(100 * time.Millisecond) {
@@ -149,7 +149,7 @@ current-context: judge
 	fmt.Println(kubeconfig)
 }
 
-// ready asks the server whether it is, trusting the certificate that it has written.
+// ready checks the server's readiness. It trusts the certificate that the server generated.
 func ready(address, authority, token string) error {
 	certificate, err := os.ReadFile(authority)
 	if err != nil {

@@ -50,8 +50,8 @@ import (
 	"k8s.io/kubernetes/pkg/registry/policy/poddisruptionbudget"
 )
 
-// strategies say how Kubernetes creates objects of each kind; a kind of its own
-// that is missing here is a problem.
+// strategies holds Kubernetes' create strategy for each kind. A built-in kind without an entry is
+// reported as a problem.
 var strategies = map[string]rest.RESTCreateStrategy{
 	"ConfigMap":           validating(validation.ValidateConfigMap),
 	"Deployment":          deployment.Strategy,
@@ -63,8 +63,8 @@ var strategies = map[string]rest.RESTCreateStrategy{
 	"ServiceAccount":      validating(validation.ValidateServiceAccount),
 }
 
-// A validator creates objects of a kind that needs no preparation. Kubernetes has
-// strategies for these too, in packages that would double what is to be compiled.
+// A validator creates objects of a kind that needs no preparation. Kubernetes has strategies for
+// these too, in packages that would double the build time.
 type validator struct {
 	rest.RESTCreateStrategy
 	validate func(runtime.Object) field.ErrorList
@@ -74,8 +74,8 @@ func validating[T runtime.Object](validate func(T) field.ErrorList) rest.RESTCre
 	return validator{deployment.Strategy, func(object runtime.Object) field.ErrorList { return validate(object.(T)) }}
 }
 
-// addressed validates a Service as it is once its address has been put into the list
-// of its addresses, which Kubernetes does as it stores it.
+// addressed validates a Service after copying its cluster IP into the list of IPs, as Kubernetes
+// does when it stores one.
 func addressed(validate func(*core.Service) field.ErrorList) func(*core.Service) field.ErrorList {
 	return func(s *core.Service) field.ErrorList {
 		if s.Spec.ClusterIP != "" && len(s.Spec.ClusterIPs) == 0 {
@@ -93,10 +93,10 @@ func (v validator) Validate(_ context.Context, object runtime.Object) field.Erro
 func (validator) WarningsOnCreate(context.Context, runtime.Object) []string { return nil }
 func (validator) Canonicalize(runtime.Object)                               {}
 
-// A verdict is what the judge has to say of one set of manifests.
+// A verdict is the validation result of one set of manifests.
 type verdict struct {
 	Problems []string `json:"problems,omitempty"`
-	Foreign  []string `json:"foreign,omitempty"` // kind/name of what is not Kubernetes' own
+	Foreign  []string `json:"foreign,omitempty"` // kind/name of each custom resource
 }
 
 func main() {
@@ -115,7 +115,7 @@ func main() {
 	}
 }
 
-// judge looks at each document of a text.
+// judge validates each document of a manifest.
 func judge(text string) (v verdict) {
 	names := make(map[string]bool)
 	documents := yaml.NewYAMLReader(bufio.NewReader(strings.NewReader(text)))
@@ -152,7 +152,7 @@ func judge(text string) (v verdict) {
 	}
 }
 
-// refused is what Kubernetes has against a document, as far as it gets.
+// refused returns a document's errors, up to the first step that fails.
 func refused(document []byte, kind schema.GroupVersionKind) []string {
 	strategy := strategies[kind.Kind]
 	if strategy == nil {
@@ -177,7 +177,7 @@ func refused(document []byte, kind schema.GroupVersionKind) []string {
 	return append(problems, created(internal, kind, strategy)...)
 }
 
-// created goes through what comes before an object is stored.
+// created runs the steps that precede storing an object.
 func created(internal runtime.Object, kind schema.GroupVersionKind, strategy rest.RESTCreateStrategy) []string {
 	before := fields(internal, kind)
 	ctx := genericapirequest.WithRequestInfo(
@@ -198,8 +198,7 @@ func created(internal runtime.Object, kind schema.GroupVersionKind, strategy res
 	return lost(nil, "", before, fields(internal, kind))
 }
 
-// insecure is what the restricted level of pod security has against pods made of
-// a template.
+// insecure returns a pod template's violations of the restricted Pod Security Standard.
 func insecure(template core.PodTemplateSpec) []string {
 	pods := &corev1.PodTemplateSpec{}
 	if err := legacyscheme.Scheme.Convert(&template, pods, nil); err != nil {
@@ -215,8 +214,8 @@ func insecure(template core.PodTemplateSpec) []string {
 	return problems
 }
 
-// evaluator knows the levels of pod security. Its constructor has got a second
-// parameter, a version to emulate, since 1.29; none stands for its own.
+// evaluator checks pod security. After 1.29 its constructor gained a second parameter, the version
+// to emulate. nil selects the current version.
 var evaluator = func() policy.Evaluator {
 	construct := reflect.ValueOf(policy.NewEvaluator)
 	arguments := []reflect.Value{reflect.ValueOf(policy.DefaultChecks())}
@@ -230,7 +229,7 @@ var evaluator = func() policy.Evaluator {
 	return results[0].Interface().(policy.Evaluator)
 }()
 
-// fields is an object as it is written.
+// fields returns an object's serialized fields.
 func fields(internal runtime.Object, kind schema.GroupVersionKind) any {
 	versioned, err := legacyscheme.Scheme.ConvertToVersion(internal.DeepCopyObject(), kind.GroupVersion())
 	if err != nil {
@@ -247,10 +246,10 @@ func fields(internal runtime.Object, kind schema.GroupVersionKind) any {
 	return tree
 }
 
-// lost appends the paths of what was there before and is not, or is another.
+// lost appends the paths of the fields that were dropped or changed.
 func lost(problems []string, path string, before, after any) []string {
 	if path == ".status" {
-		return problems // nobody sets it by a request to create
+		return problems // a create request cannot set it
 	}
 	switch b := before.(type) {
 	case map[string]any:
