@@ -30,15 +30,11 @@ type destination struct {
 	// budget limits all reads together.
 	budget *logread.Budget
 	// lastGap is the highest offset that was deleted before it could be read.
-	lastGap int64
-	open    map[int64]*openTransaction // by producer ID
-	// writers has the producers of all transactional batches that were read.
-	writers map[int64]bool
+	lastGap   int64
+	open      map[int64]*openTransaction // by producer ID
+	producers producers
 	// lastCopy has the offset of the last batch of each restore, by producer ID.
 	lastCopy map[int64]int64
-	// abortedRuns has the producer IDs of the restores with an ABORT marker, and ownRuns those of
-	// this run's transactions.
-	abortedRuns, ownRuns map[int64]bool
 
 	// keys indexes the saved keys of a compacted topic. newest has the age of each key's
 	// newest committed value.
@@ -46,6 +42,29 @@ type destination struct {
 	newest []age
 
 	equal equalRecords
+}
+
+// newDestination returns a destination without records. An internal topic is never read.
+func newDestination(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPartition) (*destination, error) {
+	d := &destination{
+		digest:    partitionDigest(cluster.ID, cluster.TopicID(tp.Topic), tp),
+		budget:    logread.Unlimited(),
+		lastGap:   -1,
+		open:      make(map[int64]*openTransaction),
+		producers: make(producers),
+		lastCopy:  make(map[int64]int64),
+		keys:      make(map[fingerprint]int32),
+		equal:     newEqualRecords(),
+	}
+	if internal(tp.Topic) {
+		return d, nil
+	}
+	var err error
+	d.config, err = cluster.TopicConfig(ctx, tp)
+	if err == nil {
+		d.Partition, err = cluster.Partition(ctx, tp)
+	}
+	return d, err
 }
 
 // age orders the values of a key. It is the offset at which the application wrote the
@@ -88,13 +107,13 @@ func (d *destination) read(ctx context.Context, l *ledger.Ledger, to int64) erro
 		d.next = b.LastOffset() + 1
 		if b.Control() {
 			if b.Marker == logread.Abort && l.Producers[b.ProducerID].ID != "" { // only a restore's entry has an ID
-				d.abortedRuns[b.ProducerID] = true
+				d.producers.of(b.ProducerID).abortedRestore = true
 			}
 			d.readMarker(b)
 			continue
 		}
-		if b.Transactional() && !d.writers[b.ProducerID] {
-			d.writers[b.ProducerID] = true
+		if b.Transactional() && !d.producers.of(b.ProducerID).hasBatch {
+			d.producers.of(b.ProducerID).hasBatch = true
 			if l.Producers[b.ProducerID].Kind == ledger.Unlisted && !updated {
 				if err := l.Update(ctx); err != nil {
 					return err
@@ -165,7 +184,7 @@ func (d *destination) end(producer int64, marker logread.Marker) {
 	}
 	for _, r := range t.copies {
 		d.deliver(r)
-		if d.ownRuns[producer] {
+		if d.producers.of(producer).ofThisRun {
 			r.delivery = byThisRun
 		}
 	}

@@ -17,6 +17,10 @@ type equalRecords struct {
 	only map[int64]map[int32]int32
 }
 
+func newEqualRecords() equalRecords {
+	return equalRecords{suspected: make(map[int32]int32), only: make(map[int64]map[int32]int32)}
+}
+
 func (e *equalRecords) find(records []*record, content fingerprint) (int32, bool) {
 	if e.sorted == nil {
 		e.build(records)

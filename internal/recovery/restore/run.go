@@ -92,7 +92,7 @@ func (r *run) add(ctx context.Context, s *saved) (err error) {
 func (r *run) recall(d *destination) {
 	earlierID := r.earlierID()
 	for producer, entry := range r.ledger.Producers {
-		if !entry.Committed() || d.open[producer] != nil || d.abortedRuns[producer] {
+		if !entry.Committed() || d.open[producer] != nil || d.producers.of(producer).abortedRestore {
 			continue
 		}
 		var copied []*record
@@ -101,7 +101,7 @@ func (r *run) recall(d *destination) {
 				copied = append(copied, d.between(span.First, span.Last)...)
 			}
 		}
-		if entry.ID == earlierID && d.LogStart > 0 && !d.writers[producer] {
+		if entry.ID == earlierID && d.LogStart > 0 && !d.producers.of(producer).hasBatch {
 			copied = slices.DeleteFunc(slices.Clone(d.records), func(rec *record) bool { return !rec.selected })
 		}
 		for _, rec := range copied {

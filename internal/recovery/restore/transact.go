@@ -32,7 +32,7 @@ func (r *run) transact(ctx context.Context, c *chunk) error {
 	r.ledger.Add(t.ProducerID, id)
 	r.own = t.ProducerID
 	for _, p := range c.parts {
-		p.ownRuns[t.ProducerID] = true
+		p.producers.of(t.ProducerID).ofThisRun = true
 	}
 	defer func() { r.own = noProducer }()
 	if err := r.stage(ctx, t, c); err != nil {
