@@ -13,6 +13,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
+	"github.com/lso-exporter/lso-exporter/internal/garbage"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/produce"
@@ -99,7 +100,13 @@ func openRestorer(p *cli.Process, c config.Config) (restore.Restorer, func(), er
 		closeSource()
 		return restore.Restorer{}, nil, err
 	}
-	return restore.Restorer{Source: source, Writer: produce.Over(writer)}, func() { closeWriter(); closeSource() }, nil
+	restorer := restore.Restorer{Source: source, Writer: produce.Over(writer)}
+	if c.Pod != nil {
+		if free, limited := garbage.ShareContainer(); limited {
+			restorer.Memory = lag.Known(free)
+		}
+	}
+	return restorer, func() { closeWriter(); closeSource() }, nil
 }
 
 // warnTo returns a function that prints connection warnings.

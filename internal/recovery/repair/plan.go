@@ -104,6 +104,7 @@ var (
 var obstacles = map[error]string{
 	restore.ErrContested: "contested", restore.ErrPending: "contested", restore.ErrExpired: "expired", restore.ErrRejected: "rejected",
 	restore.ErrUnauthorized: ErrMarkerACL.Code, restore.ErrReprocessed: "reprocessed", restore.ErrOffsetsOpen: "reprocessed", restore.ErrUnverified: "unverified",
+	restore.ErrMemory: "memory",
 }
 
 // refusalOf returns the refusal of a rewrite that failed to be planned.

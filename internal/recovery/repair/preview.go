@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -54,7 +55,7 @@ var errCopied = &Refusal{"copied", "a restore has already delivered copies of th
 // releases committed the copies of a rewrite first, and its evidence can be gone by now.
 func (r *Repairer) checkCopies(ctx context.Context, cluster *logread.Cluster, plan *Plan) {
 	for _, i := range plan.feasible() {
-		if i.Action != Commit || i.Outcome == lag.OutcomeCommitted {
+		if i.Action != Commit || i.Outcome == lag.OutcomeCommitted || !mayHaveCopies(ctx, cluster) {
 			continue
 		}
 		t, err := i.transaction(ctx, cluster)
@@ -66,7 +67,22 @@ func (r *Repairer) checkCopies(ctx context.Context, cluster *logread.Cluster, pl
 		if err == nil && preview.Transactions[0].Skipped[restore.Visible] > 0 {
 			i.Refusal = errCopied
 		}
+		if errors.Is(err, restore.ErrMemory) {
+			i.Refusal = refusalOf(err)
+		}
 	}
+}
+
+// mayHaveCopies reports false if the coordinators list no restore. The records then need no
+// comparison, whose memory grows with their number.
+func mayHaveCopies(ctx context.Context, cluster *logread.Cluster) bool {
+	l, err := ledger.Read(ctx, cluster)
+	for _, entry := range l.Producers {
+		if entry.Kind == ledger.Restore || entry.Kind == ledger.EarlierRestore {
+			return true
+		}
+	}
+	return err != nil
 }
 
 // previewRewrites adds the plan of its restore to each rewrite, and refuses those that

@@ -21,16 +21,12 @@ type part struct {
 	planned, end int64
 }
 
-func (c *chunk) add(d *destination, rec *record) bool {
+// admit counts a record and lists it in the manifest, unless the chunk is full.
+func (c *chunk) admit(d *destination, rec *record) bool {
 	c.full = c.count > 0 && c.bytes+rec.line().Length > c.limit || !c.manifest.Add(d.source, d.digest, rec.offset)
 	if c.full {
 		return false
 	}
-	if n := len(c.parts); n == 0 || c.parts[n-1].destination != d {
-		c.parts = append(c.parts, &part{destination: d, planned: d.next})
-	}
-	last := c.parts[len(c.parts)-1]
-	last.records = append(last.records, rec)
 	c.bytes += rec.line().Length
 	c.count++
 	return true

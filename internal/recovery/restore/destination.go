@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"math"
 	"slices"
 	"time"
@@ -29,6 +30,8 @@ type destination struct {
 	next int64
 	// budget limits all reads together.
 	budget *logread.Budget
+	// memory limits the index. It is nil if there is no limit.
+	memory *memoryBudget
 	// lastGap is the highest offset that was deleted before it could be read.
 	lastGap   int64
 	open      map[int64]*openTransaction // by producer ID
@@ -81,10 +84,12 @@ const (
 type openTransaction struct {
 	kind        ledger.Kind
 	firstOffset int64
-	// copies are the saved records that it copies, according to its ID, by offset.
-	copies []*record
-	// lookalikes counts its records that equal saved ones, by group.
-	lookalikes map[int32]int32
+	// copies has the offsets of the saved records that it copies, according to its ID. copied is
+	// their number.
+	copies ledger.Spans
+	copied int
+	// lookalikes counts its records that equal saved ones.
+	lookalikes contentCounts
 	// values has the age of its newest value of each saved key, apart from copies.
 	values map[int32]age
 }
@@ -182,7 +187,7 @@ func (d *destination) end(producer int64, marker logread.Marker) {
 	if t == nil || marker == logread.Abort {
 		return
 	}
-	for _, r := range t.copies {
+	for r := range d.within(t.copies) {
 		d.deliver(r)
 		if d.producers.of(producer).ofThisRun {
 			r.delivery = byThisRun
@@ -203,10 +208,10 @@ func (d *destination) end(producer int64, marker logread.Marker) {
 
 // attribute assigns the copies of a restore that has no manifest to equal saved records.
 // Each copy accounts for one record, so that equal records are all restored.
-func (d *destination) attribute(lookalikes map[int32]int32) {
+func (d *destination) attribute(lookalikes contentCounts) {
 	var copied []*record
-	for group, count := range lookalikes {
-		for _, r := range d.equal.members(group) {
+	for content, count := range lookalikes {
+		for _, r := range d.equal.with(content) {
 			if count > 0 && r.delivery == undelivered && !d.superseded(r) {
 				copied = append(copied, r)
 				count--
@@ -262,7 +267,7 @@ const noProducer = -1
 func newOpenTransaction(b *logread.Batch, kind ledger.Kind) *openTransaction {
 	return &openTransaction{
 		kind: kind, firstOffset: b.FirstOffset,
-		lookalikes: make(map[int32]int32), values: make(map[int32]age),
+		lookalikes: make(contentCounts), values: make(map[int32]age),
 	}
 }
 
@@ -272,13 +277,13 @@ func (d *destination) readRecords(t *openTransaction, b *logread.Batch, copies *
 	originalAt := func(offset int64) (int64, bool) {
 		return copies.Original(int64(b.FirstSequence) + offset - b.FirstOffset)
 	}
-	before := len(t.copies)
+	before := t.copied
 	for offset := b.FirstOffset; copies != nil && offset <= b.LastOffset(); offset++ {
-		if original, listed := originalAt(offset); listed {
-			t.copies = append(t.copies, d.between(original, original)...)
+		if original, listed := originalAt(offset); listed && len(d.between(original, original)) > 0 {
+			t.addCopy(original)
 		}
 	}
-	if len(t.copies)-before == int(b.LastOffsetDelta)+1 {
+	if t.copied-before == int(b.LastOffsetDelta)+1 {
 		return nil // the keys of saved records are known
 	}
 	// In another log, a mirror can have written the records.
@@ -310,11 +315,13 @@ func (d *destination) readRecords(t *openTransaction, b *logread.Batch, copies *
 
 // addLookalike reports whether a record equals a saved one that it can be a copy of.
 func (d *destination) addLookalike(t *openTransaction, r logread.Record) bool {
-	group, found := d.equal.find(d.records, contentFingerprint(r, d.config))
-	if !found || d.local && r.Offset <= d.equal.sorted[group].offset {
+	d.equal.index(d.records)
+	content := hashContent(r, d.config)
+	equal := d.equal.with(content)
+	if len(equal) == 0 || d.local && r.Offset <= equal[0].offset {
 		return false
 	}
-	t.lookalikes[group]++
+	t.lookalikes[content]++
 	return true
 }
 
@@ -333,6 +340,19 @@ func (d *destination) between(first, last int64) []*record {
 	return d.records[from:to]
 }
 
+// within yields the records in some spans.
+func (d *destination) within(spans ledger.Spans) iter.Seq[*record] {
+	return func(yield func(*record) bool) {
+		for _, span := range spans {
+			for _, r := range d.between(span.First, span.Last) {
+				if !yield(r) {
+					return
+				}
+			}
+		}
+	}
+}
+
 func search(records []*record, offset int64) (int, bool) {
 	return slices.BinarySearchFunc(records, offset, func(r *record, offset int64) int { return cmp.Compare(r.offset, offset) })
 }
@@ -341,10 +361,19 @@ func (d *destination) superseded(r *record) bool {
 	return d.config.Compacted && d.newest[r.key] > r.offset
 }
 
+// addCopy records the copy of an original. A transaction writes its copies in ascending order.
+func (t *openTransaction) addCopy(original int64) {
+	t.copied++
+	if n := len(t.copies); n > 0 && t.copies[n-1].Last+1 == original {
+		t.copies[n-1].Last = original
+		return
+	}
+	t.copies = append(t.copies, ledger.Span{First: original, Last: original})
+}
+
 // mayCopy reports whether a transaction has a record that is or may be a copy of r.
 func (t *openTransaction) mayCopy(r *record) bool {
-	_, copied := search(t.copies, r.offset)
-	return copied || t.lookalikes[r.group] > 0
+	return t.copies.Contains(r.offset) || t.lookalikes[r.content] > 0
 }
 
 // contests reports whether a transaction has a newer value for the key of r.

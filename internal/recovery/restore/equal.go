@@ -4,62 +4,56 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"sort"
 )
 
-// equalRecords groups the saved records by content. It serves only writers without a
+// contentCounts counts records by their content.
+type contentCounts map[contentHash]int32
+
+// equalRecords finds saved records by content. It serves only writers without a
 // manifest, and is built for the first of them.
 type equalRecords struct {
-	// sorted has the members of each group together. A group is the index of its first.
+	// sorted has the saved records in contentOrder.
 	sorted []*record
-	// suspected counts the committed records that may be copies, by group.
-	suspected map[int32]int32
+	// suspected counts the committed records that may be copies.
+	suspected contentCounts
 	// only has the lookalikes of unlisted producers, or nil once one has committed twice.
-	only map[int64]map[int32]int32
+	only map[int64]contentCounts
 }
 
 func newEqualRecords() equalRecords {
-	return equalRecords{suspected: make(map[int32]int32), only: make(map[int64]map[int32]int32)}
+	return equalRecords{suspected: make(contentCounts), only: make(map[int64]contentCounts)}
 }
 
-func (e *equalRecords) find(records []*record, content fingerprint) (int32, bool) {
+// contentOrder puts equal records together, in the order in which copies are attributed to them.
+func contentOrder(a, b *record) int {
+	return cmp.Or(bytes.Compare(a.content[:], b.content[:]), cmp.Compare(a.outcome, b.outcome), cmp.Compare(a.offset, b.offset))
+}
+
+// index sorts the saved records on its first call.
+func (e *equalRecords) index(records []*record) {
 	if e.sorted == nil {
-		e.build(records)
-	}
-	at, found := slices.BinarySearchFunc(e.sorted, content, func(r *record, f fingerprint) int { return bytes.Compare(r.content[:], f[:]) })
-	return int32(at), found
-}
-
-func (e *equalRecords) build(records []*record) {
-	e.sorted = slices.Clone(records)
-	slices.SortFunc(e.sorted, func(a, b *record) int {
-		return cmp.Or(bytes.Compare(a.content[:], b.content[:]), cmp.Compare(a.outcome, b.outcome), cmp.Compare(a.offset, b.offset))
-	})
-	group := 0
-	for n, r := range e.sorted {
-		if r.content != e.sorted[group].content {
-			group = n
-		}
-		r.group, r.rank = int32(group), int32(n-group)
+		e.sorted = slices.Clone(records)
+		slices.SortFunc(e.sorted, contentOrder)
 	}
 }
 
-func (e *equalRecords) members(group int32) []*record {
-	rest := e.sorted[group:]
-	if end := slices.IndexFunc(rest, func(r *record) bool { return r.group != group }); end >= 0 {
-		return rest[:end]
-	}
-	return rest
+// with returns the indexed records that have some content.
+func (e *equalRecords) with(content contentHash) []*record {
+	first, _ := slices.BinarySearchFunc(e.sorted, content, func(r *record, c contentHash) int { return bytes.Compare(r.content[:], c[:]) })
+	rest := e.sorted[first:]
+	return rest[:sort.Search(len(rest), func(n int) bool { return rest[n].content != content })]
 }
 
-func (e *equalRecords) suspect(lookalikes map[int32]int32, sign int32) {
-	for group, count := range lookalikes {
-		e.suspected[group] += sign * count
+func (e *equalRecords) suspect(lookalikes contentCounts, sign int32) {
+	for content, count := range lookalikes {
+		e.suspected[content] += sign * count
 	}
 }
 
 // suspectIfOnly counts the lookalikes of a producer's only committed transaction. A
 // restore never commits twice with one producer ID.
-func (e *equalRecords) suspectIfOnly(producer int64, lookalikes map[int32]int32) {
+func (e *equalRecords) suspectIfOnly(producer int64, lookalikes contentCounts) {
 	if earlier, repeated := e.only[producer]; repeated {
 		e.suspect(earlier, -1)
 		e.only[producer] = nil
@@ -69,4 +63,12 @@ func (e *equalRecords) suspectIfOnly(producer int64, lookalikes map[int32]int32)
 	e.only[producer] = lookalikes
 }
 
-func (e *equalRecords) unverified(r *record) bool { return r.rank < e.suspected[r.group] }
+// unverified reports whether a suspected copy is attributed to a record. Each accounts for one.
+func (e *equalRecords) unverified(r *record) bool {
+	copies := int(e.suspected[r.content])
+	if copies == 0 {
+		return false
+	}
+	rank, _ := slices.BinarySearchFunc(e.with(r.content), r, contentOrder)
+	return rank < copies
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/produce"
@@ -26,6 +27,9 @@ const (
 // After repeated conflicts it halves the size, so that a busy topic still finishes: each
 // conflict also removes a record from the plan.
 func (r *run) execute(ctx context.Context) error {
+	for _, d := range r.destinations {
+		d.todo = slices.Clone(d.records)
+	}
 	limit := int64(math.MaxInt64)
 	conflicts, fenced := 0, 0
 	for {
@@ -107,11 +111,11 @@ func (r *run) nextChunk(ctx context.Context, limit int64) (*chunk, error) {
 // pick adds a partition's next records to a chunk, and drops those that need no copy from
 // its list. It returns a reason if a record has to wait.
 func (r *run) pick(d *destination, c *chunk) (blocked Reason) {
-	var kept []*record
+	kept := d.todo[:0] // in place, because the list can have millions of records
 	examined := 0
 	for _, rec := range d.todo {
 		reason := r.reason(d, rec)
-		if rec.selected && reason == "" && !c.add(d, rec) {
+		if rec.selected && reason == "" && !c.admit(d, rec) {
 			break
 		}
 		examined++
@@ -124,6 +128,13 @@ func (r *run) pick(d *destination, c *chunk) (blocked Reason) {
 	}
 	d.todo = d.todo[examined-len(kept):]
 	copy(d.todo, kept)
+	admitted := d.todo[:len(kept)]
+	if blocked != "" {
+		admitted = slices.DeleteFunc(slices.Clone(admitted), func(rec *record) bool { return waits(r.reason(d, rec)) })
+	}
+	if len(admitted) > 0 {
+		c.parts = append(c.parts, &part{destination: d, records: admitted, planned: d.next})
+	}
 	return blocked
 }
 

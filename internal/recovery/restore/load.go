@@ -24,22 +24,25 @@ func (d *destination) load(ctx context.Context, source logread.Source, w *produc
 		if len(s.records)%reportEvery == 0 {
 			source.Report("reading the saved records of %s at offset %d", s.backup.TopicPartition(), r.Offset)
 		}
+		keys := len(d.keys)
 		s.records = append(s.records, &record{
 			of:         s,
 			offset:     r.Offset,
 			lineStart:  r.Line.Start,
 			lineLength: uint32(r.Line.Length),
-			content:    contentFingerprint(r.Record, d.config),
+			content:    hashContent(r.Record, d.config),
 			key:        d.addKey(r.Key),
 			epoch:      r.ProducerEpoch,
 			outcome:    outcomeOf(r.Outcome),
 			selected:   req.selectsOffset(r.Offset),
 			flaw:       d.flawOf(w, r, nowMs),
 		})
+		if err := d.memory.addRecord(len(d.keys) - keys); err != nil {
+			return 0, err
+		}
 		lastMs = r.TimestampMs
 	}
 	d.saved = append(d.saved, s)
-	d.records = append(d.records, s.records...)
 	return lastMs, nil
 }
 
@@ -80,8 +83,14 @@ func (d *destination) flawOf(w *produce.Writer, r backup.Record, nowMs int64) fl
 
 // start prepares the first read, once all transactions are loaded and their origin is checked.
 func (d *destination) start() {
-	slices.SortStableFunc(d.records, func(a, b *record) int { return cmp.Compare(a.offset, b.offset) })
-	d.todo = slices.Clone(d.records)
+	d.records = d.saved[0].records // a single transaction is in order, and needs no second list
+	if len(d.saved) > 1 {
+		d.records = nil
+		for _, s := range d.saved {
+			d.records = append(d.records, s.records...)
+		}
+		slices.SortStableFunc(d.records, func(a, b *record) int { return cmp.Compare(a.offset, b.offset) })
+	}
 	d.source = d.saved[0].source
 	d.local = !slices.ContainsFunc(d.saved, func(s *saved) bool { return !s.local })
 	if d.local && len(d.records) > 0 {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/produce"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // Restorer plans and executes restores in one cluster.
@@ -20,6 +21,8 @@ type Restorer struct {
 	Source logread.Source
 	// Writer sends the requests of a producer.
 	Writer produce.Client
+	// Memory is the number of bytes that the process may use, if it is limited.
+	Memory lag.Optional[int64]
 }
 
 // Plan compares a backup with the cluster. It writes nothing.
@@ -69,6 +72,7 @@ func (r *Restorer) start(ctx context.Context, req Request) (*run, error) {
 	run := &run{
 		Request: req, cluster: cluster, writer: produce.NewWriter(cluster, r.Writer), plan: &Plan{Format: 1},
 		byPartition: make(map[logread.TopicPartition]*destination), abortDue: req.Abort != nil, own: noProducer,
+		memory: newMemoryBudget(r.Memory),
 	}
 	if err := run.prepare(ctx); err != nil {
 		return nil, err

@@ -19,6 +19,7 @@ type run struct {
 	ledger  *ledger.Ledger
 	writer  *produce.Writer
 	plan    *Plan
+	memory  *memoryBudget
 	saved   []*saved
 	// destinations lacks internal topics.
 	destinations []*destination
@@ -67,6 +68,7 @@ func (r *run) add(ctx context.Context, s *saved) (err error) {
 		if err != nil {
 			return err
 		}
+		d.memory = r.memory
 		r.byPartition[tp] = d
 		if !internal(tp.Topic) {
 			r.destinations = append(r.destinations, d)
@@ -95,17 +97,17 @@ func (r *run) recall(d *destination) {
 		if !entry.Committed() || d.open[producer] != nil || d.producers.of(producer).abortedRestore {
 			continue
 		}
-		var copied []*record
 		if copies := entry.Manifest.In(d.digest); copies != nil && copies.Source == d.source {
-			for _, span := range copies.Originals {
-				copied = append(copied, d.between(span.First, span.Last)...)
+			for rec := range d.within(copies.Originals) {
+				d.deliver(rec)
 			}
 		}
 		if entry.ID == earlierID && d.LogStart > 0 && !d.producers.of(producer).hasBatch {
-			copied = slices.DeleteFunc(slices.Clone(d.records), func(rec *record) bool { return !rec.selected })
-		}
-		for _, rec := range copied {
-			d.deliver(rec)
+			for _, rec := range d.records {
+				if rec.selected {
+					d.deliver(rec)
+				}
+			}
 		}
 	}
 }

@@ -95,24 +95,22 @@ func outcomeOf(o lag.Outcome) outcome {
 	return undecided
 }
 
-// record is a saved record without its content, which stays in the backup.
+// record is a saved record without its content, which stays in the backup. The fields are ordered
+// to fit into 48 bytes, because a run holds all records in memory.
 type record struct {
-	of      *saved
-	offset  int64
-	content fingerprint
-	// lineStart and lineLength locate it in the backup. As a backup.Line, they would not
-	// let the struct fit in 64 bytes.
+	of     *saved
+	offset int64
+	// lineStart and lineLength locate it in the backup. A backup.Line would be larger.
 	lineStart  int64
 	lineLength uint32
 	// key indexes the keys of a compacted destination.
-	key int32
-	// group indexes the records with equal content, and rank is its position among them.
-	group, rank int32
-	epoch       int16
-	outcome     outcome
-	selected    bool
-	flaw        flaw
-	delivery    delivery
+	key      int32
+	content  contentHash
+	epoch    int16
+	outcome  outcome
+	selected bool
+	flaw     flaw
+	delivery delivery
 }
 
 func (r *record) line() backup.Line {
@@ -137,8 +135,12 @@ func keyFingerprint(key []byte) fingerprint {
 	return fingerprint(sum[:])
 }
 
-// contentFingerprint covers what a copy has in common with its original.
-func contentFingerprint(r logread.Record, topic logread.TopicConfig) fingerprint {
+// contentHash is a SHA-256 truncated to 80 bits. If ten million saved records are compared with
+// a billion others, the probability of a false match is below one in a hundred million.
+type contentHash [10]byte
+
+// hashContent covers what a copy has in common with its original.
+func hashContent(r logread.Record, topic logread.TopicConfig) contentHash {
 	h := sha256.New()
 	var buffer [sha256.Size]byte
 	number := func(n int64) { h.Write(binary.AppendVarint(buffer[:0], n)) }
@@ -159,7 +161,7 @@ func contentFingerprint(r logread.Record, topic logread.TopicConfig) fingerprint
 		field([]byte(header.Key))
 		field(header.Value)
 	}
-	return fingerprint(h.Sum(buffer[:0]))
+	return contentHash(h.Sum(buffer[:0]))
 }
 
 // partitionDigest identifies a log across re-creations of its topic.

@@ -111,7 +111,7 @@ func (p *part) fill(batch *produce.Batch, records []*record) (bytes int64, err e
 		if err != nil {
 			return 0, err
 		}
-		if contentFingerprint(content.Record, p.config) != rec.content {
+		if hashContent(content.Record, p.config) != rec.content {
 			return 0, errors.New("the backup changed while it was in use")
 		}
 		if !batch.Add(content.Record, content.Codec) {
@@ -144,7 +144,7 @@ func (r *run) verify(ctx context.Context, p *part) error {
 	if err := p.read(ctx, r.ledger, p.end); err != nil {
 		return err
 	}
-	if own := p.open[r.own]; own == nil || own.firstOffset < p.planned || len(own.copies) < len(p.records) {
+	if own := p.open[r.own]; own == nil || own.firstOffset < p.planned || own.copied < len(p.records) {
 		return fmt.Errorf("%s has lost records during the restore: check its replicas, then run the same command again", p)
 	}
 	for producer, offset := range p.lastCopy {
