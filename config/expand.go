@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -29,4 +30,40 @@ func expand(text string, environment map[string]string) (string, error) {
 		return value
 	})
 	return expanded, fault
+}
+
+// expand replaces the ${NAME} references in a setting's value. Its error quotes no part of a secret.
+func (s setting) expand(written string, environment map[string]string, offline bool) (string, error) {
+	text, err := expand(written, environment)
+	switch {
+	case !s.kind.secret:
+	case err != nil && !secretReference.MatchString(written):
+		err = errors.New("has a ${ that does not refer to a set variable; use ${NAME} for a variable, or $${ for a literal ${")
+	case err != nil && offline:
+		return written, nil
+	case strings.HasPrefix(text, secretFilePrefix) && !strings.HasPrefix(written, secretFilePrefix):
+		err = errors.New("expands to text that starts with file:, which is ambiguous; put file: before the reference, or put the secret in a file")
+	}
+	return text, err
+}
+
+var onlyReference = regexp.MustCompile(`^\$\{[A-Za-z_][A-Za-z0-9_]*\}$`)
+
+// expandSecrets resolves the secrets of flags and variables that are exactly ${NAME}. Any other text
+// stays literal, because a generated password can contain those characters.
+func expandSecrets(assignments []assignment, environment map[string]string, offline bool) (problems Problems) {
+	for i := range assignments {
+		a := &assignments[i]
+		if !a.setting.kind.secret || !onlyReference.MatchString(a.texts[0]) {
+			continue
+		}
+		text, err := a.setting.expand(a.texts[0], environment, offline)
+		if err != nil {
+			problems = append(problems, Problem{Source: a.origin.Source, Key: a.origin.Key, Value: a.shown, Fault: err.Error()})
+			continue
+		}
+		a.written = a.texts
+		a.texts = []string{text}
+	}
+	return problems
 }

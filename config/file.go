@@ -3,7 +3,6 @@ package config
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -170,7 +169,7 @@ func (f *file) value(s setting, line int, node *yaml.Node) {
 		if fault != "" && scalar != node {
 			fault = wrongEntry(scalar, fault)
 		}
-		text, err := f.expand(s, scalar.Value)
+		text, err := s.expand(scalar.Value, f.environment, f.offline)
 		if fault == "" && err != nil {
 			fault = err.Error()
 		}
@@ -186,21 +185,6 @@ func (f *file) value(s setting, line int, node *yaml.Node) {
 		a.written = []string{strings.Join(a.written, "|")}
 	}
 	f.assignments = append(f.assignments, a)
-}
-
-// expand replaces ${NAME} references. Its error quotes no part of a secret.
-func (f *file) expand(s setting, written string) (string, error) {
-	text, err := expand(written, f.environment)
-	switch {
-	case !s.kind.secret:
-	case err != nil && !secretReference.MatchString(written):
-		err = errors.New("has a ${ that does not refer to a set variable; use ${NAME} for a variable, or $${ for a literal ${")
-	case err != nil && f.offline:
-		return written, nil
-	case strings.HasPrefix(text, secretFilePrefix) && !strings.HasPrefix(written, secretFilePrefix):
-		err = errors.New("expands to text that starts with file:, which is ambiguous; put file: before the reference, or put the secret in a file")
-	}
-	return text, err
 }
 
 // decimal matches the integers that read the same as text in every YAML tool.

@@ -52,7 +52,7 @@ func (o Origin) String() string {
 type assignment struct {
 	setting setting
 	texts   []string
-	written []string // texts before ${NAME} was replaced; nil outside a file
+	written []string // texts before ${NAME} was replaced; nil if the source expands none
 	shown   string   // the value as a Problem names it
 	origin  Origin
 	// literal marks a value from a client properties file, in which file: has no
@@ -133,7 +133,8 @@ func load(ctx context.Context, sources Sources) (*Loaded, Problems) {
 	if sources.Flags != nil {
 		assignments, loaded.sidecar = append(assignments, sources.Flags.assignments...), sources.Flags.Sidecar
 	}
-	problems := slices.Concat(f.problems, unknownVariables(environment), loaded.apply(ctx, assignments, sources.Offline))
+	unresolved := expandSecrets(assignments[len(f.assignments):], environment, sources.Offline)
+	problems := slices.Concat(f.problems, unresolved, unknownVariables(environment), loaded.apply(ctx, assignments, sources.Offline))
 	if len(problems) == 0 && f.clusters != nil {
 		loaded, problems = loaded.loadClusters(ctx, assignments, f.clusters, sources.Offline)
 	}
