@@ -75,6 +75,8 @@ type Loaded struct {
 	// written holds the unexpanded texts of settings with a ${NAME} reference. They
 	// are printed instead of the values.
 	written map[string][]string
+	// configuredCluster is the setting "cluster" without the command line.
+	configuredCluster string
 
 	clusters []*Loaded    // the entries of "clusters"
 	entry    []assignment // of one of those
@@ -254,6 +256,9 @@ func (l *Loaded) assign(a assignment) *Problem {
 			Source: a.origin.Source, Line: a.origin.Line, Key: a.origin.Key,
 			Value: a.shown, Fault: fault,
 		}
+	}
+	if a.setting.key == "cluster" && a.origin.Source != fromCommandLine {
+		l.configuredCluster = l.config.Cluster
 	}
 	l.origins[a.setting.key] = a.origin
 	delete(l.written, a.setting.key)

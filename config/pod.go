@@ -14,6 +14,8 @@ type Pod struct {
 	Name string
 	// Workload is a name such as deployment/orders, or else the pod's name.
 	Workload string
+	// Cluster is the cluster's name in the pod's file or environment, whatever --cluster says.
+	Cluster string
 	// Flags are the exporter's own connection flags. Another process in its container inherits
 	// only the environment.
 	Flags [][2]string
@@ -23,7 +25,7 @@ type Pod struct {
 // POD_NAMESPACE, so those two are not enough.
 func (l *Loaded) pod() *Pod {
 	env := l.environment
-	p := &Pod{Namespace: env["POD_NAMESPACE"], Container: env["POD_CONTAINER"], Name: env[podNameVariable]}
+	p := &Pod{Namespace: env["POD_NAMESPACE"], Container: env["POD_CONTAINER"], Name: env[podNameVariable], Cluster: l.configuredCluster}
 	p.Workload = cmp.Or(env["POD_WORKLOAD"], podname.Workload(p.Name, env["POD_TEMPLATE_HASH"], env["POD_TEMPLATE_GENERATION"]))
 	if p.Namespace == "" || p.Container == "" || p.Workload == "" {
 		return nil

@@ -30,7 +30,8 @@ type diagnoseFlags struct {
 	exporter     string
 	applications []string
 
-	proof proofFlags
+	proof   proofFlags
+	cluster intendedCluster
 
 	wait      time.Duration
 	waitGiven bool
@@ -54,6 +55,7 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	command.Flag("exporter", "Ask this running exporter instead of Kafka. Its report rests on what it has learned, like the alerts. Default: one on this machine with the same settings, unless the command line names the brokers.").
 		PlaceHolder("HOST:PORT").StringVar(&flags.exporter)
 	flags.proof.add(command)
+	flags.cluster.add(command)
 	command.Flag("application", "Report only this application, with its timeouts, aborts and fencing. Needs --exporter. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.applications)
 	cli.DurationFlag(command, "wait", "How long to keep polling, every 2s, while a verdict is pending. With 0s, poll once. Default: 75s (groups.still_after + 15s).", &flags.wait, 0, 24*time.Hour).
 		IsSetByUser(&flags.waitGiven)
@@ -74,6 +76,9 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 		}
 		c, err := validConfig(p, settings)
 		if err != nil {
+			return err
+		}
+		if err := flags.cluster.checkName(p, c); err != nil {
 			return err
 		}
 		if !flags.waitGiven && len(flags.proof.sources) == 0 && !namesBrokers(parsed) {
@@ -115,6 +120,10 @@ func givenConnection(parsed *kingpin.ParseContext, brokers []string) (flags [][2
 
 // runDiagnose examines the cluster and prints the report.
 func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
+	// The report explains a failed connection, so only a mismatch ends the command here.
+	if wrong, mismatch := errors.AsType[*cli.UsageError](flags.cluster.checkKafka(p, c)); mismatch {
+		return wrong
+	}
 	kept, err := flags.proof.load(p, c)
 	if err != nil {
 		return printReport(p, flags, nil, err)
@@ -174,6 +183,11 @@ func printReport(p *cli.Process, flags *diagnoseFlags, report *diagnose.Report, 
 	}
 	if err != nil {
 		return unknown(err)
+	}
+	if reached := report.Cluster.ID != "" || report.Status != diagnose.Unknown; reached {
+		if err := flags.cluster.checkID(report.Cluster.ID); err != nil {
+			return err
+		}
 	}
 	report.PassToRepair(flags.proof.given())
 	if flags.output == "json" {

@@ -23,11 +23,16 @@ func namesBrokers(parsed *kingpin.ParseContext) bool {
 	})
 }
 
+// localAddress returns the address of an exporter that runs with the same settings on this machine.
+func localAddress(c config.Config) string {
+	return monitor.ExporterAddress(c.Web, func() string { return "localhost" })
+}
+
 // localReport returns the report of an exporter that runs with the same settings on this machine, as
 // in its pod, and that exporter's address. Only it knows what the alerts rest on. The report is nil if
 // there is no such exporter, or if it does not watch the selection.
 func localReport(p *cli.Process, c config.Config, flags *diagnoseFlags) (*diagnose.Report, string) {
-	address := monitor.ExporterAddress(c.Web, func() string { return "localhost" })
+	address := localAddress(c)
 	base, err := monitor.ParseExporter(address)
 	if err != nil {
 		return nil, ""

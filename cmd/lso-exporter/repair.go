@@ -113,6 +113,10 @@ func runRepair(p *cli.Process, c config.Config, f *repairFlags) (err error) {
 		}
 		defer f.Supplied.Close()
 		f.Backup = "standard input"
+		// The backup of another cluster would otherwise end in "Nothing to repair".
+		if err := (intendedCluster{id: f.Supplied.Transactions[0].ClusterID}).checkKafka(p, c); err != nil {
+			return err
+		}
 	}
 	restorer, closeRestorer, err := openRestorer(p, c)
 	if err != nil {

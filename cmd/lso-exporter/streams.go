@@ -20,6 +20,7 @@ const standardStream = "-"
 // operatorInput is what an operator supplies for one run.
 type operatorInput struct {
 	credentials string
+	cluster     intendedCluster
 	// rest is standard input after any credentials. It is set by config.
 	rest io.Reader
 }
@@ -27,9 +28,11 @@ type operatorInput struct {
 func (in *operatorInput) add(command *kingpin.CmdClause) {
 	command.Flag("credentials", "Client properties whose SASL settings or certificate replace the configured ones. With -, they are first on standard input.").
 		PlaceHolder("FILE").StringVar(&in.credentials)
+	in.cluster.add(command)
 }
 
-// config returns the valid configuration, with the operator's credentials.
+// config returns the valid configuration, with the operator's credentials. It fails if that
+// configuration leads to another cluster than the intended one.
 func (in *operatorInput) config(p *cli.Process, flags *config.Flags) (config.Config, error) {
 	in.rest = p.Stdin
 	loaded, err := loadConfig(p, flags)
@@ -39,7 +42,14 @@ func (in *operatorInput) config(p *cli.Process, flags *config.Flags) (config.Con
 	if err != nil {
 		return config.Config{}, err
 	}
-	return monitor.Validate(loaded)
+	c, err := monitor.Validate(loaded)
+	if err != nil {
+		return c, err
+	}
+	if err := in.cluster.checkName(p, c); err != nil {
+		return c, err
+	}
+	return c, in.cluster.checkKafka(p, c)
 }
 
 func (in *operatorInput) authenticate(p *cli.Process, loaded *config.Loaded) (err error) {

@@ -94,6 +94,19 @@ func AskExporter(ctx context.Context, client *http.Client, base *url.URL, cluste
 	return &report, nil
 }
 
+// MonitoredCluster returns wanted if a running exporter monitors a cluster of that name. Otherwise it
+// returns the exporter's description of its cluster. known is false if the exporter does not say.
+func MonitoredCluster(ctx context.Context, base *url.URL, wanted string) (name string, known bool) {
+	ctx, cancel := context.WithTimeout(ctx, remoteTimeout)
+	defer cancel()
+	status, body, _, err := get(ctx, http.DefaultClient, base.String()+"/api/report?cluster="+url.QueryEscape(wanted))
+	if err == nil && (status == http.StatusOK || status == http.StatusServiceUnavailable) { // the name is checked before readiness
+		return wanted, true
+	}
+	_, name, known = strings.Cut(strings.TrimSpace(string(body)), ": this exporter monitors ")
+	return name, known
+}
+
 // FetchProofs adds a running exporter's proofs to a set. cluster selects one of several that
 // the exporter monitors.
 func FetchProofs(ctx context.Context, client *http.Client, base *url.URL, cluster string, kept *proof.Set) error {

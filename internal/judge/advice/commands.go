@@ -18,6 +18,9 @@ type Commands struct {
 	Exporter string
 	// Cluster is the cluster's name, or empty. An exporter can monitor several clusters.
 	Cluster string
+	// ClusterID is Kafka's ID of the cluster, or empty. A command in a pod carries it, because
+	// kubectl's current context can lead to a pod of the same name that monitors another cluster.
+	ClusterID string
 	// Container is where the commands run. It is nil outside Kubernetes.
 	Container *Container
 }
@@ -45,6 +48,9 @@ func (c Commands) Line(subcommand string, flags ...Flag) string {
 	words = append(words, c.Connection...)
 	if c.Cluster != "" {
 		words = append(words, "--cluster="+quote.Shell(c.Cluster))
+	}
+	if c.Container != nil && c.ClusterID != "" {
+		words = append(words, "--cluster-id="+quote.Shell(c.ClusterID))
 	}
 	for _, f := range flags {
 		if f.Value == "" {

@@ -79,7 +79,7 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 	reads := view.Complete() || view.PartitionsRead() > 0
 	warm := t.hasReadAll || conditions.Observed >= warmUp
 	t.hasSeenKafkaWork = t.hasSeenKafkaWork || (warm && reads && !view.Outages.Clock(outage.Anybody).Paused())
-	t.set = &Set{All: alerts, Commands: t.options.commands(), Current: reads && t.hasSeenKafkaWork}
+	t.set = &Set{All: alerts, Commands: w.commands(), Current: reads && t.hasSeenKafkaWork}
 	t.previous = make(map[Key]*Alert, len(alerts))
 	for i := range alerts {
 		t.previous[alerts[i].Key] = &alerts[i]

@@ -33,15 +33,12 @@ type Options struct {
 	KeepFiring time.Duration
 }
 
-func (o *Options) commands() advice.Commands {
-	return advice.Commands{Connection: o.Connection, Exporter: o.Address, Cluster: o.Cluster, Container: o.Container}
-}
-
 // A writer writes the texts of one view.
 type writer struct {
 	view       *lag.View
 	conditions *condition.Set
 	*Options
+	clusterID string
 
 	blocked map[string][]string    // the groups that wait, by topic
 	stalls  []*condition.Condition // the stalls whose transaction has a deadline
@@ -50,6 +47,9 @@ type writer struct {
 
 func newWriter(view *lag.View, conditions *condition.Set, o *Options) *writer {
 	w := &writer{view: view, conditions: conditions, Options: o, blocked: make(map[string][]string), written: make(map[string]bool)}
+	if cluster, known := view.Cluster.Get(); known {
+		w.clusterID = cluster.ID
+	}
 	for i := range conditions.All {
 		switch c := &conditions.All[i]; {
 		case c.Kind == condition.Blocked:
@@ -65,6 +65,10 @@ func newWriter(view *lag.View, conditions *condition.Set, o *Options) *writer {
 		}
 	}
 	return w
+}
+
+func (w *writer) commands() advice.Commands {
+	return advice.Commands{Connection: w.Connection, Exporter: w.Address, Cluster: w.Cluster, ClusterID: w.clusterID, Container: w.Container}
 }
 
 // title joins a subject and what is wrong with it. A group's topic comes last, because pagers cut a
