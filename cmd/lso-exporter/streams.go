@@ -57,7 +57,7 @@ func (in *operatorInput) authenticate(p *cli.Process, loaded *config.Loaded) (er
 	var content []byte
 	if name == standardStream {
 		name = "standard input"
-		content, in.rest, err = backup.Cut(p.Stdin, input.MaxSize)
+		content, in.rest, err = backup.Cut(p.Stdin)
 	} else {
 		content, err = input.ReadContext(p.Stop, name)
 	}

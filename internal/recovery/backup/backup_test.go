@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
@@ -71,7 +72,7 @@ func sample(t testing.TB) (path string, want []*loaded) {
 		t.Fatal(err)
 	}
 	for partition := range int32(2) {
-		h := Header{Version: Version, Topic: "orders", TopicID: "id", Partition: partition, PartitionCount: 2, ProducerID: 7, Offsets: proof.Offsets{OpenOffsets: []proof.OpenOffsets{{Partition: 1, StartOffset: 2, ProducerEpoch: 3}}}, Outcome: lag.OutcomeUnknown}
+		h := Header{Version: Version, Topic: "orders", TopicID: "id", TransactionalID: "prüfung-😀", Partition: partition, PartitionCount: 2, ProducerID: 7, Offsets: proof.Offsets{OpenOffsets: []proof.OpenOffsets{{Partition: 1, StartOffset: 2, ProducerEpoch: 3}}}, Outcome: lag.OutcomeUnknown}
 		list := []Record{
 			{Outcome: lag.OutcomeCommitted, Record: logread.Record{Offset: 0, Key: []byte{}, Headers: []logread.Header{{Key: "h"}, {Key: "id\xff\xfe", Value: []byte{}}}}},
 			{ProducerEpoch: 1, Outcome: lag.OutcomeAborted, Codec: 4, Record: logread.Record{Offset: 5, TimestampMs: -1, Value: []byte{0, 255}}},
@@ -103,6 +104,44 @@ func TestRoundTrip(t *testing.T) {
 	}
 	if files, _ := os.ReadDir(filepath.Dir(path)); len(files) != 1 {
 		t.Errorf("files left: %v", files)
+	}
+}
+
+func TestABackupSurvivesACodePage(t *testing.T) {
+	path, want := sample(t)
+	content, _ := os.ReadFile(path)
+	converted, _ := charmap.CodePage437.NewDecoder().Bytes(content)
+	if got, err := load(t, string(converted)); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("%v for\n%s", err, converted)
+	}
+}
+
+func TestCutFindsAnyBackupAfterAnyCredentials(t *testing.T) {
+	path, _ := sample(t)
+	content, _ := os.ReadFile(path)
+	original := string(content)
+	utf16 := func(order unicode.Endianness, text string) string {
+		encoded, _ := unicode.UTF16(order, unicode.UseBOM).NewEncoder().String(text)
+		return encoded
+	}
+	for name, saved := range map[string]string{
+		"absent":          "",
+		"original":        original,
+		"truncated":       original[:40],
+		"UTF-8 with mark": "\ufeff" + original,
+		"UTF-16LE":        utf16(unicode.LittleEndian, original),
+		"UTF-16BE":        utf16(unicode.BigEndian, original),
+		"reordered":       `{ "open_offsets": [{"partition": 1}], "type": "header" }` + "\r\n",
+	} {
+		for _, credentials := range []string{"", "a=b", "a=b\r\n", `a={"type":"service_account"}` + "\n", "a={b", utf16(unicode.LittleEndian, "a=b\n")} {
+			before, rest, err := Cut(strings.NewReader(credentials + saved))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if after, _ := io.ReadAll(rest); string(before) != credentials || string(after) != saved {
+				t.Errorf("%s after %q: the credentials are %q", name, credentials, before)
+			}
+		}
 	}
 }
 

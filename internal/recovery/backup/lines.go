@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"unicode/utf16"
+	"unicode/utf8"
 )
 
 // Limits on the length of a line, in bytes.
@@ -16,6 +18,9 @@ const (
 	// maxHeaderLine holds a proof of the greatest size several times.
 	maxHeaderLine = 4 << 20
 )
+
+// bufferBytes is the size of a read or write.
+const bufferBytes = 64 << 10
 
 // maxFields limits the commas in a line, because a decoded header takes far more memory than its
 // text. A record of 1 MiB, Kafka's default limit, has at most half a million headers with two fields.
@@ -41,7 +46,6 @@ func (l textLine) blank() bool { return len(bytes.TrimSpace(l.text)) == 0 }
 // returns the greatest length of the next line. A long line is measured before it is loaded,
 // so one above the limit takes no memory.
 func lines(r io.ReaderAt, from, to int64, limit func() int64) iter.Seq2[textLine, error] {
-	const bufferBytes = 64 << 10
 	return func(yield func(textLine, error) bool) {
 		reader := bufio.NewReaderSize(io.NewSectionReader(r, from, to-from), bufferBytes)
 		for start := from; ; {
@@ -103,4 +107,28 @@ func (w *lineLimiter) Write(data []byte) (int, error) {
 		}
 	}
 	return w.Writer.Write(data)
+}
+
+// asciiWriter escapes the other characters in JSON, because a Windows shell converts a program's
+// output by its code page. Each write must have whole characters.
+type asciiWriter struct{ io.Writer }
+
+func (w asciiWriter) Write(data []byte) (int, error) {
+	if utf8.RuneCount(data) == len(data) {
+		return w.Writer.Write(data)
+	}
+	var escaped []byte
+	for _, r := range string(data) {
+		if r < utf8.RuneSelf {
+			escaped = append(escaped, byte(r))
+			continue
+		}
+		for _, unit := range utf16.AppendRune(nil, r) {
+			escaped = fmt.Appendf(escaped, `\u%04x`, unit)
+		}
+	}
+	if _, err := w.Writer.Write(escaped); err != nil {
+		return 0, err
+	}
+	return len(data), nil
 }

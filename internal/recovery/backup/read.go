@@ -69,7 +69,7 @@ func Receive(stream io.Reader) (*File, error) {
 		return nil, err
 	}
 	f := &File{file: copied, temporary: true}
-	if _, err := io.Copy(&lineLimiter{Writer: copied}, transform.NewReader(stream, unicode.BOMOverride(transform.Nop))); err != nil {
+	if _, err := io.Copy(&lineLimiter{Writer: &syncingWriter{file: copied}}, transform.NewReader(stream, unicode.BOMOverride(transform.Nop))); err != nil {
 		return nil, errors.Join(explainFull(err), f.Close())
 	}
 	return f.validated()

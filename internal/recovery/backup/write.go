@@ -20,7 +20,8 @@ type Writer struct {
 	path    string
 	stream  io.Writer // replaces path, if set
 	file    *os.File
-	trailer *trailerLine // of the last transaction; written once it is known what follows
+	out     *syncingWriter // appends to file
+	trailer *trailerLine   // of the last transaction; written once it is known what follows
 }
 
 // Create starts a backup with mode 0600. It never touches an existing file.
@@ -32,13 +33,13 @@ func Create(path string) (*Writer, error) {
 	if cause, failed := errors.AsType[*fs.PathError](err); failed { // it names the temporary file
 		return nil, fmt.Errorf("cannot create %s: %w: choose a directory that exists and is writable", path, cause.Err)
 	}
-	return &Writer{path: path, file: file}, err
+	return &Writer{path: path, file: file, out: &syncingWriter{file: file}}, err
 }
 
 // Send starts a backup that is written to a stream once it is complete.
 func Send(stream io.Writer) (*Writer, error) {
 	file, err := createScratch()
-	return &Writer{stream: stream, file: file}, err
+	return &Writer{stream: stream, file: file, out: &syncingWriter{file: file}}, err
 }
 
 func existsError(path string) error {
@@ -64,8 +65,8 @@ func (w *Writer) Add(h Header, records iter.Seq2[Record, error]) (int, error) {
 }
 
 func (w *Writer) encode(h Header, records iter.Seq2[Record, error]) (n int, err error) {
-	buffer := bufio.NewWriter(w.file)
-	out := json.NewEncoder(&lineLimiter{Writer: buffer})
+	buffer := bufio.NewWriterSize(w.out, bufferBytes)
+	out := json.NewEncoder(asciiWriter{&lineLimiter{Writer: buffer}})
 	if w.trailer != nil {
 		err = out.Encode(trailerLine{"end", w.trailer.Records, true})
 	}

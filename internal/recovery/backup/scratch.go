@@ -1,15 +1,14 @@
 package backup
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"syscall"
 )
 
-// sharedMemory is writable in a container with a read-only root. Runtimes limit it to 64 MiB.
+// sharedMemory is writable in a container with a read-only root and no volume at /tmp. Runtimes
+// limit it to 64 MiB.
 const sharedMemory = "/dev/shm"
 
 // createScratch returns a temporary file for a backup that passes through a pipe.
@@ -34,10 +33,22 @@ func explainFull(err error) error {
 	return err
 }
 
-// Cut returns what precedes a backup in a stream, and the backup. It searches only the first limit
-// bytes. If they have no backup, all of them precede it.
-func Cut(stream io.Reader, limit int) (before []byte, backup io.Reader, err error) {
-	head, err := io.ReadAll(io.LimitReader(stream, int64(limit)))
-	before, _, _ = bytes.Cut(head, []byte(`{"type":"header"`))
-	return before, io.MultiReader(bytes.NewReader(head[len(before):]), stream), err
+// syncBytes limits the unwritten pages of a file. They count toward a container's memory
+// limit, and cgroup v1 does not slow a writer down before it kills it.
+const syncBytes = 8 << 20
+
+// syncingWriter syncs a file after every syncBytes.
+type syncingWriter struct {
+	file     *os.File
+	unsynced int
+}
+
+func (w *syncingWriter) Write(data []byte) (int, error) {
+	n, err := w.file.Write(data)
+	w.unsynced += n
+	if err == nil && w.unsynced >= syncBytes {
+		w.unsynced = 0
+		err = w.file.Sync()
+	}
+	return n, err
 }
