@@ -22,6 +22,8 @@ func planFlags(parsed *kingpin.ParseContext) (flags []advice.Flag) {
 		case slices.Contains([]string{"credentials", "backup", "execute"}, model.Name):
 		case model.IsBoolFlag() && *element.Value == "true":
 			flags = append(flags, advice.Flag{Name: "--" + model.Name})
+		case *element.Value == "": // without the equals sign, it would take the next argument
+			flags = append(flags, advice.Flag{Name: "--" + model.Name + "="})
 		default:
 			flags = append(flags, advice.Flag{Name: "--" + model.Name, Value: *element.Value})
 		}
@@ -34,7 +36,7 @@ func planFlags(parsed *kingpin.ParseContext) (flags []advice.Flag) {
 func applyInPod(c config.Config, flags []advice.Flag, unfenced bool) string {
 	commands := advice.Commands{Container: monitor.Container(c)}.AtProof()
 	file := "repair-" + time.Now().UTC().Format("20060102-150405") + ".jsonl"
-	text, redirect, inputs := "To apply the plan, run these two commands.", "", file
+	text, redirect, inputs := "To apply the plan, run these two commands in a POSIX shell.", "", file
 	if c.Kafka.Authenticates() {
 		const credentials = "admin.properties"
 		text += " " + credentials + " is your file of client properties, for a principal that may repair."
@@ -43,7 +45,7 @@ func applyInPod(c config.Config, flags []advice.Flag, unfenced bool) string {
 	}
 	flags = append(flags, advice.Flag{Name: "--backup", Value: standardStream})
 	text += "\n1. Save the records and their proof on your machine:\n"
-	text += "   " + advice.IntoNewFile(commands.Line("repair", flags...)+redirect, file) + "\n"
+	text += "   " + advice.IntoNewFile(commands.Line("repair", flags...)+redirect, advice.HasEndLine, file) + "\n"
 	text += "2. Repair. If this is interrupted, repeat only this command:\n"
 	if unfenced {
 		text += "   Stop the producers only now. If that ends this pod, name any other pod with an exporter of the cluster.\n"

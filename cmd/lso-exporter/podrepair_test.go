@@ -8,9 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
+	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
 // sidecarOf starts a sidecar of the Deployment "writer". It returns the environment of its container.
@@ -61,7 +64,7 @@ func TestThreeCommandsRepairInAPod(t *testing.T) {
 				c.hang(s)
 				time.Sleep(time.Minute)
 				page := e.pageCommand(c.alert)
-				plan, _ := s.exec(0, pod, page, "")
+				plan, _ := s.exec(0, pod, page+" --topics.exclude= --no-kafka.tls.enabled", "") // the printed commands repeat any flag
 				commands := kubectlExec.FindAllString(plan, -1)
 				if !strings.Contains(page, " "+c.target+" ") || len(commands) != 2 {
 					t.Fatalf("%s\n%s", page, plan)
@@ -69,7 +72,9 @@ func TestThreeCommandsRepairInAPod(t *testing.T) {
 				saved, _ := s.exec(0, pod, commands[0], "")
 				for _, damaged := range []string{"", saved[:len(saved)-10]} {
 					s.exec(1, pod, commands[1], damaged)
+					s.exec(1, nil, inPod+"restore --verify --backup=-", damaged)
 				}
+				s.exec(0, nil, inPod+"restore --verify --backup=-", saved)
 				s.mustShow("orders", 0)
 
 				// The backup carries the proof, so the last command needs neither this pod nor the log.
@@ -116,6 +121,60 @@ func TestCredentialsReplaceThoseOfThePod(t *testing.T) {
 		s.exec(1, pod, command, strings.Replace(alice, "SASL_PLAINTEXT", "SASL_SSL", 1))
 		if _, stderr := s.exec(2, pod, command, ""); !strings.Contains(stderr, "standard input: has no credentials") {
 			t.Error(stderr)
+		}
+	})
+}
+
+func TestPrintedCommandsTakeCredentialsIfThePodAuthenticates(t *testing.T) {
+	for mechanism, want := range map[string]int{"none": 0, "PLAIN": 2} {
+		c := config.Config{Pod: &config.Pod{Namespace: "shop", Container: "lso-exporter", Workload: "pod"}}
+		c.Kafka.SASL.Mechanism = mechanism
+		text := applyInPod(c, nil, false)
+		supplied := strings.Count(text, "< admin.properties") + strings.Count(text, "cat admin.properties repair-")
+		if strings.Count(text, "--credentials=-") != want || supplied != want {
+			t.Errorf("with %s, want credentials in %d commands:\n%s", mechanism, want, text)
+		}
+	}
+}
+
+func TestAPlanWithoutAnACLProposesCredentialsFirst(t *testing.T) {
+	for topic, operation := range map[string]kadm.ACLOperation{"__transaction_state": kadm.OpAll, "orders": kadm.OpRead} {
+		inDirectory(t, func(t *testing.T) {
+			s := newFragileWith(t, "", map[string]string{
+				"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found": "true",
+			})
+			s.create("orders", fragile)
+			s.merge("app", keyed("a", "1"))
+			for _, acl := range []*kadm.ACLBuilder{
+				kadm.NewACLs().Topics("*").Operations(kadm.OpAll).Allow("User:ANONYMOUS"),
+				kadm.NewACLs().Topics(topic).Operations(operation).Deny("User:ANONYMOUS"),
+			} {
+				_, err := s.admin.CreateACLs(t.Context(), acl.ResourcePatternType(kadm.ACLPatternLiteral))
+				s.must(err)
+			}
+			time.Sleep(time.Second)
+			plan, _ := s.exec(0, podOf(s), inPod+"repair --all", "")
+			if before, _, _ := strings.Cut(plan, "--abort"); !strings.Contains(before, "--credentials") {
+				t.Errorf("without access to %s:\n%s", topic, plan)
+			}
+		})
+	}
+}
+
+// The abort that follows a save also ends the records in a partition that could not be read.
+func TestASaveFailsIfAPartitionWasNotExamined(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newOrders(t)
+		s.create("audit", []int32{1})
+		writer := s.writer("app")
+		s.must(writer.BeginTransaction())
+		s.must(writer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}, &kgo.Record{Topic: "audit"}).FirstErr())
+		const save = inPod + "repair --transactional-id=app --save --backup=-"
+		s.exec(0, podOf(s), save, "")
+		s.must(s.cluster.Stop(kafka.BrokerID(fragile[0])))
+		time.Sleep(time.Second)
+		if saved, _ := s.exec(1, podOf(s), save, ""); !strings.Contains(saved, `"topic":"audit"`) {
+			t.Errorf("the readable partition was not saved: %s", saved)
 		}
 	})
 }

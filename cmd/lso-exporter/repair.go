@@ -42,7 +42,7 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 	partitionFlag(command, "partition", "Repair one transaction in this partition of --topic.", &f.Partition)
 	int64Flag(command, "start-offset", "OFFSET", "With --partition, where the transaction starts. Default: the oldest.", &f.StartOffset)
 	command.Flag("execute", "Apply the plan. Needs --backup. Default: only print the plan.").BoolVar(&f.execute)
-	command.Flag("backup", "New file that receives the records. With -, a dry run or --save prints the backup, and --execute reads it from standard input.").PlaceHolder("FILE").StringVar(&f.Backup)
+	command.Flag("backup", "New file for records. With -, a dry run prints it and --execute reads it.").PlaceHolder("FILE").StringVar(&f.Backup)
 	command.Flag("save", "Only save the open records to --backup, also those of live transactions.").BoolVar(&f.Save)
 	command.Flag("commit", "Commit one transaction of unknown outcome. Its records become visible.").BoolVar(&f.commit)
 	command.Flag("abort", "Abort one transaction whose outcome is unknown. Its records are lost.").BoolVar(&f.abort)

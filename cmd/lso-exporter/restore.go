@@ -14,10 +14,10 @@ import (
 
 type restoreFlags struct {
 	restore.Request
-	execute        bool
-	backup, output string
-	proof          proofFlags
-	operator       operatorInput
+	execute, verify bool
+	backup, output  string
+	proof           proofFlags
+	operator        operatorInput
 }
 
 // restoreCommand adds the command that produces the records of a backup again.
@@ -26,6 +26,7 @@ func restoreCommand(app *kingpin.Application, p *cli.Process) {
 	f := &restoreFlags{}
 	command.Flag("backup", "File that repair wrote, or - for standard input. Required.").PlaceHolder("FILE").StringVar(&f.backup)
 	command.Flag("execute", "Produce the records. Default: only print the plan.").BoolVar(&f.execute)
+	command.Flag("verify", "Only check that the backup is complete and undamaged, without connecting.").BoolVar(&f.verify)
 	command.Flag("topic", "Destination topic. Required in another cluster. Default: the saved topic.").PlaceHolder("NAME").StringVar(&f.Topic)
 	command.Flag("include", "Also restore a kind of record that the plan skips, such as unknown. May be repeated.").PlaceHolder("KIND").
 		SetValue(cli.Checked{Flag: "include", Repeatable: true, Parse: func(text string) error {
@@ -47,6 +48,9 @@ func restoreCommand(app *kingpin.Application, p *cli.Process) {
 		if f.backup == "" {
 			return cli.Usage(errors.New("--backup FILE is required: pass the file that repair wrote"))
 		}
+		if f.verify {
+			return verifyBackup(p, f)
+		}
 		if err := checkRange(f.From, f.To); err != nil {
 			return err
 		}
@@ -66,6 +70,21 @@ func restoreCommand(app *kingpin.Application, p *cli.Process) {
 		}
 		return cli.Failed(runRestore(p, c, f))
 	})
+}
+
+// verifyBackup reads a whole backup, which checks its counts and checksums.
+func verifyBackup(p *cli.Process, f *restoreFlags) error {
+	if f.execute || f.operator.credentials != "" || f.output != "text" {
+		return cli.Usage(errors.New("--verify only reads the backup: pass it without --execute, --credentials and --output"))
+	}
+	f.operator.rest = p.Stdin
+	file, err := f.operator.openBackup(f.backup)
+	if err != nil {
+		return cli.Failed(err)
+	}
+	defer file.Close()
+	_, err = fmt.Fprintln(p.Stdout, "The backup is complete, and can be read.")
+	return cli.Failed(err)
 }
 
 func runRestore(p *cli.Process, c config.Config, f *restoreFlags) error {

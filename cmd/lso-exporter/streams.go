@@ -26,7 +26,7 @@ type operatorInput struct {
 }
 
 func (in *operatorInput) add(command *kingpin.CmdClause) {
-	command.Flag("credentials", "Client properties whose SASL settings or certificate replace the configured ones. With -, they are first on standard input.").
+	command.Flag("credentials", "Client properties of another principal. With -, first on standard input.").
 		PlaceHolder("FILE").StringVar(&in.credentials)
 	in.cluster.add(command)
 }

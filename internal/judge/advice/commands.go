@@ -106,15 +106,23 @@ func WithProof(command string, flags [][2]string) string {
 func (c Commands) Save(parts ...Transaction) string {
 	flags, file := append(Select(parts...), Flag{Name: "--save"}), parts[0].backupName("open")
 	if c.Container != nil {
-		return IntoNewFile(c.Repair(append(flags, Flag{"--backup", "-"})...), file)
+		verify := Commands{Container: c.Container}.Line("restore", Flag{Name: "--verify"}, Flag{"--backup", "-"})
+		return IntoNewFile(c.Repair(append(flags, Flag{"--backup", "-"})...), verify+" < $t", file)
 	}
 	return c.Repair(append(flags, Flag{"--backup", file})...)
 }
 
-// IntoNewFile redirects a backup to a private file. The shell must not overwrite an earlier backup,
-// whose records Kafka may no longer have.
-func IntoNewFile(command, file string) string {
-	return "(set -C; umask 077; " + command + " > " + file + ")"
+// HasEndLine is a check for IntoNewFile that detects a truncated backup without a second transfer.
+// It suffices if the next command reads the whole backup back.
+const HasEndLine = `tail -n 1 $t | grep -q '"records":[0-9]*}'`
+
+// IntoNewFile redirects a backup to a private, temporary file, which check reads as $t. kubectl can
+// lose output and still exit with 0. Only a checked backup gets its name, so a failed command can be
+// repeated. It never replaces an earlier backup, whose records Kafka may no longer have.
+func IntoNewFile(command, check, file string) string {
+	steps := []string{"test ! -s $f", "t=$(mktemp $f.partial-XXXXXX)", command + " >| $t", check, "mv -f $t $f"}
+	const fail = `{ echo "NOT SAVED: $f already exists, or the new copy is incomplete." >&2; exit 1; }`
+	return "(f=" + file + "; " + strings.Join(steps, " && ") + " || " + fail + ")"
 }
 
 // Deliver returns the step and the command for undelivered records. The step does not offer

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 )
@@ -33,20 +34,20 @@ func (r *Repairer) Execute(ctx context.Context, plan *Plan) error {
 
 // apply saves the records and takes the actions. Its error concerns all transactions.
 func (r *Repairer) apply(ctx context.Context, cluster *logread.Cluster, plan *Plan) error {
-	if err := r.save(ctx, cluster, plan); err != nil {
+	saved, release, err := r.save(ctx, cluster, plan)
+	defer release()
+	if err != nil {
 		return fmt.Errorf("no marker was written: save the backup: %w", err)
 	}
 	if plan.request.Save {
-		for _, i := range plan.pending() {
-			i.Done = true
-		}
+		plan.finishSaves()
 		return nil
 	}
 	if plan.request.AcceptLoss {
 		r.accept(ctx, cluster, plan.pending())
 		return nil
 	}
-	if err := r.recheck(ctx, plan); err != nil {
+	if err := r.recheck(ctx, plan, saved); err != nil {
 		return fmt.Errorf("no marker was written: %w", err)
 	}
 	// Rewrites come last: they wait for open transactions that have a newer value for a key.
@@ -55,15 +56,8 @@ func (r *Repairer) apply(ctx context.Context, cluster *logread.Cluster, plan *Pl
 			r.finish(i, r.end(ctx, cluster, i))
 		}
 	}
-	if rewrites := plan.pending(); len(rewrites) > 0 {
-		saved, release, err := plan.request.openBackup()
-		if err != nil {
-			return err
-		}
-		defer release()
-		for _, items := range byPartition(rewrites) {
-			r.rewrite(ctx, cluster, plan.request, items, saved.Transactions)
-		}
+	for _, items := range byPartition(plan.pending()) {
+		r.rewrite(ctx, cluster, plan.request, items, saved.Transactions)
 	}
 	return nil
 }
@@ -71,8 +65,10 @@ func (r *Repairer) apply(ctx context.Context, cluster *logread.Cluster, plan *Pl
 // recheck requires a second, independent plan to agree with the first. The first
 // plan established fencing before this verdict, so no transaction of the old
 // epoch can start after it.
-func (r *Repairer) recheck(ctx context.Context, plan *Plan) error {
-	again, err := r.Plan(ctx, plan.request)
+func (r *Repairer) recheck(ctx context.Context, plan *Plan, saved *backup.File) error {
+	req := plan.request
+	req.Supplied = saved
+	again, err := r.Plan(ctx, req)
 	if err != nil {
 		return err
 	}

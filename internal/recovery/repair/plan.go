@@ -84,6 +84,9 @@ type Refusal struct {
 
 func (r *Refusal) Error() string { return r.Message }
 
+// otherPrincipal is the first advice if an ACL hides the evidence, because it can still prove the outcome.
+const otherPrincipal = "pass --credentials with the client properties of a principal that may read the topic and __transaction_state (with kubectl, add --credentials=- < admin.properties)"
+
 // The refusals.
 var (
 	ErrNotHanging     = &Refusal{"not_hanging", "only a confirmed hanging or ownerless transaction can be repaired: run lso-exporter diagnose for advice"}
@@ -93,11 +96,13 @@ var (
 	ErrMerged         = &Refusal{"merged", "committed and aborted transactions have merged, so either marker alone would be wrong: remove --commit or --abort"}
 	ErrContradiction  = &Refusal{"contradiction", "the requested marker contradicts the proven outcome of open records"}
 	ErrUnknownOutcome = &Refusal{"unknown_outcome", "the outcome is unknown: pass --proof if an exporter saw the hang; or check the application's log, then pass --commit (exposes the records) or --abort (loses them, even if they were acknowledged)"}
+	ErrOutcomeACL     = &Refusal{ErrUnknownOutcome.Code, "the outcome is unknown, because this principal may not read the evidence: " + otherPrincipal + "; only if none exists, check the application's log, then pass --commit (exposes the records) or --abort (loses them, even if they were acknowledged)"}
+	ErrPartlyKnownACL = &Refusal{ErrPartlyKnown.Code, "some records are committed, and this principal may not read the evidence on the others: " + otherPrincipal + "; only if none exists, pass --rewrite, which leaves the others in the backup only"}
 	ErrPartlyKnown    = &Refusal{"partly_known", "some records are committed, and the outcome of the others is unknown: pass --rewrite to abort all and produce the committed ones again; the others then exist only in the backup"}
 	ErrMergedOffsets  = &Refusal{"merged_offsets", "committed offsets have merged with others, and clients cannot write them again: pass --rewrite to abort all and print the offsets to set; select by --transactional-id, so that the decision includes the output"}
 	ErrNotFenced      = &Refusal{"not_fenced", "the epoch would not fence a concurrent write: stop the producer, then confirm with --producer-stopped, and start it only after the repair"}
 	ErrOriginalsGone  = &Refusal{"originals_gone", "these committed records were aborted, and Kafka has deleted them since: pass a --backup that has them, or --accept-loss"}
-	ErrMarkerACL      = &Refusal{"not_authorized", "not authorized to write the marker: grant the Alter ACL on the cluster (ClusterAction on older brokers)"}
+	ErrMarkerACL      = &Refusal{"not_authorized", "not authorized to write the marker: grant the Alter ACL on the cluster (ClusterAction on older brokers), or pass the --credentials of a principal that has it"}
 )
 
 // obstacles has the refusal code of each obstacle to a rewrite.
@@ -237,11 +242,15 @@ func (req Request) choose(e *evidence.Open) (Action, *Refusal) {
 		return Commit, nil
 	case req.Marker == logread.Abort, e.Outcome() == lag.OutcomeAborted, e.Deleted:
 		return Abort, nil
+	case !e.Committed && e.Reason == lag.OutcomeNotAuthorized:
+		return None, ErrOutcomeACL
 	case !e.Committed:
 		return None, ErrUnknownOutcome
 	case req.Rewrite:
 	case e.Partition.Topic == offsetsTopic:
 		return None, ErrMergedOffsets
+	case e.Incomplete && e.Reason == lag.OutcomeNotAuthorized:
+		return None, ErrPartlyKnownACL
 	case e.Incomplete:
 		return None, ErrPartlyKnown
 	}

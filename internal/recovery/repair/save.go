@@ -17,23 +17,26 @@ import (
 )
 
 // save writes the records of the pending items. An item whose records cannot all be read
-// gets an error. The backup of an interrupted run is reused if it has them all.
-func (r *Repairer) save(ctx context.Context, cluster *logread.Cluster, plan *Plan) error {
+// gets an error. The backup of an interrupted run is reused if it has them all. save returns
+// the backup as it has read it back, or nil if no item was saved. release is valid after an error too.
+func (r *Repairer) save(ctx context.Context, cluster *logread.Cluster, plan *Plan) (saved *backup.File, release func(), err error) {
 	items := plan.pending()
 	earlier, release, _ := plan.request.openBackup() // any other existing file makes backup.Create fail
-	defer release()
 	if earlier != nil && !slices.ContainsFunc(items, func(i *Item) bool { return !i.savedIn(ctx, cluster, earlier.Transactions) }) {
 		r.logf("The records are already saved in %s.", plan.Backup)
-		return nil
+		return earlier, release, nil
 	}
 	if plan.request.Supplied != nil {
-		return errors.New("the supplied backup does not match the plan: keep it, and start again with the dry run")
+		return nil, release, errors.New("the supplied backup does not match the plan: keep it, and start again with the dry run")
 	}
 	file, err := backup.Create(plan.Backup)
-	if err != nil {
-		return err
+	if err == nil {
+		err = r.write(ctx, cluster, items, file, plan.Backup)
 	}
-	return r.write(ctx, cluster, items, file, plan.Backup)
+	if err != nil || len(plan.pending()) == 0 {
+		return nil, release, err
+	}
+	return plan.request.openBackup()
 }
 
 // Export writes the backup that a plan needs to a stream, and changes nothing in Kafka.
@@ -56,7 +59,18 @@ func (r *Repairer) Export(ctx context.Context, plan *Plan, stream io.Writer) err
 	if at := slices.IndexFunc(items, func(i *Item) bool { return i.Error != "" }); at >= 0 {
 		return fmt.Errorf("%s: %s", items[at], items[at].Error)
 	}
+	if plan.request.Save { // an abort can follow, so a partition that was not examined is a failure
+		plan.finishSaves()
+		return plan.Err()
+	}
 	return nil
+}
+
+// finishSaves completes the items of a plan that only saves.
+func (p *Plan) finishSaves() {
+	for _, i := range p.pending() {
+		i.Done = true
+	}
 }
 
 // write adds the records of some items to a backup, and completes it.

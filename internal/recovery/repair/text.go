@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -43,6 +44,9 @@ func (p *Plan) Text() string {
 			break
 		}
 		fmt.Fprintf(&out, "Not examined: %s.\n", text)
+	}
+	if slices.ContainsFunc(p.Unread, func(text string) bool { return strings.Contains(text, logread.ErrNoAccess.Error()) }) {
+		fmt.Fprintf(&out, "To examine them, %s.\n", otherPrincipal)
 	}
 	if p.live > 0 {
 		fmt.Fprintf(&out, "Left alone because they are live: %d. Run diagnose to see whether one continues the records of a hanging transaction.\n", p.live)
@@ -134,6 +138,9 @@ func ApplyWithFlags(unfenced bool) string {
 	return "To apply the plan, add --execute --backup FILE\n"
 }
 
+// needDecision lists the refusals that the operator can decide on.
+var needDecision = []*Refusal{ErrUnknownOutcome, ErrOutcomeACL, ErrPartlyKnown, ErrPartlyKnownACL}
+
 // DryRunText sums up the plan. apply says how to apply it, and learns whether producers must be stopped.
 func (p *Plan) DryRunText(apply func(unfenced bool) string) string {
 	var ready, unfenced, refused int
@@ -159,7 +166,7 @@ func (p *Plan) DryRunText(apply func(unfenced bool) string) string {
 	case ready > 0:
 		text += apply(false)
 	}
-	if slices.ContainsFunc(p.Transactions, func(i *Item) bool { return i.Refusal == ErrUnknownOutcome || i.Refusal == ErrPartlyKnown }) && len(p.Transactions) > 1 {
+	if slices.ContainsFunc(p.Transactions, func(i *Item) bool { return slices.Contains(needDecision, i.Refusal) }) && len(p.Transactions) > 1 {
 		text += "To decide on one transaction, select it with --topic, --partition and --start-offset.\n"
 	}
 	return text
