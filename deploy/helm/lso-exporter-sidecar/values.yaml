@@ -80,3 +80,7 @@ env: []
 # volumeMounts:
 #   - {name: company-ca, mountPath: /etc/company-ca, readOnly: true}
 volumeMounts: []
+
+# An emptyDir at /tmp, which holds the backup during a repair. Without it, a backup may
+# have 64 MiB. With it, kubectl drain needs --delete-emptydir-data.
+scratchVolume: true

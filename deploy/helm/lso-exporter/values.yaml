@@ -195,6 +195,10 @@ env: []
 volumes: []
 volumeMounts: []
 
+# An emptyDir at /tmp, which holds the backup during a repair. Without it, a backup may
+# have 64 MiB. With it, kubectl drain needs --delete-emptydir-data.
+scratchVolume: true
+
 # Labels of every object and pod.
 commonLabels: {}
 deploymentAnnotations: {}

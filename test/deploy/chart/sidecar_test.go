@@ -111,6 +111,8 @@ spec:
     metadata:
       labels:
         {{- include "lso-exporter-sidecar.podLabels" . | nindent 8 }}
+      annotations:
+        {{- include "lso-exporter-sidecar.podAnnotations" . | nindent 8 }}
     spec:
       initContainers:
         {{- include "lso-exporter-sidecar.initContainers" . | nindent 8 }}
@@ -125,5 +127,24 @@ spec:
 {{ end }}{{ include "lso-exporter-sidecar.inject" (list . "app") }}`)
 	if err != nil || wholeErr != nil || !reflect.DeepEqual(objects(t, parts), objects(t, whole)) {
 		t.Errorf("%v, %v\nparts:\n%s\ninject:\n%s", err, wholeErr, parts, whole)
+	}
+}
+
+func TestScratchVolume(t *testing.T) {
+	for values, want := range map[string]struct{ mounts, volumes int }{
+		`{}`:                     {1, 1},
+		`{scratchVolume: false}`: {0, 0},
+		`{volumeMounts: [{name: own, mountPath: /tmp}]}`: {1, 0},
+	} {
+		for _, files := range []map[string]string{
+			mustRender(t, standalone, "1.37.2", minimal, "volumes: [{name: own, configMap: {name: own}}]", values),
+			mustRender(t, application, "1.37.2", minimalSidecar, library+": "+values),
+		} {
+			text := manifests(files)
+			evictable := strings.Count(text, "safe-to-evict-local-volumes: scratch-lso-exporter")
+			if strings.Count(text, "mountPath: /tmp") != want.mounts || strings.Count(text, "emptyDir: {}") != want.volumes || evictable != want.volumes {
+				t.Errorf("%s: want %+v in\n%s", values, want, text)
+			}
+		}
 	}
 }

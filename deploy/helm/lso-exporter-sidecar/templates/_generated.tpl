@@ -306,6 +306,28 @@ Lists are split, booleans parsed, and alternative expressions joined.
 {{- end -}}
 {{- toJson $flat -}}
 {{- end -}}
+
+{{/*
+The name of the emptyDir that holds a repair's backup. Empty if it is disabled, or if the
+user mounts something at /tmp. It has no sizeLimit, because exceeding one evicts the pod.
+Takes the values.
+*/}}
+{{- define "lso-exporter-sidecar.scratchVolume" -}}
+{{- $wanted := ne (toString .scratchVolume) "false" -}}
+{{- range .volumeMounts }}{{ if eq (clean .mountPath) "/tmp" }}{{ $wanted = false }}{{ end }}{{ end -}}
+{{- if $wanted }}scratch-lso-exporter{{ end -}}
+{{- end -}}
+
+{{/*
+Adds that volume to those which the Cluster Autoscaler may discard. It would otherwise
+never remove the pod's node. Takes the pod's annotations, which it changes, and values.
+*/}}
+{{- define "lso-exporter-sidecar.allowEviction" -}}
+{{- $key := "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" -}}
+{{- with include "lso-exporter-sidecar.scratchVolume" .values -}}
+  {{- $_ := set $.annotations $key (list (get $.annotations $key) . | compact | join ",") -}}
+{{- end -}}
+{{- end -}}
 {{/*
 Fails on a configuration that the exporter would reject, as far as the values show
 it. values.schema.json has already checked keys and types. Takes config, values and

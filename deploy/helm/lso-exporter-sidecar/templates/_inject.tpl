@@ -18,6 +18,9 @@ sidecar's objects. Takes a list of the root context and the template's name.
     {{- $found = true -}}
     {{- $metadata := $pod.metadata | default dict -}}
     {{- $_ := set $metadata "labels" (merge (include "lso-exporter-sidecar.podLabels" $root | fromYaml) ($metadata.labels | default dict)) -}}
+    {{- $annotations := $metadata.annotations | default dict -}}
+    {{- include "lso-exporter-sidecar.allowEviction" (dict "annotations" $annotations "values" (index $root.Values "lso-exporter-sidecar")) -}}
+    {{- with $annotations }}{{ $_ := set $metadata "annotations" . }}{{ end -}}
     {{- $_ := set $pod "metadata" $metadata -}}
     {{- range $key := list "initContainers" "containers" "volumes" -}}
       {{- with include (print "lso-exporter-sidecar." $key) $root | fromYamlArray -}}

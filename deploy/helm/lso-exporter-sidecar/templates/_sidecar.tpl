@@ -6,6 +6,7 @@ takes its root context and renders nothing if the sidecar is disabled:
   lso-exporter-sidecar.containers       entries of spec.containers
   lso-exporter-sidecar.volumes          entries of spec.volumes
   lso-exporter-sidecar.podLabels        labels of the pods, by which they are scraped
+  lso-exporter-sidecar.podAnnotations   annotations of the pods, for the Cluster Autoscaler
   lso-exporter-sidecar.objects          documents: ConfigMap, Secrets, PodMonitor
 
 Only one of the first two renders, depending on native and the Kubernetes version.
@@ -48,6 +49,19 @@ exporter mounts them. A missing volume must not keep the pod from starting.
     defaultMode: 0444
     optional: true
 {{- end }}
+{{- with include "lso-exporter-sidecar.scratchVolume" $values }}
+- name: {{ . }}
+  emptyDir: {}
+{{- end }}
+{{- end -}}
+{{- end -}}
+
+{{- define "lso-exporter-sidecar.podAnnotations" -}}
+{{- $values := index .Values "lso-exporter-sidecar" -}}
+{{- if $values.enabled -}}
+{{- $annotations := dict -}}
+{{- include "lso-exporter-sidecar.allowEviction" (dict "annotations" $annotations "values" $values) -}}
+{{- with $annotations }}{{ toYaml . }}{{ end -}}
 {{- end -}}
 {{- end -}}
 
@@ -181,6 +195,10 @@ readiness or liveness probe would make its pod unready.
     - name: command-config-lso-exporter
       mountPath: {{ . }}
       readOnly: true
+    {{- end }}
+    {{- with include "lso-exporter-sidecar.scratchVolume" $values }}
+    - name: {{ . }}
+      mountPath: /tmp
     {{- end }}
     {{- with $values.volumeMounts }}
     {{- toYaml . | nindent 4 }}

@@ -54,6 +54,7 @@ spec:
         {{- $own = set $own "app.kubernetes.io/component" .component }}
         {{- mergeOverwrite (deepCopy $.Values.commonLabels) $.Values.podLabels $own | toYaml | nindent 8 }}
       {{- $annotations := deepCopy $.Values.podAnnotations }}
+      {{- include "lso-exporter.allowEviction" (dict "annotations" $annotations "values" $.Values) }}
       {{- if $.Values.restartOnChange }}
       {{- $_ := set $annotations "checksum/config" (list .config $.Values.secrets | toJson | sha256sum) }}
       {{- end }}
@@ -153,6 +154,10 @@ spec:
               mountPath: {{ . }}
               readOnly: true
             {{- end }}
+            {{- with include "lso-exporter.scratchVolume" $.Values }}
+            - name: {{ . }}
+              mountPath: /tmp
+            {{- end }}
             {{- with $.Values.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -177,6 +182,10 @@ spec:
           secret:
             secretName: {{ . }}
             defaultMode: 0440
+        {{- end }}
+        {{- with include "lso-exporter.scratchVolume" $.Values }}
+        - name: {{ . }}
+          emptyDir: {}
         {{- end }}
         {{- with $.Values.volumes }}
         {{- toYaml . | nindent 8 }}
