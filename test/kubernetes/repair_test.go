@@ -39,7 +39,7 @@ func TestRepairWithKubectl(t *testing.T) {
 	s := newStoryWith(t, nil, 2)
 	r := &repairStory{story: s, admin: kadm.NewClient(s.client()), home: t.TempDir()}
 	kit.Create(t, s.client(), kit.Placed("__transaction_state", slices.Repeat([][]int32{{1}}, 5)...), kit.Placed("__consumer_offsets", slices.Repeat([][]int32{{1}}, 5)...),
-		kit.Placed("ledger", []int32{2}), kit.Placed("audit", []int32{2}), kit.Placed("input", []int32{1}))
+		kit.Placed("ledger", []int32{2}), kit.Placed("audit", []int32{2}), kit.Placed("committed", []int32{2}), kit.Placed("merged", []int32{2}), kit.Placed("input", []int32{1}))
 	s.awaitCoordinators()
 	s.storeCredentials()
 	r.grant()
@@ -64,11 +64,9 @@ func TestRepairWithKubectl(t *testing.T) {
 	for _, command := range commands { // the last is the page's
 		plan = r.onLaptop(command, "ledger-0", "audit-0", "Write the COMMIT marker")
 	}
-	steps := regexp.MustCompile(`(?m)^ +(.*kubectl .*)$`).FindAllStringSubmatch(plan, -1)
-	if len(steps) != 2 {
-		t.Fatal("the plan lacks its two commands")
-	}
-	save, apply := steps[0][1], steps[1][1]
+	r.onLaptop("! "+strings.Replace(commands[0], "--cluster-id=", "--cluster-id=another", 1), "wrong cluster")
+	save, apply := r.stepsOf(plan)
+	r.onLaptop("! "+strings.Replace(save, "admin.properties", "/dev/null", 1), "NOT SAVED")
 	r.onLaptop(save, "Records saved to standard output: 6")
 	r.onLaptop("! "+strings.NewReplacer("admin.properties", "", "--credentials=-", "").Replace(apply), "not authorized to write the marker")
 	r.onLaptop(apply, "Wrote the COMMIT marker")
@@ -81,6 +79,19 @@ func TestRepairWithKubectl(t *testing.T) {
 			t.Errorf("%s has the records %q, want 012", topic, got)
 		}
 	}
+
+	exporter, _, _ := strings.Cut(commands[slices.IndexFunc(commands, func(c string) bool { return strings.Contains(c, "-n monitoring") })], " repair ")
+	r.repairGigabyte(exporter, "committed", kgo.TryCommit)
+	r.repairGigabyte("kubectl -n default exec -i deployment/by-helm -c lso-exporter -- lso-exporter", "merged", kgo.TryCommit, kgo.TryAbort)
+}
+
+// stepsOf returns the two commands of a plan.
+func (r *repairStory) stepsOf(plan string) (save, apply string) {
+	steps := regexp.MustCompile(`(?m)^ +(.*kubectl .*)$`).FindAllStringSubmatch(plan, -1)
+	if len(steps) != 2 {
+		r.t.Fatal("the plan lacks its two commands")
+	}
+	return steps[0][1], steps[1][1]
 }
 
 var hangingTopics = []string{"ledger", "audit"}
@@ -111,6 +122,7 @@ func (r *repairStory) grant() {
 		both().Topics("*").Operations(kadm.OpRead, kadm.OpDescribeConfigs),
 		both().Groups("*").TransactionalIDs("*").Operations(kadm.OpDescribe),
 		kadm.NewACLs().Allow("User:on-call").Clusters().Operations(kadm.OpAlter),
+		kadm.NewACLs().Allow("User:on-call").Topics("*").TransactionalIDs("*").Operations(kadm.OpWrite),
 	} {
 		_, err := r.admin.CreateACLs(ctx, acls.ResourcePatternType(kadm.ACLPatternLiteral))
 		r.must(err)

@@ -1,5 +1,5 @@
 // Package restore measures the memory and CPU time of the restore and repair commands, as
-// processes beside a simulated cluster. docs/guides/restore.md has the results.
+// processes beside a simulated cluster. docs/reference/recovery.md has the results.
 package restore
 
 import (
@@ -118,12 +118,26 @@ func (s *site) lose(count int, next func(n int) *kgo.Record) {
 	s.end(kgo.TryAbort)
 }
 
-// run returns a command's peak resident memory and its CPU time. It polls the peak, because
-// the one in the child's resource usage starts at the parent's.
+// command returns a command of the exporter for the site's cluster.
+func (s *site) command(line string) *exec.Cmd {
+	cmd := exec.Command(program.Path(s.b), append(strings.Fields(line), "--kafka.brokers="+s.cluster.Bootstrap()[0])...)
+	cmd.Dir = s.dir
+	return cmd
+}
+
+// run measures a command whose backup is a file.
 func (s *site) run(line, want string) (peakMiB float64, cpu time.Duration) {
-	cmd := exec.Command(program.Path(s.b), append(strings.Fields(line), "--backup=saved.jsonl", "--kafka.brokers="+s.cluster.Bootstrap()[0])...)
+	return s.measure(s.command(line+" --backup=saved.jsonl"), want)
+}
+
+// measure returns a command's peak resident memory and its CPU time. It polls the peak, because
+// the one in the child's resource usage starts at the parent's.
+func (s *site) measure(cmd *exec.Cmd, want string) (peakMiB float64, cpu time.Duration) {
 	var out bytes.Buffer
-	cmd.Dir, cmd.Stdout, cmd.Stderr = s.dir, &out, &out
+	cmd.Stderr = &out
+	if cmd.Stdout == nil {
+		cmd.Stdout = &out
+	}
 	s.must(cmd.Start())
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
@@ -137,7 +151,7 @@ func (s *site) run(line, want string) (peakMiB float64, cpu time.Duration) {
 		}
 	}
 	if err := <-ended; err != nil || !strings.Contains(out.String(), want) {
-		s.b.Fatalf("%s: %v, want %q in\n%s", line, err, want, &out)
+		s.b.Fatalf("%s: %v, want %q in\n%s", cmd, err, want, &out)
 	}
 	if peakMiB == 0 {
 		s.b.Skip("not run: the peak memory needs Linux")
