@@ -237,7 +237,7 @@ func (l *learner) finish() error {
 		log.settle()
 	}
 	for _, g := range l.groups {
-		g.observations = slices.DeleteFunc(g.observations, func(a Act) bool { return l.brokerSet.justBack(momentOf(a.Answered)) })
+		g.observations = slices.DeleteFunc(g.observations, func(a Act) bool { return l.brokerSet.anyRecovering(momentOf(a.Answered)) })
 		g.leaderHistory = l.brokerSet.leaderHistory(l.brokerSet.brokers, l.brokerSet.brokers, always, g.observations, nil)
 		if l.brokerSet.timing.FixedCoordinators && len(g.observations) > 0 {
 			g.leaderHistory = []possibleLeaders{{always, []int32{g.observations[0].Broker}}}

@@ -42,6 +42,18 @@ func (w window) possibleBy(e moment) bool { return w.early <= e }
 // certainBy reports whether the event has happened before s.
 func (w window) certainBy(s moment) bool { return w.late < s }
 
+// overlaps reports whether the window has an instant in [s, e].
+func (w window) overlaps(s, e moment) bool { return w.early <= e && s <= w.late }
+
+// postpone applies a rule that can only move a time forward, until the time stays the same.
+// Waiting for the end of one outage can lead into the next, so one pass is not enough.
+func postpone(t moment, rule func(moment) moment) moment {
+	for later := rule(t); later > t; later = rule(t) {
+		t = later
+	}
+	return t
+}
+
 // order narrows the windows of events that are known to have happened in the order of ws.
 func order(ws []window) {
 	for i := 1; i < len(ws); i++ {
