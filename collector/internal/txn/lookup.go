@@ -28,9 +28,10 @@ type Options struct {
 
 // Wanted selects the partitions that need more than the usual lookup.
 type Wanted struct {
-	// Producers selects those whose producers are described in every sweep, and AtOnce those that
-	// are looked up before they have stalled.
-	Producers, AtOnce func(topic string, partition int32) bool
+	// Producers selects the partitions whose producers are described in every sweep.
+	Producers func(topic string, partition int32) bool
+	// AtOnce selects the partitions that are looked up before they have stalled.
+	AtOnce func(topic string, partition int32) bool
 }
 
 // A Reader looks up blockers.
@@ -74,7 +75,10 @@ func (r *Reader) Lookup(ctx context.Context, round *broker.Round, topo *topology
 		ids[int32(t.Coordinator)] = append(ids[int32(t.Coordinator)], t.ID)
 		delete(producers, t.Producer)
 	}
-	if unlistedBlocker := slices.Contains(slices.Collect(maps.Values(producers)), true); unlistedBlocker {
+	// A blocker that no coordinator listed is ownerless only if the listing was complete. Proving
+	// that takes more requests, so it is done only then.
+	hasUnlistedBlocker := slices.Contains(slices.Collect(maps.Values(producers)), true)
+	if hasUnlistedBlocker {
 		r.addProbes(ctx, coverage, ids)
 		describeTransactions(ctx, coverage, ids, found)
 		stalled.readAgain(ctx, coverage)
@@ -113,8 +117,24 @@ func compareTransactions(a, b lag.Transaction) int {
 }
 
 // listTransactions returns the sorted transactions of the blockers, and the decided
-// ones of the other producers. allOngoing adds every ongoing transaction.
+// ones of the other producers. A producer maps to true if it is a blocker.
+// allOngoing adds every ongoing transaction.
 func listTransactions(ctx context.Context, coverage *coverage, producers map[lag.ProducerID]bool, allOngoing bool) (found []lag.Transaction) {
+	coverage.list(ctx, listRequests(producers, allOngoing), func(coordinator int32, s kmsg.ListTransactionsResponseTransactionState) {
+		blocker, wanted := producers[lag.ProducerID(s.ProducerID)]
+		ongoing := s.TransactionState == string(lag.Ongoing)
+		if blocker || (wanted && decided(s.TransactionState)) || (allOngoing && ongoing) {
+			found = append(found, lag.Transaction{ID: s.TransactionalID, Producer: lag.ProducerID(s.ProducerID), Coordinator: lag.BrokerID(coordinator)})
+		}
+	})
+	slices.SortStableFunc(found, compareTransactions)
+	found = slices.CompactFunc(found, func(a, b lag.Transaction) bool { return compareTransactions(a, b) == 0 })
+	markDisplaced(found, coverage)
+	return found
+}
+
+// listRequests returns the ListTransactions requests that each broker gets.
+func listRequests(producers map[lag.ProducerID]bool, allOngoing bool) []kmsg.ListTransactionsRequest {
 	var ids []int64
 	for _, id := range slices.Sorted(maps.Keys(producers)) {
 		ids = append(ids, int64(id))
@@ -130,22 +150,29 @@ func listTransactions(ctx context.Context, coverage *coverage, producers map[lag
 		req.StateFilters = []string{string(lag.Ongoing)}
 		requests = append(requests, req)
 	}
-	coverage.list(ctx, requests, func(coordinator int32, s kmsg.ListTransactionsResponseTransactionState) {
-		blocker, wanted := producers[lag.ProducerID(s.ProducerID)]
-		ongoing := s.TransactionState == string(lag.Ongoing)
-		if blocker || (wanted && decided(s.TransactionState)) || (allOngoing && ongoing) {
-			found = append(found, lag.Transaction{ID: s.TransactionalID, Producer: lag.ProducerID(s.ProducerID), Coordinator: lag.BrokerID(coordinator)})
-		}
-	})
-	slices.SortStableFunc(found, compareTransactions)
-	found = slices.CompactFunc(found, func(a, b lag.Transaction) bool { return compareTransactions(a, b) == 0 })
+	return requests
+}
+
+// markDisplaced flags the transactions whose broker may no longer be their coordinator. A former
+// coordinator returns stale state without an error. found must be sorted by ID.
+func markDisplaced(found []lag.Transaction, coverage *coverage) {
 	coordinators := coverage.topo.TransactionState
 	for i, t := range found {
-		// Without the leaders of __transaction_state, any possible rival casts doubt.
-		rival := len(coverage.unlisted) > 0 || i > 0 && found[i-1].ID == t.ID || i+1 < len(found) && found[i+1].ID == t.ID
-		found[i].Displaced = coordinators.Excludes(int32(t.Coordinator), t.ID) || len(coordinators) == 0 && rival
+		if len(coordinators) > 0 {
+			found[i].Displaced = coordinators.Excludes(int32(t.Coordinator), t.ID)
+			continue
+		}
+		// The leaders of __transaction_state are unknown. The current coordinator may be any other
+		// broker that listed this ID, or whose listing is missing.
+		found[i].Displaced = listedTwice(found, i) || len(coverage.unlisted) > 0
 	}
-	return found
+}
+
+// listedTwice reports whether another broker also listed the ID of sorted[i].
+func listedTwice(sorted []lag.Transaction, i int) bool {
+	sameAsPrevious := i > 0 && sorted[i-1].ID == sorted[i].ID
+	sameAsNext := i+1 < len(sorted) && sorted[i+1].ID == sorted[i].ID
+	return sameAsPrevious || sameAsNext
 }
 
 // describeTransactions describes ids and completes the transactions in found.
@@ -153,7 +180,7 @@ func describeTransactions(ctx context.Context, coverage *coverage, ids map[int32
 	coverage.describe(ctx, ids, func(coordinator int32, s kmsg.DescribeTransactionsResponseTransactionState) {
 		i, ok := slices.BinarySearchFunc(found, lag.Transaction{ID: s.TransactionalID, Coordinator: lag.BrokerID(coordinator)}, compareTransactions)
 		switch {
-		case !ok:
+		case !ok: // a probe
 		case s.ErrorCode == kerr.TransactionalIDNotFound.Code: // it expired after the listing
 			found[i].Undescribed = lag.ReasonNotYetConfirmed
 		case s.ErrorCode != 0:
