@@ -33,7 +33,7 @@ def error(e):
         if there
     ]
     told = f"{e.name()}{' [' + ', '.join(marks) + ']' if marks else ''}"
-    # After a fatal error the client repeats it in the words of one call or another.
+    # After a fatal error, the client repeats it with the message of any call.
     return told if e.fatal() else f"{told}: {e.str()}"
 
 

@@ -216,7 +216,7 @@ final class Groups {
             try (Member b = new Member("b", "group.id", group, "client.id", "left")) {
                 b.consumer.subscribe(List.of(topic("one")), b);
                 settle(Map.of(b, 4));
-                // Without a position that it knows, a consumer commits nothing, and may.
+                // A consumer without a known position commits nothing, which is not an error.
                 Kafka.attempt("commit", () -> a.consumer.commitSync(Map.of(new TopicPartition(topic("one"), 0), new OffsetAndMetadata(1))));
                 settle(Map.of(a, 2, b, 2));
                 System.out.println("  a again owns " + a.owned() + " after " + a.events);

@@ -109,7 +109,7 @@ final class Sharing {
         Kafka.tell("offsets", () -> lag(admin, "sharing-explicit"));
         try (KafkaShareConsumer<String, String> c = consumer(bootstrap, "sharing-explicit", "explicit")) {
             c.subscribe(List.of("sharing"));
-            // What the consumer before had when it left is there again.
+            // The records that the previous consumer held when it left are available again.
             List<ConsumerRecord<String, String>> got = take(c, 1);
             System.out.println("  " + told(got));
             got.forEach(c::acknowledge);

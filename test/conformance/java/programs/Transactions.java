@@ -10,8 +10,8 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * A transactional producer's way from initialisation to the end of several transactions,
- * and what consumers in both isolation levels see of it at each step.
+ * A transactional producer initializes and runs several transactions. Consumers at
+ * both isolation levels read after each step.
  */
 final class Transactions {
     public static void main(String[] args) throws Exception {
@@ -65,7 +65,7 @@ final class Transactions {
             settle(committed, uncommitted, first, second);
             look(committed, uncommitted, first, second);
 
-            // A producer that closes leaves its transaction open; its next life aborts it.
+            // A producer that closes leaves its transaction open; its successor aborts it.
             Kafka.attempt("begin", producer::beginTransaction);
             Kafka.send(producer, "transactions", 0, "left");
             producer.close();

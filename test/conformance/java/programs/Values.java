@@ -12,11 +12,11 @@ import org.apache.kafka.coordinator.group.GroupConfig;
 import org.apache.kafka.storage.internals.log.LogConfig;
 
 /**
- * Prints what Kafka's own classes say to values of configuration: of a topic, of a group, of
- * a broker that starts. First the values that are tried, each by itself, with every property;
- * then a block for each property: a text, and which values got it. {} in a text stands for the
- * value, and "ok" is the text of those that were taken. A block without a property is about
- * several together.
+ * Prints Kafka's validation results for topic, group and broker properties. The
+ * output begins with the values, each of which is tried with every property. Each
+ * property then has a block of messages, with the values that got them. {} stands
+ * for the value, and "ok" means accepted. A block without a property covers a
+ * combination.
  */
 final class Values {
     private static final String[] VALUES = {
