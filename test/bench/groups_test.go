@@ -2,16 +2,15 @@ package bench
 
 import (
 	"io"
-	"net"
 	"net/http"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/program"
 )
 
 // BenchmarkManyGroups checks that many groups neither slow sweeps nor exhaust memory.
@@ -47,20 +46,7 @@ func BenchmarkManyGroups(b *testing.B) {
 
 // serve builds and starts the program, and returns its URL once it listens.
 func serve(b *testing.B, arguments ...string) string {
-	program := filepath.Join(b.TempDir(), "lso-exporter")
-	must(b, exec.Command("go", "build", "-o", program, "../../cmd/lso-exporter").Run())
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	must(b, err)
-	must(b, free.Close())
-	address := free.Addr().String()
-	cmd := exec.CommandContext(b.Context(), program, append(arguments, "--web.listen-address="+address)...)
-	must(b, cmd.Start())
-	b.Cleanup(func() { _ = cmd.Wait() }) // its context has killed it
-	until(b, func() bool {
-		conn, err := net.Dial("tcp", address)
-		return err == nil && conn.Close() == nil
-	})
-	return "http://" + address
+	return "http://" + program.Serve(b, exec.Command(program.Path(b), arguments...)).Address
 }
 
 func get(b *testing.B, url string) string {

@@ -17,7 +17,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
-	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/internal/inprocess"
+	"github.com/lso-exporter/lso-exporter/test/internal/rawclient"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
@@ -44,8 +45,8 @@ func application(id string) string { return id[:strings.IndexByte(id, '-')] }
 
 // known is a collector.Client of a simulated cluster with knownIDs transactional IDs.
 type known struct {
+	inprocess.Client
 	b      *testing.B
-	sim    *simbroker.Cluster
 	nodes  map[int]int32 // coordinators, by partition of __transaction_state
 	groups []int32       // the coordinators of groups, by number
 	listed bool          // all ids were asked for
@@ -63,7 +64,7 @@ func newKnown(b *testing.B) *known {
 	})
 	must(b, err)
 	b.Cleanup(func() { sim.Close() })
-	k := &known{b: b, sim: sim, nodes: make(map[int]int32)}
+	k := &known{Client: inprocess.Client{Cluster: sim, Bootstrap: []int32{1}}, b: b, nodes: make(map[int]int32)}
 	for i := 0; len(k.nodes) < statePartitions; i++ {
 		if p := int(lag.CoordinatorPartition(idOf(i), statePartitions)); k.nodes[p] == 0 {
 			k.nodes[p] = k.coordinator(1, idOf(i))
@@ -77,7 +78,7 @@ func newKnown(b *testing.B) *known {
 	return k
 }
 
-func (k *known) sender() kit.Client { return kit.Client{T: k.b, Cluster: k.sim} }
+func (k *known) sender() kit.Client { return kit.Client{T: k.b, Cluster: k.Cluster} }
 
 // groupOf returns one of the two groups.
 func groupOf(n int) string { return "g" + string(rune('0'+n%2)) }
@@ -92,41 +93,37 @@ func (k *known) of(id string) int32 {
 	return k.nodes[int(lag.CoordinatorPartition(id, statePartitions))]
 }
 
-func (k *known) initialize(id string) (producer int64, epoch int16) {
-	req := kmsg.NewPtrInitProducerIDRequest()
-	req.TransactionalID, req.TransactionTimeoutMillis = &id, 600_000
-	r := kit.Send(k.sender(), k.of(id), req, 4, func(r *kmsg.InitProducerIDResponse) int16 { return r.ErrorCode })
-	return r.ProducerID, r.ProducerEpoch
+func (k *known) initialize(id string) *rawclient.Producer {
+	p := &rawclient.Producer{TransactionalID: id, Protocol2: true}
+	req := p.Init(10 * time.Minute)
+	kit.Send(k.sender(), k.of(id), req, req.Version, p.Apply)
+	return p
 }
 
 // hold opens a transaction of the nth ID, which blocks its group's partition of
 // __consumer_offsets. It returns a function that aborts the transaction.
 func (k *known) hold(n int) (end func()) {
 	id := idOf(n)
-	producer, epoch := k.initialize(id)
+	producer := k.initialize(id)
 	req := kmsg.NewPtrTxnOffsetCommitRequest()
-	req.TransactionalID, req.Group, req.ProducerID, req.ProducerEpoch, req.Generation = id, groupOf(n), producer, epoch, -1
+	req.TransactionalID, req.Group, req.ProducerID, req.ProducerEpoch, req.Generation = id, groupOf(n), producer.ID, producer.Epoch, -1
 	p := kmsg.NewTxnOffsetCommitRequestTopicPartition()
 	p.Offset = 1
 	req.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: "t", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{p}}}
 	kit.Send(k.sender(), k.groups[n%2], req, 5, func(r *kmsg.TxnOffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
 	return func() {
-		req := kmsg.NewPtrEndTxnRequest()
-		req.TransactionalID, req.ProducerID, req.ProducerEpoch = id, producer, epoch
-		kit.Send(k.sender(), k.of(id), req, 5, func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
-		k.sim.Advance(50 * time.Millisecond) // its marker is written
+		req := producer.End(false)
+		kit.Send(k.sender(), k.of(id), req, req.Version, producer.Apply)
+		k.Cluster.Advance(50 * time.Millisecond) // its marker is written
 	}
 }
-
-// Seeds implements collector.Client.
-func (k *known) Seeds() []int32 { return []int32{1} }
 
 // Request implements collector.Client.
 func (k *known) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	if r, ok := req.(*kmsg.ListTransactionsRequest); ok && len(r.ProducerIDFilters) == 0 {
 		k.listed = true
 	}
-	return k.sim.Request(ctx, kafka.BrokerID(broker), req)
+	return k.Client.Request(ctx, broker, req)
 }
 
 // heldExporter monitors partitions that successive transactions block.
@@ -143,9 +140,9 @@ type heldExporter struct {
 func newHeldExporter(k *known) *heldExporter {
 	e := &heldExporter{k: k, end: k.hold(0)}
 	e.runner = collector.NewRunner(k, collector.Options{
-		LookUpAfter: time.Nanosecond, Now: k.sim.Now, Serial: true, CensusPeriod: 30 * time.Minute, Application: application,
+		LookUpAfter: time.Nanosecond, Now: k.Cluster.Now, Serial: true, CensusPeriod: 30 * time.Minute, Application: application,
 	})
-	e.exposition = metrics.NewExposition(metrics.Options{Now: k.sim.Now})
+	e.exposition = metrics.NewExposition(metrics.Options{Now: k.Cluster.Now})
 	e.runner.Subscribe(e.exposition.Publish)
 	e.sweep() // the next sweep then finds the LSO stalled
 	return e
@@ -165,7 +162,7 @@ func (e *heldExporter) sweep() {
 	} else {
 		e.sweeping += took
 	}
-	e.k.sim.Advance(10 * time.Second)
+	e.k.Cluster.Advance(10 * time.Second)
 }
 
 // next begins the transaction of the n-th ID in the free partition, sweeps and scrapes. The

@@ -16,7 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
-	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/internal/inprocess"
 )
 
 // The large cluster: ten topics, and groups with commits in a hundred partitions.
@@ -41,7 +41,7 @@ func BenchmarkLargeCluster(b *testing.B) {
 	for _, tt := range []struct {
 		name   string
 		client collector.Client
-	}{{"TCP", tcp}, {"in process", inProcess{sim}}, {"answers kept", &kept{client: inProcess{sim}, responses: map[string]kmsg.Response{}}}} {
+	}{{"TCP", tcp}, {"in process", inprocess.Client{Cluster: sim}}, {"cached responses", &kept{Client: inprocess.Client{Cluster: sim}, responses: map[string]kmsg.Response{}}}} {
 		b.Run(tt.name, func(b *testing.B) { sweepLarge(b, tt.client) })
 	}
 }
@@ -100,31 +100,11 @@ func fillLarge(b *testing.B, sim *simbroker.Cluster, partitions int32, groups in
 	}
 }
 
-// inProcess is a simulated cluster as a collector.Client.
-type inProcess struct{ sim *simbroker.Cluster }
-
-// Seeds implements collector.Client.
-func (c inProcess) Seeds() []int32 {
-	var ids []int32
-	for _, id := range c.sim.Brokers() {
-		ids = append(ids, int32(id))
-	}
-	return ids
-}
-
-// Request implements collector.Client.
-func (c inProcess) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	return c.sim.Request(ctx, kafka.BrokerID(broker), req)
-}
-
 // kept is a client of an idle cluster. It caches every response indefinitely.
 type kept struct {
-	client    collector.Client
+	collector.Client
 	responses map[string]kmsg.Response
 }
-
-// Seeds implements collector.Client.
-func (k *kept) Seeds() []int32 { return k.client.Seeds() }
 
 // Request implements collector.Client.
 func (k *kept) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
@@ -132,7 +112,7 @@ func (k *kept) Request(ctx context.Context, broker int32, req kmsg.Request) (kms
 	if resp := k.responses[requested]; resp != nil {
 		return resp, nil
 	}
-	resp, err := k.client.Request(ctx, broker, req)
+	resp, err := k.Client.Request(ctx, broker, req)
 	if err == nil {
 		k.responses[requested] = resp
 	}

@@ -1,14 +1,13 @@
 package e2e
 
 import (
-	"encoding/binary"
-	"hash/crc32"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/test/internal/rawclient"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
@@ -28,23 +27,15 @@ func (w *world) createTopic(name string, replicas ...[]int32) {
 // the error code.
 func (w *world) produce(leader int32, topic string, partition int32, records int, acks int16, in *producer) int16 {
 	w.t.Helper()
-	req := kmsg.NewPtrProduceRequest()
-	req.Version, req.Acks, req.TimeoutMillis = 11, acks, 30_000 // also of brokers before Kafka 4
-	t := kmsg.NewProduceRequestTopic()
-	t.Topic = topic
-	p := kmsg.NewProduceRequestTopicPartition()
-	p.Partition = partition
+	batch := rawclient.Records(records, w.Now())
 	if in == nil {
-		p.Records = batch(w.Now(), records, -1, -1, -1)
-	} else {
-		req.Version, req.TransactionID = 12, &in.transactionalID
-		at := topicPartition{topic, partition}
-		p.Records = batch(w.Now(), records, in.id, in.epoch, in.sequence[at])
-		in.sequence[at] += int32(records)
+		req := rawclient.Produce(batch, topic, partition)
+		req.Acks = acks
+		return do[*kmsg.ProduceResponse](w, leader, req).Topics[0].Partitions[0].ErrorCode
 	}
-	t.Partitions = append(t.Partitions, p)
-	req.Topics = append(req.Topics, t)
-	return do[*kmsg.ProduceResponse](w, leader, req).Topics[0].Partitions[0].ErrorCode
+	req := in.Produce(batch, topic, partition)
+	req.Acks = acks
+	return in.Apply(do[kmsg.Response](w, leader, req))
 }
 
 // mustProduce produces non-transactional records and requires success.
@@ -55,30 +46,18 @@ func (w *world) mustProduce(leader int32, topic string, partition int32, records
 	}
 }
 
-type topicPartition struct {
-	topic     string
-	partition int32
-}
-
 // producer is a transactional producer.
 type producer struct {
-	transactionalID string
-	coordinator     int32
-	id              int64
-	epoch           int16
-	sequence        map[topicPartition]int32
+	rawclient.Producer
+	coordinator int32
 }
 
 // newProducer gets a producer ID for a transactional ID.
 func (w *world) newProducer(transactionalID string, timeout time.Duration) *producer {
 	w.t.Helper()
-	p := &producer{transactionalID: transactionalID, coordinator: w.coordinator(1, transactionalID)}
-	req := kmsg.NewPtrInitProducerIDRequest()
-	req.Version, req.TransactionalID, req.TransactionTimeoutMillis = 4, &transactionalID, int32(timeout.Milliseconds())
+	p := &producer{rawclient.Producer{TransactionalID: transactionalID, Protocol2: true}, w.coordinator(1, transactionalID)}
 	for range 1000 {
-		resp := do[*kmsg.InitProducerIDResponse](w, p.coordinator, req)
-		if resp.ErrorCode == 0 {
-			p.id, p.epoch, p.sequence = resp.ProducerID, resp.ProducerEpoch, map[topicPartition]int32{}
+		if p.Apply(do[kmsg.Response](w, p.coordinator, p.Init(timeout))) == 0 {
 			return p
 		}
 		w.wait(10 * time.Millisecond)
@@ -90,13 +69,7 @@ func (w *world) newProducer(transactionalID string, timeout time.Duration) *prod
 // end ends the transaction (TV2) and returns the error code.
 func (w *world) end(p *producer, commit bool) int16 {
 	w.t.Helper()
-	req := kmsg.NewPtrEndTxnRequest()
-	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch, req.Commit = 5, p.transactionalID, p.id, p.epoch, commit
-	resp := do[*kmsg.EndTxnResponse](w, p.coordinator, req)
-	if resp.ErrorCode == 0 {
-		p.id, p.epoch, p.sequence = resp.ProducerID, resp.ProducerEpoch, map[topicPartition]int32{}
-	}
-	return resp.ErrorCode
+	return p.Apply(do[kmsg.Response](w, p.coordinator, p.End(commit)))
 }
 
 // coordinator finds the coordinator of a group (kind 0) or id (kind 1).
@@ -161,34 +134,6 @@ func (w *world) latest(leader int32, topic string, partition int32, committed bo
 	t.Partitions = append(t.Partitions, p)
 	req.Topics = append(req.Topics, t)
 	return do[*kmsg.ListOffsetsResponse](w, leader, req).Topics[0].Partitions[0].Offset
-}
-
-// batch is a record batch in format v2 (rule A1): transactional if it has a
-// producer ID.
-func batch(now time.Time, records int, id int64, epoch int16, sequence int32) []byte {
-	const header, crcFrom = 61, 21
-	b := make([]byte, header)
-	be := binary.BigEndian
-	for i := range records {
-		body := binary.AppendVarint([]byte{0, 0}, int64(i)) // attributes, timestamp delta, offset delta
-		body = append(body, 1, 2, 'v', 0)                   // no key, a value of one byte, no headers
-		b = append(binary.AppendVarint(b, int64(len(body))), body...)
-	}
-	be.PutUint32(b[8:], uint32(len(b)-12))
-	be.PutUint32(b[12:], ^uint32(0))
-	b[16] = 2
-	if id >= 0 {
-		be.PutUint16(b[21:], 0x10)
-	}
-	be.PutUint32(b[23:], uint32(records-1))
-	be.PutUint64(b[27:], uint64(now.UnixMilli()))
-	be.PutUint64(b[35:], uint64(now.UnixMilli()))
-	be.PutUint64(b[43:], uint64(id))
-	be.PutUint16(b[51:], uint16(epoch))
-	be.PutUint32(b[53:], uint32(sequence))
-	be.PutUint32(b[57:], uint32(records))
-	be.PutUint32(b[17:], crc32.Checksum(b[crcFrom:], crc32.MakeTable(crc32.Castagnoli)))
-	return b
 }
 
 // value returns the only sample of a metric with the given labels (name, value,

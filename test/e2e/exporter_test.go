@@ -3,8 +3,6 @@ package e2e
 import (
 	"bytes"
 	"context"
-	"errors"
-	"fmt"
 	"math"
 	"net/http"
 	"net/http/httptest"
@@ -23,6 +21,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/internal/inprocess"
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 	"github.com/lso-exporter/lso-exporter/web"
 )
@@ -150,9 +149,9 @@ func (e *exporter) judge(acts []oracle.Act) {
 	}
 }
 
-// inProcess is a collector.Client of a simulated cluster in this process.
+// inProcess counts the requests to a simulated cluster, and can disturb them.
 type inProcess struct {
-	cluster *simbroker.Cluster
+	inprocess.Client
 	// before, if set, is called before each request.
 	before func()
 	// impatient fails requests to a paused broker at once, so that a sweep
@@ -160,23 +159,17 @@ type inProcess struct {
 	impatient bool
 	// throttle is the throttle time of every response.
 	throttle time.Duration
-	// seeds are the seed brokers, or nil for all.
-	seeds []int32
 
 	mu     sync.Mutex
 	counts map[string]int // requests by API
 }
 
-// Seeds implements collector.Client.
-func (c *inProcess) Seeds() []int32 {
-	if c.seeds != nil {
-		return c.seeds
-	}
-	var ids []int32
-	for _, id := range c.cluster.Brokers() {
-		ids = append(ids, int32(id))
-	}
-	return ids
+// exporterClientID is the client ID of the exporter's requests.
+const exporterClientID = "lso-exporter"
+
+// newInProcess returns a client with the given seed brokers, or with all.
+func newInProcess(cluster *simbroker.Cluster, seeds ...int32) *inProcess {
+	return &inProcess{Client: inprocess.Client{Cluster: cluster, As: simbroker.Client{ID: exporterClientID}, Bootstrap: seeds}}
 }
 
 // Request implements collector.Client.
@@ -190,15 +183,12 @@ func (c *inProcess) Request(ctx context.Context, broker int32, req kmsg.Request)
 	}
 	c.counts[kmsg.NameForKey(req.Key())]++
 	c.mu.Unlock()
-	if c.impatient && c.cluster.State(kafka.BrokerID(broker)) == simbroker.Paused {
+	if c.impatient && c.Cluster.State(kafka.BrokerID(broker)) == simbroker.Paused {
 		return nil, context.DeadlineExceeded
 	}
-	resp, err := c.cluster.RequestAs(ctx, "lso-exporter", kafka.BrokerID(broker), req)
+	resp, err := c.Client.Request(ctx, broker, req)
 	if r, ok := resp.(kmsg.SetThrottleResponse); ok && c.throttle > 0 {
 		r.SetThrottle(int32(c.throttle.Milliseconds()))
-	}
-	if errors.Is(err, simbroker.ErrTimeout) {
-		err = fmt.Errorf("%w: %w", context.DeadlineExceeded, err)
 	}
 	return resp, err
 }

@@ -115,7 +115,8 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				l := newLoad(t, 3)
-				client := &inProcess{cluster: l.sim, before: l.between}
+				client := newInProcess(l.sim)
+				client.before = l.between
 				e := newExporter(t, t.Name(), tt.twist(client), l.sim.Now,
 					collector.Options{Period: time.Minute, Deadline: time.Minute, BrokerTimeout: time.Minute, Serial: true}, metrics.Options{})
 				for range 150 {
@@ -165,7 +166,7 @@ func TestOracleFindsHighWatermarkAsLogEnd(t *testing.T) {
 			t.Fatalf("produce: error %d", code)
 		}
 		w.wait(time.Millisecond)
-		client := &inProcess{cluster: w.sim}
+		client := newInProcess(w.sim)
 		asConsumer := &twisted{client, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 			if r, is := req.(*kmsg.ListOffsetsRequest); is && r.ReplicaID == -2 {
 				requested := *r

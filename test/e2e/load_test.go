@@ -63,7 +63,7 @@ func (a *transactor) step() {
 	if a.left == 0 {
 		code := a.end(a.producer, a.rnd.IntN(5) > 0)
 		if code != 0 && !again(code) {
-			a.t.Fatalf("%s: end: %v", a.transactionalID, kerr.ErrorForCode(code))
+			a.t.Fatalf("%s: end: %v", a.TransactionalID, kerr.ErrorForCode(code))
 		}
 		if code == 0 {
 			a.left = 1 + a.rnd.IntN(4)
@@ -75,21 +75,17 @@ func (a *transactor) step() {
 		return
 	}
 	p := a.places[a.rnd.IntN(len(a.places))]
-	at := topicPartition{p.topic, p.partition}
-	before := a.sequence[at]
 	switch code := a.produce(p.leader, p.topic, p.partition, 1+a.rnd.IntN(5), -1, a.producer); {
 	case code == 0:
 		a.left--
-	case again(code):
-		a.sequence[at] = before
-	default:
-		a.t.Fatalf("%s: produce: %v", a.transactionalID, kerr.ErrorForCode(code))
+	case !again(code):
+		a.t.Fatalf("%s: produce: %v", a.TransactionalID, kerr.ErrorForCode(code))
 	}
 }
 
 func (a *transactor) commitOffset() {
 	req := kmsg.NewPtrTxnOffsetCommitRequest()
-	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch = 5, a.transactionalID, a.id, a.epoch
+	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch = 5, a.TransactionalID, a.ID, a.Epoch
 	req.Group, req.Generation = a.group, -1
 	t := kmsg.NewTxnOffsetCommitRequestTopic()
 	t.Topic = a.places[0].topic
@@ -102,7 +98,7 @@ func (a *transactor) commitOffset() {
 		a.left--
 		a.offset++
 	} else if !again(code) {
-		a.t.Fatalf("%s: commit offsets: %v", a.transactionalID, kerr.ErrorForCode(code))
+		a.t.Fatalf("%s: commit offsets: %v", a.TransactionalID, kerr.ErrorForCode(code))
 	}
 }
 

@@ -2,14 +2,12 @@ package e2e
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"testing"
 	"testing/synctest"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/lso-exporter/lso-exporter/collector"
@@ -17,6 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
+	"github.com/lso-exporter/lso-exporter/test/internal/inprocess"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 	"github.com/lso-exporter/lso-exporter/test/litmus"
 )
@@ -26,32 +25,12 @@ func (w *world) Inject(ctx context.Context, document []byte) (func(context.Conte
 	return simulated.New(w.sim).Inject(ctx, document)
 }
 
-// asUser is a collector.Client that calls an in-process cluster as a given
-// user.
-type asUser struct {
-	cluster scenario.Cluster
-	users   scenario.Users
-	user    string
-}
-
-// Seeds implements collector.Client.
-func (c asUser) Seeds() []int32 { return c.cluster.Brokers() }
-
-// Request implements collector.Client.
-func (c asUser) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	resp, err := c.users.RequestAs(ctx, broker, c.user, "lso-exporter", req)
-	if errors.Is(err, simbroker.ErrTimeout) {
-		err = fmt.Errorf("%w: %w", context.DeadlineExceeded, err)
-	}
-	return resp, err
-}
-
 // clientOf returns an exporter client for a user. On a real Kafka it
 // authenticates.
 func (s *stage) clientOf(users scenario.Users, user string) (collector.Client, error) {
 	secured, real := users.(*scenario.Secured)
 	if !real {
-		return asUser{s.cluster, users, user}, nil
+		return inprocess.Client{Cluster: s.sim, As: simbroker.Client{ID: exporterClientID, User: user}}, nil
 	}
 	var seeds []string
 	for _, broker := range secured.Brokers() {

@@ -29,7 +29,7 @@ func (w *world) shards(whole *exporter, options collector.Options, page metrics.
 	for i := range 3 {
 		options.Shard = shard.Shard{Index: i, Count: 3}
 		page.Shard = options.Shard
-		all = append(all, newExporter(w.t, fmt.Sprint("shard ", i), &inProcess{cluster: w.sim}, now, options, page))
+		all = append(all, newExporter(w.t, fmt.Sprint("shard ", i), newInProcess(w.sim), now, options, page))
 	}
 	return all
 }

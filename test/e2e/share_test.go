@@ -80,7 +80,7 @@ func (tt *timetable) transactions(p *producer, from time.Time, length time.Durat
 	// Observe its completion, so that the time is recorded.
 	tt.add(from.Add(length+2*time.Millisecond), func() {
 		req := kmsg.NewPtrDescribeTransactionsRequest()
-		req.TransactionalIDs = []string{p.transactionalID}
+		req.TransactionalIDs = []string{p.TransactionalID}
 		do[*kmsg.DescribeTransactionsResponse](tt.world, p.coordinator, req)
 		tt.transactions(p, from.Add(cycle), length)
 	})

@@ -81,7 +81,7 @@ func TestFootprintStaysFlatForAWeek(t *testing.T) {
 	})
 	pipelines := make(map[int]*monitor.Pipeline) // by the hour at which they are measured
 	for _, hour := range []int{early, late} {
-		pipelines[hour] = monitor.NewPipeline(&inProcess{cluster: w.sim}, collector.Options{
+		pipelines[hour] = monitor.NewPipeline(newInProcess(w.sim), collector.Options{
 			Period: interval, LookUpAfter: lookUpAfter, CensusPeriod: interval, TransactionLog: true,
 			Application: func(id string) string { return id }, Now: w.sim.Now, Serial: true,
 		}, metrics.Options{Now: w.sim.Now})

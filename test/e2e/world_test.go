@@ -73,7 +73,7 @@ func newWorldOf(t testing.TB, brokers int, properties map[string]string, feature
 func (w *world) exporter(options collector.Options, page metrics.Options, seeds ...int32) (*exporter, *inProcess) {
 	w.t.Helper()
 	w.exporters++
-	client := &inProcess{cluster: w.sim, seeds: seeds}
+	client := newInProcess(w.sim, seeds...)
 	options.Serial = true
 	e := newExporter(w.t, w.t.Name()+"/"+string(rune('0'+w.exporters)), client, w.sim.Now, options, page)
 	w.t.Cleanup(func() { e.judge(w.witness.Acts()) })

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/test/certificates"
+	"github.com/lso-exporter/lso-exporter/test/internal/daemon"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
@@ -139,10 +140,7 @@ func publish(t *testing.T) {
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "registry.yml"), "{version: 0.1, storage: {inmemory: {}}, http: {addr: '"+registry+"'}}")
 	server := exec.CommandContext(t.Context(), "docker-registry", "serve", filepath.Join(dir, "registry.yml"))
-	if err := server.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { server.Wait() })
+	daemon.Start(t, server)
 	kit.Until(t, patience, time.Second, "the registry", func() bool { return succeeds(http.Get("http://" + registry + "/v2/")) })
 	t.Log(shell(t, repository, "ARCH="+runtime.GOARCH+" "+workload{}.fromGuide(t, "deploy/publish")))
 }

@@ -1,10 +1,8 @@
 package kubernetes
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +13,8 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
+	"github.com/lso-exporter/lso-exporter/test/internal/daemon"
+	"github.com/lso-exporter/lso-exporter/test/internal/promapi"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
@@ -23,11 +23,8 @@ const rulesAddress = "127.0.0.1:9090"
 // startServer runs a program with a configuration file until the test ends.
 func startServer(t *testing.T, dir, binary string, arguments ...string) {
 	command := exec.CommandContext(t.Context(), binary, append(arguments, "--log.level=error")...)
-	command.Dir, command.Stderr = dir, os.Stderr
-	if err := command.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { command.Wait() })
+	command.Dir = dir
+	daemon.Start(t, command)
 }
 
 // startPrometheus starts two servers, because neither packaged one does both jobs.
@@ -51,29 +48,11 @@ func succeeds(response *http.Response, err error) bool {
 	return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
 }
 
-// getData returns the data of a response of Prometheus' API.
-func getData[T any](t *testing.T, path string) T {
-	t.Helper()
-	response, err := http.Get("http://" + rulesAddress + "/api/v1/" + path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	var body struct {
-		Data  T
-		Error string
-	}
-	if err := json.NewDecoder(response.Body).Decode(&body); err != nil || body.Error != "" {
-		t.Fatalf("%s: %v %s", path, err, body.Error)
-	}
-	return body.Data
-}
-
 // query returns the values of an instant query, by their labels.
 func query(t *testing.T, format string, arguments ...any) map[string]float64 {
 	t.Helper()
 	values := make(map[string]float64)
-	for _, sample := range getData[struct{ Result model.Vector }](t, "query?query="+url.QueryEscape(fmt.Sprintf(format, arguments...))).Result {
+	for _, sample := range promapi.Query[model.Vector](t, rulesAddress, fmt.Sprintf(format, arguments...), time.Now()) {
 		values[sample.Metric.String()] = float64(sample.Value)
 	}
 	return values
@@ -95,7 +74,7 @@ func firing(t *testing.T, name, topic string) alert {
 // ends in a transaction stalls a further partition.
 func firingWith(t *testing.T, name, label, value string) (oldest alert) {
 	t.Helper()
-	for _, a := range getData[struct{ Alerts []alert }](t, "alerts").Alerts {
+	for _, a := range promapi.Get[struct{ Alerts []alert }](t, rulesAddress, "alerts", nil).Alerts {
 		matches := a.State == "firing" && a.Labels["alertname"] == name && a.Labels[label] == value
 		if matches && (oldest.State == "" || a.ActiveAt.Before(oldest.ActiveAt)) {
 			oldest = a

@@ -16,6 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/internal/inprocess"
 )
 
 // shortMemory lets the simulator hold a day of cluster D.
@@ -53,7 +54,7 @@ func (*simulatedD) Seeds() []int32 { return []int32{1} }
 // Request implements collector.Client.
 func (d *simulatedD) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	defer func(began time.Time) { d.responding += time.Since(began) }(time.Now())
-	return inProcess{d.sim}.Request(ctx, broker, req)
+	return inprocess.Client{Cluster: d.sim}.Request(ctx, broker, req)
 }
 
 func (d *simulatedD) everyApplication(step func(*application) error) {

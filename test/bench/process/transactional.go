@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
-	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/internal/rawclient"
 )
 
 const (
@@ -43,9 +43,8 @@ type application struct {
 	cycle      time.Duration
 	inputs     []*application
 
-	id             string // transactional
+	producer       rawclient.Producer
 	idCoordinator  int32
-	as             commitlog.Producing
 	timeout        time.Duration
 	sticks         bool
 	transactions   int
@@ -134,22 +133,14 @@ func (w *transactional) attend(a *application) (err error) {
 }
 
 func (w *transactional) initProducer(a *application) (err error) {
-	a.id = fmt.Sprintf("%s-00000000-0000-4000-8000-%012d-%d", a.group, a.topic, a.partitions[0]+1)
+	a.producer.TransactionalID = fmt.Sprintf("%s-00000000-0000-4000-8000-%012d-%d", a.group, a.topic, a.partitions[0]+1)
 	if a.flink {
-		a.id = fmt.Sprintf("%s-%d-%d", a.group, a.partitions[0], a.transactions)
+		a.producer.TransactionalID = fmt.Sprintf("%s-%d-%d", a.group, a.partitions[0], a.transactions)
 	}
-	if a.idCoordinator, err = w.coordinator(ofTransactions, a.id); err != nil {
+	if a.idCoordinator, err = w.coordinator(ofTransactions, a.producer.TransactionalID); err != nil {
 		return err
 	}
-	req := &kmsg.InitProducerIDRequest{Version: 2, TransactionalID: &a.id, ProducerID: -1, ProducerEpoch: -1, TransactionTimeoutMillis: int32(a.timeout.Milliseconds())}
-	return send(w.client, a.group, a.idCoordinator, req, func(r *kmsg.InitProducerIDResponse) int16 {
-		a.as = commitlog.Producing{Producer: kafka.Producer{ID: kafka.ProducerID(r.ProducerID), Epoch: kafka.ProducerEpoch(r.ProducerEpoch)}, Transactional: true}
-		return r.ErrorCode
-	})
-}
-
-func (a *application) producer() (id int64, epoch int16) {
-	return int64(a.as.Producer.ID), int16(a.as.Producer.Epoch)
+	return send(w.client, a.group, a.idCoordinator, a.producer.Init(a.timeout), a.producer.Apply)
 }
 
 func (w *transactional) begin(a *application) error {
@@ -162,10 +153,8 @@ func (w *transactional) begin(a *application) error {
 	if err := w.keepSession(a); err != nil {
 		return err
 	}
-	req := &kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: a.id, Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topicName(a.topic), Partitions: a.partitions}}}
-	req.ProducerID, req.ProducerEpoch = a.producer()
-	err := send(w.client, a.group, a.idCoordinator, req, func(r *kmsg.AddPartitionsToTxnResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
-	if err != nil {
+	req := a.producer.AddPartitions(topicName(a.topic), a.partitions...)
+	if err := send(w.client, a.group, a.idCoordinator, req, a.producer.Apply); err != nil {
 		return err
 	}
 	return w.write(a)
@@ -185,18 +174,16 @@ func (w *transactional) keepSession(a *application) error {
 func (w *transactional) write(a *application) error {
 	record := commitlog.Record{TimestampMs: w.cluster.Now().UnixMilli(), Value: make([]byte, 8)}
 	records := []commitlog.Record{record, record}
-	batch := commitlog.Build(a.as, records)
 	for first := range min(brokers, len(a.partitions)) {
-		topic := kmsg.ProduceRequestTopic{Topic: topicName(a.topic)}
+		var ofLeader []int32
 		for i := first; i < len(a.partitions); i += brokers {
-			topic.Partitions = append(topic.Partitions, kmsg.ProduceRequestTopicPartition{Partition: a.partitions[i], Records: batch.Raw})
+			ofLeader = append(ofLeader, a.partitions[i])
 		}
-		req := &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 60_000, TransactionID: &a.id, Topics: []kmsg.ProduceRequestTopic{topic}}
-		if err := send(w.client, a.group, leader(a.topic, a.partitions[first]), req, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }); err != nil {
+		req := a.producer.Produce(records, topicName(a.topic), ofLeader...)
+		if err := send(w.client, a.group, leader(a.topic, ofLeader[0]), req, a.producer.Apply); err != nil {
 			return err
 		}
 	}
-	a.as.BaseSequence += int32(len(records))
 	a.end, a.next = a.end+int64(len(records)), w.cluster.Now().Add(tick)
 	return nil
 }
@@ -222,7 +209,7 @@ func (w *transactional) commitOffsets(a *application) error {
 	case a.flink:
 		return w.commitOffsetsAlone(a)
 	}
-	within := &kmsg.TxnOffsetCommitRequest{Version: 3, TransactionalID: a.id, Group: a.group, Generation: a.generation, MemberID: a.member.id}
+	within := &kmsg.TxnOffsetCommitRequest{Version: 3, TransactionalID: a.producer.TransactionalID, Group: a.group, Generation: a.generation, MemberID: a.member.id}
 	for _, input := range a.inputs {
 		topic := kmsg.TxnOffsetCommitRequestTopic{Topic: topicName(input.topic)}
 		for _, p := range allPartitions {
@@ -230,9 +217,9 @@ func (w *transactional) commitOffsets(a *application) error {
 		}
 		within.Topics = append(within.Topics, topic)
 	}
-	add := &kmsg.AddOffsetsToTxnRequest{Version: 3, TransactionalID: a.id, Group: a.group}
-	add.ProducerID, add.ProducerEpoch = a.producer()
-	within.ProducerID, within.ProducerEpoch = a.producer()
+	add := &kmsg.AddOffsetsToTxnRequest{Version: 3, TransactionalID: a.producer.TransactionalID, Group: a.group}
+	add.ProducerID, add.ProducerEpoch = a.producer.ID, a.producer.Epoch
+	within.ProducerID, within.ProducerEpoch = a.producer.ID, a.producer.Epoch
 	if err := send(w.client, a.group, a.idCoordinator, add, func(r *kmsg.AddOffsetsToTxnResponse) int16 { return r.ErrorCode }); err != nil {
 		return err
 	}
@@ -240,9 +227,7 @@ func (w *transactional) commitOffsets(a *application) error {
 }
 
 func (w *transactional) commit(a *application) error {
-	req := &kmsg.EndTxnRequest{Version: 3, TransactionalID: a.id, Commit: true}
-	req.ProducerID, req.ProducerEpoch = a.producer()
 	a.end++ // the marker
 	a.stable = a.end
-	return send(w.client, a.group, a.idCoordinator, req, func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
+	return send(w.client, a.group, a.idCoordinator, a.producer.End(true), a.producer.Apply)
 }

@@ -111,10 +111,10 @@ func TestEachStuckApplicationIsNamed(t *testing.T) {
 	for _, a := range d.all {
 		named := slices.ContainsFunc(scraped, func(series string) bool {
 			return strings.Contains(series, `condition="near_timeout"`) && strings.Contains(series, `application="`+a.group+`"`) &&
-				strings.Contains(series, `transactional_id="`+a.id+`"`)
+				strings.Contains(series, `transactional_id="`+a.producer.TransactionalID+`"`)
 		})
 		if named != a.sticks {
-			t.Errorf("%s: stuck %t, named %t", a.id, a.sticks, named)
+			t.Errorf("%s: stuck %t, named %t", a.producer.TransactionalID, a.sticks, named)
 		}
 	}
 }

@@ -1,26 +1,15 @@
 package main
 
 import (
-	"context"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/simbroker"
-	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/internal/inprocess"
 	testkafka "github.com/lso-exporter/lso-exporter/test/kafka"
 )
-
-type inProcess struct{ cluster *simbroker.Cluster }
-
-func (inProcess) Seeds() []int32 { return []int32{1} }
-
-func (c inProcess) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	return c.cluster.Request(ctx, kafka.BrokerID(broker), req)
-}
 
 // On cluster B, the limits on timestamp lookups must not delay the time lags.
 func TestTimeLagsOnClusterB(t *testing.T) {
@@ -35,7 +24,7 @@ func TestTimeLagsOnClusterB(t *testing.T) {
 		if err := w.fill(); err != nil {
 			t.Fatal(err)
 		}
-		runner := collector.NewRunner(inProcess{cluster}, collector.Options{Serial: true, Now: cluster.Now})
+		runner := collector.NewRunner(inprocess.Client{Cluster: cluster, Bootstrap: []int32{1}}, collector.Options{Serial: true, Now: cluster.Now})
 		for elapsed := time.Duration(0); elapsed <= 5*time.Minute; elapsed += tick {
 			cluster.Advance(tick)
 			if err := w.advance(); err != nil {

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/test/internal/daemon"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
@@ -121,19 +122,13 @@ func startToxiproxy(t *testing.T) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "toxiproxy")
 	build(t, fetch(t, toxiproxyModule), "build", "-o", program, "./cmd/server")
-	host, port, err := net.SplitHostPort(freeAddress(t))
+	host, port, err := net.SplitHostPort(daemon.FreeAddress(t))
 	if err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.Command(program, "-host", host, "-port", port)
 	cmd.Env = append(os.Environ(), "LOG_LEVEL=error")
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	})
+	daemon.Start(t, cmd)
 	address := "http://" + net.JoinHostPort(host, port)
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
 		resp, err := http.Get(address + "/version")
@@ -187,15 +182,4 @@ func postProxy(t *testing.T, url string, want int, fields map[string]string) pro
 		t.Fatalf("toxiproxy: %s: %v", url, err)
 	}
 	return said
-}
-
-// freeAddress returns a loopback address that is currently unused.
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }

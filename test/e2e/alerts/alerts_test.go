@@ -83,8 +83,8 @@ func begin(t *testing.T) *site {
 	t.Helper()
 	s := &site{webhook: newWebhook(t)}
 	demo := start(t, program.Path(t), "demo", "--web.listen-address=127.0.0.1:0")
-	s.exporter = demo.await(t, `metrics  http://(\S+)/metrics\n`)[1]
-	s.brokers = strings.Split(demo.await(t, `brokers  (\S+)\n`)[1], ",")
+	s.exporter = demo.Await(`metrics  http://(\S+)/metrics\n`)[1]
+	s.brokers = strings.Split(demo.Await(`brokers  (\S+)\n`)[1], ",")
 	s.monitor(t, "group_wait: 30s", "group_wait: 1s", "group_interval: 5m", "group_interval: 1s", "group_interval: 1m", "group_interval: 1s")
 	s.crowd = s.startCrowd(t, t.TempDir(), program.Path(t))
 	return s
@@ -109,7 +109,7 @@ scrape_configs: [{job_name: lso-exporter, honor_labels: true, static_configs: [{
 `, rules, alertmanager, s.exporter))
 	prometheus := start(t, "prometheus", "--config.file="+configuration, "--storage.tsdb.path="+filepath.Join(folder, "prometheus"),
 		"--web.listen-address=127.0.0.1:0")
-	s.prometheus = prometheus.await(t, `msg="Listening on" address=(\S+)`)[1]
+	s.prometheus = prometheus.Address()
 }
 
 // startAlertmanager writes a configuration into a folder, and returns Alertmanager's address.
@@ -119,7 +119,7 @@ func startAlertmanager(t *testing.T, folder, configuration string) string {
 	write(t, file, configuration)
 	alertmanager := start(t, "prometheus-alertmanager", "--config.file="+file, "--storage.path="+filepath.Join(folder, "alertmanager"),
 		"--web.listen-address=127.0.0.1:0", "--cluster.listen-address=")
-	return alertmanager.await(t, `msg="Listening on" address=(\S+)`)[1]
+	return alertmanager.Address()
 }
 
 // replaced replaces substrings, which must exist.

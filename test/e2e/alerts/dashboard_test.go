@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/dashboards"
+	"github.com/lso-exporter/lso-exporter/test/internal/promapi"
 )
 
 // crowd is a Prometheus configuration that scrapes the demo's exporter as three
@@ -53,13 +54,13 @@ func (s *site) startCrowd(t *testing.T, folder, program string) string {
 		for i, flags := range exporters {
 			flags += " --web.listen-address=127.0.0.1:0 --sweep.interval=2s --kafka.request-timeout=1s --transactions.look-up-after=4s --groups.still-after=15s"
 			exporter := start(t, program, append(strings.Fields(flags), "--cluster="+cluster, "--bootstrap-server="+s.brokers[0])...)
-			scrapes += fmt.Sprintf("  - {job_name: %s%d, honor_labels: true, static_configs: [{targets: [%q]}]}\n", cluster, i, exporter.await(t, `Listening on address=(\S+)`)[1])
+			scrapes += fmt.Sprintf("  - {job_name: %s%d, honor_labels: true, static_configs: [{targets: [%q]}]}\n", cluster, i, exporter.Address())
 		}
 	}
 	configuration := filepath.Join(folder, "crowd.yml")
 	write(t, configuration, scrapes)
 	return start(t, "prometheus", "--config.file="+configuration, "--storage.tsdb.path="+filepath.Join(folder, "crowd"),
-		"--web.listen-address=127.0.0.1:0").await(t, `msg="Listening on" address=(\S+)`)[1]
+		"--web.listen-address=127.0.0.1:0").Address()
 }
 
 // A panel holds the data-related fields of a dashboard panel. A collapsed row
@@ -124,13 +125,7 @@ func evaluate(t *testing.T, prometheus, expression string, instant bool, from, t
 		path = "query"
 		values.Set("time", seconds(to))
 	}
-	var reply struct {
-		Data struct{ Result []series }
-	}
-	if err := json.Unmarshal(get(t, "http://"+prometheus+"/api/v1/"+path+"?"+values.Encode()), &reply); err != nil {
-		t.Fatal(err)
-	}
-	return reply.Data.Result
+	return promapi.Get[struct{ Result []series }](t, prometheus, path, values).Result
 }
 
 var inLegend = regexp.MustCompile(`\{\{([a-z_]+)\}\}`)

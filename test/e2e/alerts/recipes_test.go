@@ -61,7 +61,7 @@ func TestRecipesForTopics(t *testing.T) {
 func TestTestAlertsAndTeamLabel(t *testing.T) {
 	tools(t)
 	folder, webhook := t.TempDir(), newWebhook(t)
-	exporter := start(t, program.Path(t), "demo", "--web.listen-address=127.0.0.1:0").await(t, `metrics  http://(\S+)/metrics\n`)[1]
+	exporter := start(t, program.Path(t), "demo", "--web.listen-address=127.0.0.1:0").Await(`metrics  http://(\S+)/metrics\n`)[1]
 	routing := replaced(t, read(t, "docs/alertmanager.yml"), "group_wait: 30s", "group_wait: 1s", "http://127.0.0.1:9095", webhook.url)
 	write(t, filepath.Join(folder, "rules.yml"), read(t, "deploy/prometheus/test.rules.yml")+`
       - {alert: KafkaGroupStopped, expr: vector(1), labels: {topic: a, group: billing-eu}}

@@ -53,7 +53,7 @@ func TestOneTransactionIsOnePage(t *testing.T) {
 
 	s := &site{webhook: newWebhook(t)}
 	s.exporter = start(t, program.Path(t), "serve", "--kafka.brokers="+strings.Join(sim.Bootstrap(), ","), "--web.listen-address=127.0.0.1:0",
-		"--sweep.interval=2s", "--transactions.look-up-after=2s").await(t, `Listening on address=(\S+)`)[1]
+		"--sweep.interval=2s", "--transactions.look-up-after=2s").Address()
 	s.monitor(t, "group_wait: 30s", "group_wait: 10s")
 	s.webhook.await(t, "KafkaLSOStalled", "firing", "topic-9")
 	alerts := s.webhook.received()

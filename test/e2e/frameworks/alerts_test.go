@@ -4,16 +4,16 @@ package frameworks
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/url"
 	"os"
 	"slices"
 	"time"
 
 	"github.com/prometheus/common/model"
 	"gopkg.in/yaml.v3"
+
+	"github.com/lso-exporter/lso-exporter/test/internal/daemon"
+	"github.com/lso-exporter/lso-exporter/test/internal/promapi"
 )
 
 const evaluationInterval = 15 * time.Second
@@ -25,7 +25,7 @@ scrape_configs: [{job_name: lso-exporter, static_configs: [{targets: [%q]}]}]
 
 // startMonitoring starts the exporter and Prometheus, and returns Prometheus' address.
 func (s *site) startMonitoring(flags ...string) string {
-	exporter, prometheus := s.freeAddress(), s.freeAddress()
+	exporter, prometheus := daemon.FreeAddress(s.t), daemon.FreeAddress(s.t)
 	s.write("rules.yml", s.run(s.path("lso-exporter"), append([]string{"rules"}, flags...)...))
 	s.write("prometheus.yml", fmt.Sprintf(prometheusConfig, evaluationInterval, exporter))
 	s.start("exporter", s.path("lso-exporter"), append(flags, "--kafka.brokers="+s.bootstrap, "--web.listen-address="+exporter)...)
@@ -62,27 +62,11 @@ func (s *site) intervals() map[string]time.Duration {
 	return intervals
 }
 
-// query decodes the result of an instant query.
-func query[R model.Vector | model.Matrix](s *site, prometheus, expression string, at time.Time) R {
-	resp, err := http.Get("http://" + prometheus + "/api/v1/query?" + url.Values{"query": {expression}, "time": {at.Format(time.RFC3339Nano)}}.Encode())
-	s.must(err)
-	defer resp.Body.Close()
-	var body struct {
-		Error string
-		Data  struct{ Result R }
-	}
-	s.must(json.NewDecoder(resp.Body).Decode(&body))
-	if body.Error != "" {
-		s.t.Fatalf("%s: %s", expression, body.Error)
-	}
-	return body.Data.Result
-}
-
 // firings returns every period in the last hour, in order of their start.
 func (s *site) firings(prometheus string) []firing {
 	var all []firing
 	intervals := s.intervals()
-	for _, series := range query[model.Matrix](s, prometheus, `ALERTS{alertstate="firing"}[1h]`, time.Now()) {
+	for _, series := range promapi.Query[model.Matrix](s.t, prometheus, `ALERTS{alertstate="firing"}[1h]`, time.Now()) {
 		m := series.Metric
 		f := firing{name: string(m["alertname"]), subject: string(cmp.Or(m["group"], m["application"], m["topic"]))}
 		f.interval = intervals[f.name]

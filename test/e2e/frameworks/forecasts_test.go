@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/test/internal/promapi"
 )
 
 const (
@@ -68,10 +69,10 @@ func TestForecasts(t *testing.T) {
 			}
 		}
 	}
-	if losses := query[model.Vector](s, prometheus, `kafka_group_skipped_offsets_total{topic=~".*-repartition"} > 0`, time.Now()); len(losses) > 0 {
+	if losses := promapi.Query[model.Vector](s.t, prometheus, `kafka_group_skipped_offsets_total{topic=~".*-repartition"} > 0`, time.Now()); len(losses) > 0 {
 		t.Errorf("purges count as losses: %v", losses)
 	}
-	if purged := query[model.Vector](s, prometheus, `kafka_partition_log_start_offset{topic=~".*-repartition"} > 0`, time.Now()); len(purged) != len(stages) {
+	if purged := promapi.Query[model.Vector](s.t, prometheus, `kafka_partition_log_start_offset{topic=~".*-repartition"} > 0`, time.Now()); len(purged) != len(stages) {
 		t.Errorf("not every repartition topic was purged: %v", purged)
 	}
 }
@@ -143,7 +144,7 @@ func (s *site) awaitDeletion(topic string, offset int64) (seen time.Time) {
 
 // checkDeadline requires that no sweep predicted a deadline after the real deletion.
 func (s *site) checkDeadline(prometheus, group, topic string, deleted time.Time) {
-	latest := query[model.Vector](s, prometheus, fmt.Sprintf(`max_over_time(((kafka_group_topic_retention_headroom_seconds{group=%q,topic=%q} > 0)
+	latest := promapi.Query[model.Vector](s.t, prometheus, fmt.Sprintf(`max_over_time(((kafka_group_topic_retention_headroom_seconds{group=%q,topic=%q} > 0)
 		+ on () lso_exporter_last_sweep_timestamp_seconds)[1h:5s])`, group, topic), deleted)
 	if len(latest) != 1 {
 		s.t.Fatalf("%s has no deadline on %s", group, topic)

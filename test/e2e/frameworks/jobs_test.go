@@ -14,6 +14,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/test/internal/daemon"
 )
 
 func (s *site) client(options ...kgo.Opt) *kgo.Client {
@@ -108,7 +110,7 @@ status.storage.replication.factor=1
 
 // connect starts a worker with an exactly-once source and a sink.
 func (s *site) connect() *os.Process {
-	address := s.freeAddress()
+	address := daemon.FreeAddress(s.t)
 	s.write("worker.properties", fmt.Sprintf(workerProperties, s.bootstrap, address))
 	worker := s.java("connect", "clients", "org.apache.kafka.connect.cli.ConnectDistributed", "worker.properties")
 	for _, connector := range []string{

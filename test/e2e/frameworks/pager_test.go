@@ -15,6 +15,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/test/internal/daemon"
 )
 
 // notice is a change of an alert that a receiver learned of.
@@ -87,18 +89,18 @@ func (l *live) monitorWith(replicas int) (p *pager, prometheus *process, exporte
 	l.write("alertmanager.yml", l.routesTo(p))
 	var targets []string
 	for i := range replicas {
-		address := l.freeAddress()
+		address := daemon.FreeAddress(l.t)
 		targets = append(targets, strconv.Quote(address))
 		exporters = append(exporters, l.process(fmt.Sprint("exporter-", i), l.path("lso-exporter"),
 			"--kafka.brokers="+l.bootstrap, "--web.listen-address="+address).from(0))
 	}
-	alertmanager := l.freeAddress()
+	alertmanager := daemon.FreeAddress(l.t)
 	l.write("rules.yml", l.run(l.path("lso-exporter"), "rules"))
 	l.write("prometheus.yml", fmt.Sprintf(liveConfig, alertmanager, strings.Join(targets, ", ")))
 	l.process("alertmanager", "prometheus-alertmanager", "--config.file=alertmanager.yml", "--storage.path=notifications",
 		"--cluster.listen-address=", "--web.listen-address="+alertmanager).from(0)
 	prometheus = l.process("prometheus", "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb",
-		"--web.listen-address="+l.freeAddress()).from(0)
+		"--web.listen-address="+daemon.FreeAddress(l.t)).from(0)
 	return p, prometheus, exporters
 }
 

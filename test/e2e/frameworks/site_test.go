@@ -4,7 +4,6 @@ package frameworks
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/test/internal/daemon"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
@@ -75,14 +75,10 @@ func (s *site) run(program string, args ...string) string {
 
 // start runs a process until the test ends. Its output goes to NAME.log.
 func (s *site) start(name, program string, args ...string) *os.Process {
-	log, err := os.OpenFile(s.path(name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
-	s.must(err)
-	defer log.Close()
 	cmd := exec.CommandContext(s.t.Context(), program, args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = s.dir, log, log
+	cmd.Dir = s.dir
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	s.must(cmd.Start())
-	s.t.Cleanup(func() { _ = cmd.Wait() }) // the error is the kill
+	daemon.StartWithLog(s.t, cmd, s.path(name+".log"))
 	return cmd.Process
 }
 
@@ -92,13 +88,6 @@ func (s *site) java(name, module, class string, args ...string) *os.Process {
 		"-Xmx768m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + s.t.TempDir(),
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", fmt.Sprintf("%s:%[1]s/*", module), class,
 	}, args...)...)
-}
-
-func (s *site) freeAddress() string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	s.must(err)
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func (s *site) await(what string, done func() bool) {

@@ -82,8 +82,8 @@ func TestOneBadCertificate(t *testing.T) {
 		t.Errorf("/readyz: %d %s", status, body)
 	}
 	want := "the certificate of " + cluster.BootstrapOf("TLS")[1] + " is only valid from "
-	if !strings.Contains(s.log.String(), want) {
-		t.Errorf("the log does not say %q\n%s", want, s.log)
+	if !strings.Contains(s.Output(), want) {
+		t.Errorf("the log does not say %q\n%s", want, s.Output())
 	}
 }
 

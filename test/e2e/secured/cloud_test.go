@@ -78,7 +78,7 @@ func monitored(t *testing.T, environment []string, arguments ...string) string {
 	t.Helper()
 	s := serve(t, environment, append(arguments, "--sweep.interval=2s", "--kafka.request-timeout=1s")...)
 	s.until("topic orders is seen", func() bool { return s.sample(seen) == "0" })
-	return s.pages() + s.log.String()
+	return s.pages() + s.Output()
 }
 
 func requireNoLeak(t *testing.T, output string, secrets ...string) {

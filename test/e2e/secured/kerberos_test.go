@@ -2,23 +2,18 @@ package secured
 
 import (
 	"fmt"
-	"net"
 	"strings"
 	"testing"
 
 	"github.com/jcmturner/gokrb5/v8/keytab"
 
+	"github.com/lso-exporter/lso-exporter/test/internal/daemon"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
 // startKDC runs MIT's KDC on loopback and returns a client's environment.
 func (w *world) startKDC(t *testing.T) []string {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := free.Addr().String()
-	free.Close()
+	address := daemon.FreeAddress(t)
 	config := w.write(t, "krb5.conf", "[libdefaults]\n default_realm = TEST\n dns_lookup_kdc = false\n dns_lookup_realm = false\n dns_canonicalize_hostname = false\n rdns = false\n[realms]\n TEST = {\n  kdc = "+address+"\n }\n")
 	w.write(t, "kdc.conf", "[realms]\n TEST = {\n  kdc_listen = "+address+"\n  kdc_tcp_listen = "+address+"\n  database_name = {dir}/principals\n  key_stash_file = {dir}/stash\n }\n")
 	w.runTools(t, "kdb5_util create -s -P master")
@@ -31,11 +26,7 @@ func (w *world) startKDC(t *testing.T) []string {
 		t.Fatal(err)
 	}
 	w.secrets["keytab"] = string(table.Entries[0].Key.KeyValue)
-	kdc := w.tool(t, "krb5kdc -n")
-	if err := kdc.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { kdc.Wait() }) // killed with the test's context
+	daemon.Start(t, w.tool(t, "krb5kdc -n"))
 	return []string{"KRB5_CONFIG=" + config}
 }
 
@@ -66,8 +57,8 @@ func (w *world) rotateKeytab(t *testing.T, environment []string, address string)
 	w.runTools(t, "kadmin.local ktadd -k new.keytab lso")
 	s := serve(t, environment, "--bootstrap-server", address, "--sweep.interval=2s", "--kafka.sasl.mechanism=GSSAPI",
 		"--kafka.sasl.kerberos.principal=lso", "--kafka.sasl.kerberos.keytab-file="+w.file("lso.keytab"))
-	s.until("the KDC rejects the keys", func() bool { return strings.Contains(s.log.String(), "got no ticket") })
+	s.until("the KDC rejects the keys", func() bool { return strings.Contains(s.Output(), "got no ticket") })
 	w.runTools(t, "mv new.keytab lso.keytab")
 	s.until("the new keytab is in use", func() bool { return s.sample(seen) == "0" })
-	requireNoLeak(t, s.pages()+s.log.String(), w.secrets["keytab"])
+	requireNoLeak(t, s.pages()+s.Output(), w.secrets["keytab"])
 }

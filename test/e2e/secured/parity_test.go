@@ -178,10 +178,10 @@ func TestJAASFilesAndProviders(t *testing.T) {
 		must(t, err)
 		w.write(t, file, strings.ReplaceAll(string(right), w.secrets["plain"], w.secrets["wrong"]))
 		s := serve(t, nil, append(flags, "--bootstrap-server", w.address["BRIEF"], "--reload.interval=50ms", "--sweep.interval=2s")...)
-		s.until("authentication fails", func() bool { return strings.Contains(s.log.String(), "SASL authentication failed") })
+		s.until("authentication fails", func() bool { return strings.Contains(s.Output(), "SASL authentication failed") })
 		w.write(t, file, string(right))
 		s.until("the new password is in use", func() bool { return s.sample(seen) == "0" })
-		requireNoLeak(t, s.pages()+s.log.String(), w.secrets["plain"], w.secrets["wrong"])
+		requireNoLeak(t, s.pages()+s.Output(), w.secrets["plain"], w.secrets["wrong"])
 	}
 }
 

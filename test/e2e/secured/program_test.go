@@ -1,7 +1,6 @@
 package secured
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -10,10 +9,10 @@ import (
 	"os/exec"
 	"regexp"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/test/internal/daemon"
 	"github.com/lso-exporter/lso-exporter/test/program"
 )
 
@@ -44,27 +43,9 @@ func run(t *testing.T, environment []string, arguments ...string) (status int, o
 
 // served is a running serve process.
 type served struct {
+	*daemon.Process
 	t   *testing.T
 	url string
-	log *journal
-}
-
-// journal records output.
-type journal struct {
-	mu      sync.Mutex
-	content bytes.Buffer
-}
-
-func (j *journal) Write(b []byte) (int, error) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.content.Write(b)
-}
-
-func (j *journal) String() string {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.content.String()
 }
 
 // listening matches the log line that the program writes when it starts
@@ -77,26 +58,9 @@ const patience = time.Minute
 // serve starts the program, which ends with the test.
 func serve(t *testing.T, environment []string, arguments ...string) *served {
 	t.Helper()
-	s := &served{t: t, log: &journal{}}
-	ctx, cancel := context.WithCancel(context.Background())
-	cmd := command(t, ctx, environment, append([]string{"serve", "--web.listen-address=127.0.0.1:0", "--log.level=debug", "--log.format=json"}, arguments...)...)
-	cmd.Stdout, cmd.Stderr = s.log, s.log
-	if err := cmd.Start(); err != nil {
-		cancel()
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		cancel()
-		cmd.Wait() // it was signalled to stop
-	})
-	s.until("it listens", func() bool {
-		m := listening.FindStringSubmatch(s.log.String())
-		if m != nil {
-			s.url = "http://" + m[1]
-		}
-		return m != nil
-	})
-	return s
+	cmd := command(t, t.Context(), environment, append([]string{"serve", "--web.listen-address=127.0.0.1:0", "--log.level=debug", "--log.format=json"}, arguments...)...)
+	process := daemon.Start(t, cmd)
+	return &served{Process: process, t: t, url: "http://" + process.Address()}
 }
 
 // until waits for something to become true.
@@ -104,7 +68,7 @@ func (s *served) until(what string, is func() bool) {
 	s.t.Helper()
 	for end := time.Now().Add(patience); !is(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
-			s.t.Fatalf("timed out waiting until %s\n%s", what, s.log)
+			s.t.Fatalf("timed out waiting until %s\n%s", what, s.Output())
 		}
 	}
 }
@@ -114,7 +78,7 @@ func (s *served) get(path string) (status int, body string) {
 	s.t.Helper()
 	response, err := http.Get(s.url + path)
 	if err != nil {
-		s.t.Fatalf("%v\n%s", err, s.log)
+		s.t.Fatalf("%v\n%s", err, s.Output())
 	}
 	defer response.Body.Close()
 	b, err := io.ReadAll(response.Body)

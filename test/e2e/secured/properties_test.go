@@ -45,7 +45,7 @@ func TestCommandConfig(t *testing.T) {
 
 	flags := []string{"--bootstrap-server", "SASL_SSL://" + w.address["LOGIN"], "--command-config", w.write(t, "client.properties", w.scramProperties(w.secrets["wrong"]))}
 	s := serve(t, nil, append(flags, "--reload.interval=50ms", "--sweep.interval=2s")...)
-	s.until("authentication fails", func() bool { return strings.Contains(s.log.String(), "SASL authentication failed") })
+	s.until("authentication fails", func() bool { return strings.Contains(s.Output(), "SASL authentication failed") })
 	w.write(t, "client.properties", w.scramProperties(w.secrets["scram"]))
 	s.until("the new password is in use", func() bool { return s.sample(seen) == "0" })
 
@@ -56,7 +56,7 @@ func TestCommandConfig(t *testing.T) {
 			t.Errorf("%s: status %d\n%s", command, status, printed)
 		}
 	}
-	requireNoLeak(t, output+s.pages()+s.log.String(), slices.Collect(maps.Values(w.secrets))...)
+	requireNoLeak(t, output+s.pages()+s.Output(), slices.Collect(maps.Values(w.secrets))...)
 }
 
 // The same unchanged file works for Kafka's own tools, or kcat, and the exporter.

@@ -58,8 +58,8 @@ func (w *world) misplace(t *testing.T) {
 		if err := os.WriteFile(path, bad, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		s.until("the log tells of "+key, func() bool { return strings.Contains(s.log.String(), key) })
-		w.keep(name+": log and pages", s.log.String()+s.pages())
+		s.until("the log tells of "+key, func() bool { return strings.Contains(s.Output(), key) })
+		w.keep(name+": log and pages", s.Output()+s.pages())
 		status, output := run(t, nil, "serve", "--config.file="+path)
 		if status != 2 || !strings.Contains(output, "<secret>@") {
 			t.Errorf("%s: status %d\n%s", name, status, output)

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/lso-exporter/lso-exporter/test/internal/daemon"
 )
 
 const rejected = "configuration rejected"
@@ -19,22 +21,22 @@ func TestSidecarWaitsForAValidConfiguration(t *testing.T) {
 		t.Errorf("/healthz %d, /readyz %d\n%s", alive, ready, s.pages())
 	}
 	w.write(t, "sidecar.yml", "kafka: {command_config: '{dir}/late.properties'}")
-	s.until("the missing Secret is logged", func() bool { return strings.Contains(s.log.String(), "late.properties: cannot be read") })
-	before := len(s.log.String())
+	s.until("the missing Secret is logged", func() bool { return strings.Contains(s.Output(), "late.properties: cannot be read") })
+	before := len(s.Output())
 	w.write(t, "late.properties", w.scramProperties(w.secrets["scram"]))
-	s.until("it listens again", func() bool { return listening.MatchString(s.log.String()[before:]) })
-	s.url = "http://" + listening.FindStringSubmatch(s.log.String()[before:])[1]
+	s.until("it listens again", func() bool { return listening.MatchString(s.Output()[before:]) })
+	s.url = "http://" + listening.FindStringSubmatch(s.Output()[before:])[1]
 	s.until("topic orders is seen", func() bool { return s.sample(seen) == "0" })
-	if n := strings.Count(s.log.String(), rejected); n != 2 || s.sample("lso_exporter_config_last_reload_successful") != "1" {
-		t.Errorf("two errors were logged %d times\n%s", n, s.log)
+	if n := strings.Count(s.Output(), rejected); n != 2 || s.sample("lso_exporter_config_last_reload_successful") != "1" {
+		t.Errorf("two errors were logged %d times\n%s", n, s.Output())
 	}
 }
 
 func TestSidecarSurvivesAnInvalidCommandLine(t *testing.T) {
 	for _, argument := range []string{"--no-such-flag", "--web.config.file=/dev/zero", "--config.file=missing"} {
 		s := serve(t, nil, argument, "--sidecar")
-		if !strings.Contains(s.log.String(), rejected) || s.sample(`lso_exporter_config_last_reload_successful`) != "0" {
-			t.Errorf("%s:\n%s%s", argument, s.log, s.pages())
+		if !strings.Contains(s.Output(), rejected) || s.sample(`lso_exporter_config_last_reload_successful`) != "0" {
+			t.Errorf("%s:\n%s%s", argument, s.Output(), s.pages())
 		}
 	}
 }
@@ -44,7 +46,7 @@ func TestSidecarWithoutSettingsNamesItsConfigMap(t *testing.T) {
 	const hint = "check that the ConfigMap in its envFrom exists"
 	for variable, want := range map[string]bool{"LSO_EXPORTER_SERVICE_HOST=10.0.0.1": true, "LSO_EXPORTER_GROUPS_INCLUDE=billing": false} {
 		s := serve(t, []string{variable}, "--sidecar")
-		if log := s.log.String(); !strings.Contains(log, rejected) || strings.Contains(log, hint) != want {
+		if log := s.Output(); !strings.Contains(log, rejected) || strings.Contains(log, hint) != want {
 			t.Errorf("%s:\n%s", variable, log)
 		}
 	}
@@ -56,14 +58,9 @@ func TestSidecarWaitsForItsPort(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer taken.Close()
-	s := &served{t: t, log: &journal{}}
 	cmd := command(t, t.Context(), nil, "--sidecar", "--bootstrap-server", onSimulator(t).seed, "--reload.interval=20ms", "--web.listen-address", taken.Addr().String())
-	cmd.Stderr = s.log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { cmd.Wait() }) // interrupted with the test's context
-	s.until("the conflict is logged", func() bool { return strings.Contains(s.log.String(), "address already in use") })
+	s := &served{Process: daemon.Start(t, cmd), t: t}
+	s.until("the conflict is logged", func() bool { return strings.Contains(s.Output(), "address already in use") })
 	taken.Close()
-	s.until("it starts", func() bool { return strings.Contains(s.log.String(), "starting") })
+	s.until("it starts", func() bool { return strings.Contains(s.Output(), "starting") })
 }

@@ -143,7 +143,7 @@ func (w *world) try(t *testing.T, r row) {
 	if status != 0 {
 		t.Errorf("config print: status %d\n%s", status, printed)
 	}
-	t.Cleanup(func() { w.keep(r.name+": log", s.log.String()) })
+	t.Cleanup(func() { w.keep(r.name+": log", s.Output()) })
 }
 
 // unwrapped removes the line breaks from a text.

@@ -169,7 +169,7 @@ func TestUnreachableAdvertisedAddress(t *testing.T) {
 	s := serve(t, nil, flags...)
 	s.until("the log and /readyz explain the address", func() bool {
 		_, readiness := s.get("/readyz")
-		return strings.Contains(readiness, advice) && strings.Contains(s.log.String(), advice)
+		return strings.Contains(readiness, advice) && strings.Contains(s.Output(), advice)
 	})
 }
 
@@ -200,7 +200,7 @@ func TestEveryAddressLeadsToOneBroker(t *testing.T) {
 		}
 	}
 	s := serve(t, nil, append(misrouted, "--topics.include=solo", "--sweep.interval=500ms", "--kafka.request-timeout=300ms")...)
-	s.until("the log names the cause", func() bool { return strings.Contains(s.log.String(), "reaches broker 1") })
+	s.until("the log names the cause", func() bool { return strings.Contains(s.Output(), "reaches broker 1") })
 	s.until("later sweeps find it too", func() bool {
 		n, _ := strconv.Atoi(s.sample(`lso_exporter_errors_total{kind="wrong_broker"}`))
 		return n >= 6
