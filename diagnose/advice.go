@@ -158,7 +158,7 @@ func (r *reporter) deferToKafka() {
 	for i := range r.report.Transactions {
 		t := &r.report.Transactions[i]
 		stall := r.judged.Find(condition.Stalled, condition.OfPartition(t.Partitions[0].Topic, t.Partitions[0].Partition))
-		if stall != nil && stall.AwaitsKafka && !t.endangered {
+		if stall != nil && stall.AwaitsKafka() && !t.endangered {
 			t.Remedy, t.Commands, t.Runbook = r.stepsDuringOutage(stall.Service), nil, runbookOf(condition.Unavailable)
 			deferred = true
 		}

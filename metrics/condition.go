@@ -130,7 +130,7 @@ func (o *objects) setConditions() {
 	for i := range o.conditions.All {
 		switch c := &o.conditions.All[i]; {
 		case c.Kind.Level == condition.Partition && !o.shard.Owns(c.Topic):
-		case c.Dormant && (c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds):
+		case c.Dormant() && (c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds):
 			// The rules compare the backlog themselves. They need these only for its members.
 		case (c.Kind == condition.MayBeStopped || c.Kind == condition.NotCommitting) && !c.Due():
 		case c.Kind == condition.Unavailable:

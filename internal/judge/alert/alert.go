@@ -13,6 +13,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 )
 
 // State is how far an alert has come.
@@ -55,6 +56,8 @@ type Alert struct {
 	// the age from which the alert is due, or condition.Never.
 	Since         time.Time
 	For, DueAfter time.Duration
+	// Delay is why the alert is not due. It is nil for an alert that is due or has ended.
+	Delay *delay.Reason
 	// Episode, Unlearned, Objective and Configured come from the condition. The rules use them to add what
 	// earlier exporters knew.
 	Episode, Unlearned, Objective string
@@ -69,6 +72,8 @@ type Alert struct {
 	// Transaction is the cause of the alert. It is nil unless Kind.OfTransaction is set.
 	Transaction *Transaction
 
+	// delays decide State, DueAfter and Delay.
+	delays delay.List
 	// partitions are the partitions that an alert on a group concerns. An empty list means all.
 	partitions []int32
 	// seen is when a view last had the alert's condition, and ended when the subject was seen healthy.
@@ -190,14 +195,37 @@ func trueFirst(a, b bool) int {
 const settle = 5 * time.Minute
 
 // yield withholds an alert for which another alert stands, until some time after that alert ends.
-func (a *Alert) yield() {
-	a.withhold()
+func (a *Alert) yield(r *delay.Reason) {
+	a.withhold(r)
 	a.notBefore = a.For + settle
 }
 
-// withhold makes an alert superseded, so that the rules cannot begin it either.
-func (a *Alert) withhold() {
-	a.State = Superseded
-	a.DueAfter = condition.Never
+// withhold delays an alert while another alert stands for it, so that the rules cannot begin it either.
+func (a *Alert) withhold(r *delay.Reason) {
 	a.Unlearned = ""
+	a.delay(r, delay.Open)
+}
+
+// delay keeps an alert from beginning until its problem has an age.
+func (a *Alert) delay(r *delay.Reason, until time.Duration) { a.decide(a.delays.With(r, until)) }
+
+// decide gives an alert the state that follows from its delays.
+func (a *Alert) decide(delays delay.List) {
+	last := delays.Decide()
+	a.delays = delays
+	a.DueAfter = last.Until
+	a.Delay = last.Reason
+	switch {
+	case a.For >= last.Until:
+		a.State = Due
+		a.Delay = nil
+	case last.End == delay.OtherAlert:
+		a.State = Superseded
+	case last.Reason == delay.Outcome:
+		a.State = incomplete
+	case last.Until == delay.Open:
+		a.State = Undecided
+	default:
+		a.State = Pending
+	}
 }

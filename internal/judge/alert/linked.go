@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 )
 
 // An application that reads and writes in transactions has two symptoms when it is stuck: its group
@@ -55,9 +56,9 @@ func joinSymptoms(alerts []Alert, was func(Key, State) bool) {
 			stalledTogether := producer.Kind == condition.Stalled && producer.For-stop.For <= sameOnset
 			switch {
 			case producerHasPaged && stalledTogether && !was(stop.Key, Due):
-				stop.yield()
+				stop.yield(delay.SameApplication)
 			case stopPages && !producerHasPaged:
-				producer.yield()
+				producer.yield(delay.SameApplication)
 			}
 		}
 	}

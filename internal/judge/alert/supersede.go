@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 )
 
 // supersededBy lists, for a kind, the kinds whose alerts say the same about a subject more exactly.
@@ -56,7 +57,7 @@ func (t *Tracker) supersede(alerts []Alert) {
 		specific := due[Key{others[at].Alert, a.Subject}]
 		a.Step, a.Command = specific.Step, specific.Command
 		if !t.was(a.Key, Due) {
-			a.yield()
+			a.yield(delay.MoreSpecific)
 		}
 	}
 }
@@ -76,8 +77,7 @@ func (t *Tracker) awaitStops(alerts []Alert) {
 	for i := range alerts {
 		a := &alerts[i]
 		if a.State == Due && stopping[a.Subject] && !t.was(a.Key, Due) && slices.Contains(supersededBy[a.Kind], condition.Stopped) {
-			a.State = Pending
-			a.DueAfter = a.For + imminent
+			a.delay(delay.PageImminent, a.For+imminent)
 		}
 	}
 }
@@ -92,7 +92,7 @@ func (t *Tracker) withholdRepeats(alerts []Alert, conditions *condition.Set) {
 		}
 		begun := a.State == Ended || t.was(a.Key, Due)
 		if !begun && conditions.KeepsTimingOut(a.Transaction.Cause) {
-			a.withhold()
+			a.withhold(delay.KeepsTimingOut)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -103,7 +104,7 @@ func candidates(conditions *condition.Set, expected int) (chosen []*condition.Co
 		case !found:
 			index[keyOf(c)] = len(chosen)
 			chosen = append(chosen, c)
-		case c.DueAfter-c.Counted() < chosen[at].DueAfter-chosen[at].Counted():
+		case c.DueAfter()-c.Counted() < chosen[at].DueAfter()-chosen[at].Counted():
 			chosen[at] = c
 		}
 	}
@@ -116,7 +117,7 @@ func keyOf(c *condition.Condition) Key { return Key{c.Kind.Alert, c.Subject} }
 // transactions are open all the time, and must cost nothing.
 func canAlert(c *condition.Condition) bool {
 	switch {
-	case c.Ended, c.Dormant && c.Unlearned == "":
+	case c.Ended, c.Dormant() && c.Unlearned == "":
 		return false
 	case c.Due():
 		return true
@@ -127,8 +128,8 @@ func canAlert(c *condition.Condition) bool {
 // alertOf returns the alert of a condition, before other alerts are considered.
 func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 	a := Alert{
-		Key: keyOf(c), Kind: c.Kind, Since: w.view.Ended.Add(-c.For), For: c.Counted(), DueAfter: c.DueAfter, Interrupted: c.Interrupted,
-		Episode: episodeOf(c), Unlearned: c.Unlearned, Objective: c.Objective, Configured: c.Configured,
+		Key: keyOf(c), Kind: c.Kind, Since: w.view.Ended.Add(-c.For), For: c.Counted(), Interrupted: c.Interrupted,
+		Episode: episodeOf(c), Unlearned: c.Unlearned, Objective: c.Objective, Configured: c.Configured(),
 		Transaction: w.transaction(c), seen: w.view.Ended, partitions: make([]int32, len(c.Rows)),
 		newerThanExporter: newerThanExporter(w, c), standing: t.start.standing(keyOf(c)),
 		producer: w.producerOf(c), MissedDeadline: c.MissedDeadline,
@@ -136,22 +137,18 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 	for i, row := range c.Rows {
 		a.partitions[i] = row.Partition
 	}
+	a.decide(c.Delays.Without(delay.KafkaFault))
 	if before := t.previous[a.Key]; before != nil && before.continuesAs(&a) {
 		t.resume(before, &a)
 	}
 	dueBefore := t.was(a.Key, Due) && !t.previous[a.Key].ofOutage
 	a.ofOutage = c.Service != outage.Served && !dueBefore
 	switch {
-	case c.AwaitsKafka && !t.was(a.Key, Due):
-		a.withhold()
-	case t.awaitsOutcome(w, c) && !t.was(a.Key, Due):
-		a.State = incomplete
-	case a.For >= a.DueAfter:
-		a.State = Due
-	case a.DueAfter == condition.Never:
-		a.State = Undecided
-	default:
-		a.State = Pending
+	case t.was(a.Key, Due):
+	case c.AwaitsKafka():
+		a.withhold(delay.KafkaFault)
+	case t.awaitsOutcome(w, c):
+		a.delay(delay.Outcome, outcomeWait)
 	}
 	a.Text = w.text(&a, c)
 	return a
@@ -160,7 +157,7 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 // newerThanExporter reports whether the alert of a condition cannot have been due before this exporter
 // started. Only a coordinator's time of a transaction proves that.
 func newerThanExporter(w *writer, c *condition.Condition) bool {
-	earliest := c.DueAfter
+	earliest := c.DueAfter()
 	if c.Kind == condition.NearTimeout {
 		timeout := c.For + c.Cause.Deadline.Sub(w.view.Ended)
 		earliest = timeout / 2 // the condition never begins sooner
@@ -189,7 +186,7 @@ func (t *Tracker) resume(before, a *Alert) {
 	}
 	if before.notBefore > 0 && a.For >= before.For {
 		a.notBefore = before.notBefore
-		a.DueAfter = max(a.DueAfter, a.notBefore)
+		a.delay(delay.Settling, a.notBefore)
 		a.Unlearned = ""
 	}
 	a.standing = before.standing
@@ -200,7 +197,7 @@ func (t *Tracker) resume(before, a *Alert) {
 		a.Unlearned = ""
 	}
 	if before.State == Due && !t.reconfigured {
-		a.DueAfter = min(a.DueAfter, a.For)
+		a.decide(a.delays.EndingBy(a.For))
 	}
 }
 
@@ -213,7 +210,7 @@ func (t *Tracker) awaitsOutcome(w *writer, c *condition.Condition) bool {
 		return false
 	}
 	b := w.blocker(c.Subject)
-	return b != nil && b.Evidence == nil && c.For < outcomeWait
+	return b != nil && b.Evidence == nil
 }
 
 // carryOverMissing returns what becomes of the previous alerts that have no condition any more. An

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -40,7 +41,7 @@ func (t *Tracker) shareAlerts(alerts []Alert) {
 			first[p] = a
 		case continues:
 		case count[a.State] > wideIncident, t.was(a.Key, Superseded): // the alert must not begin as other partitions recover
-			a.withhold()
+			a.withhold(delay.SameTransaction)
 			shared[first[p]] = true
 		}
 	}

@@ -6,6 +6,7 @@ package condition
 import (
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -20,7 +21,7 @@ const TooEarly = "too-early"
 
 // tooEarly lets a condition continue a firing alert but begin no alert, in old and new rule files.
 func (c *Condition) tooEarly() {
-	c.DueAfter = Never
+	c.delay(delay.TimeLeft, delay.Open)
 	c.Allowance = TooEarly
 }
 

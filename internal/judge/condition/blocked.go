@@ -1,6 +1,9 @@
 package condition
 
-import "github.com/lso-exporter/lso-exporter/lag"
+import (
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
 
 // Blocked holds while a group has read everything up to a stalled LSO. It takes its
 // duration and cause from the oldest such stall.
@@ -40,7 +43,8 @@ func findBlocked(s *evaluation) {
 		}
 		c := *oldest
 		c.Subject, c.Episode = Subject{Group: g.Name, Topic: t.Topic}, oldest.Partition+"@"+oldest.Episode
-		c.DueAfter, c.Unlearned = oldest.excusedFor, rekey(oldest, ofBlocked)
+		c.Delays = oldest.Delays.Only(delay.UsualTransaction)
+		c.Unlearned = rekey(oldest, ofBlocked)
 		c.Rows = blocked
 		if len(blocked) > 0 {
 			c.Detail = owners(g, blocked) + " " + oldest.Detail

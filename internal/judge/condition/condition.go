@@ -16,6 +16,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
@@ -100,17 +101,13 @@ type Condition struct {
 	Paused time.Duration
 	// Service says whether Kafka serves the subject now.
 	Service outage.Service
-	// AwaitsKafka means that the alert must not begin now, because Kafka is the likely cause.
-	AwaitsKafka bool
 	// Interrupted means that an outage fell into its duration, so the rules must not count that duration.
 	Interrupted bool
-	// DueAfter is the value of Counted from which its alert is due, or Never.
-	DueAfter time.Duration
+	// Delays keep its alert from beginning. They refer to Counted.
+	Delays delay.List
 	// Unlearned is set while this exporter has not learned the group or application. It is the key of the
 	// limit with which the rules replace DueAfter, if an earlier exporter had that limit.
 	Unlearned string
-	// Configured means that the threshold of its kind is not the default.
-	Configured bool
 
 	// Episode distinguishes this occurrence from others of the same subject, by a value in Kafka such as
 	// the stalled offset. Every exporter derives the same episode, which lets the rules continue the
@@ -122,10 +119,9 @@ type Condition struct {
 	// The rules remember allowances for a process that has not learned them yet.
 	Allowance string
 
-	// Excused means that cadence explains the condition. Dormant means that this process has no evidence
-	// that the group should run. Reports count neither, but both are exported: the rules may have a
-	// stricter threshold or a longer memory.
-	Excused, Dormant bool
+	// Excused means that cadence explains the condition. Reports do not count it, but it is exported: the
+	// rules may have a stricter threshold or a longer memory.
+	Excused bool
 	// Ended marks a condition that no longer holds. It is exported as 0 for a while, where
 	// the rules could not otherwise tell its end from a missed scrape.
 	Ended bool
@@ -151,14 +147,12 @@ type Condition struct {
 	// Deadline is the nearest one behind a condition on retention.
 	Deadline forecast.Deadline
 
-	// excusedFor is the age up to which a stall is usual for its application.
-	excusedFor time.Duration
 	// lead is how long a failing producer's transaction is open before its abort. For omits that time.
 	lead time.Duration
 }
 
 // Holds reports whether reports count the condition.
-func (c *Condition) Holds() bool { return !c.Excused && !c.Dormant && !c.Ended }
+func (c *Condition) Holds() bool { return !c.Excused && !c.Dormant() && !c.Ended }
 
 // Cause is the transaction behind a condition.
 type Cause struct {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -49,7 +50,7 @@ func (s *evaluation) discountOutages() {
 			continue
 		}
 		c.Interrupted = paused > 0
-		c.AwaitsKafka = c.Service != outage.Served && !s.deadlineCannotWait(c)
+		c.delayWhile(c.Service != outage.Served && !s.deadlineCannotWait(c), delay.KafkaFault)
 	}
 }
 

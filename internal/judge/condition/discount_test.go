@@ -57,8 +57,8 @@ func TestWhoseOutageAConditionAwaits(t *testing.T) {
 	} {
 		for _, subject := range subjects {
 			got := discounted(c.condition, unserved(origin, minute, 0, subject))
-			if want := slices.Contains(c.want, subject); got.AwaitsKafka != want || got.Due() == want {
-				t.Errorf("%s, in an outage of %v: awaits Kafka is %t, want %t", reason, subject, got.AwaitsKafka, want)
+			if want := slices.Contains(c.want, subject); got.AwaitsKafka() != want || got.Due() == want {
+				t.Errorf("%s, in an outage of %v: awaits Kafka is %t, want %t", reason, subject, got.AwaitsKafka(), want)
 			}
 		}
 	}
@@ -79,8 +79,8 @@ func TestAnOutageAndItsRecoveryDoNotCount(t *testing.T) {
 		"before that wait":              {kind: PendingCommit, endedAgo: 11*minute + outage.Recovery},
 	} {
 		got := discounted(Condition{Kind: c.kind, Subject: reader, For: 10 * minute}, unserved(origin, lasted, c.endedAgo, outage.Group("g")))
-		if got.Paused != c.paused || got.Counted() != 10*minute-c.paused || got.AwaitsKafka != c.awaits || got.Interrupted != c.interrupted {
-			t.Errorf("%s: paused for %v, awaits Kafka %t, interrupted %t", reason, got.Paused, got.AwaitsKafka, got.Interrupted)
+		if got.Paused != c.paused || got.Counted() != 10*minute-c.paused || got.AwaitsKafka() != c.awaits || got.Interrupted != c.interrupted {
+			t.Errorf("%s: paused for %v, awaits Kafka %t, interrupted %t", reason, got.Paused, got.AwaitsKafka(), got.Interrupted)
 		}
 	}
 }

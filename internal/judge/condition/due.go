@@ -1,14 +1,15 @@
 package condition
 
 import (
-	"math"
+	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 )
 
 // Never is the DueAfter of a condition for which this exporter begins no alert.
-const Never = time.Duration(math.MaxInt64)
+const Never = delay.Open
 
 // Always is an allowance that excuses any duration.
 const Always = 365 * 24 * time.Hour
@@ -24,8 +25,35 @@ type Limit struct {
 	Declared bool
 }
 
+// DueAfter returns the value of Counted from which the alert is due if Kafka serves its subject, or Never.
+func (c *Condition) DueAfter() time.Duration {
+	return c.Delays.Without(delay.KafkaFault).Decide().Until
+}
+
 // Due reports whether the condition's alert is due.
-func (c *Condition) Due() bool { return c.Counted() >= c.DueAfter && !c.AwaitsKafka }
+func (c *Condition) Due() bool { return !c.Ended && c.Counted() >= c.Delays.Decide().Until }
+
+// AwaitsKafka reports whether the alert must not begin now, because Kafka is the likely cause.
+func (c *Condition) AwaitsKafka() bool { return c.Delays.Has(delay.KafkaFault) }
+
+// Dormant reports whether this process has no evidence that the group should run. Reports do not count
+// such a condition, but it is exported, because the rules have a longer memory.
+func (c *Condition) Dormant() bool { return c.Delays.Has(delay.Dormant) }
+
+// Configured reports whether the threshold of the condition's kind is not the default.
+func (c *Condition) Configured() bool {
+	return c.Delays.Has(delay.Configured) || c.Delays.Has(delay.Lowered)
+}
+
+// delay keeps the alert from beginning until the condition has an age.
+func (c *Condition) delay(r *delay.Reason, until time.Duration) { c.Delays = c.Delays.With(r, until) }
+
+// delayWhile keeps the alert from beginning if a fact holds in this view.
+func (c *Condition) delayWhile(fact bool, r *delay.Reason) {
+	if fact {
+		c.delay(r, delay.Open)
+	}
+}
 
 // Counted returns the part of the condition's duration that counts toward its alert.
 func (c *Condition) Counted() time.Duration { return c.For - c.Paused }
@@ -33,18 +61,18 @@ func (c *Condition) Counted() time.Duration { return c.For - c.Paused }
 // threshold returns the time for which a kind must hold at least.
 func (s *evaluation) threshold(k *Kind) time.Duration { return s.policy.Thresholds[k.Setting] }
 
-// setDue completes a condition's DueAfter, which its finder may have set to extend the threshold.
-func (s *evaluation) setDue(c *Condition) {
-	threshold := s.threshold(c.Kind)
-	c.Configured = threshold != DefaultThresholds[c.Kind.Setting]
-	if _, lowered := s.policy.Absolute[c.Kind.Setting]; lowered && c.Kind.Relaxed {
-		c.DueAfter = threshold
+// addCommonDelays adds the delays that every kind has to those of a finder.
+func (s *evaluation) addCommonDelays(c *Condition) {
+	threshold := delay.Delay{Reason: delay.Threshold, Until: s.threshold(c.Kind)}
+	switch _, lowered := s.policy.Absolute[c.Kind.Setting]; {
+	case lowered && c.Kind.Relaxed:
+		threshold.Reason = delay.Lowered
 		c.Unlearned = ""
+	case threshold.Until != DefaultThresholds[c.Kind.Setting]:
+		threshold.Reason = delay.Configured
 	}
-	c.DueAfter = max(c.DueAfter, threshold)
-	if c.Dormant || c.Ended || (c.Excused && c.Due()) {
-		c.DueAfter = Never
-	}
+	c.Delays = slices.Concat(delay.List{threshold}, c.Delays) // first, so that it is the reason for an equal delay
+	c.delayWhile(c.Excused && c.Due(), delay.NotLate)
 }
 
 // The prefixes of a group's limits.

@@ -86,8 +86,8 @@ const missedSweeps = 3
 // dropped. The result is valid until the next call.
 func (s *evaluation) put(c Condition) *Condition {
 	c.Kind = s.kind
-	s.setDue(&c)
-	if c.Dormant && s.set.Retired[c.Group] {
+	s.addCommonDelays(&c)
+	if c.Dormant() && s.set.Retired[c.Group] {
 		return new(c) // a copy, so that no other condition is allocated
 	}
 	s.set.index[key{c.Kind, c.Subject}] = len(s.set.All)

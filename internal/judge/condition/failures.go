@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -76,6 +77,8 @@ func (m failures) report(s *evaluation, test func(application string, count int)
 			f.since = f.recent[0].at
 			f.found = s.Ended
 		}
-		s.add(Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(f.since), DueAfter: f.found.Sub(f.since) + s.threshold(s.kind)})
+		c := Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(f.since)}
+		c.delay(delay.Threshold, f.found.Sub(f.since)+s.threshold(s.kind))
+		s.add(c)
 	}
 }

@@ -269,7 +269,7 @@ func TestTimeUntilAStopPages(t *testing.T) {
 		},
 	} {
 		stop := (run{length: fault + 3*minute, behave: behave}).last().Find(Stopped, reader)
-		if got := stop.DueAfter - stop.For; got != want {
+		if got := stop.DueAfter() - stop.For; got != want {
 			t.Errorf("due in %v, want %v", got, want)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -57,13 +58,12 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 	c := ofRows(h, rows(t, func(row *lag.GroupPartitionView) bool {
 		return unread(row) && value(row.LSOLag) >= value(backlog.Offsets)/lag.Count(farBehindShare*len(t.Partitions))
 	}))
-	c.Dormant, c.Objective = Dormant(h.GroupView), objective.Name
-	if g := h.GroupView; s.mayBeExpected(h) || (!c.Dormant && !objective.Absolute && t.Expectation.Provisional && g.Members == lag.Known(0)) {
+	c.Objective = objective.Name
+	c.delayWhile(Dormant(h.GroupView), delay.Dormant)
+	if g := h.GroupView; s.mayBeExpected(h) || (!c.Dormant() && !objective.Absolute && t.Expectation.Provisional && g.Members == lag.Known(0)) {
 		c.Unlearned = s.unlearned(g, withoutMembers+g.Name)
 	}
-	if mayHaveEnded(h.GroupView) && !objective.Absolute {
-		c.DueAfter = Never
-	}
+	c.delayWhile(mayHaveEnded(h.GroupView) && !objective.Absolute, delay.NeedNotRun)
 	if f := s.set.Forecasts.Of(h.Group, h.Topic); f != nil && f.CatchUp.IsKnown() {
 		c.Detail = "At this rate, it catches up within " + roughly(roundUp(value(f.CatchUp))) + ". " + c.Detail
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -24,12 +25,12 @@ func findLost(s *evaluation, h *history.Subject) {
 	lost := rows(h.TopicView, inState(lag.StateLost))
 	if slices.ContainsFunc(lost, h.RecordDeleted) {
 		c := ofRows(h, lost)
-		c.Episode, c.Allowance, c.Dormant = episodeOf(lost[0]), lossKey(h, lost), neverSeen(h.GroupView)
+		c.Episode = episodeOf(lost[0])
+		c.Allowance = lossKey(h, lost)
 		c.Unlearned = c.Allowance
-		if mayHaveEnded(h.GroupView) {
-			c.DueAfter = Never
-		}
-		if c.DueAfter == Never && slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return value(row.Lost) > 1 }) {
+		c.delayWhile(neverSeen(h.GroupView), delay.Dormant)
+		c.delayWhile(mayHaveEnded(h.GroupView), delay.NeedNotRun)
+		if mayHaveEnded(h.GroupView) && slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return value(row.Lost) > 1 }) {
 			c.Unlearned = ofLoss + h.Group // more than a marker is gone, so what matters is whether the group should run
 		}
 		c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))

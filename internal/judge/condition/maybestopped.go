@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -37,11 +38,10 @@ func findMayBeStopped(s *evaluation) {
 			continue
 		}
 		c := ofRows(h, waiting)
-		c.For, c.DueAfter = wait-s.policy.StillAfter, s.doubtAfter(h)-s.policy.StillAfter
+		c.For = wait - s.policy.StillAfter
+		c.delay(delay.Doubt, s.doubtAfter(h)-s.policy.StillAfter)
 		c.Episode, c.Unlearned = episodeOf(waiting[0]), s.unlearned(g, ticketLimitPrefix+g.Name)
-		if !s.deservesTicket(g, wait) {
-			c.DueAfter = Never
-		}
+		c.delayWhile(!s.deservesTicket(g, wait), delay.NeedNotRun)
 		c.Excused = !c.Due()
 		c.hint(s.doubt(h, waiting))
 		s.put(c)
@@ -52,7 +52,7 @@ func findMayBeStopped(s *evaluation) {
 func (s *evaluation) pagesFirst(h *history.Subject) bool {
 	return slices.ContainsFunc([]*Kind{Stopped, NotRecovered}, func(k *Kind) bool {
 		c := s.set.Find(k, Subject{Group: h.Group, Topic: h.Topic})
-		return c != nil && (c.Due() || c.DueAfter <= s.doubtAfter(h)-s.policy.StillAfter)
+		return c != nil && (c.Due() || c.DueAfter() <= s.doubtAfter(h)-s.policy.StillAfter)
 	})
 }
 

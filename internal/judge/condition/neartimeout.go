@@ -22,7 +22,8 @@ var NearTimeout = &Kind{
 			}
 			if stall := s.set.Find(Stalled, subject); stall != nil {
 				c := *stall
-				c.DueAfter, c.Unlearned = 0, rekey(stall, ofDeadline)
+				c.Delays = nil
+				c.Unlearned = rekey(stall, ofDeadline)
 				s.add(c)
 			}
 		}

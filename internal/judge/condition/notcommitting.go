@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -124,13 +125,13 @@ func (a *series) outranks(other *series, threshold time.Duration) bool {
 
 // condition returns the condition of a series that is not isolated.
 func (a *series) condition(now time.Time, threshold time.Duration) Condition {
-	c := Condition{Subject: Subject{Application: a.application}, For: now.Sub(a.first), DueAfter: Never, lead: a.lasted}
-	switch a.stage(threshold) {
-	case suspected:
+	c := Condition{Subject: Subject{Application: a.application}, For: now.Sub(a.first), lead: a.lasted}
+	stage := a.stage(threshold)
+	c.delay(delay.FewFailures, a.dueAfter(threshold))
+	c.delayWhile(stage != lasting, delay.FewFailures)
+	if stage == suspected {
 		c.Excused = true
 		return c
-	case lasting:
-		c.DueAfter = a.dueAfter(threshold)
 	}
 	var causes []string
 	if a.id != "" {
@@ -196,7 +197,7 @@ func (s *Set) KeepsTimingOut(c Cause) bool {
 // joinProducer makes one incident of a group's stop and its own producer that commits nothing. The
 // group's page then names the cause, and the producer has no page.
 func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
-	if stop.Dormant || (stop.Excused && !neverCommitted(g)) || !shouldRun(g) {
+	if stop.Dormant() || (stop.Excused && !neverCommitted(g)) || !shouldRun(g) {
 		return
 	}
 	for _, application := range s.notCommitting {
@@ -204,8 +205,8 @@ func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
 		if !s.sameIncident(stop, failure) {
 			continue
 		}
-		failure.DueAfter = Never
-		stop.DueAfter = min(stop.DueAfter, s.policy.StoppedAlertsAfter)
+		failure.delay(delay.SameApplication, delay.Open)
+		stop.Delays = stop.Delays.EndingBy(s.policy.StoppedAlertsAfter)
 		stop.Unlearned = ""
 		stop.Excused = false
 		stop.Producer = application

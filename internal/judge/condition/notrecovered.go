@@ -3,6 +3,7 @@ package condition
 import (
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -42,7 +43,7 @@ func findNotRecovered(s *evaluation, h *history.Subject) {
 	if len(affected) > 0 {
 		c := s.ofWait(h, affected, longest)
 		c.hint("It commits now and then, as in a crash loop.")
-		c.Dormant = Dormant(h.GroupView)
+		c.delayWhile(Dormant(h.GroupView), delay.Dormant)
 		s.joinProducer(s.put(c), h.GroupView)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -65,15 +66,16 @@ func addPendingCommits(s *evaluation, g *lag.GroupView, limit pendingLimit, stal
 	abnormal := stall != nil && stall.Holds()
 	for _, commit := range g.Pending {
 		c := Condition{Subject: Subject{Group: g.Name, Topic: commit.Topic, Partition: strconv.Itoa(int(commit.Partition))}, For: commit.For}
-		c.DueAfter = max(limit.declared, limit.learned)
+		c.delay(delay.UsualTransaction, max(limit.declared, limit.learned))
 		c.Allowance = pendingKey(g.Name)
-		if c.DueAfter == 0 {
+		if limit == (pendingLimit{}) {
 			c.Unlearned = pendingKey(g.Name)
 		}
 		switch {
 		case abnormal:
 			c.Allowance, c.Concern = stall.Allowance, stall.Concern
-			c.DueAfter, c.Unlearned = stall.excusedFor, rekey(stall, ofBlocked)
+			c.Delays = stall.Delays.Only(delay.UsualTransaction)
+			c.Unlearned = rekey(stall, ofBlocked)
 		case commit.For < max(s.policy.HeldAfter, limit.declared):
 			continue
 		case commit.For < limit.learned:

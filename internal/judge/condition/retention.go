@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
@@ -87,7 +88,7 @@ func endangered(worst forecast.Heading, m margin) func() func(*evaluation) {
 			return
 		}
 		c := ofRows(h, slices.Compact(affected))
-		c.Dormant = neverSeen(h.GroupView)
+		c.delayWhile(neverSeen(h.GroupView), delay.Dormant)
 		c.Deadline = nearest
 		if !urgent {
 			c.tooEarly()
@@ -97,7 +98,7 @@ func endangered(worst forecast.Heading, m margin) func() func(*evaluation) {
 		doubted := mayHaveEnded(h.GroupView) && (s.kind.Critical || h.GroupView.Duty != lag.DutyLikely)
 		switch {
 		case doubted:
-			c.DueAfter = Never
+			c.delay(delay.NeedNotRun, delay.Open)
 			c.Unlearned = ofLoss + h.Group
 		case !urgent && h.TopicView.Expectation.Provisional && s.set.Find(Stopped, c.Subject) != nil:
 			c.Unlearned = s.unlearned(h.GroupView, waitKey(h))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -99,9 +100,8 @@ func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionVi
 		}
 	}
 	if !outlivesTimeout(c.Cause.Verdict) {
-		c.DueAfter = cadence.Allowance(value(p.UsualTransaction), st.timeout())
+		c.delay(delay.UsualTransaction, cadence.Allowance(value(p.UsualTransaction), st.timeout()))
 	}
-	c.excusedFor = c.DueAfter
 	s.add(c)
 }
 

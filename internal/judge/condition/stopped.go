@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -69,7 +70,7 @@ func (s *evaluation) mayBeLate(h *history.Subject, row *lag.GroupPartitionView) 
 func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionView, suspect *Condition) Condition {
 	c := s.ofWait(h, stopped, longestIdle(stopped))
 	c.Episode = waitOf(h, stopped)
-	c.Dormant = Dormant(h.GroupView) && !slices.ContainsFunc(stopped, inState(lag.StateStopped))
+	c.delayWhile(Dormant(h.GroupView) && !slices.ContainsFunc(stopped, inState(lag.StateStopped)), delay.Dormant)
 	switch {
 	case suspect != nil:
 		c.hint("The probable cause is the hanging transaction on " + suspect.Topic + "-" + suspect.Partition + ": restoring that changelog waits for it.")
@@ -80,7 +81,7 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 	case OneRecordBehind(h.GroupView, h.TopicView):
 		c.hint("It is exactly one record behind on every partition. If it commits the offset of its last record instead of the next one, fix the client or add it to groups.commits_last_record.")
 		c.Allowance = s.allowanceOf(h, ofOneRecord)
-		if h.GroupView.Familiarity == lag.Learned || c.For >= c.DueAfter {
+		if h.GroupView.Familiarity == lag.Learned || c.Due() {
 			c.Unlearned = ofOneRecord + h.Group
 		}
 	}

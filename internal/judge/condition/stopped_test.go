@@ -38,7 +38,7 @@ func TestWhichPartitionsAreStopped(t *testing.T) {
 		view := readerView(c.rows...)
 		view.Groups[0].Members = lag.Known(c.members)
 		got := NewTracker(Policy{}).Judge(view).Find(Stopped, reader)
-		if (got == nil) != (c.episode == "") || (got != nil && (got.Episode != c.episode || got.Dormant != c.dormant || got.Hint != "")) {
+		if (got == nil) != (c.episode == "") || (got != nil && (got.Episode != c.episode || got.Dormant() != c.dormant || got.Hint != "")) {
 			t.Errorf("%s: %+v", reason, got)
 		}
 	}

@@ -2,6 +2,8 @@ package condition
 
 import (
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 )
 
 // Unavailable holds while applications wait for partitions that Kafka does not serve. The name of its
@@ -34,7 +36,9 @@ func (d *downtime) find(s *evaluation) {
 	}
 	d.add(s.Ended, s.Period)
 	lasted := s.Ended.Sub(d.first)
-	s.put(Condition{For: lasted, Paused: lasted - d.counted, DueAfter: min(brokerRestart, s.policy.StoppedAlertsAfter)})
+	c := Condition{For: lasted, Paused: lasted - d.counted}
+	c.delay(delay.BrokerRestart, min(brokerRestart, s.policy.StoppedAlertsAfter))
+	s.put(c)
 }
 
 func (d *downtime) add(at time.Time, period time.Duration) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -24,13 +25,13 @@ var Undelivered = &Kind{
 	Runbook:  "undelivered-records",
 	finder: stateless(func(s *evaluation) {
 		for subject, ends := range s.endedWith(lag.HangUndelivered) {
-			c := Condition{Subject: subject, Episode: offset(ends[0].Start), DueAfter: copyingFor}
+			c := Condition{Subject: subject, Episode: offset(ends[0].Start)}
+			if !slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return !e.Announced }) {
+				c.delay(delay.Repair, copyingFor)
+			}
 			var details []string
 			for _, e := range ends {
 				c.For = max(c.For, s.Ended.Sub(e.Since))
-				if !e.Announced {
-					c.DueAfter = 0
-				}
 				details = append(details, describeUndelivered(e, s.Ended))
 			}
 			c.Detail = firstOf(details)

@@ -3,6 +3,7 @@ package condition
 import (
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -26,10 +27,12 @@ func (s *evaluation) pagesAfter(h *history.Subject) time.Duration {
 func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionView, wait time.Duration) Condition {
 	c, e := ofRows(h, affected), h.TopicView.Expectation
 	c.For = wait - s.policy.StillAfter
-	c.DueAfter = s.pagesAfter(h) - s.policy.StillAfter
-	if !shouldRun(h.GroupView) {
-		c.DueAfter = Never
+	reason := delay.UsualWait
+	if e.Provisional {
+		reason = delay.Learning
 	}
+	c.delay(reason, s.pagesAfter(h)-s.policy.StillAfter)
+	c.delayWhile(!shouldRun(h.GroupView), delay.NeedNotRun)
 	if (!Dormant(h.GroupView) && e.Basis != lag.BasisTopic) || s.mayBeExpected(h) {
 		c.Unlearned = s.unlearned(h.GroupView, waitKey(h))
 	}

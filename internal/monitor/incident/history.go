@@ -155,7 +155,7 @@ func (before *hold) continues(now *hold, p *lag.PartitionView) *Incident {
 // start adds a partition to an incident if its stall is one. It returns that incident, or nil.
 func (h *History) start(at Partition, p *lag.PartitionView, judged *condition.Set, now time.Time, threshold time.Duration) *Incident {
 	stall := judged.Find(condition.Stalled, condition.OfPartition(at.Topic, at.Partition))
-	if stall == nil || !stall.Holds() || stall.AwaitsKafka { // a Kafka fault is one incident
+	if stall == nil || !stall.Holds() || stall.AwaitsKafka() { // a Kafka fault is one incident
 		return nil
 	}
 	if verdict := stall.Cause.Verdict; stall.For < threshold && !verdict.NeedsRepair() && verdict != lag.Overdue && !p.NearTimeout() {

@@ -23,7 +23,7 @@ type boundary struct {
 // simulator's own packages.
 var boundaries = append(layerBoundaries(), []boundary{
 	{
-		packages: []string{"lag", "internal/lag/cadence", "internal/lag/outage"}, own: []string{"internal/lag/cadence", "internal/lag/outage"}, testsToo: true,
+		packages: []string{"lag", "internal/lag/cadence", "internal/lag/outage", "internal/lag/identity"}, own: []string{"internal/lag/cadence", "internal/lag/outage", "internal/lag/identity"}, testsToo: true,
 		why: "lag is pure arithmetic: it must not depend on Prometheus or on the Kafka client, whose types carry sentinels such as -1",
 	},
 	{
@@ -35,11 +35,11 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "forecasts follow from views alone",
 	},
 	{
-		packages: []string{"internal/judge/advice", "internal/judge/condition"}, own: []string{"internal/lag/outage", "lag", "internal/quote", "internal/judge/advice", "internal/lag/cadence", "internal/judge/history", "internal/judge/forecast"},
+		packages: []string{"internal/judge/advice", "internal/judge/delay", "internal/judge/condition"}, own: []string{"internal/judge/delay", "internal/lag/identity", "internal/lag/outage", "lag", "internal/quote", "internal/judge/advice", "internal/lag/cadence", "internal/judge/history", "internal/judge/forecast"},
 		why: "conditions follow from views and a policy alone, so that every presenter can import them",
 	},
 	{
-		packages: []string{"internal/judge/alert"}, own: []string{"internal/lag/outage", "lag", "internal/judge/advice", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/quote"},
+		packages: []string{"internal/judge/alert"}, own: []string{"internal/judge/delay", "internal/lag/identity", "internal/lag/outage", "lag", "internal/judge/advice", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/quote"},
 		why: "alerts follow from views and conditions alone, so that every presenter can import them",
 	},
 	{
