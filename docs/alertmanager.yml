@@ -13,6 +13,12 @@ route:
       # Each route groups by cause, so that one incident is one notification and
       # does not wait for the group_interval of another.
       routes:
+        # Producers without an application name are unrelated, so each topic has its own page.
+        - matchers: [alertname =~ "Kafka(LSO|Transaction|Producers).*", application = "other", severity = "critical"]
+          group_by: [cluster, alertname, application, topic]
+          receiver: kafka-pager
+          group_interval: 1m
+          repeat_interval: 2h
         # A deadline or a loss is a notification of its own. PagerDuty and Opsgenie would
         # otherwise add it to an acknowledged incident, and page nobody.
         - matchers: [alertname =~ "KafkaTransactionNearTimeout|KafkaTransactionUndelivered|KafkaGroupRetentionImminent|KafkaGroupCommitsLost|KafkaGroupSkippedRecords"]

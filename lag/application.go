@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 )
 
@@ -33,6 +34,9 @@ type applicationTracker struct {
 	seen      time.Time     // when the application last held a partition
 	fast      time.Duration // the time that has counted as fast transactions
 
+	unnamed    bool      // it is one transactional ID without an application name
+	remembered time.Time // when a partition last had it as its latest holder
+
 	// candidate is the duration of the longest transaction that has ended in this sweep, or 0.
 	// ended is when that transaction was last seen open.
 	candidate time.Duration
@@ -51,6 +55,11 @@ type holder struct {
 	timeout     time.Duration
 }
 
+func (h *holder) name() string { return identity.Of(h.application, h.id) }
+
+// HolderName returns Application, or the transactional ID if the application has no name.
+func (p *PartitionView) HolderName() string { return identity.Of(p.Application, p.holderID) }
+
 // observeHolder updates the cadence of the application that holds a partition, and
 // fills in the view's Application and UsualTransaction.
 func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
@@ -59,8 +68,8 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	}
 	if h := m.holder; h != nil && h.open && p.StalledFor == 0 && p.LastStable.value != h.lso {
 		h.open = false
-		interrupted := t.outages.Clock(outage.Application(h.application)).PausedWithin(m.readAt.Sub(h.seen)+h.age) > 0
-		if a := t.applications[h.application]; a != nil && m.readAt.Before(h.deadline) && !interrupted {
+		interrupted := t.outages.Clock(outage.Application(h.name())).PausedWithin(m.readAt.Sub(h.seen)+h.age) > 0
+		if a := t.applications[h.name()]; a != nil && m.readAt.Before(h.deadline) && !interrupted {
 			a.end(h)
 		}
 	}
@@ -70,12 +79,14 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	if m.holder == nil {
 		return
 	}
-	a := t.applications[m.holder.application]
+	a := t.applications[m.holder.name()]
 	if a == nil {
 		m.holder = nil
 		return
 	}
+	a.remembered = m.readAt
 	p.Application = m.holder.application
+	p.holderID = m.holder.id
 	declared := t.declaredDuration(m.holder)
 	learned := a.habit.Usual
 	if a.hasOnlyOneBriefTransaction() {
@@ -89,10 +100,11 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 
 // hold records the transaction that holds a partition in this sweep.
 func (t *Tracker) hold(m *partitionTracker, b *Blocker) {
-	name := t.applicationOf(b.TransactionalID)
+	application := t.applicationOf(b.TransactionalID)
+	name := identity.Of(application, b.TransactionalID)
 	a := t.applications[name]
 	if a == nil {
-		a = &applicationTracker{}
+		a = &applicationTracker{unnamed: application == identity.Unnamed}
 		t.applications[name] = a
 	}
 	if flowed := min(m.flowed, m.readAt.Sub(a.seen)); flowed > 0 {
@@ -101,15 +113,15 @@ func (t *Tracker) hold(m *partitionTracker, b *Blocker) {
 		a.learn(m.readAt)
 	}
 	a.seen, m.flowed = m.readAt, 0
-	if m.holder == nil || m.holder.application != name {
-		m.holder = &holder{application: name, id: b.TransactionalID}
+	if m.holder == nil || m.holder.name() != name {
+		m.holder = &holder{application: application, id: b.TransactionalID}
 	}
 	switch {
 	case b.Verdict == Overdue, b.Verdict.NeedsRepair():
 		m.holder.open = false
 	case b.Verdict == OngoingTransaction, b.Deadline.known:
 		*m.holder = holder{
-			application: name, id: b.TransactionalID, lso: m.lastStable.value, open: true,
+			application: application, id: b.TransactionalID, lso: m.lastStable.value, open: true,
 			age: b.Age, seen: m.readAt, deadline: b.Deadline.value, timeout: b.Timeout.value,
 		}
 	}
@@ -158,7 +170,7 @@ func (t *Tracker) settleApplications(view *View) {
 	t.matched = make(map[string]string)
 	clear(t.declared)
 	for e := range view.EndedTransactions {
-		if a := t.applications[e.Application]; a != nil && e.Result != Committed {
+		if a := t.applications[identity.Of(e.Application, e.ID)]; a != nil && e.Result != Committed {
 			a.candidate = 0
 		}
 	}
@@ -172,7 +184,9 @@ func (t *Tracker) settleApplications(view *View) {
 		if a.habit.Count == 0 || a.hasOnlyOneBriefTransaction() {
 			retention = unlearnedRetention
 		}
-		if view.Ended.Sub(a.seen) > retention {
+		// An unnamed producer may take a new ID for each run.
+		replaced := a.unnamed && view.Ended.Sub(a.remembered) > unlearnedRetention
+		if view.Ended.Sub(a.seen) > retention || replaced {
 			delete(t.applications, name)
 		}
 	}

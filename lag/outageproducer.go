@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 )
 
@@ -113,7 +114,7 @@ func (t *Tracker) noteTransactions(s *Sample, described []Transaction) {
 // noteWrite notes that a producer writes to a partition, and returns its application. Its transactions
 // cannot end well without that partition and their coordinator, so it waits for both.
 func (t *Tracker) noteWrite(s *Sample, id string, partition outage.Key) *writer {
-	application := t.applicationOf(id)
+	application := identity.Of(t.applicationOf(id), id)
 	w := t.writers[application]
 	if w == nil {
 		w = &writer{needs: make(map[outage.Key]bool), deadlines: make(map[string]time.Time)}
@@ -160,8 +161,8 @@ func (t *Tracker) findWaitingProducers(view *View) {
 		}
 	}
 	for e := range view.EndedTransactions {
-		if w := t.writers[e.Application]; w != nil && len(w.causes) > 0 && e.Result != Committed {
-			t.outages.Wait(outage.Application(e.Application), w.causes...)
+		if w := t.writers[identity.Of(e.Application, e.ID)]; w != nil && len(w.causes) > 0 && e.Result != Committed {
+			t.outages.Wait(outage.Application(identity.Of(e.Application, e.ID)), w.causes...)
 		}
 	}
 	for application, w := range t.writers {
@@ -179,7 +180,7 @@ func (t *Tracker) observeStalledProducer(topic string, p *PartitionView) {
 	}
 	producer := p.producer(topic)
 	causes := t.impairments(neededFor(outage.Key{Topic: topic, Partition: p.Number}), anyPartitionOf(outage.TransactionTopic))
-	if w := t.writers[p.Application]; w != nil && producer == outage.Application(p.Application) {
+	if w := t.writers[p.HolderName()]; w != nil && producer == outage.Application(p.HolderName()) {
 		causes = w.causes
 	}
 	if len(causes) == 0 {
@@ -196,5 +197,5 @@ func (p *PartitionView) producer(topic string) outage.Subject {
 	if p.Blocker == nil || p.Blocker.TransactionalID == "" {
 		return outage.Unidentified(topic)
 	}
-	return outage.Application(p.Application)
+	return outage.Application(p.HolderName())
 }

@@ -178,6 +178,8 @@ type PartitionView struct {
 	// UsualTransaction its configured or learned transaction duration.
 	Application      string
 	UsualTransaction Optional[time.Duration]
+	// holderID is the transactional ID behind Application.
+	holderID string
 	// DurationDeclared means that UsualTransaction is configured.
 	DurationDeclared bool
 	// Tentative means that UsualTransaction was learned from one transaction, which may have been short.

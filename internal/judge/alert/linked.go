@@ -5,6 +5,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 )
 
 // An application that reads and writes in transactions has two symptoms when it is stuck: its group
@@ -25,15 +26,12 @@ func (w *writer) producerOf(stop *condition.Condition) string {
 	for _, stall := range w.stalls {
 		cause := stall.Cause
 		linked := cause.Application == g.Name || cause.TransactionalID == g.Name || w.holdsOffsets(g, stall)
-		if linked && stall.For >= stop.For && cause.Application != unnamedApplication {
+		if linked && stall.For >= stop.For && cause.Application != identity.Unnamed {
 			return cause.Application
 		}
 	}
 	return stop.Producer
 }
-
-// unnamedApplication is config.OtherApplication, which unrelated producers share.
-const unnamedApplication = "other"
 
 // joinSymptoms keeps the second symptom of an application from paging. was tests the state
 // that an alert had in the previous view.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 )
 
 // MaxNextStep is the most bytes of Text.NextStep. The step is a label value, and a command that was
@@ -13,7 +14,9 @@ const MaxNextStep = 511
 
 // text writes the alert of a condition. A kind without a case gets the texts of its declaration.
 func (w *writer) text(a *Alert, c *condition.Condition) Text {
-	t := Text{Title: title(c.Subject, c.Kind.Summary), Step: c.Kind.NextStep, Command: w.diagnose(c.Subject), Detail: c.Detail}
+	named := c.Subject
+	named.Application = identity.Of(c.Application, c.Cause.TransactionalID)
+	t := Text{Title: title(named, c.Kind.Summary), Step: c.Kind.NextStep, Command: w.diagnose(c.Subject), Detail: c.Detail}
 	switch c.Kind {
 	case condition.Unavailable:
 		fault := FaultText(&w.view.Outages)

@@ -40,7 +40,7 @@ func of(cause condition.Cause) string {
 	if cause.Application == "" {
 		return ""
 	}
-	return fmt.Sprintf(" of %q", cause.Application)
+	return fmt.Sprintf(" of %q", cause.Producer())
 }
 
 // ofApplication continues a title with the application, if that is known.
@@ -48,7 +48,7 @@ func ofApplication(cause condition.Cause) string {
 	if cause.Application == "" {
 		return ""
 	}
-	return fmt.Sprintf(" (application %q)", cause.Application)
+	return fmt.Sprintf(" (application %q)", cause.Producer())
 }
 
 // timesOut says when the coordinator aborts a transaction.
@@ -143,7 +143,7 @@ func (w *writer) writeBlocked(t *Text, c *condition.Condition) {
 	t.Title = title(c.Subject, c.Kind.Summary+of(c.Cause))
 	waits := "It waits for an unknown application."
 	if c.Cause.Application != "" {
-		waits = fmt.Sprintf("It waits for the application %q.", c.Cause.Application)
+		waits = fmt.Sprintf("It waits for the application %q.", c.Cause.Producer())
 	}
 	t.Detail = sentences(waits, t.Detail)
 	t.Step += " The producer must end its transaction."

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -25,17 +26,20 @@ const withoutCommit = 150 * time.Second
 // aborts tracks the applications that abort, and the recent commits of all.
 type aborts struct {
 	failures  failures
-	committed map[string]time.Time // by application, within withoutCommit
+	committed map[string]time.Time // by identity.Of, within withoutCommit
 }
 
 func (m aborts) find(s *evaluation) {
 	maps.DeleteFunc(m.committed, func(_ string, at time.Time) bool { return s.Ended.Sub(at) > withoutCommit })
 	for _, e := range s.log().Ended {
 		if e.Result == lag.Committed {
-			m.committed[e.Application] = s.Ended
+			m.committed[identity.Of(e.Application, e.ID)] = s.Ended
 		} else {
 			m.failures.record(e.Application, s.Ended)
+			m.failures[e.Application].id = e.ID
 		}
 	}
-	m.failures.report(s, func(application string, _ int) bool { return m.committed[application].IsZero() })
+	m.failures.report(s, func(application string, _ int) bool {
+		return m.committed[identity.Of(application, m.failures[application].id)].IsZero()
+	})
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -160,6 +161,9 @@ type Cause struct {
 	Verdict                      lag.Verdict
 	Deadline                     time.Time
 }
+
+// Producer returns the application, or the transactional ID if the application has no name.
+func (c Cause) Producer() string { return identity.Of(c.Application, c.TransactionalID) }
 
 // Name returns the transactional ID for a sentence. It is empty if there is no cause.
 func (c Cause) Name() string {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -58,7 +59,7 @@ func (s *evaluation) discountOutages() {
 func servedAs(c *Condition) []outage.Subject {
 	switch {
 	case c.Kind.OfTransaction && c.Cause.Application != "":
-		return []outage.Subject{outage.Application(c.Cause.Application)}
+		return []outage.Subject{outage.Application(c.Cause.Producer())}
 	case c.Kind.OfTransaction:
 		return []outage.Subject{outage.Unidentified(c.Topic)}
 	case c.Kind.Level == Application:
@@ -97,7 +98,7 @@ func withoutExcusedFailures(view *lag.View) *lag.View {
 	excused := func(e lag.EndedTransaction) bool {
 		_, long := cadence.AtRisk(e.Timeout, 0)
 		mayLoseRecords := long && e.Result == lag.TimedOut
-		return e.Result != lag.Committed && !mayLoseRecords && paused(e.Application)
+		return e.Result != lag.Committed && !mayLoseRecords && paused(identity.Of(e.Application, e.ID))
 	}
 	judged := *view
 	judged.Fetched = slices.DeleteFunc(slices.Clone(view.Fetched), excused)

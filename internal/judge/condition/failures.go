@@ -29,6 +29,7 @@ type failures map[string]*failing
 
 type failing struct {
 	recent []failure // within failureWindow, oldest first
+	id     string    // the transactional ID of the last failure, if that is known
 	last   time.Time // of any failure
 	since  time.Time // of the condition; zero if it does not hold
 	found  time.Time // when the condition was first reported
@@ -77,7 +78,7 @@ func (m failures) report(s *evaluation, test func(application string, count int)
 			f.since = f.recent[0].at
 			f.found = s.Ended
 		}
-		c := Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(f.since)}
+		c := Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(f.since), Cause: Cause{TransactionalID: f.id}}
 		c.delay(delay.Threshold, f.found.Sub(f.since)+s.threshold(s.kind))
 		s.add(c)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -125,7 +126,7 @@ func (a *series) outranks(other *series, threshold time.Duration) bool {
 
 // condition returns the condition of a series that is not isolated.
 func (a *series) condition(now time.Time, threshold time.Duration) Condition {
-	c := Condition{Subject: Subject{Application: a.application}, For: now.Sub(a.first), lead: a.lasted}
+	c := Condition{Subject: Subject{Application: a.application}, For: now.Sub(a.first), Cause: Cause{TransactionalID: a.id}, lead: a.lasted}
 	stage := a.stage(threshold)
 	c.delay(delay.FewFailures, a.dueAfter(threshold))
 	c.delayWhile(stage != lasting, delay.FewFailures)
@@ -149,7 +150,7 @@ func (a *series) condition(now time.Time, threshold time.Duration) Condition {
 func (m abortSeries) observe(view *lag.View, ended []lag.EndedTransaction) {
 	maps.DeleteFunc(m, func(_ producer, a *series) bool {
 		quiet := view.Ended.Sub(a.last)
-		return quiet-view.Outages.Clock(outage.Application(a.application)).PausedWithin(quiet) > a.lasted+restartPause
+		return quiet-view.Outages.Clock(outage.Application(identity.Of(a.application, a.id))).PausedWithin(quiet) > a.lasted+restartPause
 	})
 	for _, e := range ended {
 		if e.Result == lag.Committed {
@@ -191,6 +192,12 @@ func (a *series) add(e lag.EndedTransaction, at time.Time) {
 // KeepsTimingOut reports whether a page already says that the transactions of a cause's producer
 // time out.
 func (s *Set) KeepsTimingOut(c Cause) bool {
+	if c.Application == identity.Unnamed { // that page names only one of the unnamed producers
+		page := s.Find(NotCommitting, Subject{Application: c.Application})
+		if page == nil || page.Cause.TransactionalID != c.TransactionalID {
+			return false
+		}
+	}
 	return s.timingOut[producer{c.Application, c.TransactionalID}] || s.timingOut[producer{application: c.Application}]
 }
 

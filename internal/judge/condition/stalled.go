@@ -94,9 +94,9 @@ func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionVi
 		c.Detail = describe(st.blocker)
 	}
 	if p.Application != "" && !configured && !outlivesTimeout(c.Cause.Verdict) {
-		c.Allowance = applicationKey(p.Application)
+		c.Allowance = applicationKey(p.HolderName())
 		if began := s.set.Observed - age; !p.ApplicationLearned && began < applicationBridge {
-			c.Unlearned = ofStall + p.Application
+			c.Unlearned = ofStall + p.HolderName()
 		}
 	}
 	if !outlivesTimeout(c.Cause.Verdict) {
@@ -225,15 +225,15 @@ func (m *stallTracker) allow(s *evaluation) {
 	for i := range s.Topics {
 		for j := range s.Topics[i].Partitions {
 			p := &s.Topics[i].Partitions[j]
-			if p.UsualTransaction.IsKnown() && m.learned[p.Application] == nil {
-				m.learned[p.Application] = &learnedApplication{extended: make(map[string]bool)}
+			if p.UsualTransaction.IsKnown() && m.learned[p.HolderName()] == nil {
+				m.learned[p.HolderName()] = &learnedApplication{extended: make(map[string]bool)}
 			}
-			if m.learned[p.Application] == nil || p.DurationDeclared {
+			if m.learned[p.HolderName()] == nil || p.DurationDeclared {
 				continue
 			}
-			usual[p.Application] = value(p.UsualTransaction)
+			usual[p.HolderName()] = value(p.UsualTransaction)
 			if b := p.Blocker; b != nil && b.Timeout.IsKnown() {
-				m.learned[p.Application].timeout = value(b.Timeout)
+				m.learned[p.HolderName()].timeout = value(b.Timeout)
 			}
 		}
 	}

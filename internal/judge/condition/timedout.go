@@ -51,7 +51,7 @@ func (m lastTimeouts) find(s *evaluation) {
 	}
 	m.expire(s)
 	for _, name := range slices.Sorted(maps.Keys(m)) {
-		c := Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(m[name].at)}
+		c := Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(m[name].at), Cause: Cause{TransactionalID: m[name].transactionalID}}
 		_, c.MissedDeadline = cadence.AtRisk(m[name].timeout, 0)
 		if advice.MayBeTwoPhase(m[name].transactionalID) {
 			c.hint(checkOutput)

@@ -68,6 +68,20 @@ route:
       matchers:
         - matchType: =~
           name: alertname
+          value: Kafka(LSO|Transaction|Producers).*
+        - matchType: =
+          name: application
+          value: other
+        - matchType: =
+          name: severity
+          value: critical
+      groupBy: [__cluster__, alertname, application, topic]
+      groupInterval: 1m
+      repeatInterval: 2h
+    - receiver: kafka-pager
+      matchers:
+        - matchType: =~
+          name: alertname
           value: KafkaTransactionNearTimeout|KafkaTransactionUndelivered|KafkaGroupRetentionImminent|KafkaGroupCommitsLost|KafkaGroupSkippedRecords
       groupBy: [__cluster__, alertname, application, group]
       groupInterval: 1m
