@@ -27,6 +27,9 @@ type Alert struct {
 	// Since is when the problem began. DueInSeconds is the time until a pending alert is due.
 	Since        time.Time `json:"since"`
 	DueInSeconds *float64  `json:"due_in_seconds,omitempty"`
+	// Delay names why the alert is not due (docs/concepts/delays.md), and DelayReason says so in a sentence.
+	Delay       string `json:"delay,omitempty"`
+	DelayReason string `json:"delay_reason,omitempty"`
 	// Deadline is when records can be lost, if that is near.
 	Deadline time.Time `json:"deadline,omitzero"`
 
@@ -50,6 +53,10 @@ func newAlert(a *alert.Alert) Alert {
 	}
 	if a.Transaction != nil {
 		out.TransactionalID = a.Transaction.TransactionalID
+	}
+	if a.Delay != nil {
+		out.Delay = a.Delay.Name
+		out.DelayReason = a.Delay.Why
 	}
 	if a.State == alert.Pending {
 		out.DueInSeconds = new(a.DueIn().Seconds())

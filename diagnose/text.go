@@ -96,6 +96,9 @@ func (t *text) alerts(r *Report) {
 		if n.More > 0 {
 			line += fmt.Sprintf(" (and %s more)", number(n.More))
 		}
+		if n.DelayReason != "" {
+			line += ". " + n.DelayReason
+		}
 		t.prose("- ", printable(line))
 	}
 	if len(list) > maxPartitions {
