@@ -108,7 +108,7 @@ type Set struct {
 	byKey map[Key][]*Proof
 	// unsettled has the keys of the proofs that no directory marks as settled.
 	unsettled []Key
-	// Rejected has the first reasons against inputs.
+	// Rejected has an error for each source or proof that could not be used. Reject limits their number.
 	Rejected []error
 }
 
@@ -129,7 +129,7 @@ func (s *Set) Unsettled() []Key {
 	return s.unsettled
 }
 
-// AddEncoded adds an encoded proof, or the reason against it.
+// AddEncoded adds an encoded proof, or records why it is invalid.
 func (s *Set) AddEncoded(source string, encoded []byte) {
 	p, err := Decode(encoded)
 	if err != nil {
