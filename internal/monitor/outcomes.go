@@ -5,6 +5,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
@@ -25,7 +26,7 @@ func (m *Monitor) outcomeOptions() outcomes.Options {
 			if err != nil {
 				return nil, nil, err
 			}
-			return kafka, kafka.Close, nil
+			return collector.Observed(kafka, m.pipeline.Exposition().Self.Request), kafka.Close, nil
 		},
 	}
 }
