@@ -15,6 +15,7 @@ type versionRange struct{ min, max int16 }
 var versions = map[kmsg.Key]versionRange{
 	kmsg.Metadata:                  {1, 10}, // 7 adds leader epochs, 10 topic IDs; only 8 to 10 return cluster operations
 	kmsg.ListOffsets:               {4, 9},  // 4 adds CurrentLeaderEpoch
+	kmsg.OffsetForLeaderEpoch:      {2, 4},  // 2 adds CurrentLeaderEpoch
 	kmsg.ListGroups:                {0, 5},  // 4 adds states, 5 types
 	kmsg.DescribeGroups:            {0, 6},  // 6 returns GROUP_ID_NOT_FOUND for other group types (KIP-1043)
 	kmsg.ConsumerGroupDescribe:     {0, 1},

@@ -16,7 +16,7 @@ func TestVersionsOfVendors(t *testing.T) {
 	newer := []kmsg.Key{kmsg.ConsumerGroupDescribe, kmsg.ShareGroupDescribe, kmsg.StreamsGroupDescribe, kmsg.DescribeShareGroupOffsets}
 	lacks := map[string][]kmsg.Key{
 		"kafka-2.8":  {kmsg.ListTransactions, kmsg.DescribeTransactions},
-		"event-hubs": {kmsg.DescribeProducers, kmsg.ListTransactions, kmsg.DescribeTransactions, kmsg.DescribeACLs, kmsg.DescribeLogDirs},
+		"event-hubs": {kmsg.DescribeProducers, kmsg.ListTransactions, kmsg.DescribeTransactions, kmsg.DescribeACLs, kmsg.DescribeLogDirs, kmsg.OffsetForLeaderEpoch},
 	}
 	for _, vendor := range wire.VendorNames() {
 		v, _ := wire.VendorNamed(vendor)

@@ -172,7 +172,9 @@ func parseManifest(id string) (Manifest, bool) {
 type Intent struct {
 	Partition, TransactionalID Digest
 	ProducerID, StartOffset    int64
-	// Committed covers the producer's records that need a copy, and Count is their number.
+	// Committed covers the producer's records that need a copy, and Count is their number. If Count
+	// is 0, a finished intent says that these records need no further copy, or without spans, that
+	// none of the transaction's records does.
 	Committed Spans
 	Count     int64
 

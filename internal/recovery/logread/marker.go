@@ -60,3 +60,33 @@ func (p *Partition) MarkerOf(ctx context.Context, batch *Batch, budget *Budget) 
 	}
 	return "", nil
 }
+
+// AbortedFrom returns an offset at or before the start of every aborted transaction that spans an
+// offset. The leader lists aborted transactions only below the LSO, so the result is never above it.
+func (p *Partition) AbortedFrom(ctx context.Context, offset int64) (int64, error) {
+	from := min(offset, p.LastStable)
+	if from <= p.LogStart {
+		return from, nil
+	}
+	result, err := p.fetchAs(ctx, min(from, p.LastStable-1), readCommitted)
+	for _, t := range result.AbortedTransactions {
+		from = min(from, t.FirstOffset)
+	}
+	return max(from, p.LogStart), err
+}
+
+// MarkerBefore returns a marker that was written before a time, and that precedes every marker written
+// since. It returns nil if the log has none. Only markers date a log, because their timestamps are a
+// broker's.
+func (p *Partition) MarkerBefore(ctx context.Context, ms int64) (*Batch, error) {
+	offset, err := p.OffsetAt(ctx, ms)
+	if err != nil {
+		return nil, err
+	}
+	for b, err := range p.HeadersBefore(ctx, offset, Unlimited()) {
+		if err != nil || b.Marker != "" {
+			return b, err
+		}
+	}
+	return nil, nil
+}

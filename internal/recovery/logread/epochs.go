@@ -1,0 +1,66 @@
+package logread
+
+import (
+	"context"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// EpochEnd is the offset after a leader epoch's last record, or the reason why it is unknown.
+type EpochEnd struct {
+	Offset int64
+	Err    error
+}
+
+// EpochEnds returns where a leader epoch of each partition ends in the current leader's log. It sends
+// one request per leader, and needs only the Describe ACL. The offset is -1 if the leader has no
+// record of the epoch.
+func (c *Cluster) EpochEnds(ctx context.Context, epochs map[TopicPartition]int32) map[TopicPartition]EpochEnd {
+	found := make(map[TopicPartition]EpochEnd)
+	byLeader := make(map[int32][]TopicPartition)
+	for tp := range epochs {
+		leader, err := c.Leader(tp)
+		found[tp] = EpochEnd{Err: err}
+		if err == nil {
+			byLeader[leader] = append(byLeader[leader], tp)
+		}
+	}
+	for leader, partitions := range byLeader {
+		resp, err := request[*kmsg.OffsetForLeaderEpochResponse](ctx, c.Source, leader, c.epochRequest(partitions, epochs))
+		for _, tp := range partitions {
+			found[tp] = epochEndOf(tp, resp, err)
+		}
+	}
+	return found
+}
+
+func (c *Cluster) epochRequest(partitions []TopicPartition, epochs map[TopicPartition]int32) *kmsg.OffsetForLeaderEpochRequest {
+	byTopic := make(map[string][]kmsg.OffsetForLeaderEpochRequestTopicPartition)
+	for _, tp := range partitions {
+		l, _ := c.leadership(tp) // the caller has found its leader
+		byTopic[tp.Topic] = append(byTopic[tp.Topic], kmsg.OffsetForLeaderEpochRequestTopicPartition{
+			Partition: tp.Number, CurrentLeaderEpoch: l.epoch, LeaderEpoch: epochs[tp],
+		})
+	}
+	const consumer = -1
+	req := &kmsg.OffsetForLeaderEpochRequest{Version: 4, ReplicaID: consumer}
+	for topic, list := range byTopic {
+		req.Topics = append(req.Topics, kmsg.OffsetForLeaderEpochRequestTopic{Topic: topic, Partitions: list})
+	}
+	return req
+}
+
+func epochEndOf(tp TopicPartition, resp *kmsg.OffsetForLeaderEpochResponse, failure error) EpochEnd {
+	if failure != nil {
+		return EpochEnd{Err: readError(tp, failure)}
+	}
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			if t.Topic == tp.Topic && p.Partition == tp.Number {
+				return EpochEnd{p.EndOffset, readError(tp, kerr.ErrorForCode(p.ErrorCode))}
+			}
+		}
+	}
+	return EpochEnd{Err: readError(tp, errMalformed)}
+}
