@@ -28,7 +28,9 @@ func (r *reporter) advise(out *Condition, c *condition.Condition) {
 		r.describeFault(out)
 	case condition.Undelivered:
 		r.adviseOnUndelivered(out, c)
-	case condition.Exposed, condition.Unproven:
+	case condition.Unchecked, condition.Unproven:
+		out.Commands = []string{r.commands().CheckHangs(r.endedBehind(c))}
+	case condition.Exposed:
 		r.adviseOnRecords(out, c)
 	case condition.OutageUnchecked:
 		r.adviseOnDoubts(out, c)

@@ -15,7 +15,7 @@ import (
 
 // conclude sets the status. HeldBack takes precedence over Unknown.
 func (r *reporter) conclude() {
-	out, doubt := r.report, cmp.Or(r.uncertainty(), r.unconfirmedAlerts(), r.unseenGroups())
+	out, doubt := r.report, cmp.Or(r.uncertainty(), r.unconfirmedAlerts(), r.unseenGroups(), r.unfinishedCheck())
 	switch {
 	// A lookup of outcomes can also find a hanging transaction behind the blocking transaction.
 	case len(out.Conditions) > 0, slices.ContainsFunc(out.Transactions, func(t Transaction) bool { return t.HeldBack }):
@@ -42,7 +42,7 @@ func (r *reporter) conclude() {
 		out.Summary += " (only " + strings.Join(limits, " and ") + " was examined)"
 	}
 	if out.Status == Healthy && r.Unending && r.judged.Observed < condition.EventLasts {
-		out.Summary += "; skips, timeouts and removed offsets before the exporter's start are unknown"
+		out.Summary += "; lost markers, skips, timeouts and removed offsets before the exporter's start are unknown"
 	}
 }
 

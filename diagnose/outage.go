@@ -54,7 +54,16 @@ func describeOutage(view *lag.View) string {
 	case view.Outages.Unreachable() && view.Outages.Fault != nil:
 		return strings.TrimSuffix(". "+alert.FaultText(&view.Outages).Waiting, ".")
 	case view.Outages.Fault == nil && len(checks) > 0:
-		return "; exactly-once after the last outage: " + string(checks[len(checks)-1].Result())
+		return "; exactly-once after the last outage: " + describeCheck(checks[len(checks)-1])
 	}
 	return ""
+}
+
+// describeCheck says what an unfinished check waits for.
+func describeCheck(check lag.OutageCheck) string {
+	text := string(check.Result())
+	if check.Result() == lag.OutageChecking && check.Open > 0 {
+		text += ", which waits for an open transaction to end in " + count(check.Open, "partition")
+	}
+	return text
 }

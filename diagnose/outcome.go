@@ -89,7 +89,7 @@ func (r *reporter) warnOfCommitted(t *Transaction) {
 	if t.tainted {
 		t.meaning("They also include aborted records, so neither outcome is right: a commit exposes the aborted records for good, and an abort hides the committed ones until they are restored.")
 		t.remedy("Save the records now. Then keep the transaction from committing: have %s abort it, or restart that application. Finally, run the restore command on the file. "+
-			"A two-phase sink such as Flink also loses its current transaction that way, unless you restore it with --include unknown:", t.owner())
+			"A two-phase sink such as Flink also loses its current transaction that way, unless you restore it with --include aborted and --from:", t.owner())
 	} else {
 		t.remedy("Let the transaction commit if you can. %s The restore command can then produce them again:", advice.SaveCommitted)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -31,7 +32,7 @@ func (r *reporter) endedBehind(c *condition.Condition) []lag.EndedHang {
 // doubtsBehind returns the offset ranges that could not be checked after an outage, on the selected
 // partitions of a condition.
 func (r *reporter) doubtsBehind(c *condition.Condition) []lag.Doubt {
-	return slices.DeleteFunc(condition.Doubts(r.view, c.Subject), func(d lag.Doubt) bool {
+	return slices.DeleteFunc(condition.DoubtsBehind(r.view, c.Subject).Doubts, func(d lag.Doubt) bool {
 		return !r.selectsEnded(lag.EndedHang{Topic: d.Topic, Partition: d.Partition})
 	})
 }
@@ -48,9 +49,25 @@ func (r *reporter) adviseOnRecords(out *Condition, c *condition.Condition) {
 }
 
 func (r *reporter) adviseOnDoubts(out *Condition, c *condition.Condition) {
-	for _, d := range r.doubtsBehind(c) {
-		out.Commands = append(out.Commands, r.commands().InspectDoubt(d))
+	check := condition.DoubtsBehind(r.view, c.Subject)
+	check.Doubts = r.doubtsBehind(c)
+	step, command := r.commands().CheckOutage(check)
+	out.NextStep, out.Commands = step, []string{command}
+	out.Headline += condition.CountUnchecked(r.view, c.Subject)
+}
+
+// unfinishedCheck returns why the check after an outage keeps the selection from being healthy, or "".
+// An outage lists only its first doubts, so the others can be in any selection.
+func (r *reporter) unfinishedCheck() string {
+	selects := func(topic string) bool {
+		return r.selectsEnded(lag.EndedHang{Topic: topic, Partition: outage.AnyPartition})
 	}
+	for _, check := range r.view.OutageChecks {
+		if check.Unlisted || slices.ContainsFunc(check.PendingTopics, selects) {
+			return "the check for lost transaction markers has not finished"
+		}
+	}
+	return ""
 }
 
 // uncheckedHangs lists the ended hangs whose records may be undelivered.

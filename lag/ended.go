@@ -58,6 +58,9 @@ type EndedHang struct {
 	Records     Count
 	// Marker is COMMIT or ABORT, or empty if the marker is unknown.
 	Marker string
+	// Doubt encloses the records that got an ABORT marker, and whose outcome is unknown. Records does
+	// not count them.
+	Doubt Optional[Doubt]
 
 	// The remaining fields are set for HangUndelivered.
 
@@ -68,6 +71,9 @@ type EndedHang struct {
 	// Remains says how long Kafka keeps the records. It is unknown without the DescribeConfigs ACL.
 	Remains Optional[Remains]
 }
+
+// OnlyDoubtful reports that the result is about records of unknown outcome alone.
+func (e EndedHang) OnlyDoubtful() bool { return e.Records == 0 && e.Doubt.IsKnown() }
 
 // Remains is how long Kafka keeps some aborted records.
 type Remains struct {

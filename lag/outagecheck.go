@@ -23,10 +23,18 @@ type OutageCheck struct {
 	ID int
 	// Began is the first sweep that missed a partition, and Returned the last in which one returned.
 	Began, Returned time.Time
+	// LastRead is the last sweep before any of the partitions was missed, or else the first sweep.
+	LastRead time.Time
 	// Partitions are the first that returned.
 	Partitions []ReturnedPartition
 	// Intact, Damaged, Unchecked and Pending count the partitions by result.
 	Intact, Damaged, Unchecked, Pending int
+	// Open counts the pending partitions that wait for the marker of an open transaction.
+	Open int
+	// PendingTopics are the topics of the pending partitions, sorted.
+	PendingTopics []string
+	// Unlisted means that Doubts does not locate all unchecked records.
+	Unlisted bool
 	// Doubts are the first ranges that could not be checked. DoubtedAt is when the last was found.
 	Doubts    []Doubt
 	DoubtedAt time.Time
@@ -39,7 +47,7 @@ func (c OutageCheck) Result() OutageResult {
 		return OutageDamaged
 	case c.Unchecked > 0:
 		return OutageUnchecked
-	case c.Pending > 0:
+	case c.Pending > 0, c.Intact == 0:
 		return OutageChecking
 	}
 	return OutageIntact

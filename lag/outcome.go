@@ -41,4 +41,6 @@ const (
 	OutcomeContradictory OutcomeReason = "contradictory"
 	// OutcomeDeleted: retention has deleted all open records.
 	OutcomeDeleted OutcomeReason = "deleted"
+	// OutcomeTruncated: an unclean election has removed records or markers, or may have.
+	OutcomeTruncated OutcomeReason = "truncated"
 )

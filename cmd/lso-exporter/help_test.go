@@ -12,7 +12,7 @@ func TestHelp(t *testing.T) {
 		_, short, _ := execute(t, append(strings.Fields(command), "--help")...)
 		_, long, _ := execute(t, append(strings.Fields(command), "--help-long")...)
 		opening, _, _ := strings.Cut(short, "Other flags")
-		if lines := strings.Count(opening, "\n"); lines > 62 || !strings.Contains(opening, "Examples:\n  lso-exporter "+command) {
+		if lines := strings.Count(opening, "\n"); lines > 70 || !strings.Contains(opening, "Examples:\n  lso-exporter "+command) {
 			t.Errorf("%q: %d lines:\n%s", command, lines, opening)
 		}
 		for _, flag := range guide.Settings {

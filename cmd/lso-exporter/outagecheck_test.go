@@ -169,7 +169,7 @@ func TestAnOutageWithoutTheReadACLIsOneTicket(t *testing.T) {
 			write()
 			s.end(writer, kgo.TryCommit)
 			e.mustReport("Unchecked: The check needs the Read ACL")
-			s.command(1, "diagnose --topic orders --exporter "+e.base, "--partition=0 --from=0", "--partition=1 --from=0")
+			s.command(1, "diagnose --topic orders --exporter "+e.base, "1 of 2 unchecked partitions", "--range=orders:0:0-", "--range=orders:1:0-")
 			time.Sleep(10 * time.Minute)
 			e.mustReport()
 		})

@@ -90,6 +90,6 @@ func TestDeliveryWithTheNamesOfKafkaStreams(t *testing.T) {
 		s.command(0, command)
 		s.mustShow(changelog, 0, "state")
 		s.mustShow("orders", 0)
-		s.command(0, command, "The proof shows no undelivered records in the selection")
+		s.command(0, command, "Nothing to repair")
 	})
 }

@@ -50,7 +50,7 @@ func TestThreeCommandsRepairInAPod(t *testing.T) {
 		"fenced":     {"KafkaTransactionHanging", "deployment/writer", func(s *site) { s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("a", "1")) }},
 		"not fenced": {"KafkaTransactionHanging", "deployment/writer", func(s *site) { s.leaveOpen(s.writerOf("app", 1), kgo.TryCommit, keyed("a", "1")) }},
 		"merged":     {"KafkaTransactionHanging", "deployment/writer", func(s *site) { s.merge("app", keyed("a", "1")) }},
-		"undelivered": {"KafkaTransactionUndelivered", "writer-7d9f8b6c5-x2x4z", func(s *site) {
+		"undelivered": {"KafkaTransactionUndelivered", "deployment/writer", func(s *site) {
 			writer := s.writer("app")
 			s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"))
 			s.abortNext(writer)

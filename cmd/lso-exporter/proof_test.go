@@ -131,7 +131,7 @@ func TestLiveTransactionHidesNoCommittedHang(t *testing.T) {
 		s.command(0, "repair --all --save --backup saved.jsonl")
 		s.end(writer, kgo.TryAbort)
 		time.Sleep(time.Second)
-		s.command(0, "restore --backup saved.jsonl --execute", "Records restored: 1", "--to 0")
+		s.command(0, "restore --backup saved.jsonl --execute", "Records restored: 1", "Skipped 1: the transaction was aborted")
 		s.mustShow("orders", 0, "a")
 	})
 }

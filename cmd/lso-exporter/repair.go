@@ -41,11 +41,12 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 	command.Flag("topic", "Repair this topic. May be repeated.").PlaceHolder("NAME").StringsVar(&f.Topics)
 	partitionFlag(command, "partition", "Repair one transaction in this partition of --topic.", &f.Partition)
 	int64Flag(command, "start-offset", "OFFSET", "With --partition, where the transaction starts. Default: the oldest.", &f.StartOffset)
+	f.addLocations(command)
 	command.Flag("execute", "Apply the plan. Needs --backup. Default: only print the plan.").BoolVar(&f.execute)
 	command.Flag("backup", "New file for records. With -, a dry run prints it and --execute reads it.").PlaceHolder("FILE").StringVar(&f.Backup)
 	command.Flag("save", "Only save the open records to --backup, also those of live transactions.").BoolVar(&f.Save)
-	command.Flag("commit", "Commit one transaction of unknown outcome. Its records become visible.").BoolVar(&f.commit)
-	command.Flag("abort", "Abort one transaction whose outcome is unknown. Its records are lost.").BoolVar(&f.abort)
+	command.Flag("commit", "Commit one transaction or --range of unknown outcome. Its records become visible.").BoolVar(&f.commit)
+	command.Flag("abort", "Abort one transaction or --range of unknown outcome. Its records are lost.").BoolVar(&f.abort)
 	command.Flag("rewrite", "Let a rewrite leave one producer's doubtful records in the backup.").BoolVar(&f.Rewrite)
 	command.Flag("accept-loss", "Give up committed records that were aborted, and end their alert.").BoolVar(&f.AcceptLoss)
 	command.Flag("producer-stopped", "Confirm that the producers are stopped, if the plan asks for it.").BoolVar(&f.ProducerStopped)
@@ -95,8 +96,10 @@ func (f *repairFlags) check() error {
 		return errors.New("--partition needs exactly one --topic, for example --topic orders --partition 3")
 	case f.StartOffset.IsKnown() && !f.Partition.IsKnown():
 		return errors.New("--start-offset needs --topic and --partition")
-	case f.all == (len(named)+len(f.ProducerIDs) > 0), slices.Contains(named, ""):
-		return errors.New("select the transactions either with --transactional-id ID, --producer-id ID and --topic NAME, or with --all")
+	case !f.Since.IsZero() && (f.commit || f.abort):
+		return errors.New("--commit and --abort need exact records: replace --since with the --range that its plan prints")
+	case f.all == (len(named)+len(f.ProducerIDs)+len(f.Ranges) > 0), slices.Contains(named, ""):
+		return errors.New("select the transactions either with --transactional-id ID, --producer-id ID, --topic NAME and --range RANGE, or with --all")
 	}
 	return nil
 }
@@ -149,6 +152,9 @@ func runRepair(p *cli.Process, c config.Config, f *repairFlags) (err error) {
 	case f.output == "text" && len(plan.Transactions) > 0:
 		_, err = fmt.Fprint(out, plan.DryRunText(f.howToApply(c)))
 	}
+	if !exports { // the next step applies what the backup has, and fails for the rest
+		err = cmp.Or(err, plan.CheckErr())
+	}
 	err = cmp.Or(err, plan.ProofErr())
 	if unread := repairer.FindRemaining(p.Stop, plan); unread != nil {
 		warnTo(p)("the transactions may also hang outside the selection: " + unread.Error())
@@ -156,7 +162,7 @@ func runRepair(p *cli.Process, c config.Config, f *repairFlags) (err error) {
 	if f.output == "json" {
 		return errors.Join(err, writeJSON(out, plan))
 	}
-	fmt.Fprint(out, plan.RemainingText())
+	fmt.Fprint(out, plan.RemainingText(), plan.UnresolvedText(f.howToResolve(c)))
 	return err
 }
 

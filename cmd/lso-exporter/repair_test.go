@@ -308,7 +308,7 @@ func TestSavedRecordsSurviveALiveAbort(t *testing.T) {
 		s.command(1, "restore --execute --backup open-0-0-0.jsonl", "has not ended")
 		s.end(cl, kgo.TryAbort)
 		time.Sleep(time.Second)
-		s.command(0, "restore --execute --backup open-0-0-0.jsonl", "Records restored: 1", "Skipped 150: the outcome is unknown")
+		s.command(0, "restore --execute --backup open-0-0-0.jsonl", "Records restored: 1", "Skipped 150: the transaction was aborted")
 		s.mustShow("orders", 0, "paid")
 	})
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -107,6 +108,9 @@ func runRestore(p *cli.Process, c config.Config, f *restoreFlags) error {
 	}
 	if plan == nil {
 		return err
+	}
+	if limited := f.From.IsKnown() || f.To.IsKnown(); f.execute && !limited {
+		err = cmp.Or(err, plan.Remainder())
 	}
 	if f.output == "json" {
 		return errors.Join(err, writeJSON(p.Stdout, plan))

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -33,6 +34,7 @@ type site struct {
 	admin   *kadm.Client
 	base    string // of the exporter's pages
 	log     *journal
+	stop    func() // ends the exporter before the test does
 }
 
 // startCluster starts a cluster that closes with the test.
@@ -90,15 +92,16 @@ func newSiteWith(t *testing.T, cluster *simbroker.Cluster, environment []string,
 		writer.Close()
 	}()
 	log := &journal{lines: logLines(reader)}
-	t.Cleanup(func() {
+	end := sync.OnceFunc(func() {
 		cancel()
 		log.count("")
 		if status := <-done; status != cli.ExitOK {
 			t.Errorf("serve ended with status %d", status)
 		}
 	})
+	t.Cleanup(end)
 	base := "http://" + log.await(t, "Listening on")["address"].(string)
-	return &site{t: t, cluster: cluster, client: client, admin: kadm.NewClient(client), base: base, log: log}
+	return &site{t: t, cluster: cluster, client: client, admin: kadm.NewClient(client), base: base, log: log, stop: end}
 }
 
 // logged counts the log lines so far that contain a text.

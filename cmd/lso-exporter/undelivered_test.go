@@ -147,7 +147,7 @@ func TestEachEndOfUndeliveredRecords(t *testing.T) {
 	for ending, act := range map[string]func(s *site, command string){
 		"loss_accepted": func(s *site, command string) {
 			s.command(0, dryRunOf(command)+" --accept-loss", "Accept the loss", "Dry run")
-			s.command(0, command+" --accept-loss", "Records saved to undelivered-0-0-0.jsonl", "Accepted the loss")
+			s.command(0, command+" --accept-loss", "Records saved to undelivered-e52ffdee-0-0-0.jsonl", "Accepted the loss")
 			s.command(0, command, "Nothing to repair")
 			s.mustShow("orders", 0)
 		},
@@ -163,7 +163,7 @@ func TestEachEndOfUndeliveredRecords(t *testing.T) {
 				act(s, e.awaitUndelivered().Commands[0])
 				e.awaitEnding(ending)
 				if ending == "loss_accepted" {
-					s.command(0, "restore --execute --backup undelivered-0-0-0.jsonl")
+					s.command(0, "restore --execute --backup undelivered-e52ffdee-0-0-0.jsonl")
 					s.mustShow("orders", 0, "1", "2")
 				}
 			})
@@ -185,7 +185,7 @@ func TestPartlyDeliveredRecordsStayReported(t *testing.T) {
 		_, err := s.admin.DeleteRecords(t.Context(), kadm.Offsets{"orders": {0: {Topic: "orders", At: 1}}})
 		s.must(err)
 		time.Sleep(time.Minute)
-		s.command(0, e.awaitUndelivered("live: 1, at offsets 2 to 2").Commands[0], "Kafka has deleted 1 of the 3")
+		s.command(1, e.awaitUndelivered("live: 1, at offsets 2 to 2").Commands[0], "Kafka has deleted 1 of the 3")
 		s.mustShow("orders", 0, "2", "3")
 		e.awaitLoss("live at offsets 0 to 0")
 	})

@@ -125,25 +125,6 @@ func IntoNewFile(command, check, file string) string {
 	return "(f=" + file + "; " + strings.Join(steps, " && ") + " || " + fail + ")"
 }
 
-// Deliver returns the step and the command for undelivered records. The step does not offer
-// --accept-loss, because the command also selects the transactions' other topics.
-func (c Commands) Deliver(ends []lag.EndedHang) (step, command string) {
-	step = "Deliver them. They get new offsets, so read_uncommitted consumers receive them twice."
-	var parts []Transaction
-	for _, e := range ends {
-		parts = append(parts, Transaction{e.TransactionalID, lag.Known(e.ProducerID), e.Topic, e.Partition, e.Start})
-	}
-	if needsProof := slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return !e.Announced }); needsProof {
-		c = c.AtProof()
-	} else {
-		c.Exporter = ""
-	}
-	if c.Container != nil { // the plan has the commands that take the backup out of the pod
-		return step + " " + PrintsPlan, c.Repair(Select(parts...)...)
-	}
-	return step, c.Repair(append(Select(parts...), Flag{Name: "--execute"}, Flag{"--backup", parts[0].backupName("undelivered")})...)
-}
-
 // AtProof returns commands that run where the exporter's proof is.
 func (c Commands) AtProof() Commands {
 	if c.Container != nil {
@@ -157,10 +138,4 @@ func (c Commands) AtProof() Commands {
 func (c Commands) Inspect(e lag.EndedHang) string {
 	return c.Line("inspect", Flag{"--topic", e.Topic}, Flag{"--partition", fmt.Sprint(e.Partition)}, Flag{"--producer-id", fmt.Sprint(e.ProducerID)},
 		Flag{"--from", fmt.Sprint(e.First)}, Flag{"--to", fmt.Sprint(e.Last)}, Flag{Name: "--records"})
-}
-
-// InspectDoubt returns the command that lists the batches of an unchecked range.
-func (c Commands) InspectDoubt(d lag.Doubt) string {
-	return c.Line("inspect", Flag{"--topic", d.Topic}, Flag{"--partition", fmt.Sprint(d.Partition)},
-		Flag{"--from", fmt.Sprint(d.First)}, Flag{"--to", fmt.Sprint(d.Last)}, Flag{Name: "--records"})
 }

@@ -31,13 +31,11 @@ func TestSelect(t *testing.T) {
 
 func TestCommandsInASidecar(t *testing.T) {
 	c := Commands{Exporter: "localhost:10308", Container: &Container{Namespace: "shop", Name: "lso", Target: "deployment/app", ProofTarget: "app-1"}}
-	_, fromProof := c.Deliver([]lag.EndedHang{{TransactionalID: "a"}})
-	_, announced := c.Deliver([]lag.EndedHang{{TransactionalID: "a", Announced: true}})
+	_, deliver := c.Deliver([]lag.EndedHang{{TransactionalID: "a", Topic: "t", Start: 7}})
 	for got, want := range map[string]string{
 		c.Diagnose(Flag{"--group", "g"}):       "deployment/app -c lso -- lso-exporter diagnose --group=g",
 		c.Diagnose(Flag{"--application", "a"}): "deployment/app -c lso -- lso-exporter diagnose --exporter=localhost:10308 --application=a",
-		fromProof:                              "-i app-1 -c lso -- lso-exporter repair --transactional-id=a --proof=localhost:10308",
-		announced:                              "-i deployment/app -c lso -- lso-exporter repair --transactional-id=a",
+		deliver:                                "-i deployment/app -c lso -- lso-exporter repair --transactional-id=a --range=t:0:7 --proof=localhost:10308",
 	} {
 		if got != "kubectl -n shop exec "+want {
 			t.Errorf("got %s, want %s", got, want)

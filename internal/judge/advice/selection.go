@@ -36,6 +36,41 @@ func (t Transaction) backupName(prefix string) string {
 	return fmt.Sprintf("%s-%d-%d-%d.jsonl", prefix, producer, t.Partition, t.Start)
 }
 
+// Range returns the flag with which repair finds the transaction after it has ended.
+func (t Transaction) Range() Flag {
+	return Flag{"--range", fmt.Sprintf("%s:%d:%d", t.Topic, t.Partition, t.Start)}
+}
+
+// RangeOf returns the flag with which repair checks some offsets.
+func RangeOf(d lag.Doubt) Flag {
+	return Flag{"--range", fmt.Sprintf("%s:%d:%d-%d", d.Topic, d.Partition, d.First, d.Last)}
+}
+
+// Locate is like Select for transactions of one partition, but also says where their records are. The
+// command then works after they have ended, without an exporter's memory.
+func Locate(transactions ...Transaction) []Flag {
+	var ranges []Flag
+	anonymous := slices.Clone(transactions)
+	for i, t := range transactions {
+		if !t.ProducerID.IsKnown() { // then neither is its start
+			return Select(transactions...)
+		}
+		ranges = append(ranges, t.Range())
+		anonymous[i].TransactionalID = ""
+	}
+	if first, last := transactions[0], transactions[len(transactions)-1]; len(ranges) > 1 && !usable(ranges) {
+		ranges = []Flag{RangeOf(lag.Doubt{Topic: first.Topic, Partition: first.Partition, First: first.Start, Last: last.Start})}
+	}
+	selection := Select(transactions...)
+	if !usable(slices.Concat(selection, ranges)) {
+		selection = Select(anonymous...)
+	}
+	if selection[0].Name == "--topic" { // it would exclude the transactions' other topics
+		return ranges
+	}
+	return append(selection, ranges...)
+}
+
 // maxSelectionBytes limits the names in a selection, so that a command fits into an alert. It has
 // room for the generated ID of a Streams application with a name of 50 characters.
 const maxSelectionBytes = 110

@@ -39,10 +39,12 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		w.writeUndelivered(&t, c)
 	case condition.Exposed:
 		w.writeExposed(&t, c)
-	case condition.Unproven:
-		t.Command = w.commands().Inspect(condition.EndedBehind(w.view, c)[0])
+	case condition.Deleted:
+		t.warn(endsByItself)
+	case condition.Unchecked, condition.Unproven:
+		w.writeUnchecked(&t, c)
 	case condition.OutageUnchecked:
-		t.Command = w.commands().InspectDoubt(condition.Doubts(w.view, c.Subject)[0])
+		w.writeOutageUnchecked(&t, c)
 	case condition.Blocked:
 		w.writeBlocked(&t, c)
 	case condition.Stopped, condition.NotRecovered:

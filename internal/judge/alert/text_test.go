@@ -18,7 +18,7 @@ func hangsWith(verdict lag.Verdict, evidence lag.Evidence, continued bool) func(
 	return func(s *scene) {
 		s.open("import", verdict, 0)
 		s.blocker.Evidence, s.blocker.Continued = &evidence, continued
-		s.run(time.Minute, s.catchUp)
+		s.run(2*time.Minute, s.catchUp)
 	}
 }
 

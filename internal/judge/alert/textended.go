@@ -2,6 +2,21 @@ package alert
 
 import "github.com/lso-exporter/lso-exporter/internal/judge/condition"
 
+// Only an exporter's memory keeps these alerts firing.
+const (
+	endsWithRestart = `A restart of the exporter can end this alert, so "resolved" does not mean delivered.`
+	endsByItself    = `This alert ends after 10 minutes, so "resolved" does not mean delivered.`
+)
+
+// warn adds a sentence to the detail. It comes first if the limit of a label would cut it off.
+func (t *Text) warn(sentence string) {
+	if appended := sentences(t.Detail, sentence); len(appended) <= MaxNextStep {
+		t.Detail = appended
+	} else {
+		t.Detail = sentences(sentence, t.Detail)
+	}
+}
+
 func (w *writer) writeUndelivered(t *Text, c *condition.Condition) {
 	ends := condition.EndedBehind(w.view, c)
 	t.Title = "Committed records in " + place(c.Subject) + " were aborted"
@@ -20,6 +35,25 @@ func (w *writer) writeUndelivered(t *Text, c *condition.Condition) {
 		t.Title += ", and Kafka can delete them " + within(left)
 	}
 	t.Step, t.Command = w.commands().Deliver(ends)
+	t.warn(endsWithRestart)
+	if k := w.Container; k != nil && k.ProofTarget != k.Target {
+		t.Detail = sentences(t.Detail, "If Kafka has compacted the evidence, run the command in the pod "+k.ProofTarget+".")
+	}
+}
+
+func (w *writer) writeUnchecked(t *Text, c *condition.Condition) {
+	t.Command = w.commands().CheckHangs(condition.EndedBehind(w.view, c))
+	if c.Kind.Event {
+		t.warn(endsByItself)
+	} else {
+		t.warn(endsWithRestart)
+	}
+}
+
+func (w *writer) writeOutageUnchecked(t *Text, c *condition.Condition) {
+	t.Title += condition.CountUnchecked(w.view, c.Subject)
+	t.Step, t.Command = w.commands().CheckOutage(condition.DoubtsBehind(w.view, c.Subject))
+	t.warn(endsByItself)
 }
 
 func (w *writer) writeExposed(t *Text, c *condition.Condition) {

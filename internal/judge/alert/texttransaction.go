@@ -127,7 +127,7 @@ func (w *writer) writeHang(t *Text, c *condition.Condition) {
 		return
 	}
 	t.Step = sentences(hang.Step(), advice.PrintsPlan)
-	t.Command = w.commands().Repair(advice.Select(advice.TransactionOf(c.Topic, p.Number, p.Blocker))...)
+	t.Command = w.commands().Repair(advice.Locate(advice.TransactionOf(c.Topic, p.Number, p.Blocker))...)
 }
 
 // describeProducer gives the values that Kafka's own tools need for a hang.

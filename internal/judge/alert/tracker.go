@@ -204,13 +204,14 @@ func (t *Tracker) resume(before, a *Alert) {
 // was reports whether an alert had a state in the previous view.
 func (t *Tracker) was(k Key, s State) bool { return t.previous[k] != nil && t.previous[k].State == s }
 
-// awaitsOutcome reports whether a condition is a hang whose outcome is still being read.
+// awaitsOutcome reports whether a condition is a hang whose outcome is still being read. If an ACL
+// hides it, another exporter may be reading it.
 func (t *Tracker) awaitsOutcome(w *writer, c *condition.Condition) bool {
 	if !t.options.ReadsOutcomes || (c.Kind != condition.Hanging && c.Kind != condition.Ownerless) {
 		return false
 	}
 	b := w.blocker(c.Subject)
-	return b != nil && b.Evidence == nil
+	return b != nil && (b.Evidence == nil || b.Evidence.Reason == lag.OutcomeNotAuthorized)
 }
 
 // carryOverMissing returns what becomes of the previous alerts that have no condition any more. An

@@ -17,7 +17,7 @@ var Unchecked = &Kind{
 	Name: "unchecked", Alert: "KafkaTransactionUnchecked", Level: Partition,
 	Summary:  "had a hang whose marker the exporter cannot check",
 	Impact:   "Records may be lost or duplicated, and no other alert would say so.",
-	NextStep: "Fix the error in the detail, or check the hang with lso-exporter repair --proof.",
+	NextStep: "Fix the error in the detail, or finish the check with lso-exporter repair.",
 	Meaning:  "A transaction may have lost its marker in a hang or an outage, and the exporter cannot determine what became of its records.",
 	Runbook:  Undelivered.Runbook,
 	finder: stateless(func(s *evaluation) {
@@ -33,14 +33,14 @@ var Unchecked = &Kind{
 	}),
 }
 
-const compareRecords = "List the records, and compare them with the application's log."
+const finishCheck = "Finish the check with lso-exporter repair, which prints the next steps."
 
 // Unproven holds after a hang has ended, if nothing shows that its marker did no harm.
 var Unproven = &Kind{
 	Name: "unproven", Alert: Unchecked.Alert, Level: Partition, Event: true,
 	Summary:  "had a hang that may have lost or duplicated records",
 	Impact:   Unchecked.Impact,
-	NextStep: compareRecords,
+	NextStep: finishCheck,
 	Meaning:  "A hang of unknown outcome has ended in the last 10 minutes, or committed offsets got an ABORT marker.",
 	Runbook:  Unchecked.Runbook,
 	finder:   endedEvent(describeUnproven, lag.HangUnproven, lag.HangOffsetsAborted),
@@ -62,7 +62,7 @@ var OutageUnchecked = &Kind{
 	Name: "outage_unchecked", Alert: Unchecked.Alert, Level: Partition, Event: true,
 	Summary:  "may have lost a transaction marker in an outage",
 	Impact:   Unchecked.Impact,
-	NextStep: compareRecords,
+	NextStep: finishCheck,
 	Meaning:  "Partitions have returned from an outage, and in the last 10 minutes the exporter gave up comparing their markers with the coordinators' log.",
 	Runbook:  Unchecked.Runbook,
 	finder: stateless(func(s *evaluation) {
@@ -70,7 +70,7 @@ var OutageUnchecked = &Kind{
 		for _, check := range slices.Backward(s.OutageChecks) {
 			if subject, doubted := doubtedIn(s.View, check); doubted && !reported[subject] {
 				reported[subject] = true
-				s.put(Condition{Subject: subject, For: s.Ended.Sub(check.DoubtedAt), Detail: describeDoubts(Doubts(s.View, subject))})
+				s.put(Condition{Subject: subject, For: s.Ended.Sub(check.DoubtedAt), Detail: describeDoubts(DoubtsBehind(s.View, subject).Doubts)})
 			}
 		}
 	}),
@@ -84,14 +84,31 @@ func doubtedIn(view *lag.View, check lag.OutageCheck) (Subject, bool) {
 	return OfPartition(check.Doubts[0].Topic, check.Doubts[0].Partition), true
 }
 
-// Doubts returns the ranges behind a condition of the kind OutageUnchecked, newest outage first.
-func Doubts(view *lag.View, subject Subject) (doubts []lag.Doubt) {
+// DoubtsBehind sums up the checks behind a condition of the kind OutageUnchecked, newest outage first.
+// Unchecked counts the partitions with a doubt.
+func DoubtsBehind(view *lag.View, subject Subject) (sum lag.OutageCheck) {
 	for _, check := range slices.Backward(view.OutageChecks) {
 		if first, doubted := doubtedIn(view, check); doubted && first == subject {
-			doubts = append(doubts, check.Doubts...)
+			sum.Doubts = append(sum.Doubts, check.Doubts...)
+			sum.Unchecked = max(sum.Unchecked, check.Unchecked)
+			sum.Unlisted = sum.Unlisted || check.Unlisted
+			sum.LastRead = check.LastRead
 		}
 	}
-	return doubts
+	listed := make(map[Subject]bool)
+	for _, d := range sum.Doubts {
+		listed[OfPartition(d.Topic, d.Partition)] = true
+	}
+	sum.Unchecked = max(sum.Unchecked, len(listed))
+	return sum
+}
+
+// CountUnchecked continues the title of a condition of the kind OutageUnchecked, which names one partition.
+func CountUnchecked(view *lag.View, subject Subject) string {
+	if n := DoubtsBehind(view, subject).Unchecked; n > 1 {
+		return fmt.Sprintf(", and is 1 of %d unchecked partitions", n)
+	}
+	return ""
 }
 
 func describeDoubts(doubts []lag.Doubt) string {

@@ -127,7 +127,14 @@ func recordsOf(e lag.EndedHang) string {
 }
 
 func describeUndelivered(e lag.EndedHang, now time.Time) string {
-	detail := fmt.Sprintf("Undelivered records of %s: %d, at offsets %d to %d. %s", producerOf(e), e.Records, e.First, e.Last, describeRemains(e.Remains, now))
+	detail := fmt.Sprintf("Undelivered records of %s: %d, at offsets %d to %d.", producerOf(e), e.Records, e.First, e.Last)
+	switch d, doubted := e.Doubt.Get(); {
+	case e.OnlyDoubtful():
+		detail = fmt.Sprintf("The %s were aborted together with committed records, and their outcome is unknown (%s).", recordsOf(e), d.Reason)
+	case doubted:
+		detail += fmt.Sprintf(" Those at offsets %d to %d may be committed too (%s).", d.First, d.Last, d.Reason)
+	}
+	detail += " " + describeRemains(e.Remains, now)
 	if e.Copying {
 		detail += " Their copies are in an open transaction, so a repair is running or was interrupted."
 	}

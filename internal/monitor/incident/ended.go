@@ -46,6 +46,17 @@ func (r *results) update(ends []lag.EndedHang) (changed []Records) {
 	return changed
 }
 
+// endingOf returns the ending of an incident with records. It is not good until all its markers are checked.
+func (r results) endingOf(i *Incident) Ending {
+	worst := worstResult(i.Records)
+	for key := range i.hangs {
+		if r[key] == lag.HangUnchecked && (worst == lag.HangDelivered || worst == lag.HangNotNeeded) {
+			return Unknown
+		}
+	}
+	return Ending(worst)
+}
+
 // withRecords adds or replaces an entry. It returns a new list, because callers hold the old one.
 func withRecords(list []Records, entry Records) []Records {
 	return append(slices.DeleteFunc(slices.Clone(list), func(r Records) bool { return r.hangKey == entry.hangKey }), entry)

@@ -27,7 +27,10 @@ func (e ExactlyOnce) has(check lag.OutageCheck) bool {
 // with returns the sum after a check is added or updated.
 func (e ExactlyOnce) with(check lag.OutageCheck) ExactlyOnce {
 	checks := slices.DeleteFunc(slices.Clone(e.checks), func(c lag.OutageCheck) bool { return c.ID == check.ID })
-	checks = append(checks, check)
+	return sumOf(append(checks, check))
+}
+
+func sumOf(checks []lag.OutageCheck) ExactlyOnce {
 	var sum lag.OutageCheck
 	for _, c := range checks {
 		sum.Intact += c.Intact

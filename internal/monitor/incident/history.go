@@ -105,11 +105,13 @@ func (h *History) addResults(ends []lag.EndedHang, now time.Time) (changed []Inc
 	for _, records := range h.results.update(ends) {
 		i := h.incidentOfHang(records, now)
 		i.Records = withRecords(i.Records, records)
-		if !i.End.IsZero() {
-			i.Ending = Ending(worstResult(i.Records))
-		}
 		if !slices.Contains(touched, i) {
 			touched = append(touched, i)
+		}
+	}
+	for _, i := range h.ended {
+		if len(i.Records) > 0 {
+			i.Ending = h.results.endingOf(i)
 		}
 	}
 	for _, i := range touched {

@@ -32,6 +32,11 @@ func (h *History) observeFault(view *lag.View, threshold time.Duration) (changed
 		h.fault.addFault(outages)
 	case view.Failure == "":
 		h.fault.End, h.fault.Ending = view.Ended, KafkaRecovered
+		changed = h.addChecks(view) // the last partitions return with this view
+		if checks := h.fault.Outage.ExactlyOnce.checks; len(checks) > 0 {
+			h.fault.Outage = new(*h.fault.Outage)
+			h.fault.Outage.ExactlyOnce = sumOf(checks)
+		}
 		h.ended = append(h.ended, h.fault)
 		changed = append(changed, *h.fault)
 		h.fault = nil
@@ -82,6 +87,9 @@ func (h *History) addChecks(view *lag.View) (changed []Incident) {
 		before := i.Outage.ExactlyOnce
 		i.Outage = new(*i.Outage)
 		i.Outage.ExactlyOnce = before.with(check)
+		if i == h.fault && i.Outage.ExactlyOnce.Result == lag.OutageIntact { // further partitions may be offline
+			i.Outage.ExactlyOnce.Result = lag.OutageChecking
+		}
 		if result := i.Outage.ExactlyOnce.Result; result != before.Result && result != lag.OutageChecking && i != h.fault {
 			changed = append(changed, *i)
 		}

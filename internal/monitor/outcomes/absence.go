@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	faults "github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -17,10 +18,13 @@ const failoverTime = 30 * time.Second
 // An absence is a period in which the views did not have a partition's offsets.
 type absence struct {
 	place place
-	since time.Time
-	cause absenceCause
+	// since is the first view without the offsets, and lastRead the start of the sweep before.
+	since, lastRead time.Time
+	cause           absenceCause
 	// before and after are unknown if no view had the partition's offsets at that time.
 	before, after lag.Optional[position]
+	// inSync has the last in-sync replicas before the return, or is empty if no view showed them.
+	inSync []int32
 }
 
 // absenceCause is how likely it is that a partition had no leader.
@@ -38,6 +42,8 @@ const (
 type position struct {
 	lastStable, highWatermark lag.Offset
 	leaderEpoch               lag.LeaderEpoch
+	leader                    lag.BrokerID
+	replicas, inSync          int
 }
 
 // positionOf accepts nil.
@@ -47,7 +53,7 @@ func positionOf(p *lag.PartitionView) lag.Optional[position] {
 	}
 	lso, _ := p.LastStable.Get()
 	hwm, _ := p.HighWatermark.Get()
-	return lag.Known(position{lso, hwm, p.LeaderEpoch})
+	return lag.Known(position{lso, hwm, p.LeaderEpoch, p.Leader, p.Replicas, p.InSync})
 }
 
 // absences finds the partitions that return from an outage, by comparing consecutive views.
@@ -57,7 +63,7 @@ type absences struct {
 	cluster  string // of the last view that had one
 }
 
-// observe applies a view, and returns the absences that it ends and that can have lost a marker.
+// observe applies a view, and returns the absences that it ends and that can have lost a marker or records.
 func (as *absences) observe(view *lag.View) (returned []*absence) {
 	if cluster, known := view.Cluster.Get(); known && (as.current == nil || cluster.ID != as.cluster) {
 		as.start(view, cluster.ID)
@@ -73,10 +79,11 @@ func (as *absences) observe(view *lag.View) (returned []*absence) {
 		unwatched := p == nil && (complete || view.Ended.Sub(a.since) > forgetAfter)
 		if !a.after.IsKnown() && !unwatched {
 			a.cause = max(a.cause, a.causeIn(view, p))
+			a.noteInSync(view, p)
 			continue
 		}
 		delete(as.current, at)
-		if a.mayHaveLostMarker() {
+		if a.mayHaveLostMarker() || a.mayBeTruncated() {
 			returned = append(returned, a)
 		}
 	}
@@ -91,30 +98,56 @@ func (as *absences) start(view *lag.View, cluster string) {
 	*as = absences{current: make(map[place]*absence), cluster: cluster}
 	eachPartition(view, func(at place, p *lag.PartitionView) {
 		if p.Leader == lag.NoBroker {
-			as.current[at] = &absence{place: at, since: view.Ended, cause: leaderless}
+			as.current[at] = &absence{place: at, since: view.Ended, lastRead: view.Started, cause: leaderless}
 		}
 	})
 }
 
-// addMissing begins an absence for each partition that the previous view read and this view did not.
-// A partition with a single replica also has one if its leader epoch has risen between the views.
+// addMissing begins an absence for each partition that the previous view read and this view did not, or
+// that has no leader. An election between the views is an absence too, if a marker or records can be lost in it.
 func (as *absences) addMissing(view *lag.View) {
 	for i := range as.previous.Topics {
 		was := &as.previous.Topics[i]
 		topic := history.Topic(view, was.Name)
 		for j := range was.Partitions {
 			before, p := &was.Partitions[j], partitionIn(topic, was.Partitions[j].Number)
-			read := positionOf(p).IsKnown()
-			restarted := read && before.Replicas == 1 && p.Leader == before.Leader && p.LeaderEpoch > before.LeaderEpoch
-			if !before.LastStable.IsKnown() || (read && !restarted) {
+			if !interrupted(before, p) {
 				continue
 			}
-			a := &absence{place: placeIn(as.cluster, was, before.Number), since: view.Ended, before: positionOf(before)}
+			a := &absence{place: placeIn(as.cluster, was, before.Number), since: view.Ended, lastRead: as.previous.Started, before: positionOf(before)}
 			if before.Replicas == 1 {
 				a.cause = unexplained
 			}
-			as.current[a.place] = a
+			a.noteInSync(as.previous, before)
+			as.current[a.place] = cmp.Or(as.current[a.place], a)
 		}
+	}
+}
+
+// interrupted compares a partition in two consecutive views. p is nil if the later view lacks it.
+func interrupted(before, p *lag.PartitionView) bool {
+	switch {
+	case !before.LastStable.IsKnown():
+		return p != nil && p.Leader == lag.NoBroker
+	case !positionOf(p).IsKnown():
+		return true
+	case p.LeaderEpoch <= before.LeaderEpoch:
+		return false
+	case before.Replicas == 1:
+		return p.Leader == before.Leader
+	}
+	return before.InSync < before.Replicas
+}
+
+// noteInSync records the replicas that can take over without losing records. Below the minimum ISR the
+// high watermark stops, so other replicas can be complete too.
+func (a *absence) noteInSync(view *lag.View, p *lag.PartitionView) {
+	switch impaired := view.Outages.Impairment(faults.Key{Topic: a.place.Topic, Partition: a.place.Number}); {
+	case p == nil:
+	case p.Leader == lag.NoBroker && impaired != nil && len(impaired.InSync) > 0:
+		a.inSync = impaired.InSync
+	case p.Leader != lag.NoBroker && impaired == nil && p.InSync == 1:
+		a.inSync = []int32{int32(p.Leader)}
 	}
 }
 
@@ -135,9 +168,38 @@ func (a *absence) mayHaveLostMarker() bool {
 	return a.cause == leaderless || (a.cause == unexplained && read && after.leaderEpoch != before.leaderEpoch)
 }
 
-// idle reports that no transaction was open before the absence, and that nothing was written since.
+// mayBeTruncated reports an election in which a replica without all records can have won.
+func (a *absence) mayBeTruncated() bool {
+	before, known := a.before.Get()
+	after, read := a.after.Get()
+	incomplete := before.inSync < before.replicas || after.highWatermark < before.highWatermark
+	return known && read && after.leaderEpoch > before.leaderEpoch && incomplete
+}
+
+// electedUncleanly reports that a replica outside the ISR has ended an outage. Offsets cannot show
+// whether it lacks records that were written after the last sweep.
+func (a *absence) electedUncleanly() bool {
+	after, read := a.after.Get()
+	return read && a.cause == leaderless && len(a.inSync) > 0 && !slices.Contains(a.inSync, int32(after.leader))
+}
+
+// electionUnknown reports that neither offsets nor the ISR can rule out an unclean election.
+func (a *absence) electionUnknown() bool {
+	after, _ := a.after.Get()
+	return !a.before.IsKnown() && len(a.inSync) == 0 && after.replicas > 1
+}
+
+// hadTransaction reports whether a view showed an open transaction before or after the absence.
+func (a *absence) hadTransaction() bool {
+	before, _ := a.before.Get()
+	after, _ := a.after.Get()
+	return before.lastStable < before.highWatermark || after.lastStable < after.highWatermark
+}
+
+// idle reports that no transaction was open before the absence, and that the log has not changed since.
 func (a *absence) idle() bool {
 	before, known := a.before.Get()
 	after, read := a.after.Get()
-	return known && read && after.highWatermark == before.lastStable
+	unchanged := known && read && after.highWatermark == before.highWatermark
+	return unchanged && !a.hadTransaction() && !a.mayBeTruncated() && !a.electedUncleanly()
 }

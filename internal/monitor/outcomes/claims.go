@@ -22,8 +22,8 @@ type claim struct {
 	end    lag.EndedHang
 	seen   time.Time // the last view with its partition
 	queued bool
-	// proven means that the last read of the hang has decided on all its records.
-	proven bool
+	// provenBefore is the offset before which a read of the hang has decided on all its records.
+	provenBefore int64
 
 	// The last audit, the partition's offsets before it, and the time until the next.
 	at      time.Time
@@ -136,7 +136,7 @@ func (cs *claims) addIntents(view *lag.View) {
 // reopen discards a result that new proof or an intent can improve on.
 func (c *claim) reopen() {
 	if c.end.Result == lag.HangMarked || c.end.Result == lag.HangUnproven {
-		c.Claim = restore.Claim{Key: c.Key, TopicID: c.TopicID, OpenLogStart: c.OpenLogStart}
+		c.Reopen()
 		c.end = lag.EndedHang{}
 	}
 }

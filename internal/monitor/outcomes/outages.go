@@ -1,9 +1,11 @@
 package outcomes
 
 import (
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -21,10 +23,15 @@ type outage struct {
 // A check compares the markers of one returned partition with the coordinators' log.
 type check struct {
 	absence
+	// outage is nil for a failover, which is only checked for truncation.
 	outage *outage
 	state  checkState
 	// open has the start offsets of the transactions that remain after the first read.
 	open []int64
+	// rest is what the next read continues with, or nil. It ends at the high watermark restUntil, so that
+	// a busy partition cannot keep it going.
+	rest      *evidence.Window
+	restUntil int64
 	// dueSince is when the check last became due, and readAt when it was last read.
 	dueSince, readAt time.Time
 
@@ -49,14 +56,21 @@ type outages struct {
 	absences absences
 	list     []*outage // oldest first
 	count    int
+	// failovers become outages if their log turns out to be truncated.
+	failovers []*check
 }
 
 // observe applies a view, and returns the results for it.
 func (all *outages) observe(view *lag.View, known *claims) (results []lag.OutageCheck) {
 	now := view.Ended
 	for _, a := range all.absences.observe(view) {
-		all.add(a, now)
+		if a.mayHaveLostMarker() {
+			all.add(a, now)
+		} else {
+			all.failovers = append(all.failovers, &check{absence: *a, dueSince: now})
+		}
 	}
+	all.advanceFailovers(view, known)
 	all.list = slices.DeleteFunc(all.list, func(o *outage) bool {
 		finished := o.Pending == 0 && now.Sub(o.pendingAt) > resultLasts
 		return finished || now.Sub(o.Returned) > forgetAfter || o.checks[0].place.cluster != all.absences.cluster
@@ -74,6 +88,16 @@ func (all *outages) observe(view *lag.View, known *claims) (results []lag.Outage
 	return results
 }
 
+func (all *outages) advanceFailovers(view *lag.View, known *claims) {
+	for _, c := range all.failovers {
+		c.advance(view, known)
+		if c.doubted {
+			all.add(&c.absence, view.Ended)
+		}
+	}
+	all.failovers = slices.DeleteFunc(all.failovers, func(c *check) bool { return c.state == checkDone || c.place.cluster != all.absences.cluster })
+}
+
 // add begins the check of a returned partition.
 func (all *outages) add(a *absence, now time.Time) {
 	if n := len(all.list); n == 0 || a.since.After(all.list[n-1].Returned) {
@@ -82,6 +106,9 @@ func (all *outages) add(a *absence, now time.Time) {
 	}
 	o := all.list[len(all.list)-1]
 	o.Returned, o.pendingAt = now, now
+	if len(o.checks) == 0 || a.lastRead.Before(o.LastRead) {
+		o.LastRead = a.lastRead
+	}
 	c := &check{absence: *a, outage: o, dueSince: now}
 	if a.idle() {
 		c.state = checkDone
@@ -92,43 +119,63 @@ func (all *outages) add(a *absence, now time.Time) {
 	}
 }
 
-// due returns up to a batch of the checks that must be read.
+// due returns up to a batch of the checks that must be read. Those that have waited longest come first,
+// so that a long scan delays no other.
 func (all *outages) due() (batch []*check) {
-	for _, o := range all.list {
-		for _, c := range o.checks {
-			if c.state == checkDue && len(batch) < batchSize {
+	add := func(checks []*check) {
+		for _, c := range checks {
+			if c.state == checkDue {
 				batch = append(batch, c)
 			}
 		}
 	}
-	return batch
+	for _, o := range all.list {
+		add(o.checks)
+	}
+	add(all.failovers)
+	slices.SortStableFunc(batch, func(a, b *check) int { return a.readAt.Compare(b.readAt) })
+	return batch[:min(len(batch), batchSize)]
 }
 
-// tally counts the partitions by result. Those that are still without a leader are pending.
+// tally counts the partitions by result. Those that have not returned are pending.
 func (o *outage) tally(away *absences) {
 	counts := make(map[lag.OutageResult]int)
+	pending := make(map[string]bool)
+	o.Open = 0
 	for _, c := range o.checks {
-		counts[c.result()]++
-	}
-	for _, a := range away.current {
-		if a.cause == leaderless && !a.since.Before(o.Began) && !a.since.After(o.Returned) {
-			counts[lag.OutageChecking]++
+		result := c.result()
+		counts[result]++
+		if result != lag.OutageChecking {
+			continue
+		}
+		pending[c.place.Topic] = true
+		if c.state == checkAwaitsMarker || c.has("") {
+			o.Open++
 		}
 	}
+	for _, a := range away.current {
+		if !a.since.After(o.Returned) {
+			counts[lag.OutageChecking]++
+			pending[a.place.Topic] = true
+		}
+	}
+	o.PendingTopics = slices.Sorted(maps.Keys(pending))
 	o.Intact, o.Damaged = counts[lag.OutageIntact], counts[lag.OutageDamaged]
 	o.Unchecked, o.Pending = counts[lag.OutageUnchecked], counts[lag.OutageChecking]
 }
 
+// has reports whether a claim has one of some results.
+func (c *check) has(results ...lag.HangResult) bool {
+	return slices.ContainsFunc(c.claims, func(k *claim) bool { return slices.Contains(results, k.end.Result) })
+}
+
 func (c *check) result() lag.OutageResult {
-	has := func(results ...lag.HangResult) bool {
-		return slices.ContainsFunc(c.claims, func(k *claim) bool { return slices.Contains(results, k.end.Result) })
-	}
 	switch {
-	case has(lag.HangExposed, lag.HangUndelivered, lag.HangDelivered, lag.HangAccepted, lag.HangDeleted):
+	case c.has(lag.HangExposed, lag.HangUndelivered, lag.HangDelivered, lag.HangAccepted, lag.HangDeleted):
 		return lag.OutageDamaged
-	case c.state != checkDone, has("", lag.HangUnchecked):
+	case c.state != checkDone, c.has("", lag.HangUnchecked):
 		return lag.OutageChecking
-	case c.doubted, has(lag.HangUnproven, lag.HangOffsetsAborted):
+	case c.doubted, c.has(lag.HangUnproven, lag.HangOffsetsAborted):
 		return lag.OutageUnchecked
 	}
 	return lag.OutageIntact
@@ -158,9 +205,11 @@ func (c *check) advance(view *lag.View, known *claims) {
 }
 
 // handOver leaves a hang with a proven outcome to its claim, which need not scan up to the marker.
+// Proof from before the return does not count, because the outage can have lost a later marker.
 func (c *check) handOver(known *claims) {
+	after, _ := c.after.Get()
 	for _, k := range known.byPlace[c.place] {
-		if at := slices.Index(c.open, k.StartOffset); at >= 0 && k.proven {
+		if at := slices.Index(c.open, k.StartOffset); at >= 0 && k.provenBefore >= max(int64(after.highWatermark), k.StartOffset+1) {
 			c.open = slices.Delete(c.open, at, at+1)
 			c.claims = append(c.claims, k)
 		}
@@ -173,7 +222,11 @@ func (c *check) doubt(first, last int64, reason lag.OutcomeReason, now time.Time
 	c.doubted = true
 	o := c.outage
 	o.DoubtedAt, o.pendingAt = now, now
-	if len(o.Doubts) < maxListed && !slices.Contains(o.Doubts, d) {
+	switch {
+	case slices.Contains(o.Doubts, d):
+	case len(o.Doubts) < maxListed:
 		o.Doubts = append(o.Doubts, d)
+	default:
+		o.Unlisted = true
 	}
 }

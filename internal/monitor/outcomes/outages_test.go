@@ -1,6 +1,7 @@
 package outcomes
 
 import (
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -63,5 +64,52 @@ func TestAnOutageSaysWhatItLeftOut(t *testing.T) {
 	want := lag.Doubt{Topic: "orders", Partition: 1, First: 5, Last: 8, Reason: lag.OutcomeStoppedEarly}
 	if got := all.observe(late, &known); len(got) != 1 || got[0].Unchecked != 2 || got[0].Doubts[1] != want {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestIntactNeedsEveryPartitionBackAndWhole(t *testing.T) {
+	before, after := readable(1, 5), readable(3, 5)
+	open := readable(1, 9)
+	open.LastStable = lag.Known[lag.Offset](5)
+	unread := lag.PartitionView{Leader: 1, Replicas: 3, InSync: 3}
+	for name, c := range map[string]struct {
+		views [][]lag.PartitionView
+		want  lag.OutageResult
+	}{
+		"both return":          {[][]lag.PartitionView{{before, before}, {offline, before}, {offline, offline}, {after, after}}, lag.OutageIntact},
+		"the earlier returns":  {[][]lag.PartitionView{{before, before}, {offline, before}, {offline, offline}, {after, offline}}, lag.OutageChecking},
+		"the later returns":    {[][]lag.PartitionView{{before, before}, {offline, before}, {offline, offline}, {offline, after}}, lag.OutageChecking},
+		"one stays unreadable": {[][]lag.PartitionView{{before, before}, {unread, offline}, {unread, after}}, lag.OutageChecking},
+		"one was never read":   {[][]lag.PartitionView{{unread, before}, {offline, offline}, {offline, after}}, lag.OutageChecking},
+		"truncated to the LSO": {[][]lag.PartitionView{{open}, {offline}, {after}}, lag.OutageUnchecked},
+	} {
+		var all outages
+		var known claims
+		var view *lag.View
+		for n, partitions := range c.views {
+			view = viewAt(10*n, partitions...)
+			all.observe(view, &known)
+		}
+		for _, due := range all.due() {
+			newReading(due, view.Ended).apply(&known, view.Ended)
+		}
+		if got := all.observe(view, &known); len(got) != 1 || got[0].Result() != c.want {
+			t.Errorf("%s: got %+v, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestAFailedCheckIsRepeated(t *testing.T) {
+	var all outages
+	var known claims
+	for n, p := range []lag.PartitionView{readable(1, 5), offline, readable(3, 9)} {
+		all.observe(viewAt(10*n, p), &known)
+	}
+	now := viewAt(20).Ended
+	runReadings(t.Context(), unconnected{errors.New("refused")}, []*reading{newReading(all.due()[0], now)})[0].apply(&known, now)
+	for want, seconds := range []int{30, 40} {
+		if got := all.observe(viewAt(seconds, readable(3, 9)), &known); len(all.due()) != want || got[0].Result() != lag.OutageChecking {
+			t.Errorf("at %d s: %d reads are due, and the result is %s", seconds, len(all.due()), got[0].Result())
+		}
 	}
 }

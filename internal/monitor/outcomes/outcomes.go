@@ -57,10 +57,11 @@ type Finder struct {
 
 // hang is the hanging transaction that holds a partition.
 type hang struct {
-	place   place
-	blocker evidence.Blocked // as last confirmed
-	seen    time.Time
-	queued  bool
+	place         place
+	blocker       evidence.Blocked // as last confirmed
+	highWatermark lag.Offset       // at that time
+	seen          time.Time
+	queued        bool
 
 	// starts are the start offsets of the partition's open transactions, as last described. lasting
 	// are those that the description before had too, and examined those that need no further read.
@@ -157,6 +158,7 @@ func (f *Finder) observe(at place, p *lag.PartitionView) (due bool) {
 			f.claims.add(at, b.Key(), f.now) // its end counts even if it gets no proof
 		}
 		h.blocker, h.seen = evidence.Blocked{Partition: b.Partition, Blocker: new(*p.Blocker)}, f.now
+		h.highWatermark, _ = p.HighWatermark.Get()
 		h.observeStarts(p.Blocker.OpenStarts)
 		h.queued = h.queued || h.due(f.now) || h.behindDue(f.now)
 	case h == nil || !read:

@@ -22,6 +22,8 @@ import (
 type job struct {
 	hang    *hang
 	blocker evidence.Blocked
+	// highWatermark precedes the read.
+	highWatermark lag.Offset
 	// behindOnly means that the hang's own evidence is current.
 	behindOnly bool
 }
@@ -66,6 +68,7 @@ func (f *Finder) work(ctx context.Context, o Options) {
 			f.recordReadings(done)
 		}
 		if len(t.audits) > 0 {
+			f.refresh(t.audits)
 			limited, cancel := context.WithTimeout(ctx, batchTimeout)
 			runAudits(limited, client, t.audits, func(at place, key proof.Key) *proof.Set { return f.kept(o.Directory, at, key) })
 			cancel()
@@ -73,6 +76,15 @@ func (f *Finder) work(ctx context.Context, o Options) {
 		if ctx.Err() == nil {
 			f.recordAudits(o, t.audits)
 		}
+	}
+}
+
+// refresh copies the claims of some audits again, because a reading can have added evidence.
+func (f *Finder) refresh(audits []*audit) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, a := range audits {
+		a.copy = a.of.Claim
 	}
 }
 
@@ -107,7 +119,7 @@ func (f *Finder) nextHangs() (batch []job) {
 		if len(batch) > 0 && h.again == alone {
 			break
 		}
-		j := job{hang: h, blocker: h.blocker, behindOnly: h.evidence != nil && h.again == never && !h.grown(h.blocker.Blocker)}
+		j := job{hang: h, blocker: h.blocker, highWatermark: h.highWatermark, behindOnly: h.evidence != nil && h.again == never && !h.grown(h.blocker.Blocker)}
 		if j.behindOnly {
 			j.blocker.Examined = append(slices.Clone(h.examined), h.blocker.Key().StartOffset)
 		}
@@ -182,10 +194,14 @@ func (f *Finder) record(o Options, batch []job, findings []evidence.Finding) {
 		for _, k := range packed {
 			f.claims.add(h.place, k.key, f.now)
 		}
-		f.claims.add(h.place, j.blocker.Key(), f.now).proven = !h.evidence.Incomplete
+		if c := f.claims.add(h.place, j.blocker.Key(), f.now); !j.behindOnly && !found.Incomplete {
+			c.provenBefore = int64(j.highWatermark)
+		}
 		for _, behind := range found.Behind {
 			key := evidence.Blocked{Partition: h.place.TopicPartition, Blocker: behind.Blocker}.Key()
-			f.claims.add(h.place, key, f.now).proven = !behind.Evidence.Incomplete
+			if c := f.claims.add(h.place, key, f.now); !behind.Evidence.Incomplete {
+				c.provenBefore = int64(j.highWatermark)
+			}
 		}
 		f.mu.Unlock()
 		if changed && o.Found != nil {
@@ -239,13 +255,18 @@ func (f *Finder) recordReadings(readings []*reading) {
 // claimSuspect keeps a suspect's proof, and queues its audit. The caller holds the lock.
 func (f *Finder) claimSuspect(at place, s *evidence.Stretch) *claim {
 	c := f.claims.add(at, s.Key(), f.now)
-	// Proof from the time of the hang had fewer transactions to choose from.
-	improves := !s.Incomplete || f.proofs.find(at, c.Key) == nil
-	if s.Proof == nil || c.proven || !improves {
+	if s.LastOffset() < c.provenBefore {
 		return c
 	}
-	if k, err := pack(s.Proof); err == nil { // without proof, the claim ends as unproven
-		f.proofs.put(at, []*kept{k})
+	// Proof from the time of the hang had fewer transactions to choose from.
+	if improves := !s.Incomplete || f.proofs.find(at, c.Key) == nil; improves && s.Proof != nil {
+		if k, err := pack(s.Proof); err == nil { // the judgement suffices for the claim itself
+			f.proofs.put(at, []*kept{k})
+		}
+	}
+	c.Judged = s.Judgement()
+	if c.pending() {
+		c.Reopen()
 	}
 	c.reopen()
 	if c.end.Result == "" {

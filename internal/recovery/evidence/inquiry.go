@@ -83,7 +83,7 @@ func (q *inquiry) readRecords(ctx context.Context) error {
 	// A live transaction can be long, and its later batches matter only after a leader change.
 	ordinary := q.presumedLive && len(q.Kept.Of(q.Key())) == 0
 	open := openRecords{producer: q.Producer, offsets: q.Partition.Topic == offsetsTopic}
-	whole, err := open.read(ctx, q.log, q.Limits.budget(), func(b *logread.Batch) bool {
+	whole, err := open.read(ctx, q.log, q.Limits.Budget(), func(b *logread.Batch) bool {
 		return ordinary && int32(b.ProducerEpoch) >= q.Producer.ProducerEpoch && b.PartitionLeaderEpoch >= q.log.LeaderEpoch()
 	})
 	switch {
@@ -115,7 +115,7 @@ func (q *inquiry) readPrevious(ctx context.Context) {
 		q.previous = lag.Known(proof.Markers{None: true})
 		return
 	}
-	b, err := lastBatchBefore(ctx, q.log, q.Producer.ProducerID, q.Producer.CurrentTxnStartOffset, q.Limits.budget())
+	b, err := lastBatchBefore(ctx, q.log, q.Producer.ProducerID, q.Producer.CurrentTxnStartOffset, q.Limits.Budget())
 	q.failed(err)
 	q.previous = lag.Known(proof.Markers{Previous: markerOf(b)})
 }
@@ -186,6 +186,7 @@ func (q *inquiry) conclude(ctx context.Context, found *search) {
 			q.Proof.Epochs = append(q.Proof.Epochs, trimmed(e))
 		}
 	}
+	q.trace = q.traceIn(h)
 	q.keep = nil // it holds the whole history
 }
 
@@ -213,7 +214,7 @@ func (q *inquiry) refine(ctx context.Context) {
 		return
 	}
 	var err error
-	markers.Recent, err = recentMarkers(ctx, q.log, q.Producer.ProducerID, markers.Previous, q.Limits.budget())
+	markers.Recent, err = recentMarkers(ctx, q.log, q.Producer.ProducerID, markers.Previous, q.Limits.Budget())
 	q.failed(err)
 	q.previous = lag.Known(markers)
 }

@@ -21,7 +21,7 @@ func Recall(ctx context.Context, cluster *logread.Cluster, s *Subject, lastOffse
 	log, err := cluster.Partition(ctx, s.Partition)
 	if err == nil {
 		log.HighWatermark = min(log.HighWatermark, lastOffset+1)
-		_, err = open.read(ctx, log, s.Limits.budget(), everyBatch)
+		_, err = open.read(ctx, log, s.Limits.Budget(), everyBatch)
 	}
 	switch {
 	case err != nil:
@@ -37,7 +37,7 @@ func Recall(ctx context.Context, cluster *logread.Cluster, s *Subject, lastOffse
 // everyBatch lets a scan continue.
 func everyBatch(*logread.Batch) (done bool) { return false }
 
-// Proven is a range of offsets in which a producer's records have a proven outcome.
+// Proven is a range of offsets in which a producer's records share what is proven about their outcome.
 type Proven struct {
 	Outcome     lag.Outcome
 	First, Last int64
@@ -49,6 +49,8 @@ type Recollection struct {
 	// Ranges cover the retained records, and Original those that the proof describes. Both are in
 	// log order.
 	Ranges, Original []Proven
+	// Undecided covers the described records whose outcome the proof leaves unknown.
+	Undecided []Proven
 	// Decided reports that the proof has the outcome of every record that hung.
 	Decided bool
 	proof.Offsets
@@ -75,26 +77,28 @@ func Recollect(ctx context.Context, cluster *logread.Cluster, log *logread.Parti
 	for _, e := range furthest.Epochs {
 		described = append(described, e.Records)
 	}
-	found.Original = q.provenIn(described)
+	found.Original, found.Undecided = q.recallRanges(described)
 	// The records of an unfinished transaction did not hang: they get their own marker.
 	fromStart := len(found.Original) > 0 && (described[0].First != nil || log.LogStart > key.StartOffset)
 	found.Decided = fromStart && (!q.Incomplete || q.Reason == lag.OutcomeUnfinished || q.Reason == lag.OutcomeStale)
 	retained, err := recordsOf(ctx, log, furthest)
 	if err == nil && len(retained) > 0 {
-		found.Ranges = q.provenIn(retained)
+		found.Ranges, _ = q.recallRanges(retained)
 	}
 	return found, err
 }
 
-// provenIn returns the ranges of some records that the kept proof decides.
-func (q *inquiry) provenIn(records []proof.Records) (ranges []Proven) {
+// recallRanges divides some records by whether the kept proof decides them.
+func (q *inquiry) recallRanges(records []proof.Records) (decided, undecided []Proven) {
 	q.recall(records)
-	for _, r := range records {
-		if c := q.claims[r.ProducerEpoch]; c.outcome != lag.OutcomeUnknown {
-			ranges = append(ranges, Proven{c.outcome, r.Runs[0].FirstOffset, min(c.through, r.Runs[len(r.Runs)-1].LastOffset)})
+	for _, r := range q.rangesIn(records) {
+		if r.Outcome == lag.OutcomeUnknown {
+			undecided = append(undecided, r)
+		} else {
+			decided = append(decided, r)
 		}
 	}
-	return ranges
+	return decided, undecided
 }
 
 // NextMarker returns the marker of the producer's first transaction in the partition after the

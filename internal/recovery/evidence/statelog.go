@@ -117,7 +117,7 @@ type stateScan struct {
 }
 
 func (c *stateScan) run(ctx context.Context, log *logread.Partition, limits Limits) error {
-	for b, err := range log.BatchesBefore(ctx, log.HighWatermark, limits.budget()) {
+	for b, err := range log.BatchesBefore(ctx, log.HighWatermark, limits.Budget()) {
 		if err != nil {
 			return err
 		}

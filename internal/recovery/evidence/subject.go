@@ -36,6 +36,7 @@ type Subject struct {
 	// Err is the failure that made the outcome unknown, if another attempt may succeed.
 	Err error
 
+	trace        Trace
 	presumedLive bool // a sweep did not find it hanging
 }
 
@@ -51,7 +52,8 @@ type Limits struct {
 // __transaction_state, and the records take about 4 MiB.
 var Bounded = Limits{Scan: 256 << 20, States: 30_000}
 
-func (l Limits) budget() *logread.Budget { return new(cmp.Or(l.Scan, math.MaxInt64)) }
+// Budget returns a new budget for one scan.
+func (l Limits) Budget() *logread.Budget { return new(cmp.Or(l.Scan, math.MaxInt64)) }
 
 // Key identifies the subject's proof.
 func (s *Subject) Key() proof.Key {

@@ -2,9 +2,8 @@ package evidence
 
 import (
 	"context"
+	"errors"
 	"slices"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
@@ -28,14 +27,17 @@ func Decide(ctx context.Context, cluster *logread.Cluster, suspects []*Stretch) 
 		if owner := owners[s.Producer.ProducerID]; owner != nil {
 			s.TransactionalID = owner.ID
 		}
-		q := &inquiry{Subject: &s.Subject, session: shared, log: s.log, records: s.doubtful(), ending: s.Marker}
+		q := &inquiry{Subject: &s.Subject, session: shared, log: s.log, records: s.doubtful, ending: s.Marker}
 		q.boundHistory(ctx)
 		inquiries = append(inquiries, q)
 	}
 	concludeAll(ctx, cluster, inquiries)
 	for _, s := range suspects {
-		if s.Proof != nil && s.Committed && s.Marker.Type == logread.Abort && s.Partition.Topic != offsetsTopic {
-			s.Proof.Offsets = s.unmarkedOffsets(ctx, cluster)
+		if s.Marker.Type == logread.Abort && (s.Committed || s.Incomplete) && s.Partition.Topic != offsetsTopic {
+			s.Offsets = s.unmarkedOffsets(ctx, cluster)
+		}
+		if s.Proof != nil {
+			s.Proof.Offsets = s.Offsets
 		}
 	}
 }
@@ -63,28 +65,20 @@ func (s *Stretch) unmarkedOffsetsIn(ctx context.Context, cluster *logread.Cluste
 	if err != nil {
 		return nil, err
 	}
-	from, err := log.OffsetAt(ctx, s.beganMs()-maxSkewMs)
+	from, err := log.OffsetAt(ctx, s.Trace().beganMs-maxSkewMs)
 	if err != nil {
 		return nil, err
 	}
-	scan, err := Window{From: from, Until: log.HighWatermark}.Scan(ctx, log)
+	scan, err := Window{From: from, Until: log.HighWatermark, UntilMs: s.Marker.WrittenMs + maxSkewMs, Limits: s.Limits}.Scan(ctx, log)
 	for _, c := range slices.Concat(scan.Suspects, scan.Open) {
 		epoch := c.batches.epochs[0].ProducerEpoch
-		if c.Producer.ProducerID == s.Producer.ProducerID && s.claims[epoch].outcome == lag.OutcomeCommitted {
+		decided, doubtful := s.claims[epoch]
+		if c.Producer.ProducerID == s.Producer.ProducerID && doubtful && decided.outcome != lag.OutcomeAborted {
 			found = append(found, proof.OpenOffsets{Partition: tp.Number, StartOffset: c.Key().StartOffset, ProducerEpoch: epoch})
 		}
 	}
-	return found, err
-}
-
-// beganMs returns the time at which the first transaction of a suspect's proof began.
-func (s *Stretch) beganMs() int64 {
-	for _, e := range s.Proof.Epochs {
-		for _, r := range e.History {
-			if r.State == kmsg.TransactionStateOngoing {
-				return r.UpdatedMs
-			}
-		}
+	if err == nil && scan.Gap && len(found) == 0 {
+		err = errors.New("compaction may have removed the offset commits")
 	}
-	return s.Marker.WrittenMs
+	return found, err
 }

@@ -3,6 +3,7 @@ package evidence
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -21,6 +22,15 @@ type Window struct {
 	LeaderEpoch int32
 	// Starts restricts the window to the transactions with these start offsets, unless it is empty.
 	Starts []int64
+	// Hung means that the transactions are known to have hung, so each needs a decision.
+	Hung bool
+	// UntilMs ends the window at the first marker that was written later, unless it is 0.
+	UntilMs int64
+	// Limits bound the scan and the decisions on its suspects.
+	Limits Limits
+
+	// begun has the stretches that were open when an earlier scan stopped at From.
+	begun []*Stretch
 }
 
 // A Stretch is a producer's records between two of its markers. Consumers treat a stretch as one
@@ -34,6 +44,8 @@ type Stretch struct {
 	batches openRecords
 	// earlier is the records before the last change of the leader epoch or the producer epoch.
 	earlier []proof.Records
+	// doubtful is the records that can belong to an earlier transaction than the marker.
+	doubtful []proof.Records
 }
 
 // Scan is the stretches of a window that need a decision.
@@ -42,42 +54,60 @@ type Scan struct {
 	Suspects, Open []*Stretch
 	// Gap reports that Kafka has deleted records of the window.
 	Gap bool
+	// Rest is the part of the window that the read limit left unread, or nil.
+	Rest *Window
 }
 
 // Scan reads the window, and continues to the markers of its transactions. What it has found stays
-// valid after an error.
+// valid after an error. Its memory does not depend on the size of the records.
 func (w Window) Scan(ctx context.Context, log *logread.Partition) (found Scan, err error) {
 	open := make(map[int64]*Stretch)
-	next := w.From
-	for b, err := range log.Batches(ctx, w.From, log.HighWatermark, Bounded.budget()) {
+	for _, s := range w.begun {
+		open[s.Producer.ProducerID] = s.continuedIn(log)
+	}
+	for b, err := range log.Batches(ctx, w.From, log.HighWatermark, w.Limits.Budget()) {
+		if errors.Is(err, logread.ErrBudget) {
+			w.begun = oldestFirst(open)
+			found.Rest = &w
+		}
 		if err != nil {
 			return found, err
 		}
-		found.Gap = found.Gap || next < min(b.FirstOffset, w.Until)
-		next = b.LastOffset() + 1
-		if w.LeaderEpoch > 0 && b.PartitionLeaderEpoch >= w.LeaderEpoch {
+		found.Gap = found.Gap || w.From < min(b.FirstOffset, w.Until)
+		w.From = b.LastOffset() + 1
+		if w.endsAt(b) {
 			w.Until = min(w.Until, b.FirstOffset)
 		}
 		switch s := open[b.ProducerID]; {
 		case s == nil && w.starts(b):
-			open[b.ProducerID] = newStretch(log, b)
+			open[b.ProducerID] = newStretch(log, b, w.Limits)
 		case s == nil:
 		case !b.Control():
 			s.add(b)
 		case b.Marker != "":
 			delete(open, b.ProducerID)
-			s.Marker = markerOf(b)
-			if b.FirstOffset >= w.MarkedFrom && len(s.doubtful()) > 0 {
+			s.end(markerOf(b), w.Hung)
+			if b.FirstOffset >= w.MarkedFrom && len(s.doubtful) > 0 {
 				found.Suspects = append(found.Suspects, s)
 			}
 		}
-		if next >= w.Until && len(open) == 0 {
+		if w.From >= w.Until && len(open) == 0 {
 			break
 		}
 	}
-	found.Gap = found.Gap || next < w.Until
-	found.Open = slices.SortedFunc(maps.Values(open), func(a, b *Stretch) int { return cmp.Compare(a.Key().StartOffset, b.Key().StartOffset) })
+	found.Gap = found.Gap || w.From < w.Until
+	found.Open = oldestFirst(open)
 	return found, nil
+}
+
+func oldestFirst(open map[int64]*Stretch) []*Stretch {
+	return slices.SortedFunc(maps.Values(open), func(a, b *Stretch) int { return cmp.Compare(a.Key().StartOffset, b.Key().StartOffset) })
+}
+
+// endsAt reports whether a batch was written after every transaction of the window had begun.
+func (w Window) endsAt(b *logread.Batch) bool {
+	afterOutage := w.LeaderEpoch > 0 && b.PartitionLeaderEpoch >= w.LeaderEpoch
+	return afterOutage || (w.UntilMs > 0 && b.Marker != "" && b.MaxTimestamp > w.UntilMs)
 }
 
 // starts reports whether a batch can begin a transaction of the window.
@@ -95,7 +125,7 @@ const longestTransaction = 15 * time.Minute
 func StartBefore(ctx context.Context, log *logread.Partition, leaderEpoch int32) (int64, error) {
 	from := log.HighWatermark
 	var lastMarkerMs int64
-	for b, err := range log.HeadersBefore(ctx, from, Bounded.budget()) {
+	for b, err := range log.HeadersBefore(ctx, from, Bounded.Budget()) {
 		if err != nil {
 			return from, err
 		}
@@ -111,15 +141,23 @@ func StartBefore(ctx context.Context, log *logread.Partition, leaderEpoch int32)
 	return from, nil
 }
 
-func newStretch(log *logread.Partition, first *logread.Batch) *Stretch {
+func newStretch(log *logread.Partition, first *logread.Batch, limits Limits) *Stretch {
 	producer := logread.Producer{ProducerID: first.ProducerID, CurrentTxnStartOffset: first.FirstOffset}
 	s := &Stretch{
-		Subject: Subject{Partition: log.TopicPartition, Producer: producer, Limits: Bounded},
+		Subject: Subject{Partition: log.TopicPartition, Producer: producer, Limits: limits},
 		log:     log,
 		batches: openRecords{producer: producer, offsets: log.Topic == offsetsTopic},
 	}
 	s.batches.add(first)
 	return s
+}
+
+// continuedIn returns a copy for the next scan, which can fail and be repeated.
+func (s *Stretch) continuedIn(log *logread.Partition) *Stretch {
+	next := *s
+	next.log = log
+	next.batches.epochs = cloneRecords(s.batches.epochs)
+	return &next
 }
 
 func (s *Stretch) add(b *logread.Batch) {
@@ -129,11 +167,26 @@ func (s *Stretch) add(b *logread.Batch) {
 	s.batches.add(b)
 }
 
-// doubtful returns the records of an ended stretch that can belong to an earlier transaction than
+// end applies the marker. If the stretch hung without a leader change, nothing shows where the
+// marker's own transaction begins.
+func (s *Stretch) end(m *proof.Marker, hung bool) {
+	s.Marker = m
+	s.doubtful = s.beforeChange()
+	if hung && len(s.doubtful) == 0 {
+		s.doubtful = s.batches.epochs
+	}
+}
+
+// LeaderChanged reports whether the leader epoch has risen since the first record.
+func (s *Stretch) LeaderChanged() bool {
+	return s.batches.epochs[0].Runs[0].LeaderEpoch < s.log.LeaderEpoch()
+}
+
+// beforeChange returns the records of an ended stretch that can belong to an earlier transaction than
 // its marker. Losing a marker takes a leader change, so the last records belong to the marker if
 // they share its leader epoch. So do those whose epoch a COMMIT marker ends, which only transaction
 // version 2 does.
-func (s *Stretch) doubtful() []proof.Records {
+func (s *Stretch) beforeChange() []proof.Records {
 	all := s.batches.epochs
 	switch epoch, run := lastRun(all); {
 	case s.Marker.Type == logread.Commit && s.Marker.ProducerEpoch == epoch+1 && all[0].First.FirstSequence <= 0:
@@ -146,7 +199,7 @@ func (s *Stretch) doubtful() []proof.Records {
 
 // LastOffset returns the offset of a suspect's last doubtful record.
 func (s *Stretch) LastOffset() int64 {
-	_, run := lastRun(s.doubtful())
+	_, run := lastRun(s.doubtful)
 	return run.LastOffset
 }
 

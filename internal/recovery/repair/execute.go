@@ -28,6 +28,7 @@ func (r *Repairer) Execute(ctx context.Context, plan *Plan) error {
 	if err := r.apply(ctx, cluster, plan); err != nil {
 		return err
 	}
+	r.recordStatements(ctx, cluster, plan)
 	r.reportAborted(ctx, cluster, plan)
 	return plan.Err()
 }
@@ -66,6 +67,9 @@ func (r *Repairer) apply(ctx context.Context, cluster *logread.Cluster, plan *Pl
 // plan established fencing before this verdict, so no transaction of the old
 // epoch can start after it.
 func (r *Repairer) recheck(ctx context.Context, plan *Plan, saved *backup.File) error {
+	if !slices.ContainsFunc(plan.pending(), func(i *Item) bool { return i.Action != Finish }) {
+		return nil // no marker is due, and a restore verifies its own plan
+	}
 	req := plan.request
 	req.Supplied = saved
 	again, err := r.Plan(ctx, req)

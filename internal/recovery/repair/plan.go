@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
@@ -24,6 +25,9 @@ type Request struct {
 	// StartOffset, or else the oldest.
 	Partition   lag.Optional[int32]
 	StartOffset lag.Optional[int64]
+	// Ranges and Since say where to look for a lost marker among transactions that have ended.
+	Ranges []Range
+	Since  time.Time
 	// Marker is the operator's choice. Empty means the proven outcome.
 	Marker logread.Marker
 	// Kept is proof from earlier, or nil.
@@ -136,6 +140,10 @@ type Plan struct {
 	Transactions []*Item `json:"transactions"`
 	// Unread describes the partitions and brokers that could not be examined.
 	Unread []string `json:"unread,omitempty"`
+	// Unchecked describes the ended transactions that could not be judged.
+	Unchecked  []string     `json:"unchecked,omitempty"`
+	Unresolved []Unresolved `json:"unresolved,omitempty"`
+	Warnings   []string     `json:"warnings,omitempty"`
 	// Remaining is set by FindRemaining.
 	Remaining []Remaining `json:"still_hanging,omitempty"`
 
@@ -211,9 +219,8 @@ func (p *Plan) feasible() []*Item {
 
 // decide returns the action for an item, and any reason against taking it.
 func (req Request) decide(i *Item) (Action, *Refusal) {
-	wanted, restricted := req.StartOffset.Get()
 	switch {
-	case restricted && wanted != i.StartOffset:
+	case !req.atStart(i):
 		return None, ErrOtherStart
 	case req.Save:
 		return Save, nil
@@ -275,9 +282,9 @@ func oneProducer(items []*Item) bool {
 }
 
 // ProofErr returns the error of an unreachable exporter, unless Kafka itself has proven every outcome.
-// An empty plan proves nothing, because only proof shows undelivered records.
+// An empty plan proves nothing, unless it has checked ended transactions.
 func (p *Plan) ProofErr() error {
-	if len(p.Transactions) == 0 || slices.ContainsFunc(p.Transactions, func(i *Item) bool { return i.Refusal == ErrProofUnread }) {
+	if (len(p.Transactions) == 0 && !p.request.checksEnded()) || slices.ContainsFunc(p.Transactions, func(i *Item) bool { return i.Refusal == ErrProofUnread }) {
 		return p.request.Unreachable
 	}
 	return nil
@@ -297,6 +304,10 @@ func (p *Plan) Err() error {
 	for _, text := range p.Unread {
 		left = append(left, errors.New(text))
 	}
+	return summarize(append(left, p.unfinished()...))
+}
+
+func summarize(left []error) error {
 	if len(left) > 1 {
 		return fmt.Errorf("%d problems remain, which are listed above; the first: %w", len(left), left[0])
 	}

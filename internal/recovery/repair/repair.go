@@ -49,10 +49,10 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	}
 	// The log may still name the ID of a transaction that has no owner.
 	selected := slices.DeleteFunc(survey.Open, func(o *evidence.Open) bool {
-		return !req.wantsProducer(o.Producer.ProducerID) || (o.Owner != nil && !req.wantsID(o.Owner.ID))
+		return !req.reaches(o) || !req.wantsProducer(o.Producer.ProducerID) || (o.Owner != nil && !req.wantsID(o.Owner.ID))
 	})
 	open := req.narrow(selected)
-	if !req.Partition.IsKnown() && !req.AcceptLoss {
+	if !req.Partition.IsKnown() && !req.AcceptLoss && !req.statesRange() {
 		plan.live = len(selected) - len(open)
 	}
 	earlier, release, _ := req.openBackup()
@@ -76,10 +76,13 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	if survey.Unlisted != nil && len(req.TransactionalIDs) > 0 && slices.ContainsFunc(open, func(o *evidence.Open) bool { return o.TransactionalID == "" }) {
 		plan.Unread = append(plan.Unread, survey.Unlisted.Error()) // it may be one of the selected IDs
 	}
-	aborted := plan.findAborted(ctx, cluster, partitions, req.Kept, earlier)
+	aborted, err := plan.findAborted(ctx, cluster, partitions, req.Kept, earlier)
+	if err != nil {
+		return nil, err
+	}
 	for _, id := range req.TransactionalIDs {
 		selected := slices.ContainsFunc(slices.Concat(plan.Transactions, aborted), func(i *Item) bool { return i.TransactionalID == id })
-		if !selected && cluster.Unknown(ctx, id) {
+		if !selected && len(plan.Unresolved) == 0 && cluster.Unknown(ctx, id) {
 			return nil, fmt.Errorf("no coordinator knows the transactional ID %q, and no open transaction has it: check its spelling, or select by --topic if it has expired", id)
 		}
 	}
@@ -106,13 +109,21 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 }
 
 func (req Request) partitions(cluster *logread.Cluster) ([]logread.TopicPartition, error) {
+	var all []logread.TopicPartition
+	if req.onlyRanges() {
+		for _, r := range req.Ranges {
+			if !slices.Contains(all, r.TopicPartition) {
+				all = append(all, r.TopicPartition)
+			}
+		}
+		return all, nil
+	}
 	if number, one := req.Partition.Get(); one {
 		return []logread.TopicPartition{{Topic: req.Topics[0], Number: number}}, nil
 	}
 	if len(req.Topics) == 0 {
 		return evidence.AllPartitions(cluster), nil
 	}
-	var all []logread.TopicPartition
 	for _, topic := range slices.Compact(slices.Sorted(slices.Values(req.Topics))) {
 		partitions, err := cluster.Partitions(topic)
 		if err != nil {
@@ -129,7 +140,7 @@ func (req Request) wantsID(id string) bool {
 
 // narrow returns the transactions to examine.
 func (req Request) narrow(open []*evidence.Open) []*evidence.Open {
-	if req.AcceptLoss {
+	if req.AcceptLoss || req.statesRange() {
 		return nil
 	}
 	if !req.Partition.IsKnown() {

@@ -17,7 +17,7 @@ var effects = map[Action]string{
 	Commit:  "Write the COMMIT marker. read_committed consumers will receive the records.",
 	Abort:   "Write the ABORT marker. read_committed consumers will never see the records.",
 	Rewrite: "Replace the records: produce the committed ones again and write the ABORT marker. " + restore.Effects,
-	Finish:  "Deliver the records: they were committed, but their producer, another tool or an interrupted rewrite has aborted them. Produce those again that have no copy yet. " + restore.Effects,
+	Finish:  "Deliver the records that were committed. Their producer, another tool or an interrupted rewrite has aborted them. Produce those again that have no copy yet. " + restore.Effects,
 	Accept:  "Accept the loss: save the records, and record in Kafka that they need no copy. read_committed consumers will not receive them unless you restore the backup.",
 	Save:    "Save the records.",
 }
@@ -36,46 +36,50 @@ func (p *Plan) Text() string {
 			}
 			return same
 		})
-		writeGroup(&out, group)
+		p.writeGroup(&out, group)
 	}
-	for n, text := range p.Unread {
-		if n == maxLines {
-			fmt.Fprintf(&out, "%d more are in --output json.\n", len(p.Unread)-n)
-			break
-		}
-		fmt.Fprintf(&out, "Not examined: %s.\n", text)
-	}
-	if slices.ContainsFunc(p.Unread, func(text string) bool { return strings.Contains(text, logread.ErrNoAccess.Error()) }) {
+	unexamined := slices.Concat(p.Unchecked, p.Unread)
+	writeList(&out, "Not examined: %s.\n", unexamined)
+	if slices.ContainsFunc(unexamined, func(text string) bool { return strings.Contains(text, logread.ErrNoAccess.Error()) }) {
 		fmt.Fprintf(&out, "To examine them, %s.\n", otherPrincipal)
 	}
+	writeList(&out, "WARNING: %s\n", p.Warnings)
 	if p.live > 0 {
 		fmt.Fprintf(&out, "Left alone because they are live: %d. Run diagnose to see whether one continues the records of a hanging transaction.\n", p.live)
 	}
-	if len(p.Transactions) == 0 {
+	if len(p.Transactions)+len(p.Unread)+len(p.Unchecked)+len(p.Unresolved) == 0 && p.ProofErr() == nil {
 		out.WriteString(p.request.nothingFound())
-		if p.request.Kept != nil && !p.request.Save {
-			out.WriteString("The proof shows no undelivered records in the selection. An exporter without transactions.proof_directory loses its proof when it restarts, so check any records that an alert named with inspect.\n")
-		}
 	}
 	return out.String()
 }
 
-// nothingFound explains an empty plan.
-func (req Request) nothingFound() string {
-	verb, kind := "repair", "hanging"
-	if req.Save {
-		verb, kind = "save", "open"
+func writeList(out *strings.Builder, format string, lines []string) {
+	for _, line := range lines[:min(len(lines), maxLines)] {
+		fmt.Fprintf(out, format, line)
 	}
-	if req.AcceptLoss {
-		return "Nothing to accept: no undelivered records are known in the selection. If an exporter reports some, pass its address to --proof.\n"
+	if len(lines) > maxLines {
+		fmt.Fprintf(out, "%d more are in --output json.\n", len(lines)-maxLines)
 	}
-	if start, restricted := req.StartOffset.Get(); restricted {
-		return fmt.Sprintf("Nothing to %s: no transaction is open at offset %d. Remove --start-offset to look for later ones.\n", verb, start)
-	}
-	return fmt.Sprintf("Nothing to %s: no %s transaction was found in the selection.\n", verb, kind)
 }
 
-func writeGroup(out *strings.Builder, group []*Item) {
+// nothingFound explains an empty plan of which every check is complete. It says what was checked.
+func (req Request) nothingFound() string {
+	switch {
+	case req.AcceptLoss:
+		return "Nothing to accept: no undelivered records are known in the selection. If an alert reports some, pass its --range and --proof.\n"
+	case req.Save:
+		return "Nothing to save: no open transaction was found in the selection.\n"
+	case req.StartOffset.IsKnown():
+		start, _ := req.StartOffset.Get()
+		return fmt.Sprintf("Nothing to repair: no transaction is open at offset %d, and none of its records there awaits delivery. Remove --start-offset to look for later ones.\n", start)
+	case req.checksEnded():
+		return "Nothing to repair: no selected transaction hangs, and none of the checked records awaits delivery.\n"
+	}
+	return "Nothing to repair among the open transactions of the selection.\n" +
+		"Ended transactions were not checked in Kafka. To find records that a wrong marker has lost, add an alert's --range, or --since with the start of the outage.\n"
+}
+
+func (p *Plan) writeGroup(out *strings.Builder, group []*Item) {
 	fact := func(label string, values ...string) {
 		for _, v := range values {
 			fmt.Fprintf(out, "%-13s%s\n", label, v)
@@ -114,11 +118,21 @@ func writeGroup(out *strings.Builder, group []*Item) {
 		fact("Outcome:", string(first.Outcome))
 	}
 	fact("Evidence:", facts...)
-	if first.Action != None {
+	for _, i := range group {
+		if i.aborted == nil {
+			continue
+		}
+		for _, span := range i.aborted.Stated {
+			fact("Stated:", fmt.Sprintf("The records in %s at offsets %d to %d are %s.", i.open.Partition, span.First, span.Last, outcomeOf(p.request.Marker)))
+		}
+	}
+	if !slices.ContainsFunc(group, func(i *Item) bool { return i.Action != Finish || !i.aborted.Closed }) {
+		fact("Plan:", "Save the records, and record the stated outcome in Kafka.")
+	} else if first.Action != None {
 		fact("Plan:", effects[first.Action])
 	}
 	for _, i := range group {
-		if i.Restore != nil && i.Action != Accept {
+		if i.Restore != nil && i.Action.copies() {
 			fact("Rewrite:", append([]string{fmt.Sprintf("Records of %s to produce again: %d", i, i.Restore.Records)}, i.restoreDetails()...)...)
 		}
 	}

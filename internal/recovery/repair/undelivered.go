@@ -13,37 +13,101 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// findAborted returns an item for each selected transaction whose committed records are aborted.
-func (p *Plan) findAborted(ctx context.Context, cluster *logread.Cluster, partitions []logread.TopicPartition, kept *proof.Set, earlier *backup.File) (items []*Item) {
-	if p.request.Save {
-		return nil
+// findAborted returns an item for each selected transaction whose committed records are aborted. It adds
+// what no item resolves to the plan. The error rejects the operator's statement.
+func (p *Plan) findAborted(ctx context.Context, cluster *logread.Cluster, partitions []logread.TopicPartition, kept *proof.Set, earlier *backup.File) (items []*Item, err error) {
+	req := p.request
+	if req.Save && !req.checksEnded() {
+		return nil, nil
 	}
-	search := restore.Search{Partitions: partitions, TransactionalIDs: p.request.TransactionalIDs, Kept: kept}
+	scanned := p.searchEnded(ctx, cluster, partitions, kept)
+	search := restore.Search{Partitions: slices.Clone(partitions), TransactionalIDs: req.TransactionalIDs, Kept: kept}
+	if search.Statement, err = scanned.statement(); err != nil {
+		return nil, err
+	}
+	p.addSuspects(&search, scanned)
 	if earlier != nil {
 		search.Saved = earlier.Transactions
 	}
 	found, err := restore.FindAborted(ctx, cluster, search)
-	if err != nil {
+	switch {
+	case err != nil && len(search.Judged) > 0:
+		p.Unchecked = append(p.Unchecked, "search for undelivered records: "+err.Error())
+	case err != nil:
 		p.Unread = append(p.Unread, "search for undelivered records: "+err.Error())
 	}
 	for _, a := range found {
-		if start, restricted := p.request.StartOffset.Get(); restricted && start != a.StartOffset {
+		i := newAbortedItem(&a, scanned.factsOn(a.Key()))
+		if !req.atStart(i) || !req.wantsProducer(a.ProducerID) || (req.onlyRanges() && !req.inRanges(&a, search)) {
 			continue
 		}
-		if !p.request.wantsProducer(a.ProducerID) {
-			continue
+		p.addRemainder(&a)
+		if !a.Closed || req.actsOnDoubt(&a) {
+			items = append(items, i)
 		}
-		i := &Item{
-			Topic: a.Topic, Partition: a.Partition, StartOffset: a.StartOffset, TransactionalID: a.TransactionalID, ProducerID: a.ProducerID,
-			Verdict: lag.Hanging, Outcome: lag.OutcomeCommitted, Action: Finish,
-			open: &evidence.Open{Subject: evidence.Subject{Partition: a.TopicPartition()}}, aborted: &a,
-		}
-		if a.Gone {
-			i.Refusal = ErrOriginalsGone
-		}
-		items = append(items, i)
 	}
-	return items
+	p.addDeleted(scanned.deleted, found)
+	return items, nil
+}
+
+// addSuspects passes on the suspects that a copy can put right, and lists the others.
+func (p *Plan) addSuspects(to *restore.Search, scanned *search) {
+	to.Judged = make(map[proof.Key]*evidence.Judgement)
+	for n, x := range slices.Concat(scanned.named, scanned.related) {
+		j := x.Judgement()
+		if j.Marker == logread.Commit || j.Topic == offsetsTopic {
+			p.addUndeliverable(j, to.Statement, n >= len(scanned.named))
+			continue
+		}
+		to.Judged[j.Key] = j
+		if !slices.Contains(to.Partitions, x.Partition) {
+			to.Partitions = append(to.Partitions, x.Partition)
+		}
+	}
+}
+
+// inRanges reports whether the ranges lead to a transaction, and not only to its partition.
+func (req Request) inRanges(a *restore.AbortedTransaction, s restore.Search) bool {
+	if req.statesRange() {
+		return s.Statement.Records[a.Key()] != nil
+	}
+	return s.Judged[a.Key()] != nil || slices.ContainsFunc(req.Ranges, func(r Range) bool {
+		last, _ := r.Last.Get()
+		return r.TopicPartition == a.TopicPartition() && r.First <= a.StartOffset && a.StartOffset <= max(r.First, last)
+	})
+}
+
+// addDeleted lists the ranges with deleted records, unless a backup has them or they are given up.
+func (p *Plan) addDeleted(deleted []Range, found []restore.AbortedTransaction) {
+	for _, r := range deleted {
+		accounted := slices.ContainsFunc(found, func(a restore.AbortedTransaction) bool {
+			replaced := a.Saved && len(a.Doubtful) == 0
+			return r.names(a.TopicPartition(), a.StartOffset) && (replaced || a.Accepted || p.request.AcceptLoss)
+		})
+		if !accounted && p.request.wantsPartition(r.TopicPartition) {
+			p.unchecked(r, errDeleted)
+		}
+	}
+}
+
+// actsOnDoubt reports whether the request does something with a transaction's doubtful records.
+func (req Request) actsOnDoubt(a *restore.AbortedTransaction) bool {
+	return req.records(a) || (len(a.Doubtful) > 0 && (req.Save || req.AcceptLoss))
+}
+
+func newAbortedItem(a *restore.AbortedTransaction, facts []string) *Item {
+	i := &Item{
+		Topic: a.Topic, Partition: a.Partition, StartOffset: a.StartOffset, TransactionalID: a.TransactionalID, ProducerID: a.ProducerID,
+		Verdict: lag.Hanging, Outcome: lag.OutcomeCommitted, Evidence: facts, Action: Finish,
+		open: &evidence.Open{Subject: evidence.Subject{Partition: a.TopicPartition()}}, aborted: a,
+	}
+	if len(a.Doubtful)+len(a.Stated) > 0 {
+		i.Outcome, i.OutcomeReason = lag.OutcomeUnknown, a.Reason
+	}
+	if a.Gone {
+		i.Refusal = ErrOriginalsGone
+	}
+	return i
 }
 
 // decideOnAborted applies the previews of aborted transactions.
@@ -52,11 +116,13 @@ func (p *Plan) decideOnAborted() {
 	for _, i := range p.Transactions {
 		switch {
 		case i.aborted == nil:
+		case p.request.Save && !i.aborted.Gone:
+			i.Action, i.Refusal = Save, nil
 		case p.request.AcceptLoss:
 			i.Action, i.Refusal = Accept, nil // no obstacle to a copy matters
 		case i.Restore != nil && !i.aborted.Saved && int64(i.Restore.Committed) < i.aborted.Announced:
-			i.Warnings = append(slices.Clip(i.Warnings), fmt.Sprintf("Kafka has deleted %d of the %d committed records. Only an earlier backup can still deliver them, with the restore command.",
-				i.aborted.Announced-int64(i.Restore.Committed), i.aborted.Announced))
+			p.Unchecked = append(p.Unchecked, fmt.Sprintf("%s: Kafka has deleted %d of the %d committed records; only an earlier backup can still deliver them, with the restore command",
+				i, i.aborted.Announced-int64(i.Restore.Committed), i.aborted.Announced))
 		}
 	}
 }
@@ -64,7 +130,7 @@ func (p *Plan) decideOnAborted() {
 // settled reports whether an item is an aborted transaction with nothing left to do. An
 // unfinished intent needs at least to be finished.
 func (req Request) settled(i *Item) bool {
-	if i.aborted == nil || i.aborted.Announced > 0 || i.Restore == nil {
+	if i.aborted == nil || i.aborted.Announced > 0 || i.Restore == nil || req.actsOnDoubt(i.aborted) {
 		return false
 	}
 	skipped := i.Restore.Skipped
@@ -96,7 +162,7 @@ func (r *Repairer) reportAborted(ctx context.Context, cluster *logread.Cluster, 
 		search.Kept.Add(i.open.Proof)
 		found, _ := restore.FindAborted(ctx, cluster, search) // the item's own result stands
 		for _, a := range found {
-			if a.StartOffset != i.StartOffset || a.Gone || a.Announced > 0 {
+			if a.StartOffset != i.StartOffset || a.Gone || a.Closed || a.Announced > 0 {
 				continue
 			}
 			switch count, err := r.Restorer.Announce(ctx, a.Transaction); {

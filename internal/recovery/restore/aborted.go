@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
@@ -24,6 +26,29 @@ type AbortedTransaction struct {
 	Announced int64
 	// Gone reports that the log has none of the committed records.
 	Gone bool
+	// Lost has the committed records that Kafka has deleted, and that have no copy.
+	Lost ledger.Spans
+	// Closed reports that no record is known to need a copy, and Accepted that the operator has given
+	// up all records.
+	Closed, Accepted bool
+	// Doubtful has the records of unknown outcome, and Reason says why it is unknown.
+	Doubtful ledger.Spans
+	Reason   lag.OutcomeReason
+	// Unbroken means that a scan finds the transaction only by its start offset.
+	Unbroken bool
+	// Stated has the records that were doubtful until the statement of this search.
+	Stated ledger.Spans
+}
+
+// Key identifies the transaction.
+func (a *AbortedTransaction) Key() proof.Key {
+	return proof.Key{Topic: a.Topic, Partition: a.Partition, ProducerID: a.ProducerID, StartOffset: a.StartOffset}
+}
+
+// A Statement is the operator's word on the outcome of some records that nothing proves.
+type Statement struct {
+	Outcome lag.Outcome
+	Records map[proof.Key]ledger.Spans
 }
 
 // Search selects transactions, and has the sources that know their outcomes.
@@ -33,29 +58,34 @@ type Search struct {
 	TransactionalIDs []string
 	Kept             *proof.Set
 	Saved            []*backup.Transaction
+	Judged           map[proof.Key]*evidence.Judgement
+	Statement        Statement
 }
 
-// FindAborted returns the transactions whose committed records got an ABORT marker, as far as a
-// backup, an intent or kept proof knows of them. An error costs only its own transaction.
+// FindAborted returns the transactions whose committed or doubtful records got an ABORT marker, as far
+// as a scan, a backup, an intent or kept proof knows of them. An error costs only its own transaction.
 func FindAborted(ctx context.Context, cluster *logread.Cluster, s Search) ([]AbortedTransaction, error) {
 	l, err := ledger.Read(ctx, cluster)
 	unsettled := s.Kept.Unsettled()
-	if err != nil || len(l.Intents)+len(s.Saved)+len(unsettled) == 0 {
+	if err != nil || len(l.Intents)+len(s.Saved)+len(unsettled)+len(s.Judged) == 0 {
 		return nil, err
 	}
 	var found []AbortedTransaction
 	var failures []error
 	for _, tp := range s.Partitions {
 		digest := partitionDigest(cluster.ID, cluster.TopicID(tp.Topic), tp)
+		// Once retention has deleted a transaction's start, a scan finds the rest under another key.
+		claimed := make(map[int64]ledger.Spans) // by producer ID
 		for _, key := range s.keysIn(tp, digest, l, unsettled) {
-			known := intentsOn(l, digest, key.ProducerID, key.StartOffset)
-			if known.closed() {
-				continue
-			}
-			a, err := s.examine(ctx, cluster, l, &Claim{Key: key, TopicID: cluster.TopicID(tp.Topic)}, known)
-			if err != nil {
+			c := &Claim{Key: key, TopicID: cluster.TopicID(tp.Topic), Judged: s.Judged[key]}
+			from := c.sources(cluster, l, s.Kept, evidence.Limits{})
+			a, err := s.examine(ctx, c, from)
+			switch {
+			case err != nil:
 				failures = append(failures, fmt.Errorf("%s at offset %d: %w", tp, key.StartOffset, err))
-			} else if a != nil && s.selects(a, known) {
+			case a == nil, !s.selects(a, from.known) && s.Judged[key] == nil:
+			case !claimed[key.ProducerID].Overlaps(c.committed):
+				claimed[key.ProducerID] = claimed[key.ProducerID].Union(c.committed)
 				found = append(found, *a)
 			}
 		}
@@ -78,7 +108,7 @@ func (s Search) keysIn(tp logread.TopicPartition, digest ledger.Digest, l *ledge
 			add(i.ProducerID, i.StartOffset)
 		}
 	}
-	for _, key := range unsettled {
+	for _, key := range slices.AppendSeq(slices.Clip(unsettled), maps.Keys(s.Judged)) {
 		if key.Topic == tp.Topic && key.Partition == tp.Number {
 			add(key.ProducerID, key.StartOffset)
 		}
@@ -89,48 +119,100 @@ func (s Search) keysIn(tp logread.TopicPartition, digest ledger.Digest, l *ledge
 	return slices.Compact(keys)
 }
 
-// examine returns the transaction of a claim, or nil if nothing of it needs a copy.
-func (s Search) examine(ctx context.Context, cluster *logread.Cluster, l *ledger.Ledger, c *Claim, known intents) (*AbortedTransaction, error) {
+// examine returns the transaction of a claim, or nil if no copy can concern it.
+func (s Search) examine(ctx context.Context, c *Claim, from sources) (*AbortedTransaction, error) {
+	cluster, known := from.cluster, from.known
+	saved := s.savedAs(cluster, c)
+	givenUp := known.accepted() && s.Statement.Records[c.Key] == nil
+	onlyIntents := saved == nil && c.Judged == nil && len(s.Kept.Of(c.Key)) == 0
+	if !known.announced() && (givenUp || onlyIntents) {
+		return &AbortedTransaction{Transaction: c.transaction(ctx, cluster), Closed: true, Accepted: givenUp}, nil
+	}
 	log, err := cluster.Partition(ctx, c.partition())
 	if err != nil {
 		return nil, err
 	}
-	saved := s.savedAs(cluster, c)
-	state, err := c.resolve(ctx, cluster, log, known, s.Kept)
-	a := &AbortedTransaction{Announced: c.count}
-	switch {
-	case errors.Is(err, logread.ErrBudget): // the plan reads the marker, without a limit
-		c.marker, state = logread.Abort, marked
-	case err != nil || state == unmarked || c.marker == logread.Commit || internal(c.Topic):
+	state, err := c.resolve(ctx, log, from)
+	if err != nil || state == unmarked || c.marker == logread.Commit || internal(c.Topic) {
 		return nil, err
 	}
+	a := &AbortedTransaction{Reason: c.reason(), Unbroken: c.Judged != nil && c.Judged.Unbroken, Stated: c.apply(s.Statement)}
+	if known.announced() {
+		a.Announced = c.count
+	}
+	if saved != nil {
+		if a.Saved, err = c.adopt(saved, from); err != nil {
+			return nil, err
+		}
+	}
+	a.Transaction, a.Doubtful = c.transaction(ctx, cluster), c.doubtful
+	a.Closed = len(c.committed) == 0 || known.closes(c.committed)
 	switch {
-	case saved != nil:
-		a.Transaction, a.Saved = saved, true
-	case state == marked && c.copyable():
-		a.Transaction = c.transaction(ctx, cluster)
-	case (known.announced() || c.copyable()) && !hasCopies(l, partitionDigest(cluster.ID, c.TopicID, c.partition()), c.committed):
-		a.Transaction, a.Gone = c.transaction(ctx, cluster), true
+	case a.Saved:
+		a.Transaction = saved
+	case state == marked && c.allowsCopies():
+		if !from.copied.Overlaps(c.lost) {
+			a.Lost = c.lost
+		}
+	case (known.announced() || c.copyable()) && !encloses(from.copied, c.committed):
+		a.Gone = true
 		a.Records = func(func(backup.Record, error) bool) {}
 	default:
-		return nil, nil
+		a.Closed = true
 	}
 	return a, nil
 }
 
-// savedAs returns the backup of a claim's transaction if it has committed records, or nil.
+// apply gives the stated records their outcome, unless they have one. It returns those that were doubtful.
+func (c *Claim) apply(s Statement) (stated ledger.Spans) {
+	records := s.Records[c.Key].Without(c.committed).Without(c.aborted)
+	if s.Outcome == lag.OutcomeCommitted {
+		c.committed = c.committed.Union(records)
+	} else {
+		c.aborted = c.aborted.Union(records)
+	}
+	stated = c.doubtful.Within(records)
+	c.doubtful = c.doubtful.Without(records)
+	return stated
+}
+
+// savedAs returns the backup of a claim's transaction, or nil.
 func (s Search) savedAs(cluster *logread.Cluster, c *Claim) *backup.Transaction {
 	for _, t := range s.Saved {
-		if t.Version == 1 || t.ClusterID != cluster.ID || !t.Is(c.partition(), c.ProducerID, c.StartOffset) || strings.HasPrefix(t.TransactionalID, ledger.Prefix) {
-			continue
-		}
-		for r, err := range t.Records {
-			if err != nil || r.Outcome == lag.OutcomeCommitted {
-				return t
-			}
+		if t.Version > 1 && t.ClusterID == cluster.ID && t.Is(c.partition(), c.ProducerID, c.StartOffset) && !strings.HasPrefix(t.TransactionalID, ledger.Prefix) {
+			return t
 		}
 	}
 	return nil
+}
+
+// adopt applies the outcomes in a backup, and reports whether the backup can replace the log. It
+// cannot if records have turned out to be committed since it was written.
+func (c *Claim) adopt(t *backup.Transaction, from sources) (complete bool, err error) {
+	labelled := make(map[lag.Outcome]ledger.Spans)
+	var previous lag.Outcome
+	last := int64(-1)
+	for r, err := range t.Records {
+		if err != nil {
+			return false, err
+		}
+		if spans := labelled[r.Outcome]; len(spans) > 0 && r.Outcome == previous {
+			spans[len(spans)-1].Last = r.Offset
+		} else {
+			labelled[r.Outcome] = append(spans, ledger.Span{First: r.Offset, Last: r.Offset})
+		}
+		previous, last = r.Outcome, r.Offset
+	}
+	others := labelled[lag.OutcomeUnknown].Union(labelled[lag.OutcomeAborted])
+	if len(labelled[lag.OutcomeCommitted]) == 0 || c.committed.Overlaps(others) || len(c.committed.After(last)) > 0 {
+		return false, nil
+	}
+	c.committed = c.committed.Union(labelled[lag.OutcomeCommitted])
+	if _, stated := from.known.listed(); c.Judged == nil { // only the backup still shows what is in doubt
+		c.doubtful = c.doubtful.Union(labelled[lag.OutcomeUnknown]).Without(c.aborted).Without(stated).Without(from.copied)
+	}
+	c.doubtful = c.doubtful.Without(c.committed).Without(labelled[lag.OutcomeAborted])
+	return true, nil
 }
 
 // selects applies the transactional IDs. An intent has only a digest of its ID, so a match

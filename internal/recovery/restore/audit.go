@@ -35,14 +35,18 @@ func NewAuditor(ctx context.Context, cluster *logread.Cluster) (*Auditor, error)
 // Audit returns the result of a claim, which is empty while its transaction is open. It narrows
 // the claim to the undelivered records, so that the next audit reads only what is new.
 func (a *Auditor) Audit(ctx context.Context, c *Claim, kept *proof.Set) (lag.EndedHang, error) {
-	digest := partitionDigest(a.cluster.ID, c.TopicID, c.partition())
-	known := intentsOn(a.ledger, digest, c.ProducerID, c.StartOffset)
-	state, err := a.locate(ctx, c, known, kept)
+	from := c.sources(a.cluster, a.ledger, kept, evidence.Bounded)
+	if len(c.doubtful) > 0 && c.entries != from.entries() { // the operator may have stated their outcome
+		c.Reopen()
+	}
+	state, err := a.locate(ctx, c, from)
 	switch {
 	case err != nil || state == unmarked:
 		return lag.EndedHang{}, err
 	case c.copyable(), state == vanished && c.count > 0:
-		return a.auditCopies(ctx, c, state, known)
+		return a.auditCopies(ctx, c, state, from)
+	case len(c.doubtful) > 0 && c.partlyProven:
+		return a.auditDoubt(ctx, c, from.known)
 	case len(c.lost) > 0 && !internal(c.Topic):
 		return c.report(lag.HangDeleted, c.lost, 0), nil
 	case c.marker == logread.Commit && len(c.aborted) > 0:
@@ -56,29 +60,44 @@ func (a *Auditor) Audit(ctx context.Context, c *Claim, kept *proof.Set) (lag.End
 }
 
 // auditCopies returns the result of committed records that got an ABORT marker.
-func (a *Auditor) auditCopies(ctx context.Context, c *Claim, state standing, known intents) (end lag.EndedHang, err error) {
-	digest := partitionDigest(a.cluster.ID, c.TopicID, c.partition())
-	copied := hasCopies(a.ledger, digest, c.committed)
+func (a *Auditor) auditCopies(ctx context.Context, c *Claim, state standing, from sources) (end lag.EndedHang, err error) {
 	end = c.report(lag.HangDeleted, c.committed, c.count)
+	closed := from.known.closes(c.committed)
+	// A finished run has skipped only records that need no copy.
+	copied := encloses(from.copied, c.committed) || (closed && from.copied.Overlaps(c.committed))
 	if state == marked {
-		end, err = a.compare(ctx, c, copied)
+		end, err = a.compare(ctx, c, from.copied.Overlaps(c.committed))
 	}
-	end.Announced = known.announced()
+	end.Announced = from.known.announced()
 	switch {
+	case err != nil:
+		return end, err
 	case end.Result == lag.HangDelivered, end.Result == lag.HangNotNeeded:
-		if len(c.lost) > 0 && !hasCopies(a.ledger, digest, c.lost) {
+		if len(c.lost) > 0 && !from.copied.Overlaps(c.lost) {
 			end = c.report(lag.HangDeleted, c.lost, 0)
 		}
-	case copied && end.Result == lag.HangDeleted, copied && end.Result == lag.HangUnchecked && known.closed():
+	case from.known.accepted():
+		end.Result = lag.HangAccepted
+	case copied && end.Result == lag.HangDeleted, closed && end.Result == lag.HangUnchecked:
 		end.Result = lag.HangDelivered // the coordinator stands in for a log that cannot tell
-	case known.closed():
+	case closed:
 		end.Result = lag.HangAccepted
 	}
-	return end, err
+	if settled := end.Result == lag.HangDelivered || end.Result == lag.HangNotNeeded; settled && len(c.doubtful) > 0 {
+		c.committed, c.count, c.lost = nil, 0, nil
+		return a.auditDoubt(ctx, c, from.known)
+	}
+	return end, nil
+}
+
+// encloses reports whether the first and the last record of each span have a copy. The offsets between
+// them can be other producers', and a restore copies in log order.
+func encloses(copied, records ledger.Spans) bool {
+	return !slices.ContainsFunc(records, func(s ledger.Span) bool { return !copied.Contains(s.First) || !copied.Contains(s.Last) })
 }
 
 // locate resolves a claim once, and notices if its topic is deleted.
-func (a *Auditor) locate(ctx context.Context, c *Claim, known intents, kept *proof.Set) (standing, error) {
+func (a *Auditor) locate(ctx context.Context, c *Claim, from sources) (standing, error) {
 	if a.cluster.Deleted(ctx, c.Topic, c.TopicID) {
 		return vanished, nil
 	}
@@ -89,12 +108,12 @@ func (a *Auditor) locate(ctx context.Context, c *Claim, known intents, kept *pro
 	if err != nil {
 		return unmarked, err
 	}
-	c.standing, err = c.resolve(ctx, a.cluster, log, known, kept)
+	c.standing, err = c.resolve(ctx, log, from)
 	return c.standing, err
 }
 
 func (c *Claim) report(result lag.HangResult, spans ledger.Spans, count int64) lag.EndedHang {
-	end := lag.EndedHang{TransactionalID: c.transactionalID, Result: result, Records: lag.Count(count), Marker: string(c.marker)}
+	end := lag.EndedHang{TransactionalID: c.transactionalID, Result: result, Records: lag.Count(count), Marker: string(c.marker), Doubt: c.doubt()}
 	if len(spans) > 0 {
 		end.First, end.Last = lag.Offset(spans[0].First), lag.Offset(spans[len(spans)-1].Last)
 	}
@@ -159,7 +178,7 @@ func (a *Auditor) read(ctx context.Context, c *Claim) (*window, error) {
 		return nil, err
 	}
 	t := c.transaction(ctx, a.cluster)
-	t.Records = w.fill(c.records(ctx, a.cluster, c.committed[len(c.committed)-1].Last))
+	t.Records = w.fill(c.records(ctx, a.cluster, c.committed[0].First, c.committed[len(c.committed)-1].Last))
 	w.saved = &saved{backup: t, source: d.digest, local: true, fate: markedAbort, Item: &Item{SourceTopic: c.Topic, Topic: c.Topic, ProducerID: c.ProducerID}}
 	if _, err := d.load(ctx, a.cluster.Source, nil, w.saved, Request{}); err != nil || w.committed == 0 {
 		return w, err
@@ -233,9 +252,13 @@ func (w *window) remains() lag.Optional[lag.Remains] {
 	if !w.configured {
 		return lag.Optional[lag.Remains]{}
 	}
-	r := lag.Remains{Compacted: w.config.Compacted, SizeLimited: w.config.SizeLimited}
-	if limit := w.config.RetentionMs; limit >= 0 && limit < math.MaxInt64/2 { // some topics have the greatest number for no limit
-		r.Until = time.UnixMilli(w.oldestMs + limit)
+	return lag.Known(remainsOf(w.config, w.oldestMs))
+}
+
+func remainsOf(config logread.TopicConfig, oldestMs int64) lag.Remains {
+	r := lag.Remains{Compacted: config.Compacted, SizeLimited: config.SizeLimited}
+	if limit := config.RetentionMs; limit >= 0 && limit < math.MaxInt64/2 { // some topics have the greatest number for no limit
+		r.Until = time.UnixMilli(oldestMs + limit)
 	}
-	return lag.Known(r)
+	return r
 }

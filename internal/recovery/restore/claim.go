@@ -25,12 +25,20 @@ type Claim struct {
 	// OpenLogStart is the highest log start offset that was seen while the transaction was open. No
 	// read_committed consumer has received the records below it.
 	OpenLogStart int64
+	// Judged is what a scan of the partition has found, or nil.
+	Judged *evidence.Judgement
 
 	transactionalID    string
 	committed, aborted ledger.Spans
 	offsets            proof.Offsets
 	// lost has the committed records that Kafka deleted before they were delivered.
 	lost ledger.Spans
+	// doubtful has the records with an ABORT marker whose outcome neither proof nor the operator has
+	// settled. partlyProven means that the proof shows other records of the transaction as committed.
+	doubtful     ledger.Spans
+	partlyProven bool
+	// entries is the number of intents and committed restores that the claim was resolved with.
+	entries int
 	// unproven encloses the records if their outcome or their marker is unknown.
 	unproven ledger.Spans
 	// count is the number of records in committed, or 0 if it is unknown.
@@ -61,8 +69,62 @@ func (all intents) announced() bool {
 	return slices.ContainsFunc(all, func(i ledger.Intent) bool { return !i.Finished })
 }
 
-// closed reports whether a command has delivered the records, or accepted their loss.
-func (all intents) closed() bool { return len(all) > 0 && !all.announced() }
+// accepted reports whether the operator has given up all records of the transaction.
+func (all intents) accepted() bool {
+	return slices.ContainsFunc(all, func(i ledger.Intent) bool { return len(i.Committed) == 0 })
+}
+
+// listed returns the records that were announced as committed, and those that need no further copy
+// because the operator has stated their outcome.
+func (all intents) listed() (committed, stated ledger.Spans) {
+	for _, i := range all {
+		if i.Count > 0 {
+			committed = committed.Union(i.Committed)
+		} else {
+			stated = stated.Union(i.Committed)
+		}
+	}
+	return committed, stated
+}
+
+// covers reports whether some committed records were announced or given up.
+func (all intents) covers(records ledger.Spans) bool {
+	committed, _ := all.listed()
+	return all.accepted() || (len(committed) > 0 && len(records.Without(committed)) == 0)
+}
+
+// closes reports whether a command has delivered some records, or accepted their loss.
+func (all intents) closes(records ledger.Spans) bool { return !all.announced() && all.covers(records) }
+
+// sources are what a claim is resolved with, apart from its partition.
+type sources struct {
+	cluster *logread.Cluster
+	known   intents
+	// copied has the originals of the partition's committed restores, and restores is their number.
+	copied   ledger.Spans
+	restores int
+	kept     *proof.Set
+	limits   evidence.Limits
+}
+
+func (c *Claim) sources(cluster *logread.Cluster, l *ledger.Ledger, kept *proof.Set, limits evidence.Limits) sources {
+	digest := partitionDigest(cluster.ID, c.TopicID, c.partition())
+	from := sources{cluster: cluster, known: intentsOn(l, digest, c.ProducerID, c.StartOffset), kept: kept, limits: limits}
+	for _, entry := range l.Producers {
+		if copies := entry.Manifest.In(digest); entry.Committed() && copies != nil && copies.Source == digest {
+			from.copied = from.copied.Union(copies.Originals)
+			from.restores++
+		}
+	}
+	return from
+}
+
+func (s sources) entries() int { return len(s.known) + s.restores }
+
+// Reopen discards what is resolved, so that the next audit applies new evidence.
+func (c *Claim) Reopen() {
+	*c = Claim{Key: c.Key, TopicID: c.TopicID, OpenLogStart: c.OpenLogStart, Judged: c.Judged}
+}
 
 // standing is how far a claim could be resolved.
 type standing int
@@ -74,26 +136,19 @@ const (
 )
 
 // resolve determines the proven records, and reads their marker.
-func (c *Claim) resolve(ctx context.Context, cluster *logread.Cluster, log *logread.Partition, known intents, kept *proof.Set) (standing, error) {
+func (c *Claim) resolve(ctx context.Context, log *logread.Partition, from sources) (standing, error) {
+	cluster := from.cluster
 	if open, err := isOpen(ctx, cluster, c.partition(), c.ProducerID, c.StartOffset); err != nil {
 		return unmarked, err
 	} else if open {
 		c.OpenLogStart = log.LogStart
 		return unmarked, nil
 	}
-	proven, err := evidence.Recollect(ctx, cluster, log, c.Key, kept)
+	proven, err := evidence.Recollect(ctx, cluster, log, c.Key, from.kept)
 	if err != nil {
 		return unmarked, err
 	}
-	c.transactionalID, c.offsets = proven.TransactionalID, proven.Offsets
-	c.committed, c.aborted = spansWith(proven.Ranges, lag.OutcomeCommitted), spansWith(proven.Ranges, lag.OutcomeAborted)
-	c.count = 0
-	// The command behind an intent had no read limit, and has left out reprocessed output.
-	for _, i := range known {
-		if i.Count > c.count {
-			c.committed, c.count = i.Committed, i.Count
-		}
-	}
+	c.combine(proven, from)
 	if c.transactionalID == "" && c.count > 0 {
 		listed, _ := cluster.Transactions(ctx, []int64{c.ProducerID}) // only the output shows the ID
 		for _, t := range listed {
@@ -107,27 +162,37 @@ func (c *Claim) resolve(ctx context.Context, cluster *logread.Cluster, log *logr
 	original := spansWith(proven.Original, lag.OutcomeCommitted)
 	c.lost = original.Before(c.OpenLogStart)
 	if first == nil {
-		return vanished, c.resolveVanished(ctx, cluster, log, proven)
+		if err := c.resolveVanished(ctx, cluster, log, proven); err != nil {
+			return unmarked, err
+		}
+		return vanished, c.narrowDoubt(ctx, log, proven, from.known)
 	}
-	c.marker, err = log.MarkerOf(ctx, first, new(evidence.Bounded.Scan))
+	c.marker, err = log.MarkerOf(ctx, first, from.limits.Budget())
 	if c.marker == "" {
 		return unmarked, err // without an error, the marker is not replicated yet
 	}
 	if c.marker == logread.Abort && c.count == 0 {
 		c.lost = original.Before(first.FirstOffset)
 	}
-	if !proven.Decided && c.count == 0 {
-		var end ending
-		end, err = readEnding(ctx, log, c.Key, first.LastOffset())
+	if c.copyable() && c.Judged == nil {
+		if err := c.judge(ctx, log, proven, from); err != nil {
+			return unmarked, err
+		}
+	}
+	if !proven.Decided && c.count == 0 && c.Judged == nil {
+		end, err := readEnding(ctx, log, c.Key, first.LastOffset())
+		if err != nil {
+			return unmarked, err
+		}
 		c.unproven = ledger.Spans{{First: c.StartOffset, Last: end.last}}
 	}
-	return marked, err
+	return marked, c.narrowDoubt(ctx, log, proven, from.known)
 }
 
 // firstRetained returns the first batch of proven records that the log still has, or nil. Committed
 // records take precedence.
 func (c *Claim) firstRetained(ctx context.Context, log *logread.Partition) (*logread.Batch, error) {
-	for _, span := range slices.Concat(c.committed, c.aborted) {
+	for _, span := range slices.Concat(c.committed, c.aborted, c.judged(lag.OutcomeUnknown)) {
 		if b, err := log.FirstRetained(ctx, c.ProducerID, span.First, span.Last); b != nil || err != nil {
 			return b, err
 		}
@@ -140,7 +205,7 @@ func (c *Claim) resolveVanished(ctx context.Context, cluster *logread.Cluster, l
 	if c.count > 0 {
 		return nil // an intent says that they are aborted
 	}
-	c.committed = spansWith(proven.Original, lag.OutcomeCommitted)
+	c.committed = spansWith(proven.Original, lag.OutcomeCommitted).Union(c.committed)
 	c.aborted = spansWith(proven.Original, lag.OutcomeAborted).After(c.OpenLogStart - 1)
 	last := c.StartOffset
 	for _, r := range proven.Original {
@@ -170,24 +235,35 @@ func spansWith(ranges []evidence.Proven, outcome lag.Outcome) (spans ledger.Span
 // The copies of a restore can hang too. The claim on their originals covers them, and a second
 // one would deliver the records twice.
 func (c *Claim) copyable() bool {
-	return c.marker == logread.Abort && len(c.committed) > 0 && !internal(c.Topic) && !strings.HasPrefix(c.transactionalID, ledger.Prefix)
+	return len(c.committed) > 0 && c.allowsCopies()
+}
+
+func (c *Claim) allowsCopies() bool {
+	return c.marker == logread.Abort && !internal(c.Topic) && !strings.HasPrefix(c.transactionalID, ledger.Prefix)
 }
 
 // transaction presents the claim as a backup whose records are read from the log, from its first
-// committed record to its marker.
+// committed or doubtful record to its marker.
 func (c *Claim) transaction(ctx context.Context, cluster *logread.Cluster) *backup.Transaction {
 	partitions, _ := cluster.Partitions(c.Topic) // the claim's partition was found
-	return &backup.Transaction{Records: c.records(ctx, cluster, math.MaxInt64), Header: backup.Header{
+	first, outcome := c.StartOffset, lag.OutcomeCommitted
+	if needed := c.committed.Union(c.doubtful); len(needed) > 0 {
+		first = needed[0].First
+	}
+	if len(c.committed) == 0 {
+		outcome = lag.OutcomeUnknown
+	}
+	return &backup.Transaction{Records: c.records(ctx, cluster, first, math.MaxInt64), Header: backup.Header{
 		Version: backup.Version, ClusterID: cluster.ID, Topic: c.Topic, TopicID: c.TopicID, Partition: c.Partition, PartitionCount: len(partitions),
-		TransactionalID: c.transactionalID, ProducerID: c.ProducerID, StartOffset: c.StartOffset, Outcome: lag.OutcomeCommitted, Marker: logread.Abort,
+		TransactionalID: c.transactionalID, ProducerID: c.ProducerID, StartOffset: c.StartOffset, Outcome: outcome, Marker: logread.Abort,
 		Offsets: c.offsets,
 	}}
 }
 
 // records ends at the marker, or with the batch that reaches an offset.
-func (c *Claim) records(ctx context.Context, cluster *logread.Cluster, last int64) iter.Seq2[backup.Record, error] {
+func (c *Claim) records(ctx context.Context, cluster *logread.Cluster, first, last int64) iter.Seq2[backup.Record, error] {
 	return func(yield func(backup.Record, error) bool) {
-		for b, err := range batchesOf(ctx, cluster, c.partition(), c.ProducerID, c.committed[0].First) {
+		for b, err := range batchesOf(ctx, cluster, c.partition(), c.ProducerID, first) {
 			if err == nil && b.Control() {
 				return
 			}
@@ -219,16 +295,6 @@ func (c *Claim) outcomeAt(offset int64) lag.Outcome {
 		return lag.OutcomeAborted
 	}
 	return lag.OutcomeUnknown
-}
-
-// hasCopies reports whether a coordinator lists a committed restore of some of the records.
-func hasCopies(l *ledger.Ledger, partition ledger.Digest, records ledger.Spans) bool {
-	for _, entry := range l.Producers {
-		if copies := entry.Manifest.In(partition); entry.Committed() && copies != nil && copies.Source == partition && copies.Originals.Overlaps(records) {
-			return true
-		}
-	}
-	return false
 }
 
 // Announcements indexes the intents that some transactional IDs encode.

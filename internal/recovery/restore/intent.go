@@ -55,7 +55,7 @@ func (r *run) announce(ctx context.Context) error {
 	for _, d := range r.destinations {
 		for _, s := range d.saved {
 			// Announcing an aborted one again would reopen a loss that the operator has accepted.
-			due := s.fate == stillOpen && r.abortDue || s.fate == markedAbort && len(intentsOn(r.ledger, s.source, s.ProducerID, s.StartOffset)) == 0
+			due := s.fate == stillOpen && r.abortDue || s.fate == markedAbort && !intentsOn(r.ledger, s.source, s.ProducerID, s.StartOffset).covers(s.intent().Committed)
 			if !due || !s.local || s.announced || !slices.ContainsFunc(s.records, d.owes) || s.intent().Count == 0 {
 				continue
 			}
@@ -114,8 +114,8 @@ func (r *Restorer) Announce(ctx context.Context, t *backup.Transaction) (int64, 
 	return count, explain(run.announce(ctx))
 }
 
-// Accept records that the operator gives up a transaction's undelivered records. It finishes
-// their intents, or writes a finished one.
+// Accept records that the operator gives up a transaction's undelivered records. It writes a
+// finished intent without records, and then finishes the others.
 func (r *Restorer) Accept(ctx context.Context, cluster *logread.Cluster, t *backup.Transaction) error {
 	l, err := ledger.Read(ctx, cluster)
 	if err != nil {
@@ -123,8 +123,8 @@ func (r *Restorer) Accept(ctx context.Context, cluster *logread.Cluster, t *back
 	}
 	digest := partitionDigest(cluster.ID, cluster.TopicID(t.Topic), t.TopicPartition())
 	known := intentsOn(l, digest, t.ProducerID, t.StartOffset)
-	if len(known) == 0 {
-		known = intents{{ID: intentOn(t, digest).Encode()}}
+	if !known.accepted() {
+		known = slices.Insert(known, 0, ledger.Intent{ID: intentOn(t, digest).Encode()})
 	}
 	for _, i := range known {
 		if i.Finished {
@@ -135,4 +135,12 @@ func (r *Restorer) Accept(ctx context.Context, cluster *logread.Cluster, t *back
 		}
 	}
 	return nil
+}
+
+// Settle records that the operator has stated the outcome of some records, and that they need no further
+// copy. Exporters and later runs then stop reporting them as doubtful.
+func (r *Restorer) Settle(ctx context.Context, cluster *logread.Cluster, t *backup.Transaction, records ledger.Spans) error {
+	i := intentOn(t, partitionDigest(cluster.ID, cluster.TopicID(t.Topic), t.TopicPartition()))
+	i.Committed = records
+	return explain(finish(ctx, produce.NewWriter(cluster, r.Writer), i.Encode(), t.TopicPartition()))
 }

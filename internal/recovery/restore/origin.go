@@ -48,14 +48,41 @@ func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan 
 	if err == nil && kept != nil && len(s.records) > 0 {
 		err = s.applyProof(ctx, cluster, kept)
 	}
+	if err == nil && !open && s.has(committed) && s.has(undecided) {
+		err = s.applyMarker(ctx, cluster, kept)
+	}
 	return err
+}
+
+func (s *saved) has(o outcome) bool {
+	return slices.ContainsFunc(s.records, func(r *record) bool { return r.outcome == o })
+}
+
+// applyMarker finds the aborted records among those of unknown outcome. The transaction that followed
+// the committed records can have been live when they were saved.
+func (s *saved) applyMarker(ctx context.Context, cluster *logread.Cluster, kept *proof.Set) error {
+	log, err := cluster.Partition(ctx, s.backup.TopicPartition())
+	if err != nil {
+		return err
+	}
+	judged, err := evidence.Judge(ctx, cluster, log, evidence.WindowAt(s.StartOffset), kept)
+	if judged == nil {
+		return err
+	}
+	aborted := spansWith(judged.Ranges, lag.OutcomeAborted)
+	for _, r := range s.records {
+		if r.outcome == undecided && aborted.Contains(r.offset) {
+			r.outcome = withdrawn
+		}
+	}
+	return nil
 }
 
 // applyProof decides on the records again. An outcome that the proof contradicts becomes unknown.
 func (s *saved) applyProof(ctx context.Context, cluster *logread.Cluster, kept *proof.Set) error {
 	t := s.backup
 	subject := &evidence.Subject{Partition: t.TopicPartition(), Kept: kept, Producer: logread.Producer{ProducerID: t.ProducerID, CurrentTxnStartOffset: t.StartOffset}}
-	if len(kept.Of(subject.Key())) == 0 && !slices.ContainsFunc(s.records, func(r *record) bool { return r.outcome == undecided }) {
+	if len(kept.Of(subject.Key())) == 0 && !s.has(undecided) {
 		return nil
 	}
 	evidence.Recall(ctx, cluster, subject, s.records[len(s.records)-1].offset)

@@ -112,6 +112,18 @@ func (p *Plan) refuse(err error) {
 	}
 }
 
+// Remainder returns an error if the plan skips records that consumers may still lack.
+func (p *Plan) Remainder() error {
+	for _, i := range p.Transactions {
+		for _, reason := range []Reason{Unknown, Unrepaired, OffsetsOpen, Deleted, Recreated, Repartitioned, Unverified} {
+			if n := i.Skipped[reason]; n > 0 {
+				return fmt.Errorf("the restore may be incomplete: %d records for %s were skipped as %s; the plan says how to decide on them", n, i.destination(), reason)
+			}
+		}
+	}
+	return nil
+}
+
 // Effects describes what consumers receive from a restore.
 const Effects = "The copies get new offsets, after everything written since. " +
 	"read_uncommitted consumers, which are the Java default, receive both the originals and the copies."

@@ -1,0 +1,78 @@
+package advice
+
+import (
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// This file has the commands for transactions that have ended. In Kubernetes they name the workload,
+// because they must work after the exporter's pod is replaced.
+
+// Deliver returns the step and the command for undelivered records. The step does not offer
+// --accept-loss, because the command also selects the transactions' other topics.
+func (c Commands) Deliver(ends []lag.EndedHang) (step, command string) {
+	if !slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return !e.OnlyDoubtful() }) {
+		return "Find their outcome in the application's log, and state it. This dry run prints how.", c.CheckHangs(ends)
+	}
+	step = "Deliver them. They get new offsets, so read_uncommitted consumers receive them twice."
+	if c.Container != nil { // the plan has the commands that take the backup out of the pod
+		return step + " " + PrintsPlan, c.CheckHangs(ends)
+	}
+	parts := partsOf(ends)
+	// One transaction often has the same partition number and offset in the topics of two alerts.
+	file := parts[0].backupName(fmt.Sprintf("undelivered-%08x", crc32.ChecksumIEEE([]byte(parts[0].Topic))))
+	return step, c.Repair(append(Locate(parts...), Flag{Name: "--execute"}, Flag{"--backup", file})...)
+}
+
+// CheckHangs returns the dry run that compares the markers of one partition's ended hangs with their outcomes.
+func (c Commands) CheckHangs(ends []lag.EndedHang) string {
+	return c.Repair(Locate(partsOf(ends)...)...)
+}
+
+func partsOf(ends []lag.EndedHang) (parts []Transaction) {
+	for _, e := range ends {
+		parts = append(parts, Transaction{e.TransactionalID, lag.Known(e.ProducerID), e.Topic, e.Partition, e.Start})
+	}
+	return parts
+}
+
+// FinishCheck is the step for records that the exporter could not check.
+const FinishCheck = "Finish the check with this dry run, which prints the next steps."
+
+// CheckOutage returns the step and the command for what the check after an outage has left in doubt. No
+// command finds records that an election has removed.
+func (c Commands) CheckOutage(check lag.OutageCheck) (step, command string) {
+	const truncated = "No repair finds records that an unclean election has removed: compare the truncated partitions with the application's log."
+	var ranges []Flag
+	var topics []string
+	for _, d := range check.Doubts {
+		if d.Reason != lag.OutcomeTruncated {
+			ranges = append(ranges, RangeOf(d))
+			topics = append(topics, d.Topic)
+		}
+	}
+	step = FinishCheck
+	switch {
+	case len(ranges) == 0 && !check.Unlisted:
+		return truncated, c.Line("inspect", Listing(check.Doubts[0])...)
+	case len(ranges) < len(check.Doubts):
+		step = truncated + " " + step
+	}
+	if !check.Unlisted && (len(ranges) == 1 || usable(ranges)) {
+		return step, c.Repair(ranges...)
+	}
+	selection := repeated("--topic", topics)
+	if check.Unlisted || !usable(selection) {
+		selection = []Flag{{Name: "--all"}}
+	}
+	return step, c.Repair(append(selection, Flag{"--since", check.LastRead.UTC().Format(time.RFC3339)})...)
+}
+
+// Listing returns the flags with which inspect lists the records in a range.
+func Listing(d lag.Doubt) []Flag {
+	return []Flag{{"--topic", d.Topic}, {"--partition", fmt.Sprint(d.Partition)}, {"--from", fmt.Sprint(d.First)}, {"--to", fmt.Sprint(d.Last)}, {Name: "--records"}}
+}

@@ -1,0 +1,70 @@
+package evidence
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+)
+
+// A Trace leads from the records in one partition to the other partitions of their transactions.
+type Trace struct {
+	ProducerID int64
+	// Partitions are those that the coordinator's log still names.
+	Partitions []logread.TopicPartition
+
+	epochs []int16
+	// beganMs and endedMs enclose the transactions. endedMs is 0 while the records are open.
+	beganMs, endedMs int64
+}
+
+// Trace is valid once the subject has been decided.
+func (s *Subject) Trace() Trace { return s.trace }
+
+// traceIn uses a client's timestamp only if the coordinator's log has no transaction of the records.
+// That timestamp selects what is read, and decides no outcome.
+func (q *inquiry) traceIn(h history) Trace {
+	t := Trace{ProducerID: q.Producer.ProducerID}
+	for _, r := range q.records {
+		t.epochs = append(t.epochs, r.ProducerEpoch)
+	}
+	seen := make(map[logread.TopicPartition]bool)
+	for _, r := range h {
+		for _, tp := range r.Partitions {
+			if t.includes(r) && !seen[tp] {
+				seen[tp] = true
+				t.Partitions = append(t.Partitions, tp)
+			}
+		}
+	}
+	t.beganMs = q.records[0].Last.TimestampMs - longestTransaction.Milliseconds()
+	if q.Proof != nil {
+		decisive := q.Proof.Epochs[0].History
+		if at := slices.IndexFunc(decisive, func(r proof.State) bool {
+			return r.State == kmsg.TransactionStateOngoing && r.ProducerEpoch >= t.epochs[0]
+		}); at >= 0 {
+			t.beganMs = decisive[at].UpdatedMs
+		}
+	}
+	if q.ending != nil {
+		t.endedMs = q.ending.WrittenMs
+		t.beganMs = min(t.beganMs, t.endedMs)
+	}
+	return t
+}
+
+// includes reports whether a state record is from a transaction that can have written the records.
+func (t Trace) includes(r proof.State) bool {
+	return r.State == kmsg.TransactionStateOngoing && r.Added && slices.Contains(t.epochs, r.ProducerEpoch)
+}
+
+// Leads reports whether a stretch can have records of the same transactions.
+func (t Trace) Leads(s *Stretch) bool {
+	sameEpoch := func(r proof.Records) bool { return slices.Contains(t.epochs, r.ProducerEpoch) }
+	return s.Producer.ProducerID == t.ProducerID && slices.ContainsFunc(s.batches.epochs, sameEpoch)
+}
+
+// Known reports whether the records were read, without which a trace leads nowhere.
+func (t Trace) Known() bool { return len(t.epochs) > 0 }

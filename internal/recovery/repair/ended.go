@@ -1,0 +1,214 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+)
+
+// A search finds lost markers among transactions that have ended. It uses the scan and the decision of
+// the exporter's check after an outage, without their limits.
+type search struct {
+	cluster *logread.Cluster
+	plan    *Plan
+	kept    *proof.Set
+
+	// named are the suspects that the request names, and related those of the same transactions in
+	// other partitions.
+	named, related []*evidence.Stretch
+	// deleted are the named ranges of which Kafka has deleted records.
+	deleted []Range
+}
+
+// searchEnded runs after the open transactions are in the plan.
+func (p *Plan) searchEnded(ctx context.Context, cluster *logread.Cluster, partitions []logread.TopicPartition, kept *proof.Set) *search {
+	s := &search{cluster: cluster, plan: p, kept: kept}
+	for _, r := range p.request.ranges() {
+		if err := s.scanRange(ctx, r); err != nil && p.request.wantsPartition(r.TopicPartition) {
+			p.unchecked(r, err)
+		}
+	}
+	if !p.request.Since.IsZero() {
+		s.scanSince(ctx, partitions)
+	}
+	evidence.Decide(ctx, cluster, s.named)
+	s.named = slices.DeleteFunc(s.named, func(x *evidence.Stretch) bool {
+		return x.TransactionalID != "" && !p.request.wantsID(x.TransactionalID)
+	})
+	if len(p.request.Ranges) > 0 && !p.request.statesRange() {
+		s.scanRelated(ctx)
+		evidence.Decide(ctx, cluster, s.related)
+	}
+	s.named = slices.DeleteFunc(s.named, func(x *evidence.Stretch) bool { return !p.request.wantsPartition(x.Partition) })
+	return s
+}
+
+func (s *search) scanRange(ctx context.Context, r Range) error {
+	if slices.ContainsFunc(s.plan.Transactions, func(i *Item) bool { return r.names(i.open.Partition, i.StartOffset) }) {
+		return nil
+	}
+	log, err := s.cluster.Partition(ctx, r.TopicPartition)
+	if err != nil {
+		return err
+	}
+	last, bounded := r.Last.Get()
+	if max(r.First, last) >= log.HighWatermark {
+		return fmt.Errorf("the log ends before offset %d: check the offsets and the cluster, or whether the log was truncated", log.HighWatermark)
+	}
+	w, err := evidence.WindowOver(ctx, log, r.First, max(r.First, last))
+	if err != nil {
+		return err
+	}
+	w.Hung = !bounded
+	found, err := w.Scan(ctx, log)
+	selected := func(x *evidence.Stretch) bool { return bounded || x.Key().StartOffset == r.First }
+	switch {
+	case err != nil:
+		return err
+	case found.Gap:
+		s.deleted = append(s.deleted, r)
+	case !bounded && !slices.ContainsFunc(slices.Concat(found.Suspects, found.Open), selected):
+		return errors.New("no transaction starts there: check the offset and the cluster")
+	}
+	s.named = append(s.named, s.collect(found, w, selected)...)
+	return nil
+}
+
+var errDeleted = errors.New("retention or compaction has deleted records, so Kafka cannot show whether they were delivered: restore a backup if one has them, or compare the topic with the application's log")
+
+func (s *search) scanSince(ctx context.Context, partitions []logread.TopicPartition) {
+	since := func(ctx context.Context, log *logread.Partition) (evidence.Window, error) {
+		return evidence.WindowSince(ctx, log, s.plan.request.Since)
+	}
+	producers := s.cluster.Producers(ctx, partitions...)
+	for _, tp := range partitions {
+		if recent := time.Since(s.plan.request.Since) < producerExpiration; recent && producers[tp].Err == nil && !producers[tp].Transactional() {
+			continue
+		}
+		suspects, err := s.scan(ctx, tp, since, func(*evidence.Stretch) bool { return true })
+		s.named = append(s.named, suspects...)
+		if err != nil {
+			s.plan.unchecked(tp, err)
+		}
+	}
+}
+
+// producerExpiration is Kafka's default for producer.id.expiration.ms. After it, a leader no longer
+// shows that a partition had transactions.
+const producerExpiration = 24 * time.Hour
+
+// scanRelated follows the named transactions that have lost a marker to their other partitions, which
+// another shard may watch. The coordinator's log names them, and the leaders do once it is compacted.
+func (s *search) scanRelated(ctx context.Context) {
+	origins := s.origins()
+	if len(origins) == 0 {
+		return
+	}
+	all := evidence.AllPartitions(s.cluster)
+	producers := s.cluster.Producers(ctx, all...)
+	for _, origin := range origins {
+		trace := origin.Trace()
+		partitions := slices.Clone(trace.Partitions)
+		for _, tp := range all {
+			if _, wrote := producers[tp].ByID[trace.ProducerID]; wrote && !slices.Contains(trace.Partitions, tp) {
+				partitions = append(partitions, tp)
+			}
+		}
+		for _, tp := range partitions {
+			if tp != origin.Partition && tp.Topic != offsetsTopic { // no repair can deliver offset commits
+				s.follow(ctx, trace, tp)
+			}
+		}
+	}
+}
+
+// origins returns the named transactions that hang, or whose marker is or may be wrong.
+func (s *search) origins() (list []*evidence.Subject) {
+	for _, x := range s.named {
+		byStart := slices.ContainsFunc(s.plan.request.Ranges, func(r Range) bool { return r.names(x.Partition, x.Key().StartOffset) })
+		if byStart || x.Contradicted() || x.Incomplete {
+			list = append(list, &x.Subject)
+		}
+	}
+	for _, i := range s.plan.Transactions {
+		if i.open.Trace().Known() && slices.ContainsFunc(s.plan.request.Ranges, func(r Range) bool { return r.names(i.open.Partition, i.StartOffset) }) {
+			list = append(list, &i.open.Subject)
+		}
+	}
+	return list
+}
+
+func (s *search) follow(ctx context.Context, trace evidence.Trace, tp logread.TopicPartition) {
+	if !s.plan.request.wantsPartition(tp) {
+		s.plan.warn("The transaction's partitions outside the selection were not checked for undelivered records.")
+		return
+	}
+	suspects, err := s.scan(ctx, tp, trace.Window, trace.Leads)
+	s.related = append(s.related, suspects...)
+	switch {
+	case errors.Is(err, errDeleted): // Kafka Streams deletes its repartition records all the time
+		s.plan.warn("Producer %d also wrote to %s, where Kafka has deleted records of that time. Those were not checked.", trace.ProducerID, tp)
+	case err != nil && !s.cluster.Absent(ctx, tp.Topic):
+		s.plan.unchecked(tp, err)
+	}
+}
+
+// scan returns the selected suspects in a partition's window. They stay valid after an error.
+func (s *search) scan(ctx context.Context, tp logread.TopicPartition, locate func(context.Context, *logread.Partition) (evidence.Window, error), selected func(*evidence.Stretch) bool) ([]*evidence.Stretch, error) {
+	log, err := s.cluster.Partition(ctx, tp)
+	if err != nil {
+		return nil, err
+	}
+	w, err := locate(ctx, log)
+	if err != nil || w.Empty() {
+		return nil, err
+	}
+	found, err := w.Scan(ctx, log)
+	if err == nil && found.Gap {
+		err = errDeleted
+	}
+	return s.collect(found, w, selected), err
+}
+
+// collect returns the new, selected suspects of a scan. An open transaction that can have lost a marker
+// leaves the check unfinished, unless the plan has it.
+func (s *search) collect(found evidence.Scan, w evidence.Window, selected func(*evidence.Stretch) bool) (suspects []*evidence.Stretch) {
+	req := s.plan.request
+	for _, x := range slices.Concat(found.Suspects, found.Open) {
+		producer := x.Producer.ProducerID
+		planned := func(i *Item) bool { return i.open.Partition == x.Partition && i.ProducerID == producer }
+		switch {
+		case !selected(x), !req.wantsProducer(producer):
+		case x.Marker != nil && !s.has(x):
+			x.Kept = s.kept
+			suspects = append(suspects, x)
+		case x.Marker != nil, slices.ContainsFunc(s.plan.Transactions, planned), !req.wantsPartition(x.Partition):
+		case w.Hung, x.LeaderChanged():
+			s.plan.unchecked(Range{TopicPartition: x.Partition, First: x.Key().StartOffset},
+				fmt.Errorf("the transaction of producer %d is still open: run diagnose for advice, and this command again once it has ended", producer))
+		}
+	}
+	return suspects
+}
+
+// has reports whether an earlier scan has found a suspect.
+func (s *search) has(x *evidence.Stretch) bool {
+	same := func(y *evidence.Stretch) bool { return y.Key() == x.Key() }
+	return slices.ContainsFunc(s.named, same) || slices.ContainsFunc(s.related, same)
+}
+
+// factsOn returns the evidence on a suspect, or nil.
+func (s *search) factsOn(key proof.Key) []string {
+	for _, x := range slices.Concat(s.named, s.related) {
+		if x.Key() == key {
+			return x.Facts
+		}
+	}
+	return nil
+}
