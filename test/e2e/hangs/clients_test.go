@@ -21,6 +21,7 @@ import (
 
 // A library runs a command for a transactional ID: init, begin, send TOPIC PARTITION
 // VALUE, flush, commit, abort or close. Commands of different IDs may be concurrent.
+// librdkafka also has fill TOPIC FIRST END, which sends records of 1 KB with numbers as keys.
 type library func(id string, command ...string) error
 
 func libraries(t *testing.T, bootstrap []string) map[string]library {

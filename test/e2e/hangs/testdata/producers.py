@@ -21,6 +21,9 @@ def run(name: str, command: str, *arguments: str) -> None:
         producers[name].begin_transaction()
     elif command == "send":
         producers[name].produce(arguments[0], arguments[2], partition=int(arguments[1]))
+    elif command == "fill":
+        for number in range(int(arguments[1]), int(arguments[2])):
+            producers[name].produce(arguments[0], bytes(1000), str(number), partition=0)
     elif command == "flush":
         if producers[name].flush(TIMEOUT):
             raise TimeoutError("records are undelivered")
