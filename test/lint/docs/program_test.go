@@ -163,6 +163,9 @@ func (d desk) check(t *testing.T, folder, text string) {
 	if strings.Contains(text, "--execute") && (strings.Contains(text, "lso-exporter restore") || strings.Contains(text, "--partition")) {
 		want = 1 // the transaction is live, so repair and restore must refuse
 	}
+	if strings.Contains(text, " --range ") {
+		want = 1 // the desk's log lacks the example's offsets
+	}
 	if status != want {
 		t.Errorf("%s\nended with status %d, want %d:\n%s", text, status, want, output)
 	}
