@@ -96,7 +96,7 @@ stories: ## Check the notifications of every story, of 1,000 seeded consumers an
 	LSO_PROMETHEUS=1 go test -timeout 30m -run 'TestReleasedRules|TestWhatIsRememberedExpires|TestShippedIntervals' ./alerting ./test/e2e/alertoracle
 	LSO_PROMETHEUS=1 go test -timeout 180m -v -run 'ShippedRules|RetentionHistories' ./test/e2e/alertoracle -histories 200 -retention 200
 
-mutants: ## Require the tests of each package in internal/judge, and of the learning in lag, to kill 85% of its mutants.
+mutants: ## Require the tests of each package in internal/judge and internal/lag, and of learning and outages in lag, to kill 85% of its mutants.
 	go test -count=1 -timeout 90m -v ./test/mutants -least 85
 
 rulers: ## Run the rule scenarios on Prometheus 3 and vmalert (over 18 minutes). Needs: vmalert.

@@ -1,4 +1,4 @@
-// Package mutants measures how many deliberate faults the tests of internal/judge find. A mutant
+// Package mutants measures how many deliberate faults the tests of the alert logic find. A mutant
 // has one operator replaced, and only the tests of its own package may kill it. Run it with
 // "make mutants".
 //

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -175,14 +176,24 @@ func quickTogether(runs []baseline) []baseline {
 	return slices.Replace(runs, 0, quick, together)
 }
 
-// learning lists the files of package lag that learn, and that decide whether a group should run.
-var learning = []string{"application.go", "arrivals.go", "committed.go", "ending.go", "rhythm.go", "standing.go", "successor.go", "turn.go"}
+// mutatedInLag matches the files of package lag that learn, that decide whether a group should run,
+// and that attribute waits to outages.
+var mutatedInLag = regexp.MustCompile(`^(application|arrivals|committed|ending|outage\w*|rhythm|standing|successor|turn)\.go$`)
+
+// packages returns the directories of the mutated packages.
+func packages() (dirs []string) {
+	root := must(filepath.Abs("../.."))
+	for _, pattern := range []string{"internal/judge/*", "internal/lag/*", "lag"} {
+		dirs = append(dirs, must(filepath.Glob(filepath.Join(root, pattern)))...)
+	}
+	return dirs
+}
 
 // kill returns how many mutants of a package its tests kill, and logs the others.
 func kill(t *testing.T, dir string) (killed, total int) {
 	var mutants []mutant
 	for _, file := range must(filepath.Glob(dir + "/*.go")) {
-		if !strings.HasSuffix(file, "_test.go") && (filepath.Base(dir) != "lag" || slices.Contains(learning, filepath.Base(file))) {
+		if !strings.HasSuffix(file, "_test.go") && (filepath.Base(dir) != "lag" || mutatedInLag.MatchString(filepath.Base(file))) {
 			mutants = append(mutants, mutantsOf(file)...)
 		}
 	}
@@ -210,7 +221,7 @@ func TestMutants(t *testing.T) {
 	if *least == 0 {
 		t.Skip("not run: use make mutants")
 	}
-	for _, dir := range append(must(filepath.Glob(must(filepath.Abs("../../internal/judge/*")))), must(filepath.Abs("../../lag"))) {
+	for _, dir := range packages() {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			killed, total := kill(t, dir)
 			t.Logf("%d of %d mutants killed", killed, total)
