@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -83,7 +84,7 @@ func TestPartitionsInTroubleAreDescribedInTurn(t *testing.T) {
 
 // The hanging transaction lies beneath a live one, whose coordinator lists the partition too.
 func TestHangIsFoundAsQuicklyInACrowd(t *testing.T) {
-	for _, ordinary := range []int{0, 10_000} {
+	for _, ordinary := range []int{0, matrix.Choose(2_000, 10_000)} {
 		t.Run(fmt.Sprint(ordinary, " ordinary partitions"), func(t *testing.T) {
 			w, _ := crowded(t, ordinary, 10*time.Minute)
 			orders := w.calm("orders", 1)

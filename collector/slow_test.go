@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -85,7 +86,7 @@ func inBubble(t *testing.T, name string, f func(*testing.T)) {
 }
 
 func TestSlowClusterGivesCompleteDataLessOften(t *testing.T) {
-	for _, latency := range []time.Duration{550 * time.Millisecond, 600 * time.Millisecond, 1200 * time.Millisecond, 3 * time.Second} {
+	for _, latency := range matrix.Sample([]time.Duration{550 * time.Millisecond, 600 * time.Millisecond, 1200 * time.Millisecond, 3 * time.Second}, 3) {
 		for _, healthyFor := range []time.Duration{0, 5 * time.Second} {
 			inBubble(t, fmt.Sprint(latency, " after ", healthyFor), func(t *testing.T) {
 				sim, slowFrom := troubled(t), time.Now().Add(healthyFor)

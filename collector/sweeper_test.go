@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
@@ -104,6 +105,9 @@ func TestRequestsDoNotGrowWithPartitionsAndGroups(t *testing.T) {
 	}
 	for _, c := range []struct{ topics, partitions, groups int }{{2, 10, 6}, {200, 10, 6}, {2, 10, 120}, {1000, 20, 6000}} {
 		t.Run(fmt.Sprintf("%d partitions, %d groups", c.topics*c.partitions, c.groups), func(t *testing.T) {
+			if c.topics >= 1000 {
+				matrix.SkipUnlessFull(t)
+			}
 			synctest.Test(t, func(t *testing.T) {
 				sim := newCluster(t, 3)
 				for i := range c.topics {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -57,7 +58,7 @@ func TestReportsTakeLinearTime(t *testing.T) {
 	)
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	policy := condition.Policy{Objective: func(string) condition.Objective { return condition.Objective{Age: 10 * time.Minute} }}
-	for _, c := range []struct {
+	for _, c := range matrix.Sample([]struct {
 		state    lag.GroupState
 		verdict  lag.Verdict
 		selected []string
@@ -65,7 +66,7 @@ func TestReportsTakeLinearTime(t *testing.T) {
 		{lag.StateStopped, "", nil},
 		{lag.StateBlocked, lag.Hanging, nil},
 		{lag.StateBlocked, lag.OngoingTransaction, []string{"n000007"}},
-	} {
+	}, 3) {
 		cost := func(groups int) time.Duration {
 			w := NewWatch(Options{Unending: true, Judge: condition.NewTracker(policy).Judge, Groups: c.selected, HeldAfter: 10 * time.Second, StillAfter: time.Minute})
 			w.See(wideIncident(groups, c.state, c.verdict))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 )
 
 // afterTransactions runs consecutive transactions of an application on one partition. It returns
@@ -49,7 +50,7 @@ func TestOneShortTransactionDoesNotMakeTheNextLate(t *testing.T) {
 
 func TestEveryApplicationHasItsOwnCadence(t *testing.T) {
 	tracker := NewTracker(tick)
-	for n := range 1000 {
+	for n := range matrix.Choose(250, 1000) {
 		name, usual := fmt.Sprint("sink", n), time.Duration(1+n%5)*time.Minute
 		if p := afterTransactions(tracker, name, usual, usual); p.Application != name || p.UsualTransaction != Known(usual) {
 			t.Fatalf("%s is %s with %v, want %v", name, p.Application, p.UsualTransaction.value, usual)

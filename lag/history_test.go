@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 )
 
 // logbook is the ground truth for one partition: each offset's append time and
@@ -141,7 +143,7 @@ func TestHistoryWithoutLookups(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(7, 2))
 	for name, step := range map[string]func(sweep int) int{
 		"even":        func(int) int { return 10 },
-		"bursts":      func(int) int { return max(0, rnd.IntN(400)-380) * 1000 },
+		"bursts":      func(int) int { return max(0, rnd.IntN(400)-380) * matrix.Choose(50, 1000) },
 		"a long rest": func(i int) int { return map[bool]int{true: 0, false: 5}[i > 3000 && i < 6000] },
 	} {
 		t.Run(name, func(t *testing.T) {

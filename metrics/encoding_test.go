@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -31,7 +32,7 @@ func randomView(random *rand.Rand) *lag.View {
 }
 
 func TestEncodingsEqualClientGolang(t *testing.T) {
-	for seed := range uint64(9) {
+	for seed := range matrix.Choose[uint64](3, 9) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		var clusters combined
 		for n := range 1 + seed%3 {

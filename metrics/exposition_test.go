@@ -24,6 +24,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -128,6 +129,9 @@ func TestEncodingsAgreeWithPromhttp(t *testing.T) {
 		for _, accept := range formats {
 			for encoding, compressed := range encodings {
 				t.Run(fmt.Sprintf("%s/%s/%s", name, accept, encoding), func(t *testing.T) {
+					if accept != formats[0] && encoding != "gzip" {
+						matrix.SkipUnlessFull(t)
+					}
 					want := scrape(t, reference, "/metrics", accept, "")
 					got := scrape(t, e, "/metrics", accept, encoding)
 					if g, w := got.Header().Get("Content-Type"), want.Header().Get("Content-Type"); g != w {

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
@@ -241,6 +242,9 @@ func TestAFinalLossPages(t *testing.T) {
 		})
 		for _, next := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit} {
 			t.Run(fmt.Sprint(name, " before the exporter reads the marker, commit ", next), func(t *testing.T) {
+				if name != "retention" {
+					matrix.SkipUnlessFull(t)
+				}
 				inDirectory(t, func(t *testing.T) {
 					s := newOrders(t)
 					writer := s.writer("app")

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
@@ -44,7 +45,7 @@ func exporterOf(t *testing.T, cluster *simbroker.Cluster, directory string) *sit
 }
 
 func TestProofOutlastsCompaction(t *testing.T) {
-	for _, version := range []int{1, 2} {
+	for _, version := range matrix.Sample([]int{1, 2}, 2) {
 		for outcome, how := range map[string]kgo.TransactionEndTry{"committed": kgo.TryCommit, "aborted": kgo.TryAbort} {
 			t.Run(fmt.Sprint("version ", version, ", ", outcome), func(t *testing.T) {
 				inDirectory(t, func(t *testing.T) {

@@ -17,6 +17,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 )
 
 var everyStep = flag.Bool("every-step", false, "check the restore protocol at every step instead of a sample")
@@ -336,7 +338,7 @@ func TestRestoreProtocol(t *testing.T) {
 				if !*everyStep {
 					position++
 					step, stride = position*position%sampleStride, sampleStride
-					if position%5 != 0 {
+					if position%matrix.Choose(35, 5) != 0 {
 						t.Skip("not run: use make protocol")
 					}
 				}

@@ -24,6 +24,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/repair"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
@@ -399,7 +400,7 @@ func TestKilledCommandsCanRunAgain(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			stride := 1
 			if os.Getenv("LSO_LONG") == "" {
-				stride = 13
+				stride = matrix.Choose(39, 13)
 			}
 			for requests, died := 0, true; died && !t.Failed(); requests += stride {
 				inDirectory(t, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
@@ -24,6 +25,9 @@ func TestStatusPageWithASlowBroker(t *testing.T) {
 		"all brokers":      {},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "one broker" {
+				matrix.SkipUnlessFull(t)
+			}
 			memnet.Test(t, func(t *testing.T) {
 				cluster, groups := newCluster(t), []string{"a", "b", "c"} // one per coordinator
 				s := newSite(t, cluster, "--groups.commit-intervals=.* 10s")

@@ -17,6 +17,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
@@ -95,7 +96,7 @@ func (s *site) loseAfterPage(version int, flags ...string) (exporter *site) {
 }
 
 func TestThePrintedCommandDeliversAbortedRecords(t *testing.T) {
-	for _, version := range []int{1, 2} {
+	for _, version := range matrix.Choose([]int{2}, []int{1, 2}) {
 		inDirectory(t, func(t *testing.T) {
 			s := newOrders(t)
 			tap := s.tap()

@@ -76,11 +76,15 @@ func (s *stage) lookAround(ctx context.Context, o diagnose.Options) (*diagnose.R
 func (s *stage) observe(words []string) (scenario.Action, error) {
 	duration, err := time.ParseDuration(strings.Join(words, " "))
 	return func(ctx context.Context, _ *scenario.Play) (string, error) {
+		var scraped string
 		for range duration / s.exporter.period {
 			if err := s.cluster.Wait(ctx, s.exporter.period); err != nil {
 				return "", err
 			}
-			s.sweep()
+			scraped = s.exporter.sweep()
+		}
+		if scraped != "" {
+			s.page = parsePage(scraped) // the oracle verifies all scrapes, but later steps see only the last
 		}
 		return "", nil
 	}, err

@@ -111,7 +111,8 @@ func withoutHelp(text string) []byte {
 	return b.Bytes()
 }
 
-var lastSweep = regexp.MustCompile(`(?m)^lso_exporter_last_sweep_timestamp_seconds(?:\{.*\})? (\S+)$`)
+// lastSweep begins with a literal, because a search for ^ is slow on a whole scrape.
+var lastSweep = regexp.MustCompile(`\nlso_exporter_last_sweep_timestamp_seconds(?:\{.*\})? (\S+)\n`)
 
 // get fetches a URL.
 func (e *exporter) get(path string) (status int, body string) {

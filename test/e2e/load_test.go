@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
@@ -162,7 +163,7 @@ func newLoad(t *testing.T, seed uint64) *load {
 // been true at some moment of its sweep. This rules out negative lag, LSO >
 // HWM, HWM > LEO, and any time with LSO < HWM on a topic without transactions.
 func TestSweepsUnderLoad(t *testing.T) {
-	sweeps := 150
+	sweeps := matrix.Choose(60, 150)
 	if os.Getenv(kafka.LongVariable) != "" {
 		sweeps = 10_000
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
@@ -61,7 +62,7 @@ func TestDiagnosisOutlastsAnOutage(t *testing.T) {
 		return most
 	}
 	requests := playWith(t, math.MaxInt, 0)
-	step := 4
+	step := matrix.Choose(16, 4)
 	if os.Getenv(kafka.LongVariable) != "" {
 		step = 1
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
@@ -81,7 +82,7 @@ func TestShardsEqualOneExporter(t *testing.T) {
 		"simulated": {"compact", "storage"},
 	} {
 		all := texts(t, folder)
-		for _, name := range names {
+		for _, name := range matrix.Sample(names, 5) {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				synctest.Test(t, func(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/test/histories/check"
@@ -36,7 +37,7 @@ func everyday() int {
 	if n, err := strconv.Atoi(os.Getenv("LSO_HISTORIES")); err == nil {
 		return n
 	}
-	return 8
+	return matrix.Choose(3, 8) // three cover every temper
 }
 
 // temper is the severity of a history's faults. It determines which guarantees apply.

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 )
 
 var contract = []string{"commits", "high", "lso", "end"}
@@ -135,7 +137,7 @@ func TestWrongScrapesAreFound(t *testing.T) {
 		{name: "the stall continues without a transaction", rule: "stall is reported, but the LSO equals the HWM",
 			change: func(sweep int, now map[int]*reading) { now[2].stall = time.Second }},
 	}
-	for _, tt := range tests {
+	for _, tt := range matrix.Sample(tests, 3) {
 		t.Run(tt.name, func(t *testing.T) {
 			order := tt.order
 			if order == nil {

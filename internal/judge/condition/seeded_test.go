@@ -7,12 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 var (
 	firstSeed = flag.Int("first", 0, "first seed")
-	seeds     = flag.Int("seeds", 36, "number of seeded applications")
+	seeds     = flag.Int("seeds", matrix.Choose(len(fates), len(fates)*len(inputs)), "number of seeded applications")
 )
 
 // fate is what happens to a seeded application once the exporter knows it.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -130,6 +131,7 @@ func (c *tally) report(t *testing.T) {
 
 func TestEveryHistory(t *testing.T) {
 	bounds := []bound{{everything, 0, 1, 2}, {everything, 0, 2, 1}, {everything, 0, 3, 0}, {everything, 3, 1, 0}, {onCoordinator, 0, 1, 3}}
+	bounds = matrix.Sample(bounds, 3)
 	if *full {
 		bounds = []bound{
 			{everything, 0, 1, 4}, {everything, 0, 2, 2}, {everything, 0, 3, 1}, {everything, 3, 2, 1},
@@ -156,7 +158,7 @@ func TestEveryHistory(t *testing.T) {
 
 // Random histories are longer than enumerated ones can be, and have any number of events.
 func TestRandomHistories(t *testing.T) {
-	seeds := uint64(1000)
+	seeds := matrix.Choose[uint64](200, 1000)
 	if *full {
 		seeds = 50_000
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/application"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
@@ -171,7 +172,7 @@ func TestExactlyOnceWhereverItCrashes(t *testing.T) {
 	} {
 		for protocol, level := range protocols {
 			for _, moment := range tt.moments {
-				for n := 1; n <= 4; n++ {
+				for _, n := range matrix.Choose([]int{2}, []int{1, 2, 3, 4}) {
 					t.Run(fmt.Sprintf("%s/%s/%s:%d", name, protocol, moment, n), func(t *testing.T) {
 						cluster, from, to, sent := start(t, level, rows)
 						crashing(t, cluster, tt.app(from, to, &application.Store{}), moment, n)

@@ -12,6 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector/security"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
 
@@ -57,7 +58,7 @@ func TestCloudIdentities(t *testing.T) {
 	}
 	t.Cleanup(func() { cluster.Close() })
 	(&world{seed: cluster.Bootstrap()[0]}).createTopic(t)
-	for _, c := range cloudCases {
+	for _, c := range matrix.Sample(cloudCases, 4) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			p := startProvider(t)

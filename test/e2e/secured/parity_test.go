@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/test/certificates"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
@@ -163,7 +164,7 @@ func (w *world) connects(t *testing.T, c clientCase, environment []string, flags
 func TestJAASFilesAndProviders(t *testing.T) {
 	w := onSimulator(t)
 	cases, environment := w.credentialCases(t)
-	for _, c := range append(cases, w.cipherCases(t)...) {
+	for _, c := range matrix.Sample(append(cases, w.cipherCases(t)...), 5) {
 		if connected, output := w.connects(t, c, environment); connected != c.want.exporter {
 			t.Errorf("%s: connected is %v\n%s", c.name, connected, output)
 		}

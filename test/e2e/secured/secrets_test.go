@@ -58,7 +58,7 @@ func (w *world) misplace(t *testing.T) {
 		if err := os.WriteFile(path, bad, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		s.until("the log tells of "+key, func() bool { return strings.Contains(s.Output(), key) })
+		s.until("the log names "+key, func() bool { return strings.Contains(s.Output(), key) })
 		w.keep(name+": log and pages", s.Output()+s.pages())
 		status, output := run(t, nil, "serve", "--config.file="+path)
 		if status != 2 || !strings.Contains(output, "<secret>@") {
@@ -84,7 +84,7 @@ func (w *world) search(t *testing.T) {
 			w.secrets[i.name+" claims "+strconv.Itoa(n)] = parts[1]
 		}
 	}
-	if want := 4*len(rows) + 2*len(misplaced); len(w.outputs) != want {
+	if want := 4*len(chosenRows()) + 2*len(misplaced); len(w.outputs) != want {
 		t.Errorf("%d outputs to search, want %d", len(w.outputs), want)
 	}
 	for from, output := range w.outputs {

@@ -2,8 +2,11 @@ package secured
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 )
 
 // A row is one way to connect to a listener, and the expected result.
@@ -15,6 +18,13 @@ type row struct {
 	// for success. ADDRESS is the listener's address, and … matches anything.
 	want string
 	kind string // the kind of collection error
+	// inSample runs the row by default. The sample must use each token issuer.
+	inSample bool
+}
+
+// chosenRows returns the rows of this run.
+func chosenRows() []row {
+	return slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return !r.inSample && !matrix.Full() })
 }
 
 // Configuration fragments.
@@ -28,20 +38,20 @@ const (
 var rows = []row{
 	{name: "plaintext", listener: "PLAINTEXT"},
 	{name: "TLS", listener: "TLS", section: trusting},
-	{name: "TLS with a client certificate", listener: "MTLS", section: clientCertificate("client")},
+	{name: "TLS with a client certificate", inSample: true, listener: "MTLS", section: clientCertificate("client")},
 	{name: "TLS and PLAIN", listener: "LOGIN", section: trusting + plain},
 	{name: "TLS and SCRAM-SHA-256", listener: "LOGIN", section: trusting + "  sasl: {mechanism: SCRAM-SHA-256" + scram},
 	{name: "TLS and SCRAM-SHA-512", listener: "LOGIN", section: trusting + "  sasl: {mechanism: SCRAM-SHA-512" + scram},
-	{name: "TLS and OAUTHBEARER", listener: "LOGIN", section: trusting + oauth + "token_url: '${TOKENS}'}}\n"},
+	{name: "TLS and OAUTHBEARER", inSample: true, listener: "LOGIN", section: trusting + oauth + "token_url: '${TOKENS}'}}\n"},
 	{name: "PLAIN", listener: "BRIEF", section: plain},
-	{name: "SCRAM-SHA-256", listener: "BRIEF", section: "  sasl: {mechanism: SCRAM-SHA-256" + scram},
+	{name: "SCRAM-SHA-256", inSample: true, listener: "BRIEF", section: "  sasl: {mechanism: SCRAM-SHA-256" + scram},
 	{name: "SCRAM-SHA-512", listener: "BRIEF", section: "  sasl: {mechanism: SCRAM-SHA-512" + scram},
-	{name: "OAUTHBEARER", listener: "UNSIGNED", section: oauth + "token_url: '${UNSIGNED}'}}\n"},
+	{name: "OAUTHBEARER", inSample: true, listener: "UNSIGNED", section: oauth + "token_url: '${UNSIGNED}'}}\n"},
 	{name: "password of the environment", listener: "BRIEF", section: "  sasl: {mechanism: PLAIN, username: " + plainUser + ", password: '${PASSWORD}'}\n"},
 	{name: "another host, by name", listener: "ELSEWHERE", section: "  tls: {enabled: true, ca_file: '${FILE:ca.crt}', server_name: kafka.elsewhere}\n"},
 	{name: "expired, insecure", listener: "EXPIRED", section: "  tls: {enabled: true, insecure_skip_verify: true}\n"},
 
-	{name: "wrong authority", listener: "TLS", section: "  tls: {enabled: true, ca_file: '${FILE:other-ca.crt}'}\n", kind: "tls",
+	{name: "wrong CA", inSample: true, listener: "TLS", section: "  tls: {enabled: true, ca_file: '${FILE:other-ca.crt}'}\n", kind: "tls",
 		want: "the certificate of ADDRESS is signed by an untrusted CA (CN=Cluster CA); add that CA to kafka.tls.ca_file"},
 	{name: "system trust store", listener: "TLS", section: "  tls: {enabled: true}\n", kind: "tls",
 		want: "the certificate of ADDRESS is signed by an untrusted CA (CN=Cluster CA); add that CA to kafka.tls.ca_file"},
@@ -66,7 +76,7 @@ var rows = []row{
 		want: "ADDRESS closed the connection at the first request and may require SASL; set kafka.sasl.mechanism, or connect to another listener"},
 	{name: "SASL to a listener without SASL", listener: "TLS", section: trusting + plain, kind: "authentication",
 		want: "the listener at ADDRESS does not use SASL; connect to a SASL listener, or set kafka.sasl.mechanism to none"},
-	{name: "PLAIN, wrong password", listener: "LOGIN", section: trusting + strings.Replace(plain, "plain.secret", "wrong.secret", 1), kind: "authentication",
+	{name: "PLAIN, wrong password", inSample: true, listener: "LOGIN", section: trusting + strings.Replace(plain, "plain.secret", "wrong.secret", 1), kind: "authentication",
 		want: "SASL authentication failed at ADDRESS for user " + plainUser + " with PLAIN (Authentication failed: Invalid username or password)"},
 	{name: "PLAIN over plaintext, wrong password", listener: "BRIEF", section: strings.Replace(plain, "plain.secret", "wrong.secret", 1), kind: "authentication",
 		want: "SASL authentication failed at ADDRESS for user " + plainUser + " with PLAIN (Authentication failed: Invalid username or password)"},
@@ -85,9 +95,9 @@ var rows = []row{
 		want: "the token endpoint ${BROKEN} is unavailable (503 Service Unavailable)"},
 	{name: "token endpoint is not there", listener: "LOGIN", section: trusting + oauth + "token_url: 'https://127.0.0.1:1/token'}}\n", kind: "authentication",
 		want: "the token endpoint https://127.0.0.1:1/token cannot be reached (dial tcp 127.0.0.1:1: connect: connection refused)"},
-	{name: "token endpoint, wrong authority", listener: "LOGIN", section: trusting + strings.Replace(oauth, "ca_file: '${FILE:ca.crt}'", "ca_file: '${FILE:other-ca.crt}'", 1) + "token_url: '${TOKENS}'}}\n", kind: "tls",
+	{name: "token endpoint, wrong CA", listener: "LOGIN", section: trusting + strings.Replace(oauth, "ca_file: '${FILE:ca.crt}'", "ca_file: '${FILE:other-ca.crt}'", 1) + "token_url: '${TOKENS}'}}\n", kind: "tls",
 		want: "the certificate of ${TOKENHOST} is signed by an untrusted CA (CN=Cluster CA); add that CA to kafka.sasl.oauth.ca_file"},
-	{name: "token of another issuer", listener: "LOGIN", section: trusting + oauth + "token_url: '${ALIEN}'}}\n", kind: "authentication",
+	{name: "token of another issuer", inSample: true, listener: "LOGIN", section: trusting + oauth + "token_url: '${ALIEN}'}}\n", kind: "authentication",
 		want: `SASL authentication failed at ADDRESS for client ` + oauthClient + ` with OAUTHBEARER ({"status":"invalid_token"})`},
 	{name: "signed token where none is wanted", listener: "UNSIGNED", section: oauth + "token_url: '${TOKENS}'}}\n", kind: "authentication",
 		want: `SASL authentication failed at ADDRESS for client ` + oauthClient + ` with OAUTHBEARER ({"status":"invalid_token"})`},
@@ -151,7 +161,7 @@ func unwrapped(text string) string { return strings.Join(strings.Fields(text), "
 
 func (w *world) tryAll(t *testing.T) {
 	t.Run("rows", func(t *testing.T) {
-		for _, r := range rows {
+		for _, r := range chosenRows() {
 			t.Run(r.name, func(t *testing.T) {
 				t.Parallel()
 				w.try(t, r)
@@ -160,7 +170,7 @@ func (w *world) tryAll(t *testing.T) {
 	})
 	t.Run("passwords in addresses", w.misplace)
 	t.Run("secrets", w.search)
-	t.Run("answers", w.responses)
+	t.Run("responses", w.responses)
 }
 
 func TestOnSimulator(t *testing.T) { onSimulator(t).tryAll(t) }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -23,6 +24,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	binary "github.com/lso-exporter/lso-exporter/test/program"
 )
 
@@ -56,12 +58,12 @@ func TestCommandsOfTheProgram(t *testing.T) {
 	const atOnce = 8
 	slots := make(chan struct{}, atOnce)
 	var running sync.WaitGroup
-	for block, texts := range blocks {
+	for _, block := range matrix.Sample(slices.Sorted(maps.Keys(blocks)), 5) {
 		slots <- struct{}{}
 		running.Go(func() {
 			t.Run(block, func(t *testing.T) {
 				folder := d.folder(t)
-				for _, text := range texts {
+				for _, text := range blocks[block] {
 					d.check(t, folder, text)
 				}
 			})
