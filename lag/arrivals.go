@@ -17,10 +17,15 @@ type arrivals struct {
 	stalled    bool  // a long transaction was open meanwhile, and may have timed out
 	wasAtEnd   bool  // this committed offset was the high watermark
 	reachesEnd bool  // the same held for an earlier commit
+	// endsInRecord means that the LSO last advanced by one offset. A marker becomes stable together
+	// with the records of its transaction.
+	endsInRecord bool
 }
 
 // afterCommit returns the state for the next committed offset.
-func (a arrivals) afterCommit() arrivals { return arrivals{reachesEnd: a.reachesEnd} }
+func (a arrivals) afterCommit() arrivals {
+	return arrivals{reachesEnd: a.reachesEnd, endsInRecord: a.endsInRecord}
+}
 
 // steady reports whether more records are likely to arrive soon.
 func (a arrivals) steady() bool { return a.grew == steadyInput && a.paused < inputEnded }
@@ -42,6 +47,9 @@ func (a *arrivals) observe(g growth) bool {
 	if g.before > 0 && g.lastStable > max(g.before, g.position) {
 		a.grew = min(a.grew+1, steadyInput)
 		a.paused = 0
+	}
+	if g.before > 0 && g.lastStable != g.before {
+		a.endsInRecord = g.lastStable == g.before+1
 	}
 	a.stalled = a.stalled || g.stalled
 	// A group at the very end either reads no transactions, or commits past their markers.

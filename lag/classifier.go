@@ -222,6 +222,7 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 		c.applyDeclaration(row, &s, age)
 	}
 	row.State, row.Waits, row.RecordSeen = s.state(), s.waits(), s.recordSeen()
+	row.discountMarker(&s, m.arrivals, c.tracker.settings.Period)
 	row.ReachesEnd = m.arrivals.reachesEnd
 	row.LostNoRecords = s.committed < s.logStart && s.lostNoRecords
 	row.setBlocked(m, c.sample.Ended, p.StalledFor)

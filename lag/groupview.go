@@ -191,6 +191,8 @@ type GroupPartitionView struct {
 
 	// recordless means that only markers lie between the position and the HWM.
 	recordless bool
+	// mayBeMarker means that the time lags are withheld, because the only unread offset can be a marker.
+	mayBeMarker bool
 }
 
 // IdleFor returns how long the partition has waited while its member did not work off a backlog.

@@ -74,8 +74,27 @@ func (r *GroupPartitionView) setAges(s *stateInputs, h *history, at time.Time, p
 	if !r.recordless {
 		r.HWMLagFor = Known(age)
 	}
+	if onlyMarkers := s.found.whole && s.found.all == 0; onlyMarkers && position < s.lastStable && s.lastStable < s.highWatermark {
+		if next, known := h.age(s.lastStable, at, period); known { // the open transaction has the next record
+			r.HWMLagFor = Known(next)
+		}
+	}
 	if position < s.lastStable && r.Readable != Known(Count(0)) {
 		r.LSOLagFor = Known(age)
+	}
+}
+
+// discountMarker keeps the age of a transaction marker out of the time lags. Most consumers leave the
+// last marker uncommitted, so a single offset has no time lag until it is known to be a record.
+// An age within the accuracy of a time lag stays, so that a busy group's series has no gaps.
+func (r *GroupPartitionView) discountMarker(s *stateInputs, a arrivals, period time.Duration) {
+	const accuracyPeriods = 2
+	single := s.lastStable-s.position() == 1
+	fetched := s.found.whole || s.found.all > 0 || s.recordAhead
+	if single && !fetched && !a.endsInRecord && r.HWMLagFor.value > accuracyPeriods*period {
+		r.LSOLagFor = Optional[time.Duration]{}
+		r.HWMLagFor = Optional[time.Duration]{}
+		r.mayBeMarker = true
 	}
 }
 
@@ -83,10 +102,12 @@ func (r *GroupPartitionView) setAges(s *stateInputs, h *history, at time.Time, p
 type rowAge func(*GroupPartitionView) (age Optional[time.Duration], nothing bool)
 
 // oldest accumulates the maximum time lag of rows, ignoring rows with nothing to read. The result is
-// unknown if any time lag is unknown or no row has a time lag.
+// unknown if any time lag is unknown or no row has a time lag. A row that may have only a marker hides no
+// other row's time lag, but prevents a maximum of 0.
 type oldest struct {
-	greatest Optional[time.Duration]
-	unknown  bool
+	greatest    Optional[time.Duration]
+	unknown     bool
+	mayBeMarker bool
 }
 
 // add includes rows in the maximum.
@@ -95,6 +116,8 @@ func (o *oldest) add(rows []GroupPartitionView, age rowAge) {
 		a, nothing := age(&rows[i])
 		if v, ok := a.Get(); ok {
 			o.greatest = Known(max(o.greatest.value, v))
+		} else if rows[i].mayBeMarker {
+			o.mayBeMarker = true
 		} else if !nothing {
 			o.unknown = true
 		}
@@ -103,7 +126,7 @@ func (o *oldest) add(rows []GroupPartitionView, age rowAge) {
 
 // age returns the maximum.
 func (o *oldest) age() Optional[time.Duration] {
-	if o.unknown {
+	if o.unknown || (o.mayBeMarker && o.greatest.value == 0) {
 		return Optional[time.Duration]{}
 	}
 	return o.greatest

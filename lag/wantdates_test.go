@@ -82,7 +82,10 @@ func TestTimeLagsAreCompleteSoonAndStay(t *testing.T) {
 							t.Errorf("seed %d, second %d, %s: time lag %v, want %v", seed, now, g.Name, age, truth)
 						}
 						rows++
-						if !known && now >= pastSeconds+180 {
+						// Without a Fetch, the last offset may be a marker if it precedes the tracker.
+						position := row.Committed.value
+						doubtful := position+1 == log[now] && position < log[pastSeconds]
+						if !known && !doubtful && now >= pastSeconds+180 {
 							unknown++
 						}
 					}

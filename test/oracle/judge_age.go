@@ -99,6 +99,12 @@ func (v *verifier) hwmAge(s sample) {
 			return
 		}
 		least := v.s - max(w.late, watched.since)
+		if n, counted := v.parsed.get(readable, r); counted && n == 0 { // the next record can be the one at the LSO
+			unread, _ := v.parsed.get(lsoLag, r)
+			if next, written := p.end.passed(position + int64(unread)); written {
+				least = v.s - max(next.late, watched.since)
+			}
+		}
 		most := never
 		if w.early > watched.since {
 			most = v.e - w.early
