@@ -69,7 +69,7 @@ var forecastSources = []source{
 
 	atLevel(perTopic, declare(Metric{
 		Name: "kafka_group_topic_backlog", Type: Gauge, Unit: "offsets", Section: 5, Collector: "groups",
-		Meaning: "Work that more replicas could do, for autoscalers. Records behind an open transaction and known markers count 0. A partition without a committed offset counts 1, and a topic that the group has left 0. Absent if any partition is unknown.",
+		Meaning: "Work that more replicas could do, for autoscalers. Records behind an open transaction and known markers count 0. So does a topic that the group has left. At least 1 while a partition has no committed offset. Absent if any partition is unknown.",
 	}, nil, groupTopicLabels, func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.base}} }, func(o *objects, add emit) {
 		for _, l := range o.groups {
 			for t := range l.object.AllTopics {

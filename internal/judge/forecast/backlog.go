@@ -15,7 +15,7 @@ func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown l
 	if t.Left {
 		return lag.Known[lag.Count](0)
 	}
-	var total lag.Count
+	var total, floor lag.Count
 	rows, readUncommitted := t.Partitions, g.ReadUncommitted || t.ReadUncommitted
 	for i := range topic.Partitions {
 		p := &topic.Partitions[i]
@@ -25,7 +25,7 @@ func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown l
 		if len(rows) == 0 || rows[0].Partition != p.Number {
 			// A backlog of 1 keeps a consumer running, even on an empty partition. A consumer that started later
 			// would skip the records before its start, unless auto.offset.reset is earliest.
-			total++
+			floor = 1
 			continue
 		}
 		switch row := &rows[0]; {
@@ -41,5 +41,5 @@ func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown l
 		}
 		rows = rows[1:]
 	}
-	return lag.Known(total)
+	return lag.Known(max(total, floor))
 }

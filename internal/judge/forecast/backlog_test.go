@@ -21,9 +21,9 @@ func TestBacklog(t *testing.T) {
 		"read_uncommitted": {func(_ *lag.View, t *lag.GroupTopicView, r *row) {
 			t.ReadUncommitted, r.HWMLag, r.Empty = true, lag.Known[lag.Count](50), 2
 		}, 148},
-		"no commit on the last":  {func(_ *lag.View, t *lag.GroupTopicView, _ *row) { t.Partitions = t.Partitions[:1] }, 101},
-		"no commit on the first": {func(_ *lag.View, t *lag.GroupTopicView, _ *row) { t.Partitions = t.Partitions[1:] }, 31},
-		"no commit at all":       {func(_ *lag.View, t *lag.GroupTopicView, _ *row) { t.Partitions = nil }, 2},
+		"no commit on the last":  {func(_ *lag.View, t *lag.GroupTopicView, _ *row) { t.Partitions = t.Partitions[:1] }, 100},
+		"no commit on the first": {func(_ *lag.View, t *lag.GroupTopicView, _ *row) { t.Partitions = t.Partitions[1:] }, 30},
+		"no commit at all":       {func(_ *lag.View, t *lag.GroupTopicView, _ *row) { t.Partitions = nil }, 1},
 		"it has left":            {func(_ *lag.View, t *lag.GroupTopicView, _ *row) { t.Left = true }, 0},
 		"an unread commit":       {func(_ *lag.View, _ *lag.GroupTopicView, r *row) { r.State = "" }, unknown},
 		"an unread partition": {func(v *lag.View, _ *lag.GroupTopicView, _ *row) {
