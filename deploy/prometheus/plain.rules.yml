@@ -42,7 +42,13 @@ groups:
           next_step: Restore the brokers.
 
       - alert: LSOExporterBlind
-        expr: max by (cluster) (lso_exporter_partitions_read) == 0 or absent(lso_exporter_partitions_read)
+        # A cluster without topics is no error. "group" gives the value 1, for conditions such as "above 0".
+        expr: |
+          group by (cluster) (
+            max by (cluster) (lso_exporter_partitions_read) == 0
+            and (max by (cluster) (lso_exporter_last_sweep_success) == 0 or max by (cluster) (lso_exporter_selection_empty))
+          )
+          or absent(lso_exporter_partitions_read)
         for: 5m
         labels: {severity: critical}
         annotations:
