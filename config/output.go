@@ -30,6 +30,6 @@ var generalSettings = []setting{
 }
 
 var compatibilitySettings = []setting{
-	boolean("compatibility.kafka_exporter", "compatibility.kafka-exporter", "Also export kafka_exporter's metrics, so that its dashboards and rules keep working. This doubles the partition and group series.",
+	boolean("compatibility.kafka_exporter", "compatibility.kafka-exporter", "Also export kafka_exporter's metrics, so that its dashboards and rules keep working. They cover every partition, also with `compact`.",
 		func(c *Config) *bool { return &c.Compatibility.KafkaExporter }),
 }

@@ -11,11 +11,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// ofTopicTotal declares a total of the compact profile. It has no sample if one
+// ofTopicTotal declares a total over a topic's partitions. It has no sample if one
 // partition is unknown.
 func ofTopicTotal(name, unit, meaning string, fold func(total float64, p *lag.PartitionView) float64) source {
-	m := Metric{Name: name, Type: Gauge, Unit: unit, Meaning: meaning, Section: 3, Collector: "offsets", Sparse: onlyCompact}
-	return atLevel(compactTotal, declare(m, []string{"topic"}, nil, func(o *objects) []labelled[*lag.TopicView] { return o.topics },
+	m := Metric{Name: name, Type: Gauge, Unit: unit, Meaning: meaning, Section: 3, Collector: "offsets"}
+	return declare(m, []string{"topic"}, nil, func(o *objects) []labelled[*lag.TopicView] { return o.topics },
 		func(t *lag.TopicView, add emit) {
 			total := 0.0
 			for i := range t.Partitions {
@@ -27,31 +27,36 @@ func ofTopicTotal(name, unit, meaning string, fold func(total float64, p *lag.Pa
 			if !t.Unreadable {
 				add(total)
 			}
-		}))
+		})
 }
 
-const onlyCompact = "with granularity compact"
+// onlyCompact limits a metric to the compact profile.
+func onlyCompact(s source) source {
+	s.Sparse = "with granularity compact"
+	return atLevel(compactTotal, s)
+}
 
-// compactSources are the totals that replace the series of healthy partitions.
+// compactSources are the totals that replace the series of healthy partitions. The sums of offsets
+// exist without the compact profile too, so that one query gives a rate at either granularity.
 var compactSources = []source{
 	ofTopicTotal("kafka_topic_high_watermark_offsets", "offsets", "Sum of the high watermarks of the topic's partitions. Its rate is the produce rate.",
 		func(total float64, p *lag.PartitionView) float64 {
 			hwm, _ := p.HighWatermark.Get()
 			return total + float64(hwm)
 		}),
-	ofTopicTotal("kafka_topic_unstable_offsets", "offsets", "Sum of kafka_partition_unstable_offsets over the topic's partitions.",
+	onlyCompact(ofTopicTotal("kafka_topic_unstable_offsets", "offsets", "Sum of kafka_partition_unstable_offsets over the topic's partitions.",
 		func(total float64, p *lag.PartitionView) float64 {
 			unstable, _ := p.Unstable().Get()
 			return total + float64(unstable)
-		}),
-	ofTopicTotal("kafka_topic_max_lso_stalled_seconds", "seconds", "Maximum of kafka_partition_lso_stalled_seconds over the topic's partitions.",
-		func(longest float64, p *lag.PartitionView) float64 { return max(longest, p.StalledFor.Seconds()) }),
-	atLevel(compactTotal, ofGroupTopic(Metric{
-		Name: "kafka_group_topic_committed_offsets", Type: Gauge, Unit: "offsets", Section: 3, Sparse: onlyCompact,
+		})),
+	onlyCompact(ofTopicTotal("kafka_topic_max_lso_stalled_seconds", "seconds", "Maximum of kafka_partition_lso_stalled_seconds over the topic's partitions.",
+		func(longest float64, p *lag.PartitionView) float64 { return max(longest, p.StalledFor.Seconds()) })),
+	ofGroupTopic(Metric{
+		Name: "kafka_group_topic_committed_offsets", Type: Gauge, Unit: "offsets", Section: 3,
 		Meaning: "Sum of the group's committed offsets on the topic. Its rate is the consume rate.",
 	}, func(t *lag.GroupTopicView, add emit) {
 		known(sum(t, func(p *lag.GroupPartitionView) lag.Optional[lag.Offset] { return p.Committed }), add)
-	})),
+	}),
 }
 
 // notInCompact are the metrics for which the compact profile has only topic totals.

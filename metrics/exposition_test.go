@@ -281,7 +281,7 @@ func TestSeriesEndWithTheirObject(t *testing.T) {
 }
 
 func TestGranularity(t *testing.T) {
-	perTopic := []string{
+	perTopic := []string{"kafka_group_topic_committed_offsets",
 		"kafka_group_unread_offsets", "kafka_group_unread_seconds",
 		"kafka_group_read_uncommitted_evidence", "kafka_group_topic_hwm_lag", "kafka_group_topic_lso_lag",
 		"kafka_group_topic_max_hwm_lag_seconds", "kafka_group_topic_max_lso_lag_seconds", "kafka_group_topic_state",

@@ -85,17 +85,17 @@ var kafkaExporterSources = []source{
 			}
 		})),
 
-	compatible(ofPartition(Metric{
+	compatible(ofEveryPartition(Metric{
 		Name: "kafka_topic_partition_current_offset", Type: Gauge, Section: 1, Unit: "offsets", Collector: "offsets",
 		Meaning: "High watermark of the partition." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) { known(p.HighWatermark, add) })),
 
-	compatible(ofPartition(Metric{
+	compatible(ofEveryPartition(Metric{
 		Name: "kafka_topic_partition_oldest_offset", Type: Gauge, Section: 1, Unit: "offsets", Collector: "offsets",
 		Meaning: "First offset that is still in the log." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) { known(p.LogStart, add) })),
 
-	compatible(ofPartition(Metric{
+	compatible(ofEveryPartition(Metric{
 		Name: "kafka_topic_partition_leader", Type: Gauge, Section: 7, Unit: "broker ID", Collector: "replicas",
 		Meaning: "Broker that leads the partition. No sample while it has no leader." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) {
@@ -104,24 +104,24 @@ var kafkaExporterSources = []source{
 		}
 	})),
 
-	compatible(ofPartition(Metric{
+	compatible(ofEveryPartition(Metric{
 		Name: "kafka_topic_partition_leader_is_preferred", Type: Gauge, Section: 7, Collector: "replicas",
 		Meaning: "1 while the first of the assigned replicas leads the partition, else 0." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) {
 		add(oneIf(p.Leader != lag.NoBroker && p.Leader == p.Preferred))
 	})),
 
-	compatible(ofPartition(Metric{
+	compatible(ofEveryPartition(Metric{
 		Name: "kafka_topic_partition_replicas", Type: Gauge, Section: 7, Unit: "replicas", Collector: "replicas",
 		Meaning: "Number of assigned replicas." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) { add(float64(p.Replicas)) })),
 
-	compatible(ofPartition(Metric{
+	compatible(ofEveryPartition(Metric{
 		Name: "kafka_topic_partition_in_sync_replica", Type: Gauge, Section: 7, Unit: "replicas", Collector: "replicas",
 		Meaning: "Number of in-sync replicas." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) { add(float64(p.InSync)) })),
 
-	compatible(ofPartition(Metric{
+	compatible(ofEveryPartition(Metric{
 		Name: "kafka_topic_partition_under_replicated_partition", Type: Gauge, Section: 7, Collector: "replicas",
 		Meaning: "1 while fewer replicas are in sync than are assigned, else 0." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) { add(oneIf(p.InSync < p.Replicas)) })),
@@ -155,11 +155,33 @@ var kafkaExporterSources = []source{
 		func(g *lag.GroupView, add emit) { known(g.Members, add) })),
 }
 
+// setCompatible lists all partitions, also in the compact profile. kafka_exporter's dashboards and
+// rules sum them, so a subset would give wrong results.
+func (o *objects) setCompatible() {
+	if !o.compact {
+		o.compatiblePartitions, o.compatibleRows = o.partitions, o.detailedRows
+		return
+	}
+	for _, t := range o.topics {
+		for i := range t.object.Partitions {
+			p := &t.object.Partitions[i]
+			o.compatiblePartitions = append(o.compatiblePartitions, labelled[*lag.PartitionView]{p, o.labels(o.partition(p.Number), o.topic(t.object.Name))})
+		}
+	}
+	for _, t := range o.groupTopics {
+		o.compatibleRows = append(o.compatibleRows, o.rowsOf(t))
+	}
+}
+
+func ofEveryPartition(m Metric, samples func(*lag.PartitionView, emit)) source {
+	return declare(m, partitionLabels, nil, func(o *objects) []labelled[*lag.PartitionView] { return o.compatiblePartitions }, samples)
+}
+
 func ofConsumerGroupPartition(m Metric, samples func(*lag.GroupPartitionView, emit)) source {
 	m.Collector = "groups"
 	s := declareSeq(m, []string{"consumergroup", "topic", "partition"}, nil,
 		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] {
-			return o.partitionsOf(asConsumerGroup(o.detailedRows))
+			return o.partitionsOf(asConsumerGroup(o.compatibleRows))
 		}, samples)
 	s.level = perPartition
 	return s

@@ -89,6 +89,21 @@ kafka_topic_partitions{topic="orders"} 3
 	}
 }
 
+func TestKafkaExporterIsCompleteUnderCompact(t *testing.T) {
+	page := func(granularity Granularity) string {
+		e := at(0, Options{KafkaExporter: true, Granularity: granularity})
+		e.Publish(aViewForKafkaExporter())
+		return text(t, e)
+	}
+	compact := page(Compact)
+	if got, want := kafkaExporterPage(compact), kafkaExporterPage(page(PerPartition)); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+	if strings.Contains(compact, "kafka_group_partition_committed_offset{") {
+		t.Error("the exporter's own metrics are no longer compact")
+	}
+}
+
 // The compatibility metrics are opt-in, and disabled collectors stay disabled.
 func TestKafkaExporterIsOptIn(t *testing.T) {
 	for _, c := range []struct {

@@ -37,6 +37,10 @@ type objects struct {
 	statedRows         []rowRun // the partitions whose state is shown
 	partitionIntervals []labelled[time.Duration]
 
+	// These are set only for kafka_exporter's metrics.
+	compatiblePartitions []labelled[*lag.PartitionView]
+	compatibleRows       []rowRun
+
 	conditions *condition.Set
 	exported   []*condition.Condition
 	decided    *alert.Set
@@ -87,6 +91,9 @@ func objectsOf(view *lag.View, options *Options, applications *applicationLabels
 	o.setGroupStates(options.Scoped)
 	if compact {
 		o.limitCompact()
+	}
+	if options.KafkaExporter {
+		o.setCompatible()
 	}
 	o.setChecks(view.Audit)
 	o.setTransactions(view, applications)
@@ -147,11 +154,7 @@ func (o *objects) addGroup(g *lag.GroupView, compact bool) {
 		if compact && !o.groupInTrouble(g, t) {
 			continue
 		}
-		o.detailedRows = append(o.detailedRows, rowRun{t.Partitions, o.groupTopics[len(o.groupTopics)-1].labels})
-		for j := range t.Partitions {
-			ascending("partitions of a group", t.Partitions, j, func(p *lag.GroupPartitionView) int32 { return p.Partition })
-			o.partition(t.Partitions[j].Partition) // so that concurrent scrapes only read the labels
-		}
+		o.detailedRows = append(o.detailedRows, o.rowsOf(o.groupTopics[len(o.groupTopics)-1]))
 	}
 	for i, p := range g.Pending {
 		ascendingPartitions("pending commits", g.Pending, i, func(p *lag.PendingCommit) (string, int32) { return p.Topic, p.Partition })
@@ -167,6 +170,16 @@ func (o *objects) addGroup(g *lag.GroupView, compact bool) {
 
 // A rowRun is some partitions of a group's topic, with the labels of that topic.
 type rowRun = labelled[[]lag.GroupPartitionView]
+
+// rowsOf returns all partitions of a group's topic.
+func (o *objects) rowsOf(t labelled[*lag.GroupTopicView]) rowRun {
+	rows := t.object.Partitions
+	for i := range rows {
+		ascending("partitions of a group", rows, i, func(p *lag.GroupPartitionView) int32 { return p.Partition })
+		o.partition(rows[i].Partition) // so that concurrent scrapes only read the labels
+	}
+	return rowRun{rows, t.labels}
+}
 
 // partitionsOf yields the partitions of runs. They are the most numerous objects, so they
 // share one list of labels, which is valid until the next of them.

@@ -602,7 +602,7 @@ groups:
 # Metrics under the names of other exporters.
 compatibility:
   # Also export kafka_exporter's metrics, so that its dashboards and rules keep working.
-  # This doubles the partition and group series.
+  # They cover every partition, also with `compact`.
   # --compatibility.kafka-exporter, LSO_EXPORTER_COMPATIBILITY_KAFKA_EXPORTER; source:
   # default
   kafka_exporter: false

@@ -25,7 +25,7 @@ func recipe(t *testing.T, file string) string {
 }
 
 // One dead letter arrives in minute 41, and the last order in minute 40. The exporter is replaced
-// in between, and one partition of orders is never written.
+// in between.
 func TestRecipesForTopics(t *testing.T) {
 	promtool.Require(t)
 	at := func(minute int, name string, topics ...string) promtool.Firing {
@@ -35,25 +35,21 @@ func TestRecipesForTopics(t *testing.T) {
 		}
 		return firing
 	}
-	const byDefault, compact = "kafka_partition_high_watermark", "kafka_topic_high_watermark_offsets"
-	for _, metric := range []string{byDefault, compact} {
-		series := map[string]string{
-			metric + `{instance="old", topic="orders-dlt"}`: "7x40 stale",
-			metric + `{instance="new", topic="orders-dlt"}`: "_x41 8x40",
-			metric + `{instance="old", topic="orders"}`:     "0+5x40 stale",
-			metric + `{instance="new", topic="orders"}`:     "_x41 200x40",
-		}
-		if metric == byDefault {
-			series[metric+`{instance="other", topic="orders", partition="1"}`] = "0x80"
-		}
-		rules := strings.ReplaceAll(recipe(t, "topics.rules.yml"), compact, metric)
-		input := promtool.Input{Rules: [][]byte{[]byte(rules)}, Scrape: time.Minute, Evaluation: time.Minute, Series: series}
-		if differences := input.Compare(t, []promtool.Firing{
-			at(1, "DeadLetters"), at(40, "DeadLetters"), at(41, "DeadLetters", "orders-dlt"), at(52, "DeadLetters"),
-			at(1, "TopicNotWritten"), at(69, "TopicNotWritten"), at(70, "TopicNotWritten", "orders"),
-		}); differences != "" {
-			t.Errorf("%s: %s", metric, differences)
-		}
+	const metric = "kafka_topic_high_watermark_offsets"
+	series := map[string]string{
+		metric + `{instance="old", topic="orders"}`: "0+5x40 stale",
+		metric + `{instance="new", topic="orders"}`: "_x41 200x40",
+	}
+	for _, topic := range []string{"orders-dlt", "dlq.orders", "dlqueue"} {
+		series[metric+`{instance="old", topic="`+topic+`"}`] = "7x40 stale"
+		series[metric+`{instance="new", topic="`+topic+`"}`] = "_x41 8x40"
+	}
+	input := promtool.Input{Rules: [][]byte{[]byte(recipe(t, "topics.rules.yml"))}, Scrape: time.Minute, Evaluation: time.Minute, Series: series}
+	if differences := input.Compare(t, []promtool.Firing{
+		at(1, "DeadLetters"), at(40, "DeadLetters"), at(41, "DeadLetters", "orders-dlt", "dlq.orders"), at(52, "DeadLetters"),
+		at(1, "TopicNotWritten"), at(69, "TopicNotWritten"), at(70, "TopicNotWritten", "orders"),
+	}); differences != "" {
+		t.Error(differences)
 	}
 }
 
