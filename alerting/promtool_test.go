@@ -135,14 +135,9 @@ func runScenarios(t *testing.T, foreign map[string]string) {
 	}
 }
 
-// inWholeStories returns the alerts whose stories need a real tracker, and are in test/e2e/alertoracle.
-func inWholeStories() map[string]bool {
-	return map[string]bool{"KafkaGroupMayBeStopped": true, "KafkaProducersNotCommitting": true}
-}
-
 // Each alert fires in some scenario, which proves that it can fire.
 func TestEveryAlertFires(t *testing.T) {
-	fires := inWholeStories()
+	fires := make(map[string]bool)
 	for _, s := range stories {
 		for _, f := range s.firing {
 			fires[f.alert] = true
