@@ -20,13 +20,16 @@ ACTIONLINT = github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
 # analyze runs go vet and staticcheck on a list of modules.
-analyze = for module in $(1); do go -C $$module vet ./... && go -C $$module run $(STATICCHECK) ./... || exit; done
+analyze = status=0; for module in $(1); do \
+		go -C $$module vet ./... || status=1; \
+		go -C $$module run $(STATICCHECK) ./... || status=1; \
+	done; exit $$status
 
 TARGETS := $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile)
 CHECKS = $(filter-out $(TASKS) $(PARTS_OF_CI) $(ON_DEMAND),$(TARGETS))
 .PHONY: $(TARGETS)
 
-# Checks run every case of a test, where "go test ./..." runs a sample.
+# Checks run every case of a test, where "make test" runs a sample.
 $(CHECKS) alerts: export LSO_FULL = 1
 
 help: ## Show this list.
@@ -35,10 +38,10 @@ help: ## Show this list.
 build: ## Build ./lso-exporter.
 	go build -trimpath -o lso-exporter ./cmd/lso-exporter
 
-test: ## Run the tests that need only Go.
-	go test ./...
+test: ## Run the tests that need only Go, with a sample of each large matrix.
+	go test -vet=off ./...
 
-race: ## Run them with the race detector.
+race: ## Run all their cases with the race detector.
 	go test -race -cpu 1 -timeout 60m ./...
 
 lint: ## Check formatting, go vet, staticcheck and the GitHub workflows.
@@ -47,8 +50,8 @@ lint: ## Check formatting, go vet, staticcheck and the GitHub workflows.
 	go run $(ACTIONLINT)
 
 generate: ## Update every generated file: golden files, rules, dashboards, chart files and reference tables.
-	go test $(filter-out %/test/deploy,$(GENERATORS)) -update
-	go test ./test/deploy -update # last, because the charts copy other generated files
+	go test -vet=off $(filter-out %/test/deploy,$(GENERATORS)) -update
+	go test -vet=off ./test/deploy -update # last, because the charts copy other generated files
 
 soak: ## Watch a tenth of cluster D for a simulated day, and check that heap and series do not grow.
 	go test -count=1 -timeout 60m -v -run TestSoak ./test/bench/process -soak 24h
