@@ -3,6 +3,8 @@ package alerting
 import (
 	"fmt"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
 // absentAfter is how long rules may exist without any exporter. It leaves time to install one.
@@ -158,16 +160,17 @@ func (s scope) exporterBlind() Alert {
 		Name: "LSOExporterBlind", Severity: Critical, Subject: s.subject(""), For: s.ExporterDown,
 		Expr: latest(partitionsRead) + " == 0\n" + comment("A cluster without topics is not an error.",
 			fmt.Sprintf("and (%s == 0\n  or %s)", s.maxBy("", s.recent(alive)), s.maxBy("", s.recent(selectionEmpty)))) +
-			"\n" + comment("Partitions without a leader have their own page.", "unless "+s.maxBy("", s.series("kafka_fault_partitions"))),
+			"\n" + comment("Partitions without a leader have their own page.", "unless "+s.maxBy("", s.series("kafka_fault_partitions"))) +
+			"\n" + s.expand(untilFaultPages),
 		Summary:     "Kafka is down, or no exporter reads any offsets of " + s.toCluster(),
 		Description: "The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.",
-		NextStep:    "If the brokers are down, restore them, and leave the applications as they are. Otherwise the exporter's log names the cause.",
-		Runbook:     "exporter-incomplete",
+		NextStep:    "Run lso-exporter diagnose with the exporter's configuration, which names the cause. If the brokers are down, restore them first.",
+		Runbook:     condition.Unavailable.Runbook,
 		Meaning:     "No exporter of a cluster reads the offsets of any partition.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 	s.describeFault(&a)
-	a.Extra["detail"] = s.names("No response from the brokers", "kafka_fault_missing_broker_info", "broker")
+	a.Extra["detail"] = s.names("No response from the brokers", "kafka_fault_missing_broker_info", "broker", maxBrokers)
 	return a
 }
 

@@ -13,7 +13,7 @@ import (
 // subjects are the labels of each level, without the cluster's.
 var subjects = map[condition.Level]string{
 	condition.Partition: "topic, partition", condition.GroupTopic: "group, topic", condition.GroupPartition: "group, topic, partition",
-	condition.Application: "application", condition.Broker: "broker",
+	condition.Application: "application", condition.Broker: "broker", condition.Cluster: "affects",
 }
 
 // inhibited are the tickets that Alertmanager inhibits during a page (docs/alertmanager.yml). They end

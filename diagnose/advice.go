@@ -154,7 +154,7 @@ func extension(r lag.Retention, least time.Duration) string {
 // that fault concerns the selection. It runs after the entries are added.
 func (r *reporter) deferToKafka() {
 	outages, deferred := &r.view.Outages, false
-	if !outages.Recent() && outages.Fault == nil {
+	if !outages.Recent() && outages.Reported() == nil {
 		return
 	}
 	for i := range r.report.Transactions {
@@ -178,7 +178,7 @@ func (r *reporter) deferToKafka() {
 			deferred = true
 		}
 	}
-	if outages.Fault != nil && !outages.Unreachable() && (deferred || r.selectsFault(outages.Fault)) {
+	if f := outages.Reported(); f != nil && !outages.Unreachable() && (deferred || r.selectsFault(f)) {
 		r.report.KafkaFault = newKafkaFault(outages)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -292,7 +293,8 @@ func (r *reporter) conditions() {
 		if c.Kind.Level == condition.GroupPartition {
 			subject.Partition = ""
 		}
-		if !c.Holds() || !r.concerns(c, entries[subject]) {
+		repeatsFault := c.Affects != outage.SomePartitions
+		if !c.Holds() || repeatsFault || !r.concerns(c, entries[subject]) {
 			continue
 		}
 		// An entry says more than the conditions of a transaction, and lag is a consequence of it.

@@ -35,7 +35,7 @@ type UnavailablePartition struct {
 }
 
 func newKafkaFault(outages *outage.Set) *KafkaFault {
-	f := outages.Fault
+	f := outages.Reported()
 	out := &KafkaFault{MissingBrokers: outages.MissingBrokers(), Groups: f.Groups, Applications: f.Applications, Deadline: f.Deadline}
 	for _, i := range f.Partitions {
 		p := UnavailablePartition{Topic: i.Topic, Availability: string(i.Availability), Replicas: i.Replicas, InSync: i.InSync, MinInSync: i.MinInSync}

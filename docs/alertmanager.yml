@@ -46,7 +46,8 @@ route:
           group_by: [cluster, group]
           routes:
             - &page {matchers: [severity = "critical"], receiver: kafka-pager, repeat_interval: 2h}
-        - group_by: [cluster, alertname, job]
+        # A Kafka fault that spreads to the coordinators gets the label affects, and pages again.
+        - group_by: [cluster, alertname, job, affects]
           routes: [*page]
 
 # Only a critical alert may inhibit a critical one. Otherwise a ticket would replace a page.

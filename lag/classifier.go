@@ -70,7 +70,8 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	}
 	c.classifyUncommitted(v)
 	c.excuseTurns(v)
-	m.awaited = v.Duty.Awaited()
+	m.duty = v.Duty
+	m.stopped = slices.ContainsFunc(v.Topics, func(t GroupTopicView) bool { return t.State == StateStopped })
 	v.setFormerFlags()
 }
 
@@ -119,7 +120,10 @@ func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTrack
 			moved = moved || !c.tracked.read.IsZero()
 			m.cycled = c.firstCommit(commits.Topic, commit.Partition)
 		case committed+skipped != m.committed:
-			moved, topic.left = true, false
+			moved = true
+			topic.moved = true
+			topic.left = false
+			c.tracked.committedAfter = later(c.tracked.committedAfter, *m.read)
 			if w := m.wait(at, period); w.Length > ended.Length {
 				ended = w
 			}

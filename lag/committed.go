@@ -41,10 +41,11 @@ type groupTracker struct {
 	selfAssigned bool          // the group commits without members
 	lastRecord   bool          // the group was seen to commit its last record's offset instead of the next
 
-	committedAt   time.Time            // the last sweep in which an offset changed
-	awaited       bool                 // by the group's last Duty
-	transactional bool                 // the group was seen to commit offsets in a transaction
-	causes        []*outage.Impairment // what keeps the group from committing in this sweep
+	committedAfter time.Time            // the last read before an offset changed; zero if none was seen to change
+	duty           Duty                 // as of the last sweep
+	stopped        bool                 // some topic had StateStopped in that sweep
+	transactional  bool                 // the group was seen to commit offsets in a transaction
+	causes         []*outage.Impairment // what keeps the group from committing in this sweep
 
 	shares      map[topicPartition]sharePosition  // of a share group
 	assigned    []TopicAssignment                 // the last assignment, while the group has no committed offset
@@ -61,6 +62,7 @@ type topicCommitsTracker struct {
 	// uncommitted is when a committed offset was last seen above the LSO, or zero.
 	uncommitted time.Time
 	left        bool // when the group last had an assignment, that lacked this topic
+	moved       bool // some offset was seen to change
 
 	waits       cadence.Waits
 	rhythm      cadence.Rhythm // of waits, as of the last sweep
@@ -70,14 +72,15 @@ type topicCommitsTracker struct {
 // commitTracker is the state of one committed offset. A cluster can have millions, so what
 // only a few of them need is behind a pointer.
 type commitTracker struct {
-	committed Offset
-	read      *time.Time    // the end of the sweep that last read the offset; nil: never
-	watched   time.Duration // how long the offset was observed unchanged
-	waited    time.Duration // the last part of watched in which there was something to read
-	excused   time.Duration // what waited leaves out, because Kafka did not serve the group
-	busy      time.Duration // the first part of waited, in which its member worked elsewhere
-	blocked   *time.Time    // since when the group is blocked here; nil if it is not
-	fetches   *fetched      // nil before the first Fetch
+	committed    Offset
+	read         *time.Time    // the end of the sweep that last read the offset; nil: never
+	beforeCommit *time.Time    // the last such read before the offset changed; nil: it was not seen to change
+	watched      time.Duration // how long the offset was observed unchanged
+	waited       time.Duration // the last part of watched in which there was something to read
+	excused      time.Duration // what waited leaves out, because Kafka did not serve the group
+	busy         time.Duration // the first part of waited, in which its member worked elsewhere
+	blocked      *time.Time    // since when the group is blocked here; nil if it is not
+	fetches      *fetched      // nil before the first Fetch
 	// end is the LSO of the previous sweep, and endAtCommit the LSO before the last commit.
 	end, endAtCommit Offset
 	partition        int32
@@ -114,6 +117,7 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 	switch {
 	case m.read == nil:
 	case committed != m.committed:
+		m.beforeCommit = m.read
 		m.oneLeftAgain = m.oneLeft
 		m.oneLeft = false
 		m.works, m.cycled = true, true
@@ -258,7 +262,6 @@ func (m *groupTracker) endSweep(moved, complete bool, at time.Time, period time.
 	case moved:
 		m.quiet, m.starts = 0, 0
 		m.commits++
-		m.committedAt = at
 	case complete && !m.read.IsZero():
 		m.quiet += observedTime(m.read, at, period)
 	}

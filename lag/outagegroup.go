@@ -17,6 +17,8 @@ const (
 	// stopsWithin is how soon after an outage of its output an application stops committing. Its buffers
 	// and its other tasks can keep it going for that long.
 	stopsWithin = 2 * time.Minute
+	// failover is the longest time from a broker's failure to its removal from the metadata.
+	failover = 2 * time.Minute
 )
 
 // stopGroups stops the clocks of the groups that cannot commit. A group whose coordinator has no leader
@@ -33,29 +35,34 @@ func (t *Tracker) stopGroup(s *Sample, name string, m *groupTracker) {
 		return
 	}
 	coordinator := s.coordinatorOf(outage.OffsetsTopic, name)
-	m.causes = t.impairments(coordinator)
-	if len(m.causes) == 0 {
-		m.causes = t.impairedOutputs(s, name, m, coordinator)
+	needs := t.neededOutputs(name, m, coordinator)
+	for _, cause := range t.outages.Causes(coordinator) {
+		needs = append(needs, outage.Need{Impairment: cause})
 	}
-	if len(m.causes) > 0 {
-		t.outages.Stop(outage.Group(name))
-	}
+	m.causes = t.outages.Depend(outage.Group(name), needs, m.committedAfter)
 }
 
-// impairedOutputs returns the impairments that stop the producer of a group's own application. Kafka
-// does not link the two. Equal names do. A weaker sign also needs both to have stopped together.
-func (t *Tracker) impairedOutputs(s *Sample, name string, m *groupTracker, coordinator outage.Key) (causes []*outage.Impairment) {
+// neededOutputs returns the needs of the producer of a group's own application. Kafka does not link
+// the two. Equal names do. A weaker sign also needs both to have stopped together. No guess excuses a
+// group that had stopped before.
+func (t *Tracker) neededOutputs(name string, m *groupTracker, coordinator outage.Key) (needs []outage.Need) {
 	for application, w := range t.writers {
-		related := strings.HasPrefix(application, name) || (m.transactional && w.needs[coordinator])
-		if !related || len(w.causes) == 0 {
+		_, commitsOffsets := w.uses[coordinator]
+		related := strings.HasPrefix(application, name) || (m.transactional && commitsOffsets)
+		if !related {
 			continue
 		}
-		lasted := s.Ended.Sub(t.outages.Clock(outage.Application(application)).Began())
-		if application == name || s.Ended.Sub(m.committedAt) >= lasted-stopsWithin {
-			causes = append(causes, w.causes...)
+		stoppedTogether := m.committedAfter.Sub(t.outages.Clock(outage.Application(application)).Began()) <= stopsWithin
+		if application != name && !stoppedTogether {
+			continue
+		}
+		for _, n := range w.needs {
+			if n.Certain() || !m.stopped {
+				needs = append(needs, n)
+			}
 		}
 	}
-	return causes
+	return needs
 }
 
 // paused reports whether the present time does not count against the group on a partition.
@@ -67,73 +74,142 @@ func (c *classifier) paused(topic string, partition int32) bool {
 	return outages.Clock(outage.Group(c.group.Name)).Paused() || outages.Clock(outage.Readers(outage.Key{Topic: topic, Partition: partition})).Paused()
 }
 
-// findWaitingGroups finds the running groups that have work for an impaired partition.
+// findWaitingGroups finds the running groups that have work for an impaired partition. Every sweep finds
+// them again, so a wait ends with its group.
 func (t *Tracker) findWaitingGroups(view *View, s *Sample) {
 	if len(t.outages.Impaired()) == 0 && !t.outages.Unreachable() {
 		return
 	}
 	for name, m := range t.groups {
-		if m.awaited {
-			t.waitIfBusy(s, name, m)
-		}
+		t.outages.Committed(s.coordinatorOf(outage.OffsetsTopic, name), m.committedAfter)
+	}
+	for name, m := range t.groups {
+		t.waitIfBusy(s, name, m)
 	}
 	for i := range view.Groups {
 		g := &view.Groups[i]
-		if m := t.groups[g.Name]; m != nil && m.awaited {
+		if m := t.groups[g.Name]; m != nil && m.duty.Awaited() {
 			t.waitIfLate(g, m)
 		}
 	}
-	if t.outages.IsFirstReading() {
-		t.waitForUnseenGroups()
-	}
+	t.waitForUnseenGroups()
 }
 
-// waitIfBusy lets a group wait for the proven impairments of its input and its coordinator. A fault also
-// stops the input, so input before the fault is the only sign of work.
+// hiddenSince returns since when an outage keeps the groups of a coordinator from being read.
+func (t *Tracker) hiddenSince(coordinator outage.Key) (since time.Time, hidden bool) {
+	if t.outages.Unreachable() {
+		return t.outages.Clock(outage.Everybody).Began(), true
+	}
+	for _, cause := range t.outages.Causes(coordinator) {
+		if t.outages.Unreadable(cause) || !cause.Availability.Proven() {
+			return cause.Since, true
+		}
+	}
+	return time.Time{}, false
+}
+
+// waitIfBusy lets a group wait for the impairments of its input and its coordinator. A fault also stops
+// the input, so input before the fault is the only sign of work.
 func (t *Tracker) waitIfBusy(s *Sample, name string, m *groupTracker) {
 	coordinator := s.coordinatorOf(outage.OffsetsTopic, name)
+	since, hidden := t.hiddenSince(coordinator)
+	missing := m.read.Before(s.Ended)
+	deleted := missing && (!hidden || since.Sub(m.read) > failover)
+	if deleted || (!m.duty.Awaited() && m.duty != DutyUnknown) {
+		return
+	}
+	// A suspicion counts only where it also keeps waitIfLate from seeing the group's records.
+	unjudged := (missing || t.outages.Outdated()) && s.Ended.Sub(m.committedAfter) >= t.settings.StillAfter
 	for _, topic := range m.topics {
-		for i := range topic.partitions {
+		for i := 0; i < len(topic.partitions) && !topic.left; i++ {
 			commit := &topic.partitions[i]
-			if topic.left || !commit.recentlyBusy() {
-				continue
+			if t.outages.Unreachable() && m.duty.Awaited() && commit.busyAt(since) {
+				t.outages.Wait(outage.Group(name))
 			}
-			causes := t.impairments(coordinator, outage.Key{Topic: topic.topic, Partition: commit.partition})
-			causes = slices.DeleteFunc(causes, func(i *outage.Impairment) bool { return !i.Availability.Proven() })
-			if len(causes) > 0 || t.outages.Unreachable() {
-				t.outages.Wait(outage.Group(name), causes...)
-			}
+			causes := t.outages.Causes(coordinator, outage.Key{Topic: topic.topic, Partition: commit.partition})
+			causes = slices.DeleteFunc(causes, func(cause *outage.Impairment) bool {
+				served := cause.Availability != outage.NoLeader && t.outages.Serves(outage.Need{Impairment: cause}, commit.committedAfter())
+				return served || (!cause.Availability.Proven() && !unjudged)
+			})
+			t.waitOnPartition(name, m, topic, commit, causes)
 		}
 	}
 }
 
-// recentlyBusy reports whether the group has committed lately, or has more than a marker to read.
-func (m *commitTracker) recentlyBusy() bool {
-	return m.watched < idleInput || (m.unread && m.end-m.committed > 1)
+// waitOnPartition lets a group wait for the causes on one partition, if it was busy there.
+func (t *Tracker) waitOnPartition(name string, m *groupTracker, topic *topicCommitsTracker, commit *commitTracker, causes []*outage.Impairment) {
+	busy := slices.ContainsFunc(causes, func(cause *outage.Impairment) bool {
+		// The topic's other partitions stand in for one that was never seen available.
+		return commit.busyAt(cause.Since) || (cause.Inherited && cause.Availability == outage.NoLeader && topic.moved)
+	})
+	if busy && m.duty.Awaited() {
+		t.outages.Wait(outage.Group(name), causes...)
+		return
+	}
+	for _, cause := range causes {
+		t.outages.Presume(outage.Group(name), cause)
+	}
 }
 
-// waitIfLate lets a group wait whose commit is late while its clock is stopped. Such a group would
-// otherwise page, so a likely fault is enough.
+// busyAt reports whether the group was seen to commit shortly before a time or later, or has more than a
+// marker to read.
+func (m *commitTracker) busyAt(at time.Time) bool {
+	return at.Sub(m.committedAfter()) < idleInput || (m.unread && m.end-m.committed > 1)
+}
+
+// committedAfter returns a time just before the last observed commit, or the zero time.
+func (m *commitTracker) committedAfter() time.Time {
+	if m.beforeCommit == nil {
+		return time.Time{}
+	}
+	return *m.beforeCommit
+}
+
+// waitIfLate lets a group wait whose commit is late while it depends on an impaired partition. Such a
+// group would otherwise page, so a likely fault is enough.
 func (t *Tracker) waitIfLate(g *GroupView, m *groupTracker) {
 	for topic := range g.AllTopics {
 		for row := range topic.AllPartitions {
 			hasRecords := row.HasUnread && (row.RecordSeen || row.LSOLag.value > 1)
-			if topic.Left || !row.Paused || !hasRecords || row.UnchangedFor < topic.Expectation.LateAfter {
+			if topic.Left || !hasRecords || row.UnchangedFor < topic.Expectation.LateAfter {
 				continue
 			}
-			if causes := append(t.impairments(outage.Key{Topic: topic.Topic, Partition: row.Partition}), m.causes...); len(causes) > 0 {
-				t.outages.Wait(outage.Group(g.Name), causes...)
+			input := t.outages.Causes(outage.Key{Topic: topic.Topic, Partition: row.Partition})
+			if len(m.causes) > 0 || slices.ContainsFunc(input, t.outages.Unreadable) {
+				t.outages.Wait(outage.Group(g.Name), append(input, m.causes...)...)
 			}
 		}
 	}
 }
 
-// waitForUnseenGroups assumes that groups wait for each unavailable coordinator. A tracker that starts
-// during a fault cannot list the groups there, or cannot see them commit.
+// waitForUnseenGroups assumes that groups wait for each coordinator that was already unavailable at the
+// tracker's start. The tracker cannot list the groups there, or cannot see them commit.
 func (t *Tracker) waitForUnseenGroups() {
 	for _, i := range t.outages.Impaired() {
-		if i.Topic == outage.OffsetsTopic && i.Availability.Proven() {
-			t.outages.Wait(outage.Unidentified(outage.OffsetsTopic), i)
+		switch unseen := outage.Unidentified(outage.OffsetsTopic); {
+		case i.Topic != outage.OffsetsTopic || !i.Inherited:
+		case i.Availability.Proven():
+			t.outages.Wait(unseen, i)
+		case t.outages.Suspected():
+			t.outages.Presume(unseen, i)
+		}
+	}
+}
+
+// findUnseenGroups lists the groups that have neither committed nor had the time to be found stopped,
+// because an outage has stopped their clocks since the tracker first saw them.
+func (t *Tracker) findUnseenGroups(view *View) {
+	if !t.outages.Recent() {
+		return
+	}
+	foundWithin := 2 * t.settings.StillAfter // the wait, and as much again for a Fetch
+	unjudged := func(c commitTracker) bool { return !c.works && (c.paused || c.excused > 0) && c.waited < foundWithin }
+	for i := range view.Groups {
+		g := &view.Groups[i]
+		for j := range g.Topics {
+			if topic := t.groups[g.Name].commitsOn(g.Topics[j].Topic); !topic.moved && slices.ContainsFunc(topic.partitions, unjudged) {
+				t.outages.Unseen = append(t.outages.Unseen, outage.GroupTopic{Group: g.Name, Topic: topic.topic})
+			}
 		}
 	}
 }

@@ -12,20 +12,28 @@ import (
 
 // This file finds the producers that Kafka cannot serve. Package outage keeps their clocks.
 
-// writerRetention is how long the needs of an application are kept while they are available. It spans
-// the time between a broker's failure and its removal from the metadata.
-const writerRetention = 2 * time.Minute
+// deliveryTimeout is the default of delivery.timeout.ms. A producer that cannot reach a partition
+// does not give up its transaction sooner, unless the transaction times out.
+const deliveryTimeout = 2 * time.Minute
 
-// writer is what an application's transactions have needed during a broker fault.
+// writer is what an application's transactions have used during a broker fault.
 type writer struct {
-	// needs has the partitions of the application's coordinators, and its topics with outage.AnyPartition.
-	// A whole topic counts, because with transaction version 2 a transaction never lists a partition
-	// without a leader.
-	needs map[outage.Key]bool
+	// uses has when a transaction last used a coordinator, an impaired partition, or a topic with
+	// outage.AnyPartition. A whole topic is a guess, which is needed because with transaction version 2 a
+	// transaction never lists a partition without a leader.
+	uses map[outage.Key]time.Time
 	// deadlines has this sweep's deadline of each transactional ID whose timeout leaves time to act.
 	deadlines map[string]time.Time
-	seen      time.Time
-	// causes are the impairments of needs in this sweep.
+	// starts has the start of each transactional ID's last open transaction, within deliveryTimeout.
+	starts map[string]time.Time
+	// seen is the last sweep with a transaction, and committedAfter a time just before its last commit.
+	seen, committedAfter time.Time
+	// failed means that a transaction has stalled or was aborted for the present causes. It stays set,
+	// because a client that has given up leaves no further evidence.
+	failed bool
+
+	// needs are the impairments of uses in this sweep, and causes those that no commit refutes.
+	needs  []outage.Need
 	causes []*outage.Impairment
 }
 
@@ -47,25 +55,41 @@ func (t *Tracker) beginOutages(s *Sample) {
 		}
 	}
 	for application, w := range t.writers {
-		w.causes = t.impairments(slices.Collect(maps.Keys(w.needs))...)
-		switch {
-		case len(w.causes) > 0:
-			w.seen = s.Ended
-			t.outages.Stop(outage.Application(application))
-		case s.Ended.Sub(w.seen) > writerRetention:
-			delete(t.writers, application)
-		}
+		t.stopWriter(application, w, s.Ended)
 	}
 }
 
-// impairments returns the impairments of those partitions that are not available.
-func (t *Tracker) impairments(keys ...outage.Key) (found []*outage.Impairment) {
-	for _, key := range keys {
-		if i := t.outages.Impairment(key); i != nil {
-			found = append(found, i)
+// stopWriter applies an application's needs to its clock, or forgets the application. It is kept through
+// a failover, and during a fault for as long as a group without members is awaited.
+func (t *Tracker) stopWriter(application string, w *writer, now time.Time) {
+	if own := t.groups[application]; own != nil {
+		w.committedAfter = later(w.committedAfter, own.committedAfter)
+	}
+	maps.DeleteFunc(w.starts, func(_ string, start time.Time) bool { return now.Sub(start) > deliveryTimeout })
+	w.needs = nil
+	for key, used := range w.uses {
+		for _, cause := range t.outages.Causes(key) {
+			movedOn := w.committedAfter.After(used)
+			w.needs = append(w.needs, outage.Need{Impairment: cause, Guessed: key.Partition == outage.AnyPartition || movedOn})
 		}
 	}
-	return found
+	retention := failover
+	if len(w.needs) > 0 {
+		retention = t.settings.Policy.ActiveFor
+	}
+	if now.Sub(w.seen) > retention {
+		delete(t.writers, application)
+		return
+	}
+	w.causes = t.outages.Depend(outage.Application(application), w.needs, w.committedAfter)
+	w.failed = w.failed && len(w.causes) > 0
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
 }
 
 // coordinatorOf returns the partition of an internal topic that stores a group or a transactional ID.
@@ -87,7 +111,7 @@ func (t *Tracker) noteHolders(s *Sample) {
 		for i := range topic.partitions {
 			p := &topic.partitions[i]
 			if h := p.holder; h != nil && h.open {
-				t.noteWrite(s, h.id, outage.Key{Topic: name, Partition: p.number}).setDeadline(h.id, h.deadline, h.timeout)
+				t.noteWrite(s, h.id, outage.Key{Topic: name, Partition: p.number}, h.seen).setDeadline(h.id, h.deadline, h.timeout)
 			}
 		}
 	}
@@ -102,7 +126,8 @@ func (t *Tracker) noteTransactions(s *Sample, described []Transaction) {
 		}
 		for _, topic := range d.Topics {
 			for _, number := range topic.Partitions {
-				w := t.noteWrite(s, d.ID, outage.Key{Topic: topic.Topic, Partition: number})
+				w := t.noteWrite(s, d.ID, outage.Key{Topic: topic.Topic, Partition: number}, s.Ended)
+				w.noteCommit(d)
 				if d.State == Ongoing && d.Start.known {
 					w.setDeadline(d.ID, d.Start.value.Add(d.Timeout), d.Timeout)
 				}
@@ -111,27 +136,41 @@ func (t *Tracker) noteTransactions(s *Sample, described []Transaction) {
 	}
 }
 
-// noteWrite notes that a producer writes to a partition, and returns its application. Its transactions
-// cannot end well without that partition and their coordinator, so it waits for both.
-func (t *Tracker) noteWrite(s *Sample, id string, partition outage.Key) *writer {
+// noteCommit notes what a described transaction shows about commits. An application that always has a
+// transaction open shows no commit, but a transaction that ended promptly has not waited for Kafka either.
+func (w *writer) noteCommit(d *Transaction) {
+	start, known := d.Start.Get()
+	switch previous := w.starts[d.ID]; {
+	case !known:
+	case d.State == CompleteCommit:
+		w.committedAfter = later(w.committedAfter, start)
+	case d.State == Ongoing && start.After(previous):
+		w.starts[d.ID] = start
+		if start.Sub(previous) < min(d.Timeout, deliveryTimeout) {
+			w.committedAfter = later(w.committedAfter, previous)
+		}
+	}
+}
+
+// noteWrite notes that a producer wrote to a partition at some time, and returns its application. Its
+// transactions cannot end well without that partition and their coordinator.
+func (t *Tracker) noteWrite(s *Sample, id string, partition outage.Key, at time.Time) *writer {
 	application := identity.Of(t.applicationOf(id), id)
 	w := t.writers[application]
 	if w == nil {
-		w = &writer{needs: make(map[outage.Key]bool), deadlines: make(map[string]time.Time)}
+		w = &writer{uses: make(map[outage.Key]time.Time), deadlines: make(map[string]time.Time), starts: make(map[string]time.Time)}
 		t.writers[application] = w
 	}
 	w.seen = s.Ended
-	w.needs[neededFor(partition)] = true
+	use := func(key outage.Key) { w.uses[key] = later(w.uses[key], at) }
+	use(neededFor(partition))
 	if t.outages.Unreachable() {
 		t.outages.Wait(outage.Application(application))
 		return w
 	}
-	coordinator := s.coordinatorOf(outage.TransactionTopic, id)
-	w.needs[coordinator] = true
-	for _, cause := range t.impairments(partition, coordinator) {
-		if cause.Availability.Proven() {
-			t.outages.Wait(outage.Application(application), cause)
-		}
+	use(s.coordinatorOf(outage.TransactionTopic, id))
+	if t.outages.Impairment(partition) != nil {
+		use(partition)
 	}
 	return w
 }
@@ -150,8 +189,8 @@ func (w *writer) setDeadline(id string, deadline time.Time, timeout time.Duratio
 	}
 }
 
-// findWaitingProducers finds the unserved producers whose transactions stall or fail. Other producers
-// may simply avoid the impaired partitions of their topics.
+// findWaitingProducers finds the producers that certainly need an impaired partition, or whose
+// transactions stall or fail. Other producers may simply avoid the impaired partitions of their topics.
 func (t *Tracker) findWaitingProducers(view *View) {
 	if len(t.outages.Impaired()) > 0 {
 		for i := range view.Topics {
@@ -161,11 +200,20 @@ func (t *Tracker) findWaitingProducers(view *View) {
 		}
 	}
 	for e := range view.EndedTransactions {
-		if w := t.writers[identity.Of(e.Application, e.ID)]; w != nil && len(w.causes) > 0 && e.Result != Committed {
-			t.outages.Wait(outage.Application(identity.Of(e.Application, e.ID)), w.causes...)
+		switch w := t.writers[identity.Of(e.Application, e.ID)]; {
+		case w == nil:
+		case e.Result == Committed:
+			w.committedAfter = later(w.committedAfter, view.Started.Add(-view.Period))
+		case len(w.causes) > 0:
+			w.failed = true
 		}
 	}
 	for application, w := range t.writers {
+		for _, n := range w.needs {
+			if n.Certain() || (w.failed && slices.Contains(w.causes, n.Impairment)) {
+				t.outages.Wait(outage.Application(application), n.Impairment)
+			}
+		}
 		for _, deadline := range w.deadlines {
 			t.outages.AddDeadline(application, deadline)
 		}
@@ -179,14 +227,15 @@ func (t *Tracker) observeStalledProducer(topic string, p *PartitionView) {
 		return // no broker's return ends a hang
 	}
 	producer := p.producer(topic)
-	causes := t.impairments(neededFor(outage.Key{Topic: topic, Partition: p.Number}), anyPartitionOf(outage.TransactionTopic))
 	if w := t.writers[p.HolderName()]; w != nil && producer == outage.Application(p.HolderName()) {
-		causes = w.causes
-	}
-	if len(causes) == 0 {
+		w.failed = w.failed || (len(w.causes) > 0 && p.Held(unusualAge))
 		return
 	}
-	t.outages.Stop(producer)
+	var needs []outage.Need
+	for _, cause := range t.outages.Causes(neededFor(outage.Key{Topic: topic, Partition: p.Number}), anyPartitionOf(outage.TransactionTopic)) {
+		needs = append(needs, outage.Need{Impairment: cause, Guessed: true})
+	}
+	causes := t.outages.Depend(producer, needs, time.Time{})
 	if p.Held(unusualAge) {
 		t.outages.Wait(producer, causes...)
 	}

@@ -172,6 +172,7 @@ func (t *Tracker) Observe(s Sample) *View {
 	t.observeGroups(view, &s)
 	t.findWaitingProducers(view)
 	t.findWaitingGroups(view, &s)
+	t.findUnseenGroups(view)
 	view.Outages = t.outages.End()
 	t.dropHistories(view)
 	t.forgetGroups(s.Ended)

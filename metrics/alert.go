@@ -38,10 +38,10 @@ var alertSources = []source{
 			values = append(values, strconv.FormatBool(a.State == alert.Due), ifTrue(a.Configured), shardLabel(o.shard))
 			values = append(values, a.Title, a.NextStep(), a.Detail)
 			values = append(values, transactionOf(a)...)
-			values = append(values, ifTrue(a.MissedDeadline))
+			values = append(values, ifTrue(a.MissedDeadline), string(a.Affects))
 			add(a.For.Seconds(), values...)
 		}
-	}, slices.Concat(joinLabels, subjectLabels, verdictLabels, textLabels, transactionLabels, []string{"missed_deadline"})...),
+	}, slices.Concat(joinLabels, subjectLabels, verdictLabels, textLabels, transactionLabels, []string{"missed_deadline", "affects"})...),
 
 	ofConditions(Metric{
 		Name: "kafka_alert_due_after_seconds", Unit: "seconds",
@@ -73,11 +73,12 @@ var alertSources = []source{
 // has it from its start, so the rules also notice one that is too old for them.
 var alertsCurrent = Metric{
 	Name: "lso_exporter_alerts_current", Type: Gauge, Cluster: true, Labels: []string{"shard"},
-	Meaning: "1 if an alert that this exporter lacks has ended. 0 while it reads nothing, and after its start until a sweep is complete, for at most 10 minutes. An exporter that starts during a Kafka fault has 0 until the recovery.",
+	Meaning: "1 if an alert that this exporter lacks has ended. 0 while it reads nothing, and after its start until a sweep is complete, for at most 10 minutes. An exporter that starts during a fault of the coordinators has 0 until it sees a commit or the recovery.",
 }
 
 // joinedBy returns the labels on which the rules join. They build the same id from the labels of a
-// firing alert, so it must consist of label values.
+// firing alert, so it must consist of label values. The extent has no separator, so that all other
+// alerts have the id that earlier rule files build.
 func joinedBy(a *alert.Alert) []string {
 	parts := []string{a.Name, a.Group, a.Topic, a.Partition, a.Broker, a.Objective}
 	if a.Topic == "" {
@@ -90,7 +91,7 @@ func joinedBy(a *alert.Alert) []string {
 	if a.Interrupted {
 		episode = ""
 	}
-	return []string{strings.Join(parts, "/"), episode, a.Unlearned}
+	return []string{strings.Join(parts, "/") + string(a.Affects), episode, a.Unlearned}
 }
 
 // maxBlockedGroups limits the names in the label blocked_groups.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -133,6 +134,7 @@ func (o *objects) setConditions() {
 		case c.Dormant() && (c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds):
 			// The rules compare the backlog themselves. They need these only for its members.
 		case (c.Kind == condition.MayBeStopped || c.Kind == condition.NotCommitting) && !c.Due():
+		case c.Affects != outage.SomePartitions: // every fault has the narrower condition too
 		case c.Kind == condition.Unavailable:
 			o.exported = append(o.exported, c, o.faultAsStop(c))
 		case !c.Kind.OfTransaction && c.Kind != condition.PendingCommit:

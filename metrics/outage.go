@@ -68,4 +68,21 @@ var outageSources = []source{
 			add(float64(f.Deadline.Unix()), f.DeadlineOf)
 		}
 	}, "application"),
+
+	ofConditions(Metric{
+		Name:    "kafka_fault_unseen_info",
+		Meaning: "Always 1. A fault has hidden the partition, or the group's work on the topic, since this exporter started. The rules keep its pages open.",
+		Sparse:  "after a start during a Kafka fault",
+	}, func(o *objects, add emit) {
+		for _, v := range o.views {
+			for _, unseen := range v.object.Outages.Unseen {
+				add(1, unseen.Group, unseen.Topic, "")
+			}
+			for _, i := range v.object.Outages.Impaired() {
+				if i.Inherited && i.Availability == outage.NoLeader {
+					add(1, "", i.Topic, strconv.Itoa(int(i.Partition)))
+				}
+			}
+		}
+	}, "group", "topic", "partition"),
 }

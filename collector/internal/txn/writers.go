@@ -30,10 +30,16 @@ func (s *Scope) RecentWriters(ctx context.Context, round *broker.Round, topo *to
 	for id := range written {
 		producers[id] = true
 	}
-	for _, t := range listTransactions(ctx, newCoverage(caller, topo), producers, false) {
+	coverage, ids := newCoverage(caller, topo), make(map[int32][]string)
+	for _, t := range listTransactions(ctx, coverage, producers, false) {
 		if s.Contains(t.ID) {
-			writers = append(writers, lag.Transaction{ID: t.ID, Topics: written[t.Producer]})
+			ids[int32(t.Coordinator)] = append(ids[int32(t.Coordinator)], t.ID)
+			writers = append(writers, t)
 		}
+	}
+	describeTransactions(ctx, coverage, ids, writers) // a commit during the fault shows that Kafka serves the producer
+	for i := range writers {
+		writers[i].Topics = written[writers[i].Producer]
 	}
 	return writers
 }

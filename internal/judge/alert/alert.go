@@ -159,7 +159,8 @@ type Set struct {
 	// All holds the alerts, most urgent first.
 	All []Alert
 	// Current means that the absence of an alert shows that the alert has ended. Current is false while
-	// the exporter reads nothing, and until a new exporter has read everything once.
+	// the exporter reads nothing, and until a new exporter has read everything once, or has seen
+	// Kafka work despite a fault.
 	Current bool
 	// Commands has written the commands of the alerts. Reports use it for theirs.
 	Commands advice.Commands

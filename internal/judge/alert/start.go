@@ -5,12 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
-
-// startPeriod is how long a new exporter may need to find a problem that is older than the exporter.
-// It spans two restarts of a pod in a crash loop, and a usual checkpoint interval.
-const startPeriod = 15 * time.Minute
 
 // A standing says whether the rules may add to an alert what earlier exporters knew.
 type standing int
@@ -49,7 +47,16 @@ func (s *start) observe(previous, view *lag.View, current bool) {
 
 // standing returns the standing of an alert that appears now.
 func (s *start) standing(k Key) standing {
-	if _, returns := s.unobserved[k]; returns || s.watched < startPeriod {
+	if _, returns := s.unobserved[k]; returns || s.watched < condition.StartPeriod {
+		return foundAtStart
+	}
+	return foundLater
+}
+
+// standingOfFault returns the standing of the alert on a Kafka fault. A single sweep shows whether the
+// fault is older than the exporter.
+func standingOfFault(outages *outage.Set) standing {
+	if outages.Presumed != nil || outages.Fault.Inherited() {
 		return foundAtStart
 	}
 	return foundLater

@@ -17,20 +17,20 @@ func TestOnlyAProblemAfterTheStartIsWitnessed(t *testing.T) {
 		before    func(*scene)
 		witnessed bool
 	}{
-		"a new exporter":          {func(s *scene) { s.run(startPeriod-2*time.Minute, s.catchUp) }, false},
-		"an established exporter": {func(s *scene) { s.run(startPeriod, s.catchUp) }, true},
+		"a new exporter":          {func(s *scene) { s.run(condition.StartPeriod-2*time.Minute, s.catchUp) }, false},
+		"an established exporter": {func(s *scene) { s.run(condition.StartPeriod, s.catchUp) }, true},
 		"an exporter that has been blind": {func(s *scene) {
 			s.failed = true
 			s.run(time.Hour, s.catchUp)
 			s.failed = false
-			s.run(startPeriod-2*time.Minute, s.catchUp)
+			s.run(condition.StartPeriod-2*time.Minute, s.catchUp)
 		}, false},
 		"a sidecar gains a partition": {func(s *scene) {
-			watching(s, startPeriod, 0)
+			watching(s, condition.StartPeriod, 0)
 			watching(s, time.Minute, 0, 1)
 		}, false},
 		"a sidecar loses a partition": {func(s *scene) {
-			watching(s, startPeriod, 0, 1)
+			watching(s, condition.StartPeriod, 0, 1)
 			watching(s, time.Minute, 1)
 		}, true},
 	} {
@@ -74,7 +74,7 @@ func TestAGapDoesNotMakeAProblemOfTheStartWitnessed(t *testing.T) {
 		"a group is not found": func(s *scene, on bool) { s.groupMissing, s.incomplete = on, on },
 	} {
 		s := newScene()
-		s.run(startPeriod + 5*time.Minute)
+		s.run(condition.StartPeriod + 5*time.Minute)
 		gap(s, true)
 		s.run(2 * sweepInterval)
 		gap(s, false)

@@ -30,10 +30,20 @@ var effects = []struct {
 
 // FaultText returns the text on the fault of a set, without a command. The set must have a fault.
 func FaultText(outages *outage.Set) Text {
-	f := outages.Fault
+	f := outages.Reported()
 	t := Text{
-		Title: "Kafka " + condition.Unavailable.Summary + ": " + describeBrokers(outages), Step: restoreStep(outages),
+		Title: "Kafka " + condition.Unavailable.Summary + ": " + describeBrokers(outages), Step: restoreStep(outages, outage.AllProven(f.Partitions)),
 		Detail: describeImpairments(f.Partitions), Deadline: f.Deadline,
+	}
+	if !slices.ContainsFunc(f.Partitions, func(i *outage.Impairment) bool { return i.Availability.Proven() }) {
+		t.Title = "Kafka may be unable to serve its applications: " + describeBrokers(outages)
+	}
+	if missing := outages.MissingBrokers(); len(missing) > maxBrokers {
+		t.Detail = sentences("All missing brokers: "+listBrokers(missing, len(missing))+".", t.Detail)
+	}
+	if outages.Fault == nil {
+		t.Waiting = listNames("Groups that may wait", f.Groups)
+		return t
 	}
 	if !f.Deadline.IsZero() {
 		t.Waiting = fmt.Sprintf("A transaction of %q times out at %s.", f.DeadlineOf, f.Deadline.UTC().Format("15:04 MST"))
@@ -49,21 +59,34 @@ func describeBrokers(outages *outage.Set) string {
 	if len(brokers) == 0 {
 		brokers, state = outages.LaggingBrokers(), "out of sync"
 	}
+	if outages.Outdated() {
+		state = "unreachable for the exporter"
+	}
+	switch len(brokers) {
+	case 0:
+		return "partitions have no leader"
+	case 1:
+		return "broker " + listBrokers(brokers, maxBrokers) + " is " + state
+	}
+	return "brokers " + listBrokers(brokers, maxBrokers) + " are " + state
+}
+
+func listBrokers(brokers []int32, limit int) string {
 	var ids []string
 	for _, id := range brokers {
 		ids = append(ids, strconv.Itoa(int(id)))
 	}
-	switch len(ids) {
-	case 0:
-		return "partitions have no leader"
-	case 1:
-		return "broker " + ids[0] + " is " + state
-	}
-	return "brokers " + listUpTo(ids, maxBrokers) + " are " + state
+	return listUpTo(ids, limit)
 }
 
-func restoreStep(outages *outage.Set) string {
-	if len(outages.MissingBrokers()) == 0 {
+// restoreStep returns the first step for a fault. Only a proven fault clears the applications.
+func restoreStep(outages *outage.Set, proven bool) string {
+	switch {
+	case !proven && outages.Outdated():
+		return "Check these brokers, the controller quorum and the exporter's network. If Kafka works, check the applications."
+	case !proven:
+		return "Restore the brokers. ACLs hide whether they are the cause, so check the applications too."
+	case len(outages.MissingBrokers()) == 0:
 		return condition.Unavailable.NextStep + " The brokers run, so check their disks and the network between them."
 	}
 	return condition.Unavailable.NextStep
@@ -98,7 +121,9 @@ func describeImpairments(impaired []*outage.Impairment) (text string) {
 	return text
 }
 
-func describeWaiting(noun string, names []string) string {
+func describeWaiting(noun string, names []string) string { return listNames("Waiting "+noun, names) }
+
+func listNames(heading string, names []string) string {
 	if len(names) == 0 {
 		return ""
 	}
@@ -106,7 +131,7 @@ func describeWaiting(noun string, names []string) string {
 	for i := range names {
 		names[i] = quote.Name(names[i])
 	}
-	return "Waiting " + noun + ": " + listUpTo(names, maxWaiting) + "."
+	return heading + ": " + listUpTo(names, maxWaiting) + "."
 }
 
 // listUpTo joins some items, of which there is at least one. It does not count the rest, because each
@@ -124,10 +149,30 @@ func listUpTo(items []string, limit int) string {
 
 // StepDuringOutage returns the advice for a group or a transaction whose clock has stopped.
 func StepDuringOutage(service outage.Service, outages *outage.Set) string {
-	if service == outage.Recovering {
+	if service == outage.Recovering && !outages.Suspected() {
 		return "Kafka has just recovered from a fault. Check that the application reconnects."
 	}
-	return "Kafka cannot serve it: " + describeBrokers(outages) + ". " + condition.Unavailable.NextStep
+	return describeService(outages) + ": " + describeBrokers(outages) + ". " + restoreStep(outages, !outages.Suspected())
+}
+
+func describeService(outages *outage.Set) string {
+	if outages.Suspected() {
+		return "Kafka may be unable to serve it"
+	}
+	return "Kafka cannot serve it"
+}
+
+// describeOtherFaults returns what may explain a failure that no fault is known to cause. Kafka does not
+// show every partition that an application writes to.
+func describeOtherFaults(outages *outage.Set) (text string) {
+	proven := slices.DeleteFunc(slices.Clone(outages.Impaired()), func(i *outage.Impairment) bool { return !i.Availability.Proven() })
+	if len(proven) > 0 {
+		text = sentences("If it writes to one of these partitions, restore the brokers first.", describeImpairments(proven))
+	}
+	if len(proven) < len(outages.Impaired()) {
+		text = sentences(text, "Check Kafka too: "+describeBrokers(outages)+".")
+	}
+	return text
 }
 
 // nameKafka makes Kafka the cause of an alert that began during an outage of its subject.
@@ -138,11 +183,12 @@ func (w *writer) nameKafka(t *Text, a *Alert, c *condition.Condition) {
 	case a.ofOutage && c.Kind.Timing != condition.WallTime:
 		t.Step = StepDuringOutage(c.Service, outages)
 	case c.Service == outage.Unserved:
-		t.Detail = sentences("Kafka cannot serve it now: "+describeBrokers(outages)+".", t.Detail)
+		t.Detail = sentences(describeService(outages)+" now: "+describeBrokers(outages)+".", t.Detail)
+	case len(outages.Impaired()) > 0:
+		if c.Kind.Alert == condition.Stopped.Alert || c.Kind == condition.Stalled || c.Kind == condition.NearTimeout || c.Kind == condition.NotCommitting {
+			t.Detail = sentences(describeOtherFaults(outages), t.Detail)
+		}
 	case c.Interrupted:
 		t.Detail = sentences("Kafka had a fault meanwhile, and has recovered.", t.Detail)
-	case c.Kind.Alert == condition.Stopped.Alert && len(outages.Impaired()) > 0:
-		// Kafka does not show where a consumer writes without a transaction.
-		t.Detail = sentences("If it writes to one of these partitions, restore the brokers first.", describeImpairments(outages.Impaired()), t.Detail)
 	}
 }

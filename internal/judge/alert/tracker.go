@@ -32,10 +32,7 @@ type Tracker struct {
 	reconfigured bool
 	// hasReadAll means that some view was complete, with every partition available.
 	hasReadAll bool
-	// hasSeenKafkaWork means that some view had no Kafka fault. A new exporter cannot tell before that
-	// whether the problems of its predecessor's alerts have ended.
-	hasSeenKafkaWork bool
-	start            start
+	start      start
 
 	view *lag.View // the last view
 	set  *Set
@@ -79,8 +76,7 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 	t.hasReadAll = t.hasReadAll || (view.Complete() && len(view.Outages.Impaired()) == 0)
 	reads := view.Complete() || view.PartitionsRead() > 0
 	warm := t.hasReadAll || conditions.Observed >= warmUp
-	t.hasSeenKafkaWork = t.hasSeenKafkaWork || (warm && reads && !view.Outages.Clock(outage.Anybody).Paused())
-	t.set = &Set{All: alerts, Commands: w.commands(), Current: reads && t.hasSeenKafkaWork}
+	t.set = &Set{All: alerts, Commands: w.commands(), Current: reads && warm && (t.hasReadAll || view.Outages.SeenWorking)}
 	t.previous = make(map[Key]*Alert, len(alerts))
 	for i := range alerts {
 		t.previous[alerts[i].Key] = &alerts[i]
@@ -140,6 +136,9 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 	a.decide(c.Delays.Without(delay.KafkaFault))
 	if before := t.previous[a.Key]; before != nil && before.continuesAs(&a) {
 		t.resume(before, &a)
+	}
+	if c.Kind == condition.Unavailable {
+		a.standing = standingOfFault(&w.view.Outages)
 	}
 	dueBefore := t.was(a.Key, Due) && !t.previous[a.Key].ofOutage
 	a.ofOutage = c.Service != outage.Served && !dueBefore

@@ -85,6 +85,8 @@ type Subject struct {
 	Group, Topic, Application string
 	// Partition and Broker are decimal numbers, so that the zero value means none.
 	Partition, Broker string
+	// Affects is the extent of a Kafka fault.
+	Affects outage.Extent
 }
 
 // OfPartition returns the subject of a partition.

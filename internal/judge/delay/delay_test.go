@@ -34,7 +34,7 @@ func TestTheDelayThatEndsLastDecides(t *testing.T) {
 
 func TestOnlyAGroupThatNeedNotRunWaitsWithoutEnd(t *testing.T) {
 	for _, r := range Reasons {
-		if endless := r == NeedNotRun || r == Dormant; (r.End == None) != endless {
+		if endless := r == NeedNotRun || r == Dormant || r == MayBeIdle; (r.End == None) != endless {
 			t.Errorf("%s has the end %d", r.Name, r.End)
 		}
 	}

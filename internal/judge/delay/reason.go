@@ -68,6 +68,9 @@ var (
 	BrokerRestart = declare("broker_restart", Time,
 		"A broker may only be restarting.",
 		"after 5m, or `alerts.group_stopped` if that is shorter. Faults less than 5m apart add up.")
+	MayBeIdle = declare("may_be_idle", None,
+		"The fault is older than this exporter, and its groups may be idle.",
+		"when a group commits on the topic, or if an earlier exporter saw one wait")
 	Repair = declare("repair", Time,
 		"A repair is delivering the records.",
 		"after 1m")

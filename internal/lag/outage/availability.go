@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // The internal topics. The leaders of their partitions are the coordinators.
@@ -114,40 +115,63 @@ func (r *Reading) missing(broker int32) bool {
 type Impairment struct {
 	Replication
 	Availability Availability
+	// Since is the first sweep that saw the partition impaired, or that reached no broker before that.
+	Since time.Time
+	// Inherited means that the impairment is older than the tracker.
+	Inherited bool
+}
+
+// OfCoordinator reports whether the partition belongs to an internal topic.
+func (i *Impairment) OfCoordinator() bool {
+	return i.Topic == OffsetsTopic || i.Topic == TransactionTopic
+}
+
+// outranks reports whether an impairment represents its topic better: it is more certain, or else newer.
+func (i *Impairment) outranks(other *Impairment) bool {
+	if proven := i.Availability.Proven(); proven != other.Availability.Proven() {
+		return proven
+	}
+	return i.Since.After(other.Since)
 }
 
 // cluster indexes the impairments of one reading.
 type cluster struct {
 	impaired         []*Impairment
-	byKey            map[Key]*Impairment // AnyPartition has the most certain impairment of a topic
+	byKey            map[Key]*Impairment // AnyPartition has the impairment that represents a topic
 	missing, lagging []int32             // brokers, sorted
+	outdated         bool                // see Reading.Outdated
 }
 
-func newCluster(r *Reading) cluster {
-	c := cluster{byKey: make(map[Key]*Impairment)}
+// next returns the cluster of the next reading. onset has the Since and Inherited of new impairments.
+func (c *cluster) next(r *Reading, onset Impairment) cluster {
+	next := cluster{byKey: make(map[Key]*Impairment), outdated: r.Outdated()}
+	add := func(p Replication, a Availability) {
+		before := cmp.Or(c.byKey[p.Key], &onset)
+		next.add(&Impairment{Replication: p, Availability: a, Since: before.Since, Inherited: before.Inherited})
+	}
 	for i := range r.Degraded {
 		p := &r.Degraded[i]
 		for _, broker := range p.Replicas {
-			if r.missing(broker) && !slices.Contains(c.missing, broker) {
-				c.missing = append(c.missing, broker)
+			if r.missing(broker) && !slices.Contains(next.missing, broker) {
+				next.missing = append(next.missing, broker)
 			}
 		}
 		if availability := r.availability(p); availability != Available {
-			c.add(&Impairment{*p, availability})
+			add(*p, availability)
 		}
 	}
-	slices.Sort(c.missing)
-	slices.Sort(c.lagging)
+	slices.Sort(next.missing)
+	slices.Sort(next.lagging)
 	for _, topic := range []string{OffsetsTopic, TransactionTopic} {
-		if r.Coordinators[topic] == 0 && len(c.missing) > tolerated {
-			c.add(&Impairment{Replication{Key: Key{topic, AnyPartition}}, Unknown})
+		if r.Coordinators[topic] == 0 && len(next.missing) > tolerated {
+			add(Replication{Key: Key{topic, AnyPartition}}, Unknown)
 		}
 	}
 	// Each broker lists topics in an order of its own, and a text must not change with that.
-	slices.SortFunc(c.impaired, func(a, b *Impairment) int {
+	slices.SortFunc(next.impaired, func(a, b *Impairment) int {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
-	return c
+	return next
 }
 
 func (c *cluster) add(i *Impairment) {
@@ -159,7 +183,7 @@ func (c *cluster) add(i *Impairment) {
 		}
 	}
 	topic := Key{i.Topic, AnyPartition}
-	if first := c.byKey[topic]; first == nil || (i.Availability.Proven() && !first.Availability.Proven()) {
+	if first := c.byKey[topic]; first == nil || i.outranks(first) {
 		c.byKey[topic] = i
 	}
 }
@@ -176,3 +200,6 @@ func (c *cluster) MissingBrokers() []int32 { return c.missing }
 
 // LaggingBrokers returns the brokers with a replica outside the ISR of an impaired partition, sorted.
 func (c *cluster) LaggingBrokers() []int32 { return c.lagging }
+
+// Outdated reports whether some of MissingBrokers only fail to respond to the exporter.
+func (c *cluster) Outdated() bool { return c.outdated }

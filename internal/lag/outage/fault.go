@@ -1,6 +1,8 @@
 package outage
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"time"
 )
@@ -19,25 +21,77 @@ type Fault struct {
 	DeadlineOf string
 }
 
+// Extent is what a fault affects. Each extent has its own page, so a fault that spreads pages again.
+// The last step is the loss of all brokers, which only the rules can tell from a blind exporter.
+type Extent string
+
+// The extents, as values of the label "affects".
+const (
+	SomePartitions Extent = ""
+	Coordinators   Extent = "coordinators"
+)
+
+// Affects reports whether a fault, which may be nil, has at least an extent.
+func (f *Fault) Affects(e Extent) bool {
+	return f != nil && (e == SomePartitions || slices.ContainsFunc(f.Partitions, (*Impairment).OfCoordinator))
+}
+
+// Inherited reports whether a part of the fault is older than the tracker.
+func (f *Fault) Inherited() bool {
+	return slices.ContainsFunc(f.Partitions, func(i *Impairment) bool { return i.Inherited })
+}
+
+// Reported returns the fault that texts describe: Fault, or else Presumed. It may be nil.
+func (s *Set) Reported() *Fault { return cmp.Or(s.Fault, s.Presumed) }
+
+// waitLasts is how long a wait lasts without new evidence. It spans a few failed requests.
+const waitLasts = time.Minute
+
 // wait is what one subject waits for.
 type wait struct {
-	causes   map[Key]bool
+	causes   map[Key]time.Time // when each was last recorded
 	deadline time.Time
 }
 
-// Wait records that a subject needs some impaired partitions now. The subject then waits until they
-// are available, because a client that has given up leaves no further evidence. There is no cause
-// if no broker responds.
-func (t *Tracker) Wait(s Subject, causes ...*Impairment) {
-	if t.waits == nil {
-		t.waits = make(map[Subject]*wait)
+type waits map[Subject]*wait
+
+func (all waits) with(s Subject, at time.Time, causes []*Impairment) waits {
+	if all == nil {
+		all = make(waits)
 	}
-	if t.waits[s] == nil {
-		t.waits[s] = &wait{causes: make(map[Key]bool)}
+	if all[s] == nil {
+		all[s] = &wait{causes: make(map[Key]time.Time)}
 	}
 	for _, cause := range causes {
-		t.waits[s].causes[cause.Key] = true
+		all[s].causes[cause.Key] = at
 	}
+	return all
+}
+
+// Wait records that a subject waits for some impaired partitions in this sweep. There is no cause if no
+// broker responds.
+func (t *Tracker) Wait(s Subject, causes ...*Impairment) {
+	if len(causes) > 0 || t.Unreachable() {
+		t.waits = t.waits.with(s, t.now, causes)
+	}
+}
+
+// Presume records that a subject may have waited for a partition since before the tracker's start.
+func (t *Tracker) Presume(s Subject, cause *Impairment) {
+	if cause.Inherited && (cause.Availability.Proven() || t.outdated) {
+		t.presumed = t.presumed.with(s, t.now, []*Impairment{cause})
+	}
+}
+
+// expire ends the waits whose partitions are available, or whose evidence is old.
+func (t *Tracker) expire(all waits) {
+	maps.DeleteFunc(all, func(_ Subject, w *wait) bool {
+		maps.DeleteFunc(w.causes, func(k Key, at time.Time) bool {
+			age := t.now.Sub(at)
+			return len(t.Causes(k)) == 0 || age-t.Clock(Everybody).PausedWithin(age) > waitLasts
+		})
+		return len(w.causes) == 0
+	})
 }
 
 // AddDeadline records, for this sweep, when a transaction of a waiting application times out.
@@ -49,12 +103,12 @@ func (t *Tracker) AddDeadline(application string, deadline time.Time) {
 }
 
 // fault sums up the waits.
-func (t *Tracker) fault() *Fault {
-	if len(t.waits) == 0 {
+func (t *Tracker) fault(all waits) *Fault {
+	if len(all) == 0 {
 		return nil
 	}
 	f, topics := &Fault{}, make(map[string]bool)
-	for s, w := range t.waits {
+	for s, w := range all {
 		for cause := range w.causes {
 			topics[cause.Topic] = true
 		}
@@ -68,13 +122,13 @@ func (t *Tracker) fault() *Fault {
 	slices.Sort(f.Groups)
 	slices.Sort(f.Applications)
 	for _, name := range f.Applications {
-		deadline := t.waits[Application(name)].deadline
+		deadline := all[Application(name)].deadline
 		if !deadline.IsZero() && (f.Deadline.IsZero() || deadline.Before(f.Deadline)) {
 			f.Deadline, f.DeadlineOf = deadline, name
 		}
 	}
 	for _, i := range t.impaired {
-		if topics[i.Topic] {
+		if topics[i.Topic] && len(t.Causes(i.Key)) > 0 {
 			f.Partitions = append(f.Partitions, i)
 		}
 	}

@@ -1,7 +1,8 @@
 package outage
 
 import (
-	"maps"
+	"cmp"
+	"slices"
 	"time"
 )
 
@@ -20,6 +21,7 @@ const (
 	unidentified
 	reading
 	anybody
+	everybody
 )
 
 // Group is a consumer group. An outage of its coordinator or of its output stops all its commits.
@@ -37,17 +39,31 @@ func Unidentified(topic string) Subject { return Subject{kind: unidentified, nam
 // Anybody is unserved while any subject waits for Kafka.
 var Anybody = Subject{kind: anybody}
 
+// Everybody is unserved while no broker responds.
+var Everybody = Subject{kind: everybody}
+
 // Set is the state after one sweep. It is immutable. The zero value has no outage.
 type Set struct {
 	cluster
 	// Fault is nil unless some application waits for Kafka.
 	Fault *Fault
+	// Presumed has those who may wait for inherited impairments, or is nil. The tracker cannot tell them
+	// from idle clients, but an earlier exporter could.
+	Presumed *Fault
+	// SeenWorking means that the tracker has seen a commit, or a sweep in which nobody waited for a coordinator.
+	SeenWorking bool
+	// Unseen has the groups that an outage has kept the tracker from judging since its start.
+	Unseen []GroupTopic
 
-	now    time.Time
-	clocks map[Subject]Clock
+	now       time.Time
+	suspicion suspicion
+	clocks    map[Subject]Clock
 	// common has the pauses in which no broker responded. They apply to subjects without a clock too.
 	common Clock
 }
+
+// GroupTopic names a group on one of its topics.
+type GroupTopic struct{ Group, Topic string }
 
 // Clock returns the clock of a subject.
 func (s *Set) Clock(of Subject) Clock {
@@ -65,32 +81,39 @@ func (s *Set) Unreachable() bool { return !s.now.IsZero() && s.now.Equal(s.commo
 // Recent reports whether any subject has had an outage that can still matter.
 func (s *Set) Recent() bool { return len(s.clocks) > 0 || !s.common.latest.end.IsZero() }
 
-// Tracker follows the outages of one cluster. Each sweep calls Begin or BeginUnreachable, then Stop and
+// Tracker follows the outages of one cluster. Each sweep calls Begin or BeginUnreachable, then Depend and
 // Wait for the affected subjects, and then End. The zero value is ready.
 type Tracker struct {
 	Set
-	previous time.Time // of the sweep before
-	brokers  []int32   // of the last reading
-	readings int
-	waits    map[Subject]*wait
+	previous        time.Time // of the sweep before
+	brokers         []int32   // those that the last reading listed or missed, sorted
+	lastRead        *cluster  // nil before the first reading
+	waits, presumed waits
 }
 
 // Begin starts a sweep that has read the metadata.
 func (t *Tracker) Begin(at time.Time, r *Reading) {
+	onset := Impairment{Since: at, Inherited: t.lastRead == nil}
+	if t.Unreachable() {
+		onset.Since = t.common.Began()
+	}
 	t.advance(at)
-	t.cluster = newCluster(r)
-	t.brokers = r.Brokers
-	t.readings++
+	before := cmp.Or(t.lastRead, &cluster{})
+	t.cluster = before.next(r, onset)
+	t.lastRead = new(t.cluster)
+	t.suspicion = t.suspicion.next(at, before, &t.cluster)
+	t.brokers = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Brokers, t.missing))))
 	for _, i := range t.impaired {
-		if i.Availability == NoLeader || r.Outdated() {
+		if t.Unreadable(i) && t.Excuses(i) {
 			t.Stop(Readers(i.Key))
 		}
 	}
-	maps.DeleteFunc(t.waits, func(_ Subject, w *wait) bool {
-		maps.DeleteFunc(w.causes, func(k Key, _ bool) bool { return t.Impairment(k) == nil })
-		return len(w.causes) == 0
-	})
+	t.expire(t.waits)
+	t.expire(t.presumed)
 }
+
+// Unreadable reports whether an impairment also keeps consumers from reading the partition.
+func (s *Set) Unreadable(i *Impairment) bool { return i.Availability == NoLeader || s.outdated }
 
 // BeginUnreachable starts a sweep to which no broker has responded. The exporter cannot tell an outage
 // from a fault of its own network, so every clock stops.
@@ -102,9 +125,6 @@ func (t *Tracker) BeginUnreachable(at time.Time) {
 		t.Stop(subject)
 	}
 }
-
-// IsFirstReading reports whether the impairments of this sweep are older than the tracker.
-func (t *Tracker) IsFirstReading() bool { return t.readings == 1 }
 
 // advance copies the clocks that still matter, because the previous Set shares them.
 func (t *Tracker) advance(at time.Time) {
@@ -119,6 +139,7 @@ func (t *Tracker) advance(at time.Time) {
 		}
 	}
 	t.clocks = kept
+	t.Unseen = nil
 	for _, w := range t.waits {
 		w.deadline = time.Time{}
 	}
@@ -133,7 +154,11 @@ func (t *Tracker) Stop(s Subject) {
 
 // End returns the result of the sweep.
 func (t *Tracker) End() Set {
-	t.Fault = t.fault()
+	t.Fault = t.fault(t.waits)
+	t.Presumed = t.fault(t.presumed)
+	if !t.Unreachable() && !t.Fault.Affects(Coordinators) && !t.Presumed.Affects(Coordinators) {
+		t.SeenWorking = true
+	}
 	if t.Fault != nil {
 		t.Stop(Anybody)
 	}

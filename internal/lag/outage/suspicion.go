@@ -1,0 +1,71 @@
+package outage
+
+import (
+	"slices"
+	"time"
+)
+
+// benefitOfDoubt is how long a suspicion stops clocks. With the Recovery, it delays a page by at most
+// eight minutes.
+const benefitOfDoubt = 5 * time.Minute
+
+// suspicion covers all partitions whose availability is Unknown, because they share their missing brokers.
+type suspicion struct {
+	state suspicionState
+	since time.Time
+}
+
+type suspicionState uint8
+
+const (
+	noSuspicion suspicionState = iota
+	suspected
+	// refuted: a coordinator under suspicion has accepted a commit.
+	refuted
+)
+
+// next returns the suspicion after a reading. A further missing broker is a new suspicion.
+func (s suspicion) next(at time.Time, before, now *cluster) suspicion {
+	isNew := func(broker int32) bool { return !slices.Contains(before.missing, broker) }
+	switch {
+	case AllProven(now.impaired):
+		return suspicion{}
+	case s.state == noSuspicion, slices.ContainsFunc(now.missing, isNew):
+		return suspicion{suspected, at}
+	}
+	return s
+}
+
+// AllProven reports whether none of some impairments is only a suspicion.
+func AllProven(impaired []*Impairment) bool {
+	return !slices.ContainsFunc(impaired, func(i *Impairment) bool { return !i.Availability.Proven() })
+}
+
+// Suspected reports whether some fault is likely, but neither proven nor refuted.
+func (s *Set) Suspected() bool { return s.suspicion.state == suspected }
+
+// Causes returns the impairments of some partitions, without refuted suspicions.
+func (s *Set) Causes(keys ...Key) (causes []*Impairment) {
+	for _, key := range keys {
+		if i := s.Impairment(key); i != nil && (i.Availability.Proven() || s.Suspected()) {
+			causes = append(causes, i)
+		}
+	}
+	return causes
+}
+
+// Excuses reports whether an impairment stops the clocks of the clients that depend on it.
+func (s *Set) Excuses(i *Impairment) bool {
+	return i.Availability.Proven() || (s.Suspected() && s.now.Sub(s.suspicion.since) < benefitOfDoubt)
+}
+
+// Committed records that a coordinator has accepted a commit after some time.
+func (t *Tracker) Committed(coordinator Key, after time.Time) {
+	if after.IsZero() {
+		return
+	}
+	t.SeenWorking = true
+	if i := t.Impairment(coordinator); i != nil && !i.Availability.Proven() && !after.Before(t.suspicion.since) {
+		t.suspicion.state = refuted
+	}
+}
