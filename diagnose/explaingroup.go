@@ -10,6 +10,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -276,6 +277,11 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
 	if r.explainCommitInside(f) == len(f.Partitions) {
+		return
+	}
+	if slices.ContainsFunc(f.topic.Partitions, func(row lag.GroupPartitionView) bool { return row.Checking && !row.RecordSeen }) {
+		f.meaning("%s", delay.Checking.Why)
+		f.remedy("%s", r.watchLonger())
 		return
 	}
 	if limit := max(r.StillAfter, f.topic.Expectation.LateAfter); f.waited() < limit {

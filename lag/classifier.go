@@ -227,6 +227,7 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	}
 	row.State, row.Waits, row.RecordSeen = s.state(), s.waits(), s.recordSeen()
 	row.discountMarker(&s, m.arrivals, c.tracker.settings.Period)
+	row.Checking = m.fetches != nil && m.fetches.amongAborted(&s) && c.tracker.sweeps >= m.fetches.retry
 	row.ReachesEnd = m.arrivals.reachesEnd
 	row.LostNoRecords = s.committed < s.logStart && s.lostNoRecords
 	row.setBlocked(m, c.sample.Ended, p.StalledFor)
@@ -292,7 +293,7 @@ func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTr
 		m.fetches = new(fetched)
 	}
 	s.found, s.recordAhead = fetched.found(&s), tracked.hasRecordFrom(s.position())
-	if fetched.covers(&s) && !s.recordSeen() && fetched.from <= max(m.committed, fetched.emptyUntil) {
+	if fetched.covers(&s) && (!s.recordSeen() || fetched.amongAborted(&s)) && fetched.from <= max(m.committed, fetched.emptyUntil) {
 		m.fetches.emptyUntil = fetched.until
 	}
 	s.lostNoRecords = m.fetched().emptyUntil >= s.logStart

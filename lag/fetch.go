@@ -84,10 +84,16 @@ func (m *fetchTracker) found(s *stateInputs) found {
 	return found{committed: m.committed, all: m.all, whole: m.until == end}
 }
 
+// amongAborted reports whether fetches have found only aborted records, and have not reached their end.
+func (m *fetchTracker) amongAborted(s *stateInputs) bool {
+	f := m.found(s)
+	return !s.readUncommitted && f.all > 0 && f.committed == 0 && !f.whole
+}
+
 // wanted reports whether another Fetch would add anything. A large backlog is not
 // counted: one record proves that there is something to read.
 func (m *fetchTracker) wanted(s *stateInputs, sweep uint64) bool {
 	end, unstable := s.fetchEnd()
-	enough := m.covers(s) && s.recordSeen() && (m.short || unstable || m.all > maxFollowed)
+	enough := m.covers(s) && s.recordSeen() && !m.amongAborted(s) && (m.short || unstable || m.all > maxFollowed)
 	return m.next(s) < end && !enough && sweep >= m.retry
 }

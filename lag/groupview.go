@@ -180,6 +180,9 @@ type GroupPartitionView struct {
 	// RecordSeen means that a Fetch has found a record for the group to read. Without a committed
 	// offset, steady input is enough.
 	RecordSeen bool
+	// Checking means that the lag begins with aborted records, whose end the exporter is still looking
+	// for. The number and the age of the unread records are unknown until then.
+	Checking bool
 	// ReachesEnd means that the group has been seen to commit the high watermark here. It then
 	// leaves no transaction marker unread.
 	ReachesEnd bool

@@ -17,6 +17,8 @@ type WantedFetch struct {
 	// Uncommitted requests a read_uncommitted Fetch. From is then at or above the
 	// last stable offset, and Fetch.All counts records below the high watermark.
 	Uncommitted bool
+	// PassAborted asks for further requests if the response has only aborted records.
+	PassAborted bool
 }
 
 // fetchCandidate is a wanted fetch with its priority.
@@ -120,6 +122,7 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 		Topic: u.topic, Partition: u.partition.Number, From: fetched.next(&s), Large: fetched.large && fetched.from == u.position,
 	}}
 	_, c.Uncommitted = s.fetchEnd()
+	c.PassAborted = !u.readUncommitted
 	c.urgent = u.live && !s.recordSeen() && (fetched.requested == 0 || t.sweeps%fairSweeps != 0)
 	return c, true
 }

@@ -48,6 +48,7 @@ func (r *Reader) ReadReadable(ctx context.Context, round *broker.Round, topo *to
 			return req
 		})
 		broker.SendAll(ctx, c, requests, func(resp *kmsg.FetchResponse, from broker.Origin) { applyFetch(c, topo, from.Broker, resp, wanted) })
+		passAborted(ctx, c, topo, wanted)
 	}
 }
 

@@ -114,8 +114,8 @@ func (s *evaluation) objectiveOf(group string) Objective {
 	return s.objective.Objective
 }
 
-// Unread is the lag that counts against an objective. It excludes transaction markers,
-// records behind an open transaction, and topics that the group has left.
+// Unread is the lag that counts against an objective. It excludes leading markers and aborted
+// records, records behind an open transaction, and topics that the group has left.
 type Unread struct {
 	Offsets lag.Optional[lag.Count]
 	// Age is the age of the oldest unread record.
@@ -131,10 +131,14 @@ func UnreadOf(t *lag.GroupTopicView, partitions []lag.GroupPartitionView) (b Unr
 	counted, dated := true, true
 	for i := range partitions {
 		switch row := &partitions[i]; {
-		case row.State == "":
+		case row.State == "", row.Checking:
 			counted, dated = false, false
 		case unread(row) && !t.Left:
-			offsets, age = offsets+value(row.LSOLag), max(age, value(row.LSOLagFor))
+			offsets += value(row.LSOLag)
+			if row.Empty > 1 { // a single marker is not worth a series beside the lag
+				offsets -= lag.Count(row.Empty)
+			}
+			age = max(age, value(row.LSOLagFor))
 			dated = dated && row.LSOLagFor.IsKnown()
 		}
 	}

@@ -88,6 +88,8 @@ func (s *evaluation) doubt(h *history.Subject, waiting []*lag.GroupPartitionView
 		return "This exporter has not seen it work, so it does not page. If it should run, add it to groups.commit_intervals."
 	case !shouldRun(g):
 		return "This exporter has seen it work for less than two hours, so it does not page. If it should run, add it to groups.commit_intervals."
+	case slices.ContainsFunc(waiting, stillChecking):
+		return delay.Checking.Why + " It pages once a committed record is found."
 	case !slices.ContainsFunc(waiting, func(row *lag.GroupPartitionView) bool { return row.RecordSeen || row.State == lag.StateStopped }) &&
 		s.set.Find(Stopped, Subject{Group: h.Group, Topic: h.Topic}) == nil:
 		return "Its lag may be only transaction markers or aborted records. It pages once a Fetch finds a record, " +

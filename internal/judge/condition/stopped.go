@@ -43,6 +43,10 @@ func findStopped(s *evaluation) {
 		if waiting := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.mayBeLate(h, row) }); len(waiting) > 0 {
 			c := s.ofStop(h, waiting, suspects[h.Group])
 			c.Excused = true
+			if !slices.ContainsFunc(waiting, func(row *lag.GroupPartitionView) bool { return row.RecordSeen }) {
+				c.delay(delay.Checking, delay.Open)
+				c.Unlearned = "" // no remembered limit may begin the page
+			}
 			s.put(c)
 		}
 	}
@@ -52,7 +56,7 @@ func findStopped(s *evaluation) {
 func (s *evaluation) overdue(h *history.Subject, row *lag.GroupPartitionView) bool {
 	// A process that started after the group's last run cannot give it the state stopped.
 	unproven := h.GroupView.Members == lag.Known(0) && (row.State == lag.StateInactive || row.State == lag.StateUndetermined) && row.Committed.IsKnown()
-	stopped := row.State == lag.StateStopped || ((unproven || row.State == lag.StateLost) && unread(row))
+	stopped := row.State == lag.StateStopped || (((unproven && !stillChecking(row)) || row.State == lag.StateLost) && unread(row))
 	if neverCommitted(h.GroupView) {
 		stopped = row.RecordSeen && shouldRun(h.GroupView)
 	}
@@ -63,8 +67,12 @@ func (s *evaluation) overdue(h *history.Subject, row *lag.GroupPartitionView) bo
 // Cadence may excuse all that this process has observed. But the wait can have begun earlier, so the
 // rules need an excused condition to continue an earlier exporter's pages.
 func (s *evaluation) mayBeLate(h *history.Subject, row *lag.GroupPartitionView) bool {
-	return row.State == lag.StateUndetermined && row.RecordSeen && row.Committed.IsKnown() && row.IdleFor() >= s.policy.StillAfter
+	waits := (row.State == lag.StateUndetermined && row.RecordSeen) || (stillChecking(row) && !h.TopicView.Left)
+	return waits && row.Committed.IsKnown() && row.IdleFor() >= s.policy.StillAfter
 }
+
+// stillChecking reports whether a partition's lag may turn out to be only aborted records.
+func stillChecking(row *lag.GroupPartitionView) bool { return row.Checking && !row.RecordSeen }
 
 // ofStop returns the condition of a subject's waiting partitions.
 func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionView, suspect *Condition) Condition {

@@ -56,6 +56,9 @@ var (
 	NotLate = declare("not_late", Time,
 		"It is not known to be later than usual.",
 		"with the usual wait or duration")
+	Checking = declare("checking", Time,
+		"The exporter is still checking whether its lag has more than aborted records.",
+		"with the first committed record that the [search](../reference/learning.md#aborted-records) finds. A ticket comes after 15m.")
 	Doubt = declare("doubt", Time,
 		"The evidence for a stop is weak.",
 		"after three times `alerts.group_stopped`")
