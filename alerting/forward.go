@@ -13,7 +13,7 @@ import (
 // subjects are the labels of each level, without the cluster's.
 var subjects = map[condition.Level]string{
 	condition.Partition: "topic, partition", condition.GroupTopic: "group, topic", condition.GroupPartition: "group, topic, partition",
-	condition.Application: "application", condition.Broker: "broker", condition.Cluster: "affects",
+	condition.Application: "application", condition.Broker: "broker",
 }
 
 // inhibited are the tickets that Alertmanager inhibits during a page (docs/alertmanager.yml). They end
@@ -104,6 +104,9 @@ func (s scope) forward(k *condition.Kind) Alert {
 	if isLag(k) {
 		identity = append(slices.Clone(identity), "objective")
 	}
+	if k == condition.Unavailable {
+		identity = append(slices.Clone(identity), "affects")
+	}
 	matchers := []string{"alertname=" + quote(k.Alert)}
 	if k == condition.Stopped {
 		matchers = append(matchers, `topic!=""`) // a report without a topic is meant for the rules of 0.5.0
@@ -135,6 +138,9 @@ func (s scope) routingOf(k *condition.Kind) (labels []string) {
 	}
 	if k.Level != condition.Broker && k.Level != condition.Cluster && s.ClusterLabel != namespaceLabel {
 		labels = append(labels, namespaceLabel)
+	}
+	if k == condition.Unavailable {
+		labels = append(labels, "affects")
 	}
 	if k == condition.TimedOut {
 		labels = append(labels, "missed_deadline")

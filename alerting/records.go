@@ -2,10 +2,8 @@ package alerting
 
 import (
 	"embed"
-	"fmt"
 	"regexp"
 	"strings"
-	"time"
 )
 
 // recordFiles holds one expression per recording rule, in the notation of scope.expand.
@@ -22,33 +20,18 @@ const (
 	chosen = recordPrefix + "alert"
 )
 
-// startBridge is how long an alert must outlast its last report, so that a new exporter can find it again.
-const startBridge = 5 * time.Minute
-
-// heldThroughStart continues the rule "held" where keep_firing_for is too short for startBridge.
-var heldThroughStart = fmt.Sprintf(`
-# A new exporter needs time to find a problem, so only the process that found an alert due ends it at once.
-or lso_exporter:alert{job!=""} > time() - %s unless on($cluster,id) (
-  lso_exporter:alert{due="true"} and on($cluster,job,instance) lso_exporter_alerts_current{}
-  unless on($cluster,job,instance) resets(lso_exporter_sweeps_total{}[%s]) > 0
-)`, seconds(startBridge), duration(startBridge))
-
 // alertRecords returns the rules between the exporters' alerts and those of Prometheus, in the order
 // of their evaluation. A ruler such as vmalert needs one evaluation per step, so an exporter's verdict
 // passes only through "reported" and "alert".
 func (s scope) alertRecords() []Record {
 	reported := s.record("reported")
 	reported.Expr += s.overrides()
-	held := s.record("held")
-	if s.KeepFiring < startBridge {
-		held.Expr += "\n" + s.expand(heldThroughStart)
-	}
 	return []Record{
 		// What a new exporter takes over from its predecessors.
 		s.record("began"), s.record("remembered_due_after"), s.record("overdue"), s.record("due_by_memory"),
 		s.record("firing"), s.record("continued"),
 		// Which alerts fire.
-		reported, s.record("job_current"), held,
+		reported, s.record("job_current"), s.record("held"),
 		// Their labels and texts.
 		s.record("stopping"), s.record("mass_stop_member"), s.record("first_labels"), s.record("report_with_groups"),
 		s.record("alert"),
@@ -68,9 +51,11 @@ func (s scope) record(name string) Record {
 var selector = regexp.MustCompile(`\b(kafka_\w+|lso_exporter[_:]\w+|ALERTS)\{(\}?)`)
 
 // expand completes a query. $cluster and $namespace stand for the names of these labels, $sidecar for
-// sidecarJob and $job_namespace for namespaceOfJob. A selector with braces gets the cluster's matcher.
+// sidecarJob, $job_namespace for namespaceOfJob and $keep_firing for the seconds of that setting.
+// A selector with braces gets the cluster's matcher.
 func (s scope) expand(query string) string {
-	names := strings.NewReplacer("$cluster", s.ClusterLabel, "$namespace", s.namespace(), "$sidecar", sidecarJob, "$job_namespace", namespaceOfJob)
+	names := strings.NewReplacer("$cluster", s.ClusterLabel, "$namespace", s.namespace(), "$sidecar", sidecarJob, "$job_namespace", namespaceOfJob,
+		"$keep_firing", seconds(s.KeepFiring))
 	query = names.Replace(strings.TrimSpace(query))
 	return selector.ReplaceAllStringFunc(query, func(start string) string {
 		metric, rest, _ := strings.Cut(start, "{")

@@ -34,6 +34,8 @@ func (r *reporter) advise(out *Condition, c *condition.Condition) {
 		r.adviseOnRecords(out, c)
 	case condition.OutageUnchecked:
 		r.adviseOnDoubts(out, c)
+	case condition.FallingBehind:
+		out.NextStep = cmp.Or(c.Hint, out.NextStep)
 	case condition.Skipped:
 		r.adviseOnSkips(out, c, f.Skips)
 	case condition.OffsetsRemoved:

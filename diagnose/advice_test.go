@@ -139,7 +139,7 @@ func TestALagOfAbortedRecordsNeedsNoMoreMembers(t *testing.T) {
 				}
 			}
 		}).watch().Report().Groups[0]
-		if f.Kind != KindSlow || strings.Contains(strings.Join(f.Remedy, " "), "Add members") != advised {
+		if f.Kind != KindSlow || strings.Contains(strings.Join(f.Remedy, " "), "Speed up") != advised {
 			t.Errorf("transactional %t: %s, %q", transactional, f.Kind, f.Remedy)
 		}
 	}

@@ -141,14 +141,16 @@ func (r *reporter) explainOngoing(t *Transaction) {
 
 func (r *reporter) explainOverdue(t *Transaction) {
 	t.meaning("The transaction is past its deadline, but the coordinator has not aborted it. The coordinator is stuck or cannot write to %s.", stateTopic)
+	fix := "Check the coordinator's log."
 	if weak := r.outOfSync(stateTopic); len(weak) > 0 {
+		fix = "Bring " + stateTopic + " back to min.insync.replicas and check the coordinator's log."
 		t.meaning("Under-replicated: %s.", enumerate(weak))
 	}
 	t.remedyIfTwoPhase(advice.RestoreTooLate)
 	if !t.endangered { // otherwise warnOfCommitted prints the command
 		t.remedy("Save the records first. After the abort, restore --include unknown can produce them again:\n%s", r.saveCommand(*t))
 	}
-	t.remedy("Bring %s back to min.insync.replicas and check the coordinator's log. The coordinator aborts the transaction as soon as it can write.", stateTopic)
+	t.remedy("%s The coordinator aborts the transaction as soon as it can write.", fix)
 	t.remedy("Do not abort it manually. That affects one partition only, so a later commit would expose part of the transaction.")
 }
 
@@ -180,9 +182,16 @@ func (r *reporter) explainCompleting(t *Transaction) {
 		t.meaning("The transaction is %s and its marker is in flight. This is normal for a moment.", outcome)
 		return
 	}
-	missing, fix := "written", "Bring the replicas back: the leader accepts the marker only with min.insync.replicas in sync, and the coordinator keeps retrying. Lowering min.insync.replicas also works, but data can be lost if the remaining replica fails."
-	if slices.ContainsFunc(t.Partitions, func(p HeldPartition) bool { return p.StartOffset == nil }) {
-		missing, fix = "replicated", "Check the follower brokers: they are not fetching. The LSO advances once they have the marker, or once they leave the ISR and enough replicas remain."
+	var cause advice.MissingMarker
+	for _, p := range t.Partitions {
+		cause = max(cause, advice.MissingMarkerOf(p.StartOffset != nil, p.InSync, p.Replicas))
+	}
+	missing, fix := "written", cause.Step()
+	switch cause {
+	case advice.NotReplicated:
+		missing = "replicated"
+	case advice.Refused:
+		fix += " Lowering min.insync.replicas also works, but data can be lost if the remaining replica fails."
 	}
 	t.meaning("The transaction is %s, but its marker is not %s. read_committed consumers cannot read past it until then.", outcome, missing)
 	var weak []string

@@ -342,6 +342,10 @@ func (r *reporter) explainConsuming(f *Group, who, where string) {
 		f.remedy("Its lag may consist of aborted records, or of records that a long transaction has just released. Check the topic's producers first.")
 		return
 	}
+	if condition.OneMemberPerPartition(f.topic) {
+		f.remedy(condition.SpeedUp)
+		return
+	}
 	f.remedy("Add members, up to one per partition, or speed up the processing.")
 }
 

@@ -70,6 +70,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	}
 	c.classifyUncommitted(v)
 	c.excuseTurns(v)
+	v.CommitsNextOffset = m.nextOffset
 	m.duty = v.Duty
 	m.stopped = slices.ContainsFunc(v.Topics, func(t GroupTopicView) bool { return t.State == StateStopped })
 	v.setFormerFlags()
@@ -262,6 +263,9 @@ func (c *classifier) applyDeclaration(row *GroupPartitionView, s *stateInputs, a
 // one behind, has processed that record.
 func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, m *commitTracker) {
 	m.oneLeft = m.oneLeft || (c.group.Members.value > 0 && row.Readable == Known(Count(1)) && m.waited >= c.tracker.settings.StillAfter)
+	if row.Committed.value > p.LogStart.value && m.committed == row.Committed.value && !row.HasUnread {
+		c.tracked.nextOffset = true
+	}
 	switch committed := row.Committed.value; {
 	case committed > 0 && committed >= p.HighWatermark.value:
 		c.tracked.lastRecord = false // such a group never reaches the end

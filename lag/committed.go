@@ -39,6 +39,7 @@ type groupTracker struct {
 	starts       int           // how often members have joined since then, while records waited
 	served       time.Duration // the longest time with members, up to a wait that has not ended
 	selfAssigned bool          // the group commits without members
+	nextOffset   bool          // the group was seen with nothing to read, so it commits the offset after its last record
 	lastRecord   bool          // the group was seen to commit its last record's offset instead of the next
 
 	committedAfter time.Time            // the last read before an offset changed; zero if none was seen to change

@@ -56,6 +56,8 @@ type GroupView struct {
 	// configuration or by evidence. Its states and time lags start after that record. Its lags in offsets
 	// include that record.
 	CommitsLastRecord bool
+	// CommitsNextOffset means that the group was seen with no record left, which rules that out.
+	CommitsNextOffset bool
 	// ReadUncommitted means that the group is configured as read_uncommitted, in the exporter or
 	// as a share group in Kafka.
 	ReadUncommitted bool

@@ -56,10 +56,10 @@ groups:
               ),
               "id", "/", "alertname", "group", "topic", "partition", "broker", "objective"
             )
-            or label_join(
+            or label_join(label_join(
               group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",topic=""}),
               "id", "/", "alertname", "group", "topic", "partition", "broker", "objective", "application"
-            )
+            ), "id", "", "id", "affects")
           )
       - record: lso_exporter:continued
         expr: |
@@ -101,6 +101,18 @@ groups:
           unless on(cluster,job,shard) (lso_exporter_alerts_current == 1 and on(cluster,job) lso_exporter:job_current == 1)
           # or any exporter does, if the alert has no job or its workload has gone.
           unless on(cluster,job) (group by(cluster) (lso_exporter_alerts_current == 1) or lso_exporter:workload_gone)
+          # A page is held longer if a Kafka fault hides its subject from a new exporter.
+          or lso_exporter:alert{severity="critical"} > time() - 86400
+            and on(cluster,job,group,topic,partition) kafka_fault_unseen_info
+          or lso_exporter:alert{severity="critical",group!=""} > time() - 86400
+            and on(cluster,job) kafka_fault_unseen_info{topic="__consumer_offsets"}
+            unless on(cluster,group) kafka_group_members
+          # A new exporter needs up to five minutes to find a problem. If keep_firing_for is shorter, only the
+          # process that found an alert due ends it sooner.
+          or lso_exporter:alert{job!=""} > time() - 300 + 300 unless on(cluster,id) (
+            lso_exporter:alert{due="true"} and on(cluster,job,instance) lso_exporter_alerts_current
+            unless on(cluster,job,instance) resets(lso_exporter_sweeps_total[5m]) > 0
+          )
       - record: lso_exporter:stopping
         expr: |
           # The stops of groups that become due within 150 s, or did so in the last 150 s. That covers a
@@ -154,7 +166,7 @@ groups:
           )
           or on(cluster,id) lso_exporter:held
       - alert: KafkaCoordinatorOrPartitionDown
-        expr: topk by(cluster) (1, max by(cluster,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaCoordinatorOrPartitionDown"}))
+        expr: topk by(cluster,affects) (1, max by(cluster,affects,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaCoordinatorOrPartitionDown"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -163,7 +175,7 @@ groups:
           summary: ""
         annotations:
           deadline: '{{range printf `bottomk(1, kafka_fault_deadline_timestamp_seconds{cluster=%q})` (or $labels.cluster "") | query}}{{.Value | humanizeTimestamp}}, when a transaction of {{printf "%q" .Labels.application}} times out{{end}}'
-          description: The applications that wait get no page of their own until Kafka has recovered.
+          description: The pages of the applications that wait are delayed.
           detail: '{{$labels.detail}}'
           impact: '{{with printf `group by(group) (kafka_fault_waiting_info{group!="",cluster=%q})` (or $labels.cluster "") | query}}Waiting groups:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.group}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}{{with printf `group by(application) (kafka_fault_waiting_info{application!="",cluster=%q})` (or $labels.cluster "") | query}}Waiting producers:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.application}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}'
           next_step: '{{$labels.next_step}}'
@@ -741,16 +753,20 @@ groups:
             or max by(cluster) ((lso_exporter_selection_empty or last_over_time(lso_exporter_selection_empty[2m30s]))))
           # Partitions without a leader have their own page.
           unless max by(cluster) (kafka_fault_partitions)
+          # A fault that remains has its own page, and this page stays open until that one has been sent.
+          or 0 * max by(cluster) (ALERTS{alertname="LSOExporterBlind",alertstate="firing"}) and on(cluster) (
+            kafka_alert_due_after_seconds{subject="fault",id!~"KafkaGroup.*"} < +Inf unless on(cluster,id) lso_exporter:firing offset 1m
+          )
         for: 5m
         labels:
           severity: critical
         annotations:
           deadline: '{{range printf `bottomk(1, kafka_fault_deadline_timestamp_seconds{cluster=%q})` (or $labels.cluster "") | query}}{{.Value | humanizeTimestamp}}, when a transaction of {{printf "%q" .Labels.application}} times out{{end}}'
           description: The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.
-          detail: '{{with printf `group by(broker) (kafka_fault_missing_broker_info{broker!="",cluster=%q})` (or $labels.cluster "") | query}}No response from the brokers:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.broker}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}'
+          detail: '{{with printf `group by(broker) (kafka_fault_missing_broker_info{broker!="",cluster=%q})` (or $labels.cluster "") | query}}No response from the brokers:{{range $i, $s := .}}{{if lt $i 1000}}{{if $i}},{{end}} {{printf "%q" $s.Labels.broker}}{{end}}{{end}}{{if gt (len .) 1000}} and more, {{len .}} in all{{end}}. {{end}}'
           impact: '{{with printf `group by(group) (kafka_fault_waiting_info{group!="",cluster=%q})` (or $labels.cluster "") | query}}Waiting groups:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.group}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}{{with printf `group by(application) (kafka_fault_waiting_info{application!="",cluster=%q})` (or $labels.cluster "") | query}}Waiting producers:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.application}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}'
-          next_step: If the brokers are down, restore them, and leave the applications as they are. Otherwise the exporter's log names the cause.
-          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-incomplete.md
+          next_step: Run lso-exporter diagnose with the exporter's configuration, which names the cause. If the brokers are down, restore them first.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/kafka-unavailable.md
           summary: Kafka is down, or no exporter reads any offsets of {{with $labels.cluster}}cluster {{.}}{{else}}the cluster{{end}}
       - alert: LSOExporterTargetBlind
         expr: |

@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -35,6 +36,9 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		w.writeOverdue(&t, c)
 	case condition.Completing:
 		t.Title += ofApplication(c.Cause)
+		t.Step = w.markerStep(c)
+	case condition.FallingBehind:
+		t.Step = cmp.Or(c.Hint, t.Step)
 	case condition.Undelivered:
 		w.writeUndelivered(&t, c)
 	case condition.Exposed:

@@ -89,6 +89,10 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 	if g == nil || len(c.Rows) == 0 {
 		return
 	}
+	if stall := w.obstacle(g, c); stall != nil {
+		w.writeObstacle(t, c, stall)
+		return
+	}
 	var wrong string
 	cause := w.causeOfStop(g, c)
 	switch at := position(c.Rows[0]); cause {
@@ -120,6 +124,35 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 	}
 	wrong += w.addDeadline(t, g, c)
 	t.Title = title(c.Subject, wrong, w.podAtFault(c.Rows)...)
+}
+
+// obstacle returns the stall of a transaction that keeps a stopped group from running, and that its
+// application cannot end. A consumer waits for pending offsets, and a producer for its last marker.
+func (w *writer) obstacle(g *lag.GroupView, stop *condition.Condition) *condition.Condition {
+	for _, stall := range w.stalls {
+		cause := stall.Cause
+		ownMarker := cause.Verdict == lag.Completing && extendsGroup(cause, g) && stall.For >= stop.For
+		if stall.Holds() && beyondProducer(cause.Verdict) && (ownMarker || w.holdsOffsets(g, stall)) {
+			return stall
+		}
+	}
+	return nil
+}
+
+// extendsGroup reports whether a transaction has a group's name, perhaps with a suffix.
+func extendsGroup(cause condition.Cause, g *lag.GroupView) bool {
+	rest, found := strings.CutPrefix(cause.TransactionalID, g.Name)
+	return cause.Application == g.Name || (found && (rest == "" || rest[0] == '-'))
+}
+
+func (w *writer) writeObstacle(t *Text, stop, stall *condition.Condition) {
+	wrong, step := "is "+string(stall.Cause.Verdict), "Follow the report's advice for that transaction."
+	if stall.Cause.Verdict == lag.Completing {
+		wrong, step = "lacks its marker", w.markerStep(stall)
+	}
+	t.Title = title(stop.Subject, "has stopped: a transaction"+of(stall.Cause)+" "+wrong+" on "+place(stall.Subject))
+	t.Step = sentences(step, "Restarting the application will not help.")
+	t.Detail = sentences(stall.Detail, t.Detail)
 }
 
 // addDeadline adds the nearest deadline of a stopped group to a text, and returns its part of the title.
@@ -154,11 +187,8 @@ func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition) 
 // links the two only through a pending offset commit. Otherwise the transaction must have the group's
 // name. In both cases the transaction has been open throughout the stop, which rules out a working application.
 func (w *writer) ownTransaction(g *lag.GroupView, stop *condition.Condition) (own *condition.Condition) {
-	prefix := g.Name + "-"
 	for _, stall := range w.stalls {
-		id := stall.Cause.TransactionalID
-		named := stall.Cause.Application == g.Name || id == g.Name || strings.HasPrefix(id, prefix)
-		if stall.For < stop.For || (!named && !w.holdsOffsets(g, stall)) {
+		if stall.Cause.Deadline.IsZero() || stall.For < stop.For || (!extendsGroup(stall.Cause, g) && !w.holdsOffsets(g, stall)) {
 			continue
 		}
 		if own == nil || stall.Cause.Deadline.Before(own.Cause.Deadline) || own.Topic == outage.OffsetsTopic {

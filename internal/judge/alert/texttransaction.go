@@ -69,6 +69,9 @@ func (w *writer) writeStall(t *Text, c *condition.Condition) {
 	case c.Cause.Verdict == lag.Unknown && c.Cause.Deadline.IsZero():
 		t.Title = "An unidentified transaction" + of(c.Cause) + " blocks " + place(c.Subject)
 		t.Step = "Identify the transaction before you restart or abort anything. The report says what the exporter lacks for that."
+	case c.Cause.Verdict == lag.Completing:
+		t.Title = "A finished transaction" + of(c.Cause) + " lacks its marker, and blocks " + place(c.Subject)
+		t.Step = w.markerStep(c)
 	case w.deadlineIsNear(c.Cause):
 		w.writeNearTimeout(t, c)
 	default:
@@ -83,6 +86,16 @@ func (w *writer) writeNearTimeout(t *Text, c *condition.Condition) {
 	t.Step = checkProducer(c.Cause)
 	t.Deadline = c.Cause.Deadline
 	w.warnOfCommitted(t, c)
+}
+
+// markerStep returns the first step for a transaction that lacks its marker on a partition.
+func (w *writer) markerStep(c *condition.Condition) string {
+	step := condition.Completing.NextStep
+	if p := partitionOf(w.view, c.Subject); p != nil && p.Blocker != nil && p.Blocker.Verdict == lag.Completing {
+		producer, _ := p.Blocker.Producer.Get()
+		step = advice.MissingMarkerOf(producer.Start.IsKnown(), p.InSync, p.Replicas).Step()
+	}
+	return step + " Do not abort the transaction, which can lose committed records."
 }
 
 // reportSaves follows a step that saves records. Only the report has room for the choices after it.
@@ -146,5 +159,14 @@ func (w *writer) writeBlocked(t *Text, c *condition.Condition) {
 		waits = fmt.Sprintf("It waits for the application %q.", c.Cause.Producer())
 	}
 	t.Detail = sentences(waits, t.Detail)
-	t.Step += " The producer must end its transaction."
+	if beyondProducer(c.Cause.Verdict) {
+		t.Step += " The producer cannot end the transaction either. The report says what can."
+	} else {
+		t.Step += " The producer must end its transaction."
+	}
+}
+
+// beyondProducer reports whether nothing that its application does ends a transaction well.
+func beyondProducer(v lag.Verdict) bool {
+	return v == lag.Completing || v == lag.Overdue || v.NeedsRepair()
 }

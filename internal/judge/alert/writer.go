@@ -41,7 +41,7 @@ type writer struct {
 	clusterID string
 
 	blocked map[string][]string    // the groups that wait, by topic
-	stalls  []*condition.Condition // the stalls whose transaction has a deadline
+	stalls  []*condition.Condition // the stalls whose transaction has a deadline, or is beyond its producer
 	written map[string]bool        // the topics that this sidecar's application writes to
 }
 
@@ -54,7 +54,7 @@ func newWriter(view *lag.View, conditions *condition.Set, o *Options) *writer {
 		switch c := &conditions.All[i]; {
 		case c.Kind == condition.Blocked:
 			w.blocked[c.Topic] = append(w.blocked[c.Topic], c.Group)
-		case c.Kind == condition.Stalled && !c.Cause.Deadline.IsZero():
+		case c.Kind == condition.Stalled && (!c.Cause.Deadline.IsZero() || beyondProducer(c.Cause.Verdict)):
 			w.stalls = append(w.stalls, c)
 		}
 	}

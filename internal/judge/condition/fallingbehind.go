@@ -28,7 +28,25 @@ var FallingBehind = &Kind{
 		if len(affected) > 0 && !s.set.Holds(Stopped, subject) && !s.set.Holds(NotRecovered, subject) {
 			c := ofRows(h, affected)
 			c.For = longest
+			if OneMemberPerPartition(h.TopicView) {
+				c.Hint = SpeedUp
+			}
 			s.put(c)
 		}
 	}),
+}
+
+// SpeedUp is the step for a slow group that has OneMemberPerPartition.
+const SpeedUp = "Each partition has its own member, so more would be idle. Speed up the processing, or look for a hot key."
+
+// OneMemberPerPartition reports whether each of a group's partitions of a topic has a different member.
+func OneMemberPerPartition(t *lag.GroupTopicView) bool {
+	members := make(map[string]bool)
+	for row := range t.AllPartitions {
+		if row.Owner == nil || members[row.Owner.ID] {
+			return false
+		}
+		members[row.Owner.ID] = true
+	}
+	return true
 }

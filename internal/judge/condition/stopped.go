@@ -150,7 +150,7 @@ func waitOf(h *history.Subject, stopped []*lag.GroupPartitionView) string {
 // OneRecordBehind reports whether a group with members has exactly one record to read on
 // each partition of a topic. A client that commits its last record's offset looks like that.
 func OneRecordBehind(g *lag.GroupView, t *lag.GroupTopicView) bool {
-	return value(g.Members) > 0 && !g.CommitsLastRecord && len(t.Partitions) > 0 &&
+	return value(g.Members) > 0 && !g.CommitsLastRecord && !g.CommitsNextOffset && len(t.Partitions) > 0 &&
 		!slices.ContainsFunc(t.Partitions, func(row lag.GroupPartitionView) bool {
 			empty := row.Committed == lag.Known[lag.Offset](0) && row.HWMLag == lag.Known[lag.Count](0)
 			return row.Readable != lag.Known[lag.Count](1) && !empty

@@ -35,7 +35,7 @@ func TestAvailability(t *testing.T) {
 		"the controller quorum is lost": {ids(1, 2, 3), ids(2, 3), Replication{orders, 1, ids(1, 2, 3), ids(1, 2, 3), 0}, Unknown, ids(2, 3), nil},
 	} {
 		reading := &Reading{Brokers: c.brokers, Silent: c.silent, Degraded: []Replication{c.partition}, Coordinators: visible}
-		cluster, got := newCluster(reading), Available
+		cluster, got := clusterOf(reading), Available
 		if i := cluster.Impairment(orders); i != nil {
 			got = i.Availability
 		}
@@ -50,7 +50,7 @@ func TestAvailability(t *testing.T) {
 
 func TestHiddenCoordinatorsAreUnknownWithTwoMissingBrokers(t *testing.T) {
 	for _, alive := range [][]int32{{1}, {1, 2}} {
-		c := newCluster(&Reading{Brokers: alive, Degraded: []Replication{{orders, 1, ids(1, 2, 3), alive, 1}}, Coordinators: map[string]int{TransactionTopic: 50}})
+		c := clusterOf(&Reading{Brokers: alive, Degraded: []Replication{{orders, 1, ids(1, 2, 3), alive, 1}}, Coordinators: map[string]int{TransactionTopic: 50}})
 		if got := c.Impairment(Key{OffsetsTopic, AnyPartition}); (got != nil) != (len(alive) == 1) || len(c.Impaired()) > 1 {
 			t.Errorf("with the brokers %v: %v", alive, c.Impaired())
 		}
@@ -147,6 +147,8 @@ func TestAFaultLastsUntilItsPartitionReturns(t *testing.T) {
 	if got := tracker.End().Fault; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
+	tracker.BeginUnreachable(epoch.Add(90 * time.Second))
+	tracker.End()
 	tracker.BeginUnreachable(epoch.Add(2 * time.Minute))
 	tracker.End()
 	tracker.Begin(epoch.Add(3*time.Minute), offline)
@@ -173,7 +175,7 @@ func TestATopicHasItsMostCertainImpairment(t *testing.T) {
 		{[]Replication{hidden, short, leaderless}, "orders-1", true},
 		{[]Replication{leaderless, hidden}, "orders-2", true},
 	} {
-		cluster := newCluster(&Reading{Brokers: ids(1, 2, 3), Degraded: c.degraded})
+		cluster := clusterOf(&Reading{Brokers: ids(1, 2, 3), Degraded: c.degraded})
 		if i := cluster.Impairment(Key{"orders", AnyPartition}); i.Key.String() != c.want || i.Availability.Proven() != c.proven {
 			t.Errorf("%+v: got %s, which is %s", c, i.Key, i.Availability)
 		}
@@ -183,13 +185,15 @@ func TestATopicHasItsMostCertainImpairment(t *testing.T) {
 func TestAnOutageStopsOnlyItsSubjects(t *testing.T) {
 	var tracker Tracker
 	tracker.Begin(time.Unix(10, 0), &Reading{Brokers: ids(1)})
-	if set := tracker.End(); !tracker.IsFirstReading() || set.Recent() || set.Unreachable() {
+	if set := tracker.End(); set.Recent() || set.Unreachable() {
 		t.Errorf("a healthy first sweep: %+v", set)
 	}
 	tracker.Begin(time.Unix(20, 0), &Reading{Brokers: ids(1)})
 	tracker.Stop(Group("waiting"))
 	set := tracker.End()
-	if tracker.IsFirstReading() || !set.Recent() || !set.Clock(Group("waiting")).Paused() || set.Clock(Group("other")).Paused() {
+	if !set.Recent() || !set.Clock(Group("waiting")).Paused() || set.Clock(Group("other")).Paused() {
 		t.Errorf("a sweep that stops one group: %+v", set)
 	}
 }
+
+func clusterOf(r *Reading) cluster { return new(cluster).next(r, Impairment{}) }

@@ -131,7 +131,7 @@ route:
               name: severity
               value: critical
           repeatInterval: 2h
-    - groupBy: [__cluster__, alertname, job]
+    - groupBy: [__cluster__, alertname, job, affects]
       routes:
         - receiver: kafka-pager
           matchers:
