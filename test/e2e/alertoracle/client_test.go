@@ -9,6 +9,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
+	"github.com/lso-exporter/lso-exporter/test/internal/rawclient"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
@@ -24,8 +25,8 @@ type client struct {
 	id  string
 }
 
-// startCluster starts some brokers. further has broker properties that replace or add to the usual.
-func startCluster(t *testing.T, brokers int, further map[string]string) client {
+// startCluster starts some brokers. The applications are super users.
+func startCluster(t *testing.T, cluster layout) client {
 	const never = "2000000000"
 	properties := map[string]string{
 		"offsets.topic.num.partitions": "1", "offsets.topic.replication.factor": "1",
@@ -34,13 +35,19 @@ func startCluster(t *testing.T, brokers int, further map[string]string) client {
 		"group.max.session.timeout.ms": never, "group.initial.rebalance.delay.ms": "0",
 		"transaction.max.timeout.ms": "3600000", "offsets.retention.minutes": "43200",
 		"transaction.partition.verification.enable": "false", // lets a transaction hang
+		"authorizer.class.name":                     "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
 	}
-	maps.Copy(properties, further)
-	sim, err := simbroker.Start(simbroker.Config{Brokers: brokers, Clock: simbroker.Simulated(epoch), Seed: 1, Properties: properties})
+	maps.Copy(properties, cluster.properties)
+	sim, err := simbroker.Start(simbroker.Config{Brokers: max(1, cluster.brokers), Clock: simbroker.Simulated(epoch), Seed: 1, Properties: properties})
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := client{t: t, sim: sim}
+	if cluster.coordinators != nil {
+		for _, topic := range []string{"__consumer_offsets", "__transaction_state"} {
+			kit.Client{T: t, Cluster: sim}.Create(kit.Placed(topic, cluster.coordinators...).With("cleanup.policy=compact"))
+		}
+	}
 	for kind := range int8(2) {
 		send(c, &kmsg.FindCoordinatorRequest{Version: 3, CoordinatorKey: "any", CoordinatorType: kind},
 			func(r *kmsg.FindCoordinatorResponse) int16 { return r.ErrorCode })
@@ -48,25 +55,25 @@ func startCluster(t *testing.T, brokers int, further map[string]string) client {
 	return c
 }
 
-// authorizer has the properties of a cluster with ACLs, in which the applications may do everything.
-var authorizer = map[string]string{
-	"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
-}
-
 // describeOnly gives the exporter a user with the usual ACLs of a lag exporter: Describe on the
-// cluster, topics, groups and transactional IDs. The cluster must have the authorizer.
+// cluster, topics, groups and transactional IDs.
 func (w *world) describeOnly() {
-	w.user = "exporter"
 	allow := func(resource kmsg.ACLResourceType, name string) {
-		send(w.client, &kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{{
-			ResourceType: resource, ResourceName: name, ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
-			Principal: "User:" + w.user, Host: "*", Operation: kmsg.ACLOperationDescribe, PermissionType: kmsg.ACLPermissionTypeAllow,
-		}}}, func(r *kmsg.CreateACLsResponse) int16 { return r.Results[0].ErrorCode })
+		w.addACL(kmsg.ACLPermissionTypeAllow, kmsg.ACLOperationDescribe, resource, name)
 	}
 	allow(kmsg.ACLResourceTypeCluster, "kafka-cluster")
 	allow(kmsg.ACLResourceTypeTopic, "*")
 	allow(kmsg.ACLResourceTypeGroup, "*")
 	allow(kmsg.ACLResourceTypeTransactionalId, "*")
+}
+
+// addACL adds an ACL for the exporter, which then is no super user.
+func (w *world) addACL(permission kmsg.ACLPermissionType, operation kmsg.ACLOperation, resource kmsg.ACLResourceType, name string) {
+	w.user = "exporter"
+	send(w.client, &kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{{
+		ResourceType: resource, ResourceName: name, ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
+		Principal: "User:" + w.user, Host: "*", Operation: operation, PermissionType: permission,
+	}}}, func(r *kmsg.CreateACLsResponse) int16 { return r.Results[0].ErrorCode })
 }
 
 // send repeats a request until its response has no error code.
@@ -75,10 +82,8 @@ func send[R kmsg.Response](c client, req kmsg.Request, code func(R) int16) R {
 }
 
 // produce appends records to a partition, and returns the offset after them.
-func (c client) produce(topic string, partition int, as commitlog.Producing, transactionalID *string, records []commitlog.Record) int64 {
-	resp := send(c, &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: 5000, TransactionID: transactionalID, Topics: []kmsg.ProduceRequestTopic{{
-		Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: int32(partition), Records: commitlog.Build(as, records).Raw}},
-	}}}, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+func (c client) produce(topic string, partition int, records []commitlog.Record) int64 {
+	resp := send(c, rawclient.Produce(records, topic, int32(partition)), func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
 	return resp.Topics[0].Partitions[0].BaseOffset + int64(len(records))
 }
 

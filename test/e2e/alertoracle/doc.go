@@ -14,6 +14,6 @@
 // topic, and a group reads a topic, with or without members. Each of these types has the file of its
 // name. A workload creates the parts that it needs, and registers its steps with world.each or
 // world.once. world.ticks runs the steps in that order, and its caller sweeps and scrapes after each
-// tick. Only the workloads of an estate send their own requests, because a broker fault makes
+// tick. Only the workloads of brokers_test.go send their own requests, because a broker fault makes
 // requests fail.
 package alertoracle

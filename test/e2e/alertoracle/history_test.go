@@ -36,7 +36,7 @@ type history struct {
 
 // newHistory returns a history without workloads. stream selects one of the seed's random sequences.
 func newHistory(t *testing.T, tick time.Duration, seed int, stream uint64) *history {
-	return &history{world: newWorld(t, 1, tick, nil), config: settings(t), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), stream))}
+	return &history{world: newWorld(t, layout{}, tick), config: settings(t), seed: seed, random: rand.New(rand.NewPCG(uint64(seed), stream))}
 }
 
 func (h *history) cluster(sidecars bool) string {

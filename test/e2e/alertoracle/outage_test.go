@@ -2,7 +2,6 @@ package alertoracle
 
 import (
 	"bytes"
-	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -15,9 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/alerting"
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	decision "github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	incidentlog "github.com/lso-exporter/lso-exporter/internal/monitor/incident"
@@ -29,99 +26,11 @@ var outages = flag.Int("outages", 3, "the number of seeded broker faults")
 // breaks is when most outages begin. The exporter knows the applications by then.
 const breaks = 14 * minute
 
-// outageStory is a story in an estate.
-type outageStory struct {
-	name         string
-	length       time.Duration
-	exporters    [][]string // the settings of each; by default, one exporter without settings
-	describeOnly bool
-	setup        func(estate)
-
-	// paged has every subject with a page that is no deadline, and the time by which that page is due.
-	paged map[string]time.Duration
-	// says are parts of the text on the Kafka fault.
-	says []string
-	// wanted are the notifications.
-	wanted map[string]wanted
-}
-
-// dueAlert is an alert at the time when an exporter first found it due.
-type dueAlert struct {
-	decision.Alert
-	at time.Duration
-}
-
-// run fills some databases with the scrapes, and returns the first due page of each subject.
-func (s *outageStory) run(t *testing.T, scrapes ...*database) (due map[string]dueAlert) {
-	e := startEstate(t, s.describeOnly)
-	s.setup(e)
-	exporters := s.exporters
-	if exporters == nil {
-		exporters = [][]string{nil}
-	}
-	due = make(map[string]dueAlert)
-	pipelines := make([]*monitor.Pipeline, len(exporters))
-	for range e.ticks(s.length) {
-		for i := range pipelines {
-			if pipelines[i] == nil || e.restarts() {
-				pipelines[i] = monitor.NewSerialPipeline(e, settings(t, exporters[i]...), e.sim.Now)
-			}
-			p := pipelines[i]
-			p.Runner.Sweep(t.Context())
-			e.swept(p)
-			notePages(due, p, e.now)
-			for _, db := range scrapes {
-				if e.every(scrapeInterval) {
-					db.scrape(t, p, fmt.Sprintf(`job="team-%d/app-lso-exporter",instance="pod"`, i), e.start, e.now)
-				}
-			}
-		}
-	}
-	return due
-}
-
-func notePages(due map[string]dueAlert, p *monitor.Pipeline, now time.Duration) {
-	for _, a := range p.Alerts(p.View()).All {
-		subject := cmp.Or(a.Group, a.Application(), a.Topic, "cluster")
-		deadline := a.Kind == condition.NearTimeout && strings.HasPrefix(a.Step, "Kafka ")
-		if _, seen := due[subject]; !seen && a.State == decision.Due && a.Critical() && !deadline {
-			due[subject] = dueAlert{a, now}
-		}
-	}
-}
-
-// check compares the exporters' decisions, and with Prometheus also the notifications.
-func (s *outageStory) check(t *testing.T) {
-	t.Parallel()
-	c := settings(t)
-	db := databaseOf(t, alerting.PrometheusRules(alerting.All(c.Cluster, c.Alerts)), scrapeInterval, s.length)
-	due := s.run(t, db)
-	for subject, a := range due {
-		if by, wanted := s.paged[subject]; !wanted || a.at > by {
-			t.Errorf("at %v: %s: %+v", a.at, a.Name, a.Text)
-		}
-	}
-	for subject, by := range s.paged {
-		if _, paged := due[subject]; !paged && by != never {
-			t.Errorf("%s does not page", subject)
-		}
-	}
-	for _, part := range s.says {
-		if text := fmt.Sprint(due["cluster"].Text); !strings.Contains(text, part) {
-			t.Errorf("the page lacks %q: %s", part, text)
-		}
-	}
-	t.Run("notifications", func(t *testing.T) {
-		promtool.Require(t)
-		(&story{length: s.length, wanted: s.wanted}).compare(t, db.alerts(t))
-	})
-}
-
 // healthy adds a reader, a Streams application and a Flink job with a reader, all on replicated topics.
-func (e estate) healthy(suffix string, runs func() bool) {
-	events := e.replicated("events"+suffix).fed().readBy("ok-search"+suffix, runs)
-	streams("ok-pricing"+suffix, events, e.replicated("prices"+suffix), runs)
-	flink("ok-sessions"+suffix, events, e.replicated("sessions"+suffix).readBy("ok-billing"+suffix, runs), runs)
+func (w *world) healthy(suffix string, runs func() bool) {
+	events := w.replicated("events"+suffix).fed().readBy("ok-search"+suffix, runs)
+	streams("ok-pricing"+suffix, events, w.replicated("prices"+suffix), runs)
+	flink("ok-sessions"+suffix, events, w.replicated("sessions"+suffix).readBy("ok-billing"+suffix, runs), runs)
 }
 
 // oneKafkaPage wants one page on an outage, which resolves after the outage.
@@ -132,26 +41,27 @@ func oneKafkaPage(from, to time.Duration) wanted {
 	}}
 }
 
-func twoBrokersDown(e estate) {
-	e.healthy("", e.except(breaks+8*minute, breaks+10*minute)) // they take two minutes to recover
-	e.down(breaks, breaks+8*minute, 2, 3)
+func twoBrokersDown(w *world) {
+	w.healthy("", w.except(breaks+8*minute, breaks+10*minute)) // they take two minutes to recover
+	w.down(breaks, breaks+8*minute, 2, 3)
 }
 
 var (
 	onlyKafka     = map[string]time.Duration{"cluster": breaks + 8*minute}
 	eightMinutes  = map[string]wanted{"cluster": oneKafkaPage(breaks, breaks+8*minute), "ok-.*|prices|sessions": nothing}
-	outageStories = []*outageStory{
+	outageStories = []*story{
 		{
 			name: "two of three brokers are down", length: 36 * minute, setup: twoBrokersDown, paged: onlyKafka, wanted: eightMinutes,
-			says: []string{
+			says: map[string][]string{"cluster": {
 				"brokers 2 and 3 are down", "Restore the brokers", "Too few in-sync replicas: __consumer_offsets (3 partitions), __transaction_state (3 partitions)",
 				"Waiting groups: ok-billing, ok-pricing, ok-search and ok-sessions.", "Waiting producers: ok-pricing and ok-sessions.", `"ok-sessions" times out at`,
-			},
+			}},
 		},
 		{
-			name: "ACLs hide the minimum ISR", length: 36 * minute, setup: twoBrokersDown, paged: onlyKafka, describeOnly: true,
-			says:   []string{"brokers 2 and 3 are down", "Probably unavailable: __consumer_offsets"},
-			wanted: map[string]wanted{"cluster": pages(1, 1), "ok-.*|prices|sessions": nothing},
+			name: "ACLs hide the minimum ISR", length: 36 * minute, setup: twoBrokersDown, describeOnly: true,
+			paged:  map[string]time.Duration{"cluster": breaks + 8*minute, "ok-sessions": never}, // a suspicion does not hold back its deadline for long
+			says:   map[string][]string{"cluster": {"brokers 2 and 3 are down", "may be unable", "Probably unavailable: __consumer_offsets", "!leave the applications"}},
+			wanted: map[string]wanted{"cluster": pages(1, 1), "ok-search|ok-pricing|ok-billing|prices|sessions": nothing, "ok-sessions": onlyDeadlines},
 		},
 		{
 			name: "only sidecars watch", length: 36 * minute, setup: twoBrokersDown, paged: onlyKafka, wanted: eightMinutes,
@@ -159,71 +69,72 @@ var (
 				{"SCOPE_KIND=auto", "GROUPS_INCLUDE=ok-search"}, {"SCOPE_KIND=auto", "GROUPS_INCLUDE=ok-billing"},
 				{"SCOPE_KIND=auto", "GROUPS_INCLUDE=ok-pricing", "SCOPE_TRANSACTIONAL_IDS=ok-pricing-.*"},
 			},
-			says: []string{"brokers 2 and 3 are down", "__consumer_offsets"},
+			says: map[string][]string{"cluster": {"brokers 2 and 3 are down", "__consumer_offsets"}},
 		},
 		{
 			name: "a stage writes to an offline partition, and another application fails", length: 46 * minute,
-			setup: func(e estate) {
-				events := e.replicated("events").fed().readBy("frozen", e.except(breaks+minute, never))
-				streams("ok-scorer", events, e.fragile("scores").readBy("ok-reader", always), always)
-				e.down(breaks, breaks+18*minute, 3)
+			setup: func(w *world) {
+				events := w.replicated("events").fed().readBy("frozen", w.except(breaks+minute, never))
+				streams("ok-scorer", events, w.fragile("scores").readBy("ok-reader", always), always)
+				w.down(breaks, breaks+18*minute, 3)
 			},
 			exporters: [][]string{nil, {"COLLECTORS_TXNLOG=true"}},
 			paged:     map[string]time.Duration{"cluster": breaks + 6*minute, "frozen": breaks + 8*minute, "scores": never},
-			says:      []string{"broker 3 is down", "No leader: scores-1.", "Waiting groups: ok-reader and ok-scorer."},
+			says:      map[string][]string{"cluster": {"broker 3 is down", "No leader: scores-1.", "Waiting groups: ok-reader and ok-scorer."}},
 			wanted:    map[string]wanted{"cluster": oneKafkaPage(breaks, breaks+18*minute), "ok-.*": nothing, "frozen": onePage(breaks, breaks+10*minute)},
 		},
 		{
 			// With transaction version 2, the leader begins the transaction. The blocked stage therefore has none.
 			name: "the first record of a transaction is for an offline partition", length: 36 * minute,
-			setup: func(e estate) {
-				events, scores := e.replicated("events").fed(), e.fragile("scores")
-				sparse("ok-scorer", events, scores, e.except(breaks, breaks+12*minute))
-				sparse("failed", events, e.replicated("prices"), e.except(breaks, never))
-				e.down(breaks, breaks+12*minute, 3)
+			setup: func(w *world) {
+				events, scores := w.replicated("events").fed(), w.fragile("scores")
+				sparse("ok-scorer", events, scores, w.except(breaks, breaks+12*minute))
+				sparse("failed", events, w.replicated("prices"), w.except(breaks, never))
+				w.down(breaks, breaks+12*minute, 3)
 			},
 			paged:  map[string]time.Duration{"cluster": breaks + 8*minute, "failed": breaks + 8*minute},
-			says:   []string{"broker 3 is down", "No leader: scores-1.", "Waiting groups: ok-scorer."},
+			says:   map[string][]string{"cluster": {"broker 3 is down", "No leader: scores-1.", "Waiting groups: ok-scorer."}},
 			wanted: map[string]wanted{"cluster": oneKafkaPage(breaks, breaks+12*minute), "ok-.*": nothing, "failed": onePage(breaks, breaks+10*minute)},
 		},
 		{
 			name: "all brokers are down, and one job does not return", length: 44 * minute,
-			setup: func(e estate) {
-				e.healthy("", e.except(breaks, breaks+13*minute))
-				flink("gone", e.replicated("clicks").fed(), e.replicated("visits"), e.except(breaks, never))
-				e.down(breaks, breaks+12*minute, allBrokers...)
+			setup: func(w *world) {
+				w.healthy("", w.except(breaks, breaks+13*minute))
+				flink("gone", w.replicated("clicks").fed(), w.replicated("visits"), w.except(breaks, never))
+				w.down(breaks, breaks+12*minute, allBrokers...)
 			},
 			paged:  map[string]time.Duration{"gone": breaks + 23*minute},
 			wanted: map[string]wanted{"cluster": oneKafkaPage(breaks, breaks+12*minute), "ok-.*": nothing, "gone": notifiedBy("GroupStopped", breaks+25*minute)},
 		},
 		{
 			name: "a rolling restart, and offline partitions that nobody waits for", length: 34 * minute,
-			setup: func(e estate) {
-				e.healthy("", always)
-				e.fragile("unread").fed()
-				e.fragile("idle").readBy("ok-idle", always)
-				e.down(breaks, breaks+minute, 1)
-				e.down(breaks+2*minute, breaks+3*minute, 2)
-				e.down(breaks+4*minute, breaks+16*minute, 3)
+			setup: func(w *world) {
+				w.healthy("", always)
+				w.fragile("unread").fed()
+				w.fragile("idle").readBy("ok-idle", always)
+				w.down(breaks, breaks+minute, 1)
+				w.down(breaks+2*minute, breaks+3*minute, 2)
+				w.down(breaks+4*minute, breaks+16*minute, 3)
 			},
+			paged:  map[string]time.Duration{},
 			wanted: map[string]wanted{".*": nothing},
 		},
 		{
 			name: "an earlier page stays open, although the exporter is replaced", length: 62 * minute,
-			setup: func(e estate) {
-				e.replicated("events").fed().readBy("frozen", e.except(breaks, never)).readBy("ok-search", always)
-				e.down(24*minute, 50*minute, 2, 3)
-				e.restarts = func() bool { return e.now == 32*minute }
+			setup: func(w *world) {
+				w.replicated("events").fed().readBy("frozen", w.except(breaks, never)).readBy("ok-search", always)
+				w.down(24*minute, 50*minute, 2, 3)
+				w.restarts = func() bool { return w.now == 32*minute }
 			},
 			paged:  map[string]time.Duration{"frozen": breaks + 7*minute, "cluster": 30 * minute},
 			wanted: map[string]wanted{"frozen": onePage(breaks, 24*minute), "ok-.*": nothing, "cluster": oneKafkaPage(24*minute, 50*minute)},
 		},
 		{
 			name: "a broker keeps restarting", length: 50 * minute,
-			setup: func(e estate) {
-				e.placed("events", []int32{3}).fed().readBy("frozen", e.except(breaks, never)).readBy("ok-search", always)
+			setup: func(w *world) {
+				w.placed("events", []int32{3}).fed().readBy("frozen", w.except(breaks, never)).readBy("ok-search", always)
 				for at := breaks; at < 50*minute; at += 3 * minute {
-					e.down(at, at+minute, 3)
+					w.down(at, at+minute, 3)
 				}
 			},
 			paged:  map[string]time.Duration{"frozen": breaks + 28*minute, "cluster": breaks + 25*minute},
@@ -234,6 +145,7 @@ var (
 
 func TestOutageStories(t *testing.T) {
 	for _, s := range outageStories {
+		s.cluster = threeReplicas
 		t.Run(s.name, s.check)
 	}
 }
@@ -244,11 +156,7 @@ func TestAKafkaFaultPagesWithTheRulesOfEarlierReleases(t *testing.T) {
 	pagesForKafka := map[string]wanted{"cluster": notifiedBy("GroupStopped", breaks+8*minute)}
 	for release, wanted := range map[string]map[string]wanted{"0.6.0": eightMinutes, "0.5.0": eightMinutes, "0.4.0": pagesForKafka, "0.3.0": pagesForKafka} {
 		t.Run(release, func(t *testing.T) {
-			s := &outageStory{length: 32 * minute, setup: twoBrokersDown}
-			db := databaseOf(t, releasedRules(t, release), scrapeInterval, s.length)
-			db.verdicts.from = never // those files send the page under another name
-			s.run(t, db)
-			(&story{length: s.length, wanted: wanted}).compare(t, db.alerts(t))
+			(&story{cluster: threeReplicas, length: 32 * minute, setup: twoBrokersDown, rules: releasedRules(t, release), wanted: wanted}).check(t)
 		})
 	}
 }
@@ -256,21 +164,21 @@ func TestAKafkaFaultPagesWithTheRulesOfEarlierReleases(t *testing.T) {
 func TestAnOutageIsNeitherAWaitNorLearned(t *testing.T) {
 	t.Parallel()
 	const from, to = 5 * minute, 14 * minute // the outage is most of what the exporter has seen
-	s := &outageStory{length: 20 * minute, setup: func(e estate) {
-		e.fragile("legacy").fed().readBy("reader", e.except(to, to+minute))
-		flink("sink", e.replicated("events").fed(), e.replicated("sessions"), always)
-		e.down(from, to, 2, 3)
-		e.swept = func(p *monitor.Pipeline) {
+	s := &story{cluster: threeReplicas, length: 20 * minute, setup: func(w *world) {
+		w.fragile("legacy").fed().readBy("reader", w.except(to, to+minute))
+		flink("sink", w.replicated("events").fed(), w.replicated("sessions"), always)
+		w.down(from, to, 2, 3)
+		w.swept = func(p *monitor.Pipeline) {
 			for _, g := range p.View().Groups {
 				for _, topic := range g.Topics {
 					if longest := max(topic.Expectation.Usual, topic.Partitions[len(topic.Partitions)-1].WaitingFor); longest > 2*minute {
-						t.Fatalf("at %v, %s waits or is expected to wait for %v", e.now, g.Name, longest)
+						t.Fatalf("at %v, %s waits or is expected to wait for %v", w.now, g.Name, longest)
 					}
 				}
 			}
 			for _, topic := range p.View().Topics {
 				if usual, _ := topic.Partitions[0].UsualTransaction.Get(); usual > 2*minute {
-					t.Fatalf("at %v, transactions on %s usually take %v", e.now, topic.Name, usual)
+					t.Fatalf("at %v, transactions on %s usually take %v", w.now, topic.Name, usual)
 				}
 			}
 		}
@@ -285,10 +193,10 @@ func TestReportsDuringAnOutageNameKafka(t *testing.T) {
 	const length = 18 * minute // the deadline of the sink is near
 	blame := regexp.MustCompile(`(?i)restart|forceTerminate|transaction\.timeout\.ms|thread dump|repair|may be stopped`)
 	var reports reporter
-	s := &outageStory{length: length, setup: func(e estate) {
-		e.healthy("", always)
-		e.down(5*minute, never, 2, 3)
-		e.swept = reports.follow
+	s := &story{cluster: threeReplicas, length: length, setup: func(w *world) {
+		w.healthy("", always)
+		w.down(5*minute, never, 2, 3)
+		w.swept = reports.follow
 	}}
 	s.run(t)
 	for _, selection := range []diagnose.Selection{{}, {Groups: []string{"ok-search"}}, {Topics: []string{"sessions"}}, {Applications: []string{"ok-pricing"}}} {
@@ -309,10 +217,10 @@ func TestReportsDuringAnOutageNameKafka(t *testing.T) {
 func TestAReportSaysWhoWaitsIfNoBrokerResponds(t *testing.T) {
 	t.Parallel()
 	var reports reporter
-	(&outageStory{length: 4 * minute, setup: func(e estate) {
-		e.healthy("", always)
-		e.down(170*time.Second, never, allBrokers...) // after the lookup of the transaction
-		e.swept = reports.follow
+	(&story{cluster: threeReplicas, length: 4 * minute, setup: func(w *world) {
+		w.healthy("", always)
+		w.down(170*time.Second, never, allBrokers...) // after the lookup of the transaction
+		w.swept = reports.follow
 	}}).run(t)
 	if r := reports.watch.Report(); r.Status != diagnose.Unknown || !strings.Contains(r.Summary, `"ok-sessions" times out at 00:17 UTC. Waiting groups: ok-billing`) {
 		t.Errorf("%s: %s", r.Status, r.Summary)
@@ -322,9 +230,9 @@ func TestAReportSaysWhoWaitsIfNoBrokerResponds(t *testing.T) {
 func TestAKafkaFaultIsOneIncident(t *testing.T) {
 	t.Parallel()
 	var incidents incidentlog.History
-	(&outageStory{length: 26 * minute, setup: func(e estate) {
-		twoBrokersDown(e)
-		e.swept = func(p *monitor.Pipeline) { incidents.Observe(p.View(), p.Judge(p.View()), minute) }
+	(&story{cluster: threeReplicas, length: 26 * minute, setup: func(w *world) {
+		twoBrokersDown(w)
+		w.swept = func(p *monitor.Pipeline) { incidents.Observe(p.View(), p.Judge(p.View()), minute) }
 	}}).run(t)
 	list := incidents.List()
 	if len(list) != 1 || list[0].Ending != incidentlog.KafkaRecovered || !slices.Equal(list[0].Outage.Brokers, []int32{2, 3}) || len(list[0].Groups) != 4 {
@@ -336,11 +244,11 @@ func TestAKafkaFaultIsOneIncident(t *testing.T) {
 func TestOnlyAFaultCostsRequests(t *testing.T) {
 	t.Parallel()
 	minutes := make(map[kmsg.Key][]int)
-	(&outageStory{length: 10 * minute, exporters: [][]string{{"TRANSACTIONS_CENSUS_INTERVAL=1h"}}, setup: func(e estate) {
-		e.replicated("events")
-		e.down(4*minute, 6*minute+20*time.Second, 2, 3)
-		e.once(minute, func() { // after the census
-			e.requested = func(key int16) { minutes[kmsg.Key(key)] = append(minutes[kmsg.Key(key)], int(e.now/minute)) }
+	(&story{cluster: threeReplicas, length: 10 * minute, exporters: [][]string{{"TRANSACTIONS_CENSUS_INTERVAL=1h"}}, setup: func(w *world) {
+		w.replicated("events")
+		w.down(4*minute, 6*minute+20*time.Second, 2, 3)
+		w.once(minute, func() { // after the census
+			w.requested = func(key int16) { minutes[kmsg.Key(key)] = append(minutes[kmsg.Key(key)], int(w.now/minute)) }
 		})
 	}}).run(t)
 	for _, key := range []kmsg.Key{kmsg.DescribeConfigs, kmsg.ListTransactions} {
@@ -352,7 +260,7 @@ func TestOnlyAFaultCostsRequests(t *testing.T) {
 
 // randomOutage returns a series of broker faults beside some copies of the healthy applications. The
 // faults depend only on the seed.
-func randomOutage(seed, copies int, failed bool) *outageStory {
+func randomOutage(seed, copies int, failed bool) *story {
 	random := rand.New(rand.NewPCG(uint64(seed), 0))
 	between := func(least, most time.Duration) time.Duration {
 		return (least + time.Duration(random.Int64N(int64(most-least)))).Truncate(10 * time.Second)
@@ -372,17 +280,17 @@ func randomOutage(seed, copies int, failed bool) *outageStory {
 		faults, end = append(faults, f), f.to
 	}
 	recovery, fails := between(0, 3*minute), between(breaks, end)
-	s := &outageStory{length: end.Truncate(minute) + 14*minute, paged: map[string]time.Duration{"cluster": never}}
-	s.setup = func(e estate) {
+	s := &story{cluster: threeReplicas, length: end.Truncate(minute) + 14*minute, paged: map[string]time.Duration{"cluster": never}}
+	s.setup = func(w *world) {
 		for n := range copies {
-			e.healthy(fmt.Sprint("-", string(rune('a'+n))), e.except(end, end+recovery))
+			w.healthy(fmt.Sprint("-", string(rune('a'+n))), w.except(end, end+recovery))
 		}
-		e.fragile("legacy").fed().readBy("ok-legacy", always)
+		w.fragile("legacy").fed().readBy("ok-legacy", always)
 		if failed {
-			e.replicated("orders").fed().readBy("failed", e.except(fails, never))
+			w.replicated("orders").fed().readBy("failed", w.except(fails, never))
 		}
 		for _, f := range faults {
-			e.down(f.from, f.to, f.brokers...)
+			w.down(f.from, f.to, f.brokers...)
 		}
 	}
 	s.wanted = map[string]wanted{"cluster": allOf(pages(0, len(faults)), silentFrom(end+3*minute)), "ok-.*": onlyDeadlines}

@@ -3,8 +3,6 @@ package alertoracle
 import (
 	"os"
 	"testing"
-
-	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
 func TestPlainRules(t *testing.T) {
@@ -13,12 +11,7 @@ func TestPlainRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Run("a Kafka fault", func(t *testing.T) {
-		promtool.Require(t)
-		s := &outageStory{length: 30 * minute, setup: twoBrokersDown}
-		db := databaseOf(t, rules, scrapeInterval, s.length)
-		db.verdicts.from = never
-		s.run(t, db)
-		(&story{length: s.length, wanted: map[string]wanted{"cluster": pages(1, 1), "ok-.*": nothing}}).compare(t, db.alerts(t))
+		(&story{cluster: threeReplicas, length: 30 * minute, setup: twoBrokersDown, rules: rules, wanted: map[string]wanted{"cluster": pages(1, 1), "ok-.*": nothing}}).check(t)
 	})
 	const outage = 45 * minute
 	for _, granularity := range []string{"partition", "compact"} {

@@ -5,15 +5,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
-	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/internal/rawclient"
 )
 
 // producer is one session of a transactional ID. A transaction covers partitions 0 and 1 of one topic.
 type producer struct {
 	*world
-	name    string
-	as      commitlog.Producing
+	session rawclient.Producer
 	output  *topic // of the open transaction; nil between transactions
 	written int64  // the offset after the open transaction's last record; 0 for none
 }
@@ -23,18 +21,16 @@ func (w *world) initProducer(name string) *producer {
 }
 
 func (w *world) initProducerFor(name string, timeout time.Duration) *producer {
-	resp := send(w.client, &kmsg.InitProducerIDRequest{Version: 2, TransactionalID: &name, ProducerID: -1, ProducerEpoch: -1,
-		TransactionTimeoutMillis: int32(timeout.Milliseconds())},
-		func(r *kmsg.InitProducerIDResponse) int16 { return r.ErrorCode })
-	session := kafka.Producer{ID: kafka.ProducerID(resp.ProducerID), Epoch: kafka.ProducerEpoch(resp.ProducerEpoch)}
-	return &producer{world: w, name: name, as: commitlog.Producing{Producer: session, Transactional: true}}
+	p := &producer{world: w, session: rawclient.Producer{TransactionalID: name}}
+	p.send(p.session.Init(timeout))
+	return p
 }
+
+func (p *producer) send(req kmsg.Request) kmsg.Response { return send(p.client, req, p.session.Apply) }
 
 // begin opens a transaction, unless a transaction is open.
 func (p *producer) begin(topic string) {
-	send(p.client, &kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: p.name, ProducerID: int64(p.as.Producer.ID), ProducerEpoch: int16(p.as.Producer.Epoch),
-		Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topic, Partitions: []int32{0, 1}}}},
-		func(r *kmsg.AddPartitionsToTxnResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+	p.send(p.session.AddPartitions(topic, 0, 1))
 	p.output = p.topics[topic]
 }
 
@@ -46,19 +42,17 @@ func (p *producer) write(topic string) (end int64) {
 	for n := range partitions {
 		p.written = p.writeTo(topic, n)
 	}
-	p.as.BaseSequence++
 	return p.written
 }
 
 func (p *producer) writeTo(topic string, partition int) (end int64) {
-	record := commitlog.Record{TimestampMs: p.sim.Now().UnixMilli(), Value: []byte("v")}
-	return p.produce(topic, partition, p.as, &p.name, []commitlog.Record{record})
+	resp := p.send(p.session.Produce(rawclient.Records(1, p.sim.Now()), topic, int32(partition)))
+	return resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0].BaseOffset + 1
 }
 
 // end commits or aborts the transaction. Groups then read the committed records, but not the marker.
 func (p *producer) end(commit bool) {
-	send(p.client, &kmsg.EndTxnRequest{Version: 3, TransactionalID: p.name, ProducerID: int64(p.as.Producer.ID), ProducerEpoch: int16(p.as.Producer.Epoch), Commit: commit},
-		func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
+	p.send(p.session.End(commit))
 	if commit && p.written > 0 {
 		for n := range partitions {
 			p.output.extend(n, p.written)

@@ -9,8 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/alerting"
-	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
@@ -18,14 +16,23 @@ var longStories = flag.Bool("long-stories", false, "also run the stories of dail
 
 // story is a workload, and the notifications that on-call wants for each subject in it.
 type story struct {
-	name           string
-	length, scrape time.Duration
-	settings       []string
-	rules          []byte             // instead of those for the settings
-	foreign        map[string]float64 // constant series that are not the exporter's
-	describeOnly   bool               // the exporter has only Describe ACLs
-	setup          func(*world)
-	wanted         map[string]wanted // by a pattern for the subject
+	name         string
+	length       time.Duration
+	scrape       time.Duration // scrapeInterval by default
+	cluster      layout
+	settings     []string           // of the rules and all exporters
+	exporters    [][]string         // the further settings of each sidecar; by default, there is one standalone exporter
+	rules        []byte             // instead of those for the settings
+	foreign      map[string]float64 // constant series that are not the exporter's
+	describeOnly bool               // the exporter has only Describe ACLs
+	setup        func(*world)
+	wanted       map[string]wanted // by a pattern for the subject
+
+	// paged and says are checked without Prometheus too, unless paged is nil. paged has every subject with
+	// a page that is no deadline, and the time by which that page is due.
+	paged map[string]time.Duration
+	// says has parts of the text of a subject's first page. A part that begins with "!" must be absent.
+	says map[string][]string
 }
 
 // seen is what on-call saw of one subject.
@@ -114,58 +121,6 @@ func notifiedBy(name string, at time.Duration) wanted {
 			return n.at <= at && slices.ContainsFunc(n.alerts, func(a *alert) bool { return strings.Contains(a.labels["alertname"], name) })
 		})
 	}}
-}
-
-// play runs a story and returns its scrapes.
-func play(t *testing.T, s *story) *database {
-	c := settings(t, s.settings...)
-	rules := s.rules
-	if rules == nil {
-		rules = alerting.PrometheusRules(alerting.All(c.Cluster, c.Alerts))
-	}
-	db := databaseOf(t, rules, s.scrape, s.length)
-	if s.rules != nil {
-		db.verdicts.from = never // released and plain rules have their own verdicts
-	}
-	for series, value := range s.foreign {
-		for at := time.Duration(0); at <= s.length; at += s.scrape {
-			db.add(series, at, value)
-		}
-	}
-	var properties map[string]string
-	if s.describeOnly {
-		properties = authorizer
-	}
-	w := newWorld(t, 1, max(10*time.Second, c.Sweep.Interval), properties)
-	if s.describeOnly {
-		w.describeOnly()
-	}
-	s.setup(w)
-	pipeline, instance := monitor.NewSerialPipeline(w, c, w.sim.Now), 0
-	for range w.ticks(s.length) {
-		if w.absent() {
-			pipeline = nil
-			continue
-		}
-		if pipeline == nil || w.restarts() {
-			pipeline = monitor.NewSerialPipeline(w, c, w.sim.Now)
-			instance++
-		}
-		if w.every(c.Sweep.Interval) {
-			pipeline.Runner.Sweep(t.Context())
-			w.swept(pipeline)
-		}
-		if w.every(s.scrape) {
-			db.scrape(t, pipeline, fmt.Sprintf(`job="exporter",instance="%d"`, instance), w.start, w.now)
-		}
-	}
-	return db
-}
-
-func (s *story) check(t *testing.T) {
-	promtool.Require(t)
-	t.Parallel()
-	s.compare(t, play(t, s).alerts(t))
 }
 
 // compare checks the notifications that some alerts cause.

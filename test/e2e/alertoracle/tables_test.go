@@ -95,10 +95,10 @@ func TestDashboardTables(t *testing.T) {
 	for _, m := range metrics.Catalogue() {
 		db.queried[m.Name] = true
 	}
-	(&outageStory{length: db.length, setup: func(e estate) {
-		e.placed("legacy", []int32{3}).fed().readBy("archive", always)
-		flink("sink", e.placed("events", allBrokers), e.placed("sessions", allBrokers).readBy("billing", always), e.except(8*minute, never))
-		e.down(stuck+minute, never, 3)
+	(&story{cluster: threeReplicas, length: db.length, setup: func(w *world) {
+		w.placed("legacy", []int32{3}).fed().readBy("archive", always)
+		flink("sink", w.placed("events", allBrokers), w.placed("sessions", allBrokers).readBy("billing", always), w.except(8*minute, never))
+		w.down(stuck+minute, never, 3)
 	}}).run(t, db)
 	input, tables := promtool.Input{Scrape: db.step, Evaluation: db.step, Series: promtool.Notation(db.series)}, dashboardTables(t)
 

@@ -19,9 +19,9 @@ type topic struct {
 	age  time.Duration // of the records' timestamps
 }
 
-// topic creates a topic. config has the names and values of the topic's properties.
+// topic creates a topic on broker 1. config has the names and values of the topic's properties.
 func (w *world) topic(name string, partitions int, config ...string) *topic {
-	created := kit.Sized(name, partitions, 1)
+	created := kit.Placed(name, slices.Repeat([][]int32{{1}}, partitions)...)
 	for pair := range slices.Chunk(config, 2) {
 		created = created.With(pair[0] + "=" + pair[1])
 	}
@@ -41,7 +41,7 @@ func (t *topic) write(n int) {
 func (t *topic) writeTo(p, n int) {
 	if n > 0 {
 		records := slices.Repeat([]commitlog.Record{{TimestampMs: t.sim.Now().Add(-t.age).UnixMilli()}}, n)
-		t.extend(p, t.produce(t.name, p, commitlog.Plainly(), nil, records))
+		t.extend(p, t.produce(t.name, p, records))
 	}
 }
 

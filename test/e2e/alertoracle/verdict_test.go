@@ -8,6 +8,7 @@ import (
 
 	judged "github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 )
 
@@ -100,6 +101,7 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 
 func (a *alert) key() judged.Key {
 	subject := condition.Subject{Group: a.labels["group"], Topic: a.labels["topic"], Partition: a.labels["partition"], Broker: a.labels["broker"]}
+	subject.Affects = outage.Extent(a.labels["affects"])
 	if subject.Topic == "" {
 		subject.Application = a.labels["application"]
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/internal/inprocess"
 )
 
 const (
@@ -25,14 +26,13 @@ const (
 // world is a simulated cluster and the workloads that run on that cluster.
 type world struct {
 	client
-	brokers   int
 	start     time.Time // of the first tick
 	now, tick time.Duration
 	steps     []func() // in the order in which each tick runs them
 	topics    map[string]*topic
 	groups    []*group
 
-	// user is the exporter's user. It is empty in a cluster without ACLs.
+	// user is the exporter's user. It is empty if the exporter may do everything.
 	user string
 	// restarts and blind report whether the exporter is replaced, or reaches no broker, now.
 	restarts, blind func() bool
@@ -47,10 +47,10 @@ type world struct {
 }
 
 // newWorld returns a world without workloads, whose exporter runs undisturbed.
-func newWorld(t *testing.T, brokers int, tick time.Duration, properties map[string]string) *world {
+func newWorld(t *testing.T, cluster layout, tick time.Duration) *world {
 	no := func() bool { return false }
 	return &world{
-		client: startCluster(t, brokers, properties), brokers: brokers, tick: tick, topics: make(map[string]*topic),
+		client: startCluster(t, cluster), tick: tick, topics: make(map[string]*topic),
 		restarts: no, blind: no, absent: no,
 		swept: func(*monitor.Pipeline) {}, requested: func(int16) {},
 	}
@@ -97,7 +97,7 @@ func (w *world) ticks(length time.Duration) iter.Seq[time.Duration] {
 func always() bool { return true }
 
 // Seeds implements collector.Client.
-func (w *world) Seeds() []int32 { return allBrokers[:w.brokers] }
+func (w *world) Seeds() []int32 { return inprocess.Client{Cluster: w.sim}.Seeds() }
 
 // Request implements collector.Client.
 func (w *world) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
