@@ -93,6 +93,9 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 			v.add(a.Key, now, undecided)
 		}
 	}
+	for _, hidden := range p.View().Outages.Unseen {
+		v.add(judged.Key{Name: condition.Stopped.Alert, Subject: condition.Subject{Group: hidden.Group, Topic: hidden.Topic}}, now, undecided)
+	}
 	exporter.foundAtStart = foundAtStart
 	if set.Current {
 		exporter.watched += step

@@ -36,6 +36,8 @@ type world struct {
 	user string
 	// restarts and blind report whether the exporter is replaced, or reaches no broker, now.
 	restarts, blind func() bool
+	// cut has the brokers that the exporter cannot reach, although the applications can.
+	cut []int32
 	// absent reports whether no exporter runs now. A new exporter starts afterwards.
 	absent func() bool
 	// outages are the times at which an exporter of a history found that no broker responds.
@@ -101,7 +103,7 @@ func (w *world) Seeds() []int32 { return inprocess.Client{Cluster: w.sim}.Seeds(
 
 // Request implements collector.Client.
 func (w *world) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	if w.blind() {
+	if w.blind() || slices.Contains(w.cut, broker) {
 		return nil, io.ErrUnexpectedEOF
 	}
 	w.requested(req.Key())

@@ -1,0 +1,72 @@
+package alertoracle
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+func TestAbortedRecordsDelayNoPage(t *testing.T) {
+	const by = breaks + 7*minute
+	(&story{length: by, setup: func(w *world) {
+		w.busy("fares", partitions).consumer("twin", w.unless(at(plenty), at(frozen), breaks, never))
+		trips := w.busy("trips", partitions)
+		trips.consumer("before-a-run", w.unless(at(plenty), at(frozen), breaks, never))
+		w.once(breaks-sweepInterval, func() { trips.aborts(5 << 20) })
+
+		// The end of this log has no committed record.
+		tips := w.topic("tips", partitions).fed(w.trickle(breaks-minute, never, never))
+		tips.consumer("before-two-runs", w.unless(at(plenty), at(frozen), breaks, never))
+		w.once(breaks, func() {
+			tips.aborts(5 << 20)
+			w.initProducer("loader-0").transact(tips.name)
+			tips.aborts(1 << 20)
+		})
+	}, paged: dueBy{"twin": by, "before-a-run": by, "before-two-runs": by}}).check(t)
+}
+
+func TestAbortedRecordsAreNoWorkForAWorkingConsumer(t *testing.T) {
+	t.Parallel()
+	const aborted, checked = 5 * minute, 6 * minute
+	// A sweep has its usual Fetch, one for the end of each partition, and 64 MiB in responses of 4 MiB.
+	const mostFetches = 1 + partitions + 16
+	var reports reporter
+	var backlog lag.Optional[lag.Count]
+	fetches, saidChecking := make(map[time.Duration]int), false
+	(&story{length: 12 * minute, settings: []string{"ALERTS_GROUP_LAG=.* 100 1m"}, setup: func(w *world) {
+		trips := w.topic("trips", partitions).fed(w.trickle(aborted-minute, never, never))
+		trips.consumer("loader", at(plenty))
+		w.once(aborted, func() { trips.aborts(36 << 20) })
+		w.requested = func(key int16) {
+			if key == kmsg.Fetch.Int16() {
+				fetches[w.now]++
+			}
+		}
+		w.swept = func(p *monitor.Pipeline) {
+			reports.follow(p)
+			if w.now < checked+sweepInterval {
+				return
+			}
+			g := &p.View().Groups[0]
+			backlog = forecast.Backlog(p.View(), g, &g.Topics[0])
+			alerts := reports.watch.Report().Alerts
+			if n, _ := backlog.Get(); n > 0 || slices.ContainsFunc(alerts, diagnose.Alert.Due) || fetches[w.now] > mostFetches {
+				t.Fatalf("at %v: backlog %d, %d fetches, alerts %+v", w.now, n, fetches[w.now], alerts)
+			}
+			for _, a := range alerts {
+				saidChecking = saidChecking || strings.Contains(a.DelayReason, "still checking")
+			}
+		}
+	}}).run(t)
+	if report := reports.watch.Report(); !backlog.IsKnown() || !saidChecking || report.Status != diagnose.Healthy {
+		t.Errorf("backlog %v, said checking %t, fetches %v: %s", backlog, saidChecking, fetches, report.Summary)
+	}
+}
