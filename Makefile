@@ -49,9 +49,10 @@ lint: ## Check formatting, go vet, staticcheck and the GitHub workflows.
 	$(call analyze,$(MODULES))
 	go run $(ACTIONLINT)
 
+# The charts come last, because they copy other generated files. A failed test does not skip them.
 generate: ## Update every generated file: golden files, rules, dashboards, chart files and reference tables.
-	go test -vet=off $(filter-out %/test/deploy,$(GENERATORS)) -update
-	go test -vet=off ./test/deploy -update # last, because the charts copy other generated files
+	go test -vet=off $(filter-out %/test/deploy,$(GENERATORS)) -update; \
+		status=$$?; go test -vet=off ./test/deploy -update && exit $$status
 
 soak: ## Watch a tenth of cluster D for a simulated day, and check that heap and series do not grow.
 	go test -count=1 -timeout 60m -v -run TestSoak ./test/bench/process -soak 24h

@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
@@ -280,42 +281,26 @@ func TestSeriesEndWithTheirObject(t *testing.T) {
 	}
 }
 
+// A golden file lists the group metrics of each granularity. The default is PerPartition.
 func TestGranularity(t *testing.T) {
-	perTopic := []string{"kafka_group_topic_committed_offsets",
-		"kafka_group_unread_offsets", "kafka_group_unread_seconds",
-		"kafka_group_read_uncommitted_evidence", "kafka_group_topic_hwm_lag", "kafka_group_topic_lso_lag",
-		"kafka_group_topic_max_hwm_lag_seconds", "kafka_group_topic_max_lso_lag_seconds", "kafka_group_topic_state",
-	}
-	perPartition := []string{
-		"kafka_group_partition_ahead_offsets", "kafka_group_partition_blocked_seconds", "kafka_group_partition_committed_offset",
-		"kafka_group_partition_hwm_lag", "kafka_group_partition_hwm_lag_seconds", "kafka_group_partition_lost_offsets",
-		"kafka_group_partition_lso_lag", "kafka_group_partition_lso_lag_seconds",
-		"kafka_group_partition_pending_offset_commit_seconds", "kafka_group_partition_readable_lag", "kafka_group_partition_unassigned",
-	}
-	perShare := []string{"kafka_share_group_partition_lag", "kafka_share_group_partition_start_offset"}
-	always := []string{
-		"kafka_group_dormant", "kafka_group_hwm_lag", "kafka_group_info", "kafka_group_lso_lag", "kafka_group_max_hwm_lag_seconds", "kafka_group_max_lso_lag_seconds",
-		"kafka_group_members", "kafka_group_orphan_commits", "kafka_group_state", "kafka_group_uncommitted_partitions",
-	}
-	for granularity, want := range map[Granularity][]string{
-		"":           slices.Concat(always, perPartition, perTopic, perShare),
-		PerPartition: slices.Concat(always, perPartition, perTopic, perShare),
-		PerTopic:     slices.Concat(always, perTopic),
-		PerGroup:     always,
-	} {
+	groupMetrics := func(granularity Granularity) string {
 		e := at(0, Options{Granularity: granularity})
 		e.Publish(aView())
-		var got []string
-		for _, f := range familiesOf(t, text(t, e)) {
-			if name := f.GetName(); strings.HasPrefix(name, "kafka_group_") || strings.HasPrefix(name, "kafka_share_group_") {
-				got = append(got, name)
+		var names strings.Builder
+		for _, name := range slices.Sorted(maps.Keys(familiesOf(t, text(t, e)))) {
+			if strings.HasPrefix(name, "kafka_group_") || strings.HasPrefix(name, "kafka_share_group_") {
+				fmt.Fprintln(&names, name)
 			}
 		}
-		slices.Sort(got)
-		slices.Sort(want)
-		if !slices.Equal(got, want) {
-			t.Errorf("granularity %q shows %v, want %v", granularity, got, want)
-		}
+		return names.String()
+	}
+	var listing strings.Builder
+	for _, granularity := range []Granularity{PerGroup, PerTopic, PerPartition} {
+		fmt.Fprintf(&listing, "# %s\n%s", granularity, groupMetrics(granularity))
+	}
+	golden.Check(t, "testdata/granularities.txt", listing.String())
+	if got, want := groupMetrics(""), groupMetrics(PerPartition); got != want {
+		t.Errorf("the default granularity shows\n%swant\n%s", got, want)
 	}
 }
 
