@@ -114,7 +114,7 @@ func TestOutcomeIsNeverWrong(t *testing.T) {
 			class = "log denied"
 		case w.compacted:
 			class = "log compacted"
-		case w.version2:
+		case w.Protocol2:
 			class = "version 2"
 		}
 		if got.Merged && want != lag.OutcomeUnknown {
@@ -157,7 +157,7 @@ func TestOutcomes(t *testing.T) {
 			t.Run(fmt.Sprintf("%s/version %d", name, i+1), func(t *testing.T) {
 				w := newWorld(t, 0, settings{version2: i == 1})
 				c.play(w)
-				if got := w.diagnose(); got.Outcome != want || got.Merged != (name == "merged" && w.version2) {
+				if got := w.diagnose(); got.Outcome != want || got.Merged != (name == "merged" && w.Protocol2) {
 					t.Errorf("outcome %s (merged %t), want %s: %q", got.Outcome, got.Merged, want, got.Evidence)
 				}
 			})

@@ -8,16 +8,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/internal/rawclient"
 )
+
+// transactionTimeout is the maximum that brokers allow by default.
+const transactionTimeout = 15 * time.Minute
 
 // producer is the oracle: the client's own record of what it wrote and decided.
 type producer struct {
-	id        int64
-	epoch     int16
-	sequences map[string]int32
-	current   *transaction
+	rawclient.Producer
+	current *transaction
 	// open has the transaction of each record in the target that has no marker.
 	open []*transaction
 }
@@ -53,12 +54,15 @@ func (w *world) add(topic string) {
 		w.current = &transaction{}
 	}
 	w.current.addedTarget = w.current.addedTarget || topic == target
-	if w.version2 {
+	if w.Protocol2 {
 		return // Produce adds the partition
 	}
-	resp := w.send(coordinator, &kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: transactionalID, ProducerID: w.id, ProducerEpoch: w.epoch,
-		Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topic, Partitions: []int32{0}}}})
-	w.must(kerr.ErrorForCode(resp.(*kmsg.AddPartitionsToTxnResponse).Topics[0].Partitions[0].ErrorCode))
+	w.must(w.exchange(coordinator, w.AddPartitions(topic, 0)))
+}
+
+// exchange sends one of the producer's requests, and applies the response.
+func (w *world) exchange(broker kafka.BrokerID, req kmsg.Request) error {
+	return kerr.ErrorForCode(w.Apply(w.send(broker, req)))
 }
 
 // produce writes one record. Its timestamp is off by up to half an hour.
@@ -67,17 +71,8 @@ func (w *world) produce(topic string, owner *transaction) {
 }
 
 func (w *world) produceAt(topic string, owner *transaction, at time.Time) {
-	w.note("produce to %s, epoch %d, added %t, decided %q", topic, w.epoch, owner.addedTarget, owner.outcome)
-	batch := commitlog.Build(commitlog.Producing{
-		Producer: kafka.Producer{ID: kafka.ProducerID(w.id), Epoch: kafka.ProducerEpoch(w.epoch)}, BaseSequence: w.sequences[topic], Transactional: true,
-	}, []commitlog.Record{{TimestampMs: at.UnixMilli(), Value: []byte("v")}})
-	req := &kmsg.ProduceRequest{Version: 11, TransactionID: new(transactionalID), Acks: -1, TimeoutMillis: 10_000,
-		Topics: []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch.Raw}}}}}
-	if w.version2 {
-		req.Version = 12
-	}
-	w.must(kerr.ErrorForCode(w.send(w.leader(topic), req).(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode))
-	w.sequences[topic]++
+	w.note("produce to %s, epoch %d, added %t, decided %q", topic, w.Epoch, owner.addedTarget, owner.outcome)
+	w.must(w.exchange(w.leader(topic), w.Produce(rawclient.Records(1, at), topic, 0)))
 	if topic == target {
 		w.open = append(w.open, owner)
 	}
@@ -88,15 +83,7 @@ func (w *world) abort()  { w.end(lag.OutcomeAborted) }
 
 func (w *world) end(outcome lag.Outcome) {
 	w.note("%s", outcome)
-	req := &kmsg.EndTxnRequest{Version: 4, TransactionalID: transactionalID, ProducerID: w.id, ProducerEpoch: w.epoch, Commit: outcome == lag.OutcomeCommitted}
-	if w.version2 {
-		req.Version = 5
-	}
-	resp := w.send(coordinator, req).(*kmsg.EndTxnResponse)
-	w.must(kerr.ErrorForCode(resp.ErrorCode))
-	if w.version2 {
-		w.epoch, w.sequences = resp.ProducerEpoch, map[string]int32{}
-	}
+	w.must(w.exchange(coordinator, w.End(outcome == lag.OutcomeCommitted)))
 	w.finish(outcome)
 }
 
@@ -104,11 +91,9 @@ func (w *world) end(outcome lag.Outcome) {
 func (w *world) restart() {
 	w.note("restart")
 	for range 10 {
-		resp := w.send(coordinator, &kmsg.InitProducerIDRequest{Version: 4, TransactionalID: new(transactionalID),
-			TransactionTimeoutMillis: 900_000, ProducerID: -1, ProducerEpoch: -1}).(*kmsg.InitProducerIDResponse)
+		err := w.exchange(coordinator, w.Init(transactionTimeout))
 		w.finish(lag.OutcomeAborted)
-		if resp.ErrorCode == 0 {
-			w.id, w.epoch, w.sequences = resp.ProducerID, resp.ProducerEpoch, map[string]int32{}
+		if err == nil {
 			return
 		}
 	}
@@ -151,13 +136,13 @@ func (w *world) step() {
 		w.leaderless(w.endAtRandom)
 	case n == 9:
 		w.restart()
-		w.version2 = w.version2 != (!w.oldBroker && w.oneIn(3)) // another client library
+		w.Protocol2 = w.Protocol2 != (!w.oldBroker && w.oneIn(3)) // another client library
 	case n == 10:
 		w.bounce(coordinator)
 	case n == 11:
 		w.note("idle")
 		w.sim.Advance(40 * time.Second)
-	case w.version2:
+	case w.Protocol2:
 		w.abort() // without a transaction, this only bumps the epoch
 	case n == 12:
 		w.lateWrite()

@@ -108,7 +108,7 @@ func TestInspectFoldsAndFilters(t *testing.T) {
 	if text := strings.Join(strings.Fields(folded.Text()), " "); folded.Truncated || !strings.Contains(text, " 1-150 150 batches 150 ") || folded.Summary.Readable != 152 {
 		t.Error(folded.Text())
 	}
-	own, err := inspect.Read(t.Context(), w.partition(target), inspect.Query{MaxBatches: 4, Producer: lag.Known(w.id)})
+	own, err := inspect.Read(t.Context(), w.partition(target), inspect.Query{MaxBatches: 4, Producer: lag.Known(w.ID)})
 	w.must(err)
 	if s := own.Summary; own.Truncated || len(own.Batches) != 2 || own.Batches[0].Status != inspect.Committed || s.Filtered != 151 || s.Compacted != 0 {
 		t.Error(own.Text())
@@ -135,15 +135,12 @@ func TestOutcomeAfterProducerIDRotation(t *testing.T) {
 		w := newWorld(t, 0, settings{version2: true})
 		advance := func(done func() bool) {
 			for !done() {
-				resp := w.send(coordinator, &kmsg.InitProducerIDRequest{Version: 4, TransactionalID: new(transactionalID),
-					TransactionTimeoutMillis: 900_000, ProducerID: -1, ProducerEpoch: -1}).(*kmsg.InitProducerIDResponse)
-				w.must(kerr.ErrorForCode(resp.ErrorCode))
-				w.id, w.epoch = resp.ProducerID, resp.ProducerEpoch
+				w.must(w.exchange(coordinator, w.Init(transactionTimeout)))
 			}
 		}
-		advance(func() bool { return w.epoch == hangsAt })
+		advance(func() bool { return w.Epoch == hangsAt })
 		w.hang(w.commit)
-		advance(func() bool { return w.epoch == 0 })
+		advance(func() bool { return w.Epoch == 0 })
 		if got := w.transactions()[0]; got.Verdict != lag.Ownerless || got.Outcome != diagnosed {
 			t.Errorf("epoch %d: %+v", hangsAt, got)
 		}

@@ -94,7 +94,7 @@ func (w *world) interfere(stopped bool) {
 
 func TestRepairIsSafeUnderInterference(t *testing.T) {
 	counts := histories(t, func(w *world) string {
-		req := repair.Request{ProducerStopped: !w.version2 && !w.oneIn(3)}
+		req := repair.Request{ProducerStopped: !w.Protocol2 && !w.oneIn(3)}
 		ctx, kill := context.WithCancel(t.Context())
 		defer kill()
 		sometimes := func(n int) func() {
@@ -152,7 +152,7 @@ func TestRepairCanBeKilledBeforeAnyRequest(t *testing.T) {
 func TestRepairRefusals(t *testing.T) {
 	committed := func(w *world) { w.hang(w.commit) }
 	unknown := func(w *world) { w.hang(w.commit); w.denied = true }
-	version1 := func(w *world) { w.version2 = false; w.lateWrite() }
+	version1 := func(w *world) { w.Protocol2 = false; w.lateWrite() }
 	ownerless := func(w *world) { w.hang(w.commit); w.sim.Install(simbroker.ForgetTransactionalID{ID: transactionalID}) }
 	untraceable := func(w *world) { ownerless(w); w.denied = true }
 	for name, c := range map[string]struct {

@@ -16,6 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/internal/rawclient"
 )
 
 const (
@@ -27,7 +28,7 @@ const (
 
 // settings vary between histories.
 type settings struct {
-	version2  bool // the producer's protocol
+	version2  bool // the producer's initial protocol
 	oldBroker bool // transaction.version=0
 	compacted bool // __transaction_state is compacted within seconds
 	denied    bool // __transaction_state cannot be fetched
@@ -57,6 +58,7 @@ func newWorld(t *testing.T, seed uint64, s settings) *world {
 		config.Features = map[string]int16{"transaction.version": 0}
 	}
 	w := &world{settings: s, t: t, random: rand.New(rand.NewPCG(seed, 1)), beforeRequest: func() {}}
+	w.Producer = rawclient.Producer{TransactionalID: transactionalID, Protocol2: s.version2}
 	var err error
 	w.sim, err = simbroker.Start(config)
 	w.must(err)
