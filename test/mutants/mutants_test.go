@@ -191,6 +191,9 @@ func packages() (dirs []string) {
 
 // kill returns how many mutants of a package its tests kill, and logs the others.
 func kill(t *testing.T, dir string) (killed, total int) {
+	if len(must(filepath.Glob(dir+"/*_test.go"))) == 0 {
+		t.Fatal("the package has no tests")
+	}
 	var mutants []mutant
 	for _, file := range must(filepath.Glob(dir + "/*.go")) {
 		if !strings.HasSuffix(file, "_test.go") && (filepath.Base(dir) != "lag" || mutatedInLag.MatchString(filepath.Base(file))) {
