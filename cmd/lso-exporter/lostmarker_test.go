@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
@@ -319,6 +320,73 @@ func TestARestoreFailsWhileRecordsAreInDoubt(t *testing.T) {
 		time.Sleep(time.Second)
 		n.command(1, restoreAll, "Records restored: 1", "2 records for orders-0 were skipped as unknown")
 		n.command(0, restoreAll+" --include=unknown", "Records restored: 2")
+		n.mustBeWhole()
+	})
+}
+
+// The exporter learns of the first batch from its intent, and knows nothing else.
+func TestAnIntentOnOneBatchProvesNoDelivery(t *testing.T) {
+	for limit, ending := range map[logread.Budget]string{1 << 20: "records_undelivered", 1000: "marker_unproven"} {
+		limitScans(t, limit)
+		inDirectory(t, func(t *testing.T) {
+			n := newNumbered(t, 1, fragile, "orders")
+			n.loseCommit(41*time.Second, 30)
+			time.Sleep(time.Second)
+			command := n.executing("repair --range=orders:0:2")
+			n.interrupt(command, atCommit(), func(kill func()) { kill() })
+			n.replaceExporter()
+			n.exporter.awaitUndelivered()
+			n.command(1, command, "offsets 3 to 31")
+			time.Sleep(2 * time.Minute)
+			n.exporter.awaitText("/api/v1/incidents", `"result":"`+ending+`"`)
+		})
+	}
+}
+
+func TestLaterEvidenceCompletesAStatement(t *testing.T) {
+	watching(t, 2, onlyOrders, func(n *numbered) {
+		n.denyRead("__consumer_offsets")
+		grant := n.denyRead("__transaction_state")
+		n.loseCommit(time.Second, 3)
+		time.Sleep(time.Second)
+		n.command(0, n.executing("repair --range=orders:0:3-3 --commit"))
+		grant()
+		n.command(0, n.executing("repair --range=orders:0:2"))
+		n.mustBeWhole()
+	})
+}
+
+// The application repeats the input, so a delivery would duplicate its output.
+func TestAScanDeliversNoReprocessedOutput(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newOrders(t)
+		writer := s.writer("app")
+		s.process(writer, 1)
+		s.during(25*time.Second, func() { s.end(writer, kgo.TryCommit) })
+		s.process(writer, 2)
+		s.end(writer, kgo.TryAbort)
+		time.Sleep(time.Second)
+		s.command(0, "repair --range=orders:0:0 --execute --backup=saved.jsonl", "Nothing to repair")
+		s.command(1, repairAll+" --since=2000-01-01T00:00:00Z", "are committed offsets, but got an ABORT marker")
+		s.mustShow("orders", 0)
+	})
+}
+
+func TestAReplacedPodPrintsTheStepsForDoubtfulRecords(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 1, fragile, "orders")
+		e, pod := sidecarOf(n.site)
+		n.loseCommit(41*time.Second, 3)
+		page := e.pageCommand(undeliveredAlert)
+		e.stop()
+		apply := func(status int, command string) (output string) {
+			plan, _ := n.exec(status, pod, command, "")
+			steps := kubectlExec.FindAllString(plan, -1)
+			saved, _ := n.exec(0, pod, steps[0], "")
+			output, _ = n.exec(status, pod, steps[1], saved)
+			return output
+		}
+		apply(0, regexp.MustCompile(`kubectl .* --commit`).FindString(apply(1, page)))
 		n.mustBeWhole()
 	})
 }

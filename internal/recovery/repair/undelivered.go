@@ -91,8 +91,10 @@ func (p *Plan) addDeleted(deleted []Range, found []restore.AbortedTransaction) {
 }
 
 // actsOnDoubt reports whether the request does something with a transaction's doubtful records.
+// An exporter with less evidence can doubt records that are settled here, and AcceptLoss must end its alert.
 func (req Request) actsOnDoubt(a *restore.AbortedTransaction) bool {
-	return req.records(a) || (len(a.Doubtful) > 0 && (req.Save || req.AcceptLoss))
+	endsAlert := req.AcceptLoss && req.checksEnded() && a.Outcome == lag.OutcomeCommitted && !a.Accepted
+	return endsAlert || req.records(a) || (len(a.Doubtful) > 0 && (req.Save || req.AcceptLoss))
 }
 
 func newAbortedItem(a *restore.AbortedTransaction, facts []string) *Item {

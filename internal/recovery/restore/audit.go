@@ -83,9 +83,12 @@ func (a *Auditor) auditCopies(ctx context.Context, c *Claim, state standing, fro
 	case closed:
 		end.Result = lag.HangAccepted
 	}
-	if settled := end.Result == lag.HangDelivered || end.Result == lag.HangNotNeeded; settled && len(c.doubtful) > 0 {
+	switch settled := end.Result == lag.HangDelivered || end.Result == lag.HangNotNeeded; {
+	case settled && len(c.doubtful) > 0:
 		c.committed, c.count, c.lost = nil, 0, nil
 		return a.auditDoubt(ctx, c, from.known)
+	case settled && c.partlyRead:
+		end.Result, end.Marker = lag.HangUnproven, ""
 	}
 	return end, nil
 }

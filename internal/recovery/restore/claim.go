@@ -37,6 +37,8 @@ type Claim struct {
 	// settled. partlyProven means that the proof shows other records of the transaction as committed.
 	doubtful     ledger.Spans
 	partlyProven bool
+	// partlyRead means that the read limit hides whether further records are doubtful.
+	partlyRead bool
 	// entries is the number of intents and committed restores that the claim was resolved with.
 	entries int
 	// unproven encloses the records if their outcome or their marker is unknown.

@@ -51,9 +51,14 @@ func (c *Claim) combine(proven evidence.Recollection, from sources) {
 		c.aborted, undecided = c.aborted.Union(undecided), nil
 	}
 
-	announced, _ := from.known.listed()
-	if len(announced) > 0 && (len(c.offsets.OpenOffsets) > 0 || c.offsets.OffsetsUnknown) {
-		c.committed = nil // the command behind an intent has left out reprocessed output
+	announced, stated := from.known.listed()
+	if len(announced) > 0 && len(stated) == 0 && (len(c.offsets.OpenOffsets) > 0 || c.offsets.OffsetsUnknown) {
+		// An intent leaves out reprocessed output, which is that of the last epochs.
+		for _, epoch := range slices.Concat(spansWith(proven.Ranges, lag.OutcomeCommitted), c.judged(lag.OutcomeCommitted)) {
+			if epoch.First > announced[len(announced)-1].Last {
+				c.committed = c.committed.Before(epoch.First)
+			}
+		}
 	}
 	c.committed = c.committed.Union(announced).Union(undecided.Within(from.copied))
 	c.doubtful = undecided.Without(c.committed)
@@ -72,6 +77,7 @@ func (c *Claim) judge(ctx context.Context, log *logread.Partition, proven eviden
 	if err != nil && !errors.Is(err, logread.ErrBudget) {
 		return err
 	}
+	c.partlyRead = err != nil && !proven.Decided
 	c.combine(proven, from)
 	return nil
 }
