@@ -3,6 +3,7 @@ package lag
 import (
 	"cmp"
 	"slices"
+	"time"
 )
 
 // stateInputs holds the inputs of a group's state on one partition.
@@ -146,9 +147,10 @@ func (c *classifier) excuseTurns(v *GroupView) {
 	}
 }
 
-// addWork adds what a group's members have done on one topic.
+// addWork counts, for each member, the partitions of a topic on which it works off a backlog, and those
+// on which records wait for it.
 func (c *classifier) addWork(t *GroupTopicView, work map[*Member]*memberWork) {
-	stillAfter, log := c.tracker.settings.StillAfter, c.tracker.topic(c.view, t.Topic)
+	stillAfter, topic := c.tracker.settings.StillAfter, c.tracker.topic(c.view, t.Topic)
 	for i := range t.Partitions {
 		row := &t.Partitions[i]
 		if !row.HasUnread {
@@ -157,18 +159,26 @@ func (c *classifier) addWork(t *GroupTopicView, work map[*Member]*memberWork) {
 		if work[row.Owner] == nil {
 			work[row.Owner] = &memberWork{}
 		}
-		age, dated := cmp.Or(row.LSOLagFor, row.HWMLagFor).Get()
-		if !dated {
-			age = c.sample.Ended.Sub(c.tracked.first) // sweeps date the records that they see arrive, so it may precede them all
-		}
-		age -= row.WaitingFor
-		old := stillAfter + log.partition(row.Partition).UsualTransaction.value // a record has aged by the time it is readable
-		if c.trackerOf(t.Topic, row).advanced && row.UnchangedFor < stillAfter && age >= old {
+		age := c.ageAtCommit(row)
+		// A record is as old as its transaction when it becomes readable, so that time is no backlog.
+		leftBacklog := age >= stillAfter+topic.partition(row.Partition).UsualTransaction.value
+		justAdvanced := c.trackerOf(t.Topic, row).advanced && row.UnchangedFor < stillAfter
+		switch {
+		case justAdvanced && leftBacklog:
 			work[row.Owner].advance(age, row.UnchangedFor)
-		} else if row.WaitingFor >= stillAfter {
+		case row.WaitingFor >= stillAfter:
 			work[row.Owner].waiting++
 		}
 	}
+}
+
+// ageAtCommit returns how old the next unread record was when the group's present wait began.
+func (c *classifier) ageAtCommit(row *GroupPartitionView) time.Duration {
+	age, known := cmp.Or(row.LSOLagFor, row.HWMLagFor).Get()
+	if !known { // the record is probably older than the first sweep, or a sweep would have seen it arrive
+		age = c.sample.Ended.Sub(c.tracked.first)
+	}
+	return age - row.WaitingFor
 }
 
 // trackerOf returns the state behind a row, or nil.

@@ -32,12 +32,15 @@ func findNotRecovered(s *evaluation, h *history.Subject) {
 	var affected []*lag.GroupPartitionView
 	var longest time.Duration
 	for _, rows := range h.ByMember(func(row *lag.GroupPartitionView) bool { return history.Behind(row) && row.HasUnread }) {
-		lasted, running := futileStops(h, rows)
+		stops := futileStops(h, rows)
+		stoppedNow := stops.sinceLast == 0 && stops.lasted >= s.lateAfter(h)
 		// Until the alert is due, a member that runs again may just have recovered from one pause.
-		due := lasted >= s.lateAfter(h)+s.policy.StoppedAlertsAfter
-		if (running == 0 && lasted >= s.lateAfter(h)) || (due && running < history.LongestRun) {
+		// Afterwards it must run for longer than any run of a crash loop.
+		due := stops.lasted >= s.lateAfter(h)+s.policy.StoppedAlertsAfter
+		mayStopAgain := due && stops.sinceLast < history.LongestRun
+		if stoppedNow || mayStopAgain {
 			affected = append(affected, rows...)
-			longest = max(longest, lasted)
+			longest = max(longest, stops.lasted)
 		}
 	}
 	if len(affected) > 0 {
@@ -48,34 +51,44 @@ func findNotRecovered(s *evaluation, h *history.Subject) {
 	}
 }
 
-// futileStops measures the series of stops in which a member has read next to nothing. lasted is the
-// time from the first stop to the last stop, and running the time since. lasted is 0 if the member has
-// not committed at all in the series.
-func futileStops(h *history.Subject, rows []*lag.GroupPartitionView) (lasted, running time.Duration) {
+// stopSeries is a series of stops. lasted is the time from the first stop to the last, and sinceLast the
+// time in which the member has run since.
+type stopSeries struct{ lasted, sinceLast time.Duration }
+
+// futileStops returns the latest series of stops in which a member has read next to nothing. It is zero
+// if the member has not committed at all in the series, because that is a single stop.
+func futileStops(h *history.Subject, rows []*lag.GroupPartitionView) stopSeries {
 	now, input := &h.Readings[len(h.Readings)-1], inputRate(h.Readings, rows)
-	from, to := now.At, history.Seconds(0)
-	var lastCommit history.Seconds // what the member has read since is unknown, so that time does not count
+	firstStop, lastStop := now.At, history.Seconds(0)
+	var lastCommit history.Seconds
 	for _, row := range rows {
 		lastCommit = max(lastCommit, now.At-now.Of(row.Partition).Waited())
 		if stops := h.Stops(row.Partition); stops.To > 0 {
-			from = min(from, stops.From)
-			to = max(to, stops.To)
+			firstStop = min(firstStop, stops.From)
+			lastStop = max(lastStop, stops.To)
 		}
 	}
+	// Go back toward the first stop. The series begins after the last reading from which the member has
+	// read enough to be working.
 	committed := false
-	for i := len(h.Readings) - 2; i >= 0 && h.Readings[i+1].At > from; i-- {
-		read, _ := history.Progress(rows, &h.Readings[i], now)
-		span := max((lastCommit - h.Readings[i].At).Duration(), history.LongestRun)
-		if float64(read) > leastShare*input*span.Seconds() {
-			from = h.Readings[i+1].At
+	for i := len(h.Readings) - 2; i >= 0 && h.Readings[i+1].At > firstStop; i-- {
+		earlier := &h.Readings[i]
+		read, _ := history.Progress(rows, earlier, now)
+		// What the member has read since its last commit is unknown, so that time does not count. The
+		// minimum keeps the few records of one short run from looking like enough.
+		span := max((lastCommit - earlier.At).Duration(), history.LongestRun)
+		if arrived := input * span.Seconds(); float64(read) > leastShare*arrived {
+			firstStop = h.Readings[i+1].At
 			break
 		}
-		committed = committed || (read != 0 && h.Readings[i].At >= from)
+		if read != 0 && earlier.At >= firstStop {
+			committed = true
+		}
 	}
 	if !committed {
-		return 0, 0
+		return stopSeries{}
 	}
-	return (to - from).Duration(), (now.At - to).Duration()
+	return stopSeries{lasted: (lastStop - firstStop).Duration(), sinceLast: (now.At - lastStop).Duration()}
 }
 
 // inputRate returns the offsets that arrive per second. It omits the largest batch, so that one bulk
