@@ -97,6 +97,7 @@ alerts: ## Test the rules, routes and notification templates. Needs: prometheus.
 stories: ## Check the notifications of every story, of 1,000 seeded consumers and of 200 seeded histories. Needs: prometheus.
 	go test -run SeededApplications ./internal/judge/condition -seeds 2000
 	LSO_PROMETHEUS=1 go test -timeout 90m -run 'TestStories|TestVariations|TestRandomBrokerFaults' ./test/e2e/alertoracle -outages 60 -long-stories -variations 1000
+	LSO_PROMETHEUS=1 go test -timeout 60m -run TestASecondEvent ./test/e2e/alertoracle -pairs 3
 	LSO_PROMETHEUS=1 go test -timeout 30m -run 'TestReleasedRules|TestWhatIsRememberedExpires|TestShippedIntervals' ./alerting ./test/e2e/alertoracle
 	LSO_PROMETHEUS=1 go test -timeout 180m -v -run 'ShippedRules|RetentionHistories' ./test/e2e/alertoracle -histories 200 -retention 200
 

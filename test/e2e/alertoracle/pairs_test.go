@@ -98,6 +98,10 @@ func (e secondEvent) withoutKeepFiring() secondEvent {
 
 var secondEvents = []secondEvent{
 	event("an offline partition", offlinePartition),
+	event("an offline partition of the input", func(t *topic, at time.Duration) {
+		t.commit("app", noMember, t.name, partitions, 0)
+		t.down(at, never, 4)
+	}),
 	event("missing brokers and hidden internal topics", func(t *topic, at time.Duration) { t.losesZone(at) }),
 	event("other open pages", func(t *topic, at time.Duration) {
 		t.consumer("neighbour", t.lives(0, min(at, breaks-7*minute)))
@@ -119,7 +123,7 @@ func offlinePartition(t *topic, at time.Duration) {
 	t.down(at, never, 2)
 }
 
-// losesZone stops two spare brokers. Every partition works on, but ACLs hide that of the internal topics.
+// losesZone stops two spare brokers. Every used partition works on, but ACLs hide that of the internal topics.
 func (w *world) losesZone(at time.Duration) {
 	w.describeOnly()
 	w.addACL(kmsg.ACLPermissionTypeAllow, kmsg.ACLOperationAll, kmsg.ACLResourceTypeTopic, "*")
@@ -164,7 +168,8 @@ func (t *topic) aborts(bytes int) {
 // notifications returns what on-call sees of a failure beside an event.
 func (f failure) notifications(t *testing.T, e secondEvent, when time.Duration, bystander bool) seen {
 	db := play(t, &story{cluster: spareBrokers, length: pairLength, scrape: minute, settings: e.settings, setup: func(w *world) {
-		input := w.busy("input", partitions)
+		w.placed("input", []int32{1}, []int32{1}, []int32{4}) // the last partition gets no records
+		input := (&topic{world: w, name: "input", end: make([]int64, partitions)}).fed(func() int { return 10 })
 		if bystander {
 			input.consumer("ok-bystander", at(plenty))
 		}
