@@ -78,7 +78,7 @@ var (
 		"A repair is delivering the records.",
 		"after 1m")
 	Outcome = declare("outcome", Time,
-		"The exporter is reading the outcome of the hang.",
+		"This or another exporter may still read the outcome of the hang.",
 		"after at most 1m")
 	PageImminent = declare("page_imminent", Time,
 		"The page on the group's stop is about to fire.",
@@ -91,7 +91,7 @@ var (
 		"with the page on the [Kafka fault](kafka-faults.md#time-that-does-not-count), and up to 3m later")
 	MoreSpecific = declare("more_specific", OtherAlert,
 		"A more specific alert on the same subject fires.",
-		"with that alert")
+		"with [that alert](../reference/alerts.md#the-life-of-an-alert)")
 	SameApplication = declare("same_application", OtherAlert,
 		"The application's group and producer have both failed, and share one page.",
 		"with that page. A deadline or a hang still pages.")
