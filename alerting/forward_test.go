@@ -91,7 +91,7 @@ var forwardStories = []story{
 		exporters: []*exporter{watched(having(stop(0, forever).with(func(r *report) { r.dueAfter, r.unlearned = undecided, "group/billing" })))},
 	},
 	{
-		name: "a new text is no new alert", minutes: 16,
+		name: "a changed text does not start a new alert", minutes: 16,
 		exporters: []*exporter{watched(having(stall(0, forever).with(func(r *report) { r.ticking = true })))},
 		firing:    []firing{{"KafkaLSOStalled", stalledPartitionLabels(), 10, 16}},
 	},

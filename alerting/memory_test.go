@@ -87,7 +87,7 @@ var memoryStories = []story{
 		firing:    []firing{{"KafkaGroupStopped", billing(), 11, 14}},
 	},
 	{
-		name: "an exporter that has learned the group has the last word", minutes: 14,
+		name: "an exporter that has learned the group takes precedence", minutes: 14,
 		exporters: replacedAt(3, knowing(65, false), having(stop(6, forever))),
 		firing:    []firing{{"KafkaGroupStopped", billing(), 11, 14}},
 	},

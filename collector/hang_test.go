@@ -133,7 +133,7 @@ func TestProbesDoNotPileUp(t *testing.T) {
 func TestRecoveredBrokerRejoins(t *testing.T) {
 	for _, c := range []struct {
 		reason string
-		slow   time.Duration // of the first answer
+		slow   time.Duration // of the first response
 		want   []string
 	}{
 		{"as quickly as the others", 0, []string{"[]", "[]"}},

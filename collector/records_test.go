@@ -25,7 +25,7 @@ func TestRecordsOfAFetchResponse(t *testing.T) {
 	type list = []kmsg.FetchResponseTopicPartitionAbortedTransaction
 	zstd, gzip, snappy, lz4 := kgo.ZstdCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression()
 	broken := logOf(t, batchOf{base: 0, last: 3})
-	broken[len(broken)-1]++ // of what the CRC covers
+	broken[len(broken)-1]++ // of the checksummed bytes
 	huge := logOf(t, batchOf{base: 0, last: 0, codec: &zstd, value: make([]byte, records.MaxDecompressedBytes+1)})
 	for _, c := range []struct {
 		reason  string

@@ -18,7 +18,7 @@ import (
 
 // recorder is an Observer that records its calls.
 type recorder struct {
-	Unobserved // what no test looks at
+	Unobserved // ignores the other events
 
 	mu         sync.Mutex
 	requests   map[string]int

@@ -219,7 +219,7 @@ func TestPartitionErrorsAreLocal(t *testing.T) {
 		{"the last stable offset alone fails: the pair is not known", func(t *testTopic) {
 			t.failOffsets(1, kerr.OffsetNotAvailable, lastStable)
 		}, "0 - - 7", "[topic orders: offset_not_available 1]"},
-		{"the broker knows no log end", func(t *testTopic) {
+		{"the broker returns no log end offset", func(t *testTopic) {
 			t.failOffsets(1, kerr.UnsupportedVersion, logEnd)
 		}, "0 5 7 -", "[broker 2: api_missing 1]"},
 		{"an unexpected error", func(t *testTopic) {

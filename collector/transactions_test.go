@@ -132,7 +132,7 @@ func TestLookupTrigger(t *testing.T) {
 		lsos   []int64 // of orders-0 in each sweep; the high watermark is 7
 		looked string  // in which sweeps
 	}{
-		{"nothing is below", 10 * time.Second, []int64{7, 7, 7}, "---"},
+		{"the LSO equals the HWM", 10 * time.Second, []int64{7, 7, 7}, "---"},
 		{"a busy topic, after the first sweep", 10 * time.Second, []int64{1, 2, 3, 4, 5}, "x----"},
 		{"it is stalled from the second sweep on", 10 * time.Second, []int64{7, 5, 5, 5}, "--xx"},
 		{"a longer wait is configured", 25 * time.Second, []int64{7, 5, 5, 5, 5, 5}, "----xx"},
@@ -292,7 +292,7 @@ func TestReasons(t *testing.T) {
 			"unknown coordinator_loading", "[{no_coordinator broker 3 1 ListTransactions: COORDINATOR_LOAD_IN_PROGRESS}]"},
 		{"one coordinator is not available", lost(func(w *watch) { w.failCoordinator(3, simkafka.ErrCoordinatorNotAvailable) }),
 			"unknown coordinator_unavailable", "[{no_coordinator broker 3 1 ListTransactions: COORDINATOR_NOT_AVAILABLE}]"},
-		{"one coordinator does not know yet that it is one", lost(func(w *watch) { w.unaware(3) }),
+		{"one coordinator has not learned of its election", lost(func(w *watch) { w.unaware(3) }),
 			"unknown coordinator_unavailable", "[{no_coordinator broker 3 1 DescribeTransactions: NOT_COORDINATOR}]"},
 		{"a coordinator is elected during the request", lost(func(w *watch) {
 			edit(w.cluster, func(*kmsg.DescribeTransactionsResponse) { w.stateTopic().reelect(1) })

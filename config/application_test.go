@@ -45,7 +45,7 @@ func TestApplications(t *testing.T) {
 		{"a plain name", "nightly-report", "nightly-report"},
 		{"nothing but a number", "42", OtherApplication},
 		{"empty", "", OtherApplication},
-		{"a name that no pattern takes apart", "7f3a-x", OtherApplication},
+		{"a name that no pattern matches", "7f3a-x", OtherApplication},
 	} {
 		if got := all.Of(c.id); got != c.want {
 			t.Errorf("%s: %q is of %q, want %q", c.reason, c.id, got, c.want)

@@ -246,7 +246,7 @@ func TestProblems(t *testing.T) {
 			want: []string{`exporter.yml:1: sasl is an unknown key; did you mean kafka.sasl?`},
 		},
 		{
-			name: "unknown key, near to nothing",
+			name: "unknown key without a similar one",
 			file: brokers + "colour: red\n",
 			want: []string{`exporter.yml:2: colour is an unknown key; remove it`},
 		},
@@ -591,7 +591,7 @@ func TestProblems(t *testing.T) {
 			want: []string{`exporter.yml:2: invalid YAML (did not find expected ',' or ']'); check the indentation and quotes in this line and the one before`},
 		},
 		{
-			name: "an indentation that nothing has, far below where the section begins",
+			name: "inconsistent indentation, far below the start of the section",
 			file: brokers + "sweep:\n  interval: 10s\n\n\n # a comment\n timeout: 5s\n",
 			want: []string{`exporter.yml:7: invalid YAML (did not find expected key); check the indentation and quotes in this line and the one before`},
 		},
@@ -720,7 +720,7 @@ func TestProblems(t *testing.T) {
 		},
 		// Values of the wrong type.
 		{
-			name: "a date, a fraction and nothing for text",
+			name: "a date, a fraction and null for text",
 			file: brokers + "cluster: 2026-12-01\ngranularity: 1.5\nlog: {level: ~, format: .inf}\n",
 			want: []string{
 				`exporter.yml:2: invalid cluster "2026-12-01": is read as timestamp by YAML, not as text; put it in quotes`,
@@ -745,7 +745,7 @@ func TestProblems(t *testing.T) {
 			want: []string{`exporter.yml:1: invalid kafka.brokers "[[a:1]]": must be a flat list, without nested lists`},
 		},
 		{
-			name: "nothing as an entry",
+			name: "a null entry",
 			file: "kafka:\n  brokers:\n    -\n    - a:1\n",
 			want: []string{`exporter.yml:3: invalid kafka.brokers "[, a:1]": has an empty entry; remove it`},
 		},
@@ -867,7 +867,7 @@ func TestProblems(t *testing.T) {
 			want: []string{`environment: LSO_EXPORTER_LOGLEVEL is an unknown variable; did you mean LSO_EXPORTER_LOG_LEVEL?`},
 		},
 		{
-			name: "environment: nothing between two commas",
+			name: "environment: an empty list entry",
 			env:  []string{"LSO_EXPORTER_KAFKA_BROKERS=a:1,,b:2"},
 			want: []string{`environment: invalid LSO_EXPORTER_KAFKA_BROKERS "a:1,,b:2": has an empty entry; remove it, with its comma`},
 		},

@@ -64,7 +64,7 @@ func TestSchema(t *testing.T) {
 		{"text for a section", "log: warn\n", false},
 		{"a section for a list", "kafka: {brokers: {a: 1}}\n", false},
 		{"a number in a list", "kafka: {brokers: [9092]}\n", false},
-		{"nothing for text", "cluster:\n", false},
+		{"null for text", "cluster:\n", false},
 		{"a list for the file", "- a\n", false},
 	}
 	for _, test := range tests {

@@ -47,7 +47,7 @@ func TestWatch(t *testing.T) {
 		{"the link leads elsewhere", link("b"), false},
 		{"and stays", func() {}, true},
 		{"a change", write("b", "3"), false},
-		{"that is taken back", write("b", "2"), false},
+		{"the change is reverted", write("b", "2"), false},
 		{"is none", func() {}, false},
 		{"the file is gone", func() { os.Remove("b") }, false},
 		{"and stays deleted", func() {}, true},

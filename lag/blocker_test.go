@@ -69,7 +69,7 @@ type lookedUp struct {
 	leader      Reason        // why the leader did not describe producers
 	reread      Reason        // why the last stable offset was not read again
 	confirmed   Reason        // whether the brokers agree on the leader
-	unrequested bool          // no coordinator was asked
+	unrequested bool          // no coordinator was queried
 	not         bool          // nothing was looked up
 	brokers     []Broker      // of the cluster; nil for all
 	unread      bool          // the partition was not read
@@ -152,7 +152,7 @@ func TestVerdicts(t *testing.T) {
 		sweeps []lookedUp
 	}{
 		// Nothing blocks.
-		{"nothing is below", []lookedUp{{lso: 7, hwm: 7, want: "-"}}},
+		{"the LSO equals the HWM", []lookedUp{{lso: 7, hwm: 7, want: "-"}}},
 		{"nothing was looked up", []lookedUp{{lso: 3, hwm: 7, not: true, want: "-"}}},
 		{"the offset has moved since", []lookedUp{
 			{lso: 3, hwm: 7, again: 5, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "-"},
@@ -243,7 +243,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 20, lso: 3, hwm: 4, producers: []Producer{finished(1, 1)}, want: "completing of 0, 0s observed"},
 			{at: 30, lso: 3, hwm: 4, unrequested: true, want: "completing of 0, 10s observed"},
 		}},
-		{"a transaction that prepares elsewhere is not it, nor one that is complete", []lookedUp{
+		{"a transaction that prepares elsewhere or is complete is not the blocker", []lookedUp{
 			{at: 20, lso: 3, hwm: 4, producers: []Producer{finished(1, 1), finished(2, 1)},
 				found: []Transaction{transaction("a", 1, PrepareCommit, 8, 60, 1), transaction("b", 2, CompleteCommit, 8, 60)}, want: "completing of 0, 0s observed"},
 		}},
@@ -338,7 +338,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 60, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 40s observed"},
 			{at: 70, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "hanging x at 2 (1,0) of 1, 50s observed"},
 		}},
-		{"an epoch that was raised contradicts nothing, nor does it end a proof", []lookedUp{
+		{"a raised epoch is no contradiction, and does not end a proof", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, none)}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{open(1, 2, 3, none)}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "hanging x at 2 (1,2) of 1, 10s observed"},
 		}},
@@ -465,7 +465,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Empty, none, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 20s observed"},
 		}},
-		{"ownerless yields to a coordinator that knows the id, and hanging not to ownerless", []lookedUp{
+		{"a coordinator that knows the ID ends ownerless, and ownerless does not replace hanging", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, want: "ownerless (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Empty, none, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 20s observed"},

@@ -104,7 +104,7 @@ func TestLagIsASumOfParts(t *testing.T) {
 		{"uncommitted partitions are not known without the assignment",
 			topic(1, four(0, 0, 0, 9, 9, 9)), undescribed,
 			lines("uncommitted - orphans 0", "t lso 4 hwm 4", "0@5 lso 4 hwm 4 lost 0 ahead 0")},
-		{"commits that were not read are not none",
+		{"unread committed offsets are unknown, not absent",
 			topic(1, four(0, 0, 0, 9, 9, 9)), Group{Name: "g", Assignment: assignedTo(-1, "t")},
 			lines("uncommitted - orphans -")},
 		{"an Empty group without commits",

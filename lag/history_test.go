@@ -142,9 +142,9 @@ func TestHistoryFindsTheAgeAtStart(t *testing.T) {
 func TestHistoryWithoutLookups(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(7, 2))
 	for name, step := range map[string]func(sweep int) int{
-		"even":        func(int) int { return 10 },
-		"bursts":      func(int) int { return max(0, rnd.IntN(400)-380) * matrix.Choose(50, 1000) },
-		"a long rest": func(i int) int { return map[bool]int{true: 0, false: 5}[i > 3000 && i < 6000] },
+		"even":               func(int) int { return 10 },
+		"bursts":             func(int) int { return max(0, rnd.IntN(400)-380) * matrix.Choose(50, 1000) },
+		"a long idle period": func(i int) int { return map[bool]int{true: 0, false: 5}[i > 3000 && i < 6000] },
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := &logbook{}
@@ -268,7 +268,7 @@ func TestHistory(t *testing.T) {
 			h.learn(l, 5, second(0), tick)
 			return second(0)
 		}, 5, "0s"},
-		{"one record from the future makes all behind it as young as the exporter", func(h *history, l *logbook) time.Time {
+		{"a future timestamp limits the age of later records to the exporter's uptime", func(h *history, l *logbook) time.Time {
 			l.append(second(-5000), 1, 2*time.Hour)
 			l.append(second(-400), 9, 0)
 			h.look(10, second(0))

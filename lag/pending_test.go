@@ -39,7 +39,7 @@ func TestPendingCommits(t *testing.T) {
 			{0, 700, 702, pending(0, 1), "[{t 0 0s} {t 1 0s}]"},
 			{10, 700, 702, pending(1), "[{t 1 10s}]"},
 		}},
-		{"an exactly-once pipeline that commits all the time is caught in the act each time", []sight{
+		{"an exactly-once pipeline has a new pending commit in every sweep", []sight{
 			{0, 700, 702, pending(0), "[{t 0 0s}]"},
 			{10, 710, 712, pending(0), "[{t 0 0s}]"},
 			{20, 720, 722, pending(0), "[{t 0 0s}]"},

@@ -169,9 +169,9 @@ func TestMaxAge(t *testing.T) {
 		{"one that has read everything counts as 0", []GroupPartitionView{row(0, Known(time.Duration(0)))}, Known(time.Duration(0))},
 		{"one that waits for a transaction does not count", []GroupPartitionView{row(0, nothing), row(3, second)}, second},
 		{"one behind a marker does not count", []GroupPartitionView{behindMarker, row(3, second)}, second},
-		{"one that is unknown withholds the greatest", []GroupPartitionView{row(3, nothing), row(3, second)}, nothing},
+		{"an unknown age makes the maximum unknown", []GroupPartitionView{row(3, nothing), row(3, second)}, nothing},
 		{"one whose lag is unknown withholds the greatest", []GroupPartitionView{{}, row(3, second)}, nothing},
-		{"none has one", []GroupPartitionView{row(0, nothing)}, nothing},
+		{"no partition has an age", []GroupPartitionView{row(0, nothing)}, nothing},
 	} {
 		if got := maxAge(c.rows, lsoAge); got != c.want {
 			t.Errorf("%s: %v, want %v", c.reason, fmt.Sprint(got), fmt.Sprint(c.want))

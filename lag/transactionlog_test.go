@@ -75,7 +75,7 @@ func TestTransactionLog(t *testing.T) {
 		}, "a committed after 500ms, completed in -, partitions 1"},
 		{"an id that expires", []TransactionRecord{logged(PrepareCommit, 10, 9, 10, 1), logged("", 20, none, none, 0), logged(CompleteCommit, 30, 9, 10, 0)},
 			"a committed after 21s, completed in 20s, partitions -"},
-		{"nothing that ends", []TransactionRecord{logged(Ongoing, 2, 2, 2, 1), logged("Dead", 3, 2, 3, 0)}, ""},
+		{"no transaction ends", []TransactionRecord{logged(Ongoing, 2, 2, 2, 1), logged("Dead", 3, 2, 3, 0)}, ""},
 		{"nothing", nil, "-"},
 	} {
 		// Run with all records in one sweep, and with one record per sweep.

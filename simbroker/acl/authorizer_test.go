@@ -53,7 +53,7 @@ func TestAllows(t *testing.T) {
 		{name: "a literal name", rules: []string{"ALLOW User:alice READ on TOPIC LITERAL orders from *"}, op: Read, kind: Topic, resource: "orders", want: true},
 		{name: "a literal name is no prefix", rules: []string{"ALLOW User:alice READ on TOPIC LITERAL orders from *"}, op: Read, kind: Topic, resource: "orders2", want: false},
 		{name: "a prefix", rules: []string{"ALLOW User:alice READ on TOPIC PREFIXED ord from *"}, op: Read, kind: Topic, resource: "orders", want: true},
-		{name: "a prefix names itself", rules: []string{"ALLOW User:alice READ on TOPIC PREFIXED ord from *"}, op: Read, kind: Topic, resource: "ord", want: true},
+		{name: "a prefix matches the identical name", rules: []string{"ALLOW User:alice READ on TOPIC PREFIXED ord from *"}, op: Read, kind: Topic, resource: "ord", want: true},
 		{name: "a prefix that is longer than the name", rules: []string{"ALLOW User:alice READ on TOPIC PREFIXED orders2 from *"}, op: Read, kind: Topic, resource: "orders", want: false},
 		{name: "every resource", rules: []string{"ALLOW User:alice READ on TOPIC LITERAL * from *"}, op: Read, kind: Topic, resource: "orders", want: true},
 		{name: "a prefixed star is a star", rules: []string{"ALLOW User:alice READ on TOPIC PREFIXED * from *"}, op: Read, kind: Topic, resource: "orders", want: false},

@@ -224,7 +224,7 @@ func TestAlterPartitionRefusals(t *testing.T) {
 		{"another leader epoch", 1, ISRChange{t0, 1, 0, replicas(1)}, kafka.ErrFencedLeaderEpoch},
 		{"not the leader", 2, ISRChange{t0, 0, 0, replicas(1)}, kafka.ErrInvalidRequest},
 		{"another partition epoch", 1, ISRChange{t0, 0, 1, replicas(1)}, ErrInvalidUpdateVersion},
-		{"member that is no replica", 1, ISRChange{t0, 0, 0, replicas(1, 3)}, ErrIneligibleReplica},
+		{"member that is not a replica", 1, ISRChange{t0, 0, 0, replicas(1, 3)}, ErrIneligibleReplica},
 	} {
 		if _, err := c.AlterPartition(r.leader, r.change); err != r.want {
 			t.Errorf("%s: %v, want %v", r.name, err, r.want)

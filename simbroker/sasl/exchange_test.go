@@ -114,7 +114,7 @@ func TestAuthentication(t *testing.T) {
 			want string // the message to the client; empty for success
 		}{
 			{"right", credentials{user: "al=ice,", password: "secret"}, ""},
-			{"right, with the id given twice", credentials{"al=ice,", "al=ice,", "secret"}, ""},
+			{"correct, with the ID given twice", credentials{"al=ice,", "al=ice,", "secret"}, ""},
 			{"wrong password", credentials{user: "al=ice,", password: "Secret"}, invalid[m]},
 			{"unknown user", credentials{user: "bob", password: "secret"}, invalid[m]},
 			{"in another's name", credentials{"bob", "al=ice,", "secret"}, otherID},

@@ -66,7 +66,7 @@ func TestCodeAndMessage(t *testing.T) {
 		{"success", nil, 0, "null"},
 		{"a name says it all", kafka.ErrInvalidTxnState, 48, "null"},
 		{"wrapped with more to say", fmt.Errorf("topic t: %w", kafka.ErrInvalidRequest), 42, "topic t: INVALID_REQUEST"},
-		{"a refusal's own words", &controller.Refusal{Err: kafka.ErrInvalidPartitions, Message: "Topic has 3."}, 37, "Topic has 3."},
+		{"an error with its own message", &controller.Refusal{Err: kafka.ErrInvalidPartitions, Message: "Topic has 3."}, 37, "Topic has 3."},
 		{"no error of Kafka's", fmt.Errorf("disk on fire"), -1, "disk on fire"},
 	} {
 		message := "null"

@@ -49,7 +49,7 @@ type known struct {
 	b      *testing.B
 	nodes  map[int]int32 // coordinators, by partition of __transaction_state
 	groups []int32       // the coordinators of groups, by number
-	listed bool          // all ids were asked for
+	listed bool          // all IDs were listed
 }
 
 // newKnown starts the cluster and initializes all IDs. Its two groups use different partitions of
@@ -134,7 +134,7 @@ type heldExporter struct {
 	end        func() // ends the latest transaction
 
 	sweeping, censuses time.Duration // total time of the sweeps without and with an ID count
-	counted            int           // sweeps with a census
+	counted            int           // sweeps with an ID count
 }
 
 func newHeldExporter(k *known) *heldExporter {

@@ -392,7 +392,7 @@ func TestRestingCluster(t *testing.T) {
 				did(CommitOffset, -50, Act{Group: "g", Topic: "t", Partition: 1, Offset: 8, Maybe: true}),
 				did(CommitOffset, -40, Act{Group: "g", Topic: "t", Partition: 1, Offset: 10}),
 			}, scrape: committedEight},
-		{name: "lost without a word", rules: []string{"lost offsets are not reported"},
+		{name: "lost offsets are not reported", rules: []string{"lost offsets are not reported"},
 			acts: []Act{did(DeleteRecords, -50, Act{Topic: "t", Partition: 0, Offset: 9})},
 			scrape: func(t *testing.T) string {
 				return edit(t, restingScrape, `log_start_offset{topic="t",partition="0"} 0`, `log_start_offset{topic="t",partition="0"} 9`,
@@ -404,7 +404,7 @@ func TestRestingCluster(t *testing.T) {
 		{name: "a log start that goes back", rules: []string{"wrong log start offset"},
 			acts:   []Act{did(DeleteRecords, -50, Act{Topic: "t", Partition: 0, Offset: 3}), did(PauseBroker, -40, Act{Broker: 1}), did(ResumeBroker, -39, Act{Broker: 1})},
 			scrape: func(*testing.T) string { return restingScrape }},
-		{name: "a log start that a kill takes back",
+		{name: "a log start that a kill reverts",
 			acts: []Act{did(DeleteRecords, -50, Act{Topic: "t", Partition: 0, Offset: 3}), did(KillBroker, -40, Act{Broker: 1}), did(StartBroker, -30, Act{Broker: 1}),
 				did(Leader, -20, Act{Topic: "t", Partition: 0, Broker: 1})},
 			scrape: func(*testing.T) string { return restingScrape }},
@@ -516,9 +516,9 @@ func TestCoordinatorsThatMove(t *testing.T) {
 		{"it was seen where it was no more", []Act{
 			observation(-60, 1), did(PauseBroker, -50, Act{Broker: 1}), observation(-48, 1), did(ResumeBroker, -30, Act{Broker: 1}),
 			did(PauseBroker, -1, Act{Broker: 2})}, false},
-		{"it was seen just before it was there no more", []Act{
+		{"it was observed just before it went offline", []Act{
 			observation(-50.5, 1), did(PauseBroker, -50, Act{Broker: 1}), did(ResumeBroker, -30, Act{Broker: 1}), did(PauseBroker, -1, Act{Broker: 2})}, false},
-		{"it was reported by one that had just come back", []Act{
+		{"it was reported by a broker that had just restarted", []Act{
 			observation(-60, 1), did(PauseBroker, -50, Act{Broker: 1}), did(ResumeBroker, -30, Act{Broker: 1}), observation(-29.5, 1),
 			did(PauseBroker, -1, Act{Broker: 2})}, false},
 		{"it was seen again when all was well", []Act{

@@ -212,7 +212,7 @@ var table = []row{
 		want: []response{{"", "0 none"}, {"DELETE group g", "0 [g]"}},
 	},
 	{
-		name: "with the cluster's right",
+		name: "with the cluster ACL",
 		send: func(*world) kmsg.Request { return kmsg.NewPtrListGroupsRequest() }, show: groups,
 		want: []response{{"", "0 none"}, {"DESCRIBE cluster", "0 [g h]"}},
 	},
@@ -238,7 +238,7 @@ var table = []row{
 		want: []response{{"", "29 0"}, {"CREATE topic new", "0 29"}, {"DESCRIBE_CONFIGS topic new", "0 0"}},
 	},
 	{
-		name: "with the cluster's right",
+		name: "with the cluster ACL",
 		send: func(*world) kmsg.Request { return createTopic("new") },
 		want: []response{{"", "29 0"}, {"CREATE cluster", "0 29"}, {"ALTER_CONFIGS topic new", "0 0"}},
 	},
@@ -258,7 +258,7 @@ var table = []row{
 		want: []response{{"", "[null 29]"}, {"DESCRIBE topic orders", "[orders 29]"}},
 	},
 	{
-		name: "with the cluster's right",
+		name: "with the cluster ACL",
 		send: func(*world) kmsg.Request { return deleteTopic("missing", [16]byte{}) }, show: deletedTopics,
 		want: []response{{"", "[missing 29]"}, {"DELETE cluster", "[missing 3]"}},
 	},
@@ -286,7 +286,7 @@ var table = []row{
 		want: []response{{"", "31"}, {"READ topic orders", "31"}, {"WRITE topic missing", "0"}},
 	},
 	{
-		name: "with the cluster's right",
+		name: "with the cluster ACL",
 		send: func(*world) kmsg.Request { return kmsg.NewPtrInitProducerIDRequest() },
 		want: []response{{"", "31"}, {"IDEMPOTENT_WRITE cluster", "0"}},
 	},
@@ -301,7 +301,7 @@ var table = []row{
 		want: []response{{"", "29"}, {"DESCRIBE topic orders", "0"}},
 	},
 	{
-		name: "with the cluster's right",
+		name: "with the cluster ACL",
 		send: func(*world) kmsg.Request {
 			req := kmsg.NewPtrOffsetForLeaderEpochRequest()
 			req.ReplicaID = -1
@@ -354,7 +354,7 @@ var table = []row{
 		want: []response{{"", "31"}, {"WRITE topic missing", "31"}, {"CLUSTER_ACTION cluster", "3"}},
 	},
 	{
-		name: "with the administrator's right",
+		name: "with the administrator's ACL",
 		send: func(*world) kmsg.Request { return markers("missing") },
 		want: []response{{"", "31"}, {"ALTER cluster", "3"}},
 	},

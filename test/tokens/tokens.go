@@ -129,7 +129,7 @@ func (i *Issuer) serveToken(w http.ResponseWriter, r *http.Request) {
 func respond(w http.ResponseWriter, status int, document any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(document) // a client that went away
+	_ = json.NewEncoder(w).Encode(document) // the client disconnected
 }
 
 // Token signs a token (RFC 7515, RS256).

@@ -217,7 +217,7 @@ func TestDeleteRecordsResponses(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		to   int64
-		code int16 // −1: no answer
+		code int16 // −1: no response
 		low  int64
 		want []oracle.Act
 	}{

@@ -102,7 +102,7 @@ func TestH11Retention(t *testing.T) {
 		cl.expectFetch("eight days", "G1", true, "orders-0=5")
 		cl.expectState("its member is there", "G1", group.Stable)
 	})
-	t.Run("members that are no consumers keep everything", func(t *testing.T) {
+	t.Run("members of another protocol type keep all offsets", func(t *testing.T) {
 		cl := newCluster(t)
 		c := cl.consumers("G1", 1)
 		c.protocolType, c.session = "connect", 30*time.Minute
@@ -139,7 +139,7 @@ func TestH11Retention(t *testing.T) {
 		cl.pass(20 * time.Minute)
 		cl.expectFetch("70 minutes", "G1", true, "")
 	})
-	t.Run("what the log refuses is tried again", func(t *testing.T) {
+	t.Run("a rejected write is retried", func(t *testing.T) {
 		cl := newCluster(t)
 		cl.simple("G1", 5)
 		cl.appendErr = kafka.ErrNotEnoughReplicas

@@ -307,7 +307,7 @@ func TestShareDeleteRaces(t *testing.T) {
 		want      error
 	}{
 		{"nothing happens", func(*cluster) {}, nil},
-		{"a member comes", func(cl *cluster) {
+		{"a member joins", func(cl *cluster) {
 			cl.ShareHeartbeat(cl.sharer("G1", "b", "orders").request(), func(group.ShareHeartbeatResult, error) {})
 		}, kafka.ErrNonEmptyGroup},
 		{"the coordinator moves", func(cl *cluster) { cl.Unload(cl.PartitionFor("G1")) }, kafka.ErrNotCoordinator},

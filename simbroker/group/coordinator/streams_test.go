@@ -436,8 +436,8 @@ func TestStreamsGroupAndOffsets(t *testing.T) {
 		want error
 	}{
 		{"present epoch", commit("a", 3, 0), nil},
-		{"older epoch, its own since then", commit("a", 2, 0), nil},
-		{"older epoch, of before it was its own", commit("b", 2, 1), kafka.ErrStaleMemberEpoch},
+		{"older epoch, owned since then", commit("a", 2, 0), nil},
+		{"older epoch, assigned later", commit("b", 2, 1), kafka.ErrStaleMemberEpoch},
 		{"newer epoch", commit("a", 4, 0), kafka.ErrStaleMemberEpoch},
 		{"unknown member", commit("x", 3, 0), kafka.ErrUnknownMemberID},
 	} {

@@ -55,7 +55,7 @@ tally T1 of S1 => 4 once, 2 lost, 0 doubled
 	"one instance is no storm": `topic T1
 storm X1 T1-0 instances=1 turns=2 => 1 started, 2 written, 2 committed
 `,
-	"who wakes is the same user": `property authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+	"a resumed instance keeps its user": `property authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 property super.users=User:ANONYMOUS
 topic T1
 insert S1 2

@@ -201,7 +201,7 @@ func refusals(t *testing.T, d *desk) {
 		{"a field that does not exist", `{apiVersion: v1, kind: ConfigMap, metadata: {name: c}, dat: {a: b}}`, `unknown field "dat"`},
 		{"a field that a monitor has not", `{apiVersion: monitoring.coreos.com/v1, kind: PodMonitor, metadata: {name: m}, spec: {selector: {}, podMetricsEndpoints: [{prt: metrics}]}}`, `unknown field "spec.podMetricsEndpoints[0].prt"`},
 		{"an invalid interval", `{apiVersion: monitoring.coreos.com/v1, kind: PodMonitor, metadata: {name: m}, spec: {selector: {}, podMetricsEndpoints: [{port: metrics, interval: "15"}]}}`, `podMetricsEndpoints[0].interval`},
-		{"a pod that may do what it likes", pod, `violates PodSecurity "restricted:latest"`},
+		{"an unrestricted pod", pod, `violates PodSecurity "restricted:latest"`},
 		{"a pod without its account", strings.Replace(pod, "spec: {", "spec: {serviceAccountName: nobody, ", 1), `nobody`},
 	} {
 		d.write(t, "refused.yaml", c.manifest)

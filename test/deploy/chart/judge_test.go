@@ -103,7 +103,7 @@ spec:
 		{"another label in the selector", "matchLabels: {app: x}", "matchLabels: {app: other}", "does not match template `labels`"},
 		{"an unknown field", "image: i", "image: i\n          imagePullPolice: Always", `unknown field "spec.template.spec.containers[0].imagePullPolice"`},
 		{"a key twice", "image: i", "image: i\n          image: j", `key "image" already set`},
-		{"a volume that is not there", "image: i", "image: i\n          volumeMounts: [{name: v, mountPath: /v}]", `spec.template.spec.containers[0].volumeMounts[0].name: Not found: "v"`},
+		{"a missing volume", "image: i", "image: i\n          volumeMounts: [{name: v, mountPath: /v}]", `spec.template.spec.containers[0].volumeMounts[0].name: Not found: "v"`},
 		{"a port's name that is too long", "image: i", "image: i\n          ports: [{containerPort: 1, name: a-name-of-sixteen}]", "must be no more than 15"},
 		{"a probe of an unknown port", "image: i", "image: i\n          livenessProbe: {httpGet: {path: /, port: a_b}}", "must contain only alpha-numeric"},
 		{"a request above its limit", "image: i", "image: i\n          resources: {requests: {memory: 2Mi}, limits: {memory: 1Mi}}", "must be less than or equal to memory limit"},

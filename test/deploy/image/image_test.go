@@ -65,7 +65,7 @@ func TestImage(t *testing.T) {
 	m := manifest(t, blobs, digest)
 	t.Run("how it is run", func(t *testing.T) { checkConfig(t, blobs[m.Config.Digest]) })
 	root := filepath.Join(folder, "root")
-	t.Run("what it holds", func(t *testing.T) { checkFiles(t, extract(t, blobs, m, root), root) })
+	t.Run("contents", func(t *testing.T) { checkFiles(t, extract(t, blobs, m, root), root) })
 	t.Run("it runs with the least", func(t *testing.T) { checkRun(t, root) })
 }
 

@@ -59,8 +59,8 @@ type world struct {
 	tokenHandler string // the brokers' class that checks tokens
 
 	mu      sync.Mutex
-	secrets map[string]string // by what they are
-	outputs map[string]string // by what they come from
+	secrets map[string]string // by description
+	outputs map[string]string // by source
 }
 
 // newWorld makes certificates, passwords and token endpoints.

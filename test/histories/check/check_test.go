@@ -74,7 +74,7 @@ func TestOffsets(t *testing.T) {
 	see(1, LogEnd, 10, 3, 4)
 	see(1, LastStable, 9, 5, 6)
 	see(2, HighWatermark, 8, 7, 8) // another leader may trail
-	see(1, LogEnd, 8, 1, 9)        // asked before any answer
+	see(1, LogEnd, 8, 1, 9)        // sent before any response
 	complain(t, o.List())
 	see(1, LogEnd, 9, 10, 11)
 	complain(t, o.List(), "log end offset 9 after high watermark 10", "log end offset 9 after log end offset 10")
