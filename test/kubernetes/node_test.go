@@ -161,6 +161,8 @@ func startKafka(t *testing.T, dir string, brokers int) *kafka.Cluster {
 		Version: kafka.Version(t), Brokers: brokers, Parent: kafka.InMemory(),
 		Listeners:  map[string]string{"DIRECT": "PLAINTEXT", "NAT": "PLAINTEXT", "SCRAM": "SASL_SSL"},
 		Advertised: advertised,
+		// Without the optimizing compiler, a broker encrypts only a few megabytes per second.
+		JVM: []string{"-XX:TieredStopAtLevel=4"},
 		Properties: map[string]string{
 			"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 			"super.users":           "User:ANONYMOUS", "allow.everyone.if.no.acl.found": "true",
