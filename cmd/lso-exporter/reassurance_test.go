@@ -19,7 +19,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-var outageSeeds = flag.Int("outage-seeds", 12, "the number of histories in TestNoReassuringResultIsFalse")
+var outageSeeds = flag.Int("outage-seeds", 17, "the number of histories in TestNoReassuringResultIsFalse")
 
 // outageHistory is one seeded history. Its exporter can be replaced between any two events.
 type outageHistory struct {
