@@ -178,7 +178,7 @@ func wrongWithGo(t *testing.T, text string) (problems []string) {
 		}
 		return nil
 	}
-	if !slices.Contains([]string{"build", "install", "run", "test"}, words[0]) {
+	if !slices.Contains([]string{"build", "install", "run", "test", "vet"}, words[0]) {
 		return []string{"unknown command: go " + words[0]}
 	}
 	source := ""
