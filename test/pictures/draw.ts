@@ -21,7 +21,7 @@ async function drawRow(page: Page, dashboard: string, row: string, variables: Re
 
 async function main(): Promise<void> {
   const browser = await chromium.launch({ executablePath: "/usr/bin/chromium", args: ["--no-sandbox", "--disable-gpu", "--disable-background-networking"] });
-  const page = await browser.newPage({ viewport: { width: 1200, height: 520 }, timezoneId: "UTC", bypassCSP: true });
+  const page = await browser.newPage({ viewport: { width: 1320, height: 545 }, timezoneId: "UTC", bypassCSP: true });
   page.on("pageerror", (error) => { console.error(error); process.exitCode = 1; });
   await page.route((url) => url.hostname !== "127.0.0.1", (route) => route.abort());
   await page.goto(exporter);

@@ -77,6 +77,9 @@ function content(panel: Panel, frames: DataFrame[], width: number, height: numbe
     const field = frames[0].fields[1];
     return <BigValue {...{ width, height, theme }} value={field.display!(field.values[0])} colorMode={BigValueColorMode.Background} graphMode={BigValueGraphMode.None} justifyMode="center" />;
   }
+  if (frames.length === 0) {
+    return <div style={{ height, display: "grid", placeItems: "center", color: theme.colors.text.secondary }}>{panel.fieldConfig.defaults.noValue || "No data"}</div>;
+  }
   if (panel.type === "table") {
     return <Table {...{ width, height }} data={frames[0]} fieldConfig={panel.fieldConfig} initialSortBy={panel.options.sortBy} />;
   }
