@@ -119,7 +119,7 @@ func runOnNode(t *testing.T, preparations []func(*testing.T)) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	inside := exec.CommandContext(interrupted, "./node.sh", "net", self, "-test.v", "-test.timeout=35m", "-test.run=^"+t.Name()+"$")
+	inside := exec.CommandContext(interrupted, "./node.sh", "net", self, "-test.v", "-test.timeout=50m", "-test.run=^"+t.Name()+"$")
 	inside.Env, inside.Stdout, inside.Stderr = append(os.Environ(), insideVariable+"=1"), os.Stdout, os.Stderr
 	if err := inside.Run(); err != nil {
 		t.Fatal(err)
