@@ -3,8 +3,6 @@ package alerting
 import (
 	"fmt"
 	"time"
-
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
 // absentAfter is how long rules may exist without any exporter. It leaves time to install one.
@@ -165,7 +163,7 @@ func (s scope) exporterBlind() Alert {
 		Summary:     "Kafka is down, or no exporter reads any offsets of " + s.toCluster(),
 		Description: "The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.",
 		NextStep:    "Run lso-exporter diagnose with the exporter's configuration, which names the cause. If the brokers are down, restore them first.",
-		Runbook:     condition.Unavailable.Runbook,
+		Runbook:     "exporter-incomplete",
 		Meaning:     "No exporter of a cluster reads the offsets of any partition.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}

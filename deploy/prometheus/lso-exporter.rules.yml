@@ -766,7 +766,7 @@ groups:
           detail: '{{with printf `group by(broker) (kafka_fault_missing_broker_info{broker!="",cluster=%q})` (or $labels.cluster "") | query}}No response from the brokers:{{range $i, $s := .}}{{if lt $i 1000}}{{if $i}},{{end}} {{printf "%q" $s.Labels.broker}}{{end}}{{end}}{{if gt (len .) 1000}} and more, {{len .}} in all{{end}}. {{end}}'
           impact: '{{with printf `group by(group) (kafka_fault_waiting_info{group!="",cluster=%q})` (or $labels.cluster "") | query}}Waiting groups:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.group}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}{{with printf `group by(application) (kafka_fault_waiting_info{application!="",cluster=%q})` (or $labels.cluster "") | query}}Waiting producers:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.application}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}'
           next_step: Run lso-exporter diagnose with the exporter's configuration, which names the cause. If the brokers are down, restore them first.
-          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/kafka-unavailable.md
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-incomplete.md
           summary: Kafka is down, or no exporter reads any offsets of {{with $labels.cluster}}cluster {{.}}{{else}}the cluster{{end}}
       - alert: LSOExporterTargetBlind
         expr: |
