@@ -200,7 +200,7 @@ func TestASecondEventHidesNoPage(t *testing.T) {
 			}
 			for j, e := range secondEvents {
 				seeds := *pairSeeds
-				if sampled := (i+2)%len(secondEvents) == j; sampled {
+				if sampled := (i+3)%len(secondEvents) == j; sampled { // each failure and each event once
 					seeds = max(1, seeds)
 				}
 				if f.subject == "cluster" && strings.HasPrefix(e.name, "an offline partition") {
