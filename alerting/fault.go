@@ -13,7 +13,7 @@ const maxBrokers = 1000
 const untilFaultPages = `
 # A fault that remains has its own page, and this page stays open until that one has been sent.
 or 0 * max by($cluster) (ALERTS{alertname="LSOExporterBlind",alertstate="firing"}) and on($cluster) (
-  kafka_alert_due_after_seconds{subject="fault",id!~"KafkaGroup.*"} < +Inf unless on($cluster,id) lso_exporter:firing{} offset 1m
+  kafka_alert_due_after_seconds{subject="fault"} < +Inf unless on($cluster,id) lso_exporter:firing{} offset 1m
 )`
 
 // describeFault adds who waits for Kafka, and the nearest deadline, to an alert on a cluster. Each sidecar

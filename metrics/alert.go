@@ -138,6 +138,9 @@ const maxAlerts = 10_000
 func forEarlierRules(fault alert.Alert) *alert.Alert {
 	fault.Name = condition.Stopped.Alert
 	fault.Detail = fault.WholeDetail()
+	// That file would continue the wait of any fault of the last 15 minutes.
+	fault.Episode = ""
+	fault.Unlearned = ""
 	return &fault
 }
 

@@ -755,7 +755,7 @@ groups:
           unless max by(cluster) (kafka_fault_partitions)
           # A fault that remains has its own page, and this page stays open until that one has been sent.
           or 0 * max by(cluster) (ALERTS{alertname="LSOExporterBlind",alertstate="firing"}) and on(cluster) (
-            kafka_alert_due_after_seconds{subject="fault",id!~"KafkaGroup.*"} < +Inf unless on(cluster,id) lso_exporter:firing offset 1m
+            kafka_alert_due_after_seconds{subject="fault"} < +Inf unless on(cluster,id) lso_exporter:firing offset 1m
           )
         for: 5m
         labels:

@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
@@ -28,8 +29,9 @@ const brokerRestart = 5 * time.Minute
 // sameStep is how far apart the coordinators and other partitions may fail or recover, and be one event.
 const sameStep = 2 * time.Minute
 
-// faultKey is the Episode and the Unlearned of every fault. With both, the rules give an exporter that
-// only presumes a fault the start and the threshold that its predecessor had.
+// faultKey is the Unlearned of every fault. With it, the rules give an exporter that only presumes a fault
+// the start and the threshold that its predecessor had. The missing brokers are the Episode, so that the
+// steps of a rolling restart do not continue each other.
 const faultKey = "fault"
 
 // StartPeriod is how long a new exporter may need to find a problem that is older than the exporter.
@@ -60,7 +62,7 @@ type downtime struct {
 
 // condition applies a view with some fault, and returns the condition of an extent.
 func (d *downtime) condition(s *evaluation, extent outage.Extent) (c Condition, holds bool) {
-	c = Condition{Subject: Subject{Affects: extent}, Episode: faultKey, Unlearned: faultKey}
+	c = Condition{Subject: Subject{Affects: extent}, Episode: fmt.Sprint(s.Outages.MissingBrokers()), Unlearned: faultKey}
 	c.delay(delay.BrokerRestart, min(brokerRestart, s.policy.StoppedAlertsAfter))
 	switch {
 	case s.Outages.Fault.Affects(extent):

@@ -92,6 +92,23 @@ var evidenceStories = []*story{{
 	},
 	paged: dueBy{}, wanted: map[string]wanted{".*": noPage},
 }, {
+	name: "the exporter restarts during a rolling restart", cluster: spareBrokers, length: 28 * minute,
+	setup: func(w *world) {
+		w.placed("legacy", []int32{2}, []int32{3}).fed().readBy("archive", always)
+		w.down(breaks, breaks+2*minute, 2)
+		w.down(22*minute, 24*minute, 3)
+		w.restarts = func() bool { return w.now == 23*minute }
+	},
+	wanted: map[string]wanted{".*": nothing},
+}, {
+	name: "the exporter restarts before a fault has paged", cluster: spareBrokers, length: 42 * minute, exporters: [][]string{nil},
+	setup: func(w *world) {
+		w.placed("legacy", []int32{3}).fed().readBy("archive", always)
+		w.down(breaks, never, 3)
+		w.restarts = func() bool { return w.now == breaks+2*minute }
+	},
+	wanted: map[string]wanted{"cluster": onePage(breaks, breaks+8*minute)},
+}, {
 	name: "the only waiting group is deleted", cluster: spareBrokers, length: 38 * minute,
 	setup: func(w *world) {
 		w.placed("legacy", []int32{3}).fed().readBy("archive", w.except(breaks, never))

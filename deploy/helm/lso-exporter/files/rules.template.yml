@@ -755,7 +755,7 @@ groups:
           unless max by(__cluster__) (kafka_fault_partitions)
           # A fault that remains has its own page, and this page stays open until that one has been sent.
           or 0 * max by(__cluster__) (ALERTS{alertname="LSOExporterBlind",alertstate="firing"}) and on(__cluster__) (
-            kafka_alert_due_after_seconds{subject="fault",id!~"KafkaGroup.*"} < +Inf unless on(__cluster__,id) lso_exporter:firing offset 1m
+            kafka_alert_due_after_seconds{subject="fault"} < +Inf unless on(__cluster__,id) lso_exporter:firing offset 1m
           )
         for: __duration/alerts.exporter_down/100/0/0__
         labels:
