@@ -150,6 +150,15 @@ func TestATicketLeadsToItsRecords(t *testing.T) {
 	}
 }
 
+func TestASelectionThatExcludesTheRangeIsNoSuccess(t *testing.T) {
+	watching(t, 1, onlyOrders, func(n *numbered) {
+		n.loseCommit(41*time.Second, 3)
+		for _, flags := range []string{"2 --producer-id=77", "2-4 --producer-id=77", "2 --topic=__transaction_state"} {
+			n.command(1, "repair --range=orders:0:"+flags, "exclude its transaction")
+		}
+	})
+}
+
 func TestAWrongRangeWritesNothing(t *testing.T) {
 	watching(t, 1, onlyOrders, func(n *numbered) {
 		n.loseCommit(41*time.Second, 3)

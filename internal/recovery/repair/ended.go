@@ -24,6 +24,8 @@ type search struct {
 	named, related []*evidence.Stretch
 	// deleted are the named ranges of which Kafka has deleted records.
 	deleted []Range
+	// occupied are the named ranges that have a transaction to check, whether or not it is selected.
+	occupied []Range
 }
 
 // searchEnded runs after the open transactions are in the plan.
@@ -46,6 +48,9 @@ func (p *Plan) searchEnded(ctx context.Context, cluster *logread.Cluster, partit
 		evidence.Decide(ctx, cluster, s.related)
 	}
 	s.named = slices.DeleteFunc(s.named, func(x *evidence.Stretch) bool { return !p.request.wantsPartition(x.Partition) })
+	if len(s.named)+len(s.related) == 0 {
+		p.unselected = s.occupied
+	}
 	return s
 }
 
@@ -76,8 +81,21 @@ func (s *search) scanRange(ctx context.Context, r Range) error {
 	case !bounded && !slices.ContainsFunc(slices.Concat(found.Suspects, found.Open), selected):
 		return errors.New("no transaction starts there: check the offset and the cluster")
 	}
+	if slices.ContainsFunc(found.Suspects, selected) || (!bounded && slices.ContainsFunc(found.Open, selected)) {
+		s.occupied = append(s.occupied, r)
+	}
 	s.named = append(s.named, s.collect(found, w, selected)...)
 	return nil
+}
+
+// refuseEmptySelection fails a plan that is empty only because the other flags exclude the named records.
+func (p *Plan) refuseEmptySelection() {
+	if len(p.Transactions)+len(p.Unresolved)+len(p.Unchecked) > 0 || p.request.selectors() == 0 {
+		return
+	}
+	for _, r := range p.unselected {
+		p.unchecked(r, errors.New("the other flags exclude its transaction: correct or remove --topic, --partition, --producer-id and --transactional-id"))
+	}
 }
 
 var errDeleted = errors.New("retention or compaction has deleted records, so Kafka cannot show whether they were delivered: restore a backup if one has them, or compare the topic with the application's log")

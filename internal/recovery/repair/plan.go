@@ -147,6 +147,9 @@ type Plan struct {
 	// Remaining is set by FindRemaining.
 	Remaining []Remaining `json:"still_hanging,omitempty"`
 
+	// unselected are the named ranges with a transaction, if the selection has none of them.
+	unselected []Range
+
 	request Request
 	live    int // selected open transactions that were not examined
 }

@@ -80,8 +80,12 @@ func (req Request) statesRange() bool {
 
 // onlyRanges reports whether the ranges are the whole selection.
 func (req Request) onlyRanges() bool {
-	others := len(req.Topics) + len(req.TransactionalIDs) + len(req.ProducerIDs)
-	return req.statesRange() || (len(req.Ranges) > 0 && others == 0)
+	return req.statesRange() || (len(req.Ranges) > 0 && req.selectors() == 0)
+}
+
+// selectors counts the topics and producers to which the request is limited.
+func (req Request) selectors() int {
+	return len(req.Topics) + len(req.TransactionalIDs) + len(req.ProducerIDs)
 }
 
 func (req Request) wantsPartition(tp logread.TopicPartition) bool {

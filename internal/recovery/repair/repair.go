@@ -101,6 +101,7 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	}
 	evidence.AddOffsets(ctx, cluster, examined)
 	plan.Transactions = append(plan.Transactions, aborted...)
+	plan.refuseEmptySelection()
 	r.previewRewrites(ctx, cluster, plan)
 	plan.decideOnAborted()
 	r.checkCopies(ctx, cluster, plan)
