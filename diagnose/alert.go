@@ -23,6 +23,8 @@ type Alert struct {
 	Application     string        `json:"application,omitempty"`
 	TransactionalID string        `json:"transactional_id,omitempty"`
 	Broker          *lag.BrokerID `json:"broker,omitempty"`
+	// Affects is "coordinators" on that step of a Kafka fault.
+	Affects string `json:"affects,omitempty"`
 
 	// Since is when the problem began. DueInSeconds is the time until a pending alert is due.
 	Since        time.Time `json:"since"`
@@ -42,7 +44,7 @@ type Alert struct {
 
 func newAlert(a *alert.Alert) Alert {
 	out := Alert{
-		Name: a.Name, Severity: a.Severity(), State: string(a.State), Group: a.Group, Topic: a.Topic, Application: a.Application(),
+		Name: a.Name, Severity: a.Severity(), State: string(a.State), Group: a.Group, Topic: a.Topic, Application: a.Application(), Affects: string(a.Affects),
 		Since: a.Since, Deadline: a.Deadline, Summary: a.Title, NextStep: a.Step, Command: a.Command, Detail: a.WholeDetail(), Runbook: runbookOf(a.Kind),
 	}
 	if n, err := strconv.ParseInt(a.Partition, 10, 32); err == nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 )
 
 // MaxNextStep is the most bytes of Text.NextStep. The step is a label value, and a command that was
@@ -23,6 +24,9 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		fault := FaultText(&w.view.Outages)
 		fault.Command = t.Command
 		t = fault
+		if c.Affects == outage.Coordinators {
+			t.Title += " (coordinators)"
+		}
 	case condition.Stalled:
 		w.writeStall(&t, c)
 	case condition.NearTimeout:

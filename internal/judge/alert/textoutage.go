@@ -149,14 +149,20 @@ func listUpTo(items []string, limit int) string {
 
 // StepDuringOutage returns the advice for a group or a transaction whose clock has stopped.
 func StepDuringOutage(service outage.Service, outages *outage.Set) string {
-	if service == outage.Recovering && !outages.Suspected() {
+	if service == outage.Recovering && !onlySuspected(outages) {
 		return "Kafka has just recovered from a fault. Check that the application reconnects."
 	}
-	return describeService(outages) + ": " + describeBrokers(outages) + ". " + restoreStep(outages, !outages.Suspected())
+	return describeService(outages) + ": " + describeBrokers(outages) + ". " + restoreStep(outages, !onlySuspected(outages))
+}
+
+// onlySuspected reports whether a client may wait for a fault that is not proven. A suspicion for which
+// nobody waits does not weaken a proven fault.
+func onlySuspected(outages *outage.Set) bool {
+	return outages.Suspected() && (outages.Fault == nil || !outage.AllProven(outages.Fault.Partitions))
 }
 
 func describeService(outages *outage.Set) string {
-	if outages.Suspected() {
+	if onlySuspected(outages) {
 		return "Kafka may be unable to serve it"
 	}
 	return "Kafka cannot serve it"

@@ -65,3 +65,14 @@ func TestTheStepOfAWaitingClientFollowsTheOutage(t *testing.T) {
 		}
 	}
 }
+
+// A cluster without transactions has no __transaction_state, which looks like a hidden topic.
+func TestAnIdleSuspicionDoesNotWeakenAProvenFault(t *testing.T) {
+	coordinator := outage.Replication{Key: outage.Key{Topic: outage.OffsetsTopic}, Leader: -1, Replicas: []int32{2, 3}}
+	var tracker outage.Tracker
+	tracker.Begin(time.Unix(1, 0), &outage.Reading{Brokers: []int32{1}, Degraded: []outage.Replication{coordinator}, Coordinators: map[string]int{outage.OffsetsTopic: 1}})
+	tracker.Wait(outage.Group("billing"), tracker.Impairment(coordinator.Key))
+	if step := StepDuringOutage(outage.Unserved, new(tracker.End())); !strings.HasPrefix(step, "Kafka cannot serve it") || strings.Contains(step, "ACL") {
+		t.Error(step)
+	}
+}

@@ -53,7 +53,7 @@ var (
 		{
 			name: "two of three brokers are down", length: 36 * minute, setup: twoBrokersDown, paged: onlyKafka, wanted: eightMinutes,
 			says: map[string][]string{"cluster": {
-				"brokers 2 and 3 are down", "Restore the brokers", "Too few in-sync replicas: __consumer_offsets (3 partitions), __transaction_state (3 partitions)",
+				"brokers 2 and 3 are down (coordinators)", "Restore the brokers", "Too few in-sync replicas: __consumer_offsets (3 partitions), __transaction_state (3 partitions)",
 				"Waiting groups: ok-billing, ok-pricing, ok-search and ok-sessions.", "Waiting producers: ok-pricing and ok-sessions.", `"ok-sessions" times out at`,
 			}},
 		},
