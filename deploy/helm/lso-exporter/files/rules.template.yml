@@ -108,10 +108,12 @@ groups:
             and on(__cluster__,job) kafka_fault_unseen_info{topic="__consumer_offsets"}
             unless on(__cluster__,group) kafka_group_members
           # A new exporter needs up to five minutes to find a problem. If keep_firing_for is shorter, only the
-          # process that found an alert due ends it sooner.
+          # process that reported an alert ends it sooner.
           or lso_exporter:alert{job!=""} > time() - 300 + __seconds/alerts.keep_firing/100/0/0__ unless on(__cluster__,id) (
-            lso_exporter:alert{due="true"} and on(__cluster__,job,instance) lso_exporter_alerts_current
+            lso_exporter:alert and on(__cluster__,job,instance) lso_exporter_alerts_current
             unless on(__cluster__,job,instance) resets(lso_exporter_sweeps_total[5m]) > 0
+            # A crash loop and repeated timeouts are reported with gaps until the new exporter finds them due.
+            unless lso_exporter:alert{due="false",alertname=~"KafkaGroupStopped|KafkaProducersNotCommitting"}
           )
       - record: lso_exporter:stopping
         expr: |
