@@ -188,6 +188,10 @@ func (t *Tracker) resume(before, a *Alert) {
 		a.delay(delay.Settling, a.notBefore)
 		a.Unlearned = ""
 	}
+	if before.State == Due {
+		// This reason only keeps an alert from beginning, and no setting changes it.
+		a.decide(a.delays.Without(delay.MoreSpecific))
+	}
 	a.standing = before.standing
 	if t.reconfigured && a.DueAfter > max(before.DueAfter, a.For) {
 		a.standing = postponed

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -342,6 +344,28 @@ func TestOnlyTheSweepAfterAReloadPostponesADueAlert(t *testing.T) {
 	s.conditions.Reconfigure(s.policy) // to the tracker of alerts, this looks like learning
 	s.run(time.Minute, s.catchUp)
 	s.expect(t, "LSOStalled due")
+}
+
+func TestAReloadDoesNotEndAPageThatAWiderOneFollowed(t *testing.T) {
+	tracker := NewTracker(options)
+	fault := condition.Condition{Kind: condition.Unavailable, Concern: condition.Trouble, For: 6 * time.Minute}
+	fault.Delays = fault.Delays.With(delay.BrokerRestart, 5*time.Minute)
+	expect := func(when string, want State) {
+		t.Helper()
+		fault.For += sweepInterval
+		view := &lag.View{Ended: origin.Add(fault.For)}
+		view.Outages.Fault = new(outage.Fault)
+		set := tracker.Decide(view, &condition.Set{All: []condition.Condition{fault}})
+		if got := set.All[0].State; got != want {
+			t.Errorf("%s, the alert is %s, want %s", when, got, want)
+		}
+	}
+	expect("at first", Due)
+	fault.Delays = fault.Delays.With(delay.MoreSpecific, delay.Open)
+	expect("beside the wider page", Due)
+	tracker.Reconfigure(options)
+	expect("after a reload", Due)
+	expect("one sweep later", Due)
 }
 
 func TestAnExporterThatReadsNoPartitionIsNotCurrent(t *testing.T) {
