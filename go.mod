@@ -77,5 +77,3 @@ require (
 	golang.org/x/text v0.42.0
 	golang.org/x/time v0.15.0 // indirect
 )
-
-tool github.com/lso-exporter/lso-exporter/cmd/lso-exporter

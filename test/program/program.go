@@ -8,10 +8,16 @@ import (
 	"testing"
 )
 
-// build uses the tool directive in go.mod. The go command keeps tools in its build
-// cache, so all test packages share one binary.
+const mainPackage = "github.com/lso-exporter/lso-exporter/cmd/lso-exporter"
+
+// build returns the binary that "go run" keeps in the build cache, so all test packages share one.
+// Unlike "go tool", it follows GOFLAGS, and so reuses the packages that were compiled for the tests.
 var build = sync.OnceValues(func() (string, error) {
-	path, err := exec.Command("go", "tool", "-n", "lso-exporter").Output()
+	// A run that has to link uses a temporary file. Only the next one names the cached copy.
+	if err := exec.Command("go", "run", mainPackage, "--version").Run(); err != nil {
+		return "", err
+	}
+	path, err := exec.Command("go", "run", "-exec", "echo", mainPackage).Output()
 	return strings.TrimSpace(string(path)), err
 })
 
