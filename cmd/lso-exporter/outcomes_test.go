@@ -19,6 +19,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
@@ -86,8 +87,9 @@ func TestOutcomesCostAHealthyClusterNoRequest(t *testing.T) {
 	}
 }
 
-func TestAThousandHangsAreReadOnce(t *testing.T) {
-	const hangs, producers = 1000, 2
+func TestManyHangsAreReadOnce(t *testing.T) {
+	const producers = 2
+	hangs := matrix.Choose(200, 1000)
 	inDirectory(t, func(t *testing.T) {
 		s := newFragile(t, "")
 		s.create("orders", slices.Repeat([][]int32{fragile}, hangs)...)

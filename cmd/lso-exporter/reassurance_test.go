@@ -16,10 +16,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-var outageSeeds = flag.Int("outage-seeds", 17, "the number of histories in TestNoReassuringResultIsFalse")
+var outageSeeds = flag.Int("outage-seeds", matrix.Choose(4, 17), "the number of histories in TestNoReassuringResultIsFalse")
 
 // outageHistory is one seeded history. Its exporter can be replaced between any two events.
 type outageHistory struct {

@@ -18,10 +18,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	incidentlog "github.com/lso-exporter/lso-exporter/internal/monitor/incident"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
-var outages = flag.Int("outages", 3, "the number of seeded broker faults")
+var outages = flag.Int("outages", matrix.Choose(1, 3), "the number of seeded broker faults")
 
 // breaks is when most outages begin. The exporter knows the applications by then.
 const breaks = 14 * minute
@@ -144,7 +145,7 @@ var (
 )
 
 func TestOutageStories(t *testing.T) {
-	for _, s := range outageStories {
+	for _, s := range matrix.Sample(outageStories, 3) {
 		s.cluster = threeReplicas
 		t.Run(s.name, s.check)
 	}

@@ -9,10 +9,11 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-var retentionCount = flag.Int("retention", 5, "number of histories with retention; five cover every workload")
+var retentionCount = flag.Int("retention", matrix.Choose(2, 5), "number of histories with retention; five cover every workload")
 
 // conduct is how a consumer of a topic with a short retention behaves.
 type conduct string
