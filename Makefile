@@ -5,6 +5,8 @@ TASKS = help build generate pictures list-checks judge
 PARTS_OF_CI = test lint alerts
 ON_DEMAND = suites bench bench-process
 
+# PACKAGES are those that "make test" tests. ARGS adds flags.
+PACKAGES ?= ./...
 # KAFKA is the version of the real Kafka for tests (needs Java 17 and Maven).
 KAFKA ?= 4.3.1
 # ON_KAFKA are the packages whose default and long tests depend on that version.
@@ -32,6 +34,12 @@ CHECKS = $(filter-out $(TASKS) $(PARTS_OF_CI) $(ON_DEMAND),$(TARGETS))
 # Checks run every case of a test, where "make test" runs a sample.
 $(CHECKS) alerts: export LSO_FULL = 1
 
+# Compiling costs more than the tests do. Everyday targets therefore compile this module without
+# inlining and debug information, and let the tools trade memory for time. They share one set of
+# flags, and so one build cache. The checks compile as a release does.
+test generate lint: export GOFLAGS += '-gcflags=github.com/lso-exporter/lso-exporter/...=-l -dwarf=false'
+test generate lint: export GOGC ?= 400
+
 help: ## Show this list.
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 15
 
@@ -39,7 +47,7 @@ build: ## Build ./lso-exporter.
 	go build -trimpath -o lso-exporter ./cmd/lso-exporter
 
 test: ## Run the tests that need only Go, with a sample of each large matrix.
-	go test -vet=off ./...
+	go test -vet=off $(PACKAGES) $(ARGS)
 
 race: ## Run all their cases with the race detector.
 	go test -race -cpu 1 -timeout 60m ./...

@@ -1,4 +1,4 @@
-// Package matrix keeps "go test ./..." quick. A test with many seeds or combinations runs a sample
+// Package matrix keeps "make test" quick. A test with many seeds or combinations runs a sample
 // of them by default, and all of them with LSO_FULL=1, which .ci/run sets.
 //
 // The sample is the same in every run, so that a failure can be repeated.

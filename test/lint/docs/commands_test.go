@@ -163,7 +163,7 @@ func TestGoAndMake(t *testing.T) {
 // value. The package under test must declare any other flag.
 var goFlags = map[string]bool{
 	"-o": true, "-run": true, "-bench": true, "-benchtime": true, "-fuzz": true, "-fuzztime": true,
-	"-count": true, "-timeout": true, "-p": true, "-cpu": true, "-skip": true, "-v": false, "-vet=off": false, "-update": false, "-race": false, "-short": false, "-benchmem": false,
+	"-count": true, "-timeout": true, "-p": true, "-cpu": true, "-skip": true, "-v": false, "-update": false, "-race": false, "-short": false, "-benchmem": false,
 }
 
 // wrongWithGo checks that a go command's packages, flags and test patterns

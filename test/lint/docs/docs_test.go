@@ -104,7 +104,7 @@ func TestReadmeHasTwoCommandsToStartWith(t *testing.T) {
 	}
 	_, block, _ := strings.Cut(section, "```\n")
 	block, _, _ = strings.Cut(block, "```")
-	if want := "go run ./cmd/lso-exporter demo\ngo test -vet=off ./...\n"; block != want {
+	if want := "go run ./cmd/lso-exporter demo\nmake test\n"; block != want {
 		t.Errorf("the README begins with\n%swant\n%s", block, want)
 	}
 	if n := strings.Count(section, "```"); n != 2 {
