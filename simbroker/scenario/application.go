@@ -142,7 +142,7 @@ var applicationKinds = []applicationKind{
 func producerKind(name string, promise application.Promise, what string) applicationKind {
 	return applicationKind{
 		name: name, words: []string{wordStore, wordPartition}, options: []string{"lose-request", "lose-answer"},
-		doc: "Sends every row of the store to the partition; the producer " + what + ". lose-request and lose-answer drop the nth request or response. Values of MOMENT: sent.",
+		doc: "Sends every row of the store to the partition; the producer " + what + ". Values of MOMENT: sent.",
 		app: func(a applicationWords) application.App {
 			return application.Producer{From: a.stores[0], To: a.partitions[0], Batch: a.numbers["batch"], Promise: promise,
 				LoseRequest: a.numbers["lose-request"], LoseAnswer: a.numbers["lose-answer"]}
@@ -153,7 +153,7 @@ func producerKind(name string, promise application.Promise, what string) applica
 func consumerKind(name string, promise application.Promise, what string) applicationKind {
 	return applicationKind{
 		name: name, words: []string{wordKept, wordPartition, wordStore},
-		doc: "Consumes the partition, writes the results to the store, " + what + " With GROUP, offsets are committed to Kafka. With kept, they are saved in the store together with the results.",
+		doc: "Consumes the partition, writes the results to the store, " + what,
 		app: func(a applicationWords) application.App {
 			return application.Consumer{Group: a.groups[0], From: a.partitions[0], Into: a.stores[0], Batch: a.numbers["batch"], Promise: promise}
 		},
