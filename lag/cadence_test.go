@@ -91,7 +91,7 @@ func TestPolicyForGroups(t *testing.T) {
 		"an hourly job":      {Policy{CommitInterval: func(string) time.Duration { return time.Hour }}, "consuming"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			play(t, Settings{Period: time.Minute, Policy: c.policy}.NewTracker(), []sight{
+			play(t, Settings{Period: time.Minute, Policy: c.policy}.NewTracker(), []groupReading{
 				{seconds: 0, committed: 5, lso: 5, hwm: 5, members: 1, want: "caught_up"},
 				{seconds: 10, committed: 5, lso: 9, hwm: 9, want: "consuming"},
 				{seconds: 70, committed: 5, lso: 9, hwm: 9, fetched: record, want: c.want},
@@ -128,7 +128,7 @@ func TestOtherGroupsDoNotDelayALiveOne(t *testing.T) {
 }
 
 func TestReadableLagResumes(t *testing.T) {
-	play(t, NewTracker(time.Minute), []sight{
+	play(t, NewTracker(time.Minute), []groupReading{
 		{seconds: 0, committed: 5, lso: 90, hwm: 90, members: 1, fetched: []Fetch{{From: 5, Until: 50, All: 45}}, want: "undetermined"},
 		{seconds: 60, committed: 5, lso: 90, hwm: 90, members: 1, fetched: []Fetch{{From: 50, Until: 90, Committed: 2, All: 39}}, want: "stopped readable 2"},
 		{seconds: 70, committed: 5, lso: 93, hwm: 93, members: 1, fetched: []Fetch{{From: 90, Until: 93, Committed: 3, All: 3}}, want: "stopped readable 5"},

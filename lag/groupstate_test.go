@@ -109,8 +109,8 @@ func TestStateOfTopic(t *testing.T) {
 	}
 }
 
-// sight is one sweep's observation of group g on t-0.
-type sight struct {
+// groupReading is one sweep's observation of group g on t-0.
+type groupReading struct {
 	seconds   float64
 	committed Offset // none: the commit was not read
 	start     Offset
@@ -148,9 +148,9 @@ func (v *View) showState() string {
 }
 
 // play feeds observations to a tracker and compares the results.
-func play(t *testing.T, tracker *Tracker, sights []sight) {
+func play(t *testing.T, tracker *Tracker, readings []groupReading) {
 	t.Helper()
-	for _, s := range sights {
+	for _, s := range readings {
 		p := four(s.seconds, 0, s.start, s.lso, s.hwm, s.hwm)
 		p.Fetches = s.fetched
 		g := committed(s.committed)
@@ -172,10 +172,10 @@ func TestStateOverTime(t *testing.T) {
 	one := []Fetch{{From: 5, Until: 9, Committed: 4, All: 4}}
 	marker := []Fetch{{From: 8, Until: 9}}
 	for _, c := range []struct {
-		reason string
-		sights []sight
+		reason   string
+		readings []groupReading
 	}{
-		{"stopped after the configured time, once a record was seen", []sight{
+		{"stopped after the configured time, once a record was seen", []groupReading{
 			{seconds: 0, committed: 5, lso: 9, hwm: 9, members: 1, want: "undetermined"},
 			{seconds: 20, committed: 5, lso: 9, hwm: 9, members: 1, want: "undetermined"},
 			{seconds: 40, committed: 5, lso: 9, hwm: 9, members: 1, fetched: one, want: "undetermined readable 4"},
@@ -184,7 +184,7 @@ func TestStateOverTime(t *testing.T) {
 			{seconds: 100, committed: 6, lso: 12, hwm: 12, members: 1, want: "consuming"},
 			{seconds: 120, committed: 12, lso: 12, hwm: 12, members: 1, want: "caught_up"},
 		}},
-		{"an idle group is not stopped when a record arrives", []sight{
+		{"an idle group is not stopped when a record arrives", []groupReading{
 			{seconds: 0, committed: 9, lso: 9, hwm: 9, members: 1, want: "caught_up"},
 			{seconds: 30, committed: 9, lso: 9, hwm: 9, members: 1, want: "caught_up"},
 			{seconds: 60, committed: 9, lso: 9, hwm: 9, members: 1, want: "caught_up"},
@@ -192,40 +192,40 @@ func TestStateOverTime(t *testing.T) {
 			{seconds: 120, committed: 9, lso: 10, hwm: 10, members: 1, want: "consuming readable 1"},
 			{seconds: 150, committed: 9, lso: 10, hwm: 10, members: 1, want: "stopped readable 1"},
 		}},
-		{"a group with only a marker left is caught up until a record arrives", []sight{
+		{"a group with only a marker left is caught up until a record arrives", []groupReading{
 			{seconds: 0, committed: 8, lso: 9, hwm: 9, members: 1, want: "undetermined"},
 			{seconds: 30, committed: 8, lso: 9, hwm: 9, members: 1, want: "undetermined"},
 			{seconds: 60, committed: 8, lso: 9, hwm: 9, members: 1, fetched: marker, want: "caught_up readable 0"},
 			{seconds: 90, committed: 8, lso: 10, hwm: 10, members: 1, want: "consuming"},
 			{seconds: 120, committed: 10, lso: 10, hwm: 10, members: 1, want: "caught_up"},
 		}},
-		{"unobserved time does not count", []sight{
+		{"unobserved time does not count", []groupReading{
 			{seconds: 0, committed: 5, lso: 9, hwm: 9, members: 1, fetched: one, want: "undetermined readable 4"},
 			{seconds: 20, committed: 5, lso: 9, hwm: 9, members: 1, want: "undetermined readable 4"},
 			{seconds: 100, committed: 5, lso: 9, hwm: 9, members: 1, want: "undetermined readable 4"},
 			{seconds: 120, committed: 5, lso: 9, hwm: 9, members: 1, want: "undetermined readable 4"},
 			{seconds: 140, committed: 5, lso: 9, hwm: 9, members: 1, want: "stopped readable 4"},
 		}},
-		{"a group keeps its state while its coordinator is offline", []sight{
+		{"a group keeps its state while its coordinator is offline", []groupReading{
 			{seconds: 0, committed: 5, lso: 9, hwm: 9, members: 1, fetched: one, want: "undetermined readable 4"},
 			{seconds: 30, committed: 5, lso: 9, hwm: 9, members: 1, want: "undetermined readable 4"},
 			{seconds: 60, unread: true, lso: 9, hwm: 9, want: "none"},
 			{seconds: 90, committed: 5, lso: 9, hwm: 9, members: 1, want: "undetermined readable 4"},
 			{seconds: 120, committed: 5, lso: 9, hwm: 9, members: 1, want: "stopped readable 4"},
 		}},
-		{"a commit that could not be read has no state", []sight{
+		{"a commit that could not be read has no state", []groupReading{
 			{seconds: 0, committed: none, lso: 9, hwm: 9, members: 1, want: "unknown"},
 			{seconds: 30, committed: 5, lso: 9, hwm: 9, members: 1, want: "undetermined"},
 		}},
-		{"offsets that could not be read give no state", []sight{
+		{"offsets that could not be read give no state", []groupReading{
 			{seconds: 0, committed: 5, lso: none, hwm: none, members: 1, want: "unknown"},
 		}},
-		{"committed below the log start with nothing to read: lost, without a lookup", []sight{
+		{"committed below the log start with nothing to read: lost, without a lookup", []groupReading{
 			{seconds: 0, committed: 5, start: 9, lso: 9, hwm: 9, members: 1, want: "caught_up"},
 			{seconds: 30, committed: 5, start: 9, lso: 9, hwm: 9, members: 1, want: "caught_up"},
 			{seconds: 60, committed: 5, start: 9, lso: 9, hwm: 9, members: 1, want: "lost"},
 		}},
-		{"without members: inactive until it commits, then stopped for a day", []sight{
+		{"without members: inactive until it commits, then stopped for a day", []groupReading{
 			{seconds: 0, committed: 5, lso: 9, hwm: 9, want: "undetermined"},
 			{seconds: 30, committed: 5, lso: 9, hwm: 9, want: "undetermined"},
 			{seconds: 60, committed: 5, lso: 9, hwm: 9, want: "inactive"},
@@ -234,19 +234,19 @@ func TestStateOverTime(t *testing.T) {
 			{seconds: 150, committed: 6, lso: 9, hwm: 9, fetched: []Fetch{{From: 6, Until: 7, Committed: 1, All: 1}}, want: "stopped"},
 			{seconds: 86_490, committed: 6, lso: 9, hwm: 9, want: "inactive"},
 		}},
-		{"blocked from the moment on at which the last stable offset counts as stalled", []sight{
+		{"blocked from the moment on at which the last stable offset counts as stalled", []groupReading{
 			{seconds: 0, committed: 9, lso: 9, hwm: 12, members: 1, want: "caught_up"},
 			{seconds: 5, committed: 9, lso: 9, hwm: 13, members: 1, want: "caught_up"},
 			{seconds: 10, committed: 9, lso: 9, hwm: 14, members: 1, want: "blocked blocked 0s"},
 			{seconds: 30, committed: 9, lso: 9, hwm: 15, members: 1, want: "blocked blocked 20s"},
 			{seconds: 40, committed: 9, lso: 12, hwm: 15, members: 1, want: "consuming"},
 		}},
-		{"blocked behind a marker, as soon as that was looked up", []sight{
+		{"blocked behind a marker, as soon as that was looked up", []groupReading{
 			{seconds: 0, committed: 8, lso: 9, hwm: 12, members: 1, want: "undetermined"},
 			{seconds: 10, committed: 8, lso: 9, hwm: 13, members: 1, fetched: marker, want: "blocked readable 0 blocked 0s"},
 			{seconds: 20, committed: 8, lso: 9, hwm: 14, members: 1, want: "blocked readable 0 blocked 10s"},
 		}},
-		{"blocked for no longer than the stall, even if the group's progress was not observed", []sight{
+		{"blocked for no longer than the stall, even if the group's progress was not observed", []groupReading{
 			{seconds: 0, committed: 9, lso: 9, hwm: 12, members: 1, want: "caught_up"},
 			{seconds: 10, committed: 9, lso: 9, hwm: 14, members: 1, want: "blocked blocked 0s"},
 			{seconds: 20, unread: true, lso: 9, hwm: 14, want: "none"},
@@ -255,12 +255,12 @@ func TestStateOverTime(t *testing.T) {
 			{seconds: 50, committed: 15, lso: 15, hwm: 16, members: 1, want: "blocked blocked 0s"},
 			{seconds: 60, committed: 15, lso: 15, hwm: 16, members: 1, want: "blocked blocked 10s"},
 		}},
-		{"without Read, a stopped group looks like one before a marker", []sight{
+		{"without Read, a stopped group looks like one before a marker", []groupReading{
 			{seconds: 0, committed: 8, lso: 9, hwm: 9, members: 1, want: "undetermined"},
 			{seconds: 30, committed: 8, lso: 9, hwm: 9, members: 1, want: "undetermined"},
 			{seconds: 60, committed: 8, lso: 9, hwm: 9, members: 1, fetched: []Fetch{{From: 8, Failed: MissUnauthorized}}, want: "undetermined"},
 		}},
-		{"read_uncommitted evidence lasts a day", []sight{
+		{"read_uncommitted evidence lasts a day", []groupReading{
 			{seconds: 0, committed: 12, lso: 9, hwm: 12, members: 1, want: "caught_up ru"},
 			{seconds: 20, committed: 12, lso: 9, hwm: 14, members: 1, want: "consuming ru"},
 			{seconds: 40, committed: 13, lso: 9, hwm: 14, members: 1, want: "consuming ru"},
@@ -268,18 +268,18 @@ func TestStateOverTime(t *testing.T) {
 			{seconds: 86_439, committed: 14, lso: 14, hwm: 14, members: 1, want: "caught_up ru"},
 			{seconds: 86_440, committed: 14, lso: 14, hwm: 14, members: 1, want: "caught_up"},
 		}},
-		{"a committed offset above the HWM is not evidence", []sight{
+		{"a committed offset above the HWM is not evidence", []groupReading{
 			{seconds: 0, committed: 20, lso: 9, hwm: 12, members: 1, want: "caught_up"},
 			{seconds: 10, committed: 20, lso: 9, hwm: 12, members: 1, want: "ahead"},
 		}},
 	} {
-		t.Run(c.reason, func(t *testing.T) { play(t, NewTracker(10*time.Second), c.sights) })
+		t.Run(c.reason, func(t *testing.T) { play(t, NewTracker(10*time.Second), c.readings) })
 	}
 }
 
 func TestConfiguredReadUncommitted(t *testing.T) {
 	tracker := Settings{Period: tick, ReadUncommitted: func(group string) bool { return group == "g" }}.NewTracker()
-	play(t, tracker, []sight{
+	play(t, tracker, []groupReading{
 		{seconds: 0, committed: 9, lso: 9, hwm: 12, members: 1, want: "undetermined"},
 		{seconds: 20, committed: 9, lso: 9, hwm: 12, members: 1, want: "undetermined"},
 	})

@@ -10,9 +10,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 )
 
-// logbook is the ground truth for one partition: each offset's append time and
+// trueLog is the ground truth for one partition: each offset's append time and
 // record timestamp.
-type logbook struct {
+type trueLog struct {
 	first    Offset // the log start
 	appended []time.Time
 	dated    []time.Time
@@ -20,7 +20,7 @@ type logbook struct {
 
 // append appends n records at the given time, with timestamps from a clock that
 // runs ahead.
-func (l *logbook) append(at time.Time, n int, ahead time.Duration) {
+func (l *trueLog) append(at time.Time, n int, ahead time.Duration) {
 	for range n {
 		l.appended = append(l.appended, at)
 		l.dated = append(l.dated, at.Add(ahead).Truncate(time.Millisecond))
@@ -28,11 +28,11 @@ func (l *logbook) append(at time.Time, n int, ahead time.Duration) {
 }
 
 // end is the log end offset.
-func (l *logbook) end() Offset { return Offset(len(l.appended)) }
+func (l *trueLog) end() Offset { return Offset(len(l.appended)) }
 
 // find behaves like ListOffsets by timestamp (rule E8). It returns the first
 // offset whose record is not older than the timestamp.
-func (l *logbook) find(timestamp time.Time) Dating {
+func (l *trueLog) find(timestamp time.Time) Dating {
 	d := Dating{Asked: timestamp}
 	for o := l.first; o < l.end(); o++ {
 		if !l.dated[o].Before(timestamp) {
@@ -45,7 +45,7 @@ func (l *logbook) find(timestamp time.Time) Dating {
 
 // learn runs the timestamp lookups that the history requests for an offset, and
 // returns their number.
-func (h *history) learn(l *logbook, offset Offset, at time.Time, period time.Duration) (requested, skewed int) {
+func (h *history) learn(l *trueLog, offset Offset, at time.Time, period time.Duration) (requested, skewed int) {
 	h.refill(at)
 	for {
 		if h.settled(offset, at, period) {
@@ -65,7 +65,7 @@ func (h *history) learn(l *logbook, offset Offset, at time.Time, period time.Dur
 const tick = 10 * time.Second
 
 // look records a poll of a fully replicated log.
-func (h *history) look(end Offset, at time.Time) { h.record(looked(0, end, end, at)) }
+func (h *history) observeEnd(end Offset, at time.Time) { h.record(looked(0, end, end, at)) }
 
 // looked returns a partition whose offsets were all read at one time.
 func looked(epoch LeaderEpoch, highWatermark, end Offset, at time.Time) *Partition {
@@ -79,18 +79,18 @@ func instant(t time.Time) *Window { return &Window{Sent: t, Answered: t} }
 // number of timestamp lookups, for any log shape.
 func TestHistoryFindsTheAgeAtStart(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(7, 1))
-	logs := map[string]func(l *logbook, from, to time.Time){
-		"even": func(l *logbook, from, to time.Time) {
+	logs := map[string]func(l *trueLog, from, to time.Time){
+		"even": func(l *trueLog, from, to time.Time) {
 			for at := from; at.Before(to); at = at.Add(to.Sub(from) / 5000) {
 				l.append(at, 1, 0)
 			}
 		},
-		"bursts": func(l *logbook, from, to time.Time) {
+		"bursts": func(l *trueLog, from, to time.Time) {
 			for at := from; at.Before(to); at = at.Add(time.Duration(1 + rnd.Int64N(int64(to.Sub(from)/20)))) {
 				l.append(at, 1+rnd.IntN(400), 0)
 			}
 		},
-		"a pause in the middle": func(l *logbook, from, to time.Time) {
+		"a pause in the middle": func(l *trueLog, from, to time.Time) {
 			for i := range 1000 {
 				l.append(from.Add(time.Duration(i)*time.Millisecond), 1, 0)
 			}
@@ -98,24 +98,24 @@ func TestHistoryFindsTheAgeAtStart(t *testing.T) {
 				l.append(to.Add(time.Duration(i-1000)*time.Millisecond), 1, 0)
 			}
 		},
-		"ever busier": func(l *logbook, from, to time.Time) {
+		"ever busier": func(l *trueLog, from, to time.Time) {
 			for age := to.Sub(from); age > 0; age = age * 999 / 1000 {
 				l.append(to.Add(-age), 1, 0)
 			}
 		},
-		"one record": func(l *logbook, from, to time.Time) { l.append(from, 1, 0) },
+		"one record": func(l *trueLog, from, to time.Time) { l.append(from, 1, 0) },
 	}
 	for name, fill := range logs {
 		for _, span := range []time.Duration{time.Minute, 24 * time.Hour, 365 * 24 * time.Hour} {
 			t.Run(fmt.Sprint(name, " over ", span), func(t *testing.T) {
-				l := &logbook{}
+				l := &trueLog{}
 				fill(l, start, start.Add(span))
 				now := start.Add(span + time.Second)
 				worst := 0
 				for range 100 {
 					offset := Offset(rnd.Int64N(int64(l.end())))
 					var h history
-					h.look(l.end(), now)
+					h.observeEnd(l.end(), now)
 					requested, _ := h.learn(l, offset, now, tick)
 					worst = max(worst, requested)
 					age, ok := h.age(offset, now, tick)
@@ -147,7 +147,7 @@ func TestHistoryWithoutLookups(t *testing.T) {
 		"a long idle period": func(i int) int { return map[bool]int{true: 0, false: 5}[i > 3000 && i < 6000] },
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := &logbook{}
+			l := &trueLog{}
 			var h history
 			const sweeps = 10_000 // more than a day
 			now := start
@@ -156,7 +156,7 @@ func TestHistoryWithoutLookups(t *testing.T) {
 					l.append(now.Add(time.Duration(rnd.Int64N(int64(tick)))), n, 0)
 				}
 				now = now.Add(tick)
-				h.look(l.end(), now)
+				h.observeEnd(l.end(), now)
 				if len(h.points) > maxPoints {
 					t.Fatalf("%d points", len(h.points))
 				}
@@ -191,105 +191,105 @@ func TestHistory(t *testing.T) {
 	second := func(n int) time.Time { return start.Add(time.Duration(n) * time.Second) }
 	for _, c := range []struct {
 		reason string
-		do     func(h *history, l *logbook) time.Time // returns now
+		do     func(h *history, l *trueLog) time.Time // returns now
 		offset Offset
 		want   string
 	}{
-		{"records from before the first poll have no age", func(h *history, l *logbook) time.Time {
+		{"records from before the first poll have no age", func(h *history, l *trueLog) time.Time {
 			l.append(start, 10, 0)
-			h.look(10, second(100))
+			h.observeEnd(10, second(100))
 			return second(100)
 		}, 5, "unknown"},
-		{"one record between two polls: the midpoint", func(h *history, l *logbook) time.Time {
-			h.look(10, second(0))
-			h.look(11, second(10))
+		{"one record between two polls: the midpoint", func(h *history, l *trueLog) time.Time {
+			h.observeEnd(10, second(0))
+			h.observeEnd(11, second(10))
 			return second(20)
 		}, 10, "15s"},
-		{"four records between two polls: the last of them", func(h *history, l *logbook) time.Time {
-			h.look(10, second(0))
-			h.look(14, second(8))
+		{"four records between two polls: the last of them", func(h *history, l *trueLog) time.Time {
+			h.observeEnd(10, second(0))
+			h.observeEnd(14, second(8))
 			return second(8)
 		}, 13, "1s"},
-		{"an idle period before a record bounds its age", func(h *history, l *logbook) time.Time {
-			h.look(10, second(0))
-			h.look(10, second(1000))
-			h.look(11, second(1010))
+		{"an idle period before a record bounds its age", func(h *history, l *trueLog) time.Time {
+			h.observeEnd(10, second(0))
+			h.observeEnd(10, second(1000))
+			h.observeEnd(11, second(1010))
 			return second(1010)
 		}, 10, "5s"},
-		{"a log that was not looked at for long is not known well enough", func(h *history, l *logbook) time.Time {
-			h.look(10, second(0))
-			h.look(11, second(1000))
+		{"a log that was not looked at for long is not known well enough", func(h *history, l *trueLog) time.Time {
+			h.observeEnd(10, second(0))
+			h.observeEnd(11, second(1000))
 			return second(1010)
 		}, 10, "unknown"},
-		{"an offset that is not appended yet has no age", func(h *history, l *logbook) time.Time {
-			h.look(10, second(0))
-			h.look(11, second(10))
+		{"an offset that is not appended yet has no age", func(h *history, l *trueLog) time.Time {
+			h.observeEnd(10, second(0))
+			h.observeEnd(11, second(10))
 			return second(20)
 		}, 11, "unknown"},
-		{"truncated records are forgotten", func(h *history, l *logbook) time.Time {
-			h.look(10, second(0))
-			h.look(20, second(10))
-			h.look(15, second(20))
-			h.look(16, second(30))
+		{"truncated records are forgotten", func(h *history, l *trueLog) time.Time {
+			h.observeEnd(10, second(0))
+			h.observeEnd(20, second(10))
+			h.observeEnd(15, second(20))
+			h.observeEnd(16, second(30))
 			return second(30)
 		}, 15, "5s"},
-		{"a timestamp lookup is accurate to the millisecond", func(h *history, l *logbook) time.Time {
+		{"a timestamp lookup is accurate to the millisecond", func(h *history, l *trueLog) time.Time {
 			l.append(second(7), 1, 0)
 			l.append(second(400), 9, 0)
-			h.look(10, second(1000))
+			h.observeEnd(10, second(1000))
 			h.learn(l, 0, second(1000), tick)
 			return second(1000)
 		}, 0, "16m33s"},
-		{"an unclean election of a log that starts at 0 replaces a record with a known timestamp", func(h *history, l *logbook) time.Time {
+		{"an unclean election of a log that starts at 0 replaces a record with a known timestamp", func(h *history, l *trueLog) time.Time {
 			l.append(second(995), 1, 0)
 			l.append(second(1000), 9, 0)
-			h.look(10, second(1000))
+			h.observeEnd(10, second(1000))
 			h.learn(l, 0, second(1000), tick)
-			h.look(4, second(1010))
+			h.observeEnd(4, second(1010))
 			return second(1010)
 		}, 0, "13.125s"}, // the middle of the first of four records from second 995 to 1010
-		{"so does another leader where the record lies at the high watermark", func(h *history, l *logbook) time.Time {
+		{"so does another leader where the record lies at the high watermark", func(h *history, l *trueLog) time.Time {
 			h.record(looked(1, 5, 5, second(990)))
 			h.record(looked(1, 5, 9, second(1000)))
 			h.recordLookup(Dating{Asked: second(994), Offset: Known(Offset(5)), Dated: second(995)})
 			h.record(looked(2, 9, 9, second(1010)))
 			return second(1010)
 		}, 5, "13.125s"},
-		{"a timestamp 90 s in the future gives age 0", func(h *history, l *logbook) time.Time {
+		{"a timestamp 90 s in the future gives age 0", func(h *history, l *trueLog) time.Time {
 			l.append(second(-10), 5, 0)
 			l.append(second(0), 5, 90*time.Second)
-			h.look(10, second(0))
+			h.observeEnd(10, second(0))
 			h.learn(l, 5, second(0), tick)
 			return second(0)
 		}, 5, "0s"},
-		{"a timestamp in the future gives age 0 when earlier records have one too", func(h *history, l *logbook) time.Time {
+		{"a timestamp in the future gives age 0 when earlier records have one too", func(h *history, l *trueLog) time.Time {
 			l.append(second(0), 10, 90*time.Second)
-			h.look(10, second(0))
+			h.observeEnd(10, second(0))
 			h.learn(l, 5, second(0), tick)
 			return second(0)
 		}, 5, "0s"},
-		{"a future timestamp limits the age of later records to the exporter's uptime", func(h *history, l *logbook) time.Time {
+		{"a future timestamp limits the age of later records to the exporter's uptime", func(h *history, l *trueLog) time.Time {
 			l.append(second(-5000), 1, 2*time.Hour)
 			l.append(second(-400), 9, 0)
-			h.look(10, second(0))
+			h.observeEnd(10, second(0))
 			h.learn(l, 8, second(0), tick)
 			return second(30)
 		}, 8, "30s"},
-		{"a record backdated by years is no older than observed", func(h *history, l *logbook) time.Time {
-			h.look(0, second(0))
+		{"a record backdated by years is no older than observed", func(h *history, l *trueLog) time.Time {
+			h.observeEnd(0, second(0))
 			l.append(second(5), 9, -20*365*24*time.Hour)
-			h.look(9, second(10))
+			h.observeEnd(9, second(10))
 			return second(100)
 		}, 4, "1m35s"},
-		{"the clock of the exporter is set back", func(h *history, l *logbook) time.Time {
-			h.look(10, second(100))
-			h.look(12, second(50))
-			h.look(14, second(110))
+		{"the clock of the exporter is set back", func(h *history, l *trueLog) time.Time {
+			h.observeEnd(10, second(100))
+			h.observeEnd(12, second(50))
+			h.observeEnd(14, second(110))
 			return second(110)
 		}, 11, "10s"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			h, l := &history{}, &logbook{}
+			h, l := &history{}, &trueLog{}
 			now := c.do(h, l)
 			got := "unknown"
 			if age, ok := h.age(c.offset, now, tick); ok {
@@ -380,7 +380,7 @@ func TestHistoryOfALogWhoseLeadersFail(t *testing.T) {
 	for seed := range uint64(200) {
 		rnd := rand.New(rand.NewPCG(7, seed))
 		var h history
-		l := &logbook{}
+		l := &trueLog{}
 		var hwm Offset
 		var epoch LeaderEpoch
 		for step := range 120 {
@@ -415,10 +415,10 @@ func TestHistoryOfALogWhoseLeadersFail(t *testing.T) {
 // If timestamp lookups yield nothing, they are tried a bounded number of times
 // and then once a minute.
 func TestHistoryGivesUp(t *testing.T) {
-	l := &logbook{first: 100}
+	l := &trueLog{first: 100}
 	l.append(start, 100, 0) // the log start offset has passed the wanted offset
 	var h history
-	h.look(100, start)
+	h.observeEnd(100, start)
 	requested := 0
 	for sweep := range 60 {
 		n, _ := h.learn(l, 5, start.Add(time.Duration(sweep)*tick), tick)
@@ -433,7 +433,7 @@ func TestHistoryGivesUp(t *testing.T) {
 func TestHistoryDropsUnneededEntries(t *testing.T) {
 	var h history
 	for i := range 100 {
-		h.look(Offset(i), start.Add(time.Duration(i)*tick))
+		h.observeEnd(Offset(i), start.Add(time.Duration(i)*tick))
 	}
 	h.forgetBelow(97)
 	if len(h.points) != 3 || h.points[0].offset != 97 {
@@ -461,12 +461,12 @@ func TestLastingErrorStopsNoCleanup(t *testing.T) {
 
 // An offset that compaction removed has the age of the first record that survived.
 func TestHistoryOfACompactedLog(t *testing.T) {
-	l := &logbook{first: 123}
+	l := &trueLog{first: 123}
 	for i := range 144 {
 		l.append(start.Add(time.Duration(i-144)*30*time.Minute), 1, 0)
 	}
 	var h history
-	h.look(144, start)
+	h.observeEnd(144, start)
 	h.learn(l, 48, start, tick)
 	if age, known := h.age(48, start, tick); !known || age != 630*time.Minute {
 		t.Errorf("age %v (known: %t), want 10h30m", age, known)

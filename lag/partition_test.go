@@ -81,8 +81,8 @@ func TestInconsistentPartitionsAreErrors(t *testing.T) {
 	}
 }
 
-// look is one sweep's observation of a partition.
-type look struct {
+// partitionReading is one sweep's observation of a partition.
+type partitionReading struct {
 	at            float64
 	start, lso    Offset
 	hwm           Offset
@@ -97,93 +97,93 @@ type look struct {
 
 func TestBelowObservedAndStalled(t *testing.T) {
 	const period = 15 * time.Second
-	gone := look{lso: none, hwm: none, start: none, notInThisView: true}
-	unread := func(at float64) look { l := gone; l.at = at; return l }
+	gone := partitionReading{lso: none, hwm: none, start: none, notInThisView: true}
+	unread := func(at float64) partitionReading { l := gone; l.at = at; return l }
 	for _, c := range []struct {
 		reason string
-		looks  []look
+		looks  []partitionReading
 	}{
-		{"overlapping transactions keep LSO < HWM without a stall, until one stays open", []look{
+		{"overlapping transactions keep LSO < HWM without a stall, until one stays open", []partitionReading{
 			{at: 0, lso: 100, hwm: 150},
 			{at: 15, lso: 1100, hwm: 1150, below: 15, observed: 15},
 			{at: 30, lso: 2100, hwm: 2150, below: 30, observed: 30},
 			{at: 45, lso: 3100, hwm: 3150, below: 45, observed: 45},
 			{at: 60, lso: 3100, hwm: 9000, below: 60, observed: 60, stalled: 15},
 		}},
-		{"an interval counts as below by the sweep at its beginning", []look{
+		{"an interval counts as below by the sweep at its beginning", []partitionReading{
 			{at: 0, lso: 5, hwm: 5},
 			{at: 15, lso: 5, hwm: 9, observed: 15},
 			{at: 30, lso: 9, hwm: 9, below: 15, observed: 30},
 			{at: 45, lso: 9, hwm: 9, below: 15, observed: 45},
 		}},
-		{"a healthy partition is only observed", []look{
+		{"a healthy partition is only observed", []partitionReading{
 			{at: 0, lso: 5, hwm: 5},
 			{at: 15, lso: 7, hwm: 7, observed: 15},
 		}},
-		{"three periods are an interval", []look{
+		{"three periods are an interval", []partitionReading{
 			{at: 0, lso: 5, hwm: 9},
 			{at: 45, lso: 5, hwm: 9, below: 45, observed: 45, stalled: 45},
 		}},
-		{"a gap of more than three periods counts for neither, and the stall continues", []look{
+		{"a gap of more than three periods counts for neither, and the stall continues", []partitionReading{
 			{at: 0, lso: 5, hwm: 9},
 			{at: 45.001, lso: 5, hwm: 9, stalled: 45.001},
 			{at: 60, lso: 5, hwm: 9, below: 14.999, observed: 14.999, stalled: 60},
 		}},
-		{"an interval that ends with a sweep which did not read counts, the one that begins there does not", []look{
+		{"an interval that ends with a sweep which did not read counts, the one that begins there does not", []partitionReading{
 			{at: 0, lso: 5, hwm: 9},
 			unread(15),
 			{at: 30, lso: 5, hwm: 9, below: 15, observed: 15, stalled: 30},
 			{at: 45, lso: 5, hwm: 9, below: 30, observed: 30, stalled: 45},
 		}},
-		{"the same when nothing at all was read", []look{
+		{"the same when nothing at all was read", []partitionReading{
 			{at: 0, lso: 5, hwm: 9},
 			{at: 15, failed: true, notInThisView: true},
 			{at: 30, lso: 5, hwm: 9, below: 15, observed: 15, stalled: 30},
 		}},
-		{"a sweep that did not read closes an interval that is too long as well", []look{
+		{"a sweep that did not read closes an interval that is too long as well", []partitionReading{
 			{at: 0, lso: 5, hwm: 9},
 			unread(50),
 			{at: 60, lso: 5, hwm: 9, stalled: 60},
 		}},
-		{"a clock that goes back makes no negative interval", []look{
+		{"a clock that goes back makes no negative interval", []partitionReading{
 			{at: 30, lso: 5, hwm: 9},
 			{at: 15, lso: 6, hwm: 9},
 			{at: 30, lso: 6, hwm: 9, below: 15, observed: 15, stalled: 15},
 		}},
-		{"the last stable offset moves to another transaction", []look{
+		{"the last stable offset moves to another transaction", []partitionReading{
 			{at: 0, lso: 5, hwm: 9},
 			{at: 15, lso: 5, hwm: 9, below: 15, observed: 15, stalled: 15},
 			{at: 30, lso: 7, hwm: 9, below: 30, observed: 30},
 			{at: 45, lso: 7, hwm: 12, below: 45, observed: 45, stalled: 15},
 		}},
-		{"released, then stalled at the same offset by the next transaction", []look{
+		{"released, then stalled at the same offset by the next transaction", []partitionReading{
 			{at: 0, lso: 5, hwm: 9},
 			{at: 15, lso: 9, hwm: 9, below: 15, observed: 15},
 			{at: 30, lso: 9, hwm: 12, below: 15, observed: 30},
 			{at: 45, lso: 9, hwm: 12, below: 30, observed: 45, stalled: 15},
 		}},
-		{"the log start advances the LSO while the transaction stays open", []look{
+		{"the log start advances the LSO while the transaction stays open", []partitionReading{
 			{at: 0, start: 0, lso: 0, hwm: 8},
 			{at: 15, start: 3, lso: 3, hwm: 8, below: 15, observed: 15, stalled: 15},
 			{at: 30, start: 5, lso: 5, hwm: 8, below: 30, observed: 30, stalled: 30},
 			{at: 45, start: 5, lso: 6, hwm: 8, below: 45, observed: 45},
 		}},
-		{"the last stable offset goes back to the log start: the log was truncated", []look{
+		{"the last stable offset goes back to the log start: the log was truncated", []partitionReading{
 			{at: 0, start: 3, lso: 6, hwm: 8},
 			{at: 15, start: 3, lso: 3, hwm: 8, below: 15, observed: 15, regressions: Regressions{LastStable: 1}},
 		}},
-		{"a new topic ID resets the state and is not a regression", []look{
+		{"a new topic ID resets the state and is not a regression", []partitionReading{
 			{at: 0, lso: 5, hwm: 9},
 			{at: 15, lso: 5, hwm: 9, below: 15, observed: 15, stalled: 15},
 			{at: 30, lso: 2, hwm: 4, id: 2},
 			{at: 45, lso: 2, hwm: 4, id: 2, below: 15, observed: 15, stalled: 15},
 		}},
-		{"a broker without topic IDs gives no evidence of recreation", []look{
+		{"a broker without topic IDs gives no evidence of recreation", []partitionReading{
 			{at: 0, lso: 5, hwm: 9},
 			{at: 15, lso: 5, hwm: 9, id: 255, below: 15, observed: 15, stalled: 15},
 			{at: 30, lso: 5, hwm: 9, below: 30, observed: 30, stalled: 30},
 		}},
-		{"regressions, each offset by itself", []look{
+		{"regressions, each offset by itself", []partitionReading{
 			{at: 0, start: 4, lso: 5, hwm: 9},
 			{at: 15, start: 4, lso: 5, hwm: 8, below: 15, observed: 15, stalled: 15, regressions: Regressions{HighWatermark: 1, LogEnd: 1}},
 			{at: 30, start: 3, lso: 4, hwm: 8, below: 30, observed: 30,

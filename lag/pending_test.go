@@ -18,42 +18,42 @@ func TestPendingCommits(t *testing.T) {
 		return Known([]TopicPartitions{{Topic: "t", Partitions: partitions}})
 	}
 	unknown := Optional[[]TopicPartitions]{}
-	type sight struct {
+	type pendingReading struct {
 		seconds  float64
 		lso, hwm Offset // of __consumer_offsets-3
 		pending  Optional[[]TopicPartitions]
 		want     string
 	}
 	for _, c := range []struct {
-		reason string
-		sights []sight
+		reason   string
+		readings []pendingReading
 	}{
-		{"one that stays", []sight{
+		{"one that stays", []pendingReading{
 			{0, 700, 702, pending(0), "[{t 0 0s}]"},
 			{10, 700, 900, pending(0), "[{t 0 10s}]"},
 			{20, 700, 900, pending(0), "[{t 0 20s}]"},
 			{30, 900, 900, pending(), "[]"},
 			{40, 900, 903, pending(0), "[{t 0 0s}]"},
 		}},
-		{"a partition without any commit", []sight{
+		{"a partition without any commit", []pendingReading{
 			{0, 700, 702, pending(0, 1), "[{t 0 0s} {t 1 0s}]"},
 			{10, 700, 702, pending(1), "[{t 1 10s}]"},
 		}},
-		{"an exactly-once pipeline has a new pending commit in every sweep", []sight{
+		{"an exactly-once pipeline has a new pending commit in every sweep", []pendingReading{
 			{0, 700, 702, pending(0), "[{t 0 0s}]"},
 			{10, 710, 712, pending(0), "[{t 0 0s}]"},
 			{20, 720, 722, pending(0), "[{t 0 0s}]"},
 		}},
-		{"other groups' transactions in the same partition end, this one does not", []sight{
+		{"other groups' transactions in the same partition end, this one does not", []pendingReading{
 			{0, 700, 720, pending(0), "[{t 0 0s}]"},
 			{10, 710, 760, pending(0), "[{t 0 10s}]"},
 		}},
-		{"an unresponsive coordinator gives no evidence", []sight{
+		{"an unresponsive coordinator gives no evidence", []pendingReading{
 			{0, 700, 702, pending(0), "[{t 0 0s}]"},
 			{10, 700, 702, unknown, "[]"},
 			{20, 700, 702, pending(0), "[{t 0 20s}]"},
 		}},
-		{"__consumer_offsets is unread in the first sweep", []sight{
+		{"__consumer_offsets is unread in the first sweep", []pendingReading{
 			{0, none, none, pending(0), "[{t 0 0s}]"},
 			{10, 700, 702, pending(0), "[{t 0 10s}]"},
 			{20, 710, 712, pending(0), "[{t 0 0s}]"},
@@ -61,7 +61,7 @@ func TestPendingCommits(t *testing.T) {
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			tracker := NewTracker(tick)
-			for _, s := range c.sights {
+			for _, s := range c.readings {
 				g := committed(5)
 				g.OffsetsPartition, g.Pending = Known(int32(3)), s.pending
 				topics := []Topic{named(outage.OffsetsTopic, 1, four(s.seconds, 3, 0, s.lso, s.hwm, s.hwm)), named("t", 2, four(s.seconds, 0, 0, 9, 9, 9))}

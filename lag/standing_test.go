@@ -55,8 +55,8 @@ func periodic(before life, since, period, part time.Duration, does act) life {
 	}
 }
 
-// cast is some groups on a topic that gets ten records before every sweep. Group g1 is the subject.
-type cast struct {
+// groupScenario is some groups on a topic that gets ten records before every sweep. Group g1 is the subject.
+type groupScenario struct {
 	length time.Duration
 	policy Policy
 	scoped bool
@@ -64,7 +64,7 @@ type cast struct {
 }
 
 // timeline returns each change of a property of g1, with its time.
-func (c cast) timeline(property func(*GroupView) string) string {
+func (c groupScenario) timeline(property func(*GroupView) string) string {
 	tracker, offsets := Settings{Period: tick, Policy: c.policy}.NewTracker(), make(map[string]Offset)
 	var changes []string
 	var last string
@@ -98,16 +98,16 @@ func (c cast) timeline(property func(*GroupView) string) string {
 	return strings.Join(changes, ", ")
 }
 
-func alone(length time.Duration, l life) cast {
-	return cast{length: length, lives: map[string]life{"g1": l}}
+func alone(length time.Duration, l life) groupScenario {
+	return groupScenario{length: length, lives: map[string]life{"g1": l}}
 }
 
-func (c cast) with(policy Policy) cast {
+func (c groupScenario) with(policy Policy) groupScenario {
 	c.policy = policy
 	return c
 }
 
-func (c cast) beside(name string, l life) cast {
+func (c groupScenario) beside(name string, l life) groupScenario {
 	c.lives[name] = l
 	return c
 }
@@ -119,14 +119,14 @@ func TestDuty(t *testing.T) {
 	leaves := from(works, change{15 * minute, away})
 	joins := func(at time.Duration) life { return from(absent, change{at, works}) }
 	for reason, c := range map[string]struct {
-		cast
+		groupScenario
 		want string
 	}{
 		"abandoned before the start":   {alone(10*minute, from(away)), "0s unknown"},
 		"running at the start":         {alone(40*minute, leaves).with(day), "0s expected, 34m50s lapsed"},
 		"listed a little later":        {alone(3*minute, joins(2*minute)), "2m0s expected"},
 		"listed later still":           {alone(3*minute, joins(2*minute+tick)), "2m10s trying"},
-		"found later by a sidecar":     {cast{length: 10 * minute, scoped: true, lives: map[string]life{"g1": joins(5 * minute)}}, "5m0s expected"},
+		"found later by a sidecar":     {groupScenario{length: 10 * minute, scoped: true, lives: map[string]life{"g1": joins(5 * minute)}}, "5m0s expected"},
 		"an old group starts at once":  {alone(3*minute, from(away, change{2 * minute, works})), "0s unknown, 2m0s expected"},
 		"an old group runs briefly":    {alone(40*minute, from(away, change{3 * minute, works}, change{5 * minute, away})), "0s unknown, 3m0s trying, 5m0s likely"},
 		"a first checkpoint":           {alone(21*minute, from(away, change{20 * minute, checkpoint})), "0s unknown, 20m0s expected"},
@@ -170,7 +170,7 @@ func TestWhenTheUsualWaitIsKnown(t *testing.T) {
 		return from(absent, append([]change{{5 * minute, works}}, changes...)...)
 	}
 	for reason, c := range map[string]struct {
-		cast
+		groupScenario
 		want string
 	}{
 		"a service":                     {alone(10*minute, from(works)), "0s provisional, 30s early, 9m0s learned"},

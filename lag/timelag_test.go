@@ -54,7 +54,7 @@ func TestTimeLag(t *testing.T) {
 func (s *story) play(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, uint64(len(s.reason))))
 	tracker := NewTracker(tick)
-	l := &logbook{}
+	l := &trueLog{}
 	committed := Offset(0)
 	known, due, questions := 0, 0, 0
 	sinceStart := 0
@@ -114,7 +114,7 @@ func (s *story) play(t *testing.T) {
 
 // sweep feeds the log to a tracker, with four rounds of timestamp lookups, and
 // returns the group's row.
-func (s *story) sweep(tracker *Tracker, l *logbook, committed, lso Offset, now time.Time) (row GroupPartitionView, requested int) {
+func (s *story) sweep(tracker *Tracker, l *trueLog, committed, lso Offset, now time.Time) (row GroupPartitionView, requested int) {
 	w := instant(now)
 	p := Partition{
 		Leader: 1, LogStart: Reading{l.first, w}, LastStable: Reading{lso, w}, HighWatermark: Reading{l.end(), w}, LogEnd: Reading{l.end(), w},
@@ -139,7 +139,7 @@ func (s *story) sweep(tracker *Tracker, l *logbook, committed, lso Offset, now t
 func TestHealthyGroupsNeedNoLookups(t *testing.T) {
 	s := &story{}
 	tracker := NewTracker(tick)
-	l := &logbook{}
+	l := &trueLog{}
 	for i := range 100 {
 		now := start.Add(time.Duration(i) * tick)
 		committed := l.end()

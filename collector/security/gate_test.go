@@ -8,13 +8,15 @@ import (
 	"time"
 )
 
-// hands is a manual clock.
-type hands struct{ at time.Time }
+// manualClock is a manual clock.
+type manualClock struct{ at time.Time }
 
-func (h *hands) now() time.Time          { return h.at }
-func (h *hands) advance(d time.Duration) { h.at = h.at.Add(d) }
+func (h *manualClock) now() time.Time          { return h.at }
+func (h *manualClock) advance(d time.Duration) { h.at = h.at.Add(d) }
 
-func newHands() *hands { return &hands{at: time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)} }
+func newManualClock() *manualClock {
+	return &manualClock{at: time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)}
+}
 
 func TestWaits(t *testing.T) {
 	for failures, want := range map[int]time.Duration{
@@ -29,7 +31,7 @@ func TestWaits(t *testing.T) {
 // An address that rejects authentication gets a growing backoff. Other
 // addresses are unaffected.
 func TestGate(t *testing.T) {
-	h := newHands()
+	h := newManualClock()
 	g := gate{now: h.now, closed: make(map[string]*closure)}
 	credentials := sha256.Sum256([]byte("old"))
 	present := func() [sha256.Size]byte { return credentials }
@@ -81,7 +83,7 @@ func TestGate(t *testing.T) {
 // A broker that only closes connections may be restarting. Backoff starts only
 // if this continues for a while.
 func TestGateToleratesBriefDisconnects(t *testing.T) {
-	h := newHands()
+	h := newManualClock()
 	g := gate{now: h.now, closed: make(map[string]*closure)}
 	present := func() [sha256.Size]byte { return [sha256.Size]byte{} }
 	raw := errors.New("EOF")
@@ -89,7 +91,7 @@ func TestGateToleratesBriefDisconnects(t *testing.T) {
 	for range 5 {
 		fail()
 		if err := g.check("a:1", present); err != nil {
-			t.Errorf("held back after %s: %v", h.at.Sub(newHands().at), err)
+			t.Errorf("held back after %s: %v", h.at.Sub(newManualClock().at), err)
 		}
 		h.advance(time.Second)
 	}
@@ -107,7 +109,7 @@ func TestGateToleratesBriefDisconnects(t *testing.T) {
 // Plaintext connections have no backoff, and errors reported by franz-go are
 // explained.
 func TestGateInPlaintext(t *testing.T) {
-	h := newHands()
+	h := newManualClock()
 	g := gate{now: h.now, closed: make(map[string]*closure)}
 	raw := errors.New("EOF")
 	g.failed("a:1", raw, tlsError(raw, "this port may speak TLS"), [sha256.Size]byte{}, false)

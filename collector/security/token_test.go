@@ -35,7 +35,7 @@ func (s *text) set(content string) {
 // requester queries a token endpoint on a manual clock.
 type requester struct {
 	*cache
-	*hands
+	*manualClock
 	t      *testing.T
 	issuer *oauthserver.Issuer
 	secret *text
@@ -49,7 +49,7 @@ func newRequester(t *testing.T) *requester {
 	issuer.Clients["exporter"] = clientSecret
 	server := httptest.NewServer(issuer)
 	t.Cleanup(server.Close)
-	h, secret := &hands{at: time.Now()}, &text{content: clientSecret}
+	h, secret := &manualClock{at: time.Now()}, &text{content: clientSecret}
 	settings := OAuth{TokenURL: server.URL + "/token", ClientID: "exporter", ClientSecret: secret, Scopes: []string{"kafka", "read"}}
 	return &requester{unattended(settings, h.now), h, t, issuer, secret}
 }

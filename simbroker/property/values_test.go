@@ -59,8 +59,8 @@ func verdict(r Resource, settings []Setting) string {
 	return "ok"
 }
 
-// said is Kafka's validation result for some values.
-type said struct {
+// kafkaResult is Kafka's validation result for some values.
+type kafkaResult struct {
 	resource Resource
 	settings []Setting
 	says     string
@@ -69,7 +69,7 @@ type said struct {
 // readVerdicts reads testdata/values.txt. It holds the tested values, then each
 // property's results with {} in place of the value, then the results for
 // combinations of properties.
-func readVerdicts(t *testing.T) []said {
+func readVerdicts(t *testing.T) []kafkaResult {
 	t.Helper()
 	f, err := os.Open("testdata/values.txt")
 	if err != nil {
@@ -77,7 +77,7 @@ func readVerdicts(t *testing.T) []said {
 	}
 	defer f.Close()
 	var (
-		all   []said
+		all   []kafkaResult
 		tried []string
 		block []string
 	)
@@ -107,17 +107,17 @@ func readVerdicts(t *testing.T) []said {
 	return all
 }
 
-func blockOf(block, tried []string) []said {
+func blockOf(block, tried []string) []kafkaResult {
 	kind, name, single := strings.Cut(block[0], " ")
 	resource := map[string]Resource{"broker": Broker, "topic": Topic, "group": Group}[kind]
-	var all []said
+	var all []kafkaResult
 	recorded := make(map[string]bool)
 	others := ""
 	for _, line := range block[1:] {
 		text, values, _ := strings.Cut(line, "\t")
 		switch {
 		case !single:
-			v := said{resource: resource, says: text}
+			v := kafkaResult{resource: resource, says: text}
 			for _, pair := range strings.Fields(values) {
 				name, value, _ := strings.Cut(pair, "=")
 				v.settings = append(v.settings, Setting{Name: name, Value: value})
@@ -128,14 +128,14 @@ func blockOf(block, tried []string) []said {
 		default:
 			for _, value := range quoted(values) {
 				recorded[value] = true
-				all = append(all, said{resource, []Setting{{Name: name, Value: value}}, strings.ReplaceAll(text, "{}", value)})
+				all = append(all, kafkaResult{resource, []Setting{{Name: name, Value: value}}, strings.ReplaceAll(text, "{}", value)})
 			}
 		}
 	}
 	if single {
 		for _, value := range tried {
 			if !recorded[value] {
-				all = append(all, said{resource, []Setting{{Name: name, Value: value}}, strings.ReplaceAll(cmp.Or(others, "nothing"), "{}", value)})
+				all = append(all, kafkaResult{resource, []Setting{{Name: name, Value: value}}, strings.ReplaceAll(cmp.Or(others, "nothing"), "{}", value)})
 			}
 		}
 	}

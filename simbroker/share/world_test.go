@@ -41,7 +41,7 @@ func newWorld(t *testing.T) *world {
 	}
 	w.host = clock.NewHost(w.loop)
 	w.settings.Reset.Earliest = true
-	w.replicas = replica.New(1, replica.DefaultConfig(), replica.Deps{Clock: w.host, Peers: alone{}, Metadata: alone{}, Verifier: alone{}})
+	w.replicas = replica.New(1, replica.DefaultConfig(), replica.Deps{Clock: w.host, Peers: singleBroker{}, Metadata: singleBroker{}, Verifier: singleBroker{}})
 	w.lead(1, 0)
 	w.end = func(tp kafka.TopicPartition) (kafka.Offset, error) {
 		s, _ := w.replicas.Status(tp)
@@ -76,15 +76,15 @@ func (w *world) lead(leader kafka.BrokerID, epoch kafka.LeaderEpoch) {
 	})
 }
 
-// alone is the environment of a single broker.
-type alone struct{}
+// singleBroker is the environment of a single broker.
+type singleBroker struct{}
 
-func (alone) Fetch(kafka.BrokerID, replica.FetchRequest, func(replica.FetchResult, error)) {}
-func (alone) AlterPartition(replica.ISRChange, func(replica.PartitionState, error))        {}
-func (alone) Exists(kafka.TopicPartition) bool                                             { return true }
-func (alone) Unfenced(kafka.BrokerID) bool                                                 { return true }
-func (alone) Rack(kafka.BrokerID) string                                                   { return "" }
-func (alone) Verify(r replica.VerifyRequest, done func([]error)) {
+func (singleBroker) Fetch(kafka.BrokerID, replica.FetchRequest, func(replica.FetchResult, error)) {}
+func (singleBroker) AlterPartition(replica.ISRChange, func(replica.PartitionState, error))        {}
+func (singleBroker) Exists(kafka.TopicPartition) bool                                             { return true }
+func (singleBroker) Unfenced(kafka.BrokerID) bool                                                 { return true }
+func (singleBroker) Rack(kafka.BrokerID) string                                                   { return "" }
+func (singleBroker) Verify(r replica.VerifyRequest, done func([]error)) {
 	done(make([]error, len(r.Partitions)))
 }
 

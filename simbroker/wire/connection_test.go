@@ -22,9 +22,9 @@ import (
 // deadline limits a test's wait on a socket.
 const deadline = 10 * time.Second
 
-// doorman is a broker whose requests the test completes with errors, when it
+// manualBroker is a broker whose requests the test completes with errors, when it
 // chooses.
-type doorman struct {
+type manualBroker struct {
 	*Server
 	t       *testing.T
 	host    *clock.Host
@@ -35,11 +35,11 @@ type doorman struct {
 	arrival chan struct{}
 }
 
-func newDoorman(t *testing.T) *doorman {
+func newManualBroker(t *testing.T) *manualBroker {
 	t.Helper()
 	loop := clock.NewWall()
 	t.Cleanup(loop.Close)
-	d := &doorman{t: t, host: clock.NewHost(loop), arrival: make(chan struct{}, 1000)}
+	d := &manualBroker{t: t, host: clock.NewHost(loop), arrival: make(chan struct{}, 1000)}
 	d.Server = NewServer(&Broker{ID: 1, Loop: loop, Host: d.host, Intercept: d.intercept})
 	addr, err := d.Listen(Listener{}, "127.0.0.1:0")
 	if err != nil {
@@ -50,7 +50,7 @@ func newDoorman(t *testing.T) *doorman {
 	return d
 }
 
-func (d *doorman) intercept(_ ConnInfo, req kmsg.Request, _ func(), refuse func(error)) {
+func (d *manualBroker) intercept(_ ConnInfo, req kmsg.Request, _ func(), refuse func(error)) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.begun = append(d.begun, req)
@@ -59,7 +59,7 @@ func (d *doorman) intercept(_ ConnInfo, req kmsg.Request, _ func(), refuse func(
 }
 
 // await waits for another request to begin.
-func (d *doorman) await() {
+func (d *manualBroker) await() {
 	d.t.Helper()
 	select {
 	case <-d.arrival:
@@ -70,7 +70,7 @@ func (d *doorman) await() {
 
 // quiet fails if a request has begun that was not awaited. Events that were
 // posted before have run when it returns.
-func (d *doorman) quiet(why string) {
+func (d *manualBroker) quiet(why string) {
 	d.t.Helper()
 	d.event(func() {})
 	select {
@@ -81,7 +81,7 @@ func (d *doorman) quiet(why string) {
 }
 
 // respond fails the nth started request.
-func (d *doorman) respond(n int, err error) {
+func (d *manualBroker) respond(n int, err error) {
 	d.event(func() {
 		d.mu.Lock()
 		refuse := d.refuses[n]
@@ -91,7 +91,7 @@ func (d *doorman) respond(n int, err error) {
 }
 
 // event runs f as an event and waits for it.
-func (d *doorman) event(f func()) { d.dispatcher.broker.Loop.Do(f) }
+func (d *manualBroker) event(f func()) { d.dispatcher.broker.Loop.Do(f) }
 
 // client is a connection that the test drives byte by byte.
 type client struct {
@@ -100,7 +100,7 @@ type client struct {
 	from *bufio.Reader
 }
 
-func (d *doorman) dial() *client {
+func (d *manualBroker) dial() *client {
 	d.t.Helper()
 	socket, err := net.Dial("tcp", d.addr)
 	if err != nil {
@@ -152,7 +152,7 @@ func (c *client) closed(reset bool) {
 // A connection's requests are handled one at a time and get responses in order.
 // Other connections are not blocked.
 func TestOneRequestOfAConnectionAtATime(t *testing.T) {
-	d := newDoorman(t)
+	d := newManualBroker(t)
 	first, second := d.dial(), d.dial()
 	first.send(1, heartbeat())
 	first.send(2, heartbeat())
@@ -178,7 +178,7 @@ func TestOneRequestOfAConnectionAtATime(t *testing.T) {
 // A paused broker accepts connections and requests but sends no responses, even
 // those that its components complete. It sends them all when it resumes.
 func TestPausedBrokerIsSilentUntilResumed(t *testing.T) {
-	d := newDoorman(t)
+	d := newManualBroker(t)
 	c := d.dial()
 	c.send(1, heartbeat())
 	d.await()
@@ -208,7 +208,7 @@ func TestPausedBrokerIsSilentUntilResumed(t *testing.T) {
 // A killed broker resets its connections and refuses new ones. Earlier requests
 // are neither started nor completed. It restarts on the same address.
 func TestKilledBrokerResetsAndRefuses(t *testing.T) {
-	d := newDoorman(t)
+	d := newManualBroker(t)
 	c := d.dial()
 	c.send(1, heartbeat())
 	c.send(2, heartbeat())
@@ -234,7 +234,7 @@ func TestKilledBrokerResetsAndRefuses(t *testing.T) {
 }
 
 func TestStoppedBrokerClosesItsConnections(t *testing.T) {
-	d := newDoorman(t)
+	d := newManualBroker(t)
 	c := d.dial()
 	c.send(1, heartbeat())
 	d.await()
@@ -258,7 +258,7 @@ func TestUnservableRequestsCloseTheConnection(t *testing.T) {
 		{"no request", []byte{0, 0, 0, 1, 0}},
 	} {
 		t.Run(test.why, func(t *testing.T) {
-			d := newDoorman(t)
+			d := newManualBroker(t)
 			c := d.dial()
 			c.send(1, heartbeat())
 			c.Write(test.bytes)
@@ -273,7 +273,7 @@ func TestUnservableRequestsCloseTheConnection(t *testing.T) {
 // A client that sends its last request and closes its side still has it
 // handled.
 func TestRequestsBeforeAHalfCloseAreAnswered(t *testing.T) {
-	d := newDoorman(t)
+	d := newManualBroker(t)
 	c := d.dial()
 	c.send(1, heartbeat())
 	c.send(2, heartbeat())
@@ -295,7 +295,7 @@ func TestSlowClientHoldsUpOnlyItself(t *testing.T) {
 	loop := clock.NewWall()
 	t.Cleanup(loop.Close)
 	var handled atomic.Int32
-	d := &doorman{t: t, Server: NewServer(&Broker{
+	d := &manualBroker{t: t, Server: NewServer(&Broker{
 		Loop: loop, Host: clock.NewHost(loop),
 		Intercept: func(_ ConnInfo, req kmsg.Request, _ func(), refuse func(error)) {
 			if req.Key() == int16(kmsg.Metadata) {

@@ -15,13 +15,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
-// twisted is a collector.Client that makes an exporter read wrong values.
-type twisted struct {
+// faultyClient is a collector.Client that makes an exporter read wrong values.
+type faultyClient struct {
 	collector.Client
 	request func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error)
 }
 
-func (c *twisted) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+func (c *faultyClient) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	return c.request(ctx, broker, req)
 }
 
@@ -45,7 +45,7 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 		{"the last stable offset is read before the high watermark", []string{"wrong last stable offset", "time below though no transaction was open"},
 			func(c collector.Client) collector.Client {
 				early := map[int32]kmsg.Response{}
-				return &twisted{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+				return &faultyClient{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 					if isLatest(req, 0) {
 						stable := *req.(*kmsg.ListOffsetsRequest)
 						stable.IsolationLevel = 1
@@ -63,7 +63,7 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 			}},
 		{"isolation is ignored", []string{"wrong last stable offset", "time below is missing though a transaction was open all the time"},
 			func(c collector.Client) collector.Client {
-				return &twisted{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+				return &faultyClient{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 					if isLatest(req, 1) {
 						requested := *req.(*kmsg.ListOffsetsRequest)
 						requested.IsolationLevel = 0
@@ -75,7 +75,7 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 		{"high watermarks are those of the sweep before", []string{"wrong high watermark"},
 			func(c collector.Client) collector.Client {
 				last := map[int32]kmsg.Response{}
-				return &twisted{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+				return &faultyClient{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 					resp, err := c.Request(ctx, broker, req)
 					if isLatest(req, 0) && err == nil {
 						resp, last[broker] = last[broker], resp
@@ -89,7 +89,7 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 		{"commits are those of the sweep before", []string{"wrong committed offset"},
 			func(c collector.Client) collector.Client {
 				last := map[int32]kmsg.Response{}
-				return &twisted{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+				return &faultyClient{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 					resp, err := c.Request(ctx, broker, req)
 					if _, is := req.(*kmsg.OffsetFetchRequest); is && err == nil {
 						resp, last[broker] = last[broker], resp
@@ -102,7 +102,7 @@ func TestOracleFindsFaultyExporters(t *testing.T) {
 			}},
 		{"a broker is forgotten", []string{"a partition that can be read lacks a sample"},
 			func(c collector.Client) collector.Client {
-				return &twisted{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+				return &faultyClient{c, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 					if _, is := req.(*kmsg.ListOffsetsRequest); is && broker == 2 {
 						return nil, context.DeadlineExceeded
 					}
@@ -167,7 +167,7 @@ func TestOracleFindsHighWatermarkAsLogEnd(t *testing.T) {
 		}
 		w.wait(time.Millisecond)
 		client := newInProcess(w.sim)
-		asConsumer := &twisted{client, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+		asConsumer := &faultyClient{client, func(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 			if r, is := req.(*kmsg.ListOffsetsRequest); is && r.ReplicaID == -2 {
 				requested := *r
 				requested.ReplicaID, requested.IsolationLevel = -1, 0

@@ -113,7 +113,7 @@ func (e *exporter) scrape() {
 		e.t.Errorf("%s: status %d: %s", e.life, w.Code, w.Body)
 	}
 	text := withoutHelp(w.Body.Bytes())
-	e.tell("%s: a page of %d bytes, SHA-256 %x, of [%v, %v]", e.life, len(text), sha256.Sum256(text), e.began.Sub(epoch), e.ended.Sub(epoch))
+	e.logf("%s: a page of %d bytes, SHA-256 %x, of [%v, %v]", e.life, len(text), sha256.Sum256(text), e.began.Sub(epoch), e.ended.Sub(epoch))
 	if e.ended.IsZero() {
 		return
 	}

@@ -37,15 +37,15 @@ func everyday() int {
 	if n, err := strconv.Atoi(os.Getenv("LSO_HISTORIES")); err == nil {
 		return n
 	}
-	return matrix.Choose(3, 8) // three cover every temper
+	return matrix.Choose(3, 8) // three cover every mode
 }
 
-// temper is the severity of a history's faults. It determines which guarantees apply.
-type temper int
+// faultMode is the severity of a history's faults. It determines which guarantees apply.
+type faultMode int
 
 const (
 	// gentle: at most one broker is offline. All guarantees apply.
-	gentle temper = iota
+	gentle faultMode = iota
 	// rough: any brokers may be offline, so a partition may be leaderless when a marker is due.
 	// Its transaction may then hang, or end with another outcome than the producer received (rule
 	// G17).
@@ -54,11 +54,11 @@ const (
 	unclean
 )
 
-// String names the temper.
-func (t temper) String() string { return [...]string{"gentle", "rough", "unclean"}[t] }
+// String names the mode.
+func (t faultMode) String() string { return [...]string{"gentle", "rough", "unclean"}[t] }
 
-// temperOf returns the severity for a seed. Every second history is gentle.
-func temperOf(seed uint64) temper {
+// faultModeOf returns the severity for a seed. Every second history is gentle.
+func faultModeOf(seed uint64) faultMode {
 	switch seed % 4 {
 	case 1:
 		return rough
@@ -141,20 +141,20 @@ var timing = oracle.Timing{ReplicationDelay: 4 * time.Second}
 
 // play is the state that a history's actors share.
 type play struct {
-	temper   temper
-	hangs    bool                // brokers do not verify, so that late writes hang (rule G24)
-	retains  bool                // records of some topics are deleted when they are old
-	renews   bool                // a topic is deleted and created again
-	consumer [2]bool             // which instances of the pipeline speak the consumer protocol
-	ids      map[string][16]byte // of topics
-	written  int                 // values so far
-	finished bool                // the pipeline is to end
-	blurred  bool                // see client.loseSight
-	ledger   *check.Ledger
-	offsets  *check.Offsets
-	pipeline check.Pipeline
-	scrapes  []oracle.Scrape
-	logs     map[partition]check.Log
+	faultMode faultMode
+	hangs     bool                // brokers do not verify, so that late writes hang (rule G24)
+	retains   bool                // records of some topics are deleted when they are old
+	renews    bool                // a topic is deleted and created again
+	consumer  [2]bool             // which instances of the pipeline speak the consumer protocol
+	ids       map[string][16]byte // of topics
+	written   int                 // values so far
+	finished  bool                // the pipeline is to end
+	blurred   bool                // see client.loseSight
+	ledger    *check.Ledger
+	offsets   *check.Offsets
+	pipeline  check.Pipeline
+	scrapes   []oracle.Scrape
+	logs      map[partition]check.Log
 }
 
 // noLeader notes that a partition was seen without a leader.
@@ -245,7 +245,7 @@ type history struct {
 
 // playHistory runs the history of a seed.
 func playHistory(t testing.TB, seed uint64) *history {
-	p := &play{temper: temperOf(seed), hangs: seed%5 == 0, retains: seed%3 == 2, renews: seed%4 == 2, consumer: consumersOf(seed), ids: map[string][16]byte{}, ledger: check.NewLedger(), offsets: check.NewOffsets(), logs: map[partition]check.Log{}}
+	p := &play{faultMode: faultModeOf(seed), hangs: seed%5 == 0, retains: seed%3 == 2, renews: seed%4 == 2, consumer: consumersOf(seed), ids: map[string][16]byte{}, ledger: check.NewLedger(), offsets: check.NewOffsets(), logs: map[partition]check.Log{}}
 	all := maps.Clone(properties)
 	if p.hangs {
 		all["transaction.partition.verification.enable"] = "false"
@@ -262,7 +262,7 @@ func playHistory(t testing.TB, seed uint64) *history {
 	}
 	s := &stage{t: t, sim: sim, begun: time.Now().Add(-sim.Now().Sub(epoch)), witness: witness.New([]int32{1, 2, 3}, timing, sim.Now())}
 	h := &history{stage: s, play: p, seed: seed}
-	s.tell("a %v history of seed %d, hangs: %v, retains: %v, renews: %v, consumers: %v", p.temper, seed, p.hangs, p.retains, p.renews, p.consumer)
+	s.logf("a %v history of seed %d, hangs: %v, retains: %v, renews: %v, consumers: %v", p.faultMode, seed, p.hangs, p.retains, p.renews, p.consumer)
 	director := s.prepare("director", seed)
 	s.begin(director, func() { h.direct(director.client(p)) })
 	defer func() { // a broken invariant panics
@@ -287,7 +287,7 @@ func (h *history) direct(c *client) {
 		if i == 2 {
 			targets = all(inputTopic)
 		}
-		if h.temper == unclean {
+		if h.faultMode == unclean {
 			targets = append(targets, all(looseTopic)...)
 		}
 		h.begin(tx.actor, func() { tx.work(targets) })
@@ -507,7 +507,7 @@ func (h *history) createTopics(c *client) {
 		settings := map[string]string{"min.insync.replicas": "2"}
 		if t.name == looseTopic {
 			settings["min.insync.replicas"] = "1"
-			settings["unclean.leader.election.enable"] = strconv.FormatBool(h.temper == unclean)
+			settings["unclean.leader.election.enable"] = strconv.FormatBool(h.faultMode == unclean)
 		}
 		if h.retains && slices.Contains(retained, t.name) {
 			maps.Copy(settings, retention.topics)
@@ -518,7 +518,7 @@ func (h *history) createTopics(c *client) {
 		}
 		all = append(all, topic)
 	}
-	if h.temper != gentle {
+	if h.faultMode != gentle {
 		h.ledger.Loosen(partition{Topic: looseTopic})
 	}
 	resp, err := sendWithin[*kmsg.CreateTopicsResponse](c, 1, 7, kit.CreateTopics(all...), 30*time.Second)

@@ -22,7 +22,7 @@ func (c *client) disturb() {
 			return
 		}
 		if !c.whole() {
-			if c.temper == gentle {
+			if c.faultMode == gentle {
 				continue
 			}
 			c.loseSight()
@@ -36,7 +36,7 @@ func (c *client) disturb() {
 			c.act(oracle.StopBroker, id, c.sim.BeginStop)
 		}
 		c.pause(c.some(200*time.Millisecond, 25*time.Second))
-		if c.temper == gentle || c.chance(2) {
+		if c.faultMode == gentle || c.chance(2) {
 			c.bringBack(id)
 			c.pause(3 * time.Second)
 		} else {
@@ -69,7 +69,7 @@ func (c *client) act(kind oracle.Kind, id kafka.BrokerID, do func(kafka.BrokerID
 	case err != nil:
 		c.t.Errorf("%s %d: %v", kind, id, err)
 	}
-	c.tell("%s %d", kind, id)
+	c.logf("%s %d", kind, id)
 	limit := c.sim.Now().Add(time.Minute)
 	for (kind == oracle.StopBroker && c.sim.State(id) != simbroker.Stopped || kind == oracle.StartBroker && c.sim.Fenced(id)) && c.sim.Now().Before(limit) {
 		c.pause(20 * time.Millisecond)
@@ -118,7 +118,7 @@ func (c *client) meddle() {
 		if err != nil {
 			c.t.Fatal(err)
 		}
-		c.tell("fault: %v", f)
+		c.logf("fault: %v", f)
 		longest := 8 * time.Second
 		if _, replicates := f.(simbroker.HoldFetches); replicates {
 			longest = timing.ReplicationDelay / 2
@@ -127,7 +127,7 @@ func (c *client) meddle() {
 		if err := c.sim.Withdraw(id); err != nil {
 			c.t.Error(err)
 		}
-		c.tell("fault withdrawn: %v", f)
+		c.logf("fault withdrawn: %v", f)
 	}
 }
 
@@ -163,7 +163,7 @@ func (c *client) manage() {
 		case 2:
 			c.elect(partition{Topic: topics[c.random.IntN(len(topics))].name}, 0)
 		case 3:
-			if c.temper == unclean {
+			if c.faultMode == unclean {
 				c.elect(partition{Topic: looseTopic}, 1)
 			}
 		}

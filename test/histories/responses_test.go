@@ -33,7 +33,7 @@ func (f fault) hits(broker int32, req kmsg.Request) bool {
 // disturb applies the fault to a response that the exporter awaits until a deadline.
 func (e *exporter) disturb(broker int32, resp kmsg.Response, deadline time.Time) (kmsg.Response, error) {
 	delay, left := e.some(50*time.Millisecond, 700*time.Millisecond).Truncate(time.Millisecond), max(deadline.Sub(e.sim.Now()), 0)
-	e.tell("%s: %s of broker %d is %s, %v", e.life, e.fault.api.Name(), broker, e.fault.kind, delay)
+	e.logf("%s: %s of broker %d is %s, %v", e.life, e.fault.api.Name(), broker, e.fault.kind, delay)
 	switch {
 	case e.fault.kind == "throttled":
 		resp.(kmsg.SetThrottleResponse).SetThrottle(int32(delay.Milliseconds()))

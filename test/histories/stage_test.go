@@ -37,7 +37,7 @@ type stage struct {
 	over  bool // actors are to end
 }
 
-func (s *stage) tell(format string, args ...any) {
+func (s *stage) logf(format string, args ...any) {
 	fmt.Fprintf(&s.transcript, "%.6f ", s.sim.Now().Sub(epoch).Seconds())
 	fmt.Fprintf(&s.transcript, format, args...)
 	s.transcript.WriteByte('\n')
@@ -164,7 +164,7 @@ func (a *actor) request(broker int32, version int16, req kmsg.Request, timeout t
 	req.SetVersion(version)
 	name := kmsg.NameForKey(req.Key())
 	a.pause(a.way())
-	a.tell("%s → %d %s v%d %s", a.name, broker, name, version, short(req.AppendTo(nil)))
+	a.logf("%s → %d %s v%d %s", a.name, broker, name, version, short(req.AppendTo(nil)))
 	call, err := a.sim.Send(simbroker.Client{ID: a.name}, kafka.BrokerID(broker), req)
 	if err != nil {
 		a.t.Errorf("%s: %v", a.name, err)
@@ -181,13 +181,13 @@ func (a *actor) request(broker int32, version int16, req kmsg.Request, timeout t
 	}
 	resp, err := call.Answer()
 	if err != nil {
-		a.tell("%s ← %d %s: %v", a.name, broker, name, err)
+		a.logf("%s ← %d %s: %v", a.name, broker, name, err)
 		if refused {
 			return nil, fmt.Errorf("%w: %w", errRefused, err)
 		}
 		return nil, fmt.Errorf("%w: %w", errNoResponse, err)
 	}
-	a.tell("%s ← %d %s %s", a.name, broker, name, short(resp.AppendTo(nil)))
+	a.logf("%s ← %d %s %s", a.name, broker, name, short(resp.AppendTo(nil)))
 	a.pause(a.way())
 	return resp, nil
 }

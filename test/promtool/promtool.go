@@ -1,4 +1,4 @@
-// Package promtool evaluates rule files on recorded series, forevery test of the alert rules.
+// Package promtool evaluates rule files on recorded series, for every test of the alert rules.
 package promtool
 
 import (

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// diary feeds waits that follow each other into a history.
-type diary struct {
+// waitSequence feeds waits that follow each other into a history.
+type waitSequence struct {
 	Waits
 	now, lastEmpty time.Time
 }
@@ -15,7 +15,7 @@ type diary struct {
 func readsEverything(int32) int64 { return math.MaxInt64 }
 
 // spend adds waits of one length for some time.
-func (d *diary) spend(total, length time.Duration, p Presence) *diary {
+func (d *waitSequence) spend(total, length time.Duration, p Presence) *waitSequence {
 	for ; total > 0; total -= length {
 		d.now = d.now.Add(length)
 		if p == WithoutMembers {
@@ -27,27 +27,33 @@ func (d *diary) spend(total, length time.Duration, p Presence) *diary {
 	return d
 }
 
-func (d *diary) works(total time.Duration) *diary { return d.spend(total, 30*time.Second, WithMembers) }
+func (d *waitSequence) works(total time.Duration) *waitSequence {
+	return d.spend(total, 30*time.Second, WithMembers)
+}
 
-func (d *diary) away(length time.Duration) *diary { return d.spend(length, length, WithoutMembers) }
+func (d *waitSequence) away(length time.Duration) *waitSequence {
+	return d.spend(length, length, WithoutMembers)
+}
 
-func (d *diary) idles(length time.Duration) *diary {
+func (d *waitSequence) idles(length time.Duration) *waitSequence {
 	d.now = d.now.Add(length)
 	d.Advance(d.now, readsEverything)
 	return d
 }
 
-func newDiary() *diary { return &diary{now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)} }
+func newWaitSequence() *waitSequence {
+	return &waitSequence{now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
+}
 
 // rarely adds immediate commits of records that arrive at an interval.
-func (d *diary) rarely(total, interval time.Duration, p Presence) *diary {
+func (d *waitSequence) rarely(total, interval time.Duration, p Presence) *waitSequence {
 	for ; total > 0; total -= interval {
 		d.idles(interval-10*time.Second).spend(10*time.Second, 10*time.Second, p)
 	}
 	return d
 }
 
-func (d *diary) repeat(times int, cycle func(*diary)) *diary {
+func (d *waitSequence) repeat(times int, cycle func(*waitSequence)) *waitSequence {
 	for range times {
 		cycle(d)
 	}
@@ -56,38 +62,40 @@ func (d *diary) repeat(times int, cycle func(*diary)) *diary {
 
 func TestUsualWaitWithoutMembers(t *testing.T) {
 	const m, h, prompt, atOnce = time.Minute, time.Hour, 30 * time.Second, 10 * time.Second
-	cycle := func(up, down time.Duration) func(*diary) { return func(d *diary) { d.works(up).away(down) } }
+	cycle := func(up, down time.Duration) func(*waitSequence) {
+		return func(d *waitSequence) { d.works(up).away(down) }
+	}
 	for reason, c := range map[string]struct {
-		*diary
+		*waitSequence
 		want   time.Duration
 		recurs bool
 	}{
-		"a job's first pause":          {newDiary().works(10 * m).away(20 * m).works(10 * m), 20 * m, false},
-		"its first pause, a bit later": {newDiary().works(10 * m).away(20 * m).works(11 * m), prompt, false},
-		"a nightly job":                {newDiary().works(90 * m).away(22 * h).works(90 * m), 22 * h, false},
-		"a job that runs for long":     {newDiary().repeat(3, cycle(40*m, 20*m)), 20 * m, true},
-		"one that runs for longer":     {newDiary().repeat(3, cycle(41*m, 20*m)), prompt, false},
-		"office hours":                 {newDiary().repeat(2, cycle(8*h, 16*h)), 16 * h, true},
+		"a job's first pause":          {newWaitSequence().works(10 * m).away(20 * m).works(10 * m), 20 * m, false},
+		"its first pause, a bit later": {newWaitSequence().works(10 * m).away(20 * m).works(11 * m), prompt, false},
+		"a nightly job":                {newWaitSequence().works(90 * m).away(22 * h).works(90 * m), 22 * h, false},
+		"a job that runs for long":     {newWaitSequence().repeat(3, cycle(40*m, 20*m)), 20 * m, true},
+		"one that runs for longer":     {newWaitSequence().repeat(3, cycle(41*m, 20*m)), prompt, false},
+		"office hours":                 {newWaitSequence().repeat(2, cycle(8*h, 16*h)), 16 * h, true},
 
-		"an outage of days after a long run":   {newDiary().works(LongRun).away(3 * day), prompt, false},
-		"a small outage after a great one":     {newDiary().works(4 * h).away(10 * h).works(h).away(30 * m), prompt, false},
-		"outages all day":                      {newDiary().works(4*h).repeat(5, cycle(30*m, 30*m)), prompt, false},
-		"outages of a quiet service":           {newDiary().rarely(8*h, 2*h, WithMembers).away(40*m).rarely(h, h, WithMembers).away(40 * m), atOnce, false},
-		"an outage long after its only record": {newDiary().works(prompt).idles(8 * h).away(40 * m), prompt, false},
-		"a quiet service without members":      {newDiary().rarely(4*h, 20*m, WithoutMembers).away(45 * m), atOnce, false},
-		"prompt by chance between checkpoints": {newDiary().away(20*m).away(20*m).rarely(10*h, 10*h, WithoutMembers), 20 * m, true},
+		"an outage of days after a long run":   {newWaitSequence().works(LongRun).away(3 * day), prompt, false},
+		"a small outage after a great one":     {newWaitSequence().works(4 * h).away(10 * h).works(h).away(30 * m), prompt, false},
+		"outages all day":                      {newWaitSequence().works(4*h).repeat(5, cycle(30*m, 30*m)), prompt, false},
+		"outages of a quiet service":           {newWaitSequence().rarely(8*h, 2*h, WithMembers).away(40*m).rarely(h, h, WithMembers).away(40 * m), atOnce, false},
+		"an outage long after its only record": {newWaitSequence().works(prompt).idles(8 * h).away(40 * m), prompt, false},
+		"a quiet service without members":      {newWaitSequence().rarely(4*h, 20*m, WithoutMembers).away(45 * m), atOnce, false},
+		"prompt by chance between checkpoints": {newWaitSequence().away(20*m).away(20*m).rarely(10*h, 10*h, WithoutMembers), 20 * m, true},
 
-		"two pauses after days of work":     {newDiary().works(3*day).repeat(2, cycle(5*m, 20*m)), prompt, false},
-		"a streak after days of work":       {newDiary().works(3 * day).away(40 * m).works(5 * m).away(20 * m).works(5 * m).away(30 * m), 30 * m, true},
-		"too much work between its waits":   {newDiary().works(3*day).repeat(3, cycle(6*m, 20*m)), prompt, false},
-		"last night's pauses":               {newDiary().works(3*day).spend(8*h, 40*m, WithoutMembers).works(day), 40 * m, true},
-		"pauses before a whole day of work": {newDiary().works(3*day).spend(8*h, 40*m, WithoutMembers).works(day + m), prompt, false},
-		"an idle weekend is no work":        {newDiary().works(3*day).spend(h, 10*m, WithoutMembers).rarely(3*day, 3*day, WithMembers), 10 * m, true},
-		"parts of a cycle for a night":      {newDiary().spend(h, 10*m, WithoutMembers).spend(8*h, 2*m, WithoutMembers), 10 * m, true},
-		"a shorter cycle for good":          {newDiary().spend(h, 10*m, WithoutMembers).spend(25*h, 2*m, WithoutMembers), 2 * m, true},
-		"a rhythm of a week ago":            {newDiary().spend(2*h, 10*m, WithoutMembers).idles(7 * day), 10 * m, true},
-		"a rhythm that has expired":         {newDiary().spend(2*h, 10*m, WithoutMembers).idles(9 * day), 0, false},
-		"members that are slow count too":   {newDiary().spend(h, 10*m, WithMembers), 10 * m, false},
+		"two pauses after days of work":     {newWaitSequence().works(3*day).repeat(2, cycle(5*m, 20*m)), prompt, false},
+		"a streak after days of work":       {newWaitSequence().works(3 * day).away(40 * m).works(5 * m).away(20 * m).works(5 * m).away(30 * m), 30 * m, true},
+		"too much work between its waits":   {newWaitSequence().works(3*day).repeat(3, cycle(6*m, 20*m)), prompt, false},
+		"last night's pauses":               {newWaitSequence().works(3*day).spend(8*h, 40*m, WithoutMembers).works(day), 40 * m, true},
+		"pauses before a whole day of work": {newWaitSequence().works(3*day).spend(8*h, 40*m, WithoutMembers).works(day + m), prompt, false},
+		"an idle weekend is no work":        {newWaitSequence().works(3*day).spend(h, 10*m, WithoutMembers).rarely(3*day, 3*day, WithMembers), 10 * m, true},
+		"parts of a cycle for a night":      {newWaitSequence().spend(h, 10*m, WithoutMembers).spend(8*h, 2*m, WithoutMembers), 10 * m, true},
+		"a shorter cycle for good":          {newWaitSequence().spend(h, 10*m, WithoutMembers).spend(25*h, 2*m, WithoutMembers), 2 * m, true},
+		"a rhythm of a week ago":            {newWaitSequence().spend(2*h, 10*m, WithoutMembers).idles(7 * day), 10 * m, true},
+		"a rhythm that has expired":         {newWaitSequence().spend(2*h, 10*m, WithoutMembers).idles(9 * day), 0, false},
+		"members that are slow count too":   {newWaitSequence().spend(h, 10*m, WithMembers), 10 * m, false},
 	} {
 		if got := c.Rhythm().Habit(WithoutMembers); got.Usual != c.want || got.Recurs != c.recurs {
 			t.Errorf("%s: %+v, want %v and recurs %t", reason, got, c.want, c.recurs)
@@ -99,7 +107,7 @@ func TestUsualWaitWithoutMembers(t *testing.T) {
 func TestAJobsIdlePausesAreNotHealthy(t *testing.T) {
 	const wait, idle = 8 * time.Minute, 14 * time.Minute
 	for p, want := range map[Presence]time.Duration{WithoutMembers: wait, WithMembers: 10 * time.Second} {
-		d := newDiary().repeat(3, func(d *diary) { d.away(wait).rarely(2*idle, idle, p) })
+		d := newWaitSequence().repeat(3, func(d *waitSequence) { d.away(wait).rarely(2*idle, idle, p) })
 		if got := d.Rhythm().Habit(WithoutMembers).Usual; got != want {
 			t.Errorf("presence %d while idle: the usual wait is %v, want %v", p, got, want)
 		}
@@ -108,7 +116,7 @@ func TestAJobsIdlePausesAreNotHealthy(t *testing.T) {
 
 func TestUsualShortWait(t *testing.T) {
 	for slow, want := range map[time.Duration]time.Duration{4 * time.Minute: 30 * time.Second, 5 * time.Minute: time.Minute} {
-		if got := newDiary().works(10*time.Minute).spend(slow, time.Minute, WithMembers).Rhythm().Habits[WithMembers].Usual; got != want {
+		if got := newWaitSequence().works(10*time.Minute).spend(slow, time.Minute, WithMembers).Rhythm().Habits[WithMembers].Usual; got != want {
 			t.Errorf("with %v of slower commits: %v, want %v", slow, got, want)
 		}
 	}
@@ -116,21 +124,21 @@ func TestUsualShortWait(t *testing.T) {
 
 func TestSlowed(t *testing.T) {
 	for worked, want := range map[time.Duration]bool{8 * time.Minute: false, enoughEvidence: true} {
-		if got := newDiary().works(worked).spend(time.Hour, 20*time.Minute, WithMembers).Slowed(); got != want {
+		if got := newWaitSequence().works(worked).spend(time.Hour, 20*time.Minute, WithMembers).Slowed(); got != want {
 			t.Errorf("after %v of prompt commits: %t", worked, got)
 		}
 	}
 }
 
 func TestPausesWithoutMembersDoNotExcuseMembers(t *testing.T) {
-	r := newDiary().works(time.Hour).spend(8*time.Hour, 40*time.Minute, WithoutMembers).Rhythm()
+	r := newWaitSequence().works(time.Hour).spend(8*time.Hour, 40*time.Minute, WithoutMembers).Rhythm()
 	if !r.Habit(WithMembers).Prompt(time.Minute) || r.Habit(WithoutMembers).Prompt(time.Minute) {
 		t.Errorf("%+v", r)
 	}
 }
 
 func TestOneOutageOfManyPartitionsIsOneWait(t *testing.T) {
-	d := newDiary().works(2 * time.Hour)
+	d := newWaitSequence().works(2 * time.Hour)
 	for partition := range time.Duration(5) {
 		length := 15*time.Minute + partition*time.Minute
 		d.Add(Wait{Ended: d.now.Add(length), Length: length})
@@ -141,7 +149,7 @@ func TestOneOutageOfManyPartitionsIsOneWait(t *testing.T) {
 }
 
 func TestAWaitCountsOnceItsRecordsAreRead(t *testing.T) {
-	d := newDiary()
+	d := newWaitSequence()
 	d.Add(Wait{Ended: d.now, Length: 10 * time.Minute, Until: 500})
 	for _, step := range []struct {
 		committed int64
@@ -157,18 +165,18 @@ func TestAWaitCountsOnceItsRecordsAreRead(t *testing.T) {
 func TestEstablished(t *testing.T) {
 	const m = time.Minute
 	for reason, c := range map[string]struct {
-		*diary
+		*waitSequence
 		served time.Duration
 		want   bool
 	}{
-		"a short run":                {newDiary().works(8 * m), 8 * m, false},
-		"ten minutes of work":        {newDiary().works(10 * m), 0, true},
-		"one long pause":             {newDiary().away(58 * m), 2 * m, false},
-		"a job that is too rare":     {newDiary().works(2 * m).away(120 * m).works(2 * m), 2 * m, false},
-		"two long pauses":            {newDiary().away(58 * m).away(58 * m), 0, true},
-		"a service with rare input":  {newDiary().works(m), 10 * m, true},
-		"members that never commit":  {newDiary(), 10 * m, false},
-		"rare input without members": {newDiary().away(m / 2).idles(5 * m).away(2 * m).idles(5 * m).away(m / 2), 0, true},
+		"a short run":                {newWaitSequence().works(8 * m), 8 * m, false},
+		"ten minutes of work":        {newWaitSequence().works(10 * m), 0, true},
+		"one long pause":             {newWaitSequence().away(58 * m), 2 * m, false},
+		"a job that is too rare":     {newWaitSequence().works(2 * m).away(120 * m).works(2 * m), 2 * m, false},
+		"two long pauses":            {newWaitSequence().away(58 * m).away(58 * m), 0, true},
+		"a service with rare input":  {newWaitSequence().works(m), 10 * m, true},
+		"members that never commit":  {newWaitSequence(), 10 * m, false},
+		"rare input without members": {newWaitSequence().away(m / 2).idles(5 * m).away(2 * m).idles(5 * m).away(m / 2), 0, true},
 	} {
 		if got := c.Rhythm().Established(m, c.served); got != c.want {
 			t.Errorf("%s: %t, want %t", reason, got, c.want)
@@ -177,7 +185,7 @@ func TestEstablished(t *testing.T) {
 }
 
 func TestHistoryIsBounded(t *testing.T) {
-	d := newDiary().works(20 * 24 * time.Hour)
+	d := newWaitSequence().works(20 * 24 * time.Hour)
 	for range 100 {
 		d.now = d.now.Add(5 * time.Minute)
 		d.Add(Wait{Ended: d.now, Length: 5 * time.Minute, Until: 1})
@@ -189,7 +197,7 @@ func TestHistoryIsBounded(t *testing.T) {
 
 func TestShortWaitsNeedNoConfirmation(t *testing.T) {
 	for length, want := range map[time.Duration]int{0: 0, ShortWait: 1, ShortWait + time.Second: 0} {
-		d := newDiary()
+		d := newWaitSequence()
 		d.Add(Wait{Ended: d.now, Length: length, Until: 1})
 		if got := d.Rhythm().Habits[WithoutMembers].Count; got != want {
 			t.Errorf("%v: %d waits, want %d", length, got, want)
@@ -199,14 +207,14 @@ func TestShortWaitsNeedNoConfirmation(t *testing.T) {
 
 func TestBoundsOfTheHistory(t *testing.T) {
 	for reason, c := range map[string]struct {
-		*diary
+		*waitSequence
 		want Habit
 	}{
-		"the longest wait":       {newDiary().away(Remembered), Habit{Remembered, Remembered, 1, false}},
-		"a longer one":           {newDiary().away(Remembered + 1), Habit{}},
-		"the last day":           {newDiary().away(time.Hour).idles(keptDays * day), Habit{time.Hour, time.Hour, 1, false}},
-		"the day after":          {newDiary().away(time.Hour).idles((keptDays + 1) * day), Habit{}},
-		"waits of similar sizes": {newDiary().away(10 * time.Minute).away(601 * time.Second), Habit{601 * time.Second, 601 * time.Second, 2, true}},
+		"the longest wait":       {newWaitSequence().away(Remembered), Habit{Remembered, Remembered, 1, false}},
+		"a longer one":           {newWaitSequence().away(Remembered + 1), Habit{}},
+		"the last day":           {newWaitSequence().away(time.Hour).idles(keptDays * day), Habit{time.Hour, time.Hour, 1, false}},
+		"the day after":          {newWaitSequence().away(time.Hour).idles((keptDays + 1) * day), Habit{}},
+		"waits of similar sizes": {newWaitSequence().away(10 * time.Minute).away(601 * time.Second), Habit{601 * time.Second, 601 * time.Second, 2, true}},
 	} {
 		if got := c.Rhythm().Habits[WithoutMembers]; got != c.want {
 			t.Errorf("%s: %+v, want %+v", reason, got, c.want)
@@ -216,7 +224,7 @@ func TestBoundsOfTheHistory(t *testing.T) {
 
 func TestAnUnconfirmedWaitExpires(t *testing.T) {
 	for days, want := range map[time.Duration]int{keptDays: 1, keptDays + 1: 0} {
-		d := newDiary()
+		d := newWaitSequence()
 		d.Add(Wait{Ended: d.now, Length: time.Hour, Until: 1})
 		d.Advance(d.now.Add(days*24*time.Hour), func(int32) int64 { return 0 })
 		if len(d.unconfirmed) != want {
@@ -226,14 +234,14 @@ func TestAnUnconfirmedWaitExpires(t *testing.T) {
 }
 
 func TestMergeTakesTheSlowestTopic(t *testing.T) {
-	fast, slow := newDiary().works(time.Hour).Rhythm(), newDiary().spend(20*time.Minute, 10*time.Minute, WithMembers).Rhythm()
+	fast, slow := newWaitSequence().works(time.Hour).Rhythm(), newWaitSequence().spend(20*time.Minute, 10*time.Minute, WithMembers).Rhythm()
 	if got := fast.Merge(slow); got.Habit(WithMembers).Usual != 10*time.Minute || got.Evidence != fast.Evidence {
 		t.Errorf("%+v", got)
 	}
 }
 
 func TestOneWaitIsNoPromptHabit(t *testing.T) {
-	if newDiary().works(30 * time.Second).Rhythm().Habit(WithMembers).Prompt(time.Minute) {
+	if newWaitSequence().works(30 * time.Second).Rhythm().Habit(WithMembers).Prompt(time.Minute) {
 		t.Error("one wait counts as a habit")
 	}
 }

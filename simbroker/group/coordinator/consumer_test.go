@@ -15,9 +15,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
-// beater is a consumer protocol client. It owns its latest assignment and
+// consumerClient is a consumer protocol client. It owns its latest assignment and
 // revokes partitions immediately.
-type beater struct {
+type consumerClient struct {
 	cl       *cluster
 	group    string
 	id       string
@@ -30,22 +30,22 @@ type beater struct {
 	slow     bool // it does not revoke partitions
 }
 
-// beater returns a member that has not joined.
-func (cl *cluster) beater(groupID, id string, topics ...string) *beater {
-	return &beater{cl: cl, group: groupID, id: id, topics: topics}
+// consumerClient returns a member that has not joined.
+func (cl *cluster) consumerClient(groupID, id string, topics ...string) *consumerClient {
+	return &consumerClient{cl: cl, group: groupID, id: id, topics: topics}
 }
 
 // joined returns a member that has joined.
-func (cl *cluster) joined(groupID, id string, topics ...string) *beater {
+func (cl *cluster) joined(groupID, id string, topics ...string) *consumerClient {
 	cl.t.Helper()
-	b := cl.beater(groupID, id, topics...)
+	b := cl.consumerClient(groupID, id, topics...)
 	b.mustBeat()
 	return b
 }
 
 // request returns the member's next heartbeat: a full one when it joins, and
 // later only its owned partitions.
-func (b *beater) request() group.ConsumerHeartbeatRequest {
+func (b *consumerClient) request() group.ConsumerHeartbeatRequest {
 	req := group.ConsumerHeartbeatRequest{
 		GroupID: b.group, MemberID: b.id, MemberEpoch: b.epoch, InstanceID: b.instance,
 		ClientID: "client-" + b.id, ClientHost: "/127.0.0.1", RebalanceTimeout: -time.Millisecond,
@@ -72,7 +72,7 @@ func (cl *cluster) heartbeat(req group.ConsumerHeartbeatRequest) (result group.C
 }
 
 // beat sends the member's next heartbeat and applies the response.
-func (b *beater) beat() error {
+func (b *consumerClient) beat() error {
 	b.cl.t.Helper()
 	r, err := b.cl.heartbeat(b.request())
 	if err != nil {
@@ -85,7 +85,7 @@ func (b *beater) beat() error {
 	return nil
 }
 
-func (b *beater) mustBeat() {
+func (b *consumerClient) mustBeat() {
 	b.cl.t.Helper()
 	if err := b.beat(); err != nil {
 		b.cl.t.Fatalf("heartbeat of %s in %s at %d: %v", b.id, b.group, b.epoch, err)
@@ -93,7 +93,7 @@ func (b *beater) mustBeat() {
 }
 
 // leave sends the heartbeat of a member that leaves.
-func (b *beater) leave(epoch int32) error {
+func (b *consumerClient) leave(epoch int32) error {
 	b.cl.t.Helper()
 	req := b.request()
 	req.MemberEpoch, req.Owned = epoch, nil
@@ -106,7 +106,7 @@ func (b *beater) leave(epoch int32) error {
 }
 
 // has formats the member's partitions, as in "orders: 0 1".
-func (b *beater) has() string { return b.cl.showAssigned(b.owned) }
+func (b *consumerClient) has() string { return b.cl.showAssigned(b.owned) }
 
 func (cl *cluster) showAssigned(topics []group.AssignedTopic) string {
 	var parts []string
@@ -122,7 +122,7 @@ func (cl *cluster) showAssigned(topics []group.AssignedTopic) string {
 func (cl *cluster) tick() { cl.pass(cl.settings.ConsumerAssignmentInterval) }
 
 // rounds lets members send heartbeats in turn, n times.
-func rounds(n int, members ...*beater) {
+func rounds(n int, members ...*consumerClient) {
 	for range n {
 		for _, m := range members {
 			m.mustBeat()
@@ -163,7 +163,7 @@ func (cl *cluster) drawConsumer(d group.ConsumerDescription) string {
 func TestH3JoinAndLeave(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 3)
-	b := cl.beater("G1", "a", "orders")
+	b := cl.consumerClient("G1", "a", "orders")
 	r, err := cl.heartbeat(b.request())
 	if err != nil || r.MemberID != "a" || r.MemberEpoch != 2 || r.Interval != 5*time.Second || cl.showAssigned(r.Assignment) != "orders: 0 1 2" {
 		t.Errorf("joined: %+v, %v", r, err)
@@ -200,11 +200,11 @@ func TestH3HeartbeatRefusals(t *testing.T) {
 	cl.topic("orders", 1)
 	cl.joined("G1", "a", "orders")
 	cl.joined("G1", "b", "orders").instance = nil
-	static := cl.beater("G1", "s", "orders")
+	static := cl.consumerClient("G1", "s", "orders")
 	static.instance = new("i")
 	static.mustBeat()
 	cl.stable("classic")
-	joining := cl.beater("G1", "c", "orders").request()
+	joining := cl.consumerClient("G1", "c", "orders").request()
 	staying := joining
 	staying.MemberID, staying.MemberEpoch, staying.RebalanceTimeout, staying.SubscribedTopics = "a", 2, -1, nil
 	for _, test := range []struct {
@@ -257,7 +257,7 @@ func TestH3HeartbeatRefusals(t *testing.T) {
 func TestH3MemberIDOfVersion0(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 1)
-	req := cl.beater("G1", "", "orders").request()
+	req := cl.consumerClient("G1", "", "orders").request()
 	req.RequireMemberID = false
 	r, err := cl.heartbeat(req)
 	if err != nil || len(r.MemberID) != 22 || r.MemberEpoch != 2 {
@@ -327,7 +327,7 @@ func TestH3PreviousEpoch(t *testing.T) {
 func TestH3StaticMember(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 2)
-	s := cl.beater("G1", "s1", "orders")
+	s := cl.consumerClient("G1", "s1", "orders")
 	s.instance = new("i")
 	s.mustBeat()
 	cl.tick()
@@ -337,7 +337,7 @@ func TestH3StaticMember(t *testing.T) {
 	expectErr(t, "static leave", s.leave(group.StaticLeaveEpoch), nil)
 	cl.expectGroup("away", "G1", "Reconciling 3/3 uniform s1@-2[orders: 0] z@3[orders: 1]")
 	other.mustBeat()
-	back := cl.beater("G1", "s2", "orders")
+	back := cl.consumerClient("G1", "s2", "orders")
 	back.instance = new("i")
 	back.mustBeat()
 	cl.expectGroup("back under another id", "G1", "Stable 3/3 uniform s2@3[orders: 0] z@3[orders: 1]")
@@ -397,9 +397,9 @@ func TestH3Assignors(t *testing.T) {
 	cl.topic("orders", 3)
 	cl.topic("sales", 1)
 	cl.settings.ConsumerAssignmentInterval = 0
-	var members []*beater
+	var members []*consumerClient
 	for i, assignor := range []string{"range", "range", "uniform"} {
-		b := cl.beater("G1", string(rune('a'+i)), "orders", "sales")
+		b := cl.consumerClient("G1", string(rune('a'+i)), "orders", "sales")
 		b.assignor = new(assignor)
 		b.mustBeat()
 		members = append(members, b)
@@ -461,7 +461,7 @@ func TestH3Regex(t *testing.T) {
 	for _, name := range []string{"orders", "orders-eu", "pre-orders", "orders-secret"} {
 		cl.topic(name, 1)
 	}
-	a := cl.beater("G1", "a")
+	a := cl.consumerClient("G1", "a")
 	a.regex = new("orders.*")
 	req := a.request()
 	req.MayDescribe = func(topic string) bool { return topic != "orders-secret" }
@@ -501,7 +501,7 @@ func TestH3SharedRegex(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 2)
 	cl.settings.ConsumerAssignmentInterval = 0
-	a, b := cl.beater("G1", "a"), cl.beater("G1", "b")
+	a, b := cl.consumerClient("G1", "a"), cl.consumerClient("G1", "b")
 	a.regex, b.regex = new("ord.*"), new("ord.*")
 	rounds(2, a)
 	rounds(3, b, a)
@@ -696,7 +696,7 @@ func snapshotText(g *consumer.Group) string {
 func TestH3AppendFails(t *testing.T) {
 	cl := newCluster(t)
 	cl.topic("orders", 1)
-	b := cl.beater("G1", "a", "orders")
+	b := cl.consumerClient("G1", "a", "orders")
 	cl.appendErr = kafka.ErrNotLeaderOrFollower
 	expectErr(t, "join", b.beat(), kafka.ErrNotCoordinator)
 	cl.expectGroup("nothing", "G1", "Group G1 not found.")
@@ -718,7 +718,7 @@ func TestH3ResponseWaitsForReplication(t *testing.T) {
 	cl.stalled = true
 	responded := 0
 	cl.loop.Do(func() {
-		cl.ConsumerHeartbeat(cl.beater("G1", "b", "orders").request(), func(group.ConsumerHeartbeatResult, error) { responded++ })
+		cl.ConsumerHeartbeat(cl.consumerClient("G1", "b", "orders").request(), func(group.ConsumerHeartbeatResult, error) { responded++ })
 		cl.ConsumerHeartbeat(a.request(), func(group.ConsumerHeartbeatResult, error) { responded++ })
 	})
 	cl.pass(time.Second)
@@ -738,11 +738,11 @@ func TestH3MaxSize(t *testing.T) {
 	cfg := cl.broker.Config
 	cfg.ConsumerMaxSize = 1
 	cl.Configure(cfg)
-	s := cl.beater("G1", "s1", "orders")
+	s := cl.consumerClient("G1", "s1", "orders")
 	s.instance = new("i")
 	s.mustBeat()
 	s.mustBeat()
-	expectErr(t, "one too many", cl.beater("G1", "b", "orders").beat(), kafka.ErrGroupMaxSizeReached)
+	expectErr(t, "one too many", cl.consumerClient("G1", "b", "orders").beat(), kafka.ErrGroupMaxSizeReached)
 	expectErr(t, "static leave", s.leave(group.StaticLeaveEpoch), nil)
 	s.id = "s2"
 	s.mustBeat()

@@ -259,7 +259,7 @@ func TestUpgradeRefusals(t *testing.T) {
 		cl := newCluster(t)
 		cl.topic("orders", 1)
 		test.prepare(cl)
-		expectErr(t, test.name, cl.beater("G1", "x", "orders").beat(), kafka.ErrGroupIDNotFound)
+		expectErr(t, test.name, cl.consumerClient("G1", "x", "orders").beat(), kafka.ErrGroupIDNotFound)
 		cl.expectState(test.name, "G1", group.Stable)
 	}
 }
@@ -277,7 +277,7 @@ func TestUpgradeDuringAChangeOfProtocol(t *testing.T) {
 	c.send(first)
 	cl.pass(5 * time.Second)
 	c.send(second)
-	expectErr(t, "upgrade", cl.beater("G1", "x", "orders").beat(), kafka.ErrUnknownServerError)
+	expectErr(t, "upgrade", cl.consumerClient("G1", "x", "orders").beat(), kafka.ErrUnknownServerError)
 	cl.expectState("after it", "G1", group.PreparingRebalance)
 }
 

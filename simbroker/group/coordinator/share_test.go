@@ -187,7 +187,7 @@ func TestShareRefusals(t *testing.T) {
 	staying.MemberID = "x"
 	_, err := cl.shareBeat(staying)
 	expectErr(t, "unknown member", err, kafka.ErrUnknownMemberID)
-	expectErr(t, "a consumer in a share group", cl.beater("G1", "c", "orders").beat(), kafka.ErrGroupIDNotFound)
+	expectErr(t, "a consumer in a share group", cl.consumerClient("G1", "c", "orders").beat(), kafka.ErrGroupIDNotFound)
 	expectErr(t, "a classic consumer in a share group", cl.consumers("G1", 1).join(0).err, kafka.ErrInconsistentGroupProtocol)
 	expectErr(t, "a classic heartbeat in a share group", cl.Heartbeat(group.HeartbeatRequest{GroupID: "G1", MemberID: "a", GenerationID: 2}), kafka.ErrUnknownMemberID)
 }

@@ -95,7 +95,7 @@ func TestOnSimulator(t *testing.T) {
 				}
 			})
 			playAll(t, s, &player{
-				shell: openShell(t, version, classes), machinery: simulated.New(cluster),
+				shell: openShell(t, version, classes), brokerControl: simulated.New(cluster),
 				bootstrap: cluster.Bootstrap(), symbols: newSymbols(cluster.Bootstrap()),
 			}, false)
 		})
@@ -113,7 +113,7 @@ func TestOnKafka(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			cluster := kafka.StartFor(t, kafka.Config{Version: version, Brokers: 3, Properties: s.all()})
 			playAll(t, s, &player{
-				shell: openShell(t, version, classes), machinery: cluster,
+				shell: openShell(t, version, classes), brokerControl: cluster,
 				bootstrap: cluster.Bootstrap(), symbols: newSymbols(cluster.Bootstrap()),
 			}, *update)
 		})

@@ -83,18 +83,18 @@ func (t *text) render(printed [][]string) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// machinery controls the broker processes of a cluster.
-type machinery interface {
+// brokerControl controls the broker processes of a cluster.
+type brokerControl interface {
 	Kill(ctx context.Context, broker int32) error
 	Start(ctx context.Context, broker int32) error
 }
 
 // player runs transcripts on a cluster.
 type player struct {
-	shell     *shell
-	machinery machinery
-	bootstrap []string
-	symbols   *symbols
+	shell         *shell
+	brokerControl brokerControl
+	bootstrap     []string
+	symbols       *symbols
 }
 
 // errUnknownCommand is returned for a command that is neither one of Kafka's
@@ -197,9 +197,9 @@ func (p *player) broker(words []string) error {
 	defer cancel()
 	switch words[0] {
 	case "kill":
-		return p.machinery.Kill(ctx, int32(id))
+		return p.brokerControl.Kill(ctx, int32(id))
 	case "start":
-		return p.machinery.Start(ctx, int32(id))
+		return p.brokerControl.Start(ctx, int32(id))
 	}
 	return fmt.Errorf("%w: broker %s", errUnknownCommand, words[0])
 }

@@ -28,9 +28,9 @@ const strimziVariable = "LSO_STRIMZI_CRD"
 
 const controllerGen = "sigs.k8s.io/controller-tools/cmd/controller-gen@v0.23.0"
 
-// A desk is the environment of a reader who follows the manual: a clone, helm, kubectl, the
+// A workstation is the environment of a reader who follows the manual: a clone, helm, kubectl, the
 // exporter, and a Kubernetes API server without nodes.
-type desk struct {
+type workstation struct {
 	clone      string // the working directory, with the charts and the manual's files
 	bin        string // where the programs are
 	kubeconfig string
@@ -42,7 +42,7 @@ func TestAPIServer(t *testing.T) {
 	if os.Getenv(apiserverVariable) == "" {
 		t.Skipf("not run: set %s=1 to test against an API server (the first build takes about 15 minutes)", apiserverVariable)
 	}
-	d := sit(t)
+	d := newWorkstation(t)
 	t.Run("it rejects invalid objects", func(t *testing.T) { refusals(t, d) })
 	t.Run("commands of the pages", func(t *testing.T) { commandsOfThePages(t, d) })
 	t.Run("commands of the examples", func(t *testing.T) { commandsOfTheExamples(t, d) })
@@ -50,10 +50,10 @@ func TestAPIServer(t *testing.T) {
 	t.Run("every mode and value", func(t *testing.T) { everyCase(t, d) })
 }
 
-// sit builds the programs and starts the server.
-func sit(t *testing.T) *desk {
+// newWorkstation builds the programs and starts the server.
+func newWorkstation(t *testing.T) *workstation {
 	t.Helper()
-	d := &desk{clone: filepath.Join(t.TempDir(), "clone"), bin: t.TempDir()}
+	d := &workstation{clone: filepath.Join(t.TempDir(), "clone"), bin: t.TempDir()}
 	number := strings.Split(apiserverVersion, ".")
 	const version = "k8s.io/component-base/version."
 	flags := fmt.Sprintf("-X %sgitVersion=v%s -X %sgitMajor=%s -X %sgitMinor=%s",
@@ -79,7 +79,7 @@ func sit(t *testing.T) *desk {
 }
 
 // serve starts the server, and ends it with the test.
-func (d *desk) serve(t *testing.T) {
+func (d *workstation) serve(t *testing.T) {
 	t.Helper()
 	server := exec.Command(filepath.Join(d.bin, "apiserver"), t.TempDir())
 	var log bytes.Buffer
@@ -115,7 +115,7 @@ func (d *desk) serve(t *testing.T) {
 }
 
 // run runs a shell command in a directory of the clone.
-func (d *desk) run(t *testing.T, folder, command string, environment ...string) (output string, err error) {
+func (d *workstation) run(t *testing.T, folder, command string, environment ...string) (output string, err error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
@@ -128,7 +128,7 @@ func (d *desk) run(t *testing.T, folder, command string, environment ...string) 
 }
 
 // must is like run, but requires success.
-func (d *desk) must(t *testing.T, folder, command string, environment ...string) string {
+func (d *workstation) must(t *testing.T, folder, command string, environment ...string) string {
 	t.Helper()
 	output, err := d.run(t, folder, command, environment...)
 	if err != nil {
@@ -138,7 +138,7 @@ func (d *desk) must(t *testing.T, folder, command string, environment ...string)
 }
 
 // write writes a file of the clone.
-func (d *desk) write(t *testing.T, file, text string) {
+func (d *workstation) write(t *testing.T, file, text string) {
 	t.Helper()
 	path := filepath.Join(d.clone, file)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -162,7 +162,7 @@ spec:
 
 // define installs the CRDs of the Prometheus Operator, generated from its Go types, and that of
 // Strimzi.
-func (d *desk) define(t *testing.T) {
+func (d *workstation) define(t *testing.T) {
 	t.Helper()
 	folder := filepath.Join(d.clone, "definitions")
 	generate := exec.Command("go", "run", controllerGen, "crd",
@@ -185,7 +185,7 @@ func (d *desk) define(t *testing.T) {
 }
 
 // namespace creates a namespace that enforces the restricted Pod Security Standard.
-func (d *desk) namespace(t *testing.T, name string) {
+func (d *workstation) namespace(t *testing.T, name string) {
 	t.Helper()
 	d.must(t, ".", fmt.Sprintf("kubectl create namespace %[1]s --dry-run=client --output yaml | kubectl apply -f - && "+
 		"kubectl label --overwrite namespace %[1]s pod-security.kubernetes.io/enforce=restricted && "+
@@ -194,7 +194,7 @@ func (d *desk) namespace(t *testing.T, name string) {
 }
 
 // refusals is the control: the server must reject each invalid object with the expected message.
-func refusals(t *testing.T, d *desk) {
+func refusals(t *testing.T, d *workstation) {
 	d.namespace(t, "refusals")
 	const pod = `{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {containers: [{name: c, image: i}]}}`
 	for _, c := range []struct{ name, manifest, says string }{
@@ -232,7 +232,7 @@ var fromClone = strings.NewReplacer(
 
 // commandsOfThePages runs apiserver/commands.txt. test/lint/docs checks that file against the
 // manual.
-func commandsOfThePages(t *testing.T, d *desk) {
+func commandsOfThePages(t *testing.T, d *workstation) {
 	page := read(t, "../../../docs/guides/kubernetes.md") + read(t, "../../../docs/guides/sidecars.md")
 	d.write(t, "lso-exporter.yml", "kafka: {brokers: [kafka-1.example:9092, kafka-2.example:9092]}\ncluster: main\nalerts: {stalled: 15m}\n")
 	d.must(t, ".", "lso-exporter rules --config.file=lso-exporter.yml > rules.yml")
@@ -286,7 +286,7 @@ var exampleCommand = regexp.MustCompile(`(?m)^# {2,}((?:kubectl|helm) .*)$`)
 
 // commandsOfTheExamples runs the commands in each example's header, in a separate namespace. It
 // installs the examples that have none.
-func commandsOfTheExamples(t *testing.T, d *desk) {
+func commandsOfTheExamples(t *testing.T, d *workstation) {
 	const folder = "deploy/helm/examples"
 	d.write(t, folder+"/ca.crt", "a certificate\n")
 	for _, file := range examples(t) {
@@ -321,7 +321,7 @@ func commandsOfTheExamples(t *testing.T, d *desk) {
 
 // pod creates a pod from a Deployment's template, as its controller would. This runs the admission
 // checks for pod security and the service account.
-func (d *desk) pod(t *testing.T, namespace, deployment string) {
+func (d *workstation) pod(t *testing.T, namespace, deployment string) {
 	t.Helper()
 	var object struct {
 		Spec struct {
@@ -345,7 +345,7 @@ func (d *desk) pod(t *testing.T, namespace, deployment string) {
 }
 
 // life installs, upgrades, rolls back and uninstalls a release.
-func life(t *testing.T, d *desk) {
+func life(t *testing.T, d *workstation) {
 	d.namespace(t, "life")
 	const chart = " watch deploy/helm/lso-exporter --namespace life --set image.repository=r --set 'config.kafka.brokers={kafka-1:9092}'"
 	const kinds = "configmaps,deployments,networkpolicies,podmonitors,poddisruptionbudgets,prometheusrules,secrets,serviceaccounts,servicemonitors,services"
@@ -390,7 +390,7 @@ func life(t *testing.T, d *desk) {
 }
 
 // everyCase validates every rendered case on the server.
-func everyCase(t *testing.T, d *desk) {
+func everyCase(t *testing.T, d *workstation) {
 	d.namespace(t, "monitoring")
 	for _, c := range cases(t) {
 		d.write(t, "case.yaml", manifests(mustRender(t, c.chart, apiserverVersion, c.values...)))

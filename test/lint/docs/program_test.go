@@ -31,19 +31,19 @@ import (
 // patience is the timeout for a command.
 const patience = 60 * time.Second
 
-// A desk is the environment of a reader who follows the documentation: the
+// A workstation is the environment of a reader who follows the documentation: the
 // program, a configuration, a cluster and an exporter that monitors it.
-type desk struct {
-	things   string // directory with the program and its configuration
-	cluster  string // bootstrap addresses
-	control  string // control API URL of a second cluster
-	exporter string // host:port of the exporter
+type workstation struct {
+	directory string // has the program and its configuration
+	cluster   string // bootstrap addresses
+	control   string // control API URL of a second cluster
+	exporter  string // host:port of the exporter
 }
 
 // Documented commands that need only the program exit with the documented
-// status. Each runs in a shell, with the example values replaced by the desk's.
+// status. Each runs in a shell, with the example values replaced by the workstation's.
 func TestCommandsOfTheProgram(t *testing.T) {
-	d := sit(t)
+	d := newWorkstation(t)
 	blocks := make(map[string][]string) // a block's commands run in order, in one directory
 	for _, c := range commands(t) {
 		if text, ours := ofTheProgram(c); ours {
@@ -106,8 +106,8 @@ var bareFlag = regexp.MustCompile(`^(.*) (--[a-z.-]+)$`)
 // someText matches the name of a scenario's file.
 var someText = regexp.MustCompile(`\b[\w-]+\.txt\b`)
 
-// translate replaces the documentation's example values with the desk's.
-func (d desk) translate(text string) string {
+// translate replaces the documentation's example values with the workstation's.
+func (d workstation) translate(text string) string {
 	if strings.Contains(text, " scenario ") {
 		text = someText.ReplaceAllString(text, "scenario.txt")
 	}
@@ -133,11 +133,11 @@ func (d desk) translate(text string) string {
 }
 
 // folder returns a new directory with the program and its configuration.
-func (d desk) folder(t *testing.T) string {
+func (d workstation) folder(t *testing.T) string {
 	t.Helper()
 	folder := t.TempDir()
 	for _, file := range []string{"lso-exporter", "lso-exporter.yml", "scenario.txt"} {
-		if err := os.Symlink(filepath.Join(d.things, file), filepath.Join(folder, file)); err != nil {
+		if err := os.Symlink(filepath.Join(d.directory, file), filepath.Join(folder, file)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -147,7 +147,7 @@ func (d desk) folder(t *testing.T) string {
 var ipAddress = regexp.MustCompile(`\b\d+\.\d+\.\d+\.\d+:\d+`)
 
 // check runs a command and verifies its exit status.
-func (d desk) check(t *testing.T, folder, text string) {
+func (d workstation) check(t *testing.T, folder, text string) {
 	t.Helper()
 	if _, err := exec.LookPath("curl"); err != nil && program(text) == "curl" {
 		t.Skipf("not run: %v", err)
@@ -160,13 +160,13 @@ func (d desk) check(t *testing.T, folder, text string) {
 	status, output := run(t, folder, text)
 	want := 0
 	if strings.Contains(text, "lso-exporter diagnose") && !strings.HasSuffix(text, "--help") && !strings.Contains(text, " --runbook ") {
-		want = 1 // the desk's cluster has a blocked partition
+		want = 1 // the workstation's cluster has a blocked partition
 	}
 	if strings.Contains(text, "--execute") && (strings.Contains(text, "lso-exporter restore") || strings.Contains(text, "--partition")) {
 		want = 1 // the transaction is live, so repair and restore must refuse
 	}
 	if strings.Contains(text, " --range ") {
-		want = 1 // the desk's log lacks the example's offsets
+		want = 1 // the workstation's log lacks the example's offsets
 	}
 	if status != want {
 		t.Errorf("%s\nended with status %d, want %d:\n%s", text, status, want, output)
@@ -250,7 +250,7 @@ func (p *process) end(t *testing.T) (status int, output string) {
 
 // serve starts a server for the duration of the test and returns the submatches
 // of its startup output.
-func (d desk) serve(t *testing.T, text string, expression *regexp.Regexp) []string {
+func (d workstation) serve(t *testing.T, text string, expression *regexp.Regexp) []string {
 	t.Helper()
 	p := start(t, d.folder(t), text)
 	t.Cleanup(func() {
@@ -264,19 +264,19 @@ func (d desk) serve(t *testing.T, text string, expression *regexp.Regexp) []stri
 	return found
 }
 
-// sit puts the binary on the PATH, as the README does, and starts an exporter and a
+// newWorkstation puts the binary on the PATH, as the README does, and starts an exporter and a
 // cluster in which a transaction blocks a partition and a group.
-func sit(t *testing.T) desk {
+func newWorkstation(t *testing.T) workstation {
 	t.Helper()
-	d := desk{things: t.TempDir()}
+	d := workstation{directory: t.TempDir()}
 	const said = "go install ./cmd/lso-exporter"
 	if !slices.ContainsFunc(commands(t), func(c command) bool { return c.page == "README.md" && c.text == said }) {
 		t.Fatalf("the README does not say %s", said)
 	}
-	if err := os.Symlink(binary.Path(t), filepath.Join(d.things, "lso-exporter")); err != nil {
+	if err := os.Symlink(binary.Path(t), filepath.Join(d.directory, "lso-exporter")); err != nil {
 		t.Fatal(err)
 	}
-	file := filepath.Join(d.things, "lso-exporter.yml")
+	file := filepath.Join(d.directory, "lso-exporter.yml")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -284,7 +284,7 @@ func sit(t *testing.T) desk {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(d.things, "scenario.txt"), scenario, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(d.directory, "scenario.txt"), scenario, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	const sim = "lso-exporter sim --brokers 3 --control.listen-address 127.0.0.1:0"
@@ -309,7 +309,7 @@ func sit(t *testing.T) desk {
 
 // hold makes the transaction billing-7 block the group billing in orders-3 for
 // five minutes of broker time.
-func (d desk) hold(t *testing.T, control string) {
+func (d workstation) hold(t *testing.T, control string) {
 	t.Helper()
 	response, err := http.Post(control+"/faults", "application/json", strings.NewReader(`{"fault": "skew_clock", "by": "-5m"}`))
 	if err != nil {
