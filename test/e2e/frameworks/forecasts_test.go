@@ -25,13 +25,13 @@ const (
 	retentionImminent = "KafkaGroupRetentionImminent"
 	skipped           = "KafkaGroupSkippedRecords"
 
-	// notice is how long before a loss its alerts must fire.
-	notice = 2 * time.Minute
+	// leastNotice is how long before a loss its alerts must fire.
+	leastNotice = 2 * time.Minute
 	// pageLatency covers a sweep, a scrape and two evaluations. The page reads a series that another
 	// rule group records, and Prometheus can evaluate that group just after the page's.
 	pageLatency = 150 * time.Second
 	// The page's margin is a third of the retention.
-	shortRetention = 3 * (notice + pageLatency)
+	shortRetention = 3 * (leastNotice + pageLatency)
 )
 
 // Four Streams applications with repartition topics form a pipeline. A transaction blocks the
@@ -68,8 +68,8 @@ func TestForecasts(t *testing.T) {
 	}
 	for group, loss := range map[string]time.Time{"stage-1": deleted, "slow": fired[of(fired, skipped, "slow")].from} {
 		for _, name := range []string{retentionNear, retentionImminent} {
-			if i := of(fired, name, group); i < 0 || loss.Sub(fired[i].from) < notice {
-				t.Errorf("%s did not raise %s %v before its loss at %s", group, name, notice, loss.Format(time.TimeOnly))
+			if i := of(fired, name, group); i < 0 || loss.Sub(fired[i].from) < leastNotice {
+				t.Errorf("%s did not raise %s %v before its loss at %s", group, name, leastNotice, loss.Format(time.TimeOnly))
 			}
 		}
 	}
