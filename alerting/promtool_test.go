@@ -199,6 +199,18 @@ func TestRulesParse(t *testing.T) {
 	}
 }
 
+// Users copy the routes, so an alert with a new prefix would reach nobody after an upgrade.
+func TestEveryAlertHasARoutedPrefix(t *testing.T) {
+	routed := []string{"KafkaLSO", "KafkaTransaction", "KafkaProducers", "KafkaCoordinator", "KafkaGroup", "LSOExporter"}
+	for _, g := range All("", defaults(t)) {
+		for _, a := range g.Alerts {
+			if !slices.ContainsFunc(routed, func(prefix string) bool { return strings.HasPrefix(a.Name, prefix) }) {
+				t.Errorf("no released route matches %s: start its name with one of %v", a.Name, routed)
+			}
+		}
+	}
+}
+
 // The Alertmanager example loads and routes each alert to a receiver by
 // severity.
 func TestAlertmanagerExample(t *testing.T) {
