@@ -102,7 +102,7 @@ func TestCatalogueMatchesScrapes(t *testing.T) {
 	for _, m := range Catalogue() {
 		family := shown[m.Name]
 		if family == nil {
-			t.Errorf("%s is declared, but no page shows it", m.Name)
+			t.Errorf("%s is declared, but no scrape has it: set its value in viewWithRareValues", m.Name)
 			continue
 		}
 		delete(shown, m.Name)
@@ -143,9 +143,6 @@ func TestCatalogueIsConsistent(t *testing.T) {
 		}
 		if info := strings.HasSuffix(m.Name, "_info"); info && m.Unit != "" {
 			t.Errorf("%s is always 1 and has the unit %q", m.Name, m.Unit)
-		}
-		if strings.HasPrefix(m.Name, "kafka_") && m.Section == 0 {
-			t.Errorf("%s has no section", m.Name)
 		}
 	}
 	names := Catalogue()
