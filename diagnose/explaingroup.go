@@ -144,7 +144,7 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 	f.Headline = fmt.Sprintf("%s on %s is stopped: %s to read and no commit for %s", who, where, lagOf(behind, "offset"), span(f.waited()))
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
-	step := alert.CheckApplication
+	step := condition.CheckApplication
 	if page := r.stopAlert(f); page != nil {
 		step = page.Step
 		r.explainPage(f, page)
@@ -159,7 +159,7 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 		f.remedy("No transaction blocks it. %s", step)
 	case pending < len(f.Partitions):
 		// The alert's step may be about a pending partition.
-		f.remedy("No transaction blocks its other partitions. %s", alert.CheckApplication)
+		f.remedy("No transaction blocks its other partitions. %s", condition.CheckApplication)
 	}
 	if f.Members != nil && *f.Members == 0 {
 		f.remedy("If it stops by design, or is a copy of offsets that MirrorMaker keeps, add it to alerts.ephemeral_groups.")

@@ -77,9 +77,6 @@ func worksElsewhere(g *lag.GroupView, stopped []*lag.GroupPartitionView) bool {
 	return false
 }
 
-// CheckApplication is the first step for a stop whose cause is unknown.
-const CheckApplication = "Check the application and its log."
-
 // retentionMatters is the time from which a stop names the retention. A later deadline would only
 // suggest that there is no hurry.
 const retentionMatters = 12 * time.Hour
@@ -97,7 +94,7 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 	cause := w.causeOfStop(g, c)
 	switch at := position(c.Rows[0]); cause {
 	case unexplained:
-		wrong, t.Step = c.Kind.Summary, CheckApplication
+		wrong, t.Step = c.Kind.Summary, condition.CheckApplication
 	case hinted:
 		wrong, t.Step = c.Kind.Summary, c.Hint+" Check the application's log."
 		t.Detail = strings.TrimSpace(strings.TrimPrefix(t.Detail, c.Hint))

@@ -10,6 +10,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
+// CheckApplication is the first step for a stop whose cause is unknown.
+const CheckApplication = "Check the application and its log."
+
 // Stopped holds while a group has records to read and its commit is late. Its duration is the wait
 // beyond Policy.StillAfter, whatever the group's cadence. The rules subtract the allowance, so the
 // duration means the same in a process that has not learned the cadence.
@@ -18,7 +21,7 @@ var Stopped = &Kind{
 	Setting: "alerts.group_stopped",
 	Summary: "has stopped with records to read",
 	Impact:  "It does not commit in time, although records are readable.",
-	NextStep: "Check the application and its log. On a partition without a committed offset, a restart can skip records. " +
+	NextStep: CheckApplication + " On a partition without a committed offset, a restart can skip records. " +
 		"If it is idle by design, add it to groups.commit_intervals; if it is retired or a mirrored copy, to alerts.ephemeral_groups.",
 	Meaning: "A group that should be running has records to read, and reads next to nothing.",
 	Runbook: "group-stopped",
