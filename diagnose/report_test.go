@@ -20,7 +20,7 @@ func ongoing(age time.Duration) lag.Blocker {
 	return b
 }
 
-// verdicts has a scene forevery verdict and every relevant coordinator state.
+// verdicts has a scene for every verdict and every relevant coordinator state.
 var verdicts = map[string]scene{
 	"ongoing": once(func(v *lag.View) {
 		held(v, "orders", 3, ongoing(12*time.Minute))
@@ -151,7 +151,7 @@ func play(t *testing.T, prefix string, scenes map[string]scene) {
 // stood makes a group stall for a minute.
 func stood(change func(v *lag.View)) scene { return over(time.Minute, change) }
 
-// states has a scene forevery group finding.
+// states has a scene for every group finding.
 var states = map[string]scene{
 	"ahead": over(2*time.Second, func(v *lag.View) { group(v, "billing", "orders", 3, 10600, lag.StateAhead) }),
 	"ahead-at-first": once(func(v *lag.View) {
@@ -317,7 +317,7 @@ func unknownFor(reason lag.Reason) func(*lag.View) {
 	}
 }
 
-// rightScenes has a scene forevery ACL that can be missing.
+// rightScenes has a scene for every ACL that can be missing.
 var rightScenes = map[string]scene{
 	"describe-topic":            over(0, refused(lag.Miss{Resource: lag.TopicResource("orders")}, "TOPIC_AUTHORIZATION_FAILED")),
 	"describe-group":            over(0, refused(lag.Miss{Resource: lag.GroupResource("billing")}, "DescribeGroups: GROUP_AUTHORIZATION_FAILED")),

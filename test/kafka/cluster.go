@@ -26,7 +26,7 @@ type Config struct {
 	Version string
 	// Brokers is the number of brokers. Their IDs start at 1, and the controller has ID 0.
 	Brokers int
-	// Properties are Kafka properties forevery node. The package itself sets IDs, addresses and
+	// Properties are Kafka properties for every node. The package itself sets IDs, addresses and
 	// thread pool sizes.
 	Properties map[string]string
 	// Features are levels of features to format with, such as
@@ -158,7 +158,7 @@ func (c *Cluster) startAll(ctx context.Context) error {
 	return c.each(c.nodes[controllerID+1:], func(n *node) error { return n.awaitRegistered(ctx, c.config.Brokers) })
 }
 
-// each runs f forevery node at once.
+// each runs f for every node at once.
 func (c *Cluster) each(nodes []*node, f func(*node) error) error {
 	errs := make([]error, len(nodes))
 	var wg sync.WaitGroup

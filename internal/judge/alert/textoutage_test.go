@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 )
 
-// faultOf returns the outages of a cluster in which a group waits forevery degraded partition.
+// faultOf returns the outages of a cluster in which a group waits for every degraded partition.
 func faultOf(brokers []int32, degraded ...outage.Replication) *outage.Set {
 	var tracker outage.Tracker
 	tracker.Begin(time.Unix(1, 0), &outage.Reading{

@@ -96,7 +96,7 @@ func (l timeline) checkRaised(t *testing.T, fired []firing) {
 	}
 }
 
-// checkNoOthers fails forevery alert that no incident explains.
+// checkNoOthers fails for every alert that no incident explains.
 func (l timeline) checkNoOthers(t *testing.T, fired []firing) {
 	for _, f := range fired {
 		fault := l.faultOf(f.subject)

@@ -18,7 +18,7 @@ type boundary struct {
 	testsToo bool
 }
 
-// boundaries has a rule forevery package outside the free directories. A new package
+// boundaries has a rule for every package outside the free directories. A new package
 // without a rule fails the test. A test in simbroker checks the imports between the
 // simulator's own packages.
 var boundaries = append(layerBoundaries(), []boundary{
