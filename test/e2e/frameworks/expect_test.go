@@ -21,6 +21,12 @@ const (
 	fencing       = "KafkaProducersFencing"
 
 	keepFiring = 5 * time.Minute
+
+	// urgentLatency covers a sweep, a scrape and an evaluation of the rule group with the most urgent pages.
+	urgentLatency = 90 * time.Second
+	// latency adds an evaluation for the other groups. They read a series that the first one records, and
+	// Prometheus can evaluate them just before it.
+	latency = urgentLatency + time.Minute
 )
 
 // learning gives the transactions of healthy jobs with long checkpoints two cycles. Every
@@ -38,19 +44,19 @@ type expectation struct {
 const optional = 0
 
 var expectations = []expectation{
-	{"flink-restored", nearTimeout, 10 * time.Minute, false},
+	{"flink-restored", nearTimeout, 9*time.Minute + urgentLatency, false},
 	{"flink-restored", stalled, optional, false}, // the deadline supersedes it
 	{"flink-restored", stopped, 8 * time.Minute, false},
-	{"flink-restored-reader", blocked, 7 * time.Minute, false},
-	{"flink-downstream", blocked, 7 * time.Minute, false},
+	{"flink-restored-reader", blocked, 5*time.Minute + latency, false},
+	{"flink-downstream", blocked, 5*time.Minute + latency, false},
 	{"flink-expired", nearTimeout, optional, false},
 	{"flink-expired", timedOut, 4 * time.Minute, false},
 	{"flink-expired", stopped, 8 * time.Minute, false},
-	{"flink-abandoned", nearTimeout, 10 * time.Minute, false},
+	{"flink-abandoned", nearTimeout, 9*time.Minute + urgentLatency, false},
 	{"flink-abandoned", stalled, optional, false}, // the deadline supersedes it
 	{"flink-abandoned", timedOut, 17 * time.Minute, false},
 	{"flink-abandoned", stopped, 8 * time.Minute, true},
-	{"flink-abandoned-reader", blocked, 7 * time.Minute, false},
+	{"flink-abandoned-reader", blocked, 5*time.Minute + latency, false},
 	{"flink-looping", stopped, 8 * time.Minute, true},
 	{"flink-looping", aborting, 11 * time.Minute, true}, // its group's page names the producer
 	{"flink-looping", fencing, optional, false},         // each restart replaces its producer

@@ -27,11 +27,8 @@ const (
 
 	// leastNotice is how long before a loss its alerts must fire.
 	leastNotice = 2 * time.Minute
-	// pageLatency covers a sweep, a scrape and two evaluations. The page reads a series that another
-	// rule group records, and Prometheus can evaluate that group just after the page's.
-	pageLatency = 150 * time.Second
 	// The page's margin is a third of the retention.
-	shortRetention = 3 * (leastNotice + pageLatency)
+	shortRetention = 3 * (leastNotice + latency)
 )
 
 // Four Streams applications with repartition topics form a pipeline. A transaction blocks the
