@@ -89,7 +89,7 @@ model: ## Check transaction outcomes in every history up to the full bounds, and
 protocol: ## Interrupt repair and restore before each of their requests, and account for every record (an hour).
 	GOGC=400 LSO_LONG=1 go test -count=1 -cpu 1 -timeout 150m -v -run 'TestRestoreProtocol|TestKilledCommands|TestNoReassuring' ./cmd/lso-exporter -every-step -outage-seeds 500
 
-hangs: ## Create hanging transactions on a real Kafka and repair them (15 minutes). Needs: java, librdkafka, prometheus.
+hangs: ## Create hanging transactions on a real Kafka and repair them (half an hour). Needs: java, librdkafka, prometheus.
 	LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 60m -v ./test/e2e/hangs -hangs $(HANGS)
 
 suites: ## Run other clients' own tests, on the simulator and on a real Kafka (half an hour). Needs: java.
