@@ -11,7 +11,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
-const gigabyteRecords, recordBytes = 1_000_000, 1000
+// A sidecar accepts or refuses a rewrite of a million records, depending on the exporter's memory at
+// that moment. This gigabyte stays within the documented limit.
+const gigabyteRecords, recordBytes = 800_000, 1250
 
 // repairGigabyte lets transactions hang in one partition, and repairs them in a pod with the charts'
 // default resources. The first has 1 GB, and any other one record. program runs lso-exporter there.
