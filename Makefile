@@ -36,7 +36,7 @@ $(CHECKS) alerts: export LSO_FULL = 1
 
 # Compiling costs more than the tests do. Everyday targets therefore compile this module without
 # inlining and debug information, and let the tools trade memory for time. They share one set of
-# flags, and so one build cache. The checks compile as a release does.
+# flags, and so one build cache. Other targets keep the compiler's defaults.
 test generate lint: export GOFLAGS += '-gcflags=github.com/lso-exporter/lso-exporter/...=-l -dwarf=false'
 test generate lint: export GOGC ?= 400
 

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// manualClock is a manual clock.
+// manualClock moves only when a test advances it.
 type manualClock struct{ at time.Time }
 
 func (h *manualClock) now() time.Time          { return h.at }

@@ -107,9 +107,9 @@ func fill(b *testing.B, client *kgo.Client) {
 	}
 }
 
-// BenchmarkSweep measures a sweep and its view. The baseline uses kadm to read the log start
-// offset, high watermark, last stable offset and committed offsets. kadm cannot read the log end
-// offset.
+// BenchmarkSweep measures a sweep and its view, for 2,000 partitions and 100 groups. The baseline
+// uses kadm to read the log start offset, high watermark, last stable offset and committed offsets.
+// kadm cannot read the log end offset.
 func BenchmarkSweep(b *testing.B) {
 	sim, client := start(b)
 	fill(b, client)
