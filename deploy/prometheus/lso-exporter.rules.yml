@@ -14,6 +14,10 @@ groups:
               and on(cluster,id,episode) kafka_alert_due_after_seconds{episode!="",witnessed=""}
               # A report without an episode has interrupted the wait.
               unless on(cluster,id) last_over_time(lso_exporter:began{episode=""}[15m])
+            # An offset does not recur, but the same brokers can fail again. Once a fault's exporter has seen
+            # its end, +Inf replaces the start, so nothing continues that fault.
+            or Inf + last_over_time(kafka_alert_due_after_seconds{subject="fault",episode!=""}[15m])
+              and on(cluster,job,instance) lso_exporter_alerts_current == 1
           )
       - record: lso_exporter:remembered_due_after
         expr: |

@@ -59,6 +59,17 @@ func (w *world) shops(runs func() bool) {
 // leadersInOrder lets broker 1 coordinate shop-c, whatever Kafka would assign.
 var leadersInOrder = layout{brokers: 3, properties: threeReplicas.properties, coordinators: [][]int32{{1, 2, 3}, {2, 3, 1}, {3, 1, 2}}}
 
+// secondFault restarts a broker, and later stops it again until some time. The exporter is being replaced
+// when that second fault begins.
+func secondFault(until time.Duration) func(*world) {
+	return func(w *world) {
+		w.placed("legacy", []int32{3}).fed().readBy("archive", always)
+		w.down(breaks, breaks+2*minute, 3)
+		w.down(22*minute, until, 3)
+		w.absent = func() bool { return w.within(22*minute, 23*minute) }
+	}
+}
+
 var evidenceStories = []*story{{
 	name: "brokers fail one after another", cluster: threeReplicas, length: 64 * minute,
 	setup: func(w *world) {
@@ -100,6 +111,23 @@ var evidenceStories = []*story{{
 		w.restarts = func() bool { return w.now == 23*minute }
 	},
 	wanted: map[string]wanted{".*": nothing},
+}, {
+	name: "the exporter restarts during a broker's second restart", cluster: spareBrokers, length: 28 * minute,
+	setup: secondFault(24 * minute), wanted: map[string]wanted{".*": nothing},
+}, {
+	name: "a sidecar restarts during a broker's second restart", cluster: spareBrokers, length: 28 * minute, exporters: [][]string{nil},
+	setup: secondFault(24 * minute), wanted: map[string]wanted{".*": nothing},
+}, {
+	name: "the exporter restarts after a broker has failed again", cluster: spareBrokers, length: 34 * minute,
+	setup: secondFault(never), wanted: map[string]wanted{"cluster": onePage(27*minute, 29*minute)},
+}, {
+	name: "a sidecar keeps restarting during a fault", cluster: spareBrokers, length: 30 * minute, exporters: [][]string{nil},
+	setup: func(w *world) {
+		w.placed("legacy", []int32{3}).fed().readBy("archive", always)
+		w.down(breaks, never, 3)
+		w.restarts = func() bool { return w.now > breaks && w.every(2*minute) }
+	},
+	wanted: map[string]wanted{"cluster": onePage(breaks, breaks+8*minute)},
 }, {
 	name: "the exporter restarts before a fault has paged", cluster: spareBrokers, length: 42 * minute, exporters: [][]string{nil},
 	setup: func(w *world) {

@@ -120,6 +120,11 @@ func TestAnOutageAndARestartEndNoPage(t *testing.T) {
 	checkSeed(t, withIncidents, 150)
 }
 
+// In this history, one request fails, and 13 minutes later the first one of a new exporter does.
+func TestTwoFailedRequestsAreNoLongFault(t *testing.T) {
+	checkSeed(t, withIncidents, 51)
+}
+
 // In this history, incomplete sweeps hide the first commits of a replay.
 func TestReplayWithGaps(t *testing.T) {
 	checkSeed(t, withRetention, 163)
