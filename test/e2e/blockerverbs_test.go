@@ -174,11 +174,13 @@ func ofBroker(words []string, do func(broker int32) error) (scenario.Action, err
 	}, nil
 }
 
-// bootstrap restarts the exporter with a single seed broker.
+// bootstrap restarts the exporter with a single seed broker. That broker may be stale, and the first
+// sweep has nothing to compare it with. The oracle would reject its old offsets.
 func (s *stage) bootstrap(words []string) (scenario.Action, error) {
 	return ofBroker(words, func(broker int32) error {
 		s.seeds, s.page = []int32{broker}, page{}
 		s.exporter = s.restart()
+		s.exporter.startsStale = true
 		return nil
 	})
 }

@@ -39,6 +39,8 @@ type exporter struct {
 	sweeps  map[int64]sweepTime // by the millisecond of their end
 	scrapes []oracle.Scrape
 	judged  bool // whether the oracle verifies the scrapes
+	// startsStale exempts the first scrape from that.
+	startsStale bool
 }
 
 // sweepTime is when a sweep began and ended.
@@ -134,8 +136,8 @@ func (e *exporter) judge(acts []oracle.Act) {
 	}
 	judge := oracle.NewJudge(truth)
 	shown := 0
-	for _, sc := range e.scrapes {
-		if sc.End.IsZero() {
+	for i, sc := range e.scrapes {
+		if sc.End.IsZero() || (i == 0 && e.startsStale) {
 			continue
 		}
 		for _, v := range judge.Judge(sc) {
