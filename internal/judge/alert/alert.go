@@ -74,6 +74,8 @@ type Alert struct {
 
 	// delays decide State, DueAfter and Delay.
 	delays delay.List
+	// threshold is the DueAfter of the condition. Unlike that of a due alert, it can exceed For.
+	threshold time.Duration
 	// partitions are the partitions that an alert on a group concerns. An empty list means all.
 	partitions []int32
 	// seen is when a view last had the alert's condition, and ended when the subject was seen healthy.

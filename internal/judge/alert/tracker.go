@@ -43,8 +43,8 @@ func NewTracker(o Options) *Tracker {
 	return &Tracker{options: o, start: start{unobserved: make(map[Key]Alert)}}
 }
 
-// Reconfigure replaces the options from the next view on. An alert that is due must then be due
-// under the new settings, or the operator could not end it by changing them.
+// Reconfigure replaces the options from the next view on. A due alert ends only if that view raises
+// its threshold, which is how an operator ends it.
 func (t *Tracker) Reconfigure(o Options) {
 	t.options = o
 	t.reconfigured = true
@@ -134,6 +134,7 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 		a.partitions[i] = row.Partition
 	}
 	a.decide(c.Delays.Without(delay.KafkaFault))
+	a.threshold = a.DueAfter
 	if before := t.previous[a.Key]; before != nil && before.continuesAs(&a) {
 		t.resume(before, &a)
 	}
@@ -188,18 +189,15 @@ func (t *Tracker) resume(before, a *Alert) {
 		a.delay(delay.Settling, a.notBefore)
 		a.Unlearned = ""
 	}
-	if before.State == Due {
-		// This reason only keeps an alert from beginning, and no setting changes it.
-		a.decide(a.delays.Without(delay.MoreSpecific))
-	}
 	a.standing = before.standing
-	if t.reconfigured && a.DueAfter > max(before.DueAfter, a.For) {
+	raised := t.reconfigured && a.threshold > max(before.threshold, a.For)
+	if raised {
 		a.standing = postponed
 	}
 	if a.standing == postponed {
 		a.Unlearned = ""
 	}
-	if before.State == Due && !t.reconfigured {
+	if before.State == Due && !raised {
 		a.decide(a.delays.EndingBy(a.For))
 	}
 }

@@ -346,26 +346,28 @@ func TestOnlyTheSweepAfterAReloadPostponesADueAlert(t *testing.T) {
 	s.expect(t, "LSOStalled due")
 }
 
-func TestAReloadDoesNotEndAPageThatAWiderOneFollowed(t *testing.T) {
-	tracker := NewTracker(options)
-	fault := condition.Condition{Kind: condition.Unavailable, Concern: condition.Trouble, For: 6 * time.Minute}
-	fault.Delays = fault.Delays.With(delay.BrokerRestart, 5*time.Minute)
-	expect := func(when string, want State) {
-		t.Helper()
-		fault.For += sweepInterval
-		view := &lag.View{Ended: origin.Add(fault.For)}
-		view.Outages.Fault = new(outage.Fault)
-		set := tracker.Decide(view, &condition.Set{All: []condition.Condition{fault}})
-		if got := set.All[0].State; got != want {
-			t.Errorf("%s, the alert is %s, want %s", when, got, want)
+// A renewed certificate reloads the configuration too, so a reload as such must end nothing.
+func TestAReloadEndsNoAlertWhoseDelayHadGrownBefore(t *testing.T) {
+	for _, grown := range []delay.Delay{{Reason: delay.MoreSpecific, Until: delay.Open}, {Reason: delay.UsualWait, Until: time.Hour}} {
+		tracker := NewTracker(options)
+		c := condition.Condition{Kind: condition.Unavailable, Concern: condition.Trouble, For: 6 * time.Minute}
+		c.Delays = c.Delays.With(delay.Threshold, 5*time.Minute)
+		expectDue := func(when string) {
+			t.Helper()
+			c.For += sweepInterval
+			view := &lag.View{Ended: origin.Add(c.For)}
+			view.Outages.Fault = new(outage.Fault)
+			if got := tracker.Decide(view, &condition.Set{All: []condition.Condition{c}}).All[0].State; got != Due {
+				t.Errorf("%s: %s, the alert is %s", grown.Name, when, got)
+			}
 		}
+		expectDue("at first")
+		c.Delays = append(c.Delays, grown)
+		expectDue("with the longer delay")
+		tracker.Reconfigure(options)
+		expectDue("after a reload")
+		expectDue("one sweep later")
 	}
-	expect("at first", Due)
-	fault.Delays = fault.Delays.With(delay.MoreSpecific, delay.Open)
-	expect("beside the wider page", Due)
-	tracker.Reconfigure(options)
-	expect("after a reload", Due)
-	expect("one sweep later", Due)
 }
 
 func TestAnExporterThatReadsNoPartitionIsNotCurrent(t *testing.T) {
