@@ -5,8 +5,20 @@ TASKS = help build generate pictures list-checks judge
 PARTS_OF_CI = test lint alerts
 ON_DEMAND = suites bench bench-process
 
-# PACKAGES are those that "make test" tests. ARGS adds flags.
+MODULE = github.com/lso-exporter/lso-exporter
+# OPTIONAL are the packages whose tests need other tools, or simulate a large cluster.
+OPTIONAL = $(addprefix ./test/,bench% conformance/foreign deploy/image e2e/alerts e2e/clients e2e/frameworks e2e/hangs kubernetes% mutants)
+
+# PACKAGES are those that "make test" tests. ARGS adds flags. Without PACKAGES or a variable such as
+# LSO_FULL, it does not even link the optional packages. It also gives each process one thread,
+# because "go test" already runs a process per core, and further threads only spin.
+ifeq ($(PACKAGES)$(filter LSO_%,$(.VARIABLES)),)
+PACKAGES = $(filter-out $(OPTIONAL),$(subst $(MODULE),.,$(shell go list ./...)))
+ONE_THREAD = -cpu 1 -toolexec 'env GOMAXPROCS=1'
+else
 PACKAGES ?= ./...
+endif
+
 # KAFKA is the version of the real Kafka for tests (needs Java 17 and Maven).
 KAFKA ?= 4.3.1
 # ON_KAFKA are the packages whose default and long tests depend on that version.
@@ -37,7 +49,7 @@ $(CHECKS) alerts: export LSO_FULL = 1
 # Compiling costs more than the tests do. Everyday targets therefore compile this module without
 # inlining and debug information, and let the tools trade memory for time. They share one set of
 # flags, and so one build cache. Other targets keep the compiler's defaults.
-test generate lint: export GOFLAGS += '-gcflags=github.com/lso-exporter/lso-exporter/...=-l -dwarf=false'
+test generate lint: export GOFLAGS += '-gcflags=$(MODULE)/...=-l -dwarf=false'
 test generate lint: export GOGC ?= 400
 
 help: ## Show this list.
@@ -47,7 +59,7 @@ build: ## Build ./lso-exporter.
 	go build -trimpath -o lso-exporter ./cmd/lso-exporter
 
 test: ## Run the tests that need only Go, with a sample of each large matrix.
-	go test -vet=off $(PACKAGES) $(ARGS)
+	@go test -vet=off $(ONE_THREAD) $(PACKAGES) $(ARGS)
 
 race: ## Run all their cases with the race detector.
 	go test -race -cpu 1 -timeout 60m ./...
