@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
@@ -408,6 +409,7 @@ func TestGroupListedTwice(t *testing.T) {
 // The previous sweep's offset and member counts determine how many groups go
 // into one request.
 func TestGroupBatchSizeFollowsThePreviousSweep(t *testing.T) {
+	matrix.SkipUnlessFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		sim := newCluster(t, 1)
 		topic := sim.emptyTopic("orders", 30_000)

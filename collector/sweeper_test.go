@@ -138,6 +138,7 @@ func TestRequestsDoNotGrowWithPartitionsAndGroups(t *testing.T) {
 }
 
 func TestRequestsAreSplitBySize(t *testing.T) {
+	matrix.SkipUnlessFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		sim := newCluster(t, 1)
 		topic := sim.emptyTopic("big", kafka.MaxPartitions+1)

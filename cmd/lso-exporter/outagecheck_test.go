@@ -80,7 +80,8 @@ const (
 
 func TestARunningProducersLostMarker(t *testing.T) {
 	const commit, abort = kgo.TryCommit, kgo.TryAbort
-	for _, c := range []struct {
+	outages := []time.Duration{time.Second, 75 * time.Second} // between two sweeps, and a fault with an incident
+	for i, c := range []struct {
 		version    int
 		lost, next kgo.TransactionEndTry
 		result     string
@@ -95,7 +96,7 @@ func TestARunningProducersLostMarker(t *testing.T) {
 		{1, commit, commit, "intact", nil},
 		{1, abort, abort, "intact", nil},
 	} {
-		for _, outage := range []time.Duration{time.Second, 75 * time.Second} { // between two sweeps, and a fault with an incident
+		for _, outage := range matrix.Choose([]time.Duration{outages[i%len(outages)]}, outages) {
 			t.Run(fmt.Sprintf("version %d, commits %v then %v, %v", c.version, c.lost, c.next, outage), func(t *testing.T) {
 				inDirectory(t, func(t *testing.T) {
 					s := newOrders(t)

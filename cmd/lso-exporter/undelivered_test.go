@@ -432,6 +432,7 @@ func TestRepairPlansAgainBeforeItsMarker(t *testing.T) {
 
 // The records exceed what an audit keeps in memory, and the log what it reads at a time.
 func TestLargeLossesAreAuditedInParts(t *testing.T) {
+	matrix.SkipUnlessFull(t)
 	defer func(limits evidence.Limits) { evidence.Bounded = limits }(evidence.Bounded)
 	evidence.Bounded.Scan = 1 << 20
 	inDirectory(t, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
@@ -15,7 +16,8 @@ import (
 // They cost nothing once everything is known.
 func TestRequestsAboutGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const brokers, partitions, groups = 3, 300, 40
+		const brokers, groups = 3, 40
+		partitions := matrix.Choose(60, 300)
 		w := newWorld(t, brokers, nil)
 		w.fill(size{partitions, groups})
 		for i := range int32(partitions) {

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/test/litmus"
@@ -77,6 +78,7 @@ func TestRequestsOfASweep(t *testing.T) {
 			return map[string]int{"Metadata": 1, "ListGroups": brokers, "ListOffsets": 4 * brokers,
 				"DescribeGroups": coordinators, "OffsetFetch": coordinators}
 		}
+		many := matrix.Choose(200, 2000)
 		for _, tt := range []struct {
 			brokers int
 			size    size
@@ -85,9 +87,9 @@ func TestRequestsOfASweep(t *testing.T) {
 			{1, size{20, 1}, each(1, 1)},
 			{1, size{20, 100}, each(1, 1)},
 			{3, size{20, 1}, each(3, 1)},
-			{3, size{2000, 1}, each(3, 1)},
+			{3, size{many, 1}, each(3, 1)},
 			{3, size{20, 100}, each(3, 3)},
-			{3, size{2000, 100}, each(3, 3)},
+			{3, size{many, 100}, each(3, 3)},
 		} {
 			if got := steady(t, tt.brokers, tt.size); !maps.Equal(got, tt.want) {
 				t.Errorf("%d brokers, %+v: requests %v, want %v", tt.brokers, tt.size, got, tt.want)

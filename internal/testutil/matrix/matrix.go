@@ -31,7 +31,7 @@ func Sample[S ~[]E, E any](cases S, n int) S {
 	return chosen
 }
 
-// SkipUnlessFull skips a case that is not part of the sample.
+// SkipUnlessFull skips a case that is not part of the sample, or whose input must be large.
 func SkipUnlessFull(t testing.TB) {
 	t.Helper()
 	if !Full() {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 )
 
 type dueBy = map[string]time.Duration
@@ -227,7 +228,7 @@ var evidenceStories = []*story{{
 }}
 
 func TestWhatIsSeenDecidesThePage(t *testing.T) {
-	for _, s := range evidenceStories {
+	for _, s := range matrix.Sample(evidenceStories, 3) {
 		t.Run(s.name, s.check)
 	}
 }
