@@ -317,8 +317,8 @@ func unknownFor(reason lag.Reason) func(*lag.View) {
 	}
 }
 
-// rightScenes has a scene for every ACL that can be missing.
-var rightScenes = map[string]scene{
+// aclScenes has a scene for every ACL that can be missing.
+var aclScenes = map[string]scene{
 	"describe-topic":            over(0, refused(lag.Miss{Resource: lag.TopicResource("orders")}, "TOPIC_AUTHORIZATION_FAILED")),
 	"describe-group":            over(0, refused(lag.Miss{Resource: lag.GroupResource("billing")}, "DescribeGroups: GROUP_AUTHORIZATION_FAILED")),
 	"describe-topics-of-group":  over(0, refused(lag.Miss{Resource: lag.GroupResource("billing"), Code: 29}, "ConsumerGroupDescribe: TOPIC_AUTHORIZATION_FAILED")),
@@ -343,7 +343,7 @@ var rightScenes = map[string]scene{
 	"not-listed":             once(func(*lag.View) {}).about(func(o *Options) { o.Groups, o.Topics = []string{"biling"}, []string{"order"} }),
 }
 
-func TestMissingACLs(t *testing.T) { play(t, "right", rightScenes) }
+func TestMissingACLs(t *testing.T) { play(t, "acl", aclScenes) }
 
 // wholeAudit is an audit in which every check has a result.
 func wholeAudit(result func(lag.CheckName) lag.Check) *lag.Audit {

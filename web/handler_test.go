@@ -38,9 +38,9 @@ func TestReady(t *testing.T) {
 	several := fresh
 	several.Failure = "127.0.0.1:9092: connection refused\n127.0.0.1:9093: no answer within 2s"
 	blind := fresh
-	blind.Missed = []lag.Miss{{Kind: lag.MissUnauthorized, Subject: lag.AllTopics, Count: 1, Detail: "a right is missing"}}
+	blind.Missed = []lag.Miss{{Kind: lag.MissUnauthorized, Subject: lag.AllTopics, Count: 1, Detail: "an ACL is missing"}}
 	refused := fresh
-	refused.Missed = []lag.Miss{{Kind: lag.MissUnauthorized, Subject: "group odd\nname", Count: 1, Detail: "a right is missing"}, partial.Missed[0]}
+	refused.Missed = []lag.Miss{{Kind: lag.MissUnauthorized, Subject: "group odd\nname", Count: 1, Detail: "an ACL is missing"}, partial.Missed[0]}
 	responded := fresh
 	responded.Failure = "bootstrap broker: Metadata: an error"
 	responded.Missed = []lag.Miss{{Kind: lag.MissOther, Subject: "bootstrap broker", Count: 1, Detail: "Metadata: an error"}}
@@ -61,8 +61,8 @@ func TestReady(t *testing.T) {
 		{"no offset at all", &offsetless, 503, "not ready: no offset of any partition could be read:\n  broker 1: ListOffsets: an error\n  broker 2: ListOffsets: another\n"},
 		{"nothing read", &failed, 503, "not ready: no broker reachable: 127.0.0.1:9092: connection refused\n"},
 		{"nothing read from several", &several, 503, "not ready: no broker reachable:\n  127.0.0.1:9092: connection refused\n  127.0.0.1:9093: no answer within 2s\n"},
-		{"everything is hidden", &blind, 503, "not ready: not authorized to describe the cluster's resources: a right is missing\n"},
-		{"fresh, a missing ACL", &refused, 200, "ready\nmissing: group odd name: a right is missing\nmissing: broker 2: no response (timeout)\n"},
+		{"everything is hidden", &blind, 503, "not ready: not authorized to describe the cluster's resources: an ACL is missing\n"},
+		{"fresh, a missing ACL", &refused, 200, "ready\nmissing: group odd name: an ACL is missing\nmissing: broker 2: no response (timeout)\n"},
 		{"expired", &expired, 503, "not ready: the last sweep ended 31s ago, and views expire after 30s\n"},
 	}
 	for _, test := range tests {

@@ -107,7 +107,7 @@ func TestAskingAnExporterFails(t *testing.T) {
 // what limited it.
 func TestDiagnoseUnderAScope(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s := newPatient(t, nil)
+		s := newUnmonitored(t, nil)
 		s.create("ledger", everywhere(1))
 		s.create("orders", everywhere(1))
 		s.begin(s.writer("ledger-import"), "ledger", 0, 1)

@@ -13,7 +13,7 @@ import (
 // A report is healthy only if something was examined.
 func TestDiagnoseThatExaminesNothing(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s := newPatient(t, nil)
+		s := newUnmonitored(t, nil)
 		s.create("ledger", everywhere(1))
 		s.commit("billing", "ledger", 0, 0)
 		for argument, want := range map[string]string{
@@ -33,7 +33,7 @@ func TestDiagnoseThatExaminesNothing(t *testing.T) {
 
 func TestDiagnoseFindsAStallWithoutLookups(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s := newPatient(t, nil)
+		s := newUnmonitored(t, nil)
 		s.create("ledger", everywhere(1))
 		s.begin(s.writer("ledger-import"), "ledger", 0, 3)
 		s.diagnose("--no-collector.transactions").mustSay(t, 1, `1 partition is stalled by an unknown transaction`)

@@ -25,8 +25,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
-// newPatient returns a cluster with clients and without an exporter.
-func newPatient(t *testing.T, properties map[string]string) *site {
+// newUnmonitored returns a cluster with clients and without an exporter.
+func newUnmonitored(t *testing.T, properties map[string]string) *site {
 	t.Helper()
 	all := map[string]string{
 		"offsets.topic.num.partitions":         "3",
@@ -121,7 +121,7 @@ func (d diagnosis) mustSay(t *testing.T, status int, expressions ...string) {
 
 func TestDiagnoseHealthy(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s := newPatient(t, nil)
+		s := newUnmonitored(t, nil)
 		s.create("orders", everywhere(1))
 		s.produce("orders", 0, 10)
 		s.commit("billing", "orders", 0, 10)
@@ -133,7 +133,7 @@ func TestDiagnoseHealthy(t *testing.T) {
 // deadline. Filters select it and nothing else.
 func TestDiagnoseOngoing(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s := newPatient(t, nil)
+		s := newUnmonitored(t, nil)
 		s.create("orders", everywhere(2))
 		s.create("payments", everywhere(1))
 		s.produce("orders", 0, 5)
@@ -178,7 +178,7 @@ func TestDiagnoseOngoing(t *testing.T) {
 // acknowledged. The report gives the outcome and the repair command.
 func TestDiagnoseHanging(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s := newPatient(t, nil)
+		s := newUnmonitored(t, nil)
 		s.create("orders", []int32{2})
 		s.create("elsewhere", everywhere(1))
 		s.produce("orders", 0, 5)
@@ -223,7 +223,7 @@ func TestDiagnoseHanging(t *testing.T) {
 // A group that consumes but is far behind is slow, not blocked.
 func TestDiagnoseSlow(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s := newPatient(t, nil)
+		s := newUnmonitored(t, nil)
 		s.create("orders", everywhere(1))
 		s.produce("orders", 0, 1000)
 		member := connect(t, s.cluster, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"),
@@ -260,7 +260,7 @@ func TestDiagnoseSlow(t *testing.T) {
 // marker. There is nothing to read.
 func TestDiagnoseTransactionMarker(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s := newPatient(t, nil)
+		s := newUnmonitored(t, nil)
 		s.create("orders", everywhere(1))
 		cl := s.writer("billing-7")
 		s.begin(cl, "orders", 0, 10)
@@ -275,7 +275,7 @@ func TestDiagnoseTransactionMarker(t *testing.T) {
 // after it was observed for long enough.
 func TestDiagnoseStopped(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s := newPatient(t, nil)
+		s := newUnmonitored(t, nil)
 		s.create("orders", everywhere(1))
 		s.produce("orders", 0, 10)
 		s.commit("billing", "orders", 0, 4)
@@ -296,7 +296,7 @@ func TestDiagnoseStopped(t *testing.T) {
 // missing ACL and the command that grants it.
 func TestDiagnoseACLs(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s := newPatient(t, map[string]string{
+		s := newUnmonitored(t, map[string]string{
 			"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 			"super.users":           "User:admin",
 			// The test's own clients need this until the ACLs are removed.
@@ -321,7 +321,7 @@ func TestDiagnoseACLs(t *testing.T) {
 		d := s.awaitDiagnosis("READ on topic orders")
 		d.mustSay(t, 1, `^Unknown transaction blocks orders-0\n.*\n.* billing is blocked\n  Age: +at least `, `^  READ on topic orders hides which transaction holds its partitions`, acls+`Read --topic orders$`)
 		if strings.Contains(d.stdout, "Hanging transaction") {
-			t.Errorf("called hanging without the right to know:\n%s", d.stdout)
+			t.Errorf("called hanging, although a missing ACL hides the evidence:\n%s", d.stdout)
 		}
 
 		s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeTopic, kmsg.ACLOperationRead)
@@ -337,7 +337,7 @@ func TestDiagnoseACLs(t *testing.T) {
 // The audit appears in the report but does not affect the result.
 func TestDiagnoseAudit(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s := newPatient(t, map[string]string{"transaction.max.timeout.ms": "7200000"})
+		s := newUnmonitored(t, map[string]string{"transaction.max.timeout.ms": "7200000"})
 		s.create("orders", everywhere(1))
 		s.diagnose().mustSay(t, 0, `^CLUSTER AUDIT: `, `^transaction.max.timeout.ms=7200000 allows transactions of 2 h$`)
 	})
@@ -375,7 +375,7 @@ func TestDiagnoseUnreachable(t *testing.T) {
 // An interrupted run prints its results so far.
 func TestDiagnoseInterrupted(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s := newPatient(t, nil)
+		s := newUnmonitored(t, nil)
 		s.create("orders", everywhere(1))
 		s.produce("orders", 0, 10)
 		s.commit("billing", "orders", 0, 4)

@@ -36,7 +36,7 @@ func (s *site) relay(group, from string, offset int64, to string) {
 // starve. A healthy pipeline stores its offsets in the same partition of __consumer_offsets.
 func TestDiagnoseFollowsAPipeline(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s := newPatient(t, map[string]string{"offsets.topic.num.partitions": "1"})
+		s := newUnmonitored(t, map[string]string{"offsets.topic.num.partitions": "1"})
 		for _, topic := range []string{"orders", "priced", "invoices", "totals", "clicks", "sessions"} {
 			s.create(topic, everywhere(1))
 		}

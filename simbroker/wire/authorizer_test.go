@@ -74,22 +74,22 @@ func TestEveryAPIChecksItsACLsFirst(t *testing.T) {
 		ID: 1, Loop: loop, Host: clock.NewHost(loop), Authorizer: nothingAllowed{},
 		Cluster: readOnlyCluster{image: metadata.Image()},
 	})
-	withoutRights := map[kmsg.Key]string{
-		kmsg.ApiVersions:             "needs no right",
-		kmsg.DescribeCluster:         "needs no right to tell of brokers",
-		kmsg.ListGroups:              "leaves out what may not be seen",
-		kmsg.DescribeGroups:          "asks the room about the groups that are left, none",
-		kmsg.DeleteGroups:            "asks the room about the groups that are left, none",
-		kmsg.ListTransactions:        "leaves out what may not be seen",
-		kmsg.CreateDelegationToken:   "there are none",
-		kmsg.RenewDelegationToken:    "there are none",
-		kmsg.ExpireDelegationToken:   "there are none",
-		kmsg.DescribeDelegationToken: "there are none",
-		kmsg.SASLHandshake:           "comes too late here",
-		kmsg.SASLAuthenticate:        "comes too late here",
+	neverDenied := map[kmsg.Key]string{
+		kmsg.ApiVersions:             "needs no ACL",
+		kmsg.DescribeCluster:         "needs no ACL to list brokers",
+		kmsg.ListGroups:              "omits unauthorized resources",
+		kmsg.DescribeGroups:          "passes the authorized groups to the coordinator, here none",
+		kmsg.DeleteGroups:            "passes the authorized groups to the coordinator, here none",
+		kmsg.ListTransactions:        "omits unauthorized resources",
+		kmsg.CreateDelegationToken:   "delegation tokens are not simulated",
+		kmsg.RenewDelegationToken:    "delegation tokens are not simulated",
+		kmsg.ExpireDelegationToken:   "delegation tokens are not simulated",
+		kmsg.DescribeDelegationToken: "delegation tokens are not simulated",
+		kmsg.SASLHandshake:           "the connection is already authenticated",
+		kmsg.SASLAuthenticate:        "the connection is already authenticated",
 	}
 	requestFrames(func(name string, _ []byte, req kmsg.Request) {
-		if _, ok := withoutRights[kmsg.Key(req.Key())]; ok {
+		if _, ok := neverDenied[kmsg.Key(req.Key())]; ok {
 			return
 		}
 		adapt(req, topic.ID)

@@ -72,7 +72,7 @@ func (s *stage) verdict(words []string) (scenario.Action, error) {
 	}
 	list, found := strings.CutPrefix(words[1], "never=")
 	if !found {
-		return nil, fmt.Errorf("%s where never=VERDICT,… is wanted", words[1])
+		return nil, fmt.Errorf("got %s, want never=VERDICT,…", words[1])
 	}
 	never := strings.Split(list, ",")
 	return func(ctx context.Context, p *scenario.Play) (string, error) {

@@ -92,7 +92,7 @@ func (e *exporter) scrape() string {
 		at, known := e.sweeps[int64(math.Round(ended*1000))]
 		e.mu.Unlock()
 		if !known {
-			e.t.Errorf("the page is of a sweep that ended at %v, which never was", ended)
+			e.t.Errorf("the scrape is of a sweep that ended at %v, but no sweep did", ended)
 		}
 		sc.Start, sc.End = at.began, at.ended
 	}

@@ -34,8 +34,8 @@ func secured() map[string]string {
 	return all
 }
 
-// tell runs a scenario and reports each line that differs.
-func tell(t *testing.T, s *scenario.Scenario, cluster scenario.Cluster, opts scenario.Options) *scenario.Result {
+// runScenario runs a scenario and reports each line that differs.
+func runScenario(t *testing.T, s *scenario.Scenario, cluster scenario.Cluster, opts scenario.Options) *scenario.Result {
 	t.Helper()
 	result, err := s.Run(context.Background(), cluster, opts)
 	if errors.Is(err, scenario.ErrNotOffered) {
@@ -71,7 +71,7 @@ func TestScenariosInProcess(t *testing.T) {
 		t.Run(s.Name, func(t *testing.T) {
 			start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 			cluster := startSimulator(t, simbroker.Config{Brokers: s.Brokers, Clock: simbroker.Simulated(start), Seed: 1})
-			tell(t, s, simulated.New(cluster), scenario.Options{})
+			runScenario(t, s, simulated.New(cluster), scenario.Options{})
 		})
 	}
 }
@@ -86,7 +86,7 @@ func TestScenariosOverTCP(t *testing.T) {
 	}
 	defer network.Close()
 	for _, s := range scenarios(t) {
-		t.Run(s.Name, func(t *testing.T) { tell(t, s, network, scenario.Options{}) })
+		t.Run(s.Name, func(t *testing.T) { runScenario(t, s, network, scenario.Options{}) })
 	}
 	if left := cluster.Snapshot(); len(left.Users)+len(left.ACLs) > 0 {
 		t.Errorf("users %v and ACLs %v are left", left.Users, left.ACLs)
@@ -103,7 +103,7 @@ func TestScenariosOnKafka(t *testing.T) {
 	defer network.Close()
 	for _, s := range scenarios(t) {
 		t.Run(s.Name, func(t *testing.T) {
-			result := tell(t, s, network.Secured(cluster.UserListeners()), scenario.Options{})
+			result := runScenario(t, s, network.Secured(cluster.UserListeners()), scenario.Options{})
 			if !*update {
 				return
 			}

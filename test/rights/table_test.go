@@ -28,7 +28,7 @@ type row struct {
 
 // response is the expected result after one more grant. The first grant is empty. Commas separate
 // the ACLs of one grant.
-type response struct{ right, shown string }
+type response struct{ acl, shown string }
 
 // codes are the error codes of a response, in the order of its fields.
 func codes(resp kmsg.Response) string {
@@ -81,13 +81,13 @@ func play(t *testing.T, w *world) {
 				show = codes
 			}
 			for _, a := range r.want {
-				if a.right != "" {
-					for _, right := range strings.Split(a.right, ", ") {
-						w.grant(userOf(i), right)
+				if a.acl != "" {
+					for _, acl := range strings.Split(a.acl, ", ") {
+						w.grant(userOf(i), acl)
 					}
 				}
 				if got := settle(func() string { return show(w.send(userOf(i), r.send(w))) }); got != a.shown {
-					t.Errorf("with %q: %s, want %s", a.right, got, a.shown)
+					t.Errorf("with %q: %s, want %s", a.acl, got, a.shown)
 				}
 			}
 		})

@@ -221,13 +221,13 @@ var resourceTypes = map[string]kmsg.ACLResourceType{
 }
 
 // grant gives a user an ACL, such as READ topic orders, and waits until the broker applies it.
-func (w *world) grant(user, right string) {
+func (w *world) grant(user, acl string) {
 	w.t.Helper()
-	words := strings.Fields(right)
+	words := strings.Fields(acl)
 	kind, known := resourceTypes[words[1]]
 	operation, err := kmsg.ParseACLOperation(words[0])
 	if err != nil || !known || len(words) != 3 && words[1] != "cluster" {
-		w.t.Fatalf("%q is no right: %v", right, err)
+		w.t.Fatalf("invalid ACL %q: %v", acl, err)
 	}
 	name := "kafka-cluster"
 	if len(words) == 3 {

@@ -54,13 +54,13 @@ func dockerCompose(args []string) (int, error) {
 	case "up", "down", "rm":
 		return 0, nil // the cluster already runs, and must outlive the tests
 	case "start", "stop":
-		return keeper(command, url.Values{"id": {brokerID(rest[len(rest)-1])}})
+		return sendControl(command, url.Values{"id": {brokerID(rest[len(rest)-1])}})
 	case "logs":
 		values := url.Values{"id": {brokerID(rest[len(rest)-1])}}
 		if len(rest) == 3 && rest[0] == "--since" {
 			values.Set("since", rest[1])
 		}
-		return keeper(command, values)
+		return sendControl(command, values)
 	case "exec": // -T kafka-1 COMMAND ARGUMENTS
 		return insideBroker(rest[2:])
 	default:
@@ -70,8 +70,8 @@ func dockerCompose(args []string) (int, error) {
 
 func brokerID(service string) string { return strings.TrimPrefix(service, "kafka-") }
 
-// keeper sends a request to the control server and prints the response.
-func keeper(command string, values url.Values) (int, error) {
+// sendControl sends a request to the control server and prints the response.
+func sendControl(command string, values url.Values) (int, error) {
 	resp, err := http.PostForm(os.Getenv(dockerControl)+"/"+command, values)
 	if err != nil {
 		return 1, err
@@ -118,8 +118,8 @@ type dockered struct {
 // docker starts the stand-in's control server.
 func docker(t *testing.T, c cluster) dockered {
 	t.Helper()
-	keeper, restore := keeperOf(c)
-	control := httptest.NewServer(keeper)
+	handler, restore := controlHandler(c)
+	control := httptest.NewServer(handler)
 	t.Cleanup(control.Close)
 	self, err := os.Executable()
 	if err != nil {
@@ -135,7 +135,7 @@ func docker(t *testing.T, c cluster) dockered {
 	}}
 }
 
-func keeperOf(c cluster) (handler http.Handler, restore func() error) {
+func controlHandler(c cluster) (handler http.Handler, restore func() error) {
 	mux := http.NewServeMux()
 	handle := func(command string, do func(id int32, r *http.Request) (string, error)) {
 		mux.HandleFunc("/"+command, func(w http.ResponseWriter, r *http.Request) {
