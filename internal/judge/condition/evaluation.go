@@ -95,8 +95,8 @@ func (s *evaluation) put(c Condition) *Condition {
 	return &s.set.All[len(s.set.All)-1]
 }
 
-// partitions yields the partitions whose LSO is below the HWM.
-func (s *evaluation) partitions() iter.Seq2[Subject, *lag.PartitionView] {
+// partitionsBelowHWM yields the partitions whose LSO is below the HWM.
+func (s *evaluation) partitionsBelowHWM() iter.Seq2[Subject, *lag.PartitionView] {
 	return func(yield func(Subject, *lag.PartitionView) bool) {
 		for i := range s.Topics {
 			t := &s.Topics[i]

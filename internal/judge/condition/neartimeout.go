@@ -16,7 +16,7 @@ var NearTimeout = &Kind{
 	Meaning:  "A transaction has used 60% of its timeout and is open 90s longer than usual, or has 3m left. Timeouts under 6m leave no time to act and do not count.",
 	Runbook:  "transaction-near-timeout",
 	finder: stateless(func(s *evaluation) {
-		for subject, p := range s.partitions() {
+		for subject, p := range s.partitionsBelowHWM() {
 			if !deadlineIsNear(p) {
 				continue
 			}

@@ -253,7 +253,7 @@ func (m *stallTracker) allow(s *evaluation) {
 // duration is the time with that verdict.
 func ofVerdict(verdict lag.Verdict) func() func(*evaluation) {
 	return stateless(func(s *evaluation) {
-		for subject, p := range s.partitions() {
+		for subject, p := range s.partitionsBelowHWM() {
 			if p.Blocker == nil || p.Blocker.Verdict != verdict {
 				continue
 			}
