@@ -96,6 +96,7 @@ volumeMounts:
   - {name: more, mountPath: /etc/more.pem, subPath: more.pem, readOnly: true}
   - {name: store, mountPath: /mnt/store, readOnly: true}`},
 	{"hosts", `hostAliases: [{ip: 10.0.0.7, hostnames: [kafka-1.example, kafka-1]}]`},
+	{"no scratch volume", `scratchVolume: false`},
 	{"labels of all", `{commonLabels: {team: streams, app.kubernetes.io/part-of: kafka}, deploymentAnnotations: {a: b}}`},
 	{"labels and annotations", `{podLabels: {team: kafka, app.kubernetes.io/name: not-theirs-to-set}, podAnnotations: {prometheus.io/scrape: "true"}}`},
 	{"names", `{nameOverride: watch, fullnameOverride: ` + strings.Repeat("a-long-name-", 5) + `x}`},
@@ -119,6 +120,7 @@ var sidecarToggles = []struct{ name, values string }{
 	{"resources", `resources: {requests: {cpu: 1m, memory: 1Gi}, limits: {memory: 1Gi}}`},
 	{"client properties", `{bootstrapServer: "a:1", commandConfig: {existingSecret: client, key: kafka.properties, mountPath: /etc/lso-exporter/kafka}}`},
 	{"user of the pod", `user: null`},
+	{"no scratch volume", `scratchVolume: false`},
 	{"variables", `env: [{name: HTTPS_PROXY, value: "http://proxy.example:3128"}]`},
 	{"volumes", `volumeMounts: [{name: lso-exporter, mountPath: /etc/more, readOnly: true}]`},
 }
