@@ -11,7 +11,7 @@ import (
 // The rules' cost is mostly that of reading series with a text. A rule that needs only an alert's id
 // therefore reads kafka_alert_due_after_seconds, and the alternatives of an "or" select disjoint series.
 //
-//go:embed records/*.promql
+//go:embed records/*.promql records/held/*.promql
 var recordFiles embed.FS
 
 const (
@@ -31,7 +31,7 @@ func (s scope) alertRecords() []Record {
 		s.record("began"), s.record("remembered_due_after"), s.record("overdue"), s.record("due_by_memory"),
 		s.record("firing"), s.record("continued"),
 		// Which alerts fire.
-		reported, s.record("job_current"), s.record("held"),
+		reported, s.record("job_current"), s.held(),
 		// Their labels and texts.
 		s.record("stopping"), s.record("mass_stop_member"), s.record("first_labels"), s.record("report_with_groups"),
 		s.record("alert"),
@@ -40,11 +40,39 @@ func (s scope) alertRecords() []Record {
 
 // record returns the rule in records/NAME.promql.
 func (s scope) record(name string) Record {
+	return Record{Name: recordPrefix + name, Expr: s.expression(name)}
+}
+
+// held returns the rule that keeps an alert firing although no exporter reports it. Each part is an
+// independent reason for that. The parts share one rule, because Mimir accepts only 20 rules in a group.
+func (s scope) held() Record {
+	return Record{Name: recordPrefix + "held", Expr: anyOf(
+		s.expression("held/no_current_exporter"),
+		s.expression("held/hidden_by_fault"),
+		s.expression("held/exporter_starting"),
+	)}
+}
+
+// leadingComment matches the comment lines at the start of an expression.
+var leadingComment = regexp.MustCompile(`^(#.*\n)*`)
+
+// anyOf joins expressions with "or", which it puts below each one's comment. They need no parentheses,
+// because "or" has the lowest precedence in PromQL.
+func anyOf(first string, others ...string) string {
+	parts := []string{first}
+	for _, other := range others {
+		parts = append(parts, leadingComment.ReplaceAllString(other, "${0}or "))
+	}
+	return strings.Join(parts, "\n")
+}
+
+// expression returns the expanded content of records/NAME.promql.
+func (s scope) expression(name string) string {
 	expr, err := recordFiles.ReadFile("records/" + name + ".promql")
 	if err != nil {
 		panic("alerting: " + err.Error()) // only for a misspelled name
 	}
-	return Record{Name: recordPrefix + name, Expr: s.expand(string(expr))}
+	return s.expand(string(expr))
 }
 
 // selector matches the start of the matchers of a series that has the cluster's label.
