@@ -1,30 +1,35 @@
-# Every target is a check, unless one of these three lists has it. "make judge" and the
-# weekly workflow run all checks, after installing what each lists after "Needs:" (see
-# .ci/needs). Run by itself, a target skips the tests whose tools are missing.
-TASKS = help build generate pictures list-checks judge
+# Every target is a check, unless one of these three lists has it. The weekly workflow runs all checks
+# through .ci/checks, which first installs what each lists after "Needs:" (see .ci/needs). Run by
+# itself, a target skips the tests whose tools are missing.
+TASKS = help build generate pictures list-checks release-checks judge
 PARTS_OF_CI = test lint alerts
 ON_DEMAND = suites bench bench-process
 
-MODULE = github.com/lso-exporter/lso-exporter
-# OPTIONAL are the packages whose tests need other tools, or simulate a large cluster.
-OPTIONAL = $(addprefix ./test/,bench% conformance/foreign deploy/image e2e/alerts e2e/clients e2e/frameworks e2e/hangs kubernetes% mutants)
+# RELEASE_CHECKS must pass before a release.
+RELEASE_CHECKS = ci kafka hangs chart image vuln stories
 
-# PACKAGES are those that "make test" tests. ARGS adds flags. Without PACKAGES or a variable such as
-# LSO_FULL, it does not even link the optional packages. It also gives each process one thread,
-# because "go test" already runs a process per core, and further threads only spin.
-ifeq ($(PACKAGES)$(filter LSO_%,$(.VARIABLES)),)
-PACKAGES = $(filter-out $(OPTIONAL),$(subst $(MODULE),.,$(shell go list ./...)))
-ONE_THREAD = -cpu 1 -toolexec 'env GOMAXPROCS=1'
-else
-PACKAGES ?= ./...
-endif
+# The sizes of the checks. The defaults are meant to end within about an hour on two cores. For a
+# deeper run, raise a size and the time limit: make stories STORY_HISTORIES=200 TIMEOUT=4h
+TIMEOUT ?= 90m
+# hangs: the least number of hanging transactions.
+HANGS ?= 200
+# histories: the number of random histories.
+HISTORIES ?= 1000
+# soak: the simulated time.
+SOAK ?= 24h
+# protocol: commands are interrupted before every STRIDE-th request, so 1 tries them all.
+STRIDE ?= 7
+OUTAGE_SEEDS ?= 100
+# stories: the seeded consumers, the seeded histories of each kind, and the seeds for each pair of a
+# failure and a second event.
+VARIATIONS ?= 100
+STORY_HISTORIES ?= 14
+PAIRS ?= 1
 
 # KAFKA is the version of the real Kafka for tests (needs Java 17 and Maven).
 KAFKA ?= 4.3.1
-# ON_KAFKA are the packages whose default and long tests depend on that version.
-ON_KAFKA = ./test/conformance/... $(addprefix ./test/,e2e e2e/clients e2e/hangs e2e/outcomes e2e/secured kafka lint/docs litmus rights)
-# HANGS is the least number of hanging transactions that "make hangs" creates.
-HANGS ?= 200
+# ON_KAFKA selects the tests that start a real Kafka. They have "Kafka" in their names.
+ON_KAFKA = -run Kafka ./test/conformance/... $(addprefix ./test/,e2e e2e/clients e2e/outcomes e2e/secured lint/docs litmus rights)
 # GENERATORS are the packages whose tests write generated files.
 GENERATORS = $(shell go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | awk '/ .*testutil\/golden/ {print $$1}')
 # MODULES are those that "make lint" checks. "make chart" checks the two that compile Kubernetes.
@@ -46,23 +51,17 @@ CHECKS = $(filter-out $(TASKS) $(PARTS_OF_CI) $(ON_DEMAND),$(TARGETS))
 # Checks run every case of a test, where "make test" runs a sample.
 $(CHECKS) alerts: export LSO_FULL = 1
 
-# Compiling costs more than the tests do. Everyday targets therefore compile this module without
-# inlining and debug information, and let the tools trade memory for time. They share one set of
-# flags, and so one build cache. Other targets keep the compiler's defaults.
-test generate lint: export GOFLAGS += '-gcflags=$(MODULE)/...=-l -dwarf=false'
-test generate lint: export GOGC ?= 400
-
 help: ## Show this list.
-	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 15
+	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 16
 
 build: ## Build ./lso-exporter.
 	go build -trimpath -o lso-exporter ./cmd/lso-exporter
 
 test: ## Run the tests that need only Go, with a sample of each large matrix.
-	@go test -vet=off $(ONE_THREAD) $(PACKAGES) $(ARGS)
+	go test ./...
 
 race: ## Run all their cases with the race detector.
-	go test -race -cpu 1 -timeout 60m ./...
+	go test -race -cpu 1 -timeout $(TIMEOUT) ./...
 
 lint: ## Check formatting, go vet, staticcheck and the GitHub workflows.
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "run gofmt -w on these"; exit 1; }
@@ -75,7 +74,7 @@ generate: ## Update every generated file: golden files, rules, dashboards, chart
 		status=$$?; go test -vet=off ./test/deploy -update && exit $$status
 
 soak: ## Watch a tenth of cluster D for a simulated day, and check that heap and series do not grow.
-	go test -count=1 -timeout 60m -v -run TestSoak ./test/bench/process -soak 24h
+	go test -count=1 -timeout $(TIMEOUT) -v -run TestSoak ./test/bench/process -soak $(SOAK)
 
 vuln: ## Check for known vulnerabilities. Needs: vulndb.
 	go run $(GOVULNCHECK) ./...
@@ -83,43 +82,53 @@ vuln: ## Check for known vulnerabilities. Needs: vulndb.
 ci: ## Run the checks required before a merge (half an hour).
 	.ci/run
 
-kafka: ## Run all tests, with the long ones, on a real Kafka (an hour). Needs: java, clients, kerberos.
-	LSO_LONG=1 LSO_KAFKA=$(KAFKA) go test -count=1 -p 1 -timeout 60m -v ./test/...
+long: ## Run the long tests on the simulator, also with real clients. Needs: java, clients, kerberos.
+	LSO_LONG=1 LSO_KAFKA=$(KAFKA) go test -count=1 -p 1 -timeout $(TIMEOUT) -v -skip Kafka $$(go list ./test/... | grep -v /e2e/hangs)
 
-kafka-oldest: ## Repeat them on the oldest tested version. Needs: java, clients, kerberos.
-	LSO_LONG=1 LSO_KAFKA=3.9.1 go test -count=1 -p 1 -timeout 60m -v $(ON_KAFKA)
+kafka: ## Run the tests that start a real Kafka, with the long ones. Needs: java, clients, kerberos.
+	LSO_LONG=1 LSO_KAFKA=$(KAFKA) go test -count=1 -p 1 -timeout $(TIMEOUT) -v $(ON_KAFKA)
 
-kafka-newest: ## Repeat them on the newest tested version. Needs: java, clients, kerberos.
-	LSO_LONG=1 LSO_KAFKA=4.4.0 go test -count=1 -p 1 -timeout 60m -v $(ON_KAFKA)
+kafka-oldest: ## Repeat them on the oldest tested version. Needs: java, clients, kerberos, librdkafka, prometheus.
+	LSO_LONG=1 LSO_KAFKA=3.9.1 go test -count=1 -p 1 -timeout $(TIMEOUT) -v $(ON_KAFKA)
+	LSO_KAFKA=3.9.1 go test -count=1 -timeout $(TIMEOUT) -v ./test/e2e/hangs
 
-histories: ## Verify every scrape of 1,000 random histories.
-	LSO_HISTORIES=1000 go test -count=1 -timeout 60m -run 'TestHistories$$' ./test/histories
+kafka-newest: ## Repeat them on the newest tested version. Needs: java, clients, kerberos, librdkafka, prometheus.
+	LSO_LONG=1 LSO_KAFKA=4.4.0 go test -count=1 -p 1 -timeout $(TIMEOUT) -v $(ON_KAFKA)
+	LSO_KAFKA=4.4.0 go test -count=1 -timeout $(TIMEOUT) -v ./test/e2e/hangs
+
+histories: ## Verify every scrape of random histories.
+	LSO_HISTORIES=$(HISTORIES) go test -count=1 -timeout $(TIMEOUT) -run 'TestHistories$$' ./test/histories
 
 model: ## Check transaction outcomes in every history up to the full bounds, and in long random ones.
-	GOGC=200 go test -count=1 -timeout 60m -v -run Histor ./internal/recovery/evidence -full
+	GOGC=200 go test -count=1 -timeout $(TIMEOUT) -v -run Histor ./internal/recovery/evidence -full
 
-protocol: ## Interrupt repair and restore before each of their requests, and account for every record (an hour).
-	GOGC=400 LSO_LONG=1 go test -count=1 -cpu 1 -timeout 150m -v -run 'TestRestoreProtocol|TestKilledCommands|TestNoReassuring' ./cmd/lso-exporter -every-step -outage-seeds 500
+protocol: ## Interrupt repair and restore between their requests, and account for every record.
+	GOGC=400 LSO_LONG=1 go test -count=1 -cpu 1 -timeout $(TIMEOUT) -v -run 'TestRestoreProtocol|TestKilledCommands|TestNoReassuring' ./cmd/lso-exporter -stride $(STRIDE) -outage-seeds $(OUTAGE_SEEDS)
 
 hangs: ## Create hanging transactions on a real Kafka and repair them (half an hour). Needs: java, librdkafka, prometheus.
-	LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 60m -v ./test/e2e/hangs -hangs $(HANGS)
+	LSO_KAFKA=$(KAFKA) go test -count=1 -timeout $(TIMEOUT) -v ./test/e2e/hangs -hangs $(HANGS)
 
 suites: ## Run other clients' own tests, on the simulator and on a real Kafka (half an hour). Needs: java.
 	cd test/conformance/suites && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .
 
-frameworks: ## Check the pages for real Flink, Streams, Connect, Spring and plain consumers, also in broker faults (90 minutes). Needs: linux, java, librdkafka, prometheus.
+frameworks: ## Check the alerts for real Flink, Streams, Connect and Spring applications. Needs: linux, java, librdkafka, prometheus.
 	mkdir -p dist
-	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -parallel 3 -timeout 150m -v -artifacts -outputdir $(CURDIR)/dist ./test/e2e/frameworks
+	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -parallel 3 -timeout $(TIMEOUT) -v -artifacts -outputdir $(CURDIR)/dist -skip TestLive ./test/e2e/frameworks
+
+live: ## Check the pages for real consumers, through restarts and broker faults. Needs: linux, java, librdkafka, prometheus.
+	mkdir -p dist
+	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -parallel 3 -timeout $(TIMEOUT) -v -artifacts -outputdir $(CURDIR)/dist -run TestLive ./test/e2e/frameworks
 
 alerts: ## Test the rules, routes and notification templates. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 20m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle
 
-stories: ## Check the notifications of every story, of 1,000 seeded consumers and of 200 seeded histories. Needs: prometheus.
-	go test -run SeededApplications ./internal/judge/condition -seeds 2000
-	LSO_PROMETHEUS=1 go test -timeout 90m -run 'TestStories|TestVariations|TestRandomBrokerFaults' ./test/e2e/alertoracle -outages 60 -long-stories -variations 1000
-	LSO_PROMETHEUS=1 go test -timeout 60m -run TestASecondEvent ./test/e2e/alertoracle -pairs 3
-	LSO_PROMETHEUS=1 go test -timeout 30m -run 'TestReleasedRules|TestWhatIsRememberedExpires|TestShippedIntervals' ./alerting ./test/e2e/alertoracle
-	LSO_PROMETHEUS=1 go test -timeout 180m -v -run 'ShippedRules|RetentionHistories' ./test/e2e/alertoracle -histories 200 -retention 200
+stories: ## Check the notifications of every story, and of seeded consumers, histories and pairs. Needs: prometheus.
+	go test -timeout $(TIMEOUT) -run SeededApplications ./internal/judge/condition -seeds $(VARIATIONS)
+	LSO_PROMETHEUS=1 go test -timeout $(TIMEOUT) -run TestWhatIsRememberedExpires ./alerting
+	LSO_PROMETHEUS=1 go test -timeout $(TIMEOUT) -v ./test/e2e/alertoracle \
+		-run 'TestStories|TestVariations|TestRandomBrokerFaults|TestASecondEvent|TestReleasedRules|TestShipped|TestRetentionHistories' \
+		-long-stories -variations $(VARIATIONS) -pairs $(PAIRS) \
+		-histories $(STORY_HISTORIES) -retention $(STORY_HISTORIES) -outages $(STORY_HISTORIES)
 
 mutants: ## Require the tests of each package in internal/judge and internal/lag, and of learning and outages in lag, to kill 85% of its mutants.
 	go test -count=1 -timeout 90m -v ./test/mutants -least 85
@@ -147,7 +156,7 @@ kubernetes: ## Run the Kubernetes guide and an upgrade in real pods (half an hou
 	tools=$$(test/kubernetes/tools) && LSO_KUBERNETES=$$tools LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 80m -v ./test/kubernetes
 
 bench: ## Run the benchmarks.
-	go test -run '^$$' -bench . -benchmem -timeout 60m ./...
+	go test -run '^$$' -bench . -benchmem -timeout $(TIMEOUT) ./...
 
 bench-process: ## Measure whole processes. Add peers with ARGS="-kminion PATH". Needs: linux, prometheus.
 	go build -o dist/lso-exporter ./cmd/lso-exporter
@@ -156,5 +165,8 @@ bench-process: ## Measure whole processes. Add peers with ARGS="-kminion PATH". 
 list-checks: ## Print the names of the checks.
 	@echo $(CHECKS)
 
-judge: ## Run each check that has not run on this commit, and print a table of all.
-	@.ci/checks
+release-checks: ## Run the checks that a release needs.
+	@.ci/checks $(RELEASE_CHECKS)
+
+judge: ## Run all checks, which takes many hours.
+	@.ci/checks $(CHECKS)

@@ -1,4 +1,4 @@
-# Runs every check of the Makefile as its own job. The last job's summary has the table.
+# Runs every check of the Makefile as its own job.
 name: weekly
 
 on:
@@ -25,7 +25,7 @@ jobs:
         env:
           OMITTED: ${{ vars.KUBERNETES_RUNNER == '' && 'kubernetes' || '' }}
         run: |
-          checks=$(.ci/checks --list | jq --raw-input --null-input --compact-output '[inputs] - [env.OMITTED]')
+          checks=$(make --silent list-checks | jq --raw-input --compact-output 'split(" ") - [env.OMITTED]')
           echo "checks=$checks" >> "$GITHUB_OUTPUT"
 
   check:
@@ -36,7 +36,7 @@ jobs:
       matrix:
         check: ${{ fromJSON(needs.list.outputs.checks) }}
     runs-on: ${{ matrix.check == 'kubernetes' && vars.KUBERNETES_RUNNER || 'ubuntu-24.04' }}
-    timeout-minutes: 300
+    timeout-minutes: 150
     container:
       image: buildpack-deps:bookworm # .ci/needs installs Debian's packages
       options: --init --privileged --shm-size=4g # tests mount, and keep Kafka's data in /dev/shm
@@ -51,22 +51,3 @@ jobs:
       - env:
           CHECK: ${{ matrix.check }}
         run: .ci/checks "$CHECK"
-      - if: always()
-        uses: actions/upload-artifact@v4
-        with:
-          name: ${{ matrix.check }}
-          path: dist/checks
-          overwrite: true
-
-  table:
-    needs: [list, check]
-    if: always()
-    runs-on: ubuntu-24.04
-    steps:
-      - uses: actions/checkout@v6
-        with: {fetch-depth: 0, persist-credentials: false}
-      - uses: actions/download-artifact@v4
-        with: {path: dist/checks, merge-multiple: true}
-      - env:
-          CHECKS: ${{ needs.list.outputs.checks }}
-        run: jq --raw-output '.[]' <<< "$CHECKS" | xargs .ci/checks --table | tee -a "$GITHUB_STEP_SUMMARY"

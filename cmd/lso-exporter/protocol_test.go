@@ -21,7 +21,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 )
 
-var everyStep = flag.Bool("every-step", false, "check the restore protocol at every step instead of a sample")
+var protocolStride = flag.Int("stride", 0, "check every case of the restore protocol at every Nth step; 0 runs a sample of the cases")
 
 // stepper holds one command before each of its requests. It knows the command by its client ID.
 type stepper struct {
@@ -334,14 +334,15 @@ func TestRestoreProtocol(t *testing.T) {
 				continue
 			}
 			t.Run(fmt.Sprintf("%+v/%s", sh, name), func(t *testing.T) {
-				step, stride := 0, 1
-				if !*everyStep {
-					position++
-					step, stride = position*position%sampleStride, sampleStride
+				position++
+				stride := *protocolStride
+				if stride <= 0 {
+					stride = sampleStride
 					if position%matrix.Choose(35, 5) != 0 {
 						t.Skip("not run: use make protocol")
 					}
 				}
+				step := position * position % stride
 				for reached := true; reached && !t.Failed(); step += stride {
 					histories++
 					inDirectory(t, func(t *testing.T) {

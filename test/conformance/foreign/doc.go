@@ -7,6 +7,6 @@
 //
 // Environment variables locate the clients. LSO_PYTHON is a Python with confluent-kafka
 // and aiokafka, LSO_NODE a directory whose node_modules has kafkajs, and LSO_KCAT the
-// kcat binary. ".ci/checks kafka" installs them. Without them the tests are skipped as
+// kcat binary. ".ci/checks long" installs them. Without them the tests are skipped as
 // "not run".
 package foreign

@@ -2,7 +2,7 @@
 
 // Package frameworks runs Flink, Kafka Streams, Connect and Spring Kafka beside
 // the exporter on a real Kafka, and checks the alerts that Prometheus raises.
-// Run it with "make frameworks".
+// Run it with "make frameworks" and "make live".
 package frameworks
 
 import (

@@ -1,4 +1,4 @@
-// Package checks tests that every test has a schedule, and the script that runs them all.
+// Package checks tests that every test has a schedule.
 package checks
 
 import (

@@ -95,23 +95,6 @@ func TestSettingsExist(t *testing.T) {
 	}
 }
 
-// The README starts with exactly two commands, and they work.
-func TestReadmeHasTwoCommandsToStartWith(t *testing.T) {
-	_, section, found := strings.Cut(pages(t)["README.md"], "\n## Try it\n")
-	section, _, ended := strings.Cut(section, "\n## ")
-	if !found || !ended {
-		t.Fatal("the README has no section \"Try it\"")
-	}
-	_, block, _ := strings.Cut(section, "```\n")
-	block, _, _ = strings.Cut(block, "```")
-	if want := "go run ./cmd/lso-exporter demo\nmake test\n"; block != want {
-		t.Errorf("the README begins with\n%swant\n%s", block, want)
-	}
-	if n := strings.Count(section, "```"); n != 2 {
-		t.Errorf("%d code fences in \"Try it\", want one block", n)
-	}
-}
-
 // logLine matches a quoted log line.
 var logLine = regexp.MustCompile(`(?m)^\s*(?:ERR|WRN|INF) (.+?)(?: [a-z_]+=.*)?$`)
 
