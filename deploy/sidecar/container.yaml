@@ -2,7 +2,7 @@
 # extraContainers or sidecars value. As an init container, add restartPolicy: Always.
 # To repair with a backup above 64 MiB, mount an emptyDir at /tmp.
 - name: lso-exporter
-  image: ghcr.io/lso-exporter/lso-exporter:0.7.0
+  image: ghcr.io/lso-exporter/lso-exporter:0.8.0
   args: [serve, --sidecar]
   # Put LSO_EXPORTER_KAFKA_BROKERS and other settings into these two, or into env.
   envFrom:

@@ -17,7 +17,7 @@ spec:
           emptyDir: {}
       initContainers:
         - name: lso-exporter
-          image: ghcr.io/lso-exporter/lso-exporter:0.7.0
+          image: ghcr.io/lso-exporter/lso-exporter:0.8.0
           args: [serve, --sidecar]
           # Put LSO_EXPORTER_KAFKA_BROKERS and other settings into these two, or into env.
           envFrom:
