@@ -229,7 +229,7 @@ func (cs *claims) queued() (due []*audit) {
 // runAudits sets the result or the error of each audit.
 func runAudits(ctx context.Context, client logread.Client, audits []*audit, kept func(place, proof.Key) *proof.Set) {
 	var auditor *restore.Auditor
-	cluster, err := logread.Source{Client: client}.Connect(ctx)
+	cluster, err := logread.Frugal(client).Connect(ctx)
 	if err == nil {
 		auditor, err = restore.NewAuditor(ctx, cluster)
 	}

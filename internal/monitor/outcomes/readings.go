@@ -98,7 +98,7 @@ func runReadings(ctx context.Context, client logread.Client, batch []*reading) [
 	}
 	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
 	defer cancel()
-	cluster, err := logread.Source{Client: client}.Connect(ctx)
+	cluster, err := logread.Frugal(client).Connect(ctx)
 	if err != nil {
 		for _, r := range due {
 			r.err = err

@@ -135,7 +135,7 @@ func (f *Finder) read(ctx context.Context, client logread.Client, directory proo
 	}
 	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
 	defer cancel()
-	cluster, err := logread.Source{Client: client}.Connect(ctx)
+	cluster, err := logread.Frugal(client).Connect(ctx)
 	if err != nil {
 		return slices.Repeat([]evidence.Finding{{Evidence: evidence.Failure(err), Provisional: true}}, len(batch))
 	}

@@ -375,9 +375,10 @@ func (m *model) history(v view) history {
 // batchAt returns a batch of a partition as a Fetch would.
 func (v view) batchAt(partition, offset int) *logread.Batch {
 	b := v.partitions[partition][offset]
-	read := &logread.Batch{RecordBatch: kmsg.RecordBatch{
+	read := &logread.Batch{}
+	read.RecordBatch = kmsg.RecordBatch{
 		FirstOffset: int64(offset), PartitionLeaderEpoch: b.leader, ProducerID: int64(b.id), ProducerEpoch: b.epoch, FirstSequence: b.sequence, MaxTimestamp: 1,
-	}}
+	}
 	if b.marker != "" {
 		const controlBit = 0x20
 		read.Attributes, read.MaxTimestamp, read.CoordinatorEpoch, read.Marker = controlBit, v.clock.ofLeader(b), b.coordinator, logread.Abort

@@ -5,23 +5,14 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
-	"hash/crc32"
+	"iter"
 	"math"
-	"sync"
 	"unicode/utf8"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-)
 
-// Layout of a record batch (message format v2).
-const (
-	lengthAt, lengthEnd, magicAt, checksumEnd      = 8, 12, 16, 21
-	logAppendTimeBit, transactionalBit, controlBit = 0x08, 0x10, 0x20
-	codecBits                                      = 0x07
+	"github.com/lso-exporter/lso-exporter/internal/recordbatch"
 )
-
-const maxDecompressedBytes = 64 << 20
 
 // Marker is the type of a transaction marker.
 type Marker string
@@ -34,17 +25,14 @@ const (
 
 // Batch is a record batch with a valid checksum.
 type Batch struct {
-	kmsg.RecordBatch
+	recordbatch.Batch
 	// Marker is empty unless the batch holds a transaction marker.
 	Marker Marker
 	// CoordinatorEpoch is set for a marker.
 	CoordinatorEpoch int32
 
-	raw []byte
+	buffer int // see Source.DecodeBuffer
 }
-
-// LastOffset returns the last offset that the batch covers.
-func (b *Batch) LastOffset() int64 { return b.FirstOffset + int64(b.LastOffsetDelta) }
 
 // LastSequence returns the sequence number of the last record, or -1 if the
 // batch has none. Sequence numbers wrap around to 0.
@@ -54,19 +42,6 @@ func (b *Batch) LastSequence() int32 {
 	}
 	return (b.FirstSequence + b.LastOffsetDelta) & math.MaxInt32
 }
-
-// Size returns the batch's size in the log, in bytes.
-func (b *Batch) Size() int { return len(b.raw) }
-
-// Transactional reports whether the batch is part of a transaction.
-func (b *Batch) Transactional() bool { return b.Attributes&transactionalBit != 0 }
-
-// LogAppendTime reports whether the broker has replaced the records' timestamps.
-func (b *Batch) LogAppendTime() bool { return b.Attributes&logAppendTimeBit != 0 }
-
-// Control reports whether it is a control batch. Compaction can leave a control
-// batch without its marker.
-func (b *Batch) Control() bool { return b.Attributes&controlBit != 0 }
 
 // Record is a decoded record. In JSON, bytes are base64 and null stays null.
 type Record struct {
@@ -107,76 +82,53 @@ func (h *Header) UnmarshalJSON(data []byte) error {
 	return err
 }
 
-// Codec returns the batch's compression.
-func (b *Batch) Codec() kgo.CompressionCodecType {
-	return kgo.CompressionCodecType(b.Attributes & codecBits)
+// All yields the records, which it decompresses one at a time. An error is the last element. It does
+// not use franz-go's records, whose timestamps overflow after the year 2262.
+func (b *Batch) All() iter.Seq2[Record, error] {
+	return func(yield func(Record, error) bool) {
+		for r, err := range b.Decoded(b.buffer) {
+			record := Record{Offset: b.FirstOffset + int64(r.OffsetDelta), TimestampMs: b.TimestampMs(&r), Key: r.Key, Value: r.Value}
+			for _, h := range r.Headers {
+				record.Headers = append(record.Headers, Header(h))
+			}
+			if !yield(record, err) {
+				return
+			}
+		}
+	}
 }
 
-// Decode decompresses the batch and returns its records. It does not use franz-go's
-// records, whose timestamps overflow after the year 2262.
-func (b *Batch) Decode() ([]Record, error) {
-	codec, err := decompressor()
-	if err != nil {
-		return nil, err
-	}
-	data, err := codec.Decompress(b.Records, b.Codec())
-	if err != nil {
-		return nil, fmt.Errorf("decode the batch at offset %d: %w", b.FirstOffset, err)
-	}
-	var records []Record
-	for len(data) > 0 && len(records) < int(b.NumRecords) {
-		var r kmsg.Record
-		length, prefix := binary.Varint(data)
-		if prefix <= 0 || length < 0 || length > int64(len(data)-prefix) || r.ReadFrom(data[:prefix+int(length)]) != nil {
-			break
+// Decode returns all records at once, so together they must fit into the source's buffer. Use All for
+// an application's records.
+func (b *Batch) Decode() (records []Record, err error) {
+	left := max(b.buffer, b.Size())
+	for r, err := range b.All() {
+		if err != nil {
+			return nil, err
 		}
-		data = data[prefix+int(length):]
-		record := Record{Offset: b.FirstOffset + int64(r.OffsetDelta), TimestampMs: b.FirstTimestamp + r.TimestampDelta64, Key: r.Key, Value: r.Value}
-		if b.LogAppendTime() {
-			record.TimestampMs = b.MaxTimestamp
+		if left -= len(r.Key) + len(r.Value); left < 0 {
+			return nil, fmt.Errorf("decode the batch at offset %d: %w", b.FirstOffset, recordbatch.ErrTooLarge)
 		}
-		for _, h := range r.Headers {
-			record.Headers = append(record.Headers, Header(h))
-		}
-		records = append(records, record)
-	}
-	if len(records) != int(b.NumRecords) {
-		return nil, fmt.Errorf("the batch at offset %d holds %d of %d records", b.FirstOffset, len(records), b.NumRecords)
+		records = append(records, r)
 	}
 	return records, nil
 }
 
-// decompressor has a size limit, which franz-go only offers as a client option.
-// The client never connects.
-var decompressor = sync.OnceValues(func() (kgo.Decompressor, error) {
-	client, err := kgo.NewClient(kgo.MaxDecompressBatchBytes(maxDecompressedBytes), kgo.DisableClientMetrics())
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	return client.OptValue(kgo.WithDecompressor).(kgo.Decompressor), nil
-})
-
 // splitBatches parses a Fetch response's data, which may end in a partial batch.
-func splitBatches(data []byte) ([]*Batch, error) {
+func (s Source) splitBatches(data []byte) ([]*Batch, error) {
 	var batches []*Batch
-	for len(data) > magicAt {
-		size := lengthEnd + int64(binary.BigEndian.Uint32(data[lengthAt:]))
-		if size > int64(len(data)) {
-			break
+	for parsed, err := range recordbatch.Split(data) {
+		if err != nil {
+			return nil, err
 		}
-		offset := binary.BigEndian.Uint64(data)
-		if data[magicAt] != 2 {
-			return nil, fmt.Errorf("offset %d has message format v%d: only v2 is supported", offset, data[magicAt])
+		if parsed.Legacy() {
+			return nil, fmt.Errorf("offset %d has message format v%d: only v2 is supported", parsed.FirstOffset, parsed.Magic)
 		}
-		b := &Batch{raw: data[:size]}
-		if b.ReadFrom(b.raw) != nil || uint32(b.CRC) != crc32.Checksum(b.raw[checksumEnd:], crc32.MakeTable(crc32.Castagnoli)) {
-			return nil, fmt.Errorf("the batch at offset %d is corrupt", offset)
-		}
+		b := &Batch{Batch: parsed, buffer: cmp.Or(s.DecodeBuffer, recordbatch.MaxDecompressedBytes)}
 		if b.Control() {
 			b.readMarker()
 		}
-		batches, data = append(batches, b), data[size:]
+		batches = append(batches, b)
 	}
 	return batches, nil
 }

@@ -10,6 +10,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// Layout of a record batch.
+const (
+	lengthAt, lengthEnd, magicAt, checksumEnd = 8, 12, 16, 21
+	transactionalBit, controlBit              = 0x10, 0x20
+)
+
 // sealed wraps arbitrary records in a valid checksum, which a fuzzer cannot guess.
 func sealed(attributes int16, count int32, records []byte) []byte {
 	raw := (&kmsg.RecordBatch{Magic: 2, Attributes: attributes, NumRecords: count, LastOffsetDelta: count - 1, Records: records}).AppendTo(nil)
@@ -31,7 +37,7 @@ func FuzzBatches(f *testing.F) {
 		f.Add(int16(attributes), int32(1), compressed, []byte{})
 	}
 	f.Fuzz(func(t *testing.T, attributes int16, count int32, records, rest []byte) {
-		batches, err := splitBatches(append(sealed(attributes, count, records), rest...))
+		batches, err := Source{}.splitBatches(append(sealed(attributes, count, records), rest...))
 		if err == nil && (len(batches) == 0 || !bytes.Equal(batches[0].Records, records)) {
 			t.Fatalf("the first batch is missing from %v", batches)
 		}

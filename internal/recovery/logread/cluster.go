@@ -14,6 +14,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/internal/recordbatch"
 )
 
 // Client sends one request to one broker. A collector.Client satisfies it.
@@ -29,6 +31,13 @@ type Source struct {
 	Sleep func(time.Duration)
 	// Progress, if set, receives a description of each read.
 	Progress func(text string)
+	// DecodeBuffer limits the bytes that are decompressed at once. The default is that of a whole batch.
+	DecodeBuffer int
+}
+
+// Frugal returns a source for a running exporter, whose memory must not depend on the records.
+func Frugal(client Client) Source {
+	return Source{Client: client, DecodeBuffer: recordbatch.SmallBuffer}
 }
 
 const requestTimeout = 10 * time.Second

@@ -62,7 +62,7 @@ func (p *Partition) batchesAt(ctx context.Context, offset int64) ([]*Batch, erro
 	if err != nil {
 		return nil, err
 	}
-	batches, err := splitBatches(data)
+	batches, err := p.cluster.splitBatches(data)
 	if err == nil && (len(batches) == 0 || batches[len(batches)-1].LastOffset() < offset) {
 		err = fmt.Errorf("the leader returned no batch at offset %d", offset)
 	}
@@ -80,7 +80,7 @@ func (p *Partition) BatchesBefore(ctx context.Context, offset int64, budget *Bud
 func (p *Partition) HeadersBefore(ctx context.Context, offset int64, budget *Budget) iter.Seq2[*Batch, error] {
 	return p.backward(ctx, offset, budget, func(b *Batch) *Batch {
 		header := *b
-		header.Records, header.raw = nil, nil
+		header.Records = nil
 		return &header
 	})
 }

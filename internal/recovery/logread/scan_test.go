@@ -64,7 +64,7 @@ func TestScansSkipAndRepeatNothing(t *testing.T) {
 
 func TestDamagedBatchesAreRejected(t *testing.T) {
 	raw := encode(kmsg.RecordBatch{NumRecords: 1, Records: []byte("not a record")})
-	batches, err := splitBatches(raw)
+	batches, err := Source{}.splitBatches(raw)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func TestDamagedBatchesAreRejected(t *testing.T) {
 	for i := magicAt; i < len(raw); i++ {
 		damaged := slices.Clone(raw)
 		damaged[i] ^= 0xff
-		if _, err := splitBatches(damaged); err == nil {
+		if _, err := (Source{}).splitBatches(damaged); err == nil {
 			t.Errorf("a changed byte %d was accepted", i)
 		}
 	}

@@ -186,20 +186,15 @@ func (i *Item) records(ctx context.Context, p *logread.Partition) iter.Seq2[back
 			if err == nil && b.ProducerID != i.ProducerID {
 				continue
 			}
-			var records []logread.Record
-			switch {
-			case err != nil:
-			case b.Control() || i.open.Deleted:
+			if err == nil && (b.Control() || i.open.Deleted) {
 				err = errChanged
-			default:
-				records, err = b.Decode()
 			}
 			if err != nil {
 				yield(backup.Record{}, err)
 				return
 			}
-			for _, r := range records {
-				if !yield(backup.Record{ProducerEpoch: b.ProducerEpoch, Outcome: i.open.OutcomeAt(b.ProducerEpoch, r.Offset), Codec: b.Codec(), Record: r}, nil) {
+			for r, err := range b.All() {
+				if !yield(backup.Record{ProducerEpoch: b.ProducerEpoch, Outcome: i.open.OutcomeAt(b.ProducerEpoch, r.Offset), Codec: b.Codec(), Record: r}, err) || err != nil {
 					return
 				}
 			}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/recordbatch"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
@@ -131,6 +132,9 @@ func (a *Auditor) compare(ctx context.Context, c *Claim, copied bool) (lag.Ended
 	delivered := false
 	for len(c.committed) > 0 {
 		w, err := a.read(ctx, c)
+		if errors.Is(err, recordbatch.ErrTooLarge) {
+			return a.auditHeaders(ctx, c, copied)
+		}
 		if err != nil {
 			return lag.EndedHang{}, err
 		}
@@ -157,6 +161,34 @@ func (a *Auditor) compare(ctx context.Context, c *Claim, copied bool) (lag.Ended
 		result = lag.HangDelivered
 	}
 	return c.report(result, before.committed, max(before.count, retained)), nil
+}
+
+// auditHeaders replaces compare if a batch is too large to decode. The headers still count the aborted
+// records. Only their content could show that they have a copy, or need none.
+func (a *Auditor) auditHeaders(ctx context.Context, c *Claim, copied bool) (lag.EndedHang, error) {
+	end, oldestMs := c.report(lag.HangUndelivered, c.committed, 0), int64(math.MaxInt64)
+	for b, err := range batchesOf(ctx, a.cluster, c.partition(), c.ProducerID, int64(end.First)) {
+		if err != nil {
+			return lag.EndedHang{}, err
+		}
+		if b.Control() {
+			break
+		}
+		if c.committed.Overlaps(ledger.Spans{{First: b.FirstOffset, Last: b.LastOffset()}}) {
+			end.Records += lag.Count(b.NumRecords)
+			oldestMs = min(oldestMs, b.FirstTimestamp)
+		}
+		if b.LastOffset() >= int64(end.Last) {
+			break
+		}
+	}
+	if config, err := a.cluster.TopicConfig(ctx, c.partition()); err == nil && end.Records > 0 {
+		end.Remains = lag.Known(remainsOf(config, oldestMs))
+	}
+	if copied {
+		end.Result = lag.HangUnchecked
+	}
+	return end, nil
 }
 
 // window is the first records of a claim, and what the log shows of them.

@@ -269,16 +269,12 @@ func (c *Claim) records(ctx context.Context, cluster *logread.Cluster, first, la
 			if err == nil && b.Control() {
 				return
 			}
-			var records []logread.Record
-			if err == nil {
-				records, err = b.Decode()
-			}
 			if err != nil {
 				yield(backup.Record{}, err)
 				return
 			}
-			for _, r := range records {
-				if !yield(backup.Record{ProducerEpoch: b.ProducerEpoch, Outcome: c.outcomeAt(r.Offset), Codec: b.Codec(), Record: r}, nil) {
+			for r, err := range b.All() {
+				if !yield(backup.Record{ProducerEpoch: b.ProducerEpoch, Outcome: c.outcomeAt(r.Offset), Codec: b.Codec(), Record: r}, err) || err != nil {
 					return
 				}
 			}

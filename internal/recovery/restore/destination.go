@@ -291,11 +291,10 @@ func (d *destination) readRecords(t *openTransaction, b *logread.Batch, copies *
 	if !mayCopy && !d.config.Compacted {
 		return nil
 	}
-	records, err := b.Decode()
-	if err != nil {
-		return fmt.Errorf("read %s: %w", d, err)
-	}
-	for _, r := range records {
+	for r, err := range b.All() {
+		if err != nil {
+			return fmt.Errorf("read %s: %w", d, err)
+		}
 		a := incomparable
 		if d.local {
 			a = r.Offset

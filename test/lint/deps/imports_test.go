@@ -72,6 +72,10 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "a route only opens sockets; TLS and authentication come after it",
 	},
 	{
+		packages: []string{"internal/recordbatch"}, others: []string{"github.com/twmb/franz-go", "github.com/klauspost/compress", "github.com/pierrec/lz4/v4"},
+		why: "it only decodes bytes, for both the collector and recovery",
+	},
+	{
 		packages: []string{"internal/monitor/shard"},
 		why:      "ownership is a pure function of a name",
 	},
@@ -142,7 +146,7 @@ var collectorLayers = [][]string{
 func layerBoundaries() (rules []boundary) {
 	for i, layer := range collectorLayers {
 		rules = append(rules, boundary{
-			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "internal/lag/outage", "internal/judge/forecast", "collector/security", "internal/monitor/shard", "internal/connect/tunnel"), others: []string{"github.com/twmb/franz-go"},
+			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "internal/recordbatch", "internal/lag/outage", "internal/judge/forecast", "collector/security", "internal/monitor/shard", "internal/connect/tunnel"), others: []string{"github.com/twmb/franz-go"},
 			why: "a package of the collector imports only lower layers, so no reader depends on another",
 		})
 	}
