@@ -3,7 +3,9 @@ package collector
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"slices"
 	"testing"
@@ -13,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/records"
+	"github.com/lso-exporter/lso-exporter/internal/recordbatch"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -26,7 +29,9 @@ func TestRecordsOfAFetchResponse(t *testing.T) {
 	zstd, gzip, snappy, lz4 := kgo.ZstdCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression()
 	broken := logOf(t, batchOf{base: 0, last: 3})
 	broken[len(broken)-1]++ // of the checksummed bytes
-	huge := logOf(t, batchOf{base: 0, last: 0, codec: &zstd, value: make([]byte, records.MaxDecompressedBytes+1)})
+	value := make([]byte, recordbatch.MaxDecompressedBytes/2)
+	huge := logOf(t, batchOf{base: 0, last: 1, codec: &zstd, value: value})
+	hugeWithGap := logOf(t, batchOf{base: 0, last: 3, offsets: []int64{0, 2, 3}, codec: &snappy, value: value[:recordbatch.SmallBuffer/2]})
 	for _, c := range []struct {
 		reason  string
 		from    lag.Offset
@@ -69,7 +74,13 @@ func TestRecordsOfAFetchResponse(t *testing.T) {
 		{reason: "lz4, aborted", from: 1, lso: 5, aborted: list{aborted(7, 0)},
 			log: logOf(t, batchOf{base: 0, last: 3, producer: 7, codec: &lz4, value: bytes.Repeat([]byte("x"), 999)}, batchOf{base: 4, last: 4, producer: 7, control: "abort"}), want: "0/3 5"},
 		{reason: "a batch that is damaged proves nothing", from: 0, lso: 4, log: broken, want: "other"},
-		{reason: "a batch that decompresses to more than is sensible proves nothing", from: 0, lso: 1, log: huge, want: "other"},
+		{reason: "the header counts a batch that is too large to decode", from: 1, lso: 2, log: huge, want: "1/1 2"},
+		{reason: "it also counts a whole compacted batch", from: 0, lso: 4, log: hugeWithGap, want: "3/3 4"},
+		{reason: "it gives a lower bound for a part of that batch", from: 2, lso: 4, log: hugeWithGap, want: "other, at least 1"},
+		{reason: "that part may be a gap", from: 3, lso: 4, log: hugeWithGap, want: "other"},
+		{reason: "a part of a compacted batch is decoded", from: 2, lso: 9, log: logOf(t, batchOf{base: 0, last: 8, offsets: []int64{1, 4, 5}, codec: &gzip}), want: "2/2 9"},
+		{reason: "message format v1", from: 0, lso: 2, log: append(messageV1(0, kgo.CodecNone), messageV1(1, kgo.CodecNone)...), want: "2/2 2"},
+		{reason: "message format v1, compressed", from: 0, lso: 4, log: messageV1(3, kgo.CodecGzip), want: "other, at least 1"},
 		{reason: "nothing", from: 0, lso: 4, log: nil, want: "0/0 0 large"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
@@ -92,8 +103,43 @@ func TestRecordsOfAFetchResponse(t *testing.T) {
 	}
 }
 
+func messageV1(offset int64, codec kgo.CompressionCodecType) []byte {
+	const sizeAt, checksumAt, magicAt = 8, 12, 16
+	raw := (&kmsg.MessageV1{Offset: offset, Magic: 1, Attributes: int8(codec), Value: []byte("value")}).AppendTo(nil)
+	binary.BigEndian.PutUint32(raw[sizeAt:], uint32(len(raw)-checksumAt))
+	binary.BigEndian.PutUint32(raw[checksumAt:], crc32.ChecksumIEEE(raw[magicAt:]))
+	return raw
+}
+
+// A batch that cannot be decoded makes the readable lag unknown. The group's state stays known, and
+// the next position is fetched without a pause.
+func TestAnUndecodableBatchCostsOnlyTheCount(t *testing.T) {
+	sim := newCluster(t, 1)
+	sim.emptyTopic("orders", 1).write(batchOf{last: 3}).write(batchOf{last: 1})
+	g := sim.group("g", 1).commit("orders", 0, 2)
+	remove := edit(sim, func(r *kmsg.FetchResponse) { r.Topics[0].Partitions[0].RecordBatches = messageV1(3, kgo.CodecGzip) })
+	runner := NewRunner(sim, Options{Serial: true, Period: 30 * time.Second, Now: stepping(), NoTimeIndex: true, Disabled: noLookUps})
+	require := func(readable lag.Optional[lag.Count]) {
+		t.Helper()
+		for range 10 {
+			runner.Sweep(t.Context())
+		}
+		row, fetches := runner.View().Groups[0].Topics[0].Partitions[0], count(sim.take())["Fetch"]
+		if !row.RecordSeen || row.Readable != readable || fetches != 1 || !runner.View().Complete() {
+			t.Errorf("after %d fetches: %+v", fetches, row)
+		}
+	}
+	require(lag.Optional[lag.Count]{})
+	remove()
+	g.commit("orders", 0, 4)
+	require(lag.Known[lag.Count](2))
+}
+
 // showFetch renders a Fetch result.
 func showFetch(f lag.Fetch) string {
+	if f.Failed != "" && f.Committed > 0 {
+		return fmt.Sprintf("%s, at least %d", f.Failed, f.Committed)
+	}
 	if f.Failed != "" {
 		return string(f.Failed)
 	}

@@ -24,7 +24,6 @@ const maxEarlyAudits = 5
 type Runner struct {
 	sweeper     *Sweeper
 	tracker     *lag.Tracker
-	coverage    lag.Coverage
 	view        atomic.Pointer[lag.View]
 	subscribers []func(*lag.View)
 
@@ -39,7 +38,7 @@ type Runner struct {
 // NewRunner returns a runner without a view. It panics if the options are invalid.
 func NewRunner(client Client, options Options) *Runner {
 	r := &Runner{sweeper: NewSweeper(client, options), auditor: NewAuditor(client, options), auditNow: make(chan struct{}, 1)}
-	r.tracker, r.coverage = r.trackerSettings().NewTracker(), coverageOf(options)
+	r.tracker = r.trackerSettings().NewTracker()
 	r.sweeper.follow(r.tracker)
 	return r
 }
@@ -202,7 +201,6 @@ func (r *Runner) Sweep(ctx context.Context) {
 		r.cluster.Store(&cluster)
 		sample.Audit = r.currentAudit(previous, r.sweeper.metadata.Last())
 	}
-	sample.Coverage = r.coverage
 	r.tracker.SetPeriod(r.sweeper.brokers.Interval())
 	garbage.Collect() // the view reuses the memory of the responses
 	view := r.tracker.Observe(sample)

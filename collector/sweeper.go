@@ -30,6 +30,7 @@ import (
 // Sweeper reads samples of one cluster. It is not safe for concurrent use.
 type Sweeper struct {
 	options  Options
+	coverage lag.Coverage
 	brokers  *broker.Pool
 	metadata *metadata.Reader
 	readers  *readers
@@ -44,7 +45,7 @@ type Sweeper struct {
 // NewSweeper returns a sweeper. It panics if the options are invalid.
 func NewSweeper(client Client, options Options) *Sweeper {
 	o, policy := options.resolve()
-	s := &Sweeper{options: o, brokers: broker.NewPool(client, policy), metadata: metadata.NewReader(o.Topics)}
+	s := &Sweeper{options: o, coverage: coverageOf(options), brokers: broker.NewPool(client, policy), metadata: metadata.NewReader(o.Topics)}
 	s.wanted = txn.Wanted{Producers: func(string, int32) bool { return true }, AtOnce: func(string, int32) bool { return false }}
 	s.scope = newScopeReader(&s.options, s.metadata)
 	if o.Shard.Partial() {
@@ -62,7 +63,7 @@ func (s *Sweeper) follow(t *lag.Tracker) {
 func (s *Sweeper) Sweep(ctx context.Context) lag.Sample {
 	round := s.brokers.Begin(ctx)
 	defer round.End()
-	sample := lag.Sample{Started: round.Now()}
+	sample := lag.Sample{Started: round.Now(), Coverage: s.coverage}
 	watch := &stopwatch{now: round.Now, last: sample.Started, took: make(map[Collector]time.Duration)}
 	if err := s.read(ctx, round, watch, &sample); err != nil {
 		sample.Failure = err.Error()

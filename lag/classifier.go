@@ -229,6 +229,9 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	row.State, row.Waits, row.RecordSeen = s.state(), s.waits(), s.recordSeen()
 	row.discountMarker(&s, m.arrivals, c.tracker.settings.Period)
 	row.Checking = m.fetches != nil && m.fetches.amongAborted(&s) && c.tracker.sweeps >= m.fetches.retry
+	if m.fetches != nil {
+		m.fetches.observeState(row.State, &s)
+	}
 	row.ReachesEnd = m.arrivals.reachesEnd
 	row.LostNoRecords = s.committed < s.logStart && s.lostNoRecords
 	row.setBlocked(m, c.sample.Ended, p.StalledFor)

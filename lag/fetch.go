@@ -19,6 +19,16 @@ type fetchTracker struct {
 	large          bool
 	short          bool // the last response did not reach the end of the range
 	unstable       bool // the range was above the last stable offset
+	search         abortedSearch
+	// uncountable is where a Fetch proved a record, but could not count. Another would fail in the same way.
+	uncountable Optional[Offset]
+}
+
+// abortedSearch has what decides whether a sidecar reads through aborted records.
+type abortedSearch struct {
+	consuming bool // the group's state in the last sweep
+	// pausedAt and pausedBelow are the position and the LSO at which the search last paused.
+	pausedAt, pausedBelow Offset
 }
 
 // found is what fetches found between a group's position and the end of fetchEnd.
@@ -60,15 +70,17 @@ func (m *fetchTracker) record(f *Fetch, s *stateInputs, sweep uint64) bool {
 	if f.From >= end || (f.From != s.position() && f.From != m.next(s)) {
 		return false
 	}
-	switch f.Failed {
-	case "":
+	switch {
+	case f.Failed == "":
 		if f.From == s.position() {
-			*m = fetchTracker{from: f.From, unstable: unstable}
+			*m = fetchTracker{from: f.From, unstable: unstable, search: m.search}
 		}
 		m.until, m.short, m.large = min(f.Until, end), f.Until < end, f.Large
 		m.committed += f.Committed
 		m.all += f.All
-	case MissUnauthorized, MissOther:
+	case f.Committed > 0:
+		m.uncountable = Known(f.From)
+	case f.Failed == MissUnauthorized, f.Failed == MissOther:
 		m.retry = sweep + fetchRetry
 	}
 	m.requested = sweep
@@ -90,10 +102,25 @@ func (m *fetchTracker) amongAborted(s *stateInputs) bool {
 	return !s.readUncommitted && f.all > 0 && f.committed == 0 && !f.whole
 }
 
+// progresses reports whether the group works on its backlog: it is consuming, or it has committed a part
+// of the backlog before which the search paused.
+func (m *fetchTracker) progresses(s *stateInputs) bool {
+	return m.search.consuming && m.covers(s) || m.search.pausedAt < s.position() && s.position() < m.search.pausedBelow
+}
+
+// observeState applies the group's state in a sweep.
+func (m *fetchTracker) observeState(state GroupState, s *stateInputs) {
+	m.search.consuming = state == StateConsuming
+	if m.amongAborted(s) && !m.progresses(s) {
+		m.search.pausedAt, m.search.pausedBelow = s.position(), s.lastStable
+	}
+}
+
 // wanted reports whether another Fetch would add anything. A large backlog is not
 // counted: one record proves that there is something to read.
 func (m *fetchTracker) wanted(s *stateInputs, sweep uint64) bool {
 	end, unstable := s.fetchEnd()
 	enough := m.covers(s) && s.recordSeen() && !m.amongAborted(s) && (m.short || unstable || m.all > maxFollowed)
-	return m.next(s) < end && !enough && sweep >= m.retry
+	futile := s.recordSeen() && m.uncountable == Known(m.next(s))
+	return m.next(s) < end && !enough && !futile && sweep >= m.retry
 }

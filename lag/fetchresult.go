@@ -16,7 +16,8 @@ type Fetch struct {
 	Empty Count
 	// Large means that the response was too small for the batch at From.
 	Large bool
-	// Failed is why there is no response; empty after a response.
+	// Failed is why the records could not be counted; empty if they were. Committed is then a lower
+	// bound, because the header of a batch that cannot be decoded can still prove a record.
 	Failed MissKind
 }
 

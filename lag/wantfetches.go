@@ -19,6 +19,8 @@ type WantedFetch struct {
 	Uncommitted bool
 	// PassAborted asks for further requests if the response has only aborted records.
 	PassAborted bool
+	// AnyRecord ends those requests once any committed record is found, even if it is not the next one.
+	AnyRecord bool
 }
 
 // fetchCandidate is a wanted fetch with its priority.
@@ -115,14 +117,19 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 	s := inputsAt(u.committed, &u.view)
 	s.readUncommitted = u.readUncommitted
 	s.found, s.recordAhead = fetched.found(&s), u.tracked.hasRecordFrom(u.position)
-	if !fetched.wanted(&s, t.sweeps+1) {
+	// Every sidecar of a group would download the same aborted records. Their end matters only for the lag
+	// of a group that progresses. For any other, one committed record behind them decides the state.
+	anyRecord := sample.Coverage.Scoped && !fetched.progresses(&s)
+	paused := anyRecord && s.recordSeen()
+	if !fetched.wanted(&s, t.sweeps+1) || paused && fetched.amongAborted(&s) {
 		return c, false
 	}
 	c = fetchCandidate{requested: fetched.requested, WantedFetch: WantedFetch{
 		Topic: u.topic, Partition: u.partition.Number, From: fetched.next(&s), Large: fetched.large && fetched.from == u.position,
 	}}
 	_, c.Uncommitted = s.fetchEnd()
-	c.PassAborted = !u.readUncommitted
+	c.PassAborted = !u.readUncommitted && !paused
+	c.AnyRecord = anyRecord
 	c.urgent = u.live && !s.recordSeen() && (fetched.requested == 0 || t.sweeps%fairSweeps != 0)
 	return c, true
 }

@@ -29,13 +29,15 @@ type abortedSearch struct {
 	caller broker.Caller
 	topo   *topology.Topology
 	budget int
+	// remote counts each leader's requests for runs that can be in tiered storage.
+	remote map[lag.BrokerID]int
 }
 
 // passAborted looks for committed records behind the aborted records that some fetches have found.
 //
 // It first reads the last record below each LSO. If that is committed, the group has work, however long
 // the run is. It then reads the runs, shortest first, so that an endless one starves no other.
-func passAborted(ctx context.Context, c broker.Caller, topo *topology.Topology, wanted map[int]lag.WantedFetch) {
+func (r *Reader) passAborted(ctx context.Context, c broker.Caller, topo *topology.Topology, wanted map[int]lag.WantedFetch) {
 	var runs []abortedRun
 	for i, want := range wanted {
 		p := &topo.Partitions[i]
@@ -47,32 +49,44 @@ func passAborted(ctx context.Context, c broker.Caller, topo *topology.Topology, 
 		}
 	}
 	slices.SortFunc(runs, func(a, b abortedRun) int { return cmp.Or(cmp.Compare(a.left, b.left), a.partition-b.partition) })
-	s := &abortedSearch{caller: c, topo: topo, budget: AbortedBytes}
+	s := &abortedSearch{caller: c, topo: topo, budget: AbortedBytes, remote: make(map[lag.BrokerID]int)}
+	var unfinished []abortedRun
 	for _, run := range runs {
-		s.readLastRecord(ctx, run)
+		if hasWork := s.readLastRecord(ctx, run); !hasWork || !wanted[run.partition].AnyRecord {
+			unfinished = append(unfinished, run)
+		}
 	}
-	for _, run := range runs {
-		s.readRun(ctx, run)
+	for _, run := range unfinished {
+		s.readRun(ctx, run, r.mayBeTiered(topo, run.partition))
 	}
 }
 
 // readLastRecord adds a Fetch of the end of a partition's stable records, if that has a committed record.
-func (s *abortedSearch) readLastRecord(ctx context.Context, run abortedRun) {
+func (s *abortedSearch) readLastRecord(ctx context.Context, run abortedRun) (committed bool) {
 	const recordAndMarker = 2
 	p, from := &s.topo.Partitions[run.partition], run.lso-recordAndMarker
 	if run.left <= recordAndMarker {
-		return
+		return false
 	}
 	if result := s.fetch(ctx, run.partition, from, fetchBytes); result != nil {
-		if f := count(result, lag.WantedFetch{From: from}, p, &recordBuffer{}); f.Committed > 0 {
+		if f := count(result, lag.WantedFetch{From: from}, p); f.Committed > 0 {
 			p.Fetches = append(p.Fetches, f)
+			return true
 		}
 	}
+	return false
 }
 
-// readRun extends a Fetch to the next committed batch, which the next sweep decodes.
-func (s *abortedSearch) readRun(ctx context.Context, run abortedRun) {
-	for f := &s.topo.Partitions[run.partition].Fetches[run.fetch]; f.Until < run.lso; {
+// readRun extends a Fetch to the next committed batch, which the next sweep counts.
+func (s *abortedSearch) readRun(ctx context.Context, run abortedRun, mayBeTiered bool) {
+	p := &s.topo.Partitions[run.partition]
+	for f := &p.Fetches[run.fetch]; f.Until < run.lso; {
+		if mayBeTiered {
+			if s.remote[p.Leader] == maxRemoteBatches {
+				return
+			}
+			s.remote[p.Leader]++
+		}
 		result := s.fetch(ctx, run.partition, f.Until, MaxFetchBytes)
 		if result == nil || !skipAborted(result, f, run.lso) {
 			return
@@ -97,40 +111,17 @@ func (s *abortedSearch) fetch(ctx context.Context, i int, from lag.Offset, limit
 	return result
 }
 
-// The format of a record batch.
-const (
-	lengthEnd        = 12 // the first offset and the length precede what the length counts
-	batchMagic       = 2
-	transactionalBit = 1 << 4
-	controlBit       = 1 << 5
-)
-
 // skipAborted extends a Fetch over the markers and aborted batches at the start of a response. It reports
-// whether the run may continue after the response. It reads only headers, because decompressing a
-// gigabyte would exceed a sidecar's CPU limit.
+// whether the run may continue after the response.
 func skipAborted(result *kmsg.FetchResponseTopicPartition, f *lag.Fetch, lso lag.Offset) (continues bool) {
-	ahead := slices.SortedFunc(slices.Values(result.AbortedTransactions), func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int {
-		return cmp.Compare(a.FirstOffset, b.FirstOffset)
-	})
-	aborting := make(map[int64]bool) // by producer ID
-	var batch kmsg.RecordBatch
-	for data := result.RecordBatches; batch.ReadFrom(data) == nil; data = data[lengthEnd+int(batch.Length):] {
-		end := lag.Offset(batch.FirstOffset) + lag.Offset(batch.LastOffsetDelta) + 1
-		for len(ahead) > 0 && lag.Offset(ahead[0].FirstOffset) < end {
-			aborting[ahead[0].ProducerID] = true
-			ahead = ahead[1:]
-		}
-		switch {
-		case batch.Magic != batchMagic, end <= f.Until, end > lso:
-			return false
-		case batch.Attributes&controlBit != 0:
-			delete(aborting, batch.ProducerID)
-		case batch.Attributes&transactionalBit != 0 && aborting[batch.ProducerID]:
-			f.All += lag.Count(batch.NumRecords)
-		case batch.NumRecords > 0:
+	for b, err := range batchesOf(result, f.Until) {
+		if err != nil || b.end() > lso || b.committed() {
 			return false
 		}
-		f.Until = end
+		if b.aborted {
+			f.All += lag.Count(b.NumRecords)
+		}
+		f.Until = b.end()
 		continues = true
 	}
 	return continues

@@ -3,9 +3,9 @@ package records
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
@@ -57,26 +57,28 @@ func endingOf(result *kmsg.FetchResponseTopicPartition, want lag.WantedEnding) *
 	if result.ErrorCode == kerr.TopicAuthorizationFailed.Code {
 		return &lag.Ending{Failed: true}
 	}
-	options := kgo.ProcessFetchPartitionOpts{Offset: int64(want.From), IsolationLevel: kgo.ReadCommitted(), KeepControlRecords: true}
-	decoded, next := kgo.ProcessFetchPartition(options, result, decompressor(), nil)
-	if decoded.Err != nil || next <= int64(want.From) {
-		return nil
-	}
-	ending := &lag.Ending{}
+	ending, read := &lag.Ending{}, false
 	for _, aborted := range result.AbortedTransactions {
 		if want.Held == lag.Known(lag.Offset(aborted.FirstOffset)) {
 			ending.Aborted = lag.Known(lag.ProducerID(aborted.ProducerID))
 		}
 	}
-	for _, record := range decoded.Records {
-		switch producer := lag.ProducerID(record.ProducerID); {
-		case record.Attrs.IsControl():
-			if ending.Aborted == lag.Known(producer) && !ending.Marked.IsKnown() {
-				ending.Marked = lag.Known(record.Timestamp)
+	for b, err := range batchesOf(result, want.From) {
+		if err != nil {
+			return nil
+		}
+		read = true
+		switch producer := lag.ProducerID(b.ProducerID); {
+		case b.Control():
+			if b.NumRecords > 0 && ending.Aborted == lag.Known(producer) && !ending.Marked.IsKnown() {
+				ending.Marked = lag.Known(time.UnixMilli(b.MaxTimestamp))
 			}
-		case record.Attrs.IsTransactional() && !slices.Contains(ending.Committers, producer):
+		case b.committed() && b.Transactional() && !slices.Contains(ending.Committers, producer):
 			ending.Committers = append(ending.Committers, producer)
 		}
+	}
+	if !read {
+		return nil
 	}
 	return ending
 }

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sort"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
@@ -48,7 +46,7 @@ func (r *Reader) ReadReadable(ctx context.Context, round *broker.Round, topo *to
 			return req
 		})
 		broker.SendAll(ctx, c, requests, func(resp *kmsg.FetchResponse, from broker.Origin) { applyFetch(c, topo, from.Broker, resp, wanted) })
-		passAborted(ctx, c, topo, wanted)
+		r.passAborted(ctx, c, topo, wanted)
 	}
 }
 
@@ -80,7 +78,7 @@ func applyFetch(c broker.Caller, topo *topology.Topology, leader int32, resp *km
 			total += len(result.RecordBatches)
 		}
 	}
-	full, buffer := total > MaxFetchBytes-LargeFetchBytes, &recordBuffer{}
+	full := total > MaxFetchBytes-LargeFetchBytes
 	for _, t := range resp.Topics {
 		for _, result := range t.Partitions {
 			i, led := topo.LedBy(leader, t.Topic, result.Partition)
@@ -92,7 +90,7 @@ func applyFetch(c broker.Caller, topo *topology.Topology, leader int32, resp *km
 			f := lag.Fetch{From: want.From, Until: want.From, Failed: kafka.KindOfCode(result.ErrorCode)}
 			switch result.ErrorCode {
 			case 0:
-				f = count(&result, want, p, buffer)
+				f = count(&result, want, p)
 				f.Large = f.Until == f.From && !(full && len(result.RecordBatches) == 0)
 			case kerr.OffsetOutOfRange.Code: // retention deleted it during the sweep
 			default:
@@ -101,35 +99,4 @@ func applyFetch(c broker.Caller, topo *topology.Topology, leader int32, resp *km
 			p.Fetches = append(p.Fetches, f)
 		}
 	}
-}
-
-// count counts the records that consumers of either isolation level would receive.
-func count(result *kmsg.FetchResponseTopicPartition, want lag.WantedFetch, p *lag.Partition, buffer *recordBuffer) lag.Fetch {
-	defer buffer.reset()
-	lso, _, _, _ := p.Pinned()
-	committed, next := decode(result, int64(want.From), kgo.ReadCommitted(), buffer)
-	all := committed
-	if len(result.AbortedTransactions) > 0 {
-		all, _ = decode(result, int64(want.From), kgo.ReadUncommitted(), buffer)
-	}
-	f := lag.Fetch{From: want.From, Until: want.From, Committed: below(committed.Records, lso), All: below(all.Records, lso)}
-	if f.Committed > 0 {
-		f.Empty = lag.Count(committed.Records[0].Offset) - lag.Count(want.From)
-	}
-	if want.Uncommitted {
-		f.All = below(all.Records, p.HighWatermark.Offset)
-	}
-	switch n := len(committed.Records); {
-	case committed.Err == nil:
-		f.Until = lag.Offset(next)
-	case n > 0:
-		f.Until = lag.Offset(committed.Records[n-1].Offset) + 1
-	default:
-		f.Failed = lag.MissOther
-	}
-	return f
-}
-
-func below(records []*kgo.Record, end lag.Offset) lag.Count {
-	return lag.Count(sort.Search(len(records), func(i int) bool { return records[i].Offset >= int64(end) }))
 }

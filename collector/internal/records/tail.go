@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
+	"github.com/lso-exporter/lso-exporter/internal/recordbatch"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -132,8 +134,12 @@ func (t *Tail) apply(c broker.Caller, result *kmsg.FetchResponseTopicPartition) 
 	report := func(err error) {
 		c.Report(lag.Miss{Kind: lag.MissOther, Resource: stateTopic, API: lag.APITransactionLog, Detail: fmt.Sprintf("%s: %v", lag.APITransactionLog, err)})
 	}
-	read, next := decode(result, from, kgo.ReadUncommitted())
-	for _, r := range read.Records {
+	for r, err := range t.advance(result, from) {
+		if err != nil {
+			report(err)
+			delete(t.next, result.Partition)
+			break
+		}
 		if record, err := parseRecord(r); err != nil {
 			report(err)
 		} else if record.ID != "" && r.Timestamp.After(t.absentAt.Add(-clockTolerance)) {
@@ -141,12 +147,38 @@ func (t *Tail) apply(c broker.Caller, result *kmsg.FetchResponseTopicPartition) 
 			records = append(records, record)
 		}
 	}
-	t.next[result.Partition] = max(from, next)
-	if read.Err != nil {
-		report(read.Err)
-		delete(t.next, result.Partition)
-	}
 	return records
+}
+
+// advance yields a response's records from an offset on, and moves the partition's position past them.
+// It stops after tailFetchBytes of decompressed records, so that a compressed response takes no more
+// memory than a plain one. An error is the last element.
+func (t *Tail) advance(result *kmsg.FetchResponseTopicPartition, from int64) iter.Seq2[*kgo.Record, error] {
+	return func(yield func(*kgo.Record, error) bool) {
+		left := tailFetchBytes
+		for b, err := range batchesOf(result, lag.Offset(from)) {
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			for r, err := range b.Decoded(recordbatch.SmallBuffer) {
+				if err != nil {
+					yield(nil, err)
+					return
+				}
+				offset := b.FirstOffset + int64(r.OffsetDelta)
+				if offset < from || b.Control() {
+					continue
+				}
+				t.next[result.Partition] = offset + 1
+				left -= int(r.Length)
+				if !yield(&kgo.Record{Key: r.Key, Value: r.Value, Timestamp: time.UnixMilli(b.TimestampMs(&r))}, nil) || left <= 0 {
+					return
+				}
+			}
+			t.next[result.Partition] = int64(b.end())
+		}
+	}
 }
 
 // clockTolerance allows for the duration of a sweep and for a broker's clock.

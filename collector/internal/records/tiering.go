@@ -73,12 +73,17 @@ func (r *Reader) learnTiering(ctx context.Context, round *broker.Round, topo *to
 	}
 }
 
+// mayBeTiered reports whether a read of a partition can reach tiered storage.
+func (r *Reader) mayBeTiered(topo *topology.Topology, i int) bool {
+	return r.tiered[topo.TopicAt(i).Name] != lag.Known(false)
+}
+
 // batch groups partitions into requests by leader, keeping their order.
 func (r *Reader) batch(topo *topology.Topology, indexes []int, request func(indexes []int) kmsg.Request) broker.Requests {
 	batches, local, remote := make(map[int32][][]int), make(map[int32]int), make(map[int32]int)
 	for _, i := range indexes {
 		leader, n := int32(topo.Partitions[i].Leader), 0
-		if r.tiered[topo.TopicAt(i).Name] != lag.Known(false) {
+		if r.mayBeTiered(topo, i) {
 			n = remote[leader] / RemoteBatch
 			remote[leader]++
 		} else {

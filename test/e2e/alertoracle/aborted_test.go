@@ -70,3 +70,45 @@ func TestAbortedRecordsAreNoWorkForAWorkingConsumer(t *testing.T) {
 		t.Errorf("backlog %v, said checking %t, fetches %v: %s", backlog, saidChecking, fetches, report.Summary)
 	}
 }
+
+func TestASidecarPausesItsSearchWhileItsGroupIsStopped(t *testing.T) {
+	t.Parallel()
+	const stops, resumes = 5 * minute, 10 * minute
+	var stopped, last lag.GroupPartitionView
+	fetches := 0
+	(&story{length: 25 * minute, settings: []string{"SCOPE_KIND=auto", "GROUPS_INCLUDE=billing"}, setup: func(w *world) {
+		trips := w.busy("trips", partitions)
+		// It resumes with commits that are far enough apart for a Fetch, and that stay among the aborted records.
+		slow := func() int64 {
+			if w.now >= resumes && w.now%(2*minute) == 0 {
+				return 1
+			}
+			return frozen
+		}
+		trips.consumer("billing", w.unless(at(plenty), slow, stops, never))
+		w.once(stops-sweepInterval, func() { trips.aborts(5 << 20) })
+		w.requested = func(key int16) {
+			if key == kmsg.Fetch.Int16() && w.within(stops+sweepInterval, resumes) {
+				fetches++
+			}
+		}
+		w.swept = func(p *monitor.Pipeline) {
+			if w.now < stops {
+				return
+			}
+			row := p.View().Groups[0].Topics[0].Partitions[0]
+			if w.now < resumes {
+				stopped = row
+			} else if row.Empty > last.Empty {
+				last = row
+			}
+		}
+	}}).run(t)
+	// One request names all partitions, and each has one for its last record.
+	if stopped.State != lag.StateStopped || !stopped.Checking || fetches > 1+partitions {
+		t.Errorf("while the group was stopped, %d fetches gave %+v", fetches, stopped)
+	}
+	if last.Empty < 5000 {
+		t.Errorf("after its commits, the search passed only %d offsets", last.Empty)
+	}
+}
