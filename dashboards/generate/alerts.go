@@ -64,12 +64,15 @@ func kafkaFault(width uint32) *table.PanelBuilder {
 		rows("kafka_fault_missing_broker_info", "broker is down", "broker"), rows("kafka_fault_partitions", "topic: $1", "topic"),
 		rows(waiting, "waiting group", "group"), rows(waiting, "waiting producer", "application"),
 	}, "\nor ")
+	// Only an exporter that reads partitions can say that there is no fault.
+	none := fmt.Sprintf(`label_replace(label_replace(%s > 0, "finding", "no fault seen", "", ""), "name", "nobody waits for Kafka", "", "")`,
+		ofCluster("lso_exporter_partitions_read"))
 	causesFirst := common.NewTableSortByFieldStateBuilder().DisplayName("finding").Desc(false)
 	return columns("Kafka fault", "runbooks/kafka-unavailable.md",
-		"Missing brokers, topics with unavailable partitions, and the applications that wait for them. It is empty while nobody waits for Kafka.",
+		"Missing brokers, topics with unavailable partitions, and the applications that wait for them. It is empty only if no exporter reads the cluster.",
 		width, tableHeight, "finding", []column{
 			{label: "cluster", title: "cluster", width: 65},
-			{value: maxBy("cluster, finding, name", all)},
+			{value: maxBy("cluster, finding, name", all+"\nor on (cluster) "+none)},
 			{label: "finding", title: "finding", width: 180},
 			{label: "name", title: "name"},
 		}).SortBy([]cog.Builder[common.TableSortByFieldState]{causesFirst})

@@ -116,7 +116,7 @@ func TestDashboardTables(t *testing.T) {
 		{"Stuck groups", "group", healthy, ".*", ""},
 		{"Stuck groups", "group,state,HWM lag,transactional ID", stuck, ".*", "billing blocked 4 sink-0"},
 		{"Transaction timeouts", "application", stuck, ".*", ""},
-		{"Kafka fault", "name", stuck, ".*", ""},
+		{"Kafka fault", "finding", stuck, ".*", "no fault seen"},
 		{"Kafka fault", "finding,name", brokerDown, "billing", "broker is down 3; topic: no_leader legacy; waiting group archive"},
 		{"Group state and lag", "topic,state,LSO lag,HWM lag,catches up in", healthy, "archive", "legacy consuming 3 3 "},
 		{"Group state and lag", "topic,state,LSO lag,HWM lag", stuck, "billing", "sessions blocked 1 4"},

@@ -216,8 +216,7 @@ func (b board) checkPanels(t *testing.T, cluster string, query func(string, bool
 			reply := query(target.Expr, target.Instant)
 			// The demo takes minutes to show a recovering group, and a producer that commits nothing.
 			late := strings.Contains(target.Expr, "catch_up_seconds") || strings.Contains(target.Expr, "NotCommitting")
-			withoutFault := p.Title == "Kafka fault" // the brokers of the demo stay up
-			if len(reply) == 0 && !late && !withoutFault && (excuse == "" || !strings.Contains(p.Description, excuse)) {
+			if len(reply) == 0 && !late && (excuse == "" || !strings.Contains(p.Description, excuse)) {
 				t.Errorf("%s, query %s: no data", p.Title, target.RefID)
 			}
 			for _, label := range inLegend.FindAllStringSubmatch(target.LegendFormat, -1) {
