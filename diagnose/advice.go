@@ -34,6 +34,10 @@ func (r *reporter) advise(out *Condition, c *condition.Condition) {
 		r.adviseOnRecords(out, c)
 	case condition.OutageUnchecked:
 		r.adviseOnDoubts(out, c)
+	case condition.Stopped, condition.NotRecovered, condition.MayBeStopped:
+		if a := r.alertOn(c.Kind, c.Subject); a != nil && c.Service == outage.Served {
+			out.NextStep = a.Step // it suits what was seen of the group's members
+		}
 	case condition.FallingBehind:
 		out.NextStep = cmp.Or(c.Hint, out.NextStep)
 	case condition.Skipped:
@@ -171,7 +175,7 @@ func (r *reporter) deferToKafka() {
 		g := &r.report.Groups[i]
 		service := outages.Clock(outage.Group(g.Group)).Service()
 		if service == outage.Unserved && g.Kind == KindUndetermined && !g.beyond && !g.overtaken {
-			g.Headline = fmt.Sprintf("group %s on %s waits for Kafka", name(g.Group), g.names())
+			g.Headline = fmt.Sprintf("group %s on %s has not committed, and may be waiting for Kafka", name(g.Group), g.names())
 			g.Meaning = []string{"This time does not count toward its alerts."}
 			g.unserved = outages.Fault != nil && slices.Contains(outages.Fault.Groups, g.Group)
 		}

@@ -48,7 +48,7 @@ func TestAdviceSuitsTheCause(t *testing.T) {
 		},
 		"a stop ignores the changelog of another application": {
 			scene:  hangOn("search-counts-changelog"),
-			says:   []string{"group shipping on orders-3 is stopped"},
+			says:   []string{"Group shipping on orders-3 is stopped"},
 			avoids: []string{"probable cause"},
 		},
 		"a streams group's offsets are restored with its own tool": {
@@ -94,18 +94,7 @@ func TestAdviceSuitsTheCause(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			report := c.scene.report()
-			unwrapped := strings.Join(strings.Fields(report), " ")
-			for _, text := range c.says {
-				if !strings.Contains(unwrapped, text) {
-					t.Errorf("no %q in\n%s", text, report)
-				}
-			}
-			for _, text := range c.avoids {
-				if strings.Contains(unwrapped, text) {
-					t.Errorf("%q in\n%s", text, report)
-				}
-			}
+			checkWords(t, c.scene.report(), c.says, c.avoids)
 		})
 	}
 }
@@ -117,10 +106,10 @@ func TestEachTypeOfGroupHasItsOwnTool(t *testing.T) {
 		lag.ShareGroup:   {"kafka-share-groups.sh", " --topic orders"},
 	} {
 		commands := stood(func(v *lag.View) {
-			group(v, "billing", "orders", 3, 9000, lag.StateInactive)
-			v.Groups[0].Type, v.Groups[0].Topics[0].Left = kind, true
+			group(v, "billing", "orders", 3, 10600, lag.StateAhead)
+			v.Groups[0].Type = kind
 		}).watch().Report().Groups[0].Commands
-		if len(commands) != 1 || !strings.HasPrefix(commands[0], want[0]) || !strings.HasSuffix(commands[0], want[1]) {
+		if len(commands) == 0 || !strings.HasPrefix(commands[0], want[0]) || !strings.Contains(commands[0], want[1]) {
 			t.Errorf("%s: %q", kind, commands)
 		}
 	}

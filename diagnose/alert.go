@@ -2,10 +2,16 @@ package diagnose
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/defaults"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -15,6 +21,8 @@ type Alert struct {
 	Severity string `json:"severity"`
 	// State is due, pending, undecided, superseded or ended.
 	State string `json:"state"`
+	// MayBeFiring means that the alert is not due, but that Prometheus can be firing it nevertheless.
+	MayBeFiring bool `json:"may_be_firing,omitempty"`
 
 	// The subject. Fields that do not apply are absent.
 	Group           string        `json:"group,omitempty"`
@@ -46,6 +54,7 @@ func newAlert(a *alert.Alert) Alert {
 	out := Alert{
 		Name: a.Name, Severity: a.Severity(), State: string(a.State), Group: a.Group, Topic: a.Topic, Application: a.Application(), Affects: string(a.Affects),
 		Since: a.Since, Deadline: a.Deadline, Summary: a.Title, NextStep: a.Step, Command: a.Command, Detail: a.WholeDetail(), Runbook: runbookOf(a.Kind),
+		MayBeFiring: a.MayBeFiring(),
 	}
 	if n, err := strconv.ParseInt(a.Partition, 10, 32); err == nil {
 		out.Partition = new(int32(n))
@@ -58,7 +67,7 @@ func newAlert(a *alert.Alert) Alert {
 	}
 	if a.Delay != nil {
 		out.Delay = a.Delay.Name
-		out.DelayReason = a.Delay.Why
+		out.DelayReason = describeDelay(a)
 	}
 	if a.State == alert.Pending {
 		out.DueInSeconds = new(a.DueIn().Seconds())
@@ -66,22 +75,53 @@ func newAlert(a *alert.Alert) Alert {
 	return out
 }
 
+// describeDelay says why an alert is not due. A delay that depends on the alert's setting names it.
+func describeDelay(a *alert.Alert) string {
+	switch {
+	case a.Delay == delay.Threshold && a.Kind.Setting != "":
+		return "The wait is set by " + a.Kind.Setting + "."
+	case a.Delay == delay.FewFailures && a.Kind == condition.NotCommitting:
+		return fmt.Sprintf("%s It pages once timeouts have repeated for %s (%s by default), or other aborts for twice as long.",
+			a.Delay.Why, a.Kind.Setting, span(defaults.Thresholds[a.Kind.Setting]))
+	}
+	return a.Delay.Why
+}
+
+// owner returns the name of the application, or else of the group or topic, that an alert is about.
+func (a Alert) owner() string {
+	return cmp.Or(identity.Of(a.Application, a.TransactionalID), a.Group, a.Topic, a.Name)
+}
+
 // Due reports whether the alert fires.
 func (a Alert) Due() bool { return a.State == string(alert.Due) }
 
-// When says in a few words whether the alert fires, or when it will.
+// When says in a few words whether the alert fires, or when it will. It completes "The alert is".
 func (a Alert) When() string {
+	when := a.State
 	switch alert.State(a.State) {
 	case alert.Due:
 		return "firing"
-	case alert.Pending:
-		return "fires in " + span(time.Duration(*a.DueInSeconds*float64(time.Second)))
-	case alert.Undecided:
-		return "not confirmed"
 	case alert.Ended:
 		return "ended, and resolves in a few minutes"
+	case alert.Pending:
+		when = "due in " + spanOfSeconds(*a.DueInSeconds)
+	case alert.Undecided:
+		when = "not confirmed"
+	case alert.Superseded:
+		when = "postponed"
 	}
-	return a.State
+	if a.MayBeFiring {
+		when += ", but may already be firing"
+	}
+	return when
+}
+
+// FiringNote explains why some of the alerts may already be firing. It is empty if none may.
+func FiringNote(alerts []Alert) string {
+	if !slices.ContainsFunc(alerts, func(a Alert) bool { return a.MayBeFiring && a.State != string(alert.Ended) }) {
+		return ""
+	}
+	return "An alert can fire before it is due here, because Prometheus remembers earlier exporters and recent alerts. If you got a notification, trust it."
 }
 
 // Notification is the first of some alerts that reach on-call together, and the number of the others.
@@ -91,20 +131,59 @@ type Notification struct {
 }
 
 // Notifications joins the alerts that have one name, state and application or group. It keeps their
-// order, and omits superseded alerts.
+// order.
 func Notifications(alerts []Alert) (joined []Notification) {
 	type cause struct{ name, state, owner string }
 	index := make(map[cause]int)
 	for _, a := range alerts {
-		c := cause{a.Name, a.State, cmp.Or(a.Application, a.Group, a.Topic, a.Summary)}
-		switch i, found := index[c]; {
-		case a.State == string(alert.Superseded):
-		case found:
+		c := cause{a.Name, a.State, a.owner()}
+		if i, found := index[c]; found {
 			joined[i].More++
-		default:
-			index[c] = len(joined)
-			joined = append(joined, Notification{Alert: a})
+			joined[i].MayBeFiring = joined[i].MayBeFiring || a.MayBeFiring
+			continue
 		}
+		index[c] = len(joined)
+		joined = append(joined, Notification{Alert: a})
 	}
 	return joined
+}
+
+// AlertGroup holds the alerts on one application or group, which usually have one cause.
+type AlertGroup struct {
+	// Notification is the most urgent one.
+	Notification
+	Related []Notification
+}
+
+// GroupAlerts groups a report's alerts for display, and keeps the most urgent first.
+func GroupAlerts(alerts []Alert) (groups []AlertGroup) {
+	index := make(map[string]int)
+	for _, n := range Notifications(alerts) {
+		if i, found := index[n.owner()]; found {
+			groups[i].Related = append(groups[i].Related, n)
+			continue
+		}
+		index[n.owner()] = len(groups)
+		groups = append(groups, AlertGroup{Notification: n})
+	}
+	return groups
+}
+
+// AddsSubject reports whether a related alert is about another group or topic than the first, so that
+// its name alone would not identify it.
+func (g AlertGroup) AddsSubject(related Notification) bool {
+	return related.Group != g.Group || related.Topic != g.Topic
+}
+
+// alertOn returns the alert of a kind on a subject, or nil if there is none or it has ended.
+func (r *reporter) alertOn(kind *condition.Kind, subject condition.Subject) *alert.Alert {
+	if r.open == nil {
+		r.open = make(map[alert.Key]*alert.Alert)
+		for i := range r.decided.All {
+			if a := &r.decided.All[i]; a.State != alert.Ended {
+				r.open[a.Key] = a
+			}
+		}
+	}
+	return r.open[alert.Key{Name: kind.Alert, Subject: subject}]
 }

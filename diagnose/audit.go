@@ -152,6 +152,26 @@ var gapSentences = map[lag.Gap]string{
 	lag.GapGroupsNotRead:              "a shard, a disabled collector or a missing Describe ACL hides groups",
 }
 
+// replicationSettings has the broker property behind each check on the replicas of an internal topic, and
+// what fails without that topic.
+var replicationSettings = map[lag.CheckName]struct{ property, consequence string }{
+	lag.TransactionStateReplication: {"transaction.state.log.replication.factor", "no transaction can start"},
+	lag.ConsumerOffsetsReplication:  {"offsets.topic.replication.factor", "no group can join or commit"},
+}
+
+// tooFewBrokers continues the headline on a missing internal topic, if Kafka's defaults would keep this
+// cluster from creating it. It is empty otherwise.
+func (r *reporter) tooFewBrokers(f Finding) string {
+	const defaultReplicas = 3
+	setting, applies := replicationSettings[f.Check]
+	brokers := r.report.Cluster.Brokers
+	if !applies || f.Gap != lag.GapNotListed || brokers == 0 || brokers >= defaultReplicas {
+		return ""
+	}
+	return fmt.Sprintf(". The cluster lists only %s. If %s has its default of %d, Kafka cannot create the topic, and %s",
+		count(brokers, "broker"), setting.property, defaultReplicas, setting.consequence)
+}
+
 // findings fills in the audit.
 func (r *reporter) findings() {
 	out := &r.report.Audit
@@ -177,7 +197,7 @@ func (r *reporter) findings() {
 				f.Headline += fmt.Sprintf(" (and %s not checked: %s)", number(c.Unchecked), gapSentences[c.Gap])
 			}
 		case lag.NotChecked:
-			f.Headline = fmt.Sprintf("not checked: %s; %s", texts.subject, gapSentences[c.Gap])
+			f.Headline = fmt.Sprintf("not checked: %s; %s", texts.subject, gapSentences[c.Gap]) + r.tooFewBrokers(f)
 		}
 		out.Checks = append(out.Checks, f)
 	}

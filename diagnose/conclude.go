@@ -27,7 +27,7 @@ func (r *reporter) conclude() {
 		out.Summary = printable(r.firstDue().Title)
 	case doubt != "":
 		out.Status = Unknown
-		out.Summary = "status unknown: " + doubt
+		out.Summary = unknownPrefix + doubt
 	default:
 		out.Status = Healthy
 		out.Summary = "nothing is blocked"
@@ -38,13 +38,47 @@ func (r *reporter) conclude() {
 			out.Summary += "; " + count(n, "group") + be(n) + "inactive with unread offsets"
 		}
 	}
-	out.Summary += describeOutage(r.view)
+	out.Headline = strings.TrimPrefix(out.Summary, unknownPrefix)
+	if out.Status == HeldBack {
+		r.nameMostUrgent()
+	}
+	r.describeOutage()
 	if limits := r.limits(); len(limits) > 0 && (out.Status == Healthy || r.Shard != "") {
-		out.Summary += " (only " + strings.Join(limits, " and ") + " was examined)"
+		only := " (only " + strings.Join(limits, " and ") + " was examined)"
+		out.Summary += only
+		out.Headline += only
 	}
 	if out.Status == Healthy && r.Unending && r.judged.Observed < condition.EventLasts {
-		out.Summary += "; lost markers, skips, timeouts and removed offsets before the exporter's start are unknown"
+		out.addNote("lost markers, skips, timeouts and removed offsets before the exporter's start are unknown")
 	}
+}
+
+// unknownPrefix begins the summary of a report whose status is Unknown.
+const unknownPrefix = "status unknown: "
+
+// nameMostUrgent shortens the headline to the most urgent problem, and moves the counts to a note. The
+// counts stay if they describe a single problem.
+func (r *reporter) nameMostUrgent() {
+	out, problems := r.report, r.report.problems()
+	switch fault := out.fault(); {
+	case fault != nil:
+		out.Headline = fault.Headline
+	case len(problems) > 1:
+		out.Headline = fmt.Sprintf("%s (most urgent of %s)", problems[0][0].headline, count(len(problems), "finding"))
+	case len(out.unexplained()) > 0:
+		out.Headline = problems[0][0].headline
+	default:
+		return
+	}
+	if counts := r.heldCounts(); len(counts) > 0 {
+		out.Notes = append(out.Notes, strings.Join(counts, "; ")+".")
+	}
+}
+
+// addNote adds a clause to the summary, and the same as a sentence to the notes.
+func (r *Report) addNote(clause string) {
+	r.Summary += "; " + clause
+	r.Notes = append(r.Notes, Title(clause)+".")
 }
 
 // AddDownstream adds the result of following pipelines to a finished report.
@@ -57,15 +91,16 @@ func (r *Report) AddDownstream(groups []Downstream, untraced []Untraced) {
 	switch summary := count(len(names), "group") + be(len(names)) + "downstream of a blocked application"; {
 	case len(names) == 0:
 	case r.Status == HeldBack:
-		r.Summary += "; " + summary
+		r.addNote(summary)
 	default:
-		r.Status, r.Summary = HeldBack, summary
+		r.Status = HeldBack
+		r.Summary, r.Headline = summary, summary
 	}
 }
 
-// unseenGroups returns why inactive groups keep a report from being healthy, or "". A service that
-// died just before this process started looks like an abandoned group, but another exporter pages for
-// that service. Once the process has watched for long enough, its own alerts say the same.
+// unseenGroups returns why inactive groups keep a report from being healthy, or "". A service or a
+// listener that died just before this process started looks like abandoned offsets, but another exporter
+// alerts for it. Once the process has watched for long enough, its own alerts say the same.
 func (r *reporter) unseenGroups() string {
 	if r.judged.Observed > 2*r.StillAfter {
 		return ""
@@ -74,14 +109,16 @@ func (r *reporter) unseenGroups() string {
 	for _, g := range r.report.Groups {
 		behind, _ := g.unread()
 		recent := g.LagSeconds == nil || *g.LagSeconds <= r.AbandonedAfter.Seconds()
-		if g.Kind == KindInactive && behind != nil && *behind > 0 && recent && g.view.Duty == lag.DutyUnknown {
+		unseenGroup := g.Kind == KindInactive && g.view.Duty == lag.DutyUnknown
+		unseenListener := g.Kind == KindUnassigned && g.view.Duty != lag.DutyNone
+		if (unseenGroup || unseenListener) && behind != nil && *behind > 0 && recent {
 			groups[g.Group] = true
 		}
 	}
 	if len(groups) == 0 {
 		return ""
 	}
-	return count(len(groups), "group") + " without members and with recent unread records, which may be stopped"
+	return count(len(groups), "group") + " with recent unread records and no member to read them, which may be stopped"
 }
 
 // inactiveWithLag counts the inactive groups that are behind.
@@ -95,12 +132,26 @@ func (r *reporter) inactiveWithLag() int {
 	return len(groups)
 }
 
-// heldSummary counts the blocked partitions and groups.
+// heldSummary lists everything that is wrong in one sentence.
 func (r *reporter) heldSummary() string {
 	var parts []string
 	if fault := r.report.fault(); fault != nil {
 		parts = append(parts, fault.Headline)
 	}
+	parts = append(parts, r.heldCounts()...)
+	switch others := r.report.unexplained(); {
+	case len(others) == 1:
+		parts = append(parts, others[0].Headline)
+	case len(others) > 1 && len(parts) > 0:
+		parts = append(parts, count(len(others), "more finding"))
+	case len(others) > 1:
+		parts = append(parts, others[0].Headline, count(len(others)-1, "more finding"))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// heldCounts counts the blocked partitions, and the groups in each bad state.
+func (r *reporter) heldCounts() (parts []string) {
 	var held []Transaction
 	blocked := make(map[groupOn]bool)
 	unknown := 0 // partitions
@@ -143,20 +194,13 @@ func (r *reporter) heldSummary() string {
 	}{
 		{blocked, "blocked"}, {byKind[KindPending], "waiting for a pending offset commit"}, {byKind[KindStopped], "stopped"},
 		{byKind[KindLost], "below the log start offset"}, {byKind[KindAhead], "above the high watermark"},
+		{byKind[KindUnassigned], "without a member on a topic"},
 	} {
 		if len(each.groups) > 0 {
 			parts = append(parts, groupsAre(each.groups, each.what))
 		}
 	}
-	switch others := r.report.unexplained(); {
-	case len(others) == 1:
-		parts = append(parts, others[0].Headline)
-	case len(others) > 1 && len(parts) > 0:
-		parts = append(parts, count(len(others), "more finding"))
-	case len(others) > 1:
-		parts = append(parts, others[0].Headline, count(len(others)-1, "more finding"))
-	}
-	return strings.Join(parts, "; ")
+	return parts
 }
 
 // groupsAre counts the groups in a state. Findings and table rows are per group and topic, so it
@@ -279,7 +323,7 @@ func (r *reporter) conditions() {
 	groups := make(map[condition.Subject]*Group) // the first entry of each
 	for i := range r.report.Groups {
 		if g := &r.report.Groups[i]; g.HeldBack {
-			subject := condition.Subject{Group: g.Group, Topic: g.Topic}
+			subject := g.subject()
 			entries[subject], described[g.cause] = true, true
 			groups[subject] = cmp.Or(groups[subject], g)
 		}

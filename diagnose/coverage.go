@@ -70,7 +70,7 @@ func (r *reporter) coverage() {
 			span(observed), span(r.historyNeeded()-observed)))
 	}
 	if blocked := r.blockedUpstream(); blocked != "" {
-		add("upstream", "pipeline", fmt.Sprintf("a selected group gets no records, and may be downstream of the blocked group %s; "+
+		add("upstream", "pipeline", fmt.Sprintf("a selected group has nothing to read and no recent commit, and may be downstream of the blocked group %s; "+
 			"run the command with --bootstrap-server instead of --exporter to follow the pipeline", name(blocked)))
 	}
 	r.report.Untold = append(r.report.Untold, r.missingIDs...)
@@ -92,7 +92,7 @@ func (r *reporter) withoutTransactionLog() {
 // exporter reads no records to find out.
 func (r *reporter) blockedUpstream() string {
 	idle := func(g lag.GroupView) bool {
-		if !slices.Contains(r.Groups, g.Name) || g.QuietFor < r.StillAfter {
+		if !slices.Contains(r.Groups, g.Name) || g.QuietFor < r.StillAfter || hasUnread(&g) {
 			return false
 		}
 		// The group's own alert already says why the group does not commit.
@@ -107,6 +107,18 @@ func (r *reporter) blockedUpstream() string {
 		}
 	}
 	return ""
+}
+
+// hasUnread reports whether a group may have something to read on any partition.
+func hasUnread(g *lag.GroupView) bool {
+	for t := range g.AllTopics {
+		for row := range t.AllPartitions {
+			if row.HasUnread {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // awaitsTransaction reports whether the scope has no partition until one of its

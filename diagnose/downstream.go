@@ -47,7 +47,7 @@ func (d *Downstream) headline() string {
 	if !d.InputStopped {
 		what = "a part of its input is held back"
 	}
-	return fmt.Sprintf("group %s on %s: %s, because group %s is blocked", name(d.Group), name(d.Topic), what, name(d.Via[0].Group))
+	return fmt.Sprintf("group %s on %s: %s, downstream of the blocked group %s", name(d.Group), name(d.Topic), what, name(d.Via[0].Group))
 }
 
 // cause names the transaction at the root.

@@ -21,7 +21,7 @@ var errorSentences = map[lag.MissKind]string{
 	lag.MissLeaderChanged:      "%s has partitions whose leader changed or failed during the sweep",
 	lag.MissOffsetNotAvailable: "%s has partitions whose new leader has no high watermark yet",
 	lag.MissTopicGone:          "%s was deleted during the sweep",
-	lag.MissInconsistent:       "%s have inconsistent offsets: a log was truncated or re-created during the sweep",
+	lag.MissInconsistent:       "%s have inconsistent offsets: a log may have been truncated or re-created during the sweep",
 	lag.MissNoCoordinator:      "%s has no available coordinator",
 	lag.MissAPIMissing:         "%s does not support a required API",
 	lag.MissDeadline:           "the sweep reached a limit before it had read everything from %s",

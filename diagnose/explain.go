@@ -54,7 +54,7 @@ func (r *reporter) explain(t *Transaction) {
 		r.explainOutcome(t)
 	case lag.Ownerless:
 		t.Runbook = ownerlessRunbook
-		t.meaning("No coordinator knows the producer: its transactional ID expired, was reassigned or was lost. The transaction will never time out.")
+		t.meaning("No coordinator knows the producer, so the transaction will never time out. Its transactional ID may have expired, been reassigned or been lost.")
 		r.explainOutcome(t)
 	default:
 		t.Runbook = unknownRunbook
@@ -117,7 +117,7 @@ func (r *reporter) explainOngoing(t *Transaction) {
 	case t.Deadline.After(r.view.Ended):
 		t.meaning("The transaction is open and within its timeout. The coordinator aborts it after %s. "+impact, clock(*t.Deadline))
 	default:
-		t.meaning("The transaction reached its deadline at %s. The coordinator will abort it within seconds.", clock(*t.Deadline))
+		t.meaning("The transaction reached its deadline at %s. A working coordinator aborts it within seconds.", clock(*t.Deadline))
 		t.remedyIfTwoPhase(advice.RestoreTooLate)
 		return
 	}
@@ -140,7 +140,7 @@ func (r *reporter) explainOngoing(t *Transaction) {
 }
 
 func (r *reporter) explainOverdue(t *Transaction) {
-	t.meaning("The transaction is past its deadline, but the coordinator has not aborted it. The coordinator is stuck or cannot write to %s.", stateTopic)
+	t.meaning("The transaction is past its deadline, but the coordinator has not aborted it. The coordinator may be stuck, or unable to write to %s.", stateTopic)
 	fix := "Check the coordinator's log."
 	if weak := r.outOfSync(stateTopic); len(weak) > 0 {
 		fix = "Bring " + stateTopic + " back to min.insync.replicas and check the coordinator's log."
@@ -179,7 +179,7 @@ func (r *reporter) explainCompleting(t *Transaction) {
 		outcome = "aborted"
 	}
 	if !t.HeldBack {
-		t.meaning("The transaction is %s and its marker is in flight. This is normal for a moment.", outcome)
+		t.meaning("The transaction is %s and its marker has not taken effect here yet. This is normal for a moment.", outcome)
 		return
 	}
 	var cause advice.MissingMarker

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -50,7 +49,7 @@ func (r *reporter) explainGroup(f *Group) {
 		f.Runbook = runbookOf(condition.Ahead)
 	case KindLost:
 		most := f.most(func(p *GroupPartition) *lag.Count { return p.Lost })
-		f.Headline = fmt.Sprintf("%s on %s has lost up to %s: they were removed from the log before it read them", who, where, count(most, "offset"))
+		f.Headline = fmt.Sprintf("%s on %s has lost up to %s: they were removed from the log before it committed them", who, where, count(most, "offset"))
 		f.meaning("Its committed offset stays below the log start offset. Its consumers will continue according to auto.offset.reset.")
 		if f.cause != nil && f.cause.Deadline.Backdated > 0 {
 			f.meaning("%s", f.cause.Hint)
@@ -71,14 +70,11 @@ func (r *reporter) explainGroup(f *Group) {
 	case KindSlow, KindConsuming:
 		r.explainConsuming(f, who, where)
 	case KindUnassigned:
-		f.Headline = fmt.Sprintf("%s is no longer assigned %s: its committed offsets there are %s behind", who, where, lagOf(f.LSOLag, "offset"))
-		f.meaning("The group has changed its subscription, and reads other topics.")
-		f.remedy("Deleting the offsets loses the group's position. If it will not read this topic again:")
-		f.Commands = append(f.Commands, r.groupsTool(f, "--delete-offsets"))
+		r.explainUnassigned(f, who, where)
 	case KindInactive:
 		behind, _ := f.unread()
 		f.Headline = fmt.Sprintf("%s on %s is inactive: no members and no commit for at least %s (%s behind)", who, where, span(f.view.QuietFor), lagOf(behind, "offset"))
-		f.meaning("The group is abandoned, its application is down, or it commits rarely. Flink commits without members, once per checkpoint.")
+		f.meaning("The group may be abandoned, its application may be down, or it may commit rarely. Flink commits without members, once per checkpoint.")
 		f.remedy("If it should run, check the application. If it commits rarely, set groups.commit_intervals.")
 	case KindEndMarkers:
 		f.Headline = fmt.Sprintf("%s on %s has read everything: its lag of %s is transaction markers or aborted records", who, where, lagOf(f.LSOLag, "offset"))
@@ -103,7 +99,7 @@ func (r *reporter) adviseAhead(f *Group) {
 		f.Commands = []string{reset + " --to-earliest --dry-run"}
 		return
 	}
-	f.meaning("The cause is an unclean leader election, a re-created topic, or offsets copied from another cluster.")
+	f.meaning("Possible causes are an unclean leader election, a re-created topic, and offsets copied from another cluster.")
 	f.remedy("Find the cause first. For copied offsets, reset the group with --to-datetime to a time before the copy.")
 	f.remedy("After a re-creation, the first command reads the topic from its start. After an unclean election, the second one continues at the end: " +
 		"it skips every record that the group has not read. Stop the members, and replace --dry-run with --execute:")
@@ -145,58 +141,76 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
 	step := condition.CheckApplication
-	if page := r.stopAlert(f); page != nil {
-		step = page.Step
-		r.explainPage(f, page)
+	if f.topic.Left {
+		f.meaning(withoutMember)
 	}
-	switch pending := r.explainCommitInside(f); {
+	timing := r.describeLimit(f)
+	if page := r.alertOn(condition.Stopped, f.subject()); page != nil {
+		step = page.Step
+		if r.Unending { // nothing fires for a single diagnosis
+			timing += " The page is " + newAlert(page).When() + "."
+		}
+	}
+	f.meaning("%s", timing)
+	pending := r.explainCommitInside(f)
+	if pending == 0 {
+		r.explainUnreadOffsets(f)
+	}
+	switch {
 	case f.cause != nil && f.cause.Hint != "":
 		if !strings.Contains(step, f.cause.Hint) {
 			f.meaning("%s", f.cause.Hint)
 		}
 		f.remedy("%s", step)
 	case pending == 0:
-		f.remedy("No transaction blocks it. %s", step)
+		f.remedy("No transaction blocks these records. %s", step)
 	case pending < len(f.Partitions):
 		// The alert's step may be about a pending partition.
-		f.remedy("No transaction blocks its other partitions. %s", condition.CheckApplication)
+		f.remedy("No transaction blocks the records of its other partitions. %s", condition.CheckApplication)
 	}
 	if f.Members != nil && *f.Members == 0 {
 		f.remedy("If it stops by design, or is a copy of offsets that MirrorMaker keeps, add it to alerts.ephemeral_groups.")
 	}
 }
 
-// stopAlert returns the alert on the stop of an entry's group, or nil.
-func (r *reporter) stopAlert(f *Group) *alert.Alert {
-	if r.stops == nil {
-		r.stops = make(map[groupOn]*alert.Alert)
-		for i := range r.decided.All {
-			if a := &r.decided.All[i]; a.Name == condition.Stopped.Alert && a.State != alert.Ended {
-				r.stops[groupOn{a.Group, a.Topic}] = a
-			}
-		}
+// explainUnassigned describes a topic that none of the group's members reads. Kafka does not show why,
+// so no command deletes the offsets.
+func (r *reporter) explainUnassigned(f *Group, who, where string) {
+	behind, _ := f.unread()
+	f.Headline = fmt.Sprintf("%s has no member on %s: its committed offsets there are %s behind", who, where, lagOf(behind, "offset"))
+	f.meaning(withoutMember)
+	if f.waited() >= r.StillAfter {
+		f.meaning("Records have waited for %s. %s", span(f.waited()), r.describeLimit(f))
 	}
-	return r.stops[groupOn{f.Group, f.Topic}]
+	f.remedy("Check whether the application should still read %s. If so, look in its log for a listener that has stopped. If not, see the runbook.", name(f.Topic))
+	f.Runbook = runbookOf(condition.MayBeStopped)
 }
 
-// explainPage says when a running exporter's alert on a stop fires, and why then.
-func (r *reporter) explainPage(f *Group, page *alert.Alert) {
-	if !r.Unending || page.State == alert.Superseded {
-		return
-	}
-	when := "is due"
-	if page.State == alert.Pending {
-		when = "is due in " + span(page.DueIn())
-	}
+const withoutMember = "No member of the group is assigned this topic. Its listener may have died, or a deployment may have changed the subscription."
+
+// lateAfter returns how long an entry's records may wait for a commit.
+func (r *reporter) lateAfter(f *Group) time.Duration {
+	return max(r.StillAfter, f.topic.Expectation.LateAfter)
+}
+
+// describeLimit says when an entry's commit is late, and where that time comes from.
+func (r *reporter) describeLimit(f *Group) string {
+	late := "A commit is late after " + span(r.lateAfter(f))
 	switch e := f.topic.Expectation; {
-	case page.State == alert.Undecided:
-		f.meaning("No page is due, because this exporter has not seen the group work for long enough. An earlier exporter may have.")
-	case e.Provisional:
-		f.meaning("The page %s. The group has not been seen working for long enough, so it gets as long as an hourly job, unless an earlier exporter knew it.", when)
+	case e.LateAfter <= r.StillAfter:
+		return late + ", by groups.still_after."
 	case e.Basis == lag.BasisConfigured:
-		f.meaning("The page %s. By the configuration, a commit is late after %s.", when, span(max(r.StillAfter, e.LateAfter)))
-	default:
-		f.meaning("The page %s. The usual wait is %s, so a commit is late after %s.", when, span(e.Usual), span(max(r.StillAfter, e.LateAfter)))
+		return late + ", by groups.commit_intervals."
+	case e.Usual > 0:
+		return late + ", because the group's usual wait is " + span(e.Usual) + "."
+	}
+	return late + "."
+}
+
+// explainUnreadOffsets says so if the sweep could not see whether a transaction holds the group's offsets.
+func (r *reporter) explainUnreadOffsets(f *Group) {
+	if log := r.partition(offsetsTopic, r.offsetsPartitionOf(f.Group)); log == nil || !log.LastStable.IsKnown() {
+		f.meaning("Its partition of %s was not read. If it commits its offsets in transactions, it may be waiting for one that is stuck there.", offsetsTopic)
 	}
 }
 
@@ -215,6 +229,7 @@ func (r *reporter) explainUncommitted(f *Group, who, where string) {
 		f.remedy("With auto.offset.reset=latest, restarting the member skips these records. Check its log first.")
 	case f.waited() > 0:
 		f.Headline = fmt.Sprintf("%s on %s may be stopped: new offsets have waited %s for its first commit", who, where, span(f.waited()))
+		f.meaning("%s", r.describeLimit(f))
 		f.remedy("Check the member's log. If the application stores its offsets outside Kafka, add the group to alerts.ephemeral_groups.")
 	default:
 		f.Headline = fmt.Sprintf("%s has no committed offset on %s, so its lag there is unknown", who, where)
@@ -234,7 +249,10 @@ func (f *Group) most(of func(*GroupPartition) *lag.Count) lag.Count {
 	return greatest
 }
 
-// explainOwners names the assigned members.
+// rebalancingStates are Kafka's states of a rebalance, in the classic protocol and in that of KIP-848.
+var rebalancingStates = []string{"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"}
+
+// explainOwners names the assigned members, and a rebalance in progress.
 func (r *reporter) explainOwners(f *Group) {
 	var owners []string
 	for _, p := range f.Partitions {
@@ -254,6 +272,9 @@ func (r *reporter) explainOwners(f *Group) {
 		f.meaning("Assigned to %s.", enumerate(owners))
 	case f.Members != nil && *f.Members == 0:
 		f.meaning("The group has no members.")
+	}
+	if slices.Contains(rebalancingStates, f.State) {
+		f.meaning("The group is rebalancing (state %s). It may be waiting for a member that is busy or hangs, which can take up to max.poll.interval.ms.", f.State)
 	}
 }
 
@@ -284,12 +305,12 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 		f.remedy("%s", r.watchLonger())
 		return
 	}
-	if limit := max(r.StillAfter, f.topic.Expectation.LateAfter); f.waited() < limit {
-		f.meaning("This group counts as stopped after %s without a commit.", span(limit))
+	f.meaning("%s", r.describeLimit(f))
+	if f.waited() < r.lateAfter(f) {
 		f.remedy("%s", r.watchLonger())
 		return
 	}
-	f.meaning("The lag may consist only of transaction markers. The records could not be fetched to check.")
+	f.meaning("The records could not be fetched, so the lag may consist only of transaction markers.")
 	switch {
 	case r.unreadable[f.Topic]:
 		f.remedy("Grant the Read ACL on the topic and run again.")
@@ -324,12 +345,22 @@ func (r *reporter) explainConsuming(f *Group, who, where string) {
 	if f.LagSeconds != nil {
 		behind += fmt.Sprintf(", its next record %s old", span(time.Duration(*f.LagSeconds*float64(time.Second))))
 	}
-	if f.Kind == KindConsuming {
+	switch {
+	case f.waited() >= r.StillAfter:
+		f.Headline = fmt.Sprintf("%s on %s has not committed for %s: %s", who, where, span(f.waited()), behind)
+		f.meaning("It does not count as stopped yet. %s", r.describeLimit(f))
+		if slices.ContainsFunc(f.topic.Partitions, func(row lag.GroupPartitionView) bool { return row.BusyFor > 0 }) {
+			f.meaning("The time in which its member worked off a backlog on another partition does not count.")
+		}
+	case f.Kind == KindSlow:
+		f.Headline = fmt.Sprintf("%s on %s is slow: %s", who, where, behind)
+		f.meaning("The group commits, and no transaction blocks these records.")
+	default:
 		f.Headline = fmt.Sprintf("%s on %s is consuming: %s", who, where, behind)
+	}
+	if f.Kind == KindConsuming {
 		return
 	}
-	f.Headline = fmt.Sprintf("%s on %s is slow: %s", who, where, behind)
-	f.meaning("The group is consuming, and no transaction blocks it.")
 	if f.pace >= 1 && r.watched() > 0 {
 		pace := fmt.Sprintf("It consumes %s per second", count(int64(f.pace), "offset"))
 		if unread != nil {

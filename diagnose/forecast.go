@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
@@ -30,6 +31,28 @@ var losses = map[forecast.Limit]string{
 	forecast.OffsetExpiry:  " can expire the group's committed offsets",
 }
 
+const (
+	sizeNotChecked = "retention.bytes can delete them sooner, and was not checked."
+	catchesUp      = "The group catches up in about %s."
+)
+
+// distant is the time beyond which a deletion does not matter in an incident. Every group that is behind
+// has one, by default in seven days.
+const distant = 24 * time.Hour
+
+// news returns the sentence for the text report, which omits a distant deletion. It may be empty.
+func (f Forecast) news() string {
+	farByTime := f.RetentionHeadroomSeconds != nil && *f.RetentionHeadroomSeconds > distant.Seconds()
+	nearBySize := f.SizeHeadroomSeconds != nil && *f.SizeHeadroomSeconds <= distant.Seconds()
+	switch {
+	case !farByTime, nearBySize, strings.Contains(f.Sentence, sizeNotChecked):
+		return f.Sentence
+	case f.CatchUpSeconds != nil && *f.CatchUpSeconds > 0:
+		return fmt.Sprintf(catchesUp, spanOfSeconds(*f.CatchUpSeconds))
+	}
+	return ""
+}
+
 func newForecast(f *forecast.Forecast, retention lag.Retention) Forecast {
 	out := Forecast{Group: f.Group, Topic: f.Topic, NoHeadroom: string(f.NoHeadroom)}
 	say := func(into **float64, value lag.Optional[time.Duration], soon, now string) {
@@ -49,9 +72,9 @@ func newForecast(f *forecast.Forecast, retention lag.Retention) Forecast {
 		out.Sentence += " The retention is unknown: grant the DescribeConfigs ACL on the topic."
 	}
 	if retention.Deletes && retention.Bytes.IsKnown() && !f.SizeHeadroom.IsKnown() {
-		out.Sentence += " retention.bytes can delete them sooner, and was not checked."
+		out.Sentence += " " + sizeNotChecked
 	}
-	say(&out.CatchUpSeconds, f.CatchUp, "The group catches up in about %s.", "The group has almost caught up.")
+	say(&out.CatchUpSeconds, f.CatchUp, catchesUp, "The group has almost caught up.")
 	if out.Sentence != "" {
 		out.Sentence = out.Sentence[1:]
 	}

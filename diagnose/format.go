@@ -2,9 +2,12 @@ package diagnose
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/lso-exporter/lso-exporter/internal/quote"
 )
@@ -20,6 +23,21 @@ func Count(n int, noun string) string { return count(n, noun) }
 
 // Name formats a topic, group or ID as reports do: quoted if it has special characters.
 func Name(s string) string { return name(s) }
+
+// leadingPartition matches a headline that begins with a partition, such as "orders-3".
+var leadingPartition = regexp.MustCompile(`^\S+-\d+ `)
+
+// Title returns a finding's headline as the start of a sentence. It never changes the case of a topic.
+func Title(headline string) string {
+	switch {
+	case headline == "":
+		return ""
+	case leadingPartition.MatchString(headline):
+		return "Partition " + headline
+	}
+	first, size := utf8.DecodeRuneInString(headline)
+	return string(unicode.ToUpper(first)) + headline[size:]
+}
 
 // span formats a duration in at most two units: 12 m, 2 h 4 m, 3 d.
 func span(d time.Duration) string {

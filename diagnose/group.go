@@ -16,7 +16,7 @@ import (
 type Kind string
 
 // The kinds, worst first. The kinds before KindUndetermined make a report HeldBack, and
-// KindUndetermined makes a report Unknown.
+// KindUndetermined makes a report Unknown. KindUnassigned does either if its topic has a condition on a stop.
 const (
 	KindAhead        = Kind(lag.StateAhead)
 	KindLost         = Kind(lag.StateLost)
@@ -153,7 +153,7 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 		row := &rows[i]
 		kind := r.kindOf(g, t, row, history.Partition(log, row.Partition))
 		healthy := kind == KindConsuming || kind == KindCaughtUp
-		if kind == "" || (healthy && len(r.Groups) == 0) { // most rows, and never reported
+		if kind == "" || (healthy && !r.showsHealthy(row.WaitingFor)) { // most rows, and never reported
 			continue
 		}
 		if kind == KindBlocked && r.named[groupOn{g.Name, t.Topic}] { // the blocker's entry already lists the group
@@ -216,9 +216,15 @@ func (r *reporter) worthReporting(f *Group) bool {
 	case f.Type == lag.ShareGroup && (f.Kind == KindConsuming || f.Kind == KindCaughtUp):
 		return false // the group's entry of KindShare has the coordinator's lag
 	case f.Kind == KindConsuming, f.Kind == KindCaughtUp, f.Kind == KindShare:
-		return len(r.Groups) > 0
+		return r.showsHealthy(f.waited())
 	}
 	return true
+}
+
+// showsHealthy reports whether a healthy group is listed, given how long its records have waited. A report
+// on a topic lists only the readers that could be taken for stopped.
+func (r *reporter) showsHealthy(waited time.Duration) bool {
+	return len(r.Groups) > 0 || (len(r.Topics) > 0 && waited >= r.StillAfter)
 }
 
 // kindOf returns a row's state, or a remark that refines it; empty if unknown.
@@ -228,7 +234,7 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 	}
 	behind, _ := row.LSOLag.Get()
 	switch state := row.State; {
-	case t.Left && (row.HasUnread || state == lag.StateInactive):
+	case t.Left && state != lag.StateStopped && (row.HasUnread || state == lag.StateInactive):
 		return KindUnassigned
 	case state == lag.StateAhead, state == lag.StateLost, state == lag.StateBlocked:
 	case beyond(row, p), (state == lag.StateCaughtUp || state == lag.StateConsuming) && mayHaveLost(row):
@@ -346,6 +352,11 @@ func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartiti
 		}
 		f.doubtful = f.doubtful || !idle || observed < r.StillAfter
 		f.waiting = f.waiting || observed < r.StillAfter
+	case KindUnassigned:
+		for _, kind := range []*condition.Kind{condition.Stopped, condition.MayBeStopped} {
+			f.doubtful = f.doubtful || r.judged.Find(kind, f.subject()) != nil
+			f.HeldBack = f.HeldBack || r.judged.Holds(kind, f.subject())
+		}
 	case KindInactive, KindLost:
 		// A group that the user selected by name is expected to run.
 		f.doubtful = f.doubtful || (len(r.Groups) > 0 && (row.HasUnread || f.Kind == KindLost))
@@ -458,6 +469,9 @@ func (f *Group) unread() (behind *lag.Count, end string) {
 	}
 	return f.LSOLag, "the last stable offset"
 }
+
+// subject returns the subject of the conditions on the entry's group and topic.
+func (f *Group) subject() condition.Subject { return condition.Subject{Group: f.Group, Topic: f.Topic} }
 
 // names lists the entry's partitions for a sentence.
 func (f *Group) names() string {

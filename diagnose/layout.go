@@ -23,6 +23,8 @@ const (
 type text struct {
 	strings.Builder
 	colours bool
+	// indent precedes prose and commands, in addition to their usual margin.
+	indent string
 }
 
 func (t *text) paint(colour, s string) string {
@@ -36,15 +38,15 @@ func (t *text) section(colour, title string) { fmt.Fprintf(t, "\n%s\n", t.paint(
 
 func (t *text) headline(s string) { t.section(bold, s) }
 
-func (t *text) command(s string) { fmt.Fprintf(t, "    %s\n", s) }
+func (t *text) command(s string) { fmt.Fprintf(t, "%s    %s\n", t.indent, s) }
 
 // prose writes a wrapped paragraph. Its lines align after the prefix.
 func (t *text) prose(prefix, s string) {
-	line, separator := "  "+prefix, ""
+	line, separator := t.indent+"  "+prefix, ""
 	for word := range strings.SplitSeq(s, " ") {
 		if separator != "" && utf8.RuneCountInString(line+separator+word) > width {
 			t.WriteString(line + "\n")
-			line, separator = strings.Repeat(" ", 2+len(prefix)), ""
+			line, separator = t.indent+strings.Repeat(" ", 2+len(prefix)), ""
 		}
 		line, separator = line+separator+word, " "
 	}

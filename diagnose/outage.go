@@ -47,23 +47,34 @@ func newKafkaFault(outages *outage.Set) *KafkaFault {
 	return out
 }
 
-// describeOutage continues a summary. If no broker responds, it adds who waits. After an outage, it
+// describeOutage adds to the summary and the notes who waits, if no broker responds. After an outage, it
 // adds whether exactly-once held.
-func describeOutage(view *lag.View) string {
-	switch checks := view.OutageChecks; {
-	case view.Outages.Unreachable() && view.Outages.Fault != nil:
-		return strings.TrimSuffix(". "+alert.FaultText(&view.Outages).Waiting, ".")
-	case view.Outages.Fault == nil && len(checks) > 0:
-		return "; exactly-once after the last outage: " + describeCheck(checks[len(checks)-1])
+func (r *reporter) describeOutage() {
+	out, outages := r.report, &r.view.Outages
+	switch checks := r.view.OutageChecks; {
+	case outages.Unreachable() && outages.Fault != nil:
+		if waiting := alert.FaultText(outages).Waiting; waiting != "" {
+			out.Summary += ". " + strings.TrimSuffix(waiting, ".")
+			out.Notes = append(out.Notes, waiting)
+		}
+	case outages.Fault == nil && len(checks) > 0:
+		last := checks[len(checks)-1]
+		result := "exactly-once after the last outage: " + string(last.Result())
+		out.Summary += "; " + result
+		meaning := checkResults[last.Result()]
+		if last.Result() == lag.OutageChecking && last.Open > 0 {
+			waits := "waits for an open transaction to end in " + count(last.Open, "partition")
+			out.Summary += ", which " + waits
+			meaning = "The check for lost transaction markers " + waits + "."
+		}
+		out.Notes = append(out.Notes, Title(result)+". "+meaning)
 	}
-	return ""
 }
 
-// describeCheck says what an unfinished check waits for.
-func describeCheck(check lag.OutageCheck) string {
-	text := string(check.Result())
-	if check.Result() == lag.OutageChecking && check.Open > 0 {
-		text += ", which waits for an open transaction to end in " + count(check.Open, "partition")
-	}
-	return text
+// checkResults explains each result of the check after an outage.
+var checkResults = map[lag.OutageResult]string{
+	lag.OutageIntact:    "Every transaction got the right marker.",
+	lag.OutageDamaged:   "Some records got the wrong transaction marker.",
+	lag.OutageUnchecked: "Some transactions may have lost their markers.",
+	lag.OutageChecking:  "The check for lost transaction markers has not finished.",
 }

@@ -165,10 +165,14 @@ func (r *reporter) explainOutcome(t *Transaction) {
 		t.Commands = append(t.Commands, r.saveCommand(*t))
 		return
 	}
-	t.remedy("%s %s", hang.Step(), dryRun)
-	if r.repairAll == "" {
-		r.repairAll = r.repairCommand(slices.DeleteFunc(slices.Clone(r.report.Transactions), func(x Transaction) bool { return !x.Verdict.NeedsRepair() })...)
+	repair := r.commands().Repair(advice.Locate(t.first)...)
+	if r.hangs == 1 {
+		t.remedy("%s %s", hang.Step(), dryRun)
+		t.Commands = append(t.Commands, repair)
+		return
 	}
+	t.remedy("%s %s\n%s", hang.Step(), dryRun, repair)
+	t.remedy("To plan the repair of all %s at once, run this instead:", count(r.hangs, "transaction"))
 	t.Commands = append(t.Commands, r.repairAll)
 }
 
@@ -217,6 +221,11 @@ func (r *Report) PassToRepair(flags [][2]string) {
 	}
 	for _, t := range r.Transactions {
 		extend(t.Commands)
+		for i, step := range t.Remedy {
+			if words, command, has := strings.Cut(step, "\n"); has {
+				t.Remedy[i] = words + "\n" + advice.WithProof(command, flags)
+			}
+		}
 	}
 	for _, c := range r.Conditions {
 		extend(c.Commands)

@@ -88,7 +88,7 @@ func TestAnExporterPointsToItsProof(t *testing.T) {
 	s.options.Alerts = func(*lag.View) *alert.Set {
 		return &alert.Set{Commands: advice.Commands{Connection: []string{"--bootstrap-server=kafka:9092"}, Exporter: "exporter:10308"}}
 	}
-	if text := s.flat(); !strings.Contains(text, "repair --bootstrap-server=kafka:9092 --transactional-id=billing-7 --proof=exporter:10308") {
+	if text := s.flat(); !strings.Contains(text, "repair --bootstrap-server=kafka:9092 --transactional-id=billing-7 --range=orders:3:9123 --proof=exporter:10308") {
 		t.Error(text)
 	}
 }

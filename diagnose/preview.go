@@ -29,7 +29,7 @@ func (p *Preview) Next(w *Watch, gather func(*lag.View) map[*lag.Blocker]lag.Evi
 	}
 	for _, x := range p.unseen(w) {
 		p.shown = append(p.shown, x.Partitions[0].name())
-		t.transaction(&x, w.last.Ended)
+		t.problem(problem{x.entry()}, w.last.Ended)
 	}
 	return t.String() + "\n"
 }

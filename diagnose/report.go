@@ -122,6 +122,10 @@ type Report struct {
 
 	// Summary is the result in one sentence.
 	Summary string `json:"summary"`
+	// Headline is a shorter result, which names the most urgent problem. Notes are the sentences that
+	// complete it. The text and the status page show these two. An exporter before 0.8.0 has neither.
+	Headline string   `json:"headline,omitempty"`
+	Notes    []string `json:"notes,omitempty"`
 
 	// At is the end of the last sweep. WatchedSeconds is the time since the first.
 	At             time.Time `json:"at"`
@@ -200,9 +204,10 @@ type reporter struct {
 	consumed map[condition.Subject]bool
 	// alerting holds the selection's alerts that have not ended, most urgent first.
 	alerting []*alert.Alert
-	// stops holds the alerts on stopped groups, once they were needed.
-	stops map[groupOn]*alert.Alert
-	// repairAll is the command that repairs every transaction, once it was needed.
+	// open holds all alerts that have not ended, once they were needed.
+	open map[alert.Key]*alert.Alert
+	// hangs counts the transactions that need a repair. repairAll repairs them all, if there are several.
+	hangs     int
 	repairAll string
 }
 

@@ -7,7 +7,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -41,14 +40,14 @@ func (r *Report) Text(w io.Writer, colours bool) error {
 	t.alerts(r)
 	if fault := r.fault(); fault != nil {
 		t.section(red, "KAFKA")
-		t.condition(fault)
+		t.problem(problem{fault.entry()}, r.At)
 	}
 	t.held(r)
 	t.downstream(r)
-	t.forecasts(r)
 	t.unconfirmed(r)
 	t.missingACLs(r)
 	t.remarks(r)
+	t.forecasts(r)
 	t.audit(r)
 	_, err := io.WriteString(w, t.String())
 	return err
@@ -65,8 +64,10 @@ func (t *text) status(r *Report) {
 	case Unknown:
 		colour, word = yellow, "UNKNOWN"
 	}
-	summary := strings.TrimPrefix(r.Summary, "status unknown: ")
-	fmt.Fprintf(t, "%s: %s\n", t.paint(colour, word), summary)
+	fmt.Fprintf(t, "%s: %s\n", t.paint(colour, word), cmp.Or(r.Headline, strings.TrimPrefix(r.Summary, unknownPrefix)))
+	for _, note := range r.Notes {
+		t.prose("", note)
+	}
 	c := r.Cluster
 	if c.Brokers == 0 {
 		return
@@ -83,27 +84,42 @@ func (t *text) status(r *Report) {
 		count(c.Partitions, "partition"), count(c.Groups, "group"), watched, clock(r.At))) + "\n")
 }
 
-// alerts writes what on-call is told, or will be.
+// alerts writes what on-call is told, or will be, with one item for each application or group.
 func (t *text) alerts(r *Report) {
-	list := Notifications(r.Alerts)
+	list := GroupAlerts(r.Alerts)
 	if len(list) == 0 {
 		return
 	}
 	t.section(bold, "ALERTS")
 	t.WriteString("\n")
-	for _, n := range list[:min(len(list), maxPartitions)] {
-		line := fmt.Sprintf("%s, %s: %s", n.Name, n.When(), n.Summary)
-		if n.More > 0 {
-			line += fmt.Sprintf(" (and %s more)", number(n.More))
+	for _, g := range list[:min(len(list), maxPartitions)] {
+		t.prose("- ", g.line(": "+g.Summary))
+		for _, n := range g.Related {
+			summary := ""
+			if g.AddsSubject(n) {
+				summary = ": " + n.Summary
+			}
+			t.prose("  Also ", n.line(summary))
 		}
-		if n.DelayReason != "" {
-			line += ". " + n.DelayReason
-		}
-		t.prose("- ", printable(line))
 	}
 	if len(list) > maxPartitions {
 		t.prose("- ", omitted(len(list)-maxPartitions))
 	}
+	if note := FiringNote(r.Alerts); note != "" {
+		t.prose("", note)
+	}
+}
+
+// line gives a notification's name and state, a summary that may be empty, and the reason for its delay.
+func (n Notification) line(summary string) string {
+	line := n.Name + ", " + n.When() + summary
+	if n.More > 0 {
+		line += fmt.Sprintf(" (and %s more)", number(n.More))
+	}
+	if n.DelayReason != "" {
+		line += ". " + n.DelayReason
+	}
+	return printable(line)
 }
 
 // entries writes a section's first entries in full and the rest briefly. It points out
@@ -130,44 +146,23 @@ func (t *text) entries(n int, full, brief func(i int), hasCommands func(i int) b
 	}
 }
 
-// held writes the confirmed findings, transactions first.
+// held writes the confirmed findings.
 func (t *text) held(r *Report) {
-	transactions := slices.DeleteFunc(slices.Clone(r.Transactions), func(x Transaction) bool { return !x.HeldBack })
-	groups := slices.DeleteFunc(slices.Clone(r.Groups), func(g Group) bool { return !g.HeldBack })
-	others := r.unexplained()
-	if len(transactions)+len(groups)+len(others) == 0 {
-		return
+	if list := r.problems(); len(list) > 0 {
+		t.section(red, "FINDINGS")
+		t.problems(list, r.At)
 	}
-	t.section(red, "FINDINGS")
-	t.transactions(transactions, r.At)
-	t.groups(groups)
-	t.entries(len(others), func(i int) { t.condition(&others[i]) },
-		func(i int) { t.headline(others[i].Headline) }, func(i int) bool { return len(others[i].Commands) > 0 })
 }
 
-func (t *text) condition(c *Condition) {
-	t.headline(c.Headline)
-	t.fact("Details", c.Meaning...)
-	t.steps([]string{c.NextStep}, c.Commands)
-	t.fact("Runbook", c.Runbook)
-}
-
-func (t *text) transactions(list []Transaction, now time.Time) {
-	t.entries(len(list), func(i int) { t.transaction(&list[i], now) }, func(i int) {
-		t.headline(list[i].title())
-		t.fact("Groups", list[i].groupsFact())
-		t.fact("Deadline", list[i].deadlineFact(now))
-	}, func(i int) bool { return len(list[i].Commands) > 0 })
-}
-
-func (t *text) groups(list []Group) {
-	t.entries(len(list), func(i int) {
-		g := &list[i]
-		t.headline(g.Headline)
-		t.fact("Details", g.Meaning...)
-		t.steps(g.Remedy, g.Commands)
-		t.fact("Runbook", g.Runbook)
-	}, func(i int) { t.headline(list[i].Headline) }, func(i int) bool { return len(list[i].Commands) > 0 })
+// otherGroups returns the wanted entries on groups that FINDINGS does not have, each by itself.
+func (r *Report) otherGroups(wanted func(*Group) bool) (list []problem) {
+	inProblem := r.groupsInProblems()
+	for i := range r.Groups {
+		if g := &r.Groups[i]; !inProblem(g) && wanted(g) {
+			list = append(list, problem{g.entry()})
+		}
+	}
+	return list
 }
 
 // downstream writes the starved groups, and where a pipeline could not be followed.
@@ -178,13 +173,13 @@ func (t *text) downstream(r *Report) {
 	t.section(bold, "DOWNSTREAM")
 	t.entries(len(r.Downstream), func(i int) {
 		d := &r.Downstream[i]
-		t.headline(d.headline())
+		t.headline(Title(d.headline()))
 		t.fact("Cause", d.cause())
 		t.fact("Path", d.path())
-	}, func(i int) { t.headline(r.Downstream[i].headline()) }, func(int) bool { return false })
+	}, func(i int) { t.headline(Title(r.Downstream[i].headline())) }, func(int) bool { return false })
 	t.WriteString("\n")
 	if len(r.Downstream) > 0 {
-		t.prose("", "Restarting these groups does not help. Run diagnose with --topic "+shell(r.Downstream[0].Root.Topic)+" for advice on the transaction.")
+		t.prose("", "Their missing input has not been written yet, so restarting them does not help. Run diagnose with --topic "+shell(r.Downstream[0].Root.Topic)+" for advice on the transaction.")
 	}
 	byReason := make(map[string][]string)
 	for _, u := range r.Untraced {
@@ -201,14 +196,14 @@ func (t *text) downstream(r *Report) {
 
 // forecasts writes the most urgent forecasts.
 func (t *text) forecasts(r *Report) {
-	list := slices.DeleteFunc(slices.Clone(r.Forecasts), func(f Forecast) bool { return f.Sentence == "" })
+	list := slices.DeleteFunc(slices.Clone(r.Forecasts), func(f Forecast) bool { return f.news() == "" })
 	if len(list) == 0 {
 		return
 	}
 	t.section(bold, "FORECASTS")
 	t.WriteString("\n")
 	for _, f := range list[:min(len(list), maxPartitions)] {
-		t.prose("- ", fmt.Sprintf("group %s on %s: %s", name(f.Group), name(f.Topic), f.Sentence))
+		t.prose("- ", fmt.Sprintf("Group %s on %s: %s", name(f.Group), name(f.Topic), f.news()))
 	}
 	if len(list) > maxPartitions {
 		t.prose("- ", omitted(len(list)-maxPartitions))
@@ -217,15 +212,20 @@ func (t *text) forecasts(r *Report) {
 
 // unconfirmed writes pending verdicts and collection errors other than missing ACLs.
 func (t *text) unconfirmed(r *Report) {
-	transactions := slices.DeleteFunc(slices.Clone(r.Transactions), func(x Transaction) bool { return x.HeldBack })
-	groups := slices.DeleteFunc(slices.Clone(r.Groups), func(g Group) bool { return g.Kind != KindUndetermined || g.unserved })
+	var transactions []problem
+	for i := range r.Transactions {
+		if x := &r.Transactions[i]; !x.HeldBack {
+			transactions = append(transactions, problem{x.entry()})
+		}
+	}
+	groups := r.otherGroups(func(g *Group) bool { return g.Kind == KindUndetermined && !g.unserved })
 	misses := slices.DeleteFunc(slices.Clone(r.Untold), func(u NotChecked) bool { return u.Kind == "failure" })
 	if len(transactions)+len(groups)+len(misses) == 0 {
 		return
 	}
 	t.section(yellow, "UNCONFIRMED OR NOT READ")
-	t.transactions(transactions, r.At)
-	t.groups(groups)
+	t.problems(transactions, r.At)
+	t.problems(groups, r.At)
 	if len(misses) > 0 {
 		t.WriteString("\n")
 	}
@@ -262,12 +262,12 @@ func (t *text) missingACLs(r *Report) {
 
 // remarks writes the entries on groups that do not affect the status.
 func (t *text) remarks(r *Report) {
-	groups := slices.DeleteFunc(slices.Clone(r.Groups), func(g Group) bool { return g.HeldBack || g.Kind == KindUndetermined })
+	groups := r.otherGroups(func(g *Group) bool { return g.Kind != KindUndetermined })
 	if len(groups) == 0 {
 		return
 	}
 	t.section(bold, "GROUPS")
-	t.groups(groups)
+	t.problems(groups, r.At)
 }
 
 // audit writes the failed and skipped checks.

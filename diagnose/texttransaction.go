@@ -9,9 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// transaction writes a headline, labelled facts and numbered steps.
-func (t *text) transaction(x *Transaction, now time.Time) {
-	t.headline(x.title())
+// transactionFacts writes what Kafka reports about a transaction.
+func (t *text) transactionFacts(x *Transaction, now time.Time) {
 	t.fact("Partitions", x.partitionFacts()...)
 	t.fact("Groups", x.groupsFact())
 	if x.ProducerID != nil {
@@ -22,17 +21,14 @@ func (t *text) transaction(x *Transaction, now time.Time) {
 	t.fact("Deadline", x.deadlineFact(now))
 	t.fact("Outcome", x.outcomeFact())
 	t.fact("Evidence", x.Evidence[:min(len(x.Evidence), 2*maxPartitions)]...)
-	t.fact("Details", x.Meaning...)
-	t.steps(x.Remedy, x.Commands)
-	t.fact("Runbook", x.Runbook)
 }
 
-// title is the short headline: "Hanging transaction billing-7 blocks orders-3".
+// title is the short headline: "hanging transaction billing-7 blocks orders-3".
 func (t *Transaction) title() string {
-	subject := strings.ToUpper(string(t.Verdict[:1])) + string(t.Verdict[1:]) + " transaction"
+	subject := string(t.Verdict) + " transaction"
 	if t.TransactionalID != "" {
 		if t.Verdict == lag.Unknown {
-			subject = "Transaction"
+			subject = "transaction"
 		}
 		subject += " " + name(t.TransactionalID)
 	}

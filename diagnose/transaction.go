@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -57,6 +58,8 @@ type Transaction struct {
 	Runbook string `json:"runbook"`
 
 	urgency int
+	// first is the part of the transaction in its first partition, from which an alert builds its command.
+	first advice.Transaction
 	// endangered means that committed records are open, or appear to be.
 	endangered bool
 	// continued means that the producer has begun a later transaction (lag.Blocker.Continued).
@@ -148,6 +151,10 @@ func (r *reporter) transactions() {
 			byDeadline(a.Deadline, b.Deadline), cmp.Compare(b.AgeSeconds, a.AgeSeconds))
 	})
 	r.report.Transactions = list
+	hangs := slices.DeleteFunc(slices.Clone(list), func(t Transaction) bool { return !t.Verdict.NeedsRepair() })
+	if r.hangs = len(hangs); r.hangs > 1 {
+		r.repairAll = r.repairCommand(hangs...)
+	}
 	for i := range list {
 		r.explain(&list[i])
 	}
@@ -251,6 +258,9 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 		held.Abort = held.abort
 	}
 	held.Headline = r.headline(t, &held, b)
+	if len(t.Partitions) == 0 {
+		t.first = advice.TransactionOf(topic, p.Number, b)
+	}
 	t.Partitions = append(t.Partitions, held)
 	if age := b.Age.Seconds(); age > t.AgeSeconds {
 		t.AgeSeconds, t.AgeSource = age, b.AgeSource

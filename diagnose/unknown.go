@@ -85,7 +85,7 @@ var unknownReasons = map[lag.Reason]explanation{
 		runAgain,
 	},
 	lag.ReasonUnexpectedState: {
-		"The coordinator is fencing an old producer or expiring the ID.",
+		"The coordinator reports a state that gives no verdict. It may be fencing an old producer or expiring the ID.",
 		"Run diagnose again. If this persists, check the coordinator's log.",
 	},
 	lag.ReasonNoReadOnTopic: {
@@ -93,7 +93,7 @@ var unknownReasons = map[lag.Reason]explanation{
 		grantACL,
 	},
 	lag.ReasonNoDescribeOnTransactionalID: {
-		"Kafka silently omits transactional IDs without a Describe ACL, so a hidden ID looks the same as an ownerless transaction.",
+		"The producer's transactional ID was not found. Kafka silently omits transactional IDs without a Describe ACL, so a hidden ID looks the same as an ownerless transaction.",
 		grantACL,
 	},
 	lag.ReasonNoTransactionState: {
@@ -113,7 +113,7 @@ var unknownReasons = map[lag.Reason]explanation{
 		"Check that broker, then run diagnose again.",
 	},
 	lag.ReasonCoordinatorLoading: {
-		"A transaction coordinator is still loading " + stateTopic + " after a failover or restart.",
+		"A transaction coordinator is still loading " + stateTopic + ", as it does after a failover or restart.",
 		runAgain,
 	},
 	lag.ReasonCoordinatorUnreachable: {
@@ -121,12 +121,12 @@ var unknownReasons = map[lag.Reason]explanation{
 		"Check the unreachable brokers, then run diagnose again.",
 	},
 	lag.ReasonCoordinatorUnavailable: {
-		"A partition of " + stateTopic + " has no leader, or the brokers do not yet agree on its new leader.",
+		"A transaction coordinator is not available. A partition of " + stateTopic + " may have no leader, or the brokers may not yet agree on its new leader.",
 		"Bring back the replicas of " + stateTopic + ", then run diagnose again.",
 	},
 	lag.ReasonAPIMissing: {
-		"A broker does not support DescribeProducers, ListTransactions or DescribeTransactions. It is older than Kafka 3.0, or it is not Apache Kafka.",
-		"If the stall outlasts transaction.max.timeout.ms (15 minutes by default), the transaction hangs. Find its producer with the inspect command, and follow " + hangingRunbook + "#with-kafkas-own-tools.",
+		"A broker does not support DescribeProducers, ListTransactions or DescribeTransactions. It may be older than Kafka 3.0, or not be Apache Kafka.",
+		"If the stall outlasts transaction.max.timeout.ms (15 minutes by default), the transaction probably hangs. Find its producer with the inspect command, and follow " + hangingRunbook + "#with-kafkas-own-tools.",
 	},
 	lag.ReasonBudget: {
 		"A lookup timed out or was throttled, or more partitions are stalled than one sweep looks up.",

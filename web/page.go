@@ -30,6 +30,8 @@ type page struct {
 	Activity activitySummary
 	Status   api.Status
 	Report   *diagnose.Report // nil without fresh data
+	Headline string
+	Notes    []string
 	Query    api.Query
 	View     string
 	Refresh  int // seconds; 0 for never
@@ -37,8 +39,9 @@ type page struct {
 	// Kind and Subject name the group, topic or transaction that the page is about.
 	Kind, Subject string
 	// Alerts need attention, most urgent first. MoreAlerts counts those that the page omits.
-	Alerts       []diagnose.Notification
+	Alerts       []diagnose.AlertGroup
 	MoreAlerts   int
+	FiringNote   string
 	Blockers     []blocker
 	Findings     []diagnose.Group
 	Conditions   []diagnose.Condition // of the subject, that no finding or table explains
@@ -66,6 +69,11 @@ func (s *Status) newPage(values url.Values) (*page, error) {
 	if p.View != "" && !slices.Contains(views, p.View) {
 		return nil, errors.New("invalid view: must be one of " + strings.Join(views, ", "))
 	}
+	p.Headline = p.Status.Summary
+	if data.NotReady == "" {
+		p.Headline = cmp.Or(data.Report.Headline, p.Headline)
+		p.Notes = data.Report.Notes
+	}
 	if n, err := strconv.Atoi(values.Get("refresh")); err == nil && n >= 1 && n <= 3600 {
 		p.Refresh = n
 	}
@@ -83,7 +91,9 @@ func (s *Status) newPage(values url.Values) (*page, error) {
 // load fills in the tables that the page shows.
 func (p *page) load(data api.Snapshot) error {
 	if p.View == "" {
-		all := diagnose.Notifications(data.SelectAlerts(p.Query))
+		selected := data.SelectAlerts(p.Query)
+		p.FiringNote = diagnose.FiringNote(selected)
+		all := diagnose.GroupAlerts(selected)
 		p.Alerts = all[:min(len(all), previewRows)]
 		p.MoreAlerts = len(all) - len(p.Alerts)
 	}
@@ -95,7 +105,7 @@ func (p *page) load(data api.Snapshot) error {
 		return err
 	}
 	p.Scope = newScopeSection(data.View)
-	for _, g := range data.Report.Groups {
+	for _, g := range p.groupFindings() {
 		concerned := p.Kind == "topic" && g.Topic == p.Subject || p.Kind == "" && g.Kind == diagnose.KindPending
 		if p.Kind == "group" && g.Group == p.Subject || concerned && len(p.Findings) < previewRows {
 			p.Findings = append(p.Findings, g)
@@ -103,7 +113,7 @@ func (p *page) load(data api.Snapshot) error {
 	}
 	for _, c := range data.Report.Conditions {
 		concerned := p.Kind == "topic" && c.Topic == p.Subject || p.Kind == "group" && c.Group == p.Subject
-		pendingFault := p.Kind == "" && c.OfKafka() && !slices.ContainsFunc(p.Alerts, func(n diagnose.Notification) bool { return n.Name == c.Alert && n.Due() })
+		pendingFault := p.Kind == "" && c.OfKafka() && !slices.ContainsFunc(p.Alerts, func(n diagnose.AlertGroup) bool { return n.Name == c.Alert && n.Due() })
 		if (concerned || pendingFault) && !c.Explained && len(p.Conditions) < previewRows {
 			p.Conditions = append(p.Conditions, c)
 		}
@@ -129,6 +139,25 @@ func (p *page) load(data api.Snapshot) error {
 		}
 	}
 	return err
+}
+
+// groupFindings returns the findings on groups that the page can show. Only the report on the page's own
+// subject says why a group that has not committed for a while still counts as consuming.
+func (p *page) groupFindings() []diagnose.Group {
+	var selection diagnose.Selection
+	switch {
+	case p.Exporter.ReportOn == nil:
+		return p.Report.Groups
+	case p.Kind == "group":
+		selection.Groups = []string{p.Subject}
+	case p.Kind == "topic":
+		selection.Topics = []string{p.Subject}
+	default:
+		return p.Report.Groups
+	}
+	report := cmp.Or(p.Exporter.ReportOn(selection), p.Report)
+	onlyRepeatsTable := func(g diagnose.Group) bool { return len(g.Meaning)+len(g.Remedy) == 0 }
+	return slices.DeleteFunc(slices.Clone(report.Groups), onlyRepeatsTable)
 }
 
 // blocker is a transaction with the headline of a partition that concerns the subject.

@@ -299,7 +299,7 @@ func TestConfigurationPage(t *testing.T) {
 // The page of each subject explains the transaction that blocks it.
 func TestSubjectPagesExplainTheBlocker(t *testing.T) {
 	view := heldView()
-	headline := "<b>" + html.EscapeString(statusOf(view).Report().Transactions[0].Partitions[0].Headline)
+	headline := "<b>" + html.EscapeString(diagnose.Title(statusOf(view).Report().Transactions[0].Partitions[0].Headline))
 	for _, query := range []string{"group=billing", "topic=orders", "transaction=billing-7"} {
 		page := get(handler(view), http.MethodGet, "/?"+query).Body.String()
 		for _, want := range []string{headline, "Not read yet. The exporter reads it", "lso-exporter repair", ">Runbook<"} {
@@ -307,7 +307,7 @@ func TestSubjectPagesExplainTheBlocker(t *testing.T) {
 				t.Errorf("%s: the page lacks %q", query, want)
 			}
 		}
-		if got := strings.Contains(page, "group reports on"); got != (query == "topic=orders") {
+		if got := strings.Contains(page, "Group reports on"); got != (query == "topic=orders") {
 			t.Errorf("%s: shows the stopped group's finding: %v", query, got)
 		}
 	}

@@ -189,7 +189,7 @@ func TestDiagnoseHanging(t *testing.T) {
 		d.mustSay(t, 1,
 			`^Hanging transaction `+id+` blocks orders-0\n.* on broker 2: LSO 5, .*\n.* billing is blocked$`, `latest state CompleteCommit$`,
 			`The transaction was committed`, `__transaction_state-\d has PrepareCommit`, `1\. Do not abort it`,
-			`^ +lso-exporter repair --kafka.brokers=`+brokers+` --transactional-id=\S+$`,
+			`^ +lso-exporter repair --kafka.brokers=`+brokers+` --transactional-id=\S+ --range=orders:0:5$`,
 			`docs/runbooks/hanging-transaction\.md$`)
 
 		// The printed command connects as diagnose did.
@@ -251,8 +251,8 @@ func TestDiagnoseSlow(t *testing.T) {
 		cancel()
 		<-done
 		d.mustSay(t, 0, `^HEALTHY: nothing is blocked$`,
-			`^group billing on orders-0 is slow: \d+ offsets behind the last stable offset, its next record \d+ s old$`,
-			`^  Details: +The group is consuming, and no transaction blocks it\.$`, ` Assigned to worker-1 at \S+\.$`)
+			`^Group billing on orders-0 is slow: \d+ offsets behind the last stable offset, its next record \d+ s old$`,
+			`^  Details: +The group commits, and no transaction blocks these records\.$`, ` Assigned to worker-1 at \S+\.$`)
 	})
 }
 
@@ -267,7 +267,7 @@ func TestDiagnoseTransactionMarker(t *testing.T) {
 		s.end(cl, kgo.TryCommit)
 		s.commit("billing", "orders", 0, 10)
 		d := s.awaitDiagnosis("transaction markers or aborted records")
-		d.mustSay(t, 0, `^group billing on orders-0 has read everything: its lag of 1 offset is transaction markers or aborted records$`)
+		d.mustSay(t, 0, `^Group billing on orders-0 has read everything: its lag of 1 offset is transaction markers or aborted records$`)
 	})
 }
 
@@ -284,10 +284,10 @@ func TestDiagnoseStopped(t *testing.T) {
 		if fetched := member.PollFetches(t.Context()); fetched.Err() != nil {
 			t.Fatal(fetched.Err())
 		}
-		s.diagnose("--wait=0s", "--group=billing").mustSay(t, 2, `^UNKNOWN: 1 group that may be stopped$`, `^group billing on orders-0 may be stopped: 6 offsets behind`)
+		s.diagnose("--wait=0s", "--group=billing").mustSay(t, 2, `^UNKNOWN: 1 group that may be stopped$`, `^Group billing on orders-0 may be stopped: 6 offsets behind`)
 		s.diagnose("--groups.still-after=2s", "--group=billing").mustSay(t, 1,
 			`^HELD BACK: 1 group is stopped$`,
-			`^group billing on orders-0 is stopped: 6 offsets to read and no commit for 2 s$`,
+			`^Group billing on orders-0 is stopped: 6 offsets to read and no commit for 2 s$`,
 			` Assigned to worker-1 at \S+\.$`, `docs/runbooks/group-stopped\.md$`)
 	})
 }
@@ -388,7 +388,7 @@ func TestDiagnoseInterrupted(t *testing.T) {
 		var out, errs bytes.Buffer
 		p := &cli.Process{Stop: stop, Stdout: &out, Stderr: &errs}
 		status := runProgram(p, []string{"diagnose", "--kafka.brokers=" + strings.Join(s.cluster.Bootstrap(), ",")})
-		if status != 2 || !strings.Contains(out.String(), "group billing on orders-0 may be stopped") {
+		if status != 2 || !strings.Contains(out.String(), "Group billing on orders-0 may be stopped") {
 			t.Errorf("status %d, report\n%s%s", status, &out, &errs)
 		}
 	})

@@ -57,15 +57,15 @@ func TestDiagnoseFollowsAPipeline(t *testing.T) {
 		s.commit("reporting", "totals", 0, 3)
 		time.Sleep(time.Second)
 
-		starved := `^group mailing on invoices: its input has stopped, because group pricing is blocked
+		starved := `^Group mailing on invoices: its input has stopped, downstream of the blocked group pricing
   Cause: +transaction import-7 \(ongoing\) has blocked orders-0 for 2 m.*
   Path: +orders -> group pricing \(producer \d+\) -> priced -> group invoicing\s+\(producer\s+\d+\)\s+->\s+invoices$`
 		s.diagnose("--group=mailing").mustSay(t, 1, `^HELD BACK: 1 group is downstream of a blocked application$`, starved)
 		for _, selection := range [][]string{nil, {"--group=pricing"}, {"--topic=orders"}, {"--transactional-id=import-7"}} {
 			d := s.diagnose(selection...)
-			d.mustSay(t, 1, `4 groups are downstream`, starved, `^group invoicing on priced: its input has stopped`,
-				`^group reporting on totals: a part of its input is held back`, `^  - The output of groups mailing and reporting is not followed`)
-			if strings.Contains(d.stdout, "group analytics on sessions:") {
+			d.mustSay(t, 1, `4 groups are downstream`, starved, `^Group invoicing on priced: its input has stopped`,
+				`^Group reporting on totals: a part of its input is held back`, `^  - The output of groups mailing and reporting is not followed`)
+			if strings.Contains(d.stdout, "Group analytics on sessions:") {
 				t.Errorf("%v: another pipeline is named:\n%s", selection, d.stdout)
 			}
 		}

@@ -231,7 +231,7 @@ func TestATransactionBeyondTheReadLimit(t *testing.T) {
 			n.write(batches)
 			n.during(15*time.Second, func() { n.finish(kgo.TryCommit) })
 			page := n.exporter.pageCommand("KafkaTransactionHanging")
-			n.exporter.awaitText("/", "checking, which waits for an open transaction")
+			n.exporter.awaitText("/", "markers waits for an open transaction")
 			n.command(0, n.executing(page))
 			n.mustBeWhole()
 			n.exporter.awaitEnding("marker_written")

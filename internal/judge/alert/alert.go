@@ -80,6 +80,8 @@ type Alert struct {
 	partitions []int32
 	// seen is when a view last had the alert's condition, and ended when the subject was seen healthy.
 	seen, ended time.Time
+	// lastDue is when the alert was last due. It is zero once Prometheus must have resolved the alert.
+	lastDue time.Time
 	// ofOutage means that Kafka does not serve the alert's subject, and that the alert was not due before.
 	ofOutage bool
 	// notBefore is the least DueAfter of an alert that was superseded.

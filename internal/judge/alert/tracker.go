@@ -71,6 +71,7 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 	joinSymptoms(alerts, t.was)
 	t.shareAlerts(alerts)
 	alerts = slices.DeleteFunc(alerts, func(a Alert) bool { return a.State == incomplete })
+	t.noteLastDue(alerts, view.Ended)
 	sortByUrgency(alerts)
 
 	t.hasReadAll = t.hasReadAll || (view.Complete() && len(view.Outages.Impaired()) == 0)

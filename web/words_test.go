@@ -1,0 +1,48 @@
+package web
+
+import (
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+func checkPageSays(t *testing.T, s Status, target string, phrases ...string) {
+	t.Helper()
+	response := httptest.NewRecorder()
+	NewStatus(s).ServeHTTP(response, httptest.NewRequest("GET", target, nil))
+	for _, phrase := range phrases {
+		if !strings.Contains(response.Body.String(), phrase) {
+			t.Errorf("%s lacks %q:\n%s", target, phrase, response.Body)
+		}
+	}
+}
+
+func TestThePageHasWordsForIdentifiers(t *testing.T) {
+	s := statusOf(aView())
+	s.Incidents = func() []Incident {
+		return []Incident{{Start: now.Add(-time.Minute), End: now, Verdict: lag.OngoingTransaction, Ending: incident.AtDeadline}}
+	}
+	checkPageSays(t, s, "/", ">caught up<", ">was open too long<", "after 1 m: probably timed out")
+}
+
+func TestThePageSaysWhyAnAlertIsPostponed(t *testing.T) {
+	s := statusOf(aView())
+	s.Report().Alerts = []diagnose.Alert{{Name: "KafkaGroupStopped", Group: "billing", State: "superseded", MayBeFiring: true, DelayReason: "Kafka is down."}}
+	checkPageSays(t, s, "/", "KafkaGroupStopped, postponed, but may already be firing. Kafka is down.")
+}
+
+func TestTheGroupsPageSaysWhenARareCommitIsLate(t *testing.T) {
+	v := aView()
+	v.Groups[0] = groupOn("billing", "orders", lag.StateConsuming, 5, 5)
+	v.Groups[0].Topics[0].Expectation = lag.Expectation{LateAfter: 90 * time.Minute, Basis: lag.BasisConfigured}
+	watch := diagnose.NewWatch(diagnose.Options{Unending: true, StillAfter: time.Minute})
+	watch.See(v)
+	s := statusOf(v)
+	s.ReportOn = watch.ReportOn
+	checkPageSays(t, s, "/?group=billing", "has not committed for 1 m", "late after 1 h 30 m")
+}
