@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -106,6 +107,8 @@ type shape struct {
 	job              job
 	compacted, equal bool
 	producers        int
+	// streamed: the backup comes on standard input, and there is no room for a copy.
+	streamed bool
 }
 
 // trial is one history with its oracle.
@@ -155,7 +158,23 @@ func newTrial(t *testing.T, sh shape) *trial {
 	if sh.job == restoring || sh.job == delivering {
 		tr.abortByHand("orders")
 	}
+	if sh.streamed {
+		withoutScratch(t)
+		tr.saveToStdin()
+		tr.mustRefuseDamage(tr.line(""), tr.stdin)
+	}
 	return tr
+}
+
+// saveToStdin saves the backup that the next commands read.
+func (tr *trial) saveToStdin() {
+	if tr.job == restoring {
+		saved, err := os.ReadFile("saved.jsonl")
+		tr.must(err)
+		tr.stdin = string(saved)
+	} else if status, saved, _ := tr.start(tr.t.Context(), dryRunOf(tr.line(""))); status == 0 {
+		tr.stdin = saved
+	}
 }
 
 func (tr *trial) loseMarkers(how kgo.TransactionEndTry, rounds ...func(producer int) *kgo.Record) {
@@ -181,10 +200,14 @@ func (tr *trial) loseMarkers(how kgo.TransactionEndTry, rounds ...func(producer 
 }
 
 func (tr *trial) line(backup string) string {
-	if tr.job != restoring {
-		return "repair --all --execute --proof " + tr.exporter.base + " --backup " + backup
+	saved := "saved.jsonl"
+	if tr.streamed {
+		backup, saved = standardStream, standardStream
 	}
-	return "restore --execute --backup saved.jsonl"
+	if tr.job != restoring {
+		return "repair --all --execute --proof " + tr.exporter.base + " --backup=" + backup
+	}
+	return "restore --execute --backup=" + saved
 }
 
 func (tr *trial) commitRecord(cl *kgo.Client, r *kgo.Record) {
@@ -318,6 +341,9 @@ func shapes() (all []shape) {
 	for _, j := range []job{committing, delivering} {
 		all = append(all, shape{job: j, producers: 1}, shape{job: j, compacted: true, producers: 2})
 	}
+	for _, j := range []job{restoring, rewriting, committing, delivering} {
+		all = append(all, shape{job: j, producers: 2, streamed: true})
+	}
 	return all
 }
 
@@ -355,6 +381,9 @@ func TestRestoreProtocol(t *testing.T) {
 							t.Errorf("step %d: %v\n%s", step, err, output)
 						}
 						if status != 0 {
+							if sh.streamed && backup != "saved.jsonl" {
+								tr.saveToStdin()
+							}
 							_, stdout, stderr := tr.start(t.Context(), tr.line(backup))
 							output += "\nThe second run:\n" + stdout + stderr
 						}

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -30,6 +31,8 @@ type outageHistory struct {
 	untilRestart int
 	// returned means that an outage has ended, and forgotten that the exporter has started since.
 	returned, forgotten bool
+	// streamed means that the operator repairs in a pod without room for a backup.
+	streamed bool
 }
 
 func (h *outageHistory) oneIn(n int) bool { return h.random.IntN(n) == 0 }
@@ -144,10 +147,24 @@ func (h *outageHistory) checkStatus(damaged bool) {
 	}
 }
 
+// apply executes an alert's command. In a pod, it first offers damaged copies of the backup.
+func (h *outageHistory) apply(command string) (status int, stdout, stderr string) {
+	ctx := h.t.Context()
+	if h.streamed {
+		withoutScratch(h.t)
+		save := regexp.MustCompile(` --backup[= ]\S+`).ReplaceAllString(dryRunOf(command), "") + " --backup=-"
+		if status, saved, _ := h.start(ctx, save); status == 0 { // otherwise the plan has no records
+			h.mustRefuseDamage(save+" --execute", saved)
+			return h.startWith(ctx, save+" --execute", saved)
+		}
+	}
+	return h.start(ctx, h.executing(command))
+}
+
 // follow runs an alert's command and the steps that it prints.
 func (h *outageHistory) follow(command string, before damage) {
 	h.event("%s", command)
-	status, stdout, stderr := h.start(h.t.Context(), h.executing(command))
+	status, stdout, stderr := h.apply(command)
 	h.t.Log(stdout, stderr)
 	time.Sleep(40 * time.Second)
 	d := h.damage()
@@ -166,7 +183,7 @@ func (h *outageHistory) follow(command string, before damage) {
 func TestNoReassuringResultIsFalse(t *testing.T) {
 	for seed := range *outageSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			h := &outageHistory{random: rand.New(rand.NewPCG(uint64(seed), 0))}
+			h := &outageHistory{random: rand.New(rand.NewPCG(uint64(seed), 0)), streamed: seed%4 >= 2}
 			if h.oneIn(3) {
 				t.Log("a low read limit")
 				limitScans(t, logread.Budget(100+h.random.IntN(1000)))

@@ -126,6 +126,11 @@ func runRepair(p *cli.Process, c config.Config, f *repairFlags) (err error) {
 		return err
 	}
 	defer closeRestorer()
+	if f.Supplied != nil {
+		if err := f.Supplied.Attach(p.Stop, restorer.Source); err != nil {
+			return fmt.Errorf("no marker was written: %w", err)
+		}
+	}
 	admin, closeAdmin, err := monitor.NewAdmin(c, warnTo(p))
 	if err != nil {
 		return err

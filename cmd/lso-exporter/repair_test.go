@@ -50,8 +50,12 @@ func (s *site) command(status int, line string, texts ...string) string {
 }
 
 func (s *site) start(stop context.Context, line string) (status int, stdout, stderr string) {
+	return s.startWith(stop, line, s.stdin)
+}
+
+func (s *site) startWith(stop context.Context, line, stdin string) (status int, stdout, stderr string) {
 	var out, errs bytes.Buffer
-	p := &cli.Process{Stop: stop, Stdout: &out, Stderr: &errs, Environment: []string{"LSO_EXPORTER_KAFKA_BROKERS=" + strings.Join(s.cluster.Bootstrap(), ",")}}
+	p := &cli.Process{Stop: stop, Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &errs, Environment: []string{"LSO_EXPORTER_KAFKA_BROKERS=" + strings.Join(s.cluster.Bootstrap(), ",")}}
 	status = runProgram(p, strings.Fields(strings.TrimPrefix(line, "lso-exporter ")))
 	return status, out.String(), errs.String()
 }

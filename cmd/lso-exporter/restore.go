@@ -100,6 +100,9 @@ func runRestore(p *cli.Process, c config.Config, f *restoreFlags) error {
 		return err
 	}
 	defer closeRestorer()
+	if err := file.Attach(p.Stop, restorer.Source); err != nil {
+		return fmt.Errorf("nothing was restored: %w", err)
+	}
 	var plan *restore.Plan
 	if f.execute {
 		plan, err = restorer.Execute(p.Stop, f.Request)

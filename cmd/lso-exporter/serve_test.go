@@ -35,6 +35,7 @@ type site struct {
 	base    string // of the exporter's pages
 	log     *journal
 	stop    func() // ends the exporter before the test does
+	stdin   string // of its commands
 }
 
 // startCluster starts a cluster that closes with the test.

@@ -29,11 +29,7 @@ func (r *Record) checksum() string {
 	var buffer [binary.MaxVarintLen64]byte
 	number := func(n int64) { sum = crc32.Update(sum, castagnoli, binary.AppendVarint(buffer[:0], n)) }
 	field := func(data []byte) {
-		if data == nil {
-			number(-1)
-			return
-		}
-		number(int64(len(data)))
+		number(lengthOf(data))
 		sum = crc32.Update(sum, castagnoli, data)
 	}
 	number(r.Offset)
@@ -41,13 +37,26 @@ func (r *Record) checksum() string {
 	number(int64(r.ProducerEpoch))
 	number(int64(r.Codec))
 	field([]byte(r.Outcome))
-	field(r.Key)
-	field(r.Value)
-	for _, h := range r.Headers {
-		field([]byte(h.Key))
-		field(h.Value)
-	}
+	r.eachField(field)
 	return fmt.Sprintf("%08x", sum)
+}
+
+// eachField visits the record's content.
+func (r *Record) eachField(visit func([]byte)) {
+	visit(r.Key)
+	visit(r.Value)
+	for _, h := range r.Headers {
+		visit([]byte(h.Key))
+		visit(h.Value)
+	}
+}
+
+// lengthOf returns -1 for null, as Kafka does.
+func lengthOf(data []byte) int64 {
+	if data == nil {
+		return -1
+	}
+	return int64(len(data))
 }
 
 // intact reports whether a line has the right checksum. An earlier version may have none. It is

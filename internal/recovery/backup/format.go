@@ -61,7 +61,8 @@ type Record struct {
 	Line Line `json:"-"`
 }
 
-// Line is a range of bytes in a file.
+// Line is a range of bytes in a file. For a record that Kafka supplies in place of a backup, Start is
+// its offset, and Length the average of the lines around it.
 type Line struct{ Start, Length int64 }
 
 // Transaction is a header with its records.
@@ -69,8 +70,10 @@ type Transaction struct {
 	Header
 	// Records yields them in log order, each time it is called. An error is the last element.
 	Records iter.Seq2[Record, error]
-	// Reread returns a record again. It is nil unless the records come from a file.
+	// Reread returns a record again. It is nil unless the records come from a backup.
 	Reread func(Line) (Record, error)
+	// NoCopies, if set, is why the records must not be produced again from here.
+	NoCopies error
 }
 
 // Is reports whether the header describes a producer's transaction that starts at an offset.

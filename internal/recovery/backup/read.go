@@ -7,12 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"math"
 	"os"
 	"slices"
-
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -20,12 +18,14 @@ import (
 // ErrIncomplete marks a file that ends early or lacks records.
 var ErrIncomplete = errors.New("the backup is incomplete")
 
-// File is an open backup. Its records stay on disk.
+// File is an open backup. Its records stay on disk, or in Kafka.
 type File struct {
 	Transactions []*Transaction
 
 	file      *os.File
 	temporary bool
+	// digests replaces file if a stream had no room for a copy.
+	digests map[*Transaction]*digester
 }
 
 // Open validates a whole backup.
@@ -39,7 +39,9 @@ func Open(path string) (*File, error) {
 		f, err = (&File{file: file}).validated()
 	} else {
 		defer file.Close()
-		f, err = Receive(file)
+		if f, err = Receive(file); err == nil && f.file == nil {
+			err = fmt.Errorf("it is no regular file in UTF-8, so %w", ErrNeedsFile)
+		}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -62,21 +64,11 @@ func plain(file *os.File) bool {
 	return err == io.EOF || err == nil && first[0] < 0x80
 }
 
-// Receive validates a whole backup from a stream. It keeps a temporary copy in UTF-8.
-func Receive(stream io.Reader) (*File, error) {
-	copied, err := createScratch()
-	if err != nil {
-		return nil, err
-	}
-	f := &File{file: copied, temporary: true}
-	if _, err := io.Copy(&lineLimiter{Writer: &syncingWriter{file: copied}}, transform.NewReader(stream, unicode.BOMOverride(transform.Nop))); err != nil {
-		return nil, errors.Join(explainFull(err), f.Close())
-	}
-	return f.validated()
-}
-
 // Close ends the access to the records.
 func (f *File) Close() error {
+	if f.file == nil {
+		return nil
+	}
 	if f.temporary {
 		defer os.Remove(f.file.Name())
 	}
@@ -87,8 +79,12 @@ func (f *File) Close() error {
 // quote no content.
 func Read(r io.ReaderAt) ([]*Transaction, error) {
 	p := parser{source: r}
+	return p.read(lines(r, 0, math.MaxInt64, p.limit))
+}
+
+func (p *parser) read(lines iter.Seq2[textLine, error]) ([]*Transaction, error) {
 	number := 0
-	for l, err := range lines(r, 0, math.MaxInt64, p.limit) {
+	for l, err := range lines {
 		number++
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", number, err)
@@ -113,6 +109,7 @@ func Read(r io.ReaderAt) ([]*Transaction, error) {
 
 type parser struct {
 	source   io.ReaderAt
+	digests  map[*Transaction]*digester // replaces source for a stream
 	all      []*Transaction
 	open     *section // it has no trailer yet
 	complete bool
@@ -150,6 +147,9 @@ func (p *parser) parse(l textLine) error {
 		case err == nil && r.Offset >= p.open.least:
 			p.open.count++
 			p.open.least = r.Offset + 1
+			if p.digests != nil {
+				p.digests[p.all[len(p.all)-1]].add(&r)
+			}
 			return nil
 		case err == errDamaged:
 			return err
@@ -189,7 +189,13 @@ func (p *parser) parseHeader(l textLine) error {
 		return errors.New("the same transaction appears twice; pass each backup on its own")
 	}
 	p.open, p.complete = &section{source: p.source, header: h, from: l.Start + l.Length, least: h.StartOffset}, false
-	p.all = append(p.all, &Transaction{Header: h, Records: p.open.records, Reread: p.open.reread})
+	t := &Transaction{Header: h}
+	if p.digests != nil {
+		p.digests[t] = &digester{}
+	} else {
+		t.Records, t.Reread = p.open.records, p.open.reread
+	}
+	p.all = append(p.all, t)
 	return nil
 }
 

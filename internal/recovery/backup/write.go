@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"iter"
-	"math"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -18,7 +17,6 @@ import (
 // name when it is complete and synced.
 type Writer struct {
 	path    string
-	stream  io.Writer // replaces path, if set
 	file    *os.File
 	out     *syncingWriter // appends to file
 	trailer *trailerLine   // of the last transaction; written once it is known what follows
@@ -36,12 +34,6 @@ func Create(path string) (*Writer, error) {
 	return &Writer{path: path, file: file, out: &syncingWriter{file: file}}, err
 }
 
-// Send starts a backup that is written to a stream once it is complete.
-func Send(stream io.Writer) (*Writer, error) {
-	file, err := createScratch()
-	return &Writer{stream: stream, file: file, out: &syncingWriter{file: file}}, err
-}
-
 func existsError(path string) error {
 	return fmt.Errorf("%s already exists and is never overwritten: choose another file", path)
 }
@@ -53,7 +45,7 @@ func (w *Writer) Add(h Header, records iter.Seq2[Record, error]) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	n, err := w.encode(h, records)
+	n, err := encode(w.out, w.trailer, h, records)
 	if err != nil {
 		if undone := w.file.Truncate(start); undone != nil {
 			return 0, errors.Join(err, undone, w.file.Close()) // Close makes Commit fail
@@ -64,11 +56,12 @@ func (w *Writer) Add(h Header, records iter.Seq2[Record, error]) (int, error) {
 	return n, nil
 }
 
-func (w *Writer) encode(h Header, records iter.Seq2[Record, error]) (n int, err error) {
-	buffer := bufio.NewWriterSize(w.out, bufferBytes)
+// encode writes the trailer of any previous transaction, and a transaction without its own trailer.
+func encode(to io.Writer, previous *trailerLine, h Header, records iter.Seq2[Record, error]) (n int, err error) {
+	buffer := bufio.NewWriterSize(to, bufferBytes)
 	out := json.NewEncoder(asciiWriter{&lineLimiter{Writer: buffer}})
-	if w.trailer != nil {
-		err = out.Encode(trailerLine{"end", w.trailer.Records, true})
+	if previous != nil {
+		err = out.Encode(trailerLine{"end", previous.Records, true})
 	}
 	h.Version = Version
 	if err = errors.Join(err, out.Encode(headerLine{"header", h, h.checksum()})); err != nil {
@@ -97,10 +90,6 @@ func (w *Writer) Commit() error {
 	defer os.Remove(w.file.Name())
 	_, err := w.file.Seek(0, io.SeekEnd)
 	err = errors.Join(err, json.NewEncoder(w.file).Encode(w.trailer))
-	if err == nil && w.stream != nil {
-		_, err = io.Copy(w.stream, io.NewSectionReader(w.file, 0, math.MaxInt64))
-		return errors.Join(err, w.file.Close())
-	}
 	if err = errors.Join(err, w.file.Sync(), w.file.Close()); err != nil {
 		return err
 	}

@@ -49,11 +49,7 @@ func (r *Repairer) Export(ctx context.Context, plan *Plan, stream io.Writer) err
 	if err != nil {
 		return err
 	}
-	file, err := backup.Send(stream)
-	if err != nil {
-		return err
-	}
-	if err := r.write(ctx, cluster, items, file, "standard output"); err != nil {
+	if err := r.write(ctx, cluster, items, backup.Send(stream), "standard output"); err != nil {
 		return err
 	}
 	if at := slices.IndexFunc(items, func(i *Item) bool { return i.Error != "" }); at >= 0 {
@@ -73,8 +69,15 @@ func (p *Plan) finishSaves() {
 	}
 }
 
+// backupWriter is a new backup in a file or on a stream. It must never be readable before Commit.
+type backupWriter interface {
+	Add(backup.Header, iter.Seq2[backup.Record, error]) (records int, err error)
+	Discard() error
+	Commit() error
+}
+
 // write adds the records of some items to a backup, and completes it.
-func (r *Repairer) write(ctx context.Context, cluster *logread.Cluster, items []*Item, file *backup.Writer, name string) error {
+func (r *Repairer) write(ctx context.Context, cluster *logread.Cluster, items []*Item, file backupWriter, name string) error {
 	total := 0
 	for _, i := range items {
 		n := 0

@@ -68,7 +68,7 @@ func (s *site) repairInPod(want string) {
 		cmd  *exec.Cmd
 		want string
 	}{{plan, "Ready: 1."}, {save, "Records saved"}, {apply, want}} {
-		step.cmd.Env = []string{sidecarMemory, "TMPDIR=" + s.dir}
+		step.cmd.Env = []string{sidecarMemory, "TMPDIR=" + os.DevNull} // a sidecar has no writable /tmp
 		stepMiB, stepCPU := s.measure(step.cmd, step.want)
 		peakMiB = max(peakMiB, stepMiB)
 		cpu += stepCPU
