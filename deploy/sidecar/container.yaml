@@ -1,6 +1,5 @@
 # The sidecar as a plain container. Paste it into a third-party chart's
 # extraContainers or sidecars value. As an init container, add restartPolicy: Always.
-# To repair with a backup above 64 MiB, mount an emptyDir at /tmp.
 - name: lso-exporter
   image: ghcr.io/lso-exporter/lso-exporter:0.8.0
   args: [serve, --sidecar]

@@ -99,6 +99,17 @@ func TestPlainContainer(t *testing.T) {
 	}
 }
 
+// kubectl drain, the Cluster Autoscaler and the descheduler all treat a pod with an emptyDir differently.
+func TestOnlyTheScratchComponentAffectsEviction(t *testing.T) {
+	for file, want := range map[string]bool{"component/patch.yaml": false, "container.yaml": false, "scratch/kustomization.yaml": true} {
+		for _, text := range []string{"emptyDir:", "safe-to-evict"} {
+			if got := bytes.Contains(read(t, "../../deploy/sidecar/"+file), []byte(text)); got != want {
+				t.Errorf("%s has %s: %t, want %t", file, text, got, want)
+			}
+		}
+	}
+}
+
 // A relabeling is a rule of Prometheus or its operator that sets a label.
 type relabeling struct {
 	SourceLabels       []string `yaml:"sourceLabels"`

@@ -155,11 +155,8 @@ func (s *story) deploy(tag string) {
 	commands := standalone.fromGuide(t, installStandalone) + writer.prepare(t, s.dir)
 	if tag != os.Getenv("TAG") {
 		// The charts of the previous release come from its checkout.
-		commands = fmt.Sprintf(`charts=$NODE_DIR/previous/deploy/helm
-			helm install lso-exporter "$charts/lso-exporter" --namespace monitoring --values values.yaml --set image.repository=%[1]s,image.tag=%[2]s
-			sed -i "s|oci://.*|file://$charts/lso-exporter-sidecar|; s|version: $TAG|version: '*'|" writer/Chart.yaml
-			helm dependency update writer
-			helm install writer writer --set lso-exporter-sidecar.image.repository=%[1]s,lso-exporter-sidecar.image.tag=%[2]s`, exporterImage, tag)
+		commands = fmt.Sprintf(`helm install lso-exporter "$NODE_DIR/previous/deploy/helm/lso-exporter" --namespace monitoring --values values.yaml --set image.repository=%s,image.tag=%s
+			%s`, exporterImage, tag, writer.installPreviousChart())
 	}
 	// Without values of its own, an upgrade would keep the previous release's image.
 	shell(t, s.dir, strings.Replace(commands, "--install writer writer", "--install writer writer --reset-values", 1))

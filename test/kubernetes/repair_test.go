@@ -36,29 +36,19 @@ func TestRepairWithKubectl(t *testing.T) {
 	if !onNode(t) {
 		return
 	}
-	s := newStoryWith(t, nil, 2)
-	r := &repairStory{story: s, admin: kadm.NewClient(s.client()), home: t.TempDir()}
-	kit.Create(t, s.client(), kit.Placed("__transaction_state", slices.Repeat([][]int32{{1}}, 5)...), kit.Placed("__consumer_offsets", slices.Repeat([][]int32{{1}}, 5)...),
-		kit.Placed("ledger", []int32{2}), kit.Placed("audit", []int32{2}), kit.Placed("committed", []int32{2}), kit.Placed("merged", []int32{2}), kit.Placed("input", []int32{1}))
-	s.awaitCoordinators()
-	s.storeCredentials()
-	r.grant()
-	r.startLaptop()
+	r := newRepairStory(t)
+	s := r.story
 	s.startMonitoring()
 	values, _, _ := strings.Cut(standalone.fromGuide(t, "# values.yaml"), "alertmanager:")
 	writeFile(t, filepath.Join(s.dir, "values.yaml"), values+"commandConfig: {existingSecret: lso-exporter-files}")
 	shell(t, s.dir, standalone.fromGuide(t, installStandalone))
 	s.loadRules()
-	sidecars := []workload{
-		{name: "by-helm", form: byHelm, replicas: 1, brokers: directBrokers, secured: true, input: "input", topics: "ledger"},
-		{name: "by-kustomize", form: byKustomize, replicas: 1, brokers: directBrokers, secured: true, input: "input", topics: "ledger"},
-	}
-	for _, w := range sidecars {
+	for _, w := range repairSidecars {
 		w.install(t, s.dir)
 	}
 	r.hang()
 
-	commands := r.awaitCommands(1 + len(sidecars))
+	commands := r.awaitCommands(1 + len(repairSidecars))
 	r.replacePods()
 	var plan string
 	for _, command := range commands { // the last is the page's
@@ -82,7 +72,6 @@ func TestRepairWithKubectl(t *testing.T) {
 
 	exporter, _, _ := strings.Cut(commands[slices.IndexFunc(commands, func(c string) bool { return strings.Contains(c, "-n monitoring") })], " repair ")
 	r.repairGigabyte(exporter, "committed", kgo.TryCommit)
-	r.repairGigabyte("kubectl -n default exec -i deployment/by-helm -c lso-exporter -- lso-exporter", "merged", kgo.TryCommit, kgo.TryAbort)
 }
 
 // stepsOf returns the two commands of a plan.
@@ -101,6 +90,24 @@ type repairStory struct {
 	admin  *kadm.Client
 	home   string // the laptop's directory
 	laptop int    // a process in its network
+}
+
+var repairSidecars = []workload{
+	{name: "by-helm", form: byHelm, replicas: 1, brokers: directBrokers, secured: true, input: "input", topics: "ledger"},
+	{name: "by-kustomize", form: byKustomize, replicas: 1, brokers: directBrokers, secured: true, input: "input", topics: "ledger"},
+}
+
+// newRepairStory starts two secured brokers and the laptop. Only broker 2 has the topics that hang.
+func newRepairStory(t *testing.T) *repairStory {
+	s := newStoryWith(t, nil, 2)
+	r := &repairStory{story: s, admin: kadm.NewClient(s.client()), home: t.TempDir()}
+	kit.Create(t, s.client(), kit.Placed("__transaction_state", slices.Repeat([][]int32{{1}}, 5)...), kit.Placed("__consumer_offsets", slices.Repeat([][]int32{{1}}, 5)...),
+		kit.Placed("ledger", []int32{2}), kit.Placed("audit", []int32{2}), kit.Placed("committed", []int32{2}), kit.Placed("merged", []int32{2}), kit.Placed("input", []int32{1}))
+	s.awaitCoordinators()
+	s.storeCredentials()
+	r.grant()
+	r.startLaptop()
+	return r
 }
 
 func (r *repairStory) must(err error) {

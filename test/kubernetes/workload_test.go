@@ -168,6 +168,18 @@ func (w workload) prepare(t *testing.T, dir string) string {
 		kubectl apply --filename %s/deployment.yaml`, w.brokers, w.groups, w.name)
 }
 
+// installPreviousChart returns the commands that install a prepared chart with the previous release's library.
+func (w workload) installPreviousChart() string {
+	return fmt.Sprintf(`sed -i "s|oci://.*|file://$NODE_DIR/previous/deploy/helm/lso-exporter-sidecar|; s|version: $TAG|version: '*'|" %[1]s/Chart.yaml
+		helm dependency update %[1]s
+		helm install %[1]s %[1]s --set lso-exporter-sidecar.image.repository=%[2]s,lso-exporter-sidecar.image.tag=$PREVIOUS_TAG`, w.name, exporterImage)
+}
+
+// sidecarProgram returns the command that runs lso-exporter in a sidecar of the workload.
+func (w workload) sidecarProgram() string {
+	return fmt.Sprintf("kubectl -n %s exec -i deployment/%s -c lso-exporter -- lso-exporter", w.in(), w.name)
+}
+
 // control tells the applications when to crash, when to stop reading and when to leave a transaction open.
 type control struct {
 	crash, hang atomic.Bool

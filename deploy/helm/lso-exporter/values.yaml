@@ -195,8 +195,8 @@ env: []
 volumes: []
 volumeMounts: []
 
-# An emptyDir at /tmp, which holds the backup during a repair. Without it, a backup may
-# have 64 MiB. With it, kubectl drain needs --delete-emptydir-data.
+# An emptyDir at /tmp, for the few repairs that need a copy of their backup (see
+# docs/reference/recovery.md). With it, kubectl drain needs --delete-emptydir-data.
 scratchVolume: true
 
 # Labels of every object and pod.

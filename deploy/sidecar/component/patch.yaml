@@ -7,14 +7,10 @@ spec:
     metadata:
       labels:
         lso-exporter/scrape: "true"
-      annotations:
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: scratch-lso-exporter
     spec:
       volumes:
         - name: lso-exporter-files # client.properties, keystores
           secret: {secretName: lso-exporter-files, optional: true}
-        - name: scratch-lso-exporter # holds the backup during a repair
-          emptyDir: {}
       initContainers:
         - name: lso-exporter
           image: ghcr.io/lso-exporter/lso-exporter:0.8.0
@@ -49,4 +45,3 @@ spec:
           workingDir: /etc/lso-exporter/client
           volumeMounts:
             - {name: lso-exporter-files, mountPath: /etc/lso-exporter/client, readOnly: true}
-            - {name: scratch-lso-exporter, mountPath: /tmp}

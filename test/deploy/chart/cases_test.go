@@ -120,7 +120,7 @@ var sidecarToggles = []struct{ name, values string }{
 	{"resources", `resources: {requests: {cpu: 1m, memory: 1Gi}, limits: {memory: 1Gi}}`},
 	{"client properties", `{bootstrapServer: "a:1", commandConfig: {existingSecret: client, key: kafka.properties, mountPath: /etc/lso-exporter/kafka}}`},
 	{"user of the pod", `user: null`},
-	{"no scratch volume", `scratchVolume: false`},
+	{"a scratch volume", `scratchVolume: true`},
 	{"variables", `env: [{name: HTTPS_PROXY, value: "http://proxy.example:3128"}]`},
 	{"volumes", `volumeMounts: [{name: lso-exporter, mountPath: /etc/more, readOnly: true}]`},
 }

@@ -69,10 +69,10 @@ func TestNullRemovesAnOptionalValue(t *testing.T) {
 }
 
 // injected renders a chart with one template.
-func injected(t *testing.T, template string) (string, error) {
+func injected(t *testing.T, template string, values ...string) (string, error) {
 	dir := stage(t, application, t.TempDir())
 	writeFile(t, filepath.Join(dir, "templates/deployment.yaml"), template)
-	return runHelm(t, "template --kube-version=1.37.2", dir, minimalSidecar)
+	return runHelm(t, "template --kube-version=1.37.2", dir, append([]string{minimalSidecar}, values...)...)
 }
 
 func TestInject(t *testing.T) {
@@ -103,6 +103,7 @@ spec: {jobTemplate: {spec: {template: {spec: {securityContext: {runAsUser: 10006
 
 // A chart that includes the parts itself gets what inject gives.
 func TestPartsEqualInject(t *testing.T) {
+	const values = `{global: {imagePullSecrets: [shared]}, lso-exporter-sidecar: {scratchVolume: true}}`
 	parts, err := injected(t, `apiVersion: apps/v1
 kind: Deployment
 metadata: {name: a}
@@ -114,6 +115,8 @@ spec:
       annotations:
         {{- include "lso-exporter-sidecar.podAnnotations" . | nindent 8 }}
     spec:
+      imagePullSecrets:
+        {{- include "lso-exporter-sidecar.imagePullSecrets" . | nindent 8 }}
       initContainers:
         {{- include "lso-exporter-sidecar.initContainers" . | nindent 8 }}
       containers:
@@ -122,9 +125,9 @@ spec:
       volumes:
         {{- include "lso-exporter-sidecar.volumes" . | nindent 8 }}
 ---
-{{ include "lso-exporter-sidecar.objects" . }}`)
+{{ include "lso-exporter-sidecar.objects" . }}`, values)
 	whole, wholeErr := injected(t, `{{ define "app" }}{apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {template: {spec: {containers: [{name: a}]}}}}
-{{ end }}{{ include "lso-exporter-sidecar.inject" (list . "app") }}`)
+{{ end }}{{ include "lso-exporter-sidecar.inject" (list . "app") }}`, values)
 	if err != nil || wholeErr != nil || !reflect.DeepEqual(objects(t, parts), objects(t, whole)) {
 		t.Errorf("%v, %v\nparts:\n%s\ninject:\n%s", err, wholeErr, parts, whole)
 	}
@@ -132,9 +135,9 @@ spec:
 
 func TestScratchVolume(t *testing.T) {
 	for values, want := range map[string]struct{ mounts, volumes int }{
-		`{}`:                     {1, 1},
+		`{scratchVolume: true}`:  {1, 1},
 		`{scratchVolume: false}`: {0, 0},
-		`{volumeMounts: [{name: own, mountPath: /tmp}]}`: {1, 0},
+		`{scratchVolume: true, volumeMounts: [{name: own, mountPath: /tmp}]}`: {1, 0},
 	} {
 		for _, files := range []map[string]string{
 			mustRender(t, standalone, "1.37.2", minimal, "volumes: [{name: own, configMap: {name: own}}]", values),
@@ -145,6 +148,34 @@ func TestScratchVolume(t *testing.T) {
 			if strings.Count(text, "mountPath: /tmp") != want.mounts || strings.Count(text, "emptyDir: {}") != want.volumes || evictable != want.volumes {
 				t.Errorf("%s: want %+v in\n%s", values, want, text)
 			}
+		}
+	}
+}
+
+func TestOnlyTheStandaloneChartHasAScratchVolumeByDefault(t *testing.T) {
+	for _, values := range []string{`{}`, `{scratchVolume: null}`} {
+		alone := manifests(mustRender(t, standalone, "1.37.2", minimal, values))
+		beside := manifests(mustRender(t, application, "1.37.2", minimalSidecar, library+": "+values))
+		for _, text := range []string{"emptyDir", "safe-to-evict"} {
+			if !strings.Contains(alone, text) || strings.Contains(beside, text) {
+				t.Errorf("%s: want %s only in the first of\n%s\n%s", values, text, alone, beside)
+			}
+		}
+	}
+}
+
+func TestGlobalPullSecretsFollowThePodsOwn(t *testing.T) {
+	const global = `global: {imagePullSecrets: [plain, {name: named}, own]}`
+	text, err := injected(t, `{{ define "app" }}{apiVersion: apps/v1, kind: Deployment, metadata: {name: a},
+  spec: {template: {spec: {imagePullSecrets: [{name: own}], containers: [{name: a}]}}}}
+{{ end }}{{ include "lso-exporter-sidecar.inject" (list . "app") }}`, global)
+	if err != nil {
+		t.Fatal(err)
+	}
+	alone := only(t, mustRender(t, standalone, "1.37.2", minimal, global, `image: {pullSecrets: [own]}`), "Deployment")
+	for _, deployment := range []object{alone, objects(t, text)["Deployment/a"]} {
+		if got := fmt.Sprint(deployment.at("spec", "template", "spec", "imagePullSecrets")); got != "[map[name:own] map[name:plain] map[name:named]]" {
+			t.Errorf("%s has %s", deployment.text("metadata", "name"), got)
 		}
 	}
 }

@@ -310,10 +310,10 @@ Lists are split, booleans parsed, and alternative expressions joined.
 {{/*
 The name of the emptyDir that holds a repair's backup. Empty if it is disabled, or if the
 user mounts something at /tmp. It has no sizeLimit, because exceeding one evicts the pod.
-Takes the values.
+Takes the values, which lack scratchVolume after an upgrade from 0.6.0 with --reuse-values.
 */}}
 {{- define "lso-exporter-sidecar.scratchVolume" -}}
-{{- $wanted := ne (toString .scratchVolume) "false" -}}
+{{- $wanted := ternary .scratchVolume (include "lso-exporter-sidecar.scratchByDefault" . | eq "true") (kindIs "bool" .scratchVolume) -}}
 {{- range .volumeMounts }}{{ if eq (clean .mountPath) "/tmp" }}{{ $wanted = false }}{{ end }}{{ end -}}
 {{- if $wanted }}scratch-lso-exporter{{ end -}}
 {{- end -}}
@@ -327,6 +327,20 @@ never remove the pod's node. Takes the pod's annotations, which it changes, and 
 {{- with include "lso-exporter-sidecar.scratchVolume" .values -}}
   {{- $_ := set $.annotations $key (list (get $.annotations $key) . | compact | join ",") -}}
 {{- end -}}
+{{- end -}}
+
+{{/*
+The entries of a pod's imagePullSecrets: its own, followed by global.imagePullSecrets. Charts
+write an entry either as NAME or as {name: NAME}, so both are accepted. Takes own and global.
+*/}}
+{{- define "lso-exporter-sidecar.pullSecrets" -}}
+{{- $global := (.global).imagePullSecrets | default list -}}
+{{- if not (kindIs "slice" $global) }}{{ $global = list $global }}{{ end -}}
+{{- $entries := list -}}
+{{- range concat (.own | default list) $global | compact -}}
+  {{- $entries = append $entries (ternary . (dict "name" (toString .)) (kindIs "map" .)) -}}
+{{- end -}}
+{{- with $entries }}{{ uniq . | toYaml }}{{ end -}}
 {{- end -}}
 {{/*
 Fails on a configuration that the exporter would reject, as far as the values show

@@ -22,6 +22,9 @@ sidecar's objects. Takes a list of the root context and the template's name.
     {{- include "lso-exporter-sidecar.allowEviction" (dict "annotations" $annotations "values" (index $root.Values "lso-exporter-sidecar")) -}}
     {{- with $annotations }}{{ $_ := set $metadata "annotations" . }}{{ end -}}
     {{- $_ := set $pod "metadata" $metadata -}}
+    {{- with include "lso-exporter-sidecar.pullSecrets" (dict "own" $pod.spec.imagePullSecrets "global" (index $root.Values "lso-exporter-sidecar").global) -}}
+      {{- $_ := set $pod.spec "imagePullSecrets" (fromYamlArray .) -}}
+    {{- end -}}
     {{- range $key := list "initContainers" "containers" "volumes" -}}
       {{- with include (print "lso-exporter-sidecar." $key) $root | fromYamlArray -}}
         {{- $_ := set $pod.spec $key (concat (get $pod.spec $key | default list) .) -}}

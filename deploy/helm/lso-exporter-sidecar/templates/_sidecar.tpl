@@ -5,6 +5,7 @@ takes its root context and renders nothing if the sidecar is disabled:
   lso-exporter-sidecar.initContainers   entries of spec.initContainers
   lso-exporter-sidecar.containers       entries of spec.containers
   lso-exporter-sidecar.volumes          entries of spec.volumes
+  lso-exporter-sidecar.imagePullSecrets entries of spec.imagePullSecrets
   lso-exporter-sidecar.podLabels        labels of the pods, by which they are scraped
   lso-exporter-sidecar.podAnnotations   annotations of the pods, for the Cluster Autoscaler
   lso-exporter-sidecar.objects          documents: ConfigMap, Secrets, PodMonitor
@@ -54,6 +55,14 @@ exporter mounts them. A missing volume must not keep the pod from starting.
   emptyDir: {}
 {{- end }}
 {{- end -}}
+{{- end -}}
+
+{{/* An emptyDir would change how the application's pod is evicted. */}}
+{{- define "lso-exporter-sidecar.scratchByDefault" }}false{{ end -}}
+
+{{- define "lso-exporter-sidecar.imagePullSecrets" -}}
+{{- $values := index .Values "lso-exporter-sidecar" -}}
+{{- if $values.enabled }}{{ include "lso-exporter-sidecar.pullSecrets" (dict "global" $values.global) }}{{ end -}}
 {{- end -}}
 
 {{- define "lso-exporter-sidecar.podAnnotations" -}}

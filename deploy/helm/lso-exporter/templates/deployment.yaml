@@ -66,11 +66,9 @@ spec:
       serviceAccountName: {{ include "lso-exporter.serviceAccountName" $ }}
       automountServiceAccountToken: false
       enableServiceLinks: false
-      {{- with $.Values.image.pullSecrets }}
+      {{- with include "lso-exporter.pullSecrets" (dict "own" $.Values.image.pullSecrets "global" $.Values.global) }}
       imagePullSecrets:
-        {{- range . }}
-        - name: {{ . }}
-        {{- end }}
+        {{- . | nindent 8 }}
       {{- end }}
       {{- with $.Values.priorityClassName }}
       priorityClassName: {{ . }}
