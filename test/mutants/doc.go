@@ -1,7 +1,9 @@
-// Package mutants measures how many deliberate faults the tests of the alert logic find. A mutant
-// has one operator replaced, and only the tests of its own package may kill it. Run it with
-// "make mutants".
+// Package mutants lists the deliberate faults that the tests do not find. Run it with "make mutants".
+// There is no quota: read the survivors, and add a test for each one that could harm a user.
 //
-// Mutation tools compile each mutant, which takes hours on two cores. Here each package is compiled
-// once: a function gets a copy of its body per mutant, and the variable MUTANT selects one.
+// In the alert logic, a mutant has one operator replaced, and only the tests of its own package may
+// kill it. In internal/recovery, a mutant lacks one condition, and the tests of the commands count too.
+//
+// Mutation tools compile each mutant, which takes hours on two cores. Here all mutants are compiled
+// together, and the variable MUTANT selects one. A mutant runs only with the tests that reach it.
 package mutants
