@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -19,7 +20,14 @@ type intendedCluster struct {
 }
 
 func (i *intendedCluster) add(command *kingpin.CmdClause) {
-	command.Flag("cluster-id", "Fail unless Kafka has this cluster ID.").PlaceHolder("ID").StringVar(&i.id)
+	command.Flag("cluster-id", "Fail unless Kafka has this cluster ID.").PlaceHolder("ID").
+		SetValue(cli.Checked{Flag: "cluster-id", Parse: func(text string) error {
+			if text == "" { // an unset variable must not turn the check off
+				return errors.New("must not be empty: pass Kafka's cluster ID, or remove the flag")
+			}
+			i.id = text
+			return nil
+		}})
 }
 
 func wrongCluster(wanted, found string) error {

@@ -71,7 +71,7 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 		if err != nil {
 			return err
 		}
-		f.given = planFlags(parsed)
+		f.given = withFixedSince(planFlags(parsed), f.Since)
 		f.OtherPrincipal = c.Pod != nil && c.Kafka.Authenticates() && f.operator.credentials == "" && !f.execute
 		f.Unreachable = f.proof.unreachable
 		if f.execute || f.Save {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -24,13 +23,10 @@ func (f *repairFlags) addLocations(command *kingpin.CmdClause) {
 			f.Ranges = append(f.Ranges, r)
 			return err
 		}})
-	command.Flag("since", "Check the transactions that have ended since this RFC 3339 time for a lost marker.").PlaceHolder("TIME").
+	command.Flag("since", "Check the transactions that have ended since this time, or in a period such as 2h, for a lost marker.").PlaceHolder("TIME").
 		SetValue(cli.Checked{Flag: "since", Parse: func(text string) (err error) {
-			f.Since, err = time.Parse(time.RFC3339, text)
-			if err != nil || f.Since.After(time.Now()) {
-				return errors.New("must be a past time with its zone, for example 2026-05-04T13:30:00Z")
-			}
-			return nil
+			f.Since, err = parseSince(text, time.Now())
+			return err
 		}})
 }
 

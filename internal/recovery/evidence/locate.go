@@ -21,43 +21,52 @@ func WindowOver(ctx context.Context, log *logread.Partition, first, last int64) 
 	return Window{From: from, Until: last + 1, MarkedFrom: first}, err
 }
 
-// WindowSince selects the transactions that can have lost a marker since a time.
+// WindowSince selects the transactions that have ended since a time, and that can have lost a marker.
 func WindowSince(ctx context.Context, log *logread.Partition, since time.Time) (Window, error) {
-	w, last, err := windowAfter(ctx, log, since.UnixMilli())
-	if err != nil || last == nil || w.Empty() {
+	w, err := windowAfter(ctx, log, since.UnixMilli())
+	if err != nil || w.Empty() {
 		return w, err
 	}
-	earlier, _, err := windowAfter(ctx, log, last.MaxTimestamp-longestTransaction.Milliseconds())
-	w.From = min(w.From, max(earlier.From, log.LogStart))
+	start, err := startOfCommitted(ctx, log, w.MarkedFrom, since)
+	w.From = min(w.From, start)
 	return w, err
 }
 
 // Window selects the transactions of a trace in another partition.
 func (t Trace) Window(ctx context.Context, log *logread.Partition) (Window, error) {
-	w, _, err := windowAfter(ctx, log, t.beganMs)
-	if t.endedMs > 0 {
-		w.UntilMs = t.endedMs + maxSkewMs
-	}
+	w, err := WindowSince(ctx, log, time.UnixMilli(t.beganMs))
+	w.UntilMs = t.untilMs()
 	return w, err
 }
 
-// windowAfter selects what follows the last marker before a time, and returns that marker or nil.
-// Losing a marker takes a leader change, so the window ends where the current leader epoch begins.
-func windowAfter(ctx context.Context, log *logread.Partition, ms int64) (w Window, last *logread.Batch, err error) {
+// untilMs returns the value of Window.UntilMs for a trace.
+func (t Trace) untilMs() int64 {
+	if t.endedMs == 0 {
+		return 0
+	}
+	return t.endedMs + maxSkewMs
+}
+
+// windowAfter selects the log from a time on, and the aborted and open transactions that reach into it.
+// A marker has a broker's timestamp, so no marker of that period precedes the window, whatever the
+// producers' timestamps are. Losing a marker takes a leader change, so the window ends where the
+// current leader epoch begins.
+func windowAfter(ctx context.Context, log *logread.Partition, ms int64) (Window, error) {
 	if log.LeaderEpoch() == 0 {
-		return Window{}, nil, nil
+		return Window{}, nil
 	}
-	last, err = log.MarkerBefore(ctx, ms-maxSkewMs)
+	first, err := log.OffsetAt(ctx, ms-maxSkewMs)
+	if idle := min(first, log.LastStable) >= log.HighWatermark && first > log.LogStart; err != nil || idle {
+		return Window{}, err
+	}
+	w, err := WindowOver(ctx, log, first, log.HighWatermark-1)
 	if err != nil {
-		return Window{}, nil, err
+		return Window{}, err
 	}
-	first := int64(0)
-	if last != nil {
-		first = last.FirstOffset + 1
-	}
-	w, err = WindowOver(ctx, log, first, log.HighWatermark-1)
-	w.LeaderEpoch = log.LeaderEpoch()
-	return w, last, err
+	deleted, err := log.DeletedFrom(ctx, first) // nothing dates those records, so they can be from the period
+	w.From = min(w.From, deleted)
+	w.gapsFrom, w.LeaderEpoch = w.From, log.LeaderEpoch()
+	return w, err
 }
 
 // Empty reports whether the window selects nothing.

@@ -140,20 +140,19 @@ func (c *stateScan) collect(b *logread.Batch) error {
 		return err
 	}
 	for _, r := range slices.Backward(records) {
-		var key kmsg.TxnMetadataKey
-		if key.ReadFrom(r.Key) != nil || key.Version != 0 || r.Value == nil {
-			continue
+		id, v, err := parseState(r)
+		if err != nil {
+			return err
 		}
-		v := kmsg.NewTxnMetadataValue()
-		if v.ReadFrom(r.Value) != nil || v.Version < 0 || v.Version > 1 {
-			return fmt.Errorf("the record at offset %d has an unsupported format", r.Offset)
+		if id == "" {
+			continue
 		}
 		for _, producer := range slices.Compact([]int64{v.ProducerID, v.PreviousProducerID}) {
 			s := c.left[producer]
-			if s == nil || s.id != "" && s.id != key.TransactionalID {
+			if s == nil || s.id != "" && s.id != id {
 				continue
 			}
-			s.id = key.TransactionalID
+			s.id = id
 			before := len(s.history)
 			more := s.add(proof.State{
 				Offset: r.Offset, CoordinatorEpoch: b.PartitionLeaderEpoch, ProducerEpoch: v.ProducerEpoch, State: v.State,
@@ -169,15 +168,34 @@ func (c *stateScan) collect(b *logread.Batch) error {
 	return nil
 }
 
-// partitions returns a record's partitions. A producer's transactions mostly have the same
-// ones, so its recent records share their list.
-func (s *search) partitions(topics []kmsg.TxnMetadataValueTopic) []logread.TopicPartition {
+// parseState decodes a record of the coordinators' log. The ID is empty for a tombstone, and for a
+// record of another type.
+func parseState(r logread.Record) (transactionalID string, v kmsg.TxnMetadataValue, err error) {
+	var key kmsg.TxnMetadataKey
+	if key.ReadFrom(r.Key) != nil || key.Version != 0 || r.Value == nil {
+		return "", v, nil
+	}
+	v = kmsg.NewTxnMetadataValue()
+	if v.ReadFrom(r.Value) != nil || v.Version < 0 || v.Version > 1 {
+		return "", v, fmt.Errorf("the record at offset %d has an unsupported format", r.Offset)
+	}
+	return key.TransactionalID, v, nil
+}
+
+func partitionsOf(topics []kmsg.TxnMetadataValueTopic) []logread.TopicPartition {
 	var list []logread.TopicPartition
 	for _, t := range topics {
 		for _, number := range t.Partitions {
 			list = append(list, logread.TopicPartition{Topic: t.Topic, Number: number})
 		}
 	}
+	return list
+}
+
+// partitions returns a record's partitions. A producer's transactions mostly have the same
+// ones, so its recent records share their list.
+func (s *search) partitions(topics []kmsg.TxnMetadataValueTopic) []logread.TopicPartition {
+	list := partitionsOf(topics)
 	const recent = 8 // records: about two transactions
 	for _, r := range s.history[max(0, len(s.history)-recent):] {
 		if slices.Equal(r.Partitions, list) {

@@ -29,6 +29,8 @@ type Window struct {
 	// Limits bound the scan and the decisions on its suspects.
 	Limits Limits
 
+	// gapsFrom is the offset from which deleted records count as a gap.
+	gapsFrom int64
 	// begun has the stretches that were open when an earlier scan stopped at From.
 	begun []*Stretch
 }
@@ -56,6 +58,11 @@ type Scan struct {
 	Gap bool
 	// Rest is the part of the window that the read limit left unread, or nil.
 	Rest *Window
+	// Transactional reports that the scan has seen a transactional batch or a marker.
+	Transactional bool
+
+	// firstGaps has the first deleted offset before a batch of each leader epoch.
+	firstGaps map[int32]int64
 }
 
 // Scan reads the window, and continues to the markers of its transactions. What it has found stays
@@ -73,7 +80,8 @@ func (w Window) Scan(ctx context.Context, log *logread.Partition) (found Scan, e
 		if err != nil {
 			return found, err
 		}
-		found.Gap = found.Gap || w.From < min(b.FirstOffset, w.Until)
+		found.noteGap(w, b.FirstOffset, b.PartitionLeaderEpoch)
+		found.Transactional = found.Transactional || b.Transactional()
 		w.From = b.LastOffset() + 1
 		if w.endsAt(b) {
 			w.Until = min(w.Until, b.FirstOffset)
@@ -95,7 +103,7 @@ func (w Window) Scan(ctx context.Context, log *logread.Partition) (found Scan, e
 			break
 		}
 	}
-	found.Gap = found.Gap || w.From < w.Until
+	found.noteGap(w, w.Until, log.LeaderEpoch())
 	found.Open = oldestFirst(open)
 	return found, nil
 }

@@ -2,9 +2,12 @@ package logread
 
 import (
 	"context"
+	"errors"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/collector"
 )
 
 // EpochEnd is the offset after a leader epoch's last record, or the reason why it is unknown.
@@ -33,6 +36,23 @@ func (c *Cluster) EpochEnds(ctx context.Context, epochs map[TopicPartition]int32
 		}
 	}
 	return found
+}
+
+// EpochStart returns the offset at which a leader epoch began, or -1 if the leader does not say. The
+// leader forgets the epochs of deleted records, so the log start offset means "there or earlier".
+func (p *Partition) EpochStart(ctx context.Context, epoch int32) (offset int64, err error) {
+	if epoch == 0 {
+		return 0, nil
+	}
+	err = p.cluster.Retry(ctx, func() error {
+		end := p.cluster.EpochEnds(ctx, map[TopicPartition]int32{p.TopicPartition: epoch - 1})[p.TopicPartition]
+		if errors.Is(end.Err, collector.ErrAPIMissing) {
+			end = EpochEnd{Offset: -1}
+		}
+		offset = end.Offset
+		return end.Err
+	})
+	return offset, err
 }
 
 func (c *Cluster) epochRequest(partitions []TopicPartition, epochs map[TopicPartition]int32) *kmsg.OffsetForLeaderEpochRequest {

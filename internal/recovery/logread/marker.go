@@ -75,18 +75,18 @@ func (p *Partition) AbortedFrom(ctx context.Context, offset int64) (int64, error
 	return max(from, p.LogStart), err
 }
 
-// MarkerBefore returns a marker that was written before a time, and that precedes every marker written
-// since. It returns nil if the log has none. Only markers date a log, because their timestamps are a
-// broker's.
-func (p *Partition) MarkerBefore(ctx context.Context, ms int64) (*Batch, error) {
-	offset, err := p.OffsetAt(ctx, ms)
-	if err != nil {
-		return nil, err
+// AbortedStarts returns, by producer ID, the start offsets of the aborted transactions that span an
+// offset. The leader still knows a start that retention has deleted. It lists none from the LSO on.
+func (p *Partition) AbortedStarts(ctx context.Context, offset int64) (map[int64]int64, error) {
+	if offset >= p.LastStable {
+		return nil, nil
 	}
-	for b, err := range p.HeadersBefore(ctx, offset, Unlimited()) {
-		if err != nil || b.Marker != "" {
-			return b, err
+	result, err := p.fetchAs(ctx, offset, readCommitted)
+	starts := make(map[int64]int64)
+	for _, t := range result.AbortedTransactions {
+		if t.FirstOffset <= offset {
+			starts[t.ProducerID] = t.FirstOffset
 		}
 	}
-	return nil, nil
+	return starts, err
 }

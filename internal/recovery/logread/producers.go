@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -177,20 +179,47 @@ func (c *Cluster) Leads(broker int32, tp TopicPartition) bool {
 // VerifiesPartitions reports whether every broker rejects a transactional write to a partition
 // that the transaction has not added. It is false if that cannot be determined.
 func (c *Cluster) VerifiesPartitions(ctx context.Context) bool {
-	const setting = "transaction.partition.verification.enable"
 	for _, broker := range c.brokers {
-		resp, err := request[*kmsg.DescribeConfigsResponse](ctx, c.Source, broker, &kmsg.DescribeConfigsRequest{Version: 4, Resources: []kmsg.DescribeConfigsRequestResource{
-			{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: fmt.Sprint(broker), ConfigNames: []string{setting}},
-		}})
-		if err != nil || len(resp.Resources) != 1 || !slices.ContainsFunc(resp.Resources[0].Configs, func(entry kmsg.DescribeConfigsResponseResourceConfig) bool {
-			// A value that was set at run time may be the operator's response to this very hang.
-			dynamic := entry.Source == kmsg.ConfigSourceDynamicBrokerConfig || entry.Source == kmsg.ConfigSourceDynamicDefaultBrokerConfig
-			return entry.Name == setting && !dynamic && entry.Value != nil && *entry.Value == "true"
-		}) {
+		value, source := c.brokerSetting(ctx, broker, "transaction.partition.verification.enable")
+		// A value that was set at run time may be the operator's response to this very hang.
+		dynamic := source == kmsg.ConfigSourceDynamicBrokerConfig || source == kmsg.ConfigSourceDynamicDefaultBrokerConfig
+		if dynamic || value != "true" {
 			return false
 		}
 	}
 	return len(c.brokers) > 0
+}
+
+// ProducerExpiration returns how long every leader remembers an idle producer. If a broker does not
+// report its setting, known is false, and Kafka's default stands in for it.
+func (c *Cluster) ProducerExpiration(ctx context.Context) (shortest time.Duration, known bool) {
+	const kafkaDefault = 24 * time.Hour
+	shortest, known = math.MaxInt64, true
+	for _, broker := range c.brokers {
+		value, _ := c.brokerSetting(ctx, broker, "producer.id.expiration.ms")
+		expiration, err := time.ParseDuration(value + "ms")
+		if err != nil {
+			expiration, known = kafkaDefault, false
+		}
+		shortest = min(shortest, expiration)
+	}
+	return shortest, known
+}
+
+// brokerSetting returns an empty value if the setting cannot be read.
+func (c *Cluster) brokerSetting(ctx context.Context, broker int32, name string) (value string, source kmsg.ConfigSource) {
+	resp, err := request[*kmsg.DescribeConfigsResponse](ctx, c.Source, broker, &kmsg.DescribeConfigsRequest{Version: 4, Resources: []kmsg.DescribeConfigsRequestResource{
+		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: fmt.Sprint(broker), ConfigNames: []string{name}},
+	}})
+	if err != nil || len(resp.Resources) != 1 {
+		return "", kmsg.ConfigSourceUnknown
+	}
+	for _, entry := range resp.Resources[0].Configs {
+		if entry.Name == name && entry.Value != nil {
+			return *entry.Value, entry.Source
+		}
+	}
+	return "", kmsg.ConfigSourceUnknown
 }
 
 // LeaderEpoch returns the partition's latest known leader epoch, or -1.

@@ -1,11 +1,11 @@
 package repair
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
@@ -51,6 +51,7 @@ func (p *Plan) searchEnded(ctx context.Context, cluster *logread.Cluster, partit
 	if len(s.named)+len(s.related) == 0 {
 		p.unselected = s.occupied
 	}
+	p.warnOfGaps()
 	return s
 }
 
@@ -66,12 +67,20 @@ func (s *search) scanRange(ctx context.Context, r Range) error {
 	if max(r.First, last) >= log.HighWatermark {
 		return fmt.Errorf("the log ends before offset %d: check the offsets and the cluster, or whether the log was truncated", log.HighWatermark)
 	}
-	w, err := evidence.WindowOver(ctx, log, r.First, max(r.First, last))
+	if !bounded {
+		if last, err = retainedStart(ctx, log, r.First); err != nil {
+			return err
+		}
+	}
+	w, err := evidence.WindowOver(ctx, log, r.First, last)
 	if err != nil {
 		return err
 	}
 	w.Hung = !bounded
 	found, err := w.Scan(ctx, log)
+	if err == nil {
+		_, err = found.RecoverStarts(ctx, log)
+	}
 	selected := func(x *evidence.Stretch) bool { return bounded || x.Key().StartOffset == r.First }
 	switch {
 	case err != nil:
@@ -88,6 +97,27 @@ func (s *search) scanRange(ctx context.Context, r Range) error {
 	return nil
 }
 
+// retainedStart returns the offset at which a scan finds the transaction with a start offset. The two
+// differ if retention has deleted the first records of an aborted transaction.
+func retainedStart(ctx context.Context, log *logread.Partition, start int64) (int64, error) {
+	if start >= log.LogStart {
+		return start, nil
+	}
+	starts, err := log.AbortedStarts(ctx, log.LogStart)
+	for producer, offset := range starts {
+		if offset != start {
+			continue
+		}
+		for b, err := range log.BatchesOf(ctx, producer, log.LogStart, logread.Unlimited()) {
+			if err != nil {
+				return start, err
+			}
+			return b.FirstOffset, nil
+		}
+	}
+	return start, err
+}
+
 // refuseEmptySelection fails a plan that is empty only because the other flags exclude the named records.
 func (p *Plan) refuseEmptySelection() {
 	if len(p.Transactions)+len(p.Unresolved)+len(p.Unchecked) > 0 || p.request.selectors() == 0 {
@@ -99,27 +129,6 @@ func (p *Plan) refuseEmptySelection() {
 }
 
 var errDeleted = errors.New("retention or compaction has deleted records, so Kafka cannot show whether they were delivered: restore a backup if one has them, or compare the topic with the application's log")
-
-func (s *search) scanSince(ctx context.Context, partitions []logread.TopicPartition) {
-	since := func(ctx context.Context, log *logread.Partition) (evidence.Window, error) {
-		return evidence.WindowSince(ctx, log, s.plan.request.Since)
-	}
-	producers := s.cluster.Producers(ctx, partitions...)
-	for _, tp := range partitions {
-		if recent := time.Since(s.plan.request.Since) < producerExpiration; recent && producers[tp].Err == nil && !producers[tp].Transactional() {
-			continue
-		}
-		suspects, err := s.scan(ctx, tp, since, func(*evidence.Stretch) bool { return true })
-		s.named = append(s.named, suspects...)
-		if err != nil {
-			s.plan.unchecked(tp, err)
-		}
-	}
-}
-
-// producerExpiration is Kafka's default for producer.id.expiration.ms. After it, a leader no longer
-// shows that a partition had transactions.
-const producerExpiration = 24 * time.Hour
 
 // scanRelated follows the named transactions that have lost a marker to their other partitions, which
 // another shard may watch. The coordinator's log names them, and the leaders do once it is compacted.
@@ -167,31 +176,55 @@ func (s *search) follow(ctx context.Context, trace evidence.Trace, tp logread.To
 		s.plan.warn("The transaction's partitions outside the selection were not checked for undelivered records.")
 		return
 	}
-	suspects, err := s.scan(ctx, tp, trace.Window, trace.Leads)
-	s.related = append(s.related, suspects...)
+	found, err := s.scan(ctx, tp, trace.Window, trace.Leads)
+	s.related = append(s.related, found.suspects...)
 	switch {
-	case errors.Is(err, errDeleted): // Kafka Streams deletes its repartition records all the time
-		s.plan.warn("Producer %d also wrote to %s, where Kafka has deleted records of that time. Those were not checked.", trace.ProducerID, tp)
 	case err != nil && !s.cluster.Absent(ctx, tp.Topic):
 		s.plan.unchecked(tp, err)
+	case found.gap != noGap: // Kafka Streams deletes its repartition records all the time
+		s.plan.partlyChecked(tp, fmt.Sprintf("Producer %d also wrote there.", trace.ProducerID))
 	}
 }
 
+// gap is what the deleted records of a window can hide.
+type gap int
+
+const (
+	noGap gap = iota
+	// gapWithinEpoch: the leader did not change among the deleted records, or directly after them.
+	gapWithinEpoch
+	// gapAtElection: the deleted records can have been open when the leader changed.
+	gapAtElection
+)
+
+// findings are the result of scanning one partition.
+type findings struct {
+	suspects      []*evidence.Stretch
+	gap           gap
+	transactional bool
+}
+
 // scan returns the selected suspects in a partition's window. They stay valid after an error.
-func (s *search) scan(ctx context.Context, tp logread.TopicPartition, locate func(context.Context, *logread.Partition) (evidence.Window, error), selected func(*evidence.Stretch) bool) ([]*evidence.Stretch, error) {
+func (s *search) scan(ctx context.Context, tp logread.TopicPartition, locate func(context.Context, *logread.Partition) (evidence.Window, error), selected func(*evidence.Stretch) bool) (findings, error) {
 	log, err := s.cluster.Partition(ctx, tp)
 	if err != nil {
-		return nil, err
+		return findings{}, err
 	}
 	w, err := locate(ctx, log)
 	if err != nil || w.Empty() {
-		return nil, err
+		return findings{}, err
 	}
-	found, err := w.Scan(ctx, log)
-	if err == nil && found.Gap {
-		err = errDeleted
+	found, scanErr := w.Scan(ctx, log)
+	startDeleted, startErr := found.RecoverStarts(ctx, log)
+	elected, electionErr := found.ElectedInGap(ctx, log)
+	result := findings{suspects: s.collect(found, w, selected), transactional: found.Transactional}
+	switch {
+	case elected, startDeleted:
+		result.gap = gapAtElection
+	case found.Gap:
+		result.gap = gapWithinEpoch
 	}
-	return s.collect(found, w, selected), err
+	return result, cmp.Or(scanErr, startErr, electionErr)
 }
 
 // collect returns the new, selected suspects of a scan. An open transaction that can have lost a marker

@@ -149,6 +149,8 @@ type Plan struct {
 
 	// unselected are the named ranges with a transaction, if the selection has none of them.
 	unselected []Range
+	// gaps has the partitions whose deleted records are only a warning, by the remark on them.
+	gaps map[string][]string
 
 	request Request
 	live    int // selected open transactions that were not examined

@@ -21,13 +21,13 @@ type Range struct {
 }
 
 // rangeSyntax allows 18 digits, so that arithmetic on an offset cannot overflow.
-var rangeSyntax = regexp.MustCompile(`^(.+):(\d{1,9}):(\d{1,18})(?:-(\d{1,18}))?$`)
+var rangeSyntax = regexp.MustCompile(`^([^:,\s]+):(\d{1,9}):(\d{1,18})(?:-(\d{1,18}))?$`)
 
 // ParseRange parses TOPIC:PARTITION:FIRST or TOPIC:PARTITION:FIRST-LAST.
 func ParseRange(text string) (Range, error) {
 	parts := rangeSyntax.FindStringSubmatch(text)
 	if parts == nil {
-		return Range{}, errors.New("must be TOPIC:PARTITION:FIRST-LAST or TOPIC:PARTITION:START, for example orders:3:100-199")
+		return Range{}, errors.New("must be TOPIC:PARTITION:FIRST-LAST or TOPIC:PARTITION:START, for example orders:3:100-199; repeat the flag for several ranges")
 	}
 	number := func(digits string) int64 {
 		n, _ := strconv.ParseInt(digits, 10, 64) // the syntax has checked them

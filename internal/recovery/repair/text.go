@@ -38,7 +38,7 @@ func (p *Plan) Text() string {
 		})
 		p.writeGroup(&out, group)
 	}
-	unexamined := slices.Concat(p.Unchecked, p.Unread)
+	unexamined := slices.Concat(p.uncheckedByReason(), p.Unread)
 	writeList(&out, "Not examined: %s.\n", unexamined)
 	if slices.ContainsFunc(unexamined, func(text string) bool { return strings.Contains(text, logread.ErrNoAccess.Error()) }) {
 		fmt.Fprintf(&out, "To examine them, %s.\n", otherPrincipal)
@@ -48,7 +48,7 @@ func (p *Plan) Text() string {
 		fmt.Fprintf(&out, "Left alone because they are live: %d. Run diagnose to see whether one continues the records of a hanging transaction.\n", p.live)
 	}
 	if len(p.Transactions)+len(p.Unread)+len(p.Unchecked)+len(p.Unresolved) == 0 && p.ProofErr() == nil {
-		out.WriteString(p.request.nothingFound())
+		out.WriteString(p.nothingFound())
 	}
 	return out.String()
 }
@@ -62,13 +62,15 @@ func writeList(out *strings.Builder, format string, lines []string) {
 	}
 }
 
-// nothingFound explains an empty plan of which every check is complete. It says what was checked.
-func (req Request) nothingFound() string {
-	switch {
+// nothingFound explains an empty plan in which no check has failed. It says what was checked.
+func (p *Plan) nothingFound() string {
+	switch req := p.request; {
 	case req.AcceptLoss:
 		return "Nothing to accept: no undelivered records are known in the selection. If an alert reports some, pass its --range and --proof.\n"
 	case req.Save:
 		return "Nothing to save: no open transaction was found in the selection.\n"
+	case len(p.Warnings) > 0:
+		return "Nothing to repair among the records that were checked. The warnings above say what was not checked.\n"
 	case req.StartOffset.IsKnown():
 		start, _ := req.StartOffset.Get()
 		return fmt.Sprintf("Nothing to repair: no transaction is open at offset %d, and none of its records there awaits delivery. Remove --start-offset to look for later ones.\n", start)

@@ -3,7 +3,6 @@ package repair
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
@@ -110,20 +109,6 @@ func (p *Plan) addUnresolved(u Unresolved, records ledger.Spans) {
 	for _, span := range records {
 		u.FirstOffset, u.LastOffset = span.First, span.Last
 		p.Unresolved = append(p.Unresolved, u)
-	}
-}
-
-// unchecked records that some records could not be judged.
-func (p *Plan) unchecked(records fmt.Stringer, err error) {
-	text := fmt.Sprintf("%s cannot be judged: %v", records, err)
-	if !slices.Contains(p.Unchecked, text) {
-		p.Unchecked = append(p.Unchecked, text)
-	}
-}
-
-func (p *Plan) warn(format string, a ...any) {
-	if text := fmt.Sprintf(format, a...); !slices.Contains(p.Warnings, text) {
-		p.Warnings = append(p.Warnings, text)
 	}
 }
 
