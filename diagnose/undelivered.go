@@ -3,6 +3,7 @@ package diagnose
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
@@ -52,8 +53,13 @@ func (r *reporter) adviseOnDoubts(out *Condition, c *condition.Condition) {
 	check := condition.DoubtsBehind(r.view, c.Subject)
 	check.Doubts = r.doubtsBehind(c)
 	step, command := r.commands().CheckOutage(check)
-	out.NextStep, out.Commands = step, []string{command}
-	out.Headline += condition.CountUnchecked(r.view, c.Subject)
+	out.NextStep = step
+	if command != "" {
+		out.Commands = []string{command}
+	}
+	summary, impact := condition.DescribeOutage(r.view, c.Subject)
+	out.Headline = strings.Replace(out.Headline, c.Kind.Summary, summary, 1)
+	out.Meaning = []string{impact, c.Detail}
 }
 
 // unfinishedCheck returns why the check after an outage keeps the selection from being healthy, or "".

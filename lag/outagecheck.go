@@ -7,7 +7,7 @@ type OutageResult string
 
 // The results, worst first.
 const (
-	// OutageDamaged: some records got a marker that contradicts their transaction.
+	// OutageDamaged: some records got a marker that contradicts their transaction, or an election removed them.
 	OutageDamaged OutageResult = "damaged"
 	// OutageUnchecked: a marker may be lost, and the outcome could not be read.
 	OutageUnchecked OutageResult = "unchecked"
@@ -35,7 +35,8 @@ type OutageCheck struct {
 	PendingTopics []string
 	// Unlisted means that Doubts does not locate all unchecked records.
 	Unlisted bool
-	// Doubts are the first ranges that could not be checked. DoubtedAt is when the last was found.
+	// Doubts are the first ranges that could not be checked, after those that were removed.
+	// DoubtedAt is when the last was found.
 	Doubts    []Doubt
 	DoubtedAt time.Time
 }
@@ -66,4 +67,6 @@ type Doubt struct {
 	First     Offset        `json:"first_offset"`
 	Last      Offset        `json:"last_offset"`
 	Reason    OutcomeReason `json:"reason"`
+	// Removed means proof that an unclean election has removed these offsets. Other records can have them now.
+	Removed bool `json:"removed,omitempty"`
 }

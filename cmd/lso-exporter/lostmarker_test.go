@@ -253,10 +253,14 @@ func TestATransactionBeyondTheReadLimit(t *testing.T) {
 }
 
 func TestAnUncleanElectionIsNotIntact(t *testing.T) {
-	for name, c := range map[string]struct{ beforeOutage, outage time.Duration }{
-		"after an outage":                   {20 * time.Second, 20 * time.Second},
-		"between two sweeps":                {20 * time.Second, 0},
-		"of records that no sweep has seen": {time.Second, 20 * time.Second},
+	const removed = "The election removed offsets 0 to 2 of orders-0."
+	for name, c := range map[string]struct {
+		beforeOutage, outage  time.Duration
+		title, detail, result string
+	}{
+		"after an outage":                   {20 * time.Second, 20 * time.Second, "has lost", removed, "damaged"},
+		"between two sweeps":                {20 * time.Second, 0, "has lost", removed, "damaged"},
+		"of records that no sweep has seen": {time.Second, 20 * time.Second, "may have lost", "Not checked: orders-0 at offsets 0 to", "unchecked"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inDirectory(t, func(t *testing.T) {
@@ -271,9 +275,13 @@ func TestAnUncleanElectionIsNotIntact(t *testing.T) {
 				n.electUncleanly()
 				n.must(n.cluster.Start(2))
 				n.produce("orders", 0, 10) // the high watermark passes its old value
-				n.exporter.mustReport("Unchecked: Not checked: orders-0 at offsets 0 to")
-				n.command(1, "diagnose --exporter "+n.exporter.base, "(truncated)", "outage: unchecked", "unclean election")
-				n.command(0, n.exporter.alertCommands()[0], "OFFSETS")
+				title := "orders-0 " + c.title + " records in an unclean election"
+				n.exporter.mustReport("Unchecked: " + c.detail)
+				n.exporter.awaitText("/api/v1/incidents", `"exactly_once":{"result":"`+c.result)
+				texts := n.exporter.awaitText("/api/v1/alerts", title) + n.command(1, "diagnose --exporter "+n.exporter.base, title, c.detail)
+				if strings.Contains(texts, "lso-exporter inspect") {
+					t.Errorf("a command lists the new records in place of the lost ones:\n%s", texts)
+				}
 			})
 		})
 	}

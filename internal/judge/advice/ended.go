@@ -44,9 +44,9 @@ func partsOf(ends []lag.EndedHang) (parts []Transaction) {
 const FinishCheck = "Finish the check with this dry run, which prints the next steps."
 
 // CheckOutage returns the step and the command for what the check after an outage has left in doubt. No
-// command finds records that an election has removed.
+// command finds records that an election has removed, so the command is empty if only those are left.
 func (c Commands) CheckOutage(check lag.OutageCheck) (step, command string) {
-	const truncated = "No repair finds records that an unclean election has removed: compare the truncated partitions with the application's log."
+	const truncated = "No repair finds records that an unclean election has removed: compare the truncated partitions with the application's log, and produce the missing records again."
 	var ranges []Flag
 	var topics []string
 	for _, d := range check.Doubts {
@@ -58,7 +58,7 @@ func (c Commands) CheckOutage(check lag.OutageCheck) (step, command string) {
 	step = FinishCheck
 	switch {
 	case len(ranges) == 0 && !check.Unlisted:
-		return truncated, c.Line("inspect", Listing(check.Doubts[0])...)
+		return truncated, ""
 	case len(ranges) < len(check.Doubts):
 		step = truncated + " " + step
 	}

@@ -22,15 +22,15 @@ func TestTheCommandAfterAnOutageCoversEveryDoubt(t *testing.T) {
 		warns   bool // of an unclean election
 	}{
 		"one range":             {lag.OutageCheck{Doubts: []lag.Doubt{unread}}, "repair --range=orders:0:3-5", false},
-		"two ranges":            {lag.OutageCheck{Doubts: []lag.Doubt{unread, many[1]}}, "repair --range=orders:0:3-5 --range=orders:1:0", false},
+		"two ranges":            {lag.OutageCheck{Doubts: []lag.Doubt{unread, many[1]}}, "repair --range=orders:0:3-5 --range=orders:1:0-0", false},
 		"too many ranges":       {lag.OutageCheck{Doubts: many}, "repair --topic=orders" + since, false},
 		"unlisted partitions":   {lag.OutageCheck{Doubts: []lag.Doubt{unread}, Unlisted: true}, "repair --all" + since, false},
-		"only a truncation":     {lag.OutageCheck{Doubts: []lag.Doubt{truncated}}, "inspect --topic=ledger", true},
+		"only a truncation":     {lag.OutageCheck{Doubts: []lag.Doubt{truncated}}, "", true},
 		"a truncation and more": {lag.OutageCheck{Doubts: []lag.Doubt{truncated, unread}}, "repair --range=orders:0:3-5", true},
 	} {
 		c.check.LastRead = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 		step, command := Commands{}.CheckOutage(c.check)
-		if !strings.HasPrefix(command, "lso-exporter "+c.command) || strings.Contains(step, "unclean election") != c.warns {
+		if strings.TrimPrefix(command, "lso-exporter ") != c.command || strings.Contains(step, "unclean election") != c.warns {
 			t.Errorf("%s: %s Run: %s", name, step, command)
 		}
 	}

@@ -1,6 +1,10 @@
 package alert
 
-import "github.com/lso-exporter/lso-exporter/internal/judge/condition"
+import (
+	"cmp"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+)
 
 // Only an exporter's memory keeps these alerts firing.
 const (
@@ -51,8 +55,10 @@ func (w *writer) writeUnchecked(t *Text, c *condition.Condition) {
 }
 
 func (w *writer) writeOutageUnchecked(t *Text, c *condition.Condition) {
-	t.Title += condition.CountUnchecked(w.view, c.Subject)
-	t.Step, t.Command = w.commands().CheckOutage(condition.DoubtsBehind(w.view, c.Subject))
+	summary, _ := condition.DescribeOutage(w.view, c.Subject)
+	step, command := w.commands().CheckOutage(condition.DoubtsBehind(w.view, c.Subject))
+	t.Title, t.Step = title(c.Subject, summary), step
+	t.Command = cmp.Or(command, t.Command)
 	t.warn(endsByItself)
 }
 

@@ -103,28 +103,49 @@ func DoubtsBehind(view *lag.View, subject Subject) (sum lag.OutageCheck) {
 	return sum
 }
 
-// CountUnchecked continues the title of a condition of the kind OutageUnchecked, which names one partition.
-func CountUnchecked(view *lag.View, subject Subject) string {
-	if n := DoubtsBehind(view, subject).Unchecked; n > 1 {
-		return fmt.Sprintf(", and is 1 of %d unchecked partitions", n)
+// DescribeOutage returns what replaces the Summary and the Impact of a condition of the kind
+// OutageUnchecked. The summary is about the condition's own partition, and counts the others.
+func DescribeOutage(view *lag.View, subject Subject) (summary, impact string) {
+	check := DoubtsBehind(view, subject)
+	own := slices.DeleteFunc(check.Doubts, func(d lag.Doubt) bool { return OfPartition(d.Topic, d.Partition) != subject })
+	summary, impact = OutageUnchecked.Summary, OutageUnchecked.Impact
+	others := "unchecked"
+	switch {
+	case slices.ContainsFunc(own, func(d lag.Doubt) bool { return d.Removed }):
+		summary, others = "has lost records in an unclean election", "affected"
+		impact = "Kafka had acknowledged the records, and no longer has them. New records take their offsets."
+	case !slices.ContainsFunc(own, func(d lag.Doubt) bool { return d.Reason != lag.OutcomeTruncated }):
+		summary = "may have lost records in an unclean election"
 	}
-	return ""
+	if check.Unchecked > 1 {
+		summary += fmt.Sprintf(", and is 1 of %d %s partitions", check.Unchecked, others)
+	}
+	return summary, impact
 }
 
 func describeDoubts(doubts []lag.Doubt) string {
 	const most = 3 // a label has no room for more
-	var ranges []string
+	var removed, unchecked, sentences []string
 	for _, d := range doubts[:min(len(doubts), most)] {
-		ranges = append(ranges, fmt.Sprintf("%s-%d at offsets %d to %d (%s)", text(d.Topic), d.Partition, d.First, d.Last, d.Reason))
+		if d.Removed {
+			removed = append(removed, fmt.Sprintf("offsets %d to %d of %s-%d", d.First, d.Last, text(d.Topic), d.Partition))
+		} else {
+			unchecked = append(unchecked, fmt.Sprintf("%s-%d at offsets %d to %d (%s)", text(d.Topic), d.Partition, d.First, d.Last, d.Reason))
+		}
 	}
-	detail := "Not checked: " + strings.Join(ranges, ", ") + "."
-	if len(doubts) > most {
-		detail += " The outage's incident has more."
+	if len(removed) > 0 {
+		sentences = append(sentences, "The election removed "+strings.Join(removed, ", ")+".")
 	}
 	if slices.ContainsFunc(doubts, func(d lag.Doubt) bool { return d.Reason == lag.OutcomeNotAuthorized }) {
-		detail = "The check needs the Read ACL on the topics and on __transaction_state. " + detail
+		sentences = append(sentences, "The check needs the Read ACL on the topics and on __transaction_state.")
 	}
-	return detail
+	if len(unchecked) > 0 {
+		sentences = append(sentences, "Not checked: "+strings.Join(unchecked, ", ")+".")
+	}
+	if len(doubts) > most {
+		sentences = append(sentences, "The outage's incident has more.")
+	}
+	return strings.Join(sentences, " ")
 }
 
 // EndedBehind returns the ended hangs behind a condition, oldest first.

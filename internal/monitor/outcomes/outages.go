@@ -38,6 +38,8 @@ type check struct {
 	// claims follow the transactions that hang, or that got a wrong marker.
 	claims  []*claim
 	doubted bool
+	// truncated means proof that an election has removed records.
+	truncated bool
 }
 
 type checkState int
@@ -171,7 +173,7 @@ func (c *check) has(results ...lag.HangResult) bool {
 
 func (c *check) result() lag.OutageResult {
 	switch {
-	case c.has(lag.HangExposed, lag.HangUndelivered, lag.HangDelivered, lag.HangAccepted, lag.HangDeleted):
+	case c.truncated, c.has(lag.HangExposed, lag.HangUndelivered, lag.HangDelivered, lag.HangAccepted, lag.HangDeleted):
 		return lag.OutageDamaged
 	case c.state != checkDone, c.has("", lag.HangUnchecked):
 		return lag.OutageChecking
@@ -218,15 +220,32 @@ func (c *check) handOver(known *claims) {
 
 // doubt records that a range of offsets stays unchecked.
 func (c *check) doubt(first, last int64, reason lag.OutcomeReason, now time.Time) {
-	d := lag.Doubt{Topic: c.place.Topic, Partition: c.place.Number, First: lag.Offset(first), Last: lag.Offset(max(first, last)), Reason: reason}
 	c.doubted = true
+	c.list(lag.Doubt{First: lag.Offset(first), Last: lag.Offset(max(first, last)), Reason: reason}, now)
+}
+
+// recordRemoval records proof that an election has removed a range of offsets.
+func (c *check) recordRemoval(first, last int64, now time.Time) {
+	c.truncated = true
+	c.list(lag.Doubt{First: lag.Offset(first), Last: lag.Offset(last), Reason: lag.OutcomeTruncated, Removed: true}, now)
+}
+
+// list adds a range of the check's partition to its outage. Removed offsets come first, so that the
+// outage's alert names them and the limit keeps them.
+func (c *check) list(d lag.Doubt, now time.Time) {
+	d.Topic, d.Partition = c.place.Topic, c.place.Number
 	o := c.outage
 	o.DoubtedAt, o.pendingAt = now, now
-	switch {
-	case slices.Contains(o.Doubts, d):
-	case len(o.Doubts) < maxListed:
-		o.Doubts = append(o.Doubts, d)
-	default:
+	if slices.Contains(o.Doubts, d) {
+		return
+	}
+	at := slices.IndexFunc(o.Doubts, func(other lag.Doubt) bool { return d.Removed && !other.Removed })
+	if at < 0 {
+		at = len(o.Doubts)
+	}
+	o.Doubts = slices.Insert(slices.Clone(o.Doubts), at, d) // earlier views hold the old list
+	if len(o.Doubts) > maxListed {
+		o.Doubts = o.Doubts[:maxListed]
 		o.Unlisted = true
 	}
 }

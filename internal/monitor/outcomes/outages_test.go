@@ -81,7 +81,7 @@ func TestIntactNeedsEveryPartitionBackAndWhole(t *testing.T) {
 		"the later returns":    {[][]lag.PartitionView{{before, before}, {offline, before}, {offline, offline}, {offline, after}}, lag.OutageChecking},
 		"one stays unreadable": {[][]lag.PartitionView{{before, before}, {unread, offline}, {unread, after}}, lag.OutageChecking},
 		"one was never read":   {[][]lag.PartitionView{{unread, before}, {offline, offline}, {offline, after}}, lag.OutageChecking},
-		"truncated to the LSO": {[][]lag.PartitionView{{open}, {offline}, {after}}, lag.OutageUnchecked},
+		"truncated to the LSO": {[][]lag.PartitionView{{open}, {offline}, {after}}, lag.OutageDamaged},
 	} {
 		var all outages
 		var known claims

@@ -60,7 +60,9 @@ func (r *reading) doubtTruncation(now time.Time) {
 	after, _ := c.after.Get()
 	switch {
 	case r.repeated:
-	case r.truncated(), known && c.electedUncleanly():
+	case r.truncated():
+		c.recordRemoval(r.survived, int64(before.highWatermark)-1, now)
+	case known && c.electedUncleanly():
 		c.doubt(r.survived, int64(before.highWatermark)-1, lag.OutcomeTruncated, now)
 	case c.electedUncleanly(), c.electionUnknown() && r.writers == transactional:
 		c.doubt(r.window.From, int64(after.highWatermark)-1, lag.OutcomeTruncated, now)
