@@ -90,6 +90,9 @@ func (a *Auditor) auditCopies(ctx context.Context, c *Claim, state standing, fro
 		return a.auditDoubt(ctx, c, from.known)
 	case settled && c.partlyRead:
 		end.Result, end.Marker = lag.HangUnproven, ""
+	case settled && c.whole.count > int64(end.Records):
+		whole := c.report(end.Result, c.whole.records, c.whole.count)
+		end.First, end.Last, end.Records = whole.First, whole.Last, whole.Records
 	}
 	return end, nil
 }
@@ -129,7 +132,7 @@ func (c *Claim) report(result lag.HangResult, spans ledger.Spans, count int64) l
 func (a *Auditor) compare(ctx context.Context, c *Claim, copied bool) (lag.EndedHang, error) {
 	before := *c
 	var retained int64
-	delivered := false
+	c.whole.records = c.whole.records.Union(c.committed)
 	for len(c.committed) > 0 {
 		w, err := a.read(ctx, c)
 		if errors.Is(err, recordbatch.ErrTooLarge) {
@@ -142,7 +145,8 @@ func (a *Auditor) compare(ctx context.Context, c *Claim, copied bool) (lag.Ended
 		if w.committed > 0 && retained == w.committed { // Kafka deletes the oldest records first
 			c.lost = slices.Concat(c.lost, c.committed.Before(w.firstOffset))
 		}
-		delivered = delivered || slices.ContainsFunc(w.saved.records, func(r *record) bool { return r.delivery != undelivered })
+		c.whole.count = max(c.whole.count, retained+w.beyond)
+		c.whole.copied = c.whole.copied || slices.ContainsFunc(w.saved.records, func(r *record) bool { return r.delivery != undelivered })
 		if !c.narrow(w) {
 			continue
 		}
@@ -157,7 +161,7 @@ func (a *Auditor) compare(ctx context.Context, c *Claim, copied bool) (lag.Ended
 	switch {
 	case retained == 0, retained < before.count:
 		result = lag.HangDeleted
-	case delivered:
+	case c.whole.copied:
 		result = lag.HangDelivered
 	}
 	return c.report(result, before.committed, max(before.count, retained)), nil

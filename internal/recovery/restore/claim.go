@@ -45,6 +45,13 @@ type Claim struct {
 	unproven ledger.Spans
 	// count is the number of records in committed, or 0 if it is unknown.
 	count int64
+	// whole is what the first audit found. Later audits narrow committed and count to the records that
+	// are still undelivered, but the final result is about all.
+	whole struct {
+		records ledger.Spans
+		count   int64
+		copied  bool // at least one record has a copy
+	}
 	// standing and marker are set when the claim is resolved. A deleted marker stays empty.
 	standing standing
 	marker   logread.Marker
