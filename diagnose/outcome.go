@@ -99,10 +99,10 @@ func (r *reporter) warnOfCommitted(t *Transaction) {
 // explainRestore says whether committed records need a copy once they are aborted, and when.
 func (r *reporter) explainRestore(t *Transaction) {
 	if r.offsetsEndangered(t) {
-		t.meaning("The committed transaction's offset commits lack their marker too. If they are aborted with its output, the application processes that input again, and a copy would duplicate the output. " +
-			"The restore command therefore skips those records.")
+		t.meaning("The committed transaction's offset commits lack their marker too. If they are aborted with its output, the application may process that input again, and a copy would duplicate the output. " +
+			"The plans of repair and restore therefore ask you whether it has.")
 	} else {
-		t.meaning("If the transaction's offset commits are aborted too, the application produces the records again by itself. The plans of repair and restore check that.")
+		t.meaning("If the transaction's offset commits are aborted too, the application may produce the records again by itself. The plans of repair and restore check that.")
 	}
 	for _, p := range t.Partitions {
 		if strings.HasSuffix(p.Topic, "-changelog") {

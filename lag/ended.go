@@ -26,8 +26,7 @@ const (
 	HangUndelivered HangResult = "records_undelivered"
 	// HangDelivered: they have committed copies.
 	HangDelivered HangResult = "records_delivered"
-	// HangNotNeeded: they need no copy. Their keys have newer values, or their offset commits
-	// were aborted too, so that the application produces them again.
+	// HangNotNeeded: they need no copy. Their keys have newer values.
 	HangNotNeeded HangResult = "copies_not_needed"
 	// HangAccepted: the operator has accepted their loss.
 	HangAccepted HangResult = "loss_accepted"
@@ -66,6 +65,9 @@ type EndedHang struct {
 
 	// Announced means that a coordinator lists the records, so that repair needs no proof.
 	Announced bool
+	// MayBeReprocessed means that the transaction's offset commits are not proven committed. Only the
+	// operator can know whether the application has produced the records again.
+	MayBeReprocessed bool
 	// Copying means that copies are in an open transaction.
 	Copying bool
 	// Remains says how long Kafka keeps the records. It is unknown without the DescribeConfigs ACL.

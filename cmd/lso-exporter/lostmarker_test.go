@@ -61,6 +61,9 @@ func TestDoubtfulRecordsKeepThePage(t *testing.T) {
 					n.t.Fatalf("%+v", d)
 				}
 				n.exporter.awaitEnding(c.ending)
+				if c.ending == "records_delivered" {
+					n.exporter.awaitText("/api/v1/incidents", `"first_offset":2,"last_offset":11,"count":10`)
+				}
 			})
 		})
 	}
@@ -370,22 +373,6 @@ func TestLaterEvidenceCompletesAStatement(t *testing.T) {
 		grant()
 		n.command(0, n.executing("repair --range=orders:0:2"))
 		n.mustBeWhole()
-	})
-}
-
-// The application repeats the input, so a delivery would duplicate its output.
-func TestAScanDeliversNoReprocessedOutput(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newOrders(t)
-		writer := s.writer("app")
-		s.process(writer, 1)
-		s.during(25*time.Second, func() { s.end(writer, kgo.TryCommit) })
-		s.process(writer, 2)
-		s.end(writer, kgo.TryAbort)
-		time.Sleep(time.Second)
-		s.command(0, "repair --range=orders:0:0 --execute --backup=saved.jsonl", "Nothing to repair")
-		s.command(1, repairAll+" --since=2000-01-01T00:00:00Z", "are committed offsets, but got an ABORT marker")
-		s.mustShow("orders", 0)
 	})
 }
 

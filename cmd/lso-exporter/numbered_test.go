@@ -194,15 +194,27 @@ func (n *numbered) executing(command string) string {
 	return fmt.Sprintf("%s --execute --backup=%d.jsonl", command, n.backups)
 }
 
-var printedStatement = regexp.MustCompile(`(?m)^ +(lso-exporter repair .* --range=(\w+):0:)(\d+)-(\d+) --commit$`)
+var printedRange = regexp.MustCompile(` --range=(\w+):0:(\d+)-(\d+)`)
+
+// printed returns the repair commands in a plan that end with a flag.
+func printed(plan, flag string) []string {
+	return regexp.MustCompile(`(?m)lso-exporter repair .* `+flag+`$`).FindAllString(plan, -1)
+}
 
 // stateOutcomes follows the steps in a command's output. It states each record's outcome separately.
 func (n *numbered) stateOutcomes(output string) {
 	n.t.Helper()
-	for _, step := range printedStatement.FindAllStringSubmatch(output, -1) {
-		first, _ := strconv.ParseInt(step[3], 10, 64) // the expression has checked both
-		last, _ := strconv.ParseInt(step[4], 10, 64)
-		for _, r := range n.stored(step[2]) {
+	for _, command := range printed(output, "--commit") {
+		n.stateRanges(strings.TrimSuffix(command, " --commit"), output)
+	}
+}
+
+func (n *numbered) stateRanges(command, output string) {
+	n.t.Helper()
+	for _, step := range printedRange.FindAllStringSubmatch(command, -1) {
+		first, _ := strconv.ParseInt(step[2], 10, 64) // the expression has checked both
+		last, _ := strconv.ParseInt(step[3], 10, 64)
+		for _, r := range n.stored(step[1]) {
 			if r.Offset < first || r.Offset > last {
 				continue
 			}
@@ -213,7 +225,7 @@ func (n *numbered) stateOutcomes(output string) {
 			if n.committed[string(r.Value)] {
 				outcome = "--commit"
 			}
-			n.command(0, n.executing(fmt.Sprintf("%s%d-%d %s", step[1], r.Offset, r.Offset, outcome)))
+			n.command(0, n.executing(fmt.Sprintf("%s --range=%s:0:%d-%d %s", printedRange.ReplaceAllString(command, ""), step[1], r.Offset, r.Offset, outcome)))
 		}
 	}
 }

@@ -178,21 +178,6 @@ func TestAnOutageWithoutTheReadACLIsOneTicket(t *testing.T) {
 	}
 }
 
-// The application repeats the input, so a delivery would duplicate its output.
-func TestOutputThatLostItsMarkerWithItsOffsetsDoesNotPage(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newOrders(t)
-		e, writer := newSite(t, s.cluster), s.writer("app")
-		time.Sleep(time.Second)
-		s.process(writer, 1)
-		s.during(25*time.Second, func() { s.end(writer, kgo.TryCommit) })
-		s.process(writer, 2)
-		s.end(writer, kgo.TryAbort)
-		e.mustReport("Unchecked: The records of transactional ID app at offsets 0 to 0 are committed offsets")
-		e.awaitText("/api/v1/incidents", `"result":"copies_not_needed"`)
-	})
-}
-
 func TestARollingRestartCostsNoFetch(t *testing.T) {
 	inDirectory(t, func(t *testing.T) {
 		s := newFragile(t, "")

@@ -45,7 +45,7 @@ func repairCommand(app *kingpin.Application, p *cli.Process) {
 	command.Flag("execute", "Apply the plan. Needs --backup. Default: only print the plan.").BoolVar(&f.execute)
 	command.Flag("backup", "New file for records. With -, a dry run prints it and --execute reads it.").PlaceHolder("FILE").StringVar(&f.Backup)
 	command.Flag("save", "Only save the open records to --backup, also those of live transactions.").BoolVar(&f.Save)
-	command.Flag("commit", "Commit one transaction or --range of unknown outcome. Its records become visible.").BoolVar(&f.commit)
+	command.Flag("commit", "Commit one transaction or --range that the plan asks about. Its records become visible.").BoolVar(&f.commit)
 	command.Flag("abort", "Abort one transaction or --range of unknown outcome. Its records are lost.").BoolVar(&f.abort)
 	command.Flag("rewrite", "Let a rewrite leave one producer's doubtful records in the backup.").BoolVar(&f.Rewrite)
 	command.Flag("accept-loss", "Give up committed records that were aborted, and end their alert.").BoolVar(&f.AcceptLoss)
@@ -167,7 +167,7 @@ func runRepair(p *cli.Process, c config.Config, f *repairFlags) (err error) {
 	if f.output == "json" {
 		return errors.Join(err, writeJSON(out, plan))
 	}
-	fmt.Fprint(out, plan.RemainingText(), plan.UnresolvedText(f.howToResolve(c)))
+	fmt.Fprint(out, plan.RemainingText(), plan.DecisionsText(f.decisionCommands(c)))
 	return err
 }
 

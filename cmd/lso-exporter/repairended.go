@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -11,6 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/repair"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -43,38 +45,74 @@ func without(flags []advice.Flag, names []string) []advice.Flag {
 	return slices.Clip(slices.DeleteFunc(slices.Clone(flags), func(f advice.Flag) bool { return slices.Contains(names, f.Name) }))
 }
 
-// howToResolve returns the commands that list unresolved records, and that state their outcome.
-func (f *repairFlags) howToResolve(c config.Config) func(repair.Unresolved) string {
-	var commands advice.Commands
+// decisionCommands writes the commands that list unresolved records, and that decide on them.
+type decisionCommands struct {
+	commands advice.Commands
+	// common has the flags of this run that select nothing, and redirect supplies their standard input.
+	common   []advice.Flag
+	redirect string
+}
+
+func (f *repairFlags) decisionCommands(c config.Config) decisionCommands {
+	w := decisionCommands{common: without(f.given, selectingFlags)}
 	if c.Pod != nil {
-		commands = advice.Commands{Container: monitor.Container(c)}.AtProof()
+		w.commands = advice.Commands{Container: monitor.Container(c)}.AtProof()
 	}
-	common, redirect := without(f.given, selectingFlags), ""
 	if f.operator.credentials != "" {
-		common = append(common, advice.Flag{Name: "--credentials", Value: f.operator.credentials})
+		w.common = append(w.common, advice.Flag{Name: "--credentials", Value: f.operator.credentials})
 	}
 	if f.operator.credentials == standardStream {
-		redirect = " < admin.properties"
+		w.redirect = " < admin.properties"
 	}
-	line := func(subcommand string, flags ...[]advice.Flag) string {
-		return "   " + commands.Line(subcommand, slices.Concat(flags...)...) + redirect + "\n"
+	return w
+}
+
+func (w decisionCommands) line(subcommand string, flags ...[]advice.Flag) string {
+	return w.commands.Line(subcommand, slices.Concat(flags...)...) + w.redirect
+}
+
+// List implements repair.Commands.
+func (w decisionCommands) List(d repair.Decision) (lines []string) {
+	for _, u := range d {
+		lines = append(lines, w.line("inspect", without(w.common, provingFlags), producerFlag(d), advice.Listing(recordsOf(u))))
 	}
-	return func(u repair.Unresolved) string {
-		if u.Outcome == lag.OutcomeCommitted { // they are deleted, or offset commits
-			return ""
-		}
-		records := lag.Doubt{Topic: u.Topic, Partition: u.Partition, First: lag.Offset(u.FirstOffset), Last: lag.Offset(u.LastOffset)}
-		selection := []advice.Flag{{Name: "--producer-id", Value: fmt.Sprint(u.ProducerID)}}
-		text := "List them:\n" + line("inspect", without(common, provingFlags), selection, advice.Listing(records))
-		if !u.Deliverable() {
-			return text
-		}
-		if u.NeedsStart {
-			selection = append(selection, advice.Transaction{Topic: u.Topic, Partition: u.Partition, Start: lag.Offset(u.StartOffset)}.Range())
-		}
-		selection = append(selection, advice.RangeOf(records))
-		return text + "Then state their outcome. Narrow the offsets if it differs between them. Each command prints its plan first.\n" +
-			"If they were committed, deliver them. Nothing can hide them again:\n" + line("repair", common, selection, []advice.Flag{{Name: "--commit"}}) +
-			"If they were aborted, record that. Consumers then never receive them:\n" + line("repair", common, selection, []advice.Flag{{Name: "--abort"}})
+	return lines
+}
+
+// Choose implements repair.Commands.
+func (w decisionCommands) Choose(d repair.Decision, flag string) string {
+	return w.line("repair", w.common, producerFlag(d), rangeFlags(d), []advice.Flag{{Name: flag}})
+}
+
+// Ranges implements repair.Commands.
+func (decisionCommands) Ranges(d repair.Decision) string {
+	var words []string
+	for _, f := range rangeFlags(d) {
+		words = append(words, f.Name+"="+quote.Shell(f.Value))
 	}
+	return strings.Join(words, " ")
+}
+
+// producerFlag is empty for an open transaction, because it would select the producer's others too.
+func producerFlag(d repair.Decision) []advice.Flag {
+	if d[0].Open() {
+		return nil
+	}
+	return []advice.Flag{{Name: "--producer-id", Value: fmt.Sprint(d[0].ProducerID)}}
+}
+
+func rangeFlags(d repair.Decision) (flags []advice.Flag) {
+	for _, u := range d {
+		if u.Open() || u.NeedsStart {
+			flags = append(flags, advice.Transaction{Topic: u.Topic, Partition: u.Partition, Start: lag.Offset(u.StartOffset)}.Range())
+		}
+		if !u.Open() {
+			flags = append(flags, advice.RangeOf(recordsOf(u)))
+		}
+	}
+	return flags
+}
+
+func recordsOf(u repair.Unresolved) lag.Doubt {
+	return lag.Doubt{Topic: u.Topic, Partition: u.Partition, First: lag.Offset(u.FirstOffset), Last: lag.Offset(u.LastOffset)}
 }

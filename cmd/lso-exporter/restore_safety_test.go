@@ -376,7 +376,7 @@ func TestOutputIsNotRestoredIfItsOffsetsWereAborted(t *testing.T) {
 			}
 			s.end(cl, kgo.TryAbort)
 			time.Sleep(time.Second)
-			s.command(1, restoreAll, "WARNING: Skipped 1", "produces this output itself")
+			s.command(1, restoreAll, "WARNING: Skipped 1", "may have processed that input again")
 			s.mustShow("orders", 0)
 			s.command(0, restoreAll+" --include reprocessed")
 			s.mustShow("orders", 0, "output-1")
@@ -410,8 +410,11 @@ func TestMergedOutputAndOffsetsAreDecidedTogether(t *testing.T) {
 			s.endOffline(cl, how)
 		}
 		s.command(1, "repair --topic orders --execute --backup saved.jsonl", "offset commits are open too")
-		s.command(0, "repair --transactional-id app --rewrite --execute --backup saved.jsonl", "produces this output itself")
+		s.command(0, "repair --transactional-id app --rewrite --execute --backup saved.jsonl", "may have processed their input again")
+		s.command(1, repairAll, "Decision needed")
 		s.mustShow("orders", 0)
+		s.command(0, "repair --transactional-id app --commit --execute --backup saved.jsonl")
+		s.mustShow("orders", 0, "output-0")
 		s.command(0, repairAll, "Nothing to repair")
 	})
 }

@@ -192,6 +192,21 @@ func TestPartlyDeliveredRecordsStayReported(t *testing.T) {
 	})
 }
 
+func TestADeliveryInTwoPartsCountsBoth(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newOrders(t)
+		e := s.loseAfterPage(2)
+		e.awaitUndelivered("app: 2")
+		s.command(0, "repair --range=orders:0:0 --save --backup saved.jsonl", "Verdict: ended")
+		s.command(0, restoreAll+" --to 0")
+		time.Sleep(time.Minute)
+		e.awaitUndelivered("app: 1")
+		s.command(0, restoreAll)
+		e.awaitEnding("records_delivered")
+		e.awaitText("/api/v1/incidents", `"first_offset":0,"last_offset":1,"count":2`)
+	})
+}
+
 func TestAnInterruptedRewriteIsReported(t *testing.T) {
 	inDirectory(t, func(t *testing.T) {
 		s := newOrders(t)
@@ -333,8 +348,9 @@ func TestAHangBehindAnotherGetsItsProof(t *testing.T) {
 	})
 }
 
-// Under version 1, all transactions of the producer have one epoch.
-func TestOutputIsSkippedOnlyIfItsOwnOffsetsWereAborted(t *testing.T) {
+// Under version 1, all transactions of the producer have one epoch, so the aborted offset commits
+// can be the output's own.
+func TestOutputIsSkippedUnlessItsOffsetsAreProvenCommitted(t *testing.T) {
 	for _, version := range []int{1, 2} {
 		for _, earlier := range []int{0, 5} {
 			for _, offsetsHang := range []bool{false, true} {
@@ -353,6 +369,9 @@ func TestOutputIsSkippedOnlyIfItsOwnOffsetsWereAborted(t *testing.T) {
 						s.endOffline(cl, kgo.TryCommit)
 						if !offsetsHang {
 							s.command(0, "repair --topic __consumer_offsets --producer-stopped --execute --backup offsets.jsonl")
+						}
+						inDoubt := offsetsHang || version == 1
+						if !inDoubt {
 							want = append(want, "output-10")
 						}
 						s.process(cl, 11)
@@ -360,7 +379,7 @@ func TestOutputIsSkippedOnlyIfItsOwnOffsetsWereAborted(t *testing.T) {
 						s.end(cl, kgo.TryAbort)
 						time.Sleep(time.Second)
 						_, stdout, _ := s.start(t.Context(), restoreAll)
-						if strings.Contains(stdout, "produces this output itself") != offsetsHang {
+						if strings.Contains(stdout, "may have processed that input again") != inDoubt {
 							t.Error(stdout)
 						}
 						s.mustShow("orders", 0, want...)
@@ -377,9 +396,10 @@ func TestOutputWaitsForItsOffsets(t *testing.T) {
 			s.command(0, command, "Wrote the COMMIT marker")
 			s.mustShow("orders", 0, "output-1")
 		},
-		"copies_not_needed": func(s *site, _ string) {
+		"loss_accepted": func(s *site, command string) {
 			s.abortByHand("__consumer_offsets")
-			time.Sleep(10 * time.Minute)
+			s.command(1, command, "Decision needed")
+			s.command(0, command+" --accept-loss")
 		},
 	} {
 		inDirectory(t, func(t *testing.T) {

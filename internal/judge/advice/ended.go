@@ -12,11 +12,14 @@ import (
 // This file has the commands for transactions that have ended. In Kubernetes they name the workload,
 // because they must work after the exporter's pod is replaced.
 
-// Deliver returns the step and the command for undelivered records. The step does not offer
-// --accept-loss, because the command also selects the transactions' other topics.
+// Deliver returns the step and the command for undelivered records. The usual step does not
+// offer --accept-loss, because the command also selects the transactions' other topics.
 func (c Commands) Deliver(ends []lag.EndedHang) (step, command string) {
 	if !slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return !e.OnlyDoubtful() }) {
 		return "Find their outcome in the application's log, and state it. This dry run prints how.", c.CheckHangs(ends)
+	}
+	if slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return e.MayBeReprocessed }) {
+		return "Check whether the application has processed their input again. If not, --commit delivers them. If so, --accept-loss ends this alert. This dry run prints both commands.", c.CheckHangs(ends)
 	}
 	step = "Deliver them. They get new offsets, so read_uncommitted consumers receive them twice."
 	if c.Container != nil { // the plan has the commands that take the backup out of the pod

@@ -134,6 +134,9 @@ func describeUndelivered(e lag.EndedHang, now time.Time) string {
 	case doubted:
 		detail += fmt.Sprintf(" Those at offsets %d to %d may be committed too (%s).", d.First, d.Last, d.Reason)
 	}
+	if e.MayBeReprocessed {
+		detail += " Their offset commits are not proven committed, so the application may have produced them again."
+	}
 	detail += " " + describeRemains(e.Remains, now)
 	if e.Copying {
 		detail += " Their copies are in an open transaction, so a repair is running or was interrupted."

@@ -1,7 +1,6 @@
 package evidence
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
@@ -18,15 +17,6 @@ type decision struct {
 	firstCommitted bool
 	// live, ended, shared and suspect are documented in Result and lag.Evidence.
 	live, ended, shared, suspect bool
-	authors                      authors
-}
-
-// authors bounds the transactions that can have written the records. Each is given by the offset
-// of its last state record before Complete, which is never 0. So 0 means unknown.
-type authors struct {
-	// firstCommitted is the earliest committed one, and lastOfFirst the latest that can have
-	// written the first batch.
-	firstCommitted, lastOfFirst int64
 }
 
 // decide returns the outcome of the records. Neither records nor markers name their
@@ -50,12 +40,13 @@ func (o *observations) decide() decision {
 		d.reason = lag.OutcomeAmbiguous
 		return d
 	}
+	o.owners = c.owners
 	o.cite(c.owners)
 	if !o.corroborate(all, c.owners) {
 		d.reason = lag.OutcomeContradictory
 		return d
 	}
-	d.outcome, d.authors = c.agreed(len(c.owners)), c.authors()
+	d.outcome = c.agreed(len(c.owners))
 	if d.outcome != lag.OutcomeUnknown {
 		return d
 	}
@@ -109,14 +100,6 @@ func (c ownership) agreed(n int) lag.Outcome {
 		return lag.OutcomeUnknown
 	}
 	return outcome
-}
-
-func (c ownership) authors() authors {
-	a := authors{lastOfFirst: c.owners[cmp.Or(c.ofFirst, len(c.owners))-1].Offset}
-	if at := slices.IndexFunc(c.owners, func(t transaction) bool { return t.outcome == lag.OutcomeCommitted }); at >= 0 {
-		a.firstCommitted = c.owners[at].Offset
-	}
-	return a
 }
 
 // commitsAfterAborts reports whether the owners end with commits, and have only aborts before.

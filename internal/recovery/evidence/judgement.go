@@ -18,6 +18,8 @@ type Judgement struct {
 	Reason lag.OutcomeReason
 	// Unbroken means that no leader change or epoch bump suggests a lost marker.
 	Unbroken bool
+	// Parts divide the records that can have lost a marker by their transactions.
+	Parts []Part
 	proof.Offsets
 }
 
@@ -25,6 +27,7 @@ type Judgement struct {
 // own transaction, so they have its outcome.
 func (s *Stretch) Judgement() *Judgement {
 	j := &Judgement{Key: s.Key(), TransactionalID: s.TransactionalID, Marker: s.Marker.Type, Ranges: s.rangesIn(s.doubtful), Reason: s.Reason, Offsets: s.Offsets}
+	j.Parts = s.parts()
 	j.Unbroken = len(s.beforeChange()) == 0
 	for _, e := range s.batches.epochs {
 		for _, run := range e.Runs {

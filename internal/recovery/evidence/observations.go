@@ -21,6 +21,8 @@ type observations struct {
 
 	// facts are the observations that support the decision.
 	facts []fact
+	// owners are the transactions that can have written the records, if the decision has found them.
+	owners []transaction
 }
 
 // fact is a sentence that is formatted only if it is shown.

@@ -2,69 +2,52 @@ package evidence
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // AddOffsets finds the offset commits that are open together with some examined transactions.
-// They decide whether an application produces aborted records again by itself.
+// Unless they get a COMMIT marker, the application may produce aborted records again by itself.
 func AddOffsets(ctx context.Context, cluster *logread.Cluster, open []*Open) {
 	open = slices.DeleteFunc(slices.Clone(open), func(o *Open) bool { return o.Partition.Topic == offsetsTopic })
 	if len(open) == 0 {
 		return
 	}
 	byProducer, complete := openOffsets(ctx, cluster, open)
-	var shared []*Subject
 	for _, o := range open {
-		for _, c := range byProducer[o.Producer.ProducerID] {
-			if o.Shared && o.Committed && slices.Contains(o.RecordEpochs, c.ProducerEpoch) && !slices.Contains(shared, c.subject) {
-				shared = append(shared, c.subject)
-			}
-		}
-	}
-	Gather(ctx, cluster, shared)
-	for _, o := range open {
-		o.Offsets = proof.Offsets{OffsetsUnknown: !complete}
-		for _, c := range byProducer[o.Producer.ProducerID] {
-			c.Earlier = c.subject.beginsBy(&o.Result, c.ProducerEpoch) || o.keptAsEarlier(c.OpenOffsets)
-			o.OpenOffsets = append(o.OpenOffsets, c.OpenOffsets)
-		}
-		if o.Proof != nil {
-			o.Proof.Offsets = o.Offsets
-		}
+		o.setOffsets(proof.Offsets{OpenOffsets: byProducer[o.Producer.ProducerID], OffsetsUnknown: !complete})
 	}
 }
 
-// commits are a producer's open offset commits in one partition.
-type commits struct {
-	proof.OpenOffsets
-	subject *Subject
+func (s *Subject) setOffsets(offsets proof.Offsets) {
+	s.Offsets = offsets
+	if s.Proof != nil {
+		s.Proof.Offsets = offsets
+	}
 }
 
 // openOffsets returns the open offset commits of the transactions' producers. It skips the
 // partitions that it cannot read; complete reports that there are none.
-func openOffsets(ctx context.Context, cluster *logread.Cluster, open []*Open) (byProducer map[int64][]commits, complete bool) {
-	byProducer = make(map[int64][]commits)
-	ofProducer := make(map[int64]*Open)
+func openOffsets(ctx context.Context, cluster *logread.Cluster, open []*Open) (byProducer map[int64][]proof.OpenOffsets, complete bool) {
+	byProducer = make(map[int64][]proof.OpenOffsets)
 	for _, o := range open {
-		ofProducer[o.Producer.ProducerID] = o
+		byProducer[o.Producer.ProducerID] = nil
 	}
 	partitions, err := cluster.Partitions(offsetsTopic)
 	described := cluster.Producers(ctx, partitions...)
 	complete = err == nil || cluster.Absent(ctx, offsetsTopic)
 	for _, tp := range partitions {
 		complete = complete && described[tp].Err == nil
-		for id, o := range ofProducer {
+		for id := range byProducer {
 			state, found := described[tp].Open(id)
 			if !found {
 				continue
 			}
-			c := commits{
-				proof.OpenOffsets{Partition: tp.Number, StartOffset: state.CurrentTxnStartOffset},
-				&Subject{Partition: tp, Producer: state, TransactionalID: o.TransactionalID, Limits: o.Limits},
-			}
+			c := proof.OpenOffsets{Partition: tp.Number, StartOffset: state.CurrentTxnStartOffset}
 			if log, err := cluster.Partition(ctx, tp); err == nil {
 				if b, _ := log.FirstRetained(ctx, id, c.StartOffset, c.StartOffset); b != nil { // a restore reads it again
 					c.ProducerEpoch = b.ProducerEpoch
@@ -76,16 +59,68 @@ func openOffsets(ctx context.Context, cluster *logread.Cluster, open []*Open) (b
 	return byProducer, complete
 }
 
-// beginsBy reports proof that the first open batch belongs to the transaction that wrote the
-// first committed record of an epoch elsewhere, or to an earlier one.
-func (r *Result) beginsBy(other *Result, epoch int16) bool {
-	ours, theirs := r.authors[epoch], other.authors[epoch]
-	return ours.lastOfFirst > 0 && ours.lastOfFirst <= theirs.firstCommitted
+// AddUnmarkedOffsets adds the offset commits of a decided subject's transactions that can have lost
+// their COMMIT marker, whether or not they are still open. The coordinator's log names their partitions
+// until it is compacted, and the leaders do until the producer expires.
+func (s *Subject) AddUnmarkedOffsets(ctx context.Context, cluster *logread.Cluster) {
+	if mayNeedCopies := s.Committed || s.Incomplete; !mayNeedCopies || !s.trace.Known() || s.Partition.Topic == offsetsTopic {
+		return
+	}
+	found := s.Offsets
+	partitions, err := cluster.Partitions(offsetsTopic)
+	found.OffsetsUnknown = found.OffsetsUnknown || (err != nil && !cluster.Absent(ctx, offsetsTopic))
+	described := cluster.Producers(ctx, partitions...)
+	for _, tp := range partitions {
+		err := described[tp].Err
+		if _, wrote := described[tp].ByID[s.Producer.ProducerID]; wrote || slices.Contains(s.trace.Partitions, tp) {
+			var commits []proof.OpenOffsets
+			commits, err = s.unmarkedOffsetsIn(ctx, cluster, tp)
+			found = found.With(commits)
+			if err != nil && !errors.Is(err, logread.ErrNoAccess) {
+				found = found.With(s.unlocatedOffsets(tp))
+			}
+		}
+		found.OffsetsUnknown = found.OffsetsUnknown || err != nil
+	}
+	s.setOffsets(found)
 }
 
-// keptAsEarlier reports whether kept proof has established Earlier, which compaction of the
-// coordinator's log may prevent now.
-func (o *Open) keptAsEarlier(offsets proof.OpenOffsets) bool {
-	offsets.Earlier = true
-	return slices.ContainsFunc(o.Kept.Of(o.Key()), func(p *proof.Proof) bool { return slices.Contains(p.OpenOffsets, offsets) })
+func (s *Subject) unmarkedOffsetsIn(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPartition) (found []proof.OpenOffsets, err error) {
+	log, err := cluster.Partition(ctx, tp)
+	if err != nil {
+		return nil, err
+	}
+	w, err := windowAfter(ctx, log, s.trace.beganMs)
+	if err != nil || w.Empty() {
+		return nil, err
+	}
+	w.UntilMs, w.Limits = s.trace.untilMs(), s.Limits
+	scan, err := w.Scan(ctx, log)
+	ours := func(r proof.Records) bool {
+		decided, known := s.claims[r.ProducerEpoch]
+		return known && decided.outcome != lag.OutcomeAborted
+	}
+	located := false
+	for _, c := range slices.Concat(scan.Suspects, scan.Open) {
+		if c.Producer.ProducerID != s.Producer.ProducerID || !slices.ContainsFunc(c.batches.epochs, ours) {
+			continue
+		}
+		located = true
+		if c.Marker == nil || c.Marker.Type == logread.Abort {
+			found = append(found, proof.OpenOffsets{Partition: tp.Number, StartOffset: c.Key().StartOffset, ProducerEpoch: c.batches.epochs[0].ProducerEpoch})
+		}
+	}
+	if err != nil || located {
+		return found, err
+	}
+	if elected, err := scan.ElectedInGap(ctx, log); err != nil || !elected {
+		return nil, err
+	}
+	return s.unlocatedOffsets(tp), nil
+}
+
+// unlocatedOffsets stands for offset commits that compaction or a failed read hides. No batch has the
+// offset -1, so a restore cannot prove them committed.
+func (s *Subject) unlocatedOffsets(tp logread.TopicPartition) []proof.OpenOffsets {
+	return []proof.OpenOffsets{{Partition: tp.Number, StartOffset: -1, ProducerEpoch: s.trace.epochs[0]}}
 }

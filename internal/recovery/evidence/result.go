@@ -21,7 +21,7 @@ type Result struct {
 	Bumped bool
 
 	claims  map[int16]claim
-	authors map[int16]authors
+	authors map[int16]Authors
 	keep    []proof.Epoch // the evidence behind the claims
 	facts   []fact
 }
@@ -64,6 +64,7 @@ type finding struct {
 	from    proof.Epoch
 	against *proof.Epoch // other evidence that contradicts it
 	facts   []fact
+	owners  []transaction
 }
 
 func (f *finding) note(format string, a ...any) { f.facts = append(f.facts, fact{format, a}) }
@@ -71,7 +72,7 @@ func (f *finding) note(format string, a ...any) { f.facts = append(f.facts, fact
 // find decides on the evidence for the records up to an offset.
 func find(o observations, through int64) finding {
 	f := finding{decision: o.decide()}
-	f.from, f.facts = o.Epoch, o.facts
+	f.from, f.facts, f.owners = o.Epoch, o.facts, o.owners
 	switch {
 	case f.outcome != lag.OutcomeUnknown:
 		f.claim = claim{f.outcome, through}
@@ -86,7 +87,7 @@ func find(o observations, through int64) finding {
 // conclude decides on each epoch of the open records, from the logs and from kept evidence.
 // The proof that reaches furthest counts, unless another contradicts it.
 func conclude(current []observations, kept []proof.Epoch) Result {
-	r := Result{claims: make(map[int16]claim), authors: make(map[int16]authors), Ended: true}
+	r := Result{claims: make(map[int16]claim), authors: make(map[int16]Authors), Ended: true}
 	latest := current[len(current)-1].ProducerEpoch
 	for _, o := range current {
 		fresh := find(o, everyRecord)
@@ -164,7 +165,7 @@ func (r *Result) add(records proof.Records, fresh, best finding) {
 	if len(records.Runs) > 0 && c.through < records.Runs[0].FirstOffset { // retention has deleted them
 		c = claim{lag.OutcomeUnknown, noRecord}
 	}
-	r.claims[epoch], r.authors[epoch] = c, best.authors
+	r.claims[epoch], r.authors[epoch] = c, authorsOf(best)
 	r.Committed = r.Committed || c.outcome == lag.OutcomeCommitted
 	r.Aborted = r.Aborted || c.outcome == lag.OutcomeAborted
 	r.Live = r.Live || fresh.live

@@ -7,6 +7,8 @@
 package proof
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
@@ -48,14 +50,23 @@ type Offsets struct {
 	OffsetsUnknown bool `json:"offsets_unknown,omitempty"`
 }
 
+// With returns the offsets with further offset commits, each listed once.
+func (o Offsets) With(more []OpenOffsets) Offsets {
+	for _, added := range more {
+		if !slices.ContainsFunc(o.OpenOffsets, func(c OpenOffsets) bool { return c.Partition == added.Partition && c.StartOffset == added.StartOffset }) {
+			o.OpenOffsets = append(slices.Clip(o.OpenOffsets), added)
+		}
+	}
+	return o
+}
+
 // OpenOffsets is a producer's open transaction in a partition of __consumer_offsets.
 type OpenOffsets struct {
 	Partition   int32 `json:"partition"`
 	StartOffset int64 `json:"start_offset"`
 	// ProducerEpoch is that of its first offset commit.
 	ProducerEpoch int16 `json:"producer_epoch"`
-	// Earlier reports proof that this commit is from no later transaction than the committed
-	// records of its epoch. Under transaction version 1, the epoch alone does not show that.
+	// Earlier is no longer set or used. Files of 0.7.0 and before have it, and their checksums cover it.
 	Earlier bool `json:"proven_earlier,omitempty"`
 }
 

@@ -43,7 +43,7 @@ func (p *Plan) searchEnded(ctx context.Context, cluster *logread.Cluster, partit
 	s.named = slices.DeleteFunc(s.named, func(x *evidence.Stretch) bool {
 		return x.TransactionalID != "" && !p.request.wantsID(x.TransactionalID)
 	})
-	if len(p.request.Ranges) > 0 && !p.request.statesRange() {
+	if len(p.request.Ranges) > 0 && !p.request.decidesOnRange() {
 		s.scanRelated(ctx)
 		evidence.Decide(ctx, cluster, s.related)
 	}
@@ -158,13 +158,13 @@ func (s *search) scanRelated(ctx context.Context) {
 // origins returns the named transactions that hang, or whose marker is or may be wrong.
 func (s *search) origins() (list []*evidence.Subject) {
 	for _, x := range s.named {
-		byStart := slices.ContainsFunc(s.plan.request.Ranges, func(r Range) bool { return r.names(x.Partition, x.Key().StartOffset) })
+		byStart := s.plan.request.namesStart(x.Partition, x.Key().StartOffset)
 		if byStart || x.Contradicted() || x.Incomplete {
 			list = append(list, &x.Subject)
 		}
 	}
 	for _, i := range s.plan.Transactions {
-		if i.open.Trace().Known() && slices.ContainsFunc(s.plan.request.Ranges, func(r Range) bool { return r.names(i.open.Partition, i.StartOffset) }) {
+		if i.open.Trace().Known() && s.plan.request.namesStart(i.open.Partition, i.StartOffset) {
 			list = append(list, &i.open.Subject)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
@@ -129,7 +130,7 @@ func refusalOf(err error) *Refusal {
 var errChanged = errors.New("the transaction changed during the repair: run repair again with a new backup file, and pass this one to --proof")
 
 // ErrSeveral rejects a choice that would apply to more than one transaction.
-var ErrSeveral = errors.New("--commit, --abort and --rewrite apply to one transaction only: select it with --topic, --partition and --start-offset")
+var ErrSeveral = errors.New("--commit, --abort and --rewrite apply to one transaction only: select it with --topic, --partition and --start-offset, or use the commands that the plan prints without these flags")
 
 // Plan is the state found in the cluster, with what to do. docs/reference/recovery.md
 // documents its JSON fields.
@@ -194,6 +195,8 @@ type Item struct {
 	open *evidence.Open
 	// aborted is set for the actions Finish and Accept.
 	aborted *restore.AbortedTransaction
+	// notReprocessed has the records that --commit delivers although their offset commits are in doubt.
+	notReprocessed ledger.Spans
 }
 
 func newItem(o *evidence.Open) *Item {
@@ -267,6 +270,19 @@ func (req Request) choose(e *evidence.Open) (Action, *Refusal) {
 		return None, ErrPartlyKnown
 	}
 	return Rewrite, nil
+}
+
+// allowsChoice reports whether the request's choice, if it has one, may apply to all the open items.
+// An operator who names each by its start offset has decided that they share an outcome.
+func (req Request) allowsChoice(items []*Item) bool {
+	eachNamed := !slices.ContainsFunc(items, func(i *Item) bool { return !req.namesStart(i.open.Partition, i.StartOffset) })
+	switch {
+	case req.Rewrite, req.Marker != "" && eachNamed:
+		return oneProducer(items)
+	case req.Marker != "":
+		return single(items)
+	}
+	return true
 }
 
 // single reports whether the items are one transaction: one producer, one epoch, and no

@@ -116,7 +116,7 @@ func (r *Repairer) preview(ctx context.Context, cluster *logread.Cluster, items 
 		if err != nil {
 			return err
 		}
-		req.Transactions = append(req.Transactions, t)
+		i.addTo(&req, t)
 	}
 	plan, err := r.Restorer.Plan(ctx, req)
 	if err != nil {

@@ -69,6 +69,11 @@ func (req Request) ranges() []Range {
 	return append(slices.Clip(req.Ranges), Range{TopicPartition: logread.TopicPartition{Topic: req.Topics[0], Number: number}, First: start})
 }
 
+// namesStart reports whether one of Ranges is the transaction with a start offset.
+func (req Request) namesStart(tp logread.TopicPartition, start int64) bool {
+	return slices.ContainsFunc(req.Ranges, func(r Range) bool { return r.names(tp, start) })
+}
+
 // checksEnded reports whether the request says where to look for transactions that have ended.
 func (req Request) checksEnded() bool { return len(req.ranges()) > 0 || !req.Since.IsZero() }
 
@@ -78,9 +83,15 @@ func (req Request) statesRange() bool {
 	return req.Marker != "" && slices.ContainsFunc(req.Ranges, Range.bounded)
 }
 
+// decidesOnRange reports whether the operator states the outcome of some offsets, or gives them up.
+// Such a decision must not spread to the producer's other records.
+func (req Request) decidesOnRange() bool {
+	return req.statesRange() || (req.AcceptLoss && slices.ContainsFunc(req.Ranges, Range.bounded))
+}
+
 // onlyRanges reports whether the ranges are the whole selection.
 func (req Request) onlyRanges() bool {
-	return req.statesRange() || (len(req.Ranges) > 0 && req.selectors() == 0)
+	return req.decidesOnRange() || (len(req.Ranges) > 0 && req.selectors() == 0)
 }
 
 // selectors counts the topics and producers to which the request is limited.

@@ -41,16 +41,9 @@ func (p *Plan) RemainingText() string {
 	}
 	var out strings.Builder
 	var selection []string
-	for n, r := range p.Remaining {
-		if n < maxLines {
-			fmt.Fprintf(&out, "Still hanging outside the selection: %s-%d at offset %d.\n", r.Topic, r.Partition, r.StartOffset)
-		}
-		if flag := fmt.Sprint("--producer-id=", r.ProducerID); !slices.Contains(selection, flag) {
-			selection = append(selection, flag)
-		}
-	}
-	if len(p.Remaining) > maxLines {
-		fmt.Fprintf(&out, "%d more are in --output json.\n", len(p.Remaining)-maxLines)
+	for _, r := range p.Remaining {
+		fmt.Fprintf(&out, "Still hanging outside the selection: %s-%d at offset %d.\n", r.Topic, r.Partition, r.StartOffset)
+		selection = appendNew(selection, fmt.Sprint("--producer-id=", r.ProducerID))
 	}
 	fmt.Fprintf(&out, "WARNING: The producer's next transaction there can lose or expose records. To repair the whole transaction, select only %s\n", strings.Join(selection, " "))
 	return out.String()

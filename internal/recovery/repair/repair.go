@@ -86,7 +86,7 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 			return nil, fmt.Errorf("no coordinator knows the transactional ID %q, and no open transaction has it: check its spelling, or select by --topic if it has expired", id)
 		}
 	}
-	if req.Marker != "" && !single(plan.Transactions) || req.Rewrite && !oneProducer(plan.Transactions) {
+	if !req.allowsChoice(plan.Transactions) {
 		return nil, ErrSeveral
 	}
 	for _, i := range plan.Transactions {
@@ -100,9 +100,17 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 		examined = append(examined, i.open)
 	}
 	evidence.AddOffsets(ctx, cluster, examined)
+	for _, i := range plan.feasible() {
+		if i.Action != Commit { // a COMMIT marker makes no copies
+			i.open.AddUnmarkedOffsets(ctx, cluster)
+		}
+	}
 	plan.Transactions = append(plan.Transactions, aborted...)
 	plan.refuseEmptySelection()
 	r.previewRewrites(ctx, cluster, plan)
+	if err := r.decideOnReprocessed(ctx, cluster, plan); err != nil {
+		return nil, err
+	}
 	plan.decideOnAborted()
 	r.checkCopies(ctx, cluster, plan)
 	plan.checkAccess(ctx, cluster)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
@@ -28,19 +29,22 @@ func (r *Repairer) rewrite(ctx context.Context, cluster *logread.Cluster, reques
 		}
 	}}
 	for _, i := range items {
-		req.Transactions = append(req.Transactions, i.in(saved))
+		i.addTo(&req, i.in(saved))
 	}
 	done, err := r.Restorer.Execute(ctx, req)
 	for n, i := range items {
 		switch {
 		case i.Error != "":
 		case err == nil, errors.Is(err, restore.ErrNothing):
+			planned, shown := i.Restore, restoreDetails(i)
 			i.Restore, i.Warnings, i.Rewritten = done.Transactions[n], done.Warnings, &done.Transactions[n].Records
 			r.logf("Records of %s produced again: %d", i, *i.Rewritten)
-			for _, line := range i.restoreDetails() {
-				r.logf("  %s", line)
+			for _, line := range restoreDetails(i) {
+				if !slices.Contains(shown, line) {
+					r.logf("  %s", line)
+				}
 			}
-			r.finish(i, leftOver(i.Restore))
+			r.finish(i, leftOver(planned, i.Restore))
 		case marked || i.Action == Finish:
 			r.fail(i, fmt.Errorf("the originals are aborted, but copies are missing; run the same command again: %w", err))
 		default:
@@ -50,7 +54,10 @@ func (r *Repairer) rewrite(ctx context.Context, cluster *logread.Cluster, reques
 }
 
 // leftOver returns an error if a rewrite has skipped committed records that may be missing.
-func leftOver(done *restore.Item) error {
+func leftOver(planned, done *restore.Item) error {
+	if n := done.Skipped[restore.Reprocessed]; n > planned.Skipped[restore.Reprocessed]+planned.Skipped[restore.OffsetsOpen] {
+		return fmt.Errorf("%d committed records were skipped, because their offset commits were aborted meanwhile: run the same command again", n)
+	}
 	for _, reason := range []restore.Reason{restore.Unrepaired, restore.Deleted, restore.Recreated, restore.Repartitioned} {
 		if n := done.Skipped[reason]; n > 0 {
 			return fmt.Errorf("%d committed records were skipped as %s: run restore with the backup file", n, reason)
@@ -59,11 +66,50 @@ func leftOver(done *restore.Item) error {
 	return nil
 }
 
-// restoreDetails explains the records that a rewrite skips, followed by its warnings.
-func (i *Item) restoreDetails() []string {
-	lines := i.Restore.Details()
-	for _, w := range i.Warnings {
-		lines = append(lines, "WARNING: "+w)
+// restoreDetails explains the records that a rewrite skips, followed by its hints.
+func restoreDetails(i *Item) []string { return append(skippedLines([]*Item{i}), hints([]*Item{i})...) }
+
+// skippedLines has one line per reason. The items have one action.
+func skippedLines(items []*Item) (lines []string) {
+	sum := restore.Item{Skipped: make(map[restore.Reason]int)}
+	for _, i := range items {
+		if i.Restore == nil {
+			continue
+		}
+		for reason, n := range i.Restore.Skipped {
+			sum.Skipped[reason] += n
+		}
+		if len(items) == 1 {
+			sum.Boundary = i.Restore.Boundary
+		}
+	}
+	// For these reasons, repair has other steps than restore --include.
+	replace := func(reason restore.Reason, text string) {
+		if n := sum.Skipped[reason]; n > 0 {
+			lines = append(lines, fmt.Sprintf("Skipped %d: %s.", n, text))
+		}
+		delete(sum.Skipped, reason)
+	}
+	const reprocessed = "the application may have processed their input again"
+	replace(restore.Aborted, "the transaction was aborted")
+	if items[0].Action == Finish {
+		replace(restore.Unknown, "the outcome is unknown")
+		replace(restore.Reprocessed, reprocessed)
+	} else {
+		replace(restore.Reprocessed, reprocessed+". Afterwards, repeat this command with --commit in place of --rewrite to deliver them, or with --accept-loss if it has")
+	}
+	return append(lines, sum.Details()...)
+}
+
+// hints returns the notes and warnings of some rewrites, each once.
+func hints(items []*Item) (lines []string) {
+	for _, i := range items {
+		if i.Restore != nil {
+			lines = appendNew(lines, i.Restore.Notes...)
+		}
+		for _, w := range i.Warnings {
+			lines = appendNew(lines, "WARNING: "+w)
+		}
 	}
 	return lines
 }

@@ -10,14 +10,14 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// maxLines limits the lists of evidence and of errors.
+// maxLines limits a transaction's evidence. Lists that the operator must act on are never cut short.
 const maxLines = 8
 
 var effects = map[Action]string{
 	Commit:  "Write the COMMIT marker. read_committed consumers will receive the records.",
 	Abort:   "Write the ABORT marker. read_committed consumers will never see the records.",
-	Rewrite: "Replace the records: produce the committed ones again and write the ABORT marker. " + restore.Effects,
-	Finish:  "Deliver the records that were committed. Their producer, another tool or an interrupted rewrite has aborted them. Produce those again that have no copy yet. " + restore.Effects,
+	Rewrite: "Replace the records: produce the committed ones again and write the ABORT marker.",
+	Finish:  "Deliver the records that were committed. Their producer, another tool or an interrupted rewrite has aborted them. Produce those again that have no copy yet.",
 	Accept:  "Accept the loss: save the records, and record in Kafka that they need no copy. read_committed consumers will not receive them unless you restore the backup.",
 	Save:    "Save the records.",
 }
@@ -25,6 +25,7 @@ var effects = map[Action]string{
 // Text renders the plan. It groups the partitions that a producer shares a result in.
 func (p *Plan) Text() string {
 	var out strings.Builder
+	p.writeQuestions(&out)
 	for left := slices.Clone(p.Transactions); len(left) > 0; {
 		first := left[0]
 		var group []*Item
@@ -37,6 +38,9 @@ func (p *Plan) Text() string {
 			return same
 		})
 		p.writeGroup(&out, group)
+	}
+	if copying := copyingIn(p.Transactions); len(copying) > 0 {
+		fmt.Fprintf(&out, "%s\n\n", strings.Join(append([]string{restore.Effects}, hints(copying)...), "\n"))
 	}
 	unexamined := slices.Concat(p.uncheckedByReason(), p.Unread)
 	writeList(&out, "Not examined: %s.\n", unexamined)
@@ -54,11 +58,8 @@ func (p *Plan) Text() string {
 }
 
 func writeList(out *strings.Builder, format string, lines []string) {
-	for _, line := range lines[:min(len(lines), maxLines)] {
+	for _, line := range lines {
 		fmt.Fprintf(out, format, line)
-	}
-	if len(lines) > maxLines {
-		fmt.Fprintf(out, "%d more are in --output json.\n", len(lines)-maxLines)
 	}
 }
 
@@ -96,11 +97,7 @@ func (p *Plan) writeGroup(out *strings.Builder, group []*Item) {
 			extent = fmt.Sprint("ended, from offset ", i.StartOffset)
 		}
 		partitions = append(partitions, fmt.Sprintf("%s, %s", i.open.Partition, extent))
-		for _, f := range i.Evidence {
-			if !slices.Contains(facts, f) {
-				facts = append(facts, f)
-			}
-		}
+		facts = appendNew(facts, i.Evidence...)
 	}
 	if len(facts) > maxLines {
 		facts = append(facts[:maxLines], "The rest is in --output json.")
@@ -128,15 +125,17 @@ func (p *Plan) writeGroup(out *strings.Builder, group []*Item) {
 			fact("Stated:", fmt.Sprintf("The records in %s at offsets %d to %d are %s.", i.open.Partition, span.First, span.Last, outcomeOf(p.request.Marker)))
 		}
 	}
-	if !slices.ContainsFunc(group, func(i *Item) bool { return i.Action != Finish || !i.aborted.Closed }) {
+	if onlyRecordsOutcome(group) {
 		fact("Plan:", "Save the records, and record the stated outcome in Kafka.")
 	} else if first.Action != None {
 		fact("Plan:", effects[first.Action])
 	}
-	for _, i := range group {
-		if i.Restore != nil && i.Action.copies() {
-			fact("Rewrite:", append([]string{fmt.Sprintf("Records of %s to produce again: %d", i, i.Restore.Records)}, i.restoreDetails()...)...)
+	if copying := copyingIn(group); len(copying) > 0 {
+		var lines []string
+		for _, i := range copying {
+			lines = append(lines, fmt.Sprintf("Records of %s to produce again: %d", i, i.Restore.Records))
 		}
+		fact("Rewrite:", append(lines, skippedLines(copying)...)...)
 	}
 	if first.Refusal == ErrNotFenced { // DryRunText does not count it as refused
 		fact("Not ready:", first.Refusal.Message+".")
@@ -144,6 +143,21 @@ func (p *Plan) writeGroup(out *strings.Builder, group []*Item) {
 		fact("Refused:", first.Refusal.Message+".")
 	}
 	out.WriteString("\n")
+}
+
+// onlyRecordsOutcome reports whether a group has nothing to copy, and only a statement to record.
+func onlyRecordsOutcome(group []*Item) bool {
+	for _, i := range group {
+		if i.Action != Finish || !i.aborted.Closed {
+			return false
+		}
+	}
+	return true
+}
+
+// copyingIn returns the items that have a plan for copies.
+func copyingIn(items []*Item) []*Item {
+	return slices.DeleteFunc(slices.Clone(items), func(i *Item) bool { return i.Restore == nil || !i.Action.copies() })
 }
 
 // ApplyWithFlags says how to apply a plan on a machine that can store the backup.
@@ -154,8 +168,8 @@ func ApplyWithFlags(unfenced bool) string {
 	return "To apply the plan, add --execute --backup FILE\n"
 }
 
-// needDecision lists the refusals that the operator can decide on.
-var needDecision = []*Refusal{ErrUnknownOutcome, ErrOutcomeACL, ErrPartlyKnown, ErrPartlyKnownACL}
+// needDecision lists the refusals that the operator can decide on, and for which the plan prints no command.
+var needDecision = []*Refusal{ErrPartlyKnown, ErrPartlyKnownACL}
 
 // DryRunText sums up the plan. apply says how to apply it, and learns whether producers must be stopped.
 func (p *Plan) DryRunText(apply func(unfenced bool) string) string {

@@ -41,6 +41,9 @@ func (p *Plan) findAborted(ctx context.Context, cluster *logread.Cluster, partit
 		if !req.atStart(i) || !req.wantsProducer(a.ProducerID) || (req.onlyRanges() && !req.inRanges(&a, search)) {
 			continue
 		}
+		if req.Marker == logread.Commit && req.statesRange() {
+			i.notReprocessed = search.Statement.Records[a.Key()]
+		}
 		p.addRemainder(&a)
 		if !a.Closed || req.actsOnDoubt(&a) {
 			items = append(items, i)
@@ -97,11 +100,14 @@ func (req Request) actsOnDoubt(a *restore.AbortedTransaction) bool {
 	return endsAlert || req.records(a) || (len(a.Doubtful) > 0 && (req.Save || req.AcceptLoss))
 }
 
+// ended is the verdict on a transaction that has a marker. No sweep has it, because it blocks nothing.
+const ended lag.Verdict = "ended"
+
 func newAbortedItem(a *restore.AbortedTransaction, facts []string) *Item {
 	i := &Item{
 		Topic: a.Topic, Partition: a.Partition, StartOffset: a.StartOffset, TransactionalID: a.TransactionalID, ProducerID: a.ProducerID,
-		Verdict: lag.Hanging, Outcome: lag.OutcomeCommitted, Evidence: facts, Action: Finish,
-		open: &evidence.Open{Subject: evidence.Subject{Partition: a.TopicPartition()}}, aborted: a,
+		Verdict: ended, Outcome: lag.OutcomeCommitted, Evidence: facts, Action: Finish,
+		open: &evidence.Open{Subject: evidence.Subject{Partition: a.TopicPartition(), Offsets: a.Offsets}}, aborted: a,
 	}
 	if len(a.Doubtful)+len(a.Stated) > 0 {
 		i.Outcome, i.OutcomeReason = lag.OutcomeUnknown, a.Reason
@@ -139,6 +145,9 @@ func (req Request) settled(i *Item) bool {
 	if req.AcceptLoss { // an exporter with fewer ACLs cannot see why a record needs no copy
 		return skipped[restore.Visible] >= i.Restore.Committed
 	}
+	if req.Save && skipped[restore.Reprocessed] > 0 {
+		return false
+	}
 	return i.Restore.Records+i.Restore.Waiting()+skipped[restore.OffsetsOpen]+skipped[restore.Repartitioned] == 0
 }
 
@@ -172,7 +181,7 @@ func (r *Repairer) reportAborted(ctx context.Context, cluster *logread.Cluster, 
 			case err != nil:
 				r.finish(i, fmt.Errorf("%d committed records were aborted during the repair: run the same command again to restore them; keep its backup, because the loss could not be recorded in Kafka: %w", count, err))
 			default:
-				r.finish(i, fmt.Errorf("%d committed records were aborted during the repair: run repair again to restore them", count))
+				r.finish(i, fmt.Errorf("%d committed records were aborted during the repair: run the same command again to restore them", count))
 			}
 		}
 	}

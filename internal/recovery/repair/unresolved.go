@@ -3,7 +3,6 @@ package repair
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
@@ -23,51 +22,38 @@ type Unresolved struct {
 	Marker      logread.Marker    `json:"marker"`
 	Outcome     lag.Outcome       `json:"transaction_outcome"`
 	Reason      lag.OutcomeReason `json:"outcome_reason,omitempty"`
+	// MayBeReprocessed means that the transaction's offset commits are not proven committed, so the
+	// application may have produced the records again.
+	MayBeReprocessed bool `json:"may_be_reprocessed,omitempty"`
 	// Outside means that the request does not select the records, so they do not fail the command.
 	Outside bool `json:"outside_selection,omitempty"`
 	// NeedsStart means that only a range with the start offset finds the records.
 	NeedsStart bool `json:"-"`
-}
 
-// Deliverable reports whether the operator's statement can still deliver the records.
-func (u Unresolved) Deliverable() bool {
-	return u.Outcome == lag.OutcomeUnknown && u.Marker == logread.Abort && u.Topic != offsetsTopic
+	authors evidence.Authors
 }
 
 // String says what has happened to the records.
 func (u Unresolved) String() string {
-	records := fmt.Sprintf("the records of producer %d in %s-%d at offsets %d to %d", u.ProducerID, u.Topic, u.Partition, u.FirstOffset, u.LastOffset)
-	switch {
-	case u.Outcome == lag.OutcomeUnknown:
-		return fmt.Sprintf("%s got the marker %s, and their outcome is unknown (%s)", records, u.Marker, u.Reason)
-	case u.Marker == logread.Commit:
-		return records + " are aborted, but got a COMMIT marker"
-	case u.Topic == offsetsTopic:
-		return records + " are committed offsets, but got an ABORT marker"
-	}
-	return records + " are committed, but Kafka deleted them before they were delivered"
+	return fmt.Sprintf("the records of producer %d in %s %s", u.ProducerID, u.place(), u.fate())
 }
 
-// advice says what the operator can do.
-func (u Unresolved) advice() string {
-	var first string
-	switch u.Reason {
-	case lag.OutcomeNotAuthorized:
-		first = "First " + otherPrincipal + ". "
-	case lag.OutcomeCompacted:
-		first = "If an exporter or a backup has kept the proof, first pass it to --proof. "
-	case lag.OutcomeReadFailed, lag.OutcomeUnfinished, lag.OutcomeStoppedEarly:
-		first = "First run the command again. "
-	}
+func (u Unresolved) place() string {
+	return fmt.Sprintf("%s-%d at offsets %d to %d", u.Topic, u.Partition, u.FirstOffset, u.LastOffset)
+}
+
+func (u Unresolved) fate() string {
 	switch {
-	case u.Deliverable():
-		return first + "read_committed consumers have skipped them. They can belong to several transactions, so compare each with the application's log."
-	case u.Topic == offsetsTopic:
-		return first + "Check whether their group has skipped or repeated input."
+	case u.Outcome == lag.OutcomeUnknown:
+		return fmt.Sprintf("got the marker %s, and their outcome is unknown (%s)", u.Marker, u.Reason)
 	case u.Marker == logread.Commit:
-		return first + "read_committed consumers receive them, and nothing can hide them again. Correct the effects of those that the application has aborted."
+		return "are aborted, but got a COMMIT marker"
+	case u.Topic == offsetsTopic:
+		return "are committed offsets, but got an ABORT marker"
+	case u.MayBeReprocessed:
+		return "are committed and got an ABORT marker, but the application may have produced them again"
 	}
-	return "Restore a backup that has them, or have the application produce them again."
+	return "are committed, but Kafka deleted them before they were delivered"
 }
 
 // addUndeliverable lists the records of a suspect that no copy can put right.
@@ -78,11 +64,11 @@ func (p *Plan) addUndeliverable(j *evidence.Judgement, statement restore.Stateme
 		if r.Outcome == lag.OutcomeUnknown {
 			stated := u
 			stated.Outcome = statement.Outcome
-			p.addUnresolved(stated, records.Within(statement.Records[j.Key]))
+			p.addUnresolved(stated, records.Within(statement.Records[j.Key]), j.Parts)
 			records = records.Without(statement.Records[j.Key])
 			u.Reason, u.Outside = j.Reason, outside || p.request.statesRange()
 		}
-		p.addUnresolved(u, records)
+		p.addUnresolved(u, records, j.Parts)
 	}
 }
 
@@ -92,24 +78,45 @@ func (p *Plan) addRemainder(a *restore.AbortedTransaction) {
 	if req.AcceptLoss || req.Save {
 		return
 	}
-	u := Unresolved{
-		Topic: a.Topic, Partition: a.Partition, ProducerID: a.ProducerID, StartOffset: a.StartOffset,
-		Marker: logread.Abort, Outcome: lag.OutcomeCommitted, Outside: req.statesRange(), NeedsStart: a.Unbroken,
-	}
-	p.addUnresolved(u, a.Lost)
-	u.Outcome, u.Reason = lag.OutcomeUnknown, a.Reason
-	u.Outside = u.Outside || req.Rewrite // the operator has consented
-	p.addUnresolved(u, a.Doubtful)
+	lost := req.unresolvedIn(a)
+	lost.Outcome, lost.Outside = lag.OutcomeCommitted, req.statesRange()
+	p.addUnresolved(lost, a.Lost, nil)
+	doubtful := req.unresolvedIn(a)
+	doubtful.Outcome, doubtful.Reason, doubtful.MayBeReprocessed = lag.OutcomeUnknown, a.Reason, a.OffsetsInDoubt
+	p.addUnresolved(doubtful, a.Doubtful, a.Parts)
 }
 
-func (p *Plan) addUnresolved(u Unresolved, records ledger.Spans) {
-	if u.Outcome == outcomeOf(u.Marker) {
-		return
+// unresolvedIn returns what the unresolved records of an aborted transaction share. With --rewrite, the
+// operator has consented to leaving them.
+func (req Request) unresolvedIn(a *restore.AbortedTransaction) Unresolved {
+	return Unresolved{
+		Topic: a.Topic, Partition: a.Partition, ProducerID: a.ProducerID, StartOffset: a.StartOffset,
+		Marker: logread.Abort, Outside: req.statesRange() || req.Rewrite, NeedsStart: a.Unbroken,
 	}
-	for _, span := range records {
-		u.FirstOffset, u.LastOffset = span.First, span.Last
-		p.Unresolved = append(p.Unresolved, u)
+}
+
+func (p *Plan) addUnresolved(u Unresolved, records ledger.Spans, parts []evidence.Part) {
+	if u.Outcome != outcomeOf(u.Marker) {
+		p.Unresolved = append(p.Unresolved, u.at(records, parts)...)
 	}
+}
+
+// at returns a copy of u for each span of some records. It divides a span that has several parts.
+func (u Unresolved) at(records ledger.Spans, parts []evidence.Part) (list []Unresolved) {
+	add := func(spans ledger.Spans, authors evidence.Authors) {
+		for _, span := range spans {
+			u.FirstOffset, u.LastOffset, u.authors = span.First, span.Last, authors
+			list = append(list, u)
+		}
+	}
+	for _, part := range parts {
+		add(records.Within(ledger.Spans{{First: part.First, Last: part.Last}}), part.Authors)
+	}
+	if len(parts) > 0 { // the offsets between two parts are other producers'
+		records = records.Without(ledger.Spans{{First: parts[0].First, Last: parts[len(parts)-1].Last}})
+	}
+	add(records, evidence.Authors{})
+	return list
 }
 
 // unfinished returns what keeps the ended transactions of the selection from being right.
@@ -131,16 +138,4 @@ func (p *Plan) CheckErr() error {
 		return nil
 	}
 	return summarize(p.unfinished())
-}
-
-// UnresolvedText lists the unresolved records. commands returns the lines that act on some of them.
-func (p *Plan) UnresolvedText(commands func(Unresolved) string) string {
-	var out strings.Builder
-	for _, u := range p.Unresolved[:min(len(p.Unresolved), maxLines)] {
-		fmt.Fprintf(&out, "\nUnresolved: %s.\n%s\n%s", u, u.advice(), commands(u))
-	}
-	if len(p.Unresolved) > maxLines {
-		fmt.Fprintf(&out, "%d more are in --output json.\n", len(p.Unresolved)-maxLines)
-	}
-	return out.String()
 }

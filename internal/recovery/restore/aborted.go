@@ -38,6 +38,10 @@ type AbortedTransaction struct {
 	Unbroken bool
 	// Stated has the records that were doubtful until the statement of this search.
 	Stated ledger.Spans
+	// OffsetsInDoubt means that the doubtful records have offset commits that are not proven committed.
+	OffsetsInDoubt bool
+	// Parts are those of the scan, if there was one.
+	Parts []evidence.Part
 }
 
 // Key identifies the transaction.
@@ -136,7 +140,10 @@ func (s Search) examine(ctx context.Context, c *Claim, from sources) (*AbortedTr
 	if err != nil || state == unmarked || c.marker == logread.Commit || internal(c.Topic) {
 		return nil, err
 	}
-	a := &AbortedTransaction{Reason: c.reason(), Unbroken: c.Judged != nil && c.Judged.Unbroken, Stated: c.apply(s.Statement)}
+	a := &AbortedTransaction{Reason: c.reason(), Stated: c.apply(s.Statement)}
+	if c.Judged != nil {
+		a.Unbroken, a.Parts = c.Judged.Unbroken, c.Judged.Parts
+	}
 	if known.announced() {
 		a.Announced = c.count
 	}
@@ -146,9 +153,16 @@ func (s Search) examine(ctx context.Context, c *Claim, from sources) (*AbortedTr
 		}
 	}
 	a.Transaction, a.Doubtful = c.transaction(ctx, cluster), c.doubtful
-	a.Closed = len(c.committed) == 0 || known.closes(c.committed)
+	if len(c.doubtful) > 0 {
+		if a.OffsetsInDoubt, err = offsetsInDoubt(ctx, cluster, a.Transaction); err != nil {
+			return nil, err
+		}
+	}
+	revoked := known.accepted() && !givenUp && s.Statement.Outcome == lag.OutcomeCommitted
+	a.Closed = len(c.committed) == 0 || (known.closes(c.committed) && !revoked)
 	switch {
 	case a.Saved:
+		saved.Offsets = saved.With(c.offsets.OpenOffsets) // the log can show more than it did at the time of the backup
 		a.Transaction = saved
 	case state == marked && c.allowsCopies():
 		if !from.copied.Overlaps(c.lost) {

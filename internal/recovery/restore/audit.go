@@ -152,6 +152,7 @@ func (a *Auditor) compare(ctx context.Context, c *Claim, copied bool) (lag.Ended
 		}
 		end := c.report(lag.HangUndelivered, c.committed, c.count)
 		end.Copying, end.Remains = w.copying(), w.remains()
+		end.MayBeReprocessed = slices.ContainsFunc(w.saved.records, func(r *record) bool { return w.owes(r) && r.mayBeReprocessed() })
 		if copied && w.next < w.HighWatermark {
 			end.Result = lag.HangUnchecked // the copies can be in the part that was not read
 		}

@@ -100,7 +100,7 @@ func (r *run) warnOfTopic(d *destination, s *saved) {
 		r.plan.warn("The transaction in %s has not ended. If it commits, or repair commits it, consumers receive both the originals and the copies.", s.backup.TopicPartition())
 	}
 	if s.local && (s.backup.OffsetsUnknown || s.backup.Version < 3) {
-		r.plan.warn("It is not known whether the transaction's offset commits in %s were open too. If they were aborted, the application produces these records again by itself, and the copies duplicate them.", offsetsTopic)
+		r.plan.warn("It is not known whether the transaction's offset commits in %s were open too. If they were aborted, the application may have produced these records again by itself, and the copies would duplicate them.", offsetsTopic)
 	}
 	if d.config.Compacted {
 		r.plan.warn("%s is compacted. If an application updates one of the keys meanwhile, the copies are aborted and written again without it. "+

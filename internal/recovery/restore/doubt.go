@@ -41,6 +41,7 @@ func (c *Claim) combine(proven evidence.Recollection, from sources) {
 		if len(spansWith(proven.Original, lag.OutcomeCommitted)) == 0 { // only such proof lists offset commits
 			c.offsets = c.Judged.Offsets
 		}
+		c.offsets = c.offsets.With(c.Judged.OpenOffsets) // they can have been aborted before the proof was taken
 	}
 	aborted := spansWith(proven.Ranges, lag.OutcomeAborted)
 	c.committed = spansWith(proven.Ranges, lag.OutcomeCommitted).Union(c.judged(lag.OutcomeCommitted).Without(aborted))
@@ -51,15 +52,7 @@ func (c *Claim) combine(proven evidence.Recollection, from sources) {
 		c.aborted, undecided = c.aborted.Union(undecided), nil
 	}
 
-	announced, stated := from.known.listed()
-	if len(announced) > 0 && len(stated) == 0 && (len(c.offsets.OpenOffsets) > 0 || c.offsets.OffsetsUnknown) {
-		// An intent leaves out reprocessed output, which is that of the last epochs.
-		for _, epoch := range slices.Concat(spansWith(proven.Ranges, lag.OutcomeCommitted), c.judged(lag.OutcomeCommitted)) {
-			if epoch.First > announced[len(announced)-1].Last {
-				c.committed = c.committed.Before(epoch.First)
-			}
-		}
-	}
+	announced, _ := from.known.listed()
 	c.committed = c.committed.Union(announced).Union(undecided.Within(from.copied))
 	c.doubtful = undecided.Without(c.committed)
 	c.count = 0

@@ -39,13 +39,15 @@ func intentOn(t *backup.Transaction, partition ledger.Digest) ledger.Intent {
 // out the output that depends on them.
 func (s *saved) intent() ledger.Intent {
 	i := intentOn(s.backup, s.source)
-	i.Committed, i.Count = spansOf(s.records, func(rec *record) bool { return rec.outcome == committed && !rec.reprocessed() && !rec.awaitsOffsets() })
+	i.Committed, i.Count = spansOf(s.records, func(rec *record) bool {
+		return rec.outcome == committed && !rec.mayBeReprocessed() && !rec.awaitsOffsets()
+	})
 	return i
 }
 
-// owes reports whether a record is committed and still needs a copy.
+// owes reports whether a record is committed and still needs a copy, or may need one.
 func (d *destination) owes(rec *record) bool {
-	settled := rec.delivery != undelivered || rec.of.fate == markedCommit || d.superseded(rec) || d.equal.unverified(rec) || rec.reprocessed()
+	settled := rec.delivery != undelivered || rec.of.fate == markedCommit || d.superseded(rec) || d.equal.unverified(rec)
 	return rec.outcome == committed && !settled
 }
 

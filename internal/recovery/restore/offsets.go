@@ -5,12 +5,13 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -41,38 +42,56 @@ func (req Request) offsetsOf(t *backup.Transaction) []proof.OpenOffsets {
 	return all
 }
 
-// checkOffsets determines whether the application processes the input of the records again.
-// Without proof of that they are restored, because a duplicate can be removed and a loss cannot.
+// checkOffsets finds the records whose input the application may have processed again. Kafka cannot
+// show whether it did: a restarted consumer rewinds to its committed offset, but a running one carries
+// on. So unless the offset commits are proven committed, only the operator can ask for copies.
 func (s *saved) checkOffsets(ctx context.Context, cluster *logread.Cluster, req Request) error {
 	if s.backup.ClusterID != cluster.ID || s.Topic != s.SourceTopic || internal(s.Topic) {
 		return nil
 	}
+	s.notReprocessed = req.notReprocessed(s.backup)
 	for _, offsets := range req.offsetsOf(s.backup) {
 		producer := Producer{logread.TopicPartition{Topic: offsetsTopic, Number: offsets.Partition}, s.ProducerID}
 		found, err := readCommits(ctx, cluster, producer, offsets)
-		if err != nil {
-			return err
-		}
-		marker := cmp.Or(req.Planned[producer], found.marker)
-		from, retained := found.includesFrom.Get()
-		switch {
-		case marker == logread.Commit:
-			s.note("The producer's offset commits in %s are committed, so the application does not produce these records again.", producer.Partition)
-			continue
-		case !retained:
-		case marker == logread.Abort:
-			s.reprocessedFrom = earliest(s.reprocessedFrom, from)
-		default:
-			s.awaitsOffsetsFrom = earliest(s.awaitsOffsetsFrom, from)
-		}
-		if slices.ContainsFunc(s.records, func(r *record) bool {
-			return r.outcome == committed && (!retained || r.epoch >= found.epoch && r.epoch < from)
-		}) {
-			s.note("WARNING: The producer had open offset commits in %s from offset %d, but nothing proves that those for these records were aborted. "+
+		switch marker := cmp.Or(found.marker, req.Planned[producer]); {
+		case errors.Is(err, logread.ErrNoAccess):
+			s.note("WARNING: The producer had open offset commits in %s from offset %d, and this principal may not read whether they were aborted. "+
 				"The records are therefore restored. Check whether the application has processed their input again: if so, the copies duplicate its output.", producer.Partition, offsets.StartOffset)
+		case err != nil:
+			return err
+		case !found.retained, marker == logread.Abort:
+			s.reprocessedFrom = earliest(s.reprocessedFrom, found.epoch)
+		case marker == "":
+			s.awaitsOffsetsFrom = earliest(s.awaitsOffsetsFrom, found.epoch)
+		default:
+			s.note("The producer's offset commits in %s are committed, so the application does not produce these records again.", producer.Partition)
 		}
 	}
+	if slices.ContainsFunc(s.records, func(r *record) bool { return r.lostOffsets() && !r.mayBeReprocessed() }) {
+		s.note("WARNING: The transaction's offset commits are not proven committed. If the application has processed that input again, the copies duplicate its output.")
+	}
 	return nil
+}
+
+// notReprocessed returns the records of which the operator has stated that the application has not
+// produced them again.
+func (req Request) notReprocessed(t *backup.Transaction) ledger.Spans {
+	if !slices.Contains(req.Include, Reprocessed) {
+		return req.NotReprocessed[t]
+	}
+	first, _ := req.From.Get()
+	last, limited := req.To.Get()
+	if !limited {
+		last = math.MaxInt64
+	}
+	return ledger.Spans{{First: first, Last: last}}
+}
+
+// offsetsInDoubt reports whether a transaction has offset commits that are not proven committed.
+func offsetsInDoubt(ctx context.Context, cluster *logread.Cluster, t *backup.Transaction) (bool, error) {
+	s := &saved{backup: t, Item: &Item{SourceTopic: t.Topic, Topic: t.Topic, ProducerID: t.ProducerID}}
+	err := s.checkOffsets(ctx, cluster, Request{})
+	return s.reprocessedFrom.IsKnown(), err
 }
 
 func earliest(known lag.Optional[int16], epoch int16) lag.Optional[int16] {
@@ -86,57 +105,29 @@ func earliest(known lag.Optional[int16], epoch int16) lag.Optional[int16] {
 type commits struct {
 	// epoch is that of the first.
 	epoch int16
-	// includesFrom is the first epoch whose saved records have their offset commits among them. It
-	// is unknown if the log no longer has them, or may not be read.
-	includesFrom lag.Optional[int16]
+	// retained is false if the log no longer shows how they ended.
+	retained bool
 	// marker is empty while they are open.
 	marker logread.Marker
 }
 
 func readCommits(ctx context.Context, cluster *logread.Cluster, p Producer, offsets proof.OpenOffsets) (commits, error) {
 	log, err := cluster.Partition(ctx, p.Partition)
-	var first *logread.Batch
-	if err == nil {
-		first, err = log.FirstRetained(ctx, p.ID, offsets.StartOffset, offsets.StartOffset)
-	}
-	if errors.Is(err, logread.ErrNoAccess) {
-		return commits{}, nil
-	}
-	if first == nil {
+	if err != nil {
 		return commits{}, err
 	}
-	found := commits{epoch: first.ProducerEpoch, includesFrom: lag.Known(first.ProducerEpoch)}
-	found.marker, err = log.MarkerOf(ctx, first, logread.Unlimited())
-	if err == nil && found.marker != logread.Commit && !offsets.Earlier && !beginsEpoch(ctx, log, first) {
-		found.includesFrom = lag.Known(first.ProducerEpoch + 1)
+	first, err := log.FirstRetained(ctx, p.ID, offsets.StartOffset, offsets.StartOffset)
+	if first == nil {
+		return commits{epoch: offsets.ProducerEpoch}, err
 	}
-	return found, err
-}
-
-// beginsEpoch reports proof that a batch is the first of its producer epoch in the partition.
-// Under transaction version 1, an earlier transaction of the epoch can have a marker of its own.
-func beginsEpoch(ctx context.Context, log *logread.Partition, first *logread.Batch) bool {
-	bumped := false // the marker that ends the previous epoch can have this one
-	for b, err := range log.HeadersBefore(ctx, first.FirstOffset, new(evidence.Bounded.Scan)) {
-		switch {
-		case err != nil:
-			return false
-		case b.ProducerID != first.ProducerID:
-		case b.ProducerEpoch < first.ProducerEpoch:
-			return !bumped || !b.Control()
-		case !b.Control():
-			return false
-		default:
-			bumped = true
-		}
-	}
-	return !bumped
+	marker, err := log.MarkerOf(ctx, first, logread.Unlimited())
+	return commits{epoch: first.ProducerEpoch, retained: true, marker: marker}, err
 }
 
 // explainOffsets lists the saved offset commits, which only a group's own commit or
 // Kafka's tool can set again.
 func (s *saved) explainOffsets() error {
-	s.note("If these offsets were committed but then aborted, the group processes some input again and repeats its output. That is right if all of that output was aborted too and is not restored. " +
+	s.note("If these offsets were committed but then aborted, a consumer that starts from the group's offsets processes some input again and repeats its output. That is right if all of that output was aborted too and is not restored. " +
 		"Otherwise stop the group, check that it has not passed the offset, " +
 		"and run kafka-consumer-groups.sh --reset-offsets --group GROUP --topic TOPIC:PARTITION --to-offset OFFSET --execute. " +
 		"The group then skips that input, so restore any aborted output with --include reprocessed.")

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -25,6 +26,8 @@ type Request struct {
 	Kept *proof.Set
 	// Include lists the reasons to override.
 	Include []Reason
+	// NotReprocessed overrides the reason Reprocessed for some records.
+	NotReprocessed map[*backup.Transaction]ledger.Spans
 	// Abort makes the restore a rewrite. Execute calls it once to write the ABORT markers of
 	// the transactions, after the brokers have accepted copies and before any is committed.
 	// A transaction that it leaves open is not restored.
@@ -71,6 +74,8 @@ type Item struct {
 	Notes   []string       `json:"notes,omitempty"`
 	// Committed counts the records that are proven committed, whether or not they are restored.
 	Committed int `json:"-"`
+	// MayBeReprocessed encloses the records that are skipped as Reprocessed.
+	MayBeReprocessed ledger.Spans `json:"-"`
 }
 
 func (i *Item) destination() logread.TopicPartition {
@@ -115,7 +120,7 @@ func (p *Plan) refuse(err error) {
 // Remainder returns an error if the plan skips records that consumers may still lack.
 func (p *Plan) Remainder() error {
 	for _, i := range p.Transactions {
-		for _, reason := range []Reason{Unknown, Unrepaired, OffsetsOpen, Deleted, Recreated, Repartitioned, Unverified} {
+		for _, reason := range []Reason{Unknown, Unrepaired, Reprocessed, OffsetsOpen, Deleted, Recreated, Repartitioned, Unverified} {
 			if n := i.Skipped[reason]; n > 0 {
 				return fmt.Errorf("the restore may be incomplete: %d records for %s were skipped as %s; the plan says how to decide on them", n, i.destination(), reason)
 			}

@@ -47,8 +47,8 @@ var explanations = []struct {
 	{Recreated, true, "the topic was re-created or truncated since the backup; if the records belong in the new log, use restore --include recreated"},
 	{Repartitioned, true, "the topic has gained partitions since the backup, so a key can have newer records in another partition; " +
 		"restore --include repartitioned uses the old partition anyway, and restore --topic writes to a topic from which you can forward them by key"},
-	{Reprocessed, true, "the transaction's offset commits were aborted too, so the application processes that input again and produces this output itself; " +
-		"use restore --include reprocessed only if you set the group's offsets past that input before the application resumed"},
+	{Reprocessed, true, "the transaction's offset commits are not proven committed, so the application may have processed that input again and produced this output itself; " +
+		"if it has not, use restore --include reprocessed, and if it has, end any alert with repair --accept-loss"},
 	{OffsetsOpen, true, "the transaction's offset commits are still open, and their marker decides whether the application produces this output itself; repair " + offsetsTopic + " first"},
 	{Unverified, true, "an equal record exists that may be a copy, but no coordinator confirms that a restore wrote it; if it is no copy, use restore --include unverified"},
 	{Offsets, false, "clients cannot write to " + offsetsTopic},
@@ -62,8 +62,8 @@ var (
 	ErrContested = errors.New("the only newer value of some keys is in another open transaction, whose outcome decides whether to produce them again: " +
 		"wait until it has ended, or repair it if it hangs (diagnose shows which), then try again")
 	ErrExpired     = errors.New("retention could delete the copies at once, because they keep their timestamps: raise the topic's retention.ms until consumers have read them, then try again")
-	ErrReprocessed = errors.New("the transaction's offset commits are open too, and this command does not commit them. If they get a COMMIT marker, repair them first. " +
-		"Otherwise pass --transactional-id and --rewrite to abort both: the application then processes that input again, so its output is not copied")
+	ErrReprocessed = errors.New("the transaction's offset commits are open too or were aborted, and this command does not commit them. If they get a COMMIT marker, repair them first. " +
+		"Otherwise pass --transactional-id and --rewrite to abort both. The application may then process that input again, so you decide on its output afterwards, with --commit or --accept-loss")
 	ErrOffsetsOpen = errors.New("the transaction's offset commits are still open, and their marker decides whether the application produces these records again: " +
 		"select by --transactional-id, which repairs both, or wait until the live transaction has ended")
 	ErrUnverified = errors.New("some records have an equal record that may be a copy, but no coordinator confirms that a restore wrote it: " +

@@ -150,7 +150,7 @@ func (r *run) reason(d *destination, rec *record) Reason {
 		{d.equal.unverified(rec), Unverified},
 		{s.fate == markerLost, Deleted},
 		{s.repartitioned, Repartitioned},
-		{rec.reprocessed(), Reprocessed},
+		{rec.mayBeReprocessed(), Reprocessed},
 		{rec.awaitsOffsets() && !slices.Contains(r.Include, Reprocessed), OffsetsOpen},
 	} {
 		if c.applies && !slices.Contains(r.Include, c.reason) {
@@ -263,6 +263,11 @@ func (r *run) count() {
 			case reason != "":
 				s.Skipped[reason]++
 			}
+		}
+		if s.Skipped[Reprocessed] > 0 {
+			s.MayBeReprocessed, _ = spansOf(s.records, func(rec *record) bool {
+				return rec.outcome == committed && rec.mayBeReprocessed() && rec.delivery == undelivered
+			})
 		}
 		r.plan.Records += s.Records
 	}

@@ -38,9 +38,11 @@ type saved struct {
 	fate                     fate
 	// retained reports that the log has an original. Its marker cannot be deleted before it.
 	retained bool
-	// reprocessedFrom is the first producer epoch whose offset commits are proven aborted, and
+	// reprocessedFrom is the first producer epoch whose offset commits are aborted or may be, and
 	// awaitsOffsetsFrom the first whose offset commits are still open.
 	reprocessedFrom, awaitsOffsetsFrom lag.Optional[int16]
+	// notReprocessed has the records that the operator wants delivered despite reprocessedFrom.
+	notReprocessed ledger.Spans
 	// announced reports that this run has recorded its intent.
 	announced bool
 }
@@ -117,7 +119,13 @@ func (r *record) line() backup.Line {
 	return backup.Line{Start: r.lineStart, Length: int64(r.lineLength)}
 }
 
-func (r *record) reprocessed() bool {
+// mayBeReprocessed reports whether the record waits for the operator to say if the application has
+// produced it again.
+func (r *record) mayBeReprocessed() bool {
+	return r.lostOffsets() && !r.of.notReprocessed.Contains(r.offset)
+}
+
+func (r *record) lostOffsets() bool {
 	from, known := r.of.reprocessedFrom.Get()
 	return known && r.epoch >= from
 }

@@ -1,0 +1,89 @@
+package evidence
+
+import (
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Authors says which transactions can have written the records of one producer epoch in a partition.
+// It lets a plan treat one transaction's partitions together, and never decides an outcome. The zero
+// value is unknown.
+type Authors struct {
+	producerID int64
+	epoch      int16
+	// alone means that the epoch had one transaction, as under transaction version 2.
+	alone bool
+	// candidates has the offset in the coordinator's log of each transaction that added the partition.
+	candidates []int64
+	// markedMs is when the records got a marker, or 0 while they are open.
+	markedMs int64
+}
+
+// oneMarkerMs is the time in which a coordinator writes one transaction's marker to all partitions.
+const oneMarkerMs = 1000
+
+// Same reports evidence that two partitions' records are from the same transaction.
+func (a Authors) Same(b Authors) bool {
+	switch {
+	case a.producerID != b.producerID, a.epoch != b.epoch:
+		return false
+	case a.alone && b.alone:
+		return true
+	case len(a.candidates) == 0, !slices.Equal(a.candidates, b.candidates):
+		return false
+	}
+	// Two outages in a row can hit different candidates. Their hangs then end at different times.
+	return len(a.candidates) == 1 || max(a.markedMs-b.markedMs, b.markedMs-a.markedMs) <= oneMarkerMs
+}
+
+func authorsOf(f finding) Authors {
+	a := Authors{epoch: f.from.ProducerEpoch}
+	for _, t := range f.owners {
+		if t.Added {
+			a.candidates = append(a.candidates, t.Offset)
+		}
+	}
+	// Compaction keeps the last state record, which shows the version. An abort that only ends this
+	// epoch does not count, because the coordinator also fences a version 1 client in that way.
+	version2 := slices.ContainsFunc(f.from.History, func(r proof.State) bool {
+		return r.Version2 && (outcomeOf(r.State) == lag.OutcomeCommitted || r.ProducerEpoch-1 > a.epoch)
+	})
+	a.alone = version2 && !f.shared && (f.from.First == nil || f.from.First.FirstSequence <= 0)
+	return a
+}
+
+// Authors returns those of a subject's records. They are unknown if the records have several epochs.
+func (s *Subject) Authors() Authors {
+	if len(s.RecordEpochs) != 1 {
+		return Authors{}
+	}
+	return s.authorsIn(s.RecordEpochs[0])
+}
+
+func (s *Subject) authorsIn(epoch int16) Authors {
+	a := s.authors[epoch]
+	a.producerID = s.Producer.ProducerID
+	return a
+}
+
+// A Part is the doubtful records of one producer epoch.
+type Part struct {
+	First, Last int64
+	Authors
+}
+
+func (s *Stretch) parts() (parts []Part) {
+	lastEpoch, last := lastRun(s.batches.epochs)
+	for _, e := range s.doubtful {
+		p := Part{e.Runs[0].FirstOffset, e.Runs[len(e.Runs)-1].LastOffset, s.authorsIn(e.ProducerEpoch)}
+		p.markedMs = s.Marker.WrittenMs
+		// The last candidate wrote the later records and the marker. It can differ between the partitions.
+		if n := len(p.candidates); n > 1 && e.ProducerEpoch == lastEpoch && p.Last < last.LastOffset {
+			p.candidates = p.candidates[:n-1]
+		}
+		parts = append(parts, p)
+	}
+	return parts
+}

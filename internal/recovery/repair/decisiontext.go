@@ -1,0 +1,159 @@
+package repair
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Commands writes the command lines of a plan's decisions.
+type Commands interface {
+	// List returns the commands that list the records.
+	List(Decision) []string
+	// Choose returns the repair command with a flag such as --commit.
+	Choose(d Decision, flag string) string
+	// Ranges returns the flags that select the records.
+	Ranges(Decision) string
+}
+
+// A choice is one answer to a question.
+type choice struct{ flag, text string }
+
+const (
+	compareWithLog = "read_committed consumers have skipped them. Compare them with the application's log. " +
+		"A range can have records of several transactions, so narrow its offsets if their outcomes differ."
+	findReprocessed = "The transaction's offset commits are not proven committed. A consumer that restarted or rewound has processed that input again, and copies would duplicate its output. " +
+		"One that kept running has not, and the output is missing. Look for the same records at later offsets."
+)
+
+// questions has the texts of each question. The records complete ask, which is empty if no command answers it.
+var questions = map[question]struct {
+	ask     string
+	advice  []string
+	choices []choice
+}{
+	whichMarker: {"did the application commit the open transaction", nil, []choice{
+		{"--commit", "If it was committed, write the COMMIT marker. Nothing can hide the records again"},
+		{"--abort", "If it was aborted, write the ABORT marker. Consumers then never receive the records"},
+	}},
+	wasCommitted: {"did the application commit the skipped records", []string{compareWithLog}, []choice{
+		{"--commit", "If they were committed, deliver them. Nothing can hide them again"},
+		{"--abort", "If they were aborted, record that. Consumers then never receive them"},
+	}},
+	wasReprocessed: {"has the application processed its input again, and so replaced the skipped records", []string{findReprocessed}, []choice{
+		{"--commit", "If it has not produced them again, deliver them. Nothing can hide them again"},
+		{"--accept-loss", "If it has, give them up, which ends the alert. Consumers then never receive them"},
+	}},
+	wasCommittedAndReprocessed: {"did the application commit, and not produce again, the skipped records", []string{compareWithLog, findReprocessed}, []choice{
+		{"--commit", "If they were committed and not produced again, deliver them. Nothing can hide them again"},
+		{"--accept-loss", "If they were aborted or produced again, give them up, which ends the alert. Consumers then never receive them"},
+	}},
+	whatTheGroupRead: {advice: []string{"Check whether their group has skipped or repeated input."}},
+	whatWasExposed:   {advice: []string{"read_committed consumers receive them, and nothing can hide them again. Correct the effects of those that the application has aborted."}},
+	whatWasDeleted:   {advice: []string{"Restore a backup that has them, or have the application produce them again."}},
+}
+
+// writeQuestions begins a plan with what the operator must decide.
+func (p *Plan) writeQuestions(out *strings.Builder) {
+	var asked []Decision // one per producer and question
+	for _, d := range p.decisions() {
+		at := slices.IndexFunc(asked, d.resembles)
+		switch {
+		case questions[d.question()].ask == "":
+		case at >= 0:
+			asked[at] = append(asked[at], d...)
+		default:
+			asked = append(asked, d)
+		}
+	}
+	for _, d := range asked {
+		fmt.Fprintf(out, "Decision needed: %s of producer %d in %s?\n", questions[d.question()].ask, d[0].ProducerID, d.partitions())
+	}
+	if len(asked) > 0 {
+		out.WriteString("The command for each answer is at the end. It prints its own plan first.\n\n")
+	}
+}
+
+// resembles reports whether one command can answer two decisions.
+func (d Decision) resembles(other Decision) bool {
+	return d[0].ProducerID == other[0].ProducerID && d.question() == other.question()
+}
+
+// DecisionsText lists every decision with its commands.
+func (p *Plan) DecisionsText(commands Commands) string {
+	var out strings.Builder
+	said := make(map[string]bool)
+	decisions := p.decisions()
+	for _, d := range decisions {
+		out.WriteString("\n" + d.describe())
+		for _, hint := range d.hints() {
+			if !said[hint] {
+				fmt.Fprintln(&out, hint)
+			}
+			said[hint] = true
+		}
+		if q := d.question(); q != whichMarker && q != whatWasDeleted {
+			fmt.Fprintf(&out, "List them:\n   %s\n", strings.Join(commands.List(d), "\n   "))
+		}
+		for _, c := range questions[d.question()].choices {
+			fmt.Fprintf(&out, "%s:\n   %s\n", c.text, commands.Choose(d, c.flag))
+		}
+	}
+	writeCombinations(&out, decisions, commands)
+	return out.String()
+}
+
+// writeCombinations shows how to answer several decisions of one producer at once. It prints no complete
+// command, which would invite one answer for transactions with different outcomes.
+func writeCombinations(out *strings.Builder, decisions []Decision, commands Commands) {
+	for n, d := range decisions {
+		if questions[d.question()].ask == "" || slices.ContainsFunc(decisions[:n], d.resembles) {
+			continue
+		}
+		similar := slices.DeleteFunc(slices.Clone(decisions), func(other Decision) bool { return !d.resembles(other) })
+		if len(similar) > 1 {
+			fmt.Fprintf(out, "\nNothing shows that the ranges of producer %d are from one transaction. To combine those that have the same answer, pass their flags to one command:\n   %s\n",
+				d[0].ProducerID, commands.Ranges(slices.Concat(similar...)))
+		}
+	}
+}
+
+// describe says what has happened to the records. Ranges with the same fate share a sentence.
+func (d Decision) describe() (text string) {
+	if d.question() == whichMarker {
+		return fmt.Sprintf("The transaction of producer %d is open in %s, and its outcome is unknown.\n", d[0].ProducerID, d.partitions())
+	}
+	places := make(map[string][]string)
+	for _, u := range d {
+		places[u.fate()] = append(places[u.fate()], u.place())
+	}
+	for _, fate := range slices.Sorted(maps.Keys(places)) {
+		if list := places[fate]; len(list) == 1 {
+			text += fmt.Sprintf("Unresolved: the records of producer %d in %s %s.\n", d[0].ProducerID, list[0], fate)
+		} else {
+			text += fmt.Sprintf("Unresolved: these records of producer %d %s:\n   %s\n", d[0].ProducerID, fate, strings.Join(list, "\n   "))
+		}
+	}
+	return text
+}
+
+// hints returns what the operator can do, beginning with what may still prove the outcome.
+func (d Decision) hints() (hints []string) {
+	for _, u := range d {
+		switch u.Reason {
+		case lag.OutcomeNotAuthorized:
+			hints = append(hints, "First "+otherPrincipal+".")
+		case lag.OutcomeCompacted:
+			hints = append(hints, "If an exporter or a backup has kept the proof, first pass it to --proof.")
+		case lag.OutcomeReadFailed, lag.OutcomeUnfinished, lag.OutcomeStoppedEarly:
+			hints = append(hints, "First run the command again.")
+		}
+		if u.Outcome == lag.OutcomeUnknown {
+			hints = append(hints, "A clean leader change during a transaction looks the same. If the partition always had a leader and no unclean election, as in a rolling restart, the marker is right.")
+		}
+	}
+	return append(hints, questions[d.question()].advice...)
+}
