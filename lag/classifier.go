@@ -55,6 +55,8 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	m, late := c.tracked, c.overall.LateAfter
 	c.expectedFor = policy.ActiveFor + late - t.settings.StillAfter
 	c.idle = g.Members == Known(0) && m.quiet >= late
+	c.followAssignment()
+	v.Ephemeral = c.ephemeral
 	v.Duty, v.Appeared, v.QuietFor = c.duty(), m.firstSeen == appeared, m.quiet
 	if v.Duty == DutyReplaced {
 		v.Successor = m.successor
@@ -69,7 +71,10 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 		c.classifyTopic(&v.Topics[i])
 	}
 	c.classifyUncommitted(v)
-	c.excuseTurns(v)
+	if c.waits {
+		c.excuseTurns(v)
+		c.noteStopsWithMember(v)
+	}
 	v.CommitsNextOffset = m.nextOffset
 	m.duty = v.Duty
 	m.stopped = slices.ContainsFunc(v.Topics, func(t GroupTopicView) bool { return t.State == StateStopped })
@@ -123,7 +128,7 @@ func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTrack
 		case committed+skipped != m.committed:
 			moved = true
 			topic.moved = true
-			topic.left = false
+			topic.readership = ReadershipAssigned
 			c.tracked.committedAfter = later(c.tracked.committedAfter, *m.read)
 			if w := m.wait(at, period); w.Length > ended.Length {
 				ended = w
@@ -131,6 +136,9 @@ func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTrack
 		}
 		m.observe(committed+skipped, c.tracker.ended, period)
 		topic.longestWait = max(topic.longestWait, m.waited)
+	}
+	if moved {
+		topic.work.extend(at)
 	}
 	if c.tracker.outages.Clock(outage.Group(c.group.Name)).Paused() {
 		topic.waits.Interrupt()
@@ -214,14 +222,13 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	row.HasUnread = !s.nothingReadable()
 	m.setUnread(row.HasUnread || s.recordsDeleted())
 	if topic.Left {
-		m.waited, m.cycled = 0, false // if the group returns, its wait begins then
-		m.excused = 0
+		m.waitWithoutMember()
 	}
 	if age, known := row.LSOLagFor.Get(); known && c.group.Members == Known(0) {
 		m.backdate(age)
 	}
 	row.WaitingFor, row.UnchangedFor = m.waited, m.watched
-	row.PausedFor = m.excused
+	row.PausedFor, row.UnassignedFor = m.excused, m.unassigned
 	c.waits = c.waits || m.waited >= c.tracker.settings.StillAfter
 	if age, known := row.LSOLagFor.Get(); known && c.result.Rhythm.Declared {
 		c.applyDeclaration(row, &s, age)
@@ -335,19 +342,14 @@ func (c *classifier) history(m *partitionTracker, read *Partition, position Offs
 	return m.history
 }
 
-// setOwners sets the assigned member of each partition with a committed offset, and decides
-// which topics the group has left. Only an assignment of other topics shows that. The decision
-// stands while the group has no members, rebalances or is assigned nothing at all.
+// setOwners fills in who reads each topic, and the assigned member of each partition with a committed offset.
 func (c *classifier) setOwners(g *GroupView) {
-	assignment, known := c.group.Assignment.Get()
-	known = known && c.group.assigns()
+	assignment, known := c.assignment()
 	for i := range g.Topics {
 		t, tracked := &g.Topics[i], c.tracked.commitsOn(g.Topics[i].Topic)
+		t.Readership, t.Left = tracked.readership, tracked.readership.left()
+		t.WorkedFor = tracked.work.length()
 		assigned := assignedOn(assignment, t.Topic)
-		if known && (len(assignment) > 0 || c.group.AssignedElsewhere) {
-			tracked.left = len(assigned) == 0
-		}
-		t.Left = tracked.left
 		for k := 0; known && k < len(t.Partitions); k++ {
 			t.Partitions[k].setOwner(assigned, g.MemberList)
 		}

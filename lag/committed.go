@@ -1,6 +1,7 @@
 package lag
 
 import (
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -48,6 +49,9 @@ type groupTracker struct {
 	transactional  bool                 // the group was seen to commit offsets in a transaction
 	causes         []*outage.Impairment // what keeps the group from committing in this sweep
 
+	// assignedTopics has the sorted topics of the last known assignment, which is empty without members.
+	assignedTopics []string
+
 	shares      map[topicPartition]sharePosition  // of a share group
 	assigned    []TopicAssignment                 // the last assignment, while the group has no committed offset
 	pending     map[topicPartition]pendingTracker // nil without a pending commit
@@ -61,9 +65,11 @@ type topicCommitsTracker struct {
 	partitions []commitTracker // by number
 
 	// uncommitted is when a committed offset was last seen above the LSO, or zero.
-	uncommitted time.Time
-	left        bool // when the group last had an assignment, that lacked this topic
-	moved       bool // some offset was seen to change
+	uncommitted  time.Time
+	readership   Readership
+	seenAssigned bool      // some earlier sweep saw a member assigned to the topic
+	work         timeRange // the sweeps with a commit, or with a member for which nothing waited
+	moved        bool      // some offset was seen to change
 
 	waits       cadence.Waits
 	rhythm      cadence.Rhythm // of waits, as of the last sweep
@@ -80,19 +86,21 @@ type commitTracker struct {
 	waited       time.Duration // the last part of watched in which there was something to read
 	excused      time.Duration // what waited leaves out, because Kafka did not serve the group
 	busy         time.Duration // the first part of waited, in which its member worked elsewhere
+	unassigned   time.Duration // what waited leaves out, because the group had left the topic
 	blocked      *time.Time    // since when the group is blocked here; nil if it is not
 	fetches      *fetched      // nil before the first Fetch
 	// end is the LSO of the previous sweep, and endAtCommit the LSO before the last commit.
-	end, endAtCommit Offset
-	partition        int32
-	unread           bool // the previous sweep saw something to commit
-	paused           bool // Kafka cannot serve the group here, or has only just recovered
-	cycled           bool // the start of the current cycle was seen
-	advanced         bool // the offset's last change was no rewind
-	works            bool // the offset was seen to move, or with nothing to read
-	oneLeft          bool // the group is stopped with exactly one record to read
-	oneLeftAgain     bool // oneLeft held before the last commit, and the group has not caught up since
-	arrivals         arrivals
+	end, endAtCommit  Offset
+	partition         int32
+	unread            bool // the previous sweep saw something to commit
+	paused            bool // Kafka cannot serve the group here, or has only just recovered
+	cycled            bool // the start of the current cycle was seen
+	advanced          bool // the offset's last change was no rewind
+	works             bool // the offset was seen to move, or with nothing to read
+	oneLeft           bool // the group is stopped with exactly one record to read
+	oneLeftAgain      bool // oneLeft held before the last commit, and the group has not caught up since
+	stoppedWithMember bool // in the present wait, the partition was stopped while its topic had a member
+	arrivals          arrivals
 }
 
 // fetched is what fetches have found after a committed offset.
@@ -123,7 +131,8 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 		m.oneLeft = false
 		m.works, m.cycled = true, true
 		m.advanced = committed > m.committed
-		m.watched, m.waited, m.excused = 0, 0, 0
+		m.watched = 0
+		m.endWait()
 		m.endAtCommit = m.end
 		m.arrivals = m.arrivals.afterCommit()
 		if f := m.fetches; f != nil && (f.emptyUntil != 0 || f.readableFrom != 0) {
@@ -155,9 +164,15 @@ func (m *commitTracker) setUnread(unread bool) {
 	m.unread = unread
 	if !unread {
 		m.works, m.cycled = true, !m.paused
-		m.waited, m.excused = 0, 0
+		m.endWait()
 		m.oneLeftAgain = false
 	}
+}
+
+// endWait applies a commit, or a sweep with nothing to read.
+func (m *commitTracker) endWait() {
+	m.waited, m.excused, m.unassigned = 0, 0, 0
+	m.stoppedWithMember = false
 }
 
 // skipped returns how many offsets after its committed offset a group has processed.
@@ -226,6 +241,22 @@ func (m *groupTracker) commitsOn(topic string) *topicCommitsTracker {
 		return nil
 	}
 	return m.topics[i]
+}
+
+// partitionsOf yields the group's state on each partition of a topic, with or without a committed offset.
+func (m *groupTracker) partitionsOf(topic *topicCommitsTracker) iter.Seq[*commitTracker] {
+	return func(yield func(*commitTracker) bool) {
+		for i := range topic.partitions {
+			if !yield(&topic.partitions[i]) {
+				return
+			}
+		}
+		for key, baseline := range m.uncommitted {
+			if key.topic == topic.topic && !yield(baseline) {
+				return
+			}
+		}
+	}
 }
 
 // align makes m.partitions match commits, keeping existing entries.

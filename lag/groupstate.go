@@ -120,9 +120,6 @@ func firstState(rows []GroupPartitionView) GroupState {
 
 // excuseTurns sets BusyFor. A partition that only waits for its turn is not stopped.
 func (c *classifier) excuseTurns(v *GroupView) {
-	if !c.waits {
-		return
-	}
 	work := make(map[*Member]*memberWork) // partitions without an owner are usually one job
 	for t := range v.AllTopics {
 		c.addWork(t, work)
@@ -133,7 +130,8 @@ func (c *classifier) excuseTurns(v *GroupView) {
 			if m == nil || row.WaitingFor < c.tracker.settings.StillAfter {
 				continue
 			}
-			if w := work[row.Owner]; w != nil && !row.Unassigned && w.explains(row.WaitingFor, t.Expectation.Usual <= c.tracker.settings.StillAfter) {
+			hasReader := !row.Unassigned && t.Readership == ReadershipAssigned
+			if w := work[row.Owner]; w != nil && hasReader && w.explains(row.WaitingFor, t.Expectation.Usual <= c.tracker.settings.StillAfter) {
 				m.busy = max(m.busy, m.waited-w.ago)
 			}
 			row.BusyFor = m.busy

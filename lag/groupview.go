@@ -42,6 +42,8 @@ type GroupView struct {
 	Duty        Duty
 	// Appeared means that the group was created while the tracker was watching.
 	Appeared bool
+	// Ephemeral means that the group may leave for good, by Policy.Ephemeral.
+	Ephemeral bool
 	// Successor is the group that has replaced this group. It is set with DutyReplaced.
 	Successor string
 	// Abandoned means that the group is not awaited, and that its next commit is overdue.
@@ -111,8 +113,14 @@ type GroupTopicView struct {
 	Expectation Expectation
 	// Slowed means that the group used to commit promptly here, whatever its usual wait is now.
 	Slowed bool
-	// Left means that the group has changed its subscription and no longer reads the topic.
+	// Readership says whether a member is assigned the topic, or else how the topic lost its member.
+	Readership Readership
+	// Left means that no member is assigned the topic, and that a changed subscription can explain that.
+	// Its records then count as no lag and no backlog.
 	Left bool
+	// WorkedFor is the time from the first to the last sweep in which the group committed here, or had
+	// a member for which nothing waited.
+	WorkedFor time.Duration
 
 	// ReadUncommitted means that a committed offset was above the LSO within the last
 	// day, which indicates a read_uncommitted consumer.
@@ -164,6 +172,8 @@ type GroupPartitionView struct {
 	UnchangedFor time.Duration
 	// PausedFor is the part of the present wait that WaitingFor leaves out, because the row was Paused.
 	PausedFor time.Duration
+	// UnassignedFor is the part of the present wait that WaitingFor leaves out, because the topic was Left.
+	UnassignedFor time.Duration
 
 	// Owner is the assigned member, or nil if no owner is known. Unassigned means that the group has
 	// members but no member is a current or target owner.

@@ -121,7 +121,7 @@ func (t *Tracker) waitIfBusy(s *Sample, name string, m *groupTracker) {
 	// A suspicion counts only where it also keeps waitIfLate from seeing the group's records.
 	unjudged := (missing || t.outages.Outdated()) && s.Ended.Sub(m.committedAfter) >= t.settings.StillAfter
 	for _, topic := range m.topics {
-		for i := 0; i < len(topic.partitions) && !topic.left; i++ {
+		for i := 0; i < len(topic.partitions) && !topic.readership.left(); i++ {
 			commit := &topic.partitions[i]
 			if t.outages.Unreachable() && m.duty.Awaited() && commit.busyAt(since) {
 				t.outages.Wait(outage.Group(name))

@@ -14,7 +14,8 @@ type WatchReason string
 const (
 	// WatchMember: the partition is assigned to a member of the scope.
 	WatchMember WatchReason = "member"
-	// WatchGroup: a named group, of which no member is recognized, consumes it.
+	// WatchGroup: a named group, of which no member is recognized, consumes it. Or the scope's group has
+	// committed offsets there, and no member is assigned the topic.
 	WatchGroup WatchReason = "group"
 	// WatchTopic: the partition's topic is named.
 	WatchTopic WatchReason = "topic"

@@ -68,7 +68,7 @@ func (c *classifier) findSuccessor() {
 	family := Family(c.group.Name)
 	for _, n := range c.tracker.newcomers {
 		together := n.tracked.first.Sub(m.active).Abs() <= handover && n.tracked.first.After(m.first)
-		lacks := func(t *topicCommitsTracker) bool { return !t.left && n.tracked.commitsOn(t.topic) == nil }
+		lacks := func(t *topicCommitsTracker) bool { return !t.readership.left() && n.tracked.commitsOn(t.topic) == nil }
 		if together && family != "" && n.family == family && !slices.ContainsFunc(m.topics, lacks) {
 			m.successor = n.name
 			return

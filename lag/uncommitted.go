@@ -106,9 +106,18 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 		implied := m.impliesRecord(&s, p)
 		m.end, m.arrivals.wasAtEnd = s.lastStable, false // starting at the HWM does not show that the group read up to the HWM
 		m.setUnread(!s.nothingReadable())
+		if t.Left {
+			m.waitWithoutMember()
+		}
+		if !m.unread && !failedHere && !c.hasReader(t) {
+			continue // the partition has not grown, and says nothing about a group that does not run
+		}
+		row.UnassignedFor = m.unassigned
 		row.HasUnread, row.WaitingFor, row.RecordSeen = m.unread, m.waited, s.recordSeen() || (implied && s.waited)
 		c.waits = c.waits || m.waited >= c.tracker.settings.StillAfter
 		switch commitsElsewhere := len(c.result.Topics) > 0; {
+		case t.Left:
+			row.State = StateInactive
 		case commitsElsewhere && !m.unread:
 			row.State = StateCaughtUp // librdkafka commits only where it has consumed a record
 		case commitsElsewhere && c.group.Members.value > 0 && s.waited && row.RecordSeen:
@@ -128,12 +137,18 @@ func (c *classifier) shouldRead(t *GroupTopicView, row *GroupPartitionView) bool
 	switch {
 	case row.Owner != nil:
 		return c.tracker.settings.Assigned(*row.Owner)
-	case t.Left, c.view.Coverage.Scoped, c.group.Type == ShareGroup:
+	case t.Left && t.Readership != ReadershipDropped, c.view.Coverage.Scoped, c.group.Type == ShareGroup:
 		return false
 	case c.group.Members.value > 0:
 		return row.Unassigned
 	}
-	return c.result.Duty.Awaited() && c.selfAssigned() && (partial == nil || !partial(c.group.Name))
+	awaited := c.result.Duty.Awaited() || c.result.Duty == DutyReplaced
+	return awaited && (len(c.result.Topics) > 0 || c.selfAssigned()) && (partial == nil || !partial(c.group.Name))
+}
+
+// hasReader reports whether a member, or a job without members, may be reading a topic now.
+func (c *classifier) hasReader(t *GroupTopicView) bool {
+	return !t.Left && (c.group.Members.value > 0 || c.selfAssigned())
 }
 
 // baseline returns the state of a partition without a committed offset, updated for

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // WantedFetch requests the records of a partition from an offset on. A Fetch is its
@@ -93,7 +94,7 @@ func (t *Tracker) mayWait(m *topicCommitsTracker) bool {
 	}
 	least := t.settings.StillAfter - intervalPeriods*t.settings.Period // the next sample adds no more
 	for i := range m.partitions {
-		if p := &m.partitions[i]; p.waited >= least || (p.fetches != nil && p.fetches.emptyUntil > 0) {
+		if p := &m.partitions[i]; p.waited+p.unassigned >= least || (p.fetches != nil && p.fetches.emptyUntil > 0) {
 			return true
 		}
 	}
@@ -108,7 +109,7 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 		m.observe(u.committed, &sample.Ended, t.settings.Period)
 	}
 	fetched := m.fetched()
-	waiting := m.waited >= t.settings.StillAfter || (t.settings.Policy.FetchEarly && m.waited > 0)
+	waiting := u.waitForFetch(&m) >= t.settings.StillAfter || (t.settings.Policy.FetchEarly && m.waited > 0)
 	// A range without records is followed in every sweep: its producer may abort everything.
 	empty := fetched.emptyUntil > u.position && fetched.emptyUntil == fetched.until
 	if !waiting && !empty && u.tracked.stalledFor(u) < t.settings.StalledAfter {
@@ -132,6 +133,16 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 	c.AnyRecord = anyRecord
 	c.urgent = u.live && !s.recordSeen() && (fetched.requested == 0 || t.sweeps%fairSweeps != 0)
 	return c, true
+}
+
+// waitForFetch returns the part of a wait that can justify a Fetch. Offsets that were abandoned before the
+// tracker's start are common in a healthy cluster, so they get one only if their lag may be a single marker.
+func (u *unread) waitForFetch(m *commitTracker) time.Duration {
+	moreThanMarker := u.view.LastStable.value-u.position > 1
+	if u.readership == ReadershipAbandoned || (u.readership == ReadershipUnwitnessed && moreThanMarker) {
+		return m.waited
+	}
+	return m.waited + m.unassigned
 }
 
 // eachUncommitted calls f for each partition without a committed offset on

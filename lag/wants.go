@@ -74,6 +74,7 @@ type unread struct {
 	view      PartitionView     // the partition's offsets only
 
 	committed, position Offset
+	readership          Readership
 	readUncommitted     bool
 	live                bool // the group has members or was recently active
 }
@@ -159,6 +160,7 @@ func (t *Tracker) eachUnreadOn(s *Sample, topic *Topic, r topicReader, u *unread
 	for _, c := range r.commits {
 		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed+r.skipped) {
 			u.topic, u.tracked, u.commit = topic.Name, topicTracker.partition(c.Partition), before.commit(c.Partition)
+			u.readership = before.readership
 			u.readUncommitted = readUncommitted || committed > u.view.LastStable.value
 			f(u)
 		}

@@ -40,7 +40,7 @@ func (s *session) byUrgency(a, b string) int {
 func (s *session) offsetFetch(names ...string) kmsg.Request {
 	requested := make([]kmsg.OffsetFetchRequestGroup, len(names))
 	for i, name := range names {
-		requested[i] = requestedGroup(name, s.entries[name].claim.owned)
+		requested[i] = requestedGroup(name, s.entries[name].claim.requested())
 	}
 	return kafka.OffsetFetch(requested, false)
 }
@@ -62,6 +62,7 @@ func (s *session) applyCommitted(resp *kmsg.OffsetFetchResponse, from broker.Ori
 		}
 		if e := s.accept(g.Group, lag.APIOffsetFetch, g.ErrorCode); e != nil {
 			e.CommitsRead, e.Commits = true, s.commitsOf(g)
+			e.finishSearch()
 		}
 	}
 }

@@ -51,9 +51,10 @@ type claim struct {
 	member bool                  // it recognizes one now
 	owned  []lag.TopicPartitions // unless whole
 	topics []string              // assigned to any member, unless whole
+	search search
 }
 
-func (c claim) empty() bool { return !c.whole && len(c.owned) == 0 }
+func (c claim) empty() bool { return !c.whole && len(c.owned) == 0 && c.search == noSearch }
 
 // applyScope determines the scope's part of each group.
 func (s *session) applyScope(scope *Scope) {
@@ -117,6 +118,9 @@ func (s *Scope) claim(g *lag.Group, previous claim) claim {
 			c.owned = append(c.owned, lag.TopicPartitions{Topic: t.Topic, Partitions: partitions})
 		}
 	}
+	if g.Type != lag.ShareGroup {
+		c.followUnassigned(previous, s.Named)
+	}
 	return c
 }
 
@@ -177,8 +181,12 @@ func (c claim) watches(g *lag.Group) (list []lag.Watch) {
 		return nil
 	}
 	for _, t := range topics {
-		w.Topic, w.Partitions = t.Topic, t.Partitions
-		list = append(list, w)
+		watch := lag.Watch{Reason: w.Reason, Why: w.Why, Topic: t.Topic, Partitions: t.Partitions}
+		if len(c.topics) > 0 && !c.hasMember(t.Topic) {
+			watch.Reason = lag.WatchGroup
+			watch.Why = fmt.Sprintf("group %q has committed offsets there, and no member is assigned the topic", g.Name)
+		}
+		list = append(list, watch)
 	}
 	if list == nil {
 		return []lag.Watch{w}

@@ -50,7 +50,7 @@ func joinSymptoms(alerts []Alert, was func(Key, State) bool) {
 		}
 		for _, producer := range ofProducers[stop.producer] {
 			producerHasPaged := producer.State == Due && was(producer.Key, Due)
-			stopPages := stop.State == Due && stop.Unlearned == "" // otherwise the rules may delay the stop
+			stopPages := stop.State == Due && !condition.AsksForLimit(stop.Unlearned) // otherwise the rules may delay the stop
 			stalledTogether := producer.Kind == condition.Stalled && producer.For-stop.For <= sameOnset
 			switch {
 			case producerHasPaged && stalledTogether && !was(stop.Key, Due):

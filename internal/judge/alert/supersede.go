@@ -56,7 +56,9 @@ func (t *Tracker) supersede(alerts []Alert) {
 		}
 		specific := due[Key{others[at].Alert, a.Subject}]
 		a.Step, a.Command = specific.Step, specific.Command
-		if !t.was(a.Key, Due) {
+		// The rules can withhold a page by a remembered limit. If they send it, Alertmanager inhibits the ticket.
+		lastResort := a.Kind == condition.MayBeStopped && a.Unlearned == "" && condition.AsksForLimit(specific.Unlearned)
+		if !t.was(a.Key, Due) && !lastResort {
 			a.yield(delay.MoreSpecific)
 		}
 	}

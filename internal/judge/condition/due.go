@@ -25,6 +25,12 @@ type Limit struct {
 	Declared bool
 }
 
+// AsksForLimit reports whether a value of Condition.Unlearned lets the rules replace this exporter's verdict
+// by a remembered limit. The other keys only pass a pending alert on to the next exporter.
+func AsksForLimit(unlearned string) bool {
+	return unlearned != "" && unlearned != faultKey && unlearned != unassignedKey
+}
+
 // DueAfter returns the value of Counted from which the alert is due if Kafka serves its subject, or Never.
 func (c *Condition) DueAfter() time.Duration {
 	return c.Delays.Without(delay.KafkaFault).Decide().Until

@@ -79,12 +79,15 @@ func (s *evaluation) limitGroups() {
 		case g.Duty == lag.DutyExpected && known:
 			limit(withoutMembers, s.stopDueAfter(g, g.Rhythm.WithoutMembers))
 			limit(ticketLimitPrefix, Always)
-		case g.Duty == lag.DutyLapsed, g.Duty == lag.DutyReplaced:
+		case g.Duty == lag.DutyReplaced:
+			limit(withoutMembers, Always)
+			limit(ticketLimitPrefix, s.ticketDueAfter(g))
+		case g.Duty == lag.DutyLapsed:
 			limit(withoutMembers, Always)
 			limit(ticketLimitPrefix, Always)
 		case g.Duty == lag.DutyLikely && (g.Appeared || usualPause(g) > cadence.LongRun):
 			// One exporter rarely sees the second pause of a nightly job.
-			limit(ticketLimitPrefix, max(s.stopDueAfter(g, lag.Known(usualPause(g))), doubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter))
+			limit(ticketLimitPrefix, s.ticketDueAfter(g))
 		case g.Appeared && g.Duty <= lag.DutyUnproven && g.EmptyFor <= recentStop:
 			limit(ticketLimitPrefix, Always)
 		}
@@ -92,6 +95,11 @@ func (s *evaluation) limitGroups() {
 			limit(ofLoss, s.policy.Thresholds["alerts.commits"])
 		}
 	}
+}
+
+// ticketDueAfter returns the DueAfter of the ticket on a group without members.
+func (s *evaluation) ticketDueAfter(g *lag.GroupView) time.Duration {
+	return max(s.stopDueAfter(g, lag.Known(usualPause(g))), doubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter)
 }
 
 // usualPause returns a group's longest usual wait in its present state, even if that rests on one wait.

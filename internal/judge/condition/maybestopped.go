@@ -25,44 +25,80 @@ var MayBeStopped = &Kind{
 
 func findMayBeStopped(s *evaluation) {
 	for _, h := range s.history.Subjects {
-		g := h.GroupView
-		if !h.HasStopped() || h.TopicView.Left || g.Duty == lag.DutyNone || g.Duty == lag.DutyLapsed || s.pagesFirst(h) {
-			continue
+		if waiting := s.doubtfulWaits(h); len(waiting) > 0 {
+			s.doubtWaits(h, waiting)
+		} else {
+			s.doubtLastRecord(h)
 		}
-		waiting := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.mayWait(h, row) })
-		if len(waiting) == 0 {
-			continue
-		}
-		wait := longestIdle(waiting)
-		if g.Duty == lag.DutyUnknown && Dormant(g) && !s.mayBeExpected(h) {
-			continue
-		}
-		c := ofRows(h, waiting)
-		c.For = wait - s.policy.StillAfter
-		c.delay(delay.Doubt, s.doubtAfter(h)-s.policy.StillAfter)
-		c.Episode, c.Unlearned = episodeOf(waiting[0]), s.unlearned(g, ticketLimitPrefix+g.Name)
-		c.delayWhile(!s.deservesTicket(g, wait), delay.NeedNotRun)
-		c.Excused = !c.Due()
-		c.hint(s.doubt(h, waiting))
-		s.put(c)
 	}
 }
 
-// pagesFirst reports whether a subject's page is due, or will be no later than a ticket.
-func (s *evaluation) pagesFirst(h *history.Subject) bool {
+// doubtfulWaits returns the partitions whose commit is late, and whose lag may hold a record. It skips a
+// group that a setting exempts, or that this exporter has not seen working for half an hour and does not await.
+func (s *evaluation) doubtfulWaits(h *history.Subject) []*lag.GroupPartitionView {
+	g := h.GroupView
+	leftover := g.Duty == lag.DutyUnknown && Dormant(g)
+	switch {
+	case !h.HasStopped(), g.Duty == lag.DutyNone, g.Duty == lag.DutyLapsed, leftover && !s.mayBeExpected(h):
+		return nil
+	case h.TopicView.Left:
+		return s.unassignedWaits(h)
+	}
+	return rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.mayWait(h, row) })
+}
+
+// doubtWaits records the condition of some waiting partitions, unless their page comes first.
+func (s *evaluation) doubtWaits(h *history.Subject, waiting []*lag.GroupPartitionView) {
+	g, t, wait := h.GroupView, h.TopicView, longestWait(waiting)
+	if s.pagesFirst(h, waiting) {
+		return
+	}
+	c := ofRows(h, waiting)
+	c.For = wait - s.policy.StillAfter
+	c.Episode = episodeOf(waiting[0])
+	switch {
+	case t.Left:
+		c.Episode = unassignedEpisode(h, waiting)
+		c.Unlearned = unassignedKey
+	case !s.reachesFloor(h, wait):
+		c.Unlearned = s.unlearned(g, ticketLimitPrefix+g.Name)
+	}
+	c.delay(delay.Doubt, s.doubtAfter(h)-s.policy.StillAfter)
+	c.delayWhile(t.Readership == lag.ReadershipUnwitnessed || !s.deservesTicket(g, wait), delay.NeedNotRun)
+	c.Excused = !c.Due()
+	c.hint(s.doubt(h, waiting))
+	s.put(c)
+}
+
+// longestWait returns the longest wait of some partitions, with or without a member.
+func longestWait(waiting []*lag.GroupPartitionView) (longest time.Duration) {
+	for _, row := range waiting {
+		longest = max(longest, row.IdleFor()+row.UnassignedFor)
+	}
+	return longest
+}
+
+// pagesFirst reports whether a subject's page is due, or will be no later than the ticket on some partitions.
+// At the floor, a page does not count if the rules can withhold it.
+func (s *evaluation) pagesFirst(h *history.Subject, waiting []*lag.GroupPartitionView) bool {
+	wait := longestWait(waiting)
+	headStart := wait - longestIdle(waiting) // only the ticket counts the time without a member
 	return slices.ContainsFunc([]*Kind{Stopped, NotRecovered}, func(k *Kind) bool {
 		c := s.set.Find(k, Subject{Group: h.Group, Topic: h.Topic})
-		return c != nil && (c.Due() || c.DueAfter() <= s.doubtAfter(h)-s.policy.StillAfter)
+		if c == nil || (AsksForLimit(c.Unlearned) && s.reachesFloor(h, wait)) {
+			return false
+		}
+		return c.Due() || c.DueAfter() <= s.doubtAfter(h)-s.policy.StillAfter-headStart
 	})
 }
 
 // mayWait reports whether a partition's commit is late, and its lag may hold a record.
 func (s *evaluation) mayWait(h *history.Subject, row *lag.GroupPartitionView) bool {
-	if !row.HasUnread || row.IdleFor() < s.lateAfter(h) {
+	if !row.HasUnread || row.IdleFor()+row.UnassignedFor < s.lateAfter(h) {
 		return false
 	}
-	if !row.Committed.IsKnown() {
-		return value(h.GroupView.Members) > 0 || neverCommitted(h.GroupView) // PartitionsUnread has the others
+	if g := h.GroupView; !row.Committed.IsKnown() {
+		return value(g.Members) > 0 || neverCommitted(g) || !committedSince(g, row) // PartitionsUnread has the others
 	}
 	return unread(row) || row.ReachesEnd
 }
@@ -81,8 +117,12 @@ func (s *evaluation) deservesTicket(g *lag.GroupView, wait time.Duration) bool {
 func (s *evaluation) doubt(h *history.Subject, waiting []*lag.GroupPartitionView) string {
 	g, pages := h.GroupView, " It pages after a wait of "+roughly(s.pagesAfter(h))+"."
 	switch {
+	case h.TopicView.Left:
+		return unassignedHint
+	case longestWait(waiting) > longestIdle(waiting):
+		return "The topic had lost its member, and has had no commit since. Its listener may be failing to start."
 	case g.Duty == lag.DutyReplaced:
-		return "It left when group " + text(g.Successor) + " began to read the same topics, so it does not page. " +
+		return "It left when group " + text(g.Successor) + " began to read the same topics. That group may have replaced it, so it does not page. " +
 			"If deployments replace these groups, add them to alerts.ephemeral_groups."
 	case !shouldRun(g) && g.Duty == lag.DutyUnknown:
 		return "This exporter has not seen it work, so it does not page. If it should run, add it to groups.commit_intervals."
@@ -96,6 +136,10 @@ func (s *evaluation) doubt(h *history.Subject, waiting []*lag.GroupPartitionView
 			"which needs the Read ACL on the topic and groups.readable_lag."
 	case neverCommitted(g):
 		return neverCommittedHint + pages
+	case !waiting[0].Committed.IsKnown() && g.Members == lag.Known(0):
+		return "It has no committed offset there. It may omit these partitions on purpose, so it does not page."
+	case OneRecordBehind(g, h.TopicView):
+		return lastRecordHint
 	}
 	return "Its usual wait is not known yet." + pages + " If it commits rarely, add it to groups.commit_intervals."
 }

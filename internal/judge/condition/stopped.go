@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -14,8 +15,8 @@ import (
 const CheckApplication = "Check the application and its log."
 
 // Stopped holds while a group has records to read and its commit is late. Its duration is the wait
-// beyond Policy.StillAfter, whatever the group's cadence. The rules subtract the allowance, so the
-// duration means the same in a process that has not learned the cadence.
+// beyond Policy.StillAfter, whatever the group's cadence. The duration therefore means the same in a
+// process that has not learned the cadence. Only the rules of 0.3.0 and 0.4.0 subtract the allowance.
 var Stopped = &Kind{
 	Name: "stopped", Alert: "KafkaGroupStopped", Level: GroupTopic, Critical: true, Timing: ServedTime,
 	Setting: "alerts.group_stopped",
@@ -34,6 +35,10 @@ func findStopped(s *evaluation) {
 	suspects := s.hangingChangelogs()
 	for _, h := range s.history.Subjects {
 		if !h.HasStopped() {
+			continue
+		}
+		if h.TopicView.Left {
+			s.continueStop(h)
 			continue
 		}
 		if stopped := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.overdue(h, row) }); len(stopped) > 0 {
@@ -63,14 +68,14 @@ func (s *evaluation) overdue(h *history.Subject, row *lag.GroupPartitionView) bo
 	if neverCommitted(h.GroupView) {
 		stopped = row.RecordSeen && shouldRun(h.GroupView)
 	}
-	return stopped && row.IdleFor() >= s.lateAfter(h) && !h.TopicView.Left
+	return stopped && row.IdleFor() >= s.lateAfter(h)
 }
 
 // mayBeLate reports whether a record waits on a partition where the group has not been seen working.
 // Cadence may excuse all that this process has observed. But the wait can have begun earlier, so the
 // rules need an excused condition to continue an earlier exporter's pages.
 func (s *evaluation) mayBeLate(h *history.Subject, row *lag.GroupPartitionView) bool {
-	waits := (row.State == lag.StateUndetermined && row.RecordSeen) || (stillChecking(row) && !h.TopicView.Left)
+	waits := (row.State == lag.StateUndetermined && row.RecordSeen) || stillChecking(row)
 	return waits && row.Committed.IsKnown() && row.IdleFor() >= s.policy.StillAfter
 }
 
@@ -83,8 +88,11 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 	c.Episode = waitOf(h, stopped)
 	c.delayWhile(Dormant(h.GroupView) && !slices.ContainsFunc(stopped, inState(lag.StateStopped)), delay.Dormant)
 	switch {
+	case h.TopicView.Readership == lag.ReadershipStuck:
+		c.hint("It had stopped before the topic lost its member. Kafka may have removed a listener that exceeded max.poll.interval.ms.")
+		c.Unlearned = cmp.Or(c.Unlearned, unassignedKey)
 	case suspect != nil:
-		c.hint("The probable cause is the hanging transaction on " + suspect.Topic + "-" + suspect.Partition + ": restoring that changelog waits for it.")
+		c.hint("There is a hanging transaction on " + suspect.Topic + "-" + suspect.Partition + ". The application may be waiting for it, to restore that changelog.")
 	case neverCommitted(h.GroupView):
 		c.hint(neverCommittedHint)
 	case value(h.GroupView.Members) > 0 && !slices.ContainsFunc(stopped, func(row *lag.GroupPartitionView) bool { return !row.Unassigned }):
@@ -130,6 +138,9 @@ func (s *evaluation) hangingChangelogs() map[string]*Condition {
 	return suspects
 }
 
+// unconfirmed ends the episode of a lag that may be aborted records. A real record starts a new wait.
+const unconfirmed = "?"
+
 // waitOf returns the episode of a stopped group. To a process that does not know the cadence, healthy
 // partitions look stopped too. The age of the unread records tells every process the same partition:
 // the first of the partitions that have waited longest.
@@ -145,7 +156,7 @@ func waitOf(h *history.Subject, stopped []*lag.GroupPartitionView) string {
 	}
 	episode := episodeOf(row)
 	if row.State != lag.StateStopped && !row.RecordSeen {
-		return episode + "?" // the lag may be aborted records, and a real record would start a new wait
+		return episode + unconfirmed
 	}
 	return episode
 }

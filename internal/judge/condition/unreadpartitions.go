@@ -21,11 +21,15 @@ var PartitionsUnread = &Kind{
 			return
 		}
 		omitted := rows(h.TopicView, func(row *lag.GroupPartitionView) bool {
-			committedSince := g.QuietFor < row.WaitingFor
-			return !row.Committed.IsKnown() && row.RecordSeen && row.WaitingFor >= s.lateAfter(h) && committedSince
+			return !row.Committed.IsKnown() && row.RecordSeen && row.WaitingFor >= s.lateAfter(h) && committedSince(g, row)
 		})
 		if len(omitted) > 0 {
 			s.addTimed(ofRows(h, omitted))
 		}
 	}),
+}
+
+// committedSince reports whether a group has committed anywhere since a partition began to wait.
+func committedSince(g *lag.GroupView, row *lag.GroupPartitionView) bool {
+	return g.QuietFor < row.WaitingFor
 }

@@ -54,5 +54,5 @@ const doubtFactor = 3
 
 // doubtAfter returns the wait after which a subject gets a ticket.
 func (s *evaluation) doubtAfter(h *history.Subject) time.Duration {
-	return max(doubtFactor*s.policy.StoppedAlertsAfter, s.lateAfter(h)+s.policy.StoppedAlertsAfter)
+	return max(min(doubtFactor*s.policy.StoppedAlertsAfter, s.floor(h)), s.lateAfter(h)+s.policy.StoppedAlertsAfter)
 }

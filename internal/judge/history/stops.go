@@ -19,7 +19,7 @@ func (s *Subject) HasStopped() bool { return len(s.stops) > 0 }
 // recordStop applies a row. stillAfter is the idle time that counts as a stop.
 func (s *Subject) recordStop(row *lag.GroupPartitionView, stillAfter time.Duration) {
 	rewinds := s.previous.rewound(row)
-	if row.WaitingFor < stillAfter && !rewinds {
+	if row.WaitingFor+row.UnassignedFor < stillAfter && !rewinds {
 		if len(s.stops) > 0 && row.State != "" && !Behind(row) {
 			delete(s.stops, row.Partition)
 		}

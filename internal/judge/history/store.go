@@ -80,6 +80,6 @@ func (s *Store) subject(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView)
 	}
 	subject.GroupView, subject.TopicView, subject.Log = g, t, log
 	subject.UsualTransaction = usualTransaction(log, subject.UsualTransaction)
-	subject.running = (g.Duty >= lag.DutyLikely || g.Duty == lag.DutyLapsed) && !t.Left && g.Type != lag.ShareGroup
+	subject.running = (g.Duty >= lag.DutyLikely || g.Duty == lag.DutyLapsed) && !t.Left && t.Readership != lag.ReadershipStuck && g.Type != lag.ShareGroup
 	return subject
 }

@@ -6,6 +6,9 @@ const (
 	// ProvisionalWait stands in for the usual wait of a group that has not been seen working.
 	// Nothing shows yet that the group is not an hourly job.
 	ProvisionalWait = time.Hour
+	// SteadyRun is the time of work after which a group's stop always gets a notification. It is half an
+	// hour, less the sweeps at both ends.
+	SteadyRun = 29 * time.Minute
 	// LongRun is the time of work that tells a service from a job, a test or a developer's session.
 	LongRun = 2 * time.Hour
 	// enoughEvidence is how long a group must be seen working to be known. It is ten minutes,

@@ -1,0 +1,59 @@
+package condition
+
+import (
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// This file has what Stopped and MayBeStopped share for a topic that has lost its member.
+
+// unassignedKey is the Unlearned of such a topic. No exporter has a limit with this key. It only lets the
+// rules pass the threshold of a pending alert to a new exporter, which has not seen the topic being read.
+const unassignedKey = "unassigned"
+
+const unassignedHint = "No member is assigned this topic. Its listener may have died, or the group's subscription may have changed."
+
+// unassignedWaits returns the partitions of a left topic on which a record has waited for Policy.StillAfter.
+func (s *evaluation) unassignedWaits(h *history.Subject) []*lag.GroupPartitionView {
+	t := h.TopicView
+	if t.Readership == lag.ReadershipAbandoned {
+		return nil
+	}
+	waiting := rows(t, func(row *lag.GroupPartitionView) bool {
+		return row.UnassignedFor >= s.policy.StillAfter && (unread(row) || row.ReachesEnd)
+	})
+	for _, row := range waiting {
+		// A new exporter has not seen the whole wait, so the age of the records stands in for it.
+		if t.Readership == lag.ReadershipUnwitnessed && value(row.LSOLagFor) > s.policy.ActiveFor+s.lateAfter(h) {
+			return nil
+		}
+	}
+	return waiting
+}
+
+// continueStop keeps an earlier exporter's page on a left topic firing, and begins none. It does nothing
+// if this exporter has watched the topic's member for long enough to have found a stop itself.
+func (s *evaluation) continueStop(h *history.Subject) {
+	waiting := s.unassignedWaits(h)
+	if len(waiting) == 0 || h.TopicView.WorkedFor > s.lateAfter(h)+s.policy.StillAfter {
+		return
+	}
+	c := ofRows(h, waiting)
+	c.For = longestWait(waiting) - s.policy.StillAfter
+	c.Episode = unassignedEpisode(h, waiting)
+	c.Unlearned = unassignedKey
+	c.Excused = true
+	c.delay(delay.NeedNotRun, delay.Open)
+	c.Allowance = unassignedKey
+	s.set.Allowances[unassignedKey] = Always
+	s.put(c)
+}
+
+// unassignedEpisode returns an episode that does not depend on a Fetch, which only an exporter that saw
+// the topic being read sends.
+func unassignedEpisode(h *history.Subject, waiting []*lag.GroupPartitionView) string {
+	return strings.TrimSuffix(waitOf(h, waiting), unconfirmed)
+}
