@@ -2,9 +2,9 @@ package lag
 
 import (
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 )
 
@@ -48,12 +48,13 @@ func (t *Tracker) stopGroup(s *Sample, name string, m *groupTracker) {
 func (t *Tracker) neededOutputs(name string, m *groupTracker, coordinator outage.Key) (needs []outage.Need) {
 	for application, w := range t.writers {
 		_, commitsOffsets := w.uses[coordinator]
-		related := strings.HasPrefix(application, name) || (m.transactional && commitsOffsets)
+		likeness := identity.Compare(name, application, "")
+		related := likeness != identity.Unrelated || (m.transactional && commitsOffsets)
 		if !related {
 			continue
 		}
 		stoppedTogether := m.committedAfter.Sub(t.outages.Clock(outage.Application(application)).Began()) <= stopsWithin
-		if application != name && !stoppedTogether {
+		if likeness != identity.Equal && !stoppedTogether {
 			continue
 		}
 		for _, n := range w.needs {

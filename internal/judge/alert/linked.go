@@ -25,7 +25,7 @@ func (w *writer) producerOf(stop *condition.Condition) string {
 	}
 	for _, stall := range w.stalls {
 		cause := stall.Cause
-		linked := cause.Application == g.Name || cause.TransactionalID == g.Name || w.holdsOffsets(g, stall)
+		linked := cause.Likeness(g.Name) == identity.Equal || w.holdsOffsets(g, stall)
 		if linked && !cause.Verdict.NeedsRepair() && stall.For >= stop.For && cause.Application != identity.Unnamed {
 			return cause.Application
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -128,18 +129,12 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 func (w *writer) obstacle(g *lag.GroupView, stop *condition.Condition) *condition.Condition {
 	for _, stall := range w.stalls {
 		cause := stall.Cause
-		ownMarker := cause.Verdict == lag.Completing && extendsGroup(cause, g) && stall.For >= stop.For
+		ownMarker := cause.Verdict == lag.Completing && cause.Likeness(g.Name) != identity.Unrelated && stall.For >= stop.For
 		if stall.Holds() && beyondProducer(cause.Verdict) && (ownMarker || w.holdsOffsets(g, stall)) {
 			return stall
 		}
 	}
 	return nil
-}
-
-// extendsGroup reports whether a transaction has a group's name, perhaps with a suffix.
-func extendsGroup(cause condition.Cause, g *lag.GroupView) bool {
-	rest, found := strings.CutPrefix(cause.TransactionalID, g.Name)
-	return cause.Application == g.Name || (found && (rest == "" || rest[0] == '-'))
 }
 
 func (w *writer) writeObstacle(t *Text, stop, stall *condition.Condition) {
@@ -181,11 +176,12 @@ func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition) 
 }
 
 // ownTransaction returns the stall of a transaction that a stopped group has left open, or nil. Kafka
-// links the two only through a pending offset commit. Otherwise the transaction must have the group's
+// links the two only through a pending offset commit. Otherwise the transaction must have a similar
 // name. In both cases the transaction has been open throughout the stop, which rules out a working application.
 func (w *writer) ownTransaction(g *lag.GroupView, stop *condition.Condition) (own *condition.Condition) {
 	for _, stall := range w.stalls {
-		if stall.Cause.Deadline.IsZero() || stall.For < stop.For || (!extendsGroup(stall.Cause, g) && !w.holdsOffsets(g, stall)) {
+		related := stall.Cause.Likeness(g.Name) != identity.Unrelated || w.holdsOffsets(g, stall)
+		if !related || stall.Cause.Deadline.IsZero() || stall.For < stop.For {
 			continue
 		}
 		if own == nil || stall.Cause.Deadline.Before(own.Cause.Deadline) || own.Topic == outage.OffsetsTopic {

@@ -167,6 +167,11 @@ type Cause struct {
 // Producer returns the application, or the transactional ID if the application has no name.
 func (c Cause) Producer() string { return identity.Of(c.Application, c.TransactionalID) }
 
+// Likeness compares the producer's names with a group's.
+func (c Cause) Likeness(group string) identity.Likeness {
+	return identity.Compare(group, c.Application, c.TransactionalID)
+}
+
 // Name returns the transactional ID for a sentence. It is empty if there is no cause.
 func (c Cause) Name() string {
 	if c.Verdict == "" {

@@ -226,13 +226,7 @@ func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
 // sameIncident reports whether a stopped group and a failing producer are one application. Kafka
 // does not link them. A name that is only similar counts if both began to fail together.
 func (s *evaluation) sameIncident(stop, failure *Condition) bool {
-	similar := extends(failure.Application, stop.Group) || extends(stop.Group, failure.Application)
+	likeness := identity.Compare(stop.Group, failure.Application, "") // one page covers all IDs of the application
 	stoppedFor, failingFor := stop.For+s.policy.StillAfter, failure.For+failure.lead
-	return stop.Group == failure.Application || (similar && (stoppedFor-failingFor).Abs() <= sameOnset)
-}
-
-// extends reports whether a name equals a stem, or adds words to the stem.
-func extends(name, stem string) bool {
-	rest, found := strings.CutPrefix(name, stem)
-	return found && (rest == "" || strings.ContainsRune("-._", rune(rest[0])))
+	return likeness == identity.Equal || (likeness == identity.Similar && (stoppedFor-failingFor).Abs() <= sameOnset)
 }

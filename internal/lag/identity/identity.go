@@ -1,4 +1,5 @@
-// Package identity decides which transactional IDs share their learned durations and their outages.
+// Package identity decides which transactional IDs share their learned durations and their outages, and
+// whether a producer and a group may be one application.
 package identity
 
 // Unnamed is config.OtherApplication: the label of every transactional ID that matches no pattern.
