@@ -23,8 +23,8 @@ var (
 	// generatedWord matches a word with a digit, a hexadecimal number, or the suffix of a pod's name,
 	// which has no vowels.
 	generatedWord = regexp.MustCompile(`\d|^.(?:[a-f]{4,}|[b-df-hj-np-tv-xz]{5})$`)
-	// counter matches the rest of a word from its first digit.
-	counter = regexp.MustCompile(`\d[^-._]*`)
+	// counter matches the rest of a word from its first digit, or from the V in billingV2.
+	counter = regexp.MustCompile(`V?\d[^-._]*`)
 )
 
 // Family returns the part of a group's name that deployments keep: the name without its generated
@@ -34,6 +34,11 @@ func Family(group string) string {
 	if !strings.ContainsAny(group, "0123456789") {
 		return ""
 	}
+	return stem(group)
+}
+
+// stem returns a name without its generated words.
+func stem(group string) string {
 	kept := word.ReplaceAllStringFunc(group, func(w string) string {
 		if generatedWord.MatchString(w) {
 			return ""
@@ -65,7 +70,7 @@ func (c *classifier) findSuccessor() {
 	if m.successor != "" || c.selfAssigned() || len(m.topics) == 0 || len(c.tracker.newcomers) == 0 {
 		return
 	}
-	family := Family(c.group.Name)
+	family := stem(c.group.Name) // only the new name needs a digit, as when billing becomes billing-v2
 	for _, n := range c.tracker.newcomers {
 		together := n.tracked.first.Sub(m.active).Abs() <= handover && n.tracked.first.After(m.first)
 		lacks := func(t *topicCommitsTracker) bool { return !t.readership.left() && n.tracked.commitsOn(t.topic) == nil }
