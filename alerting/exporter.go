@@ -150,6 +150,9 @@ func (s scope) exporterStale() Alert {
 	}
 }
 
+// rejections selects the exporters of a cluster that a broker has lately rejected.
+const rejections = `increase(` + errorsTotal + `{kind=~"authentication|tls",%s}[5m]) > 0`
+
 func (s scope) exporterBlind() Alert {
 	latest := func(metric string) string {
 		return s.maxBy("", s.fresh(s.recent(metric)))
@@ -160,8 +163,9 @@ func (s scope) exporterBlind() Alert {
 			fmt.Sprintf("and (%s == 0\n  or %s)", s.maxBy("", s.recent(alive)), s.maxBy("", s.recent(selectionEmpty)))) +
 			"\n" + comment("Partitions without a leader have their own page.", "unless "+s.maxBy("", s.series("kafka_fault_partitions"))) +
 			"\n" + s.expand(untilFaultPages),
-		Summary:     "Kafka is down, or no exporter reads any offsets of " + s.toCluster(),
-		Description: "The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.",
+		Summary: "No exporter reads any offsets of " + s.toCluster() + ": " +
+			"{{if " + s.queryOfCluster(rejections) + "}}authentication or the TLS handshake fails{{else}}Kafka may be down{{end}}",
+		Description: "The brokers may be unreachable, they may reject the exporter's authentication, or its filter or scope may select nothing.",
 		NextStep:    "Run lso-exporter diagnose with the exporter's configuration, which names the cause. If the brokers are down, restore them first.",
 		Runbook:     "exporter-incomplete",
 		Meaning:     "No exporter of a cluster reads the offsets of any partition.",

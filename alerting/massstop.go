@@ -23,7 +23,7 @@ count by($cluster) (group by($cluster,group) (lso_exporter:firing{mass_stop="tru
 and on($cluster) (lso_exporter:alert{mass_stop="true"} or ALERTS{alertname="KafkaGroupStopped",mass_stop="true"})`, massStop)),
 		KeepFiring:  s.KeepFiring * 2 / 5, // the page must outlast the inhibited alerts
 		Summary:     "{{$value}} groups" + s.ofCluster() + " have stopped together",
-		Description: "They probably share a cause, such as a database, a deployment or a credential. Their own pages are inhibited.",
+		Description: "They may share a cause, such as Kafka, a database, a deployment or a credential. Their own pages are inhibited.",
 		NextStep:    `List them with the query ALERTS{mass_stop="true"}, and look for what they share.`,
 		Meaning:     fmt.Sprintf("At least %d groups become due for `%s` within 5m of each other.", massStop, condition.Stopped.Alert),
 		Thresholds:  []Threshold{{condition.Stopped.Setting, duration(s.GroupStopped)}},

@@ -227,6 +227,9 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	if age, known := row.LSOLagFor.Get(); known && c.group.Members == Known(0) {
 		m.backdate(age)
 	}
+	if age, known := row.LSOLagFor.Get(); known && (s.recordSeen() || s.recordImplied) {
+		m.countUnobserved(age, c.tracker.settings.StillAfter)
+	}
 	row.WaitingFor, row.UnchangedFor = m.waited, m.watched
 	row.PausedFor, row.UnassignedFor = m.excused, m.unassigned
 	c.waits = c.waits || m.waited >= c.tracker.settings.StillAfter

@@ -121,6 +121,9 @@ func (t *Tracker) waitIfBusy(s *Sample, name string, m *groupTracker) {
 	}
 	// A suspicion counts only where it also keeps waitIfLate from seeing the group's records.
 	unjudged := (missing || t.outages.Outdated()) && s.Ended.Sub(m.committedAfter) >= t.settings.StillAfter
+	if missing && t.outages.AcceptsWrites() {
+		unjudged = false // only the exporter is known to be cut off from the group's coordinator
+	}
 	for _, topic := range m.topics {
 		for i := 0; i < len(topic.partitions) && !topic.readership.left(); i++ {
 			commit := &topic.partitions[i]
@@ -140,8 +143,10 @@ func (t *Tracker) waitIfBusy(s *Sample, name string, m *groupTracker) {
 // waitOnPartition lets a group wait for the causes on one partition, if it was busy there.
 func (t *Tracker) waitOnPartition(name string, m *groupTracker, topic *topicCommitsTracker, commit *commitTracker, causes []*outage.Impairment) {
 	busy := slices.ContainsFunc(causes, func(cause *outage.Impairment) bool {
-		// The topic's other partitions stand in for one that was never seen available.
-		return commit.busyAt(cause.Since) || (cause.Inherited && cause.Availability == outage.NoLeader && topic.moved)
+		// The tracker has not seen the time before an inherited fault. A group that runs may be idle, but a
+		// needless page is better than none.
+		runs := !m.joined.IsZero() || (cause.Availability == outage.NoLeader && topic.moved)
+		return commit.busyAt(cause.Since) || (cause.Inherited && cause.Availability.Proven() && runs)
 	})
 	if busy && m.duty.Awaited() {
 		t.outages.Wait(outage.Group(name), causes...)

@@ -157,11 +157,17 @@ func (t *Tracker) SetPeriod(period time.Duration) { t.settings.Period = period }
 // Observe applies the next sample and returns the resulting view. The tracker keeps no
 // reference to the sample, but the view shares its strings, Cluster, Audit and Missed.
 func (t *Tracker) Observe(s Sample) *View {
+	previous := t.ended
 	t.sweeps, t.ended = t.sweeps+1, new(s.Ended)
 	view := &View{
 		Started: s.Started, Ended: s.Ended, Period: t.settings.Period,
 		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,
 		Unmatched: s.Unmatched, Scope: s.Scope, Coverage: s.Coverage, Storage: s.Storage, Retention: s.Retention,
+	}
+	if s.rejected() {
+		t.observeTopics(view, s)
+		t.observeRejection(previous, s.Ended)
+		return view
 	}
 	t.beginOutages(&s)
 	t.stopGroups(&s)
@@ -200,7 +206,11 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 		first := len(backing)
 		for j := range topic.Partitions {
 			before := tracked.partitions[j].lastRead()
+			end, readAt := tracked.partitions[j].highWatermark, tracked.partitions[j].readAt
 			p, ok := tracked.partitions[j].observe(&topic.Partitions[j], s.Ended, t.settings.Period)
+			if end.known && p.HighWatermark.value > end.value {
+				t.outages.Written(outage.Key{Topic: topic.Name, Partition: p.Number}, readAt)
+			}
 			if p.LastStable.known {
 				t.observeEnding(view, &tracked.partitions[j], before, topic.Partitions[j].Ending)
 			}

@@ -48,11 +48,7 @@ func (r *Reader) Read(ctx context.Context, round *broker.Round, topo *topology.T
 			reading.Silent = append(reading.Silent, id)
 		}
 	}
-	var dead []int32
-	if reading.Outdated() {
-		dead = reading.Silent
-	}
-	reading.Degraded = topo.Degraded(dead)
+	reading.Degraded = topo.Degraded(reading.Silent)
 	r.readMinimums(ctx, round, reading.Degraded)
 	for i := range reading.Degraded {
 		reading.Degraded[i].MinInSync = r.minimums[reading.Degraded[i].Topic].replicas

@@ -83,11 +83,12 @@ func listBrokers(brokers []int32, limit int) string {
 func restoreStep(outages *outage.Set, proven bool) string {
 	switch {
 	case !proven && outages.Outdated():
-		return "Check these brokers, the controller quorum and the exporter's network. If Kafka works, check the applications."
+		return "The metadata still lists these brokers. The controller quorum may be lost, or the network path to them may be cut. " +
+			"Check both. If Kafka works, check the applications."
 	case !proven:
 		return "Restore the brokers. ACLs hide whether they are the cause, so check the applications too."
 	case len(outages.MissingBrokers()) == 0:
-		return condition.Unavailable.NextStep + " The brokers run, so check their disks and the network between them."
+		return condition.Unavailable.NextStep + " The brokers are listed, so check their disks and the network between them."
 	}
 	return condition.Unavailable.NextStep
 }

@@ -69,17 +69,12 @@ type Replication struct {
 type Reading struct {
 	// Brokers are the brokers that Metadata lists. Silent is the part of them that did not respond.
 	Brokers, Silent []int32
-	// Degraded holds the partitions that lack a leader or a replica. If the metadata is outdated, Degraded
-	// also holds the partitions with a replica on a silent broker.
+	// Degraded holds the partitions that lack a leader or a replica. It also holds the partitions with
+	// a replica on a silent broker.
 	Degraded []Replication
 	// Coordinators is the number of partitions of each internal topic. A hidden topic has 0.
 	Coordinators map[string]int
 }
-
-// Outdated reports whether the metadata probably lists dead brokers. The controller removes a dead
-// broker within seconds, so a silent broker is normally the exporter's own problem. But if most brokers
-// fail together with their controllers, no quorum is left to remove them.
-func (r *Reading) Outdated() bool { return 2*len(r.Silent) > len(r.Brokers) }
 
 // Troubled reports whether a partition is unavailable, or may be about to lose its leader.
 func (r *Reading) Troubled() bool {
@@ -100,7 +95,7 @@ func (r *Reading) availability(p *Replication) Availability {
 		return TooFewReplicas
 	case p.MinInSync == 0 && onlyLeaderLeft:
 		return Unknown
-	case slices.ContainsFunc(p.InSync, r.missing) && r.Outdated():
+	case slices.ContainsFunc(p.InSync, r.silent):
 		return Unknown // without a controller the ISR cannot shrink, so writes wait for a dead replica
 	}
 	return Available
@@ -108,8 +103,10 @@ func (r *Reading) availability(p *Replication) Availability {
 
 // missing reports whether the broker of a replica is down.
 func (r *Reading) missing(broker int32) bool {
-	return !slices.Contains(r.Brokers, broker) || (r.Outdated() && slices.Contains(r.Silent, broker))
+	return !slices.Contains(r.Brokers, broker) || r.silent(broker)
 }
+
+func (r *Reading) silent(broker int32) bool { return slices.Contains(r.Silent, broker) }
 
 // Impairment is a partition that is not Available.
 type Impairment struct {
@@ -117,7 +114,12 @@ type Impairment struct {
 	Availability Availability
 	// Since is the first sweep that saw the partition impaired, or that reached no broker before that.
 	Since time.Time
-	// Inherited means that the impairment is older than the tracker.
+	// Inherited means that the tracker's first reading already had the impairment. It is set only then,
+	// and lasts until the partition is available. Since is then the tracker's start, not the fault's, and
+	// the tracker has not seen who used the partition before.
+	//
+	// For example, a node takes broker 3 and the exporter with it. The new exporter finds orders-0 without
+	// a leader. A group with members counts as waiting for it. A group without members is only Presumed.
 	Inherited bool
 }
 
@@ -139,12 +141,12 @@ type cluster struct {
 	impaired         []*Impairment
 	byKey            map[Key]*Impairment // AnyPartition has the impairment that represents a topic
 	missing, lagging []int32             // brokers, sorted
-	outdated         bool                // see Reading.Outdated
+	outdated         bool                // the metadata lists a broker that stays silent
 }
 
 // next returns the cluster of the next reading. onset has the Since and Inherited of new impairments.
 func (c *cluster) next(r *Reading, onset Impairment) cluster {
-	next := cluster{byKey: make(map[Key]*Impairment), outdated: r.Outdated()}
+	next := cluster{byKey: make(map[Key]*Impairment), outdated: len(r.Silent) > 0}
 	add := func(p Replication, a Availability) {
 		before := cmp.Or(c.byKey[p.Key], &onset)
 		next.add(&Impairment{Replication: p, Availability: a, Since: before.Since, Inherited: before.Inherited})
@@ -163,7 +165,7 @@ func (c *cluster) next(r *Reading, onset Impairment) cluster {
 	slices.Sort(next.missing)
 	slices.Sort(next.lagging)
 	for _, topic := range []string{OffsetsTopic, TransactionTopic} {
-		if r.Coordinators[topic] == 0 && len(next.missing) > tolerated {
+		if r.Coordinators[topic] == 0 && (len(next.missing) > tolerated || next.outdated) {
 			add(Replication{Key: Key{topic, AnyPartition}}, Unknown)
 		}
 	}

@@ -13,6 +13,9 @@ const benefitOfDoubt = 5 * time.Minute
 type suspicion struct {
 	state suspicionState
 	since time.Time
+	// committed is a time just before the last commit of any group, and written before the last write to
+	// a suspected partition. Both are zero unless that happened while a listed broker was silent.
+	committed, written time.Time
 }
 
 type suspicionState uint8
@@ -30,10 +33,12 @@ func (s suspicion) next(at time.Time, before, now *cluster) suspicion {
 	switch {
 	case AllProven(now.impaired):
 		return suspicion{}
-	case s.state == noSuspicion, slices.ContainsFunc(now.missing, isNew):
-		return suspicion{suspected, at}
+	case s.state != noSuspicion && !slices.ContainsFunc(now.missing, isNew):
+		return s
+	case now.outdated:
+		return suspicion{state: suspected, since: at.Add(-staysSilent)}
 	}
-	return s
+	return suspicion{state: suspected, since: at}
 }
 
 // AllProven reports whether none of some impairments is only a suspicion.
@@ -41,8 +46,15 @@ func AllProven(impaired []*Impairment) bool {
 	return !slices.ContainsFunc(impaired, func(i *Impairment) bool { return !i.Availability.Proven() })
 }
 
-// Suspected reports whether some fault is likely, but neither proven nor refuted.
-func (s *Set) Suspected() bool { return s.suspicion.state == suspected }
+// Suspected reports whether some fault is likely, but neither proven nor refuted. A silent broker is no
+// likely fault while some group keeps committing.
+func (s *Set) Suspected() bool {
+	return s.suspicion.state == suspected && s.now.Sub(s.suspicion.committed) >= commitsContinue
+}
+
+// AcceptsWrites reports whether a suspected partition has lately accepted a write. A silent broker then
+// still replicates, so at most the network path to it is cut.
+func (s *Set) AcceptsWrites() bool { return s.now.Sub(s.suspicion.written) < commitsContinue }
 
 // Causes returns the impairments of some partitions, without refuted suspicions.
 func (s *Set) Causes(keys ...Key) (causes []*Impairment) {
@@ -56,7 +68,7 @@ func (s *Set) Causes(keys ...Key) (causes []*Impairment) {
 
 // Excuses reports whether an impairment stops the clocks of the clients that depend on it.
 func (s *Set) Excuses(i *Impairment) bool {
-	return i.Availability.Proven() || (s.Suspected() && s.now.Sub(s.suspicion.since) < benefitOfDoubt)
+	return i.Availability.Proven() || (s.Suspected() && !s.AcceptsWrites() && s.now.Sub(s.suspicion.since) < benefitOfDoubt)
 }
 
 // Committed records that a coordinator has accepted a commit after some time.
@@ -65,7 +77,23 @@ func (t *Tracker) Committed(coordinator Key, after time.Time) {
 		return
 	}
 	t.SeenWorking = true
-	if i := t.Impairment(coordinator); i != nil && !i.Availability.Proven() && !after.Before(t.suspicion.since) {
+	switch {
+	case after.Before(t.suspicion.since):
+	case t.suspects(coordinator):
 		t.suspicion.state = refuted
+	case t.outdated && after.After(t.suspicion.committed):
+		t.suspicion.committed = after
 	}
+}
+
+// Written records that the high watermark of a partition has advanced after some time.
+func (t *Tracker) Written(partition Key, after time.Time) {
+	if t.outdated && t.suspects(partition) && !after.Before(t.suspicion.since) {
+		t.suspicion.written = after
+	}
+}
+
+func (t *Tracker) suspects(partition Key) bool {
+	i := t.Impairment(partition)
+	return i != nil && !i.Availability.Proven()
 }

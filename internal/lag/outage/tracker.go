@@ -88,6 +88,7 @@ type Tracker struct {
 	previous        time.Time // of the sweep before
 	brokers         []int32   // those that the last reading listed or missed, sorted
 	lastRead        *cluster  // nil before the first reading
+	silences        silences
 	waits, presumed waits
 }
 
@@ -97,9 +98,12 @@ func (t *Tracker) Begin(at time.Time, r *Reading) {
 	if t.Unreachable() {
 		onset.Since = t.common.Began()
 	}
+	t.silences = t.silences.next(r.Silent, at, onset.Inherited || t.Unreachable())
+	lasting := *r
+	lasting.Silent = t.silences.lasting(at)
 	t.advance(at)
 	before := cmp.Or(t.lastRead, &cluster{})
-	t.cluster = before.next(r, onset)
+	t.cluster = before.next(&lasting, onset)
 	t.lastRead = new(t.cluster)
 	t.suspicion = t.suspicion.next(at, before, &t.cluster)
 	t.brokers = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Brokers, t.missing))))

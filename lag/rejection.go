@@ -1,0 +1,43 @@
+package lag
+
+import (
+	"slices"
+	"time"
+)
+
+// A broker that rejects the exporter's credentials is running, and may well serve the applications. Such a
+// sweep is therefore no outage, and its time counts against a group whose record has waited through it.
+
+// rejected reports whether a sweep read nothing, and a broker refused its authentication or TLS handshake.
+func (s *Sample) rejected() bool {
+	return !s.Cluster.known && slices.ContainsFunc(s.Missed, func(m Miss) bool { return m.Kind == MissAuthentication || m.Kind == MissTLS })
+}
+
+// observeRejection adds the time since the previous sweep, if there was one, to the unobserved time of every
+// committed offset. Nothing is learned from that time.
+func (t *Tracker) observeRejection(previous *time.Time, at time.Time) {
+	for _, g := range t.groups { // there are none before the first sweep
+		for _, topic := range g.topics {
+			topic.waits.Interrupt()
+			for i := range topic.partitions {
+				topic.partitions[i].unobserved += at.Sub(*previous)
+				topic.partitions[i].cycled = false
+			}
+		}
+	}
+}
+
+// countUnobserved adds the unobserved time to the present wait, as far as the next record is that old.
+// Its timestamp can come from a backfill, so the group must first have been seen waiting for stillAfter.
+func (m *commitTracker) countUnobserved(age, stillAfter time.Duration) {
+	if m.unobserved == 0 || m.waited < stillAfter {
+		return
+	}
+	counted := max(0, min(m.unobserved, age-m.waited))
+	m.unobserved -= counted
+	m.waited += counted
+	m.watched += counted
+	if m.busy > 0 {
+		m.busy += counted // its member was working off another backlog
+	}
+}
