@@ -28,7 +28,7 @@ func MissingMarkerOf(open bool, inSync, replicas int) MissingMarker {
 func (m MissingMarker) Step() string {
 	switch m {
 	case NotReplicated:
-		return "Check the follower brokers: they are not fetching. The LSO advances once they have the marker, or once they leave the ISR and enough replicas remain."
+		return "Check the follower brokers: the marker is written but not replicated, so they may not be fetching. The LSO advances once they have the marker, or once they leave the ISR and enough replicas remain."
 	case Refused:
 		return "Bring the replicas back: the leader accepts the marker only with min.insync.replicas in sync, and the coordinator keeps retrying."
 	}

@@ -57,6 +57,8 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		w.writeBlocked(&t, c)
 	case condition.Stopped, condition.NotRecovered:
 		w.writeStop(&t, c)
+	case condition.MayBeStopped:
+		w.writeDoubt(&t, c)
 	case condition.RetentionNear, condition.RetentionImminent:
 		w.writeRetention(&t, c)
 	}

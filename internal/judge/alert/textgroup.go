@@ -15,7 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// stopCause is the likely reason why a group has stopped.
+// stopCause is what was seen of a stopped group. Its text gives that first, and then what it may mean.
 type stopCause int
 
 const (
@@ -27,6 +27,8 @@ const (
 	silent
 	// unassigned: the group has members, but no member has the partitions.
 	unassigned
+	// rebalancing: the group is between two assignments.
+	rebalancing
 	// hinted: the condition names a cause.
 	hinted
 	// frozen: the group's member commits nothing.
@@ -42,10 +44,12 @@ func (w *writer) causeOfStop(g *lag.GroupView, c *condition.Condition) stopCause
 	members, known := g.Members.Get()
 	hasOwner := slices.ContainsFunc(c.Rows, func(row *lag.GroupPartitionView) bool { return !row.Unassigned })
 	switch {
-	case members > 0 && !hasOwner:
+	case members > 0 && (!hasOwner || groupTopicOf(g, c.Topic).Readership != lag.ReadershipAssigned):
 		return unassigned
 	case c.Kind == condition.Stopped && c.Hint != "":
 		return hinted
+	case rebalances(g):
+		return rebalancing
 	case w.conditions.Find(condition.NotRecovered, c.Subject) != nil:
 		return crashLooping
 	case !known:
@@ -58,6 +62,11 @@ func (w *writer) causeOfStop(g *lag.GroupView, c *condition.Condition) stopCause
 		return stuckOnRecord
 	}
 	return frozen
+}
+
+// rebalances reports whether Kafka's state of a group is one between two assignments.
+func rebalances(g *lag.GroupView) bool {
+	return slices.Contains([]string{"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"}, g.State)
 }
 
 // worksElsewhere reports whether the member of the first stopped partition keeps up with another
@@ -82,6 +91,9 @@ func worksElsewhere(g *lag.GroupView, stopped []*lag.GroupPartitionView) bool {
 // suggest that there is no hurry.
 const retentionMatters = 12 * time.Hour
 
+// ifRetired is no advice to delete the group, because nothing that the exporter sees shows that it is retired.
+const ifRetired = "If it is retired, the runbook shows how to end this alert."
+
 func (w *writer) writeStop(t *Text, c *condition.Condition) {
 	g := groupOf(w.view, c.Group)
 	if g == nil || len(c.Rows) == 0 {
@@ -100,17 +112,26 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 		wrong, t.Step = c.Kind.Summary, c.Hint+" Check the application's log."
 		t.Detail = strings.TrimSpace(strings.TrimPrefix(t.Detail, c.Hint))
 	case gone:
-		wrong, t.Step = "has stopped: no consumer is running", "Find out why the application has exited or hangs, and start it again. If it is retired, delete the group."
+		wrong = "has stopped: it has no members"
+		t.Step = "The application may have exited, or it may hang. Find out why, and start it again. " + ifRetired
 	case silent:
-		wrong, t.Step = "has stopped committing", "Check whether the job runs and completes its checkpoints. If it is retired, delete the group."
+		wrong = "has stopped committing"
+		t.Step = "Check whether the job runs and completes its checkpoints. " + ifRetired
 	case unassigned:
-		wrong, t.Step = "has stopped: no member is assigned its partitions", "Check the subscription of its consumers, and look for a rebalance that does not end."
+		wrong = "has stopped: no member is assigned its partitions"
+		t.Step = "A listener may hang or have died, or the subscription may have changed. Check the application's log, and take a thread dump before you restart it."
+	case rebalancing:
+		wrong = "has stopped: it is rebalancing"
+		t.Step = "A busy member may be holding up the rebalance until its max.poll.interval.ms ends. Look for a member that does not poll, or for members that keep joining."
 	case frozen:
-		wrong, t.Step = "has stopped: its consumer is frozen or keeps failing", "Look in the consumer's log for an error that repeats at "+at+". If there is none, take a thread dump and restart it."
+		wrong = "has stopped: its consumer does not commit"
+		t.Step = "It may be frozen or keep failing. Look in the consumer's log for an error that repeats at " + at + ". If there is none, take a thread dump and restart it."
 	case stuckOnRecord:
-		wrong, t.Step = "is stuck on a record", "Find the error for "+at+" in the consumer's log. A restart will not help. Skipping the record loses it; the runbook shows how."
+		wrong = "has stopped on some partitions, and may be stuck on a record"
+		t.Step = "Its consumer keeps up elsewhere. Look in its log for an error at " + at + ", or for a paused partition. Skipping the record loses it; the runbook shows how."
 	case crashLooping:
-		wrong, t.Step = "stops again and again, as in a crash loop", "Find the exception or rebalance that repeats in the application's log. Another restart will not help."
+		wrong = "stops again and again, and may be in a crash loop"
+		t.Step = "Look for an exception or a rebalance that repeats in the application's log."
 	}
 	if slices.ContainsFunc(c.Rows, func(row *lag.GroupPartitionView) bool { return !row.Committed.IsKnown() }) {
 		const warning = "A partition has no committed offset, so a restart can skip its records."
@@ -122,6 +143,15 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 	}
 	wrong += w.addDeadline(t, g, c)
 	t.Title = title(c.Subject, wrong, w.podAtFault(c.Rows)...)
+}
+
+// writeDoubt gives the ticket on a topic without a member its own title and step.
+func (w *writer) writeDoubt(t *Text, c *condition.Condition) {
+	if topic := groupTopicOf(groupOf(w.view, c.Group), c.Topic); topic != nil && topic.Left {
+		t.Title = title(c.Subject, "has unread records, and no member is assigned the topic")
+		t.Step = "Check whether the application should still read this topic. If so, look in its log for a listener that has stopped. " +
+			"If not, the runbook shows how to end this alert."
+	}
 }
 
 // obstacle returns the stall of a transaction that keeps a stopped group from running, and that its
@@ -142,8 +172,8 @@ func (w *writer) writeObstacle(t *Text, stop, stall *condition.Condition) {
 	if stall.Cause.Verdict == lag.Completing {
 		wrong, step = "lacks its marker", w.markerStep(stall)
 	}
-	t.Title = title(stop.Subject, "has stopped: a transaction"+of(stall.Cause)+" "+wrong+" on "+place(stall.Subject))
-	t.Step = sentences(step, "Restarting the application will not help.")
+	t.Title = title(stop.Subject, "has stopped, and a transaction"+of(stall.Cause)+" "+wrong+" on "+place(stall.Subject))
+	t.Step = sentences(step, "The group may be waiting for that transaction, which its producer cannot end.")
 	t.Detail = sentences(stall.Detail, t.Detail)
 }
 
@@ -152,10 +182,10 @@ func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition) 
 	if own := w.ownTransaction(g, c); own != nil {
 		t.Deadline = own.Cause.Deadline
 		t.Step = sentences(advice.IfTwoPhase(own.Cause.TransactionalID, advice.RestoreFirst), t.Step)
-		t.Detail = sentences(t.Detail, fmt.Sprintf("Its transaction %s is open on %s, and times out at %s.",
+		t.Detail = sentences(t.Detail, fmt.Sprintf("The transaction %s is open on %s, and times out at %s. It may be this application's.",
 			own.Cause.Name(), place(own.Subject), own.Cause.Deadline.UTC().Format("15:04 MST")), describeWaiting("groups", w.blocked[own.Topic]))
 		if w.deadlineIsNear(own.Cause) {
-			return ", and its open transaction " + w.timesOut(own.Cause)
+			return ", and an open transaction " + w.timesOut(own.Cause)
 		}
 		return ""
 	}

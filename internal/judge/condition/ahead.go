@@ -10,7 +10,7 @@ var Ahead = &Kind{
 	Name: "ahead", Alert: "KafkaGroupCommitsAhead", Level: GroupTopic, Timing: WallTime,
 	Setting:  "alerts.commits",
 	Summary:  "has committed offsets above the high watermark",
-	Impact:   "The topic was re-created or truncated, or the offsets come from another cluster. The group will skip records or start over, depending on auto.offset.reset.",
+	Impact:   "The topic may have been re-created or truncated, or the offsets may come from another cluster. The group will skip records or start over, depending on auto.offset.reset.",
 	NextStep: "Before you restart the consumers, find the cause.",
 	Meaning:  "A committed offset is above the high watermark.",
 	Runbook:  "commits-ahead",

@@ -12,7 +12,7 @@ var Blocked = &Kind{
 	Setting: "alerts.group_blocked", Relaxed: true,
 	Summary:  "is blocked by an open transaction",
 	Impact:   "The group has read everything up to the last stable offset.",
-	NextStep: "Do not restart its consumers, which would not help.",
+	NextStep: "Do not restart its consumers, which have read all that is readable.",
 	Meaning:  "A group waits at the last stable offset for a transaction that is open for too long.",
 	Runbook:  "group-blocked",
 	finder:   stateless(findBlocked),

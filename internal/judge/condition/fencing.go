@@ -5,8 +5,8 @@ package condition
 var Fencing = &Kind{
 	Name: "fencing", Alert: "KafkaProducersFencing", Level: Application,
 	Setting:  "alerts.producers_failing",
-	Summary:  "has producers that keep fencing each other",
-	Impact:   "Two instances share a transactional ID, or one instance keeps replacing its producer.",
+	Summary:  "keeps initializing transactional IDs that are in use",
+	Impact:   "Two instances may share a transactional ID and keep fencing each other, or one instance may keep replacing its producer.",
 	NextStep: "Search the application's logs for ProducerFencedException. Give each instance its own transactional ID prefix.",
 	Meaning:  "Transactional IDs that are in use are initialized more than 5 times in 4 minutes, the last within 2 minutes.",
 	Runbook:  "producers-fencing",

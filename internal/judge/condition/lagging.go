@@ -28,7 +28,7 @@ func lagKind(name, alert, summary, meaning string, exceeds func(Unread, Objectiv
 	return &Kind{
 		Name: name, Alert: alert, Level: GroupTopic, Setting: "alerts.group_lag_for",
 		Summary:  summary,
-		Impact:   "No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.",
+		Impact:   "No transaction blocks these records. The group may be too slow, may be working off a backlog or may have stopped.",
 		NextStep: "Compare the group's consume rate with the topic's produce rate.",
 		Meaning:  meaning,
 		Runbook:  "group-lag",

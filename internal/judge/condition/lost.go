@@ -14,7 +14,7 @@ var Lost = &Kind{
 	Name: "lost", Alert: "KafkaGroupCommitsLost", Level: GroupTopic, Critical: true, Timing: WallTime,
 	Setting:  "alerts.commits",
 	Summary:  "has lost records: they were deleted before it read them",
-	Impact:   "Retention or DeleteRecords was faster than the group.",
+	Impact:   "Its committed offset is below the log start offset. Retention or DeleteRecords may have been faster than the group.",
 	NextStep: "Increase retention.ms before more is lost, and get the group running. Only the source can restore the deleted records.",
 	Meaning:  "A committed offset stays below the log start offset.",
 	Runbook:  "commits-lost",

@@ -218,7 +218,7 @@ func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
 		stop.Excused = false
 		stop.Producer = application
 		stop.Detail = strings.TrimPrefix(stop.Detail, stop.Hint+" ") // this cause replaces any guess
-		stop.hint(strings.TrimSpace("Its application " + text(application) + " " + NotCommitting.Summary + ". " + failure.Hint))
+		stop.hint(strings.TrimSpace("The application " + text(application) + " " + NotCommitting.Summary + ". By its name, the group may belong to it. " + failure.Hint))
 		return
 	}
 }

@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
@@ -45,7 +46,7 @@ func findNotRecovered(s *evaluation, h *history.Subject) {
 	}
 	if len(affected) > 0 {
 		c := s.ofWait(h, affected, longest)
-		c.hint("It commits now and then, as in a crash loop.")
+		c.hint("It has committed between its stops, which may be a crash loop.")
 		c.delayWhile(Dormant(h.GroupView), delay.Dormant)
 		s.joinProducer(s.put(c), h.GroupView)
 	}
@@ -81,7 +82,7 @@ func futileStops(h *history.Subject, rows []*lag.GroupPartitionView) stopSeries 
 			firstStop = h.Readings[i+1].At
 			break
 		}
-		if read != 0 && earlier.At >= firstStop {
+		if committedAfterStop(h, rows, earlier, now) {
 			committed = true
 		}
 	}
@@ -89,6 +90,16 @@ func futileStops(h *history.Subject, rows []*lag.GroupPartitionView) stopSeries 
 		return stopSeries{}
 	}
 	return stopSeries{lasted: (lastStop - firstStop).Duration(), sinceLast: (now.At - lastStop).Duration()}
+}
+
+// committedAfterStop reports whether a partition that had stopped by an earlier reading has had a commit
+// since. Only its own stop counts, because a hang can reach the partitions one after another.
+func committedAfterStop(h *history.Subject, rows []*lag.GroupPartitionView, earlier, now *history.Reading) bool {
+	return slices.ContainsFunc(rows, func(row *lag.GroupPartitionView) bool {
+		stops := h.Stops(row.Partition)
+		read, _ := now.Of(row.Partition).Since(earlier.Of(row.Partition))
+		return read != 0 && stops.To > 0 && earlier.At >= stops.From
+	})
 }
 
 // inputRate returns the offsets that arrive per second. It omits the largest batch, so that one bulk

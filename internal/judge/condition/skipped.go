@@ -12,7 +12,7 @@ import (
 var Skipped = &Kind{
 	Name: "skipped", Alert: "KafkaGroupSkippedRecords", Level: GroupTopic, Critical: true, Event: true,
 	Summary:  "probably skipped records",
-	Impact:   "Deletion overtook the group, and it continued after the gap.",
+	Impact:   "The log start offset passed its committed offset, and its next commit was after the gap.",
 	NextStep: "Increase the retention. Rewind to the records that still exist.",
 	Meaning:  "A group continued after records that were deleted before it read them, in the last 10 minutes.",
 	Runbook:  "skipped-records",

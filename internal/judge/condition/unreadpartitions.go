@@ -10,7 +10,7 @@ import (
 var PartitionsUnread = &Kind{
 	Name: "partitions_unread", Alert: "KafkaGroupPartitionsUnread", Level: GroupTopic,
 	Setting:  Stopped.Setting,
-	Summary:  "does not read some partitions",
+	Summary:  "has no committed offset on some partitions",
 	Impact:   "They get new records, and the group commits only on the others. It may not have discovered added partitions.",
 	NextStep: "With auto.offset.reset=latest, a restart skips these records. If it omits the partitions on purpose, add it to groups.reads_partially.",
 	Meaning:  "A group without members commits on a topic, but has no offset on partitions that get records.",
