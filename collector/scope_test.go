@@ -54,7 +54,7 @@ func inScope(sim *cluster, member string) *Sweeper {
 
 // Other members' partitions are neither requested nor exported. The scope is
 // unchanged during a rebalance. A partition being reassigned belongs to its
-// target member.
+// target member, and one whose topic has lost its last member stays with that member.
 func TestScope(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sim := newCluster(t, 2)
@@ -66,6 +66,7 @@ func TestScope(t *testing.T) {
 		member := g.members[0]
 		s := inScope(sim, member)
 		want := "orders-0 0 5 7 7, billing orders-0@3; "
+		both := "orders-0 0 5 7 7, payments-0 0 5 7 7, billing orders-0@3 payments-0@6; "
 		for _, step := range []struct {
 			reason string
 			change func()
@@ -73,10 +74,11 @@ func TestScope(t *testing.T) {
 		}{
 			{"assigned", func() {}, want},
 			{"a rebalance", func() { g.join() }, want},
-			{"another assignment", func() { g.assign("payments") }, "payments-0 0 5 7 7, billing payments-0@6; "},
-			{"none", func() { g.assign() }, ""},
-			{"a rebalance after none", func() { g.join() }, ""},
+			{"another assignment", func() { g.assign("payments") }, both},
+			{"none", func() { g.assign() }, both},
+			{"a rebalance after none", func() { g.join() }, both},
 			{"the consumer protocol, during a reassignment", func() {
+				s = inScope(sim, member)
 				g.assign().leave().joinConsumer(member, "payments")
 				edit(sim, func(r *kmsg.ConsumerGroupDescribeResponse) {
 					r.Groups[0].State, r.Groups[0].Members[0].Assignment.TopicPartitions = "Reconciling", nil
@@ -101,10 +103,9 @@ func TestScope(t *testing.T) {
 			if got := shownBy(sample); got != step.want || len(sample.Missed) > 0 {
 				t.Errorf("%s: got %s, want %s; missed %s", step.reason, got, step.want, missed(sample))
 			}
-			may := map[string]bool{}
-			if step.want != "" {
-				may["billing"] = true
-				may[sample.Topics[0].Name+"-0"] = true
+			may := map[string]bool{"billing": true}
+			for _, topic := range sample.Topics {
+				may[topic.Name+"-0"] = true
 			}
 			if !maps.Equal(requested, may) {
 				t.Errorf("%s: requested %v, want %v", step.reason, requested, may)

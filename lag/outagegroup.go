@@ -121,8 +121,10 @@ func (t *Tracker) waitIfBusy(s *Sample, name string, m *groupTracker) {
 	}
 	// A suspicion counts only where it also keeps waitIfLate from seeing the group's records.
 	unjudged := (missing || t.outages.Outdated()) && s.Ended.Sub(m.committedAfter) >= t.settings.StillAfter
-	if missing && t.outages.AcceptsWrites() {
-		unjudged = false // only the exporter is known to be cut off from the group's coordinator
+	// A group behind a silent coordinator is not seen to stop, so the writes must be. A sidecar that cannot
+	// read its group sees neither, and has the alerts of a blind exporter.
+	if missing && t.outages.Outdated() && (t.outages.AcceptsWrites() || len(s.Topics) == 0) {
+		unjudged = false
 	}
 	for _, topic := range m.topics {
 		for i := 0; i < len(topic.partitions) && !topic.readership.left(); i++ {

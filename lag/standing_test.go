@@ -131,7 +131,7 @@ func TestDuty(t *testing.T) {
 		"an old group runs briefly":    {alone(40*minute, from(away, change{3 * minute, works}, change{5 * minute, away})), "0s unknown, 3m0s trying, 5m0s likely"},
 		"a first checkpoint":           {alone(21*minute, from(away, change{20 * minute, checkpoint})), "0s unknown, 20m0s expected"},
 		"a first checkpoint, too late": {alone(21*minute, from(away, change{20*minute + tick, checkpoint})), "0s unknown, 20m10s likely"},
-		"a test":                       {alone(70*minute, visits(35*minute)), "5m0s trying, 35m0s unproven, 1h4m50s none"},
+		"a test":                       {alone(70*minute, visits(34*minute)), "5m0s trying, 34m0s unproven, 1h3m50s none"},
 		"more than a test":             {alone(70*minute, visits(35*minute+tick)).with(day), "5m0s trying, 35m10s likely, 55m0s unproven, 1h5m0s none"},
 		"a new service":                {alone(130*minute, visits(128*minute)), "5m0s trying, 2h5m0s expected"},
 		"a new job":                    {alone(hour, periodic(from(absent), 5*minute, 20*minute, minute, works)), "5m0s trying, 6m0s unproven, 25m0s trying, 26m0s unproven, 45m0s expected"},

@@ -24,12 +24,17 @@ func ofFault(m Metric, samples func(*outage.Set, emit), labels ...string) source
 }
 
 var outageSources = []source{
-	ofFault(Metric{
+	ofConditions(Metric{
 		Name:    "kafka_fault_missing_broker_info",
-		Meaning: "Always 1. The broker has a replica and is down, or no broker responds.",
-	}, func(s *outage.Set, add emit) {
-		for _, id := range s.MissingBrokers() {
-			add(1, strconv.Itoa(int(id)))
+		Meaning: "Always 1. The broker has a replica and is down or stays silent, or no broker responds.",
+		Sparse:  duringFault + ", or while a silent broker is suspected",
+	}, func(o *objects, add emit) {
+		for _, v := range o.views {
+			if s := &v.object.Outages; s.Fault != nil || (s.Outdated() && s.Suspected()) {
+				for _, id := range s.MissingBrokers() {
+					add(1, strconv.Itoa(int(id)))
+				}
+			}
 		}
 	}, "broker"),
 

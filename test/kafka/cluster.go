@@ -259,6 +259,9 @@ func (c *Cluster) Kill(_ context.Context, id int32) error {
 	return n.end()
 }
 
+// KillController ends the only controller, so the cluster loses its quorum for good.
+func (c *Cluster) KillController() error { return c.nodes[controllerID].end() }
+
 // Stop shuts a broker down in the controlled way (SIGTERM) and returns when its
 // process is gone.
 func (c *Cluster) Stop(ctx context.Context, id int32) error {

@@ -36,7 +36,7 @@ func TestAFaultNamesItsBrokersAndPartitions(t *testing.T) {
 		},
 		{
 			faultOf([]int32{1, 2}, outOfSync), "broker 2 is out of sync",
-			restore + " The brokers run, so check their disks and the network between them.", "Too few in-sync replicas: prices-0.",
+			restore + " The brokers are listed, so check their disks and the network between them.", "Too few in-sync replicas: prices-0.",
 		},
 	} {
 		want := Text{Title: "Kafka cannot serve its applications: " + c.brokers, Step: c.step, Detail: c.detail, Waiting: "Waiting groups: billing."}

@@ -219,7 +219,7 @@ func TestDetails(t *testing.T) {
 		})}, "It concerns partitions 0, 1.*", "1@3620", "members/g"},
 		{Stopped, run{behave: service(1, 1, func(c *consumer) { c.owner = nobody })}, "No member is assigned these partitions.*", "0@3620", "members/g"},
 		{Stopped, run{behave: func(c *consumer) { c.end, c.committed = 5, 4 }}, "It is exactly one record behind on every partition.*", "0@4", "one-record/g"},
-		{NotRecovered, run{behave: service(1, 1, crashLoop(4*minute, 1))}, "It commits now and then, as in a crash loop. " + empty + prompt, "", "group/g"},
+		{NotRecovered, run{behave: service(1, 1, crashLoop(4*minute, 1))}, "It has committed between its stops, which may be a crash loop. " + empty + prompt, "", "group/g"},
 		{Ahead, run{behave: service(1, 1, func(c *consumer) { c.committed = 1 << 20 })}, first, "0@1048576", ""},
 		{Ahead, run{behave: service(1, 1, func(c *consumer) { c.committed, c.topicID = 1<<20, 1 })}, "The topic was deleted and created again. " + first, "0@1048576", ""},
 		{Lost, run{behave: service(1, 1, func(c *consumer) { c.start = 3630 })}, first, "0@3620", "lost/g/t/0@3620+10"},

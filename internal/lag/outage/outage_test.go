@@ -31,7 +31,7 @@ func TestAvailability(t *testing.T) {
 		"hidden minimum, two of three":  {ids(1, 2), nil, Replication{orders, 1, ids(1, 2, 3), ids(1, 2), 0}, Available, ids(3), nil},
 		"hidden minimum, one of two":    {ids(1), nil, Replication{orders, 1, ids(1, 2), ids(1), 0}, Available, ids(2), nil},
 		"hidden minimum, one of three":  {ids(1), nil, Replication{orders, 1, ids(1, 2, 3), ids(1), 0}, Unknown, ids(2, 3), ids(2, 3)},
-		"half the brokers are silent":   {ids(1, 2), ids(2), Replication{orders, 2, ids(1, 2), ids(1, 2), 0}, Available, nil, nil},
+		"half the brokers are silent":   {ids(1, 2), ids(2), Replication{orders, 2, ids(1, 2), ids(1, 2), 0}, Unknown, ids(2), nil},
 		"the controller quorum is lost": {ids(1, 2, 3), ids(2, 3), Replication{orders, 1, ids(1, 2, 3), ids(1, 2, 3), 0}, Unknown, ids(2, 3), nil},
 	} {
 		reading := &Reading{Brokers: c.brokers, Silent: c.silent, Degraded: []Replication{c.partition}, Coordinators: visible}

@@ -130,9 +130,12 @@ func (s *stream) commit(group string, offsets []int64) {
 		if code != 0 {
 			continue
 		}
-		attempt(s.world, &kmsg.OffsetCommitRequest{Version: 9, Group: group, Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{
+		_, code = attempt(s.world, &kmsg.OffsetCommitRequest{Version: 9, Group: group, Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{
 			Topic: s.name, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Partition: int32(p), Offset: offset, LeaderEpoch: -1}},
 		}}}, func(r *kmsg.OffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+		if code == 0 {
+			s.noteCommit(group, s.name, &s.end, p, offset)
+		}
 	}
 }
 

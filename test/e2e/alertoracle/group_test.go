@@ -29,6 +29,7 @@ func (t *topic) groupNamed(name string) *group {
 func (g *group) seek(partition int, offset int64) {
 	g.at[partition] = min(offset, g.input.end[partition])
 	g.commit(g.name, g.committer(partition), g.input.name, int32(partition), g.at[partition])
+	g.noteCommit(g.name, g.input.name, &g.input.end, partition, g.at[partition])
 }
 
 // seekAll commits one offset on every partition.
@@ -82,5 +83,6 @@ func (g *group) until(at time.Duration, then func(*group)) {
 }
 
 func (g *group) delete() {
+	g.noteDeletion(func(p *progress) bool { return p.group == g.name })
 	send(g.client, &kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{g.name}}, func(r *kmsg.DeleteGroupsResponse) int16 { return r.Groups[0].ErrorCode })
 }

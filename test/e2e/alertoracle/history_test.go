@@ -88,6 +88,7 @@ func run(t *testing.T, seed int, db *database) *history {
 		switch h.now {
 		case up:
 			exporters = []*exporter{h.newExporter(""), h.newExporter(pod(0)), h.newExporter(pod(1))}
+			h.noteExporterStart()
 		case down:
 			exporters = nil
 			h.restarts = append(h.restarts, h.now)
@@ -120,6 +121,9 @@ func run(t *testing.T, seed int, db *database) *history {
 				e.scrape(db)
 				e.report(db)
 			}
+		}
+		if exporters != nil {
+			h.checkFloor(db, exporters[0])
 		}
 	}
 	return h

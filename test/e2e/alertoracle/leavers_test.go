@@ -17,12 +17,14 @@ func TestAGroupThatWorkedAndLeavesIsReported(t *testing.T) {
 		orders.consumer("tenant-1", w.lives(0, 21*minute))
 		orders.consumer("tenant-2", w.lives(0, 25*minute))
 		orders.consumer("tenant-3", w.lives(20*minute, hour))
+		orders.consumer("mailer", w.lives(0, 21*minute))
+		orders.consumer("mailer-v2", w.lives(20*minute, hour))
 		w.commit("old-and-brief", noMember, "orders", 0, 0)
 		orders.consumer("old-and-brief", w.lives(3*minute, 8*minute))
 		orders.consumer("new-and-brief", w.lives(3*minute, 8*minute))
 	}})
 	want := []string{
-		"KafkaGroupMayBeStopped old-and-brief", "KafkaGroupMayBeStopped tenant-1", "KafkaGroupMayBeStopped tenant-2",
+		"KafkaGroupMayBeStopped mailer", "KafkaGroupMayBeStopped old-and-brief", "KafkaGroupMayBeStopped tenant-1", "KafkaGroupMayBeStopped tenant-2",
 		"KafkaGroupStopped prod-eu1-billing",
 	}
 	if !slices.Equal(slices.Sorted(maps.Keys(began)), want) {

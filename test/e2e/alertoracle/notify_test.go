@@ -39,7 +39,8 @@ groups:
       - {record: edge, labels: {kind: stop}, expr: 'count_values without () ("at", time() * (firing offset %[1]ds unless firing))'}
 `
 
-// alerts evaluates the rules and returns when each alert fired. The alerts must follow the exporters' verdicts.
+// alerts evaluates the rules and returns when each alert fired. The alerts must follow the exporters' verdicts,
+// and satisfy the floor.
 func (db *database) alerts(t *testing.T) (alerts []*alert) {
 	edges, labelsOf := make(map[string][]time.Duration), make(map[string]map[string]string)
 	for _, sample := range db.evaluate(t, fmt.Sprintf(edgeRules, int(db.step.Seconds())), "last_over_time(edge[30d])") {
@@ -61,6 +62,12 @@ func (db *database) alerts(t *testing.T) (alerts []*alert) {
 	}
 	for _, difference := range db.overruled(alerts) {
 		t.Errorf("the rules overrule the exporter: %s", difference)
+	}
+	sent := notify(t, alerts, db.length)
+	for _, f := range db.floor {
+		if db.verdicts.from == 0 && !f.notified(sent) { // otherwise the rules or their samples are not the shipped ones
+			t.Errorf("%v, and nobody was notified: %v", f, seenOf(regexp.QuoteMeta(f.group), alerts, sent))
+		}
 	}
 	return alerts
 }

@@ -35,6 +35,9 @@ groups:
         labels: {kind: unreported}
         expr: time() * (must and firing and on (cluster) reporting unless reported)
       - record: violation
+        labels: {kind: floor}
+        expr: time() * (floor_reached unless on (cluster, group) ALERTS{alertstate="firing"})
+      - record: violation
         labels: {kind: unexpected}
         expr: time() * (firing unless may unless last_over_time(early[5m30s]))
 `
@@ -50,6 +53,7 @@ type database struct {
 	series  map[string][]float64 // one value per scrape interval; NaN for none
 
 	verdicts decisions
+	floor    []floorCase
 	// delay is the longest time from a scrape to the evaluation of an alert.
 	delay time.Duration
 }

@@ -284,8 +284,10 @@ func runRetention(t *testing.T, seed int, db *database) *history {
 		if now == restart {
 			h.restarts = append(h.restarts, now)
 			e = h.newExporter("")
+			h.noteExporterStart()
 		}
 		e.sweep()
+		h.checkFloor(db, e)
 		switch {
 		case db == nil:
 			for _, r := range h.readers {

@@ -24,7 +24,8 @@ type dueAlert struct {
 
 // run fills some databases with the scrapes, and returns the first due page of each subject.
 func (s *story) run(t *testing.T, scrapes ...*database) (due map[string]dueAlert) {
-	interval := settings(t, s.settings...).Sweep.Interval
+	c := settings(t, s.settings...)
+	interval := c.Sweep.Interval
 	w := newWorld(t, s.cluster, max(sweepInterval, interval))
 	if s.describeOnly {
 		w.describeOnly()
@@ -32,12 +33,15 @@ func (s *story) run(t *testing.T, scrapes ...*database) (due map[string]dueAlert
 	s.setup(w)
 	due = make(map[string]dueAlert)
 	var running []target
+	starts := 0
 	for range w.ticks(s.length) {
 		switch {
 		case w.absent():
 			running = nil
 		case running == nil, w.restarts():
 			running = s.startExporters(w)
+			w.noteExporterStart()
+			starts++
 		}
 		for _, e := range running {
 			if w.every(interval) {
@@ -49,6 +53,17 @@ func (s *story) run(t *testing.T, scrapes ...*database) (due map[string]dueAlert
 				if w.every(db.step) {
 					db.scrape(t, e.Pipeline, e.labels, w.start, w.now)
 				}
+			}
+		}
+		for _, f := range w.newFloorCases(&c) {
+			if !slices.ContainsFunc(running, f.reportedBy) {
+				t.Errorf("%v, and its report is HEALTHY", f)
+			}
+			if len(scrapes) == 0 && starts == 1 && !slices.ContainsFunc(running, f.dueIn) { // only the rules bridge a restart
+				t.Errorf("%v, and no alert is due", f)
+			}
+			for _, db := range scrapes {
+				db.floor = append(db.floor, f)
 			}
 		}
 	}

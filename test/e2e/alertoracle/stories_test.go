@@ -66,7 +66,10 @@ var stories = []story{{
 		w.backfill("backfill-deploy").group().serves(plenty, w.except(fault, fault+2*minute))
 		w.backfill("backfill-flink").group().checkpoints(3 * minute)
 	},
-	wanted: map[string]wanted{"deploy-4m|moved|backfill|recreated|marker": nothing, "deploy-5m30s|burst|long-polls|bulk.*|quarter-speed|rewound-twice|backfill-.*": noPage},
+	wanted: map[string]wanted{
+		"deploy-4m|backfill|recreated|marker": nothing, "moved": onlyTicket(fault),
+		"deploy-5m30s|burst|long-polls|bulk.*|quarter-speed|rewound-twice|backfill-.*": noPage,
+	},
 }, {
 	name: "real clients", length: 29 * minute, scrape: minute, // their faults and bulk loads begin in minute 11
 	setup: func(w *world) {

@@ -84,6 +84,7 @@ func (t *topic) deleteBefore(offset int64) {
 }
 
 func (t *topic) delete() {
+	t.noteDeletion(func(p *progress) bool { return p.topic == t.name })
 	send(t.client, &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 5000, TopicNames: []string{t.name}},
 		func(r *kmsg.DeleteTopicsResponse) int16 { return r.Topics[0].ErrorCode })
 }

@@ -46,6 +46,8 @@ type decisions struct {
 // process is one run of an exporter.
 type process struct {
 	started, watched time.Duration
+	partitions       int  // that it read in its last sweep
+	tookOver         bool // it is a sidecar that has gained a partition, which counts as a start
 	foundAtStart     map[judged.Key]bool
 }
 
@@ -73,6 +75,12 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 	if set == nil {
 		return
 	}
+	read := p.View().PartitionsRead()
+	if p.View().Coverage.Scoped && read > exporter.partitions && now > exporter.started {
+		exporter.tookOver = true
+		exporter.watched = 0
+	}
+	exporter.partitions = read
 	othersCurrent, hasOthers := v.current[now]
 	v.current[now] = set.Current && (othersCurrent || !hasOthers)
 	foundAtStart := make(map[judged.Key]bool)
@@ -82,7 +90,7 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 		}
 		v.applications[a.Key] = a.Application()
 		foundAtStart[a.Key] = exporter.foundAtStart[a.Key] || exporter.watched <= startPeriod
-		hasPredecessor := exporter.started > 0
+		hasPredecessor := exporter.started > 0 || exporter.tookOver
 		unlearned := a.Unlearned != "" && (a.Transaction == nil || now-a.For <= exporter.started+applicationBridge)
 		switch {
 		case hasPredecessor && unlearned:

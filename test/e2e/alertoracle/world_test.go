@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/collector/security"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
@@ -31,11 +32,14 @@ type world struct {
 	steps     []func() // in the order in which each tick runs them
 	topics    map[string]*topic
 	groups    []*group
+	progress  []*progress
 
 	// user is the exporter's user. It is empty if the exporter may do everything.
 	user string
 	// restarts and blind report whether the exporter is replaced, or reaches no broker, now.
 	restarts, blind func() bool
+	// rejected reports whether the brokers reject the exporter's password now.
+	rejected func() bool
 	// cut has the brokers that the exporter cannot reach, although the applications can.
 	cut []int32
 	// absent reports whether no exporter runs now. A new exporter starts afterwards.
@@ -53,7 +57,7 @@ func newWorld(t *testing.T, cluster layout, tick time.Duration) *world {
 	no := func() bool { return false }
 	return &world{
 		client: startCluster(t, cluster), tick: tick, topics: make(map[string]*topic),
-		restarts: no, blind: no, absent: no,
+		restarts: no, blind: no, rejected: no, absent: no,
 		swept: func(*monitor.Pipeline) {}, requested: func(int16) {},
 	}
 }
@@ -105,6 +109,9 @@ func (w *world) Seeds() []int32 { return inprocess.Client{Cluster: w.sim}.Seeds(
 func (w *world) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	if w.blind() || slices.Contains(w.cut, broker) {
 		return nil, io.ErrUnexpectedEOF
+	}
+	if w.rejected() {
+		return nil, &security.Error{Kind: security.KindAuthentication, Text: "wrong password"}
 	}
 	w.requested(req.Key())
 	resp, err := w.sim.RequestBy(context.WithoutCancel(ctx), simbroker.Client{User: w.user}, kafka.BrokerID(broker), req)

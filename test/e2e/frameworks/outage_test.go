@@ -5,6 +5,7 @@ package frameworks
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -20,7 +21,8 @@ const unavailable = "KafkaCoordinatorOrPartitionDown"
 // A rolling restart pages nobody. An offline partition is one page, and a consumer that fails meanwhile
 // has its own.
 func TestLiveFaultsOfOneBroker(t *testing.T) {
-	l, pager := onThreeBrokers(t)
+	l, pager := onThreeBrokers(t, "clients", "flink")
+	l.healthyApplications()
 	l.at(5, l.rollingRestart)
 	l.brokersDown(10, 18, 3)
 	l.consumer("frozen", "input").from(0).killed(11)
@@ -32,7 +34,8 @@ func TestLiveFaultsOfOneBroker(t *testing.T) {
 
 // The faults are far enough apart for the first page to resolve.
 func TestLiveFaultsOfMostBrokers(t *testing.T) {
-	l, pager := onThreeBrokers(t)
+	l, pager := onThreeBrokers(t, "clients", "flink")
+	l.healthyApplications()
 	l.brokersDown(5, 12, 2, 3)
 	l.brokersDown(21, 33, 1, 2, 3)
 	l.play(45)
@@ -41,16 +44,33 @@ func TestLiveFaultsOfMostBrokers(t *testing.T) {
 		page{subject: "cluster", alert: "LSOExporterBlind", from: 26, to: 31})
 }
 
-// onThreeBrokers returns a schedule with monitoring and healthy applications.
-func onThreeBrokers(t *testing.T) (*live, *pager) {
+// After a rolling restart, one of two Spring listeners stops, and in another service one hangs. Then the
+// controller stops, so nobody can fence the broker that dies next.
+func TestLiveListenersAndALostQuorum(t *testing.T) {
+	l, pager := onThreeBrokers(t, "clients")
+	l.topic(kit.Sized("orders", 3, 3), 3*time.Second, 0)
+	l.topic(kit.Sized("refunds", 3, 3), 3*time.Second, 0)
+	l.clients("services", "service-healthy", "service-stops", "service-hangs")
+	l.at(2, l.rollingRestart)
+	l.at(9, func() { l.write("fault", "") })
+	l.at(24, func() { l.must(l.cluster.KillController()) })
+	l.at(26, func() { l.must(l.cluster.Kill(t.Context(), 3)) })
+	l.play(36)
+	checkOutagePages(t, pager.received(),
+		page{subject: "service-hangs", alert: "KafkaGroupStopped", from: 15, to: 19},
+		page{subject: "service-stops", alert: "KafkaGroupMayBeStopped", from: 24, to: 28},
+		page{subject: "cluster", alert: unavailable, from: 31, to: 36})
+}
+
+// onThreeBrokers returns a schedule with monitoring, for the applications of some Maven modules.
+func onThreeBrokers(t *testing.T, modules ...string) (*live, *pager) {
 	l := &live{site: newSiteOn(t, kafka.Config{Brokers: 3, Properties: map[string]string{
 		"offsets.topic.replication.factor": "3", "transaction.state.log.replication.factor": "3", "transaction.state.log.min.isr": "2",
 		"default.replication.factor": "3", "min.insync.replicas": "2", "offsets.topic.num.partitions": "6", "transaction.state.log.num.partitions": "6",
-	}}, "clients", "flink")}
+	}}, modules...)}
 	t.Parallel()
 	l.producer = l.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MaxBufferedRecords(1<<20), kgo.DisableIdempotentWrite())
 	pager, _, _ := l.monitorWith(1)
-	l.healthyApplications()
 	return l, pager
 }
 
@@ -61,7 +81,7 @@ func checkOutagePages(t *testing.T, notices []notice, wanted ...page) {
 			return p.subject == n.subject && p.alert == n.alert && n.at >= p.from.duration() && n.at <= p.to.duration()
 		})
 		switch {
-		case n.status == "resolved" && n.subject == "frozen":
+		case n.status == "resolved" && (n.subject == "frozen" || strings.HasPrefix(n.subject, "service-")):
 			t.Errorf("an outage has resolved an earlier page: %+v", n)
 		case n.status == "resolved", slices.Contains(ofDamage, n.alert):
 		case i < 0:

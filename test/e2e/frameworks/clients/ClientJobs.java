@@ -4,10 +4,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.Serdes;
@@ -48,6 +50,9 @@ public class ClientJobs {
                 case "stage-1", "stage-2", "stage-3" -> stage(name, "stage-" + (Integer.parseInt(name.substring(6)) - 1));
                 case "listener-healthy" -> listener(name, v -> v);
                 case "listener-poisoned" -> listener(name, ClientJobs::poison);
+                case "service-healthy" -> service(name, container -> {});
+                case "service-stops" -> service(name, container -> container.stop(false));
+                case "service-hangs" -> service(name, container -> new CompletableFuture<Void>().join());
                 case "sender-healthy" -> sender(name, name + "-" + UUID.randomUUID(), () -> true, v -> v);
                 case "sender-poisoned" -> sender(name, name + "-", () -> true, ClientJobs::poison);
                 case "sender-twins" -> {
@@ -138,6 +143,21 @@ public class ClientJobs {
         var container = new KafkaMessageListenerContainer<>(consumers, properties);
         container.setAfterRollbackProcessor(new DefaultAfterRollbackProcessor<>(new FixedBackOff(2000, FixedBackOff.UNLIMITED_ATTEMPTS)));
         container.start();
+    }
+
+    /** Runs a listener for "orders" and one for "refunds" in one group. The second calls fail once faults start. */
+    static void service(String name, Consumer<KafkaMessageListenerContainer<String, String>> fail) {
+        var consumers = new DefaultKafkaConsumerFactory<>(
+            Map.<String, Object>of("bootstrap.servers", bootstrap, "group.id", name), new StringDeserializer(), new StringDeserializer());
+        for (String topic : List.of("orders", "refunds")) {
+            var container = new KafkaMessageListenerContainer<>(consumers, new ContainerProperties(topic));
+            container.setupMessageListener((MessageListener<String, String>) record -> {
+                if (topic.equals("refunds") && faulty()) {
+                    fail.accept(container);
+                }
+            });
+            container.start();
+        }
     }
 
     static void sender(String topic, String prefix, BooleanSupplier active, UnaryOperator<String> process) {
