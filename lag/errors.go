@@ -16,6 +16,8 @@ type Miss struct {
 	API      API    // the request that failed; empty if the whole broker did
 	Code     int16  // Kafka's error code; 0 without a code
 	Topic    string // for a group, the topic that the error concerns, if any
+	// Rejected means that authentication or the TLS handshake failed in a way that no dead broker causes.
+	Rejected bool
 }
 
 // The Subject of a Miss when the principal may describe no topic, or no group.

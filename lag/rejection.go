@@ -10,7 +10,7 @@ import (
 
 // rejected reports whether a sweep read nothing, and a broker refused its authentication or TLS handshake.
 func (s *Sample) rejected() bool {
-	return !s.Cluster.known && slices.ContainsFunc(s.Missed, func(m Miss) bool { return m.Kind == MissAuthentication || m.Kind == MissTLS })
+	return !s.Cluster.known && slices.ContainsFunc(s.Missed, func(m Miss) bool { return m.Rejected })
 }
 
 // observeRejection adds the time since the previous sweep, if there was one, to the unobserved time of every

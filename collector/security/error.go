@@ -27,6 +27,10 @@ type Error struct {
 // Error implements error.
 func (e *Error) Error() string { return e.Text }
 
+// Rejected reports whether the credentials or the TLS settings are at fault. It is false for a connection
+// that was only closed during the TLS handshake, as a load balancer without a running broker does.
+func (e *Error) Rejected() bool { return e.Kind == KindAuthentication || !e.transient }
+
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 

@@ -137,7 +137,7 @@ func (r *Round) markDown(id int32, err error) {
 		if c.down != lag.MissSuspended {
 			h.cause = err
 		}
-		r.Errors.Add(lag.Miss{Kind: c.down, Resource: lag.BrokerResource(id), Detail: err.Error()})
+		r.Errors.Add(lag.Miss{Kind: c.down, Resource: lag.BrokerResource(id), Detail: err.Error(), Rejected: kafka.Rejected(err)})
 	}
 }
 

@@ -51,6 +51,14 @@ func CheckCluster(got, want string) error {
 	return Errorf(lag.MissWrongCluster, "the broker belongs to cluster %q, not %q; check advertised.listeners, DNS and proxies", got, want)
 }
 
+// Rejected returns the value of lag.Miss.Rejected for the error of a request.
+func Rejected(err error) bool {
+	if secured, ok := errors.AsType[*security.Error](err); ok {
+		return secured.Rejected()
+	}
+	return KindOfError(err) == lag.MissAuthentication
+}
+
 // KindOfError classifies an error of Client.Request. It returns "" for nil.
 func KindOfError(err error) lag.MissKind {
 	var own *Error
