@@ -44,12 +44,12 @@ func TestAdviceSuitsTheCause(t *testing.T) {
 		},
 		"a stop names a hang on the group's changelog": {
 			scene: hangOn("shipping-counts-changelog"),
-			says:  []string{"The probable cause is the hanging transaction on shipping-counts-changelog-1"},
+			says:  []string{"There is a hanging transaction on shipping-counts-changelog-1"},
 		},
 		"a stop ignores the changelog of another application": {
 			scene:  hangOn("search-counts-changelog"),
 			says:   []string{"Group shipping on orders-3 is stopped"},
-			avoids: []string{"probable cause"},
+			avoids: []string{"There is a hanging"},
 		},
 		"a streams group's offsets are restored with its own tool": {
 			scene: scene{sweeps: []time.Duration{10 * time.Second, 0}, change: func(v *lag.View, n int) {

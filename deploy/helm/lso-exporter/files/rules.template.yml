@@ -283,7 +283,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          description: They probably share a cause, such as a database, a deployment or a credential. Their own pages are inhibited.
+          description: They may share a cause, such as Kafka, a database, a deployment or a credential. Their own pages are inhibited.
           next_step: List them with the query ALERTS{mass_stop="true"}, and look for what they share.
           runbook_url: __runbooks__groups-stopped.md
           summary: '{{$value}} groups{{with $labels.__cluster__}} in {{.}}{{end}} have stopped together'
@@ -327,7 +327,7 @@ groups:
         annotations:
           blocked_groups: '{{with $labels.blocked_groups}}{{.}}{{else}}none known{{end}}'
           description: '{{$labels.detail}} read_committed consumers and log compaction cannot get past the last stable offset.'
-          impact: Its coordinator has not aborted it. Usually the coordinator cannot write to __transaction_state.
+          impact: Its coordinator has not aborted it. The coordinator may be unable to write to __transaction_state.
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__overdue-transaction.md
@@ -347,7 +347,7 @@ groups:
         annotations:
           description: The group has read everything up to the last stable offset.
           detail: '{{$labels.detail}}'
-          next_step: '{{with $labels.next_step}}{{.}}{{else}}Do not restart its consumers, which would not help.{{end}}'
+          next_step: '{{with $labels.next_step}}{{.}}{{else}}Do not restart its consumers, which have read all that is readable.{{end}}'
           runbook_url: __runbooks__group-blocked.md
           summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is blocked by an open transaction{{end}}{{with $labels.__cluster__}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
@@ -389,7 +389,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
-          description: Retention or DeleteRecords was faster than the group.
+          description: Its committed offset is below the log start offset. Retention or DeleteRecords may have been faster than the group.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__commits-lost.md
@@ -403,7 +403,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
-          description: Deletion overtook the group, and it continued after the gap.
+          description: The log start offset passed its committed offset, and its next commit was after the gap.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__skipped-records.md
@@ -522,7 +522,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
-          description: Two instances share a transactional ID, or one instance keeps replacing its producer.
+          description: Two instances may share a transactional ID and keep fencing each other, or one instance may keep replacing its producer.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__producers-fencing.md
@@ -578,7 +578,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
-          description: The topic was re-created or truncated, or the offsets come from another cluster. The group will skip records or start over, depending on auto.offset.reset.
+          description: The topic may have been re-created or truncated, or the offsets may come from another cluster. The group will skip records or start over, depending on auto.offset.reset.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__commits-ahead.md
@@ -651,7 +651,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
-          description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
+          description: No transaction blocks these records. The group may be too slow, may be working off a backlog or may have stopped.
           detail: '{{$labels.detail}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
           runbook_url: __runbooks__group-lag.md
@@ -665,7 +665,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
-          description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
+          description: No transaction blocks these records. The group may be too slow, may be working off a backlog or may have stopped.
           detail: '{{$labels.detail}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
           runbook_url: __runbooks__group-lag.md
@@ -768,12 +768,12 @@ groups:
           severity: critical
         annotations:
           deadline: '{{range printf `bottomk(1, kafka_fault_deadline_timestamp_seconds{__cluster__=%q})` (or $labels.__cluster__ "") | query}}{{.Value | humanizeTimestamp}}, when a transaction of {{printf "%q" .Labels.application}} times out{{end}}'
-          description: The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.
+          description: The brokers may be unreachable, they may reject the exporter's authentication, or its filter or scope may select nothing.
           detail: '{{with printf `group by(broker) (kafka_fault_missing_broker_info{broker!="",__cluster__=%q})` (or $labels.__cluster__ "") | query}}No response from the brokers:{{range $i, $s := .}}{{if lt $i 1000}}{{if $i}},{{end}} {{printf "%q" $s.Labels.broker}}{{end}}{{end}}{{if gt (len .) 1000}} and more, {{len .}} in all{{end}}. {{end}}'
           impact: '{{with printf `group by(group) (kafka_fault_waiting_info{group!="",__cluster__=%q})` (or $labels.__cluster__ "") | query}}Waiting groups:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.group}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}{{with printf `group by(application) (kafka_fault_waiting_info{application!="",__cluster__=%q})` (or $labels.__cluster__ "") | query}}Waiting producers:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.application}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}'
           next_step: Run lso-exporter diagnose with the exporter's configuration, which names the cause. If the brokers are down, restore them first.
           runbook_url: __runbooks__exporter-incomplete.md
-          summary: Kafka is down, or no exporter reads any offsets of {{with $labels.__cluster__}}cluster {{.}}{{else}}the cluster{{end}}
+          summary: 'No exporter reads any offsets of {{with $labels.__cluster__}}cluster {{.}}{{else}}the cluster{{end}}: {{if printf `increase(lso_exporter_errors_total{kind=~"authentication|tls",__cluster__=%q}[5m]) > 0` (or $labels.__cluster__ "") | query}}authentication or the TLS handshake fails{{else}}Kafka may be down{{end}}'
       - alert: LSOExporterTargetBlind
         expr: |
           label_replace(
