@@ -108,6 +108,24 @@ func TestKustomizeComponent(t *testing.T) {
 	}
 }
 
+func TestKustomizeScratchComponent(t *testing.T) {
+	dir := t.TempDir()
+	build := exec.Command("kubectl", "kustomize", dir)
+	if build.Err != nil {
+		t.Skip("not run: ", build.Err)
+	}
+	if err := os.CopyFS(dir, os.DirFS("../../../deploy/sidecar")); err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, filepath.Join(dir, "kustomization.yaml"), "{resources: [example], components: [scratch]}")
+	output, err := build.CombinedOutput()
+	for _, want := range []string{"emptyDir: {}", "mountPath: /tmp", "mountPath: /etc/lso-exporter/client", "safe-to-evict-local-volumes: scratch-lso-exporter"} {
+		if err != nil || strings.Count(string(output), want) != 1 {
+			t.Errorf("%v: want %q once in\n%s", err, want, output)
+		}
+	}
+}
+
 // The guide names the kinds that the component patches, and the sidecar's position.
 func TestKustomizeKindsAndOrder(t *testing.T) {
 	dir := t.TempDir()
