@@ -110,7 +110,7 @@ func (r *reporter) unseenGroups() string {
 		behind, _ := g.unread()
 		recent := g.LagSeconds == nil || *g.LagSeconds <= r.AbandonedAfter.Seconds()
 		unseenGroup := g.Kind == KindInactive && g.view.Duty == lag.DutyUnknown
-		unseenListener := g.Kind == KindUnassigned && g.view.Duty != lag.DutyNone
+		unseenListener := g.Kind == KindUnassigned && g.topic.Readership != lag.ReadershipAbandoned
 		if (unseenGroup || unseenListener) && behind != nil && *behind > 0 && recent {
 			groups[g.Group] = true
 		}

@@ -77,9 +77,13 @@ func (r *reporter) hidesVerdict(api lag.API) bool {
 // collectionErrors lists the errors other than missing ACLs.
 func (r *reporter) collectionErrors() {
 	if r.view.Failure != "" {
+		seen := "no broker responded: "
+		if slices.ContainsFunc(r.view.Missed, func(m lag.Miss) bool { return m.Rejected }) {
+			seen = "no broker accepted the authentication or the TLS handshake: "
+		}
 		r.report.Untold = append(r.report.Untold, NotChecked{
 			Kind: "failure", Subject: "the cluster", Count: 1, Detail: r.view.FailureLine(),
-			Sentence: "no broker responded: " + printable(r.view.FailureLine()),
+			Sentence: seen + printable(r.view.FailureLine()),
 		})
 		return
 	}

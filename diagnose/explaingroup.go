@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -141,9 +142,6 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
 	step := condition.CheckApplication
-	if f.topic.Left {
-		f.meaning(withoutMember)
-	}
 	timing := r.describeLimit(f)
 	if page := r.alertOn(condition.Stopped, f.subject()); page != nil {
 		step = page.Step
@@ -152,18 +150,16 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 		}
 	}
 	f.meaning("%s", timing)
-	pending := r.explainCommitInside(f)
-	if pending == 0 {
-		r.explainUnreadOffsets(f)
-	}
-	switch {
+	switch pending := r.explainCommitInside(f); {
 	case f.cause != nil && f.cause.Hint != "":
 		if !strings.Contains(step, f.cause.Hint) {
 			f.meaning("%s", f.cause.Hint)
 		}
 		f.remedy("%s", step)
 	case pending == 0:
-		f.remedy("No transaction blocks these records. %s", step)
+		f.meaning("No transaction blocks these records.")
+		r.explainUnreadOffsets(f)
+		f.remedy("%s", step)
 	case pending < len(f.Partitions):
 		// The alert's step may be about a pending partition.
 		f.remedy("No transaction blocks the records of its other partitions. %s", condition.CheckApplication)
@@ -178,15 +174,13 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 func (r *reporter) explainUnassigned(f *Group, who, where string) {
 	behind, _ := f.unread()
 	f.Headline = fmt.Sprintf("%s has no member on %s: its committed offsets there are %s behind", who, where, lagOf(behind, "offset"))
-	f.meaning(withoutMember)
+	f.meaning("No member of the group is assigned this topic. Its listener may have died, or a deployment may have changed the subscription.")
 	if f.waited() >= r.StillAfter {
 		f.meaning("Records have waited for %s. %s", span(f.waited()), r.describeLimit(f))
 	}
 	f.remedy("Check whether the application should still read %s. If so, look in its log for a listener that has stopped. If not, see the runbook.", name(f.Topic))
 	f.Runbook = runbookOf(condition.MayBeStopped)
 }
-
-const withoutMember = "No member of the group is assigned this topic. Its listener may have died, or a deployment may have changed the subscription."
 
 // lateAfter returns how long an entry's records may wait for a commit.
 func (r *reporter) lateAfter(f *Group) time.Duration {
@@ -249,9 +243,6 @@ func (f *Group) most(of func(*GroupPartition) *lag.Count) lag.Count {
 	return greatest
 }
 
-// rebalancingStates are Kafka's states of a rebalance, in the classic protocol and in that of KIP-848.
-var rebalancingStates = []string{"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"}
-
 // explainOwners names the assigned members, and a rebalance in progress.
 func (r *reporter) explainOwners(f *Group) {
 	var owners []string
@@ -273,8 +264,8 @@ func (r *reporter) explainOwners(f *Group) {
 	case f.Members != nil && *f.Members == 0:
 		f.meaning("The group has no members.")
 	}
-	if slices.Contains(rebalancingStates, f.State) {
-		f.meaning("The group is rebalancing (state %s). It may be waiting for a member that is busy or hangs, which can take up to max.poll.interval.ms.", f.State)
+	if alert.Rebalances(f.view) {
+		f.meaning("The group is rebalancing: its state is %s.", f.State)
 	}
 }
 

@@ -234,7 +234,7 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 	}
 	behind, _ := row.LSOLag.Get()
 	switch state := row.State; {
-	case t.Left && state != lag.StateStopped && (row.HasUnread || state == lag.StateInactive):
+	case t.Left && (row.HasUnread || state == lag.StateInactive):
 		return KindUnassigned
 	case state == lag.StateAhead, state == lag.StateLost, state == lag.StateBlocked:
 	case beyond(row, p), (state == lag.StateCaughtUp || state == lag.StateConsuming) && mayHaveLost(row):
@@ -317,6 +317,9 @@ func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartiti
 	p := GroupPartition{
 		Partition: row.Partition, Committed: pointer(row.Committed), LSOLag: pointer(row.LSOLag), HWMLag: pointer(row.HWMLag),
 		Readable: pointer(row.Readable), UnmovedSeconds: row.WaitingFor.Seconds(),
+	}
+	if f.Kind == KindUnassigned {
+		p.UnmovedSeconds += row.UnassignedFor.Seconds()
 	}
 	if lost, known := row.Lost.Get(); known && lost > 0 {
 		p.Lost = &lost

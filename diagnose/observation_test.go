@@ -59,6 +59,17 @@ func stopped(change func(v *lag.View)) scene {
 	})
 }
 
+// withoutMember is a scene of a group whose records have waited on a topic that no member is assigned.
+func withoutMember(readership lag.Readership, waited time.Duration) scene {
+	return once(func(v *lag.View) {
+		row := group(v, "billing", "orders", 3, 9123, lag.StateInactive)
+		row.Owner, row.RecordSeen, row.UnassignedFor = nil, true, waited
+		v.Groups[0].Duty = lag.DutyExpected
+		topic := &v.Groups[0].Topics[0]
+		topic.Left, topic.Readership, topic.WorkedFor = true, readership, time.Hour
+	}).about(ofBilling)
+}
+
 // pausing is a scene of a group whose records have waited for ten minutes, which its cadence allows.
 func pausing(basis lag.Basis) scene {
 	return stood(func(v *lag.View) {
@@ -92,12 +103,24 @@ func TestReportsClaimOnlyWhatWasSeen(t *testing.T) {
 		says, avoids []string
 	}{
 		"a topic without a member has two possible causes": {
-			scene: stood(func(v *lag.View) {
-				group(v, "billing", "orders", 3, 9123, lag.StateInactive).Owner = nil
-				v.Groups[0].Topics[0].Left = true
-			}).about(ofBilling),
-			says:   []string{"has no member on orders-3", "listener may have died", "may have changed the subscription"},
-			avoids: []string{"HEALTHY", "has changed its subscription", "--delete"},
+			scene:  withoutMember(lag.ReadershipDropped, 20*time.Minute),
+			says:   []string{"HELD BACK", "has no member on orders-3", "listener may have died", "may have changed the subscription", "waited for 20 m"},
+			avoids: []string{"has changed its subscription", "--delete", "Also"},
+		},
+		"it is not healthy before its ticket either": {
+			scene: withoutMember(lag.ReadershipDropped, 2*time.Minute),
+			says:  []string{"UNKNOWN", "listener may have died"},
+		},
+		"abandoned offsets are healthy": {
+			scene:  withoutMember(lag.ReadershipAbandoned, 48*time.Hour),
+			says:   []string{"HEALTHY", "has no member on orders-3"},
+			avoids: []string{"--delete"},
+		},
+		"a broker that rejects a password has responded": {
+			scene: once(func(v *lag.View) {
+				*v = lag.View{Ended: v.Ended, Failure: "invalid credentials", Missed: []lag.Miss{{Kind: lag.MissAuthentication, Rejected: true}}}
+			}),
+			says: []string{"UNKNOWN: no broker accepted the authentication"},
 		},
 		"a classic rebalance is named": {
 			scene: stopped(func(v *lag.View) { v.Groups[0].State = "PreparingRebalance" }),

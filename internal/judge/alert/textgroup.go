@@ -48,7 +48,7 @@ func (w *writer) causeOfStop(g *lag.GroupView, c *condition.Condition) stopCause
 		return unassigned
 	case c.Kind == condition.Stopped && c.Hint != "":
 		return hinted
-	case rebalances(g):
+	case Rebalances(g):
 		return rebalancing
 	case w.conditions.Find(condition.NotRecovered, c.Subject) != nil:
 		return crashLooping
@@ -64,8 +64,8 @@ func (w *writer) causeOfStop(g *lag.GroupView, c *condition.Condition) stopCause
 	return frozen
 }
 
-// rebalances reports whether Kafka's state of a group is one between two assignments.
-func rebalances(g *lag.GroupView) bool {
+// Rebalances reports whether Kafka's state of a group is one between two assignments.
+func Rebalances(g *lag.GroupView) bool {
 	return slices.Contains([]string{"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"}, g.State)
 }
 

@@ -145,7 +145,7 @@ func (w *world) try(t *testing.T, r row) {
 
 	status, report := run(t, environment, "diagnose", "--config.file="+path, "--wait=0s")
 	w.keep(r.name+": diagnose", report)
-	if r.want == "" && status != 0 || r.want != "" && (status != 2 || !strings.Contains(unwrapped(report), "no broker responded")) {
+	if r.want == "" && status != 0 || r.want != "" && (status != 2 || !strings.Contains(unwrapped(report), "UNKNOWN: no broker ")) {
 		t.Errorf("diagnose: status %d\n%s", status, report)
 	}
 	status, printed := run(t, environment, "config", "print", "--config.file="+path)
