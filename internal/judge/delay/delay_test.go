@@ -46,13 +46,13 @@ func TestTheManualListsEveryReason(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := regexp.MustCompile("(?m)(^\\| `.*\n)+").FindIndex(content)
-	if rows == nil {
-		t.Fatalf("%s has no table", page)
-	}
-	want := string(content[:rows[0]])
+	want := string(content)
 	for _, r := range Reasons {
-		want += fmt.Sprintf("| `%s` | %s | %s |\n", r.Name, r.Why, r.Ends)
+		row := regexp.MustCompile("(?m)^\\| `" + r.Name + "` .*")
+		if !row.MatchString(want) {
+			t.Errorf("add a row for `%s` to one of the tables in %s, and run make generate", r.Name, page)
+		}
+		want = row.ReplaceAllLiteralString(want, fmt.Sprintf("| `%s` | %s | %s |", r.Name, r.Why, r.Ends))
 	}
-	golden.Check(t, page, want+string(content[rows[1]:]))
+	golden.Check(t, page, want)
 }

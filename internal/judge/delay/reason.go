@@ -20,7 +20,7 @@ type Reason struct {
 	// Name is the value of the JSON field "delay".
 	Name string
 	End  End
-	// Why is a sentence for reports. Ends continues "It ends" in the manual.
+	// Why is a sentence for reports. Ends continues "The delay ends" in the manual.
 	Why, Ends string
 }
 
@@ -46,65 +46,65 @@ var (
 		"at your threshold, whatever was learned")
 	UsualWait = declare("usual_wait", Time,
 		"The group commits rarely, by its history or by groups.commit_intervals.",
-		"5m after 1.5 [usual waits](../reference/learning.md#usual-waits)")
+		"after 1.5 times the [usual wait](../reference/learning.md#usual-waits), plus 5 minutes. A group that commits every 8 minutes pages after 17.")
 	Learning = declare("learning", Time,
 		"The group's usual wait is not known yet, and it may be an hourly job.",
-		"after 95m, or by what an earlier exporter learned. A ticket comes after 15m.")
+		"after 95 minutes, with a ticket after 15. If an earlier exporter knew the group, its limit applies instead. To page sooner, add the group to `groups.commit_intervals`.")
 	UsualTransaction = declare("usual_transaction", Time,
 		"The application's transactions usually take long.",
-		"after 1.5 usual or declared durations, or when the deadline is near")
+		"after 1.5 times the usual or declared duration, such as 12 minutes for transactions of 8. It ends sooner if the transaction is about to time out.")
 	NotLate = declare("not_late", Time,
 		"It is not known to be later than usual.",
-		"with the usual wait or duration")
+		"when the wait or the transaction has lasted longer than usual")
 	Checking = declare("checking", Time,
 		"The exporter is still checking whether its lag has more than aborted records.",
-		"with the first committed record that the [search](../reference/learning.md#aborted-records) finds. A ticket comes after 15m.")
+		"with the first committed record that the [search](../reference/learning.md#aborted-records) finds. A ticket comes after 15 minutes.")
 	Doubt = declare("doubt", Time,
 		"The evidence for a stop is weak.",
-		"after three times `alerts.group_stopped`")
+		"after 15 minutes, which is three times `alerts.group_stopped`. The alert is a ticket.")
 	TimeLeft = declare("time_left", Time,
 		"The group may only be pausing, and time to act remains.",
-		"when its stop would page, or while there is [still time to act](forecasts.md)")
+		"when the group would page as stopped, or sooner if retention would otherwise leave you no [time to act](forecasts.md)")
 	FewFailures = declare("few_failures", Time,
 		"A restart of the producer can explain its failures so far.",
-		"with the failure that [makes a pattern](../reference/learning.md#repeated-timeouts)")
+		"once [three aborts span 5 minutes](../reference/learning.md#repeated-timeouts) without a commit, or 10 minutes if they were not timeouts")
 	BrokerRestart = declare("broker_restart", Time,
 		"A broker may only be restarting.",
-		"after 5m, or `alerts.group_stopped` if that is shorter. Faults less than 5m apart add up.")
+		"after 5 minutes, or `alerts.group_stopped` if that is shorter. Faults less than 5 minutes apart add up.")
 	MayBeIdle = declare("may_be_idle", None,
 		"The fault is older than this exporter, and its groups may be idle.",
-		"when a group commits on the topic, or if an earlier exporter saw one wait")
+		"when one of those groups has members during a proven fault, or commits on the topic. It does not apply if an earlier exporter saw a group wait.")
 	Repair = declare("repair", Time,
 		"A repair is delivering the records.",
-		"after 1m")
+		"after a minute")
 	Outcome = declare("outcome", Time,
 		"This or another exporter may still read the outcome of the hang.",
-		"after at most 1m")
+		"after at most a minute")
 	PageImminent = declare("page_imminent", Time,
 		"The page on the group's stop is about to fire.",
-		"after at most 2m")
+		"after at most 2 minutes")
 	Settling = declare("settling", Time,
 		"The alert that stood for it has just ended.",
-		"after 5m, in which the application can catch up")
+		"after 5 minutes, in which the application can catch up")
 	KafkaFault = declare("kafka_fault", OtherAlert,
 		"Kafka cannot serve it, or has only just recovered.",
-		"with the page on the [Kafka fault](kafka-faults.md#time-that-does-not-count), and up to 3m later")
+		"up to 3 minutes after [Kafka has recovered](kafka-faults.md#time-that-does-not-count)")
 	MoreSpecific = declare("more_specific", OtherAlert,
 		"A more specific alert on the same subject fires.",
-		"with [that alert](../reference/alerts.md#the-life-of-an-alert)")
+		"when [that alert](../reference/alerts.md#the-life-of-an-alert) ends")
 	SameApplication = declare("same_application", OtherAlert,
 		"The application's group and producer have both failed, and share one page.",
-		"with that page. A deadline or a hang still pages.")
+		"when that page ends. A transaction that hangs or is about to time out still has its own page.")
 	KeepsTimingOut = declare("keeps_timing_out", OtherAlert,
 		"A page already says that the producer's transactions time out.",
-		"with `KafkaProducersNotCommitting`")
+		"when `KafkaProducersNotCommitting` ends")
 	SameTransaction = declare("same_transaction", OtherAlert,
 		"Over 100 partitions alert, and another one has the alert on this transaction.",
-		"with that alert")
+		"when that alert ends")
 	NeedNotRun = declare("need_not_run", None,
 		"Too little shows that the group should run.",
 		"only with [evidence](../reference/learning.md#whether-a-group-should-run), or an entry in `groups.commit_intervals`")
 	Dormant = declare("dormant", None,
 		"The group has no members, and is not expected to run.",
-		"likewise, or if an earlier exporter expected it")
+		"when the group runs or is declared. It does not apply if an earlier exporter expected the group to run.")
 )
