@@ -53,7 +53,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	c.findSuccessor()
 	c.expect(v)
 	m, late := c.tracked, c.overall.LateAfter
-	c.expectedFor = policy.ActiveFor + late - t.settings.StillAfter
+	c.expectedFor = policy.GroupSeen + late - t.settings.StillAfter
 	c.idle = g.Members == Known(0) && m.quiet >= late
 	c.followAssignment()
 	v.Ephemeral = c.ephemeral
@@ -89,12 +89,12 @@ func (c *classifier) declaredJob() bool {
 // recordCommits applies the sweep's committed offsets to the group's state.
 func (c *classifier) recordCommits() {
 	m, at := c.tracked, c.sample.Ended
-	moved, complete := false, true
+	moved, unreadable := false, false
 	var waiting time.Duration
 	for i := range c.group.Commits {
 		commits := &c.group.Commits[i]
 		moved = c.recordTopic(commits, m.topics[i]) || moved
-		complete = complete && !slices.ContainsFunc(commits.Partitions, func(c Commit) bool { return !c.Offset.known })
+		unreadable = unreadable || slices.ContainsFunc(commits.Partitions, func(c Commit) bool { return !c.Offset.known })
 		waiting = max(waiting, m.topics[i].longestWait)
 	}
 	if moved || c.group.Members.value > 0 {
@@ -107,7 +107,7 @@ func (c *classifier) recordCommits() {
 		m.observeMembers(members, moved, waiting, at)
 		m.observeStart(members, at)
 	}
-	m.endSweep(moved, complete, at, c.tracker.settings.Period)
+	m.endSweep(moved, !unreadable, at, c.tracker.settings.Period)
 }
 
 // recordTopic applies the committed offsets of one topic, and reports whether any has moved.

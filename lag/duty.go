@@ -32,7 +32,7 @@ const (
 	DutyNone
 	// DutyReplaced: the group left when a group with a similar name began to read its topics.
 	DutyReplaced
-	// DutyLapsed: the group had DutyExpected until its records had waited for Policy.ActiveFor.
+	// DutyLapsed: the group had DutyExpected until its records had waited for Policy.GroupSeen.
 	DutyLapsed
 	// DutyUnproven: the group ran recently, but is new and ran briefly, as a test does, or has not
 	// committed.

@@ -43,8 +43,9 @@ func (t *Tracker) stopGroup(s *Sample, name string, m *groupTracker) {
 }
 
 // neededOutputs returns the needs of the producer of a group's own application. Kafka does not link
-// the two. Equal names do. A weaker sign also needs both to have stopped together. No guess excuses a
-// group that had stopped before.
+// the two, so a producer counts if it has the group's name. One with a similar name, or one that commits offsets
+// to the group's coordinator, counts only if both stopped together. A group that had stopped before the
+// fault takes only the needs that are certain.
 func (t *Tracker) neededOutputs(name string, m *groupTracker, coordinator outage.Key) (needs []outage.Need) {
 	for application, w := range t.writers {
 		_, commitsOffsets := w.uses[coordinator]

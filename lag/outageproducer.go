@@ -75,7 +75,7 @@ func (t *Tracker) stopWriter(application string, w *writer, now time.Time) {
 	}
 	retention := failover
 	if len(w.needs) > 0 {
-		retention = t.settings.Policy.ActiveFor
+		retention = t.settings.Policy.GroupSeen
 	}
 	if now.Sub(w.seen) > retention {
 		delete(t.writers, application)

@@ -41,8 +41,12 @@ type Policy struct {
 	// its topics on purpose. It may be nil.
 	ReadsPartially func(group string) bool
 
-	// ActiveFor is how long records may wait for a group without members before it counts as
+	// GroupSeen is how long records may wait for a group without members before it counts as
 	// abandoned. Default: 24 hours.
+	GroupSeen time.Duration
+	// ActiveFor applies if GroupSeen is 0.
+	//
+	// Deprecated: use GroupSeen, which has the name of its setting.
 	ActiveFor time.Duration
 
 	// HeldAfter replaces Settings.StalledAfter as the time after which a
@@ -71,7 +75,7 @@ func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
 	if p.CommitsLastRecord == nil {
 		p.CommitsLastRecord = func(string) bool { return false }
 	}
-	p.ActiveFor = cmp.Or(p.ActiveFor, defaults.GroupSeen)
+	p.GroupSeen = cmp.Or(p.GroupSeen, p.ActiveFor, defaults.GroupSeen)
 	p.HeldAfter = cmp.Or(p.HeldAfter, stalledAfter)
 	return p
 }

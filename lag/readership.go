@@ -27,7 +27,7 @@ const (
 	ReadershipDropped
 	// ReadershipUnwitnessed: the tracker has never seen the topic assigned or committed on.
 	ReadershipUnwitnessed
-	// ReadershipAbandoned: records have waited without a member for Policy.ActiveFor, or the group is
+	// ReadershipAbandoned: records have waited without a member for Policy.GroupSeen, or the group is
 	// ephemeral by configuration.
 	ReadershipAbandoned
 )

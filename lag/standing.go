@@ -13,7 +13,7 @@ type firstSeen uint8
 const (
 	appeared       firstSeen = iota // while the tracker was watching
 	idleAtStart                     // the group existed, but did not run
-	runningAtStart                  // this is evidence, because few groups are short-lived at any one time
+	runningAtStart                  // it is probably a service, because few tests or jobs run at any given moment
 )
 
 const (

@@ -114,7 +114,7 @@ func (c groupScenario) beside(name string, l life) groupScenario {
 
 func TestDuty(t *testing.T) {
 	names := []string{"unknown", "none", "replaced", "lapsed", "unproven", "likely", "trying", "expected"}
-	day := Policy{ActiveFor: 20 * minute} // a short one
+	day := Policy{GroupSeen: 20 * minute} // a short one
 	visits := func(until time.Duration) life { return from(absent, change{5 * minute, works}, change{until, away}) }
 	leaves := from(works, change{15 * minute, away})
 	joins := func(at time.Duration) life { return from(absent, change{at, works}) }

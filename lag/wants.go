@@ -143,7 +143,7 @@ func (t *Tracker) eachUnread(s *Sample, readers map[string][]topicReader, f func
 // live reports whether a group has members or was recently active.
 func (t *Tracker) live(g *Group, now time.Time) bool {
 	m, policy := t.groups[g.Name], &t.settings.Policy
-	return g.Members.value > 0 || (m != nil && now.Sub(m.active) < policy.ActiveFor && !m.ephemeral)
+	return g.Members.value > 0 || (m != nil && now.Sub(m.active) < policy.GroupSeen && !m.ephemeral)
 }
 
 // eachUnreadOn is eachUnread for one group on one topic.

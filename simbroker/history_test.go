@@ -105,11 +105,11 @@ func (h *history) step() {
 	id := kafka.BrokerID(1 + h.random.IntN(3))
 	switch h.random.IntN(16) {
 	case 0:
-		h.away(h.Pause, id)
+		h.takeOffline(h.Pause, id)
 	case 1:
-		h.away(h.Kill, id)
+		h.takeOffline(h.Kill, id)
 	case 2:
-		h.away(h.Stop, id)
+		h.takeOffline(h.Stop, id)
 	case 3, 4:
 		h.back(h.Resume, id)
 	case 5, 6, 7:
@@ -123,8 +123,8 @@ func (h *history) step() {
 	}
 }
 
-// away takes a broker offline, if its state and the kind of history allow it.
-func (h *history) away(act func(kafka.BrokerID) error, id kafka.BrokerID) {
+// takeOffline takes a broker offline, if its state and the kind of history allow it.
+func (h *history) takeOffline(act func(kafka.BrokerID) error, id kafka.BrokerID) {
 	h.t.Helper()
 	away := func(other kafka.BrokerID) bool { return h.State(other) != simbroker.Running }
 	if h.gentle && slices.ContainsFunc(h.Brokers(), away) {
@@ -159,8 +159,8 @@ func send[R kmsg.Response](h *history, id kafka.BrokerID, req kmsg.Request, vers
 	return resp.(R), nil
 }
 
-// where queries each broker until one knows the partition's leader.
-func (h *history) where() kafka.BrokerID {
+// leader queries each broker until one knows the partition's leader.
+func (h *history) leader() kafka.BrokerID {
 	for _, id := range h.Brokers() {
 		if h.State(id) != simbroker.Running {
 			continue
@@ -182,7 +182,7 @@ func (h *history) where() kafka.BrokerID {
 func (h *history) write(p *player) (value int, err error) {
 	value = h.next
 	h.next++
-	leader := h.where()
+	leader := h.leader()
 	if leader == kafka.NoBroker {
 		return value, kerr.LeaderNotAvailable
 	}
@@ -302,7 +302,7 @@ func (h *history) heal() {
 // check compares the acknowledged outcomes with the log.
 func (h *history) check() {
 	h.t.Helper()
-	leader := h.where()
+	leader := h.leader()
 	end := h.offset(leader, "t", -2, 0)
 	for _, id := range h.Brokers() {
 		if got := h.offset(id, "t", -2, 0); got != end {

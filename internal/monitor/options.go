@@ -44,7 +44,7 @@ func collectorOptions(c config.Config) collector.Options {
 		options.BrokerTimeout = c.Kafka.RequestTimeout
 	}
 	options.Policy = lag.Policy{
-		CommitInterval: c.GroupStates.CommitIntervals.Of, DurationOfID: c.Transactions.DurationOf, ActiveFor: c.Alerts.GroupSeen,
+		CommitInterval: c.GroupStates.CommitIntervals.Of, DurationOfID: c.Transactions.DurationOf, GroupSeen: c.Alerts.GroupSeen,
 		FixedStillAfter: c.GroupStates.Fixed,
 	}
 	if re := c.Alerts.EphemeralGroups; re != nil {
@@ -123,12 +123,12 @@ func policyOf(o collector.Options) condition.Policy {
 // Policy maps the configuration to the policy of conditions.
 func Policy(c config.Config) condition.Policy {
 	policy := policyOf(collectorOptions(c))
-	policy.StoppedAlertsAfter, policy.Absolute = c.Alerts.GroupStopped, c.Alerts.Absolute()
-	policy.Thresholds, policy.ActiveFor = c.Alerts.Thresholds(), c.Alerts.GroupSeen
+	policy.StoppedAlertsAfter, policy.Lowered = c.Alerts.GroupStopped, c.Alerts.Absolute()
+	policy.Thresholds, policy.GroupSeen = c.Alerts.Thresholds(), c.Alerts.GroupSeen
 	policy.Objective = func(group string) condition.Objective {
 		for _, o := range c.Alerts.GroupLag {
 			if o.Groups.MatchString(group) {
-				return condition.Objective{Offsets: o.Offsets, Age: o.Age, Name: o.String(), Absolute: o.Absolute()}
+				return condition.Objective{Offsets: o.Offsets, Age: o.Age, Name: o.String(), Configured: o.Absolute()}
 			}
 		}
 		return condition.Objective{}

@@ -21,8 +21,8 @@ func lasting(t *testing.T) *guarded {
 	})
 }
 
-// again reauthenticates an authenticated connection.
-func again(c *client, mechanism, token string) (handshake int16, authenticated *kmsg.SASLAuthenticateResponse) {
+// reauthenticate reauthenticates an authenticated connection.
+func reauthenticate(c *client, mechanism, token string) (handshake int16, authenticated *kmsg.SASLAuthenticateResponse) {
 	c.t.Helper()
 	if code := roundTrip[*kmsg.SASLHandshakeResponse](c, handshakeRequest(1, mechanism)).ErrorCode; code != 0 {
 		return code, nil
@@ -49,7 +49,7 @@ func TestSessions(t *testing.T) {
 	open := func(t *testing.T, g *guarded) *client {
 		t.Helper()
 		c := g.dial()
-		code, got := again(c, "PLAIN", alice)
+		code, got := reauthenticate(c, "PLAIN", alice)
 		if code != 0 || got.ErrorCode != 0 || got.SessionLifetimeMillis != 60_000 {
 			t.Fatalf("handshake %d, authenticate %+v", code, got)
 		}
@@ -61,7 +61,7 @@ func TestSessions(t *testing.T) {
 		for range 3 {
 			g.advance(59 * time.Second)
 			served(t, c)
-			if code, got := again(c, "PLAIN", alice); code != 0 || got.ErrorCode != 0 || got.SessionLifetimeMillis != 60_000 {
+			if code, got := reauthenticate(c, "PLAIN", alice); code != 0 || got.ErrorCode != 0 || got.SessionLifetimeMillis != 60_000 {
 				t.Fatalf("handshake %d, authenticate %+v", code, got)
 			}
 		}
@@ -73,7 +73,7 @@ func TestSessions(t *testing.T) {
 		g := lasting(t)
 		c := open(t, g)
 		g.advance(time.Hour)
-		if code, got := again(c, "PLAIN", alice); code != 0 || got.ErrorCode != 0 {
+		if code, got := reauthenticate(c, "PLAIN", alice); code != 0 || got.ErrorCode != 0 {
 			t.Errorf("handshake %d, authenticate %+v", code, got)
 		}
 		served(t, c)
@@ -81,8 +81,8 @@ func TestSessions(t *testing.T) {
 	t.Run("too soon", func(t *testing.T) {
 		g := lasting(t)
 		c := open(t, g)
-		again(c, "PLAIN", alice)
-		if code, _ := again(c, "PLAIN", alice); code != 34 {
+		reauthenticate(c, "PLAIN", alice)
+		if code, _ := reauthenticate(c, "PLAIN", alice); code != 34 {
 			t.Errorf("a second handshake within a second is answered %d, want ILLEGAL_SASL_STATE(34)", code)
 		}
 		served(t, c)
@@ -98,7 +98,7 @@ func TestSessions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := open(t, lasting(t))
-			code, got := again(c, "PLAIN", test.token)
+			code, got := reauthenticate(c, "PLAIN", test.token)
 			if code != 0 || got.ErrorCode != 58 || *got.ErrorMessage != test.message {
 				t.Errorf("handshake %d, authenticate %+v", code, got)
 			}

@@ -42,9 +42,8 @@ const (
 // causeOfStop explains a stop from the group's members and its commits elsewhere.
 func (w *writer) causeOfStop(g *lag.GroupView, c *condition.Condition) stopCause {
 	members, known := g.Members.Get()
-	hasOwner := slices.ContainsFunc(c.Rows, func(row *lag.GroupPartitionView) bool { return !row.Unassigned })
 	switch {
-	case members > 0 && (!hasOwner || groupTopicOf(g, c.Topic).Readership != lag.ReadershipAssigned):
+	case members > 0 && (condition.AllUnassigned(c.Rows) || groupTopicOf(g, c.Topic).Readership != lag.ReadershipAssigned):
 		return unassigned
 	case c.Kind == condition.Stopped && c.Hint != "":
 		return hinted

@@ -37,7 +37,7 @@ var earliestAlert = min(defaults.Thresholds["alerts.group_blocked"], defaults.Th
 // some settings. Cadence does not extend such thresholds.
 func (p *Policy) exceedsOwn(age time.Duration, settings ...string) bool {
 	for _, setting := range settings {
-		if limit, lowered := p.Absolute[setting]; lowered && age > limit {
+		if limit, lowered := p.Lowered[setting]; lowered && age > limit {
 			return true
 		}
 	}

@@ -2,8 +2,8 @@
 // package judges. Metrics, alerts, reports and incidents only present its conditions.
 //
 // Each [Kind] is declared in a file of its own, with its evaluation and the texts of its
-// alert. An alert fires when a condition has held for a threshold, which may be known only
-// to the rules. A condition therefore starts early and says how long it has held.
+// alert. A condition starts early and says how long it has held. Its alert is due when the last of
+// its delays has ended; see package delay.
 //
 // The package is pure: it has no clock, goroutine or I/O. docs/concepts/conditions.md explains
 // conditions to operators.
@@ -108,8 +108,14 @@ type Condition struct {
 	Interrupted bool
 	// Delays keep its alert from beginning. They refer to Counted.
 	Delays delay.List
-	// Unlearned is set while this exporter has not learned the group or application. It is the key of the
-	// limit with which the rules replace DueAfter, if an earlier exporter had that limit.
+	// Unlearned is the key under which the rules may know a better DueAfter than this exporter. It is
+	// empty once this exporter has learned the group or application, so it is never a key of Set.Limits.
+	// While it is set, the rules can fire the alert earlier or later than this exporter would, and a report
+	// must not claim that the alert has not fired. See AsksForLimit for two keys that have no limit.
+	//
+	// For example, a new exporter finds billing frozen. It would page after 95 minutes, because billing may
+	// be an hourly job. It sets "members/billing". Its predecessor exported 5 minutes under that key, so
+	// the rules page then.
 	Unlearned string
 
 	// Episode distinguishes this occurrence from others of the same subject, by a value in Kafka such as
@@ -122,8 +128,12 @@ type Condition struct {
 	// The rules remember allowances for a process that has not learned them yet.
 	Allowance string
 
-	// Excused means that cadence explains the condition. Reports do not count it, but it is exported: the
-	// rules may have a stricter threshold or a longer memory.
+	// Excused means that what was seen is still normal for the subject, as far as this exporter knows. An
+	// excused condition is never Due, and reports do not count it. It is exported all the same, because the
+	// rules may have a lower threshold, or may know that the wait began before this exporter started.
+	//
+	// For example, a Flink sink keeps each transaction open for 8 minutes. After 3 minutes, its partition
+	// has an excused Stalled. The excuse ends after 12 minutes, or sooner if the timeout is near.
 	Excused bool
 	// Ended marks a condition that no longer holds. It is exported as 0 for a while, where
 	// the rules could not otherwise tell its end from a missed scrape.

@@ -168,7 +168,7 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 		"off by one is recognized the second time": {behave: oneBehind(time.Hour, never)},
 		"off by one, declared":                     {policy: declared, behave: oneBehind(time.Hour, never)},
 		"off by one, declared, and then dead":      {policy: declared, behave: oneBehind(time.Hour, 210*time.Minute), want: spans{{246, 300}}},
-		"a lowered still_after is absolute": {policy: lag.Policy{FixedStillAfter: func(string) bool { return true }},
+		"a lowered still_after is written": {policy: lag.Policy{FixedStillAfter: func(string) bool { return true }},
 			behave: batch(15*time.Minute, 16*time.Minute), want: spans{{8, 14}, {22, 300}}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -183,7 +183,7 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 func TestNightlyJob(t *testing.T) {
 	const day = 24 * time.Hour
 	stopped, lagging := watch(3*day, lag.Policy{CommitInterval: func(string) time.Duration { return day }},
-		Objective{Age: 26 * time.Hour, Absolute: true}, batch(day, day+time.Hour))
+		Objective{Age: 26 * time.Hour, Configured: true}, batch(day, day+time.Hour))
 	const lastRun, end = 24*60 + 2, 72 * 60
 	if want := (spans{{lastRun + 36*60 + 5, end}}); !slices.Equal(stopped, want) {
 		t.Errorf("stopped in the minutes %v, want %v", stopped, want)
@@ -195,16 +195,16 @@ func TestNightlyJob(t *testing.T) {
 
 // A job without members that commits every 15 minutes meets the default objective, but not one
 // that the operator wrote.
-func TestObjectiveIsAbsolute(t *testing.T) {
+func TestCadenceExtendsOnlyTheDefaultObjective(t *testing.T) {
 	slow := func(c *consumer) {
 		c.end, c.members = c.end+20, 0
 		if c.every(15 * time.Minute) {
 			c.catchUp()
 		}
 	}
-	for absolute, want := range map[bool]int{false: 0, true: 7} {
-		if _, lagging := watch(119*time.Minute+50*time.Second, lag.Policy{}, Objective{Age: 10 * time.Minute, Absolute: absolute}, slow); len(lagging) != want {
-			t.Errorf("absolute %t: exceeded in the minutes %v, want %d times", absolute, lagging, want)
+	for written, want := range map[bool]int{false: 0, true: 7} {
+		if _, lagging := watch(119*time.Minute+50*time.Second, lag.Policy{}, Objective{Age: 10 * time.Minute, Configured: written}, slow); len(lagging) != want {
+			t.Errorf("written %t: exceeded in the minutes %v, want %d times", written, lagging, want)
 		}
 	}
 }

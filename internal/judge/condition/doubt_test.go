@@ -72,7 +72,7 @@ func TestDoubtGivesATicket(t *testing.T) {
 
 		"a test ends":        {run{behave: visits(30*minute, leaves), objective: objective}, alerts{}, ""},
 		"a new service ends": {run{behave: visits(hour, leaves), objective: objective}, alerts{ticket: {{75, 120}}}, "This exporter has seen it work for less than two hours"},
-		"a written objective applies to a test": {run{behave: visits(30*minute, leaves), objective: Objective{Age: 10 * minute, Absolute: true}},
+		"a written objective applies to a test": {run{behave: visits(30*minute, leaves), objective: Objective{Age: 10 * minute, Configured: true}},
 			alerts{lagging: {{45, 59}}}, ""},
 		"a test loses records": {run{behave: with(retained(12*minute, 0), visits(30*minute, leaves))}, alerts{}, ""},
 		"a new service loses records": {run{behave: with(retained(40*minute, 0), visits(hour, leaves))},
@@ -124,7 +124,7 @@ func TestLimitsPassedToTheNextExporter(t *testing.T) {
 		"still learning":        {run{length: 8 * minute, behave: service(1, 1, freezes)}, ""},
 		"a service":             {run{length: fault, behave: service(1, 1, freezes)}, "doubt/g never, group/g 5m, members/g 5m"},
 		"it has left":           {run{length: hour, behave: service(1, 1, leaves)}, "doubt/g never, group/g 5m, loss/g 5m, members/g 5m"},
-		"for too long":          {run{length: hour, behave: service(1, 1, leaves), settings: lag.Policy{ActiveFor: 20 * minute}}, "doubt/g never, group/g never, loss/g 5m, members/g 5m"},
+		"for too long":          {run{length: hour, behave: service(1, 1, leaves), settings: lag.Policy{GroupSeen: 20 * minute}}, "doubt/g never, group/g never, loss/g 5m, members/g 5m"},
 		"a new group":           {run{length: 15 * minute, behave: visits(hour, leaves)}, ""},
 		"a test has ended":      {run{length: 70 * minute, behave: visits(15*minute, leaves)}, "doubt/g never"},
 		"it ended long ago":     {run{length: 80 * minute, behave: visits(15*minute, leaves)}, ""},

@@ -42,8 +42,13 @@ func (c *Condition) Due() bool { return !c.Ended && c.Counted() >= c.Delays.Deci
 // AwaitsKafka reports whether the alert must not begin now, because Kafka is the likely cause.
 func (c *Condition) AwaitsKafka() bool { return c.Delays.Has(delay.KafkaFault) }
 
-// Dormant reports whether this process has no evidence that the group should run. Reports do not count
-// such a condition, but it is exported, because the rules have a longer memory.
+// Dormant reports whether the group has no members, and this exporter has no evidence that it should run.
+// A dormant condition has a delay without an end, so it is never Due, and reports do not count it. It
+// becomes an alert only if it is Unlearned too. Unlike an excuse, dormancy does not end as the wait grows:
+// it takes a member, a commit or a declared interval.
+//
+// For example, a new exporter finds the group reports without members and with records of the last three
+// hours. It may be a leftover or a dead service. The rules page only if an earlier exporter expected it.
 func (c *Condition) Dormant() bool { return c.Delays.Has(delay.Dormant) }
 
 // Configured reports whether the threshold of the condition's kind is not the default.
@@ -70,7 +75,7 @@ func (s *evaluation) threshold(k *Kind) time.Duration { return s.policy.Threshol
 // addCommonDelays adds the delays that every kind has to those of a finder.
 func (s *evaluation) addCommonDelays(c *Condition) {
 	threshold := delay.Delay{Reason: delay.Threshold, Until: s.threshold(c.Kind)}
-	switch _, lowered := s.policy.Absolute[c.Kind.Setting]; {
+	switch _, lowered := s.policy.Lowered[c.Kind.Setting]; {
 	case lowered && c.Kind.Relaxed:
 		threshold.Reason = delay.Lowered
 		c.Unlearned = ""

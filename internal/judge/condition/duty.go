@@ -38,7 +38,7 @@ func mayHaveEnded(g *lag.GroupView) bool {
 // mayBeExpected reports whether an earlier exporter can still await a group that this exporter does
 // not know.
 func (s *evaluation) mayBeExpected(h *history.Subject) bool {
-	return h.GroupView.Duty == lag.DutyUnknown && value(UnreadOf(h.TopicView, h.TopicView.Partitions).Age) <= s.policy.ActiveFor+longestPause
+	return h.GroupView.Duty == lag.DutyUnknown && value(UnreadOf(h.TopicView, h.TopicView.Partitions).Age) <= s.policy.GroupSeen+longestPause
 }
 
 // waitKey returns the key of the limit for a group's wait, in its present state.
@@ -58,9 +58,11 @@ func (s *evaluation) unlearned(g *lag.GroupView, key string) string {
 	return key
 }
 
-// limitGroups sets the limits of the groups that this exporter knows. Always on a wait with or without
-// members withdraws the remembered limit, so the next exporter's verdict stands. Any other limit of
-// Always keeps the next exporter from alerting while it learns.
+// limitGroups sets the limits of the groups that this exporter knows. The rules pass them to the next exporter.
+//
+// The value Always has two meanings. Under withMembers and withoutMembers, it withdraws the remembered
+// limit, so the next exporter decides by itself. Under any other prefix, it keeps the next exporter from
+// raising that alert until it has learned the group.
 func (s *evaluation) limitGroups() {
 	for i := range s.Groups {
 		g := &s.Groups[i]

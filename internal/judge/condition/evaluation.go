@@ -51,7 +51,7 @@ func (s *evaluation) add(c Condition) *Condition {
 		}
 		e.seen, c.For = s.Ended, s.Ended.Sub(e.since)
 	}
-	if limit, set := s.policy.Absolute[c.Kind.Setting]; set && c.Kind.Relaxed && c.For > limit {
+	if limit, set := s.policy.Lowered[c.Kind.Setting]; set && c.Kind.Relaxed && c.For > limit {
 		c.Excused = false
 	}
 	return s.put(c)

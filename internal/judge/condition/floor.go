@@ -43,7 +43,7 @@ func (s *evaluation) doubtLastRecord(h *history.Subject) {
 	for _, row := range behind {
 		wait = min(wait, row.UnchangedFor)
 	}
-	if s.reachesFloor(h, wait) && wait < s.policy.ActiveFor {
+	if s.reachesFloor(h, wait) && wait < s.policy.GroupSeen {
 		c := ofRows(h, behind)
 		c.For = wait - s.policy.StillAfter
 		c.hint(lastRecordHint)

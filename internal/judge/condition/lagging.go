@@ -51,7 +51,7 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 		return
 	}
 	backlog := UnreadOf(t, t.Partitions)
-	explained := !objective.Absolute && backlog.Age.IsKnown() && value(backlog.Age) <= usual
+	explained := !objective.Configured && backlog.Age.IsKnown() && value(backlog.Age) <= usual
 	if !exceeds(backlog, objective) || explained {
 		return
 	}
@@ -60,10 +60,10 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 	}))
 	c.Objective = objective.Name
 	c.delayWhile(Dormant(h.GroupView), delay.Dormant)
-	if g := h.GroupView; s.mayBeExpected(h) || (!c.Dormant() && !objective.Absolute && t.Expectation.Provisional && g.Members == lag.Known(0)) {
+	if g := h.GroupView; s.mayBeExpected(h) || (!c.Dormant() && !objective.Configured && t.Expectation.Provisional && g.Members == lag.Known(0)) {
 		c.Unlearned = s.unlearned(g, withoutMembers+g.Name)
 	}
-	c.delayWhile(mayHaveEnded(h.GroupView) && !objective.Absolute, delay.NeedNotRun)
+	c.delayWhile(mayHaveEnded(h.GroupView) && !objective.Configured, delay.NeedNotRun)
 	if f := s.set.Forecasts.Of(h.Group, h.Topic); f != nil && f.CatchUp.IsKnown() {
 		c.Detail = "At this rate, it catches up within " + roughly(roundUp(value(f.CatchUp))) + ". " + c.Detail
 	}

@@ -18,14 +18,14 @@ type Policy struct {
 	CommitsLastRecord func(group string) bool
 	// StoppedAlertsAfter is how long a group may be stopped before it alerts.
 	StoppedAlertsAfter time.Duration
-	// ActiveFor is how long records may wait for a group without members before it is abandoned.
-	ActiveFor time.Duration
+	// GroupSeen is how long records may wait for a group without members before it is abandoned.
+	GroupSeen time.Duration
 
 	// Thresholds holds the least time for which a condition must hold to alert, by Kind.Setting.
 	Thresholds map[string]time.Duration
-	// Absolute holds the thresholds that the operator lowered, by Kind.Setting. Learned cadence
+	// Lowered holds the thresholds that the operator lowered, by Kind.Setting. Learned cadence
 	// does not extend them. A declared transaction duration is more specific, and takes precedence.
-	Absolute map[string]time.Duration
+	Lowered map[string]time.Duration
 	// Objective returns a group's lag objective. Default: no limits.
 	Objective func(group string) Objective
 }
@@ -36,8 +36,8 @@ type Objective struct {
 	Age     time.Duration
 	// Name is the objective as configured.
 	Name string
-	// Absolute means that cadence does not extend the objective.
-	Absolute bool
+	// Configured means that the operator wrote the objective, so cadence does not extend it.
+	Configured bool
 }
 
 // DefaultThresholds holds the defaults of Policy.Thresholds. It must not be modified.
@@ -48,7 +48,7 @@ func (p Policy) withDefaults() Policy {
 	p.StillAfter = cmp.Or(p.StillAfter, defaults.StillAfter)
 	if p.Thresholds == nil { // otherwise the operator may have chosen 0
 		p.StoppedAlertsAfter = cmp.Or(p.StoppedAlertsAfter, defaults.Thresholds["alerts.group_stopped"])
-		p.ActiveFor = cmp.Or(p.ActiveFor, defaults.GroupSeen)
+		p.GroupSeen = cmp.Or(p.GroupSeen, defaults.GroupSeen)
 		p.Thresholds = DefaultThresholds
 	}
 	if p.CommitsLastRecord == nil {

@@ -95,7 +95,7 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 		c.hint("There is a hanging transaction on " + suspect.Topic + "-" + suspect.Partition + ". The application may be waiting for it, to restore that changelog.")
 	case neverCommitted(h.GroupView):
 		c.hint(neverCommittedHint)
-	case value(h.GroupView.Members) > 0 && !slices.ContainsFunc(stopped, func(row *lag.GroupPartitionView) bool { return !row.Unassigned }):
+	case value(h.GroupView.Members) > 0 && AllUnassigned(stopped):
 		c.hint("No member is assigned these partitions. Its subscription may match nothing, or its metadata may be outdated.")
 	case OneRecordBehind(h.GroupView, h.TopicView):
 		c.hint("It is exactly one record behind on every partition. If it commits the offset of its last record instead of the next one, fix the client or add it to groups.commits_last_record.")
@@ -108,6 +108,16 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 }
 
 const neverCommittedHint = "It has never committed, and may be stuck on its first record. If it stores its offsets outside Kafka, add it to alerts.ephemeral_groups."
+
+// AllUnassigned reports whether a group's assignment lacks each of some partitions.
+func AllUnassigned(partitions []*lag.GroupPartitionView) bool {
+	for _, row := range partitions {
+		if !row.Unassigned {
+			return false
+		}
+	}
+	return true
+}
 
 // neverCommitted reports whether a group has no committed offset at all.
 func neverCommitted(g *lag.GroupView) bool { return len(g.Topics)+len(g.ShareTopics) == 0 }
@@ -164,9 +174,14 @@ func waitOf(h *history.Subject, stopped []*lag.GroupPartitionView) string {
 // OneRecordBehind reports whether a group with members has exactly one record to read on
 // each partition of a topic. A client that commits its last record's offset looks like that.
 func OneRecordBehind(g *lag.GroupView, t *lag.GroupTopicView) bool {
-	return value(g.Members) > 0 && !g.CommitsLastRecord && !g.CommitsNextOffset && len(t.Partitions) > 0 &&
-		!slices.ContainsFunc(t.Partitions, func(row lag.GroupPartitionView) bool {
-			empty := row.Committed == lag.Known[lag.Offset](0) && row.HWMLag == lag.Known[lag.Count](0)
-			return row.Readable != lag.Known[lag.Count](1) && !empty
-		})
+	if value(g.Members) == 0 || g.CommitsLastRecord || g.CommitsNextOffset {
+		return false
+	}
+	for _, row := range t.Partitions {
+		empty := row.Committed == lag.Known[lag.Offset](0) && row.HWMLag == lag.Known[lag.Count](0)
+		if !empty && row.Readable != lag.Known[lag.Count](1) {
+			return false
+		}
+	}
+	return len(t.Partitions) > 0
 }

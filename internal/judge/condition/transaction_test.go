@@ -135,7 +135,7 @@ func TestStalls(t *testing.T) {
 		view.Topics[0].Partitions[0].DurationDeclared = true
 		return view
 	}
-	lowered := Policy{Absolute: map[string]time.Duration{"alerts.stalled": 3 * minute}}
+	lowered := Policy{Lowered: map[string]time.Duration{"alerts.stalled": 3 * minute}}
 	for reason, c := range map[string]struct {
 		policy Policy
 		view   *lag.View

@@ -157,7 +157,7 @@ type run struct {
 func (r run) each(see func(now time.Duration, set *Set)) (set *Set) {
 	views := lag.Settings{Period: sweepInterval, Policy: r.settings}.NewTracker()
 	conditions := NewTracker(Policy{StoppedAlertsAfter: alertAfter, CommitsLastRecord: r.settings.CommitsLastRecord,
-		ActiveFor: 24 * hour, Objective: func(string) Objective { return r.objective }})
+		GroupSeen: 24 * hour, Objective: func(string) Objective { return r.objective }})
 	c := &consumer{members: 1}
 	for c.partition = c.on(0); c.now <= r.length; c.now += sweepInterval {
 		r.behave(c)

@@ -14,8 +14,9 @@ const (
 	outgrownAfter = day
 )
 
-// A streak learns a rhythm from long waits that follow each other. It takes three cycles to learn a
-// new rhythm, which would need days to outweigh the old rhythm by its share of the time.
+// A streak learns a rhythm from long waits that follow each other. Suppose that a service has run for a
+// week, and then becomes an hourly job. Its pauses would need days to fill a third of all time. As a streak,
+// they are usual after three hours.
 type streak struct {
 	last [sampleSize]time.Duration // newest first; 0 for none
 

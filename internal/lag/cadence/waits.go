@@ -58,8 +58,21 @@ func (w Wait) short() bool { return w.Length > 0 && w.Length <= max(ShortWait, w
 // Waits is the bounded history of a group's waits on one topic, or of an application's
 // transactions. The zero value is empty.
 //
-// A long wait becomes usual in one of two ways. Either such waits fill a third of all time,
-// including healthy time, or three of them form a streak. Outages do neither.
+// A long wait becomes usual if such waits fill a third of all time, if it is a first pause that fills
+// half of it, or if three in a row form a streak. An outage of a service does none of these.
+//
+// Here is a job that runs for 2 minutes in every 20, on a topic with steady input:
+//
+//	minute  what happens                      effect                            total  usual wait
+//	 0-2    it commits every 10 s             Add counts 12 short waits           2m   10s
+//	 2-20   it pauses, and records wait       none, until a commit ends the wait  2m   10s
+//	20      it commits a part of its backlog  Add keeps 18m as unconfirmed        2m   10s
+//	21      it has read all that was waiting  Advance counts the 18m             21m   18m, a first pause
+//	41      the same again                    two waits fill 36 of 41 minutes    41m   18m, which recurs
+//
+// A service that works for 3 hours and is then down for 18 minutes takes the same steps. But its wait is
+// only 18 of 198 minutes, so its usual wait stays 10s. A consumer in a crash loop never gets past the
+// step of minute 20, so its waits are never counted.
 type Waits struct {
 	tallies     []tally // longest first
 	streaks     [2]streak
@@ -71,7 +84,8 @@ type Waits struct {
 	run, longestRun time.Duration
 	// resumed is the end of the last long wait, or of the first wait, which may have followed a long wait.
 	resumed time.Time
-	// unproven is the idle time that does not count as healthy. The group was watched all the same.
+	// unproven is the time without input in which a job may have paused. It is not healthy time, but it
+	// counts toward Rhythm.Evidence, because the group was watched.
 	unproven time.Duration
 }
 
@@ -121,8 +135,8 @@ func (h *Waits) Add(w Wait) {
 	h.run = 0
 }
 
-// idleBefore returns the healthy time between the previous wait and the next. Time without input is
-// healthy only beside a short wait: between two long waits such time says nothing.
+// idleBefore returns the healthy time between the previous wait and the next. Time without input counts as
+// healthy only if the wait before or after it was short. Between two long waits, the group may not have run at all.
 func (h *Waits) idleBefore(next Wait) time.Duration {
 	previous := h.lastShort
 	if h.lastLong.Ended.After(previous.Ended) {
@@ -239,8 +253,9 @@ func (h *Waits) Rhythm() (r Rhythm) {
 	return r
 }
 
-// usualLong returns the greatest length that long waits reach for their share of all time, or 0. A
-// longer wait counts only with that length, so one great outage does not carry a small outage.
+// usualLong returns the longest of the long waits that is usual, or 0. It tries each length as a candidate,
+// longest first, and adds up the waits of at least that length. Longer waits are capped at the candidate,
+// so a 10h outage counts as only 20m when the question is whether a wait of 20m is usual.
 func (h *Waits) usualLong(p Presence, total time.Duration) (usual time.Duration, recurs bool) {
 	var count time.Duration
 	for _, t := range h.tallies {
@@ -279,6 +294,6 @@ func (h *Waits) usualShort(p Presence) time.Duration {
 	return 0
 }
 
-// Slowed reports whether short waits were ever the rule for long enough to make a group known. Its
-// long waits are then a change for the worse, and not how the group was built.
+// Slowed reports whether the group has ever committed promptly for about ten minutes in a row. If it has long
+// waits now, it has become slower. A job that always had them has not.
 func (h *Waits) Slowed() bool { return h.longestRun >= enoughEvidence }

@@ -31,7 +31,7 @@ func (d *waitSequence) works(total time.Duration) *waitSequence {
 	return d.spend(total, 30*time.Second, WithMembers)
 }
 
-func (d *waitSequence) away(length time.Duration) *waitSequence {
+func (d *waitSequence) withoutMembers(length time.Duration) *waitSequence {
 	return d.spend(length, length, WithoutMembers)
 }
 
@@ -63,30 +63,30 @@ func (d *waitSequence) repeat(times int, cycle func(*waitSequence)) *waitSequenc
 func TestUsualWaitWithoutMembers(t *testing.T) {
 	const m, h, prompt, atOnce = time.Minute, time.Hour, 30 * time.Second, 10 * time.Second
 	cycle := func(up, down time.Duration) func(*waitSequence) {
-		return func(d *waitSequence) { d.works(up).away(down) }
+		return func(d *waitSequence) { d.works(up).withoutMembers(down) }
 	}
 	for reason, c := range map[string]struct {
 		*waitSequence
 		want   time.Duration
 		recurs bool
 	}{
-		"a job's first pause":          {newWaitSequence().works(10 * m).away(20 * m).works(10 * m), 20 * m, false},
-		"its first pause, a bit later": {newWaitSequence().works(10 * m).away(20 * m).works(11 * m), prompt, false},
-		"a nightly job":                {newWaitSequence().works(90 * m).away(22 * h).works(90 * m), 22 * h, false},
+		"a job's first pause":          {newWaitSequence().works(10 * m).withoutMembers(20 * m).works(10 * m), 20 * m, false},
+		"its first pause, a bit later": {newWaitSequence().works(10 * m).withoutMembers(20 * m).works(11 * m), prompt, false},
+		"a nightly job":                {newWaitSequence().works(90 * m).withoutMembers(22 * h).works(90 * m), 22 * h, false},
 		"a job that runs for long":     {newWaitSequence().repeat(3, cycle(40*m, 20*m)), 20 * m, true},
 		"one that runs for longer":     {newWaitSequence().repeat(3, cycle(41*m, 20*m)), prompt, false},
 		"office hours":                 {newWaitSequence().repeat(2, cycle(8*h, 16*h)), 16 * h, true},
 
-		"an outage of days after a long run":   {newWaitSequence().works(LongRun).away(3 * day), prompt, false},
-		"a small outage after a great one":     {newWaitSequence().works(4 * h).away(10 * h).works(h).away(30 * m), prompt, false},
+		"an outage of days after a long run":   {newWaitSequence().works(LongRun).withoutMembers(3 * day), prompt, false},
+		"a small outage after a great one":     {newWaitSequence().works(4 * h).withoutMembers(10 * h).works(h).withoutMembers(30 * m), prompt, false},
 		"outages all day":                      {newWaitSequence().works(4*h).repeat(5, cycle(30*m, 30*m)), prompt, false},
-		"outages of a quiet service":           {newWaitSequence().rarely(8*h, 2*h, WithMembers).away(40*m).rarely(h, h, WithMembers).away(40 * m), atOnce, false},
-		"an outage long after its only record": {newWaitSequence().works(prompt).idles(8 * h).away(40 * m), prompt, false},
-		"a quiet service without members":      {newWaitSequence().rarely(4*h, 20*m, WithoutMembers).away(45 * m), atOnce, false},
-		"prompt by chance between checkpoints": {newWaitSequence().away(20*m).away(20*m).rarely(10*h, 10*h, WithoutMembers), 20 * m, true},
+		"outages of a quiet service":           {newWaitSequence().rarely(8*h, 2*h, WithMembers).withoutMembers(40*m).rarely(h, h, WithMembers).withoutMembers(40 * m), atOnce, false},
+		"an outage long after its only record": {newWaitSequence().works(prompt).idles(8 * h).withoutMembers(40 * m), prompt, false},
+		"a quiet service without members":      {newWaitSequence().rarely(4*h, 20*m, WithoutMembers).withoutMembers(45 * m), atOnce, false},
+		"prompt by chance between checkpoints": {newWaitSequence().withoutMembers(20*m).withoutMembers(20*m).rarely(10*h, 10*h, WithoutMembers), 20 * m, true},
 
 		"two pauses after days of work":     {newWaitSequence().works(3*day).repeat(2, cycle(5*m, 20*m)), prompt, false},
-		"a streak after days of work":       {newWaitSequence().works(3 * day).away(40 * m).works(5 * m).away(20 * m).works(5 * m).away(30 * m), 30 * m, true},
+		"a streak after days of work":       {newWaitSequence().works(3 * day).withoutMembers(40 * m).works(5 * m).withoutMembers(20 * m).works(5 * m).withoutMembers(30 * m), 30 * m, true},
 		"too much work between its waits":   {newWaitSequence().works(3*day).repeat(3, cycle(6*m, 20*m)), prompt, false},
 		"last night's pauses":               {newWaitSequence().works(3*day).spend(8*h, 40*m, WithoutMembers).works(day), 40 * m, true},
 		"pauses before a whole day of work": {newWaitSequence().works(3*day).spend(8*h, 40*m, WithoutMembers).works(day + m), prompt, false},
@@ -107,7 +107,7 @@ func TestUsualWaitWithoutMembers(t *testing.T) {
 func TestAJobsIdlePausesAreNotHealthy(t *testing.T) {
 	const wait, idle = 8 * time.Minute, 14 * time.Minute
 	for p, want := range map[Presence]time.Duration{WithoutMembers: wait, WithMembers: 10 * time.Second} {
-		d := newWaitSequence().repeat(3, func(d *waitSequence) { d.away(wait).rarely(2*idle, idle, p) })
+		d := newWaitSequence().repeat(3, func(d *waitSequence) { d.withoutMembers(wait).rarely(2*idle, idle, p) })
 		if got := d.Rhythm().Habit(WithoutMembers).Usual; got != want {
 			t.Errorf("presence %d while idle: the usual wait is %v, want %v", p, got, want)
 		}
@@ -171,12 +171,12 @@ func TestEstablished(t *testing.T) {
 	}{
 		"a short run":                {newWaitSequence().works(8 * m), 8 * m, false},
 		"ten minutes of work":        {newWaitSequence().works(10 * m), 0, true},
-		"one long pause":             {newWaitSequence().away(58 * m), 2 * m, false},
-		"a job that is too rare":     {newWaitSequence().works(2 * m).away(120 * m).works(2 * m), 2 * m, false},
-		"two long pauses":            {newWaitSequence().away(58 * m).away(58 * m), 0, true},
+		"one long pause":             {newWaitSequence().withoutMembers(58 * m), 2 * m, false},
+		"a job that is too rare":     {newWaitSequence().works(2 * m).withoutMembers(120 * m).works(2 * m), 2 * m, false},
+		"two long pauses":            {newWaitSequence().withoutMembers(58 * m).withoutMembers(58 * m), 0, true},
 		"a service with rare input":  {newWaitSequence().works(m), 10 * m, true},
 		"members that never commit":  {newWaitSequence(), 10 * m, false},
-		"rare input without members": {newWaitSequence().away(m / 2).idles(5 * m).away(2 * m).idles(5 * m).away(m / 2), 0, true},
+		"rare input without members": {newWaitSequence().withoutMembers(m / 2).idles(5 * m).withoutMembers(2 * m).idles(5 * m).withoutMembers(m / 2), 0, true},
 	} {
 		if got := c.Rhythm().Established(m, c.served); got != c.want {
 			t.Errorf("%s: %t, want %t", reason, got, c.want)
@@ -210,11 +210,11 @@ func TestBoundsOfTheHistory(t *testing.T) {
 		*waitSequence
 		want Habit
 	}{
-		"the longest wait":       {newWaitSequence().away(Remembered), Habit{Remembered, Remembered, 1, false}},
-		"a longer one":           {newWaitSequence().away(Remembered + 1), Habit{}},
-		"the last day":           {newWaitSequence().away(time.Hour).idles(keptDays * day), Habit{time.Hour, time.Hour, 1, false}},
-		"the day after":          {newWaitSequence().away(time.Hour).idles((keptDays + 1) * day), Habit{}},
-		"waits of similar sizes": {newWaitSequence().away(10 * time.Minute).away(601 * time.Second), Habit{601 * time.Second, 601 * time.Second, 2, true}},
+		"the longest wait":       {newWaitSequence().withoutMembers(Remembered), Habit{Remembered, Remembered, 1, false}},
+		"a longer one":           {newWaitSequence().withoutMembers(Remembered + 1), Habit{}},
+		"the last day":           {newWaitSequence().withoutMembers(time.Hour).idles(keptDays * day), Habit{time.Hour, time.Hour, 1, false}},
+		"the day after":          {newWaitSequence().withoutMembers(time.Hour).idles((keptDays + 1) * day), Habit{}},
+		"waits of similar sizes": {newWaitSequence().withoutMembers(10 * time.Minute).withoutMembers(601 * time.Second), Habit{601 * time.Second, 601 * time.Second, 2, true}},
 	} {
 		if got := c.Rhythm().Habits[WithoutMembers]; got != c.want {
 			t.Errorf("%s: %+v, want %+v", reason, got, c.want)

@@ -26,7 +26,8 @@ func (n Need) Certain() bool { return !n.Guessed && n.Availability.Proven() }
 func (i *Impairment) CommittedSince(after time.Time) bool { return after.Sub(i.Since) >= inFlight }
 
 // Serves reports whether a client's last commit, made after some time, shows that Kafka serves it despite
-// a need. One commit refutes a guess for good. Against certainty, commits count only while they continue.
+// a need. If the need is only guessed or suspected, one commit during the fault refutes it. If it is
+// certain, the client must keep committing.
 func (s *Set) Serves(n Need, committedAfter time.Time) bool {
 	return n.CommittedSince(committedAfter) && (!n.Certain() || s.now.Sub(committedAfter) < commitsContinue)
 }

@@ -43,7 +43,7 @@ func (s suspicion) next(at time.Time, before, now *cluster) suspicion {
 
 // AllProven reports whether none of some impairments is only a suspicion.
 func AllProven(impaired []*Impairment) bool {
-	return !slices.ContainsFunc(impaired, func(i *Impairment) bool { return !i.Availability.Proven() })
+	return !slices.ContainsFunc(impaired, (*Impairment).onlySuspected)
 }
 
 // Suspected reports whether some fault is likely, but neither proven nor refuted. A silent broker is no
@@ -95,5 +95,7 @@ func (t *Tracker) Written(partition Key, after time.Time) {
 
 func (t *Tracker) suspects(partition Key) bool {
 	i := t.Impairment(partition)
-	return i != nil && !i.Availability.Proven()
+	return i != nil && i.onlySuspected()
 }
+
+func (i *Impairment) onlySuspected() bool { return i.Availability == Unknown }
