@@ -156,3 +156,15 @@ func TestWhichAgeCounts(t *testing.T) {
 		}
 	}
 }
+
+// A hang has no deadline, so nothing else replaces the holder that its partition had before.
+func TestAHangNamesItsOwnApplication(t *testing.T) {
+	tracker, partition := NewTracker(10*time.Second), &partitionTracker{}
+	for _, b := range []Blocker{{TransactionalID: "billing", Verdict: OngoingTransaction}, {TransactionalID: "ledger", Verdict: Hanging}} {
+		p := PartitionView{LastStable: Known[Offset](5), StalledFor: time.Minute, Blocker: &b}
+		tracker.observeHolder(partition, &p)
+		if p.Application != b.TransactionalID {
+			t.Errorf("%s holds the partition, whose application is %s", b.TransactionalID, p.Application)
+		}
+	}
+}

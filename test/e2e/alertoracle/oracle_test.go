@@ -1,8 +1,11 @@
 package alertoracle
 
 import (
+	"bytes"
 	"flag"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -141,9 +144,14 @@ func TestReleasedRules(t *testing.T) {
 	}
 }
 
-// The rules of the first release ignore cadence, gaps and sidecars.
-func TestOracleRejectsTheFirstRules(t *testing.T) {
-	failures := strings.Join(check(t, withIncidents, "testdata/rules-0.1.0.yml", 7, 9), "\n")
+// With one rule renamed, its alert is missing and the new name is unexpected.
+func TestOracleRejectsABrokenRule(t *testing.T) {
+	const hasCrashLoop = 84 // a seed
+	rules, err := os.ReadFile(shipped)
+	must(t, err)
+	broken := filepath.Join(t.TempDir(), "rules.yml")
+	must(t, os.WriteFile(broken, bytes.Replace(rules, []byte("alert: KafkaGroupStopped"), []byte("alert: KafkaGroupRenamed"), 1), 0o644))
+	failures := strings.Join(check(t, withIncidents, broken, hasCrashLoop, hasCrashLoop+1), "\n")
 	for _, kind := range []string{"missing", "unexpected"} {
 		if !strings.Contains(failures, fmt.Sprintf("kind=%q", kind)) {
 			t.Errorf("no %s alert was found:\n%s", kind, failures)

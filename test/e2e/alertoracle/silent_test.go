@@ -69,12 +69,13 @@ var silentStories = []*story{{
 	},
 	paged: dueBy{"dead": breaks + 6*minute + 20*time.Second},
 }, {
-	name: "a group has left the topic whose broker fails", cluster: spareBrokers, length: breaks + 10*minute,
+	name: "the coordinator of an idle group fails, and only a topic that it has left has records", length: breaks + 10*minute,
+	cluster: layout{brokers: 3, properties: threeReplicas.properties, coordinators: [][]int32{allBrokers}},
 	setup: func(w *world) {
-		w.placed("legacy", []int32{3}).fed()
+		w.busy("legacy", 1)
 		w.commit("migrated", noMember, "legacy", 0, 0)
-		w.busy("orders", 1).consumer("migrated", at(plenty))
-		w.down(breaks, never, 3)
+		w.topic("orders", 1).consumer("migrated", at(plenty))
+		w.down(breaks, never, 2, 3)
 	},
 	paged: dueBy{},
 }, {
