@@ -226,3 +226,32 @@ func TestUnreadableOffsetsOnlyWarn(t *testing.T) {
 		n.mustShow("orders", 0, "output-1")
 	})
 }
+
+func TestTwoTransactionsUnderOneMarkerAreTwoDecisions(t *testing.T) {
+	onOrders(t, func(s *site) {
+		writer := s.writer("app")
+		s.process(writer, 0)
+		s.endOffline(writer, kgo.TryCommit)
+		s.loseOutputAndOffsets(writer)
+		const check = "repair --range=orders:0:0"
+		plan := s.command(1, check)
+		s.command(0, printed(plan, "--accept-loss")[0], "gives up all of them")
+		s.command(0, printed(plan, "--commit")[1]+" --execute --backup=second.jsonl")
+		s.command(0, s.only(s.command(1, check), "--accept-loss")+" --execute --backup=first.jsonl")
+		s.mustShow("orders", 0, "output-1")
+		s.command(0, check, "Nothing to repair")
+	})
+}
+
+func TestOffsetsThatWereAbortedDuringTheHangAreNoticed(t *testing.T) {
+	onOrders(t, func(s *site) {
+		writer := s.writer("app")
+		s.process(writer, 1)
+		s.endOffline(writer, kgo.TryCommit)
+		s.abortByHand("__consumer_offsets")
+		s.command(0, "repair --all", "Write the COMMIT marker", "Ready: 1")
+		s.command(0, "repair --all --save --backup=saved.jsonl")
+		s.abortNext(writer)
+		s.command(1, restoreAll, "not proven committed")
+	})
+}

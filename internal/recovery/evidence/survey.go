@@ -116,7 +116,7 @@ func examine(ctx context.Context, cluster *logread.Cluster, open []*Open) {
 		}
 		p, isOpen := now[o.Partition].Open(o.Producer.ProducerID)
 		o.Closed = !isOpen || p.CurrentTxnStartOffset != o.Producer.CurrentTxnStartOffset
-		o.confirmed = o.confirmed && isOpen && Unchanged(p, o.Producer)
+		o.confirmed = o.confirmed && Unchanged(p, o.Producer)
 	}
 }
 

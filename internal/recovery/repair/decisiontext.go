@@ -73,7 +73,10 @@ func (p *Plan) writeQuestions(out *strings.Builder) {
 		fmt.Fprintf(out, "Decision needed: %s of producer %d in %s?\n", questions[d.question()].ask, d[0].ProducerID, d.partitions())
 	}
 	if len(asked) > 0 {
-		out.WriteString("The command for each answer is at the end. It prints its own plan first.\n\n")
+		out.WriteString("The command for each answer is at the end. It prints its own plan first.\n")
+	}
+	if len(asked) > 0 && len(p.Transactions) > 0 {
+		out.WriteString("\n")
 	}
 }
 

@@ -69,7 +69,7 @@ func (p *Plan) nothingFound() string {
 	case req.AcceptLoss:
 		return "Nothing to accept: no undelivered records are known in the selection. If an alert reports some, pass its --range and --proof.\n"
 	case req.Save:
-		return "Nothing to save: no open transaction was found in the selection.\n"
+		return "Nothing to save: no open transaction was found in the selection, and no undelivered record.\n"
 	case len(p.Warnings) > 0:
 		return "Nothing to repair among the records that were checked. The warnings above say what was not checked.\n"
 	case req.StartOffset.IsKnown():

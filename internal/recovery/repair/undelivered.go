@@ -128,10 +128,19 @@ func (p *Plan) decideOnAborted() {
 			i.Action, i.Refusal = Save, nil
 		case p.request.AcceptLoss:
 			i.Action, i.Refusal = Accept, nil // no obstacle to a copy matters
+			p.warnOfWiderLoss(i)
 		case i.Restore != nil && !i.aborted.Saved && int64(i.Restore.Committed) < i.aborted.Announced:
 			p.Unchecked = append(p.Unchecked, fmt.Sprintf("%s: Kafka has deleted %d of the %d committed records; only an earlier backup can still deliver them, with the restore command",
 				i, i.aborted.Announced-int64(i.Restore.Committed), i.aborted.Announced))
 		}
+	}
+}
+
+// warnOfWiderLoss says so if a range names only some of the records that one marker has aborted. Kafka
+// records an accepted loss for all of them.
+func (p *Plan) warnOfWiderLoss(i *Item) {
+	if p.request.decidesOnRange() && len(i.aborted.Parts) > 1 {
+		p.warn("One marker has aborted several transactions from %s on, and --accept-loss gives up all of them. First deliver those that consumers need.", i)
 	}
 }
 

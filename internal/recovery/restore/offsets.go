@@ -46,7 +46,7 @@ func (req Request) offsetsOf(t *backup.Transaction) []proof.OpenOffsets {
 // show whether it did: a restarted consumer rewinds to its committed offset, but a running one carries
 // on. So unless the offset commits are proven committed, only the operator can ask for copies.
 func (s *saved) checkOffsets(ctx context.Context, cluster *logread.Cluster, req Request) error {
-	if s.backup.ClusterID != cluster.ID || s.Topic != s.SourceTopic || internal(s.Topic) {
+	if s.backup.ClusterID != cluster.ID || s.Topic != s.SourceTopic {
 		return nil
 	}
 	s.notReprocessed = req.notReprocessed(s.backup)
