@@ -122,11 +122,12 @@ var unassignedStories = []*story{{
 		render.pauses(breaks)
 		w.once(breaks, func() { render.sendJoin(render.last(), &member{}) })
 		w.twoListeners("evicted").hangs(breaks)
+		var reports reporter
 		w.swept = func(p *monitor.Pipeline) {
-			for _, a := range p.Alerts(p.View()).All {
-				if strings.Contains(fmt.Sprint(a.Text), "crash loop") {
-					w.t.Fatalf("at %v: %+v", w.now, a.Text)
-				}
+			reports.follow(p)
+			report := reports.watch.Report()
+			if text := fmt.Sprint(report.Alerts, report.Conditions); strings.Contains(text, "crash loop") {
+				w.t.Fatalf("at %v: %s", w.now, text)
 			}
 		}
 	},
