@@ -50,11 +50,15 @@ func (s *search) scanSince(ctx context.Context, partitions []logread.TopicPartit
 		case !found.transactional && hasNoProducer(tp) && unknownToCoordinators(tp):
 			s.plan.partlyChecked(tp, "Kafka has no sign of a transaction there.")
 		default:
-			s.plan.unchecked(tp, errDeleted)
+			s.plan.unchecked(tp, errDeletedAtElection)
 		}
 	}
 	s.checkProducerIDs(ctx, producers)
 }
+
+var errDeletedAtElection = errors.New("retention or compaction has deleted records that can have been open during a leader election. " +
+	"If the partition always had a leader and no unclean election, no marker was lost: select the other topics with --topic. " +
+	"Otherwise compare the topic with the application's log")
 
 // leadersRemember reports whether the leaders still list every producer that has got a marker since a time.
 func (s *search) leadersRemember(ctx context.Context, since time.Time) bool {
