@@ -350,7 +350,7 @@ func (a *transformer) recover() {
 		a.process(position)
 		a.must(a.producer.EndTransaction(ctx, kgo.TryCommit))
 	}
-	a.expect("restore --execute --backup output", "produces this output itself")
+	a.expect("restore --execute --backup output", "may have processed that input again")
 	var got []string
 	for _, r := range a.committedRecords(outputTopic) {
 		got = append(got, string(r.Value))
