@@ -16,6 +16,7 @@ func TestAnnotations(t *testing.T) {
 	s := story{minutes: 6, exporters: []*exporter{
 		watched(having(hang(0, forever), stop(0, forever))),
 		sidecarOf("walled", "walled-0", &cluster{}).with(func(e *exporter) { e.up = never }),
+		{of: empty(green), instance: "g:10308", incomplete: from(0), kind: "authentication"},
 	}}
 	expect := func(name string, severity Severity, labels map[string]string, annotations map[string]string) promtool.Firing {
 		labels = maps.Clone(labels)
@@ -33,6 +34,12 @@ func TestAnnotations(t *testing.T) {
 			"impact":           "Its coordinator no longer tracks it here, so it will never time out. The producer's next transaction on this partition would end it with its own outcome.",
 			"transactional_id": "billing-7", "verdict": "hanging", "last_stable_offset": "1200", "blocked_groups": "none known",
 			"runbook_url": "https://runbooks/hanging-transaction.md",
+		}),
+		expect("LSOExporterBlind", Critical, in(green, of()), map[string]string{
+			"summary":     "No exporter reads any offsets of cluster green: authentication or the TLS handshake fails",
+			"description": "The brokers may be unreachable, they may reject the exporter's authentication, or its filter or scope may select nothing.",
+			"next_step":   "Run lso-exporter diagnose with the exporter's configuration, which names the cause. If the brokers are down, restore them first.",
+			"runbook_url": "https://runbooks/exporter-incomplete.md", "impact": "", "deadline": "", "detail": "",
 		}),
 		expect("LSOExporterTargetDown", Warning, ofUnscraped("walled", "walled-0"), map[string]string{
 			"summary": "Exporter walled-0 cannot be scraped (pod shop/walled-0)", "description": "Its metrics are missing, unless another exporter has them.",

@@ -1,6 +1,10 @@
 package alert
 
-import "time"
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+)
 
 // MayBeFiring reports whether Prometheus can be firing an alert that this exporter does not find due.
 // The rules continue what an earlier exporter saw, and apply the limits that it had learned. They also
@@ -9,7 +13,8 @@ func (a *Alert) MayBeFiring() bool {
 	if a.State == Due {
 		return false
 	}
-	remembered := !a.Witnessed() || a.Unlearned != ""
+	takesThreshold := condition.AsksForLimit(a.Unlearned) || (a.Unlearned != "" && a.State == Undecided)
+	remembered := !a.Witnessed() || takesThreshold
 	return (remembered && a.Forwarded()) || !a.lastDue.IsZero()
 }
 
