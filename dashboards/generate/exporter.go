@@ -34,7 +34,7 @@ func exporterRow() row {
 		figure("Max groups", "concepts/sweeps.md",
 			"Groups monitored by the largest exporter.",
 			3, unitExact, steps(neutral), "max("+of("lso_exporter_groups")+")"),
-		figure("Series dropped", "concepts/offsets-and-lag.md",
+		figure("Series dropped", "guides/scaling.md",
 			"Series that exceeded a limit in the last hour.",
 			3, unitExact, steps(good, from(1, worrying)), "sum(increase("+of("lso_exporter_series_cut_total")+"[1h]))"),
 		graph("Sweep duration", "concepts/sweeps.md",

@@ -40,10 +40,10 @@ func transactionRow() row {
 	ids := maxBy("cluster, state, application", of("kafka_transactional_ids"))
 	longest := "max(" + of("kafka_transactions_max_completing_seconds") + ") or 0 * count(" + of("kafka_transactional_ids") + ")"
 	return row{title: "Transactions", panels: []cog.Builder[dashboard.Panel]{
-		stacked(coloured(counts("Transactional IDs by state", "concepts/offsets-and-lag.md",
+		stacked(coloured(counts("Transactional IDs by state", "concepts/transaction-statistics.md",
 			"Sampled once a minute, so short transactions appear only by chance."+needsStandalone,
 			over("sum by (state) ("+ids+")", "{{state}}")), exactly(transactionColours))),
-		stacked(counts("Transactional IDs by application", "concepts/offsets-and-lag.md",
+		stacked(counts("Transactional IDs by application", "concepts/transaction-statistics.md",
 			"Top 10. Steady growth means that an application uses a new ID for each start or task."+needsStandalone,
 			over(top(graphSeries, "application", "sum by (application) ("+ids+")",
 				"sum by (application) ("+maxBy("cluster, state, application", atTheEnd("kafka_transactional_ids"))+")"), "{{application}}"))),

@@ -27,20 +27,20 @@ func logRow() row {
 		return b.NoValue("No data: the txnlog collector is off, or no transaction has ended")
 	}
 	return row{title: "Transaction outcomes (txnlog collector)", closed: true, panels: []cog.Builder[dashboard.Panel]{
-		off(stacked(coloured(graph("Transactions completed", "concepts/offsets-and-lag.md",
+		off(stacked(coloured(graph("Transactions completed", "concepts/transaction-statistics.md",
 			"Transactions per second, by result. The coordinator aborts those that time out."+needsLog,
 			halfWidth, unitPerSec, over(perSecond("result", completed, results), "{{result}}")),
 			map[string]string{"/^committed$/": good, "/^aborted$/": worrying, "/^timed_out$/": bad}))),
-		off(stacked(graph("Transactions completed, by application", "concepts/offsets-and-lag.md",
+		off(stacked(graph("Transactions completed, by application", "concepts/transaction-statistics.md",
 			"Transactions per second. Top 10."+needsLog,
 			halfWidth, unitPerSec, over(busiest(perSecond("application", completed, results)), "{{application}}")))),
-		off(graph("Transaction duration (p99)", "concepts/offsets-and-lag.md",
+		off(graph("Transaction duration (p99)", "concepts/transaction-statistics.md",
 			"From start to completion of committed transactions. A read_committed consumer waits this long for the first record."+needsLog,
 			8, unitSeconds, over(length("0.99", "kafka_transaction_duration_seconds"), "{{application}}"))),
 		off(graph("Commit completion time (p99)", "runbooks/coordinator-completing.md",
 			"From the commit decision until all transaction markers are written."+needsLog,
 			8, unitSeconds, over(length("0.99", "kafka_transaction_completion_seconds"), "{{application}}"))),
-		off(graph("Producer initializations", "concepts/offsets-and-lag.md",
+		off(graph("Producer initializations", "concepts/transaction-statistics.md",
 			"InitProducerId calls per second. A sustained high rate means that producers with the same ID fence each other."+needsLog,
 			8, unitPerSec, over("topk(10, "+perSecond("application", "kafka_transactional_id_initializations_total", "cluster, application")+")", "{{application}}"))),
 	}}
