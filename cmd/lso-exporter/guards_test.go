@@ -57,6 +57,9 @@ func TestAnExpiredIDSelectsOnlyItsOwnHang(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		s.command(0, "repair --transactional-id=first --execute --backup=saved.jsonl")
 		s.mustShow("orders", 0, "1")
+		s.abortByHand("orders")
+		s.compactStateLog() // nothing names the ID now, so the records can be its own
+		s.command(1, "repair --transactional-id=second --since=1h", "offsets 1 to 1 got the marker ABORT")
 	})
 }
 
@@ -295,5 +298,76 @@ func TestRecordsThatAreDeletedDuringASaveFailIt(t *testing.T) {
 		if status != 1 || !strings.Contains(output, "retention deleted records during the read") {
 			s.t.Errorf("status %d\n%s", status, output)
 		}
+	})
+}
+
+func TestUnreplicatedRecordsFailASave(t *testing.T) {
+	for _, file := range []string{"saved.jsonl", "-"} {
+		inDirectory(t, func(t *testing.T) {
+			n := newNumbered(t, 2, []int32{2, 3}, "orders")
+			n.write(1)
+			n.must(n.cluster.Kill(3)) // it stays in the ISR for some seconds
+			n.producer.Produce(t.Context(), keyed("a", "above the high watermark"), nil)
+			time.Sleep(100 * time.Millisecond)
+			n.command(1, "repair --topic=orders --save --backup="+file, "not replicated yet")
+		})
+	}
+}
+
+func TestAStatementWaitsForEvidenceThatFailedToBeRead(t *testing.T) {
+	onOrders(t, func(s *site) {
+		s.quickHang(s.writer("app"), time.Second, kgo.TryAbort, kgo.TryAbort, func() {})
+		time.Sleep(time.Second)
+		s.must(s.cluster.Stop(1)) // it has the coordinators' log
+		s.command(1, "repair --range=orders:0:2-2 --commit", "the evidence could not be read")
+	})
+}
+
+func TestAnotherProducersRecordDoesNotStandInForDeletedOnes(t *testing.T) {
+	onOrders(t, func(s *site) {
+		writer := s.live(keyed("a", "1"))
+		s.commitAs("other", keyed("b", "2"))
+		s.must(writer.ProduceSync(s.t.Context(), keyed("c", "3")).FirstErr())
+		s.endOffline(writer, kgo.TryCommit)
+		s.command(0, "repair --all --save --backup=proof.jsonl")
+		s.abortByHand("orders")
+		s.command(0, "restore --backup=proof.jsonl --to=0 --execute") // its intent spans all three offsets
+		s.compact()
+		s.command(1, repairAll, "Kafka has deleted them since")
+	})
+}
+
+func TestCopiesFromAnotherTopicDeliverNoOriginal(t *testing.T) {
+	onOrders(t, func(s *site) {
+		s.create("payments", fragile)
+		s.lose(keyed("a", "1"), record("payments", 0, "at the same offset"))
+		s.abortByHand("payments")
+		s.command(0, restoreAll+" --source-topic=payments --topic=orders")
+		s.command(0, repairAll)
+		s.mustShow("orders", 0, "at the same offset", "1")
+	})
+}
+
+func TestCopiesThatHangAreNotDelivered(t *testing.T) {
+	onOrders(t, func(s *site) {
+		s.lose(keyed("a", "1"))
+		s.interrupt(restoreAll, atCommit(), func(func()) { s.must(s.cluster.Stop(2)) })
+		s.must(s.cluster.Start(2))
+		time.Sleep(10 * time.Second)
+		s.command(0, "restore --backup=saved.jsonl", "a copy is in an open transaction")
+	})
+}
+
+func TestARestoreWarnsOfOffsetCommitsThatAnACLHides(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, fragile, "orders")
+		n.process(n.producer, 1)
+		n.endOffline(n.producer, kgo.TryCommit)
+		n.command(0, "repair --topic=orders --save --backup=before.jsonl")
+		n.denyRead("__consumer_offsets")
+		n.command(0, "repair --topic=orders --save --backup=after.jsonl")
+		n.abortNext(n.producer)
+		n.command(0, "restore --backup=before.jsonl", "orders-0: 1", "may not read whether they were aborted")
+		n.command(0, "restore --backup=after.jsonl", "orders-0: 1", "It is not known whether")
 	})
 }
