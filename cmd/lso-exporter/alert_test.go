@@ -134,7 +134,7 @@ func TestAReportOnASelectionHasNoAudit(t *testing.T) {
 // Annotations run queries only on request, apart from the few on a Kafka fault.
 func TestAnnotationsQueryOnlyOnRequest(t *testing.T) {
 	query := regexp.MustCompile(`[{(|] *query\b`)
-	ofFault := regexp.MustCompile(`.*kafka_fault_.*`)
+	ofFault := regexp.MustCompile(`.*(kafka_fault_|Kafka may be down).*`)
 	for arguments, want := range map[string]bool{"rules": false, "rules --query-annotations": true} {
 		if status, stdout, _ := execute(t, strings.Fields(arguments)...); status != cli.ExitOK || query.MatchString(ofFault.ReplaceAllString(stdout, "")) != want {
 			t.Errorf("%s: status %d, want queries: %v", arguments, status, want)

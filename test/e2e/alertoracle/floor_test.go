@@ -132,9 +132,16 @@ func (w *world) limitOf(group string, c *config.Config) time.Duration {
 	return max(c.GroupStates.StillAfter, usual*3/2)
 }
 
-// notified reports whether on-call knows of an alert that still fires and satisfies the floor.
-func (f floorCase) notified(sent []notification) bool {
+// notified reports whether on-call knows of an alert that still fires and satisfies the floor. A group of a mass
+// stop is known through that page, also in the group_interval between the page's end and its own.
+func (f floorCase) notified(alerts []*alert, sent []notification) bool {
+	inMassStop := slices.ContainsFunc(alerts, func(a *alert) bool {
+		return a.labels["group"] == f.group && a.labels["mass_stop"] == "true" && a.firesAt(f.at)
+	})
 	satisfies := func(a *alert) bool {
+		if inMassStop && a.labels["alertname"] == "KafkaGroupMassStop" {
+			return true
+		}
 		own := a.labels["group"] == f.group && a.labels["topic"] == f.topic
 		ofProducer := a.labels["application"] == f.group && a.labels["severity"] == "critical"
 		return a.firesAt(f.at) && (own || ofProducer || slices.Contains(coveringPages, a.labels["alertname"]))

@@ -65,7 +65,7 @@ func (db *database) alerts(t *testing.T) (alerts []*alert) {
 	}
 	sent := notify(t, alerts, db.length)
 	for _, f := range db.floor {
-		if db.verdicts.from == 0 && !f.notified(sent) { // otherwise the rules or their samples are not the shipped ones
+		if db.verdicts.from == 0 && !f.notified(alerts, sent) { // otherwise the rules or their samples are not the shipped ones
 			t.Errorf("%v, and nobody was notified: %v", f, seenOf(regexp.QuoteMeta(f.group), alerts, sent))
 		}
 	}
