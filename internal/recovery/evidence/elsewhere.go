@@ -19,6 +19,7 @@ const (
 func (o *observations) searchElsewhere(all []transaction, t transaction) *proof.Sighting {
 	e := o.elsewhere
 	others := slices.DeleteFunc(slices.Clone(t.Partitions), func(tp logread.TopicPartition) bool { return tp == e.partition })
+	all = append(slices.Clip(all), e.later...)
 	var failure error
 	searched := 0
 	for _, tp := range others {

@@ -38,6 +38,7 @@ type inquiry struct {
 	gap      bool // epochs may be missing among the records
 	previous lag.Optional[proof.Markers]
 	ending   *proof.Marker // the marker after the records, or nil while they are open
+	later    []transaction // those that follow the ending
 	verified bool
 	failure  error // of the first read that failed or stopped early
 }
@@ -152,7 +153,9 @@ func (q *inquiry) conclude(ctx context.Context, found *search) {
 		h[i].Added = slices.Contains(h[i].Partitions, q.Partition)
 	}
 	if q.ending != nil {
-		h = h.through(*q.ending)
+		end := len(h.through(*q.ending))
+		q.later = h[end:].transactions()
+		h = h[:end]
 	}
 	observe := func() []observations { return q.observations(ctx, cmp.Or(found.source, StateTopic), h) }
 	if slices.ContainsFunc(observe(), func(o observations) bool { return o.needsPrevious() }) {
@@ -233,7 +236,7 @@ func (q *inquiry) observations(ctx context.Context, source string, h history) []
 			Epoch:         proof.Epoch{Records: records, Markers: markers, Verified: q.verified, Source: source, History: h},
 			leaderChanged: q.leaderChanged(),
 			unread:        q.failure != nil,
-			elsewhere: &elsewhere{partition: q.Partition, markerIn: func(tp logread.TopicPartition, t transaction) (*proof.Marker, error) {
+			elsewhere: &elsewhere{partition: q.Partition, later: q.later, markerIn: func(tp logread.TopicPartition, t transaction) (*proof.Marker, error) {
 				return q.markers.find(ctx, q.cluster, markerQuery{tp, q.Producer.ProducerID, t.dataEpoch, t.ProducerEpoch, t.UpdatedMs})
 			}},
 		})

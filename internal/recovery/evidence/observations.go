@@ -38,6 +38,9 @@ func (o *observations) note(format string, a ...any) {
 // elsewhere searches a subject's other partitions.
 type elsewhere struct {
 	partition logread.TopicPartition // the subject's own
+	// later are the transactions after the subject's marker, which its history leaves out. They have
+	// written none of its records, but can have written a marker in another partition.
+	later []transaction
 	// markerIn returns a marker in a partition that has t's marker epoch and directly follows
 	// records of t's data epoch, or nil.
 	markerIn func(tp logread.TopicPartition, t transaction) (*proof.Marker, error)
