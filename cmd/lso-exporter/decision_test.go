@@ -85,7 +85,7 @@ func TestAProducersTransactionsAreDecidedSeparately(t *testing.T) {
 			if version == 2 {
 				n.compactStateLog()
 			}
-			plan := n.command(1, "repair --all --since=1h", "--range=a:0:2-3 --range=b:0:2-3 --commit", "--range=c:0:2-3 --range=d:0:2-3 --abort")
+			plan := n.command(1, "repair --all --since=1h", "2 separate decisions", "--range=a:0:2-3 --range=b:0:2-3 --commit", "--range=c:0:2-3 --range=d:0:2-3 --abort")
 			n.command(0, n.executing(printed(plan, "--commit")[0]))
 			n.command(0, n.executing(printed(plan, "--abort")[1]))
 			n.mustBeWhole()
@@ -194,6 +194,7 @@ func TestALateRepairStillAsksWhetherInputWasReprocessed(t *testing.T) {
 				plan := s.command(1, "repair --topic=orders --since=1h --execute --backup=first.jsonl", "not proven committed")
 				s.mustShow("orders", 0)
 				s.command(0, s.only(plan, "--accept-loss")+" --execute --backup=second.jsonl")
+				s.command(0, s.only(plan, "--commit"), "WARNING: An earlier --accept-loss")
 				s.command(0, s.only(plan, "--commit")+" --execute --backup=third.jsonl") // the operator was wrong
 				s.mustShow("orders", 0, "output-1")
 			})
@@ -253,5 +254,63 @@ func TestOffsetsThatWereAbortedDuringTheHangAreNoticed(t *testing.T) {
 		s.command(0, "repair --all --save --backup=saved.jsonl")
 		s.abortNext(writer)
 		s.command(1, restoreAll, "not proven committed")
+	})
+}
+
+// abortOnlyIn lets the producer's next transaction write to one topic and abort.
+func (n *numbered) abortOnlyIn(topic string) {
+	all := n.topics
+	n.topics = []string{topic}
+	n.write(1)
+	n.finish(kgo.TryAbort)
+	n.topics = all
+	time.Sleep(time.Second)
+}
+
+func TestALaterAbortElsewhereDoesNotContradictARepair(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 1, fragile, "orders", "payments")
+		n.write(1)
+		n.during(time.Second, func() { n.finish(kgo.TryCommit) })
+		n.command(0, "repair --all --save --backup=proof.jsonl")
+		n.abortOnlyIn("payments")
+		const check = "repair --transactional-id=app --range=orders:0:0 --proof=proof.jsonl"
+		n.command(0, n.executing(check+" --producer-stopped"), "in orders-0, for the records from offset 0", "produced again: 1")
+		n.command(0, check, "Nothing to repair")
+		n.command(0, "repair --all --since=1h", "Nothing to repair")
+		n.mustBeWhole()
+	})
+}
+
+func TestAcceptingTheLossOfDeliveredRecordsSaysThatTheyWereDelivered(t *testing.T) {
+	onOrders(t, func(s *site) {
+		s.loseOutputAndOffsets(s.writer("app"))
+		plan := s.command(1, "repair --range=orders:0:0", "without --to")
+		s.command(0, s.only(plan, "--accept-loss"), "Accept the loss")
+		output := s.command(0, s.only(plan, "--commit")+" --execute --backup=first.jsonl")
+		output += s.command(0, s.only(plan, "--accept-loss")+" --execute --backup=second.jsonl", "Nothing is lost", "were already delivered")
+		if strings.Contains(output, "the loss") || strings.Contains(output, "An earlier --accept-loss") {
+			t.Errorf("delivered records are called lost:\n%s", output)
+		}
+		s.mustShow("orders", 0, "output-1")
+		s.command(1, "repair --all --since=1h", "committed offsets", "No command settles this")
+		s.command(0, "repair --topic=orders --since=1h", "Nothing to repair")
+	})
+}
+
+func TestOpenAndEndedRecordsTakeOneCommandEach(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 1, fragile, "orders", "payments")
+		n.write(1)
+		n.finish(kgo.TryAbort)
+		n.write(1)
+		n.during(15*time.Second, func() { n.finish(kgo.TryCommit) })
+		n.abortOnlyIn("payments")
+		const check = "repair --transactional-id=app --range=orders:0:2"
+		commands := printed(n.command(1, check, "has both open and ended records"), "--commit")
+		n.command(1, n.executing(commands[0]+" --producer-stopped"), "Wrote the COMMIT marker")
+		n.command(0, n.executing(commands[1]))
+		n.mustBeWhole()
+		n.command(1, check, "If it committed them all, they need no repair", "No command settles this")
 	})
 }

@@ -147,7 +147,7 @@ func TestOutcomeWithoutTheReadACL(t *testing.T) {
 		allow(kadm.OpRead)
 		time.Sleep(5 * time.Minute)
 		e.await(has(outcomeSeries("committed", "none")))
-		e.awaitText("/api/v1/conditions", "either loses committed records")
+		e.awaitText("/api/v1/conditions", "either can lose committed records")
 	})
 }
 

@@ -100,7 +100,7 @@ func TestASuppliedBackupMustHaveEveryRecord(t *testing.T) {
 			t.Errorf("a diagnosis in the pod prints no kubectl command:\n%s", report)
 		}
 		part, _ := s.exec(0, pod, command+" --topic=orders", "")
-		if _, stderr := s.exec(1, pod, command+" --execute", part); !strings.Contains(stderr, "does not match the plan") {
+		if _, stderr := s.exec(1, pod, command+" --execute", part); !strings.Contains(stderr, "no marker was written: the supplied backup does not match the plan") {
 			t.Error(stderr)
 		}
 		s.mustShow("orders", 0)

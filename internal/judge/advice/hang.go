@@ -40,7 +40,7 @@ func (h Hang) Step() string {
 	case h.Outcome == lag.OutcomeAborted:
 		return "Write its ABORT marker, before its producer commits again and exposes the records."
 	case h.Outcome == lag.OutcomeCommitted:
-		step = "Do not abort it, and do not restart its producer: either loses committed records. Write its COMMIT marker."
+		step = "Do not abort it, and do not restart its producer: either can lose committed records. Write its COMMIT marker."
 	case h.Outcome == lag.OutcomeMerged:
 		step = "Do not abort it yourself, which loses committed records. Let repair produce them again."
 	default:

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -26,7 +27,9 @@ const (
 	compareWithLog = "read_committed consumers have skipped them. Compare them with the application's log. " +
 		"A range can have records of several transactions, so narrow its offsets if their outcomes differ."
 	findReprocessed = "The transaction's offset commits are not proven committed. A consumer that restarted or rewound has processed that input again, and copies would duplicate its output. " +
-		"One that kept running has not, and the output is missing. Look for the same records at later offsets."
+		"One that kept running has not, and the output is missing. " +
+		"To look for the same records at later offsets, repeat the inspect command below without --to and --producer-id."
+	staysListed = "No command settles this: every check that selects these records lists them and exits with 1, even after you have dealt with them."
 )
 
 // questions has the texts of each question. The records complete ask, which is empty if no command answers it.
@@ -51,26 +54,20 @@ var questions = map[question]struct {
 		{"--commit", "If they were committed and not produced again, deliver them. Nothing can hide them again"},
 		{"--accept-loss", "If they were aborted or produced again, give them up, which ends the alert. Consumers then never receive them"},
 	}},
-	whatTheGroupRead: {advice: []string{"Check whether their group has skipped or repeated input."}},
-	whatWasExposed:   {advice: []string{"read_committed consumers receive them, and nothing can hide them again. Correct the effects of those that the application has aborted."}},
+	whatTheGroupRead: {advice: []string{"Check whether their group has skipped or repeated input. To search without offset commits, select by --topic.", staysListed}},
+	whatWasExposed:   {advice: []string{"read_committed consumers receive them, and nothing can hide them again. Correct the effects of those that the application has aborted.", staysListed}},
 	whatWasDeleted:   {advice: []string{"Restore a backup that has them, or have the application produce them again."}},
 }
 
 // writeQuestions begins a plan with what the operator must decide.
 func (p *Plan) writeQuestions(out *strings.Builder) {
-	var asked []Decision // one per producer and question
-	for _, d := range p.decisions() {
-		at := slices.IndexFunc(asked, d.resembles)
-		switch {
-		case questions[d.question()].ask == "":
-		case at >= 0:
-			asked[at] = append(asked[at], d...)
-		default:
-			asked = append(asked, d)
+	asked := byQuestion(p.decisions())
+	for _, similar := range asked {
+		all := slices.Concat(similar...)
+		fmt.Fprintf(out, "Decision needed: %s of producer %d in %s?\n", questions[all.question()].ask, all[0].ProducerID, all.partitions())
+		if len(similar) > 1 {
+			fmt.Fprintf(out, "These are %d separate decisions, because the records can be from transactions with different answers.\n", len(similar))
 		}
-	}
-	for _, d := range asked {
-		fmt.Fprintf(out, "Decision needed: %s of producer %d in %s?\n", questions[d.question()].ask, d[0].ProducerID, d.partitions())
 	}
 	if len(asked) > 0 {
 		out.WriteString("The command for each answer is at the end. It prints its own plan first.\n")
@@ -78,6 +75,21 @@ func (p *Plan) writeQuestions(out *strings.Builder) {
 	if len(asked) > 0 && len(p.Transactions) > 0 {
 		out.WriteString("\n")
 	}
+}
+
+// byQuestion groups the decisions that a command can answer, by producer and question.
+func byQuestion(decisions []Decision) (groups [][]Decision) {
+	for _, d := range decisions {
+		at := slices.IndexFunc(groups, func(group []Decision) bool { return d.resembles(group[0]) })
+		switch {
+		case questions[d.question()].ask == "":
+		case at >= 0:
+			groups[at] = append(groups[at], d)
+		default:
+			groups = append(groups, []Decision{d})
+		}
+	}
+	return groups
 }
 
 // resembles reports whether one command can answer two decisions.
@@ -106,20 +118,33 @@ func (p *Plan) DecisionsText(commands Commands) string {
 		}
 	}
 	writeCombinations(&out, decisions, commands)
+	writePartlyOpen(&out, decisions)
 	return out.String()
 }
 
 // writeCombinations shows how to answer several decisions of one producer at once. It prints no complete
 // command, which would invite one answer for transactions with different outcomes.
 func writeCombinations(out *strings.Builder, decisions []Decision, commands Commands) {
-	for n, d := range decisions {
-		if questions[d.question()].ask == "" || slices.ContainsFunc(decisions[:n], d.resembles) {
-			continue
-		}
-		similar := slices.DeleteFunc(slices.Clone(decisions), func(other Decision) bool { return !d.resembles(other) })
+	for _, similar := range byQuestion(decisions) {
 		if len(similar) > 1 {
 			fmt.Fprintf(out, "\nNothing shows that the ranges of producer %d are from one transaction. To combine those that have the same answer, pass their flags to one command:\n   %s\n",
-				d[0].ProducerID, commands.Ranges(slices.Concat(similar...)))
+				similar[0][0].ProducerID, commands.Ranges(slices.Concat(similar...)))
+		}
+	}
+}
+
+// writePartlyOpen explains why a producer's open and ended records have separate commands, although they
+// can be from one transaction.
+func writePartlyOpen(out *strings.Builder, decisions []Decision) {
+	asked := byQuestion(decisions)
+	for _, group := range asked {
+		first := group[0][0]
+		hasEnded := slices.ContainsFunc(asked, func(other []Decision) bool {
+			return other[0][0].ProducerID == first.ProducerID && !other[0][0].Open()
+		})
+		if first.Open() && hasEnded {
+			fmt.Fprintf(out, "\nProducer %d has both open and ended records, which cannot share a command. If they are from one transaction, they have the same outcome. "+
+				"Run the command for the open records first, which unblocks consumers. It can exit with 1 because the ended records remain. Then run the command for those.\n", first.ProducerID)
 		}
 	}
 }
@@ -156,6 +181,9 @@ func (d Decision) hints() (hints []string) {
 		}
 		if u.Outcome == lag.OutcomeUnknown {
 			hints = append(hints, "A clean leader change during a transaction looks the same. If the partition always had a leader and no unclean election, as in a rolling restart, the marker is right.")
+		}
+		if u.Outcome == lag.OutcomeUnknown && u.Marker == logread.Commit {
+			hints = append(hints, "The marker can also be from a repair in which you stated the outcome, because a marker does not show who wrote it. Compare the records with the application's log. If it committed them all, they need no repair.")
 		}
 	}
 	return append(hints, questions[d.question()].advice...)

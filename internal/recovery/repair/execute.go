@@ -38,7 +38,7 @@ func (r *Repairer) apply(ctx context.Context, cluster *logread.Cluster, plan *Pl
 	saved, release, err := r.save(ctx, cluster, plan)
 	defer release()
 	if err != nil {
-		return fmt.Errorf("no marker was written: save the backup: %w", err)
+		return fmt.Errorf("no marker was written: %w", err)
 	}
 	if plan.request.Save {
 		plan.finishSaves()
@@ -108,7 +108,7 @@ func (r *Repairer) end(ctx context.Context, cluster *logread.Cluster, i *Item) e
 	if err := r.writeMarker(ctx, i); err != nil {
 		return err
 	}
-	r.logf("Wrote the %s marker for producer %d in %s.", i.Action.marker(), i.ProducerID, i)
+	r.logf("Wrote the %s marker for producer %d in %s, for the records from offset %d.", i.Action.marker(), i.ProducerID, i.open.Partition, i.StartOffset)
 	if err := r.awaitClosed(ctx, cluster, i); err != nil {
 		return fmt.Errorf("the marker was written, but verification failed: %w", err)
 	}

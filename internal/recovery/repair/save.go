@@ -33,8 +33,11 @@ func (r *Repairer) save(ctx context.Context, cluster *logread.Cluster, plan *Pla
 	if err == nil {
 		err = r.write(ctx, cluster, items, file, plan.Backup)
 	}
-	if err != nil || len(plan.pending()) == 0 {
-		return nil, release, err
+	if err != nil {
+		return nil, release, fmt.Errorf("save the backup: %w", err)
+	}
+	if len(plan.pending()) == 0 {
+		return nil, release, nil
 	}
 	return plan.request.openBackup()
 }

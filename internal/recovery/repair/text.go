@@ -18,7 +18,7 @@ var effects = map[Action]string{
 	Abort:   "Write the ABORT marker. read_committed consumers will never see the records.",
 	Rewrite: "Replace the records: produce the committed ones again and write the ABORT marker.",
 	Finish:  "Deliver the records that were committed. Their producer, another tool or an interrupted rewrite has aborted them. Produce those again that have no copy yet.",
-	Accept:  "Accept the loss: save the records, and record in Kafka that they need no copy. read_committed consumers will not receive them unless you restore the backup.",
+	Accept:  "Accept the loss: save the records, and record in Kafka that they need no copy. read_committed consumers will not receive the undelivered ones unless you restore the backup.",
 	Save:    "Save the records.",
 }
 
@@ -31,7 +31,7 @@ func (p *Plan) Text() string {
 		var group []*Item
 		left = slices.DeleteFunc(left, func(i *Item) bool {
 			same := i.ProducerID == first.ProducerID && i.Verdict == first.Verdict && i.Outcome == first.Outcome &&
-				i.Merged == first.Merged && i.Action == first.Action && i.Refusal == first.Refusal
+				i.Merged == first.Merged && i.Action == first.Action && i.Refusal == first.Refusal && i.losesNothing() == first.losesNothing()
 			if same {
 				group = append(group, i)
 			}
@@ -127,6 +127,8 @@ func (p *Plan) writeGroup(out *strings.Builder, group []*Item) {
 	}
 	if onlyRecordsOutcome(group) {
 		fact("Plan:", "Save the records, and record the stated outcome in Kafka.")
+	} else if first.losesNothing() {
+		fact("Plan:", "Nothing is lost: the committed records were already delivered, and --accept-loss cannot take the copies back. Save the records, and record in Kafka that they need no further copy, which ends any remaining alert.")
 	} else if first.Action != None {
 		fact("Plan:", effects[first.Action])
 	}

@@ -122,6 +122,7 @@ func newAbortedItem(a *restore.AbortedTransaction, facts []string) *Item {
 func (p *Plan) decideOnAborted() {
 	p.Transactions = slices.DeleteFunc(p.Transactions, p.request.settled)
 	for _, i := range p.Transactions {
+		p.warnOfRevokedLoss(i)
 		switch {
 		case i.aborted == nil:
 		case p.request.Save && !i.aborted.Gone:
@@ -136,10 +137,34 @@ func (p *Plan) decideOnAborted() {
 	}
 }
 
+// warnOfRevokedLoss says so if the plan copies records that an operator has given up.
+func (p *Plan) warnOfRevokedLoss(i *Item) {
+	if i.aborted != nil && i.aborted.Revoked && i.Restore != nil && i.Restore.Records > 0 {
+		p.warn("An earlier --accept-loss gave up the records of %s, and --commit reverses that answer. If the application has produced them again, consumers will receive them twice.", i)
+	}
+}
+
+// losesNothing reports whether --accept-loss has selected a transaction whose records are all delivered
+// or known to be aborted.
+func (i *Item) losesNothing() bool {
+	if i.Action != Accept || i.Restore == nil || i.Restore.Records > 0 {
+		return false
+	}
+	if len(i.aborted.Doubtful)+len(i.aborted.Lost) > 0 || int64(i.Restore.Committed) < i.aborted.Announced {
+		return false
+	}
+	for reason, count := range i.Restore.Skipped {
+		if count > 0 && reason != restore.Visible && reason != restore.Aborted {
+			return false
+		}
+	}
+	return i.Restore.Skipped[restore.Visible] > 0
+}
+
 // warnOfWiderLoss says so if a range names only some of the records that one marker has aborted. Kafka
 // records an accepted loss for all of them.
 func (p *Plan) warnOfWiderLoss(i *Item) {
-	if p.request.decidesOnRange() && len(i.aborted.Parts) > 1 {
+	if p.request.decidesOnRange() && len(i.aborted.Parts) > 1 && !i.losesNothing() {
 		p.warn("One marker has aborted several transactions from %s on, and --accept-loss gives up all of them. First deliver those that consumers need.", i)
 	}
 }
@@ -164,7 +189,9 @@ func (req Request) settled(i *Item) bool {
 func (r *Repairer) accept(ctx context.Context, cluster *logread.Cluster, items []*Item) {
 	for _, i := range items {
 		r.finish(i, r.Restorer.Accept(ctx, cluster, i.aborted.Transaction))
-		if i.Done {
+		if i.Done && i.losesNothing() {
+			r.logf("The committed records of %s were already delivered. Recorded that they need no further copy.", i)
+		} else if i.Done {
 			r.logf("Accepted the loss of the records of %s.", i)
 		}
 	}

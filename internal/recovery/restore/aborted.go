@@ -31,6 +31,8 @@ type AbortedTransaction struct {
 	// Closed reports that no record is known to need a copy, and Accepted that the operator has given
 	// up all records.
 	Closed, Accepted bool
+	// Revoked reports that the statement of this search asks for records that were given up earlier.
+	Revoked bool
 	// Doubtful has the records of unknown outcome, and Reason says why it is unknown.
 	Doubtful ledger.Spans
 	Reason   lag.OutcomeReason
@@ -158,8 +160,8 @@ func (s Search) examine(ctx context.Context, c *Claim, from sources) (*AbortedTr
 			return nil, err
 		}
 	}
-	revoked := known.accepted() && !givenUp && s.Statement.Outcome == lag.OutcomeCommitted
-	a.Closed = len(c.committed) == 0 || (known.closes(c.committed) && !revoked)
+	a.Revoked = known.accepted() && !givenUp && s.Statement.Outcome == lag.OutcomeCommitted
+	a.Closed = len(c.committed) == 0 || (known.closes(c.committed) && !a.Revoked)
 	switch {
 	case a.Saved:
 		saved.Offsets = saved.With(c.offsets.OpenOffsets) // the log can show more than it did at the time of the backup
