@@ -35,7 +35,7 @@ func FaultText(outages *outage.Set) Text {
 		Title: "Kafka " + condition.Unavailable.Summary + ": " + describeBrokers(outages), Step: restoreStep(outages, outage.AllProven(f.Partitions)),
 		Detail: describeImpairments(f.Partitions), Deadline: f.Deadline,
 	}
-	if !slices.ContainsFunc(f.Partitions, func(i *outage.Impairment) bool { return i.Availability.Proven() }) {
+	if !f.Proven() {
 		t.Title = "Kafka may be unable to serve its applications: " + describeBrokers(outages)
 	}
 	if missing := outages.MissingBrokers(); len(missing) > maxBrokers {

@@ -71,6 +71,7 @@ func (d *downtime) condition(s *evaluation, extent outage.Extent) (c Condition, 
 		// The page stays open while the other partitions recover, or until they page.
 	default:
 		c.delay(delay.MayBeIdle, delay.Open)
+		c.Excused = !s.Outages.Presumed.Proven() // neither a fault nor a waiting client was seen
 		if s.set.Observed > StartPeriod {
 			c.Episode = "" // a later fault must not count from this exporter's start
 		}

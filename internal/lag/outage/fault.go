@@ -36,6 +36,11 @@ func (f *Fault) Affects(e Extent) bool {
 	return f != nil && (e == SomePartitions || slices.ContainsFunc(f.Partitions, (*Impairment).OfCoordinator))
 }
 
+// Proven reports whether a fault, which may be nil, has a partition that Kafka certainly does not serve.
+func (f *Fault) Proven() bool {
+	return f != nil && slices.ContainsFunc(f.Partitions, func(i *Impairment) bool { return i.Availability.Proven() })
+}
+
 // Inherited reports whether a part of the fault is older than the tracker.
 func (f *Fault) Inherited() bool {
 	return slices.ContainsFunc(f.Partitions, func(i *Impairment) bool { return i.Inherited })
