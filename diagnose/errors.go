@@ -141,6 +141,9 @@ func (r *reporter) notListed(kind, object string, filtered bool) NotChecked {
 	if r.view.Coverage.Scoped {
 		cause = "the exporter's scope hides it, " + cause
 	}
+	if kind == "group" && len(r.view.Outages.MissingBrokers()) > 0 {
+		cause = "its coordinator is unavailable, " + cause
+	}
 	return NotChecked{
 		Kind: "not_listed", Subject: kind + " " + object, Count: 1,
 		Sentence: fmt.Sprintf("%s %s is not listed: %s, or this principal may not describe it", kind, name(object), cause),

@@ -176,7 +176,7 @@ func (r *reporter) explainUnassigned(f *Group, who, where string) {
 	f.Headline = fmt.Sprintf("%s has no member on %s: its committed offsets there are %s behind", who, where, lagOf(behind, "offset"))
 	f.meaning("No member of the group is assigned this topic. Its listener may have died, or a deployment may have changed the subscription.")
 	if f.waited() >= r.StillAfter {
-		f.meaning("Records have waited for %s. %s", span(f.waited()), r.describeLimit(f))
+		f.meaning("Records have waited for at least %s. %s", span(f.waited()), r.describeLimit(f))
 	}
 	f.remedy("Check whether the application should still read %s. If so, look in its log for a listener that has stopped. If not, see the runbook.", name(f.Topic))
 	f.Runbook = runbookOf(condition.MayBeStopped)

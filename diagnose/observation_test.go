@@ -104,7 +104,7 @@ func TestReportsClaimOnlyWhatWasSeen(t *testing.T) {
 	}{
 		"a topic without a member has two possible causes": {
 			scene:  withoutMember(lag.ReadershipDropped, 20*time.Minute),
-			says:   []string{"HELD BACK", "has no member on orders-3", "listener may have died", "may have changed the subscription", "waited for 20 m"},
+			says:   []string{"HELD BACK", "has no member on orders-3", "listener may have died", "may have changed the subscription", "waited for at least 20 m"},
 			avoids: []string{"has changed its subscription", "--delete", "Also"},
 		},
 		"it is not healthy before its ticket either": {
