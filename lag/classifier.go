@@ -228,7 +228,7 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 		m.backdate(age)
 	}
 	if age, known := row.LSOLagFor.Get(); known && (s.recordSeen() || s.recordImplied) {
-		m.countUnobserved(age, c.tracker.settings.StillAfter)
+		m.countUnobserved(age, topic.Expectation.LateAfter)
 	}
 	row.WaitingFor, row.UnchangedFor = m.waited, m.watched
 	row.PausedFor, row.UnassignedFor = m.excused, m.unassigned
@@ -292,7 +292,7 @@ func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTr
 	s := inputsAt(m.committed, p)
 	s.still, s.waited = m.watched >= topic.Expectation.LateAfter, m.waited >= topic.Expectation.LateAfter
 	waitsForKafka := m.paused && s.still
-	s.works, s.left = m.works && !waitsForKafka, topic.Left
+	s.works, s.left = m.works && !waitsForKafka && m.unobserved == 0, topic.Left
 	s.idle, s.expected, s.empty = c.idle, c.result.Duty.Awaited(), c.group.Members == Known(0)
 	s.selfAssigned = c.selfAssigned()
 	s.stalled, s.readUncommitted = p.Held(c.tracker.settings.Policy.HeldAfter), readUncommitted

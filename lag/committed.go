@@ -134,6 +134,9 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 		m.advanced = committed > m.committed
 		m.watched = 0
 		m.endWait()
+		if observedTime(*m.read, *at, period) > 0 { // otherwise the commit may be from the start of the gap
+			m.unobserved = 0
+		}
 		m.endAtCommit = m.end
 		m.arrivals = m.arrivals.afterCommit()
 		if f := m.fetches; f != nil && (f.emptyUntil != 0 || f.readableFrom != 0) {
@@ -166,13 +169,14 @@ func (m *commitTracker) setUnread(unread bool) {
 	if !unread {
 		m.works, m.cycled = true, !m.paused
 		m.endWait()
+		m.unobserved = 0
 		m.oneLeftAgain = false
 	}
 }
 
 // endWait applies a commit, or a sweep with nothing to read.
 func (m *commitTracker) endWait() {
-	m.waited, m.excused, m.unassigned, m.unobserved = 0, 0, 0, 0
+	m.waited, m.excused, m.unassigned = 0, 0, 0
 	m.stoppedWithMember = false
 }
 

@@ -28,9 +28,9 @@ func (t *Tracker) observeRejection(previous *time.Time, at time.Time) {
 }
 
 // countUnobserved adds the unobserved time to the present wait, as far as the next record is that old.
-// Its timestamp can come from a backfill, so the group must first have been seen waiting for stillAfter.
-func (m *commitTracker) countUnobserved(age, stillAfter time.Duration) {
-	if m.unobserved == 0 || m.waited < stillAfter {
+// That age can also be due to a backlog or a backfill, so the group must first have been seen to be late.
+func (m *commitTracker) countUnobserved(age, lateAfter time.Duration) {
+	if m.unobserved == 0 || m.waited < lateAfter {
 		return
 	}
 	counted := max(0, min(m.unobserved, age-m.waited))

@@ -1,10 +1,13 @@
 package alertoracle
 
 import (
+	"fmt"
 	"maps"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 )
@@ -33,6 +36,16 @@ func (w *world) caughtUpShops(runs func() bool) {
 	})
 }
 
+// checkHiddenShop requires the report on the group of a silent coordinator to name that cause.
+func checkHiddenShop(t *testing.T, p *monitor.Pipeline) {
+	var reports reporter
+	reports.follow(p)
+	report := reports.watch.ReportOn(diagnose.Selection{Groups: []string{"shop-a", "shop-b", "shop-c"}})
+	if text := fmt.Sprint(report.Untold); !strings.Contains(text, "its coordinator is unavailable") {
+		t.Error(text)
+	}
+}
+
 // sidecarsOfShops has a sidecar for each of those groups.
 var sidecarsOfShops = [][]string{
 	{"SCOPE_KIND=auto", "GROUPS_INCLUDE=shop-a"}, {"SCOPE_KIND=auto", "GROUPS_INCLUDE=shop-b"}, {"SCOPE_KIND=auto", "GROUPS_INCLUDE=shop-c"},
@@ -43,6 +56,11 @@ var silentStories = []*story{{
 	setup: func(w *world) {
 		w.caughtUpShops(always)
 		w.down(breaks, never, 3)
+		w.swept = func(p *monitor.Pipeline) {
+			if w.now == breaks+10*minute {
+				checkHiddenShop(w.t, p)
+			}
+		}
 	},
 	paged:  dueBy{"cluster": breaks + 7*minute},
 	says:   map[string][]string{"cluster": {"broker 3 is unreachable", "quorum may be lost", "path to them may be cut"}},
@@ -70,7 +88,7 @@ var silentStories = []*story{{
 	paged: dueBy{"dead": breaks + 6*minute + 20*time.Second},
 }, {
 	name: "the coordinator of an idle group fails, and only a topic that it has left has records", length: breaks + 10*minute,
-	cluster: layout{brokers: 3, properties: threeReplicas.properties, coordinators: [][]int32{allBrokers}},
+	cluster: layout{brokers: 3, properties: map[string]string{"min.insync.replicas": "2"}, coordinators: [][]int32{allBrokers}},
 	setup: func(w *world) {
 		w.busy("legacy", 1)
 		w.commit("migrated", noMember, "legacy", 0, 0)
@@ -83,7 +101,9 @@ var silentStories = []*story{{
 	setup: func(w *world) {
 		orders := w.busy("orders", 1)
 		orders.consumer("frozen", w.unless(at(plenty), at(frozen), breaks, never))
+		orders.consumer("frozen-later", w.unless(at(plenty), at(frozen), breaks+minute, never))
 		orders.consumer("ok-steady", at(plenty))
+		orders.consumer("behind", w.unless(at(5), at(frozen), breaks+10*minute, breaks+13*minute))
 		w.topic("rare", 1).fed(w.only(minute, 2*minute, breaks+8*minute)).consumer("ok-deployed", w.unless(at(plenty), at(gone), breaks+7*minute, breaks+11*minute))
 		w.stalls("ledger-0", "ledger", breaks-minute, never)
 		w.rejected = func() bool { return w.within(breaks, breaks+9*minute) }
@@ -93,7 +113,7 @@ var silentStories = []*story{{
 			}
 		}
 	},
-	paged:  dueBy{"frozen": breaks + 10*minute + 30*time.Second, "ledger": breaks + 10*minute},
+	paged:  dueBy{"frozen": breaks + 10*minute + 30*time.Second, "frozen-later": breaks + 10*minute + 30*time.Second, "ledger": breaks + 10*minute},
 	says:   map[string][]string{"frozen": {"!Kafka had a fault"}},
 	wanted: map[string]wanted{"cluster": notifiedBy("Blind", breaks+9*minute), "ok-.*": nothing},
 }}
