@@ -152,7 +152,7 @@ image: ## Build the image twice, compare and run it, and publish from a fork to 
 	cd deploy/image && LSO_IMAGE=1 go test -count=1 -timeout 30m -v work
 	LSO_IMAGE=1 go test -count=1 -timeout 15m -v ./test/deploy/image
 
-kubernetes: ## Run the Kubernetes guide and an upgrade in real pods (half an hour). Needs: root, cgroup1, micromamba.
+kubernetes: ## Run the Kubernetes guide and an upgrade in real pods. Needs: root, cgroup1, micromamba.
 	tools=$$(test/kubernetes/tools) && LSO_KUBERNETES=$$tools LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 80m -v ./test/kubernetes
 
 bench: ## Run the benchmarks.
