@@ -131,7 +131,7 @@ func TestLimitsPassedToTheNextExporter(t *testing.T) {
 		"a new service is gone": {run{length: 70 * minute, behave: visits(hour, leaves)}, "doubt/g 14m, members/g 5m"},
 		"a nightly job":         {run{length: 3 * hour, behave: nightly}, "doubt/g 33h4m, pending/g 33h"},
 		"declared": {run{length: minute, behave: service(1, 1, freezes), settings: lag.Policy{CommitInterval: func(string) time.Duration { return hour }}},
-			"doubt/g never, group/g 1h34m, members/g 1h34m"},
+			"doubt/g 1h44m, group/g 1h34m, members/g 1h34m"},
 	} {
 		var got []string
 		limits := c.last().Limits

@@ -80,7 +80,7 @@ func (s *evaluation) limitGroups() {
 		switch {
 		case g.Duty == lag.DutyExpected && known:
 			limit(withoutMembers, s.stopDueAfter(g, g.Rhythm.WithoutMembers))
-			limit(ticketLimitPrefix, Always)
+			limit(ticketLimitPrefix, ticketLimit(s.stopDueAfter(g, g.Rhythm.WithoutMembers)))
 		case g.Duty == lag.DutyReplaced:
 			limit(withoutMembers, Always)
 			limit(ticketLimitPrefix, s.ticketDueAfter(g))

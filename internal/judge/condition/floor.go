@@ -25,6 +25,34 @@ func (s *evaluation) reachesFloor(h *history.Subject, wait time.Duration) bool {
 	return h.TopicView.WorkedFor >= cadence.SteadyRun && wait >= s.floor(h) && !h.GroupView.Ephemeral
 }
 
+// datedAfter is how long a wait that is older than the exporter must be observed before the age of its record
+// counts. That age can come from a backfill, and most healthy groups have committed by then.
+const datedAfter = 15 * time.Minute
+
+// ticketWait returns the longest wait of some partitions that counts toward the ticket.
+//
+// An hourly job may have waited for 80 minutes when the exporter restarts. It was not late yet, so the
+// rules have no start to continue, and its page takes another 95 minutes. The age of its record keeps the floor.
+func (s *evaluation) ticketWait(waiting ...*lag.GroupPartitionView) time.Duration {
+	wait := longestWait(waiting)
+	for _, row := range waiting {
+		sinceStart := s.set.Observed-row.IdleFor() <= longestGap
+		if sinceStart && row.IdleFor() >= datedAfter {
+			wait = max(wait, value(row.LSOLagFor))
+		}
+	}
+	return wait
+}
+
+// ticketLimit returns the limit on the ticket of a group whose page the next exporter gets after some time.
+// Only a slow group needs that ticket, because any other pages above the floor even if its wait starts again.
+func ticketLimit(pageDueAfter time.Duration) time.Duration {
+	if pageDueAfter <= floorMargin {
+		return Always
+	}
+	return pageDueAfter + floorMargin/2 // a page that the rules continue comes first
+}
+
 const lastRecordHint = "It is exactly one record behind. It may be stuck on that record, or it may commit the offset of its last record " +
 	"instead of the next one. In that case, fix the client or add it to groups.commits_last_record."
 

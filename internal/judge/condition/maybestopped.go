@@ -49,7 +49,7 @@ func (s *evaluation) doubtfulWaits(h *history.Subject) []*lag.GroupPartitionView
 
 // doubtWaits records the condition of some waiting partitions, unless their page comes first.
 func (s *evaluation) doubtWaits(h *history.Subject, waiting []*lag.GroupPartitionView) {
-	g, t, wait := h.GroupView, h.TopicView, longestWait(waiting)
+	g, t, wait := h.GroupView, h.TopicView, s.ticketWait(waiting...)
 	if s.pagesFirst(h, waiting) {
 		return
 	}
@@ -64,7 +64,7 @@ func (s *evaluation) doubtWaits(h *history.Subject, waiting []*lag.GroupPartitio
 		c.Unlearned = s.unlearned(g, ticketLimitPrefix+g.Name)
 	}
 	c.delay(delay.Doubt, s.doubtAfter(h)-s.policy.StillAfter)
-	c.delayWhile(t.Readership == lag.ReadershipUnwitnessed || !s.deservesTicket(g, wait), delay.NeedNotRun)
+	c.delayWhile(t.Readership == lag.ReadershipUnwitnessed || !s.deservesTicket(g, longestWait(waiting)), delay.NeedNotRun)
 	c.Excused = !c.Due()
 	c.hint(s.doubt(h, waiting))
 	s.put(c)
@@ -81,8 +81,8 @@ func longestWait(waiting []*lag.GroupPartitionView) (longest time.Duration) {
 // pagesFirst reports whether a subject's page is due, or will be no later than the ticket on some partitions.
 // At the floor, a page does not count if the rules can withhold it.
 func (s *evaluation) pagesFirst(h *history.Subject, waiting []*lag.GroupPartitionView) bool {
-	wait := longestWait(waiting)
-	headStart := wait - longestIdle(waiting) // only the ticket counts the time without a member
+	wait := s.ticketWait(waiting...)
+	headStart := wait - longestIdle(waiting) // the time that only the ticket counts
 	return slices.ContainsFunc([]*Kind{Stopped, NotRecovered}, func(k *Kind) bool {
 		c := s.set.Find(k, Subject{Group: h.Group, Topic: h.Topic})
 		if c == nil || (AsksForLimit(c.Unlearned) && s.reachesFloor(h, wait)) {
@@ -94,7 +94,7 @@ func (s *evaluation) pagesFirst(h *history.Subject, waiting []*lag.GroupPartitio
 
 // mayWait reports whether a partition's commit is late, and its lag may hold a record.
 func (s *evaluation) mayWait(h *history.Subject, row *lag.GroupPartitionView) bool {
-	if !row.HasUnread || row.IdleFor()+row.UnassignedFor < s.lateAfter(h) {
+	if !row.HasUnread || s.ticketWait(row) < s.lateAfter(h) {
 		return false
 	}
 	if g := h.GroupView; !row.Committed.IsKnown() {
@@ -125,7 +125,7 @@ func (s *evaluation) doubt(h *history.Subject, waiting []*lag.GroupPartitionView
 		return "It left when group " + text(g.Successor) + " began to read the same topics. That group may have replaced it, so it does not page. " +
 			"If deployments replace these groups, add them to alerts.ephemeral_groups."
 	case !shouldRun(g) && g.Duty == lag.DutyUnknown:
-		return "This exporter has not seen it work, so it does not page. If it should run, add it to groups.commit_intervals."
+		return "This exporter has not seen it work, so it does not page unless an earlier exporter has. If it should run, add it to groups.commit_intervals."
 	case !shouldRun(g):
 		return "This exporter has seen it work for less than two hours, so it does not page. If it should run, add it to groups.commit_intervals."
 	case slices.ContainsFunc(waiting, stillChecking):
@@ -140,6 +140,8 @@ func (s *evaluation) doubt(h *history.Subject, waiting []*lag.GroupPartitionView
 		return "It has no committed offset there. It may omit these partitions on purpose, so it does not page."
 	case OneRecordBehind(g, h.TopicView):
 		return lastRecordHint
+	case g.Familiarity == lag.Declared:
+		return "Its next record is older than its interval allows, but this exporter has seen only a part of the wait." + pages
 	}
 	return "Its usual wait is not known yet." + pages + " If it commits rarely, add it to groups.commit_intervals."
 }

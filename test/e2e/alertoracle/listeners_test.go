@@ -184,6 +184,25 @@ var unassignedStories = []*story{{
 	},
 	wanted: map[string]wanted{"closed": onlyTicket(proven), "hung": allOf(stays(proven), tickets(0)), "billing": ticketBy(proven + 25*minute)},
 }, {
+	name: "the exporter is replaced just before slow jobs are late", length: 170 * minute, scrape: minute,
+	settings: []string{"SWEEP_INTERVAL=30s", "GROUPS_COMMIT_INTERVALS=declared.* 30m"},
+	setup: func(w *world) {
+		for _, kind := range []string{"learned", "declared"} {
+			healthy, freezes := w.busy(kind+"-healthy", 1).group(), w.busy(kind+"-freezes", 1).group()
+			for _, g := range []*group{healthy, freezes} {
+				g.attend(kind == "declared")
+				g.checkpoints(30 * minute)
+			}
+			w.once(91*minute, func() { freezes.stuck = 1 })
+		}
+		w.restarts = func() bool { return w.now == 130*minute }
+	},
+	wanted: map[string]wanted{
+		".*-healthy":       silentFrom(hour),
+		"learned-freezes":  firesBetween("KafkaGroupMayBeStopped", 135*minute, 155*minute),
+		"declared-freezes": firesBetween("KafkaGroupMayBeStopped", 135*minute, 155*minute),
+	},
+}, {
 	name: "offsets were abandoned before the exporter started", length: 40 * minute, scrape: minute,
 	setup: func(w *world) {
 		w.twoListeners("migrated").closes(2 * minute)
