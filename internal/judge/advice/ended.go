@@ -15,7 +15,7 @@ import (
 // Deliver returns the step and the command for undelivered records. The usual step does not
 // offer --accept-loss, because the command also selects the transactions' other topics.
 func (c Commands) Deliver(ends []lag.EndedHang) (step, command string) {
-	if !slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return !e.OnlyDoubtful() }) {
+	if onlyDoubtful(ends) {
 		return "Find their outcome in the application's log, and state it. This dry run prints how.", c.CheckHangs(ends)
 	}
 	if slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return e.MayBeReprocessed }) {
@@ -29,6 +29,16 @@ func (c Commands) Deliver(ends []lag.EndedHang) (step, command string) {
 	// One transaction often has the same partition number and offset in the topics of two alerts.
 	file := parts[0].backupName(fmt.Sprintf("undelivered-%08x", crc32.ChecksumIEEE([]byte(parts[0].Topic))))
 	return step, c.Repair(append(Locate(parts...), Flag{Name: "--execute"}, Flag{"--backup", file})...)
+}
+
+// onlyDoubtful reports whether the outcome of all undelivered records is unknown.
+func onlyDoubtful(ends []lag.EndedHang) bool {
+	for _, e := range ends {
+		if !e.OnlyDoubtful() {
+			return false
+		}
+	}
+	return true
 }
 
 // CheckHangs returns the dry run that compares the markers of one partition's ended hangs with their outcomes.

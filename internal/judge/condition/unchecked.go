@@ -114,13 +114,22 @@ func DescribeOutage(view *lag.View, subject Subject) (summary, impact string) {
 	case slices.ContainsFunc(own, func(d lag.Doubt) bool { return d.Removed }):
 		summary, others = "has lost records in an unclean election", "affected"
 		impact = "Kafka had acknowledged the records, and no longer has them. New records take their offsets."
-	case !slices.ContainsFunc(own, func(d lag.Doubt) bool { return d.Reason != lag.OutcomeTruncated }):
+	case allTruncated(own):
 		summary = "may have lost records in an unclean election"
 	}
 	if check.Unchecked > 1 {
 		summary += fmt.Sprintf(", and is 1 of %d %s partitions", check.Unchecked, others)
 	}
 	return summary, impact
+}
+
+func allTruncated(doubts []lag.Doubt) bool {
+	for _, d := range doubts {
+		if d.Reason != lag.OutcomeTruncated {
+			return false
+		}
+	}
+	return true
 }
 
 func describeDoubts(doubts []lag.Doubt) string {

@@ -26,7 +26,7 @@ var Undelivered = &Kind{
 	finder: stateless(func(s *evaluation) {
 		for subject, ends := range s.endedWith(lag.HangUndelivered) {
 			c := Condition{Subject: subject, Episode: offset(ends[0].Start)}
-			if !slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return !e.Announced }) {
+			if allAnnounced(ends) {
 				c.delay(delay.Repair, copyingFor)
 			}
 			var details []string
@@ -38,6 +38,16 @@ var Undelivered = &Kind{
 			s.put(c)
 		}
 	}),
+}
+
+// allAnnounced reports whether a coordinator lists the records of every hang, as it does during a repair.
+func allAnnounced(ends []lag.EndedHang) bool {
+	for _, e := range ends {
+		if !e.Announced {
+			return false
+		}
+	}
+	return true
 }
 
 // Exposed holds after aborted records of a hanging transaction got a COMMIT marker.
