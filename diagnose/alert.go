@@ -159,14 +159,21 @@ type AlertGroup struct {
 func GroupAlerts(alerts []Alert) (groups []AlertGroup) {
 	index := make(map[string]int)
 	for _, n := range Notifications(alerts) {
-		if i, found := index[n.owner()]; found {
+		switch i, found := index[n.owner()]; {
+		case !found:
+			index[n.owner()] = len(groups)
+			groups = append(groups, AlertGroup{Notification: n})
+		case !groups[i].covers(n):
 			groups[i].Related = append(groups[i].Related, n)
-			continue
 		}
-		index[n.owner()] = len(groups)
-		groups = append(groups, AlertGroup{Notification: n})
 	}
 	return groups
+}
+
+// covers reports whether an alert is postponed, and would read as a repetition of the first. The page on
+// unavailable coordinators covers the one on unavailable partitions, which has the same name.
+func (g AlertGroup) covers(other Notification) bool {
+	return other.Delay == delay.MoreSpecific.Name && other.Name == g.Name && !g.AddsSubject(other)
 }
 
 // AddsSubject reports whether a related alert is about another group or topic than the first, so that

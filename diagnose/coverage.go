@@ -84,7 +84,7 @@ func (r *reporter) withoutTransactionLog() {
 	}
 	r.report.Untold = append(r.report.Untold, NotChecked{
 		Kind: "disabled", Subject: "collector txnlog", Count: 1, Harmless: len(r.Applications) == 0,
-		Sentence: "single timeouts, quick aborts and fencing are not read; ask a standalone exporter with --collector.txnlog, or its shard 0",
+		Sentence: "single timeouts, quick aborts and fencing are not read; they show only in a standalone exporter that runs with --collector.txnlog (in shard 0, if it has shards)",
 	})
 }
 

@@ -29,6 +29,20 @@ func TestAFailingProducerIsOneFinding(t *testing.T) {
 	}
 }
 
+func TestAnAlertIsNotPostponedByItself(t *testing.T) {
+	const name = "KafkaCoordinatorOrPartitionDown"
+	coordinators := Alert{Name: name, Affects: "coordinators", State: string(alert.Due)}
+	for partitions, want := range map[Alert]int{
+		{Name: name, State: string(alert.Superseded), Delay: "more_specific"}: 1,
+		{Name: name, State: string(alert.Ended)}:                              2,
+	} {
+		text := remoteText(t, &Report{Status: HeldBack, Alerts: []Alert{coordinators, partitions}})
+		if got := strings.Count(text, name); got != want {
+			t.Errorf("%s: the name appears %d times, want %d:\n%s", partitions.State, got, want, text)
+		}
+	}
+}
+
 func TestTheMostUrgentFindingComesFirst(t *testing.T) {
 	on := func(group string) condition.Subject { return condition.Subject{Group: group, Topic: "orders"} }
 	r := &Report{

@@ -102,7 +102,7 @@ var (
 		"Over 100 partitions alert, and another one has the alert on this transaction.",
 		"when that alert ends")
 	NeedNotRun = declare("need_not_run", None,
-		"Too little shows that the group should run.",
+		"The exporter cannot tell whether the group should still read this topic.",
 		"only with [evidence](../reference/learning.md#whether-a-group-should-run), or an entry in `groups.commit_intervals`")
 	Dormant = declare("dormant", None,
 		"The group has no members, and is not expected to run.",
