@@ -23,7 +23,7 @@ type difference struct {
 }
 
 // differences lists all cases. Each is a row in
-// docs/reference/consumer-groups-tool.md.
+// docs/reference/metric-mapping.md.
 var differences = []difference{
 	{"below", "below", "2 / 10 / 8", "committed 2, high 10, hwm_lag 2, lso_lag 2, lost_offsets 6"},
 	{"ahead", "ahead", "25 / 10 / -15", "committed 25, high 10, hwm_lag 0, lso_lag 0, ahead_offsets 15"},
@@ -108,7 +108,7 @@ func (c *cluster) join(group, topic string) {
 
 // The documentation shows the observed figures.
 func TestPageHasDifferences(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/consumer-groups-tool.md")
+	page, err := os.ReadFile("../../../docs/reference/metric-mapping.md")
 	if err != nil {
 		t.Fatal(err)
 	}
