@@ -64,3 +64,21 @@ func TestABurstMustEndInHalfTheTimeLeft(t *testing.T) {
 		}
 	}
 }
+
+// The retention alerts wait until a job is late. The manual recommends an objective if that is after the loss.
+func TestAWrittenObjectiveWarnsWithinAJobsInterval(t *testing.T) {
+	nightly := run{
+		length: 5 * hour, behave: with(retained(6*hour, 0), visits(30*minute, leaves)),
+		settings:  lag.Policy{CommitInterval: func(string) time.Duration { return 24 * hour }},
+		objective: Objective{Age: 4 * hour, Configured: true},
+	}
+	var first time.Duration
+	nightly.each(func(now time.Duration, set *Set) {
+		if first == 0 && due(set, LagSeconds) {
+			first = now
+		}
+	})
+	if want := 30*minute + 4*hour + 5*minute; first.Round(minute) != want {
+		t.Errorf("the ticket is due after %v, want %v", first, want)
+	}
+}
