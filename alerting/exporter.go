@@ -44,7 +44,7 @@ func (s scope) exporterDown() Alert {
 		Description: "None can be scraped, so no other alert can fire for it.",
 		NextStep:    "Check the target's error in Prometheus, then the exporter's process and log.",
 		Runbook:     "exporter-down",
-		Meaning:     "No exporter of a cluster can be scraped, although one is a target or a standalone one ran within a day.",
+		Meaning:     "No exporter of a cluster can be scraped. If the target of a standalone exporter is removed, the alert lasts for a day.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }

@@ -81,7 +81,7 @@ func describeDelay(a *alert.Alert) string {
 	case a.Delay == delay.Threshold && a.Kind.Setting != "":
 		return "The wait is set by " + a.Kind.Setting + "."
 	case a.Delay == delay.FewFailures && a.Kind == condition.NotCommitting:
-		return fmt.Sprintf("%s It pages once timeouts have repeated for %s (%s by default), or other aborts for twice as long.",
+		return fmt.Sprintf("%s It pages with the next timeout once the failures have lasted for %s (%s by default). Other aborts must last twice as long.",
 			a.Delay.Why, a.Kind.Setting, span(defaults.Thresholds[a.Kind.Setting]))
 	}
 	return a.Delay.Why

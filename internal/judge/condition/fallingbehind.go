@@ -14,7 +14,7 @@ var FallingBehind = &Kind{
 	Summary:  "is falling behind",
 	Impact:   "It reads more slowly than records arrive.",
 	NextStep: "Add consumers, or look for a hot key.",
-	Meaning:  "A group commits, but its lag has grown in three successive windows of at least 5 minutes.",
+	Meaning:  "A group commits, but its lag has grown for about 20 minutes or more.",
 	Runbook:  "falling-behind",
 	finder: ofEachSubject(func(s *evaluation, h *history.Subject) {
 		var affected []*lag.GroupPartitionView
