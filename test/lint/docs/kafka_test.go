@@ -41,6 +41,9 @@ func TestKafkaTools(t *testing.T) {
 	defer client.Close()
 	admin := kadm.NewClient(client)
 	begin(t, cluster.Bootstrap())
+	if _, err := admin.CreateTopic(t.Context(), 1, 1, nil, "refunds"); err != nil { // a runbook deletes its offsets
+		t.Fatal(err)
+	}
 	user := kadm.UpsertSCRAM{User: "lso-exporter", Mechanism: kadm.ScramSha512, Iterations: 4096, Password: "secret"}
 	if _, err := admin.AlterUserSCRAMs(t.Context(), nil, []kadm.UpsertSCRAM{user}); err != nil {
 		t.Fatal(err)
