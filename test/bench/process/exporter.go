@@ -41,6 +41,7 @@ type exporter struct {
 	rss          float64 // peak, in MiB
 	rssAtRestart float64 // peak until then, together with its Prometheus
 	series       int
+	skipped      []int         // sweeps, by process
 	slowest      time.Duration // of the scrapes after the first
 	timeLagsFrom time.Duration // since when 99% of time lags are present; 0 if they are not
 }
@@ -60,11 +61,12 @@ func (e *exporter) start(ctx context.Context, brokers string) error {
 	_, port, _ := net.SplitHostPort(free.Addr().String())
 	e.cmd, e.url, e.started = e.command(ctx, brokers, port), "http://"+free.Addr().String()+"/metrics", time.Now()
 	e.processes++
+	e.skipped = append(e.skipped, 0)
 	e.cmd.Stderr, e.due = os.Stderr, e.started.Add(15*time.Second)
 	return e.cmd.Start()
 }
 
-// restart replaces the process, and keeps its peak memory.
+// restart replaces the process, and keeps its peak memory and its skipped sweeps.
 func (e *exporter) restart(ctx context.Context, brokers string) error {
 	last, err := e.usage()
 	if err != nil {
@@ -75,7 +77,7 @@ func (e *exporter) restart(ctx context.Context, brokers string) error {
 		return err
 	}
 	e.rss, e.rssAtRestart = last.rss, last.rss+storage.rss
-	if err := e.cmd.Process.Kill(); err != nil {
+	if err := errors.Join(e.scrape(), e.cmd.Process.Kill()); err != nil {
 		return err
 	}
 	_ = e.cmd.Wait() // it reports the kill
@@ -161,6 +163,16 @@ func (e *exporter) scrape() error {
 	return e.count(text)
 }
 
+const skippedSeries = `lso_exporter_sweeps_total{result="skipped"} `
+
+// skippedSweeps returns the sum over the exporter's processes.
+func (e *exporter) skippedSweeps() (sum int) {
+	for _, n := range e.skipped {
+		sum += n
+	}
+	return sum
+}
+
 func (e *exporter) count(text io.Reader) error {
 	series, lags, timeLags := 0, 0, 0
 	lines := bufio.NewScanner(text)
@@ -172,6 +184,12 @@ func (e *exporter) count(text io.Reader) error {
 			lags++
 		case bytes.HasPrefix(line, []byte("kafka_group_partition_hwm_lag_seconds{")):
 			timeLags++
+		case bytes.HasPrefix(line, []byte(skippedSeries)):
+			skipped, err := strconv.Atoi(string(line[len(skippedSeries):]))
+			if err != nil {
+				return fmt.Errorf("%s: skipped sweeps: %w", e.name, err)
+			}
+			e.skipped[e.processes-1] = skipped
 		}
 		series++
 	}

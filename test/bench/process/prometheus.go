@@ -196,12 +196,12 @@ func getJSON[T any](metrics, path string, reply *T) error {
 
 // printSystems prints the cost of each exporter together with its Prometheus.
 func printSystems(cluster string, exporters []*exporter) {
-	fmt.Println("\n| " + cluster + " | series | series in Prometheus | exporter CPU s/min | Prometheus CPU s/min | exporter MiB | Prometheus MiB | slowest rule group | missed | stopped alerts in time | firing |\n|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|")
+	fmt.Println("\n| " + cluster + " | series | series in Prometheus | exporter CPU s/min | Prometheus CPU s/min | exporter MiB | Prometheus MiB | slowest rule group | missed | stopped alerts in time | firing | skipped sweeps |\n|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|")
 	byName := make(map[string]*exporter)
 	for _, e := range exporters {
 		p := e.prometheus
 		byName[e.name] = e
-		fmt.Printf("| %s | %d | %.0f | %.2f | %.2f | %.0f | %.0f | %.2f s | %.0f | %.0f | %.0f |\n", e.name, e.series, p.held, e.cpu, p.cpu, e.rss, p.rss, p.slowestGroup, p.missed, p.stopped, p.firing)
+		fmt.Printf("| %s | %d | %.0f | %.2f | %.2f | %.0f | %.0f | %.2f s | %.0f | %.0f | %.0f | %d |\n", e.name, e.series, p.held, e.cpu, p.cpu, e.rss, p.rss, p.slowestGroup, p.missed, p.stopped, p.firing, e.skippedSweeps())
 	}
 	fmt.Println("\n| ratio | Prometheus CPU | total CPU | total memory | exporter CPU |\n|---|--:|--:|--:|--:|")
 	for _, pair := range [][2]string{

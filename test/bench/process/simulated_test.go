@@ -89,7 +89,7 @@ func (d *simulatedD) startExporter(granularity string) *localExporter {
 		d.t.Fatal(err)
 	}
 	p := monitor.NewSerialPipeline(d, c, d.sim.Now)
-	options := diagnose.Options{Unending: true, Judge: p.Judge, HeldAfter: c.Transactions.LookUpAfter, StillAfter: c.GroupStates.StillAfter}
+	options := diagnose.Options{Unending: true, Judge: p.Judge, Alerts: p.Alerts, HeldAfter: c.Transactions.LookUpAfter, StillAfter: c.GroupStates.StillAfter}
 	return &localExporter{p, diagnose.NewWatch(options)}
 }
 

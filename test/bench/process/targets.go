@@ -7,8 +7,11 @@ import (
 	"time"
 )
 
-// stuckApplications is the number of stuck applications in a thousand.
-const stuckApplications = 50
+// The sizes of an incident, as stuck applications in a thousand.
+const (
+	someStuck = 50
+	manyStuck = 250
+)
 
 // compareOnTransactions measures the compact system on cluster D and its variants.
 func compareOnTransactions(ctx context.Context) error {
@@ -20,7 +23,8 @@ func compareOnTransactions(ctx context.Context) error {
 	}{
 		{"D", *onD, time.Minute, 0},
 		{"D with five-minute checkpoints", *onSlowD, 5 * time.Minute, 0},
-		{"D with stuck applications", *onStuckD, time.Minute, *applications * stuckApplications / 1000},
+		{"D with stuck applications", *onStuckD, time.Minute, *applications * someStuck / 1000},
+		{"D with many stuck applications", *onManyStuckD, time.Minute, *applications * manyStuck / 1000},
 	} {
 		if run.length == 0 {
 			continue
@@ -48,6 +52,7 @@ func compareOnTransactions(ctx context.Context) error {
 		printSystems(run.name, round)
 		p, h := compact.prometheus, compact.health
 		targets.add(run.name+": complete sweeps after the first minute", "all", "%d of %d", h.complete, h.checks)
+		targets.add(run.name+": skipped sweeps", "0", "%d", compact.skippedSweeps())
 		switch {
 		case run.stuck > 0:
 			targets.addCost(run.name, round)
@@ -120,6 +125,7 @@ func (t *table) addCost(cluster string, round []*exporter) {
 	compact, earlier, peer := systems["compact+rules"], systems["baseline+rules"], systems["kminion+no-rules"]
 	if compact != nil && earlier != nil {
 		t.add(cluster+": CPU, memory, relative to the baseline", "≤ 1.15", "%s", relativeCost(compact, earlier))
+		t.add(cluster+": the same for the exporter alone", "≤ 1.1", "%.2f, %.2f", compact.cpu/earlier.cpu, compact.rss/earlier.rss)
 	}
 	if compact == nil || peer == nil {
 		return

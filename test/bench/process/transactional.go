@@ -60,7 +60,7 @@ func (w *transactional) fill() error {
 	}
 	for n := range w.count {
 		a := &application{topic: n, partitions: allPartitions, cycle: streamsCommits, timeout: 15 * time.Minute, sticks: n < w.stuck}
-		a.group, a.generation = fmt.Sprintf("app%04dx", n), -1
+		a.group, a.generation = fmt.Sprintf("service-%04dx", n), -1
 		if n%10 >= 7 {
 			a.flink, a.cycle = true, w.checkpoints
 		}

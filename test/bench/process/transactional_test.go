@@ -29,7 +29,7 @@ func (s seriesSet) add(scraped []string) (added []string) {
 
 // isDetail reports whether a series is one that the compact profile reserves for trouble.
 func isDetail(series string) bool {
-	identified := strings.Contains(series, `transactional_id="app`)
+	identified := strings.Contains(series, `transactional_id="service`)
 	return identified || strings.HasPrefix(series, "kafka_partition_leader{") || strings.HasPrefix(series, "kafka_group_partition_")
 }
 
