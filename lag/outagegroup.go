@@ -47,18 +47,17 @@ func (t *Tracker) stopGroup(s *Sample, name string, m *groupTracker) {
 // to the group's coordinator, counts only if both stopped together. A group that had stopped before the
 // fault takes only the needs that are certain.
 func (t *Tracker) neededOutputs(name string, m *groupTracker, coordinator outage.Key) (needs []outage.Need) {
-	for application, w := range t.writers {
-		_, commitsOffsets := w.uses[coordinator]
-		likeness := identity.Compare(name, application, "")
-		related := likeness != identity.Unrelated || (m.transactional && commitsOffsets)
-		if !related {
-			continue
-		}
+	related := t.writerIndex.byName.Related(name)
+	if m.transactional {
+		related = append(related, t.writerIndex.byCoordinator[coordinator]...)
+	}
+	slices.Sort(related)
+	for _, application := range slices.Compact(related) {
 		stoppedTogether := m.committedAfter.Sub(t.outages.Clock(outage.Application(application)).Began()) <= stopsWithin
-		if likeness != identity.Equal && !stoppedTogether {
+		if !stoppedTogether && identity.Compare(name, application, "") != identity.Equal {
 			continue
 		}
-		for _, n := range w.needs {
+		for _, n := range t.writers[application].needs {
 			if n.Certain() || !m.stopped {
 				needs = append(needs, n)
 			}

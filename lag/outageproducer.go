@@ -57,6 +57,31 @@ func (t *Tracker) beginOutages(s *Sample) {
 	for application, w := range t.writers {
 		t.stopWriter(application, w, s.Ended)
 	}
+	t.writerIndex = indexWriters(t.writers)
+}
+
+// writerIndex finds the applications with needs that may belong to a group. A broker's outage affects nearly
+// all groups and applications, so no group is compared with every application.
+type writerIndex struct {
+	byName identity.Index[string]
+	// byCoordinator has the applications that commit offsets to a partition of __consumer_offsets.
+	byCoordinator map[outage.Key][]string
+}
+
+func indexWriters(writers map[string]*writer) writerIndex {
+	index := writerIndex{byCoordinator: make(map[outage.Key][]string)}
+	for application, w := range writers {
+		if len(w.needs) == 0 {
+			continue
+		}
+		index.byName.Add(application, application)
+		for key := range w.uses {
+			if key.Topic == outage.OffsetsTopic {
+				index.byCoordinator[key] = append(index.byCoordinator[key], application)
+			}
+		}
+	}
+	return index
 }
 
 // stopWriter applies an application's needs to its clock, or forgets the application. It is kept through

@@ -42,6 +42,7 @@ type Tracker struct {
 	applications map[string]*applicationTracker
 	outages      outage.Tracker
 	writers      map[string]*writer          // by application
+	writerIndex  writerIndex                 // of the last sweep that read the metadata
 	above        map[groupPartition]struct{} // committed offsets above the HWM in the previous sweep
 
 	// Buffers that Observe reuses.

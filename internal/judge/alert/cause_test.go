@@ -70,8 +70,8 @@ func TestOnlyItsOwnEarlierMissingMarkerStopsAGroup(t *testing.T) {
 		{"billings", lag.Completing, time.Hour, false},
 		{"shop-0", lag.Completing, time.Hour, false},
 	} {
-		stall := &condition.Condition{For: c.age, Cause: condition.Cause{TransactionalID: c.id, Verdict: c.verdict}}
-		w := &writer{stalls: []*condition.Condition{stall}}
+		stall := condition.Condition{Kind: condition.Stalled, For: c.age, Cause: condition.Cause{TransactionalID: c.id, Verdict: c.verdict}}
+		w := newWriter(&lag.View{}, &condition.Set{All: []condition.Condition{stall}}, &options)
 		if got := w.obstacle(&lag.GroupView{Name: "billing"}, stop) != nil; got != c.want {
 			t.Errorf("%+v: got %t", c, got)
 		}

@@ -19,14 +19,19 @@ const sameOnset = 3 * time.Minute
 // producerOf returns the application that has failed together with a stopped group, or "". A name that
 // is only similar to the group's does not link a transaction.
 func (w *writer) producerOf(stop *condition.Condition) string {
-	g := groupOf(w.view, stop.Group)
-	if stop.Kind.Alert != condition.Stopped.Alert || g == nil {
+	if stop.Kind.Alert != condition.Stopped.Alert {
 		return ""
 	}
-	for _, stall := range w.stalls {
+	g := groupOf(w.view, stop.Group)
+	if g == nil {
+		return ""
+	}
+	for _, stall := range w.relatedTo(g) {
 		cause := stall.Cause
-		linked := cause.Likeness(g.Name) == identity.Equal || w.holdsOffsets(g, stall)
-		if linked && !cause.Verdict.NeedsRepair() && stall.For >= stop.For && cause.Application != identity.Unnamed {
+		if cause.Verdict.NeedsRepair() || cause.Application == identity.Unnamed {
+			continue
+		}
+		if linked := stall.likeness == identity.Equal || stall.holdsOffsets; linked && stall.spans(stop) {
 			return cause.Application
 		}
 	}

@@ -9,8 +9,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
-	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -153,19 +151,6 @@ func (w *writer) writeDoubt(t *Text, c *condition.Condition) {
 	}
 }
 
-// obstacle returns the stall of a transaction that keeps a stopped group from running, and that its
-// application cannot end. A consumer waits for pending offsets, and a producer for its last marker.
-func (w *writer) obstacle(g *lag.GroupView, stop *condition.Condition) *condition.Condition {
-	for _, stall := range w.stalls {
-		cause := stall.Cause
-		ownMarker := cause.Verdict == lag.Completing && cause.Likeness(g.Name) != identity.Unrelated && stall.For >= stop.For
-		if stall.Holds() && beyondProducer(cause.Verdict) && (ownMarker || w.holdsOffsets(g, stall)) {
-			return stall
-		}
-	}
-	return nil
-}
-
 func (w *writer) writeObstacle(t *Text, stop, stall *condition.Condition) {
 	wrong, step := "is "+string(stall.Cause.Verdict), "Follow the report's advice for that transaction."
 	if stall.Cause.Verdict == lag.Completing {
@@ -202,31 +187,6 @@ func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition) 
 		return ", and " + canLose(f.Nearest.Limit, left)
 	}
 	return ""
-}
-
-// ownTransaction returns the stall of a transaction that a stopped group has left open, or nil. Kafka
-// links the two only through a pending offset commit. Otherwise the transaction must have a similar
-// name. In both cases the transaction has been open throughout the stop, which rules out a working application.
-func (w *writer) ownTransaction(g *lag.GroupView, stop *condition.Condition) (own *condition.Condition) {
-	for _, stall := range w.stalls {
-		related := stall.Cause.Likeness(g.Name) != identity.Unrelated || w.holdsOffsets(g, stall)
-		if !related || stall.Cause.Deadline.IsZero() || stall.For < stop.For {
-			continue
-		}
-		if own == nil || stall.Cause.Deadline.Before(own.Cause.Deadline) || own.Topic == outage.OffsetsTopic {
-			own = stall
-		}
-	}
-	return own
-}
-
-// holdsOffsets reports whether a stall is on the partition in which a group has pending commits.
-func (w *writer) holdsOffsets(g *lag.GroupView, stall *condition.Condition) bool {
-	if len(g.Pending) == 0 || stall.Topic != outage.OffsetsTopic {
-		return false
-	}
-	b := w.blocker(stall.Subject)
-	return b != nil && slices.Contains(b.Groups, g.Name)
 }
 
 // podAtFault names this exporter's pod, if the member of every affected partition runs in it.

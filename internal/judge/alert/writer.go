@@ -40,9 +40,9 @@ type writer struct {
 	*Options
 	clusterID string
 
-	blocked map[string][]string    // the groups that wait, by topic
-	stalls  []*condition.Condition // the stalls whose transaction has a deadline, or is beyond its producer
-	written map[string]bool        // the topics that this sidecar's application writes to
+	blocked   map[string][]string // the groups that wait, by topic
+	relations *relations          // nil until relatedTo needs it
+	written   map[string]bool     // the topics that this sidecar's application writes to
 }
 
 func newWriter(view *lag.View, conditions *condition.Set, o *Options) *writer {
@@ -51,11 +51,8 @@ func newWriter(view *lag.View, conditions *condition.Set, o *Options) *writer {
 		w.clusterID = cluster.ID
 	}
 	for i := range conditions.All {
-		switch c := &conditions.All[i]; {
-		case c.Kind == condition.Blocked:
+		if c := &conditions.All[i]; c.Kind == condition.Blocked {
 			w.blocked[c.Topic] = append(w.blocked[c.Topic], c.Group)
-		case c.Kind == condition.Stalled && (!c.Cause.Deadline.IsZero() || beyondProducer(c.Cause.Verdict)):
-			w.stalls = append(w.stalls, c)
 		}
 	}
 	watches, _ := view.Scope.Get()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -18,7 +19,7 @@ type evaluation struct {
 	kind     *Kind // being evaluated
 	episodes map[key]*episode
 
-	notCommitting []string // the applications for which NotCommitting holds
+	notCommitting identity.Index[string] // the applications for which NotCommitting holds
 
 	objective struct { // the last result of objectiveOf
 		group string

@@ -76,7 +76,7 @@ func (e abortEvidence) find(s *evaluation) {
 	}
 	for _, application := range slices.Sorted(maps.Keys(worst)) {
 		if c := s.put(worst[application].condition(s.Ended, threshold)); !c.Excused {
-			s.notCommitting = append(s.notCommitting, application)
+			s.notCommitting.Add(application, application)
 		}
 	}
 }
@@ -207,7 +207,9 @@ func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
 	if stop.Dormant() || (stop.Excused && !neverCommitted(g)) || !shouldRun(g) {
 		return
 	}
-	for _, application := range s.notCommitting {
+	related := s.notCommitting.Related(g.Name)
+	slices.Sort(related)
+	for _, application := range related {
 		failure := s.set.Find(NotCommitting, Subject{Application: application})
 		if !s.sameIncident(stop, failure) {
 			continue

@@ -45,7 +45,7 @@ func (m lastTimeouts) find(s *evaluation) {
 	// page counts at once, because the end of that page would otherwise read as a rescue.
 	for _, e := range s.Fetched {
 		_, pages := cadence.AtRisk(e.Timeout, 0)
-		if e.Result == lag.TimedOut && (pages || slices.Contains(s.notCommitting, e.Application)) {
+		if e.Result == lag.TimedOut && (pages || s.set.Holds(NotCommitting, Subject{Application: e.Application})) {
 			m[e.Application] = lastTimeout{at: s.Ended, transactionalID: e.ID, timeout: e.Timeout}
 		}
 	}
