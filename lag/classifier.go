@@ -238,6 +238,7 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	}
 	row.State, row.Waits, row.RecordSeen = s.state(), s.waits(), s.recordSeen()
 	row.discountMarker(&s, m.arrivals, c.tracker.settings.Period)
+	row.OnlyAborted = s.found.all > 0 && !row.RecordSeen
 	row.Checking = m.fetches != nil && m.fetches.amongAborted(&s) && c.tracker.sweeps >= m.fetches.retry
 	if m.fetches != nil {
 		m.fetches.observeState(row.State, &s)

@@ -139,7 +139,7 @@ func (t *Tracker) WantBlocker(topic string, partition int32) bool {
 }
 
 // observeEnding applies a sweep. It must precede the blocker and the holder of that sweep.
-func (t *Tracker) observeEnding(view *View, m *partitionTracker, before lastRead, result *Ending) {
+func (t *Tracker) observeEnding(view *View, topic string, m *partitionTracker, before lastRead, result *Ending) {
 	e, moved := &m.ending, before.lso.known && m.lastStable.value > before.lso.value
 	if moved {
 		switch m.signOf(before, m.lastStable.value, m.readAt, t.settings.Period) {
@@ -155,12 +155,12 @@ func (t *Tracker) observeEnding(view *View, m *partitionTracker, before lastRead
 	e.rested = !moved
 	e.failing = slices.DeleteFunc(e.failing, func(f failingProducer) bool { return m.readAt.Sub(f.aborted) > followFor })
 	if result != nil {
-		view.Fetched = append(view.Fetched, e.apply(result, m.heldBy(before), m.readAt)...)
+		view.Fetched = append(view.Fetched, e.apply(topic, result, m.heldBy(before), m.readAt)...)
 	}
 }
 
 // apply returns the ended transactions that a Fetch proves. held may be nil.
-func (e *endingTracker) apply(result *Ending, held *holder, at time.Time) (ended []EndedTransaction) {
+func (e *endingTracker) apply(topic string, result *Ending, held *holder, at time.Time) (ended []EndedTransaction) {
 	if result.Failed {
 		e.failing = nil
 		e.cleared = new(at.Add(followFor)) // the broker logs each denied request
@@ -171,7 +171,7 @@ func (e *endingTracker) apply(result *Ending, held *holder, at time.Time) (ended
 		f.aborted = at
 		if held != nil {
 			f.id, f.application = held.id, held.application
-			ended = append(ended, held.aborted(result.Marked, at))
+			ended = append(ended, held.aborted(topic, result.Marked, at))
 		}
 	} else if held != nil {
 		ended = append(ended, EndedTransaction{ID: held.id, Application: held.application, Result: Committed})
@@ -204,8 +204,8 @@ func (e *endingTracker) follow(producer ProducerID) *failingProducer {
 
 // aborted returns the transaction after its abort. Without the marker's time, the sweep's is the
 // best that is known.
-func (h *holder) aborted(marked Optional[time.Time], seen time.Time) EndedTransaction {
-	e := EndedTransaction{ID: h.id, Application: h.application, Result: Aborted, Timeout: h.timeout, Duration: Known(h.age)}
+func (h *holder) aborted(topic string, marked Optional[time.Time], seen time.Time) EndedTransaction {
+	e := EndedTransaction{ID: h.id, Application: h.application, Result: Aborted, Timeout: h.timeout, Duration: Known(h.age), AbortedOn: &TopicNames{topic}}
 	if marked.known {
 		seen = marked.value
 	}

@@ -195,6 +195,8 @@ type GroupPartitionView struct {
 	// Checking means that the lag begins with aborted records, whose end the exporter is still looking
 	// for. The number and the age of the unread records are unknown until then.
 	Checking bool
+	// OnlyAborted means that fetches have found aborted records in the lag, and nothing for the group to read.
+	OnlyAborted bool
 	// ReachesEnd means that the group has been seen to commit the high watermark here. It then
 	// leaves no transaction marker unread.
 	ReachesEnd bool

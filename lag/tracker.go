@@ -213,7 +213,7 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 				t.outages.Written(outage.Key{Topic: topic.Name, Partition: p.Number}, readAt)
 			}
 			if p.LastStable.known {
-				t.observeEnding(view, &tracked.partitions[j], before, topic.Partitions[j].Ending)
+				t.observeEnding(view, topic.Name, &tracked.partitions[j], before, topic.Partitions[j].Ending)
 			}
 			if !ok {
 				inconsistent++

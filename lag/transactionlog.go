@@ -20,7 +20,12 @@ type TransactionRecord struct {
 	// Partitions is the number of partitions in the record. A Complete* record has no partitions, so the
 	// count of an ended transaction comes from its Prepare* record.
 	Partitions int
+	// AbortedOn has the topics of a PrepareAbort record, and is nil otherwise.
+	AbortedOn *TopicNames
 }
+
+// TopicNames is an immutable list of topics. Structs refer to it by a pointer, so that they stay comparable.
+type TopicNames []string
 
 // TransactionResult is how a transaction ended.
 type TransactionResult string
@@ -53,6 +58,8 @@ type EndedTransaction struct {
 	// Partitions is the number of partitions written. It is unknown if the Prepare*
 	// record was not read.
 	Partitions Optional[int]
+	// AbortedOn has topics in which the transaction was aborted. It is nil after a commit, or if none is known.
+	AbortedOn *TopicNames
 }
 
 // TransactionLog summarizes the __transaction_state records of one sweep.
@@ -66,14 +73,20 @@ type TransactionLog struct {
 	Applications []string
 }
 
-// logTracker holds the partition count of each transaction in Prepare*, by ID.
-type logTracker map[string]int
+// logTracker holds each transaction in Prepare*, by ID.
+type logTracker map[string]preparation
+
+// preparation is what a Prepare* record has, and its Complete* record lacks.
+type preparation struct {
+	partitions int
+	abortedOn  *TopicNames
+}
 
 // record applies one record.
 func (m logTracker) record(r *TransactionRecord, log *TransactionLog) {
-	partitions, prepared := m[r.ID]
+	p, prepared := m[r.ID]
 	if r.State.preparing() {
-		m[r.ID] = r.Partitions
+		m[r.ID] = preparation{r.Partitions, r.AbortedOn}
 		return
 	}
 	delete(m, r.ID)
@@ -81,7 +94,7 @@ func (m logTracker) record(r *TransactionRecord, log *TransactionLog) {
 	case Empty:
 		log.Initialized = append(log.Initialized, r.Application)
 	case CompleteCommit, CompleteAbort:
-		if r.isEmptyAbort(partitions, prepared) {
+		if r.isEmptyAbort(p.partitions, prepared) {
 			return
 		}
 		e := EndedTransaction{
@@ -89,7 +102,7 @@ func (m logTracker) record(r *TransactionRecord, log *TransactionLog) {
 			Duration: since(r.Start, r.Appended), Completion: since(r.LastUpdate, r.Appended),
 		}
 		if prepared {
-			e.Partitions = Known(partitions)
+			e.Partitions, e.AbortedOn = Known(p.partitions), p.abortedOn
 		}
 		log.Ended = append(log.Ended, e)
 	}

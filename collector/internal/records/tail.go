@@ -203,6 +203,13 @@ func parseRecord(r *kgo.Record) (record lag.TransactionRecord, err error) {
 	for _, topic := range value.Topics {
 		record.Partitions += len(topic.Partitions)
 	}
+	if record.State == lag.PrepareAbort {
+		names := make(lag.TopicNames, len(value.Topics))
+		for i, topic := range value.Topics {
+			names[i] = topic.Topic
+		}
+		record.AbortedOn = &names
+	}
 	return record, nil
 }
 

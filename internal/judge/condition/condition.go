@@ -213,8 +213,9 @@ type Set struct {
 	// Observed is the time since the tracker's first view.
 	Observed time.Duration
 
-	index     map[key]int
-	timingOut map[producer]bool // see KeepsTimingOut
+	index      map[key]int
+	timingOut  map[producer]bool // see KeepsTimingOut
+	abortingOn map[Subject]bool  // by application and topic
 }
 
 // key identifies a condition within a set.

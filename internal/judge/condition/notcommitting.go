@@ -51,9 +51,10 @@ type abortSeries map[producer]*series
 type series struct {
 	producer
 	first, last      time.Time
-	aborts, timeouts int           // counted once per sweep
-	lasted           time.Duration // the last transaction
-	timeout          time.Duration // of the last transaction that timed out
+	aborts, timeouts int             // counted once per sweep
+	lasted           time.Duration   // the last transaction
+	timeout          time.Duration   // of the last transaction that timed out
+	topics           map[string]bool // in which a transaction was aborted
 }
 
 func (e abortEvidence) find(s *evaluation) {
@@ -62,10 +63,14 @@ func (e abortEvidence) find(s *evaluation) {
 	threshold := s.threshold(s.kind)
 	worst := make(map[string]*series) // by application
 	s.set.timingOut = make(map[producer]bool)
+	s.set.abortingOn = make(map[Subject]bool)
 	for _, a := range slices.AppendSeq(slices.Collect(maps.Values(e.logged)), maps.Values(e.fetched)) {
 		stage := a.stage(threshold)
 		if stage == isolated {
 			continue
+		}
+		for topic := range a.topics {
+			s.set.abortingOn[Subject{Application: a.application, Topic: topic}] = true
 		}
 		if stage == lasting && a.timeouts >= repeatedTimeouts {
 			s.set.timingOut[a.producer] = true
@@ -158,7 +163,7 @@ func (m abortSeries) observe(view *lag.View, ended []lag.EndedTransaction) {
 		}
 		for _, p := range producersOf(e.Application, e.ID) {
 			if m[p] == nil {
-				m[p] = &series{producer: p, first: view.Ended}
+				m[p] = &series{producer: p, first: view.Ended, topics: make(map[string]bool)}
 			}
 			m[p].add(e, view.Ended)
 		}
@@ -175,6 +180,11 @@ func (m abortSeries) observe(view *lag.View, ended []lag.EndedTransaction) {
 
 // add counts an aborted transaction.
 func (a *series) add(e lag.EndedTransaction, at time.Time) {
+	if e.AbortedOn != nil {
+		for _, topic := range *e.AbortedOn {
+			a.topics[topic] = true
+		}
+	}
 	// One abort shows on each of its partitions, perhaps in different sweeps.
 	if a.aborts > 0 && at.Sub(a.last) <= a.lasted/2 {
 		return
@@ -199,6 +209,11 @@ func (s *Set) KeepsTimingOut(c Cause) bool {
 		}
 	}
 	return s.timingOut[producer{c.Application, c.TransactionalID}] || s.timingOut[producer{application: c.Application}]
+}
+
+// KeepsAbortingOn reports whether the aborts behind an application's NotCommitting include a topic.
+func (s *Set) KeepsAbortingOn(application, topic string) bool {
+	return s.abortingOn[Subject{Application: application, Topic: topic}]
 }
 
 // joinProducer makes one incident of a group's stop and its own producer that commits nothing. The
