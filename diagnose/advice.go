@@ -36,7 +36,7 @@ func (r *reporter) advise(out *Condition, c *condition.Condition) {
 		r.adviseOnDoubts(out, c)
 	case condition.Stopped, condition.NotRecovered, condition.MayBeStopped:
 		if a := r.alertOn(c.Kind, c.Subject); a != nil && c.Service == outage.Served {
-			out.NextStep = a.Step // it suits what was seen of the group's members
+			out.NextStep = r.stepForStop(a) // it suits what was seen of the group's members
 		}
 	case condition.FallingBehind:
 		out.NextStep = cmp.Or(c.Hint, out.NextStep)
@@ -95,9 +95,18 @@ func (r *reporter) restoreCommands(removal history.Removal) (commands []string) 
 }
 
 func (r *reporter) resetCommand(group, topic string, partition int32, to lag.Offset) string {
+	return fmt.Sprintf("%s --to-offset %d --execute", r.resetOf(group, topic, partition), to)
+}
+
+// resetOf returns the start of a command that resets some partitions. Without their numbers, Kafka's tool would
+// reset the healthy partitions of the topic too.
+func (r *reporter) resetOf(group, topic string, partitions ...int32) string {
+	numbers := make([]string, len(partitions))
+	for i, n := range partitions {
+		numbers[i] = fmt.Sprint(n)
+	}
 	kind := r.typeOf(group)
-	return fmt.Sprintf("%s --reset-offsets %s %s --to-offset %d --execute",
-		r.toolFor(kind), option("--group", group), topicOption(kind, fmt.Sprint(topic, ":", partition)), to)
+	return fmt.Sprintf("%s --reset-offsets %s %s", r.toolFor(kind), option("--group", group), topicOption(kind, topic+":"+strings.Join(numbers, ",")))
 }
 
 // describeOffsets returns the command that prints a group's committed offsets.

@@ -39,7 +39,7 @@ func TestAdviceSuitsTheCause(t *testing.T) {
 				v.Topics[2].ID = lag.TopicID{byte(1 + n)}
 				group(v, "billing", "orders", 3, 10600, lag.StateAhead)
 			}},
-			says:   []string{"The topic was deleted and created again.", "--group billing --topic orders --to-earliest --dry-run"},
+			says:   []string{"The topic was deleted and created again.", "--group billing --topic orders:3 --to-earliest --dry-run"},
 			avoids: []string{"--to-latest"},
 		},
 		"a stop names a hang on the group's changelog": {

@@ -97,31 +97,27 @@ func (a Alert) Due() bool { return a.State == string(alert.Due) }
 
 // When says in a few words whether the alert fires, or when it will. It completes "The alert is".
 func (a Alert) When() string {
-	when := a.State
 	switch alert.State(a.State) {
 	case alert.Due:
 		return "firing"
 	case alert.Ended:
 		return "ended, and resolves in a few minutes"
 	case alert.Pending:
-		when = "due in " + spanOfSeconds(*a.DueInSeconds)
+		return "due in " + spanOfSeconds(*a.DueInSeconds)
 	case alert.Undecided:
-		when = "not confirmed"
+		return "not confirmed"
 	case alert.Superseded:
-		when = "postponed"
+		return "postponed"
 	}
-	if a.MayBeFiring {
-		when += ", but may already be firing"
-	}
-	return when
+	return a.State
 }
 
-// FiringNote explains why some of the alerts may already be firing. It is empty if none may.
+// FiringNote says once, for a whole list, that some of the alerts may already be firing. It is empty if none may.
 func FiringNote(alerts []Alert) string {
 	if !slices.ContainsFunc(alerts, func(a Alert) bool { return a.MayBeFiring && a.State != string(alert.Ended) }) {
 		return ""
 	}
-	return "An alert can fire before it is due here, because Prometheus remembers earlier exporters and recent alerts. If you got a notification, trust it."
+	return "An alert that is not due here may already be firing, because Prometheus remembers earlier exporters and recent alerts. If you got a notification, trust it."
 }
 
 // Notification is the first of some alerts that reach on-call together, and the number of the others.

@@ -107,7 +107,7 @@ func (r *reporter) unseenGroups() string {
 	}
 	groups := make(map[string]bool)
 	for _, g := range r.report.Groups {
-		behind, _ := g.unread()
+		behind := g.readable()
 		recent := g.LagSeconds == nil || *g.LagSeconds <= r.AbandonedAfter.Seconds()
 		unseenGroup := g.Kind == KindInactive && g.view.Duty == lag.DutyUnknown
 		unseenListener := g.Kind == KindUnassigned && g.topic.Readership != lag.ReadershipAbandoned
@@ -125,7 +125,7 @@ func (r *reporter) unseenGroups() string {
 func (r *reporter) inactiveWithLag() int {
 	groups := make(map[string]bool)
 	for _, g := range r.report.Groups {
-		if behind, _ := g.unread(); g.Kind == KindInactive && behind != nil && *behind > 0 {
+		if behind := g.readable(); g.Kind == KindInactive && behind != nil && *behind > 0 {
 			groups[g.Group] = true
 		}
 	}
@@ -381,7 +381,9 @@ func (r *reporter) selects(a *alert.Alert) bool {
 		ofID := a.Transaction != nil && slices.Contains(r.TransactionalIDs, a.Transaction.TransactionalID)
 		return (ofID || slices.Contains(r.Applications, a.Application())) && (a.Topic == "" || selected(r.Topics, a.Topic))
 	case a.Kind.Level == condition.Application:
-		return r.writesSelectedTopic(a.Application())
+		return r.failsOnSelectedTopic(a.Kind, a.Application())
+	case a.Kind.Level == condition.Partition && a.Transaction != nil && r.ofSelectedGroup(a.Transaction.TransactionalID):
+		return true
 	case a.Topic == "" || !selected(r.Topics, a.Topic):
 		return false
 	case a.Kind.Level != condition.Partition:
@@ -389,18 +391,6 @@ func (r *reporter) selects(a *alert.Alert) bool {
 	}
 	partition, _ := strconv.ParseInt(a.Partition, 10, 32) // a condition wrote this number
 	return len(r.Groups) == 0 || r.reads(a.Topic, int32(partition))
-}
-
-// writesSelectedTopic reports whether only topics are selected, and an application had the last open
-// transaction on one of their partitions. Between two timeouts, nothing else shows there.
-func (r *reporter) writesSelectedTopic(application string) bool {
-	if len(r.Groups) > 0 || r.ofProducers() {
-		return false
-	}
-	written := func(p lag.PartitionView) bool { return p.Application == application }
-	return slices.ContainsFunc(r.Topics, func(topic string) bool {
-		return r.topics[topic] != nil && slices.ContainsFunc(r.topics[topic].Partitions, written)
-	})
 }
 
 // firstDue returns the most urgent alert of the selection, if that is due.
@@ -456,7 +446,7 @@ func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
 	case c.Kind.Level == condition.Broker:
 		return !r.narrowed()
 	case c.Kind.Level == condition.Application:
-		return !r.narrowed() || slices.Contains(r.Applications, c.Application) || r.writesSelectedTopic(c.Application)
+		return !r.narrowed() || slices.Contains(r.Applications, c.Application) || r.failsOnSelectedTopic(c.Kind, c.Application)
 	case r.ofProducers():
 		return listed && c.Kind.OfTransaction
 	}

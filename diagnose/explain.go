@@ -132,6 +132,10 @@ func (r *reporter) explainOngoing(t *Transaction) {
 	}
 	t.remedy("Before any abort, save the records, so that the restore command can produce them again. If a partition was offline when the stall began, they can include a committed transaction that lost its marker:\n%s",
 		r.saveCommand(*t))
+	if other := cmp.Or(r.lostMarkers[t.TransactionalID], r.lostMarkers[t.Application]); other != "" {
+		t.Remedy = slices.Insert(t.Remedy, 0, advice.BeforeRestart(other))
+		return
+	}
 	t.remedy("If the application is stuck or dead, restart it with the same transactional ID, which aborts the transaction.")
 	if t.TransactionalID != "" {
 		t.remedy("Abort the transaction only if the application will not be restored from its checkpoint. This discards its records in every partition and fences the producer. It needs the tools of Kafka 4.1 or later:")

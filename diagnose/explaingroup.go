@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
@@ -73,13 +74,9 @@ func (r *reporter) explainGroup(f *Group) {
 	case KindUnassigned:
 		r.explainUnassigned(f, who, where)
 	case KindInactive:
-		behind, _ := f.unread()
-		f.Headline = fmt.Sprintf("%s on %s is inactive: no members and no commit for at least %s (%s behind)", who, where, span(f.view.QuietFor), lagOf(behind, "offset"))
-		f.meaning("The group may be abandoned, its application may be down, or it may commit rarely. Flink commits without members, once per checkpoint.")
-		f.remedy("If it should run, check the application. If it commits rarely, set groups.commit_intervals.")
+		r.explainInactive(f, who, where)
 	case KindEndMarkers:
-		f.Headline = fmt.Sprintf("%s on %s has read everything: its lag of %s is transaction markers or aborted records", who, where, lagOf(f.LSOLag, "offset"))
-		f.meaning("A transaction marker takes an offset. A consumer that commits its last record plus one keeps this lag until the next record arrives.")
+		r.explainEndMarkers(f, who, where)
 	case KindShare:
 		f.Headline = fmt.Sprintf("share %s on %s has %s that it has not acknowledged, according to its coordinator", who, where, lagOf(f.HWMLag, "offset"))
 		if f.view.ReadUncommitted {
@@ -90,26 +87,77 @@ func (r *reporter) explainGroup(f *Group) {
 	}
 }
 
+func (r *reporter) explainInactive(f *Group, who, where string) {
+	f.Headline = fmt.Sprintf("%s on %s is inactive: no members and no commit for at least %s", who, where, span(f.view.QuietFor))
+	behind := f.readable()
+	beforeTransaction := slices.ContainsFunc(f.Partitions, func(p GroupPartition) bool { return r.partition(f.Topic, p.Partition).Below })
+	if behind != nil && *behind == 0 && !beforeTransaction {
+		f.Headline += " (it has read everything)"
+		r.explainAborted(f)
+		return
+	}
+	f.Headline += " (" + lagOf(behind, "offset") + " behind)"
+	f.meaning("The group may be abandoned, its application may be down, or it may commit rarely. Flink commits without members, once per checkpoint.")
+	f.remedy("If it should run, check the application. If it commits rarely, set groups.commit_intervals.")
+}
+
+// explainEndMarkers says what a lag without readable records consists of.
+func (r *reporter) explainEndMarkers(f *Group, who, where string) {
+	f.Headline = fmt.Sprintf("%s on %s has read everything: its lag of %s is ", who, where, lagOf(f.LSOLag, "offset"))
+	if r.explainAborted(f) {
+		f.Headline += "aborted records and their markers"
+		return
+	}
+	f.Headline += "transaction markers"
+	if slices.ContainsFunc(f.Partitions, func(p GroupPartition) bool { return p.Readable == nil }) {
+		f.Headline += " or aborted records"
+	}
+	f.meaning("A transaction marker takes an offset. A consumer that commits its last record plus one keeps this lag until the next record arrives.")
+}
+
+// explainAborted points at the producer if an entry's lag has only aborted records on some partition. It
+// reports whether it did.
+func (r *reporter) explainAborted(f *Group) bool {
+	aborted := f.part(func(p GroupPartition) bool { return p.onlyAborted })
+	if aborted == nil {
+		return false
+	}
+	first := aborted.Partitions[0].Partition
+	f.meaning("A producer has aborted its records on %s, and no committed record was found after them. One abort is harmless. If this lag grows, the producer commits nothing.", aborted.names())
+	if holder := r.partition(f.Topic, first).HolderName(); holder != "" {
+		f.meaning("The last transaction that was seen open there belonged to %s.", name(holder))
+	}
+	f.remedy("If the lag grows, look for an error that repeats in the producer's log. A standalone exporter with collectors.txnlog names that producer, and pages for it. " +
+		"Otherwise take the latest producer ID from the first command, and find its transactional ID with the second:")
+	tool := r.tool("kafka-transactions.sh")
+	f.Commands = []string{fmt.Sprintf("%s describe-producers %s --partition %d", tool, option("--topic", f.Topic), first), tool + " list"}
+	f.Runbook = runbookOf(condition.Aborting)
+	return true
+}
+
 // adviseAhead offers the resets that suit the causes that are still possible. The reset that skips
 // records comes last.
 func (r *reporter) adviseAhead(f *Group) {
-	reset := r.groupsTool(f, "--reset-offsets")
+	const repeats = "The group then processes again whatever it has already read there."
+	numbers := make([]int32, len(f.Partitions))
+	for i, p := range f.Partitions {
+		numbers[i] = p.Partition
+	}
+	reset := r.resetOf(f.Group, f.Topic, numbers...)
 	if f.cause != nil && f.cause.Hint != "" {
 		f.meaning("%s", f.cause.Hint)
-		f.remedy("Stop the members, and reset the group to the start of the new topic. Replace --dry-run with --execute:")
+		if len(f.Partitions) < len(f.topic.Partitions) {
+			f.meaning("The command names only the partitions that are ahead. Add any other whose committed offset dates from the old topic, or the group skips its first records.")
+		}
+		f.remedy("Stop the members, and reset these partitions to the start of the new topic. %s Replace --dry-run with --execute:", repeats)
 		f.Commands = []string{reset + " --to-earliest --dry-run"}
 		return
 	}
 	f.meaning("Possible causes are an unclean leader election, a re-created topic, and offsets copied from another cluster.")
-	f.remedy("Find the cause first. For copied offsets, reset the group with --to-datetime to a time before the copy.")
-	f.remedy("After a re-creation, the first command reads the topic from its start. After an unclean election, the second one continues at the end: " +
-		"it skips every record that the group has not read. Stop the members, and replace --dry-run with --execute:")
+	f.remedy("Find the cause first. For copied offsets, accept some duplicates, and reset these partitions with --to-datetime to a time before the copy.")
+	f.remedy("After a re-creation, the first command reads these partitions from their start. %s After an unclean election, the second one continues at the end: "+
+		"it skips every record that the group has not read. Stop the members, and replace --dry-run with --execute:", repeats)
 	f.Commands = []string{reset + " --to-earliest --dry-run", reset + " --to-latest --dry-run"}
-}
-
-// groupsTool returns the command of Kafka's tool for an entry.
-func (r *reporter) groupsTool(f *Group, action string) string {
-	return fmt.Sprintf("%s %s %s %s", r.toolFor(f.Type), action, option("--group", f.Group), topicOption(f.Type, f.Topic))
 }
 
 // topicOption names a topic, or a partition as TOPIC:NUMBER, to the tool for a type of group.
@@ -136,6 +184,11 @@ func (f *Group) waited() time.Duration {
 	return f.longest(func(p *GroupPartition) float64 { return p.UnmovedSeconds })
 }
 
+// idleFor is waited without the time in which the member worked off a backlog on another partition.
+func (f *Group) idleFor() time.Duration {
+	return f.longest(func(p *GroupPartition) float64 { return p.idleFor.Seconds() })
+}
+
 func (r *reporter) explainStopped(f *Group, who, where string) {
 	behind, _ := f.unread()
 	f.Headline = fmt.Sprintf("%s on %s is stopped: %s to read and no commit for %s", who, where, lagOf(behind, "offset"), span(f.waited()))
@@ -144,8 +197,8 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 	step := condition.CheckApplication
 	timing := r.describeLimit(f)
 	if page := r.alertOn(condition.Stopped, f.subject()); page != nil {
-		step = page.Step
-		if r.Unending { // nothing fires for a single diagnosis
+		step = r.stepForStop(page)
+		if r.Unending && !page.MayBeFiring() { // nothing fires for a single diagnosis
 			timing += " The page is " + newAlert(page).When() + "."
 		}
 	}
@@ -169,11 +222,33 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 	}
 }
 
+// mayCommitRarely precedes the step for a stopped group whose usual wait is unknown.
+const mayCommitRarely = "The group's usual wait is not known yet, and a healthy sink that commits rarely looks the same. " +
+	"If it commits only every few minutes, add it to groups.commit_intervals, and leave it running. Otherwise:"
+
+// stepForStop returns the step of an alert on a stop, with what only a report must add. A report shows the
+// stop long before the alert is due, and a single diagnosis reads outcomes after its alerts are written.
+func (r *reporter) stepForStop(a *alert.Alert) string {
+	step := a.WholeStep()
+	if transaction := r.lostMarkers[a.RelatedID]; transaction != "" && !r.Unending {
+		step = advice.BeforeRestart(transaction) + " " + condition.CheckApplication
+	}
+	if r.stillLearning(a) && r.lostMarkers[a.RelatedID] == "" {
+		step = mayCommitRarely + " " + step
+	}
+	return step
+}
+
+// stillLearning reports whether an alert on a stop waits, because the group's usual wait is unknown.
+func (r *reporter) stillLearning(a *alert.Alert) bool {
+	c := r.judged.Find(a.Kind, a.Subject)
+	return a.State != alert.Due && c != nil && c.Delays.Has(delay.Learning)
+}
+
 // explainUnassigned describes a topic that none of the group's members reads. Kafka does not show why,
 // so no command deletes the offsets.
 func (r *reporter) explainUnassigned(f *Group, who, where string) {
-	behind, _ := f.unread()
-	f.Headline = fmt.Sprintf("%s has no member on %s: its committed offsets there are %s behind", who, where, lagOf(behind, "offset"))
+	f.Headline = fmt.Sprintf("%s has no member on %s: its committed offsets there are %s behind", who, where, lagOf(f.readable(), "offset"))
 	f.meaning("No member of the group is assigned this topic. Its listener may have died, or a deployment may have changed the subscription.")
 	if f.waited() >= r.StillAfter {
 		f.meaning("Records have waited for at least %s. %s", span(f.waited()), r.describeLimit(f))
@@ -294,6 +369,7 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 	if slices.ContainsFunc(f.topic.Partitions, func(row lag.GroupPartitionView) bool { return row.Checking && !row.RecordSeen }) {
 		f.meaning("%s", delay.Checking.Why)
 		f.remedy("%s", r.watchLonger())
+		r.explainAborted(f)
 		return
 	}
 	f.meaning("%s", r.describeLimit(f))
@@ -324,7 +400,7 @@ func (r *reporter) explainCommitInside(f *Group) int {
 		transaction = "a transaction"
 	}
 	f.meaning("Its offsets for %s are pending: %s blocks %s, which stores them. Members that require stable offsets cannot start until the transaction ends.", enumerate(inside), transaction, partition)
-	f.remedy("Follow the advice for the transaction that blocks %s. Check the members only if the group is still stuck afterwards.", partition)
+	f.remedy("%s Check the members only if the group is still stuck afterwards.", r.stepForPending(f))
 	f.Runbook = pendingRunbook
 	return len(inside)
 }
@@ -336,13 +412,14 @@ func (r *reporter) explainConsuming(f *Group, who, where string) {
 	if f.LagSeconds != nil {
 		behind += fmt.Sprintf(", its next record %s old", span(time.Duration(*f.LagSeconds*float64(time.Second))))
 	}
+	idle := f.part(func(p GroupPartition) bool { return p.idleFor >= r.StillAfter })
 	switch {
-	case f.waited() >= r.StillAfter:
-		f.Headline = fmt.Sprintf("%s on %s has not committed for %s: %s", who, where, span(f.waited()), behind)
+	case idle != nil && len(idle.Partitions) == len(f.Partitions):
+		f.Headline = fmt.Sprintf("%s on %s has not committed for %s: %s", who, where, span(f.idleFor()), behind)
 		f.meaning("It does not count as stopped yet. %s", r.describeLimit(f))
-		if slices.ContainsFunc(f.topic.Partitions, func(row lag.GroupPartitionView) bool { return row.BusyFor > 0 }) {
-			f.meaning("The time in which its member worked off a backlog on another partition does not count.")
-		}
+	case idle != nil:
+		f.Headline = fmt.Sprintf("%s on %s is %s: %s", who, where, f.Kind, behind)
+		f.meaning("Records have waited for %s on %s. That does not count as a stop yet. %s", span(idle.idleFor()), idle.names(), r.describeLimit(f))
 	case f.Kind == KindSlow:
 		f.Headline = fmt.Sprintf("%s on %s is slow: %s", who, where, behind)
 		f.meaning("The group commits, and no transaction blocks these records.")
@@ -386,8 +463,41 @@ func (r *reporter) explainPending(f *Group) {
 	case r.topics[offsetsTopic] != nil:
 		f.meaning("The group's offsets are stored in %s.", partition)
 	}
-	f.remedy("Follow the advice for the transaction that blocks %s.", partition)
+	f.remedy("%s", r.stepForPending(f))
 	f.Runbook = pendingRunbook
+	if transaction == "" {
+		f.remedy("To identify it, list the transactions, and describe each Ongoing one with --transactional-id. It is as old as this wait, and its partitions include %s:", offsetsTopic)
+		f.Commands = []string{r.tool("kafka-transactions.sh") + " list"}
+	}
+}
+
+// stepForPending points at the transaction that has an entry's offsets. A sidecar does not watch
+// __consumer_offsets, so it knows that transaction by its name or not at all.
+func (r *reporter) stepForPending(f *Group) string {
+	partition, blocker := r.offsetsBlocker(f.Group)
+	holder := r.holderOfOffsets(f)
+	if blocker != "" && (holder == "" || holder == r.partition(offsetsTopic, r.offsetsPartitionOf(f.Group)).Blocker.TransactionalID) {
+		return "Follow the advice for the transaction that blocks " + partition + "."
+	}
+	if holder != "" {
+		return "Follow the advice for the transaction " + name(holder) + ", which probably has these offsets."
+	}
+	return advice.FindHolder
+}
+
+// holderOfOffsets returns the transactional ID to which the alerts attribute an entry's pending offsets, or "".
+func (r *reporter) holderOfOffsets(f *Group) string {
+	for _, p := range f.Partitions {
+		subject := condition.OfPartition(f.Topic, p.Partition)
+		subject.Group = f.Group
+		if a := r.alertOn(condition.PendingCommit, subject); a != nil && a.RelatedID != "" {
+			return a.RelatedID
+		}
+	}
+	if page := r.alertOn(condition.Stopped, f.subject()); page != nil {
+		return page.RelatedID
+	}
+	return ""
 }
 
 // watchLonger returns the advice for a state that more sweeps will settle.

@@ -100,6 +100,9 @@ type GroupPartition struct {
 
 	// Owner is the member that is assigned the partition.
 	Owner *Owner `json:"owner,omitempty"`
+
+	idleFor     time.Duration // UnmovedSeconds without the time in which its member worked off another backlog
+	onlyAborted bool
 }
 
 // Owner is a member of a group.
@@ -247,6 +250,8 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 		return KindUndetermined
 	case state == lag.StateConsuming && r.isSlow(g, t, row, p):
 		return KindSlow
+	case state == lag.StateCaughtUp && row.OnlyAborted:
+		return KindEndMarkers
 	case state == lag.StateCaughtUp && behind > 0 && !p.Below && !g.CommitsLastRecord:
 		return KindEndMarkers
 	}
@@ -316,7 +321,7 @@ func (r *reporter) indexBlocked(g *lag.GroupView) {
 func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartitionView) {
 	p := GroupPartition{
 		Partition: row.Partition, Committed: pointer(row.Committed), LSOLag: pointer(row.LSOLag), HWMLag: pointer(row.HWMLag),
-		Readable: pointer(row.Readable), UnmovedSeconds: row.WaitingFor.Seconds(),
+		Readable: pointer(row.Readable), UnmovedSeconds: row.WaitingFor.Seconds(), idleFor: row.IdleFor(), onlyAborted: row.OnlyAborted,
 	}
 	if f.Kind == KindUnassigned {
 		p.UnmovedSeconds += row.UnassignedFor.Seconds()
@@ -471,6 +476,28 @@ func (f *Group) unread() (behind *lag.Count, end string) {
 		return f.HWMLag, "the high watermark"
 	}
 	return f.LSOLag, "the last stable offset"
+}
+
+// readable returns that lag without the markers and aborted records that fetches have found in it.
+func (f *Group) readable() *lag.Count {
+	if f.uncommitted {
+		return f.HWMLag
+	}
+	total := new(lag.Count)
+	for i := range f.Partitions {
+		total = sum(total, cmp.Or(f.Partitions[i].Readable, f.Partitions[i].LSOLag))
+	}
+	return total
+}
+
+// part returns the entry with only some of its partitions, for their names and times. It returns nil if none
+// is wanted.
+func (f *Group) part(wanted func(GroupPartition) bool) *Group {
+	if !slices.ContainsFunc(f.Partitions, wanted) {
+		return nil
+	}
+	others := func(p GroupPartition) bool { return !wanted(p) }
+	return &Group{Group: f.Group, Topic: f.Topic, Partitions: slices.DeleteFunc(slices.Clone(f.Partitions), others)}
 }
 
 // subject returns the subject of the conditions on the entry's group and topic.

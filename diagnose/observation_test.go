@@ -162,8 +162,8 @@ func TestReportsClaimOnlyWhatWasSeen(t *testing.T) {
 		"three brokers can":                             {scene: withoutStateTopic(3), avoids: []string{replicationFactor}},
 		"a new exporter does not deny its predecessor's page": {
 			scene:  stopped(func(*lag.View) {}).about(ofExporter),
-			says:   []string{"KafkaGroupStopped, due in 5 m, but may already be firing", "The page is due in 5 m, but may already be firing."},
-			avoids: []string{"No page is due"},
+			says:   []string{"KafkaGroupStopped, due in 5 m:", "An alert that is not due here may already be firing"},
+			avoids: []string{"No page is due", "The page is due"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) { checkWords(t, remoteText(t, c.scene.watch().Report()), c.says, c.avoids) })
@@ -185,7 +185,11 @@ func TestAnExporterThatSawTheStopBeginKnowsWhetherItPages(t *testing.T) {
 			v.Groups[0].Duty, v.Groups[0].Familiarity = lag.DutyExpected, lag.Learned
 			w.See(v)
 		}
-		return w.Report().Alerts[0].When()
+		page := w.Report().Alerts[0]
+		if page.MayBeFiring {
+			return page.When() + ", but may already be firing"
+		}
+		return page.When()
 	}
 	if got := see(sweep{0, 0, consuming}, sweep{30, 0, consuming}, sweep{32, 2, stopped}); got != "due in 4 m" {
 		t.Errorf("the first stop is %s", got)

@@ -202,6 +202,10 @@ type reporter struct {
 	blocked map[condition.Subject][]string
 	// consumed holds the partitions of the selected groups, once they were needed.
 	consumed map[condition.Subject]bool
+	// relatedIDs holds the transactional IDs to which the selected groups' alerts refer, once they were needed.
+	relatedIDs map[string]bool
+	// lostMarkers names a transaction that has lost a marker, by its ID and by its application.
+	lostMarkers map[string]string
 	// alerting holds the selection's alerts that have not ended, most urgent first.
 	alerting []*alert.Alert
 	// open holds all alerts that have not ended, once they were needed.

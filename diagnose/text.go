@@ -37,7 +37,6 @@ func (r *Report) JSON(w io.Writer) error {
 func (r *Report) Text(w io.Writer, colours bool) error {
 	t := &text{colours: colours}
 	t.status(r)
-	t.alerts(r)
 	if fault := r.fault(); fault != nil {
 		t.section(red, "KAFKA")
 		t.problem(problem{fault.entry()}, r.At)
@@ -47,6 +46,7 @@ func (r *Report) Text(w io.Writer, colours bool) error {
 	t.unconfirmed(r)
 	t.missingACLs(r)
 	t.remarks(r)
+	t.alerts(r)
 	t.forecasts(r)
 	t.audit(r)
 	_, err := io.WriteString(w, t.String())

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -128,10 +129,12 @@ type transactionKey struct {
 func (r *reporter) transactions() {
 	indexes := make(map[transactionKey]int)
 	list := r.report.Transactions
+	r.lostMarkers = make(map[string]string)
 	for i := range r.view.Topics {
 		topic := &r.view.Topics[i]
 		for j := range topic.Partitions {
 			for _, p := range r.withHangs(r.withBlocker(topic.Name, &topic.Partitions[j])) {
+				r.noteLostMarker(topic.Name, p)
 				if !r.wants(topic.Name, p) {
 					continue
 				}
@@ -160,6 +163,14 @@ func (r *reporter) transactions() {
 	}
 }
 
+// noteLostMarker adds a partition's blocker to lostMarkers. A restart endangers it even if it is not selected.
+func (r *reporter) noteLostMarker(topic string, p *lag.PartitionView) {
+	if id := p.Blocker.TransactionalID; id != "" && r.lostMarker(p.Blocker) {
+		transaction := fmt.Sprintf("the transaction %s on %s-%d", name(id), name(topic), p.Number)
+		r.lostMarkers[id], r.lostMarkers[cmp.Or(identity.Of(p.Application, id), id)] = transaction, transaction
+	}
+}
+
 // wants reports whether a partition is selected and is, or may be, held for too long.
 func (r *reporter) wants(topic string, p *lag.PartitionView) bool {
 	unexamined := r.evidence[p.Blocker].Reason == lag.OutcomeStoppedEarly
@@ -171,7 +182,10 @@ func (r *reporter) about(topic string, p *lag.PartitionView) bool {
 	if id := p.Blocker.TransactionalID; id != "" && !selected(r.TransactionalIDs, id) {
 		return false
 	}
-	return r.storesSelectedOffsets(topic, p.Number) || (selected(r.Topics, topic) && (len(r.Groups) == 0 || r.reads(topic, p.Number)))
+	if r.storesSelectedOffsets(topic, p.Number) || r.ofSelectedGroup(p.Blocker.TransactionalID) {
+		return true
+	}
+	return selected(r.Topics, topic) && (len(r.Groups) == 0 || r.reads(topic, p.Number))
 }
 
 // reads reports whether a selected group has a committed offset on a partition.

@@ -33,7 +33,8 @@ func TestThePageHasWordsForIdentifiers(t *testing.T) {
 func TestThePageSaysWhyAnAlertIsPostponed(t *testing.T) {
 	s := statusOf(aView())
 	s.Report().Alerts = []diagnose.Alert{{Name: "KafkaGroupStopped", Group: "billing", State: "superseded", MayBeFiring: true, DelayReason: "Kafka is down."}}
-	checkPageSays(t, s, "/", "KafkaGroupStopped, postponed, but may already be firing. Kafka is down.")
+	checkPageSays(t, s, "/", "KafkaGroupStopped, postponed. Kafka is down.")
+	checkPageSays(t, s, "/", "An alert that is not due here may already be firing")
 }
 
 func TestTheGroupsPageSaysWhenARareCommitIsLate(t *testing.T) {

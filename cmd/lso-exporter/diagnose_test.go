@@ -266,8 +266,8 @@ func TestDiagnoseTransactionMarker(t *testing.T) {
 		s.begin(cl, "orders", 0, 10)
 		s.end(cl, kgo.TryCommit)
 		s.commit("billing", "orders", 0, 10)
-		d := s.awaitDiagnosis("transaction markers or aborted records")
-		d.mustSay(t, 0, `^Group billing on orders-0 has read everything: its lag of 1 offset is transaction markers or aborted records$`)
+		d := s.awaitDiagnosis("transaction markers")
+		d.mustSay(t, 0, `^Group billing on orders-0 has read everything: its lag of 1 offset is transaction markers$`)
 	})
 }
 

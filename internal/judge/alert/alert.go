@@ -107,7 +107,16 @@ type Text struct {
 	Waiting string
 	// Deadline is when records can be lost. It is zero if that is unknown or far away.
 	Deadline time.Time
+	// RelatedID is the transactional ID to which an alert on a group refers, because it may be the group's own
+	// producer. The group's report includes that transaction.
+	RelatedID string
+
+	// longStep is the step that Step has replaced, because it did not fit into a label.
+	longStep string
 }
+
+// WholeStep returns the step for a report, which has no limit on its length.
+func (t Text) WholeStep() string { return cmp.Or(t.longStep, t.Step) }
 
 // WholeDetail returns the detail with the applications that wait.
 func (t Text) WholeDetail() string { return sentences(t.Detail, t.Waiting) }

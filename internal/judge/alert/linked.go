@@ -22,11 +22,7 @@ func (w *writer) producerOf(stop *condition.Condition) string {
 	if stop.Kind.Alert != condition.Stopped.Alert {
 		return ""
 	}
-	g := groupOf(w.view, stop.Group)
-	if g == nil {
-		return ""
-	}
-	for _, stall := range w.relatedTo(g) {
+	for _, stall := range w.relatedTo(groupOf(w.view, stop.Group)) {
 		cause := stall.Cause
 		if cause.Verdict.NeedsRepair() || cause.Application == identity.Unnamed {
 			continue

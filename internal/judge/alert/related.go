@@ -22,6 +22,29 @@ type relatedStall struct {
 // spans reports whether the transaction has been open throughout a stop, which rules out a working application.
 func (s relatedStall) spans(stop *condition.Condition) bool { return s.For >= stop.For }
 
+// A link is why a transaction may have a group's pending offsets, from the weakest to the strongest. A
+// partition of __consumer_offsets stores many groups and shows only its oldest transaction, so it is no proof.
+type link int
+
+const (
+	bySimilarName link = iota
+	byPartition
+	byEqualName
+	byNameAndPartition
+)
+
+func (s relatedStall) link() link {
+	switch {
+	case s.holdsOffsets && s.likeness != identity.Unrelated:
+		return byNameAndPartition
+	case s.likeness == identity.Equal:
+		return byEqualName
+	case s.holdsOffsets:
+		return byPartition
+	}
+	return bySimilarName
+}
+
 // relations finds the related stalls of each group once per view. An incident can stop hundreds of groups
 // and stall thousands of partitions, so no group is compared with every stall.
 type relations struct {
@@ -32,8 +55,11 @@ type relations struct {
 	found       map[string][]relatedStall // by group
 }
 
-// relatedTo returns a group's related stalls, in the order of the conditions.
+// relatedTo returns a group's related stalls, in the order of the conditions. The group may be nil.
 func (w *writer) relatedTo(g *lag.GroupView) []relatedStall {
+	if g == nil {
+		return nil
+	}
 	if w.relations == nil { // a healthy view needs none
 		w.relations = w.indexStalls()
 	}
@@ -50,7 +76,7 @@ func (w *writer) relatedTo(g *lag.GroupView) []relatedStall {
 func (w *writer) indexStalls() *relations {
 	type facts struct {
 		condition.Cause
-		holds bool
+		holds, lostMarker bool
 	}
 	r := &relations{onOffsetsOf: make(map[string]int), found: make(map[string][]relatedStall)}
 	oldest := make(map[facts]time.Duration)
@@ -63,7 +89,7 @@ func (w *writer) indexStalls() *relations {
 			r.addOnOffsets(c, w.blocker(c.Subject))
 			continue
 		}
-		shown := facts{c.Cause, c.Holds()}
+		shown := facts{c.Cause, c.Holds(), w.lostMarker(c)}
 		if age, seen := oldest[shown]; !seen || c.For > age {
 			oldest[shown] = c.For
 			r.add(c)
@@ -128,4 +154,35 @@ func (w *writer) ownTransaction(g *lag.GroupView, stop *condition.Condition) (ow
 		}
 	}
 	return own
+}
+
+// holderOfOffsets returns the stall of the open transaction that most likely has a group's pending offsets, or
+// nil.
+func (w *writer) holderOfOffsets(g *lag.GroupView, wait *condition.Condition) *condition.Condition {
+	var best relatedStall
+	for _, stall := range w.relatedTo(g) {
+		if stall.Cause.Deadline.IsZero() || !stall.spans(wait) {
+			continue
+		}
+		if best.Condition == nil || stall.link() > best.link() {
+			best = stall
+		}
+	}
+	return best.Condition
+}
+
+// endangeredByRestart returns a related stall whose records have lost their marker, or nil. The next marker of
+// their producer decides them, so their age does not matter.
+func (w *writer) endangeredByRestart(g *lag.GroupView) *condition.Condition {
+	for _, stall := range w.relatedTo(g) {
+		if w.lostMarker(stall.Condition) {
+			return stall.Condition
+		}
+	}
+	return nil
+}
+
+// lostMarker reports whether some open records of a stall have missed their marker, or appear to.
+func (w *writer) lostMarker(stall *condition.Condition) bool {
+	return stall.Cause.Verdict.NeedsRepair() || w.endsCommitted(stall.Subject)
 }

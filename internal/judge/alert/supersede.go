@@ -55,7 +55,7 @@ func (t *Tracker) supersede(alerts []Alert) {
 			continue
 		}
 		specific := due[Key{others[at].Alert, a.Subject}]
-		a.Step, a.Command = specific.Step, specific.Command
+		a.Step, a.longStep, a.Command = specific.Step, specific.longStep, specific.Command
 		// The rules can withhold a page by a remembered limit. If they send it, Alertmanager inhibits the ticket.
 		lastResort := a.Kind == condition.MayBeStopped && a.Unlearned == "" && condition.AsksForLimit(specific.Unlearned)
 		if !t.was(a.Key, Due) && !lastResort {

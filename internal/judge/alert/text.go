@@ -59,6 +59,10 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		w.writeStop(&t, c)
 	case condition.MayBeStopped:
 		w.writeDoubt(&t, c)
+	case condition.PendingCommit:
+		t.relate(w.holderOfOffsets(groupOf(w.view, c.Group), c))
+	case condition.Lost, condition.Ahead, condition.Skipped: // a reset of their offsets needs a restart
+		w.warnOfRestart(&t, groupOf(w.view, c.Group))
 	case condition.RetentionNear, condition.RetentionImminent:
 		w.writeRetention(&t, c)
 	}
@@ -77,10 +81,10 @@ func (w *writer) shorten(t *Text, s condition.Subject) {
 	if t.fits() {
 		return
 	}
-	step := t.Step
+	t.longStep = t.Step
 	t.Step = "Read the detail of this alert first."
 	if t.fits() {
-		t.Detail = sentences(step, t.Detail)
+		t.Detail = sentences(t.longStep, t.Detail)
 		return
 	}
 	t.Step = "Read the report before you restart or abort anything. It has the next step and its command."

@@ -100,8 +100,31 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 		w.writeObstacle(t, c, stall)
 		return
 	}
-	var wrong string
-	cause := w.causeOfStop(g, c)
+	held := w.heldOffsetsOf(g, c)
+	if held >= someHeld && c.Producer == "" { // a producer whose transactions keep failing explains more
+		w.writeHeld(t, g, c, held)
+		w.warnOfRestart(t, g)
+		return
+	}
+	mayRestart := held == noneHeld && w.endangeredByRestart(g) == nil
+	wrong := writeCause(t, c, w.causeOfStop(g, c), mayRestart)
+	wrong += w.addDeadline(t, g, c)
+	t.Title = title(c.Subject, wrong, w.podAtFault(c.Rows)...)
+	if held == othersHeld {
+		t.Title = title(c.Subject, wrong)
+		t.Step = sentences(heldElsewhere, t.Step)
+	}
+	w.warnOfRestart(t, g)
+}
+
+// writeCause writes the step for the cause of a stop, and returns the words for its title.
+func writeCause(t *Text, c *condition.Condition, cause stopCause, mayRestart bool) (wrong string) {
+	restart := func(words string) string {
+		if mayRestart {
+			return words
+		}
+		return ""
+	}
 	switch at := position(c.Rows[0]); cause {
 	case unexplained:
 		wrong, t.Step = c.Kind.Summary, condition.CheckApplication
@@ -110,19 +133,19 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 		t.Detail = strings.TrimSpace(strings.TrimPrefix(t.Detail, c.Hint))
 	case gone:
 		wrong = "has stopped: it has no members"
-		t.Step = "The application may have exited, or it may hang. Find out why, and start it again. " + ifRetired
+		t.Step = "The application may have exited, or it may hang. Find out why" + restart(", and start it again") + ". " + ifRetired
 	case silent:
 		wrong = "has stopped committing"
 		t.Step = "Check whether the job runs and completes its checkpoints. " + ifRetired
 	case unassigned:
 		wrong = "has stopped: no member is assigned its partitions"
-		t.Step = "A listener may hang or have died, or the subscription may have changed. Check the application's log, and take a thread dump before you restart it."
+		t.Step = "A listener may hang or have died, or the subscription may have changed. Check the application's log" + restart(", and take a thread dump before you restart it") + "."
 	case rebalancing:
 		wrong = "has stopped: it is rebalancing"
 		t.Step = "A busy member may be holding up the rebalance until its max.poll.interval.ms ends. Look for a member that does not poll, or for members that keep joining."
 	case frozen:
 		wrong = "has stopped: its consumer does not commit"
-		t.Step = "It may be frozen or keep failing. Look in the consumer's log for an error that repeats at " + at + ". If there is none, take a thread dump and restart it."
+		t.Step = "It may be frozen or keep failing. Look in the consumer's log for an error that repeats at " + at + "." + restart(" If there is none, take a thread dump and restart it.")
 	case stuckOnRecord:
 		wrong = "has stopped on some partitions, and may be stuck on a record"
 		t.Step = "Its consumer keeps up elsewhere. Look in its log for an error at " + at + ", or for a paused partition. Skipping the record loses it; the runbook shows how."
@@ -138,8 +161,7 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 			t.Step = sentences(warning, t.Step)
 		}
 	}
-	wrong += w.addDeadline(t, g, c)
-	t.Title = title(c.Subject, wrong, w.podAtFault(c.Rows)...)
+	return wrong
 }
 
 // writeDoubt gives the ticket on a topic without a member its own title and step.
@@ -151,28 +173,22 @@ func (w *writer) writeDoubt(t *Text, c *condition.Condition) {
 	}
 }
 
-func (w *writer) writeObstacle(t *Text, stop, stall *condition.Condition) {
-	wrong, step := "is "+string(stall.Cause.Verdict), "Follow the report's advice for that transaction."
-	if stall.Cause.Verdict == lag.Completing {
-		wrong, step = "lacks its marker", w.markerStep(stall)
-	}
-	t.Title = title(stop.Subject, "has stopped, and a transaction"+of(stall.Cause)+" "+wrong+" on "+place(stall.Subject))
-	t.Step = sentences(step, "The group may be waiting for that transaction, which its producer cannot end.")
-	t.Detail = sentences(stall.Detail, t.Detail)
-}
-
 // addDeadline adds the nearest deadline of a stopped group to a text, and returns its part of the title.
 func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition) string {
-	if own := w.ownTransaction(g, c); own != nil {
-		t.Deadline = own.Cause.Deadline
-		t.Step = sentences(advice.IfTwoPhase(own.Cause.TransactionalID, advice.RestoreFirst), t.Step)
-		t.Detail = sentences(t.Detail, fmt.Sprintf("The transaction %s is open on %s, and times out at %s. It may be this application's.",
-			own.Cause.Name(), place(own.Subject), own.Cause.Deadline.UTC().Format("15:04 MST")), describeWaiting("groups", w.blocked[own.Topic]))
-		if w.deadlineIsNear(own.Cause) {
-			return ", and an open transaction " + w.timesOut(own.Cause)
-		}
-		return ""
+	own := w.ownTransaction(g, c)
+	if own == nil {
+		w.warnOfLaterTransaction(t, g)
+		return w.addRetention(t, c)
 	}
+	t.Step = sentences(advice.IfTwoPhase(own.Cause.TransactionalID, advice.RestoreFirst), t.Step)
+	if timeout := w.addTimeout(t, own); timeout != "" {
+		return ", and an open transaction " + timeout
+	}
+	return ""
+}
+
+// addRetention is addDeadline for a group without a transaction.
+func (w *writer) addRetention(t *Text, c *condition.Condition) string {
 	f := w.conditions.Forecasts.Of(c.Group, c.Topic)
 	if f == nil {
 		return ""
@@ -230,5 +246,6 @@ func (w *writer) writeRetention(t *Text, c *condition.Condition) {
 	t.Step = "Increase " + string(d.Limit) + " of the topic, then find out why the group is behind."
 	if d.Limit == forecast.OffsetExpiry {
 		t.Step = "Start a consumer of the group, or note its committed offsets, which the report lists."
+		w.warnOfRestart(t, groupOf(w.view, c.Group))
 	}
 }

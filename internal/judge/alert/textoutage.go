@@ -171,7 +171,11 @@ func describeService(outages *outage.Set) string {
 
 // describeOtherFaults returns what may explain a failure that no fault is known to cause. Kafka does not
 // show every partition that an application writes to.
-func describeOtherFaults(outages *outage.Set) (text string) {
+func (w *writer) describeOtherFaults() (text string) {
+	if w.otherFaults != "" {
+		return w.otherFaults
+	}
+	outages := &w.view.Outages
 	proven := slices.DeleteFunc(slices.Clone(outages.Impaired()), func(i *outage.Impairment) bool { return !i.Availability.Proven() })
 	if len(proven) > 0 {
 		text = sentences("If it writes to one of these partitions, restore the brokers first.", describeImpairments(proven))
@@ -179,6 +183,7 @@ func describeOtherFaults(outages *outage.Set) (text string) {
 	if len(proven) < len(outages.Impaired()) {
 		text = sentences(text, "Check Kafka too: "+describeBrokers(outages)+".")
 	}
+	w.otherFaults = text
 	return text
 }
 
@@ -193,7 +198,7 @@ func (w *writer) nameKafka(t *Text, a *Alert, c *condition.Condition) {
 		t.Detail = sentences(describeService(outages)+" now: "+describeBrokers(outages)+".", t.Detail)
 	case len(outages.Impaired()) > 0:
 		if c.Kind.Alert == condition.Stopped.Alert || c.Kind == condition.Stalled || c.Kind == condition.NearTimeout || c.Kind == condition.NotCommitting {
-			t.Detail = sentences(describeOtherFaults(outages), t.Detail)
+			t.Detail = sentences(w.describeOtherFaults(), t.Detail)
 		}
 	case c.Interrupted:
 		t.Detail = sentences("Kafka had a fault meanwhile, and has recovered.", t.Detail)

@@ -111,10 +111,16 @@ func (w *writer) writeOverdue(t *Text, c *condition.Condition) {
 	t.Step = sentences(advice.IfTwoPhase(c.Cause.TransactionalID, t.Step), "Check the replicas of __transaction_state and the coordinator's log.")
 }
 
-// warnOfCommitted replaces the step if a live transaction will also end the records of a committed
+// endsCommitted reports whether the transaction that holds a partition will also end the records of a committed
 // transaction.
+func (w *writer) endsCommitted(s condition.Subject) bool {
+	b := w.blocker(s)
+	return b != nil && b.Evidence != nil && (b.Evidence.Committed || b.Evidence.Suspect)
+}
+
+// warnOfCommitted replaces the step for such a live transaction.
 func (w *writer) warnOfCommitted(t *Text, c *condition.Condition) {
-	if b := w.blocker(c.Subject); b != nil && b.Evidence != nil && (b.Evidence.Committed || b.Evidence.Suspect) {
+	if w.endsCommitted(c.Subject) {
 		t.Step = advice.SaveCommitted + " " + reportSaves
 	}
 }

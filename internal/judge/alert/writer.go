@@ -43,6 +43,8 @@ type writer struct {
 	blocked   map[string][]string // the groups that wait, by topic
 	relations *relations          // nil until relatedTo needs it
 	written   map[string]bool     // the topics that this sidecar's application writes to
+	// otherFaults keeps the result of describeOtherFaults, which reads every impaired partition.
+	otherFaults string
 }
 
 func newWriter(view *lag.View, conditions *condition.Set, o *Options) *writer {

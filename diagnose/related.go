@@ -1,0 +1,70 @@
+package diagnose
+
+import (
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// This file finds the producers that belong into a report on some groups or topics.
+
+// ofSelectedGroup reports whether an alert on a selected group refers to a transactional ID. That is usually
+// the group's own producer, which writes to other topics than the group reads.
+func (r *reporter) ofSelectedGroup(id string) bool {
+	if len(r.Groups) == 0 || id == "" {
+		return false
+	}
+	if r.relatedIDs == nil {
+		r.relatedIDs = make(map[string]bool)
+		for i := range r.decided.All {
+			if a := &r.decided.All[i]; a.State != alert.Ended && selected(r.Groups, a.Group) && selected(r.Topics, a.Topic) {
+				r.relatedIDs[a.RelatedID] = true
+			}
+		}
+	}
+	return r.relatedIDs[id]
+}
+
+// failsOnSelectedTopic reports whether an application has a condition of a kind, and writes to a topic of the
+// selection. Between two of its transactions, nothing else shows there.
+func (r *reporter) failsOnSelectedTopic(kind *condition.Kind, application string) bool {
+	if r.ofProducers() {
+		return false
+	}
+	if kind.Event && len(r.Groups) > 0 {
+		return false // a past timeout keeps nothing from a reader
+	}
+	lastHeld := func(p lag.PartitionView) bool { return p.Application == application }
+	if c := r.judged.Find(kind, condition.Subject{Application: application}); c != nil && c.Cause.TransactionalID != "" {
+		// Unnamed producers share an application, but are unrelated.
+		lastHeld = func(p lag.PartitionView) bool {
+			return p.HolderName() == identity.Of(application, c.Cause.TransactionalID)
+		}
+	}
+	return slices.ContainsFunc(r.selectedTopics(), func(name string) bool {
+		topic := r.topics[name]
+		return r.judged.KeepsAbortingOn(application, name) || (topic != nil && slices.ContainsFunc(topic.Partitions, lastHeld))
+	})
+}
+
+// selectedTopics returns the selected topics. If groups are selected, it returns those that they read.
+func (r *reporter) selectedTopics() (topics []string) {
+	if len(r.Groups) == 0 {
+		return r.Topics
+	}
+	for i := range r.view.Groups {
+		g := &r.view.Groups[i]
+		if !selected(r.Groups, g.Name) {
+			continue
+		}
+		for t := range g.AllTopics {
+			if !t.Left && selected(r.Topics, t.Topic) {
+				topics = append(topics, t.Topic)
+			}
+		}
+	}
+	return topics
+}
