@@ -29,6 +29,7 @@ type Connector struct {
 	auth     *authenticator // nil without SASL
 	gate     gate
 	warned   sync.Map // the warnings already passed on
+	stages   sync.Map // the stage of the last connection, by address
 }
 
 // New returns a connector, or an error if a file is invalid. It opens no
@@ -187,8 +188,9 @@ func (c *Connector) revision() revision {
 type hook struct{ *Connector }
 
 // OnBrokerConnect implements kgo.HookBrokerConnect. err includes SASL failures.
-func (h hook) OnBrokerConnect(broker kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error) {
+func (h hook) OnBrokerConnect(broker kgo.BrokerMetadata, _ time.Duration, conn net.Conn, err error) {
 	address := net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port)))
+	h.stages.Store(address, stageOf(conn, err))
 	if err == nil {
 		h.gate.succeeded(address)
 		return
@@ -200,6 +202,6 @@ func (h hook) OnBrokerConnect(broker kgo.BrokerMetadata, _ time.Duration, _ net.
 	if h.auth != nil && errors.Is(err, kerr.SaslAuthenticationFailed) {
 		h.auth.invalidate()
 	}
-	// A plaintext connection cannot lock an account and may end for any reason.
+	// A plaintext connection cannot lock an account.
 	h.gate.failed(address, err, explained, h.revision(), h.tls != nil || h.auth != nil)
 }

@@ -167,7 +167,7 @@ func TestBrokersCertificate(t *testing.T) {
 	}
 }
 
-// A non-TLS port sends other data or closes the connection.
+// A non-TLS port sends other data or closes the connection. Only the data proves anything.
 func TestPortWithoutTLS(t *testing.T) {
 	for _, responses := range []string{"", "no TLS here"} {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -183,7 +183,8 @@ func TestPortWithoutTLS(t *testing.T) {
 		}()
 		err = connect(newConnector(t, Settings{TLS: &TLS{}}), listener.Addr().String())
 		var explained *Error
-		if !errors.As(err, &explained) || explained.Kind != KindTLS || !strings.HasSuffix(explained.Text, "connect to a TLS listener, or disable TLS") {
+		rejected := errors.As(err, &explained) && explained.Kind == KindTLS && strings.HasSuffix(explained.Text, "connect to a TLS listener, or disable TLS")
+		if err == nil || rejected != (responses != "") {
 			t.Errorf("a port that returns %q: %v", responses, err)
 		}
 		listener.Close()

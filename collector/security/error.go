@@ -20,16 +20,17 @@ type Error struct {
 	// Cause is the underlying error. It may be nil and is not shown.
 	Cause error
 
-	// transient marks a failure that a restarting peer also causes.
+	// transient marks a failure that a slow Kerberos KDC also causes.
 	transient bool
 }
 
 // Error implements error.
 func (e *Error) Error() string { return e.Text }
 
-// Rejected reports whether the credentials or the TLS settings are at fault. It is false for a connection
-// that was only closed during the TLS handshake, as a load balancer without a running broker does.
-func (e *Error) Rejected() bool { return e.Kind == KindAuthentication || !e.transient }
+// Rejected reports whether the credentials or the TLS settings are at fault.
+//
+// Deprecated: that holds for every Error, because a connection that was only closed gives none.
+func (e *Error) Rejected() bool { return true }
 
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }

@@ -3,17 +3,16 @@ package security
 import (
 	"cmp"
 	"errors"
-	"io"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // Explain turns the error of a request to a broker into an *Error if TLS or
-// authentication caused it. It returns other errors unchanged.
+// authentication caused it. It returns other errors unchanged. A connection that was only
+// closed proves neither; see [Connector.Hint].
 func (c *Connector) Explain(err error, address string) error {
 	if err == nil {
 		return nil
@@ -38,20 +37,14 @@ func (c *Connector) connectError(err error, address string) *Error {
 		return authError(err, "the listener at %s does not use SASL; connect to a SASL listener, or set kafka.sasl.mechanism to none", address)
 	case c.tls != nil:
 		return c.tls.clientCertificateError(err, address)
-	case errors.Is(err, io.EOF):
-		return tlsError(err, "%s closed the connection immediately and may require TLS; set kafka.tls.enabled, or connect to another listener", address)
 	}
 	return nil
 }
 
-// requestError explains a failed request on an open connection. A SASL listener
-// answers ApiVersions without authentication and disconnects at the next request.
+// requestError explains a failed request on an open connection.
 func (c *Connector) requestError(err error, address string) *Error {
 	if errors.Is(err, kerr.IllegalSaslState) {
 		return authError(err, "%s did not re-authenticate the SASL session; the next connection starts a new one", address)
-	}
-	if _, first := errors.AsType[*kgo.ErrFirstReadEOF](err); first && c.auth == nil {
-		return authError(err, "%s closed the connection at the first request and may require SASL; set kafka.sasl.mechanism, or connect to another listener", address)
 	}
 	return c.responseError(err, address)
 }

@@ -80,14 +80,14 @@ func TestGate(t *testing.T) {
 	}
 }
 
-// A broker that only closes connections may be restarting. Backoff starts only
+// A KDC that does not respond may be restarting. Backoff starts only
 // if this continues for a while.
-func TestGateToleratesBriefDisconnects(t *testing.T) {
+func TestGateToleratesBriefFailures(t *testing.T) {
 	h := newManualClock()
 	g := gate{now: h.now, closed: make(map[string]*closure)}
 	present := func() [sha256.Size]byte { return [sha256.Size]byte{} }
-	raw := errors.New("EOF")
-	fail := func() { g.failed("a:1", raw, transient(tlsError(raw, "a:1 closed the connection")), present(), true) }
+	raw := errors.New("timeout")
+	fail := func() { g.failed("a:1", raw, transient(authError(raw, "the KDC did not respond")), present(), true) }
 	for range 5 {
 		fail()
 		if err := g.check("a:1", present); err != nil {

@@ -7,12 +7,10 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/connect/ciphers"
@@ -117,18 +115,28 @@ func (c *tlsClient) clientCertificate() *x509.Certificate {
 	return nil
 }
 
-// clientCertificateError explains a connection that ended after the broker
+// clientCertificateError explains a TLS alert that the broker sent after it had
 // requested a client certificate. It returns nil for other errors.
 func (c *tlsClient) clientCertificateError(err error, address string) *Error {
-	if requested, _ := c.requested.Load(address); requested != true || !closedByPeer(err) && alert(err) == "" {
+	switch {
+	case !c.requestedCertificate(address), alert(err) == "":
 		return nil
+	case c.clientCertificate() == nil:
+		return tlsError(err, "%s requires a client certificate; %s", address, setCertificate)
 	}
-	e := tlsError(err, "%s requires a client certificate; set kafka.tls.cert_file and kafka.tls.key_file, or kafka.tls.keystore_file", address)
-	if c.clientCertificate() != nil {
-		e = tlsError(err, "%s rejected the client certificate %s; add its CA to the brokers' truststore", address, c.settings.certificateName())
-	}
-	e.transient = closedByPeer(err)
-	return e
+	return tlsError(err, "%s rejected the client certificate %s; %s", address, c.settings.certificateName(), trustCertificate)
+}
+
+// The fixes for a missing and a rejected client certificate.
+const (
+	setCertificate   = "set kafka.tls.cert_file and kafka.tls.key_file, or kafka.tls.keystore_file"
+	trustCertificate = "add its CA to the brokers' truststore"
+)
+
+// requestedCertificate reports whether an address requested a client certificate in its last handshake.
+func (c *tlsClient) requestedCertificate(address string) bool {
+	requested, _ := c.requested.Load(address)
+	return requested == true
 }
 
 // handshakeError explains a failed handshake with a broker or an HTTPS endpoint.
@@ -155,8 +163,6 @@ func handshakeError(err error, address, caSetting string, broker bool) error {
 		return tlsError(err, "the certificate of %s is not valid: %v; reissue it with digitalSignature", address, err)
 	case errors.As(err, &record):
 		return tlsError(err, "the listener at %s does not use TLS; connect to a TLS listener, or disable TLS", address)
-	case broker && closedByPeer(err):
-		return transient(tlsError(err, "%s closed the connection during the TLS handshake and may not use TLS; connect to a TLS listener, or disable TLS", address))
 	case alert(err) != "":
 		return tlsError(err, "%s rejected the TLS handshake (%s); enable TLS 1.3 there, or TLS 1.2 with an ECDHE cipher suite, and check kafka.tls.cipher_suites if it is set", address, alert(err))
 	}
@@ -188,10 +194,6 @@ func issuer(c *x509.Certificate) string {
 		return ""
 	}
 	return " (" + c.Issuer.String() + ")"
-}
-
-func closedByPeer(err error) bool {
-	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
 // alert returns the TLS alert that the peer sent, if any. crypto/tls exports no

@@ -53,10 +53,8 @@ func CheckCluster(got, want string) error {
 
 // Rejected returns the value of lag.Miss.Rejected for the error of a request.
 func Rejected(err error) bool {
-	if secured, ok := errors.AsType[*security.Error](err); ok {
-		return secured.Rejected()
-	}
-	return KindOfError(err) == lag.MissAuthentication
+	_, secured := errors.AsType[*security.Error](err)
+	return secured || KindOfError(err) == lag.MissAuthentication
 }
 
 // KindOfError classifies an error of Client.Request. It returns "" for nil.

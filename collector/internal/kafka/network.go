@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"net"
@@ -14,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/security"
+	"github.com/lso-exporter/lso-exporter/internal/connect/tunnel"
 )
 
 // fallbackTimeout limits a request whose context has no deadline.
@@ -28,6 +30,8 @@ type Network struct {
 	options   []kgo.Opt
 	connector *security.Connector
 	seeds     []int32
+	// served has the addresses that have returned metadata. A seed and a broker can share one.
+	served sync.Map
 
 	mu        sync.Mutex
 	closed    bool
@@ -101,18 +105,38 @@ func (n *Network) Request(ctx context.Context, broker int32, req kmsg.Request) (
 	trace.unreached.Store(e.unreached.Load())
 	resp, err := e.request(ctx, trace, req)
 	if err != nil {
-		// On an established connection, these two say nothing about TLS or SASL.
-		_, connecting := trace.Setup()
-		if cause := sentinel(err); connecting || req.Key() == kmsg.Metadata.Int16() || cause != ErrClosed && cause != ErrTooLarge {
-			err = n.connector.Explain(err, e.address)
-		}
-		return nil, explain(err, e.address, trace.Advice())
+		return nil, n.explainFailure(err, e.address, trace)
 	}
+	n.served.LoadOrStore(e.address, true)
 	e.unreached.Store(false)
 	if m, ok := req.(*kmsg.MetadataRequest); ok && (m.Topics == nil || trace.Discover) {
 		n.setBrokers(resp.(*kmsg.MetadataResponse).Brokers)
 	}
 	return resp, nil
+}
+
+// explainFailure returns the error of a request, with the cause and the fix as far as they are known.
+func (n *Network) explainFailure(err error, address string, trace *Trace) error {
+	// A TLS record looks like a huge response, but only at the start of a connection.
+	if _, connecting := trace.Setup(); connecting || sentinel(err) != ErrTooLarge {
+		err = n.connector.Explain(err, address)
+	}
+	err = explain(err, address, trace.Advice())
+	_, ofTunnel := errors.AsType[*tunnel.Error](err)
+	if !errors.Is(err, ErrClosed) || ofTunnel || n.hasServed(address) {
+		return err
+	}
+	hint := n.connector.Hint(address)
+	if hint == "" {
+		return err
+	}
+	text := address + " closed the connection " + hint + " (if it is a proxy, its broker may be down instead)"
+	return &Error{Kind: KindOfError(err), Text: text, Cause: err}
+}
+
+func (n *Network) hasServed(address string) bool {
+	_, served := n.served.Load(address)
+	return served
 }
 
 // setBrokers updates the endpoints from a Metadata response.
