@@ -157,7 +157,7 @@ func (c *classifier) addWork(t *GroupTopicView, work map[*Member]*memberWork) {
 		if work[row.Owner] == nil {
 			work[row.Owner] = &memberWork{}
 		}
-		age := c.ageAtCommit(row)
+		age := c.ageAtCommit(t.Topic, row)
 		// A record is as old as its transaction when it becomes readable, so that time is no backlog.
 		leftBacklog := age >= stillAfter+topic.partition(row.Partition).UsualTransaction.value
 		justAdvanced := c.trackerOf(t.Topic, row).advanced && row.UnchangedFor < stillAfter
@@ -170,11 +170,14 @@ func (c *classifier) addWork(t *GroupTopicView, work map[*Member]*memberWork) {
 	}
 }
 
-// ageAtCommit returns how old the next unread record was when the group's present wait began.
-func (c *classifier) ageAtCommit(row *GroupPartitionView) time.Duration {
+// ageAtCommit returns how old the next unread record was when the group's present wait began. If that is
+// unknown, it returns the age that is certain, because only a proven backlog may excuse another partition.
+func (c *classifier) ageAtCommit(topic string, row *GroupPartitionView) time.Duration {
 	age, known := cmp.Or(row.LSOLagFor, row.HWMLagFor).Get()
-	if !known { // the record is probably older than the first sweep, or a sweep would have seen it arrive
-		age = c.sample.Ended.Sub(c.tracked.first)
+	if !known {
+		_, partition := c.partition(topic, row.Partition)
+		next := row.Committed.value + Offset(row.Lost.value) + Offset(row.Empty)
+		age = partition.history.leastAge(next, partition.readAt)
 	}
 	return age - row.WaitingFor
 }

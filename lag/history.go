@@ -310,6 +310,16 @@ func (h *history) age(offset Offset, at time.Time, period time.Duration) (age ti
 	return age, s.accurate(age, period)
 }
 
+// leastAge returns for how long an offset is known to have existed, or 0.
+func (h *history) leastAge(offset Offset, at time.Time) time.Duration {
+	for _, later := range h.points[h.floor(offset)+1:] {
+		if !later.exact() { // a record's timestamp can be older than the record
+			return max(0, at.Sub(time.UnixMilli(later.before)))
+		}
+	}
+	return 0
+}
+
 func (s span) accurate(age, period time.Duration) bool {
 	return s.width() <= max(2*period, age/8) && age < plausibleAge
 }
