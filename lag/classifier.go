@@ -50,8 +50,8 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	c.ephemeral = t.ephemeral(g.Name, c.tracked)
 	v.CommitsLastRecord, v.ReadUncommitted = t.skipped(g.Name) > 0, c.readUncommitted
 	c.recordCommits()
-	c.findSuccessor()
 	c.expect(v)
+	c.findSuccessor()
 	m, late := c.tracked, c.overall.LateAfter
 	c.expectedFor = policy.GroupSeen + late - t.settings.StillAfter
 	c.idle = g.Members == Known(0) && m.quiet >= late
@@ -74,6 +74,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	if c.waits {
 		c.excuseTurns(v)
 		c.noteStopsWithMember(v)
+		c.noteStops(v)
 	}
 	v.CommitsNextOffset = m.nextOffset
 	m.duty = v.Duty

@@ -29,7 +29,8 @@ type groupTracker struct {
 	// ephemeral is the result of Policy.Ephemeral with the settings of that generation.
 	ephemeral  bool
 	generation int
-	successor  string // the group that has replaced this group, if any
+	successor  string    // the group that has replaced this group, if any
+	stops      timeRange // the latest series of stops, from when the first commit was late
 
 	active       time.Time     // when the group last had a member or committed
 	settled      time.Time     // when the group was last active, or had no record waiting

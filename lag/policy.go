@@ -49,6 +49,10 @@ type Policy struct {
 	// Deprecated: use GroupSeen, which has the name of its setting.
 	ActiveFor time.Duration
 
+	// GroupStopped is how long a group may be stopped before it pages. No other group can replace it after
+	// that. Default: 5 minutes.
+	GroupStopped Optional[time.Duration]
+
 	// HeldAfter replaces Settings.StalledAfter as the time after which a
 	// transaction blocks groups. It lets a short run start its lookups earlier.
 	HeldAfter time.Duration
@@ -76,6 +80,7 @@ func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
 		p.CommitsLastRecord = func(string) bool { return false }
 	}
 	p.GroupSeen = cmp.Or(p.GroupSeen, p.ActiveFor, defaults.GroupSeen)
+	p.GroupStopped = cmp.Or(p.GroupStopped, Known(defaults.Thresholds["alerts.group_stopped"]))
 	p.HeldAfter = cmp.Or(p.HeldAfter, stalledAfter)
 	return p
 }

@@ -2,14 +2,28 @@ package lag
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 )
 
-// handover is the longest time between one group's end and its successor's start, in either order.
-// A rolling deployment starts the new pod first.
-const handover = 10 * time.Minute
+// A release can rename a group, as from billing to billing-v2. The old group then looks like a dead
+// service. It counts as replaced, and gets a ticket instead of a page, if all of this holds:
+//
+//   - a new group with a similar name appeared around the time at which the old group left;
+//   - the new group commits on all of its topics;
+//   - the old group's page was not due yet;
+//   - the new group has not left again after a brief run, as a consumer for debugging does.
+
+const (
+	// handover is the longest time between one group's end and its successor's start, in either order.
+	// A rolling deployment starts the new pod first.
+	handover = 10 * time.Minute
+	// newFor is how long a group can become a successor. That includes taking over from another
+	// successor, which left at the end of a brief run.
+	newFor = briefRun + 2*handover
+	// betweenStops is the longest time between two stops of a crash loop: Kubernetes' longest backoff.
+	betweenStops = 5 * time.Minute
+)
 
 // newcomer is a group that has appeared recently, and that commits.
 type newcomer struct {
@@ -53,30 +67,94 @@ func (t *Tracker) findNewcomers(s *Sample) {
 	t.newcomers = t.newcomers[:0]
 	for i := range s.Groups {
 		g := &s.Groups[i]
-		if m := t.groups[g.Name]; m != nil && m.firstSeen == appeared && m.commits > 0 && g.Members.value > 0 && s.Ended.Sub(m.first) <= 2*handover {
+		m := t.groups[g.Name]
+		if m == nil || m.firstSeen != appeared {
+			continue
+		}
+		working := m.commits > 0 && g.Members.value > 0
+		if working && s.Ended.Sub(m.first) <= newFor {
 			t.newcomers = append(t.newcomers, newcomer{g.Name, Family(g.Name), m})
 		}
 	}
 }
 
-// findSuccessor records the group that has taken over from a group whose members have left. The result
-// stands until the group runs again.
+// findSuccessor records the group that has taken over from a group whose members have left.
 func (c *classifier) findSuccessor() {
-	m := c.tracked
-	if m.active.Equal(c.sample.Ended) {
+	switch m, now := c.tracked, c.sample.Ended; {
+	case m.active.Equal(now):
 		m.successor = ""
-		return
+	case m.successor == "" && !c.pageIsDue():
+		m.successor = c.similarNewcomer(m.active.Add(handover))
+	case m.successor != "" && c.leftAfterBriefRun(c.tracker.groups[m.successor]):
+		m.successor = c.similarNewcomer(now) // a further release, or another pod of the same one
 	}
-	if m.successor != "" || c.selfAssigned() || len(m.topics) == 0 || len(c.tracker.newcomers) == 0 {
-		return
+}
+
+// similarNewcomer returns a group that can replace this group and had appeared by a time, or "".
+func (c *classifier) similarNewcomer(by time.Time) string {
+	m := c.tracked
+	if c.selfAssigned() || len(m.topics) == 0 {
+		return ""
 	}
-	family := stem(c.group.Name) // only the new name needs a digit, as when billing becomes billing-v2
+	from := later(m.first, m.active.Add(-handover))
+	var family string
 	for _, n := range c.tracker.newcomers {
-		together := n.tracked.first.Sub(m.active).Abs() <= handover && n.tracked.first.After(m.first)
-		lacks := func(t *topicCommitsTracker) bool { return !t.readership.left() && n.tracked.commitsOn(t.topic) == nil }
-		if together && family != "" && n.family == family && !slices.ContainsFunc(m.topics, lacks) {
-			m.successor = n.name
-			return
+		inTime := n.tracked.first.After(from) && !n.tracked.first.After(by)
+		if !inTime || n.family == "" {
+			continue
+		}
+		if family == "" {
+			family = stem(c.group.Name) // only the new name needs a digit, as when billing becomes billing-v2
+		}
+		if n.family == family && n.tracked.commitsOnTopicsOf(m) {
+			return n.name
+		}
+	}
+	return ""
+}
+
+// commitsOnTopicsOf reports whether the group has committed offsets on every topic that another group read.
+func (m *groupTracker) commitsOnTopicsOf(other *groupTracker) bool {
+	for _, t := range other.topics {
+		if !t.readership.left() && m.commitsOn(t.topic) == nil {
+			return false
+		}
+	}
+	return true
+}
+
+// leftAfterBriefRun reports whether a successor has left for good, and ran no longer than a test does. It
+// gets as much time for a restart as this group would have had before its page.
+func (c *classifier) leftAfterBriefRun(successor *groupTracker) bool {
+	if successor == nil || successor.active.Sub(successor.first) >= briefRun {
+		return false // the state of a deleted group outlasts this decision
+	}
+	// A complete sweep without the group shows that it was deleted. Any other gap shows nothing.
+	lastKnown := later(successor.read, c.tracker.complete)
+	away := lastKnown.Sub(later(successor.active, successor.emptied))
+	return away >= c.overall.LateAfter+c.tracker.settings.Policy.GroupStopped.value
+}
+
+// pageIsDue reports whether the group has been stopped, at once or in a crash loop, for long enough to page.
+func (c *classifier) pageIsDue() bool {
+	stops := c.tracked.stops
+	return c.sample.Ended.Sub(stops.last) < betweenStops && stops.length() >= c.tracker.settings.Policy.GroupStopped.value
+}
+
+// noteStops extends the group's series of stops, or begins a new series.
+func (c *classifier) noteStops(v *GroupView) {
+	stops, now := &c.tracked.stops, c.sample.Ended
+	for t := range v.AllTopics {
+		for row := range t.AllPartitions {
+			lateFor := row.IdleFor() - t.Expectation.LateAfter
+			stopped := row.State == StateStopped || row.State == StateLost
+			if !stopped || lateFor < 0 {
+				continue
+			}
+			if began := now.Add(-lateFor); began.Before(stops.first) || now.Sub(stops.last) >= betweenStops {
+				stops.first = began
+			}
+			stops.last = now
 		}
 	}
 }

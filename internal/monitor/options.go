@@ -45,7 +45,7 @@ func collectorOptions(c config.Config) collector.Options {
 	}
 	options.Policy = lag.Policy{
 		CommitInterval: c.GroupStates.CommitIntervals.Of, DurationOfID: c.Transactions.DurationOf, GroupSeen: c.Alerts.GroupSeen,
-		FixedStillAfter: c.GroupStates.Fixed,
+		FixedStillAfter: c.GroupStates.Fixed, GroupStopped: lag.Known(c.Alerts.GroupStopped),
 	}
 	if re := c.Alerts.EphemeralGroups; re != nil {
 		options.Policy.Ephemeral = re.MatchString
