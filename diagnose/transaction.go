@@ -132,6 +132,9 @@ func (r *reporter) transactions() {
 	r.lostMarkers = make(map[string]string)
 	for i := range r.view.Topics {
 		topic := &r.view.Topics[i]
+		if topic.Leftover {
+			continue
+		}
 		for j := range topic.Partitions {
 			for _, p := range r.withHangs(r.withBlocker(topic.Name, &topic.Partitions[j])) {
 				r.noteLostMarker(topic.Name, p)

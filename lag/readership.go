@@ -87,11 +87,14 @@ func (c *classifier) readershipWithoutMember(topic *topicCommitsTracker) Readers
 		return ReadershipAbandoned
 	case stuck:
 		return ReadershipStuck
-	case topic.seenAssigned, topic.moved:
+	case topic.witnessed():
 		return ReadershipDropped
 	}
 	return ReadershipUnwitnessed
 }
+
+// witnessed reports whether the tracker has seen the topic assigned or committed on.
+func (m *topicCommitsTracker) witnessed() bool { return m.seenAssigned || m.moved }
 
 // regainMember applies an assignment of the topic. A dropped topic keeps its time without a member until
 // the next commit, because a listener in a crash loop is assigned the topic again and again.

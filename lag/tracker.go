@@ -58,6 +58,7 @@ type topicTracker struct {
 	id         TopicID
 	seen       uint64             // the last sweep that listed it
 	partitions []partitionTracker // by number
+	leftover   bool               // see TopicView.Leftover
 }
 
 // groupPartition identifies a committed offset.
@@ -177,6 +178,7 @@ func (t *Tracker) Observe(s Sample) *View {
 	view.Intents = slices.Clone(s.Intents)
 	t.observeLog(view, s.TransactionRecords)
 	t.observeGroups(view, &s)
+	t.markLeftovers(view)
 	t.findWaitingProducers(view)
 	t.findWaitingGroups(view, &s)
 	t.findUnseenGroups(view)
@@ -224,7 +226,7 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 				topic: topic.Name, partition: &topic.Partitions[j], transactions: transactions, brokers: s.Cluster.value.Brokers, sweep: t.sweeps,
 			})
 			ongoing := p.Blocker != nil && p.Blocker.Verdict == OngoingTransaction
-			if b := p.Blocker; b != nil && b.TransactionalID != "" && !t.settings.TellsTransaction(b.TransactionalID) {
+			if tracked.leftover || t.filtersOut(p.Blocker) {
 				p.Blocker = nil
 			}
 			t.observeHolder(&tracked.partitions[j], &p)
@@ -242,6 +244,14 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 			Miss{Kind: MissInconsistent, Subject: string(ResourcePartitions), Resource: Resource{Type: ResourcePartitions}, Count: inconsistent})
 	}
 	t.handleMissingTopics(s)
+}
+
+// filtersOut reports whether the filter on transactional IDs rejects a blocker, which may be nil.
+func (t *Tracker) filtersOut(b *Blocker) bool {
+	if b == nil || b.TransactionalID == "" {
+		return false
+	}
+	return !t.settings.TellsTransaction(b.TransactionalID)
 }
 
 // trackTopic returns a topic's state, with one entry per partition in order. A re-created

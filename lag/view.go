@@ -142,6 +142,9 @@ type TopicView struct {
 	Internal   bool
 	Unreadable bool            // Metadata returned an error for the topic
 	Partitions []PartitionView // by number
+	// Leftover means that a scope has the topic only for the committed offsets of a group that had left it
+	// before the tracker started. Its transactions do not concern the application, and have no Blocker.
+	Leftover bool
 }
 
 // PartitionView is one partition of a view. Known offsets satisfy LogStart ≤ LastStable

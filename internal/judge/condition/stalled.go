@@ -57,7 +57,7 @@ func (m *stallTracker) find(s *evaluation) {
 	for i := range s.Topics {
 		t := &s.Topics[i]
 		for j := range t.Partitions {
-			if p := &t.Partitions[j]; p.Below {
+			if p := &t.Partitions[j]; p.Below && !t.Leftover {
 				m.judge(s, t, p)
 			}
 		}
