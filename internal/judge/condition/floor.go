@@ -1,7 +1,6 @@
 package condition
 
 import (
-	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
@@ -51,30 +50,4 @@ func ticketLimit(pageDueAfter time.Duration) time.Duration {
 		return Always
 	}
 	return pageDueAfter + floorMargin/2 // a page that the rules continue comes first
-}
-
-const lastRecordHint = "It is exactly one record behind. It may be stuck on that record, or it may commit the offset of its last record " +
-	"instead of the next one. In that case, fix the client or add it to groups.commits_last_record."
-
-// doubtLastRecord gives the ticket to a group that only seems to commit the offset of its last record.
-// Package lag counts that record as read, so the group has no wait.
-func (s *evaluation) doubtLastRecord(h *history.Subject) {
-	t := h.TopicView
-	if !h.GroupView.CommitsLastRecord || s.policy.CommitsLastRecord(h.Group) {
-		return
-	}
-	behind := rows(t, func(row *lag.GroupPartitionView) bool { return value(row.LSOLag) > 0 })
-	if len(behind) == 0 || slices.ContainsFunc(behind, unread) {
-		return
-	}
-	wait := behind[0].UnchangedFor
-	for _, row := range behind {
-		wait = min(wait, row.UnchangedFor)
-	}
-	if s.reachesFloor(h, wait) && wait < s.policy.GroupSeen {
-		c := ofRows(h, behind)
-		c.For = wait - s.policy.StillAfter
-		c.hint(lastRecordHint)
-		s.put(c)
-	}
 }

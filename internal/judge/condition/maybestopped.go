@@ -27,8 +27,6 @@ func findMayBeStopped(s *evaluation) {
 	for _, h := range s.history.Subjects {
 		if waiting := s.doubtfulWaits(h); len(waiting) > 0 {
 			s.doubtWaits(h, waiting)
-		} else {
-			s.doubtLastRecord(h)
 		}
 	}
 }
@@ -139,7 +137,8 @@ func (s *evaluation) doubt(h *history.Subject, waiting []*lag.GroupPartitionView
 	case !waiting[0].Committed.IsKnown() && g.Members == lag.Known(0):
 		return "It has no committed offset there. It may omit these partitions on purpose, so it does not page."
 	case OneRecordBehind(g, h.TopicView):
-		return lastRecordHint
+		return "It is exactly one record behind. It may be stuck on that record, or it may commit the offset of its last record " +
+			"instead of the next one. In that case, fix the client or add it to groups.commits_last_record."
 	case g.Familiarity == lag.Declared:
 		return "Its next record is older than its interval allows, but this exporter has seen only a part of the wait." + pages
 	}

@@ -26,12 +26,13 @@ type progress struct {
 	committed    map[int]int64 // by partition
 	ends         *[]int64      // the offset up to which each partition is readable
 
-	firstCommit  time.Duration         // since the present exporter's start, or never
-	seenWorking  bool                  // some exporter has run through half an hour of its commits
-	waitingSince map[int]time.Duration // by partition, while it has an unread record
-	lastCommit   time.Duration
-	longestWait  time.Duration // that a commit has ended
-	reachedFloor bool          // since lastCommit
+	firstCommit   time.Duration         // since the present exporter's start, or never
+	seenWorking   bool                  // some exporter has run through half an hour of its commits
+	waitingSince  map[int]time.Duration // by partition, while it has an unread record
+	lastCommit    time.Duration
+	longestWait   time.Duration // that a commit has ended
+	staysOneShort bool          // a commit has ended a long wait, and again left exactly one record
+	reachedFloor  bool          // since lastCommit
 }
 
 // A floorCase is a time by which somebody must have been notified of a group on a topic.
@@ -59,6 +60,9 @@ func (w *world) noteCommit(group, topic string, ends *[]int64, partition int, of
 	}
 	if since, waits := p.waitingSince[partition]; waits {
 		p.longestWait = max(p.longestWait, w.now-since)
+		if w.now-since > minute && offset == (*ends)[partition]-1 {
+			p.staysOneShort = true
+		}
 	}
 	delete(p.waitingSince, partition)
 	p.committed[partition] = offset
@@ -109,14 +113,15 @@ func (p *progress) observe(now time.Duration) (waited time.Duration) {
 	return waited
 }
 
-// exempt reports whether a setting explains a wait.
+// exempt reports whether a setting, or a client that commits its last record's offset, explains a wait.
 func (p *progress) exempt(c *config.Config) bool {
 	var unread int64
 	for partition, end := range *p.ends {
 		unread = max(unread, end-p.committed[partition])
 	}
 	matches := func(names *regexp.Regexp) bool { return names != nil && names.MatchString(p.group) }
-	return matches(c.Alerts.EphemeralGroups) || (unread == 1 && matches(c.GroupStates.CommitsLastRecord))
+	commitsLastRecord := p.staysOneShort || matches(c.GroupStates.CommitsLastRecord)
+	return matches(c.Alerts.EphemeralGroups) || (unread == 1 && commitsLastRecord)
 }
 
 // limitOf returns a group's declared limit, or else the most that an exporter can have learned from its waits.

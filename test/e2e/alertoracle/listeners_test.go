@@ -112,7 +112,7 @@ var unassignedStories = []*story{{
 		w.each(func() { oneBehind.seek(0, oneBehind.input.end[0]-1) })
 	},
 	paged:  dueBy{},
-	wanted: map[string]wanted{"crashes": onlyTicket(proven), "keyed": onlyTicket(proven), "one-behind": allOf(noPage, firesFrom("KafkaGroupMayBeStopped", proven+24*minute))},
+	wanted: map[string]wanted{"crashes": onlyTicket(proven), "keyed": onlyTicket(proven), "one-behind": nothing},
 }, {
 	name: "a record hangs one member after another, and a rebalance does not end", length: breaks + 12*minute,
 	setup: func(w *world) {
