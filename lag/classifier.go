@@ -139,7 +139,7 @@ func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTrack
 		topic.longestWait = max(topic.longestWait, m.waited)
 	}
 	if moved {
-		topic.work.extend(at)
+		topic.noteWork(at)
 	}
 	if c.tracker.outages.Clock(outage.Group(c.group.Name)).Paused() {
 		topic.waits.Interrupt()
@@ -147,12 +147,8 @@ func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTrack
 	ended.Presence = c.tracked.presence(at.Add(-ended.Length))
 	ended.LastEmpty = c.tracked.emptyAt
 	topic.waits.Add(ended)
-	topic.waits.Advance(at, func(partition int32) int64 {
-		if m := topic.commit(partition); m != nil && m.unread {
-			return int64(m.committed)
-		}
-		return math.MaxInt64 // nothing is left to read
-	})
+	topic.waits.Advance(at, topic.readUntil)
+	topic.learnPauses(at)
 	topic.rhythm = topic.waits.Rhythm()
 	return moved
 }
@@ -353,7 +349,7 @@ func (c *classifier) setOwners(g *GroupView) {
 	for i := range g.Topics {
 		t, tracked := &g.Topics[i], c.tracked.commitsOn(g.Topics[i].Topic)
 		t.Readership, t.Left = tracked.readership, tracked.readership.left()
-		t.WorkedFor = tracked.work.length()
+		t.WorkedFor, t.UsualPause = tracked.work.length(), tracked.usualPause
 		assigned := assignedOn(assignment, t.Topic)
 		for k := 0; known && k < len(t.Partitions); k++ {
 			t.Partitions[k].setOwner(assigned, g.MemberList)

@@ -2,6 +2,7 @@ package lag
 
 import (
 	"iter"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -75,6 +76,9 @@ type topicCommitsTracker struct {
 	waits       cadence.Waits
 	rhythm      cadence.Rhythm // of waits, as of the last sweep
 	longestWait time.Duration  // of the partitions, as of the last sweep
+
+	schedule   *schedule     // nil until the group leaves the topic
+	usualPause time.Duration // of schedule, as of the last sweep
 }
 
 // commitTracker is the state of one committed offset. A cluster can have millions, so what
@@ -291,6 +295,14 @@ func (m *topicCommitsTracker) commit(partition int32) *commitTracker {
 		return nil
 	}
 	return &m.partitions[i]
+}
+
+// readUntil returns how far the group has read a partition, for cadence.Waits.Advance.
+func (m *topicCommitsTracker) readUntil(partition int32) int64 {
+	if p := m.commit(partition); p != nil && p.unread {
+		return int64(p.committed)
+	}
+	return math.MaxInt64 // nothing is left to read
 }
 
 // endSweep updates the quiet time. moved means that some offset changed, and complete

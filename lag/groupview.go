@@ -121,6 +121,9 @@ type GroupTopicView struct {
 	// WorkedFor is the time from the first to the last sweep in which the group committed here, or had
 	// a member for which nothing waited.
 	WorkedFor time.Duration
+	// UsualPause is how long the topic usually has no member, if its listener runs on a schedule, or else 0.
+	// It is no part of Expectation.
+	UsualPause time.Duration
 
 	// ReadUncommitted means that a committed offset was above the LSO within the last
 	// day, which indicates a read_uncommitted consumer.

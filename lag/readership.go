@@ -3,6 +3,8 @@ package lag
 import (
 	"slices"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 )
 
 // Readership says whether a group's members are assigned a topic on which the group has committed
@@ -56,8 +58,11 @@ func (c *classifier) followAssignment() {
 		}
 	}
 	for _, topic := range m.topics {
-		if topic.longestWait == 0 && m.hasMemberOn(topic.topic) {
-			topic.work.extend(c.sample.Ended)
+		switch {
+		case topic.readership.left():
+			topic.notePause(c.sample.Ended)
+		case topic.longestWait == 0 && m.hasMemberOn(topic.topic):
+			topic.noteWork(c.sample.Ended)
 		}
 	}
 }
@@ -83,7 +88,7 @@ func (c *classifier) readershipWithoutMember(topic *topicCommitsTracker) Readers
 		stuck = stuck || m.stoppedWithMember
 	}
 	switch {
-	case c.ephemeral, waited >= c.expectedFor:
+	case c.ephemeral, waited >= c.expectedFor+cadence.LateAfter(0, topic.usualPause):
 		return ReadershipAbandoned
 	case stuck:
 		return ReadershipStuck
@@ -124,7 +129,7 @@ func (c *classifier) noteStopsWithMember(v *GroupView) {
 }
 
 // waitWithoutMember moves the present wait to the time without a member. That time counts toward a
-// ticket. It is never learned, and a member that returns gets its full time before a page.
+// ticket. It is never learned as a wait, and a member that returns gets its full time before a page.
 func (m *commitTracker) waitWithoutMember() {
 	m.unassigned += m.waited - min(m.busy, m.waited)
 	m.waited, m.excused, m.busy = 0, 0, 0

@@ -117,12 +117,16 @@ func (m *commitTracker) wait(at time.Time, period time.Duration) cadence.Wait {
 	if m.watched-m.waited < 2*period {
 		length = m.watched // records arrived before the first sweep of the cycle could see them
 	}
-	// A group that replays a backlog works if it reads as much as has arrived.
-	until := min(m.end, m.committed+max(m.end-m.endAtCommit, leastRead))
 	return cadence.Wait{
 		Ended: at, Length: length + observedTime(*m.read, at, period), Resolution: 2 * period,
-		Partition: m.partition, Until: int64(until),
+		Partition: m.partition, Until: int64(m.backlogEnd()),
 	}
+}
+
+// backlogEnd returns the offset that the group must reach to have read what was waiting. A group that
+// replays an older backlog works if it reads as much as has arrived.
+func (m *commitTracker) backlogEnd() Offset {
+	return min(m.end, m.committed+max(m.end-m.endAtCommit, leastRead))
 }
 
 // backdate applies the age of the next record to a wait that began before the tracker, as the pause of

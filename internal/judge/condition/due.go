@@ -93,6 +93,7 @@ const (
 	ofOneRecord       = "one-record/" // Always if the group commits its last record's offset
 	ofEmptyLoss       = "lost/"       // Always if deleted offsets held no record
 	ticketLimitPrefix = "doubt/"      // the wait after which the group gets a ticket
+	ofListener        = "listener/"   // the same for a topic that has lost its member
 	ofLoss            = "loss/"       // the group has run, so a loss of its records pages
 )
 

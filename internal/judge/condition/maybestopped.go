@@ -25,6 +25,7 @@ var MayBeStopped = &Kind{
 
 func findMayBeStopped(s *evaluation) {
 	for _, h := range s.history.Subjects {
+		s.limitListener(h)
 		if waiting := s.doubtfulWaits(h); len(waiting) > 0 {
 			s.doubtWaits(h, waiting)
 		}
@@ -57,7 +58,8 @@ func (s *evaluation) doubtWaits(h *history.Subject, waiting []*lag.GroupPartitio
 	switch {
 	case t.Left:
 		c.Episode = unassignedEpisode(h, waiting)
-		c.Unlearned = unassignedKey
+		c.Unlearned = s.unlearned(g, topicKey(ofListener, h))
+		c.delay(delay.Doubt, s.listenerTicketAfter(h)-s.policy.StillAfter)
 	case !s.reachesFloor(h, wait):
 		c.Unlearned = s.unlearned(g, ticketLimitPrefix+g.Name)
 	}
@@ -94,6 +96,10 @@ func (s *evaluation) pagesFirst(h *history.Subject, waiting []*lag.GroupPartitio
 func (s *evaluation) mayWait(h *history.Subject, row *lag.GroupPartitionView) bool {
 	if !row.HasUnread || s.ticketWait(row) < s.lateAfter(h) {
 		return false
+	}
+	returnedInTime := row.UnassignedFor > 0 && s.ticketWait(row) < s.listenerLateAfter(h)
+	if returnedInTime && row.IdleFor() < s.doubtAfter(h) {
+		return false // a scheduled listener is starting, and its pause does not count
 	}
 	if g := h.GroupView; !row.Committed.IsKnown() {
 		return value(g.Members) > 0 || neverCommitted(g) || !committedSince(g, row) // PartitionsUnread has the others

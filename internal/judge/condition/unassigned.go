@@ -2,28 +2,53 @@ package condition
 
 import (
 	"strings"
+	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // This file has what Stopped and MayBeStopped share for a topic that has lost its member.
 
-// unassignedKey is the Unlearned of such a topic. No exporter has a limit with this key. It only lets the
+// unassignedKey is the Unlearned of such a topic's page. No exporter has a limit with this key. It only lets the
 // rules pass the threshold of a pending alert to a new exporter, which has not seen the topic being read.
 const unassignedKey = "unassigned"
 
 const unassignedHint = "No member is assigned this topic. Its listener may have died, or the group's subscription may have changed."
 
-// unassignedWaits returns the partitions of a left topic on which a record has waited for Policy.StillAfter.
+// listenerLateAfter returns how long a topic's records may wait without a member.
+func (s *evaluation) listenerLateAfter(h *history.Subject) time.Duration {
+	return cadence.LateAfter(s.policy.StillAfter, h.TopicView.UsualPause)
+}
+
+// listenerTicketAfter returns the wait after which a topic that has lost its member gets its ticket.
+func (s *evaluation) listenerTicketAfter(h *history.Subject) time.Duration {
+	return max(s.doubtAfter(h), s.listenerLateAfter(h)+s.policy.StoppedAlertsAfter)
+}
+
+// topicKey returns the key of a limit of a group on one topic. A topic's name has no slash.
+func topicKey(prefix string, h *history.Subject) string { return prefix + h.Topic + "/" + h.Group }
+
+// limitListener passes the limit of a left topic to the next exporter, which has not seen it being read.
+func (s *evaluation) limitListener(h *history.Subject) {
+	switch readership := h.TopicView.Readership; {
+	case readership == lag.ReadershipDropped:
+		s.set.Limits[topicKey(ofListener, h)] = Limit{DueAfter: s.listenerTicketAfter(h) - s.policy.StillAfter, Group: h.Group}
+	case readership == lag.ReadershipAbandoned && !h.GroupView.Ephemeral:
+		s.set.Limits[topicKey(ofListener, h)] = Limit{DueAfter: Always, Group: h.Group}
+	}
+}
+
+// unassignedWaits returns the partitions of a left topic on which a record has waited for longer than usual.
 func (s *evaluation) unassignedWaits(h *history.Subject) []*lag.GroupPartitionView {
 	t := h.TopicView
 	if t.Readership == lag.ReadershipAbandoned {
 		return nil
 	}
 	waiting := rows(t, func(row *lag.GroupPartitionView) bool {
-		return row.UnassignedFor >= s.policy.StillAfter && (unread(row) || row.ReachesEnd)
+		return row.UnassignedFor >= s.listenerLateAfter(h) && (unread(row) || row.ReachesEnd)
 	})
 	for _, row := range waiting {
 		// A new exporter has not seen the whole wait, so the age of the records stands in for it.
