@@ -50,6 +50,9 @@ func (r *reporter) advise(out *Condition, c *condition.Condition) {
 		}
 		out.NextStep += " If they have started since, stop them first. The group then processes the later records again."
 	case condition.RetentionNear, condition.RetentionImminent:
+		if c.Deleted > 0 {
+			return // the deadline has passed
+		}
 		out.Explained = c.Kind == condition.RetentionNear && r.judged.Holds(condition.RetentionImminent, c.Subject)
 		out.Meaning = append(out.Meaning, cmp.Or(newForecast(f, r.view.Retention[c.Topic]).Sentence, "The deadline of some partitions is unknown."))
 		r.adviseOnDeadline(out, c)

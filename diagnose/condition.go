@@ -45,7 +45,7 @@ func (c Condition) OfKafka() bool { return c.Condition == condition.Unavailable.
 func newCondition(c *condition.Condition, explained bool) Condition {
 	out := Condition{
 		Condition: c.Kind.Name, Alert: c.Kind.Alert, Group: c.Group, Topic: c.Topic, Application: c.Application + c.Cause.Application,
-		Seconds: c.For.Seconds(), Meaning: []string{c.Kind.Impact}, NextStep: c.Kind.NextStep, Runbook: runbookOf(c.Kind), Explained: explained,
+		Seconds: c.For.Seconds(), Meaning: []string{c.Kind.Impact}, NextStep: c.NextStep(), Runbook: runbookOf(c.Kind), Explained: explained,
 	}
 	if c.Detail != "" {
 		out.Meaning = append(out.Meaning, c.Detail)
@@ -66,6 +66,6 @@ func newCondition(c *condition.Condition, explained bool) Condition {
 	if c.Kind.Event {
 		when = span(c.For) + " ago"
 	}
-	out.Headline = fmt.Sprintf("%s %s (%s)", subject, c.Kind.Summary, when)
+	out.Headline = fmt.Sprintf("%s %s (%s)", subject, c.Summary(), when)
 	return out
 }

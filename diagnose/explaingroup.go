@@ -250,8 +250,14 @@ func (r *reporter) stillLearning(a *alert.Alert) bool {
 func (r *reporter) explainUnassigned(f *Group, who, where string) {
 	f.Headline = fmt.Sprintf("%s has no member on %s: its committed offsets there are %s behind", who, where, lagOf(f.readable(), "offset"))
 	f.meaning("No member of the group is assigned this topic. Its listener may have died, or a deployment may have changed the subscription.")
-	if f.waited() >= r.StillAfter {
+	switch {
+	case f.topic.UsualPause > r.StillAfter:
+		f.meaning("Its listener seems to run on a schedule, and usually pauses for %s.", span(f.topic.UsualPause))
+	case f.waited() >= r.StillAfter:
 		f.meaning("Records have waited for at least %s. %s", span(f.waited()), r.describeLimit(f))
+	}
+	if most := f.most(func(p *GroupPartition) *lag.Count { return p.Lost }); most > 1 { // one may be a marker
+		f.meaning("Kafka has already deleted up to %s per partition that the group had not committed.", count(most, "offset"))
 	}
 	f.remedy("Check whether the application should still read %s. If so, look in its log for a listener that has stopped. If not, see the runbook.", name(f.Topic))
 	f.Runbook = runbookOf(condition.MayBeStopped)

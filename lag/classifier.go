@@ -289,6 +289,7 @@ func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, 
 func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTracker, readUncommitted bool) stateInputs {
 	s := inputsAt(m.committed, p)
 	s.still, s.waited = m.watched >= topic.Expectation.LateAfter, m.waited >= topic.Expectation.LateAfter
+	s.unattended = topic.Attendance == Unattended && m.watched >= c.tracker.settings.StillAfter
 	waitsForKafka := m.paused && s.still
 	s.works, s.left = m.works && !waitsForKafka && m.unobserved == 0, topic.Left
 	s.idle, s.expected, s.empty = c.idle, c.result.Duty.Awaited(), c.group.Members == Known(0)
@@ -350,6 +351,7 @@ func (c *classifier) setOwners(g *GroupView) {
 		t, tracked := &g.Topics[i], c.tracked.commitsOn(g.Topics[i].Topic)
 		t.Readership, t.Left = tracked.readership, tracked.readership.left()
 		t.WorkedFor, t.UsualPause = tracked.work.length(), tracked.usualPause
+		t.Attendance = c.attendance(t)
 		assigned := assignedOn(assignment, t.Topic)
 		for k := 0; known && k < len(t.Partitions); k++ {
 			t.Partitions[k].setOwner(assigned, g.MemberList)

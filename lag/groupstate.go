@@ -19,6 +19,7 @@ type stateInputs struct {
 
 	empty           bool // the group has no members
 	left            bool // the group has left the topic
+	unattended      bool // nobody reads the topic, and the last commit was Settings.StillAfter ago
 	idle            bool // the group has no members and does not commit
 	expected        bool // the group should be running
 	selfAssigned    bool // the group runs without members, as Flink does
@@ -52,6 +53,15 @@ func (s *stateInputs) nothingReadable() bool {
 // committed. The group may have read those records, so they still wait for its commit.
 func (s *stateInputs) recordsDeleted() bool { return s.logStart-s.committed > 1 && !s.lostNoRecords }
 
+// lost reports whether deletion has passed records that the group cannot be about to commit. A running
+// consumer may have read them, so it has until its commit is late.
+func (s *stateInputs) lost() bool {
+	if s.committed >= s.logStart || s.lostNoRecords {
+		return false
+	}
+	return s.still || s.unattended
+}
+
 // recordSeen reports whether it is certain that the group has a record to read.
 func (s *stateInputs) recordSeen() bool {
 	if s.readUncommitted {
@@ -77,7 +87,7 @@ func (s *stateInputs) state() GroupState {
 		return StateInactive
 	case s.ahead:
 		return StateAhead
-	case s.committed < s.logStart && s.still && !s.lostNoRecords:
+	case s.lost():
 		return StateLost
 	case s.stalled && s.waits():
 		return StateBlocked

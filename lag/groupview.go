@@ -118,6 +118,8 @@ type GroupTopicView struct {
 	// Left means that no member is assigned the topic, and that a changed subscription can explain that.
 	// Its records then count as no lag and no backlog.
 	Left bool
+	// Attendance says whether a consumer may have read records that the group has not committed.
+	Attendance Attendance
 	// WorkedFor is the time from the first to the last sweep in which the group committed here, or had
 	// a member for which nothing waited.
 	WorkedFor time.Duration

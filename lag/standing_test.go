@@ -113,6 +113,7 @@ func (c groupScenario) beside(name string, l life) groupScenario {
 }
 
 func TestDuty(t *testing.T) {
+	patient := Policy{GroupStopped: Known(hour)}
 	names := []string{"unknown", "none", "replaced", "lapsed", "unproven", "likely", "trying", "expected"}
 	day := Policy{GroupSeen: 20 * minute} // a short one
 	visits := func(until time.Duration) life { return from(absent, change{5 * minute, works}, change{until, away}) }
@@ -144,8 +145,10 @@ func TestDuty(t *testing.T) {
 
 		"replaced":                   {alone(40*minute, leaves).with(day).beside("g2", joins(14*minute)), "0s expected, 15m0s replaced, 34m50s none"},
 		"replaced, and back":         {alone(30*minute, from(works, change{15 * minute, away}, change{20 * minute, works}, change{26 * minute, away})).beside("g2", joins(14*minute)), "0s expected, 15m0s replaced, 20m0s expected"},
-		"replaced after a while":     {alone(30*minute, leaves).beside("g2", joins(25*minute-tick)), "0s expected, 25m10s replaced"},
-		"a successor comes too late": {alone(30*minute, leaves).beside("g2", joins(25*minute)), "0s expected"},
+		"replaced after a while":     {alone(30*minute, leaves).beside("g2", joins(20*minute)), "0s expected, 20m20s replaced"},
+		"its page is due":            {alone(30*minute, leaves).beside("g2", joins(21*minute)), "0s expected"},
+		"its page comes later":       {alone(30*minute, leaves).with(patient).beside("g2", joins(25*minute-tick)), "0s expected, 25m10s replaced"},
+		"a successor comes too late": {alone(30*minute, leaves).with(patient).beside("g2", joins(25*minute)), "0s expected"},
 		"another name":               {alone(30*minute, leaves).beside("h2", joins(14*minute)), "0s expected"},
 		"a successor that hangs":     {alone(30*minute, leaves).beside("g2", from(absent, change{14 * minute, hangs})), "0s expected"},
 		"a sibling from the start":   {alone(10*minute, from(works, change{5 * minute, away})).beside("g2", joins(minute)), "0s expected"},

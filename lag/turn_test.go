@@ -48,3 +48,23 @@ func TestWorkOnABacklogRestartsAWait(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUnknownAgeProvesNoBacklog(t *testing.T) {
+	start, h := time.Unix(1e9, 0), &history{}
+	sweep := func(after time.Duration, end Offset) {
+		h.observe(end, &Window{Sent: start.Add(after), Answered: start.Add(after)}, false)
+	}
+	sweep(0, 100)
+	sweep(10*time.Minute, 200)
+	sweep(11*time.Minute, 300) // the sweeps between these two missed the partition
+	now := start.Add(11 * time.Minute)
+	c := classifier{
+		sample: &Sample{Ended: now}, tracked: &groupTracker{first: start},
+		topic: &Topic{Name: "t"}, topicTracker: &topicTracker{partitions: []partitionTracker{{history: h, readAt: now}}},
+	}
+	for committed, want := range map[Offset]time.Duration{50: 11 * time.Minute, 150: time.Minute, 250: 0} {
+		if got := c.ageAtCommit("t", &GroupPartitionView{Committed: Known(committed)}); got != want {
+			t.Errorf("offset %d is %v old, want %v", committed, got, want)
+		}
+	}
+}

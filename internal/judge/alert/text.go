@@ -18,7 +18,7 @@ const MaxNextStep = 511
 func (w *writer) text(a *Alert, c *condition.Condition) Text {
 	named := c.Subject
 	named.Application = identity.Of(c.Application, c.Cause.TransactionalID)
-	t := Text{Title: title(named, c.Kind.Summary), Step: c.Kind.NextStep, Command: w.diagnose(c.Subject), Detail: c.Detail}
+	t := Text{Title: title(named, c.Summary()), Step: c.NextStep(), Command: w.diagnose(c.Subject), Detail: c.Detail}
 	switch c.Kind {
 	case condition.Unavailable:
 		fault := FaultText(&w.view.Outages)

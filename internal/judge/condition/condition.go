@@ -159,9 +159,27 @@ type Condition struct {
 	Hint string
 	// Deadline is the nearest one behind a condition on retention.
 	Deadline forecast.Deadline
+	// Deleted counts the uncommitted offsets that Kafka has deleted, once RetentionNear reports that instead.
+	Deleted lag.Count
 
 	// lead is how long a failing producer's transaction is open before its abort. For omits that time.
 	lead time.Duration
+}
+
+// Summary returns the words that follow the subject in a sentence.
+func (c *Condition) Summary() string {
+	if c.Deleted > 0 {
+		return deletedSummary
+	}
+	return c.Kind.Summary
+}
+
+// NextStep returns what to do first, as far as that does not depend on other conditions.
+func (c *Condition) NextStep() string {
+	if c.Deleted > 0 {
+		return deletedStep
+	}
+	return c.Kind.NextStep
 }
 
 // Holds reports whether reports count the condition.

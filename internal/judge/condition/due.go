@@ -95,6 +95,7 @@ const (
 	ticketLimitPrefix = "doubt/"      // the wait after which the group gets a ticket
 	ofListener        = "listener/"   // the same for a topic that has lost its member
 	ofLoss            = "loss/"       // the group has run, so a loss of its records pages
+	ofRetention       = "retention/"  // the group has worked on a topic, so a loss there gets at least a ticket
 )
 
 // The prefixes of an application's limits.

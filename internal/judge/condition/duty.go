@@ -30,9 +30,36 @@ func shouldRun(g *lag.GroupView) bool { return g.Members != lag.Known(0) || g.Du
 func neverSeen(g *lag.GroupView) bool { return Dormant(g) && g.Duty != lag.DutyLapsed }
 
 // mayHaveEnded reports whether a group has stopped committing, and nothing shows that the group should
-// go on. Its lag and its losses then begin no alert.
+// go on. Its lag then begins no alert.
 func mayHaveEnded(g *lag.GroupView) bool {
 	return !shouldRun(g) && !g.Running && g.Duty != lag.DutyLapsed
+}
+
+// needNotRead reports whether nothing shows that a group should go on reading a topic. The loss of its
+// records is then at most a ticket.
+func needNotRead(h *history.Subject) bool {
+	switch g := h.GroupView; {
+	case h.TopicView.Left:
+		return true
+	case shouldRun(g), g.Duty == lag.DutyLapsed:
+		return false
+	default:
+		return !g.Running || h.TopicView.Attendance == lag.Unattended
+	}
+}
+
+// seenWorking reports whether this exporter has seen a group work on a topic, other than as a brief test.
+func seenWorking(h *history.Subject) bool {
+	switch g, worked := h.GroupView, h.TopicView.WorkedFor; {
+	case g.Ephemeral:
+		return false
+	case worked >= cadence.SteadyRun, g.Duty == lag.DutyLikely && !h.TopicView.Left:
+		return true
+	case worked == 0:
+		return false
+	default:
+		return !g.Appeared || shouldRun(g) // only a new group that has left can be a test
+	}
 }
 
 // mayBeExpected reports whether an earlier exporter can still await a group that this exporter does
@@ -83,6 +110,7 @@ func (s *evaluation) limitGroups() {
 			limit(ticketLimitPrefix, ticketLimit(s.stopDueAfter(g, g.Rhythm.WithoutMembers)))
 		case g.Duty == lag.DutyReplaced:
 			limit(withoutMembers, Always)
+			limit(ofLoss, Always)
 			limit(ticketLimitPrefix, s.ticketDueAfter(g))
 		case g.Duty == lag.DutyLapsed:
 			limit(withoutMembers, Always)

@@ -29,8 +29,8 @@ func findLost(s *evaluation, h *history.Subject) {
 		c.Allowance = lossKey(h, lost)
 		c.Unlearned = c.Allowance
 		c.delayWhile(neverSeen(h.GroupView), delay.Dormant)
-		c.delayWhile(mayHaveEnded(h.GroupView), delay.NeedNotRun)
-		if mayHaveEnded(h.GroupView) && slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return value(row.Lost) > 1 }) {
+		c.delayWhile(needNotRead(h), delay.NeedNotRun)
+		if needNotRead(h) && slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return value(row.Lost) > 1 }) {
 			c.Unlearned = ofLoss + h.Group // more than a marker is gone, so what matters is whether the group should run
 		}
 		c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))

@@ -65,7 +65,7 @@ func TestABurstMustEndInHalfTheTimeLeft(t *testing.T) {
 	}
 }
 
-// The retention alerts wait until a job is late. The manual recommends an objective if that is after the loss.
+// The retention alerts wait until a job has missed its run. An objective can warn before that.
 func TestAWrittenObjectiveWarnsWithinAJobsInterval(t *testing.T) {
 	nightly := run{
 		length: 5 * hour, behave: with(retained(6*hour, 0), visits(30*minute, leaves)),

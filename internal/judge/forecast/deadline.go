@@ -96,7 +96,7 @@ func (l *limits) deadlines(row *lag.GroupPartitionView) (list []Deadline, why Re
 	if of, limited := r.Tombstones.Get(); limited && row.LSOLag != lag.Known[lag.Count](0) && row.State != lag.StateBlocked {
 		add(Tombstones, r.CompactionLag+of, waited)
 	}
-	if of, limited := r.Offsets.Get(); limited && l.subject.GroupView.Members == lag.Known(0) && l.subject.GroupView.Type != lag.ShareGroup {
+	if of, limited := r.Offsets.Get(); limited && l.offsetsCanExpire() {
 		add(OffsetExpiry, of, l.unused(row))
 	}
 	if len(list) == 0 && why == "" {
@@ -106,15 +106,25 @@ func (l *limits) deadlines(row *lag.GroupPartitionView) (list []Deadline, why Re
 	return l.buffer, why
 }
 
+// offsetsCanExpire reports whether no member's subscription keeps the committed offsets.
+func (l *limits) offsetsCanExpire() bool {
+	g := l.subject.GroupView
+	if g.Type == lag.ShareGroup {
+		return false
+	}
+	return g.Members == lag.Known(0) || l.subject.TopicView.Left
+}
+
 // unused returns how much of the offset retention a partition has used. Kafka counts from when a
 // classic consumer group became empty, and from the partition's last commit for all others. If
 // that was before the history began, the age of the next record is the best estimate.
 func (l *limits) unused(row *lag.GroupPartitionView) time.Duration {
 	g, used := l.subject.GroupView, row.UnchangedFor
-	if g.ProtocolType == "consumer" && (g.Type == lag.Classic || g.Type == lag.UnknownGroup) {
+	classic := g.ProtocolType == "consumer" && (g.Type == lag.Classic || g.Type == lag.UnknownGroup)
+	if classic && g.Members == lag.Known(0) {
 		used = g.EmptyFor
 	}
-	if g.Duty == lag.DutyUnknown {
+	if g.Duty == lag.DutyUnknown || l.subject.TopicView.Left {
 		return max(used, value(history.Age(row)))
 	}
 	return used

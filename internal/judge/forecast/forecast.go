@@ -80,8 +80,8 @@ func From(view *lag.View, store *history.Store) *Set {
 	set := &Set{Skips: store.Skips, index: make(map[Subject]*Forecast)}
 	for _, s := range store.Subjects {
 		f := Forecast{Subject: s.Key, Deleted: s.Deleted, Reset: s.Reset, Skips: s.Skips}
-		mayBeBehind := len(s.Readings) > 0 || s.GroupView.Abandoned // an abandoned group gets no readings
-		if mayBeBehind && !s.TopicView.Left {
+		getsNoReadings := s.GroupView.Abandoned || s.TopicView.Left
+		if len(s.Readings) > 0 || getsNoReadings {
 			f.estimate(view, s)
 		}
 		if f.Behind || len(f.Skips) > 0 {
@@ -92,6 +92,16 @@ func From(view *lag.View, store *history.Store) *Set {
 	return set
 }
 
+// hasOutlook reports whether a partition gets a forecast. On a topic that the group has left, only the first
+// deletion matters. Abandoned offsets would otherwise cost timestamp lookups until they expire.
+func hasOutlook(t *lag.GroupTopicView, row *lag.GroupPartitionView) bool {
+	moreThanMarkerDeleted := value(row.Lost) > 1 && !row.LostNoRecords
+	if t.Left && moreThanMarkerDeleted {
+		return false
+	}
+	return history.Behind(row)
+}
+
 // estimate includes every partition on which the group is behind.
 func (f *Forecast) estimate(view *lag.View, s *history.Subject) {
 	var trends *trends
@@ -100,7 +110,7 @@ func (f *Forecast) estimate(view *lag.View, s *history.Subject) {
 	for i := range s.TopicView.Partitions {
 		row := &s.TopicView.Partitions[i]
 		complete = complete && row.State != ""
-		if !history.Behind(row) {
+		if !hasOutlook(s.TopicView, row) {
 			continue
 		}
 		if !f.Behind {

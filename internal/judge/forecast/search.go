@@ -28,7 +28,7 @@ func Waits(view *lag.View, previous []Wait) []Wait {
 	for i := range view.Groups {
 		for t := range view.Groups[i].AllTopics {
 			for k := range t.Partitions {
-				if row := &t.Partitions[k]; history.Behind(row) && !t.Left {
+				if row := &t.Partitions[k]; hasOutlook(t, row) {
 					waits = append(waits, waitOf(view, t.Topic, row))
 				}
 			}

@@ -40,6 +40,9 @@ type Subject struct {
 	// count the offsets of all.
 	Skips          []Skip
 	Deleted, Reset lag.Count
+	// Deletion lasts until the group commits after the deleted records, which is then a skip.
+	Deletion  Deletion
+	deletedAt Seconds
 	// Recreated means that the topic ID changed during this history.
 	Recreated bool
 

@@ -1,8 +1,7 @@
 package history
 
 import (
-	"regexp"
-	"strings"
+	"math"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
@@ -49,10 +48,10 @@ const (
 	// sampledSweeps is how many sweeps of reading one observed commit can hold, if the group commits more
 	// often than sweeps run.
 	sampledSweeps = 3
+	// purgeMemory is for how many observed commits an application counts as one that purges: about 40 minutes
+	// of work. An operator's DeleteRecords can look like a purge, and must not excuse losses for good.
+	purgeMemory = math.MaxUint8
 )
-
-// purgedTopic matches the topics whose records Kafka Streams deletes once it has committed them.
-var purgedTopic = regexp.MustCompile(`(?i)(-repartition|-subscription-(registration|response)(-\d+)?-topic)$`)
 
 // reader is how a group has been reading one partition, which tells a skip from an ordinary commit.
 // There is a reader for each committed offset of the cluster, so its size matters.
@@ -62,6 +61,8 @@ type reader struct {
 	empty  uint32  // offsets after the committed offset that are known to hold no record
 	record bool    // a record was seen after the committed offset
 	pace   pace
+	// purges is above 0 if the application deletes what it has committed. It counts down with each other commit.
+	purges uint8
 }
 
 // pace is how a group was doing before deletion reached its committed offset.
@@ -70,14 +71,9 @@ type pace uint8
 const (
 	keepingUp pace = iota // the group's next record was no older than an ordinary commit explains
 	trailing
-	stuck // the group was stopped or blocked
+	stuck  // the group was stopped or blocked
+	absent // no consumer was running, so it cannot have read the records
 )
-
-// RecordDeleted reports whether the offsets below the log start that a group has not committed may
-// hold a record. A single offset is usually the last transaction marker of an idle topic.
-func (s *Subject) RecordDeleted(row *lag.GroupPartitionView) bool {
-	return value(row.Lost) > 1 || s.readers[row.Partition].record
-}
 
 // recordSkips applies the committed offsets of a view, and returns the skips that they reveal.
 func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
@@ -85,7 +81,7 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 	if len(rows) > 0 {
 		s.readers = grown(s.readers, int(rows[len(rows)-1].Partition)+1)
 	}
-	retention, cycle := view.Retention[s.Topic], s.Cycle()
+	ordinary := cadence.LateAfter(BehindAfter, s.Cycle())
 	for i := range rows {
 		row, log := &rows[i], s.Partition(rows[i].Partition)
 		if log == nil || !measured(row) {
@@ -97,15 +93,14 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 			*p = reader{since: now}
 		case value(row.Committed) > last.committed:
 			skips = append(skips, s.advance(view, row, last, value(log.LogStart))...)
-			*p = reader{since: now, rate: p.rate}
+			p.restart(now)
 		case value(row.Committed) < last.committed:
-			*p = reader{since: now, rate: p.rate}
+			p.restart(now)
 		}
-		p.observe(row, now, cadence.LateAfter(BehindAfter, cycle), s.TopicView.Expectation.LateAfter)
+		p.observe(s.TopicView, row, now, ordinary)
 	}
 	s.expected = s.TopicView.Expectation
-	// Without the policy "delete", only compaction can have removed the records.
-	if len(skips) == 0 || (retention.Read && !retention.Deletes) || (strings.HasPrefix(s.Topic, s.Group) && purgedTopic.MatchString(s.Topic)) {
+	if len(skips) == 0 || s.deletesOnPurpose(view) {
 		return nil
 	}
 	for _, k := range skips {
@@ -120,9 +115,12 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 	return skips
 }
 
-// observe applies a row whose offsets are known. ordinary is the age that the group's rhythm explains,
-// and late the wait after which a commit is late.
-func (p *reader) observe(row *lag.GroupPartitionView, now Seconds, ordinary, late time.Duration) {
+// restart keeps only what outlasts a commit.
+func (p *reader) restart(now Seconds) { *p = reader{since: now, rate: p.rate, purges: p.purges} }
+
+// observe applies a row whose offsets are known. ordinary is the age that the group's rhythm explains.
+func (p *reader) observe(t *lag.GroupTopicView, row *lag.GroupPartitionView, now Seconds, ordinary time.Duration) {
+	stoppedOrBlocked := row.State == lag.StateStopped || row.State == lag.StateBlocked
 	lost := saturated(value(row.Lost))
 	if !row.HasUnread && row.State != lag.StateBlocked && lost == 0 {
 		p.since = now
@@ -130,72 +128,114 @@ func (p *reader) observe(row *lag.GroupPartitionView, now Seconds, ordinary, lat
 	switch {
 	case lost == 0:
 		p.empty, p.pace = row.Empty, keepingUp
-		p.record = p.record || row.RecordSeen || row.State == lag.StateBlocked || row.State == lag.StateStopped
+		p.record = p.record || row.RecordSeen || stoppedOrBlocked
 	case row.LostNoRecords:
 		p.empty = max(p.empty, lost)
 	}
-	// After a time without input, the state is lost as soon as new records are deleted, although their
-	// commit is not late yet. No wait is measured for a single deleted offset. Retention continues
-	// during an outage of Kafka, so that time counts here.
-	overdue := row.State == lag.StateLost && (row.WaitingFor+row.PausedFor >= late || lost == 1)
 	switch {
-	case row.State == lag.StateStopped || row.State == lag.StateBlocked || overdue:
-		p.pace = stuck
+	case t.Attendance == lag.Unattended && DeletedAfter(row, BehindAfter):
+		p.pace = absent
+	case stoppedOrBlocked, row.State == lag.StateLost && DeletedAfter(row, t.Expectation.LateAfter):
+		p.pace = max(p.pace, stuck)
 	case value(Age(row)) >= ordinary:
 		p.pace = max(p.pace, trailing)
 	}
 }
 
-// advance returns the skips of a commit, and learns the rate from a commit without a skip.
+// DeletedAfter reports whether a row has deleted offsets, and their commit has been awaited for some time.
+// Retention continues during an outage of Kafka, so that time counts here.
+func DeletedAfter(row *lag.GroupPartitionView, wait time.Duration) bool {
+	switch lost := value(row.Lost); {
+	case lost == 0, row.LostNoRecords:
+		return false
+	case lost == 1:
+		return true // no wait is measured for a single deleted offset
+	}
+	return row.WaitingFor+row.PausedFor+row.UnassignedFor >= wait
+}
+
+// advance returns the skips of a commit, and learns from a commit without a skip.
 //
 // Deletion close to the end of the log, or an application that deletes what it has read, can
 // pass a committed offset although every record was read. A commit therefore skipped records
-// only if the group was stuck, or trailed and then jumped or was passed by more than one ordinary
-// commit.
+// only if the group was absent or stuck, or trailed and then jumped or was passed by more than one
+// ordinary commit.
 func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last lastKnown, logStart lag.Offset) (skips []Skip) {
-	p, committed, expected := &s.readers[row.Partition], value(row.Committed), s.expected
+	p, committed := &s.readers[row.Partition], value(row.Committed)
 	took := max(1, s.now-p.since).Duration()
-	ordinary := lag.Offset(float64(p.rate) * min(took, cadence.LateAfter(sampledSweeps*view.Period, expected.Usual)).Seconds())
-	from, overtaken := last.committed+lag.Offset(p.empty), last.lost > 0
-	if committed < logStart {
-		logStart = last.committed + lag.Offset(last.lost) // deletion has overtaken the group again
+	ordinary := lag.Offset(float64(p.rate) * min(took, cadence.LateAfter(sampledSweeps*view.Period, s.expected.Usual)).Seconds())
+	wasOvertaken, isOvertaken := last.lost > 0, value(row.Lost) > 0
+	if isOvertaken {
+		logStart = last.committed + lag.Offset(last.lost) // the later deletion belongs to the next commit
 	}
+	from := last.committed + lag.Offset(p.empty)
+	gap := logStart - from
 	skip := func(cause Cause, from, to lag.Offset) []Skip {
 		return append(skips, Skip{view.Ended, s.Group, s.Topic, row.Partition, cause, from, to})
 	}
-	jump := committed - logStart
-	// A share group always continues at the log start.
-	jumpedToEnd := s.GroupView.Type != lag.ShareGroup && jump > max(1, jumpFactor*ordinary) && float64(value(row.LSOLag)) <= atEndShare*float64(jump)
-	switch gap := logStart - from; {
+	jumpedToEnd := s.jumpedToEnd(row, committed-logStart, ordinary)
+	endsAtCommit := !wasOvertaken && committed == logStart
+	unknownSpeed := p.rate == 0 && p.pace == trailing
+	switch {
 	case p.pace == keepingUp:
-	case expected.Provisional && took < firstCycle && p.mayHaveRead(gap, took): // the jump may be an ordinary commit
-	case p.rate == 0 && p.pace != stuck && !overtaken:
-	case value(row.Lost) > 0 && (gap <= 0 || committed < logStart):
+	case s.expected.Provisional && p.mayBeFirstCycle(gap, took):
+	case unknownSpeed && !wasOvertaken:
+	case isOvertaken && (gap <= 0 || committed < logStart):
 		// A consumer that resets to the log start can be overtaken before every commit. Only its speed
 		// distinguishes it from a consumer that commits records that it had fetched.
 		if p.rate > 0 && committed-from > jumpFactor*ordinary+1 {
 			return skip(Deleted, from, committed)
 		}
 	case gap <= 0, gap == 1 && !p.record: // at most a transaction marker
-	case !overtaken && committed == logStart: // a purge ends exactly at the commit
-	case p.pace == stuck || jumpedToEnd || float64(gap) > cadence.Tolerance*float64(ordinary):
+	case endsAtCommit && (p.mayPurge() || s.GroupView.Ephemeral): // a purge leaves the same offsets as a reset
+	case p.pace >= stuck, jumpedToEnd, float64(gap) > cadence.Tolerance*float64(ordinary):
 		skips = skip(Deleted, from, logStart)
 		if jumpedToEnd {
 			skips = skip(Reset, logStart, committed)
 		}
 		return skips
 	}
+	p.notePurge(gap > 0)
 	// A commit that deletion had passed can hide a small skip. Learning its speed would hide each larger one.
-	if passed := overtaken || value(row.Lost) > 0; passed && p.pace != keepingUp && p.rate > 0 {
-		return nil
+	mayHideSkip := (wasOvertaken || isOvertaken) && p.pace != keepingUp
+	if p.rate == 0 || !mayHideSkip {
+		p.rate = max(rateDecay*p.rate, float32(float64(committed-last.committed)/took.Seconds()))
 	}
-	p.rate = max(rateDecay*p.rate, float32(float64(committed-last.committed)/took.Seconds()))
 	return nil
 }
 
-// mayHaveRead reports whether the group's speed, if it is known, suffices for some offsets.
-func (p *reader) mayHaveRead(offsets lag.Offset, within time.Duration) bool {
-	return p.rate == 0 || float64(offsets) <= cadence.Tolerance*float64(p.rate)*within.Seconds()
+// jumpedToEnd reports whether a commit went from the log start to the end of the log, faster than the
+// group reads. ordinary is the progress of one of its commits.
+func (s *Subject) jumpedToEnd(row *lag.GroupPartitionView, jump, ordinary lag.Offset) bool {
+	if s.GroupView.Type == lag.ShareGroup {
+		return false // it always continues at the log start
+	}
+	return jump > max(1, jumpFactor*ordinary) && float64(value(row.LSOLag)) <= atEndShare*float64(jump)
+}
+
+// notePurge applies a commit without a skip. purged means that some of its records are already deleted.
+func (p *reader) notePurge(purged bool) {
+	switch {
+	case purged:
+		p.purges = purgeMemory
+	case p.purges > 0:
+		p.purges--
+	}
+}
+
+// mayPurge reports whether the application was seen to delete what it has committed, or was not seen at all.
+func (p *reader) mayPurge() bool { return p.purges > 0 || p.rate == 0 }
+
+// mayBeFirstCycle reports whether a group whose usual wait is unknown may have read some deleted offsets,
+// and then made an ordinary commit.
+func (p *reader) mayBeFirstCycle(offsets lag.Offset, took time.Duration) bool {
+	switch {
+	case took >= firstCycle:
+		return false
+	case p.rate == 0:
+		return true // it may also be a replay from the log start
+	}
+	return p.pace != absent && float64(offsets) <= cadence.Tolerance*float64(p.rate)*took.Seconds()
 }
 
 // firstCycle is how long a commit of a group that is not known may take and still be ordinary.

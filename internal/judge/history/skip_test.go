@@ -51,6 +51,14 @@ func TestSkips(t *testing.T) {
 		return []log{{}, {start: 50, end: 50, state: lag.StateLost, waited: waited}, {start: 50, committed: 50, end: 50}}
 	}
 	lateAfterAMinute := func(_ int, v *lag.View) { firstTopic(v).Expectation.LateAfter = time.Minute }
+	purged, emptied := log{start: 20, committed: 20, end: 1000}, log{start: 1000, committed: 1000, end: 1000}
+	hourlyCycle := slow(log{start: 400, committed: 10, end: 1000, waited: time.Minute}, log{start: 400, committed: 410, end: 1000})
+	hourly := func(a lag.Attendance) func(int, *lag.View) {
+		return func(_ int, v *lag.View) {
+			firstTopic(v).Attendance = a
+			firstTopic(v).Expectation = lag.Expectation{Usual: time.Hour, LateAfter: 90 * time.Minute}
+		}
+	}
 	for name, c := range map[string]struct {
 		topic string
 		logs  []log
@@ -69,7 +77,14 @@ func TestSkips(t *testing.T) {
 		"passed by little, then a jump":  {logs: slow(log{start: 14, committed: 1000, end: 1000}), want: "deleted 10-14 reset 14-1000"},
 		"fast recovery":                  {logs: slow(stopped, log{start: 10, committed: 1000, end: 1000})},
 		"a rewind":                       {logs: slow(log{start: 5, committed: 5, end: 1000})},
-		"it deletes what it has read":    {logs: slow(log{start: 500, committed: 500, end: 1000})},
+		"it deletes what it has read":    {logs: slow(purged, log{start: 500, committed: 500, end: 1000})},
+		"it recovers, and then purges":   {logs: slow(purged, log{start: 20, committed: 20, end: 1000, state: lag.StateStopped}, emptied)},
+		"a first commit may be a purge":  {logs: []log{stopped, emptied}},
+		"the topic is emptied":           {logs: slow(emptied), want: "deleted 10-1000"},
+		"blocked, and then at the log start": {want: "deleted 10-500",
+			logs: slow(log{committed: 10, end: 1000, state: lag.StateBlocked}, log{start: 500, committed: 500, end: 1000})},
+		"between two runs of a job":     {logs: hourlyCycle, amend: hourly(lag.Unattended), want: "deleted 10-400"},
+		"between two commits of a sink": {logs: hourlyCycle, amend: hourly(lag.Attended)},
 		"overtaken, and at the log start": {logs: slow(log{start: 500, committed: 10, end: 1000}, log{start: 500, committed: 500, end: 1000}),
 			want: "deleted 10-500"},
 		"prefetched records": {logs: slow(log{start: 400, committed: 20, end: 1000}, log{start: 400, committed: 30, end: 1000}, log{start: 400, committed: 405, end: 1000}),

@@ -43,6 +43,7 @@ func (s *Store) Observe(view *lag.View, stillAfter time.Duration) {
 			subject := s.subject(view, g, t)
 			subject.now = now
 			skips := subject.recordSkips(view)
+			subject.recordDeletion(view)
 			subject.recordReading(len(skips) > 0)
 			for row := range t.AllPartitions {
 				subject.recordStop(row, stillAfter)

@@ -8,6 +8,7 @@
 //
 // A story is a workload and the notifications that on-call wants for it. Its alerts also pass
 // a model of Alertmanager with the shipped routes. Both also check the floor; see floor_test.go.
+// A story also checks that somebody is told of the records that its workload lost; see loss_test.go.
 //
 // Histories and stories build their workloads from one model. A world is a simulated cluster with
 // a clock. A topic knows how far each partition is readable, a producer writes transactions to a

@@ -33,6 +33,8 @@ type progress struct {
 	longestWait   time.Duration // that a commit has ended
 	staysOneShort bool          // a commit has ended a long wait, and again left exactly one record
 	reachedFloor  bool          // since lastCommit
+
+	loss lossWatch
 }
 
 // A floorCase is a time by which somebody must have been notified of a group on a topic.
@@ -57,6 +59,9 @@ func (w *world) noteCommit(group, topic string, ends *[]int64, partition int, of
 	p := w.progress[i]
 	if p.committed[partition] == offset {
 		return
+	}
+	if partition == 0 {
+		w.noteSkip(p, offset)
 	}
 	if since, waits := p.waitingSince[partition]; waits {
 		p.longestWait = max(p.longestWait, w.now-since)

@@ -136,9 +136,9 @@ var unassignedStories = []*story{{
 		"render": {"it is rebalancing", "!error"}, "worker": {"!rebalanc", "!will not help"}, "evicted": {"no member is assigned", "max.poll.interval.ms"},
 	},
 }, {
-	name: "a dropped topic has no lag, deadline or backlog", length: breaks + 26*minute, scrape: minute, settings: []string{"ALERTS_GROUP_LAG=.* 100 1m"},
+	name: "a dropped topic has no lag or backlog", length: breaks + 26*minute, scrape: minute, settings: []string{"ALERTS_GROUP_LAG=.* 100 1m"},
 	setup: func(w *world) {
-		w.twoListeners("dropped", "retention.ms", "600000", "segment.ms", "60000").rollsOut(breaks)
+		w.twoListeners("dropped").rollsOut(breaks)
 		w.swept = func(p *monitor.Pipeline) {
 			if w.now != breaks+20*minute {
 				return

@@ -40,7 +40,7 @@ groups:
 `
 
 // alerts evaluates the rules and returns when each alert fired. The alerts must follow the exporters' verdicts,
-// and satisfy the floor.
+// satisfy the floor and tell of every loss.
 func (db *database) alerts(t *testing.T) (alerts []*alert) {
 	edges, labelsOf := make(map[string][]time.Duration), make(map[string]map[string]string)
 	for _, sample := range db.evaluate(t, fmt.Sprintf(edgeRules, int(db.step.Seconds())), "last_over_time(edge[30d])") {
@@ -67,6 +67,11 @@ func (db *database) alerts(t *testing.T) (alerts []*alert) {
 	for _, f := range db.floor {
 		if db.verdicts.from == 0 && !f.notified(alerts, sent) { // otherwise the rules or their samples are not the shipped ones
 			t.Errorf("%v, and nobody was notified: %v", f, seenOf(regexp.QuoteMeta(f.group), alerts, sent))
+		}
+	}
+	for _, l := range db.losses {
+		if db.verdicts.from == 0 && l.at+toldWithin <= db.length && !l.told(sent) {
+			t.Errorf("%v, and nobody was told: %v", l, seenOf(regexp.QuoteMeta(l.group), alerts, sent))
 		}
 	}
 	return alerts

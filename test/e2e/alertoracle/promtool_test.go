@@ -54,6 +54,7 @@ type database struct {
 
 	verdicts decisions
 	floor    []floorCase
+	losses   []lossCase
 	// delay is the longest time from a scrape to the evaluation of an alert.
 	delay time.Duration
 }

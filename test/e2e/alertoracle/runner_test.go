@@ -55,6 +55,10 @@ func (s *story) run(t *testing.T, scrapes ...*database) (due map[string]dueAlert
 				}
 			}
 		}
+		losses := w.newLosses(&c)
+		for _, db := range scrapes {
+			db.losses = append(db.losses, losses...)
+		}
 		for _, f := range w.newFloorCases(&c) {
 			if !slices.ContainsFunc(running, f.reportedBy) {
 				t.Errorf("%v, and its report is HEALTHY", f)

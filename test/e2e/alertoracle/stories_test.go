@@ -67,7 +67,7 @@ var stories = []story{{
 		w.backfill("backfill-flink").group().checkpoints(3 * minute)
 	},
 	wanted: map[string]wanted{
-		"deploy-4m|backfill|recreated|marker": nothing, "moved": onlyTicket(fault),
+		"deploy-4m|backfill|recreated|marker": nothing, "moved": allOf(ticketBy(fault+26*minute), firesFrom(retentionTicket, fault+33*minute)),
 		"deploy-5m30s|burst|long-polls|bulk.*|quarter-speed|rewound-twice|backfill-.*": noPage,
 	},
 }, {

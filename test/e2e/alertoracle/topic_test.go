@@ -17,6 +17,8 @@ type topic struct {
 	end  []int64       // of each partition: the offset up to which groups read
 	hung int64         // the offset of a hanging transaction, which no end passes; 0 for none
 	age  time.Duration // of the records' timestamps
+	// shrinks means that the topic has its own retention, or that the workload deletes its records.
+	shrinks bool
 }
 
 // topic creates a topic on broker 1. config has the names and values of the topic's properties.
@@ -26,7 +28,7 @@ func (w *world) topic(name string, partitions int, config ...string) *topic {
 		created = created.With(pair[0] + "=" + pair[1])
 	}
 	kit.Client{T: w.t, Cluster: w.sim}.Create(created)
-	w.topics[name] = &topic{world: w, name: name, end: make([]int64, partitions)}
+	w.topics[name] = &topic{world: w, name: name, end: make([]int64, partitions), shrinks: len(config) > 0}
 	return w.topics[name]
 }
 
@@ -78,6 +80,7 @@ func (t *topic) logStart() int64 {
 
 // deleteBefore deletes the records of partition 0 before an offset.
 func (t *topic) deleteBefore(offset int64) {
+	t.shrinks = true
 	send(t.client, &kmsg.DeleteRecordsRequest{Version: 2, TimeoutMillis: 5000, Topics: []kmsg.DeleteRecordsRequestTopic{{
 		Topic: t.name, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: offset}},
 	}}}, func(r *kmsg.DeleteRecordsResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })

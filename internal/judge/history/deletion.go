@@ -1,0 +1,69 @@
+package history
+
+import (
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Deletion says whether Kafka has deleted records that a subject has not committed since.
+type Deletion uint8
+
+// The deletions.
+const (
+	NothingDeleted Deletion = iota
+	// DeletionSeen: the first of those records was deleted during this history.
+	DeletionSeen
+	// DeletedEarlier: the first view of some partition already showed it.
+	DeletedEarlier
+)
+
+// DeletedFor returns the time since the first view with the present Deletion.
+func (s *Subject) DeletedFor() time.Duration { return (s.now - s.deletedAt).Duration() }
+
+// RecordDeleted reports whether the offsets below the log start that a group has not committed may
+// hold a record. A single offset is usually the last transaction marker of an idle topic.
+func (s *Subject) RecordDeleted(row *lag.GroupPartitionView) bool {
+	lost := value(row.Lost)
+	if lost == 0 || row.LostNoRecords {
+		return false
+	}
+	reader := &s.readers[row.Partition]
+	return lost > lag.Count(reader.empty) && (lost > 1 || reader.record)
+}
+
+// recordDeletion applies a view. It must follow recordSkips.
+func (s *Subject) recordDeletion(view *lag.View) {
+	found, complete := NothingDeleted, true
+	for i := range s.TopicView.Partitions {
+		row := &s.TopicView.Partitions[i]
+		complete = complete && measured(row)
+		if !measured(row) || !s.RecordDeleted(row) {
+			continue
+		}
+		found = max(found, DeletionSeen)
+		if _, seenBefore := s.previous.offset(row.Partition); !seenBefore {
+			found = DeletedEarlier
+		}
+	}
+	switch {
+	case found == NothingDeleted && complete, found != NothingDeleted && s.deletesOnPurpose(view):
+		s.Deletion = NothingDeleted
+	case s.Deletion == NothingDeleted:
+		s.Deletion, s.deletedAt = found, s.now
+	}
+}
+
+// purgedTopic matches the topics whose records Kafka Streams deletes once it has committed them.
+var purgedTopic = regexp.MustCompile(`(?i)(-repartition|-subscription-(registration|response)(-\d+)?-topic)$`)
+
+// deletesOnPurpose reports whether only compaction, or the group's own Streams application, removes the
+// topic's records.
+func (s *Subject) deletesOnPurpose(view *lag.View) bool {
+	if retention := view.Retention[s.Topic]; retention.Read && !retention.Deletes {
+		return true
+	}
+	return strings.HasPrefix(s.Topic, s.Group) && purgedTopic.MatchString(s.Topic)
+}
