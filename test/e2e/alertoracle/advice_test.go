@@ -72,6 +72,17 @@ func (p *producer) sendOffsets(g *group) {
 	send(p.client, commit, func(r *kmsg.TxnOffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
 }
 
+// leavesOffsetsPending opens a transaction on invoices at a time, and sends the group's offsets to it.
+func (g *group) leavesOffsetsPending(id string, at time.Duration) {
+	g.topic("invoices", partitions)
+	g.once(at, func() {
+		p := g.initProducerFor(id, hour)
+		p.begin("invoices")
+		p.write("invoices")
+		p.sendOffsets(g)
+	})
+}
+
 // A pod freezes after it has sent its offsets. The member that remains cannot fetch stable offsets.
 func TestAPageNamesTheTransactionThatHoldsItsGroup(t *testing.T) {
 	const by = breaks + 7*minute
@@ -91,16 +102,35 @@ func TestAPageNamesTheTransactionThatHoldsItsGroup(t *testing.T) {
 				length: by, settings: c.settings, paged: dueBy{"billing": by},
 				says: map[string][]string{"billing": {"an open transaction holds its offsets", c.page, "!thread dump", "!restart"}},
 				setup: func(w *world) {
-					w.topic("invoices", partitions)
-					g := w.busy("orders", partitions).consumer("billing", w.unless(at(plenty), at(frozen), breaks, never))
-					w.once(breaks, func() {
-						p := w.initProducerFor(c.id, hour)
-						p.begin("invoices")
-						p.write("invoices")
-						p.sendOffsets(g)
-					})
+					w.busy("orders", partitions).consumer("billing", w.unless(at(plenty), at(frozen), breaks, never)).leavesOffsetsPending(c.id, breaks)
 				},
 			}.checkReports(t, by-sweepInterval, map[string][]string{"billing": {c.report, "!thread dump"}})
+		})
+	}
+}
+
+func TestPendingOffsetsExplainAStop(t *testing.T) {
+	const freezes, length = 20 * minute, 32 * minute
+	every := func(interval time.Duration, w *world) {
+		commits := func() int64 {
+			if w.now < freezes && w.every(interval) {
+				return plenty
+			}
+			return frozen
+		}
+		w.busy("orders", partitions).consumer("billing", commits).leavesOffsetsPending("billing-1", freezes)
+	}
+	for name, s := range map[string]story{
+		"after a long commit interval": {setup: func(w *world) { every(4*minute, w) }},
+		"with only Describe ACLs":      {describeOnly: true, setup: func(w *world) { every(w.tick, w) }},
+		"for a new exporter": {settings: []string{"GROUPS_COMMIT_INTERVALS=billing 10s"}, setup: func(w *world) {
+			w.absent = func() bool { return w.now < freezes+5*minute }
+			every(w.tick, w)
+		}},
+	} {
+		s.length = length
+		t.Run(name, func(t *testing.T) {
+			s.checkReports(t, length-minute, map[string][]string{"billing": {"an open transaction holds its offsets", "!thread dump"}})
 		})
 	}
 }
