@@ -54,7 +54,9 @@ type position struct {
 func TestKafkaToolsLeaveHealthyPartitionsAlone(t *testing.T) {
 	const committed = 1 // of two records, so that a reset in either direction shows
 	version := kafka.Version(t)
-	cluster := kafka.StartFor(t, kafka.Config{Version: version, Brokers: 1})
+	cluster := kafka.StartFor(t, kafka.Config{Version: version, Brokers: 1, Properties: map[string]string{
+		"offsets.topic.replication.factor": "1", "offsets.topic.num.partitions": "1",
+	}})
 	folder := t.TempDir()
 	must(t, kafka.WriteScripts(t.Context(), folder, version))
 	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Bootstrap()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
