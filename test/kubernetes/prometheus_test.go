@@ -15,7 +15,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/test/internal/daemon"
 	"github.com/lso-exporter/lso-exporter/test/internal/promapi"
-	"github.com/lso-exporter/lso-exporter/test/kit"
+	"github.com/lso-exporter/lso-exporter/test/internal/promserver"
 )
 
 const rulesAddress = "127.0.0.1:9090"
@@ -34,14 +34,15 @@ func startPrometheus(t *testing.T, dir, jobs, alerting string) {
 	const global = "global: {scrape_interval: 5s, evaluation_interval: 5s}\n"
 	scraping := strings.NewReplacer("rule_files:", "# rule_files:", "- role: pod", "- {role: pod, kubeconfig_file: "+os.Getenv("KUBECONFIG")+"}").
 		Replace(readFile(t, repository+"/deploy/prometheus/kubernetes.yml") + jobs)
-	start := func(binary, name, config string, arguments ...string) {
-		writeFile(t, filepath.Join(dir, name+".yml"), global+config)
-		startServer(t, dir, binary, append(arguments, "--config.file="+name+".yml", "--storage.tsdb.path="+name)...)
-	}
-	start("prometheus", "ruler", "rule_files: [rules.yml]\n"+alerting, "--web.listen-address="+rulesAddress, "--web.enable-remote-write-receiver", "--web.enable-lifecycle")
-	start(filepath.Join(os.Getenv(toolsVariable), "prometheus"), "scrape",
-		scraping+"remote_write: [{url: 'http://"+rulesAddress+"/api/v1/write', queue_config: {batch_send_deadline: 500ms, max_shards: 1}}]\n", "--web.listen-address=127.0.0.1:9091")
-	kit.Until(t, patience, time.Second, "Prometheus", func() bool { return succeeds(http.Get("http://" + rulesAddress + "/-/ready")) })
+	forwarding := "remote_write: [{url: 'http://" + rulesAddress + "/api/v1/write', queue_config: {batch_send_deadline: 500ms, max_shards: 1}}]\n"
+	promserver.Server{
+		Dir: dir, Config: global + "rule_files: [rules.yml]\n" + alerting, Address: rulesAddress,
+		Flags: []string{"--web.enable-remote-write-receiver", "--web.enable-lifecycle"},
+	}.Start(t)
+	promserver.Server{
+		Dir: t.TempDir(), Config: global + scraping + forwarding, Address: "127.0.0.1:9091",
+		Binary: filepath.Join(os.Getenv(toolsVariable), "prometheus"),
+	}.Start(t)
 }
 
 func succeeds(response *http.Response, err error) bool {

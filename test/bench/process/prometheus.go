@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/test/internal/promserver"
 )
 
 // A prometheus scrapes one exporter and evaluates its rules, as a user's would.
@@ -97,12 +99,14 @@ scrape_configs: [{job_name: exporter, honor_labels: true, file_sd_configs: [{fil
 	if err := p.setTarget(target); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(p.dir, "prometheus.yml"), []byte(configuration), 0o600); err != nil {
+	server := promserver.Server{Dir: p.dir, Config: configuration, Flags: []string{"--log.level=warn"}}
+	if err := server.WriteConfig(); err != nil {
 		return err
 	}
 	p.command = func(ctx context.Context, _, port string) *exec.Cmd {
-		return exec.CommandContext(ctx, "prometheus", "--config.file="+filepath.Join(p.dir, "prometheus.yml"),
-			"--storage.tsdb.path="+filepath.Join(p.dir, "data"), "--web.listen-address=127.0.0.1:"+port, "--log.level=warn")
+		server.Address = "127.0.0.1:" + port
+		command := server.Command()
+		return exec.CommandContext(ctx, command[0], command[1:]...)
 	}
 	p.every = scrapeInterval                  // only so that finish does not scrape it
 	p.polled = time.Now().Add(scrapeInterval) // it takes a moment to listen

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/test/internal/promserver"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/program"
 )
@@ -100,16 +101,13 @@ func (s *site) monitor(t *testing.T, replacements ...string) {
 	routing := replaced(t, read(t, "docs/alertmanager.yml"), append(replacements, "http://127.0.0.1:9095", s.webhook.url)...)
 	alertmanager := startAlertmanager(t, folder, routing)
 
-	configuration := filepath.Join(folder, "prometheus.yml")
-	write(t, configuration, fmt.Sprintf(`
+	configuration := fmt.Sprintf(`
 global: {scrape_interval: 1s, evaluation_interval: 1s}
 rule_files: [%q]
 alerting: {alertmanagers: [{static_configs: [{targets: [%q]}]}]}
 scrape_configs: [{job_name: lso-exporter, honor_labels: true, static_configs: [{targets: [%q]}]}]
-`, rules, alertmanager, s.exporter))
-	prometheus := start(t, "prometheus", "--config.file="+configuration, "--storage.tsdb.path="+filepath.Join(folder, "prometheus"),
-		"--web.listen-address=127.0.0.1:0")
-	s.prometheus = prometheus.Address()
+`, rules, alertmanager, s.exporter)
+	s.prometheus = promserver.Server{Dir: folder, Config: configuration}.Start(t)
 }
 
 // startAlertmanager writes a configuration into a folder, and returns Alertmanager's address.

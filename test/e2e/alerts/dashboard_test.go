@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"maps"
 	"net/url"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/dashboards"
 	"github.com/lso-exporter/lso-exporter/test/internal/promapi"
+	"github.com/lso-exporter/lso-exporter/test/internal/promserver"
 )
 
 // crowd is a Prometheus configuration that scrapes the demo's exporter as three
@@ -57,10 +57,7 @@ func (s *site) startCrowd(t *testing.T, folder, program string) string {
 			scrapes += fmt.Sprintf("  - {job_name: %s%d, honor_labels: true, static_configs: [{targets: [%q]}]}\n", cluster, i, exporter.Address())
 		}
 	}
-	configuration := filepath.Join(folder, "crowd.yml")
-	write(t, configuration, scrapes)
-	return start(t, "prometheus", "--config.file="+configuration, "--storage.tsdb.path="+filepath.Join(folder, "crowd"),
-		"--web.listen-address=127.0.0.1:0").Address()
+	return promserver.Server{Dir: folder, Config: scrapes}.Start(t)
 }
 
 // A panel holds the data-related fields of a dashboard panel. A collapsed row

@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"github.com/lso-exporter/lso-exporter/test/internal/promserver"
 	"github.com/lso-exporter/lso-exporter/test/program"
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
@@ -64,13 +65,13 @@ func TestTestAlertsAndTeamLabel(t *testing.T) {
       - {alert: KafkaGroupStopped, expr: vector(1), labels: {topic: b, group: rebilling}}
       - {alert: KafkaLSOStalled, expr: vector(1), labels: {topic: c, application: billing}}
 `)
-	write(t, filepath.Join(folder, "prometheus.yml"), recipe(t, "prometheus.yml")+fmt.Sprintf(`
+	configuration := recipe(t, "prometheus.yml") + fmt.Sprintf(`
   alertmanagers: [{static_configs: [{targets: [%q]}]}]
 global: {scrape_interval: 1s, evaluation_interval: 1s}
 rule_files: [rules.yml]
 scrape_configs: [{job_name: lso-exporter, honor_labels: true, static_configs: [{targets: [%q]}]}]
-`, startAlertmanager(t, folder, routing), exporter))
-	start(t, "prometheus", "--config.file="+filepath.Join(folder, "prometheus.yml"), "--storage.tsdb.path="+filepath.Join(folder, "data"), "--web.listen-address=127.0.0.1:0")
+`, startAlertmanager(t, folder, routing), exporter)
+	promserver.Server{Dir: folder, Config: configuration}.Start(t)
 
 	for _, want := range []struct{ name, topic, receiver, team string }{
 		{"LSOExporterTestPage", "", "/pager", ""},

@@ -14,6 +14,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/test/internal/daemon"
 	"github.com/lso-exporter/lso-exporter/test/internal/promapi"
+	"github.com/lso-exporter/lso-exporter/test/internal/promserver"
 )
 
 const evaluationInterval = 15 * time.Second
@@ -27,11 +28,18 @@ scrape_configs: [{job_name: lso-exporter, static_configs: [{targets: [%q]}]}]
 func (s *site) startMonitoring(flags ...string) string {
 	exporter, prometheus := daemon.FreeAddress(s.t), daemon.FreeAddress(s.t)
 	s.write("rules.yml", s.run(s.path("lso-exporter"), append([]string{"rules"}, flags...)...))
-	s.write("prometheus.yml", fmt.Sprintf(prometheusConfig, evaluationInterval, exporter))
 	s.start("exporter", s.path("lso-exporter"), append(flags, "--kafka.brokers="+s.bootstrap, "--web.listen-address="+exporter)...)
-	s.start("prometheus", "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb", "--web.listen-address="+prometheus)
+	command := s.prometheusCommand(prometheus, fmt.Sprintf(prometheusConfig, evaluationInterval, exporter))
+	s.start("prometheus", command[0], command[1:]...)
 	s.t.Logf("exporter http://%s, Prometheus http://%s, Kafka %s", exporter, prometheus, s.bootstrap)
 	return prometheus
+}
+
+// prometheusCommand configures a Prometheus in the site's folder, and returns its command.
+func (s *site) prometheusCommand(address, config string) []string {
+	server := promserver.Server{Dir: s.dir, Address: address, Config: config}
+	s.must(server.WriteConfig())
+	return server.Command()
 }
 
 // firing is an uninterrupted period in which an alert fired.

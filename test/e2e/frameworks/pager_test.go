@@ -96,11 +96,10 @@ func (l *live) monitorWith(replicas int) (p *pager, prometheus *process, exporte
 	}
 	alertmanager := daemon.FreeAddress(l.t)
 	l.write("rules.yml", l.run(l.path("lso-exporter"), "rules"))
-	l.write("prometheus.yml", fmt.Sprintf(liveConfig, alertmanager, strings.Join(targets, ", ")))
 	l.process("alertmanager", "prometheus-alertmanager", "--config.file=alertmanager.yml", "--storage.path=notifications",
 		"--cluster.listen-address=", "--web.listen-address="+alertmanager).from(0)
-	prometheus = l.process("prometheus", "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb",
-		"--web.listen-address="+daemon.FreeAddress(l.t)).from(0)
+	config := fmt.Sprintf(liveConfig, alertmanager, strings.Join(targets, ", "))
+	prometheus = l.process("prometheus", l.prometheusCommand(daemon.FreeAddress(l.t), config)...).from(0)
 	return p, prometheus, exporters
 }
 

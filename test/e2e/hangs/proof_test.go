@@ -1,11 +1,9 @@
 package hangs
 
 import (
-	"encoding/json"
 	"fmt"
-	"os"
+	"net/url"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/test/internal/promapi"
+	"github.com/lso-exporter/lso-exporter/test/internal/promserver"
 	"github.com/lso-exporter/lso-exporter/test/program"
 )
 
@@ -40,17 +40,17 @@ func TestKeptProof(t *testing.T) {
 		r.loseMarkers(how, producers)
 	}
 	for topic, outcome := range outcomes {
-		r.await("the page on "+topic, func() bool { return strings.Contains(pageOn(prometheus, topic), "Outcome: "+string(outcome)) })
-		t.Log(pageOn(prometheus, topic))
+		r.await("the page on "+topic, func() bool { return strings.Contains(r.pageOn(prometheus, topic), "Outcome: "+string(outcome)) })
+		t.Log(r.pageOn(prometheus, topic))
 	}
 	// Prometheus lists an alert before it has stored the alert's series.
-	var series string
+	var series []map[string]string
 	r.await("the series of the alerts", func() bool {
-		series = prometheus.Get(`/api/v1/series?match[]=ALERTS_FOR_STATE{alertname="KafkaTransactionHanging"}`)
-		return strings.Count(series, `"topic"`) >= len(outcomes)
+		series = promapi.Get[[]map[string]string](t, prometheus, "series", url.Values{"match[]": {`ALERTS_FOR_STATE{alertname="KafkaTransactionHanging"}`}})
+		return len(series) >= len(outcomes)
 	})
 	// A label that changed with the outcome would have started a second alert.
-	if strings.Count(series, `"topic"`) != len(outcomes) {
+	if len(series) != len(outcomes) {
 		t.Errorf("want one alert per hang: %s", series)
 	}
 
@@ -95,17 +95,15 @@ func (r *run) beginSecondTransaction(topic string, version int, options []kgo.Op
 }
 
 // startPrometheus scrapes an exporter and evaluates the default rules.
-func (r *run) startPrometheus(exporter *program.Server) *program.Server {
+func (r *run) startPrometheus(exporter *program.Server) (address string) {
 	if _, status := r.shell("lso-exporter rules > rules.yml"); status != 0 {
 		r.t.FailNow()
 	}
-	r.must(os.WriteFile(filepath.Join(r.dir, "prometheus.yml"), fmt.Appendf(nil, `global: {scrape_interval: 5s, evaluation_interval: 5s}
+	config := fmt.Sprintf(`global: {scrape_interval: 5s, evaluation_interval: 5s}
 rule_files: [rules.yml]
 scrape_configs: [{job_name: lso-exporter, honor_labels: true, static_configs: [{targets: [%q]}]}]
-`, exporter.Address), 0o600))
-	cmd := exec.Command("prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data")
-	cmd.Dir = r.dir
-	return program.Serve(r.t, cmd)
+`, exporter.Address)
+	return promserver.Server{Dir: r.dir, Config: config}.Start(r.t)
 }
 
 // alert is an alert in Prometheus' API.
@@ -114,17 +112,14 @@ type alert struct {
 	Labels, Annotations map[string]string
 }
 
-func firingAlerts(prometheus *program.Server) []alert {
-	var response struct{ Data struct{ Alerts []alert } }
-	if json.Unmarshal([]byte(prometheus.Get("/api/v1/alerts")), &response) != nil {
-		return nil // it is not ready
-	}
-	return slices.DeleteFunc(response.Data.Alerts, func(a alert) bool { return a.State != "firing" })
+func (r *run) firingAlerts(prometheus string) []alert {
+	all := promapi.Get[struct{ Alerts []alert }](r.t, prometheus, "alerts", nil).Alerts
+	return slices.DeleteFunc(all, func(a alert) bool { return a.State != "firing" })
 }
 
 // pageOn returns the description and next step of a topic's firing alert, or "".
-func pageOn(prometheus *program.Server, topic string) string {
-	for _, a := range firingAlerts(prometheus) {
+func (r *run) pageOn(prometheus, topic string) string {
+	for _, a := range r.firingAlerts(prometheus) {
 		if a.Labels["alertname"] == "KafkaTransactionHanging" && a.Labels["topic"] == topic {
 			return a.Annotations["description"] + " " + a.Annotations["next_step"]
 		}

@@ -55,13 +55,13 @@ func TestUndeliveredRecords(t *testing.T) {
 	do("init", "begin", "send orders 0 a", "send orders 0 b", "send orders 0 c", "flush")
 	loseMarker(func() { do("commit") })
 	r.await("the page on the hang", func() bool {
-		return strings.Contains(pageOf(prometheus, hanging), "committed") && strings.Contains(exporter.Get("/metrics"), `outcome="committed"`)
+		return strings.Contains(r.pageOf(prometheus, hanging), "committed") && strings.Contains(exporter.Get("/metrics"), `outcome="committed"`)
 	})
 
 	do("begin", "send orders 0 withdrawn", "flush", "abort")
 	var page string
 	r.await("the page on the records", func() bool {
-		page = pageOf(prometheus, undelivered)
+		page = r.pageOf(prometheus, undelivered)
 		return page != ""
 	})
 	t.Log(page)
@@ -82,7 +82,7 @@ func TestUndeliveredRecords(t *testing.T) {
 	r.await("the incident's ending", func() bool {
 		return strings.Contains(exporter.Get("/api/v1/incidents"), `"ending":"records_delivered"`)
 	})
-	kit.Until(t, 10*time.Minute, time.Second, "the end of both pages", func() bool { return pageOf(prometheus, undelivered)+pageOf(prometheus, hanging) == "" })
+	kit.Until(t, 10*time.Minute, time.Second, "the end of both pages", func() bool { return r.pageOf(prometheus, undelivered)+r.pageOf(prometheus, hanging) == "" })
 }
 
 // createFragile creates a topic, and returns a function that ends a transaction so that the topic
@@ -122,8 +122,8 @@ func (r *run) completed(ctx context.Context) bool {
 }
 
 // pageOf returns the annotations of a firing alert, one per line, or "".
-func pageOf(prometheus *program.Server, name string) string {
-	for _, a := range firingAlerts(prometheus) {
+func (r *run) pageOf(prometheus, name string) string {
+	for _, a := range r.firingAlerts(prometheus) {
 		if a.Labels["alertname"] == name {
 			return strings.Join(slices.Sorted(maps.Values(a.Annotations)), "\n")
 		}
