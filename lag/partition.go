@@ -16,6 +16,8 @@ type partitionTracker struct {
 	below       bool
 	belowFor    time.Duration
 	observedFor time.Duration
+	// The parts of both that the topic's totals include.
+	addedBelowFor, addedObservedFor time.Duration
 
 	stall Stall
 

@@ -59,6 +59,8 @@ type topicTracker struct {
 	seen       uint64             // the last sweep that listed it
 	partitions []partitionTracker // by number
 	leftover   bool               // see TopicView.Leftover
+
+	belowSeconds, observedSeconds float64 // see TopicView
 }
 
 // groupPartition identifies a committed offset.
@@ -233,10 +235,11 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 			tracked.partitions[j].ordinary = ongoing && p.UsualTransaction.known && !p.Held(t.settings.Policy.HeldAfter)
 			backing = append(backing, p)
 		}
+		tracked.addUpTimes()
 		t.index[topic.Name] = len(view.Topics)
 		view.Topics = append(view.Topics, TopicView{
 			Name: topic.Name, ID: topic.ID, Internal: topic.Internal, Unreadable: topic.Unreadable,
-			Partitions: backing[first:len(backing):len(backing)],
+			Partitions: backing[first:len(backing):len(backing)], BelowSeconds: tracked.belowSeconds, ObservedSeconds: tracked.observedSeconds,
 		})
 	}
 	if inconsistent > 0 {
@@ -275,6 +278,20 @@ func (t *Tracker) trackTopic(topic *Topic) *topicTracker {
 // recreated reports whether two IDs of one topic name differ. A zero ID matches any.
 func recreated(before, now TopicID) bool {
 	return before != now && before != (TopicID{}) && now != (TopicID{})
+}
+
+// addUpTimes adds what the partitions have observed since the last call. A plain sum would fall if
+// a stale Metadata response omitted a partition.
+func (m *topicTracker) addUpTimes() {
+	var below, observed time.Duration
+	for i := range m.partitions {
+		p := &m.partitions[i]
+		below += p.belowFor - p.addedBelowFor
+		observed += p.observedFor - p.addedObservedFor
+		p.addedBelowFor, p.addedObservedFor = p.belowFor, p.observedFor
+	}
+	m.belowSeconds += below.Seconds()
+	m.observedSeconds += observed.Seconds()
 }
 
 // align makes m.partitions match a sample, keeping existing entries.

@@ -145,6 +145,10 @@ type TopicView struct {
 	// Leftover means that a scope has the topic only for the committed offsets of a group that had left it
 	// before the tracker started. Its transactions do not concern the application, and have no Blocker.
 	Leftover bool
+
+	// BelowSeconds and ObservedSeconds add up BelowFor and ObservedFor of all partitions. They do not
+	// fall when a partition cannot be read. A Duration would overflow in 107 days with 1,000 partitions.
+	BelowSeconds, ObservedSeconds float64
 }
 
 // PartitionView is one partition of a view. Known offsets satisfy LogStart ≤ LastStable

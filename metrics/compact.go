@@ -30,14 +30,26 @@ func ofTopicTotal(name, unit, meaning string, fold func(total float64, p *lag.Pa
 		})
 }
 
+// ofTopicTime declares a counter of seconds over a topic's partitions. It has a sample while any
+// partition is known.
+func ofTopicTime(name, meaning string, total func(*lag.TopicView) float64) source {
+	m := Metric{Name: name, Type: Counter, Unit: "seconds", Meaning: meaning, Collector: "offsets"}
+	return declare(m, []string{"topic"}, nil, func(o *objects) []labelled[*lag.TopicView] { return o.topics },
+		func(t *lag.TopicView, add emit) {
+			if slices.ContainsFunc(t.Partitions, func(p lag.PartitionView) bool { return p.LastStable.IsKnown() }) {
+				add(total(t))
+			}
+		})
+}
+
 // onlyCompact limits a metric to the compact profile.
 func onlyCompact(s source) source {
 	s.Sparse = "with granularity compact"
 	return atLevel(compactTotal, s)
 }
 
-// compactSources are the totals that replace the series of healthy partitions. The sums of offsets
-// exist without the compact profile too, so that one query gives a rate at either granularity.
+// compactSources are the totals that replace the series of healthy partitions. The sums of offsets and
+// times exist without the compact profile too, so that one query gives a rate at either granularity.
 var compactSources = []source{
 	ofTopicTotal("kafka_topic_high_watermark_offsets", "offsets", "Sum of the high watermarks of the topic's partitions. Its rate is the produce rate.",
 		func(total float64, p *lag.PartitionView) float64 {
@@ -51,6 +63,12 @@ var compactSources = []source{
 		})),
 	onlyCompact(ofTopicTotal("kafka_topic_max_lso_stalled_seconds", "seconds", "Maximum of kafka_partition_lso_stalled_seconds over the topic's partitions.",
 		func(longest float64, p *lag.PartitionView) float64 { return max(longest, p.StalledFor.Seconds()) })),
+	ofTopicTime("kafka_topic_lso_below_hwm_seconds_total",
+		"Sum of kafka_partition_lso_below_hwm_seconds_total over the topic's partitions. Divide its rate by that of kafka_topic_observed_seconds_total for their mean share of time.",
+		func(t *lag.TopicView) float64 { return t.BelowSeconds }),
+	ofTopicTime("kafka_topic_observed_seconds_total",
+		"Sum of kafka_partition_observed_seconds_total over the topic's partitions. It does not fall when a partition cannot be read.",
+		func(t *lag.TopicView) float64 { return t.ObservedSeconds }),
 	ofGroupTopic(Metric{
 		Name: "kafka_group_topic_committed_offsets", Type: Gauge, Unit: "offsets", Section: 3,
 		Meaning: "Sum of the group's committed offsets on the topic. Its rate is the consume rate.",

@@ -30,12 +30,12 @@ func aView() *lag.View {
 			},
 		}),
 		Topics: []lag.TopicView{
-			{Name: "__consumer_offsets", Internal: true, Partitions: []lag.PartitionView{{
+			{Name: "__consumer_offsets", Internal: true, ObservedSeconds: 90, Partitions: []lag.PartitionView{{
 				Number: 0, Leader: 2, Replicas: 1, InSync: 1,
 				LogStart: offset(0), LastStable: offset(7), HighWatermark: offset(7), LogEnd: offset(7),
 				ObservedFor: 90 * time.Second,
 			}}},
-			{Name: "orders", ID: lag.TopicID{0: 1, 15: 255}, Partitions: []lag.PartitionView{
+			{Name: "orders", ID: lag.TopicID{0: 1, 15: 255}, BelowSeconds: 75.5, ObservedSeconds: 90, Partitions: []lag.PartitionView{
 				{
 					Number: 0, Leader: 1, Replicas: 2, InSync: 1,
 					LogStart: offset(10), LastStable: offset(100), HighWatermark: offset(250), LogEnd: offset(260),
