@@ -58,6 +58,8 @@ type Alert struct {
 	Extra map[string]string
 	// Runbook is the page in docs/runbooks, without ".md". RunbookURL is its link.
 	Runbook, RunbookURL string
+	// DashboardURL is the template of the link to its dashboard, or empty.
+	DashboardURL string
 
 	// Meaning describes the alert in one sentence, for the reference.
 	Meaning string

@@ -37,6 +37,7 @@ func All(cluster string, thresholds config.Alerts) []Group {
 		}
 		for j := range g.Alerts {
 			g.Alerts[j].RunbookURL = thresholds.Runbooks + g.Alerts[j].Runbook + ".md"
+			g.Alerts[j].DashboardURL = s.dashboardURL(&g.Alerts[j])
 		}
 	}
 	return groups

@@ -88,7 +88,7 @@ func (a *Alert) node() *yaml.Node {
 func (a *Alert) Annotations() map[string]string {
 	all := map[string]string{
 		"summary": a.Summary, "description": a.Description,
-		"next_step": a.NextStep, "runbook_url": a.RunbookURL,
+		"next_step": a.NextStep, "runbook_url": a.RunbookURL, "dashboard_url": a.DashboardURL,
 	}
 	maps.Copy(all, a.Extra)
 	maps.DeleteFunc(all, func(_, text string) bool { return text == "" })

@@ -60,6 +60,8 @@ type Alerts struct {
 	KeepFiring time.Duration
 	// Runbooks is the base URL of the runbooks. It ends with a slash.
 	Runbooks string
+	// GrafanaURL is the base URL of Grafana. If it is empty, alerts link to no dashboard.
+	GrafanaURL string
 }
 
 // EphemeralPattern returns EphemeralGroups as configured, or "" for none.
@@ -153,6 +155,8 @@ var alertSettings = []setting{
 		func(c *Config) *time.Duration { return &c.Alerts.KeepFiring }, 0, week),
 	namesHost(text("alerts.runbooks", "alerts.runbooks", "Base URL of the runbooks that alerts and the chart's dashboards link to. An exporter serves them under /runbooks/.",
 		func(c *Config) *string { return &c.Alerts.Runbooks }, baseURL)),
+	namesHost(text("alerts.grafana_url", "alerts.grafana-url", "Base URL of the Grafana that has the dashboards. If it is set, the rules give each alert a link to its dashboard.",
+		func(c *Config) *string { return &c.Alerts.GrafanaURL }, grafanaURL)),
 }
 
 func defaultAlerts() Alerts {
@@ -192,6 +196,21 @@ func baseURL(text string) error {
 		return errors.New("contains credentials, which every alert would expose; remove them")
 	}
 	return oneLine(text)
+}
+
+// plainURL has no query or fragment, and nothing that a rule would expand as a template. The chart's
+// _validate.tpl repeats it.
+var plainURL = regexp.MustCompile(`(?i)^https?://[^/\s?#{}]+(/[^\s?#{}]*)?$`)
+
+// grafanaURL accepts a URL to which the path of a dashboard can be appended, or none.
+func grafanaURL(text string) error {
+	if text == "" {
+		return nil
+	}
+	if _, err := url.Parse(text); err != nil || !plainURL.MatchString(text) {
+		return errors.New("must be an http or https URL without a query, such as https://grafana.example/")
+	}
+	return baseURL(text + "/")
 }
 
 // CheckRunbooks returns why a text is not a valid alerts.runbooks, or nil.

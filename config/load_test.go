@@ -128,6 +128,7 @@ func TestEverySettingFromEverySource(t *testing.T) {
 		"groups.commit_intervals":        {text: "flink-.* 10m,batch 1h", yaml: "[flink-.* 10m, batch 60m]"},
 		"transactions.durations":         {text: "sessions 10m", yaml: "[sessions 10m]"},
 		"alerts.keep_firing":             {text: "0s"},
+		"alerts.grafana_url":             {text: "https://grafana.example"},
 		"alerts.runbooks":                {text: "https://wiki.example/"},
 		"topics.include":                 {text: "orders-.*"},
 		"topics.exclude":                 {text: "orders-old"},
@@ -343,6 +344,16 @@ func TestProblems(t *testing.T) {
 			name: "runbook URL that is not a directory",
 			file: brokers + "alerts: {runbooks: https://wiki.example}\n",
 			want: []string{`exporter.yml:2: invalid alerts.runbooks "https://wiki.example": must end with a slash, such as https://wiki.example/runbooks/`},
+		},
+		{
+			name: "Grafana URL with a query",
+			file: brokers + "alerts: {grafana_url: 'https://grafana.example/?orgId=1'}\n",
+			want: []string{`exporter.yml:2: invalid alerts.grafana_url "<secret>": must be an http or https URL without a query, such as https://grafana.example/`},
+		},
+		{
+			name: "Grafana URL with credentials",
+			file: brokers + "alerts: {grafana_url: 'https://reader:hush@grafana.example'}\n",
+			want: []string{`exporter.yml:2: invalid alerts.grafana_url "https://<secret>@grafana.example": contains credentials, which every alert would expose; remove them`},
 		},
 		{
 			name: "number for text",

@@ -538,6 +538,11 @@ alerts:
   # --alerts.runbooks, LSO_EXPORTER_ALERTS_RUNBOOKS; source: default
   runbooks: "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/"
 
+  # Base URL of the Grafana that has the dashboards. If it is set, the rules give each
+  # alert a link to its dashboard.
+  # --alerts.grafana-url, LSO_EXPORTER_ALERTS_GRAFANA_URL; source: default
+  grafana_url: ""
+
 # The topics to monitor. Expressions match whole names and apply before requests are sent.
 topics:
   # Topics to monitor. Internal topics are matched like any other.

@@ -24,7 +24,7 @@ import (
 )
 
 // The chart's rule template is the output of package alerting with placeholders:
-// __runbooks__, __cluster__, and for each number that depends on a setting
+// __runbooks__, __grafana__, __cluster__, and for each number that depends on a setting
 //
 //	__FORMAT/SETTING/PERCENT/MIN/MAX__
 //
@@ -109,7 +109,7 @@ func fieldsOf(alerts *config.Alerts) map[string]*time.Duration {
 
 // withPlaceholders returns settings that add no line to the rules.
 func withPlaceholders() config.Alerts {
-	alerts := config.Alerts{Runbooks: "__runbooks__", ClusterLabel: "__cluster__", GroupLag: []config.LagObjective{config.DefaultLagObjective()}}
+	alerts := config.Alerts{Runbooks: "__runbooks__", GrafanaURL: "__grafana__", ClusterLabel: "__cluster__", GroupLag: []config.LagObjective{config.DefaultLagObjective()}}
 	for key, d := range fieldsOf(&alerts) {
 		*d = cmp.Or(condition.DefaultThresholds[key], probe)
 	}

@@ -20,6 +20,7 @@ const rulesOnly = `{exporter: {enabled: false}, rules: {enabled: true}}`
 func TestThresholdsRenderAsTheExporterPrintsThem(t *testing.T) {
 	for _, config := range []string{
 		`{sweep: {interval: 30s}, alerts: {stalled: 5m}}`,
+		`{cluster_label: kafka, alerts: {grafana_url: "https://example.com/grafana/"}}`,
 		`{alerts: {keep_firing: 0s, overdue: 0s, group_stopped: 0, exporter_down: 0s, group_lag_for: 1s, group_lag: [], ephemeral_groups: ""}}`,
 		`{alerts: {group_seen: 3w, commits: 1d12h, stalled: 1.5h, group_blocked: 45s, keep_firing: 7m, exporter_stale: 1w, runbooks: "https://wiki/?a&b=/"}}`,
 		`{alerts: {group_lag: ['app-\d{1,3} 100 90s', 'a"b - 60m', 'skip - -', '.* 5000000 -'], ephemeral_groups: ['tmp\..*', b]}}`,
@@ -63,6 +64,7 @@ func TestHelmRefusesWhatTheExporterRefuses(t *testing.T) {
 		broker + `}, sweep: {timeout: 1m}`:                                                          "sweep.timeout",
 		broker + `}, alerts: {group_lag: [a 1]}`:                                                    "alerts.group_lag",
 		broker + `}, scope: {kind: auto}, granularity: topic`:                                       "granularity",
+		broker + `}, alerts: {grafana_url: "https://g/?orgId=1"}`:                                   "alerts.grafana_url",
 		broker + `}, scope: {pod: a}`:                                                               "scope.pod",
 		broker + `}, scope: {kind: assigned}`:                                                       "scope.kind",
 		broker + `}, web: {telemetry_path: m}`:                                                      "web.telemetry_path",

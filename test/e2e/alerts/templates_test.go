@@ -15,6 +15,8 @@ import (
 	"unicode/utf8"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/lso-exporter/lso-exporter/test/program"
 )
 
 // The smallest limits among the services.
@@ -31,7 +33,7 @@ type posted struct {
 	EndsAt      time.Time         `json:"endsAt,omitzero"`
 }
 
-// examples returns one alert of each name, with the labels and annotations of its shipped rule.
+// examples returns one alert of each name, with the labels and annotations of its rule.
 func examples(t *testing.T) map[string]posted {
 	var file struct {
 		Groups []struct {
@@ -41,7 +43,8 @@ func examples(t *testing.T) map[string]posted {
 			}
 		}
 	}
-	if err := yaml.Unmarshal([]byte(read(t, "deploy/prometheus/lso-exporter.rules.yml")), &file); err != nil {
+	rules := run(t, nil, program.Path(t), "rules", "--alerts.grafana-url=https://grafana.example")
+	if err := yaml.Unmarshal([]byte(rules), &file); err != nil {
 		t.Fatal(err)
 	}
 	found := make(map[string]posted)
@@ -176,7 +179,7 @@ func TestNotificationOfOneAlert(t *testing.T) {
 			if !strings.HasPrefix("[FIRING:1] "+name+": "+a.Annotations["summary"], strings.TrimSuffix(m.title, "…")) {
 				t.Errorf("%s: %s has the title %q", service, name, m.title)
 			}
-			for _, key := range []string{"summary", "next_step", "deadline", "description", "impact", "detail", "transactional_id", "blocked_groups", "runbook_url"} {
+			for _, key := range []string{"summary", "next_step", "deadline", "description", "impact", "detail", "transactional_id", "blocked_groups", "runbook_url", "dashboard_url"} {
 				fact := strings.Replace(a.Annotations[key], " +0000", "", 1)
 				if n := strings.Count(m.title+m.text, fact); fact != "" && n != 1 {
 					t.Errorf("%s: the %s appears %d times in\n%s\n%s", service, key, n, m.title, m.text)
@@ -270,6 +273,15 @@ func TestNotificationOfLongNames(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestNotificationShortensALinkByWholeVariables(t *testing.T) {
+	const short = "https://grafana.example/d/lso-exporter-groups?from=now-3h&to=now&var-cluster=blue"
+	n := startNotifier(t)
+	a := examples(t)["KafkaGroupStopped"]
+	a.Annotations["dashboard_url"] = short + "&var-group=" + strings.Repeat("n", 511)
+	n.post(t, a)
+	n.await(t, "slack", "[FIRING:1] ", "").check(t, "\nDashboard: "+short+"\n")
 }
 
 // A name that Alertmanager expanded as a template would make the notification fail.

@@ -8,6 +8,7 @@ alerts.exporter_down: {kind: duration, default: "5m", min: 0, max: 604800000}
 alerts.exporter_incomplete: {kind: duration, default: "15m", min: 0, max: 604800000}
 alerts.exporter_reload: {kind: duration, default: "10m", min: 0, max: 604800000}
 alerts.exporter_stale: {kind: duration, default: "0s", min: 0, max: 604800000}
+alerts.grafana_url: {kind: text, default: ""}
 alerts.group_blocked: {kind: duration, default: "5m", min: 1000, max: 604800000}
 alerts.group_lag: {kind: list of objectives, default: [ ".* 100000 10m" ]}
 alerts.group_lag_for: {kind: duration, default: "5m", min: 0, max: 604800000}
@@ -412,6 +413,8 @@ at, the prefix of messages. No message quotes a value.
     {{- include "lso-exporter-sidecar.brokerFaults" (regexFindAll `[^\s;]+` (join " " $value | lower) -1) }}
   {{- else if and (hasSuffix "_url" $key) (not (regexMatch `(?i)^https?://[^/@\s]+(/|$)` $value)) }}
     {{ $key }} must be an http or https URL without credentials
+  {{- else if and (eq $key "alerts.grafana_url") (regexMatch `[\s?#{}]` $value) }}
+    {{ $key }} must be an http or https URL without a query, such as https://grafana.example/
   {{- else if and (eq $key "alerts.runbooks") (not (hasSuffix "/" $value)) }}
     {{ $key }} must end with a slash
   {{- else if and (eq $key "cluster_label") (or (not (regexMatch `^[a-zA-Z]\w*$` $value)) (has $value (list "job" "instance" "topic" "partition" "group"))) }}

@@ -180,6 +180,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           deadline: '{{range printf `bottomk(1, kafka_fault_deadline_timestamp_seconds{__cluster__=%q})` (or $labels.__cluster__ "") | query}}{{.Value | humanizeTimestamp}}, when a transaction of {{printf "%q" .Labels.application}} times out{{end}}'
           description: The pages of the applications that wait are delayed.
           detail: '{{$labels.detail}}'
@@ -208,6 +209,7 @@ groups:
           verdict: ""
         annotations:
           blocked_groups: '{{with $labels.blocked_groups}}{{.}}{{else}}none known{{end}}'
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}{{with $labels.partition}}&var-partition={{urlquery .}}{{end}}
           description: '{{$labels.detail}} read_committed consumers and log compaction cannot get past the last stable offset.'
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records.{{end}}'
@@ -230,6 +232,7 @@ groups:
           verdict: ""
         annotations:
           blocked_groups: '{{with $labels.blocked_groups}}{{.}}{{else}}none known{{end}}'
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}{{with $labels.partition}}&var-partition={{urlquery .}}{{end}}
           deadline: '{{$labels.deadline}}'
           description: '{{$labels.detail}} read_committed consumers and log compaction cannot get past the last stable offset.'
           impact: The coordinator aborts the transaction at its deadline. If that has passed, check for missing records.
@@ -253,6 +256,7 @@ groups:
           verdict: ""
         annotations:
           blocked_groups: '{{with $labels.blocked_groups}}{{.}}{{else}}none known{{end}}'
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}{{with $labels.partition}}&var-partition={{urlquery .}}{{end}}
           description: '{{$labels.detail}} read_committed consumers and log compaction cannot get past the last stable offset.'
           impact: Its coordinator no longer tracks it here, so it will never time out. The producer's next transaction on this partition would end it with its own outcome.
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
@@ -270,6 +274,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
           description: It does not commit in time, although records are readable.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -283,6 +288,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: They may share a cause, such as Kafka, a database, a deployment or a credential. Their own pages are inhibited.
           next_step: List them with the query ALERTS{mass_stop="true"}, and look for what they share.
           runbook_url: __runbooks__groups-stopped.md
@@ -304,6 +310,7 @@ groups:
           verdict: ""
         annotations:
           blocked_groups: '{{with $labels.blocked_groups}}{{.}}{{else}}none known{{end}}'
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}{{with $labels.partition}}&var-partition={{urlquery .}}{{end}}
           description: '{{$labels.detail}} read_committed consumers and log compaction cannot get past the last stable offset.'
           impact: It will never time out.
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
@@ -326,6 +333,7 @@ groups:
           verdict: ""
         annotations:
           blocked_groups: '{{with $labels.blocked_groups}}{{.}}{{else}}none known{{end}}'
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}{{with $labels.partition}}&var-partition={{urlquery .}}{{end}}
           description: '{{$labels.detail}} read_committed consumers and log compaction cannot get past the last stable offset.'
           impact: Its coordinator has not aborted it. The coordinator may be unable to write to __transaction_state.
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
@@ -345,6 +353,7 @@ groups:
           transactional_id: ""
           verdict: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
           description: The group has read everything up to the last stable offset.
           detail: '{{$labels.detail}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}Do not restart its consumers, which have read all that is readable.{{end}}'
@@ -361,6 +370,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}{{with $labels.partition}}&var-partition={{urlquery .}}{{end}}
           description: Their producer was told that they are committed, but read_committed consumers have skipped them.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -375,6 +385,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: read_committed consumers get no records from that producer, and their lag can look normal.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -389,6 +400,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
           description: Its committed offset is below the log start offset. Retention or DeleteRecords may have been faster than the group.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -403,6 +415,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
           description: The log start offset passed its committed offset, and its next commit was after the gap.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -417,6 +430,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
           description: Kafka deletes them whether or not they were read.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -429,6 +443,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: An exporter has due or pending alerts that cannot fire. A limit on labels is the usual cause.
           next_step: Read the alerts on the exporter's status page, and handle those first. Then raise the label limit for kafka_alert_seconds.
           runbook_url: __runbooks__exporter-alerts-dropped.md
@@ -450,6 +465,7 @@ groups:
           verdict: ""
         annotations:
           blocked_groups: '{{with $labels.blocked_groups}}{{.}}{{else}}none known{{end}}'
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}{{with $labels.partition}}&var-partition={{urlquery .}}{{end}}
           description: '{{$labels.detail}} The transaction was committed or aborted, but its marker is not yet written or replicated.'
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{$labels.next_step}}'
@@ -466,6 +482,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}{{with $labels.partition}}&var-partition={{urlquery .}}{{end}}
           description: read_committed consumers receive records that their producer had withdrawn. Nothing can hide them again.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -480,6 +497,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}{{with $labels.partition}}&var-partition={{urlquery .}}{{end}}
           description: Records may be lost or duplicated, and no other alert would say so.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -494,6 +512,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: The coordinator aborted it, so read_committed consumers never get its records.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -508,6 +527,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-transactions?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: read_committed consumers get no records from it, and their lag looks normal. The usual causes are a record that always fails and a restart loop.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -522,6 +542,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-transactions?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: Two instances may share a transactional ID and keep fencing each other, or one instance may keep replacing its producer.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -536,6 +557,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-transactions?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: It is stuck in PrepareCommit or PrepareAbort, so its producer cannot begin the next one.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -550,6 +572,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
           description: It has offsets to read and does not commit. The evidence is not enough for a page.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -564,6 +587,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}{{with $labels.partition}}&var-partition={{urlquery .}}{{end}}
           description: The offset was committed in a transaction that is still open on __consumer_offsets. Consumers that require stable offsets cannot start on this partition.
           detail: '{{$labels.detail}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}Find that transaction.{{end}}'
@@ -578,6 +602,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
           description: The topic may have been re-created or truncated, or the offsets may come from another cluster. The group will skip records or start over, depending on auto.offset.reset.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -592,6 +617,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
           description: They get new records, and the group commits only on the others. It may not have discovered added partitions.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -606,6 +632,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
           description: They expired or were deleted. Its consumers will skip records or start over, depending on auto.offset.reset.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -620,6 +647,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
           description: Kafka deletes them whether or not they were read.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -634,6 +662,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
           description: It reads more slowly than records arrive.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -651,6 +680,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
           description: No transaction blocks these records. The group may be too slow, may be working off a backlog or may have stopped.
           detail: '{{$labels.detail}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
@@ -665,6 +695,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
           description: No transaction blocks these records. The group may be too slow, may be working off a backlog or may have stopped.
           detail: '{{$labels.detail}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
@@ -695,6 +726,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: None can be scraped, so no other alert can fire for it.
           next_step: Check the target's error in Prometheus, then the exporter's process and log.
           runbook_url: __runbooks__exporter-down.md
@@ -710,6 +742,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: '{{if $value}}The rules are loaded, but no other alert can fire.{{else}}One ran within a day. Now only what sidecars watch can alert.{{end}}'
           next_step: Install an exporter, or check the scrape configuration.
           runbook_url: __runbooks__exporter-down.md
@@ -744,6 +777,7 @@ groups:
           pod: ""
           severity: warning
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: Its metrics are missing, unless another exporter has them.
           next_step: Check the target's error in Prometheus, then network policies and the exporter's log.
           runbook_url: __runbooks__exporter-down.md
@@ -767,6 +801,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           deadline: '{{range printf `bottomk(1, kafka_fault_deadline_timestamp_seconds{__cluster__=%q})` (or $labels.__cluster__ "") | query}}{{.Value | humanizeTimestamp}}, when a transaction of {{printf "%q" .Labels.application}} times out{{end}}'
           description: The brokers may be unreachable, they may reject the exporter's authentication, or its filter or scope may select nothing.
           detail: '{{with printf `group by(broker) (kafka_fault_missing_broker_info{broker!="",__cluster__=%q})` (or $labels.__cluster__ "") | query}}No response from the brokers:{{range $i, $s := .}}{{if lt $i 1000}}{{if $i}},{{end}} {{printf "%q" $s.Labels.broker}}{{end}}{{end}}{{if gt (len .) 1000}} and more, {{len .}} in all{{end}}. {{end}}'
@@ -807,6 +842,7 @@ groups:
           pod: ""
           severity: warning
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: It cannot reach the brokers, although other exporters do. What only it watches cannot alert.
           next_step: Check network policies and its credentials. Its log names the cause.
           runbook_url: __runbooks__exporter-incomplete.md
@@ -825,6 +861,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: The job monitors nothing, so its alerts cannot fire.
           next_step: Compare the settings with the rejected names in the exporter's log.
           runbook_url: __runbooks__exporter-selects-nothing.md
@@ -846,6 +883,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: Its topics and groups have no metrics and cannot alert. The other shards do not take them over.
           next_step: Check the shard's pod and its target in Prometheus.
           runbook_url: __runbooks__exporter-shard-missing.md
@@ -858,6 +896,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: '{{if $labels.cluster_id}}Each of its incidents alerts once per name.{{else}}Their topics and groups are confused, and one''s alert can hide another''s.{{end}}'
           next_step: Query lso_exporter_cluster_info. Give all exporters of one Kafka cluster the same cluster setting, and no other exporter.
           runbook_url: __runbooks__exporter-cluster-conflict.md
@@ -878,6 +917,7 @@ groups:
           pod: ""
           severity: critical
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: No sweep has ended in the last __duration/alerts.exporter_stale/100/0/0__.
           next_step: Compare the clocks of Prometheus and the exporter. Then check its log and CPU usage.
           runbook_url: __runbooks__exporter-stale.md
@@ -895,6 +935,7 @@ groups:
           pod: ""
           severity: warning
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: The affected partitions and groups cannot alert.
           next_step: Find the error in the exporter's log. lso_exporter_errors_total counts them by kind.
           runbook_url: __runbooks__exporter-incomplete.md
@@ -916,6 +957,7 @@ groups:
           pod: ""
           severity: warning
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: A certificate or the credentials are rejected or unavailable.
           next_step: Find the error in the exporter's log.
           runbook_url: __runbooks__exporter-authentication-failed.md
@@ -937,6 +979,7 @@ groups:
           pod: ""
           severity: warning
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: The affected topics, groups and transactions cannot alert.
           next_step: Run lso-exporter diagnose with the exporter's configuration. It prints the kafka-acls.sh commands.
           runbook_url: __runbooks__exporter-unauthorized.md
@@ -955,6 +998,7 @@ groups:
           pod: ""
           severity: warning
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: The previous one stays in effect. A restart would probably fail.
           next_step: Fix the errors in the exporter's log.
           runbook_url: __runbooks__exporter-reload-failed.md
@@ -973,6 +1017,7 @@ groups:
           pod: ""
           severity: warning
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: It keeps its pod ready, but monitors nothing.
           next_step: Fix the errors in the exporter's log.
           runbook_url: __runbooks__exporter-reload-failed.md
@@ -991,6 +1036,7 @@ groups:
           pod: ""
           severity: warning
         annotations:
+          dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: It exports no alerts, so its partitions and groups cannot alert.
           next_step: Upgrade it, or load the rules that its own version prints.
           runbook_url: __runbooks__exporter-outdated.md

@@ -11,8 +11,12 @@ names and numbers. The placeholders are described in test/deploy/rules_test.go.
 {{- $lines := include "lso-exporter.thresholdLines" (list $overrides.thresholds $c) | fromJson -}}
 {{- $added := concat $lines.remove $objectives.remove $lines.add $objectives.add -}}
 {{- $rules := .Files.Get "files/rules.template.yml" | fromYaml -}}
+{{- $grafana := get $c "alerts.grafana_url" | default "" | trimSuffix "/" -}}
 {{- range $rules.groups -}}
   {{- range .rules -}}
+    {{- if and .annotations (not $grafana) -}}
+      {{- $_ := unset .annotations "dashboard_url" -}}
+    {{- end -}}
     {{- if eq (.record | default "") "lso_exporter:reported" -}}
       {{- $_ := set . "expr" (print (prepend $added (trim .expr) | join "\n") "\n") -}}
     {{- end -}}
@@ -27,6 +31,7 @@ names and numbers. The placeholders are described in test/deploy/rules_test.go.
 {{- $text := include "lso-exporter.fillDurations" (list (toJson $rules) $c) -}}
 {{- $text = replace "__cluster__" (get $c "cluster_label") $text -}}
 {{- $text = regexReplaceAll `,"(for|keep_firing_for)":"0s"` $text "" -}}
+{{- $text = replace "__grafana__" (toJson $grafana | trimPrefix `"` | trimSuffix `"`) $text -}}
 {{- replace "__runbooks__" (get $c "alerts.runbooks" | toJson | trimPrefix `"` | trimSuffix `"`) $text -}}
 {{- end -}}
 

@@ -8,6 +8,7 @@ alerts.exporter_down: {kind: duration, default: "5m", min: 0, max: 604800000}
 alerts.exporter_incomplete: {kind: duration, default: "15m", min: 0, max: 604800000}
 alerts.exporter_reload: {kind: duration, default: "10m", min: 0, max: 604800000}
 alerts.exporter_stale: {kind: duration, default: "0s", min: 0, max: 604800000}
+alerts.grafana_url: {kind: text, default: ""}
 alerts.group_blocked: {kind: duration, default: "5m", min: 1000, max: 604800000}
 alerts.group_lag: {kind: list of objectives, default: [ ".* 100000 10m" ]}
 alerts.group_lag_for: {kind: duration, default: "5m", min: 0, max: 604800000}

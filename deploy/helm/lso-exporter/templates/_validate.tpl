@@ -68,6 +68,8 @@ at, the prefix of messages. No message quotes a value.
     {{- include "lso-exporter.brokerFaults" (regexFindAll `[^\s;]+` (join " " $value | lower) -1) }}
   {{- else if and (hasSuffix "_url" $key) (not (regexMatch `(?i)^https?://[^/@\s]+(/|$)` $value)) }}
     {{ $key }} must be an http or https URL without credentials
+  {{- else if and (eq $key "alerts.grafana_url") (regexMatch `[\s?#{}]` $value) }}
+    {{ $key }} must be an http or https URL without a query, such as https://grafana.example/
   {{- else if and (eq $key "alerts.runbooks") (not (hasSuffix "/" $value)) }}
     {{ $key }} must end with a slash
   {{- else if and (eq $key "cluster_label") (or (not (regexMatch `^[a-zA-Z]\w*$` $value)) (has $value (list "job" "instance" "topic" "partition" "group"))) }}
