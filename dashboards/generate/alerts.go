@@ -37,10 +37,10 @@ func dueAlerts() *table.PanelBuilder {
 	// Like the rules, it prefers the report of an exporter that knows the whole text.
 	reports := fmt.Sprintf("(%s or %s) and on (%s) %s", alertsOf(`partial=""`),
 		alertsOf()+" unless on ("+byAlert+") "+alertsOf(`partial=""`), byAlert, due)
-	rows := maxBy(byAlert+", severity, summary, next_step", fmt.Sprintf("topk by (%s) (1, %s)", byAlert, reports))
+	rows := maxBy(byAlert+", severity, summary, next_step", onePer(byAlert, reports))
 	criticalFirst := common.NewTableSortByFieldStateBuilder().DisplayName("severity").Desc(false)
 	return columns("Due alerts", "guides/handling-a-page.md",
-		"The alerts on Kafka that are due, with the text of their notifications. Only the cluster selects them. An empty table means healthy only while Data age is green.",
+		"The alerts on Kafka that are due, with the text of their notifications. Only the cluster selects them. An empty table means healthy only while all tiles are green.",
 		fullWidth, 11, "severity", []column{
 			{label: "cluster", title: "cluster", width: 80},
 			{label: "id"},
@@ -65,8 +65,7 @@ func kafkaFault(width uint32) *table.PanelBuilder {
 		rows(waiting, "waiting group", "group"), rows(waiting, "waiting producer", "application"),
 	}, "\nor ")
 	// Only an exporter that reads partitions can say that there is no fault.
-	none := fmt.Sprintf(`label_replace(label_replace(%s > 0, "finding", "no fault seen", "", ""), "name", "nobody waits for Kafka", "", "")`,
-		ofCluster("lso_exporter_partitions_read"))
+	none := labelled(labelled(ofCluster("lso_exporter_partitions_read")+" > 0", "finding", "no fault seen"), "name", "nobody waits for Kafka")
 	causesFirst := common.NewTableSortByFieldStateBuilder().DisplayName("finding").Desc(false)
 	return columns("Kafka fault", "runbooks/kafka-unavailable.md",
 		"Missing brokers, topics with unavailable partitions, and the applications that wait for them. It is empty only if no exporter reads the cluster.",

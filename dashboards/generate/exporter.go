@@ -7,16 +7,15 @@ import (
 
 // exporterRow shows the health of the exporters.
 func exporterRow() row {
-	const reload = "lso_exporter_config_last_reload_successful"
-	sum := func(by, name string) string { return "sum by (" + by + ") (" + rate(of(name)) + ")" }
+	sum := func(by, name string) string { return sumBy(by, rate(of(name))) }
 	return row{title: "Exporters", panels: []cog.Builder[dashboard.Panel]{
 		figure("Exporters", "runbooks/exporter-down.md",
 			"Exporters that Prometheus scrapes.",
-			3, unitExact, steps(bad, from(1, good)), "count("+of("lso_exporter_last_sweep_success")+")"),
+			3, unitExact, steps(bad, from(1, good)), "count("+of(sweepSuccess)+")"),
 		figure("Incomplete", "runbooks/exporter-incomplete.md",
 			"Exporters whose last sweep had collection errors.",
 			3, unitExact, steps(good, from(1, worrying)),
-			number(of("lso_exporter_last_sweep_success")+" == 0", of("lso_exporter_last_sweep_success"))),
+			number(of(sweepSuccess)+" == 0", of(sweepSuccess))),
 		figure("ACL errors", "runbooks/exporter-unauthorized.md",
 			"Authorization errors in the last five minutes.",
 			3, unitExact, steps(good, from(0.5, worrying)),
@@ -24,7 +23,7 @@ func exporterRow() row {
 		figure("Invalid configs", "runbooks/exporter-reload-failed.md",
 			"Exporters that rejected their latest configuration.",
 			3, unitExact, steps(good, from(1, worrying)),
-			number(of(reload)+" == 0", of(reload))),
+			number(of(reloadSuccess)+" == 0", of(reloadSuccess))),
 		figure("Clock skew", "reference/metrics.md",
 			"Responses in the last hour with a record timestamp in the future. A producer's or broker's clock is ahead.",
 			3, unitExact, steps(good, from(1, attention)), "sum(increase("+of("lso_exporter_clock_skew_total")+"[1h]))"),
@@ -54,7 +53,7 @@ func exporterRow() row {
 			halfWidth, unitSeconds, over(quantile("0.99", "api", "lso_exporter_request_duration_seconds"), "{{api}}")),
 		graph("Collection errors", "reference/metrics.md",
 			"Errors per second, by kind. A failing broker counts once, not per partition.",
-			halfWidth, unitPerSec, over(sum("kind", "lso_exporter_errors_total"), "{{kind}}")).Legend(below("Max")),
+			halfWidth, unitPerSec, over(sum("kind", "lso_exporter_errors_total"), "{{kind}}")),
 		graph("Gap between LSO and HWM reads", "concepts/sweeps.md",
 			"The time with LSO below HWM is understated by about this gap divided by the transaction duration.",
 			halfWidth, unitSeconds,
@@ -73,12 +72,19 @@ func exporterRow() row {
 			"Settings that weaken exactly-once guarantees. lso-exporter diagnose lists the topics and the fixes."+needsStandalone,
 			halfWidth, tableHeight, "result", []column{
 				{label: "cluster", title: "cluster", width: 100},
-				{value: maxBy("cluster, check, result, value", of("kafka_cluster_audit_info"))},
+				{value: auditResults()},
 				{label: "check", title: "check"},
 				{label: "result", title: "result", width: 120, properties: inColours(map[string]string{"good": good, "weak": worrying, "not_checked": unknown})},
 				{label: "value", title: "found", width: 120},
 			}),
 	}}
+}
+
+// auditResults returns one result per check. Replicas audit at different times, so they can disagree.
+func auditResults() string {
+	const audit, byCheck = "kafka_cluster_audit_info", "cluster, check"
+	weakFirst := firstOf(byCheck, of(audit, `result="weak"`), of(audit, `result="good"`), of(audit))
+	return onePer(byCheck, maxBy(byCheck+", result, value", weakFirst))
 }
 
 // yesOrNo shows 1 and 0 as words.

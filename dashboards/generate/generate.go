@@ -6,7 +6,7 @@
 //
 // The output has Grafana's classic format, with the data source as a variable, so
 // the same file can be imported or provisioned. test/e2e/alerts runs every query
-// against a real Prometheus.
+// against a real Prometheus, and test/e2e/alertoracle compares the results with a workload.
 package generate
 
 import (
@@ -49,9 +49,9 @@ type layout struct {
 // layouts returns all dashboards, the overview first.
 func layouts() []layout {
 	return []layout{
-		{UID, "Kafka: last stable offsets and lag", "Due alerts, blocking transactions, and consumer lag against the last stable offset and the high watermark.", []row{heldRow(), groupRow(), partitionRow()}},
-		{groupsUID, "Kafka: consumer group", "Lag, throughput and state of the selected groups, down to partitions.", []row{groupRow(), groupDetailRow(), partitionRow()}},
-		{transactionsUID, "Kafka: transactions", "Transactional IDs, blocking transactions and transaction outcomes.", []row{partitionRow(), transactionRow(), shareRow(), logRow()}},
+		{UID, "Kafka: last stable offsets and lag", "Due alerts, blocking transactions, and consumer lag against the last stable offset and the high watermark.", []row{heldRow(), groupRow(allTopics), partitionRow(longestStall())}},
+		{groupsUID, "Kafka: consumer group", "Lag, throughput and state of the selected groups, down to partitions.", []row{groupRow(topicsOfGroups), groupDetailRow(), partitionRow(worstOfGroups())}},
+		{transactionsUID, "Kafka: transactions", "Transactional IDs, blocking transactions and transaction outcomes.", []row{partitionRow(longestStall()), transactionRow(), shareRow(), logRow()}},
 		{healthUID, "Kafka: lso-exporter health", "Sweeps, requests and errors of the exporters, and the cluster audit.", []row{exporterRow()}},
 	}
 }
@@ -86,19 +86,20 @@ func (l layout) build() (board, error) {
 		b.Link(dashboard.NewDashboardLinkBuilder(doc.title).Type(dashboard.DashboardLinkTypeLink).Icon("doc").
 			Url(docs + doc.page).TargetBlank(true))
 	}
-	id := uint32(0)
+	nextID := l.freeIDs()
 	for _, r := range l.rows {
-		id++
-		heading := dashboard.NewRowBuilder(r.title).Id(id).Collapsed(r.closed)
+		heading := dashboard.NewRowBuilder(r.title).Id(nextID()).Collapsed(r.closed)
 		if !r.closed {
 			b.WithRow(heading)
 		}
 		for _, p := range r.panels {
-			id++
+			if _, has := p.(numbered); !has {
+				p = numbered{p, nextID()}
+			}
 			if r.closed {
-				heading.WithPanel(numbered{p, id})
+				heading.WithPanel(p)
 			} else {
-				b.WithPanel(numbered{p, id})
+				b.WithPanel(p)
 			}
 		}
 		if r.closed {
@@ -110,6 +111,26 @@ func (l layout) build() (board, error) {
 	return d, err
 }
 
+// freeIDs returns a counter that skips the IDs of the numbered panels.
+func (l layout) freeIDs() func() uint32 {
+	taken := make(map[uint32]bool)
+	for _, r := range l.rows {
+		for _, p := range r.panels {
+			if n, has := p.(numbered); has {
+				taken[n.id] = true
+			}
+		}
+	}
+	last := uint32(0)
+	return func() uint32 {
+		last++
+		for taken[last] {
+			last++
+		}
+		return last
+	}
+}
+
 // visible moves links out of the menu.
 func visible(links []dashboard.DashboardLink) {
 	for i := range links {
@@ -117,7 +138,8 @@ func visible(links []dashboard.DashboardLink) {
 	}
 }
 
-// numbered gives a panel its ID.
+// numbered gives a panel its ID. Other panels are numbered in order. A link to a panel has its ID,
+// so number a panel that you move or insert.
 type numbered struct {
 	cog.Builder[dashboard.Panel]
 	id uint32
@@ -178,7 +200,7 @@ func variables() []cog.Builder[dashboard.VariableModel] {
 	return []cog.Builder[dashboard.VariableModel]{
 		dashboard.NewDatasourceVariableBuilder("datasource").Label("Data source").Type("prometheus").
 			Description("The Prometheus-compatible data source with lso-exporter's metrics."),
-		query("cluster", "Cluster", "The exporters' cluster setting. Exporters without one appear under All.", labelValues("cluster", named("lso_exporter_last_sweep_success"))),
+		query("cluster", "Cluster", "The exporters' cluster setting. Exporters without one appear under All.", labelValues("cluster", named(sweepSuccess))),
 		query("topic", "Topic", "", valuesInEither("topic", "kafka_partition_high_watermark", "kafka_topic_high_watermark_offsets")),
 		query("partition", "Partition", "", labelValues("partition", of("kafka_partition_high_watermark", without("partition")))),
 		query("group", "Group", "", valuesInEither("group", groupInfo, partitionState)),

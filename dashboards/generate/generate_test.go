@@ -102,15 +102,14 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 		"verdict":   textsOf(lag.Verdicts()),
 		"state":     textsOf(lag.GroupStates()),
 		"kind":      {string(lag.MissUnauthorized)},
-		"result":    {"committed", "timed_out"},
-		"condition": {condition.Stopped.Name, condition.Lost.Name, condition.Ahead.Name, condition.TimedOut.Name},
+		"result":    {"committed", "timed_out", "complete", "good", "weak"},
+		"condition": {condition.Stopped.Name, condition.Lost.Name, condition.Ahead.Name, condition.TimedOut.Name, condition.Blocked.Name, condition.Stalled.Name, condition.Completing.Name},
 		"alertname": {condition.NotCommitting.Alert},
 		"due":       {"true"},
 		"id":        {condition.Stopped.Alert + "//////"},
-		"job":       {".+/.+-lso-exporter"},
 	}
 	for _, q := range queries(t) {
-		has := map[string]bool{"cluster": true, "instance": true, "le": true, "finding": true, "name": true}
+		has := map[string]bool{"cluster": true, "instance": true, "le": true, "finding": true, "name": true, "job": true, "problem": true}
 		found := selector.FindAllStringSubmatch(q.expr, -1)
 		if len(found) == 0 {
 			t.Errorf("%s selects no metric: %s", q.panel, q.expr)
@@ -131,7 +130,7 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 			}
 			for _, matcher := range matched.FindAllStringSubmatch(m[2], -1) {
 				label, value := matcher[1], matcher[3]
-				if label != "cluster" && label != "job" && !slices.Contains(metric.Labels, label) {
+				if label != "cluster" && !slices.Contains(metric.Labels, label) {
 					t.Errorf("%s selects %s by %s, a label that it lacks", q.panel, name, label)
 				}
 				if variable, ok := strings.CutPrefix(value, "$"); ok {
@@ -146,12 +145,8 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 					}
 				}
 			}
-			// Every variable applies, except in the tables of pages and in the test for a group without topics.
 			for _, label := range variableLabels {
-				if label != "cluster" && slices.Contains([]string{"Due alerts", "Transaction timeouts", "Kafka fault"}, q.panel) {
-					continue
-				}
-				if label == "topic" && strings.Contains(q.expr, "unless on ("+byGroup+") "+m[0]) {
+				if q.mayIgnore(label, m[0]) {
 					continue
 				}
 				if (slices.Contains(metric.Labels, label) || label == "cluster" && metric.Cluster) && !strings.Contains(m[2], label+`=~"$`+label+`"`) {
@@ -170,6 +165,48 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 			if !has[label[1]] {
 				t.Errorf("%s names series by %s, which no metric of it has", q.panel, label[1])
 			}
+		}
+	}
+}
+
+// mayIgnore reports whether a selector of the query has a reason to ignore a variable.
+func (q query) mayIgnore(variable, selector string) bool {
+	follows := func(operator string) bool {
+		return strings.Contains(strings.ReplaceAll(q.expr, "max_over_time(", ""), operator+" "+selector)
+	}
+	switch {
+	case variable == "cluster":
+		return follows("unless on (job, instance)") // the test for an exporter without any cluster
+	case slices.Contains([]string{"Due alerts", "Transaction timeouts", "Kafka fault"}, q.panel):
+		return true
+	case variable == "topic":
+		return follows("unless on (" + byGroup + ")") // the test for a group without topics
+	case strings.Contains(selector, `condition=~"stalled`):
+		return variable == "group"
+	default:
+		return variable == "partition" && strings.HasPrefix(selector, conditionSeconds) // of a group
+	}
+}
+
+// Older versions of Mimir and Thanos evaluate it wrongly on a subquery.
+func TestEndModifiesOnlySelectors(t *testing.T) {
+	onSelector := regexp.MustCompile(`\}(\[\$__range\])? @ end\(\)`)
+	for _, q := range queries(t) {
+		if strings.Contains(onSelector.ReplaceAllString(q.expr, ""), "@") {
+			t.Errorf("%s: %s", q.panel, q.expr)
+		}
+	}
+}
+
+// A shared link names its panel by ID.
+func TestOverviewKeepsReleasedPanelIDs(t *testing.T) {
+	ids := make(map[string]uint32)
+	for _, p := range panels(t, layouts()[0]) {
+		ids[*p.Title] = *p.Id
+	}
+	for title, want := range map[string]uint32{"Due alerts": 2, "Stalled partitions": 3, "Kafka fault": 12, "Stall duration": 13, "Lag by cause": 26} {
+		if ids[title] != want {
+			t.Errorf("%s has the ID %d, want %d", title, ids[title], want)
 		}
 	}
 }

@@ -10,19 +10,21 @@ const (
 	lsoSeconds, hwmSeconds = "_max_lso_lag_seconds", "_max_hwm_lag_seconds"
 	retentionHeadroom      = "kafka_group_topic_retention_headroom_seconds"
 	catchUpSeconds         = "kafka_group_topic_catch_up_seconds"
+	partitionLSOLag        = "kafka_group_partition_lso_lag"
 	committed              = "kafka_group_partition_committed_offset"
 )
 
 // groupRow shows the state, lag and throughput of groups per topic.
-func groupRow() row {
+func groupRow(topics topicFilter) row {
 	const legend = "{{group}} on {{topic}} {{cluster}}"
-	behind := func(lag string) string {
-		return top(graphSeries, byGroupTopic, "("+groupLag(lag, "")+")", groupLag(lag, end))
+	behind := func(lag string) string { return worst(graphSeries, byGroupTopic, groupLag(lag)) }
+	headroom := func(read reading) string {
+		return "min by (" + byGroupTopic + ") (" + read(of(retentionHeadroom)) + ")"
 	}
-	least := func(name, at string) string { return "min by (" + byGroupTopic + ") (" + of(name) + at + ")" }
-	headroom, catchUp := least(retentionHeadroom, ""), maxBy(byGroupTopic, of(catchUpSeconds))
+	leastHeadroom := top(graphSeries, byGroupTopic, headroom(within("min_over_time", eachStep)), "-"+headroom(within("min_over_time", wholeRange)))
+	catchUp := gauge(byGroupTopic, catchUpSeconds)
 	// A row for each group and topic with a state or a lag.
-	rows := groupStates() + "\nor on (" + byGroupTopic + ") (" + groupLag(hwmLag, "") + ")"
+	rows := groupStates() + "\nor on (" + byGroupTopic + ") (" + groupLag(hwmLag)(present) + ")"
 	// Grafana merges results by the labels that all of them have, and takes quadratic time if one is empty.
 	// A column that is usually empty therefore always has one cell, which is not shown.
 	padded := func(query string) string {
@@ -37,12 +39,12 @@ func groupRow() row {
 				{label: "topic", title: "topic", properties: leadsTo("Select this topic", dashboardURL(UID, "var-topic=${__data.fields.topic:percentencode}"), false)},
 				{value: rows},
 				{label: "state", title: "state", width: 130, properties: inColours(stateColours)},
-				{value: groupLag(lsoLag, ""), title: "LSO lag", unit: unitExact, width: 120},
-				{value: groupLag(hwmLag, ""), title: "HWM lag", unit: unitExact, width: 120},
-				{value: groupLag(lsoSeconds, ""), title: "LSO lag in time", unit: unitSeconds, width: 140},
-				{value: groupLag(hwmSeconds, ""), title: "HWM lag in time", unit: unitSeconds, width: 140},
-				{value: padded(headroom), title: "retention left", unit: unitSeconds, width: 120, properties: hideNaN},
-				{value: padded(catchUp), title: "catches up in", unit: unitSeconds, width: 120, properties: hideNaN},
+				{value: groupLag(lsoLag)(present), title: "LSO lag", unit: unitExact, width: 120},
+				{value: groupLag(hwmLag)(present), title: "HWM lag", unit: unitExact, width: 120},
+				{value: groupLag(lsoSeconds)(present), title: "LSO lag in time", unit: unitSeconds, width: 140},
+				{value: groupLag(hwmSeconds)(present), title: "HWM lag in time", unit: unitSeconds, width: 140},
+				{value: padded(headroom(present)), title: "retention left", unit: unitSeconds, width: 120, properties: hideNaN},
+				{value: padded(catchUp(present)), title: "catches up in", unit: unitSeconds, width: 120, properties: hideNaN},
 				{value: each(maxBy(byGroupTopic, rows)) + "\n* on (" + byGroup + ") group_left () " + maxBy(byGroup, of("kafka_group_members")),
 					title: "members", unit: unitExact, width: 90},
 			}),
@@ -53,23 +55,24 @@ func groupRow() row {
 			"Offsets up to the high watermark. High HWM lag with low LSO lag means that a transaction blocks the group. Top 10.",
 			halfWidth, unitOffsets, over(behind(hwmLag), legend)),
 		graph("LSO lag in time", "runbooks/group-lag.md",
-			"Age of the next unread record below the last stable offset.",
+			"Age of the next unread record below the last stable offset. Top 10.",
 			halfWidth, unitSeconds, over(behind(lsoSeconds), legend)),
 		graph("HWM lag in time", "runbooks/group-blocked.md",
-			"Age of the next unread record below the high watermark.",
+			"Age of the next unread record below the high watermark. Top 10.",
 			halfWidth, unitSeconds, over(behind(hwmSeconds), legend)),
 		graph("Retention left", "runbooks/retention-deadline.md",
 			"Lower bound of the time until retention.ms deletes a record that the group has not read. Only groups that are behind have one. Lowest 10.",
-			halfWidth, unitSeconds, over(top(graphSeries, byGroupTopic, "("+headroom+")", "-"+least(retentionHeadroom, end)), legend)),
+			halfWidth, unitSeconds, over(leastHeadroom, legend)).
+			Legend(below().Calcs([]string{"lastNotNull", "min"}).SortBy("Min").SortDesc(false)),
 		graph("Time to catch up", "runbooks/falling-behind.md",
-			"Time until the group's slowest partition has caught up, at the current rates. A group that does not catch up has no line. Top 10 of the time range.",
-			halfWidth, unitSeconds, over(top(graphSeries, byGroupTopic, catchUp, "max_over_time("+of(catchUpSeconds)+"[$__range]"+end+")"), legend)),
+			"Time until the group's slowest partition has caught up, at the current rates. A group that does not catch up has no line. Top 10.",
+			halfWidth, unitSeconds, over(worst(graphSeries, byGroupTopic, catchUp), legend)),
 		graph("Produce rate", "concepts/offsets-and-lag.md",
 			"Growth of the high watermark in offsets per second, including transaction markers and aborted records. Top 10 topics.",
-			halfWidth, unitPerSec, over(throughput(byTopic, "kafka_topic_high_watermark_offsets", "kafka_partition_high_watermark"), "{{topic}} {{cluster}}")),
+			halfWidth, unitPerSec, over(throughput(byTopic, "kafka_topic_high_watermark_offsets", "kafka_partition_high_watermark", topics), "{{topic}} {{cluster}}")),
 		graph("Consume rate", "runbooks/group-lag.md",
 			"Growth of the committed offsets per second. A group that commits rarely shows bursts. Top 10. Empty at granularity topic or group.",
-			halfWidth, unitPerSec, over(throughput(byGroupTopic, "kafka_group_topic_committed_offsets", committed), legend)),
+			halfWidth, unitPerSec, over(throughput(byGroupTopic, "kafka_group_topic_committed_offsets", committed, allTopics), legend)),
 	}}
 }
 
@@ -78,9 +81,9 @@ func groupDetailRow() row {
 	const legend = "{{group}} on {{topic}}-{{partition}} {{cluster}}"
 	value := func(name string) string { return maxBy(byGroupPartition, of(name)) }
 	commits := func(name string) string { return number(value(name), anyGroup()) }
-	behind := func(name string) string { return top(graphSeries, byGroupPartition, value(name), atTheEnd(name)) }
-	worst := func(query string) string {
-		return top(tableRows, byGroupPartition, query, of("kafka_group_partition_hwm_lag")+" or "+of("kafka_group_partition_lso_lag"))
+	behind := func(lag measure) string { return worst(graphSeries, byGroupPartition, lag) }
+	listed := func(query string) string {
+		return top(tableRows, byGroupPartition, query, value("kafka_group_partition_hwm_lag")+" or "+value(partitionLSOLag))
 	}
 	return row{title: "Partitions of the group", panels: []cog.Builder[dashboard.Panel]{
 		columns("Lag by partition", "runbooks/group-lag.md",
@@ -90,15 +93,15 @@ func groupDetailRow() row {
 				{label: "group", title: "group"},
 				{label: "topic", title: "topic"},
 				{label: "partition", title: "partition", width: 90, properties: toPartition},
-				{value: worst(value(committed)), title: "committed offset", unit: unitExact, width: 150},
-				{value: worst(value("kafka_group_partition_lso_lag")), title: "LSO lag", unit: unitExact, width: 120},
-				{value: worst(partitionHWMLag("")), title: "HWM lag", unit: unitExact, width: 120},
-				{value: worst(value("kafka_group_partition_lso_lag_seconds")), title: "LSO lag in time", unit: unitSeconds, width: 140},
+				{value: listed(value(committed)), title: "committed offset", unit: unitExact, width: 150},
+				{value: listed(value(partitionLSOLag)), title: "LSO lag", unit: unitExact, width: 120},
+				{value: listed(partitionHWMLag(present)), title: "HWM lag", unit: unitExact, width: 120},
+				{value: listed(value("kafka_group_partition_lso_lag_seconds")), title: "LSO lag in time", unit: unitSeconds, width: 140},
 			}),
 		graph("LSO lag by partition", "runbooks/group-lag.md", "Readable offsets that the group has not committed. Top 10."+needsPartitions,
-			halfWidth, unitOffsets, over(behind("kafka_group_partition_lso_lag"), legend)),
+			halfWidth, unitOffsets, over(behind(gauge(byGroupPartition, partitionLSOLag)), legend)),
 		graph("HWM lag by partition", "runbooks/group-blocked.md", "Offsets from the committed offset to the high watermark. Top 10."+needsPartitions,
-			halfWidth, unitOffsets, over(top(graphSeries, byGroupPartition, partitionHWMLag(""), partitionHWMLag(end)), legend)),
+			halfWidth, unitOffsets, over(behind(partitionHWMLag), legend)),
 		stacked(coloured(counts("Groups by state", "concepts/offsets-and-lag.md",
 			"Each group counts once per topic. The states caught_up and consuming are healthy.",
 			over(numberBy("state", groupStates()), "{{state}}")),

@@ -30,6 +30,8 @@ const (
 	tableHeight = 7
 	graphSeries = 10
 	tableRows   = 200
+	// incidentSeries is higher than graphSeries, because the lines of incidents rarely overlap.
+	incidentSeries = 20
 )
 
 // Colours, each with one meaning on all panels.
@@ -84,10 +86,12 @@ func from(value float64, colour string) dashboard.Threshold {
 }
 
 // figure returns a stat panel for the end of the time range. An exporter that is gone
-// shows no data instead of its last value.
+// shows no data instead of its last value. That needs a colour of its own, or Grafana would use
+// the colour of the lowest threshold.
 func figure(title, page, description string, width uint32, unit string, thresholds *dashboard.ThresholdsConfigBuilder, expr string) *stat.PanelBuilder {
+	noData := special(dashboard.SpecialValueMatchNullAndNan, dashboard.ValueMappingResult{Text: new("unknown"), Color: new(unknown)})
 	return stat.NewPanelBuilder().Title(title).Description(description).Links(link(page)).Datasource(source).
-		Span(width).Height(statHeight).Unit(unit).NoValue("unknown").
+		Span(width).Height(statHeight).Unit(unit).NoValue("unknown").Mappings([]dashboard.ValueMapping{{SpecialValueMap: &noData}}).
 		Thresholds(thresholds).ColorScheme(byThreshold()).
 		ColorMode(common.BigValueColorModeBackground).GraphMode(common.BigValueGraphModeNone).
 		ReduceOptions(common.NewReduceDataOptionsBuilder().Calcs([]string{"lastNotNull"})).
@@ -107,14 +111,22 @@ func graph(title, page, description string, width uint32, unit string, targets .
 func lines(title, page, description string, width uint32, unit string, targets ...*prometheus.DataqueryBuilder) *timeseries.PanelBuilder {
 	b := timeseries.NewPanelBuilder().Title(title).Description(description).Links(link(page)).Datasource(source).
 		Span(width).Height(graphHeight).Unit(unit).
-		LineWidth(1).FillOpacity(8).ShowPoints(common.VisibilityModeNever).
+		LineWidth(1).FillOpacity(8).ShowPoints(common.VisibilityModeAuto). // a lone sample has no line
 		ColorScheme(dashboard.NewFieldColorBuilder().Mode(dashboard.FieldColorModeIdPaletteClassic)).
 		Tooltip(common.NewVizTooltipOptionsBuilder().Mode(common.TooltipDisplayModeMulti).Sort(common.SortOrderDescending)).
-		Legend(below("Last *"))
+		Legend(below())
 	for i, t := range targets {
 		b.WithTarget(t.RefId(refID(i)))
 	}
 	return b
+}
+
+// incidents returns a graph of how long each incident has lasted. Over a week, an incident can be
+// a single point.
+func incidents(title, page, description string, target *prometheus.DataqueryBuilder) *timeseries.PanelBuilder {
+	return graph(title, page, description, halfWidth, unitSeconds, target).
+		ShowPoints(common.VisibilityModeAlways).PointSize(4).NoValue("None seen in this time range").
+		Legend(below().Calcs([]string{"max"})) // the last value of an ended incident would look current
 }
 
 // counts returns a graph of integer counts.
@@ -122,10 +134,10 @@ func counts(title, page, description string, targets ...*prometheus.DataqueryBui
 	return graph(title, page, description, halfWidth, unitExact, targets...).Decimals(0).AxisSoftMax(1)
 }
 
-// below returns a legend for many series, with last and maximum values.
-func below(sortBy string) *common.VizLegendOptionsBuilder {
+// below returns a legend for many series, with the highest peak first.
+func below() *common.VizLegendOptionsBuilder {
 	return common.NewVizLegendOptionsBuilder().ShowLegend(true).DisplayMode(common.LegendDisplayModeTable).
-		Placement(common.LegendPlacementBottom).Calcs([]string{"lastNotNull", "max"}).SortBy(sortBy).SortDesc(true)
+		Placement(common.LegendPlacementBottom).Calcs([]string{"lastNotNull", "max"}).SortBy("Max").SortDesc(true)
 }
 
 // beside returns a legend for a few series, with their last values.
@@ -230,10 +242,17 @@ func instead(word, shown string) []dashboard.DynamicConfigValue {
 }
 
 // hideNaN leaves a cell blank whose value is NaN.
-var hideNaN = []dashboard.DynamicConfigValue{{Id: "mappings", Value: []dashboard.SpecialValueMap{{
-	Type:    dashboard.MappingTypeSpecialValue,
-	Options: dashboard.DashboardSpecialValueMapOptions{Match: dashboard.SpecialValueMatchNaN, Result: dashboard.ValueMappingResult{Text: new(" ")}},
-}}}}
+var hideNaN = []dashboard.DynamicConfigValue{{Id: "mappings", Value: []dashboard.SpecialValueMap{
+	special(dashboard.SpecialValueMatchNaN, dashboard.ValueMappingResult{Text: new(" ")}),
+}}}
+
+// special displays a value that is no number.
+func special(match dashboard.SpecialValueMatch, result dashboard.ValueMappingResult) dashboard.SpecialValueMap {
+	return dashboard.SpecialValueMap{
+		Type:    dashboard.MappingTypeSpecialValue,
+		Options: dashboard.DashboardSpecialValueMapOptions{Match: match, Result: result},
+	}
+}
 
 // leadsTo links the cells of a column to a URL.
 func leadsTo(title, url string, elsewhere bool) []dashboard.DynamicConfigValue {

@@ -89,10 +89,36 @@ func suffixed(name, suffix string, matchers ...string) string {
 // maxBy aggregates by maximum, which removes duplicates from several exporters.
 func maxBy(by, query string) string { return fmt.Sprintf("max by (%s) (%s)", by, query) }
 
-// orNone selects a sparse metric, with 0 for subjects that have only the other metric.
-func orNone(by, name, another string) string {
-	return maxBy(by, of(name)) + " or 0 * " + maxBy(by, of(another))
+// firstOf returns, for each subject, the series of the first query that has the subject.
+func firstOf(by string, queries ...string) string {
+	return "(" + strings.Join(queries, "\nor on ("+by+") ") + ")"
 }
+
+// onePer keeps one series of each subject, where exporters disagree on its other labels.
+func onePer(by, query string) string { return fmt.Sprintf("topk by (%s) (1, %s)", by, query) }
+
+// among keeps the series of a query whose subject another query has too.
+func among(by, query, other string) string {
+	return fmt.Sprintf("(%s)\nand on (%s) (%s)", query, by, other)
+}
+
+// labelled gives every series of a query a label.
+func labelled(query, label, value string) string {
+	return fmt.Sprintf(`label_replace(%s, %q, %q, "", "")`, query, label, value)
+}
+
+// copyLabel gives every series of a query a label with the value of another.
+func copyLabel(query, from, to string) string {
+	return fmt.Sprintf(`label_replace(%s, %q, "$1", %q, "(.*)")`, query, to, from)
+}
+
+// oneOf matches a label against some words.
+func oneOf[S ~string](label string, words ...S) string {
+	return fmt.Sprintf("%s=~%q", label, strings.Join(textsOf(words), "|"))
+}
+
+// sumBy adds the series of a query that have the same labels.
+func sumBy(by, query string) string { return fmt.Sprintf("sum by (%s) (%s)", by, query) }
 
 // number counts the series of a query. It is 0 instead of absent as long as the query
 // where has series.
@@ -103,50 +129,8 @@ func number(query, where string) string {
 // numberBy counts the series of a query that have the same labels.
 func numberBy(by, query string) string { return fmt.Sprintf("count by (%s) (%s)", by, query) }
 
-// top limits a range query to the n subjects with the highest measure at the end of the
-// range, so that a graph shows the same series throughout. Every metric in measure must
-// use [atTheEnd].
-func top(n int, by, query, measure string) string {
-	return fmt.Sprintf("%s\nand on (%s) topk(%d, max by (%s) (%s))", query, by, n, by, measure)
-}
-
-// end evaluates a selector at the end of the time range.
-const end = " @ end()"
-
-// atTheEnd selects a metric at the end of the time range.
-func atTheEnd(name string) string { return of(name) + end }
-
-// blocker returns one series of value 1 per blocked partition, with the given labels of
-// info. It prefers a known verdict, because an exporter that has just started may not
-// have one yet.
-func blocker(labels string) string {
-	return fmt.Sprintf("(topk by (%s) (1, max by (%s, %s) (2 * %s or %s)) > bool 0)",
-		byPartition, byPartition, labels, of(info, `verdict!="unknown"`), of(info))
-}
-
-// ofBlocker adds the blocker's labels to a query with one series per partition.
-func ofBlocker(query, labels string) string {
-	return fmt.Sprintf("(%s)\n* on (%s) group_left (%s) %s", query, byPartition, labels, blocker(labels))
-}
-
 // each is 1 for each series of a query.
 func each(query string) string { return "(" + query + " >= bool 0)" }
-
-// rate is the rate of a counter.
-func rate(series string) string { return "rate(" + series + "[$__rate_interval])" }
-
-// share returns the fraction of time with the LSO below the HWM. It divides per
-// exporter before aggregating, because exporters start at different times. The ratio of
-// two rates over few samples can slightly exceed 1.
-func share(by, within string) string {
-	return "clamp_max(" + maxBy(by, shareOf("["+within+"]")) + ", 1)"
-}
-
-// shareOf returns that fraction per exporter, over a range.
-func shareOf(within string) string {
-	over := func(name string) string { return "rate(" + of(name) + within + ")" }
-	return over("kafka_partition_lso_below_hwm_seconds_total") + " / " + over("kafka_partition_observed_seconds_total")
-}
 
 // quantile returns a histogram quantile per group of labels. It is absent without
 // observations.

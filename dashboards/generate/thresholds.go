@@ -14,7 +14,3 @@ var defaults = func() config.Config {
 	}
 	return c
 }()
-
-// heldAfter is the stall duration, in seconds, from which a partition counts as
-// blocked. The exporter starts its lookup at the same time.
-var heldAfter = defaults.Transactions.LookUpAfter.Seconds()

@@ -2,6 +2,7 @@ package generate
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -12,6 +13,7 @@ import (
 // one series per group and topic from whichever level exists.
 
 const (
+	compactStall   = "kafka_topic_max_lso_stalled_seconds"
 	groupInfo      = "kafka_group_info"
 	topicState     = "kafka_group_topic_state"
 	partitionState = "kafka_group_partition_state"
@@ -20,68 +22,90 @@ const (
 // anyGroup has series whenever groups are monitored.
 func anyGroup() string { return of(groupInfo) + " or " + of(partitionState) }
 
-// anyStall has series whenever partitions are monitored, also at granularity compact.
-func anyStall() string { return of(stalled) + " or " + of("kafka_topic_max_lso_stalled_seconds") }
+// anyState has series whenever the state of a group is known.
+func anyState() string { return of(topicState) + " or " + of(partitionState) }
+
+// anyPartition has series whenever partitions are monitored, also at granularity compact.
+func anyPartition() string { return of(stalled) + " or " + of(compactStall) }
 
 // sidecarsOnly restricts a total over partitions to the groups that no exporter
 // reports as a whole. Such an exporter omits a total on purpose while a part is unknown.
-func sidecarsOnly(query, at string) string {
-	return fmt.Sprintf("(%s) unless on (%s) %s", query, byGroup, of(groupInfo)+at)
-}
-
-func inStates(states ...lag.GroupState) string {
-	return fmt.Sprintf("state=~%q", strings.Join(textsOf(states), "|"))
+func sidecarsOnly(read reading, query string) string {
+	return fmt.Sprintf("(%s) unless on (%s) %s", query, byGroup, read(of(groupInfo)))
 }
 
 // withState selects the topics and partitions on which a group has one of the states.
-func withState(states ...lag.GroupState) string {
-	return "(" + of(topicState, inStates(states...)) + " or " + of(partitionState, inStates(states...)) + ")"
+func withState(read reading, states ...lag.GroupState) string {
+	matcher := oneOf("state", states...)
+	return "(" + read(of(topicState, matcher)) + " or " + read(of(partitionState, matcher)) + ")"
 }
 
 // groupsIn is withState, per group and topic.
-func groupsIn(states ...lag.GroupState) string { return maxBy(byGroupTopic, withState(states...)) }
+func groupsIn(states ...lag.GroupState) string {
+	return maxBy(byGroupTopic, withState(present, states...))
+}
 
 // statePrecedence is the order in which kafka_group_topic_state picks a partition's state.
 var statePrecedence = []lag.GroupState{
 	lag.StateAhead, lag.StateLost, lag.StateBlocked, lag.StateStopped, lag.StateUndetermined, lag.StateConsuming, lag.StateCaughtUp, lag.StateInactive,
 }
 
-// groupStates returns one state per group and topic.
+// groupStates returns one state per group and topic, also if replicas disagree.
 func groupStates() string {
-	var first []string
-	for _, state := range statePrecedence {
-		first = append(first, of(partitionState, inStates(state)))
+	first := func(name string) string {
+		var states []string
+		for _, state := range statePrecedence {
+			states = append(states, of(name, oneOf("state", state)))
+		}
+		return firstOf(byGroupTopic, states...)
 	}
-	return maxBy(byGroupTopic+", state", of(topicState)+"\nor "+sidecarsOnly(strings.Join(first, "\nor on ("+byGroupTopic+") "), ""))
+	return maxBy(byGroupState, firstOf(byGroupTopic, first(topicState), sidecarsOnly(present, first(partitionState))))
 }
 
-// groupLag returns a lag per group and topic, or per group at granularity "group".
-// name is a total's suffix, such as _lso_lag or _max_lso_lag_seconds. at is empty or [end].
-func groupLag(name, at string) string {
-	aggregate := "sum"
+// groupLag measures a lag per group and topic, or per group at granularity "group".
+// name is a total's suffix, such as _lso_lag or _max_lso_lag_seconds.
+func groupLag(name string) measure {
+	total := sumBy
 	part, isMax := strings.CutPrefix(name, "_max")
 	if isMax {
-		aggregate = "max"
+		total = maxBy
 	}
 	ofTopic := "kafka_group_topic" + name
-	return fmt.Sprintf("%s\nor %s unless on (%s) %s\nor %s", maxBy(byGroupTopic, of(ofTopic)+at),
-		maxBy(byGroup, of("kafka_group"+name)+at), byGroup, of(ofTopic, without("topic"))+at,
-		sidecarsOnly(fmt.Sprintf("%s by (%s) (%s)", aggregate, byGroupTopic, maxBy(byGroupPartition, of("kafka_group_partition"+part)+at)), at))
+	return func(read reading) string {
+		return fmt.Sprintf("%s\nor %s unless on (%s) %s\nor %s", maxBy(byGroupTopic, read(of(ofTopic))),
+			maxBy(byGroup, read(of("kafka_group"+name))), byGroup, read(of(ofTopic, without("topic"))),
+			sidecarsOnly(read, total(byGroupTopic, maxBy(byGroupPartition, read(of("kafka_group_partition"+part))))))
+	}
 }
 
-// partitionHWMLag returns the HWM lag per partition. Granularity compact lacks that metric, but
-// has both offsets while a transaction blocks the group. at is empty or [end].
-func partitionHWMLag(at string) string {
-	return fmt.Sprintf("(%s or clamp_min(%s - on (%s) group_right () %s, 0))", maxBy(byGroupPartition, of("kafka_group_partition_hwm_lag")+at),
-		maxBy(byPartition, of("kafka_partition_high_watermark")+at), byPartition, maxBy(byGroupPartition, of(committed)+at))
+// partitionHWMLag measures the HWM lag per partition. Granularity compact lacks that metric, but
+// has both offsets while a transaction blocks the group.
+func partitionHWMLag(read reading) string {
+	return fmt.Sprintf("(%s or clamp_min(%s - on (%s) group_right () %s, 0))", maxBy(byGroupPartition, read(of("kafka_group_partition_hwm_lag"))),
+		maxBy(byPartition, read(of("kafka_partition_high_watermark"))), byPartition, maxBy(byGroupPartition, read(of(committed))))
 }
 
 // throughput returns the offsets per second of the ten busiest subjects. Offsets are
 // gauges: rate would turn an offset reset into a spike.
-func throughput(by, total, offset string) string {
+func throughput(by, total, offset string, keep topicFilter) string {
 	speed := func(window string) string {
 		slope := func(name string) string { return "clamp_min(deriv(" + of(name) + window + "), 0)" }
-		return fmt.Sprintf("(%s or sum by (%s) (%s))", maxBy(by, slope(total)), by, maxBy(by+", partition", slope(offset)))
+		return maxBy(by, slope(total)) + " or " + sumBy(by, maxBy(by+", partition", slope(offset)))
 	}
-	return top(graphSeries, by, speed("[$__rate_interval]"), speed("[5m]"+end))
+	return top(graphSeries, by, speed(eachStep), keep(speed(wholeRange)))
+}
+
+// A topicFilter restricts a ranking of series that have no group label.
+type topicFilter func(rank string) string
+
+func allTopics(rank string) string { return rank }
+
+// topicsOfGroups keeps the topics that the selected groups read within the time range. A group is
+// inactive on a topic that it has left, so such topics count only if it has no other. A topic has
+// no state while a partition is unknown, but may have committed offsets.
+func topicsOfGroups(rank string) string {
+	activeStates := slices.DeleteFunc(lag.GroupStates(), func(s lag.GroupState) bool { return s == lag.StateInactive })
+	inactive := withState(rangePeak, lag.StateInactive)
+	active := fmt.Sprintf("(%s or %s @ end() unless on (%s) %s)", withState(rangePeak, activeStates...), of(committed), byGroupTopic, inactive)
+	return among(byTopic, rank, firstOf(byGroup, active, inactive))
 }

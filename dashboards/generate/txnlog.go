@@ -1,6 +1,8 @@
 package generate
 
 import (
+	"fmt"
+
 	"github.com/grafana/grafana-foundation-sdk/go/cog"
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
 	"github.com/grafana/grafana-foundation-sdk/go/timeseries"
@@ -13,12 +15,13 @@ func logRow() row {
 		completed = "kafka_transactions_completed_total"
 		results   = "cluster, result, application"
 	)
-	perSecond := func(by, name, known string) string {
-		return "sum by (" + by + ") (" + maxBy(known, rate(of(name))) + ")"
+	perSecond := func(by, name, known string) string { return sumBy(by, maxBy(known, rate(of(name)))) }
+	ended := func(read reading, matchers ...string) string {
+		return sumBy("application", maxBy(results, read(of(completed, matchers...))))
 	}
-	// The ten applications with the most completions at the end of the time range.
-	busiest := func(query string) string {
-		return query + "\nand on (application) topk(10, sum by (application) (" + maxBy(results, "rate("+of(completed)+"[5m] @ end())") + "))"
+	busiest := func(query string) string { return top(graphSeries, "application", query, ended(rangeIncrease)) }
+	aborted := func(read reading) string {
+		return fmt.Sprintf("(%s or 0 * %[2]s) / (%[2]s > 0)", ended(read, `result!="committed"`), ended(read))
 	}
 	length := func(q, name string) string {
 		return busiest("histogram_quantile(" + q + ", sum by (application, le) (" + maxBy(results+", le", rate(buckets(name, `result="committed"`))) + ")) >= 0")
@@ -31,9 +34,9 @@ func logRow() row {
 			"Transactions per second, by result. The coordinator aborts those that time out."+needsLog,
 			halfWidth, unitPerSec, over(perSecond("result", completed, results), "{{result}}")),
 			map[string]string{"/^committed$/": good, "/^aborted$/": worrying, "/^timed_out$/": bad}))),
-		off(stacked(graph("Transactions completed, by application", "concepts/transaction-statistics.md",
-			"Transactions per second. Top 10."+needsLog,
-			halfWidth, unitPerSec, over(busiest(perSecond("application", completed, results)), "{{application}}")))),
+		off(graph("Share of aborts, by application", "concepts/transaction-statistics.md",
+			"The fraction of an application's transactions that were aborted or timed out. Top 10."+needsLog,
+			halfWidth, unitShare, over(top(graphSeries, "application", aborted(rate), aborted(rangeIncrease)), "{{application}}"))).Max(1),
 		off(graph("Transaction duration (p99)", "concepts/transaction-statistics.md",
 			"From start to completion of committed transactions. A read_committed consumer waits this long for the first record."+needsLog,
 			8, unitSeconds, over(length("0.99", "kafka_transaction_duration_seconds"), "{{application}}"))),

@@ -32,7 +32,7 @@ standardTransformersRegistry.setInit(() => [...new Set(Object.values(standardTra
 
 /** Runs a panel's queries, and returns frames as Grafana's Prometheus data source does. */
 async function query(panel: Panel, variables: Variables): Promise<DataFrame[]> {
-  const values: Variables = { __range: "5m", __rate_interval: "1m", ...variables };
+  const values: Variables = { __range: "5m", __rate_interval: "8s", ...variables }; // four scrapes
   const frames: DataFrame[] = [];
   for (const { expr, refId, instant, legendFormat = "" } of panel.targets) {
     const query = encodeURIComponent(expr.replace(/\$([a-z_]+)/g, (_, name: string) => values[name] ?? ".*"));

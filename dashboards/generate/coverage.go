@@ -1,0 +1,60 @@
+package generate
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/grafana/grafana-foundation-sdk/go/stat"
+	"github.com/grafana/grafana-foundation-sdk/go/table"
+)
+
+const (
+	// sweepSuccess is a metric that every configured exporter has from its start.
+	sweepSuccess  = "lso_exporter_last_sweep_success"
+	reloadSuccess = "lso_exporter_config_last_reload_successful"
+
+	// incompleteFor is how long an exporter may lack a complete sweep. It outlasts a start or a
+	// leader election.
+	incompleteFor = "2m"
+)
+
+// watching selects the running exporters that have lately completed a sweep. The counter has the
+// sweeps between two scrapes.
+func watching() string {
+	const lately = "[" + incompleteFor + "]"
+	completed := within("increase", lately)(of("lso_exporter_sweeps_total", `result="complete"`))
+	return fmt.Sprintf("(%[1]s and ignoring (result) (%[1]s > 0 or max_over_time(%[1]s%[2]s) > 0 or %[3]s > 0))", of(sweepSuccess), lately, completed)
+}
+
+// exporterProblems returns a series for each reason to distrust the other panels. Only the rules
+// can tell whether an exporter that has vanished is missed.
+func exporterProblems() string {
+	incomplete := fmt.Sprintf("%[1]s and %[1]s offset %[2]s unless %[3]s", of(sweepSuccess), incompleteFor, watching())
+	// An exporter that was never configured or scraped has no cluster, so it may belong to any.
+	unconfigured := of(reloadSuccess) + " == 0 unless on (job, instance) " + of(sweepSuccess, without("cluster"))
+	const alerts = `ALERTS{alertname=~"LSOExporter.*", alertstate="firing", cluster=~"$cluster|"}`
+	return maxBy("cluster, job, instance, problem", strings.Join([]string{
+		labelled(incomplete, "problem", "no complete sweep for "+incompleteFor),
+		labelled(unconfigured, "problem", "no valid configuration"),
+		copyLabel(alerts, "alertname", "problem"),
+	}, "\nor "))
+}
+
+func exporterProblemsTile(width uint32) *stat.PanelBuilder {
+	return figure("Exporter problems", "runbooks/exporter-incomplete.md",
+		"Running exporters without a complete sweep for "+incompleteFor+", and firing alerts on exporters. Unless this is green, the other tiles can miss an incident. Exporter status lists the problems.",
+		width, unitExact, steps(good, from(1, bad)), number(exporterProblems(), watching()))
+}
+
+func exporterProblemsTable(width uint32) *table.PanelBuilder {
+	none := labelled(maxBy(byCluster, watching()), "problem", "none")
+	return columns("Exporter status", "runbooks/README.md",
+		"What the tile Exporter problems counts. An exporter that has vanished appears only through its alert, which needs the rules.",
+		width, tableHeight, "exporter", []column{
+			{label: "cluster", title: "cluster", width: 100},
+			{value: firstOf("", exporterProblems(), none)},
+			{label: "problem", title: "problem"},
+			{label: "job", title: "job"},
+			{label: "instance", title: "exporter"},
+		})
+}
