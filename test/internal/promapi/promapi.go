@@ -1,4 +1,4 @@
-// Package promapi reads the HTTP API of a Prometheus that a test has started.
+// Package promapi uses the HTTP API of a Prometheus that a test has started.
 package promapi
 
 import (

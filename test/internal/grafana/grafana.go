@@ -1,0 +1,245 @@
+// Package grafana computes what the shipped dashboards show, from their files and a Prometheus.
+// It follows Grafana's documentation, and supports only the options that the dashboards use.
+package grafana
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/lso-exporter/lso-exporter/dashboards"
+	"github.com/lso-exporter/lso-exporter/test/internal/promapi"
+)
+
+// A Panel has the fields of a panel that decide what it shows.
+type Panel struct {
+	Title, Type string
+	Panels      []Panel // of a collapsed row
+	Targets     []Target
+	FieldConfig struct{ Defaults display }
+
+	Transformations []struct {
+		Options struct{ RenameByName map[string]string }
+	}
+}
+
+// A Target is a query of a panel.
+type Target struct {
+	Expr, LegendFormat, RefID string
+	Instant                   bool
+}
+
+// display has the colours of a tile.
+type display struct {
+	Thresholds struct {
+		Steps []struct {
+			Value float64
+			Color string
+		}
+	}
+	Mappings []struct {
+		Options struct {
+			Match  string
+			Result struct{ Color string }
+		}
+	}
+}
+
+// Panels returns the panels of a dashboard in order, without its rows.
+func Panels(t testing.TB, uid string) (all []Panel) {
+	t.Helper()
+	var dashboard struct{ Panels []Panel }
+	content, err := dashboards.Files.ReadFile(uid + ".json")
+	if err = errors.Join(err, json.Unmarshal(content, &dashboard)); err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range dashboard.Panels {
+		if p.Type != "row" {
+			all = append(all, p)
+		}
+		all = append(all, p.Panels...)
+	}
+	return all
+}
+
+// A View is a dashboard as somebody has opened it.
+type View struct {
+	T          testing.TB
+	Prometheus string        // HOST:PORT
+	Scrape     time.Duration // the data source's scrape interval
+	Panels     []Panel
+
+	End         time.Time
+	Range, Step time.Duration
+	// The variables. An empty one is All.
+	Cluster, Topic, Partition, Group string
+}
+
+func (v View) panel(title string) Panel {
+	v.T.Helper()
+	i := slices.IndexFunc(v.Panels, func(p Panel) bool { return p.Title == title })
+	if i < 0 {
+		v.T.Fatalf("no panel is titled %q", title)
+	}
+	return v.Panels[i]
+}
+
+// request returns the route and the parameters of a query.
+func (v View) request(target Target) (route string, parameters url.Values) {
+	const all = ".*"
+	query := strings.NewReplacer(
+		"$__range", model.Duration(v.Range).String(), "$__rate_interval", model.Duration(max(v.Step+v.Scrape, 4*v.Scrape)).String(),
+		"$cluster", cmp.Or(v.Cluster, all), "$topic", cmp.Or(v.Topic, all), "$partition", cmp.Or(v.Partition, all), "$group", cmp.Or(v.Group, all),
+	).Replace(target.Expr)
+	start, end := v.End.Add(-v.Range).Format(time.RFC3339), v.End.Format(time.RFC3339)
+	if target.Instant {
+		return "query", url.Values{"query": {query}, "time": {end}}
+	}
+	return "query_range", url.Values{"query": {query}, "start": {start}, "end": {end}, "step": {model.Duration(v.Step).String()}}
+}
+
+func run[R model.Vector | model.Matrix](v View, target Target) R {
+	v.T.Helper()
+	route, parameters := v.request(target)
+	return promapi.Get[struct{ Result R }](v.T, v.Prometheus, route, parameters).Result
+}
+
+// Tiles returns the value and the colour of each stat panel, such as "0 green".
+func (v View) Tiles() (tiles []string) {
+	v.T.Helper()
+	for _, p := range v.Panels {
+		if p.Type == "stat" {
+			tiles = append(tiles, p.FieldConfig.Defaults.show(run[model.Vector](v, p.Targets[0])))
+		}
+	}
+	return tiles
+}
+
+func (d display) show(result model.Vector) string {
+	colour := d.Thresholds.Steps[0].Color
+	if len(result) == 0 {
+		for _, mapping := range d.Mappings {
+			if strings.Contains(mapping.Options.Match, "null") {
+				colour = mapping.Options.Result.Color
+			}
+		}
+		return "unknown " + colour
+	}
+	for _, step := range d.Thresholds.Steps[1:] {
+		if float64(result[0].Value) >= step.Value {
+			colour = step.Color
+		}
+	}
+	return rounded(result[0].Value) + " " + colour
+}
+
+func rounded(value model.SampleValue) string { return strconv.FormatFloat(float64(value), 'f', 0, 64) }
+
+// A row has the cells of a table by field name.
+type row map[string]string
+
+// agrees reports whether Grafana merges two rows.
+func (r row) agrees(other row) bool {
+	for field, cell := range other {
+		if own, has := r[field]; has && own != cell {
+			return false
+		}
+	}
+	return true
+}
+
+// Table returns some columns of a table, as one text per row, in sorted order. An empty cell is "-".
+func (v View) Table(title string, columns ...string) (texts []string) {
+	v.T.Helper()
+	p, fields := v.panel(title), make(map[string]string)
+	for _, transformation := range p.Transformations {
+		for field, column := range transformation.Options.RenameByName {
+			fields[column] = field
+		}
+	}
+	for _, r := range v.merged(p.Targets) {
+		var cells []string
+		for _, column := range columns {
+			cells = append(cells, cmp.Or(r[fields[column]], "-"))
+		}
+		texts = append(texts, strings.Join(cells, " "))
+	}
+	slices.Sort(texts)
+	return texts
+}
+
+func (v View) merged(targets []Target) (rows []row) {
+	for _, target := range targets {
+		for _, next := range v.rowsOf(target) {
+			if i := slices.IndexFunc(rows, next.agrees); i >= 0 {
+				maps.Copy(rows[i], next)
+			} else {
+				rows = append(rows, next)
+			}
+		}
+	}
+	return rows
+}
+
+// rowsOf returns a query's result as a table, with a column for each label that any series has.
+func (v View) rowsOf(target Target) (rows []row) {
+	result, labels := run[model.Vector](v, target), make(model.Metric)
+	for _, sample := range result {
+		maps.Copy(labels, sample.Metric)
+	}
+	for _, sample := range result {
+		r := row{"Value #" + target.RefID: rounded(sample.Value)}
+		for name := range labels {
+			r[string(name)] = string(sample.Metric[name])
+		}
+		rows = append(rows, r)
+	}
+	return rows
+}
+
+// A Peak is the first of the highest points of a line.
+type Peak struct {
+	Value float64
+	At    time.Time
+}
+
+// Peaks returns the peak of each line of a graph, by its legend.
+func (v View) Peaks(title string) map[string]Peak {
+	v.T.Helper()
+	peaks := make(map[string]Peak)
+	for _, target := range v.panel(title).Targets {
+		for _, line := range run[model.Matrix](v, target) {
+			highest := slices.MaxFunc(line.Values, func(a, b model.SamplePair) int { return cmp.Compare(a.Value, b.Value) })
+			peaks[target.legend(line.Metric)] = Peak{float64(highest.Value), highest.Timestamp.Time()}
+		}
+	}
+	return peaks
+}
+
+// Bars returns the values of a bar gauge, by their legend.
+func (v View) Bars(title string) map[string]float64 {
+	v.T.Helper()
+	bars, target := make(map[string]float64), v.panel(title).Targets[0]
+	for _, sample := range run[model.Vector](v, target) {
+		bars[target.legend(sample.Metric)] = float64(sample.Value)
+	}
+	return bars
+}
+
+var placeholder = regexp.MustCompile(`\{\{\w+\}\}`)
+
+func (t Target) legend(labels model.Metric) string {
+	return placeholder.ReplaceAllStringFunc(t.LegendFormat, func(name string) string {
+		return string(labels[model.LabelName(strings.Trim(name, "{}"))])
+	})
+}
