@@ -1,7 +1,7 @@
 // Draws dashboard panels with Grafana's UI components, because no Grafana server is packaged.
 // It supports only what the pictures need: stat, table and time series panels.
 import {
-  applyFieldOverrides, createDataFrame, createTheme, dateTime, fieldMatchers, FieldType, standardTransformers, standardTransformersRegistry, ThemeContext, transformDataFrame,
+  applyFieldOverrides, applyNullInsertThreshold, createDataFrame, createTheme, dateTime, fieldMatchers, FieldType, standardTransformers, standardTransformersRegistry, ThemeContext, transformDataFrame,
   type DataFrame, type DataTransformerConfig, type FieldConfig, type FieldConfigSource,
 } from "@grafana/data";
 import { BigValue, BigValueColorMode, BigValueGraphMode, GlobalStyles, PanelChrome, Table, TimeSeries, type TableSortByFieldState, type VizLegendOptions } from "@grafana/ui";
@@ -83,7 +83,8 @@ function content(panel: Panel, frames: DataFrame[], width: number, height: numbe
   if (panel.type === "table") {
     return <Table {...{ width, height }} data={frames[0]} fieldConfig={panel.fieldConfig} initialSortBy={panel.options.sortBy} />;
   }
-  return <TimeSeries {...{ width, height, frames }} legend={panel.options.legend} timeRange={{ ...range, raw: range }} timeZone="utc" structureRev={1} />;
+  const withGaps = frames.map((frame) => applyNullInsertThreshold({ frame }));
+  return <TimeSeries {...{ width, height }} frames={withGaps} legend={panel.options.legend} timeRange={{ ...range, raw: range }} timeZone="utc" structureRev={1} />;
 }
 
 async function drawPanels(panels: Panel[], variables: Variables): Promise<void> {
