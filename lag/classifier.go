@@ -3,11 +3,9 @@ package lag
 import (
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 )
 
 // classifier determines the state of one group on each of its partitions. Metrics,
@@ -85,79 +83,6 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 // declaredJob reports whether the group runs rarely by configuration, and has not run yet.
 func (c *classifier) declaredJob() bool {
 	return c.result.Rhythm.Declared && c.overall.Usual > rareJob && c.tracked.active.IsZero() && !c.ephemeral
-}
-
-// recordCommits applies the sweep's committed offsets to the group's state.
-func (c *classifier) recordCommits() {
-	m, at := c.tracked, c.sample.Ended
-	moved, unreadable := false, false
-	var waiting time.Duration
-	for i := range c.group.Commits {
-		commits := &c.group.Commits[i]
-		moved = c.recordTopic(commits, m.topics[i]) || moved
-		unreadable = unreadable || slices.ContainsFunc(commits.Partitions, func(c Commit) bool { return !c.Offset.known })
-		waiting = max(waiting, m.topics[i].longestWait)
-	}
-	if moved || c.group.Members.value > 0 {
-		m.active = at
-	}
-	if m.active.Equal(at) || waiting == 0 {
-		m.settled = at
-	}
-	if members, known := c.group.Members.Get(); known {
-		m.observeMembers(members, moved, waiting, at)
-		m.observeStart(members, at)
-	}
-	m.endSweep(moved, !unreadable, at, c.tracker.settings.Period)
-}
-
-// recordTopic applies the committed offsets of one topic, and reports whether any has moved.
-func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTracker) (moved bool) {
-	at, period, skipped := c.sample.Ended, c.tracker.settings.Period, c.tracker.skipped(c.group.Name)
-	var ended cadence.Wait // the longest wait that ends now
-	topic.longestWait = 0
-	for k, commit := range commits.Partitions {
-		m := &topic.partitions[k]
-		m.paused = c.paused(commits.Topic, commit.Partition)
-		committed, known := commit.Offset.Get()
-		switch {
-		case !known:
-			continue
-		case m.read == nil:
-			moved = moved || !c.tracked.read.IsZero()
-			m.cycled = c.firstCommit(commits.Topic, commit.Partition)
-		case committed+skipped != m.committed:
-			moved = true
-			topic.moved = true
-			topic.readership = ReadershipAssigned
-			c.tracked.committedAfter = later(c.tracked.committedAfter, *m.read)
-			if w := m.wait(at, period); w.Length > ended.Length {
-				ended = w
-			}
-		}
-		m.observe(committed+skipped, c.tracker.ended, period)
-		topic.longestWait = max(topic.longestWait, m.waited)
-	}
-	if moved {
-		topic.noteWork(at)
-	}
-	if c.tracker.outages.Clock(outage.Group(c.group.Name)).Paused() {
-		topic.waits.Interrupt()
-	}
-	ended.Presence = c.tracked.presence(at.Add(-ended.Length))
-	ended.LastEmpty = c.tracked.emptyAt
-	topic.waits.Add(ended)
-	topic.waits.Advance(at, topic.readUntil)
-	topic.learnPauses(at)
-	topic.rhythm = topic.waits.Rhythm()
-	return moved
-}
-
-// firstCommit reports whether a committed offset that is new to the tracker was made
-// within the last sweeps. It may also have been unreadable, or out of scope.
-func (c *classifier) firstCommit(topic string, partition int32) bool {
-	recently := c.sample.Ended.Sub(c.tracker.complete) <= 2*intervalPeriods*c.tracker.settings.Period
-	return c.tracked.uncommitted[topicPartition{topic, partition}] != nil || (recently && c.group.Members.value == 0)
 }
 
 // classifyTopic fills in the rows of one topic and their aggregates.
@@ -269,22 +194,6 @@ func (c *classifier) applyDeclaration(row *GroupPartitionView, s *stateInputs, a
 	}
 }
 
-// learnLastRecord recognizes a group that commits the offset of its last record. One unread record may
-// be a record that fails. But a member that goes on when more records arrive, and again stays exactly
-// one behind, has processed that record.
-func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, m *commitTracker) {
-	m.oneLeft = m.oneLeft || (c.group.Members.value > 0 && row.Readable == Known(Count(1)) && m.waited >= c.tracker.settings.StillAfter)
-	if row.Committed.value > p.LogStart.value && m.committed == row.Committed.value && !row.HasUnread {
-		c.tracked.nextOffset = true
-	}
-	switch committed := row.Committed.value; {
-	case committed > 0 && committed >= p.HighWatermark.value:
-		c.tracked.lastRecord = false // such a group never reaches the end
-	case m.oneLeft && m.oneLeftAgain:
-		c.tracked.lastRecord = true
-	}
-}
-
 // inputs applies the sweep's fetches and returns the inputs of a group's state.
 func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTracker, readUncommitted bool) stateInputs {
 	s := inputsAt(m.committed, p)
@@ -344,56 +253,6 @@ func (c *classifier) history(m *partitionTracker, read *Partition, position Offs
 	return m.history
 }
 
-// setOwners fills in who reads each topic, and the assigned member of each partition with a committed offset.
-func (c *classifier) setOwners(g *GroupView) {
-	assignment, known := c.assignment()
-	for i := range g.Topics {
-		t, tracked := &g.Topics[i], c.tracked.commitsOn(g.Topics[i].Topic)
-		t.Readership, t.Left = tracked.readership, tracked.readership.left()
-		t.WorkedFor, t.UsualPause = tracked.work.length(), tracked.usualPause
-		t.Attendance = c.attendance(t)
-		assigned := assignedOn(assignment, t.Topic)
-		for k := 0; known && k < len(t.Partitions); k++ {
-			t.Partitions[k].setOwner(assigned, g.MemberList)
-		}
-	}
-}
-
-// assignedOn returns the assigned partitions of a topic.
-func assignedOn(assignment []TopicAssignment, topic string) []AssignedPartition {
-	at, found := slices.BinarySearchFunc(assignment, topic, func(a TopicAssignment, name string) int { return strings.Compare(a.Topic, name) })
-	if !found {
-		return nil
-	}
-	return assignment[at].Partitions
-}
-
-// setOwner sets Owner or Unassigned. A partition that moves between members has neither.
-func (r *GroupPartitionView) setOwner(assigned []AssignedPartition, members []Member) {
-	at, found := int(r.Partition), true
-	if at < 0 || at >= len(assigned) || assigned[at].Partition != r.Partition { // usually, all are assigned
-		at, found = slices.BinarySearchFunc(assigned, r.Partition, func(a AssignedPartition, number int32) int { return int(a.Partition) - int(number) })
-	}
-	switch {
-	case !found:
-		r.Unassigned = len(members) > 0
-	case assigned[at].Member >= 0 && assigned[at].Member < len(members):
-		r.Owner = &members[assigned[at].Member]
-	}
-}
-
-// assigns reports whether the group's protocol assigns partitions to members.
-func (g *Group) assigns() bool {
-	switch g.Type {
-	case ConsumerGroup, StreamsGroup:
-		return true
-	case ShareGroup:
-		return false
-	default:
-		return g.ProtocolType == "consumer"
-	}
-}
-
 // setBlocked sets BlockedFor. The timer restarts if it predates the stall, because the
 // group may have advanced between sweeps.
 func (r *GroupPartitionView) setBlocked(m *commitTracker, at time.Time, stalledFor time.Duration) {
@@ -407,30 +266,10 @@ func (r *GroupPartitionView) setBlocked(m *commitTracker, at time.Time, stalledF
 	r.BlockedFor = Known(at.Sub(*m.blocked))
 }
 
-// dropHistories drops the history that no group needs. An incomplete sweep may lack
-// groups, so it keeps what any group needed in the last sweeps. A lasting error then
-// delays the cleanup but does not stop it.
-func (t *Tracker) dropHistories(view *View) {
-	if !view.Cluster.IsKnown() || (!view.Complete() && t.sweeps-t.trimmedIn < historyGrace) {
-		return
+// trackerOf returns the state behind a row, or nil.
+func (c *classifier) trackerOf(topic string, row *GroupPartitionView) *commitTracker {
+	if !row.Committed.known {
+		return c.tracked.uncommitted[topicPartition{topic, row.Partition}]
 	}
-	defer func() { t.trimmedIn = t.sweeps }()
-	for _, topic := range t.topics {
-		for i := range topic.partitions {
-			switch m := &topic.partitions[i]; {
-			case m.history == nil:
-			case m.neededIn > t.trimmedIn:
-				m.history.forgetBelow(m.needed)
-			case t.sweeps-m.neededIn > historyRetentionSweeps:
-				m.history = nil
-			}
-		}
-	}
+	return c.tracked.commitsOn(topic).commit(row.Partition)
 }
-
-// historyGrace is the number of incomplete sweeps between two cleanups.
-const historyGrace = 30
-
-// historyRetentionSweeps is how many sweeps a history is kept after the partition's last
-// committed offset disappears.
-const historyRetentionSweeps = 1000

@@ -1,10 +1,6 @@
 package lag
 
-import (
-	"cmp"
-	"slices"
-	"time"
-)
+import "slices"
 
 // stateInputs holds the inputs of a group's state on one partition.
 type stateInputs struct {
@@ -126,76 +122,4 @@ func firstState(rows []GroupPartitionView) GroupState {
 		return ""
 	}
 	return groupStateOrder[first]
-}
-
-// excuseTurns sets BusyFor. A partition that only waits for its turn is not stopped.
-func (c *classifier) excuseTurns(v *GroupView) {
-	work := make(map[*Member]*memberWork) // partitions without an owner are usually one job
-	for t := range v.AllTopics {
-		c.addWork(t, work)
-	}
-	for t := range v.AllTopics {
-		for row := range t.AllPartitions {
-			m := c.trackerOf(t.Topic, row)
-			if m == nil || row.WaitingFor < c.tracker.settings.StillAfter {
-				continue
-			}
-			hasReader := !row.Unassigned && t.Readership == ReadershipAssigned
-			if w := work[row.Owner]; w != nil && hasReader && w.explains(row.WaitingFor, t.Expectation.Usual <= c.tracker.settings.StillAfter) {
-				m.busy = max(m.busy, m.waited-w.ago)
-			}
-			row.BusyFor = m.busy
-			if row.State == StateStopped && row.IdleFor() < t.Expectation.LateAfter {
-				row.State = StateConsuming
-			}
-		}
-		if t.State == StateStopped {
-			t.State = firstState(append(slices.Clip(t.Partitions), t.Uncommitted...))
-		}
-	}
-}
-
-// addWork counts, for each member, the partitions of a topic on which it works off a backlog, and those
-// on which records wait for it.
-func (c *classifier) addWork(t *GroupTopicView, work map[*Member]*memberWork) {
-	stillAfter, topic := c.tracker.settings.StillAfter, c.tracker.topic(c.view, t.Topic)
-	for i := range t.Partitions {
-		row := &t.Partitions[i]
-		if !row.HasUnread {
-			continue
-		}
-		if work[row.Owner] == nil {
-			work[row.Owner] = &memberWork{}
-		}
-		age := c.ageAtCommit(t.Topic, row)
-		// A record is as old as its transaction when it becomes readable, so that time is no backlog.
-		leftBacklog := age >= stillAfter+topic.partition(row.Partition).UsualTransaction.value
-		justAdvanced := c.trackerOf(t.Topic, row).advanced && row.UnchangedFor < stillAfter
-		switch {
-		case justAdvanced && leftBacklog:
-			work[row.Owner].advance(age, row.UnchangedFor)
-		case row.WaitingFor >= stillAfter:
-			work[row.Owner].waiting++
-		}
-	}
-}
-
-// ageAtCommit returns how old the next unread record was when the group's present wait began. If that is
-// unknown, it returns the age that is certain, because only a proven backlog may excuse another partition.
-func (c *classifier) ageAtCommit(topic string, row *GroupPartitionView) time.Duration {
-	age, known := cmp.Or(row.LSOLagFor, row.HWMLagFor).Get()
-	if !known {
-		_, partition := c.partition(topic, row.Partition)
-		next := row.Committed.value + Offset(row.Lost.value) + Offset(row.Empty)
-		age = partition.history.leastAge(next, partition.readAt)
-	}
-	return age - row.WaitingFor
-}
-
-// trackerOf returns the state behind a row, or nil.
-func (c *classifier) trackerOf(topic string, row *GroupPartitionView) *commitTracker {
-	if !row.Committed.known {
-		return c.tracked.uncommitted[topicPartition{topic, row.Partition}]
-	}
-	return c.tracked.commitsOn(topic).commit(row.Partition)
 }

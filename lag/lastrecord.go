@@ -1,0 +1,25 @@
+package lag
+
+// learnLastRecord recognizes a group that commits the offset of its last record. One unread record may
+// be a record that fails. But a member that goes on when more records arrive, and again stays exactly
+// one behind, has processed that record.
+func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, m *commitTracker) {
+	m.oneLeft = m.oneLeft || (c.group.Members.value > 0 && row.Readable == Known(Count(1)) && m.waited >= c.tracker.settings.StillAfter)
+	if row.Committed.value > p.LogStart.value && m.committed == row.Committed.value && !row.HasUnread {
+		c.tracked.nextOffset = true
+	}
+	switch committed := row.Committed.value; {
+	case committed > 0 && committed >= p.HighWatermark.value:
+		c.tracked.lastRecord = false // such a group never reaches the end
+	case m.oneLeft && m.oneLeftAgain:
+		c.tracked.lastRecord = true
+	}
+}
+
+// skipped returns how many offsets after its committed offset a group has processed.
+func (t *Tracker) skipped(group string) Offset {
+	if m := t.groups[group]; (m != nil && m.lastRecord) || t.settings.Policy.CommitsLastRecord(group) {
+		return 1
+	}
+	return 0
+}

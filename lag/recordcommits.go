@@ -1,0 +1,82 @@
+package lag
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+)
+
+// recordCommits applies the sweep's committed offsets to the group's state.
+func (c *classifier) recordCommits() {
+	m, at := c.tracked, c.sample.Ended
+	moved, unreadable := false, false
+	var waiting time.Duration
+	for i := range c.group.Commits {
+		commits := &c.group.Commits[i]
+		moved = c.recordTopic(commits, m.topics[i]) || moved
+		unreadable = unreadable || slices.ContainsFunc(commits.Partitions, func(c Commit) bool { return !c.Offset.known })
+		waiting = max(waiting, m.topics[i].longestWait)
+	}
+	if moved || c.group.Members.value > 0 {
+		m.active = at
+	}
+	if m.active.Equal(at) || waiting == 0 {
+		m.settled = at
+	}
+	if members, known := c.group.Members.Get(); known {
+		m.observeMembers(members, moved, waiting, at)
+		m.observeStart(members, at)
+	}
+	m.endSweep(moved, !unreadable, at, c.tracker.settings.Period)
+}
+
+// recordTopic applies the committed offsets of one topic, and reports whether any has moved.
+func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTracker) (moved bool) {
+	at, period, skipped := c.sample.Ended, c.tracker.settings.Period, c.tracker.skipped(c.group.Name)
+	var ended cadence.Wait // the longest wait that ends now
+	topic.longestWait = 0
+	for k, commit := range commits.Partitions {
+		m := &topic.partitions[k]
+		m.paused = c.paused(commits.Topic, commit.Partition)
+		committed, known := commit.Offset.Get()
+		switch {
+		case !known:
+			continue
+		case m.read == nil:
+			moved = moved || !c.tracked.read.IsZero()
+			m.cycled = c.firstCommit(commits.Topic, commit.Partition)
+		case committed+skipped != m.committed:
+			moved = true
+			topic.moved = true
+			topic.readership = ReadershipAssigned
+			c.tracked.committedAfter = later(c.tracked.committedAfter, *m.read)
+			if w := m.wait(at, period); w.Length > ended.Length {
+				ended = w
+			}
+		}
+		m.observe(committed+skipped, c.tracker.ended, period)
+		topic.longestWait = max(topic.longestWait, m.waited)
+	}
+	if moved {
+		topic.noteWork(at)
+	}
+	if c.tracker.outages.Clock(outage.Group(c.group.Name)).Paused() {
+		topic.waits.Interrupt()
+	}
+	ended.Presence = c.tracked.presence(at.Add(-ended.Length))
+	ended.LastEmpty = c.tracked.emptyAt
+	topic.waits.Add(ended)
+	topic.waits.Advance(at, topic.readUntil)
+	topic.learnPauses(at)
+	topic.rhythm = topic.waits.Rhythm()
+	return moved
+}
+
+// firstCommit reports whether a committed offset that is new to the tracker was made
+// within the last sweeps. It may also have been unreadable, or out of scope.
+func (c *classifier) firstCommit(topic string, partition int32) bool {
+	recently := c.sample.Ended.Sub(c.tracker.complete) <= 2*intervalPeriods*c.tracker.settings.Period
+	return c.tracked.uncommitted[topicPartition{topic, partition}] != nil || (recently && c.group.Members.value == 0)
+}
