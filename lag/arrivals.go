@@ -52,6 +52,9 @@ func (a *arrivals) observe(g growth) bool {
 		a.endsInRecord = g.lastStable == g.before+1
 	}
 	a.stalled = a.stalled || g.stalled
+	if g.lastStable-g.position <= 1 || a.stalled {
+		return false // the lag may be one marker, or a transaction that has timed out
+	}
 	// A group at the very end either reads no transactions, or commits past their markers.
-	return g.lastStable-g.position > 1 && !a.stalled && (a.wasAtEnd || a.grew == steadyInput)
+	return a.wasAtEnd || a.grew == steadyInput
 }

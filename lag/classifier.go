@@ -82,7 +82,10 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 
 // declaredJob reports whether the group runs rarely by configuration, and has not run yet.
 func (c *classifier) declaredJob() bool {
-	return c.result.Rhythm.Declared && c.overall.Usual > rareJob && c.tracked.active.IsZero() && !c.ephemeral
+	if c.ephemeral || !c.tracked.active.IsZero() {
+		return false
+	}
+	return c.result.Rhythm.Declared && c.overall.Usual > rareJob
 }
 
 // classifyTopic fills in the rows of one topic and their aggregates.
@@ -117,7 +120,8 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	position := s.position()
 	if s.found.whole && position < s.lastStable {
 		row.Readable = Known(s.found.committed)
-		grows := (m.end != 0 && m.end != s.lastStable) || m.arrivals.steady()
+		lsoMoved := m.end != 0 && m.end != s.lastStable
+		grows := lsoMoved || m.arrivals.steady()
 		row.ReadableExpires = s.found.all > maxFollowed && s.recordSeen() && grows
 		row.recordless = s.found.all == 0 && s.lastStable == s.highWatermark
 		if s.found.committed == 0 {
@@ -149,7 +153,7 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	if age, known := row.LSOLagFor.Get(); known && c.group.Members == Known(0) {
 		m.backdate(age)
 	}
-	if age, known := row.LSOLagFor.Get(); known && (s.recordSeen() || s.recordImplied) {
+	if age, known := row.LSOLagFor.Get(); known && s.hasRecord() {
 		m.countUnobserved(age, topic.Expectation.LateAfter)
 	}
 	row.WaitingFor, row.UnchangedFor = m.waited, m.watched
@@ -218,7 +222,9 @@ func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTr
 		m.fetches = new(fetched)
 	}
 	s.found, s.recordAhead = fetched.found(&s), tracked.hasRecordFrom(s.position())
-	if fetched.covers(&s) && (!s.recordSeen() || fetched.amongAborted(&s)) && fetched.from <= max(m.committed, fetched.emptyUntil) {
+	noRecordInRange := !s.recordSeen() || fetched.amongAborted(&s)
+	followsEmptyRange := fetched.covers(&s) && fetched.from <= max(m.committed, fetched.emptyUntil)
+	if noRecordInRange && followsEmptyRange {
 		m.fetches.emptyUntil = fetched.until
 	}
 	s.lostNoRecords = m.fetched().emptyUntil >= s.logStart
@@ -227,7 +233,11 @@ func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTr
 
 // selfAssigned reports whether the group runs without members, as Flink does.
 func (c *classifier) selfAssigned() bool {
-	return !c.ephemeral && (c.group.ProtocolType == "" || c.tracked.selfAssigned)
+	if c.ephemeral {
+		return false
+	}
+	neverHadMembers := c.group.ProtocolType == ""
+	return neverHadMembers || c.tracked.selfAssigned
 }
 
 // partition returns a partition of the sample and its state.

@@ -78,7 +78,9 @@ func (m *partitionTracker) heldBy(before lastRead) *holder {
 func (m *partitionTracker) signOf(before lastRead, lso Offset, at time.Time, period time.Duration) sign {
 	held, recent := m.heldBy(before), m.holder
 	switch {
-	case held != nil && (!at.Before(held.deadline) || (!m.ordinary && held.age >= unusualAge)):
+	case held != nil && !at.Before(held.deadline):
+		return lateEnd
+	case held != nil && !m.ordinary && held.age >= unusualAge:
 		return lateEnd
 	case held != nil, !before.below:
 		return healthySign
@@ -96,11 +98,14 @@ func (m *partitionTracker) signOf(before lastRead, lso Offset, at time.Time, per
 // wantsEnding reports whether a move of the LSO is worth a Fetch.
 func (m *partitionTracker) wantsEnding(lso Offset, at time.Time, period time.Duration) bool {
 	before, e := m.lastRead(), &m.ending
-	if !before.lso.known || lso <= before.lso.value || (e.cleared != nil && at.Before(*e.cleared)) {
+	advanced := before.lso.known && lso > before.lso.value
+	inBackoff := e.cleared != nil && at.Before(*e.cleared)
+	if !advanced || inBackoff {
 		return false
 	}
 	sign := m.signOf(before, lso, at, period)
-	return e.followed() || sign == lateEnd || (sign == shortTimeout && e.suspected)
+	secondShortTimeout := sign == shortTimeout && e.suspected
+	return e.followed() || sign == lateEnd || secondShortTimeout
 }
 
 // WantEndings returns the fetches that show whether transactions have timed out. It changes nothing.
@@ -149,7 +154,8 @@ func (t *Tracker) observeEnding(view *View, topic string, m *partitionTracker, b
 			e.suspected = true
 		}
 	}
-	if moved && (!before.below || (!e.rested && m.blocker == nil)) {
+	stalled := before.below && (e.rested || m.blocker != nil)
+	if moved && !stalled {
 		m.flowed += t.settings.Period
 	}
 	e.rested = !moved

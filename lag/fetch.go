@@ -40,6 +40,9 @@ type found struct {
 	whole bool
 }
 
+// onlyMarkers reports whether the range is known to hold no record at all.
+func (f found) onlyMarkers() bool { return f.whole && f.all == 0 }
+
 // fetchEnd returns the end of the range to fetch. Only a read_uncommitted group
 // can have something to read at or above the last stable offset.
 func (s *stateInputs) fetchEnd() (end Offset, unstable bool) {
@@ -52,7 +55,10 @@ func (s *stateInputs) fetchEnd() (end Offset, unstable bool) {
 // covers reports whether the remembered range still applies to the group.
 func (m *fetchTracker) covers(s *stateInputs) bool {
 	end, unstable := s.fetchEnd()
-	return m.from == s.position() && m.from < m.until && m.until <= end && m.unstable == unstable
+	if m.from != s.position() || m.unstable != unstable {
+		return false // the group or the last stable offset has moved
+	}
+	return m.from < m.until && m.until <= end
 }
 
 // next returns the offset at which the next Fetch starts.
@@ -67,7 +73,8 @@ func (m *fetchTracker) next(s *stateInputs) Offset {
 // range. It reports whether the Fetch was applied.
 func (m *fetchTracker) record(f *Fetch, s *stateInputs, sweep uint64) bool {
 	end, unstable := s.fetchEnd()
-	if f.From >= end || (f.From != s.position() && f.From != m.next(s)) {
+	contiguous := f.From == s.position() || f.From == m.next(s)
+	if !contiguous || f.From >= end {
 		return false
 	}
 	switch {
@@ -99,13 +106,18 @@ func (m *fetchTracker) found(s *stateInputs) found {
 // amongAborted reports whether fetches have found only aborted records, and have not reached their end.
 func (m *fetchTracker) amongAborted(s *stateInputs) bool {
 	f := m.found(s)
-	return !s.readUncommitted && f.all > 0 && f.committed == 0 && !f.whole
+	if s.readUncommitted || f.whole {
+		return false
+	}
+	return f.all > 0 && f.committed == 0
 }
 
 // progresses reports whether the group works on its backlog: it is consuming, or it has committed a part
 // of the backlog before which the search paused.
 func (m *fetchTracker) progresses(s *stateInputs) bool {
-	return m.search.consuming && m.covers(s) || m.search.pausedAt < s.position() && s.position() < m.search.pausedBelow
+	consuming := m.search.consuming && m.covers(s)
+	committedSincePause := m.search.pausedAt < s.position() && s.position() < m.search.pausedBelow
+	return consuming || committedSincePause
 }
 
 // observeState applies the group's state in a sweep.
@@ -120,7 +132,16 @@ func (m *fetchTracker) observeState(state GroupState, s *stateInputs) {
 // counted: one record proves that there is something to read.
 func (m *fetchTracker) wanted(s *stateInputs, sweep uint64) bool {
 	end, unstable := s.fetchEnd()
-	enough := m.covers(s) && s.recordSeen() && !m.amongAborted(s) && (m.short || unstable || m.all > maxFollowed)
-	futile := s.recordSeen() && m.uncountable == Known(m.next(s))
-	return m.next(s) < end && !enough && !futile && sweep >= m.retry
+	switch {
+	case m.next(s) >= end, sweep < m.retry:
+		return false
+	case !s.recordSeen():
+		return true
+	case m.uncountable == Known(m.next(s)):
+		return false // the same Fetch would fail again
+	case !m.covers(s), m.amongAborted(s):
+		return true // the next record has not been located
+	}
+	largeBacklog := m.short || m.all > maxFollowed
+	return !largeBacklog && !unstable
 }

@@ -40,9 +40,11 @@ func (s *stateInputs) position() Offset { return max(s.committed, s.logStart) }
 func (s *stateInputs) nothingReadable() bool {
 	if s.readUncommitted {
 		end, _ := s.fetchEnd()
-		return s.position() >= s.highWatermark || (s.found.whole && s.found.all == 0 && end == s.highWatermark)
+		onlyMarkers := s.found.onlyMarkers() && end == s.highWatermark
+		return s.position() >= s.highWatermark || onlyMarkers
 	}
-	return s.position() >= s.lastStable || (s.found.whole && s.found.committed == 0)
+	noneCommitted := s.found.whole && s.found.committed == 0
+	return s.position() >= s.lastStable || noneCommitted
 }
 
 // recordsDeleted reports whether deletion has passed more than a marker that the group has not
@@ -62,24 +64,40 @@ func (s *stateInputs) lost() bool {
 func (s *stateInputs) recordSeen() bool {
 	if s.readUncommitted {
 		// An open transaction has its first record at the last stable offset.
-		return s.recordAhead || s.found.all > 0 || (s.position() < s.lastStable && s.lastStable < s.highWatermark)
+		return s.recordAhead || s.found.all > 0 || s.beforeOpenTransaction()
 	}
 	return s.recordAhead || s.found.committed > 0
 }
+
+// beforeOpenTransaction reports whether the group has yet to reach a transaction that holds the last stable offset.
+func (s *stateInputs) beforeOpenTransaction() bool {
+	return s.position() < s.lastStable && s.lastStable < s.highWatermark
+}
+
+// hasRecord reports whether a Fetch, or else the offsets, show that the lag is more than markers and aborted records.
+func (s *stateInputs) hasRecord() bool { return s.recordSeen() || s.recordImplied }
 
 // waits reports whether a running read_committed group has read everything up to an open
 // transaction. A group whose members have left does not wait, however long ago they left,
 // so the result does not depend on the age of this process.
 func (s *stateInputs) waits() bool {
-	running := (!s.empty && !s.idle) || s.selfAssigned
-	return running && !s.left && !s.readUncommitted && s.lastStable < s.highWatermark && s.nothingReadable()
+	withoutMembers := s.empty || s.idle
+	switch {
+	case s.left, s.readUncommitted, withoutMembers && !s.selfAssigned:
+		return false
+	default:
+		return s.lastStable < s.highWatermark && s.nothingReadable()
+	}
 }
 
 // state returns the first state that applies.
 func (s *stateInputs) state() GroupState {
-	nothing := s.nothingReadable()
+	nothingToRead := s.nothingReadable()
+	outsideLog := s.ahead || s.committed < s.logStart
+	drained := nothingToRead && !outsideLog && !s.stalled
+	membersLeft := s.idle && !s.selfAssigned
 	switch {
-	case s.left && (!nothing || s.ahead || s.committed < s.logStart || s.stalled):
+	case s.left && !drained:
 		return StateInactive
 	case s.ahead:
 		return StateAhead
@@ -87,13 +105,13 @@ func (s *stateInputs) state() GroupState {
 		return StateLost
 	case s.stalled && s.waits():
 		return StateBlocked
-	case s.idle && (!s.expected || (nothing && !s.selfAssigned)):
+	case s.idle && !s.expected, membersLeft && nothingToRead:
 		return StateInactive
-	case nothing:
+	case nothingToRead:
 		return StateCaughtUp
-	case s.waited && (s.recordSeen() || s.recordImplied):
+	case s.waited && s.hasRecord():
 		return StateStopped
-	case s.waited, !s.works, s.idle && !s.selfAssigned:
+	case s.waited, !s.works, membersLeft:
 		return StateUndetermined
 	default:
 		return StateConsuming
@@ -118,7 +136,8 @@ func firstState(rows []GroupPartitionView) GroupState {
 	if inactive && first == len(groupStateOrder) && !unknown {
 		return StateInactive
 	}
-	if first == len(groupStateOrder) || (unknown && first >= slices.Index(groupStateOrder, StateUndetermined)) {
+	unknownMayBeWorse := unknown && first >= slices.Index(groupStateOrder, StateUndetermined)
+	if first == len(groupStateOrder) || unknownMayBeWorse {
 		return ""
 	}
 	return groupStateOrder[first]

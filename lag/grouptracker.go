@@ -211,7 +211,12 @@ func (m *groupTracker) endSweep(moved, complete bool, at time.Time, period time.
 func (m *groupTracker) observeMembers(members int, moved bool, waiting time.Duration, at time.Time) {
 	// The last commit of a member that leaves is seen together with its leaving.
 	wasEmpty := !m.emptyAt.IsZero() && m.joined.IsZero()
-	m.selfAssigned = members == 0 && (m.selfAssigned || (moved && wasEmpty))
+	switch {
+	case members > 0:
+		m.selfAssigned = false
+	case moved && wasEmpty:
+		m.selfAssigned = true
+	}
 	switch {
 	case members == 0 && !wasEmpty:
 		m.emptyAt, m.emptied = at, at

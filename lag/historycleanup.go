@@ -4,7 +4,8 @@ package lag
 // groups, so it keeps what any group needed in the last sweeps. A lasting error then
 // delays the cleanup but does not stop it.
 func (t *Tracker) dropHistories(view *View) {
-	if !view.Cluster.IsKnown() || (!view.Complete() && t.sweeps-t.trimmedIn < historyGrace) {
+	postponed := !view.Complete() && t.sweeps-t.trimmedIn < historyGrace
+	if postponed || !view.Cluster.IsKnown() {
 		return
 	}
 	defer func() { t.trimmedIn = t.sweeps }()

@@ -4,7 +4,10 @@ package lag
 // be a record that fails. But a member that goes on when more records arrive, and again stays exactly
 // one behind, has processed that record.
 func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, m *commitTracker) {
-	m.oneLeft = m.oneLeft || (c.group.Members.value > 0 && row.Readable == Known(Count(1)) && m.waited >= c.tracker.settings.StillAfter)
+	oneRecordWaits := row.Readable == Known(Count(1)) && m.waited >= c.tracker.settings.StillAfter
+	if oneRecordWaits && c.group.Members.value > 0 {
+		m.oneLeft = true
+	}
 	if row.Committed.value > p.LogStart.value && m.committed == row.Committed.value && !row.HasUnread {
 		c.tracked.nextOffset = true
 	}

@@ -78,5 +78,8 @@ func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTrack
 // within the last sweeps. It may also have been unreadable, or out of scope.
 func (c *classifier) firstCommit(topic string, partition int32) bool {
 	recently := c.sample.Ended.Sub(c.tracker.complete) <= 2*intervalPeriods*c.tracker.settings.Period
-	return c.tracked.uncommitted[topicPartition{topic, partition}] != nil || (recently && c.group.Members.value == 0)
+	if c.tracked.uncommitted[topicPartition{topic, partition}] != nil {
+		return true // an earlier sweep saw the partition without a committed offset
+	}
+	return recently && c.group.Members.value == 0
 }

@@ -47,7 +47,9 @@ func (c *classifier) learned() (r Rhythm) {
 	usual := func(p cadence.Presence) Optional[time.Duration] {
 		habit := c.rhythm.Habit(p)
 		repeated := habit.Count > 1 && !habit.Prompt(threshold)
-		if (c.result.Familiarity == Learning && !repeated) || cadence.LateAfter(threshold, habit.Longest) == threshold {
+		tooFewWaits := c.result.Familiarity == Learning && !repeated
+		allShort := cadence.LateAfter(threshold, habit.Longest) == threshold
+		if tooFewWaits || allShort {
 			return Optional[time.Duration]{}
 		}
 		return Known(habit.Usual)
@@ -90,9 +92,13 @@ func (c *classifier) knownEarly(presence cadence.Presence) bool {
 		return prompt
 	}
 	// A job commits once it has members. The members of a failing service do not.
-	failsToStart := m.crashes(now) || (!m.joined.IsZero() && now.Sub(m.joined) >= startingUp)
+	hadTimeToStart := !m.joined.IsZero() && now.Sub(m.joined) >= startingUp
+	if failsToStart := m.crashes(now) || hadTimeToStart; failsToStart && prompt {
+		return true
+	}
 	neverPaused := len(m.topics) > 0 && c.rhythm.Habit(presence).Longest <= cadence.ShortWait
-	return (prompt && failsToStart) || (m.firstSeen == runningAtStart && neverPaused && max(m.served, c.rhythm.Evidence) >= earlyRun)
+	outlastedSmallJob := m.firstSeen == runningAtStart && max(m.served, c.rhythm.Evidence) >= earlyRun
+	return outlastedSmallJob && neverPaused
 }
 
 // presence returns whether the group has had members ever since a time.

@@ -72,7 +72,8 @@ func (c *classifier) duty() Duty {
 	m, now := c.tracked, c.sample.Ended
 	outlivedTest := max(c.rhythm.Total, m.served) >= briefRun
 	steady := slices.ContainsFunc(m.topics, func(t *topicCommitsTracker) bool { return t.work.length() >= cadence.SteadyRun })
-	worked := outlivedTest || steady || (m.firstSeen != appeared && m.commits > 0) // only a new group can be a test
+	oldAndCommits := m.firstSeen != appeared && m.commits > 0 // only a new group can be a test
+	worked := outlivedTest || steady || oldAndCommits
 	scheduled := outlivedTest && c.rhythm.Habits[cadence.WithoutMembers].Recurs
 	service := max(c.rhythm.Evidence, m.served) >= cadence.LongRun
 	proven := m.firstSeen == runningAtStart || service || scheduled || c.result.Familiarity == Declared

@@ -74,7 +74,7 @@ func (r *GroupPartitionView) setAges(s *stateInputs, h *history, at time.Time, p
 	if !r.recordless {
 		r.HWMLagFor = Known(age)
 	}
-	if onlyMarkers := s.found.whole && s.found.all == 0; onlyMarkers && position < s.lastStable && s.lastStable < s.highWatermark {
+	if s.found.onlyMarkers() && s.beforeOpenTransaction() {
 		if next, known := h.age(s.lastStable, at, period); known { // the open transaction has the next record
 			r.HWMLagFor = Known(next)
 		}
@@ -91,7 +91,10 @@ func (r *GroupPartitionView) discountMarker(s *stateInputs, a arrivals, period t
 	const accuracyPeriods = 2
 	single := s.lastStable-s.position() == 1
 	fetched := s.found.whole || s.found.all > 0 || s.recordAhead
-	if single && !fetched && !a.endsInRecord && r.HWMLagFor.value > accuracyPeriods*period {
+	if fetched || a.endsInRecord {
+		return // it is known what the last offset holds
+	}
+	if single && r.HWMLagFor.value > accuracyPeriods*period {
 		r.LSOLagFor = Optional[time.Duration]{}
 		r.HWMLagFor = Optional[time.Duration]{}
 		r.mayBeMarker = true

@@ -19,7 +19,8 @@ const baselineRetention = 20 * time.Minute
 // place of the committed offset.
 func (c *classifier) classifyUncommitted(v *GroupView) {
 	assignment, known := c.group.Assignment.Get()
-	if c.ephemeral || (c.group.Members.value > 0 && !c.group.assigns()) {
+	otherProtocol := c.group.Members.value > 0 && !c.group.assigns()
+	if c.ephemeral || otherProtocol {
 		return
 	}
 	if len(v.Topics) == 0 && len(assignment) == 0 {
@@ -113,14 +114,17 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 			continue // the partition has not grown, and says nothing about a group that does not run
 		}
 		row.UnassignedFor = m.unassigned
-		row.HasUnread, row.WaitingFor, row.RecordSeen = m.unread, m.waited, s.recordSeen() || (implied && s.waited)
+		row.HasUnread, row.WaitingFor = m.unread, m.waited
+		s.recordImplied = implied && s.waited
+		row.RecordSeen = s.hasRecord()
+		memberIsLate := c.group.Members.value > 0 && s.waited
 		c.waits = c.waits || m.waited >= c.tracker.settings.StillAfter
 		switch commitsElsewhere := len(c.result.Topics) > 0; {
 		case t.Left:
 			row.State = StateInactive
 		case commitsElsewhere && !m.unread:
 			row.State = StateCaughtUp // librdkafka commits only where it has consumed a record
-		case commitsElsewhere && c.group.Members.value > 0 && s.waited && row.RecordSeen:
+		case commitsElsewhere && memberIsLate && row.RecordSeen:
 			row.State = StateStopped
 		default: // the group may store its offsets elsewhere, or omit the partition on purpose
 			row.State = StateUndetermined
@@ -143,7 +147,11 @@ func (c *classifier) shouldRead(t *GroupTopicView, row *GroupPartitionView) bool
 		return row.Unassigned
 	}
 	awaited := c.result.Duty.Awaited() || c.result.Duty == DutyReplaced
-	return awaited && (len(c.result.Topics) > 0 || c.selfAssigned()) && (partial == nil || !partial(c.group.Name))
+	commits := len(c.result.Topics) > 0 || c.selfAssigned()
+	if !awaited || !commits {
+		return false
+	}
+	return partial == nil || !partial(c.group.Name)
 }
 
 // hasReader reports whether a member, or a job without members, may be reading a topic now.

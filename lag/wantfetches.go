@@ -109,7 +109,8 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 		m.observe(u.committed, &sample.Ended, t.settings.Period)
 	}
 	fetched := m.fetched()
-	waiting := u.waitForFetch(&m) >= t.settings.StillAfter || (t.settings.Policy.FetchEarly && m.waited > 0)
+	early := t.settings.Policy.FetchEarly && m.waited > 0
+	waiting := early || u.waitForFetch(&m) >= t.settings.StillAfter
 	// A range without records is followed in every sweep: its producer may abort everything.
 	empty := fetched.emptyUntil > u.position && fetched.emptyUntil == fetched.until
 	if !waiting && !empty && u.tracked.stalledFor(u) < t.settings.StalledAfter {
@@ -122,7 +123,8 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 	// of a group that progresses. For any other, one committed record behind them decides the state.
 	anyRecord := sample.Coverage.Scoped && !fetched.progresses(&s)
 	paused := anyRecord && s.recordSeen()
-	if !fetched.wanted(&s, t.sweeps+1) || paused && fetched.amongAborted(&s) {
+	onlyContinuesSearch := paused && fetched.amongAborted(&s)
+	if onlyContinuesSearch || !fetched.wanted(&s, t.sweeps+1) {
 		return c, false
 	}
 	c = fetchCandidate{requested: fetched.requested, WantedFetch: WantedFetch{
@@ -131,7 +133,9 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 	_, c.Uncommitted = s.fetchEnd()
 	c.PassAborted = !u.readUncommitted && !paused
 	c.AnyRecord = anyRecord
-	c.urgent = u.live && !s.recordSeen() && (fetched.requested == 0 || t.sweeps%fairSweeps != 0)
+	decidesState := u.live && !s.recordSeen()
+	yieldsToOthers := fetched.requested != 0 && t.sweeps%fairSweeps == 0
+	c.urgent = decidesState && !yieldsToOthers
 	return c, true
 }
 

@@ -73,5 +73,9 @@ func (r Rhythm) Habit(p Presence) Habit {
 func (r Rhythm) Established(threshold, served time.Duration) bool {
 	members := r.Habits[WithMembers]
 	prompt := members.Count > 0 && LateAfter(threshold, members.Usual) == threshold
-	return r.Evidence >= enoughEvidence || (served >= enoughEvidence && (prompt || members.Count >= sampleSize))
+	evidence := r.Evidence
+	if prompt || members.Count >= sampleSize {
+		evidence = max(evidence, served)
+	}
+	return evidence >= enoughEvidence
 }

@@ -112,7 +112,8 @@ func (h *Waits) Add(w Wait) {
 		last = &h.lastShort
 	}
 	overlaps := w.Ended.Add(-w.Length / 2).Before(last.Ended)
-	if w.Length <= 0 || w.Length > Remembered || (overlaps && w.Length < LateAfter(0, last.Length)) {
+	sameEvent := overlaps && w.Length < LateAfter(0, last.Length)
+	if sameEvent || w.Length <= 0 || w.Length > Remembered {
 		return
 	}
 	if idle := h.idleBefore(w); h.mayHavePaused(w, idle) {
