@@ -56,7 +56,7 @@ func observesPartition(view *lag.View, a *Alert) bool {
 	if p.Blocker == nil || p.Blocker.Verdict == lag.Unknown {
 		return false
 	}
-	return p.Blocker.Verdict.NeedsRepair() || (a.Kind != condition.Hanging && a.Kind != condition.Ownerless)
+	return p.Blocker.Verdict.NeedsRepair() || !a.Kind.OfHang()
 }
 
 func observesGroup(view *lag.View, a *Alert) bool {

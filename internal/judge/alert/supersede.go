@@ -78,7 +78,8 @@ func (t *Tracker) awaitStops(alerts []Alert) {
 	}
 	for i := range alerts {
 		a := &alerts[i]
-		if a.State == Due && stopping[a.Subject] && !t.was(a.Key, Due) && slices.Contains(supersededBy[a.Kind], condition.Stopped) {
+		begins := a.State == Due && !t.was(a.Key, Due)
+		if begins && stopping[a.Subject] && slices.Contains(supersededBy[a.Kind], condition.Stopped) {
 			a.delay(delay.PageImminent, a.For+imminent)
 		}
 	}

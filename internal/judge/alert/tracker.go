@@ -74,10 +74,13 @@ func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
 	t.noteLastDue(alerts, view.Ended)
 	sortByUrgency(alerts)
 
-	t.hasReadAll = t.hasReadAll || (view.Complete() && len(view.Outages.Impaired()) == 0)
+	if view.Complete() && len(view.Outages.Impaired()) == 0 {
+		t.hasReadAll = true
+	}
 	reads := view.Complete() || view.PartitionsRead() > 0
-	warm := t.hasReadAll || conditions.Observed >= warmUp
-	t.set = &Set{All: alerts, Commands: w.commands(), Current: reads && warm && (t.hasReadAll || view.Outages.SeenWorking)}
+	watchedWorkingCluster := conditions.Observed >= warmUp && view.Outages.SeenWorking
+	warm := t.hasReadAll || watchedWorkingCluster
+	t.set = &Set{All: alerts, Commands: w.commands(), Current: reads && warm}
 	t.previous = make(map[Key]*Alert, len(alerts))
 	for i := range alerts {
 		t.previous[alerts[i].Key] = &alerts[i]
@@ -182,7 +185,8 @@ func (a *Alert) continuesAs(next *Alert) bool {
 
 // resume carries over to an alert what was decided for the same problem in the previous view.
 func (t *Tracker) resume(before, a *Alert) {
-	if (before.State == Due && !a.Kind.Event) || a.Since.Sub(before.Since).Abs() < sameStart {
+	startWasAnnounced := before.State == Due && !a.Kind.Event
+	if startWasAnnounced || a.Since.Sub(before.Since).Abs() < sameStart {
 		a.Since = before.Since
 	}
 	if before.notBefore > 0 && a.For >= before.For {
@@ -209,7 +213,7 @@ func (t *Tracker) was(k Key, s State) bool { return t.previous[k] != nil && t.pr
 // awaitsOutcome reports whether a condition is a hang whose outcome is still being read. If an ACL
 // hides it, another exporter may be reading it.
 func (t *Tracker) awaitsOutcome(w *writer, c *condition.Condition) bool {
-	if !t.options.ReadsOutcomes || (c.Kind != condition.Hanging && c.Kind != condition.Ownerless) {
+	if !t.options.ReadsOutcomes || !c.Kind.OfHang() {
 		return false
 	}
 	b := w.blocker(c.Subject)

@@ -69,6 +69,9 @@ type Kind struct {
 	finder func() func(*evaluation)
 }
 
+// OfHang reports whether the kind is about an open transaction that no timeout will end.
+func (k *Kind) OfHang() bool { return k == Hanging || k == Ownerless }
+
 // EventLasts is how long the condition of an event holds.
 const EventLasts = 10 * time.Minute
 

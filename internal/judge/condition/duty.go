@@ -97,6 +97,7 @@ func (s *evaluation) limitGroups() {
 			s.set.Limits[prefix+g.Name] = Limit{DueAfter: dueAfter, Group: g.Name, Declared: g.Rhythm.Declared}
 		}
 		known := g.Familiarity != lag.Learning
+		expected := g.Duty == lag.DutyExpected && known
 		switch {
 		case g.CommitsLastRecord && !s.policy.CommitsLastRecord(g.Name):
 			limit(withMembers, Always)
@@ -105,7 +106,7 @@ func (s *evaluation) limitGroups() {
 			limit(withMembers, s.stopDueAfter(g, g.Rhythm.WithMembers))
 		}
 		switch {
-		case g.Duty == lag.DutyExpected && known:
+		case expected:
 			limit(withoutMembers, s.stopDueAfter(g, g.Rhythm.WithoutMembers))
 			limit(ticketLimitPrefix, ticketLimit(s.stopDueAfter(g, g.Rhythm.WithoutMembers)))
 		case g.Duty == lag.DutyReplaced:
@@ -121,7 +122,7 @@ func (s *evaluation) limitGroups() {
 		case g.Appeared && g.Duty <= lag.DutyUnproven && g.EmptyFor <= recentStop:
 			limit(ticketLimitPrefix, Always)
 		}
-		if g.Members == lag.Known(0) && ((g.Duty == lag.DutyExpected && known) || g.Duty == lag.DutyLapsed) {
+		if lossPages := expected || g.Duty == lag.DutyLapsed; lossPages && g.Members == lag.Known(0) {
 			limit(ofLoss, s.policy.Thresholds["alerts.commits"])
 		}
 	}

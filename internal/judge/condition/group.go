@@ -21,7 +21,8 @@ func ofEachSubject(find func(*evaluation, *history.Subject)) func() func(*evalua
 // unread reports whether a partition has a record for the group. A transaction marker takes
 // an offset, so a lag of 1 counts only if the record was seen.
 func unread(row *lag.GroupPartitionView) bool {
-	return row.HasUnread && (value(row.LSOLag) > 1 || row.RecordSeen || row.State == lag.StateStopped)
+	moreThanMarker := value(row.LSOLag) > 1 || history.HasRecord(row)
+	return row.HasUnread && moreThanMarker
 }
 
 // rows returns the partitions of a group's topic that pass a test.

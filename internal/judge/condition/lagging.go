@@ -60,7 +60,10 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 	}))
 	c.Objective = objective.Name
 	c.delayWhile(Dormant(h.GroupView), delay.Dormant)
-	if g := h.GroupView; s.mayBeExpected(h) || (!c.Dormant() && !objective.Configured && t.Expectation.Provisional && g.Members == lag.Known(0)) {
+	g := h.GroupView
+	mayBeJob := t.Expectation.Provisional && g.Members == lag.Known(0)
+	pauseMayExcuse := mayBeJob && !c.Dormant() && !objective.Configured
+	if pauseMayExcuse || s.mayBeExpected(h) {
 		c.Unlearned = s.unlearned(g, withoutMembers+g.Name)
 	}
 	c.delayWhile(mayHaveEnded(h.GroupView) && !objective.Configured, delay.NeedNotRun)
@@ -159,7 +162,9 @@ const longCycle = time.Minute
 // that have become slow: they are late, however regularly.
 func usualLag(h *history.Subject) time.Duration {
 	var usual time.Duration
-	if e := h.TopicView.Expectation; e.Usual > longCycle && (e.Basis != lag.BasisWithMembers || !h.TopicView.Slowed) {
+	e := h.TopicView.Expectation
+	membersSlowed := e.Basis == lag.BasisWithMembers && h.TopicView.Slowed
+	if e.Usual > longCycle && !membersSlowed {
 		usual = e.Usual
 	}
 	if transaction := h.UsualTransaction; transaction > longCycle {

@@ -134,8 +134,7 @@ func (s *evaluation) doubt(h *history.Subject, waiting []*lag.GroupPartitionView
 		return "This exporter has seen it work for less than two hours, so it does not page. If it should run, add it to groups.commit_intervals."
 	case slices.ContainsFunc(waiting, stillChecking):
 		return delay.Checking.Why + " It pages once a committed record is found."
-	case !slices.ContainsFunc(waiting, func(row *lag.GroupPartitionView) bool { return row.RecordSeen || row.State == lag.StateStopped }) &&
-		s.set.Find(Stopped, Subject{Group: h.Group, Topic: h.Topic}) == nil:
+	case !slices.ContainsFunc(waiting, history.HasRecord) && s.set.Find(Stopped, Subject{Group: h.Group, Topic: h.Topic}) == nil:
 		return "Its lag may be only transaction markers or aborted records. It pages once a Fetch finds a record, " +
 			"which needs the Read ACL on the topic and groups.readable_lag."
 	case neverCommitted(g):

@@ -238,7 +238,8 @@ func (s *evaluation) cannotWait(h *history.Subject, stuck bool, lasted, left tim
 	if stuck && !Dormant(h.GroupView) {
 		patience = s.pagesAfter(h)
 	}
-	return lasted >= patience || (left > 0 && left <= min(patience-lasted, safetyFactor*lasted)+cadence.TimeToAct)
+	timeRunsOut := left > 0 && left <= min(patience-lasted, safetyFactor*lasted)+cadence.TimeToAct
+	return lasted >= patience || timeRunsOut
 }
 
 // nameTimestamps adds a hint if backdated record timestamps cause the early deletion.

@@ -83,7 +83,8 @@ func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionVi
 	age, configured := st.age(), p.DurationDeclared
 	held := p.HeldAt(age, s.policy.HeldAfter)
 	concern := st.concern(s, p, held)
-	if !held && (configured || (concern == Ordinary && age < Brief)) {
+	briefAndOrdinary := concern == Ordinary && age < Brief
+	if harmless := configured || briefAndOrdinary; harmless && !held {
 		return // otherwise the stall is exported, for rules with a lower threshold than the exporter's
 	}
 	c := Condition{

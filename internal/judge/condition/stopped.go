@@ -62,21 +62,36 @@ func findStopped(s *evaluation) {
 
 // overdue reports whether a partition has been idle for longer than the group may take.
 func (s *evaluation) overdue(h *history.Subject, row *lag.GroupPartitionView) bool {
-	// A process that started after the group's last run cannot give it the state stopped.
-	unproven := h.GroupView.Members == lag.Known(0) && (row.State == lag.StateInactive || row.State == lag.StateUndetermined) && row.Committed.IsKnown()
-	stopped := row.State == lag.StateStopped || (((unproven && !stillChecking(row)) || row.State == lag.StateLost) && unread(row))
-	if neverCommitted(h.GroupView) {
-		stopped = row.RecordSeen && shouldRun(h.GroupView)
+	return row.IdleFor() >= s.lateAfter(h) && ignoresRecord(h.GroupView, row)
+}
+
+// ignoresRecord reports whether a partition has a record that its group does not read.
+func ignoresRecord(g *lag.GroupView, row *lag.GroupPartitionView) bool {
+	if neverCommitted(g) {
+		return row.RecordSeen && shouldRun(g)
 	}
-	return stopped && row.IdleFor() >= s.lateAfter(h)
+	switch row.State {
+	case lag.StateStopped:
+		return true
+	case lag.StateLost:
+		return unread(row)
+	case lag.StateInactive, lag.StateUndetermined:
+		// A process that started after the group's last run cannot give it the state stopped.
+		hasLeft := g.Members == lag.Known(0) && row.Committed.IsKnown()
+		return hasLeft && unread(row) && !stillChecking(row)
+	}
+	return false
 }
 
 // mayBeLate reports whether a record waits on a partition where the group has not been seen working.
 // Cadence may excuse all that this process has observed. But the wait can have begun earlier, so the
 // rules need an excused condition to continue an earlier exporter's pages.
 func (s *evaluation) mayBeLate(h *history.Subject, row *lag.GroupPartitionView) bool {
-	waits := (row.State == lag.StateUndetermined && row.RecordSeen) || stillChecking(row)
-	return waits && row.Committed.IsKnown() && row.IdleFor() >= s.policy.StillAfter
+	if !row.Committed.IsKnown() || row.IdleFor() < s.policy.StillAfter {
+		return false
+	}
+	recordWaits := row.State == lag.StateUndetermined && row.RecordSeen
+	return recordWaits || stillChecking(row)
 }
 
 // stillChecking reports whether a partition's lag may turn out to be only aborted records.
@@ -136,7 +151,7 @@ func (s *evaluation) hangingChangelogs() map[string]*Condition {
 	suspects := make(map[string]*Condition)
 	for i := range s.set.All {
 		c := &s.set.All[i]
-		if (c.Kind != Hanging && c.Kind != Ownerless) || !strings.HasSuffix(c.Topic, "-changelog") {
+		if !c.Kind.OfHang() || !strings.HasSuffix(c.Topic, "-changelog") {
 			continue
 		}
 		for end, r := range c.Topic {

@@ -33,7 +33,8 @@ func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionVi
 	}
 	c.delay(reason, s.pagesAfter(h)-s.policy.StillAfter)
 	c.delayWhile(!shouldRun(h.GroupView), delay.NeedNotRun)
-	if (!Dormant(h.GroupView) && e.Basis != lag.BasisTopic) || s.mayBeExpected(h) {
+	groupLimitApplies := !Dormant(h.GroupView) && e.Basis != lag.BasisTopic
+	if groupLimitApplies || s.mayBeExpected(h) {
 		c.Unlearned = s.unlearned(h.GroupView, waitKey(h))
 	}
 	s.allowWait(&c, h)

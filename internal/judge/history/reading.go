@@ -111,7 +111,9 @@ func (s *Subject) recordReading(jumped bool) {
 func (s *Subject) followed() bool {
 	rows := s.TopicView.Partitions
 	for i := range rows {
-		if (Behind(&rows[i]) && !s.GroupView.Abandoned) || (rows[i].State == "" && len(s.Readings) > 0) {
+		behind := Behind(&rows[i]) && !s.GroupView.Abandoned
+		mayStillBeBehind := rows[i].State == "" && len(s.Readings) > 0
+		if behind || mayStillBeBehind {
 			return !s.TopicView.Left
 		}
 	}
@@ -133,6 +135,11 @@ func Age(row *lag.GroupPartitionView) lag.Optional[time.Duration] {
 		return row.LSOLagFor
 	}
 	return row.HWMLagFor
+}
+
+// HasRecord reports whether a Fetch or the offsets have shown a record for the group to read.
+func HasRecord(row *lag.GroupPartitionView) bool {
+	return row.RecordSeen || row.State == lag.StateStopped
 }
 
 // Behind reports whether a group has had a record to read for some time. A record behind an

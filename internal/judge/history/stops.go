@@ -28,7 +28,7 @@ func (s *Subject) recordStop(row *lag.GroupPartitionView, stillAfter time.Durati
 	stops := s.stops[row.Partition]
 	s.stops[row.Partition] = stops
 	idle := row.IdleFor()
-	if rewinds || (idle >= stillAfter && (row.RecordSeen || row.State == lag.StateStopped)) {
+	if stopped := idle >= stillAfter && HasRecord(row); stopped || rewinds {
 		if began := s.now - secondsOf(idle); stops.To == 0 || (began-stops.To).Duration() >= LongestRun {
 			stops.From = began
 		}

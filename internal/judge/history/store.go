@@ -81,6 +81,8 @@ func (s *Store) subject(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView)
 	}
 	subject.GroupView, subject.TopicView, subject.Log = g, t, log
 	subject.UsualTransaction = usualTransaction(log, subject.UsualTransaction)
-	subject.running = (g.Duty >= lag.DutyLikely || g.Duty == lag.DutyLapsed) && !t.Left && t.Readership != lag.ReadershipStuck && g.Type != lag.ShareGroup
+	moreThanTest := g.Duty >= lag.DutyLikely || g.Duty == lag.DutyLapsed
+	lostItsMember := t.Left || t.Readership == lag.ReadershipStuck
+	subject.running = moreThanTest && !lostItsMember && g.Type != lag.ShareGroup
 	return subject
 }
