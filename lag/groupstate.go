@@ -57,7 +57,10 @@ func (s *stateInputs) lost() bool {
 	if s.committed >= s.logStart || s.lostNoRecords {
 		return false
 	}
-	return s.still || s.unattended
+	if s.still {
+		return true
+	}
+	return s.unattended && s.recordsDeleted()
 }
 
 // recordSeen reports whether it is certain that the group has a record to read.
