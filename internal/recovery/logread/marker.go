@@ -36,9 +36,10 @@ func (p *Partition) FirstRetained(ctx context.Context, producer, first, last int
 // leader's list of aborted transactions therefore answers for a commit, and for an abort whose
 // marker is beyond the budget.
 func (p *Partition) MarkerOf(ctx context.Context, batch *Batch, budget *Budget) (Marker, error) {
-	stable := batch.FirstOffset < p.LastStable
+	retained := max(batch.FirstOffset, p.LogStart) // DeleteRecords can cut a batch in the middle
+	stable := retained < p.LastStable
 	if stable {
-		result, err := p.fetchAs(ctx, batch.FirstOffset, readCommitted)
+		result, err := p.fetchAs(ctx, retained, readCommitted)
 		if err != nil {
 			return "", err
 		}
@@ -78,6 +79,7 @@ func (p *Partition) AbortedFrom(ctx context.Context, offset int64) (int64, error
 // AbortedStarts returns, by producer ID, the start offsets of the aborted transactions that span an
 // offset. The leader still knows a start that retention has deleted. It lists none from the LSO on.
 func (p *Partition) AbortedStarts(ctx context.Context, offset int64) (map[int64]int64, error) {
+	offset = max(offset, p.LogStart) // DeleteRecords can cut a batch in the middle
 	if offset >= p.LastStable {
 		return nil, nil
 	}
