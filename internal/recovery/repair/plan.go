@@ -285,16 +285,11 @@ func (req Request) allowsChoice(items []*Item) bool {
 	return true
 }
 
-// single reports whether the items are one transaction: one producer, one epoch, and no
-// sign of other transactions in that epoch.
+// single reports whether the items are one transaction: a plan would join them into one decision, and
+// their epoch shows no sign of another.
 func single(items []*Item) bool {
-	for _, i := range items {
-		first := items[0]
-		if len(items) > 1 && (i.ProducerID != first.ProducerID || i.ProducerEpoch != first.ProducerEpoch || len(i.open.RecordEpochs) > 1 || i.open.Shared) {
-			return false
-		}
-	}
-	return true
+	separate := func(i *Item) bool { return i.open.Shared || !i.open.Authors().Same(items[0].open.Authors()) }
+	return len(items) <= 1 || !slices.ContainsFunc(items, separate)
 }
 
 // oneProducer reports whether the items have the same producer.
