@@ -81,37 +81,51 @@ func TestARewriteOfSeveralBlocksNeedsNoFile(t *testing.T) {
 
 func TestWhatNeedsAFileFailsBeforeItWrites(t *testing.T) {
 	const restore = "restore --execute --backup=-"
-	compact := func(s *site) { s.configure("orders", "cleanup.policy", "compact") }
-	for name, c := range map[string]struct {
-		line   string
-		change func(*site)
-	}{
-		"a rewrite in a compacted topic": {applyFromStream, compact},
-		"a restore in a compacted topic": {restore, func(s *site) {
-			s.abortByHand("orders")
-			compact(s)
-		}},
-		"deleted originals": {restore, func(s *site) {
-			s.abortByHand("orders")
-			_, err := s.admin.DeleteRecords(s.t.Context(), kadm.OffsetsList{{Topic: "orders", At: 1}}.Offsets())
-			s.must(err)
-		}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			inDirectory(t, func(t *testing.T) {
-				withoutScratch(t)
-				s := newOrders(t)
-				s.create("audit", fragile)
-				s.leaveOpen(s.writer("other"), kgo.TryCommit, record("audit", 0, "needs only a marker"))
-				s.merge("app", keyed("a", "1"))
-				s.stdin = s.command(0, saveToStream)
-				c.change(s)
-				time.Sleep(time.Second)
-				s.mustRefuse(c.line, s.stdin, "standalone exporter's pod")
-				t.Setenv("TMPDIR", ".")
-				s.start(t.Context(), c.line)
-				s.mustShow("orders", 0, "1")
-			})
-		})
-	}
+	onOrders(t, func(s *site) {
+		withoutScratch(s.t)
+		s.create("audit", fragile)
+		s.leaveOpen(s.writer("app"), kgo.TryCommit, record("audit", 0, "retained"), keyed("a", "1"))
+		s.stdin = s.command(0, saveToStream)
+		s.abortByHand("audit")
+		s.abortByHand("orders")
+		s.deleteBefore("orders", 1)
+		s.mustRefuse(restore, s.stdin, "standalone exporter's pod")
+		s.command(0, restore+" --source-topic=audit")
+		s.t.Setenv("TMPDIR", ".")
+		s.command(0, restore)
+		s.mustShow("audit", 0, "retained")
+		s.mustShow("orders", 0, "1")
+	})
+}
+
+func TestAChangelogNeedsNoFile(t *testing.T) {
+	const save = "repair --transactional-id=app --range=output:0:0 --backup=-"
+	onOrders(t, func(s *site) {
+		withoutScratch(s.t)
+		s.create("output", fragile)
+		s.configure("orders", "cleanup.policy", "compact")
+		s.leaveOpen(s.writer("app"), kgo.TryCommit, record("output", 0, "result"), keyed("a", "1"))
+		s.abortByHand("output")
+		s.abortByHand("orders")
+		s.stdin = s.command(0, save)
+		s.mustRefuseDamage(save+" --execute", s.stdin)
+		s.command(0, save+" --execute")
+		s.mustShow("output", 0, "result")
+		s.mustShow("orders", 0, "1")
+	})
+}
+
+func TestAPurgedPartitionStopsNoOtherMarker(t *testing.T) {
+	onOrders(t, func(s *site) {
+		withoutScratch(s.t)
+		s.create("output", fragile)
+		writer := s.writer("app")
+		s.leaveOpen(writer, kgo.TryCommit, record("output", 0, "result"), keyed("a", "1"))
+		s.stdin = s.command(0, saveToStream)
+		s.transact(writer, kgo.TryCommit)
+		time.Sleep(time.Second)
+		s.purge()
+		s.command(0, applyFromStream, "Wrote the COMMIT marker")
+		s.mustShow("output", 0, "result")
+	})
 }

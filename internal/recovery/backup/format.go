@@ -72,8 +72,6 @@ type Transaction struct {
 	Records iter.Seq2[Record, error]
 	// Reread returns a record again. It is nil unless the records come from a backup.
 	Reread func(Line) (Record, error)
-	// NoCopies, if set, is why the records must not be produced again from here.
-	NoCopies error
 }
 
 // Is reports whether the header describes a producer's transaction that starts at an offset.

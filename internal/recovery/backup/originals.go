@@ -17,8 +17,8 @@ var ErrNeedsFile = errors.New("the command needs a temporary copy of the backup,
 	"Do not add a volume to an application's pod now, because that restarts its producer, which can lose its records")
 
 // Attach makes the records of a received backup readable until ctx ends. If only their digests were kept,
-// it verifies that Kafka has every record unchanged, and the transactions read from Kafka from then on.
-// Each later read is verified again, so a transaction never yields a record that the backup lacks.
+// the transactions read from Kafka. Each read is verified, so a transaction never yields a record that
+// the backup lacks. One that Kafka cannot supply fails only when it is read, with ErrNeedsFile.
 func (f *File) Attach(ctx context.Context, source logread.Source) error {
 	if f.digests == nil {
 		return nil
@@ -29,33 +29,27 @@ func (f *File) Attach(ctx context.Context, source logread.Source) error {
 	}
 	cache := &blockCache{}
 	for _, t := range f.Transactions {
-		if t.ClusterID != cluster.ID {
-			return fmt.Errorf("the records were saved from another cluster, so %w", ErrNeedsFile)
-		}
-		log, err := cluster.Partition(ctx, t.TopicPartition())
+		log, err := logOf(ctx, cluster, t)
 		if err != nil {
-			return fmt.Errorf("%w; without that partition, %w", err, ErrNeedsFile)
+			t.Records = func(yield func(Record, error) bool) { yield(Record{}, err) }
+			continue
 		}
 		o := &originals{ctx: ctx, log: log, producer: t.ProducerID, blocks: f.digests[t].blocks, cache: cache}
-		for _, err := range o.read(o.blocks) {
-			if err != nil {
-				return err
-			}
-		}
 		t.Records, t.Reread = o.records, o.reread
-		t.NoCopies = checkDurable(ctx, cluster, t.TopicPartition())
 	}
 	return nil
 }
 
-// checkDurable returns an error if aborted originals can disappear at any moment, so that a run could be
-// left with half of its copies.
-func checkDurable(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPartition) error {
-	config, err := cluster.TopicConfig(ctx, tp)
-	if err == nil && config.Compacted {
-		return fmt.Errorf("compaction can delete the aborted records of %s before they are copied, so %w", tp, ErrNeedsFile)
+// logOf returns the partition that a transaction was saved from.
+func logOf(ctx context.Context, cluster *logread.Cluster, t *Transaction) (*logread.Partition, error) {
+	if t.ClusterID != cluster.ID {
+		return nil, fmt.Errorf("the records were saved from another cluster, so %w", ErrNeedsFile)
 	}
-	return err
+	log, err := cluster.Partition(ctx, t.TopicPartition())
+	if err != nil {
+		return nil, fmt.Errorf("%w; without that partition, %w", err, ErrNeedsFile)
+	}
+	return log, nil
 }
 
 // originals reads a saved transaction's records from the partition that they were saved from.

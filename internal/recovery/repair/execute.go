@@ -48,11 +48,6 @@ func (r *Repairer) apply(ctx context.Context, cluster *logread.Cluster, plan *Pl
 		r.accept(ctx, cluster, plan.pending())
 		return nil
 	}
-	for _, i := range plan.pending() { // the restore would refuse too, but only after the other items' markers
-		if t := i.in(saved.Transactions); i.Action.copies() && t.NoCopies != nil {
-			return fmt.Errorf("no marker was written: %w", t.NoCopies)
-		}
-	}
 	if err := r.recheck(ctx, plan, saved); err != nil {
 		return fmt.Errorf("no marker was written: %w", err)
 	}

@@ -27,7 +27,7 @@ func (r *Repairer) save(ctx context.Context, cluster *logread.Cluster, plan *Pla
 		return earlier, release, nil
 	}
 	if plan.request.Supplied != nil {
-		return nil, release, errors.New("the supplied backup does not match the plan: keep it, and start again with the dry run")
+		return nil, release, mismatch(items, earlier)
 	}
 	file, err := backup.Create(plan.Backup)
 	if err == nil {
@@ -40,6 +40,22 @@ func (r *Repairer) save(ctx context.Context, cluster *logread.Cluster, plan *Pla
 		return nil, release, nil
 	}
 	return plan.request.openBackup()
+}
+
+// mismatch returns why a supplied backup does not serve some items.
+func mismatch(items []*Item, supplied *backup.File) error {
+	for _, i := range items {
+		t := i.in(supplied.Transactions)
+		if t == nil {
+			continue
+		}
+		for _, err := range t.Records {
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return errors.New("the supplied backup does not match the plan: keep it, and start again with the dry run")
 }
 
 // Export writes the backup that a plan needs to a stream, and changes nothing in Kafka.

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"errors"
 	"context"
 	"fmt"
 	"slices"
@@ -31,6 +32,8 @@ func (p *Plan) findAborted(ctx context.Context, cluster *logread.Cluster, partit
 	}
 	found, err := restore.FindAborted(ctx, cluster, search)
 	switch {
+	case errors.Is(err, backup.ErrNeedsFile):
+		return nil, fmt.Errorf("no marker was written: %w", err)
 	case err != nil && len(search.Judged) > 0:
 		p.Unchecked = append(p.Unchecked, "search for undelivered records: "+err.Error())
 	case err != nil:

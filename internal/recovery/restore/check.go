@@ -31,7 +31,6 @@ func (r *run) check(ctx context.Context) error {
 		for _, s := range d.saved {
 			r.plan.refuse(r.consent(s))
 			if r.checkRecords(d, s) {
-				r.plan.refuse(s.backup.NoCopies)
 				r.warnOfTopic(d, s)
 				written[d.Topic] = d
 			}
