@@ -71,13 +71,20 @@ func (p *Partition) Update(ctx context.Context) error {
 }
 
 // OffsetAt returns the first offset with a timestamp of at least ms, or the high
-// watermark.
+// watermark. If the leader cannot search the log, it returns the log start offset.
 func (p *Partition) OffsetAt(ctx context.Context, ms int64) (int64, error) {
 	offset, err := p.listOffset(ctx, max(ms, 0), readUncommitted)
-	if offset < 0 {
-		offset = p.HighWatermark
+	if err != nil || offset >= 0 {
+		return offset, err
 	}
-	return offset, err
+	// The leader searches only the first segment with such a timestamp. After DeleteRecords, that one
+	// can lie below the log start offset until retention removes it. Not even the time 0 is found then.
+	if p.LogStart > 0 {
+		if oldest, err := p.listOffset(ctx, 0, readUncommitted); err != nil || oldest < 0 {
+			return p.LogStart, err
+		}
+	}
+	return p.HighWatermark, nil
 }
 
 func (p *Partition) listOffset(ctx context.Context, timestamp int64, isolation int8) (offset int64, err error) {
