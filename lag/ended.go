@@ -40,6 +40,7 @@ func (r HangResult) Final() bool { return r != "" && r != HangUnchecked && r != 
 // EndedHang is a hanging transaction that has got a marker in one partition.
 type EndedHang struct {
 	Topic           string
+	TopicID         string // in Kafka's notation; empty if the brokers report none
 	Partition       int32
 	ProducerID      int64
 	Start           Offset
@@ -57,6 +58,9 @@ type EndedHang struct {
 	Records     Count
 	// Marker is COMMIT or ABORT, or empty if the marker is unknown.
 	Marker string
+	// StartRetained means that the log still reached back to Start when the marker was read. Otherwise
+	// records can have been deleted while they hung, and the marker can be inferred.
+	StartRetained bool
 	// Doubt encloses the records that got an ABORT marker, and whose outcome is unknown. Records does
 	// not count them.
 	Doubt Optional[Doubt]

@@ -45,8 +45,10 @@ func TestOneTransactionIsOneDecision(t *testing.T) {
 				}
 			}
 			n.only(plan, "--abort")
-			n.command(0, n.executing(n.only(plan, "--commit")))
+			n.command(0, n.executing(n.only(plan, "--commit")), isComplete)
 			n.mustBeWhole()
+			n.command(0, check, "Nothing to repair")
+			n.deleteBefore("orders0", -1)
 			n.command(0, check, "Nothing to repair")
 		})
 	}
@@ -311,6 +313,6 @@ func TestOpenAndEndedRecordsTakeOneCommandEach(t *testing.T) {
 		n.command(1, n.executing(commands[0]+" --producer-stopped"), "Wrote the COMMIT marker")
 		n.command(0, n.executing(commands[1]))
 		n.mustBeWhole()
-		n.command(1, check, "If it committed them all, they need no repair", "No command settles this")
+		n.command(0, check, "Nothing to repair")
 	})
 }

@@ -220,6 +220,8 @@ func TestACompactedMarkerIsNotTakenForALaterOne(t *testing.T) {
 		s.configure("orders", "delete.retention.ms", "1")
 		s.compact()
 		s.compact()
+		s.command(1, restoreAll+" --include=superseded", "already visible")
+		s.forgetRestores()
 		s.command(1, restoreAll+" --include=superseded", "their marker are deleted")
 	})
 }

@@ -119,7 +119,8 @@ func FetchProofs(ctx context.Context, client *http.Client, base *url.URL, cluste
 		if cluster == "" {
 			return fmt.Errorf("the exporter at %s monitors several clusters; select one with --cluster", base)
 		}
-		status, body, _, err = get(ctx, client, root+"/clusters/"+url.PathEscape(cluster)+route)
+		root += "/clusters/" + url.PathEscape(cluster)
+		status, body, _, err = get(ctx, client, root+route)
 	}
 	switch {
 	case err != nil:
@@ -132,8 +133,25 @@ func FetchProofs(ctx context.Context, client *http.Client, base *url.URL, cluste
 		return fmt.Errorf("the exporter at %s has no proof: status %d, %.200q", base, status, strings.TrimSpace(string(body)))
 	default:
 		kept.Read(base.String(), bytes.NewReader(body))
+		kept.AddSettled(fetchSettled(ctx, client, root)...)
 	}
 	return nil
+}
+
+// fetchSettled returns the hangs whose right result an exporter has verified. It returns none after an
+// error, which leaves deleted records in doubt.
+func fetchSettled(ctx context.Context, client *http.Client, root string) (hangs []proof.Settled) {
+	var incidents struct {
+		Items []struct{ Settled []proof.Settled }
+	}
+	status, body, _, err := get(ctx, client, root+"/api/v1/incidents?limit=1000")
+	if err != nil || status != http.StatusOK || json.Unmarshal(body, &incidents) != nil {
+		return nil
+	}
+	for _, i := range incidents.Items {
+		hangs = append(hangs, i.Settled...)
+	}
+	return hangs
 }
 
 // clusterRoute matches the report of one of several clusters, below the exporter's URL.

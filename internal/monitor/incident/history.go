@@ -10,6 +10,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -65,6 +66,7 @@ type Incident struct {
 	Skipped    []forecast.Skip    `json:"skipped,omitempty"`
 	Removed    *condition.Removal `json:"removed,omitempty"`
 	Records    []Records          `json:"records,omitempty"`
+	Settled    []proof.Settled    `json:"settled,omitempty"`
 	Outage     *Outage            `json:"outage,omitempty"`
 	// Alert and Summary are the name and the title of the last alert that was due for it.
 	Alert   string `json:"alert,omitempty"`
@@ -72,6 +74,7 @@ type Incident struct {
 
 	application string
 	hangs       map[hangKey]bool
+	lastWrite   proof.LastWrite // of its hang
 	outcomes    map[Partition]lag.Outcome
 	state       lag.TransactionState
 	seen        time.Time // the last sweep in which it held a partition
@@ -102,6 +105,7 @@ type History struct {
 // addResults records the new results of ended hangs, and returns the incidents that they change.
 func (h *History) addResults(ends []lag.EndedHang, now time.Time) (changed []Incident) {
 	var touched []*Incident
+	before := h.results
 	for _, records := range h.results.update(ends) {
 		i := h.incidentOfHang(records, now)
 		i.Records = withRecords(i.Records, records)
@@ -109,6 +113,7 @@ func (h *History) addResults(ends []lag.EndedHang, now time.Time) (changed []Inc
 			touched = append(touched, i)
 		}
 	}
+	h.noteSettled(ends, before)
 	for _, i := range h.ended {
 		if len(i.Records) > 0 {
 			i.Ending = h.results.endingOf(i)
@@ -204,6 +209,7 @@ func (i *Incident) update(p *lag.PartitionView, topic string) {
 		producer, _ := b.Producer.Get()
 		if start, known := producer.Start.Get(); known {
 			i.hangs[hangKey{topic, p.Number, start}] = true
+			i.lastWrite = proof.LastWrite{ProducerID: int64(producer.ID), ProducerEpoch: int16(producer.Epoch), TimestampMs: producer.LastTimestamp.UnixMilli()}
 		}
 	}
 	if deadline, ok := b.Deadline.Get(); ok {

@@ -24,6 +24,8 @@ type claim struct {
 	queued bool
 	// provenBefore is the offset before which a read of the hang has decided on all its records.
 	provenBefore int64
+	// awaitedReceipt means that an unproven result has been held back once.
+	awaitedReceipt bool
 
 	// The last audit, the partition's offsets before it, and the time until the next.
 	at      time.Time
@@ -193,6 +195,7 @@ func endedIn(p *lag.PartitionView, start lag.Offset) bool {
 // named completes a result with the claim's identity.
 func (c *claim) named(end lag.EndedHang) lag.EndedHang {
 	end.Topic, end.Partition, end.ProducerID, end.Start = c.Topic, c.Partition, c.ProducerID, lag.Offset(c.StartOffset)
+	end.TopicID = c.TopicID
 	return end
 }
 
@@ -240,6 +243,20 @@ func runAudits(ctx context.Context, client logread.Client, audits []*audit, kept
 			a.end, a.err = auditor.Audit(ctx, &a.copy, kept(a.of.place, a.copy.Key))
 			a.took = time.Since(began)
 		}
+	}
+}
+
+// awaitReceipt holds back a claim's first unproven result until the next audit. repair records the
+// operator's answer just after its marker, and this audit can have fallen between the two.
+func (a *audit) awaitReceipt() {
+	c := a.of
+	if a.err != nil || c.awaitedReceipt {
+		return
+	}
+	if a.end.Result == lag.HangUnproven && c.end.Result == lag.HangUnchecked {
+		c.awaitedReceipt = true
+		a.copy.Reopen()
+		a.end = c.end
 	}
 }
 

@@ -286,6 +286,7 @@ func (f *Finder) recordAudits(o Options, audits []*audit) {
 			needed, _ = pack(proofs[0]) // it was encoded before
 		}
 		f.mu.Lock()
+		a.awaitReceipt()
 		changed := a.apply(f.now)
 		end := c.end
 		switch inMemory := f.proofs.find(c.place, key); {

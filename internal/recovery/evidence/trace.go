@@ -16,12 +16,26 @@ type Trace struct {
 	Partitions []logread.TopicPartition
 
 	epochs []int16
+	// fromLastWrite means that only the last epoch is known, so earlier ones count too.
+	fromLastWrite bool
 	// beganMs and endedMs enclose the transactions. endedMs is 0 while the records are open.
 	beganMs, endedMs int64
 }
 
 // Trace is valid once the subject has been decided.
 func (s *Subject) Trace() Trace { return s.trace }
+
+// TraceFrom returns the trace of records that Kafka has deleted.
+func TraceFrom(w proof.LastWrite) Trace {
+	return Trace{ProducerID: w.ProducerID, epochs: []int16{w.ProducerEpoch}, fromLastWrite: true, beganMs: w.TimestampMs - longestTransaction.Milliseconds()}
+}
+
+// Covers reports whether a trace leads to everything that another one does.
+func (t Trace) Covers(other Trace) bool {
+	sameRecords := t.ProducerID == other.ProducerID && t.fromLastWrite == other.fromLastWrite && slices.Equal(t.epochs, other.epochs)
+	wholePeriod := t.beganMs <= other.beganMs && t.endedMs == other.endedMs
+	return sameRecords && wholePeriod && slices.Equal(t.Partitions, other.Partitions)
+}
 
 // traceIn uses a client's timestamp only if the coordinator's log has no transaction of the records.
 // That timestamp selects what is read, and decides no outcome.
@@ -62,7 +76,9 @@ func (t Trace) includes(r proof.State) bool {
 
 // Leads reports whether a stretch can have records of the same transactions.
 func (t Trace) Leads(s *Stretch) bool {
-	sameEpoch := func(r proof.Records) bool { return slices.Contains(t.epochs, r.ProducerEpoch) }
+	sameEpoch := func(r proof.Records) bool {
+		return slices.Contains(t.epochs, r.ProducerEpoch) || (t.fromLastWrite && r.ProducerEpoch < t.epochs[0])
+	}
 	return s.Producer.ProducerID == t.ProducerID && slices.ContainsFunc(s.batches.epochs, sameEpoch)
 }
 

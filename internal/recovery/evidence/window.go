@@ -211,6 +211,12 @@ func (s *Stretch) LastOffset() int64 {
 	return run.LastOffset
 }
 
+// MayHaveOnlyLaterRecords reports that Kafka has deleted a suspect's first records, and that the
+// remaining ones can all belong to the marker's own transaction.
+func (s *Stretch) MayHaveOnlyLaterRecords() bool {
+	return len(s.doubtful) > 0 && s.doubtful[0].First == nil && len(s.beforeChange()) == 0
+}
+
 // Contradicted reports proof that a suspect's marker is wrong for some of its records.
 func (s *Stretch) Contradicted() bool {
 	if s.Marker.Type == logread.Commit {

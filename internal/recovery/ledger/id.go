@@ -22,6 +22,7 @@ const Prefix = "lso-exporter-restore-"
 const (
 	manifestPrefix = Prefix + "copy-"
 	intentPrefix   = lag.IntentPrefix
+	receiptPrefix  = Prefix + "done-"
 )
 
 // Digest stands for a name in an ID.

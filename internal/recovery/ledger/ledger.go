@@ -55,6 +55,8 @@ type Ledger struct {
 	Producers map[int64]Entry
 	// Intents has every intent, finished or not.
 	Intents []Intent
+	// Receipts has the receipts by partition.
+	Receipts map[Digest]Receipts
 
 	cluster *logread.Cluster
 }
@@ -68,7 +70,7 @@ func Read(ctx context.Context, cluster *logread.Cluster) (*Ledger, error) {
 // Update lists the IDs again. It keeps the producers that are no longer listed.
 func (l *Ledger) Update(ctx context.Context) error {
 	return l.cluster.Retry(ctx, func() error {
-		l.Intents = nil
+		l.Intents, l.Receipts = nil, make(map[Digest]Receipts)
 		for _, broker := range l.cluster.Brokers() {
 			resp, err := logread.Request[*kmsg.ListTransactionsResponse](ctx, l.cluster.Source, broker, kmsg.NewPtrListTransactionsRequest())
 			if errors.Is(err, collector.ErrAPIMissing) {
@@ -99,7 +101,11 @@ func (l *Ledger) add(producer int64, e Entry) {
 	}
 	manifest, hasManifest := parseManifest(e.ID)
 	intent, isIntent := ParseIntent(e.ID)
+	receipt, isReceipt := parseReceipt(e.ID)
 	switch {
+	case isReceipt:
+		l.Receipts[receipt.Partition] = append(l.Receipts[receipt.Partition], receipt)
+		return
 	case isIntent:
 		intent.Finished = e.Committed()
 		l.Intents = append(l.Intents, intent)

@@ -108,6 +108,8 @@ type Set struct {
 	byKey map[Key][]*Proof
 	// unsettled has the keys of the proofs that no directory marks as settled.
 	unsettled []Key
+	// settled has the results that exporters serve in place of a proof.
+	settled []Settled
 	// Rejected has an error for each source or proof that could not be used. Reject limits their number.
 	Rejected []error
 }

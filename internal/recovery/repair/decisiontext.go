@@ -56,7 +56,7 @@ var questions = map[question]struct {
 	}},
 	whatTheGroupRead: {advice: []string{"Check whether their group has skipped or repeated input. To search without offset commits, select by --topic.", staysListed}},
 	whatWasExposed:   {advice: []string{"read_committed consumers receive them, and nothing can hide them again. Correct the effects of those that the application has aborted.", staysListed}},
-	whatWasDeleted:   {advice: []string{"Restore a backup that has them, or have the application produce them again."}},
+	whatWasDeleted:   {advice: []string{"Deliver them from a backup with restore --include deleted, or have the application produce them again."}},
 }
 
 // writeQuestions begins a plan with what the operator must decide.
@@ -183,7 +183,7 @@ func (d Decision) hints() (hints []string) {
 			hints = append(hints, "A clean leader change during a transaction looks the same. If the partition always had a leader and no unclean election, as in a rolling restart, the marker is right.")
 		}
 		if u.Outcome == lag.OutcomeUnknown && u.Marker == logread.Commit {
-			hints = append(hints, "The marker can also be from a repair in which you stated the outcome, because a marker does not show who wrote it. Compare the records with the application's log. If it committed them all, they need no repair.")
+			hints = append(hints, "If a repair of these records has completed, nothing more is needed. Otherwise compare the records with the application's log. If it committed them all, they need no repair.")
 		}
 	}
 	return append(hints, questions[d.question()].advice...)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 )
@@ -18,6 +19,9 @@ type search struct {
 	cluster *logread.Cluster
 	plan    *Plan
 	kept    *proof.Set
+	// ledger is incomplete if unlisted is set.
+	ledger   *ledger.Ledger
+	unlisted error
 
 	// named are the suspects that the request names, and related those of the same transactions in
 	// other partitions.
@@ -26,11 +30,19 @@ type search struct {
 	deleted []Range
 	// occupied are the named ranges that have a transaction to check, whether or not it is selected.
 	occupied []Range
+	// repaired are the transactions that this run has finished, and that need no scan.
+	repaired []*Item
+}
+
+func (p *Plan) newSearch(ctx context.Context, cluster *logread.Cluster, kept *proof.Set) *search {
+	s := &search{cluster: cluster, plan: p, kept: kept}
+	s.ledger, s.unlisted = ledger.Read(ctx, cluster)
+	return s
 }
 
 // searchEnded runs after the open transactions are in the plan.
 func (p *Plan) searchEnded(ctx context.Context, cluster *logread.Cluster, partitions []logread.TopicPartition, kept *proof.Set) *search {
-	s := &search{cluster: cluster, plan: p, kept: kept}
+	s := p.newSearch(ctx, cluster, kept)
 	for _, r := range p.request.ranges() {
 		if err := s.scanRange(ctx, r); err != nil && p.request.wantsPartition(r.TopicPartition) {
 			p.unchecked(r, err)
@@ -44,8 +56,7 @@ func (p *Plan) searchEnded(ctx context.Context, cluster *logread.Cluster, partit
 		return x.TransactionalID != "" && !p.request.wantsID(x.TransactionalID)
 	})
 	if len(p.request.Ranges) > 0 && !p.request.decidesOnRange() {
-		s.scanRelated(ctx)
-		evidence.Decide(ctx, cluster, s.related)
+		s.scanRelated(ctx, s.origins())
 	}
 	s.named = slices.DeleteFunc(s.named, func(x *evidence.Stretch) bool { return !p.request.wantsPartition(x.Partition) })
 	if len(s.named)+len(s.related) == 0 {
@@ -82,10 +93,12 @@ func (s *search) scanRange(ctx context.Context, r Range) error {
 		_, err = found.RecoverStarts(ctx, log)
 	}
 	selected := func(x *evidence.Stretch) bool { return bounded || x.Key().StartOffset == r.First }
+	// The log start offset can lie within a batch. Copies deliver all its records, but a COMMIT marker may not have.
+	aborted := func(x *evidence.Stretch) bool { return selected(x) && x.Marker.Type == logread.Abort }
 	switch {
 	case err != nil:
 		return err
-	case found.Gap:
+	case found.Gap, !bounded && r.First < log.LogStart && !slices.ContainsFunc(found.Suspects, aborted):
 		s.deleted = append(s.deleted, r)
 	case !bounded && !slices.ContainsFunc(slices.Concat(found.Suspects, found.Open), selected):
 		return errors.New("no transaction starts there: check the offset and the cluster")
@@ -128,19 +141,23 @@ func (p *Plan) refuseEmptySelection() {
 	}
 }
 
-var errDeleted = errors.New("retention or compaction has deleted records, so Kafka cannot show whether they were delivered: restore a backup if one has them, or compare the topic with the application's log")
+// An origin is a partition from which a transaction is followed to its others.
+type origin struct {
+	partition logread.TopicPartition
+	trace     evidence.Trace
+}
 
 // scanRelated follows the named transactions that have lost a marker to their other partitions, which
 // another shard may watch. The coordinator's log names them, and the leaders do once it is compacted.
-func (s *search) scanRelated(ctx context.Context) {
-	origins := s.origins()
+func (s *search) scanRelated(ctx context.Context, origins []origin) {
 	if len(origins) == 0 {
 		return
 	}
 	all := evidence.AllPartitions(s.cluster)
 	producers := s.cluster.Producers(ctx, all...)
-	for _, origin := range origins {
-		trace := origin.Trace()
+	followed := make(map[logread.TopicPartition][]evidence.Trace)
+	for _, o := range origins {
+		trace := o.trace
 		partitions := slices.Clone(trace.Partitions)
 		for _, tp := range all {
 			if _, wrote := producers[tp].ByID[trace.ProducerID]; wrote && !slices.Contains(trace.Partitions, tp) {
@@ -148,24 +165,37 @@ func (s *search) scanRelated(ctx context.Context) {
 			}
 		}
 		for _, tp := range partitions {
-			if tp != origin.Partition && tp.Topic != offsetsTopic { // no repair can deliver offset commits
+			known := tp == o.partition || slices.ContainsFunc(followed[tp], func(t evidence.Trace) bool { return t.Covers(trace) })
+			repaired := slices.ContainsFunc(s.repaired, func(i *Item) bool { return i.open.Partition == tp && i.ProducerID == trace.ProducerID })
+			if !known && !repaired && tp.Topic != offsetsTopic { // no repair can deliver offset commits
+				followed[tp] = append(followed[tp], trace)
 				s.follow(ctx, trace, tp)
 			}
 		}
 	}
+	evidence.Decide(ctx, s.cluster, s.related)
 }
 
-// origins returns the named transactions that hang, or whose marker is or may be wrong.
-func (s *search) origins() (list []*evidence.Subject) {
+// origins returns the named transactions that hang or have hung, or whose marker is or may be wrong.
+func (s *search) origins() (list []origin) {
+	for _, r := range s.deleted {
+		if last, settled := s.settledAt(r); settled {
+			list = append(list, origin{r.TopicPartition, evidence.TraceFrom(last)})
+		}
+	}
 	for _, x := range s.named {
 		byStart := s.plan.request.namesStart(x.Partition, x.Key().StartOffset)
 		if byStart || x.Contradicted() || x.Incomplete {
-			list = append(list, &x.Subject)
+			list = append(list, origin{x.Partition, x.Trace()})
 		}
 	}
 	for _, i := range s.plan.Transactions {
-		if i.open.Trace().Known() && s.plan.request.namesStart(i.open.Partition, i.StartOffset) {
-			list = append(list, &i.open.Subject)
+		switch {
+		case !s.plan.request.namesStart(i.open.Partition, i.StartOffset):
+		case i.trace.Known():
+			list = append(list, origin{i.open.Partition, i.trace})
+		case i.open.Deleted:
+			list = append(list, origin{i.open.Partition, evidence.TraceFrom(i.lastWrite())})
 		}
 	}
 	return list
@@ -254,12 +284,12 @@ func (s *search) has(x *evidence.Stretch) bool {
 	return slices.ContainsFunc(s.named, same) || slices.ContainsFunc(s.related, same)
 }
 
-// factsOn returns the evidence on a suspect, or nil.
-func (s *search) factsOn(key proof.Key) []string {
+// evidenceOn returns the evidence on a suspect. It is empty if no scan has found it.
+func (s *search) evidenceOn(key proof.Key) *evidence.Subject {
 	for _, x := range slices.Concat(s.named, s.related) {
 		if x.Key() == key {
-			return x.Facts
+			return &x.Subject
 		}
 	}
-	return nil
+	return &evidence.Subject{}
 }

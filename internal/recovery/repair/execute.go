@@ -54,11 +54,11 @@ func (r *Repairer) apply(ctx context.Context, cluster *logread.Cluster, plan *Pl
 	// Rewrites come last: they wait for open transactions that have a newer value for a key.
 	for _, i := range plan.pending() {
 		if !i.Action.copies() {
-			r.finish(i, r.end(ctx, cluster, i))
+			r.finish(i, r.mark(ctx, cluster, plan, i, i.in(saved.Transactions)))
 		}
 	}
 	for _, items := range byPartition(plan.pending()) {
-		r.rewrite(ctx, cluster, plan.request, items, saved.Transactions)
+		r.rewrite(ctx, cluster, plan, items, saved.Transactions)
 	}
 	return nil
 }

@@ -76,7 +76,7 @@ func TestAChoiceAppliesToOneTransaction(t *testing.T) {
 		change          func(*Item)
 		allowed, byName bool
 	}{
-		"the same":         {func(*Item) {}, true, true},
+		"no evidence":      {func(*Item) {}, false, true},
 		"another producer": {func(i *Item) { i.ProducerID++ }, false, false},
 		"another epoch":    {func(i *Item) { i.ProducerEpoch++ }, false, true},
 		"two epochs":       {func(i *Item) { i.open.RecordEpochs = []int16{0, 1} }, false, true},

@@ -106,7 +106,7 @@ var (
 	ErrPartlyKnown    = &Refusal{"partly_known", "some records are committed, and the outcome of the others is unknown: pass --rewrite to abort all and produce the committed ones again; the others then exist only in the backup"}
 	ErrMergedOffsets  = &Refusal{"merged_offsets", "committed offsets have merged with others, and clients cannot write them again: pass --rewrite to abort all and print the offsets to set; select by --transactional-id, so that the decision includes the output"}
 	ErrNotFenced      = &Refusal{"not_fenced", "the epoch would not fence a concurrent write: stop the producer, then confirm with --producer-stopped, and start it only after the repair"}
-	ErrOriginalsGone  = &Refusal{"originals_gone", "these committed records were aborted, and Kafka has deleted them since: pass a --backup that has them, or --accept-loss"}
+	ErrOriginalsGone  = &Refusal{"originals_gone", "these committed records were aborted, and Kafka has deleted them since: deliver them from a backup with restore --include deleted, or give them up with --accept-loss"}
 	ErrMarkerACL      = &Refusal{"not_authorized", "not authorized to write the marker: grant the Alter ACL on the cluster (ClusterAction on older brokers), or pass the --credentials of a principal that has it"}
 )
 
@@ -147,7 +147,15 @@ type Plan struct {
 	Warnings   []string     `json:"warnings,omitempty"`
 	// Remaining is set by FindRemaining.
 	Remaining []Remaining `json:"still_hanging,omitempty"`
+	// Complete is set by FindRemaining if an execution has left nothing of its transactions open or undecided.
+	Complete bool `json:"complete,omitempty"`
 
+	// leftInDoubt means that a warning names records which consumers may lack.
+	leftInDoubt bool
+	// unrecorded means that a receipt has failed. Retrying for each partition would delay their markers.
+	unrecorded bool
+	// elsewhere has the flags that select what the transactions still need in other partitions.
+	elsewhere []string
 	// unselected are the named ranges with a transaction, if the selection has none of them.
 	unselected []Range
 	// gaps has the partitions whose deleted records are only a warning, by the remark on them.
@@ -193,6 +201,8 @@ type Item struct {
 	Error     string `json:"error,omitempty"`
 
 	open *evidence.Open
+	// trace leads to the other partitions, if the records were read for their evidence.
+	trace evidence.Trace
 	// aborted is set for the actions Finish and Accept.
 	aborted *restore.AbortedTransaction
 	// notReprocessed has the records that --commit delivers although their offset commits are in doubt.
@@ -207,13 +217,16 @@ func newItem(o *evidence.Open) *Item {
 	return &Item{
 		Topic: o.Partition.Topic, Partition: o.Partition.Number, StartOffset: o.Producer.CurrentTxnStartOffset,
 		TransactionalID: o.TransactionalID, ProducerID: o.Producer.ProducerID, ProducerEpoch: o.Producer.ProducerEpoch,
-		Verdict: o.Verdict(), Outcome: o.Outcome(), OutcomeReason: reason, Merged: o.Merged(), Evidence: o.Facts, open: o,
+		Verdict: o.Verdict(), Outcome: o.Outcome(), OutcomeReason: reason, Merged: o.Merged(), Evidence: o.Facts, open: o, trace: o.Trace(),
 	}
 }
 
 func (i *Item) String() string {
 	return fmt.Sprintf("%s at offset %d", i.open.Partition, i.StartOffset)
 }
+
+// start returns the range that names the item.
+func (i *Item) start() Range { return Range{TopicPartition: i.open.Partition, First: i.StartOffset} }
 
 // pending returns the items whose action is still to be taken.
 func (p *Plan) pending() []*Item {

@@ -15,9 +15,9 @@ import (
 // The ABORT markers come between writing the copies and committing them. Any earlier, the
 // topic could still reject the copies. Any later, the producer's next commit could deliver
 // the originals too.
-func (r *Repairer) rewrite(ctx context.Context, cluster *logread.Cluster, request Request, items []*Item, saved []*backup.Transaction) {
+func (r *Repairer) rewrite(ctx context.Context, cluster *logread.Cluster, plan *Plan, items []*Item, saved []*backup.Transaction) {
 	marked := false
-	req := restore.Request{Partial: request.Rewrite, Abort: func() {
+	req := restore.Request{Partial: plan.request.Rewrite, Abort: func() {
 		marked = true
 		for _, i := range items {
 			if i.Action != Rewrite {
@@ -44,6 +44,9 @@ func (r *Repairer) rewrite(ctx context.Context, cluster *logread.Cluster, reques
 					r.logf("  %s", line)
 				}
 			}
+			if logStart := i.in(saved).LogStartOffset; logStart > i.StartOffset {
+				r.warnOfLoss(plan, i, logStart)
+			}
 			r.finish(i, leftOver(planned, i.Restore))
 		case marked || i.Action == Finish:
 			r.fail(i, fmt.Errorf("the originals are aborted, but copies are missing; run the same command again: %w", err))
@@ -58,10 +61,8 @@ func leftOver(planned, done *restore.Item) error {
 	if n := done.Skipped[restore.Reprocessed]; n > planned.Skipped[restore.Reprocessed]+planned.Skipped[restore.OffsetsOpen] {
 		return fmt.Errorf("%d committed records were skipped, because their offset commits were aborted meanwhile: run the same command again", n)
 	}
-	for _, reason := range []restore.Reason{restore.Unrepaired, restore.Deleted, restore.Recreated, restore.Repartitioned} {
-		if n := done.Skipped[reason]; n > 0 {
-			return fmt.Errorf("%d committed records were skipped as %s: run restore with the backup file", n, reason)
-		}
+	if reason, settlement := done.LeastSettled(); settlement == restore.Unsettled {
+		return fmt.Errorf("%d committed records were skipped as %s: run restore with the backup file", done.Skipped[reason], reason)
 	}
 	return nil
 }
@@ -96,7 +97,7 @@ func skippedLines(items []*Item) (lines []string) {
 		replace(restore.Unknown, "the outcome is unknown")
 		replace(restore.Reprocessed, reprocessed)
 	} else {
-		replace(restore.Reprocessed, reprocessed+". Afterwards, repeat this command with --commit in place of --rewrite to deliver them, or with --accept-loss if it has")
+		replace(restore.Reprocessed, reprocessed+", and copies would then be duplicates. Afterwards, repeat this command with --commit in place of --rewrite to deliver them, or give them up with --accept-loss if it has")
 	}
 	return append(lines, sum.Details()...)
 }

@@ -75,6 +75,7 @@ func (req Request) statedIn(x *evidence.Stretch) (stated ledger.Spans) {
 		switch last, bounded := r.Last.Get(); {
 		case bounded && r.TopicPartition == x.Partition:
 			stated = stated.Union(ledger.Spans{{First: r.First, Last: last}})
+		case x.MayHaveOnlyLaterRecords():
 		case !req.statesRange() && r.names(x.Partition, x.Key().StartOffset):
 			stated = ledger.Spans{{First: r.First, Last: x.LastOffset()}}
 		}

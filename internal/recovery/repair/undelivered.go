@@ -1,13 +1,14 @@
 package repair
 
 import (
-	"errors"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
@@ -21,8 +22,13 @@ func (p *Plan) findAborted(ctx context.Context, cluster *logread.Cluster, partit
 	if req.Save && !req.checksEnded() {
 		return nil, nil
 	}
-	scanned := p.searchEnded(ctx, cluster, partitions, kept)
-	search := restore.Search{Partitions: slices.Clone(partitions), TransactionalIDs: req.TransactionalIDs, Kept: kept}
+	return p.abortedIn(ctx, p.searchEnded(ctx, cluster, partitions, kept), partitions, earlier)
+}
+
+// abortedIn is the part of findAborted that follows the scans.
+func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logread.TopicPartition, earlier *backup.File) (items []*Item, err error) {
+	req := p.request
+	search := restore.Search{Partitions: slices.Clone(partitions), TransactionalIDs: req.TransactionalIDs, Kept: scanned.kept}
 	if search.Statement, err = scanned.statement(); err != nil {
 		return nil, err
 	}
@@ -30,7 +36,10 @@ func (p *Plan) findAborted(ctx context.Context, cluster *logread.Cluster, partit
 	if earlier != nil {
 		search.Saved = earlier.Transactions
 	}
-	found, err := restore.FindAborted(ctx, cluster, search)
+	var found []restore.AbortedTransaction
+	if err = scanned.unlisted; err == nil {
+		found, err = restore.FindAborted(ctx, scanned.cluster, scanned.ledger, search)
+	}
 	switch {
 	case errors.Is(err, backup.ErrNeedsFile):
 		return nil, fmt.Errorf("no marker was written: %w", err)
@@ -40,19 +49,27 @@ func (p *Plan) findAborted(ctx context.Context, cluster *logread.Cluster, partit
 		p.Unread = append(p.Unread, "search for undelivered records: "+err.Error())
 	}
 	for _, a := range found {
-		i := newAbortedItem(&a, scanned.factsOn(a.Key()))
+		subject := scanned.evidenceOn(a.Key())
+		i := newAbortedItem(&a, subject.Facts)
+		i.trace = subject.Trace()
 		if !req.atStart(i) || !req.wantsProducer(a.ProducerID) || (req.onlyRanges() && !req.inRanges(&a, search)) {
 			continue
 		}
 		if req.Marker == logread.Commit && req.statesRange() {
 			i.notReprocessed = search.Statement.Records[a.Key()]
 		}
+		if p.presumesCommitted(&a) {
+			continue
+		}
+		if a.Unjudged {
+			scanned.deleted = appendNew(scanned.deleted, i.start())
+		}
 		p.addRemainder(&a)
 		if !a.Closed || req.actsOnDoubt(&a) {
 			items = append(items, i)
 		}
 	}
-	p.addDeleted(scanned.deleted, found)
+	p.addDeleted(scanned.unsettled(), found)
 	return items, nil
 }
 
@@ -62,7 +79,7 @@ func (p *Plan) addSuspects(to *restore.Search, scanned *search) {
 	for n, x := range slices.Concat(scanned.named, scanned.related) {
 		j := x.Judgement()
 		if j.Marker == logread.Commit || j.Topic == offsetsTopic {
-			p.addUndeliverable(j, to.Statement, n >= len(scanned.named))
+			p.addUndeliverable(j, to.Statement, scanned.receiptsIn(x.Partition), n >= len(scanned.named))
 			continue
 		}
 		to.Judged[j.Key] = j
@@ -81,19 +98,6 @@ func (req Request) inRanges(a *restore.AbortedTransaction, s restore.Search) boo
 		last, _ := r.Last.Get()
 		return r.TopicPartition == a.TopicPartition() && r.First <= a.StartOffset && a.StartOffset <= max(r.First, last)
 	})
-}
-
-// addDeleted lists the ranges with deleted records, unless a backup has them or they are given up.
-func (p *Plan) addDeleted(deleted []Range, found []restore.AbortedTransaction) {
-	for _, r := range deleted {
-		accounted := slices.ContainsFunc(found, func(a restore.AbortedTransaction) bool {
-			replaced := a.Saved && len(a.Doubtful) == 0
-			return r.names(a.TopicPartition(), a.StartOffset) && (replaced || a.Accepted || p.request.AcceptLoss)
-		})
-		if !accounted && p.request.wantsPartition(r.TopicPartition) {
-			p.unchecked(r, errDeleted)
-		}
-	}
 }
 
 // actsOnDoubt reports whether the request does something with a transaction's doubtful records.
@@ -115,7 +119,12 @@ func newAbortedItem(a *restore.AbortedTransaction, facts []string) *Item {
 	if len(a.Doubtful)+len(a.Stated) > 0 {
 		i.Outcome, i.OutcomeReason = lag.OutcomeUnknown, a.Reason
 	}
-	if a.Gone {
+	switch {
+	case a.Gone && a.Inferred != "":
+		i.Action, i.Refusal = None, errMarkerGone
+	case a.Unreadable != nil:
+		i.Refusal = &Refusal{ErrOriginalsGone.Code, a.Unreadable.Error()}
+	case a.Gone:
 		i.Refusal = ErrOriginalsGone
 	}
 	return i
@@ -123,6 +132,9 @@ func newAbortedItem(a *restore.AbortedTransaction, facts []string) *Item {
 
 // decideOnAborted applies the previews of aborted transactions.
 func (p *Plan) decideOnAborted() {
+	for _, i := range p.Transactions {
+		p.warnOfPresumedCopies(i)
+	}
 	p.Transactions = slices.DeleteFunc(p.Transactions, p.request.settled)
 	for _, i := range p.Transactions {
 		p.warnOfRevokedLoss(i)
@@ -133,10 +145,22 @@ func (p *Plan) decideOnAborted() {
 		case p.request.AcceptLoss:
 			i.Action, i.Refusal = Accept, nil // no obstacle to a copy matters
 			p.warnOfWiderLoss(i)
+		case i.needsRestore() != nil:
+			i.Action, i.Refusal = None, i.needsRestore()
 		case i.Restore != nil && !i.aborted.Saved && int64(i.Restore.Committed) < i.aborted.Announced:
 			p.Unchecked = append(p.Unchecked, fmt.Sprintf("%s: Kafka has deleted %d of the %d committed records; only an earlier backup can still deliver them, with the restore command",
 				i, i.aborted.Announced-int64(i.Restore.Committed), i.aborted.Announced))
 		}
+	}
+}
+
+// warnOfPresumedCopies says so if an item leaves the plan although no coordinator confirms its copies.
+func (p *Plan) warnOfPresumedCopies(i *Item) {
+	if !p.request.settled(i) {
+		return
+	}
+	if _, settlement := i.Restore.LeastSettled(); settlement == restore.Presumed {
+		p.warn("The records of %s most likely have copies, but no coordinator confirms that a restore wrote them.", i)
 	}
 }
 
@@ -156,12 +180,8 @@ func (i *Item) losesNothing() bool {
 	if len(i.aborted.Doubtful)+len(i.aborted.Lost) > 0 || int64(i.Restore.Committed) < i.aborted.Announced {
 		return false
 	}
-	for reason, count := range i.Restore.Skipped {
-		if count > 0 && reason != restore.Visible && reason != restore.Aborted {
-			return false
-		}
-	}
-	return i.Restore.Skipped[restore.Visible] > 0
+	_, settlement := i.Restore.LeastSettled()
+	return settlement == restore.Settled && i.Restore.Skipped[restore.Visible] > 0
 }
 
 // warnOfWiderLoss says so if a range names only some of the records that one marker has aborted. Kafka
@@ -185,7 +205,8 @@ func (req Request) settled(i *Item) bool {
 	if req.Save && skipped[restore.Reprocessed] > 0 {
 		return false
 	}
-	return i.Restore.Records+i.Restore.Waiting()+skipped[restore.OffsetsOpen]+skipped[restore.Repartitioned] == 0
+	_, settlement := i.Restore.LeastSettled() // the plan lists undecided records as unresolved
+	return i.Restore.Records == 0 && settlement != restore.Unsettled
 }
 
 // accept gives up the records of some items, which are saved.
@@ -210,7 +231,11 @@ func (r *Repairer) reportAborted(ctx context.Context, cluster *logread.Cluster, 
 		}
 		search := restore.Search{Partitions: []logread.TopicPartition{i.open.Partition}, Kept: &proof.Set{}}
 		search.Kept.Add(i.open.Proof)
-		found, _ := restore.FindAborted(ctx, cluster, search) // the item's own result stands
+		l, err := ledger.Read(ctx, cluster)
+		if err != nil {
+			return // the items' own results stand
+		}
+		found, _ := restore.FindAborted(ctx, cluster, l, search) // likewise
 		for _, a := range found {
 			if a.StartOffset != i.StartOffset || a.Gone || a.Closed || a.Announced > 0 {
 				continue

@@ -57,7 +57,7 @@ func (u Unresolved) fate() string {
 }
 
 // addUndeliverable lists the records of a suspect that no copy can put right.
-func (p *Plan) addUndeliverable(j *evidence.Judgement, statement restore.Statement, outside bool) {
+func (p *Plan) addUndeliverable(j *evidence.Judgement, statement restore.Statement, receipts ledger.Receipts, outside bool) {
 	for _, r := range j.Ranges {
 		u := Unresolved{Topic: j.Topic, Partition: j.Partition, ProducerID: j.ProducerID, StartOffset: j.StartOffset, Marker: j.Marker, Outcome: r.Outcome, Outside: outside}
 		records := ledger.Spans{{First: r.First, Last: r.Last}}
@@ -65,7 +65,7 @@ func (p *Plan) addUndeliverable(j *evidence.Judgement, statement restore.Stateme
 			stated := u
 			stated.Outcome = statement.Outcome
 			p.addUnresolved(stated, records.Within(statement.Records[j.Key]), j.Parts)
-			records = records.Without(statement.Records[j.Key])
+			records = records.Without(statement.Records[j.Key]).Without(receipts.Of(j.ProducerID).With(j.Marker))
 			u.Reason, u.Outside = j.Reason, outside || p.request.statesRange()
 		}
 		p.addUnresolved(u, records, j.Parts)
@@ -137,5 +137,11 @@ func (p *Plan) CheckErr() error {
 	if !p.request.checksEnded() {
 		return nil
 	}
-	return summarize(p.unfinished())
+	left := p.unfinished()
+	for _, i := range p.Transactions {
+		if i.Refusal != nil && i.Refusal.Code == ErrOriginalsGone.Code {
+			left = append(left, fmt.Errorf("%s: %w", i, i.Refusal))
+		}
+	}
+	return summarize(left)
 }

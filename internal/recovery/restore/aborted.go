@@ -26,6 +26,14 @@ type AbortedTransaction struct {
 	Announced int64
 	// Gone reports that the log has none of the committed records.
 	Gone bool
+	// Inferred is the marker of the producer's next transaction, if Kafka has deleted the actual one.
+	Inferred logread.Marker
+	// StartDeleted reports that the log lacks the first record.
+	StartDeleted bool
+	// Unjudged reports that a saved transaction has deleted records which may be committed, and which
+	// a plan for its backup leaves out. Unreadable is set if that is because the backup needs a file.
+	Unjudged   bool
+	Unreadable error
 	// Lost has the committed records that Kafka has deleted, and that have no copy.
 	Lost ledger.Spans
 	// Closed reports that no record is known to need a copy, and Accepted that the operator has given
@@ -70,11 +78,10 @@ type Search struct {
 
 // FindAborted returns the transactions whose committed or doubtful records got an ABORT marker, as far
 // as a scan, a backup, an intent or kept proof knows of them. An error costs only its own transaction.
-func FindAborted(ctx context.Context, cluster *logread.Cluster, s Search) ([]AbortedTransaction, error) {
-	l, err := ledger.Read(ctx, cluster)
+func FindAborted(ctx context.Context, cluster *logread.Cluster, l *ledger.Ledger, s Search) ([]AbortedTransaction, error) {
 	unsettled := s.Kept.Unsettled()
-	if err != nil || len(l.Intents)+len(s.Saved)+len(unsettled)+len(s.Judged) == 0 {
-		return nil, err
+	if len(l.Intents)+len(s.Saved)+len(unsettled)+len(s.Judged) == 0 {
+		return nil, nil
 	}
 	var found []AbortedTransaction
 	var failures []error
@@ -139,10 +146,20 @@ func (s Search) examine(ctx context.Context, c *Claim, from sources) (*AbortedTr
 		return nil, err
 	}
 	state, err := c.resolve(ctx, log, from)
-	if err != nil || state == unmarked || c.marker == logread.Commit || internal(c.Topic) {
+	if err != nil || state == unmarked || internal(c.Topic) {
 		return nil, err
 	}
-	a := &AbortedTransaction{Reason: c.reason(), Stated: c.apply(s.Statement)}
+	deleted, err := c.startDeleted(ctx, log)
+	if err != nil || c.needsNoPlan(from, saved, deleted) {
+		return nil, err
+	}
+	a := &AbortedTransaction{Reason: c.reason(), StartDeleted: deleted}
+	if c.marker != logread.Commit {
+		a.Stated = c.apply(s.Statement)
+	}
+	if c.markerInferred {
+		a.Inferred = c.marker
+	}
 	if c.Judged != nil {
 		a.Unbroken, a.Parts = c.Judged.Unbroken, c.Judged.Parts
 	}
@@ -150,7 +167,7 @@ func (s Search) examine(ctx context.Context, c *Claim, from sources) (*AbortedTr
 		a.Announced = c.count
 	}
 	if saved != nil {
-		if a.Saved, err = c.adopt(saved, from); err != nil {
+		if err := a.applyBackup(c, saved, from); err != nil {
 			return nil, err
 		}
 	}
@@ -179,6 +196,49 @@ func (s Search) examine(ctx context.Context, c *Claim, from sources) (*AbortedTr
 	return a, nil
 }
 
+// startDeleted reports whether the log lacks the transaction's first record.
+func (c *Claim) startDeleted(ctx context.Context, log *logread.Partition) (bool, error) {
+	first, err := log.FirstRetained(ctx, c.ProducerID, c.StartOffset, c.StartOffset)
+	return first == nil, err
+}
+
+// needsNoPlan reports whether a resolved claim is known to have no record that a copy could deliver.
+// Once its start is deleted, a COMMIT marker alone does not show that for the records of a backup.
+func (c *Claim) needsNoPlan(from sources, saved *backup.Transaction, startDeleted bool) bool {
+	if !startDeleted {
+		return c.marker == logread.Commit
+	}
+	receipt, recorded := from.receipts.At(c.StartOffset)
+	if _, settled := from.kept.SettledAt(c.TopicID, c.Partition, c.StartOffset); settled && !recorded {
+		return !from.known.announced()
+	}
+	wholeReceipt := recorded && receipt.Records.First == c.StartOffset
+	return c.marker == logread.Commit && (saved == nil || wholeReceipt)
+}
+
+// applyBackup lets a backup replace the log, and notes the deleted records that this leaves out.
+func (a *AbortedTransaction) applyBackup(c *Claim, saved *backup.Transaction, from sources) error {
+	c.transactionalID = cmp.Or(c.transactionalID, saved.TransactionalID)
+	labelled, last, err := outcomesIn(saved)
+	if a.StartDeleted && errors.Is(err, backup.ErrNeedsFile) {
+		a.Unjudged, a.Unreadable = saved.Outcome != lag.OutcomeAborted, err
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	_, stated := from.known.listed()
+	unjudged := labelled[lag.OutcomeUnknown].Without(c.aborted).Without(stated).Without(from.receipts.With(c.marker))
+	if a.Saved = c.adopt(labelled, last); !a.Saved {
+		unjudged = unjudged.Union(labelled[lag.OutcomeCommitted])
+	} else if c.Judged == nil && !a.StartDeleted { // only the backup still shows what is in doubt
+		c.doubtful = c.doubtful.Union(unjudged).Without(from.copied)
+	}
+	savedTooLate := saved.Outcome != lag.OutcomeAborted && !slices.ContainsFunc(outcomes[:], func(o lag.Outcome) bool { return labelled[o].Contains(c.StartOffset) })
+	a.Unjudged = a.StartDeleted && (savedTooLate || !encloses(from.copied, unjudged))
+	return nil
+}
+
 // apply gives the stated records their outcome, unless they have one. It returns those that were doubtful.
 func (c *Claim) apply(s Statement) (stated ledger.Spans) {
 	records := s.Records[c.Key].Without(c.committed).Without(c.aborted)
@@ -202,15 +262,13 @@ func (s Search) savedAs(cluster *logread.Cluster, c *Claim) *backup.Transaction 
 	return nil
 }
 
-// adopt applies the outcomes in a backup, and reports whether the backup can replace the log. It
-// cannot if records have turned out to be committed since it was written.
-func (c *Claim) adopt(t *backup.Transaction, from sources) (complete bool, err error) {
-	labelled := make(map[lag.Outcome]ledger.Spans)
+// outcomesIn returns the records of a backup by their outcome, and the last offset.
+func outcomesIn(t *backup.Transaction) (labelled map[lag.Outcome]ledger.Spans, last int64, err error) {
+	labelled, last = make(map[lag.Outcome]ledger.Spans), -1
 	var previous lag.Outcome
-	last := int64(-1)
 	for r, err := range t.Records {
 		if err != nil {
-			return false, err
+			return nil, 0, err
 		}
 		if spans := labelled[r.Outcome]; len(spans) > 0 && r.Outcome == previous {
 			spans[len(spans)-1].Last = r.Offset
@@ -219,16 +277,19 @@ func (c *Claim) adopt(t *backup.Transaction, from sources) (complete bool, err e
 		}
 		previous, last = r.Outcome, r.Offset
 	}
+	return labelled, last, nil
+}
+
+// adopt applies the outcomes in a backup, and reports whether the backup can replace the log. It
+// cannot if records have turned out to be committed since it was written.
+func (c *Claim) adopt(labelled map[lag.Outcome]ledger.Spans, last int64) (complete bool) {
 	others := labelled[lag.OutcomeUnknown].Union(labelled[lag.OutcomeAborted])
 	if len(labelled[lag.OutcomeCommitted]) == 0 || c.committed.Overlaps(others) || len(c.committed.After(last)) > 0 {
-		return false, nil
+		return false
 	}
 	c.committed = c.committed.Union(labelled[lag.OutcomeCommitted])
-	if _, stated := from.known.listed(); c.Judged == nil { // only the backup still shows what is in doubt
-		c.doubtful = c.doubtful.Union(labelled[lag.OutcomeUnknown]).Without(c.aborted).Without(stated).Without(from.copied)
-	}
 	c.doubtful = c.doubtful.Without(c.committed).Without(labelled[lag.OutcomeAborted])
-	return true, nil
+	return true
 }
 
 // selects applies the transactional IDs. An intent has only a digest of its ID, so a match

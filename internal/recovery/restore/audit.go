@@ -121,6 +121,7 @@ func (a *Auditor) locate(ctx context.Context, c *Claim, from sources) (standing,
 
 func (c *Claim) report(result lag.HangResult, spans ledger.Spans, count int64) lag.EndedHang {
 	end := lag.EndedHang{TransactionalID: c.transactionalID, Result: result, Records: lag.Count(count), Marker: string(c.marker), Doubt: c.doubt()}
+	end.StartRetained = c.startRetained
 	if len(spans) > 0 {
 		end.First, end.Last = lag.Offset(spans[0].First), lag.Offset(spans[len(spans)-1].Last)
 	}
@@ -220,7 +221,7 @@ func (a *Auditor) read(ctx context.Context, c *Claim) (*window, error) {
 	t := c.transaction(ctx, a.cluster)
 	t.Records = w.fill(c.records(ctx, a.cluster, c.committed[0].First, c.committed[len(c.committed)-1].Last))
 	w.saved = &saved{backup: t, source: d.digest, local: true, fate: markedAbort, Item: &Item{SourceTopic: c.Topic, Topic: c.Topic, ProducerID: c.ProducerID}}
-	if _, err := d.load(ctx, a.cluster.Source, nil, w.saved, Request{}); err != nil || w.committed == 0 {
+	if err := d.load(ctx, a.cluster.Source, nil, w.saved, Request{}); err != nil || w.committed == 0 {
 		return w, err
 	}
 	if err := w.saved.checkOffsets(ctx, a.cluster, Request{}); err != nil {

@@ -55,6 +55,11 @@ type Claim struct {
 	// standing and marker are set when the claim is resolved. A deleted marker stays empty.
 	standing standing
 	marker   logread.Marker
+	// markerInferred means that the marker is that of the producer's next transaction in the
+	// coordinator's log. Another marker can have come first.
+	markerInferred bool
+	// startRetained means that the log reached back to the start offset when the claim was resolved.
+	startRetained bool
 	// resume is the offset before which the log has no copy of the records in committed.
 	resume int64
 }
@@ -109,6 +114,8 @@ func (all intents) closes(records ledger.Spans) bool { return !all.announced() &
 type sources struct {
 	cluster *logread.Cluster
 	known   intents
+	// receipts are those of the producer in the partition.
+	receipts ledger.Receipts
 	// copied has the originals of the partition's committed restores, and restores is their number.
 	copied   ledger.Spans
 	restores int
@@ -119,13 +126,20 @@ type sources struct {
 func (c *Claim) sources(cluster *logread.Cluster, l *ledger.Ledger, kept *proof.Set, limits evidence.Limits) sources {
 	digest := partitionDigest(cluster.ID, c.TopicID, c.partition())
 	from := sources{cluster: cluster, known: intentsOn(l, digest, c.ProducerID, c.StartOffset), kept: kept, limits: limits}
+	from.receipts = l.Receipts[digest].Of(c.ProducerID)
+	from.copied, from.restores = copiesIn(l, digest)
+	return from
+}
+
+// copiesIn returns the originals of a partition's committed restores, and the number of those restores.
+func copiesIn(l *ledger.Ledger, partition ledger.Digest) (copied ledger.Spans, restores int) {
 	for _, entry := range l.Producers {
-		if copies := entry.Manifest.In(digest); entry.Committed() && copies != nil && copies.Source == digest {
-			from.copied = from.copied.Union(copies.Originals)
-			from.restores++
+		if copies := entry.Manifest.In(partition); entry.Committed() && copies != nil && copies.Source == partition {
+			copied = copied.Union(copies.Originals)
+			restores++
 		}
 	}
-	return from
+	return copied, restores
 }
 
 func (s sources) entries() int { return len(s.known) + s.restores }
@@ -168,13 +182,19 @@ func (c *Claim) resolve(ctx context.Context, log *logread.Partition, from source
 	if err != nil {
 		return unmarked, err
 	}
+	if receipt, found := from.receipts.At(c.StartOffset); found && receipt.Marker == logread.Commit {
+		c.OpenLogStart = receipt.Records.First
+	}
 	original := spansWith(proven.Original, lag.OutcomeCommitted)
-	c.lost = original.Before(c.OpenLogStart)
+	c.lost, c.startRetained = original.Before(c.OpenLogStart), log.LogStart <= c.StartOffset
+	if announced, _ := from.known.listed(); len(announced) > 0 { // an intent lacks what was deleted before it
+		c.lost = c.lost.Union(original.Before(min(announced[0].First, log.LogStart)))
+	}
 	if first == nil {
-		if err := c.resolveVanished(ctx, cluster, log, proven); err != nil {
+		if err := c.resolveVanished(ctx, log, proven, from); err != nil {
 			return unmarked, err
 		}
-		return vanished, c.narrowDoubt(ctx, log, proven, from.known)
+		return vanished, c.narrowDoubt(ctx, log, proven, from)
 	}
 	c.marker, err = log.MarkerOf(ctx, first, from.limits.Budget())
 	if c.marker == "" {
@@ -195,7 +215,7 @@ func (c *Claim) resolve(ctx context.Context, log *logread.Partition, from source
 		}
 		c.unproven = ledger.Spans{{First: c.StartOffset, Last: end.last}}
 	}
-	return marked, c.narrowDoubt(ctx, log, proven, from.known)
+	return marked, c.narrowDoubt(ctx, log, proven, from)
 }
 
 // firstRetained returns the first batch of proven records that the log still has, or nil. Committed
@@ -210,7 +230,7 @@ func (c *Claim) firstRetained(ctx context.Context, log *logread.Partition) (*log
 }
 
 // resolveVanished reads the marker of a transaction without retained, proven records.
-func (c *Claim) resolveVanished(ctx context.Context, cluster *logread.Cluster, log *logread.Partition, proven evidence.Recollection) error {
+func (c *Claim) resolveVanished(ctx context.Context, log *logread.Partition, proven evidence.Recollection, from sources) error {
 	if c.count > 0 {
 		return nil // an intent says that they are aborted
 	}
@@ -222,8 +242,12 @@ func (c *Claim) resolveVanished(ctx context.Context, cluster *logread.Cluster, l
 	}
 	end, err := readEnding(ctx, log, c.Key, max(last, c.OpenLogStart-1))
 	c.marker = end.marker
+	if receipt, found := from.receipts.At(c.StartOffset); found && (end.marker == "" || !end.hasRecords) {
+		c.marker, end.last = receipt.Marker, min(end.last, receipt.Records.Last)
+	}
 	if c.marker == "" && log.LogStart > last {
-		c.marker = proven.NextMarker(ctx, cluster)
+		c.marker = proven.NextMarker(ctx, from.cluster)
+		c.markerInferred = c.marker != ""
 	}
 	if c.marker == "" || !proven.Decided {
 		c.unproven = ledger.Spans{{First: c.StartOffset, Last: max(last, end.last)}}

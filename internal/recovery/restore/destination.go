@@ -232,8 +232,9 @@ func (d *destination) deliver(r *record) {
 }
 
 func (d *destination) readBatch(b *logread.Batch, writer ledger.Entry) error {
-	if s := d.originalsOf(b); s != nil && b.FirstOffset <= s.lastOffset() && b.NumRecords > 0 {
-		s.retained = true
+	if s := d.originalsOf(b); s != nil && b.NumRecords > 0 {
+		s.retained = s.retained || b.FirstOffset <= s.lastOffset()
+		s.continued = b.FirstOffset > s.lastOffset()
 	}
 	if !b.Transactional() {
 		writer = ledger.Entry{Kind: ledger.Application}

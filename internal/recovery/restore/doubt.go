@@ -77,10 +77,12 @@ func (c *Claim) judge(ctx context.Context, log *logread.Partition, proven eviden
 
 // narrowDoubt removes what the operator has stated from the doubtful records, and the spans between two
 // statements that have only other producers' records. Records that no copy can deliver are only unproven.
-func (c *Claim) narrowDoubt(ctx context.Context, log *logread.Partition, proven evidence.Recollection, known intents) error {
-	_, stated := known.listed()
+func (c *Claim) narrowDoubt(ctx context.Context, log *logread.Partition, proven evidence.Recollection, from sources) error {
+	_, stated := from.known.listed()
+	intended := from.receipts.With(c.marker)
+	c.unproven = c.unproven.Without(intended)
 	var left ledger.Spans
-	for _, span := range c.doubtful.Without(stated) {
+	for _, span := range c.doubtful.Without(stated).Without(intended) {
 		b, err := log.FirstRetained(ctx, c.ProducerID, span.First, span.Last)
 		endsWithRecord := slices.ContainsFunc(c.undecided(proven), func(s ledger.Span) bool { return s.Last == span.Last })
 		switch {

@@ -15,6 +15,8 @@ type ending struct {
 	marker logread.Marker
 	// last is the offset of the last record that was read, or else the start offset.
 	last int64
+	// hasRecords reports that the log has the first record, so the marker is certainly its own.
+	hasRecords bool
 }
 
 // readEnding searches for the marker of the transaction that starts at a key. Compaction keeps a
@@ -36,6 +38,7 @@ func readEnding(ctx context.Context, log *logread.Partition, key proof.Key, last
 			return found, nil
 		}
 		found.last = b.LastOffset()
+		found.hasRecords = found.hasRecords || b.FirstOffset == key.StartOffset
 	}
 	return found, nil
 }

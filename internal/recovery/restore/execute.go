@@ -73,6 +73,7 @@ func (r *run) conclude(ctx context.Context) error {
 			return explain(err)
 		}
 	}
+	r.writeReceipts(ctx) // first, because an unfinished intent makes the next run get here again
 	return r.finishIntents(ctx)
 }
 

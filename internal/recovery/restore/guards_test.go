@@ -217,7 +217,8 @@ func TestABackupReplacesTheLogOnlyWithEveryCommittedRecord(t *testing.T) {
 			}
 		}}
 		claim := &Claim{committed: c.proven}
-		if complete, err := claim.adopt(saved, sources{}); err != nil || complete != c.complete || !slices.Equal(claim.committed, c.want) {
+		labelled, last, err := outcomesIn(saved)
+		if complete := claim.adopt(labelled, last); err != nil || complete != c.complete || !slices.Equal(claim.committed, c.want) {
 			t.Errorf("%+v: got %t, %v, %v", c, complete, claim.committed, err)
 		}
 	}
@@ -303,7 +304,7 @@ func TestUncommittedCopiesSettleNothing(t *testing.T) {
 
 func TestDeletedRecordsStayDoubtful(t *testing.T) {
 	c := &Claim{marker: logread.Abort, doubtful: ledger.Spans{{Last: 1}}}
-	if err := c.narrowDoubt(t.Context(), &logread.Partition{LogStart: 5}, evidence.Recollection{}, nil); err != nil || len(c.doubtful) != 1 {
+	if err := c.narrowDoubt(t.Context(), &logread.Partition{LogStart: 5}, evidence.Recollection{}, sources{}); err != nil || len(c.doubtful) != 1 {
 		t.Errorf("doubtful are %v, %v", c.doubtful, err)
 	}
 }

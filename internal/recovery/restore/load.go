@@ -9,17 +9,18 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/produce"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 )
 
 // load adds the records of a saved transaction to the destination's index. It includes the records
-// that are not selected, because an earlier run can have copied them. It returns the timestamp of
-// the last record. w is nil if the caller writes nothing.
-func (d *destination) load(ctx context.Context, source logread.Source, w *produce.Writer, s *saved, req Request) (lastMs int64, err error) {
+// that are not selected, because an earlier run can have copied them. w is nil if the caller
+// writes nothing.
+func (d *destination) load(ctx context.Context, source logread.Source, w *produce.Writer, s *saved, req Request) error {
 	const reportEvery = 1024 // records
 	nowMs := time.Now().UnixMilli()
 	for r, err := range s.backup.Records {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
-			return 0, err
+			return err
 		}
 		if len(s.records)%reportEvery == 0 {
 			source.Report("reading the saved records of %s at offset %d", s.backup.TopicPartition(), r.Offset)
@@ -38,12 +39,12 @@ func (d *destination) load(ctx context.Context, source logread.Source, w *produc
 			flaw:       d.flawOf(w, r, nowMs),
 		})
 		if err := d.memory.addRecord(len(d.keys) - keys); err != nil {
-			return 0, err
+			return err
 		}
-		lastMs = r.TimestampMs
+		s.LastWrite = proof.LastWrite{ProducerID: s.ProducerID, ProducerEpoch: r.ProducerEpoch, TimestampMs: r.TimestampMs}
 	}
 	d.saved = append(d.saved, s)
-	return lastMs, nil
+	return nil
 }
 
 // addKey returns the index of a key in d.newest. Keys matter only in a compacted topic, so the

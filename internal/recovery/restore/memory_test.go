@@ -33,14 +33,14 @@ func TestLoadingStopsAtTheMemoryLimit(t *testing.T) {
 		"few records in a full container": {memory: lag.Known[int64](0), records: 100},
 	} {
 		d := &destination{memory: newMemoryBudget(c.memory), keys: make(map[fingerprint]int32), config: logread.TopicConfig{Compacted: c.compacted}}
-		s := &saved{backup: &backup.Transaction{Records: func(yield func(backup.Record, error) bool) {
+		s := &saved{Item: &Item{}, backup: &backup.Transaction{Records: func(yield func(backup.Record, error) bool) {
 			for offset := range c.records {
 				if !yield(backup.Record{Record: logread.Record{Offset: offset, Key: binary.AppendVarint(nil, offset)}}, nil) {
 					return
 				}
 			}
 		}}}
-		if _, err := d.load(t.Context(), logread.Source{}, nil, s, Request{}); !errors.Is(err, c.want) {
+		if err := d.load(t.Context(), logread.Source{}, nil, s, Request{}); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v, want %v", name, err, c.want)
 		}
 	}

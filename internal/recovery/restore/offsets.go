@@ -128,9 +128,9 @@ func readCommits(ctx context.Context, cluster *logread.Cluster, p Producer, offs
 // Kafka's tool can set again.
 func (s *saved) explainOffsets() error {
 	s.note("If these offsets were committed but then aborted, a consumer that starts from the group's offsets processes some input again and repeats its output. That is right if all of that output was aborted too and is not restored. " +
-		"Otherwise stop the group, check that it has not passed the offset, " +
-		"and run kafka-consumer-groups.sh --reset-offsets --group GROUP --topic TOPIC:PARTITION --to-offset OFFSET --execute. " +
-		"The group then skips that input, so restore any aborted output with --include reprocessed.")
+		"Otherwise set the committed offsets below. The group then skips that input, so its aborted output is lost until you restore it with --include reprocessed. " +
+		"A group that has already passed an offset would repeat records instead, so stop the group and check that first. " +
+		"Then run this for each listed partition: kafka-consumer-groups.sh --reset-offsets --group GROUP --topic TOPIC:PARTITION --to-offset OFFSET --execute")
 	for r, err := range s.backup.Records {
 		if err != nil {
 			return err

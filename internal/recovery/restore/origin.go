@@ -11,8 +11,7 @@ import (
 )
 
 // checkOrigin compares a saved transaction with the partition that it was saved from.
-// lastMs is the timestamp of its last record.
-func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan *Plan, kept *proof.Set, lastMs int64) error {
+func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan *Plan, kept *proof.Set) error {
 	t, tp := s.backup, s.backup.TopicPartition()
 	s.source, s.fate = partitionDigest(t.ClusterID, t.TopicID, tp), elsewhere
 	partitions, err := cluster.Partitions(t.Topic)
@@ -43,7 +42,7 @@ func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan 
 		s.fate, s.retained = stillOpen, open
 	}
 	if t.Version == 1 && len(s.records) > 0 {
-		err = s.checkOutcome(ctx, cluster, lastMs)
+		err = s.checkOutcome(ctx, cluster)
 	}
 	if err == nil && kept != nil && len(s.records) > 0 {
 		err = s.applyProof(ctx, cluster, kept)
@@ -135,10 +134,10 @@ func (s *saved) replaced(ctx context.Context, cluster *logread.Cluster) (bool, e
 }
 
 // checkOutcome replaces the outcome of a version 1 backup with the one that the cluster proves.
-func (s *saved) checkOutcome(ctx context.Context, cluster *logread.Cluster, lastMs int64) error {
+func (s *saved) checkOutcome(ctx context.Context, cluster *logread.Cluster) error {
 	t := s.backup
 	subject := &evidence.Subject{Partition: t.TopicPartition(), TransactionalID: t.TransactionalID, Producer: logread.Producer{
-		ProducerID: t.ProducerID, ProducerEpoch: int32(s.records[len(s.records)-1].epoch), CurrentTxnStartOffset: t.StartOffset, LastTimestamp: lastMs,
+		ProducerID: t.ProducerID, ProducerEpoch: int32(s.records[len(s.records)-1].epoch), CurrentTxnStartOffset: t.StartOffset, LastTimestamp: s.LastWrite.TimestampMs,
 	}}
 	for _, r := range s.records {
 		subject.RecordEpochs = slices.Compact(append(subject.RecordEpochs, r.epoch))

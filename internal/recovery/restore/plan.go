@@ -2,6 +2,7 @@ package restore
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -76,6 +77,8 @@ type Item struct {
 	Committed int `json:"-"`
 	// MayBeReprocessed encloses the records that are skipped as Reprocessed.
 	MayBeReprocessed ledger.Spans `json:"-"`
+	// LastWrite describes the last saved record.
+	LastWrite proof.LastWrite `json:"-"`
 }
 
 func (i *Item) destination() logread.TopicPartition {
@@ -86,6 +89,17 @@ func (i *Item) note(format string, a ...any) { i.Notes = append(i.Notes, fmt.Spr
 
 // Waiting returns the number of records whose fate depends on another open transaction.
 func (i *Item) Waiting() int { return i.Skipped[Pending] + i.Skipped[Contested] }
+
+// LeastSettled returns the reason that leaves the most to do. It is empty if all skipped records are settled.
+func (i *Item) LeastSettled() (least Reason, settlement Settlement) {
+	settlement = Settled
+	for _, reason := range slices.Sorted(maps.Keys(i.Skipped)) {
+		if i.Skipped[reason] > 0 && reason.Settlement() < settlement {
+			least, settlement = reason, reason.Settlement()
+		}
+	}
+	return least, settlement
+}
 
 // Details explains the skipped records, followed by the notes.
 func (i *Item) Details() (lines []string) {
@@ -120,10 +134,8 @@ func (p *Plan) refuse(err error) {
 // Remainder returns an error if the plan skips records that consumers may still lack.
 func (p *Plan) Remainder() error {
 	for _, i := range p.Transactions {
-		for _, reason := range []Reason{Unknown, Unrepaired, Reprocessed, OffsetsOpen, Deleted, Recreated, Repartitioned, Unverified} {
-			if n := i.Skipped[reason]; n > 0 {
-				return fmt.Errorf("the restore may be incomplete: %d records for %s were skipped as %s; the plan says how to decide on them", n, i.destination(), reason)
-			}
+		if reason, settlement := i.LeastSettled(); settlement != Settled {
+			return fmt.Errorf("the restore may be incomplete: %d records for %s were skipped as %s; the plan says how to decide on them", i.Skipped[reason], i.destination(), reason)
 		}
 	}
 	return nil

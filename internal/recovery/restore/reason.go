@@ -28,6 +28,44 @@ const (
 // Overridable lists the reasons that a request can include.
 var Overridable = []Reason{Unknown, Aborted, Open, Superseded, Deleted, Recreated, Repartitioned, Reprocessed, Unverified}
 
+// Settlement is what a skipped record still needs.
+type Settlement int
+
+// The settlements.
+const (
+	// Unsettled: consumers may lack the record.
+	Unsettled Settlement = iota
+	// Undecided: only the operator can know whether it needs a copy. repair asks that question.
+	Undecided
+	// Presumed: it most likely has a copy, but no coordinator confirms that.
+	Presumed
+	// Settled: it needs no copy.
+	Settled
+)
+
+// Settlement is the only place that decides whether a reason leaves work to do.
+func (r Reason) Settlement() Settlement {
+	switch r {
+	case Visible, Aborted, Superseded:
+		return Settled
+	case Offsets: // no copy is possible, so the plan lists the offsets to set
+		return Settled
+	case Unverified:
+		return Presumed
+	case Unknown, Reprocessed:
+		return Undecided
+	}
+	return Unsettled
+}
+
+// IfRepaired precedes all advice on deleted records, and IfLost is that advice. Kafka shows the same
+// after a repair as after a loss.
+const (
+	IfRepaired = "if a repair of these records has completed, nothing more is needed"
+	IfLost     = "Otherwise check whether consumers received them, because a restore would then duplicate them. " +
+		"If they did not, run restore --include deleted with a backup that has them"
+)
+
 // explanations are in the order of the output. A doubt is a case in which skipping the
 // record can be as wrong as restoring it, so the operator must decide.
 var explanations = []struct {
@@ -40,17 +78,17 @@ var explanations = []struct {
 	{Unrepaired, false, "they are committed, but their transaction has not ended here, so a copy would deliver them twice; repair it, or let the producer's live transaction end"},
 	{Open, false, "the transaction has not ended and may still commit; repair it first. If it commits, restore --include open duplicates the records"},
 	{Aborted, false, "the transaction was aborted; restore --include aborted produces them anyway"},
-	{Unknown, false, "the outcome is unknown; if the application committed them, use restore --include unknown"},
+	{Unknown, false, "the outcome is unknown; nothing can hide a copy again, so use restore --include unknown only if the application committed them"},
 	{Superseded, false, "the key has a newer value in the compacted topic; restore --include superseded overwrites it"},
 	{Contested, false, "the key has a newer value in an open transaction, which may still abort"},
-	{Deleted, true, "the originals and their marker are deleted, so it is unknown whether consumers received them; if they did not, use restore --include deleted"},
-	{Recreated, true, "the topic was re-created or truncated since the backup; if the records belong in the new log, use restore --include recreated"},
+	{Deleted, true, "the originals and their marker are deleted, or the originals may have been deleted before their COMMIT marker; " + IfRepaired + ". " + IfLost},
+	{Recreated, true, "the topic was re-created or truncated since the backup; consumers of the old log may receive the records twice, but if they belong in the new log, use restore --include recreated"},
 	{Repartitioned, true, "the topic has gained partitions since the backup, so a key can have newer records in another partition; " +
 		"restore --include repartitioned uses the old partition anyway, and restore --topic writes to a topic from which you can forward them by key"},
 	{Reprocessed, true, "the transaction's offset commits are not proven committed, so the application may have processed that input again and produced this output itself; " +
-		"if it has not, use restore --include reprocessed, and if it has, end any alert with repair --accept-loss"},
+		"copies would then be duplicates; if it has not, use restore --include reprocessed, and if it has, end any alert with repair --accept-loss"},
 	{OffsetsOpen, true, "the transaction's offset commits are still open, and their marker decides whether the application produces this output itself; repair " + offsetsTopic + " first"},
-	{Unverified, true, "an equal record exists that may be a copy, but no coordinator confirms that a restore wrote it; if it is no copy, use restore --include unverified"},
+	{Unverified, true, "an equal record exists that may be a copy, but no coordinator confirms that a restore wrote it; a second copy would be a duplicate, so use restore --include unverified only if it is no copy"},
 	{Offsets, false, "clients cannot write to " + offsetsTopic},
 	{Internal, false, "clients cannot write to Kafka's internal topics; choose another --topic"},
 }

@@ -54,6 +54,7 @@ func (r *run) prepare(ctx context.Context) (err error) {
 			if s.local && s.fate == stillOpen && !d.keepsMarkerOf(s) {
 				s.fate = markerLost
 			}
+			r.applyReceipts(d, s)
 		}
 		r.recall(d)
 	}
@@ -75,14 +76,13 @@ func (r *run) add(ctx context.Context, s *saved) (err error) {
 		}
 	}
 	r.plan.Transactions = append(r.plan.Transactions, s.Item)
-	lastMs, err := d.load(ctx, r.cluster.Source, r.writer, s, r.Request)
-	if err != nil {
+	if err := d.load(ctx, r.cluster.Source, r.writer, s, r.Request); err != nil {
 		return err
 	}
 	if s.Topic == offsetsTopic {
 		return s.explainOffsets()
 	}
-	if err := s.checkOrigin(ctx, r.cluster, r.plan, r.Kept, lastMs); err != nil {
+	if err := s.checkOrigin(ctx, r.cluster, r.plan, r.Kept); err != nil {
 		return err
 	}
 	return s.checkOffsets(ctx, r.cluster, r.Request)
@@ -140,7 +140,7 @@ func (r *run) reason(d *destination, rec *record) Reason {
 	}{
 		{s.Topic == offsetsTopic, Offsets},
 		{internal(s.Topic), Internal},
-		{rec.delivery != undelivered || s.fate == markedCommit, Visible},
+		{rec.visible(), Visible},
 		{rec.outcome == withdrawn, Aborted},
 		{open && rec.outcome == committed && s.local, Unrepaired},
 		{open, Open},
@@ -148,7 +148,7 @@ func (r *run) reason(d *destination, rec *record) Reason {
 		{s.recreated, Recreated},
 		{d.superseded(rec), Superseded},
 		{d.equal.unverified(rec), Unverified},
-		{s.fate == markerLost, Deleted},
+		{s.fate == markerLost || s.fate == markedCommit, Deleted},
 		{s.repartitioned, Repartitioned},
 		{rec.mayBeReprocessed(), Reprocessed},
 		{rec.awaitsOffsets() && !slices.Contains(r.Include, Reprocessed), OffsetsOpen},

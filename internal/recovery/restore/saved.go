@@ -38,6 +38,10 @@ type saved struct {
 	fate                     fate
 	// retained reports that the log has an original. Its marker cannot be deleted before it.
 	retained bool
+	// continued reports that the producer has written further records before the marker.
+	continued bool
+	// readableFrom is the first offset that a COMMIT marker is known to have delivered.
+	readableFrom int64
 	// reprocessedFrom is the first producer epoch whose offset commits are aborted or may be, and
 	// awaitsOffsetsFrom the first whose offset commits are still open.
 	reprocessedFrom, awaitsOffsetsFrom lag.Optional[int16]
@@ -117,6 +121,11 @@ type record struct {
 
 func (r *record) line() backup.Line {
 	return backup.Line{Start: r.lineStart, Length: int64(r.lineLength)}
+}
+
+// visible reports whether read_committed consumers could read the record or a copy.
+func (r *record) visible() bool {
+	return r.delivery != undelivered || (r.of.fate == markedCommit && r.offset >= r.of.readableFrom)
 }
 
 // mayBeReprocessed reports whether the record waits for the operator to say if the application has

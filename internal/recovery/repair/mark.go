@@ -1,0 +1,94 @@
+package repair
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// mark ends a transaction that needs only a marker, and records that in the ledger.
+func (r *Repairer) mark(ctx context.Context, cluster *logread.Cluster, plan *Plan, i *Item, saved *backup.Transaction) error {
+	log, err := cluster.Partition(ctx, i.open.Partition)
+	if err != nil {
+		return fmt.Errorf("no marker was written: %w", err)
+	}
+	records := ledger.Span{First: max(i.StartOffset, log.LogStart), Last: log.HighWatermark - 1}
+	if i.Outcome == lag.OutcomeAborted || plan.request.Marker == logread.Abort {
+		records.First = i.StartOffset // deleting aborted records loses nothing
+	}
+	if err := r.end(ctx, cluster, i); err != nil {
+		return err
+	}
+	if err := i.checkFirstMarker(ctx, log, records.Last+1); err != nil {
+		return fmt.Errorf("the marker was written, but verification failed: %w", err)
+	}
+	r.record(ctx, cluster, plan, i, records)
+	if records.First == i.StartOffset {
+		return nil
+	}
+	if max(saved.LogStartOffset, i.StartOffset) < records.First {
+		return fmt.Errorf("%s: deliver them from the backup with restore --include deleted", i.lossBefore(records.First))
+	}
+	r.warnOfLoss(plan, i, records.First)
+	return nil
+}
+
+func (i *Item) lossBefore(offset int64) string {
+	return fmt.Sprintf("Kafka deleted the records of %s before offset %d while they hung, so no read_committed consumer has received them", i.open.Partition, offset)
+}
+
+// warnOfLoss names records that were already deleted when the backup was saved.
+func (r *Repairer) warnOfLoss(plan *Plan, i *Item, before int64) {
+	plan.leftInDoubt = true
+	r.warn(plan, i.lossBefore(before)+". If they were committed, run restore --include deleted with an earlier backup, or have the application produce them again.")
+}
+
+// checkFirstMarker requires that no other marker has ended the records just before the item's own. The
+// leader accepts a marker that ends nothing. The records were still open at the offset from.
+func (i *Item) checkFirstMarker(ctx context.Context, log *logread.Partition, from int64) error {
+	if err := log.Update(ctx); err != nil {
+		return err
+	}
+	for b, err := range log.BatchesOf(ctx, i.ProducerID, from, logread.Unlimited()) {
+		if err == nil && log.LogStart <= from && b.Marker != i.Action.marker() {
+			return errChanged
+		}
+		return err
+	}
+	return nil // consumers have already read past the marker, and purged it
+}
+
+// record writes the receipt for an item's marker. The repair is right without it, so a failure is a warning.
+func (r *Repairer) record(ctx context.Context, cluster *logread.Cluster, plan *Plan, i *Item, records ledger.Span) {
+	if records.First > records.Last || plan.unrecorded {
+		return
+	}
+	err := r.Restorer.Record(ctx, cluster, i.open.Partition, ledger.Receipt{
+		StartOffset: i.StartOffset, Records: records, Marker: i.Action.marker(), LastWrite: i.lastWrite(),
+	})
+	if err != nil {
+		plan.unrecorded = true
+		r.warn(plan, fmt.Sprintf("The repair is not recorded in Kafka (%v). Its markers are valid, but a later check or a ticket can still doubt them.", err))
+	}
+}
+
+func (i *Item) lastWrite() proof.LastWrite {
+	if i.Restore != nil {
+		return i.Restore.LastWrite
+	}
+	return proof.LastWrite{ProducerID: i.ProducerID, ProducerEpoch: int16(i.ProducerEpoch), TimestampMs: i.open.Producer.LastTimestamp}
+}
+
+// warn adds a warning to a plan that is already printed.
+func (r *Repairer) warn(plan *Plan, text string) {
+	if !slices.Contains(plan.Warnings, text) {
+		plan.Warnings = append(plan.Warnings, text)
+		r.logf("WARNING: %s", text)
+	}
+}
