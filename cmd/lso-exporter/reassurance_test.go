@@ -191,6 +191,11 @@ func TestNoReassuringResultIsFalse(t *testing.T) {
 			inDirectory(t, func(t *testing.T) { h.run(t, 1+seed%2) })
 		})
 	}
+	for seed := range deletionsPerOutage * *outageSeeds {
+		t.Run(fmt.Sprint("deletions ", seed), func(t *testing.T) {
+			inDirectory(t, func(t *testing.T) { newDeletionHistory(t, seed).run() })
+		})
+	}
 }
 
 // limitScans lowers the exporter's read limit for a test.
