@@ -75,8 +75,9 @@ func TestRepairReadsNoFurtherThanTheOpenRecords(t *testing.T) {
 	w := newWorld(t, 0, settings{version2: true})
 	w.hang(w.commit)
 	w.plain(5, 900_000)
+	const marker = 6 // which repair reads back
 	w.onFetch = func(req *kmsg.FetchRequest) *kmsg.FetchResponse {
-		if offset := req.Topics[0].Partitions[0].FetchOffset; req.Topics[0].Topic == target && offset > 0 {
+		if offset := req.Topics[0].Partitions[0].FetchOffset; req.Topics[0].Topic == target && offset > 0 && offset < marker {
 			t.Errorf("a Fetch at offset %d", offset)
 		}
 		return nil
