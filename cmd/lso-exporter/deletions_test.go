@@ -15,8 +15,20 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 )
 
-// deletionsPerOutage is the number of these histories per outage history, which takes longer.
-const deletionsPerOutage = 3
+// deletionSeeds returns the first seeds, and some that reach rare states.
+func deletionSeeds() []int {
+	const perOutage = 3 // an outage history takes longer
+	seeds := []int{
+		24,  // the backup lacks the first record
+		110, // only deleted records lead to the other partition
+		225, // copies deliver only the retained records
+		474, // compaction leaves an empty batch
+	}
+	for seed := range perOutage * *outageSeeds {
+		seeds = append(seeds, seed)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(seeds)))
+}
 
 // deletionHistory is a hanging commit whose operator follows the printed advice to its end. Between any
 // two steps, Kafka can delete or compact records, and the producer can end the hang in one topic.

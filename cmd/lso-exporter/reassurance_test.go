@@ -191,7 +191,7 @@ func TestNoReassuringResultIsFalse(t *testing.T) {
 			inDirectory(t, func(t *testing.T) { h.run(t, 1+seed%2) })
 		})
 	}
-	for seed := range deletionsPerOutage * *outageSeeds {
+	for _, seed := range deletionSeeds() {
 		t.Run(fmt.Sprint("deletions ", seed), func(t *testing.T) {
 			inDirectory(t, func(t *testing.T) { newDeletionHistory(t, seed).run() })
 		})

@@ -114,16 +114,21 @@ func (p *Partition) backward(ctx context.Context, offset int64, budget *Budget, 
 }
 
 // DeletedFrom returns the first of the deleted offsets that directly precede an offset. If the
-// previous offset is retained, it returns the offset itself.
+// previous offset is retained, it returns the offset itself. Compaction can leave a batch without
+// records, which counts as deleted.
 func (p *Partition) DeletedFrom(ctx context.Context, offset int64) (int64, error) {
-	for _, err := range p.Batches(ctx, offset-1, offset, Unlimited()) {
-		return offset, err
+	for b, err := range p.Batches(ctx, offset-1, offset, Unlimited()) {
+		if err != nil || b.NumRecords > 0 {
+			return offset, err
+		}
 	}
 	for b, err := range p.HeadersBefore(ctx, offset, Unlimited()) {
 		if err != nil {
 			return offset, err
 		}
-		return b.LastOffset() + 1, nil
+		if b.NumRecords > 0 {
+			return b.LastOffset() + 1, nil
+		}
 	}
 	return 0, nil
 }
