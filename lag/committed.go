@@ -25,7 +25,7 @@ type commitTracker struct {
 	advanced          bool // the offset's last change was no rewind
 	works             bool // the offset was seen to move, or with nothing to read
 	oneLeft           bool // the group is stopped with exactly one record to read
-	oneLeftAgain      bool // oneLeft held before the last commit, and the group has not caught up since
+	oneLeftAgain      bool // oneLeft held before an earlier commit, and the group has not caught up since
 	stoppedWithMember bool // in the present wait, the partition was stopped while its topic had a member
 	arrivals          arrivals
 }
@@ -54,7 +54,7 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 	case m.read == nil:
 	case committed != m.committed:
 		m.beforeCommit = m.read
-		m.oneLeftAgain = m.oneLeft
+		m.oneLeftAgain = m.oneLeftAgain || m.oneLeft
 		m.oneLeft = false
 		m.works, m.cycled = true, true
 		m.advanced = committed > m.committed
