@@ -57,7 +57,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	v.Ephemeral = c.ephemeral
 	v.Duty, v.Appeared, v.QuietFor = c.duty(), m.firstSeen == appeared, m.quiet
 	if v.Duty == DutyReplaced {
-		v.Successor = m.successor
+		v.Successor = m.successor.name
 	}
 	v.Running = s.Ended.Sub(m.active) < max(late, runningAtLeast)
 	v.Abandoned = c.idle && !v.Duty.Awaited() && !c.declaredJob()
@@ -72,8 +72,8 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	if c.waits {
 		c.excuseTurns(v)
 		c.noteStopsWithMember(v)
-		c.noteStops(v)
 	}
+	c.noteStops(v)
 	v.CommitsNextOffset = m.nextOffset
 	m.duty = v.Duty
 	m.stopped = slices.ContainsFunc(v.Topics, func(t GroupTopicView) bool { return t.State == StateStopped })

@@ -30,7 +30,7 @@ type groupTracker struct {
 	// ephemeral is the result of Policy.Ephemeral with the settings of that generation.
 	ephemeral  bool
 	generation int
-	successor  string    // the group that has replaced this group, if any
+	successor  *newcomer // the group that has replaced this group, if any
 	stops      timeRange // the latest series of stops, from when the first commit was late
 
 	active       time.Time     // when the group last had a member or committed

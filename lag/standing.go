@@ -88,9 +88,9 @@ func (c *classifier) duty() Duty {
 		return DutyNone
 	case m.active.IsZero():
 		return m.withoutEvidence()
-	case m.successor != "" && waited < c.expectedFor:
+	case m.successor != nil && waited < c.expectedFor:
 		return DutyReplaced
-	case m.successor != "":
+	case m.successor != nil:
 		return DutyNone
 	case proven && waited < c.expectedFor:
 		return DutyExpected

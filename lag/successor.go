@@ -2,6 +2,7 @@ package lag
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -82,19 +83,37 @@ func (t *Tracker) findNewcomers(s *Sample) {
 func (c *classifier) findSuccessor() {
 	switch m, now := c.tracked, c.sample.Ended; {
 	case m.active.Equal(now):
-		m.successor = ""
-	case m.successor == "" && !c.pageIsDue():
+		m.successor = nil
+	case m.successor != nil:
+		c.reviewSuccessor()
+	case !c.pageIsDue():
 		m.successor = c.similarNewcomer(m.active.Add(handover))
-	case m.successor != "" && c.leftAfterBriefRun(c.tracker.groups[m.successor]):
-		m.successor = c.similarNewcomer(now) // a further release, or another pod of the same one
 	}
 }
 
-// similarNewcomer returns a group that can replace this group and had appeared by a time, or "".
-func (c *classifier) similarNewcomer(by time.Time) string {
+// reviewSuccessor gives up a successor that has left for good, and ran no longer than a test does.
+func (c *classifier) reviewSuccessor() {
+	m, successor := c.tracked, c.tracked.successor.tracked
+	// A complete sweep without the group shows that it was deleted. Any other gap shows nothing.
+	lastKnown := later(successor.read, c.tracker.complete)
+	away := lastKnown.Sub(later(successor.active, successor.emptied))
+	if away <= 0 || successor.active.Sub(successor.first) >= briefRun {
+		return
+	}
+	// A job's successor pauses as long as the job did.
+	restart := max(longestBackoff, c.overall.LateAfter+c.tracker.settings.Policy.GroupStopped.value)
+	if next := c.similarNewcomer(c.sample.Ended); next != nil {
+		m.successor = next // a further release, or another pod of the same one
+	} else if away >= restart {
+		m.successor = nil
+	}
+}
+
+// similarNewcomer returns a group that can replace this group and had appeared by a time, or nil.
+func (c *classifier) similarNewcomer(by time.Time) *newcomer {
 	m := c.tracked
 	if c.selfAssigned() || len(m.topics) == 0 {
-		return ""
+		return nil
 	}
 	from := later(m.first, m.active.Add(-handover))
 	var family string
@@ -107,10 +126,10 @@ func (c *classifier) similarNewcomer(by time.Time) string {
 			family = stem(c.group.Name) // only the new name needs a digit, as when billing becomes billing-v2
 		}
 		if n.family == family && n.tracked.commitsOnTopicsOf(m) {
-			return n.name
+			return new(n)
 		}
 	}
-	return ""
+	return nil
 }
 
 // commitsOnTopicsOf reports whether the group has committed offsets on every topic that another group read.
@@ -123,27 +142,21 @@ func (m *groupTracker) commitsOnTopicsOf(other *groupTracker) bool {
 	return true
 }
 
-// leftAfterBriefRun reports whether a successor has left for good, and ran no longer than a test does. It
-// gets as much time for a restart as this group would have had before its page.
-func (c *classifier) leftAfterBriefRun(successor *groupTracker) bool {
-	if successor == nil || successor.active.Sub(successor.first) >= briefRun {
-		return false // the state of a deleted group outlasts this decision
-	}
-	// A complete sweep without the group shows that it was deleted. Any other gap shows nothing.
-	lastKnown := later(successor.read, c.tracker.complete)
-	away := lastKnown.Sub(later(successor.active, successor.emptied))
-	return away >= c.overall.LateAfter+c.tracker.settings.Policy.GroupStopped.value
-}
-
 // pageIsDue reports whether the group has been stopped, at once or in a crash loop, for long enough to page.
 func (c *classifier) pageIsDue() bool {
 	stops := c.tracked.stops
 	return c.sample.Ended.Sub(stops.last) < betweenStops && stops.length() >= c.tracker.settings.Policy.GroupStopped.value
 }
 
-// noteStops extends the group's series of stops, or begins a new series.
+// noteStops extends the group's series of stops, begins a new series, or ends it once the group has caught up.
 func (c *classifier) noteStops(v *GroupView) {
 	stops, now := &c.tracked.stops, c.sample.Ended
+	if !c.waits {
+		if !slices.ContainsFunc(v.Topics, c.hasBacklog) {
+			*stops = timeRange{}
+		}
+		return
+	}
 	for t := range v.AllTopics {
 		for row := range t.AllPartitions {
 			lateFor := row.IdleFor() - t.Expectation.LateAfter
@@ -157,4 +170,13 @@ func (c *classifier) noteStops(v *GroupView) {
 			stops.last = now
 		}
 	}
+}
+
+// hasBacklog reports whether the group may have an old record to read on a topic, as a crash loop has.
+func (c *classifier) hasBacklog(t GroupTopicView) bool {
+	if t.Left {
+		return false
+	}
+	age, known := t.LSOLagFor.Get()
+	return !known || age >= c.tracker.settings.StillAfter
 }

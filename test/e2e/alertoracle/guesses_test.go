@@ -17,12 +17,15 @@ var guessStories = []*story{{
 		replaced("inspected", fault).consumer("inspected-debug1", w.lives(fault+2*minute, fault+3*minute))
 		deleted := replaced("cleaned", fault+8*minute).consumer("cleaned-debug1", w.lives(fault+9*minute, fault+10*minute))
 		w.once(fault+10*minute, deleted.delete)
-		replaced("restarts", fault).consumer("restarts-v2", w.unless(w.lives(fault, never), at(gone), fault+5*minute, fault+9*minute))
+		replaced("restarts", fault).consumer("restarts-v2", w.unless(w.lives(fault, never), at(gone), fault+5*minute, fault+13*minute))
+		recovered := w.busy("recovered", 1)
+		recovered.consumer("recovered", w.unless(w.lives(0, fault), at(gone), fault-4*minute, fault-2*minute))
+		recovered.consumer("recovered-v2", w.lives(fault+3*minute, never))
 		twice := replaced("twice", fault)
 		twice.consumer("twice-v2", w.lives(fault, fault+14*minute))
-		twice.consumer("twice-v3", w.lives(fault+14*minute, never))
+		twice.consumer("twice-v3", w.unless(w.lives(fault+14*minute, never), at(gone), fault+23*minute, never))
 	},
-	paged: dueBy{"paged": fault + 7*minute, "inspected": fault + 10*minute, "cleaned": fault + 17*minute},
+	paged: dueBy{"paged": fault + 7*minute, "inspected": fault + 14*minute, "cleaned": fault + 21*minute},
 	wanted: map[string]wanted{
 		"paged": stays(fault), "inspected": stays(fault), "cleaned": stays(fault + 8*minute), "restarts": onlyTicket(fault), "twice": onlyTicket(fault),
 	},
