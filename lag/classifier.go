@@ -171,6 +171,7 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	}
 	row.ReachesEnd = m.arrivals.reachesEnd
 	row.LostNoRecords = s.committed < s.logStart && s.lostNoRecords
+	row.LostRecord = s.lostRecord && !s.lostNoRecords
 	row.setBlocked(m, c.sample.Ended, p.StalledFor)
 	if m.end == 0 {
 		m.endAtCommit = s.lastStable
@@ -203,6 +204,8 @@ func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTr
 	s := inputsAt(m.committed, p)
 	s.still, s.waited = m.watched >= topic.Expectation.LateAfter, m.waited >= topic.Expectation.LateAfter
 	s.unattended = topic.Attendance == Unattended && m.watched >= c.tracker.settings.StillAfter
+	m.observeDeletion(&s, topic.Attendance)
+	s.lostRecord = m.lostRecord
 	waitsForKafka := m.paused && s.still
 	s.works, s.left = m.works && !waitsForKafka && m.unobserved == 0, topic.Left
 	s.idle, s.expected, s.empty = c.idle, c.result.Duty.Awaited(), c.group.Members == Known(0)

@@ -18,6 +18,7 @@ type commitTracker struct {
 	fetches      *fetched      // nil before the first Fetch
 	// end is the LSO of the previous sweep, and endAtCommit the LSO before the last commit.
 	end, endAtCommit  Offset
+	leftBehind        Offset // the LSO when a consumer was last seen or committed
 	partition         int32
 	unread            bool // the previous sweep saw something to commit
 	paused            bool // Kafka cannot serve the group here, or has only just recovered
@@ -27,6 +28,7 @@ type commitTracker struct {
 	oneLeft           bool // the group is stopped with exactly one record to read
 	oneLeftAgain      bool // oneLeft held before an earlier commit, and the group has not caught up since
 	stoppedWithMember bool // in the present wait, the partition was stopped while its topic had a member
+	lostRecord        bool // see GroupPartitionView.LostRecord
 	arrivals          arrivals
 }
 

@@ -25,6 +25,7 @@ type stateInputs struct {
 	recordImplied bool // no Fetch has read the lag, but markers cannot explain it
 	recordAhead   bool // some Fetch found a committed record after the position
 	lostNoRecords bool // no record lay between the committed offset and the log start
+	lostRecord    bool // there is evidence that one did
 }
 
 // inputsAt returns inputs with only the offsets set. The partition's offsets must be
@@ -60,7 +61,7 @@ func (s *stateInputs) lost() bool {
 	if s.still {
 		return true
 	}
-	return s.unattended && s.recordsDeleted()
+	return s.unattended && s.lostRecord
 }
 
 // recordSeen reports whether it is certain that the group has a record to read.

@@ -210,6 +210,8 @@ type GroupPartitionView struct {
 	ReadableExpires bool
 	// LostNoRecords means that the Lost offsets are known to have held no record.
 	LostNoRecords bool
+	// LostRecord means that there is evidence of a record among them. Without either, they may be markers.
+	LostRecord bool
 
 	// recordless means that only markers lie between the position and the HWM.
 	recordless bool

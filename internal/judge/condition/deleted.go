@@ -29,7 +29,7 @@ func (s *evaluation) reportDeletion(h *history.Subject) {
 		return
 	}
 	lost := rows(h.TopicView, h.RecordDeleted)
-	if !slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return history.DeletedAfter(row, s.policy.StillAfter) }) {
+	if !slices.ContainsFunc(lost, history.LostWaitingRecord) {
 		return
 	}
 	c := ofRows(h, lost)

@@ -36,20 +36,23 @@ func (s *Subject) RecordDeleted(row *lag.GroupPartitionView) bool {
 
 // recordDeletion applies a view. It must follow recordSkips.
 func (s *Subject) recordDeletion(view *lag.View) {
-	found, complete := NothingDeleted, true
+	found, mayHaveLost := NothingDeleted, false
 	for i := range s.TopicView.Partitions {
 		row := &s.TopicView.Partitions[i]
-		complete = complete && measured(row)
+		mayHaveLost = mayHaveLost || !measured(row)
 		if !measured(row) || !s.RecordDeleted(row) {
 			continue
 		}
-		found = max(found, DeletionSeen)
+		mayHaveLost = true
+		if row.LostRecord {
+			found = max(found, DeletionSeen)
+		}
 		if _, seenBefore := s.previous.offset(row.Partition); !seenBefore {
 			found = DeletedEarlier
 		}
 	}
 	switch {
-	case found == NothingDeleted && complete, found != NothingDeleted && s.deletesOnPurpose(view):
+	case !mayHaveLost, found != NothingDeleted && s.deletesOnPurpose(view):
 		s.Deletion = NothingDeleted
 	case s.Deletion == NothingDeleted:
 		s.Deletion, s.deletedAt = found, s.now

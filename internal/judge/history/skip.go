@@ -133,18 +133,23 @@ func (p *reader) observe(t *lag.GroupTopicView, row *lag.GroupPartitionView, now
 		p.empty = max(p.empty, lost)
 	}
 	switch {
-	case t.Attendance == lag.Unattended && DeletedAfter(row, BehindAfter):
+	case t.Attendance == lag.Unattended && LostWaitingRecord(row):
 		p.pace = absent
-	case stoppedOrBlocked, row.State == lag.StateLost && DeletedAfter(row, t.Expectation.LateAfter):
+	case stoppedOrBlocked, row.State == lag.StateLost && deletedAfter(row, t.Expectation.LateAfter):
 		p.pace = max(p.pace, stuck)
 	case value(Age(row)) >= ordinary:
 		p.pace = max(p.pace, trailing)
 	}
 }
 
-// DeletedAfter reports whether a row has deleted offsets, and their commit has been awaited for some time.
+// LostWaitingRecord reports whether Kafka has deleted a record that had waited for BehindAfter.
+func LostWaitingRecord(row *lag.GroupPartitionView) bool {
+	return row.LostRecord && deletedAfter(row, BehindAfter)
+}
+
+// deletedAfter reports whether a row has deleted offsets, and their commit has been awaited for some time.
 // Retention continues during an outage of Kafka, so that time counts here.
-func DeletedAfter(row *lag.GroupPartitionView, wait time.Duration) bool {
+func deletedAfter(row *lag.GroupPartitionView, wait time.Duration) bool {
 	switch lost := value(row.Lost); {
 	case lost == 0, row.LostNoRecords:
 		return false

@@ -29,6 +29,7 @@ func viewOf(sweep int, topic string, logs ...log) *lag.View {
 		g.Partitions = append(g.Partitions, lag.GroupPartitionView{
 			Partition: int32(i), Committed: lag.Known(l.committed), LSOLag: lag.Known(behind), HWMLag: lag.Known(behind), Lost: lag.Known(lag.Count(max(0, l.start-l.committed))),
 			LSOLagFor: lag.Known(time.Duration(behind) * time.Second), State: l.state, HasUnread: behind > 0, RecordSeen: l.record, WaitingFor: l.waited,
+			LostRecord: l.start > l.committed+1,
 		})
 	}
 	return &lag.View{

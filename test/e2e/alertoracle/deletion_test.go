@@ -69,6 +69,31 @@ var deletionStories = []*story{{
 		"declared-misses":  notifiedBy("RetentionImminent", 68*minute),
 	},
 }, {
+	name: "markers and records expire in each pause, and no Fetch tells them apart", length: 65 * minute, scrape: minute, cluster: promptCluster,
+	describeOnly: true, settings: []string{"SWEEP_INTERVAL=30s", "GROUPS_COMMIT_INTERVALS=.* 30m"},
+	setup: func(w *world) {
+		batches, p := w.topic("batches", partitions, "retention.ms", "900000"), w.initProducerFor("loader-0", minute)
+		var readable int64
+		w.each(func() {
+			if w.every(30 * minute) {
+				p.transact("batches")
+				readable = batches.end[0]
+				p.begin("batches")
+				p.write("batches")
+				p.end(false)
+			}
+		})
+		markers := batches.groupNamed("markers")
+		w.each(func() {
+			markers.attend(w.now%(30*minute) < 2*minute)
+			if w.now%(30*minute) == minute {
+				markers.seekAll(readable)
+			}
+		})
+		w.topic("rare", 1).fed(w.only(0, 35*minute, 36*minute)).emptiedAt(40*minute).listen("records", w.during(30*minute, 0, 2*minute, plenty))
+	},
+	paged: dueBy{"records": 46 * minute}, wanted: map[string]wanted{"markers": nothing},
+}, {
 	name: "a blocked reader commits its reset position", length: 40 * minute, scrape: minute, cluster: promptCluster,
 	setup: func(w *world) {
 		quotes, p := w.busy("quotes", 1), w.initProducerFor("pricer-0", hour)

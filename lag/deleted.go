@@ -1,0 +1,29 @@
+package lag
+
+// mostMarkers is how many offsets the markers after a partition's last record can take. Each producer
+// writes one, and a parallel job has a producer for each task.
+const mostMarkers = 100
+
+// observeDeletion sets lostRecord. It must precede the sweep's fetches, which begin at the new log start.
+//
+// Most clients commit their last record's offset plus one, and leave the markers and aborted records behind
+// it. Those can expire in every pause of a job, which is no loss.
+func (m *commitTracker) observeDeletion(s *stateInputs, attendance Attendance) {
+	if m.watched == 0 || attendance == Attended {
+		m.leftBehind = s.lastStable
+	}
+	if s.logStart <= s.committed {
+		m.lostRecord = false
+		return
+	}
+	f := m.fetched()
+	recordFound := f.committed > 0 && f.from >= s.committed
+	switch {
+	case recordFound && f.readableFrom < s.logStart:
+		m.lostRecord = true
+	case s.logStart > m.leftBehind: // these offsets arrived after the consumer had left
+		m.lostRecord = true
+	case s.logStart-s.committed > mostMarkers:
+		m.lostRecord = true
+	}
+}
