@@ -70,3 +70,20 @@ func (s *Subject) deletesOnPurpose(view *lag.View) bool {
 	}
 	return strings.HasPrefix(s.Topic, s.Group) && purgedTopic.MatchString(s.Topic)
 }
+
+const (
+	// purgeDelay is how soon after a commit a deletion up to that offset counts as the application's purge.
+	// Later, it is more likely the retention of an idle topic.
+	purgeDelay = time.Hour
+	// purgeMemory is how long an application counts as one that purges. It spans a daily purge. An operator's
+	// DeleteRecords can look the same, and must not excuse losses for good.
+	purgeMemory = 25 * time.Hour
+)
+
+// mayPurge reports whether the application may delete what it has committed.
+func (s *Subject) mayPurge(p *reader) bool {
+	if p.rate == 0 || s.GroupView.Ephemeral {
+		return true // no commit was seen, or the group is not worth the doubt
+	}
+	return s.purgedAt > 0 && (s.now-s.purgedAt).Duration() < purgeMemory
+}

@@ -55,6 +55,7 @@ type Subject struct {
 	readers  []reader // by partition number
 	stops    map[int32]Stops
 	previous previousView
+	purgedAt Seconds // when deletion last followed a commit closely; 0 for never
 }
 
 // Stops is the latest series of stops on a partition since the group last caught up there. A stop

@@ -1,7 +1,6 @@
 package history
 
 import (
-	"math"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
@@ -48,21 +47,17 @@ const (
 	// sampledSweeps is how many sweeps of reading one observed commit can hold, if the group commits more
 	// often than sweeps run.
 	sampledSweeps = 3
-	// purgeMemory is for how many observed commits an application counts as one that purges: about 40 minutes
-	// of work. An operator's DeleteRecords can look like a purge, and must not excuse losses for good.
-	purgeMemory = math.MaxUint8
 )
 
 // reader is how a group has been reading one partition, which tells a skip from an ordinary commit.
 // There is a reader for each committed offset of the cluster, so its size matters.
 type reader struct {
-	rate   float32 // the recent peak of its progress, in offsets per second
-	since  Seconds // the start of the next measurement of that rate
-	empty  uint32  // offsets after the committed offset that are known to hold no record
-	record bool    // a record was seen after the committed offset
-	pace   pace
-	// purges is above 0 if the application deletes what it has committed. It counts down with each other commit.
-	purges uint8
+	rate    float32 // the recent peak of its progress, in offsets per second
+	since   Seconds // the start of the next measurement of that rate
+	empty   uint32  // offsets after the committed offset that are known to hold no record
+	record  bool    // a record was seen after the committed offset
+	pace    pace
+	atStart bool // the committed offset was the log start offset
 }
 
 // pace is how a group was doing before deletion reached its committed offset.
@@ -87,7 +82,7 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 		if log == nil || !measured(row) {
 			continue
 		}
-		p := &s.readers[row.Partition]
+		p, atStart := &s.readers[row.Partition], row.Committed == log.LogStart
 		switch last, known := s.previous.offset(row.Partition); {
 		case !known:
 			*p = reader{since: now}
@@ -96,7 +91,10 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 			p.restart(now)
 		case value(row.Committed) < last.committed:
 			p.restart(now)
+		case atStart && !p.atStart && row.UnchangedFor < purgeDelay:
+			s.purgedAt = now
 		}
+		p.atStart = atStart
 		p.observe(s.TopicView, row, now, ordinary)
 	}
 	s.expected = s.TopicView.Expectation
@@ -116,7 +114,7 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 }
 
 // restart keeps only what outlasts a commit.
-func (p *reader) restart(now Seconds) { *p = reader{since: now, rate: p.rate, purges: p.purges} }
+func (p *reader) restart(now Seconds) { *p = reader{since: now, rate: p.rate} }
 
 // observe applies a row whose offsets are known. ordinary is the age that the group's rhythm explains.
 func (p *reader) observe(t *lag.GroupTopicView, row *lag.GroupPartitionView, now Seconds, ordinary time.Duration) {
@@ -192,7 +190,7 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last last
 			return skip(Deleted, from, committed)
 		}
 	case gap <= 0, gap == 1 && !p.record: // at most a transaction marker
-	case endsAtCommit && (p.mayPurge() || s.GroupView.Ephemeral): // a purge leaves the same offsets as a reset
+	case endsAtCommit && s.mayPurge(p): // a purge leaves the same offsets as a reset
 	case p.pace >= stuck, jumpedToEnd, float64(gap) > cadence.Tolerance*float64(ordinary):
 		skips = skip(Deleted, from, logStart)
 		if jumpedToEnd {
@@ -200,7 +198,9 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last last
 		}
 		return skips
 	}
-	p.notePurge(gap > 0)
+	if gap > 0 {
+		s.purgedAt = s.now
+	}
 	// A commit that deletion had passed can hide a small skip. Learning its speed would hide each larger one.
 	mayHideSkip := (wasOvertaken || isOvertaken) && p.pace != keepingUp
 	if p.rate == 0 || !mayHideSkip {
@@ -217,19 +217,6 @@ func (s *Subject) jumpedToEnd(row *lag.GroupPartitionView, jump, ordinary lag.Of
 	}
 	return jump > max(1, jumpFactor*ordinary) && float64(value(row.LSOLag)) <= atEndShare*float64(jump)
 }
-
-// notePurge applies a commit without a skip. purged means that some of its records are already deleted.
-func (p *reader) notePurge(purged bool) {
-	switch {
-	case purged:
-		p.purges = purgeMemory
-	case p.purges > 0:
-		p.purges--
-	}
-}
-
-// mayPurge reports whether the application was seen to delete what it has committed, or was not seen at all.
-func (p *reader) mayPurge() bool { return p.purges > 0 || p.rate == 0 }
 
 // mayBeFirstCycle reports whether a group whose usual wait is unknown may have read some deleted offsets,
 // and then made an ordinary commit.

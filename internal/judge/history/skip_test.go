@@ -80,6 +80,7 @@ func TestSkips(t *testing.T) {
 		"a rewind":                       {logs: slow(log{start: 5, committed: 5, end: 1000})},
 		"it deletes what it has read":    {logs: slow(purged, log{start: 500, committed: 500, end: 1000})},
 		"it recovers, and then purges":   {logs: slow(purged, log{start: 20, committed: 20, end: 1000, state: lag.StateStopped}, emptied)},
+		"it purges between commits":      {logs: slow(log{start: 10, committed: 10, end: 1000}, emptied)},
 		"a first commit may be a purge":  {logs: []log{stopped, emptied}},
 		"the topic is emptied":           {logs: slow(emptied), want: "deleted 10-1000"},
 		"blocked, and then at the log start": {want: "deleted 10-500",
