@@ -195,8 +195,14 @@ func (s *evaluation) missedRun(h *history.Subject, row *lag.GroupPartitionView, 
 	case t.Attendance == lag.Attended:
 		grace += s.policy.StoppedAlertsAfter // a running consumer may have read the records
 	}
+	overdue := waited - usual
+	if beyond, seen := h.BeyondLastPause().Get(); seen {
+		overdue = min(overdue, beyond) // a record that arrives unusually early waits longer for a punctual job
+	} else if s.kind.Critical {
+		return false // the wait rests on timestamps, which can be older than their records
+	}
 	isJob := usual > s.policy.StillAfter
-	return isJob && waited-usual >= max(grace, d.Left/safetyFactor)
+	return isJob && overdue >= max(grace, d.Left/safetyFactor)
 }
 
 // notable returns the partitions of a subject that fall behind or near a deadline.

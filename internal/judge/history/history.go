@@ -56,6 +56,8 @@ type Subject struct {
 	stops    map[int32]Stops
 	previous previousView
 	purgedAt Seconds // when deletion last followed a commit closely; 0 for never
+	// committedAt is when an offset last advanced, or 0. lastPause is the latest time between two runs.
+	committedAt, lastPause Seconds
 }
 
 // Stops is the latest series of stops on a partition since the group last caught up there. A stop
@@ -63,6 +65,25 @@ type Subject struct {
 type Stops struct {
 	// From is when the first stop began, and To when the last stop was last seen. To is 0 without a stop.
 	From, To Seconds
+}
+
+// noteCommit applies a view in which an offset has advanced.
+func (s *Subject) noteCommit() {
+	pause := s.now - s.committedAt
+	betweenRuns := pause.Duration() > s.expected.Usual/2 // the commits of one run are much closer
+	if betweenRuns && s.committedAt > 0 {
+		s.lastPause = pause
+	}
+	s.committedAt = s.now
+}
+
+// BeyondLastPause returns by how much the time since the last commit exceeds the previous pause between two
+// runs. It is unknown until a commit was seen.
+func (s *Subject) BeyondLastPause() (unknown lag.Optional[time.Duration]) {
+	if s.committedAt == 0 {
+		return unknown
+	}
+	return lag.Known((s.now - s.committedAt - s.lastPause).Duration())
 }
 
 // Topic returns a topic of a view, or nil.

@@ -88,6 +88,7 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 			*p = reader{since: now}
 		case value(row.Committed) > last.committed:
 			skips = append(skips, s.advance(view, row, last, value(log.LogStart))...)
+			s.noteCommit()
 			p.restart(now)
 		case value(row.Committed) < last.committed:
 			p.restart(now)

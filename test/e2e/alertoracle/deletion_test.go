@@ -54,6 +54,9 @@ var deletionStories = []*story{{
 		enough.listen("declared-punctual", job)
 		enough.listen("declared-misses", w.unless(job, at(gone), hour, never))
 
+		early := w.only(0, 12*minute, 42*minute, 64*minute)
+		w.topic("early-input", 1, "retention.ms", "2100000").fed(early).listen("early-input", job)
+
 		w.busy("queue", 1).listen("declared-purges", job).purges = true
 		w.busy("recovers-queue", 1).listen("recovers", w.unless(at(plenty), at(frozen), 40*minute, 44*minute)).purges = true
 		w.retained("samples", 20*minute).listen("test", w.lives(5*minute, 15*minute))
@@ -63,7 +66,7 @@ var deletionStories = []*story{{
 	},
 	says: map[string][]string{"learned": {"has lost records"}, "returns-soon": {"skipped"}, "lagging": {"skipped"}, "declared-misses": {"retention.ms"}},
 	wanted: map[string]wanted{
-		"declared-(exempt|punctual|purges)|flink|sink|recovers|test": noLoss,
+		"declared-(exempt|punctual|purges)|early-input|flink|sink|recovers|test": noLoss,
 
 		"declared-assigns": allOf(noPage, firesBetween(retentionTicket, 66*minute, 69*minute)),
 		"declared-misses":  notifiedBy("RetentionImminent", 68*minute),
