@@ -385,3 +385,15 @@ func TestPositionsAreNotRounded(t *testing.T) {
 		t.Errorf("the unit is %s", unit)
 	}
 }
+
+// A tooltip repeats the text of an empty graph beside each line that has a gap at that moment.
+func TestTextOfAnEmptyGraphFitsAGap(t *testing.T) {
+	for _, p := range panels(t, layouts()...) {
+		if p.Type != "timeseries" {
+			continue
+		}
+		if text := p.FieldConfig.Defaults.NoValue; text != nil && strings.Contains(*text, "time range") {
+			t.Errorf("%s says %q of a line that it draws", *p.Title, *text)
+		}
+	}
+}

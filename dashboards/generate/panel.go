@@ -122,10 +122,10 @@ func lines(title, page, description string, width uint32, unit string, targets .
 }
 
 // incidents returns a graph of how long each incident has lasted. Over a week, an incident can be
-// a single point.
+// a single point. A tooltip shows the text for no value beside the incidents of other times.
 func incidents(title, page, description string, target *prometheus.DataqueryBuilder) *timeseries.PanelBuilder {
 	return graph(title, page, description, halfWidth, unitSeconds, target).
-		ShowPoints(common.VisibilityModeAlways).PointSize(4).NoValue("None seen in this time range").
+		ShowPoints(common.VisibilityModeAlways).PointSize(4).NoValue("None seen").
 		Legend(below().Calcs([]string{"max"})) // the last value of an ended incident would look current
 }
 
