@@ -274,3 +274,51 @@ func TestAnAnswerOnDeletedRecordsDoesNotPassToTheNextTransaction(t *testing.T) {
 		s.mustShow("orders", 0)
 	})
 }
+
+func TestARepairIsNotCompleteWhileAnACLHidesAHang(t *testing.T) {
+	const offsets = "__consumer_offsets"
+	for name, c := range map[string]struct {
+		line string
+		hide func(*numbered)
+	}{
+		"no Read": {"repair --topic=orders", func(n *numbered) { n.denyRead(offsets) }},
+		"no Read, and no evidence": {"repair --range=orders:0:0 --commit", func(n *numbered) {
+			n.compactStateLog()
+			n.denyRead(offsets)
+		}},
+		"no Describe": {checkHang, func(n *numbered) {
+			_, err := n.admin.CreateACLs(n.t.Context(), kadm.NewACLs().Topics(offsets).
+				Operations(kadm.OpRead).Allow("User:other").ResourcePatternType(kadm.ACLPatternLiteral))
+			n.must(err)
+			time.Sleep(time.Second)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inDirectory(t, func(t *testing.T) {
+				n := newNumbered(t, 2, fragile, "orders")
+				n.process(n.producer, 1)
+				n.endOffline(n.producer, kgo.TryCommit)
+				c.hide(n)
+				n.mustLack(n.command(0, n.executing(c.line), "Wrote the COMMIT marker", "may also hang"), isComplete)
+			})
+		})
+	}
+}
+
+func TestTheAdviceOnDeletedRecordsSparesADeliveredPartition(t *testing.T) {
+	onOrders(t, func(s *site) {
+		s.create("output", fragile)
+		writer := s.writer("app")
+		s.leaveOpen(writer, kgo.TryCommit, record("output", 0, "lost"), keyed("a", "delivered"))
+		s.command(0, "repair --all --save --backup saved.jsonl")
+		s.abortByHand("output")
+		s.deleteBefore("output", 2)
+		s.transact(writer, kgo.TryCommit)
+		time.Sleep(time.Second)
+		s.purge()
+		s.command(1, repairAll, inDoubt, "--source-topic and --source-partition")
+		s.command(0, restoreAll+" --include deleted --source-topic=output --source-partition=0")
+		s.mustShow("output", 0, "lost")
+		s.mustShow("orders", 0)
+	})
+}

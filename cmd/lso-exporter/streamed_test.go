@@ -115,17 +115,19 @@ func TestAChangelogNeedsNoFile(t *testing.T) {
 	})
 }
 
-func TestAPurgedPartitionStopsNoOtherMarker(t *testing.T) {
-	onOrders(t, func(s *site) {
-		withoutScratch(s.t)
-		s.create("output", fragile)
-		writer := s.writer("app")
-		s.leaveOpen(writer, kgo.TryCommit, record("output", 0, "result"), keyed("a", "1"))
-		s.stdin = s.command(0, saveToStream)
-		s.transact(writer, kgo.TryCommit)
-		time.Sleep(time.Second)
-		s.purge()
-		s.command(0, applyFromStream, "Wrote the COMMIT marker")
-		s.mustShow("output", 0, "result")
-	})
+func TestAPurgedOrCompactedPartitionStopsNoOtherMarker(t *testing.T) {
+	for _, remove := range []func(*site){(*site).purge, (*site).compact} {
+		onOrders(t, func(s *site) {
+			withoutScratch(s.t)
+			s.create("output", fragile)
+			writer := s.writer("app")
+			s.leaveOpen(writer, kgo.TryCommit, record("output", 0, "result"), keyed("roll", "1"))
+			s.stdin = s.command(0, saveToStream)
+			s.transact(writer, kgo.TryCommit)
+			time.Sleep(time.Second)
+			remove(s)
+			s.mustLack(s.command(0, applyFromStream, "Wrote the COMMIT marker", "deleted the saved records of orders-0"), isComplete)
+			s.mustShow("output", 0, "result")
+		})
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -56,7 +57,7 @@ var questions = map[question]struct {
 	}},
 	whatTheGroupRead: {advice: []string{"Check whether their group has skipped or repeated input. To search without offset commits, select by --topic.", staysListed}},
 	whatWasExposed:   {advice: []string{"read_committed consumers receive them, and nothing can hide them again. Correct the effects of those that the application has aborted.", staysListed}},
-	whatWasDeleted:   {advice: []string{"Deliver them from a backup with restore --include deleted, or have the application produce them again."}},
+	whatWasDeleted:   {advice: []string{"Deliver them from a backup with " + restore.ForDeleted + ", or have the application produce them again."}},
 }
 
 // writeQuestions begins a plan with what the operator must decide.

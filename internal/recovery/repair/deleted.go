@@ -87,7 +87,7 @@ func (p *Plan) presumesCommitted(a *restore.AbortedTransaction) bool {
 	}
 	p.leftInDoubt = true
 	p.warn("Kafka has deleted the saved records of %s. Their producer's next transaction there committed, which delivered them unless they were aborted by hand or deleted before it. "+
-		"Only then run restore --include deleted, which would otherwise duplicate them.", a.TopicPartition())
+		"Only then run %s, which would otherwise duplicate them.", a.TopicPartition(), restore.ForDeleted)
 	return true
 }
 

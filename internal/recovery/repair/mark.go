@@ -9,6 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -33,7 +34,7 @@ func (r *Repairer) mark(ctx context.Context, cluster *logread.Cluster, plan *Pla
 		return nil
 	}
 	if max(saved.LogStartOffset, i.StartOffset) < records.First {
-		return fmt.Errorf("%s: deliver them from the backup with restore --include deleted", i.lossBefore(records.First))
+		return fmt.Errorf("%s: deliver them from the backup with %s", i.lossBefore(records.First), restore.ForDeleted)
 	}
 	r.warnOfLoss(plan, i, records.First)
 	return nil
@@ -46,7 +47,7 @@ func (i *Item) lossBefore(offset int64) string {
 // warnOfLoss names records that were already deleted when the backup was saved.
 func (r *Repairer) warnOfLoss(plan *Plan, i *Item, before int64) {
 	plan.leftInDoubt = true
-	r.warn(plan, i.lossBefore(before)+". If they were committed, run restore --include deleted with an earlier backup, or have the application produce them again.")
+	r.warn(plan, i.lossBefore(before)+". If they were committed, run "+restore.ForDeleted+" with an earlier backup, or have the application produce them again.")
 }
 
 // checkFirstMarker requires that no other marker has ended the records just before the item's own. The

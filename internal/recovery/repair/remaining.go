@@ -31,14 +31,22 @@ func (r *Repairer) FindRemaining(ctx context.Context, plan *Plan) error {
 	if !finished || len(plan.Remaining) > 0 {
 		return err
 	}
-	if err != nil && !errors.Is(err, logread.ErrNoAccess) { // findEnded fails if the transaction has such a partition
-		return err
-	}
-	if err := r.findEnded(ctx, cluster, plan); err != nil {
-		return err
-	}
-	plan.Complete = len(plan.elsewhere) == 0
+	err = cmp.Or(err, plan.checkOffsetsVisible(cluster), r.findEnded(ctx, cluster, plan))
+	plan.Complete = err == nil && len(plan.elsewhere) == 0
 	return err
+}
+
+// checkOffsetsVisible returns an error if a transaction has offset commits, and an ACL hides their topic.
+// No search for hangs includes that topic then.
+func (p *Plan) checkOffsetsVisible(cluster *logread.Cluster) error {
+	storesOffsets := func(tp logread.TopicPartition) bool { return tp.Topic == offsetsTopic }
+	for _, i := range p.Transactions {
+		if slices.ContainsFunc(i.trace.Partitions, storesOffsets) {
+			_, err := cluster.Partitions(offsetsTopic)
+			return err
+		}
+	}
+	return nil
 }
 
 // finished reports whether an execution has left nothing to do in its selection.
@@ -124,8 +132,7 @@ func (p *Plan) findHanging(ctx context.Context, cluster *logread.Cluster) error 
 			p.Remaining = append(p.Remaining, Remaining{o.Partition.Topic, o.Partition.Number, o.Producer.CurrentTxnStartOffset, o.Producer.ProducerID})
 		}
 	}
-	failed := slices.DeleteFunc(slices.Clone(survey.Unread), func(err error) bool { return errors.Is(err, logread.ErrNoAccess) })
-	return cmp.Or(append(failed, survey.Unread...)...)
+	return cmp.Or(survey.Unread...)
 }
 
 // RemainingText presents the result of FindRemaining.

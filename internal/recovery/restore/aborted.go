@@ -26,7 +26,7 @@ type AbortedTransaction struct {
 	Announced int64
 	// Gone reports that the log has none of the committed records.
 	Gone bool
-	// Inferred is the marker of the producer's next transaction, if Kafka has deleted the actual one.
+	// Inferred is the marker of the producer's next transaction, if Kafka has deleted the actual one or may have.
 	Inferred logread.Marker
 	// StartDeleted reports that the log lacks the first record.
 	StartDeleted bool
@@ -222,6 +222,9 @@ func (a *AbortedTransaction) applyBackup(c *Claim, saved *backup.Transaction, fr
 	labelled, last, err := outcomesIn(saved)
 	if a.StartDeleted && errors.Is(err, backup.ErrNeedsFile) {
 		a.Unjudged, a.Unreadable = saved.Outcome != lag.OutcomeAborted, err
+		if c.startRetained && c.marker == logread.Commit { // compaction deletes no record while it hangs
+			a.Inferred = c.marker
+		}
 		return nil
 	}
 	if err != nil {

@@ -63,8 +63,12 @@ func (r Reason) Settlement() Settlement {
 const (
 	IfRepaired = "if a repair of these records has completed, nothing more is needed"
 	IfLost     = "Otherwise check whether consumers received them, because a restore would then duplicate them. " +
-		"If they did not, run restore --include deleted with a backup that has them"
+		"If they did not, run " + ForDeleted + " with a backup that has them"
 )
+
+// ForDeleted is the command that delivers deleted records. Without the selection, it would duplicate those
+// of the backup's other partitions that consumers have read and purged.
+const ForDeleted = "restore --include deleted (select only their partition, with --source-topic and --source-partition)"
 
 // explanations are in the order of the output. A doubt is a case in which skipping the
 // record can be as wrong as restoring it, so the operator must decide.
