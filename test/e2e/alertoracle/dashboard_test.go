@@ -41,7 +41,7 @@ func TestDashboards(t *testing.T) {
 		"a group has only its own topics":      n.checkGroup,
 		"a topic has its mean share":           n.checkShare,
 	} {
-		for _, cluster := range []string{"default", "compact", "topics", "replicas", "sidecars"} {
+		for _, cluster := range []string{"default", "compact", "topics", "shards", "replicas", "sidecars"} {
 			t.Run(name+"/"+cluster, func(t *testing.T) { check(t, cluster) })
 		}
 	}

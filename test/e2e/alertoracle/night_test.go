@@ -93,6 +93,10 @@ func nightWatchers() []*watcher {
 		{cluster: "topics", settings: "GRANULARITY=topic"},
 		{cluster: "unidentified", settings: "COLLECTORS_TRANSACTIONS=false TOPICS_INCLUDE=orders", until: incidentUntil},
 
+		{cluster: "shards", instance: "0", settings: "GRANULARITY=compact SHARD_COUNT=3 SHARD_INDEX=0"},
+		{cluster: "shards", instance: "1", settings: "GRANULARITY=compact SHARD_COUNT=3 SHARD_INDEX=1"},
+		{cluster: "shards", instance: "2", settings: "GRANULARITY=compact SHARD_COUNT=3 SHARD_INDEX=2"},
+
 		{cluster: "replicas", instance: "steady"},
 		{cluster: "replicas", instance: "brief", from: podsReplaced, until: incidentUntil},
 
