@@ -115,40 +115,62 @@ func (t *Tracker) waitIfBusy(s *Sample, name string, m *groupTracker) {
 	coordinator := s.coordinatorOf(outage.OffsetsTopic, name)
 	since, hidden := t.hiddenSince(coordinator)
 	missing := m.read.Before(s.Ended)
-	deleted := missing && (!hidden || since.Sub(m.read) > failover)
-	if deleted || (!m.duty.Awaited() && m.duty != DutyUnknown) {
-		return
+	vanishedWithOutage := hidden && since.Sub(m.read) <= failover
+	if missing && !vanishedWithOutage {
+		return // the group was deleted
 	}
-	// A suspicion counts only where it also keeps waitIfLate from seeing the group's records.
-	unjudged := (missing || t.outages.Outdated()) && s.Ended.Sub(m.committedAfter) >= t.settings.StillAfter
-	// A group behind a silent coordinator is not seen to stop, so the writes must be. A sidecar that cannot
-	// read its group sees neither, and has the alerts of a blind exporter.
-	if missing && t.outages.Outdated() && (t.outages.AcceptsWrites() || len(s.Topics) == 0) {
-		unjudged = false
+	if !m.duty.Awaited() && m.duty != DutyUnknown {
+		return // the group is not meant to run
 	}
+	suspicionCounts := t.stopIsHidden(s, m)
+	nothingServesIt := t.outages.Unreachable() && m.duty.Awaited()
 	for _, topic := range m.topics {
 		for i := 0; i < len(topic.partitions) && !topic.readership.left(); i++ {
 			commit := &topic.partitions[i]
-			if t.outages.Unreachable() && m.duty.Awaited() && commit.busyAt(since) {
+			if nothingServesIt && commit.busyAt(since) {
 				t.outages.Wait(outage.Group(name))
 			}
 			causes := t.outages.Causes(coordinator, outage.Key{Topic: topic.topic, Partition: commit.partition})
 			causes = slices.DeleteFunc(causes, func(cause *outage.Impairment) bool {
-				served := cause.Availability != outage.NoLeader && t.outages.Serves(outage.Need{Impairment: cause}, commit.committedAfter())
-				return served || (!cause.Availability.Proven() && !unjudged)
+				if !cause.Availability.Proven() && !suspicionCounts {
+					return true
+				}
+				return cause.Availability != outage.NoLeader && t.outages.Serves(outage.Need{Impairment: cause}, commit.committedAfter())
 			})
 			t.waitOnPartition(name, m, topic, commit, causes)
 		}
 	}
 }
 
+// stopIsHidden reports whether a group may have stopped where waitIfLate cannot see its records. Only
+// such a group waits for a fault that is merely suspected.
+func (t *Tracker) stopIsHidden(s *Sample, m *groupTracker) bool {
+	if s.Ended.Sub(m.committedAfter) < t.settings.StillAfter {
+		return false // it has just committed
+	}
+	missing, brokerIsSilent := m.read.Before(s.Ended), t.outages.Outdated()
+	if missing && brokerIsSilent {
+		// A group behind a silent coordinator is not seen to stop, so the writes must be. A sidecar that cannot
+		// read its group has no topics. It sees neither, and has the alerts of a blind exporter.
+		return len(s.Topics) > 0 && !t.outages.AcceptsWrites()
+	}
+	return missing || brokerIsSilent
+}
+
 // waitOnPartition lets a group wait for the causes on one partition, if it was busy there.
 func (t *Tracker) waitOnPartition(name string, m *groupTracker, topic *topicCommitsTracker, commit *commitTracker, causes []*outage.Impairment) {
 	busy := slices.ContainsFunc(causes, func(cause *outage.Impairment) bool {
+		if commit.busyAt(cause.Since) {
+			return true
+		}
+		if !cause.Inherited || !cause.Availability.Proven() {
+			return false
+		}
 		// The tracker has not seen the time before an inherited fault. A group that runs may be idle, but a
 		// needless page is better than none.
-		runs := !m.joined.IsZero() || (cause.Availability == outage.NoLeader && topic.moved)
-		return commit.busyAt(cause.Since) || (cause.Inherited && cause.Availability.Proven() && runs)
+		hasMembers := !m.joined.IsZero()
+		readsOtherPartitions := cause.Availability == outage.NoLeader && topic.moved
+		return hasMembers || readsOtherPartitions
 	})
 	if busy && m.duty.Awaited() {
 		t.outages.Wait(outage.Group(name), causes...)
@@ -162,7 +184,9 @@ func (t *Tracker) waitOnPartition(name string, m *groupTracker, topic *topicComm
 // busyAt reports whether the group was seen to commit shortly before a time or later, or has more than a
 // marker to read.
 func (m *commitTracker) busyAt(at time.Time) bool {
-	return at.Sub(m.committedAfter()) < idleInput || (m.unread && m.end-m.committed > 1)
+	committedRecently := at.Sub(m.committedAfter()) < idleInput
+	moreThanMarker := m.unread && m.end-m.committed > 1
+	return committedRecently || moreThanMarker
 }
 
 // committedAfter returns a time just before the last observed commit, or the zero time.
@@ -178,8 +202,11 @@ func (m *commitTracker) committedAfter() time.Time {
 func (t *Tracker) waitIfLate(g *GroupView, m *groupTracker) {
 	for topic := range g.AllTopics {
 		for row := range topic.AllPartitions {
-			hasRecords := row.HasUnread && (row.RecordSeen || row.LSOLag.value > 1)
-			if topic.Left || !hasRecords || row.UnchangedFor < topic.Expectation.LateAfter {
+			if topic.Left || !row.HasUnread {
+				continue
+			}
+			mayBeMarker := row.LSOLag.value <= 1 && !row.RecordSeen
+			if mayBeMarker || row.UnchangedFor < topic.Expectation.LateAfter {
 				continue
 			}
 			input := t.outages.Causes(outage.Key{Topic: topic.Topic, Partition: row.Partition})
@@ -211,7 +238,13 @@ func (t *Tracker) findUnseenGroups(view *View) {
 		return
 	}
 	foundWithin := 2 * t.settings.StillAfter // the wait, and as much again for a Fetch
-	unjudged := func(c commitTracker) bool { return !c.works && (c.paused || c.excused > 0) && c.waited < foundWithin }
+	unjudged := func(c commitTracker) bool {
+		if c.works {
+			return false
+		}
+		clockWasStopped := c.paused || c.excused > 0
+		return clockWasStopped && c.waited < foundWithin
+	}
 	for i := range view.Groups {
 		g := &view.Groups[i]
 		for j := range g.Topics {

@@ -209,7 +209,10 @@ func neededFor(partition outage.Key) outage.Key {
 }
 
 func (w *writer) setDeadline(id string, deadline time.Time, timeout time.Duration) {
-	if _, inTime := cadence.AtRisk(timeout, 0); inTime && timeout != twoPhaseTimeout && !deadline.IsZero() {
+	if deadline.IsZero() || timeout == twoPhaseTimeout {
+		return // no timeout is known to end the transaction
+	}
+	if _, timeToAct := cadence.AtRisk(timeout, 0); timeToAct {
 		w.deadlines[id] = deadline
 	}
 }
@@ -235,7 +238,8 @@ func (t *Tracker) findWaitingProducers(view *View) {
 	}
 	for application, w := range t.writers {
 		for _, n := range w.needs {
-			if n.Certain() || (w.failed && slices.Contains(w.causes, n.Impairment)) {
+			failedOnIt := w.failed && slices.Contains(w.causes, n.Impairment)
+			if n.Certain() || failedOnIt {
 				t.outages.Wait(outage.Application(application), n.Impairment)
 			}
 		}
@@ -248,12 +252,17 @@ func (t *Tracker) findWaitingProducers(view *View) {
 
 // observeStalledProducer applies the transaction that holds a partition, if any.
 func (t *Tracker) observeStalledProducer(topic string, p *PartitionView) {
-	if p.StalledFor == 0 || (p.Blocker != nil && p.Blocker.Verdict.NeedsRepair()) {
+	if p.StalledFor == 0 {
+		return
+	}
+	if p.Blocker != nil && p.Blocker.Verdict.NeedsRepair() {
 		return // no broker's return ends a hang
 	}
 	producer := p.producer(topic)
 	if w := t.writers[p.HolderName()]; w != nil && producer == outage.Application(p.HolderName()) {
-		w.failed = w.failed || (len(w.causes) > 0 && p.Held(unusualAge))
+		if len(w.causes) > 0 && p.Held(unusualAge) {
+			w.failed = true
+		}
 		return
 	}
 	var needs []outage.Need

@@ -50,8 +50,12 @@ func extends(name, stem string) bool {
 
 // beginsWord reports whether a word ends between two characters, as in billing-0, billing0 and billingSink.
 func beginsWord(last, next rune) bool {
-	return isSeparator(last) || isSeparator(next) || unicode.IsDigit(last) != unicode.IsDigit(next) ||
-		(unicode.IsLower(last) && unicode.IsUpper(next))
+	if isSeparator(last) || isSeparator(next) {
+		return true
+	}
+	edgeOfNumber := unicode.IsDigit(last) != unicode.IsDigit(next)
+	camelCase := unicode.IsLower(last) && unicode.IsUpper(next)
+	return edgeOfNumber || camelCase
 }
 
 func isSeparator(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }

@@ -164,8 +164,9 @@ func (c *cluster) next(r *Reading, onset Impairment) cluster {
 	}
 	slices.Sort(next.missing)
 	slices.Sort(next.lagging)
+	coordinatorsAtRisk := len(next.missing) > tolerated || next.outdated
 	for _, topic := range []string{OffsetsTopic, TransactionTopic} {
-		if r.Coordinators[topic] == 0 && (len(next.missing) > tolerated || next.outdated) {
+		if hidden := r.Coordinators[topic] == 0; hidden && coordinatorsAtRisk {
 			add(Replication{Key: Key{topic, AnyPartition}}, Unknown)
 		}
 	}

@@ -33,7 +33,10 @@ const (
 
 // Affects reports whether a fault, which may be nil, has at least an extent.
 func (f *Fault) Affects(e Extent) bool {
-	return f != nil && (e == SomePartitions || slices.ContainsFunc(f.Partitions, (*Impairment).OfCoordinator))
+	if f == nil {
+		return false
+	}
+	return e == SomePartitions || slices.ContainsFunc(f.Partitions, (*Impairment).OfCoordinator)
 }
 
 // Proven reports whether a fault, which may be nil, has a partition that Kafka certainly does not serve.
@@ -83,7 +86,10 @@ func (t *Tracker) Wait(s Subject, causes ...*Impairment) {
 
 // Presume records that a subject may have waited for a partition since before the tracker's start.
 func (t *Tracker) Presume(s Subject, cause *Impairment) {
-	if cause.Inherited && (cause.Availability.Proven() || t.outdated) {
+	if !cause.Inherited {
+		return
+	}
+	if cause.Availability.Proven() || t.outdated {
 		t.presumed = t.presumed.with(s, t.now, []*Impairment{cause})
 	}
 }
@@ -102,9 +108,17 @@ func (t *Tracker) expire(all waits) {
 // AddDeadline records, for this sweep, when a transaction of a waiting application times out.
 func (t *Tracker) AddDeadline(application string, deadline time.Time) {
 	w := t.waits[Application(application)]
-	if w != nil && deadline.After(t.now) && (w.deadline.IsZero() || deadline.Before(w.deadline)) {
+	if w != nil && deadline.After(t.now) && sooner(deadline, w.deadline) {
 		w.deadline = deadline
 	}
+}
+
+// sooner compares two deadlines. The zero time is a deadline that never comes.
+func sooner(deadline, other time.Time) bool {
+	if deadline.IsZero() {
+		return false
+	}
+	return other.IsZero() || deadline.Before(other)
 }
 
 // fault sums up the waits.
@@ -128,7 +142,7 @@ func (t *Tracker) fault(all waits) *Fault {
 	slices.Sort(f.Applications)
 	for _, name := range f.Applications {
 		deadline := all[Application(name)].deadline
-		if !deadline.IsZero() && (f.Deadline.IsZero() || deadline.Before(f.Deadline)) {
+		if sooner(deadline, f.Deadline) {
 			f.Deadline, f.DeadlineOf = deadline, name
 		}
 	}

@@ -29,7 +29,11 @@ func (i *Impairment) CommittedSince(after time.Time) bool { return after.Sub(i.S
 // a need. If the need is only guessed or suspected, one commit during the fault refutes it. If it is
 // certain, the client must keep committing.
 func (s *Set) Serves(n Need, committedAfter time.Time) bool {
-	return n.CommittedSince(committedAfter) && (!n.Certain() || s.now.Sub(committedAfter) < commitsContinue)
+	if !n.CommittedSince(committedAfter) {
+		return false
+	}
+	keepsCommitting := s.now.Sub(committedAfter) < commitsContinue
+	return keepsCommitting || !n.Certain()
 }
 
 // Depend applies a subject's needs to its clock, and returns the impairments that keep it from working.
@@ -40,10 +44,11 @@ func (t *Tracker) Depend(s Subject, needs []Need, committedAfter time.Time) (cau
 			causes = append(causes, n.Impairment)
 		}
 	}
+	commitsDespiteFault := len(needs) > 0 && len(causes) == 0
 	switch c := t.Clock(s); {
 	case slices.ContainsFunc(causes, t.Excuses):
 		t.Stop(s)
-	case len(needs) > 0 && len(causes) == 0 && c.Paused() && !t.Clock(Everybody).Paused():
+	case commitsDespiteFault && c.Paused() && !t.Clock(Everybody).Paused():
 		c.latest.end = t.now // a client that commits needs no time to recover
 		t.clocks[s] = c
 	}

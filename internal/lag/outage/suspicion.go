@@ -59,7 +59,11 @@ func (s *Set) AcceptsWrites() bool { return s.now.Sub(s.suspicion.written) < com
 // Causes returns the impairments of some partitions, without refuted suspicions.
 func (s *Set) Causes(keys ...Key) (causes []*Impairment) {
 	for _, key := range keys {
-		if i := s.Impairment(key); i != nil && (i.Availability.Proven() || s.Suspected()) {
+		i := s.Impairment(key)
+		if i == nil {
+			continue
+		}
+		if i.Availability.Proven() || s.Suspected() {
 			causes = append(causes, i)
 		}
 	}
@@ -68,7 +72,11 @@ func (s *Set) Causes(keys ...Key) (causes []*Impairment) {
 
 // Excuses reports whether an impairment stops the clocks of the clients that depend on it.
 func (s *Set) Excuses(i *Impairment) bool {
-	return i.Availability.Proven() || (s.Suspected() && !s.AcceptsWrites() && s.now.Sub(s.suspicion.since) < benefitOfDoubt)
+	if i.Availability.Proven() {
+		return true
+	}
+	faultIsLikely := s.Suspected() && !s.AcceptsWrites()
+	return faultIsLikely && s.now.Sub(s.suspicion.since) < benefitOfDoubt
 }
 
 // Committed records that a coordinator has accepted a commit after some time.
@@ -88,7 +96,8 @@ func (t *Tracker) Committed(coordinator Key, after time.Time) {
 
 // Written records that the high watermark of a partition has advanced after some time.
 func (t *Tracker) Written(partition Key, after time.Time) {
-	if t.outdated && t.suspects(partition) && !after.Before(t.suspicion.since) {
+	behindSilentBroker := t.outdated && t.suspects(partition)
+	if behindSilentBroker && !after.Before(t.suspicion.since) {
 		t.suspicion.written = after
 	}
 }

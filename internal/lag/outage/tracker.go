@@ -160,7 +160,8 @@ func (t *Tracker) Stop(s Subject) {
 func (t *Tracker) End() Set {
 	t.Fault = t.fault(t.waits)
 	t.Presumed = t.fault(t.presumed)
-	if !t.Unreachable() && !t.Fault.Affects(Coordinators) && !t.Presumed.Affects(Coordinators) {
+	coordinatorAwaited := t.Fault.Affects(Coordinators) || t.Presumed.Affects(Coordinators)
+	if !t.Unreachable() && !coordinatorAwaited {
 		t.SeenWorking = true
 	}
 	if t.Fault != nil {
