@@ -66,10 +66,11 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	if !p.LastStable.known {
 		return
 	}
-	if h := m.holder; h != nil && h.open && p.StalledFor == 0 && p.LastStable.value != h.lso {
+	if h := m.holder; h != nil && h.open && p.releasedFrom(h.lso) {
 		h.open = false
 		interrupted := t.outages.Clock(outage.Application(h.name())).PausedWithin(m.readAt.Sub(h.seen)+h.age) > 0
-		if a := t.applications[h.name()]; a != nil && m.readAt.Before(h.deadline) && !interrupted {
+		endedNormally := m.readAt.Before(h.deadline) && !interrupted
+		if a := t.applications[h.name()]; a != nil && endedNormally {
 			a.end(h)
 		}
 	}
@@ -94,7 +95,8 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	}
 	p.UsualTransaction = positive(cmp.Or(declared, learned))
 	p.DurationDeclared = declared > 0
-	p.Tentative = declared == 0 && a.habit.Count == 1 && learned > 0
+	learnedFromOne := learned > 0 && a.habit.Count == 1
+	p.Tentative = learnedFromOne && !p.DurationDeclared
 	p.ApplicationLearned = a.habit.Count > 1 || a.fast >= clearlyFast
 }
 

@@ -76,8 +76,11 @@ type AuditedPartition struct {
 // Fragile reports whether one broker failure can lose a partition's whole ISR: the
 // partition has one replica, or min.insync.replicas is 1.
 func (t *AuditedTopic) Fragile(p *AuditedPartition) (fragile, known bool) {
+	if p.Replicas == 1 {
+		return true, true
+	}
 	minInSync, known := t.MinInSync.Get()
-	return p.Replicas == 1 || (known && minInSync <= 1), known || p.Replicas == 1
+	return known && minInSync <= 1, known
 }
 
 // Gap is the reason why an audit could not read a value.

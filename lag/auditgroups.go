@@ -27,7 +27,9 @@ func (a *Audit) WithGroups(view *View) *Audit {
 func undeclaredReadUncommitted(view *View, sight Sight) Check {
 	c := Check{Name: UndeclaredReadUncommitted}
 	covered := view.Coverage
-	if sight.AllGroups == Known(false) || covered.Shard != "" || slices.Contains(covered.Disabled, "groups") || slices.Contains(covered.Disabled, "offsets") {
+	seesOnlySome := sight.AllGroups == Known(false) || covered.Shard != ""
+	readsNone := slices.Contains(covered.Disabled, "groups") || slices.Contains(covered.Disabled, "offsets")
+	if seesOnlySome || readsNone {
 		c.addUnchecked(1, GapGroupsNotRead)
 	}
 	for i := range view.Groups {

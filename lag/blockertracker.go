@@ -34,13 +34,17 @@ type blockerTracker struct {
 
 // classifyBlocker sets the view's Blocker.
 func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
-	switch {
-	case !v.LastStable.known:
+	if !v.LastStable.known {
 		return // not read: keep the state
-	case !v.Below || (v.StalledFor == 0 && m.blocker != nil && m.blocker.lso != v.LastStable.value):
+	}
+	if !v.Below {
+		m.blocker = nil
+		return
+	}
+	if m.blocker != nil && v.releasedFrom(m.blocker.lso) {
 		m.blocker = nil // the transaction ended
 	}
-	if !v.Below || e.partition.Lookup == nil {
+	if e.partition.Lookup == nil {
 		return
 	}
 	e.lso, e.logStart, e.at = v.LastStable.value, v.LogStart, e.partition.LastStable.Within.Answered
@@ -52,6 +56,12 @@ func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
 	b := m.trackBlocker(f, e)
 	b.recordStart(f, e)
 	v.Blocker = b.conclude(f, e, v.StalledFor)
+}
+
+// releasedFrom reports whether the transaction that held the LSO at an offset has ended. A move of the LSO
+// alone does not show that, because retention can move it while the stall continues.
+func (p *PartitionView) releasedFrom(lso Offset) bool {
+	return p.LastStable.value != lso && p.StalledFor == 0
 }
 
 // trackBlocker applies a finding and returns the state of its transaction. The state is
@@ -87,9 +97,15 @@ func (m *partitionTracker) trackBlocker(f finding, e evidence) *blockerTracker {
 	return b
 }
 
+// identified reports whether some sweep has found the blocker's producer. b may be nil.
+func (b *blockerTracker) identified() bool { return b != nil && b.producer >= 0 }
+
+// seemsToHang reports whether the verdict Hanging is proven or awaits its second sweep.
+func (b *blockerTracker) seemsToHang() bool { return b.proven == Hanging || b.suspected == Hanging }
+
 // isOf reports whether b tracks the producer's open transaction.
 func (b *blockerTracker) isOf(p Producer) bool {
-	return p.Start.known && b.producer == p.ID && b.start == p.Start.value
+	return p.ID == b.producer && p.Start == Known(b.start)
 }
 
 // recordStart records the start time of the finding's transaction.
@@ -143,8 +159,10 @@ func (b *blockerTracker) updateProof(f finding, e evidence) {
 // completes reports whether a finding is the second half of a new proof.
 func (b *blockerTracker) completes(f finding, e evidence) bool {
 	switch {
-	case f.suspect == "" || b.suspected != f.suspect || b.suspectedIn+1 != e.sweep || b.proven == f.suspect:
-		return false
+	case f.suspect == "" || f.suspect == b.proven:
+		return false // there is nothing new to prove
+	case b.suspected != f.suspect || b.suspectedIn+1 != e.sweep:
+		return false // the previous sweep did not find the same
 	case f.suspect == Ownerless:
 		return b.proven == "" && slices.Equal(b.suspectedTerms, e.transactions.Terms)
 	}
@@ -173,11 +191,8 @@ func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) 
 	if v.Verdict == Unknown && b.proven != "" {
 		v.Verdict, v.Reason = b.proven, ReasonNone
 	}
-	switch {
-	case f.producer != nil:
-		v.Producer = Known(*f.producer)
-	case f.verdict == Unknown && b.producer >= 0:
-		v.Producer = Known(b.last)
+	if producer := b.producerOf(f); producer != nil {
+		v.Producer = Known(*producer)
 	}
 	switch {
 	case f.transaction != nil:
@@ -193,7 +208,7 @@ func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) 
 		v.OpenStarts = l.openStarts()
 		v.OpenTransactions = Known(Count(len(v.OpenStarts)))
 	}
-	if t := f.transaction; f.startValid && t.State == Ongoing && t.Start.known && t.Timeout != twoPhaseTimeout {
+	if t := f.transaction; f.startValid && t.hasDeadline() {
 		start, _ := b.startedBy()
 		deadline := start.Add(t.Timeout)
 		v.Deadline, v.Timeout = Known(deadline), positive(t.Timeout)
@@ -208,6 +223,17 @@ func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) 
 	return v
 }
 
+// producerOf returns the producer of a finding, or nil. A failed lookup keeps the producer of an earlier sweep.
+func (b *blockerTracker) producerOf(f finding) *Producer {
+	if f.producer != nil {
+		return f.producer
+	}
+	if f.verdict == Unknown && b.identified() {
+		return &b.last
+	}
+	return nil
+}
+
 // age returns the transaction's age from the best available source. It ignores the coordinator's start
 // time if that belongs to another transaction: a completed transaction, or an ongoing transaction that
 // does not list this partition or has a later epoch.
@@ -216,11 +242,7 @@ func (b *blockerTracker) age(f finding, e evidence) (time.Duration, AgeSource) {
 		start, source := b.startedBy()
 		return e.at.Sub(start), source
 	}
-	producer := f.producer
-	if producer == nil && f.verdict == Unknown && b.producer >= 0 {
-		producer = &b.last
-	}
-	if producer != nil && producer.Start.known && !producer.LastTimestamp.IsZero() {
+	if producer := b.producerOf(f); producer != nil && producer.Start.known && !producer.LastTimestamp.IsZero() {
 		if age := e.at.Sub(producer.LastTimestamp); age > 0 && age < plausibleAge {
 			return age, AgeByProducer
 		}

@@ -94,9 +94,7 @@ func (c *classifier) classifyTopic(v *GroupTopicView) {
 	at := c.sample.Ended
 	for i := range v.Partitions {
 		row := &v.Partitions[i]
-		p := topic.partition(row.Partition)
-		if committed, ok := row.Committed.Get(); ok && p != nil && p.LastStable.known &&
-			committed > p.LastStable.value && committed <= p.HighWatermark.value {
+		if topic.partition(row.Partition).beyondLastStable(row.Committed) {
 			tracked.uncommitted = at
 		}
 	}
@@ -104,7 +102,7 @@ func (c *classifier) classifyTopic(v *GroupTopicView) {
 	for i := range v.Partitions {
 		row := &v.Partitions[i]
 		row.Paused = c.paused(v.Topic, row.Partition)
-		if p := topic.partition(row.Partition); p != nil && row.Committed.known && p.LogStart.known && p.LastStable.known {
+		if p := topic.partition(row.Partition); row.Committed.known && p.readableRangeKnown() {
 			c.classifyRow(v, row, p, tracked.commit(row.Partition))
 		}
 	}
@@ -184,8 +182,11 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 // group run, the age of its next record shows when the group last ran.
 func (c *classifier) applyDeclaration(row *GroupPartitionView, s *stateInputs, age time.Duration) {
 	s.works = s.works || age < c.overall.LateAfter // no commit was seen yet, but no commit is due
-	if !c.tracked.active.IsZero() || c.ephemeral || row.WaitingFor < c.tracker.settings.StillAfter {
+	if seenRunning := !c.tracked.active.IsZero(); seenRunning || c.ephemeral {
 		return
+	}
+	if row.WaitingFor < c.tracker.settings.StillAfter {
+		return // a running group may not have had the time to commit
 	}
 	if c.declaredJob() { // the job's period may be longer than this process has run
 		row.WaitingFor = max(age, row.WaitingFor)
@@ -207,7 +208,9 @@ func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTr
 	m.observeDeletion(&s, topic.Attendance)
 	s.lostRecord = m.lostRecord
 	waitsForKafka := m.paused && s.still
-	s.works, s.left = m.works && !waitsForKafka && m.unobserved == 0, topic.Left
+	seenWorking := m.works && m.unobserved == 0
+	s.works = seenWorking && !waitsForKafka
+	s.left = topic.Left
 	s.idle, s.expected, s.empty = c.idle, c.result.Duty.Awaited(), c.group.Members == Known(0)
 	s.selfAssigned = c.selfAssigned()
 	s.stalled, s.readUncommitted = p.Held(c.tracker.settings.Policy.HeldAfter), readUncommitted

@@ -41,6 +41,9 @@ type fetched struct {
 	readableFrom Offset
 }
 
+// dependsOnPosition reports whether something was found that holds only until the next commit.
+func (f *fetched) dependsOnPosition() bool { return f.emptyUntil != 0 || f.readableFrom != 0 }
+
 // fetched returns a copy of what fetches have found.
 func (m *commitTracker) fetched() fetched {
 	if m.fetches == nil {
@@ -67,7 +70,7 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 		}
 		m.endAtCommit = m.end
 		m.arrivals = m.arrivals.afterCommit()
-		if f := m.fetches; f != nil && (f.emptyUntil != 0 || f.readableFrom != 0) {
+		if f := m.fetches; f != nil && f.dependsOnPosition() {
 			m.fetches = &fetched{fetchTracker: f.fetchTracker}
 		}
 	default:

@@ -68,7 +68,11 @@ const (
 
 // heldBy returns the transaction that held an LSO, or nil if it was not identified.
 func (m *partitionTracker) heldBy(before lastRead) *holder {
-	if h := m.holder; h != nil && before.below && h.lso == before.lso.value && !h.deadline.IsZero() {
+	h := m.holder
+	if h == nil || h.deadline.IsZero() {
+		return nil
+	}
+	if before.below && h.lso == before.lso.value {
 		return h
 	}
 	return nil
@@ -118,11 +122,17 @@ func (t *Tracker) WantEndings(s *Sample) (wants []WantedEnding) {
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
 			m := tracked.partition(p.Number)
-			if m == nil || (!m.below && !m.ending.followed()) {
+			if m == nil {
 				continue
 			}
+			if !m.below && !m.ending.followed() {
+				continue // no transaction was open, and no producer is failing
+			}
 			lso, logStart, _, known := p.Pinned()
-			if !known || lso == logStart.value || !m.wantsEnding(lso, p.LastStable.Within.Answered, t.settings.Period) {
+			if !known || lso == logStart.value {
+				continue // there is no marker below the LSO to fetch
+			}
+			if !m.wantsEnding(lso, p.LastStable.Within.Answered, t.settings.Period) {
 				continue
 			}
 			want := WantedEnding{Topic: topic.Name, Partition: p.Number, From: m.lastStable.value}
@@ -154,7 +164,8 @@ func (t *Tracker) observeEnding(view *View, topic string, m *partitionTracker, b
 			e.suspected = true
 		}
 	}
-	stalled := before.below && (e.rested || m.blocker != nil)
+	outlastedSweep := e.rested || m.blocker != nil
+	stalled := before.below && outlastedSweep
 	if moved && !stalled {
 		m.flowed += t.settings.Period
 	}

@@ -82,8 +82,8 @@ func (e *evidence) find() finding {
 	}
 	f := e.findOwner(first)
 	f.producer = first
-	if c := l.Confirmed; f.suspect != "" && c != "" && c != ReasonNone && c != ReasonNotYetConfirmed {
-		f.reason, f.suspect = c, "" // the responding broker may no longer be the leader
+	if f.suspect != "" && l.leadersDisputed() {
+		f.reason, f.suspect = l.Confirmed, "" // the responding broker may no longer be the leader
 	}
 	return f
 }
@@ -108,7 +108,7 @@ func (e *evidence) findByPartition() finding {
 	if t == nil || t.Start.value.After(e.at.Add(startSkew-e.stalled)) {
 		return f // a transaction that began during the stall has not caused it
 	}
-	if b := e.tracked; b != nil && b.producer >= 0 && !b.startedAt.Equal(t.Start.value) {
+	if b := e.tracked; b.identified() && !b.startedAt.Equal(t.Start.value) {
 		return f // an earlier sweep has identified another blocker
 	}
 	f.transaction, f.startValid = t, true
@@ -175,15 +175,17 @@ func (e *evidence) findState(t *Transaction, holder *Producer) finding {
 		return f
 	}
 	tracks := t.Tracks(e.topic, e.partition.Number)
-	f.continued = t.State == Ongoing && tracks && e.predates(holder, t)
+	openHere := t.State == Ongoing && tracks
+	unfinished := t.State == Ongoing || t.State.preparing()
+	f.continued = openHere && e.predates(holder, t)
 	switch {
 	case t.Described != t.Producer:
 		f.reason = ReasonNotYetConfirmed // the transactional ID just got a new producer ID
-	case t.State == Ongoing && tracks && !f.continued:
+	case openHere && !f.continued:
 		f.verdict, f.reason, f.startValid = OngoingTransaction, ReasonNone, true
 	case t.State.preparing() && tracks:
 		f.verdict, f.reason, f.startValid = Completing, ReasonNone, !t.empty()
-	case !t.State.ended() && t.State != Ongoing && !t.State.preparing():
+	case !unfinished && !t.State.ended():
 		f.reason = ReasonUnexpectedState
 	case t.Displaced:
 		f.reason = ReasonCoordinatorUnavailable // a former coordinator's state proves nothing
@@ -203,16 +205,23 @@ func (e *evidence) predates(holder *Producer, t *Transaction) bool {
 		return true
 	case t.Epoch <= holder.Epoch:
 		return false
-	case t.Epoch-holder.Epoch > 1 || (seen && (b.proven == Hanging || b.suspected == Hanging)):
+	case t.Epoch-holder.Epoch > 1:
 		return true
+	case seen && b.seemsToHang():
+		return true // the coordinator had already lost track of these records
 	}
 	// A coordinator that fails to persist an abort is also one epoch ahead, with the
 	// same transaction. Only the start time distinguishes the two.
 	start, known := t.Start.Get()
-	if seen && !b.startedAt.IsZero() {
-		return known && !start.Equal(b.startedAt)
+	if !known {
+		return false
 	}
-	return known && e.at.Before(start.Add(t.Timeout)) && start.Sub(holder.LastTimestamp) > registrationDelay
+	if seen && !b.startedAt.IsZero() {
+		return !start.Equal(b.startedAt)
+	}
+	withinTimeout := e.at.Before(start.Add(t.Timeout))
+	beganAfterRecords := start.Sub(holder.LastTimestamp) > registrationDelay
+	return withinTimeout && beganAfterRecords
 }
 
 // scanPeriod returns how often the coordinator checks for timed-out transactions.

@@ -11,6 +11,10 @@ import (
 // with age.
 const maxPoints = 128
 
+// accuracyDivisor limits the error of a reported age to an eighth of that age. A relative limit lets a
+// few points cover days.
+const accuracyDivisor = 8
+
 // plausibleAge is the maximum age accepted from a client-supplied timestamp.
 const plausibleAge = 10 * 365 * 24 * time.Hour
 
@@ -127,12 +131,15 @@ func (h *history) grow() {
 
 // redundant reports whether p lies close to the line between its neighbours.
 func (p point) redundant(low, high point, now int64) bool {
+	if p.origin() != observed || low.origin() != observed {
+		return false // interpolation cannot replace the result of a timestamp lookup
+	}
 	gap := high.before - low.after()
-	if p.exact() || low.exact() || p.skewed() || low.skewed() || gap > (now-high.before)/8 {
+	if age := now - high.before; gap > age/accuracyDivisor {
 		return false
 	}
 	onLine := low.after() + int64(float64(gap)*float64(p.offset-low.offset)/float64(high.offset-low.offset))
-	return max(p.before, p.after())-onLine <= gap/8 && onLine-min(p.before, p.after()) <= gap/8
+	return max(p.before, p.after())-onLine <= gap/accuracyDivisor && onLine-min(p.before, p.after()) <= gap/accuracyDivisor
 }
 
 // truncate records that the log may have been truncated to from or above since the last
@@ -265,15 +272,15 @@ func (s span) width() time.Duration { return time.Duration(s.to-s.from) * time.M
 // known.
 func (h *history) appended(offset Offset) (s span, ok bool) {
 	i := h.floor(offset)
-	if i < 0 && len(h.points) > 0 && h.points[0].exact() && h.points[0].before <= 0 {
-		i, offset = 0, h.points[0].offset // the oldest record: compaction removed earlier records
+	if i < 0 && h.startsAtOldestRecord() {
+		i, offset = 0, h.points[0].offset // compaction removed the earlier records
 	}
 	if i < 0 || i+1 == len(h.points) {
 		return span{}, false
 	}
 	low, high := &h.points[i], &h.points[i+1]
 	s = span{from: low.after(), to: low.after(), best: low.after(), lookedUp: low.exact()}
-	if low.skewed() || (low.exact() && low.offset == offset) {
+	if low.skewed() || low.hasTimestampOf(offset) {
 		return s, true
 	}
 	s.to = max(low.after(), high.before)
@@ -283,6 +290,11 @@ func (h *history) appended(offset Offset) (s span, ok bool) {
 	}
 	s.best = s.from + int64(part/float64(high.offset-low.offset)*float64(s.to-s.from))
 	return s, true
+}
+
+// startsAtOldestRecord reports whether the first point is the result of a lookup of timestamp 0.
+func (h *history) startsAtOldestRecord() bool {
+	return len(h.points) > 0 && h.points[0].exact() && h.points[0].before <= 0
 }
 
 // floor returns the index of the last point at or below an offset, or −1.
@@ -321,7 +333,7 @@ func (h *history) leastAge(offset Offset, at time.Time) time.Duration {
 }
 
 func (s span) accurate(age, period time.Duration) bool {
-	return s.width() <= max(2*period, age/8) && age < plausibleAge
+	return s.width() <= max(2*period, age/accuracyDivisor) && age < plausibleAge
 }
 
 // age returns the time since the best estimate, at least 0. It is in whole
@@ -340,7 +352,10 @@ func (h *history) settled(offset Offset, at time.Time, period time.Duration) boo
 		return false
 	}
 	age := s.age(at)
-	return s.accurate(age, period) && (!s.lookedUp || s.width() <= max(time.Second, age/16))
+	if s.lookedUp && s.width() > max(time.Second, age/16) {
+		return false
+	}
+	return s.accurate(age, period)
 }
 
 // probe returns the timestamp of the next lookup for an offset. ok is false if no
@@ -350,23 +365,28 @@ func (h *history) settled(offset Offset, at time.Time, period time.Duration) boo
 // which is fast on an evenly growing log, and bisection of the age, which converges on any log.
 func (h *history) probe(offset Offset, at time.Time) (timestamp time.Time, ok bool) {
 	i := h.floor(offset)
-	if h.tokens <= 0 || i+1 == len(h.points) || (i >= 0 && h.points[i].skewed()) {
+	if atLogEnd := i+1 == len(h.points); atLogEnd || h.tokens <= 0 {
 		return time.Time{}, false
 	}
 	if i < 0 {
 		return time.UnixMilli(0), true
 	}
 	low, high := &h.points[i], &h.points[i+1]
+	if low.skewed() {
+		return time.Time{}, false // every lookup would return the skewed record
+	}
 	from, to := low.after(), high.before
-	if (low.exact() && low.offset == offset) || to-from <= 1 {
-		return time.Time{}, false
+	if low.hasTimestampOf(offset) || to-from <= 1 {
+		return time.Time{}, false // the time is known to the millisecond
 	}
 	guess := from + int64(float64(offset-low.offset+1)/float64(high.offset-low.offset+1)*float64(to-from))
 	now := at.UnixMilli()
 	// A span of this width is settled. Close to a known point, one lookup can therefore end
 	// the search, and cover the next positions of a group that moves through old records.
 	reach := (now - guess) / 18
-	bracket := reach >= minReach.Milliseconds() && to-from > reach && h.lookups%4 != 0
+	worthBracketing := reach >= minReach.Milliseconds() && to-from > reach
+	mustBisect := h.lookups%4 == 0 // so that the search converges on an uneven log
+	bracket := worthBracketing && !mustBisect
 	switch {
 	case bracket && guess-from < reach:
 		guess = from + reach

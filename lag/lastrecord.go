@@ -8,7 +8,9 @@ func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, 
 	if oneRecordWaits && c.group.Members.value > 0 {
 		m.oneLeft = true
 	}
-	if row.Committed.value > p.LogStart.value && m.committed == row.Committed.value && !row.HasUnread {
+	hasConsumed := row.Committed.value > p.LogStart.value
+	caughtUpWithoutSkip := m.committed == row.Committed.value && !row.HasUnread
+	if hasConsumed && caughtUpWithoutSkip {
 		c.tracked.nextOffset = true
 	}
 	switch committed := row.Committed.value; {
@@ -21,7 +23,9 @@ func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, 
 
 // skipped returns how many offsets after its committed offset a group has processed.
 func (t *Tracker) skipped(group string) Offset {
-	if m := t.groups[group]; (m != nil && m.lastRecord) || t.settings.Policy.CommitsLastRecord(group) {
+	m := t.groups[group]
+	learned := m != nil && m.lastRecord
+	if learned || t.settings.Policy.CommitsLastRecord(group) {
 		return 1
 	}
 	return 0

@@ -54,6 +54,15 @@ func (l *Lookup) ProducersRefused() bool {
 	return l.ProducersFailed == ReasonNoReadOnTopic || l.ProducersFailed == ReasonAPIMissing
 }
 
+// leadersDisputed reports whether a broker knows a newer leader of the partition or of its coordinator.
+func (l *Lookup) leadersDisputed() bool {
+	switch l.Confirmed {
+	case "", ReasonNone, ReasonNotYetConfirmed:
+		return false
+	}
+	return true
+}
+
 // Producer is one producer of a partition, as DescribeProducers describes it.
 type Producer struct {
 	ID               ProducerID
@@ -225,7 +234,15 @@ func (t *Transaction) lists(topic string, partition int32) bool {
 // may just have done so.
 func (t *Transaction) Tracks(topic string, partition int32) bool {
 	listed := t.lists(topic, partition)
-	return (t.State == Ongoing && listed) || (t.State.preparing() && (listed || t.empty()))
+	if t.State.preparing() {
+		return listed || t.empty() // the coordinator removes each partition once it has its marker
+	}
+	return t.State == Ongoing && listed
+}
+
+// hasDeadline reports whether the coordinator will abort the transaction at a known time.
+func (t *Transaction) hasDeadline() bool {
+	return t.State == Ongoing && t.Start.known && t.Timeout != twoPhaseTimeout
 }
 
 // empty reports whether the transaction includes no partition.
@@ -284,14 +301,17 @@ func (l *Lookup) holder(lso Offset, logStart Optional[Offset]) (*Producer, holdK
 	var first *Producer
 	for i := range l.Producers {
 		p := &l.Producers[i]
-		if p.Start.known && (first == nil || p.Start.value < first.Start.value) {
+		if !p.Start.known {
+			continue // no open transaction
+		}
+		if first == nil || p.Start.value < first.Start.value {
 			first = p
 		}
 	}
-	switch start, known := logStart.Get(); {
+	switch {
 	case first == nil || first.Start.value > lso:
 		return first, heldByMarker
-	case first.Start.value == lso || (known && lso == start):
+	case first.Start.value == lso || logStart == Known(lso):
 		return first, heldByProducer
 	default:
 		return first, holdStale

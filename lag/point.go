@@ -39,3 +39,6 @@ func (p point) after() int64   { return p.packed >> originBits }
 func (p point) origin() origin { return origin(p.packed & (1<<originBits - 1)) }
 func (p point) exact() bool    { return p.origin()&exact != 0 }
 func (p point) skewed() bool   { return p.origin()&skewed != 0 }
+
+// hasTimestampOf reports whether after is the timestamp of the record at an offset.
+func (p point) hasTimestampOf(offset Offset) bool { return p.exact() && p.offset == offset }

@@ -41,13 +41,13 @@ func (r Readership) left() bool { return r != ReadershipAssigned && r != Readers
 func (c *classifier) followAssignment() {
 	m := c.tracked
 	assignment, known := c.assignment()
-	assignsSomething := known && (len(assignment) > 0 || c.group.AssignedElsewhere)
+	assignsSomething := len(assignment) > 0 || c.group.AssignedElsewhere
 	for _, topic := range m.topics {
 		topic.seenAssigned = topic.seenAssigned || m.hasMemberOn(topic.topic)
 		switch {
 		case known && len(assignedOn(assignment, topic.topic)) > 0:
 			topic.regainMember()
-		case assignsSomething, topic.readership != ReadershipAssigned:
+		case known && assignsSomething, topic.readership != ReadershipAssigned:
 			topic.readership = c.readershipWithoutMember(topic)
 		}
 	}

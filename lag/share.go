@@ -18,7 +18,9 @@ func (m sharePosition) advance(known bool, p SharePartition, highWatermark Optio
 	if !read {
 		return now
 	}
-	if p.Lag.known && (!known || now.start != m.start || p.Lag.value == 0) {
+	sameStart := known && now.start == m.start
+	mayBeStopped := sameStart && p.Lag.value != 0
+	if p.Lag.known && !mayBeStopped {
 		now.next = max(now.next, end-Offset(p.Lag.value))
 	}
 	now.next = min(now.next, end)
@@ -61,7 +63,8 @@ func (t *Tracker) positions(g *Group, s *Sample) (with *Group, next map[topicPar
 // readsUncommitted reports whether a group reads up to the high watermark by its configuration, or by
 // the operator's. That is Kafka's default for share groups.
 func (t *Tracker) readsUncommitted(g *Group) bool {
-	return (g.Type == ShareGroup && !g.ShareReadCommitted) || t.settings.ReadUncommitted(g.Name)
+	byGroupConfig := g.Type == ShareGroup && !g.ShareReadCommitted
+	return byGroupConfig || t.settings.ReadUncommitted(g.Name)
 }
 
 // setShareLags makes each lag the backlog at the group's isolation level. It is at most the

@@ -13,10 +13,13 @@ type Stall struct {
 // means LSO < HWM. A move to the log start offset continues the stall, because
 // retention and DeleteRecords advance the LSO while the same transaction stays open.
 func (s *Stall) Observe(lso Offset, logStart Optional[Offset], below bool, at time.Time) (begins bool) {
-	switch start, known := logStart.Get(); {
+	pushedByDeletion := lso > s.at && logStart == Known(lso)
+	sameTransaction := lso == s.at || pushedByDeletion
+	switch {
 	case !below:
 		s.since = time.Time{}
-	case !s.since.IsZero() && (lso == s.at || (known && lso == start && lso > s.at)):
+	case !s.since.IsZero() && sameTransaction:
+		// The stall continues.
 	default:
 		s.since, begins = at, true
 	}

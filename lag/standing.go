@@ -57,7 +57,8 @@ func (m *groupTracker) observeStart(members int, at time.Time) {
 	if members == 0 {
 		window = rareJob
 	}
-	if m.firstSeen == idleAtStart && m.active.Equal(at) && at.Sub(m.first) <= window {
+	activeSoonAfter := m.active.Equal(at) && at.Sub(m.first) <= window
+	if m.firstSeen == idleAtStart && activeSoonAfter {
 		m.firstSeen = runningAtStart
 	}
 }

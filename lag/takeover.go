@@ -72,8 +72,11 @@ func (m *takeoverTracker) observe(records []TransactionRecord, now time.Time) []
 // handedOver reports whether the application initialized another ID while the
 // completed transaction was open.
 func (m *takeoverTracker) handedOver(completed *TransactionRecord, initializations []*TransactionRecord) bool {
-	return m.initialized[completed.Application].After(completed.Start) ||
-		slices.ContainsFunc(initializations, func(r *TransactionRecord) bool {
-			return r.ID != completed.ID && r.Appended.After(completed.Start) && r.Appended.Sub(completed.Appended) < coordinatorSkew
-		})
+	if m.initialized[completed.Application].After(completed.Start) {
+		return true // in an earlier sweep
+	}
+	return slices.ContainsFunc(initializations, func(r *TransactionRecord) bool {
+		whileOpen := r.Appended.After(completed.Start) && r.Appended.Sub(completed.Appended) < coordinatorSkew
+		return whileOpen && r.ID != completed.ID
+	})
 }

@@ -26,9 +26,9 @@ func (h *history) record(p *Partition) (skewed int) {
 	if !least && !h.hasLEO {
 		h.points, h.hasLEO = h.points[:0], true // the earlier points were HWMs, not LEOs
 	}
-	back := !least && len(h.points) > 0 && h.points[len(h.points)-1].offset > end
-	h.trackTruncation(p, end, back, within.Answered.UnixMilli())
-	if n := len(h.points); n == 0 || h.points[n-1].offset <= end {
+	leoFell := !least && h.endsAbove(end)
+	h.trackTruncation(p, end, leoFell, within.Answered.UnixMilli())
+	if !h.endsAbove(end) {
 		h.observe(end, within, least && h.hasLEO)
 	}
 	for _, d := range p.Datings {
@@ -39,16 +39,22 @@ func (h *history) record(p *Partition) (skewed int) {
 	return skewed
 }
 
+// endsAbove reports whether the history has a point above an offset.
+func (h *history) endsAbove(offset Offset) bool {
+	return len(h.points) > 0 && h.points[len(h.points)-1].offset > offset
+}
+
 // trackTruncation invalidates the points that a truncation may affect. After a leader
 // change or a drop of the LEO, those are the points above the HWM. A drop of the HWM
 // means an unclean election, which can affect any point.
-func (h *history) trackTruncation(p *Partition, end Offset, back bool, now int64) {
+func (h *history) trackTruncation(p *Partition, end Offset, leoFell bool, now int64) {
 	hwm := offsetOf(p.HighWatermark)
+	hwmFell := hwm.known && hwm.value < h.durable
 	switch {
-	case end < h.durable || (hwm.known && hwm.value < h.durable):
+	case hwmFell || end < h.durable:
 		h.truncate(0, end, now)
 		h.durable = 0
-	case back || p.LeaderEpoch != h.epoch:
+	case leoFell || p.LeaderEpoch != h.epoch:
 		h.truncate(h.durable, end, now)
 	}
 	h.epoch = p.LeaderEpoch
@@ -129,7 +135,8 @@ func (o *oldest) add(rows []GroupPartitionView, age rowAge) {
 
 // age returns the maximum.
 func (o *oldest) age() Optional[time.Duration] {
-	if o.unknown || (o.mayBeMarker && o.greatest.value == 0) {
+	unprovenZero := o.mayBeMarker && o.greatest.value == 0
+	if o.unknown || unprovenZero {
 		return Optional[time.Duration]{}
 	}
 	return o.greatest

@@ -326,7 +326,10 @@ func (t *Tracker) handleMissingTopics(s Sample) {
 		if tracked.seen == t.sweeps {
 			continue
 		}
-		if _, listed := t.index[name]; !listed && s.Cluster.IsKnown() && (len(s.Missed) == 0 || t.sweeps-tracked.seen > topicGrace) {
+		_, listed := t.index[name]
+		omitted := s.Cluster.IsKnown() && !listed
+		errorMayHideIt := len(s.Missed) > 0 && t.sweeps-tracked.seen <= topicGrace
+		if omitted && !errorMayHideIt {
 			delete(t.topics, name)
 			continue
 		}

@@ -50,7 +50,8 @@ func (c *classifier) excuseTurns(v *GroupView) {
 				continue
 			}
 			hasReader := !row.Unassigned && t.Readership == ReadershipAssigned
-			if w := work[row.Owner]; w != nil && hasReader && w.explains(row.WaitingFor, t.Expectation.Usual <= c.tracker.settings.StillAfter) {
+			prompt := t.Expectation.Usual <= c.tracker.settings.StillAfter
+			if w := work[row.Owner]; w != nil && hasReader && w.explains(row.WaitingFor, prompt) {
 				m.busy = max(m.busy, m.waited-w.ago)
 			}
 			row.BusyFor = m.busy

@@ -156,7 +156,10 @@ func (c *classifier) shouldRead(t *GroupTopicView, row *GroupPartitionView) bool
 
 // hasReader reports whether a member, or a job without members, may be reading a topic now.
 func (c *classifier) hasReader(t *GroupTopicView) bool {
-	return !t.Left && (c.group.Members.value > 0 || c.selfAssigned())
+	if t.Left {
+		return false
+	}
+	return c.group.Members.value > 0 || c.selfAssigned()
 }
 
 // baseline returns the state of a partition without a committed offset, updated for

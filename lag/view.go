@@ -215,7 +215,7 @@ func (p *PartitionView) setOffsets(read *Partition) bool {
 	if hwm.known && end.known {
 		end.value = max(end.value, hwm.value)
 	}
-	if start.known && ((hwm.known && hwm.value < start.value) || (end.known && end.value < start.value)) {
+	if knownBelow(hwm, start) || knownBelow(end, start) {
 		return false
 	}
 	if start.known && lso.known {
@@ -228,6 +228,20 @@ func (p *PartitionView) setOffsets(read *Partition) bool {
 	}
 	p.LogStart, p.LastStable, p.HighWatermark, p.LogEnd = start, lso, hwm, end
 	return true
+}
+
+// knownBelow reports whether two offsets are known, and the first is the lower one.
+func knownBelow(a, b Optional[Offset]) bool { return a.known && b.known && a.value < b.value }
+
+// readableRangeKnown reports whether the log start offset and the LSO were read. p may be nil.
+func (p *PartitionView) readableRangeKnown() bool {
+	return p != nil && p.LogStart.known && p.LastStable.known
+}
+
+// beyondLastStable reports whether an offset is known to lie where only a read_uncommitted consumer gets.
+// p may be nil.
+func (p *PartitionView) beyondLastStable(committed Optional[Offset]) bool {
+	return p != nil && knownBelow(p.LastStable, committed) && committed.value <= p.HighWatermark.value
 }
 
 // offsetOf returns a reading's offset. A negative offset is unknown.

@@ -30,14 +30,27 @@ func (t *Tracker) SearchDates(s *Sample) func(*Sample) []WantedDate {
 		if !u.settledBefore(search.period) {
 			search.open = append(search.open, undated{u.topic, u.partition.Number, u.position, u.tracked})
 		}
-		if m := u.commit; m != nil && m.committed == u.committed && m.fetched().committed > 0 && m.fetches.readableFrom > u.position {
-			u.position = m.fetches.readableFrom
+		if record := u.nextRecord(); record > u.position {
+			u.position = record
 			if !u.settledBefore(search.period) {
 				search.open = append(search.open, undated{u.topic, u.partition.Number, u.position, u.tracked})
 			}
 		}
 	})
 	return search.next
+}
+
+// nextRecord returns the first offset after the markers and aborted records at the position, if a Fetch has
+// found a committed record there. Otherwise it returns the position.
+func (u *unread) nextRecord() Offset {
+	m := u.commit
+	if m == nil || m.committed != u.committed {
+		return u.position // nothing was fetched for this committed offset
+	}
+	if m.fetched().committed > 0 {
+		return max(u.position, m.fetches.readableFrom)
+	}
+	return u.position
 }
 
 // A dateSearch holds the positions that may need timestamp lookups in one sweep.
@@ -111,9 +124,12 @@ func (u *unread) settledBefore(period time.Duration) bool {
 		return false
 	}
 	h := u.tracked.history
+	if !h.hasLEO || h.epoch != u.partition.LeaderEpoch {
+		return false // a first LEO or a new leader invalidates points
+	}
 	n := len(h.points)
-	if !h.hasLEO || h.epoch != u.partition.LeaderEpoch || n == 0 || n >= maxPoints {
-		return false
+	if n == 0 || n >= maxPoints {
+		return false // an empty history settles nothing, and a full one is about to drop a point
 	}
 	last := h.points[n-1]
 	switch {

@@ -94,7 +94,9 @@ func (t *Tracker) mayWait(m *topicCommitsTracker) bool {
 	}
 	least := t.settings.StillAfter - intervalPeriods*t.settings.Period // the next sample adds no more
 	for i := range m.partitions {
-		if p := &m.partitions[i]; p.waited+p.unassigned >= least || (p.fetches != nil && p.fetches.emptyUntil > 0) {
+		p := &m.partitions[i]
+		foundNoRecords := p.fetches != nil && p.fetches.emptyUntil > 0
+		if foundNoRecords || p.waited+p.unassigned >= least {
 			return true
 		}
 	}
@@ -143,7 +145,8 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 // tracker's start are common in a healthy cluster, so they get one only if their lag may be a single marker.
 func (u *unread) waitForFetch(m *commitTracker) time.Duration {
 	moreThanMarker := u.view.LastStable.value-u.position > 1
-	if u.readership == ReadershipAbandoned || (u.readership == ReadershipUnwitnessed && moreThanMarker) {
+	oldBacklog := u.readership == ReadershipUnwitnessed && moreThanMarker
+	if oldBacklog || u.readership == ReadershipAbandoned {
 		return m.waited
 	}
 	return m.waited + m.unassigned
@@ -159,7 +162,8 @@ func (t *Tracker) eachUncommitted(s *Sample, f func(*unread)) {
 		}
 		for key, m := range tracked.uncommitted {
 			topic := s.topic(key.topic)
-			if topic == nil || !m.unread || !m.read.Equal(tracked.read) {
+			unreadInLastSweep := m.unread && m.read.Equal(tracked.read)
+			if topic == nil || !unreadInLastSweep {
 				continue
 			}
 			u := unread{topic: key.topic, live: true, commit: m, tracked: t.topics[key.topic].partition(key.partition)}

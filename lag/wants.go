@@ -52,7 +52,8 @@ func (t *Tracker) WantConfirmations(s *Sample) []WantedConfirmation {
 				continue
 			}
 			f := e.find()
-			if f.producer == nil || !m.blocker.isOf(*f.producer) || !m.blocker.completes(f, e) {
+			sameBlocker := f.producer != nil && m.blocker.isOf(*f.producer)
+			if !sameBlocker || !m.blocker.completes(f, e) {
 				continue
 			}
 			want := WantedConfirmation{Topic: topic.Name, Partition: p.Number}
@@ -81,7 +82,7 @@ type unread struct {
 
 // locate sets the offsets and reports whether they are known and something is unread.
 func (u *unread) locate(p *Partition, committed Offset) bool {
-	if p == nil || !u.view.setOffsets(p) || !u.view.LastStable.known || !u.view.LogStart.known {
+	if p == nil || !u.view.setOffsets(p) || !u.view.readableRangeKnown() {
 		return false
 	}
 	u.partition, u.committed, u.position = p, committed, max(committed, u.view.LogStart.value)
@@ -142,8 +143,14 @@ func (t *Tracker) eachUnread(s *Sample, readers map[string][]topicReader, f func
 
 // live reports whether a group has members or was recently active.
 func (t *Tracker) live(g *Group, now time.Time) bool {
-	m, policy := t.groups[g.Name], &t.settings.Policy
-	return g.Members.value > 0 || (m != nil && now.Sub(m.active) < policy.GroupSeen && !m.ephemeral)
+	if g.Members.value > 0 {
+		return true
+	}
+	m := t.groups[g.Name]
+	if m == nil || m.ephemeral {
+		return false
+	}
+	return now.Sub(m.active) < t.settings.Policy.GroupSeen
 }
 
 // eachUnreadOn is eachUnread for one group on one topic.
