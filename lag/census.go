@@ -93,3 +93,18 @@ func (m *censusTracker) record(census *Census) {
 	}
 	slices.SortFunc(m.found, func(a, b Completion) int { return cmp.Compare(a.Broker, b.Broker) })
 }
+
+// observeCensus copies the latest census into the view. No API returns how long a
+// transaction has been completing, so it is measured from the first census that saw the
+// transaction to the latest.
+func (t *Tracker) observeCensus(view *View, census *Census) {
+	if census == nil {
+		return
+	}
+	view.TransactionalIDs = census.IDs
+	if m := &t.census; !census.Taken.Equal(m.taken) {
+		m.taken = census.Taken
+		m.record(census)
+	}
+	view.Completing = t.census.found
+}

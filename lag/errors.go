@@ -149,3 +149,15 @@ const (
 	// MissOther: any other error; see Code and Detail.
 	MissOther MissKind = "other"
 )
+
+// Silent reports whether the broker did not respond.
+func (m *Miss) Silent() bool { return m.Kind.silent() && m.Kind != MissDeadline }
+
+// silent reports whether the kind means that a request got no response.
+func (k MissKind) silent() bool {
+	switch k {
+	case MissUnreachable, MissTimeout, MissSuspended, MissTLS, MissAuthentication, MissWrongCluster, MissWrongBroker, MissDeadline:
+		return true
+	}
+	return false
+}

@@ -18,20 +18,6 @@ const accuracyDivisor = 8
 // plausibleAge is the maximum age accepted from a client-supplied timestamp.
 const plausibleAge = 10 * 365 * 24 * time.Hour
 
-// clockTolerance is how far a record's timestamp may be ahead of the exporter's clock
-// before it counts as skewed.
-const clockTolerance = time.Second
-
-// A lookup that finds no new offset costs a token, so that a log with unordered
-// timestamps is not searched forever. One token returns per minute.
-const (
-	maxTokens   = 24
-	tokenRefill = time.Minute
-)
-
-// minReach is the least width at which a search brackets an offset instead of finding it.
-const minReach = 5 * time.Second
-
 // history bounds the time at which each offset of a partition was appended. Its inputs
 // are the log end offsets that sweeps read and the results of timestamp lookups.
 //
@@ -65,15 +51,6 @@ type history struct {
 	tokens   int
 	lookups  int // so far
 	refilled time.Time
-}
-
-// Dating is the result of a timestamp lookup: ListOffsets returns the first record
-// whose timestamp is at least Asked.
-type Dating struct {
-	Asked time.Time
-	// Offset is unknown if every record below the HWM is older than Asked.
-	Offset Optional[Offset]
-	Dated  time.Time // the record's timestamp; only where Offset is known
 }
 
 // observe records that the log ended at end at some time within the window. With least,
@@ -169,69 +146,6 @@ func (h *history) at(offset Offset) int {
 	low, high := &h.points[i], &h.points[i+1]
 	h.points = slices.Insert(h.points, i+1, newPoint(offset, high.before, low.after(), low.origin()&skewed))
 	return i + 1
-}
-
-// recordLookup applies a timestamp lookup. It returns false if the record's timestamp
-// is later than its observation, which means that the writer's clock is ahead.
-func (h *history) recordLookup(d Dating) bool {
-	if len(h.points) == 0 {
-		return true
-	}
-	h.tokens--
-	h.lookups++
-	requested := d.Asked.UnixMilli()
-	offset, found := d.Offset.Get()
-	switch end := h.points[len(h.points)-1].offset; {
-	case !found: // the lookup covers only offsets below the HWM
-		if i := h.at(h.durable); i >= 0 {
-			h.narrow(i, requested)
-		}
-		return true
-	case offset >= end:
-		h.narrow(len(h.points)-1, requested)
-		return true
-	}
-	i, at := slices.BinarySearchFunc(h.points, offset, func(p point, o Offset) int { return int(min(max(p.offset-o, -1), 1)) })
-	upper := i
-	if at {
-		upper++
-	}
-	after, origin := d.Dated.UnixMilli(), exact
-	if latest := h.points[upper].before; after > latest {
-		if after-latest > clockTolerance.Milliseconds() {
-			origin |= skewed
-		}
-		after = latest
-	}
-	if upper > 0 {
-		after = max(after, h.points[upper-1].after())
-	}
-	known := newPoint(offset, requested, after, origin)
-	if at {
-		h.points[i].setAfter(after, origin)
-		h.narrow(i, known.before)
-	} else {
-		if len(h.points) < maxPoints && !known.skewed() {
-			h.tokens++ // the lookup made progress
-		}
-		h.grow()
-		h.points = slices.Insert(h.points, i, known)
-		h.narrow(i, known.before)
-		if len(h.points) > maxPoints {
-			h.thin()
-		}
-	}
-	return !known.skewed()
-}
-
-// narrow lowers the before bound of point i, but not below the previous point's after
-// bound.
-func (h *history) narrow(i int, before int64) {
-	p := &h.points[i]
-	if i > 0 {
-		before = max(before, h.points[i-1].after())
-	}
-	p.before = min(p.before, before)
 }
 
 // forgetBelow drops the points that are not needed for offset and above.
@@ -344,79 +258,63 @@ func (s span) age(at time.Time) time.Duration {
 	return time.Duration(min(max(0, at.UnixMilli()-s.best), longest)) * time.Millisecond
 }
 
-// settled reports whether an offset needs no further lookup. An age from lookups must
-// be accurate to a second or a sixteenth. An age from observation only has to be known.
-func (h *history) settled(offset Offset, at time.Time, period time.Duration) bool {
-	s, bounded := h.appended(offset)
-	if !bounded {
-		return false
+// record applies one partition of a sample and returns the number of skewed timestamps.
+func (h *history) record(p *Partition) (skewed int) {
+	end, within, least := p.end()
+	if within == nil {
+		return 0
 	}
-	age := s.age(at)
-	if s.lookedUp && s.width() > max(time.Second, age/16) {
-		return false
+	h.refill(within.Answered)
+	if !least && !h.hasLEO {
+		h.points, h.hasLEO = h.points[:0], true // the earlier points were HWMs, not LEOs
 	}
-	return s.accurate(age, period)
+	leoFell := !least && h.endsAbove(end)
+	h.trackTruncation(p, end, leoFell, within.Answered.UnixMilli())
+	if !h.endsAbove(end) {
+		h.observe(end, within, least && h.hasLEO)
+	}
+	for _, d := range p.Datings {
+		if !h.recordLookup(d) {
+			skewed++
+		}
+	}
+	return skewed
 }
 
-// probe returns the timestamp of the next lookup for an offset. ok is false if no
-// lookup can help or no tokens are left.
-//
-// The first lookup finds the oldest record. Later lookups alternate between linear interpolation,
-// which is fast on an evenly growing log, and bisection of the age, which converges on any log.
-func (h *history) probe(offset Offset, at time.Time) (timestamp time.Time, ok bool) {
-	i := h.floor(offset)
-	if atLogEnd := i+1 == len(h.points); atLogEnd || h.tokens <= 0 {
-		return time.Time{}, false
-	}
-	if i < 0 {
-		return time.UnixMilli(0), true
-	}
-	low, high := &h.points[i], &h.points[i+1]
-	if low.skewed() {
-		return time.Time{}, false // every lookup would return the skewed record
-	}
-	from, to := low.after(), high.before
-	if low.hasTimestampOf(offset) || to-from <= 1 {
-		return time.Time{}, false // the time is known to the millisecond
-	}
-	guess := from + int64(float64(offset-low.offset+1)/float64(high.offset-low.offset+1)*float64(to-from))
-	now := at.UnixMilli()
-	// A span of this width is settled. Close to a known point, one lookup can therefore end
-	// the search, and cover the next positions of a group that moves through old records.
-	reach := (now - guess) / 18
-	worthBracketing := reach >= minReach.Milliseconds() && to-from > reach
-	mustBisect := h.lookups%4 == 0 // so that the search converges on an uneven log
-	bracket := worthBracketing && !mustBisect
+// endsAbove reports whether the history has a point above an offset.
+func (h *history) endsAbove(offset Offset) bool {
+	return len(h.points) > 0 && h.points[len(h.points)-1].offset > offset
+}
+
+// trackTruncation invalidates the points that a truncation may affect. After a leader
+// change or a drop of the LEO, those are the points above the HWM. A drop of the HWM
+// means an unclean election, which can affect any point.
+func (h *history) trackTruncation(p *Partition, end Offset, leoFell bool, now int64) {
+	hwm := offsetOf(p.HighWatermark)
+	hwmFell := hwm.known && hwm.value < h.durable
 	switch {
-	case bracket && guess-from < reach:
-		guess = from + reach
-	case bracket && to-guess < reach/2:
-		guess = to - reach
-	case h.lookups%2 == 0:
-		guess = now - int64(math.Sqrt(float64(max(1, now-from))*float64(max(1, now-to))))
+	case hwmFell || end < h.durable:
+		h.truncate(0, end, now)
+		h.durable = 0
+	case leoFell || p.LeaderEpoch != h.epoch:
+		h.truncate(h.durable, end, now)
 	}
-	return time.UnixMilli(min(max(guess, from+1), to)), true
+	h.epoch = p.LeaderEpoch
+	if hwm.known {
+		h.durable = hwm.value
+	}
 }
 
-// stepBack returns a time eight times as old as the history, if an offset lies before
-// the history. Otherwise it returns the zero time.
-func (h *history) stepBack(offset Offset, at time.Time) time.Time {
-	if h.floor(offset) >= 0 {
-		return time.Time{}
-	}
-	age := max(at.UnixMilli()-h.points[0].before, time.Minute.Milliseconds())
-	return time.UnixMilli(max(at.UnixMilli()-8*age, 0))
-}
-
-// refill adds the tokens for the elapsed time.
-func (h *history) refill(at time.Time) {
-	if h.refilled.IsZero() {
-		h.tokens, h.refilled = maxTokens, at
-		return
-	}
-	n := int(at.Sub(h.refilled) / tokenRefill)
-	if n > 0 {
-		h.tokens = min(maxTokens, h.tokens+n)
-		h.refilled = h.refilled.Add(time.Duration(n) * tokenRefill)
+// end returns the LEO and when it was read. Without a LEO it returns the HWM and sets
+// least. Without either, within is nil.
+func (p *Partition) end() (end Offset, within *Window, least bool) {
+	hwm, leo := offsetOf(p.HighWatermark), offsetOf(p.LogEnd)
+	switch {
+	case leo.known:
+		return max(leo.value, hwm.value), p.LogEnd.Within, false
+	case hwm.known:
+		return hwm.value, p.HighWatermark.Within, true
+	default:
+		return 0, nil, false
 	}
 }

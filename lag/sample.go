@@ -1,6 +1,9 @@
 package lag
 
 import (
+	"slices"
+	"sort"
+	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
@@ -241,4 +244,26 @@ type TopicCommits struct {
 type Commit struct {
 	Partition int32
 	Offset    Optional[Offset]
+}
+
+// topic returns a topic of the sample, or nil.
+func (s *Sample) topic(name string) *Topic {
+	i, found := sort.Find(len(s.Topics), func(i int) int { return strings.Compare(name, s.Topics[i].Name) })
+	if !found {
+		return nil
+	}
+	return &s.Topics[i]
+}
+
+// partitionOf returns a partition of a topic, or nil.
+func partitionOf(topic *Topic, number int32) *Partition {
+	if i := int(number); i >= 0 && i < len(topic.Partitions) && topic.Partitions[i].Number == number {
+		return &topic.Partitions[i]
+	}
+	i, found := slices.BinarySearchFunc(topic.Partitions, number,
+		func(p Partition, number int32) int { return int(p.Number) - int(number) })
+	if !found {
+		return nil
+	}
+	return &topic.Partitions[i]
 }

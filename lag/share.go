@@ -100,25 +100,3 @@ func (g *GroupView) setShares(of *Group) {
 		}
 	}
 }
-
-// AllTopics yields the group's Topics, ShareTopics and UncommittedTopics.
-func (g *GroupView) AllTopics(yield func(*GroupTopicView) bool) {
-	for _, topics := range [][]GroupTopicView{g.Topics, g.ShareTopics, g.UncommittedTopics} {
-		for i := range topics {
-			if !yield(&topics[i]) {
-				return
-			}
-		}
-	}
-}
-
-// AllPartitions yields the topic's Partitions and Uncommitted.
-func (t *GroupTopicView) AllPartitions(yield func(*GroupPartitionView) bool) {
-	for _, rows := range [][]GroupPartitionView{t.Partitions, t.Uncommitted} {
-		for i := range rows {
-			if !yield(&rows[i]) {
-				return
-			}
-		}
-	}
-}

@@ -2,67 +2,6 @@ package lag
 
 import "time"
 
-// end returns the LEO and when it was read. Without a LEO it returns the HWM and sets
-// least. Without either, within is nil.
-func (p *Partition) end() (end Offset, within *Window, least bool) {
-	hwm, leo := offsetOf(p.HighWatermark), offsetOf(p.LogEnd)
-	switch {
-	case leo.known:
-		return max(leo.value, hwm.value), p.LogEnd.Within, false
-	case hwm.known:
-		return hwm.value, p.HighWatermark.Within, true
-	default:
-		return 0, nil, false
-	}
-}
-
-// record applies one partition of a sample and returns the number of skewed timestamps.
-func (h *history) record(p *Partition) (skewed int) {
-	end, within, least := p.end()
-	if within == nil {
-		return 0
-	}
-	h.refill(within.Answered)
-	if !least && !h.hasLEO {
-		h.points, h.hasLEO = h.points[:0], true // the earlier points were HWMs, not LEOs
-	}
-	leoFell := !least && h.endsAbove(end)
-	h.trackTruncation(p, end, leoFell, within.Answered.UnixMilli())
-	if !h.endsAbove(end) {
-		h.observe(end, within, least && h.hasLEO)
-	}
-	for _, d := range p.Datings {
-		if !h.recordLookup(d) {
-			skewed++
-		}
-	}
-	return skewed
-}
-
-// endsAbove reports whether the history has a point above an offset.
-func (h *history) endsAbove(offset Offset) bool {
-	return len(h.points) > 0 && h.points[len(h.points)-1].offset > offset
-}
-
-// trackTruncation invalidates the points that a truncation may affect. After a leader
-// change or a drop of the LEO, those are the points above the HWM. A drop of the HWM
-// means an unclean election, which can affect any point.
-func (h *history) trackTruncation(p *Partition, end Offset, leoFell bool, now int64) {
-	hwm := offsetOf(p.HighWatermark)
-	hwmFell := hwm.known && hwm.value < h.durable
-	switch {
-	case hwmFell || end < h.durable:
-		h.truncate(0, end, now)
-		h.durable = 0
-	case leoFell || p.LeaderEpoch != h.epoch:
-		h.truncate(h.durable, end, now)
-	}
-	h.epoch = p.LeaderEpoch
-	if hwm.known {
-		h.durable = hwm.value
-	}
-}
-
 // setAges fills in how long ago the next unread record was appended.
 func (r *GroupPartitionView) setAges(s *stateInputs, h *history, at time.Time, period time.Duration) {
 	position := s.position()

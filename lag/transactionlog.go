@@ -1,6 +1,10 @@
 package lag
 
-import "time"
+import (
+	"maps"
+	"slices"
+	"time"
+)
 
 // TransactionRecord is one record of __transaction_state: a state change of a
 // transactional ID.
@@ -139,4 +143,18 @@ func since(from, to time.Time) Optional[time.Duration] {
 		return Optional[time.Duration]{}
 	}
 	return Known(to.Sub(from))
+}
+
+// observeLog fills in the view's TransactionLog.
+func (t *Tracker) observeLog(view *View, records []TransactionRecord) {
+	if len(records) == 0 {
+		return
+	}
+	view.TransactionLog = &TransactionLog{TakenOver: t.takeovers.observe(records, view.Ended)}
+	applications := make(map[string]bool)
+	for i := range records {
+		t.log.record(&records[i], view.TransactionLog)
+		applications[records[i].Application] = true
+	}
+	view.TransactionLog.Applications = slices.Sorted(maps.Keys(applications))
 }

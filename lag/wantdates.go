@@ -40,19 +40,6 @@ func (t *Tracker) SearchDates(s *Sample) func(*Sample) []WantedDate {
 	return search.next
 }
 
-// nextRecord returns the first offset after the markers and aborted records at the position, if a Fetch has
-// found a committed record there. Otherwise it returns the position.
-func (u *unread) nextRecord() Offset {
-	m := u.commit
-	if m == nil || m.committed != u.committed {
-		return u.position // nothing was fetched for this committed offset
-	}
-	if m.fetched().committed > 0 {
-		return max(u.position, m.fetches.readableFrom)
-	}
-	return u.position
-}
-
 // A dateSearch holds the positions that may need timestamp lookups in one sweep.
 type dateSearch struct {
 	period  time.Duration

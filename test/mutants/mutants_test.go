@@ -26,7 +26,7 @@ type area struct {
 
 // mutatedInLag matches the files of package lag that learn, that decide whether a group should run,
 // and that attribute waits to outages.
-var mutatedInLag = regexp.MustCompile(`^(application|arrivals|committed|ending|outage\w*|rhythm|standing|successor|turn)\.go$`)
+var mutatedInLag = regexp.MustCompile(`^(application|arrivals|committed|ending|held|outage\w*|rhythm|standing|successor|turn)\.go$`)
 
 // find returns the paths in the repository that match the patterns, except for test files.
 func find(patterns ...string) (paths []string) {

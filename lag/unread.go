@@ -1,70 +1,6 @@
 package lag
 
-import (
-	"slices"
-	"sort"
-	"strings"
-	"time"
-)
-
-// WantedConfirmation requests a leader check for a partition that is about to become
-// Hanging or Ownerless. Lookup.Confirmed is its result.
-type WantedConfirmation struct {
-	Topic     string
-	Partition int32
-
-	// TransactionalID selects the coordinator to check. It is empty for Ownerless, which
-	// depends on all coordinators.
-	TransactionalID string
-}
-
-// WantProducers reports whether the producers of a stalled partition should be described again.
-// That is needless while its coordinator explains the stall as an ordinary transaction.
-func (t *Tracker) WantProducers(topic string, partition int32) bool {
-	m := t.topics[topic].partition(partition)
-	return m == nil || !m.ordinary
-}
-
-// WantConfirmations returns the partitions whose verdict the sample proves if the
-// brokers confirm the leaders. It changes nothing.
-func (t *Tracker) WantConfirmations(s *Sample) []WantedConfirmation {
-	var wants []WantedConfirmation
-	transactions := indexOf(s.Transactions)
-	for i := range s.Topics {
-		topic := &s.Topics[i]
-		tracked := t.topics[topic.Name]
-		if tracked == nil || recreated(tracked.id, topic.ID) {
-			continue
-		}
-		for j := range topic.Partitions {
-			p := &topic.Partitions[j]
-			if p.Lookup == nil {
-				continue
-			}
-			m := tracked.partition(p.Number)
-			if m == nil || m.blocker == nil {
-				continue
-			}
-			e := evidence{topic: topic.Name, partition: p, transactions: transactions, brokers: s.Cluster.value.Brokers, sweep: t.sweeps + 1}
-			var below bool
-			e.lso, e.logStart, below, _ = p.Pinned()
-			if !below {
-				continue
-			}
-			f := e.find()
-			sameBlocker := f.producer != nil && m.blocker.isOf(*f.producer)
-			if !sameBlocker || !m.blocker.completes(f, e) {
-				continue
-			}
-			want := WantedConfirmation{Topic: topic.Name, Partition: p.Number}
-			if f.transaction != nil {
-				want.TransactionalID = f.transaction.ID
-			}
-			wants = append(wants, want)
-		}
-	}
-	return wants
-}
+import "time"
 
 // unread is a group's position below the high watermark of a sample.
 type unread struct {
@@ -174,44 +110,6 @@ func (t *Tracker) eachUnreadOn(s *Sample, topic *Topic, r topicReader, u *unread
 	}
 }
 
-// topic returns a topic of the sample, or nil.
-func (s *Sample) topic(name string) *Topic {
-	i, found := sort.Find(len(s.Topics), func(i int) int { return strings.Compare(name, s.Topics[i].Name) })
-	if !found {
-		return nil
-	}
-	return &s.Topics[i]
-}
-
-// partitionOf returns a partition of a topic, or nil.
-func partitionOf(topic *Topic, number int32) *Partition {
-	if i := int(number); i >= 0 && i < len(topic.Partitions) && topic.Partitions[i].Number == number {
-		return &topic.Partitions[i]
-	}
-	i, found := slices.BinarySearchFunc(topic.Partitions, number,
-		func(p Partition, number int32) int { return int(p.Number) - int(number) })
-	if !found {
-		return nil
-	}
-	return &topic.Partitions[i]
-}
-
-// partition returns the state of a partition, or nil.
-func (m *topicTracker) partition(number int32) *partitionTracker {
-	if m == nil {
-		return nil
-	}
-	if i := int(number); i >= 0 && i < len(m.partitions) && m.partitions[i].number == number {
-		return &m.partitions[i]
-	}
-	i, found := slices.BinarySearchFunc(m.partitions, number,
-		func(m partitionTracker, number int32) int { return int(m.number) - int(number) })
-	if !found {
-		return nil
-	}
-	return &m.partitions[i]
-}
-
 // stalledFor returns the stall duration that the tracker will report after the sample.
 func (m *partitionTracker) stalledFor(u *unread) time.Duration {
 	if m == nil {
@@ -221,4 +119,17 @@ func (m *partitionTracker) stalledFor(u *unread) time.Duration {
 	lso := u.view.LastStable.value
 	stall.Observe(lso, u.view.LogStart, lso < u.view.HighWatermark.value, u.at())
 	return stall.Lasted(u.at())
+}
+
+// nextRecord returns the first offset after the markers and aborted records at the position, if a Fetch has
+// found a committed record there. Otherwise it returns the position.
+func (u *unread) nextRecord() Offset {
+	m := u.commit
+	if m == nil || m.committed != u.committed {
+		return u.position // nothing was fetched for this committed offset
+	}
+	if m.fetched().committed > 0 {
+		return max(u.position, m.fetches.readableFrom)
+	}
+	return u.position
 }

@@ -1,0 +1,76 @@
+package lag
+
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+)
+
+// This file decides whether an open transaction is older than is normal for its application.
+
+// OpenFor returns how long the transaction that holds the partition is known to have been open.
+func (p *PartitionView) OpenFor() time.Duration {
+	switch b := p.Blocker; {
+	case b == nil:
+	case b.Verdict == Completing:
+		// A marker takes a moment. That does not make a normal transaction long.
+	case b.AgeSource == AgeByCoordinator, b.Timeout.known:
+		return max(p.StalledFor, b.Age)
+	case b.Verdict.NeedsRepair():
+		// Only here do a producer's timestamps count. They may come from a backfill, and so they must never be
+		// the reason why a transaction is reported.
+		return max(p.StalledFor, b.Age)
+	}
+	return p.StalledFor
+}
+
+// Held reports whether a transaction holds the partition for longer than normal:
+// for at least threshold, and beyond the usual duration for its application.
+func (p *PartitionView) Held(threshold time.Duration) bool { return p.HeldAt(p.OpenFor(), threshold) }
+
+// HeldAt is Held for a caller that knows the transaction's age from earlier views. Group
+// states, conditions and metrics all follow this one decision.
+func (p *PartitionView) HeldAt(age, threshold time.Duration) bool {
+	if !p.Below {
+		return false
+	}
+	var timeout time.Duration
+	if b := p.Blocker; b != nil {
+		if b.Verdict.NeedsRepair() || b.Verdict == Overdue {
+			return true
+		}
+		timeout = b.Timeout.value
+	}
+	usual := p.UsualTransaction.value
+	if p.Tentative {
+		usual = max(usual, commonCheckpoint)
+	}
+	return age >= max(threshold, cadence.Allowance(usual, timeout))
+}
+
+// commonCheckpoint is the least duration assumed while the learned one is tentative. Flink takes
+// its first checkpoint after a random part of the interval, and the second must not look late.
+const commonCheckpoint = time.Minute
+
+// A transaction is near its timeout once it has used NearTimeoutShare of the timeout and has lasted
+// NearTimeoutSlack longer than usual. From LastTimeoutShare on, its usual duration no longer matters.
+// A long timeout is near three minutes before it ends, at the latest.
+//
+// Deprecated: the rule is internal and can change. Read the condition from a report or from
+// the metric kafka_condition_seconds.
+const (
+	NearTimeoutShare = cadence.RiskShare
+	NearTimeoutSlack = cadence.RiskSlack
+	LastTimeoutShare = cadence.LastShare
+)
+
+// NearTimeout reports whether the transaction that holds the partition is at risk
+// of being aborted by its timeout.
+func (p *PartitionView) NearTimeout() bool {
+	b := p.Blocker
+	if b == nil || !b.Timeout.known {
+		return false
+	}
+	from, _ := cadence.AtRisk(b.Timeout.value, p.UsualTransaction.value)
+	return b.Age > from
+}

@@ -1,0 +1,178 @@
+package lag
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+)
+
+// topicTracker is the state of one topic.
+type topicTracker struct {
+	id         TopicID
+	seen       uint64             // the last sweep that listed it
+	partitions []partitionTracker // by number
+	leftover   bool               // see TopicView.Leftover
+
+	belowSeconds, observedSeconds float64 // see TopicView
+}
+
+// observeTopics fills in the view's topics and forgets the topics that are gone.
+func (t *Tracker) observeTopics(view *View, s Sample) {
+	clear(t.index)
+	partitions := 0
+	for i := range s.Topics {
+		partitions += len(s.Topics[i].Partitions)
+	}
+	backing := make([]PartitionView, 0, partitions)
+	view.Topics = make([]TopicView, 0, len(s.Topics))
+	inconsistent, transactions := 0, indexOf(s.Transactions)
+	for i := range s.Topics {
+		topic := &s.Topics[i]
+		tracked := t.trackTopic(topic)
+		first := len(backing)
+		for j := range topic.Partitions {
+			before := tracked.partitions[j].lastRead()
+			end, readAt := tracked.partitions[j].highWatermark, tracked.partitions[j].readAt
+			p, ok := tracked.partitions[j].observe(&topic.Partitions[j], s.Ended, t.settings.Period)
+			if end.known && p.HighWatermark.value > end.value {
+				t.outages.Written(outage.Key{Topic: topic.Name, Partition: p.Number}, readAt)
+			}
+			if p.LastStable.known {
+				t.observeEnding(view, topic.Name, &tracked.partitions[j], before, topic.Partitions[j].Ending)
+			}
+			if !ok {
+				inconsistent++
+			} else if h := tracked.partitions[j].history; h != nil {
+				view.Skewed += h.record(&topic.Partitions[j])
+			}
+			tracked.partitions[j].classifyBlocker(&p, evidence{
+				topic: topic.Name, partition: &topic.Partitions[j], transactions: transactions, brokers: s.Cluster.value.Brokers, sweep: t.sweeps,
+			})
+			ongoing := p.Blocker != nil && p.Blocker.Verdict == OngoingTransaction
+			if tracked.leftover || t.filtersOut(p.Blocker) {
+				p.Blocker = nil
+			}
+			t.observeHolder(&tracked.partitions[j], &p)
+			tracked.partitions[j].ordinary = ongoing && p.UsualTransaction.known && !p.Held(t.settings.Policy.HeldAfter)
+			backing = append(backing, p)
+		}
+		tracked.addUpTimes()
+		t.index[topic.Name] = len(view.Topics)
+		view.Topics = append(view.Topics, TopicView{
+			Name: topic.Name, ID: topic.ID, Internal: topic.Internal, Unreadable: topic.Unreadable,
+			Partitions: backing[first:len(backing):len(backing)], BelowSeconds: tracked.belowSeconds, ObservedSeconds: tracked.observedSeconds,
+		})
+	}
+	if inconsistent > 0 {
+		view.Missed = append(slices.Clip(view.Missed),
+			Miss{Kind: MissInconsistent, Subject: string(ResourcePartitions), Resource: Resource{Type: ResourcePartitions}, Count: inconsistent})
+	}
+	t.handleMissingTopics(s)
+}
+
+// filtersOut reports whether the filter on transactional IDs rejects a blocker, which may be nil.
+func (t *Tracker) filtersOut(b *Blocker) bool {
+	if b == nil || b.TransactionalID == "" {
+		return false
+	}
+	return !t.settings.TellsTransaction(b.TransactionalID)
+}
+
+// trackTopic returns a topic's state, with one entry per partition in order. A re-created
+// topic gets new state.
+func (t *Tracker) trackTopic(topic *Topic) *topicTracker {
+	tracked := t.topics[topic.Name]
+	if tracked == nil || recreated(tracked.id, topic.ID) {
+		tracked = &topicTracker{}
+		t.topics[topic.Name] = tracked
+	}
+	if topic.ID != (TopicID{}) {
+		tracked.id = topic.ID
+	}
+	if !topic.Unreadable {
+		tracked.seen = t.sweeps
+		tracked.align(topic.Partitions)
+	}
+	return tracked
+}
+
+// recreated reports whether two IDs of one topic name differ. A zero ID matches any.
+func recreated(before, now TopicID) bool {
+	return before != now && before != (TopicID{}) && now != (TopicID{})
+}
+
+// addUpTimes adds what the partitions have observed since the last call. A plain sum would fall if
+// a stale Metadata response omitted a partition.
+func (m *topicTracker) addUpTimes() {
+	var below, observed time.Duration
+	for i := range m.partitions {
+		p := &m.partitions[i]
+		below += p.belowFor - p.addedBelowFor
+		observed += p.observedFor - p.addedObservedFor
+		p.addedBelowFor, p.addedObservedFor = p.belowFor, p.observedFor
+	}
+	m.belowSeconds += below.Seconds()
+	m.observedSeconds += observed.Seconds()
+}
+
+// align makes m.partitions match a sample, keeping existing entries.
+func (m *topicTracker) align(partitions []Partition) {
+	inStep := len(m.partitions) == len(partitions)
+	for i := 0; inStep && i < len(partitions); i++ {
+		inStep = m.partitions[i].number == partitions[i].Number
+	}
+	if inStep {
+		return
+	}
+	aligned := make([]partitionTracker, len(partitions))
+	for i, p := range partitions {
+		aligned[i].number = p.Number
+		j, found := slices.BinarySearchFunc(m.partitions, p.Number,
+			func(m partitionTracker, number int32) int { return int(m.number) - int(number) })
+		if found {
+			aligned[i] = m.partitions[j]
+		}
+	}
+	m.partitions = aligned
+}
+
+// topicGrace is for how many incomplete sweeps a missing topic keeps its state. A
+// sidecar that fails to read its group has no topics in that sample.
+const topicGrace = 100
+
+// handleMissingTopics handles the topics that the sample does not describe. It drops deleted topics
+// and ends the observed interval of the topics that may still exist.
+func (t *Tracker) handleMissingTopics(s Sample) {
+	for name, tracked := range t.topics {
+		if tracked.seen == t.sweeps {
+			continue
+		}
+		_, listed := t.index[name]
+		omitted := s.Cluster.IsKnown() && !listed
+		errorMayHideIt := len(s.Missed) > 0 && t.sweeps-tracked.seen <= topicGrace
+		if omitted && !errorMayHideIt {
+			delete(t.topics, name)
+			continue
+		}
+		for i := range tracked.partitions {
+			tracked.partitions[i].closeInterval(s.Ended, t.settings.Period)
+		}
+	}
+}
+
+// partition returns the state of a partition, or nil.
+func (m *topicTracker) partition(number int32) *partitionTracker {
+	if m == nil {
+		return nil
+	}
+	if i := int(number); i >= 0 && i < len(m.partitions) && m.partitions[i].number == number {
+		return &m.partitions[i]
+	}
+	i, found := slices.BinarySearchFunc(m.partitions, number,
+		func(m partitionTracker, number int32) int { return int(m.number) - int(number) })
+	if !found {
+		return nil
+	}
+	return &m.partitions[i]
+}

@@ -1,0 +1,156 @@
+package lag
+
+import (
+	"slices"
+	"time"
+)
+
+// TopicView is one topic of a view.
+type TopicView struct {
+	Name       string
+	ID         TopicID
+	Internal   bool
+	Unreadable bool            // Metadata returned an error for the topic
+	Partitions []PartitionView // by number
+	// Leftover means that a scope has the topic only for the committed offsets of a group that had left it
+	// before the tracker started. Its transactions do not concern the application, and have no Blocker.
+	Leftover bool
+
+	// BelowSeconds and ObservedSeconds add up BelowFor and ObservedFor of all partitions. They do not
+	// fall when a partition cannot be read. A Duration would overflow in 107 days with 1,000 partitions.
+	BelowSeconds, ObservedSeconds float64
+}
+
+// partition returns a partition of the topic, or nil.
+func (v *TopicView) partition(number int32) *PartitionView {
+	if i := int(number); i >= 0 && i < len(v.Partitions) && v.Partitions[i].Number == number {
+		return &v.Partitions[i]
+	}
+	i, found := slices.BinarySearchFunc(v.Partitions, number,
+		func(p PartitionView, number int32) int { return int(p.Number) - int(number) })
+	if !found {
+		return nil
+	}
+	return &v.Partitions[i]
+}
+
+// PartitionView is one partition of a view. Known offsets satisfy LogStart ≤ LastStable
+// ≤ HighWatermark ≤ LogEnd.
+type PartitionView struct {
+	Number    int32
+	Leader    BrokerID // NoBroker: no leader
+	Replicas  int
+	InSync    int
+	Preferred BrokerID // the first of the replicas; NoBroker: there are none
+	// LeaderEpoch rises whenever the partition gets or loses a leader.
+	LeaderEpoch LeaderEpoch
+
+	// The four offsets; LastStable is known only with HighWatermark.
+	LogStart, LastStable, HighWatermark, LogEnd Optional[Offset]
+
+	// Below, BelowFor, ObservedFor and StalledFor are valid only if LastStable is known
+	// (docs/concepts/blocking-transactions.md).
+	//
+	// Below reports whether LastStable < HighWatermark.
+	Below bool
+	// BelowFor is the total length of the observed intervals that began with Below set.
+	BelowFor time.Duration
+	// ObservedFor is the total length of the observed intervals between sweeps.
+	ObservedFor time.Duration
+	// StalledFor is how long the LSO has been seen unchanged below the HWM, or 0.
+	StalledFor time.Duration
+
+	// Blocker is the transaction that holds the last stable offset; nil if no transaction does, or if the
+	// blocker was not looked up.
+	Blocker *Blocker
+
+	// Application is the application whose transaction last held the partition, and
+	// UsualTransaction its configured or learned transaction duration.
+	Application      string
+	UsualTransaction Optional[time.Duration]
+	// holderID is the transactional ID behind Application.
+	holderID string
+	// DurationDeclared means that UsualTransaction is configured.
+	DurationDeclared bool
+	// Tentative means that UsualTransaction was learned from one transaction, which may have been short.
+	Tentative bool
+	// ApplicationLearned means that the tracker has seen several of the application's transactions,
+	// whether they were long or fast.
+	ApplicationLearned bool
+
+	// Regressions counts how often each offset decreased. It is reset when the topic is
+	// re-created.
+	Regressions Regressions
+}
+
+// setOffsets clamps the offsets so that log start ≤ LSO ≤ HWM ≤ LEO
+// (docs/concepts/sweeps.md). DeleteRecords inside a batch can leave the LSO below the
+// log start offset, and an LSO read after the HWM can exceed it.
+//
+// It returns false and sets nothing if the log start offset exceeds the HWM or the LEO.
+// The log was then truncated or replaced between the reads.
+func (p *PartitionView) setOffsets(read *Partition) bool {
+	start := offsetOf(read.LogStart)
+	hwm := offsetOf(read.HighWatermark)
+	lso := offsetOf(read.LastStable)
+	end := offsetOf(read.LogEnd)
+
+	if hwm.known && end.known {
+		end.value = max(end.value, hwm.value)
+	}
+	if knownBelow(hwm, start) || knownBelow(end, start) {
+		return false
+	}
+	if start.known && lso.known {
+		lso.value = max(lso.value, start.value)
+	}
+	if hwm.known {
+		lso.value = min(lso.value, hwm.value)
+	} else {
+		lso = Optional[Offset]{} // the LSO cannot be clamped without the HWM
+	}
+	p.LogStart, p.LastStable, p.HighWatermark, p.LogEnd = start, lso, hwm, end
+	return true
+}
+
+// knownBelow reports whether two offsets are known, and the first is the lower one.
+func knownBelow(a, b Optional[Offset]) bool { return a.known && b.known && a.value < b.value }
+
+// readableRangeKnown reports whether the log start offset and the LSO were read. p may be nil.
+func (p *PartitionView) readableRangeKnown() bool {
+	return p != nil && p.LogStart.known && p.LastStable.known
+}
+
+// beyondLastStable reports whether an offset is known to lie where only a read_uncommitted consumer gets.
+// p may be nil.
+func (p *PartitionView) beyondLastStable(committed Optional[Offset]) bool {
+	return p != nil && knownBelow(p.LastStable, committed) && committed.value <= p.HighWatermark.value
+}
+
+// offsetOf returns a reading's offset. A negative offset is unknown.
+func offsetOf(r Reading) Optional[Offset] {
+	if !r.OK() || r.Offset < 0 {
+		return Optional[Offset]{}
+	}
+	return Known(r.Offset)
+}
+
+// Unstable returns HighWatermark − LastStable: the replicated offsets that
+// read_committed consumers cannot read until a transaction ends.
+func (p *PartitionView) Unstable() Optional[Count] { return distance(p.LastStable, p.HighWatermark) }
+
+// Unreplicated returns LogEnd − HighWatermark.
+func (p *PartitionView) Unreplicated() Optional[Count] { return distance(p.HighWatermark, p.LogEnd) }
+
+// distance returns to − from if both are known.
+func distance(from, to Optional[Offset]) Optional[Count] {
+	if !from.known || !to.known {
+		return Optional[Count]{}
+	}
+	return Known(Count(to.value - from.value))
+}
+
+// Regressions counts how often each offset decreased.
+type Regressions struct {
+	LogStart, LastStable, HighWatermark, LogEnd uint64
+}

@@ -1,0 +1,68 @@
+package lag
+
+// transactionIndex finds a sweep's transactions in constant time.
+type transactionIndex struct {
+	*Transactions
+	byProducer map[ProducerID]*Transaction
+	decided    map[topicPartition][]*Transaction // by the partitions that lack their marker
+	oldest     map[topicPartition]*Transaction   // nil until oldestOngoing needs the index
+}
+
+// indexOf returns the index of some transactions, or nil for nil.
+func indexOf(all *Transactions) *transactionIndex {
+	if all == nil {
+		return nil
+	}
+	index := &transactionIndex{
+		Transactions: all,
+		byProducer:   make(map[ProducerID]*Transaction, len(all.Found)),
+		decided:      make(map[topicPartition][]*Transaction),
+	}
+	for i := range all.Found {
+		t := &all.Found[i]
+		if t.authority() > index.byProducer[t.Producer].authority() {
+			index.byProducer[t.Producer] = t
+		}
+		if t.Undescribed != ReasonNone || !t.State.preparing() {
+			continue
+		}
+		for key := range t.partitions {
+			index.decided[key] = append(index.decided[key], t)
+		}
+	}
+	return index
+}
+
+// oldestOngoing returns the oldest ongoing transaction that includes a partition, or nil.
+func (index *transactionIndex) oldestOngoing(partition topicPartition) *Transaction {
+	if index.oldest != nil {
+		return index.oldest[partition]
+	}
+	index.oldest = make(map[topicPartition]*Transaction)
+	for _, t := range index.byProducer {
+		if t.State != Ongoing || !t.Start.known {
+			continue
+		}
+		for key := range t.partitions {
+			if other := index.oldest[key]; other == nil || t.startedBefore(other) {
+				index.oldest[key] = t
+			}
+		}
+	}
+	return index.oldest[partition]
+}
+
+// authority ranks the listings of one producer ID. A former coordinator may still list the ID, so a
+// described transaction takes precedence, and among described transactions the listing from the
+// current coordinator.
+func (t *Transaction) authority() int {
+	switch {
+	case t == nil:
+		return 0
+	case t.Undescribed != ReasonNone:
+		return 1
+	case t.Displaced:
+		return 2
+	}
+	return 3
+}
