@@ -57,8 +57,11 @@ type limits struct {
 
 func limitsOf(view *lag.View, s *history.Subject) limits {
 	l := limits{view: view, subject: s, retention: view.Retention[s.Topic]}
+	r := &l.retention
+	deletesBySize := r.Bytes.IsKnown() && r.Deletes
 	// Log directories hold only the local part of a tiered topic.
-	if r := &l.retention; r.Bytes.IsKnown() && r.Deletes && !r.Tiered && len(view.Storage.LogDirs) > 0 {
+	sizeMeasurable := !r.Tiered && len(view.Storage.LogDirs) > 0
+	if deletesBySize && sizeMeasurable {
 		l.bytesPerOffset = bytesPerOffset(view, s.Log)
 	}
 	return l
@@ -93,7 +96,8 @@ func (l *limits) deadlines(row *lag.GroupPartitionView) (list []Deadline, why Re
 		}
 	}
 	// The cleaner never passes the last stable offset, and starts the clock only when it first sees a tombstone.
-	if of, limited := r.Tombstones.Get(); limited && row.LSOLag != lag.Known[lag.Count](0) && row.State != lag.StateBlocked {
+	atLSO := row.LSOLag == lag.Known[lag.Count](0) || row.State == lag.StateBlocked
+	if of, limited := r.Tombstones.Get(); limited && !atLSO {
 		add(Tombstones, r.CompactionLag+of, waited)
 	}
 	if of, limited := r.Offsets.Get(); limited && l.offsetsCanExpire() {
@@ -120,8 +124,9 @@ func (l *limits) offsetsCanExpire() bool {
 // that was before the history began, the age of the next record is the best estimate.
 func (l *limits) unused(row *lag.GroupPartitionView) time.Duration {
 	g, used := l.subject.GroupView, row.UnchangedFor
-	classic := g.ProtocolType == "consumer" && (g.Type == lag.Classic || g.Type == lag.UnknownGroup)
-	if classic && g.Members == lag.Known(0) {
+	mayBeClassic := g.Type == lag.Classic || g.Type == lag.UnknownGroup
+	emptyConsumerGroup := g.ProtocolType == "consumer" && g.Members == lag.Known(0)
+	if mayBeClassic && emptyConsumerGroup {
 		used = g.EmptyFor
 	}
 	if g.Duty == lag.DutyUnknown || l.subject.TopicView.Left {
@@ -142,7 +147,8 @@ func (l *limits) bySize(row *lag.GroupPartitionView) []Deadline {
 	_, arrived := now.Of(row.Partition).Since(from.Of(row.Partition))
 	rate, kept := float64(arrived)/float64(now.At-from.At), float64(value(l.retention.Bytes))/l.bytesPerOffset
 	of, known := seconds(kept / rate).Get()
-	if !known || arrived <= 0 || (now.At-from.At).Duration() < history.BehindAfter {
+	rateMeasured := arrived > 0 && (now.At-from.At).Duration() >= history.BehindAfter
+	if !known || !rateMeasured {
 		return nil
 	}
 	left := seconds((kept - float64(value(row.HWMLag)-lag.Count(row.Empty))) / rate)
@@ -168,7 +174,8 @@ func bytesPerOffset(view *lag.View, topic *lag.TopicView) float64 {
 		}
 		offsets += float64(p.Replicas) * float64(value(p.HighWatermark)-value(p.LogStart))
 	}
-	if view.Coverage.Scoped || offsets == 0 || len(brokers) < len(value(view.Cluster).Brokers) {
+	lacksBroker := len(brokers) < len(value(view.Cluster).Brokers)
+	if view.Coverage.Scoped || lacksBroker || offsets == 0 {
 		return 0
 	}
 	return bytes / offsets

@@ -119,7 +119,7 @@ func (f *Forecast) estimate(view *lag.View, s *history.Subject) {
 		}
 		p := trends.of(row)
 		f.addDeadlines(&p, &limits)
-		f.Waiting = f.Waiting || row.State == lag.StateStopped || row.State == lag.StateBlocked
+		f.Waiting = f.Waiting || history.StoppedOrBlocked(row)
 		f.CatchUp = lag.Known(max(value(f.CatchUp), value(p.CatchUp)))
 		recovering = recovering && p.CatchUp.IsKnown() && p.FallingFor == 0
 		if p.FallingFor > 0 || len(p.Deadlines) > 0 {
@@ -150,13 +150,18 @@ func (f *Forecast) addDeadlines(p *Partition, l *limits) {
 	}
 	for _, d := range deadlines {
 		switch {
-		case d.Limit == RetentionBytes && (!f.SizeHeadroom.IsKnown() || d.Left < value(f.SizeHeadroom)):
+		case d.Limit == RetentionBytes && d.shortens(f.SizeHeadroom):
 			f.SizeHeadroom = lag.Known(d.Left)
-		case d.Limit != RetentionBytes && (!f.Headroom.IsKnown() || d.Left < value(f.Headroom)):
+		case d.Limit != RetentionBytes && d.shortens(f.Headroom):
 			f.Headroom, f.Nearest = lag.Known(d.Left), d
 		}
 		if d.Left <= d.Of/notableShare {
 			p.Deadlines = append(p.Deadlines, d)
 		}
 	}
+}
+
+// shortens reports whether a deadline is the nearest so far. The headroom is unknown before the first.
+func (d Deadline) shortens(headroom lag.Optional[time.Duration]) bool {
+	return !headroom.IsKnown() || d.Left < value(headroom)
 }

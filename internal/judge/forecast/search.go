@@ -83,15 +83,28 @@ type bracket struct {
 func bracketOf(stamps []lag.Stamp, offset lag.Offset) (b bracket) {
 	for i := range stamps {
 		switch s := &stamps[i]; {
-		case s.Timestamp.IsKnown() && (s.Offset == offset || (s.Offset > offset && s.Asked == 0)): // or the first record that compaction left
+		case isNextRecord(s, offset):
 			return bracket{low: s, exact: true}
-		case s.Offset > offset && (b.high == nil || s.Asked < b.high.Asked):
-			b.high = s
-		case s.Offset < offset && s.Timestamp.IsKnown() && (b.low == nil || s.Offset > b.low.Offset):
-			b.low = s
+		case s.Offset > offset:
+			if b.high == nil || s.Asked < b.high.Asked {
+				b.high = s
+			}
+		case s.Offset < offset && s.Timestamp.IsKnown():
+			if b.low == nil || s.Offset > b.low.Offset {
+				b.low = s
+			}
 		}
 	}
 	return b
+}
+
+// isNextRecord reports whether a lookup has found the record that a consumer at an offset reads next.
+func isNextRecord(s *lag.Stamp, offset lag.Offset) bool {
+	if !s.Timestamp.IsKnown() {
+		return false
+	}
+	firstLeftByCompaction := s.Offset > offset && s.Asked == 0
+	return s.Offset == offset || firstLeftByCompaction
 }
 
 // timestamp returns a lower bound of the timestamp by which retention deletes the record.
@@ -119,7 +132,8 @@ func (s *Search) Trim(logStart, highWatermark lag.Offset) {
 	for _, w := range s.Waits {
 		b := bracketOf(s.Stamps, max(w.offset, logStart))
 		for _, stamp := range []*lag.Stamp{b.low, b.high} {
-			if stamp != nil && stamp.Offset >= logStart && stamp.Offset <= highWatermark && !slices.Contains(kept, *stamp) {
+			inLog := stamp != nil && stamp.Offset >= logStart && stamp.Offset <= highWatermark
+			if inLog && !slices.Contains(kept, *stamp) {
 				kept = append(kept, *stamp)
 			}
 		}

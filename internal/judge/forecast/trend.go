@@ -65,7 +65,9 @@ func (t *trends) timeToCatchUp(rows []*lag.GroupPartitionView, late time.Duratio
 	for i := last - 1; i >= 0 && idle.Duration() < max(late, history.BehindAfter); i-- {
 		from := &t.readings[i]
 		_, idleThen := totals(rows, from)
-		if idleThen.Duration() >= max(late, history.BehindAfter) || (left.IsKnown() && last-i > history.ReadingsPerWindow) {
+		wasStopped := idleThen.Duration() >= max(late, history.BehindAfter)
+		measuredFullWindow := left.IsKnown() && last-i > history.ReadingsPerWindow
+		if wasStopped || measuredFullWindow {
 			break
 		}
 		// Reading is measured from commit to commit, which cancels the sawtooth.
@@ -124,7 +126,8 @@ func (t *trends) fallingFor(partition int32) time.Duration {
 	backlog, age := now.Of(partition).Backlog+1, now.Of(partition).Age()+t.period+1
 	for window := range history.Windows {
 		earlierBacklog, earlierAge, known := t.minima(partition, window)
-		if !known || earlierBacklog >= backlog || earlierAge+t.period >= age {
+		bothRose := backlog > earlierBacklog && age > earlierAge+t.period
+		if !known || !bothRose {
 			return 0
 		}
 		backlog, age = earlierBacklog, earlierAge

@@ -31,7 +31,14 @@ func (s *Subject) RecordDeleted(row *lag.GroupPartitionView) bool {
 		return false
 	}
 	reader := &s.readers[row.Partition]
-	return lost > lag.Count(reader.empty) && (lost > 1 || reader.record)
+	onlyLastMarker := lost <= 1 && !reader.record
+	return lost > lag.Count(reader.empty) && !onlyLastMarker
+}
+
+// MayHaveLost reports whether a committed offset is below the log start, and the offsets between them are
+// not known to be without records. Unlike RecordDeleted, it uses no history.
+func MayHaveLost(row *lag.GroupPartitionView) bool {
+	return value(row.Lost) > 0 && !row.LostNoRecords
 }
 
 // recordDeletion applies a view. It must follow recordSkips.

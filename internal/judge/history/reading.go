@@ -149,13 +149,20 @@ func Behind(row *lag.GroupPartitionView) bool {
 	switch {
 	case unread <= 0:
 		return false
-	case row.State == lag.StateStopped || row.State == lag.StateBlocked:
+	case StoppedOrBlocked(row):
 		return true
 	case value(Age(row)) < BehindAfter || row.State == lag.StateCaughtUp:
 		return false
 	default:
-		return row.RecordSeen || unread > fewOffsets || value(row.HWMLag) > value(row.LSOLag)
+		behindOpenTransaction := value(row.HWMLag) > value(row.LSOLag)
+		return row.RecordSeen || unread > fewOffsets || behindOpenTransaction
 	}
+}
+
+// StoppedOrBlocked reports whether a group makes no progress on a partition, because of its consumer
+// or of an open transaction.
+func StoppedOrBlocked(row *lag.GroupPartitionView) bool {
+	return row.State == lag.StateStopped || row.State == lag.StateBlocked
 }
 
 // ByMember returns the rows that pass a test, by their assigned member. Unassigned partitions

@@ -65,5 +65,6 @@ func (s *Store) recordRemovals(view *lag.View) {
 // absent reports whether a view would have shown the subject's committed offsets if they existed.
 func (s *Subject) absent(view *lag.View) bool {
 	i, found := slices.BinarySearchFunc(view.Groups, s.Group, func(g lag.GroupView, name string) int { return strings.Compare(g.Name, name) })
-	return view.Complete() || (found && view.Groups[i].Uncommitted.IsKnown())
+	offsetsRead := found && view.Groups[i].Uncommitted.IsKnown()
+	return view.Complete() || offsetsRead
 }

@@ -83,6 +83,7 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 			continue
 		}
 		p, atStart := &s.readers[row.Partition], row.Committed == log.LogStart
+		logStartReachedCommit := atStart && !p.atStart
 		switch last, known := s.previous.offset(row.Partition); {
 		case !known:
 			*p = reader{since: now}
@@ -92,7 +93,7 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 			p.restart(now)
 		case value(row.Committed) < last.committed:
 			p.restart(now)
-		case atStart && !p.atStart && row.UnchangedFor < purgeDelay:
+		case logStartReachedCommit && row.UnchangedFor < purgeDelay:
 			s.purgedAt = now
 		}
 		p.atStart = atStart
@@ -119,9 +120,10 @@ func (p *reader) restart(now Seconds) { *p = reader{since: now, rate: p.rate} }
 
 // observe applies a row whose offsets are known. ordinary is the age that the group's rhythm explains.
 func (p *reader) observe(t *lag.GroupTopicView, row *lag.GroupPartitionView, now Seconds, ordinary time.Duration) {
-	stoppedOrBlocked := row.State == lag.StateStopped || row.State == lag.StateBlocked
+	stoppedOrBlocked := StoppedOrBlocked(row)
 	lost := saturated(value(row.Lost))
-	if !row.HasUnread && row.State != lag.StateBlocked && lost == 0 {
+	nothingToRead := !row.HasUnread && row.State != lag.StateBlocked
+	if nothingToRead && lost == 0 {
 		p.since = now
 	}
 	switch {
@@ -180,11 +182,12 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last last
 	jumpedToEnd := s.jumpedToEnd(row, committed-logStart, ordinary)
 	endsAtCommit := !wasOvertaken && committed == logStart
 	unknownSpeed := p.rate == 0 && p.pace == trailing
+	crossedGap := gap > 0 && committed >= logStart
 	switch {
 	case p.pace == keepingUp:
 	case s.expected.Provisional && p.mayBeFirstCycle(gap, took):
 	case unknownSpeed && !wasOvertaken:
-	case isOvertaken && (gap <= 0 || committed < logStart):
+	case isOvertaken && !crossedGap:
 		// A consumer that resets to the log start can be overtaken before every commit. Only its speed
 		// distinguishes it from a consumer that commits records that it had fetched.
 		if p.rate > 0 && committed-from > jumpFactor*ordinary+1 {
@@ -203,7 +206,8 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last last
 		s.purgedAt = s.now
 	}
 	// A commit that deletion had passed can hide a small skip. Learning its speed would hide each larger one.
-	mayHideSkip := (wasOvertaken || isOvertaken) && p.pace != keepingUp
+	passedByDeletion := wasOvertaken || isOvertaken
+	mayHideSkip := passedByDeletion && p.pace != keepingUp
 	if p.rate == 0 || !mayHideSkip {
 		p.rate = max(rateDecay*p.rate, float32(float64(committed-last.committed)/took.Seconds()))
 	}

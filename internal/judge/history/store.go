@@ -29,7 +29,8 @@ type Store struct {
 // Observe records the next view. stillAfter is the wait that counts as a stop.
 func (s *Store) Observe(view *lag.View, stillAfter time.Duration) {
 	cluster, known := view.Cluster.Get()
-	if s.all == nil || (known && cluster.ID != s.cluster) {
+	otherCluster := known && cluster.ID != s.cluster
+	if s.all == nil || otherCluster {
 		*s = Store{first: view.Ended, cluster: cluster.ID, all: make(map[Key]*Subject)}
 	}
 	for _, subject := range s.Subjects {
