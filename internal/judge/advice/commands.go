@@ -67,10 +67,11 @@ func (c Commands) Line(subcommand string, flags ...Flag) string {
 // kubectl has chosen a replica that watches other partitions.
 func (c Commands) Diagnose(selection ...Flag) string {
 	needsExporter := slices.ContainsFunc(selection, func(f Flag) bool { return f.Name == "--application" })
+	findsExporter := c.Container != nil && len(c.Connection) == 0
 	switch {
 	case c.Exporter == "" && needsExporter:
 		return c.Line("diagnose")
-	case c.Exporter == "", c.Container != nil && len(c.Connection) == 0 && !needsExporter:
+	case c.Exporter == "", findsExporter && !needsExporter:
 		return c.Line("diagnose", selection...)
 	}
 	c.Connection = []string{"--exporter=" + quote.Shell(c.Exporter)}

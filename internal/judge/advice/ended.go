@@ -75,7 +75,8 @@ func (c Commands) CheckOutage(check lag.OutageCheck) (step, command string) {
 	case len(ranges) < len(check.Doubts):
 		step = truncated + " " + step
 	}
-	if !check.Unlisted && (len(ranges) == 1 || usable(ranges)) {
+	fitsCommand := len(ranges) == 1 || usable(ranges)
+	if fitsCommand && !check.Unlisted {
 		return step, c.Repair(ranges...)
 	}
 	selection := repeated("--topic", topics)

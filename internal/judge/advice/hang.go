@@ -28,7 +28,17 @@ func HangOf(b *lag.Blocker) Hang {
 
 // Repairable reports whether the step is a repair. Otherwise the records can only be saved.
 func (h Hang) Repairable() bool {
-	return !h.Continued || h.Outcome == lag.OutcomeCommitted || h.Outcome == lag.OutcomeAborted
+	outcomeKnown := h.Outcome == lag.OutcomeCommitted || h.Outcome == lag.OutcomeAborted
+	return !h.Continued || outcomeKnown
+}
+
+// SuggestsCommit reports whether open records are, or appear to be, those of a committed transaction
+// that has lost its marker. The evidence may be nil.
+func SuggestsCommit(e *lag.Evidence) bool {
+	if e == nil {
+		return false
+	}
+	return e.Committed || e.Suspect
 }
 
 // Step returns the first thing to do.

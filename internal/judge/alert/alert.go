@@ -161,7 +161,10 @@ func (a *Alert) Application() string {
 // Forwarded reports whether the rules can use the alert. They need a superseded one only to continue
 // what an earlier exporter has raised.
 func (a *Alert) Forwarded() bool {
-	return a.State != Ended && !(a.State == Superseded && a.newerThanExporter)
+	if a.State == Superseded {
+		return !a.newerThanExporter
+	}
+	return a.State != Ended
 }
 
 // DueIn returns the time until a pending alert is due.

@@ -13,9 +13,13 @@ func (a *Alert) MayBeFiring() bool {
 	if a.State == Due {
 		return false
 	}
-	takesThreshold := condition.AsksForLimit(a.Unlearned) || (a.Unlearned != "" && a.State == Undecided)
+	if !a.lastDue.IsZero() {
+		return true // the rules may still keep it firing
+	}
+	leftToRules := a.Unlearned != "" && a.State == Undecided
+	takesThreshold := condition.AsksForLimit(a.Unlearned) || leftToRules
 	remembered := !a.Witnessed() || takesThreshold
-	return (remembered && a.Forwarded()) || !a.lastDue.IsZero()
+	return remembered && a.Forwarded()
 }
 
 // noteLastDue sets lastDue in the decided alerts of a view.

@@ -40,7 +40,8 @@ func joinSymptoms(alerts []Alert, was func(Key, State) bool) {
 	ofProducers := make(map[string][]*Alert) // by application
 	for i := range alerts {
 		a := &alerts[i]
-		if (a.Kind == condition.Stalled || a.Kind == condition.NotCommitting) && a.State != Ended {
+		producerFails := a.Kind == condition.Stalled || a.Kind == condition.NotCommitting
+		if producerFails && a.State != Ended {
 			ofProducers[a.Application()] = append(ofProducers[a.Application()], a)
 		}
 	}

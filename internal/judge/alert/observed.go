@@ -48,7 +48,11 @@ func observesPartition(view *lag.View, a *Alert) bool {
 	if !read {
 		return false
 	}
-	if a.Transaction == nil || !p.Below || strconv.FormatInt(int64(lso), 10) != a.Transaction.LastStable {
+	if a.Transaction == nil {
+		return true
+	}
+	stalledAtSameOffset := p.Below && strconv.FormatInt(int64(lso), 10) == a.Transaction.LastStable
+	if !stalledAtSameOffset {
 		return true
 	}
 	// The same transaction still holds the partition. A hang continues when its producer begins another

@@ -82,7 +82,10 @@ func (w *writer) indexStalls() *relations {
 	oldest := make(map[facts]time.Duration)
 	for i := range w.conditions.All {
 		c := &w.conditions.All[i]
-		if c.Kind != condition.Stalled || (c.Cause.Deadline.IsZero() && !beyondProducer(c.Cause.Verdict)) {
+		if c.Kind != condition.Stalled {
+			continue
+		}
+		if c.Cause.Deadline.IsZero() && !beyondProducer(c.Cause.Verdict) {
 			continue
 		}
 		if c.Topic == outage.OffsetsTopic {
@@ -149,7 +152,8 @@ func (w *writer) ownTransaction(g *lag.GroupView, stop *condition.Condition) (ow
 		if stall.Cause.Deadline.IsZero() || !stall.spans(stop) {
 			continue
 		}
-		if own == nil || stall.Cause.Deadline.Before(own.Cause.Deadline) || own.Topic == outage.OffsetsTopic {
+		expiresFirst := own == nil || stall.Cause.Deadline.Before(own.Cause.Deadline)
+		if expiresFirst || own.Topic == outage.OffsetsTopic {
 			own = stall.Condition
 		}
 	}

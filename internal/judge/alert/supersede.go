@@ -57,7 +57,9 @@ func (t *Tracker) supersede(alerts []Alert) {
 		specific := due[Key{others[at].Alert, a.Subject}]
 		a.Step, a.longStep, a.Command = specific.Step, specific.longStep, specific.Command
 		// The rules can withhold a page by a remembered limit. If they send it, Alertmanager inhibits the ticket.
-		lastResort := a.Kind == condition.MayBeStopped && a.Unlearned == "" && condition.AsksForLimit(specific.Unlearned)
+		pageMayBeWithheld := condition.AsksForLimit(specific.Unlearned)
+		ticketIsCertain := a.Kind == condition.MayBeStopped && a.Unlearned == ""
+		lastResort := ticketIsCertain && pageMayBeWithheld
 		if !t.was(a.Key, Due) && !lastResort {
 			a.yield(delay.MoreSpecific)
 		}

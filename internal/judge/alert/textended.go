@@ -28,7 +28,10 @@ func (w *writer) writeUndelivered(t *Text, c *condition.Condition) {
 	for _, e := range ends {
 		remains, _ := e.Remains.Get()
 		compacted = compacted || remains.Compacted
-		if !remains.Until.IsZero() && (t.Deadline.IsZero() || remains.Until.Before(t.Deadline)) {
+		if remains.Until.IsZero() {
+			continue // retention.ms sets no deadline
+		}
+		if t.Deadline.IsZero() || remains.Until.Before(t.Deadline) {
 			t.Deadline = remains.Until
 		}
 	}

@@ -41,7 +41,7 @@ const (
 func (w *writer) causeOfStop(g *lag.GroupView, c *condition.Condition) stopCause {
 	members, known := g.Members.Get()
 	switch {
-	case members > 0 && (condition.AllUnassigned(c.Rows) || groupTopicOf(g, c.Topic).Readership != lag.ReadershipAssigned):
+	case members > 0 && lostAssignment(g, c):
 		return unassigned
 	case c.Kind == condition.Stopped && c.Hint != "":
 		return hinted
@@ -61,6 +61,11 @@ func (w *writer) causeOfStop(g *lag.GroupView, c *condition.Condition) stopCause
 	return frozen
 }
 
+// lostAssignment reports whether a group's assignment lacks all stopped partitions, or their topic.
+func lostAssignment(g *lag.GroupView, stop *condition.Condition) bool {
+	return condition.AllUnassigned(stop.Rows) || groupTopicOf(g, stop.Topic).Readership != lag.ReadershipAssigned
+}
+
 // Rebalances reports whether Kafka's state of a group is one between two assignments.
 func Rebalances(g *lag.GroupView) bool {
 	return slices.Contains([]string{"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"}, g.State)
@@ -76,7 +81,8 @@ func worksElsewhere(g *lag.GroupView, stopped []*lag.GroupPartitionView) bool {
 	for i := range g.Topics {
 		for row := range g.Topics[i].AllPartitions {
 			keepsUp := row.State == lag.StateConsuming || row.State == lag.StateCaughtUp
-			if keepsUp && row.Owner != nil && row.Owner.ID == first.Owner.ID {
+			sameMember := row.Owner != nil && row.Owner.ID == first.Owner.ID
+			if keepsUp && sameMember {
 				return true
 			}
 		}

@@ -159,7 +159,11 @@ func StepDuringOutage(service outage.Service, outages *outage.Set) string {
 // onlySuspected reports whether a client may wait for a fault that is not proven. A suspicion for which
 // nobody waits does not weaken a proven fault.
 func onlySuspected(outages *outage.Set) bool {
-	return outages.Suspected() && (outages.Fault == nil || !outage.AllProven(outages.Fault.Partitions))
+	if !outages.Suspected() {
+		return false
+	}
+	proven := outages.Fault != nil && outage.AllProven(outages.Fault.Partitions)
+	return !proven
 }
 
 func describeService(outages *outage.Set) string {
@@ -197,7 +201,9 @@ func (w *writer) nameKafka(t *Text, a *Alert, c *condition.Condition) {
 	case c.Service == outage.Unserved:
 		t.Detail = sentences(describeService(outages)+" now: "+describeBrokers(outages)+".", t.Detail)
 	case len(outages.Impaired()) > 0:
-		if c.Kind.Alert == condition.Stopped.Alert || c.Kind == condition.Stalled || c.Kind == condition.NearTimeout || c.Kind == condition.NotCommitting {
+		consumerStopped := c.Kind.Alert == condition.Stopped.Alert
+		producerStuck := c.Kind == condition.Stalled || c.Kind == condition.NearTimeout || c.Kind == condition.NotCommitting
+		if consumerStopped || producerStuck {
 			t.Detail = sentences(w.describeOtherFaults(), t.Detail)
 		}
 	case c.Interrupted:

@@ -115,7 +115,7 @@ func (w *writer) writeOverdue(t *Text, c *condition.Condition) {
 // transaction.
 func (w *writer) endsCommitted(s condition.Subject) bool {
 	b := w.blocker(s)
-	return b != nil && b.Evidence != nil && (b.Evidence.Committed || b.Evidence.Suspect)
+	return b != nil && advice.SuggestsCommit(b.Evidence)
 }
 
 // warnOfCommitted replaces the step for such a live transaction.

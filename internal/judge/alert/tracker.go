@@ -122,7 +122,8 @@ func canAlert(c *condition.Condition) bool {
 	case c.Due():
 		return true
 	}
-	return c.Concern == condition.Trouble && !(c.Kind.OfTransaction && c.Excused)
+	excusedTransaction := c.Kind.OfTransaction && c.Excused
+	return c.Concern == condition.Trouble && !excusedTransaction
 }
 
 // alertOf returns the alert of a condition, before other alerts are considered.
@@ -180,7 +181,10 @@ func episodeOf(c *condition.Condition) string {
 // continuesAs reports whether an alert of the next view is about the same problem. A group's episode
 // changes with every commit of a crash loop, so only the episode of a transaction counts.
 func (a *Alert) continuesAs(next *Alert) bool {
-	return a.State != Ended && (a.Transaction == nil || a.Episode == next.Episode)
+	if a.State == Ended {
+		return false
+	}
+	return a.Transaction == nil || a.Episode == next.Episode
 }
 
 // resume carries over to an alert what was decided for the same problem in the previous view.
@@ -217,7 +221,10 @@ func (t *Tracker) awaitsOutcome(w *writer, c *condition.Condition) bool {
 		return false
 	}
 	b := w.blocker(c.Subject)
-	return b != nil && (b.Evidence == nil || b.Evidence.Reason == lag.OutcomeNotAuthorized)
+	if b == nil {
+		return false
+	}
+	return b.Evidence == nil || b.Evidence.Reason == lag.OutcomeNotAuthorized
 }
 
 // carryOverMissing returns what becomes of the previous alerts that have no condition any more. An

@@ -28,7 +28,8 @@ func (t *Tracker) shareAlerts(alerts []Alert) {
 	shared := make(map[*Alert]bool)
 	for i := range alerts {
 		a := &alerts[i]
-		if !a.ofOpenTransaction() || (a.State != Due && a.State != Pending) {
+		active := a.State == Due || a.State == Pending
+		if !active || !a.ofOpenTransaction() {
 			continue
 		}
 		continues := t.was(a.Key, a.State)
