@@ -84,7 +84,8 @@ func pendingKey(group string) string { return "pending/" + group }
 // allowPending sets the allowance of a group's pending commits from their learned limit. A short
 // allowance excuses nothing. It only has to replace a longer value that the rules remember.
 func (s *evaluation) allowPending(g *lag.GroupView, limit time.Duration) {
-	if limit > Brief || (limit > 0 && len(g.Pending) > 0) {
+	appliesNow := limit > 0 && len(g.Pending) > 0
+	if limit > Brief || appliesNow {
 		s.set.Allowances[pendingKey(g.Name)] = limit
 	}
 }

@@ -33,10 +33,13 @@ func findBlocked(s *evaluation) {
 				return false
 			}
 			stall := s.set.Find(Stalled, OfPartition(t.Topic, row.Partition))
-			if stall != nil && (oldest == nil || outranks(stall, oldest)) {
+			if stall == nil {
+				return false
+			}
+			if oldest == nil || outranks(stall, oldest) {
 				oldest = stall
 			}
-			return stall != nil && !stall.Excused
+			return !stall.Excused
 		})
 		if oldest == nil {
 			continue

@@ -35,7 +35,8 @@ func (s *evaluation) discountOutages() {
 	}
 	for i := range s.set.All {
 		c := &s.set.All[i]
-		if c.Kind == Unavailable || c.Kind.Event || c.Cause.Verdict.NeedsRepair() {
+		inexcusable := c.Kind.Event || c.Cause.Verdict.NeedsRepair()
+		if c.Kind == Unavailable || inexcusable {
 			continue
 		}
 		var paused time.Duration
@@ -85,7 +86,8 @@ func (s *evaluation) deadlineCannotWait(c *Condition) bool {
 		return false
 	}
 	visibleFor, left := s.seenFor(key{Unavailable, c.Subject}, c.Episode), c.Cause.Deadline.Sub(s.Ended)
-	return visibleFor >= reconnect && left > 0 && left <= cadence.TimeToAct
+	timesOutSoon := left > 0 && left <= cadence.TimeToAct
+	return visibleFor >= reconnect && timesOutSoon
 }
 
 // withoutExcusedFailures returns a view without the aborts and restarts of producers that Kafka does

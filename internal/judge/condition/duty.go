@@ -98,13 +98,15 @@ func (s *evaluation) limitGroups() {
 		}
 		known := g.Familiarity != lag.Learning
 		expected := g.Duty == lag.DutyExpected && known
+		usesMembership := g.ProtocolType != "" // otherwise the group only commits
 		switch {
 		case g.CommitsLastRecord && !s.policy.CommitsLastRecord(g.Name):
 			limit(withMembers, Always)
 			limit(ofOneRecord, Always)
-		case known && g.ProtocolType != "" && !retired(g):
+		case known && usesMembership && !retired(g):
 			limit(withMembers, s.stopDueAfter(g, g.Rhythm.WithMembers))
 		}
+		mayBeTest := g.Appeared && g.Duty <= lag.DutyUnproven
 		switch {
 		case expected:
 			limit(withoutMembers, s.stopDueAfter(g, g.Rhythm.WithoutMembers))
@@ -116,10 +118,10 @@ func (s *evaluation) limitGroups() {
 		case g.Duty == lag.DutyLapsed:
 			limit(withoutMembers, Always)
 			limit(ticketLimitPrefix, Always)
-		case g.Duty == lag.DutyLikely && (g.Appeared || usualPause(g) > cadence.LongRun):
+		case g.Duty == lag.DutyLikely && mayBeRareJob(g):
 			// One exporter rarely sees the second pause of a nightly job.
 			limit(ticketLimitPrefix, s.ticketDueAfter(g))
-		case g.Appeared && g.Duty <= lag.DutyUnproven && g.EmptyFor <= recentStop:
+		case mayBeTest && g.EmptyFor <= recentStop:
 			limit(ticketLimitPrefix, Always)
 		}
 		if lossPages := expected || g.Duty == lag.DutyLapsed; lossPages && g.Members == lag.Known(0) {
@@ -132,6 +134,9 @@ func (s *evaluation) limitGroups() {
 func (s *evaluation) ticketDueAfter(g *lag.GroupView) time.Duration {
 	return max(s.stopDueAfter(g, lag.Known(usualPause(g))), doubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter)
 }
+
+// mayBeRareJob reports whether a group has long pauses, or is new and may yet have them.
+func mayBeRareJob(g *lag.GroupView) bool { return g.Appeared || usualPause(g) > cadence.LongRun }
 
 // usualPause returns a group's longest usual wait in its present state, even if that rests on one wait.
 func usualPause(g *lag.GroupView) (longest time.Duration) {

@@ -46,7 +46,8 @@ func (s *evaluation) add(c Condition) *Condition {
 	k := key{c.Kind, c.Subject}
 	if c.Episode != "" {
 		e, since := s.episodes[k], s.Ended.Add(-c.For)
-		if e == nil || e.id != c.Episode || e.topic != c.TopicID || since.Before(e.since) {
+		sameEpisode := e != nil && e.id == c.Episode && e.topic == c.TopicID
+		if !sameEpisode || since.Before(e.since) {
 			e = &episode{id: c.Episode, topic: c.TopicID, since: since}
 			s.episodes[k] = e
 		}
@@ -68,7 +69,8 @@ func (s *evaluation) addTimed(c Condition) {
 // seenFor records that this view has an episode, and returns the time since the first such view.
 func (s *evaluation) seenFor(k key, id string) time.Duration {
 	e := s.episodes[k]
-	if e == nil || e.id != id || s.Ended.Sub(e.seen) > max(longestGap, missedSweeps*s.Period) {
+	sameEpisode := e != nil && e.id == id
+	if !sameEpisode || s.Ended.Sub(e.seen) > max(longestGap, missedSweeps*s.Period) {
 		e = &episode{id: id, since: s.Ended}
 		s.episodes[k] = e
 	}

@@ -65,7 +65,7 @@ func (m failures) report(s *evaluation, test func(application string, count int)
 		for _, e := range f.recent {
 			count += e.count
 		}
-		repeated := count > 0 && (!f.since.IsZero() || f.last.Sub(f.recent[0].at) >= burst)
+		repeated := count > 0 && f.outlastsBurst()
 		if !repeated || !test(name, count) {
 			f.since = time.Time{}
 			if s.Ended.Sub(f.held) < endedFor {
@@ -82,4 +82,10 @@ func (m failures) report(s *evaluation, test func(application string, count int)
 		c.delay(delay.Threshold, f.found.Sub(f.since)+s.threshold(s.kind))
 		s.add(c)
 	}
+}
+
+// outlastsBurst reports whether the recent failures, of which there must be one, are more than a burst.
+func (f *failing) outlastsBurst() bool {
+	alreadyReported := !f.since.IsZero()
+	return alreadyReported || f.last.Sub(f.recent[0].at) >= burst
 }

@@ -26,7 +26,7 @@ func describeOutcome(b *lag.Blocker) string {
 	switch {
 	case b.Verdict.NeedsRepair():
 		return advice.Outcome(b.Outcome()) + " " + advice.HangOf(b).Step() + " "
-	case b.Evidence != nil && (b.Evidence.Committed || b.Evidence.Suspect):
+	case advice.SuggestsCommit(b.Evidence):
 		return advice.SaveCommitted + " "
 	}
 	return ""

@@ -47,11 +47,13 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 		s.set.UsualLags[Subject{Group: h.Group, Topic: h.Topic}] = usual
 	}
 	// The totals are upper bounds, and spare most subjects a visit to their partitions.
-	if t.LSOLag.IsKnown() && t.LSOLagFor.IsKnown() && !exceeds(Unread{t.LSOLag, t.LSOLagFor}, objective) {
+	totalsKnown := t.LSOLag.IsKnown() && t.LSOLagFor.IsKnown()
+	if totalsKnown && !exceeds(Unread{t.LSOLag, t.LSOLagFor}, objective) {
 		return
 	}
 	backlog := UnreadOf(t, t.Partitions)
-	explained := !objective.Configured && backlog.Age.IsKnown() && value(backlog.Age) <= usual
+	withinUsualLag := backlog.Age.IsKnown() && value(backlog.Age) <= usual
+	explained := withinUsualLag && !objective.Configured
 	if !exceeds(backlog, objective) || explained {
 		return
 	}

@@ -38,7 +38,7 @@ func findLost(s *evaluation, h *history.Subject) {
 		return
 	}
 	overtaken := func(row *lag.GroupPartitionView) bool {
-		return value(row.Lost) > 0 && !row.LostNoRecords && s.mayBeLate(h, row)
+		return history.MayHaveLost(row) && s.mayBeLate(h, row)
 	}
 	if h.HasStopped() {
 		s.continueAlert(h, rows(h.TopicView, overtaken))

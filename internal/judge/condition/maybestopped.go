@@ -85,7 +85,10 @@ func (s *evaluation) pagesFirst(h *history.Subject, waiting []*lag.GroupPartitio
 	headStart := wait - longestIdle(waiting) // the time that only the ticket counts
 	return slices.ContainsFunc([]*Kind{Stopped, NotRecovered}, func(k *Kind) bool {
 		c := s.set.Find(k, Subject{Group: h.Group, Topic: h.Topic})
-		if c == nil || (AsksForLimit(c.Unlearned) && s.reachesFloor(h, wait)) {
+		if c == nil {
+			return false
+		}
+		if mayBeWithheld := AsksForLimit(c.Unlearned); mayBeWithheld && s.reachesFloor(h, wait) {
 			return false
 		}
 		return c.Due() || c.DueAfter() <= s.doubtAfter(h)-s.policy.StillAfter-headStart
@@ -104,15 +107,21 @@ func (s *evaluation) mayWait(h *history.Subject, row *lag.GroupPartitionView) bo
 	if g := h.GroupView; !row.Committed.IsKnown() {
 		return value(g.Members) > 0 || neverCommitted(g) || !committedSince(g, row) // PartitionsUnread has the others
 	}
-	return unread(row) || row.ReachesEnd
+	return lagMayHoldRecord(row)
 }
+
+// lagMayHoldRecord reports whether a partition's lag may be more than transaction markers. A group that
+// commits the high watermark leaves no marker unread.
+func lagMayHoldRecord(row *lag.GroupPartitionView) bool { return unread(row) || row.ReachesEnd }
 
 // deservesTicket reports whether anything suggests that a group should run. A group that stopped just
 // before the exporter started does, once it has missed an hourly run.
 func (s *evaluation) deservesTicket(g *lag.GroupView, wait time.Duration) bool {
 	if g.Duty == lag.DutyUnknown && Dormant(g) {
 		before := wait - s.set.Observed
-		return before > 0 && before <= recentStop && s.set.Observed >= cadence.LateAfter(0, cadence.ProvisionalWait)
+		stoppedJustBeforeStart := before > 0 && before <= recentStop
+		missedHourlyRun := s.set.Observed >= cadence.LateAfter(0, cadence.ProvisionalWait)
+		return stoppedJustBeforeStart && missedHourlyRun
 	}
 	return g.Duty != lag.DutyUnproven
 }

@@ -103,7 +103,8 @@ const (
 func (a *series) stage(threshold time.Duration) stage {
 	timesOut := a.timeouts >= repeatedTimeouts
 	// Each long timeout pages for its deadline, so waiting for a third would only add a page.
-	pattern := a.aborts >= repeatedAborts || (timesOut && a.id != "" && a.timeout >= threshold)
+	repeatsLongTimeout := timesOut && a.id != "" && a.timeout >= threshold
+	pattern := a.aborts >= repeatedAborts || repeatsLongTimeout
 	switch {
 	case pattern && a.last.Sub(a.first) >= a.dueAfter(threshold): // only an abort shows that the producer still fails
 		return lasting
@@ -219,7 +220,11 @@ func (s *Set) KeepsAbortingOn(application, topic string) bool {
 // joinProducer makes one incident of a group's stop and its own producer that commits nothing. The
 // group's page then names the cause, and the producer has no page.
 func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
-	if stop.Dormant() || (stop.Excused && !neverCommitted(g)) || !shouldRun(g) {
+	if stop.Dormant() || !shouldRun(g) {
+		return
+	}
+	// A group without any commit is not excused here, because its producer may abort every offset commit.
+	if stop.Excused && !neverCommitted(g) {
 		return
 	}
 	related := s.notCommitting.Related(g.Name)
@@ -245,5 +250,8 @@ func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
 func (s *evaluation) sameIncident(stop, failure *Condition) bool {
 	likeness := identity.Compare(stop.Group, failure.Application, "") // one page covers all IDs of the application
 	stoppedFor, failingFor := stop.For+s.policy.StillAfter, failure.For+failure.lead
-	return likeness == identity.Equal || (likeness == identity.Similar && (stoppedFor-failingFor).Abs() <= sameOnset)
+	if likeness == identity.Similar {
+		return (stoppedFor - failingFor).Abs() <= sameOnset
+	}
+	return likeness == identity.Equal
 }

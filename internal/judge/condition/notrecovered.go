@@ -98,7 +98,8 @@ func committedAfterStop(h *history.Subject, rows []*lag.GroupPartitionView, earl
 	return slices.ContainsFunc(rows, func(row *lag.GroupPartitionView) bool {
 		stops := h.Stops(row.Partition)
 		read, _ := now.Of(row.Partition).Since(earlier.Of(row.Partition))
-		return read != 0 && stops.To > 0 && earlier.At >= stops.From
+		hadStopped := stops.To > 0 && earlier.At >= stops.From
+		return hadStopped && read != 0
 	})
 }
 

@@ -51,7 +51,8 @@ type stall struct {
 func (m *stallTracker) find(s *evaluation) {
 	maps.DeleteFunc(m.partitions, func(at Subject, st *stall) bool {
 		idle := s.Ended.Sub(st.seen)
-		return idle > cadence.Remembered || (idle > memory && s.topic(at.Topic) == nil)
+		topicGone := idle > memory && s.topic(at.Topic) == nil
+		return idle > cadence.Remembered || topicGone
 	})
 	m.allow(s)
 	for i := range s.Topics {
@@ -94,7 +95,8 @@ func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionVi
 	if st.blocker != nil {
 		c.Detail = describe(st.blocker)
 	}
-	if p.Application != "" && !configured && !outlivesTimeout(c.Cause.Verdict) {
+	learnsDuration := p.Application != "" && !configured
+	if learnsDuration && !outlivesTimeout(c.Cause.Verdict) {
 		c.Allowance = applicationKey(p.HolderName())
 		if began := s.set.Observed - age; !p.ApplicationLearned && began < applicationBridge {
 			c.Unlearned = ofStall + p.HolderName()
@@ -108,7 +110,11 @@ func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionVi
 
 // continues reports whether a partition still has this stall, which may be nil.
 func (st *stall) continues(s *evaluation, t *lag.TopicView, p *lag.PartitionView) bool {
-	return st != nil && st.topic == t.ID && st.lso == value(p.LastStable) && s.Ended.Sub(st.seen) <= memory
+	if st == nil {
+		return false
+	}
+	sameLSO := st.topic == t.ID && st.lso == value(p.LastStable)
+	return sameLSO && s.Ended.Sub(st.seen) <= memory
 }
 
 // next returns the stall that follows st, which may be nil.
@@ -131,7 +137,8 @@ func (st *stall) mayHaveTimedOut(age time.Duration) bool {
 		return false
 	}
 	timeout, known := st.blocker.Timeout.Get()
-	return (known && age >= timeout) || outlivesTimeout(st.blocker.Verdict)
+	reachedTimeout := known && age >= timeout
+	return reachedTimeout || outlivesTimeout(st.blocker.Verdict)
 }
 
 // update applies a sweep to the stall.
@@ -144,7 +151,11 @@ func (st *stall) update(s *evaluation, p *lag.PartitionView) {
 	if age > st.age() {
 		st.since = s.Ended.Add(-age)
 	}
-	if b != nil && (b.Verdict != lag.Unknown || st.verdict() == lag.Unknown) {
+	if b == nil {
+		return
+	}
+	losesVerdict := b.Verdict == lag.Unknown && st.verdict() != lag.Unknown
+	if !losesVerdict {
 		st.blocker, st.application = b, p.Application
 	}
 }

@@ -189,7 +189,8 @@ func waitOf(h *history.Subject, stopped []*lag.GroupPartitionView) string {
 // OneRecordBehind reports whether a group with members has exactly one record to read on
 // each partition of a topic. A client that commits its last record's offset looks like that.
 func OneRecordBehind(g *lag.GroupView, t *lag.GroupTopicView) bool {
-	if value(g.Members) == 0 || g.CommitsLastRecord || g.CommitsNextOffset {
+	commitStyleKnown := g.CommitsLastRecord || g.CommitsNextOffset
+	if value(g.Members) == 0 || commitStyleKnown {
 		return false
 	}
 	for _, row := range t.Partitions {

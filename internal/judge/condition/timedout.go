@@ -44,8 +44,11 @@ func (m lastTimeouts) find(s *evaluation) {
 	// A Fetch sees only some timeouts, so they count once they repeat. A timeout whose deadline can
 	// page counts at once, because the end of that page would otherwise read as a rescue.
 	for _, e := range s.Fetched {
+		if e.Result != lag.TimedOut {
+			continue
+		}
 		_, pages := cadence.AtRisk(e.Timeout, 0)
-		if e.Result == lag.TimedOut && (pages || s.set.Holds(NotCommitting, Subject{Application: e.Application})) {
+		if pages || s.set.Holds(NotCommitting, Subject{Application: e.Application}) {
 			m[e.Application] = lastTimeout{at: s.Ended, transactionalID: e.ID, timeout: e.Timeout}
 		}
 	}

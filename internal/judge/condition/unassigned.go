@@ -48,7 +48,7 @@ func (s *evaluation) unassignedWaits(h *history.Subject) []*lag.GroupPartitionVi
 		return nil
 	}
 	waiting := rows(t, func(row *lag.GroupPartitionView) bool {
-		return row.UnassignedFor >= s.listenerLateAfter(h) && (unread(row) || row.ReachesEnd)
+		return row.UnassignedFor >= s.listenerLateAfter(h) && lagMayHoldRecord(row)
 	})
 	for _, row := range waiting {
 		// A new exporter has not seen the whole wait, so the age of the records stands in for it.

@@ -21,7 +21,11 @@ var PartitionsUnread = &Kind{
 			return
 		}
 		omitted := rows(h.TopicView, func(row *lag.GroupPartitionView) bool {
-			return !row.Committed.IsKnown() && row.RecordSeen && row.WaitingFor >= s.lateAfter(h) && committedSince(g, row)
+			if row.Committed.IsKnown() {
+				return false
+			}
+			recordOverdue := row.RecordSeen && row.WaitingFor >= s.lateAfter(h)
+			return recordOverdue && committedSince(g, row)
 		})
 		if len(omitted) > 0 {
 			s.addTimed(ofRows(h, omitted))
