@@ -186,17 +186,22 @@ func (r *reporter) deferToKafka() {
 	for i := range r.report.Groups {
 		g := &r.report.Groups[i]
 		service := outages.Clock(outage.Group(g.Group)).Service()
-		if service == outage.Unserved && g.Kind == KindUndetermined && !g.beyond && !g.overtaken {
+		if service == outage.Unserved && g.Kind == KindUndetermined && !g.mayBeOutOfRange() {
 			g.Headline = fmt.Sprintf("group %s on %s has not committed, and may be waiting for Kafka", name(g.Group), g.names())
 			g.Meaning = []string{"This time does not count toward its alerts."}
 			g.unserved = outages.Fault != nil && slices.Contains(outages.Fault.Groups, g.Group)
 		}
-		if service != outage.Served && len(g.Remedy) > 0 && g.Kind != KindLost && g.Kind != KindAhead {
+		outOfRange := g.Kind == KindLost || g.Kind == KindAhead
+		if service != outage.Served && len(g.Remedy) > 0 && !outOfRange {
 			g.Remedy, g.Commands, g.Runbook = r.stepsDuringOutage(service), nil, runbookOf(condition.Unavailable)
 			deferred = true
 		}
 	}
-	if f := outages.Reported(); f != nil && !outages.Unreachable() && (deferred || r.selectsFault(f)) {
+	f := outages.Reported()
+	if f == nil || outages.Unreachable() {
+		return
+	}
+	if deferred || r.selectsFault(f) {
 		r.report.KafkaFault = newKafkaFault(outages)
 	}
 }

@@ -165,7 +165,8 @@ func (r *reporter) tooFewBrokers(f Finding) string {
 	const defaultReplicas = 3
 	setting, applies := replicationSettings[f.Check]
 	brokers := r.report.Cluster.Brokers
-	if !applies || f.Gap != lag.GapNotListed || brokers == 0 || brokers >= defaultReplicas {
+	tooFew := brokers != 0 && brokers < defaultReplicas
+	if !applies || f.Gap != lag.GapNotListed || !tooFew {
 		return ""
 	}
 	return fmt.Sprintf(". The cluster lists only %s. If %s has its default of %d, Kafka cannot create the topic, and %s",

@@ -40,7 +40,8 @@ func (r *reporter) conclude() {
 		r.nameMostUrgent()
 	}
 	r.describeOutage()
-	if limits := r.limits(); len(limits) > 0 && (out.Status == Healthy || r.Shard != "") {
+	mayOverstate := out.Status == Healthy || r.Shard != ""
+	if limits := r.limits(); len(limits) > 0 && mayOverstate {
 		only := " (only " + strings.Join(limits, " and ") + " was examined)"
 		out.Summary += only
 		out.Headline += only
@@ -104,11 +105,11 @@ func (r *reporter) unseenGroups() string {
 	}
 	groups := make(map[string]bool)
 	for _, g := range r.report.Groups {
-		behind := g.readable()
 		recent := g.LagSeconds == nil || *g.LagSeconds <= r.AbandonedAfter.Seconds()
 		unseenGroup := g.Kind == KindInactive && g.view.Duty == lag.DutyUnknown
 		unseenListener := g.Kind == KindUnassigned && g.topic.Readership != lag.ReadershipAbandoned
-		if (unseenGroup || unseenListener) && behind != nil && *behind > 0 && recent {
+		unseen := unseenGroup || unseenListener
+		if unseen && recent && g.hasReadable() {
 			groups[g.Group] = true
 		}
 	}
@@ -122,7 +123,7 @@ func (r *reporter) unseenGroups() string {
 func (r *reporter) inactiveWithLag() int {
 	groups := make(map[string]bool)
 	for _, g := range r.report.Groups {
-		if behind := g.readable(); g.Kind == KindInactive && behind != nil && *behind > 0 {
+		if g.Kind == KindInactive && g.hasReadable() {
 			groups[g.Group] = true
 		}
 	}
@@ -149,7 +150,7 @@ func (r *reporter) uncertainty() string {
 	add(partitions, "partition", "with a last stable offset that may be stalled")
 	groups, outside := make(map[string]bool), make(map[string]bool)
 	for _, g := range r.report.Groups {
-		if g.doubtful && (g.beyond || g.overtaken) {
+		if g.doubtful && g.mayBeOutOfRange() {
 			outside[g.Group] = true
 		} else if g.doubtful {
 			groups[g.Group] = true

@@ -44,7 +44,9 @@ func (r *reporter) coverage() {
 		r.report.Untold = append(r.report.Untold, NotChecked{Kind: kind, Subject: subject, Count: 1, Sentence: sentence})
 	}
 	for _, u := range r.view.Unmatched {
-		if (u.Selection == lag.SelectTopics && len(r.Topics) > 0) || (u.Selection == lag.SelectGroups && len(r.Groups) > 0) {
+		ofNamedTopics := u.Selection == lag.SelectTopics && len(r.Topics) > 0
+		ofNamedGroups := u.Selection == lag.SelectGroups && len(r.Groups) > 0
+		if ofNamedTopics || ofNamedGroups {
 			continue // reported by name
 		}
 		sentence := u.String()
@@ -164,7 +166,9 @@ func (r *reporter) withBlocker(topic string, p *lag.PartitionView) *lag.Partitio
 	if p.Blocker != nil {
 		return p
 	}
-	suspect := !r.Unending && slices.Contains(r.Disabled, "transactions") && (r.sweeps == 1 || p.StalledFor > 0)
+	commandWithoutLookups := !r.Unending && slices.Contains(r.Disabled, "transactions")
+	mayBeStalled := r.sweeps == 1 || p.StalledFor > 0 // one sweep cannot show that the LSO moves
+	suspect := commandWithoutLookups && mayBeStalled
 	if !suspect && !r.held(topic, p.Number) {
 		return nil
 	}

@@ -70,8 +70,11 @@ func gapOf(m *lag.Miss) (gap apiGap, known bool) {
 
 // hidesVerdict reports whether the lack of an API leaves a reported transaction unknown.
 func (r *reporter) hidesVerdict(api lag.API) bool {
-	return (api == lag.APIDescribeProducers || api == lag.APIListTransactions || api == lag.APIDescribeTransactions) &&
-		slices.ContainsFunc(r.report.Transactions, func(t Transaction) bool { return t.Reason == lag.ReasonAPIMissing })
+	switch api {
+	case lag.APIDescribeProducers, lag.APIListTransactions, lag.APIDescribeTransactions:
+		return slices.ContainsFunc(r.report.Transactions, func(t Transaction) bool { return t.Reason == lag.ReasonAPIMissing })
+	}
+	return false
 }
 
 // collectionErrors lists the errors other than missing ACLs.
@@ -103,9 +106,10 @@ func (r *reporter) collectionErrors() {
 		if m.Detail != "" {
 			sentence += " (" + printable(m.Detail) + ")"
 		}
+		apiNotNeeded := gap.harmless && !r.hidesVerdict(m.API)
 		r.report.Untold = append(r.report.Untold, NotChecked{
 			Kind: string(m.Kind), Subject: m.Subject, Count: m.Count, Detail: m.Detail, Sentence: sentence,
-			Harmless: (gap.harmless && !r.hidesVerdict(m.API)) || r.elsewhere(m.Resource),
+			Harmless: apiNotNeeded || r.elsewhere(m.Resource),
 		})
 	}
 	for _, g := range r.Groups {
@@ -163,7 +167,13 @@ func (r *reporter) hasGroupError(group string) bool {
 
 // elsewhere reports whether a resource is a topic or group outside the report.
 func (o *Options) elsewhere(r lag.Resource) bool {
-	return (r.Type == lag.ResourceTopic && !selected(o.Topics, r.Name)) || (r.Type == lag.ResourceGroup && !selected(o.Groups, r.Name))
+	switch r.Type {
+	case lag.ResourceTopic:
+		return !selected(o.Topics, r.Name)
+	case lag.ResourceGroup:
+		return !selected(o.Groups, r.Name)
+	}
+	return false
 }
 
 // groupsWithoutCommits reports the selected groups that have no visible committed
@@ -172,7 +182,13 @@ func (o *Options) elsewhere(r lag.Resource) bool {
 func (r *reporter) groupsWithoutCommits() {
 	for i := range r.view.Groups {
 		g := &r.view.Groups[i]
-		if len(r.Groups) == 0 || !selected(r.Groups, g.Name) || len(g.Topics) > 0 || g.Type == lag.ShareGroup || !g.Orphans.IsKnown() || r.hasGroupError(g.Name) {
+		if !slices.Contains(r.Groups, g.Name) || len(g.Topics) > 0 {
+			continue
+		}
+		if g.Type == lag.ShareGroup {
+			continue // it never has committed offsets
+		}
+		if offsetsRead := g.Orphans.IsKnown(); !offsetsRead || r.hasGroupError(g.Name) {
 			continue
 		}
 		r.report.Untold = append(r.report.Untold, NotChecked{

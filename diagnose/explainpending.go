@@ -54,8 +54,11 @@ func (r *reporter) explainCommitInside(f *Group) int {
 func (r *reporter) stepForPending(f *Group) string {
 	partition, blocker := r.offsetsBlocker(f.Group)
 	holder := r.holderOfOffsets(f)
-	if blocker != "" && (holder == "" || holder == r.partition(offsetsTopic, r.offsetsPartitionOf(f.Group)).Blocker.TransactionalID) {
-		return "Follow the advice for the transaction that blocks " + partition + "."
+	if blocker != "" {
+		blockingID := r.partition(offsetsTopic, r.offsetsPartitionOf(f.Group)).Blocker.TransactionalID
+		if holder == "" || holder == blockingID {
+			return "Follow the advice for the transaction that blocks " + partition + "."
+		}
 	}
 	if holder != "" {
 		return "Follow the advice for the transaction " + name(holder) + ", which probably has these offsets."

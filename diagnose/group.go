@@ -41,6 +41,9 @@ func Kinds() []Kind {
 	}
 }
 
+// healthy reports whether a group keeps up, and needs no remark.
+func (k Kind) healthy() bool { return k == KindConsuming || k == KindCaughtUp }
+
 // Group is a finding on one group and the partitions of one topic that share a Kind.
 type Group struct {
 	Group string `json:"group"`
@@ -155,8 +158,10 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 	for i := range rows {
 		row := &rows[i]
 		kind := r.kindOf(g, t, row, history.Partition(log, row.Partition))
-		healthy := kind == KindConsuming || kind == KindCaughtUp
-		if kind == "" || (healthy && !r.showsHealthy(row.WaitingFor)) { // most rows, and never reported
+		if kind == "" {
+			continue
+		}
+		if kind.healthy() && !r.showsHealthy(row.WaitingFor) { // most rows, and never reported
 			continue
 		}
 		if kind == KindBlocked && r.named[groupOn{g.Name, t.Topic}] { // the blocker's entry already lists the group
@@ -216,9 +221,9 @@ func (r *reporter) worthReporting(f *Group) bool {
 	switch {
 	case r.ofProducers():
 		return false // blocking transactions have their own entries
-	case f.Type == lag.ShareGroup && (f.Kind == KindConsuming || f.Kind == KindCaughtUp):
+	case f.Type == lag.ShareGroup && f.Kind.healthy():
 		return false // the group's entry of KindShare has the coordinator's lag
-	case f.Kind == KindConsuming, f.Kind == KindCaughtUp, f.Kind == KindShare:
+	case f.Kind.healthy(), f.Kind == KindShare:
 		return r.showsHealthy(f.waited())
 	}
 	return true
@@ -227,7 +232,8 @@ func (r *reporter) worthReporting(f *Group) bool {
 // showsHealthy reports whether a healthy group is listed, given how long its records have waited. A report
 // on a topic lists only the readers that could be taken for stopped.
 func (r *reporter) showsHealthy(waited time.Duration) bool {
-	return len(r.Groups) > 0 || (len(r.Topics) > 0 && waited >= r.StillAfter)
+	looksStopped := len(r.Topics) > 0 && waited >= r.StillAfter
+	return len(r.Groups) > 0 || looksStopped
 }
 
 // kindOf returns a row's state, or a remark that refines it; empty if unknown.
@@ -236,11 +242,12 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 		return ""
 	}
 	behind, _ := row.LSOLag.Get()
+	lagHasOtherCause := p.Below || g.CommitsLastRecord
 	switch state := row.State; {
-	case t.Left && (row.HasUnread || state == lag.StateInactive):
+	case t.Left && row.HasUnread, t.Left && state == lag.StateInactive:
 		return KindUnassigned
 	case state == lag.StateAhead, state == lag.StateLost, state == lag.StateBlocked:
-	case beyond(row, p), (state == lag.StateCaughtUp || state == lag.StateConsuming) && mayHaveLost(row):
+	case beyond(row, p), Kind(state).healthy() && history.MayHaveLost(row):
 		return KindUndetermined // the classifier has yet to confirm the state
 	case state == lag.StateStopped && row.WaitingFor < r.StillAfter:
 		// Only a tracker with a shorter StillAfter than the report's gets here.
@@ -252,7 +259,7 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 		return KindSlow
 	case state == lag.StateCaughtUp && row.OnlyAborted:
 		return KindEndMarkers
-	case state == lag.StateCaughtUp && behind > 0 && !p.Below && !g.CommitsLastRecord:
+	case state == lag.StateCaughtUp && behind > 0 && !lagHasOtherCause:
 		return KindEndMarkers
 	}
 	return Kind(row.State)
@@ -270,12 +277,6 @@ func usualDelay(g *lag.GroupView, p *lag.PartitionView) time.Duration {
 	commit, _ := g.CommitInterval.Get()
 	transaction, _ := p.UsualTransaction.Get()
 	return commit + transaction
-}
-
-// mayHaveLost reports whether records may have been deleted before they were read.
-func mayHaveLost(row *lag.GroupPartitionView) bool {
-	lost, _ := row.Lost.Get()
-	return lost > 0 && !row.LostNoRecords
 }
 
 // beyond reports whether a committed offset is above the high watermark in this sweep.
@@ -339,19 +340,23 @@ func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartiti
 		f.LSOLag, f.HWMLag = new(lag.Count), new(lag.Count)
 	}
 	f.LSOLag, f.HWMLag = sum(f.LSOLag, p.LSOLag), sum(f.HWMLag, p.HWMLag)
-	if late, known := r.lagFor(f.Group, t, row).Get(); known && (f.LagSeconds == nil || late.Seconds() > *f.LagSeconds) {
-		seconds := late.Seconds()
-		f.LagSeconds = &seconds
+	if late, known := r.lagFor(f.Group, t, row).Get(); known {
+		if f.LagSeconds == nil || late.Seconds() > *f.LagSeconds {
+			f.LagSeconds = new(late.Seconds())
+		}
 	}
 	f.pace += r.Watch.pace(f.Group, t.Topic, row)
 	f.Partitions = append(f.Partitions, p)
 	switch f.Kind {
 	case KindSlow:
 		log := r.partition(t.Topic, row.Partition)
-		f.mayBeAborted = f.mayBeAborted || (!f.uncommitted && !row.RecordSeen && (log.Below || log.BelowFor > 0))
+		transactional := log.Below || log.BelowFor > 0
+		if transactional && !f.uncommitted && !row.RecordSeen {
+			f.mayBeAborted = true
+		}
 	case KindUndetermined:
 		f.beyond = f.beyond || beyond(row, r.partition(t.Topic, row.Partition))
-		f.overtaken = f.overtaken || mayHaveLost(row)
+		f.overtaken = f.overtaken || history.MayHaveLost(row)
 		// An idle partition without a committed offset is harmless.
 		idle := !row.Committed.IsKnown() && !row.HasUnread
 		observed := row.WaitingFor
@@ -367,7 +372,11 @@ func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartiti
 		}
 	case KindInactive, KindLost:
 		// A group that the user selected by name is expected to run.
-		f.doubtful = f.doubtful || (len(r.Groups) > 0 && (row.HasUnread || f.Kind == KindLost))
+		expectedToRun := len(r.Groups) > 0
+		missesRecords := row.HasUnread || f.Kind == KindLost
+		if expectedToRun && missesRecords {
+			f.doubtful = true
+		}
 	}
 }
 
@@ -413,8 +422,8 @@ func (r *reporter) isPending(g *lag.GroupView, c lag.PendingCommit) bool {
 func (r *reporter) pendingAmong(f *Group) []string {
 	var list []string
 	for _, c := range f.view.Pending {
-		if c.Topic == f.Topic && r.isPending(f.view, c) &&
-			slices.ContainsFunc(f.Partitions, func(p GroupPartition) bool { return p.Partition == c.Partition }) {
+		samePartition := func(p GroupPartition) bool { return p.Partition == c.Partition }
+		if c.Topic == f.Topic && r.isPending(f.view, c) && slices.ContainsFunc(f.Partitions, samePartition) {
 			list = append(list, fmt.Sprintf("%s-%d", name(c.Topic), c.Partition))
 		}
 	}
@@ -429,12 +438,15 @@ func (r *reporter) offsetsBlocker(group string) (partition, transaction string) 
 	if log == nil {
 		return "its partition of " + offsetsTopic, ""
 	}
-	if b := log.Blocker; b != nil && (b.TransactionalID != "" || b.Producer.IsKnown()) {
+	if b := log.Blocker; b != nil && identified(b) {
 		t := newTransaction(b)
 		transaction = t.subject(nil)
 	}
 	return fmt.Sprintf("%s-%d", offsetsTopic, number), transaction
 }
+
+// identified reports whether a blocker has a transactional ID or a producer ID to name it by.
+func identified(b *lag.Blocker) bool { return b.TransactionalID != "" || b.Producer.IsKnown() }
 
 // sharesOf adds a share group's lag as its coordinator reports it.
 func (r *reporter) sharesOf(g *lag.GroupView) {
@@ -489,6 +501,15 @@ func (f *Group) readable() *lag.Count {
 	}
 	return total
 }
+
+// hasReadable reports whether the readable lag is known and above zero.
+func (f *Group) hasReadable() bool {
+	behind := f.readable()
+	return behind != nil && *behind > 0
+}
+
+// mayBeOutOfRange reports whether a committed offset is outside the log, which is not yet confirmed.
+func (f *Group) mayBeOutOfRange() bool { return f.beyond || f.overtaken }
 
 // part returns the entry with only some of its partitions, for their names and times. It returns nil if none
 // is wanted.

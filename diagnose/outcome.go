@@ -40,14 +40,16 @@ func (r *reporter) withHangs(p *lag.PartitionView) []*lag.PartitionView {
 func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
 	e, gathered := r.evidence[b]
 	t.continued = t.continued || b.Continued
-	if !r.lostMarker(b) && e.Reason != lag.OutcomeStoppedEarly && (b.Reason != lag.ReasonAPIMissing || !gathered) {
+	unexamined := e.Reason == lag.OutcomeStoppedEarly
+	replacesVerdict := gathered && b.Reason == lag.ReasonAPIMissing
+	if relevant := r.lostMarker(b) || unexamined || replacesVerdict; !relevant {
 		return
 	}
 	if !gathered {
 		e.Facts = []string{"Not read yet. The exporter reads it unless transactions.outcomes is off, and so do the diagnose and repair commands."}
 	}
 	t.Outcome, t.Merged = e.Outcome(), merged(b, e)
-	t.endangered = t.endangered || e.Committed || e.Suspect
+	t.endangered = t.endangered || advice.SuggestsCommit(&e)
 	t.compacted = t.compacted || e.Reason == lag.OutcomeCompacted
 	t.topicCompacted = t.topicCompacted || e.TopicCompacted
 	t.tainted = t.tainted || e.Aborted
@@ -65,13 +67,19 @@ func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
 // lostMarker reports whether open records have missed their marker, or appear to. Such a stall
 // is a finding however young the live transaction above them is.
 func (r *reporter) lostMarker(b *lag.Blocker) bool {
-	return b.Verdict.NeedsRepair() || r.evidence[b].Committed || r.evidence[b].Suspect
+	e := r.evidence[b]
+	return b.Verdict.NeedsRepair() || advice.SuggestsCommit(&e)
 }
 
 // merged reports whether committed records are proven to be open together with aborted records, or
 // with the records of a live transaction.
 func merged(b *lag.Blocker, e lag.Evidence) bool {
-	return e.Merged() || (e.Committed && e.Incomplete && (b.Continued || !b.Verdict.NeedsRepair()))
+	if e.Merged() {
+		return true
+	}
+	partlyCommitted := e.Committed && e.Incomplete
+	liveTransaction := b.Continued || !b.Verdict.NeedsRepair()
+	return partlyCommitted && liveTransaction
 }
 
 const dryRun = "This dry run prints the plan and the flags that apply it:"
@@ -122,7 +130,8 @@ func (r *reporter) offsetsEndangered(t *Transaction) bool {
 	for i := range topic.Partitions {
 		for _, p := range r.withHangs(r.withBlocker(offsetsTopic, &topic.Partitions[i])) {
 			producer, known := p.Blocker.Producer.Get()
-			if e := r.evidence[p.Blocker]; known && producer.ID == *t.ProducerID && (e.Committed || e.Suspect) {
+			sameProducer := known && producer.ID == *t.ProducerID
+			if e := r.evidence[p.Blocker]; sameProducer && advice.SuggestsCommit(&e) {
 				return true
 			}
 		}

@@ -152,7 +152,8 @@ func (r *Report) groupsInProblems() func(*Group) bool {
 	for _, c := range r.unexplained() {
 		affected[groupOn{c.Group, c.Topic}] = true
 	}
-	return func(g *Group) bool { return g.HeldBack || (len(g.Remedy) > 0 && affected[groupOn{g.Group, g.Topic}]) }
+	addsAdvice := func(g *Group) bool { return len(g.Remedy) > 0 && affected[groupOn{g.Group, g.Topic}] }
+	return func(g *Group) bool { return g.HeldBack || addsAdvice(g) }
 }
 
 // priorities returns the function that ranks the report's conditions.

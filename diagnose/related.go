@@ -45,8 +45,11 @@ func (r *reporter) failsOnSelectedTopic(kind *condition.Kind, application string
 		}
 	}
 	return slices.ContainsFunc(r.selectedTopics(), func(name string) bool {
+		if r.judged.KeepsAbortingOn(application, name) {
+			return true
+		}
 		topic := r.topics[name]
-		return r.judged.KeepsAbortingOn(application, name) || (topic != nil && slices.ContainsFunc(topic.Partitions, lastHeld))
+		return topic != nil && slices.ContainsFunc(topic.Partitions, lastHeld)
 	})
 }
 

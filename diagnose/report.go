@@ -228,8 +228,10 @@ func (w *Watch) reporterWith(o Options) *reporter {
 		o.Disabled = covered.Disabled
 	}
 	// A command that is given names filters by them, which hides nothing that it needs.
-	o.TopicsFiltered = o.TopicsFiltered || (covered.TopicsFiltered && len(w.options.Topics) == 0)
-	o.GroupsFiltered = o.GroupsFiltered || (covered.GroupsFiltered && len(w.options.Groups) == 0)
+	hidesTopics := covered.TopicsFiltered && len(w.options.Topics) == 0
+	hidesGroups := covered.GroupsFiltered && len(w.options.Groups) == 0
+	o.TopicsFiltered = o.TopicsFiltered || hidesTopics
+	o.GroupsFiltered = o.GroupsFiltered || hidesGroups
 	r := &reporter{Options: o, Watch: w, view: w.last, audited: cmp.Or(w.audit.WithGroups(w.last), w.last.Audit), topics: make(map[string]*lag.TopicView), named: make(map[groupOn]bool), report: &Report{
 		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.started).Seconds(),
 		Conditions: []Condition{}, Transactions: []Transaction{}, Groups: []Group{}, Missing: []Missing{}, Untold: []NotChecked{},

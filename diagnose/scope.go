@@ -35,7 +35,8 @@ func (r *reporter) outsideScope() {
 		}
 	}
 	for _, id := range r.TransactionalIDs {
-		if len(r.Topics) == 0 && (r.ScopeIDs == nil || !r.ScopeIDs.MatchString(id)) {
+		inScope := r.ScopeIDs != nil && r.ScopeIDs.MatchString(id)
+		if len(r.Topics) == 0 && !inScope {
 			add("transactional ID "+id, fmt.Sprintf("transactional ID %s may write to partitions that this exporter does not watch", name(id)), "")
 		}
 	}
@@ -48,8 +49,8 @@ func partlyWatched(g *lag.GroupView, watches []lag.Watch) bool {
 	}
 	// The scope may keep the partitions of a member that has left.
 	return slices.ContainsFunc(watches, func(w lag.Watch) bool {
-		return w.Reason == lag.WatchMember && len(w.Partitions) < w.Of &&
-			slices.ContainsFunc(g.Topics, func(t lag.GroupTopicView) bool { return t.Topic == w.Topic })
+		partOfTopic := w.Reason == lag.WatchMember && len(w.Partitions) < w.Of
+		return partOfTopic && slices.ContainsFunc(g.Topics, func(t lag.GroupTopicView) bool { return t.Topic == w.Topic })
 	})
 }
 

@@ -54,8 +54,11 @@ func (r *reporter) conditions() {
 		}
 		// An entry says more than the conditions of a transaction, and lag is a consequence of it.
 		lagging := c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds
-		covered := c.Kind.OfTransaction || c.Kind.Level == condition.GroupPartition || c.Kind == condition.Stopped || c.Kind == condition.MayBeStopped || lagging
-		out := newCondition(c, described[c] || (entries[subject] && covered))
+		stopped := c.Kind == condition.Stopped || c.Kind == condition.MayBeStopped
+		ofTransaction := c.Kind.OfTransaction || c.Kind.Level == condition.GroupPartition
+		entrySaysMore := ofTransaction || stopped || lagging
+		covered := entrySaysMore && entries[subject]
+		out := newCondition(c, described[c] || covered)
 		r.advise(&out, c)
 		if g := groups[subject]; g != nil && lagging {
 			g.meaning("As a result, %s.", out.Headline)
@@ -112,7 +115,9 @@ func (r *reporter) selects(a *alert.Alert) bool {
 		return r.report.KafkaFault != nil
 	case r.ofProducers():
 		ofID := a.Transaction != nil && slices.Contains(r.TransactionalIDs, a.Transaction.TransactionalID)
-		return (ofID || slices.Contains(r.Applications, a.Application())) && (a.Topic == "" || selected(r.Topics, a.Topic))
+		ofProducer := ofID || slices.Contains(r.Applications, a.Application())
+		onOtherTopic := a.Topic != "" && !selected(r.Topics, a.Topic)
+		return ofProducer && !onOtherTopic
 	case a.Kind.Level == condition.Application:
 		return r.failsOnSelectedTopic(a.Kind, a.Application())
 	case a.Kind.Level == condition.Partition && a.Transaction != nil && r.ofSelectedGroup(a.Transaction.TransactionalID):
@@ -133,7 +138,10 @@ func (r *reporter) forecasts() {
 		listed[groupOn{c.Group, c.Topic}] = true
 	}
 	for _, f := range r.judged.Forecasts.All {
-		if f.Behind && selected(r.Groups, f.Group) && selected(r.Topics, f.Topic) && (!r.ofProducers() || listed[groupOn{f.Group, f.Topic}]) {
+		if r.ofProducers() && !listed[groupOn{f.Group, f.Topic}] {
+			continue // the selected producers do not affect this group
+		}
+		if f.Behind && selected(r.Groups, f.Group) && selected(r.Topics, f.Topic) {
 			r.report.Forecasts = append(r.report.Forecasts, newForecast(f, r.view.Retention[f.Topic]))
 		}
 	}

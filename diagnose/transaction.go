@@ -175,8 +175,12 @@ func (r *reporter) noteLostMarker(topic string, p *lag.PartitionView) {
 
 // wants reports whether a partition is selected and is, or may be, held for too long.
 func (r *reporter) wants(topic string, p *lag.PartitionView) bool {
+	if !r.about(topic, p) {
+		return false
+	}
 	unexamined := r.evidence[p.Blocker].Reason == lag.OutcomeStoppedEarly
-	return r.about(topic, p) && (p.Blocker.Verdict == lag.Unknown || unexamined || r.lostMarker(p.Blocker) || r.held(topic, p.Number))
+	mayHang := p.Blocker.Verdict == lag.Unknown || unexamined || r.lostMarker(p.Blocker)
+	return mayHang || r.held(topic, p.Number)
 }
 
 // about reports whether a blocked partition is selected.
@@ -187,7 +191,10 @@ func (r *reporter) about(topic string, p *lag.PartitionView) bool {
 	if r.storesSelectedOffsets(topic, p.Number) || r.ofSelectedGroup(p.Blocker.TransactionalID) {
 		return true
 	}
-	return selected(r.Topics, topic) && (len(r.Groups) == 0 || r.reads(topic, p.Number))
+	if !selected(r.Topics, topic) {
+		return false
+	}
+	return len(r.Groups) == 0 || r.reads(topic, p.Number)
 }
 
 // reads reports whether a selected group has a committed offset on a partition.

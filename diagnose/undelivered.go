@@ -21,8 +21,11 @@ func (r *reporter) selectsEnded(e lag.EndedHang) bool {
 			return false
 		}
 	}
-	return selected(r.Topics, e.Topic) && (e.TransactionalID == "" || selected(r.TransactionalIDs, e.TransactionalID)) &&
-		(len(r.Groups) == 0 || slices.ContainsFunc(r.view.Groups, consumes))
+	ofOtherProducer := e.TransactionalID != "" && !selected(r.TransactionalIDs, e.TransactionalID)
+	if ofOtherProducer || !selected(r.Topics, e.Topic) {
+		return false
+	}
+	return len(r.Groups) == 0 || slices.ContainsFunc(r.view.Groups, consumes)
 }
 
 // endedBehind returns the selected ended hangs behind a condition.

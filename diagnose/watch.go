@@ -147,7 +147,10 @@ func (w *Watch) recordFirst(g *lag.GroupView) {
 
 // readsUncommitted reports whether a group is known to use read_uncommitted on a topic.
 func (w *Watch) readsUncommitted(group string, topic *lag.GroupTopicView) bool {
-	return topic.ReadUncommitted || (w.options.ReadUncommitted != nil && w.options.ReadUncommitted(group))
+	if topic.ReadUncommitted {
+		return true
+	}
+	return w.options.ReadUncommitted != nil && w.options.ReadUncommitted(group)
 }
 
 // watched is the time from the first sweep to the last.
@@ -225,11 +228,13 @@ func (r *reporter) unsettled(topic string, p *lag.PartitionView) bool {
 	switch b := p.Blocker; b.Verdict {
 	case lag.OngoingTransaction:
 		// The transaction may be a short checkpoint, so wait for its end.
-		return r.held(topic, p.Number) && !p.NearTimeout() && !p.UsualTransaction.IsKnown() && b.Age < min(r.StillAfter, 6*r.HeldAfter)
+		mayBeCheckpoint := !p.UsualTransaction.IsKnown() && b.Age < min(r.StillAfter, 6*r.HeldAfter)
+		return mayBeCheckpoint && r.held(topic, p.Number) && !p.NearTimeout()
 	case lag.Completing:
 		return !r.held(topic, p.Number)
 	case lag.Unknown:
-		return !r.held(topic, p.Number) || (transientReasons[b.Reason] && r.watched() < r.HeldAfter+time.Minute/2)
+		worthRetrying := transientReasons[b.Reason] && r.watched() < r.HeldAfter+time.Minute/2
+		return !r.held(topic, p.Number) || worthRetrying
 	}
 	return false
 }
@@ -259,7 +264,7 @@ func (r *reporter) storesSelectedOffsets(topic string, partition int32) bool {
 		return true
 	}
 	return len(r.Topics) > 0 && slices.ContainsFunc(r.view.Groups, func(g lag.GroupView) bool {
-		return selected(r.Groups, g.Name) && r.offsetsPartitionOf(g.Name) == partition &&
-			slices.ContainsFunc(g.Pending, func(c lag.PendingCommit) bool { return selected(r.Topics, c.Topic) })
+		storedHere := selected(r.Groups, g.Name) && r.offsetsPartitionOf(g.Name) == partition
+		return storedHere && slices.ContainsFunc(g.Pending, func(c lag.PendingCommit) bool { return selected(r.Topics, c.Topic) })
 	})
 }
