@@ -9,6 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // This file lists the conditions, alerts and forecasts that belong to the selection.
@@ -148,5 +149,20 @@ func (r *reporter) forecasts() {
 	never := new(math.Inf(1))
 	slices.SortStableFunc(r.report.Forecasts, func(a, b Forecast) int {
 		return cmp.Compare(*cmp.Or(a.RetentionHeadroomSeconds, never), *cmp.Or(b.RetentionHeadroomSeconds, never))
+	})
+}
+
+// storesSelectedOffsets reports whether a partition of __consumer_offsets stores the offsets of
+// a selected group, or pending offsets for a selected topic.
+func (r *reporter) storesSelectedOffsets(topic string, partition int32) bool {
+	if topic != offsetsTopic {
+		return false
+	}
+	if slices.ContainsFunc(r.Groups, func(g string) bool { return r.offsetsPartitionOf(g) == partition }) {
+		return true
+	}
+	return len(r.Topics) > 0 && slices.ContainsFunc(r.view.Groups, func(g lag.GroupView) bool {
+		storedHere := selected(r.Groups, g.Name) && r.offsetsPartitionOf(g.Name) == partition
+		return storedHere && slices.ContainsFunc(g.Pending, func(c lag.PendingCommit) bool { return selected(r.Topics, c.Topic) })
 	})
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -195,27 +194,6 @@ func (r *reporter) about(topic string, p *lag.PartitionView) bool {
 		return false
 	}
 	return len(r.Groups) == 0 || r.reads(topic, p.Number)
-}
-
-// reads reports whether a selected group has a committed offset on a partition.
-func (r *reporter) reads(topic string, partition int32) bool {
-	if r.consumed == nil {
-		r.consumed = make(map[condition.Subject]bool)
-		for i := range r.view.Groups {
-			if g := &r.view.Groups[i]; slices.Contains(r.Groups, g.Name) {
-				r.indexConsumed(g)
-			}
-		}
-	}
-	return r.consumed[condition.OfPartition(topic, partition)]
-}
-
-func (r *reporter) indexConsumed(g *lag.GroupView) {
-	for _, t := range g.Topics {
-		for i := range t.Partitions {
-			r.consumed[condition.OfPartition(t.Topic, t.Partitions[i].Partition)] = true
-		}
-	}
 }
 
 // keyOf returns the key that groups partitions by transaction.

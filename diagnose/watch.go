@@ -245,26 +245,3 @@ var transientReasons = map[lag.Reason]bool{
 	lag.ReasonLeaderChanged: true, lag.ReasonCoordinatorLoading: true, lag.ReasonCoordinatorUnavailable: true,
 	lag.ReasonBudget: true,
 }
-
-// offsetsPartitionOf returns a group's partition of __consumer_offsets, or -1 if unknown.
-func (r *reporter) offsetsPartitionOf(group string) int32 {
-	if t := r.topics[offsetsTopic]; t != nil && len(t.Partitions) > 0 {
-		return lag.CoordinatorPartition(group, len(t.Partitions))
-	}
-	return -1
-}
-
-// storesSelectedOffsets reports whether a partition of __consumer_offsets stores the offsets of
-// a selected group, or pending offsets for a selected topic.
-func (r *reporter) storesSelectedOffsets(topic string, partition int32) bool {
-	if topic != offsetsTopic {
-		return false
-	}
-	if slices.ContainsFunc(r.Groups, func(g string) bool { return r.offsetsPartitionOf(g) == partition }) {
-		return true
-	}
-	return len(r.Topics) > 0 && slices.ContainsFunc(r.view.Groups, func(g lag.GroupView) bool {
-		storedHere := selected(r.Groups, g.Name) && r.offsetsPartitionOf(g.Name) == partition
-		return storedHere && slices.ContainsFunc(g.Pending, func(c lag.PendingCommit) bool { return selected(r.Topics, c.Topic) })
-	})
-}

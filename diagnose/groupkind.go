@@ -1,0 +1,99 @@
+package diagnose
+
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Kind is a group's state on a topic (docs/concepts/group-states.md), or a remark that refines
+// it.
+type Kind string
+
+// The kinds, worst first. The kinds before KindUndetermined make a report HeldBack, and
+// KindUndetermined makes a report Unknown. KindUnassigned does either if its topic has a condition on a stop.
+const (
+	KindAhead        = Kind(lag.StateAhead)
+	KindLost         = Kind(lag.StateLost)
+	KindBlocked      = Kind(lag.StateBlocked)
+	KindPending      = Kind("pending_offset_commit") // an offset commit is in an open transaction
+	KindStopped      = Kind(lag.StateStopped)
+	KindUndetermined = Kind(lag.StateUndetermined)
+	KindSlow         = Kind("slow")       // consuming, and far behind
+	KindUnassigned   = Kind("unassigned") // no longer assigned to a member
+	KindInactive     = Kind(lag.StateInactive)
+	KindEndMarkers   = Kind("end_markers") // caught up; the lag is only markers or aborted records
+	KindConsuming    = Kind(lag.StateConsuming)
+	KindCaughtUp     = Kind(lag.StateCaughtUp)
+	KindShare        = Kind("share") // a share group, which has no committed offsets
+)
+
+// Kinds lists all kinds in their order.
+func Kinds() []Kind {
+	return []Kind{
+		KindAhead, KindLost, KindBlocked, KindPending, KindStopped, KindUndetermined,
+		KindSlow, KindUnassigned, KindInactive, KindEndMarkers, KindConsuming, KindCaughtUp, KindShare,
+	}
+}
+
+// healthy reports whether a group keeps up, and needs no remark.
+func (k Kind) healthy() bool { return k == KindConsuming || k == KindCaughtUp }
+
+// kindOf returns a row's state, or a remark that refines it; empty if unknown.
+func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView) Kind {
+	if row.State == "" || p == nil {
+		return ""
+	}
+	behind, _ := row.LSOLag.Get()
+	lagHasOtherCause := p.Below || g.CommitsLastRecord
+	switch state := row.State; {
+	case t.Left && row.HasUnread, t.Left && state == lag.StateInactive:
+		return KindUnassigned
+	case state == lag.StateAhead, state == lag.StateLost, state == lag.StateBlocked:
+	case beyond(row, p), Kind(state).healthy() && history.MayHaveLost(row):
+		return KindUndetermined // the classifier has yet to confirm the state
+	case state == lag.StateStopped && row.WaitingFor < r.StillAfter:
+		// Only a tracker with a shorter StillAfter than the report's gets here.
+		if r.Watch.pace(g.Name, t.Topic, row) > 0 {
+			return KindConsuming
+		}
+		return KindUndetermined
+	case state == lag.StateConsuming && r.isSlow(g, t, row, p):
+		return KindSlow
+	case state == lag.StateCaughtUp && row.OnlyAborted:
+		return KindEndMarkers
+	case state == lag.StateCaughtUp && behind > 0 && !lagHasOtherCause:
+		return KindEndMarkers
+	}
+	return Kind(row.State)
+}
+
+// isSlow reports whether a group's next record is older than its usual delay explains.
+func (r *reporter) isSlow(g *lag.GroupView, t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView) bool {
+	late, _ := r.lagFor(g.Name, t, row).Get()
+	return late >= r.StillAfter+usualDelay(g, p)
+}
+
+// usualDelay is how long a record normally waits for its producer's commit and then
+// for the group's.
+func usualDelay(g *lag.GroupView, p *lag.PartitionView) time.Duration {
+	commit, _ := g.CommitInterval.Get()
+	transaction, _ := p.UsualTransaction.Get()
+	return commit + transaction
+}
+
+// beyond reports whether a committed offset is above the high watermark in this sweep.
+func beyond(row *lag.GroupPartitionView, p *lag.PartitionView) bool {
+	committed, known := row.Committed.Get()
+	hwm, hwmKnown := p.HighWatermark.Get()
+	return known && hwmKnown && committed > hwm
+}
+
+// lagFor returns the time lag at the group's isolation level.
+func (r *reporter) lagFor(group string, t *lag.GroupTopicView, row *lag.GroupPartitionView) lag.Optional[time.Duration] {
+	if r.readsUncommitted(group, t) {
+		return row.HWMLagFor
+	}
+	return row.LSOLagFor
+}
