@@ -22,7 +22,7 @@ type classifier struct {
 	overall Expectation    // the most patient expectation
 
 	idle            bool          // no members, and no commit for overall.LateAfter
-	waits           bool          // some partition has waited for Settings.StillAfter
+	hasLongWait     bool          // some partition has waited for Settings.StillAfter
 	ephemeral       bool          // by configuration
 	readUncommitted bool          // by configuration
 	expectedFor     time.Duration // how long the group's records may wait before the group counts as abandoned
@@ -69,7 +69,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 		c.classifyTopic(&v.Topics[i])
 	}
 	c.classifyUncommitted(v)
-	if c.waits {
+	if c.hasLongWait {
 		c.excuseTurns(v)
 		c.noteStopsWithMember(v)
 	}
@@ -144,7 +144,7 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	}
 	row.Empty = uint32(min(max(0, next-max(row.Committed.value, s.logStart)), math.MaxUint32))
 	row.HasUnread = !s.nothingReadable()
-	m.setUnread(row.HasUnread || s.recordsDeleted())
+	m.setUnread(row.HasUnread || s.gapAwaitsCommit())
 	if topic.Left {
 		m.waitWithoutMember()
 	}
@@ -156,11 +156,11 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	}
 	row.WaitingFor, row.UnchangedFor = m.waited, m.watched
 	row.PausedFor, row.UnassignedFor = m.excused, m.unassigned
-	c.waits = c.waits || m.waited >= c.tracker.settings.StillAfter
+	c.hasLongWait = c.hasLongWait || m.waited >= c.tracker.settings.StillAfter
 	if age, known := row.LSOLagFor.Get(); known && c.result.Rhythm.Declared {
 		c.applyDeclaration(row, &s, age)
 	}
-	row.State, row.Waits, row.RecordSeen = s.state(), s.waits(), s.recordSeen()
+	row.State, row.Waits, row.RecordSeen = s.state(), s.waitsForTransaction(), s.recordSeen()
 	row.discountMarker(&s, m.arrivals, c.tracker.settings.Period)
 	row.OnlyAborted = s.found.all > 0 && !row.RecordSeen
 	row.Checking = m.fetches != nil && m.fetches.amongAborted(&s) && c.tracker.sweeps >= m.fetches.retry
@@ -168,8 +168,8 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 		m.fetches.observeState(row.State, &s)
 	}
 	row.ReachesEnd = m.arrivals.reachesEnd
-	row.LostNoRecords = s.committed < s.logStart && s.lostNoRecords
-	row.LostRecord = s.lostRecord && !s.lostNoRecords
+	row.LostNoRecords = s.committed < s.logStart && s.gapWasEmpty
+	row.LostRecord = s.gapHeldRecord && !s.gapWasEmpty
 	row.setBlocked(m, c.sample.Ended, p.StalledFor)
 	if m.end == 0 {
 		m.endAtCommit = s.lastStable
@@ -190,11 +190,11 @@ func (c *classifier) applyDeclaration(row *GroupPartitionView, s *stateInputs, a
 	}
 	if c.declaredJob() { // the job's period may be longer than this process has run
 		row.WaitingFor = max(age, row.WaitingFor)
-		s.waited = row.WaitingFor >= c.overall.LateAfter
+		s.waitedTooLong = row.WaitingFor >= c.overall.LateAfter
 		s.idle = age >= c.expectedFor
 	}
-	s.expected = age < c.expectedFor
-	if s.expected {
+	s.awaited = age < c.expectedFor
+	if s.awaited {
 		c.result.Duty = DutyExpected
 		c.result.Abandoned = false
 	}
@@ -203,15 +203,16 @@ func (c *classifier) applyDeclaration(row *GroupPartitionView, s *stateInputs, a
 // inputs applies the sweep's fetches and returns the inputs of a group's state.
 func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTracker, readUncommitted bool) stateInputs {
 	s := inputsAt(m.committed, p)
-	s.still, s.waited = m.watched >= topic.Expectation.LateAfter, m.waited >= topic.Expectation.LateAfter
+	s.unchangedTooLong = m.watched >= topic.Expectation.LateAfter
+	s.waitedTooLong = m.waited >= topic.Expectation.LateAfter
 	s.unattended = topic.Attendance == Unattended && m.watched >= c.tracker.settings.StillAfter
 	m.observeDeletion(&s, topic.Attendance)
-	s.lostRecord = m.lostRecord
-	waitsForKafka := m.paused && s.still
+	s.gapHeldRecord = m.gapHeldRecord
+	waitsForKafka := m.paused && s.unchangedTooLong
 	seenWorking := m.works && m.unobserved == 0
 	s.works = seenWorking && !waitsForKafka
 	s.left = topic.Left
-	s.idle, s.expected, s.empty = c.idle, c.result.Duty.Awaited(), c.group.Members == Known(0)
+	s.idle, s.awaited, s.empty = c.idle, c.result.Duty.Awaited(), c.group.Members == Known(0)
 	s.selfAssigned = c.selfAssigned()
 	s.stalled, s.readUncommitted = p.Held(c.tracker.settings.Policy.HeldAfter), readUncommitted
 
@@ -233,7 +234,7 @@ func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTr
 	if noRecordInRange && followsEmptyRange {
 		m.fetches.emptyUntil = fetched.until
 	}
-	s.lostNoRecords = m.fetched().emptyUntil >= s.logStart
+	s.gapWasEmpty = m.fetched().emptyUntil >= s.logStart
 	return s
 }
 

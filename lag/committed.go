@@ -28,7 +28,7 @@ type commitTracker struct {
 	oneLeft           bool // the group is stopped with exactly one record to read
 	oneLeftAgain      bool // oneLeft held before an earlier commit, and the group has not caught up since
 	stoppedWithMember bool // in the present wait, the partition was stopped while its topic had a member
-	lostRecord        bool // see GroupPartitionView.LostRecord
+	gapHeldRecord     bool // see GroupPartitionView.LostRecord
 	arrivals          arrivals
 }
 

@@ -4,7 +4,7 @@ package lag
 // writes one, and a parallel job has a producer for each task.
 const mostMarkers = 100
 
-// observeDeletion sets lostRecord. It must precede the sweep's fetches, which begin at the new log start.
+// observeDeletion sets gapHeldRecord. It must precede the sweep's fetches, which begin at the new log start.
 //
 // Most clients commit their last record's offset plus one, and leave the markers and aborted records behind
 // it. Those can expire in every pause of a job, which is no loss.
@@ -13,17 +13,17 @@ func (m *commitTracker) observeDeletion(s *stateInputs, attendance Attendance) {
 		m.leftBehind = s.lastStable
 	}
 	if s.logStart <= s.committed {
-		m.lostRecord = false
+		m.gapHeldRecord = false
 		return
 	}
 	f := m.fetched()
 	recordFound := f.committed > 0 && f.from >= s.committed
 	switch {
 	case recordFound && f.readableFrom < s.logStart:
-		m.lostRecord = true
+		m.gapHeldRecord = true
 	case s.logStart > m.leftBehind: // these offsets arrived after the consumer had left
-		m.lostRecord = true
+		m.gapHeldRecord = true
 	case s.logStart-s.committed > mostMarkers:
-		m.lostRecord = true
+		m.gapHeldRecord = true
 	}
 }

@@ -21,6 +21,9 @@ const (
 // A group with members has DutyTrying or DutyExpected. Every other duty implies that the group has no
 // members. From DutyUnproven on, the tracker has seen the group run, or the group is declared and its
 // records are recent.
+//
+// A stop pages from DutyTrying on. With DutyLikely and DutyReplaced, it gets a ticket. classifier.duty in
+// standing.go decides the duty.
 type Duty uint8
 
 // The duties, from the least evidence to the most.

@@ -7,25 +7,28 @@ type stateInputs struct {
 	committed                           Offset
 	logStart, lastStable, highWatermark Offset
 
-	ahead   bool // committed above the high watermark in two sweeps
-	still   bool // the committed offset is unchanged for longer than the group may take
-	waited  bool // there was something to read for that long
-	works   bool // the committed offset was seen to move, or with nothing to read
-	stalled bool // a transaction holds the partition for longer than normal
+	ahead            bool // committed above the high watermark in two sweeps
+	unchangedTooLong bool // the committed offset is unchanged for longer than the group may take
+	waitedTooLong    bool // there was something to read for that long
+	works            bool // the committed offset was seen to move, or with nothing to read
+	stalled          bool // a transaction holds the partition for longer than normal
 
 	empty           bool // the group has no members
 	left            bool // the group has left the topic
 	unattended      bool // nobody reads the topic, and the last commit was Settings.StillAfter ago
 	idle            bool // the group has no members and does not commit
-	expected        bool // the group should be running
+	awaited         bool // see Duty.Awaited; a page needs more evidence
 	selfAssigned    bool // the group runs without members, as Flink does
 	readUncommitted bool // the group reads up to the high watermark
 
 	found         found
 	recordImplied bool // no Fetch has read the lag, but markers cannot explain it
 	recordAhead   bool // some Fetch found a committed record after the position
-	lostNoRecords bool // no record lay between the committed offset and the log start
-	lostRecord    bool // there is evidence that one did
+
+	// The gap is the deleted offsets from the committed offset up to the log start. Without evidence of
+	// what it held, neither field is set.
+	gapWasEmpty   bool // it held no record
+	gapHeldRecord bool
 }
 
 // inputsAt returns inputs with only the offsets set. The partition's offsets must be
@@ -48,20 +51,20 @@ func (s *stateInputs) nothingReadable() bool {
 	return s.position() >= s.lastStable || noneCommitted
 }
 
-// recordsDeleted reports whether deletion has passed more than a marker that the group has not
+// gapAwaitsCommit reports whether deletion has passed more than a marker that the group has not
 // committed. The group may have read those records, so they still wait for its commit.
-func (s *stateInputs) recordsDeleted() bool { return s.logStart-s.committed > 1 && !s.lostNoRecords }
+func (s *stateInputs) gapAwaitsCommit() bool { return s.logStart-s.committed > 1 && !s.gapWasEmpty }
 
 // lost reports whether deletion has passed records that the group cannot be about to commit. A running
 // consumer may have read them, so it has until its commit is late.
 func (s *stateInputs) lost() bool {
-	if s.committed >= s.logStart || s.lostNoRecords {
+	if s.committed >= s.logStart || s.gapWasEmpty {
 		return false
 	}
-	if s.still {
+	if s.unchangedTooLong {
 		return true
 	}
-	return s.unattended && s.lostRecord
+	return s.unattended && s.gapHeldRecord
 }
 
 // recordSeen reports whether it is certain that the group has a record to read.
@@ -81,10 +84,10 @@ func (s *stateInputs) beforeOpenTransaction() bool {
 // hasRecord reports whether a Fetch, or else the offsets, show that the lag is more than markers and aborted records.
 func (s *stateInputs) hasRecord() bool { return s.recordSeen() || s.recordImplied }
 
-// waits reports whether a running read_committed group has read everything up to an open
+// waitsForTransaction reports whether a running read_committed group has read everything up to an open
 // transaction. A group whose members have left does not wait, however long ago they left,
 // so the result does not depend on the age of this process.
-func (s *stateInputs) waits() bool {
+func (s *stateInputs) waitsForTransaction() bool {
 	withoutMembers := s.empty || s.idle
 	switch {
 	case s.left, s.readUncommitted, withoutMembers && !s.selfAssigned:
@@ -107,15 +110,15 @@ func (s *stateInputs) state() GroupState {
 		return StateAhead
 	case s.lost():
 		return StateLost
-	case s.stalled && s.waits():
+	case s.stalled && s.waitsForTransaction():
 		return StateBlocked
-	case s.idle && !s.expected, membersLeft && nothingToRead:
+	case s.idle && !s.awaited, membersLeft && nothingToRead:
 		return StateInactive
 	case nothingToRead:
 		return StateCaughtUp
-	case s.waited && s.hasRecord():
+	case s.waitedTooLong && s.hasRecord():
 		return StateStopped
-	case s.waited, !s.works, membersLeft:
+	case s.waitedTooLong, !s.works, membersLeft:
 		return StateUndetermined
 	default:
 		return StateConsuming

@@ -72,7 +72,7 @@ func TestStateOfPartition(t *testing.T) {
 		t.Run(c.reason, func(t *testing.T) {
 			s := stateInputs{
 				committed: c.committed, logStart: 10, lastStable: c.lso, highWatermark: c.hwm,
-				ahead: c.ahead, still: c.still, waited: c.still, works: c.moved, idle: c.idle, stalled: c.stalled,
+				ahead: c.ahead, unchangedTooLong: c.still, waitedTooLong: c.still, works: c.moved, idle: c.idle, stalled: c.stalled,
 				readUncommitted: c.ru, found: c.found,
 			}
 			if got := s.state(); got != c.want {

@@ -147,7 +147,7 @@ type GroupPartitionView struct {
 	// Both start at max(Committed, LogStart) and are never negative (docs/concepts/offsets-and-lag.md).
 	LSOLag, HWMLag Optional[Count]
 
-	// Lost counts the offsets deleted before the group read them: max(0, LogStart −
+	// Lost counts the offsets deleted before the group committed them: max(0, LogStart −
 	// Committed). It is not part of the lag.
 	Lost Optional[Count]
 

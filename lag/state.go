@@ -4,7 +4,8 @@ package lag
 // (docs/concepts/group-states.md).
 type GroupState string
 
-// The states, in order of precedence.
+// The states. stateInputs.state in groupstate.go decides that of a partition. A topic has the first state
+// in this list that any of its partitions has, but is inactive only if all are.
 const (
 	// StateAhead: the committed offset was above the HWM in two consecutive sweeps.
 	StateAhead GroupState = "ahead"

@@ -10,10 +10,14 @@ import (
 // A release can rename a group, as from billing to billing-v2. The old group then looks like a dead
 // service. It counts as replaced, and gets a ticket instead of a page, if all of this holds:
 //
-//   - a new group with a similar name appeared around the time at which the old group left;
+//   - a new group appeared around the time at which the old group left;
+//   - its name has a digit, and equals the old name apart from generated words;
+//   - both groups use group membership;
 //   - the new group commits on all of its topics;
-//   - the old group's page was not due yet;
+//   - the old group had not yet been stopped for the threshold of its page;
 //   - the new group has not left again after a brief run, as a consumer for debugging does.
+//
+// A scoped exporter finds no successors, because it cannot tell that a group is new.
 
 const (
 	// handover is the longest time between one group's end and its successor's start, in either order.
@@ -86,7 +90,7 @@ func (c *classifier) findSuccessor() {
 		m.successor = nil
 	case m.successor != nil:
 		c.reviewSuccessor()
-	case !c.pageIsDue():
+	case !c.stoppedTooLong():
 		m.successor = c.similarNewcomer(m.active.Add(handover))
 	}
 }
@@ -142,8 +146,10 @@ func (m *groupTracker) commitsOnTopicsOf(other *groupTracker) bool {
 	return true
 }
 
-// pageIsDue reports whether the group has been stopped, at once or in a crash loop, for long enough to page.
-func (c *classifier) pageIsDue() bool {
+// stoppedTooLong reports whether the group has been stopped for Policy.GroupStopped, at once or in a crash
+// loop. That is the earliest time at which a stop pages, so a successor never ends such a page. The page
+// itself can be later, as for a group whose usual wait is still being learned.
+func (c *classifier) stoppedTooLong() bool {
 	stops := c.tracked.stops
 	return c.sample.Ended.Sub(stops.last) < betweenStops && stops.length() >= c.tracker.settings.Policy.GroupStopped.value
 }
@@ -151,7 +157,7 @@ func (c *classifier) pageIsDue() bool {
 // noteStops extends the group's series of stops, begins a new series, or ends it once the group has caught up.
 func (c *classifier) noteStops(v *GroupView) {
 	stops, now := &c.tracked.stops, c.sample.Ended
-	if !c.waits {
+	if !c.hasLongWait {
 		if !slices.ContainsFunc(v.Topics, c.hasBacklog) {
 			*stops = timeRange{}
 		}

@@ -16,6 +16,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/defaults"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 )
 
@@ -98,7 +99,7 @@ func NewTracker(period time.Duration) *Tracker { return Settings{Period: period}
 // NewTracker returns a tracker without state. It panics if the settings are invalid.
 func (s Settings) NewTracker() *Tracker {
 	if s.StillAfter == 0 {
-		s.StillAfter = time.Minute
+		s.StillAfter = defaults.StillAfter
 	}
 	if s.StalledAfter == 0 {
 		s.StalledAfter = 10 * time.Second

@@ -115,10 +115,10 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 		}
 		row.UnassignedFor = m.unassigned
 		row.HasUnread, row.WaitingFor = m.unread, m.waited
-		s.recordImplied = implied && s.waited
+		s.recordImplied = implied && s.waitedTooLong
 		row.RecordSeen = s.hasRecord()
-		memberIsLate := c.group.Members.value > 0 && s.waited
-		c.waits = c.waits || m.waited >= c.tracker.settings.StillAfter
+		memberIsLate := c.group.Members.value > 0 && s.waitedTooLong
+		c.hasLongWait = c.hasLongWait || m.waited >= c.tracker.settings.StillAfter
 		switch commitsElsewhere := len(c.result.Topics) > 0; {
 		case t.Left:
 			row.State = StateInactive

@@ -42,7 +42,7 @@ type Kind struct {
 	// Name is the value of the label "condition", and Alert the name of its alert.
 	Name, Alert string
 	Level       Level
-	// Critical means that records are unreadable or lost.
+	// Critical means that the alert pages, because records are unreadable or lost. Any other alert is a ticket.
 	Critical bool
 
 	// Setting is the key of the time for which a condition must hold before the alert fires. It is empty
@@ -225,7 +225,8 @@ type Set struct {
 	// UsualLags are the time lags that cadence explains, by group and topic.
 	UsualLags map[Subject]time.Duration
 	// Retired holds the groups that have ended on purpose. No memory of the rules can make them
-	// alert, because they have no dormant conditions, and a backlog of 0.
+	// alert, because they have no dormant conditions, and a backlog of 0. This exporter can still give
+	// a replaced group its tickets.
 	Retired map[string]bool
 	// Forecasts holds what is expected to happen to each group on each topic.
 	Forecasts *forecast.Set

@@ -28,7 +28,7 @@ func (s *evaluation) reportDeletion(h *history.Subject) {
 	if h.Deletion != history.DeletionSeen || h.DeletedFor() >= s.policy.GroupSeen {
 		return
 	}
-	lost := rows(h.TopicView, h.RecordDeleted)
+	lost := rows(h.TopicView, h.GapMayHoldRecord)
 	if !slices.ContainsFunc(lost, history.LostWaitingRecord) {
 		return
 	}

@@ -25,9 +25,9 @@ func retired(g *lag.GroupView) bool { return g.Duty == lag.DutyNone || g.Duty ==
 // shouldRun reports whether there is enough evidence to page for a group's stop.
 func shouldRun(g *lag.GroupView) bool { return g.Members != lag.Known(0) || g.Duty >= lag.DutyTrying }
 
-// neverSeen reports whether a dormant group has not run during this process either. A group that has
-// run is still warned before it loses records.
-func neverSeen(g *lag.GroupView) bool { return Dormant(g) && g.Duty != lag.DutyLapsed }
+// dormantNotLapsed is Dormant without the services and jobs that have stayed away for Policy.GroupSeen.
+// Those were known to be needed, so they still page for lost records.
+func dormantNotLapsed(g *lag.GroupView) bool { return Dormant(g) && g.Duty != lag.DutyLapsed }
 
 // mayHaveEnded reports whether a group has stopped committing, and nothing shows that the group should
 // go on. Its lag then begins no alert.

@@ -9,7 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Lost holds while a committed offset stays below the log start offset.
+// Lost holds while a committed offset stays below the log start offset. deleted.go compares it with the
+// other two alerts on deleted records.
 var Lost = &Kind{
 	Name: "lost", Alert: "KafkaGroupCommitsLost", Level: GroupTopic, Critical: true, Timing: WallTime,
 	Setting:  "alerts.commits",
@@ -23,12 +24,12 @@ var Lost = &Kind{
 
 func findLost(s *evaluation, h *history.Subject) {
 	lost := rows(h.TopicView, inState(lag.StateLost))
-	if slices.ContainsFunc(lost, h.RecordDeleted) {
+	if slices.ContainsFunc(lost, h.GapMayHoldRecord) {
 		c := ofRows(h, lost)
 		c.Episode = episodeOf(lost[0])
 		c.Allowance = lossKey(h, lost)
 		c.Unlearned = c.Allowance
-		c.delayWhile(neverSeen(h.GroupView), delay.Dormant)
+		c.delayWhile(dormantNotLapsed(h.GroupView), delay.Dormant)
 		c.delayWhile(needNotRead(h), delay.NeedNotRun)
 		if needNotRead(h) && slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return value(row.Lost) > 1 }) {
 			c.Unlearned = ofLoss + h.Group // more than a marker is gone, so what matters is whether the group should run
@@ -40,7 +41,7 @@ func findLost(s *evaluation, h *history.Subject) {
 	overtaken := func(row *lag.GroupPartitionView) bool {
 		return history.MayHaveLost(row) && s.mayBeLate(h, row)
 	}
-	if h.HasStopped() {
+	if h.HadLongWait() {
 		s.continueAlert(h, rows(h.TopicView, overtaken))
 	}
 	// Only a process that saw the offsets knows that they held no record.

@@ -38,7 +38,7 @@ func (s *evaluation) doubtfulWaits(h *history.Subject) []*lag.GroupPartitionView
 	g := h.GroupView
 	leftover := g.Duty == lag.DutyUnknown && Dormant(g)
 	switch {
-	case !h.HasStopped(), g.Duty == lag.DutyNone, g.Duty == lag.DutyLapsed, leftover && !s.mayBeExpected(h):
+	case !h.HadLongWait(), g.Duty == lag.DutyNone, g.Duty == lag.DutyLapsed, leftover && !s.mayBeExpected(h):
 		return nil
 	case h.TopicView.Left:
 		return s.unassignedWaits(h)
@@ -63,7 +63,7 @@ func (s *evaluation) doubtWaits(h *history.Subject, waiting []*lag.GroupPartitio
 	case !s.reachesFloor(h, wait):
 		c.Unlearned = s.unlearned(g, ticketLimitPrefix+g.Name)
 	}
-	c.delay(delay.Doubt, s.doubtAfter(h)-s.policy.StillAfter)
+	c.delay(delay.Doubt, s.ticketAfter(h)-s.policy.StillAfter)
 	c.delayWhile(t.Readership == lag.ReadershipUnwitnessed || !s.deservesTicket(g, longestWait(waiting)), delay.NeedNotRun)
 	c.Excused = !c.Due()
 	c.hint(s.doubt(h, waiting))
@@ -91,7 +91,7 @@ func (s *evaluation) pagesFirst(h *history.Subject, waiting []*lag.GroupPartitio
 		if mayBeWithheld := AsksForLimit(c.Unlearned); mayBeWithheld && s.reachesFloor(h, wait) {
 			return false
 		}
-		return c.Due() || c.DueAfter() <= s.doubtAfter(h)-s.policy.StillAfter-headStart
+		return c.Due() || c.DueAfter() <= s.ticketAfter(h)-s.policy.StillAfter-headStart
 	})
 }
 
@@ -101,7 +101,7 @@ func (s *evaluation) mayWait(h *history.Subject, row *lag.GroupPartitionView) bo
 		return false
 	}
 	returnedInTime := row.UnassignedFor > 0 && s.ticketWait(row) < s.listenerLateAfter(h)
-	if returnedInTime && row.IdleFor() < s.doubtAfter(h) {
+	if returnedInTime && row.IdleFor() < s.ticketAfter(h) {
 		return false // a scheduled listener is starting, and its pause does not count
 	}
 	if g := h.GroupView; !row.Committed.IsKnown() {

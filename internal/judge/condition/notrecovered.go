@@ -27,7 +27,7 @@ var NotRecovered = &Kind{
 const leastShare = 0.1
 
 func findNotRecovered(s *evaluation, h *history.Subject) {
-	if len(h.Readings) < 2 || !h.HasStopped() {
+	if len(h.Readings) < 2 || !h.HadLongWait() {
 		return
 	}
 	var affected []*lag.GroupPartitionView

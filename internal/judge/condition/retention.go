@@ -125,7 +125,7 @@ func (s *evaluation) ignores(h *history.Subject, limit forecast.Limit) bool {
 	if limit != forecast.Tombstones || s.kind.Critical {
 		return false
 	}
-	givenUp := neverSeen(h.GroupView) && seenWorking(h)
+	givenUp := dormantNotLapsed(h.GroupView) && seenWorking(h)
 	return h.TopicView.Left || givenUp
 }
 
@@ -140,7 +140,7 @@ func (s *evaluation) warnOfDeadline(h *history.Subject, d danger) {
 	if needNotRead(h) {
 		s.requireEvidence(&c, h)
 	} else {
-		c.delayWhile(neverSeen(h.GroupView), delay.Dormant)
+		c.delayWhile(dormantNotLapsed(h.GroupView), delay.Dormant)
 	}
 	if !d.urgent {
 		c.tooEarly()
@@ -159,7 +159,7 @@ func (s *evaluation) requireEvidence(c *Condition, h *history.Subject) {
 	if !s.kind.Critical && seenWorking(h) {
 		return
 	}
-	c.delayWhile(neverSeen(h.GroupView), delay.Dormant)
+	c.delayWhile(dormantNotLapsed(h.GroupView), delay.Dormant)
 	c.delay(delay.NeedNotRun, delay.Open)
 	c.Excused = h.TopicView.Left // abandoned offsets are common in a healthy cluster
 	c.Unlearned = topicKey(ofRetention, h)

@@ -14,9 +14,15 @@ import (
 // CheckApplication is the first step for a stop whose cause is unknown.
 const CheckApplication = "Check the application and its log."
 
-// Stopped holds while a group has records to read and its commit is late. Its duration is the wait
-// beyond Policy.StillAfter, whatever the group's cadence. The duration therefore means the same in a
-// process that has not learned the cadence. Only the rules of 0.3.0 and 0.4.0 subtract the allowance.
+// Stopped holds while a group has records to read and its commit is late.
+//
+// For example, a service that usually commits within seconds dies. By default, its commit is late after one
+// minute, and it pages five minutes later. pagesAfter (wait.go) decides that time, and shouldRun (duty.go)
+// whether the group pages at all. Where the page is much later or does not come, MayBeStopped is the ticket.
+//
+// The condition's duration is the wait beyond Policy.StillAfter, whatever the group's cadence. It therefore
+// means the same in a process that has not learned the cadence. Only the rules of 0.3.0 and 0.4.0 subtract
+// the allowance.
 var Stopped = &Kind{
 	Name: "stopped", Alert: "KafkaGroupStopped", Level: GroupTopic, Critical: true, Timing: ServedTime,
 	Setting: "alerts.group_stopped",
@@ -34,17 +40,17 @@ func findStopped(s *evaluation) {
 	s.limitGroups()
 	suspects := s.hangingChangelogs()
 	for _, h := range s.history.Subjects {
-		if !h.HasStopped() {
+		if !h.HadLongWait() {
 			continue
 		}
 		if h.TopicView.Left {
 			s.continueStop(h)
 			continue
 		}
-		if stopped := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.overdue(h, row) }); len(stopped) > 0 {
+		if stopped := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.commitIsLate(h, row) }); len(stopped) > 0 {
 			c := s.ofStop(h, stopped, suspects[h.Group])
 			// Until the ticket, a report does not accuse a group that may store its offsets elsewhere.
-			c.Excused = neverCommitted(h.GroupView) && !c.Due() && c.For < s.doubtAfter(h)-s.policy.StillAfter
+			c.Excused = neverCommitted(h.GroupView) && !c.Due() && c.For < s.ticketAfter(h)-s.policy.StillAfter
 			s.joinProducer(s.put(c), h.GroupView)
 			continue
 		}
@@ -60,8 +66,8 @@ func findStopped(s *evaluation) {
 	}
 }
 
-// overdue reports whether a partition has been idle for longer than the group may take.
-func (s *evaluation) overdue(h *history.Subject, row *lag.GroupPartitionView) bool {
+// commitIsLate reports whether a partition has been idle for longer than the group may take.
+func (s *evaluation) commitIsLate(h *history.Subject, row *lag.GroupPartitionView) bool {
 	return row.IdleFor() >= s.lateAfter(h) && ignoresRecord(h.GroupView, row)
 }
 

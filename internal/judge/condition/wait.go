@@ -53,7 +53,7 @@ func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionVi
 // the ticket on lag, and spares a job that runs every quarter of an hour.
 const doubtFactor = 3
 
-// doubtAfter returns the wait after which a subject gets a ticket.
-func (s *evaluation) doubtAfter(h *history.Subject) time.Duration {
+// ticketAfter returns the wait after which a subject gets a ticket.
+func (s *evaluation) ticketAfter(h *history.Subject) time.Duration {
 	return max(min(doubtFactor*s.policy.StoppedAlertsAfter, s.floor(h)), s.lateAfter(h)+s.policy.StoppedAlertsAfter)
 }

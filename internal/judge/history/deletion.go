@@ -23,9 +23,9 @@ const (
 // DeletedFor returns the time since the first view with the present Deletion.
 func (s *Subject) DeletedFor() time.Duration { return (s.now - s.deletedAt).Duration() }
 
-// RecordDeleted reports whether the offsets below the log start that a group has not committed may
+// GapMayHoldRecord reports whether the offsets below the log start that a group has not committed may
 // hold a record. A single offset is usually the last transaction marker of an idle topic.
-func (s *Subject) RecordDeleted(row *lag.GroupPartitionView) bool {
+func (s *Subject) GapMayHoldRecord(row *lag.GroupPartitionView) bool {
 	lost := value(row.Lost)
 	if lost == 0 || row.LostNoRecords {
 		return false
@@ -36,7 +36,7 @@ func (s *Subject) RecordDeleted(row *lag.GroupPartitionView) bool {
 }
 
 // MayHaveLost reports whether a committed offset is below the log start, and the offsets between them are
-// not known to be without records. Unlike RecordDeleted, it uses no history.
+// not known to be without records. Unlike GapMayHoldRecord, it uses no history.
 func MayHaveLost(row *lag.GroupPartitionView) bool {
 	return value(row.Lost) > 0 && !row.LostNoRecords
 }
@@ -47,7 +47,7 @@ func (s *Subject) recordDeletion(view *lag.View) {
 	for i := range s.TopicView.Partitions {
 		row := &s.TopicView.Partitions[i]
 		mayHaveLost = mayHaveLost || !measured(row)
-		if !measured(row) || !s.RecordDeleted(row) {
+		if !measured(row) || !s.GapMayHoldRecord(row) {
 			continue
 		}
 		mayHaveLost = true

@@ -171,7 +171,7 @@ func TestOneDeletedOffsetMayBeAMarker(t *testing.T) {
 		store.Observe(viewOf(0, "t", log{end: 5, record: c.record}), time.Minute)
 		view := viewOf(6, "t", log{start: c.lost, end: 5})
 		store.Observe(view, time.Minute)
-		if s := store.Subjects[0]; s.RecordDeleted(&firstTopic(view).Partitions[0]) != c.want {
+		if s := store.Subjects[0]; s.GapMayHoldRecord(&firstTopic(view).Partitions[0]) != c.want {
 			t.Errorf("%+v", c)
 		}
 	}

@@ -13,8 +13,8 @@ const LongestRun = 5 * time.Minute
 // Stops returns the stops of a partition.
 func (s *Subject) Stops(partition int32) Stops { return s.stops[partition] }
 
-// HasStopped reports whether any partition has had a long wait since the group last caught up there.
-func (s *Subject) HasStopped() bool { return len(s.stops) > 0 }
+// HadLongWait reports whether any partition has had a long wait since the group last caught up there.
+func (s *Subject) HadLongWait() bool { return len(s.stops) > 0 }
 
 // recordStop applies a row. stillAfter is the idle time that counts as a stop.
 func (s *Subject) recordStop(row *lag.GroupPartitionView, stillAfter time.Duration) {
@@ -26,7 +26,7 @@ func (s *Subject) recordStop(row *lag.GroupPartitionView, stillAfter time.Durati
 		return
 	}
 	stops := s.stops[row.Partition]
-	s.stops[row.Partition] = stops
+	s.stops[row.Partition] = stops // HadLongWait needs the entry, even if the wait is no stop
 	idle := row.IdleFor()
 	if stopped := idle >= stillAfter && HasRecord(row); stopped || rewinds {
 		if began := s.now - secondsOf(idle); stops.To == 0 || (began-stops.To).Duration() >= LongestRun {
