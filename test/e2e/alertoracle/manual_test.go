@@ -36,6 +36,15 @@ func (w *world) freezesInATransaction(name string, timeout time.Duration) {
 	})
 }
 
+// freezesAfterACheckpoint starts a Flink job that checkpoints every 8 minutes, and a reader of its output.
+// The checkpoint of 10:00 is its last.
+func (w *world) freezesAfterACheckpoint(name string, timeout time.Duration) {
+	input, output := w.replicated(name+"-input").fed(), w.replicated(name).readBy(name+"-reader", always)
+	input.commit(name, input.end) // the job is older than the exporter
+	job := &stage{name: name, input: input, output: output, cycle: 8 * minute, timeout: timeout, runs: w.except(tenOClock+minute, never)}
+	w.each(job.step)
+}
+
 // keepsTimingOut starts a producer at 10:00 that begins a transaction as soon as Kafka has aborted the last.
 func (w *world) keepsTimingOut(name string, timeout time.Duration) {
 	const cleanup = 10 * time.Second // transaction.abort.timed.out.transaction.cleanup.interval.ms
@@ -49,7 +58,7 @@ func (w *world) keepsTimingOut(name string, timeout time.Duration) {
 	})
 }
 
-// The clock times in docs/concepts hold with the default settings and the shipped rules.
+// The clock times in the manual hold with the default settings and the shipped rules.
 func TestStoriesOfTheManual(t *testing.T) {
 	const stopped, nearTimeout = "KafkaGroupStopped", "KafkaTransactionNearTimeout"
 	unnotified := wanted{"no notification", func(s seen) bool { return len(s.pages)+len(s.tickets) == 0 }}
@@ -85,6 +94,25 @@ func TestStoriesOfTheManual(t *testing.T) {
 				"failing":        firesAfter("KafkaProducersNotCommitting", 8*minute),
 				"patient-reader": notifiedBy("KafkaGroupBlockedByTransaction", tenOClock+33*minute),
 				"patient":        allOf(firesAfter("KafkaLSOStalled", 10*minute), firesAfter(nearTimeout, 36*minute)),
+			},
+		},
+		{
+			name: "a frozen Flink job", length: tenOClock + 70*minute, scrape: minute, cluster: threeReplicas,
+			setup: func(w *world) {
+				w.freezesAfterACheckpoint("sessions", hour)
+				w.freezesAfterACheckpoint("hurried", 15*minute)
+			},
+			wanted: map[string]wanted{
+				"sessions": allOf(
+					firesAfter("KafkaLSOStalled", 12*minute), firesAfter("KafkaGroupLSOLagSeconds", 17*minute),
+					firesAfter(nearTimeout, 36*minute), firesAfter("KafkaTransactionTimedOut", hour),
+					firesAfter(stopped, 65*minute), exactly(3, 2),
+				),
+				"sessions-reader": allOf(
+					firesAfter("KafkaGroupBlockedByTransaction", 12*minute),
+					notifiedBy("KafkaGroupBlockedByTransaction", tenOClock+40*minute), exactly(0, 1),
+				),
+				"hurried": allOf(firesAfter(nearTimeout, 9*minute+30*time.Second), firesAfter(stopped, 17*minute), pages(2, 2)),
 			},
 		},
 		{
