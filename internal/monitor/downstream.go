@@ -40,6 +40,7 @@ func (d Diagnosis) trace(ctx context.Context, kafka *collector.Kafka, c config.C
 		return
 	}
 	d.Progress("following the pipeline")
+	// The trace gets one minute. The report names the groups whose output it has not followed by then.
 	ctx, cancel := context.WithTimeout(ctx, 2*evidenceTimeout)
 	defer cancel()
 	cluster, err := logread.Source{Client: kafka}.Connect(ctx)

@@ -92,6 +92,7 @@ func (c *conn) request(ctx context.Context, trace *Trace, req kmsg.Request) (res
 	if resp != nil {
 		return resp, nil
 	}
+	// The separate socket for Fetch relies on the cluster check of the main connection.
 	if req.Key() == kmsg.Fetch.Int16() && !c.fetched.Swap(true) {
 		earlier, _ := trace.Setup()
 		second := &setup{began: time.Now().Add(-earlier)}
