@@ -29,7 +29,7 @@ func (c *classifier) attendance(t *GroupTopicView) Attendance {
 		return Attended
 	case t.Readership != ReadershipAssigned:
 		return Unattended
-	case c.group.Members != Known(0):
+	case !c.result.Empty():
 		return Attended
 	case !c.selfAssigned():
 		return Unattended

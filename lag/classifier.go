@@ -48,11 +48,12 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	c.ephemeral = t.ephemeral(g.Name, c.tracked)
 	v.CommitsLastRecord, v.ReadUncommitted = t.skipped(g.Name) > 0, c.readUncommitted
 	c.recordCommits()
+	v.staysEmpty = c.staysEmpty()
 	c.expect(v)
 	c.findSuccessor()
 	m, late := c.tracked, c.overall.LateAfter
 	c.expectedFor = policy.GroupSeen + late - t.settings.StillAfter
-	c.idle = g.Members == Known(0) && m.quiet >= late
+	c.idle = v.Empty() && m.quiet >= late
 	c.followAssignment()
 	v.Ephemeral = c.ephemeral
 	v.Duty, v.Appeared, v.QuietFor = c.duty(), m.firstSeen == appeared, m.quiet
@@ -61,7 +62,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	}
 	v.Running = s.Ended.Sub(m.active) < max(late, runningAtLeast)
 	v.Abandoned = c.idle && !v.Duty.Awaited() && !c.declaredJob()
-	if g.Members == Known(0) {
+	if v.Empty() {
 		v.EmptyFor = s.Ended.Sub(m.emptied)
 	}
 	c.setOwners(v)
@@ -78,6 +79,16 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	m.duty = v.Duty
 	m.stopped = slices.ContainsFunc(v.Topics, func(t GroupTopicView) bool { return t.State == StateStopped })
 	v.setFormerFlags()
+}
+
+// staysEmpty reports whether the group had no members when it was last described, and has shown no sign of
+// one since. Its state can come from ListGroups.
+func (c *classifier) staysEmpty() bool {
+	m := c.tracked
+	if m.emptyAt.IsZero() || m.active.After(m.emptyAt) {
+		return false
+	}
+	return c.group.State == "" || c.group.State == "Empty"
 }
 
 // declaredJob reports whether the group runs rarely by configuration, and has not run yet.
@@ -148,7 +159,7 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	if topic.Left {
 		m.waitWithoutMember()
 	}
-	if age, known := row.LSOLagFor.Get(); known && c.group.Members == Known(0) {
+	if age, known := row.LSOLagFor.Get(); known && c.result.Empty() {
 		m.backdate(age)
 	}
 	if age, known := row.LSOLagFor.Get(); known && s.hasRecord() {
@@ -212,7 +223,7 @@ func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTr
 	seenWorking := m.works && m.unobserved == 0
 	s.works = seenWorking && !waitsForKafka
 	s.left = topic.Left
-	s.idle, s.awaited, s.empty = c.idle, c.result.Duty.Awaited(), c.group.Members == Known(0)
+	s.idle, s.awaited, s.empty = c.idle, c.result.Duty.Awaited(), c.result.Empty()
 	s.selfAssigned = c.selfAssigned()
 	s.stalled, s.readUncommitted = p.Held(c.tracker.settings.Policy.HeldAfter), readUncommitted
 

@@ -155,7 +155,7 @@ const earliestStopPage = 6 * time.Minute
 // mayAwaitCheckpoint reports whether a stopped group may be a job such as Flink's, whose checkpoint
 // interval is not known yet. All such jobs look stopped after a start of the exporter.
 func mayAwaitCheckpoint(g *lag.GroupView, t *lag.GroupTopicView) bool {
-	return g.Members == lag.Known(0) && g.ProtocolType == "" && t.Expectation.Provisional &&
+	return g.Empty() && g.ProtocolType == "" && t.Expectation.Provisional &&
 		!slices.ContainsFunc(t.Partitions, func(p lag.GroupPartitionView) bool { return p.WaitingFor >= earliestStopPage })
 }
 

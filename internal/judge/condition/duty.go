@@ -17,13 +17,13 @@ const (
 
 // Dormant reports whether a group has no members and this process has no evidence that it
 // should run. The rules may know better, because Prometheus has a longer memory.
-func Dormant(g *lag.GroupView) bool { return g.Members == lag.Known(0) && !g.Duty.Awaited() }
+func Dormant(g *lag.GroupView) bool { return g.Empty() && !g.Duty.Awaited() }
 
 // retired reports whether a group is known to have ended on purpose.
 func retired(g *lag.GroupView) bool { return g.Duty == lag.DutyNone || g.Duty == lag.DutyReplaced }
 
 // shouldRun reports whether there is enough evidence to page for a group's stop.
-func shouldRun(g *lag.GroupView) bool { return g.Members != lag.Known(0) || g.Duty >= lag.DutyTrying }
+func shouldRun(g *lag.GroupView) bool { return !g.Empty() || g.Duty >= lag.DutyTrying }
 
 // dormantNotLapsed is Dormant without the services and jobs that have stayed away for Policy.GroupSeen.
 // Those were known to be needed, so they still page for lost records.
@@ -124,7 +124,7 @@ func (s *evaluation) limitGroups() {
 		case mayBeTest && g.EmptyFor <= recentStop:
 			limit(ticketLimitPrefix, Always)
 		}
-		if lossPages := expected || g.Duty == lag.DutyLapsed; lossPages && g.Members == lag.Known(0) {
+		if lossPages := expected || g.Duty == lag.DutyLapsed; lossPages && g.Empty() {
 			limit(ofLoss, s.policy.Thresholds["alerts.commits"])
 		}
 	}

@@ -63,7 +63,7 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 	c.Objective = objective.Name
 	c.delayWhile(Dormant(h.GroupView), delay.Dormant)
 	g := h.GroupView
-	mayBeJob := t.Expectation.Provisional && g.Members == lag.Known(0)
+	mayBeJob := t.Expectation.Provisional && g.Empty()
 	pauseMayExcuse := mayBeJob && !c.Dormant() && !objective.Configured
 	if pauseMayExcuse || s.mayBeExpected(h) {
 		c.Unlearned = s.unlearned(g, withoutMembers+g.Name)

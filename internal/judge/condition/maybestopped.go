@@ -148,7 +148,7 @@ func (s *evaluation) doubt(h *history.Subject, waiting []*lag.GroupPartitionView
 			"which needs the Read ACL on the topic and groups.readable_lag."
 	case neverCommitted(g):
 		return neverCommittedHint + pages
-	case !waiting[0].Committed.IsKnown() && g.Members == lag.Known(0):
+	case !waiting[0].Committed.IsKnown() && g.Empty():
 		return "It has no committed offset there. It may omit these partitions on purpose, so it does not page."
 	case OneRecordBehind(g, h.TopicView):
 		return "It is exactly one record behind. It may be stuck on that record, or it may commit the offset of its last record " +

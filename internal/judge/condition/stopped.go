@@ -83,7 +83,7 @@ func ignoresRecord(g *lag.GroupView, row *lag.GroupPartitionView) bool {
 		return unread(row)
 	case lag.StateInactive, lag.StateUndetermined:
 		// A process that started after the group's last run cannot give it the state stopped.
-		hasLeft := g.Members == lag.Known(0) && row.Committed.IsKnown()
+		hasLeft := g.Empty() && row.Committed.IsKnown()
 		return hasLeft && unread(row) && !stillChecking(row)
 	}
 	return false

@@ -17,7 +17,7 @@ var PartitionsUnread = &Kind{
 	Runbook:  "partitions-unread",
 	finder: ofEachSubject(func(s *evaluation, h *history.Subject) {
 		g := h.GroupView
-		if g.Members != lag.Known(0) || len(h.TopicView.Uncommitted) == 0 {
+		if !g.Empty() || len(h.TopicView.Uncommitted) == 0 {
 			return
 		}
 		omitted := rows(h.TopicView, func(row *lag.GroupPartitionView) bool {

@@ -116,7 +116,7 @@ func (l *limits) offsetsCanExpire() bool {
 	if g.Type == lag.ShareGroup {
 		return false
 	}
-	return g.Members == lag.Known(0) || l.subject.TopicView.Left
+	return g.Empty() || l.subject.TopicView.Left
 }
 
 // unused returns how much of the offset retention a partition has used. Kafka counts from when a
@@ -125,7 +125,7 @@ func (l *limits) offsetsCanExpire() bool {
 func (l *limits) unused(row *lag.GroupPartitionView) time.Duration {
 	g, used := l.subject.GroupView, row.UnchangedFor
 	mayBeClassic := g.Type == lag.Classic || g.Type == lag.UnknownGroup
-	emptyConsumerGroup := g.ProtocolType == "consumer" && g.Members == lag.Known(0)
+	emptyConsumerGroup := g.ProtocolType == "consumer" && g.Empty()
 	if mayBeClassic && emptyConsumerGroup {
 		used = g.EmptyFor
 	}
