@@ -130,9 +130,6 @@ stories: ## Check the notifications of every story, and of seeded consumers, his
 		-long-stories -variations $(VARIATIONS) -pairs $(PAIRS) \
 		-histories $(STORY_HISTORIES) -retention $(STORY_HISTORIES) -outages $(STORY_HISTORIES)
 
-mutants: ## List the deliberate faults in the alert logic and in recovery that no test finds. MUTANT_MINUTES=40 limits the time for trying them.
-	go test -count=1 -timeout 0 -v ./test/mutants -minutes $(or $(MUTANT_MINUTES),40)
-
 rulers: ## Run the rule scenarios on Prometheus 3 and vmalert (over 18 minutes). Needs: vmalert.
 	GOBIN=$(CURDIR)/dist go install -tags remove_all_sd github.com/prometheus/prometheus/cmd/promtool@v0.316.0
 	LSO_LONG=1 LSO_PROMETHEUS=1 LSO_PROMTOOL=$(CURDIR)/dist/promtool go test -count=1 -timeout 40m -run AlertScenarios ./alerting -vmalert 18

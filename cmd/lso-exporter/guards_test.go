@@ -12,7 +12,7 @@ import (
 )
 
 // Each test here covers a condition without which a command would lose, duplicate or expose a record,
-// or report a false success. "make mutants" finds such conditions.
+// or report a false success.
 
 // onOrders runs a test on a cluster with the fragile topic "orders".
 func onOrders(t *testing.T, test func(*site)) {
