@@ -117,7 +117,7 @@ frameworks: ## Check the alerts for real Flink, Streams, Connect and Spring appl
 
 live: ## Check the pages for real consumers, through restarts and broker faults. Needs: linux, java, librdkafka, prometheus.
 	mkdir -p dist
-	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -parallel 3 -timeout $(TIMEOUT) -v -artifacts -outputdir $(CURDIR)/dist -run TestLive ./test/e2e/frameworks
+	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -parallel 4 -timeout $(TIMEOUT) -v -artifacts -outputdir $(CURDIR)/dist -run TestLive ./test/e2e/frameworks
 
 alerts: ## Test the rules, routes and notification templates. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 20m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle
