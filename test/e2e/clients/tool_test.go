@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -37,7 +38,8 @@ func (c *cluster) send(options ...string) responses {
 
 func (c *cluster) describe(option string) (map[string][]row, error) {
 	cmd, err := kafka.Command(c.context(), c.version, "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
-		"--bootstrap-server", strings.Join(c.bootstrap, ","), "--describe", "--all-groups", option)
+		"--bootstrap-server", strings.Join(c.bootstrap, ","), "--describe", "--all-groups", option,
+		"--timeout", strconv.FormatInt(patience.Milliseconds(), 10)) // a busy machine can exceed the default
 	if err != nil {
 		return nil, err
 	}
@@ -49,6 +51,9 @@ func (c *cluster) describe(option string) (map[string][]row, error) {
 	groups := map[string][]row{}
 	for _, r := range parseTables(printed.String()) {
 		groups[r["GROUP"]] = append(groups[r["GROUP"]], r)
+	}
+	if len(groups) == 0 { // the tool exits with 0 after a failed request
+		return nil, fmt.Errorf("describe %s printed no group: %s%s", option, &printed, &said)
 	}
 	return groups, nil
 }
