@@ -22,8 +22,8 @@ const (
 // members. From DutyUnproven on, the tracker has seen the group run, or the group is declared and its
 // records are recent.
 //
-// A stop pages from DutyTrying on. With DutyLikely and DutyReplaced, it gets a ticket. classifier.duty in
-// standing.go decides the duty.
+// A stop pages from DutyTrying on. With DutyLikely and DutyReplaced, it gets a ticket. With DutyUnproven,
+// it shows only in the state. classifier.duty in standing.go decides the duty.
 type Duty uint8
 
 // The duties, from the least evidence to the most.

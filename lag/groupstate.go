@@ -28,7 +28,7 @@ type stateInputs struct {
 	// The gap is the deleted offsets from the committed offset up to the log start. Without evidence of
 	// what it held, neither field is set.
 	gapWasEmpty   bool // it held no record
-	gapHeldRecord bool
+	gapHeldRecord bool // it probably held one; see observeDeletion
 }
 
 // inputsAt returns inputs with only the offsets set. The partition's offsets must be
@@ -62,7 +62,7 @@ func (s *stateInputs) lost() bool {
 		return false
 	}
 	if s.unchangedTooLong {
-		return true
+		return true // even if the gap is one marker; the alert checks that before it pages
 	}
 	return s.unattended && s.gapHeldRecord
 }

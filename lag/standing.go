@@ -79,7 +79,7 @@ func (c *classifier) duty() Duty {
 	service := max(c.rhythm.Evidence, m.served) >= cadence.LongRun
 	proven := m.firstSeen == runningAtStart || service || scheduled || c.result.Familiarity == Declared
 	// Only time with records to read counts, so a quiet weekend does not retire a group.
-	waited := now.Sub(m.settled)
+	awayWithRecords := now.Sub(m.settled)
 	switch {
 	case c.group.Members.value > 0 && proven && !c.ephemeral:
 		return DutyExpected
@@ -89,19 +89,19 @@ func (c *classifier) duty() Duty {
 		return DutyNone
 	case m.active.IsZero():
 		return m.withoutEvidence()
-	case m.successor != nil && waited < c.expectedFor:
+	case m.successor != nil && awayWithRecords < c.expectedFor:
 		return DutyReplaced
 	case m.successor != nil:
 		return DutyNone
-	case proven && waited < c.expectedFor:
+	case proven && awayWithRecords < c.expectedFor:
 		return DutyExpected
 	case proven:
 		return DutyLapsed
 	case m.crashes(now):
 		return DutyTrying
-	case worked && waited < c.expectedFor:
+	case worked && awayWithRecords < c.expectedFor:
 		return DutyLikely
-	case waited < briefRun:
+	case awayWithRecords < briefRun:
 		return DutyUnproven
 	}
 	return m.withoutEvidence()

@@ -146,7 +146,7 @@ func (m *groupTracker) commitsOnTopicsOf(other *groupTracker) bool {
 	return true
 }
 
-// stoppedTooLong reports whether the group has been stopped for Policy.GroupStopped, at once or in a crash
+// stoppedTooLong reports whether the group's commit has been late for Policy.GroupStopped, in one stop or a crash
 // loop. That is the earliest time at which a stop pages, so a successor never ends such a page. The page
 // itself can be later, as for a group whose usual wait is still being learned.
 func (c *classifier) stoppedTooLong() bool {

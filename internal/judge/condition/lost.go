@@ -38,6 +38,7 @@ func findLost(s *evaluation, h *history.Subject) {
 		s.addTimed(c)
 		return
 	}
+	// A new exporter has not watched for long enough to call the group lost. It only continues an earlier page.
 	overtaken := func(row *lag.GroupPartitionView) bool {
 		return history.MayHaveLost(row) && s.mayBeLate(h, row)
 	}
