@@ -48,7 +48,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	c.ephemeral = t.ephemeral(g.Name, c.tracked)
 	v.CommitsLastRecord, v.ReadUncommitted = t.skipped(g.Name) > 0, c.readUncommitted
 	c.recordCommits()
-	v.staysEmpty = c.staysEmpty()
+	v.seemsEmpty = c.tracked.seemsEmpty
 	c.expect(v)
 	c.findSuccessor()
 	m, late := c.tracked, c.overall.LateAfter
@@ -79,16 +79,6 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	m.duty = v.Duty
 	m.stopped = slices.ContainsFunc(v.Topics, func(t GroupTopicView) bool { return t.State == StateStopped })
 	v.setFormerFlags()
-}
-
-// staysEmpty reports whether the group had no members when it was last described, and has shown no sign of
-// one since. Its state can come from ListGroups.
-func (c *classifier) staysEmpty() bool {
-	m := c.tracked
-	if m.emptyAt.IsZero() || m.active.After(m.emptyAt) {
-		return false
-	}
-	return c.group.State == "" || c.group.State == "Empty"
 }
 
 // declaredJob reports whether the group runs rarely by configuration, and has not run yet.

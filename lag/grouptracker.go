@@ -41,6 +41,7 @@ type groupTracker struct {
 	commits      int           // the sweeps in which an offset changed
 	starts       int           // how often members have joined since then, while records waited
 	served       time.Duration // the longest time with members, up to a wait that has not ended
+	seemsEmpty   bool          // see GroupView.Empty
 	selfAssigned bool          // the group commits without members
 	nextOffset   bool          // the group was seen with nothing to read, so it commits the offset after its last record
 	lastRecord   bool          // the group was seen to commit its last record's offset instead of the next
@@ -204,6 +205,18 @@ func (m *groupTracker) endSweep(moved, complete bool, at time.Time, period time.
 		m.quiet += observedTime(m.read, at, period)
 	}
 	m.read = at
+}
+
+// observeEmptiness applies a sweep's best evidence of whether the group has members.
+func (m *groupTracker) observeEmptiness(g *Group, moved bool) {
+	switch {
+	case g.Members.known:
+		m.seemsEmpty = g.Members.value == 0
+	case g.State != "":
+		m.seemsEmpty = g.State == "Empty" // from ListGroups
+	case moved && !m.selfAssigned:
+		m.seemsEmpty = false // a member must have committed
+	}
 }
 
 // observeMembers applies the number of members. moved means that some offset changed, and waiting

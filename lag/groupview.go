@@ -11,7 +11,7 @@ type GroupView struct {
 	State        string   // Kafka's group state; empty if unknown
 	Members      Optional[int]
 	MemberList   []Member // as in the sample
-	staysEmpty   bool     // see Empty
+	seemsEmpty   bool     // see Empty
 
 	// Uncommitted counts the partitions without a committed offset, in the topics that
 	// the group commits on or is assigned. It is known if both offsets and assignment
@@ -73,14 +73,15 @@ type GroupView struct {
 	Shares []ShareView
 }
 
-// Empty reports whether the group is judged as having no members. If its description fails, a group that
-// was empty stays so until it commits or is listed with members. Otherwise one failed request would turn
-// every abandoned group into a stopped one.
+// Empty reports whether the group is judged as having no members. If its description fails, its state in
+// ListGroups decides. If that fails too, an empty group stays so until it commits: otherwise one bad sweep
+// would turn every abandoned group into a stopped one. A member that joins meanwhile and never commits is
+// noticed only when a request succeeds again.
 func (g *GroupView) Empty() bool {
 	if members, known := g.Members.Get(); known {
 		return members == 0
 	}
-	return g.staysEmpty
+	return g.seemsEmpty
 }
 
 // PendingCommit is an offset commit in an open transaction. Consumers that require

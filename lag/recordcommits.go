@@ -29,6 +29,7 @@ func (c *classifier) recordCommits() {
 		m.observeMembers(members, moved, waiting, at)
 		m.observeStart(members, at)
 	}
+	m.observeEmptiness(c.group, moved)
 	m.endSweep(moved, !unreadable, at, c.tracker.settings.Period)
 }
 

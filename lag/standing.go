@@ -80,10 +80,11 @@ func (c *classifier) duty() Duty {
 	proven := m.firstSeen == runningAtStart || service || scheduled || c.result.Familiarity == Declared
 	// Only time with records to read counts, so a quiet weekend does not retire a group.
 	awayWithRecords := now.Sub(m.settled)
+	hasMembers := !m.joined.IsZero() && !m.seemsEmpty // a failed description removes no member
 	switch {
-	case c.group.Members.value > 0 && proven && !c.ephemeral:
+	case hasMembers && proven && !c.ephemeral:
 		return DutyExpected
-	case c.group.Members.value > 0:
+	case hasMembers:
 		return DutyTrying
 	case c.ephemeral:
 		return DutyNone

@@ -28,6 +28,9 @@ func (c *classifier) classifyUncommitted(v *GroupView) {
 	} else if len(v.Topics) == 0 {
 		c.tracked.assigned = withoutOwners(assignment)
 	}
+	if !known && !c.group.Members.known {
+		c.addHiddenBacklogs(v)
+	}
 	if !known {
 		return // during a rebalance the state is kept for later
 	}
@@ -51,6 +54,22 @@ func (c *classifier) classifyUncommitted(v *GroupView) {
 	maps.DeleteFunc(c.tracked.uncommitted, func(_ topicPartition, m *commitTracker) bool {
 		return c.sample.Ended.Sub(*m.read) > baselineRetention
 	})
+}
+
+// addHiddenBacklogs adds a row of unknown state for each backlog that a failed description hides. Without
+// it, the topic would be caught up and its alert would end.
+func (c *classifier) addHiddenBacklogs(v *GroupView) {
+	for i := range v.Topics {
+		t := &v.Topics[i]
+		commits := c.tracked.commitsOn(t.Topic)
+		for _, p := range c.tracker.topic(c.view, t.Topic).Partitions {
+			m := c.tracked.uncommitted[topicPartition{t.Topic, p.Number}]
+			if hadBacklog := m != nil && m.unread; hadBacklog && commits.commit(p.Number) == nil {
+				t.Uncommitted = append(t.Uncommitted, GroupPartitionView{Partition: p.Number})
+			}
+		}
+		t.State = firstState(slices.Concat(t.Partitions, t.Uncommitted))
+	}
 }
 
 // lastAssignment returns the partitions of a group that has never committed and is between two

@@ -1,0 +1,68 @@
+package lag
+
+import (
+	"testing"
+	"time"
+)
+
+// withoutDescription returns a group whose description failed. Its state is empty if its listing failed too.
+func withoutDescription(state string, offsets ...Offset) Group {
+	g := committed(offsets...)
+	g.State, g.Members, g.Assignment = state, Optional[int]{}, Optional[[]TopicAssignment]{}
+	return g
+}
+
+// withOneMember returns a group whose member is assigned partition 0.
+func withOneMember(offsets ...Offset) Group {
+	g := committed(offsets...)
+	g.State, g.Members, g.MemberList, g.Assignment = "Stable", Known(1), []Member{{ID: "m"}}, assignedTo(0, "t")
+	return g
+}
+
+// afterSweeps returns a group after some sweeps, in which partition 0 grows and partition 1 stays at offset 9.
+func afterSweeps(policy Policy, sweeps ...Group) (last GroupView) {
+	tracker := Settings{Period: 10 * time.Second, Policy: policy}.NewTracker()
+	for i, g := range sweeps {
+		seconds, end := float64(10*i), Offset(10*(i+1))
+		topics := topic(1, four(seconds, 0, 0, end, end, end), four(seconds, 1, 0, 9, 9, 9))
+		last = tracker.Observe(sampled(seconds, topics, g)).Groups[0]
+	}
+	return last
+}
+
+func TestEmptyWithoutADescription(t *testing.T) {
+	for _, c := range []struct {
+		reason string
+		sweeps []Group
+		want   bool
+	}{
+		{"nothing is known", []Group{withoutDescription("", 5)}, false},
+		{"it is listed as empty", []Group{withoutDescription("Empty", 5)}, true},
+		{"it was empty", []Group{committed(5), withoutDescription("", 5)}, true},
+		{"it had a member", []Group{withOneMember(5), withoutDescription("", 5)}, false},
+		{"it was listed with members since", []Group{committed(5), withoutDescription("Stable", 5), withoutDescription("", 5)}, false},
+		{"it has committed since", []Group{committed(5), withoutDescription("", 6), withoutDescription("", 6)}, false},
+		{"it always commits without members", []Group{committed(5), committed(6), withoutDescription("", 7)}, true},
+	} {
+		if g := afterSweeps(Policy{}, c.sweeps...); g.Empty() != c.want || g.Members.known {
+			t.Errorf("%s: empty is %t with members %v, want %t with unknown members", c.reason, g.Empty(), g.Members, c.want)
+		}
+	}
+}
+
+func TestAFailedDescriptionRetiresNoGroup(t *testing.T) {
+	ephemeral := Policy{Ephemeral: func(string) bool { return true }}
+	if g := afterSweeps(ephemeral, withOneMember(5), withoutDescription("", 5)); g.Duty != DutyTrying {
+		t.Errorf("the duty is %d, want DutyTrying", g.Duty)
+	}
+}
+
+func TestAFailedDescriptionHidesNoBacklog(t *testing.T) {
+	stuck, hidden := withOneMember(none, 9), withoutDescription("", none, 9)
+	if got := afterSweeps(Policy{}, stuck, stuck, hidden).Topics[0].State; got != "" {
+		t.Errorf("with a backlog on a partition without a committed offset, the state is %q, want unknown", got)
+	}
+	if got := afterSweeps(Policy{}, withOneMember(10), withOneMember(20), withoutDescription("", 30)).Topics[0].State; got != StateCaughtUp {
+		t.Errorf("without a backlog, the state is %q, want %q", got, StateCaughtUp)
+	}
+}
