@@ -85,37 +85,37 @@ ci: ## Run the checks required before a merge (half an hour).
 long: ## Run the long tests on the simulator, also with real clients. Needs: java, clients, kerberos.
 	LSO_LONG=1 LSO_KAFKA=$(KAFKA) go test -count=1 -p 1 -timeout $(TIMEOUT) -v -skip Kafka $$(go list ./test/... | grep -v /e2e/hangs)
 
-kafka: ## Run the tests that start a real Kafka, with the long ones. Needs: java, clients, kerberos.
+kafka: ## Run the tests that start a real Kafka, with the long ones (an hour). Needs: java, clients, kerberos.
 	LSO_LONG=1 LSO_KAFKA=$(KAFKA) go test -count=1 -p 1 -timeout $(TIMEOUT) -v $(ON_KAFKA)
 
-kafka-oldest: ## Repeat them on the oldest tested version. Needs: java, clients, kerberos, librdkafka, prometheus.
+kafka-oldest: ## Repeat them on the oldest tested version (40 minutes). Needs: java, clients, kerberos, librdkafka, prometheus.
 	LSO_LONG=1 LSO_KAFKA=3.9.1 go test -count=1 -p 1 -timeout $(TIMEOUT) -v $(ON_KAFKA)
 	LSO_KAFKA=3.9.1 go test -count=1 -timeout $(TIMEOUT) -v ./test/e2e/hangs
 
-kafka-newest: ## Repeat them on the newest tested version. Needs: java, clients, kerberos, librdkafka, prometheus.
+kafka-newest: ## Repeat them on the newest tested version (an hour). Needs: java, clients, kerberos, librdkafka, prometheus.
 	LSO_LONG=1 LSO_KAFKA=4.4.0 go test -count=1 -p 1 -timeout $(TIMEOUT) -v $(ON_KAFKA)
 	LSO_KAFKA=4.4.0 go test -count=1 -timeout $(TIMEOUT) -v ./test/e2e/hangs
 
 histories: ## Verify every scrape of random histories.
 	LSO_HISTORIES=$(HISTORIES) go test -count=1 -timeout $(TIMEOUT) -run 'TestHistories$$' ./test/histories
 
-model: ## Check transaction outcomes in every history up to the full bounds, and in long random ones.
+model: ## Check transaction outcomes in every history up to the full bounds, and in long random ones (13 minutes of CPU).
 	GOGC=200 go test -count=1 -timeout $(TIMEOUT) -v -run Histor ./internal/recovery/evidence -full
 
 protocol: ## Interrupt repair and restore between their requests, and account for every record.
 	GOGC=400 LSO_LONG=1 go test -count=1 -cpu 1 -timeout $(TIMEOUT) -v -run 'TestRestoreProtocol|TestKilledCommands|TestNoReassuring' ./cmd/lso-exporter -stride $(STRIDE) -outage-seeds $(OUTAGE_SEEDS)
 
-hangs: ## Create hanging transactions on a real Kafka and repair them (half an hour). Needs: java, librdkafka, prometheus.
+hangs: ## Create hanging transactions on a real Kafka and repair them (35 minutes). Needs: java, librdkafka, prometheus.
 	LSO_KAFKA=$(KAFKA) go test -count=1 -timeout $(TIMEOUT) -v ./test/e2e/hangs -hangs $(HANGS)
 
 suites: ## Run other clients' own tests, on the simulator and on a real Kafka (half an hour). Needs: java.
 	cd test/conformance/suites && LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 120m -v .
 
-frameworks: ## Check the alerts for real Flink, Streams, Connect and Spring applications. Needs: linux, java, librdkafka, prometheus.
+frameworks: ## Check the alerts for real Flink, Streams, Connect and Spring applications (40 minutes). Needs: linux, java, librdkafka, prometheus.
 	mkdir -p dist
 	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -parallel 3 -timeout $(TIMEOUT) -v -artifacts -outputdir $(CURDIR)/dist -skip TestLive ./test/e2e/frameworks
 
-live: ## Check the pages for real consumers, through restarts and broker faults. Needs: linux, java, librdkafka, prometheus.
+live: ## Check the pages for real consumers, through restarts and broker faults (55 minutes). Needs: linux, java, librdkafka, prometheus.
 	mkdir -p dist
 	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -parallel 4 -timeout $(TIMEOUT) -v -artifacts -outputdir $(CURDIR)/dist -run TestLive ./test/e2e/frameworks
 
@@ -130,9 +130,9 @@ stories: ## Check the notifications of every story, and of seeded consumers, his
 		-long-stories -variations $(VARIATIONS) -pairs $(PAIRS) \
 		-histories $(STORY_HISTORIES) -retention $(STORY_HISTORIES) -outages $(STORY_HISTORIES)
 
-rulers: ## Run the rule scenarios on Prometheus 3 and vmalert (over 18 minutes). Needs: vmalert.
+rulers: ## Run the rule scenarios on Prometheus 3 and vmalert (up to 40 minutes, after building promtool). Needs: vmalert.
 	GOBIN=$(CURDIR)/dist go install -tags remove_all_sd github.com/prometheus/prometheus/cmd/promtool@v0.316.0
-	LSO_LONG=1 LSO_PROMETHEUS=1 LSO_PROMTOOL=$(CURDIR)/dist/promtool go test -count=1 -timeout 40m -run AlertScenarios ./alerting -vmalert 18
+	LSO_LONG=1 LSO_PROMETHEUS=1 LSO_PROMTOOL=$(CURDIR)/dist/promtool go test -count=1 -timeout $(TIMEOUT) -run AlertScenarios ./alerting -vmalert 18
 
 browser: ## Drive the status page in a browser. Needs: chromium.
 	modules=$$(mktemp -d) && trap 'rm -rf "$$modules"' EXIT && npm install --silent --prefix "$$modules" playwright-core@1.66.1 && \
