@@ -141,7 +141,7 @@ browser: ## Drive the status page in a browser. Needs: chromium.
 pictures: ## Draw the pictures in docs/images. Needs: prometheus, chromium.
 	test/pictures/run
 
-chart: ## Validate the charts with Helm, Kubernetes and an API server (the first build takes half an hour).
+chart: ## Validate the charts with Helm, Kubernetes and an API server (55 minutes of CPU with the first build).
 	$(call analyze,test/deploy/chart/judge test/deploy/chart/apiserver)
 	cd test/deploy/chart && LSO_APISERVER=1 go test -count=1 -timeout 90m -v .
 
