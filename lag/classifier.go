@@ -46,8 +46,8 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 		readUncommitted: t.readsUncommitted(g),
 	}
 	c.ephemeral = t.ephemeral(g.Name, c.tracked)
-	v.CommitsLastRecord, v.ReadUncommitted = t.skipped(g.Name) > 0, c.readUncommitted
 	c.recordCommits()
+	v.CommitsLastRecord, v.ReadUncommitted = c.tracked.skipped > 0, c.readUncommitted
 	v.seemsEmpty = c.tracked.seemsEmpty
 	c.expect(v)
 	c.findSuccessor()

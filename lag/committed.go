@@ -60,7 +60,7 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 	case committed != m.committed:
 		m.beforeCommit = m.read
 		m.oneLeftAgain = m.oneLeftAgain || m.oneLeft
-		m.oneLeft = false
+		m.leavePosition()
 		m.works, m.cycled = true, true
 		m.advanced = committed > m.committed
 		m.watched = 0
@@ -70,9 +70,6 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 		}
 		m.endAtCommit = m.end
 		m.arrivals = m.arrivals.afterCommit()
-		if f := m.fetches; f != nil && f.dependsOnPosition() {
-			m.fetches = &fetched{fetchTracker: f.fetchTracker}
-		}
 	default:
 		elapsed := observedTime(*m.read, *at, period)
 		m.watched += elapsed
@@ -85,6 +82,14 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 	m.cycled = m.cycled && !m.paused // a wait that includes an outage is never learned
 	m.busy = min(m.busy, m.waited)
 	m.committed, m.read = committed, at
+}
+
+// leavePosition forgets what fetches have shown about the records just after the group's position.
+func (m *commitTracker) leavePosition() {
+	m.oneLeft = false
+	if f := m.fetches; f != nil && f.dependsOnPosition() {
+		m.fetches = &fetched{fetchTracker: f.fetchTracker}
+	}
 }
 
 // impliesRecord applies a sweep's offsets, and reports whether they must stand in for a Fetch and

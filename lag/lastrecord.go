@@ -5,7 +5,8 @@ package lag
 // one behind, has processed that record.
 func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, m *commitTracker) {
 	oneRecordWaits := row.Readable == Known(Count(1)) && m.waited >= c.tracker.settings.StillAfter
-	if oneRecordWaits && c.group.Members.value > 0 {
+	leftByDeletion := row.Committed.value < p.LogStart.value // so it is not the record at the committed offset
+	if oneRecordWaits && !leftByDeletion && c.group.Members.value > 0 {
 		m.oneLeft = true
 	}
 	hasConsumed := row.Committed.value > p.LogStart.value
@@ -29,4 +30,20 @@ func (t *Tracker) skipped(group string) Offset {
 		return 1
 	}
 	return 0
+}
+
+// setSkipped applies the result of Tracker.skipped. A new result moves the group's positions, but is no
+// commit. It must neither end the wait of a stopped group, nor teach a shorter commit interval.
+func (m *groupTracker) setSkipped(skipped Offset) {
+	if skipped == m.skipped {
+		return
+	}
+	for _, topic := range m.topics {
+		for i := range topic.partitions {
+			p := &topic.partitions[i]
+			p.committed += skipped - m.skipped
+			p.leavePosition()
+		}
+	}
+	m.skipped = skipped
 }

@@ -11,6 +11,7 @@ import (
 // recordCommits applies the sweep's committed offsets to the group's state.
 func (c *classifier) recordCommits() {
 	m, at := c.tracked, c.sample.Ended
+	m.setSkipped(c.tracker.skipped(c.group.Name))
 	moved, unreadable := false, false
 	var waiting time.Duration
 	for i := range c.group.Commits {
@@ -35,7 +36,7 @@ func (c *classifier) recordCommits() {
 
 // recordTopic applies the committed offsets of one topic, and reports whether any has moved.
 func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTracker) (moved bool) {
-	at, period, skipped := c.sample.Ended, c.tracker.settings.Period, c.tracker.skipped(c.group.Name)
+	at, period, skipped := c.sample.Ended, c.tracker.settings.Period, c.tracked.skipped
 	var ended cadence.Wait // the longest wait that ends now
 	topic.longestWait = 0
 	for k, commit := range commits.Partitions {

@@ -52,3 +52,25 @@ func TestSkipsOfExpiredRecords(t *testing.T) {
 		t.Run(name, s.check)
 	}
 }
+
+// Deletion leaves one record of a steady input. A consumer that commits every two minutes then resembles a
+// client that commits the offset of its last record. But it is punctual, and loses nothing.
+func TestOneExpiredRecordIsLeft(t *testing.T) {
+	s := story{length: 32 * minute, scrape: minute, wanted: map[string]wanted{"expired": nothing}}
+	s.setup = func(w *world) {
+		records := w.topic("expired", 1)
+		records.age = 30 * day
+		w.each(func() {
+			if w.now >= fault+30*time.Second {
+				records.write(10)
+				records.deleteBefore(records.end[0] - 1)
+			}
+		})
+		records.group().until(fault+time.Second, func(g *group) {
+			if w.every(2 * minute) {
+				g.seek(0, records.end[0]-5) // the others arrive between the commit and the sweep
+			}
+		})
+	}
+	s.check(t)
+}
