@@ -45,7 +45,7 @@ type groupTracker struct {
 	selfAssigned bool          // the group commits without members
 	nextOffset   bool          // the group was seen with nothing to read, so it commits the offset after its last record
 	lastRecord   bool          // the group was seen to commit its last record's offset instead of the next
-	skipped      Offset        // what was added to each committed offset in topics; see Tracker.skipped
+	shift        Offset        // what was added to each committed offset in topics; see Tracker.positionShift
 
 	committedAfter time.Time            // the last read before an offset changed; zero if none was seen to change
 	duty           Duty                 // as of the last sweep

@@ -22,8 +22,8 @@ func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, 
 	}
 }
 
-// skipped returns how many offsets after its committed offset a group has processed.
-func (t *Tracker) skipped(group string) Offset {
+// positionShift returns how many offsets after its committed offset a group has processed.
+func (t *Tracker) positionShift(group string) Offset {
 	m := t.groups[group]
 	learned := m != nil && m.lastRecord
 	if learned || t.settings.Policy.CommitsLastRecord(group) {
@@ -32,18 +32,18 @@ func (t *Tracker) skipped(group string) Offset {
 	return 0
 }
 
-// setSkipped applies the result of Tracker.skipped. A new result moves the group's positions, but is no
+// setPositionShift applies the result of Tracker.positionShift. A new result moves the group's positions, but is no
 // commit. It must neither end the wait of a stopped group, nor teach a shorter commit interval.
-func (m *groupTracker) setSkipped(skipped Offset) {
-	if skipped == m.skipped {
+func (m *groupTracker) setPositionShift(shift Offset) {
+	if shift == m.shift {
 		return
 	}
 	for _, topic := range m.topics {
 		for i := range topic.partitions {
 			p := &topic.partitions[i]
-			p.committed += skipped - m.skipped
+			p.committed += shift - m.shift
 			p.leavePosition()
 		}
 	}
-	m.skipped = skipped
+	m.shift = shift
 }

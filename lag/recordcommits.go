@@ -11,7 +11,7 @@ import (
 // recordCommits applies the sweep's committed offsets to the group's state.
 func (c *classifier) recordCommits() {
 	m, at := c.tracked, c.sample.Ended
-	m.setSkipped(c.tracker.skipped(c.group.Name))
+	m.setPositionShift(c.tracker.positionShift(c.group.Name))
 	moved, unreadable := false, false
 	var waiting time.Duration
 	for i := range c.group.Commits {
@@ -36,7 +36,7 @@ func (c *classifier) recordCommits() {
 
 // recordTopic applies the committed offsets of one topic, and reports whether any has moved.
 func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTracker) (moved bool) {
-	at, period, skipped := c.sample.Ended, c.tracker.settings.Period, c.tracked.skipped
+	at, period, shift := c.sample.Ended, c.tracker.settings.Period, c.tracked.shift
 	var ended cadence.Wait // the longest wait that ends now
 	topic.longestWait = 0
 	for k, commit := range commits.Partitions {
@@ -49,7 +49,7 @@ func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTrack
 		case m.read == nil:
 			moved = moved || !c.tracked.read.IsZero()
 			m.cycled = c.firstCommit(commits.Topic, commit.Partition)
-		case committed+skipped != m.committed:
+		case committed+shift != m.committed:
 			moved = true
 			topic.moved = true
 			topic.readership = ReadershipAssigned
@@ -58,7 +58,7 @@ func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTrack
 				ended = w
 			}
 		}
-		m.observe(committed+skipped, c.tracker.ended, period)
+		m.observe(committed+shift, c.tracker.ended, period)
 		topic.longestWait = max(topic.longestWait, m.waited)
 	}
 	if moved {

@@ -33,7 +33,7 @@ func (u *unread) at() time.Time { return u.partition.LastStable.Within.Answered 
 type topicReader struct {
 	commits []Commit
 	before  *topicCommitsTracker // nil if the group is new there
-	skipped Offset
+	shift   Offset
 
 	live, readUncommitted bool
 }
@@ -47,7 +47,7 @@ func (t *Tracker) readers(s *Sample, test func(topic string, before *topicCommit
 			continue
 		}
 		tracked := t.groups[g.Name]
-		r := topicReader{skipped: t.skipped(g.Name), live: t.live(g, s.Ended), readUncommitted: t.readsUncommitted(g)}
+		r := topicReader{shift: t.positionShift(g.Name), live: t.live(g, s.Ended), readUncommitted: t.readsUncommitted(g)}
 		for _, c := range g.Commits {
 			r.commits = c.Partitions
 			r.before = tracked.commitsOn(c.Topic)
@@ -101,7 +101,7 @@ func (t *Tracker) eachUnreadOn(s *Sample, topic *Topic, r topicReader, u *unread
 	}
 	readUncommitted := r.readUncommitted || s.Ended.Sub(before.uncommitted) < readUncommittedRetention
 	for _, c := range r.commits {
-		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed+r.skipped) {
+		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed+r.shift) {
 			u.topic, u.tracked, u.commit = topic.Name, topicTracker.partition(c.Partition), before.commit(c.Partition)
 			u.readership = before.readership
 			u.readUncommitted = readUncommitted || committed > u.view.LastStable.value
