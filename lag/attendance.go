@@ -12,7 +12,7 @@ type Attendance uint8
 // The attendances.
 const (
 	// Attended: the topic has a member, or the group checkpoints without members, as Flink does. It is also
-	// the value for an ephemeral group, and if the members are unknown.
+	// the value for an ephemeral group, and if nothing shows whether there are members.
 	Attended Attendance = iota
 	// PerhapsAttended: the group commits rarely, and no sweep sees a member. It may run all the time, or be a
 	// job that assigns its partitions itself or finishes between two sweeps.

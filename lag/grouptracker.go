@@ -35,13 +35,12 @@ type groupTracker struct {
 
 	active       time.Time     // when the group last had a member or committed
 	settled      time.Time     // when the group was last active, or had no record waiting
-	emptyAt      time.Time     // when the group was last described without members
+	emptyAt      time.Time     // when the group was last seen without members
 	joined       time.Time     // since when the group has members; zero without members
 	emptied      time.Time     // since when the group has no members
 	commits      int           // the sweeps in which an offset changed
 	starts       int           // how often members have joined since then, while records waited
 	served       time.Duration // the longest time with members, up to a wait that has not ended
-	seemsEmpty   bool          // see GroupView.Empty
 	selfAssigned bool          // the group commits without members
 	nextOffset   bool          // the group was seen with nothing to read, so it commits the offset after its last record
 	lastRecord   bool          // the group was seen to commit its last record's offset instead of the next
@@ -208,23 +207,30 @@ func (m *groupTracker) endSweep(moved, complete bool, at time.Time, period time.
 	m.read = at
 }
 
-// observeEmptiness applies a sweep's best evidence of whether the group has members.
-func (m *groupTracker) observeEmptiness(g *Group, moved bool) {
+// leastMembers returns a sweep's best evidence of the number of members. Without a description, that shows
+// only whether there are any.
+func (m *groupTracker) leastMembers(g *Group, moved bool) (members int, known bool) {
 	switch {
 	case g.Members.known:
-		m.seemsEmpty = g.Members.value == 0
+		return g.Members.value, true
+	case g.State == "Empty", g.State == "Dead": // from ListGroups
+		return 0, true
 	case g.State != "":
-		m.seemsEmpty = g.State == "Empty" // from ListGroups
-	case moved && !m.selfAssigned:
-		m.seemsEmpty = false // a member must have committed
+		return 1, true
+	case moved && m.empty() && !m.selfAssigned:
+		return 1, true // a member must have committed
 	}
+	return 0, false
 }
+
+// empty reports whether the last evidence showed no members.
+func (m *groupTracker) empty() bool { return !m.emptyAt.IsZero() && m.joined.IsZero() }
 
 // observeMembers applies the number of members. moved means that some offset changed, and waiting
 // is the longest present wait.
 func (m *groupTracker) observeMembers(members int, moved bool, waiting time.Duration, at time.Time) {
 	// The last commit of a member that leaves is seen together with its leaving.
-	wasEmpty := !m.emptyAt.IsZero() && m.joined.IsZero()
+	wasEmpty := m.empty()
 	switch {
 	case members > 0:
 		m.selfAssigned = false

@@ -20,17 +20,17 @@ func (c *classifier) recordCommits() {
 		unreadable = unreadable || slices.ContainsFunc(commits.Partitions, func(c Commit) bool { return !c.Offset.known })
 		waiting = max(waiting, m.topics[i].longestWait)
 	}
-	if moved || c.group.Members.value > 0 {
+	members, known := m.leastMembers(c.group, moved)
+	if moved || members > 0 {
 		m.active = at
 	}
 	if m.active.Equal(at) || waiting == 0 {
 		m.settled = at
 	}
-	if members, known := c.group.Members.Get(); known {
+	if known {
 		m.observeMembers(members, moved, waiting, at)
 		m.observeStart(members, at)
 	}
-	m.observeEmptiness(c.group, moved)
 	m.endSweep(moved, !unreadable, at, c.tracker.settings.Period)
 }
 

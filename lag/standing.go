@@ -80,7 +80,7 @@ func (c *classifier) duty() Duty {
 	proven := m.firstSeen == runningAtStart || service || scheduled || c.result.Familiarity == Declared
 	// Only time with records to read counts, so a quiet weekend does not retire a group.
 	awayWithRecords := now.Sub(m.settled)
-	hasMembers := !m.joined.IsZero() && !m.seemsEmpty // a failed description removes no member
+	hasMembers := !m.joined.IsZero() // a failed description removes no member
 	switch {
 	case hasMembers && proven && !c.ephemeral:
 		return DutyExpected

@@ -64,7 +64,10 @@ func (c *classifier) addHiddenBacklogs(v *GroupView) {
 		commits := c.tracked.commitsOn(t.Topic)
 		for _, p := range c.tracker.topic(c.view, t.Topic).Partitions {
 			m := c.tracked.uncommitted[topicPartition{t.Topic, p.Number}]
-			if hadBacklog := m != nil && m.unread; hadBacklog && commits.commit(p.Number) == nil {
+			if m == nil || commits.commit(p.Number) != nil {
+				continue
+			}
+			if hasGrown := p.LastStable.value > max(m.committed, m.end); m.unread || hasGrown {
 				t.Uncommitted = append(t.Uncommitted, GroupPartitionView{Partition: p.Number})
 			}
 		}

@@ -52,8 +52,28 @@ func TestEmptyWithoutADescription(t *testing.T) {
 
 func TestAFailedDescriptionRetiresNoGroup(t *testing.T) {
 	ephemeral := Policy{Ephemeral: func(string) bool { return true }}
-	if g := afterSweeps(ephemeral, withOneMember(5), withoutDescription("", 5)); g.Duty != DutyTrying {
-		t.Errorf("the duty is %d, want DutyTrying", g.Duty)
+	for reason, sweeps := range map[string][]Group{
+		"it had a member":           {withOneMember(5), withoutDescription("", 5)},
+		"it is listed with members": {committed(5), withoutDescription("Stable", 5)},
+	} {
+		if g := afterSweeps(ephemeral, sweeps...); g.Duty != DutyTrying {
+			t.Errorf("%s: the duty is %d, want DutyTrying", reason, g.Duty)
+		}
+	}
+}
+
+// The expiry of a group's committed offsets is forecast from this time.
+func TestEmptyForWithoutADescription(t *testing.T) {
+	listed := withoutDescription("Empty", 5)
+	for reason, sweeps := range map[string][]Group{
+		"it was never described": {listed, listed},
+		"its member has left":    {withOneMember(5), listed, listed},
+		"it was empty before":    {committed(5), withoutDescription("Stable", 5), listed, committed(5)},
+		"its listing fails too":  {withOneMember(5), listed, withoutDescription("", 5)},
+	} {
+		if got := afterSweeps(Policy{}, sweeps...).EmptyFor; got != 10*time.Second {
+			t.Errorf("%s: empty for %v, want 10s", reason, got)
+		}
 	}
 }
 
@@ -61,6 +81,9 @@ func TestAFailedDescriptionHidesNoBacklog(t *testing.T) {
 	stuck, hidden := withOneMember(none, 9), withoutDescription("", none, 9)
 	if got := afterSweeps(Policy{}, stuck, stuck, hidden).Topics[0].State; got != "" {
 		t.Errorf("with a backlog on a partition without a committed offset, the state is %q, want unknown", got)
+	}
+	if got := afterSweeps(Policy{}, stuck, hidden).Topics[0].State; got != "" {
+		t.Errorf("with a backlog that begins during the failure, the state is %q, want unknown", got)
 	}
 	if got := afterSweeps(Policy{}, withOneMember(10), withOneMember(20), withoutDescription("", 30)).Topics[0].State; got != StateCaughtUp {
 		t.Errorf("without a backlog, the state is %q, want %q", got, StateCaughtUp)
