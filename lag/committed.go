@@ -60,7 +60,7 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 	case committed != m.committed:
 		m.beforeCommit = m.read
 		m.oneLeftAgain = m.oneLeftAgain || m.oneLeft
-		m.leavePosition()
+		m.oneLeft = false
 		m.works, m.cycled = true, true
 		m.advanced = committed > m.committed
 		m.watched = 0
@@ -70,6 +70,7 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 		}
 		m.endAtCommit = m.end
 		m.arrivals = m.arrivals.afterCommit()
+		m.forgetEmptyRange()
 	default:
 		elapsed := observedTime(*m.read, *at, period)
 		m.watched += elapsed
@@ -84,9 +85,8 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 	m.committed, m.read = committed, at
 }
 
-// leavePosition forgets what fetches have shown about the records just after the group's position.
-func (m *commitTracker) leavePosition() {
-	m.oneLeft = false
+// forgetEmptyRange forgets which offsets just after the group's position hold no record.
+func (m *commitTracker) forgetEmptyRange() {
 	if f := m.fetches; f != nil && f.dependsOnPosition() {
 		m.fetches = &fetched{fetchTracker: f.fetchTracker}
 	}

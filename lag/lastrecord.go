@@ -5,8 +5,9 @@ package lag
 // one behind, has processed that record.
 func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, m *commitTracker) {
 	oneRecordWaits := row.Readable == Known(Count(1)) && m.waited >= c.tracker.settings.StillAfter
-	leftByDeletion := row.Committed.value < p.LogStart.value // so it is not the record at the committed offset
-	if oneRecordWaits && !leftByDeletion && c.group.Members.value > 0 {
+	// Retention or compaction can also leave one record, but that is a later one.
+	atCommittedOffset := row.Committed.value >= p.LogStart.value && row.Empty == 0
+	if oneRecordWaits && atCommittedOffset && c.group.Members.value > 0 {
 		m.oneLeft = true
 	}
 	hasConsumed := row.Committed.value > p.LogStart.value
@@ -40,10 +41,17 @@ func (m *groupTracker) setPositionShift(shift Offset) {
 	}
 	for _, topic := range m.topics {
 		for i := range topic.partitions {
-			p := &topic.partitions[i]
-			p.committed += shift - m.shift
-			p.leavePosition()
+			topic.partitions[i].shiftBy(shift - m.shift)
 		}
 	}
 	m.shift = shift
+}
+
+// shiftBy moves the position without a commit. It modifies nothing that a copy of m shares.
+func (m *commitTracker) shiftBy(offsets Offset) {
+	m.committed += offsets
+	m.oneLeft = false
+	if offsets < 0 { // no Fetch has read the new position
+		m.forgetEmptyRange()
+	}
 }

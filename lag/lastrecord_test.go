@@ -5,29 +5,43 @@ import (
 	"time"
 )
 
-// withOneRecord returns a topic in which a Fetch has found one record, just below the end of the log.
-func withOneRecord(seconds float64, logStart, end Offset) []Topic {
-	p := four(seconds, 0, logStart, end, end, end)
-	p.Fetches = []Fetch{{From: end - 1, Until: end, Committed: 1, All: 1}}
-	return topic(1, p)
+// quietLog is a partition with a committed record at each offset from firstRecord on.
+type quietLog struct{ start, firstRecord, end Offset }
+
+// sweep responds to the fetches that a tracker wants, and returns a group with a member.
+func (l quietLog) sweep(tracker *Tracker, seconds int, committed Offset) GroupView {
+	now := float64(seconds)
+	s := sampled(now, topic(1, four(now, 0, l.start, l.end, l.end, l.end)), withOneMember(committed))
+	for _, wanted := range tracker.WantFetches(&s) {
+		next := max(wanted.From, l.firstRecord)
+		records := Count(l.end - next)
+		s.Topics[0].Partitions[0].Fetches = []Fetch{{From: wanted.From, Until: l.end, Committed: records, All: records, Empty: Count(next - wanted.From)}}
+	}
+	return tracker.Observe(s).Groups[0]
 }
 
-// Both groups commit every two minutes, and always have exactly one record to read.
+// withCommitStyle returns settings with all groups in groups.commits_last_record, or none.
+func withCommitStyle(lastRecord bool) Settings {
+	return Settings{Period: 10 * time.Second, Policy: Policy{CommitsLastRecord: func(string) bool { return lastRecord }}}
+}
+
+// These groups commit every two minutes, and always have exactly one record to read.
 func TestLearningWhoCommitsItsLastRecord(t *testing.T) {
 	const interval = 120 // seconds
 	for reason, c := range map[string]struct {
-		log  func(now, committed Offset) (start, end Offset)
-		want bool
+		after quietLog // relative to the committed offset
+		want  bool
 	}{
-		"it stays one record behind":    {func(_, committed Offset) (Offset, Offset) { return 0, committed + 1 }, true},
-		"deletion leaves it one record": {func(now, _ Offset) (Offset, Offset) { return now, now + 1 }, false},
+		"it stays one record behind":      {quietLog{start: -9, firstRecord: -9, end: 1}, true},
+		"retention leaves it one record":  {quietLog{start: 9, firstRecord: 9, end: 10}, false},
+		"compaction leaves it one record": {quietLog{start: -9, firstRecord: 9, end: 10}, false},
 	} {
-		tracker := NewTracker(10 * time.Second)
+		tracker := withCommitStyle(false).NewTracker()
 		var g GroupView
-		for now := Offset(interval); now < 3*interval; now += 10 {
-			committed, seconds := now-now%interval, float64(now)
-			start, end := c.log(now, committed)
-			g = tracker.Observe(sampled(seconds, withOneRecord(seconds, start, end), withOneMember(committed))).Groups[0]
+		for now := interval; now < 3*interval; now += 10 {
+			committed := Offset(now - now%interval)
+			log := quietLog{committed + c.after.start, committed + c.after.firstRecord, committed + c.after.end}
+			g = log.sweep(tracker, now, committed)
 		}
 		if g.CommitsLastRecord != c.want {
 			t.Errorf("%s: CommitsLastRecord is %t", reason, g.CommitsLastRecord)
@@ -40,21 +54,30 @@ func TestLearningWhoCommitsItsLastRecord(t *testing.T) {
 
 // A reload adds a stopped group to groups.commits_last_record, or removes it.
 func TestANewCommitStyleIsNoCommit(t *testing.T) {
-	settings := func(declared bool) Settings {
-		return Settings{Period: 10 * time.Second, Policy: Policy{CommitsLastRecord: func(string) bool { return declared }}}
-	}
-	for _, declared := range []bool{false, true} {
-		tracker := settings(!declared).NewTracker()
-		for now := range Offset(20) {
-			if now == 15 {
-				tracker.Reconfigure(settings(declared))
-			}
-			seconds, end := float64(10*now), 100+10*now
-			view := tracker.Observe(sampled(seconds, topic(1, four(seconds, 0, 0, end, end, end)), withOneMember(5)))
-			row := view.Groups[0].Topics[0].Partitions[0]
-			if now >= 10 && (row.State != StateStopped || row.WaitingFor.Seconds() != seconds) {
-				t.Errorf("declared %t, at %v s: %s after a wait of %v", declared, seconds, row.State, row.WaitingFor)
+	for _, added := range []bool{false, true} {
+		tracker, log := withCommitStyle(!added).NewTracker(), quietLog{end: 12}
+		for now := 0; now < 100; now += 10 {
+			log.sweep(tracker, now, 5)
+		}
+		tracker.Reconfigure(withCommitStyle(added))
+		for now := 100; now < 130; now += 10 {
+			row := log.sweep(tracker, now, 5).Topics[0].Partitions[0]
+			if row.State != StateStopped || row.WaitingFor != time.Duration(now)*time.Second {
+				t.Errorf("added %t, at %d s: %s after a wait of %v", added, now, row.State, row.WaitingFor)
 			}
 		}
+	}
+}
+
+// Deleted offsets cannot be fetched again, so the tracker must remember that they held no record.
+func TestANewCommitStyleIsNoLoss(t *testing.T) {
+	tracker, log := withCommitStyle(false).NewTracker(), quietLog{firstRecord: 500, end: 500}
+	for now := 0; now < 100; now += 10 {
+		log.sweep(tracker, now, 5)
+	}
+	log.start = log.end
+	tracker.Reconfigure(withCommitStyle(true))
+	if got := log.sweep(tracker, 100, 5).Topics[0].State; got != StateCaughtUp {
+		t.Errorf("the state is %q, want %q", got, StateCaughtUp)
 	}
 }

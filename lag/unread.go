@@ -33,7 +33,8 @@ func (u *unread) at() time.Time { return u.partition.LastStable.Within.Answered 
 type topicReader struct {
 	commits []Commit
 	before  *topicCommitsTracker // nil if the group is new there
-	shift   Offset
+	shift   Offset               // see Tracker.positionShift
+	pending Offset               // the part of shift that is not applied to before yet
 
 	live, readUncommitted bool
 }
@@ -48,6 +49,9 @@ func (t *Tracker) readers(s *Sample, test func(topic string, before *topicCommit
 		}
 		tracked := t.groups[g.Name]
 		r := topicReader{shift: t.positionShift(g.Name), live: t.live(g, s.Ended), readUncommitted: t.readsUncommitted(g)}
+		if tracked != nil {
+			r.pending = r.shift - tracked.shift
+		}
 		for _, c := range g.Commits {
 			r.commits = c.Partitions
 			r.before = tracked.commitsOn(c.Topic)
@@ -103,6 +107,10 @@ func (t *Tracker) eachUnreadOn(s *Sample, topic *Topic, r topicReader, u *unread
 	for _, c := range r.commits {
 		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed+r.shift) {
 			u.topic, u.tracked, u.commit = topic.Name, topicTracker.partition(c.Partition), before.commit(c.Partition)
+			if u.commit != nil && r.pending != 0 {
+				u.commit = new(*u.commit)
+				u.commit.shiftBy(r.pending)
+			}
 			u.readership = before.readership
 			u.readUncommitted = readUncommitted || committed > u.view.LastStable.value
 			f(u)
