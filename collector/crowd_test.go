@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -30,6 +31,7 @@ func (c *producerCounter) Request(ctx context.Context, broker int32, req kmsg.Re
 
 // crowded returns a watch of one broker, with a topic "busy" whose partitions are all in one
 // open transaction. Its application is declared to take the given time.
+// With many partitions, call it under synctest: on a slow machine, a sweep would otherwise run out of time.
 func crowded(t *testing.T, partitions int, usual time.Duration) (*watch, *producerCounter) {
 	w := newWatch(t, 1, Options{})
 	counter := &producerCounter{cluster: w.cluster}
@@ -45,57 +47,63 @@ func crowded(t *testing.T, partitions int, usual time.Duration) (*watch, *produc
 }
 
 func TestOrdinaryTransactionsAreDescribedOnce(t *testing.T) {
-	const partitions = 3 * txn.MaxLookups
-	w, described := crowded(t, partitions, 10*time.Minute)
-	for range 5 {
-		v := w.sweep()
-		if got := blocker(v, "busy", partitions-1); got != "ongoing none sink" || len(v.Missed) > 0 {
-			t.Fatalf("the last partition is %s, missed %v", got, v.Missed)
+	synctest.Test(t, func(t *testing.T) {
+		const partitions = 3 * txn.MaxLookups
+		w, described := crowded(t, partitions, 10*time.Minute)
+		for range 5 {
+			v := w.sweep()
+			if got := blocker(v, "busy", partitions-1); got != "ongoing none sink" || len(v.Missed) > 0 {
+				t.Fatalf("the last partition is %s, missed %v", got, v.Missed)
+			}
 		}
-	}
-	if described.partitions != partitions {
-		t.Errorf("%d partitions were described in five sweeps, want each of %d once", described.partitions, partitions)
-	}
+		if described.partitions != partitions {
+			t.Errorf("%d partitions were described in five sweeps, want each of %d once", described.partitions, partitions)
+		}
+	})
 }
 
 // Every partition keeps its verdict. Its number of open transactions is unknown until its turn.
 func TestPartitionsInTroubleAreDescribedInTurn(t *testing.T) {
-	const partitions = 2 * txn.MaxLookups
-	w, _ := crowded(t, partitions, 0)
-	w.sweep()
-	counted := make(map[int32]int)
-	for range 4 {
-		v := w.sweep()
-		for _, p := range v.Topics[1].Partitions {
-			if p.Blocker.Verdict != lag.OngoingTransaction || len(v.Missed) > 0 {
-				t.Fatalf("partition %d is %s, missed %v", p.Number, p.Blocker.Verdict, v.Missed)
-			}
-			if p.Blocker.OpenTransactions.IsKnown() {
-				counted[p.Number]++
+	synctest.Test(t, func(t *testing.T) {
+		const partitions = 2 * txn.MaxLookups
+		w, _ := crowded(t, partitions, 0)
+		w.sweep()
+		counted := make(map[int32]int)
+		for range 4 {
+			v := w.sweep()
+			for _, p := range v.Topics[1].Partitions {
+				if p.Blocker.Verdict != lag.OngoingTransaction || len(v.Missed) > 0 {
+					t.Fatalf("partition %d is %s, missed %v", p.Number, p.Blocker.Verdict, v.Missed)
+				}
+				if p.Blocker.OpenTransactions.IsKnown() {
+					counted[p.Number]++
+				}
 			}
 		}
-	}
-	for n := range int32(partitions) {
-		if counted[n] != 2 {
-			t.Fatalf("partition %d was described in %d of four sweeps, want 2", n, counted[n])
+		for n := range int32(partitions) {
+			if counted[n] != 2 {
+				t.Fatalf("partition %d was described in %d of four sweeps, want 2", n, counted[n])
+			}
 		}
-	}
+	})
 }
 
 // The hanging transaction lies beneath a live one, whose coordinator lists the partition too.
 func TestHangIsFoundAsQuicklyInACrowd(t *testing.T) {
 	for _, ordinary := range []int{0, matrix.Choose(2_000, 10_000)} {
 		t.Run(fmt.Sprint(ordinary, " ordinary partitions"), func(t *testing.T) {
-			w, _ := crowded(t, ordinary, 10*time.Minute)
-			orders := w.calm("orders", 1)
-			w.sweep()
-			w.hangingTransaction("zombie", orders, 0)
-			w.transaction("live", orders, 0)
-			for _, want := range []string{"-", "unknown not_yet_confirmed zombie", "hanging none zombie"} {
-				if got := blocker(w.sweep(), "orders", 0); got != want {
-					t.Fatalf("%s, want %s", got, want)
+			synctest.Test(t, func(t *testing.T) {
+				w, _ := crowded(t, ordinary, 10*time.Minute)
+				orders := w.calm("orders", 1)
+				w.sweep()
+				w.hangingTransaction("zombie", orders, 0)
+				w.transaction("live", orders, 0)
+				for _, want := range []string{"-", "unknown not_yet_confirmed zombie", "hanging none zombie"} {
+					if got := blocker(w.sweep(), "orders", 0); got != want {
+						t.Fatalf("%s, want %s", got, want)
+					}
 				}
-			}
+			})
 		})
 	}
 }
