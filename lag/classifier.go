@@ -48,7 +48,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	c.ephemeral = t.ephemeral(g.Name, c.tracked)
 	c.recordCommits()
 	v.CommitsLastRecord, v.ReadUncommitted = c.tracked.shift > 0, c.readUncommitted
-	v.seemsEmpty = c.tracked.empty()
+	v.seemsEmpty = c.tracked.seemsEmpty
 	c.expect(v)
 	c.findSuccessor()
 	m, late := c.tracked, c.overall.LateAfter

@@ -41,6 +41,7 @@ type groupTracker struct {
 	commits      int           // the sweeps in which an offset changed
 	starts       int           // how often members have joined since then, while records waited
 	served       time.Duration // the longest time with members, up to a wait that has not ended
+	seemsEmpty   bool          // see GroupView.Empty
 	selfAssigned bool          // the group commits without members
 	nextOffset   bool          // the group was seen with nothing to read, so it commits the offset after its last record
 	lastRecord   bool          // the group was seen to commit its last record's offset instead of the next
@@ -207,30 +208,26 @@ func (m *groupTracker) endSweep(moved, complete bool, at time.Time, period time.
 	m.read = at
 }
 
-// leastMembers returns a sweep's best evidence of the number of members. Without a description, that shows
-// only whether there are any.
-func (m *groupTracker) leastMembers(g *Group, moved bool) (members int, known bool) {
+// leastMembers returns the number of members. Without a description, the listing shows only whether there
+// are any.
+func (g *Group) leastMembers() (members int, known bool) {
 	switch {
 	case g.Members.known:
 		return g.Members.value, true
-	case g.State == "Empty", g.State == "Dead": // from ListGroups
+	case g.State == "Empty", g.State == "Dead":
 		return 0, true
 	case g.State != "":
 		return 1, true
-	case moved && m.empty() && !m.selfAssigned:
-		return 1, true // a member must have committed
 	}
 	return 0, false
 }
-
-// empty reports whether the last evidence showed no members.
-func (m *groupTracker) empty() bool { return !m.emptyAt.IsZero() && m.joined.IsZero() }
 
 // observeMembers applies the number of members. moved means that some offset changed, and waiting
 // is the longest present wait.
 func (m *groupTracker) observeMembers(members int, moved bool, waiting time.Duration, at time.Time) {
 	// The last commit of a member that leaves is seen together with its leaving.
-	wasEmpty := m.empty()
+	wasEmpty := !m.emptyAt.IsZero() && m.joined.IsZero()
+	m.seemsEmpty = members == 0
 	switch {
 	case members > 0:
 		m.selfAssigned = false

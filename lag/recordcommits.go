@@ -20,7 +20,7 @@ func (c *classifier) recordCommits() {
 		unreadable = unreadable || slices.ContainsFunc(commits.Partitions, func(c Commit) bool { return !c.Offset.known })
 		waiting = max(waiting, m.topics[i].longestWait)
 	}
-	members, known := m.leastMembers(c.group, moved)
+	members, known := c.group.leastMembers()
 	if moved || members > 0 {
 		m.active = at
 	}
@@ -30,6 +30,8 @@ func (c *classifier) recordCommits() {
 	if known {
 		m.observeMembers(members, moved, waiting, at)
 		m.observeStart(members, at)
+	} else if moved && !m.selfAssigned {
+		m.seemsEmpty = false // a member has probably committed, but nothing is learned from that guess
 	}
 	m.endSweep(moved, !unreadable, at, c.tracker.settings.Period)
 }

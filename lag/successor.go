@@ -76,7 +76,8 @@ func (t *Tracker) findNewcomers(s *Sample) {
 		if m == nil || m.firstSeen != appeared {
 			continue
 		}
-		working := m.commits > 0 && g.Members.value > 0
+		members, _ := g.leastMembers()
+		working := m.commits > 0 && members > 0
 		if working && s.Ended.Sub(m.first) <= newFor {
 			t.newcomers = append(t.newcomers, newcomer{g.Name, Family(g.Name), m})
 		}

@@ -89,3 +89,28 @@ func TestAFailedDescriptionHidesNoBacklog(t *testing.T) {
 		t.Errorf("without a backlog, the state is %q, want %q", got, StateCaughtUp)
 	}
 }
+
+// A commit during a failed sweep may be an operator's reset, which does not delay the expiry of the offsets.
+func TestAGuessedMemberRestartsNoClock(t *testing.T) {
+	if got := afterSweeps(Policy{}, committed(5), withoutDescription("", 2), committed(2)).EmptyFor; got != 20*time.Second {
+		t.Errorf("empty for %v, want 20s", got)
+	}
+}
+
+func TestASuccessorNeedsNoDescription(t *testing.T) {
+	const renamed = 900 // seconds
+	tracker := NewTracker(10 * time.Second)
+	var old GroupView
+	for now := Offset(0); now < 2*renamed; now += 10 {
+		groups := []Group{withoutDescription("Stable", now)}
+		if now > renamed {
+			groups[0].Name += "-v2"
+			groups = []Group{withoutDescription("Empty", renamed), groups[0]}
+		}
+		seconds := float64(now)
+		old = tracker.Observe(sampled(seconds, topic(1, four(seconds, 0, 0, now, now, now)), groups...)).Groups[0]
+	}
+	if old.Duty != DutyReplaced {
+		t.Errorf("the duty is %d, want DutyReplaced", old.Duty)
+	}
+}
