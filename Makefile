@@ -60,7 +60,7 @@ build: ## Build ./lso-exporter.
 test: ## Run the tests that need only Go, with a sample of each large matrix.
 	go test ./...
 
-race: ## Run all their cases with the race detector.
+race: ## Run all their cases with the race detector (47 minutes of CPU).
 	go test -race -cpu 1 -timeout $(TIMEOUT) ./...
 
 lint: ## Check formatting, go vet, staticcheck and the GitHub workflows.
@@ -73,7 +73,7 @@ generate: ## Update every generated file: golden files, rules, dashboards, chart
 	go test -vet=off $(filter-out %/test/deploy,$(GENERATORS)) -update; \
 		status=$$?; go test -vet=off ./test/deploy -update && exit $$status
 
-soak: ## Watch a tenth of cluster D for a simulated day, and check that heap and series do not grow.
+soak: ## Watch a tenth of cluster D for a simulated day, and check that heap and series do not grow (27 minutes of CPU).
 	go test -count=1 -timeout $(TIMEOUT) -v -run TestSoak ./test/bench/process -soak $(SOAK)
 
 vuln: ## Check for known vulnerabilities. Needs: vulndb.
@@ -82,7 +82,7 @@ vuln: ## Check for known vulnerabilities. Needs: vulndb.
 ci: ## Run the checks required before a merge (half an hour).
 	.ci/run
 
-long: ## Run the long tests on the simulator, also with real clients. Needs: java, clients, kerberos.
+long: ## Run the long tests on the simulator, also with real clients (25 minutes). Needs: java, clients, kerberos.
 	LSO_LONG=1 LSO_KAFKA=$(KAFKA) go test -count=1 -p 1 -timeout $(TIMEOUT) -v -skip Kafka $$(go list ./test/... | grep -v /e2e/hangs)
 
 kafka: ## Run the tests that start a real Kafka, with the long ones (an hour). Needs: java, clients, kerberos.
@@ -96,13 +96,13 @@ kafka-newest: ## Repeat them on the newest tested version (an hour). Needs: java
 	LSO_LONG=1 LSO_KAFKA=4.4.0 go test -count=1 -p 1 -timeout $(TIMEOUT) -v $(ON_KAFKA)
 	LSO_KAFKA=4.4.0 go test -count=1 -timeout $(TIMEOUT) -v ./test/e2e/hangs
 
-histories: ## Verify every scrape of random histories.
+histories: ## Verify every scrape of random histories (18 minutes of CPU).
 	LSO_HISTORIES=$(HISTORIES) go test -count=1 -timeout $(TIMEOUT) -run 'TestHistories$$' ./test/histories
 
 model: ## Check transaction outcomes in every history up to the full bounds, and in long random ones (13 minutes of CPU).
 	GOGC=200 go test -count=1 -timeout $(TIMEOUT) -v -run Histor ./internal/recovery/evidence -full
 
-protocol: ## Interrupt repair and restore between their requests, and account for every record.
+protocol: ## Interrupt repair and restore between their requests, and account for every record (12 minutes of CPU).
 	GOGC=400 LSO_LONG=1 go test -count=1 -cpu 1 -timeout $(TIMEOUT) -v -run 'TestRestoreProtocol|TestKilledCommands|TestNoReassuring' ./cmd/lso-exporter -stride $(STRIDE) -outage-seeds $(OUTAGE_SEEDS)
 
 hangs: ## Create hanging transactions on a real Kafka and repair them (35 minutes). Needs: java, librdkafka, prometheus.
@@ -122,7 +122,7 @@ live: ## Check the pages for real consumers, through restarts and broker faults 
 alerts: ## Test the rules, routes and notification templates. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 20m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle
 
-stories: ## Check the notifications of every story, and of seeded consumers, histories and pairs. Needs: prometheus.
+stories: ## Check the notifications of every story, and of seeded consumers, histories and pairs (33 minutes of CPU). Needs: prometheus.
 	go test -timeout $(TIMEOUT) -run SeededApplications ./internal/judge/condition -seeds $(VARIATIONS)
 	LSO_PROMETHEUS=1 go test -timeout $(TIMEOUT) -run TestWhatIsRememberedExpires ./alerting
 	LSO_PROMETHEUS=1 go test -timeout $(TIMEOUT) -v ./test/e2e/alertoracle \
@@ -149,8 +149,8 @@ image: ## Build the image twice, compare and run it, and publish from a fork to 
 	cd deploy/image && LSO_IMAGE=1 go test -count=1 -timeout 30m -v work
 	LSO_IMAGE=1 go test -count=1 -timeout 15m -v ./test/deploy/image
 
-kubernetes: ## Run the Kubernetes guide and an upgrade in real pods. Needs: root, cgroup1, micromamba.
-	tools=$$(test/kubernetes/tools) && LSO_KUBERNETES=$$tools LSO_KAFKA=$(KAFKA) go test -count=1 -timeout 80m -v ./test/kubernetes
+kubernetes: ## Run the Kubernetes guide and an upgrade in real pods (up to 75 minutes). Needs: root, cgroup1, micromamba.
+	tools=$$(test/kubernetes/tools) && LSO_KUBERNETES=$$tools LSO_KAFKA=$(KAFKA) go test -count=1 -timeout $(TIMEOUT) -v ./test/kubernetes
 
 bench: ## Run the benchmarks.
 	go test -run '^$$' -bench . -benchmem -timeout $(TIMEOUT) ./...
