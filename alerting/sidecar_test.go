@@ -1,5 +1,7 @@
 package alerting
 
+import "github.com/lso-exporter/lso-exporter/internal/judge/condition"
+
 // sidecarOf returns a sidecar of a workload in the namespace shop.
 func sidecarOf(workload, pod string, c *cluster) *exporter {
 	return &exporter{of: c, workload: "shop/" + workload, instance: pod}
@@ -91,7 +93,30 @@ func blindFrom(minute, until float64, successor string) []*exporter {
 	}
 }
 
+// stoppedForRepair returns a sidecar with four pages, whose workload has no pod from minute 10 until minute 45.
+func stoppedForRepair() []*exporter {
+	onOrders := func(k *condition.Kind) report {
+		return hang(0, forever).with(func(r *report) { r.kind = k })
+	}
+	broken := having(onOrders(condition.Hanging), onOrders(condition.Ownerless), onOrders(condition.Undelivered), stop(0, forever))
+	return []*exporter{
+		healthySidecar(),
+		sidecarOf("billing", "billing-a", broken).with(func(e *exporter) { e.up, e.removed = between(0, 10), true }),
+		sidecarOf("billing", "billing-b", having()).with(func(e *exporter) { e.up, e.removed = from(45), true }),
+	}
+}
+
 var sidecarStories = []story{
+	{
+		name: "the pages on a hang outlast their workload, and end when it returns", minutes: 53,
+		exporters: stoppedForRepair(),
+		firing: []firing{
+			{"KafkaTransactionHanging", inShop(stalledPartitionLabels()), 0, 49},
+			{"KafkaTransactionOwnerless", inShop(stalledPartitionLabels()), 0, 49},
+			{"KafkaTransactionUndelivered", inShop(orders0()), 0, 49},
+			{"KafkaGroupStopped", inShop(billing()), 5, 30},
+		},
+	},
 	{
 		name: "a standalone exporter beside sidecars raises one alert, in the producer's namespace", minutes: 14,
 		exporters: besideStandalone(),

@@ -103,8 +103,10 @@ groups:
           unless on(cluster,job,instance) lso_exporter_alerts_current == 1
           # or the exporters of its job do, and they include its shard,
           unless on(cluster,job,shard) (lso_exporter_alerts_current == 1 and on(cluster,job) lso_exporter:job_current == 1)
-          # or any exporter does, if the alert has no job or its workload has gone.
-          unless on(cluster,job) (group by(cluster) (lso_exporter_alerts_current == 1) or lso_exporter:workload_gone)
+          # or any exporter does, if the alert has no job,
+          unless on(cluster,job) group by(cluster) (lso_exporter_alerts_current == 1)
+          # or it ends with its workload.
+          unless on(cluster,job,alertname) lso_exporter:workload_gone
           # A page is held longer if a Kafka fault hides its subject from a new exporter.
           or lso_exporter:alert{severity="critical"} > time() - 86400
             and on(cluster,job,group,topic,partition) kafka_fault_unseen_info
@@ -1012,8 +1014,11 @@ groups:
           )
       - record: lso_exporter:workload_gone
         expr: |
-          # The jobs of sidecars that have had no pod for 15 minutes, while another exporter reads the cluster.
-          group by(cluster,job) (lso_exporter:alert{job=~"(.+)/.+-lso-exporter"})
+          # The alerts of sidecars that have had no pod for 15 minutes, while another exporter reads the cluster.
+          # A hang and its undelivered records outlast their workload, which is often stopped for the repair.
+          group by(cluster,job,alertname) (
+            lso_exporter:alert{job=~"(.+)/.+-lso-exporter",alertname!~"KafkaTransaction(Hanging|Ownerless|Undelivered)"}
+          )
           unless on(job) last_over_time(up{job=~"(.+)/.+-lso-exporter"}[15m])
           and on(cluster) lso_exporter_alerts_current == 1
       - record: lso_exporter:past_target
