@@ -15,11 +15,11 @@ const (
 	pastShard  = "lso_exporter:past_shard"
 )
 
-// historyRecords returns the rules that look far back. The rule "limit" renews its own last sample, so
-// it needs no long retention.
+// historyRecords returns the rules that look far back. The rules on limits renew their own last samples, so
+// they need no long retention.
 func (s scope) historyRecords() []Record {
 	return []Record{
-		s.record("limit"), s.record("workload_gone"),
+		s.record("limit_seen"), s.record("limit"), s.record("workload_gone"),
 		{Name: pastTarget, Expr: comment("The exporters that were scraped within a day.", s.perTarget(s.last(alive, remembered)))},
 		{Name: pastShard, Expr: comment("The shards that were scraped within a day.", s.maxBy(ofShard, s.last(shardInfo, remembered)))},
 	}

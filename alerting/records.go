@@ -78,12 +78,16 @@ func (s scope) expression(name string) string {
 // selector matches the start of the matchers of a series that has the cluster's label.
 var selector = regexp.MustCompile(`\b(kafka_\w+|lso_exporter[_:]\w+|ALERTS)\{(\}?)`)
 
+// longestPause selects the longest limit that any exporter has had on each pause.
+const longestPause = `max by($cluster,pause) (lso_exporter:limit{pause!=""} > 0)`
+
 // expand completes a query. $cluster and $namespace stand for the names of these labels, $sidecar for
-// sidecarJob, $job_namespace for namespaceOfJob and $keep_firing for the seconds of that setting.
-// A selector with braces gets the cluster's matcher.
+// sidecarJob, $job_namespace for namespaceOfJob and $longest_pause for longestPause. $keep_firing and
+// $group_seen are the seconds of those settings. A selector with braces gets the cluster's matcher.
 func (s scope) expand(query string) string {
 	names := strings.NewReplacer("$cluster", s.ClusterLabel, "$namespace", s.namespace(), "$sidecar", sidecarJob, "$job_namespace", namespaceOfJob,
-		"$keep_firing", seconds(s.KeepFiring))
+		"$keep_firing", seconds(s.KeepFiring), "$group_seen", seconds(s.GroupSeen))
+	query = strings.ReplaceAll(query, "$longest_pause", longestPause)
 	query = names.Replace(strings.TrimSpace(query))
 	return selector.ReplaceAllStringFunc(query, func(start string) string {
 		metric, rest, _ := strings.Cut(start, "{")

@@ -37,3 +37,19 @@ const (
 	BasisTopic                       // the topic's own waits, which are short although the group's are long
 	BasisConfigured
 )
+
+// Waits holds what a tracker has learned about a group's waits on one topic. An Expectation has only the
+// usual wait that applies now.
+type Waits struct {
+	WithMembers, WithoutMembers UsualWait
+	// HadMembers means that WithMembers applies, because the group has had members throughout its present wait.
+	HadMembers bool
+}
+
+// UsualWait is how long records usually wait for a commit.
+type UsualWait struct {
+	// Length is 0 if no wait was seen.
+	Length time.Duration
+	// Recurs means that it is a long wait that was seen more than once.
+	Recurs bool
+}

@@ -25,7 +25,7 @@ type GroupView struct {
 	// Topics holds the topics with committed offsets, sorted by name.
 	Topics []GroupTopicView
 	// UncommittedTopics holds the assigned topics without a committed offset, by name. Only
-	// their Topic, State, Expectation and Uncommitted are set.
+	// their Topic, State, Expectation, Waits and Uncommitted are set.
 	UncommittedTopics []GroupTopicView
 	// ShareTopics is Topics for a share group, with start offsets as committed offsets.
 	ShareTopics []GroupTopicView
@@ -123,6 +123,8 @@ type GroupTopicView struct {
 
 	// Expectation is how long the topic's records may wait for a commit.
 	Expectation Expectation
+	// Waits are the learned waits from which it is chosen. They are zero for a declared group.
+	Waits Waits
 	// Slowed means that the group used to commit promptly here, whatever its usual wait is now.
 	Slowed bool
 	// Readership says whether a member is assigned the topic, or else how the topic lost its member.

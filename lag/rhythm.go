@@ -38,7 +38,8 @@ func (c *classifier) expect(v *GroupView) {
 	}
 	for i := range v.Topics {
 		topic := m.commitsOn(v.Topics[i].Topic)
-		v.Topics[i].Expectation, v.Topics[i].Slowed = c.expectation(topic), topic.waits.Slowed()
+		c.expectOn(&v.Topics[i], topic)
+		v.Topics[i].Slowed = topic.waits.Slowed()
 	}
 }
 
@@ -58,26 +59,37 @@ func (c *classifier) learned() (r Rhythm) {
 	return r
 }
 
-// expectation returns the expectation on a topic, which is nil without committed offsets.
-func (c *classifier) expectation(topic *topicCommitsTracker) Expectation {
+// expectOn sets the expectation and the waits on a topic, whose tracker is nil without committed offsets.
+func (c *classifier) expectOn(v *GroupTopicView, topic *topicCommitsTracker) {
 	if c.overall.Basis == BasisConfigured {
-		return c.overall
+		v.Expectation = c.overall
+		return
 	}
 	if topic == nil {
 		topic = &topicCommitsTracker{}
 	}
-	threshold := c.tracker.settings.StillAfter
 	presence := c.tracked.presence(c.sample.Ended.Add(-topic.longestWait - startingUp))
-	habit, own := c.rhythm.Habit(presence), topic.rhythm.Habit(presence)
-	e := Expectation{Usual: habit.Usual, Provisional: c.result.Familiarity == Learning && !c.knownEarly(presence)}
-	if presence == cadence.WithMembers {
-		e.Basis = BasisWithMembers
+	usual, basis := c.usualWait(topic, presence)
+	v.Expectation = Expectation{
+		Usual: usual.Length, LateAfter: cadence.LateAfter(c.tracker.settings.StillAfter, usual.Length), Basis: basis,
+		Provisional: c.result.Familiarity == Learning && !c.knownEarly(presence),
 	}
-	if own.Prompt(threshold) && !habit.Prompt(threshold) {
-		e.Usual, e.Basis = own.Usual, BasisTopic
+	v.Waits.HadMembers = presence == cadence.WithMembers
+	v.Waits.WithMembers, _ = c.usualWait(topic, cadence.WithMembers)
+	v.Waits.WithoutMembers, _ = c.usualWait(topic, cadence.WithoutMembers)
+}
+
+// usualWait returns the group's usual wait, or the topic's own if only that is short.
+func (c *classifier) usualWait(topic *topicCommitsTracker, presence cadence.Presence) (UsualWait, Basis) {
+	threshold := c.tracker.settings.StillAfter
+	switch habit, own := c.rhythm.Habit(presence), topic.rhythm.Habit(presence); {
+	case own.Prompt(threshold) && !habit.Prompt(threshold):
+		return UsualWait{own.Usual, own.Recurs}, BasisTopic
+	case presence == cadence.WithMembers:
+		return UsualWait{habit.Usual, habit.Recurs}, BasisWithMembers
+	default:
+		return UsualWait{habit.Usual, habit.Recurs}, BasisWithoutMembers
 	}
-	e.LateAfter = cadence.LateAfter(threshold, e.Usual)
-	return e
 }
 
 // earlyRun is how long a group that ran from the start must work before its end counts as a failure.

@@ -46,7 +46,8 @@ func (c *classifier) classifyUncommitted(v *GroupView) {
 		if committed || c.tracker.topic(c.view, assigned.Topic) == nil {
 			continue
 		}
-		t := GroupTopicView{Topic: assigned.Topic, Expectation: c.expectation(nil)}
+		t := GroupTopicView{Topic: assigned.Topic}
+		c.expectOn(&t, nil)
 		t.Uncommitted = c.uncommittedRows(&t, assigned.Partitions)
 		t.State = firstState(t.Uncommitted)
 		v.UncommittedTopics = append(v.UncommittedTopics, t)

@@ -24,6 +24,10 @@ var (
 	transactionLabels = []string{"transactional_id", "verdict", "deadline", "last_stable_offset", "blocked_groups", "partial", "writes"}
 )
 
+// hourLayout is the format of the label started. The sidecars of one deployment mostly share an hour, so
+// the rules remember their limits as one series.
+const hourLayout = "2006-01-02T15"
+
 // alertSources are the metrics that the alert rules forward.
 var alertSources = []source{
 	ofConditions(Metric{
@@ -59,14 +63,30 @@ var alertSources = []source{
 
 	ofConditions(Metric{
 		Name: "kafka_alert_limit_seconds", Unit: "seconds",
-		Meaning: "Value of kafka_alert_due_after_seconds that was learned or declared for a group or application. The rules apply it to the alerts with the same label subject, which only an exporter that has not learned it sets.",
+		Meaning: "Value of kafka_alert_due_after_seconds that was learned or declared for a group or application. The rules apply it to the alerts with the same label subject, which only an exporter that has not learned it sets. A limit with the label pause applies to kafka_alert_pause_seconds, and 0 withdraws it.",
 		Sparse:  "for known groups and slow applications",
 	}, func(o *objects, add emit) {
 		for _, key := range slices.Sorted(maps.Keys(o.conditions.Limits)) {
 			l := o.conditions.Limits[key]
-			add(l.DueAfter.Seconds(), key, l.Group, l.Application, ifTrue(l.Declared))
+			var pause, started string
+			if !l.Started.IsZero() {
+				pause, started = key, l.Started.UTC().Format(hourLayout)
+			}
+			add(l.DueAfter.Seconds(), key, l.Group, l.Application, ifTrue(l.Declared), ifTrue(l.Mature), pause, started)
 		}
-	}, "subject", "group", "application", "declared"),
+	}, "subject", "group", "application", "declared", "mature", "pause", "started"),
+
+	ofConditions(Metric{
+		Name: "kafka_alert_pause_seconds", Unit: "seconds, as of the sweep",
+		Meaning: "Length of the group's pause behind an alert. The rules do not begin the alert while it is below a remembered kafka_alert_limit_seconds with the same label pause.",
+		Sparse:  "for a waiting group's alerts, in an exporter's first three days",
+	}, func(o *objects, add emit) {
+		for _, a := range o.alerts {
+			if a.Pause.Key != "" {
+				add(a.Pause.For.Seconds(), append(joinedBy(a), ifTrue(a.Witnessed()), a.Pause.Key)...)
+			}
+		}
+	}, append(slices.Clone(joinLabels), "witnessed", "pause")...),
 }
 
 // alertsCurrent tells the rules whether they may end an alert that this exporter lacks. An exporter

@@ -36,16 +36,25 @@ groups:
       - record: lso_exporter:overdue
         expr: |
           # The seconds since each alert became due, as of its last scrape. They are negative while it is pending.
-          max by(cluster,id,episode,subject,witnessed) (timestamp(kafka_alert_due_after_seconds))
-          - on(cluster,id,episode) group_left() min by(cluster,id,episode) (lso_exporter:began)
-          - on(cluster,id,episode,subject) group_left() min by(cluster,id,episode,subject) (
-            lso_exporter:remembered_due_after or on(cluster,id,episode,subject) kafka_alert_due_after_seconds
+          min by(cluster,id,episode,subject,witnessed) (
+            max by(cluster,id,episode,subject,witnessed) (timestamp(kafka_alert_due_after_seconds))
+            - on(cluster,id,episode) group_left() min by(cluster,id,episode) (lso_exporter:began)
+            - on(cluster,id,episode,subject) group_left() min by(cluster,id,episode,subject) (
+              lso_exporter:remembered_due_after or on(cluster,id,episode,subject) kafka_alert_due_after_seconds
+            )
+            # The longest remembered pause must be over too. It may have begun before its exporter started.
+            or (
+              timestamp(kafka_alert_pause_seconds) - on(cluster,id,episode) group_left() min by(cluster,id,episode) (lso_exporter:began{episode!=""})
+              or kafka_alert_pause_seconds
+            ) - on(cluster,pause) group_left() max by(cluster,pause) (lso_exporter:limit{pause!=""} > 0)
           )
       - record: lso_exporter:due_by_memory
         expr: |
           # The alerts of new exporters that are due by a remembered threshold or a remembered start.
           group by(cluster,id) (
             lso_exporter:overdue{subject!=""} >= 0 or lso_exporter:overdue{subject="",episode!="",witnessed=""} >= 0
+            # An exporter that does not know a group's pause gives the group up too soon, even before its page.
+            or kafka_alert_pause_seconds{subject="lapsed"} - on(cluster,pause) group_left() max by(cluster,pause) (lso_exporter:limit{pause!=""} > 0) >= 0 < 86400
           )
       - record: lso_exporter:firing
         expr: |
@@ -83,8 +92,13 @@ groups:
         expr: |
           # The exporters' reports of each alert that must fire.
           kafka_alert_seconds and on(cluster,id) (
-            # An exporter's verdict stands, unless the exporter asks for a limit that is remembered.
-            (kafka_alert_seconds{due="true"} unless on(cluster,subject) lso_exporter:limit)
+            # An exporter's verdict stands, unless the exporter asks for a limit that is remembered,
+            kafka_alert_seconds{due="true"} unless on(cluster,subject) lso_exporter:limit
+              # or the alert would begin within a remembered pause.
+              unless on(cluster,id,job,instance) (
+                kafka_alert_pause_seconds < on(cluster,pause) group_left() max by(cluster,pause) (lso_exporter:limit{pause!=""} > 0)
+                unless on(cluster,id) lso_exporter:firing
+              )
             or lso_exporter:due_by_memory
             or lso_exporter:continued
           )
@@ -1000,17 +1014,29 @@ groups:
   - name: lso-exporter-history
     interval: 1m
     rules:
+      - record: lso_exporter:limit_seen
+        expr: |
+          # When an exporter last had each limit on a pause. The limit ends eight days later.
+          max by(cluster,subject,group,started) (
+            timestamp(kafka_alert_limit_seconds{pause!=""})
+            # It ends at once when an exporter knows the group well enough by itself.
+            or 0 * (lso_exporter:limit_seen{started!=""} > 0) and on(cluster,group) kafka_alert_limit_seconds{mature="true"}
+            or last_over_time(lso_exporter:limit_seen[2h]) > time() - 8 * 86400
+          )
       - record: lso_exporter:limit
         expr: |
           # How long each group or application may take. A running exporter's value replaces a remembered value.
-          max by(cluster,subject,group,application,declared) (
+          max by(cluster,subject,group,application,declared,pause,started) (
             kafka_alert_limit_seconds
             # A group's limit is renewed while the group exists, and ends a day later.
-            or on(cluster,subject) last_over_time(lso_exporter:limit{application="",declared=""}[1d])
+            or on(cluster,subject) last_over_time(lso_exporter:limit{application="",declared="",pause=""}[1d])
               and on(cluster,group) (kafka_group_running or kafka_group_dormant or kafka_alert_seconds or lso_exporter:firing)
             # An application's limit ends a day after an exporter last had the limit.
             or on(cluster,subject) last_over_time(lso_exporter:limit{application!=""}[1d])
               and on(cluster,subject) last_over_time(kafka_alert_limit_seconds{application!=""}[1d])
+            # A limit on a pause is kept for each exporter, because the next one needs days to learn it.
+            or on(cluster,subject,started) last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0
+              and on(cluster,subject,started) lso_exporter:limit_seen > 0
           )
       - record: lso_exporter:workload_gone
         expr: |

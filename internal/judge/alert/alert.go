@@ -58,10 +58,11 @@ type Alert struct {
 	For, DueAfter time.Duration
 	// Delay is why the alert is not due. It is nil for an alert that is due or has ended.
 	Delay *delay.Reason
-	// Episode, Unlearned, Objective and Configured come from the condition. The rules use them to add what
-	// earlier exporters knew.
+	// Episode, Unlearned, Objective, Configured and Pause come from the condition. The rules use them to add
+	// what earlier exporters knew.
 	Episode, Unlearned, Objective string
 	Configured                    bool
+	Pause                         condition.Pause
 
 	// Interrupted means that For leaves out an outage, so the rules must not continue the episode.
 	Interrupted bool
@@ -88,6 +89,8 @@ type Alert struct {
 	notBefore time.Duration
 	// producer is the application that has failed together with a stopped group, if that is known.
 	producer string
+	// ownObjective comes from the condition.
+	ownObjective bool
 	// standing is decided when the alert appears.
 	standing standing
 	// newerThanExporter means that the alert cannot have been due before this exporter started.
@@ -220,6 +223,7 @@ func (a *Alert) yield(r *delay.Reason) {
 // withhold delays an alert while another alert stands for it, so that the rules cannot begin it either.
 func (a *Alert) withhold(r *delay.Reason) {
 	a.Unlearned = ""
+	a.Pause = condition.Pause{}
 	a.delay(r, delay.Open)
 }
 

@@ -59,6 +59,9 @@ func joinSymptoms(alerts []Alert, was func(Key, State) bool) {
 				stop.yield(delay.SameApplication)
 			case stopPages && !producerHasPaged:
 				producer.yield(delay.SameApplication)
+				if producer.For >= producer.threshold {
+					stop.Pause = condition.Pause{} // the producer would page now, so the stop must
+				}
 			}
 		}
 	}

@@ -60,6 +60,9 @@ func (t *Tracker) supersede(alerts []Alert) {
 		pageMayBeWithheld := condition.AsksForLimit(specific.Unlearned)
 		ticketIsCertain := a.Kind == condition.MayBeStopped && a.Unlearned == ""
 		lastResort := ticketIsCertain && pageMayBeWithheld
+		if a.ownObjective && specific.Pause.Key != "" {
+			lastResort = true // a remembered pause does not excuse this lag
+		}
 		if !t.was(a.Key, Due) && !lastResort {
 			a.yield(delay.MoreSpecific)
 		}

@@ -134,6 +134,7 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 		Transaction: w.transaction(c), seen: w.view.Ended, partitions: make([]int32, len(c.Rows)),
 		newerThanExporter: newerThanExporter(w, c), standing: t.start.standing(keyOf(c)),
 		producer: w.producerOf(c), MissedDeadline: c.MissedDeadline,
+		Pause: c.Pause, ownObjective: c.OwnObjective,
 	}
 	for i, row := range c.Rows {
 		a.partitions[i] = row.Partition
@@ -181,7 +182,8 @@ func episodeOf(c *condition.Condition) string {
 // continuesAs reports whether an alert of the next view is about the same problem. A group's episode
 // changes with every commit of a crash loop, so only the episode of a transaction counts.
 func (a *Alert) continuesAs(next *Alert) bool {
-	if a.State == Ended {
+	lapses := a.Unlearned != condition.LapsedKey && next.Unlearned == condition.LapsedKey
+	if a.State == Ended || lapses {
 		return false
 	}
 	return a.Transaction == nil || a.Episode == next.Episode

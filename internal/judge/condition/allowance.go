@@ -63,7 +63,7 @@ func (s *evaluation) allowGroups() {
 		allow(withoutMembers, g.Rhythm.WithoutMembers)
 		allow(withMembers, g.Rhythm.WithMembers)
 		allow(ofOneRecord, g.Rhythm.WithMembers)
-		if g.CommitsLastRecord && !s.policy.CommitsLastRecord(g.Name) {
+		if s.learnedLastRecord(g) {
 			s.set.Allowances[ofOneRecord+g.Name] = Always
 		}
 	}

@@ -114,12 +114,14 @@ type Condition struct {
 	// Unlearned is the key under which the rules may know a better DueAfter than this exporter. It is
 	// empty once this exporter has learned the group or application, so it is never a key of Set.Limits.
 	// While it is set, the rules can fire the alert earlier or later than this exporter would, and a report
-	// must not claim that the alert has not fired. See AsksForLimit for two keys that have no limit.
+	// must not claim that the alert has not fired. See AsksForLimit for the keys that have no limit.
 	//
 	// For example, a new exporter finds billing frozen. It would page after 95 minutes, because billing may
 	// be an hourly job. It sets "members/billing". Its predecessor exported 5 minutes under that key, so
 	// the rules page then.
 	Unlearned string
+	// Pause lets the rules delay the alert even after this exporter has learned the group.
+	Pause Pause
 
 	// Episode distinguishes this occurrence from others of the same subject, by a value in Kafka such as
 	// the stalled offset. Every exporter derives the same episode, which lets the rules continue the
@@ -154,6 +156,8 @@ type Condition struct {
 	Rows []*lag.GroupPartitionView
 	// Objective is the lag objective that a group exceeds, as configured.
 	Objective string
+	// OwnObjective means that the operator wrote that objective, so no pause excuses the lag.
+	OwnObjective bool
 	// Producer is the application of a stopped group, if that application commits nothing either.
 	Producer string
 	// MissedDeadline marks a timeout that was long enough for a page on its deadline.
@@ -215,7 +219,7 @@ func (c Cause) Name() string {
 type Set struct {
 	// All holds the conditions in the order of Kinds, and of the view within a kind.
 	All []Condition
-	// Limits holds what this exporter has learned, by the keys that Condition.Unlearned can have.
+	// Limits holds what this exporter has learned, by the keys that Condition.Unlearned and Condition.Pause can have.
 	Limits map[string]Limit
 	// Allowances are the durations that learned cadence excuses, by Condition.Allowance.
 	Allowances map[string]time.Duration

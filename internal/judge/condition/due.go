@@ -23,12 +23,18 @@ type Limit struct {
 	// Declared means that the limit follows from a declared interval. The rules then forget the limit with
 	// its exporter.
 	Declared bool
+	// Mature means that this exporter needs no pauses that others have learned for the group. The rules
+	// then forget them.
+	Mature bool
+	// Started is set only for a limit on a Pause. It is this exporter's start, by which the rules keep the
+	// limit apart from those of later exporters.
+	Started time.Time
 }
 
 // AsksForLimit reports whether a value of Condition.Unlearned lets the rules replace this exporter's verdict
-// by a remembered limit. The other keys only pass a pending alert on to the next exporter.
+// by a remembered limit. The other keys have no limit.
 func AsksForLimit(unlearned string) bool {
-	return unlearned != "" && unlearned != faultKey && unlearned != unassignedKey
+	return !slices.Contains([]string{"", faultKey, unassignedKey, LapsedKey}, unlearned)
 }
 
 // DueAfter returns the value of Counted from which the alert is due if Kafka serves its subject, or Never.

@@ -94,13 +94,13 @@ func (s *evaluation) limitGroups() {
 	for i := range s.Groups {
 		g := &s.Groups[i]
 		limit := func(prefix string, dueAfter time.Duration) {
-			s.set.Limits[prefix+g.Name] = Limit{DueAfter: dueAfter, Group: g.Name, Declared: g.Rhythm.Declared}
+			s.set.Limits[prefix+g.Name] = Limit{DueAfter: dueAfter, Group: g.Name, Declared: g.Rhythm.Declared, Mature: s.mature(g)}
 		}
 		known := g.Familiarity != lag.Learning
 		expected := g.Duty == lag.DutyExpected && known
 		usesMembership := g.ProtocolType != "" // otherwise the group only commits
 		switch {
-		case g.CommitsLastRecord && !s.policy.CommitsLastRecord(g.Name):
+		case s.learnedLastRecord(g):
 			limit(withMembers, Always)
 			limit(ofOneRecord, Always)
 		case known && usesMembership && !retired(g):
@@ -151,5 +151,10 @@ func (s *evaluation) stopDueAfter(g *lag.GroupView, usual lag.Optional[time.Dura
 	if g.Rhythm.Declared {
 		usual = g.CommitInterval
 	}
-	return cadence.LateAfter(s.policy.StillAfter, value(usual)) - s.policy.StillAfter + s.policy.StoppedAlertsAfter
+	return s.dueAfterUsual(value(usual))
+}
+
+// dueAfterUsual returns the DueAfter of a stop that follows from a usual wait.
+func (s *evaluation) dueAfterUsual(usual time.Duration) time.Duration {
+	return cadence.LateAfter(s.policy.StillAfter, usual) - s.policy.StillAfter + s.policy.StoppedAlertsAfter
 }

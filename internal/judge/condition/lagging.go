@@ -60,7 +60,10 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 	c := ofRows(h, rows(t, func(row *lag.GroupPartitionView) bool {
 		return unread(row) && value(row.LSOLag) >= value(backlog.Offsets)/lag.Count(farBehindShare*len(t.Partitions))
 	}))
-	c.Objective = objective.Name
+	c.Objective, c.OwnObjective = objective.Name, objective.Configured
+	if !objective.Configured {
+		c.Pause = s.pauseBehind(&c)
+	}
 	c.delayWhile(Dormant(h.GroupView), delay.Dormant)
 	g := h.GroupView
 	mayBeJob := t.Expectation.Provisional && g.Empty()

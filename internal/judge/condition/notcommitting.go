@@ -237,6 +237,7 @@ func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
 		failure.delay(delay.SameApplication, delay.Open)
 		stop.Delays = stop.Delays.EndingBy(s.policy.StoppedAlertsAfter)
 		stop.Unlearned = ""
+		stop.Pause = Pause{}
 		stop.Excused = false
 		stop.Producer = application
 		stop.Detail = strings.TrimPrefix(stop.Detail, stop.Hint+" ") // this cause replaces any guess

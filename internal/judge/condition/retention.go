@@ -137,6 +137,7 @@ func (s *evaluation) warnOfDeadline(h *history.Subject, d danger) {
 	}
 	c := ofRows(h, slices.Compact(d.affected))
 	c.Deadline = d.nearest
+	c.Pause = s.pauseBefore(d.nearest, s.pauseBehind(&c))
 	if needNotRead(h) {
 		s.requireEvidence(&c, h)
 	} else {
@@ -170,9 +171,7 @@ func (s *evaluation) requireEvidence(c *Condition, h *history.Subject) {
 
 // limitRetention tells the next exporter that a group has worked on a topic which nobody may be reading now.
 func (s *evaluation) limitRetention(h *history.Subject) {
-	g := h.GroupView
-	paused := g.Empty() && g.QuietFor >= s.policy.StillAfter
-	away := paused || h.TopicView.Attendance == lag.Unattended
+	away := s.betweenRuns(h.GroupView) || h.TopicView.Attendance == lag.Unattended
 	if away && seenWorking(h) {
 		s.set.Limits[topicKey(ofRetention, h)] = Limit{DueAfter: s.policy.Thresholds["alerts.commits"], Group: h.Group}
 	}

@@ -32,7 +32,13 @@ var Stopped = &Kind{
 		"If it is idle by design, add it to groups.commit_intervals; if it is retired or a mirrored copy, to alerts.ephemeral_groups.",
 	Meaning: "A group that should be running has records to read, and reads next to nothing.",
 	Runbook: "group-stopped",
-	finder:  stateless(findStopped),
+	finder: func() func(*evaluation) {
+		pauses := make(pauseLimits)
+		return func(s *evaluation) {
+			s.limitPauses(pauses)
+			findStopped(s)
+		}
+	},
 }
 
 func findStopped(s *evaluation) {
@@ -108,6 +114,12 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 	c := s.ofWait(h, stopped, longestIdle(stopped))
 	c.Episode = waitOf(h, stopped)
 	c.delayWhile(Dormant(h.GroupView) && !slices.ContainsFunc(stopped, inState(lag.StateStopped)), delay.Dormant)
+	if s.mayHaveReadAll(h, stopped) {
+		c.Pause = s.pauseOf(h, oneRecord, c.For)
+	}
+	if h.GroupView.Duty == lag.DutyLapsed && !s.mature(h.GroupView) {
+		c.Unlearned = LapsedKey
+	}
 	switch {
 	case h.TopicView.Readership == lag.ReadershipStuck:
 		c.hint("It had stopped before the topic lost its member. Kafka may have removed a listener that exceeded max.poll.interval.ms.")

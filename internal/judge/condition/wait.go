@@ -37,6 +37,7 @@ func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionVi
 	if groupLimitApplies || s.mayBeExpected(h) {
 		c.Unlearned = s.unlearned(h.GroupView, waitKey(h))
 	}
+	c.Pause = s.pauseOf(h, anyRecords, c.For)
 	s.allowWait(&c, h)
 	switch {
 	case e.Provisional:

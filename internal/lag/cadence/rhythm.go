@@ -61,7 +61,9 @@ func (r Rhythm) Merge(o Rhythm) Rhythm {
 // a wait without members may take as long as a wait with members.
 func (r Rhythm) Habit(p Presence) Habit {
 	h := r.Habits[p]
-	h.Usual = max(h.Usual, r.Habits[WithMembers].Usual)
+	if members := r.Habits[WithMembers]; members.Usual > h.Usual {
+		h.Usual, h.Recurs = members.Usual, members.Recurs
+	}
 	h.Longest = max(h.Longest, r.Habits[WithMembers].Longest)
 	return h
 }

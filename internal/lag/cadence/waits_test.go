@@ -95,7 +95,7 @@ func TestUsualWaitWithoutMembers(t *testing.T) {
 		"a shorter cycle for good":          {newWaitSequence().spend(h, 10*m, WithoutMembers).spend(25*h, 2*m, WithoutMembers), 2 * m, true},
 		"a rhythm of a week ago":            {newWaitSequence().spend(2*h, 10*m, WithoutMembers).idles(7 * day), 10 * m, true},
 		"a rhythm that has expired":         {newWaitSequence().spend(2*h, 10*m, WithoutMembers).idles(9 * day), 0, false},
-		"members that are slow count too":   {newWaitSequence().spend(h, 10*m, WithMembers), 10 * m, false},
+		"members that are slow count too":   {newWaitSequence().spend(h, 10*m, WithMembers), 10 * m, true},
 	} {
 		if got := c.Rhythm().Habit(WithoutMembers); got.Usual != c.want || got.Recurs != c.recurs {
 			t.Errorf("%s: %+v, want %v and recurs %t", reason, got, c.want, c.recurs)

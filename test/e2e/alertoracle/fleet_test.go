@@ -39,45 +39,64 @@ func (w *world) rarely(seed uint64, meanGap time.Duration) func() bool {
 	return func() bool { return w.now == 0 || random.Float64() < float64(w.tick)/float64(meanGap) }
 }
 
-// healthyServices run all the time, apart from a daily deployment.
-func (w *world) healthyServices() {
-	deployed := w.unless(at(plenty), at(gone), 6*hour, 6*hour+minute, 30*hour, 30*hour+minute, 54*hour, 54*hour+minute)
+// healthyServices run all the time, apart from a daily deployment. They freeze at a time.
+func (w *world) healthyServices(fail time.Duration) {
+	running := w.unless(at(plenty), at(frozen), fail, never)
+	deployed := func() int64 {
+		if into := w.now % day; into >= 6*hour && into < 6*hour+minute {
+			return gone
+		}
+		return running()
+	}
 	w.source("refunds", always).beside("steady", deployed)
 	w.source("rare", w.rarely(1, 90*minute)).beside("sparse", deployed)
 	w.source("by-day", w.officeHours).listen("last-record-day", deployed).short = 1
 	w.source("signups", w.rarely(4, 40*minute)).listen("last-record-rare", deployed).short = 1
 	w.transactional("payouts", oneIf(w.rarely(5, 90*minute))).consumer("txn-reader", deployed)
-	w.source("sessions", w.rarely(6, 5*minute)).groupNamed("flink").checkpoints(10 * minute)
+	flink := w.source("sessions", w.rarely(6, 5*minute)).groupNamed("flink")
+	flink.until(0, endingAt(fail, commitsEvery(10*minute)))
 
 	logs := w.source("logs", func() bool { return w.officeHours() || w.every(10*minute) })
 	logs.groupNamed("connect-s3").until(minute, func(g *group) {
 		const flushSize = 20
-		if logs.end[0]-g.at[0] >= flushSize {
+		if logs.end[0]-g.at[0] >= flushSize && w.now < fail {
 			g.read(plenty)
 		}
 	})
 	retries, ends := w.source("orders-retry", w.rarely(7, 3*hour)), map[time.Duration]int64{}
-	retries.beside("retry-10m", at(plenty)).limit = func() int64 {
+	retries.beside("retry-10m", running).limit = func() int64 {
 		ends[w.now] = retries.end[0]
 		return ends[w.now-10*minute]
 	}
 }
 
-// healthyJobs run on a schedule or on demand.
-func (w *world) healthyJobs() {
-	events, hourly := w.source("events", always), w.during(hour, 10*minute, 15*minute, plenty)
-	events.listen("nightly", w.nightly())
+// endingAt runs a group's step until a time. Its members then leave.
+func endingAt(end time.Duration, step func(*group)) func(*group) {
+	return func(g *group) {
+		if g.now < end {
+			step(g)
+		} else {
+			g.attend(false)
+		}
+	}
+}
+
+// healthyJobs run on a schedule or on demand. They die at a time.
+func (w *world) healthyJobs(fail time.Duration) {
+	dying := func(p pace) pace { return w.unless(p, at(gone), fail, never) }
+	events, hourly := w.source("events", always), dying(w.during(hour, 10*minute, 15*minute, plenty))
+	events.listen("nightly", dying(w.nightly()))
 	events.listen("hourly", hourly)
-	events.listen("downscaled", w.during(day, 0, 11*hour, plenty))
-	w.source("tickets", w.officeHours).listen("office", w.during(day, 0, 10*hour+10*minute, plenty))
+	events.listen("downscaled", dying(w.during(day, 0, 11*hour, plenty)))
+	w.source("tickets", w.officeHours).listen("office", dying(w.during(day, 0, 10*hour+10*minute, plenty)))
 	for _, threshold := range []int64{1, 10} {
 		atNight := w.rarely(2, 20*minute)
 		input := w.source(fmt.Sprint("keda-", threshold), func() bool { return atNight() || w.officeHours() })
-		input.group().until(10*hour, scalesToZero(threshold))
+		input.group().until(10*hour, endingAt(fail, scalesToZero(threshold)))
 	}
 	w.source("exports", always).beside("scheduled-hourly", hourly)
-	w.source("statements", always).beside("scheduled-nightly", w.nightly())
-	w.source("orders-dlt", w.rarely(3, 2*hour)).beside("scheduled-replay", w.during(day, 2*hour, 2*hour+2*minute, plenty))
+	w.source("statements", always).beside("scheduled-nightly", dying(w.nightly()))
+	w.source("orders-dlt", w.rarely(3, 2*hour)).beside("scheduled-replay", dying(w.during(day, 2*hour, 2*hour+2*minute, plenty)))
 }
 
 // healthyReleases drop topics and rename groups.
@@ -106,8 +125,8 @@ func TestStoriesOfAHealthyFleet(t *testing.T) {
 	s := &story{
 		length: 3 * day, scrape: 2 * minute, cluster: promptCluster, settings: []string{"SWEEP_INTERVAL=30s"},
 		setup: func(w *world) {
-			w.healthyServices()
-			w.healthyJobs()
+			w.healthyServices(never)
+			w.healthyJobs(never)
 			w.healthyReleases()
 		},
 		wanted: map[string]wanted{
@@ -119,6 +138,56 @@ func TestStoriesOfAHealthyFleet(t *testing.T) {
 	alerts := play(t, s).alerts(t)
 	s.compare(t, alerts)
 	golden.Check(t, "testdata/fleet.txt", listOf(notify(t, alerts, s.length)))
+}
+
+// The fleet runs twice, once with one exporter and once with a new one on each day from the fourth. All its
+// consumers fail on the eighth day, and the story goes on until the nightly job is late.
+func TestStoriesOfDailyReplacements(t *testing.T) {
+	longStory(t)
+	const fail, length, tolerance = 7*day + 7*hour, 8*day + 8*hour, 5 * minute
+	pagesWith := func(replacements ...time.Duration) []*alert {
+		s := &story{
+			length: length, scrape: 2 * minute, cluster: promptCluster, settings: []string{"SWEEP_INTERVAL=30s"},
+			setup: func(w *world) {
+				w.healthyServices(fail)
+				w.healthyJobs(fail)
+				w.healthyReleases()
+				w.replacedAt(replacements...)
+			},
+		}
+		alerts := play(t, s).alerts(t)
+		t.Logf("with %d replacements:\n%s", len(replacements), listOf(notify(t, alerts, length)))
+		return slices.DeleteFunc(alerts, func(a *alert) bool { return a.labels["severity"] != "critical" })
+	}
+	kept := pagesWith()
+	// At midday, in the evening, in the nightly job's run, just before the evening, and in the hourly job's run.
+	replaced := pagesWith(3*day+4*hour, 4*day+14*hour, 5*day+18*hour+10*minute, 6*day+9*hour+30*minute, 7*day+2*hour+12*minute)
+
+	// firesBy reports whether a run has the same page, not much later.
+	firesBy := func(run []*alert, a *alert) bool {
+		return slices.ContainsFunc(run, func(o *alert) bool { return o.key() == a.key() && o.from <= a.from+tolerance && o.to > a.from })
+	}
+	for _, a := range replaced {
+		ofFailure := a.from >= fail && slices.ContainsFunc(kept, func(o *alert) bool { return o.key() == a.key() && o.from >= fail })
+		if !ofFailure && !firesBy(kept, a) {
+			t.Errorf("only replacements page for %v at %v", a.key(), a.from)
+		}
+	}
+	failed := make(map[string]bool)
+	for _, a := range kept {
+		if a.from < fail {
+			continue
+		}
+		failed[a.subject()] = true
+		if !firesBy(replaced, a) {
+			t.Errorf("replacements delay the page for %v at %v", a.key(), a.from)
+		}
+	}
+	// A scheduled listener's failure is a ticket.
+	const want = "[connect-s3 downscaled flink hourly keda-1 keda-10 last-record-day last-record-rare nightly office retry-10m sparse steady txn-reader]"
+	if got := fmt.Sprint(slices.Sorted(maps.Keys(failed))); got != want {
+		t.Errorf("the failures page for %s, want %s", got, want)
+	}
 }
 
 // listOf returns one line for each notification, in the order of time.

@@ -49,6 +49,7 @@ type process struct {
 	partitions       int  // that it read in its last sweep
 	tookOver         bool // it is a sidecar that has gained a partition, which counts as a start
 	foundAtStart     map[judged.Key]bool
+	conditions       *condition.Set // at its last scrape
 }
 
 func newDecisions() decisions {
@@ -81,6 +82,7 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 		exporter.watched = 0
 	}
 	exporter.partitions = read
+	exporter.conditions = p.Judge(p.View())
 	othersCurrent, hasOthers := v.current[now]
 	v.current[now] = set.Current && (othersCurrent || !hasOthers)
 	foundAtStart := make(map[judged.Key]bool)
@@ -93,7 +95,7 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 		hasPredecessor := exporter.started > 0 || exporter.tookOver
 		unlearned := a.Unlearned != "" && (a.Transaction == nil || now-a.For <= exporter.started+applicationBridge)
 		switch {
-		case hasPredecessor && unlearned:
+		case hasPredecessor && unlearned, v.hadPause(a.Pause, p):
 			v.add(a.Key, now, undecided)
 		case a.State == judged.Due:
 			v.add(a.Key, now, due)
@@ -108,6 +110,16 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 	if set.Current {
 		exporter.watched += step
 	}
+}
+
+// hadPause reports whether another exporter's last limit on a pause still covers it.
+func (v *decisions) hadPause(pause condition.Pause, asking *monitor.Pipeline) bool {
+	for p, other := range v.processes {
+		if p != asking && other.conditions != nil && pause.For < other.conditions.Limits[pause.Key].DueAfter {
+			return true
+		}
+	}
+	return false
 }
 
 func (a *alert) key() judged.Key {

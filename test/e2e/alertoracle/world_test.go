@@ -73,6 +73,11 @@ func (w *world) except(from, to time.Duration) func() bool {
 	return func() bool { return !w.within(from, to) }
 }
 
+// replacedAt replaces the exporter at some times.
+func (w *world) replacedAt(times ...time.Duration) {
+	w.restarts = func() bool { return slices.Contains(times, w.now) }
+}
+
 // once runs a step at one time.
 func (w *world) once(at time.Duration, step func()) {
 	w.each(func() {

@@ -36,16 +36,25 @@ groups:
       - record: lso_exporter:overdue
         expr: |
           # The seconds since each alert became due, as of its last scrape. They are negative while it is pending.
-          max by(__cluster__,id,episode,subject,witnessed) (timestamp(kafka_alert_due_after_seconds))
-          - on(__cluster__,id,episode) group_left() min by(__cluster__,id,episode) (lso_exporter:began)
-          - on(__cluster__,id,episode,subject) group_left() min by(__cluster__,id,episode,subject) (
-            lso_exporter:remembered_due_after or on(__cluster__,id,episode,subject) kafka_alert_due_after_seconds
+          min by(__cluster__,id,episode,subject,witnessed) (
+            max by(__cluster__,id,episode,subject,witnessed) (timestamp(kafka_alert_due_after_seconds))
+            - on(__cluster__,id,episode) group_left() min by(__cluster__,id,episode) (lso_exporter:began)
+            - on(__cluster__,id,episode,subject) group_left() min by(__cluster__,id,episode,subject) (
+              lso_exporter:remembered_due_after or on(__cluster__,id,episode,subject) kafka_alert_due_after_seconds
+            )
+            # The longest remembered pause must be over too. It may have begun before its exporter started.
+            or (
+              timestamp(kafka_alert_pause_seconds) - on(__cluster__,id,episode) group_left() min by(__cluster__,id,episode) (lso_exporter:began{episode!=""})
+              or kafka_alert_pause_seconds
+            ) - on(__cluster__,pause) group_left() max by(__cluster__,pause) (lso_exporter:limit{pause!=""} > 0)
           )
       - record: lso_exporter:due_by_memory
         expr: |
           # The alerts of new exporters that are due by a remembered threshold or a remembered start.
           group by(__cluster__,id) (
             lso_exporter:overdue{subject!=""} >= 0 or lso_exporter:overdue{subject="",episode!="",witnessed=""} >= 0
+            # An exporter that does not know a group's pause gives the group up too soon, even before its page.
+            or kafka_alert_pause_seconds{subject="lapsed"} - on(__cluster__,pause) group_left() max by(__cluster__,pause) (lso_exporter:limit{pause!=""} > 0) >= 0 < __seconds/alerts.group_seen/100/0/0__
           )
       - record: lso_exporter:firing
         expr: |
@@ -83,8 +92,13 @@ groups:
         expr: |
           # The exporters' reports of each alert that must fire.
           kafka_alert_seconds and on(__cluster__,id) (
-            # An exporter's verdict stands, unless the exporter asks for a limit that is remembered.
-            (kafka_alert_seconds{due="true"} unless on(__cluster__,subject) lso_exporter:limit)
+            # An exporter's verdict stands, unless the exporter asks for a limit that is remembered,
+            kafka_alert_seconds{due="true"} unless on(__cluster__,subject) lso_exporter:limit
+              # or the alert would begin within a remembered pause.
+              unless on(__cluster__,id,job,instance) (
+                kafka_alert_pause_seconds < on(__cluster__,pause) group_left() max by(__cluster__,pause) (lso_exporter:limit{pause!=""} > 0)
+                unless on(__cluster__,id) lso_exporter:firing
+              )
             or lso_exporter:due_by_memory
             or lso_exporter:continued
           )
@@ -1046,17 +1060,29 @@ groups:
   - name: lso-exporter-history
     interval: 1m
     rules:
+      - record: lso_exporter:limit_seen
+        expr: |
+          # When an exporter last had each limit on a pause. The limit ends eight days later.
+          max by(__cluster__,subject,group,started) (
+            timestamp(kafka_alert_limit_seconds{pause!=""})
+            # It ends at once when an exporter knows the group well enough by itself.
+            or 0 * (lso_exporter:limit_seen{started!=""} > 0) and on(__cluster__,group) kafka_alert_limit_seconds{mature="true"}
+            or last_over_time(lso_exporter:limit_seen[2h]) > time() - 8 * 86400
+          )
       - record: lso_exporter:limit
         expr: |
           # How long each group or application may take. A running exporter's value replaces a remembered value.
-          max by(__cluster__,subject,group,application,declared) (
+          max by(__cluster__,subject,group,application,declared,pause,started) (
             kafka_alert_limit_seconds
             # A group's limit is renewed while the group exists, and ends a day later.
-            or on(__cluster__,subject) last_over_time(lso_exporter:limit{application="",declared=""}[1d])
+            or on(__cluster__,subject) last_over_time(lso_exporter:limit{application="",declared="",pause=""}[1d])
               and on(__cluster__,group) (kafka_group_running or kafka_group_dormant or kafka_alert_seconds or lso_exporter:firing)
             # An application's limit ends a day after an exporter last had the limit.
             or on(__cluster__,subject) last_over_time(lso_exporter:limit{application!=""}[1d])
               and on(__cluster__,subject) last_over_time(kafka_alert_limit_seconds{application!=""}[1d])
+            # A limit on a pause is kept for each exporter, because the next one needs days to learn it.
+            or on(__cluster__,subject,started) last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0
+              and on(__cluster__,subject,started) lso_exporter:limit_seen > 0
           )
       - record: lso_exporter:workload_gone
         expr: |
