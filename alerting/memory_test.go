@@ -35,8 +35,46 @@ func unlearnedStop(from, dueAfter float64) report {
 	return stop(from, forever).with(func(r *report) { r.dueAfter, r.unlearned = dueAfter, "members/billing" })
 }
 
+const billingPause = "pause/members/orders/billing"
+
+// knowingPause returns a cluster whose exporter started in some hour, and has a limit on the pause of billing.
+func knowingPause(limit float64, hour int64) *cluster {
+	c := knowing(5, false)
+	c.limits = append(c.limits, knownLimit{billingPause, condition.Limit{DueAfter: minutes(limit), Group: "billing", Started: time.Unix(hour*3600, 0)}})
+	return c
+}
+
+// afterPause returns three exporters in a row. The first allows billing a pause of 15 minutes. The third finds
+// the group prompt, and sees it stop at minute 8.
+func afterPause(second *cluster) []*exporter {
+	return []*exporter{
+		{of: knowingPause(15, 1), instance: "a:10308", up: between(0, 3), removed: true},
+		{of: second, instance: "b:10308", up: between(3, 6), removed: true},
+		{of: knowing(5, false).with(stop(8, forever).with(func(r *report) { r.pause = billingPause })), instance: "c:10308", up: from(6), removed: true},
+	}
+}
+
 // memoryStories cover what the rules add for a new exporter.
 var memoryStories = []story{
+	{
+		name: "a shorter pause does not replace a remembered one", minutes: 24,
+		exporters: afterPause(knowingPause(10, 2)),
+		firing:    []firing{{"KafkaGroupStopped", billing(), 23, 24}},
+	},
+	{
+		name: "an exporter withdraws its own pause", minutes: 14,
+		exporters: afterPause(knowingPause(0, 1)),
+		firing:    []firing{{"KafkaGroupStopped", billing(), 13, 14}},
+	},
+	{
+		name: "a mature exporter ends a remembered pause", minutes: 14,
+		exporters: func() []*exporter {
+			c := knowing(5, false)
+			c.limits[0].Mature = true
+			return afterPause(c)
+		}(),
+		firing: []firing{{"KafkaGroupStopped", billing(), 13, 14}},
+	},
 	{
 		name: "a wait continues through a restart", minutes: 14,
 		exporters: replacedAt(4, having(unknownStall(2, forever), stop(2, forever)), having(unknownStall(2, forever), stop(2, forever))),
@@ -163,5 +201,19 @@ func TestWhatIsRememberedExpires(t *testing.T) {
 	}
 	if got, want := fmt.Sprint(hours), "map[KafkaTransactionHanging:24 group/deleted:24 group/dormant:50 stalled/billing:24]"; got != want {
 		t.Errorf("remembered until the hours %s, want %s", got, want)
+	}
+}
+
+// Only the first exporter knows a pause. Its successors never become mature, as with daily deployments.
+func TestARememberedPauseEndsAfterEightDays(t *testing.T) {
+	promtool.Require(t)
+	const step, hours = 4 * time.Minute, 9 * 24
+	s := story{minutes: hours * 60, scrape: step, exporters: replacedAt(8, knowingPause(900, 1), knowing(5, false))}
+	groups := All("", defaults(t))
+	input := s.input(t, PrometheusRules(groups[len(groups)-1:])) // the history
+	input.Evaluation = step
+	lastHour := input.Query(t, `max_over_time((time() / 3600 * group(lso_exporter:limit{pause!=""} == 54000))[9d:1h])`, hours*time.Hour)
+	if len(lastHour) != 1 || lastHour[0].Value != 8*24 {
+		t.Errorf("remembered until %v, want hour 192", lastHour)
 	}
 }

@@ -69,8 +69,12 @@ func (s scope) lowered(setting string, threshold time.Duration) string {
 		ordinary := withID(fmt.Sprintf(`label_replace(kafka_condition_seconds{condition=%q}, "alertname", %q, "", "")`, k.Name, k.Alert))
 		return s.expand(fmt.Sprintf(`or (kafka_alert_seconds{alertname=%q} or on($cluster,id) %s) > %s # %s`, k.Alert, ordinary, seconds(threshold), setting))
 	}
-	return s.expand(fmt.Sprintf(`or kafka_alert_seconds{alertname=~%q,configured=""} and on($cluster,id) lso_exporter:overdue{} >= %s # %s`,
-		alerts, seconds(threshold-condition.DefaultThresholds[setting]), setting))
+	line := fmt.Sprintf(`or kafka_alert_seconds{alertname=~%q,configured=""} and on($cluster,id) lso_exporter:overdue{} >= %s`,
+		alerts, seconds(threshold-condition.DefaultThresholds[setting]))
+	if setting == condition.Lost.Setting {
+		line += " $unless_cleared"
+	}
+	return s.expand(line + " # " + setting)
 }
 
 // withID adds the label id to series that have the labels of an alert on a topic. Exporters give the

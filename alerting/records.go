@@ -78,16 +78,24 @@ func (s scope) expression(name string) string {
 // selector matches the start of the matchers of a series that has the cluster's label.
 var selector = regexp.MustCompile(`\b(kafka_\w+|lso_exporter[_:]\w+|ALERTS)\{(\}?)`)
 
-// longestPause selects the longest limit that any exporter has had on each pause.
-const longestPause = `max by($cluster,pause) (lso_exporter:limit{pause!=""} > 0)`
+// fragments expands the expressions that several rules share.
+var fragments = strings.NewReplacer(
+	// The longest limit that any exporter has had on each pause.
+	"$longest_pause", `max by($cluster,pause) (lso_exporter:limit{pause!=""} > 0)`,
+	// Removes the reports that have gaps, unless one of those is not cleared or the alert already fires.
+	"$unless_cleared", `unless on($cluster,id,job,instance) (kafka_alert_gap_end_offset{}`+
+		` unless on($cluster,id,job,instance) (kafka_alert_gap_end_offset{} unless kafka_alert_gap_end_offset{}`+
+		` <= on($cluster,subject) group_left() max by($cluster,subject) (lso_exporter:limit{subject=~"cleared/.*"}))`+
+		` unless on($cluster,id) lso_exporter:firing{})`,
+)
 
-// expand completes a query. $cluster and $namespace stand for the names of these labels, $sidecar for
-// sidecarJob, $job_namespace for namespaceOfJob and $longest_pause for longestPause. $keep_firing and
-// $group_seen are the seconds of those settings. A selector with braces gets the cluster's matcher.
+// expand completes a query. Besides the fragments, $cluster and $namespace stand for the names of these labels,
+// $sidecar for sidecarJob and $job_namespace for namespaceOfJob. $keep_firing and $group_seen are the seconds
+// of those settings. A selector with braces gets the cluster's matcher.
 func (s scope) expand(query string) string {
 	names := strings.NewReplacer("$cluster", s.ClusterLabel, "$namespace", s.namespace(), "$sidecar", sidecarJob, "$job_namespace", namespaceOfJob,
 		"$keep_firing", seconds(s.KeepFiring), "$group_seen", seconds(s.GroupSeen))
-	query = strings.ReplaceAll(query, "$longest_pause", longestPause)
+	query = fragments.Replace(query)
 	query = names.Replace(strings.TrimSpace(query))
 	return selector.ReplaceAllStringFunc(query, func(start string) string {
 		metric, rest, _ := strings.Cut(start, "{")

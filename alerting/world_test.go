@@ -57,6 +57,8 @@ type report struct {
 	// dueAfter is in minutes, or undecided.
 	dueAfter           float64
 	episode, unlearned string
+	// pause is the key of the limit on its group's pause.
+	pause string
 	// dated means that Kafka gives the problem's age. Otherwise each exporter counts from its start.
 	dated bool
 	// cause is the transaction behind it. Its title changes in each minute if it is ticking.
@@ -286,6 +288,7 @@ func (r report) alert(m, started float64) alert.Alert {
 	if !r.dated && started > r.from {
 		a.For = minutes(m - started)
 	}
+	a.Pause = condition.Pause{Key: r.pause, For: a.For}
 	switch {
 	case r.dueAfter == undecided:
 		a.State, a.DueAfter = alert.Undecided, condition.Never

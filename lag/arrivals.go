@@ -20,12 +20,21 @@ type arrivals struct {
 	// endsInRecord means that the LSO last advanced by one offset. A marker becomes stable together
 	// with the records of its transaction.
 	endsInRecord bool
+	// lastInput is by how much the LSO last advanced, up to one more than MostMarkers. It is 0 once counted
+	// in shortStops, the inputs whose end the group left unread while nothing more arrived.
+	lastInput, shortStops uint8
 }
 
 // afterCommit returns the state for the next committed offset.
 func (a arrivals) afterCommit() arrivals {
-	return arrivals{reachesEnd: a.reachesEnd, endsInRecord: a.endsInRecord}
+	return arrivals{reachesEnd: a.reachesEnd, endsInRecord: a.endsInRecord, lastInput: a.lastInput, shortStops: a.shortStops}
 }
+
+// habitualStops is how many short stops show a habit. One may be a consumer that froze within a batch.
+const habitualStops = 2
+
+// stopsShort is GroupPartitionView.StopsShort.
+func (a arrivals) stopsShort() bool { return a.shortStops == habitualStops && !a.reachesEnd }
 
 // steady reports whether more records are likely to arrive soon.
 func (a arrivals) steady() bool { return a.grew == steadyInput && a.paused < inputEnded }
@@ -50,6 +59,10 @@ func (a *arrivals) observe(g growth) bool {
 	}
 	if g.before > 0 && g.lastStable != g.before {
 		a.endsInRecord = g.lastStable == g.before+1
+		a.lastInput = uint8(min(max(0, g.lastStable-g.before), MostMarkers+1))
+	} else if left := g.lastStable - g.position; left > 0 && left < Offset(a.lastInput) {
+		a.shortStops = min(a.shortStops+1, habitualStops)
+		a.lastInput = 0
 	}
 	a.stalled = a.stalled || g.stalled
 	if g.lastStable-g.position <= 1 || a.stalled {

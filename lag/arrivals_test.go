@@ -53,3 +53,29 @@ func TestInputIsSteadyDespiteShortPauses(t *testing.T) {
 		}
 	}
 }
+
+func TestWhenAGroupStopsShort(t *testing.T) {
+	for reason, c := range map[string]struct {
+		sweeps [][2]Offset // its position and the LSO
+		want   bool
+	}{
+		"two transactions":       {[][2]Offset{{1, 3}, {1, 7}, {5, 7}, {5, 11}, {9, 11}}, true},
+		"a stop within a batch":  {[][2]Offset{{1, 3}, {1, 9}, {5, 9}, {6, 9}, {6, 9}}, false},
+		"it has reached the end": {[][2]Offset{{3, 3}, {3, 7}, {5, 7}, {5, 11}, {9, 11}}, false},
+		"input in every sweep":   {[][2]Offset{{1, 3}, {5, 7}, {9, 11}, {13, 15}}, false},
+		"it reads nothing":       {[][2]Offset{{1, 3}, {1, 7}, {1, 7}, {1, 11}, {1, 11}}, false},
+	} {
+		var a arrivals
+		var g growth
+		for _, sweep := range c.sweeps {
+			if sweep[0] != g.position {
+				a = a.afterCommit()
+			}
+			g = growth{position: sweep[0], before: g.lastStable, lastStable: sweep[1], highWatermark: sweep[1]}
+			a.observe(g)
+		}
+		if got := a.stopsShort(); got != c.want {
+			t.Errorf("%s: %t", reason, got)
+		}
+	}
+}

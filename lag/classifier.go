@@ -145,7 +145,7 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	}
 	row.Empty = uint32(min(max(0, next-max(row.Committed.value, s.logStart)), math.MaxUint32))
 	row.HasUnread = !s.nothingReadable()
-	m.setUnread(row.HasUnread || s.gapAwaitsCommit())
+	m.setUnread(row.HasUnread || m.awaitsCommitOfGap(&s))
 	if topic.Left {
 		m.waitWithoutMember()
 	}
@@ -168,7 +168,7 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	if m.fetches != nil {
 		m.fetches.observeState(row.State, &s)
 	}
-	row.ReachesEnd = m.arrivals.reachesEnd
+	row.ReachesEnd, row.StopsShort = m.arrivals.reachesEnd, m.arrivals.stopsShort()
 	row.LostNoRecords = s.committed < s.logStart && s.gapWasEmpty
 	row.LostRecord = s.gapHeldRecord && !s.gapWasEmpty
 	row.setBlocked(m, c.sample.Ended, p.StalledFor)

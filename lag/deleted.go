@@ -1,8 +1,8 @@
 package lag
 
-// mostMarkers is how many offsets the markers after a partition's last record can take. Each producer
+// MostMarkers is how many offsets the markers after a partition's last record can take. Each producer
 // writes one, and a parallel job has a producer for each task.
-const mostMarkers = 100
+const MostMarkers = 100
 
 // observeDeletion sets gapHeldRecord. It must precede the sweep's fetches, which begin at the new log start.
 //
@@ -23,7 +23,14 @@ func (m *commitTracker) observeDeletion(s *stateInputs, attendance Attendance) {
 		m.gapHeldRecord = true
 	case s.logStart > m.leftBehind: // these offsets arrived after the consumer had left
 		m.gapHeldRecord = true
-	case s.logStart-s.committed > mostMarkers:
+	case s.logStart-s.committed > MostMarkers:
 		m.gapHeldRecord = true
 	}
+}
+
+// awaitsCommitOfGap reports whether deleted offsets count as a wait. Those that were gone before the
+// tracker's first sweep do not. They may be markers, and the next record would then seem to be late at once.
+func (m *commitTracker) awaitsCommitOfGap(s *stateInputs) bool {
+	justArrived := m.end > 0 && s.lastStable > m.end
+	return s.gapAwaitsCommit() && (m.unread || justArrived)
 }

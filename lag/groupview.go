@@ -219,6 +219,9 @@ type GroupPartitionView struct {
 	// ReachesEnd means that the group has been seen to commit the high watermark here. It then
 	// leaves no transaction marker unread.
 	ReachesEnd bool
+	// StopsShort means that the group never has, but has repeatedly committed new input except for its last
+	// few offsets. That suggests transaction markers, even without the Read ACL.
+	StopsShort bool
 	// ReadableExpires means that Readable will not last: new records are arriving, and a
 	// backlog of this size is not counted again.
 	ReadableExpires bool

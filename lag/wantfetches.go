@@ -142,10 +142,10 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 }
 
 // waitForFetch returns the part of a wait that can justify a Fetch. Offsets that were abandoned before the
-// tracker's start are common in a healthy cluster, so they get one only if their lag may be a single marker.
+// tracker's start are common in a healthy cluster, so they get one only if their lag may be markers.
 func (u *unread) waitForFetch(m *commitTracker) time.Duration {
-	moreThanMarker := u.view.LastStable.value-u.position > 1
-	oldBacklog := u.readership == ReadershipUnwitnessed && moreThanMarker
+	moreThanMarkers := u.view.LastStable.value-u.position > MostMarkers
+	oldBacklog := u.readership == ReadershipUnwitnessed && moreThanMarkers
 	if oldBacklog || u.readership == ReadershipAbandoned {
 		return m.waited
 	}

@@ -87,6 +87,29 @@ var alertSources = []source{
 			}
 		}
 	}, append(slices.Clone(joinLabels), "witnessed", "pause")...),
+
+	ofConditions(Metric{
+		Name: "kafka_alert_cleared_offset", Unit: "offset",
+		Meaning: "End of the offsets after a group's committed offset that hold no record, or that got a ticket as possible markers. The rules remember it for the next exporter.",
+		Sparse:  "for two or more such offsets that are deleted, and for up to 1,000 idle partitions",
+	}, func(o *objects, add emit) {
+		for _, key := range slices.Sorted(maps.Keys(o.conditions.Cleared)) {
+			b := o.conditions.Cleared[key]
+			add(float64(b.End), key, b.Group)
+		}
+	}, "subject", "group"),
+
+	ofConditions(Metric{
+		Name: "kafka_alert_gap_end_offset", Unit: "offset",
+		Meaning: "End of the deleted offsets behind an alert on loss, for each partition. The rules do not begin the alert if none exceeds the remembered kafka_alert_cleared_offset with the same label subject.",
+		Sparse:  "if the committed offsets are older than the exporter",
+	}, func(o *objects, add emit) {
+		for _, a := range o.alerts {
+			for _, b := range a.Gaps {
+				add(float64(b.End), joinedBy(a)[0], b.Key)
+			}
+		}
+	}, "id", "subject"),
 }
 
 // alertsCurrent tells the rules whether they may end an alert that this exporter lacks. An exporter

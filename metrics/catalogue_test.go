@@ -58,7 +58,7 @@ func viewWithRareValues() *lag.View {
 	p.UsualTransaction, p.Blocker = lag.Known(time.Minute), &lag.Blocker{Timeout: lag.Known(time.Hour)}
 	v.Groups = append(v.Groups, lag.GroupView{Name: "\U0010FFFF", Running: true, CommitInterval: lag.Known(time.Hour), Familiarity: lag.Learned, Topics: []lag.GroupTopicView{{
 		Topic: "orders", Expectation: lag.Expectation{Usual: time.Hour},
-		Partitions: []lag.GroupPartitionView{{State: lag.StateCaughtUp, Lost: lag.Known[lag.Count](1), LostNoRecords: true}},
+		Partitions: []lag.GroupPartitionView{{State: lag.StateCaughtUp, HWMLag: lag.Known[lag.Count](0), Lost: lag.Known[lag.Count](2), LostNoRecords: true}},
 	}}})
 	v.Groups = append(v.Groups, lag.GroupView{Name: "\U0010FFFFnew", Running: true, Topics: []lag.GroupTopicView{{
 		Topic: "orders", Expectation: lag.Expectation{Provisional: true},

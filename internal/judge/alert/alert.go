@@ -58,11 +58,12 @@ type Alert struct {
 	For, DueAfter time.Duration
 	// Delay is why the alert is not due. It is nil for an alert that is due or has ended.
 	Delay *delay.Reason
-	// Episode, Unlearned, Objective, Configured and Pause come from the condition. The rules use them to add
+	// Episode, Unlearned, Objective, Configured, Pause and Gaps come from the condition. The rules use them to add
 	// what earlier exporters knew.
 	Episode, Unlearned, Objective string
 	Configured                    bool
 	Pause                         condition.Pause
+	Gaps                          []condition.Boundary
 
 	// Interrupted means that For leaves out an outage, so the rules must not continue the episode.
 	Interrupted bool

@@ -122,6 +122,9 @@ type Condition struct {
 	Unlearned string
 	// Pause lets the rules delay the alert even after this exporter has learned the group.
 	Pause Pause
+	// Gaps are the deleted offsets behind an alert on loss, if an earlier exporter may have seen them all. The
+	// rules do not begin the alert if each was in some Set.Cleared.
+	Gaps []Boundary
 
 	// Episode distinguishes this occurrence from others of the same subject, by a value in Kafka such as
 	// the stalled offset. Every exporter derives the same episode, which lets the rules continue the
@@ -221,6 +224,8 @@ type Set struct {
 	All []Condition
 	// Limits holds what this exporter has learned, by the keys that Condition.Unlearned and Condition.Pause can have.
 	Limits map[string]Limit
+	// Cleared holds the offsets whose deletion needs no alert from a later exporter, by Boundary.Key.
+	Cleared map[string]Boundary
 	// Allowances are the durations that learned cadence excuses, by Condition.Allowance.
 	Allowances map[string]time.Duration
 	// Provisional holds the allowances of stopped groups that have not been seen working. The

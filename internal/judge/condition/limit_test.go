@@ -54,6 +54,25 @@ func TestOnlyADeclaredLimitEndsWithItsExporter(t *testing.T) {
 	}
 }
 
+func TestARememberedPauseAppliesUntilTheExporterIsMature(t *testing.T) {
+	declared := lag.Policy{CommitInterval: func(string) time.Duration { return minute }}
+	for name, c := range map[string]struct {
+		run
+		mature bool
+	}{
+		"before three days": {run{length: 72*hour - minute}, false},
+		"after three days":  {run{length: 72*hour + minute}, true},
+		"a declared group":  {run{length: hour, settings: declared}, true},
+	} {
+		c.behave = service(1, 1, freezes)
+		set := c.last()
+		asks, endsMemory := set.Find(Stopped, reader).Pause.Key != "", set.Limits["group/g"].Mature
+		if asks == c.mature || endsMemory != c.mature {
+			t.Errorf("%s: asks for a pause: %t, ends their memory: %t", name, asks, endsMemory)
+		}
+	}
+}
+
 // sinkView returns a view in which the application sink has held a partition for four minutes.
 func sinkView(at time.Duration, lso lag.Offset, usual, timeout time.Duration) *lag.View {
 	view := stalledView(at, 1, lso, 4*minute, &lag.Blocker{Verdict: lag.OngoingTransaction, Age: 4 * minute, Timeout: lag.Known(timeout)})

@@ -19,25 +19,51 @@ var Lost = &Kind{
 	NextStep: "Increase retention.ms before more is lost, and get the group running. Only the source can restore the deleted records.",
 	Meaning:  "A committed offset stays below the log start offset.",
 	Runbook:  "commits-lost",
-	finder:   ofEachSubject(findLost),
+	finder:   stateless(findLost),
 }
 
-func findLost(s *evaluation, h *history.Subject) {
-	lost := rows(h.TopicView, inState(lag.StateLost))
-	if slices.ContainsFunc(lost, h.GapMayHoldRecord) {
-		c := ofRows(h, lost)
-		c.Episode = episodeOf(lost[0])
-		c.Allowance = lossKey(h, lost)
-		c.Unlearned = c.Allowance
-		c.delayWhile(dormantNotLapsed(h.GroupView), delay.Dormant)
-		c.delayWhile(needNotRead(h), delay.NeedNotRun)
-		if needNotRead(h) && slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return value(row.Lost) > 1 }) {
-			c.Unlearned = ofLoss + h.Group // more than a marker is gone, so what matters is whether the group should run
+func findLost(s *evaluation) {
+	s.clearEmptyRanges()
+	for _, h := range s.history.Subjects {
+		if h.TopicView.Left {
+			continue
 		}
-		c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))
-		s.addTimed(c)
-		return
+		lost := rows(h.TopicView, inState(lag.StateLost))
+		switch worstOf(gapsOf(h, lost)) {
+		case history.Records:
+			s.addTimed(s.ofLostRows(h, lost))
+		case history.PerhapsMarkers:
+			// RetentionNear has the ticket. This only continues the page of an earlier exporter that saw a record.
+			c := s.ofLostRows(h, lost)
+			c.Unlearned = lossKey(h, lost)
+			c.Excused = true
+			c.Allowance = TooEarly
+			c.delay(delay.PerhapsMarkers, delay.Open)
+			s.addTimed(c)
+		default:
+			s.bridgeLoss(h)
+		}
 	}
+}
+
+// ofLostRows returns the condition of partitions in StateLost.
+func (s *evaluation) ofLostRows(h *history.Subject, lost []*lag.GroupPartitionView) Condition {
+	c := ofRows(h, lost)
+	c.Episode = episodeOf(lost[0])
+	c.Allowance = lossKey(h, lost)
+	c.Unlearned = c.Allowance
+	c.Gaps = inheritedGaps(h, gapsOf(h, lost))
+	c.delayWhile(dormantNotLapsed(h.GroupView), delay.Dormant)
+	c.delayWhile(needNotRead(h), delay.NeedNotRun)
+	if needNotRead(h) && slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return value(row.Lost) > 1 }) {
+		c.Unlearned = ofLoss + h.Group // more than a marker is gone, so what matters is whether the group should run
+	}
+	c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))
+	return c
+}
+
+// bridgeLoss records what other exporters need of a subject for which this exporter finds no loss.
+func (s *evaluation) bridgeLoss(h *history.Subject) {
 	// A new exporter has not watched for long enough to call the group lost. It only continues an earlier page.
 	overtaken := func(row *lag.GroupPartitionView) bool {
 		return history.MayHaveLost(row) && s.mayBeLate(h, row)
@@ -45,7 +71,7 @@ func findLost(s *evaluation, h *history.Subject) {
 	if h.HadLongWait() {
 		s.continueAlert(h, rows(h.TopicView, overtaken))
 	}
-	// Only a process that saw the offsets knows that they held no record.
+	// Rule files before 0.10.0 have these limits instead of Set.Cleared.
 	if harmless := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return row.LostNoRecords }); len(harmless) > 0 {
 		s.set.Allowances[lossKey(h, harmless)] = Always
 		s.set.Limits[lossKey(h, harmless)] = Limit{DueAfter: Always, Group: h.Group}

@@ -21,7 +21,7 @@ var RetentionNear = &Kind{
 	Summary:  "has unread records near the end of their retention",
 	Impact:   "Kafka deletes them whether or not they were read.",
 	NextStep: "Increase the retention, then find out why the group is behind.",
-	Meaning:  "A group's next record has used most of its retention, and the group is not catching up. For a consumer that may be retired, it also reports the deletion.",
+	Meaning:  "A group's next record has used most of its retention, and the group is not catching up. It also reports a deletion if the consumer may be retired, or if the offsets may have been transaction markers.",
 	Runbook:  "retention-deadline",
 	finder:   stateless(findRetentionNear),
 }
@@ -65,12 +65,19 @@ var consequences = map[forecast.Limit]string{
 func findRetentionNear(s *evaluation) {
 	for _, h := range s.history.Subjects {
 		s.limitRetention(h)
-		switch {
-		case h.TopicView.Left && h.GroupView.Ephemeral:
-		case lossIsTicket(h):
+		if h.TopicView.Left && h.GroupView.Ephemeral {
+			continue
+		}
+		// One subject has one ticket. Records that can still be saved come before a doubtful loss.
+		d := s.dangerTo(h, forecast.Holding, ticketMargin)
+		deadlineFirst := d.urgent && !lossIsTicket(h)
+		if !deadlineFirst && s.doubtLoss(h) {
+			continue
+		}
+		if lossIsTicket(h) {
 			s.reportDeletion(h)
-		default:
-			s.warnOfDeadline(h, s.dangerTo(h, forecast.Holding, ticketMargin))
+		} else {
+			s.warnOfDeadline(h, d)
 		}
 	}
 }

@@ -20,23 +20,37 @@ var Skipped = &Kind{
 }
 
 func findSkipped(s *evaluation, h *history.Subject) {
-	offsets := make(map[history.Cause]lag.Count)
-	var partitions []int32
+	if skips, gaps := s.recentSkips(h); worstOf(gaps) == history.Records {
+		s.put(s.ofSkips(h, skips, gaps))
+	}
+}
+
+// recentSkips returns the skips whose event still lasts, and the gap of each.
+func (s *evaluation) recentSkips(h *history.Subject) (skips []history.Skip, gaps []history.Gap) {
 	for _, k := range h.Skips {
 		if s.Ended.Sub(k.At) < EventLasts {
-			offsets[k.Cause] += k.Offsets()
-			partitions = append(partitions, k.Partition)
+			skips = append(skips, k)
+			gaps = append(gaps, k.Gap())
 		}
 	}
-	if len(partitions) == 0 {
-		return
+	return skips, gaps
+}
+
+// ofSkips returns the condition of at least one skip.
+func (s *evaluation) ofSkips(h *history.Subject, skips []history.Skip, gaps []history.Gap) Condition {
+	offsets := make(map[history.Cause]lag.Count)
+	var partitions []int32
+	for _, k := range skips {
+		offsets[k.Cause] += k.Offsets()
+		partitions = append(partitions, k.Partition)
 	}
 	c := ofRows(h, rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return slices.Contains(partitions, row.Partition) }))
-	c.For = s.Ended.Sub(h.Skips[len(h.Skips)-1].At)
+	c.For = s.Ended.Sub(skips[len(skips)-1].At)
+	c.Gaps = inheritedGaps(h, gaps)
 	c.Detail = fmt.Sprintf("Up to %d offsets were deleted before it read them. %s", offsets[history.Deleted], c.Detail)
 	if jump := offsets[history.Reset]; jump > 0 {
 		c.Detail += fmt.Sprintf(" It may also have jumped over %d to the end of the log.", jump)
 	}
 	c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))
-	s.put(c)
+	return c
 }

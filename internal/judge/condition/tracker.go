@@ -63,6 +63,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 		Allowances: make(map[string]time.Duration), UsualLags: make(map[Subject]time.Duration), Retired: make(map[string]bool),
 		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: forecast.From(view, &t.history),
 		Limits: make(map[string]Limit), Provisional: make(map[Subject]time.Duration), Removals: slices.Clone(t.history.Removals),
+		Cleared: make(map[string]Boundary),
 	}}
 	if t.set != nil {
 		const growth = 8 // most conditions continue, and an eighth more need no copy of the list

@@ -101,6 +101,9 @@ var (
 	SameTransaction = declare("same_transaction", OtherAlert,
 		"Over 100 partitions alert, and another one has the alert on this transaction.",
 		"when that alert ends")
+	PerhapsMarkers = declare("perhaps_markers", OtherAlert,
+		"The deleted offsets may have been transaction markers, which is only a ticket.",
+		"when there is [evidence of a record](forecasts.md#deleted-transaction-markers) among them")
 	NeedNotRun = declare("need_not_run", None,
 		"The exporter cannot tell whether the group should still read this topic.",
 		"only with [evidence](../reference/learning.md#whether-a-group-should-run), or an entry in `groups.commit_intervals`")

@@ -23,31 +23,13 @@ const (
 // DeletedFor returns the time since the first view with the present Deletion.
 func (s *Subject) DeletedFor() time.Duration { return (s.now - s.deletedAt).Duration() }
 
-// GapMayHoldRecord reports whether the offsets below the log start that a group has not committed may
-// hold a record. A single offset is usually the last transaction marker of an idle topic.
-func (s *Subject) GapMayHoldRecord(row *lag.GroupPartitionView) bool {
-	lost := value(row.Lost)
-	if lost == 0 || row.LostNoRecords {
-		return false
-	}
-	reader := &s.readers[row.Partition]
-	onlyLastMarker := lost <= 1 && !reader.record
-	return lost > lag.Count(reader.empty) && !onlyLastMarker
-}
-
-// MayHaveLost reports whether a committed offset is below the log start, and the offsets between them are
-// not known to be without records. Unlike GapMayHoldRecord, it uses no history.
-func MayHaveLost(row *lag.GroupPartitionView) bool {
-	return value(row.Lost) > 0 && !row.LostNoRecords
-}
-
 // recordDeletion applies a view. It must follow recordSkips.
 func (s *Subject) recordDeletion(view *lag.View) {
 	found, mayHaveLost := NothingDeleted, false
 	for i := range s.TopicView.Partitions {
 		row := &s.TopicView.Partitions[i]
 		mayHaveLost = mayHaveLost || !measured(row)
-		if !measured(row) || !s.GapMayHoldRecord(row) {
+		if !measured(row) || s.GapOf(row).Contents < PerhapsMarkers {
 			continue
 		}
 		mayHaveLost = true

@@ -49,6 +49,8 @@ type Subject struct {
 	id      lag.TopicID
 	now     Seconds // of the last view that had the subject
 	running bool    // the group was more than a test, which outlasts the view
+	// transactional means that some view had a sign of transactions on the topic.
+	transactional bool
 	// expected comes from the previous view, because the wait that a commit ends must not excuse that
 	// commit.
 	expected lag.Expectation

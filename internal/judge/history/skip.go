@@ -30,7 +30,12 @@ type Skip struct {
 	// From is the first skipped offset, and To the first offset after the skip.
 	From lag.Offset `json:"from"`
 	To   lag.Offset `json:"to"`
+
+	gap Gap
 }
+
+// Gap returns the deleted offsets that caused the skip.
+func (s Skip) Gap() Gap { return s.gap }
 
 // Offsets returns the size of the range.
 func (s Skip) Offsets() lag.Count { return lag.Count(s.To - s.From) }
@@ -52,12 +57,13 @@ const (
 // reader is how a group has been reading one partition, which tells a skip from an ordinary commit.
 // There is a reader for each committed offset of the cluster, so its size matters.
 type reader struct {
-	rate    float32 // the recent peak of its progress, in offsets per second
-	since   Seconds // the start of the next measurement of that rate
-	empty   uint32  // offsets after the committed offset that are known to hold no record
-	record  bool    // a record was seen after the committed offset
-	pace    pace
-	atStart bool // the committed offset was the log start offset
+	rate     float32 // the recent peak of its progress, in offsets per second
+	since    Seconds // the start of the next measurement of that rate
+	empty    uint32  // offsets after the committed offset that are known to hold no record
+	evidence evidence
+	origin   origin
+	pace     pace
+	atStart  bool // the committed offset was the log start offset
 }
 
 // pace is how a group was doing before deletion reached its committed offset.
@@ -82,11 +88,14 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 		if log == nil || !measured(row) {
 			continue
 		}
+		s.transactional = s.transactional || s.showsTransactions(row, log)
 		p, atStart := &s.readers[row.Partition], row.Committed == log.LogStart
 		logStartReachedCommit := atStart && !p.atStart
 		switch last, known := s.previous.offset(row.Partition); {
+		case !known && value(row.Lost) > 0:
+			*p = reader{since: now, origin: foundBelowLog}
 		case !known:
-			*p = reader{since: now}
+			*p = reader{since: now, origin: foundInLog}
 		case value(row.Committed) > last.committed:
 			skips = append(skips, s.advance(view, row, last, value(log.LogStart))...)
 			s.noteCommit()
@@ -129,14 +138,19 @@ func (p *reader) observe(t *lag.GroupTopicView, row *lag.GroupPartitionView, now
 	switch {
 	case lost == 0:
 		p.empty, p.pace = row.Empty, keepingUp
-		p.record = p.record || row.RecordSeen || stoppedOrBlocked
+		if row.RecordSeen || stoppedOrBlocked {
+			p.evidence = recordSeen
+		}
 	case row.LostNoRecords:
 		p.empty = max(p.empty, lost)
+	case row.LostRecord:
+		p.evidence = max(p.evidence, recordInferred)
 	}
+	overdue := p.origin == foundBelowLog || deletedAfter(row, t.Expectation.LateAfter)
 	switch {
 	case t.Attendance == lag.Unattended && LostWaitingRecord(row):
 		p.pace = absent
-	case stoppedOrBlocked, row.State == lag.StateLost && deletedAfter(row, t.Expectation.LateAfter):
+	case stoppedOrBlocked, row.State == lag.StateLost && overdue:
 		p.pace = max(p.pace, stuck)
 	case value(Age(row)) >= ordinary:
 		p.pace = max(p.pace, trailing)
@@ -175,9 +189,9 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last last
 		logStart = last.committed + lag.Offset(last.lost) // the later deletion belongs to the next commit
 	}
 	from := last.committed + lag.Offset(p.empty)
-	gap := logStart - from
+	gap, deleted := logStart-from, s.gap(row.Partition, last.committed, logStart)
 	skip := func(cause Cause, from, to lag.Offset) []Skip {
-		return append(skips, Skip{view.Ended, s.Group, s.Topic, row.Partition, cause, from, to})
+		return append(skips, Skip{view.Ended, s.Group, s.Topic, row.Partition, cause, from, to, deleted})
 	}
 	jumpedToEnd := s.jumpedToEnd(row, committed-logStart, ordinary)
 	endsAtCommit := !wasOvertaken && committed == logStart
@@ -191,13 +205,17 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last last
 		// A consumer that resets to the log start can be overtaken before every commit. Only its speed
 		// distinguishes it from a consumer that commits records that it had fetched.
 		if p.rate > 0 && committed-from > jumpFactor*ordinary+1 {
+			deleted = s.gap(row.Partition, last.committed, max(committed, logStart))
 			return skip(Deleted, from, committed)
 		}
-	case gap <= 0, gap == 1 && !p.record: // at most a transaction marker
+	case deleted.Contents <= LastMarker:
 	case endsAtCommit && s.mayPurge(p): // a purge leaves the same offsets as a reset
 	case p.pace >= stuck, jumpedToEnd, float64(gap) > cadence.Tolerance*float64(ordinary):
 		skips = skip(Deleted, from, logStart)
 		if jumpedToEnd {
+			if p.pace == trailing { // it was at work on a backlog, and has lost that too
+				deleted = s.gap(row.Partition, last.committed, committed)
+			}
 			skips = skip(Reset, logStart, committed)
 		}
 		return skips

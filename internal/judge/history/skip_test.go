@@ -162,17 +162,35 @@ func TestSkips(t *testing.T) {
 	}
 }
 
-func TestOneDeletedOffsetMayBeAMarker(t *testing.T) {
+func TestWhatAGapHeld(t *testing.T) {
 	for _, c := range []struct {
-		lost         lag.Offset
-		record, want bool
-	}{{1, false, false}, {1, true, true}, {2, false, true}} {
+		lost                           lag.Offset
+		empty                          uint32
+		record, inferred, transactions bool
+		want                           Contents
+	}{
+		{lost: 1, want: LastMarker},
+		{lost: 1, record: true, want: Records},
+		{lost: 2, want: Records},
+		{lost: 2, transactions: true, want: PerhapsMarkers},
+		{lost: 2, transactions: true, record: true, want: Records},
+		{lost: 2, transactions: true, inferred: true, want: Records},
+		{lost: 100, transactions: true, want: PerhapsMarkers},
+		{lost: 101, transactions: true, want: Records},
+		{lost: 150, empty: 150, record: true, want: NoRecords},
+		{lost: 3, empty: 2, want: PerhapsMarkers},
+	} {
 		var store Store
-		store.Observe(viewOf(0, "t", log{end: 5, record: c.record}), time.Minute)
-		view := viewOf(6, "t", log{start: c.lost, end: 5})
-		store.Observe(view, time.Minute)
-		if s := store.Subjects[0]; s.GapMayHoldRecord(&firstTopic(view).Partitions[0]) != c.want {
-			t.Errorf("%+v", c)
+		before := viewOf(0, "t", log{end: 200, record: c.record})
+		before.Topics[0].Partitions[0].Below = c.transactions
+		firstTopic(before).Partitions[0].Empty = c.empty
+		store.Observe(before, time.Minute)
+		after := viewOf(6, "t", log{start: c.lost, end: 200})
+		row := &firstTopic(after).Partitions[0]
+		row.LostRecord = c.inferred
+		store.Observe(after, time.Minute)
+		if got := store.Subjects[0].GapOf(row); got != (Gap{End: c.lost, Contents: c.want, Inherited: !c.record}) {
+			t.Errorf("%+v: %+v", c, got)
 		}
 	}
 }

@@ -107,10 +107,11 @@ func (w *world) healthyReleases() {
 	bills, prices := w.source("bills", always), w.source("prices", always)
 	bills.listen("billing-v1", w.lives(0, 30*hour))
 	bills.listen("billing-v2", w.lives(30*hour, never))
-	for i, pod := range []string{"7d9f8b6c5-x2k4p", "5c8d7f9b4-m7q2z", "6b7c9d8f5-t4w8n", "84f6c5d7b-r9v3j"} {
+	for i, pod := range []string{"7d9f8b6c5-x2k4p", "5c8d7f9b4-m7q2z", "6b7c9d8f5-t4w8n"} {
 		replaced := time.Duration(i)*day + 6*hour
 		prices.listen("cache-"+pod, w.lives(replaced-day, replaced))
 	}
+	prices.listen("cache-84f6c5d7b-r9v3j", w.lives(2*day+6*hour, never))
 }
 
 func noAlertBeginsFrom(at time.Duration) wanted {

@@ -42,7 +42,7 @@ func (t *topic) write(n int) {
 // writeTo appends n records to a partition.
 func (t *topic) writeTo(p, n int) {
 	if n > 0 {
-		records := slices.Repeat([]commitlog.Record{{TimestampMs: t.sim.Now().Add(-t.age).UnixMilli()}}, n)
+		records := slices.Repeat([]commitlog.Record{{TimestampMs: t.sim.Now().Add(-t.age).UnixMilli(), Key: []byte{}}}, n)
 		t.extend(p, t.produce(t.name, p, records))
 	}
 }

@@ -95,7 +95,7 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 		hasPredecessor := exporter.started > 0 || exporter.tookOver
 		unlearned := a.Unlearned != "" && (a.Transaction == nil || now-a.For <= exporter.started+applicationBridge)
 		switch {
-		case hasPredecessor && unlearned, v.hadPause(a.Pause, p):
+		case hasPredecessor && unlearned, v.excusedByAnother(&a, p):
 			v.add(a.Key, now, undecided)
 		case a.State == judged.Due:
 			v.add(a.Key, now, due)
@@ -112,10 +112,16 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 	}
 }
 
-// hadPause reports whether another exporter's last limit on a pause still covers it.
-func (v *decisions) hadPause(pause condition.Pause, asking *monitor.Pipeline) bool {
+// excusedByAnother reports whether another exporter's last scrape covers an alert's pause, or all its gaps.
+func (v *decisions) excusedByAnother(a *judged.Alert, asking *monitor.Pipeline) bool {
 	for p, other := range v.processes {
-		if p != asking && other.conditions != nil && pause.For < other.conditions.Limits[pause.Key].DueAfter {
+		known := other.conditions
+		if p == asking || known == nil {
+			continue
+		}
+		uncleared := func(gap condition.Boundary) bool { return gap.End > known.Cleared[gap.Key].End }
+		cleared := len(a.Gaps) > 0 && !slices.ContainsFunc(a.Gaps, uncleared)
+		if cleared || a.Pause.For < known.Limits[a.Pause.Key].DueAfter {
 			return true
 		}
 	}

@@ -102,6 +102,8 @@ groups:
             or lso_exporter:due_by_memory
             or lso_exporter:continued
           )
+          # No alert on loss begins if earlier exporters have cleared all its gaps.
+          unless on(__cluster__,id,job,instance) (kafka_alert_gap_end_offset unless on(__cluster__,id,job,instance) (kafka_alert_gap_end_offset unless kafka_alert_gap_end_offset <= on(__cluster__,subject) group_left() max by(__cluster__,subject) (lso_exporter:limit{subject=~"cleared/.*"})) unless on(__cluster__,id) lso_exporter:firing)
       - record: lso_exporter:job_current
         expr: |
           # 1 if all of a job's exporters of a cluster read that cluster. An exporter that is down counts as 0.
@@ -1062,27 +1064,29 @@ groups:
     rules:
       - record: lso_exporter:limit_seen
         expr: |
-          # When an exporter last had each limit on a pause. The limit ends eight days later.
+          # When an exporter last had each limit on a pause, and each cleared offset. They end eight days later.
           max by(__cluster__,subject,group,started) (
-            timestamp(kafka_alert_limit_seconds{pause!=""})
-            # It ends at once when an exporter knows the group well enough by itself.
+            timestamp(kafka_alert_limit_seconds{pause!=""}) or timestamp(kafka_alert_cleared_offset)
+            # A pause ends at once when an exporter knows the group well enough by itself.
             or 0 * (lso_exporter:limit_seen{started!=""} > 0) and on(__cluster__,group) kafka_alert_limit_seconds{mature="true"}
             or last_over_time(lso_exporter:limit_seen[2h]) > time() - 8 * 86400
           )
       - record: lso_exporter:limit
         expr: |
-          # How long each group or application may take. A running exporter's value replaces a remembered value.
+          # How long each group or application may take, and up to which offset a group can lose no record.
+          # A running exporter's value replaces a remembered value.
           max by(__cluster__,subject,group,application,declared,pause,started) (
-            kafka_alert_limit_seconds
+            kafka_alert_limit_seconds or kafka_alert_cleared_offset
             # A group's limit is renewed while the group exists, and ends a day later.
-            or on(__cluster__,subject) last_over_time(lso_exporter:limit{application="",declared="",pause=""}[1d])
+            or on(__cluster__,subject) last_over_time(lso_exporter:limit{application="",declared="",subject!~"(pause|cleared)/.*"}[1d])
               and on(__cluster__,group) (kafka_group_running or kafka_group_dormant or kafka_alert_seconds or lso_exporter:firing)
             # An application's limit ends a day after an exporter last had the limit.
             or on(__cluster__,subject) last_over_time(lso_exporter:limit{application!=""}[1d])
               and on(__cluster__,subject) last_over_time(kafka_alert_limit_seconds{application!=""}[1d])
             # A limit on a pause is kept for each exporter, because the next one needs days to learn it.
-            or on(__cluster__,subject,started) last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0
-              and on(__cluster__,subject,started) lso_exporter:limit_seen > 0
+            # A cleared offset is also kept while an exporter asks for it.
+            or on(__cluster__,subject,started) last_over_time(lso_exporter:limit{subject=~"(pause|cleared)/.*"}[2h]) > 0
+              and on(__cluster__,subject,started) (lso_exporter:limit_seen > 0 or kafka_alert_gap_end_offset)
           )
       - record: lso_exporter:workload_gone
         expr: |
