@@ -26,21 +26,20 @@ var wrapped = []dashboard.DynamicConfigValue{
 
 // alertsOf selects the exporters' alerts. It omits the copy of a Kafka fault for the rules of 0.5.0.
 func alertsOf(matchers ...string) string {
-	return ofCluster(alertSeconds, append(matchers, `id!="KafkaGroupStopped//////"`)...)
+	return ofCluster(alertSeconds, append(matchers, `id!~"KafkaGroupStopped//////.*"`)...)
 }
 
-// dueAlerts shows each alert with the text of its notification.
+// dueAlerts shows each alert with the text of its notification, and each page that no exporter reports.
 func dueAlerts() *table.PanelBuilder {
 	// A new exporter needs time to find an alert due, while the rules keep it firing.
-	firing := alertsOf() + ` and on (cluster, alertname, group, topic, partition, application) ALERTS{alertstate="firing"}`
-	due := fmt.Sprintf("(%s or %s)", alertsOf(`due="true"`), firing)
+	due := fmt.Sprintf("(%s or %s)", alertsOf(`due="true"`), among(byAlert, alertsOf(), firingByID()))
 	// Like the rules, it prefers the report of an exporter that knows the whole text.
 	reports := fmt.Sprintf("(%s or %s) and on (%s) %s", alertsOf(`partial=""`),
 		alertsOf()+" unless on ("+byAlert+") "+alertsOf(`partial=""`), byAlert, due)
-	rows := maxBy(byAlert+", severity, summary, next_step", onePer(byAlert, reports))
+	rows := maxBy(byAlert+", severity, summary, next_step", onePer(byAlert, firstOf(byAlert, reports, pageRows())))
 	criticalFirst := common.NewTableSortByFieldStateBuilder().DisplayName("severity").Desc(false)
 	return columns("Due alerts", "guides/handling-a-page.md",
-		"The alerts on Kafka that are due, with the text of their notifications. Only the cluster selects them. An empty table means healthy only while all tiles are green.",
+		"The alerts on Kafka that are due, with the text of their notifications, and every page on Kafka that fires. Only the cluster selects them. An empty table means healthy only while all tiles are green.",
 		fullWidth, 11, "severity", []column{
 			{label: "cluster", title: "cluster", width: 80},
 			{label: "id"},

@@ -104,9 +104,9 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 		"kind":      {string(lag.MissUnauthorized)},
 		"result":    {"committed", "timed_out", "complete", "good", "weak"},
 		"condition": {condition.Stopped.Name, condition.Lost.Name, condition.Ahead.Name, condition.TimedOut.Name, condition.Blocked.Name, condition.Stalled.Name, condition.Completing.Name},
-		"alertname": {condition.NotCommitting.Alert},
+		"alertname": kafkaAlerts,
 		"due":       {"true"},
-		"id":        {condition.Stopped.Alert + "//////"},
+		"id":        {condition.Stopped.Alert + "//////.*"},
 	}
 	for _, q := range queries(t) {
 		has := map[string]bool{"cluster": true, "instance": true, "le": true, "finding": true, "name": true, "job": true, "problem": true}
@@ -229,6 +229,7 @@ func TestEveryVerdictAndStateHasAColour(t *testing.T) {
 func TestUnknownMetric(t *testing.T) {
 	for name, send := range map[string]func(){
 		"no metric":    func() { of("kafka_partition_lso_stalled") },
+		"no alert":     func() { alertNamed("KafkaBrokerDown") },
 		"no histogram": func() { buckets(stalled) },
 	} {
 		func() {

@@ -112,6 +112,11 @@ func copyLabel(query, from, to string) string {
 	return fmt.Sprintf(`label_replace(%s, %q, "$1", %q, "(.*)")`, query, to, from)
 }
 
+// joinLabels gives every series of a query a label that joins the values of others.
+func joinLabels(query, to, separator string, from ...string) string {
+	return fmt.Sprintf(`label_join(%s, %q, %q, "%s")`, query, to, separator, strings.Join(from, `", "`))
+}
+
 // oneOf matches a label against some words.
 func oneOf[S ~string](label string, words ...S) string {
 	return fmt.Sprintf("%s=~%q", label, strings.Join(textsOf(words), "|"))

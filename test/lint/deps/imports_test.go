@@ -96,8 +96,8 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why:      "the binary embeds the generated dashboards, not their generator",
 	},
 	{
-		packages: []string{"dashboards/generate"}, own: []string{"internal/manual", "config", "lag", "metrics"}, others: []string{"github.com/grafana/grafana-foundation-sdk/go"},
-		why: "queries use the catalogue's metrics and label values, and colours use the default alert thresholds",
+		packages: []string{"dashboards/generate"}, own: []string{"internal/manual", "alerting", "config", "lag", "metrics"}, others: []string{"github.com/grafana/grafana-foundation-sdk/go"},
+		why: "queries use the catalogue's metrics and label values and the rules' alert names, and colours use the default alert thresholds",
 	},
 	{
 		packages: []string{"config"}, own: []string{"internal/manual", "internal/input/configtext", "internal/input", "internal/connect/keystore", "internal/input/properties", "internal/input/podname", "internal/monitor/shard", "internal/connect/tunnel", "internal/connect/ciphers"},
