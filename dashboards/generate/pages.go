@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/alerting"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // The rules keep a page firing while its exporter is gone or has just started. The queries in this
@@ -66,4 +67,27 @@ func pageRows() string {
 		pages = fmt.Sprintf(`label_replace(%s, %[2]q, ", %[2]s $1", %[2]q, "(.+)")`, pages, label)
 	}
 	return labelled(joinLabels(pages, "summary", "", parts...), "next_step", "See the notification. The page still fires, but no exporter reports it.")
+}
+
+var (
+	pagedLost    = pagedAs(lag.StateLost, "KafkaGroupCommitsLost")
+	pagedStopped = pagedAs(lag.StateStopped, "KafkaGroupStopped")
+)
+
+// pagedAs gives a state to each group and topic for which an alert fires.
+func pagedAs(state lag.GroupState, alert string) measure {
+	pages := firing(byGroupTopic, alertNamed(alert), `topic!=""`)
+	return func(read reading) string { return labelled(maxBy(byGroupTopic, read(pages)), "state", string(state)) }
+}
+
+// pagedStates has both states for a group with both pages.
+func pagedStates(read reading) string { return pagedLost(read) + " or " + pagedStopped(read) }
+
+// pagedHangs returns the verdict of each partition that pages for a hang, unless an exporter has a verdict.
+func pagedHangs() string {
+	paged := func(alert string, verdict lag.Verdict) string {
+		return labelled(maxBy(byPartition, firing(byPartition, alertNamed(alert))), "verdict", string(verdict))
+	}
+	hangs := firstOf(byPartition, paged("KafkaTransactionHanging", lag.Hanging), paged("KafkaTransactionOwnerless", lag.Ownerless))
+	return fmt.Sprintf("(%s unless on (%s) %s)", hangs, byPartition, stalls(knownVerdict))
 }

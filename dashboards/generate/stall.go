@@ -48,12 +48,13 @@ func stallHistory() *timeseries.PanelBuilder {
 func blockerColumns() []column {
 	ifStalled := func(query string) string { return among(byPartition, query, stalls()) }
 	value := func(name string) string { return ifStalled(maxBy(byPartition, of(name))) }
-	lookup := among(byPartition+", verdict", of(info), blocker(present))
+	rows := firstOf(byPartition, pagedHangs(), blocker(present))
+	lookup := among(byPartition+", verdict", of(info), rows)
 	return []column{
 		{label: "cluster", title: "cluster", width: 80},
 		{label: "topic", title: "topic", properties: toPartition},
 		{label: "partition", title: "partition", width: 80},
-		{value: blocker(present)},
+		{value: rows},
 		{label: "verdict", title: "verdict", width: 110, properties: slices.Concat(
 			inColours(verdictColours), leadsTo("Verdicts", docs+"concepts/blocking-transactions.md#verdicts", true))},
 		{label: "transactional_id", title: "transactional ID"},

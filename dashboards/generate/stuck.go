@@ -28,16 +28,20 @@ func timeInState(read reading) string {
 	return maxBy(byGroupState, copyLabel(conditions, "condition", "state"))
 }
 
-// stuckHistory has a line for each group and topic while it is in one of stuckStates.
+// stuckHistory has a line for each group and topic while it is in one of stuckStates, or pages for one.
 func stuckHistory() *timeseries.PanelBuilder {
 	duration := func(read reading) string {
-		states := maxBy(byGroupState, withState(read, stuckStates...))
-		// Granularity compact omits the condition of a brief wait, which then counts as one second.
+		failed := firstOf(byGroupTopic, withState(read, failedStates...), pagedLost(read), pagedStopped(read))
+		states := maxBy(byGroupState, failed+" or "+withState(read, lag.StateBlocked))
+		// A state without a condition counts as one second: a page without an exporter, or a brief wait
+		// at granularity compact.
 		return among(byGroupState, timeInState(read), states) + "\nor " + states
 	}
+	// Pages have their own ranking, because their duration can be unknown or have started again.
+	shown := fmt.Sprintf("topk(%[1]d, %[2]s) or topk(%[1]d, %[3]s)", incidentSeries, duration(rangePeak), pagedStates(rangePeak))
 	return incidents("Stopped and blocked groups", "concepts/group-states.md",
-		"How long each group has been stopped, blocked, lost or ahead on a topic. The 20 longest of the time range. Empty at granularity group.",
-		over(worst(incidentSeries, byGroupState, duration), "{{group}} {{state}} on {{topic}} {{cluster}}"))
+		"How long each group has been stopped, blocked, lost or ahead on a topic. The 20 longest of the time range, and up to 20 that paged. A duration can start again with a new exporter. Granularity group shows only pages.",
+		over(among(byGroupState, duration(stepPeak), shown), "{{group}} {{state}} on {{topic}} {{cluster}}"))
 }
 
 // stuckColumns returns the columns of the table of stuck groups. Some of its rows are
@@ -54,6 +58,7 @@ func stuckColumns() []column {
 	for _, state := range failedStates {
 		states = append(states, withState(present, state))
 	}
+	states = append(states, pagedLost(present), pagedStopped(present))
 	states = append(states, withState(present, lag.StateBlocked)+" unless on ("+byGroupTopic+") "+waits)
 	topics := maxBy(byGroupState, firstOf(byGroupTopic, states...))
 
