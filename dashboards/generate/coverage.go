@@ -40,21 +40,36 @@ func exporterProblems() string {
 	}, "\nor "))
 }
 
+// exportersWithProblems has one series per exporter or job. An alert on a whole cluster usually
+// repeats their problems, so it counts only without them.
+func exportersWithProblems() string {
+	subjects := maxBy("cluster, job, instance", exporterProblems())
+	return firstOf(byCluster, subjects+" unless on (job) vector(1)", subjects) // vector(1) matches the series without a job
+}
+
+// withPod adds each exporter's pod, which is no label of its alerts. A target that is down has only up.
+func withPod(problems string) string {
+	const byTarget = "job, instance"
+	pods := onePer(byTarget, maxBy(byTarget+", pod", of(reloadSuccess)+` or up{job=~".*lso-exporter"}`))
+	return firstOf(byTarget, fmt.Sprintf("%s * on (%s) group_left (pod) %s", problems, byTarget, each(pods)), problems)
+}
+
 func exporterProblemsTile(width uint32) *stat.PanelBuilder {
 	return figure("Exporter problems", "runbooks/exporter-incomplete.md",
-		"Running exporters without a complete sweep for "+incompleteFor+", and firing alerts on exporters. Unless this is green, the other tiles can miss an incident. Exporter status lists the problems.",
-		width, unitExact, steps(good, from(1, bad)), number(exporterProblems(), watching()))
+		"Running exporters without a complete sweep for "+incompleteFor+", and firing alerts on exporters. Each exporter counts once. Unless this is green, the other tiles can miss an incident. Exporter status lists the problems.",
+		width, unitExact, steps(good, from(1, bad)), number(exportersWithProblems(), watching()))
 }
 
 func exporterProblemsTable(width uint32) *table.PanelBuilder {
 	none := labelled(maxBy(byCluster, watching()), "problem", "none")
 	return columns("Exporter status", "runbooks/README.md",
-		"What the tile Exporter problems counts. An exporter that has vanished appears only through its alert, which needs the rules.",
+		"The problems of each exporter that the tile Exporter problems counts. An exporter that has vanished appears only through its alert, which needs the rules.",
 		width, tableHeight, "exporter", []column{
 			{label: "cluster", title: "cluster", width: 100},
-			{value: firstOf("", exporterProblems(), none)},
+			{value: firstOf("", withPod(exporterProblems()), none)},
 			{label: "problem", title: "problem"},
 			{label: "job", title: "job"},
+			{label: "pod", title: "pod"},
 			{label: "instance", title: "exporter"},
 		})
 }

@@ -109,7 +109,7 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 		"id":        {condition.Stopped.Alert + "//////.*"},
 	}
 	for _, q := range queries(t) {
-		has := map[string]bool{"cluster": true, "instance": true, "le": true, "finding": true, "name": true, "job": true, "problem": true}
+		has := map[string]bool{"cluster": true, "instance": true, "le": true, "finding": true, "name": true, "job": true, "pod": true, "problem": true}
 		found := selector.FindAllStringSubmatch(q.expr, -1)
 		if len(found) == 0 {
 			t.Errorf("%s selects no metric: %s", q.panel, q.expr)

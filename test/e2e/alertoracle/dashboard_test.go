@@ -172,7 +172,7 @@ func (n night) checkExporters(t *testing.T) {
 	} {
 		t.Run(c.cluster, func(t *testing.T) {
 			v := n.open(t, overviewUID, c.cluster, c.at)
-			shows(t, "tiles", v.Tiles(), append(slices.Clone(c.tiles), fmt.Sprint(len(c.problems), " red"))...)
+			shows(t, "tiles", v.Tiles(), append(slices.Clone(c.tiles), "1 red")...)
 			shows(t, "exporters", v.Table("Exporter status", "exporter", "problem"), c.problems...)
 		})
 	}
