@@ -74,6 +74,7 @@ func nightWorkload(w *world) {
 // A watcher is one exporter process of the night. Each deployment has a cluster name of its own.
 type watcher struct {
 	cluster, instance, settings string
+	job                         string        // the cluster by default
 	from, until                 time.Duration // 0 for the whole night
 	// Its requests of these APIs fail from a time on.
 	failing   []kmsg.Key
@@ -132,7 +133,7 @@ func (e *watcher) watch(w *world, db *database) {
 	}
 	e.pipeline.Runner.Sweep(w.t.Context())
 	if w.every(db.step) {
-		db.scrape(w.t, e.pipeline, fmt.Sprintf("job=%q,instance=%q", e.cluster, cmp.Or(e.instance, "only")), w.start, w.now)
+		db.scrape(w.t, e.pipeline, fmt.Sprintf("job=%q,instance=%q", cmp.Or(e.job, e.cluster), cmp.Or(e.instance, "only")), w.start, w.now)
 	}
 }
 
@@ -160,15 +161,20 @@ func recordNight(t *testing.T) night {
 			}
 		}
 	}
-	ruled.verdicts.from = never // other tests compare the rules with the exporters
-	for _, a := range ruled.alerts(t) {
-		a.labels["alertstate"] = "firing"
-		ruled.fired(a, min(a.to, nightEnds+ruled.step))
-	}
+	ruled.addAlerts(t)
 	server := promserver.Server{Dir: t.TempDir(), Flags: []string{"--web.enable-remote-write-receiver"}}
 	n := night{server.Start(t), w.start.Truncate(time.Second)}
 	promapi.Write(t, n.prometheus, n.start, scrapeInterval, append(n.seriesOf(t, plain), n.seriesOf(t, ruled)...))
 	return n
+}
+
+// addAlerts evaluates the rules, and stores their series ALERTS.
+func (db *database) addAlerts(t *testing.T) {
+	db.verdicts.from = never // other tests compare the rules with the exporters
+	for _, a := range db.alerts(t) {
+		a.labels["alertstate"] = "firing"
+		db.fired(a, min(a.to, db.length+db.step))
+	}
 }
 
 var labelPair = regexp.MustCompile(`(\w+)=("(?:[^"\\]|\\.)*")`)
