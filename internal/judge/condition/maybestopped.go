@@ -55,6 +55,7 @@ func (s *evaluation) doubtWaits(h *history.Subject, waiting []*lag.GroupPartitio
 	c := ofRows(h, waiting)
 	c.For = wait - s.policy.StillAfter
 	c.Episode = episodeOf(waiting[0])
+	c.Pause = Pause{s.pauseBehind(&c).Key, c.For} // its wait can be older than that of the stop
 	switch {
 	case t.Left:
 		c.Episode = unassignedEpisode(h, waiting)

@@ -36,7 +36,7 @@ const (
 // remembered pause has delayed the page, the rules delay its end by as much.
 const LapsedKey = "lapsed"
 
-// A Pause lets the rules delay an alert while its group's wait may be usual. The zero value does not.
+// A Pause lets the rules delay an alert while its group's wait may be usual. One without a key does not.
 type Pause struct {
 	// Key names the limit. The alert does not begin until For has reached every exporter's value of it.
 	Key string

@@ -145,14 +145,16 @@ func TestStoriesOfAHealthyFleet(t *testing.T) {
 // consumers fail on the eighth day, and the story goes on until the nightly job is late.
 func TestStoriesOfDailyReplacements(t *testing.T) {
 	longStory(t)
-	const fail, length, tolerance = 7*day + 7*hour, 8*day + 8*hour, 5 * minute
+	const fail, length = 7*day + 7*hour, 8*day + 8*hour
 	pagesWith := func(replacements ...time.Duration) []*alert {
 		s := &story{
-			length: length, scrape: 2 * minute, cluster: promptCluster, settings: []string{"SWEEP_INTERVAL=30s"},
+			length: length, scrape: 2 * minute, cluster: promptCluster,
+			settings: []string{"SWEEP_INTERVAL=30s", "GROUPS_COMMIT_INTERVALS=keda-declared 5h"},
 			setup: func(w *world) {
 				w.healthyServices(fail)
 				w.healthyJobs(fail)
 				w.healthyReleases()
+				w.topics["keda-10"].groupNamed("keda-declared").until(10*hour, endingAt(fail, scalesToZero(10)))
 				w.replacedAt(replacements...)
 			},
 		}
@@ -166,6 +168,10 @@ func TestStoriesOfDailyReplacements(t *testing.T) {
 
 	// firesBy reports whether a run has the same page, not much later.
 	firesBy := func(run []*alert, a *alert) bool {
+		tolerance := 5 * minute
+		if a.subject() == "keda-10" && a.from >= fail {
+			tolerance = 30 * minute // its waits are random, so exporters learn different limits unless it is declared
+		}
 		return slices.ContainsFunc(run, func(o *alert) bool { return o.key() == a.key() && o.from <= a.from+tolerance && o.to > a.from })
 	}
 	for _, a := range replaced {
@@ -185,7 +191,7 @@ func TestStoriesOfDailyReplacements(t *testing.T) {
 		}
 	}
 	// A scheduled listener's failure is a ticket.
-	const want = "[connect-s3 downscaled flink hourly keda-1 keda-10 last-record-day last-record-rare nightly office retry-10m sparse steady txn-reader]"
+	const want = "[connect-s3 downscaled flink hourly keda-1 keda-10 keda-declared last-record-day last-record-rare nightly office retry-10m sparse steady txn-reader]"
 	if got := fmt.Sprint(slices.Sorted(maps.Keys(failed))); got != want {
 		t.Errorf("the failures page for %s, want %s", got, want)
 	}

@@ -57,7 +57,7 @@ var replacementStories = []*story{{
 	name: "a pause delays only what it delayed before", length: learned + 90*minute,
 	setup: (*world).pausesAcrossReplacements,
 	wanted: map[string]wanted{
-		"pauses|sink|last-record": pagesSince(learned),
+		"pauses|sink|last-record": noAlertBeginsFrom(learned),
 		"freezes":                 pagesSince(learned, learned+20*minute),
 		"prompt-topic":            pagesSince(learned, learned+20*minute),
 		"dies":                    pagesSince(learned, learned+79*minute),
