@@ -92,6 +92,8 @@ type Alert struct {
 	producer string
 	// ownObjective comes from the condition.
 	ownObjective bool
+	// leavesTime comes from the condition.
+	leavesTime bool
 	// standing is decided when the alert appears.
 	standing standing
 	// newerThanExporter means that the alert cannot have been due before this exporter started.

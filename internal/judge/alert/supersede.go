@@ -50,7 +50,7 @@ func (t *Tracker) supersede(alerts []Alert) {
 	for i := range alerts {
 		a := &alerts[i]
 		others := supersededBy[a.Kind]
-		at := slices.IndexFunc(others, func(k *condition.Kind) bool { return due[Key{k.Alert, a.Subject}] != nil })
+		at := slices.IndexFunc(others, func(k *condition.Kind) bool { return due[Key{k.Alert, a.Subject}].standsFor(a) })
 		if a.State == Ended || at < 0 {
 			continue
 		}
@@ -60,13 +60,24 @@ func (t *Tracker) supersede(alerts []Alert) {
 		pageMayBeWithheld := condition.AsksForLimit(specific.Unlearned)
 		ticketIsCertain := a.Kind == condition.MayBeStopped && a.Unlearned == ""
 		lastResort := ticketIsCertain && pageMayBeWithheld
-		if a.ownObjective && specific.Pause.Key != "" {
-			lastResort = true // a remembered pause does not excuse this lag
-		}
 		if !t.was(a.Key, Due) && !lastResort {
 			a.yield(delay.MoreSpecific)
 		}
 	}
+}
+
+// standsFor reports whether a due alert, which may be nil, can supersede another. It cannot if the rules may
+// withhold it for a reason that does not excuse the other one.
+func (a *Alert) standsFor(other *Alert) bool {
+	switch {
+	case a == nil:
+		return false
+	case len(a.Gaps) > 0: // they may be cleared, while other records can still be saved
+		return !other.leavesTime
+	case a.Pause.Key != "":
+		return !other.ownObjective
+	}
+	return true
 }
 
 // imminent is how soon a page must be due for a ticket on the same problem to wait for it.

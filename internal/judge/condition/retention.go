@@ -254,6 +254,12 @@ func (s *evaluation) cannotWait(h *history.Subject, stuck bool, lasted, left tim
 	return lasted >= patience || timeRunsOut
 }
 
+// LeavesTime reports whether an operator can still act before the condition's records are deleted.
+func (c *Condition) LeavesTime() bool {
+	hasDeadline := c.Deadline.Of > 0
+	return c.Deleted == 0 && (!hasDeadline || c.Deadline.Left > cadence.TimeToAct)
+}
+
 // nameTimestamps adds a hint if backdated record timestamps cause the early deletion.
 func (c *Condition) nameTimestamps(f *forecast.Forecast) {
 	if f != nil && f.Nearest.Backdated > 0 {

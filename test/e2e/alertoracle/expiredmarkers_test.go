@@ -121,6 +121,20 @@ var markerStories = []*story{{
 		w.once(53*minute, func() { other.end(true) })
 	},
 	wanted: map[string]wanted{"frozen": firesFrom("KafkaGroupCommitsLost", 57*minute)},
+}, {
+	name: "they hide no deadline, and a real loss gets no second page",
+	setup: func(w *world) {
+		w.replacedAt(55 * minute)
+		payouts := w.expiring("payouts", partitions)
+		payouts.consumer("frozen", w.unless(at(plenty), at(frozen), 68*minute, never))
+		payouts.endsInMarkers(2)
+		w.once(68*minute, func() { payouts.writeTo(1, 5) })
+		w.retained("orders", 30*minute).listen("losing", w.unless(at(plenty), at(frozen), 12*minute, never))
+	},
+	wanted: map[string]wanted{
+		"frozen": allOf(noPageOnLoss, firesBetween("KafkaGroupRetentionImminent", 87*minute, 90*minute)),
+		"losing": allOf(firesFrom("KafkaGroupCommitsLost", 52*minute), pagesSince(55*minute)),
+	},
 }}
 
 func TestExpiredMarkers(t *testing.T) {
