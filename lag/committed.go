@@ -18,7 +18,7 @@ type commitTracker struct {
 	fetches      *fetched      // nil before the first Fetch
 	// end is the LSO of the previous sweep, and endAtCommit the LSO before the last commit.
 	end, endAtCommit  Offset
-	leftBehind        Offset // the LSO when a consumer was last seen or committed
+	leftBehind        Offset // the LSO when a consumer last committed, or was seen within the log
 	partition         int32
 	unread            bool // the previous sweep saw something to commit
 	paused            bool // Kafka cannot serve the group here, or has only just recovered

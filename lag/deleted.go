@@ -9,7 +9,8 @@ const MostMarkers = 100
 // Most clients commit their last record's offset plus one, and leave the markers and aborted records behind
 // it. Those can expire in every pause of a job, which is no loss.
 func (m *commitTracker) observeDeletion(s *stateInputs, attendance Attendance) {
-	if m.watched == 0 || attendance == Attended {
+	mayBeReading := attendance == Attended && s.logStart <= s.committed
+	if m.watched == 0 || mayBeReading {
 		m.leftBehind = s.lastStable
 	}
 	if s.logStart <= s.committed {
@@ -21,7 +22,7 @@ func (m *commitTracker) observeDeletion(s *stateInputs, attendance Attendance) {
 	switch {
 	case recordFound && f.readableFrom < s.logStart:
 		m.gapHeldRecord = true
-	case s.logStart > m.leftBehind: // these offsets arrived after the consumer had left
+	case s.logStart > m.leftBehind: // these offsets arrived after the consumer had left, or after the first deletion
 		m.gapHeldRecord = true
 	case s.logStart-s.committed > MostMarkers:
 		m.gapHeldRecord = true

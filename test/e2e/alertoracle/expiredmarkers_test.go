@@ -135,6 +135,15 @@ var markerStories = []*story{{
 		"frozen": allOf(noPageOnLoss, firesBetween("KafkaGroupRetentionImminent", 87*minute, 90*minute)),
 		"losing": allOf(firesFrom("KafkaGroupCommitsLost", 52*minute), pagesSince(55*minute)),
 	},
+}, {
+	name: "records expire after them, and no exporter may fetch either", describeOnly: true,
+	setup: func(w *world) {
+		payouts := w.expiring("payouts", partitions)
+		payouts.consumer("frozen", w.unless(at(plenty), at(frozen), 52*minute, never))
+		payouts.endsInMarkers(2)
+		w.once(54*minute, func() { payouts.write(5) })
+	},
+	wanted: map[string]wanted{"frozen": firesBetween("KafkaGroupCommitsLost", 84*minute, 92*minute)},
 }}
 
 func TestExpiredMarkers(t *testing.T) {
