@@ -156,6 +156,9 @@ func (s *evaluation) limitPauses(had pauseLimits) {
 	maps.DeleteFunc(had, func(_ pauseID, last time.Time) bool { return s.Ended.Sub(last) > memory })
 }
 
+// longestDeployment is how long a service may have no members without having left.
+const longestDeployment = 15 * time.Minute
+
 // usualPauses returns the usual waits that a subject passes on, or 0. A single wait may have been an
 // outage, which must not delay pages for days. It counts only if the group has left again, as a job does.
 func (s *evaluation) usualPauses(h *history.Subject) (withMembers, withoutMembers time.Duration) {
@@ -166,7 +169,7 @@ func (s *evaluation) usualPauses(h *history.Subject) (withMembers, withoutMember
 	if waits.WithMembers.Recurs {
 		withMembers = waits.WithMembers.Length
 	}
-	if waits.WithoutMembers.Recurs || s.betweenRuns(g) {
+	if leftAgain := min(g.EmptyFor, g.QuietFor) >= longestDeployment; leftAgain || waits.WithoutMembers.Recurs {
 		withoutMembers = waits.WithoutMembers.Length
 	}
 	return withMembers, withoutMembers
@@ -179,11 +182,6 @@ func (s *evaluation) pauseDueAfter(usual time.Duration) time.Duration {
 		return 0
 	}
 	return s.dueAfterUsual(usual)
-}
-
-// betweenRuns reports whether a group has no members, and has not just committed.
-func (s *evaluation) betweenRuns(g *lag.GroupView) bool {
-	return g.Empty() && g.QuietFor >= s.policy.StillAfter
 }
 
 // learnedLastRecord reports whether this exporter has found by itself that a group commits its last record's offset.

@@ -178,7 +178,9 @@ func (s *evaluation) requireEvidence(c *Condition, h *history.Subject) {
 
 // limitRetention tells the next exporter that a group has worked on a topic which nobody may be reading now.
 func (s *evaluation) limitRetention(h *history.Subject) {
-	away := s.betweenRuns(h.GroupView) || h.TopicView.Attendance == lag.Unattended
+	g := h.GroupView
+	paused := g.Empty() && g.QuietFor >= s.policy.StillAfter
+	away := paused || h.TopicView.Attendance == lag.Unattended
 	if away && seenWorking(h) {
 		s.set.Limits[topicKey(ofRetention, h)] = Limit{DueAfter: s.policy.Thresholds["alerts.commits"], Group: h.Group}
 	}

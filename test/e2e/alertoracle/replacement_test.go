@@ -84,7 +84,7 @@ var replacementStories = []*story{{
 		w.replacedAt(hour)
 		events := w.source("events", always)
 		events.listen("forgotten", w.unless(at(plenty), at(gone), 12*minute, 30*minute, 33*minute, 36*minute, 90*minute, never))
-		events.listen("recent", w.unless(at(plenty), at(gone), 12*minute, 55*minute, 90*minute, never))
+		events.listen("recent", w.unless(at(plenty), at(gone), 12*minute, 50*minute, 57*minute, 61*minute, 90*minute, never))
 	},
 	wanted: map[string]wanted{"forgotten": pagesSince(hour, 96*minute), "recent": pagesSince(hour, 96*minute)},
 }, {
