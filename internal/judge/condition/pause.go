@@ -78,9 +78,10 @@ func (s *evaluation) pauseBehind(c *Condition) Pause {
 // for 40 minutes then stays quiet on a topic that keeps a day.
 const longestNotice = 30 * time.Minute
 
-// pauseBefore returns the Pause of an alert on a deadline, while time to act remains. It ends when an exporter
+// pauseBeforeDeadline returns the Pause of an alert on retention, while time to act remains. It ends when an exporter
 // that knows the pause would find that the job has missed its run; see missedRun.
-func (s *evaluation) pauseBefore(d forecast.Deadline, pause Pause) Pause {
+func (s *evaluation) pauseBeforeDeadline(c *Condition) Pause {
+	d, pause := c.Deadline, s.pauseBehind(c)
 	switch notice := min(pageMargin.of(d.Of)/safetyFactor, longestNotice); {
 	case pause.Key == "", d.Left <= cadence.TimeToAct:
 		return Pause{}
@@ -90,6 +91,9 @@ func (s *evaluation) pauseBefore(d forecast.Deadline, pause Pause) Pause {
 		return Pause{}
 	}
 	waited := pause.For + s.policy.StillAfter
+	for _, row := range c.Rows {
+		waited = max(waited, value(row.LSOLagFor)) // the pause may be older than this exporter
+	}
 	longestMissed := waited - d.Left/safetyFactor // a job with a longer usual pause has not missed its run yet
 	pause.For = max(pause.For, s.dueAfterUsual(longestMissed))
 	return pause

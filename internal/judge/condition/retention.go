@@ -144,7 +144,7 @@ func (s *evaluation) warnOfDeadline(h *history.Subject, d danger) {
 	}
 	c := ofRows(h, slices.Compact(d.affected))
 	c.Deadline = d.nearest
-	c.Pause = s.pauseBefore(d.nearest, s.pauseBehind(&c))
+	c.Pause = s.pauseBeforeDeadline(&c)
 	if needNotRead(h) {
 		s.requireEvidence(&c, h)
 	} else {

@@ -108,12 +108,14 @@ var replacementStories = []*story{{
 		kept := w.retained("kept", 72*minute)
 		kept.listen("punctual", hourly)
 		kept.listen("dies", dying)
+		kept.listen("died-before", w.unless(w.during(hour, 25*minute, 35*minute, plenty), at(gone), learned, never))
 		w.busy("compacted", 1, "cleanup.policy", "compact", "delete.retention.ms", "3600000").listen("tombstones", hourly)
 	},
 	wanted: map[string]wanted{
 		"old-timestamps|punctual|tombstones": pagesSince(learned),
 		"old-timestamps-dies":                firesBetween("KafkaGroupRetentionImminent", learned+148*minute, learned+154*minute),
 		"dies":                               firesBetween("KafkaGroupRetentionImminent", learned+65*minute, learned+72*minute),
+		"died-before":                        firesBetween("KafkaGroupRetentionImminent", learned+30*minute, learned+36*minute),
 	},
 }}
 
