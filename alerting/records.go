@@ -78,14 +78,16 @@ func (s scope) expression(name string) string {
 // selector matches the start of the matchers of a series that has the cluster's label.
 var selector = regexp.MustCompile(`\b(kafka_\w+|lso_exporter[_:]\w+|ALERTS)\{(\}?)`)
 
-// fragments expands the expressions that several rules share.
+// fragments expands the expressions that several rules share. They look back as far as the rule "limit",
+// because after an outage of Prometheus, the pages can be evaluated before that rule has renewed its series.
 var fragments = strings.NewReplacer(
 	// The longest limit that any exporter has had on each pause.
-	"$longest_pause", `max by($cluster,pause) (lso_exporter:limit{pause!=""} > 0)`,
+	"$longest_pause", `max by($cluster,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0`+
+` and on($cluster,subject,started) last_over_time(lso_exporter:limit_seen{started!=""}[2h]) > time() - 8 * 86400)`,
 	// Removes the reports that have gaps, unless one of those is not cleared or the alert already fires.
 	"$unless_cleared", `unless on($cluster,id,job,instance) (kafka_alert_gap_end_offset{}`+
 		` unless on($cluster,id,job,instance) (kafka_alert_gap_end_offset{} unless kafka_alert_gap_end_offset{}`+
-		` <= on($cluster,subject) group_left() max by($cluster,subject) (lso_exporter:limit{subject=~"cleared/.*"}))`+
+		` <= on($cluster,subject) group_left() max by($cluster,subject) (last_over_time(lso_exporter:limit{subject=~"cleared/.*"}[2h])))`+
 		` unless on($cluster,id) lso_exporter:firing{})`,
 )
 

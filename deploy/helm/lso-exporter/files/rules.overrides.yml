@@ -3,7 +3,7 @@ thresholds:
     alerts.commits:
         default: 5m
         remove: 'unless (kafka_alert_seconds{alertname=~"KafkaGroupCommitsAhead|KafkaGroupCommitsLost",configured=""} unless on(__cluster__,id) (lso_exporter:overdue >= __difference__ or lso_exporter:firing)) # alerts.commits'
-        add: 'or kafka_alert_seconds{alertname=~"KafkaGroupCommitsAhead|KafkaGroupCommitsLost",configured=""} and on(__cluster__,id) lso_exporter:overdue >= __difference__ unless on(__cluster__,id,job,instance) (kafka_alert_gap_end_offset unless on(__cluster__,id,job,instance) (kafka_alert_gap_end_offset unless kafka_alert_gap_end_offset <= on(__cluster__,subject) group_left() max by(__cluster__,subject) (lso_exporter:limit{subject=~"cleared/.*"})) unless on(__cluster__,id) lso_exporter:firing) # alerts.commits'
+        add: 'or kafka_alert_seconds{alertname=~"KafkaGroupCommitsAhead|KafkaGroupCommitsLost",configured=""} and on(__cluster__,id) lso_exporter:overdue >= __difference__ unless on(__cluster__,id,job,instance) (kafka_alert_gap_end_offset unless on(__cluster__,id,job,instance) (kafka_alert_gap_end_offset unless kafka_alert_gap_end_offset <= on(__cluster__,subject) group_left() max by(__cluster__,subject) (last_over_time(lso_exporter:limit{subject=~"cleared/.*"}[2h]))) unless on(__cluster__,id) lso_exporter:firing) # alerts.commits'
     alerts.completing:
         default: 1m
         remove: 'unless (kafka_alert_seconds{alertname=~"KafkaTransactionCompleting",configured=""} unless on(__cluster__,id) (lso_exporter:overdue >= __difference__ or lso_exporter:firing)) # alerts.completing'
