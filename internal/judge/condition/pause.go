@@ -78,6 +78,10 @@ func (s *evaluation) pauseBehind(c *Condition) Pause {
 // for 40 minutes then stays quiet on a topic that keeps a day.
 const longestNotice = 30 * time.Minute
 
+// tooLittleToWatch is the time left from which a record's age counts as the length of a pause that is older
+// than the exporter. That age can come from a backfill, so package lag first watches for half of this time.
+var tooLittleToWatch = safetyFactor * cadence.LateAfter(0, cadence.ProvisionalWait)
+
 // pauseBeforeDeadline returns the Pause of an alert on retention, while time to act remains. It ends when an exporter
 // that knows the pause would find that the job has missed its run; see missedRun.
 func (s *evaluation) pauseBeforeDeadline(c *Condition) Pause {
@@ -91,8 +95,10 @@ func (s *evaluation) pauseBeforeDeadline(c *Condition) Pause {
 		return Pause{}
 	}
 	waited := pause.For + s.policy.StillAfter
-	for _, row := range c.Rows {
-		waited = max(waited, value(row.LSOLagFor)) // the pause may be older than this exporter
+	if d.Left <= tooLittleToWatch {
+		for _, row := range c.Rows {
+			waited = max(waited, value(row.LSOLagFor))
+		}
 	}
 	longestMissed := waited - d.Left/safetyFactor // a job with a longer usual pause has not missed its run yet
 	pause.For = max(pause.For, s.dueAfterUsual(longestMissed))

@@ -104,6 +104,7 @@ var replacementStories = []*story{{
 		backfill := w.source("backfill", always)
 		backfill.age = 6 * day
 		backfill.listen("old-timestamps", hourly)
+		backfill.listen("old-timestamps-paused", w.during(hour, 40*minute, 50*minute, plenty))
 		backfill.listen("old-timestamps-dies", w.unless(hourly, at(gone), learned+2*hour, never))
 		kept := w.retained("kept", 72*minute)
 		kept.listen("punctual", hourly)
@@ -112,10 +113,10 @@ var replacementStories = []*story{{
 		w.busy("compacted", 1, "cleanup.policy", "compact", "delete.retention.ms", "3600000").listen("tombstones", hourly)
 	},
 	wanted: map[string]wanted{
-		"old-timestamps|punctual|tombstones": pagesSince(learned),
-		"old-timestamps-dies":                firesBetween("KafkaGroupRetentionImminent", learned+148*minute, learned+154*minute),
-		"dies":                               firesBetween("KafkaGroupRetentionImminent", learned+65*minute, learned+72*minute),
-		"died-before":                        firesBetween("KafkaGroupRetentionImminent", learned+30*minute, learned+36*minute),
+		"old-timestamps(-paused)?|punctual|tombstones": pagesSince(learned),
+		"old-timestamps-dies":                          firesBetween("KafkaGroupRetentionImminent", learned+148*minute, learned+154*minute),
+		"dies":                                         firesBetween("KafkaGroupRetentionImminent", learned+65*minute, learned+72*minute),
+		"died-before":                                  firesBetween("KafkaGroupRetentionImminent", learned+30*minute, learned+36*minute),
 	},
 }}
 
