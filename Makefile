@@ -122,7 +122,7 @@ live: ## Check the pages for real consumers, through restarts and broker faults 
 alerts: ## Test the rules, routes and notification templates. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 20m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle
 
-stories: ## Check the notifications of every story, and of seeded consumers, histories and pairs (33 minutes of CPU). Needs: prometheus.
+stories: ## Check the notifications of every story, and of seeded consumers, histories and pairs (about 45 minutes of CPU). Needs: prometheus.
 	go test -timeout $(TIMEOUT) -run SeededApplications ./internal/judge/condition -seeds $(VARIATIONS)
 	LSO_PROMETHEUS=1 go test -timeout $(TIMEOUT) -run TestWhatIsRememberedExpires ./alerting
 	LSO_PROMETHEUS=1 go test -timeout $(TIMEOUT) -v ./test/e2e/alertoracle \
