@@ -81,7 +81,8 @@ func endingAt(end time.Duration, step func(*group)) func(*group) {
 	}
 }
 
-// healthyJobs run on a schedule or on demand. They die at a time.
+// healthyJobs run on a schedule or on demand. They die at a time, except for the daily listeners. Their
+// failure never pages, and a replacement within their pause loses its ticket (docs/reference/alerts.md).
 func (w *world) healthyJobs(fail time.Duration) {
 	dying := func(p pace) pace { return w.unless(p, at(gone), fail, never) }
 	events, hourly := w.source("events", always), dying(w.during(hour, 10*minute, 15*minute, plenty))
@@ -95,8 +96,8 @@ func (w *world) healthyJobs(fail time.Duration) {
 		input.group().until(10*hour, endingAt(fail, scalesToZero(threshold)))
 	}
 	w.source("exports", always).beside("scheduled-hourly", hourly)
-	w.source("statements", always).beside("scheduled-nightly", dying(w.nightly()))
-	w.source("orders-dlt", w.rarely(3, 2*hour)).beside("scheduled-replay", dying(w.during(day, 2*hour, 2*hour+2*minute, plenty)))
+	w.source("statements", always).beside("scheduled-nightly", w.nightly())
+	w.source("orders-dlt", w.rarely(3, 2*hour)).beside("scheduled-replay", w.during(day, 2*hour, 2*hour+2*minute, plenty))
 }
 
 // healthyReleases drop topics and rename groups.
@@ -141,7 +142,7 @@ func TestStoriesOfAHealthyFleet(t *testing.T) {
 	golden.Check(t, "testdata/fleet.txt", listOf(notify(t, alerts, s.length)))
 }
 
-// The fleet runs twice, once with one exporter and once with a new one on each day from the fourth. All its
+// The fleet runs twice, once with one exporter and once with a new one on each day from the fourth. Its
 // consumers fail on the eighth day, and the story goes on until the nightly job is late.
 func TestStoriesOfDailyReplacements(t *testing.T) {
 	longStory(t)
