@@ -83,7 +83,7 @@ var selector = regexp.MustCompile(`\b(kafka_\w+|lso_exporter[_:]\w+|ALERTS)\{(\}
 var fragments = strings.NewReplacer(
 	// The longest limit that any exporter has had on each pause.
 	"$longest_pause", `max by($cluster,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0`+
-		` and on($cluster,subject,started) last_over_time(lso_exporter:limit_seen{started!=""}[2h]) > time() - 8 * 86400)`,
+		` and on($cluster,subject,started) last_over_time(lso_exporter:limit_seen{started!=""}[2h]) > 0 > time() - 8 * 86400)`,
 	// Removes the reports that have gaps, unless one of those is not cleared or the alert already fires.
 	"$unless_cleared", `unless on($cluster,id,job,instance) (kafka_alert_gap_end_offset{}`+
 		` unless on($cluster,id,job,instance) (kafka_alert_gap_end_offset{} unless kafka_alert_gap_end_offset{}`+

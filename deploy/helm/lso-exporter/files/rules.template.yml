@@ -46,7 +46,7 @@ groups:
             or (
               timestamp(kafka_alert_pause_seconds) - on(__cluster__,id,episode) group_left() min by(__cluster__,id,episode) (lso_exporter:began{episode!=""})
               or kafka_alert_pause_seconds
-            ) - on(__cluster__,pause) group_left() max by(__cluster__,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0 and on(__cluster__,subject,started) last_over_time(lso_exporter:limit_seen{started!=""}[2h]) > time() - 8 * 86400)
+            ) - on(__cluster__,pause) group_left() max by(__cluster__,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0 and on(__cluster__,subject,started) last_over_time(lso_exporter:limit_seen{started!=""}[2h]) > 0 > time() - 8 * 86400)
           )
       - record: lso_exporter:due_by_memory
         expr: |
@@ -54,7 +54,7 @@ groups:
           group by(__cluster__,id) (
             lso_exporter:overdue{subject!=""} >= 0 or lso_exporter:overdue{subject="",episode!="",witnessed=""} >= 0
             # An exporter that does not know a group's pause gives the group up too soon, even before its page.
-            or kafka_alert_pause_seconds{subject="lapsed"} - on(__cluster__,pause) group_left() max by(__cluster__,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0 and on(__cluster__,subject,started) last_over_time(lso_exporter:limit_seen{started!=""}[2h]) > time() - 8 * 86400) >= 0 < __seconds/alerts.group_seen/100/0/0__
+            or kafka_alert_pause_seconds{subject="lapsed"} - on(__cluster__,pause) group_left() max by(__cluster__,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0 and on(__cluster__,subject,started) last_over_time(lso_exporter:limit_seen{started!=""}[2h]) > 0 > time() - 8 * 86400) >= 0 < __seconds/alerts.group_seen/100/0/0__
           )
       - record: lso_exporter:firing
         expr: |
@@ -96,7 +96,7 @@ groups:
             kafka_alert_seconds{due="true"} unless on(__cluster__,subject) lso_exporter:limit
               # or the alert would begin within a remembered pause.
               unless on(__cluster__,id,job,instance) (
-                kafka_alert_pause_seconds < on(__cluster__,pause) group_left() max by(__cluster__,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0 and on(__cluster__,subject,started) last_over_time(lso_exporter:limit_seen{started!=""}[2h]) > time() - 8 * 86400)
+                kafka_alert_pause_seconds < on(__cluster__,pause) group_left() max by(__cluster__,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0 and on(__cluster__,subject,started) last_over_time(lso_exporter:limit_seen{started!=""}[2h]) > 0 > time() - 8 * 86400)
                 unless on(__cluster__,id) lso_exporter:firing
               )
             or lso_exporter:due_by_memory
