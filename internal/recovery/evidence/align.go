@@ -3,8 +3,6 @@ package evidence
 import (
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -37,6 +35,9 @@ type skew struct{ least, most int64 }
 
 var anySkew = skew{-maxSkewMs, maxSkewMs}
 
+// empty reports whether the bounds contradict each other.
+func (s skew) empty() bool { return s.least > s.most }
+
 // after returns the range once the clocks have drifted for some time.
 func (s skew) after(ms int64) skew {
 	drift := (max(0, ms) + msPerDriftMs - 1) / msPerDriftMs
@@ -61,7 +62,7 @@ const older = -1
 type matches map[int]skew
 
 func (c matches) add(txn int, s skew) {
-	if s.least > s.most {
+	if s.empty() {
 		return
 	}
 	if known, found := c[txn]; found {
@@ -72,13 +73,20 @@ func (c matches) add(txn int, s skew) {
 
 // fits reports whether a COMMIT marker can be the transaction's, whatever its time.
 func (t *transaction) fits(m proof.Marker) bool {
-	return t.Added && t.decision() == lag.OutcomeCommitted && t.ProducerEpoch == m.ProducerEpoch && t.CoordinatorEpoch <= m.CoordinatorEpoch
+	epochsFit := t.ProducerEpoch == m.ProducerEpoch && t.CoordinatorEpoch <= m.CoordinatorEpoch
+	return t.Added && t.decision() == lag.OutcomeCommitted && epochsFit
 }
 
 // retried reports whether the transaction's marker may have been sent twice. Under version 1
 // the leader accepts both, and the second can follow records of the next transaction.
 func (t *transaction) retried() bool {
 	return t.complete() && t.end.AppendedMs-t.end.UpdatedMs >= retriedMs
+}
+
+// completedWithoutRetryIn reports whether the transaction completed in a coordinator epoch, with no
+// time for a retry. Only then does its Complete record bound the time of a marker of that epoch.
+func (t *transaction) completedWithoutRetryIn(coordinatorEpoch int32) bool {
+	return t.complete() && !t.retried() && t.end.CoordinatorEpoch == coordinatorEpoch
 }
 
 // align matches the recent COMMIT markers with the transactions of their epoch. A marker does
@@ -112,7 +120,8 @@ func (o *observations) align(txns []transaction, h horizon) alignment {
 			if txn == older && timely { // this marker may be a retry, but then the one before it is not
 				s.least = max(s.least, before.WrittenMs-h.markedMs-roundingMs)
 			}
-			if s.least <= s.most && (txn == older || txns[txn].retried()) {
+			mayHaveAnotherMarker := txn == older || txns[txn].retried()
+			if mayHaveAnotherMarker && !s.empty() {
 				next.add(txn, s.after(elapsed))
 			}
 		}
@@ -150,7 +159,7 @@ func (c matches) addAfter(txns []transaction, txn int, m proof.Marker, s skew, t
 		if narrowed.most < s.least {
 			return // it and all later ones were prepared after the marker
 		}
-		if timely && t.complete() && !t.retried() && t.end.CoordinatorEpoch == m.CoordinatorEpoch {
+		if timely && t.completedWithoutRetryIn(m.CoordinatorEpoch) {
 			narrowed.least = max(s.least, m.WrittenMs-t.end.AppendedMs-roundingMs)
 		}
 		c.add(j, narrowed)
@@ -161,7 +170,7 @@ func (c matches) addAfter(txns []transaction, txn int, m proof.Marker, s skew, t
 // precedes the epoch's known ones: a compacted one, or the one whose bump began the epoch.
 func (o *observations) hasOlderMarkers() bool {
 	return !history(o.History).covers(o.ProducerEpoch) || slices.ContainsFunc(o.History, func(r proof.State) bool {
-		return r.ProducerEpoch == o.ProducerEpoch && r.Version2 && r.State != kmsg.TransactionStateOngoing
+		return r.ProducerEpoch == o.ProducerEpoch && hasBumpedEpoch(r)
 	})
 }
 

@@ -50,7 +50,7 @@ func authorsOf(f finding) Authors {
 	version2 := slices.ContainsFunc(f.from.History, func(r proof.State) bool {
 		return r.Version2 && (outcomeOf(r.State) == lag.OutcomeCommitted || r.ProducerEpoch-1 > a.epoch)
 	})
-	a.alone = version2 && !f.shared && (f.from.First == nil || f.from.First.FirstSequence <= 0)
+	a.alone = version2 && !f.shared && !continuesSequence(f.from.First)
 	return a
 }
 
@@ -80,7 +80,8 @@ func (s *Stretch) parts() (parts []Part) {
 		p := Part{e.Runs[0].FirstOffset, e.Runs[len(e.Runs)-1].LastOffset, s.authorsIn(e.ProducerEpoch)}
 		p.markedMs = s.Marker.WrittenMs
 		// The last candidate wrote the later records and the marker. It can differ between the partitions.
-		if n := len(p.candidates); n > 1 && e.ProducerEpoch == lastEpoch && p.Last < last.LastOffset {
+		hasLaterRecords := e.ProducerEpoch == lastEpoch && p.Last < last.LastOffset
+		if n := len(p.candidates); n > 1 && hasLaterRecords {
 			p.candidates = p.candidates[:n-1]
 		}
 		parts = append(parts, p)

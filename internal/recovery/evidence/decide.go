@@ -61,10 +61,21 @@ func (o *observations) decide() decision {
 		d.reason = lag.OutcomeAmbiguous
 		o.note("Several transactions share epoch %d (transaction version 1), and not all have the same outcome. Any of them can have written open records.", o.ProducerEpoch)
 	}
-	if o.Previous != nil && o.Previous.Type == logread.Abort && o.Previous.ProducerEpoch == o.ProducerEpoch && c.commitsAfterAborts() {
+	if o.followsAbortInEpoch() && c.commitsAfterAborts() {
 		o.note("Not proof: the records are committed, unless an earlier aborted transaction lost its marker too, or had a late write.")
 	}
 	return d
+}
+
+// followsAbortInEpoch reports whether the previous marker is an ABORT marker of the records' epoch.
+// The records can then be late writes of the aborted transaction.
+func (o *observations) followsAbortInEpoch() bool {
+	return o.Previous != nil && o.Previous.Type == logread.Abort && o.Previous.ProducerEpoch == o.ProducerEpoch
+}
+
+// followsEarlierEpoch reports whether the previous marker has an earlier producer epoch than the records.
+func (o *observations) followsEarlierEpoch() bool {
+	return o.Previous != nil && o.Previous.ProducerEpoch < o.ProducerEpoch
 }
 
 func inEpoch(all []transaction, epoch int16) []transaction {
@@ -96,7 +107,8 @@ type ownership struct {
 // agreed returns the outcome that the hidden transactions and the first n owners share.
 func (c ownership) agreed(n int) lag.Outcome {
 	outcome := c.owners[0].outcome
-	if c.hidden != "" && c.hidden != outcome || slices.ContainsFunc(c.owners[:n], func(t transaction) bool { return t.outcome != outcome }) {
+	hiddenDiffers := c.hidden != "" && c.hidden != outcome
+	if hiddenDiffers || slices.ContainsFunc(c.owners[:n], func(t transaction) bool { return t.outcome != outcome }) {
 		return lag.OutcomeUnknown
 	}
 	return outcome
@@ -115,7 +127,7 @@ func (o *observations) possibleOwners(txns []transaction, h horizon) ownership {
 		return ownership{owners: txns}
 	}
 	m := o.Previous
-	unmarked := o.None || m != nil && m.ProducerEpoch < o.ProducerEpoch // no transaction of the epoch has a marker
+	unmarked := o.None || o.followsEarlierEpoch() // no transaction of the epoch has a marker
 	a := unaligned
 	if unmarked {
 		m = nil
@@ -133,15 +145,25 @@ func (o *observations) possibleOwners(txns []transaction, h horizon) ownership {
 	case lateWrites:
 		c.hidden = lag.OutcomeAborted
 	}
-	follows := func(r *proof.State) bool { return unmarked || m != nil && r != nil && a.follows(r, m) }
+	follows := func(r *proof.State) bool {
+		if m == nil {
+			return unmarked // otherwise the previous marker is unknown
+		}
+		return r != nil && a.follows(r, m)
+	}
 	lost := func(t transaction) bool { return t.Added && (follows(t.addition) || follows(t.State)) }
 	// A broker without partition verification accepts a write from a transaction that has not
 	// added the partition. It is ruled out once a marker is certainly lost. If none is, such
 	// a write may itself be the hang, whatever the brokers' settings are today.
 	unadded := !o.Verified || !slices.ContainsFunc(txns, lost)
 	for i, t := range txns {
-		ended := i < a.ended || m != nil && t.complete() && t.UpdatedMs <= m.WrittenMs-maxSkewMs
-		if ended && (t.outcome == lag.OutcomeCommitted || !lateWrites) || !t.Added && !unadded {
+		endedAtAnySkew := m != nil && t.complete() && t.UpdatedMs <= m.WrittenMs-maxSkewMs
+		ended := i < a.ended || endedAtAnySkew
+		mayWriteLate := lateWrites && t.outcome != lag.OutcomeCommitted
+		if ended && !mayWriteLate {
+			continue
+		}
+		if !t.Added && !unadded {
 			continue
 		}
 		c.owners = append(c.owners, t)
@@ -149,7 +171,9 @@ func (o *observations) possibleOwners(txns []transaction, h horizon) ownership {
 		if !t.Added || t.outcome != lag.OutcomeCommitted {
 			continue
 		}
-		c.suspect = c.suspect || lost(t) || m != nil && o.leaderChanged && t.UpdatedMs > m.WrittenMs
+		// Without the allowance for skew, a commit after the previous marker is only a suspicion.
+		seemsLost := m != nil && o.leaderChanged && t.UpdatedMs > m.WrittenMs
+		c.suspect = c.suspect || lost(t) || seemsLost
 		if c.ofFirst == 0 && follows(t.addition) && o.unbroken() {
 			c.ofFirst = len(c.owners)
 		}
@@ -168,7 +192,7 @@ func (o *observations) unbroken() bool {
 	switch {
 	case o.First == nil:
 		return false
-	case o.Previous != nil && o.Previous.ProducerEpoch < o.ProducerEpoch && o.First.FirstSequence != 0:
+	case o.followsEarlierEpoch() && o.First.FirstSequence != 0:
 		return false // an election has removed the epoch's first records
 	case o.Previous != nil:
 		return o.Previous.LeaderEpoch == o.Runs[0].LeaderEpoch

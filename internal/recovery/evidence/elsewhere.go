@@ -53,7 +53,8 @@ func (o *observations) searchElsewhere(all []transaction, t transaction) *proof.
 // identifies reports whether t is the only transaction that can have written a marker
 // with its epoch to a partition. Older transactions matter unless t bumped the epoch.
 func identifies(h history, all []transaction, t transaction, tp logread.TopicPartition) bool {
-	return (t.ProducerEpoch > t.dataEpoch || h.covers(t.dataEpoch)) && !slices.ContainsFunc(all, func(other transaction) bool {
+	knowsAllCandidates := t.ProducerEpoch > t.dataEpoch || h.covers(t.dataEpoch)
+	return knowsAllCandidates && !slices.ContainsFunc(all, func(other transaction) bool {
 		return other.Offset != t.Offset && other.ProducerEpoch == t.ProducerEpoch && slices.Contains(other.Partitions, tp)
 	})
 }
@@ -86,8 +87,11 @@ type markerQuery struct {
 // find returns the marker, or nil.
 func (q markerQuery) find(ctx context.Context, cluster *logread.Cluster) (*proof.Marker, error) {
 	state := cluster.Producers(ctx, q.partition)[q.partition]
-	if producer, known := state.ByID[q.producer]; state.Err != nil || known && int16(producer.ProducerEpoch) < q.markerEpoch {
+	if state.Err != nil {
 		return nil, state.Err
+	}
+	if producer, known := state.ByID[q.producer]; known && int16(producer.ProducerEpoch) < q.markerEpoch {
+		return nil, nil // the marker would have raised the producer's epoch
 	}
 	p, err := cluster.Partition(ctx, q.partition)
 	if err != nil {

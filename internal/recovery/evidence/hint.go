@@ -11,13 +11,22 @@ import (
 // maxHintSearches limits the partitions that are read for a hint.
 const maxHintSearches = 8
 
+// needsHint reports whether the records may hang, and the evidence leaves their outcome to the operator.
+func (o *Open) needsHint() bool {
+	switch {
+	case o.presumedLive, !o.MayHang(), o.Live:
+		return false // a live transaction can still end the records
+	case o.Deleted, o.Err != nil:
+		return false // no record is left, or a read failed
+	}
+	return o.Incomplete
+}
+
 // addHints helps an operator with unknown outcomes. It names the producer's other
 // partitions, and a marker there that ends records of the same epoch with an epoch bump.
 // Such a marker is no proof: the epoch may have had earlier transactions.
 func addHints(ctx context.Context, cluster *logread.Cluster, open []*Open) {
-	subjects := slices.DeleteFunc(slices.Clone(open), func(o *Open) bool {
-		return o.presumedLive || !o.MayHang() || !o.Incomplete || o.Live || o.Deleted || o.Err != nil
-	})
+	subjects := slices.DeleteFunc(slices.Clone(open), func(o *Open) bool { return !o.needsHint() })
 	if len(subjects) == 0 {
 		return
 	}

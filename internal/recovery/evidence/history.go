@@ -31,8 +31,19 @@ func (t transaction) decision() lag.Outcome { return outcomeOf(t.State.State) }
 
 // precedes reports whether a record is older than every transaction of an epoch.
 func precedes(r proof.State, epoch int16) bool {
-	begins := r.State == kmsg.TransactionStateEmpty || r.Version2 && r.State != kmsg.TransactionStateOngoing
-	return !r.Rotated && (r.ProducerEpoch < epoch || r.ProducerEpoch == epoch && begins)
+	if r.Rotated {
+		return false
+	}
+	if r.ProducerEpoch == epoch {
+		return r.State == kmsg.TransactionStateEmpty || hasBumpedEpoch(r) // it begins the epoch
+	}
+	return r.ProducerEpoch < epoch
+}
+
+// hasBumpedEpoch reports whether a record already has the next transaction's epoch. Under
+// version 2, the end of each transaction bumps the epoch.
+func hasBumpedEpoch(r proof.State) bool {
+	return r.Version2 && r.State != kmsg.TransactionStateOngoing
 }
 
 func isComplete(r proof.State) bool {
@@ -90,8 +101,8 @@ func (h history) bumpedPast(epoch int16) bool {
 // the whole history counts.
 func (h history) through(m proof.Marker) history {
 	for _, t := range slices.Backward(h.transactions()) {
-		sameType := (t.decision() == lag.OutcomeCommitted) == (m.Type == logread.Commit)
-		fits := t.Added && t.decision() != lag.OutcomeUnknown && sameType && t.ProducerEpoch == m.ProducerEpoch
+		sameType := t.decision() != lag.OutcomeUnknown && (t.decision() == lag.OutcomeCommitted) == (m.Type == logread.Commit)
+		fits := t.Added && sameType && t.ProducerEpoch == m.ProducerEpoch
 		switch {
 		case !fits, t.UpdatedMs > m.WrittenMs+maxSkewMs:
 			continue

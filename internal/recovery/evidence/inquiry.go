@@ -112,7 +112,7 @@ func (q *inquiry) readPrevious(ctx context.Context) {
 	// The leader learns the coordinator epoch from the producer's first marker. It forgets an
 	// idle producer, whose sequence numbers then reveal the earlier transactions.
 	first := q.records[0].First
-	if q.Producer.CoordinatorEpoch < 0 && (first == nil || first.FirstSequence <= 0) {
+	if q.Producer.CoordinatorEpoch < 0 && !continuesSequence(first) {
 		q.previous = lag.Known(proof.Markers{None: true})
 		return
 	}
@@ -163,7 +163,7 @@ func (q *inquiry) conclude(ctx context.Context, found *search) {
 	}
 	kept, rejected := q.kept()
 	q.Result = conclude(observe(), kept)
-	if q.Incomplete && q.Shared && (!q.Live || q.leaderChanged()) {
+	if q.needsRefining() {
 		q.refine(ctx)
 		q.Result = conclude(observe(), kept)
 	}
@@ -178,10 +178,14 @@ func (q *inquiry) conclude(ctx context.Context, found *search) {
 	}
 	if q.Incomplete && q.failure != nil {
 		markers, _ := q.previous.Get()
-		unexplained := q.gap || q.Reason == lag.OutcomeCompacted || q.Shared && markers.Previous == nil && !markers.None
+		previousUnknown := markers.Previous == nil && !markers.None
+		lacksNeededMarker := q.Shared && previousUnknown
+		unexplained := q.gap || q.Reason == lag.OutcomeCompacted || lacksNeededMarker
 		q.fail(q.failure)
 		// Only a leader change loses a marker. If the reads end before they rule that out, it stays a suspicion.
-		q.Suspect = q.Suspect || q.Reason == lag.OutcomeStoppedEarly && unexplained && q.leaderChanged()
+		if q.Reason == lag.OutcomeStoppedEarly && unexplained && q.leaderChanged() {
+			q.Suspect = true
+		}
 	}
 	if len(q.keep) > 0 {
 		q.Proof = &proof.Proof{ClusterID: q.cluster.ID, TopicID: q.cluster.TopicID(q.Partition.Topic), Key: q.Key(), TransactionalID: q.TransactionalID}
@@ -205,6 +209,14 @@ func (q *inquiry) recall(records []proof.Records) {
 		q.note(f.format, f.values...)
 	}
 	q.Facts = append(q.Facts, rejected...)
+}
+
+// needsRefining reports whether an unknown outcome in a shared epoch is worth further reads.
+func (q *inquiry) needsRefining() bool {
+	if q.Live && !q.leaderChanged() {
+		return false // an ordinary live transaction: only a leader change loses a marker
+	}
+	return q.Incomplete && q.Shared
 }
 
 // refine reads what tells the transactions of one epoch apart.

@@ -15,6 +15,10 @@ const offsetsTopic = "__consumer_offsets"
 
 var errEnded = errors.New("the transaction has ended")
 
+// continuesSequence reports whether a first batch proves that the producer wrote to the partition
+// earlier in its epoch. first may be nil.
+func continuesSequence(first *proof.FirstBatch) bool { return first != nil && first.FirstSequence > 0 }
+
 // openRecords collects a producer's open batches in log order, by producer epoch.
 type openRecords struct {
 	producer logread.Producer
@@ -55,14 +59,16 @@ func (r *openRecords) add(b *logread.Batch) (more bool) {
 func (r *openRecords) cut() (gap bool) {
 	latest := int16(r.producer.ProducerEpoch)
 	n := len(r.epochs)
-	if n > 0 {
+	if n == 0 {
+		gap = latest > 0
+	} else {
 		e := &r.epochs[n-1]
+		gap = e.ProducerEpoch < latest-1
 		e.Last = proof.LastBatch{}
 		if e.First != nil {
 			e.First.Only = false
 		}
 	}
-	gap = n == 0 && latest > 0 || n > 0 && r.epochs[n-1].ProducerEpoch < latest-1
 	if n == 0 || r.epochs[n-1].ProducerEpoch < latest {
 		r.epochs = append(r.epochs, proof.Records{ProducerEpoch: latest})
 	}

@@ -65,7 +65,10 @@ func Recollect(ctx context.Context, cluster *logread.Cluster, log *logread.Parti
 	}}
 	var furthest *proof.Proof
 	for _, p := range kept.Of(key) {
-		if q.binds(p) && len(p.Epochs) > 0 && (furthest == nil || p.LastOffset() >= furthest.LastOffset()) {
+		if !q.binds(p) || len(p.Epochs) == 0 {
+			continue
+		}
+		if furthest == nil || p.LastOffset() >= furthest.LastOffset() {
 			furthest = p
 		}
 	}
@@ -78,9 +81,10 @@ func Recollect(ctx context.Context, cluster *logread.Cluster, log *logread.Parti
 		described = append(described, e.Records)
 	}
 	found.Original, found.Undecided = q.recallRanges(described)
-	// The records of an unfinished transaction did not hang: they get their own marker.
 	fromStart := len(found.Original) > 0 && (described[0].First != nil || log.LogStart > key.StartOffset)
-	found.Decided = fromStart && (!q.Incomplete || q.Reason == lag.OutcomeUnfinished || q.Reason == lag.OutcomeStale)
+	// The records of an unfinished transaction did not hang: they get their own marker.
+	hangDecided := !q.Incomplete || q.Reason == lag.OutcomeUnfinished || q.Reason == lag.OutcomeStale
+	found.Decided = fromStart && hangDecided
 	retained, err := recordsOf(ctx, log, furthest)
 	if err == nil && len(retained) > 0 {
 		found.Ranges, _ = q.recallRanges(retained)

@@ -38,6 +38,11 @@ const (
 	everyRecord = math.MaxInt64
 )
 
+// contradicts reports whether two claims on one epoch give some record different outcomes.
+func (c claim) contradicts(other claim) bool {
+	return c.through != noRecord && other.through != noRecord && c.outcome != other.outcome
+}
+
 // OutcomeAt returns the outcome of one open record.
 func (r *Result) OutcomeAt(epoch int16, offset int64) lag.Outcome {
 	if c, found := r.claims[epoch]; found && offset <= c.through {
@@ -68,6 +73,11 @@ type finding struct {
 }
 
 func (f *finding) note(format string, a ...any) { f.facts = append(f.facts, fact{format, a}) }
+
+// hasHistory reports whether the finding rests on state records that reach back far enough.
+func (f *finding) hasHistory() bool {
+	return f.reason != lag.OutcomeCompacted && len(f.from.History) > 0
+}
 
 // find decides on the evidence for the records up to an offset.
 func find(o observations, through int64) finding {
@@ -116,12 +126,12 @@ func weigh(o observations, best finding, kept proof.Epoch) finding {
 	case best.reason == lag.OutcomeContradictory:
 		return best
 	case f.reason == lag.OutcomeContradictory, diverges(kept.History, o.History), diverges(kept.History, best.from.History),
-		f.claim.through != noRecord && best.claim.through != noRecord && f.claim.outcome != best.claim.outcome:
+		f.claim.contradicts(best.claim):
 		best.outcome, best.reason, best.claim = lag.OutcomeUnknown, lag.OutcomeContradictory, claim{lag.OutcomeUnknown, noRecord}
 		best.against = new(kept)
 		best.note("Kept proof: it contradicts the other evidence on epoch %d. Either is damaged, or an unclean election has changed the coordinator's log.", o.ProducerEpoch)
 		return best
-	case f.claim.through < best.claim.through, f.claim.through == best.claim.through && best.reason != lag.OutcomeCompacted && len(best.from.History) > 0:
+	case f.claim.through < best.claim.through, f.claim.through == best.claim.through && best.hasHistory():
 		return best
 	}
 	f.facts = slices.Insert(f.facts, 0, fact{"Kept proof: it matches the open records of epoch %d, and shows the logs as they were when it was taken.", []any{o.ProducerEpoch}})
@@ -135,6 +145,7 @@ func weigh(o observations, best finding, kept proof.Epoch) finding {
 // sharedRecords returns the offset up to which kept evidence describes the current records.
 // In Kafka, two logs that have an offset in the same leader epoch are equal up to it.
 func sharedRecords(kept, current proof.Records) int64 {
+	sameLastBatch := kept.Last == current.Last && kept.Last != (proof.LastBatch{})
 	through := int64(noRecord)
 	for i, k := range kept.Runs {
 		for j, c := range current.Runs {
@@ -142,7 +153,8 @@ func sharedRecords(kept, current proof.Records) int64 {
 			if k.LeaderEpoch != c.LeaderEpoch || end < max(k.FirstOffset, c.FirstOffset) {
 				continue
 			}
-			if i == len(kept.Runs)-1 && j == len(current.Runs)-1 && kept.Last == current.Last && kept.Last != (proof.LastBatch{}) {
+			lastRuns := i == len(kept.Runs)-1 && j == len(current.Runs)-1
+			if lastRuns && sameLastBatch {
 				return everyRecord
 			}
 			through = end
@@ -165,13 +177,15 @@ func (r *Result) add(records proof.Records, fresh, best finding) {
 	if len(records.Runs) > 0 && c.through < records.Runs[0].FirstOffset { // retention has deleted them
 		c = claim{lag.OutcomeUnknown, noRecord}
 	}
+	endedByProof := best.ended && !fresh.live // the current logs take precedence
+	suspect := fresh.suspect || best.suspect
 	r.claims[epoch], r.authors[epoch] = c, authorsOf(best)
 	r.Committed = r.Committed || c.outcome == lag.OutcomeCommitted
 	r.Aborted = r.Aborted || c.outcome == lag.OutcomeAborted
 	r.Live = r.Live || fresh.live
-	r.Ended = r.Ended && (fresh.ended || best.ended && !fresh.live)
+	r.Ended = r.Ended && (fresh.ended || endedByProof)
 	r.Shared = r.Shared || fresh.shared || best.shared
-	r.Suspect = r.Suspect || fresh.suspect || best.suspect
+	r.Suspect = r.Suspect || suspect
 	r.facts = append(r.facts, best.facts...)
 	if len(best.from.Runs) > 0 && best.reason != lag.OutcomeCompacted {
 		r.keep = append(r.keep, best.from)
@@ -186,7 +200,7 @@ func (r *Result) add(records proof.Records, fresh, best finding) {
 	if c.through != noRecord {
 		r.note("The records of epoch %d up to offset %d are %s. The outcome of the later ones is unknown.", epoch, c.through, c.outcome)
 	}
-	if (fresh.suspect || best.suspect) && len(records.Runs) > 1 && !r.Boundary.IsKnown() {
+	if suspect && len(records.Runs) > 1 && !r.Boundary.IsKnown() {
 		end := records.Runs[0].LastOffset
 		r.Boundary = lag.Known(lag.Offset(end))
 		if end > c.through {
@@ -206,8 +220,9 @@ func trimmed(e proof.Epoch) proof.Epoch {
 	h := e.History
 	want := decide(h)
 	// Later transactions that did not add the partition only show whether the epoch has ended.
+	mayConcernRecords := func(r proof.State) bool { return r.Added && r.ProducerEpoch <= e.ProducerEpoch+1 }
 	end := len(h)
-	for end > 0 && !(h[end-1].Added && h[end-1].ProducerEpoch <= e.ProducerEpoch+1) {
+	for end > 0 && !mayConcernRecords(h[end-1]) {
 		end--
 	}
 	if at := slices.IndexFunc(h[end:], isComplete); at >= 0 && decide(h[:end+at+1]) == want {

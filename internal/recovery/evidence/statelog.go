@@ -28,13 +28,17 @@ type search struct {
 	err     error  // with logread.ErrBudget, the history is valid but short
 }
 
+// accepts reports whether a transactional ID can be the producer's.
+func (s *search) accepts(id string) bool { return s.id == "" || s.id == id }
+
 // add records the next older state, and reports whether older ones matter.
 func (s *search) add(r proof.State) (more bool) {
 	if r.State == kmsg.TransactionStateOngoing && int32(r.ProducerEpoch) > int32(s.latest)+1 {
 		s.history = s.history[:0] // no later transaction shares an epoch with the records or their marker
 	}
 	s.history = append(s.history, r)
-	return !precedes(r, s.oldest) && !(isComplete(r) && r.AppendedMs < s.sinceMs)
+	tooOld := isComplete(r) && r.AppendedMs < s.sinceMs
+	return !precedes(r, s.oldest) && !tooOld
 }
 
 // statePartition returns the partition of __transaction_state that stores an ID.
@@ -149,7 +153,7 @@ func (c *stateScan) collect(b *logread.Batch) error {
 		}
 		for _, producer := range slices.Compact([]int64{v.ProducerID, v.PreviousProducerID}) {
 			s := c.left[producer]
-			if s == nil || s.id != "" && s.id != id {
+			if s == nil || !s.accepts(id) {
 				continue
 			}
 			s.id = id

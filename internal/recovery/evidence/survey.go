@@ -82,7 +82,8 @@ func Find(ctx context.Context, cluster *logread.Cluster, partitions []logread.To
 			if o.Owner != nil {
 				o.TransactionalID = o.Owner.ID
 				state, err := statePartition(cluster, o.Owner.ID)
-				o.confirmed = o.confirmed && !o.Owner.Displaced && (err != nil || agreed(state))
+				coordinatorDisputed := err == nil && !agreed(state)
+				o.confirmed = o.confirmed && !o.Owner.Displaced && !coordinatorDisputed
 			}
 			s.Open = append(s.Open, o)
 		}
@@ -159,7 +160,11 @@ func findOwners(ctx context.Context, cluster *logread.Cluster, producers []int64
 // Continued reports whether the ID's live transaction includes the partition, in a later
 // epoch than the open records. Its marker would end them too.
 func (o *Open) Continued() bool {
-	return o.tracked() && o.Owner.State == lag.Ongoing && int32(o.Owner.Epoch) > o.Producer.ProducerEpoch
+	return o.tracked() && o.Owner.State == lag.Ongoing && o.ownerHasLaterEpoch()
+}
+
+func (o *Open) ownerHasLaterEpoch() bool {
+	return o.Owner != nil && int32(o.Owner.Epoch) > o.Producer.ProducerEpoch
 }
 
 func (o *Open) tracked() bool {
@@ -177,8 +182,10 @@ func (o *Open) Verdict() lag.Verdict {
 		return lag.Completing
 	case o.tracked() && (!o.Continued() || o.Live):
 		return lag.OngoingTransaction
-	case !o.confirmed || o.Owner == nil && !o.Ended && !o.Bumped:
+	case !o.confirmed:
 		return lag.Unknown
+	case o.Owner == nil && !o.Ended && !o.Bumped:
+		return lag.Unknown // neither a coordinator nor its log shows that the transaction is over
 	}
 	return lag.Hanging
 }
@@ -187,5 +194,5 @@ func (o *Open) Verdict() lag.Verdict {
 // Any new write then raises the partition's epoch, and the leader rejects a marker with
 // the old one.
 func (o *Open) Fenced() bool {
-	return o.Bumped || o.Owner != nil && int32(o.Owner.Epoch) > o.Producer.ProducerEpoch
+	return o.Bumped || o.ownerHasLaterEpoch()
 }

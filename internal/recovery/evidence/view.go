@@ -117,13 +117,21 @@ func ForHangs(ctx context.Context, cluster *logread.Cluster, hangs []Blocked, no
 			if other.Proof != nil {
 				f.Proofs = append(f.Proofs, other.Proof)
 			}
-			if other != o && other.Err == nil && !other.Live && (other.Verdict() == lag.Hanging || other.Owner == nil) {
+			if other != o && other.fullyExamined() {
 				f.Examined = append(f.Examined, other.Producer.CurrentTxnStartOffset)
 			}
 		}
 		findings[i] = f
 	}
 	return findings
+}
+
+// fullyExamined reports whether later examinations of the partition can skip the transaction.
+func (o *Open) fullyExamined() bool {
+	if o.Err != nil || o.Live {
+		return false // another read can find more evidence
+	}
+	return o.Verdict() == lag.Hanging || o.Owner == nil
 }
 
 // noteCompaction marks the transactions in compacted topics. It leaves out offset commits, which no

@@ -115,13 +115,15 @@ func oldestFirst(open map[int64]*Stretch) []*Stretch {
 // endsAt reports whether a batch was written after every transaction of the window had begun.
 func (w Window) endsAt(b *logread.Batch) bool {
 	afterOutage := w.LeaderEpoch > 0 && b.PartitionLeaderEpoch >= w.LeaderEpoch
-	return afterOutage || (w.UntilMs > 0 && b.Marker != "" && b.MaxTimestamp > w.UntilMs)
+	laterMarker := w.UntilMs > 0 && b.Marker != "" && b.MaxTimestamp > w.UntilMs
+	return afterOutage || laterMarker
 }
 
 // starts reports whether a batch can begin a transaction of the window.
 func (w Window) starts(b *logread.Batch) bool {
 	selected := len(w.Starts) == 0 || slices.Contains(w.Starts, b.FirstOffset)
-	return selected && b.Transactional() && !b.Control() && b.FirstOffset < w.Until
+	transactionalData := b.Transactional() && !b.Control()
+	return selected && transactionalData && b.FirstOffset < w.Until
 }
 
 // longestTransaction is Kafka's default for transaction.max.timeout.ms.
