@@ -174,7 +174,8 @@ func (c *Cluster) Absent(ctx context.Context, topic string) bool {
 // Deleted reports whether the topic with a name and an ID no longer exists.
 func (c *Cluster) Deleted(ctx context.Context, topic, id string) bool {
 	current := c.TopicID(topic)
-	return (current != "" && current != id) || c.Absent(ctx, topic)
+	recreated := current != "" && current != id
+	return recreated || c.Absent(ctx, topic)
 }
 
 // Brokers returns the IDs of the live brokers.

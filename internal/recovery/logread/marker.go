@@ -23,8 +23,11 @@ func (p *Partition) BatchesOf(ctx context.Context, producer, from int64, budget 
 // FirstRetained returns a producer's first batch with records between two offsets, or nil.
 func (p *Partition) FirstRetained(ctx context.Context, producer, first, last int64) (*Batch, error) {
 	for b, err := range p.Batches(ctx, first, min(last+1, p.HighWatermark), Unlimited()) {
-		if err != nil || b.ProducerID == producer && !b.Control() && b.NumRecords > 0 {
+		if err != nil {
 			return b, err
+		}
+		if hasRecords := !b.Control() && b.NumRecords > 0; b.ProducerID == producer && hasRecords {
+			return b, nil
 		}
 	}
 	return nil, nil
