@@ -62,5 +62,6 @@ func lengthOf(data []byte) int64 {
 // intact reports whether a line has the right checksum. An earlier version may have none. It is
 // still compared if present, because the version can be what is damaged.
 func intact(version int, saved string, checksum func() string) bool {
-	return saved == "" && version < firstChecked || saved == checksum()
+	predatesChecksums := saved == "" && version < firstChecked
+	return predatesChecksums || saved == checksum()
 }

@@ -96,10 +96,11 @@ func (p *parser) read(lines iter.Seq2[textLine, error]) ([]*Transaction, error) 
 		if problem == nil {
 			continue
 		}
-		if bytes.HasSuffix(l.text, []byte("\n")) || len(p.all) == 0 || json.Valid(l.text) {
+		cutOff := !bytes.HasSuffix(l.text, []byte("\n")) && len(p.all) > 0 && !json.Valid(l.text)
+		if !cutOff {
 			return nil, fmt.Errorf("line %d: %w", number, problem)
 		}
-		p.complete = false // the last line is cut off
+		p.complete = false
 	}
 	if !p.complete {
 		return nil, fmt.Errorf("%w: its last line is missing; use a complete copy", ErrIncomplete)
@@ -174,6 +175,13 @@ func (p *parser) parse(l textLine) error {
 	return nil
 }
 
+// wellFormed reports whether a parsed header has a valid value in every required field.
+func (h Header) wellFormed() bool {
+	namesPartition := h.Topic != "" && h.Partition >= 0
+	namesTransaction := namesPartition && h.ProducerID >= 0 && h.StartOffset >= 0
+	return h.Version >= 1 && namesTransaction && valid(h.Outcome)
+}
+
 func (p *parser) parseHeader(l textLine) error {
 	line := headerLine{Header: Header{Partition: -1, ProducerID: -1, StartOffset: -1}}
 	err := json.Unmarshal(l.text, &line)
@@ -181,7 +189,7 @@ func (p *parser) parseHeader(l textLine) error {
 	switch {
 	case h.Version > Version:
 		return fmt.Errorf("the backup has version %d; use a newer lso-exporter", h.Version)
-	case err != nil || h.Version < 1 || h.Topic == "" || h.Partition < 0 || h.ProducerID < 0 || h.StartOffset < 0 || !valid(h.Outcome):
+	case err != nil, !h.wellFormed():
 		return errFormat
 	case !intact(h.Version, line.Checksum, h.checksum):
 		return errDamaged
