@@ -98,9 +98,10 @@ func (e *Epoch) valid() bool {
 		markers = append(markers, *e.Previous)
 	}
 	untyped := func(m Marker) bool { return m.Type != logread.Commit && m.Type != logread.Abort }
-	return len(e.Runs) > 0 && !slices.ContainsFunc(markers, untyped) && (e.Elsewhere == nil || !untyped(e.Elsewhere.Marker)) &&
-		slices.IsSortedFunc(markers, func(a, b Marker) int { return cmp.Compare(a.Offset, b.Offset) }) &&
+	typed := !slices.ContainsFunc(markers, untyped) && (e.Elsewhere == nil || !untyped(e.Elsewhere.Marker))
+	inLogOrder := slices.IsSortedFunc(markers, func(a, b Marker) int { return cmp.Compare(a.Offset, b.Offset) }) &&
 		slices.IsSortedFunc(e.History, func(a, b State) int { return cmp.Compare(a.Offset, b.Offset) })
+	return len(e.Runs) > 0 && typed && inLogOrder
 }
 
 // Set is the proofs that a command was given. A nil Set is empty.
