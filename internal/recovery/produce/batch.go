@@ -55,7 +55,8 @@ func (b *Batch) Add(r logread.Record, codec kgo.CompressionCodecType) bool {
 	}
 	body := record.AppendTo(nil)[1:] // without the length, which is 0 and takes one byte
 	// Half the limit leaves room for a broker that compresses the batch in its own way.
-	if b.count > 0 && (codec != b.codec || int64(headerBytes+len(b.records)+len(body)) > min(targetBytes, b.limit/2)) {
+	full := int64(headerBytes+len(b.records)+len(body)) > min(targetBytes, b.limit/2)
+	if b.count > 0 && (full || codec != b.codec) {
 		return false
 	}
 	b.records = append(binary.AppendVarint(b.records, int64(len(body))), body...)
