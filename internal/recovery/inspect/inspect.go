@@ -93,7 +93,7 @@ func (l *Listing) list(ctx context.Context, p *logread.Partition, q Query, pendi
 		if err != nil && !errors.Is(err, logread.ErrBudget) {
 			return err
 		}
-		if err != nil || len(l.Batches) == q.MaxBatches && q.selects(b) && !l.folds(q, b) {
+		if err != nil || l.overflows(q, b) {
 			l.Truncated, l.Next = true, reached
 			return nil
 		}
@@ -128,9 +128,18 @@ func (q Query) selects(b *logread.Batch) bool {
 	return !restricted || b.ProducerID == id
 }
 
+// overflows reports whether a batch needs a row of its own in a listing that is full.
+func (l *Listing) overflows(q Query, b *logread.Batch) bool {
+	return len(l.Batches) == q.MaxBatches && q.selects(b) && !l.folds(q, b)
+}
+
 // folds reports whether a batch continues the listing's last row.
 func (l *Listing) folds(q Query, b *logread.Batch) bool {
-	return q.Fold && !b.Transactional() && !b.Control() && len(l.Batches) > 0 && l.Batches[len(l.Batches)-1].Status == NonTransactional
+	if !q.Fold || len(l.Batches) == 0 {
+		return false
+	}
+	nonTransactional := !b.Transactional() && !b.Control()
+	return nonTransactional && l.Batches[len(l.Batches)-1].Status == NonTransactional
 }
 
 // decodedSize estimates the memory of records, which compression can make far
