@@ -56,7 +56,8 @@ func (p *Plan) addDeleted(deleted []Range, found []restore.AbortedTransaction) {
 	for _, r := range deleted {
 		accounted := slices.ContainsFunc(found, func(a restore.AbortedTransaction) bool {
 			replaced := a.Saved && !a.Unjudged && len(a.Doubtful) == 0
-			return r.names(a.TopicPartition(), a.StartOffset) && (replaced || a.Accepted || p.request.AcceptLoss)
+			givenUp := a.Accepted || p.request.AcceptLoss
+			return r.names(a.TopicPartition(), a.StartOffset) && (replaced || givenUp)
 		})
 		if !accounted && p.request.wantsPartition(r.TopicPartition) {
 			p.unchecked(r, errDeleted)

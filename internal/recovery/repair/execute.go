@@ -77,22 +77,29 @@ func (r *Repairer) recheck(ctx context.Context, plan *Plan, saved *backup.File) 
 		return err
 	}
 	for _, i := range plan.pending() {
-		if i.Action != Finish && !slices.ContainsFunc(again.pending(), func(j *Item) bool {
-			return j.open.Partition == i.open.Partition && j.ProducerID == i.ProducerID && j.Action == i.Action && evidence.Unchanged(j.open.Producer, i.open.Producer)
-		}) {
+		if i.Action != Finish && !slices.ContainsFunc(again.pending(), i.agreesWith) {
 			r.fail(i, fmt.Errorf("no marker was written: %w", errChanged))
 		}
 	}
 	return nil
 }
 
+// agreesWith reports whether two plans take the same action on the same open records.
+func (i *Item) agreesWith(other *Item) bool {
+	sameRecords := i.producer() == other.producer() && evidence.Unchanged(i.open.Producer, other.open.Producer)
+	return sameRecords && i.Action == other.Action
+}
+
 // checkUnchanged requires that the item's open records are still those in the backup.
 func (i *Item) checkUnchanged(ctx context.Context, cluster *logread.Cluster) error {
 	producers := cluster.Producers(ctx, i.open.Partition)[i.open.Partition]
-	if current, open := producers.Open(i.ProducerID); producers.Err == nil && (!open || !evidence.Unchanged(current, i.open.Producer)) {
+	if producers.Err != nil {
+		return producers.Err
+	}
+	if current, open := producers.Open(i.ProducerID); !open || !evidence.Unchanged(current, i.open.Producer) {
 		return errChanged
 	}
-	return producers.Err
+	return nil
 }
 
 // end writes an item's marker.

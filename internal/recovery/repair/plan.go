@@ -225,6 +225,10 @@ func (i *Item) String() string {
 	return fmt.Sprintf("%s at offset %d", i.open.Partition, i.StartOffset)
 }
 
+func (i *Item) producer() restore.Producer {
+	return restore.Producer{Partition: i.open.Partition, ID: i.ProducerID}
+}
+
 // start returns the range that names the item.
 func (i *Item) start() Range { return Range{TopicPartition: i.open.Partition, First: i.StartOffset} }
 
@@ -313,7 +317,8 @@ func oneProducer(items []*Item) bool {
 // ProofErr returns the error of an unreachable exporter, unless Kafka itself has proven every outcome.
 // An empty plan proves nothing, unless it has checked ended transactions.
 func (p *Plan) ProofErr() error {
-	if (len(p.Transactions) == 0 && !p.request.checksEnded()) || slices.ContainsFunc(p.Transactions, func(i *Item) bool { return i.Refusal == ErrProofUnread }) {
+	provesNothing := len(p.Transactions) == 0 && !p.request.checksEnded()
+	if provesNothing || slices.ContainsFunc(p.Transactions, func(i *Item) bool { return i.Refusal == ErrProofUnread }) {
 		return p.request.Unreachable
 	}
 	return nil

@@ -95,7 +95,7 @@ func (r *Repairer) previewRewrites(ctx context.Context, cluster *logread.Cluster
 			rewrites = append(rewrites, i)
 		}
 		if !i.Action.copies() || i.Topic == offsetsTopic {
-			req.Planned[restore.Producer{Partition: i.open.Partition, ID: i.ProducerID}] = i.Action.marker()
+			req.Planned[i.producer()] = i.Action.marker()
 		}
 	}
 	for _, items := range byPartition(rewrites) {

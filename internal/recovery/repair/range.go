@@ -100,15 +100,19 @@ func (req Request) selectors() int {
 }
 
 func (req Request) wantsPartition(tp logread.TopicPartition) bool {
-	number, one := req.Partition.Get()
-	return (len(req.Topics) == 0 || slices.Contains(req.Topics, tp.Topic)) && (!one || number == tp.Number)
+	if number, one := req.Partition.Get(); one && number != tp.Number {
+		return false
+	}
+	return len(req.Topics) == 0 || slices.Contains(req.Topics, tp.Topic)
 }
 
 // reaches reports whether an open transaction can have records in the selected ranges.
 func (req Request) reaches(o *evidence.Open) bool {
 	start := o.Producer.CurrentTxnStartOffset
 	return !req.onlyRanges() || slices.ContainsFunc(req.Ranges, func(r Range) bool {
-		last, bounded := r.Last.Get()
-		return r.names(o.Partition, start) || (bounded && r.TopicPartition == o.Partition && start <= last)
+		if last, bounded := r.Last.Get(); bounded {
+			return r.TopicPartition == o.Partition && start <= last
+		}
+		return r.names(o.Partition, start)
 	})
 }

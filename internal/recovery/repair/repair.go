@@ -47,10 +47,7 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 			plan.Unread = append(plan.Unread, err.Error())
 		}
 	}
-	// The log may still name the ID of a transaction that has no owner.
-	selected := slices.DeleteFunc(survey.Open, func(o *evidence.Open) bool {
-		return !req.reaches(o) || !req.wantsProducer(o.Producer.ProducerID) || (o.Owner != nil && !req.wantsID(o.Owner.ID))
-	})
+	selected := slices.DeleteFunc(survey.Open, func(o *evidence.Open) bool { return !req.maySelect(o) })
 	open := req.narrow(selected)
 	if !req.Partition.IsKnown() && !req.AcceptLoss && !req.statesRange() {
 		plan.live = len(selected) - len(open)
@@ -145,6 +142,14 @@ func (req Request) partitions(cluster *logread.Cluster) ([]logread.TopicPartitio
 
 func (req Request) wantsID(id string) bool {
 	return len(req.TransactionalIDs) == 0 || slices.Contains(req.TransactionalIDs, id)
+}
+
+// maySelect keeps a transaction without an owner, because the coordinator's log may still name its ID.
+func (req Request) maySelect(o *evidence.Open) bool {
+	if o.Owner != nil && !req.wantsID(o.Owner.ID) {
+		return false
+	}
+	return req.reaches(o) && req.wantsProducer(o.Producer.ProducerID)
 }
 
 // narrow returns the transactions to examine.

@@ -22,7 +22,7 @@ func (r *Repairer) decideOnReprocessed(ctx context.Context, cluster *logread.Clu
 	var items []*Item
 	var records []Unresolved
 	for _, i := range plan.Transactions {
-		if i.aborted == nil || i.Restore == nil || len(i.Restore.MayBeReprocessed) == 0 {
+		if !i.previewed() || len(i.Restore.MayBeReprocessed) == 0 {
 			continue
 		}
 		u := req.unresolvedIn(i.aborted)
@@ -32,7 +32,8 @@ func (r *Repairer) decideOnReprocessed(ctx context.Context, cluster *logread.Clu
 	}
 	// The choice for an open transaction applies to no ended one.
 	forOpen := slices.ContainsFunc(plan.Transactions, func(i *Item) bool { return i.aborted == nil })
-	if req.Marker != logread.Commit || req.statesRange() || forOpen || len(items) == 0 {
+	asksForCopies := req.Marker == logread.Commit && !req.statesRange() && !forOpen
+	if !asksForCopies || len(items) == 0 {
 		plan.Unresolved = append(plan.Unresolved, records...)
 		return nil
 	}

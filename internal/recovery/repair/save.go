@@ -175,11 +175,14 @@ func (i *Item) savedIn(ctx context.Context, cluster *logread.Cluster, saved []*b
 		return true // its records were taken from this file
 	}
 	t := i.in(saved)
-	if t == nil || t.Version == 1 || t.ClusterID != cluster.ID || t.Marker != "" && t.Marker != i.Action.marker() {
+	if t == nil || !i.fitsHeader(t.Header, cluster.ID) {
 		return false
 	}
 	current, err := i.transaction(ctx, cluster)
-	if err != nil || t.TopicID != "" && t.TopicID != current.TopicID {
+	if err != nil {
+		return false
+	}
+	if recreated := t.TopicID != "" && t.TopicID != current.TopicID; recreated {
 		return false
 	}
 	next, stop := iter.Pull2(t.Records)
@@ -197,6 +200,13 @@ func (i *Item) savedIn(ctx context.Context, cluster *logread.Cluster, saved []*b
 	}
 	i.Saved = &count
 	return true
+}
+
+// fitsHeader reports whether a backup was saved in a cluster for the item's marker, or for none.
+func (i *Item) fitsHeader(h backup.Header, clusterID string) bool {
+	hasRecordOutcomes := h.Version != 1
+	otherPlan := h.Marker != "" && h.Marker != i.Action.marker()
+	return hasRecordOutcomes && h.ClusterID == clusterID && !otherPlan
 }
 
 // records yields every retained open record, or ends in an error. The scan stops at the

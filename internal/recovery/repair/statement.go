@@ -100,5 +100,8 @@ func (r *Repairer) recordStatements(ctx context.Context, cluster *logread.Cluste
 // records reports whether a statement on a transaction must be recorded. a may be nil. Repeating the
 // --abort that has ended a hang writes nothing.
 func (req Request) records(a *restore.AbortedTransaction) bool {
-	return a != nil && len(a.Stated) > 0 && (req.statesRange() || req.Marker == logread.Commit)
+	if a == nil || len(a.Stated) == 0 {
+		return false
+	}
+	return req.statesRange() || req.Marker == logread.Commit
 }

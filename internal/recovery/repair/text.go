@@ -22,6 +22,20 @@ var effects = map[Action]string{
 	Save:    "Save the records.",
 }
 
+// A heading is what the text says once for a group of items.
+type heading struct {
+	producerID           int64
+	verdict              lag.Verdict
+	outcome              lag.Outcome
+	action               Action
+	refusal              *Refusal
+	merged, losesNothing bool
+}
+
+func (i *Item) heading() heading {
+	return heading{i.ProducerID, i.Verdict, i.Outcome, i.Action, i.Refusal, i.Merged, i.losesNothing()}
+}
+
 // Text renders the plan. It groups the partitions that a producer shares a result in.
 func (p *Plan) Text() string {
 	var out strings.Builder
@@ -30,8 +44,7 @@ func (p *Plan) Text() string {
 		first := left[0]
 		var group []*Item
 		left = slices.DeleteFunc(left, func(i *Item) bool {
-			same := i.ProducerID == first.ProducerID && i.Verdict == first.Verdict && i.Outcome == first.Outcome &&
-				i.Merged == first.Merged && i.Action == first.Action && i.Refusal == first.Refusal && i.losesNothing() == first.losesNothing()
+			same := i.heading() == first.heading()
 			if same {
 				group = append(group, i)
 			}

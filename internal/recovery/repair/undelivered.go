@@ -52,7 +52,7 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 		subject := scanned.evidenceOn(a.Key())
 		i := newAbortedItem(&a, subject.Facts)
 		i.trace = subject.Trace()
-		if !req.atStart(i) || !req.wantsProducer(a.ProducerID) || (req.onlyRanges() && !req.inRanges(&a, search)) {
+		if !req.selectsAborted(i, search) {
 			continue
 		}
 		if req.Marker == logread.Commit && req.statesRange() {
@@ -89,6 +89,14 @@ func (p *Plan) addSuspects(to *restore.Search, scanned *search) {
 	}
 }
 
+// selectsAborted applies the flags that a search does not know.
+func (req Request) selectsAborted(i *Item, s restore.Search) bool {
+	if req.onlyRanges() && !req.inRanges(i.aborted, s) {
+		return false
+	}
+	return req.atStart(i) && req.wantsProducer(i.ProducerID)
+}
+
 // inRanges reports whether the ranges lead to a transaction, and not only to its partition.
 func (req Request) inRanges(a *restore.AbortedTransaction, s restore.Search) bool {
 	if req.statesRange() {
@@ -103,8 +111,15 @@ func (req Request) inRanges(a *restore.AbortedTransaction, s restore.Search) boo
 // actsOnDoubt reports whether the request does something with a transaction's doubtful records.
 // An exporter with less evidence can doubt records that are settled here, and AcceptLoss must end its alert.
 func (req Request) actsOnDoubt(a *restore.AbortedTransaction) bool {
-	endsAlert := req.AcceptLoss && req.checksEnded() && a.Outcome == lag.OutcomeCommitted && !a.Accepted
-	return endsAlert || req.records(a) || (len(a.Doubtful) > 0 && (req.Save || req.AcceptLoss))
+	doubtful := len(a.Doubtful) > 0
+	mayStillAlert := a.Outcome == lag.OutcomeCommitted && !a.Accepted
+	switch {
+	case req.records(a):
+		return true
+	case req.AcceptLoss:
+		return doubtful || (req.checksEnded() && mayStillAlert)
+	}
+	return req.Save && doubtful
 }
 
 // ended is the verdict on a transaction that has a marker. No sweep has it, because it blocks nothing.
@@ -129,6 +144,9 @@ func newAbortedItem(a *restore.AbortedTransaction, facts []string) *Item {
 	}
 	return i
 }
+
+// previewed reports whether the item is an aborted transaction with a plan for its copies.
+func (i *Item) previewed() bool { return i.aborted != nil && i.Restore != nil }
 
 // decideOnAborted applies the previews of aborted transactions.
 func (p *Plan) decideOnAborted() {
@@ -166,7 +184,7 @@ func (p *Plan) warnOfPresumedCopies(i *Item) {
 
 // warnOfRevokedLoss says so if the plan copies records that an operator has given up.
 func (p *Plan) warnOfRevokedLoss(i *Item) {
-	if i.aborted != nil && i.aborted.Revoked && i.Restore != nil && i.Restore.Records > 0 {
+	if i.previewed() && i.aborted.Revoked && i.Restore.Records > 0 {
 		p.warn("An earlier --accept-loss gave up the records of %s, and --commit reverses that answer. If the application has produced them again, consumers will receive them twice.", i)
 	}
 }
@@ -195,7 +213,7 @@ func (p *Plan) warnOfWiderLoss(i *Item) {
 // settled reports whether an item is an aborted transaction with nothing left to do. An
 // unfinished intent needs at least to be finished.
 func (req Request) settled(i *Item) bool {
-	if i.aborted == nil || i.aborted.Announced > 0 || i.Restore == nil || req.actsOnDoubt(i.aborted) {
+	if !i.previewed() || i.aborted.Announced > 0 || req.actsOnDoubt(i.aborted) {
 		return false
 	}
 	skipped := i.Restore.Skipped
@@ -225,8 +243,7 @@ func (r *Repairer) accept(ctx context.Context, cluster *logread.Cluster, items [
 // It announces them, so that the next run delivers them without this one's proof or backup.
 func (r *Repairer) reportAborted(ctx context.Context, cluster *logread.Cluster, plan *Plan) {
 	for _, i := range plan.Transactions {
-		// A rewrite that is done has read its marker.
-		if i.Refusal != nil || i.open.Proof == nil || !i.open.Committed || i.Action == Save && i.Done || i.Action == Rewrite && i.Done {
+		if !i.mayBeAbortedUnnoticed() {
 			continue
 		}
 		search := restore.Search{Partitions: []logread.TopicPartition{i.open.Partition}, Kept: &proof.Set{}}
@@ -237,7 +254,8 @@ func (r *Repairer) reportAborted(ctx context.Context, cluster *logread.Cluster, 
 		}
 		found, _ := restore.FindAborted(ctx, cluster, l, search) // likewise
 		for _, a := range found {
-			if a.StartOffset != i.StartOffset || a.Gone || a.Closed || a.Announced > 0 {
+			awaitsCopies := !a.Gone && !a.Closed
+			if a.StartOffset != i.StartOffset || !awaitsCopies || a.Announced > 0 {
 				continue
 			}
 			switch count, err := r.Restorer.Announce(ctx, a.Transaction); {
@@ -249,4 +267,17 @@ func (r *Repairer) reportAborted(ctx context.Context, cluster *logread.Cluster, 
 			}
 		}
 	}
+}
+
+// mayBeAbortedUnnoticed reports whether the producer can have aborted committed records that the run
+// meant to deliver.
+func (i *Item) mayBeAbortedUnnoticed() bool {
+	provenCommitted := i.open.Proof != nil && i.open.Committed
+	switch {
+	case i.Refusal != nil, !provenCommitted:
+		return false
+	case i.Action == Save, i.Action == Rewrite: // a rewrite that is done has read its marker
+		return !i.Done
+	}
+	return true
 }
