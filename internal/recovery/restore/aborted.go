@@ -258,7 +258,10 @@ func (c *Claim) apply(s Statement) (stated ledger.Spans) {
 // savedAs returns the backup of a claim's transaction, or nil.
 func (s Search) savedAs(cluster *logread.Cluster, c *Claim) *backup.Transaction {
 	for _, t := range s.Saved {
-		if t.Version > 1 && t.ClusterID == cluster.ID && t.Is(c.partition(), c.ProducerID, c.StartOffset) && !strings.HasPrefix(t.TransactionalID, ledger.Prefix) {
+		sameTransaction := t.ClusterID == cluster.ID && t.Is(c.partition(), c.ProducerID, c.StartOffset)
+		hasRecordOutcomes := t.Version > 1
+		isRestore := strings.HasPrefix(t.TransactionalID, ledger.Prefix)
+		if sameTransaction && hasRecordOutcomes && !isRestore {
 			return t
 		}
 	}

@@ -75,7 +75,7 @@ func (r *run) consent(s *saved) error {
 func (r *run) checkRecords(d *destination, s *saved) (written bool) {
 	seen := make(map[flaw]bool)
 	for _, rec := range s.records {
-		if reason := r.reason(d, rec); !rec.selected || reason != "" && !waits(reason) || seen[rec.flaw] {
+		if !rec.mayGetCopy(r.reason(d, rec)) || seen[rec.flaw] {
 			continue
 		}
 		seen[rec.flaw] = true

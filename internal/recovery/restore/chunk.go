@@ -23,7 +23,8 @@ type part struct {
 
 // admit counts a record and lists it in the manifest, unless the chunk is full.
 func (c *chunk) admit(d *destination, rec *record) bool {
-	c.full = c.count > 0 && c.bytes+rec.line().Length > c.limit || !c.manifest.Add(d.source, d.digest, rec.offset)
+	overLimit := c.count > 0 && c.bytes+rec.line().Length > c.limit
+	c.full = overLimit || !c.manifest.Add(d.source, d.digest, rec.offset)
 	if c.full {
 		return false
 	}

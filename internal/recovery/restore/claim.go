@@ -73,8 +73,9 @@ type intents []ledger.Intent
 
 func intentsOn(l *ledger.Ledger, partition ledger.Digest, producer, start int64) intents {
 	return slices.DeleteFunc(slices.Clone(l.Intents), func(i ledger.Intent) bool {
-		// An interrupted Accept leaves an unfinished intent without records.
-		return i.Partition != partition || i.ProducerID != producer || i.StartOffset != start || !i.Finished && i.Count == 0
+		sameTransaction := i.Partition == partition && i.ProducerID == producer && i.StartOffset == start
+		interruptedAnswer := !i.Finished && i.Count == 0 // left by Accept or Settle
+		return !sameTransaction || interruptedAnswer
 	})
 }
 

@@ -147,7 +147,7 @@ func (d *destination) catchUp(ctx context.Context, l *ledger.Ledger) error {
 // originalsOf returns the open saved transaction that a producer's batch belongs to or ends.
 func (d *destination) originalsOf(b *logread.Batch) *saved {
 	for _, s := range d.saved {
-		if s.local && s.fate == stillOpen && s.ProducerID == b.ProducerID && b.LastOffset() >= s.StartOffset {
+		if s.awaitsMarkerOf(b.ProducerID) && b.LastOffset() >= s.StartOffset {
 			return s
 		}
 	}
@@ -156,7 +156,7 @@ func (d *destination) originalsOf(b *logread.Batch) *saved {
 
 func (d *destination) readMarker(b *logread.Batch) {
 	for _, s := range d.saved {
-		if s.local && s.fate == stillOpen && s.ProducerID == b.ProducerID && b.FirstOffset > s.lastOffset() {
+		if s.awaitsMarkerOf(b.ProducerID) && b.FirstOffset > s.lastOffset() {
 			s.fate = d.fateOf(s, b.Marker)
 		}
 	}
@@ -177,7 +177,9 @@ func (d *destination) fateOf(s *saved, marker logread.Marker) fate {
 // keepsMarkerOf reports whether a transaction's marker cannot be among the deleted offsets.
 func (d *destination) keepsMarkerOf(s *saved) bool {
 	tooRecentForCompaction := time.Now().UnixMilli()-s.backup.SavedMs < d.config.DeleteRetentionMs
-	return s.retained || d.LogStart <= s.lastOffset()+1 && (d.lastGap <= s.lastOffset() || tooRecentForCompaction)
+	sparedByCompaction := d.lastGap <= s.lastOffset() || tooRecentForCompaction
+	sparedByRetention := d.LogStart <= s.lastOffset()+1
+	return s.retained || (sparedByRetention && sparedByCompaction)
 }
 
 // end applies a marker to a producer's open transaction.
@@ -288,7 +290,8 @@ func (d *destination) readRecords(t *openTransaction, b *logread.Batch, copies *
 		return nil // the keys of saved records are known
 	}
 	// In another log, a mirror can have written the records.
-	mayCopy := copies == nil && (!d.local || t.kind == ledger.Unlisted || t.kind == ledger.EarlierRestore)
+	mayBeCopier := !d.local || t.kind == ledger.Unlisted || t.kind == ledger.EarlierRestore
+	mayCopy := copies == nil && mayBeCopier
 	if !mayCopy && !d.config.Compacted {
 		return nil
 	}

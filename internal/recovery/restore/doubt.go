@@ -48,7 +48,8 @@ func (c *Claim) combine(proven evidence.Recollection, from sources) {
 	c.aborted = aborted.Union(c.judged(lag.OutcomeAborted).Without(c.committed))
 	c.partlyProven = len(c.committed) > 0
 	undecided := c.undecided(proven).Without(c.committed).Without(c.aborted)
-	if j := c.Judged; j != nil && j.Unbroken && j.Marker == logread.Abort && proven.Decided { // the proof shows where the hang ended
+	unbrokenAbort := c.Judged != nil && c.Judged.Unbroken && c.Judged.Marker == logread.Abort
+	if unbrokenAbort && proven.Decided { // the proof shows where the hang ended
 		c.aborted, undecided = c.aborted.Union(undecided), nil
 	}
 

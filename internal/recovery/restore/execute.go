@@ -123,7 +123,7 @@ func (r *run) pick(d *destination, c *chunk) (blocked Reason) {
 		if rec.selected && waits(reason) {
 			blocked = reason
 		}
-		if rec.selected && (reason == "" || waits(reason)) {
+		if rec.mayGetCopy(reason) {
 			kept = append(kept, rec)
 		}
 	}

@@ -47,8 +47,11 @@ func (s *saved) intent() ledger.Intent {
 
 // owes reports whether a record is committed and still needs a copy, or may need one.
 func (d *destination) owes(rec *record) bool {
-	settled := rec.delivery != undelivered || rec.of.fate == markedCommit || d.superseded(rec) || d.equal.unverified(rec)
-	return rec.outcome == committed && !settled
+	delivered := rec.delivery != undelivered || rec.of.fate == markedCommit
+	if rec.outcome != committed || delivered {
+		return false
+	}
+	return !d.superseded(rec) && !d.equal.unverified(rec)
 }
 
 // announce records an intent for each transaction whose undelivered records are aborted, or are
@@ -56,9 +59,7 @@ func (d *destination) owes(rec *record) bool {
 func (r *run) announce(ctx context.Context) error {
 	for _, d := range r.destinations {
 		for _, s := range d.saved {
-			// Announcing an aborted one again would reopen a loss that the operator has accepted.
-			due := s.fate == stillOpen && r.abortDue || s.fate == markedAbort && !intentsOn(r.ledger, s.source, s.ProducerID, s.StartOffset).covers(s.intent().Committed)
-			if !due || !s.local || s.announced || !slices.ContainsFunc(s.records, d.owes) || s.intent().Count == 0 {
+			if !r.needsIntent(d, s) {
 				continue
 			}
 			if _, err := r.writer.Init(ctx, s.intent().Encode()); err != nil {
@@ -70,6 +71,21 @@ func (r *run) announce(ctx context.Context) error {
 	return nil
 }
 
+// needsIntent reports whether a transaction has undelivered records that no intent lists yet.
+func (r *run) needsIntent(d *destination, s *saved) bool {
+	if !s.local || s.announced {
+		return false
+	}
+	intent := s.intent()
+	switch {
+	case intent.Count == 0, !slices.ContainsFunc(s.records, d.owes):
+		return false
+	case s.fate == markedAbort: // a second intent would reopen a loss that the operator has accepted
+		return !intentsOn(r.ledger, s.source, s.ProducerID, s.StartOffset).covers(intent.Committed)
+	}
+	return s.fate == stillOpen && r.abortDue
+}
+
 // finishIntents marks the intents as finished whose records are all delivered.
 func (r *run) finishIntents(ctx context.Context) error {
 	if err := r.ledger.Update(ctx); err != nil {
@@ -79,7 +95,8 @@ func (r *run) finishIntents(ctx context.Context) error {
 		for _, s := range d.saved {
 			for _, i := range intentsOn(r.ledger, s.source, s.ProducerID, s.StartOffset) {
 				owed := slices.ContainsFunc(s.records, func(rec *record) bool {
-					return i.Committed.Contains(rec.offset) && (d.owes(rec) || rec.outcome == undecided && rec.delivery == undelivered)
+					skippedAsUnknown := rec.outcome == undecided && rec.delivery == undelivered
+					return i.Committed.Contains(rec.offset) && (d.owes(rec) || skippedAsUnknown)
 				})
 				if i.Finished || !s.local || owed {
 					continue

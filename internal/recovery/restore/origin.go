@@ -15,7 +15,8 @@ func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan 
 	t, tp := s.backup, s.backup.TopicPartition()
 	s.source, s.fate = partitionDigest(t.ClusterID, t.TopicID, tp), elsewhere
 	partitions, err := cluster.Partitions(t.Topic)
-	if t.ClusterID != cluster.ID || err != nil && s.Topic != t.Topic {
+	onlySourceMissing := err != nil && s.Topic != t.Topic
+	if t.ClusterID != cluster.ID || onlySourceMissing {
 		plan.warn("The original partition is not in this cluster, so it is not known whether the transaction has ended.")
 		if t.Version == 1 {
 			plan.warn("The backup has version 1, whose outcome can be wrong. Only the original cluster can confirm it.")
@@ -47,7 +48,8 @@ func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan 
 	if err == nil && kept != nil && len(s.records) > 0 {
 		err = s.applyProof(ctx, cluster, kept)
 	}
-	if err == nil && !open && s.has(committed) && s.has(undecided) {
+	partlyProven := s.has(committed) && s.has(undecided)
+	if err == nil && !open && partlyProven {
 		err = s.applyMarker(ctx, cluster, kept)
 	}
 	return err
@@ -95,7 +97,9 @@ func (s *saved) applyProof(ctx context.Context, cluster *logread.Cluster, kept *
 		if r.outcome == undecided {
 			r.outcome = proven
 		}
-		contradicted = contradicted || proven != undecided && proven != r.outcome
+		if proven != undecided && proven != r.outcome {
+			contradicted = true
+		}
 	}
 	if contradicted {
 		s.note("The kept proof contradicts the backup or itself, so the outcome is unknown.")
@@ -128,7 +132,11 @@ func (s *saved) replaced(ctx context.Context, cluster *logread.Cluster) (bool, e
 		return true, nil
 	}
 	for b, err := range p.Batches(ctx, last.offset, last.offset+1, logread.Unlimited()) {
-		return err == nil && (b.ProducerID != t.ProducerID || b.ProducerEpoch != last.epoch || b.Control()), err
+		if err != nil {
+			return false, err
+		}
+		sameWriter := b.ProducerID == t.ProducerID && b.ProducerEpoch == last.epoch
+		return !sameWriter || b.Control(), nil
 	}
 	return false, nil
 }

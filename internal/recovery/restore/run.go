@@ -164,7 +164,9 @@ func (r *run) reason(d *destination, rec *record) Reason {
 // blocker returns the oldest open transaction whose outcome decides on a record.
 func (r *run) blocker(d *destination, rec *record) (reason Reason, oldest *openTransaction) {
 	for producer, t := range d.open {
-		if producer == r.own || r.aborts(d, producer) || oldest != nil && oldest.firstOffset < t.firstOffset {
+		endedByThisRun := producer == r.own || r.aborts(d, producer)
+		younger := oldest != nil && oldest.firstOffset < t.firstOffset
+		if endedByThisRun || younger {
 			continue
 		}
 		switch {
@@ -184,6 +186,11 @@ func (r *run) aborts(d *destination, producer int64) bool {
 
 // waits reports whether a reason ends with another transaction.
 func waits(reason Reason) bool { return reason == Pending || reason == Contested }
+
+// mayGetCopy reports whether the run copies a record now, or can once another transaction has ended.
+func (r *record) mayGetCopy(reason Reason) bool {
+	return r.selected && (reason == "" || waits(reason))
+}
 
 // Waiting for other transactions.
 const (
@@ -231,7 +238,11 @@ func (r *run) settle(ctx context.Context) error {
 func (r *run) blockedBefore(d *destination, horizon int64) Reason {
 	for _, rec := range d.records {
 		reason, t := r.blocker(d, rec)
-		if t != nil && rec.selected && t.firstOffset < horizon && !t.isRestore() && waits(r.reason(d, rec)) {
+		if t == nil || !rec.selected {
+			continue
+		}
+		earlierApplication := t.firstOffset < horizon && !t.isRestore()
+		if earlierApplication && waits(r.reason(d, rec)) {
 			return reason
 		}
 	}

@@ -58,6 +58,11 @@ func (s *saved) lastOffset() int64 {
 	return s.records[len(s.records)-1].offset
 }
 
+// awaitsMarkerOf reports whether a producer's next marker in the destination ends the transaction.
+func (s *saved) awaitsMarkerOf(producer int64) bool {
+	return s.local && s.fate == stillOpen && s.ProducerID == producer
+}
+
 // delivery is whether read_committed consumers have a copy of a record.
 type delivery uint8
 
