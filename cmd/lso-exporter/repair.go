@@ -131,13 +131,8 @@ func runRepair(p *cli.Process, c config.Config, f *repairFlags) (err error) {
 			return fmt.Errorf("no marker was written: %w", err)
 		}
 	}
-	admin, closeAdmin, err := monitor.NewAdmin(c, warnTo(p))
-	if err != nil {
-		return err
-	}
-	defer closeAdmin()
 	repairer := repair.Repairer{
-		Restorer: restorer, Admin: admin, Sweep: monitor.VerdictOptions(c),
+		Restorer: restorer, Sweep: monitor.VerdictOptions(c),
 		Log: func(line string) { fmt.Fprintln(out, line) },
 	}
 	plan, err := repairer.Plan(p.Stop, f.Request)

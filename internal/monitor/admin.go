@@ -10,10 +10,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
-// NewAdmin returns an admin client and a function that closes it.
+// NewAdmin returns an admin client for reading, and a function that closes it.
 func NewAdmin(c config.Config, warn func(message string)) (*kadm.Client, func(), error) {
-	// A retry would send a marker long after its checks.
-	client, closeClient, err := NewWriter(c, warn, kgo.RequestRetries(0))
+	// Each attempt tries another bootstrap broker.
+	client, closeClient, err := NewWriter(c, warn, kgo.RequestRetries(len(c.Kafka.Brokers)))
 	if err != nil {
 		return nil, nil, err
 	}

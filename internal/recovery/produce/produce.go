@@ -1,4 +1,4 @@
-// Package produce writes records in a transaction, exactly as they are given.
+// Package produce writes records in a transaction, exactly as they are given, and transaction markers.
 //
 // franz-go's producer cannot do that: it changes timestamps that do not fit into
 // nanoseconds, limits a batch before compression, and hides the sequence numbers that
@@ -36,6 +36,8 @@ const (
 	addPartitionsVersion   = 3
 	produceVersion         = 11
 	endTxnVersion          = 3
+	writeMarkersVersion    = 1
+	metadataVersion        = 12
 )
 
 // Options configure a franz-go client for [Over].
@@ -44,6 +46,7 @@ func Options() []kgo.Opt {
 	for key, version := range map[kmsg.Key]int16{
 		kmsg.FindCoordinator: findCoordinatorVersion, kmsg.InitProducerID: initProducerIDVersion,
 		kmsg.AddPartitionsToTxn: addPartitionsVersion, kmsg.Produce: produceVersion, kmsg.EndTxn: endTxnVersion,
+		kmsg.WriteTxnMarkers: writeMarkersVersion,
 	} {
 		versions.SetMaxKeyVersion(key.Int16(), version)
 	}
@@ -244,7 +247,7 @@ func (t *Transaction) Send(ctx context.Context, tp logread.TopicPartition, b *Ba
 			return err
 		}
 		if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-			return errors.New("the response does not match the request")
+			return errMalformed
 		}
 		result := resp.Topics[0].Partitions[0]
 		end = result.BaseOffset + int64(b.count)

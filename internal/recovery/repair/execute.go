@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/produce"
 )
 
 // Execute carries out a plan and records the results in it. A failure costs only its own
@@ -28,6 +28,7 @@ func (r *Repairer) Execute(ctx context.Context, plan *Plan) error {
 	if err := r.apply(ctx, cluster, plan); err != nil {
 		return err
 	}
+	r.recordPostponed(ctx, cluster, plan)
 	r.recordStatements(ctx, cluster, plan)
 	r.reportAborted(ctx, cluster, plan)
 	return plan.Err()
@@ -104,11 +105,15 @@ func (i *Item) checkUnchanged(ctx context.Context, cluster *logread.Cluster) err
 
 // end writes an item's marker.
 func (r *Repairer) end(ctx context.Context, cluster *logread.Cluster, i *Item) error {
+	writer := produce.NewWriter(cluster, r.Writer)
+	if err := writer.Connect(ctx, i.open.Partition); err != nil {
+		return fmt.Errorf("no marker was written: connect to the leader: %w", err)
+	}
 	if err := i.checkUnchanged(ctx, cluster); err != nil {
 		return fmt.Errorf("no marker was written: %w", err)
 	}
-	if err := r.writeMarker(ctx, i); err != nil {
-		return err
+	if err := writer.WriteMarker(ctx, i.open.Partition, i.open.Producer, i.Action.marker()); err != nil {
+		return explainMarker(err)
 	}
 	r.logf("Wrote the %s marker for producer %d in %s, for the records from offset %d.", i.Action.marker(), i.ProducerID, i.open.Partition, i.StartOffset)
 	if err := r.awaitClosed(ctx, cluster, i); err != nil {
@@ -117,20 +122,9 @@ func (r *Repairer) end(ctx context.Context, cluster *logread.Cluster, i *Item) e
 	return nil
 }
 
-// writeMarker uses the epochs that the partition already has. A higher producer
-// epoch could end the producer's next transaction, and a higher coordinator
-// epoch would fence the real coordinator.
-func (r *Repairer) writeMarker(ctx context.Context, i *Item) error {
-	m := kadm.TxnMarkers{
-		ProducerID: i.ProducerID, ProducerEpoch: int16(i.ProducerEpoch),
-		CoordinatorEpoch: max(0, i.open.Producer.CoordinatorEpoch), Commit: i.Action == Commit,
-	}
-	m.Topics.Add(i.Topic, i.Partition)
-	responses, err := r.Admin.WriteTxnMarkers(ctx, m)
-	responses.EachPartition(func(p kadm.TxnMarkersPartitionResponse) { err = errors.Join(err, p.Err) })
+// explainMarker says what the error of a marker request means.
+func explainMarker(err error) error {
 	switch {
-	case err == nil:
-		return nil
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):
 		return ErrMarkerACL
 	case errors.Is(err, kerr.InvalidProducerEpoch), errors.Is(err, kerr.TransactionCoordinatorFenced):

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
@@ -65,17 +66,35 @@ func (i *Item) checkFirstMarker(ctx context.Context, log *logread.Partition, fro
 	return nil // consumers have already read past the marker, and purged it
 }
 
-// record writes the receipt for an item's marker. The repair is right without it, so a failure is a warning.
+// receiptPatience is how long a receipt may delay the next marker. An available coordinator needs
+// milliseconds, and the retries for an unavailable one take much longer.
+const receiptPatience = time.Second
+
+// record writes the receipt for an item's marker at once, because a kill would lose it, and an exporter
+// waits only briefly for it. After one failure, the receipts wait until all markers are written.
 func (r *Repairer) record(ctx context.Context, cluster *logread.Cluster, plan *Plan, i *Item, records ledger.Span) {
-	if records.First > records.Last || plan.unrecorded {
+	if records.First > records.Last {
 		return
 	}
-	err := r.Restorer.Record(ctx, cluster, i.open.Partition, ledger.Receipt{
-		StartOffset: i.StartOffset, Records: records, Marker: i.Action.marker(), LastWrite: i.lastWrite(),
-	})
-	if err != nil {
-		plan.unrecorded = true
-		r.warn(plan, fmt.Sprintf("The repair is not recorded in Kafka (%v). Its markers are valid, but a later check or a ticket can still doubt them.", err))
+	receipt := ledger.Receipt{StartOffset: i.StartOffset, Records: records, Marker: i.Action.marker(), LastWrite: i.lastWrite()}
+	limited, cancel := context.WithTimeout(ctx, receiptPatience)
+	defer cancel()
+	failedBefore := slices.ContainsFunc(plan.Transactions, func(other *Item) bool { return other.postponed != nil })
+	if failedBefore || r.Restorer.Record(limited, cluster, i.open.Partition, receipt) != nil {
+		i.postponed = &receipt
+	}
+}
+
+// recordPostponed writes the remaining receipts. The repair is right without them, so a failure is a warning.
+func (r *Repairer) recordPostponed(ctx context.Context, cluster *logread.Cluster, plan *Plan) {
+	for _, i := range plan.Transactions {
+		if i.postponed == nil {
+			continue
+		}
+		if err := r.Restorer.Record(ctx, cluster, i.open.Partition, *i.postponed); err != nil {
+			r.warn(plan, fmt.Sprintf("The repair is not recorded in Kafka (%v). Its markers are valid, but a later check or a ticket can still doubt them.", err))
+			return
+		}
 	}
 }
 

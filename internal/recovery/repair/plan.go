@@ -152,8 +152,6 @@ type Plan struct {
 
 	// leftInDoubt means that a warning names records which consumers may lack.
 	leftInDoubt bool
-	// unrecorded means that a receipt has failed. Retrying for each partition would delay their markers.
-	unrecorded bool
 	// elsewhere has the flags that select what the transactions still need in other partitions.
 	elsewhere []string
 	// unselected are the named ranges with a transaction, if the selection has none of them.
@@ -207,6 +205,8 @@ type Item struct {
 	aborted *restore.AbortedTransaction
 	// notReprocessed has the records that --commit delivers although their offset commits are in doubt.
 	notReprocessed ledger.Spans
+	// postponed is a receipt that waits until all markers are written, or nil.
+	postponed *ledger.Receipt
 }
 
 func newItem(o *evidence.Open) *Item {

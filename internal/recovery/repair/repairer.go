@@ -1,25 +1,16 @@
 package repair
 
 import (
-	"context"
 	"fmt"
-
-	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 )
 
-// MarkerWriter is the part of kadm.Client that writes markers.
-type MarkerWriter interface {
-	WriteTxnMarkers(context.Context, ...kadm.TxnMarkers) (kadm.TxnMarkersResponses, error)
-}
-
 // Repairer plans and executes repairs in one cluster.
 type Repairer struct {
-	// Restorer reads the cluster, and produces the records of a rewrite.
+	// Restorer reads the cluster, and produces the records of a rewrite. Its Writer also sends the markers.
 	restore.Restorer
-	Admin MarkerWriter
 	// Sweep configures the sweeps that prove a transaction ownerless.
 	Sweep collector.Options
 	// Log receives a line for each completed step.

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -29,37 +28,38 @@ type checkedAdmin struct {
 	inFlight func()
 }
 
-func (a checkedAdmin) WriteTxnMarkers(ctx context.Context, markers ...kadm.TxnMarkers) (kadm.TxnMarkersResponses, error) {
-	m, leader := markers[0], a.leader(target)
+func (a checkedAdmin) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+	markers, isMarker := req.(*kmsg.WriteTxnMarkersRequest)
+	if !isMarker {
+		return a.world.Request(ctx, broker, req)
+	}
+	m := markers.Markers[0]
 	a.inFlight()
-	resp, err := a.Request(ctx, int32(leader), &kmsg.WriteTxnMarkersRequest{Version: 1, Markers: []kmsg.WriteTxnMarkersRequestMarker{{
-		ProducerID: m.ProducerID, ProducerEpoch: m.ProducerEpoch, Committed: m.Commit, CoordinatorEpoch: m.CoordinatorEpoch,
-		Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: target, Partitions: []int32{0}}},
-	}}})
+	resp, err := a.world.Request(ctx, broker, req)
 	if err == nil {
 		err = kerr.ErrorForCode(resp.(*kmsg.WriteTxnMarkersResponse).Markers[0].Topics[0].Partitions[0].ErrorCode)
 	}
 	a.note("marker %+v: %v", m, err)
 	if err != nil || len(a.open) == 0 {
-		return nil, err
+		return resp, err
 	}
-	rewritten := !m.Commit && a.merged()
-	if truth := a.truth(); !rewritten && (truth == lag.OutcomeUnknown || m.Commit != (truth == lag.OutcomeCommitted)) {
-		a.t.Errorf("a marker with commit=%t ended records that are %s (unknown means live or mixed)", m.Commit, truth)
+	rewritten := !m.Committed && a.merged()
+	if truth := a.truth(); !rewritten && (truth == lag.OutcomeUnknown || m.Committed != (truth == lag.OutcomeCommitted)) {
+		a.t.Errorf("a marker with commit=%t ended records that are %s (unknown means live or mixed)", m.Committed, truth)
 	}
 	if saved, err := os.ReadFile(a.backup); !strings.HasSuffix(string(saved), fmt.Sprintf("\"records\":%d}\n", len(a.open))) {
 		a.t.Errorf("the backup does not have the %d records: %v\n%s", len(a.open), err, saved)
 	}
 	a.open = nil
-	return nil, nil
+	return resp, nil
 }
 
 // repair runs one repair with a new backup file, which it returns.
 func (w *world) repair(ctx context.Context, req repair.Request, inFlight func()) (string, error) {
 	req.Topics, req.Partition = []string{target}, lag.Known[int32](0)
 	admin := checkedAdmin{w, filepath.Join(w.t.TempDir(), "backup.jsonl"), inFlight}
-	r := repair.Repairer{Admin: admin, Sweep: w.sweepOptions(), Log: func(line string) { w.note("%s", line) }}
-	r.Source, r.Writer, req.Backup = w.source(), w, admin.backup
+	r := repair.Repairer{Sweep: w.sweepOptions(), Log: func(line string) { w.note("%s", line) }}
+	r.Source, r.Writer, req.Backup = w.source(), admin, admin.backup
 	plan, err := r.Plan(ctx, req)
 	if err == nil {
 		err = r.Execute(ctx, plan)
