@@ -16,7 +16,7 @@ const (
 	repairHang = checkHang + " --execute --backup saved.jsonl"
 	isComplete = "The repair is complete"
 	// inDoubt has the order of the advice on deleted records.
-	inDoubt = "has completed, nothing more is needed. Otherwise check whether consumers received them, because a restore would then duplicate them. " +
+	inDoubt = "has delivered these records, or the application aborted them, do not restore them. Otherwise check whether consumers received them, because a restore would then duplicate them. " +
 		"If they did not, run restore --include deleted"
 )
 
@@ -152,7 +152,7 @@ func TestARepairIsNotCompleteWhileAnotherPartitionLacksRecords(t *testing.T) {
 		n.write(1)
 		n.during(time.Second, func() { n.finish(kgo.TryCommit) })
 		n.abortOnlyIn("payments")
-		n.mustLack(n.command(0, repairAll, "select only --range=payments:0:0"), isComplete)
+		n.mustLack(n.command(1, repairAll, "select only --range=payments:0:0"), isComplete)
 		n.purge()
 		n.command(0, n.executing(checkHang), "produced again: 1", isComplete)
 		n.mustShow("payments", 0, "payments-2")
@@ -201,7 +201,7 @@ func TestAMissingACLForTheLedgerBlocksNoMarker(t *testing.T) {
 		time.Sleep(time.Second)
 		n.command(0, repairHang+" --commit", "not recorded in Kafka", "grant the Write ACL", isComplete)
 		n.mustShow("orders", 0, "output-1")
-		n.command(1, checkHang, "has completed, nothing more is needed")
+		n.command(1, checkHang, "your own repair, nothing more is needed")
 	})
 }
 

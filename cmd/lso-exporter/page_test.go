@@ -86,7 +86,7 @@ func TestDeliveryWithTheNamesOfKafkaStreams(t *testing.T) {
 		if !strings.HasPrefix(step, "Deliver them.") || strings.Contains(step, "--accept-loss") {
 			t.Errorf("the step is %q", step)
 		}
-		s.command(0, "repair --topic orders --accept-loss --execute --backup lost.jsonl --proof "+e.base, "Accepted the loss")
+		s.command(1, "repair --topic orders --accept-loss --execute --backup lost.jsonl --proof "+e.base, "Accepted the loss")
 		s.command(0, command)
 		s.mustShow(changelog, 0, "state")
 		s.mustShow("orders", 0)

@@ -152,17 +152,13 @@ func runRepair(p *cli.Process, c config.Config, f *repairFlags) (err error) {
 	case f.output == "text" && len(plan.Transactions) > 0:
 		_, err = fmt.Fprint(out, plan.DryRunText(f.howToApply(c)))
 	}
-	if !exports { // the next step applies what the backup has, and fails for the rest
-		err = cmp.Or(err, plan.CheckErr())
-	}
-	err = cmp.Or(err, plan.ProofErr())
-	if unread := repairer.FindRemaining(p.Stop, plan); unread != nil {
-		warnTo(p)("the transactions may also hang outside the selection: " + unread.Error())
-	}
+	repairer.FindRemaining(p.Stop, plan)
+	conclusion := plan.Conclude()
+	err = cmp.Or(err, conclusion.Err)
 	if f.output == "json" {
-		return errors.Join(err, writeJSON(out, plan))
+		return errors.Join(err, writeJSON(out, plan.Document(conclusion)))
 	}
-	fmt.Fprint(out, plan.RemainingText(), plan.DecisionsText(f.decisionCommands(c)))
+	fmt.Fprint(out, plan.ConclusionText(conclusion), plan.DecisionsText(f.decisionCommands(c)))
 	return err
 }
 

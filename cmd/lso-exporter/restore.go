@@ -11,6 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 )
 
 type restoreFlags struct {
@@ -112,16 +113,19 @@ func runRestore(p *cli.Process, c config.Config, f *restoreFlags) error {
 	if plan == nil {
 		return err
 	}
+	duty := result.Planning
 	if limited := f.From.IsKnown() || f.To.IsKnown(); f.execute && !limited {
-		err = cmp.Or(err, plan.Remainder())
+		duty = result.SettlingTransactions
 	}
+	conclusion := plan.Conclude(duty)
+	err = cmp.Or(err, conclusion.Err)
 	if f.output == "json" {
 		return errors.Join(err, writeJSON(p.Stdout, plan))
 	}
 	text := plan.Text()
 	switch {
 	case plan.Executed:
-		text += fmt.Sprintf("Records restored: %d\n", plan.Records)
+		text += fmt.Sprintf("Records restored: %d\n", plan.Records) + conclusion.Text()
 	case !f.execute && plan.Obstacle != nil:
 		text += fmt.Sprintf("Dry run: --execute would restore nothing: %v.\n", plan.Obstacle)
 	case !f.execute && (plan.Records > 0 || slices.ContainsFunc(plan.Transactions, func(i *restore.Item) bool { return i.Waiting() > 0 })):

@@ -38,6 +38,25 @@ func (a Authors) Same(b Authors) bool {
 	return len(a.candidates) == 1 || max(a.markedMs-b.markedMs, b.markedMs-a.markedMs) <= oneMarkerMs
 }
 
+// Apart reports evidence that two partitions' records are from different transactions.
+func (a Authors) Apart(b Authors) bool {
+	return a.producerID != b.producerID || a.epoch != b.epoch || a.Excludes(b)
+}
+
+// Excludes reports whether the coordinator's log has candidates for both, and none in common.
+func (a Authors) Excludes(b Authors) bool {
+	shared := slices.ContainsFunc(a.candidates, func(offset int64) bool { return slices.Contains(b.candidates, offset) })
+	return len(a.candidates) > 0 && len(b.candidates) > 0 && !shared
+}
+
+// Alone reports whether all records of the epoch are from one transaction.
+func (a Authors) Alone() bool { return a.alone }
+
+// AuthorsOf returns what the last write shows of records that were not read.
+func AuthorsOf(w proof.LastWrite) Authors {
+	return Authors{producerID: w.ProducerID, epoch: w.ProducerEpoch}
+}
+
 func authorsOf(f finding) Authors {
 	a := Authors{epoch: f.from.ProducerEpoch}
 	for _, t := range f.owners {
@@ -64,7 +83,7 @@ func (s *Subject) Authors() Authors {
 
 func (s *Subject) authorsIn(epoch int16) Authors {
 	a := s.authors[epoch]
-	a.producerID = s.Producer.ProducerID
+	a.producerID, a.epoch = s.Producer.ProducerID, epoch
 	return a
 }
 

@@ -30,11 +30,11 @@ func TraceFrom(w proof.LastWrite) Trace {
 	return Trace{ProducerID: w.ProducerID, epochs: []int16{w.ProducerEpoch}, fromLastWrite: true, beganMs: w.TimestampMs - longestTransaction.Milliseconds()}
 }
 
-// Covers reports whether a trace leads to everything that another one does.
+// Covers reports whether a trace finds everything in a partition that another one does.
 func (t Trace) Covers(other Trace) bool {
 	sameRecords := t.ProducerID == other.ProducerID && t.fromLastWrite == other.fromLastWrite && slices.Equal(t.epochs, other.epochs)
 	wholePeriod := t.beganMs <= other.beganMs && t.endedMs == other.endedMs
-	return sameRecords && wholePeriod && slices.Equal(t.Partitions, other.Partitions)
+	return sameRecords && wholePeriod
 }
 
 // traceIn uses a client's timestamp only if the coordinator's log has no transaction of the records.
@@ -84,3 +84,15 @@ func (t Trace) Leads(s *Stretch) bool {
 
 // Known reports whether the records were read, without which a trace leads nowhere.
 func (t Trace) Known() bool { return len(t.epochs) > 0 }
+
+// HasEpochsOf reports whether a trace has records of every epoch of another one.
+func (t Trace) HasEpochsOf(other Trace) bool {
+	return !slices.ContainsFunc(other.epochs, func(epoch int16) bool { return !slices.Contains(t.epochs, epoch) })
+}
+
+// EndsWith reports whether a write in another partition has the last epoch and the period of the trace.
+func (t Trace) EndsWith(w proof.LastWrite) bool {
+	sameEpoch := w.ProducerID == t.ProducerID && w.ProducerEpoch == slices.Max(t.epochs)
+	tooLate := t.endedMs != 0 && w.TimestampMs > t.untilMs()
+	return sameEpoch && w.TimestampMs >= t.beganMs-maxSkewMs && !tooLate
+}

@@ -219,6 +219,13 @@ func (s *Stretch) MayHaveOnlyLaterRecords() bool {
 	return len(s.doubtful) > 0 && s.doubtful[0].First == nil && len(s.beforeChange()) == 0
 }
 
+// MarkedWithoutRecords reports that no record of a suspect is known to be from its marker's own
+// transaction, as when a tool has written the marker.
+func (s *Stretch) MarkedWithoutRecords() bool {
+	_, last := lastRun(s.batches.epochs)
+	return last.LastOffset == s.LastOffset()
+}
+
 // Contradicted reports proof that a suspect's marker is wrong for some of its records.
 func (s *Stretch) Contradicted() bool {
 	if s.Marker.Type == logread.Commit {

@@ -24,6 +24,8 @@ const (
 	whichMarker question = iota
 	// wasCommitted: the records got an ABORT marker, and their outcome is unknown.
 	wasCommitted
+	// wasWronglyAborted: another answer contradicts their --abort, so repeating that flag settles nothing.
+	wasWronglyAborted
 	// wasReprocessed: committed records got an ABORT marker, and their offset commits may have too.
 	wasReprocessed
 	// wasCommittedAndReprocessed: both are unknown.
@@ -44,6 +46,8 @@ func (u Unresolved) question() question {
 		return whatWasExposed
 	case unknown && u.MayBeReprocessed:
 		return wasCommittedAndReprocessed
+	case u.dissent == contradicted:
+		return wasWronglyAborted
 	case unknown:
 		return wasCommitted
 	case u.MayBeReprocessed:
@@ -60,7 +64,7 @@ func (p *Plan) decisions() []Decision {
 			open = append(open, Unresolved{Topic: i.Topic, Partition: i.Partition, ProducerID: i.ProducerID, StartOffset: i.StartOffset, authors: i.open.Authors()})
 		}
 	}
-	return decisionsOn(append(open, p.Unresolved...))
+	return decisionsOn(append(open, p.unresolved()...))
 }
 
 func decisionsOn(records []Unresolved) (decisions []Decision) {

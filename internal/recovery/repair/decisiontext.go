@@ -47,6 +47,10 @@ var questions = map[question]struct {
 		{"--commit", "If they were committed, deliver them. Nothing can hide them again"},
 		{"--abort", "If they were aborted, record that. Consumers then never receive them"},
 	}},
+	wasWronglyAborted: {"despite the earlier --abort, did the application commit the skipped records", []string{compareWithLog}, []choice{
+		{"--commit", "If they were committed, deliver them. Nothing can hide them again"},
+		{"--accept-loss", "If they were aborted, or must not be delivered, give them up. Consumers then never receive them"},
+	}},
 	wasReprocessed: {"has the application processed its input again, and so replaced the skipped records", []string{findReprocessed}, []choice{
 		{"--commit", "If it has not produced them again, deliver them. Nothing can hide them again"},
 		{"--accept-loss", "If it has, give them up, which ends the alert. Consumers then never receive them"},
@@ -180,11 +184,11 @@ func (d Decision) hints() (hints []string) {
 		case lag.OutcomeReadFailed, lag.OutcomeUnfinished, lag.OutcomeStoppedEarly:
 			hints = append(hints, "First run the command again.")
 		}
-		if u.Outcome == lag.OutcomeUnknown {
+		if u.Outcome == lag.OutcomeUnknown && u.dissent == noDissent {
 			hints = append(hints, "A clean leader change during a transaction looks the same. If the partition always had a leader and no unclean election, as in a rolling restart, the marker is right.")
 		}
 		if u.Outcome == lag.OutcomeUnknown && u.Marker == logread.Commit {
-			hints = append(hints, "If a repair of these records has completed, nothing more is needed. Otherwise compare the records with the application's log. If it committed them all, they need no repair.")
+			hints = append(hints, "If the marker is from your own repair, nothing more is needed. Otherwise compare the records with the application's log. If it committed them all, they need no repair.")
 		}
 	}
 	return append(hints, questions[d.question()].advice...)

@@ -2,12 +2,14 @@ package repair
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 )
 
 // This file decides on transactions whose records Kafka has deleted. The log then shows the same after
@@ -16,6 +18,8 @@ import (
 var (
 	errDeleted = errors.New("retention or compaction has deleted records, so Kafka cannot show whether they were delivered; " +
 		restore.IfRepaired + ". " + restore.IfLost + ", or have the application produce them again")
+	errAbortedAndDeleted = errors.New("an earlier command has aborted these records without copies, and Kafka has deleted them since. " +
+		"If the application committed them, deliver that command's backup with " + restore.ForUnknownAndDeleted)
 	errMarkerGone = &Refusal{ErrOriginalsGone.Code, "these committed records hung, and Kafka has deleted them since; " + restore.IfRepaired + ". " + restore.IfLost}
 	errRecreated  = &Refusal{ErrOriginalsGone.Code, "the topic was re-created or truncated since the backup; " + restore.IfRepaired +
 		". Otherwise check whether consumers received them, because a restore would then duplicate them. If they belong in the new log, run restore --include recreated"}
@@ -47,7 +51,7 @@ func (s *search) settledAt(r Range) (proof.LastWrite, bool) {
 func (s *search) unsettled() []Range {
 	return slices.DeleteFunc(slices.Clone(s.deleted), func(r Range) bool {
 		_, settled := s.settledAt(r)
-		return settled && !s.reversesAbort(r)
+		return settled
 	})
 }
 
@@ -60,7 +64,7 @@ func (p *Plan) addDeleted(deleted []Range, found []restore.AbortedTransaction) {
 			return r.names(a.TopicPartition(), a.StartOffset) && (replaced || givenUp)
 		})
 		if !accounted && p.request.wantsPartition(r.TopicPartition) {
-			p.unchecked(r, errDeleted)
+			p.unjudged(r.place(), result.Purged, r, errDeleted)
 			p.warnOfOtherPartitions(r)
 		}
 	}
@@ -73,10 +77,59 @@ func (p *Plan) warnOfOtherPartitions(r Range) {
 	}
 }
 
-// reversesAbort reports whether --commit asks for records of a range that were settled without copies.
-func (s *search) reversesAbort(r Range) bool {
-	aborted := s.receiptsIn(r.TopicPartition).With(logread.Abort).Contains(r.First)
-	return aborted && s.plan.request.Marker == logread.Commit && !restore.CopiedIn(s.cluster, s.ledger, r.TopicPartition).Contains(r.First)
+// addPurged lists the deleted records in related partitions, and the named ones whose receipt is in doubt.
+func (s *search) addPurged(answered answers) {
+	for _, r := range s.deleted {
+		for _, receipt := range s.receiptsIn(r.TopicPartition) {
+			if r.isWithin(receipt) {
+				s.addRecorded(r.TopicPartition, receipt, answered)
+			}
+		}
+	}
+	for _, l := range s.purged {
+		if receipt, found := s.receiptFor(l); found {
+			s.addRecorded(l.to, receipt, answered)
+		} else {
+			s.plan.partlyChecked(l.place(), alsoWroteThere(l.trace.ProducerID))
+		}
+	}
+}
+
+func alsoWroteThere(producer int64) string {
+	return fmt.Sprintf("Producer %d also wrote there.", producer)
+}
+
+// isWithin reports whether a range in a receipt's partition names its records.
+func (r Range) isWithin(receipt ledger.Receipt) bool {
+	if r.bounded() {
+		return ledger.Spans{receipt.Records}.Contains(r.First)
+	}
+	return r.First == receipt.StartOffset
+}
+
+// receiptFor returns the receipt that covers a lead's records from their start.
+func (s *search) receiptFor(l lead) (ledger.Receipt, bool) {
+	for _, receipt := range s.receiptsIn(l.to) {
+		if receipt.Records.First == receipt.StartOffset && l.trace.EndsWith(receipt.LastWrite) {
+			return receipt, true
+		}
+	}
+	return ledger.Receipt{}, false
+}
+
+// addRecorded lists deleted records that have a receipt. Records whose keys had newer values also have an
+// ABORT receipt without copies, so only a correction by this command is sure to contradict one.
+func (s *search) addRecorded(tp logread.TopicPartition, receipt ledger.Receipt, answered answers) {
+	place := result.In(tp).Of(receipt.ProducerID)
+	switch strongest := answered.strongestOn(receipt); {
+	case strongest == withheld, !s.withholds(tp, receipt):
+		s.plan.note(place, result.Settled, "")
+	case strongest == correcting:
+		place = place.At(receipt.StartOffset)
+		s.plan.unjudged(place, result.Contradicted, place, errAbortedAndDeleted)
+	default:
+		s.plan.partlyChecked(place, "A command has aborted them without copies, although other records of their producer epoch were delivered.")
+	}
 }
 
 // presumesCommitted lowers a deleted transaction to a warning if its producer has most likely committed
@@ -86,7 +139,7 @@ func (p *Plan) presumesCommitted(a *restore.AbortedTransaction) bool {
 	if a.Inferred != logread.Commit || named || len(p.Transactions) == 0 {
 		return false
 	}
-	p.leftInDoubt = true
+	p.note(placeOf(a.Key()), result.Purged, "")
 	p.warn("Kafka has deleted the saved records of %s. Their producer's next transaction there committed, which delivered them unless they were aborted by hand or deleted before it. "+
 		"Only then run %s, which would otherwise duplicate them.", a.TopicPartition(), restore.ForDeleted)
 	return true

@@ -12,18 +12,23 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/produce"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 )
 
 // Execute carries out a plan and records the results in it. A failure costs only its own
-// transaction, or the rewrites of its partition. The error includes [Plan.Err].
+// transaction, or the rewrites of its partition. The error is one that has prevented all actions.
 func (r *Repairer) Execute(ctx context.Context, plan *Plan) error {
 	plan.Executed, plan.Backup = true, plan.request.Backup
+	plan.duty = result.SettlingTransactions
+	if plan.request.Save || slices.ContainsFunc(plan.request.Ranges, Range.bounded) {
+		plan.duty = result.SettlingSelection
+	}
 	cluster, err := r.Source.Connect(ctx)
 	if err != nil {
 		return fmt.Errorf("no marker was written: %w", err)
 	}
 	if len(plan.pending()) == 0 {
-		return plan.Err()
+		return nil
 	}
 	if err := r.apply(ctx, cluster, plan); err != nil {
 		return err
@@ -31,7 +36,7 @@ func (r *Repairer) Execute(ctx context.Context, plan *Plan) error {
 	r.recordPostponed(ctx, cluster, plan)
 	r.recordStatements(ctx, cluster, plan)
 	r.reportAborted(ctx, cluster, plan)
-	return plan.Err()
+	return nil
 }
 
 // apply saves the records and takes the actions. Its error concerns all transactions.
@@ -73,7 +78,11 @@ func (r *Repairer) recheck(ctx context.Context, plan *Plan, saved *backup.File) 
 	}
 	req := plan.request
 	req.Supplied = saved
-	again, err := r.Plan(ctx, req)
+	cluster, err := r.Source.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	again, err := r.plan(ctx, cluster, req)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -131,10 +132,10 @@ func TestDeletedRecordsFailUnlessTheyAreAccountedFor(t *testing.T) {
 		"saved, but doubtful": {func(a *aborted) { a.Saved, a.Doubtful = true, ledger.Spans{{First: 11, Last: 11}} }, true},
 		"another is saved":    {func(a *aborted) { a.Saved, a.StartOffset = true, 20 }, true},
 	} {
-		a, p := abortedAt10(), &Plan{request: Request{Ranges: ranges(t, "orders:0:10")}}
+		a, p := abortedAt10(), &Plan{request: Request{Ranges: ranges(t, "orders:0:10")}, duty: result.Checking}
 		c.change(&a)
 		p.addDeleted(p.request.Ranges, []aborted{a})
-		if err := p.CheckErr(); (err != nil) != c.fails {
+		if err := p.Conclude().Err; (err != nil) != c.fails {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -225,8 +226,8 @@ func TestAHangInThePlanExcusesNoOtherOpenTransaction(t *testing.T) {
 	for _, other := range []evidence.Subject{{Partition: orders1, Producer: logread.Producer{ProducerID: 7}}, {Partition: orders0}} {
 		s := &search{plan: &Plan{Transactions: []*Item{hanging()}}}
 		s.collect(evidence.Scan{Open: []*evidence.Stretch{{Subject: other}}}, evidence.Window{Hung: true}, func(*evidence.Stretch) bool { return true })
-		if len(s.plan.Unchecked) != 1 {
-			t.Errorf("%v: unchecked are %q", other.Key(), s.plan.Unchecked)
+		if len(s.plan.unexaminedByReason()) != 1 {
+			t.Errorf("%v: unchecked are %q", other.Key(), s.plan.unexaminedByReason())
 		}
 	}
 }

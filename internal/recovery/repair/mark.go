@@ -11,6 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -47,8 +48,18 @@ func (i *Item) lossBefore(offset int64) string {
 
 // warnOfLoss names records that were already deleted when the backup was saved.
 func (r *Repairer) warnOfLoss(plan *Plan, i *Item, before int64) {
-	plan.leftInDoubt = true
+	state := result.Purged
+	if i.beginsCommitted() {
+		state = result.Undelivered
+	}
+	plan.note(i.place(), state, i.lossBefore(before))
 	r.warn(plan, i.lossBefore(before)+". If they were committed, run "+restore.ForDeleted+" with an earlier backup, or have the application produce them again.")
+}
+
+// beginsCommitted reports whether the plan takes the first of the open records as committed.
+func (i *Item) beginsCommitted() bool {
+	epochs := i.open.RecordEpochs
+	return i.Action == Commit || (len(epochs) > 0 && i.open.OutcomeAt(epochs[0], i.StartOffset) == lag.OutcomeCommitted)
 }
 
 // checkFirstMarker requires that no other marker has ended the records just before the item's own. The

@@ -12,6 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -135,40 +136,18 @@ var ErrSeveral = errors.New("--commit, --abort and --rewrite apply to one transa
 // Plan is the state found in the cluster, with what to do. docs/reference/recovery.md
 // documents its JSON fields.
 type Plan struct {
-	Format       int     `json:"format"`
-	Executed     bool    `json:"executed"`
-	Backup       string  `json:"backup,omitempty"`
-	Transactions []*Item `json:"transactions"`
-	// Unread describes the partitions and brokers that could not be examined.
-	Unread []string `json:"unread,omitempty"`
-	// Unchecked describes the ended transactions that could not be judged.
-	Unchecked  []string     `json:"unchecked,omitempty"`
-	Unresolved []Unresolved `json:"unresolved,omitempty"`
-	Warnings   []string     `json:"warnings,omitempty"`
-	// Remaining is set by FindRemaining.
-	Remaining []Remaining `json:"still_hanging,omitempty"`
-	// Complete is set by FindRemaining if an execution has left nothing of its transactions open or undecided.
-	Complete bool `json:"complete,omitempty"`
+	Format       int      `json:"format"`
+	Executed     bool     `json:"executed"`
+	Backup       string   `json:"backup,omitempty"`
+	Transactions []*Item  `json:"transactions"`
+	Warnings     []string `json:"warnings,omitempty"`
 
-	// leftInDoubt means that a warning names records which consumers may lack.
-	leftInDoubt bool
-	// elsewhere has the flags that select what the transactions still need in other partitions.
-	elsewhere []string
-	// unselected are the named ranges with a transaction, if the selection has none of them.
-	unselected []Range
-	// gaps has the partitions whose deleted records are only a warning, by the remark on them.
-	gaps map[string][]string
+	// findings has the entries of the result other than Transactions.
+	findings []finding
+	duty     result.Duty
 
 	request Request
 	live    int // selected open transactions that were not examined
-}
-
-// Remaining is a hang of a selected producer in a partition outside the selection.
-type Remaining struct {
-	Topic       string `json:"topic"`
-	Partition   int32  `json:"partition"`
-	StartOffset int64  `json:"start_offset"`
-	ProducerID  int64  `json:"producer_id"`
 }
 
 // Item is one producer's open transaction in one partition.
@@ -205,6 +184,8 @@ type Item struct {
 	aborted *restore.AbortedTransaction
 	// notReprocessed has the records that --commit delivers although their offset commits are in doubt.
 	notReprocessed ledger.Spans
+	// corrects means that --commit reverses an earlier --abort of the records.
+	corrects bool
 	// postponed is a receipt that waits until all markers are written, or nil.
 	postponed *ledger.Receipt
 }
@@ -322,28 +303,4 @@ func (p *Plan) ProofErr() error {
 		return p.request.Unreachable
 	}
 	return nil
-}
-
-// Err summarizes what an execution left undone.
-func (p *Plan) Err() error {
-	var left []error
-	for _, i := range p.Transactions {
-		switch {
-		case i.Refusal != nil:
-			left = append(left, fmt.Errorf("refused: %s: %w", i, i.Refusal))
-		case !i.Done:
-			left = append(left, fmt.Errorf("%s: %s", i, i.Error))
-		}
-	}
-	for _, text := range p.Unread {
-		left = append(left, errors.New(text))
-	}
-	return summarize(append(left, p.unfinished()...))
-}
-
-func summarize(left []error) error {
-	if len(left) > 1 {
-		return fmt.Errorf("%d problems remain, which are listed above; the first: %w", len(left), left[0])
-	}
-	return errors.Join(left...)
 }

@@ -49,7 +49,7 @@ func (p *Plan) checkAccess(ctx context.Context, cluster *logread.Cluster) {
 	}
 }
 
-var errCopied = &Refusal{"copied", "a restore has already delivered copies of these records, so a COMMIT marker would duplicate them: pass --abort, then restore any others from the backup"}
+var errCopied = &Refusal{"copied", "a restore has already delivered copies of these records, so a COMMIT marker would duplicate them: pass --abort, then deliver any others with the command that it prints, or restore them from the backup"}
 
 // checkCopies refuses the operator's COMMIT marker for records that have copies. Earlier
 // releases committed the copies of a rewrite first, and its evidence can be gone by now.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -50,6 +51,13 @@ func (r Range) String() string {
 		return fmt.Sprintf("%s at offsets %d to %d", r.TopicPartition, r.First, last)
 	}
 	return fmt.Sprintf("%s at offset %d", r.TopicPartition, r.First)
+}
+
+func (r Range) place() result.Place {
+	if r.bounded() {
+		return result.In(r.TopicPartition)
+	}
+	return result.In(r.TopicPartition).At(r.First)
 }
 
 func (r Range) bounded() bool { return r.Last.IsKnown() }

@@ -1,159 +1,177 @@
 package repair
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// FindRemaining adds to a plan what its selection leaves of its transactions, and decides whether an
-// execution is complete. The error means that more may remain.
-func (r *Repairer) FindRemaining(ctx context.Context, plan *Plan) error {
-	finished := plan.finished()
-	if len(plan.Transactions) == 0 || (len(plan.request.Topics) == 0 && !finished) {
-		return nil
+// FindRemaining adds to a plan what its selection leaves of its transactions. After an execution, that
+// includes the partitions in which they have ended.
+func (r *Repairer) FindRemaining(ctx context.Context, plan *Plan) {
+	selectsTopics := len(plan.request.Topics) > 0
+	if len(plan.Transactions) == 0 || !(selectsTopics || plan.hasWritten()) {
+		return
 	}
+	rest := plan.rest()
+	if err := r.checkRest(ctx, plan, rest); err != nil {
+		rest.unread(err)
+	}
+	for _, text := range plan.adopt(rest) {
+		r.warn(plan, text)
+	}
+}
+
+// hasWritten reports whether an execution has completed an action that changes Kafka.
+func (p *Plan) hasWritten() bool {
+	return slices.ContainsFunc(p.Transactions, func(i *Item) bool { return i.Done && i.Action != Save })
+}
+
+// rest returns an empty plan that selects everything of the same producers. It is never executed.
+func (p *Plan) rest() *Plan {
+	rest := &Plan{request: Request{Rewrite: p.request.Rewrite, Kept: p.request.Kept}}
+	for _, i := range p.Transactions {
+		rest.request.ProducerIDs = appendNew(rest.request.ProducerIDs, i.ProducerID)
+	}
+	return rest
+}
+
+func (r *Repairer) checkRest(ctx context.Context, plan, rest *Plan) error {
 	cluster, err := r.Source.Connect(ctx)
 	if err != nil {
 		return err
 	}
-	if len(plan.request.Topics) > 0 || plan.request.onlyRanges() {
-		err = plan.findHanging(ctx, cluster)
-	}
-	if !finished || len(plan.Remaining) > 0 {
-		return err
-	}
-	err = cmp.Or(err, plan.checkOffsetsVisible(cluster), r.findEnded(ctx, cluster, plan))
-	plan.Complete = err == nil && len(plan.elsewhere) == 0
-	return err
-}
-
-// checkOffsetsVisible returns an error if a transaction has offset commits, and an ACL hides their topic.
-// No search for hangs includes that topic then.
-func (p *Plan) checkOffsetsVisible(cluster *logread.Cluster) error {
-	storesOffsets := func(tp logread.TopicPartition) bool { return tp.Topic == offsetsTopic }
-	for _, i := range p.Transactions {
-		if slices.ContainsFunc(i.trace.Partitions, storesOffsets) {
-			_, err := cluster.Partitions(offsetsTopic)
+	if plan.request.leavesOutHangs() {
+		if err := plan.findHanging(ctx, cluster, rest); err != nil {
 			return err
 		}
 	}
-	return nil
-}
-
-// finished reports whether an execution has left nothing to do in its selection.
-func (p *Plan) finished() bool {
-	switch {
-	case !p.Executed, p.request.Save, p.Err() != nil, p.leftInDoubt, len(p.Unresolved) > 0:
-		return false
-	}
-	return !slices.ContainsFunc(p.Transactions, (*Item).leavesRecords)
-}
-
-// leavesRecords reports whether copies have left out records that the plan does not list as unresolved.
-func (i *Item) leavesRecords() bool {
-	if i.Action == Finish {
-		return i.aborted.StartDeleted && !i.aborted.Saved
-	}
-	if i.Action != Rewrite {
-		return false
-	}
-	_, settlement := i.Restore.LeastSettled()
-	return settlement != restore.Settled || i.Topic == offsetsTopic
-}
-
-// findEnded checks the repaired transactions in their other partitions, where the producer's next
-// transaction can have ended them with the wrong marker.
-func (r *Repairer) findEnded(ctx context.Context, cluster *logread.Cluster, plan *Plan) (err error) {
-	rest, others := &Plan{}, evidence.AllPartitions(cluster)
-	var origins []origin
-	for _, i := range plan.Transactions {
-		if i.trace.Known() {
-			origins = append(origins, origin{i.open.Partition, i.trace})
-		} else if last := i.lastWrite(); last.TimestampMs != 0 { // a loss can be accepted without any record
-			origins = append(origins, origin{i.open.Partition, evidence.TraceFrom(last)})
-		}
-		others = slices.DeleteFunc(others, func(tp logread.TopicPartition) bool { return tp == i.open.Partition })
-		rest.request.ProducerIDs = appendNew(rest.request.ProducerIDs, i.ProducerID)
-	}
-	scanned := rest.newSearch(ctx, cluster, plan.request.Kept)
-	scanned.repaired = plan.Transactions
-	scanned.scanRelated(ctx, origins)
-	if rest.Transactions, err = rest.abortedIn(ctx, scanned, others, nil); err != nil {
-		return err
-	}
-	r.previewRewrites(ctx, cluster, rest)
-	if err := r.decideOnReprocessed(ctx, cluster, rest); err != nil {
-		return err
-	}
-	rest.decideOnAborted()
-	rest.warnOfGaps()
-	for _, text := range rest.Warnings {
-		r.warn(plan, text)
-	}
-	plan.gaps = rest.gaps
-	for _, i := range rest.Transactions {
-		plan.elsewhere = appendNew(plan.elsewhere, rangeFlag(i.Topic, i.Partition, i.StartOffset))
-	}
-	for _, u := range rest.Unresolved {
-		plan.elsewhere = appendNew(plan.elsewhere, rangeFlag(u.Topic, u.Partition, u.StartOffset))
-	}
-	if len(plan.elsewhere) > 0 {
+	if !plan.hasWritten() {
 		return nil
 	}
-	if unexamined := slices.Concat(rest.Unchecked, rest.Unread); len(unexamined) > 0 {
-		return errors.New(unexamined[0])
-	}
-	return nil
+	return r.findEnded(ctx, cluster, plan, rest)
 }
 
-func rangeFlag(topic string, partition int32, start int64) string {
-	return "--range=" + quote.Shell(fmt.Sprintf("%s:%d:%d", topic, partition, start))
+// leavesOutHangs reports whether a selected producer can have a hang that is not in the plan.
+func (req Request) leavesOutHangs() bool {
+	return len(req.Topics) > 0 || req.onlyRanges() || req.AcceptLoss
 }
 
-// findHanging lists the hangs of the plan's producers outside its selection.
-func (p *Plan) findHanging(ctx context.Context, cluster *logread.Cluster) error {
+// findHanging adds the hangs outside the plan's selection to its rest.
+func (p *Plan) findHanging(ctx context.Context, cluster *logread.Cluster, rest *Plan) error {
 	survey, err := evidence.Find(ctx, cluster, evidence.AllPartitions(cluster))
 	if err != nil {
 		return err
 	}
 	for _, o := range survey.Open {
-		sameProducer := func(i *Item) bool { return i.ProducerID == o.Producer.ProducerID }
-		planned := func(i *Item) bool { return sameProducer(i) && i.open.Partition == o.Partition }
-		if o.MayHang() && slices.ContainsFunc(p.Transactions, sameProducer) && !slices.ContainsFunc(p.Transactions, planned) {
-			p.Remaining = append(p.Remaining, Remaining{o.Partition.Topic, o.Partition.Number, o.Producer.CurrentTxnStartOffset, o.Producer.ProducerID})
+		place := placeOf(o.Key())
+		if o.MayHang() && rest.request.wantsProducer(o.Producer.ProducerID) && !p.actsOn(place) {
+			rest.note(place, result.Hanging, "")
 		}
 	}
-	return cmp.Or(survey.Unread...)
+	if len(survey.Unread) > 0 { // a team's principal can be denied thousands of topics
+		rest.unread(survey.Unread[0])
+	}
+	return nil
 }
 
-// RemainingText presents the result of FindRemaining.
-func (p *Plan) RemainingText() string {
-	const complete = "The repair is complete: nothing of these transactions remains open or undecided."
-	switch {
-	case p.Complete && len(p.gaps) > 0:
-		return complete + " That does not cover the other partitions' deleted records in the warning above.\n"
-	case p.Complete:
-		return complete + "\n"
-	case len(p.elsewhere) > 0:
-		return "WARNING: The transaction has also ended in other partitions, where its marker is or may be wrong. To see that plan, select only " + strings.Join(p.elsewhere, " ") + "\n"
-	case len(p.Remaining) == 0:
-		return ""
+func placeOf(key proof.Key) result.Place {
+	return result.In(logread.TopicPartition{Topic: key.Topic, Number: key.Partition}).Of(key.ProducerID).At(key.StartOffset)
+}
+
+func (p *Plan) actsOn(place result.Place) bool {
+	return slices.ContainsFunc(p.Transactions, func(i *Item) bool { return i.place().Includes(place) })
+}
+
+// findEnded checks the repaired transactions in their other partitions, where the producer's next
+// transaction can have ended them with the wrong marker.
+func (r *Repairer) findEnded(ctx context.Context, cluster *logread.Cluster, plan, rest *Plan) (err error) {
+	done := slices.DeleteFunc(slices.Clone(plan.Transactions), func(i *Item) bool { return !i.Done })
+	s := r.newSearch(ctx, cluster, rest, plan.request.Kept)
+	s.planned = plan.Transactions
+	if plan.request.Marker != "" {
+		s.scanAnswered(ctx, done)
 	}
-	var out strings.Builder
-	var selection []string
-	for _, r := range p.Remaining {
-		fmt.Fprintf(&out, "Still hanging outside the selection: %s-%d at offset %d.\n", r.Topic, r.Partition, r.StartOffset)
-		selection = appendNew(selection, fmt.Sprint("--producer-id=", r.ProducerID))
+	origins := s.originsOf(done)
+	s.scanRelated(ctx, origins)
+	s.checkOffsetCommits(ctx, origins)
+	if rest.Transactions, err = rest.abortedIn(ctx, s, evidence.AllPartitions(cluster), nil); err != nil {
+		return err
 	}
-	fmt.Fprintf(&out, "WARNING: The producer's next transaction there can lose or expose records. To repair the whole transaction, select only %s\n", strings.Join(selection, " "))
-	return out.String()
+	rest.Transactions = slices.DeleteFunc(rest.Transactions, func(i *Item) bool { return plan.actsOn(i.place()) })
+	r.previewRewrites(ctx, cluster, rest)
+	if err := r.decideOnReprocessed(ctx, cluster, rest); err != nil {
+		return err
+	}
+	rest.decideOnAborted()
+	return nil
+}
+
+// scanAnswered reads again the records whose outcome the operator has just stated, so that the answer
+// can be compared with earlier ones.
+func (s *search) scanAnswered(ctx context.Context, items []*Item) {
+	for _, i := range items {
+		if i.Outcome != lag.OutcomeUnknown {
+			continue
+		}
+		if err := s.scanRange(ctx, i.start()); err != nil {
+			s.plan.unjudged(result.In(i.open.Partition), result.Unchecked, i.start(), err)
+		}
+	}
+	evidence.Decide(ctx, s.cluster, s.named)
+}
+
+// adopt adds the findings of the plan's rest, and returns the warnings on them. They are outside the
+// selection, so none is required.
+func (p *Plan) adopt(rest *Plan) (warnings []string) {
+	for _, f := range rest.findings {
+		if f.State == result.Settled && f.StartOffset != nil { // offset commits whose output this run has decided on
+			p.findings = slices.DeleteFunc(p.findings, func(old finding) bool { return f.Includes(old.Place) })
+		}
+	}
+	rest.findings = slices.DeleteFunc(rest.findings, p.knows)
+	for _, line := range rest.unexaminedByReason() {
+		warnings = append(warnings, "The transactions may also hang or have a wrong marker outside the selection: "+line+".")
+	}
+	for _, i := range rest.Transactions {
+		if f := i.leftOut(); !p.knows(f) {
+			rest.add(f)
+		}
+	}
+	for _, f := range rest.findings {
+		if f.records != nil {
+			f.records.Outside = true
+		}
+		f.Required = false
+		p.add(f)
+	}
+	return slices.Concat(rest.Warnings, rest.gapWarnings(), warnings)
+}
+
+// knows reports whether the plan has its own entry for a finding of its rest. The rest lacks the plan's
+// backup, and any answer without a receipt. On the plan's items, it can therefore only add that two
+// answers disagree.
+func (p *Plan) knows(f finding) bool {
+	same := func(old finding) bool {
+		sameTransaction := old.StartOffset != nil && old.Includes(f.Place)
+		return sameTransaction || (f.Detail != "" && old.Detail == f.Detail)
+	}
+	disagrees := f.records != nil && f.records.dissent != noDissent
+	return slices.ContainsFunc(p.findings, same) || (p.actsOn(f.Place) && !disagrees)
+}
+
+// leftOut returns the finding on an aborted transaction that no command has selected.
+func (i *Item) leftOut() finding {
+	state, fate := result.Undelivered, "are committed, but got an ABORT marker"
+	if i.state() == result.Purged {
+		state, fate = result.Purged, "are deleted, and may not have been delivered"
+	}
+	detail := fmt.Sprintf("the records of producer %d in %s %s", i.ProducerID, i, fate)
+	return finding{Entry: result.Entry{Place: i.place(), State: state, Detail: detail}, needsPlan: true}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -30,6 +31,16 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	plan, err := r.plan(ctx, cluster, req)
+	if err != nil {
+		return nil, err
+	}
+	r.warnOfDuplicates(ctx, cluster, plan)
+	return plan, ctx.Err()
+}
+
+// plan is the part of Plan that is repeated before the markers.
+func (r *Repairer) plan(ctx context.Context, cluster *logread.Cluster, req Request) (*Plan, error) {
 	partitions, err := req.partitions(cluster)
 	if err != nil {
 		return nil, err
@@ -43,9 +54,10 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 	}
 	plan := &Plan{Format: 1, Transactions: []*Item{}, request: req}
 	for _, err := range survey.Unread {
-		if !slices.Contains(plan.Unread, err.Error()) {
-			plan.Unread = append(plan.Unread, err.Error())
-		}
+		plan.unread(err)
+	}
+	if req.checksEnded() {
+		plan.duty = result.Checking
 	}
 	selected := slices.DeleteFunc(survey.Open, func(o *evidence.Open) bool { return !req.maySelect(o) })
 	open := req.narrow(selected)
@@ -71,15 +83,15 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 		return nil, err
 	}
 	if survey.Unlisted != nil && len(req.TransactionalIDs) > 0 && slices.ContainsFunc(open, func(o *evidence.Open) bool { return o.TransactionalID == "" }) {
-		plan.Unread = append(plan.Unread, survey.Unlisted.Error()) // it may be one of the selected IDs
+		plan.unread(survey.Unlisted) // it may be one of the selected IDs
 	}
-	aborted, err := plan.findAborted(ctx, cluster, partitions, req.Kept, earlier)
+	aborted, err := r.findAborted(ctx, cluster, plan, partitions, req.Kept, earlier)
 	if err != nil {
 		return nil, err
 	}
 	for _, id := range req.TransactionalIDs {
 		selected := slices.ContainsFunc(slices.Concat(plan.Transactions, aborted), func(i *Item) bool { return i.TransactionalID == id })
-		if !selected && len(plan.Unresolved) == 0 && cluster.Unknown(ctx, id) {
+		if !selected && len(plan.unresolved()) == 0 && cluster.Unknown(ctx, id) {
 			return nil, fmt.Errorf("no coordinator knows the transactional ID %q, and no open transaction has it: check its spelling, or select by --topic if it has expired", id)
 		}
 	}
@@ -103,7 +115,6 @@ func (r *Repairer) Plan(ctx context.Context, req Request) (*Plan, error) {
 		}
 	}
 	plan.Transactions = append(plan.Transactions, aborted...)
-	plan.refuseEmptySelection()
 	r.previewRewrites(ctx, cluster, plan)
 	if err := r.decideOnReprocessed(ctx, cluster, plan); err != nil {
 		return nil, err

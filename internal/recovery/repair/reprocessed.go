@@ -34,7 +34,7 @@ func (r *Repairer) decideOnReprocessed(ctx context.Context, cluster *logread.Clu
 	forOpen := slices.ContainsFunc(plan.Transactions, func(i *Item) bool { return i.aborted == nil })
 	asksForCopies := req.Marker == logread.Commit && !req.statesRange() && !forOpen
 	if !asksForCopies || len(items) == 0 {
-		plan.Unresolved = append(plan.Unresolved, records...)
+		plan.list(records)
 		return nil
 	}
 	if len(items) > 1 && len(decisionsOn(records)) > 1 {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 )
 
 // save writes the records of the pending items. An item whose records cannot all be read
@@ -61,8 +62,10 @@ func mismatch(items []*Item, supplied *backup.File) error {
 // Export writes the backup that a plan needs to a stream, and changes nothing in Kafka.
 func (r *Repairer) Export(ctx context.Context, plan *Plan, stream io.Writer) error {
 	items := plan.feasible()
+	plan.duty = result.Planning // the next step applies what the backup has, and fails for the rest
 	if len(items) == 0 {
-		return cmp.Or(plan.Err(), errors.New("the plan has no records to save"))
+		plan.duty = result.SettlingSelection
+		return cmp.Or(plan.Conclude().Err, errors.New("the plan has no records to save"))
 	}
 	cluster, err := r.Source.Connect(ctx)
 	if err != nil {
@@ -71,12 +74,9 @@ func (r *Repairer) Export(ctx context.Context, plan *Plan, stream io.Writer) err
 	if err := r.write(ctx, cluster, items, backup.Send(stream), "standard output"); err != nil {
 		return err
 	}
-	if at := slices.IndexFunc(items, func(i *Item) bool { return i.Error != "" }); at >= 0 {
-		return fmt.Errorf("%s: %s", items[at], items[at].Error)
-	}
 	if plan.request.Save { // an abort can follow, so a partition that was not examined is a failure
 		plan.finishSaves()
-		return plan.Err()
+		plan.duty = result.SettlingSelection
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 )
 
 // scanSince searches partitions for the transactions that have ended since the request's time.
@@ -41,16 +42,16 @@ func (s *search) scanSince(ctx context.Context, partitions []logread.TopicPartit
 		s.named = append(s.named, found.suspects...)
 		switch {
 		case err != nil:
-			s.plan.unchecked(tp, err)
+			s.plan.unjudged(result.In(tp), result.Unchecked, tp, err)
 		case found.gap == noGap:
 		case found.gap == gapWithinEpoch:
-			s.plan.partlyChecked(tp, "Losing a marker takes a leader election, and none fell among those records.")
+			s.plan.partlyChecked(result.In(tp), "Losing a marker takes a leader election, and none fell among those records.")
 		case isRepartitionTopic(tp.Topic):
-			s.plan.partlyChecked(tp, "Kafka Streams deletes the records of a repartition topic as soon as it has read past them.")
+			s.plan.partlyChecked(result.In(tp), "Kafka Streams deletes the records of a repartition topic as soon as it has read past them.")
 		case !found.transactional && hasNoProducer(tp) && unknownToCoordinators(tp):
-			s.plan.partlyChecked(tp, "Kafka has no sign of a transaction there.")
+			s.plan.partlyChecked(result.In(tp), "Kafka has no sign of a transaction there.")
 		default:
-			s.plan.unchecked(tp, errDeletedAtElection)
+			s.plan.unjudged(result.In(tp), result.Purged, tp, errDeletedAtElection)
 		}
 	}
 	s.checkProducerIDs(ctx, producers)
@@ -108,7 +109,7 @@ func (s *search) checkProducerIDs(ctx context.Context, producers map[logread.Top
 			continue
 		}
 		if owners, err := s.cluster.Transactions(ctx, []int64{id}); len(owners) == 0 {
-			s.plan.unchecked(producerID(id), cmp.Or(err, errUnknownProducer))
+			s.plan.unjudged(result.Place{}, result.Unchecked, producerID(id), cmp.Or(err, errUnknownProducer))
 		}
 	}
 }

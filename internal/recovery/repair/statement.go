@@ -53,13 +53,40 @@ func (s *search) statement() (restore.Statement, error) {
 			all.Records[x.Key()] = all.Records[x.Key()].Union(records)
 		}
 	}
+	allRead := len(s.deleted) == 0 && !slices.ContainsFunc(s.plan.findings, finding.unexamined)
 	switch {
 	case len(producers) > 1:
 		return all, errSeveralProducers
-	case len(producers) == 0 && req.statesRange() && len(s.plan.Unchecked)+len(s.deleted) == 0:
+	case len(producers) == 0 && req.statesRange() && allRead:
 		return all, errNothingToState
 	}
+	if req.Marker == logread.Commit && !req.onlyRanges() {
+		s.extendCorrection(all)
+	}
 	return all, nil
+}
+
+// extendCorrection lets --commit reach as far as the --abort with the same flags did: to the selected
+// partitions that are proven to have the same transaction.
+func (s *search) extendCorrection(statement restore.Statement) {
+	var stated []evidence.Authors
+	for _, x := range s.named {
+		for _, part := range x.Judgement().Parts {
+			if part.Alone() && statement.Records[x.Key()].Contains(part.First) {
+				stated = append(stated, part.Authors)
+			}
+		}
+	}
+	for _, x := range s.related {
+		if x.Err != nil || s.recorded(x.Key()).Accepted {
+			continue
+		}
+		for _, a := range s.answersOn(x, nil) {
+			if len(a.recorded) > 0 && slices.ContainsFunc(stated, a.authors.Same) {
+				statement.Records[a.key] = statement.Records[a.key].Union(a.recorded)
+			}
+		}
+	}
 }
 
 // atStart reports whether StartOffset allows an item.

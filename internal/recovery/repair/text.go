@@ -55,7 +55,7 @@ func (p *Plan) Text() string {
 	if copying := copyingIn(p.Transactions); len(copying) > 0 {
 		fmt.Fprintf(&out, "%s\n\n", strings.Join(append([]string{restore.Effects}, hints(copying)...), "\n"))
 	}
-	unexamined := slices.Concat(p.uncheckedByReason(), p.Unread)
+	unexamined := p.unexaminedByReason()
 	writeList(&out, "Not examined: %s.\n", unexamined)
 	if slices.ContainsFunc(unexamined, func(text string) bool { return strings.Contains(text, logread.ErrNoAccess.Error()) }) {
 		fmt.Fprintf(&out, "To examine them, %s.\n", otherPrincipal)
@@ -64,7 +64,7 @@ func (p *Plan) Text() string {
 	if p.live > 0 {
 		fmt.Fprintf(&out, "Left alone because they are live: %d. Run diagnose to see whether one continues the records of a hanging transaction.\n", p.live)
 	}
-	if len(p.Transactions)+len(p.Unread)+len(p.Unchecked)+len(p.Unresolved) == 0 && p.ProofErr() == nil {
+	if p.foundNothing() && p.ProofErr() == nil {
 		out.WriteString(p.nothingFound())
 	}
 	return out.String()

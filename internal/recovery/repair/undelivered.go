@@ -12,17 +12,36 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // findAborted returns an item for each selected transaction whose committed records are aborted. It adds
 // what no item resolves to the plan. The error rejects the operator's statement.
-func (p *Plan) findAborted(ctx context.Context, cluster *logread.Cluster, partitions []logread.TopicPartition, kept *proof.Set, earlier *backup.File) (items []*Item, err error) {
+func (r *Repairer) findAborted(ctx context.Context, cluster *logread.Cluster, p *Plan, partitions []logread.TopicPartition, kept *proof.Set, earlier *backup.File) (items []*Item, err error) {
 	req := p.request
 	if req.Save && !req.checksEnded() {
 		return nil, nil
 	}
-	return p.abortedIn(ctx, p.searchEnded(ctx, cluster, partitions, kept), partitions, earlier)
+	s := r.newSearch(ctx, cluster, p, kept)
+	s.scanSelection(ctx, partitions)
+	if items, err = p.abortedIn(ctx, s, partitions, earlier); err != nil {
+		return nil, err
+	}
+	p.Warnings = appendNew(p.Warnings, p.gapWarnings()...)
+	if len(items)+len(p.Transactions)+len(p.unresolved()) > 0 {
+		return items, nil
+	}
+	s.refuseEmptySelection()
+	if req.Marker == logread.Commit && !req.checksEnded() && !savedForCommit(earlier) {
+		s.findEarlierAborts(ctx, partitions)
+	}
+	return nil, nil
+}
+
+// savedForCommit reports whether a backup shows that the command repeats a COMMIT marker. The file may be nil.
+func savedForCommit(file *backup.File) bool {
+	return file != nil && slices.ContainsFunc(file.Transactions, func(t *backup.Transaction) bool { return t.Marker == logread.Commit })
 }
 
 // abortedIn is the part of findAborted that follows the scans.
@@ -32,7 +51,8 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 	if search.Statement, err = scanned.statement(); err != nil {
 		return nil, err
 	}
-	p.addSuspects(&search, scanned)
+	answered := scanned.readAnswers(search.Statement)
+	p.addSuspects(&search, scanned, answered)
 	if earlier != nil {
 		search.Saved = earlier.Transactions
 	}
@@ -44,14 +64,18 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 	case errors.Is(err, backup.ErrNeedsFile):
 		return nil, fmt.Errorf("no marker was written: %w", err)
 	case err != nil && len(search.Judged) > 0:
-		p.Unchecked = append(p.Unchecked, "search for undelivered records: "+err.Error())
+		p.require(result.Place{}, result.Unchecked, "search for undelivered records: "+err.Error())
 	case err != nil:
-		p.Unread = append(p.Unread, "search for undelivered records: "+err.Error())
+		p.require(result.Place{}, result.Unread, "search for undelivered records: "+err.Error())
 	}
 	for _, a := range found {
+		if onlyReopened := len(a.Doubtful) > 0 && len(a.Doubtful.Without(search.Reopened[a.Key()])) == 0; onlyReopened {
+			scanned.dropNeedlessDoubt(ctx, &a)
+		}
 		subject := scanned.evidenceOn(a.Key())
 		i := newAbortedItem(&a, subject.Facts)
 		i.trace = subject.Trace()
+		i.corrects = answered.corrects(a.Key())
 		if !req.selectsAborted(i, search) {
 			continue
 		}
@@ -64,17 +88,19 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 		if a.Unjudged {
 			scanned.deleted = appendNew(scanned.deleted, i.start())
 		}
-		p.addRemainder(&a)
+		p.addRemainder(&a, answered)
 		if !a.Closed || req.actsOnDoubt(&a) {
 			items = append(items, i)
 		}
 	}
 	p.addDeleted(scanned.unsettled(), found)
+	scanned.addPurged(answered)
 	return items, nil
 }
 
 // addSuspects passes on the suspects that a copy can put right, and lists the others.
-func (p *Plan) addSuspects(to *restore.Search, scanned *search) {
+func (p *Plan) addSuspects(to *restore.Search, scanned *search, answered answers) {
+	to.Reopened = make(map[proof.Key]ledger.Spans)
 	to.Judged = make(map[proof.Key]*evidence.Judgement)
 	for n, x := range slices.Concat(scanned.named, scanned.related) {
 		j := x.Judgement()
@@ -83,6 +109,8 @@ func (p *Plan) addSuspects(to *restore.Search, scanned *search) {
 			continue
 		}
 		to.Judged[j.Key] = j
+		reopened, _ := answered.reopened(j.Key)
+		to.Reopened[j.Key] = reopened.Union(scanned.confirmedIn(x))
 		if !slices.Contains(to.Partitions, x.Partition) {
 			to.Partitions = append(to.Partitions, x.Partition)
 		}
@@ -166,7 +194,7 @@ func (p *Plan) decideOnAborted() {
 		case i.needsRestore() != nil:
 			i.Action, i.Refusal = None, i.needsRestore()
 		case i.Restore != nil && !i.aborted.Saved && int64(i.Restore.Committed) < i.aborted.Announced:
-			p.Unchecked = append(p.Unchecked, fmt.Sprintf("%s: Kafka has deleted %d of the %d committed records; only an earlier backup can still deliver them, with the restore command",
+			p.require(i.place(), result.Undelivered, fmt.Sprintf("%s: Kafka has deleted %d of the %d committed records; only an earlier backup can still deliver them, with the restore command",
 				i, i.aborted.Announced-int64(i.Restore.Committed), i.aborted.Announced))
 		}
 	}
@@ -178,6 +206,7 @@ func (p *Plan) warnOfPresumedCopies(i *Item) {
 		return
 	}
 	if _, settlement := i.Restore.LeastSettled(); settlement == restore.Presumed {
+		p.note(i.place(), result.Unchecked, "")
 		p.warn("The records of %s most likely have copies, but no coordinator confirms that a restore wrote them.", i)
 	}
 }

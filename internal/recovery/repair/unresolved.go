@@ -1,13 +1,14 @@
 package repair
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -25,12 +26,14 @@ type Unresolved struct {
 	// MayBeReprocessed means that the transaction's offset commits are not proven committed, so the
 	// application may have produced the records again.
 	MayBeReprocessed bool `json:"may_be_reprocessed,omitempty"`
-	// Outside means that the request does not select the records, so they do not fail the command.
+	// Outside means that the request does not select the records, so only known damage fails the command.
 	Outside bool `json:"outside_selection,omitempty"`
 	// NeedsStart means that only a range with the start offset finds the records.
 	NeedsStart bool `json:"-"`
 
 	authors evidence.Authors
+	// dissent is set if the records are in doubt despite an earlier --abort.
+	dissent dissent
 }
 
 // String says what has happened to the records.
@@ -44,6 +47,8 @@ func (u Unresolved) place() string {
 
 func (u Unresolved) fate() string {
 	switch {
+	case u.dissent != noDissent:
+		return "are withheld by an earlier --abort, but other records that can be from their transaction were called committed"
 	case u.Outcome == lag.OutcomeUnknown:
 		return fmt.Sprintf("got the marker %s, and their outcome is unknown (%s)", u.Marker, u.Reason)
 	case u.Marker == logread.Commit:
@@ -73,7 +78,7 @@ func (p *Plan) addUndeliverable(j *evidence.Judgement, statement restore.Stateme
 }
 
 // addRemainder lists the records of an aborted transaction that its delivery leaves out.
-func (p *Plan) addRemainder(a *restore.AbortedTransaction) {
+func (p *Plan) addRemainder(a *restore.AbortedTransaction, answered answers) {
 	req := p.request
 	if req.AcceptLoss || req.Save {
 		return
@@ -83,7 +88,13 @@ func (p *Plan) addRemainder(a *restore.AbortedTransaction) {
 	p.addUnresolved(lost, a.Lost, nil)
 	doubtful := req.unresolvedIn(a)
 	doubtful.Outcome, doubtful.Reason, doubtful.MayBeReprocessed = lag.OutcomeUnknown, a.Reason, a.OffsetsInDoubt
-	p.addUnresolved(doubtful, a.Doubtful, a.Parts)
+	reopened, dissent := answered.reopened(a.Key())
+	p.addUnresolved(doubtful, a.Doubtful.Without(reopened), a.Parts)
+	doubtful.dissent = dissent
+	if dissent == questioned || req.Marker == logread.Commit { // a --commit has stated all that it selects
+		doubtful.Outside = true
+	}
+	p.addUnresolved(doubtful, a.Doubtful.Within(reopened), a.Parts)
 }
 
 // unresolvedIn returns what the unresolved records of an aborted transaction share. With --rewrite, the
@@ -97,8 +108,32 @@ func (req Request) unresolvedIn(a *restore.AbortedTransaction) Unresolved {
 
 func (p *Plan) addUnresolved(u Unresolved, records ledger.Spans, parts []evidence.Part) {
 	if u.Outcome != outcomeOf(u.Marker) {
-		p.Unresolved = append(p.Unresolved, u.at(records, parts)...)
+		p.list(u.at(records, parts))
 	}
+}
+
+// list adds a finding for each of some records.
+func (p *Plan) list(records []Unresolved) {
+	for _, u := range records {
+		place := placeOf(proof.Key{Topic: u.Topic, Partition: u.Partition, ProducerID: u.ProducerID, StartOffset: u.StartOffset})
+		p.add(finding{Entry: result.Entry{Place: place, State: u.state(p.request), Detail: u.String(), Required: !u.Outside}, records: &u})
+	}
+}
+
+func (u Unresolved) state(req Request) result.State {
+	switch {
+	case u.dissent == contradicted:
+		return result.Contradicted
+	case u.Outcome == lag.OutcomeUnknown:
+		return result.Undecided
+	case u.Marker == logread.Commit:
+		return result.Exposed
+	case u.Topic == offsetsTopic:
+		return result.OffsetsAborted
+	case u.MayBeReprocessed && req.Rewrite: // the operator has consented to deciding afterwards
+		return result.Undecided
+	}
+	return result.Undelivered
 }
 
 // at returns a copy of u for each span of some records. It divides a span that has several parts.
@@ -117,31 +152,4 @@ func (u Unresolved) at(records ledger.Spans, parts []evidence.Part) (list []Unre
 	}
 	add(records, evidence.Authors{})
 	return list
-}
-
-// unfinished returns what keeps the ended transactions of the selection from being right.
-func (p *Plan) unfinished() (left []error) {
-	for _, u := range p.Unresolved {
-		if !u.Outside {
-			left = append(left, errors.New(u.String()))
-		}
-	}
-	for _, text := range p.Unchecked {
-		left = append(left, errors.New(text))
-	}
-	return left
-}
-
-// CheckErr is the error of a dry run that was asked to check ended transactions, and cannot vouch for them.
-func (p *Plan) CheckErr() error {
-	if !p.request.checksEnded() {
-		return nil
-	}
-	left := p.unfinished()
-	for _, i := range p.Transactions {
-		if i.Refusal != nil && i.Refusal.Code == ErrOriginalsGone.Code {
-			left = append(left, fmt.Errorf("%s: %w", i, i.Refusal))
-		}
-	}
-	return summarize(left)
 }

@@ -74,6 +74,8 @@ type Search struct {
 	Saved            []*backup.Transaction
 	Judged           map[proof.Key]*evidence.Judgement
 	Statement        Statement
+	// Reopened has the records that are doubtful again, although the operator has answered on them.
+	Reopened map[proof.Key]ledger.Spans
 }
 
 // FindAborted returns the transactions whose committed or doubtful records got an ABORT marker, as far
@@ -92,6 +94,7 @@ func FindAborted(ctx context.Context, cluster *logread.Cluster, l *ledger.Ledger
 		for _, key := range s.keysIn(tp, digest, l, unsettled) {
 			c := &Claim{Key: key, TopicID: cluster.TopicID(tp.Topic), Judged: s.Judged[key]}
 			from := c.sources(cluster, l, s.Kept, evidence.Limits{})
+			from.reopened = s.Reopened[key]
 			a, err := s.examine(ctx, c, from)
 			switch {
 			case err != nil:

@@ -117,6 +117,8 @@ type sources struct {
 	known   intents
 	// receipts are those of the producer in the partition.
 	receipts ledger.Receipts
+	// reopened has the records that a receipt or a statement no longer settles.
+	reopened ledger.Spans
 	// copied has the originals of the partition's committed restores, and restores is their number.
 	copied   ledger.Spans
 	restores int

@@ -83,7 +83,8 @@ func (c *Claim) narrowDoubt(ctx context.Context, log *logread.Partition, proven 
 	intended := from.receipts.With(c.marker)
 	c.unproven = c.unproven.Without(intended)
 	var left ledger.Spans
-	for _, span := range c.doubtful.Without(stated).Without(intended) {
+	answered := stated.Union(intended).Without(from.reopened)
+	for _, span := range c.doubtful.Without(answered) {
 		b, err := log.FirstRetained(ctx, c.ProducerID, span.First, span.Last)
 		endsWithRecord := slices.ContainsFunc(c.undecided(proven), func(s ledger.Span) bool { return s.Last == span.Last })
 		switch {

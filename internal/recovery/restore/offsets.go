@@ -14,6 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -53,19 +54,26 @@ func (s *saved) checkOffsets(ctx context.Context, cluster *logread.Cluster, req 
 	for _, offsets := range req.offsetsOf(s.backup) {
 		producer := Producer{logread.TopicPartition{Topic: offsetsTopic, Number: offsets.Partition}, s.ProducerID}
 		found, err := readCommits(ctx, cluster, producer, offsets)
+		e := result.Entry{Place: result.In(producer.Partition).Of(producer.ID), State: result.Settled}
 		switch marker := cmp.Or(found.marker, req.Planned[producer]); {
 		case errors.Is(err, logread.ErrNoAccess):
+			e.State = result.Unchecked
 			s.note("WARNING: The producer had open offset commits in %s from offset %d, and this principal may not read whether they were aborted. "+
 				"The records are therefore restored. Check whether the application has processed their input again: if so, the copies duplicate its output.", producer.Partition, offsets.StartOffset)
 		case err != nil:
 			return err
 		case !found.retained, marker == logread.Abort:
 			s.reprocessedFrom = earliest(s.reprocessedFrom, found.epoch)
+			if !slices.Contains(req.Include, Reprocessed) {
+				e.State = result.OffsetsAborted
+			}
 		case marker == "":
+			e.State = result.Open
 			s.awaitsOffsetsFrom = earliest(s.awaitsOffsetsFrom, found.epoch)
 		default:
 			s.note("The producer's offset commits in %s are committed, so the application does not produce these records again.", producer.Partition)
 		}
+		s.offsetCommits = append(s.offsetCommits, e)
 	}
 	if slices.ContainsFunc(s.records, func(r *record) bool { return r.lostOffsets() && !r.mayBeReprocessed() }) {
 		s.note("WARNING: The transaction's offset commits are not proven committed. If the application has processed that input again, the copies duplicate its output.")
@@ -130,7 +138,7 @@ func (s *saved) explainOffsets() error {
 	s.note("If these offsets were committed but then aborted, a consumer that starts from the group's offsets processes some input again and repeats its output. That is right if all of that output was aborted too and is not restored. " +
 		"Otherwise set the committed offsets below. The group then skips that input, so its aborted output is lost until you restore it with --include reprocessed. " +
 		"A group that has already passed an offset would repeat records instead, so stop the group and check that first. " +
-		"Then run this for each listed partition: kafka-consumer-groups.sh --reset-offsets --group GROUP --topic TOPIC:PARTITION --to-offset OFFSET --execute")
+		"Then run this for each listed partition: kafka-consumer-groups.sh --bootstrap-server HOST:PORT --reset-offsets --group GROUP --topic TOPIC:PARTITION --to-offset OFFSET --execute")
 	for r, err := range s.backup.Records {
 		if err != nil {
 			return err

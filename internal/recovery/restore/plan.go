@@ -10,6 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -53,6 +54,8 @@ type Plan struct {
 	Records      int      `json:"records"`
 	Transactions []*Item  `json:"transactions"`
 	Warnings     []string `json:"warnings,omitempty"`
+	// Partitions has the state of each partition that the backup knows.
+	Partitions []result.Entry `json:"partitions,omitempty"`
 	// Refusal is the text of Obstacle.
 	Refusal string `json:"refusal,omitempty"`
 
@@ -129,16 +132,6 @@ func (p *Plan) refuse(err error) {
 	if p.Obstacle == nil && err != nil {
 		p.Obstacle, p.Refusal = err, err.Error()
 	}
-}
-
-// Remainder returns an error if the plan skips records that consumers may still lack.
-func (p *Plan) Remainder() error {
-	for _, i := range p.Transactions {
-		if reason, settlement := i.LeastSettled(); settlement != Settled {
-			return fmt.Errorf("the restore may be incomplete: %d records for %s were skipped as %s; the plan says how to decide on them", i.Skipped[reason], i.destination(), reason)
-		}
-	}
-	return nil
 }
 
 // Effects describes what consumers receive from a restore.

@@ -61,14 +61,19 @@ func (r Reason) Settlement() Settlement {
 // IfRepaired precedes all advice on deleted records, and IfLost is that advice. Kafka shows the same
 // after a repair as after a loss.
 const (
-	IfRepaired = "if a repair of these records has completed, nothing more is needed"
+	IfRepaired = "if a repair has delivered these records, or the application aborted them, do not restore them"
 	IfLost     = "Otherwise check whether consumers received them, because a restore would then duplicate them. " +
-		"If they did not, run " + ForDeleted + " with a backup that has them"
+		"If they did not, run " + ForDeleted + " with a backup that has them, and add --include unknown if only the application's log shows their commit"
 )
 
-// ForDeleted is the command that delivers deleted records. Without the selection, it would duplicate those
-// of the backup's other partitions that consumers have read and purged.
-const ForDeleted = "restore --include deleted (select only their partition, with --source-topic and --source-partition)"
+// The commands that deliver deleted records. Without the selection, they would duplicate those of the
+// backup's other partitions that consumers have read and purged.
+const (
+	ForDeleted           = "restore --include deleted" + onlyTheirPartition
+	ForUnknownAndDeleted = "restore --include deleted --include unknown" + onlyTheirPartition
+
+	onlyTheirPartition = " (select only their partition, with --source-topic and --source-partition)"
+)
 
 // explanations are in the order of the output. A doubt is a case in which skipping the
 // record can be as wrong as restoring it, so the operator must decide.

@@ -8,6 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/produce"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -20,6 +21,27 @@ func ReceiptsIn(cluster *logread.Cluster, l *ledger.Ledger, tp logread.TopicPart
 func CopiedIn(cluster *logread.Cluster, l *ledger.Ledger, tp logread.TopicPartition) ledger.Spans {
 	copied, _ := copiesIn(l, partitionDigest(cluster.ID, cluster.TopicID(tp.Topic), tp))
 	return copied
+}
+
+// Recorded is what the ledger has on a transaction in one partition.
+type Recorded struct {
+	// Announced has the records that a command has set out to copy as committed, and Stated those whose
+	// outcome the operator has stated after their marker.
+	Announced, Stated ledger.Spans
+	// Copied has the records with committed copies, of all the partition's producers.
+	Copied ledger.Spans
+	// Accepted means that the operator has given the records up.
+	Accepted bool
+	// Receipts are those of the transaction's producer.
+	Receipts ledger.Receipts
+}
+
+// RecordedOn returns the ledger's entries on a transaction.
+func RecordedOn(cluster *logread.Cluster, l *ledger.Ledger, key proof.Key) Recorded {
+	c := &Claim{Key: key, TopicID: cluster.TopicID(key.Topic)}
+	from := c.sources(cluster, l, nil, evidence.Limits{})
+	announced, stated := from.known.listed()
+	return Recorded{Announced: announced, Stated: stated, Copied: from.copied, Accepted: from.known.accepted(), Receipts: from.receipts}
 }
 
 // Record writes the receipt for a marker in a partition.

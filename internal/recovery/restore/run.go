@@ -55,6 +55,9 @@ func (r *run) prepare(ctx context.Context) (err error) {
 				s.fate = markerLost
 			}
 			r.applyReceipts(d, s)
+			if s.fate == markerLost && s.has(undecided) {
+				s.note("Records that are both deleted and of unknown outcome need both --include deleted and --include unknown.")
+			}
 		}
 		r.recall(d)
 	}
@@ -282,4 +285,5 @@ func (r *run) count() {
 		}
 		r.plan.Records += s.Records
 	}
+	r.plan.Partitions = r.entries()
 }

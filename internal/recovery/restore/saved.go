@@ -7,6 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -45,6 +46,8 @@ type saved struct {
 	// reprocessedFrom is the first producer epoch whose offset commits are aborted or may be, and
 	// awaitsOffsetsFrom the first whose offset commits are still open.
 	reprocessedFrom, awaitsOffsetsFrom lag.Optional[int16]
+	// offsetCommits has the state of the offset commits that were open together with the records.
+	offsetCommits []result.Entry
 	// notReprocessed has the records that the operator wants delivered despite reprocessedFrom.
 	notReprocessed ledger.Spans
 	// announced reports that this run has recorded its intent.

@@ -1,0 +1,121 @@
+package repair
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
+)
+
+// A finding is an entry of the result for which the plan has no action.
+type finding struct {
+	result.Entry
+	// records is set if the plan asks about them, or advises on them.
+	records *Unresolved
+	// reason is the part of Detail that many partitions usually share. The text gives it once.
+	reason string
+	// needsPlan means that only a command which selects the records says what to do.
+	needsPlan bool
+}
+
+func (p *Plan) add(f finding) {
+	repeated := func(other finding) bool { return f.Detail != "" && other.Detail == f.Detail }
+	if !slices.ContainsFunc(p.findings, repeated) {
+		p.findings = append(p.findings, f)
+	}
+}
+
+// note adds a state that the command was not asked to settle.
+func (p *Plan) note(place result.Place, state result.State, detail string) {
+	p.add(finding{Entry: result.Entry{Place: place, State: state, Detail: detail}})
+}
+
+// require adds a state that keeps the command from doing what it was asked to.
+func (p *Plan) require(place result.Place, state result.State, detail string) {
+	p.add(finding{Entry: result.Entry{Place: place, State: state, Detail: detail, Required: true}})
+}
+
+// unread records that a search for transactions has failed.
+func (p *Plan) unread(err error) { p.require(result.Place{}, result.Unread, err.Error()) }
+
+const cannotBeJudged = " cannot be judged: "
+
+// unjudged records why required records could not be judged.
+func (p *Plan) unjudged(place result.Place, state result.State, records fmt.Stringer, err error) {
+	entry := result.Entry{Place: place, State: state, Detail: records.String() + cannotBeJudged + err.Error(), Required: true}
+	p.add(finding{Entry: entry, reason: err.Error()})
+}
+
+// partlyChecked records deleted records that do not fail the command. The remark is a sentence.
+func (p *Plan) partlyChecked(place result.Place, remark string) {
+	p.add(finding{Entry: result.Entry{Place: place, State: result.Purged, Detail: gapWarning(place.String(), remark)}, reason: remark})
+}
+
+func gapWarning(places, remark string) string {
+	return fmt.Sprintf("Kafka has deleted records in %s, so those were not checked. %s", places, remark)
+}
+
+// gapWarnings returns a warning for each remark on partly checked partitions.
+func (p *Plan) gapWarnings() (warnings []string) {
+	places := make(map[string][]string)
+	for _, f := range p.findings {
+		if f.State == result.Purged && !f.Required && f.reason != "" {
+			places[f.reason] = append(places[f.reason], f.Place.String())
+		}
+	}
+	for _, remark := range slices.Sorted(maps.Keys(places)) {
+		warnings = append(warnings, gapWarning(strings.Join(places[remark], ", "), remark))
+	}
+	return warnings
+}
+
+// unexamined reports whether a finding is a check that has failed.
+func (f finding) unexamined() bool { return f.Required && f.records == nil }
+
+// foundNothing reports whether a plan has no action, question or failed check.
+func (p *Plan) foundNothing() bool {
+	return len(p.Transactions)+len(p.unresolved()) == 0 && !slices.ContainsFunc(p.findings, finding.unexamined)
+}
+
+// unexaminedByReason describes the failed checks, with one line per reason.
+func (p *Plan) unexaminedByReason() (lines []string) {
+	subjects := make(map[string][]string)
+	for _, f := range p.findings {
+		switch {
+		case !f.unexamined():
+		case f.reason == "":
+			lines = append(lines, f.Detail)
+		default:
+			subjects[f.reason] = append(subjects[f.reason], strings.TrimSuffix(f.Detail, cannotBeJudged+f.reason))
+		}
+	}
+	for _, reason := range slices.Sorted(maps.Keys(subjects)) {
+		lines = append(lines, strings.Join(subjects[reason], ", ")+cannotBeJudged+reason)
+	}
+	return lines
+}
+
+func (p *Plan) unresolved() (list []Unresolved) {
+	for _, f := range p.findings {
+		if f.records != nil {
+			list = append(list, *f.records)
+		}
+	}
+	return list
+}
+
+func (p *Plan) warn(format string, a ...any) {
+	p.Warnings = appendNew(p.Warnings, fmt.Sprintf(format, a...))
+}
+
+// appendNew appends the values that a list does not have yet.
+func appendNew[T comparable](list []T, values ...T) []T {
+	for _, v := range values {
+		if !slices.Contains(list, v) {
+			list = append(list, v)
+		}
+	}
+	return list
+}
