@@ -196,6 +196,12 @@ func TestNoReassuringResultIsFalse(t *testing.T) {
 			inDirectory(t, func(t *testing.T) { newDeletionHistory(t, seed).run() })
 		})
 	}
+	const answersPerOutage = 8 // they need no exporter, so they are quick
+	for seed := range answersPerOutage * *outageSeeds {
+		t.Run(fmt.Sprint("answers ", seed), func(t *testing.T) {
+			inDirectory(t, func(t *testing.T) { newAnswerHistory(t, seed).run() })
+		})
+	}
 }
 
 // limitScans lowers the exporter's read limit for a test.

@@ -347,6 +347,12 @@ func (s *site) process(cl *kgo.Client, offset int64) {
 	s.t.Helper()
 	s.must(cl.BeginTransaction())
 	s.must(cl.ProduceSync(s.t.Context(), keyed("k", fmt.Sprint("output-", offset))).FirstErr())
+	s.commitInput(cl, offset)
+}
+
+// commitInput adds an offset commit to the live transaction.
+func (s *site) commitInput(cl *kgo.Client, offset int64) {
+	s.t.Helper()
 	id, epoch, err := cl.ProducerID(s.t.Context())
 	s.must(err)
 	if !cl.OptValue(kgo.MaxVersions).(*kversion.Versions).HasKey(kmsg.ShareFetch.Int16()) { // transaction version 1
