@@ -50,7 +50,7 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 		if kind.healthy() && !r.showsHealthy(row.WaitingFor) { // most rows, and never reported
 			continue
 		}
-		if kind == KindBlocked && r.named[groupOn{g.Name, t.Topic}] { // the blocker's entry already lists the group
+		if r.listedAsBlocked(g.Name, t.Topic, row, kind) {
 			continue
 		}
 		if causes == nil {
@@ -73,6 +73,17 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 			r.report.Groups = append(r.report.Groups, *f)
 		}
 	}
+}
+
+// listedAsBlocked reports whether a transaction's entry already says all about a row.
+func (r *reporter) listedAsBlocked(group, topic string, row *lag.GroupPartitionView, kind Kind) bool {
+	if !r.named[groupOn{group, topic}] {
+		return false
+	}
+	if row.Committed.IsKnown() {
+		return kind == KindBlocked
+	}
+	return slices.Contains(r.waiting(topic, r.partition(topic, row.Partition)), group)
 }
 
 // causesOf returns the condition behind the state of each partition. These kinds have the names

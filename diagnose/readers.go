@@ -1,13 +1,16 @@
 package diagnose
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// reads reports whether a selected group has a committed offset on a partition.
+// reads reports whether the transactions of a partition concern a selected group. With outage.AnyPartition,
+// one partition of the topic is enough.
 func (r *reporter) reads(topic string, partition int32) bool {
 	if r.consumed == nil {
 		r.consumed = make(map[condition.Subject]bool)
@@ -21,11 +24,41 @@ func (r *reporter) reads(topic string, partition int32) bool {
 }
 
 func (r *reporter) indexConsumed(g *lag.GroupView) {
-	for _, t := range g.Topics {
+	if g.Type == lag.ShareGroup && g.ReadUncommitted {
+		return // Kafka delivers its records whatever becomes of their transaction
+	}
+	add := func(topic string, partition int32) {
+		r.consumed[condition.OfPartition(topic, partition)] = true
+		r.consumed[condition.OfPartition(topic, outage.AnyPartition)] = true
+	}
+	for t := range g.AllTopics {
 		for i := range t.Partitions {
-			r.consumed[condition.OfPartition(t.Topic, t.Partitions[i].Partition)] = true
+			add(t.Topic, t.Partitions[i].Partition)
 		}
 	}
+	for _, t := range r.missingOffsets(g) {
+		for _, p := range r.topics[t.Topic].Partitions {
+			add(t.Topic, p.Number)
+		}
+	}
+}
+
+// missingOffsets returns the topics in which a transaction can block a group before its first commit on a partition.
+func (r *reporter) missingOffsets(g *lag.GroupView) (topics []*lag.GroupTopicView) {
+	if g.ReadUncommitted || len(g.MissingOffsets) == 0 {
+		return nil
+	}
+	views := make(map[string]*lag.GroupTopicView)
+	for t := range g.AllTopics {
+		views[t.Topic] = t
+	}
+	for _, name := range g.MissingOffsets {
+		t := cmp.Or(views[name], &lag.GroupTopicView{Topic: name})
+		if r.topics[name] != nil && !r.readsUncommitted(g.Name, t) {
+			topics = append(topics, t)
+		}
+	}
+	return topics
 }
 
 // waiting lists the groups that have nothing to read because a partition is held.
@@ -42,12 +75,43 @@ func (r *reporter) waiting(topic string, p *lag.PartitionView) []string {
 }
 
 func (r *reporter) indexBlocked(g *lag.GroupView) {
+	add := func(topic string, number int32) {
+		partition := condition.OfPartition(topic, number)
+		r.blocked[partition] = append(r.blocked[partition], g.Name)
+	}
 	for t := range g.AllTopics {
 		for i := range t.Partitions {
 			if row := &t.Partitions[i]; row.State == lag.StateBlocked {
-				partition := condition.OfPartition(t.Topic, row.Partition)
-				r.blocked[partition] = append(r.blocked[partition], g.Name)
+				add(t.Topic, row.Partition)
 			}
 		}
 	}
+	// Without a member, nothing shows that a consumer waits. An ephemeral group may never commit, and so
+	// never show that it reads uncommitted records.
+	if g.Empty() || g.Ephemeral {
+		return
+	}
+	for _, t := range r.missingOffsets(g) {
+		log := r.topics[t.Topic]
+		for i := range log.Partitions {
+			if p := &log.Partitions[i]; r.blockedBeforeFirstCommit(t, p) {
+				add(t.Topic, p.Number)
+			}
+		}
+	}
+}
+
+// blockedBeforeFirstCommit reports whether a group has neither a committed offset nor anything to read on a
+// held partition. No state says so, because the state blocked needs a position.
+func (r *reporter) blockedBeforeFirstCommit(t *lag.GroupTopicView, p *lag.PartitionView) bool {
+	if !p.Below || !r.held(t.Topic, p.Number) {
+		return false
+	}
+	here := func(row lag.GroupPartitionView) bool { return row.Partition == p.Number }
+	if i := slices.IndexFunc(t.Uncommitted, here); i >= 0 {
+		row := &t.Uncommitted[i]
+		return row.Owner != nil && row.State != "" && !row.HasUnread
+	}
+	heldFromStart := p.LastStable == p.LogStart
+	return heldFromStart && !slices.ContainsFunc(t.Partitions, here)
 }

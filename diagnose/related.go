@@ -64,10 +64,13 @@ func (r *reporter) selectedTopics() (topics []string) {
 			continue
 		}
 		for t := range g.AllTopics {
-			if !t.Left && selected(r.Topics, t.Topic) {
+			if !t.Left {
 				topics = append(topics, t.Topic)
 			}
 		}
+		for _, t := range r.missingOffsets(g) {
+			topics = append(topics, t.Topic)
+		}
 	}
-	return topics
+	return slices.DeleteFunc(topics, func(name string) bool { return !selected(r.Topics, name) })
 }

@@ -50,7 +50,7 @@ func partlyWatched(g *lag.GroupView, watches []lag.Watch) bool {
 	// The scope may keep the partitions of a member that has left.
 	return slices.ContainsFunc(watches, func(w lag.Watch) bool {
 		partOfTopic := w.Reason == lag.WatchMember && len(w.Partitions) < w.Of
-		return partOfTopic && slices.ContainsFunc(g.Topics, func(t lag.GroupTopicView) bool { return t.Topic == w.Topic })
+		return partOfTopic && slices.ContainsFunc(slices.Concat(g.Topics, g.ShareTopics), func(t lag.GroupTopicView) bool { return t.Topic == w.Topic })
 	})
 }
 

@@ -12,9 +12,6 @@ import (
 
 // selectsEnded reports whether an ended hang belongs to the selection.
 func (r *reporter) selectsEnded(e lag.EndedHang) bool {
-	consumes := func(g lag.GroupView) bool {
-		return slices.Contains(r.Groups, g.Name) && slices.ContainsFunc(g.Topics, func(t lag.GroupTopicView) bool { return t.Topic == e.Topic })
-	}
 	if len(r.Applications) > 0 {
 		p := r.partition(e.Topic, e.Partition)
 		if p != nil && p.Application != "" && !slices.Contains(r.Applications, p.Application) {
@@ -25,7 +22,7 @@ func (r *reporter) selectsEnded(e lag.EndedHang) bool {
 	if ofOtherProducer || !selected(r.Topics, e.Topic) {
 		return false
 	}
-	return len(r.Groups) == 0 || slices.ContainsFunc(r.view.Groups, consumes)
+	return len(r.Groups) == 0 || r.reads(e.Topic, outage.AnyPartition)
 }
 
 // endedBehind returns the selected ended hangs behind a condition.

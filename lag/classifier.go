@@ -70,6 +70,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 		c.classifyTopic(&v.Topics[i])
 	}
 	c.classifyUncommitted(v)
+	v.MissingOffsets = c.missingOffsets(v)
 	if c.hasLongWait {
 		c.excuseTurns(v)
 		c.noteStopsWithMember(v)

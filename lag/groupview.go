@@ -29,6 +29,10 @@ type GroupView struct {
 	UncommittedTopics []GroupTopicView
 	// ShareTopics is Topics for a share group, with start offsets as committed offsets.
 	ShareTopics []GroupTopicView
+	// MissingOffsets names the topics that the group should read in full, although it has no committed offset
+	// on some or all of their partitions. It is sorted. Such a partition need not have a row: it has none
+	// until a record is readable there, and never in a share group or an ephemeral group.
+	MissingOffsets []string
 
 	// CommitInterval is the configured time between two commits, or the group's longest usual wait for a
 	// commit.

@@ -57,6 +57,38 @@ func (c *classifier) classifyUncommitted(v *GroupView) {
 	})
 }
 
+// missingOffsets returns GroupView.MissingOffsets.
+func (c *classifier) missingOffsets(v *GroupView) (topics []string) {
+	add := func(name string) {
+		topic, commits := c.tracker.topic(c.view, name), c.tracked.commitsOn(name)
+		if topic == nil {
+			return
+		}
+		if commits == nil || len(commits.partitions) < len(topic.Partitions) {
+			topics = append(topics, name)
+		}
+	}
+	assignment, known := c.group.Assignment.Get()
+	for _, assigned := range assignment {
+		add(assigned.Topic)
+	}
+	if !known { // a rebalance rarely changes the subscription
+		for _, name := range c.tracked.assignedTopics {
+			add(name)
+		}
+	}
+	for i := range v.UncommittedTopics {
+		add(v.UncommittedTopics[i].Topic)
+	}
+	for i := range v.Topics {
+		if t := &v.Topics[i]; !t.Left && c.shouldRead(t, &GroupPartitionView{Unassigned: true}) {
+			add(t.Topic)
+		}
+	}
+	slices.Sort(topics)
+	return slices.Compact(topics)
+}
+
 // addHiddenBacklogs adds a row of unknown state for each backlog that a failed description hides. Without
 // it, the topic would be caught up and its alert would end.
 func (c *classifier) addHiddenBacklogs(v *GroupView) {

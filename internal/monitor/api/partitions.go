@@ -126,16 +126,14 @@ func (s Snapshot) readers(q Query) map[incident.Partition]reader {
 		if !selects(q.Group, g.Name) || g.Abandoned && q.Group == nil {
 			continue
 		}
-		for _, t := range slices.Concat(g.Topics, g.UncommittedTopics) {
+		for t := range g.AllTopics {
 			if !selects(q.Topic, t.Topic) {
 				continue
 			}
-			for _, rows := range [][]lag.GroupPartitionView{t.Partitions, t.Uncommitted} {
-				for i := range rows {
-					at, r := incident.Partition{Topic: t.Topic, Partition: rows[i].Partition}, reader{g.Name, &rows[i]}
-					if other, found := readers[at]; !found || compare(r, other) > 0 {
-						readers[at] = r
-					}
+			for row := range t.AllPartitions {
+				at, r := incident.Partition{Topic: t.Topic, Partition: row.Partition}, reader{g.Name, row}
+				if other, found := readers[at]; !found || compare(r, other) > 0 {
+					readers[at] = r
 				}
 			}
 		}

@@ -103,7 +103,7 @@ func readers(view *lag.View) map[string][]string {
 	groups := make(map[string][]string)
 	for i := range view.Groups {
 		g := &view.Groups[i]
-		for _, t := range slices.Concat(g.Topics, g.UncommittedTopics) {
+		for t := range g.AllTopics {
 			// A starved job without members does not commit either, but it has read everything.
 			if !g.Abandoned || !slices.ContainsFunc(t.Partitions, func(row lag.GroupPartitionView) bool { return row.HasUnread }) {
 				groups[t.Topic] = append(groups[t.Topic], g.Name)
