@@ -38,6 +38,10 @@ func (r *reporter) advise(out *Condition, c *condition.Condition) {
 		if a := r.alertOn(c.Kind, c.Subject); a != nil && c.Service == outage.Served {
 			out.NextStep = r.stepForStop(a) // it suits what was seen of the group's members
 		}
+	case condition.NotCommitting:
+		if r.namesForeignID(c) {
+			out.Meaning = []string{c.Kind.Impact, "Several of its transactional IDs fail. Its alert names one that fails on other topics."}
+		}
 	case condition.FallingBehind:
 		out.NextStep = cmp.Or(c.Hint, out.NextStep)
 	case condition.Skipped:

@@ -121,11 +121,7 @@ func (r *reporter) explainOngoing(t *Transaction) {
 		t.remedyIfTwoPhase(advice.RestoreTooLate)
 		return
 	}
-	if failing := r.judged.Find(condition.NotCommitting, condition.Subject{Application: t.Application}); failing != nil && failing.Holds() {
-		t.remedy("Check the log of %s. It commits none of its transactions. %s", t.owner(), cmp.Or(failing.Hint, "Look for an exception that repeats."))
-	} else {
-		t.remedy("Check %s. If it is meant to take this long, do nothing.", t.owner())
-	}
+	r.adviseOnOwner(t)
 	t.remedyIfTwoPhase(advice.RestoreFirst)
 	if t.endangered {
 		return
@@ -214,4 +210,18 @@ func (r *reporter) explainCompleting(t *Transaction) {
 	if t.State != lag.PrepareAbort {
 		t.remedy("Do not abort it manually. That would lose committed records in this partition.")
 	}
+}
+
+// adviseOnOwner adds the first step for an open transaction.
+func (r *reporter) adviseOnOwner(t *Transaction) {
+	failing := r.judged.Find(condition.NotCommitting, condition.Subject{Application: t.Application})
+	if failing == nil || !failing.Holds() || !t.mayBeAmong(failing.Failed) {
+		t.remedy("Check %s. If it is meant to take this long, do nothing.", t.owner())
+		return
+	}
+	hint := "Look for an exception that repeats."
+	if t.mayBeAmong(failing.Failed.Only(failing.Cause.TransactionalID)) {
+		hint = cmp.Or(failing.Hint, hint)
+	}
+	t.remedy("Check the log of %s. It commits none of its transactions. %s", t.owner(), hint)
 }

@@ -30,7 +30,7 @@ func (r *reporter) ofSelectedGroup(id string) bool {
 
 // failsOnSelectedTopic reports whether an application has a condition of a kind, and writes to a topic of the
 // selection. Between two of its transactions, nothing else shows there.
-func (r *reporter) failsOnSelectedTopic(kind *condition.Kind, application string) bool {
+func (r *reporter) failsOnSelectedTopic(kind *condition.Kind, application string, failed condition.FailedIDs) bool {
 	if r.ofProducers() {
 		return false
 	}
@@ -45,12 +45,31 @@ func (r *reporter) failsOnSelectedTopic(kind *condition.Kind, application string
 		}
 	}
 	return slices.ContainsFunc(r.selectedTopics(), func(name string) bool {
-		if r.judged.KeepsAbortingOn(application, name) {
+		if r.judged.KeepsAbortingOn(application, name) && !failed.OnlyElsewhere(name, "") {
 			return true
 		}
 		topic := r.topics[name]
-		return topic != nil && slices.ContainsFunc(topic.Partitions, lastHeld)
+		return topic != nil && slices.ContainsFunc(topic.Partitions, func(p lag.PartitionView) bool {
+			return lastHeld(p) && !failed.OnlyElsewhere(name, p.HolderID())
+		})
 	})
+}
+
+// namesForeignID reports whether a condition names a transactional ID that fails only outside the selection.
+// An application has one condition, however many of its IDs fail.
+func (r *reporter) namesForeignID(c *condition.Condition) bool {
+	if !r.narrowed() || r.ofProducers() {
+		return false
+	}
+	return !r.failsOnSelectedTopic(c.Kind, c.Application, c.Failed.Only(c.Cause.TransactionalID))
+}
+
+// mayBeAmong reports whether a transaction may be that of a failing producer.
+func (t *Transaction) mayBeAmong(failed condition.FailedIDs) bool {
+	if _, found := failed[t.TransactionalID]; found {
+		return true
+	}
+	return slices.ContainsFunc(t.Partitions, func(p HeldPartition) bool { return !failed.OnlyElsewhere(p.Topic, t.TransactionalID) })
 }
 
 // selectedTopics returns the selected topics. If groups are selected, it returns those that they read.

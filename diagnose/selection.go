@@ -83,7 +83,7 @@ func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
 	case c.Kind.Level == condition.Broker:
 		return !r.narrowed()
 	case c.Kind.Level == condition.Application:
-		return !r.narrowed() || slices.Contains(r.Applications, c.Application) || r.failsOnSelectedTopic(c.Kind, c.Application)
+		return !r.narrowed() || slices.Contains(r.Applications, c.Application) || r.failsOnSelectedTopic(c.Kind, c.Application, c.Failed)
 	case r.ofProducers():
 		return listed && c.Kind.OfTransaction
 	}
@@ -120,7 +120,7 @@ func (r *reporter) selects(a *alert.Alert) bool {
 		onOtherTopic := a.Topic != "" && !selected(r.Topics, a.Topic)
 		return ofProducer && !onOtherTopic
 	case a.Kind.Level == condition.Application:
-		return r.failsOnSelectedTopic(a.Kind, a.Application())
+		return r.failsOnSelectedTopic(a.Kind, a.Application(), a.Failed)
 	case a.Kind.Level == condition.Partition && a.Transaction != nil && r.ofSelectedGroup(a.Transaction.TransactionalID):
 		return true
 	case a.Topic == "" || !selected(r.Topics, a.Topic):

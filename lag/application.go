@@ -56,6 +56,9 @@ func (h *holder) name() string { return identity.Of(h.application, h.id) }
 // HolderName returns Application, or the transactional ID if the application has no name.
 func (p *PartitionView) HolderName() string { return identity.Of(p.Application, p.holderID) }
 
+// HolderID returns the transactional ID behind Application, or "".
+func (p *PartitionView) HolderID() string { return p.holderID }
+
 // observeHolder updates the cadence of the application that holds a partition, and
 // fills in the view's Application and UsualTransaction.
 func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {

@@ -35,8 +35,8 @@ type takeoverTracker struct {
 	initialized map[string]time.Time // by application: the last initialization
 }
 
-// observe returns the application of each takeover among the records of a sweep.
-func (m *takeoverTracker) observe(records []TransactionRecord, now time.Time) []string {
+// observe returns the record of each takeover among the records of a sweep.
+func (m *takeoverTracker) observe(records []TransactionRecord, now time.Time) []*TransactionRecord {
 	maps.DeleteFunc(m.inUse, func(_ string, at time.Time) bool { return now.Sub(at) > takeoverWithin })
 	maps.DeleteFunc(m.initialized, func(_ string, at time.Time) bool { return now.Sub(at) > initializationRetention })
 	// The records of different IDs come from different partitions, in no order.
@@ -46,12 +46,12 @@ func (m *takeoverTracker) observe(records []TransactionRecord, now time.Time) []
 			initializations[r.Application] = append(initializations[r.Application], r)
 		}
 	}
-	var takeovers []string
+	var takeovers []*TransactionRecord
 	for i := range records {
 		switch r := &records[i]; {
 		case r.State == Empty:
 			if _, used := m.inUse[r.ID]; used {
-				takeovers = append(takeovers, r.Application)
+				takeovers = append(takeovers, r)
 			}
 			m.inUse[r.ID] = now
 			if pooledID.MatchString(r.ID) {

@@ -73,6 +73,8 @@ type TransactionLog struct {
 	Initialized []string
 	// TakenOver is like Initialized, for the IDs that another producer was using.
 	TakenOver []string
+	// TakenOverIDs has the application of each of those IDs.
+	TakenOverIDs map[string]string
 	// Applications are the applications of all records, sorted.
 	Applications []string
 }
@@ -150,11 +152,21 @@ func (t *Tracker) observeLog(view *View, records []TransactionRecord) {
 	if len(records) == 0 {
 		return
 	}
-	view.TransactionLog = &TransactionLog{TakenOver: t.takeovers.observe(records, view.Ended)}
+	view.TransactionLog = &TransactionLog{}
+	for _, r := range t.takeovers.observe(records, view.Ended) {
+		view.TransactionLog.addTakeover(r)
+	}
 	applications := make(map[string]bool)
 	for i := range records {
 		t.log.record(&records[i], view.TransactionLog)
 		applications[records[i].Application] = true
 	}
 	view.TransactionLog.Applications = slices.Sorted(maps.Keys(applications))
+}
+
+func (l *TransactionLog) addTakeover(r *TransactionRecord) {
+	if l.TakenOverIDs == nil {
+		l.TakenOverIDs = make(map[string]string)
+	}
+	l.TakenOver, l.TakenOverIDs[r.ID] = append(l.TakenOver, r.Application), r.Application
 }

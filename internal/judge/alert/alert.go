@@ -69,6 +69,8 @@ type Alert struct {
 	Interrupted bool
 	// MissedDeadline comes from the condition. No page stands for such a timeout.
 	MissedDeadline bool
+	// Failed comes from the condition. Reports select by it, also after the condition has ended.
+	Failed condition.FailedIDs
 
 	Text
 	// Transaction is the cause of the alert. It is nil unless Kind.OfTransaction is set.

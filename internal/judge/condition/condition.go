@@ -152,6 +152,8 @@ type Condition struct {
 
 	// Cause is the blocking transaction, as far as it is known.
 	Cause Cause
+	// Failed is set for a condition of an application.
+	Failed FailedIDs
 	// Detail is further sentences about this subject.
 	Detail string
 

@@ -34,6 +34,7 @@ type failing struct {
 	since  time.Time // of the condition; zero if it does not hold
 	found  time.Time // when the condition was first reported
 	held   time.Time // when the condition last held
+	failed FailedIDs // within failureWindow
 }
 
 // failure counts the failures of one sweep.
@@ -46,7 +47,7 @@ type failure struct {
 func (m failures) record(application string, at time.Time) {
 	f := m[application]
 	if f == nil {
-		f = &failing{}
+		f = &failing{failed: make(FailedIDs)}
 		m[application] = f
 	}
 	if !f.last.Equal(at) {
@@ -62,6 +63,7 @@ func (m failures) report(s *evaluation, test func(application string, count int)
 	for _, name := range slices.Sorted(maps.Keys(m)) {
 		f, count := m[name], 0
 		f.recent = slices.DeleteFunc(f.recent, func(e failure) bool { return s.Ended.Sub(e.at) > failureWindow })
+		f.failed.forgetBefore(s.Ended.Add(-failureWindow))
 		for _, e := range f.recent {
 			count += e.count
 		}
@@ -78,7 +80,7 @@ func (m failures) report(s *evaluation, test func(application string, count int)
 			f.since = f.recent[0].at
 			f.found = s.Ended
 		}
-		c := Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(f.since), Cause: Cause{TransactionalID: f.id}}
+		c := Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(f.since), Cause: Cause{TransactionalID: f.id}, Failed: maps.Clone(f.failed)}
 		c.delay(delay.Threshold, f.found.Sub(f.since)+s.threshold(s.kind))
 		s.add(c)
 	}

@@ -20,6 +20,21 @@ func (m failures) findTakeovers(s *evaluation) {
 	for _, application := range s.log().TakenOver {
 		m.record(application, s.Ended)
 	}
+	for id, application := range s.log().TakenOverIDs {
+		if f := m[application]; f != nil {
+			f.failed.add(id, failedID{last: s.Ended})
+		}
+	}
+	// A takeover has no topics, but the transaction that it aborts does.
+	for _, e := range s.log().Ended {
+		f := m[e.Application]
+		if f == nil || e.AbortedOn == nil {
+			continue
+		}
+		if takeover, found := f.failed[e.ID]; found {
+			f.failed.addAbort(e, someTopics, takeover.last)
+		}
+	}
 	m.report(s, func(application string, count int) bool {
 		return count > usualTakeovers && s.Ended.Sub(m[application].last) <= failureWindow/2
 	})

@@ -55,13 +55,15 @@ type series struct {
 	lasted           time.Duration   // the last transaction
 	timeout          time.Duration   // of the last transaction that timed out
 	topics           map[string]bool // in which a transaction was aborted
+	failed           FailedIDs
 }
 
 func (e abortEvidence) find(s *evaluation) {
-	e.fetched.observe(s.View, s.Fetched)
-	e.logged.observe(s.View, s.log().Ended)
+	e.fetched.observe(s.View, s.Fetched, someTopics)
+	e.logged.observe(s.View, s.log().Ended, allTopics)
 	threshold := s.threshold(s.kind)
 	worst := make(map[string]*series) // by application
+	failed := make(map[string]FailedIDs)
 	s.set.timingOut = make(map[producer]bool)
 	s.set.abortingOn = make(map[Subject]bool)
 	for _, a := range slices.AppendSeq(slices.Collect(maps.Values(e.logged)), maps.Values(e.fetched)) {
@@ -72,6 +74,12 @@ func (e abortEvidence) find(s *evaluation) {
 		for topic := range a.topics {
 			s.set.abortingOn[Subject{Application: a.application, Topic: topic}] = true
 		}
+		if failed[a.application] == nil {
+			failed[a.application] = make(FailedIDs)
+		}
+		for id, f := range a.failed {
+			failed[a.application].add(id, f)
+		}
 		if stage == lasting && a.timeouts >= repeatedTimeouts {
 			s.set.timingOut[a.producer] = true
 		}
@@ -80,7 +88,9 @@ func (e abortEvidence) find(s *evaluation) {
 		}
 	}
 	for _, application := range slices.Sorted(maps.Keys(worst)) {
-		if c := s.put(worst[application].condition(s.Ended, threshold)); !c.Excused {
+		c := worst[application].condition(s.Ended, threshold)
+		c.Failed = failed[application]
+		if !s.put(c).Excused {
 			s.notCommitting.Add(application, application)
 		}
 	}
@@ -153,7 +163,7 @@ func (a *series) condition(now time.Time, threshold time.Duration) Condition {
 
 // observe applies the transactions that have ended. The transactions of one sweep have no order, so
 // any commit of a producer ends its series.
-func (m abortSeries) observe(view *lag.View, ended []lag.EndedTransaction) {
+func (m abortSeries) observe(view *lag.View, ended []lag.EndedTransaction, known extent) {
 	maps.DeleteFunc(m, func(_ producer, a *series) bool {
 		quiet := view.Ended.Sub(a.last)
 		return quiet-view.Outages.Clock(outage.Application(identity.Of(a.application, a.id))).PausedWithin(quiet) > a.lasted+restartPause
@@ -164,9 +174,10 @@ func (m abortSeries) observe(view *lag.View, ended []lag.EndedTransaction) {
 		}
 		for _, p := range producersOf(e.Application, e.ID) {
 			if m[p] == nil {
-				m[p] = &series{producer: p, first: view.Ended, topics: make(map[string]bool)}
+				m[p] = &series{producer: p, first: view.Ended, topics: make(map[string]bool), failed: make(FailedIDs)}
 			}
 			m[p].add(e, view.Ended)
+			m[p].failed.addAbort(e, known, view.Ended)
 		}
 	}
 	for _, e := range ended {
@@ -190,6 +201,7 @@ func (a *series) add(e lag.EndedTransaction, at time.Time) {
 	if a.aborts > 0 && at.Sub(a.last) <= a.lasted/2 {
 		return
 	}
+	a.failed.forgetBefore(a.last.Add(-a.lasted - restartPause))
 	a.last = at
 	a.lasted = value(e.Duration)
 	a.aborts++

@@ -33,12 +33,14 @@ type lastTimeout struct {
 	timeout         time.Duration
 	// paged means that the timeout belongs to a series that has paged.
 	paged bool
+	// failed also has the earlier timeouts, within EventLasts.
+	failed FailedIDs
 }
 
 func (m lastTimeouts) find(s *evaluation) {
 	for _, e := range s.log().Ended {
 		if e.Result == lag.TimedOut {
-			m[e.Application] = lastTimeout{at: s.Ended, transactionalID: e.ID, timeout: e.Timeout}
+			m.record(e, allTopics, s.Ended)
 		}
 	}
 	// A Fetch sees only some timeouts, so they count once they repeat. A timeout whose deadline can
@@ -49,18 +51,29 @@ func (m lastTimeouts) find(s *evaluation) {
 		}
 		_, pages := cadence.AtRisk(e.Timeout, 0)
 		if pages || s.set.Holds(NotCommitting, Subject{Application: e.Application}) {
-			m[e.Application] = lastTimeout{at: s.Ended, transactionalID: e.ID, timeout: e.Timeout}
+			m.record(e, someTopics, s.Ended)
 		}
 	}
 	m.expire(s)
 	for _, name := range slices.Sorted(maps.Keys(m)) {
 		c := Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(m[name].at), Cause: Cause{TransactionalID: m[name].transactionalID}}
+		m[name].failed.forgetBefore(s.Ended.Add(-EventLasts))
+		c.Failed = maps.Clone(m[name].failed)
 		_, c.MissedDeadline = cadence.AtRisk(m[name].timeout, 0)
 		if advice.MayBeTwoPhase(m[name].transactionalID) {
 			c.hint(checkOutput)
 		}
 		s.add(c)
 	}
+}
+
+func (m lastTimeouts) record(e lag.EndedTransaction, known extent, at time.Time) {
+	failed := m[e.Application].failed
+	if failed == nil {
+		failed = make(FailedIDs)
+	}
+	failed.addAbort(e, known, at)
+	m[e.Application] = lastTimeout{at: at, transactionalID: e.ID, timeout: e.Timeout, failed: failed}
 }
 
 // expire drops old timeouts. The timeouts of a series end with its page, or their ticket would follow

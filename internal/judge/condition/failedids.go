@@ -1,0 +1,65 @@
+package condition
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// FailedIDs holds the transactional IDs behind a condition of an application, and where each has failed.
+// Unrelated services can share an application's name, such as tx, and only their topics tell them apart.
+type FailedIDs map[string]failedID
+
+type failedID struct {
+	topics []string // sorted and never modified; empty if unknown
+	extent extent
+	last   time.Time
+}
+
+// An extent says whether a producer can have failed on further topics.
+type extent int
+
+const (
+	// someTopics: a Fetch sees an abort only where it reads, and a takeover need not abort anything.
+	someTopics extent = iota
+	// allTopics: the transaction log lists every topic of a transaction.
+	allTopics
+)
+
+// OnlyElsewhere reports whether all failures are known to lie outside a topic. writer is a transactional ID
+// that was seen in that topic, or empty.
+func (m FailedIDs) OnlyElsewhere(topic, writer string) bool {
+	for id, f := range m {
+		mayBeUnseen := f.extent == someTopics && id == writer
+		if len(f.topics) == 0 || mayBeUnseen || slices.Contains(f.topics, topic) {
+			return false
+		}
+	}
+	return len(m) > 0
+}
+
+// Only returns the failures of one transactional ID. Their topics are unknown if m lacks it.
+func (m FailedIDs) Only(id string) FailedIDs { return FailedIDs{id: m[id]} }
+
+// addAbort records a transaction that did not commit.
+func (m FailedIDs) addAbort(e lag.EndedTransaction, known extent, at time.Time) {
+	f := failedID{last: at}
+	if e.AbortedOn != nil {
+		f.topics, f.extent = *e.AbortedOn, known
+	}
+	m.add(e.ID, f)
+}
+
+// add joins a failure with the earlier ones of its ID.
+func (m FailedIDs) add(id string, f failedID) {
+	topics := slices.Concat(m[id].topics, f.topics)
+	slices.Sort(topics)
+	m[id] = failedID{slices.Compact(topics), max(m[id].extent, f.extent), f.last}
+}
+
+// forgetBefore drops the IDs that have not failed since a time. A producer can take a new ID at every start.
+func (m FailedIDs) forgetBefore(since time.Time) {
+	maps.DeleteFunc(m, func(_ string, f failedID) bool { return f.last.Before(since) })
+}
