@@ -2,6 +2,7 @@ package alerting
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -11,12 +12,20 @@ import (
 // linkedRange is longer than the dashboards' default, because a ticket can come an hour after its cause.
 const linkedRange = "from=now-3h&to=now"
 
+// dashboardAddress matches BASE/d/UID and BASE/d/UID/TITLE. The chart's _rules.tpl repeats it.
+var dashboardAddress = regexp.MustCompile(`^([^/]+//[^/]+(?:/.*)?)/d/[^/]+(?:/[^/]+)?$`)
+
+// grafanaBase returns Grafana's base URL. An address that was copied from a browser is often a dashboard's.
+func grafanaBase(address string) string {
+	return dashboardAddress.ReplaceAllString(strings.TrimSuffix(address, "/"), "$1")
+}
+
 // dashboardURL returns the template of a link that selects an alert's subject, or "" without Grafana's URL.
 func (s scope) dashboardURL(a *Alert) string {
 	if s.GrafanaURL == "" {
 		return ""
 	}
-	link := strings.TrimSuffix(s.GrafanaURL, "/") + "/d/" + dashboardOf(a) + "?" + linkedRange
+	link := grafanaBase(s.GrafanaURL) + "/d/" + dashboardOf(a) + "?" + linkedRange
 	// Each variable has the name of its label.
 	for _, label := range s.subject("group, topic, partition") {
 		if slices.Contains(a.Subject, label) {

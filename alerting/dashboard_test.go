@@ -20,6 +20,18 @@ func TestEveryAlertHasADashboard(t *testing.T) {
 	}
 }
 
+func TestLinksFromADashboardsAddress(t *testing.T) {
+	settings := defaults(t)
+	for _, base := range []string{"https://example.com", "http://example.com:3000/grafana", "https://d/grafana", "https://example.com/prod/grafana"} {
+		for _, path := range []string{"", "/", "/d/lso-exporter", "/d/lso-exporter/", "/d/a1B2/overview", "/d/a1B2/overview/"} {
+			settings.GrafanaURL = base + path
+			if want := base + "/d/lso-exporter-groups?"; !strings.Contains(string(PrometheusRules(All("", settings))), want) {
+				t.Errorf("%s: no link to %s", settings.GrafanaURL, want)
+			}
+		}
+	}
+}
+
 // Prometheus expands each link for a series with the given labels.
 func TestDashboardLinks(t *testing.T) {
 	type labels = map[string]string

@@ -21,6 +21,8 @@ func TestThresholdsRenderAsTheExporterPrintsThem(t *testing.T) {
 	for _, config := range []string{
 		`{sweep: {interval: 30s}, alerts: {stalled: 5m}}`,
 		`{cluster_label: kafka, alerts: {grafana_url: "https://example.com/grafana/"}}`,
+		`{alerts: {grafana_url: "https://example.com/grafana/d/lso-exporter/overview/"}}`,
+		`{alerts: {grafana_url: "https://d/grafana"}}`,
 		`{alerts: {keep_firing: 0s, overdue: 0s, group_stopped: 0, exporter_down: 0s, group_lag_for: 1s, group_lag: [], ephemeral_groups: ""}}`,
 		`{alerts: {group_seen: 3w, commits: 1d12h, stalled: 1.5h, group_blocked: 45s, keep_firing: 7m, exporter_stale: 1w, runbooks: "https://wiki/?a&b=/"}}`,
 		`{alerts: {group_lag: ['app-\d{1,3} 100 90s', 'a"b - 60m', 'skip - -', '.* 5000000 -'], ephemeral_groups: ['tmp\..*', b]}}`,

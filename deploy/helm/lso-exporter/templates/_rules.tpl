@@ -12,6 +12,8 @@ names and numbers. The placeholders are described in test/deploy/rules_test.go.
 {{- $added := concat $lines.remove $objectives.remove $lines.add $objectives.add -}}
 {{- $rules := .Files.Get "files/rules.template.yml" | fromYaml -}}
 {{- $grafana := get $c "alerts.grafana_url" | default "" | trimSuffix "/" -}}
+{{- /* The address may be a dashboard's; see grafanaBase in package alerting. */ -}}
+{{- $grafana = regexReplaceAll `^([^/]+//[^/]+(?:/.*)?)/d/[^/]+(?:/[^/]+)?$` $grafana "$1" -}}
 {{- range $rules.groups -}}
   {{- range .rules -}}
     {{- if and .annotations (not $grafana) -}}
