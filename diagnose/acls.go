@@ -99,6 +99,7 @@ func (r *reporter) collectMissingACLs() {
 	r.aclsForErrors()
 	r.aclsForListing()
 	r.aclsForRecords()
+	r.aclsForIsolation()
 	r.aclsForAudit()
 	slices.SortStableFunc(r.report.Missing, func(a, b Missing) int {
 		switch {
@@ -180,6 +181,17 @@ func (r *reporter) aclForGroup(m lag.Miss) {
 		r.addMissing(describe, topicResource, wildcard, harmless, "the members of group %s: Kafka denies the request if one assigned topic lacks the ACL", name(group))
 	default:
 		r.addMissing(describe, groupResource, group, harmless, "its members and committed offsets")
+	}
+}
+
+// aclsForIsolation adds the ACL that shows whether a stall blocks a selected share group.
+func (r *reporter) aclsForIsolation() {
+	for _, reader := range r.unknownIsolation() {
+		held := func(p lag.PartitionView) bool { return r.held(reader.topic, p.Number) }
+		if slices.ContainsFunc(r.topics[reader.topic].Partitions, held) {
+			r.addMissing(describeConfigs, groupResource, reader.group, false,
+				"its share.isolation.level: with read_committed, a transaction blocks it on %s", name(reader.topic))
+		}
 	}
 }
 

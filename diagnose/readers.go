@@ -61,6 +61,30 @@ func (r *reporter) missingOffsets(g *lag.GroupView) (topics []*lag.GroupTopicVie
 	return topics
 }
 
+// unknownIsolation returns the selected share groups whose isolation level is hidden, with each topic
+// on which they were not seen to read past an open transaction.
+func (r *reporter) unknownIsolation() (readers []groupOn) {
+	for i := range r.view.Groups {
+		g := &r.view.Groups[i]
+		if !g.IsolationAssumed || !slices.Contains(r.Groups, g.Name) {
+			continue
+		}
+		readPast := make(map[string]bool)
+		for _, topic := range g.MissingOffsets {
+			readPast[topic] = false
+		}
+		for t := range g.AllTopics {
+			readPast[t.Topic] = t.ReadUncommitted
+		}
+		for _, topic := range slices.Sorted(keys(readPast)) {
+			if !readPast[topic] && selected(r.Topics, topic) {
+				readers = append(readers, groupOn{g.Name, topic})
+			}
+		}
+	}
+	return readers
+}
+
 // waiting lists the groups that have nothing to read because a partition is held.
 func (r *reporter) waiting(topic string, p *lag.PartitionView) []string {
 	if r.blocked == nil {

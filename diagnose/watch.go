@@ -193,11 +193,16 @@ func (w *Watch) Pending() []string {
 	r.transactions()
 	r.groups()
 	var pending []string
-	verdicts := 0
+	verdicts, shareReaders := 0, r.unknownIsolation()
 	for i := range w.last.Topics {
 		topic := &w.last.Topics[i]
+		mayBlockShares := slices.ContainsFunc(shareReaders, func(g groupOn) bool { return g.topic == topic.Name })
 		for j := range topic.Partitions {
-			if p := r.withBlocker(topic.Name, &topic.Partitions[j]); p != nil && r.unsettled(topic.Name, p) {
+			p := r.withBlocker(topic.Name, &topic.Partitions[j])
+			if p == nil || !r.unsettled(topic.Name, p) {
+				continue
+			}
+			if mayBlockShares || r.about(topic.Name, p) {
 				verdicts++
 			}
 		}
@@ -222,9 +227,6 @@ func (w *Watch) Pending() []string {
 
 // unsettled reports whether another sweep could change a partition's verdict.
 func (r *reporter) unsettled(topic string, p *lag.PartitionView) bool {
-	if !r.about(topic, p) {
-		return false
-	}
 	switch b := p.Blocker; b.Verdict {
 	case lag.OngoingTransaction:
 		// The transaction may be a short checkpoint, so wait for its end.

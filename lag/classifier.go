@@ -48,6 +48,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	c.ephemeral = t.ephemeral(g.Name, c.tracked)
 	c.recordCommits()
 	v.CommitsLastRecord, v.ReadUncommitted = c.tracked.shift > 0, c.readUncommitted
+	v.IsolationAssumed = g.ShareIsolationDenied && !t.settings.ReadUncommitted(g.Name)
 	v.seemsEmpty = c.tracked.seemsEmpty
 	c.expect(v)
 	c.findSuccessor()

@@ -68,6 +68,9 @@ type GroupView struct {
 	// ReadUncommitted means that the group is configured as read_uncommitted, in the exporter or
 	// as a share group in Kafka.
 	ReadUncommitted bool
+	// IsolationAssumed means that ReadUncommitted is only Kafka's default, because a missing ACL hides the
+	// share group's own level.
+	IsolationAssumed bool
 
 	// Pending holds the offset commits in open transactions, sorted by topic and
 	// partition.

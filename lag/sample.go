@@ -177,6 +177,8 @@ type Group struct {
 	Shares Optional[[]TopicShares]
 	// ShareReadCommitted means that a share group's share.isolation.level is known to be read_committed.
 	ShareReadCommitted bool
+	// ShareIsolationDenied means that a missing ACL hides that property.
+	ShareIsolationDenied bool
 }
 
 // Member is one member of a group, as its coordinator describes it.

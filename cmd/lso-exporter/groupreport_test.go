@@ -18,7 +18,9 @@ func (s *site) keepReading(options ...kgo.Opt) {
 	cl := connect(s.t, s.cluster, options...)
 	go func() {
 		for s.t.Context().Err() == nil {
-			cl.PollFetches(s.t.Context())
+			if cl.PollFetches(s.t.Context()).Err() != nil {
+				return
+			}
 		}
 	}()
 	time.Sleep(20 * time.Second)
@@ -203,4 +205,37 @@ func TestAShareGroupCanBeDownstream(t *testing.T) {
 		s.diagnose("--group=warehouse").mustSay(t, 1, `1 group is downstream of a blocked application`)
 		s.mustServe("/api/v1/partitions?group=warehouse", `"topic":"view"`)
 	})
+}
+
+// The principal lacks DescribeConfigs on groups, as with the grants in the manual.
+func TestAGroupsReportWithFewACLs(t *testing.T) {
+	for name, c := range map[string]struct {
+		start    func(*site)
+		onTopics kmsg.ACLOperation
+		status   int
+		want     string
+	}{
+		"consumer group":               {func(s *site) { s.joinWarehouse(kgo.ConsumeTopics("view")) }, kmsg.ACLOperationDescribe, 1, `^Transaction snapshot-0 blocks view-0$`},
+		"read_committed share group":   {func(s *site) { s.shareWarehouse("read_committed", "view") }, kmsg.ACLOperationRead, 2, `DESCRIBE_CONFIGS on group warehouse hides`},
+		"read_uncommitted share group": {func(s *site) { s.shareWarehouse("read_uncommitted", "view") }, kmsg.ACLOperationRead, 0, `^HEALTHY`},
+		"share group on another topic": {func(s *site) { s.shareWarehouse("read_committed", "orders") }, kmsg.ACLOperationRead, 0, `^HEALTHY`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				s := newUnmonitored(t, map[string]string{
+					"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+					"super.users":           "User:admin", "allow.everyone.if.no.acl.found": "true",
+				})
+				s.create("orders", everywhere(1))
+				s.create("view", everywhere(1))
+				c.start(s)
+				s.holdOpen("snapshot-0", "view", 0)
+				time.Sleep(2 * time.Minute)
+				s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeGroup, kmsg.ACLOperationRead)
+				s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeTopic, c.onTopics)
+				time.Sleep(time.Second)
+				s.diagnose("--group=warehouse").mustSay(t, c.status, c.want)
+			})
+		})
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
@@ -21,6 +22,7 @@ const (
 
 type isolation struct {
 	readCommitted bool
+	denied        bool
 	read          time.Time
 }
 
@@ -39,13 +41,18 @@ func (r *Reader) ReadIsolation(ctx context.Context, round *broker.Round, result 
 		req := kafka.DescribeConfigs(kmsg.ConfigResourceTypeGroupConfig, part, isolationProperty)
 		broker.Send(ctx, round.Caller(broker.Optional, broker.Groups), round.Any(), req, func(resp *kmsg.DescribeConfigsResponse, _ broker.Origin) {
 			for _, resource := range resp.Resources {
-				r.isolations[resource.ResourceName] = isolation{kafka.Config(resource, isolationProperty) == "read_committed", now}
+				r.isolations[resource.ResourceName] = isolation{
+					readCommitted: kafka.Config(resource, isolationProperty) == "read_committed",
+					denied:        resource.ErrorCode == kerr.GroupAuthorizationFailed.Code,
+					read:          now,
+				}
 			}
 		})
 	}
 	for i := range result.Groups {
 		if g := &result.Groups[i]; g.Type == lag.ShareGroup {
 			g.ShareReadCommitted = r.isolations[g.Name].readCommitted
+			g.ShareIsolationDenied = r.isolations[g.Name].denied
 		}
 	}
 }
