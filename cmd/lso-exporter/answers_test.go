@@ -263,6 +263,12 @@ func (h *answerHistory) nextStep(plan string) string {
 	return ""
 }
 
+// awaitsCorrection reports whether the wrong --abort is the only answer so far. No plan can doubt it then.
+func (h *answerHistory) awaitsCorrection() bool {
+	byOperator := func(part string) bool { return part != offsetsTopic && h.endedAs[part] != kgo.TryCommit }
+	return len(h.wronglyAborted) > 0 && !slices.ContainsFunc(h.observe().received, byOperator)
+}
+
 func (h *answerHistory) run() {
 	const mostRounds = 8 // each part can take two commands
 	if !h.proven && h.outcome == kgo.TryCommit && !h.reprocessed && !h.oneIn(3) {
@@ -277,8 +283,8 @@ func (h *answerHistory) run() {
 		switch step := h.nextStep(plan); {
 		case step != "":
 			h.execute(step)
-		case len(h.wronglyAborted) > 0 && !slices.ContainsFunc(h.observe().received, func(part string) bool { return part != offsetsTopic && !bool(h.endedAs[part]) }):
-			h.execute(checkHang + " --commit") // no command has heard of the commit yet
+		case h.awaitsCorrection():
+			h.execute(checkHang + " --commit")
 		default:
 			if o := h.observe(); len(o.open)+len(o.lost) > 0 {
 				h.t.Fatalf("the advice ends with %+v", o)

@@ -64,6 +64,9 @@ func (w *world) repair(ctx context.Context, req repair.Request, inFlight func())
 	plan, err := r.Plan(ctx, req)
 	if err == nil {
 		err = cmp.Or(r.Execute(ctx, plan), plan.Conclude().Err)
+		if err != nil && len(plan.Transactions) > 0 && plan.Transactions[0].Refusal != nil {
+			err = plan.Transactions[0].Refusal
+		}
 	}
 	w.note("repair: %v", err)
 	return admin.backup, err
@@ -180,7 +183,7 @@ func TestRepairRefusals(t *testing.T) {
 			c.play(w)
 			backup, err := w.repair(t.Context(), c.req, func() {})
 			_, statErr := os.Stat(backup)
-			if refused := c.want != nil; !strings.HasSuffix(fmt.Sprint(err), fmt.Sprint(c.want)) || (len(w.open) > 0) != refused || errors.Is(statErr, fs.ErrNotExist) != refused {
+			if refused := c.want != nil; !errors.Is(err, c.want) || (len(w.open) > 0) != refused || errors.Is(statErr, fs.ErrNotExist) != refused {
 				t.Errorf("got %v, want %v; %d records open; backup: %v", err, c.want, len(w.open), statErr)
 			}
 		})
