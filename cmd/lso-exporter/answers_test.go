@@ -73,7 +73,7 @@ func (n *numbered) writeTo(value string, topics ...string) {
 			n.create("elsewhere", []int32{1})
 			n.must(n.producer.ProduceSync(n.t.Context(), record("elsewhere", 0, value)).FirstErr())
 		}
-		n.commitInput(n.producer, 1)
+		n.commitInput(n.producer, "orders", 1)
 	}
 }
 
@@ -91,16 +91,17 @@ func (h *answerHistory) observe() (o observation) {
 	for _, part := range h.parts {
 		times := 0
 		for _, r := range h.visible(part, 0) {
-			if string(r.Value) == "hung" || r.Offset == 0 {
+			if string(r.Value) == "hung" {
 				times++
 			}
 		}
-		needed := h.outcome == kgo.TryCommit && part != offsetsTopic && !slices.Contains(h.givenUp, part)
+		needed := h.outcome == kgo.TryCommit && !slices.Contains(h.givenUp, part)
 		switch {
 		case times > 1:
 			h.t.Fatalf("%s has a duplicate", part)
 		case stable[part][0].Offset == 0:
 			o.open = append(o.open, part)
+		case part == offsetsTopic: // the next transaction overwrites any offset commit that it exposes
 		case times == 1 && h.outcome == kgo.TryAbort:
 			o.exposed = append(o.exposed, part)
 		case times == 1:
@@ -265,7 +266,7 @@ func (h *answerHistory) nextStep(plan string) string {
 
 // awaitsCorrection reports whether the wrong --abort is the only answer so far. No plan can doubt it then.
 func (h *answerHistory) awaitsCorrection() bool {
-	byOperator := func(part string) bool { return part != offsetsTopic && h.endedAs[part] != kgo.TryCommit }
+	byOperator := func(part string) bool { return h.endedAs[part] != kgo.TryCommit }
 	return len(h.wronglyAborted) > 0 && !slices.ContainsFunc(h.observe().received, byOperator)
 }
 

@@ -118,10 +118,49 @@ func TestKnownDamageElsewhereFailsAnExecution(t *testing.T) {
 }
 
 func TestALaterHangDoesNotHideALossInItsPartition(t *testing.T) {
-	onHangingCommit(t, 2, []string{"orders", "payments"}, func(n *numbered) {
-		n.endIn("payments", kgo.TryAbort)
-		n.leaveOpen(n.producer, kgo.TryCommit, record("payments", 0, "later"))
-		n.mustConclude(1, repairAll, "orders delivered", "payments delivered", "payments undelivered")
+	for selection, later := range map[string]string{"--all": "payments delivered", "--topic=orders": "payments hanging"} {
+		onHangingCommit(t, 2, []string{"orders", "payments"}, func(n *numbered) {
+			n.endIn("payments", kgo.TryAbort)
+			n.leaveOpen(n.producer, kgo.TryCommit, record("payments", 0, "later"))
+			n.mustConclude(1, n.executing("repair "+selection), "orders delivered", later, "payments undelivered")
+		})
+	}
+}
+
+func TestAHangThatRetentionHasDeletedIsALossIfItsCommitIsProven(t *testing.T) {
+	for selection, status := range map[string]int{"--all": 1, "--topic=payments --proof=saved.jsonl": 1, "--topic=payments": 0} {
+		onHangingCommit(t, 2, []string{"orders", "payments"}, func(n *numbered) {
+			n.command(0, "repair --all --save --backup=saved.jsonl")
+			n.deleteBefore("payments", -1)
+			n.mustLack(n.command(status, n.executing("repair "+selection), "no read_committed consumer has received them"), isComplete)
+		})
+	}
+}
+
+func TestAbortedOffsetsAreExposedUnlessTheNextCommitReplacesThem(t *testing.T) {
+	for _, replaced := range []bool{true, false} {
+		inDirectory(t, func(t *testing.T) {
+			n := newNumbered(t, 2, fragile, "orders", "payments")
+			n.writeTo("hung", withOffsets...)
+			if !replaced {
+				n.commitInput(n.producer, "payments", 1)
+			}
+			n.endOffline(n.producer, kgo.TryAbort)
+			n.endIn(offsetsTopic, kgo.TryCommit)
+			if replaced {
+				n.mustConclude(0, repairHang, "orders aborted", offsetsTopic+" settled", "complete")
+			} else {
+				n.mustConclude(1, repairHang, "orders aborted", offsetsTopic+" exposed")
+			}
+		})
+	}
+}
+
+func TestUnreadableOffsetsWarnWithoutTheCoordinatorsLog(t *testing.T) {
+	onHangingCommit(t, 2, withOffsets, func(n *numbered) {
+		n.compactStateLog()
+		n.denyRead(offsetsTopic)
+		n.command(0, "repair --range=orders:0:0 --commit", mayDuplicate)
 	})
 }
 

@@ -160,6 +160,7 @@ func TestSupersededRecordsDoNotLookLikeAWrongAbort(t *testing.T) {
 		n.must(n.client.ProduceSync(n.t.Context(), keyed("hung", "newer")).FirstErr())
 		n.command(0, n.executing(checkHang+" --commit"), isComplete)
 		n.command(0, checkHang, "Nothing to repair")
+		n.command(0, n.executing("repair --all --commit"), "Nothing to repair")
 		n.mustShow("orders", 0, "newer")
 	})
 }
@@ -171,10 +172,44 @@ func TestACorrectionAfterAPurgeLeadsToTheBackup(t *testing.T) {
 			n.deleteBefore(purged, -1)
 			n.command(0, checkHang, "Nothing to repair")
 			output := n.command(1, n.executing(checkHang+" --commit"), purged+"-0 at offset 0 cannot be judged", bothFlags)
+			n.command(1, n.executing(checkHang+" --commit"), bothFlags)
 			output += n.command(0, "restore --backup=saved.jsonl --include=unknown", "need both --include deleted and --include unknown")
 			n.mustLack(output, "nothing more is needed")
 			n.command(0, restoreAll+" "+bothFlags)
 			n.mustShowBoth()
 		})
 	}
+}
+
+func TestACorrectionNamesRecordsThatCompactionHasRemoved(t *testing.T) {
+	for _, version := range []int{1, 2} {
+		onUnknownCommit(t, version, func(n *numbered) {
+			n.command(0, abortBoth)
+			n.compact()
+			const check = "repair --range=payments:0:0"
+			n.command(0, check+" --commit", bothFlags)
+			n.mustLack(n.command(1, n.executing(check+" --commit"), "orders-0 at offset 0", bothFlags), isComplete)
+			n.command(0, check, "orders-0 at offset 0", bothFlags)
+		})
+	}
+}
+
+func TestACommitWithoutARangeIgnoresAProvenAbort(t *testing.T) {
+	onOrders(t, func(s *site) {
+		s.leaveOpen(s.writer("app"), kgo.TryAbort, keyed("a", "1"))
+		s.command(0, repairAll)
+		s.command(0, "repair --all --commit --execute --backup=second.jsonl", "Nothing to repair")
+	})
+}
+
+func TestHalfOfAVersion2TransactionStaysInDoubt(t *testing.T) {
+	onOrders(t, func(s *site) {
+		writer := s.writer("app")
+		s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"), keyed("b", "2"))
+		s.abortNext(writer)
+		s.compactStateLog()
+		s.command(0, "repair --range=orders:0:0-1 --abort --execute --backup=first.jsonl")
+		s.command(0, "repair --range=orders:0:0-0 --commit --execute --backup=second.jsonl")
+		s.command(1, checkHang, "--range=orders:0:1-1 --commit")
+	})
 }

@@ -347,11 +347,11 @@ func (s *site) process(cl *kgo.Client, offset int64) {
 	s.t.Helper()
 	s.must(cl.BeginTransaction())
 	s.must(cl.ProduceSync(s.t.Context(), keyed("k", fmt.Sprint("output-", offset))).FirstErr())
-	s.commitInput(cl, offset)
+	s.commitInput(cl, "orders", offset)
 }
 
 // commitInput adds an offset commit to the live transaction.
-func (s *site) commitInput(cl *kgo.Client, offset int64) {
+func (s *site) commitInput(cl *kgo.Client, topic string, offset int64) {
 	s.t.Helper()
 	id, epoch, err := cl.ProducerID(s.t.Context())
 	s.must(err)
@@ -360,7 +360,7 @@ func (s *site) commitInput(cl *kgo.Client, offset int64) {
 		s.must(err)
 	}
 	sent, err := (&kmsg.TxnOffsetCommitRequest{TransactionalID: "app", ProducerID: id, ProducerEpoch: epoch, Group: "billing", Generation: -1,
-		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: "orders", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset}}}},
+		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: topic, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset}}}},
 	}).RequestWith(s.t.Context(), cl)
 	s.must(err)
 	s.must(kerr.ErrorForCode(sent.Topics[0].Partitions[0].ErrorCode))

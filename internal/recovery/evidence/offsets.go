@@ -124,3 +124,32 @@ func (s *Subject) unmarkedOffsetsIn(ctx context.Context, cluster *logread.Cluste
 func (s *Subject) unlocatedOffsets(tp logread.TopicPartition) []proof.OpenOffsets {
 	return []proof.OpenOffsets{{Partition: tp.Number, StartOffset: -1, ProducerEpoch: s.trace.epochs[0]}}
 }
+
+// Overwritten reports whether the transaction of a COMMIT marker has replaced each of a suspect's doubtful
+// offset commits, which then never took effect. An application does that when it repeats an aborted
+// transaction. A failed read gives false.
+func (s *Stretch) Overwritten(ctx context.Context) bool {
+	if s.Marker.Type != logread.Commit {
+		return false
+	}
+	inEffect := make(map[string]bool) // by key: group, topic and partition
+	for b, err := range s.log.BatchesOf(ctx, s.Producer.ProducerID, s.Key().StartOffset, logread.Unlimited()) {
+		if err != nil {
+			return false
+		}
+		if b.Control() {
+			return len(inEffect) == 0
+		}
+		for r, err := range b.All() {
+			switch {
+			case err != nil:
+				return false
+			case r.Offset <= s.LastOffset():
+				inEffect[string(r.Key)] = true
+			default:
+				delete(inEffect, string(r.Key))
+			}
+		}
+	}
+	return false
+}

@@ -2,7 +2,6 @@ package repair
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
@@ -11,7 +10,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -55,14 +53,20 @@ const (
 
 // against returns the records of another answer that this one puts in doubt again.
 func (a answer) against(other answer) (ledger.Spans, dissent) {
-	switch {
-	case a.state == withheld, a.authors.Apart(other.authors):
+	switch apart := a.authors.Apart(other.authors); {
+	case a.state == withheld:
 		return nil, noDissent
+	case apart && a.state == correcting && a.key == other.key: // one --abort has ended both transactions
+		return other.unconfirmed, questioned
+	case apart:
+		return nil, noDissent
+	case other.authors.Alone():
+		return other.recorded, contradicted
 	case other.state == corrected:
 		return other.unconfirmed, contradicted
 	case other.state == delivered: // the operator can have divided a range on purpose
 		return nil, noDissent
-	case a.state == correcting, other.authors.Alone(), a.authors.Same(other.authors):
+	case a.state == correcting, a.authors.Same(other.authors):
 		return other.recorded, contradicted
 	case a.state == corrected:
 		return other.unconfirmed, contradicted
@@ -90,10 +94,10 @@ func (all answers) reopened(key proof.Key) (records ledger.Spans, strongest diss
 	return records, strongest
 }
 
-// strongestOn returns the state that best shows a commit of the transaction with a receipt.
-func (all answers) strongestOn(receipt ledger.Receipt) (strongest answerState) {
+// strongestOn returns the state that best shows a commit of a transaction.
+func (all answers) strongestOn(authors evidence.Authors) (strongest answerState) {
 	for _, a := range all {
-		if !a.authors.Apart(evidence.AuthorsOf(receipt.LastWrite)) {
+		if !a.authors.Apart(authors) {
 			strongest = max(strongest, a.state)
 		}
 	}
@@ -185,9 +189,10 @@ func (s *search) stateOf(tp logread.TopicPartition, receipt ledger.Receipt) answ
 	return withheld
 }
 
-// dropNeedlessDoubt clears the reopened records of a compacted topic if all their keys have newer values.
-// Their delivery has left no copy, so it looks like an --abort.
-func (s *search) dropNeedlessDoubt(ctx context.Context, a *restore.AbortedTransaction) {
+// checkCompacted withdraws the question on reopened records of a compacted topic if no copy would follow.
+// Either the log cleaner has removed them, or all their keys have newer values. The delivery of such
+// records leaves no copy, so it looks like an --abort.
+func (s *search) checkCompacted(ctx context.Context, a *restore.AbortedTransaction, answered answers) {
 	if config, err := s.cluster.TopicConfig(ctx, a.TopicPartition()); err != nil || !config.Compacted {
 		return
 	}
@@ -195,39 +200,11 @@ func (s *search) dropNeedlessDoubt(ctx context.Context, a *restore.AbortedTransa
 	if err != nil || preview.Records > 0 {
 		return
 	}
-	if _, settlement := preview.Transactions[0].LeastSettled(); settlement == restore.Settled {
-		a.Doubtful = nil
+	if _, settlement := preview.Transactions[0].LeastSettled(); settlement != restore.Settled {
+		return
 	}
-}
-
-// findEarlierAborts names what a --commit can mean if it has found no hang and has no range: the selected
-// transactions that a command has aborted.
-func (s *search) findEarlierAborts(ctx context.Context, partitions []logread.TopicPartition) {
-	for _, tp := range partitions {
-		for _, receipt := range s.receiptsIn(tp) {
-			if tp.Topic == offsetsTopic || !s.withholds(tp, receipt) || !s.selectsProducer(ctx, receipt.ProducerID) {
-				continue
-			}
-			place := result.In(tp).Of(receipt.ProducerID).At(receipt.StartOffset)
-			s.plan.unjudged(place, result.Undecided, place, fmt.Errorf(
-				"an earlier command has aborted these records, and --commit reverses that only for a named transaction; if the application committed them, repeat this command with %s", rangeFlag(place)))
-		}
+	a.Doubtful = nil
+	if a.StartDeleted {
+		s.addWithheld(placeOf(a.Key()), answered.strongestOn(a.Parts[0].Authors))
 	}
-}
-
-// withholds reports whether a receipt shows an ABORT marker without copies.
-func (s *search) withholds(tp logread.TopicPartition, receipt ledger.Receipt) bool {
-	known := s.recorded(proof.Key{Topic: tp.Topic, Partition: tp.Number, ProducerID: receipt.ProducerID, StartOffset: receipt.StartOffset})
-	copied := len(known.Announced) > 0 || known.Copied.Contains(receipt.Records.First)
-	return receipt.Marker == logread.Abort && !copied
-}
-
-// selectsProducer applies the request's IDs. A producer whose coordinator does not respond counts as selected.
-func (s *search) selectsProducer(ctx context.Context, producer int64) bool {
-	req := s.plan.request
-	if !req.wantsProducer(producer) || len(req.TransactionalIDs) == 0 {
-		return req.wantsProducer(producer)
-	}
-	owners, err := s.cluster.Transactions(ctx, []int64{producer})
-	return err != nil || slices.ContainsFunc(owners, func(t logread.Transaction) bool { return req.wantsID(t.TransactionalID) })
 }

@@ -85,10 +85,16 @@ func (i *Item) stateOfCopies() result.State {
 		return result.Undecided
 	case i.Action == Finish && i.aborted.StartDeleted && !i.aborted.Saved:
 		return result.Purged
-	case i.Restore.Committed == 0:
+	case i.Restore.Committed == 0, i.onlyStatesAbort():
 		return result.Aborted
 	}
 	return result.Delivered
+}
+
+// onlyStatesAbort reports whether a statement has added no record to those that were delivered before.
+func (i *Item) onlyStatesAbort() bool {
+	stated := i.Action == Finish && len(i.aborted.Stated) > 0
+	return stated && i.Restore.Records+i.Restore.Skipped[restore.Superseded] == 0
 }
 
 // Document is the JSON form of a plan and its conclusion. docs/reference/recovery.md documents its fields.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
@@ -117,18 +118,42 @@ func (s *search) receiptFor(l lead) (ledger.Receipt, bool) {
 	return ledger.Receipt{}, false
 }
 
-// addRecorded lists deleted records that have a receipt. Records whose keys had newer values also have an
-// ABORT receipt without copies, so only a correction by this command is sure to contradict one.
+func keyOf(tp logread.TopicPartition, receipt ledger.Receipt) proof.Key {
+	return proof.Key{Topic: tp.Topic, Partition: tp.Number, ProducerID: receipt.ProducerID, StartOffset: receipt.StartOffset}
+}
+
+// withholds reports whether a receipt's first record has an ABORT marker, and no command has delivered it.
+func (s *search) withholds(tp logread.TopicPartition, receipt ledger.Receipt) bool {
+	known := s.recorded(keyOf(tp, receipt))
+	return receipt.Marker == logread.Abort && !known.Announced.Union(known.Copied).Contains(receipt.Records.First)
+}
+
+// addRecorded lists deleted records that have a receipt.
 func (s *search) addRecorded(tp logread.TopicPartition, receipt ledger.Receipt, answered answers) {
-	place := result.In(tp).Of(receipt.ProducerID)
-	switch strongest := answered.strongestOn(receipt); {
-	case strongest == withheld, !s.withholds(tp, receipt):
+	if s.withholds(tp, receipt) {
+		s.addWithheld(placeOf(keyOf(tp, receipt)), answered.strongestOn(evidence.AuthorsOf(receipt.LastWrite)))
+	} else {
+		s.plan.note(result.In(tp).Of(receipt.ProducerID), result.Settled, "")
+	}
+}
+
+// addWithheld lists deleted records that a command has aborted, given the answers on the rest of their
+// transaction. Records whose keys had newer values have no copies either, so only a --commit that
+// corrects an answer fails for them.
+func (s *search) addWithheld(place result.Place, rest answerState) {
+	repeatsCorrection := rest == corrected && s.plan.request.Marker == logread.Commit
+	named := slices.ContainsFunc(s.deleted, func(r Range) bool { return r.place().Includes(place) })
+	switch {
+	case rest == withheld:
 		s.plan.note(place, result.Settled, "")
-	case strongest == correcting:
-		place = place.At(receipt.StartOffset)
+	case rest != correcting && !repeatsCorrection:
+		s.plan.partlyChecked(place, "Other records of their producer epoch were delivered, but "+errAbortedAndDeleted.Error()+".")
+	case named:
 		s.plan.unjudged(place, result.Contradicted, place, errAbortedAndDeleted)
 	default:
-		s.plan.partlyChecked(place, "A command has aborted them without copies, although other records of their producer epoch were delivered.")
+		detail := place.String() + cannotBeJudged + errAbortedAndDeleted.Error()
+		s.plan.note(place, result.Contradicted, detail)
+		s.plan.warn("%s.", detail)
 	}
 }
 

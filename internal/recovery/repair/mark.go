@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
@@ -38,7 +39,7 @@ func (r *Repairer) mark(ctx context.Context, cluster *logread.Cluster, plan *Pla
 	if max(saved.LogStartOffset, i.StartOffset) < records.First {
 		return fmt.Errorf("%s: deliver them from the backup with %s", i.lossBefore(records.First), restore.ForDeleted)
 	}
-	r.warnOfLoss(plan, i, records.First)
+	r.warnOfLoss(ctx, cluster, plan, i, records.First)
 	return nil
 }
 
@@ -47,9 +48,9 @@ func (i *Item) lossBefore(offset int64) string {
 }
 
 // warnOfLoss names records that were already deleted when the backup was saved.
-func (r *Repairer) warnOfLoss(plan *Plan, i *Item, before int64) {
-	state := result.Purged
-	if i.beginsCommitted() {
+func (r *Repairer) warnOfLoss(ctx context.Context, cluster *logread.Cluster, plan *Plan, i *Item, before int64) {
+	state := result.Undecided
+	if i.beginsCommitted() || plan.commitsRestOf(i) || i.wasProvenCommitted(ctx, cluster) {
 		state = result.Undelivered
 	}
 	plan.note(i.place(), state, i.lossBefore(before))
@@ -60,6 +61,24 @@ func (r *Repairer) warnOfLoss(plan *Plan, i *Item, before int64) {
 func (i *Item) beginsCommitted() bool {
 	epochs := i.open.RecordEpochs
 	return i.Action == Commit || (len(epochs) > 0 && i.open.OutcomeAt(epochs[0], i.StartOffset) == lag.OutcomeCommitted)
+}
+
+// commitsRestOf reports whether the plan commits the transaction of a wholly deleted item in another partition.
+func (p *Plan) commitsRestOf(i *Item) bool {
+	return i.open.Deleted && slices.ContainsFunc(p.Transactions, func(other *Item) bool {
+		authors := other.open.Authors()
+		return other.Action == Commit && authors.Alone() && !authors.Apart(evidence.AuthorsOf(i.lastWrite()))
+	})
+}
+
+// wasProvenCommitted reports whether kept proof shows the item's first record as committed.
+func (i *Item) wasProvenCommitted(ctx context.Context, cluster *logread.Cluster) bool {
+	log, err := cluster.Partition(ctx, i.open.Partition)
+	if err != nil {
+		return false
+	}
+	proven, _ := evidence.Recollect(ctx, cluster, log, i.open.Key(), i.open.Kept) // an error proves nothing
+	return len(proven.Original) > 0 && proven.Original[0].Outcome == lag.OutcomeCommitted
 }
 
 // checkFirstMarker requires that no other marker has ended the records just before the item's own. The

@@ -26,6 +26,8 @@ var duplicateRisks = map[result.State]string{
 	result.Unchecked:      "could not be read, and may have been aborted",
 }
 
+const ifReprocessed = "If the application processes that input again, or already has, the COMMIT marker duplicates its output."
+
 // warnOfDuplicates warns of the COMMIT markers that can deliver output for a second time.
 func (r *Repairer) warnOfDuplicates(ctx context.Context, cluster *logread.Cluster, plan *Plan) {
 	commits := slices.DeleteFunc(plan.feasible(), func(i *Item) bool { return i.Action != Commit })
@@ -40,7 +42,12 @@ func (r *Repairer) warnOfDuplicates(ctx context.Context, cluster *logread.Cluste
 	s.checkOffsetCommits(ctx, s.originsOf(output))
 	for _, f := range s.plan.findings {
 		if risk := duplicateRisks[f.State]; risk != "" && f.Topic == offsetsTopic {
-			plan.warn("The offset commits of producer %d in %s %s. If the application processes that input again, or already has, the COMMIT marker duplicates its output.", *f.ProducerID, f.Place, risk)
+			plan.warn("The offset commits of producer %d in %s %s. %s", *f.ProducerID, f.Place, risk, ifReprocessed)
+		}
+	}
+	for _, i := range output {
+		if i.open.OffsetsUnknown && len(i.trace.Partitions) == 0 { // no lead can be found
+			plan.warn("It is not known whether producer %d has aborted offset commits, because %s could not be read. %s", i.ProducerID, offsetsTopic, ifReprocessed)
 		}
 	}
 }
@@ -54,7 +61,7 @@ type offsetCommits struct {
 
 // checkOffsetCommits adds a finding for the offset commits of some items.
 func (s *search) checkOffsetCommits(ctx context.Context, origins []origin) {
-	leads := slices.DeleteFunc(s.leads(ctx, origins, func(topic string) bool { return topic == offsetsTopic }), s.hangsAt)
+	leads := s.leads(ctx, origins, func(topic string) bool { return topic == offsetsTopic })
 	var scans []offsetCommits
 	var suspects []*evidence.Stretch
 	scanFor := func(l lead) int {
@@ -62,14 +69,18 @@ func (s *search) checkOffsetCommits(ctx context.Context, origins []origin) {
 	}
 	for _, l := range leads {
 		if scanFor(l) < 0 {
-			found, err := s.scan(ctx, l.to, l.trace.Window, l.trace.Leads)
+			found, err := s.scanLead(ctx, l)
 			scans = append(scans, offsetCommits{l, found, err})
 			suspects = append(suspects, found.suspects...)
 		}
 	}
 	evidence.Decide(ctx, s.cluster, suspects)
+	overwritten := make(map[*evidence.Stretch]bool)
+	for _, x := range suspects {
+		overwritten[x] = x.Overwritten(ctx)
+	}
 	for _, l := range leads {
-		s.addOffsetCommits(l, scans[scanFor(l)])
+		s.addOffsetCommits(l, scans[scanFor(l)], overwritten)
 	}
 	for _, o := range origins {
 		if s.abortsOffsetsOfOutput(o) {
@@ -85,14 +96,15 @@ func (s *search) abortsOffsetsOfOutput(o origin) bool {
 	return o.partition.Topic == offsetsTopic && onOperatorsWord && slices.ContainsFunc(s.related, committed)
 }
 
-func (s *search) addOffsetCommits(l lead, found offsetCommits) {
+func (s *search) addOffsetCommits(l lead, found offsetCommits, overwritten map[*evidence.Stretch]bool) {
 	output := s.outputOf(l)
 	for _, x := range found.suspects {
 		place, state := placeOf(x.Key()), offsetsState(x, output)
-		detail := ""
-		if !state.IsSettled() {
-			detail = fmt.Sprintf("the offset commits of producer %d in %s got the marker %s, unlike their output: check whether their group has skipped or repeated input", x.Producer.ProducerID, place, x.Marker.Type)
+		if state.IsSettled() || overwritten[x] {
+			s.plan.note(place, result.Settled, "")
+			continue
 		}
+		detail := fmt.Sprintf("the offset commits of producer %d in %s got the marker %s, unlike their output: check whether their group has skipped or repeated input", x.Producer.ProducerID, place, x.Marker.Type)
 		s.plan.note(place, state, detail)
 	}
 	// The topic is always compacted, so only a gap at an election counts.

@@ -126,10 +126,7 @@ func (s *search) follow(ctx context.Context, l lead) {
 		s.plan.warn("The transaction's partitions outside the selection were not checked for undelivered records.")
 		return
 	}
-	if s.hangsAt(l) {
-		return
-	}
-	found, err := s.scan(ctx, l.to, l.trace.Window, l.trace.Leads)
+	found, err := s.scanLead(ctx, l)
 	s.related = append(s.related, found.suspects...)
 	switch {
 	case err != nil && s.cluster.Absent(ctx, l.to.Topic): // a deleted topic has no consumers
@@ -142,7 +139,16 @@ func (s *search) follow(ctx context.Context, l lead) {
 	}
 }
 
-// hangsAt reports whether a lead is known to end at a hang. A scan would read all the records since then.
-func (s *search) hangsAt(l lead) bool {
-	return slices.ContainsFunc(s.plan.findings, func(f finding) bool { return f.State == result.Hanging && l.place().Includes(f.Place) })
+// scanLead stops at a known hang of the producer. It would otherwise read all the records since then.
+func (s *search) scanLead(ctx context.Context, l lead) (scanResult, error) {
+	locate := func(ctx context.Context, log *logread.Partition) (evidence.Window, error) {
+		w, err := l.trace.Window(ctx, log)
+		for _, f := range s.plan.findings {
+			if f.State == result.Hanging && l.place().Includes(f.Place) {
+				w.Until = min(w.Until, *f.StartOffset)
+			}
+		}
+		return w, err
+	}
+	return s.scan(ctx, l.to, locate, l.trace.Leads)
 }

@@ -131,7 +131,7 @@ func (s *search) scanAnswered(ctx context.Context, items []*Item) {
 // selection, so none is required.
 func (p *Plan) adopt(rest *Plan) (warnings []string) {
 	for _, f := range rest.findings {
-		if f.State == result.Settled && f.StartOffset != nil { // offset commits whose output this run has decided on
+		if f.Topic == offsetsTopic && f.State == result.Settled && f.StartOffset != nil { // this run has decided on their output
 			p.findings = slices.DeleteFunc(p.findings, func(old finding) bool { return f.Includes(old.Place) })
 		}
 	}

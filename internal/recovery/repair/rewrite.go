@@ -45,7 +45,7 @@ func (r *Repairer) rewrite(ctx context.Context, cluster *logread.Cluster, plan *
 				}
 			}
 			if logStart := i.in(saved).LogStartOffset; logStart > i.StartOffset {
-				r.warnOfLoss(plan, i, logStart)
+				r.warnOfLoss(ctx, cluster, plan, i, logStart)
 			}
 			r.finish(i, leftOver(planned, i.Restore))
 		case marked || i.Action == Finish:

@@ -70,7 +70,7 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 	}
 	for _, a := range found {
 		if onlyReopened := len(a.Doubtful) > 0 && len(a.Doubtful.Without(search.Reopened[a.Key()])) == 0; onlyReopened {
-			scanned.dropNeedlessDoubt(ctx, &a)
+			scanned.checkCompacted(ctx, &a, answered)
 		}
 		subject := scanned.evidenceOn(a.Key())
 		i := newAbortedItem(&a, subject.Facts)

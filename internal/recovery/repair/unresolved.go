@@ -48,7 +48,7 @@ func (u Unresolved) place() string {
 func (u Unresolved) fate() string {
 	switch {
 	case u.dissent != noDissent:
-		return "are withheld by an earlier --abort, but other records that can be from their transaction were called committed"
+		return "were aborted by an earlier command, but other records that can be from their transaction were called committed"
 	case u.Outcome == lag.OutcomeUnknown:
 		return fmt.Sprintf("got the marker %s, and their outcome is unknown (%s)", u.Marker, u.Reason)
 	case u.Marker == logread.Commit:

@@ -14,7 +14,7 @@ var remarks = []struct {
 }{
 	{Undelivered, "Consumers lack committed records"},
 	{Exposed, "Aborted records got a COMMIT marker"},
-	{Contradicted, "Withheld by an earlier --abort, although other records were called committed"},
+	{Contradicted, "An earlier --abort withholds records, although others were called committed"},
 	{Failed, "Failed"},
 	{Refused, "Refused"},
 	{Hanging, "Hanging"},
