@@ -79,7 +79,7 @@ func (r *reporter) explainGroup(f *Group) {
 		r.explainEndMarkers(f, who, where)
 	case KindShare:
 		f.Headline = fmt.Sprintf("share %s on %s has %s that it has not acknowledged, according to its coordinator", who, where, lagOf(f.HWMLag, "offset"))
-		if f.view.ReadUncommitted {
+		if f.view.ReadUncommitted && !f.view.IsolationAssumed {
 			f.meaning("It reads uncommitted records, which is the default of share.isolation.level. Open transactions do not block it.")
 		}
 	case KindCaughtUp:
@@ -174,6 +174,10 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 		if !strings.Contains(step, f.cause.Hint) {
 			f.meaning("%s", f.cause.Hint)
 		}
+		f.remedy("%s", step)
+	case r.mayBeBlocked(f):
+		f.meaning("A transaction may block these records. A missing ACL hides the group's isolation level.")
+		f.remedy("Check its share.isolation.level first. With read_committed, run diagnose with --topic instead of --group to find the transaction.")
 		f.remedy("%s", step)
 	case pending == 0:
 		f.meaning("No transaction blocks these records.")

@@ -85,6 +85,14 @@ func (r *reporter) unknownIsolation() (readers []groupOn) {
 	return readers
 }
 
+// mayBeBlocked reports whether a share group that looks stopped may be a read_committed group on a held partition.
+func (r *reporter) mayBeBlocked(f *Group) bool {
+	if !f.view.IsolationAssumed || f.topic.ReadUncommitted {
+		return false
+	}
+	return slices.ContainsFunc(f.Partitions, func(p GroupPartition) bool { return r.held(f.Topic, p.Partition) })
+}
+
 // waiting lists the groups that have nothing to read because a partition is held.
 func (r *reporter) waiting(topic string, p *lag.PartitionView) []string {
 	if r.blocked == nil {

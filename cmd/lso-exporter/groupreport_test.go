@@ -239,3 +239,23 @@ func TestAGroupsReportWithFewACLs(t *testing.T) {
 		})
 	}
 }
+
+// With a start offset, a blocked group looks like a read_uncommitted group that has stopped.
+func TestAHiddenIsolationLevelRulesOutNoTransaction(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s := newUnmonitored(t, map[string]string{
+			"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+			"super.users":           "User:admin", "allow.everyone.if.no.acl.found": "true",
+		})
+		s.create("view", everywhere(1))
+		s.shareWarehouse("read_committed", "view")
+		s.produce("view", 0, 1)
+		s.allow("User:ANONYMOUS", kmsg.ACLResourceTypeGroup, kmsg.ACLOperationRead)
+		s.holdOpen("snapshot-0", "view", 0)
+		time.Sleep(2 * time.Minute)
+		d := s.diagnose("--group=warehouse")
+		d.mustSay(t, 1, `A transaction may block these records`, `DESCRIBE_CONFIGS on group warehouse hides`)
+		s.mustLack(d.stdout, "No transaction blocks")
+		s.mustLack(d.stdout, "It reads uncommitted records")
+	})
+}
