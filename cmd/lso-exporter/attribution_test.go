@@ -126,3 +126,18 @@ func TestAReportKeepsAFailingProducerWithUnknownTopics(t *testing.T) {
 		s.mustLack(d.stdout, "commits none")
 	})
 }
+
+func TestOneAbortBeforeACommitAttractsNoForeignFailure(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s, shipping := newTwoServices(t, "--collector.txnlog")
+		invoicing := s.writer(invoicingID)
+		fail := func() { s.abortOn(invoicing, "invoices") }
+		repeatFor(pastExporterStart, 20*time.Second, fail)
+		s.abortOn(shipping, "parcels")
+		s.begin(shipping, "parcels", 0, 1)
+		s.end(shipping, kgo.TryCommit)
+		repeatFor(4*time.Minute, 20*time.Second, fail)
+		s.diagnoseExporter("--group=warehouse").mustSay(t, 0)
+		s.diagnoseExporter("--topic=invoices").mustSay(t, 1, `keeps aborting`)
+	})
+}

@@ -34,6 +34,10 @@ func (m aborts) find(s *evaluation) {
 	for _, e := range s.log().Ended {
 		if e.Result == lag.Committed {
 			m.committed[identity.Of(e.Application, e.ID)] = s.Ended
+			// This ID has recovered. The last one stays, or the condition's topics would become unknown.
+			if f := m.failures[e.Application]; f != nil && len(f.failed) > 1 {
+				delete(f.failed, e.ID)
+			}
 		} else {
 			m.failures.record(e.Application, s.Ended)
 			m.failures[e.Application].id = e.ID
