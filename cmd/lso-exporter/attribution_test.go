@@ -141,3 +141,12 @@ func TestOneAbortBeforeACommitAttractsNoForeignFailure(t *testing.T) {
 		s.diagnoseExporter("--topic=invoices").mustSay(t, 1, `keeps aborting`)
 	})
 }
+
+// Each transaction fails after its first topic, so parcels gets no record and no abort.
+func TestAReportKeepsAProducerThatFailsBeforeItReachesTheTopic(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s, shipping := newTwoServices(t, "--collector.txnlog")
+		repeatFor(12*time.Minute, 20*time.Second, func() { s.abortOn(shipping, "invoices") })
+		s.diagnoseExporter("--group=warehouse").mustSay(t, 1, `application tx has a producer that commits none`, shippingID)
+	})
+}

@@ -41,7 +41,7 @@ func (m aborts) find(s *evaluation) {
 		} else {
 			m.failures.record(e.Application, s.Ended)
 			m.failures[e.Application].id = e.ID
-			m.failures[e.Application].failed.addAbort(e, allTopics, s.Ended)
+			m.failures[e.Application].failed.addAbort(e, s.Ended)
 		}
 	}
 	m.failures.report(s, func(application string, _ int) bool {

@@ -14,26 +14,15 @@ type FailedIDs map[string]failedID
 
 type failedID struct {
 	topics []string // sorted and never modified; empty if unknown
-	extent extent
 	last   time.Time
 }
 
-// An extent says whether a producer can have failed on further topics.
-type extent int
-
-const (
-	// someTopics: a Fetch sees an abort only where it reads, and a takeover need not abort anything.
-	someTopics extent = iota
-	// allTopics: the transaction log lists every topic of a transaction.
-	allTopics
-)
-
 // OnlyElsewhere reports whether all failures are known to lie outside a topic. writer is a transactional ID
-// that was seen in that topic, or empty.
+// that was seen in that topic, or empty. Its failures always count, because a transaction can fail before it
+// reaches the topic.
 func (m FailedIDs) OnlyElsewhere(topic, writer string) bool {
 	for id, f := range m {
-		mayBeUnseen := f.extent == someTopics && id == writer
-		if len(f.topics) == 0 || mayBeUnseen || slices.Contains(f.topics, topic) {
+		if len(f.topics) == 0 || id == writer || slices.Contains(f.topics, topic) {
 			return false
 		}
 	}
@@ -44,10 +33,10 @@ func (m FailedIDs) OnlyElsewhere(topic, writer string) bool {
 func (m FailedIDs) Only(id string) FailedIDs { return FailedIDs{id: m[id]} }
 
 // addAbort records a transaction that did not commit.
-func (m FailedIDs) addAbort(e lag.EndedTransaction, known extent, at time.Time) {
+func (m FailedIDs) addAbort(e lag.EndedTransaction, at time.Time) {
 	f := failedID{last: at}
 	if e.AbortedOn != nil {
-		f.topics, f.extent = *e.AbortedOn, known
+		f.topics = *e.AbortedOn
 	}
 	m.add(e.ID, f)
 }
@@ -56,7 +45,7 @@ func (m FailedIDs) addAbort(e lag.EndedTransaction, known extent, at time.Time) 
 func (m FailedIDs) add(id string, f failedID) {
 	topics := slices.Concat(m[id].topics, f.topics)
 	slices.Sort(topics)
-	m[id] = failedID{slices.Compact(topics), max(m[id].extent, f.extent), f.last}
+	m[id] = failedID{slices.Compact(topics), f.last}
 }
 
 // forgetBefore drops the IDs that have not failed since a time. A producer can take a new ID at every start.

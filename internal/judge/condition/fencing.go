@@ -32,7 +32,7 @@ func (m failures) findTakeovers(s *evaluation) {
 			continue
 		}
 		if takeover, found := f.failed[e.ID]; found {
-			f.failed.addAbort(e, someTopics, takeover.last)
+			f.failed.addAbort(e, takeover.last)
 		}
 	}
 	m.report(s, func(application string, count int) bool {

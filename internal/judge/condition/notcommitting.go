@@ -59,8 +59,8 @@ type series struct {
 }
 
 func (e abortEvidence) find(s *evaluation) {
-	e.fetched.observe(s.View, s.Fetched, someTopics)
-	e.logged.observe(s.View, s.log().Ended, allTopics)
+	e.fetched.observe(s.View, s.Fetched)
+	e.logged.observe(s.View, s.log().Ended)
 	threshold := s.threshold(s.kind)
 	worst := make(map[string]*series) // by application
 	failed := make(map[string]FailedIDs)
@@ -163,7 +163,7 @@ func (a *series) condition(now time.Time, threshold time.Duration) Condition {
 
 // observe applies the transactions that have ended. The transactions of one sweep have no order, so
 // any commit of a producer ends its series.
-func (m abortSeries) observe(view *lag.View, ended []lag.EndedTransaction, known extent) {
+func (m abortSeries) observe(view *lag.View, ended []lag.EndedTransaction) {
 	maps.DeleteFunc(m, func(_ producer, a *series) bool {
 		quiet := view.Ended.Sub(a.last)
 		return quiet-view.Outages.Clock(outage.Application(identity.Of(a.application, a.id))).PausedWithin(quiet) > a.lasted+restartPause
@@ -177,7 +177,7 @@ func (m abortSeries) observe(view *lag.View, ended []lag.EndedTransaction, known
 				m[p] = &series{producer: p, first: view.Ended, topics: make(map[string]bool), failed: make(FailedIDs)}
 			}
 			m[p].add(e, view.Ended)
-			m[p].failed.addAbort(e, known, view.Ended)
+			m[p].failed.addAbort(e, view.Ended)
 		}
 	}
 	for _, e := range ended {

@@ -40,7 +40,7 @@ type lastTimeout struct {
 func (m lastTimeouts) find(s *evaluation) {
 	for _, e := range s.log().Ended {
 		if e.Result == lag.TimedOut {
-			m.record(e, allTopics, s.Ended)
+			m.record(e, s.Ended)
 		}
 	}
 	// A Fetch sees only some timeouts, so they count once they repeat. A timeout whose deadline can
@@ -51,7 +51,7 @@ func (m lastTimeouts) find(s *evaluation) {
 		}
 		_, pages := cadence.AtRisk(e.Timeout, 0)
 		if pages || s.set.Holds(NotCommitting, Subject{Application: e.Application}) {
-			m.record(e, someTopics, s.Ended)
+			m.record(e, s.Ended)
 		}
 	}
 	m.expire(s)
@@ -67,12 +67,12 @@ func (m lastTimeouts) find(s *evaluation) {
 	}
 }
 
-func (m lastTimeouts) record(e lag.EndedTransaction, known extent, at time.Time) {
+func (m lastTimeouts) record(e lag.EndedTransaction, at time.Time) {
 	failed := m[e.Application].failed
 	if failed == nil {
 		failed = make(FailedIDs)
 	}
-	failed.addAbort(e, known, at)
+	failed.addAbort(e, at)
 	m[e.Application] = lastTimeout{at: at, transactionalID: e.ID, timeout: e.Timeout, failed: failed}
 }
 
