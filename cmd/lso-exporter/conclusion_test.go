@@ -172,6 +172,18 @@ func TestAPurgedPartitionIsNotComplete(t *testing.T) {
 	})
 }
 
+// Kafka Streams purges a repartition topic up to the hang.
+func TestAPurgeBeforeAHangLeavesItsRepairComplete(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, fragile, "orders", "payments")
+		n.endIn("payments", kgo.TryCommit)
+		n.writeTo("hung", n.topics...)
+		n.endOffline(n.producer, kgo.TryCommit)
+		n.deleteBefore("payments", 2)
+		n.mustConclude(0, repairHang, "orders delivered", "payments delivered", "complete")
+	})
+}
+
 func TestARestoreListsWhatItsBackupKnows(t *testing.T) {
 	onHangingCommit(t, 2, withOffsets, func(n *numbered) {
 		n.command(0, "repair --all --save --backup=saved.jsonl")

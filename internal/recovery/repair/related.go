@@ -97,13 +97,15 @@ func (s *search) leads(ctx context.Context, origins []origin, wanted func(topic 
 	return list
 }
 
-// endsAt reports whether a lead needs no scan, because the plan has an item for its records. An item of
-// the same producer can also be a later transaction.
+// endsAt reports whether an item has the records of a lead. An item of the same producer can also be a
+// later transaction.
 func (l lead) endsAt(i *Item) bool {
-	if i.open.Partition != l.to || i.ProducerID != l.trace.ProducerID {
+	switch {
+	case i.open.Partition != l.to, i.ProducerID != l.trace.ProducerID:
 		return false
-	}
-	if !i.trace.Known() || !l.item.trace.Known() {
+	case l.item == nil:
+		return i.trace.HasEpochsOf(l.trace)
+	case !i.trace.Known(), !l.item.trace.Known():
 		return true
 	}
 	return i.trace.HasEpochsOf(l.trace) && !i.open.Authors().Excludes(l.item.open.Authors())
@@ -129,9 +131,11 @@ func (s *search) follow(ctx context.Context, l lead) {
 	found, err := s.scanLead(ctx, l)
 	s.related = append(s.related, found.suspects...)
 	switch {
-	case err != nil && s.cluster.Absent(ctx, l.to.Topic): // a deleted topic has no consumers
+	case err != nil && s.cluster.Absent(ctx, l.to.Topic):
+		s.plan.partlyChecked(l.place(), "The topic no longer exists.")
 	case err != nil:
 		s.plan.unjudged(l.place(), result.Unchecked, l.to, err)
+	case slices.ContainsFunc(s.plan.Transactions, l.endsAt): // its item accounts for any deleted records
 	case found.gap != noGap: // Kafka Streams deletes its repartition records all the time
 		s.purged = append(s.purged, l)
 	case l.certain(), len(found.suspects) > 0:

@@ -159,7 +159,7 @@ func (p *Plan) adopt(rest *Plan) (warnings []string) {
 // answers disagree.
 func (p *Plan) knows(f finding) bool {
 	same := func(old finding) bool {
-		sameTransaction := old.StartOffset != nil && old.Includes(f.Place)
+		sameTransaction := !old.State.IsSettled() && old.StartOffset != nil && old.Includes(f.Place)
 		return sameTransaction || (f.Detail != "" && old.Detail == f.Detail)
 	}
 	disagrees := f.records != nil && f.records.dissent != noDissent
