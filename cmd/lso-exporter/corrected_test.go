@@ -172,7 +172,7 @@ func TestACorrectionAfterAPurgeLeadsToTheBackup(t *testing.T) {
 			n.deleteBefore(purged, -1)
 			n.command(0, checkHang, "Nothing to repair")
 			output := n.command(1, n.executing(checkHang+" --commit"), purged+"-0 at offset 0 cannot be judged", bothFlags)
-			n.command(1, n.executing(checkHang+" --commit"), bothFlags)
+			n.mustLack(n.command(1, n.executing(checkHang+" --commit"), bothFlags), "Nothing to repair")
 			output += n.command(0, "restore --backup=saved.jsonl --include=unknown", "need both --include deleted and --include unknown")
 			n.mustLack(output, "nothing more is needed")
 			n.command(0, restoreAll+" "+bothFlags)
@@ -211,5 +211,16 @@ func TestHalfOfAVersion2TransactionStaysInDoubt(t *testing.T) {
 		s.command(0, "repair --range=orders:0:0-1 --abort --execute --backup=first.jsonl")
 		s.command(0, "repair --range=orders:0:0-0 --commit --execute --backup=second.jsonl")
 		s.command(1, checkHang, "--range=orders:0:1-1 --commit")
+	})
+}
+
+func TestACorrectionSparesALaterTransactionUnderTheSameMarker(t *testing.T) {
+	onHangingCommit(t, 2, []string{"orders", "payments"}, func(n *numbered) {
+		n.leaveOpen(n.producer, kgo.TryAbort, record("payments", 0, "withdrawn"))
+		n.restartProducer()
+		n.compactStateLog()
+		n.command(0, abortBoth)
+		n.command(0, n.executing(checkHang+" --commit"), isComplete)
+		n.mustShowBoth()
 	})
 }

@@ -53,12 +53,8 @@ const (
 
 // against returns the records of another answer that this one puts in doubt again.
 func (a answer) against(other answer) (ledger.Spans, dissent) {
-	switch apart := a.authors.Apart(other.authors); {
-	case a.state == withheld:
-		return nil, noDissent
-	case apart && a.state == correcting && a.key == other.key: // one --abort has ended both transactions
-		return other.unconfirmed, questioned
-	case apart:
+	switch {
+	case a.state == withheld, a.authors.Apart(other.authors):
 		return nil, noDissent
 	case other.authors.Alone():
 		return other.recorded, contradicted

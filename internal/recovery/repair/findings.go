@@ -74,9 +74,10 @@ func (p *Plan) gapWarnings() (warnings []string) {
 // unexamined reports whether a finding is a check that has failed.
 func (f finding) unexamined() bool { return f.Required && f.records == nil }
 
-// foundNothing reports whether a plan has no action, question or failed check.
+// foundNothing reports whether a plan has no action, question, failed check or known damage.
 func (p *Plan) foundNothing() bool {
-	return len(p.Transactions)+len(p.unresolved()) == 0 && !slices.ContainsFunc(p.findings, finding.unexamined)
+	matters := func(f finding) bool { return f.Required || f.records != nil || f.State.IsDamage() }
+	return len(p.Transactions) == 0 && !slices.ContainsFunc(p.findings, matters)
 }
 
 // unexaminedByReason describes the failed checks, with one line per reason.

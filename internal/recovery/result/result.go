@@ -67,7 +67,8 @@ func (s State) IsSettled() bool { return s.isOwnResult() || s == Settled }
 
 func (s State) isOwnResult() bool { return s == Delivered || s == Aborted || s == LossAccepted }
 
-func (s State) isDamage() bool { return s == Undelivered || s == Exposed || s == Contradicted }
+// IsDamage reports whether consumers are known to receive the wrong records.
+func (s State) IsDamage() bool { return s == Undelivered || s == Exposed || s == Contradicted }
 
 // An Entry is the state of a transaction in one partition.
 type Entry struct {
@@ -102,7 +103,7 @@ func (e Entry) fails(duty Duty) bool {
 	case e.State == Failed:
 		return true
 	case !e.Required:
-		return e.State.isDamage() && duty == SettlingTransactions
+		return e.State.IsDamage() && duty == SettlingTransactions
 	case e.State == Refused, e.State == Unread:
 		return duty >= SettlingSelection
 	}
