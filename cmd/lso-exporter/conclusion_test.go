@@ -2,10 +2,12 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -174,13 +176,42 @@ func TestAPurgedPartitionIsNotComplete(t *testing.T) {
 
 // Kafka Streams purges a repartition topic up to the hang.
 func TestAPurgeBeforeAHangLeavesItsRepairComplete(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 2, fragile, "orders", "payments")
-		n.endIn("payments", kgo.TryCommit)
-		n.writeTo("hung", n.topics...)
-		n.endOffline(n.producer, kgo.TryCommit)
-		n.deleteBefore("payments", 2)
-		n.mustConclude(0, repairHang, "orders delivered", "payments delivered", "complete")
+	const both = "repair --range=orders:0:0 --range=payments:0:2"
+	for name, prepare := range map[string]func(*numbered) (command string){
+		"markers": func(*numbered) string { return checkHang },
+		"copies": func(n *numbered) string {
+			n.endIn("payments", kgo.TryAbort)
+			return checkHang
+		},
+		"a correction": func(n *numbered) string {
+			n.compactStateLog()
+			n.command(0, n.executing(both+" --abort"))
+			return both + " --commit"
+		},
+	} {
+		for _, version := range []int{1, 2} {
+			t.Run(fmt.Sprint(name, ", version ", version), func(t *testing.T) {
+				inDirectory(t, func(t *testing.T) {
+					n := newNumbered(t, version, fragile, "orders", "payments")
+					n.endIn("payments", kgo.TryCommit)
+					n.writeTo("hung", n.topics...)
+					n.endOffline(n.producer, kgo.TryCommit)
+					n.restartProducer()
+					n.deleteBefore("payments", 2)
+					n.mustConclude(0, n.executing(prepare(n)), "orders delivered", "payments delivered", "complete")
+				})
+			})
+		}
+	}
+}
+
+func TestAHiddenOffsetsTopicIsNotComplete(t *testing.T) {
+	onHangingCommit(t, 2, withOffsets, func(n *numbered) {
+		_, err := n.admin.CreateACLs(n.t.Context(), kadm.NewACLs().Topics("__").
+			Operations(kadm.OpRead).Allow("User:other").ResourcePatternType(kadm.ACLPatternPrefixed))
+		n.must(err)
+		time.Sleep(time.Second)
+		n.mustLack(n.command(0, repairHang+" --commit", "Delivered: orders-0", "Not checked: any offset commits"), isComplete)
 	})
 }
 

@@ -162,6 +162,8 @@ func TestSupersededRecordsDoNotLookLikeAWrongAbort(t *testing.T) {
 		n.command(0, checkHang, "Nothing to repair")
 		n.command(0, n.executing("repair --all --commit"), "Nothing to repair")
 		n.mustShow("orders", 0, "newer")
+		n.compact()
+		n.mustLack(n.command(0, checkHang)+n.command(0, "repair --range=payments:0:0"), "restore")
 	})
 }
 
@@ -222,5 +224,14 @@ func TestACorrectionSparesALaterTransactionUnderTheSameMarker(t *testing.T) {
 		n.command(0, abortBoth)
 		n.command(0, n.executing(checkHang+" --commit"), isComplete)
 		n.mustShowBoth()
+	})
+}
+
+func TestAnAcceptedLossOutlastsAPurge(t *testing.T) {
+	onUnknownCommit(t, 2, func(n *numbered) {
+		n.command(0, abortBoth)
+		n.command(0, n.executing("repair --range=payments:0:0-0 --accept-loss"))
+		n.deleteBefore("payments", -1)
+		n.command(0, n.executing(checkHang+" --commit"), isComplete)
 	})
 }

@@ -56,6 +56,22 @@ func (s *Scan) RecoverStarts(ctx context.Context, log *logread.Partition) (recov
 	return recovered, nil
 }
 
+// StartRetained reports evidence that Kafka has deleted none of a suspect's first records. A failed read
+// gives false.
+func (s *Stretch) StartRetained(ctx context.Context) bool {
+	producer, start := s.Producer.ProducerID, s.Key().StartOffset
+	first, err := s.log.FirstRetained(ctx, producer, start, start)
+	if err != nil || first == nil || start < s.log.LogStart {
+		return false
+	}
+	if first.FirstSequence == 0 {
+		return true
+	}
+	starts, _ := s.log.AbortedStarts(ctx, start) // Kafka has no such index of committed transactions
+	indexed, listed := starts[producer]
+	return listed && indexed == start
+}
+
 // PartitionsInTransactions returns the partitions that the coordinators' log has named since a time.
 // Compaction can have removed some.
 func PartitionsInTransactions(ctx context.Context, cluster *logread.Cluster, since time.Time) (map[logread.TopicPartition]bool, error) {

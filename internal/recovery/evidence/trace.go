@@ -96,3 +96,10 @@ func (t Trace) EndsWith(w proof.LastWrite) bool {
 	tooLate := t.endedMs != 0 && w.TimestampMs > t.untilMs()
 	return sameEpoch && w.TimestampMs >= t.beganMs-maxSkewMs && !tooLate
 }
+
+// BeginsWith reports whether a decided suspect has the trace's first transaction, and not only a later
+// one of the same epoch.
+func (t Trace) BeginsWith(s *Stretch) bool {
+	onlyOfItsEpoch := s.authorsIn(t.epochs[0]).alone
+	return t.Leads(s) && (onlyOfItsEpoch || s.trace.beganMs <= t.beganMs+maxSkewMs)
+}

@@ -189,7 +189,7 @@ func (s *search) stateOf(tp logread.TopicPartition, receipt ledger.Receipt) answ
 // Either the log cleaner has removed them, or all their keys have newer values. The delivery of such
 // records leaves no copy, so it looks like an --abort.
 func (s *search) checkCompacted(ctx context.Context, a *restore.AbortedTransaction, answered answers) {
-	if config, err := s.cluster.TopicConfig(ctx, a.TopicPartition()); err != nil || !config.Compacted {
+	if !s.isCompacted(ctx, a.TopicPartition()) {
 		return
 	}
 	preview, err := s.restorer.Plan(ctx, restore.Request{Transactions: []*backup.Transaction{a.Transaction}, Include: []restore.Reason{restore.Unknown}})
@@ -201,6 +201,6 @@ func (s *search) checkCompacted(ctx context.Context, a *restore.AbortedTransacti
 	}
 	a.Doubtful = nil
 	if a.StartDeleted {
-		s.addWithheld(placeOf(a.Key()), answered.strongestOn(a.Parts[0].Authors))
+		s.addWithheld(ctx, a.Key(), answered.strongestOn(a.Parts[0].Authors))
 	}
 }

@@ -2,10 +2,8 @@ package repair
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
-	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
@@ -20,7 +18,7 @@ var (
 	errDeleted = errors.New("retention or compaction has deleted records, so Kafka cannot show whether they were delivered; " +
 		restore.IfRepaired + ". " + restore.IfLost + ", or have the application produce them again")
 	errAbortedAndDeleted = errors.New("an earlier command has aborted these records without copies, and Kafka has deleted them since. " +
-		"If the application committed them, deliver that command's backup with " + restore.ForUnknownAndDeleted)
+		"If the application committed them, and no repair has listed them as delivered, deliver that command's backup with " + restore.ForUnknownAndDeleted)
 	errMarkerGone = &Refusal{ErrOriginalsGone.Code, "these committed records hung, and Kafka has deleted them since; " + restore.IfRepaired + ". " + restore.IfLost}
 	errRecreated  = &Refusal{ErrOriginalsGone.Code, "the topic was re-created or truncated since the backup; " + restore.IfRepaired +
 		". Otherwise check whether consumers received them, because a restore would then duplicate them. If they belong in the new log, run restore --include recreated"}
@@ -75,85 +73,6 @@ func (p *Plan) addDeleted(deleted []Range, found []restore.AbortedTransaction) {
 func (p *Plan) warnOfOtherPartitions(r Range) {
 	if p.request.namesStart(r.TopicPartition, r.First) && p.request.Since.IsZero() {
 		p.warn("The transaction's other partitions may not have been checked. To search them, select its --transactional-id, and add --since with a time before the outage.")
-	}
-}
-
-// addPurged lists the deleted records in related partitions, and the named ones whose receipt is in doubt.
-func (s *search) addPurged(answered answers) {
-	for _, r := range s.deleted {
-		for _, receipt := range s.receiptsIn(r.TopicPartition) {
-			if r.isWithin(receipt) {
-				s.addRecorded(r.TopicPartition, receipt, answered)
-			}
-		}
-	}
-	for _, l := range s.purged {
-		if receipt, found := s.receiptFor(l); found {
-			s.addRecorded(l.to, receipt, answered)
-		} else {
-			s.plan.partlyChecked(l.place(), alsoWroteThere(l.trace.ProducerID))
-		}
-	}
-}
-
-func alsoWroteThere(producer int64) string {
-	return fmt.Sprintf("Producer %d also wrote there.", producer)
-}
-
-// isWithin reports whether a range in a receipt's partition names its records.
-func (r Range) isWithin(receipt ledger.Receipt) bool {
-	if r.bounded() {
-		return ledger.Spans{receipt.Records}.Contains(r.First)
-	}
-	return r.First == receipt.StartOffset
-}
-
-// receiptFor returns the receipt that covers a lead's records from their start.
-func (s *search) receiptFor(l lead) (ledger.Receipt, bool) {
-	for _, receipt := range s.receiptsIn(l.to) {
-		if receipt.Records.First == receipt.StartOffset && l.trace.EndsWith(receipt.LastWrite) {
-			return receipt, true
-		}
-	}
-	return ledger.Receipt{}, false
-}
-
-func keyOf(tp logread.TopicPartition, receipt ledger.Receipt) proof.Key {
-	return proof.Key{Topic: tp.Topic, Partition: tp.Number, ProducerID: receipt.ProducerID, StartOffset: receipt.StartOffset}
-}
-
-// withholds reports whether a receipt's first record has an ABORT marker, and no command has delivered it.
-func (s *search) withholds(tp logread.TopicPartition, receipt ledger.Receipt) bool {
-	known := s.recorded(keyOf(tp, receipt))
-	return receipt.Marker == logread.Abort && !known.Announced.Union(known.Copied).Contains(receipt.Records.First)
-}
-
-// addRecorded lists deleted records that have a receipt.
-func (s *search) addRecorded(tp logread.TopicPartition, receipt ledger.Receipt, answered answers) {
-	if s.withholds(tp, receipt) {
-		s.addWithheld(placeOf(keyOf(tp, receipt)), answered.strongestOn(evidence.AuthorsOf(receipt.LastWrite)))
-	} else {
-		s.plan.note(result.In(tp).Of(receipt.ProducerID), result.Settled, "")
-	}
-}
-
-// addWithheld lists deleted records that a command has aborted, given the answers on the rest of their
-// transaction. Records whose keys had newer values have no copies either, so only a --commit that
-// corrects an answer fails for them.
-func (s *search) addWithheld(place result.Place, rest answerState) {
-	repeatsCorrection := rest == corrected && s.plan.request.Marker == logread.Commit
-	named := slices.ContainsFunc(s.deleted, func(r Range) bool { return r.place().Includes(place) })
-	switch {
-	case rest == withheld:
-		s.plan.note(place, result.Settled, "")
-	case rest != correcting && !repeatsCorrection:
-		s.plan.partlyChecked(place, "Other records of their producer epoch were delivered, but "+errAbortedAndDeleted.Error()+".")
-	case named:
-		s.plan.unjudged(place, result.Contradicted, place, errAbortedAndDeleted)
-	default:
-		detail := place.String() + cannotBeJudged + errAbortedAndDeleted.Error()
-		s.plan.note(place, result.Contradicted, detail)
-		s.plan.warn("%s.", detail)
 	}
 }
 

@@ -46,10 +46,16 @@ func (r *Repairer) warnOfDuplicates(ctx context.Context, cluster *logread.Cluste
 		}
 	}
 	for _, i := range output {
-		if i.open.OffsetsUnknown && len(i.trace.Partitions) == 0 { // no lead can be found
+		if i.mayHideOffsetCommits() {
 			plan.warn("It is not known whether producer %d has aborted offset commits, because %s could not be read. %s", i.ProducerID, offsetsTopic, ifReprocessed)
 		}
 	}
+}
+
+// mayHideOffsetCommits reports that neither the coordinator's log nor the leaders show whether the
+// transaction has offset commits.
+func (i *Item) mayHideOffsetCommits() bool {
+	return i.open.OffsetsUnknown && len(i.trace.Partitions) == 0
 }
 
 // offsetCommits is what a scan has found of the offset commits that a lead points to.
@@ -83,6 +89,9 @@ func (s *search) checkOffsetCommits(ctx context.Context, origins []origin) {
 		s.addOffsetCommits(l, scans[scanFor(l)], overwritten)
 	}
 	for _, o := range origins {
+		if o.item.mayHideOffsetCommits() {
+			s.plan.note(result.Place{}, result.Unchecked, fmt.Sprintf("any offset commits of producer %d in %s", o.item.ProducerID, offsetsTopic))
+		}
 		if s.abortsOffsetsOfOutput(o) {
 			s.plan.note(result.In(o.partition).Of(o.trace.ProducerID), result.OffsetsAborted, "")
 		}

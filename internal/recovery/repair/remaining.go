@@ -81,8 +81,12 @@ func (p *Plan) findHanging(ctx context.Context, cluster *logread.Cluster, rest *
 	return nil
 }
 
+func partitionOf(key proof.Key) logread.TopicPartition {
+	return logread.TopicPartition{Topic: key.Topic, Number: key.Partition}
+}
+
 func placeOf(key proof.Key) result.Place {
-	return result.In(logread.TopicPartition{Topic: key.Topic, Number: key.Partition}).Of(key.ProducerID).At(key.StartOffset)
+	return result.In(partitionOf(key)).Of(key.ProducerID).At(key.StartOffset)
 }
 
 func (p *Plan) actsOn(place result.Place) bool {

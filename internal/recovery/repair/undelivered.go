@@ -94,7 +94,7 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 		}
 	}
 	p.addDeleted(scanned.unsettled(), found)
-	scanned.addPurged(answered)
+	scanned.addPurged(ctx, answered)
 	return items, nil
 }
 
