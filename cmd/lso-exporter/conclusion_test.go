@@ -139,6 +139,18 @@ func TestAHangThatRetentionHasDeletedIsALossIfItsCommitIsProven(t *testing.T) {
 	}
 }
 
+func TestOneDeletionIsALossForEachHangInItsPartition(t *testing.T) {
+	onOrders(t, func(s *site) {
+		first, second := s.writer("first"), s.writer("second")
+		s.begin(first, "orders", 0, 1)
+		s.leaveOpen(second, kgo.TryCommit, keyed("a", "deleted"), keyed("b", "kept"))
+		s.must(first.ProduceSync(s.t.Context(), keyed("c", "kept")).FirstErr())
+		s.endOffline(first, kgo.TryCommit)
+		s.deleteBefore("orders", 2)
+		s.mustConclude(1, repairAll, "orders undelivered", "orders undelivered")
+	})
+}
+
 func TestAbortedOffsetsAreExposedUnlessTheNextCommitReplacesThem(t *testing.T) {
 	for _, replaced := range []bool{true, false} {
 		inDirectory(t, func(t *testing.T) {

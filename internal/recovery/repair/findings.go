@@ -20,6 +20,7 @@ type finding struct {
 	needsPlan bool
 }
 
+// add drops a repeated Detail, so each Detail must name its own records.
 func (p *Plan) add(f finding) {
 	repeated := func(other finding) bool { return f.Detail != "" && other.Detail == f.Detail }
 	if !slices.ContainsFunc(p.findings, repeated) {

@@ -53,7 +53,7 @@ func (r *Repairer) warnOfLoss(ctx context.Context, cluster *logread.Cluster, pla
 	if i.beginsCommitted() || plan.commitsRestOf(i) || i.wasProvenCommitted(ctx, cluster) {
 		state = result.Undelivered
 	}
-	plan.note(i.place(), state, i.lossBefore(before))
+	plan.note(i.place(), state, fmt.Sprintf("%s: %s", i, i.lossBefore(before)))
 	r.warn(plan, i.lossBefore(before)+". If they were committed, run "+restore.ForDeleted+" with an earlier backup, or have the application produce them again.")
 }
 
