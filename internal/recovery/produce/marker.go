@@ -27,7 +27,7 @@ func (w *Writer) Connect(ctx context.Context, tp logread.TopicPartition) error {
 }
 
 // WriteMarker ends a producer's open transaction in one partition. It sends the request once, because
-// a retry could arrive long after the caller's checks.
+// a retry could arrive long after the caller's checks. After an error, the marker may still have been written.
 //
 // It uses the epochs that the partition already has. A higher producer epoch could end the producer's
 // next transaction, and a higher coordinator epoch would fence the real coordinator.

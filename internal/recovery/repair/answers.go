@@ -174,7 +174,7 @@ func (s *search) stateOf(tp logread.TopicPartition, receipt ledger.Receipt) answ
 	if receipt.Marker == logread.Commit {
 		return deliveredOnce
 	}
-	copied := restore.CopiedIn(s.cluster, s.ledger, tp)
+	copied := s.recorded(keyOf(tp, receipt)).Copied
 	named := slices.ContainsFunc(s.deleted, func(r Range) bool { return r.TopicPartition == tp && r.isWithin(receipt) })
 	switch first := copied.Contains(receipt.Records.First); {
 	case first && copied.Contains(receipt.Records.Last):

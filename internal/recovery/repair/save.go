@@ -59,7 +59,8 @@ func mismatch(items []*Item, supplied *backup.File) error {
 	return errors.New("the supplied backup does not match the plan: keep it, and start again with the dry run")
 }
 
-// Export writes the backup that a plan needs to a stream, and changes nothing in Kafka.
+// Export writes the backup that a plan needs to a stream, and changes nothing in Kafka. The error
+// concerns the whole backup. [Plan.Conclude] reports a transaction that could not be saved.
 func (r *Repairer) Export(ctx context.Context, plan *Plan, stream io.Writer) error {
 	items := plan.feasible()
 	plan.duty = result.Planning // the next step applies what the backup has, and fails for the rest

@@ -17,12 +17,6 @@ func ReceiptsIn(cluster *logread.Cluster, l *ledger.Ledger, tp logread.TopicPart
 	return l.Receipts[partitionDigest(cluster.ID, cluster.TopicID(tp.Topic), tp)]
 }
 
-// CopiedIn returns the offsets of a partition's records that have committed copies in it.
-func CopiedIn(cluster *logread.Cluster, l *ledger.Ledger, tp logread.TopicPartition) ledger.Spans {
-	copied, _ := copiesIn(l, partitionDigest(cluster.ID, cluster.TopicID(tp.Topic), tp))
-	return copied
-}
-
 // Recorded is what the ledger has on a transaction in one partition.
 type Recorded struct {
 	// Announced has the records that a command has set out to copy as committed, and Stated those whose
