@@ -68,7 +68,11 @@ func TestCommittedOffsetsNeedNoWarning(t *testing.T) {
 		onHangingCommit(t, 2, withOffsets, func(n *numbered) {
 			event(n)
 			n.mustLack(n.command(0, checkHang), "WARNING")
-			n.command(0, repairHang+" --output=json", `"complete": true`, `"state": "`+state)
+			want := []string{"orders delivered", offsetsTopic + " " + state}
+			if state == "delivered" { // the plan has both, in the order of their topics
+				slices.Sort(want)
+			}
+			n.mustConclude(0, repairHang, append(want, "complete")...)
 		})
 	}
 }
