@@ -333,7 +333,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "a scope of data that is not exported",
 			file: brokers + "scope: {kind: assigned, host: 10.1.2.3}\ngranularity: topic\n",
-			want: []string{`exporter.yml:3: invalid granularity "topic": must be partition with scope.kind assigned, which exports only partition series`},
+			want: []string{`exporter.yml:3: invalid granularity "topic": must be partition or compact with scope.kind assigned, which has no totals of its members' partitions`},
 		},
 		{
 			name: "runbook URL with credentials",

@@ -128,14 +128,16 @@ func (l *Loaded) applyScopeDefaults(names []assignment) (problems Problems) {
 // checkScope reports a scope that is incomplete or conflicts with other settings.
 func (c *Config) checkScope(complain func(key, fault string)) {
 	members, ids := c.Scope.Host != "" || c.Scope.ClientID != nil, c.Scope.TransactionalIDs != nil
+	onlyTotals := c.Granularity == GranularityTopic || c.Granularity == GranularityGroup
+	const needsPartitions = "must be partition or compact with scope.kind %s, which has no totals of its members' partitions"
 	if c.Scope.Pod != "" && c.Scope.Kind != ScopeAuto {
 		complain("scope.kind", fmt.Sprintf("must be %s when scope.pod is set", ScopeAuto))
 	}
 	switch c.Scope.Kind {
 	case ScopeAuto:
 		switch {
-		case c.Granularity != GranularityPartition:
-			complain("granularity", fmt.Sprintf("must be %s with scope.kind %s, which exports only partition series", GranularityPartition, ScopeAuto))
+		case onlyTotals:
+			complain("granularity", fmt.Sprintf(needsPartitions, ScopeAuto))
 		case ids && !c.Collectors.Transactions:
 			complain("collectors.transactions", "must be true with scope.transactional_ids, which needs transaction lookups")
 		}
@@ -152,8 +154,8 @@ func (c *Config) checkScope(complain func(key, fault string)) {
 			complain("scope.kind", "needs a member selector; set scope.host, scope.client_id or both")
 		case ids:
 			complain("scope.kind", "ignores scope.transactional_ids; remove it")
-		case c.Granularity != GranularityPartition:
-			complain("granularity", fmt.Sprintf("must be %s with scope.kind %s, which exports only partition series", GranularityPartition, ScopeAssigned))
+		case onlyTotals:
+			complain("granularity", fmt.Sprintf(needsPartitions, ScopeAssigned))
 		case !c.Collectors.Groups:
 			complain("collectors.groups", fmt.Sprintf("must be true with scope.kind %s, which needs group assignments", ScopeAssigned))
 		}

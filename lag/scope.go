@@ -33,6 +33,9 @@ type Watch struct {
 	Partitions []int32 // sorted
 	// Of is the number of partitions that the topic has.
 	Of int
+	// WholeGroup names the group, if Partitions are all on which it has an offset or an assignment,
+	// and none is assigned to a member of the scope.
+	WholeGroup string
 }
 
 // What names the partitions, as in "orders 0-2,5".

@@ -30,40 +30,39 @@ func ofBacklog[T comparable](m Metric, measure func(condition.Unread) lag.Option
 // wholeTopic is the label of a sample about all partitions.
 var wholeTopic = newLabel("partition", "")
 
-// backlogs yields the backlog of each group on each topic. A scoped exporter has only some
-// of the partitions, so it yields each one.
+type groupOnTopic struct {
+	group *lag.GroupView
+	topic *lag.GroupTopicView
+}
+
+// backlogs yields the backlog of each group on each topic. Without a total, an exporter may have only
+// some of the partitions, so it yields each one.
 func (o *objects) backlogs(yield func(labelled[backlog]) bool) {
 	var labels []*label
 	// of yields the backlog on some partitions.
-	of := func(l labelled[*lag.GroupTopicView], rows []lag.GroupPartitionView, partition *label, retired bool, total condition.Unread) bool {
-		b := backlog{condition.Unread{Offsets: lag.Known[lag.Count](0), Age: lag.Known[time.Duration](0)}, total}
-		if !retired {
-			b.unread = condition.UnreadOf(l.object, rows)
+	of := func(l labelled[groupOnTopic], rows []lag.GroupPartitionView, partition *label) bool {
+		g, t := l.object.group, l.object.topic
+		b := backlog{unread: condition.Unread{Offsets: lag.Known[lag.Count](0), Age: lag.Known[time.Duration](0)}}
+		if !o.conditions.Retired[g.Name] {
+			b.unread = condition.UnreadOf(t, rows)
+		}
+		// A share group has no totals. The rules ignore a sidecar's total while another has partitions.
+		if len(g.Topics) > 0 && !o.summary.scoped {
+			b.total = condition.Unread{Offsets: t.LSOLag, Age: t.LSOLagFor}
 		}
 		labels = append(append(labels[:0], l.labels...), partition)
 		sortPairs(labels)
 		return yield(labelled[backlog]{b, labels})
 	}
-	committed, shared := o.groupTopics, o.shareTopics // in the order of the groups
-	for _, g := range o.groups {
-		topics := committed[:len(g.object.Topics)]
-		if len(g.object.ShareTopics) > 0 {
-			topics = shared[:len(g.object.ShareTopics)]
+	for _, l := range o.backlogged {
+		t := l.object.topic
+		whole := o.summary.hasGroup(l.object.group.Name, t.Topic)
+		if whole && !of(l, t.Partitions, wholeTopic) {
+			return
 		}
-		committed, shared = committed[len(g.object.Topics):], shared[len(g.object.ShareTopics):]
-		retired := o.conditions.Retired[g.object.Name]
-		for _, l := range topics {
-			t, total := l.object, condition.Unread{}
-			if len(g.object.Topics) > 0 { // a share group has no totals
-				total = condition.Unread{Offsets: t.LSOLag, Age: t.LSOLagFor}
-			}
-			if !o.scoped && !of(l, t.Partitions, wholeTopic, retired, total) {
+		for i := 0; !whole && i < len(t.Partitions); i++ {
+			if !of(l, t.Partitions[i:i+1], o.partition(t.Partitions[i].Partition)) {
 				return
-			}
-			for i := 0; o.scoped && i < len(t.Partitions); i++ {
-				if !of(l, t.Partitions[i:i+1], o.partition(t.Partitions[i].Partition), retired, condition.Unread{}) {
-					return
-				}
 			}
 		}
 	}

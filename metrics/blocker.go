@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
@@ -93,6 +94,25 @@ func (o *objects) namesBlocker(topic string, p *lag.PartitionView) bool {
 		return stall.Concern != condition.Ordinary
 	}
 	return !p.UsualTransaction.IsKnown()
+}
+
+// deniedReasons are those for which the default rules report a missing ACL.
+var deniedReasons = []lag.Reason{lag.ReasonNoReadOnTopic, lag.ReasonNoDescribeOnTransactionalID, lag.ReasonNoTransactionState, lag.ReasonNoDescribeOnCluster}
+
+// nameDeniedLookup names the first blocker of a topic whose lookup lacks an ACL, even if its partition
+// has no other series. A sidecar thus raises that ticket at either granularity.
+func (o *objects) nameDeniedLookup(t *lag.TopicView) {
+	for i := range t.Partitions {
+		p := &t.Partitions[i]
+		denied := p.Blocker != nil && slices.Contains(deniedReasons, p.Blocker.Reason)
+		if !denied || !o.namesBlocker(t.Name, p) {
+			continue
+		}
+		if !o.showsPartition(t.Name, p) {
+			o.named = append(o.named, o.withLabels(t.Name, p))
+		}
+		return
+	}
 }
 
 // setBlocked lists the partitions with a blocker, and applies MaxBlockingTransactions.

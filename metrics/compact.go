@@ -77,15 +77,22 @@ var compactSources = []source{
 	}),
 }
 
-// notInCompact are the metrics for which the compact profile has only topic totals.
-var notInCompact = []string{"kafka_group_partition_hwm_lag", "kafka_group_partition_hwm_lag_seconds", "kafka_group_partition_lso_lag_seconds"}
+// detailedRows yields the partitions of groups whose offsets are shown.
+func (o *objects) detailedRows() iter.Seq[labelled[*lag.GroupPartitionView]] {
+	return o.partitionsOf(slices.Concat(o.fullRows, o.troubledRows))
+}
 
 // countedRows yields the partitions whose readable lag is shown. The compact profile omits a
 // count that lasts for one sweep, because Prometheus keeps its series in memory for hours.
 func (o *objects) countedRows() iter.Seq[labelled[*lag.GroupPartitionView]] {
 	return func(yield func(labelled[*lag.GroupPartitionView]) bool) {
-		for p := range o.partitionsOf(o.detailedRows) {
-			if (!o.compact || !p.object.ReadableExpires) && !yield(p) {
+		for p := range o.partitionsOf(o.fullRows) {
+			if !yield(p) {
+				return
+			}
+		}
+		for p := range o.partitionsOf(o.troubledRows) {
+			if !p.object.ReadableExpires && !yield(p) {
 				return
 			}
 		}
@@ -111,6 +118,11 @@ func replicasInTrouble(p *lag.PartitionView) bool {
 	return p.Leader == lag.NoBroker || p.InSync < p.Replicas || p.Regressions != lag.Regressions{}
 }
 
+// showsPartition reports whether a partition has series of its own.
+func (o *objects) showsPartition(topic string, p *lag.PartitionView) bool {
+	return !o.summary.replacesPartition(topic, p.Number) || o.transactionInTrouble(topic, p) || replicasInTrouble(p)
+}
+
 // commitInTrouble reports whether the compact profile shows a pending offset commit.
 func (o *objects) commitInTrouble(group string, p lag.PendingCommit) bool {
 	subject := condition.OfPartition(p.Topic, p.Partition)
@@ -130,7 +142,7 @@ func (o *objects) limitCompact() {
 	o.noteCut("kafka_partition_leader", len(o.partitions)-maxCompactPartitions)
 	o.partitions = keepFirst(o.partitions, maxCompactPartitions, func(a, b labelled[*lag.PartitionView]) int { return cmp.Compare(urgency(b), urgency(a)) })
 
-	o.detailedRows = o.limitRows("kafka_group_partition_lso_lag", o.detailedRows)
+	o.troubledRows = o.limitRows("kafka_group_partition_lso_lag", o.troubledRows)
 	o.statedRows = o.limitRows("kafka_group_partition_state", o.statedRows)
 	o.noteCut("kafka_group_partition_pending_offset_commit_seconds", len(o.pending)-maxCompactRows)
 	o.pending = keepFirst(o.pending, maxCompactRows, func(a, b labelled[*lag.PendingCommit]) int { return cmp.Compare(b.object.For, a.object.For) })

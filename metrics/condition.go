@@ -80,14 +80,14 @@ var conditionSources = []source{
 
 	ofBacklog(Metric{
 		Name: "kafka_group_unread_offsets", Unit: "offsets",
-		Meaning: "LSO lag that counts against the group's objective: without lone transaction markers and topics that it has left, and 0 for an ephemeral group without members. A lower bound if a partition is unknown. Only a scoped exporter sets the label partition.",
-		Sparse:  "where kafka_group_topic_lso_lag is different or absent",
+		Meaning: "LSO lag that counts against the group's objective: without lone transaction markers and topics that it has left, and 0 for an ephemeral group without members. A lower bound if a partition is unknown. Only a sidecar without a total for the topic sets the label partition.",
+		Sparse:  "where kafka_group_topic_lso_lag is different or absent, and in sidecars",
 	}, func(b condition.Unread) lag.Optional[lag.Count] { return b.Offsets }, known),
 
 	ofBacklog(Metric{
 		Name: "kafka_group_unread_seconds", Unit: "seconds, as of the sweep",
 		Meaning: "Age of the oldest record that counts against the group's objective, or 0 if there is none.",
-		Sparse:  "where kafka_group_topic_max_lso_lag_seconds is different or absent",
+		Sparse:  "where kafka_group_topic_max_lso_lag_seconds is different or absent, and in sidecars",
 	}, func(b condition.Unread) lag.Optional[time.Duration] { return b.Age }, seconds),
 
 	atLevel(perTopic, ofConditions(Metric{
@@ -122,7 +122,7 @@ var conditionSources = []source{
 
 // identifies reports whether a condition has the labels that change with every transaction.
 func (o *objects) identifies(c *condition.Condition) bool {
-	return c.Concern == condition.Trouble || c.Concern == condition.Unfamiliar && !o.compact
+	return c.Concern == condition.Trouble || c.Concern == condition.Unfamiliar && !o.summary.replaces(c.Subject)
 }
 
 // setConditions lists the conditions that have a series.

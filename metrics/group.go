@@ -30,10 +30,14 @@ func ofGroupTopic(m Metric, samples func(*lag.GroupTopicView, emit), extra ...st
 // ofGroupPartition declares a metric of each group and partition.
 func ofGroupPartition(m Metric, samples func(*lag.GroupPartitionView, emit)) source {
 	m.Collector = "groups"
-	s := declareSeq(m, groupPartitionLabels, nil,
-		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] { return o.partitionsOf(o.detailedRows) }, samples)
-	s.level = perPartition
-	return s
+	return atLevel(perPartition, declareSeq(m, groupPartitionLabels, nil, (*objects).detailedRows, samples))
+}
+
+// ofFullRow is ofGroupPartition for a metric that the compact profile has only as a total, even in trouble.
+func ofFullRow(m Metric, samples func(*lag.GroupPartitionView, emit)) source {
+	m.Collector = "groups"
+	return atLevel(perPartition, declareSeq(m, groupPartitionLabels, nil,
+		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] { return o.partitionsOf(o.fullRows) }, samples))
 }
 
 // groupSources are the metrics of consumer groups.
@@ -43,7 +47,7 @@ var groupSources = []source{
 		Meaning: "Offset that the group has committed: the next one it will read after a restart.",
 	}, func(p *lag.GroupPartitionView, add emit) { known(p.Committed, add) }),
 
-	ofGroupPartition(Metric{
+	ofFullRow(Metric{
 		Name: "kafka_group_partition_hwm_lag", Type: Gauge, Unit: "offsets", Section: 3,
 		Meaning: "High watermark minus the group's position: the lag of a read_uncommitted consumer. Absent without a committed offset.",
 	}, func(p *lag.GroupPartitionView, add emit) { known(p.HWMLag, add) }),

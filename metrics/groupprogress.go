@@ -61,12 +61,12 @@ var groupProgressSources = []source{
 		}
 	}),
 
-	ofGroupPartition(Metric{
+	ofFullRow(Metric{
 		Name: "kafka_group_partition_lso_lag_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 5,
 		Meaning: "Age of the oldest unread record below the last stable offset. 0 if the group is caught up, also while it waits for an ordinary transaction. Absent if it is blocked, or if the age cannot be determined precisely enough.",
 	}, func(p *lag.GroupPartitionView, add emit) { seconds(p.LSOTimeLag(), add) }),
 
-	ofGroupPartition(Metric{
+	ofFullRow(Metric{
 		Name: "kafka_group_partition_hwm_lag_seconds", Type: Gauge, Unit: "seconds, as of the sweep", Section: 5,
 		Meaning: "Age of the oldest unread record below the high watermark. 0 if the group is at the high watermark. Absent if only markers are left, or if the age cannot be determined precisely enough.",
 	}, func(p *lag.GroupPartitionView, add emit) { seconds(p.HWMLagFor, add) }),

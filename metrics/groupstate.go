@@ -8,15 +8,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// groupStateSources are the metrics of the group classifier. A sidecar exports no
-// series about a whole group or topic, so it has per-partition forms of them.
+// groupStateSources are the metrics of the group classifier. Where a sidecar has no
+// series about a whole group or topic, it has per-partition forms of them.
 var groupStateSources = []source{
 	atLevel(perTopic, declare(Metric{
 		Name: "kafka_group_topic_state", Type: Gauge, Section: 5, Collector: "groups",
 		Meaning: "Always 1. State of the group on the topic: the first of its partitions' states in the order ahead, lost, blocked, stopped, undetermined, consuming, caught_up, inactive. No sample while a partition is unknown and no other shows a problem.",
 	}, groupTopicLabels, []string{"state"},
 		func(o *objects) []labelled[*lag.GroupTopicView] {
-			return slices.Concat(o.groupTopics, o.uncommittedTopics, o.shareTopics)
+			return slices.Concat(o.groupTopics, o.statedTopics)
 		},
 		func(t *lag.GroupTopicView, add emit) {
 			if t.State != "" {
@@ -27,7 +27,7 @@ var groupStateSources = []source{
 	atLevel(perPartition, declareSeq(Metric{
 		Name: "kafka_group_partition_state", Type: Gauge, Section: 5, Collector: "groups",
 		Meaning: "Always 1. State of the group on the partition, with the values of kafka_group_topic_state.",
-		Sparse:  "for the state stopped, for an inactive backlog on a blocked topic, or with scope.kind auto or assigned",
+		Sparse:  "for the state stopped, for an inactive backlog on a blocked topic, or in a sidecar that has no total for the topic",
 	}, groupPartitionLabels, []string{"state"},
 		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] { return o.partitionsOf(o.statedRows) },
 		func(p *lag.GroupPartitionView, add emit) { add(1, string(p.State)) })),
@@ -41,7 +41,7 @@ var groupStateSources = []source{
 	atLevel(perPartition, declare(Metric{
 		Name: "kafka_group_partition_commit_interval_seconds", Type: Gauge, Unit: "seconds", Section: 5, Collector: "groups",
 		Meaning: "The value of kafka_group_commit_interval_seconds, for each partition of a sidecar.",
-		Sparse:  "with scope.kind assigned",
+		Sparse:  "in a sidecar that has no total for the topic",
 	}, groupPartitionLabels, nil,
 		func(o *objects) []labelled[time.Duration] { return o.partitionIntervals },
 		func(interval time.Duration, add emit) { add(interval.Seconds()) })),
@@ -64,31 +64,40 @@ func atLevel(l level, s source) source {
 }
 
 // setGroupStates lists the objects of groupStateSources.
-func (o *objects) setGroupStates(sidecar bool) {
+func (o *objects) setGroupStates() {
 	for _, group := range o.groups {
 		g := group.object
 		for i := range g.Topics {
-			o.addPartitionStates(g, &g.Topics[i], g.Topics[i].Partitions, sidecar)
-			o.addPartitionStates(g, &g.Topics[i], g.Topics[i].Uncommitted, sidecar)
+			o.addPartitionStates(g, &g.Topics[i], g.Topics[i].Partitions)
+			o.addPartitionStates(g, &g.Topics[i], g.Topics[i].Uncommitted)
 		}
 		for i := range g.ShareTopics {
 			t := &g.ShareTopics[i]
-			o.shareTopics = append(o.shareTopics, labelled[*lag.GroupTopicView]{t, o.labels(o.pair("group", g.Name), o.pair("topic", t.Topic))})
-			o.addPartitionStates(g, t, t.Partitions, sidecar)
+			labels := o.labels(o.pair("group", g.Name), o.topic(t.Topic))
+			o.backlogged = append(o.backlogged, labelled[groupOnTopic]{groupOnTopic{g, t}, labels})
+			o.addTopicState(g, t)
+			o.addPartitionStates(g, t, t.Partitions)
 		}
 		for i := range g.UncommittedTopics {
 			t := &g.UncommittedTopics[i]
-			o.uncommittedTopics = append(o.uncommittedTopics, labelled[*lag.GroupTopicView]{t, o.labels(o.pair("group", g.Name), o.pair("topic", t.Topic))})
-			o.addPartitionStates(g, t, t.Uncommitted, sidecar)
+			o.addTopicState(g, t)
+			o.addPartitionStates(g, t, t.Uncommitted)
 		}
 	}
 }
 
-func (o *objects) addPartitionStates(g *lag.GroupView, t *lag.GroupTopicView, rows []lag.GroupPartitionView, sidecar bool) {
-	if o.compact && mayAwaitCheckpoint(g, t) {
+func (o *objects) addTopicState(g *lag.GroupView, t *lag.GroupTopicView) {
+	if o.summary.hasGroup(g.Name, t.Topic) {
+		o.statedTopics = append(o.statedTopics, labelled[*lag.GroupTopicView]{t, o.labels(o.pair("group", g.Name), o.topic(t.Topic))})
+	}
+}
+
+func (o *objects) addPartitionStates(g *lag.GroupView, t *lag.GroupTopicView, rows []lag.GroupPartitionView) {
+	if o.summary.replacesGroup(g.Name, t.Topic) && mayAwaitCheckpoint(g, t) {
 		return
 	}
-	if !sidecar && (t.State == lag.StateConsuming || t.State == lag.StateCaughtUp) {
+	hasTotal := o.summary.hasGroup(g.Name, t.Topic)
+	if hasTotal && (t.State == lag.StateConsuming || t.State == lag.StateCaughtUp) {
 		return // no partition has a worse state
 	}
 	var group, topic *label
@@ -96,7 +105,7 @@ func (o *objects) addPartitionStates(g *lag.GroupView, t *lag.GroupTopicView, ro
 	for i := range rows {
 		row := &rows[i]
 		hidden := row.State == lag.StateInactive && row.HasUnread && t.State == lag.StateBlocked
-		if row.State == "" || !sidecar && !hidden && row.State != lag.StateStopped {
+		if row.State == "" || hasTotal && !hidden && row.State != lag.StateStopped {
 			continue
 		}
 		if group == nil {
@@ -108,7 +117,7 @@ func (o *objects) addPartitionStates(g *lag.GroupView, t *lag.GroupTopicView, ro
 		run := &o.statedRows[len(o.statedRows)-1]
 		run.object, end = run.object[:len(run.object)+1], i+1
 		partition := o.partition(row.Partition) // so that concurrent scrapes only read the labels
-		if interval, ok := g.CommitInterval.Get(); ok && sidecar {
+		if interval, ok := g.CommitInterval.Get(); ok && !hasTotal {
 			o.partitionIntervals = append(o.partitionIntervals, labelled[time.Duration]{interval, o.labels(group, partition, topic)})
 		}
 	}

@@ -157,17 +157,20 @@ var kafkaExporterSources = []source{
 
 // setCompatible lists all partitions, also in the compact profile. kafka_exporter's dashboards and
 // rules sum them, so a subset would give wrong results.
-func (o *objects) setCompatible() {
-	if !o.compact {
-		o.compatiblePartitions, o.compatibleRows = o.partitions, o.detailedRows
+func (o *objects) setCompatible(view *lag.View) {
+	if !o.summary.compact {
+		o.compatiblePartitions, o.compatibleRows = o.partitions, o.fullRows
 		return
 	}
-	for _, t := range o.topics {
-		for i := range t.object.Partitions {
-			p := &t.object.Partitions[i]
-			o.compatiblePartitions = append(o.compatiblePartitions, labelled[*lag.PartitionView]{p, o.labels(o.partition(p.Number), o.topic(t.object.Name))})
+	for _, t := range view.Topics {
+		if !o.shard.Owns(t.Name) {
+			continue
+		}
+		for i := range t.Partitions {
+			o.compatiblePartitions = append(o.compatiblePartitions, o.withLabels(t.Name, &t.Partitions[i]))
 		}
 	}
+	o.compatibleRows = slices.Clone(o.fullRows)
 	for _, t := range o.groupTopics {
 		o.compatibleRows = append(o.compatibleRows, o.rowsOf(t))
 	}

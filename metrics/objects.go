@@ -21,20 +21,21 @@ type objects struct {
 	checks       []labelled[*lag.Check]
 	idCounts     []labelled[*lag.IDCount]
 	completing   []labelled[*lag.Completion]
-	topics       []labelled[*lag.TopicView]
+	topics       []labelled[*lag.TopicView] // those with totals
 	partitions   []labelled[*lag.PartitionView]
 	cadenced     []labelled[*lag.PartitionView] // with a usual transaction duration
 	blocked      []labelled[*lag.PartitionView] // held by a transaction
 	named        []labelled[*lag.PartitionView] // those whose blocker is named
 	groups       []labelled[*lag.GroupView]
-	groupTopics  []labelled[*lag.GroupTopicView]
-	detailedRows []rowRun // the partitions whose offsets are shown
+	groupTopics  []labelled[*lag.GroupTopicView] // those with totals
+	fullRows     []rowRun                        // the partitions that have every series
+	troubledRows []rowRun                        // those that the compact profile shows beside a total
+	backlogged   []labelled[groupOnTopic]        // with committed offsets, or of a share group
 	pending      []labelled[*lag.PendingCommit]
 	shares       []labelled[*lag.ShareView]
 
-	uncommittedTopics  []labelled[*lag.GroupTopicView]
-	shareTopics        []labelled[*lag.GroupTopicView]
-	statedRows         []rowRun // the partitions whose state is shown
+	statedTopics       []labelled[*lag.GroupTopicView] // with a state, but without committed offsets
+	statedRows         []rowRun                        // the partitions whose state is shown
 	partitionIntervals []labelled[time.Duration]
 
 	// These are set only for kafka_exporter's metrics.
@@ -45,8 +46,7 @@ type objects struct {
 	exported   []*condition.Condition
 	decided    *alert.Set
 	alerts     []*alert.Alert // those that have series
-	scoped     bool
-	compact    bool
+	summary    summary
 	shard      shard.Shard
 
 	// altered counts the altered values by label.
@@ -66,7 +66,9 @@ func objectsOf(view *lag.View, options *Options, applications *applicationLabels
 	if options.Cluster != "" {
 		o.base = []*label{o.pair(options.ClusterLabel, options.Cluster)}
 	}
-	o.conditions, o.scoped, o.shard = options.Judge(view), options.Scoped, options.Shard
+	o.conditions = options.Judge(view)
+	o.summary = summaryOf(view, options)
+	o.shard = options.Shard
 	o.views = []labelled[*lag.View]{{view, o.base}}
 	if c, ok := view.Cluster.Get(); ok && options.Shard.OwnsCluster() {
 		o.clusters = append(o.clusters, labelled[*lag.Cluster]{&c, o.base})
@@ -75,25 +77,23 @@ func objectsOf(view *lag.View, options *Options, applications *applicationLabels
 			o.brokers = append(o.brokers, labelled[*lag.Broker]{&c.Brokers[i], o.labels(o.number("broker", int32(c.Brokers[i].ID)))})
 		}
 	}
-	compact := options.Granularity == Compact
-	o.compact = compact
 	o.reserve(view)
 	for i := range view.Topics {
 		ascending("topics", view.Topics, i, func(t *lag.TopicView) string { return t.Name })
 		if options.Shard.Owns(view.Topics[i].Name) {
-			o.addTopic(&view.Topics[i], compact)
+			o.addTopic(&view.Topics[i])
 		}
 	}
 	for i := range view.Groups {
 		ascending("groups", view.Groups, i, func(g *lag.GroupView) string { return g.Name })
-		o.addGroup(&view.Groups[i], compact)
+		o.addGroup(&view.Groups[i])
 	}
-	o.setGroupStates(options.Scoped)
-	if compact {
+	o.setGroupStates()
+	if o.summary.compact && !options.Scoped { // a scope keeps all partitions of its members
 		o.limitCompact()
 	}
 	if options.KafkaExporter {
-		o.setCompatible()
+		o.setCompatible(view)
 	}
 	o.setChecks(view.Audit)
 	o.setTransactions(view, applications)
@@ -110,7 +110,8 @@ func (o *objects) reserve(view *lag.View) {
 		groupTopics += len(view.Groups[i].Topics)
 	}
 	o.groupTopics = slices.Grow(o.groupTopics, groupTopics)
-	if o.compact {
+	o.backlogged = slices.Grow(o.backlogged, groupTopics)
+	if o.summary.compact {
 		return
 	}
 	partitions := 0
@@ -120,45 +121,64 @@ func (o *objects) reserve(view *lag.View) {
 	o.partitions = slices.Grow(o.partitions, partitions)
 }
 
-func (o *objects) addTopic(t *lag.TopicView, compact bool) {
-	topic := o.topic(t.Name)
+func (o *objects) addTopic(t *lag.TopicView) {
 	o.note("topic", t.Name)
-	o.topics = append(o.topics, labelled[*lag.TopicView]{t, o.labels(topic)})
+	if o.summary.hasTopic(t.Name) {
+		o.topics = append(o.topics, labelled[*lag.TopicView]{t, o.labels(o.topic(t.Name))})
+	}
 	o.partitionCount += len(t.Partitions)
 	for i := range t.Partitions {
 		ascending("partitions", t.Partitions, i, func(p *lag.PartitionView) int32 { return p.Number })
 		p := &t.Partitions[i]
-		shown := !compact || o.transactionInTrouble(t.Name, p) || replicasInTrouble(p)
-		if shown {
-			o.partitions = append(o.partitions, labelled[*lag.PartitionView]{p, o.labels(o.partition(p.Number), topic)})
+		if o.showsPartition(t.Name, p) {
+			o.addPartition(t.Name, p)
+		} else if usual, _ := p.UsualTransaction.Get(); usual > condition.Brief && !o.summary.scoped {
+			// Rule files of release 0.2 remember it per partition. A brief one excuses nothing there.
+			o.cadenced = append(o.cadenced, o.withLabels(t.Name, p))
 		}
-		if shown && p.Blocker != nil && o.namesBlocker(t.Name, p) {
-			o.named = append(o.named, o.partitions[len(o.partitions)-1])
-		}
-		// Rule files of release 0.2 remember it per partition. A brief one excuses nothing there.
-		if usual, known := p.UsualTransaction.Get(); known && (shown || usual > condition.Brief) {
-			o.cadenced = append(o.cadenced, labelled[*lag.PartitionView]{p, o.labels(o.partition(p.Number), topic)})
-		}
+	}
+	if o.summary.wholeTopics[t.Name] {
+		o.nameDeniedLookup(t)
 	}
 }
 
-func (o *objects) addGroup(g *lag.GroupView, compact bool) {
+func (o *objects) addPartition(topic string, p *lag.PartitionView) {
+	l := o.withLabels(topic, p)
+	o.partitions = append(o.partitions, l)
+	if p.Blocker != nil && o.namesBlocker(topic, p) {
+		o.named = append(o.named, l)
+	}
+	if p.UsualTransaction.IsKnown() {
+		o.cadenced = append(o.cadenced, l)
+	}
+}
+
+func (o *objects) withLabels(topic string, p *lag.PartitionView) labelled[*lag.PartitionView] {
+	return labelled[*lag.PartitionView]{p, o.labels(o.partition(p.Number), o.topic(topic))}
+}
+
+func (o *objects) addGroup(g *lag.GroupView) {
 	group := o.pair("group", g.Name)
 	o.note("group", g.Name)
 	o.note("protocol_type", g.ProtocolType)
 	o.groups = append(o.groups, labelled[*lag.GroupView]{g, o.labels(group)})
 	for i := range g.Topics {
 		ascending("topics of a group", g.Topics, i, func(t *lag.GroupTopicView) string { return t.Topic })
-		t, topic := &g.Topics[i], o.topic(g.Topics[i].Topic)
-		o.groupTopics = append(o.groupTopics, labelled[*lag.GroupTopicView]{t, o.labels(group, topic)})
-		if compact && !o.groupInTrouble(g, t) {
-			continue
+		t := &g.Topics[i]
+		l := labelled[*lag.GroupTopicView]{t, o.labels(group, o.topic(t.Topic))}
+		o.backlogged = append(o.backlogged, labelled[groupOnTopic]{groupOnTopic{g, t}, l.labels})
+		if o.summary.hasGroup(g.Name, t.Topic) {
+			o.groupTopics = append(o.groupTopics, l)
 		}
-		o.detailedRows = append(o.detailedRows, o.rowsOf(o.groupTopics[len(o.groupTopics)-1]))
+		if !o.summary.replacesGroup(g.Name, t.Topic) {
+			o.fullRows = append(o.fullRows, o.rowsOf(l))
+		} else if o.groupInTrouble(g, t) {
+			o.troubledRows = append(o.troubledRows, o.rowsOf(l))
+		}
 	}
 	for i, p := range g.Pending {
 		ascendingPartitions("pending commits", g.Pending, i, func(p *lag.PendingCommit) (string, int32) { return p.Topic, p.Partition })
-		if !compact || o.commitInTrouble(g.Name, p) {
+		if !o.summary.replacesGroup(g.Name, p.Topic) || o.commitInTrouble(g.Name, p) {
 			o.pending = append(o.pending, labelled[*lag.PendingCommit]{&g.Pending[i], o.labels(group, o.partition(p.Partition), o.pair("topic", p.Topic))})
 		}
 	}

@@ -40,7 +40,7 @@ type Options struct {
 	// data, because other collectors need it.
 	Without []string
 	// Scoped omits every series that is not about one partition. Exporters that share a
-	// group would otherwise duplicate them.
+	// group would otherwise duplicate them. With Compact, a topic that the scope has as a whole gets totals.
 	Scoped bool
 	// OwnIDs means that the view's transactional IDs belong to the scope, so Scoped keeps
 	// their metrics.
@@ -63,10 +63,10 @@ func (o Options) shows(s source) bool {
 	switch {
 	case slices.Contains(o.Without, s.Collector), s.kafkaExporter && !o.KafkaExporter:
 		return false
-	case o.Scoped && !s.everyScope && !slices.Contains(s.Labels, "partition") && !(o.OwnIDs && s.Collector == "transactions"):
+	case o.Scoped && !o.scopeShows(s):
 		return false
 	case o.Granularity == Compact:
-		return !slices.Contains(notInCompact, s.Name)
+		return true
 	case s.level == compactTotal:
 		return false
 	case s.level == perTopic:
@@ -77,9 +77,20 @@ func (o Options) shows(s source) bool {
 	return true
 }
 
+// scopeShows reports whether a scoped exporter has a metric.
+func (o Options) scopeShows(s source) bool {
+	switch {
+	case s.everyScope, slices.Contains(s.Labels, "partition"):
+		return true
+	case slices.Contains(s.Labels, "topic"): // the summary chooses the topics
+		return o.Granularity == Compact && !s.kafkaExporter
+	}
+	return o.OwnIDs && s.Collector == "transactions"
+}
+
 // withDefaults fills in the zero fields.
 func (o Options) withDefaults() Options {
-	if o.Granularity == "" || o.Granularity == Compact && o.Scoped { // a scope has no totals
+	if o.Granularity == "" || o.Granularity == Compact && o.OwnIDs { // that scope has no totals
 		o.Granularity = PerPartition
 	}
 	if o.Judge == nil {

@@ -52,6 +52,8 @@ type claim struct {
 	owned  []lag.TopicPartitions // unless whole
 	topics []string              // assigned to any member, unless whole
 	search search
+	// adopted means that owned has all the group's partitions of the topics without a member.
+	adopted bool
 }
 
 func (c claim) empty() bool { return !c.whole && len(c.owned) == 0 && c.search == noSearch }
@@ -185,6 +187,9 @@ func (c claim) watches(g *lag.Group) (list []lag.Watch) {
 		if len(c.topics) > 0 && !c.hasMember(t.Topic) {
 			watch.Reason = lag.WatchGroup
 			watch.Why = fmt.Sprintf("group %q has committed offsets there, and no member is assigned the topic", g.Name)
+		}
+		if watch.Reason == lag.WatchGroup && (c.whole || c.adopted) {
+			watch.WholeGroup = g.Name
 		}
 		list = append(list, watch)
 	}

@@ -67,6 +67,7 @@ func (e *entry) finishSearch() {
 		t.Partitions = slices.DeleteFunc(t.Partitions, func(p lag.Commit) bool { return !slices.Contains(owned, p.Partition) })
 	}
 	e.Commits = slices.DeleteFunc(e.Commits, func(t lag.TopicCommits) bool { return len(t.Partitions) == 0 })
+	c.adopted = c.search == adoptUnassigned
 	c.search = noSearch
 	e.outside = c.empty()
 }

@@ -513,8 +513,8 @@ at, the prefix of messages. No message quotes a value.
   scope.kind must be auto when scope.pod is set
 {{- else if and (not $auto) (eq $byID (not $ids)) }}
   scope.kind transactional-id needs scope.transactional_ids, which only it and auto accept
-{{- else if and (or $auto $assigned) (has (lower .c.granularity) (list "compact" "topic" "group")) }}
-  scope.kind {{ $kind }} needs granularity partition
+{{- else if and (or $auto $assigned) (has (lower .c.granularity) (list "topic" "group")) }}
+  scope.kind {{ $kind }} needs granularity partition or compact
 {{- else if and $assigned (not (get .c "collectors.groups")) }}
   scope.kind assigned needs collectors.groups
 {{- else if and $ids (not (get .c "collectors.transactions")) }}
