@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -16,7 +17,7 @@ const (
 
 // ofProcess reports whether a setting applies to the process, not to one cluster.
 func ofProcess(s setting) bool {
-	return slices.ContainsFunc(processSettings, func(p setting) bool { return p.key == s.key })
+	return slices.ContainsFunc(slices.Concat(scrapeSettings, processSettings), func(p setting) bool { return p.key == s.key })
 }
 
 // ofConnection reports whether a setting is an address or part of the credentials.
@@ -75,6 +76,9 @@ func (l *Loaded) loadClusters(ctx context.Context, shared []assignment, entries 
 		problems = append(problems, member.apply(ctx, slices.Concat(shared, entry), offline)...)
 		l.clusters = append(l.clusters, member)
 	}
+	for _, member := range l.clusters {
+		member.config.otherClusters = len(l.clusters) - 1
+	}
 	switch {
 	case len(l.clusters) == 0:
 		return l, append(problems, l.problem("cluster", "is not among the clusters of the file; choose one of "+strings.Join(names, ", ")))
@@ -122,8 +126,8 @@ func clustersSchema(root *schemaNode) *schemaNode {
 	for key := range root.Properties {
 		entry.Properties[key] = &schemaNode{}
 	}
-	for _, s := range processSettings {
-		delete(entry.Properties, s.section())
+	for _, s := range slices.Concat(scrapeSettings, processSettings) {
+		delete(entry.Properties, cmp.Or(s.section(), s.key))
 	}
 	return &schemaNode{Description: "Several clusters in one process.", Type: []string{"array"}, Items: entry}
 }

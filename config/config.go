@@ -35,6 +35,10 @@ type Config struct {
 
 	// Granularity is the finest level of group series.
 	Granularity Granularity
+	// SampleLimit is the number of samples above which a scrape omits detail; 0 for no limit.
+	SampleLimit int
+	// otherClusters is the number of further clusters in the same scrape. It is no setting.
+	otherClusters int
 
 	// Topics and Groups select what is monitored.
 	Topics Filter

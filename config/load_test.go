@@ -93,6 +93,7 @@ func TestEverySettingFromEverySource(t *testing.T) {
 		"cluster_label":                  {text: "kafka_cluster"},
 		"groups.reads_partially":         {text: "sampler-.*"},
 		"groups.commits_last_record":     {text: "legacy-.*"},
+		"sample_limit":                   {text: "50000"},
 		"granularity":                    {text: "topic"},
 		"kafka.brokers":                  {text: "a:1,b:2", yaml: "[a:1, b:2]"},
 		"kafka.client_id":                {text: "me"},

@@ -1,5 +1,10 @@
 package config
 
+import (
+	"errors"
+	"strconv"
+)
+
 // Granularity is the finest level of group series.
 type Granularity string
 
@@ -27,6 +32,35 @@ var generalSettings = []setting{
 	choice("granularity", "granularity", "Finest level of consumer group series. `compact` has totals per topic, and group and offset series per partition only where something is wrong.",
 		func(c *Config) *string { return (*string)(&c.Granularity) },
 		string(GranularityPartition), string(GranularityTopic), string(GranularityGroup), string(GranularityCompact)),
+}
+
+// scrapeSettings apply to all clusters of a scrape.
+var scrapeSettings = []setting{
+	text("cluster_label", "cluster-label", "Name of the label that holds `cluster`, in metrics, rules and dashboards. Change it if Thanos, Mimir or a managed Prometheus sets a `cluster` label of its own.",
+		func(c *Config) *string { return &c.Alerts.ClusterLabel }, CheckClusterLabel),
+	sampleLimitSetting,
+}
+
+var sampleLimitSetting = setting{
+	key: "sample_limit", flag: "sample-limit", kind: textKind, placeholder: "NUMBER",
+	help: "Number of samples above which a scrape omits detail, to stay within the `sample_limit` of Prometheus. Alerts and totals are always served. 0 means no limit.",
+	set: func(c *Config, texts []string) error {
+		n, err := strconv.Atoi(texts[0])
+		if err != nil || n < 0 {
+			return errors.New("must be an integer such as 50000, or 0 for no limit")
+		}
+		c.SampleLimit = n
+		return nil
+	},
+	get: func(c *Config) []string { return []string{strconv.Itoa(c.SampleLimit)} },
+}
+
+// SampleShare returns this cluster's equal share of SampleLimit, or 0 for no limit.
+func (c Config) SampleShare() int {
+	if c.SampleLimit == 0 {
+		return 0
+	}
+	return max(1, c.SampleLimit/(1+c.otherClusters))
 }
 
 var compatibilitySettings = []setting{

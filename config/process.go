@@ -42,9 +42,6 @@ type Log struct {
 }
 
 var processSettings = []setting{
-	text("cluster_label", "cluster-label", "Name of the label that holds `cluster`, in metrics, rules and dashboards. Change it if Thanos, Mimir or a managed Prometheus sets a `cluster` label of its own.",
-		func(c *Config) *string { return &c.Alerts.ClusterLabel }, CheckClusterLabel),
-
 	fixed(addresses("web.listen_address", "web.listen-address", "Addresses to listen on, as host:port. An empty host means all interfaces.",
 		func(c *Config) *[]string { return &c.Web.ListenAddresses }, CheckListenAddress, sameListener)),
 	fixed(namesHost(text("web.health_listen_address", "web.health-listen-address", "Additional host:port that serves only `/healthz` and `/readyz`, without TLS or authentication, for kubelet probes.",

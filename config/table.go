@@ -34,6 +34,7 @@ var sections = []section{
 // the reference show them.
 var settings = slices.Concat(
 	generalSettings,
+	scrapeSettings,
 	kafkaSettings,
 	timeoutSettings,
 	tlsSettings,

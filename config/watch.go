@@ -44,7 +44,7 @@ func (c Config) SweepsLike(other Config) bool {
 	for _, key := range c.Changes(other) {
 		section, _, _ := strings.Cut(key, ".")
 		classifies := key == "alerts.group_seen" || key == "alerts.ephemeral_groups"
-		if classifies || !slices.Contains([]string{"granularity", "alerts", "compatibility", "web", "reload", "log"}, section) {
+		if classifies || !slices.Contains([]string{"granularity", "sample_limit", "alerts", "compatibility", "web", "reload", "log"}, section) {
 			return false
 		}
 	}

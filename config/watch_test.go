@@ -146,7 +146,7 @@ func TestSweepsLike(t *testing.T) {
 		t.Fatal(err)
 	}
 	for content, want := range map[string]bool{
-		"granularity: topic\nlog: {level: warn}\nalerts: {stalled: 1h}\nweb: {telemetry_path: /m}\nreload: {interval: 1s}\n": true,
+		"granularity: topic\nsample_limit: 9\nlog: {level: warn}\nalerts: {stalled: 1h}\nweb: {telemetry_path: /m}\nreload: {interval: 1s}\n": true,
 		"cluster: blue\n": false, "sweep: {interval: 1s}\n": false, "topics: {exclude: a}\n": false, "groups: {still_after: 2m}\n": false,
 	} {
 		c, err := loadAndValidate(Sources{File: inFile(t, brokers+content)})

@@ -49,7 +49,7 @@ func (e *Exposition) Succeed(options Options) *Exposition {
 	self.forget(options.Without)
 	next := newExposition(options, self)
 	if last := e.page.Load(); last != nil {
-		next.show(last.view)
+		next.show(last.view, last)
 	}
 	return next
 }
@@ -76,7 +76,7 @@ func (e *Exposition) Withdraw() { e.page.Store(nil) }
 // compresses the view before it returns, in the formats of the scrapes that it expects
 // before the next view. It panics if the view holds an object twice.
 func (e *Exposition) Publish(view *lag.View) {
-	for metric, n := range e.show(view) {
+	for metric, n := range e.show(view, e.page.Load()) {
 		e.Self.counter(seriesCut, metric).Add(float64(n))
 	}
 	e.Self.gauge(sweepInterval).Set(view.Period.Seconds())
@@ -85,8 +85,13 @@ func (e *Exposition) Publish(view *lag.View) {
 }
 
 // show is Publish without updating counters. It returns the number of omitted series by metric.
-func (e *Exposition) show(view *lag.View) (cut map[string]int) {
+func (e *Exposition) show(view *lag.View, previous *page) (cut map[string]int) {
 	next := newPage(view, &e.options, &e.Self.log.applications)
+	if limit := e.options.SampleLimit; limit > 0 {
+		own, _ := e.own.Gather() // a scrape counts them again
+		next = next.with(inventoryOf(next).fit(limit, countOwn(own), previous.omitted()))
+		next.selection.addOmitted(next.objects.cut, own)
+	}
 	for format := range encodings {
 		if e.scrapes[format].expects(e.options.Now(), view.Period) {
 			next.compressed[format]()
@@ -96,11 +101,20 @@ func (e *Exposition) show(view *lag.View) (cut map[string]int) {
 	return next.objects.cut
 }
 
+// EssentialSamples returns how many samples of a scrape cannot be omitted, and Options.SampleLimit.
+// The number is 0 without a limit or a view.
+func (e *Exposition) EssentialSamples() (samples, limit int) {
+	if p := e.current(); p != nil && p.selection != nil {
+		samples = p.selection.essential
+	}
+	return samples, e.options.SampleLimit
+}
+
 // Granularity returns the granularity in effect.
 func (e *Exposition) Granularity() Granularity { return e.options.Granularity }
 
 // Series returns how many series of the view a scrape has at a granularity, without the
-// exporter's own. It is 0 if there is no view.
+// exporter's own and before a sample limit. It is 0 if there is no view.
 func (e *Exposition) Series(granularity Granularity) (n int) {
 	p := e.current()
 	if p == nil {
@@ -112,6 +126,7 @@ func (e *Exposition) Series(granularity Granularity) (n int) {
 		options.Alerts = func(*lag.View) *alert.Set { return decided }
 		p = newPage(p.view, &options, &e.Self.log.applications)
 	}
+	p = p.with(nil)
 	for i := range sources {
 		p.each(&sources[i], func([]*label, float64) { n++ })
 	}
@@ -139,10 +154,26 @@ func (e *Exposition) gather() (*page, []*dto.MetricFamily, error) {
 	for {
 		p := e.current()
 		own, err := e.own.Gather()
-		if e.current() == p {
-			return p, own, err
+		if e.current() != p {
+			continue
 		}
+		if p != nil && p.selection != nil {
+			p = e.makeRoom(p, countOwn(own))
+			own = slices.DeleteFunc(own, p.selection.omits)
+		}
+		return p, own, err
 	}
+}
+
+// makeRoom returns a page that fits beside the exporter's own samples. Their number can grow between
+// two views, for example with a broker's first error.
+func (e *Exposition) makeRoom(p *page, own ownSamples) *page {
+	if own == p.selection.own {
+		return p
+	}
+	next := p.with(p.selection.fit(e.options.SampleLimit, own, p.omitted()))
+	e.page.CompareAndSwap(p, next)
+	return next
 }
 
 // gatherLog returns the transaction log metrics, unless there is no current data.

@@ -36,6 +36,9 @@ type Options struct {
 	Alerts func(*lag.View) *alert.Set
 	// Granularity defaults to PerPartition.
 	Granularity Granularity
+	// SampleLimit is the number of samples above which a scrape omits detail; 0 for no limit.
+	// The limits of combined expositions add up.
+	SampleLimit int
 	// Without names the collectors whose metrics are omitted. A view may still hold their
 	// data, because other collectors need it.
 	Without []string

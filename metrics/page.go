@@ -14,6 +14,8 @@ type page struct {
 	view    *lag.View
 	options *Options
 	objects *objects
+	// selection is nil without a sample limit.
+	selection *selection
 
 	// compressed returns one segment for each of sources. It compresses only once.
 	compressed [encodings]func() []segment
@@ -21,7 +23,13 @@ type page struct {
 
 // newPage panics if the view holds an object twice.
 func newPage(view *lag.View, options *Options, applications *applicationLabels) *page {
-	p := &page{view: view, options: options, objects: objectsOf(view, options, applications)}
+	p := page{view: view, options: options, objects: objectsOf(view, options, applications)}
+	return p.with(nil)
+}
+
+// with returns a page of the same view with another selection.
+func (p page) with(s *selection) *page {
+	p.selection = s
 	for e := range encodings {
 		p.compressed[e] = sync.OnceValue(func() []segment {
 			segments, buffer := make([]segment, len(sources)), make([]byte, 2*chunkSize)
@@ -31,12 +39,22 @@ func newPage(view *lag.View, options *Options, applications *applicationLabels) 
 			return segments
 		})
 	}
-	return p
+	return &p
+}
+
+// omitted returns the bundles that a page omits. The page may be nil.
+func (p *page) omitted() map[bundleID]bool {
+	if p == nil || p.selection == nil {
+		return nil
+	}
+	return p.selection.omitted
 }
 
 // each yields the samples of a metric, if the page has that metric.
 func (p *page) each(s *source, yield func([]*label, float64)) {
-	if p.options.shows(*s) {
+	if omitted := p.omitted(); len(omitted) > 0 {
+		p.selection.eachExcept(omitted, s, p.objects, yield)
+	} else if p.options.shows(*s) {
 		s.each(p.objects, yield)
 	}
 }

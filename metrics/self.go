@@ -67,7 +67,7 @@ var (
 		"Total collection errors, by kind. A failed broker is one error, whatever the number of its partitions.", "kind")
 	seriesCut = Metric{
 		Name: "lso_exporter_series_cut_total", Type: Counter, Unit: "series", Section: 4, Cluster: true,
-		Meaning: "Total series omitted because a metric reached its limit, counted in every sweep.",
+		Meaning: "Total series omitted because of sample_limit or the limit of a metric, counted in every sweep.",
 		Labels:  []string{"metric"},
 	}
 	clockSkew = own("lso_exporter_clock_skew_total", Counter, "timestamps",

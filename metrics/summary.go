@@ -14,7 +14,7 @@ import (
 type summary struct {
 	compact, scoped bool
 
-	// These are set only for a scope with the compact profile.
+	// These are set only for a scope.
 	wholeTopics map[string]bool
 	wholeGroups map[groupTopic]bool
 	assigned    map[topicPartition]bool // to the scope's own members
@@ -29,7 +29,7 @@ type topicPartition struct {
 
 func summaryOf(view *lag.View, options *Options) summary {
 	s := summary{compact: options.Granularity == Compact, scoped: options.Scoped}
-	if !s.compact || !s.scoped {
+	if !s.scoped {
 		return s
 	}
 	s.wholeTopics = make(map[string]bool)
@@ -58,10 +58,17 @@ func summaryOf(view *lag.View, options *Options) summary {
 }
 
 // hasTopic reports whether a topic has totals.
-func (s *summary) hasTopic(topic string) bool { return !s.scoped || s.wholeTopics[topic] }
+func (s *summary) hasTopic(topic string) bool {
+	return !s.scoped || (s.compact && s.wholeTopics[topic])
+}
 
 // hasGroup reports whether a group has totals on a topic.
 func (s *summary) hasGroup(group, topic string) bool {
+	return (s.compact || !s.scoped) && s.seesGroup(group, topic)
+}
+
+// seesGroup reports whether the view is known to have all of a group's partitions of a topic.
+func (s *summary) seesGroup(group, topic string) bool {
 	return !s.scoped || s.wholeGroups[groupTopic{group, topic}]
 }
 

@@ -12,6 +12,16 @@ cluster: ""
 # --granularity, LSO_EXPORTER_GRANULARITY; source: default
 granularity: "partition"
 
+# Name of the label that holds `cluster`, in metrics, rules and dashboards. Change it if
+# Thanos, Mimir or a managed Prometheus sets a `cluster` label of its own.
+# --cluster-label, LSO_EXPORTER_CLUSTER_LABEL; source: default
+cluster_label: "cluster"
+
+# Number of samples above which a scrape omits detail, to stay within the `sample_limit`
+# of Prometheus. Alerts and totals are always served. 0 means no limit.
+# --sample-limit, LSO_EXPORTER_SAMPLE_LIMIT; source: default
+sample_limit: "0"
+
 # The cluster to monitor.
 kafka:
   # Bootstrap servers, as host:port. Required. Aliases: `--bootstrap-server` and
@@ -653,11 +663,6 @@ shard:
   # Shard 0 also exports the cluster-wide series. A change requires a restart.
   # --shard.index, LSO_EXPORTER_SHARD_INDEX; source: default
   index: "0"
-
-# Name of the label that holds `cluster`, in metrics, rules and dashboards. Change it if
-# Thanos, Mimir or a managed Prometheus sets a `cluster` label of its own.
-# --cluster-label, LSO_EXPORTER_CLUSTER_LABEL; source: default
-cluster_label: "cluster"
 
 # The HTTP server.
 web:

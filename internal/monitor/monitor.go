@@ -39,6 +39,7 @@ type Monitor struct {
 	incidents incident.History
 	recent    recent.History
 	cost      seriesCost
+	overflow  overflowLog
 
 	sweeps     sync.WaitGroup
 	stopSweeps context.CancelFunc
@@ -94,6 +95,7 @@ func (m *Monitor) subscribe() {
 	p.subscribers = append(p.subscribers, m.reports.see, m.recent.Observe, m.sweepLog.observe, func(view *lag.View) {
 		logIncidents(m.logger, m.incidents.Observe(view, p.Judge(view), threshold))
 		m.incidents.NoteAlerts(p.Alerts(view))
+		m.overflow.observe(m.logger, view, p.Exposition())
 		m.cost.observe(m.logger, view, p.Exposition())
 	})
 	if m.onView != nil {

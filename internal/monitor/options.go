@@ -142,6 +142,7 @@ func expositionOptions(c config.Config) metrics.Options {
 		Cluster:      c.Cluster,
 		ClusterLabel: c.Alerts.ClusterLabel,
 		Granularity:  metrics.Granularity(c.Granularity),
+		SampleLimit:  c.SampleShare(),
 		Shard:        c.Shard,
 		Without:      registerCollectors(c, &collector.Options{}),
 		Build:        version.Build(),

@@ -112,6 +112,7 @@ kafka.tls.skip_hostname_verification: {kind: boolean, default: false}
 log.format: {kind: text, default: "text"}
 log.level: {kind: text, default: "info"}
 reload.interval: {kind: duration, default: "5s", min: 0, max: 3600000}
+sample_limit: {kind: text, default: "0"}
 scope.client_id: {kind: regular expression, default: ""}
 scope.host: {kind: text, default: ""}
 scope.kind: {kind: text, default: "all"}
