@@ -74,6 +74,8 @@ at, the prefix of messages. No message quotes a value.
     {{ $key }} must end with a slash
   {{- else if and (eq $key "cluster_label") (or (not (regexMatch `^[a-zA-Z]\w*$` $value)) (has $value (list "job" "instance" "topic" "partition" "group"))) }}
     {{ $key }} must be an unused label name of letters, digits and underscores, such as kafka_cluster
+  {{- else if and (eq $key "sample_limit") (not (regexMatch `^(\d+|[\d.]+e\+\d+)$` $value)) }}{{/* Helm prints a million as 1e+06. */}}
+    {{ $key }} must be an integer such as 50000, or 0 for no limit
   {{- else if and (eq $key "scope.host") (not (regexMatch `^(\d+(\.\d+){3}|[[:xdigit:]]*:[[:xdigit:]:.]+)$` $value)) }}
     {{ $key }} must be an IP address, such as ${POD_IP}
   {{- else if and (eq $key "web.telemetry_path") (or (not (regexMatch `^(/[\w.~-]+)+$` $value)) (regexMatch `^/(healthz|readyz|config|api/report)$` $value)) }}
