@@ -77,11 +77,15 @@ func BenchmarkScrape(b *testing.B) {
 // every sweep.
 func BenchmarkPublish(b *testing.B) {
 	view := aLargeView()
-	e := at(0, Options{})
-	r := scrapeRequest()
-	b.ReportAllocs()
-	for b.Loop() {
-		e.Publish(view)
-		e.ServeHTTP(discard{http.Header{}}, r)
+	for _, limit := range []int{0, 120_000, 1_000_000} { // none, exceeded, and not reached
+		b.Run(fmt.Sprint("sample limit ", limit), func(b *testing.B) {
+			e := at(0, Options{SampleLimit: limit})
+			r := scrapeRequest()
+			b.ReportAllocs()
+			for b.Loop() {
+				e.Publish(view)
+				e.ServeHTTP(discard{http.Header{}}, r)
+			}
+		})
 	}
 }

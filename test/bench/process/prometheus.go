@@ -20,16 +20,20 @@ import (
 
 // A prometheus scrapes one exporter and evaluates its rules, as a user's would.
 type prometheus struct {
-	exporter        // the process
-	rules    string // the build of lso-exporter that prints them; empty for none
-	day      bool   // it starts with a day of history
-	dir      string
-	polled   time.Time
+	exporter           // the process
+	rules       string // the build of lso-exporter that prints them; empty for none
+	day         bool   // it starts with a day of history
+	sampleLimit int    // 0 for none
+	dir         string
+	polled      time.Time
 
 	slowestGroup, missed, stopped float64
 	held                          float64 // series in the head block, including those that have ended
 	firing                        float64 // alerts at the end
-	pages                         float64 // applications with a page that names their transactional ID
+	rejected                      float64 // scrapes above the sample limit
+
+	// paged has the names of each application's pages that give its transactional ID.
+	paged map[string]map[string]bool
 }
 
 // stoppedWithin is the documented time of KafkaGroupStopped, with its allowance for latency.
@@ -94,8 +98,8 @@ func (p *prometheus) watch(ctx context.Context, target string) error {
 	configuration := fmt.Sprintf(`
 global: {scrape_interval: %[1]v, scrape_timeout: %[1]v, evaluation_interval: %[1]v}
 rule_files: [rules.yml]
-scrape_configs: [{job_name: exporter, honor_labels: true, file_sd_configs: [{files: [targets.yml]}]}]
-`, scrapeInterval)
+scrape_configs: [{job_name: exporter, honor_labels: true, sample_limit: %[2]d, file_sd_configs: [{files: [targets.yml]}]}]
+`, scrapeInterval, p.sampleLimit)
 	if err := p.setTarget(target); err != nil {
 		return err
 	}
@@ -136,6 +140,8 @@ func (p *prometheus) poll() error {
 			p.missed += value
 		case strings.HasPrefix(line, "prometheus_tsdb_head_series "):
 			p.held = value
+		case strings.HasPrefix(line, "prometheus_target_scrapes_exceeded_sample_limit_total "):
+			p.rejected = value
 		case strings.HasPrefix(line, "prometheus_rule_group_last_duration_seconds"):
 			p.slowestGroup = max(p.slowestGroup, value)
 		}
@@ -173,7 +179,7 @@ func (p *prometheus) countPages() error {
 		}
 	}
 	err := getJSON(p.url, "/api/v1/alerts", &reply)
-	paged := make(map[string]bool)
+	p.paged = make(map[string]map[string]bool)
 	for _, a := range reply.Data.Alerts {
 		if a.State != "firing" {
 			continue
@@ -181,10 +187,12 @@ func (p *prometheus) countPages() error {
 		p.firing++
 		application := a.Labels["application"]
 		if a.Labels["severity"] == "critical" && application != "" && strings.HasPrefix(a.Annotations["transactional_id"], application+"-") {
-			paged[application] = true
+			if p.paged[application] == nil {
+				p.paged[application] = make(map[string]bool)
+			}
+			p.paged[application][a.Labels["alertname"]] = true
 		}
 	}
-	p.pages = float64(len(paged))
 	return err
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"maps"
 	"time"
 )
 
@@ -13,6 +14,9 @@ const (
 	manyStuck = 250
 )
 
+// samplesPerApplication sets the sample limit: over twice a healthy scrape, but too low for many stuck applications.
+const samplesPerApplication = 120
+
 // compareOnTransactions measures the compact system on cluster D and its variants.
 func compareOnTransactions(ctx context.Context) error {
 	for _, run := range []struct {
@@ -20,11 +24,12 @@ func compareOnTransactions(ctx context.Context) error {
 		length      time.Duration
 		checkpoints time.Duration
 		stuck       int
+		sampleLimit int // of a second system; 0 for none
 	}{
-		{"D", *onD, time.Minute, 0},
-		{"D with five-minute checkpoints", *onSlowD, 5 * time.Minute, 0},
-		{"D with stuck applications", *onStuckD, time.Minute, *applications * someStuck / 1000},
-		{"D with many stuck applications", *onManyStuckD, time.Minute, *applications * manyStuck / 1000},
+		{"D", *onD, time.Minute, 0, 0},
+		{"D with five-minute checkpoints", *onSlowD, 5 * time.Minute, 0, 0},
+		{"D with stuck applications", *onStuckD, time.Minute, *applications * someStuck / 1000, 0},
+		{"D with many stuck applications", *onManyStuckD, time.Minute, *applications * manyStuck / 1000, *applications * samplesPerApplication},
 	} {
 		if run.length == 0 {
 			continue
@@ -32,6 +37,12 @@ func compareOnTransactions(ctx context.Context) error {
 		compact := ours("compact+rules", 0, "--granularity=compact").scrapedBy(prometheus{rules: *binary})
 		compact.health = &health{expected: run.stuck == 0}
 		round := []*exporter{compact}
+		limited := ours("limited+rules", 0, "--granularity=compact", fmt.Sprint("--sample-limit=", run.sampleLimit)).
+			scrapedBy(prometheus{rules: *binary, sampleLimit: run.sampleLimit})
+		limited.health = &health{}
+		if run.sampleLimit > 0 {
+			round = append(round, limited)
+		}
 		if *kminion != "" {
 			round = append(round, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
 		}
@@ -53,10 +64,13 @@ func compareOnTransactions(ctx context.Context) error {
 		p, h := compact.prometheus, compact.health
 		targets.add(run.name+": complete sweeps after the first minute", "all", "%d of %d", h.complete, h.checks)
 		targets.add(run.name+": skipped sweeps", "0", "%d", compact.skippedSweeps())
+		if run.sampleLimit > 0 {
+			targets.addLimit(run.name, limited, compact)
+		}
 		switch {
 		case run.stuck > 0:
 			targets.addCost(run.name, round)
-			targets.add(run.name+": pages with their transactional ID", fmt.Sprint(run.stuck), "%.0f", p.pages)
+			targets.add(run.name+": pages with their transactional ID", fmt.Sprint(run.stuck), "%d", len(p.paged))
 		case run.checkpoints > time.Minute:
 			targets.add(run.name+": last report that was not HEALTHY, after the restart", "", "%v", h.unhealthyAt.Round(time.Second))
 			targets.add(run.name+": firing alerts", "0", "%.0f", p.firing)
@@ -134,6 +148,15 @@ func (t *table) addCost(cluster string, round []*exporter) {
 	if compact.restarts {
 		t.add(cluster+": memory before the restart, relative to kminion", "", "%.2f (%.0f and %.0f MiB)", compact.rssAtRestart/peer.rssAtRestart, compact.rssAtRestart, peer.rssAtRestart)
 	}
+}
+
+// addLimit compares a system that has a sample limit with one that has none.
+func (t *table) addLimit(cluster string, limited, free *exporter) {
+	p := limited.prometheus
+	name := fmt.Sprintf("%s, limited to %d samples: ", cluster, p.sampleLimit)
+	t.add(name+"rejected scrapes", "0", "%.0f", p.rejected)
+	t.add(name+"skipped sweeps", "0", "%d", limited.skippedSweeps())
+	t.add(name+"the same applications get the same pages", "true", "%t", maps.EqualFunc(p.paged, free.prometheus.paged, maps.Equal))
 }
 
 // relativeCost returns the CPU time and the memory of one system, relative to another's.
