@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"net/http"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -39,5 +41,33 @@ func TestSeveralClusters(t *testing.T) {
 			t.Errorf("series of a removed cluster or another filter:\n%s", body)
 		}
 		r.awaitText("/metrics", orders)
+	})
+}
+
+func TestClustersShareTheSampleLimit(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		const (
+			one   = "reload: {interval: 0s}\nsweep: {interval: 1s}\nclusters:\n  - {cluster: blue, kafka: {brokers: BROKERS}}\n"
+			two   = one + "  - {cluster: green, kafka: {brokers: BROKERS}}\n"
+			limit = "sample_limit: 2000\n"
+		)
+		r := newReloading(t, newCluster(t), limit+one)
+		r.create("orders", slices.Repeat([][]int32{{1}}, 100)...) // with 1,100 series
+		r.produce("orders", 99, 5)
+		const detail = `kafka_partition_high_watermark{cluster="blue",partition="99",topic="orders"} 5`
+		r.awaitText("/metrics", detail)
+
+		r.reload(limit+two, reloaded)
+		const total = `kafka_topic_high_watermark_offsets{cluster="green",topic="orders"} 5`
+		body := r.awaitText("/metrics", total)
+		if samples := len(regexp.MustCompile(`(?m)^\w`).FindAllString(body, -1)); samples > 2000 || strings.Contains(body, detail) {
+			t.Errorf("two clusters have %d samples:\n%s", samples, body)
+		}
+		r.awaitText("/clusters/blue/api/v1/partitions?topic=orders", `"partition":1,`)
+
+		r.reload("sample_limit: 1\n"+two, "alerts and totals alone exceed")
+		r.awaitText("/metrics", total)
+		r.reload(two, reloaded)
+		r.awaitText("/metrics", detail)
 	})
 }
