@@ -30,30 +30,48 @@ const (
 	healthUID       = UID + "-health"
 )
 
+// The refresh intervals. The overview often stays open all day.
+const overviewRefresh, detailRefresh = "1m", "30s"
+
 // docs is the base URL of the documentation.
 var docs = manual.UpstreamURL("")
 
 // A row is a title with panels under it.
 type row struct {
 	title  string
-	closed bool // collapsed by default
+	id     uint32 // 0 for the next free ID; see numbered
+	closed bool   // collapsed by default
 	panels []cog.Builder[dashboard.Panel]
 }
 
 // A layout describes one dashboard.
 type layout struct {
-	uid, title, description string
-	rows                    []row
+	uid, refresh, title, description string
+	rows                             []row
 }
 
 // layouts returns all dashboards, the overview first.
 func layouts() []layout {
 	return []layout{
-		{UID, "Kafka: last stable offsets and lag", "Due alerts, blocking transactions, and consumer lag against the last stable offset and the high watermark.", []row{heldRow(), groupRow(allTopics), partitionRow(longestStall())}},
-		{groupsUID, "Kafka: consumer group", "Lag, throughput and state of the selected groups, down to partitions.", []row{groupRow(topicsOfGroups), groupDetailRow(), partitionRow(worstOfGroups())}},
-		{transactionsUID, "Kafka: transactions", "Transactional IDs, blocking transactions and transaction outcomes.", []row{partitionRow(longestStall()), transactionRow(), shareRow(), logRow()}},
-		{healthUID, "Kafka: lso-exporter health", "Sweeps, requests and errors of the exporters, and the cluster audit.", []row{exporterRow()}},
+		{UID, overviewRefresh, "Kafka: last stable offsets and lag", "Due alerts, blocking transactions, and consumer lag against the last stable offset and the high watermark.", overviewRows()},
+		{groupsUID, detailRefresh, "Kafka: consumer group", "Lag, throughput and state of the selected groups, down to partitions.", []row{groupRow(topicsOfGroups, halfWidth), groupDetailRow(), partitionRow(worstOfGroups())}},
+		{transactionsUID, detailRefresh, "Kafka: transactions", "Transactional IDs, blocking transactions and transaction outcomes.", []row{partitionRow(longestStall()), transactionRow(), shareRow(), logRow()}},
+		{healthUID, detailRefresh, "Kafka: lso-exporter health", "Sweeps, requests and errors of the exporters, and the cluster audit.", []row{exporterRow()}},
 	}
+}
+
+// overviewRows collapses most graphs that read every group or partition. Grafana runs no query of a
+// collapsed row.
+func overviewRows() []row {
+	const (
+		openPanels = 2 // the table and the graph of LSO lag
+		moreRowID  = 102
+	)
+	groups, history := groupRow(allTopics, fullWidth), partitionRow(longestStall())
+	more := row{title: "More lag graphs and rates", id: moreRowID, closed: true, panels: groups.panels[openPanels:]}
+	groups.panels = groups.panels[:openPanels]
+	history.closed = true
+	return []row{heldRow(), groups, more, history}
 }
 
 // board is Grafana's classic dashboard schema. The newer schema needs Grafana 12.
@@ -73,7 +91,7 @@ func (l layout) build() (board, error) {
 		Timezone("browser").
 		Tooltip(dashboard.DashboardCursorSyncCrosshair).
 		Time("now-1h", "now").
-		Refresh("30s").
+		Refresh(l.refresh).
 		Editable()
 	for _, v := range variables() {
 		b.WithVariable(v)
@@ -88,7 +106,10 @@ func (l layout) build() (board, error) {
 	}
 	nextID := l.freeIDs()
 	for _, r := range l.rows {
-		heading := dashboard.NewRowBuilder(r.title).Id(nextID()).Collapsed(r.closed)
+		if r.id == 0 {
+			r.id = nextID()
+		}
+		heading := dashboard.NewRowBuilder(r.title).Id(r.id).Collapsed(r.closed)
 		if !r.closed {
 			b.WithRow(heading)
 		}

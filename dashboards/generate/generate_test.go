@@ -204,11 +204,25 @@ func TestOverviewKeepsReleasedPanelIDs(t *testing.T) {
 	for _, p := range panels(t, layouts()[0]) {
 		ids[*p.Title] = *p.Id
 	}
-	for title, want := range map[string]uint32{"Due alerts": 2, "Stalled partitions": 3, "Kafka fault": 12, "Stall duration": 13, "Lag by cause": 26} {
+	for title, want := range map[string]uint32{
+		"Due alerts": 2, "Stalled partitions": 3, "Kafka fault": 12, "Stall duration": 13,
+		"LSO lag": 16, "HWM lag": 17, "Consume rate": 23, "Partition offsets": 25, "Lag by cause": 26,
+	} {
 		if ids[title] != want {
 			t.Errorf("%s has the ID %d, want %d", title, ids[title], want)
 		}
 	}
+}
+
+// The links of tables lead to the other dashboards, where the history must be open.
+func TestOnlyTheOverviewCollapsesPartitionHistory(t *testing.T) {
+	forEachDashboard(t, func(t *testing.T, l layout) {
+		for _, r := range l.rows {
+			if r.title == "Partition history" && r.closed != (l.uid == UID) {
+				t.Errorf("%s: collapsed is %v", r.title, r.closed)
+			}
+		}
+	})
 }
 
 // Every verdict and every state has a colour.

@@ -14,8 +14,9 @@ const (
 	committed              = "kafka_group_partition_committed_offset"
 )
 
-// groupRow shows the state, lag and throughput of groups per topic.
-func groupRow(topics topicFilter) row {
+// groupRow shows the state, lag and throughput of groups per topic. lagWidth is the width of the
+// first two graphs.
+func groupRow(topics topicFilter, lagWidth uint32) row {
 	const legend = "{{group}} on {{topic}} {{cluster}}"
 	behind := func(lag string) string { return worst(graphSeries, byGroupTopic, groupLag(lag)) }
 	headroom := func(read reading) string {
@@ -50,10 +51,10 @@ func groupRow(topics topicFilter) row {
 			}),
 		graph("LSO lag", "runbooks/group-lag.md",
 			"Offsets that a read_committed consumer can read but has not committed. High values mean a slow or stopped consumer. Top 10.",
-			halfWidth, unitOffsets, over(behind(lsoLag), legend)),
+			lagWidth, unitOffsets, over(behind(lsoLag), legend)),
 		graph("HWM lag", "runbooks/group-blocked.md",
 			"Offsets up to the high watermark. High HWM lag with low LSO lag means that a transaction blocks the group. Top 10.",
-			halfWidth, unitOffsets, over(behind(hwmLag), legend)),
+			lagWidth, unitOffsets, over(behind(hwmLag), legend)),
 		graph("LSO lag in time", "runbooks/group-lag.md",
 			"Age of the next unread record below the last stable offset. Top 10.",
 			halfWidth, unitSeconds, over(behind(lsoSeconds), legend)),

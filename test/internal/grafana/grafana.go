@@ -25,6 +25,7 @@ import (
 type Panel struct {
 	Title, Type string
 	Panels      []Panel // of a collapsed row
+	Hidden      bool    `json:"-"` // in a collapsed row
 	Targets     []Target
 	FieldConfig struct{ Defaults display }
 
@@ -67,7 +68,10 @@ func Panels(t testing.TB, uid string) (all []Panel) {
 		if p.Type != "row" {
 			all = append(all, p)
 		}
-		all = append(all, p.Panels...)
+		for _, nested := range p.Panels {
+			nested.Hidden = true
+			all = append(all, nested)
+		}
 	}
 	return all
 }
@@ -112,6 +116,27 @@ func run[R model.Vector | model.Matrix](v View, target Target) R {
 	v.T.Helper()
 	route, parameters := v.request(target)
 	return promapi.Get[struct{ Result R }](v.T, v.Prometheus, route, parameters).Result
+}
+
+// Samples returns how many samples the open panels read in one load, by Prometheus' query statistics.
+func (v View) Samples() (total int) {
+	v.T.Helper()
+	type response struct {
+		Stats struct {
+			Samples struct{ TotalQueryableSamples int }
+		}
+	}
+	for _, p := range v.Panels {
+		if p.Hidden {
+			continue
+		}
+		for _, target := range p.Targets {
+			route, parameters := v.request(target)
+			parameters.Set("stats", "true")
+			total += promapi.Get[response](v.T, v.Prometheus, route, parameters).Stats.Samples.TotalQueryableSamples
+		}
+	}
+	return total
 }
 
 // Tiles returns the value and the colour of each stat panel, such as "0 green".
