@@ -222,8 +222,8 @@ func variables() []cog.Builder[dashboard.VariableModel] {
 		dashboard.NewDatasourceVariableBuilder("datasource").Label("Data source").Type("prometheus").
 			Description("The Prometheus-compatible data source with lso-exporter's metrics."),
 		query("cluster", "Cluster", "The exporters' cluster setting. Exporters without one appear under All.", labelValues("cluster", named(sweepSuccess))),
-		query("topic", "Topic", "", valuesInEither("topic", "kafka_partition_high_watermark", "kafka_topic_high_watermark_offsets")),
+		query("topic", "Topic", "", valuesInAny("topic", "kafka_partition_high_watermark", "kafka_topic_high_watermark_offsets")),
 		query("partition", "Partition", "", labelValues("partition", of("kafka_partition_high_watermark", without("partition")))),
-		query("group", "Group", "", valuesInEither("group", groupInfo, partitionState)),
+		query("group", "Group", "", valuesInAny("group", groupInfo, topicState, partitionState)),
 	}
 }

@@ -148,11 +148,15 @@ func labelValues(label, selector string) string {
 	return "label_values(" + selector + ", " + label + ")"
 }
 
-// valuesInEither lists the values that a label has in two metrics during the time range.
+// valuesInAny lists the values that a label has in some metrics during the time range.
 // label_values would need a pattern for __name__, which Google's managed Prometheus
 // rejects. The step equals Prometheus' lookback, so that no series is skipped.
-func valuesInEither(label, first, second string) string {
-	now := fmt.Sprintf(`group by (%[1]s) (%[2]s{cluster=~"$cluster"}) or group by (%[1]s) (%[3]s{cluster=~"$cluster"})`, label, named(first), named(second))
+func valuesInAny(label string, names ...string) string {
+	var values []string
+	for _, name := range names {
+		values = append(values, fmt.Sprintf(`group by (%s) (%s{cluster=~"$cluster"})`, label, named(name)))
+	}
+	now := strings.Join(values, " or ")
 	return fmt.Sprintf("query_result(%[1]s or max_over_time((%[1]s)[$__range:5m]))", now)
 }
 

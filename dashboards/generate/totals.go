@@ -8,9 +8,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Exporters differ in the level at which they report a group: sidecars report only
-// partitions, and coarse granularities only totals. The queries in this file return
-// one series per group and topic from whichever level exists.
+// Exporters differ in the level at which they report a group: sidecars report partitions, and coarse
+// granularities only totals. A compact sidecar reports totals while it recognizes no member, so
+// the level can differ between pods and change over time. The queries in this file return one
+// series per group and topic from whichever levels exist.
 
 const (
 	compactStall   = "kafka_topic_max_lso_stalled_seconds"
@@ -20,7 +21,7 @@ const (
 )
 
 // anyGroup has series whenever groups are monitored.
-func anyGroup() string { return of(groupInfo) + " or " + of(partitionState) }
+func anyGroup() string { return of(groupInfo) + " or " + anyState() }
 
 // anyState has series whenever the state of a group is known.
 func anyState() string { return of(topicState) + " or " + of(partitionState) }
@@ -50,16 +51,14 @@ var statePrecedence = []lag.GroupState{
 	lag.StateAhead, lag.StateLost, lag.StateBlocked, lag.StateStopped, lag.StateUndetermined, lag.StateConsuming, lag.StateCaughtUp, lag.StateInactive,
 }
 
-// groupStates returns one state per group and topic, also if replicas disagree.
+// groupStates returns one state per group and topic, also if exporters disagree.
 func groupStates() string {
-	first := func(name string) string {
-		var states []string
-		for _, state := range statePrecedence {
-			states = append(states, of(name, oneOf("state", state)))
-		}
-		return firstOf(byGroupTopic, states...)
+	var states []string
+	for _, state := range statePrecedence {
+		matcher := oneOf("state", state)
+		states = append(states, of(topicState, matcher), sidecarsOnly(present, of(partitionState, matcher)))
 	}
-	return maxBy(byGroupState, firstOf(byGroupTopic, first(topicState), sidecarsOnly(present, first(partitionState))))
+	return maxBy(byGroupState, firstOf(byGroupTopic, states...))
 }
 
 // groupLag measures a lag per group and topic, or per group at granularity "group".
@@ -72,9 +71,10 @@ func groupLag(name string) measure {
 	}
 	ofTopic := "kafka_group_topic" + name
 	return func(read reading) string {
-		return fmt.Sprintf("%s\nor %s unless on (%s) %s\nor %s", maxBy(byGroupTopic, read(of(ofTopic))),
+		// The higher value counts, or a total from a pod's start would hide the peak of the partitions.
+		return maxBy(byGroupTopic, fmt.Sprintf("%s\nor %s unless on (%s) %s\nor %s", read(of(ofTopic)),
 			maxBy(byGroup, read(of("kafka_group"+name))), byGroup, read(of(ofTopic, without("topic"))),
-			sidecarsOnly(read, total(byGroupTopic, maxBy(byGroupPartition, read(of("kafka_group_partition"+part))))))
+			sidecarsOnly(read, total(byGroupTopic, maxBy(byGroupPartition, read(of("kafka_group_partition"+part)))))))
 	}
 }
 
@@ -90,7 +90,7 @@ func partitionHWMLag(read reading) string {
 func throughput(by, total, offset string, keep topicFilter) string {
 	speed := func(window string) string {
 		slope := func(name string) string { return "clamp_min(deriv(" + of(name) + window + "), 0)" }
-		return maxBy(by, slope(total)) + " or " + sumBy(by, maxBy(by+", partition", slope(offset)))
+		return maxBy(by, slope(total)+" or "+sumBy(by, maxBy(by+", partition", slope(offset))))
 	}
 	return top(graphSeries, by, speed(eachStep), keep(speed(wholeRange)))
 }

@@ -28,9 +28,15 @@ func shareBelowHWM(by, prefix string, increase reading) string {
 func shareRow() row {
 	const description = "Also high on healthy topics with overlapping transactions. Use it for tuning, not for alerts."
 	ofPartitions := func(increase reading) string { return shareBelowHWM(byPartition, "kafka_partition", increase) }
-	// Sidecars have no totals. With granularity compact, a partition's counters cover only its incidents.
-	ofSidecars := fmt.Sprintf("avg by (%[1]s) (%[2]s) unless on (%[1]s) %[3]s", byTopic, ofPartitions(rangeIncrease), rangePeak(of(compactStall)))
-	ofTopics := firstOf(byTopic, shareBelowHWM(byTopic, "kafka_topic", rangeIncrease), ofSidecars)
+	// Only compact sidecars have totals. With granularity compact, a partition's counters cover only its incidents.
+	totals := shareBelowHWM(byTopic, "kafka_topic", rangeIncrease)
+	observed := func(prefix string) string { return sumBy(byTopic, rangeIncrease(of(prefix+"_observed_seconds_total"))) }
+	// A compact sidecar has the totals of its input only until its member joins.
+	brief := observed("kafka_topic") + " < " + observed("kafka_partition")
+	// An older compact exporter has no counters per topic.
+	onlyIncidents := fmt.Sprintf("%s unless on (%s) %s", rangePeak(of(compactStall)), byTopic, rangePeak(of("kafka_topic_observed_seconds_total")))
+	ofSidecars := fmt.Sprintf("avg by (%[1]s) (%[2]s) unless on (%[1]s) (%[3]s)", byTopic, ofPartitions(rangeIncrease), onlyIncidents)
+	ofTopics := firstOf(byTopic, totals+" unless "+brief, ofSidecars)
 	return row{title: "Time with LSO below HWM", panels: []cog.Builder[dashboard.Panel]{
 		graph("Time with LSO below HWM, by partition", "concepts/offsets-and-lag.md",
 			description+" Top 10."+needsPartitions, halfWidth, unitShare,

@@ -41,10 +41,12 @@ func TestDashboards(t *testing.T) {
 		"a group has only its own topics":      n.checkGroup,
 		"a topic has its mean share":           n.checkShare,
 	} {
-		for _, cluster := range []string{"default", "compact", "topics", "shards", "replicas", "sidecars"} {
+		for _, cluster := range []string{"default", "compact", "topics", "shards", "replicas", "sidecars", "pods"} {
 			t.Run(name+"/"+cluster, func(t *testing.T) { check(t, cluster) })
 		}
 	}
+	t.Run("a group with only totals counts once", n.checkFlink)
+	t.Run("the totals of a starting pod hide nothing", n.checkBriefTotals)
 	t.Run("green means watched", n.checkExporters)
 	t.Run("no tile is green without data", n.checkNoData)
 	t.Run("unidentified and hanging transactions count", n.checkOtherStalls)
@@ -196,7 +198,7 @@ func (n night) checkOtherStalls(t *testing.T) {
 
 // A replica that has just started gives many groups another state.
 func (n night) checkReplicas(t *testing.T) {
-	const groups = slowReaders + 4
+	const groups = slowReaders + 5
 	for at := podsReplaced; at < incidentUntil; at += scrapeInterval {
 		v := n.open(t, overviewUID, "replicas", at)
 		if rows := v.Table("Group state and lag", "group", "state"); len(rows) != groups {
@@ -240,4 +242,66 @@ func (n night) checkManyIncidents(t *testing.T) {
 	v := n.open(t, overviewUID, "many", nightEnds)
 	shows(t, "stalls", slices.Sorted(maps.Keys(v.Peaks("Stall duration"))), stalls...)
 	shows(t, "groups", slices.Sorted(maps.Keys(v.Peaks("Stopped and blocked groups"))), stops...)
+}
+
+// Two compact sidecars show a group without members, and its output, as a standalone exporter does.
+func (n night) checkFlink(t *testing.T) {
+	overview := n.open(t, overviewUID, "flink", lastSeen)
+	shows(t, "tiles", slices.Compact(overview.Tiles()), calmTile)
+	shows(t, "topics", overview.Choices(overviewUID, "topic"), "events", "visits")
+
+	v, standalone := n.open(t, groupsUID, "flink", lastSeen), n.open(t, groupsUID, "compact", lastSeen)
+	v.Range = 10 * minute // after the checkpoint interval is learned
+	standalone.Range, standalone.Group = v.Range, "flink"
+	shows(t, "groups", v.Choices(groupsUID, "group"), "flink")
+	columns := []string{"group", "topic", "state", "LSO lag", "HWM lag"}
+	shows(t, "rows", v.Table("Group state and lag", columns...), standalone.Table("Group state and lag", columns...)...)
+	for graph, legend := range map[string]string{"LSO lag": "flink on events", "Consume rate": "flink on events", "Produce rate": "events"} {
+		if got, want := v.Peaks(graph)[legend+" flink"].Value, standalone.Peaks(graph)[legend+" compact"].Value; got != want || got == 0 {
+			t.Errorf("%s peaks at %v, want %v", graph, got, want)
+		}
+	}
+	if len(v.Peaks("Lost, ahead and pending commits")) == 0 {
+		t.Error("the invalid commits are unknown")
+	}
+}
+
+// A compact sidecar has totals until its member joins. Those of billing are 0, and its partition
+// then exceeds all other groups.
+func (n night) checkBriefTotals(t *testing.T) {
+	const joined, subject = minute, `cluster="starting",topic="orders"`
+	const total, part = subject + `,instance="new"`, subject + `,instance="old",partition="0"`
+	db := &database{step: scrapeInterval, length: nightEnds, series: make(map[string][]float64)}
+	for at := time.Duration(0); at <= db.length; at += db.step {
+		for _, name := range []string{"lso_lag", "committed_offset"} {
+			db.add(`kafka_group_partition_`+name+`{group="billing",`+part+"}", at, at.Seconds())
+			for i := range slowReaders {
+				db.add(fmt.Sprintf(`kafka_group_partition_%s{group="slow-%d",%s}`, name, i, part), at, at.Minutes())
+			}
+		}
+		db.add(`kafka_group_partition_state{group="billing",state="stopped",`+part+"}", at, 1)
+		db.add("kafka_partition_observed_seconds_total{"+part+"}", at, at.Seconds())
+		db.add("kafka_partition_lso_below_hwm_seconds_total{"+part+"}", at, at.Seconds())
+	}
+	for at := time.Duration(0); at <= joined; at += db.step {
+		db.add(`kafka_group_topic_lso_lag{group="billing",`+total+"}", at, 0)
+		db.add(`kafka_group_topic_committed_offsets{group="billing",`+total+"}", at, 0)
+		db.add(`kafka_group_topic_state{group="billing",state="undetermined",`+total+"}", at, 1)
+		db.add("kafka_topic_observed_seconds_total{"+total+"}", at, at.Seconds())
+		db.add("kafka_topic_lso_below_hwm_seconds_total{"+total+"}", at, 0)
+		db.add("kafka_topic_max_lso_stalled_seconds{"+total+"}", at, 0)
+	}
+	promapi.Write(t, n.prometheus, n.start, db.step, n.seriesOf(t, db))
+
+	v := n.open(t, overviewUID, "starting", joined)
+	v.Group = "billing"
+	shows(t, "state", v.Table("Group state and lag", "state"), "stopped")
+	for _, graph := range []string{"LSO lag", "Consume rate"} {
+		if n.open(t, overviewUID, "starting", nightEnds).Peaks(graph)["billing on orders starting"].Value == 0 {
+			t.Errorf("%s lacks billing", graph)
+		}
+	}
+	if bars := n.open(t, transactionsUID, "starting", nightEnds).Bars("Time with LSO below HWM, by topic"); bars["orders starting"] != 1 {
+		t.Errorf("want the share 1 for orders, got %v", bars)
+	}
 }

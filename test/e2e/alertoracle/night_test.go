@@ -53,6 +53,7 @@ func nightWorkload(w *world) {
 
 	w.sink("visits", minute, transactionTimeout, func() int { return 1 })
 	w.sink("archive", 3*minute, transactionTimeout, func() int { return 1 })
+	w.busy("events", partitions).groupNamed("flink").checkpoints(minute)
 	clicks := w.busy("clicks", 1)
 	for i := range slowReaders {
 		clicks.groupNamed(fmt.Sprint("slow-", i)).until(w.tick, func(g *group) {
@@ -87,6 +88,7 @@ type watcher struct {
 
 func nightWatchers() []*watcher {
 	const late = troubleFrom - 3*minute
+	const compactSidecar = "SCOPE_KIND=auto GRANULARITY=compact "
 	everything := []kmsg.Key{kmsg.Metadata, kmsg.ListOffsets, kmsg.OffsetFetch}
 	return []*watcher{
 		{cluster: "default", settings: "COLLECTORS_TXNLOG=true"},
@@ -107,6 +109,16 @@ func nightWatchers() []*watcher {
 		{cluster: "sidecars", instance: "second", settings: "SCOPE_KIND=auto GROUPS_INCLUDE=refunds"},
 		{cluster: "sidecars", instance: "finished", from: late, until: late + 90*time.Second, failing: everything},
 		{cluster: "sidecars", instance: "walled", from: troubleFrom, failing: everything},
+
+		// Only the owner recognizes a member. All others watch their topics as a whole.
+		{cluster: "pods", instance: "owner", settings: compactSidecar + "GROUPS_INCLUDE=billing SCOPE_CLIENT_ID=.*"},
+		{cluster: "pods", instance: "new", settings: compactSidecar + "GROUPS_INCLUDE=billing", from: podsReplaced},
+		{cluster: "pods", instance: "first", settings: compactSidecar + "GROUPS_INCLUDE=refunds|.*-reader"},
+		{cluster: "pods", instance: "second", settings: compactSidecar + "GROUPS_INCLUDE=refunds"},
+		{cluster: "pods", instance: "producer-0", settings: compactSidecar + "TOPICS_INCLUDE=orders"},
+		{cluster: "pods", instance: "producer-1", settings: compactSidecar + "TOPICS_INCLUDE=orders"},
+		{cluster: "flink", instance: "0", settings: compactSidecar + "GROUPS_INCLUDE=flink TOPICS_INCLUDE=events|visits"},
+		{cluster: "flink", instance: "1", settings: compactSidecar + "GROUPS_INCLUDE=flink TOPICS_INCLUDE=events|visits"},
 
 		{cluster: "blind", from: late, failing: everything, failsFrom: troubleFrom, withRules: true},
 		{cluster: "partial", settings: "TOPICS_INCLUDE=orders", from: late, failing: []kmsg.Key{kmsg.OffsetFetch}, failsFrom: troubleFrom},

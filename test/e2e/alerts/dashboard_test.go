@@ -41,10 +41,16 @@ var deployments = map[string][]string{
 		"--scope.kind=assigned --scope.host=127.0.0.1 --groups.include=dispatch", "--scope.kind=assigned --scope.host=127.0.0.1 --groups.exclude=dispatch",
 		"--scope.kind=auto --groups.include=dispatch|bookkeeping", // it duplicates their partitions
 	},
+	"compact-sidecars": {
+		"--granularity=compact --scope.kind=assigned --scope.host=127.0.0.1",
+		"--granularity=compact --scope.kind=auto --groups.include=dispatch|bookkeeping --alerts.stalled=12s",
+	},
 }
 
 // excuses holds the note with which a panel may be empty in a deployment.
-var excuses = map[string]string{"sidecars": "Needs a standalone exporter"}
+var excuses = map[string]string{"sidecars": needsStandalone, "compact-sidecars": needsStandalone}
+
+const needsStandalone = "Needs a standalone exporter"
 
 // startCrowd starts those exporters and that Prometheus, and returns its address.
 func (s *site) startCrowd(t *testing.T, folder, program string) string {
@@ -204,7 +210,7 @@ func (b board) checkPanels(t *testing.T, cluster string, query func(string, bool
 	for _, p := range b.Panels {
 		for _, target := range p.Targets {
 			excuse := excuses[cluster]
-			if cluster == "sidecars" && strings.Contains(target.Expr, "kafka_group_members") {
+			if excuse == needsStandalone && strings.Contains(target.Expr, "kafka_group_members") {
 				excuse = "members is empty"
 			}
 			if cluster == "compact" && strings.Contains(target.Expr, "kafka_group_partition_lso_lag_seconds") && p.Title == "Lag by partition" {

@@ -56,14 +56,19 @@ type display struct {
 	}
 }
 
+func decode(t testing.TB, uid string, dashboard any) {
+	t.Helper()
+	content, err := dashboards.Files.ReadFile(uid + ".json")
+	if err = errors.Join(err, json.Unmarshal(content, dashboard)); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // Panels returns the panels of a dashboard in order, without its rows.
 func Panels(t testing.TB, uid string) (all []Panel) {
 	t.Helper()
 	var dashboard struct{ Panels []Panel }
-	content, err := dashboards.Files.ReadFile(uid + ".json")
-	if err = errors.Join(err, json.Unmarshal(content, &dashboard)); err != nil {
-		t.Fatal(err)
-	}
+	decode(t, uid, &dashboard)
 	for _, p := range dashboard.Panels {
 		if p.Type != "row" {
 			all = append(all, p)
@@ -137,6 +142,27 @@ func (v View) Samples() (total int) {
 		}
 	}
 	return total
+}
+
+// Choices returns the sorted values of a dashboard's variable that uses query_result.
+func (v View) Choices(uid, name string) (values []string) {
+	v.T.Helper()
+	var dashboard struct {
+		Templating struct {
+			List []struct{ Name, Query string }
+		}
+	}
+	decode(v.T, uid, &dashboard)
+	for _, variable := range dashboard.Templating.List {
+		if variable.Name != name {
+			continue
+		}
+		for _, sample := range run[model.Vector](v, Target{Expr: strings.TrimPrefix(variable.Query, "query_result"), Instant: true}) {
+			values = append(values, string(sample.Metric[model.LabelName(name)]))
+		}
+	}
+	slices.Sort(values)
+	return values
 }
 
 // Tiles returns the value and the colour of each stat panel, such as "0 green".
