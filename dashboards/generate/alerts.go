@@ -64,7 +64,7 @@ func kafkaFault(width uint32) *table.PanelBuilder {
 		rows(waiting, "waiting group", "group"), rows(waiting, "waiting producer", "application"),
 	}, "\nor ")
 	// Only an exporter that reads partitions can say that there is no fault.
-	none := labelled(labelled(ofCluster("lso_exporter_partitions_read")+" > 0", "finding", "no fault seen"), "name", "nobody waits for Kafka")
+	none := labelled(labelled(ofCluster(partitionsRead)+" > 0", "finding", "no fault seen"), "name", "nobody waits for Kafka")
 	causesFirst := common.NewTableSortByFieldStateBuilder().DisplayName("finding").Desc(false)
 	return columns("Kafka fault", "runbooks/kafka-unavailable.md",
 		"Missing brokers, topics with unavailable partitions, and the applications that wait for them. It is empty only if no exporter reads the cluster.",

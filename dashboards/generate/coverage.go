@@ -62,11 +62,12 @@ func exporterProblemsTile(width uint32) *stat.PanelBuilder {
 
 func exporterProblemsTable(width uint32) *table.PanelBuilder {
 	none := labelled(maxBy(byCluster, watching()), "problem", "none")
+	omissions := labelled(maxBy("cluster, job, instance", omitting()), "problem", "detail omitted by a limit")
 	return columns("Exporter status", "runbooks/README.md",
-		"The problems of each exporter that the tile Exporter problems counts. An exporter that has vanished appears only through its alert, which needs the rules.",
+		"The problems of each exporter that the tile Exporter problems counts. An exporter that has vanished appears only through its alert, which needs the rules. An exporter that omits detail is listed but not counted: tables and partition graphs can be incomplete.",
 		width, tableHeight, "exporter", []column{
 			{label: "cluster", title: "cluster", width: 100},
-			{value: firstOf("", withPod(exporterProblems()), none)},
+			{value: firstOf("", withPod("("+exporterProblems()+"\nor "+omissions+")"), none)},
 			{label: "problem", title: "problem"},
 			{label: "job", title: "job"},
 			{label: "pod", title: "pod"},

@@ -35,7 +35,7 @@ func exporterRow() row {
 			3, unitExact, steps(neutral), "max("+of("lso_exporter_groups")+")"),
 		figure("Series dropped", "guides/scaling.md",
 			"Series that exceeded a limit in the last hour.",
-			3, unitExact, steps(good, from(1, worrying)), "sum(increase("+of("lso_exporter_series_cut_total")+"[1h]))"),
+			3, unitExact, steps(good, from(1, worrying)), "sum(increase("+of(seriesCut)+"[1h]))"),
 		graph("Sweep duration", "concepts/sweeps.md",
 			"Time to read the cluster once. Compare it with sweep.interval.",
 			halfWidth, unitSeconds,

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -105,6 +106,7 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 		"result":    {"committed", "timed_out", "complete", "good", "weak"},
 		"condition": {condition.Stopped.Name, condition.Lost.Name, condition.Ahead.Name, condition.TimedOut.Name, condition.Blocked.Name, condition.Stalled.Name, condition.Completing.Name},
 		"alertname": kafkaAlerts,
+		"metric":    slices.Collect(maps.Keys(catalogue)),
 		"due":       {"true"},
 		"id":        {condition.Stopped.Alert + "//////.*"},
 	}
@@ -130,7 +132,8 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 			}
 			for _, matcher := range matched.FindAllStringSubmatch(m[2], -1) {
 				label, value := matcher[1], matcher[3]
-				if label != "cluster" && !slices.Contains(metric.Labels, label) {
+				onlyForAll := name == partitionsRead && label == "topic"
+				if label != "cluster" && !onlyForAll && !slices.Contains(metric.Labels, label) {
 					t.Errorf("%s selects %s by %s, a label that it lacks", q.panel, name, label)
 				}
 				if variable, ok := strings.CutPrefix(value, "$"); ok {

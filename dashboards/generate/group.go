@@ -81,7 +81,7 @@ func groupRow(topics topicFilter, lagWidth uint32) row {
 func groupDetailRow() row {
 	const legend = "{{group}} on {{topic}}-{{partition}} {{cluster}}"
 	value := func(name string) string { return maxBy(byGroupPartition, of(name)) }
-	commits := func(name string) string { return number(value(name), anyGroup()) }
+	commits := func(name string) string { return number(value(name), unlessOmitted(anyGroup(), omits(name))) }
 	behind := func(lag measure) string { return worst(graphSeries, byGroupPartition, lag) }
 	listed := func(query string) string {
 		return top(tableRows, byGroupPartition, query, value("kafka_group_partition_hwm_lag")+" or "+value(partitionLSOLag))

@@ -15,6 +15,7 @@ import (
 
 const (
 	compactStall   = "kafka_topic_max_lso_stalled_seconds"
+	partitionsRead = "lso_exporter_partitions_read"
 	groupInfo      = "kafka_group_info"
 	topicState     = "kafka_group_topic_state"
 	partitionState = "kafka_group_partition_state"
@@ -26,8 +27,12 @@ func anyGroup() string { return of(groupInfo) + " or " + anyState() }
 // anyState has series whenever the state of a group is known.
 func anyState() string { return of(topicState) + " or " + of(partitionState) }
 
-// anyPartition has series whenever partitions are monitored, also at granularity compact.
-func anyPartition() string { return of(stalled) + " or " + of(compactStall) }
+// anyPartition has series whenever partitions are monitored, also if their own series are omitted.
+func anyPartition() string {
+	// A sidecar may have only this count. It has no topic, so it matches only All.
+	read := of(partitionsRead, `topic=~"$topic"`) + " > 0"
+	return of(stalled) + " or " + of("kafka_topic_high_watermark_offsets") + " or " + read
+}
 
 // sidecarsOnly restricts a total over partitions to the groups that no exporter
 // reports as a whole. Such an exporter omits a total on purpose while a part is unknown.

@@ -47,6 +47,7 @@ func TestDashboards(t *testing.T) {
 	}
 	t.Run("a group with only totals counts once", n.checkFlink)
 	t.Run("the totals of a starting pod hide nothing", n.checkBriefTotals)
+	t.Run("omitted series give no green tile", n.checkSampleLimit)
 	t.Run("green means watched", n.checkExporters)
 	t.Run("no tile is green without data", n.checkNoData)
 	t.Run("unidentified and hanging transactions count", n.checkOtherStalls)
@@ -304,4 +305,33 @@ func (n night) checkBriefTotals(t *testing.T) {
 	if bars := n.open(t, transactionsUID, "starting", nightEnds).Bars("Time with LSO below HWM, by topic"); bars["orders starting"] != 1 {
 		t.Errorf("want the share 1 for orders, got %v", bars)
 	}
+}
+
+func (n night) checkSampleLimit(t *testing.T) {
+	const omitted = "detail omitted by a limit"
+	unknown, calm := slices.Repeat([]string{unknownTile}, 5), slices.Repeat([]string{calmTile}, 5)
+	incident := []string{"2 orange", "690 red", calmTile, "1 orange", "1 red"}
+	for _, c := range []struct {
+		cluster, topic string
+		at             time.Duration
+		tiles          []string
+	}{
+		{"limited", "", nightLearned, calm},
+		{"limited", "", lastSeen, incident},
+		{"full", "orders", nightLearned, calm},
+		{"full", "", lastSeen, slices.Concat(unknown[:3], incident[3:])},
+		{"full", "", troubleFrom, calm},
+		{"full-producer", "", nightLearned, slices.Concat(calm[:3], unknown[3:])},
+		{"full-producer", "unwatched", nightLearned, unknown},
+		{"full-producer", "", incidentFrom + minute, unknown},
+		{"full-pod", "", lastSeen, unknown},
+	} {
+		t.Run(fmt.Sprint(c.cluster, "/", c.at), func(t *testing.T) {
+			v := n.open(t, overviewUID, c.cluster, c.at)
+			v.Topic = c.topic
+			shows(t, "tiles", v.Tiles(), append(slices.Clone(c.tiles), calmTile)...)
+			shows(t, "exporters", v.Table("Exporter status", "problem"), omitted)
+		})
+	}
+	shows(t, "the first scrape", n.open(t, overviewUID, "full", 0).Table("Exporter status", "problem"), omitted)
 }

@@ -120,6 +120,13 @@ func nightWatchers() []*watcher {
 		{cluster: "flink", instance: "0", settings: compactSidecar + "GROUPS_INCLUDE=flink TOPICS_INCLUDE=events|visits"},
 		{cluster: "flink", instance: "1", settings: compactSidecar + "GROUPS_INCLUDE=flink TOPICS_INCLUDE=events|visits"},
 
+		// The first limit has room for the incident, and the others for no detail.
+		{cluster: "limited", settings: "SAMPLE_LIMIT=1000"},
+		{cluster: "full", settings: "SAMPLE_LIMIT=1 TOPICS_INCLUDE=orders|returns"},
+		{cluster: "full-producer", settings: "SAMPLE_LIMIT=1 SCOPE_KIND=auto TOPICS_INCLUDE=orders"},
+		{cluster: "full-pod", instance: "full", settings: "SAMPLE_LIMIT=1 SCOPE_KIND=auto GROUPS_INCLUDE=billing|refunds"},
+		{cluster: "full-pod", instance: "healthy", settings: "SCOPE_KIND=auto GROUPS_INCLUDE=slow-0"},
+
 		{cluster: "blind", from: late, failing: everything, failsFrom: troubleFrom, withRules: true},
 		{cluster: "partial", settings: "TOPICS_INCLUDE=orders", from: late, failing: []kmsg.Key{kmsg.OffsetFetch}, failsFrom: troubleFrom},
 		{cluster: "vanished", settings: "TOPICS_INCLUDE=orders", until: troubleFrom, withRules: true},
