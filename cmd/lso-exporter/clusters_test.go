@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
@@ -65,7 +66,11 @@ func TestClustersShareTheSampleLimit(t *testing.T) {
 		}
 		r.awaitText("/clusters/blue/api/v1/partitions?topic=orders", `"partition":1,`)
 
-		r.reload("sample_limit: 1\n"+two, "alerts and totals alone exceed")
+		r.reload("sample_limit: 1\n"+two, reloaded)
+		time.Sleep(time.Minute)
+		if n := r.logged("alerts and totals alone exceed"); n != 2 {
+			t.Errorf("%d warnings, want one for each cluster", n)
+		}
 		r.awaitText("/metrics", total)
 		r.reload(two, reloaded)
 		r.awaitText("/metrics", detail)
