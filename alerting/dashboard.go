@@ -39,7 +39,7 @@ func (s scope) dashboardURL(a *Alert) string {
 var ofStatistics = []string{condition.Aborting.Alert, condition.Fencing.Alert, condition.CoordinatorCompleting.Alert}
 
 // dashboardOf returns the UID of an alert's dashboard. A stalled partition gets the overview, which has
-// its transaction, the groups that wait and its history.
+// its transaction and the groups that wait.
 func dashboardOf(a *Alert) string {
 	switch {
 	case strings.HasPrefix(a.Name, "LSOExporter"):
