@@ -84,7 +84,7 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 				for _, matcher := range matched.FindAllStringSubmatch(m[2], -1) {
 					label, operator := matcher[1], matcher[2]
 					ofTarget := label == "job" || label == "instance" || label == "namespace" || (label == "cluster" && metric.Cluster)
-					if !ofTarget && !slices.Contains(metric.Labels, label) {
+					if !ofTarget && !slices.Contains(metric.Labels, strings.TrimPrefix(label, "exported_")) {
 						t.Errorf("%s selects %s by %s, a label that it lacks", a.Name, m[1], label)
 					}
 					value, err := strconv.Unquote(matcher[3])

@@ -117,21 +117,28 @@ func (s scope) exporterTargetBlind() Alert {
 	}
 }
 
-// exporterClusterConflict checks the label on which all deduplication depends.
+// exporterClusterConflict checks the labels on which all deduplication depends.
 func (s scope) exporterClusterConflict() Alert {
 	pairs := func(selected string) string { return s.maxBy("cluster_id", selected) }
 	label := "$labels." + s.ClusterLabel
+	ifReplaced := func(text, otherwise string) string {
+		return "{{with $labels." + replacedLabel + "}}" + text + "{{else}}" + otherwise + "{{end}}"
+	}
 	return Alert{
-		Name: "LSOExporterClusterConflict", Severity: Warning, Subject: s.subject("cluster_id"), For: s.ExporterDown,
+		Name: "LSOExporterClusterConflict", Severity: Warning, Subject: s.subject("cluster_id"), Routing: []string{replacedLabel}, For: s.ExporterDown,
 		Expr: fmt.Sprintf("count by(cluster_id) (%s) > 1 and on(cluster_id) %s\nor count by(%s) (%s) > 1",
-			pairs(clusterInfo), s.series(clusterInfo), s.by(""), pairs(s.series(clusterInfo))),
-		Summary: "{{with $labels.cluster_id}}The Kafka cluster {{.}} has several names" +
-			"{{else}}Several Kafka clusters have {{with " + label + "}}the name {{.}}{{else}}no name{{end}}{{end}}",
-		Description: "{{if $labels.cluster_id}}Each of its incidents alerts once per name.{{else}}Their topics and groups are confused, and one's alert can hide another's.{{end}}",
-		NextStep:    "Query " + clusterInfo + ". Give all exporters of one Kafka cluster the same cluster setting, and no other exporter.",
-		Runbook:     "exporter-cluster-conflict",
-		Meaning:     "Exporters of one Kafka cluster differ in `cluster`, or exporters of different ones do not.",
-		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
+			pairs(clusterInfo), s.series(clusterInfo), s.by(""), pairs(s.series(clusterInfo))) +
+			"\n" + comment("Without honor_labels, a target label replaces the exporter's label of the same name.", "or "+s.replacedLabels()),
+		Summary: ifReplaced("A target label replaces the exporter's label {{.}}"+s.ofCluster()+": set honor_labels",
+			"{{with $labels.cluster_id}}The Kafka cluster {{.}} has several names"+
+				"{{else}}Several Kafka clusters have {{with "+label+"}}the name {{.}}{{else}}no name{{end}}{{end}}"),
+		Description: ifReplaced("The rules confuse different alerts, so pages can be lost.",
+			"{{if $labels.cluster_id}}Each of its incidents alerts once per name.{{else}}Their topics and groups are confused, and one's alert can hide another's.{{end}}"),
+		NextStep: ifReplaced("Set honor_labels: true in the scrape job, or remove that target label. Until then, read the alerts on the exporter's status page.",
+			"Query "+clusterInfo+". Give all exporters of one Kafka cluster the same cluster setting, and no other exporter."),
+		Runbook:    "exporter-cluster-conflict",
+		Meaning:    "Exporters of one Kafka cluster differ in `cluster`, or exporters of different ones do not. It also fires if a target label replaces a label that the rules need.",
+		Thresholds: []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }
 

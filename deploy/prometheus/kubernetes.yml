@@ -3,7 +3,7 @@
 rule_files: [lso-exporter.rules.yml]
 scrape_configs:
   - job_name: lso-exporter-sidecars
-    honor_labels: true # keep the exporter's "cluster" label
+    honor_labels: true # without it, pages can be lost
     kubernetes_sd_configs:
       - role: pod
     relabel_configs:

@@ -872,14 +872,46 @@ groups:
         expr: |
           count by(cluster_id) (max by(cluster,cluster_id) (lso_exporter_cluster_info)) > 1 and on(cluster_id) lso_exporter_cluster_info
           or count by(cluster) (max by(cluster,cluster_id) (lso_exporter_cluster_info)) > 1
+          # Without honor_labels, a target label replaces the exporter's label of the same name.
+          or group by(cluster,target_label) (
+            label_replace(last_over_time(kafka_alert_seconds{exported_id!=""}[15m]), "target_label", "id", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_episode!=""}[15m]), "target_label", "episode", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_subject!=""}[15m]), "target_label", "subject", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_alertname!=""}[15m]), "target_label", "alertname", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_severity!=""}[15m]), "target_label", "severity", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_group!=""}[15m]), "target_label", "group", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_topic!=""}[15m]), "target_label", "topic", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_partition!=""}[15m]), "target_label", "partition", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_broker!=""}[15m]), "target_label", "broker", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_objective!=""}[15m]), "target_label", "objective", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_application!=""}[15m]), "target_label", "application", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_affects!=""}[15m]), "target_label", "affects", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_missed_deadline!=""}[15m]), "target_label", "missed_deadline", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_due!=""}[15m]), "target_label", "due", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_configured!=""}[15m]), "target_label", "configured", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_partial!=""}[15m]), "target_label", "partial", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_writes!=""}[15m]), "target_label", "writes", "", "")
+            or label_replace(last_over_time(kafka_alert_due_after_seconds{exported_witnessed!=""}[15m]), "target_label", "witnessed", "", "")
+            or label_replace(last_over_time(kafka_alert_limit_seconds{exported_group!=""}[15m]), "target_label", "group", "", "")
+            or label_replace(last_over_time(kafka_alert_limit_seconds{exported_application!=""}[15m]), "target_label", "application", "", "")
+            or label_replace(last_over_time(kafka_alert_limit_seconds{exported_pause!=""}[15m]), "target_label", "pause", "", "")
+            or label_replace(last_over_time(kafka_alert_limit_seconds{exported_started!=""}[15m]), "target_label", "started", "", "")
+            or label_replace(last_over_time(kafka_alert_limit_seconds{exported_declared!=""}[15m]), "target_label", "declared", "", "")
+            or label_replace(last_over_time(kafka_alert_limit_seconds{exported_mature!=""}[15m]), "target_label", "mature", "", "")
+            or label_replace(last_over_time(lso_exporter_shard_info{exported_shard!=""}[15m]), "target_label", "shard", "", "")
+            or label_replace(last_over_time(lso_exporter_shard_info{exported_shards!=""}[15m]), "target_label", "shards", "", "")
+            or label_replace(last_over_time(lso_exporter_cluster_info{exported_cluster_id!=""}[15m]), "target_label", "cluster_id", "", "")
+            or label_replace(last_over_time(lso_exporter_selection_empty{exported_selection!=""}[15m]), "target_label", "selection", "", "")
+            or label_replace(last_over_time(lso_exporter_errors_total{exported_kind!=""}[15m]), "target_label", "kind", "", "")
+          )
         for: 5m
         labels:
           severity: warning
         annotations:
-          description: '{{if $labels.cluster_id}}Each of its incidents alerts once per name.{{else}}Their topics and groups are confused, and one''s alert can hide another''s.{{end}}'
-          next_step: Query lso_exporter_cluster_info. Give all exporters of one Kafka cluster the same cluster setting, and no other exporter.
+          description: '{{with $labels.target_label}}The rules confuse different alerts, so pages can be lost.{{else}}{{if $labels.cluster_id}}Each of its incidents alerts once per name.{{else}}Their topics and groups are confused, and one''s alert can hide another''s.{{end}}{{end}}'
+          next_step: '{{with $labels.target_label}}Set honor_labels: true in the scrape job, or remove that target label. Until then, read the alerts on the exporter''s status page.{{else}}Query lso_exporter_cluster_info. Give all exporters of one Kafka cluster the same cluster setting, and no other exporter.{{end}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-cluster-conflict.md
-          summary: '{{with $labels.cluster_id}}The Kafka cluster {{.}} has several names{{else}}Several Kafka clusters have {{with $labels.cluster}}the name {{.}}{{else}}no name{{end}}{{end}}'
+          summary: '{{with $labels.target_label}}A target label replaces the exporter''s label {{.}}{{with $labels.cluster}} in {{.}}{{end}}: set honor_labels{{else}}{{with $labels.cluster_id}}The Kafka cluster {{.}} has several names{{else}}Several Kafka clusters have {{with $labels.cluster}}the name {{.}}{{else}}no name{{end}}{{end}}{{end}}'
       - alert: LSOExporterStale
         expr: |
           label_replace(

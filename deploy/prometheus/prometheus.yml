@@ -5,6 +5,6 @@ global:
 rule_files: [lso-exporter.rules.yml]
 scrape_configs:
   - job_name: lso-exporter
-    honor_labels: true # keep the exporter's "cluster" label
+    honor_labels: true # without it, pages can be lost
     static_configs:
       - targets: ["localhost:10308"]
