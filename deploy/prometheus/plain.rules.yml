@@ -1,5 +1,5 @@
 # Plain alerts on the ordinary metrics, to use instead of lso-exporter.rules.yml. They work with the
-# default granularity and with compact. docs/guides/alerting.md says what they give up.
+# default granularity and with compact, also in sidecars. docs/guides/alerting.md says what they give up.
 groups:
   - name: lso-exporter-plain
     rules:
@@ -20,14 +20,14 @@ groups:
           next_step: An abort or a restart of its producer can lose committed records. Run lso-exporter diagnose.
 
       - alert: KafkaGroupStopped
-        expr: group by (cluster, group, topic) (kafka_group_topic_state{state=~"stopped|lost"})
+        expr: group by (cluster, group, topic) (kafka_group_topic_state{state=~"stopped|lost"} or kafka_group_partition_state{state=~"stopped|lost"})
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: Group {{ $labels.group }} does not read its records on {{ $labels.topic }}
 
       - alert: KafkaGroupLSOLagSeconds
-        expr: max by (cluster, group, topic) (kafka_group_topic_max_lso_lag_seconds) > 600
+        expr: max by (cluster, group, topic) (kafka_group_topic_max_lso_lag_seconds or kafka_group_partition_lso_lag_seconds) > 600
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -2,8 +2,16 @@ package alertoracle
 
 import (
 	"os"
+	"slices"
 	"testing"
 )
+
+// firesOnce wants exactly one alert of a name.
+func firesOnce(name string) wanted {
+	return wanted{"one " + name, func(s seen) bool {
+		return len(slices.DeleteFunc(slices.Clone(s.alerts), func(a *alert) bool { return a.labels["alertname"] != name })) == 1
+	}}
+}
 
 func TestPlainRules(t *testing.T) {
 	rules, err := os.ReadFile("../../../deploy/prometheus/plain.rules.yml")
@@ -13,6 +21,17 @@ func TestPlainRules(t *testing.T) {
 	t.Run("a Kafka fault", func(t *testing.T) {
 		(&story{cluster: threeReplicas, length: 30 * minute, setup: twoBrokersDown, rules: rules, wanted: map[string]wanted{"cluster": pages(1, 1), "ok-.*": nothing}}).check(t)
 	})
+	stopped := allOf(firesBetween("KafkaGroupStopped", podsFail+6*minute, podsFail+8*minute), firesOnce("KafkaGroupStopped"))
+	lags := allOf(noPage, firesOnce("KafkaGroupLSOLagSeconds"))
+	t.Run("only sidecars", (&story{
+		length: podsFail + 20*minute, scrape: minute, rules: rules, exporters: sidecarsOfPods, setup: incidentsInPods,
+		wanted: map[string]wanted{
+			"healthy.*|waiting|checkpoints.*|cluster": nothing,
+
+			"frozen": stopped, "gone": stopped, "dead-job": stopped, "slow": lags, "slow-job": lags,
+			"ledger": firesOnce("KafkaLSOStalled"), "imports": pages(1, 2),
+		},
+	}).check)
 	const outage = 45 * minute
 	for _, granularity := range []string{"partition", "compact"} {
 		s := &story{
