@@ -56,7 +56,7 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 	case condition.Blocked:
 		w.writeBlocked(&t, c)
 	case condition.Stopped, condition.NotRecovered:
-		w.writeStop(&t, c)
+		w.writeStop(&t, c, a.State)
 	case condition.MayBeStopped:
 		w.writeDoubt(&t, c)
 	case condition.PendingCommit:

@@ -282,3 +282,24 @@ func TestAStepAgreesWithItsCommandAtAnyLength(t *testing.T) {
 		}
 	}
 }
+
+// The rules can send a stop that is not due, so its title needs the deadline too.
+func TestOnlyADueStopCountsDownToATimeout(t *testing.T) {
+	const timeout, beforeThePage = 10 * time.Minute, 5 * time.Minute
+	s := working()
+	s.open("billing", lag.OngoingTransaction, timeout)
+	deadline := origin.Add(s.now + timeout).Format("15:04 MST")
+	titles := make(map[string]bool)
+	s.run(beforeThePage, func() {
+		if stop := s.find(condition.Stopped); stop.RelatedID != "" {
+			titles[stop.Title] = true
+		}
+	})
+	if len(titles) != 1 || !strings.Contains(s.find(condition.Stopped).Title, "times out at "+deadline) {
+		t.Errorf("want one title with the time %s, got %v", deadline, titles)
+	}
+	s.run(2 * time.Minute)
+	if stop := s.find(condition.Stopped); stop.State != Due || !strings.Contains(stop.Title, "times out within 4 minutes") {
+		t.Errorf("the stop is %s: %s", stop.State, stop.Title)
+	}
+}

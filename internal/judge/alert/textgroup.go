@@ -97,7 +97,7 @@ const retentionMatters = 12 * time.Hour
 // ifRetired is no advice to delete the group, because nothing that the exporter sees shows that it is retired.
 const ifRetired = "If it is retired, the runbook shows how to end this alert."
 
-func (w *writer) writeStop(t *Text, c *condition.Condition) {
+func (w *writer) writeStop(t *Text, c *condition.Condition, state State) {
 	g := groupOf(w.view, c.Group)
 	if g == nil || len(c.Rows) == 0 {
 		return
@@ -108,13 +108,13 @@ func (w *writer) writeStop(t *Text, c *condition.Condition) {
 	}
 	held := w.heldOffsetsOf(g, c)
 	if held >= someHeld && c.Producer == "" { // a producer whose transactions keep failing explains more
-		w.writeHeld(t, g, c, held)
+		w.writeHeld(t, g, c, held, state)
 		w.warnOfRestart(t, g)
 		return
 	}
 	mayRestart := held == noneHeld && w.endangeredByRestart(g) == nil
 	wrong := writeCause(t, c, w.causeOfStop(g, c), mayRestart)
-	wrong += w.addDeadline(t, g, c)
+	wrong += w.addDeadline(t, g, c, state)
 	t.Title = title(c.Subject, wrong, w.podAtFault(c.Rows)...)
 	if held == othersHeld {
 		t.Title = title(c.Subject, wrong)
@@ -180,14 +180,14 @@ func (w *writer) writeDoubt(t *Text, c *condition.Condition) {
 }
 
 // addDeadline adds the nearest deadline of a stopped group to a text, and returns its part of the title.
-func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition) string {
+func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition, state State) string {
 	own := w.ownTransaction(g, c)
 	if own == nil {
 		w.warnOfLaterTransaction(t, g)
 		return w.addRetention(t, c)
 	}
 	t.Step = sentences(advice.IfTwoPhase(own.Cause.TransactionalID, advice.RestoreFirst), t.Step)
-	if timeout := w.addTimeout(t, own); timeout != "" {
+	if timeout := w.addTimeout(t, own, state); timeout != "" {
 		return ", and an open transaction " + timeout
 	}
 	return ""
