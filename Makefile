@@ -122,11 +122,14 @@ live: ## Check the pages for real consumers, through restarts and broker faults 
 alerts: ## Test the rules, routes and notification templates. Needs: prometheus.
 	LSO_PROMETHEUS=1 go test -timeout 20m ./alerting ./test/e2e/alerts ./test/e2e/alertoracle
 
+# The tests that have stories with sidecars. -long-stories repeats those with compact, and with a sample limit.
+SIDECAR_STORIES = TestSidecars|TestOmittedSeries|TestPlainRules|TestAGuess|TestOneListener|TestOutageStories|TestASilentBroker
+
 stories: ## Check the notifications of every story, and of seeded consumers, histories and pairs (about 45 minutes of CPU). Needs: prometheus.
 	go test -timeout $(TIMEOUT) -run SeededApplications ./internal/judge/condition -seeds $(VARIATIONS)
 	LSO_PROMETHEUS=1 go test -timeout $(TIMEOUT) -run TestWhatIsRememberedExpires ./alerting
 	LSO_PROMETHEUS=1 go test -timeout $(TIMEOUT) -v ./test/e2e/alertoracle \
-		-run 'TestStories|TestVariations|TestRandomBrokerFaults|TestASecondEvent|TestReleasedRules|TestShipped|TestRetentionHistories' \
+		-run 'TestStories|TestVariations|TestRandomBrokerFaults|TestASecondEvent|TestReleasedRules|TestShipped|TestRetentionHistories|$(SIDECAR_STORIES)' \
 		-long-stories -variations $(VARIATIONS) -pairs $(PAIRS) \
 		-histories $(STORY_HISTORIES) -retention $(STORY_HISTORIES) -outages $(STORY_HISTORIES)
 

@@ -37,7 +37,11 @@ func (h *history) newExporter(pod string) *exporter {
 		options.TransactionLog, options.CensusPeriod = true, time.Minute
 	}
 	page := metrics.Options{Cluster: h.cluster(sidecar), Scoped: sidecar, Now: h.sim.Now}
-	if h.seed%3 == 0 {
+	const compactEvery, limitedEvery = 3, 4 // seeds
+	if h.seed%limitedEvery == 0 {
+		page.SampleLimit = 1 // only the alerts and the totals
+	}
+	if h.seed%compactEvery == 0 {
 		page.Granularity = metrics.Compact
 	}
 	e.Pipeline = monitor.NewPipeline(e, options, page)

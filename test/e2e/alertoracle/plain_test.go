@@ -24,7 +24,7 @@ func TestPlainRules(t *testing.T) {
 	stopped := allOf(firesBetween("KafkaGroupStopped", podsFail+6*minute, podsFail+8*minute), firesOnce("KafkaGroupStopped"))
 	lags := allOf(noPage, firesOnce("KafkaGroupLSOLagSeconds"))
 	t.Run("only sidecars", (&story{
-		length: podsFail + 20*minute, scrape: minute, rules: rules, exporters: sidecarsOfPods, setup: incidentsInPods,
+		length: podsFail + 20*minute, scrape: minute, rules: rules, exporters: sidecarsOfPods, setup: incidentsInPods, sameWith: []string{compact},
 		wanted: map[string]wanted{
 			"healthy.*|waiting|checkpoints.*|cluster": nothing,
 

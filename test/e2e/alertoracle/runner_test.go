@@ -134,7 +134,9 @@ func (s *story) check(t *testing.T) {
 	}
 	promtool.Require(t)
 	t.Parallel()
-	s.compare(t, play(t, s).alerts(t))
+	alerts := play(t, s).alerts(t)
+	s.compare(t, alerts)
+	s.compareVariants(t, alerts)
 }
 
 func (s *story) compareDecisions(t *testing.T, due map[string]dueAlert) {

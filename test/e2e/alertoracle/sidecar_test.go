@@ -65,15 +65,23 @@ func newDeployments() []*deployment {
 // hangs in each deployment, and the pods finally crash and are replaced.
 type podHistory struct {
 	*history
-	name  string // of the cluster
-	stuck bool
+	name        string // of the cluster
+	stuck       bool
+	granularity metrics.Granularity
 }
 
-func TestSidecarsThroughPodChanges(t *testing.T) {
+func TestSidecarsThroughPodChanges(t *testing.T) { checkPodChanges(t, metrics.PerPartition) }
+
+func TestSidecarsThroughPodChangesWithCompact(t *testing.T) {
+	longStory(t)
+	checkPodChanges(t, metrics.Compact)
+}
+
+func checkPodChanges(t *testing.T, granularity metrics.Granularity) {
 	promtool.Require(t)
 	db := newDatabase(t, "../../../deploy/prometheus/lso-exporter.rules.yml")
 	for name, stuck := range map[string]bool{"healthy": false, "stuck": true} {
-		h := podHistory{newHistory(t, sweepInterval, 1, 0), name, stuck}
+		h := podHistory{newHistory(t, sweepInterval, 1, 0), name, stuck, granularity}
 		h.gaps = 0.03
 		deployments := newDeployments()
 		h.expect(db, deployments)
@@ -187,7 +195,7 @@ func (h podHistory) newPod(d *deployment, name string) *appPod {
 	e := &exporter{history: h.history, target: fmt.Sprintf(`job="%s/%s",instance=%q`, h.name, d.name, name)}
 	e.Pipeline = monitor.NewPipeline(e, collector.Options{
 		Serial: true, Now: h.sim.Now, Auto: scope, Groups: among(d.groups), GroupNames: d.groups, Topics: among(d.topics), TopicNames: d.topics,
-	}, metrics.Options{Cluster: h.name, Scoped: true, Now: h.sim.Now})
+	}, metrics.Options{Cluster: h.name, Scoped: true, Granularity: h.granularity, Now: h.sim.Now})
 	e.SetPolicy(monitor.Policy(h.config))
 	return &appPod{exporter: e, name: name, started: h.now}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
-var longStories = flag.Bool("long-stories", false, "also run the stories of daily life, and those of more than two hours")
+var longStories = flag.Bool("long-stories", false, "also run the stories of daily life, and those of more than two hours, and repeat those of sidecars with fewer series")
 
 // story is a workload, and the notifications that on-call wants for each subject in it.
 type story struct {
@@ -27,6 +27,7 @@ type story struct {
 	describeOnly bool               // the exporter has only Describe ACLs
 	setup        func(*world)
 	wanted       map[string]wanted // by a pattern for the subject
+	sameWith     []string          // settings that must change no alert; see variants
 
 	// paged and says are checked without Prometheus too, unless paged is nil. paged has every subject with
 	// a page that is no deadline, and the time by which that page is due.
