@@ -31,9 +31,10 @@ type prometheus struct {
 	held                          float64 // series in the head block, including those that have ended
 	firing                        float64 // alerts at the end
 	rejected                      float64 // scrapes above the sample limit
+	pages                         float64 // applications with a page that names their transactional ID
 
-	// paged has the names of each application's pages that give its transactional ID.
-	paged map[string]map[string]bool
+	// paging has the name, application and group of every page at the end.
+	paging map[[3]string]bool
 }
 
 // stoppedWithin is the documented time of KafkaGroupStopped, with its allowance for latency.
@@ -179,20 +180,23 @@ func (p *prometheus) countPages() error {
 		}
 	}
 	err := getJSON(p.url, "/api/v1/alerts", &reply)
-	p.paged = make(map[string]map[string]bool)
+	paged := make(map[string]bool)
+	p.paging = make(map[[3]string]bool)
 	for _, a := range reply.Data.Alerts {
 		if a.State != "firing" {
 			continue
 		}
 		p.firing++
+		if a.Labels["severity"] != "critical" {
+			continue
+		}
 		application := a.Labels["application"]
-		if a.Labels["severity"] == "critical" && application != "" && strings.HasPrefix(a.Annotations["transactional_id"], application+"-") {
-			if p.paged[application] == nil {
-				p.paged[application] = make(map[string]bool)
-			}
-			p.paged[application][a.Labels["alertname"]] = true
+		p.paging[[3]string{a.Labels["alertname"], application, a.Labels["group"]}] = true
+		if application != "" && strings.HasPrefix(a.Annotations["transactional_id"], application+"-") {
+			paged[application] = true
 		}
 	}
+	p.pages = float64(len(paged))
 	return err
 }
 

@@ -70,7 +70,7 @@ func compareOnTransactions(ctx context.Context) error {
 		switch {
 		case run.stuck > 0:
 			targets.addCost(run.name, round)
-			targets.add(run.name+": pages with their transactional ID", fmt.Sprint(run.stuck), "%d", len(p.paged))
+			targets.add(run.name+": pages with their transactional ID", fmt.Sprint(run.stuck), "%.0f", p.pages)
 		case run.checkpoints > time.Minute:
 			targets.add(run.name+": last report that was not HEALTHY, after the restart", "", "%v", h.unhealthyAt.Round(time.Second))
 			targets.add(run.name+": firing alerts", "0", "%.0f", p.firing)
@@ -156,7 +156,8 @@ func (t *table) addLimit(cluster string, limited, free *exporter) {
 	name := fmt.Sprintf("%s, limited to %d samples: ", cluster, p.sampleLimit)
 	t.add(name+"rejected scrapes", "0", "%.0f", p.rejected)
 	t.add(name+"skipped sweeps", "0", "%d", limited.skippedSweeps())
-	t.add(name+"the same applications get the same pages", "true", "%t", maps.EqualFunc(p.paged, free.prometheus.paged, maps.Equal))
+	t.add(name+"pages with their transactional ID", fmt.Sprint(free.prometheus.pages), "%.0f", p.pages)
+	t.add(name+"the same pages", "true", "%t (%d and %d)", maps.Equal(p.paging, free.prometheus.paging), len(p.paging), len(free.prometheus.paging))
 }
 
 // relativeCost returns the CPU time and the memory of one system, relative to another's.
