@@ -34,7 +34,7 @@ func exporterRow() row {
 			"Groups monitored by the largest exporter.",
 			3, unitExact, steps(neutral), "max("+of("lso_exporter_groups")+")"),
 		figure("Series dropped", "guides/scaling.md",
-			"Series that exceeded a limit in the last hour.",
+			"Series that a limit omitted in the last hour, counted again in every sweep.",
 			3, unitExact, steps(good, from(1, worrying)), "sum(increase("+of(seriesCut)+"[1h]))"),
 		graph("Sweep duration", "concepts/sweeps.md",
 			"Time to read the cluster once. Compare it with sweep.interval.",

@@ -31,7 +31,8 @@ func anyState() string { return of(topicState) + " or " + of(partitionState) }
 func anyPartition() string {
 	// A sidecar may have only this count. It has no topic, so it matches only All.
 	read := of(partitionsRead, `topic=~"$topic"`) + " > 0"
-	return of(stalled) + " or " + of("kafka_topic_high_watermark_offsets") + " or " + read
+	limited := among(byExporter, of("kafka_topic_high_watermark_offsets")+" or "+read, omits(stalled))
+	return of(stalled) + " or " + of(compactStall) + " or " + limited
 }
 
 // sidecarsOnly restricts a total over partitions to the groups that no exporter
@@ -93,11 +94,12 @@ func partitionHWMLag(read reading) string {
 // throughput returns the offsets per second of the ten busiest subjects. Offsets are
 // gauges: rate would turn an offset reset into a spike.
 func throughput(by, total, offset string, keep topicFilter) string {
-	speed := func(window string) string {
-		slope := func(name string) string { return "clamp_min(deriv(" + of(name) + window + "), 0)" }
-		return maxBy(by, slope(total)+" or "+sumBy(by, maxBy(by+", partition", slope(offset))))
-	}
-	return top(graphSeries, by, speed(eachStep), keep(speed(wholeRange)))
+	slope := func(name, window string) string { return "clamp_min(deriv(" + of(name) + window + "), 0)" }
+	ofPartitions := func(window string) string { return sumBy(by, maxBy(by+", partition", slope(offset, window))) }
+	speed := maxBy(by, slope(total, eachStep)) + " or " + ofPartitions(eachStep)
+	// The higher rate ranks, because a sidecar may have had the total only at its start.
+	rank := maxBy(by, slope(total, wholeRange)+" or "+ofPartitions(wholeRange))
+	return top(graphSeries, by, speed, keep(rank))
 }
 
 // A topicFilter restricts a ranking of series that have no group label.

@@ -47,6 +47,7 @@ func TestDashboards(t *testing.T) {
 	}
 	t.Run("a group with only totals counts once", n.checkFlink)
 	t.Run("the totals of a starting pod hide nothing", n.checkBriefTotals)
+	t.Run("a total decides the rate", n.checkBriefPartitions)
 	t.Run("omitted series give no green tile", n.checkSampleLimit)
 	t.Run("green means watched", n.checkExporters)
 	t.Run("no tile is green without data", n.checkNoData)
@@ -307,6 +308,23 @@ func (n night) checkBriefTotals(t *testing.T) {
 	}
 }
 
+// With compact, a partition has series only during an incident, so its slope can cover a part of a step.
+func (n night) checkBriefPartitions(t *testing.T) {
+	const subject = `cluster="burst",instance="a",topic="orders"`
+	db := &database{step: scrapeInterval, length: nightEnds, series: make(map[string][]float64)}
+	for at := time.Duration(0); at <= db.length; at += db.step {
+		db.add("kafka_topic_high_watermark_offsets{"+subject+"}", at, at.Seconds())
+		if at <= minute {
+			db.add(`kafka_partition_high_watermark{partition="0",`+subject+"}", at, 2*at.Seconds())
+		}
+	}
+	promapi.Write(t, n.prometheus, n.start, db.step, n.seriesOf(t, db))
+	v := n.open(t, overviewUID, "burst", nightEnds)
+	if rate := v.Peaks("Produce rate")["orders burst"].Value; math.Round(rate) != 1 {
+		t.Errorf("the rate peaks at %v, want 1", rate)
+	}
+}
+
 func (n night) checkSampleLimit(t *testing.T) {
 	const omitted = "detail omitted by a limit"
 	unknown, calm := slices.Repeat([]string{unknownTile}, 5), slices.Repeat([]string{calmTile}, 5)
@@ -333,5 +351,6 @@ func (n night) checkSampleLimit(t *testing.T) {
 			shows(t, "exporters", v.Table("Exporter status", "problem"), omitted)
 		})
 	}
+	shows(t, "tiles without offsets or a limit", n.open(t, overviewUID, "no-offsets", minute).Tiles()[:3], unknown[:3]...)
 	shows(t, "the first scrape", n.open(t, overviewUID, "full", 0).Table("Exporter status", "problem"), omitted)
 }

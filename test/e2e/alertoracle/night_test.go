@@ -94,6 +94,7 @@ func nightWatchers() []*watcher {
 		{cluster: "default", settings: "COLLECTORS_TXNLOG=true"},
 		{cluster: "compact", settings: "GRANULARITY=compact"},
 		{cluster: "topics", settings: "GRANULARITY=topic"},
+		{cluster: "no-offsets", settings: "COLLECTORS_OFFSETS=false TOPICS_INCLUDE=orders COLLECTORS_TRANSACTIONS=false", until: 2 * minute},
 		{cluster: "unidentified", settings: "COLLECTORS_TRANSACTIONS=false TOPICS_INCLUDE=orders", until: incidentUntil},
 
 		{cluster: "shards", instance: "0", settings: "GRANULARITY=compact SHARD_COUNT=3 SHARD_INDEX=0"},
