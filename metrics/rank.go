@@ -83,7 +83,7 @@ func (r *ranking) addTopic(o *objects, t *lag.TopicView) {
 		p := &t.Partitions[i]
 		partition := place{topic: topic.topic, partition: strconv.Itoa(int(p.Number))}
 		stuck := o.transactionInTrouble(t.Name, p)
-		if stuck || replicasInTrouble(p) {
+		if stuck || o.replicasInTrouble(p) {
 			r.troubled[partition] = true
 			r.troubled[topic] = true
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 // A response holds the value of each series of a scrape.
@@ -173,4 +174,13 @@ func TestCompactSidecarReportsAMissingACL(t *testing.T) {
 	if reports == 0 {
 		t.Error("no lookup was denied")
 	}
+}
+
+func TestCompactSidecarStaysSmallWhileABrokerRestarts(t *testing.T) {
+	w := newWorld(t, spareBrokers, sweepInterval)
+	kit.Client{T: t, Cluster: w.sim}.Create(kit.Placed("invoices", []int32{1, 2}, []int32{2, 3}))
+	w.down(w.tick, never, 2, 3)
+	last := w.compareSidecars(minute, "TOPICS_INCLUDE=invoices", func(_, compact response) { compact.mustLack(t, `partition="0"`) })
+	last.mustHave(t, response{`kafka_partition_replicas{partition="1",topic="invoices"}`: "2"}) // it has no leader
+	last.mustLack(t, "kafka_topic_high_watermark_offsets")
 }
