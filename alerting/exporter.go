@@ -132,7 +132,7 @@ func (s scope) exporterClusterConflict() Alert {
 		Summary: ifReplaced("A target label replaces the exporter's label {{.}}"+s.ofCluster()+": set honor_labels",
 			"{{with $labels.cluster_id}}The Kafka cluster {{.}} has several names"+
 				"{{else}}Several Kafka clusters have {{with "+label+"}}the name {{.}}{{else}}no name{{end}}{{end}}"),
-		Description: ifReplaced("The rules confuse different alerts, so pages can be lost.",
+		Description: ifReplaced("The rules need this label, so alerts can be lost.",
 			"{{if $labels.cluster_id}}Each of its incidents alerts once per name.{{else}}Their topics and groups are confused, and one's alert can hide another's.{{end}}"),
 		NextStep: ifReplaced("Set honor_labels: true in the scrape job, or remove that target label. Until then, read the alerts on the exporter's status page.",
 			"Query "+clusterInfo+". Give all exporters of one Kafka cluster the same cluster setting, and no other exporter."),

@@ -91,7 +91,7 @@ func TestTheTicketOnAReplacedLabelNamesTheSetting(t *testing.T) {
 	const runbook = "https://runbooks/exporter-cluster-conflict.md"
 	replaced := promtool.Alert{Labels: of("severity", "warning", "target_label", "application"), Annotations: map[string]string{
 		"summary":     "A target label replaces the exporter's label application in blue: set honor_labels",
-		"description": "The rules confuse different alerts, so pages can be lost.",
+		"description": "The rules need this label, so alerts can be lost.",
 		"next_step":   "Set honor_labels: true in the scrape job, or remove that target label. Until then, read the alerts on the exporter's status page.",
 		"runbook_url": runbook,
 	}}

@@ -908,7 +908,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          description: '{{with $labels.target_label}}The rules confuse different alerts, so pages can be lost.{{else}}{{if $labels.cluster_id}}Each of its incidents alerts once per name.{{else}}Their topics and groups are confused, and one''s alert can hide another''s.{{end}}{{end}}'
+          description: '{{with $labels.target_label}}The rules need this label, so alerts can be lost.{{else}}{{if $labels.cluster_id}}Each of its incidents alerts once per name.{{else}}Their topics and groups are confused, and one''s alert can hide another''s.{{end}}{{end}}'
           next_step: '{{with $labels.target_label}}Set honor_labels: true in the scrape job, or remove that target label. Until then, read the alerts on the exporter''s status page.{{else}}Query lso_exporter_cluster_info. Give all exporters of one Kafka cluster the same cluster setting, and no other exporter.{{end}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-cluster-conflict.md
           summary: '{{with $labels.target_label}}A target label replaces the exporter''s label {{.}}{{with $labels.cluster}} in {{.}}{{end}}: set honor_labels{{else}}{{with $labels.cluster_id}}The Kafka cluster {{.}} has several names{{else}}Several Kafka clusters have {{with $labels.cluster}}the name {{.}}{{else}}no name{{end}}{{end}}{{end}}'

@@ -22,5 +22,6 @@ func (l *overflowLog) observe(logger zerolog.Logger, view *lag.View, e *metrics.
 	}
 	l.logged = view.Ended
 	logger.Warn().Int("samples", samples).Int("limit", limit).
-		Msg("alerts and totals alone exceed this cluster's share of sample_limit; they are served, but Prometheus may reject the scrape; raise both limits, or use filters or shards")
+		Msg("alerts and totals alone exceed sample_limit, or a cluster's share of it; they are served, but Prometheus may reject the scrape; " +
+			"raise sample_limit here and in Prometheus, or use filters or shards")
 }

@@ -947,7 +947,7 @@ groups:
           severity: warning
         annotations:
           dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
-          description: '{{with $labels.target_label}}The rules confuse different alerts, so pages can be lost.{{else}}{{if $labels.cluster_id}}Each of its incidents alerts once per name.{{else}}Their topics and groups are confused, and one''s alert can hide another''s.{{end}}{{end}}'
+          description: '{{with $labels.target_label}}The rules need this label, so alerts can be lost.{{else}}{{if $labels.cluster_id}}Each of its incidents alerts once per name.{{else}}Their topics and groups are confused, and one''s alert can hide another''s.{{end}}{{end}}'
           next_step: '{{with $labels.target_label}}Set honor_labels: true in the scrape job, or remove that target label. Until then, read the alerts on the exporter''s status page.{{else}}Query lso_exporter_cluster_info. Give all exporters of one Kafka cluster the same cluster setting, and no other exporter.{{end}}'
           runbook_url: __runbooks__exporter-cluster-conflict.md
           summary: '{{with $labels.target_label}}A target label replaces the exporter''s label {{.}}{{with $labels.__cluster__}} in {{.}}{{end}}: set honor_labels{{else}}{{with $labels.cluster_id}}The Kafka cluster {{.}} has several names{{else}}Several Kafka clusters have {{with $labels.__cluster__}}the name {{.}}{{else}}no name{{end}}{{end}}{{end}}'
