@@ -79,6 +79,9 @@ var compactSources = []source{
 
 // detailedRows yields the partitions of groups whose offsets are shown.
 func (o *objects) detailedRows() iter.Seq[labelled[*lag.GroupPartitionView]] {
+	if len(o.troubledRows) == 0 { // the default granularity has too many rows to copy for each metric
+		return o.partitionsOf(o.fullRows)
+	}
 	return o.partitionsOf(slices.Concat(o.fullRows, o.troubledRows))
 }
 
