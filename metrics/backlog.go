@@ -47,7 +47,7 @@ func (o *objects) backlogs(yield func(labelled[backlog]) bool) {
 			b.unread = condition.UnreadOf(t, rows)
 		}
 		// A share group has no totals. The rules ignore a sidecar's total while another has partitions.
-		if len(g.Topics) > 0 && !o.summary.scoped {
+		if len(g.Topics) > 0 && !o.rollup.scoped {
 			b.total = condition.Unread{Offsets: t.LSOLag, Age: t.LSOLagFor}
 		}
 		labels = append(append(labels[:0], l.labels...), partition)
@@ -56,7 +56,7 @@ func (o *objects) backlogs(yield func(labelled[backlog]) bool) {
 	}
 	for _, l := range o.backlogged {
 		t := l.object.topic
-		whole := o.summary.hasGroup(l.object.group.Name, t.Topic)
+		whole := o.rollup.hasGroupTotals(l.object.group.Name, t.Topic)
 		if whole && !of(l, t.Partitions, wholeTopic) {
 			return
 		}

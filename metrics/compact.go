@@ -119,13 +119,13 @@ func (o *objects) transactionInTrouble(topic string, p *lag.PartitionView) bool 
 // replicasInTrouble reports whether a partition lacks replicas or has lost offsets. A sidecar ignores
 // a missing follower, or every restart of a broker would add its partitions to every pod.
 func (o *objects) replicasInTrouble(p *lag.PartitionView) bool {
-	underReplicated := p.InSync < p.Replicas && !o.summary.scoped
+	underReplicated := p.InSync < p.Replicas && !o.rollup.scoped
 	return p.Leader == lag.NoBroker || underReplicated || p.Regressions != lag.Regressions{}
 }
 
 // showsPartition reports whether a partition has series of its own.
 func (o *objects) showsPartition(topic string, p *lag.PartitionView) bool {
-	return !o.summary.replacesPartition(topic, p.Number) || o.transactionInTrouble(topic, p) || o.replicasInTrouble(p)
+	return !o.rollup.replacesPartition(topic, p.Number) || o.transactionInTrouble(topic, p) || o.replicasInTrouble(p)
 }
 
 // commitInTrouble reports whether the compact profile shows a pending offset commit.

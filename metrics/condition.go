@@ -122,7 +122,7 @@ var conditionSources = []source{
 
 // identifies reports whether a condition has the labels that change with every transaction.
 func (o *objects) identifies(c *condition.Condition) bool {
-	return c.Concern == condition.Trouble || c.Concern == condition.Unfamiliar && !o.summary.replaces(c.Subject)
+	return c.Concern == condition.Trouble || c.Concern == condition.Unfamiliar && !o.rollup.replaces(c.Subject)
 }
 
 // setConditions lists the conditions that have a series.

@@ -50,7 +50,7 @@ var forecastSources = []source{
 		Meaning: "Lower bound of the time until the group can lose an unread record: by retention.ms, by delete.retention.ms on a compacted topic, or by the expiry of its offsets while it has no member on the topic. 0 if that can happen now.",
 		Sparse:  "while the group is a minute behind, stopped or blocked; with granularity compact, only in those two states, while falling behind, or after half the retention",
 	}, func(o *objects, f *forecast.Forecast, add emit) {
-		if !o.summary.replacesGroup(f.Group, f.Topic) || f.Waiting || len(f.Notable) > 0 {
+		if !o.rollup.replacesGroup(f.Group, f.Topic) || f.Waiting || len(f.Notable) > 0 {
 			seconds(f.Headroom, add)
 		}
 	}),

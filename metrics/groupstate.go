@@ -87,16 +87,16 @@ func (o *objects) setGroupStates() {
 }
 
 func (o *objects) addTopicState(g *lag.GroupView, t *lag.GroupTopicView) {
-	if o.summary.hasGroup(g.Name, t.Topic) {
+	if o.rollup.hasGroupTotals(g.Name, t.Topic) {
 		o.statedTopics = append(o.statedTopics, labelled[*lag.GroupTopicView]{t, o.labels(o.pair("group", g.Name), o.topic(t.Topic))})
 	}
 }
 
 func (o *objects) addPartitionStates(g *lag.GroupView, t *lag.GroupTopicView, rows []lag.GroupPartitionView) {
-	if o.summary.replacesGroup(g.Name, t.Topic) && mayAwaitCheckpoint(g, t) {
+	if o.rollup.replacesGroup(g.Name, t.Topic) && mayAwaitCheckpoint(g, t) {
 		return
 	}
-	hasTotal := o.summary.hasGroup(g.Name, t.Topic)
+	hasTotal := o.rollup.hasGroupTotals(g.Name, t.Topic)
 	if hasTotal && (t.State == lag.StateConsuming || t.State == lag.StateCaughtUp) {
 		return // no partition has a worse state
 	}

@@ -23,7 +23,7 @@ func byTurn(a, b *bundle) int {
 type bundleID struct {
 	rank rank
 	kind string // tells the bundles of one subject apart
-	place
+	subject
 }
 
 // A run is a number of consecutive samples of a metric that belong to one bundle.
@@ -45,7 +45,7 @@ func inventoryOf(p *page) *inventory {
 	known, turns := make(map[bundleID]*bundle), make(map[bundleID]int)
 	bundleOf := func(id bundleID) *bundle {
 		if known[id] == nil {
-			queue := bundleID{id.rank, id.kind, place{group: id.group, topic: id.topic}}
+			queue := bundleID{id.rank, id.kind, subject{group: id.group, topic: id.topic}}
 			known[id] = &bundle{bundleID: id, turn: turns[queue]}
 			turns[queue]++
 			v.bundles[id.rank] = append(v.bundles[id.rank], known[id])

@@ -158,7 +158,7 @@ var kafkaExporterSources = []source{
 // setCompatible lists all partitions, also in the compact profile. kafka_exporter's dashboards and
 // rules sum them, so a subset would give wrong results.
 func (o *objects) setCompatible(view *lag.View) {
-	if !o.summary.compact {
+	if !o.rollup.compact {
 		o.compatiblePartitions, o.compatibleRows = o.partitions, o.fullRows
 		return
 	}

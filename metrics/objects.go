@@ -46,7 +46,7 @@ type objects struct {
 	exported   []*condition.Condition
 	decided    *alert.Set
 	alerts     []*alert.Alert // those that have series
-	summary    summary
+	rollup     rollup
 	shard      shard.Shard
 
 	// altered counts the altered values by label.
@@ -67,7 +67,7 @@ func objectsOf(view *lag.View, options *Options, applications *applicationLabels
 		o.base = []*label{o.pair(options.ClusterLabel, options.Cluster)}
 	}
 	o.conditions = options.Judge(view)
-	o.summary = summaryOf(view, options)
+	o.rollup = rollupOf(view, options)
 	o.shard = options.Shard
 	o.views = []labelled[*lag.View]{{view, o.base}}
 	if c, ok := view.Cluster.Get(); ok && options.Shard.OwnsCluster() {
@@ -89,7 +89,7 @@ func objectsOf(view *lag.View, options *Options, applications *applicationLabels
 		o.addGroup(&view.Groups[i])
 	}
 	o.setGroupStates()
-	if o.summary.compact && !options.Scoped { // a scope keeps all partitions of its members
+	if o.rollup.compact && !options.Scoped { // a scope keeps all partitions of its members
 		o.limitCompact()
 	}
 	if options.KafkaExporter {
@@ -111,7 +111,7 @@ func (o *objects) reserve(view *lag.View) {
 	}
 	o.groupTopics = slices.Grow(o.groupTopics, groupTopics)
 	o.backlogged = slices.Grow(o.backlogged, groupTopics)
-	if o.summary.compact {
+	if o.rollup.compact {
 		return
 	}
 	partitions := 0
@@ -123,7 +123,7 @@ func (o *objects) reserve(view *lag.View) {
 
 func (o *objects) addTopic(t *lag.TopicView) {
 	o.note("topic", t.Name)
-	if o.summary.hasTopic(t.Name) {
+	if o.rollup.hasTopicTotals(t.Name) {
 		o.topics = append(o.topics, labelled[*lag.TopicView]{t, o.labels(o.topic(t.Name))})
 	}
 	o.partitionCount += len(t.Partitions)
@@ -132,12 +132,12 @@ func (o *objects) addTopic(t *lag.TopicView) {
 		p := &t.Partitions[i]
 		if o.showsPartition(t.Name, p) {
 			o.addPartition(t.Name, p)
-		} else if usual, _ := p.UsualTransaction.Get(); usual > condition.Brief && !o.summary.scoped {
+		} else if usual, _ := p.UsualTransaction.Get(); usual > condition.Brief && !o.rollup.scoped {
 			// Rule files of release 0.2 remember it per partition. A brief one excuses nothing there.
 			o.cadenced = append(o.cadenced, o.withLabels(t.Name, p))
 		}
 	}
-	if o.summary.wholeTopics[t.Name] {
+	if o.rollup.wholeTopics[t.Name] {
 		o.nameDeniedLookup(t)
 	}
 }
@@ -167,10 +167,10 @@ func (o *objects) addGroup(g *lag.GroupView) {
 		t := &g.Topics[i]
 		l := labelled[*lag.GroupTopicView]{t, o.labels(group, o.topic(t.Topic))}
 		o.backlogged = append(o.backlogged, labelled[groupOnTopic]{groupOnTopic{g, t}, l.labels})
-		if o.summary.hasGroup(g.Name, t.Topic) {
+		if o.rollup.hasGroupTotals(g.Name, t.Topic) {
 			o.groupTopics = append(o.groupTopics, l)
 		}
-		if !o.summary.replacesGroup(g.Name, t.Topic) {
+		if !o.rollup.replacesGroup(g.Name, t.Topic) {
 			o.fullRows = append(o.fullRows, o.rowsOf(l))
 		} else if o.groupInTrouble(g, t) {
 			o.troubledRows = append(o.troubledRows, o.rowsOf(l))
@@ -178,7 +178,7 @@ func (o *objects) addGroup(g *lag.GroupView) {
 	}
 	for i, p := range g.Pending {
 		ascendingPartitions("pending commits", g.Pending, i, func(p *lag.PendingCommit) (string, int32) { return p.Topic, p.Partition })
-		if !o.summary.replacesGroup(g.Name, p.Topic) || o.commitInTrouble(g.Name, p) {
+		if !o.rollup.replacesGroup(g.Name, p.Topic) || o.commitInTrouble(g.Name, p) {
 			o.pending = append(o.pending, labelled[*lag.PendingCommit]{&g.Pending[i], o.labels(group, o.partition(p.Partition), o.pair("topic", p.Topic))})
 		}
 	}

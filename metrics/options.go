@@ -85,7 +85,7 @@ func (o Options) scopeShows(s source) bool {
 	switch {
 	case s.everyScope, slices.Contains(s.Labels, "partition"):
 		return true
-	case slices.Contains(s.Labels, "topic"): // the summary chooses the topics
+	case slices.Contains(s.Labels, "topic"): // the rollup chooses the topics
 		return o.Granularity == Compact && !s.kafkaExporter
 	}
 	return o.OwnIDs && s.Collector == "transactions"

@@ -26,28 +26,28 @@ const (
 	rankCount
 )
 
-// A place is the label values that say what a sample is about.
-type place struct{ group, topic, partition string }
+// A subject is the label values that say what a sample is about.
+type subject struct{ group, topic, partition string }
 
-func placeOf(labels []*label) (p place) {
+func subjectOf(labels []*label) (s subject) {
 	for _, l := range labels {
 		switch l.name {
 		case "group", "consumergroup":
-			p.group = l.value
+			s.group = l.value
 		case "topic":
-			p.topic = l.value
+			s.topic = l.value
 		case "partition":
-			p.partition = l.value
+			s.partition = l.value
 		}
 	}
-	return p
+	return s
 }
 
-// placeNamed returns the place of a group on a topic, or of the topic if the group is empty.
-func placeNamed(group, topic string) (p place) {
-	p.group, _ = LabelValue(group)
-	p.topic, _ = LabelValue(topic)
-	return p
+// subjectNamed returns the subject of a group on a topic, or of the topic if the group is empty.
+func subjectNamed(group, topic string) (s subject) {
+	s.group, _ = LabelValue(group)
+	s.topic, _ = LabelValue(topic)
+	return s
 }
 
 // valueOf returns the value of a label that a sample must have.
@@ -59,15 +59,15 @@ func valueOf(labels []*label, name string) string {
 type ranking struct {
 	scoped bool
 	// troubled has partitions, their topics, and groups on topics.
-	troubled map[place]bool
+	troubled map[subject]bool
 	// stalled has the partitions on which a plain rule may alert. It does not know what is usual there.
-	stalled map[place]bool
+	stalled map[subject]bool
 	// divided has the groups on topics of which other sidecars may have the other partitions.
-	divided map[place]bool
+	divided map[subject]bool
 }
 
 func rankingOf(view *lag.View, o *objects) *ranking {
-	r := &ranking{scoped: o.summary.scoped, troubled: make(map[place]bool), stalled: make(map[place]bool), divided: make(map[place]bool)}
+	r := &ranking{scoped: o.rollup.scoped, troubled: make(map[subject]bool), stalled: make(map[subject]bool), divided: make(map[subject]bool)}
 	for i := range view.Topics {
 		r.addTopic(o, &view.Topics[i])
 	}
@@ -78,10 +78,10 @@ func rankingOf(view *lag.View, o *objects) *ranking {
 }
 
 func (r *ranking) addTopic(o *objects, t *lag.TopicView) {
-	topic := placeNamed("", t.Name)
+	topic := subjectNamed("", t.Name)
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
-		partition := place{topic: topic.topic, partition: strconv.Itoa(int(p.Number))}
+		partition := subject{topic: topic.topic, partition: strconv.Itoa(int(p.Number))}
 		stuck := o.transactionInTrouble(t.Name, p)
 		if stuck || o.replicasInTrouble(p) {
 			r.troubled[partition] = true
@@ -96,15 +96,15 @@ func (r *ranking) addTopic(o *objects, t *lag.TopicView) {
 func (r *ranking) addGroup(o *objects, g *lag.GroupView) {
 	for t := range g.AllTopics {
 		if o.groupInTrouble(g, t) {
-			r.troubled[placeNamed(g.Name, t.Topic)] = true
+			r.troubled[subjectNamed(g.Name, t.Topic)] = true
 		}
-		if !o.summary.seesGroup(g.Name, t.Topic) {
-			r.divided[placeNamed(g.Name, t.Topic)] = true
+		if !o.rollup.seesWholeGroup(g.Name, t.Topic) {
+			r.divided[subjectNamed(g.Name, t.Topic)] = true
 		}
 	}
 	for _, p := range g.Pending {
 		if o.commitInTrouble(g.Name, p) {
-			r.troubled[placeNamed(g.Name, p.Topic)] = true
+			r.troubled[subjectNamed(g.Name, p.Topic)] = true
 		}
 	}
 }
@@ -113,86 +113,86 @@ func (r *ranking) addGroup(o *objects, g *lag.GroupView) {
 func (r *ranking) classifier(s *source) func([]*label) bundleID {
 	switch s.Name {
 	case "kafka_alert_seconds", "kafka_fault_unseen_info":
-		return ofEssential
+		return bundleEssential
 	case "kafka_condition_seconds":
-		return ofCondition
+		return bundleCondition
 	case blockingTransactionInfo:
-		return r.ofBlocker
+		return r.bundleBlocker
 	case "kafka_partition_lso_stalled_seconds":
-		return r.ofStall
+		return r.bundleStall
 	case "kafka_group_partition_state", "kafka_group_unread_offsets", "kafka_group_unread_seconds":
-		return r.ofPartOfTotal
+		return r.bundlePartOfTotal
 	case "kafka_group_partition_lso_lag_seconds":
 		if r.scoped {
-			return r.ofPartOfTotal
+			return r.bundlePartOfTotal
 		}
 	}
 	switch {
 	case !slices.Contains(s.Labels, "partition"):
-		return ofEssential
+		return bundleEssential
 	case s.Collector == "groups":
-		return r.ofGroupPartition
+		return r.bundleGroupPartition
 	case s.kafkaExporter: // its dashboards add a topic's partitions
-		return r.ofWholeTopic
+		return r.bundleWholeTopic
 	}
-	return r.ofPartition
+	return r.bundlePartition
 }
 
-func ofEssential([]*label) bundleID { return bundleID{rank: essential} }
+func bundleEssential([]*label) bundleID { return bundleID{rank: essential} }
 
-func ofCondition(labels []*label) bundleID {
-	return bundleID{ruleInput, valueOf(labels, "condition"), placeOf(labels)}
+func bundleCondition(labels []*label) bundleID {
+	return bundleID{ruleInput, valueOf(labels, "condition"), subjectOf(labels)}
 }
 
-func (r *ranking) ofBlocker(labels []*label) bundleID {
+func (r *ranking) bundleBlocker(labels []*label) bundleID {
 	if slices.Contains(deniedReasons, lag.Reason(valueOf(labels, "reason"))) {
 		return bundleID{rank: essential}
 	}
-	return r.ofStall(labels)
+	return r.bundleStall(labels)
 }
 
-func (r *ranking) ofStall(labels []*label) bundleID {
-	if at := placeOf(labels); r.stalled[at] {
+func (r *ranking) bundleStall(labels []*label) bundleID {
+	if at := subjectOf(labels); r.stalled[at] {
 		return bundleID{ruleInput, "partition", at}
 	}
-	return r.ofPartition(labels)
+	return r.bundlePartition(labels)
 }
 
-// ofPartition gives a partition in trouble its own bundle. A topic's healthy partitions share one.
-func (r *ranking) ofPartition(labels []*label) bundleID {
-	at := placeOf(labels)
+// bundlePartition gives a partition in trouble its own bundle. A topic's healthy partitions share one.
+func (r *ranking) bundlePartition(labels []*label) bundleID {
+	at := subjectOf(labels)
 	if r.troubled[at] {
 		return bundleID{troubledDetail, "partition", at}
 	}
-	return bundleID{rank: healthyDetail, place: place{topic: at.topic}}
+	return bundleID{rank: healthyDetail, subject: subject{topic: at.topic}}
 }
 
-// ofWholeTopic bundles all partitions of a topic, or of a group on it, so that no sum is too low.
-func (r *ranking) ofWholeTopic(labels []*label) bundleID {
-	at := placeOf(labels)
+// bundleWholeTopic bundles all partitions of a topic, or of a group on it, so that no sum is too low.
+func (r *ranking) bundleWholeTopic(labels []*label) bundleID {
+	at := subjectOf(labels)
 	at.partition = ""
 	if r.troubled[at] {
-		return bundleID{rank: troubledDetail, place: at}
+		return bundleID{rank: troubledDetail, subject: at}
 	}
-	return bundleID{rank: healthyDetail, place: at}
+	return bundleID{rank: healthyDetail, subject: at}
 }
 
-func (r *ranking) ofGroupPartition(labels []*label) bundleID {
-	id := r.ofWholeTopic(labels)
-	if r.divided[id.place] {
-		return r.ofPartOfTotal(labels)
+func (r *ranking) bundleGroupPartition(labels []*label) bundleID {
+	id := r.bundleWholeTopic(labels)
+	if r.divided[id.subject] {
+		return r.bundlePartOfTotal(labels)
 	}
 	return id
 }
 
-func (r *ranking) ofPartOfTotal(labels []*label) bundleID {
-	at := placeOf(labels)
+func (r *ranking) bundlePartOfTotal(labels []*label) bundleID {
+	at := subjectOf(labels)
 	if at.partition == "" {
 		return bundleID{rank: essential}
 	}
 	at.partition = ""
 	if r.troubled[at] {
-		return bundleID{rank: ruleInput, place: at}
+		return bundleID{rank: ruleInput, subject: at}
 	}
-	return bundleID{rank: partOfTotal, place: at}
+	return bundleID{rank: partOfTotal, subject: at}
 }
