@@ -141,6 +141,9 @@ func TestSampleLimitIsStable(t *testing.T) {
 func TestOmittedSeriesReturn(t *testing.T) {
 	view := anIncident()
 	e := limitedTo(1000, Options{}, view)
+	if n := matching(text(t, e), "kafka_partition_high_watermark.*topic-[56]"); n != 0 {
+		t.Fatalf("%d healthy partitions have series during the incident", n)
+	}
 	e.Publish(&lag.View{Ended: view.Ended, Period: view.Period, Topics: view.Topics[5:7]})
 	if n := matching(text(t, e), "kafka_partition_high_watermark"); n != 40 {
 		t.Errorf("%d partitions have series, want all 40", n)

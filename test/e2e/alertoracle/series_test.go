@@ -91,7 +91,7 @@ func (w *world) compareSidecars(length time.Duration, variables string, check fu
 
 const (
 	manyPartitions = 300
-	// sidecarSeries is what the guide promises for a healthy sidecar with compact.
+	// sidecarSeries is the budget of a healthy sidecar with compact, so that 100 pods have at most 50,000.
 	sidecarSeries = 500
 )
 
@@ -149,6 +149,17 @@ func TestCompactSidecarHasNoPartialTotal(t *testing.T) {
 	if n := len(last.having("kafka_partition_high_watermark", `topic="orders"`)); n != 2 {
 		t.Errorf("%d partitions of orders have series, want the member's 2", n)
 	}
+}
+
+// Every pod watches a topic that has lost its last member.
+func TestCompactSidecarHasTotalsOfAnUnassignedTopic(t *testing.T) {
+	w := newWorld(t, layout{}, sweepInterval)
+	w.busy("refunds", 4).groupNamed("billing").seekAll(0)
+	w.service("billing", classicProtocol, 2, w.busy("orders", 4))
+	last := w.compareSidecars(minute, "GROUPS_INCLUDE=billing SCOPE_CLIENT_ID="+pod(0), func(_, compact response) {
+		compact.mustLack(t, "kafka_group_topic_lso_lag", `topic="orders"`)
+	})
+	last.mustHave(t, response{`kafka_group_topic_lso_lag{group="billing",topic="refunds"}`: "280"})
 }
 
 func TestCompactSidecarShowsTrouble(t *testing.T) {
