@@ -24,11 +24,13 @@ type commitTracker struct {
 	paused            bool // Kafka cannot serve the group here, or has only just recovered
 	cycled            bool // the start of the current cycle was seen
 	advanced          bool // the offset's last change was no rewind
+	progressed        bool // that change was the work of a member; see classifier.isProgress
 	works             bool // the offset was seen to move, or with nothing to read
 	oneLeft           bool // the group is stopped with exactly one record to read
 	oneLeftAgain      bool // oneLeft held before an earlier commit, and the group has not caught up since
 	stoppedWithMember bool // in the present wait, the partition was stopped while its topic had a member
 	gapHeldRecord     bool // see GroupPartitionView.LostRecord
+	place             place
 	arrivals          arrivals
 }
 
@@ -63,6 +65,7 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 		m.oneLeft = false
 		m.works, m.cycled = true, true
 		m.advanced = committed > m.committed
+		m.place = withinLog
 		m.watched = 0
 		m.endWait()
 		if observedTime(*m.read, *at, period) > 0 { // otherwise the commit may be from the start of the gap

@@ -17,7 +17,7 @@ func TestACommitKeepsOnlyTheFetchedRange(t *testing.T) {
 
 func TestWhoCommitsItsLastRecord(t *testing.T) {
 	tracker := Settings{Period: tick, Policy: Policy{CommitsLastRecord: func(group string) bool { return group == "declared" }}}.NewTracker()
-	tracker.groups["learned"], tracker.groups["ordinary"] = &groupTracker{lastRecord: true}, &groupTracker{}
+	tracker.groups["learned"], tracker.groups["ordinary"] = &groupTracker{style: styleLastRecord}, &groupTracker{}
 	for group, want := range map[string]Offset{"declared": 1, "learned": 1, "ordinary": 0, "new": 0} {
 		if got := tracker.positionShift(group); got != want {
 			t.Errorf("%s: %d, want %d", group, got, want)

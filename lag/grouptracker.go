@@ -43,8 +43,8 @@ type groupTracker struct {
 	served       time.Duration // the longest time with members, up to a wait that has not ended
 	seemsEmpty   bool          // see GroupView.Empty
 	selfAssigned bool          // the group commits without members
-	nextOffset   bool          // the group was seen with nothing to read, so it commits the offset after its last record
-	lastRecord   bool          // the group was seen to commit its last record's offset instead of the next
+	nextOffset   bool          // the group was seen with nothing to read, if only after a reset
+	style        commitStyle   // see classifier.learnLastRecord
 	shift        Offset        // what was added to each committed offset in topics; see Tracker.positionShift
 
 	committedAfter time.Time            // the last read before an offset changed; zero if none was seen to change

@@ -1,5 +1,45 @@
 package lag
 
+// commitStyle is which offset a group commits after it has processed a record.
+type commitStyle uint8
+
+const (
+	styleUnknown commitStyle = iota
+	// styleLastRecord: the offset of that record. This is a guess, which excuses one unread record.
+	styleLastRecord
+	// styleNextOffset: a member has committed a partition's end. This is final.
+	styleNextOffset
+)
+
+// isProgress reports whether a member has reached a new committed offset by reading, and not by a reset.
+// m is the state before that commit.
+func (c *classifier) isProgress(m *commitTracker, position Offset) bool {
+	members, _ := c.group.leastMembers()
+	if members == 0 || position < m.committed {
+		return false
+	}
+	// A tool can reset an empty group just before its members return. A worker that scales up from zero
+	// looks the same, but it was at the end before.
+	hadMembers := !c.tracked.joined.IsZero() && observedTime(*m.read, c.sample.Ended, c.tracker.settings.Period) > 0
+	switch m.place {
+	case outsideLog:
+		return false // auto.offset.reset has chosen the new offset
+	case atLogEnd:
+		return true
+	default:
+		return hadMembers
+	}
+}
+
+// place is where a committed offset was seen in its log. It stays atLogEnd when more records arrive.
+type place uint8
+
+const (
+	withinLog place = iota
+	atLogEnd
+	outsideLog
+)
+
 // learnLastRecord recognizes a group that commits the offset of its last record. One unread record may
 // be a record that fails. But a member that goes on when more records arrive, and again stays exactly
 // one behind, has processed that record.
@@ -16,17 +56,26 @@ func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, 
 		c.tracked.nextOffset = true
 	}
 	switch committed := row.Committed.value; {
-	case committed > 0 && committed >= p.HighWatermark.value:
-		c.tracked.lastRecord = false // such a group never reaches the end
+	case committed < p.LogStart.value, committed > p.HighWatermark.value:
+		m.place = outsideLog
+	case committed > 0 && committed == p.HighWatermark.value, hasConsumed && caughtUpWithoutSkip:
+		m.place = atLogEnd
+	}
+	switch style := &c.tracked.style; {
+	case *style == styleNextOffset:
+	case m.place == atLogEnd && m.progressed:
+		*style = styleNextOffset
+	case row.Committed.value > 0 && row.Committed.value >= p.HighWatermark.value:
+		*style = styleUnknown // it was reset, or its client was fixed
 	case m.oneLeft && m.oneLeftAgain:
-		c.tracked.lastRecord = true
+		*style = styleLastRecord
 	}
 }
 
 // positionShift returns how many offsets after its committed offset a group has processed.
 func (t *Tracker) positionShift(group string) Offset {
 	m := t.groups[group]
-	learned := m != nil && m.lastRecord
+	learned := m != nil && m.style == styleLastRecord
 	if learned || t.settings.Policy.CommitsLastRecord(group) {
 		return 1
 	}

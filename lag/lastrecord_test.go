@@ -10,8 +10,12 @@ type quietLog struct{ start, firstRecord, end Offset }
 
 // sweep responds to the fetches that a tracker wants, and returns a group with a member.
 func (l quietLog) sweep(tracker *Tracker, seconds int, committed Offset) GroupView {
+	return l.sweepGroup(tracker, seconds, withOneMember(committed))
+}
+
+func (l quietLog) sweepGroup(tracker *Tracker, seconds int, g Group) GroupView {
 	now := float64(seconds)
-	s := sampled(now, topic(1, four(now, 0, l.start, l.end, l.end, l.end)), withOneMember(committed))
+	s := sampled(now, topic(1, four(now, 0, l.start, l.end, l.end, l.end)), g)
 	for _, wanted := range tracker.WantFetches(&s) {
 		next := max(wanted.From, l.firstRecord)
 		records := Count(l.end - next)
@@ -79,5 +83,45 @@ func TestANewCommitStyleIsNoLoss(t *testing.T) {
 	tracker.Reconfigure(withCommitStyle(true))
 	if got := log.sweep(tracker, 100, 5).Topics[0].State; got != StateCaughtUp {
 		t.Errorf("the state is %q, want %q", got, StateCaughtUp)
+	}
+}
+
+// Each group is at the end of its log once. Then it twice has exactly one record left for two minutes.
+func TestReadingToTheEndRulesOutALastRecordClient(t *testing.T) {
+	type step struct {
+		log       quietLog
+		committed Offset
+		members   int
+	}
+	ten, twenty := quietLog{end: 10}, quietLog{end: 20}
+	purged, endsInMarker := quietLog{start: 15, end: 20}, quietLog{firstRecord: 20, end: 20}
+	for reason, c := range map[string]struct {
+		steps       []step
+		wantLearned bool
+	}{
+		"a member reads to the end":          {[]step{{ten, 5, 1}, {twenty, 20, 1}}, false},
+		"a member reads up to a marker":      {[]step{{ten, 5, 1}, {endsInMarker, 19, 1}}, false},
+		"a member joins and reads at once":   {[]step{{ten, 10, 0}, {twenty, 10, 0}, {twenty, 20, 1}}, false},
+		"the client is fixed after learning": {[]step{{quietLog{end: 5}, 4, 1}, {ten, 9, 1}, {twenty, 20, 1}}, false},
+		"its first offset is the end":        {[]step{{twenty, 20, 1}}, true},
+		"a tool resets it":                   {[]step{{ten, 9, 1}, {twenty, 20, 0}, {twenty, 20, 1}}, true},
+		"a member joins just after a reset":  {[]step{{ten, 9, 0}, {twenty, 20, 1}}, true},
+		"its offset was deleted":             {[]step{{purged, 9, 1}, {purged, 20, 1}}, true},
+		"its offset was truncated":           {[]step{{ten, 15, 1}, {twenty, 20, 1}}, true},
+	} {
+		tracker, now := withCommitStyle(false).NewTracker(), 0
+		var g GroupView
+		for _, s := range append(c.steps, step{quietLog{end: 22}, 21, 1}, step{quietLog{end: 23}, 22, 1}) {
+			group := withOneMember(s.committed)
+			if s.members == 0 {
+				group = committed(s.committed)
+			}
+			for until := now + 120; now < until; now += 10 {
+				g = s.log.sweepGroup(tracker, now, group)
+			}
+		}
+		if g.CommitsLastRecord != c.wantLearned {
+			t.Errorf("%s: CommitsLastRecord is %t", reason, g.CommitsLastRecord)
+		}
 	}
 }

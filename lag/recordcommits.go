@@ -53,6 +53,7 @@ func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTrack
 			m.cycled = c.firstCommit(commits.Topic, commit.Partition)
 		case committed+shift != m.committed:
 			moved = true
+			m.progressed = c.isProgress(m, committed+shift)
 			topic.moved = true
 			topic.readership = ReadershipAssigned
 			c.tracked.committedAfter = later(c.tracked.committedAfter, *m.read)
