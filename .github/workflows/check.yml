@@ -13,9 +13,14 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  ci:
+  part:
+    name: ${{ matrix.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [tests, rules, lint, race, alerts, kafka, scenarios]
     runs-on: ubuntu-24.04 # includes Maven, JDK 17 and gcc
-    timeout-minutes: 60
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
         with: {fetch-depth: 0, persist-credentials: false}
@@ -23,4 +28,16 @@ jobs:
         with: {go-version: stable}
       # .ci/run installs what is missing, but only as root.
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends prometheus prometheus-alertmanager
-      - run: make ci
+      - env:
+          PART: ${{ matrix.part }}
+        run: .ci/run "$PART"
+
+  # A branch rule can require this one job. It always runs, because a skipped job counts as passed.
+  ci:
+    needs: part
+    if: always()
+    runs-on: ubuntu-24.04
+    steps:
+      - env:
+          RESULT: ${{ needs.part.result }}
+        run: test "$RESULT" = success

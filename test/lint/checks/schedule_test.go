@@ -50,6 +50,21 @@ func scheduled(t *testing.T) string {
 	return commands
 }
 
+// A part that is missing from either list would never run.
+func TestEveryPartOfCIRuns(t *testing.T) {
+	script := read(t, root, ".ci/run")
+	var parts []string
+	for _, m := range regexp.MustCompile(`(?m)^part_(\w+)\(\)`).FindAllStringSubmatch(script, -1) {
+		parts = append(parts, m[1])
+	}
+	if list := "parts=(" + strings.Join(parts, " ") + ")"; !strings.Contains(script, list) {
+		t.Errorf(".ci/run lacks %q", list)
+	}
+	if list := "part: [" + strings.Join(parts, ", ") + "]"; !strings.Contains(read(t, root, ".github/workflows/check.yml"), list) {
+		t.Errorf("check.yml lacks %q", list)
+	}
+}
+
 // implied maps a variable in a recipe to the requirement without which its tests are skipped.
 var implied = map[string]*regexp.Regexp{
 	"LSO_KAFKA=":      regexp.MustCompile(`java|micromamba`), // test/kubernetes/tools installs its own
