@@ -28,10 +28,8 @@ func (c *classifier) classifyUncommitted(v *GroupView) {
 	} else if len(v.Topics) == 0 {
 		c.tracked.assigned = withoutOwners(assignment)
 	}
-	if !known && !c.group.Members.known {
-		c.addHiddenBacklogs(v)
-	}
 	if !known {
+		c.addHiddenBacklogs(v)
 		return // during a rebalance the state is kept for later
 	}
 	for i := range v.Topics {
@@ -89,8 +87,8 @@ func (c *classifier) missingOffsets(v *GroupView) (topics []string) {
 	return slices.Compact(topics)
 }
 
-// addHiddenBacklogs adds a row of unknown state for each backlog that a failed description hides. Without
-// it, the topic would be caught up and its alert would end.
+// addHiddenBacklogs adds a row of unknown state for each backlog that a rebalance or a failed description
+// hides. Without it, the topic would be caught up and its alert would end.
 func (c *classifier) addHiddenBacklogs(v *GroupView) {
 	for i := range v.Topics {
 		t := &v.Topics[i]
@@ -102,6 +100,9 @@ func (c *classifier) addHiddenBacklogs(v *GroupView) {
 			}
 			if hasGrown := p.LastStable.value > max(m.committed, m.end); m.unread || hasGrown {
 				t.Uncommitted = append(t.Uncommitted, GroupPartitionView{Partition: p.Number})
+			}
+			if rebalances := c.group.Members.known; rebalances && p.HighWatermark.known {
+				c.baseline(topicPartition{t.Topic, p.Number}, p.HighWatermark.value) // the wait goes on
 			}
 		}
 		t.State = firstState(slices.Concat(t.Partitions, t.Uncommitted))

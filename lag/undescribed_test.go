@@ -90,6 +90,18 @@ func TestAFailedDescriptionHidesNoBacklog(t *testing.T) {
 	}
 }
 
+func TestARebalanceHidesNoBacklog(t *testing.T) {
+	stuck, rebalancing := withOneMember(none, 9), withOneMember(none, 9)
+	rebalancing.Assignment = Optional[[]TopicAssignment]{}
+	if got := afterSweeps(Policy{}, stuck, stuck, rebalancing).Topics[0].State; got != "" {
+		t.Errorf("the state is %q, want unknown", got)
+	}
+	g := afterSweeps(Policy{}, stuck, stuck, rebalancing, rebalancing, rebalancing, rebalancing, stuck)
+	if got := g.Topics[0].Uncommitted[0].WaitingFor; got != 50*time.Second {
+		t.Errorf("the backlog has waited for %v, want 50s", got)
+	}
+}
+
 // A commit during a failed sweep may be an operator's reset, which does not delay the expiry of the offsets.
 func TestAGuessedMemberRestartsNoClock(t *testing.T) {
 	if got := afterSweeps(Policy{}, committed(5), withoutDescription("", 2), committed(2)).EmptyFor; got != 20*time.Second {
