@@ -107,6 +107,14 @@ route:
           value: KafkaGroupMayBeStopped
       groupBy: [__cluster__, topic]
     - matchers:
+        - matchType: =
+          name: alertname
+          value: KafkaGroupRetentionNear
+        - matchType: =~
+          name: group
+          value: .*[0-9].*
+      groupBy: [__cluster__, topic]
+    - matchers:
         - matchType: =~
           name: alertname
           value: Kafka(LSO|Transaction|Producers).*
