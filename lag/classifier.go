@@ -46,6 +46,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 		readUncommitted: t.readsUncommitted(g),
 	}
 	c.ephemeral = t.ephemeral(g.Name, c.tracked)
+	elapsed := observedTime(c.tracked.read, s.Ended, t.settings.Period)
 	c.recordCommits()
 	v.CommitsLastRecord, v.ReadUncommitted = c.tracked.shift > 0, c.readUncommitted
 	v.IsolationAssumed = g.ShareIsolationDenied && !t.settings.ReadUncommitted(g.Name)
@@ -77,6 +78,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 		c.noteStopsWithMember(v)
 	}
 	c.noteStops(v)
+	c.countAbsence(v, elapsed)
 	v.CommitsNextOffset = m.nextOffset
 	m.duty = v.Duty
 	m.stopped = slices.ContainsFunc(v.Topics, func(t GroupTopicView) bool { return t.State == StateStopped })

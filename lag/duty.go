@@ -45,7 +45,7 @@ const (
 	// DutyTrying: the group has members, or they keep joining and leaving without a commit.
 	DutyTrying
 	// DutyExpected: the group ran when the tracker started, has worked for two hours, keeps returning
-	// after its pauses, or is declared.
+	// after its pauses, or is declared. Or it has replaced such a group, and then stayed away for too long.
 	DutyExpected
 )
 

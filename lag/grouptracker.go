@@ -30,8 +30,9 @@ type groupTracker struct {
 	// ephemeral is the result of Policy.Ephemeral with the settings of that generation.
 	ephemeral  bool
 	generation int
-	successor  *newcomer // the group that has replaced this group, if any
-	stops      timeRange // the latest series of stops, from when the first commit was late
+	successor  *newcomer   // the group that has replaced this group, if any
+	inherited  inheritance // from a group that this group has replaced
+	stops      timeRange   // the latest series of stops, from when the first commit was late
 
 	active       time.Time     // when the group last had a member or committed
 	settled      time.Time     // when the group was last active, or had no record waiting

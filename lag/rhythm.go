@@ -72,7 +72,7 @@ func (c *classifier) expectOn(v *GroupTopicView, topic *topicCommitsTracker) {
 	usual, basis := c.usualWait(topic, presence)
 	v.Expectation = Expectation{
 		Usual: usual.Length, LateAfter: cadence.LateAfter(c.tracker.settings.StillAfter, usual.Length), Basis: basis,
-		Provisional: c.result.Familiarity == Learning && !c.knownEarly(presence),
+		Provisional: c.provisional(presence) && !c.tracked.inherited.exceededBy(topic.longestWait),
 	}
 	v.Waits.HadMembers = presence == cadence.WithMembers
 	v.Waits.WithMembers, _ = c.usualWait(topic, cadence.WithMembers)
@@ -90,6 +90,11 @@ func (c *classifier) usualWait(topic *topicCommitsTracker, presence cadence.Pres
 	default:
 		return UsualWait{habit.Usual, habit.Recurs}, BasisWithoutMembers
 	}
+}
+
+// provisional reports whether the group has not been seen working for long enough to call a long wait abnormal.
+func (c *classifier) provisional(presence cadence.Presence) bool {
+	return c.result.Familiarity == Learning && !c.knownEarly(presence)
 }
 
 // earlyRun is how long a group that ran from the start must work before its end counts as a failure.

@@ -68,16 +68,26 @@ func (m *groupTracker) crashes(now time.Time) bool {
 	return m.starts >= crashLoop && now.Sub(m.active) <= longestBackoff
 }
 
+// outlivedTest reports whether the group has worked for longer than a test does.
+func (c *classifier) outlivedTest() bool { return max(c.rhythm.Total, c.tracked.served) >= briefRun }
+
+// proven reports whether the group's own history, or the configuration, shows that it should be running.
+func (c *classifier) proven() bool {
+	if c.tracked.firstSeen == runningAtStart || c.result.Familiarity == Declared {
+		return true
+	}
+	scheduled := c.outlivedTest() && c.rhythm.Habits[cadence.WithoutMembers].Recurs
+	service := max(c.rhythm.Evidence, c.tracked.served) >= cadence.LongRun
+	return scheduled || service
+}
+
 // duty returns the first duty that applies.
 func (c *classifier) duty() Duty {
 	m, now := c.tracked, c.sample.Ended
-	outlivedTest := max(c.rhythm.Total, m.served) >= briefRun
 	steady := slices.ContainsFunc(m.topics, func(t *topicCommitsTracker) bool { return t.work.length() >= cadence.SteadyRun })
 	oldAndCommits := m.firstSeen != appeared && m.commits > 0 // only a new group can be a test
-	worked := outlivedTest || steady || oldAndCommits
-	scheduled := outlivedTest && c.rhythm.Habits[cadence.WithoutMembers].Recurs
-	service := max(c.rhythm.Evidence, m.served) >= cadence.LongRun
-	proven := m.firstSeen == runningAtStart || service || scheduled || c.result.Familiarity == Declared
+	worked := c.outlivedTest() || steady || oldAndCommits
+	proven := c.proven() || m.inherited.overdue()
 	// Only time with records to read counts, so a quiet weekend does not retire a group.
 	awayWithRecords := now.Sub(m.settled)
 	hasMembers := !m.joined.IsZero() // a failed description removes no member

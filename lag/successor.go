@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 )
 
 // A release can rename a group, as from billing to billing-v2. The old group then looks like a dead
@@ -16,6 +18,9 @@ import (
 //   - the new group commits on all of its topics;
 //   - the old group had not yet been stopped for the threshold of its page;
 //   - the new group has not left again after a brief run, as a consumer for debugging does.
+//
+// The new group has not proven yet that it is a service, so it inherits a limit from the old one. If it leaves
+// records unread for that long after a brief run, the old group pages. After a longer run, it pages itself.
 //
 // A scoped exporter finds no successors, because it cannot tell that a group is new.
 
@@ -84,34 +89,97 @@ func (t *Tracker) findNewcomers(s *Sample) {
 	}
 }
 
+// inheritance is what a new group has taken over from a group that was expected to run.
+type inheritance struct {
+	limit time.Duration // how long its records may wait; 0 if it has replaced no such group
+	away  time.Duration // how long records have waited since it was last active; it keeps a value above the limit
+}
+
+// exceededBy reports whether the old group would have paged after a wait.
+func (i inheritance) exceededBy(wait time.Duration) bool { return i.limit > 0 && wait >= i.limit }
+
+// overdue reports whether the group has once stayed away for longer than the old group could.
+func (i inheritance) overdue() bool { return i.exceededBy(i.away) }
+
 // findSuccessor records the group that has taken over from a group whose members have left.
 func (c *classifier) findSuccessor() {
-	switch m, now := c.tracked, c.sample.Ended; {
-	case m.active.Equal(now):
-		m.successor = nil
+	m := c.tracked
+	switch {
+	case m.active.Equal(c.sample.Ended):
+		m.setSuccessor(nil)
 	case m.successor != nil:
 		c.reviewSuccessor()
 	case !c.stoppedTooLong():
-		m.successor = c.similarNewcomer(m.active.Add(handover))
+		m.setSuccessor(c.similarNewcomer(m.active.Add(handover)))
 	}
+	if m.successor != nil {
+		c.passOnLimit(&m.successor.tracked.inherited)
+	}
+}
+
+// setSuccessor also takes back what former successors have inherited, so that a rollback does not page.
+func (m *groupTracker) setSuccessor(next *newcomer) {
+	for former := m.successor; former != nil; former = former.tracked.successor {
+		former.tracked.inherited.limit = 0
+	}
+	m.successor = next
+}
+
+// passOnLimit gives a successor the group's limit, if the group's own stop would page.
+func (c *classifier) passOnLimit(to *inheritance) {
+	switch late := c.overall.LateAfter; {
+	case c.ephemeral:
+	case c.proven() && c.provisional(cadence.WithoutMembers):
+		to.limit = c.longestAbsence(cadence.LateAfter(late, cadence.ProvisionalWait))
+	case c.proven():
+		to.limit = c.longestAbsence(late)
+	case c.tracked.inherited.limit > 0: // a further release
+		to.limit = max(c.tracked.inherited.limit, c.longestAbsence(late))
+	}
+}
+
+// longestAbsence returns how long a successor may stay away. It may restart, and pause as the old group did.
+func (c *classifier) longestAbsence(lateAfter time.Duration) time.Duration {
+	return max(longestBackoff, lateAfter+c.tracker.settings.Policy.GroupStopped.value)
 }
 
 // reviewSuccessor gives up a successor that has left for good, and ran no longer than a test does.
 func (c *classifier) reviewSuccessor() {
 	m, successor := c.tracked, c.tracked.successor.tracked
 	// A complete sweep without the group shows that it was deleted. Any other gap shows nothing.
-	lastKnown := later(successor.read, c.tracker.complete)
-	away := lastKnown.Sub(later(successor.active, successor.emptied))
-	if away <= 0 || successor.active.Sub(successor.first) >= briefRun {
+	deletedFor := max(0, c.tracker.complete.Sub(successor.read))
+	hasLeft := deletedFor > 0 || successor.read.After(later(successor.active, successor.emptied))
+	if !hasLeft || successor.active.Sub(successor.first) >= briefRun {
 		return
 	}
-	// A job's successor pauses as long as the job did.
-	restart := max(longestBackoff, c.overall.LateAfter+c.tracker.settings.Policy.GroupStopped.value)
 	if next := c.similarNewcomer(c.sample.Ended); next != nil {
-		m.successor = next // a further release, or another pod of the same one
-	} else if away >= restart {
-		m.successor = nil
+		m.setSuccessor(next) // a further release, or another pod of the same one
+	} else if successor.inherited.away+deletedFor >= c.longestAbsence(c.overall.LateAfter) {
+		m.setSuccessor(nil)
 	}
+}
+
+// countAbsence adds a sweep to the absence of a new group. Time without input does not count, because a service
+// may scale to zero. It follows the group's duty, so the old group can give up a brief successor before that pages.
+func (c *classifier) countAbsence(v *GroupView, elapsed time.Duration) {
+	switch m := c.tracked; {
+	case m.firstSeen != appeared, m.inherited.overdue():
+	case m.active.Equal(c.sample.Ended):
+		m.inherited.away = 0
+	case v.Empty() && slices.ContainsFunc(v.Topics, hasWaitingRecord):
+		m.inherited.away += elapsed
+	}
+}
+
+// hasWaitingRecord reports whether a group has more than a marker to read on a topic, and Kafka can serve it.
+func hasWaitingRecord(t GroupTopicView) bool {
+	for row := range t.AllPartitions {
+		moreThanMarker := row.RecordSeen || row.LSOLag.value > 1
+		if row.HasUnread && moreThanMarker && !row.Paused {
+			return !t.Left
+		}
+	}
+	return false
 }
 
 // similarNewcomer returns a group that can replace this group and had appeared by a time, or nil.

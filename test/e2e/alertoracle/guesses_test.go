@@ -30,6 +30,14 @@ var guessStories = []*story{{
 		"paged": stays(fault), "inspected": stays(fault), "cleaned": stays(fault + 8*minute), "restarts": onlyTicket(fault), "twice": onlyTicket(fault),
 	},
 }, {
+	name: "a worker is slow on one record and hangs on the next", length: 55 * minute, scrape: minute, cluster: promptCluster,
+	setup: func(w *world) {
+		const slow = 40 * minute
+		tasks := w.source("tasks", func() bool { return w.now <= slow && w.now%(5*minute) == 0 || w.now == slow+90*time.Second })
+		tasks.listen("worker", w.unless(at(1), at(frozen), slow, slow+2*minute, slow+2*minute+w.tick, never))
+	},
+	paged: dueBy{"worker": 52 * minute}, wanted: map[string]wanted{"worker": stays(42 * minute)},
+}, {
 	name: "a transaction stalls topics that a sidecar's group has left", length: 16 * minute, scrape: minute, cluster: promptCluster,
 	exporters: [][]string{{"SCOPE_KIND=auto", "SCOPE_POD=" + pod(0), "GROUPS_INCLUDE=billing"}},
 	setup: func(w *world) {
