@@ -146,14 +146,15 @@ func (w *writer) obstacle(g *lag.GroupView, stop *condition.Condition) *conditio
 	return nil
 }
 
-// ownTransaction returns the stall of a transaction that a stopped group has left open, or nil.
+// ownTransaction returns the stall of the first transaction to expire that a stopped group has left open, or nil.
 func (w *writer) ownTransaction(g *lag.GroupView, stop *condition.Condition) (own *condition.Condition) {
 	for _, stall := range w.relatedTo(g) {
 		if stall.Cause.Deadline.IsZero() || !stall.spans(stop) {
 			continue
 		}
 		expiresFirst := own == nil || stall.Cause.Deadline.Before(own.Cause.Deadline)
-		if expiresFirst || own.Topic == outage.OffsetsTopic {
+		namesData := !expiresFirst && own.Topic == outage.OffsetsTopic && stall.Cause.Deadline.Equal(own.Cause.Deadline)
+		if expiresFirst || namesData {
 			own = stall.Condition
 		}
 	}

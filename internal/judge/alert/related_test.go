@@ -1,11 +1,13 @@
 package alert
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -90,4 +92,19 @@ func TestAWideTransactionIsRelatedOnce(t *testing.T) {
 	if len(related) != 1 || related[0].Condition != &set.All[0] {
 		t.Errorf("got %d stalls, want the first only", len(related))
 	}
+}
+
+func TestAStopNamesTheFirstDeadlineOfItsTransactions(t *testing.T) {
+	s := working()
+	s.open("billing", lag.OngoingTransaction, time.Hour)
+	early := origin.Add(s.now + 20*time.Minute)
+	s.amend = func(v *lag.View) {
+		held := sessions(v).Partitions[0]
+		held.Blocker = new(*held.Blocker)
+		held.Blocker.TransactionalID = "billing-1-27"
+		held.Blocker.Timeout, held.Blocker.Deadline = lag.Known(20*time.Minute), lag.Known(early)
+		v.Topics = slices.Insert(v.Topics, 0, lag.TopicView{Name: outage.OffsetsTopic, Partitions: []lag.PartitionView{held}})
+	}
+	s.run(7 * time.Minute)
+	checkStop(t, s, "times out within 15 minutes", "hour")
 }
