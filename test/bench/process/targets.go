@@ -17,6 +17,9 @@ const (
 // samplesPerApplication sets the sample limit: over twice a healthy scrape, but too low for many stuck applications.
 const samplesPerApplication = 120
 
+// guideSettings are those that the Kubernetes guide recommends. The README gives their cost.
+var guideSettings = []string{"--granularity=compact", "--collector.txnlog"}
+
 // compareOnTransactions measures the compact system on cluster D and its variants.
 func compareOnTransactions(ctx context.Context) error {
 	for _, run := range []struct {
@@ -42,6 +45,11 @@ func compareOnTransactions(ctx context.Context) error {
 		limited.health = &health{}
 		if run.sampleLimit > 0 {
 			round = append(round, limited)
+		}
+		if run.stuck == 0 {
+			guide := ours("guide+rules", 0, guideSettings...).scrapedBy(prometheus{rules: *binary})
+			guide.health = &health{expected: true}
+			round = append(round, guide)
 		}
 		if *kminion != "" {
 			round = append(round, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
@@ -140,6 +148,9 @@ func (t *table) addCost(cluster string, round []*exporter) {
 	if compact != nil && earlier != nil {
 		t.add(cluster+": CPU, memory, relative to the baseline", "≤ 1.15", "%s", relativeCost(compact, earlier))
 		t.add(cluster+": the same for the exporter alone", "≤ 1.1", "%.2f, %.2f", compact.cpu/earlier.cpu, compact.rss/earlier.rss)
+	}
+	if guide := systems["guide+rules"]; guide != nil && peer != nil {
+		t.add(cluster+": CPU, memory with the guide's settings, relative to kminion", "", "%s", relativeCost(guide, peer))
 	}
 	if compact == nil || peer == nil {
 		return
