@@ -176,11 +176,13 @@ func TestWhenTheUsualWaitIsKnown(t *testing.T) {
 		groupScenario
 		want string
 	}{
-		"a service":                     {alone(10*minute, from(works)), "0s provisional, 30s early, 9m0s learned"},
-		"stuck from the start":          {alone(15*minute, from(hangs)), "0s provisional"},
-		"killed after four minutes":     {alone(10*minute, from(works, change{4*minute + tick, away})), "0s provisional, 30s early"},
-		"killed earlier":                {alone(10*minute, from(works, change{4 * minute, away})), "0s provisional, 30s early, 4m0s provisional"},
-		"a new group leaves":            {alone(15*minute, appears(change{10 * minute, away})), "5m0s provisional, 5m30s early, 10m0s provisional"},
+		"a service":                 {alone(10*minute, from(works)), "0s provisional, 30s early, 9m0s learned"},
+		"stuck from the start":      {alone(15*minute, from(hangs)), "0s provisional"},
+		"killed after four minutes": {alone(10*minute, from(works, change{4*minute + tick, away})), "0s provisional, 30s early"},
+		"killed earlier":            {alone(10*minute, from(works, change{4 * minute, away})), "0s provisional, 30s early, 4m0s provisional"},
+		"a new group leaves":        {alone(15*minute, appears(change{10 * minute, away})), "5m0s provisional, 5m30s early, 10m0s provisional"},
+		"a successor leaves": {alone(45*minute, from(absent, change{15 * minute, works}, change{17 * minute, away})).
+			beside("g0", from(works, change{15 * minute, away}, change{16 * minute, absent})), "15m0s provisional, 15m30s early, 17m0s provisional, 26m50s early"},
 		"its next member hangs":         {alone(15*minute, appears(change{7 * minute, away}, change{8 * minute, hangs})), "5m0s provisional, 5m30s early, 7m0s provisional, 13m0s early"},
 		"its members keep crashing":     {alone(15*minute, periodic(appears(change{7 * minute, away}), 8*minute, 2*minute, tick, hangs)), "5m0s provisional, 5m30s early, 7m0s provisional, 10m0s early"},
 		"checkpoints":                   {alone(45*minute, periodic(nil, 0, 10*minute, tick, checkpoint)), "0s provisional, 20m0s provisional late after 15m0s, 30m0s learned late after 15m0s exported"},
