@@ -35,7 +35,7 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		w.writeHang(&t, c)
 	case condition.TimedOut:
 		t.Step = sentences(t.Step, c.Hint)
-		t.Detail = "" // the detail has only the hint
+		t.Detail = strings.TrimSpace(strings.TrimPrefix(t.Detail, c.Hint))
 	case condition.Overdue:
 		w.writeOverdue(&t, c)
 	case condition.Completing:

@@ -20,6 +20,7 @@ func (c *Condition) hint(cause string) {
 const (
 	maxPartitions = 10
 	maxMembers    = 1
+	maxTopics     = 3
 )
 
 // owners names a group's affected partitions and the members that they are assigned to.

@@ -3,6 +3,7 @@ package condition
 import (
 	"iter"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
@@ -90,6 +91,9 @@ const missedSweeps = 3
 func (s *evaluation) put(c Condition) *Condition {
 	c.Kind = s.kind
 	s.addCommonDelays(&c)
+	if c.Kind.Level == Application {
+		c.Detail = strings.TrimSpace(c.Detail + " " + c.describeTopics())
+	}
 	if c.Dormant() && s.set.Retired[c.Group] {
 		return new(c) // a copy, so that no other condition is allocated
 	}

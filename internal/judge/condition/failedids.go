@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -51,4 +53,26 @@ func (m FailedIDs) add(id string, f failedID) {
 // forgetBefore drops the IDs that have not failed since a time. A producer can take a new ID at every start.
 func (m FailedIDs) forgetBefore(since time.Time) {
 	maps.DeleteFunc(m, func(_ string, f failedID) bool { return f.last.Before(since) })
+}
+
+// describeTopics says where the producers behind a condition have failed. It is empty if that is unknown.
+func (c *Condition) describeTopics() string {
+	failed := c.Failed
+	if c.Application == identity.Unnamed && c.Cause.TransactionalID != "" {
+		failed = failed.Only(c.Cause.TransactionalID) // the other unnamed producers are unrelated
+	}
+	var topics []string
+	for _, f := range failed {
+		for _, topic := range f.topics {
+			if topic != outage.OffsetsTopic { // it identifies no service
+				topics = append(topics, text(topic))
+			}
+		}
+	}
+	if len(topics) == 0 {
+		return ""
+	}
+	slices.Sort(topics)
+	topics = slices.Compact(topics)
+	return "The application's aborted transactions wrote to " + plural(len(topics), "topic") + " " + enumerate(topics, maxTopics) + "."
 }
