@@ -38,6 +38,9 @@ func lagOf(lag *lag.Count, noun string) string {
 // explainGroup fills in an entry's headline, explanation and advice.
 func (r *reporter) explainGroup(f *Group) {
 	who, where := "group "+name(f.Group), f.names()
+	if !f.Kind.healthy() {
+		r.explainOwnAborts(f)
+	}
 	if f.Kind != KindShare && f.Partitions[0].Committed == nil {
 		r.explainUncommitted(f, who, where)
 		return
@@ -84,6 +87,17 @@ func (r *reporter) explainGroup(f *Group) {
 		}
 	case KindCaughtUp:
 		f.Headline = fmt.Sprintf("%s on %s has read everything", who, where)
+	}
+}
+
+// explainOwnAborts names the aborts of the group's own producer. Any entry can stand for a stop, for example
+// that of a group that has never committed.
+func (r *reporter) explainOwnAborts(f *Group) {
+	for _, kind := range []*condition.Kind{condition.Stopped, condition.MayBeStopped} {
+		if c := r.judged.Find(kind, f.subject()); c != nil && c.Aborts != "" {
+			f.meaning("%s", c.Aborts)
+			return
+		}
 	}
 }
 

@@ -66,6 +66,7 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 	case condition.RetentionNear, condition.RetentionImminent:
 		w.writeRetention(&t, c)
 	}
+	t.Detail = sentences(c.Aborts, t.Detail)
 	w.nameKafka(&t, a, c)
 	t.Detail = sentences(t.Detail, w.began(a))
 	w.shorten(&t, c.Subject)

@@ -152,6 +152,9 @@ func writeCause(t *Text, c *condition.Condition, cause stopCause, mayRestart boo
 	case frozen:
 		wrong = "has stopped: its consumer does not commit"
 		t.Step = "It may be frozen or keep failing. Look in the consumer's log for an error that repeats at " + at + "." + restart(" If there is none, take a thread dump and restart it.")
+		if c.Aborts != "" {
+			t.Step = "It seems to abort its transactions. Look in the consumer's log for an error that repeats at " + at + "."
+		}
 	case stuckOnRecord:
 		wrong = "has stopped on some partitions, and may be stuck on a record"
 		t.Step = "Its consumer keeps up elsewhere. Look in its log for an error at " + at + ", or for a paused partition. Skipping the record loses it; the runbook shows how."

@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -44,5 +45,69 @@ func TestAnAlertOnAProducerNamesItsTopics(t *testing.T) {
 				t.Errorf("%s: got %q, want %q", kind.Alert, detail, want)
 			}
 		}
+	}
+}
+
+func TestAStopNamesOnlyTheAbortsOfItsOwnProducer(t *testing.T) {
+	always, sometimes := []lag.TransactionResult{lag.Aborted}, []lag.TransactionResult{lag.Aborted, lag.Aborted, lag.Committed}
+	for name, c := range map[string]struct {
+		application string
+		results     []lag.TransactionResult
+		headStart   time.Duration
+		named       bool
+	}{
+		"an equal name":                      {"billing", always, 0, true},
+		"a similar name":                     {"billing-tx", always, 0, true},
+		"a similar name that failed earlier": {"billing-export", always, 4 * time.Minute, false},
+		"another application":                {"shipping", always, 0, false},
+		"occasional aborts":                  {"billing", sometimes, 0, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, control := working(), working()
+			s.endTransactions(c.application, lag.TopicNames{"bills"}, c.results...)
+			s.run(c.headStart, s.catchUp)
+			control.run(c.headStart, control.catchUp)
+			texts := make(map[string]bool)
+			for range 9 * time.Minute / sweepInterval {
+				s.run(sweepInterval)
+				control.run(sweepInterval)
+				got, want := s.find(condition.Stopped), control.find(condition.Stopped)
+				if got.State == Due {
+					texts[got.Title+got.Step+got.Detail] = true
+					if strings.Contains(got.Step, "abort") != c.named || strings.Contains(got.Detail, "topic bills") != c.named {
+						t.Fatalf("got %+v", got.Text)
+					}
+				}
+				got.Step, got.Detail = want.Step, want.Detail
+				if !reflect.DeepEqual(got, want) {
+					t.Fatalf("the aborts changed more than the text:\ngot  %+v\nwant %+v", got, want)
+				}
+			}
+			if len(texts) != 1 {
+				t.Errorf("want one text of the page, got %v", texts)
+			}
+		})
+	}
+}
+
+func TestAStopThatNamesAbortsChangesNoAlertOnTheProducer(t *testing.T) {
+	s, control := working(), working()
+	s.endTransactions("billing", nil, lag.Aborted)
+	control.endTransactions("billing", nil, lag.Aborted)
+	s.run(9 * time.Minute)
+	control.run(9*time.Minute, control.catchUp)
+	for _, kind := range []*condition.Kind{condition.Aborting, condition.NotCommitting} {
+		if got, want := s.find(kind), control.find(kind); !reflect.DeepEqual(got, want) {
+			t.Errorf("got  %+v\nwant %+v", got, want)
+		}
+	}
+}
+
+func TestAStopThatStandsForItsProducerNamesTheTopics(t *testing.T) {
+	s := working()
+	s.endTransactions("billing", lag.TopicNames{"bills"}, lag.Aborted)
+	s.run(12 * time.Minute)
+	if page := s.find(condition.Stopped); page.Application() != "billing" || !strings.Contains(page.Detail, "topic bills") {
+		t.Errorf("got %+v", page)
 	}
 }

@@ -165,6 +165,9 @@ type Condition struct {
 	OwnObjective bool
 	// Producer is the application of a stopped group, if that application commits nothing either.
 	Producer string
+	// Aborts describes the aborted transactions of a waiting group's own producer. It decides nothing, and is
+	// no part of Detail.
+	Aborts string
 	// MissedDeadline marks a timeout that was long enough for a page on its deadline.
 	MissedDeadline bool
 	// Hint names the likely cause, if a cause is known. Detail includes the hint.

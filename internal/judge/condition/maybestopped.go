@@ -68,6 +68,7 @@ func (s *evaluation) doubtWaits(h *history.Subject, waiting []*lag.GroupPartitio
 	c.delayWhile(t.Readership == lag.ReadershipUnwitnessed || !s.deservesTicket(g, longestWait(waiting)), delay.NeedNotRun)
 	c.Excused = !c.Due()
 	c.hint(s.doubt(h, waiting))
+	s.nameAborts(&c)
 	s.put(c)
 }
 

@@ -93,6 +93,9 @@ func (e abortEvidence) find(s *evaluation) {
 		if !s.put(c).Excused {
 			s.notCommitting.Add(application, application)
 		}
+		if worst[application].aborts >= repeatedAborts {
+			s.aborting.Add(application, application)
+		}
 	}
 }
 
@@ -239,23 +242,44 @@ func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
 	if stop.Excused && !neverCommitted(g) {
 		return
 	}
-	related := s.notCommitting.Related(g.Name)
-	slices.Sort(related)
-	for _, application := range related {
-		failure := s.set.Find(NotCommitting, Subject{Application: application})
-		if !s.sameIncident(stop, failure) {
-			continue
-		}
-		failure.delay(delay.SameApplication, delay.Open)
-		stop.Delays = stop.Delays.EndingBy(s.policy.StoppedAlertsAfter)
-		stop.Unlearned = ""
-		stop.Pause = Pause{}
-		stop.Excused = false
-		stop.Producer = application
-		stop.Detail = strings.TrimPrefix(stop.Detail, stop.Hint+" ") // this cause replaces any guess
-		stop.hint(strings.TrimSpace("The application " + text(application) + " " + NotCommitting.Summary + ". By its name, the group may belong to it. " + failure.Hint))
+	failure := s.ownFailure(stop, &s.notCommitting)
+	if failure == nil {
 		return
 	}
+	failure.delay(delay.SameApplication, delay.Open)
+	stop.Delays = stop.Delays.EndingBy(s.policy.StoppedAlertsAfter)
+	stop.Unlearned = ""
+	stop.Pause = Pause{}
+	stop.Excused = false
+	stop.Producer = failure.Application
+	stop.Detail = strings.TrimPrefix(stop.Detail, stop.Hint+" ") // this cause replaces any guess
+	stop.hint(describeOwn(failure, NotCommitting.Summary, failure.Hint))
+	stop.Aborts = failure.describeTopics() // the hint has the rest
+}
+
+// nameAborts describes the aborts of a waiting group's own producer. A group can page before they have
+// lasted long enough for joinProducer.
+func (s *evaluation) nameAborts(wait *Condition) {
+	if failure := s.ownFailure(wait, &s.aborting); failure != nil {
+		wait.Aborts = describeOwn(failure, "has aborted several transactions in a row", failure.describeTopics())
+	}
+}
+
+// describeOwn says what is wrong with a group's own application. more may be empty.
+func describeOwn(failure *Condition, wrong, more string) string {
+	return strings.TrimSpace("The application " + text(failure.Application) + " " + wrong + ". By its name, the group may belong to it. " + more)
+}
+
+// ownFailure returns the NotCommitting of a stopped group's application, if that is among some applications.
+func (s *evaluation) ownFailure(stop *Condition, applications *identity.Index[string]) *Condition {
+	related := applications.Related(stop.Group)
+	slices.Sort(related)
+	for _, application := range related {
+		if failure := s.set.Find(NotCommitting, Subject{Application: application}); s.sameIncident(stop, failure) {
+			return failure
+		}
+	}
+	return nil
 }
 
 // sameIncident reports whether a stopped group and a failing producer are one application. Kafka

@@ -39,6 +39,7 @@ func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionVi
 	}
 	c.Pause = s.pauseOf(h, anyRecords, c.For)
 	s.allowWait(&c, h)
+	s.nameAborts(&c)
 	switch {
 	case e.Provisional:
 		c.Detail += " Its usual wait is not known yet."
