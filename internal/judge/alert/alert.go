@@ -121,6 +121,8 @@ type Text struct {
 
 	// longStep is the step that Step has replaced, because it did not fit into a label.
 	longStep string
+	// printedLoss is the time that the text gives for a loss to retention. It follows Deadline in steps.
+	printedLoss time.Time
 }
 
 // WholeStep returns the step for a report, which has no limit on its length.

@@ -18,7 +18,7 @@ const MaxNextStep = 511
 func (w *writer) text(a *Alert, c *condition.Condition) Text {
 	named := c.Subject
 	named.Application = identity.Of(c.Application, c.Cause.TransactionalID)
-	t := Text{Title: title(named, c.Summary()), Step: c.NextStep(), Command: w.diagnose(c.Subject), Detail: c.Detail}
+	t := Text{Title: title(named, c.Summary()), Step: c.NextStep(), Command: w.diagnose(c.Subject), Detail: c.Detail, printedLoss: a.printedLoss}
 	switch c.Kind {
 	case condition.Unavailable:
 		fault := FaultText(&w.view.Outages)
@@ -97,7 +97,7 @@ func (t *Text) fits() bool { return len(t.Step)+len(beforeCommand)+len(t.Command
 
 // began says when a problem began. A problem that the exporter found at its start may be older.
 func (w *writer) began(a *Alert) string {
-	at := a.Since.UTC().Format("2006-01-02 15:04 MST")
+	at := a.Since.UTC().Format(dateAndTime)
 	switch started := w.view.Ended.Add(-w.conditions.Observed); {
 	case a.Kind.Event:
 		return "Seen at " + at + "."

@@ -39,7 +39,7 @@ func (w *writer) writeUndelivered(t *Text, c *condition.Condition) {
 	case compacted, !t.Deadline.IsZero() && left <= 0:
 		t.Title += ", and Kafka can delete them at any time"
 	case !t.Deadline.IsZero() && left <= near:
-		t.Title += ", and Kafka can delete them " + within(left)
+		t.Title += ", and Kafka can delete them from " + t.Deadline.UTC().Format(timeOfDay)
 	}
 	t.Step, t.Command = w.commands().Deliver(ends)
 	t.warn(endsWithRestart)

@@ -206,10 +206,10 @@ func (w *writer) addRetention(t *Text, c *condition.Condition) string {
 	if !known || left > retentionMatters {
 		return ""
 	}
-	t.Deadline = w.view.Ended.Add(left)
-	t.Detail = sentences("It "+canLose(f.Nearest.Limit, left)+".", t.Detail)
+	loss := w.addLoss(t, f.Nearest.Limit, left)
+	t.Detail = sentences("It "+loss+".", t.Detail)
 	if left <= near {
-		return ", and " + canLose(f.Nearest.Limit, left)
+		return ", and " + loss
 	}
 	return ""
 }
@@ -233,8 +233,10 @@ func position(row *lag.GroupPartitionView) string {
 	return fmt.Sprintf("the start of partition %d", row.Partition)
 }
 
-// canLose says what a limit can cost a group, and when.
-func canLose(limit forecast.Limit, left time.Duration) string {
+// addLoss sets the deadline of a text, and says what a limit can cost the group then. It gives a time,
+// because a notification is read later than it is written.
+func (w *writer) addLoss(t *Text, limit forecast.Limit, left time.Duration) string {
+	t.Deadline = w.view.Ended.Add(left)
 	what := "unread records"
 	if limit == forecast.OffsetExpiry {
 		what = "its committed offsets"
@@ -242,7 +244,21 @@ func canLose(limit forecast.Limit, left time.Duration) string {
 	if left <= 0 {
 		return "can lose " + what + " at any moment"
 	}
-	return "can lose " + what + " " + within(left)
+	if !closeEnough(t.printedLoss.Sub(w.view.Ended), left) {
+		t.printedLoss = t.Deadline.Truncate(time.Minute)
+	}
+	format := dateAndTime
+	if left <= near {
+		format = timeOfDay
+	}
+	return "can lose " + what + " from about " + t.printedLoss.UTC().Format(format)
+}
+
+// closeEnough reports whether a text may keep the time that it gives. A forecast moves with every commit,
+// and each text is a series. A time that is too early does less harm than one that is too late.
+func closeEnough(printed, left time.Duration) bool {
+	const early, late = 2, 20 // a half and a twentieth of the time left
+	return printed >= left-left/early && printed <= left+left/late
 }
 
 func (w *writer) writeRetention(t *Text, c *condition.Condition) {
@@ -250,8 +266,7 @@ func (w *writer) writeRetention(t *Text, c *condition.Condition) {
 	if d.Limit == "" {
 		return
 	}
-	t.Title = title(c.Subject, canLose(d.Limit, d.Left))
-	t.Deadline = w.view.Ended.Add(d.Left)
+	t.Title = title(c.Subject, w.addLoss(t, d.Limit, d.Left))
 	t.Step = "Increase " + string(d.Limit) + " of the topic, then find out why the group is behind."
 	if d.Limit == forecast.OffsetExpiry {
 		t.Step = "Start a consumer of the group, or note its committed offsets, which the report lists."

@@ -108,7 +108,7 @@ func (w *writer) writeHeld(t *Text, g *lag.GroupView, stop *condition.Condition,
 func (w *writer) addTimeout(t *Text, own *condition.Condition, state State) string {
 	t.relate(own)
 	t.Deadline = own.Cause.Deadline
-	at := t.Deadline.UTC().Format("15:04 MST")
+	at := t.Deadline.UTC().Format(timeOfDay)
 	t.Detail = sentences(t.Detail, fmt.Sprintf("The transaction %s is open on %s, and times out at %s. It may be this application's.",
 		own.Cause.Name(), place(own.Subject), at), describeWaiting("groups", w.blocked[own.Topic]))
 	switch {

@@ -85,6 +85,8 @@ func (w *writer) writeNearTimeout(t *Text, c *condition.Condition) {
 	t.Title = "A transaction" + of(c.Cause) + " " + w.timesOut(c.Cause) + ", and blocks " + place(c.Subject)
 	t.Step = checkProducer(c.Cause)
 	t.Deadline = c.Cause.Deadline
+	// Each partition has its own title, so Alertmanager's CommonAnnotations have only the description.
+	t.Detail = sentences("The transaction's deadline is "+t.Deadline.UTC().Format(dateAndTime)+".", t.Detail)
 	w.warnOfCommitted(t, c)
 }
 

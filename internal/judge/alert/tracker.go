@@ -201,6 +201,7 @@ func (t *Tracker) resume(before, a *Alert) {
 		a.Unlearned = ""
 	}
 	a.standing = before.standing
+	a.printedLoss = before.printedLoss
 	raised := t.reconfigured && a.threshold > max(before.threshold, a.For)
 	if raised {
 		a.standing = postponed

@@ -97,7 +97,13 @@ func sentences(texts ...string) string {
 	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), " ")
 }
 
-// near is the time from which a title has the time left until a deadline.
+// The formats of a time in a text.
+const (
+	timeOfDay   = "15:04 MST"
+	dateAndTime = "2006-01-02 " + timeOfDay
+)
+
+// near is the time from which a title has a deadline.
 const near = time.Hour
 
 // within rounds the time until a deadline up to a few steps, because each text is a series.
