@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
@@ -72,7 +73,7 @@ func (r *reporter) adviseOnSkips(out *Condition, c *condition.Condition, skips [
 		}
 		out.Meaning = append(out.Meaning, fmt.Sprintf("Partition %d: offsets %d to %d (%s) %s.", k.Partition, k.From, k.To-1, number(k.Offsets()), what))
 	}
-	out.NextStep = "Increase the retention, or make the group faster."
+	out.NextStep = advice.UnlessPurged + "increase the retention or make the group faster."
 	if c.Deadline.Backdated > 0 {
 		out.NextStep = fixTimestamps
 	}

@@ -60,7 +60,7 @@ func (r *reporter) explainGroup(f *Group) {
 			f.meaning("%s", f.cause.Hint)
 			f.remedy(fixTimestamps)
 		} else {
-			f.remedy("If the group should run, increase the topic's retention before more is lost. Then find out why it stopped.")
+			f.remedy(advice.UnlessPurged + "increase the topic's retention before more is lost. If the group should run, find out why it stopped.")
 		}
 		f.Runbook = runbookOf(condition.Lost)
 	case KindBlocked:

@@ -7,3 +7,6 @@ const FindHolder = "Find the producer of that transaction: look for an instance 
 func BeforeRestart(transaction string) string {
 	return "First deal with " + transaction + ", which has lost a marker; its report says how. Until then, a restart can lose committed records or expose aborted ones."
 }
+
+// UnlessPurged begins the advice to increase a retention after a loss. Kafka does not show what deleted the records.
+const UnlessPurged = "Unless somebody called DeleteRecords, "

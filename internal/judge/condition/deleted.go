@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -100,6 +101,6 @@ func (s *evaluation) clearReported(h *history.Subject, gaps []history.Gap) {
 // The texts of RetentionNear once Condition.Deleted is set.
 const (
 	deletedSummary = "may have lost records: they were deleted before it committed them"
-	deletedStep    = "If the group should still read this topic, increase the retention and get its consumer running. " +
+	deletedStep    = "If the group should still read this topic, get its consumer running. " + advice.UnlessPurged + "increase the retention. " +
 		"Only the source can restore the deleted records. If it is retired, do nothing: this alert ends by itself."
 )

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -16,7 +17,7 @@ var Lost = &Kind{
 	Setting:  "alerts.commits",
 	Summary:  "has lost records: they were deleted before it read them",
 	Impact:   "Its committed offset is below the log start offset. Retention or DeleteRecords may have been faster than the group.",
-	NextStep: "Increase retention.ms before more is lost, and get the group running. Only the source can restore the deleted records.",
+	NextStep: advice.UnlessPurged + "increase retention.ms before more is lost. Get the group running. Only the source can restore the deleted records.",
 	Meaning:  "A committed offset stays below the log start offset.",
 	Runbook:  "commits-lost",
 	finder:   stateless(findLost),

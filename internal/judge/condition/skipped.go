@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -13,7 +14,7 @@ var Skipped = &Kind{
 	Name: "skipped", Alert: "KafkaGroupSkippedRecords", Level: GroupTopic, Critical: true, Event: true,
 	Summary:  "probably skipped records",
 	Impact:   "The log start offset passed its committed offset, and its next commit was after the gap.",
-	NextStep: "Increase the retention. A rewind repeats all later records, but recovers the skipped ones that still exist.",
+	NextStep: advice.UnlessPurged + "increase the retention. A rewind repeats all later records, but recovers the skipped ones that still exist.",
 	Meaning:  "A group continued after records that were deleted before it read them, in the last 10 minutes.",
 	Runbook:  "skipped-records",
 	finder:   ofEachSubject(findSkipped),
