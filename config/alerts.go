@@ -139,7 +139,7 @@ var alertSettings = []setting{
 		func(c *Config) *time.Duration { return &c.Alerts.Commits }, 0, week),
 	duration("alerts.group_seen", "alerts.group-seen", "How long records may wait for a group without members before it counts as abandoned. Group states use this too.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupSeen }, time.Minute, 4*week),
-	expression("alerts.ephemeral_groups", "alerts.ephemeral-groups", "Groups that are not expected to run once their members have left. Group states use this too.",
+	expression("alerts.ephemeral_groups", "alerts.ephemeral-groups", "Groups whose death notifies nobody: they are not expected to run once their members have left. Group states use this too.",
 		func(c *Config) **regexp.Regexp { return &c.Alerts.EphemeralGroups }, false),
 	duration("alerts.producers_failing", "alerts.producers-failing", "How long an application may keep aborting without a commit, or its producers keep fencing each other. Below 5m, a single restart can raise these alerts.",
 		func(c *Config) *time.Duration { return &c.Alerts.ProducersFailing }, 0, week),

@@ -202,7 +202,7 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 		f.remedy("No transaction blocks the records of its other partitions. %s", condition.CheckApplication)
 	}
 	if f.Members != nil && *f.Members == 0 {
-		f.remedy("If it stops by design, or is a copy of offsets that MirrorMaker keeps, add it to alerts.ephemeral_groups.")
+		f.remedy("If it stops by design, or is a copy of offsets that MirrorMaker keeps" + advice.MakeEphemeral)
 	}
 }
 
@@ -289,7 +289,7 @@ func (r *reporter) explainUncommitted(f *Group, who, where string) {
 	case f.waited() > 0:
 		f.Headline = fmt.Sprintf("%s on %s may be stopped: new offsets have waited %s for its first commit", who, where, span(f.waited()))
 		f.meaning("%s", r.describeLimit(f))
-		f.remedy("Check the member's log. If the application stores its offsets outside Kafka, add the group to alerts.ephemeral_groups.")
+		f.remedy("Check the member's log. If the group stores its offsets outside Kafka" + advice.MakeEphemeral)
 	default:
 		f.Headline = fmt.Sprintf("%s has no committed offset on %s, so its lag there is unknown", who, where)
 		f.meaning("No new record was seen. With auto.offset.reset=latest the group skips older records, and this is normal.")

@@ -510,8 +510,8 @@ alerts:
   # --alerts.group-seen, LSO_EXPORTER_ALERTS_GROUP_SEEN; source: default
   group_seen: 24h
 
-  # Groups that are not expected to run once their members have left. Group states use
-  # this too.
+  # Groups whose death notifies nobody: they are not expected to run once their members
+  # have left. Group states use this too.
   # --alerts.ephemeral-groups, LSO_EXPORTER_ALERTS_EPHEMERAL_GROUPS; source: default
   ephemeral_groups: "(console|perf)-consumer-.*|.*[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}.*"
 

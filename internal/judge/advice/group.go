@@ -10,3 +10,6 @@ func BeforeRestart(transaction string) string {
 
 // UnlessPurged begins the advice to increase a retention after a loss. Kafka does not show what deleted the records.
 const UnlessPurged = "Unless somebody called DeleteRecords, "
+
+// MakeEphemeral ends a sentence that begins with "If". The setting's price comes before its name.
+const MakeEphemeral = ", and you accept that its death will notify nobody, add it to alerts.ephemeral_groups."

@@ -138,7 +138,7 @@ func (s *evaluation) doubt(h *history.Subject, waiting []*lag.GroupPartitionView
 		return "The topic had lost its member, and has had no commit since. Its listener may be failing to start."
 	case g.Duty == lag.DutyReplaced:
 		return "It left when group " + text(g.Successor) + " began to read the same topics. That group may have replaced it, so it does not page. " +
-			"If deployments replace these groups, add them to alerts.ephemeral_groups."
+			"This ticket ends by itself."
 	case !shouldRun(g) && g.Duty == lag.DutyUnknown:
 		return "This exporter has not seen it work, so it does not page unless an earlier exporter has. If it should run, add it to groups.commit_intervals."
 	case !shouldRun(g):

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -29,7 +30,7 @@ var Stopped = &Kind{
 	Summary: "has stopped with records to read",
 	Impact:  "It does not commit in time, although records are readable.",
 	NextStep: CheckApplication + " On a partition without a committed offset, a restart can skip records. " +
-		"If it is idle by design, add it to groups.commit_intervals; if it is retired or a mirrored copy, to alerts.ephemeral_groups.",
+		"If it is idle by design, add it to groups.commit_intervals. If it is retired or a mirrored copy" + advice.MakeEphemeral,
 	Meaning: "A group that should be running has records to read, and reads next to nothing.",
 	Runbook: "group-stopped",
 	finder: func() func(*evaluation) {
@@ -144,7 +145,7 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 	return c
 }
 
-const neverCommittedHint = "It has never committed, and may be stuck on its first record. If it stores its offsets outside Kafka, add it to alerts.ephemeral_groups."
+const neverCommittedHint = "It has never committed, and may be stuck on its first record. If it stores its offsets outside Kafka" + advice.MakeEphemeral
 
 // AllUnassigned reports whether a group's assignment lacks each of some partitions.
 func AllUnassigned(partitions []*lag.GroupPartitionView) bool {
