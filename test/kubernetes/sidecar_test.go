@@ -68,6 +68,7 @@ func TestSidecarsInPods(t *testing.T) {
 	s := newStory(t, workloads)
 	s.feed(append(workloads, misnamed))
 	s.awaitCoordinators()
+	memory := startMemoryMeter(t)
 	s.install()
 	s.checkHealthy()
 	s.stick()
@@ -84,7 +85,7 @@ func TestSidecarsInPods(t *testing.T) {
 	s.awaitReasons(map[string]string{"consumer": "group", "pipeline": "group"}, partitions)
 	s.checkCrashed()
 	s.compareTotals()
-	s.checkCost()
+	s.checkCost(memory)
 }
 
 func (s *story) client(options ...kgo.Opt) *kgo.Client {
@@ -296,13 +297,5 @@ func (s *story) compareTotals() {
 			s.t.Logf("both report %s %v", lag, got)
 			return ""
 		})
-	}
-}
-
-func (s *story) checkCost() {
-	peak := query(s.t, `max(max_over_time(process_resident_memory_bytes[1h])) / 2^20`)["{}"]
-	s.t.Logf("highest resident memory of a sidecar: %.1f MiB", peak)
-	if peak == 0 || peak > 40 {
-		s.t.Error("a sidecar must need at most 40 MiB")
 	}
 }
