@@ -130,14 +130,20 @@ func (s *story) startServers(routes string) {
 	startPrometheus(t, s.dir, standaloneJob, "alerting: {alertmanagers: [{static_configs: [{targets: ['"+alertmanagerAddress+"']}]}]}")
 }
 
-// storeCredentials creates the user of the guide's file, and its Secret in both namespaces.
-func (s *story) storeCredentials() {
+// createUser creates the SCRAM user of the guide's client.properties.
+func (s *story) createUser() {
 	t := s.t
 	user := kadm.UpsertSCRAM{User: "lso-exporter", Mechanism: kadm.ScramSha512, Iterations: 4096, Password: "PASSWORD"}
 	altered, err := kadm.NewClient(s.client()).AlterUserSCRAMs(t.Context(), nil, []kadm.UpsertSCRAM{user})
 	if err != nil || altered.Error() != nil {
 		t.Fatal(err, altered.Error())
 	}
+}
+
+// storeCredentials creates the user of the guide's file, and its Secret in both namespaces.
+func (s *story) storeCredentials() {
+	t := s.t
+	s.createUser()
 	writeFile(t, filepath.Join(s.dir, "client.properties"), standalone.fromGuide(t, "# client.properties"))
 	store := standalone.fromGuide(t, "kubectl --namespace monitoring create secret")
 	shell(t, s.dir, "keytool -importcert -noprompt -file ca.crt -storetype PKCS12 -keystore truststore.p12 -storepass PASSWORD\n"+

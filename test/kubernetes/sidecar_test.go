@@ -28,7 +28,7 @@ const (
 
 var workloads = []workload{
 	{name: "consumer", form: byHelm, replicas: 3, brokers: directBrokers, input: "orders", groups: "consumer", topics: "orders"},
-	{name: "producer", form: byKustomize, replicas: 1, brokers: directBrokers, output: "payments", topics: "payments"},
+	{name: "producer", form: byKustomize, replicas: 1, brokers: directBrokers, output: "payments", topics: "payments", secured: true, existingSecrets: true},
 	{name: "pipeline", form: byHelm, replicas: 2, brokers: directBrokers, input: "clicks", output: "sessions", groups: "pipeline", topics: "clicks|sessions", declared: true},
 	{name: "memberless", form: byKustomize, replicas: 1, brokers: directBrokers, input: "events", manual: true, groups: "memberless", topics: "events"},
 	{name: "nat", form: byKustomize, replicas: 2, brokers: natBrokers, input: "refunds", groups: "nat"},
@@ -67,6 +67,7 @@ func TestSidecarsInPods(t *testing.T) {
 	}
 	s := newStory(t, workloads)
 	s.feed(append(workloads, misnamed))
+	s.storeExistingSecrets()
 	s.awaitCoordinators()
 	memory := startMemoryMeter(t)
 	s.install()
@@ -281,6 +282,9 @@ func (s *story) checkCrashed() {
 	if !strings.Contains(report, "upstream-of-nat") {
 		s.t.Errorf("diagnose does not name the blocker:\n%s", report)
 	}
+	// This sidecar has its credentials only in variables.
+	blocker, _ := s.control.stuck.Load("producer")
+	s.awaitOutput("kubectl exec deployment/producer --container lso-exporter -- /lso-exporter diagnose --topic payments", fmt.Sprint(blocker))
 }
 
 // compareTotals stops the writes, and compares the documented query with a standalone exporter.

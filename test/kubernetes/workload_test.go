@@ -41,6 +41,8 @@ type workload struct {
 	groups, topics string
 	// secured sidecars connect to securedBrokers.
 	secured bool
+	// existingSecrets gives a secured sidecar its credentials in variables. It needs byKustomize.
+	existingSecrets bool
 	// declared sets its group's commit interval, without which a stop pages only after an
 	// exporter has seen the group working for about ten minutes.
 	declared bool
@@ -148,7 +150,10 @@ func (w workload) prepare(t *testing.T, dir string) string {
 		write("deployment.yaml", w.manifest())
 		kustomization := w.fromGuide(t, "# my-application/kustomization.yaml")
 		if w.declared {
-			kustomization += strings.Repeat(" ", 18) + "- {name: LSO_EXPORTER_GROUPS_COMMIT_INTERVALS, value: " + w.name + " 10s}\n"
+			kustomization = addVariables(kustomization, "- {name: LSO_EXPORTER_GROUPS_COMMIT_INTERVALS, value: "+w.name+" 10s}\n")
+		}
+		if w.existingSecrets {
+			kustomization = w.useExistingSecrets(t, kustomization)
 		}
 		write("kustomization.yaml", kustomization)
 		return w.fromGuide(t, applyByKustomize)
