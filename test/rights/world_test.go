@@ -58,6 +58,8 @@ type world struct {
 	ids     map[string][16]byte // of topics
 	offered map[int16]int16     // highest version of each API
 	levels  map[string]int16    // of finalised features
+	// controller is nil on the simulator, whose broker authorizes every request.
+	controller *kgo.Broker
 }
 
 // broker is the ID of the only broker.
@@ -92,7 +94,25 @@ func onKafka(t *testing.T) *world {
 		t.Fatal(err)
 	}
 	t.Cleanup(network.Close)
-	return furnish(t, network.Secured(cluster.UserListeners()), cluster.Bootstrap())
+	w := furnish(t, network.Secured(cluster.UserListeners()), cluster.Bootstrap())
+	w.controller = w.dialController()
+	return w
+}
+
+// dialController returns a superuser's connection to the controller that the broker's configuration names.
+func (w *world) dialController() *kgo.Broker {
+	w.t.Helper()
+	const property = "controller.quorum.bootstrap.servers"
+	described := w.send("", describeConfigs(kmsg.ConfigResourceTypeBroker, fmt.Sprint(broker))).(*kmsg.DescribeConfigsResponse)
+	for _, config := range described.Resources[0].Configs {
+		if config.Name == property {
+			cl := w.client(kgo.SeedBrokers(text(config.Value)))
+			w.t.Cleanup(cl.Close)
+			return cl.SeedBrokers()[0]
+		}
+	}
+	w.t.Fatalf("the broker does not report %s", property)
+	return nil
 }
 
 // must fails the test on an error.
@@ -220,7 +240,7 @@ var resourceTypes = map[string]kmsg.ACLResourceType{
 	"id": kmsg.ACLResourceTypeTransactionalId, "cluster": kmsg.ACLResourceTypeCluster,
 }
 
-// grant gives a user an ACL, such as READ topic orders, and waits until the broker applies it.
+// grant gives a user an ACL, such as READ topic orders, and waits until it is in effect.
 func (w *world) grant(user, acl string) {
 	w.t.Helper()
 	words := strings.Fields(acl)
@@ -239,15 +259,38 @@ func (w *world) grant(user, acl string) {
 	c.Principal, c.Host, c.Operation, c.PermissionType = "User:"+user, "*", operation, kmsg.ACLPermissionTypeAllow
 	create.Creations = append(create.Creations, c)
 	w.must(kerr.ErrorForCode(w.send("", create).(*kmsg.CreateACLsResponse).Results[0].ErrorCode))
-	for {
-		describe := kmsg.NewPtrDescribeACLsRequest()
-		describe.ResourceType, describe.ResourceName, describe.ResourcePatternType = kind, &name, kmsg.ACLResourcePatternTypeLiteral
-		describe.Principal, describe.Operation, describe.PermissionType = &c.Principal, operation, kmsg.ACLPermissionTypeAllow
-		if len(w.send("", describe).(*kmsg.DescribeACLsResponse).Resources) > 0 {
-			return
-		}
+	w.awaitACL(c)
+}
+
+// awaitACL waits until the broker and the controller have applied an ACL. The controller authorizes
+// forwarded requests, such as CreateACLs. Each node's authorizer reads the metadata log by itself,
+// so either can be the last.
+func (w *world) awaitACL(c kmsg.CreateACLsRequestCreation) {
+	w.t.Helper()
+	describe := kmsg.NewPtrDescribeACLsRequest()
+	describe.ResourceType, describe.ResourceName, describe.ResourcePatternType = c.ResourceType, &c.ResourceName, c.ResourcePatternType
+	describe.Principal, describe.Operation, describe.PermissionType = &c.Principal, c.Operation, c.PermissionType
+	for !w.listsACL(w.send("", describe)) {
 		w.must(w.ctx.Err())
 	}
+	if w.controller == nil {
+		return
+	}
+	for {
+		resp, err := w.controller.Request(w.ctx, describe)
+		w.must(err)
+		if w.listsACL(resp) {
+			return
+		}
+	}
+}
+
+// listsACL reports whether a response to DescribeACLs has any ACL.
+func (w *world) listsACL(resp kmsg.Response) bool {
+	w.t.Helper()
+	described := resp.(*kmsg.DescribeACLsResponse)
+	w.must(kerr.ErrorForCode(described.ErrorCode))
+	return len(described.Resources) > 0
 }
 
 // none is how an empty list is shown.
