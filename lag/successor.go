@@ -166,16 +166,37 @@ func (c *classifier) countAbsence(v *GroupView, elapsed time.Duration) {
 	case m.firstSeen != appeared, m.inherited.overdue():
 	case m.active.Equal(c.sample.Ended):
 		m.inherited.away = 0
-	case v.Empty() && slices.ContainsFunc(v.Topics, hasWaitingRecord):
+	case v.Empty() && slices.ContainsFunc(v.Topics, c.hasWaitingRecord):
+		if m.inherited.exceededBy(m.inherited.away + elapsed) { // only now, because the search visits every group
+			m.inherited.away = c.absenceOfRelease()
+		}
 		m.inherited.away += elapsed
 	}
 }
 
-// hasWaitingRecord reports whether a group has more than a marker to read on a topic, and Kafka can serve it.
-func hasWaitingRecord(t GroupTopicView) bool {
+// absenceOfRelease returns the shortest absence among a successor, the other pods of its release, and further
+// releases. An autoscaler can remove the very pod whose group was taken for the successor.
+func (c *classifier) absenceOfRelease() time.Duration {
+	m := c.tracked
+	shortest, family := m.inherited.away, Family(c.group.Name)
+	for name, other := range c.tracker.groups {
+		asNew := other.firstSeen == appeared && other.first.After(m.first.Add(-handover))
+		if deleted := other.read.Before(c.tracker.complete); deleted || !asNew {
+			continue
+		}
+		if other.commitsOnTopicsOf(m) && Family(name) == family {
+			shortest = min(shortest, other.inherited.away)
+		}
+	}
+	return shortest
+}
+
+// hasWaitingRecord reports whether the group has a record to read on a topic, and Kafka can serve it. A lag of 1
+// can be a marker, or a record that a last-record client has processed.
+func (c *classifier) hasWaitingRecord(t GroupTopicView) bool {
 	for row := range t.AllPartitions {
-		moreThanMarker := row.RecordSeen || row.LSOLag.value > 1
-		if row.HasUnread && moreThanMarker && !row.Paused {
+		hasRecord := row.LSOLag.value > 1 || row.RecordSeen && c.tracked.nextOffset
+		if row.HasUnread && hasRecord && !row.Paused {
 			return !t.Left
 		}
 	}

@@ -28,6 +28,10 @@ var renameStories = []*story{{
 		w.busy("late", 1).releases(renamed, settledIn)
 		w.busy("twice", 1).releases(renamed, settledIn-5*minute, settledIn+15*minute)
 
+		pods := w.busy("pods", 1)
+		pods.releases(renamed, settledIn)
+		pods.consumer("pods-v2-1", w.lives(renamed, settledIn+5*minute))
+
 		recovers := w.busy("recovers", 1)
 		recovers.releases(renamed)
 		recovers.consumer("recovers-v2", w.unless(w.lives(renamed, never), at(gone), settledIn+5*minute, settledIn+20*minute))
@@ -38,11 +42,12 @@ var renameStories = []*story{{
 	},
 	paged: dueBy{
 		"early-v1": renamed + 22*minute, "late-v2": settledIn + 12*minute, "twice-v2": settledIn + 37*minute,
-		"recovers-v2": settledIn + 17*minute, "tidied-v2": renamed + 37*minute,
+		"recovers-v2": settledIn + 17*minute, "tidied-v2": renamed + 37*minute, "pods-v2": settledIn + 17*minute,
 	},
 	wanted: map[string]wanted{
 		"early-.*": stays(renamed + 10*minute), "late-.*": stays(settledIn), "twice-.*": stays(settledIn + 15*minute),
 		"tidied-.*": stays(renamed + 25*minute), "recovers-.*": allOf(pages(1, 1), resolvedBy(settledIn+32*minute)),
+		"pods-.*": stays(settledIn + 5*minute),
 	},
 }, {
 	name: "a renamed group leaves for a good reason", length: 110 * minute, scrape: minute, settings: []string{"SWEEP_INTERVAL=30s"},
@@ -57,6 +62,21 @@ var renameStories = []*story{{
 				start = end
 			}
 		}
+
+		pods := w.busy("pods", 1) // an autoscaler removes the first pod
+		pods.consumer("pods-7f3a", w.lives(0, renamed))
+		pods.consumer("pods-91bc", w.lives(renamed, settledIn))
+		pods.consumer("pods-92de", w.lives(renamed, never))
+
+		for name, starts := range map[string]time.Duration{"overlap": settledIn - 15*minute, "gap": settledIn + 8*minute} {
+			t := w.busy(name, 1)
+			t.releases(renamed, settledIn)
+			t.consumer(name+"-v3", w.lives(starts, never))
+		}
+
+		lastRecord := w.source("last-record", func() bool { return w.now < settledIn-2*minute })
+		lastRecord.listen("last-record-v1", w.lives(0, renamed)).short = 1
+		lastRecord.listen("last-record-v2", w.lives(renamed, settledIn)).short = 1
 
 		tests := w.busy("tests", 1)
 		tests.consumer("test-1", w.lives(5*minute, renamed))
