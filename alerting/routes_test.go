@@ -103,3 +103,16 @@ func TestNotificationsAreSeparatePerGroupAndApplication(t *testing.T) {
 		t.Errorf("only the alerts with these labels were checked: %v", checked)
 	}
 }
+
+func TestGeneratedGroupsShareATicketOnRetention(t *testing.T) {
+	shared, own := []string{"cluster", "alertname"}, []string{"cluster", "group"}
+	for group, want := range map[string][]string{
+		"cache-7d9f8-x2k4p": shared, "cache-5d9f7c-xzxbz": shared, "cache-5d9f7c-xzxbz.prices": shared, "cache-7f3a": shared, "billing-v1": shared,
+		"billing": own, "connect-s3-sink": own, "k8s-search": own,
+	} {
+		labels := map[string]string{"alertname": "KafkaGroupRetentionNear", "severity": "warning", "group": group}
+		if got := exampleRoute(t).of(t, labels).GroupBy; !slices.Equal(got, want) {
+			t.Errorf("%s is grouped by %q, want %q", group, got, want)
+		}
+	}
+}

@@ -37,9 +37,9 @@ route:
         # One deployment can replace many groups of a topic.
         - matchers: [alertname = "KafkaGroupMayBeStopped"]
           group_by: [cluster, topic]
-        # Their records also near deletion together. Only a name with a digit can be a generated one.
-        - matchers: [alertname = "KafkaGroupRetentionNear", 'group =~ ".*[0-9].*"']
-          group_by: [cluster, topic]
+        # Their records also near deletion together. Such a name has a digit in its last word, or a pod's suffix.
+        - matchers: [alertname = "KafkaGroupRetentionNear", 'group =~ ".*[0-9][^-._]*|.*-[0-9b-df-hj-np-tv-xz]{5}([-._].*)?"']
+          group_by: [cluster, alertname]
         # A transaction spans partitions and topics.
         - matchers: [alertname =~ "Kafka(LSO|Transaction|Producers).*"]
           group_by: [cluster, application]

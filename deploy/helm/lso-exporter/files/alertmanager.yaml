@@ -112,8 +112,8 @@ route:
           value: KafkaGroupRetentionNear
         - matchType: =~
           name: group
-          value: .*[0-9].*
-      groupBy: [__cluster__, topic]
+          value: .*[0-9][^-._]*|.*-[0-9b-df-hj-np-tv-xz]{5}([-._].*)?
+      groupBy: [__cluster__, alertname]
     - matchers:
         - matchType: =~
           name: alertname
