@@ -93,6 +93,8 @@ func (t *Tracker) findNewcomers(s *Sample) {
 type inheritance struct {
 	limit time.Duration // how long its records may wait; 0 if it has replaced no such group
 	away  time.Duration // how long records have waited since it was last active; it keeps a value above the limit
+
+	nextOffset bool // the old group's groupTracker.nextOffset
 }
 
 // exceededBy reports whether the old group would have paged after a wait.
@@ -106,23 +108,29 @@ func (c *classifier) findSuccessor() {
 	m := c.tracked
 	switch {
 	case m.active.Equal(c.sample.Ended):
-		m.setSuccessor(nil)
+		c.setSuccessor(nil)
 	case m.successor != nil:
 		c.reviewSuccessor()
 	case !c.stoppedTooLong():
-		m.setSuccessor(c.similarNewcomer(m.active.Add(handover)))
-	}
-	if m.successor != nil {
-		c.passOnLimit(&m.successor.tracked.inherited)
+		c.setSuccessor(c.similarNewcomer(m.active.Add(handover)))
 	}
 }
 
-// setSuccessor also takes back what former successors have inherited, so that a rollback does not page.
-func (m *groupTracker) setSuccessor(next *newcomer) {
+// setSuccessor also takes back what former successors have inherited, so that a rollback does not page. A limit is
+// passed on only once, because another replaced group would otherwise restore it.
+func (c *classifier) setSuccessor(next *newcomer) {
+	m := c.tracked
 	for former := m.successor; former != nil; former = former.tracked.successor {
+		if next != nil && former.tracked == next.tracked {
+			break // it may have its limit from another group
+		}
 		former.tracked.inherited.limit = 0
 	}
 	m.successor = next
+	if next != nil {
+		next.tracked.inherited.nextOffset = m.nextOffset
+		c.passOnLimit(&next.tracked.inherited)
+	}
 }
 
 // passOnLimit gives a successor the group's limit, if the group's own stop would page.
@@ -145,7 +153,7 @@ func (c *classifier) longestAbsence(lateAfter time.Duration) time.Duration {
 
 // reviewSuccessor gives up a successor that has left for good, and ran no longer than a test does.
 func (c *classifier) reviewSuccessor() {
-	m, successor := c.tracked, c.tracked.successor.tracked
+	successor := c.tracked.successor.tracked
 	// A complete sweep without the group shows that it was deleted. Any other gap shows nothing.
 	deletedFor := max(0, c.tracker.complete.Sub(successor.read))
 	hasLeft := deletedFor > 0 || successor.read.After(later(successor.active, successor.emptied))
@@ -153,9 +161,9 @@ func (c *classifier) reviewSuccessor() {
 		return
 	}
 	if next := c.similarNewcomer(c.sample.Ended); next != nil {
-		m.setSuccessor(next) // a further release, or another pod of the same one
+		c.setSuccessor(next) // a further release, or another pod of the same one
 	} else if successor.inherited.away+deletedFor >= c.longestAbsence(c.overall.LateAfter) {
-		m.setSuccessor(nil)
+		c.setSuccessor(nil)
 	}
 }
 
@@ -168,34 +176,38 @@ func (c *classifier) countAbsence(v *GroupView, elapsed time.Duration) {
 		m.inherited.away = 0
 	case v.Empty() && slices.ContainsFunc(v.Topics, c.hasWaitingRecord):
 		if m.inherited.exceededBy(m.inherited.away + elapsed) { // only now, because the search visits every group
-			m.inherited.away = c.absenceOfRelease()
+			c.deferToRelease()
 		}
 		m.inherited.away += elapsed
 	}
 }
 
-// absenceOfRelease returns the shortest absence among a successor, the other pods of its release, and further
-// releases. An autoscaler can remove the very pod whose group was taken for the successor.
-func (c *classifier) absenceOfRelease() time.Duration {
-	m := c.tracked
-	shortest, family := m.inherited.away, Family(c.group.Name)
+// deferToRelease shortens a successor's absence to that of the other pods of its release, and of further releases.
+// An autoscaler can remove the very pod whose group was taken for the successor.
+func (c *classifier) deferToRelease() {
+	m, family := c.tracked, Family(c.group.Name)
 	for name, other := range c.tracker.groups {
 		asNew := other.firstSeen == appeared && other.first.After(m.first.Add(-handover))
 		if deleted := other.read.Before(c.tracker.complete); deleted || !asNew {
 			continue
 		}
-		if other.commitsOnTopicsOf(m) && Family(name) == family {
-			shortest = min(shortest, other.inherited.away)
+		if other == m || !other.commitsOnTopicsOf(m) || Family(name) != family {
+			continue
+		}
+		m.inherited.away = min(m.inherited.away, other.inherited.away)
+		if other.duty == DutyExpected {
+			m.inherited.limit = 0 // that group pages under its own name, and its recovery ends the page
 		}
 	}
-	return shortest
 }
 
 // hasWaitingRecord reports whether the group has a record to read on a topic, and Kafka can serve it. A lag of 1
-// can be a marker, or a record that a last-record client has processed.
+// can be a marker, and a single record can be one that a last-record client has processed.
 func (c *classifier) hasWaitingRecord(t GroupTopicView) bool {
+	commitsNextOffset := c.tracked.nextOffset || c.tracked.inherited.nextOffset
 	for row := range t.AllPartitions {
-		hasRecord := row.LSOLag.value > 1 || row.RecordSeen && c.tracked.nextOffset
+		moreThanOne := row.LSOLag.value > 1 && row.Readable != Known(Count(1))
+		hasRecord := moreThanOne || row.RecordSeen && commitsNextOffset
 		if row.HasUnread && hasRecord && !row.Paused {
 			return !t.Left
 		}

@@ -15,6 +15,20 @@ func (t *topic) releases(ends ...time.Duration) {
 	}
 }
 
+// commitsLastRecord runs a group for some time that commits the offset of each partition's last record.
+func (t *topic) commitsLastRecord(name string, from, to time.Duration) {
+	g := t.groupNamed(name)
+	t.each(func() {
+		g.attend(t.within(from, to))
+		if !g.hasMembers() {
+			return
+		}
+		for partition, end := range t.end {
+			g.seek(partition, end-1)
+		}
+	})
+}
+
 const (
 	renamed = 15 * minute
 	// settledIn is when a renamed group has outlived a test, but has not worked for as long as a service.
@@ -28,6 +42,12 @@ var renameStories = []*story{{
 		w.busy("late", 1).releases(renamed, settledIn)
 		w.busy("twice", 1).releases(renamed, settledIn-5*minute, settledIn+15*minute)
 
+		hasty := w.busy("hasty", 1) // the order of the names is not that of the releases
+		hasty.consumer("hasty-1f", w.lives(0, renamed))
+		hasty.consumer("hasty-9c", w.lives(renamed, renamed+3*minute))
+		hasty.consumer("hasty-5e", w.lives(renamed+3*minute, renamed+6*minute))
+		hasty.consumer("hasty-7a", w.lives(renamed+6*minute, settledIn))
+
 		pods := w.busy("pods", 1)
 		pods.releases(renamed, settledIn)
 		pods.consumer("pods-v2-1", w.lives(renamed, settledIn+5*minute))
@@ -36,6 +56,10 @@ var renameStories = []*story{{
 		recovers.releases(renamed)
 		recovers.consumer("recovers-v2", w.unless(w.lives(renamed, never), at(gone), settledIn+5*minute, settledIn+20*minute))
 
+		backlog := w.source("backlog", func() bool { return w.now < renamed+5*minute })
+		backlog.releases(renamed)
+		backlog.listen("backlog-v2", w.lives(renamed, renamed+5*minute)).short = 1 // it dies on the last record
+
 		tidied := w.busy("tidied", 1)
 		w.once(renamed+20*minute, tidied.consumer("tidied-v1", w.lives(0, renamed)).delete)
 		tidied.consumer("tidied-v2", w.lives(renamed, renamed+25*minute))
@@ -43,11 +67,12 @@ var renameStories = []*story{{
 	paged: dueBy{
 		"early-v1": renamed + 22*minute, "late-v2": settledIn + 12*minute, "twice-v2": settledIn + 37*minute,
 		"recovers-v2": settledIn + 17*minute, "tidied-v2": renamed + 37*minute, "pods-v2": settledIn + 17*minute,
+		"backlog-v1": renamed + 17*minute, "hasty-7a": settledIn + 12*minute,
 	},
 	wanted: map[string]wanted{
 		"early-.*": stays(renamed + 10*minute), "late-.*": stays(settledIn), "twice-.*": stays(settledIn + 15*minute),
 		"tidied-.*": stays(renamed + 25*minute), "recovers-.*": allOf(pages(1, 1), resolvedBy(settledIn+32*minute)),
-		"pods-.*": stays(settledIn + 5*minute),
+		"pods-.*": stays(settledIn + 5*minute), "backlog-.*": stays(renamed + 5*minute), "hasty-.*": stays(settledIn),
 	},
 }, {
 	name: "a renamed group leaves for a good reason", length: 110 * minute, scrape: minute, settings: []string{"SWEEP_INTERVAL=30s"},
@@ -63,6 +88,11 @@ var renameStories = []*story{{
 			}
 		}
 
+		hotfix := w.busy("hotfix", 1) // v3 replaces both earlier names, and only v2 returns
+		hotfix.releases(renamed)
+		hotfix.consumer("hotfix-v2", w.unless(w.lives(renamed, never), at(gone), renamed+20*minute, settledIn+20*minute))
+		hotfix.consumer("hotfix-v3", w.lives(renamed+20*minute, settledIn+20*minute))
+
 		pods := w.busy("pods", 1) // an autoscaler removes the first pod
 		pods.consumer("pods-7f3a", w.lives(0, renamed))
 		pods.consumer("pods-91bc", w.lives(renamed, settledIn))
@@ -74,15 +104,27 @@ var renameStories = []*story{{
 			t.consumer(name+"-v3", w.lives(starts, never))
 		}
 
-		lastRecord := w.source("last-record", func() bool { return w.now < settledIn-2*minute })
-		lastRecord.listen("last-record-v1", w.lives(0, renamed)).short = 1
-		lastRecord.listen("last-record-v2", w.lives(renamed, settledIn)).short = 1
+		hasInput := func() bool { return w.now < settledIn-2*minute }
+		for _, t := range []*topic{w.source("last-record", hasInput), w.transactional("last-marker", oneIf(hasInput))} {
+			t.commitsLastRecord(t.name+"-v1", 0, renamed)
+			t.commitsLastRecord(t.name+"-v2", renamed, settledIn)
+		}
 
 		tests := w.busy("tests", 1)
 		tests.consumer("test-1", w.lives(5*minute, renamed))
 		tests.consumer("test-2", w.lives(renamed, settledIn))
 	},
 	paged: dueBy{}, wanted: map[string]wanted{".*": noPage},
+}, {
+	name: "a removed pod does not page for a later outage", length: 200 * minute, scrape: minute, settings: []string{"SWEEP_INTERVAL=30s"},
+	setup: func(w *world) {
+		pods := w.busy("pods", 1)
+		pods.consumer("pods-7f3a", w.lives(0, renamed))
+		pods.consumer("pods-91bc", w.lives(renamed, settledIn))
+		pods.consumer("pods-92de", w.unless(w.lives(renamed, never), at(gone), 160*minute, 180*minute))
+	},
+	paged:  dueBy{"pods-92de": 168 * minute},
+	wanted: map[string]wanted{"pods-.*": allOf(pages(1, 1), resolvedBy(192*minute))},
 }, {
 	name: "a renamed service scales to zero", length: 170 * minute, scrape: minute, cluster: promptCluster, settings: []string{"SWEEP_INTERVAL=30s"},
 	setup: func(w *world) {
