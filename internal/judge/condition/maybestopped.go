@@ -142,7 +142,8 @@ func (s *evaluation) doubt(h *history.Subject, waiting []*lag.GroupPartitionView
 	case !shouldRun(g) && g.Duty == lag.DutyUnknown:
 		return "This exporter has not seen it work, so it does not page unless an earlier exporter has. If it should run, add it to groups.commit_intervals."
 	case !shouldRun(g):
-		return "This exporter has seen it work for less than two hours, so it does not page. If it should run, add it to groups.commit_intervals."
+		return "This exporter has seen it work for less than two hours, so it does not page unless it has replaced an established group. " +
+			"If it should run, add it to groups.commit_intervals."
 	case slices.ContainsFunc(waiting, stillChecking):
 		return delay.Checking.Why + " It pages once a committed record is found."
 	case !slices.ContainsFunc(waiting, history.HasRecord) && s.set.Find(Stopped, Subject{Group: h.Group, Topic: h.Topic}) == nil:
