@@ -166,8 +166,11 @@ func (f *file) value(s setting, line int, node *yaml.Node) {
 	a := assignment{setting: s, texts: []string{}, written: []string{}, shown: s.shown(show(node)), origin: Origin{Source: f.name, Line: line, Key: s.key}}
 	for _, scalar := range scalars {
 		fault := wrongType(s.kind, scalar)
-		if fault != "" && scalar != node {
-			fault = wrongEntry(scalar, fault)
+		switch {
+		case fault != "" && scalar != node:
+			fault = wrongEntry(s, scalar, fault)
+		case scalar.Kind == yaml.MappingNode && s.repeatable():
+			fault = "is a map; " + s.listAdvice()
 		}
 		text, err := s.expand(scalar.Value, f.environment, f.offline)
 		if fault == "" && err != nil {
@@ -206,16 +209,41 @@ func wrongType(k kind, node *yaml.Node) string {
 }
 
 // wrongEntry rewords the fault for an entry of a list.
-func wrongEntry(node *yaml.Node, fault string) string {
+func wrongEntry(s setting, node *yaml.Node, fault string) string {
 	switch {
 	case node.Kind == yaml.MappingNode:
-		return "has an entry that is a section; put the entry in quotes"
+		// Quotes alone are no fix: "billing: 10s" is valid, but matches only the name "billing:".
+		return "has an entry that is a map; " + s.listAdvice()
 	case node.Kind == yaml.SequenceNode:
 		return "must be a flat list, without nested lists"
 	case isNull(node):
 		return "has an empty entry; remove it"
 	}
 	return fmt.Sprintf("has the entry %s, which %s", cut(node.Value), fault)
+}
+
+// listExamples has a valid value for each setting whose kind is a list.
+var listExamples = map[string]string{
+	"kafka.brokers":               `["kafka-1:9092", "kafka-2:9092"]`,
+	"kafka.address_map":           `["kafka-0.kafka:9093=127.0.0.1:19093"]`,
+	"kafka.tls.cipher_suites":     `["TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384"]`,
+	"kafka.sasl.oauth.scopes":     `["kafka"]`,
+	"kafka.sasl.oauth.parameters": `["audience=kafka"]`,
+	"kafka.sasl.oauth.extensions": `["logicalCluster=lkc-1"]`,
+	"transactions.applications":   `["streams", "(billing)-.*"]`,
+	"transactions.durations":      `["sessions 10m", "export-.* 1h"]`,
+	"alerts.group_lag":            `["billing 1000 2m", ".* 100000 10m"]`,
+	"groups.commit_intervals":     `["billing 10s", "flink-.* 10m"]`,
+	"web.listen_address":          `[":10308"]`,
+}
+
+// listAdvice shows how to write a repeatable setting. It never repeats the rejected value.
+func (s setting) listAdvice() string {
+	example := listExamples[s.key]
+	if s.kind == regexpKind {
+		example = `["billing", "orders-.*"]`
+	}
+	return "write a list such as " + example
 }
 
 // show formats a value for a Problem. A mapping has unknown keys and is omitted.

@@ -85,6 +85,14 @@ func otherValue(s setting, initial *Config) string {
 	return "x"
 }
 
+// nested returns a file that sets one key.
+func nested(key, value string) (file string) {
+	for depth, part := range strings.Split(key, ".") {
+		file += "\n" + strings.Repeat("  ", depth) + part + ":"
+	}
+	return file + " " + value + "\n"
+}
+
 // Every setting from every source is stored in its own field.
 func TestEverySettingFromEverySource(t *testing.T) {
 	// A setting needs an entry only if it rejects the result of otherValue.
@@ -161,11 +169,6 @@ func TestEverySettingFromEverySource(t *testing.T) {
 			if inYAML == "" {
 				inYAML = value.text
 			}
-			line := ""
-			for depth, part := range strings.Split(s.key, ".") {
-				line += "\n" + strings.Repeat("  ", depth) + part + ":"
-			}
-			line += " " + inYAML + "\n"
 			flag := "--" + s.flag + "=" + value.text
 			switch {
 			case s.kind == boolKind && value.text == "true":
@@ -174,7 +177,7 @@ func TestEverySettingFromEverySource(t *testing.T) {
 				flag = "--no-" + s.flag
 			}
 			for name, sources := range map[string]Sources{
-				"file":        {File: inFile(t, line)},
+				"file":        {File: inFile(t, nested(s.key, inYAML))},
 				"environment": {Environment: []string{s.environment() + "=" + value.text}},
 				"flag":        {Flags: parsed(t, flag)},
 			} {
@@ -191,6 +194,34 @@ func TestEverySettingFromEverySource(t *testing.T) {
 					if got != want {
 						t.Errorf("from %s, %s is %q, want %q", name, other.key, got, want)
 					}
+				}
+			}
+		})
+	}
+}
+
+func TestAMapForAListGetsAValidExample(t *testing.T) {
+	const below = "\n        "
+	for _, s := range settings {
+		if !s.repeatable() {
+			continue
+		}
+		t.Run(s.key, func(t *testing.T) {
+			for value, fault := range map[string]string{
+				below + "hush: hush":   `"{…}": is a map`,
+				"{hush: [hush]}":       `"{…}": is a map`,
+				below + "- hush: hush": `"[{…}]": has an entry that is a map`,
+			} {
+				_, err := Load(Sources{File: inFile(t, nested(s.key, value))})
+				if err == nil || strings.Contains(err.Error(), "hush") {
+					t.Fatalf("%q: got %v, want an error without the value", value, err)
+				}
+				_, example, found := strings.Cut(err.Error(), fault+"; write a list such as ")
+				if !found {
+					t.Fatalf("%q: got %v, want %s and an example", value, err, fault)
+				}
+				if _, err := Load(Sources{File: inFile(t, nested(s.key, example))}); err != nil {
+					t.Errorf("the example %q does not load: %v", example, err)
 				}
 			}
 		})
@@ -744,7 +775,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "entries of the wrong type",
 			file: "kafka:\n  brokers:\n    - kafka-1: 9092\n",
-			want: []string{`exporter.yml:3: invalid kafka.brokers "[{…}]": has an entry that is a section; put the entry in quotes`},
+			want: []string{`exporter.yml:3: invalid kafka.brokers "[{…}]": has an entry that is a map; write a list such as ["kafka-1:9092", "kafka-2:9092"]`},
 		},
 		{
 			name: "a number as an entry",
@@ -764,7 +795,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "a section for a list",
 			file: "kafka:\n  brokers: {kafka-1:9092}\n",
-			want: []string{`exporter.yml:2: invalid kafka.brokers "{…}": must be a list of addresses on the same line as the key, not a section`},
+			want: []string{`exporter.yml:2: invalid kafka.brokers "{…}": is a map; write a list such as ["kafka-1:9092", "kafka-2:9092"]`},
 		},
 		// Values out of bounds.
 		{

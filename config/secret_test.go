@@ -235,7 +235,7 @@ func TestUsersInAddresses(t *testing.T) {
 		{"runbooks", "alerts: {runbooks: 'https://u:hush@wiki'}\n", nil, nil,
 			`exporter.yml:1: invalid alerts.runbooks "https://<secret>@wiki": must end with a slash, such as https://wiki.example/runbooks/`},
 		{"a section", "kafka: {brokers: {a: 'u:hush@h:9'}}\n", nil, nil,
-			`exporter.yml:1: invalid kafka.brokers "{…}": must be a list of addresses on the same line as the key, not a section`},
+			`exporter.yml:1: invalid kafka.brokers "{…}": is a map; write a list such as ["kafka-1:9092", "kafka-2:9092"]`},
 		{"an unknown key", "kafka: {broker: 'u:hush@h:9'}\n", nil, nil,
 			`exporter.yml:1: kafka.broker is an unknown key; did you mean kafka.brokers?`},
 		{"an unknown section", "kafak: {brokers: ['sasl://u:hush@h:9']}\n", nil, nil,
