@@ -71,8 +71,8 @@ func Rebalances(g *lag.GroupView) bool {
 	return slices.Contains([]string{"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"}, g.State)
 }
 
-// worksElsewhere reports whether the member of the first stopped partition keeps up with another
-// partition, while the group still commits.
+// worksElsewhere reports whether the member of the first stopped partition has another partition that
+// is consuming or caught up, while the group still commits. The member can be far behind there.
 func worksElsewhere(g *lag.GroupView, stopped []*lag.GroupPartitionView) bool {
 	first := stopped[0]
 	if first.Owner == nil || g.QuietFor > first.WaitingFor/2 {
@@ -80,9 +80,9 @@ func worksElsewhere(g *lag.GroupView, stopped []*lag.GroupPartitionView) bool {
 	}
 	for i := range g.Topics {
 		for row := range g.Topics[i].AllPartitions {
-			keepsUp := row.State == lag.StateConsuming || row.State == lag.StateCaughtUp
+			works := row.State == lag.StateConsuming || row.State == lag.StateCaughtUp
 			sameMember := row.Owner != nil && row.Owner.ID == first.Owner.ID
-			if keepsUp && sameMember {
+			if works && sameMember {
 				return true
 			}
 		}
@@ -157,7 +157,7 @@ func writeCause(t *Text, c *condition.Condition, cause stopCause, mayRestart boo
 		}
 	case stuckOnRecord:
 		wrong = "has stopped on some partitions, and may be stuck on a record"
-		t.Step = "Its consumer keeps up elsewhere. Look in its log for an error at " + at + ", or for a paused partition. Skipping the record loses it; the runbook shows how."
+		t.Step = "Its consumer commits on other partitions. Look in its log for an error at " + at + ", or for a paused partition. Skipping the record loses it; the runbook shows how."
 	case crashLooping:
 		wrong = "stops again and again, and may be in a crash loop"
 		t.Step = "Look for an exception or a rebalance that repeats in the application's log."
