@@ -66,7 +66,9 @@ func pageRows() string {
 	for _, label := range parts[1:] {
 		pages = fmt.Sprintf(`label_replace(%s, %[2]q, ", %[2]s $1", %[2]q, "(.+)")`, pages, label)
 	}
-	return labelled(joinLabels(pages, "summary", "", parts...), "next_step", "See the notification. The page still fires, but no exporter reports it.")
+	// The query cannot tell these cases apart, so the text must not advise waiting.
+	const step = "The problem may have ended, because a page lasts a few minutes longer. A mass stop or a page whose pod is gone also shows this text. See the notification."
+	return labelled(joinLabels(pages, "summary", "", parts...), "next_step", step)
 }
 
 var (
