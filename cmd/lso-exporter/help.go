@@ -7,7 +7,7 @@ const exampleCluster = " --bootstrap-server kafka-1:9092"
 var (
 	connectionFlags = []string{"kafka.brokers", "command-config"}
 	clusterFlags    = append([]string{"cluster"}, connectionFlags...)
-	servingFlags    = append([]string{"topics.include", "groups.include", "web.listen-address"}, clusterFlags...)
+	servingFlags    = append([]string{"granularity", "sample-limit", "topics.include", "groups.include", "web.listen-address"}, clusterFlags...)
 )
 
 // guides holds the examples and common settings that --help opens with.

@@ -11,12 +11,14 @@ func TestHelp(t *testing.T) {
 	for command, guide := range guides {
 		_, short, _ := execute(t, append(strings.Fields(command), "--help")...)
 		_, long, _ := execute(t, append(strings.Fields(command), "--help-long")...)
-		opening, _, _ := strings.Cut(short, "Other flags")
-		if lines := strings.Count(opening, "\n"); lines > 70 || !strings.Contains(opening, "Examples:\n  lso-exporter "+command) {
-			t.Errorf("%q: %d lines:\n%s", command, lines, opening)
+		if lines := strings.Count(short, "\n"); lines > 70 || !strings.Contains(short, "Examples:\n  lso-exporter "+command) {
+			t.Errorf("%q: %d lines:\n%s", command, lines, short)
+		}
+		if short != long && !strings.HasSuffix(short, command+" --help-long.\n") {
+			t.Errorf("%q: --help omits flags, but does not end with a pointer to --help-long", command)
 		}
 		for _, flag := range guide.Settings {
-			if !strings.Contains(opening, "--"+flag+"=") || !strings.Contains(long, "--kafka.tls.ca-file=FILE\n") {
+			if !strings.Contains(short, "--"+flag+"=") || !strings.Contains(long, "--kafka.tls.ca-file=FILE\n") {
 				t.Errorf("%q: --help lacks --%s, or --help-long is incomplete", command, flag)
 			}
 		}
@@ -24,6 +26,15 @@ func TestHelp(t *testing.T) {
 			if _, err := newApplication(&cli.Process{}).ParseContext(strings.Fields(example)); err != nil {
 				t.Errorf("%s: %v", example, err)
 			}
+		}
+	}
+}
+
+func TestServeHelpDescribesTheSizeOfAScrape(t *testing.T) {
+	_, help, _ := execute(t, "serve", "--help")
+	for _, want := range []string{"--granularity=TEXT\n", "--sample-limit=NUMBER\n"} {
+		if !strings.Contains(help, want) {
+			t.Errorf("no %q in\n%s", want, help)
 		}
 	}
 }

@@ -47,8 +47,6 @@ func Help(app *kingpin.ApplicationModel, guides map[string]Guide, arguments []st
 	switch {
 	case long:
 		describeFlags(&b, "Other flags", others)
-	case command.Default:
-		fmt.Fprintf(&b, "\nOther flags (--help-long describes them):\n%s", wrap("  ", flagNames(others)))
 	case len(others) > 0:
 		fmt.Fprintf(&b, "\nFor all flags, run %s --help-long.\n", name)
 	}
@@ -115,13 +113,6 @@ func describeFlags(b *strings.Builder, title string, flags []*kingpin.FlagModel)
 		}
 		fmt.Fprintf(b, "  --%s\n%s", form, wrap("      ", strings.ReplaceAll(flag.Help, "`", "")))
 	}
-}
-
-func flagNames(flags []*kingpin.FlagModel) (text string) {
-	for _, flag := range flags {
-		text += " --" + flag.Name
-	}
-	return text
 }
 
 const helpWidth = 80
