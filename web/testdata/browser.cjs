@@ -3,8 +3,7 @@ const assert = require("node:assert/strict");
 const { chromium } = require("playwright-core");
 const [url, directory] = process.argv.slice(2);
 
-async function check(browser, width, colorScheme) {
-  const height = 720;
+async function check(browser, width, height, colorScheme) {
   const page = await browser.newPage({ viewport: { width, height }, colorScheme });
   const errors = [];
   page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
@@ -13,6 +12,7 @@ async function check(browser, width, colorScheme) {
   const shot = async (name) => {
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width, `${name} is too wide`);
     if (width < 960) assert.ok(await page.$$eval(".scroll", (all) => all.every((table) => table.scrollWidth <= table.clientWidth)), `a table of ${name} scrolls sideways`);
+    if (width < 960) assert.deepEqual(await page.$$eval("td", (all) => all.filter((cell) => cell.scrollWidth > cell.clientWidth).map((cell) => `cut: ${cell.textContent}`)), []);
     await page.screenshot({ path: `${directory}/${name}-${width}.png`, caret: "initial", fullPage: true });
   };
   const follow = (selector) => Promise.all([page.waitForEvent("load"), page.locator(selector).first().click()]);
@@ -65,8 +65,8 @@ async function check(browser, width, colorScheme) {
 (async () => {
   const browser = await chromium.launch({ executablePath: "/usr/bin/chromium", args: ["--disable-gpu", "--disable-background-networking"] });
   try {
-    await check(browser, 1280, "light");
-    await check(browser, 400, "dark");
+    await check(browser, 1280, 720, "light");
+    await check(browser, 390, 844, "dark");
   } finally {
     await browser.close();
   }
