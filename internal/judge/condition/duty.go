@@ -132,7 +132,7 @@ func (s *evaluation) limitGroups() {
 
 // ticketDueAfter returns the DueAfter of the ticket on a group without members.
 func (s *evaluation) ticketDueAfter(g *lag.GroupView) time.Duration {
-	return max(s.stopDueAfter(g, lag.Known(usualPause(g))), doubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter)
+	return max(s.stopDueAfter(g, lag.Known(usualPause(g))), cadence.DoubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter)
 }
 
 // mayBeRareJob reports whether a group has long pauses, or is new and may yet have them.

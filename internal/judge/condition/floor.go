@@ -12,12 +12,10 @@ import (
 // topic for half an hour gets a notification within half an hour of being late there. Most such groups
 // page or get their ticket much sooner. This file has the time at which the last guesses stop counting.
 
-// floorMargin is how long after its limit a group reaches the floor. The rest of the half hour is for
-// sweeps, scrapes, rule evaluation and Alertmanager's group_interval.
-const floorMargin = 20 * time.Minute
-
 // floor returns the wait after which no guess delays a subject's ticket.
-func (s *evaluation) floor(h *history.Subject) time.Duration { return s.lateAfter(h) + floorMargin }
+func (s *evaluation) floor(h *history.Subject) time.Duration {
+	return s.lateAfter(h) + cadence.FloorMargin
+}
 
 // reachesFloor reports whether the promise applies to a subject that has waited for some time.
 func (s *evaluation) reachesFloor(h *history.Subject, wait time.Duration) bool {
@@ -46,8 +44,8 @@ func (s *evaluation) ticketWait(waiting ...*lag.GroupPartitionView) time.Duratio
 // ticketLimit returns the limit on the ticket of a group whose page the next exporter gets after some time.
 // Only a slow group needs that ticket, because any other pages above the floor even if its wait starts again.
 func ticketLimit(pageDueAfter time.Duration) time.Duration {
-	if pageDueAfter <= floorMargin {
+	if pageDueAfter <= cadence.FloorMargin {
 		return Always
 	}
-	return pageDueAfter + floorMargin/2 // a page that the rules continue comes first
+	return pageDueAfter + cadence.FloorMargin/2 // a page that the rules continue comes first
 }

@@ -25,7 +25,7 @@ func (s *evaluation) listenerLateAfter(h *history.Subject) time.Duration {
 
 // listenerTicketAfter returns the wait after which a topic that has lost its member gets its ticket.
 func (s *evaluation) listenerTicketAfter(h *history.Subject) time.Duration {
-	return max(s.ticketAfter(h), s.listenerLateAfter(h)+s.policy.StoppedAlertsAfter)
+	return cadence.ListenerTicketAfter(s.lateAfter(h), h.TopicView.UsualPause, s.policy.StoppedAlertsAfter)
 }
 
 // topicKey returns the key of a limit of a group on one topic. A topic's name has no slash.

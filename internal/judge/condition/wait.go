@@ -51,11 +51,7 @@ func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionVi
 	return c
 }
 
-// doubtFactor is how many thresholds of a page a ticket waits. The default makes it as late as
-// the ticket on lag, and spares a job that runs every quarter of an hour.
-const doubtFactor = 3
-
 // ticketAfter returns the wait after which a subject gets a ticket.
 func (s *evaluation) ticketAfter(h *history.Subject) time.Duration {
-	return max(min(doubtFactor*s.policy.StoppedAlertsAfter, s.floor(h)), s.lateAfter(h)+s.policy.StoppedAlertsAfter)
+	return cadence.TicketAfter(s.lateAfter(h), s.policy.StoppedAlertsAfter)
 }
