@@ -73,6 +73,30 @@ func TestARememberedPauseAppliesUntilTheExporterIsMature(t *testing.T) {
 	}
 }
 
+func TestASidecarPassesOnAPauseOnlyAfterItsFirstDay(t *testing.T) {
+	hourly := func(c *consumer) {
+		c.end += 20
+		if c.now%hour < 5*minute {
+			c.catchUp()
+		}
+	}
+	sidecar := lag.Coverage{Scoped: true}
+	for name, c := range map[string]struct {
+		run
+		passesOn bool
+	}{
+		"a standalone exporter":    {run{length: 6 * hour}, true},
+		"a sidecar within its day": {run{length: 24*hour - minute, coverage: sidecar}, false},
+		"a sidecar after its day":  {run{length: 24*hour + minute, coverage: sidecar}, true},
+	} {
+		c.behave = hourly
+		limit := c.last().Limits[pauseWithMembers+anyRecords+reader.Topic+"/"+reader.Group]
+		if passesOn := limit.DueAfter > hour; passesOn != c.passesOn {
+			t.Errorf("%s: the limit on the pause is %v", name, limit.DueAfter)
+		}
+	}
+}
+
 // sinkView returns a view in which the application sink has held a partition for four minutes.
 func sinkView(at time.Duration, lso lag.Offset, usual, timeout time.Duration) *lag.View {
 	view := stalledView(at, 1, lso, 4*minute, &lag.Blocker{Verdict: lag.OngoingTransaction, Age: 4 * minute, Timeout: lag.Known(timeout)})

@@ -151,6 +151,7 @@ type run struct {
 	settings  lag.Policy
 	objective Objective
 	behave    func(*consumer)
+	coverage  lag.Coverage
 }
 
 // each passes the judgement of each sweep to a function, and returns the last one.
@@ -161,7 +162,9 @@ func (r run) each(see func(now time.Duration, set *Set)) (set *Set) {
 	c := &consumer{members: 1}
 	for c.partition = c.on(0); c.now <= r.length; c.now += sweepInterval {
 		r.behave(c)
-		c.view = views.Observe(c.sample(views))
+		sample := c.sample(views)
+		sample.Coverage = r.coverage
+		c.view = views.Observe(sample)
 		set = conditions.Judge(c.view)
 		see(c.now, set)
 	}

@@ -88,6 +88,17 @@ var replacementStories = []*story{{
 	},
 	wanted: map[string]wanted{"forgotten": pagesSince(hour, 96*minute), "recent": pagesSince(hour, 96*minute)},
 }, {
+	name: "a rollback ends the sidecars that took a bad release's outages for pauses", length: 165 * minute,
+	exporters: [][]string{{"SCOPE_KIND=auto", "SCOPE_POD=" + pod(0), "GROUPS_INCLUDE=hangs|killed"}},
+	setup: func(w *world) {
+		const rollback, dies = 2 * hour, 150 * minute
+		w.replacedAt(rollback)
+		orders, good := w.busy("orders", 1), w.lives(0, dies)
+		orders.listen("hangs", w.unless(good, at(frozen), 20*minute, 50*minute, 70*minute, 110*minute))
+		orders.listen("killed", w.unless(good, w.during(10*minute, 0, 3*minute, plenty), 20*minute, rollback))
+	},
+	wanted: map[string]wanted{"hangs": pagesSince(140*minute, 156*minute), "killed": pagesSince(140*minute, 156*minute)},
+}, {
 	name: "a pause does not excuse the operator's objective", length: learned + hour,
 	settings: []string{"ALERTS_GROUP_LAG=.* - 20m"},
 	setup: func(w *world) {
