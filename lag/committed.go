@@ -13,6 +13,7 @@ type commitTracker struct {
 	excused      time.Duration // what waited leaves out, because Kafka did not serve the group
 	busy         time.Duration // the first part of waited, in which its member worked elsewhere
 	unassigned   time.Duration // what waited leaves out, because the group had left the topic
+	suspended    time.Duration // the part of unassigned that waited once held; see classifier.recall
 	unobserved   time.Duration // what waited leaves out so far, because the brokers rejected the exporter
 	blocked      *time.Time    // since when the group is blocked here; nil if it is not
 	fetches      *fetched      // nil before the first Fetch
@@ -115,6 +116,7 @@ func (m *commitTracker) setUnread(unread bool) {
 
 // endWait applies a commit, or a sweep with nothing to read.
 func (m *commitTracker) endWait() {
-	m.waited, m.excused, m.unassigned = 0, 0, 0
+	m.waited, m.excused = 0, 0
+	m.unassigned, m.suspended = 0, 0
 	m.stoppedWithMember = false
 }

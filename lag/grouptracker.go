@@ -39,6 +39,7 @@ type groupTracker struct {
 	emptyAt      time.Time     // when the group was last seen without members
 	joined       time.Time     // since when the group has members; zero without members
 	emptied      time.Time     // since when the group has no members
+	lastRun      timeRange     // from joined to emptied, when the group last lost its members
 	commits      int           // the sweeps in which an offset changed
 	starts       int           // how often members have joined since then, while records waited
 	served       time.Duration // the longest time with members, up to a wait that has not ended
@@ -70,11 +71,11 @@ type topicCommitsTracker struct {
 	partitions []commitTracker // by number
 
 	// uncommitted is when a committed offset was last seen above the LSO, or zero.
-	uncommitted  time.Time
-	readership   Readership
-	seenAssigned bool      // some earlier sweep saw a member assigned to the topic
-	work         timeRange // the sweeps with a commit, or with a member for which nothing waited
-	moved        bool      // some offset was seen to change
+	uncommitted   time.Time
+	readership    Readership
+	assignedUntil time.Time // the last sweep that followed one with a member on the topic; zero if none did
+	work          timeRange // the sweeps with a commit, or with a member for which nothing waited
+	moved         bool      // some offset was seen to change
 
 	waits       cadence.Waits
 	rhythm      cadence.Rhythm // of waits, as of the last sweep
@@ -238,6 +239,7 @@ func (m *groupTracker) observeMembers(members int, moved bool, waiting time.Dura
 	switch {
 	case members == 0 && !wasEmpty:
 		m.emptyAt, m.emptied = at, at
+		m.lastRun = timeRange{m.joined, at}
 		m.joined = time.Time{}
 	case members == 0:
 		m.emptyAt = at

@@ -15,12 +15,14 @@ import (
 // same in both cases, so only the time before tells them apart.
 //
 // Only an assignment of other topics takes a topic out of ReadershipAssigned, and only an assignment of
-// the topic or a commit brings it back. A rebalance or a time without members changes nothing.
+// the topic or a commit brings it back. A rebalance changes nothing. Nor does a time without members,
+// unless the group is declared; see recall.go.
 type Readership uint8
 
 // The readerships.
 const (
-	// ReadershipAssigned: the group's last assignment included the topic, or none is known.
+	// ReadershipAssigned: the group's last assignment included the topic, or none is known. Or a declared
+	// group lost its last member before the topic's ticket was due.
 	ReadershipAssigned Readership = iota
 	// ReadershipStuck: a partition was stopped while the topic had a member, and has had no commit since.
 	// The topic is judged as if it were still assigned.
@@ -43,12 +45,14 @@ func (c *classifier) followAssignment() {
 	assignment, known := c.assignment()
 	assignsSomething := len(assignment) > 0 || c.group.AssignedElsewhere
 	for _, topic := range m.topics {
-		topic.seenAssigned = topic.seenAssigned || m.hasMemberOn(topic.topic)
+		if m.hasMemberOn(topic.topic) {
+			topic.assignedUntil = c.sample.Ended
+		}
 		switch {
 		case known && len(assignedOn(assignment, topic.topic)) > 0:
 			topic.regainMember()
 		case known && assignsSomething, topic.readership != ReadershipAssigned:
-			topic.readership = c.readershipWithoutMember(topic)
+			c.followWithoutMember(topic)
 		}
 	}
 	if known {
@@ -80,6 +84,19 @@ func (m *groupTracker) hasMemberOn(topic string) bool {
 	return found
 }
 
+// followWithoutMember applies a sweep in which a topic has no member.
+func (c *classifier) followWithoutMember(topic *topicCommitsTracker) {
+	before := topic.readership
+	topic.readership = c.readershipWithoutMember(topic)
+	switch {
+	case topic.readership != ReadershipDropped, !c.result.Rhythm.Declared:
+	case c.result.Empty():
+		c.recall(topic)
+	case !before.left():
+		c.suspendWaits(topic)
+	}
+}
+
 func (c *classifier) readershipWithoutMember(topic *topicCommitsTracker) Readership {
 	var waited time.Duration
 	stuck := false
@@ -99,7 +116,7 @@ func (c *classifier) readershipWithoutMember(topic *topicCommitsTracker) Readers
 }
 
 // witnessed reports whether the tracker has seen the topic assigned or committed on.
-func (m *topicCommitsTracker) witnessed() bool { return m.seenAssigned || m.moved }
+func (m *topicCommitsTracker) witnessed() bool { return !m.assignedUntil.IsZero() || m.moved }
 
 // regainMember applies an assignment of the topic. A dropped topic keeps its time without a member until
 // the next commit, because a listener in a crash loop is assigned the topic again and again.
@@ -107,6 +124,7 @@ func (m *topicCommitsTracker) regainMember() {
 	if m.readership == ReadershipUnwitnessed || m.readership == ReadershipAbandoned {
 		for i := range m.partitions {
 			m.partitions[i].unassigned = 0
+			m.partitions[i].suspended = 0
 			m.partitions[i].stoppedWithMember = false
 		}
 	}

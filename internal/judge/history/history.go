@@ -60,6 +60,8 @@ type Subject struct {
 	purgedAt Seconds // when deletion last followed a commit closely; 0 for never
 	// committedAt is when an offset last advanced, or 0. lastPause is the latest time between two runs.
 	committedAt, lastPause Seconds
+	// suspended holds the Readings while the topic has no member; see suspendReadings.
+	suspended []Reading
 }
 
 // Stops is the latest series of stops on a partition since the group last caught up there. A stop

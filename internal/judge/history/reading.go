@@ -84,7 +84,9 @@ func (s *Subject) Cycle() time.Duration { return s.TopicView.Expectation.Usual +
 // enough. A subject that keeps up has no readings, and a jump makes the earlier readings meaningless.
 func (s *Subject) recordReading(jumped bool) {
 	rows := s.TopicView.Partitions
+	s.suspendReadings()
 	if jumped {
+		s.suspended = nil
 		s.Readings = nil
 	}
 	if !s.followed() {
@@ -103,6 +105,22 @@ func (s *Subject) recordReading(jumped bool) {
 	present.cells = grown(present.cells, len(s.readers))
 	for i := range rows {
 		present.cells[rows[i].Partition] = cellOf(&rows[i])
+	}
+}
+
+// suspendReadings sets the readings aside while a declared group has left the topic, and brings them back if
+// it returns soon. A crash loop with several listeners can drop the topic in each round, and only the
+// readings show that its rounds read next to nothing.
+func (s *Subject) suspendReadings() {
+	if n := len(s.suspended); n > 0 && (s.now-s.suspended[n-1].At).Duration() > LongestRun {
+		s.suspended = nil
+	}
+	switch left := s.TopicView.Left; {
+	case left && s.Readings != nil && s.GroupView.Rhythm.Declared:
+		s.suspended = s.Readings
+	case !left && s.suspended != nil:
+		s.Readings = s.suspended
+		s.suspended = nil
 	}
 }
 
