@@ -38,13 +38,16 @@ func (c Config) Changes(other Config) []string {
 	return keys
 }
 
+// alertsOfSweeps are the keys of the section alerts on which group states depend too. A test of package
+// monitor fails if the collector gets a key that is missing here.
+var alertsOfSweeps = []string{"alerts.group_stopped", "alerts.group_seen", "alerts.ephemeral_groups"}
+
 // SweepsLike reports whether other reads the same cluster in the same way, under
 // the same label.
 func (c Config) SweepsLike(other Config) bool {
 	for _, key := range c.Changes(other) {
 		section, _, _ := strings.Cut(key, ".")
-		classifies := key == "alerts.group_seen" || key == "alerts.ephemeral_groups"
-		if classifies || !slices.Contains([]string{"granularity", "sample_limit", "alerts", "compatibility", "web", "reload", "log"}, section) {
+		if slices.Contains(alertsOfSweeps, key) || !slices.Contains([]string{"granularity", "sample_limit", "alerts", "compatibility", "web", "reload", "log"}, section) {
 			return false
 		}
 	}

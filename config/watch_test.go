@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"os"
 	"reflect"
 	"strings"
@@ -155,6 +156,23 @@ func TestSweepsLike(t *testing.T) {
 		}
 		if got := c.SweepsLike(before); got != want {
 			t.Errorf("%q sweeps like nothing: %t", content, got)
+		}
+	}
+}
+
+// Only a new client applies the addresses and the credentials.
+func TestEverySettingOfTheClientReplacesIt(t *testing.T) {
+	before := defaultConfig()
+	for _, s := range settings {
+		if !within(s.section(), "kafka") {
+			continue
+		}
+		after := defaultConfig()
+		if err := s.set(&after, s.entries(cmp.Or(otherValues[s.key].text, otherValue(s, &before)))); err != nil {
+			t.Fatalf("%s %v", s.key, err)
+		}
+		if after.SweepsLike(before) {
+			t.Errorf("a reload of %s keeps the client", s.key)
 		}
 	}
 }
