@@ -269,6 +269,7 @@ func (r *reporter) build() *Report {
 	r.coverage()
 	r.findings()
 	r.conclude()
+	r.noteDeclarations()
 	return r.report
 }
 

@@ -20,6 +20,8 @@ type Group struct {
 	LSOLagSeconds  *float64       `json:"lso_lag_seconds,omitempty"`
 	HWMLagSeconds  *float64       `json:"hwm_lag_seconds,omitempty"`
 	CommitInterval *float64       `json:"commit_interval_seconds,omitempty"`
+	// Declared means that CommitInterval comes from groups.commit_intervals.
+	Declared bool `json:"commit_interval_declared,omitempty"`
 
 	// Backlog is the work that more replicas could do. The other fields are the report's forecast.
 	Backlog           *lag.Count `json:"backlog,omitempty"`
@@ -62,7 +64,7 @@ func (s Snapshot) Groups(q Query) (*Page[Group], error) {
 				f := forecasts[forecast.Subject{Group: g.Name, Topic: t.Topic}]
 				items = append(items, Group{
 					Group: g.Name, Topic: t.Topic, State: t.State, Members: pointer(g.Members), LSOLag: pointer(t.LSOLag), HWMLag: pointer(t.HWMLag),
-					LSOLagSeconds: seconds(t.LSOLagFor), HWMLagSeconds: seconds(t.HWMLagFor), CommitInterval: seconds(g.CommitInterval),
+					LSOLagSeconds: seconds(t.LSOLagFor), HWMLagSeconds: seconds(t.HWMLagFor), CommitInterval: seconds(g.CommitInterval), Declared: g.Rhythm.Declared,
 					Backlog: pointer(forecast.Backlog(s.View, &g, &t)), CatchUp: f.CatchUpSeconds,
 					RetentionHeadroom: f.RetentionHeadroomSeconds, NoHeadroom: f.NoHeadroom, SizeHeadroom: f.SizeHeadroomSeconds,
 				})
