@@ -15,6 +15,9 @@ type Cadence struct {
 	Cycle time.Duration
 }
 
+// text returns the configured form.
+func (c Cadence) text() string { return bare(c.Names) + " " + brief(c.Cycle) }
+
 // Cadences is an ordered list of cadences. A nil pointer is the empty list.
 type Cadences []Cadence
 
@@ -73,7 +76,7 @@ func cadences(key, flag, help string, field func(*Config) **Cadences) setting {
 		get: func(c *Config) []string {
 			texts := []string{}
 			for _, entry := range (*field(c)).entries() {
-				texts = append(texts, bare(entry.Names)+" "+brief(entry.Cycle))
+				texts = append(texts, entry.text())
 			}
 			return texts
 		},

@@ -28,6 +28,36 @@ type GroupStates struct {
 	TimeIndex bool
 	// PendingCommits requests the offset commits in open transactions.
 	PendingCommits bool
+
+	// written holds the patterns of which each regular expression is the union.
+	written struct{ readUncommitted, commitsLastRecord, readsPartially *patterns }
+}
+
+// patterns are regular expressions as the operator wrote them. A pointer to them keeps Config comparable.
+type patterns []*regexp.Regexp
+
+// groupPatterns declares a regular expression for groups that also keeps its alternatives apart.
+func groupPatterns(key, flag, help string, fields func(*GroupStates) (**regexp.Regexp, **patterns)) setting {
+	s := expression(key, flag, help, func(c *Config) **regexp.Regexp {
+		union, _ := fields(&c.GroupStates)
+		return union
+	}, false)
+	setUnion := s.set
+	s.set = func(c *Config, texts []string) error {
+		var parsed patterns
+		for _, text := range texts {
+			if re, err := wholeName(text); err == nil && text != "" { // setUnion reports the error
+				parsed = append(parsed, re)
+			}
+		}
+		_, written := fields(&c.GroupStates)
+		*written = nil
+		if parsed != nil {
+			*written = &parsed
+		}
+		return setUnion(c, texts)
+	}
+	return s
 }
 
 // Fixed reports whether StillAfter applies to a group whatever cadence is learned for it.
@@ -42,12 +72,18 @@ var groupSettings = []setting{
 		func(c *Config) *time.Duration { return &c.GroupStates.StillAfter }, time.Second, 24*time.Hour),
 	cadences("groups.commit_intervals", "groups.commit-intervals", "Commit intervals that replace the learned ones. Each entry is a regular expression for group names and a duration, such as `flink-.* 10m`. The first matching entry applies. The group is stopped after 1.5 times that duration.",
 		func(c *Config) **Cadences { return &c.GroupStates.CommitIntervals }),
-	expression("groups.read_uncommitted", "groups.read-uncommitted", "Groups known to use read_uncommitted. They are measured against the high watermark and are never blocked. Others are detected when they commit above the last stable offset.",
-		func(c *Config) **regexp.Regexp { return &c.GroupStates.ReadUncommitted }, false),
-	expression("groups.commits_last_record", "groups.commits-last-record", "Groups that commit the offset of their last processed record instead of the next one. That record does not count as unread, but any further one does.",
-		func(c *Config) **regexp.Regexp { return &c.GroupStates.CommitsLastRecord }, false),
-	expression("groups.reads_partially", "groups.reads-partially", "Groups without members that read only some partitions of their topics on purpose. Partitions on which they have never committed are ignored.",
-		func(c *Config) **regexp.Regexp { return &c.GroupStates.ReadsPartially }, false),
+	groupPatterns("groups.read_uncommitted", "groups.read-uncommitted", "Groups known to use read_uncommitted. They are measured against the high watermark and are never blocked. Others are detected when they commit above the last stable offset.",
+		func(g *GroupStates) (**regexp.Regexp, **patterns) {
+			return &g.ReadUncommitted, &g.written.readUncommitted
+		}),
+	groupPatterns("groups.commits_last_record", "groups.commits-last-record", "Groups that commit the offset of their last processed record instead of the next one. That record does not count as unread, but any further one does.",
+		func(g *GroupStates) (**regexp.Regexp, **patterns) {
+			return &g.CommitsLastRecord, &g.written.commitsLastRecord
+		}),
+	groupPatterns("groups.reads_partially", "groups.reads-partially", "Groups without members that read only some partitions of their topics on purpose. Partitions on which they have never committed are ignored.",
+		func(g *GroupStates) (**regexp.Regexp, **patterns) {
+			return &g.ReadsPartially, &g.written.readsPartially
+		}),
 	boolean("groups.readable_lag", "groups.readable-lag", "Fetch records to check whether a waiting group has anything to read. Needs the Read ACL on the topics. Without it, a stopped group is undetermined.",
 		func(c *Config) *bool { return &c.GroupStates.ReadableLag }),
 	boolean("groups.time_index", "groups.time-index", "Look up the timestamps of records written before the exporter started. Without it, time lag is absent until a group has read past those records.",

@@ -47,7 +47,8 @@ type page struct {
 	Conditions   []diagnose.Condition // of the subject, that no finding or table explains
 	Charts       []*chart
 	SeriesAdvice string
-	GroupsNotice string // set if groups could not be read
+	Unapplied    []string // sentences on the patterns that apply to no group
+	GroupsNotice string   // set if groups could not be read
 	Scope        *scopeSection
 
 	Transactions *table[api.Transaction]
@@ -79,6 +80,9 @@ func (s *Status) newPage(values url.Values) (*page, error) {
 	}
 	if s.SeriesAdvice != nil {
 		p.SeriesAdvice = s.SeriesAdvice()
+	}
+	if s.UnappliedPatterns != nil {
+		p.Unapplied = s.UnappliedPatterns()
 	}
 	for _, kind := range []string{"topic", "group", "transaction"} {
 		if values.Has(kind) {

@@ -35,6 +35,8 @@ type Status struct {
 	ReportOn func(diagnose.Selection) *diagnose.Report
 	// SeriesAdvice returns a note on the number of series, or "". It may be nil.
 	SeriesAdvice func() string
+	// UnappliedPatterns returns a sentence for each configured pattern that applies to no group. It may be nil.
+	UnappliedPatterns func() []string
 	// Incidents returns the recent incidents. It may be nil.
 	Incidents func() []Incident
 	// Proofs returns the encoded proofs on the hangs of a topic and a partition. An empty topic

@@ -40,6 +40,7 @@ type Monitor struct {
 	recent    recent.History
 	cost      seriesCost
 	overflow  overflowLog
+	unapplied unapplied
 
 	sweeps     sync.WaitGroup
 	stopSweeps context.CancelFunc
@@ -63,6 +64,7 @@ func New(c config.Config, logger zerolog.Logger, onView func(*lag.View)) (*Monit
 	m.pipeline.warn = m.warn
 	m.pipeline.readsOutcomes = true
 	m.pipeline.Configure(c)
+	m.unapplied.configure(c)
 	m.subscribe()
 	m.warnAbout(c, nil)
 	return m, nil
@@ -95,6 +97,7 @@ func (m *Monitor) subscribe() {
 	p.subscribers = append(p.subscribers, m.reports.see, m.recent.Observe, m.sweepLog.observe, func(view *lag.View) {
 		logIncidents(m.logger, m.incidents.Observe(view, p.Judge(view), threshold))
 		m.incidents.NoteAlerts(p.Alerts(view))
+		m.unapplied.observe(view, m.warn)
 		m.overflow.observe(m.logger, view, p.Exposition())
 		m.cost.observe(m.logger, view, p.Exposition())
 	})
@@ -140,6 +143,7 @@ func (m *Monitor) Reconfigure(ctx context.Context, c config.Config) error {
 		m.config = c
 		m.pipeline.reconfigure(expositionOptions(c))
 		m.pipeline.Configure(c)
+		m.unapplied.configure(c)
 		return nil
 	}
 	kafka, err := NewKafka(c, m.warn)
@@ -154,6 +158,7 @@ func (m *Monitor) Reconfigure(ctx context.Context, c config.Config) error {
 		m.pipeline.forget()
 	}
 	m.pipeline.Configure(c)
+	m.unapplied.configure(c)
 	m.config, m.kafka = c, kafka
 	m.pipeline.connect(newRunner, kafka, m.collectorOptions())
 	m.subscribe()
@@ -173,7 +178,7 @@ func (m *Monitor) Status(printConfig func(io.Writer) error) web.Status {
 	return web.Status{
 		Cluster: m.config.Cluster, Brokers: m.config.Kafka.Brokers, Version: version.Text(),
 		View: m.pipeline.View, Report: m.reports.report, ReportOn: m.reports.reportOn, SeriesAdvice: m.cost.advice(m.config),
-		Incidents: m.incidents.List, Recent: m.recent.Of, Activity: m.pipeline.Activity,
+		Incidents: m.incidents.List, Recent: m.recent.Of, Activity: m.pipeline.Activity, UnappliedPatterns: m.unapplied.list,
 		TelemetryPath: m.config.Web.TelemetryPath, Configuration: printConfig, Proofs: m.proofs,
 	}
 }
