@@ -16,6 +16,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
 	"github.com/lso-exporter/lso-exporter/collector/internal/groups"
+	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/collector/internal/logdirs"
 	"github.com/lso-exporter/lso-exporter/collector/internal/metadata"
 	"github.com/lso-exporter/lso-exporter/collector/internal/offsets"
@@ -48,6 +49,9 @@ func NewSweeper(client Client, options Options) *Sweeper {
 	s := &Sweeper{options: o, coverage: coverageOf(options), brokers: broker.NewPool(client, policy), metadata: metadata.NewReader(o.Topics)}
 	s.wanted = txn.Wanted{Producers: func(string, int32) bool { return true }, AtOnce: func(string, int32) bool { return false }}
 	s.scope = newScopeReader(&s.options, s.metadata)
+	if o.enabled(TransactionLog) {
+		s.metadata.Tail(kafka.TransactionStateTopic)
+	}
 	if o.Shard.Partial() {
 		s.shard.shard, s.metadata.Needed = o.Shard, s.shard.contains
 	}

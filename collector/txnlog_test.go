@@ -3,6 +3,7 @@ package collector_test
 import (
 	"context"
 	"fmt"
+	"io"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -127,6 +128,39 @@ func TestOldRecordsAreNotCountedAfterMetadataOmitsTheLog(t *testing.T) {
 			if total != 3 {
 				t.Errorf("omitted in sweep %d: %d records, want 3", omitted, total)
 			}
+		}
+	})
+}
+
+// unreachableLog is a cluster whose Fetch requests can fail.
+type unreachableLog struct {
+	inProcess
+	down bool
+}
+
+// Request implements collector.Client.
+func (c *unreachableLog) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+	if _, fetch := req.(*kmsg.FetchRequest); fetch && c.down {
+		return nil, io.EOF
+	}
+	return c.inProcess.Request(ctx, broker, req)
+}
+
+func TestTransactionLogCatchesUpAfterAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := simulated(t, false)
+		initialize(t, c, "x", 1)
+		client := &unreachableLog{inProcess: inProcess{c}}
+		s := collector.NewSweeper(client, collector.Options{TransactionLog: true, Serial: true, Now: c.Now})
+		total := 0
+		for sweep := range 10 {
+			client.down = sweep == 1 || sweep == 2
+			total += len(s.Sweep(t.Context()).TransactionRecords)
+			initialize(t, c, "x", 1)
+			c.Advance(10 * time.Second)
+		}
+		if total != 9 {
+			t.Errorf("%d records, want 9", total)
 		}
 	})
 }

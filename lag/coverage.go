@@ -18,7 +18,7 @@ type Coverage struct {
 	TopicsFiltered, GroupsFiltered bool
 	// Disabled names the disabled collectors among offsets, groups and transactions.
 	Disabled []string
-	// TransactionLog means that __transaction_state is read.
+	// TransactionLog means that the txnlog collector is on.
 	TransactionLog bool
 }
 

@@ -153,6 +153,11 @@ const (
 // Silent reports whether the broker did not respond.
 func (m *Miss) Silent() bool { return m.Kind.silent() && m.Kind != MissDeadline }
 
+// hiddenLog reports whether the principal may not describe __transaction_state.
+func (m *Miss) hiddenLog() bool {
+	return m.Kind == MissUnauthorized && m.API == APIMetadata && m.Resource == TopicResource("__transaction_state")
+}
+
 // silent reports whether the kind means that a request got no response.
 func (k MissKind) silent() bool {
 	switch k {

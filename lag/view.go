@@ -86,10 +86,10 @@ const intervalPeriods = 3
 func (v *View) Expired(now time.Time) bool { return now.Sub(v.Ended) > intervalPeriods*v.Period }
 
 // Complete reports whether the sweep had no collection errors other than unsupported
-// APIs.
+// APIs and a hidden transaction log. A hosted service can make both permanent.
 func (v *View) Complete() bool {
 	for i := range v.Missed {
-		if v.Missed[i].Kind != MissAPIMissing {
+		if m := &v.Missed[i]; m.Kind != MissAPIMissing && !m.hiddenLog() {
 			return false
 		}
 	}

@@ -27,11 +27,24 @@ type Errors struct {
 }
 
 // errorKey identifies the errors that are counted together. Each unsupported API
-// is listed separately, because each hides different data.
+// is listed separately, because each hides different data. So are the denials that
+// can need different ACLs.
 type errorKey struct {
 	kind     lag.MissKind
 	resource lag.Resource
 	api      lag.API
+	topic    string
+}
+
+func keyOf(m *lag.Miss) errorKey {
+	key := errorKey{kind: m.Kind, resource: m.Resource}
+	switch denied := m.Kind == lag.MissUnauthorized; {
+	case denied && m.Resource.Type == lag.ResourceGroup: // every request needs Describe, on the group or on a topic
+		key.topic = m.Topic
+	case denied, m.Kind == lag.MissAPIMissing:
+		key.api = m.API
+	}
+	return key
 }
 
 func newErrors() *Errors {
@@ -39,14 +52,12 @@ func newErrors() *Errors {
 }
 
 // Add counts an error, once if m.Count is 0, and marks collectors as failed. The
-// details of the first error of a kind and resource are kept. An unsupported API
+// details of the first error with a key are kept. An unsupported API
 // fails no collector.
 func (e *Errors) Add(m lag.Miss, collectors ...Collector) {
 	m.Subject, m.Count = m.Resource.String(), max(m.Count, 1)
-	key := errorKey{kind: m.Kind, resource: m.Resource}
-	if m.Kind == lag.MissAPIMissing {
-		key.api = m.API
-	} else {
+	key := keyOf(&m)
+	if m.Kind != lag.MissAPIMissing {
 		e.Fail(collectors...)
 	}
 	e.mu.Lock()

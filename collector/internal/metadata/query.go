@@ -19,6 +19,8 @@ var internalTopics = []string{kafka.ConsumerOffsetsTopic, kafka.TransactionState
 type query struct {
 	names []string       // nil for all topics
 	retry map[string]int // the round in which a denied internal topic is requested again
+	// tailed is an internal topic that is requested in every round even so, or "".
+	tailed string
 }
 
 func (q *query) covers(names []string) bool {
@@ -28,7 +30,7 @@ func (q *query) covers(names []string) bool {
 func (q *query) request(round int) kmsg.MetadataRequest {
 	names := slices.Clone(q.names)
 	for _, name := range internalTopics {
-		if round >= q.retry[name] && !slices.Contains(names, name) {
+		if due := round >= q.retry[name] || name == q.tailed; due && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}

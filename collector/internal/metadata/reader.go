@@ -46,6 +46,10 @@ func NewReader(filter func(topic string) bool) *Reader {
 	return &Reader{filter: filter, source: -1, ahead: -1, query: query{retry: make(map[string]int)}, hidden: make(map[string]bool)}
 }
 
+// Tail makes every Read request an internal topic, even after a denial, so that its reader
+// resumes as soon as the ACL is granted.
+func (r *Reader) Tail(topic string) { r.query.tailed = topic }
+
 // Last returns the topology of the last successful Read, or nil.
 func (r *Reader) Last() *topology.Topology { return r.last }
 

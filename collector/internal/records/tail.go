@@ -15,6 +15,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/collector/internal/metadata"
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/internal/recordbatch"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -32,7 +33,7 @@ var stateTopic = lag.TopicResource(kafka.TransactionStateTopic)
 type Tail struct {
 	application func(id string) string
 	next        map[int32]int64 // the first unread offset of each partition
-	seen        bool            // Metadata has listed the topic
+	seen        bool            // Metadata has listed the topic, or denied it
 	// absentAt is when the topic was last missing before it was first seen. It is then
 	// read from the start. Older records show that it was only hidden, and are skipped.
 	absentAt time.Time
@@ -43,9 +44,14 @@ func NewTail(application func(id string) string) *Tail {
 	return &Tail{application: application, next: make(map[int32]int64)}
 }
 
-// Read returns the records appended since the last call.
+// Read returns the records appended since the last call. It catches up after an outage. After a denial it
+// starts again at the end, because an ACL can be missing for days, and old records would count as new events.
 func (t *Tail) Read(ctx context.Context, c broker.Caller, leaders topology.Coordinators) (records []lag.TransactionRecord) {
 	switch {
+	case len(leaders) == 0 && hidden(ctx, c):
+		t.seen = true
+		clear(t.next)
+		return nil
 	case t.seen:
 	case len(leaders) == 0:
 		t.absentAt = c.Now()
@@ -57,6 +63,7 @@ func (t *Tail) Read(ctx context.Context, c broker.Caller, leaders topology.Coord
 	t.seen = t.seen || len(leaders) > 0
 	t.findEnds(ctx, c.As(lag.APITransactionLogEnds), leaders)
 	behind := slices.Sorted(maps.Keys(t.next))
+	codes := make(map[int32]int16) // the last error code of each partition with a response
 	for pass := 0; pass < maxTailPasses && len(behind) > 0; pass++ {
 		requests := t.requests(leaders, behind)
 		behind = nil
@@ -67,6 +74,7 @@ func (t *Tail) Read(ctx context.Context, c broker.Caller, leaders topology.Coord
 			}
 			for _, topic := range resp.Topics {
 				for _, result := range topic.Partitions {
+					codes[result.Partition] = result.ErrorCode
 					records = append(records, t.apply(c, &result)...)
 					if next, ok := t.next[result.Partition]; ok && result.ErrorCode == 0 && next < result.HighWatermark {
 						behind = append(behind, result.Partition)
@@ -75,7 +83,29 @@ func (t *Tail) Read(ctx context.Context, c broker.Caller, leaders topology.Coord
 			}
 		})
 	}
+	t.forgetDenied(codes)
 	return records
+}
+
+// hidden reports whether Metadata has omitted the topic for a missing ACL, and counts that as an error.
+func hidden(ctx context.Context, c broker.Caller) bool {
+	if metadata.MayDescribeTopic(ctx, c, c.Any(), kafka.TransactionStateTopic) != lag.Known(false) {
+		return false
+	}
+	c.ReportCode(stateTopic, lag.APIMetadata, kerr.TopicAuthorizationFailed.Code)
+	return true
+}
+
+// forgetDenied drops the positions that a denial has made obsolete. The ACL covers the whole topic, so
+// that includes the partitions whose leader did not respond.
+func (t *Tail) forgetDenied(codes map[int32]int16) {
+	if !slices.ContainsFunc(slices.Collect(maps.Values(codes)), kafka.Denied) {
+		return
+	}
+	maps.DeleteFunc(t.next, func(partition int32, _ int64) bool {
+		code, responded := codes[partition]
+		return !responded || code != 0
+	})
 }
 
 // findEnds gives each partition without a position its HWM.
