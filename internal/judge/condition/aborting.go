@@ -30,6 +30,9 @@ type aborts struct {
 }
 
 func (m aborts) find(s *evaluation) {
+	if s.followsLogGap() {
+		maps.DeleteFunc(m.failures, func(_ string, f *failing) bool { return !f.wasDue(s.threshold(s.kind)) })
+	}
 	maps.DeleteFunc(m.committed, func(_ string, at time.Time) bool { return s.Ended.Sub(at) > withoutCommit })
 	for _, e := range s.log().Ended {
 		if e.Result == lag.Committed {

@@ -248,6 +248,8 @@ type Set struct {
 	Removals []history.Removal
 	// Observed is the time since the tracker's first view.
 	Observed time.Duration
+	// LogGap is the last denial of the transaction log.
+	LogGap LogGap
 
 	index      map[key]int
 	timingOut  map[producer]bool // see KeepsTimingOut

@@ -86,6 +86,11 @@ func (m failures) report(s *evaluation, test func(application string, count int)
 	}
 }
 
+// wasDue reports whether the condition held for its threshold when it was last reported.
+func (f *failing) wasDue(threshold time.Duration) bool {
+	return !f.since.IsZero() && f.held.Sub(f.found) >= threshold
+}
+
 // outlastsBurst reports whether the recent failures, of which there must be one, are more than a burst.
 func (f *failing) outlastsBurst() bool {
 	alreadyReported := !f.since.IsZero()

@@ -59,9 +59,12 @@ type series struct {
 }
 
 func (e abortEvidence) find(s *evaluation) {
+	threshold := s.threshold(s.kind)
+	if s.followsLogGap() {
+		maps.DeleteFunc(e.logged, func(_ producer, a *series) bool { return a.stage(threshold) != lasting })
+	}
 	e.fetched.observe(s.View, s.Fetched)
 	e.logged.observe(s.View, s.log().Ended)
-	threshold := s.threshold(s.kind)
 	worst := make(map[string]*series) // by application
 	failed := make(map[string]FailedIDs)
 	s.set.timingOut = make(map[producer]bool)

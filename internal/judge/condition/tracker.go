@@ -29,6 +29,7 @@ type Tracker struct {
 	episodes map[key]*episode
 	first    time.Time
 	history  history.Store
+	logGap   LogGap
 
 	view *lag.View // the last view
 	set  *Set
@@ -59,11 +60,12 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 		t.first = view.Ended
 	}
 	t.history.Observe(view, t.policy.StillAfter)
+	t.logGap.observe(view)
 	s := &evaluation{View: withoutExcusedFailures(view), policy: &t.policy, history: &t.history, episodes: t.episodes, set: &Set{
 		Allowances: make(map[string]time.Duration), UsualLags: make(map[Subject]time.Duration), Retired: make(map[string]bool),
 		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: forecast.From(view, &t.history),
 		Limits: make(map[string]Limit), Provisional: make(map[Subject]time.Duration), Removals: slices.Clone(t.history.Removals),
-		Cleared: make(map[string]Boundary),
+		Cleared: make(map[string]Boundary), LogGap: t.logGap,
 	}}
 	if t.set != nil {
 		const growth = 8 // most conditions continue, and an eighth more need no copy of the list

@@ -14,6 +14,8 @@ import (
 type Removal struct {
 	Key
 	At time.Time `json:"at"`
+	// Found is the end of the sweep that proved the removal. It is later than At if a missing ACL hid the proof.
+	Found time.Time `json:"-"`
 	// Offsets holds the last committed offset of each partition, by partition number.
 	Offsets []Offset `json:"offsets"`
 }
@@ -38,14 +40,17 @@ func (s *Store) recordRemovals(view *lag.View) {
 	s.Removals = slices.DeleteFunc(s.Removals, func(r Removal) bool { return view.Ended.Sub(r.At) > subjectRetention })
 	// A removal takes two sweeps. Deleting a topic deletes its offsets, and one sweep may see only that.
 	oneSweep := cadence.LateAfter(0, view.Period)
-	known := len(s.Removals)
 	for _, subject := range s.all {
 		var gone []Offset
+		var listed time.Time
 		for partition, last := range subject.previous.missing {
 			if view.Ended.Sub(last.listed) <= oneSweep || !subject.absent(view) {
 				continue
 			}
 			gone = append(gone, Offset{partition, last.committed})
+			if last.listed.After(listed) {
+				listed = last.listed
+			}
 			delete(subject.previous.missing, partition)
 			delete(subject.stops, partition)
 		}
@@ -54,11 +59,15 @@ func (s *Store) recordRemovals(view *lag.View) {
 		}
 		if log := Topic(view, subject.Topic); log != nil && log.ID == subject.id {
 			slices.SortFunc(gone, func(a, b Offset) int { return cmp.Compare(a.Partition, b.Partition) })
-			s.Removals = append(s.Removals, Removal{subject.Key, view.Ended, gone})
+			removal := Removal{Key: subject.Key, At: view.Ended, Found: view.Ended, Offsets: gone}
+			if usual := listed.Add(oneSweep + view.Period); s.denied && usual.Before(view.Ended) {
+				removal.At = usual // when a sweep with all ACLs would have found it
+			}
+			s.Removals = append(s.Removals, removal)
 		}
 	}
-	slices.SortFunc(s.Removals[known:], func(a, b Removal) int {
-		return cmp.Or(strings.Compare(a.Group, b.Group), strings.Compare(a.Topic, b.Topic))
+	slices.SortFunc(s.Removals, func(a, b Removal) int {
+		return cmp.Or(a.At.Compare(b.At), strings.Compare(a.Group, b.Group), strings.Compare(a.Topic, b.Topic))
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -24,6 +25,7 @@ type Store struct {
 	first   time.Time
 	cluster string
 	all     map[Key]*Subject
+	denied  bool // the previous view lacked an ACL
 }
 
 // Observe records the next view. stillAfter is the wait that counts as a stop.
@@ -60,6 +62,7 @@ func (s *Store) Observe(view *lag.View, stillAfter time.Duration) {
 		}
 	}
 	s.recordRemovals(view)
+	s.denied = denial.Any(view)
 	maps.DeleteFunc(s.all, func(_ Key, subject *Subject) bool { return (now - subject.now).Duration() > subjectRetention })
 }
 

@@ -10,11 +10,11 @@ import (
 // alert is a ticket, which may be read long after its condition has ended.
 func (h *History) addRemovals(removals []condition.Removal, now time.Time) (begun []Incident) {
 	for _, r := range removals {
-		if !r.At.Equal(now) {
+		if !r.Found.Equal(now) {
 			continue
 		}
 		h.count++
-		i := &Incident{ID: h.count, Start: now, End: now, Ending: OffsetsRemoved, Groups: []string{}, Removed: &r}
+		i := &Incident{ID: h.count, Start: r.At, End: r.At, Ending: OffsetsRemoved, Groups: []string{}, Removed: &r}
 		for _, last := range r.Offsets {
 			i.Partitions = appendNew(i.Partitions, Partition{r.Topic, last.Partition})
 		}

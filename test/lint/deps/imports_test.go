@@ -27,7 +27,11 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "lag is pure arithmetic: it must not depend on Prometheus or on the Kafka client, whose types carry sentinels such as -1",
 	},
 	{
-		packages: []string{"internal/judge/history"}, own: []string{"lag", "internal/lag/cadence"},
+		packages: []string{"internal/judge/denial"}, own: []string{"lag"},
+		why: "it only classifies the errors of a view",
+	},
+	{
+		packages: []string{"internal/judge/history"}, own: []string{"lag", "internal/judge/denial", "internal/lag/cadence"},
 		why: "a history follows from views alone",
 	},
 	{
@@ -35,7 +39,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "forecasts follow from views alone",
 	},
 	{
-		packages: []string{"internal/judge/advice", "internal/judge/delay", "internal/judge/condition"}, own: []string{"internal/judge/delay", "internal/lag/identity", "internal/lag/outage", "lag", "internal/quote", "internal/judge/advice", "internal/lag/cadence", "internal/judge/history", "internal/judge/forecast"},
+		packages: []string{"internal/judge/advice", "internal/judge/delay", "internal/judge/condition"}, own: []string{"internal/judge/delay", "internal/judge/denial", "internal/lag/identity", "internal/lag/outage", "lag", "internal/quote", "internal/judge/advice", "internal/lag/cadence", "internal/judge/history", "internal/judge/forecast"},
 		why: "conditions follow from views and a policy alone, so that every presenter can import them",
 	},
 	{
@@ -60,7 +64,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
-		packages: []string{"diagnose"}, own: []string{"internal/lag/identity", "internal/judge/delay", "internal/lag/outage", "internal/judge/advice", "internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "internal/lag/cadence", "internal/judge/condition", "internal/quote", "internal/judge/alert"}, testsToo: true,
+		packages: []string{"diagnose"}, own: []string{"internal/lag/identity", "internal/judge/delay", "internal/judge/denial", "internal/lag/outage", "internal/judge/advice", "internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "internal/lag/cadence", "internal/judge/condition", "internal/quote", "internal/judge/alert"}, testsToo: true,
 		why: "a renderer of views must not depend on the collector",
 	},
 	{

@@ -1,0 +1,28 @@
+// Package denial tells apart the requests that Kafka has denied for a missing ACL, for the packages
+// that judge a view and those that report on it.
+package denial
+
+import (
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Probe is the API of a denial that no sweep depends on. A one-off diagnosis has only tested an ACL
+// that a running exporter needs: Read on a topic, or Describe on the cluster.
+const Probe lag.API = "ACL probe"
+
+// stateTopic holds the transaction log.
+var stateTopic = lag.TopicResource("__transaction_state")
+
+// Any reports whether a sweep was denied a request.
+func Any(view *lag.View) bool {
+	return slices.ContainsFunc(view.Missed, func(m lag.Miss) bool { return m.Kind == lag.MissUnauthorized })
+}
+
+// OfLog reports whether an error is a denial of the txnlog collector. Without Describe on the topic,
+// Kafka denies Metadata or ListOffsets. Without Read, it denies the Fetch.
+func OfLog(m lag.Miss) bool {
+	ofCollector := m.API == lag.APIMetadata || m.API == lag.APITransactionLogEnds || m.API == lag.APITransactionLog
+	return m.Kind == lag.MissUnauthorized && m.Resource == stateTopic && ofCollector
+}
