@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -41,17 +43,33 @@ var (
 	clusterResource = resource{"the cluster", "--cluster"}
 )
 
-// whetherDenied is the data that DescribeAcls provides.
-const whetherDenied = "the Deny ACLs on transactional IDs, which are needed to prove that a transaction is ownerless"
+// The data that the requests provide.
+const (
+	whetherDenied    = "the Deny ACLs on transactional IDs, which are needed to prove that a transaction is ownerless"
+	whichTransaction = "which transaction holds its partitions (no record is read)"
+	whichID          = "which transactional ID holds a partition, and whether the transaction is ownerless"
+	whetherRecords   = "whether groups that do not commit on it have records to read"
+	logDirectories   = "the log directories of the log_dirs collector"
+	whatPagesNeed    = "what some pages need: hanging transactions, repeated timeouts, and whether a small lag is a record"
+)
+
+// maxProbedTopics is how many topics without the Read ACL get a command each. A principal that lacks
+// more needs a pattern.
+const maxProbedTopics = 10
 
 // wildcard is the resource name that matches all resources.
 const wildcard = "*"
 
-// addMissing adds a missing ACL once. A narrowed report omits harmless ACLs.
+// addMissing adds a missing ACL once. A narrowed report omits harmless ACLs, unless it selects their resource.
 func (r *reporter) addMissing(op operation, on resource, object string, harmless bool, hides string, a ...any) {
-	if harmless && r.narrowed() {
-		return
+	named := on == topicResource && slices.Contains(r.Topics, object) || on == groupResource && slices.Contains(r.Groups, object)
+	if !harmless || !r.narrowed() || named {
+		r.listMissing(op, on, object, harmless, hides, a...)
 	}
+}
+
+// listMissing is addMissing for any selection.
+func (r *reporter) listMissing(op operation, on resource, object string, harmless bool, hides string, a ...any) {
 	m := Missing{Hides: fmt.Sprintf(hides, a...), Harmless: harmless}
 	target := on.option
 	switch {
@@ -95,11 +113,14 @@ func (r *reporter) grant(op operation, target string) string {
 // collectMissingACLs lists the missing ACLs, harmless ACLs last. They come from denied requests,
 // unknown verdicts and ACL probes.
 func (r *reporter) collectMissingACLs() {
+	r.aclForTransactionLog()
 	r.aclsForVerdicts()
 	r.aclsForErrors()
 	r.aclsForListing()
 	r.aclsForRecords()
 	r.aclsForIsolation()
+	r.aclsForRecentDenials()
+	r.aclsForProbes()
 	r.aclsForAudit()
 	slices.SortStableFunc(r.report.Missing, func(a, b Missing) int {
 		switch {
@@ -112,6 +133,15 @@ func (r *reporter) collectMissingACLs() {
 	})
 }
 
+// aclForTransactionLog adds the ACL of a denied txnlog collector. Read implies Describe, so it also
+// reveals a hidden topic.
+func (r *reporter) aclForTransactionLog() {
+	concerned := !r.narrowed() || r.showsProducers()
+	if concerned && r.judged.LogGap.State == condition.GapOpen && r.view.Failure == "" {
+		r.listMissing(read, topicResource, stateTopic, !r.needsTransactionLog(), "%s from the txnlog collector (if you cannot grant it, turn off collectors.txnlog)", onlyInLog)
+	}
+}
+
 // aclsForVerdicts adds the ACLs that cause unknown verdicts.
 func (r *reporter) aclsForVerdicts() {
 	for i := range r.report.Transactions {
@@ -119,10 +149,10 @@ func (r *reporter) aclsForVerdicts() {
 		switch t.Reason {
 		case lag.ReasonNoReadOnTopic:
 			for _, p := range t.Partitions {
-				r.addMissing(read, topicResource, p.Topic, false, "which transaction holds its partitions (no record is read)")
+				r.addMissing(read, topicResource, p.Topic, false, whichTransaction)
 			}
 		case lag.ReasonNoDescribeOnTransactionalID:
-			r.addMissing(describe, idResource, wildcard, false, "which transactional ID holds a partition, and whether the transaction is ownerless")
+			r.addMissing(describe, idResource, wildcard, false, whichID)
 		case lag.ReasonNoTransactionState:
 			if denied(r.probes().AllTransactionalIDs) {
 				continue // a hidden ID is the likelier cause, and aclsForListing names it
@@ -140,7 +170,7 @@ func (r *reporter) aclsForVerdicts() {
 // aclsForErrors adds the ACLs of denied requests.
 func (r *reporter) aclsForErrors() {
 	for _, m := range r.view.Missed {
-		if m.Kind != lag.MissUnauthorized {
+		if m.Kind != lag.MissUnauthorized || m.API == denial.Probe || denial.OfLog(m) {
 			continue
 		}
 		switch object := m.Resource.Name; m.Resource.Type {
@@ -148,23 +178,80 @@ func (r *reporter) aclsForErrors() {
 			harmless := !selected(r.Topics, object)
 			switch m.API {
 			case lag.APIDescribeProducers:
-				r.addMissing(read, topicResource, object, harmless, "which transaction holds its partitions (no record is read)")
-			case lag.APIFetch, lag.APITransactionLog: // see aclsForRecords
+				r.addMissing(read, topicResource, object, harmless, whichTransaction)
+			case lag.APIFetch: // see aclsForRecords and aclsForRecentDenials
 			default:
 				r.addMissing(describe, topicResource, object, harmless, "its offsets")
 			}
 		case lag.ResourceGroup:
 			r.aclForGroup(m)
 		case lag.ResourceTransactionalIDs:
-			r.addMissing(describe, idResource, wildcard, len(r.report.Transactions) == 0, "which transactional ID holds a partition, and whether the transaction is ownerless")
+			r.addMissing(describe, idResource, wildcard, len(r.report.Transactions) == 0, whichID)
 		case lag.AllTopics, lag.AllGroups: // see aclsForListing
 		case lag.ResourceCluster:
 			r.addMissing(describe, clusterResource, "", len(r.report.Transactions) == 0, whetherDenied)
 		default:
-			r.report.Missing = append(r.report.Missing, Missing{
-				Right: "an ACL that " + subject(m) + " requires", Hides: fmt.Sprintf("the response to a request (%s); the broker's authorizer log names the ACL", printable(m.Detail)),
-			})
+			r.aclForBroker(m)
 		}
+	}
+}
+
+// aclForBroker adds the ACL of a request that a broker has denied as a whole.
+func (r *reporter) aclForBroker(m lag.Miss) {
+	switch m.API {
+	case lag.APIDescribeLogDirs:
+		r.addMissing(describe, clusterResource, "", false, logDirectories)
+	case lag.APIListGroups:
+		r.addMissing(describe, clusterResource, "", false, "the list of groups")
+	case lag.APIListTransactions, lag.APIDescribeTransactions:
+		r.addMissing(describe, idResource, wildcard, false, whichID)
+	default:
+		r.report.Missing = append(r.report.Missing, Missing{
+			Right: "an ACL that " + subject(m) + " requires", Hides: fmt.Sprintf("the response to a request (%s); the broker's authorizer log names the ACL", printable(m.Detail)),
+		})
+	}
+}
+
+// aclsForRecentDenials adds the ACLs of occasional requests, which the last sweep may not have sent.
+func (r *reporter) aclsForRecentDenials() {
+	for _, request := range r.denials.sorted() {
+		when := ""
+		if ago := r.view.Ended.Sub(r.denials[request]); ago > 0 {
+			when = " (last denied " + span(ago) + " ago)"
+		}
+		switch request.api {
+		case lag.APIFetch:
+			if request.resource.Type == lag.ResourceTopic {
+				r.addMissing(read, topicResource, request.resource.Name, true, "%s", whetherRecords+when)
+			}
+		case lag.APIDescribeProducers:
+			r.addMissing(read, topicResource, request.resource.Name, true, "%s", whichTransaction+when)
+		case lag.APIDescribeTransactions:
+			r.addMissing(describe, idResource, wildcard, true, "%s", whichID+when)
+		case lag.APIDescribeACLs:
+			r.addMissing(describe, clusterResource, "", true, "%s", whetherDenied+when)
+		}
+	}
+}
+
+// aclsForProbes adds the ACLs that a one-off diagnosis has tested for a running exporter.
+func (r *reporter) aclsForProbes() {
+	var topics []string
+	for _, m := range r.view.Missed {
+		switch {
+		case m.API != denial.Probe:
+		case m.Resource.Type == lag.ResourceTopic:
+			topics = append(topics, m.Resource.Name)
+		default:
+			r.addMissing(describe, clusterResource, "", true, logDirectories)
+		}
+	}
+	if len(topics) > maxProbedTopics && len(r.Topics) == 0 {
+		r.addMissing(read, topicResource, wildcard, true, "%s (denied on %s)", whatPagesNeed, enumerate(topics))
+		return
+	}
+	for _, topic := range topics {
+		r.addMissing(read, topicResource, topic, true, whatPagesNeed)
 	}
 }
 
@@ -184,13 +271,19 @@ func (r *reporter) aclForGroup(m lag.Miss) {
 	}
 }
 
-// aclsForIsolation adds the ACL that shows whether a stall blocks a selected share group.
+// aclsForIsolation adds the ACL that shows whether a stall blocks a share group. Only a report on that
+// group during a stall needs it.
 func (r *reporter) aclsForIsolation() {
 	for _, reader := range r.unknownIsolation() {
 		held := func(p lag.PartitionView) bool { return r.held(reader.topic, p.Number) }
 		if slices.ContainsFunc(r.topics[reader.topic].Partitions, held) {
 			r.addMissing(describeConfigs, groupResource, reader.group, false,
 				"its share.isolation.level: with read_committed, a transaction blocks it on %s", name(reader.topic))
+		}
+	}
+	for i := range r.view.Groups {
+		if g := &r.view.Groups[i]; g.IsolationAssumed {
+			r.addMissing(describeConfigs, groupResource, g.Name, true, "its share.isolation.level, so read_uncommitted is assumed")
 		}
 	}
 }
@@ -246,7 +339,7 @@ func (r *reporter) seesGroup(group string) bool {
 func (r *reporter) aclsForRecords() {
 	for _, f := range r.report.Groups {
 		if f.Kind == KindUndetermined && r.unreadable[f.Topic] {
-			r.addMissing(read, topicResource, f.Topic, false, "whether groups that do not commit on it have records to read")
+			r.addMissing(read, topicResource, f.Topic, false, whetherRecords)
 		}
 	}
 }
@@ -263,7 +356,7 @@ func (r *reporter) aclsForAudit() {
 		case lag.GapNoDescribeConfigsOnTopic:
 			r.addMissing(describeConfigs, topicResource, wildcard, true, "min.insync.replicas, unclean.leader.election.enable, and the retention, which the alerts on deadlines need")
 		case lag.GapNoReadOnTopic:
-			r.addMissing(read, topicResource, wildcard, true, "what some pages need: hanging transactions, repeated timeouts, and whether a small lag is a record")
+			r.addMissing(read, topicResource, wildcard, true, whatPagesNeed)
 		}
 	}
 }

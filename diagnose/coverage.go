@@ -78,17 +78,38 @@ func (r *reporter) coverage() {
 	r.report.Untold = append(r.report.Untold, r.missingIDs...)
 }
 
-// withoutTransactionLog says what a report on producers or their topics cannot show without the txnlog
-// collector. Only the status of an application depends on that, because these failures block nobody.
+// withoutTransactionLog says what a report on producers or their topics cannot show while the txnlog
+// collector is off or denied, and until it has read the log for as long as an event lasts.
 func (r *reporter) withoutTransactionLog() {
-	if r.view.Coverage.TransactionLog || len(r.Applications)+len(r.Topics)+len(r.TransactionalIDs) == 0 {
+	if !r.showsProducers() {
 		return
 	}
-	r.report.Untold = append(r.report.Untold, NotChecked{
-		Kind: "disabled", Subject: "collector txnlog", Count: 1, Harmless: len(r.Applications) == 0,
-		Sentence: "single timeouts, quick aborts and fencing are not read; they show only in a standalone exporter that runs with --collector.txnlog (in shard 0, if it has shards)",
-	})
+	note := NotChecked{Kind: string(lag.MissUnauthorized), Subject: "collector txnlog", Count: 1, Harmless: !r.needsTransactionLog()}
+	gap := r.judged.LogGap
+	switch readFor := r.view.Ended.Sub(gap.Ended); {
+	case !r.view.Coverage.TransactionLog:
+		note.Kind = "disabled"
+		note.Sentence = onlyInLog + " are not read; they show only in a standalone exporter that runs with --collector.txnlog (in shard 0, if it has shards)"
+	case gap.State == condition.GapOpen:
+		note.Sentence = onlyInLog + " are not read; the txnlog collector lacks the Read ACL on " + stateTopic
+	case gap.State == condition.GapClosed && readFor < condition.EventLasts:
+		note.Sentence = fmt.Sprintf("the txnlog collector has had its ACL for only %s, so earlier timeouts, aborts and fencing are unknown; try again in %s",
+			span(readFor), span(condition.EventLasts-readFor))
+	default:
+		return
+	}
+	r.report.Untold = append(r.report.Untold, note)
 }
+
+// onlyInLog is what only the txnlog collector sees.
+const onlyInLog = "single timeouts, quick aborts and fencing"
+
+// showsProducers reports whether the report is narrowed to producers or their topics.
+func (o *Options) showsProducers() bool { return o.ofProducers() || len(o.Topics) > 0 }
+
+// needsTransactionLog reports whether the status depends on the txnlog collector. Only that of an
+// application does, because its failures block nobody.
+func (o *Options) needsTransactionLog() bool { return len(o.Applications) > 0 }
 
 // blockedUpstream returns a blocked group whose output a selected group may lack, or "". A running
 // exporter reads no records to find out.

@@ -148,10 +148,11 @@ func (r *reporter) notListed(kind, object string, filtered bool) NotChecked {
 	if kind == "group" && len(r.view.Outages.MissingBrokers()) > 0 {
 		cause = "its coordinator is unavailable, " + cause
 	}
-	return NotChecked{
-		Kind: "not_listed", Subject: kind + " " + object, Count: 1,
-		Sentence: fmt.Sprintf("%s %s is not listed: %s, or this principal may not describe it", kind, name(object), cause),
+	sentence := fmt.Sprintf("%s %s is not listed: %s, or this principal may not describe it", kind, name(object), cause)
+	if kind == "group" {
+		sentence += "; a group exists only after a join or a commit, and Spark keeps its offsets elsewhere"
 	}
+	return NotChecked{Kind: "not_listed", Subject: kind + " " + object, Count: 1, Sentence: sentence}
 }
 
 // hasGroupError reports whether a collection error already explains a group's absence.

@@ -170,7 +170,7 @@ type Cluster struct {
 	Bootstrap string `json:"bootstrap,omitempty"`
 }
 
-// NotChecked is a collection error other than a missing ACL.
+// NotChecked is something that was not examined, such as a collection error. Missing lists the ACLs.
 type NotChecked struct {
 	// Kind is a kind of lag.Miss, or "failure" if nothing could be read.
 	Kind     string `json:"kind"`

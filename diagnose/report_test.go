@@ -817,7 +817,8 @@ func TestAnUnlistedGroupMayBeElsewhere(t *testing.T) {
 		"the exporter's scope hides it, ": {Scoped: true},
 	} {
 		report := once(func(v *lag.View) { v.Coverage = coverage }).about(func(o *Options) { o.Groups = []string{"absent"} }).watch().Report()
-		want := "group absent is not listed: " + cause + "it does not exist, or this principal may not describe it"
+		want := "group absent is not listed: " + cause + "it does not exist, or this principal may not describe it; " +
+			"a group exists only after a join or a commit, and Spark keeps its offsets elsewhere"
 		if len(report.Untold) != 1 || report.Untold[0].Sentence != want {
 			t.Errorf("got %+v, want %q", report.Untold, want)
 		}

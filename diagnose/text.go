@@ -258,6 +258,10 @@ func (t *text) missingACLs(r *Report) {
 			t.command(command)
 		}
 	}
+	if slices.ContainsFunc(r.Missing, func(m Missing) bool { return m.Grant != "" || m.Find != "" }) {
+		t.WriteString("\n")
+		t.prose("", "Run kafka-acls.sh with an administrator's --command-config file, not with the exporter's.")
+	}
 }
 
 // remarks writes the entries on groups that do not affect the status.

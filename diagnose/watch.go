@@ -40,6 +40,7 @@ type Watch struct {
 	// unreadable holds the topics without the Read ACL. It is kept across sweeps because
 	// a denied Fetch is not repeated in every sweep.
 	unreadable map[string]bool
+	denials    recentDenials
 }
 
 // commitKey identifies a committed offset.
@@ -68,7 +69,7 @@ func NewWatch(o Options) *Watch {
 		o.Principal = func() string { return "User:NAME" }
 	}
 	o.AbandonedAfter = cmp.Or(o.AbandonedAfter, defaults.GroupSeen)
-	return &Watch{options: o, first: make(map[commitKey]observation), unreadable: make(map[string]bool)}
+	return &Watch{options: o, first: make(map[commitKey]observation), unreadable: make(map[string]bool), denials: make(recentDenials)}
 }
 
 // Audited sets the report's audit. The default is the last view's.
@@ -98,6 +99,7 @@ func (w *Watch) See(view *lag.View) {
 	if len(w.unreadable) > 0 {
 		w.forgetDenials(view)
 	}
+	w.denials.observe(view)
 	for _, m := range view.Missed {
 		if topic := m.Resource.Name; m.Resource.Type == lag.ResourceTopic && m.Kind == lag.MissUnauthorized {
 			w.unreadable[topic] = true
@@ -115,6 +117,7 @@ func (w *Watch) See(view *lag.View) {
 func (w *Watch) Snapshot() *Watch {
 	own := *w
 	own.first, own.unreadable, own.missingIDs = maps.Clone(w.first), maps.Clone(w.unreadable), slices.Clone(w.missingIDs)
+	own.denials = maps.Clone(w.denials)
 	return &own
 }
 
@@ -128,6 +131,7 @@ func (w *Watch) forgetDenials(view *lag.View) {
 		for _, t := range view.Groups[i].Topics {
 			if w.unreadable[t.Topic] && slices.ContainsFunc(t.Partitions, fetched) {
 				delete(w.unreadable, t.Topic)
+				w.denials.forgetRead(t.Topic)
 			}
 		}
 	}

@@ -53,6 +53,9 @@ const (
 	atOnce = time.Nanosecond
 )
 
+// offsetsTopic is where pending offset commits show.
+const offsetsTopic = "__consumer_offsets"
+
 // evidenceTimeout limits the reads that determine transaction outcomes.
 const evidenceTimeout = 30 * time.Second
 
@@ -81,6 +84,8 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 	if err := d.checkIDs(ctx, c, watch); err != nil {
 		return nil, err
 	}
+	// The view has been judged, so these errors reach only the report.
+	seen.last.Missed = slices.Concat(seen.last.Missed, probeACLs(ctx, kafka, c, seen.last))
 	// An interrupt ends the wait for verdicts, but the report still needs outcomes.
 	watch.Investigate(d.gatherEvidence(context.WithoutCancel(ctx), kafka))
 	report := watch.Report()
@@ -173,7 +178,7 @@ func (d Diagnosis) Options(c config.Config) collector.Options {
 		options.GroupNames = slices.DeleteFunc(slices.Clone(d.Groups), func(name string) bool { return !options.Groups(name) })
 	}
 	if len(d.Topics) > 0 {
-		options.Topics = among(append([]string{"__consumer_offsets"}, d.Topics...), options.Topics)
+		options.Topics = among(append([]string{offsetsTopic}, d.Topics...), options.Topics)
 	}
 	return options
 }
