@@ -1,0 +1,52 @@
+package diagnose
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Only some denials are repeated in every sweep, and only those are known to have ended.
+func TestEachDenialNamesItsACL(t *testing.T) {
+	const (
+		readOrders = "READ on topic orders"
+		cluster    = "DESCRIBE on the cluster"
+		ids        = "DESCRIBE on transactional ids *"
+	)
+	orders, broker := lag.TopicResource("orders"), lag.BrokerResource(2)
+	for _, c := range []struct {
+		resource   lag.Resource
+		api        lag.API
+		status     Status
+		now, later []string
+	}{
+		{orders, lag.APIFetch, Healthy, []string{readOrders}, []string{readOrders}},
+		{orders, lag.APIDescribeProducers, Unknown, []string{readOrders}, []string{readOrders}},
+		{orders, lag.APIListOffsets, Unknown, []string{"DESCRIBE on topic orders"}, nil},
+		{broker, lag.APIDescribeLogDirs, Unknown, []string{cluster}, nil},
+		{broker, lag.APIListGroups, Unknown, []string{cluster}, nil},
+		{broker, lag.APIDescribeTransactions, Unknown, []string{ids}, []string{ids}},
+		{lag.Resource{Type: lag.ResourceCluster}, lag.APIDescribeACLs, Healthy, []string{cluster}, []string{cluster}},
+		{lag.TopicResource(stateTopic), lag.APITransactionLog, Healthy, []string{"READ on topic " + stateTopic}, nil},
+	} {
+		w := NewWatch(Options{})
+		check := func(view *lag.View, status Status, want []string) {
+			w.See(view)
+			report := w.Report()
+			var got []string
+			for _, m := range report.Missing {
+				got = append(got, m.Right)
+			}
+			if !slices.Equal(got, want) || report.Status != status {
+				t.Errorf("%s on %s, %v later: %s with %q, want %s with %q", c.api, c.resource, view.Ended.Sub(noon), report.Status, got, status, want)
+			}
+		}
+		first := aView(noon)
+		refused(lag.Miss{Resource: c.resource, API: c.api}, "")(first)
+		check(first, c.status, c.now)
+		check(aView(noon.Add(denialLasts)), Healthy, c.later)
+		check(aView(noon.Add(denialLasts+time.Second)), Healthy, nil)
+	}
+}
