@@ -13,7 +13,7 @@ type commitTracker struct {
 	excused      time.Duration // what waited leaves out, because Kafka did not serve the group
 	busy         time.Duration // the first part of waited, in which its member worked elsewhere
 	unassigned   time.Duration // what waited leaves out, because the group had left the topic
-	suspended    time.Duration // the part of unassigned that waited once held; see classifier.recall
+	suspended    time.Duration // the part of unassigned that can count toward a page; see recall.go
 	unobserved   time.Duration // what waited leaves out so far, because the brokers rejected the exporter
 	blocked      *time.Time    // since when the group is blocked here; nil if it is not
 	fetches      *fetched      // nil before the first Fetch

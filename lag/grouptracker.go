@@ -39,7 +39,8 @@ type groupTracker struct {
 	emptyAt      time.Time     // when the group was last seen without members
 	joined       time.Time     // since when the group has members; zero without members
 	emptied      time.Time     // since when the group has no members
-	lastRun      timeRange     // from joined to emptied, when the group last lost its members
+	lastRun      run           // the run that ended then
+	briefRuns    int           // in a row, up to lastRun; see classifier.countBriefRuns
 	commits      int           // the sweeps in which an offset changed
 	starts       int           // how often members have joined since then, while records waited
 	served       time.Duration // the longest time with members, up to a wait that has not ended
@@ -238,8 +239,8 @@ func (m *groupTracker) observeMembers(members int, moved bool, waiting time.Dura
 	}
 	switch {
 	case members == 0 && !wasEmpty:
+		m.lastRun = run{began: m.joined, length: at.Sub(m.joined), cycle: at.Sub(m.emptied)}
 		m.emptyAt, m.emptied = at, at
-		m.lastRun = timeRange{m.joined, at}
 		m.joined = time.Time{}
 	case members == 0:
 		m.emptyAt = at

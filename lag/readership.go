@@ -22,7 +22,7 @@ type Readership uint8
 // The readerships.
 const (
 	// ReadershipAssigned: the group's last assignment included the topic, or none is known. Or a declared
-	// group lost its last member before the topic's ticket was due.
+	// group without members has recalled it.
 	ReadershipAssigned Readership = iota
 	// ReadershipStuck: a partition was stopped while the topic had a member, and has had no commit since.
 	// The topic is judged as if it were still assigned.
@@ -44,6 +44,9 @@ func (c *classifier) followAssignment() {
 	m := c.tracked
 	assignment, known := c.assignment()
 	assignsSomething := len(assignment) > 0 || c.group.AssignedElsewhere
+	if c.hasJustLeft() {
+		c.countBriefRuns()
+	}
 	for _, topic := range m.topics {
 		if m.hasMemberOn(topic.topic) {
 			topic.assignedUntil = c.sample.Ended
@@ -91,7 +94,7 @@ func (c *classifier) followWithoutMember(topic *topicCommitsTracker) {
 	switch {
 	case topic.readership != ReadershipDropped, !c.result.Rhythm.Declared:
 	case c.result.Empty():
-		c.recall(topic)
+		c.followAbsence(topic)
 	case !before.left():
 		c.suspendWaits(topic)
 	}

@@ -8,47 +8,81 @@ import (
 
 // A declared service has a listener for orders and one for refunds. The first fails, and ten seconds later a
 // health check ends the pod. Orders has lost its member like a topic that a deployment has removed, but the
-// whole service is dead. So a declared group that loses its last member is judged on that topic again.
+// whole service is dead. So a declared group without members recalls its dropped topics: it is judged on them
+// again.
 //
-// The time in which only the other listeners ran does not count toward the page. Otherwise an ordinary
-// restart would page at once for a topic that was removed ten minutes earlier.
+// Such a topic may also have been removed, or its listener may run on a schedule. Two rules keep an ordinary
+// restart from paging for it:
+//
+//   - The time in which only other listeners run does not count. The topic's waits are suspended meanwhile.
+//   - Unless the topic lost its member just before the group did, it is recalled only when its page is due.
+//     Its old records would otherwise raise the alerts on lag and retention during each restart.
 
-// suspendWaits notes how long a topic had waited when a declared group dropped it.
-func (c *classifier) suspendWaits(topic *topicCommitsTracker) {
-	for m := range c.tracked.partitionsOf(topic) {
-		m.suspended += m.waited - min(m.busy, m.waited)
+// A run is a time in which a group had members.
+type run struct {
+	began  time.Time
+	length time.Duration
+	cycle  time.Duration // from the end of the previous run to the end of this one
+}
+
+// countBriefRuns applies the sweep in which a group has lost its last member. A job's runs are brief too,
+// but they follow each other within its declared interval.
+func (c *classifier) countBriefRuns() {
+	m := c.tracked
+	if m.lastRun.length < startingUp && m.lastRun.cycle > cadence.LateAfter(0, c.overall.Usual) {
+		m.briefRuns++
+	} else {
+		m.briefRuns = 0
 	}
 }
 
-// recall returns a dropped topic to a declared group without members, unless the topic's ticket is due.
-// After a failed run, its waits continue where they were suspended, so the rounds of a crash loop add up.
-func (c *classifier) recall(topic *topicCommitsTracker) {
-	var waited, suspended time.Duration
-	failed := c.tracked.lastRunFailedOn(topic, c.sample.Ended)
-	for m := range c.tracked.partitionsOf(topic) {
-		if !failed {
-			m.suspended = 0
+// hasJustLeft reports whether this sweep is the first without members.
+func (c *classifier) hasJustLeft() bool { return c.tracked.emptied.Equal(c.sample.Ended) }
+
+// followAbsence applies a sweep in which a declared group has no members, to a topic that it has dropped.
+func (c *classifier) followAbsence(topic *topicCommitsTracker) {
+	m := c.tracked
+	wasAssigned := topic.assignedUntil.After(m.lastRun.began)
+	if workedWithout := !wasAssigned && m.briefRuns == 0; workedWithout && c.hasJustLeft() {
+		for p := range m.partitionsOf(topic) {
+			p.suspended = 0
 		}
-		waited = max(waited, m.waited+m.unassigned)
-		suspended = max(suspended, m.suspended)
+	}
+	var waited, besideOthers time.Duration // toward the page, and only toward the ticket
+	for p := range m.partitionsOf(topic) {
+		waited = max(waited, p.waited+p.suspended)
+		besideOthers = max(besideOthers, p.unassigned-p.suspended)
 	}
 	threshold := c.tracker.settings.Policy.GroupStopped.value
-	pagedFirst := suspended >= c.overall.LateAfter+threshold
-	if waited >= cadence.ListenerTicketAfter(c.overall.LateAfter, topic.usualPause, threshold) && !pagedFirst {
-		return
-	}
-	topic.readership = ReadershipAssigned
-	for m := range c.tracked.partitionsOf(topic) {
-		m.waited += m.suspended
-		m.unassigned -= m.suspended
-		m.suspended = 0
+	pagesAfter := c.overall.LateAfter + threshold
+	ticketCameFirst := waited < pagesAfter && besideOthers >= cadence.ListenerTicketAfter(c.overall.LateAfter, topic.usualPause, threshold)
+	lostJustBefore := wasAssigned && m.emptied.Sub(topic.assignedUntil) < startingUp
+	// Without an assignment, it takes a crash loop for several absences to add up. Two may be restarts.
+	addsUp := wasAssigned || m.briefRuns >= crashLoop
+	pageIsDue := waited >= pagesAfter && (addsUp || c.sample.Ended.Sub(m.emptied) >= pagesAfter)
+	switch {
+	case ticketCameFirst:
+	case lostJustBefore, pageIsDue:
+		c.recall(topic)
+	default:
+		c.suspendWaits(topic)
 	}
 }
 
-// lastRunFailedOn reports whether the group's last run with members was assigned a dropped topic, or was a
-// brief one without any commit. Any other run has worked without the topic, which may have been removed.
-func (m *groupTracker) lastRunFailedOn(topic *topicCommitsTracker, now time.Time) bool {
-	wasAssigned := topic.assignedUntil.After(m.lastRun.first)
-	committed := m.quiet <= now.Sub(m.lastRun.first)
-	return wasAssigned || m.lastRun.length() < startingUp && !committed
+// suspendWaits ends a dropped topic's present waits, and keeps their length for recall.
+func (c *classifier) suspendWaits(topic *topicCommitsTracker) {
+	for p := range c.tracked.partitionsOf(topic) {
+		p.suspended += p.waited - min(p.busy, p.waited)
+		p.waitWithoutMember()
+	}
+}
+
+// recall returns a topic to its group, and continues its suspended waits.
+func (c *classifier) recall(topic *topicCommitsTracker) {
+	topic.readership = ReadershipAssigned
+	for p := range c.tracked.partitionsOf(topic) {
+		p.waited += p.suspended
+		p.unassigned -= p.suspended
+		p.suspended = 0
+	}
 }

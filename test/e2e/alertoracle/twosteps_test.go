@@ -33,7 +33,8 @@ func (w *world) goneBetween(times ...time.Duration) pace {
 // joins to fails, and the one for refunds until the pod ends.
 type failingPod struct {
 	period, joins, fails, ends time.Duration
-	records                    int64 // what the listener for orders reads in each tick
+	records                    int64         // what the listener for orders reads in each tick
+	later                      time.Duration // how much later than usual it may page
 }
 
 func (p failingPod) listener(w *world, from, to time.Duration, records int64) pace {
@@ -54,8 +55,10 @@ var failingPods = map[string]failingPod{
 	"slow-check":       {period: 3 * minute, fails: 20 * second, ends: 80 * second},
 	"joins-late":       {period: 330 * second, joins: 10 * second, fails: 20 * second, ends: 30 * second},
 	"joins-late-often": {period: 60 * second, joins: 10 * second, fails: 20 * second, ends: 30 * second},
-	"never-joins":      {period: 330 * second, ends: 30 * second},
-	"commits-a-little": {period: 3 * minute, fails: 10 * second, ends: 20 * second, records: 1},
+	"never-joins":      {period: 90 * second, ends: 10 * second},
+	// Its first two rounds look like restarts of a release without that listener.
+	"never-joins-slowly": {period: 330 * second, ends: 30 * second, later: 5 * minute},
+	"commits-a-little":   {period: 3 * minute, fails: 10 * second, ends: 20 * second, records: 1},
 }
 
 var twoStepStories = []*story{{
@@ -96,10 +99,14 @@ var twoStepStories = []*story{{
 		w.inTwoSteps("drops-orders", dropped, w.goneBetween(failsAt+10*second, failsAt+down))
 		w.inTwoSteps("dropped-before", dropped, w.goneBetween(failsAt+8*minute, failsAt+8*minute+down))
 		w.inTwoSteps("twice", dropped, w.goneBetween(failsAt+10*second, failsAt+down, failsAt+10*minute, failsAt+10*minute+down))
+		w.inTwoSteps("twice-soon", w.lives(0, fault), w.goneBetween(fault+10*second, fault+down, fault+7*minute, fault+7*minute+down))
+		w.retained("expiring", 12*minute).listen("near-retention", dropped)
+		w.topics["orders"].listen("near-retention", w.goneBetween(failsAt+10*minute, failsAt+12*minute))
 	},
 	paged: dueBy{},
 	wanted: map[string]wanted{
 		"returns": nothing, "drops-orders": ticketBy(failsAt + 26*minute), "dropped-before": ticketBy(failsAt + 26*minute), "twice": ticketBy(failsAt + 26*minute),
+		"twice-soon": ticketBy(fault + 26*minute), "near-retention": noPage,
 	},
 }, {
 	name: "a job has dropped a topic", length: 2 * hour, scrape: minute, cluster: promptCluster,
@@ -110,6 +117,23 @@ var twoStepStories = []*story{{
 		w.busy("refunds", 1).listen("job", runs)
 	},
 	paged: dueBy{}, wanted: map[string]wanted{"job": ticketBy(70 * minute)},
+}, {
+	name: "a job reads one topic only now and then", length: 100 * minute, scrape: minute, cluster: promptCluster,
+	settings: []string{"GROUPS_COMMIT_INTERVALS=job 5m"},
+	setup: func(w *world) {
+		w.inTwoSteps("job", w.during(30*minute, 0, minute, plenty), w.during(5*minute, 0, 2*minute, plenty))
+	},
+	paged: dueBy{}, wanted: map[string]wanted{"job": allOf(noPage, noAlertBeginsFrom(35*minute))},
+}, {
+	name: "it dies in two pods of the classic protocol", length: failsAt + 12*minute, settings: declaresAll,
+	setup: func(w *world) {
+		s := w.service("billing", classicProtocol, 2, w.topic("refunds", 2).fed(w.only(minute)), w.busy("orders", 2))
+		s.closes(failsAt)
+		for range s.pods {
+			w.once(failsAt+10*second, func() { s.leave(s.listeners[0]) })
+		}
+	},
+	paged: dueBy{"billing": failsAt + 390*second}, wanted: map[string]wanted{"billing": allOf(stays(failsAt), tickets(0))},
 }, {
 	name: "it restarts while a scheduled listener pauses", length: 130 * minute, scrape: minute, settings: declaresAll, cluster: promptCluster,
 	setup: func(w *world) {
@@ -131,17 +155,22 @@ func TestADeclaredServiceLosesItsListenersInTwoSteps(t *testing.T) {
 }
 
 func TestACrashLoopPagesAsWithOneListener(t *testing.T) {
-	const by = fault + 7*minute + 30*second // a loop that commits shows only a minute after its third commit
+	const onTime = fault + 7*minute + 30*second // a loop that commits shows only a minute after its third commit
 	for name, p := range failingPods {
+		by := onTime + p.later
 		s := &story{
 			length: fault + 40*minute, settings: declaresAll, cluster: promptCluster,
 			setup: func(w *world) {
 				orders := p.listener(w, p.joins, p.fails, p.records)
 				w.inTwoSteps("two-listeners", orders, p.listener(w, 0, p.ends, plenty))
 				w.topics["orders"].listen("one-listener", orders)
+				w.topics["orders"].listen("both-busy", orders)
+				w.busy("payments", 1).listen("both-busy", p.listener(w, 0, p.ends, plenty))
 			},
-			paged:  dueBy{"one-listener": by, "two-listeners": by},
-			wanted: map[string]wanted{"one-listener": onePage(fault+6*minute, by+2*minute), "two-listeners": onePage(fault+6*minute, by+2*minute)},
+			paged: dueBy{"one-listener": onTime, "two-listeners": by, "both-busy": by},
+			wanted: map[string]wanted{
+				"one-listener": onePage(fault+6*minute, onTime+2*minute), "two-listeners": onePage(fault+6*minute, by+2*minute), "both-busy": onePage(fault+6*minute, by+2*minute),
+			},
 		}
 		t.Run(name, s.check)
 	}
