@@ -44,7 +44,8 @@ func unappliedEntries(key string, entries []groupPattern, groups []string) (sent
 		case first < 0:
 			sentences = append(sentences, matchesNoGroup(key, entry.text))
 		case !slices.ContainsFunc(groups[first:], func(group string) bool { return entry.names.MatchString(group) && takenBy(group) < 0 }):
-			sentences = append(sentences, fmt.Sprintf("%s: the entry %s applies to no group, because earlier entries match all its groups; move it before %s",
+			sentences = append(sentences, fmt.Sprintf("%s: the entry %s applies to no group, because earlier entries such as %s match all its groups; "+
+				"if it is meant for those groups, move it before them",
 				key, quote(entry.text), quote(entries[takenBy(groups[first])].text)))
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 func TestUnappliedPatterns(t *testing.T) {
 	groups := []string{"billing", "billing-v2", "refunds"}
-	advice := regexp.MustCompile("; unless .*")
+	advice := regexp.MustCompile("; (unless|if) .*")
 	for content, want := range map[string][]string{
 		"": nil,
 		`groups: {commit_intervals: ["refunds 10s", "billing|absent 1m", "billing.* 1h"], read_uncommitted: "refunds|absent"}`: nil,
@@ -19,10 +19,10 @@ func TestUnappliedPatterns(t *testing.T) {
 			`groups.commit_intervals: the entry "billing: 10s" matches no monitored group`,
 		},
 		`groups: {commit_intervals: ["refunds 1m", "billing.* 10s", "billing-v2 1h"]}`: {
-			`groups.commit_intervals: the entry "billing-v2 1h" applies to no group, because earlier entries match all its groups; move it before "billing.* 10s"`,
+			`groups.commit_intervals: the entry "billing-v2 1h" applies to no group, because earlier entries such as "billing.* 10s" match all its groups`,
 		},
 		`alerts: {group_lag: ["billing 5 -", "billing-v2 5 -", "bill.* 9 -", "Refunds - 1m"]}`: {
-			`alerts.group_lag: the entry "bill.* 9 -" applies to no group, because earlier entries match all its groups; move it before "billing 5 -"`,
+			`alerts.group_lag: the entry "bill.* 9 -" applies to no group, because earlier entries such as "billing 5 -" match all its groups`,
 			`alerts.group_lag: the entry "Refunds - 1m" matches no monitored group`,
 		},
 		`groups: {commits_last_record: [billing, refnuds], reads_partially: "billing,refunds", read_uncommitted: [audit, billing, billing.*]}`: {
