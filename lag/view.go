@@ -57,7 +57,7 @@ type View struct {
 	// Coverage is what the sweep was meant to read.
 	Coverage Coverage
 
-	// Missed lists the collection errors. It is empty after a complete sweep.
+	// Missed lists the collection errors. A complete sweep has only those that Complete ignores.
 	Missed []Miss
 
 	// Failure is set if the sweep read nothing.

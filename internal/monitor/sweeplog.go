@@ -8,6 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -37,7 +38,7 @@ func (l *sweepLog) observe(view *lag.View) {
 	switch {
 	case view.Failure != "":
 		l.logger.Error().Str("reason", view.FailureLine()).Msg(view.FailureTitle())
-	case !view.Complete():
+	case !view.Complete(), denial.Any(view): // a hidden transaction log leaves a view complete
 		missed := make([]string, 0, maxLoggedErrors)
 		for _, m := range view.Missed[:min(len(view.Missed), maxLoggedErrors)] {
 			text := fmt.Sprintf("%s: %s", m.Subject, m.Kind)

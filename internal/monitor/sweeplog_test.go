@@ -20,7 +20,8 @@ func TestSweepLog(t *testing.T) {
 	dead := &lag.View{Failure: "connection refused", Missed: suspended.Missed}
 	deadAgain := &lag.View{Failure: "connection reset"}
 	refused := &lag.View{Failure: "login refused", Missed: []lag.Miss{{Kind: lag.MissAuthentication, Subject: "broker 2", Count: 1}}}
-	for _, view := range []*lag.View{complete, complete, hung, hungAgain, suspended, dead, deadAgain, refused, refused, complete} {
+	hiddenLog := &lag.View{Missed: []lag.Miss{{Kind: lag.MissUnauthorized, Subject: "topic __transaction_state", Resource: lag.TopicResource("__transaction_state"), API: lag.APIMetadata}}}
+	for _, view := range []*lag.View{complete, complete, hung, hungAgain, suspended, dead, deadAgain, refused, refused, hiddenLog, complete} {
 		l.observe(view)
 	}
 	want := `{"level":"info","topics":1,"partitions":3,"groups":2,"took":"0s","message":"sweep complete"}
@@ -28,6 +29,7 @@ func TestSweepLog(t *testing.T) {
 {"level":"warn","missed":["broker 2: suspended"],"misses":1,"message":"sweep incomplete"}
 {"level":"error","reason":"connection refused","message":"no broker reachable"}
 {"level":"error","reason":"login refused","message":"no broker reachable"}
+{"level":"warn","missed":["topic __transaction_state: unauthorized"],"misses":1,"message":"sweep incomplete"}
 {"level":"info","topics":1,"partitions":3,"groups":2,"took":"0s","message":"sweep complete"}
 `
 	if out.String() != want {
