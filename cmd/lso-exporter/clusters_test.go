@@ -42,6 +42,12 @@ func TestSeveralClusters(t *testing.T) {
 			t.Errorf("series of a removed cluster or another filter:\n%s", body)
 		}
 		r.awaitText("/metrics", orders)
+
+		// A single cluster is logged without its name, as after a start.
+		r.reload(shared+entry("blue", "BROKERS", "none"), reloaded)
+		if line := r.log.await(t, `topics.include and topics.exclude select none of the topics: each is one regular expression that must match the whole name (not selected: "ledger", "orders")`); line["cluster"] != nil {
+			t.Errorf("the last cluster is still logged by name: %v", line)
+		}
 	})
 }
 

@@ -55,6 +55,8 @@ func (e *Exporter) match(clusters []Cluster) ([]*monitor.Monitor, error) {
 	for i, m := range monitors {
 		if len(clusters) > 1 {
 			m.LogAs(clusters[i].Cluster)
+		} else {
+			m.LogAs("")
 		}
 	}
 	return monitors, nil

@@ -51,7 +51,7 @@ type Monitor struct {
 func New(c config.Config, logger zerolog.Logger, onView func(*lag.View)) (*Monitor, error) {
 	m := &Monitor{onView: onView, config: c, stopSweeps: func() {}}
 	m.logger = logger.Hook(zerolog.HookFunc(func(e *zerolog.Event, _ zerolog.Level, _ string) {
-		if name := m.logName.Load(); name != nil {
+		if name := m.logName.Load(); name != nil && *name != "" {
 			e.Str("cluster", *name)
 		}
 	}))
@@ -106,7 +106,7 @@ func (m *Monitor) subscribe() {
 	}
 }
 
-// LogAs adds the field "cluster" to all further log lines.
+// LogAs adds the field "cluster" to all further log lines. An empty name removes it.
 func (m *Monitor) LogAs(cluster string) { m.logName.Store(&cluster) }
 
 // ListensAt sets the address that commands in alerts name. It must be called before Start.
