@@ -120,8 +120,8 @@ func (r *reporter) collectMissingACLs() {
 	r.aclsForRecords()
 	r.aclsForIsolation()
 	r.aclsForRecentDenials()
-	r.aclsForProbes()
 	r.aclsForAudit()
+	r.aclsForProbes()
 	slices.SortStableFunc(r.report.Missing, func(a, b Missing) int {
 		switch {
 		case a.Harmless == b.Harmless:
@@ -245,6 +245,10 @@ func (r *reporter) aclsForProbes() {
 		default:
 			r.addMissing(describe, clusterResource, "", true, logDirectories)
 		}
+	}
+	grantsAll := func(m Missing) bool { return m.Grant == r.grant(read, option(topicResource.option, wildcard)) }
+	if slices.ContainsFunc(r.report.Missing, grantsAll) {
+		return // the audit has named the ACL already
 	}
 	if len(topics) > maxProbedTopics && len(r.Topics) == 0 {
 		r.addMissing(read, topicResource, wildcard, true, "%s (denied on %s)", whatPagesNeed, enumerate(topics))

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -48,5 +49,18 @@ func TestEachDenialNamesItsACL(t *testing.T) {
 		check(first, c.status, c.now)
 		check(aView(noon.Add(denialLasts)), Healthy, c.later)
 		check(aView(noon.Add(denialLasts+time.Second)), Healthy, nil)
+	}
+}
+
+func TestAProbeDoesNotRepeatTheAudit(t *testing.T) {
+	for gap, want := range map[lag.Gap]string{"": "READ on topic orders", lag.GapNoReadOnTopic: "READ on topics *"} {
+		w, view := NewWatch(Options{}), aView(noon)
+		view.Audit = &lag.Audit{Checks: []lag.Check{{Gap: gap}}}
+		refused(lag.Miss{Resource: lag.TopicResource("orders"), API: denial.Probe}, "")(view)
+		w.See(view)
+		r := w.reporter()
+		if r.collectMissingACLs(); len(r.report.Missing) != 1 || r.report.Missing[0].Right != want {
+			t.Errorf("with the gap %q: %+v, want only %s", gap, r.report.Missing, want)
+		}
 	}
 }
