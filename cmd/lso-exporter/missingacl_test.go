@@ -206,7 +206,7 @@ func TestManyUnreadableTopicsGetOneCommand(t *testing.T) {
 		for n := range 10 {
 			s.create(fmt.Sprint("shop.", n), everywhere(1))
 		}
-		d := s.diagnose()
+		d := s.diagnose("--no-collector.audit")
 		d.mustSay(t, 0, `\(denied\s+on\s+shop.0,[^)]+6\s+more\)`)
 		mustGrant(t, "the report", d.stdout, "Read --topic '*'")
 	})
