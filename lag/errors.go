@@ -1,6 +1,10 @@
 package lag
 
-import "strconv"
+import (
+	"strconv"
+
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+)
 
 // Miss is a collection error: data that a sweep should have read and did not. A
 // broker that fails counts once, whatever the number of its partitions.
@@ -155,7 +159,7 @@ func (m *Miss) Silent() bool { return m.Kind.silent() && m.Kind != MissDeadline 
 
 // hiddenLog reports whether the principal may not describe __transaction_state.
 func (m *Miss) hiddenLog() bool {
-	return m.Kind == MissUnauthorized && m.API == APIMetadata && m.Resource == TopicResource("__transaction_state")
+	return m.Kind == MissUnauthorized && m.API == APIMetadata && m.Resource == TopicResource(outage.TransactionTopic)
 }
 
 // silent reports whether the kind means that a request got no response.

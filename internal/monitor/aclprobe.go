@@ -11,6 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -66,7 +67,7 @@ func unreadableTopics(send func(kmsg.Request) kmsg.Response, view *lag.View) (to
 	req := kmsg.NewPtrDescribeProducersRequest()
 	for i := range view.Topics {
 		// Of the internal topics, only this one can stall.
-		if t := &view.Topics[i]; !t.Internal || t.Name == offsetsTopic {
+		if t := &view.Topics[i]; !t.Internal || t.Name == outage.OffsetsTopic {
 			req.Topics = append(req.Topics, kmsg.DescribeProducersRequestTopic{Topic: t.Name, Partitions: []int32{noPartition}})
 		}
 	}

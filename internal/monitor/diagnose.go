@@ -16,6 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
@@ -52,9 +53,6 @@ const (
 	// atOnce triggers a lookup for anything unchanged since the previous sweep.
 	atOnce = time.Nanosecond
 )
-
-// offsetsTopic is where pending offset commits show.
-const offsetsTopic = "__consumer_offsets"
 
 // evidenceTimeout limits the reads that determine transaction outcomes.
 const evidenceTimeout = 30 * time.Second
@@ -178,7 +176,7 @@ func (d Diagnosis) Options(c config.Config) collector.Options {
 		options.GroupNames = slices.DeleteFunc(slices.Clone(d.Groups), func(name string) bool { return !options.Groups(name) })
 	}
 	if len(d.Topics) > 0 {
-		options.Topics = among(append([]string{offsetsTopic}, d.Topics...), options.Topics)
+		options.Topics = among(append([]string{outage.OffsetsTopic}, d.Topics...), options.Topics)
 	}
 	return options
 }
