@@ -40,7 +40,7 @@ func unappliedEntries(key string, entries []groupPattern, groups []string) (sent
 		}
 		first := slices.IndexFunc(groups, entry.names.MatchString)
 		switch {
-		case entry.text == defaultObjective.String():
+		case entry.text == defaultObjective.String(): // a default, even if the operator has repeated it
 		case first < 0:
 			sentences = append(sentences, matchesNoGroup(key, entry.text))
 		case !slices.ContainsFunc(groups[first:], func(group string) bool { return entry.names.MatchString(group) && takenBy(group) < 0 }):
