@@ -68,7 +68,7 @@ func (r *reporter) explainOldBroker(t *Transaction) {
 		"WARNING: the abort permanently discards %s, and likewise in any other partition:", t.Partitions[0].abort.Discards)
 	for _, p := range t.Partitions {
 		if p.abort != nil {
-			t.Commands = append(t.Commands, p.abort.SaveCommand+" && "+p.abort.OlderCommand)
+			t.Commands = append(t.Commands, advice.Chain(p.abort.SaveCommand, p.abort.OlderCommand))
 		}
 	}
 }

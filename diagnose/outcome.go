@@ -235,6 +235,11 @@ func (r *Report) PassToRepair(flags [][2]string) {
 				t.Remedy[i] = words + "\n" + advice.WithProof(command, flags)
 			}
 		}
+		for _, p := range t.Partitions {
+			if p.Abort != nil {
+				p.Abort.SaveCommand = advice.WithProof(p.Abort.SaveCommand, flags)
+			}
+		}
 	}
 	for _, c := range r.Conditions {
 		extend(c.Commands)

@@ -2,7 +2,6 @@ package advice
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -87,22 +86,6 @@ func (c Commands) Repair(flags ...Flag) string {
 	return c.Line("repair", flags...)
 }
 
-// exportersProof matches the last flag of Repair. Only an IPv6 address is quoted.
-var exportersProof = regexp.MustCompile(` --proof=([\w.:/-]+|'[][\w.:/]+')$`)
-
-// WithProof replaces the proof in a repair command that runs on the reader's machine, which may
-// reach the exporter at another address. Any other command is returned unchanged.
-func WithProof(command string, flags [][2]string) string {
-	if len(flags) == 0 || !strings.HasPrefix(command, "lso-exporter repair ") {
-		return command
-	}
-	command = exportersProof.ReplaceAllString(command, "")
-	for _, flag := range flags {
-		command += " " + flag[0] + "=" + quote.Shell(flag[1])
-	}
-	return command
-}
-
 // Save returns the command that saves every open record of a transaction, or fails.
 func (c Commands) Save(parts ...Transaction) string {
 	flags, file := append(Select(parts...), Flag{Name: "--save"}), parts[0].backupName("open")
@@ -123,7 +106,7 @@ const HasEndLine = `tail -n 1 $t | grep -q '"records":[0-9]*}'`
 func IntoNewFile(command, check, file string) string {
 	steps := []string{"test ! -s $f", "t=$(mktemp $f.partial-XXXXXX)", command + " >| $t", check, "mv -f $t $f"}
 	const fail = `{ echo "NOT SAVED: $f already exists, or the new copy is incomplete." >&2; exit 1; }`
-	return "(f=" + file + "; " + strings.Join(steps, " && ") + " || " + fail + ")"
+	return "(f=" + file + "; " + Chain(steps...) + " || " + fail + ")"
 }
 
 // AtProof returns commands that run where the exporter's proof is.

@@ -42,12 +42,3 @@ func TestCommandsInASidecar(t *testing.T) {
 		}
 	}
 }
-
-func TestTheReadersAddressReplacesTheExporters(t *testing.T) {
-	for _, own := range []string{"", "10.0.0.9:10308", "https://[fd00::9]:10308"} {
-		got := WithProof(Commands{Exporter: own}.Repair(Flag{Name: "--all"}), [][2]string{{"--proof", "localhost:1"}})
-		if got != "lso-exporter repair --all --proof=localhost:1" {
-			t.Error(got)
-		}
-	}
-}
