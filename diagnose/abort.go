@@ -49,21 +49,16 @@ func (r *reporter) abortOf(b *lag.Blocker, p *HeldPartition) *Abort {
 // transactions, such as Kafka 2.8. No verdict is possible there, so the operator confirms
 // the hang unless the coordinator's log does.
 func (r *reporter) explainOldBroker(t *Transaction) {
-	if t.Outcome == lag.OutcomeCommitted || t.Merged {
-		t.remedy("Do not abort it: records that were acknowledged as committed lack their marker. %s", dryRun)
+	works := fmt.Sprintf("It works here if %s shows that the transaction has completed.", stateTopic)
+	if t.endangered {
+		t.remedy("Try the repair command. %s %s", works, dryRun)
 		t.Commands = append(t.Commands, r.repairCommand(*t))
 		return
 	}
-	t.remedy("Try the repair command first. It works here if %s shows that the transaction has completed. Otherwise continue with the next step. %s\n%s",
-		stateTopic, dryRun, r.repairCommand(*t))
+	t.remedy("Try the repair command. %s Otherwise continue with the next step. %s\n%s", works, dryRun, r.repairCommand(*t))
 	t.remedy("Confirm that it hangs. While %s has its in-sync replicas, Kafka ends every live transaction within transaction.max.timeout.ms (15 minutes by default). "+
 		"It hangs if the LSO is still the same after that time.", stateTopic)
-	if t.endangered {
-		t.remedy("Do not abort it: records that were acknowledged as committed appear to lack their marker. Save them, so that the restore command can produce them again:")
-		t.Commands = append(t.Commands, r.saveCommand(*t))
-		return
-	}
-	t.remedy("Stop the producer. If it is a two-phase sink such as Flink, restore it from its checkpoint first, which commits the transaction.")
+	t.remedy("If it hangs, stop the producer between two transactions. Stop a two-phase sink only with a savepoint.")
 	t.remedy("Save the records and abort, using kafka-transactions.sh from Kafka 3.0 or later, which needs the ClusterAction ACL. "+
 		"WARNING: the abort permanently discards %s, and likewise in any other partition:", t.Partitions[0].abort.Discards)
 	for _, p := range t.Partitions {

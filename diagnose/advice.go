@@ -184,7 +184,9 @@ func (r *reporter) deferToKafka() {
 		t := &r.report.Transactions[i]
 		stall := r.judged.Find(condition.Stalled, condition.OfPartition(t.Partitions[0].Topic, t.Partitions[0].Partition))
 		if stall != nil && stall.AwaitsKafka() && !t.endangered {
-			t.Remedy, t.Commands, t.Runbook = r.stepsDuringOutage(stall.Service), nil, runbookOf(condition.Unavailable)
+			t.Remedy, t.Commands, t.Runbook = nil, nil, runbookOf(condition.Unavailable)
+			t.remedyIfSinkIsDown() // the timeout keeps running
+			t.Remedy = append(t.Remedy, r.stepsDuringOutage(stall.Service)...)
 			deferred = true
 		}
 	}

@@ -825,13 +825,13 @@ func TestAnUnlistedGroupMayBeElsewhere(t *testing.T) {
 	}
 }
 
-func TestAnUnconfirmedOldTransactionHasOneStep(t *testing.T) {
+func TestAnUnconfirmedOldTransactionAsksForALongerWaitOnce(t *testing.T) {
 	r := once(func(v *lag.View) {
 		b := blocker(lag.Unknown, "", time.Hour)
 		b.Reason, b.AgeSource = lag.ReasonNotYetConfirmed, lag.AgeByProducer
 		held(v, "orders", 3, b).StalledFor = 0
 	}).watch().Report()
-	if got := r.Transactions[0].Remedy; !slices.Equal(got, []string{waitLonger}) {
+	if got := r.Transactions[0].Remedy; slices.Index(got, waitLonger) != len(got)-1 {
 		t.Errorf("got the steps %q", got)
 	}
 }

@@ -61,6 +61,8 @@ type Transaction struct {
 	first advice.Transaction
 	// endangered means that committed records are open, or appear to be.
 	endangered bool
+	// sinkStep is the step for a two-phase sink if the transaction is unidentified. It can be empty.
+	sinkStep string
 	// continued means that the producer has begun a later transaction (lag.Blocker.Continued).
 	continued bool
 	// boundaries are the known values of lag.Evidence.Boundary in the partitions.
@@ -249,6 +251,9 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 		held.Keeps = b.Groups
 	}
 	r.addEvidence(t, b)
+	if b.Verdict == lag.Unknown && t.Deadline == nil {
+		t.sinkStep = cmp.Or(t.sinkStep, advice.IfUnidentified(b.TransactionalID, new(r.evidence[b])))
+	}
 	if t.Outcome == lag.OutcomeUnknown && !t.Merged {
 		t.OutcomeReason = cmp.Or(r.evidence[b].Reason, lag.OutcomeNotRead)
 	}

@@ -19,6 +19,11 @@ func (r *reporter) explainUnknown(t *Transaction) {
 		t.meaning("This is the oldest ongoing transaction in the partition, and its coordinator aborts it after %s. An older, hanging transaction cannot be ruled out.", clock(*t.Deadline))
 		t.remedyIfTwoPhase(advice.RestoreFirst)
 	}
+	if t.endangered {
+		t.remedy("Do not abort it, and do not restart its producer yet: records that were acknowledged as committed appear to lack their marker. "+
+			"Save them now, so that the restore command can produce them again:\n%s", r.saveCommand(*t))
+	}
+	t.remedyIfSinkIsDown()
 	switch {
 	case t.Reason == lag.ReasonAPIMissing && t.HeldBack && t.Partitions[0].abort != nil:
 		r.explainOldBroker(t)
@@ -42,6 +47,13 @@ func (r *reporter) explainUnknown(t *Transaction) {
 	t.meaning("It has been open for %s%s. The stall was observed for %s, and confirming it takes %s.", span(age), whose, span(t.stalled()), span(r.HeldAfter))
 	if e.remedy != waitLonger {
 		t.remedy(waitLonger)
+	}
+}
+
+// remedyIfSinkIsDown adds the step that precedes any wait for an unidentified transaction, and any abort.
+func (t *Transaction) remedyIfSinkIsDown() {
+	if t.sinkStep != "" {
+		t.remedy("%s %s", t.sinkStep, advice.RestartNoOther)
 	}
 }
 

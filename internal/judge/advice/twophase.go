@@ -1,12 +1,20 @@
 package advice
 
-import "regexp"
+import (
+	"regexp"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
 
 // The advice for a two-phase sink, which alerts and reports share. It precedes any advice that could
 // end an open transaction.
 const (
 	// RestoreFirst applies until the transaction's deadline.
 	RestoreFirst = "If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records."
+	// restoreNow applies while the deadline is unknown.
+	restoreNow = "If the producer is a two-phase sink such as Flink and is down, restore it from its checkpoint now. An abort or a timeout loses its records."
+	// RestartNoOther follows restoreNow. A restart aborts the live transaction, and with it a hang of the same ID.
+	RestartNoOther = "Do not restart any other producer, which can lose the records of a hang."
 	// RestoreTooLate applies after the deadline.
 	RestoreTooLate = "If the producer is a two-phase sink such as Flink, it had to be restored from its checkpoint before the deadline. " +
 		"Restore it now and check its output: the abort loses checkpointed records unless you replay them from the source."
@@ -26,4 +34,14 @@ func IfTwoPhase(transactionalID, step string) string {
 		return step
 	}
 	return ""
+}
+
+// IfUnidentified returns the step for a transaction that has neither a verdict nor a deadline, or "" if it
+// needs none. Such a transaction may be live and about to time out, unless the evidence proves that it has
+// ended. The evidence may be nil.
+func IfUnidentified(transactionalID string, e *lag.Evidence) string {
+	if e != nil && e.Summary() != lag.OutcomeUnknown {
+		return ""
+	}
+	return IfTwoPhase(transactionalID, restoreNow)
 }

@@ -68,6 +68,7 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 	}
 	t.Detail = sentences(c.Aborts, t.Detail)
 	w.nameKafka(&t, a, c)
+	w.addSinkStep(&t, c)
 	t.Detail = sentences(t.Detail, w.began(a))
 	w.shorten(&t, c.Subject)
 	return t

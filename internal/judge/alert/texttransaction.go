@@ -64,11 +64,43 @@ func (w *writer) deadlineIsNear(cause condition.Cause) bool {
 	return !cause.Deadline.IsZero() && cause.Deadline.Sub(w.view.Ended) <= near
 }
 
+// unidentified reports whether a transaction has neither a verdict nor a deadline.
+func unidentified(cause condition.Cause) bool {
+	return cause.Verdict == lag.Unknown && cause.Deadline.IsZero()
+}
+
+// sinkStep returns the step for a two-phase sink if a condition is the stall of an unidentified transaction.
+func (w *writer) sinkStep(c *condition.Condition) string {
+	if c.Kind != condition.Stalled || !unidentified(c.Cause) {
+		return ""
+	}
+	var evidence *lag.Evidence
+	if b := w.blocker(c.Subject); b != nil {
+		evidence = b.Evidence
+	}
+	return advice.IfUnidentified(c.Cause.TransactionalID, evidence)
+}
+
+// addSinkStep puts sinkStep first. It does so even during a Kafka fault, because the timeout keeps running.
+// Only saving committed records comes earlier, because a restore can abort them.
+func (w *writer) addSinkStep(t *Text, c *condition.Condition) {
+	switch step := w.sinkStep(c); {
+	case step == "":
+	case w.endsCommitted(c.Subject):
+		t.Step = sentences(t.Step, step)
+	default:
+		t.Step = sentences(step, t.Step)
+	}
+}
+
 func (w *writer) writeStall(t *Text, c *condition.Condition) {
 	switch {
-	case c.Cause.Verdict == lag.Unknown && c.Cause.Deadline.IsZero():
+	case unidentified(c.Cause):
 		t.Title = "An unidentified transaction" + of(c.Cause) + " blocks " + place(c.Subject)
 		t.Step = "Identify the transaction before you restart or abort anything. The report says what the exporter lacks for that."
+		if w.sinkStep(c) != "" {
+			t.Step = sentences(advice.RestartNoOther, "The report has the next steps.")
+		}
 	case c.Cause.Verdict == lag.Completing:
 		t.Title = "A finished transaction" + of(c.Cause) + " lacks its marker, and blocks " + place(c.Subject)
 		t.Step = w.markerStep(c)
@@ -167,9 +199,12 @@ func (w *writer) writeBlocked(t *Text, c *condition.Condition) {
 		waits = fmt.Sprintf("It waits for the application %q.", c.Cause.Producer())
 	}
 	t.Detail = sentences(waits, t.Detail)
-	if beyondProducer(c.Cause.Verdict) {
+	switch {
+	case beyondProducer(c.Cause.Verdict):
 		t.Step += " The producer cannot end the transaction either. The report says what can."
-	} else {
+	case unidentified(c.Cause):
+		t.Step = sentences(t.Step, "Read the report now: it says what to do about the transaction.")
+	default:
 		t.Step += " The producer must end its transaction."
 	}
 }

@@ -1,0 +1,72 @@
+package main
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// untilTheStallPages is the default of alerts.stalled.
+const untilTheStallPages = 10 * time.Minute
+
+// Before Kafka 3.0, a live transaction of a sink that is down looks like a hang. Waiting would lose its records.
+func TestAFrozenSinkOnAnOldBrokerIsRestoredBeforeAnyWait(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newFragile(t, "kafka-2.8")
+		s.create("orders", fragile)
+		s.begin(s.writer("flink-0"), "orders", 0, 1)
+		e := newSite(t, s.cluster, atFixedPort)
+		time.Sleep(untilTheStallPages)
+		step, command, _ := strings.Cut(e.dueAlert("KafkaLSOStalled", "critical"), " Run: ")
+		if !strings.HasPrefix(step, "If the producer is a two-phase sink") {
+			t.Errorf("the page says: %s", step)
+		}
+		report := strings.Join(strings.Fields(s.command(1, command)), " ")
+		if !regexp.MustCompile(`1\. If the producer is a two-phase sink .* transaction.max.timeout.ms .* abort --topic`).MatchString(report) {
+			t.Errorf("the report says: %s", report)
+		}
+	})
+}
+
+func TestThePagesReportHasAnAbortThatKafkasToolAccepts(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newFragile(t, "kafka-2.8")
+		s.create("orders", fragile)
+		s.leaveOpen(s.writer("app"), kgo.TryAbort, record("orders", 0, "v"))
+		e := newSite(t, s.cluster, atFixedPort)
+		time.Sleep(untilTheStallPages)
+		report := s.command(1, e.pageCommand("KafkaLSOStalled"))
+		line := regexp.MustCompile(`(?m)^ +(lso-exporter repair .* --proof=\S+) && kafka-transactions.sh --bootstrap-server \S+ abort ` +
+			`--topic orders --partition 0 --producer-id \d+ --producer-epoch 0 --coordinator-epoch 0$`).FindStringSubmatch(report)
+		if line == nil || strings.Count(line[0], "--proof") != 1 {
+			t.Fatal(report)
+		}
+		s.command(0, line[1], "Records saved to open-0-0-0.jsonl: 1")
+	})
+}
+
+// A transaction's timeout keeps running while Kafka cannot serve it.
+func TestAKafkaFaultKeepsTheStepForASink(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newFragile(t, "kafka-2.8")
+		s.create("orders", []int32{3})
+		s.begin(s.writer("flink-0"), "orders", 0, 1)
+		e := newSite(t, s.cluster, atFixedPort)
+		time.Sleep(time.Minute)
+		s.must(s.cluster.Stop(1)) // the coordinator
+		time.Sleep(2 * time.Minute)
+		alerts := e.alerts("?topic=orders")
+		if len(alerts) != 1 {
+			t.Fatalf("the alerts are %+v", alerts)
+		}
+		sinkThenBrokers := regexp.MustCompile(`^If the producer is a two-phase sink .* Restore the brokers`)
+		for _, steps := range []string{alerts[0].NextStep, strings.Join(e.report().Transactions[0].Remedy, " ")} {
+			if !sinkThenBrokers.MatchString(steps) {
+				t.Errorf("the steps are: %s", steps)
+			}
+		}
+	})
+}

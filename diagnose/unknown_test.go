@@ -1,0 +1,57 @@
+package diagnose
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+const restoreTheSink = "If the producer is a two-phase sink such as Flink and is down, restore it from its checkpoint now."
+
+// stepsOf returns the steps for a scene's first transaction, with their commands.
+func stepsOf(s scene) []string {
+	t := s.watch().Report().Transactions[0]
+	return slices.Concat(t.Remedy, t.Commands)
+}
+
+func TestAnUnidentifiedTransactionRestoresItsSinkFirst(t *testing.T) {
+	for _, reason := range lag.Reasons() {
+		for name, change := range map[string]func(*lag.PartitionView){
+			"with a producer ID":    func(*lag.PartitionView) {},
+			"without a producer ID": func(p *lag.PartitionView) { p.Blocker.Producer = lag.Optional[lag.Producer]{} },
+			"just seen":             func(p *lag.PartitionView) { p.StalledFor, p.Blocker.Age = 0, time.Second },
+		} {
+			steps := stepsOf(once(func(v *lag.View) {
+				unknownFor(reason)(v)
+				change(partition(v, "orders", 3))
+			}))
+			if !strings.HasPrefix(steps[0], restoreTheSink) || !strings.Contains(steps[0], "Do not restart any other producer") {
+				t.Errorf("%s, %s: the steps are %q", reason, name, steps)
+			}
+		}
+	}
+}
+
+func TestTheOrderOfStepsOnKafka28FollowsTheEvidence(t *testing.T) {
+	const save, repair, wait, stop, abort = "--save", "Try the repair", "Confirm that it hangs", "stop the producer", "Save the records and abort"
+	for name, c := range map[string]struct {
+		evidence lag.Evidence
+		want     []string
+	}{
+		"unknown":          {lag.Evidence{Incomplete: true}, []string{restoreTheSink, repair, wait, stop, abort, "kafka-transactions.sh"}},
+		"aborted":          {lag.Evidence{Aborted: true}, []string{repair, wait, stop, abort, "kafka-transactions.sh"}},
+		"maybe committed":  {lag.Evidence{Incomplete: true, Suspect: true}, []string{save, restoreTheSink, repair, "lso-exporter repair"}},
+		"partly committed": {lag.Evidence{Incomplete: true, Committed: true}, []string{save, restoreTheSink, repair, "lso-exporter repair"}},
+		"committed":        {lag.Evidence{Committed: true}, []string{save, repair, "lso-exporter repair"}},
+		"merged":           {lag.Evidence{Committed: true, Aborted: true}, []string{save, repair, "lso-exporter repair"}},
+	} {
+		s := once(unknownFor(lag.ReasonAPIMissing))
+		s.evidence = &c.evidence
+		if steps := stepsOf(s); !slices.EqualFunc(steps, c.want, strings.Contains) {
+			t.Errorf("%s: the steps are %q, want %q", name, steps, c.want)
+		}
+	}
+}
