@@ -103,17 +103,17 @@ var checkTexts = map[lag.CheckName]auditTexts{
 	lag.Verification: {
 		"verification", listed("transaction.partition.verification.enable=false on %s"),
 		"A write that arrives after its transaction has ended creates a hanging transaction.",
-		"Set it to true (KIP-890).",
+		"Set it to true. Brokers have it since Kafka 3.6, also with ZooKeeper (KIP-890).",
 	},
 	lag.TransactionVersion: {
 		"transaction.version", valued("the finalized transaction.version is %s"),
 		"Transactions share a producer epoch, so a late write can join the next transaction or hang.",
-		"kafka-features.sh upgrade --feature transaction.version=2, once all brokers run Kafka 4.0 (KIP-890).",
+		"Once all brokers run Kafka 4.0, which needs KRaft, upgrade the feature transaction.version to 2 with kafka-features.sh (KIP-890).",
 	},
 	lag.GroupVersion: {
 		"group.version", valued("the finalized group.version is %s"),
 		"Groups can only use the classic protocol, in which a rebalance stops all members at once, in the middle of their transactions.",
-		"kafka-features.sh upgrade --feature group.version=1, once all brokers run Kafka 4.0 (KIP-848).",
+		"Once all brokers run Kafka 4.0, which needs KRaft, upgrade the feature group.version to 1 with kafka-features.sh (KIP-848).",
 	},
 	lag.ProofRetention: {
 		"how long " + stateTopic + " keeps proof", valued(stateTopic + " has min.compaction.lag.ms=%s"),
@@ -173,6 +173,14 @@ func (r *reporter) tooFewBrokers(f Finding) string {
 		count(brokers, "broker"), setting.property, defaultReplicas, setting.consequence)
 }
 
+// beforeVerification continues the headline on verification if the brokers lack it. It is empty otherwise.
+func beforeVerification(f Finding) string {
+	if f.Check != lag.Verification || f.Gap != lag.GapAPIMissing {
+		return ""
+	}
+	return ". Kafka 3.6 adds verification, also with ZooKeeper. Without it, a late write creates a hanging transaction"
+}
+
 // findings fills in the audit.
 func (r *reporter) findings() {
 	out := &r.report.Audit
@@ -198,7 +206,7 @@ func (r *reporter) findings() {
 				f.Headline += fmt.Sprintf(" (and %s not checked: %s)", number(c.Unchecked), gapSentences[c.Gap])
 			}
 		case lag.NotChecked:
-			f.Headline = fmt.Sprintf("not checked: %s; %s", texts.subject, gapSentences[c.Gap]) + r.tooFewBrokers(f)
+			f.Headline = fmt.Sprintf("not checked: %s; %s", texts.subject, gapSentences[c.Gap]) + r.tooFewBrokers(f) + beforeVerification(f)
 		}
 		out.Checks = append(out.Checks, f)
 	}

@@ -55,3 +55,12 @@ func TestTheOrderOfStepsOnKafka28FollowsTheEvidence(t *testing.T) {
 		}
 	}
 }
+
+func TestTheAuditNamesTheVersionThatAddsVerification(t *testing.T) {
+	for gap, names := range map[lag.Gap]bool{lag.GapAPIMissing: true, lag.GapNoDescribeConfigsOnCluster: false} {
+		audit := &lag.Audit{At: noon, Checks: []lag.Check{{Name: lag.Verification, Result: lag.NotChecked, Unchecked: 3, Gap: gap}}}
+		if text := once(func(*lag.View) {}).audited(audit).flat(); strings.Contains(text, "Kafka 3.6 adds verification, also with ZooKeeper") != names {
+			t.Errorf("%s: %s", gap, text)
+		}
+	}
+}
