@@ -79,10 +79,14 @@ func (r *reporter) explainAborted(f *Group) bool {
 	if holder := r.partition(f.Topic, first).HolderName(); holder != "" {
 		f.meaning("The last transaction that was seen open there belonged to %s.", name(holder))
 	}
-	f.remedy("If the lag grows, look for an error that repeats in the producer's log. A standalone exporter with collectors.txnlog names that producer, and pages for it. " +
-		"Otherwise take the latest producer ID from the first command, and find its transactional ID with the second:")
+	const findError = "If the lag grows, look for an error that repeats in the producer's log. A standalone exporter with collectors.txnlog names that producer, and pages for it."
+	f.Runbook = runbookOf(condition.Aborting)
+	if r.lacksTransactionAPIs() {
+		f.remedy("%s %s", findError, cannotListTransactions)
+		return true
+	}
+	f.remedy("%s Otherwise take the latest producer ID from the first command, and find its transactional ID with the second:", findError)
 	tool := r.tool("kafka-transactions.sh")
 	f.Commands = []string{fmt.Sprintf("%s describe-producers %s --partition %d", tool, option("--topic", f.Topic), first), tool + " list"}
-	f.Runbook = runbookOf(condition.Aborting)
 	return true
 }

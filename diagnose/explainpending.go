@@ -26,7 +26,11 @@ func (r *reporter) explainPending(f *Group) {
 	}
 	f.remedy("%s", r.stepForPending(f))
 	f.Runbook = pendingRunbook
-	if transaction == "" {
+	switch {
+	case transaction != "":
+	case r.lacksTransactionAPIs():
+		f.meaning("The transaction's ID is unknown. %s", cannotListTransactions)
+	default:
 		f.remedy("To identify it, list the transactions, and describe each Ongoing one with --transactional-id. It is as old as this wait, and its partitions include %s:", offsetsTopic)
 		f.Commands = []string{r.tool("kafka-transactions.sh") + " list"}
 	}

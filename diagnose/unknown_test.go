@@ -64,3 +64,24 @@ func TestTheAuditNamesTheVersionThatAddsVerification(t *testing.T) {
 		}
 	}
 }
+
+func TestNoReportListsTransactionsOnABrokerThatCannot(t *testing.T) {
+	for name, entry := range map[string]func(*lag.View){
+		"pending offsets": func(v *lag.View) {
+			group(v, "billing", "orders", 3, 9123, lag.StateUndetermined)
+			v.Groups[0].Pending = []lag.PendingCommit{{Topic: "orders", Partition: 3, For: time.Minute}}
+		},
+		"aborted records": func(v *lag.View) {
+			row := group(v, "billing", "orders", 3, 9123, lag.StateCaughtUp)
+			row.Readable, row.OnlyAborted = lag.Known[lag.Count](0), true
+		},
+	} {
+		const list = "kafka-transactions.sh --bootstrap-server kafka-1:9092,kafka-2:9092 list"
+		checkWords(t, name+": "+stood(entry).report(), []string{list}, []string{"Kafka 3.0"})
+		old := stood(func(v *lag.View) {
+			entry(v)
+			v.Missed = []lag.Miss{{Kind: lag.MissAPIMissing, API: lag.APIListTransactions, Subject: "broker 1", Count: 1}}
+		})
+		checkWords(t, name+": "+old.report(), []string{"needs Kafka 3.0 or later"}, []string{list})
+	}
+}
