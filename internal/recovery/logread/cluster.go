@@ -272,5 +272,5 @@ func request[R kmsg.Response](ctx context.Context, s Source, broker int32, req k
 		}
 	}
 	typed, _ := resp.(R)
-	return typed, err
+	return typed, explainMissing(kmsg.Key(req.Key()), err)
 }

@@ -96,7 +96,36 @@ func topicConfig(values map[string]string) TopicConfig {
 
 // Access is what the principal may do. A permission is only denied if a broker says so.
 type Access struct {
-	WriteDenied, MarkerDenied bool
+	WriteDenied bool
+	Marker      MarkerAccess
+}
+
+// MarkerAccess is what a broker reports on the permission to write markers.
+type MarkerAccess int
+
+// The kinds of access.
+const (
+	// MarkerUnreported: brokers report no operations to a principal without Describe, which may still
+	// have ClusterAction.
+	MarkerUnreported MarkerAccess = iota
+	MarkerDenied
+	// MarkerByAlter: brokers accept this only since Kafka 3.8 (KIP-1037), and do not report their release.
+	MarkerByAlter
+	// MarkerAllowed: every release accepts ClusterAction. A cluster without ACLs reports it too.
+	MarkerAllowed
+)
+
+// markerAccess reads the bit field of the operations that are allowed on the cluster.
+func markerAccess(operations int32) MarkerAccess {
+	switch {
+	case operations <= 0:
+		return MarkerUnreported
+	case operations&(1<<kmsg.ACLOperationClusterAction) != 0:
+		return MarkerAllowed
+	case operations&(1<<kmsg.ACLOperationAlter) != 0:
+		return MarkerByAlter
+	}
+	return MarkerDenied
 }
 
 // Access asks for the permissions to produce to a partition and to write markers there.
@@ -116,10 +145,9 @@ func (c *Cluster) Access(ctx context.Context, tp TopicPartition) (Access, error)
 	if err != nil || len(resp.Topics) != 1 {
 		return Access{}, readError(tp, cmp.Or(err, errMalformed))
 	}
-	// Brokers report no operations to a principal without Describe, which may still have ClusterAction.
-	denied := func(operations, wanted int32) bool { return operations > 0 && operations&wanted == 0 }
+	onTopic := resp.Topics[0].AuthorizedOperations
 	return Access{
-		WriteDenied:  denied(resp.Topics[0].AuthorizedOperations, 1<<kmsg.ACLOperationWrite),
-		MarkerDenied: denied(resp.AuthorizedOperations, 1<<kmsg.ACLOperationAlter|1<<kmsg.ACLOperationClusterAction),
+		WriteDenied: onTopic > 0 && onTopic&(1<<kmsg.ACLOperationWrite) == 0,
+		Marker:      markerAccess(resp.AuthorizedOperations),
 	}, nil
 }

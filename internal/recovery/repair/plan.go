@@ -108,7 +108,7 @@ var (
 	ErrMergedOffsets  = &Refusal{"merged_offsets", "committed offsets have merged with others, and clients cannot write them again: pass --rewrite to abort all and print the offsets to set; select by --transactional-id, so that the decision includes the output"}
 	ErrNotFenced      = &Refusal{"not_fenced", "the epoch would not fence a concurrent write: stop the producer, then confirm with --producer-stopped, and start it only after the repair"}
 	ErrOriginalsGone  = &Refusal{"originals_gone", "these committed records were aborted, and Kafka has deleted them since: deliver them from a backup with " + restore.ForDeleted + ", adding --include unknown if it is the backup of an --abort, or give them up with --accept-loss"}
-	ErrMarkerACL      = &Refusal{"not_authorized", "not authorized to write the marker: grant the Alter ACL on the cluster (ClusterAction on older brokers), or pass the --credentials of a principal that has it"}
+	ErrMarkerACL      = &Refusal{"not_authorized", "not authorized to write the marker: grant the Alter ACL on the cluster (brokers before Kafka 3.8 need ClusterAction instead), or pass the --credentials of a principal that has it"}
 )
 
 // obstacles has the refusal code of each obstacle to a rewrite.
@@ -148,6 +148,8 @@ type Plan struct {
 
 	request Request
 	live    int // selected open transactions that were not examined
+	// markerAccess is unreported if another principal will apply the plan.
+	markerAccess logread.MarkerAccess
 }
 
 // Item is one producer's open transaction in one partition.

@@ -36,16 +36,22 @@ func rank(i *Item) int {
 	return 1
 }
 
-// checkAccess refuses the markers that the principal may not write.
+// checkAccess refuses the markers that the principal may not write. It only warns if that depends
+// on the brokers' release, because a wrong guess would block a repair that works.
 func (p *Plan) checkAccess(ctx context.Context, cluster *logread.Cluster) {
 	marked := slices.DeleteFunc(p.feasible(), func(i *Item) bool { return i.Action == Save || i.aborted != nil })
 	if len(marked) == 0 || p.request.OtherPrincipal {
 		return
 	}
-	if access, _ := cluster.Access(ctx, marked[0].open.Partition); access.MarkerDenied { // after an error, the marker's response tells
+	access, _ := cluster.Access(ctx, marked[0].open.Partition) // after an error, the marker's response tells
+	p.markerAccess = access.Marker
+	switch access.Marker {
+	case logread.MarkerDenied:
 		for _, i := range marked {
 			i.Refusal = ErrMarkerACL
 		}
+	case logread.MarkerByAlter:
+		p.warn("This principal has the Alter ACL on the cluster, but not ClusterAction. Brokers before Kafka 3.8 need ClusterAction for a marker: on those, grant it before you stop a producer or apply the plan.")
 	}
 }
 

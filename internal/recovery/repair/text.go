@@ -122,7 +122,7 @@ func (p *Plan) writeGroup(out *strings.Builder, group []*Item) {
 	fact("Partitions:", partitions...)
 	fact("Verdict:", string(first.Verdict))
 	if first.Verdict == lag.Unknown {
-		fact("Reason:", string(first.Reason))
+		fact("Reason:", explainReason(first.Reason))
 	}
 	if first.Merged {
 		fact("Outcome:", "merged: some records are committed, others aborted")
@@ -158,6 +158,14 @@ func (p *Plan) writeGroup(out *strings.Builder, group []*Item) {
 		fact("Refused:", first.Refusal.Message+".")
 	}
 	out.WriteString("\n")
+}
+
+// explainReason names the release that an unknown verdict needs, if that is its cause.
+func explainReason(reason lag.Reason) string {
+	if reason == lag.ReasonAPIMissing {
+		return string(reason) + " (coordinators describe their transactions only since Kafka 3.0)"
+	}
+	return string(reason)
 }
 
 // onlyRecordsOutcome reports whether a group has nothing to copy, and only a statement to record.
@@ -201,8 +209,10 @@ func (p *Plan) DryRunText(apply func(unfenced bool) string) string {
 	}
 	text := fmt.Sprintf("Dry run: nothing was written. Ready: %d. Ready once their producer is stopped: %d. Refused: %d.\n", ready, unfenced, refused)
 	if slices.ContainsFunc(p.feasible(), func(i *Item) bool { return i.aborted == nil }) {
-		text += "A marker cannot be undone. repair saves the records and checks everything again before it writes one.\n" +
-			"It needs the Alter ACL on the cluster, or ClusterAction on older brokers.\n"
+		text += "A marker cannot be undone. repair saves the records and checks everything again before it writes one.\n"
+		if p.markerAccess == logread.MarkerUnreported {
+			text += "It needs the Alter ACL on the cluster. Brokers before Kafka 3.8 need ClusterAction instead.\n"
+		}
 	}
 	switch {
 	case unfenced > 0:
