@@ -90,6 +90,6 @@ func TestRepairWithoutListTransactionsNamesKafka30(t *testing.T) {
 		s.begin(s.writer("app"), "orders", 0, 1)
 		s.command(0, "repair --topic orders", "api_missing", "since Kafka 3.0")
 		s.describeOnly("__transaction_state") // the log would name the ID too
-		s.command(1, "repair --transactional-id app", "ListTransactions needs Kafka 3.0")
+		s.command(1, "repair --transactional-id app --execute --backup b", "ListTransactions needs Kafka 3.0")
 	})
 }
