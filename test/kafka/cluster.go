@@ -22,15 +22,15 @@ import (
 
 // Config describes a cluster to start.
 type Config struct {
-	// Version is the Kafka version, such as 4.3.1.
+	// Version is the Kafka version, such as 4.3.1. Versions before 3.9 run with ZooKeeper.
 	Version string
-	// Brokers is the number of brokers. Their IDs start at 1, and the controller has ID 0.
+	// Brokers is the number of brokers. Their IDs start at 1, and the controller or ZooKeeper has ID 0.
 	Brokers int
 	// Properties are Kafka properties for every node. The package itself sets IDs, addresses and
 	// thread pool sizes.
 	Properties map[string]string
 	// Features are levels of features to format with, such as
-	// transaction.version=1; others get the version's default.
+	// transaction.version=1; others get the version's default. They need KRaft.
 	Features map[string]string
 	// Secured adds a SASL listener to each broker and enables Kafka's authorizer. Clients of the
 	// first listener, including the brokers, are superusers.
@@ -54,7 +54,7 @@ type Config struct {
 type Security struct {
 	// Plain are the users of PLAIN with their passwords.
 	Plain map[string]string
-	// Scram lists the SCRAM users, in the format of kafka-storage.sh --add-scram.
+	// Scram lists the SCRAM users, in the format of kafka-storage.sh --add-scram. They need KRaft.
 	Scram []string
 }
 
@@ -67,9 +67,11 @@ type Cluster struct {
 	id     string
 	nodes  []*node // by node id
 	guard  *watchdog
+
+	zooKeeper bool
 }
 
-// controllerID is the node ID of the controller.
+// controllerID is the node ID of the KRaft controller, or of ZooKeeper.
 const controllerID = 0
 
 const (
@@ -81,7 +83,7 @@ const (
 // Start fetches, formats and starts a cluster and returns when all brokers are registered. The
 // error wraps ErrNotRun if a prerequisite is missing. The caller must Close the cluster.
 func Start(ctx context.Context, config Config) (*Cluster, error) {
-	c := &Cluster{config: config}
+	c := &Cluster{config: config, zooKeeper: usesZooKeeper(config.Version)}
 	var err error
 	if c.java, err = java(ctx); err != nil {
 		return nil, err
@@ -256,10 +258,13 @@ func (c *Cluster) Kill(_ context.Context, id int32) error {
 	if err != nil {
 		return err
 	}
+	if c.zooKeeper {
+		n.sessionEnds = time.Now().Add(sessionLifetime)
+	}
 	return n.end()
 }
 
-// KillController ends the only controller, so the cluster loses its quorum for good.
+// KillController ends the only controller or ZooKeeper, so the cluster loses its quorum for good.
 func (c *Cluster) KillController() error { return c.nodes[controllerID].end() }
 
 // Stop shuts a broker down in the controlled way (SIGTERM) and returns when its
@@ -293,6 +298,7 @@ func (c *Cluster) Start(ctx context.Context, id int32) error {
 	if n.running() {
 		return fmt.Errorf("start broker %d: it is running", id)
 	}
+	time.Sleep(time.Until(n.sessionEnds))
 	ctx, cancel := context.WithTimeout(ctx, startWithin)
 	defer cancel()
 	if err := n.start(); err != nil {
@@ -318,14 +324,14 @@ func freePorts(n int) ([]int, error) {
 	return ports, nil
 }
 
-// properties are the lines of a node's server.properties.
-func (c *Cluster) properties(n *node) []string {
+// properties returns the content of a node's server.properties.
+func (c *Cluster) properties(n *node) map[string]string {
+	if n.isZooKeeper() {
+		return n.zooKeeperProperties()
+	}
 	all := map[string]string{
-		"node.id":                             strconv.Itoa(n.id),
-		"log.dirs":                            filepath.Join(n.dir, "data"),
-		"controller.quorum.bootstrap.servers": c.nodes[controllerID].address,
-		"controller.listener.names":           "CONTROLLER",
-		"listener.security.protocol.map":      "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
+		"log.dirs":                       filepath.Join(n.dir, "data"),
+		"listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
 		// Small pools: several nodes share few cores.
 		"num.network.threads":               "2",
 		"num.io.threads":                    "4",
@@ -333,10 +339,15 @@ func (c *Cluster) properties(n *node) []string {
 		"log.cleaner.dedupe.buffer.size":    "2097152",
 		"num.recovery.threads.per.data.dir": "1",
 	}
-	if n.id == controllerID {
-		all["process.roles"], all["listeners"] = "controller", "CONTROLLER://"+n.address
+	if c.zooKeeper {
+		c.joinZooKeeper(n, all)
 	} else {
-		all["process.roles"], all["listeners"] = "broker", "PLAINTEXT://"+n.address
+		c.joinQuorum(n, all)
+	}
+	if n.id == controllerID {
+		all["listeners"] = "CONTROLLER://" + n.address
+	} else {
+		all["listeners"] = "PLAINTEXT://" + n.address
 		all["inter.broker.listener.name"] = "PLAINTEXT"
 	}
 	if c.config.Secured != nil {
@@ -353,11 +364,18 @@ func (c *Cluster) properties(n *node) []string {
 	}
 	maps.Copy(all, c.config.Properties)
 	maps.Copy(all, c.config.Own[int32(n.id)])
-	lines := make([]string, 0, len(all))
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		lines = append(lines, name+"="+strings.ReplaceAll(all[name], `\`, `\\`))
+	return all
+}
+
+// joinQuorum adds the properties of a KRaft node.
+func (c *Cluster) joinQuorum(n *node, all map[string]string) {
+	all["node.id"] = strconv.Itoa(n.id)
+	all["controller.quorum.bootstrap.servers"] = c.nodes[controllerID].address
+	all["controller.listener.names"] = "CONTROLLER"
+	all["process.roles"] = "broker"
+	if n.id == controllerID {
+		all["process.roles"] = "controller"
 	}
-	return lines
 }
 
 // advertise adds the addresses that a broker's clients receive.
@@ -376,6 +394,9 @@ func (c *Cluster) advertise(n *node, all map[string]string) {
 // secure adds the properties for Config.Secured.
 func (c *Cluster) secure(n *node, all map[string]string) {
 	all["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+	if c.zooKeeper {
+		all["authorizer.class.name"] = "kafka.security.authorizer.AclAuthorizer"
+	}
 	all["super.users"] = "User:ANONYMOUS"
 	if n.id == controllerID {
 		return

@@ -90,8 +90,8 @@ func fetch(ctx context.Context, mvn, work, version string) error {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: Maven cannot fetch Kafka %s: %w: %s", ErrNotRun, version, err, tail(out))
 	}
-	// Kafka 3.9 brings a second binding of its logging interface.
-	second, err := filepath.Glob(filepath.Join(jars, "slf4j-reload4j-*.jar"))
+	// Before 4.0, Kafka brings a second binding of its logging interface: slf4j-log4j12 or slf4j-reload4j.
+	second, err := filepath.Glob(filepath.Join(jars, "slf4j-*4j*.jar"))
 	if err != nil {
 		return err
 	}

@@ -35,6 +35,27 @@ func TestClusterIDsDoNotStartWithAHyphen(t *testing.T) {
 	}
 }
 
+func TestVersionsWithZooKeeper(t *testing.T) {
+	for version, want := range map[string]bool{"2.8.2": true, "3.5.2": true, "3.8.1": true, "3.9.1": false, "4.0.0": false} {
+		if got := usesZooKeeper(version); got != want {
+			t.Errorf("usesZooKeeper(%s) = %t", version, got)
+		}
+	}
+}
+
+func TestLocateFollowsAMovedTool(t *testing.T) {
+	classes := []string{"kafka.admin.DeleteTopicCommand", "kafka.admin.TopicCommand", "kafka.tools.ClusterTool", "org.apache.kafka.tools.ClusterTool"}
+	for script, want := range map[string]string{
+		"kafka-topics.sh":       "kafka.admin.TopicCommand",
+		"kafka-cluster.sh":      "org.apache.kafka.tools.ClusterTool",
+		"kafka-transactions.sh": "",
+	} {
+		if got, found := locate(classes, Tools[script]); got != want || found != (want != "") {
+			t.Errorf("%s runs %q (found: %t), want %q", script, got, found, want)
+		}
+	}
+}
+
 // The watchdog cleans up after a test that dies, because the test's exit closes its input.
 func TestWatchdogKillsRemainingProcesses(t *testing.T) {
 	if _, err := exec.LookPath("sleep"); err != nil {

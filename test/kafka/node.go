@@ -9,9 +9,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 )
 
-// node is a broker or controller, whose process may not be running.
+// node is a broker, a controller or ZooKeeper, whose process may not be running.
 type node struct {
 	id          int
 	address     string
@@ -22,6 +23,8 @@ type node struct {
 
 	cmd    *exec.Cmd
 	exited chan struct{} // closed when the process is gone
+	// sessionEnds is when ZooKeeper forgets the killed process. Until then, a new one cannot register.
+	sessionEnds time.Time
 }
 
 var javaOptions = []string{"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.net.preferIPv4Stack=true"}
@@ -41,9 +44,16 @@ func (n *node) format(ctx context.Context) error {
 	if err := os.MkdirAll(filepath.Join(n.dir, "data"), 0o755); err != nil {
 		return err
 	}
-	content := strings.Join(n.cluster.properties(n), "\n") + "\n"
-	if err := os.WriteFile(n.propertiesFile(), []byte(content), 0o644); err != nil {
+	var content strings.Builder
+	properties := n.cluster.properties(n)
+	for _, name := range slices.Sorted(maps.Keys(properties)) {
+		fmt.Fprintf(&content, "%s=%s\n", name, strings.ReplaceAll(properties[name], `\`, `\\`))
+	}
+	if err := os.WriteFile(n.propertiesFile(), []byte(content.String()), 0o644); err != nil {
 		return err
+	}
+	if n.cluster.zooKeeper {
+		return nil // only KRaft formats its storage
 	}
 	args := []string{"format", "--cluster-id", n.cluster.id, "--config", n.propertiesFile(), "--no-initial-controllers"}
 	if n.id == controllerID {
@@ -70,8 +80,12 @@ func (n *node) start() error {
 		return err
 	}
 	defer func() { _ = log.Close() }()
+	class := "kafka.Kafka"
+	if n.isZooKeeper() {
+		class = "org.apache.zookeeper.server.ZooKeeperServerMain"
+	}
 	// The process outlives the call, so no context ends it.
-	n.cmd = n.java(context.Background(), append([]string{"-Xms64m", "-Xmx384m"}, n.cluster.config.JVM...), "kafka.Kafka", n.propertiesFile())
+	n.cmd = n.java(context.Background(), append([]string{"-Xms64m", "-Xmx384m"}, n.cluster.config.JVM...), class, n.propertiesFile())
 	n.cmd.Stdout, n.cmd.Stderr = log, log
 	if err := n.cmd.Start(); err != nil {
 		return fmt.Errorf("start node %d: %w", n.id, err)

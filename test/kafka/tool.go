@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"archive/zip"
 	"context"
 	"fmt"
 	"os"
@@ -36,7 +37,7 @@ func Command(ctx context.Context, version, class string, args ...string) (*exec.
 	return exec.CommandContext(ctx, path, line...), nil
 }
 
-// Tools maps the names of Kafka's scripts to their classes.
+// Tools maps the names of Kafka's scripts to their classes in Kafka 4.3.
 var Tools = map[string]string{
 	"kafka-acls.sh":                     "org.apache.kafka.tools.AclCommand",
 	"kafka-broker-api-versions.sh":      "org.apache.kafka.tools.BrokerApiVersionsCommand",
@@ -65,12 +66,17 @@ var Tools = map[string]string{
 	"kafka-verifiable-consumer.sh":      "org.apache.kafka.tools.VerifiableConsumer",
 }
 
-// WriteScripts writes a shell script for each of Tools into a folder, which runs it with a
-// version's jars. The error wraps ErrNotRun if a prerequisite is missing.
+// WriteScripts writes a shell script into a folder for each of Tools that a version has. The
+// script runs the tool with that version's jars. The error wraps ErrNotRun if a prerequisite is missing.
 func WriteScripts(ctx context.Context, folder, version string) error {
+	classes, err := classesOf(ctx, version)
+	if err != nil {
+		return err
+	}
 	for name, class := range Tools {
-		if name == "kafka-configs.sh" && strings.HasPrefix(version, "4.4.") {
-			class = "org.apache.kafka.tools.ConfigCommand"
+		class, found := locate(classes, class)
+		if !found {
+			continue
 		}
 		command, err := Command(ctx, version, class)
 		if err != nil {
@@ -82,4 +88,41 @@ func WriteScripts(ctx context.Context, folder, version string) error {
 		}
 	}
 	return nil
+}
+
+// locate finds a tool's class among those of a version. Kafka has moved most tools to another
+// package, but has kept their names.
+func locate(classes []string, class string) (string, bool) {
+	if slices.Contains(classes, class) {
+		return class, true
+	}
+	name := class[strings.LastIndexByte(class, '.'):]
+	for _, moved := range classes {
+		if strings.HasSuffix(moved, name) {
+			return moved, true
+		}
+	}
+	return "", false
+}
+
+// classesOf lists the classes in the jars that have a version's tools.
+func classesOf(ctx context.Context, version string) ([]string, error) {
+	jars, err := Jars(ctx, version)
+	if err != nil {
+		return nil, err
+	}
+	var classes []string
+	for _, artifact := range []string{"kafka-tools", "kafka_2.13"} {
+		jar, err := zip.OpenReader(filepath.Join(jars, artifact+"-"+version+".jar"))
+		if err != nil {
+			return nil, err
+		}
+		defer func() { _ = jar.Close() }()
+		for _, file := range jar.File {
+			if path, isClass := strings.CutSuffix(file.Name, ".class"); isClass {
+				classes = append(classes, strings.ReplaceAll(path, "/", "."))
+			}
+		}
+	}
+	return classes, nil
 }
