@@ -6,13 +6,15 @@ PARTS_OF_CI = test lint alerts
 ON_DEMAND = suites bench bench-process
 
 # RELEASE_CHECKS must pass before a release. kubernetes needs a host with cgroup v1; see docs/development/testing.md.
-RELEASE_CHECKS = ci kafka hangs chart image vuln stories kubernetes
+RELEASE_CHECKS = ci kafka kafka-zookeeper hangs chart image vuln stories kubernetes
 
 # The sizes of the checks. The defaults are meant to end within about an hour on two cores. For a
 # deeper run, raise a size and the time limit: make stories STORY_HISTORIES=200 TIMEOUT=4h
 TIMEOUT ?= 90m
 # hangs: the least number of hanging transactions.
 HANGS ?= 200
+# kafka-zookeeper: alerts.stalled, for which it mostly waits. 10m is the exporter's default, and 30s is quick.
+STALLED ?= 10m
 # histories: the number of random histories.
 HISTORIES ?= 1000
 # soak: the simulated time.
@@ -95,6 +97,9 @@ kafka-oldest: ## Repeat them on the oldest tested version (40 minutes). Needs: j
 kafka-newest: ## Repeat them on the newest tested version (an hour). Needs: java, clients, kerberos, librdkafka, prometheus.
 	LSO_LONG=1 LSO_KAFKA=4.4.0 go test -count=1 -p 1 -timeout $(TIMEOUT) -v $(ON_KAFKA)
 	LSO_KAFKA=4.4.0 go test -count=1 -timeout $(TIMEOUT) -v ./test/e2e/hangs
+
+kafka-zookeeper: ## Follow the printed advice on Kafka 2.8.2 and 3.5.2 with ZooKeeper (12 minutes). Needs: java.
+	go test -count=1 -timeout $(TIMEOUT) -v ./test/e2e/oldbrokers -stalled $(STALLED) $(ARGS)
 
 histories: ## Verify every scrape of random histories (18 minutes of CPU).
 	LSO_HISTORIES=$(HISTORIES) go test -count=1 -timeout $(TIMEOUT) -run 'TestHistories$$' ./test/histories
