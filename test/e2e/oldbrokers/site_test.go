@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/test/kafka"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/program"
 )
 
@@ -45,6 +47,7 @@ func newSite(t *testing.T, version string, security *kafka.Security) *site {
 	}})
 	s.broker = s.cluster.Bootstrap()[0]
 	s.connection = "--bootstrap-server=" + s.broker
+	s.allocateProducerIDs(t)
 	must(t, kafka.WriteScripts(t.Context(), s.bin, version))
 	path := *binary
 	if path == "" {
@@ -52,6 +55,16 @@ func newSite(t *testing.T, version string, security *kafka.Security) *site {
 	}
 	must(t, os.Symlink(path, filepath.Join(s.bin, "lso-exporter")))
 	return s
+}
+
+// allocateProducerIDs makes the broker fetch its first block of IDs. On Kafka 3.5, each request for
+// an ID holds a thread until then, so several at once can leave none for the broker's own request.
+func (s *site) allocateProducerIDs(t *testing.T) {
+	client := s.newClient(t)
+	kit.Until(t, patience, pollInterval, "a producer ID", func() bool {
+		resp, err := kmsg.NewPtrInitProducerIDRequest().RequestWith(t.Context(), client)
+		return err == nil && resp.ErrorCode == 0
+	})
 }
 
 func (s *site) startExporter(t *testing.T) {
