@@ -202,6 +202,12 @@ func TestNoReassuringResultIsFalse(t *testing.T) {
 			inDirectory(t, func(t *testing.T) { newAnswerHistory(t, seed).run() })
 		})
 	}
+	const hiddenPerOutage = 12 // they need no exporter either
+	for seed := range hiddenPerOutage * *outageSeeds {
+		t.Run(fmt.Sprint("hidden topic ", seed), func(t *testing.T) {
+			inDirectory(t, func(t *testing.T) { newHiddenHistory(t, seed).run() })
+		})
+	}
 }
 
 // limitScans lowers the exporter's read limit for a test.

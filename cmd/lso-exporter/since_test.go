@@ -190,6 +190,6 @@ func TestASearchFailsForWhatItCannotCheck(t *testing.T) {
 		n.command(2, "repair --range=orders:0:5:14", "must be TOPIC:PARTITION")
 		n.command(2, "repair --range=orders:0:5,orders:1:5", "repeat the flag")
 		n.denyRead("orders")
-		n.command(1, "repair --all --since=1h", "orders-0 cannot be judged")
+		n.command(1, "repair --all --since=1h", `Not examined: cannot access topic "orders"`)
 	})
 }

@@ -40,7 +40,7 @@ func (o *observations) decide() decision {
 		d.reason = lag.OutcomeAmbiguous
 		return d
 	}
-	o.owners = c.owners
+	o.owners, o.allOwners = c.owners, c.hidden == ""
 	o.cite(c.owners)
 	if !o.corroborate(all, c.owners) {
 		d.reason = lag.OutcomeContradictory

@@ -194,6 +194,7 @@ func (q *inquiry) conclude(ctx context.Context, found *search) {
 		}
 	}
 	q.trace = q.traceIn(h)
+	q.reach = q.readReach()
 	q.keep = nil // it holds the whole history
 }
 

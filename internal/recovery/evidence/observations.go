@@ -23,6 +23,8 @@ type observations struct {
 	facts []fact
 	// owners are the transactions that can have written the records, if the decision has found them.
 	owners []transaction
+	// allOwners reports that the history lacks none of them.
+	allOwners bool
 }
 
 // fact is a sentence that is formatted only if it is shown.

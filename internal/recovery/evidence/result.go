@@ -24,6 +24,7 @@ type Result struct {
 	authors map[int16]Authors
 	keep    []proof.Epoch // the evidence behind the claims
 	facts   []fact
+	reaches []Reach // of each epoch, from the logs alone
 }
 
 // claim is the outcome of an epoch's records up to an offset.
@@ -70,6 +71,8 @@ type finding struct {
 	against *proof.Epoch // other evidence that contradicts it
 	facts   []fact
 	owners  []transaction
+	// allOwners is that of the observations.
+	allOwners bool
 }
 
 func (f *finding) note(format string, a ...any) { f.facts = append(f.facts, fact{format, a}) }
@@ -82,7 +85,8 @@ func (f *finding) hasHistory() bool {
 // find decides on the evidence for the records up to an offset.
 func find(o observations, through int64) finding {
 	f := finding{decision: o.decide()}
-	f.from, f.facts, f.owners = o.Epoch, o.facts, o.owners
+	f.from, f.facts = o.Epoch, o.facts
+	f.owners, f.allOwners = o.owners, o.allOwners
 	switch {
 	case f.outcome != lag.OutcomeUnknown:
 		f.claim = claim{f.outcome, through}
@@ -183,6 +187,7 @@ func (r *Result) add(records proof.Records, fresh, best finding) {
 	r.Committed = r.Committed || c.outcome == lag.OutcomeCommitted
 	r.Aborted = r.Aborted || c.outcome == lag.OutcomeAborted
 	r.Live = r.Live || fresh.live
+	r.reaches = append(r.reaches, reachOf(fresh))
 	r.Ended = r.Ended && (fresh.ended || endedByProof)
 	r.Shared = r.Shared || fresh.shared || best.shared
 	r.Suspect = r.Suspect || suspect

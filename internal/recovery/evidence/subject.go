@@ -37,6 +37,7 @@ type Subject struct {
 	Err error
 
 	trace        Trace
+	reach        Reach
 	presumedLive bool // a sweep did not find it hanging
 }
 

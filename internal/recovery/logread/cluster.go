@@ -46,6 +46,17 @@ const requestTimeout = 10 * time.Second
 // does not always distinguish the two.
 var ErrNoAccess = errors.New("cannot access topic")
 
+// DeniedError is the ErrNoAccess of a request that a broker has denied.
+type DeniedError struct{ Topic string }
+
+// Error implements error.
+func (e DeniedError) Error() string {
+	return fmt.Sprintf("%v %q: not authorized; grant the Read ACL on the topic", ErrNoAccess, e.Topic)
+}
+
+// Unwrap returns ErrNoAccess.
+func (DeniedError) Unwrap() error { return ErrNoAccess }
+
 var errMalformed = errors.New("the response does not match the request")
 
 // TopicPartition names a partition.

@@ -187,7 +187,7 @@ func readError(tp TopicPartition, err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, kerr.TopicAuthorizationFailed):
-		return fmt.Errorf("%w %q: not authorized; grant the Read ACL on the topic", ErrNoAccess, tp.Topic)
+		return DeniedError{tp.Topic}
 	}
 	return fmt.Errorf("read %s: %w", tp, err)
 }

@@ -190,6 +190,26 @@ func (c *Cluster) VerifiesPartitions(ctx context.Context) bool {
 	return len(c.brokers) > 0
 }
 
+// Verification says which transactional writes every broker is known to reject if their transaction has
+// not added the partition.
+type Verification struct{ Records, OffsetCommits bool }
+
+// Verification asks every broker. Kafka 3.6.0 has the setting, but does not apply it to offset commits.
+// Brokers do not report their release, so only an API version of Kafka 3.8 rules that one out.
+func (c *Cluster) Verification(ctx context.Context) Verification {
+	if !c.VerifiesPartitions(ctx) {
+		return Verification{}
+	}
+	mayBeKafka36 := func(broker int32) bool {
+		list := kmsg.NewPtrListTransactionsRequest()
+		list.Version = 1
+		list.ProducerIDFilters = []int64{-1} // matches nothing
+		resp, err := request[*kmsg.ListTransactionsResponse](ctx, c.Source, broker, list)
+		return err != nil || resp.Version < 1
+	}
+	return Verification{Records: true, OffsetCommits: !slices.ContainsFunc(c.brokers, mayBeKafka36)}
+}
+
 // ProducerExpiration returns how long every leader remembers an idle producer. If a broker does not
 // report its setting, known is false, and Kafka's default stands in for it.
 func (c *Cluster) ProducerExpiration(ctx context.Context) (shortest time.Duration, known bool) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 )
 
@@ -14,8 +15,11 @@ type finding struct {
 	result.Entry
 	// records is set if the plan asks about them, or advises on them.
 	records *Unresolved
-	// reason is the part of Detail that many partitions usually share. The text gives it once.
-	reason string
+	// reason is the part of Detail that many partitions usually share. The text gives it once, after
+	// the subjects of their failed checks.
+	reason, subject string
+	// excused means that the transactions are proven not to have written to the hidden topic.
+	excused bool
 	// needsPlan means that only a command which selects the records says what to do.
 	needsPlan bool
 }
@@ -38,15 +42,23 @@ func (p *Plan) require(place result.Place, state result.State, detail string) {
 	p.add(finding{Entry: result.Entry{Place: place, State: state, Detail: detail, Required: true}})
 }
 
-// unread records that a search for transactions has failed.
-func (p *Plan) unread(err error) { p.require(result.Place{}, result.Unread, err.Error()) }
-
 const cannotBeJudged = " cannot be judged: "
 
 // unjudged records why required records could not be judged.
 func (p *Plan) unjudged(place result.Place, state result.State, records fmt.Stringer, err error) {
+	p.add(failedCheck(place, state, records, err))
+}
+
+// readDenied replaces an error that names its topic, so that the partitions of several topics share a line.
+const readDenied = "not authorized; grant the Read ACL on the topic"
+
+func failedCheck(place result.Place, state result.State, records fmt.Stringer, err error) finding {
 	entry := result.Entry{Place: place, State: state, Detail: records.String() + cannotBeJudged + err.Error(), Required: true}
-	p.add(finding{Entry: entry, reason: err.Error()})
+	f := finding{Entry: entry, reason: err.Error(), subject: records.String()}
+	if hiddenBy(err) != "" {
+		f.reason = readDenied
+	}
+	return f
 }
 
 // partlyChecked records deleted records that do not fail the command. The remark is a sentence.
@@ -73,7 +85,12 @@ func (p *Plan) gapWarnings() (warnings []string) {
 }
 
 // unexamined reports whether a finding is a check that has failed.
-func (f finding) unexamined() bool { return f.Required && f.records == nil }
+func (f finding) unexamined() bool { return (f.Required || f.excused) && f.records == nil }
+
+// lacksAccess reports whether another principal could make a failed check.
+func (f finding) lacksAccess() bool {
+	return f.unexamined() && strings.Contains(f.Detail, logread.ErrNoAccess.Error())
+}
 
 // foundNothing reports whether a plan has no action, question, failed check or known damage.
 func (p *Plan) foundNothing() bool {
@@ -84,17 +101,23 @@ func (p *Plan) foundNothing() bool {
 // unexaminedByReason describes the failed checks, with one line per reason.
 func (p *Plan) unexaminedByReason() (lines []string) {
 	subjects := make(map[string][]string)
+	var hidden []result.Entry
 	for _, f := range p.findings {
 		switch {
 		case !f.unexamined():
+		case f.hidden():
+			hidden = append(hidden, f.Entry)
 		case f.reason == "":
 			lines = append(lines, f.Detail)
 		default:
-			subjects[f.reason] = append(subjects[f.reason], strings.TrimSuffix(f.Detail, cannotBeJudged+f.reason))
+			subjects[f.reason] = append(subjects[f.reason], f.subject)
 		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(subjects)) {
 		lines = append(lines, strings.Join(subjects[reason], ", ")+cannotBeJudged+reason)
+	}
+	if len(hidden) > 0 {
+		lines = append(lines, result.HiddenTopics(hidden))
 	}
 	return lines
 }

@@ -75,8 +75,10 @@ func (p *Plan) findHanging(ctx context.Context, cluster *logread.Cluster, rest *
 			rest.note(place, result.Hanging, "")
 		}
 	}
-	if len(survey.Unread) > 0 { // a team's principal can be denied thousands of topics
-		rest.unread(survey.Unread[0])
+	hidden, others := splitHidden(survey.Unread)
+	rest.unread(hidden...)
+	if len(others) > 0 { // one broker's failure repeats for each of its partitions
+		rest.unread(others[0])
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ package repair
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -49,12 +50,13 @@ func (r *Repairer) plan(ctx context.Context, cluster *logread.Cluster, req Reque
 	if err != nil {
 		return nil, err
 	}
-	if len(survey.Unread) == len(partitions) && len(partitions) > 0 {
-		return nil, survey.Unread[0]
-	}
 	plan := &Plan{Format: 1, Transactions: []*Item{}, request: req}
-	for _, err := range survey.Unread {
-		plan.unread(err)
+	plan.unread(survey.Unread...)
+	if len(survey.Unread) == len(partitions) && len(partitions) > 0 {
+		if _, others := splitHidden(survey.Unread); len(others) > 0 {
+			return nil, others[0]
+		}
+		return nil, errors.New(result.HiddenTopics(plan.entries()))
 	}
 	if req.checksEnded() {
 		plan.duty = result.Checking

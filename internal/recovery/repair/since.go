@@ -42,7 +42,9 @@ func (s *search) scanSince(ctx context.Context, partitions []logread.TopicPartit
 		s.named = append(s.named, found.suspects...)
 		switch {
 		case err != nil:
-			s.plan.unjudged(result.In(tp), result.Unchecked, tp, err)
+			f := failedCheck(result.In(tp), result.Unchecked, tp, err)
+			f.HiddenTopic = hiddenBy(err)
+			s.plan.add(f)
 		case found.gap == noGap:
 		case found.gap == gapWithinEpoch:
 			s.plan.partlyChecked(result.In(tp), "Losing a marker takes a leader election, and none fell among those records.")

@@ -55,9 +55,11 @@ func (p *Plan) Text() string {
 	if copying := copyingIn(p.Transactions); len(copying) > 0 {
 		fmt.Fprintf(&out, "%s\n\n", strings.Join(append([]string{restore.Effects}, hints(copying)...), "\n"))
 	}
-	unexamined := p.unexaminedByReason()
-	writeList(&out, "Not examined: %s.\n", unexamined)
-	if slices.ContainsFunc(unexamined, func(text string) bool { return strings.Contains(text, logread.ErrNoAccess.Error()) }) {
+	writeList(&out, "Not examined: %s.\n", p.unexaminedByReason())
+	if p.excusesAllHidden() {
+		out.WriteString("The coordinator's log proves that this transaction did not write there. Another transaction of its producer can still hang there.\n")
+	}
+	if slices.ContainsFunc(p.findings, finding.lacksAccess) {
 		fmt.Fprintf(&out, "To examine them, %s.\n", otherPrincipal)
 	}
 	writeList(&out, "WARNING: %s\n", p.Warnings)
@@ -83,6 +85,8 @@ func (p *Plan) nothingFound() string {
 		return "Nothing to accept: no undelivered records are known in the selection. If an alert reports some, pass its --range and --proof.\n"
 	case req.Save:
 		return "Nothing to save: no open transaction was found in the selection, and no undelivered record.\n"
+	case slices.ContainsFunc(p.findings, finding.hidden):
+		return "Nothing to repair in the topics that this principal may read.\n"
 	case len(p.Warnings) > 0:
 		return "Nothing to repair among the records that were checked. The warnings above say what was not checked.\n"
 	case req.StartOffset.IsKnown():

@@ -28,6 +28,7 @@ func (r *Repairer) findAborted(ctx context.Context, cluster *logread.Cluster, p 
 	if items, err = p.abortedIn(ctx, s, partitions, earlier); err != nil {
 		return nil, err
 	}
+	s.excuseHidden(ctx, items)
 	p.Warnings = appendNew(p.Warnings, p.gapWarnings()...)
 	if len(items)+len(p.Transactions)+len(p.unresolved()) > 0 {
 		return items, nil
@@ -64,9 +65,9 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 	case errors.Is(err, backup.ErrNeedsFile):
 		return nil, fmt.Errorf("no marker was written: %w", err)
 	case err != nil && len(search.Judged) > 0:
-		p.require(result.Place{}, result.Unchecked, "search for undelivered records: "+err.Error())
+		p.undeliveredUnknown(result.Unchecked, err)
 	case err != nil:
-		p.require(result.Place{}, result.Unread, "search for undelivered records: "+err.Error())
+		p.undeliveredUnknown(result.Unread, err)
 	}
 	for _, a := range found {
 		if onlyReopened := len(a.Doubtful) > 0 && len(a.Doubtful.Without(search.Reopened[a.Key()])) == 0; onlyReopened {
@@ -96,6 +97,22 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 	p.addDeleted(scanned.unsettled(), found)
 	scanned.addPurged(ctx, answered)
 	return items, nil
+}
+
+// undeliveredUnknown records the failures of a search for undelivered records, which joins one for each
+// transaction. An exporter's proof can lead to other teams' topics.
+func (p *Plan) undeliveredUnknown(state result.State, err error) {
+	failures := []error{err}
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		failures = joined.Unwrap()
+	}
+	separate, others := splitHidden(failures)
+	if len(others) > 0 {
+		separate = append(separate, errors.Join(others...))
+	}
+	for _, err := range separate {
+		p.searchFailed(state, fmt.Errorf("search for undelivered records: %w", err))
+	}
 }
 
 // addSuspects passes on the suspects that a copy can put right, and lists the others.

@@ -78,6 +78,9 @@ type Entry struct {
 	Detail string `json:"detail,omitempty"`
 	// Required means that the command was asked to settle or to check these records.
 	Required bool `json:"-"`
+	// HiddenTopic is set if a search has failed because an ACL denies reading that topic. Texts give
+	// all such entries one line.
+	HiddenTopic string `json:"-"`
 }
 
 // Duty is what the exit status of a command vouches for.
@@ -123,11 +126,11 @@ type Conclusion struct {
 // Conclude decides on a command from its entries alone.
 func Conclude(duty Duty, entries []Entry) Conclusion {
 	var c Conclusion
-	var failures []string
+	var failed []Entry
 	unsettled := slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.State.IsSettled() })
 	for _, e := range entries {
 		if e.fails(duty) {
-			failures = append(failures, e.Detail)
+			failed = append(failed, e)
 		}
 		if !e.State.IsSettled() || !(e.isAmong(unsettled) || e.isAmong(c.Entries)) {
 			c.Entries = append(c.Entries, e)
@@ -135,13 +138,28 @@ func Conclude(duty Duty, entries []Entry) Conclusion {
 	}
 	acted := slices.ContainsFunc(entries, func(e Entry) bool { return e.State.isOwnResult() })
 	c.Complete = acted && len(unsettled) == 0
-	switch {
-	case len(failures) == 1:
-		c.Err = errors.New(failures[0])
-	case len(failures) > 1:
-		c.Err = fmt.Errorf("%d problems remain, which are listed above; the first: %s", len(failures), failures[0])
-	}
+	c.Err = errorOf(failed)
 	return c
+}
+
+// errorOf sums up the entries that fail a command. The hidden topics are one problem, and come last.
+func errorOf(failed []Entry) error {
+	var problems []string
+	for _, e := range failed {
+		if e.HiddenTopic == "" {
+			problems = append(problems, e.Detail)
+		}
+	}
+	if hidden := HiddenTopics(failed); hidden != "" {
+		problems = append(problems, hidden)
+	}
+	switch len(problems) {
+	case 0:
+		return nil
+	case 1:
+		return errors.New(problems[0])
+	}
+	return fmt.Errorf("%d problems remain, which are listed above; the first: %s", len(problems), problems[0])
 }
 
 func (e Entry) isAmong(others []Entry) bool {

@@ -34,6 +34,9 @@ func (c Conclusion) Text() string {
 			fmt.Fprintf(&left, "   %s: %s.\n", remark.text, places)
 		}
 	}
+	if hidden := HiddenTopics(c.Entries); hidden != "" {
+		fmt.Fprintf(&left, "   Not searched: %s.\n", hidden)
+	}
 	var out strings.Builder
 	delivered := c.places(Delivered)
 	if delivered != "" {
@@ -52,7 +55,7 @@ func (c Conclusion) Text() string {
 func (c Conclusion) places(state State) string {
 	var names []string
 	for _, e := range c.Entries {
-		if name := cmp.Or(e.Place.String(), e.Detail); e.State == state && !slices.Contains(names, name) {
+		if name := cmp.Or(e.Place.String(), e.Detail); e.State == state && e.HiddenTopic == "" && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
