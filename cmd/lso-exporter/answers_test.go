@@ -134,6 +134,9 @@ func (h *answerHistory) claimsOf(line string) claims {
 	}
 	status, stdout, stderr := h.start(h.t.Context(), h.executing(line))
 	h.t.Logf("$ %s\n%s%s[status %d]", line, stdout, stderr, status)
+	if !asJSON {
+		h.mustBeReadable(stdout + stderr)
+	}
 	c := claims{status: status, log: stdout + stderr}
 	if !asJSON || stdout == "" {
 		_, c.conclusion, _ = strings.Cut(stdout, "Records saved")

@@ -135,6 +135,7 @@ func (h *deletionHistory) step(line, stdin string) (status int, stdout, text str
 		text = stdout + text
 	}
 	h.t.Logf("$ %s\n%s[status %d]", line, text, status)
+	h.mustBeReadable(text)
 	h.transcript += text
 	if strings.Contains(line, "--execute") {
 		h.consume()
@@ -229,7 +230,7 @@ func (h *deletionHistory) run() {
 			break
 		}
 	}
-	if strings.Contains(h.transcript, "restore") {
+	if strings.Contains(h.transcript, "restore") || strings.Contains(h.transcript, "repair.md#deleted-records") {
 		h.restore()
 	}
 	_, _, plan := h.step(check, "")

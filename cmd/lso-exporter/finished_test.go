@@ -18,6 +18,9 @@ const (
 	// inDoubt has the order of the advice on deleted records.
 	inDoubt = "has delivered these records, or the application aborted them, do not restore them. Otherwise check whether consumers received them, because a restore would then duplicate them. " +
 		"If they did not, run restore --include deleted"
+	// inDoubtUnsaved is that advice from a command that has no backup of them.
+	inDoubtUnsaved = "has delivered these records, or the application aborted them, nothing more is needed. Otherwise check whether consumers received them, because sending them again would then duplicate them. " +
+		"If they did not, have the application produce them again. A backup has them only if it was saved before the deletion"
 )
 
 func (s *site) mustLack(output, text string) {
@@ -75,7 +78,7 @@ func TestACommitMarkerDeliversNoRecordThatWasDeletedBeforeIt(t *testing.T) {
 		s.command(0, "repair --all --save --backup saved.jsonl")
 		s.deleteBefore("orders", 1)
 		s.mustLack(s.command(1, repairHang, "Wrote the COMMIT marker", "restore --include deleted"), isComplete)
-		s.command(1, checkHang, inDoubt)
+		s.command(1, checkHang, inDoubtUnsaved)
 		s.command(1, repairAll, inDoubt)
 		s.command(0, restoreAll+" --include deleted")
 		s.mustShow("orders", 0, "2", "1")
@@ -103,7 +106,7 @@ func TestTheLedgerShowsARepairAfterItsRecordsAreDeleted(t *testing.T) {
 				}
 				s.command(1, restoreAll+" --include deleted", "no record qualifies")
 				s.forgetRestores()
-				s.mustLack(s.command(1, checkHang+" --proof saved.jsonl", inDoubt), "were aborted")
+				s.mustLack(s.command(1, checkHang+" --proof saved.jsonl", inDoubtUnsaved), "were aborted")
 			})
 		})
 	}
@@ -123,11 +126,11 @@ func TestAnExporterShowsOnlyAMarkerThatItHasRead(t *testing.T) {
 			s.transact(writer, kgo.TryCommit)
 			e.awaitEnding("marker_written")
 			s.purge()
-			s.command(1, checkHang, inDoubt)
+			s.command(1, checkHang, inDoubtUnsaved)
 			if read {
 				s.command(0, checkHang+" --proof "+e.base, "Nothing to repair")
 			} else {
-				s.command(1, checkHang+" --proof "+e.base, inDoubt)
+				s.command(1, checkHang+" --proof "+e.base, inDoubtUnsaved)
 			}
 		})
 	}
@@ -215,8 +218,8 @@ func TestAWrongAnswerSilencesNoProof(t *testing.T) {
 		s.command(0, checkHang+" --abort --execute --backup wrong.jsonl")
 		e.awaitUndelivered()
 		s.purge()
-		for _, flags := range []string{" --proof " + e.base, " --backup saved.jsonl", " --commit"} {
-			s.command(1, checkHang+flags, "--include deleted")
+		for flags, advice := range map[string]string{" --proof " + e.base: "saved before the deletion", " --backup saved.jsonl": "--include deleted", " --commit": "--include deleted"} {
+			s.command(1, checkHang+flags, advice)
 		}
 		s.command(0, restoreAll+" --include deleted")
 		s.mustShow("orders", 0, "1")
@@ -232,7 +235,7 @@ func TestAMarkerThatComesSecondGetsNoReceipt(t *testing.T) {
 			t.Errorf("status %d\n%s", status, output)
 		}
 		s.purge()
-		s.command(1, checkHang, inDoubt)
+		s.command(1, checkHang, inDoubtUnsaved)
 	})
 }
 
@@ -270,7 +273,7 @@ func TestAnAnswerOnDeletedRecordsDoesNotPassToTheNextTransaction(t *testing.T) {
 		s.abortNext(writer)
 		s.compactStateLog()
 		s.deleteBefore("orders", 1)
-		s.command(1, repairHang+" --commit", inDoubt)
+		s.command(1, repairHang+" --commit", inDoubtUnsaved)
 		s.mustShow("orders", 0)
 	})
 }

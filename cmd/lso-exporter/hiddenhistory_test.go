@@ -126,6 +126,7 @@ func (h *hiddenHistory) run() {
 func (h *hiddenHistory) execute(line string) (status int) {
 	status, stdout, stderr := h.start(h.t.Context(), h.executing(line))
 	h.t.Logf("$ %s\n%s%s[status %d]", line, stdout, stderr, status)
+	h.mustBeReadable(stdout + stderr)
 	switch {
 	case h.wroteHidden && (status == 0 || strings.Contains(stdout, didNotWriteThere)):
 		h.t.Fatalf("reassured, although the transaction hangs in %s", h.hidden)

@@ -2,6 +2,8 @@ package repair
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/quote"
@@ -21,11 +23,29 @@ func (p *Plan) entries() (all []result.Entry) {
 	for _, f := range p.findings {
 		all = append(all, f.Entry)
 	}
+	asked := slices.Concat(slices.Concat(byQuestion(p.decisions())...)...)
+	for n, e := range all {
+		if e.State == result.Undecided && slices.ContainsFunc(asked, func(u Unresolved) bool { return e.Includes(u.entryPlace()) }) {
+			all[n].Doubt = result.Asked
+		}
+		all[n].Brief = brief(e.Detail)
+	}
 	if err := p.ProofErr(); err != nil {
 		all = append(all, result.Entry{State: result.Failed, Detail: err.Error()})
 	}
 	return all
 }
+
+// brief returns the first statement of a long detail, or "". The plan or the log has all of it.
+func brief(detail string) string {
+	end := statementEnd.FindStringIndex(detail)
+	if len(detail) <= result.LongText || end == nil {
+		return ""
+	}
+	return detail[:end[0]] + " (the output above has the details)"
+}
+
+var statementEnd = regexp.MustCompile(`[;.] `)
 
 func (i *Item) place() result.Place {
 	return result.In(i.open.Partition).Of(i.ProducerID).At(i.StartOffset)
@@ -33,6 +53,9 @@ func (i *Item) place() result.Place {
 
 func (i *Item) entry() result.Entry {
 	e := result.Entry{Place: i.place(), State: i.state(), Required: !i.Done}
+	if e.State == result.Undecided {
+		e.Doubt = result.LeftInBackup
+	}
 	if i.Refusal != nil {
 		e.Detail = fmt.Sprintf("refused: %s: %s", i, i.Refusal.Message)
 	}
@@ -64,7 +87,7 @@ func (i *Item) state() result.State {
 
 func (r *Refusal) state() result.State {
 	switch {
-	case r == ErrOriginalsGone:
+	case r == ErrOriginalsGone, r == errSavedOriginalsGone:
 		return result.Undelivered
 	case r.Code == ErrOriginalsGone.Code: // the marker is deleted too
 		return result.Purged

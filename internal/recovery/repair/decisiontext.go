@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -30,7 +29,7 @@ const (
 	findReprocessed = "The transaction's offset commits are not proven committed. A consumer that restarted or rewound has processed that input again, and copies would duplicate its output. " +
 		"One that kept running has not, and the output is missing. " +
 		"To look for the same records at later offsets, repeat the inspect command below without --to and --producer-id."
-	staysListed = "No command settles this: every check that selects these records lists them and exits with 1, even after you have dealt with them."
+	staysListed = "No command settles this: later checks list these records again, even after you have dealt with them, and can exit with 1."
 )
 
 // questions has the texts of each question. The records complete ask, which is empty if no command answers it.
@@ -61,7 +60,21 @@ var questions = map[question]struct {
 	}},
 	whatTheGroupRead: {advice: []string{"Check whether their group has skipped or repeated input. To search without offset commits, select by --topic.", staysListed}},
 	whatWasExposed:   {advice: []string{"read_committed consumers receive them, and nothing can hide them again. Correct the effects of those that the application has aborted.", staysListed}},
-	whatWasDeleted:   {advice: []string{"Deliver them from a backup with " + restore.ForDeleted + ", or have the application produce them again."}},
+	whatWasDeleted:   {advice: []string{"If consumers need them, " + produceAgain + "."}},
+}
+
+// offsetChoices replace those of whichMarker if the transaction is open only in __consumer_offsets.
+var offsetChoices = []choice{
+	{"--commit", "If it was committed, write the COMMIT marker. Its offset commits then take effect, unless the group has committed later ones"},
+	{"--abort", "If it was aborted, write the ABORT marker. Its offset commits then never take effect, so the group can process that input again"},
+}
+
+func (d Decision) choices() []choice {
+	hasOutput := slices.ContainsFunc(d, func(u Unresolved) bool { return u.Topic != offsetsTopic })
+	if d.question() == whichMarker && !hasOutput {
+		return offsetChoices
+	}
+	return questions[d.question()].choices
 }
 
 // writeQuestions begins a plan with what the operator must decide.
@@ -118,7 +131,7 @@ func (p *Plan) DecisionsText(commands Commands) string {
 		if q := d.question(); q != whichMarker && q != whatWasDeleted {
 			fmt.Fprintf(&out, "List them:\n   %s\n", strings.Join(commands.List(d), "\n   "))
 		}
-		for _, c := range questions[d.question()].choices {
+		for _, c := range d.choices() {
 			fmt.Fprintf(&out, "%s:\n   %s\n", c.text, commands.Choose(d, c.flag))
 		}
 	}

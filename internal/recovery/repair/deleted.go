@@ -1,9 +1,12 @@
 package repair
 
 import (
+	"context"
 	"errors"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/manual"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
@@ -14,13 +17,32 @@ import (
 // This file decides on transactions whose records Kafka has deleted. The log then shows the same after
 // a repair as after a loss, so only a receipt or an exporter can tell the two apart.
 
+// The advice on deleted records that no backup is known to have. It names no restore command, because a
+// repair after the deletion has saved a file without them.
 var (
-	errDeleted = errors.New("retention or compaction has deleted records, so Kafka cannot show whether they were delivered; " +
-		restore.IfRepaired + ". " + restore.IfLost + ", or have the application produce them again")
-	errAbortedAndDeleted = errors.New("an earlier command has aborted these records without copies, and Kafka has deleted them since. " +
-		"If the application committed them, and no repair has listed them as delivered, deliver that command's backup with " + restore.ForUnknownAndDeleted)
-	errMarkerGone = &Refusal{ErrOriginalsGone.Code, "these committed records hung, and Kafka has deleted them since; " + restore.IfRepaired + ". " + restore.IfLost}
-	errRecreated  = &Refusal{ErrOriginalsGone.Code, "the topic was re-created or truncated since the backup; " + restore.IfRepaired +
+	produceAgain = "have the application produce them again. A backup has them only if it was saved before the deletion (see " +
+		manual.URL("guides/repair.md#deleted-records") + ")"
+	ifUnsaved = "if a repair has delivered these records, or the application aborted them, nothing more is needed. " +
+		"Otherwise check whether consumers received them, because sending them again would then duplicate them. If they did not, " + produceAgain
+)
+
+const (
+	recordsDeleted   = "retention or compaction has deleted records, so Kafka cannot show whether they were delivered; "
+	ifWronglyAborted = "If the application committed them, and no repair has listed them as delivered, deliver that command's backup with " + restore.ForUnknownAndDeleted +
+		". If that command saved no records, have the application produce them again"
+	originalsDeleted = "these committed records were aborted, and Kafka has deleted them since; "
+	markerDeleted    = "these committed records hung, and Kafka has deleted them since; "
+)
+
+var (
+	errDeleted            = errors.New(recordsDeleted + ifUnsaved)
+	errSavedDeleted       = errors.New(recordsDeleted + restore.IfRepaired + ". " + restore.IfLost)
+	errAbortedAndDeleted  = errors.New("an earlier command has aborted these records without copies, and Kafka has deleted them since. " + ifWronglyAborted)
+	errMarkerGone         = &Refusal{ErrOriginalsGone.Code, markerDeleted + ifUnsaved}
+	errSavedMarkerGone    = &Refusal{ErrOriginalsGone.Code, markerDeleted + restore.IfRepaired + ". " + restore.IfLost}
+	errSavedOriginalsGone = &Refusal{ErrOriginalsGone.Code, originalsDeleted + "deliver them from the earlier command's backup with " + restore.ForDeleted +
+		", adding --include unknown if it is the backup of an --abort, or give them up with --accept-loss"}
+	errRecreated = &Refusal{ErrOriginalsGone.Code, "the topic was re-created or truncated since the backup; " + restore.IfRepaired +
 		". Otherwise check whether consumers received them, because a restore would then duplicate them. If they belong in the new log, run restore --include recreated"}
 )
 
@@ -55,18 +77,47 @@ func (s *search) unsettled() []Range {
 }
 
 // addDeleted lists ranges with deleted records, unless they are given up, or the plan judges them from a backup.
-func (p *Plan) addDeleted(deleted []Range, found []restore.AbortedTransaction) {
+// saved reports whether the request's backup has the deleted records.
+func (p *Plan) addDeleted(deleted []Range, found []restore.AbortedTransaction, saved func(Range) bool) {
 	for _, r := range deleted {
 		accounted := slices.ContainsFunc(found, func(a restore.AbortedTransaction) bool {
 			replaced := a.Saved && !a.Unjudged && len(a.Doubtful) == 0
 			givenUp := a.Accepted || p.request.AcceptLoss
 			return r.names(a.TopicPartition(), a.StartOffset) && (replaced || givenUp)
 		})
-		if !accounted && p.request.wantsPartition(r.TopicPartition) {
-			p.unjudged(r.place(), result.Purged, r, errDeleted)
-			p.warnOfOtherPartitions(r)
+		if accounted || !p.request.wantsPartition(r.TopicPartition) {
+			continue
 		}
+		if saved(r) {
+			p.unjudged(r.place(), result.Purged, r, errSavedDeleted)
+		} else {
+			p.unjudged(r.place(), result.Purged, r, errDeleted)
+		}
+		p.warnOfOtherPartitions(r)
 	}
+}
+
+// hasDeletedRecords reports whether a backup has deleted records of a range's transaction. The file may be nil.
+func (s *search) hasDeletedRecords(ctx context.Context, file *backup.File, r Range) bool {
+	if file == nil {
+		return false
+	}
+	before := r.First + 1 // a backup with the first record has them all
+	if log, err := s.cluster.Partition(ctx, r.TopicPartition); err == nil {
+		before = max(before, log.LogStart)
+	}
+	return slices.ContainsFunc(file.Transactions, func(t *backup.Transaction) bool {
+		return r.names(t.TopicPartition(), t.StartOffset) && hasRecordBefore(t, before)
+	})
+}
+
+// hasRecordBefore reports whether a backup has a record below an offset. A streamed backup fails to read
+// just those of its records that Kafka has deleted.
+func hasRecordBefore(t *backup.Transaction, offset int64) bool {
+	for first, err := range t.Records {
+		return err != nil || first.Offset < offset
+	}
+	return false
 }
 
 // warnOfOtherPartitions says that deleted records cannot lead to the rest of their transaction.
@@ -85,7 +136,7 @@ func (p *Plan) presumesCommitted(a *restore.AbortedTransaction) bool {
 	}
 	p.note(placeOf(a.Key()), result.Purged, "")
 	p.warn("Kafka has deleted the saved records of %s. Their producer's next transaction there committed, which delivered them unless they were aborted by hand or deleted before it. "+
-		"Only then run %s, which would otherwise duplicate them.", a.TopicPartition(), restore.ForDeleted)
+		"Only then run %s with a backup that was saved before the deletion. It would otherwise duplicate them.", a.TopicPartition(), restore.ForDeleted)
 	return true
 }
 
@@ -94,7 +145,7 @@ func (i *Item) needsRestore() *Refusal {
 	switch {
 	case i.Restore == nil:
 	case i.Restore.Skipped[restore.Deleted] > 0:
-		return errMarkerGone
+		return errSavedMarkerGone
 	case i.Restore.Skipped[restore.Recreated] > 0:
 		return errRecreated
 	}

@@ -33,6 +33,7 @@ func (r *Repairer) Execute(ctx context.Context, plan *Plan) error {
 	if err := r.apply(ctx, cluster, plan); err != nil {
 		return err
 	}
+	r.adviseOnLosses(plan)
 	r.recordPostponed(ctx, cluster, plan)
 	r.recordStatements(ctx, cluster, plan)
 	r.reportAborted(ctx, cluster, plan)

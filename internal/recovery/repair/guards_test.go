@@ -134,7 +134,7 @@ func TestDeletedRecordsFailUnlessTheyAreAccountedFor(t *testing.T) {
 	} {
 		a, p := abortedAt10(), &Plan{request: Request{Ranges: ranges(t, "orders:0:10")}, duty: result.Checking}
 		c.change(&a)
-		p.addDeleted(p.request.Ranges, []aborted{a})
+		p.addDeleted(p.request.Ranges, []aborted{a}, func(Range) bool { return false })
 		if err := p.Conclude().Err; (err != nil) != c.fails {
 			t.Errorf("%s: %v", name, err)
 		}

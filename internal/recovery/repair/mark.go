@@ -36,8 +36,8 @@ func (r *Repairer) mark(ctx context.Context, cluster *logread.Cluster, plan *Pla
 	if records.First == i.StartOffset {
 		return nil
 	}
-	if max(saved.LogStartOffset, i.StartOffset) < records.First {
-		return fmt.Errorf("%s: deliver them from the backup with %s", i.lossBefore(records.First), restore.ForDeleted)
+	if max(saved.LogStartOffset, i.StartOffset) < records.First && hasRecordBefore(saved, records.First) {
+		return fmt.Errorf("%s; deliver them from the backup with %s", i.lossBefore(records.First), restore.ForDeleted)
 	}
 	r.warnOfLoss(ctx, cluster, plan, i, records.First)
 	return nil
@@ -47,14 +47,23 @@ func (i *Item) lossBefore(offset int64) string {
 	return fmt.Sprintf("Kafka deleted the records of %s before offset %d while they hung, so no read_committed consumer has received them", i.open.Partition, offset)
 }
 
-// warnOfLoss names records that were already deleted when the backup was saved.
+// warnOfLoss names records that were already deleted when the backup was saved. No answer could
+// deliver them, so they are not left undecided.
 func (r *Repairer) warnOfLoss(ctx context.Context, cluster *logread.Cluster, plan *Plan, i *Item, before int64) {
-	state := result.Undecided
+	state := result.Purged
 	if i.beginsCommitted() || plan.commitsRestOf(i) || i.wasProvenCommitted(ctx, cluster) {
 		state = result.Undelivered
 	}
 	plan.note(i.place(), state, fmt.Sprintf("%s: %s", i, i.lossBefore(before)))
-	r.warn(plan, i.lossBefore(before)+". If they were committed, run "+restore.ForDeleted+" with an earlier backup, or have the application produce them again.")
+	r.warn(plan, i.lossBefore(before)+".")
+	i.lostRecords = true
+}
+
+// adviseOnLosses follows the warnings of warnOfLoss.
+func (r *Repairer) adviseOnLosses(plan *Plan) {
+	if slices.ContainsFunc(plan.Transactions, func(i *Item) bool { return i.lostRecords }) {
+		r.warn(plan, "This repair cannot deliver the deleted records, and its backup lacks them. If they were committed, "+produceAgain+".")
+	}
 }
 
 // beginsCommitted reports whether the plan takes the first of the open records as committed.

@@ -20,13 +20,16 @@ const offsetsPatience = 10 * time.Second
 
 // duplicateRisks says what is known of offset commits that are not proven committed.
 var duplicateRisks = map[result.State]string{
-	result.OffsetsAborted: "got an ABORT marker",
-	result.Open:           "are still open, and this plan does not commit them",
-	result.Purged:         "may have been aborted before Kafka deleted them",
-	result.Unchecked:      "could not be read, and may have been aborted",
+	result.OffsetsAborted: "got an ABORT marker. " + ifReprocessed,
+	result.Open:           "are still open, and this plan does not commit them. " + ifReprocessed,
+	result.Purged:         "were compacted, so their marker is unknown. Compaction is usual there, and is no sign of an abort. " + onlyIfAborted,
+	result.Unchecked:      "could not be read, which is no sign of an abort. " + onlyIfAborted,
 }
 
-const ifReprocessed = "If the application processes that input again, or already has, the COMMIT marker duplicates its output."
+const (
+	ifReprocessed = "If the application processes that input again, or already has, the COMMIT marker duplicates its output."
+	onlyIfAborted = "If the producer's next transaction did abort, and the application processes that input again, the COMMIT marker duplicates its output."
+)
 
 // warnOfDuplicates warns of the COMMIT markers that can deliver output for a second time.
 func (r *Repairer) warnOfDuplicates(ctx context.Context, cluster *logread.Cluster, plan *Plan) {
@@ -42,12 +45,12 @@ func (r *Repairer) warnOfDuplicates(ctx context.Context, cluster *logread.Cluste
 	s.checkOffsetCommits(ctx, s.originsOf(output))
 	for _, f := range s.plan.findings {
 		if risk := duplicateRisks[f.State]; risk != "" && f.Topic == offsetsTopic {
-			plan.warn("The offset commits of producer %d in %s %s. %s", *f.ProducerID, f.Place, risk, ifReprocessed)
+			plan.warn("The offset commits of producer %d in %s %s", *f.ProducerID, f.Place, risk)
 		}
 	}
 	for _, i := range output {
 		if i.mayHideOffsetCommits() {
-			plan.warn("It is not known whether producer %d has aborted offset commits, because %s could not be read. %s", i.ProducerID, offsetsTopic, ifReprocessed)
+			plan.warn("Any offset commits of producer %d in %s %s", i.ProducerID, offsetsTopic, duplicateRisks[result.Unchecked])
 		}
 	}
 }

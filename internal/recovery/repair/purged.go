@@ -99,7 +99,8 @@ func (s *search) addWithheld(ctx context.Context, key proof.Key, rest answerStat
 	case rest == correcting, s.plan.request.Marker == logread.Commit:
 		detail := place.String() + cannotBeJudged + errAbortedAndDeleted.Error()
 		s.plan.note(place, result.Contradicted, detail)
-		s.plan.warn("%s.", detail)
+		s.plan.warn("%s%san earlier command has aborted its records, and Kafka has deleted them since.", place, cannotBeJudged)
+		s.plan.warn("%s.", ifWronglyAborted)
 	default:
 		s.plan.partlyChecked(place, "Other records of their producer epoch were delivered, but "+errAbortedAndDeleted.Error()+".")
 	}

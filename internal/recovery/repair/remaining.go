@@ -101,31 +101,39 @@ func (r *Repairer) findEnded(ctx context.Context, cluster *logread.Cluster, plan
 	done := slices.DeleteFunc(slices.Clone(plan.Transactions), func(i *Item) bool { return !i.Done })
 	s := r.newSearch(ctx, cluster, rest, plan.request.Kept)
 	s.planned = plan.Transactions
-	if plan.request.Marker != "" {
-		s.scanAnswered(ctx, done)
-	}
+	s.scanAgain(ctx, slices.DeleteFunc(slices.Clone(done), func(i *Item) bool { return !plan.needsSecondLook(i) }))
 	origins := s.originsOf(done)
 	s.scanRelated(ctx, origins)
 	s.checkOffsetCommits(ctx, origins)
 	if rest.Transactions, err = rest.abortedIn(ctx, s, evidence.AllPartitions(cluster), nil); err != nil {
 		return err
 	}
-	rest.Transactions = slices.DeleteFunc(rest.Transactions, func(i *Item) bool { return plan.actsOn(i.place()) })
+	isPlanned := func(i *Item) bool { return plan.actsOn(i.place()) }
+	rest.Transactions = slices.DeleteFunc(rest.Transactions, func(i *Item) bool { return isPlanned(i) && !plan.leavesUndecided(i.place()) })
 	r.previewRewrites(ctx, cluster, rest)
 	if err := r.decideOnReprocessed(ctx, cluster, rest); err != nil {
 		return err
 	}
+	rest.Transactions = slices.DeleteFunc(rest.Transactions, isPlanned)
 	rest.decideOnAborted()
 	return nil
 }
 
-// scanAnswered reads again the records whose outcome the operator has just stated, so that the answer
-// can be compared with earlier ones.
-func (s *search) scanAnswered(ctx context.Context, items []*Item) {
+// needsSecondLook reports whether a finished item is read again: to compare the operator's answer with
+// earlier ones, or to ask about the records that a rewrite has left in the backup.
+func (p *Plan) needsSecondLook(i *Item) bool {
+	answered := p.request.Marker != "" && i.Outcome == lag.OutcomeUnknown
+	return answered || i.state() == result.Undecided
+}
+
+// leavesUndecided reports whether a rewrite has left the records of a place in the backup.
+func (p *Plan) leavesUndecided(place result.Place) bool {
+	return slices.ContainsFunc(p.Transactions, func(i *Item) bool { return i.place().Includes(place) && i.state() == result.Undecided })
+}
+
+// scanAgain reads the records of some items after their marker.
+func (s *search) scanAgain(ctx context.Context, items []*Item) {
 	for _, i := range items {
-		if i.Outcome != lag.OutcomeUnknown {
-			continue
-		}
 		if err := s.scanRange(ctx, i.start()); err != nil {
 			s.plan.unjudged(result.In(i.open.Partition), result.Unchecked, i.start(), err)
 		}
@@ -162,14 +170,15 @@ func (p *Plan) adopt(rest *Plan) (warnings []string) {
 
 // knows reports whether the plan has its own entry for a finding of its rest. The rest lacks the plan's
 // backup, and any answer without a receipt. On the plan's items, it can therefore only add that two
-// answers disagree.
+// answers disagree, or the question on what a rewrite has left.
 func (p *Plan) knows(f finding) bool {
 	same := func(old finding) bool {
 		sameTransaction := !old.State.IsSettled() && old.StartOffset != nil && old.Includes(f.Place)
 		return sameTransaction || (f.Detail != "" && old.Detail == f.Detail)
 	}
 	disagrees := f.records != nil && f.records.dissent != noDissent
-	return slices.ContainsFunc(p.findings, same) || (p.actsOn(f.Place) && !disagrees)
+	asks := f.records != nil && f.State == result.Undecided && p.leavesUndecided(f.Place)
+	return slices.ContainsFunc(p.findings, same) || (p.actsOn(f.Place) && !disagrees && !asks)
 }
 
 // leftOut returns the finding on an aborted transaction that no command has selected.

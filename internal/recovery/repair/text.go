@@ -22,6 +22,26 @@ var effects = map[Action]string{
 	Save:    "Save the records.",
 }
 
+// offsetEffects replace the effects in __consumer_offsets, whose records no consumer receives.
+var offsetEffects = map[Action]string{
+	Commit: "Write the COMMIT marker. The offset commits will take effect, unless their group has committed later ones.",
+	Abort:  "Write the ABORT marker. The offset commits will never take effect.",
+}
+
+// effectOn says what a group's action does.
+func effectOn(group []*Item) string {
+	action := group[0].Action
+	hasOutput := slices.ContainsFunc(group, func(i *Item) bool { return i.Topic != offsetsTopic })
+	hasRecords := slices.ContainsFunc(group, func(i *Item) bool { return i.aborted == nil || !i.aborted.Gone })
+	switch {
+	case !hasOutput && offsetEffects[action] != "":
+		return offsetEffects[action]
+	case !hasRecords && action == Accept:
+		return "Accept the loss: record in Kafka that the records need no copy. Kafka has deleted them, so the new backup will lack them."
+	}
+	return effects[action]
+}
+
 // A heading is what the text says once for a group of items.
 type heading struct {
 	producerID           int64
@@ -147,7 +167,7 @@ func (p *Plan) writeGroup(out *strings.Builder, group []*Item) {
 	} else if first.losesNothing() {
 		fact("Plan:", "Nothing is lost: the committed records were already delivered, and --accept-loss cannot take the copies back. Save the records, and record in Kafka that they need no further copy, which ends any remaining alert.")
 	} else if first.Action != None {
-		fact("Plan:", effects[first.Action])
+		fact("Plan:", effectOn(group))
 	}
 	if copying := copyingIn(group); len(copying) > 0 {
 		var lines []string

@@ -69,12 +69,17 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 	case err != nil:
 		p.undeliveredUnknown(result.Unread, err)
 	}
+	saved := func(r Range) bool { return scanned.hasDeletedRecords(ctx, earlier, r) }
 	for _, a := range found {
 		if onlyReopened := len(a.Doubtful) > 0 && len(a.Doubtful.Without(search.Reopened[a.Key()])) == 0; onlyReopened {
 			scanned.checkCompacted(ctx, &a, answered)
 		}
 		subject := scanned.evidenceOn(a.Key())
 		i := newAbortedItem(&a, subject.Facts)
+		// A command saves the records before it announces them.
+		if i.Refusal == ErrOriginalsGone && (a.Announced > 0 || saved(i.start())) {
+			i.Refusal = errSavedOriginalsGone
+		}
 		i.trace = subject.Trace()
 		i.corrects = answered.corrects(a.Key())
 		if !req.selectsAborted(i, search) {
@@ -94,7 +99,7 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 			items = append(items, i)
 		}
 	}
-	p.addDeleted(scanned.unsettled(), found)
+	p.addDeleted(scanned.unsettled(), found, saved)
 	scanned.addPurged(ctx, answered)
 	return items, nil
 }

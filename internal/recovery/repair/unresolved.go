@@ -115,9 +115,12 @@ func (p *Plan) addUnresolved(u Unresolved, records ledger.Spans, parts []evidenc
 // list adds a finding for each of some records.
 func (p *Plan) list(records []Unresolved) {
 	for _, u := range records {
-		place := placeOf(proof.Key{Topic: u.Topic, Partition: u.Partition, ProducerID: u.ProducerID, StartOffset: u.StartOffset})
-		p.add(finding{Entry: result.Entry{Place: place, State: u.state(p.request), Detail: u.String(), Required: !u.Outside}, records: &u})
+		p.add(finding{Entry: result.Entry{Place: u.entryPlace(), State: u.state(p.request), Detail: u.String(), Required: !u.Outside}, records: &u})
 	}
+}
+
+func (u Unresolved) entryPlace() result.Place {
+	return placeOf(proof.Key{Topic: u.Topic, Partition: u.Partition, ProducerID: u.ProducerID, StartOffset: u.StartOffset})
 }
 
 func (u Unresolved) state(req Request) result.State {

@@ -64,6 +64,9 @@ func (r *run) entry(s *saved) result.Entry {
 	default:
 		e.State = result.Settled
 	}
+	if e.State == result.Undecided {
+		e.Doubt = result.LeftInBackup
+	}
 	return e
 }
 

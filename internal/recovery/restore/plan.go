@@ -105,20 +105,36 @@ func (i *Item) LeastSettled() (least Reason, settlement Settlement) {
 }
 
 // Details explains the skipped records, followed by the notes.
-func (i *Item) Details() (lines []string) {
+func (i *Item) Details() []string { return i.details(make(map[string]bool)) }
+
+// details refers to the long texts that were said for another item, and adds its own to them.
+func (i *Item) details(said map[string]bool) (lines []string) {
+	once := func(text, reference string) string {
+		if said[text] && len(text) > result.LongText {
+			return reference
+		}
+		said[text] = true
+		return text
+	}
 	for _, e := range explanations {
 		n := i.Skipped[e.reason]
-		switch {
-		case n > 0 && e.reason == Unknown && i.Boundary != nil:
+		if n == 0 {
+			continue
+		}
+		switch text := once(e.text, string(e.reason)+", as above"); {
+		case e.reason == Unknown && i.Boundary != nil:
 			lines = append(lines, fmt.Sprintf("Skipped %d: the outcome is unknown. The records up to offset %d are probably committed, and the later ones belong to the producer's next transaction. "+
 				"To restore only the former, pass --include unknown --to %[2]d.", n, *i.Boundary))
-		case n > 0 && e.doubt:
-			lines = append(lines, fmt.Sprintf("WARNING: Skipped %d: %s.", n, e.text))
-		case n > 0:
-			lines = append(lines, fmt.Sprintf("Skipped %d: %s.", n, e.text))
+		case e.doubt:
+			lines = append(lines, fmt.Sprintf("WARNING: Skipped %d: %s.", n, text))
+		default:
+			lines = append(lines, fmt.Sprintf("Skipped %d: %s.", n, text))
 		}
 	}
-	return append(lines, i.Notes...)
+	for _, note := range i.Notes {
+		lines = append(lines, once(note, "The advice above applies here too."))
+	}
+	return lines
 }
 
 func (p *Plan) warn(format string, a ...any) {
@@ -141,8 +157,9 @@ const Effects = "The copies get new offsets, after everything written since. " +
 // Text renders the plan.
 func (p *Plan) Text() string {
 	var out strings.Builder
+	said := make(map[string]bool)
 	for _, i := range p.Transactions {
-		lines := append([]string{fmt.Sprintf("Records to restore to %s: %d", i.destination(), i.Records)}, i.Details()...)
+		lines := append([]string{fmt.Sprintf("Records to restore to %s: %d", i.destination(), i.Records)}, i.details(said)...)
 		fmt.Fprintf(&out, "%s-%d, producer %d, from offset %d\n  %s\n\n", i.SourceTopic, i.Partition, i.ProducerID, i.StartOffset, strings.Join(lines, "\n  "))
 	}
 	for _, w := range p.Warnings {

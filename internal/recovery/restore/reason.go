@@ -58,12 +58,12 @@ func (r Reason) Settlement() Settlement {
 	return Unsettled
 }
 
-// IfRepaired precedes all advice on deleted records, and IfLost is that advice. Kafka shows the same
-// after a repair as after a loss.
+// IfRepaired precedes the advice on deleted records that a backup has, and IfLost is that advice. Kafka
+// shows the same after a repair as after a loss.
 const (
 	IfRepaired = "if a repair has delivered these records, or the application aborted them, do not restore them"
 	IfLost     = "Otherwise check whether consumers received them, because a restore would then duplicate them. " +
-		"If they did not, run " + ForDeleted + " with a backup that has them, and add --include unknown if only the application's log shows their commit"
+		"If they did not, run " + ForDeleted + " with this backup, and add --include unknown if only the application's log shows their commit"
 )
 
 // The commands that deliver deleted records. Without the selection, they would duplicate those of the

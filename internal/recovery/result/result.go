@@ -5,6 +5,7 @@
 package result
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -81,7 +82,24 @@ type Entry struct {
 	// HiddenTopic is set if a search has failed because an ACL denies reading that topic. Texts give
 	// all such entries one line.
 	HiddenTopic string `json:"-"`
+	// Doubt qualifies the state Undecided in the text.
+	Doubt Doubt `json:"-"`
+	// Brief replaces Detail in the command's error, if it is set.
+	Brief string `json:"-"`
 }
+
+// Doubt says what the output offers for undecided records.
+type Doubt int
+
+// The doubts.
+const (
+	// MarkerInDoubt: no command can change what consumers receive.
+	MarkerInDoubt Doubt = iota
+	// LeftInBackup: the command has skipped the records, and its plan says why.
+	LeftInBackup
+	// Asked: a command for each answer follows the conclusion.
+	Asked
+)
 
 // Duty is what the exit status of a command vouches for.
 type Duty int
@@ -145,9 +163,10 @@ func Conclude(duty Duty, entries []Entry) Conclusion {
 // errorOf sums up the entries that fail a command. The hidden topics are one problem, and come last.
 func errorOf(failed []Entry) error {
 	var problems []string
-	for _, e := range failed {
-		if e.HiddenTopic == "" {
-			problems = append(problems, e.Detail)
+	for n, e := range failed {
+		countedBefore := e.State == Purged && e.StartOffset != nil && e.isAmong(failed[:n]) // as a refusal
+		if e.HiddenTopic == "" && !countedBefore {
+			problems = append(problems, cmp.Or(e.Brief, e.Detail))
 		}
 	}
 	if hidden := HiddenTopics(failed); hidden != "" {

@@ -50,7 +50,7 @@ func TestAPartlyDeliveredTransactionIsNotCalledDelivered(t *testing.T) {
 	c := Conclude(SettlingTransactions, []Entry{
 		{Place: orders.At(0), State: Delivered},
 		{Place: orders.At(9), State: Delivered},
-		{Place: orders.At(0), State: Undecided},
+		{Place: orders.At(0), State: Undecided, Doubt: Asked},
 	})
 	const want = `Delivered: orders-0 at offset 9.
 Do not restore the delivered records again, because consumers would receive them twice.
