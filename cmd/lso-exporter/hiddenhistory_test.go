@@ -27,7 +27,7 @@ type hiddenHistory struct {
 func newHiddenHistory(t *testing.T, seed int) *hiddenHistory {
 	h := &hiddenHistory{random: rand.New(rand.NewPCG(uint64(seed), 3)), hidden: "audit"}
 	version, vendor := 1+seed%2, ""
-	if version == 1 && h.oneIn(2) {
+	if seed%4 == 0 { // half of version 1
 		vendor = "kafka-3.5"
 	}
 	if h.oneIn(3) {
@@ -45,7 +45,7 @@ func (h *hiddenHistory) oneIn(n int) bool { return h.random.IntN(n) == 0 }
 // hangInOrders loses the markers of a transaction, which sometimes writes to the hidden topic too.
 func (h *hiddenHistory) hangInOrders(how kgo.TransactionEndTry) {
 	switch {
-	case h.wroteHidden, !h.oneIn(3):
+	case h.wroteHidden, h.oneIn(2):
 		h.t.Log("a hang in orders")
 		h.writeTo("hung", "orders")
 	case !h.verifies && h.hidden != offsetsTopic:
