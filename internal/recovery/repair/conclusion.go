@@ -38,14 +38,15 @@ func (p *Plan) entries() (all []result.Entry) {
 
 // brief returns the first statement of a long detail, or "". The plan or the log has all of it.
 func brief(detail string) string {
-	end := statementEnd.FindStringIndex(detail)
-	if len(detail) <= result.LongText || end == nil {
-		return ""
+	if first := firstStatement(detail); len(detail) > result.LongText && first != detail {
+		return first + " (the output above has the details)"
 	}
-	return detail[:end[0]] + " (the output above has the details)"
+	return ""
 }
 
 var statementEnd = regexp.MustCompile(`[;.] `)
+
+func firstStatement(text string) string { return statementEnd.Split(text, 2)[0] }
 
 func (i *Item) place() result.Place {
 	return result.In(i.open.Partition).Of(i.ProducerID).At(i.StartOffset)

@@ -26,6 +26,9 @@ var (
 		"Otherwise check whether consumers received them, because sending them again would then duplicate them. If they did not, " + produceAgain
 )
 
+// ifSaved is the advice on deleted records that the command's backup has.
+const ifSaved = restore.IfRepaired + ". " + restore.IfLost
+
 const (
 	recordsDeleted   = "retention or compaction has deleted records, so Kafka cannot show whether they were delivered; "
 	ifWronglyAborted = "If the application committed them, and no repair has listed them as delivered, deliver that command's backup with " + restore.ForUnknownAndDeleted +
@@ -36,10 +39,10 @@ const (
 
 var (
 	errDeleted            = errors.New(recordsDeleted + ifUnsaved)
-	errSavedDeleted       = errors.New(recordsDeleted + restore.IfRepaired + ". " + restore.IfLost)
+	errSavedDeleted       = errors.New(recordsDeleted + ifSaved)
 	errAbortedAndDeleted  = errors.New("an earlier command has aborted these records without copies, and Kafka has deleted them since. " + ifWronglyAborted)
 	errMarkerGone         = &Refusal{ErrOriginalsGone.Code, markerDeleted + ifUnsaved}
-	errSavedMarkerGone    = &Refusal{ErrOriginalsGone.Code, markerDeleted + restore.IfRepaired + ". " + restore.IfLost}
+	errSavedMarkerGone    = &Refusal{ErrOriginalsGone.Code, markerDeleted + ifSaved}
 	errSavedOriginalsGone = &Refusal{ErrOriginalsGone.Code, originalsDeleted + "deliver them from the earlier command's backup with " + restore.ForDeleted +
 		", adding --include unknown if it is the backup of an --abort, or give them up with --accept-loss"}
 	errRecreated = &Refusal{ErrOriginalsGone.Code, "the topic was re-created or truncated since the backup; " + restore.IfRepaired +

@@ -105,7 +105,6 @@ func (p *Plan) unexaminedByReason() (lines []string) {
 	for _, f := range p.findings {
 		switch {
 		case !f.unexamined():
-		case f.State == result.Purged && p.refusesAsDeleted(f.Place): // the refusal has the same advice
 		case f.hidden():
 			hidden = append(hidden, f.Entry)
 		case f.reason == "":
@@ -121,13 +120,6 @@ func (p *Plan) unexaminedByReason() (lines []string) {
 		lines = append(lines, result.HiddenTopics(hidden))
 	}
 	return lines
-}
-
-func (p *Plan) refusesAsDeleted(place result.Place) bool {
-	return slices.ContainsFunc(p.Transactions, func(i *Item) bool {
-		advises := slices.Contains([]*Refusal{ErrOriginalsGone, errMarkerGone, errSavedMarkerGone}, i.Refusal)
-		return advises && i.place().Includes(place)
-	})
 }
 
 func (p *Plan) unresolved() (list []Unresolved) {

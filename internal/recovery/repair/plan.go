@@ -107,7 +107,7 @@ var (
 	ErrPartlyKnown    = &Refusal{"partly_known", "some records are committed, and the outcome of the others is unknown: pass --rewrite to abort all and produce the committed ones again; the others then exist only in the backup"}
 	ErrMergedOffsets  = &Refusal{"merged_offsets", "committed offsets have merged with others, and clients cannot write them again: pass --rewrite to abort all and print the offsets to set; select by --transactional-id, so that the decision includes the output"}
 	ErrNotFenced      = &Refusal{"not_fenced", "the epoch would not fence a concurrent write: stop the producer, then confirm with --producer-stopped, and start it only after the repair"}
-	ErrOriginalsGone  = &Refusal{"originals_gone", originalsDeleted + "if consumers need them, " + produceAgain + ". Do not send records of other partitions again, because that can duplicate them. To give the records up, pass --accept-loss"}
+	ErrOriginalsGone  = &Refusal{"originals_gone", originalsDeleted + "if consumers need them, " + produceAgain + ". Otherwise give them up with --accept-loss"}
 	ErrMarkerACL      = &Refusal{"not_authorized", "not authorized to write the marker: grant the Alter ACL on the cluster (brokers before Kafka 3.8 need ClusterAction instead), or pass the --credentials of a principal that has it"}
 )
 

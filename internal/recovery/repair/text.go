@@ -7,6 +7,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -89,7 +90,25 @@ func (p *Plan) Text() string {
 	if p.foundNothing() && p.ProofErr() == nil {
 		out.WriteString(p.nothingFound())
 	}
-	return out.String()
+	return p.withoutRepetitions(out.String())
+}
+
+// withoutRepetitions gives each paragraph once that several transactions or partitions can share.
+func (p *Plan) withoutRepetitions(text string) string {
+	once := func(paragraph, reference string) {
+		if before, after, found := strings.Cut(text, paragraph); found {
+			text = before + paragraph + strings.ReplaceAll(after, paragraph, reference)
+		}
+	}
+	for _, i := range p.Transactions {
+		if i.Refusal != nil && len(i.Refusal.Message) > result.LongText {
+			once(i.Refusal.Message, firstStatement(i.Refusal.Message)+" (see above)")
+		}
+	}
+	once(ifSaved, "the advice above on restoring the backup applies here too")
+	once(ifUnsaved, "the advice above on producing them again applies here too")
+	once(produceAgain, "have the application produce them again")
+	return text
 }
 
 func writeList(out *strings.Builder, format string, lines []string) {

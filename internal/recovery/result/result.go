@@ -163,9 +163,8 @@ func Conclude(duty Duty, entries []Entry) Conclusion {
 // errorOf sums up the entries that fail a command. The hidden topics are one problem, and come last.
 func errorOf(failed []Entry) error {
 	var problems []string
-	for n, e := range failed {
-		countedBefore := e.State == Purged && e.StartOffset != nil && e.isAmong(failed[:n]) // as a refusal
-		if e.HiddenTopic == "" && !countedBefore {
+	for _, e := range failed {
+		if e.HiddenTopic == "" {
 			problems = append(problems, cmp.Or(e.Brief, e.Detail))
 		}
 	}
