@@ -67,7 +67,7 @@ var Deleted = &Kind{
 	Name: "undelivered_deleted", Alert: Undelivered.Alert, Level: Partition, Critical: true, Event: true,
 	Summary:  "has lost committed records",
 	Impact:   "Their producer was told that they are committed, but Kafka deleted them before read_committed consumers received them.",
-	NextStep: "If a repair has delivered them, a restore could duplicate them. Otherwise restore only this partition from a backup, with --include deleted, --source-topic and --source-partition, or have the application produce them again.",
+	NextStep: "If a repair has delivered them, a restore could duplicate them. Otherwise have the application produce them again. If a backup has them, restore only this partition instead, with --include deleted, --source-topic and --source-partition.",
 	Meaning:  "Compaction or retention has deleted undelivered records of a hanging transaction in the last 10 minutes.",
 	Runbook:  Undelivered.Runbook,
 	finder:   endedEvent(func(e lag.EndedHang) string { return "Kafka has deleted the undelivered " + recordsOf(e) + "." }, lag.HangDeleted),
