@@ -105,8 +105,28 @@ func TestAPartitionWithoutALeaderStillFailsBesideAHiddenTopic(t *testing.T) {
 		n.create("offline", []int32{3})
 		n.must(n.cluster.Stop(3))
 		time.Sleep(10 * time.Second)
-		n.command(1, repairHang, "Wrote the COMMIT marker", "lso-exporter: offline-0 has no leader")
+		output := n.command(1, repairHang, "Wrote the COMMIT marker", "lso-exporter: offline-0 has no leader", didNotWriteThere)
+		for line := range strings.Lines(output) {
+			if strings.Contains(line, didNotWriteThere) && !strings.Contains(line, `"audit"`) {
+				t.Errorf("this can be read as a claim about offline-0: %s", line)
+			}
+		}
 	})
+}
+
+// An operator's marker can look like that of the first of two merged transactions.
+func TestARepeatedRepairStillFailsForTheHiddenHangOfAMergedTransaction(t *testing.T) {
+	for flag, order := range map[string][2]kgo.TransactionEndTry{"--abort": {kgo.TryAbort, kgo.TryCommit}, "--commit": {kgo.TryCommit, kgo.TryAbort}} {
+		inDirectory(t, func(t *testing.T) {
+			n := onVendor(t, "", 1, "orders", "audit")
+			n.leaveOpen(n.producer, order[0], record("orders", 0, "first"))
+			n.leaveOpen(n.producer, order[1], record("orders", 0, "second"), record("audit", 0, "hung"))
+			n.restartProducer()
+			n.describeOnly("audit")
+			n.command(1, n.executing(checkHang+" "+flag), "Wrote the")
+			n.mustLack(n.command(1, n.executing(checkHang), `"audit"`), didNotWriteThere)
+		})
+	}
 }
 
 func TestAHiddenTopicFailsARepairWithoutProof(t *testing.T) {

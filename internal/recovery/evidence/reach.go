@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -28,7 +29,16 @@ func (q *inquiry) readReach() Reach {
 	if startDeleted || q.gap || q.failure != nil || q.Reason == lag.OutcomeContradictory {
 		return Reach{}
 	}
-	return Union(q.reaches)
+	reach := Union(q.reaches)
+	// A marker that an operator wrote can pass for that of an earlier transaction of the epoch. The
+	// transactions that seem to follow the marker can then have written some of the records.
+	for _, t := range q.later {
+		sameEpoch := slices.ContainsFunc(q.records, func(r proof.Records) bool { return r.ProducerEpoch == t.dataEpoch })
+		if t.Added && sameEpoch {
+			reach.addPartitionsOf(t)
+		}
+	}
+	return reach
 }
 
 // reachOf returns the reach of one epoch's records.
@@ -37,11 +47,15 @@ func reachOf(f finding) Reach {
 	for _, t := range f.owners {
 		r.known = r.known && t.complete() // until then, it can add more partitions
 		r.addedByClient = r.addedByClient || t.addition == nil || !t.addition.Version2
-		for _, tp := range t.Partitions { // its last record before the end lists all of them
-			r.add(tp.Topic)
-		}
+		r.addPartitionsOf(t)
 	}
 	return r
+}
+
+func (r *Reach) addPartitionsOf(t transaction) {
+	for _, tp := range t.Partitions { // its last record before the end lists all of them
+		r.add(tp.Topic)
+	}
 }
 
 func (r *Reach) add(topic string) {

@@ -156,9 +156,6 @@ func (p *Plan) ConclusionText(c result.Conclusion) string {
 	var out strings.Builder
 	if p.hasWritten() {
 		out.WriteString(c.Text())
-		if p.excusesAllHidden() {
-			out.WriteString("The repaired transaction did not write to the topics that were not searched.\n")
-		}
 	}
 	if c.Complete {
 		out.WriteString("The repair is complete: nothing of these transactions remains open or undecided.\n")

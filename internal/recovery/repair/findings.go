@@ -18,8 +18,6 @@ type finding struct {
 	// reason is the part of Detail that many partitions usually share. The text gives it once, after
 	// the subjects of their failed checks.
 	reason, subject string
-	// excused means that the transactions are proven not to have written to the hidden topic.
-	excused bool
 	// needsPlan means that only a command which selects the records says what to do.
 	needsPlan bool
 }
@@ -85,7 +83,7 @@ func (p *Plan) gapWarnings() (warnings []string) {
 }
 
 // unexamined reports whether a finding is a check that has failed.
-func (f finding) unexamined() bool { return (f.Required || f.excused) && f.records == nil }
+func (f finding) unexamined() bool { return (f.Required || f.Excused) && f.records == nil }
 
 // lacksAccess reports whether another principal could make a failed check.
 func (f finding) lacksAccess() bool {

@@ -64,7 +64,7 @@ func (s *search) excuseHidden(ctx context.Context, aborted []*Item) {
 	for n, f := range p.findings {
 		if f.hidden() && reach.Excludes(f.HiddenTopic, brokers) {
 			p.findings[n].Required = false
-			p.findings[n].excused = true
+			p.findings[n].Excused = true
 		}
 	}
 }
@@ -102,9 +102,3 @@ func (s *search) examined(r Range) bool {
 }
 
 func (f finding) hidden() bool { return f.HiddenTopic != "" }
-
-// excusesAllHidden reports whether the plan has hidden topics, and none of them fails the command.
-func (p *Plan) excusesAllHidden() bool {
-	counts := func(f finding) bool { return f.hidden() && !f.excused }
-	return slices.ContainsFunc(p.findings, finding.hidden) && !slices.ContainsFunc(p.findings, counts)
-}

@@ -77,9 +77,6 @@ func (p *Plan) Text() string {
 		fmt.Fprintf(&out, "%s\n\n", strings.Join(append([]string{restore.Effects}, hints(copying)...), "\n"))
 	}
 	writeList(&out, "Not examined: %s.\n", p.unexaminedByReason())
-	if p.excusesAllHidden() {
-		out.WriteString("The coordinator's log proves that this transaction did not write there. Another transaction of its producer can still hang there.\n")
-	}
 	if slices.ContainsFunc(p.findings, finding.lacksAccess) {
 		fmt.Fprintf(&out, "To examine them, %s.\n", otherPrincipal)
 	}

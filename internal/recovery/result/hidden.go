@@ -11,18 +11,28 @@ import (
 // HiddenTopics describes in one line the topics that an ACL hides from the search for some entries.
 // It is empty if there are none. A team's principal can be denied thousands of topics.
 func HiddenTopics(entries []Entry) string {
-	const mostNames = 3 // enough to recognize whose topics they are
 	var topics []string
+	allExcused := true
 	for _, e := range entries {
 		if e.HiddenTopic != "" {
 			topics = append(topics, e.HiddenTopic)
+			allExcused = allExcused && e.Excused
 		}
 	}
-	topics = slices.Compact(slices.Sorted(slices.Values(topics)))
-	switch len(topics) {
-	case 0:
+	if len(topics) == 0 {
 		return ""
-	case 1:
+	}
+	line := describeDenied(slices.Compact(slices.Sorted(slices.Values(topics))))
+	if allExcused {
+		line += ". According to the coordinator's log, this transaction did not write there, but another of its producer can hang there"
+	}
+	return line
+}
+
+// describeDenied counts some topics without the Read ACL, and names the first few.
+func describeDenied(topics []string) string {
+	const mostNames = 3 // enough to recognize whose topics they are
+	if len(topics) == 1 {
 		return logread.DeniedError{Topic: topics[0]}.Error()
 	}
 	var names []string

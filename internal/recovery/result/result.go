@@ -82,6 +82,8 @@ type Entry struct {
 	// HiddenTopic is set if a search has failed because an ACL denies reading that topic. Texts give
 	// all such entries one line.
 	HiddenTopic string `json:"-"`
+	// Excused means that the command's transactions are proven not to have written to HiddenTopic.
+	Excused bool `json:"-"`
 	// Doubt qualifies the state Undecided in the text.
 	Doubt Doubt `json:"-"`
 	// Brief replaces Detail in the command's error, if it is set.
