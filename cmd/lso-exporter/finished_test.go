@@ -20,7 +20,7 @@ const (
 		"If they did not, run restore --include deleted"
 	// inDoubtUnsaved is that advice from a command that has no backup of them.
 	inDoubtUnsaved = "has delivered these records, or the application aborted them, nothing more is needed. Otherwise check whether consumers received them, because sending them again would then duplicate them. " +
-		"If they did not, have the application produce them again. A backup has them only if it was saved before the deletion"
+		"If they did not, have the application produce them again. Only a backup that was saved before the deletion"
 )
 
 func (s *site) mustLack(output, text string) {

@@ -20,8 +20,8 @@ import (
 // The advice on deleted records that no backup is known to have. It names no restore command, because a
 // repair after the deletion has saved a file without them.
 var (
-	produceAgain = "have the application produce them again. A backup has them only if it was saved before the deletion (see " +
-		manual.URL("guides/repair.md#deleted-records") + ")"
+	produceAgain = "have the application produce them again. Only a backup that was saved before the deletion can deliver them instead, as described in " +
+		manual.URL("guides/repair.md#deleted-records")
 	ifUnsaved = "if a repair has delivered these records, or the application aborted them, nothing more is needed. " +
 		"Otherwise check whether consumers received them, because sending them again would then duplicate them. If they did not, " + produceAgain
 )
