@@ -19,6 +19,9 @@ type Abort struct {
 	SaveCommand string `json:"save_command"`
 	// Discards describes the records that read_committed consumers will never see.
 	Discards string `json:"discards"`
+
+	// savePartition saves only the records that the abort discards.
+	savePartition string
 }
 
 // abortOf returns nil unless the blocker's producer is known.
@@ -36,12 +39,14 @@ func (r *reporter) abortOf(b *lag.Blocker, p *HeldPartition) *Abort {
 	case e.Outcome() == lag.OutcomeUnknown:
 		discards += ", even if it was acknowledged as committed"
 	}
+	part := advice.TransactionOf(p.Topic, p.Partition, b)
 	return &Abort{
 		Command: fmt.Sprintf("%s --start-offset %d", abort, *p.StartOffset),
 		OlderCommand: fmt.Sprintf("%s --producer-id %d --producer-epoch %d --coordinator-epoch %d",
 			abort, producer.ID, producer.Epoch, max(0, producer.CoordinatorEpoch)),
-		SaveCommand: r.commands().Save(advice.TransactionOf(p.Topic, p.Partition, b)),
-		Discards:    discards,
+		SaveCommand:   r.commands().Save(part),
+		Discards:      discards,
+		savePartition: r.commands().SavePartition(part),
 	}
 }
 
@@ -63,7 +68,7 @@ func (r *reporter) explainOldBroker(t *Transaction) {
 		"WARNING: the abort permanently discards %s, and likewise in any other partition:", t.Partitions[0].abort.Discards)
 	for _, p := range t.Partitions {
 		if p.abort != nil {
-			t.Commands = append(t.Commands, advice.Chain(p.abort.SaveCommand, p.abort.OlderCommand))
+			t.Commands = append(t.Commands, advice.Chain(p.abort.savePartition, p.abort.OlderCommand))
 		}
 	}
 }

@@ -95,21 +95,23 @@ func TestAnExporterPointsToItsProof(t *testing.T) {
 
 func TestEveryRepairCommandGetsTheReadersProof(t *testing.T) {
 	const (
-		save  = "lso-exporter repair --kafka.brokers=kafka-1:9092,kafka-2:9092 --producer-id=4012 --save --backup=open-4012-3-9123.jsonl --proof=localhost:1"
-		abort = "kafka-transactions.sh --bootstrap-server kafka-1:9092,kafka-2:9092 abort --topic orders --partition 3 --producer-id 4012 --producer-epoch 3 --coordinator-epoch 5"
+		repair  = "lso-exporter repair --kafka.brokers=kafka-1:9092,kafka-2:9092 "
+		saveAll = repair + "--producer-id=4012 --save --backup=open-4012-3-9123.jsonl --proof=localhost:1"
+		saveOne = repair + "--topic=orders --partition=3 --producer-id=4012 --save --backup=open-e52ffdee-4012-3-9123.jsonl --proof=localhost:1"
+		abort   = "kafka-transactions.sh --bootstrap-server kafka-1:9092,kafka-2:9092 abort --topic orders --partition 3 --producer-id 4012 --producer-epoch 3 --coordinator-epoch 5"
 	)
 	transactionOf := func(s scene) Transaction {
 		r := s.watch().Report()
 		r.PassToRepair([][2]string{{"--proof", "localhost:1"}})
 		return r.Transactions[0]
 	}
-	if got := transactionOf(once(unknownFor(lag.ReasonAPIMissing))).Commands; len(got) != 1 || got[0] != save+" && "+abort {
+	if got := transactionOf(once(unknownFor(lag.ReasonAPIMissing))).Commands; len(got) != 1 || got[0] != saveOne+" && "+abort {
 		t.Errorf("on Kafka 2.8, got %q", got)
 	}
 	ownerless := blocker(lag.Ownerless, "", time.Hour)
 	ownerless.TransactionalID = ""
 	got := transactionOf(once(func(v *lag.View) { held(v, "orders", 3, ownerless) })).Partitions[0].Abort
-	if got.SaveCommand != save || got.OlderCommand != abort {
+	if got.SaveCommand != saveAll || got.OlderCommand != abort {
 		t.Errorf("for an ownerless transaction, got %+v", got)
 	}
 }

@@ -44,7 +44,7 @@ func TestThePagesReportHasAnAbortThatKafkasToolAccepts(t *testing.T) {
 		if line == nil || strings.Count(line[0], "--proof") != 1 {
 			t.Fatal(report)
 		}
-		s.command(0, line[1], "Records saved to open-0-0-0.jsonl: 1")
+		s.command(0, line[1], "Records saved to open-e52ffdee-0-0-0.jsonl: 1")
 	})
 }
 
@@ -68,5 +68,25 @@ func TestAKafkaFaultKeepsTheStepForASink(t *testing.T) {
 				t.Errorf("the steps are: %s", steps)
 			}
 		}
+	})
+}
+
+// The abort runs only after a successful save, so the save must not depend on other topics, nor
+// find the file of another line.
+func TestAHiddenTopicDoesNotBlockTheAbortOnKafka28(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newFragileWith(t, "kafka-2.8", withAuthorizer())
+		for _, topic := range []string{"orders", "payments", "audit"} {
+			s.create(topic, fragile)
+		}
+		s.leaveOpen(s.writer("app"), kgo.TryAbort, record("orders", 0, "a"), record("payments", 0, "b"), record("audit", 0, "c"))
+		s.describeOnly("audit")
+		time.Sleep(time.Minute)
+		lines := regexp.MustCompile(`(?m)^ +(lso-exporter repair .*) && kafka-transactions.sh `).FindAllStringSubmatch(s.command(1, "diagnose --topic=orders --topic=payments"), -1)
+		if len(lines) != 2 {
+			t.Fatalf("want a line for each partition, got %q", lines)
+		}
+		s.command(0, lines[0][1], "Records saved to open-e52ffdee-0-0-0.jsonl: 1")
+		s.command(0, lines[1][1], "Records saved to open-65d29b32-0-0-0.jsonl: 1")
 	})
 }

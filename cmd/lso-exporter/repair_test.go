@@ -360,7 +360,7 @@ func TestAdviceWithoutTransactionAPIs(t *testing.T) {
 		if text := s.command(1, "diagnose"); !strings.Contains(text, "\n    "+dryRun+"\n  2. ") {
 			t.Errorf("step 1 lacks its command:\n%s", text)
 		}
-		s.command(0, save, "Records saved to open-0-0-0.jsonl: 1")
+		s.command(0, save, "Records saved to open-e52ffdee-0-0-0.jsonl: 1")
 		s.command(0, "repair --all --execute --backup saved.jsonl --producer-stopped", "Wrote the ABORT marker")
 		s.command(0, "restore --backup saved.jsonl --include aborted --execute")
 		s.mustShow("orders", 0, "v")

@@ -88,7 +88,20 @@ func (c Commands) Repair(flags ...Flag) string {
 
 // Save returns the command that saves every open record of a transaction, or fails.
 func (c Commands) Save(parts ...Transaction) string {
-	flags, file := append(Select(parts...), Flag{Name: "--save"}), parts[0].backupName("open")
+	return c.save(Select(parts...), parts[0].backupName("open"))
+}
+
+// SavePartition is Save for the records in one partition. No other topic can make it fail.
+func (c Commands) SavePartition(t Transaction) string {
+	selection := []Flag{{"--topic", t.Topic}, {"--partition", fmt.Sprint(t.Partition)}}
+	if id, known := t.ProducerID.Get(); known {
+		selection = append(selection, Flag{"--producer-id", fmt.Sprint(id)})
+	}
+	return c.save(selection, t.partitionBackupName("open"))
+}
+
+func (c Commands) save(selection []Flag, file string) string {
+	flags := append(selection, Flag{Name: "--save"})
 	if c.Container != nil {
 		verify := Commands{Container: c.Container}.Line("restore", Flag{Name: "--verify"}, Flag{"--backup", "-"})
 		return IntoNewFile(c.Repair(append(flags, Flag{"--backup", "-"})...), verify+" < $t", file)

@@ -2,7 +2,6 @@ package advice
 
 import (
 	"fmt"
-	"hash/crc32"
 	"slices"
 	"time"
 
@@ -26,8 +25,7 @@ func (c Commands) Deliver(ends []lag.EndedHang) (step, command string) {
 		return step + " " + PrintsPlan, c.CheckHangs(ends)
 	}
 	parts := partsOf(ends)
-	// One transaction often has the same partition number and offset in the topics of two alerts.
-	file := parts[0].backupName(fmt.Sprintf("undelivered-%08x", crc32.ChecksumIEEE([]byte(parts[0].Topic))))
+	file := parts[0].partitionBackupName("undelivered")
 	return step, c.Repair(append(Locate(parts...), Flag{Name: "--execute"}, Flag{"--backup", file})...)
 }
 

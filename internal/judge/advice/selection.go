@@ -2,6 +2,7 @@ package advice
 
 import (
 	"fmt"
+	"hash/crc32"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/quote"
@@ -34,6 +35,12 @@ func TransactionOf(topic string, partition int32, b *lag.Blocker) Transaction {
 func (t Transaction) backupName(prefix string) string {
 	producer, _ := t.ProducerID.Get()
 	return fmt.Sprintf("%s-%d-%d-%d.jsonl", prefix, producer, t.Partition, t.Start)
+}
+
+// partitionBackupName adds a checksum of the topic, because one transaction often has the same partition
+// number and offset in two topics.
+func (t Transaction) partitionBackupName(prefix string) string {
+	return t.backupName(fmt.Sprintf("%s-%08x", prefix, crc32.ChecksumIEEE([]byte(t.Topic))))
 }
 
 // Range returns the flag with which repair finds the transaction after it has ended.
