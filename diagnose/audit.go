@@ -173,12 +173,10 @@ func (r *reporter) tooFewBrokers(f Finding) string {
 		count(brokers, "broker"), setting.property, defaultReplicas, setting.consequence)
 }
 
-// beforeVerification continues the headline on verification if the brokers lack it. It is empty otherwise.
-func beforeVerification(f Finding) string {
-	if f.Check != lag.Verification || f.Gap != lag.GapAPIMissing {
-		return ""
-	}
-	return ". Kafka 3.6 adds verification, also with ZooKeeper. Without it, a late write creates a hanging transaction"
+// addedIn continues the headline on a check that old brokers do not support.
+var addedIn = map[lag.CheckName]string{
+	lag.FragilePartitions: ". The check needs Kafka 2.8",
+	lag.Verification:      ". Kafka 3.6 adds verification, also with ZooKeeper. Without it, a late write creates a hanging transaction",
 }
 
 // findings fills in the audit.
@@ -206,7 +204,10 @@ func (r *reporter) findings() {
 				f.Headline += fmt.Sprintf(" (and %s not checked: %s)", number(c.Unchecked), gapSentences[c.Gap])
 			}
 		case lag.NotChecked:
-			f.Headline = fmt.Sprintf("not checked: %s; %s", texts.subject, gapSentences[c.Gap]) + r.tooFewBrokers(f) + beforeVerification(f)
+			f.Headline = fmt.Sprintf("not checked: %s; %s", texts.subject, gapSentences[c.Gap]) + r.tooFewBrokers(f)
+			if c.Gap == lag.GapAPIMissing {
+				f.Headline += addedIn[c.Name]
+			}
 		}
 		out.Checks = append(out.Checks, f)
 	}

@@ -60,6 +60,13 @@ var apiGaps = map[lag.API]apiGap{
 	lag.APITransactionLogEnds:        {"the end of its transaction log", true},
 }
 
+// transactionAPIs has the Kafka version that added each API on which a verdict depends.
+var transactionAPIs = map[lag.API]string{
+	lag.APIDescribeProducers:    "2.8",
+	lag.APIListTransactions:     "3.0",
+	lag.APIDescribeTransactions: "3.0",
+}
+
 // gapOf returns the data that an unsupported API hides.
 func gapOf(m *lag.Miss) (gap apiGap, known bool) {
 	if m.Kind == lag.MissAPIMissing {
@@ -71,21 +78,18 @@ func gapOf(m *lag.Miss) (gap apiGap, known bool) {
 // cannotListTransactions replaces the command kafka-transactions.sh list where that would fail.
 const cannotListTransactions = "The brokers cannot list transactions, which needs Kafka 3.0 or later."
 
-// lacksTransactionAPIs reports whether a broker is known not to list or describe transactions.
+// lacksTransactionAPIs reports whether a broker is known to lack one of transactionAPIs.
 func (r *reporter) lacksTransactionAPIs() bool {
 	return slices.ContainsFunc(r.view.Missed, func(m lag.Miss) bool {
-		ofTransactions := m.API == lag.APIListTransactions || m.API == lag.APIDescribeTransactions
+		_, ofTransactions := transactionAPIs[m.API]
 		return m.Kind == lag.MissAPIMissing && ofTransactions
 	})
 }
 
 // hidesVerdict reports whether the lack of an API leaves a reported transaction unknown.
 func (r *reporter) hidesVerdict(api lag.API) bool {
-	switch api {
-	case lag.APIDescribeProducers, lag.APIListTransactions, lag.APIDescribeTransactions:
-		return slices.ContainsFunc(r.report.Transactions, func(t Transaction) bool { return t.Reason == lag.ReasonAPIMissing })
-	}
-	return false
+	_, ofVerdicts := transactionAPIs[api]
+	return ofVerdicts && slices.ContainsFunc(r.report.Transactions, func(t Transaction) bool { return t.Reason == lag.ReasonAPIMissing })
 }
 
 // collectionErrors lists the errors other than missing ACLs.
@@ -116,6 +120,9 @@ func (r *reporter) collectionErrors() {
 		}
 		if m.Detail != "" {
 			sentence += " (" + printable(m.Detail) + ")"
+		}
+		if version := transactionAPIs[m.API]; known && version != "" {
+			sentence += "; it came with Kafka " + version
 		}
 		apiNotNeeded := gap.harmless && !r.hidesVerdict(m.API)
 		r.report.Untold = append(r.report.Untold, NotChecked{

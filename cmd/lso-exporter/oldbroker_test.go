@@ -25,7 +25,7 @@ func TestAFrozenSinkOnAnOldBrokerIsRestoredBeforeAnyWait(t *testing.T) {
 			t.Errorf("the page says: %s", step)
 		}
 		report := strings.Join(strings.Fields(s.command(1, command)), " ")
-		if !regexp.MustCompile(`1\. If the producer is a two-phase sink .* transaction.max.timeout.ms .* abort --topic`).MatchString(report) {
+		if !regexp.MustCompile(`1\. If the producer is a two-phase sink .* transaction.max.timeout.ms .* abort --topic .* \(ListTransactions\); it came with Kafka 3.0`).MatchString(report) {
 			t.Errorf("the report says: %s", report)
 		}
 	})
