@@ -64,7 +64,8 @@ func (r *reporter) explainOldBroker(t *Transaction) {
 	t.remedy("Confirm that it hangs. While %s has its in-sync replicas, Kafka ends every live transaction within transaction.max.timeout.ms (15 minutes by default). "+
 		"It hangs if the LSO is still the same after that time.", stateTopic)
 	t.remedy("If it hangs, stop the producer between two transactions. Stop a two-phase sink only with a savepoint.")
-	t.remedy("Save the records and abort, using kafka-transactions.sh from Kafka 3.0 or later, which needs the ClusterAction ACL. "+
+	t.remedy("Save its records in all partitions, and use this file for any restore. The first abort can destroy the evidence of their outcome:\n%s", r.saveCommand(*t))
+	t.remedy("Abort it, using kafka-transactions.sh from Kafka 3.0 or later, which needs the ClusterAction ACL. Each line aborts only if it has saved that partition again. "+
 		"WARNING: the abort permanently discards %s, and likewise in any other partition:", t.Partitions[0].abort.Discards)
 	for _, p := range t.Partitions {
 		if p.abort != nil {

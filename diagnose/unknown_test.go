@@ -36,13 +36,13 @@ func TestAnUnidentifiedTransactionRestoresItsSinkFirst(t *testing.T) {
 }
 
 func TestTheOrderOfStepsOnKafka28FollowsTheEvidence(t *testing.T) {
-	const save, repair, wait, stop, abort = "--save", "Try the repair", "Confirm that it hangs", "stop the producer", "Save the records and abort"
+	const save, repair, wait, stop, abort = "--save", "Try the repair", "Confirm that it hangs", "stop the producer", "Abort it, using"
 	for name, c := range map[string]struct {
 		evidence lag.Evidence
 		want     []string
 	}{
-		"unknown":          {lag.Evidence{Incomplete: true}, []string{restoreTheSink, repair, wait, stop, abort, "kafka-transactions.sh"}},
-		"aborted":          {lag.Evidence{Aborted: true}, []string{repair, wait, stop, abort, "kafka-transactions.sh"}},
+		"unknown":          {lag.Evidence{Incomplete: true}, []string{restoreTheSink, repair, wait, stop, save, abort, "kafka-transactions.sh"}},
+		"aborted":          {lag.Evidence{Aborted: true}, []string{repair, wait, stop, save, abort, "kafka-transactions.sh"}},
 		"maybe committed":  {lag.Evidence{Incomplete: true, Suspect: true}, []string{save, restoreTheSink, repair, "lso-exporter repair"}},
 		"partly committed": {lag.Evidence{Incomplete: true, Committed: true}, []string{save, restoreTheSink, repair, "lso-exporter repair"}},
 		"committed":        {lag.Evidence{Committed: true}, []string{save, repair, "lso-exporter repair"}},

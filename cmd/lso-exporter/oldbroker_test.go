@@ -90,3 +90,32 @@ func TestAHiddenTopicDoesNotBlockTheAbortOnKafka28(t *testing.T) {
 		s.command(0, lines[1][1], "Records saved to open-65d29b32-0-0-0.jsonl: 1")
 	})
 }
+
+// The first abort destroys the evidence that the other partition's record was committed.
+func TestTheReportOnKafka28SavesEveryPartitionBeforeTheFirstAbort(t *testing.T) {
+	for _, topics := range [][]string{{"orders"}, {"orders", "payments"}} {
+		inDirectory(t, func(t *testing.T) {
+			n := onVendor(t, "kafka-2.8", 1, "orders", "payments")
+			n.leaveOpen(n.producer, kgo.TryCommit, record("orders", 0, "a"), record("payments", 0, "b"))
+			newSite(t, n.cluster, atFixedPort)
+			time.Sleep(untilTheStallPages)
+			report := n.command(1, "diagnose --exporter=127.0.0.1:10308 --topic="+strings.Join(topics, " --topic="))
+			saves := regexp.MustCompile(`(?m)^ +(lso-exporter repair .* --save --backup=(\S+) --proof=\S+)`).FindAllStringSubmatch(report, -1)
+			if len(saves) != 1+len(topics) {
+				t.Fatalf("want a save for the transaction, and one for each abort:\n%s", report)
+			}
+			n.command(0, saves[0][1])
+			for i, topic := range topics {
+				n.command(0, saves[1+i][1])
+				n.abortByHand(topic)
+			}
+			if len(topics) == 1 {
+				n.endIn("payments", kgo.TryAbort)
+			}
+			n.command(0, "restore --execute --backup="+saves[0][2])
+			n.command(1, "restore --execute --backup="+saves[1][2], "a second copy would be a duplicate")
+			n.mustShow("orders", 0, "a")
+			n.mustShow("payments", 0, "b")
+		})
+	}
+}

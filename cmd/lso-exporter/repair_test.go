@@ -349,7 +349,7 @@ func TestAdviceWithoutTransactionAPIs(t *testing.T) {
 		save, abort, _ := strings.Cut(command, " && ")
 		advice := strings.Join(r.Transactions[0].Remedy, " ")
 		if !regexp.MustCompile(`^kafka-transactions.sh .* abort --topic orders --partition 0 --producer-id \d+ --producer-epoch 0 --coordinator-epoch 0$`).MatchString(abort) ||
-			!regexp.MustCompile(`transaction.max.timeout.ms .* Kafka 3.0 or later.* WARNING`).MatchString(advice) || strings.Contains(advice, "deadline") {
+			!regexp.MustCompile(`(?s)transaction.max.timeout.ms .* Kafka 3.0 or later.* WARNING`).MatchString(advice) || strings.Contains(advice, "deadline") {
 			t.Errorf("%s\n%s", advice, command)
 		}
 		if len(r.Untold) == 0 || slices.ContainsFunc(r.Untold, func(u diagnose.NotChecked) bool { return u.Harmless }) {

@@ -122,27 +122,33 @@ func (i *incident) applying(plan result) string {
 	return plan.line + " " + strings.Replace(flags[1], "FILE", "repair.jsonl", 1)
 }
 
-// expectSaved requires one backup in the working directory, and its values.
+// expectSaved requires a backup in the working directory, and the values in every backup there.
 func (i *incident) expectSaved(values ...string) {
 	i.t.Helper()
 	files, err := filepath.Glob(filepath.Join(i.dir, "*.jsonl"))
 	must(i.t, err)
-	if len(files) != 1 {
-		i.t.Fatalf("want one backup, got %q", files)
+	if len(files) == 0 {
+		i.t.Fatal("there is no backup")
 	}
-	file, err := backup.Open(files[0])
+	for _, name := range files {
+		if saved := i.valuesIn(name); !slices.Equal(saved, values) {
+			i.t.Errorf("%s has %q, want %q", name, saved, values)
+		}
+	}
+}
+
+func (i *incident) valuesIn(backupFile string) (saved []string) {
+	i.t.Helper()
+	file, err := backup.Open(backupFile)
 	must(i.t, err)
 	defer file.Close()
-	var saved []string
 	for _, transaction := range file.Transactions {
 		for record, err := range transaction.Records {
 			must(i.t, err)
 			saved = append(saved, string(record.Value))
 		}
 	}
-	if !slices.Equal(saved, values) {
-		i.t.Errorf("the backup has %q, want %q", saved, values)
-	}
+	return saved
 }
 
 // losesRecords matches the words of a step that waits for the timeout, or aborts.
