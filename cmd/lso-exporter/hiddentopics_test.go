@@ -82,8 +82,23 @@ func TestAnotherTeamsProofInAHiddenTopicFailsNoRepair(t *testing.T) {
 		n.leaveOpen(n.producer, kgo.TryCommit, record("orders", 0, "hung"))
 		n.command(0, "repair --all --save --backup=proof.jsonl")
 		n.describeOnly("audit")
-		n.command(0, repairHang+" --proof=proof.jsonl", didNotWriteThere)
+		n.mustLack(n.command(0, repairHang+" --proof=proof.jsonl", didNotWriteThere), "audit-0")
 	})
+}
+
+func TestAKnownHangOfTheSameProducerInAHiddenTopicIsNamed(t *testing.T) {
+	for _, source := range []string{"--backup=all.jsonl", "--proof=all.jsonl --backup=new.jsonl"} {
+		inDirectory(t, func(t *testing.T) {
+			n := onVendor(t, "", 2, "orders", "audit")
+			n.leaveOpen(n.producer, kgo.TryCommit, record("audit", 0, "earlier"))
+			n.leaveOpen(n.producer, kgo.TryCommit, record("orders", 0, "hung"))
+			n.command(0, "repair --all --save --backup=all.jsonl")
+			n.describeOnly("audit")
+			for range 2 {
+				n.mustLack(n.command(0, checkHang+" --execute "+source, "Producer 0 has a transaction in audit-0 at offset 0"), isComplete)
+			}
+		})
+	}
 }
 
 func TestOtherSelectionsStillFailForAHiddenTopic(t *testing.T) {

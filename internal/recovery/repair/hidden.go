@@ -7,6 +7,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
 )
 
@@ -42,6 +43,22 @@ func splitHidden(failures []error) (hidden, others []error) {
 		}
 	}
 	return hidden, others
+}
+
+// warnOfHiddenTransactions names what a backup or proof knows of the plan's producers in hidden topics.
+// The line that counts those topics would drop these places, like those of other teams' transactions.
+func (s *search) warnOfHiddenTransactions(failures []error) {
+	for _, err := range failures {
+		if e, ok := errors.AsType[restore.UnexaminedError](err); ok && s.hasProducer(e.Key.ProducerID) {
+			s.plan.warn("Producer %d has a transaction in %s that may hang or be undelivered. Checking it needs the Read ACL on that topic.", e.Key.ProducerID, placeOf(e.Key))
+		}
+	}
+}
+
+// hasProducer reports whether the selection has a transaction of a producer.
+func (s *search) hasProducer(id int64) bool {
+	return slices.ContainsFunc(s.plan.Transactions, func(i *Item) bool { return i.ProducerID == id }) ||
+		slices.ContainsFunc(s.named, func(x *evidence.Stretch) bool { return x.Key().ProducerID == id })
 }
 
 // asksForRanges reports whether the request is about the transactions of its ranges, as an alert's command

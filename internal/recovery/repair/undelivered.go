@@ -65,9 +65,9 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 	case errors.Is(err, backup.ErrNeedsFile):
 		return nil, fmt.Errorf("no marker was written: %w", err)
 	case err != nil && len(search.Judged) > 0:
-		p.undeliveredUnknown(result.Unchecked, err)
+		scanned.undeliveredUnknown(result.Unchecked, err)
 	case err != nil:
-		p.undeliveredUnknown(result.Unread, err)
+		scanned.undeliveredUnknown(result.Unread, err)
 	}
 	saved := func(r Range) bool { return scanned.hasDeletedRecords(ctx, earlier, r) }
 	for _, a := range found {
@@ -106,17 +106,18 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 
 // undeliveredUnknown records the failures of a search for undelivered records, which joins one for each
 // transaction. An exporter's proof can lead to other teams' topics.
-func (p *Plan) undeliveredUnknown(state result.State, err error) {
+func (s *search) undeliveredUnknown(state result.State, err error) {
 	failures := []error{err}
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		failures = joined.Unwrap()
 	}
 	separate, others := splitHidden(failures)
+	s.warnOfHiddenTransactions(separate)
 	if len(others) > 0 {
 		separate = append(separate, errors.Join(others...))
 	}
 	for _, err := range separate {
-		p.searchFailed(state, fmt.Errorf("search for undelivered records: %w", err))
+		s.plan.searchFailed(state, fmt.Errorf("search for undelivered records: %w", err))
 	}
 }
 

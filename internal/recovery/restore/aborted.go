@@ -78,6 +78,20 @@ type Search struct {
 	Reopened map[proof.Key]ledger.Spans
 }
 
+// An UnexaminedError names a transaction that FindAborted knows of, but could not examine.
+type UnexaminedError struct {
+	Key proof.Key
+	Err error
+}
+
+// Error implements error.
+func (e UnexaminedError) Error() string {
+	return fmt.Sprintf("%s-%d at offset %d: %v", e.Key.Topic, e.Key.Partition, e.Key.StartOffset, e.Err)
+}
+
+// Unwrap returns the cause.
+func (e UnexaminedError) Unwrap() error { return e.Err }
+
 // FindAborted returns the transactions whose committed or doubtful records got an ABORT marker, as far
 // as a scan, a backup, an intent or kept proof knows of them. An error costs only its own transaction.
 func FindAborted(ctx context.Context, cluster *logread.Cluster, l *ledger.Ledger, s Search) ([]AbortedTransaction, error) {
@@ -98,7 +112,7 @@ func FindAborted(ctx context.Context, cluster *logread.Cluster, l *ledger.Ledger
 			a, err := s.examine(ctx, c, from)
 			switch {
 			case err != nil:
-				failures = append(failures, fmt.Errorf("%s at offset %d: %w", tp, key.StartOffset, err))
+				failures = append(failures, UnexaminedError{key, err})
 			case a == nil, !s.selects(a, from.known) && s.Judged[key] == nil:
 			case !claimed[key.ProducerID].Overlaps(c.committed):
 				claimed[key.ProducerID] = claimed[key.ProducerID].Union(c.committed)
