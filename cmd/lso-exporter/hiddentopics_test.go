@@ -101,6 +101,18 @@ func TestAKnownHangOfTheSameProducerInAHiddenTopicIsNamed(t *testing.T) {
 	}
 }
 
+func TestAHiddenTopicDoesNotVouchForAPurgedOne(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		n := onVendor(t, "", 2, "orders", "payments", "audit")
+		n.leaveOpen(n.producer, kgo.TryCommit, record("orders", 0, "hung"), record("payments", 0, "lost"))
+		n.endIn("payments", kgo.TryAbort)
+		n.deleteBefore("payments", -1)
+		n.describeOnly("audit")
+		n.command(0, repairHang)
+		n.command(0, checkHang, "Nothing to repair among the records that were checked")
+	})
+}
+
 func TestOtherSelectionsStillFailForAHiddenTopic(t *testing.T) {
 	for _, selection := range []string{
 		"--all", "--transactional-id=app", "--topic=orders --topic=audit", "--topic=orders --topic=audit --range=orders:0:0",

@@ -121,10 +121,10 @@ func (p *Plan) nothingFound() string {
 		return "Nothing to accept: no undelivered records are known in the selection. If an alert reports some, pass its --range and --proof.\n"
 	case req.Save:
 		return "Nothing to save: no open transaction was found in the selection, and no undelivered record.\n"
-	case slices.ContainsFunc(p.findings, finding.hidden):
-		return "Nothing to repair in the topics that this principal may read.\n"
 	case len(p.Warnings) > 0:
 		return "Nothing to repair among the records that were checked. The warnings above say what was not checked.\n"
+	case slices.ContainsFunc(p.findings, finding.hidden):
+		return "Nothing to repair in the topics that this principal may read.\n"
 	case req.StartOffset.IsKnown():
 		start, _ := req.StartOffset.Get()
 		return fmt.Sprintf("Nothing to repair: no transaction is open at offset %d, and none of its records there awaits delivery. Remove --start-offset to look for later ones.\n", start)
