@@ -65,7 +65,7 @@ func (r *reporter) explainOldBroker(t *Transaction) {
 		"It hangs if the LSO is still the same after that time.", stateTopic)
 	t.remedy("If it hangs, stop the producer between two transactions. Stop a two-phase sink only with a savepoint.")
 	t.remedy("Save its records in all partitions, and use this file for any restore. The first abort can destroy the evidence of their outcome:\n%s", r.saveCommand(*t))
-	t.remedy("Abort it, using kafka-transactions.sh from Kafka 3.0 or later, which needs the ClusterAction ACL. Each line aborts only if it has saved that partition again. "+
+	t.remedy("Abort it, using kafka-transactions.sh from Kafka 3.0 or later, which needs the ClusterAction ACL. Each line first saves that partition again, and stops if that fails. "+
 		"WARNING: the abort permanently discards %s, and likewise in any other partition:", t.Partitions[0].abort.Discards)
 	for _, p := range t.Partitions {
 		if p.abort != nil {
