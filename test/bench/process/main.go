@@ -108,7 +108,9 @@ func rounds() [][]*exporter {
 		small = append(small, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
 	}
 	if *baseline != "" {
-		small = append(small, build(*baseline, "baseline+rules", 0, compact...).scrapedBy(prometheus{rules: *baseline}))
+		small = append(small,
+			build(*baseline, "baseline+rules", 0, compact...).scrapedBy(prometheus{rules: *baseline}),
+			build(*baseline, "baseline+day", 0, compact...).scrapedBy(prometheus{rules: *baseline, day: true}))
 	}
 	return [][]*exporter{
 		{ours("default+rules", 0, declared).scrapedBy(prometheus{rules: *binary}), ours("default+no-rules", 0, declared).scrapedBy(prometheus{})},

@@ -60,38 +60,7 @@ func (p *prometheus) prepare(ctx context.Context) (err error) {
 	if err := os.WriteFile(filepath.Join(p.dir, "rules.yml"), rules, 0o600); err != nil || !p.day {
 		return err
 	}
-	return p.backfill(ctx, 1000)
-}
-
-// backfill writes the past of the series that the rules look far back at: an exporter, and the
-// three limits of every group. Rules record those once a minute.
-func (p *prometheus) backfill(ctx context.Context, groups int) error {
-	file, err := os.Create(filepath.Join(p.dir, "past.txt"))
-	if err != nil {
-		return err
-	}
-	defer os.Remove(file.Name())
-	w, end := bufio.NewWriter(file), time.Now()
-	write := func(interval time.Duration, format string, values ...any) {
-		series := fmt.Sprintf(format, values...)
-		for at := end.Add(-24 * time.Hour); at.Before(end); at = at.Add(interval) {
-			fmt.Fprintln(w, series, 1, at.Unix())
-		}
-	}
-	write(scrapeInterval, `lso_exporter_last_sweep_success{job="exporter",instance="earlier"}`)
-	for n := range 3 * groups {
-		write(time.Minute, `lso_exporter:limit{group="past",subject="past/%d"}`, n)
-	}
-	fmt.Fprintln(w, "# EOF")
-	if err := errors.Join(w.Flush(), file.Close()); err != nil {
-		return err
-	}
-	output, err := exec.CommandContext(ctx, "promtool", "tsdb", "create-blocks-from", "openmetrics", "--max-block-duration=18h", "--quiet",
-		file.Name(), filepath.Join(p.dir, "data")).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("promtool: %w: %s", err, output)
-	}
-	return nil
+	return backfill(ctx, p.dir, dayOf(rules, time.Now()))
 }
 
 // watch starts the process.
@@ -223,6 +192,7 @@ func printSystems(cluster string, exporters []*exporter) {
 	for _, pair := range [][2]string{
 		{"default+rules", "default+no-rules"}, {"compact+rules", "compact+no-rules"}, {"compact+day", "compact+rules"},
 		{"compact+rules", "kminion+no-rules"}, {"baseline+rules", "kminion+no-rules"}, {"compact+rules", "baseline+rules"},
+		{"compact+day", "baseline+day"},
 	} {
 		if x, y := byName[pair[0]], byName[pair[1]]; x != nil && y != nil {
 			p, q := x.prometheus, y.prometheus
