@@ -205,6 +205,7 @@ func TestWhatIsRememberedExpires(t *testing.T) {
 }
 
 // Only the first exporter knows a pause. Its successors never become mature, as with daily deployments.
+// The query looks back as far as the rules on pages do.
 func TestARememberedPauseEndsAfterEightDays(t *testing.T) {
 	promtool.Require(t)
 	const step, hours = 4 * time.Minute, 9 * 24
@@ -212,7 +213,7 @@ func TestARememberedPauseEndsAfterEightDays(t *testing.T) {
 	groups := All("", defaults(t))
 	input := s.input(t, PrometheusRules(groups[len(groups)-1:])) // the history
 	input.Evaluation = step
-	lastHour := input.Query(t, `max_over_time((time() / 3600 * group(lso_exporter:limit{pause!=""} == 54000))[9d:1h])`, hours*time.Hour)
+	lastHour := input.Query(t, `max_over_time((time() / 3600 * group(last_over_time(lso_exporter:limit{pause!=""}[2h]) == 54000))[9d:1h])`, hours*time.Hour)
 	if len(lastHour) != 1 || lastHour[0].Value != 8*24 {
 		t.Errorf("remembered until %v, want hour 192", lastHour)
 	}

@@ -78,12 +78,14 @@ func (s scope) expression(name string) string {
 // selector matches the start of the matchers of a series that has the cluster's label.
 var selector = regexp.MustCompile(`\b(kafka_\w+|lso_exporter[_:]\w+|ALERTS)\{(\}?)`)
 
-// fragments expands the expressions that several rules share. They look back as far as the rule "limit",
-// because after an outage of Prometheus, the pages can be evaluated before that rule has renewed its series.
+// fragments expands the expressions that several rules share. Those on pauses and cleared offsets look back as far
+// as the rule "limit", because after an outage of Prometheus, the pages can be evaluated before that rule has
+// renewed its series. Prometheus reads all selected series before it joins them, and these two kinds can be thousands.
 var fragments = strings.NewReplacer(
+	// The limits that an alert can ask for by its label subject.
+	"$askable_limits", `lso_exporter:limit{subject!~"(pause|cleared)/.*"}`,
 	// The longest limit that any exporter has had on each pause.
-	"$longest_pause", `max by($cluster,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0`+
-		` and on($cluster,subject,started) last_over_time(lso_exporter:limit_seen{started!=""}[2h]) > 0 > time() - 8 * 86400)`,
+	"$longest_pause", `max by($cluster,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0)`,
 	// Removes the reports that have gaps, unless one of those is not cleared or the alert already fires.
 	"$unless_cleared", `unless on($cluster,id,job,instance) (kafka_alert_gap_end_offset{}`+
 		` unless on($cluster,id,job,instance) (kafka_alert_gap_end_offset{} unless kafka_alert_gap_end_offset{}`+

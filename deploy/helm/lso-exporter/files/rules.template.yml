@@ -27,7 +27,7 @@ groups:
             group by(__cluster__,id,episode,subject) (kafka_alert_due_after_seconds{subject!=""})
             * on(__cluster__,subject) group_left() max by(__cluster__,subject) (
               # A year on a group's wait means that the limit was withdrawn.
-              lso_exporter:limit{subject=~"(group|members)/.*"} < 365 * 86400 or lso_exporter:limit{subject!~"(group|members)/.*"}
+              lso_exporter:limit{subject=~"(group|members)/.*"} < 365 * 86400 or lso_exporter:limit{subject!~"(group|members|pause|cleared)/.*"}
             )
             # An exporter that cannot decide the alert keeps its predecessor's threshold for 15 minutes.
             or on(__cluster__,id,episode,subject) last_over_time(kafka_alert_due_after_seconds{subject!="",episode!=""}[15m])
@@ -46,7 +46,7 @@ groups:
             or (
               timestamp(kafka_alert_pause_seconds) - on(__cluster__,id,episode) group_left() min by(__cluster__,id,episode) (lso_exporter:began{episode!=""})
               or kafka_alert_pause_seconds
-            ) - on(__cluster__,pause) group_left() max by(__cluster__,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0 and on(__cluster__,subject,started) last_over_time(lso_exporter:limit_seen{started!=""}[2h]) > 0 > time() - 8 * 86400)
+            ) - on(__cluster__,pause) group_left() max by(__cluster__,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0)
           )
       - record: lso_exporter:due_by_memory
         expr: |
@@ -54,7 +54,7 @@ groups:
           group by(__cluster__,id) (
             lso_exporter:overdue{subject!=""} >= 0 or lso_exporter:overdue{subject="",episode!="",witnessed=""} >= 0
             # An exporter that does not know a group's pause gives the group up too soon, even before its page.
-            or kafka_alert_pause_seconds{subject="lapsed"} - on(__cluster__,pause) group_left() max by(__cluster__,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0 and on(__cluster__,subject,started) last_over_time(lso_exporter:limit_seen{started!=""}[2h]) > 0 > time() - 8 * 86400) >= 0 < __seconds/alerts.group_seen/100/0/0__
+            or kafka_alert_pause_seconds{subject="lapsed"} - on(__cluster__,pause) group_left() max by(__cluster__,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0) >= 0 < __seconds/alerts.group_seen/100/0/0__
           )
       - record: lso_exporter:firing
         expr: |
@@ -81,7 +81,7 @@ groups:
             lso_exporter:overdue{witnessed=""}
             # A wait that is five minutes short of its remembered limit is a usual wait, and no problem.
             unless (
-              lso_exporter:overdue{subject!="",episode!=""} < -300 and on(__cluster__,subject) lso_exporter:limit
+              lso_exporter:overdue{subject!="",episode!=""} < -300 and on(__cluster__,subject) lso_exporter:limit{subject!~"(pause|cleared)/.*"}
               # A wait that the last exporter reported without an episode, as after an outage, may be much older.
               unless on(__cluster__,id) last_over_time(lso_exporter:began{episode=""}[15m])
             )
@@ -93,10 +93,10 @@ groups:
           # The exporters' reports of each alert that must fire.
           kafka_alert_seconds and on(__cluster__,id) (
             # An exporter's verdict stands, unless the exporter asks for a limit that is remembered,
-            kafka_alert_seconds{due="true"} unless on(__cluster__,subject) lso_exporter:limit
+            kafka_alert_seconds{due="true"} unless on(__cluster__,subject) lso_exporter:limit{subject!~"(pause|cleared)/.*"}
               # or the alert would begin within a remembered pause.
               unless on(__cluster__,id,job,instance) (
-                kafka_alert_pause_seconds < on(__cluster__,pause) group_left() max by(__cluster__,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0 and on(__cluster__,subject,started) last_over_time(lso_exporter:limit_seen{started!=""}[2h]) > 0 > time() - 8 * 86400)
+                kafka_alert_pause_seconds < on(__cluster__,pause) group_left() max by(__cluster__,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0)
                 unless on(__cluster__,id) lso_exporter:firing
               )
             or lso_exporter:due_by_memory
@@ -1096,12 +1096,13 @@ groups:
     rules:
       - record: lso_exporter:limit_seen
         expr: |
-          # When an exporter last had each limit on a pause, and each cleared offset. They end eight days later.
+          # When an exporter last had each limit on a pause, and each cleared offset.
+          # This outlasts their eight days by the two hours for which "limit" looks back, so that it sees their end.
           max by(__cluster__,subject,group,started) (
             timestamp(kafka_alert_limit_seconds{pause!=""}) or timestamp(kafka_alert_cleared_offset)
             # A pause ends at once when an exporter knows the group well enough by itself.
             or 0 * (lso_exporter:limit_seen{started!=""} > 0) and on(__cluster__,group) kafka_alert_limit_seconds{mature="true"}
-            or last_over_time(lso_exporter:limit_seen[2h]) > time() - 8 * 86400
+            or last_over_time(lso_exporter:limit_seen[2h]) > time() - 8 * 86400 - 7200
           )
       - record: lso_exporter:limit
         expr: |
@@ -1116,9 +1117,12 @@ groups:
             or on(__cluster__,subject) last_over_time(lso_exporter:limit{application!=""}[1d])
               and on(__cluster__,subject) last_over_time(kafka_alert_limit_seconds{application!=""}[1d])
             # A limit on a pause is kept for each exporter, because the next one needs days to learn it.
-            # A cleared offset is also kept while an exporter asks for it.
-            or on(__cluster__,subject,started) last_over_time(lso_exporter:limit{subject=~"(pause|cleared)/.*"}[2h]) > 0
-              and on(__cluster__,subject,started) (lso_exporter:limit_seen > 0 or kafka_alert_gap_end_offset)
+            # Its last value is 0, eight days after its exporter last had it.
+            or on(__cluster__,subject,started) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0)
+              * on(__cluster__,subject,started) group_left() (max by(__cluster__,subject,started) (lso_exporter:limit_seen{started!=""}) > bool time() - 8 * 86400)
+            # A cleared offset is kept as long, and also while an exporter asks for it.
+            or on(__cluster__,subject) last_over_time(lso_exporter:limit{subject=~"cleared/.*"}[2h]) > 0
+              and on(__cluster__,subject) (lso_exporter:limit_seen{started=""} > time() - 8 * 86400 or kafka_alert_gap_end_offset)
           )
       - record: lso_exporter:workload_gone
         expr: |
