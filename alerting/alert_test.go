@@ -161,7 +161,7 @@ func TestClusterLabel(t *testing.T) {
 	}
 	for _, m := range metrics.Catalogue() {
 		for _, label := range m.Labels {
-			if config.CheckClusterLabel(label) == nil {
+			if !refusesClusterLabel(t, label) {
 				t.Errorf("cluster_label accepts %s, a label of %s", label, m.Name)
 			}
 		}
@@ -252,7 +252,17 @@ func TestRulesFile(t *testing.T) {
 	golden.Check(t, "../deploy/prometheus/lso-exporter.rules.yml", string(PrometheusRules(All("", defaults(t)))))
 }
 
-// Every alert name in the documentation exists.
+// refusesClusterLabel reports whether a configuration with every optional label refuses a cluster_label.
+func refusesClusterLabel(t *testing.T, label string) bool {
+	t.Helper()
+	loaded, err := config.Load(config.Sources{Environment: []string{"LSO_EXPORTER_GROUPS_MEMBER_LAG=true", "LSO_EXPORTER_CLUSTER_LABEL=" + label}})
+	if err == nil {
+		_, err = loaded.ValidatedOffline()
+	}
+	return err != nil && strings.Contains(err.Error(), "label of")
+}
+
+// Every alert name in the documentation exists, or its page defines the alert.
 func TestDocumentedAlertsExist(t *testing.T) {
 	known := make(map[string]bool)
 	for _, a := range allAlerts(t) {
@@ -276,6 +286,9 @@ func TestDocumentedAlertsExist(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, name := range alertName.FindAllString(string(content), -1) {
+			if strings.Contains(string(content), "- alert: "+name) {
+				continue
+			}
 			named++
 			whole := regexp.MustCompile("^" + name + "$")
 			if !slices.ContainsFunc(slices.Collect(maps.Keys(known)), whole.MatchString) {

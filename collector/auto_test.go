@@ -153,7 +153,8 @@ func TestAutoDistrustsTheAddressOfAStaticMember(t *testing.T) {
 			}
 			for _, group := range sample.Groups {
 				for i, m := range group.MemberList {
-					if m.OutOfScope == c.want[i] {
+					mayBeOwn := !slices.Contains(c.want, false) // all are watched, because none is known to be the pod's
+					if m.OutOfScope == c.want[i] || m.Recognized != (c.want[i] && !mayBeOwn) {
 						t.Errorf("member %d: %+v", i, m)
 					}
 				}

@@ -28,6 +28,8 @@ type GroupStates struct {
 	TimeIndex bool
 	// PendingCommits requests the offset commits in open transactions.
 	PendingCommits bool
+	// MemberLag exports the lag of each consumer instance.
+	MemberLag bool
 
 	// written holds the patterns of which each regular expression is the union.
 	written struct{ readUncommitted, commitsLastRecord, readsPartially *patterns }
@@ -90,6 +92,8 @@ var groupSettings = []setting{
 		func(c *Config) *bool { return &c.GroupStates.TimeIndex }),
 	boolean("groups.pending_commits", "groups.pending-commits", "Look for offset commits in open transactions.",
 		func(c *Config) *bool { return &c.GroupStates.PendingCommits }),
+	boolean("groups.member_lag", "groups.member-lag", "Export the lag of each consumer instance, by client ID and host. That is three series for each instance and topic, and each deployment creates new ones.",
+		func(c *Config) *bool { return &c.GroupStates.MemberLag }),
 }
 
 func defaultGroupStates() GroupStates {

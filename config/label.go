@@ -32,3 +32,12 @@ func CheckClusterLabel(name string) error {
 	}
 	return nil
 }
+
+// memberLabels are taken only while groups.member_lag is set.
+var memberLabels = []string{"client_id", "member_host"}
+
+func (c *Config) checkMemberLabels(complain func(key, fault string)) {
+	if c.GroupStates.MemberLag && slices.Contains(memberLabels, c.Alerts.ClusterLabel) {
+		complain("cluster_label", "is a label of the metrics that groups.member_lag adds; choose another, such as kafka_cluster, or turn that setting off")
+	}
+}

@@ -311,6 +311,7 @@ func (l *Loaded) validated(connects bool) (Config, error) {
 	c.resolveAlerts(complain)
 	c.checkScope(complain)
 	c.checkShard(complain)
+	c.checkMemberLabels(complain)
 	for _, s := range settings {
 		if s.verify != nil && connects {
 			if err := s.verify(&c); err != nil {

@@ -27,7 +27,7 @@ func (t *Tracker) observeGroups(view *View, s *Sample) {
 func (t *Tracker) observeGroup(view *View, s *Sample, g *Group, memory *blocks[GroupPartitionView]) GroupView {
 	v := GroupView{
 		Name: g.Name, Type: g.Type, ProtocolType: g.ProtocolType,
-		Coordinator: g.Coordinator, State: g.State, Members: g.Members, MemberList: g.MemberList,
+		Coordinator: g.Coordinator, State: g.State, Members: g.Members, MemberList: g.MemberList, Assignment: g.Assignment,
 	}
 	v.setShares(g)
 	g, shares := t.positions(g, s)

@@ -13,6 +13,9 @@ type GroupView struct {
 	MemberList   []Member // as in the sample
 	seemsEmpty   bool     // see Empty
 
+	// Assignment is that of the sample. It refers to MemberList.
+	Assignment Optional[[]TopicAssignment]
+
 	// Uncommitted counts the partitions without a committed offset, in the topics that
 	// the group commits on or is assigned. It is known if both offsets and assignment
 	// are.

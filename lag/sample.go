@@ -190,6 +190,9 @@ type Member struct {
 
 	// OutOfScope means that the committed offsets of its partitions were not requested.
 	OutOfScope bool
+	// Recognized means that a scope has identified the member as its own. A scope that cannot tell
+	// reads the offsets of all members, and recognizes none.
+	Recognized bool
 }
 
 // TopicAssignment holds a group's assigned partitions of one topic.

@@ -53,6 +53,8 @@ func viewWithRareValues() *lag.View {
 	}
 	v.Unmatched = []lag.Unmatched{{Selection: lag.SelectGroups}}
 	v.Scope = lag.Known([]lag.Watch{{Reason: lag.WatchTopic, Topic: "orders", Partitions: []int32{0}}})
+	v.Groups[0].MemberList = []lag.Member{{ClientID: "billing-1", Host: "/10.0.0.1"}}
+	v.Groups[0].Assignment = lag.Known([]lag.TopicAssignment{{Topic: "orders", Partitions: []lag.AssignedPartition{{}}}})
 	v.TransactionLog.TakenOver = []string{"billing"}
 	p := &v.Topics[0].Partitions[0]
 	p.UsualTransaction, p.Blocker = lag.Known(time.Minute), &lag.Blocker{Timeout: lag.Known(time.Hour)}
@@ -79,7 +81,7 @@ func anOutage(at time.Time) outage.Set {
 // Every declared metric can be exported. Every exported metric matches its
 // declared labels, type and help.
 func TestCatalogueMatchesScrapes(t *testing.T) {
-	e := at(0, Options{Cluster: "blue", KafkaExporter: true})
+	e := at(0, Options{Cluster: "blue", KafkaExporter: true, MemberLag: true})
 	e.Self.Request("Metadata", 1, time.Millisecond, "")
 	e.Self.Collector("offsets", true, time.Millisecond)
 	e.Self.Throttle(1, time.Second)

@@ -242,4 +242,7 @@ func (c *pageCollector) Collect(samples chan<- prometheus.Metric) {
 	for _, label := range alterableLabels {
 		gauge(c.altered, float64(shown.objects.altered[label]), label)
 	}
+	if c.exposition.options.MemberLag {
+		gauge(c.altered, float64(shown.objects.altered[clientIDLabel]), clientIDLabel)
+	}
 }

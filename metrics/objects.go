@@ -33,6 +33,7 @@ type objects struct {
 	backlogged   []labelled[groupOnTopic]        // with committed offsets, or of a share group
 	pending      []labelled[*lag.PendingCommit]
 	shares       []labelled[*lag.ShareView]
+	members      []labelled[*memberTotal]
 
 	statedTopics       []labelled[*lag.GroupTopicView] // with a state, but without committed offsets
 	statedRows         []rowRun                        // the partitions whose state is shown
@@ -87,6 +88,9 @@ func objectsOf(view *lag.View, options *Options, applications *applicationLabels
 	for i := range view.Groups {
 		ascending("groups", view.Groups, i, func(g *lag.GroupView) string { return g.Name })
 		o.addGroup(&view.Groups[i])
+		if options.MemberLag {
+			o.addMembers(&view.Groups[i])
+		}
 	}
 	o.setGroupStates()
 	if o.rollup.compact && !options.Scoped { // a scope keeps all partitions of its members

@@ -52,6 +52,8 @@ type Options struct {
 	Shard shard.Shard
 	// KafkaExporter adds metrics with the names and labels of kafka_exporter.
 	KafkaExporter bool
+	// MemberLag adds the lag of each consumer instance. With Scoped, only the scope's own members count.
+	MemberLag bool
 	// Build and Fingerprint are shown as metrics.
 	Build       Build
 	Fingerprint string

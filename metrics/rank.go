@@ -23,6 +23,8 @@ const (
 	statistics
 	troubledDetail
 	healthyDetail
+	// memberDetail is the lag of consumer instances, which no rule reads.
+	memberDetail
 	rankCount
 )
 
@@ -128,6 +130,8 @@ func (r *ranking) classifier(s *source) func([]*label) bundleID {
 		}
 	}
 	switch {
+	case slices.Contains(s.Labels, clientIDLabel):
+		return bundleMembers
 	case !slices.Contains(s.Labels, "partition"):
 		return bundleEssential
 	case s.Collector == "groups":
@@ -139,6 +143,12 @@ func (r *ranking) classifier(s *source) func([]*label) bundleID {
 }
 
 func bundleEssential([]*label) bundleID { return bundleID{rank: essential} }
+
+// bundleMembers bundles all instances of a group on a topic, so that none seems to be the furthest behind
+// only because another is omitted.
+func bundleMembers(labels []*label) bundleID {
+	return bundleID{rank: memberDetail, subject: subjectOf(labels)}
+}
 
 func bundleCondition(labels []*label) bundleID {
 	return bundleID{ruleInput, valueOf(labels, "condition"), subjectOf(labels)}

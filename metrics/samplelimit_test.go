@@ -21,7 +21,11 @@ func anIncident() *lag.View {
 		if i == 7 {
 			read.State = lag.StateStopped
 		}
+		var members []lag.Member
+		assigned := lag.TopicAssignment{Topic: topic.Name}
 		for n := range int32(20) {
+			members = append(members, lag.Member{ClientID: fmt.Sprint("reader-", n)})
+			assigned.Partitions = append(assigned.Partitions, lag.AssignedPartition{Partition: n, Member: int(n)})
 			p := lag.PartitionView{Number: n, LastStable: offset(5), HighWatermark: offset(9), Below: true}
 			if i == 8 || (i == 9 && n == 19) {
 				p.StalledFor = time.Hour
@@ -31,7 +35,10 @@ func anIncident() *lag.View {
 			read.Partitions = append(read.Partitions, lag.GroupPartitionView{Partition: n, State: read.State, Committed: offset(3), LSOLag: count(2)})
 		}
 		view.Topics = append(view.Topics, topic)
-		view.Groups = append(view.Groups, lag.GroupView{Name: fmt.Sprint("group-", i), Topics: []lag.GroupTopicView{read}})
+		view.Groups = append(view.Groups, lag.GroupView{
+			Name: fmt.Sprint("group-", i), Topics: []lag.GroupTopicView{read},
+			MemberList: members, Assignment: lag.Known([]lag.TopicAssignment{assigned}),
+		})
 	}
 	view.TransactionLog = aView().TransactionLog
 	return view
@@ -63,6 +70,10 @@ func TestSampleLimitOmitsInOrder(t *testing.T) {
 			`kafka_transaction_duration_seconds`,
 			`kafka_(partition_high_watermark.*topic-8|group_partition_lso_lag.*topic-7)`,
 			`kafka_(partition_high_watermark|group_partition_lso_lag|consumergroup_current_offset|topic_partition_replicas)\{.*topic-[0-6]`,
+		}},
+		"members": {Options{MemberLag: true}, []string{
+			`kafka_(partition_high_watermark|group_partition_lso_lag)\{.*topic-[0-6]`,
+			`kafka_group_member_`,
 		}},
 		"sidecar": {Options{Scoped: true}, []string{
 			`kafka_(condition_seconds|group_partition_.*topic-7)`,

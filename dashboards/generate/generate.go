@@ -54,7 +54,7 @@ type layout struct {
 func layouts() []layout {
 	return []layout{
 		{UID, overviewRefresh, "Kafka: last stable offsets and lag", "Due alerts, blocking transactions, and consumer lag against the last stable offset and the high watermark.", overviewRows()},
-		{groupsUID, detailRefresh, "Kafka: consumer group", "Lag, throughput and state of the selected groups, down to partitions.", []row{groupRow(topicsOfGroups, halfWidth), groupDetailRow(), partitionRow(worstOfGroups())}},
+		{groupsUID, detailRefresh, "Kafka: consumer group", "Lag, throughput and state of the selected groups, down to partitions.", groupRows()},
 		{transactionsUID, detailRefresh, "Kafka: transactions", "Transactional IDs, blocking transactions and transaction outcomes.", []row{partitionRow(longestStall()), transactionRow(), shareRow(), logRow()}},
 		{healthUID, detailRefresh, "Kafka: lso-exporter health", "Sweeps, requests and errors of the exporters, and the cluster audit.", []row{exporterRow()}},
 	}
@@ -72,6 +72,14 @@ func overviewRows() []row {
 	groups.panels = groups.panels[:openPanels]
 	history.closed = true
 	return []row{heldRow(), groups, more, history}
+}
+
+// groupRows returns the rows of the dashboard on groups.
+func groupRows() []row {
+	const memberGraphID = 100
+	groups := groupRow(topicsOfGroups, halfWidth)
+	groups.panels = append(groups.panels, numbered{memberGraph(), memberGraphID})
+	return []row{groups, groupDetailRow(), partitionRow(worstOfGroups())}
 }
 
 // board is Grafana's classic dashboard schema. The newer schema needs Grafana 12.

@@ -16,6 +16,7 @@ const (
 	byGroup          = "cluster, group"
 	byGroupTopic     = "cluster, group, topic"
 	byGroupPartition = "cluster, group, topic, partition"
+	byMember         = "cluster, group, topic, client_id, member_host"
 	byExporter       = "cluster, instance"
 )
 

@@ -152,6 +152,7 @@ func expositionOptions(c config.Config) metrics.Options {
 		Scoped:        c.Scope.Kind != config.ScopeAll,
 		OwnIDs:        c.Scope.Kind == config.ScopeTransactionalID,
 		KafkaExporter: c.Compatibility.KafkaExporter,
+		MemberLag:     c.GroupStates.MemberLag,
 	}
 }
 

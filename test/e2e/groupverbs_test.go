@@ -82,6 +82,9 @@ func (s *stage) newExporter(_ context.Context, p *scenario.Play, words []string)
 			}
 			s.pages.KafkaExporter = true
 			continue
+		case "member-lag":
+			s.pages.MemberLag = true
+			continue
 		case "assigned":
 			s.options.Assigned, s.pages.Scoped = func(lag.Member) bool { return true }, true
 			continue

@@ -44,7 +44,7 @@ func (a *actor) newExporter(n int, scrapes *[]oracle.Scrape) *exporter {
 	pipeline := monitor.NewPipeline(e, collector.Options{
 		Period: sweepPeriod, LookUpAfter: 2 * time.Second, StillAfter: 20 * time.Second, Serial: true, Now: now,
 		CensusPeriod: 15 * time.Second, AuditPeriod: time.Minute, Random: a.random.Float64,
-	}, metrics.Options{Now: now, Fingerprint: "fingerprint", Build: metrics.Build{Version: "v0", Revision: "r", GoVersion: "go"}})
+	}, metrics.Options{Now: now, MemberLag: true, Fingerprint: "fingerprint", Build: metrics.Build{Version: "v0", Revision: "r", GoVersion: "go"}})
 	e.runner, e.page = pipeline.Runner, pipeline.Exposition()
 	e.runner.Subscribe(func(v *lag.View) { e.began, e.ended = v.Started, v.Ended })
 	return e

@@ -31,6 +31,10 @@ var rules = map[string]func(*verifier, sample){
 	groupHWMLag: (*verifier).groupHWMLag,
 	groupLSOLag: (*verifier).groupLSOLag,
 
+	memberHWMLag:     memberLagOf(topicHWMLag),
+	memberLSOLag:     memberLagOf(topicLSOLag),
+	memberPartitions: (*verifier).memberPartitions,
+
 	groupInfo:   (*verifier).groupInfo,
 	groupState:  (*verifier).groupState,
 	members:     (*verifier).members,
@@ -105,6 +109,10 @@ const (
 	topicLSOLag = "kafka_group_topic_lso_lag"
 	groupHWMLag = "kafka_group_hwm_lag"
 	groupLSOLag = "kafka_group_lso_lag"
+
+	memberHWMLag     = "kafka_group_member_hwm_lag"
+	memberLSOLag     = "kafka_group_member_lso_lag"
+	memberPartitions = "kafka_group_member_partitions"
 
 	groupInfo   = "kafka_group_info"
 	groupState  = "kafka_group_state"

@@ -139,8 +139,12 @@ func (s *Scope) recognize(g *lag.Group) (by string) {
 		}
 		by = cmp.Or(by, rule.By)
 		for i, m := range g.MemberList {
-			if rule.Reach == OnlyGroup || accepts(m) {
+			switch {
+			case rule.Reach == OnlyGroup:
 				g.MemberList[i].OutOfScope = false
+			case accepts(m):
+				g.MemberList[i].OutOfScope = false
+				g.MemberList[i].Recognized = true
 			}
 		}
 	}

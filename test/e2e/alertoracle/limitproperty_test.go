@@ -20,7 +20,14 @@ import (
 
 const cutCounter = "lso_exporter_series_cut_total"
 
-var partitionLabel = regexp.MustCompile(`partition="\d+"`)
+// memberMetrics is the prefix of the metrics of groups.member_lag.
+const memberMetrics = "kafka_group_member_"
+
+var (
+	partitionLabel = regexp.MustCompile(`partition="\d+"`)
+	// partLabels tell apart the series that add up to a group's or a topic's total.
+	partLabels = regexp.MustCompile(`(partition|client_id|member_host)="[^"]*"`)
+)
 
 // randomIncidents creates topics with readers. Some get a hang, an open transaction or a frozen reader.
 func (w *world) randomIncidents(random *rand.Rand) {
@@ -51,6 +58,8 @@ func essentialOf(r response, rules string) response {
 			return !strings.Contains(series, `reason="no_read_`) && !strings.Contains(series, `reason="no_describe_`)
 		case name == cutCounter, name == "kafka_condition_seconds", strings.HasPrefix(name, "kafka_transaction_"):
 			return true
+		case strings.HasPrefix(name, memberMetrics):
+			return true
 		}
 		return partitionLabel.MatchString(series) && !strings.Contains(rules, name)
 	})
@@ -69,7 +78,7 @@ func TestASampleLimitOmitsOnlyDetail(t *testing.T) {
 			if random.IntN(4) == 0 {
 				w.describeOnly()
 			}
-			options := metrics.Options{Now: w.sim.Now, Scoped: seed%3 == 0, KafkaExporter: random.IntN(2) == 0}
+			options := metrics.Options{Now: w.sim.Now, Scoped: seed%3 == 0, KafkaExporter: random.IntN(2) == 0, MemberLag: seed%4 < 2}
 			if seed%2 == 0 {
 				options.Granularity = metrics.Compact
 			}
@@ -99,6 +108,9 @@ func TestASampleLimitOmitsOnlyDetail(t *testing.T) {
 			if len(full.having("kafka_alert_seconds")) == 0 {
 				t.Error("the history has no alert")
 			}
+			if has := len(full.having(memberMetrics)) > 0; has != options.MemberLag {
+				t.Errorf("members have series: %t, want %t", has, options.MemberLag)
+			}
 		})
 	}
 }
@@ -114,13 +126,17 @@ func checkLimited(t *testing.T, limit int, full, essential, limited response) {
 
 	wholeTopics := make(map[string]bool) // whether the partitions of a sum are kept
 	nativeHistograms := len(full.having("kafka_transaction_", "_count"))
+	keepsMembers := len(limited.having(memberMetrics)) > 0
 	for series := range full {
 		_, kept := limited[series]
+		if !kept && keepsMembers && !strings.HasPrefix(series, memberMetrics) && !strings.HasPrefix(series, cutCounter) {
+			t.Fatalf("a limit of %d keeps series of members, but omits %s", limit, series)
+		}
 		if !kept && len(full)+counters+nativeHistograms <= limit && !strings.HasPrefix(series, cutCounter) {
 			t.Fatalf("%s is omitted, although all %d samples fit into %d", series, len(full), limit)
 		}
 		if summed.MatchString(series) {
-			sum := partitionLabel.ReplaceAllString(series, "")
+			sum := partLabels.ReplaceAllString(series, "")
 			if others, seen := wholeTopics[sum]; seen && others != kept {
 				t.Fatalf("a limit of %d keeps only some partitions of %s", limit, sum)
 			}

@@ -58,7 +58,7 @@ func (s *site) startCrowd(t *testing.T, folder, program string) string {
 	scrapes := fmt.Sprintf(crowd, s.exporter)
 	for cluster, exporters := range deployments {
 		for i, flags := range exporters {
-			flags += " --web.listen-address=127.0.0.1:0 --sweep.interval=2s --kafka.request-timeout=1s --transactions.look-up-after=4s --groups.still-after=15s"
+			flags += " --web.listen-address=127.0.0.1:0 --sweep.interval=2s --kafka.request-timeout=1s --transactions.look-up-after=4s --groups.still-after=15s --groups.member-lag"
 			exporter := start(t, program, append(strings.Fields(flags), "--cluster="+cluster, "--bootstrap-server="+s.brokers[0])...)
 			scrapes += fmt.Sprintf("  - {job_name: %s%d, honor_labels: true, static_configs: [{targets: [%q]}]}\n", cluster, i, exporter.Address())
 		}
@@ -215,6 +215,9 @@ func (b board) checkPanels(t *testing.T, cluster string, query func(string, bool
 			}
 			if cluster == "compact" && strings.Contains(target.Expr, "kafka_group_partition_lso_lag_seconds") && p.Title == "Lag by partition" {
 				excuse = "no time lag"
+			}
+			if isDemo := cluster == "demo" || cluster == ""; isDemo && strings.Contains(target.Expr, "kafka_group_member_") {
+				excuse = "groups.member_lag"
 			}
 			reply := query(target.Expr, target.Instant)
 			// The demo takes minutes to show a recovering group, and a producer that commits nothing.

@@ -69,8 +69,15 @@ func compare(t *testing.T, c *cluster) {
 		c.must(err)
 		running, stops = append(running, one), append(stops, stop)
 	}
+	teams := startTeams(c)
 	await(e, running)
-	same(t, "at work", c.send("--state", "--members", "--offsets"), e, running)
+	awaitTeams(e, teams)
+	atWork := c.send("--state", "--members", "--offsets")
+	same(t, "at work", atWork, e, running)
+	for _, one := range running {
+		teams = append(teams, one.group())
+	}
+	sameMembers(t, atWork["--offsets"], e, teams)
 
 	var all sync.WaitGroup
 	for _, stop := range stops {

@@ -31,7 +31,7 @@ func newExporter(c *cluster) *exporter {
 	c.must(err)
 	c.t.Cleanup(client.Close)
 	// A broker may respond slowly on a busy machine.
-	e := &exporter{cluster: c, exposition: metrics.NewExposition(metrics.Options{}),
+	e := &exporter{cluster: c, exposition: metrics.NewExposition(metrics.Options{MemberLag: true}),
 		runner: collector.NewRunner(client, collector.Options{Period: time.Minute, BrokerTimeout: 10 * time.Second})}
 	e.runner.Subscribe(e.exposition.Publish)
 	return e
