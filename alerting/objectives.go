@@ -16,7 +16,10 @@ const (
 	objective = "lso_exporter:objective"
 )
 
-func (s scope) hasOwnObjectives() bool { return len(s.GroupLag) != 1 || s.GroupLag[0].Absolute() }
+// hasOwnObjectives reports whether the rules must compare backlogs themselves.
+func (s scope) hasOwnObjectives() bool {
+	return !s.OnlyTransactions && (len(s.GroupLag) != 1 || s.GroupLag[0].Absolute())
+}
 
 // objectives returns the objectives as configured.
 func (s scope) objectives() string {

@@ -26,6 +26,8 @@ type Alerts struct {
 	// PendingCommit is how long a transactional offset commit may be pending.
 	PendingCommit time.Duration
 
+	// OnlyTransactions turns off the alerts on consumers. Those on what a transaction does to a group remain.
+	OnlyTransactions bool
 	// GroupBlocked and GroupStopped are how long a group may be in that state.
 	GroupBlocked, GroupStopped time.Duration
 	// GroupLag holds the lag objectives; the first match applies. GroupLagFor is how long
@@ -127,6 +129,8 @@ var alertSettings = []setting{
 		func(c *Config) *time.Duration { return &c.Alerts.CoordinatorCompleting }, time.Minute, week),
 	duration("alerts.pending_commit", "alerts.pending-commit", "How long a transactional offset commit may be pending. Learned cadence extends it, unless it is below the default.",
 		func(c *Config) *time.Duration { return &c.Alerts.PendingCommit }, time.Second, week),
+	boolean("alerts.only_transactions", "alerts.only-transactions", "Raise no alert on a consumer that stops, lags or loses records, because another tool watches consumers. Lag metrics remain, and so do the alerts on transactions, on Kafka and on the exporter.",
+		func(c *Config) *bool { return &c.Alerts.OnlyTransactions }),
 	duration("alerts.group_blocked", "alerts.group-blocked", "How long a transaction may block a group. Learned cadence extends it, unless it is below the default.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupBlocked }, time.Second, week),
 	duration("alerts.group_stopped", "alerts.group-stopped", "How long a group may be in the state stopped.",

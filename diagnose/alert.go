@@ -105,6 +105,9 @@ func (a Alert) When() string {
 	case alert.Pending:
 		return "due in " + spanOfSeconds(*a.DueInSeconds)
 	case alert.Undecided:
+		if a.Delay == delay.OnlyTransactions.Name {
+			return "turned off"
+		}
 		return "not confirmed"
 	case alert.Superseded:
 		return "postponed"

@@ -479,6 +479,12 @@ alerts:
   # --alerts.pending-commit, LSO_EXPORTER_ALERTS_PENDING_COMMIT; source: default
   pending_commit: 5m
 
+  # Raise no alert on a consumer that stops, lags or loses records, because another tool
+  # watches consumers. Lag metrics remain, and so do the alerts on transactions, on Kafka
+  # and on the exporter.
+  # --alerts.only-transactions, LSO_EXPORTER_ALERTS_ONLY_TRANSACTIONS; source: default
+  only_transactions: false
+
   # How long a transaction may block a group. Learned cadence extends it, unless it is
   # below the default.
   # --alerts.group-blocked, LSO_EXPORTER_ALERTS_GROUP_BLOCKED; source: default
@@ -613,6 +619,11 @@ groups:
   # Look for offset commits in open transactions.
   # --groups.pending-commits, LSO_EXPORTER_GROUPS_PENDING_COMMITS; source: default
   pending_commits: true
+
+  # Export the lag of each consumer instance, by client ID and host. That is three series
+  # for each instance and topic, and each deployment creates new ones.
+  # --groups.member-lag, LSO_EXPORTER_GROUPS_MEMBER_LAG; source: default
+  member_lag: false
 
 # Metrics under the names of other exporters.
 compatibility:

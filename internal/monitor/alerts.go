@@ -15,9 +15,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// alertOptions maps the configuration to what the texts of alerts need.
+// alertOptions maps the configuration to what alerts and their texts need.
 func alertOptions(c config.Config) alert.Options {
-	o := alert.Options{Address: ExporterAddress(c.Web, ownHost), KeepFiring: c.Alerts.KeepFiring}
+	o := alert.Options{Address: ExporterAddress(c.Web, ownHost), KeepFiring: c.Alerts.KeepFiring, OnlyTransactions: c.Alerts.OnlyTransactions}
 	if len(c.Kafka.Brokers) > 0 { // one is enough, and a label has no space for a long list
 		o.Connection = []string{"--bootstrap-server=" + quote.Shell(c.Kafka.Brokers[0])}
 	}

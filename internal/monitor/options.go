@@ -125,6 +125,7 @@ func Policy(c config.Config) condition.Policy {
 	policy := policyOf(collectorOptions(c))
 	policy.StoppedAlertsAfter, policy.Lowered = c.Alerts.GroupStopped, c.Alerts.Absolute()
 	policy.Thresholds, policy.GroupSeen = c.Alerts.Thresholds(), c.Alerts.GroupSeen
+	policy.OnlyTransactions = c.Alerts.OnlyTransactions
 	policy.Objective = func(group string) condition.Objective {
 		for _, o := range c.Alerts.GroupLag {
 			if o.Groups.MatchString(group) {

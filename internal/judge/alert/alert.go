@@ -25,7 +25,8 @@ const (
 	Due State = "due"
 	// Pending: the alert becomes due if its condition lasts until DueAfter.
 	Pending State = "pending"
-	// Undecided: this exporter lacks the evidence for the alert, which an earlier exporter may have had.
+	// Undecided: this exporter lacks the evidence for the alert, which an earlier exporter may have had. An alert
+	// that is turned off has this state too.
 	Undecided State = "undecided"
 	// Superseded: a more specific alert on the same subject is due, or an alert on the same transaction
 	// stands for this alert.
@@ -171,7 +172,10 @@ func (a *Alert) Application() string {
 // Forwarded reports whether the rules can use the alert. They need a superseded one only to continue
 // what an earlier exporter has raised.
 func (a *Alert) Forwarded() bool {
-	if a.State == Superseded {
+	switch {
+	case a.delays.Has(delay.OnlyTransactions):
+		return false // they could begin it by what they remember
+	case a.State == Superseded:
 		return !a.newerThanExporter
 	}
 	return a.State != Ended
@@ -232,6 +236,12 @@ func (a *Alert) withhold(r *delay.Reason) {
 	a.Unlearned = ""
 	a.Pause = condition.Pause{}
 	a.delay(r, delay.Open)
+}
+
+// turnOff keeps an alert from being due for as long as the operator wants. It then stands for no other alert.
+func (a *Alert) turnOff() {
+	a.delays = nil
+	a.withhold(delay.OnlyTransactions)
 }
 
 // delay keeps an alert from beginning until its problem has an age.

@@ -150,6 +150,8 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 	dueBefore := t.was(a.Key, Due) && !t.previous[a.Key].ofOutage
 	a.ofOutage = c.Service != outage.Served && !dueBefore
 	switch {
+	case t.options.OnlyTransactions && ofConsumer(c):
+		a.turnOff()
 	case t.was(a.Key, Due):
 	case c.AwaitsKafka():
 		a.withhold(delay.KafkaFault)
@@ -158,6 +160,11 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 	}
 	a.Text = w.text(&a, c)
 	return a
+}
+
+// ofConsumer reports whether a condition is about a group, and no transaction is its cause.
+func ofConsumer(c *condition.Condition) bool {
+	return c.Group != "" && !c.Kind.OfTransaction && c.Kind != condition.PendingCommit
 }
 
 // newerThanExporter reports whether the alert of a condition cannot have been due before this exporter

@@ -247,6 +247,26 @@ func TestARaisedThresholdEndsAnAlert(t *testing.T) {
 	}
 }
 
+func TestOnlyTransactionsEndsAndWithholdsAConsumersPage(t *testing.T) {
+	s := working()
+	s.open("sink", lag.OngoingTransaction, 2*time.Hour)
+	s.run(11 * time.Minute)
+	s.expect(t, "LSOStalled due, GroupStopped due, GroupLSOLagSeconds superseded")
+
+	onlyTransactions := options
+	onlyTransactions.OnlyTransactions = true
+	s.alerts.Reconfigure(onlyTransactions)
+	s.run(time.Minute)
+	s.expect(t, "LSOStalled due, GroupStopped undecided, GroupLSOLagSeconds undecided")
+	if stop := s.find(condition.Stopped); stop.Forwarded() || stop.Delay != delay.OnlyTransactions {
+		t.Errorf("forwarded: %t, delay: %v", stop.Forwarded(), stop.Delay)
+	}
+
+	s.alerts.Reconfigure(options)
+	s.run(sweepInterval)
+	s.expect(t, "LSOStalled due, GroupStopped due, GroupLSOLagSeconds superseded")
+}
+
 func TestTheNearestDeadlineComesFirst(t *testing.T) {
 	s := working()
 	s.open("sink", lag.OngoingTransaction, 15*time.Minute)

@@ -31,6 +31,9 @@ type Options struct {
 	ReadsOutcomes bool
 	// KeepFiring is how long Prometheus keeps an alert firing after it has ended.
 	KeepFiring time.Duration
+	// OnlyTransactions turns off the alerts on consumers. Reports still list them. Prometheus cannot drop them
+	// instead: a group's page can stand for its producer's, and lacks the application if it began before that failure.
+	OnlyTransactions bool
 }
 
 // A writer writes the texts of one view.

@@ -238,7 +238,7 @@ func (s *Set) KeepsAbortingOn(application, topic string) bool {
 // joinProducer makes one incident of a group's stop and its own producer that commits nothing. The
 // group's page then names the cause, and the producer has no page.
 func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
-	if stop.Dormant() || !shouldRun(g) {
+	if s.policy.OnlyTransactions || stop.Dormant() || !shouldRun(g) {
 		return
 	}
 	// A group without any commit is not excused here, because its producer may abort every offset commit.

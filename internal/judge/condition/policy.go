@@ -26,6 +26,8 @@ type Policy struct {
 	// Lowered holds the thresholds that the operator lowered, by Kind.Setting. Learned cadence
 	// does not extend them. A declared transaction duration is more specific, and takes precedence.
 	Lowered map[string]time.Duration
+	// OnlyTransactions means that no group pages, so none stands for its producer.
+	OnlyTransactions bool
 	// Objective returns a group's lag objective. Default: no limits.
 	Objective func(group string) Objective
 }

@@ -7,7 +7,7 @@ type End int
 const (
 	// Time: the delay ends by itself if the problem lasts.
 	Time End = iota
-	// Setting: the operator has chosen the time.
+	// Setting: the operator has chosen the time, or has turned the alert off.
 	Setting
 	// OtherAlert: another alert stands for the delayed alert, and the delay ends with it.
 	OtherAlert
@@ -44,6 +44,9 @@ var (
 	Lowered = declare("lowered", Setting,
 		"It has not lasted for the lowered threshold.",
 		"at your threshold, whatever was learned")
+	OnlyTransactions = declare("only_transactions", Setting,
+		"alerts.only_transactions turns off the alerts on consumers.",
+		"when you remove [that setting](../guides/recipes.md#page-only-for-stuck-transactions)")
 	UsualWait = declare("usual_wait", Time,
 		"The group commits rarely, by its history or by groups.commit_intervals.",
 		"after 1.5 times the [usual wait](../reference/learning.md#usual-waits), plus 5 minutes. A group that commits every 8 minutes pages after 17.")

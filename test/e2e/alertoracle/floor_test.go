@@ -126,7 +126,7 @@ func (p *progress) exempt(c *config.Config) bool {
 	}
 	matches := func(names *regexp.Regexp) bool { return names != nil && names.MatchString(p.group) }
 	commitsLastRecord := p.staysOneShort || matches(c.GroupStates.CommitsLastRecord)
-	return matches(c.Alerts.EphemeralGroups) || (unread == 1 && commitsLastRecord)
+	return c.Alerts.OnlyTransactions || matches(c.Alerts.EphemeralGroups) || (unread == 1 && commitsLastRecord)
 }
 
 // limitOf returns a group's declared limit, or else the most that an exporter can have learned from its waits.

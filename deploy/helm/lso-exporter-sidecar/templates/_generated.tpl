@@ -15,6 +15,7 @@ alerts.group_lag_for: {kind: duration, default: "5m", min: 0, max: 604800000}
 alerts.group_seen: {kind: duration, default: "24h", min: 60000, max: 2419200000}
 alerts.group_stopped: {kind: duration, default: "5m", min: 0, max: 604800000}
 alerts.keep_firing: {kind: duration, default: "5m", min: 0, max: 604800000}
+alerts.only_transactions: {kind: boolean, default: false}
 alerts.overdue: {kind: duration, default: "1m", min: 0, max: 604800000}
 alerts.pending_commit: {kind: duration, default: "5m", min: 1000, max: 604800000}
 alerts.producers_failing: {kind: duration, default: "5m", min: 0, max: 604800000}
@@ -37,6 +38,7 @@ groups.commit_intervals: {kind: list of patterns, default: []}
 groups.commits_last_record: {kind: regular expression, default: ""}
 groups.exclude: {kind: regular expression, default: ""}
 groups.include: {kind: regular expression, default: ".*"}
+groups.member_lag: {kind: boolean, default: false}
 groups.pending_commits: {kind: boolean, default: true}
 groups.read_uncommitted: {kind: regular expression, default: ""}
 groups.readable_lag: {kind: boolean, default: true}

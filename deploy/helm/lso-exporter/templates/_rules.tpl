@@ -52,7 +52,7 @@ names and numbers. The placeholders are described in test/deploy/rules_test.go.
 {{- toJson $lines -}}
 {{- end -}}
 
-{{/* The lines and records of lag objectives, unless they are the default. Takes a list: their overrides and the settings. */}}
+{{/* The lines and records of lag objectives, unless they are the default or turned off. Takes a list: their overrides and the settings. */}}
 {{- define "lso-exporter.objectives" -}}
 {{- $override := first . -}}
 {{- $names := list -}}
@@ -72,7 +72,8 @@ names and numbers. The placeholders are described in test/deploy/rules_test.go.
   {{- $line = replace `"__objective__"` (replace "$" "$$" $name | quote) $line -}}
   {{- $comparisons = print $comparisons (replace `"__groups__"` (quote $groups) $line) "\n" -}}
 {{- end -}}
-{{- if eq (join "\n" $names) $override.default -}}
+{{- $turnedOff := eq (get (last .) "alerts.only_transactions" | toString) "true" -}}
+{{- if or $turnedOff (eq (join "\n" $names) $override.default) -}}
   {{- dict "remove" list "add" list "records" list | toJson -}}
 {{- else -}}
   {{- $compared := dict "record" "lso_exporter:objective" "expr" (print $override.first $comparisons $override.last) -}}
