@@ -112,6 +112,9 @@ func play(t *testing.T, s *story) *database {
 		c := settings(t, s.settings...)
 		rules = alerting.PrometheusRules(alerting.All(c.Cluster, c.Alerts))
 	}
+	if _, groups, has := strings.Cut(s.ownRules, "groups:\n"); has {
+		rules = append(rules, groups...)
+	}
 	db := databaseOf(t, rules, cmp.Or(s.scrape, scrapeInterval), s.length)
 	if s.rules != nil {
 		db.verdicts.from = never // released and plain rules have their own verdicts

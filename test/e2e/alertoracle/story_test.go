@@ -23,6 +23,7 @@ type story struct {
 	settings     []string           // of the rules and all exporters
 	exporters    [][]string         // the further settings of each sidecar; by default, there is one standalone exporter
 	rules        []byte             // instead of those for the settings
+	ownRules     string             // an operator's rule file, beside those for the settings
 	foreign      map[string]float64 // constant series that are not the exporter's
 	describeOnly bool               // the exporter has only Describe ACLs
 	setup        func(*world)

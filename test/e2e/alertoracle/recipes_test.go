@@ -1,0 +1,248 @@
+package alertoracle
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/test/promtool"
+)
+
+// These stories take their configuration from the text of docs/guides/recipes.md.
+
+// recipe returns the code block under a heading that begins with a text.
+func recipe(t *testing.T, heading, start string) string {
+	t.Helper()
+	page, err := os.ReadFile("../../../docs/guides/recipes.md")
+	must(t, err)
+	_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	_, block, found := strings.Cut(section, "```"+start)
+	if !found {
+		t.Fatalf("%q has no block that begins with %q", heading, start)
+	}
+	block, _, _ = strings.Cut(block, "```")
+	return block
+}
+
+// recipeSettings returns the exporter's configuration under a heading, for story.settings.
+func recipeSettings(t *testing.T, heading string, further ...string) []string {
+	file := filepath.Join(t.TempDir(), "lso-exporter.yml")
+	must(t, os.WriteFile(file, []byte(recipe(t, heading, "yaml\n# lso-exporter.yml\n")), 0o600))
+	return append(further, "CONFIG_FILE="+file)
+}
+
+// pageOf wants the first page to have an alert, and to come by a time.
+func pageOf(name string, by time.Duration) wanted {
+	return wanted{fmt.Sprintf("a first page with %s by %v", name, by), func(s seen) bool {
+		named := func(a *alert) bool { return a.labels["alertname"] == name }
+		return len(s.pages) > 0 && s.pages[0].at <= by && slices.ContainsFunc(s.pages[0].alerts, named)
+	}}
+}
+
+// timesOutBesideItsGroup starts an application whose group stops at a time. From a later time, all its
+// transactions time out.
+func (t *topic) timesOutBesideItsGroup(name string, stops, timesOut time.Duration) {
+	const timeout, cleanup = minute, 10 * time.Second
+	t.consumer(name, t.unless(at(plenty), at(frozen), stops, never))
+	output := t.world.topic(name+"-out", partitions)
+	t.each(func() {
+		if t.now >= timesOut && (t.now-timesOut)%(timeout+cleanup) == 0 {
+			p := t.initProducerFor(name+"-0", timeout)
+			p.begin(output.name)
+			p.write(output.name)
+		}
+	})
+}
+
+func TestRecipeOnlyStuckTransactions(t *testing.T) {
+	const heading, stalled, massStop = "Page only for stuck transactions", "KafkaLSOStalled", 10
+	// The declaration and the objective would make each stop alert as soon as possible.
+	settings := recipeSettings(t, heading, slices.Concat(declaresAll, []string{"ALERTS_GROUP_LAG=.* 10 1m"})...)
+	stallPages := allOf(pageOf(stalled, failsAt+13*minute), pages(1, 1))
+	together := map[string]wanted{"plain-.*|cluster": nothing}
+	for i := range massStop {
+		together[fmt.Sprintf("app-%c", 'a'+i)] = stallPages
+	}
+	for _, s := range []*story{{
+		name: "single failures", length: failsAt + 22*minute, scrape: minute, settings: settings,
+		setup: func(w *world) {
+			orders := w.busy("orders", 1)
+			orders.exactlyOnce("billing", hour, failsAt)
+			orders.timesOutBesideItsGroup("pricing", failsAt, failsAt+5*minute)
+			orders.consumer("dead", w.lives(0, failsAt))
+			orders.consumer("frozen", w.unless(at(plenty), at(frozen), failsAt, never))
+			w.retained("clicks", 12*minute).consumer("losing", w.lives(0, failsAt))
+		},
+		wanted: map[string]wanted{
+			"billing": stallPages, "pricing": pageOf("KafkaProducersNotCommitting", failsAt+15*minute), "dead|frozen|losing|cluster": nothing,
+		},
+	}, {
+		name: "ten applications and ten consumers stop together", length: failsAt + 15*minute, scrape: minute, settings: settings,
+		setup: func(w *world) {
+			orders := w.busy("orders", 1)
+			for i := range massStop {
+				orders.exactlyOnce(fmt.Sprintf("app-%c", 'a'+i), hour, failsAt)
+				orders.consumer(fmt.Sprintf("plain-%c", 'a'+i), w.lives(0, failsAt))
+			}
+		},
+		wanted: together,
+	}, {
+		name: "sidecars that are replaced", length: failsAt + 18*minute, scrape: minute, settings: settings,
+		exporters: [][]string{
+			{"SCOPE_KIND=auto", "GROUPS_INCLUDE=billing", "TOPICS_INCLUDE=orders|billing-out"}, {"SCOPE_KIND=auto", "GROUPS_INCLUDE=frozen"},
+		},
+		setup: func(w *world) {
+			orders := w.busy("orders", 1)
+			orders.exactlyOnce("billing", hour, failsAt)
+			orders.consumer("frozen", w.unless(at(plenty), at(frozen), failsAt, never))
+			w.replacedAt(failsAt + 3*minute)
+		},
+		wanted: map[string]wanted{"billing": stallPages, "frozen|cluster": nothing},
+	}} {
+		t.Run(s.name, s.check)
+	}
+}
+
+// This is why the recipe needs a setting. The only page lacks the label by which a route could keep it.
+func TestAGroupsPageCanStandForItsProducerWithoutNamingIt(t *testing.T) {
+	s := &story{
+		length: failsAt + 22*minute, scrape: minute, settings: declaresAll,
+		setup: func(w *world) { w.busy("orders", 1).timesOutBesideItsGroup("pricing", failsAt, failsAt+5*minute) },
+		wanted: map[string]wanted{"pricing": {"only a page without an application", func(s seen) bool {
+			return len(s.pages) == 1 && s.pages[0].alerts[0].labels["application"] == ""
+		}}},
+	}
+	s.check(t)
+}
+
+// holdsFor starts a producer of short transactions. The one that begins at failsAt lasts for a time.
+func (w *world) holdsFor(topic, application string, lasts time.Duration) {
+	w.topic(topic, partitions)
+	p := w.initProducerFor(application+"-0", hour)
+	w.each(func() {
+		switch {
+		case w.now == failsAt:
+			p.begin(topic)
+			p.write(topic)
+		case w.now == failsAt+lasts:
+			p.end(true)
+		case !p.inTransaction():
+			p.transact(topic)
+		}
+	})
+}
+
+func TestRecipeAShorterLimitForOneTopic(t *testing.T) {
+	const by = failsAt + 2*minute + 150*time.Second
+	rules := recipe(t, "A shorter limit for one topic", "yaml\n# payments.rules.yml\n")
+	pagesEarly := allOf(pageOf("KafkaLSOStalledOnPayments", by), onePage(failsAt+2*minute, by))
+	for name, c := range map[string]struct {
+		exporter string
+		lasts    time.Duration
+		want     wanted
+	}{
+		"five minutes":               {"GRANULARITY=partition", 5 * minute, pagesEarly},
+		"five minutes, compact":      {"GRANULARITY=compact", 5 * minute, pagesEarly},
+		"five minutes, in a sidecar": {"GRANULARITY=compact SCOPE_KIND=auto TOPICS_INCLUDE=payments|orders", 5 * minute, pagesEarly},
+		"100 seconds":                {"GRANULARITY=partition", 100 * time.Second, nothing},
+	} {
+		s := &story{
+			length: failsAt + 7*minute, ownRules: rules, settings: strings.Fields(c.exporter),
+			setup: func(w *world) {
+				w.holdsFor("payments", "checkout", c.lasts)
+				w.holdsFor("orders", "shop", 5*minute)
+			},
+			wanted: map[string]wanted{"payments": c.want, "checkout|shop|orders": nothing},
+		}
+		t.Run(name, s.check)
+	}
+}
+
+func TestRecipeTheShareOfTime(t *testing.T) {
+	promtool.Require(t)
+	t.Parallel()
+	query := recipe(t, "The share of time with the LSO below the HWM", "promql\n")
+	s := &story{
+		length: 20 * minute, scrape: minute,
+		// The story stores only the metrics that a rule reads.
+		ownRules: fmt.Sprintf("groups:\n  - {name: report, interval: 1h, rules: [{record: share, expr: %q}]}\n", query),
+		setup: func(w *world) {
+			w.busy("plain", 1)
+			ledger := w.topic("ledger", partitions)
+			w.once(10*minute, func() { ledger.hang("importer") })
+			w.topic("checkpointed", 1).writesEverywhere("flink-0", minute)
+			w.replacedAt(5 * minute)
+		},
+		wanted: map[string]wanted{"importer|ledger": pageOf("KafkaTransactionHanging", 14*minute), "flink|checkpointed|plain": nothing},
+	}
+	db := play(t, s)
+	s.compare(t, db.alerts(t))
+	shares := make(map[string]float64)
+	for _, sample := range db.evaluate(t, "groups: []", query) {
+		shares[sample.Labels["topic"]] = sample.Value
+	}
+	const tolerance = 0.05 // Prometheus extrapolates each exporter's first and last sample
+	for topic, want := range map[string]float64{"plain": 0, "ledger": 0.5, "checkpointed": 1} {
+		if got, has := shares[topic]; !has || math.Abs(got-want) > tolerance {
+			t.Errorf("%s has the share %v, want %v; all: %v", topic, got, want, shares)
+		}
+	}
+}
+
+func TestRecipeBlueAndGreen(t *testing.T) {
+	const (
+		heading       = "Blue and green groups"
+		both, stopped = "KafkaGroupBothColoursStopped", "billing(-blue|-green)?"
+		toGreen       = 10 * minute
+		toBlue        = 30 * minute
+		dies          = 42 * minute
+	)
+	settings, rules := recipeSettings(t, heading, declaresAll...), recipe(t, heading, "yaml\n# billing.rules.yml\n")
+	// Each switch leaves three minutes without a consumer. Blue then needs about ten for its backlog.
+	takeTurns := func(w *world, orders *topic, blueEnds time.Duration) {
+		orders.consumer("billing-blue", w.unless(w.lives(0, toGreen), at(30), toBlue+3*minute, blueEnds))
+		orders.consumer("billing-green", w.lives(toGreen+3*minute, toBlue))
+	}
+	for _, s := range []*story{{
+		name: "two switches", length: toBlue + 20*minute,
+		setup: func(w *world) {
+			takeTurns(w, w.busy("orders", 1), never)
+			w.replacedAt(toGreen + 10*minute)
+		},
+		wanted: map[string]wanted{stopped: noPage},
+	}, {
+		name: "the topic goes quiet", length: toBlue,
+		setup:  func(w *world) { takeTurns(w, w.topic("orders", 1).fed(w.only(minute, toGreen+4*minute)), never) },
+		wanted: map[string]wanted{stopped: nothing},
+	}, {
+		name: "the live colour dies, and the exporter is replaced during its page", length: dies + 24*minute,
+		setup: func(w *world) {
+			takeTurns(w, w.busy("orders", 1), dies)
+			w.replacedAt(dies + 12*minute)
+		},
+		wanted: map[string]wanted{stopped: allOf(onePage(dies+5*minute, dies+9*minute), pageOf(both, dies+9*minute))},
+	}, {
+		name: "the first colour dies before any switch", length: failsAt + 10*minute,
+		setup:  func(w *world) { w.busy("orders", 1).consumer("billing-blue", w.lives(0, failsAt)) },
+		wanted: map[string]wanted{stopped: pageOf(both, failsAt+9*minute)},
+	}} {
+		s.scrape, s.settings, s.ownRules = minute, settings, rules
+		t.Run(s.name, s.check)
+	}
+}
+
+// The recipe repeats the default, because its list replaces it.
+func TestRecipeBlueAndGreenKeepsTheDefault(t *testing.T) {
+	pattern := settings(t, recipeSettings(t, "Blue and green groups")...).Alerts.EphemeralGroups
+	for _, group := range []string{"console-consumer-1", "perf-consumer-2", "cache-123e4567-e89b-12d3-a456-426614174000", "billing", "billing-v2"} {
+		if got, want := pattern.MatchString(group), settings(t).Alerts.EphemeralGroups.MatchString(group); got != want {
+			t.Errorf("%s is ephemeral: %t, want %t", group, got, want)
+		}
+	}
+}
