@@ -1,5 +1,7 @@
 # Example routes and inhibitions for the alerts in docs/reference/alerts.md.
 # Merge them into your Alertmanager configuration, and define the two receivers.
+# Put the route below FIRST in your routes. The first match wins, so an earlier route
+# for severity = "critical" would take these pages, and group them as one.
 # deploy/alertmanager/receivers.yml has receivers for Slack, PagerDuty, Opsgenie and email.
 # If you changed cluster_label, replace "cluster" with that name.
 route:

@@ -29,7 +29,7 @@ commandConfig:
   mountPath: /etc/lso-exporter/client
 
 # The exporter's configuration file (docs/reference/configuration.md). The chart sets the listen
-# addresses and web.config_file.
+# addresses and web.config_file. It does not reach sidecars, which need their own settings.
 config:
   kafka:
     # Required, unless bootstrapServer or commandConfig supplies them.

@@ -12,6 +12,9 @@ spec:
             - {name: LSO_EXPORTER_KAFKA_BROKERS, value: "kafka-1:9092"}
             - {name: LSO_EXPORTER_GROUPS_INCLUDE, value: orders-consumer}
             - {name: LSO_EXPORTER_TOPICS_INCLUDE, value: orders|__consumer_offsets}
+            - {name: LSO_EXPORTER_GRANULARITY, value: compact}
+            # If Prometheus has a sample limit. The standalone chart's config does not reach sidecars.
+            # - {name: LSO_EXPORTER_SAMPLE_LIMIT, value: "50000"}
             # With client.properties in the Secret below:
             # - {name: LSO_EXPORTER_KAFKA_COMMAND_CONFIG, value: client.properties}
       volumes:

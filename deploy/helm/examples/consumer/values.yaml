@@ -20,6 +20,9 @@ lso-exporter-sidecar:
       include: orders|__consumer_offsets
     groups:
       include: orders-consumer
+    granularity: compact
+    # If Prometheus has a sample limit. The standalone chart's config does not reach sidecars.
+    # sample_limit: 50000
   secrets:
     cluster-ca:
       existingSecret: my-cluster-cluster-ca-cert
