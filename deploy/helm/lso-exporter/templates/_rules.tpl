@@ -72,7 +72,7 @@ names and numbers. The placeholders are described in test/deploy/rules_test.go.
   {{- $line = replace `"__objective__"` (replace "$" "$$" $name | quote) $line -}}
   {{- $comparisons = print $comparisons (replace `"__groups__"` (quote $groups) $line) "\n" -}}
 {{- end -}}
-{{- $turnedOff := eq (get (last .) "alerts.only_transactions" | toString) "true" -}}
+{{- $turnedOff := get (last .) "alerts.only_transactions" -}}
 {{- if or $turnedOff (eq (join "\n" $names) $override.default) -}}
   {{- dict "remove" list "add" list "records" list | toJson -}}
 {{- else -}}
