@@ -204,17 +204,20 @@ func TestWhatIsRememberedExpires(t *testing.T) {
 	}
 }
 
-// Only the first exporter knows a pause. Its successors never become mature, as with daily deployments.
-// The query looks back as far as the rules on pages do.
-func TestARememberedPauseEndsAfterEightDays(t *testing.T) {
+// Only the first exporter knows a pause and a cleared offset. Its successors never become mature, as with daily
+// deployments. The query looks back for the pause as far as the rules on pages do.
+func TestWhatOneExporterKnewEndsAfterEightDays(t *testing.T) {
 	promtool.Require(t)
 	const step, hours = 4 * time.Minute, 9 * 24
-	s := story{minutes: hours * 60, scrape: step, exporters: replacedAt(8, knowingPause(900, 1), knowing(5, false))}
+	first := knowingPause(900, 1)
+	first.extra = []extra{{metric: "kafka_alert_cleared_offset", labels: []string{"subject", "cleared/orders", "group", "billing"}, value: 7}}
+	s := story{minutes: hours * 60, scrape: step, exporters: replacedAt(8, first, knowing(5, false))}
 	groups := All("", defaults(t))
 	input := s.input(t, PrometheusRules(groups[len(groups)-1:])) // the history
 	input.Evaluation = step
-	lastHour := input.Query(t, `max_over_time((time() / 3600 * group(last_over_time(lso_exporter:limit{pause!=""}[2h]) == 54000))[9d:1h])`, hours*time.Hour)
-	if len(lastHour) != 1 || lastHour[0].Value != 8*24 {
-		t.Errorf("remembered until %v, want hour 192", lastHour)
+	const remembered = `last_over_time(lso_exporter:limit{pause!=""}[2h]) == 54000 or lso_exporter:limit{subject="cleared/orders"} == 7`
+	lastHours := input.Query(t, fmt.Sprintf("max_over_time((time() / 3600 * group by(subject) (%s))[9d:1h])", remembered), hours*time.Hour)
+	if len(lastHours) != 2 || lastHours[0].Value != 8*24 || lastHours[1].Value != 8*24 {
+		t.Errorf("remembered until %v, want hour 192 for both", lastHours)
 	}
 }

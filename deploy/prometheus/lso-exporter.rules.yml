@@ -1055,7 +1055,7 @@ groups:
           max by(cluster,subject,group,started) (
             timestamp(kafka_alert_limit_seconds{pause!=""}) or timestamp(kafka_alert_cleared_offset)
             # A pause ends at once when an exporter knows the group well enough by itself.
-            or 0 * (lso_exporter:limit_seen{started!=""} > 0) and on(cluster,group) kafka_alert_limit_seconds{mature="true"}
+            or -Inf * (lso_exporter:limit_seen{started!=""} > 0) and on(cluster,group) kafka_alert_limit_seconds{mature="true"}
             or last_over_time(lso_exporter:limit_seen[2h]) > time() - 8 * 86400 - 7200
           )
       - record: lso_exporter:limit
