@@ -204,6 +204,19 @@ func TestWhatIsRememberedExpires(t *testing.T) {
 	}
 }
 
+// Earlier rule files ended a pause only in limit_seen, and left its limit as it was.
+func TestAPauseThatEarlierRulesEndedDelaysNoPage(t *testing.T) {
+	promtool.Require(t)
+	groups := All("", defaults(t))
+	input := promtool.Input{Rules: [][]byte{PrometheusRules(groups[len(groups)-1:])}, Scrape: time.Minute, Evaluation: time.Hour, Series: map[string]string{
+		`lso_exporter:limit{subject="pause/a",pause="pause/a",started="1"}`: "_x10 900x10 stale",
+		`lso_exporter:limit_seen{subject="pause/a",started="1"}`:            "_x10 600x10 -Inf stale",
+	}}
+	if last := input.Query(t, `last_over_time(lso_exporter:limit[2h])`, time.Hour); len(last) != 1 || last[0].Value != 0 {
+		t.Errorf("the pause's last value is %v, want 0", last)
+	}
+}
+
 // Only the first exporter knows a pause and a cleared offset. Its successors never become mature, as with daily
 // deployments. The query looks back for the pause as far as the rules on pages do.
 func TestWhatOneExporterKnewEndsAfterEightDays(t *testing.T) {

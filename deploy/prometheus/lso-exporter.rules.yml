@@ -1050,13 +1050,12 @@ groups:
     rules:
       - record: lso_exporter:limit_seen
         expr: |
-          # When an exporter last had each limit on a pause, and each cleared offset.
-          # This outlasts their eight days by the two hours for which "limit" looks back, so that it sees their end.
+          # When an exporter last had each limit on a pause, and each cleared offset. They end eight days later.
           max by(cluster,subject,group,started) (
             timestamp(kafka_alert_limit_seconds{pause!=""}) or timestamp(kafka_alert_cleared_offset)
             # A pause ends at once when an exporter knows the group well enough by itself.
             or -Inf * (lso_exporter:limit_seen{started!=""} > 0) and on(cluster,group) kafka_alert_limit_seconds{mature="true"}
-            or last_over_time(lso_exporter:limit_seen[2h]) > time() - 8 * 86400 - 7200
+            or last_over_time(lso_exporter:limit_seen[2h]) > time() - 8 * 86400
           )
       - record: lso_exporter:limit
         expr: |
@@ -1071,12 +1070,14 @@ groups:
             or on(cluster,subject) last_over_time(lso_exporter:limit{application!=""}[1d])
               and on(cluster,subject) last_over_time(kafka_alert_limit_seconds{application!=""}[1d])
             # A limit on a pause is kept for each exporter, because the next one needs days to learn it.
-            # Its last value is 0, eight days after its exporter last had it.
+            # Its last value is 0 once limit_seen has ended it, because the rules on pages read only this series.
             or on(cluster,subject,started) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0)
-              * on(cluster,subject,started) group_left() (max by(cluster,subject,started) (lso_exporter:limit_seen{started!=""}) > bool time() - 8 * 86400)
-            # A cleared offset is kept as long, and also while an exporter asks for it.
+              * on(cluster,subject,started) group_left() (
+                max by(cluster,subject,started) (last_over_time(lso_exporter:limit_seen{started!=""}[2h])) > bool time() - 8 * 86400
+              )
+            # A cleared offset is also kept while an exporter asks for it.
             or on(cluster,subject) last_over_time(lso_exporter:limit{subject=~"cleared/.*"}[2h]) > 0
-              and on(cluster,subject) (lso_exporter:limit_seen{started=""} > time() - 8 * 86400 or kafka_alert_gap_end_offset)
+              and on(cluster,subject) (lso_exporter:limit_seen{started=""} > 0 or kafka_alert_gap_end_offset)
           )
       - record: lso_exporter:workload_gone
         expr: |
