@@ -196,11 +196,18 @@ func (r *reporter) unconfirmedAlerts() string {
 	if len(r.alerting) == 0 {
 		return ""
 	}
-	first := r.alerting[0]
-	if len(r.alerting) > 1 {
-		return fmt.Sprintf("%s and %s more are not confirmed, and may be firing", first.Name, number(len(r.alerting)-1))
+	unconfirmed := slices.DeleteFunc(slices.Clone(r.alerting), func(a *alert.Alert) bool { return !a.Forwarded() })
+	switch len(unconfirmed) {
+	case 0:
+		return nameWithSubject(r.alerting[0]) + " may apply, but alerts.only_transactions turns it off"
+	case 1:
+		return nameWithSubject(unconfirmed[0]) + " is not confirmed, and may be firing"
 	}
-	return fmt.Sprintf("%s for %s is not confirmed, and may be firing", first.Name, name(cmp.Or(first.Group, first.Topic, first.Application(), first.Broker)))
+	return fmt.Sprintf("%s and %s more are not confirmed, and may be firing", unconfirmed[0].Name, number(len(unconfirmed)-1))
+}
+
+func nameWithSubject(a *alert.Alert) string {
+	return a.Name + " for " + name(cmp.Or(a.Group, a.Topic, a.Application(), a.Broker))
 }
 
 // unexplained returns the conditions that no entry describes, apart from the Kafka fault.
