@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
@@ -106,6 +108,29 @@ func TestRecipeOnlyStuckTransactions(t *testing.T) {
 		wanted: map[string]wanted{"billing": stallPages, "frozen|cluster": nothing},
 	}} {
 		t.Run(s.name, s.check)
+	}
+}
+
+// The exporter has seen the group work, so its stop would be an alert.
+func TestAReportNamesAnAlertThatIsTurnedOff(t *testing.T) {
+	t.Parallel()
+	var report diagnose.Report
+	s := &story{length: failsAt + 7*minute, settings: recipeSettings(t, "Page only for stuck transactions"), setup: func(w *world) {
+		w.busy("orders", 1).consumer("billing", w.unless(at(plenty), at(frozen), failsAt, never))
+		w.swept = func(p *monitor.Pipeline) {
+			var reports reporter
+			reports.follow(p)
+			report = *reports.watch.ReportOn(diagnose.Selection{Groups: []string{"billing"}})
+		}
+	}}
+	if due := s.run(t); len(due) > 0 {
+		t.Errorf("due: %v", due)
+	}
+	turnedOff := func(a diagnose.Alert) bool {
+		return a.Name == "KafkaGroupStopped" && a.When() == "turned off" && !a.MayBeFiring
+	}
+	if report.Status != diagnose.HeldBack || !slices.ContainsFunc(report.Alerts, turnedOff) {
+		t.Errorf("the report is %s, with the alerts %+v", report.Status, report.Alerts)
 	}
 }
 
@@ -214,6 +239,16 @@ func TestRecipeBlueAndGreen(t *testing.T) {
 		setup: func(w *world) {
 			takeTurns(w, w.busy("orders", 1), never)
 			w.replacedAt(toGreen + 10*minute)
+		},
+		wanted: map[string]wanted{stopped: noPage},
+	}, {
+		name: "a colour is idle for longer than the retention, and is deleted", length: toBlue + 12*minute,
+		setup: func(w *world) {
+			orders := w.retained("orders", 12*minute)
+			blue := orders.consumer("billing-blue", w.unless(w.lives(0, toGreen), at(plenty), toBlue+2*minute, never))
+			green := orders.consumer("billing-green", w.lives(toGreen, toBlue))
+			w.once(toGreen+2*minute, blue.delete)
+			w.once(toBlue+minute, func() { blue.seekAll(green.at[0]) })
 		},
 		wanted: map[string]wanted{stopped: noPage},
 	}, {
