@@ -40,7 +40,7 @@ func readMapping(t *testing.T) (rows []mappingRow) {
 type result map[string]float64
 
 // queryMigration evaluates queries on a healthy, a slow and a stopped group, with the settings of the
-// migration guide.
+// migration guide, and those that the mapping's rows need.
 func queryMigration(t *testing.T, granularity string, queries []string) map[string]result {
 	rules := "groups:\n- name: mapping\n  rules:\n"
 	results := make(map[string]result)
@@ -52,7 +52,7 @@ func queryMigration(t *testing.T, granularity string, queries []string) map[stri
 	}
 	db := play(t, &story{
 		length: 10 * minute, scrape: minute, rules: []byte(rules),
-		settings: []string{"GRANULARITY=" + granularity, "COMPATIBILITY_KAFKA_EXPORTER=true", "COLLECTORS_LOG_DIRS=true"},
+		settings: []string{"GRANULARITY=" + granularity, "COMPATIBILITY_KAFKA_EXPORTER=true", "COLLECTORS_LOG_DIRS=true", "GROUPS_MEMBER_LAG=true"},
 		setup: func(w *world) {
 			orders := w.busy("orders", 2)
 			orders.consumer("healthy", at(plenty))
@@ -93,6 +93,7 @@ func TestMetricMapping(t *testing.T) {
 
 	require(produceRate, result{"/orders//": 20})
 	require(consumeRate, result{"healthy/orders//": 20, "slow/orders//": 6, "stopped/orders//": 0})
+	require("sum by (group, topic) (kafka_group_member_partitions)", result{"healthy/orders//": 2, "slow/orders//": 2, "stopped/orders//": 2})
 	for _, row := range rows {
 		for _, query := range row.queries {
 			if wantEmpty := strings.HasSuffix(row.original, "UnderReplicatedPartitions"); wantEmpty != (len(full[query]) == 0) {
