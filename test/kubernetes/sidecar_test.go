@@ -291,9 +291,10 @@ func (s *story) checkCrashed() {
 func (s *story) compareTotals() {
 	s.feeding.Store(false)
 	defer s.feeding.Store(true)
+	documented := workload{}.fromGuide(s.t, "max by (group, topic)")
 	for _, lag := range []string{"hwm_lag", "lso_lag"} {
 		s.await(func() string {
-			got := query(s.t, `sum by (group, topic) (max by (cluster, group, topic, partition) (kafka_group_partition_%s))`, lag)
+			got := query(s.t, "%s", strings.ReplaceAll(documented, "lso_lag", lag))
 			want := scrapeTotals(s.t, s.standalone, "kafka_group_topic_"+lag)
 			if len(want) != 4 || !maps.Equal(got, want) {
 				return fmt.Sprintf("%s from sidecars: %v\nfrom the standalone exporter: %v", lag, got, want)
