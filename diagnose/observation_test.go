@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -219,4 +220,13 @@ func TestAFaultThatStoppedNoClockIsReported(t *testing.T) {
 	if r.Status != HeldBack || r.KafkaFault == nil || !slices.Equal(r.KafkaFault.Groups, []string{"billing"}) {
 		t.Errorf("%s, with the fault %+v", r.Status, r.KafkaFault)
 	}
+}
+
+func TestAnAlertThatIsTurnedOffIsNeitherFiringNorHealthy(t *testing.T) {
+	report := states["lost-without-members"].about(func(o *Options) {
+		conditions, alerts := condition.NewTracker(condition.Policy{}), alert.NewTracker(alert.Options{OnlyTransactions: true})
+		o.Alerts = func(v *lag.View) *alert.Set { return alerts.Decide(v, conditions.Judge(v)) }
+	}).report()
+	says := []string{"UNKNOWN: KafkaGroupCommitsLost for billing may apply, but alerts.only_transactions turns it off", "exit 2"}
+	checkWords(t, report, says, []string{"may be firing"})
 }
