@@ -1100,6 +1100,7 @@ groups:
           max by(__cluster__,subject,group,started) (
             timestamp(kafka_alert_limit_seconds{pause!=""}) or timestamp(kafka_alert_cleared_offset)
             # A pause ends at once when an exporter knows the group well enough by itself.
+            # The time is -Inf, because 0 is within eight days of the start of a promtool test.
             or -Inf * (lso_exporter:limit_seen{started!=""} > 0) and on(__cluster__,group) kafka_alert_limit_seconds{mature="true"}
             or last_over_time(lso_exporter:limit_seen[2h]) > time() - 8 * 86400
           )
