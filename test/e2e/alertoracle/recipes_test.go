@@ -256,6 +256,14 @@ func TestRecipeBlueAndGreen(t *testing.T) {
 		setup:  func(w *world) { takeTurns(w, w.topic("orders", 1).fed(w.only(minute, toGreen+4*minute)), never) },
 		wanted: map[string]wanted{stopped: nothing},
 	}, {
+		name: "the topic goes quiet after markers that the exporter may not read", length: toBlue,
+		setup: func(w *world) {
+			w.describeOnly()
+			takeTurns(w, w.transactional("orders", w.only(minute, toGreen+4*minute)), never)
+			w.replacedAt(toGreen + 10*minute)
+		},
+		wanted: map[string]wanted{stopped: nothing},
+	}, {
 		name: "the live colour dies, and the exporter is replaced during its page", length: dies + 24*minute,
 		setup: func(w *world) {
 			takeTurns(w, w.busy("orders", 1), dies)
@@ -266,8 +274,18 @@ func TestRecipeBlueAndGreen(t *testing.T) {
 		name: "the first colour dies before any switch", length: failsAt + 10*minute,
 		setup:  func(w *world) { w.busy("orders", 1).consumer("billing-blue", w.lives(0, failsAt)) },
 		wanted: map[string]wanted{stopped: pageOf(both, failsAt+9*minute)},
+	}, {
+		name: "the live colour dies, and the idle one has no time lag", length: toBlue + 10*minute,
+		settings: []string{"GROUPS_TIME_INDEX=false"},
+		setup: func(w *world) {
+			orders := w.busy("orders", 1)
+			orders.consumer("billing-blue", w.lives(0, toGreen))
+			orders.consumer("billing-green", w.lives(toGreen, toBlue))
+			w.replacedAt(toGreen + 10*minute)
+		},
+		wanted: map[string]wanted{stopped: allOf(onePage(toBlue+5*minute, toBlue+9*minute), pageOf(both, toBlue+9*minute))},
 	}} {
-		s.scrape, s.settings, s.ownRules = minute, settings, rules
+		s.scrape, s.settings, s.ownRules = minute, slices.Concat(settings, s.settings), rules
 		t.Run(s.name, s.check)
 	}
 }
