@@ -16,6 +16,7 @@ func TestUpgradedSidecarDrainsAndRepairs(t *testing.T) {
 	}
 	r := newRepairStory(t)
 	viaHelm, viaKustomize := repairSidecars[0], repairSidecars[1]
+	viaHelm.upgraded, viaKustomize.upgraded = true, true
 	viaHelm.prepare(t, r.dir)
 	apply := viaKustomize.prepare(t, r.dir)
 	shell(t, r.dir, viaHelm.installPreviousChart()+fmt.Sprintf(`
