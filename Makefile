@@ -5,7 +5,7 @@ TASKS = help build generate pictures list-checks release-checks judge
 PARTS_OF_CI = test lint alerts
 ON_DEMAND = suites bench bench-process
 
-# RELEASE_CHECKS must pass before a release. kubernetes needs a host with cgroup v1; see docs/development/testing.md.
+# RELEASE_CHECKS must pass before a release. kubernetes needs a host with cgroup v1; see test/README.md.
 RELEASE_CHECKS = ci kafka kafka-zookeeper hangs chart image vuln stories kubernetes
 
 # The sizes of the checks. The defaults are meant to end within about an hour on two cores. For a

@@ -1,7 +1,7 @@
 // Package commitlog implements one replica's partition log, like Kafka's UnifiedLog.
 // It holds batches in segments with sparse indexes, the four offsets, the aborted
 // transaction index and the leader epoch cache (KIP-98, KIP-101; sections A, B, D and
-// E of docs/development/kafka-semantics.md).
+// E of simbroker/kafka-semantics.md).
 //
 //	log start          last stable        high watermark        log end
 //	    │ read_committed    │ read_uncommitted    │ replicas only    │

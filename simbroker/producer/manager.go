@@ -2,7 +2,7 @@
 // ProducerStateManager. The state includes epochs, sequences, the last five batches
 // for deduplication, open transactions, and transactions whose marker is not yet
 // replicated (KIP-98, KIP-360, KIP-890, KIP-1228; section C of
-// docs/development/kafka-semantics.md).
+// simbroker/kafka-semantics.md).
 //
 // A rejected batch changes nothing. Replaying a log gives the same state as appending
 // it. The package has no access to logs or batch contents; package commitlog drives

@@ -6,7 +6,7 @@
 // (Fetch with a replica ID). It also runs the fetch loops of the partitions that it
 // follows. A leader maintains the high watermark, proposes ISR changes to the
 // controller, and completes acks=-1 writes and delayed fetches (KIP-98, KIP-101,
-// KIP-497, KIP-966; sections C to F of docs/development/kafka-semantics.md).
+// KIP-497, KIP-966; sections C to F of simbroker/kafka-semantics.md).
 //
 // A Broker is a state machine on the cluster's event loop. It has no goroutines or
 // locks and uses only the clock that it is given. Each request calls done once, either

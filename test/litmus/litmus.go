@@ -1,7 +1,7 @@
 // Package litmus holds the litmus tests: minimal scenarios that distinguish correct
 // Kafka behaviour from incorrect. They run on the simulator, in process with simulated
 // time and over TCP, and on a real Kafka. The expected outputs come from Apache Kafka
-// 4.3.1. docs/development/litmus.md explains what is not covered.
+// 4.3.1. README.md explains what is not covered.
 package litmus
 
 import (
