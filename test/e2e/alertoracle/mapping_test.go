@@ -19,13 +19,13 @@ type mappingRow struct {
 }
 
 func readMapping(t *testing.T) (rows []mappingRow) {
-	page, err := os.ReadFile("../../../docs/reference/metric-mapping.md")
+	page, err := os.ReadFile("../../../docs/guides/migrating.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	code := regexp.MustCompile("`([^`]+)`")
 	for _, cells := range regexp.MustCompile(`(?m)^\|(.*)\|(.*)\|(.*)\|$`).FindAllStringSubmatch(string(page), -1) {
-		row := mappingRow{original: strings.Trim(cells[1], " `"), needsPartitions: strings.Contains(cells[3], "Needs `granularity: partition`")}
+		row := mappingRow{original: strings.Trim(cells[1], " `"), needsPartitions: strings.Contains(cells[2], "†")}
 		for _, query := range code.FindAllStringSubmatch(cells[2], -1) {
 			row.queries = append(row.queries, query[1])
 		}

@@ -22,8 +22,7 @@ type difference struct {
 	tool, exporter string
 }
 
-// differences lists all cases. Each is a row in
-// docs/reference/metric-mapping.md.
+// differences lists all cases. Each is a row in README.md.
 var differences = []difference{
 	{"below", "below", "2 / 10 / 8", "committed 2, high 10, hwm_lag 2, lso_lag 2, lost_offsets 6"},
 	{"ahead", "ahead", "25 / 10 / -15", "committed 25, high 10, hwm_lag 0, lso_lag 0, ahead_offsets 15"},
@@ -108,7 +107,7 @@ func (c *cluster) join(group, topic string) {
 
 // The documentation shows the observed figures.
 func TestPageHasDifferences(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/metric-mapping.md")
+	page, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}

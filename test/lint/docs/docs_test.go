@@ -51,7 +51,7 @@ func TestMetricsExist(t *testing.T) {
 		known = append(known, m.Name)
 	}
 	for page, content := range pages(t) {
-		if page == "docs/reference/metric-mapping.md" {
+		if page == "docs/guides/migrating.md" {
 			content = withoutFirstColumns(content) // metric names of other exporters
 		}
 		for _, name := range metricName.FindAllString(content, -1) {
