@@ -26,7 +26,7 @@ func dashboardCommand(app *kingpin.Application, p *cli.Process) {
 		return config.CheckClusterLabel(name)
 	}})
 	runbooks := manual.URL("runbooks/")
-	command.Flag("alerts.runbooks", "Base URL of the runbooks that panels link to. Default: the published manual.").
+	command.Flag("alerts.runbooks", "Base URL of the runbooks that panels link to. Default: those in the project's repository.").
 		PlaceHolder("URL").SetValue(cli.Checked{Flag: "alerts.runbooks", Parse: func(base string) error {
 		runbooks = base
 		return config.CheckRunbooks(base)

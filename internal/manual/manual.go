@@ -1,5 +1,5 @@
-// Package manual has the address of the published manual, to which alerts, reports, pages and
-// dashboards link.
+// Package manual has the address of the manual in the repository, to which alerts, reports, the
+// status page and dashboards link.
 package manual
 
 // Upstream is the address of the repository in files that are checked in.
