@@ -57,6 +57,11 @@ func positionOf(p *lag.PartitionView) lag.Optional[position] {
 }
 
 // absences finds the partitions that return from an outage, by comparing consecutive views.
+//
+// The check reads from the last LSO before the outage. It covers a partition that had no leader, and
+// one whose leader epoch rose while it had one in-sync replica, while no broker responded, or while it
+// was unreadable for failoverTime. Any other election with an incomplete ISR is only checked for
+// truncation.
 type absences struct {
 	previous *lag.View
 	current  map[place]*absence

@@ -84,6 +84,9 @@ func inEpoch(all []transaction, epoch int16) []transaction {
 
 // ownsEpoch reports whether an epoch had a single transaction, which ended it. That is
 // the rule under version 2. It needs neither the previous marker nor a clock.
+//
+// The history must reach back to the start of the epoch, because a producer can change from version 1
+// to 2 within one.
 func (o *observations) ownsEpoch(txns []transaction) bool {
 	return history(o.History).covers(o.ProducerEpoch) && len(txns) == 1 && txns[0].ProducerEpoch > o.ProducerEpoch
 }
@@ -122,6 +125,10 @@ func (c ownership) commitsAfterAborts() bool {
 
 // possibleOwners returns the transactions of the epoch that can have written after the previous
 // marker.
+//
+// The history must reach back to that marker or to the start of the epoch. A transaction that added
+// the partition counts, although adding does not prove a write. A commit followed by such an abort is
+// therefore unknown, not merged.
 func (o *observations) possibleOwners(txns []transaction, h horizon) ownership {
 	if o.ownsEpoch(txns) {
 		return ownership{owners: txns}
@@ -188,6 +195,9 @@ func (o *observations) possibleOwners(txns []transaction, h horizon) ownership {
 //
 // Further batches of that leader epoch prove nothing. A leader that is paused or cut off from
 // the controller still appends in its old epoch after the coordinator has skipped it.
+//
+// A leader change among the open records is therefore only the probable end of a committed
+// transaction.
 func (o *observations) unbroken() bool {
 	switch {
 	case o.First == nil:

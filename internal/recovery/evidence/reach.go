@@ -79,6 +79,11 @@ func Union(all []Reach) Reach {
 
 // Excludes reports proof that the transactions have not written to a topic. A late write is no
 // exception, because it goes to a partition that its transaction has added.
+//
+// The log must still have every transaction that can have written the records, and the partition their
+// first record. Under version 1, every broker must also verify partitions, which needs Kafka 3.6, or
+// 3.8 for __consumer_offsets. This assumes that verification was on at the time of the writes if it is
+// on now.
 func (r Reach) Excludes(topic string, brokers logread.Verification) bool {
 	switch {
 	case !r.known, slices.Contains(r.topics, topic):

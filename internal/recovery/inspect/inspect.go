@@ -29,6 +29,8 @@ type Query struct {
 	// Producer restricts the listing to one producer ID.
 	Producer lag.Optional[int64]
 	// Fold lists consecutive non-transactional batches as one.
+	//
+	// That row counts once toward the limit. The command does not fold with --records or --producer-id.
 	Fold bool
 }
 

@@ -4,7 +4,7 @@
 // write anywhere but to the destination topic and to IDs with the prefix [Prefix]. Each
 // transaction therefore gets a new ID that lists the originals which it copies. The
 // coordinators map a batch's producer ID back to that list, and the batch's sequence
-// numbers select the entries. docs/development/recovery.md describes the protocol.
+// numbers select the entries. internal/recovery/README.md describes the protocol.
 package ledger
 
 import (

@@ -20,6 +20,8 @@ const suffix = ".proof.json"
 
 // settledSuffix names an empty file beside a proof. It says that the transaction has ended, and
 // that none of its records still needs delivering.
+//
+// The proof stays after a repair. A new exporter checks the markers of all proofs without this file.
 const settledSuffix = ".settled"
 
 // maxDirectoryBytes is the size above which Prune deletes files. It holds about 5,000 proofs.

@@ -3,7 +3,7 @@
 //
 // A proof holds observations and no conclusion: package evidence decides from it as it does
 // from the logs. It holds no key, value or header of an application's record.
-// docs/reference/proof.md documents the format.
+// docs/reference/recovery.md documents the format.
 package proof
 
 import (
@@ -44,6 +44,9 @@ func (p *Proof) LastOffset() int64 {
 }
 
 // Offsets are the producer's offset commits that were open together with its records.
+//
+// They include those that were aborted after a leader change, with the start offset -1 if compaction
+// or a failed read hides them. OffsetsUnknown is set if __consumer_offsets could not be read.
 type Offsets struct {
 	OpenOffsets []OpenOffsets `json:"open_offsets,omitempty"`
 	// OffsetsUnknown reports that OpenOffsets may be incomplete.

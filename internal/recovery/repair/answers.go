@@ -16,6 +16,15 @@ import (
 // This file compares the operator's answers on one transaction. Kafka remembers an --abort for each
 // partition, so that no check asks again. Once the operator says the opposite in one partition, that
 // answer no longer settles the others.
+//
+// An ABORT receipt does not say whether proof or the operator chose the marker, so the comparison
+// covers the receipts, intents and copies of one producer epoch. Withheld records are contradicted if
+// they and the delivered ones are one transaction. If they only may be, they are contradicted once an
+// --abort of the delivered ones was reversed, and otherwise undecided. In those two cases, an --abort
+// on exact offsets counts as confirmed, and only the command that reverses an answer names it again.
+//
+// If Kafka has deleted the withheld records, a check only warns, and an executed --commit fails. A
+// restore of neither the first nor the last record of a range is not noticed.
 
 // An answer is what commands have made of one producer epoch's records in a partition.
 type answer struct {

@@ -11,6 +11,10 @@ import (
 
 // A Decision is the records of one transaction that the plan leaves to the operator. Ranges are joined
 // only on evidence, because one producer can have several such transactions with different outcomes.
+//
+// The evidence is the same epoch under version 2, or the same candidate transactions in the
+// coordinator's log. Open and ended records never share a command, because the first need a marker and
+// the others copies.
 type Decision []Unresolved
 
 // Open reports whether a range of a Decision is an open transaction, which has only a StartOffset.

@@ -16,6 +16,9 @@ import (
 
 // This file decides on transactions whose records Kafka has deleted. The log then shows the same after
 // a repair as after a loss, so only a receipt or an exporter can tell the two apart.
+//
+// A repair does not deliver such records from a backup by itself, because the deleted marker can have
+// been another operator's COMMIT.
 
 // The advice on deleted records that no backup is known to have. It names no restore command, because a
 // repair after the deletion has saved a file without them.

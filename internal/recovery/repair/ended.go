@@ -17,6 +17,9 @@ import (
 
 // A search finds lost markers among transactions that have ended. It uses the scan and the decision of
 // the exporter's check after an outage, without their limits.
+//
+// Deleted records in the other partitions of a named transaction give only a warning, and so do
+// exposed ones in a dry run.
 type search struct {
 	cluster  *logread.Cluster
 	restorer *restore.Restorer

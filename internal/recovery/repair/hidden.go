@@ -13,6 +13,8 @@ import (
 
 // This file handles the topics that the principal may describe, but not read. A search cannot see
 // whether a transaction hangs there.
+//
+// A range alone selects no other topic, so it fails only for one that the coordinator's log names.
 
 // hiddenBy returns the topic whose Read ACL an error asks for, or "".
 func hiddenBy(err error) string {

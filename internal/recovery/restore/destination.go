@@ -72,6 +72,8 @@ func newDestination(ctx context.Context, cluster *logread.Cluster, tp logread.To
 
 // age orders the values of a key. It is the offset at which the application wrote the
 // value to the source, so a copy is as old as its original.
+//
+// A copy whose transactional ID has expired counts as a value written at its own offset.
 type age = int64
 
 const (

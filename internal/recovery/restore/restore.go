@@ -3,7 +3,7 @@
 //
 // A run reads the log, writes the copies in a transaction, and reads what arrived in
 // between. It commits only if it would still decide the same. The log orders all writers,
-// so this needs no lock, and a run can be killed at any point. docs/development/recovery.md
+// so this needs no lock, and a run can be killed at any point. internal/recovery/README.md
 // describes the protocol.
 package restore
 
