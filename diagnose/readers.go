@@ -11,6 +11,10 @@ import (
 
 // reads reports whether the transactions of a partition concern a selected group. With outage.AnyPartition,
 // one partition of the topic is enough.
+//
+// A read_uncommitted group needs a committed offset on the partition, and a share group must be known
+// to be read_committed. A group without members includes the other partitions of its topics once it
+// was seen to run, unless it is in groups.reads_partially.
 func (r *reporter) reads(topic string, partition int32) bool {
 	if r.consumed == nil {
 		r.consumed = make(map[condition.Subject]bool)

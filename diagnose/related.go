@@ -10,9 +10,16 @@ import (
 )
 
 // This file finds the producers that belong into a report on some groups or topics.
+//
+// A producer that is known to fail only on other topics is omitted, even if it shares its application
+// name with a producer of the selection. An ID that last held a partition of a selected topic always
+// counts, because its transactions can fail before they reach that topic. If no aborted transaction
+// shows the topics, the application that last held such a partition counts.
 
 // ofSelectedGroup reports whether an alert on a selected group refers to a transactional ID. That is usually
 // the group's own producer, which writes to other topics than the group reads.
+//
+// A report on a stopped group needs that transaction, because a restart can lose its records.
 func (r *reporter) ofSelectedGroup(id string) bool {
 	if len(r.Groups) == 0 || id == "" {
 		return false
