@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Reference returns all settings as a Markdown table, for the documentation.
+// Reference returns all settings as Markdown tables, each with its flag and its variable.
 func Reference() string {
 	var b strings.Builder
 	c := defaultConfig()

@@ -1,7 +1,9 @@
 package config
 
 import (
+	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,7 +26,46 @@ func TestReferencePage(t *testing.T) {
 	if !found || !closed {
 		t.Fatalf("%s has no marks %q and %q", page, begin, end)
 	}
-	golden.Check(t, page, before+begin+Reference()+end+after)
+	golden.Check(t, page, before+begin+manualTables()+end+after)
+}
+
+// commonSections come first in the manual. The empty key is the top level.
+var commonSections = []string{"", "kafka", "topics", "groups", "alerts", "collectors", "transactions", "sweep", "web", "log"}
+
+// manualTables returns one table of settings for each section. Unlike [Reference], it names
+// only the flags that do not follow from their keys.
+func manualTables() string {
+	keys := slices.Clone(commonSections)
+	headings := make(map[string]string)
+	for _, s := range sections {
+		headings[s.key] = fmt.Sprintf("\n### `%s`\n\n%s\n\n", s.key, s.help)
+		if !slices.Contains(keys, s.key) {
+			keys = append(keys, s.key)
+		}
+	}
+	var b strings.Builder
+	for _, key := range keys {
+		b.WriteString(headings[key] + "| key | kind | default | meaning |\n|---|---|---|---|\n")
+		for _, s := range settings {
+			if s.section() == key {
+				b.WriteString(manualRow(s))
+			}
+		}
+	}
+	return b.String()
+}
+
+func manualRow(s setting) string {
+	name := "`" + s.key + "`"
+	if s.flag != strings.ReplaceAll(s.key, "_", "-") {
+		name += "<br>`--" + s.flag + "`"
+	}
+	defaults := defaultConfig()
+	value := inline(s.get(&defaults))
+	if value != "" {
+		value = "`" + strings.ReplaceAll(value, "|", `\|`) + "`"
+	}
+	return fmt.Sprintf("| %s | %s | %s | %s |\n", name, s.kind.name, value, s.help)
 }
 
 // Keys, flags and variables are unique, and every section is declared.

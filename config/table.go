@@ -31,7 +31,7 @@ var sections = []section{
 }
 
 // settings declares every setting, in the order in which "config print" and
-// the reference show them.
+// [Reference] show them.
 var settings = slices.Concat(
 	generalSettings,
 	scrapeSettings,
