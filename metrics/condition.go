@@ -44,7 +44,15 @@ func byGroupTopic(values map[condition.Subject]time.Duration, add emit) {
 	}
 }
 
-// conditionSources are the metrics that rule files of 0.3 and 0.4 read.
+// conditionSources are the inputs from which the rule files of 0.3 and 0.4 decide alerts themselves.
+// The current rules still read five of them:
+//
+//   - kafka_condition_seconds, for thresholds that only the rules have. The dashboards read it too.
+//   - kafka_group_unread_offsets and kafka_group_unread_seconds, for lag objectives that the operator wrote.
+//   - kafka_group_running and kafka_group_dormant, to keep a group's limits while the group exists. Those
+//     objectives also read the second.
+//
+// No current rule or dashboard reads the other four.
 var conditionSources = []source{
 	ofConditions(Metric{
 		Name: "kafka_condition_seconds", Unit: "seconds, as of the sweep",
@@ -156,7 +164,7 @@ func (o *objects) faultAsStop(fault *condition.Condition) *condition.Condition {
 	return &condition.Condition{Kind: condition.Stopped, For: fault.Counted(), Detail: text.Title + ". " + text.Step}
 }
 
-// conditionsInfo lets those rules notice an exporter that lacks conditionSources.
+// conditionsInfo lets the rules of 0.3 and 0.4 notice an exporter that lacks conditionSources.
 var conditionsInfo = Metric{
 	Name: "lso_exporter_conditions_info", Type: Gauge, Cluster: true,
 	Meaning: "Always 1. This exporter has the metrics that the rules of 0.3 and 0.4 read.",

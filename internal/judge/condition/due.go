@@ -11,7 +11,8 @@ import (
 // Never is the DueAfter of a condition for which this exporter begins no alert.
 const Never = delay.Open
 
-// Always is an allowance that excuses any duration.
+// Always is an allowance that excuses any duration. As a Limit it has two meanings, and the rules repeat
+// its value; see alerting/records/README.md.
 const Always = 365 * 24 * time.Hour
 
 // A Limit is a DueAfter that this exporter has learned, or that was declared. The rules remember the
@@ -92,7 +93,7 @@ func (s *evaluation) addCommonDelays(c *Condition) {
 	c.delayWhile(c.Excused && c.Due(), delay.NotLate)
 }
 
-// The prefixes of a group's limits.
+// The prefixes of a group's limits. alerting/records/README.md lists all keys.
 const (
 	withoutMembers    = "group/"
 	withMembers       = "members/"
