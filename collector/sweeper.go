@@ -5,9 +5,17 @@
 // lag or a false stall. With B brokers that takes at most 2 + 8 B requests. Lookups,
 // opt-in collectors, split requests and brokers without batching add to this.
 //
+// For example, take a busy partition without transactions, whose end moves from 100 to 105
+// between two reads. An HWM of 100 and then a committed offset of 105 would be a lag of -5. An
+// LSO of 100 and then an HWM of 105 would be a false open transaction. The price is that a
+// transaction which ends between the HWM and the LSO goes unseen: a gap of 1 ms understates
+// the time in transactions of 100 ms by about 1%. Brokers are asked in parallel, but each step
+// waits for the previous response. In a scope, the groups come first, because they determine
+// the partitions.
+//
 // A failure costs only the data that depends on it, and is listed in the sample. A
 // hanging broker delays the first sweep by one request timeout, and later sweeps by a
-// twentieth of it. docs/concepts/sweeps.md describes the policy.
+// twentieth of it. Package broker has the policy.
 package collector
 
 import (
@@ -82,6 +90,9 @@ func (s *Sweeper) Sweep(ctx context.Context) lag.Sample {
 }
 
 // read runs the phases of a sweep, in order of priority.
+//
+// Offsets and groups come first, then the transactions that hold an LSO, then Fetch and timestamp lookups,
+// then opt-in collectors. A sweep that runs out of time thus loses the least important data.
 func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatch, sample *lag.Sample) error {
 	o := &s.options
 	topo, err := s.readTopology(ctx, round)

@@ -136,6 +136,10 @@ func (b *blockerTracker) startedBy() (time.Time, AgeSource) {
 // The second sweep also needs a majority of brokers to confirm the leaders
 // (Lookup.Confirmed). Brokers that are partitioned from the controller return the same
 // stale metadata.
+//
+// Kafka silently omits IDs from a listing during a failover or for a missing ACL, so for Ownerless every
+// coordinator must also show that it hides none. A proven verdict stays while the same transaction holds
+// the LSO, even if later lookups fail; but see contradictsOwnerless.
 func (b *blockerTracker) updateProof(f finding, e evidence) {
 	if b.proven == Ownerless && e.contradictsOwnerless(f) {
 		b.proven = ""

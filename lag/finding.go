@@ -54,8 +54,21 @@ type finding struct {
 // unknown returns a finding with the verdict Unknown.
 func unknown(reason Reason) finding { return finding{verdict: Unknown, reason: reason} }
 
-// find evaluates the table in docs/concepts/blocking-transactions.md for one sweep, in
-// row order.
+// find returns the verdict that one sweep supports. The blocker is the producer whose open transaction
+// starts at the lowest offset. The first matching row applies:
+//
+//	the LSO has moved                                                  no blocker
+//	a request to the leader failed                                     Unknown
+//	no open transaction starts at or below the LSO                     Completing
+//	one starts below the LSO, which is above the log start             Unknown
+//	no coordinator lists the producer ID                               Ownerless, once proven
+//	Ongoing with this partition, but the open records predate it       Hanging, once proven
+//	Ongoing with this partition                                        OngoingTransaction or Overdue
+//	PrepareCommit or PrepareAbort, with this partition or none         Completing
+//	Empty or complete, or the transaction lacks this partition         Hanging, once proven
+//	anything else                                                      Unknown
+//
+// blockerTracker.updateProof has the proof.
 func (e *evidence) find() finding {
 	l := e.partition.Lookup
 	if l.LastStableFailed == ReasonNone && e.moved() {

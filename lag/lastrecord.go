@@ -13,6 +13,9 @@ const (
 
 // isProgress reports whether a member has reached a new committed offset by reading, and not by a reset.
 // m is the state before that commit.
+//
+// A reset by auto.offset.reset is no progress either. But any commit of the member's position looks like
+// reading, for example during a rebalance or after seekToEnd.
 func (c *classifier) isProgress(m *commitTracker, position Offset) bool {
 	members, _ := c.group.leastMembers()
 	if members == 0 || position < m.committed {

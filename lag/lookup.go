@@ -15,9 +15,10 @@ type ProducerEpoch int32
 // to a partition.
 type CoordinatorEpoch int32
 
-// Lookup holds what a sweep read about a stalled partition. The fields are read in
-// order, with Transactions between Producers and LastStable
-// (docs/concepts/blocking-transactions.md).
+// Lookup holds what a sweep read about a stalled partition. DescribeProducers gets the open transactions
+// from the leader. ListTransactions, sent to all brokers, finds the producer's transactional ID, and
+// DescribeTransactions gets its state from the coordinator. Finally, the LSO is read again. Without this
+// order, a transaction that ends during the lookup would appear to hang.
 type Lookup struct {
 	// Producers come from the broker that served this sweep's ListOffsets. They include every producer
 	// with an open transaction and, up to the collector's limit, the producers of WantedProducers. They

@@ -9,6 +9,11 @@ import (
 )
 
 // This file finds the groups that Kafka cannot serve. Package outage keeps their clocks.
+//
+// A group depends on its partition of __consumer_offsets, its input partitions, and whatever its own
+// producer depends on. An input partition without a leader explains a stop only on that partition. The
+// group waits if it runs, and has unread records or committed within idleInput before the fault. If the
+// fault is only suspected, its commit must also be late.
 
 const (
 	// idleInput is how long before an outage a caught-up group must have had no input. Nothing then

@@ -11,6 +11,10 @@ import (
 )
 
 // This file finds the producers that Kafka cannot serve. Package outage keeps their clocks.
+//
+// A producer depends on its partition of __transaction_state, and on every partition of the topics that it
+// has written to in the last five minutes. It waits if its transaction includes the partition, stalls or
+// aborts.
 
 // deliveryTimeout is the default of delivery.timeout.ms. A producer that cannot reach a partition
 // does not give up its transaction sooner, unless the transaction times out.

@@ -102,6 +102,10 @@ func (c *classifier) provisional(presence cadence.Presence) bool {
 const earlyRun = 4 * time.Minute
 
 // knownEarly reports whether a long wait is abnormal although the group is still being learned.
+//
+// That is so if it has committed promptly twice, and its members freeze or keep restarting. A member whose
+// session or max.poll.interval.ms expires has left instead. It is also so if the group ran when the tracker
+// started, and has worked for earlyRun without a pause.
 func (c *classifier) knownEarly(presence cadence.Presence) bool {
 	m, now, threshold := c.tracked, c.sample.Ended, c.tracker.settings.StillAfter
 	prompt := c.rhythm.Habit(cadence.WithMembers).Prompt(threshold)
@@ -155,6 +159,8 @@ func (m *commitTracker) backlogEnd() Offset {
 // backdate applies the age of the next record to a wait that began before the tracker, as the pause of
 // a nightly job does. Timestamps can come from a backfill, so they count only once the observed part
 // of the wait is longer than any checkpoint or hourly pause.
+//
+// That takes 90 minutes. With a declared interval above rareJob, the age counts at once.
 func (m *commitTracker) backdate(age time.Duration) {
 	if !m.cycled && m.waited >= cadence.LateAfter(0, cadence.ProvisionalWait) {
 		m.waited = max(m.waited, age)

@@ -117,7 +117,7 @@ type Partition struct {
 	InSync      int
 	Preferred   BrokerID // the first of the replicas; NoBroker: there are none
 
-	// The offsets are read in this order (docs/concepts/sweeps.md): log start offset and
+	// The offsets are read in this order (package collector says why): log start offset and
 	// committed offsets, HWM, LSO, LEO. They come from one leader in one leader epoch,
 	// except that the log start offset may come from the previous leader.
 	LogStart, HighWatermark, LastStable, LogEnd Reading

@@ -184,6 +184,8 @@ func (c *classifier) countAbsence(v *GroupView, elapsed time.Duration) {
 
 // deferToRelease shortens a successor's absence to that of the other pods of its release, and of further releases.
 // An autoscaler can remove the very pod whose group was taken for the successor.
+//
+// A group that is over ten minutes older than the successor may be another service, so it excuses nothing.
 func (c *classifier) deferToRelease() {
 	m, family := c.tracked, Family(c.group.Name)
 	for name, other := range c.tracker.groups {
@@ -203,6 +205,8 @@ func (c *classifier) deferToRelease() {
 
 // hasWaitingRecord reports whether the group has a record to read on a topic, and Kafka can serve it. A lag of 1
 // can be a marker, and a single record can be one that a last-record client has processed.
+//
+// Without the Read ACL, two transaction markers look like a record.
 func (c *classifier) hasWaitingRecord(t GroupTopicView) bool {
 	commitsNextOffset := c.tracked.nextOffset || c.tracked.inherited.nextOffset
 	for row := range t.AllPartitions {

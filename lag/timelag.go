@@ -3,6 +3,12 @@ package lag
 import "time"
 
 // setAges fills in how long ago the next unread record was appended.
+//
+// For a record that arrived while the partition was being read, the source is the history of the log end
+// offset. That is accurate to one sweep interval, and after a few minutes to an eighth of the age. For an
+// earlier record, or one in a gap of over two intervals, the source is the broker's time index. That is
+// accurate to a second or a sixteenth of the age, if timestamps are in order. An age that is rougher than
+// both two intervals and an eighth is unknown, because it could cross a lag objective that the group meets.
 func (r *GroupPartitionView) setAges(s *stateInputs, h *history, at time.Time, period time.Duration) {
 	position := s.position()
 	switch {
@@ -32,6 +38,8 @@ func (r *GroupPartitionView) setAges(s *stateInputs, h *history, at time.Time, p
 // discountMarker keeps the age of a transaction marker out of the time lags. Most consumers leave the
 // last marker uncommitted, so a single offset has no time lag until it is known to be a record.
 // An age within the accuracy of a time lag stays, so that a busy group's series has no gaps.
+//
+// An offset is known to be a record if it arrived alone, or if a Fetch has shown that.
 func (r *GroupPartitionView) discountMarker(s *stateInputs, a arrivals, period time.Duration) {
 	const accuracyPeriods = 2
 	single := s.lastStable-s.position() == 1

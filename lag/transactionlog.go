@@ -34,8 +34,7 @@ type TopicNames []string
 // TransactionResult is how a transaction ended.
 type TransactionResult string
 
-// The results. The log does not distinguish a fenced producer from a producer that aborted
-// (docs/concepts/offsets-and-lag.md).
+// The results. The log does not distinguish a fenced producer from a producer that aborted.
 const (
 	Committed TransactionResult = "committed"
 	Aborted   TransactionResult = "aborted"

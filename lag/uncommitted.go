@@ -17,6 +17,8 @@ const baselineRetention = 20 * time.Minute
 // records that were there before it. Records that arrive later must be consumed
 // under any reset policy. The high watermark at first sight therefore takes the
 // place of the committed offset.
+//
+// Without new records, the partition is caught up if the group commits elsewhere.
 func (c *classifier) classifyUncommitted(v *GroupView) {
 	assignment, known := c.group.Assignment.Get()
 	otherProtocol := c.group.Members.value > 0 && !c.group.assigns()

@@ -3,8 +3,7 @@ package lag
 // Verdict classifies a blocker.
 type Verdict string
 
-// The verdicts. Every sweep evaluates the table in
-// docs/concepts/blocking-transactions.md.
+// The verdicts. Every sweep evaluates the table at evidence.find in finding.go.
 const (
 	// Completing: the outcome is decided and the markers are being written.
 	Completing Verdict = "completing"

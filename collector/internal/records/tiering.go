@@ -1,5 +1,9 @@
 // Package records looks into partition logs: it counts readable records, looks up
 // timestamps, and tails __transaction_state.
+//
+// A count is unknown if it needs the records of a batch that is too large to decompress, or of a compressed
+// message from before Kafka 0.11. The header still proves that a record waits, unless compaction can have
+// removed all that follow the group's position.
 package records
 
 import (

@@ -68,6 +68,10 @@ func (t *Tracker) supersede(alerts []Alert) {
 
 // standsFor reports whether a due alert, which may be nil, can supersede another. It cannot if the rules may
 // withhold it for a reason that does not excuse the other one.
+//
+// For example, a remembered pause may delay the page on a stop in an exporter's first three days, so the
+// ticket on a lag objective that the operator wrote begins beside it. And a loss that is older than the
+// exporter may be only markers, so it holds back no alert on records that can still be saved.
 func (a *Alert) standsFor(other *Alert) bool {
 	switch {
 	case a == nil:

@@ -165,6 +165,9 @@ const longCycle = time.Minute
 // usualLag returns the time lag that cadence explains, or 0. A record first waits for its
 // producer's commit and then for the group's. A learned wait does not count for members
 // that have become slow: they are late, however regularly.
+//
+// If a group commits every 8 minutes and its producer every 4, records may be 1.5 × (8 + 4) = 18 minutes
+// old.
 func usualLag(h *history.Subject) time.Duration {
 	var usual time.Duration
 	e := h.TopicView.Expectation

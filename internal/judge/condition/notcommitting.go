@@ -46,6 +46,9 @@ const (
 type abortEvidence struct{ fetched, logged abortSeries }
 
 // abortSeries holds the aborts of each producer since its last commit.
+//
+// Each transactional ID has a series, so that a healthy instance does not hide a failing one. So has each
+// application, because IDs can change with every restart.
 type abortSeries map[producer]*series
 
 type series struct {

@@ -84,6 +84,9 @@ var tooLittleToWatch = safetyFactor * cadence.LateAfter(0, cadence.ProvisionalWa
 
 // pauseBeforeDeadline returns the Pause of an alert on retention, while time to act remains. It ends when an exporter
 // that knows the pause would find that the job has missed its run; see missedRun.
+//
+// The time to act is half of the page's margin, between 3 and 30 minutes. For tombstones it is 3 minutes,
+// because their default retention of one day leaves a nightly job little more.
 func (s *evaluation) pauseBeforeDeadline(c *Condition) Pause {
 	d, pause := c.Deadline, s.pauseBehind(c)
 	switch notice := min(pageMargin.of(d.Of)/safetyFactor, longestNotice); {

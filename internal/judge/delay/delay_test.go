@@ -41,7 +41,7 @@ func TestOnlyAGroupThatNeedNotRunWaitsWithoutEnd(t *testing.T) {
 }
 
 func TestTheManualListsEveryReason(t *testing.T) {
-	const page = "../../../docs/concepts/delays.md"
+	const page = "../../../docs/concepts/conditions.md"
 	content, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)

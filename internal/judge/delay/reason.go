@@ -49,28 +49,28 @@ var (
 		"when you remove [that setting](../guides/recipes.md#page-only-for-stuck-transactions)")
 	UsualWait = declare("usual_wait", Time,
 		"The group commits rarely, by its history or by groups.commit_intervals.",
-		"after 1.5 times the [usual wait](../reference/learning.md#usual-waits), plus 5 minutes. A group that commits every 8 minutes pages after 17.")
+		"after 1.5 times the [usual wait](#what-the-exporter-learns), plus 5 minutes")
 	Learning = declare("learning", Time,
 		"The group's usual wait is not known yet, and it may be an hourly job.",
-		"after 95 minutes, with a ticket after 15. If an earlier exporter knew the group, its limit applies instead. To page sooner, add the group to `groups.commit_intervals`.")
+		"after 95 minutes, unless an earlier exporter knew the group or you declare it")
 	UsualTransaction = declare("usual_transaction", Time,
 		"The application's transactions usually take long.",
-		"after 1.5 times the usual or declared duration, such as 12 minutes for transactions of 8. It ends sooner if the transaction is about to time out.")
+		"after 1.5 times the [usual duration](#long-transactions), or when the timeout is near")
 	NotLate = declare("not_late", Time,
 		"It is not known to be later than usual.",
-		"when the wait or the transaction has lasted longer than usual")
+		"when it has lasted longer than usual")
 	Checking = declare("checking", Time,
 		"The exporter is still checking whether its lag has more than aborted records.",
-		"with the first committed record that the [search](../reference/learning.md#aborted-records) finds. A ticket comes after 15 minutes.")
+		"with the first committed record that the [search](#what-counts-as-a-stop) finds. A ticket comes after 15 minutes.")
 	Doubt = declare("doubt", Time,
 		"The evidence for a stop is weak.",
 		"after 15 minutes, which is three times `alerts.group_stopped`. The alert is a ticket.")
 	TimeLeft = declare("time_left", Time,
 		"The group may only be pausing, and time to act remains.",
-		"when the group would page as stopped, or sooner if retention would otherwise leave you no [time to act](forecasts.md)")
+		"when the group would page as stopped, or sooner if retention would otherwise leave you no time to act")
 	FewFailures = declare("few_failures", Time,
 		"A restart of the producer can explain its failures so far.",
-		"once [three aborts span 5 minutes](../reference/learning.md#repeated-timeouts) without a commit, or 10 minutes if they were not timeouts")
+		"once [three aborts span 5 minutes](#short-timeouts) without a commit, or 10 minutes if they were not timeouts")
 	BrokerRestart = declare("broker_restart", Time,
 		"A broker may only be restarting.",
 		"after 5 minutes, or `alerts.group_stopped` if that is shorter. Faults less than 5 minutes apart add up.")
@@ -91,10 +91,10 @@ var (
 		"after 5 minutes, in which the application can catch up")
 	KafkaFault = declare("kafka_fault", OtherAlert,
 		"Kafka cannot serve it, or has only just recovered.",
-		"up to 3 minutes after [Kafka has recovered](kafka-faults.md#time-that-does-not-count)")
+		"up to 3 minutes after [Kafka has recovered](#time-that-does-not-count)")
 	MoreSpecific = declare("more_specific", OtherAlert,
 		"A more specific alert on the same subject fires.",
-		"when [that alert](../reference/alerts.md#the-life-of-an-alert) ends")
+		"when [that alert](../reference/alerts.md#one-problem-one-notification) ends")
 	SameApplication = declare("same_application", OtherAlert,
 		"The application's group and producer have both failed, and share one page.",
 		"when that page ends. A transaction that hangs or is about to time out still has its own page.")
@@ -106,10 +106,10 @@ var (
 		"when that alert ends")
 	PerhapsMarkers = declare("perhaps_markers", OtherAlert,
 		"The deleted offsets may have been transaction markers, which is only a ticket.",
-		"when there is [evidence of a record](forecasts.md#deleted-transaction-markers) among them")
+		"when there is [evidence of a record](#deleted-transaction-markers) among them")
 	NeedNotRun = declare("need_not_run", None,
 		"The exporter cannot tell whether the group should still read this topic.",
-		"only with [evidence](../reference/learning.md#whether-a-group-should-run), or an entry in `groups.commit_intervals`")
+		"only with [evidence](#whether-a-group-should-run), or an entry in `groups.commit_intervals`")
 	Dormant = declare("dormant", None,
 		"The group has no members, and is not expected to run.",
 		"when the group runs or is declared. It does not apply if an earlier exporter expected the group to run.")

@@ -70,6 +70,10 @@ func limitsOf(view *lag.View, s *history.Subject) limits {
 // deadlines returns the deadlines of a group's next record, and the reason if the earliest time limit
 // is unknown. Retention stops at the high watermark, not at the last stable offset, so a blocked group
 // has deadlines too. The list is valid until the next call.
+//
+// retention.ms applies if cleanup.policy includes delete. A tombstone's time counts from its arrival, plus
+// min.compaction.lag.ms. The offsets of a share group do not expire. The real deletion may come later,
+// because Kafka deletes whole segments and checks only periodically.
 func (l *limits) deadlines(row *lag.GroupPartitionView) (list []Deadline, why Reason) {
 	r := &l.retention
 	switch {

@@ -88,6 +88,9 @@ func (s *Subject) KnownEmpty(row *lag.GroupPartitionView) lag.Offset {
 }
 
 // showsTransactions reports whether a view has a sign that producers write to the subject's topic in transactions.
+//
+// The signs are an LSO below the HWM, a fetched marker, and a group that repeatedly commits all new input
+// except for its last few offsets.
 func (s *Subject) showsTransactions(row *lag.GroupPartitionView, log *lag.PartitionView) bool {
 	seenOpen := log.Below || s.Log.BelowSeconds > 0
 	staysBeforeMarkers := row.Empty > 0 || row.StopsShort

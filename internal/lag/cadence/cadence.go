@@ -2,7 +2,7 @@
 // application's transactions usually stay open. Both are waits, and [Waits] learns both. The
 // package is pure: callers pass the time in.
 //
-// docs/reference/learning.md explains the rules to operators.
+// docs/concepts/conditions.md explains the effects to operators.
 package cadence
 
 import "time"
@@ -10,6 +10,8 @@ import "time"
 const (
 	// Tolerance is the multiple of its usual duration that a cycle may take before it
 	// counts as late.
+	//
+	// The margin covers jitter, and still ends before a second commit is missed.
 	Tolerance = 1.5
 
 	// Remembered is how long a wait counts. It spans a weekend, a holiday week and a weekly job.

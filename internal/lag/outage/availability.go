@@ -1,7 +1,7 @@
 // Package outage decides whether Kafka can serve a group or a transaction, and keeps the times in
 // which it could not. Those times do not count against an application, and are never learned.
 //
-// The package is pure: it has no clock, goroutine or I/O. docs/concepts/kafka-faults.md explains
+// The package is pure: it has no clock, goroutine or I/O. docs/concepts/conditions.md explains
 // the rules to operators.
 package outage
 
@@ -73,6 +73,8 @@ type Reading struct {
 	// a replica on a silent broker.
 	Degraded []Replication
 	// Coordinators is the number of partitions of each internal topic. A hidden topic has 0.
+	//
+	// The coordinators of a hidden topic are suspected while two or more brokers are missing, or one is silent.
 	Coordinators map[string]int
 }
 
@@ -86,6 +88,9 @@ const tolerated = 1
 
 // availability follows Partition.isUnderMinIsr in Kafka, which limits the minimum ISR to the number of
 // replicas.
+//
+// Without the DescribeConfigs ACL, the minimum is hidden. A partition is then suspected if only one of
+// three or more replicas is in sync.
 func (r *Reading) availability(p *Replication) Availability {
 	onlyLeaderLeft := len(p.InSync) == 1 && len(p.Replicas)-1 > tolerated
 	switch {

@@ -71,6 +71,9 @@ func (s *Set) Causes(keys ...Key) (causes []*Impairment) {
 }
 
 // Excuses reports whether an impairment stops the clocks of the clients that depend on it.
+//
+// A suspicion does so for at most benefitOfDoubt, and a silent broker not while its partitions accept
+// writes.
 func (s *Set) Excuses(i *Impairment) bool {
 	if i.Availability.Proven() {
 		return true
