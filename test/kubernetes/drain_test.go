@@ -10,6 +10,9 @@ import (
 )
 
 // Applications get the sidecar of 0.6.0, and are upgraded without a change to their manifests.
+//
+// kubectl drain must then evict them without any flag. One sidecar, which has no volume for a
+// backup, rewrites a hang of 1 GB. Each record must arrive once and in order.
 func TestUpgradedSidecarDrainsAndRepairs(t *testing.T) {
 	if !onNode(t, loadPreviousRelease) {
 		return

@@ -39,6 +39,16 @@ var (
 	limited    = workload{name: "limited", form: byKustomize, replicas: 1, brokers: directBrokers, namespace: underQuota, input: "limited", groups: "limited"}
 )
 
+// An operator follows the guide with TLS and SCRAM, the chart's rules and Alertmanager.
+//   - A stuck transaction is one page, although a standalone exporter and a sidecar both report it.
+//   - That page lasts through an upgrade from previousRelease, a rollback and a second upgrade.
+//   - The guide's kubectl exec works with both charts and with kustomize.
+//   - A quota on limits.cpu refuses the default sidecar, and admits it with the guide's fix.
+//   - A sidecar whose ingress or egress is blocked from the start raises an alert that names its
+//     pod.
+//   - A static member's sidecar pages for its own partitions after it got a sibling's address, and
+//     the sibling's does not say HEALTHY. That page continues after its sidecar has lost the
+//     brokers.
 func TestOperationsInPods(t *testing.T) {
 	if !onNode(t, loadPreviousRelease) {
 		return

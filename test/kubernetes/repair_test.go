@@ -32,6 +32,10 @@ const createLaptop = `
 	nsenter --target %[1]d --net sh -ec 'ip address add 10.87.0.2/30 dev eth0; ip link set eth0 up; ip route add 10.88.0.0/24 via 10.87.0.1'`
 
 // A committed transaction hangs in two topics. On-call has the page, kubectl and their own credentials.
+//
+// Every pod is replaced after the page. The exporter's own principal must be refused, each record
+// must arrive once, and the backup must outlast the pods. The standalone exporter then repairs a
+// hang of 1 GB within its default memory limit.
 func TestRepairWithKubectl(t *testing.T) {
 	if !onNode(t) {
 		return

@@ -61,6 +61,16 @@ func newStoryWith(t *testing.T, workloads []workload, brokers int) *story {
 	return &story{t: t, dir: dir, workloads: workloads, kafka: cluster, bootstrap: cluster.Bootstrap()[:1], control: startControl(t), stalled: make(map[string]alert)}
 }
 
+// Five workloads follow the sidecar guide: a consumer with three replicas, a transactional producer
+// with credentials in existing Secrets, a consume-transform-produce application, a consumer without
+// members, and two consumers behind source NAT. A sixth has the plain container and a wrong name.
+//   - A healthy run logs no warning, and raises only LSOExporterSelectsNothing for the sixth.
+//   - A stuck transaction raises KafkaLSOStalled with the right ID for each of the five.
+//   - Those alerts last through a rolling restart, scaling, a crash loop and the replacement of
+//     every pod.
+//   - The new sidecars report a crashed group as stopped, and diagnose works in them.
+//   - Group totals equal those of a standalone exporter.
+//   - No sidecar exceeds 16 MiB of anonymous memory, or 48 MiB of resident memory.
 func TestSidecarsInPods(t *testing.T) {
 	if !onNode(t) {
 		return
