@@ -15,7 +15,8 @@ import (
 // states them.
 const (
 	// maxCompactPartitions and maxCompactRows limit the partitions, and the partitions of groups,
-	// that the compact profile shows.
+	// that the compact profile shows. maxCompactRows keeps whole topics by group name. It also
+	// limits pending commits, of which it keeps the oldest.
 	maxCompactPartitions = 2000
 	maxCompactRows       = 20_000
 

@@ -73,6 +73,9 @@ func (r *rollup) seesWholeGroup(group, topic string) bool {
 }
 
 // replacesPartition reports whether a partition has series only while it is in trouble.
+//
+// A slow transaction is in trouble after 90 seconds. That becomes 5 minutes if its application is
+// not known yet, or has had equally long ones.
 func (r *rollup) replacesPartition(topic string, partition int32) bool {
 	return r.compact && r.hasTopicTotals(topic) && !r.assigned[topicPartition{topic, partition}]
 }
@@ -83,6 +86,10 @@ func (r *rollup) replacesGroup(group, topic string) bool {
 }
 
 // replaces reports the same for the subject of a condition.
+//
+// A healthy application whose transactions take over 90 seconds still keeps a few series, which
+// rules with a lower threshold than the exporter's need. Their labels stay the same from one
+// transaction to the next.
 func (r *rollup) replaces(subject condition.Subject) bool {
 	if number, err := strconv.ParseInt(subject.Partition, 10, 32); err == nil && subject.Group == "" {
 		return r.replacesPartition(subject.Topic, int32(number))

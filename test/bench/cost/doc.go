@@ -1,6 +1,6 @@
 // Package cost measures the cost of exactly-once processing. It alternates the same
 // work at least once and exactly once in one run, so their ratio holds on a busy
-// machine. docs/simulator/exactly-once-cost.md has the results.
+// machine. README.md has the results.
 //
 //	go test ./test/bench/cost -run '^$' -bench . -benchtime 5x
 //

@@ -1,5 +1,5 @@
 // Package sidecar measures the memory of a sidecar, as a process beside a simulated cluster.
-// docs/reference/performance.md has the results.
+// test/bench/README.md has the results.
 package sidecar
 
 import (
