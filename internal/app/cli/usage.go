@@ -80,6 +80,8 @@ func flagProblem(names, arguments []string, reported, see string) error {
 }
 
 // wordProblem explains an argument that is neither a flag nor a value.
+//
+// The argument may be a secret, so it is named by its position unless it is a short lowercase word.
 func wordProblem(app *kingpin.ApplicationModel, command *kingpin.CmdModel, typed []string, word, see string) error {
 	arguments := Normalize(app, typed)
 	problem := func(fault string) error {
