@@ -37,6 +37,10 @@ func handleManual(mux *http.ServeMux) {
 }
 
 func serveManualPage(w http.ResponseWriter, file string) {
+	if successor, moved := successors[file]; moved {
+		redirectToSuccessor(w, successor)
+		return
+	}
 	source, err := docs.Pages.ReadFile(file)
 	if err != nil {
 		plain(w, http.StatusNotFound, "no such page: /runbooks/ lists the runbooks")

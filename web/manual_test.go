@@ -4,12 +4,15 @@ import (
 	"io/fs"
 	"net/http"
 	"net/url"
+	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/docs"
 	"github.com/lso-exporter/lso-exporter/internal/manual"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 )
 
 func TestRunbookRoutes(t *testing.T) {
@@ -32,7 +35,7 @@ func TestRunbookRoutes(t *testing.T) {
 	}
 }
 
-// An operator can follow every relative link of a runbook without the repository.
+// An operator can follow every link from a runbook to a document without the repository.
 func TestLinksOfRunbooksOpen(t *testing.T) {
 	h, href := handler(heldView()), regexp.MustCompile(`<a href="([^"]+\.md[^"]*)"`)
 	runbooks, err := fs.Glob(docs.Pages, "runbooks/*.md")
@@ -47,14 +50,56 @@ func TestLinksOfRunbooksOpen(t *testing.T) {
 				t.Fatal(err)
 			}
 			if target.IsAbs() {
-				continue
-			}
-			w := get(h, http.MethodGet, target.Path)
-			if w.Code != http.StatusOK || target.Fragment != "" && !strings.Contains(w.Body.String(), `id="`+target.Fragment+`"`) {
-				t.Errorf("%s links to %s: status %d, or no such heading", file, m[1], w.Code)
+				t.Errorf("%s links to %s, which the exporter does not serve", file, target)
+			} else if !opens(h, target) {
+				t.Errorf("%s links to %s: no such document or heading", file, target)
 			}
 		}
 	}
+}
+
+// opens reports whether a document is served, and has the heading that the address names.
+func opens(h http.Handler, address *url.URL) bool {
+	w := get(h, http.MethodGet, address.Path)
+	return w.Code == http.StatusOK && (address.Fragment == "" || strings.Contains(w.Body.String(), `id="`+address.Fragment+`"`))
+}
+
+// Every document that an exporter has served still opens, directly or after one redirect, and also
+// behind a proxy that adds a path prefix.
+func TestServedDocumentsStillOpen(t *testing.T) {
+	const list, prefix = "testdata/served-documents.txt", "/exporter"
+	content, err := os.ReadFile(list)
+	if err != nil {
+		t.Fatal(err)
+	}
+	served := strings.Fields(string(content))
+	h := http.StripPrefix(prefix, handler(heldView()))
+	for _, file := range served {
+		for _, name := range []string{file, strings.TrimSuffix(file, ".md")} {
+			address := &url.URL{Path: prefix + "/" + name}
+			if w := get(h, http.MethodGet, address.Path); w.Code == http.StatusFound {
+				if address, err = address.Parse(w.Header().Get("Location")); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if !opens(h, address) {
+				t.Errorf("%s leads to %s, which does not open: add or correct its entry in successors", name, address)
+			}
+		}
+	}
+
+	present, err := fs.Glob(docs.Pages, "*/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range present {
+		if _, moved := successors[file]; moved {
+			t.Errorf("a redirect hides %s", file)
+		}
+	}
+	all := slices.Concat(served, present) // -update only adds to the list
+	slices.Sort(all)
+	golden.Check(t, list, strings.Join(slices.Compact(all), "\n")+"\n")
 }
 
 func TestLinkToAFileThatTheBinaryLacks(t *testing.T) {
