@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Forecast is the outlook of a group that is behind on a topic (docs/concepts/forecasts.md).
+// Forecast is the outlook of a group that is behind on a topic (docs/concepts/conditions.md).
 type Forecast struct {
 	Group string `json:"group"`
 	Topic string `json:"topic"`

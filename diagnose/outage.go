@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// KafkaFault is an outage of Kafka for which applications wait (docs/concepts/kafka-faults.md).
+// KafkaFault is an outage of Kafka for which applications wait (docs/concepts/conditions.md).
 type KafkaFault struct {
 	// MissingBrokers have a replica, and are down.
 	MissingBrokers []int32                `json:"missing_brokers,omitempty"`

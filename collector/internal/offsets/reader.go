@@ -27,7 +27,8 @@ type Reader struct {
 	options Options
 	planned *topology.Topology // the topology that plan is valid for; nil for none
 	plan    plan
-	// noLogEnd holds the brokers that ignore the debugging replica ID.
+	// noLogEnd holds the brokers that ignore the debugging replica ID. Redpanda does, and any other
+	// such broker is detected at its first open transaction.
 	noLogEnd map[int32]bool
 	// identified holds the round in which a broker is due for an identity check.
 	identified map[int32]int

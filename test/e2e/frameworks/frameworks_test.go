@@ -2,7 +2,11 @@
 
 // Package frameworks runs Flink, Kafka Streams, Connect and Spring Kafka beside
 // the exporter on a real Kafka, and checks the alerts that Prometheus raises.
-// Run it with "make frameworks" and "make live".
+// Run it with "make frameworks" and "make live". The logs stay in dist/_artifacts.
+//
+// Healthy jobs must raise no alert. Kills, freezes, crash loops, poison records and shared IDs must
+// raise theirs, whose commands must run as printed. Forecasts are compared with real deletions, and
+// pages must last through restarts. Prometheus has the default rules and an interval of 15 s.
 package frameworks
 
 import (

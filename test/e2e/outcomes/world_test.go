@@ -1,5 +1,6 @@
 // Package outcomes tests transaction outcomes, repair and inspect: against a
 // model in seeded histories, and through the binary on running clusters.
+// To include a real Kafka, set LSO_LONG=1 and LSO_KAFKA=VERSION.
 package outcomes
 
 import (

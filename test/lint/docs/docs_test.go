@@ -20,7 +20,10 @@ const root = "../../.."
 func pages(t *testing.T) map[string]string {
 	t.Helper()
 	found := make(map[string]string)
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "dashboards/*.md", "deploy/helm/*/README.md", "test/README.md"} {
+	for _, pattern := range []string{
+		"*.md", "docs/*.md", "docs/*/*.md", "alerting/*/*.md", "dashboards/*.md", "deploy/*/*.md", "deploy/helm/*/*.md",
+		"internal/*/*.md", "simbroker/*.md", "test/*.md", "test/*/*.md", "test/*/*/*.md",
+	} {
 		names, err := filepath.Glob(filepath.Join(root, pattern))
 		if err != nil {
 			t.Fatal(err)

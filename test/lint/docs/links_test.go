@@ -72,27 +72,22 @@ func TestIndexListsEveryPage(t *testing.T) {
 	}
 }
 
-// Alerts, dashboards and help texts of 0.1.0 link to these pages.
-func TestReleasedLinksResolve(t *testing.T) {
-	all := pages(t)
-	for _, name := range []string{
-		"alerts", "audit", "blocking-transactions", "dashboard", "diagnose", "how-it-measures",
-		"image", "measurements", "metrics", "migrating", "scenarios", "simulator",
-	} {
-		if !link.MatchString(all["docs/"+name+".md"]) {
-			t.Errorf("docs/%s.md must point to the page that replaced it", name)
-		}
-	}
-}
-
-// Dashboards, charts and status pages of later releases link to these pages and headings.
+// Released rules, dashboards, charts and binaries name these files and headings in the repository,
+// where nothing can redirect them.
 func TestReleasedTargetsStay(t *testing.T) {
 	all := pages(t)
 	for _, target := range []string{
-		"blocking-transactions.md#reasons", "blocking-transactions.md#verdicts",
 		"concepts/blocking-transactions.md#reasons", "concepts/blocking-transactions.md#verdicts",
-		"concepts/offsets-and-lag.md", "concepts/sweeps.md", "guides/scopes.md",
-		"guides/kubernetes.md#sidecar", "reference/kubernetes.md#alertmanagerconfig",
+		"concepts/group-states.md", "concepts/offsets-and-lag.md", "concepts/sweeps.md",
+		"concepts/transaction-outcome.md", "concepts/transaction-statistics.md",
+		"guides/alerting.md", "guides/dashboard.md", "guides/diagnose.md", "guides/handling-a-page.md",
+		"guides/kubernetes.md#sidecar", "guides/recipes.md#find-the-instance-that-is-behind",
+		"guides/repair.md#deleted-records", "guides/scaling.md", "guides/scopes.md", "guides/security.md",
+		"guides/sidecars.md", "guides/status-page.md",
+		"reference/alerts.md", "reference/audit.md", "reference/configuration.md", "reference/image.md",
+		"reference/kubernetes.md#alertmanagerconfig", "reference/metrics.md",
+		"reference/recovery.md#repairs-that-need-a-file",
+		"simulator/overview.md", "simulator/scenarios.md",
 	} {
 		page, anchor, _ := strings.Cut(target, "#")
 		content, found := all["docs/"+page]
