@@ -21,7 +21,7 @@ func pages(t *testing.T) map[string]string {
 	t.Helper()
 	found := make(map[string]string)
 	for _, pattern := range []string{
-		"*.md", "docs/*.md", "docs/*/*.md", "alerting/*/*.md", "dashboards/*.md", "deploy/*/*.md", "deploy/helm/*/*.md",
+		"*.md", "docs/*.md", "docs/*/*.md", "alerting/*/*.md", "dashboards/*.md", "deploy/*/*.md", "deploy/*/*/*.md",
 		"internal/*/*.md", "simbroker/*.md", "test/*.md", "test/*/*.md", "test/*/*/*.md",
 	} {
 		names, err := filepath.Glob(filepath.Join(root, pattern))
