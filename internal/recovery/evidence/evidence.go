@@ -5,7 +5,7 @@
 // transactional ID's latest transaction. This package matches the epochs of the
 // open records with the ID's history in __transaction_state, and compares the result
 // with the transaction's markers in other partitions. Whatever it cannot prove is
-// unknown. internal/recovery/README.md has the rules and assumptions.
+// unknown. internal/recovery/README.md has the assumptions.
 package evidence
 
 import (

@@ -73,7 +73,8 @@ func (req Request) asksForRanges() bool {
 
 // excuseHidden keeps a hidden topic from failing the command if the coordinator's log proves that no
 // transaction of the plan or its ranges has written there. The topic stays unsettled, because it can
-// hold another hang of the same producer.
+// hold another hang of the same producer. Neither kept proof nor the operator's answer
+// replaces that log.
 func (s *search) excuseHidden(ctx context.Context, aborted []*Item) {
 	p := s.plan
 	if !p.request.asksForRanges() || !slices.ContainsFunc(p.findings, finding.hidden) {
