@@ -85,7 +85,8 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	v.setFormerFlags()
 }
 
-// declaredJob reports whether the group runs rarely by configuration, and has not run yet.
+// declaredJob reports whether the group runs rarely by configuration, and has not run yet. The age of
+// its next record then counts as its wait at once, without the time that backdate needs.
 func (c *classifier) declaredJob() bool {
 	if c.ephemeral || !c.tracked.active.IsZero() {
 		return false

@@ -9,8 +9,8 @@ const MostMarkers = 100
 // Most clients commit their last record's offset plus one, and leave the markers and aborted records behind
 // it. Those can expire in every pause of a job, which is no loss.
 //
-// A gap counts as holding a record if one was seen there, or if some of its offsets arrived after the
-// consumer had left, or after the first of them were deleted.
+// A gap counts as holding a record if one was seen there, or if it exceeds MostMarkers. So does one with
+// offsets that arrived after the consumer had left, or after the first deletion.
 func (m *commitTracker) observeDeletion(s *stateInputs, attendance Attendance) {
 	mayBeReading := attendance == Attended && s.logStart <= s.committed
 	if m.watched == 0 || mayBeReading {

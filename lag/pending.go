@@ -30,8 +30,6 @@ func (p pendingTracker) ended(log *PartitionView, committed Optional[Offset]) bo
 }
 
 // observePending fills in the group's pending offset commits and their ages.
-//
-// Kafka reports a partition's very first pending commit only to a request that names the partition.
 func (t *Tracker) observePending(view *View, s *Sample, g *Group, v *GroupView) {
 	m := t.groups[g.Name]
 	pending, known := g.Pending.Get()

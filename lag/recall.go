@@ -27,10 +27,6 @@ type run struct {
 
 // countBriefRuns applies the sweep in which a group has lost its last member. A job's runs are brief too,
 // but they follow each other within its declared interval.
-//
-// The rounds of a crash loop add up if each run lasts less than five minutes. If the listener fails before
-// it gets its partitions, the page comes no sooner than the third crash. A topic whose ticket was already
-// due keeps only that ticket.
 func (c *classifier) countBriefRuns() {
 	m := c.tracked
 	if m.lastRun.length < startingUp && m.lastRun.cycle > cadence.LateAfter(0, c.overall.Usual) {
@@ -44,6 +40,10 @@ func (c *classifier) countBriefRuns() {
 func (c *classifier) hasJustLeft() bool { return c.tracked.emptied.Equal(c.sample.Ended) }
 
 // followAbsence applies a sweep in which a declared group has no members, to a topic that it has dropped.
+//
+// The rounds of a crash loop add up if each run is shorter than startingUp. If the listener fails before
+// it gets its partitions, the page comes no sooner than the third crash. A topic whose ticket was already
+// due keeps only that ticket.
 func (c *classifier) followAbsence(topic *topicCommitsTracker) {
 	m := c.tracked
 	wasAssigned := topic.assignedUntil.After(m.lastRun.began)

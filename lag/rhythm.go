@@ -159,8 +159,6 @@ func (m *commitTracker) backlogEnd() Offset {
 // backdate applies the age of the next record to a wait that began before the tracker, as the pause of
 // a nightly job does. Timestamps can come from a backfill, so they count only once the observed part
 // of the wait is longer than any checkpoint or hourly pause.
-//
-// That takes 90 minutes. With a declared interval above rareJob, the age counts at once.
 func (m *commitTracker) backdate(age time.Duration) {
 	if !m.cycled && m.waited >= cadence.LateAfter(0, cadence.ProvisionalWait) {
 		m.waited = max(m.waited, age)

@@ -48,8 +48,8 @@ type PartitionView struct {
 	// The four offsets; LastStable is known only with HighWatermark.
 	LogStart, LastStable, HighWatermark, LogEnd Optional[Offset]
 
-	// Below, BelowFor, ObservedFor and StalledFor are valid only if LastStable is known
-	// (docs/concepts/blocking-transactions.md).
+	// Below, BelowFor, ObservedFor and StalledFor are valid only if LastStable is known.
+	// docs/concepts/sweeps.md says which intervals count as observed.
 	//
 	// Below reports whether LastStable < HighWatermark.
 	Below bool

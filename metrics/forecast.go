@@ -32,7 +32,7 @@ func (o *objects) atRisk(f *forecast.Forecast) bool {
 	return o.conditions.Holds(condition.RetentionNear, condition.Subject{Group: f.Group, Topic: f.Topic})
 }
 
-// forecastSources are the metrics of docs/concepts/conditions.md.
+// forecastSources are the metrics of package forecast.
 var forecastSources = []source{
 	ofForecast(Metric{
 		Name: "kafka_group_skipped_offsets_total", Type: Counter, Unit: "offsets",

@@ -183,9 +183,6 @@ func (w *writer) writeDoubt(t *Text, c *condition.Condition) {
 }
 
 // addDeadline adds the nearest deadline of a stopped group to a text, and returns its part of the title.
-//
-// Until the stop is due, the title gives the time at which the group's transaction times out, instead of
-// the rounded time that is left.
 func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition, state State) string {
 	own := w.ownTransaction(g, c)
 	if own == nil {

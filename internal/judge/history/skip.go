@@ -234,8 +234,6 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last last
 
 // jumpedToEnd reports whether a commit went from the log start to the end of the log, faster than the
 // group reads. ordinary is the progress of one of its commits.
-//
-// A share group never resets to the end. It continues at the log start.
 func (s *Subject) jumpedToEnd(row *lag.GroupPartitionView, jump, ordinary lag.Offset) bool {
 	if s.GroupView.Type == lag.ShareGroup {
 		return false // it always continues at the log start
