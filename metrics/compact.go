@@ -112,6 +112,9 @@ func (o *objects) inTrouble(subject condition.Subject, kinds ...*condition.Kind)
 
 // transactionInTrouble reports whether a partition's transaction needs attention. The other
 // kinds of a partition come with one of these two.
+//
+// A transaction that takes longer than usual is in trouble after 90 seconds. That becomes 5 minutes
+// if its application is not known yet, or has had equally long ones.
 func (o *objects) transactionInTrouble(topic string, p *lag.PartitionView) bool {
 	return (p.StalledFor > 0 || p.Blocker != nil) && o.inTrouble(condition.OfPartition(topic, p.Number), condition.Stalled, condition.Completing)
 }

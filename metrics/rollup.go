@@ -73,9 +73,6 @@ func (r *rollup) seesWholeGroup(group, topic string) bool {
 }
 
 // replacesPartition reports whether a partition has series only while it is in trouble.
-//
-// A slow transaction is in trouble after 90 seconds. That becomes 5 minutes if its application is
-// not known yet, or has had equally long ones.
 func (r *rollup) replacesPartition(topic string, partition int32) bool {
 	return r.compact && r.hasTopicTotals(topic) && !r.assigned[topicPartition{topic, partition}]
 }

@@ -65,6 +65,7 @@ func describeProducers(ctx context.Context, c broker.Caller, leader int32, parti
 		for _, t := range resp.Topics {
 			for _, result := range t.Partitions {
 				key := topology.Key{Topic: t.Topic, Partition: result.Partition}
+				// Redpanda returns no coordinator epoch, so its idle transactional producers are missed.
 				transactional := slices.ContainsFunc(result.ActiveProducers, func(p kmsg.DescribeProducersResponseTopicPartitionActiveProducer) bool {
 					return p.CurrentTxnStartOffset >= 0 || p.CoordinatorEpoch >= 0
 				})

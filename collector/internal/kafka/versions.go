@@ -12,6 +12,11 @@ import (
 type versionRange struct{ min, max int16 }
 
 // versions lists every API that the collector and its connections use.
+//
+// The lowest versions need Kafka 2.1, for the leader epochs in ListOffsets and OffsetForLeaderEpoch.
+// Later releases add RequireStable (2.5), DescribeProducers (2.8), batching, ListTransactions and
+// DescribeTransactions (3.0), volume sizes (3.3), ConsumerGroupDescribe (3.7), and the APIs of share
+// and streams groups (4.0 and later).
 var versions = map[kmsg.Key]versionRange{
 	kmsg.Metadata:                  {1, 10}, // 7 adds leader epochs, 10 topic IDs; only 8 to 10 return cluster operations
 	kmsg.ListOffsets:               {4, 9},  // 4 adds CurrentLeaderEpoch

@@ -7,6 +7,7 @@ import (
 
 // Backlog returns the work that more replicas of a group could do on a topic. It is unknown
 // if any partition is, because an autoscaler would take a partial sum for less work.
+// A sidecar has none, because it vanishes with the pods that it would scale.
 func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown lag.Optional[lag.Count]) {
 	topic := history.Topic(view, t.Topic)
 	if topic == nil || topic.Unreadable || view.Coverage.Scoped {
