@@ -12,8 +12,7 @@ import (
 )
 
 // Every story and history checks the floor: the promise of docs/concepts/conditions.md.
-// The times at which it applies
-// follow only from the workload's records and commits, and from the settings.
+// The times at which it applies follow only from the workload's records and commits, and from the settings.
 
 // halfAnHour is both how long an exporter must have seen a group work, and how late the group may then be.
 const halfAnHour = 30 * minute
