@@ -1,4 +1,4 @@
-# A read-only Strimzi user for the exporter; docs/guides/security.md explains the ACLs. If
+# A read-only Strimzi user for the exporter; docs/reference/acls.md explains the ACLs. If
 # the cluster has no simple authorization, remove spec.authorization, or the User
 # Operator rejects this resource.
 apiVersion: kafka.strimzi.io/v1   # before Strimzi 0.49: kafka.strimzi.io/v1beta2
