@@ -5,7 +5,7 @@
 // lag or a false stall. With B brokers that takes at most 2 + 8 B requests. Lookups,
 // opt-in collectors, split requests and brokers without batching add to this.
 //
-// For example, take a busy partition without transactions, whose end moves from 100 to 105
+// The order matters. Take a busy partition without transactions, whose end moves from 100 to 105
 // between two reads. An HWM of 100 and then a committed offset of 105 would be a lag of -5. An
 // LSO of 100 and then an HWM of 105 would be a false open transaction. The price is that a
 // transaction which ends between the HWM and the LSO goes unseen: a gap of 1 ms understates

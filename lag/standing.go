@@ -51,7 +51,7 @@ func (t *Tracker) firstSeenOfNew(view *View) firstSeen {
 }
 
 // observeStart recognizes a group that was running when it was first seen. A group that commits
-// without members shows that only with its next checkpoint, for which it has rareJob.
+// without members shows that only with its next checkpoint, which may take as long as rareJob.
 func (m *groupTracker) observeStart(members int, at time.Time) {
 	window := startWindow
 	if members == 0 {

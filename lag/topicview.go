@@ -83,9 +83,8 @@ type PartitionView struct {
 	Regressions Regressions
 }
 
-// setOffsets clamps the offsets so that log start ≤ LSO ≤ HWM ≤ LEO.
-// DeleteRecords inside a batch can leave the LSO below the
-// log start offset, and an LSO read after the HWM can exceed it.
+// setOffsets clamps the offsets so that log start ≤ LSO ≤ HWM ≤ LEO. DeleteRecords inside a batch can
+// leave the LSO below the log start offset, and an LSO read after the HWM can exceed it.
 //
 // It returns false and sets nothing if the log start offset exceeds the HWM or the LEO.
 // The log was then truncated or replaced between the reads.

@@ -81,8 +81,7 @@ type View struct {
 // observed. A view older than this has expired.
 const intervalPeriods = 3
 
-// Expired reports whether the view is too old to show: it ended more than three periods
-// ago.
+// Expired reports whether the view is too old to show: it ended more than three periods ago.
 func (v *View) Expired(now time.Time) bool { return now.Sub(v.Ended) > intervalPeriods*v.Period }
 
 // Complete reports whether the sweep had no collection errors other than unsupported
