@@ -136,7 +136,7 @@ func TestReplayWithGaps(t *testing.T) {
 // A rule file of an earlier release still works with today's metrics. Version 0.8.0 generated
 // the same file as 0.9.0.
 func TestReleasedRules(t *testing.T) {
-	for _, release := range []string{"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.9.0", "0.10.0"} {
+	for _, release := range []string{"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.9.0", "0.10.0", "0.11.0"} {
 		t.Run(release, func(t *testing.T) {
 			for _, failure := range check(t, withIncidents, "testdata/rules-"+release+".yml", 1, 3) {
 				t.Error(failure)

@@ -155,7 +155,7 @@ func TestAKafkaFaultPagesWithTheRulesOfEarlierReleases(t *testing.T) {
 	promtool.Require(t)
 	t.Parallel()
 	pagesForKafka := map[string]wanted{"cluster": notifiedBy("GroupStopped", breaks+8*minute)}
-	for release, wanted := range map[string]map[string]wanted{"0.10.0": eightMinutes, "0.9.0": eightMinutes, "0.7.0": eightMinutes, "0.6.0": eightMinutes, "0.5.0": eightMinutes, "0.4.0": pagesForKafka, "0.3.0": pagesForKafka} {
+	for release, wanted := range map[string]map[string]wanted{"0.11.0": eightMinutes, "0.10.0": eightMinutes, "0.9.0": eightMinutes, "0.7.0": eightMinutes, "0.6.0": eightMinutes, "0.5.0": eightMinutes, "0.4.0": pagesForKafka, "0.3.0": pagesForKafka} {
 		t.Run(release, func(t *testing.T) {
 			(&story{cluster: threeReplicas, length: 32 * minute, setup: twoBrokersDown, rules: releasedRules(t, release), wanted: wanted}).check(t)
 		})

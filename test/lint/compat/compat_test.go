@@ -3,7 +3,7 @@
 // Each directory in testdata lists the names that one release added: release-1 is
 // commit 12c39a2, release-2 is afaebad, release-3 is 33b05fb7, release-4 is 5241a526,
 // release-5 is 8133b021, release-6 is 32f680bc, release-7 is d8a69477, release-8 is 3d63f735,
-// release-9 is 50335bd2 and release-10 is 8b3ff5cd.
+// release-9 is 50335bd2, release-10 is 8b3ff5cd and release-11 is 3e68cf9d.
 //
 // To add a release, run this package in its checkout with -release NAME. Never edit a listing to
 // make a test pass.
