@@ -2,7 +2,7 @@ module github.com/lso-exporter/lso-exporter/deploy/image
 
 go 1.26.0
 
-require golang.org/x/crypto/x509roots/fallback v0.0.0-20261030153154-30a33513ff6d
+require golang.org/x/crypto/x509roots/fallback v0.0.0-20261202032733-168022f7de66
 
 require (
 	github.com/docker/cli v29.7.2+incompatible // indirect
