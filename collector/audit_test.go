@@ -3,6 +3,7 @@ package collector_test
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/lso-exporter/lso-exporter/collector"
@@ -347,5 +349,32 @@ func TestAuditProbesInTwoRequests(t *testing.T) {
 	}
 	if count.audits != 6+3*3 {
 		t.Errorf("%d requests, want 15", count.audits)
+	}
+}
+
+// longProperty adds a property to the configuration of broker 1. Its value is longer than Apache Kafka
+// sends, but the protocol's compact strings can hold it.
+type longProperty struct{ inProcess }
+
+// Request implements collector.Client.
+func (c longProperty) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+	resp, err := c.inProcess.Request(ctx, broker, req)
+	described, ok := resp.(*kmsg.DescribeConfigsResponse)
+	if ok && described.Resources[0].ResourceName == "1" {
+		long := kmsg.DescribeConfigsResponseResourceConfig{Name: "vendor.rules", Value: new(strings.Repeat("x", math.MaxInt16+1))}
+		described.Resources[0].Configs = append(described.Resources[0].Configs, long)
+	}
+	return resp, err
+}
+
+func TestAVeryLongPropertyCostsOnlyItsBrokersAudit(t *testing.T) {
+	c := simulated(t, false)
+	sample := collector.NewAuditor(longProperty{inProcess{c}}, collector.Options{Now: c.Now, Serial: true}).Audit(t.Context())
+	var gaps []lag.Gap
+	for _, b := range sample.Brokers {
+		gaps = append(gaps, b.Gap)
+	}
+	if want := []lag.Gap{lag.GapError, "", ""}; !slices.Equal(gaps, want) {
+		t.Errorf("the brokers have the gaps %q, want %q", gaps, want)
 	}
 }

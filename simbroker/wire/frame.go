@@ -122,7 +122,8 @@ func skipTags(from []byte) (rest []byte, err error) {
 	return from, err
 }
 
-// appendResponse appends a response frame.
+// appendResponse appends a response frame. It returns nil if a field is too long for the protocol, such
+// as an error message that quotes a very long name.
 func appendResponse(to []byte, correlationID int32, body kmsg.Response) []byte {
 	start := len(to)
 	to = append(to, 0, 0, 0, 0)
@@ -131,6 +132,9 @@ func appendResponse(to []byte, correlationID int32, body kmsg.Response) []byte {
 		to = append(to, 0) // no tags
 	}
 	to = body.AppendTo(to)
+	if to == nil {
+		return nil
+	}
 	binary.BigEndian.PutUint32(to[start:], uint32(len(to)-start-4))
 	return to
 }

@@ -3,7 +3,9 @@ package wire_test
 import (
 	"encoding/binary"
 	"io"
+	"math"
 	"net"
+	"strings"
 	"testing"
 	"time"
 
@@ -158,4 +160,17 @@ func TestIdleConnections(t *testing.T) {
 	// extends the timeout, at most twice.
 	cluster.Advance(3 * time.Minute)
 	ends(t, busy)
+}
+
+// The error message quotes the topic's name, and so exceeds the longest string of the protocol.
+func TestAResponseThatCannotBeEncodedClosesTheConnection(t *testing.T) {
+	cluster := limited(t, nil)
+	req := kmsg.NewPtrCreateTopicsRequest()
+	req.Version = 7
+	req.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: strings.Repeat("x", math.MaxInt16), NumPartitions: 1, ReplicationFactor: 1}}
+	socket := connect(t, cluster)
+	if _, err := socket.Write(kmsg.NewRequestFormatter().AppendRequest(nil, req, 7)); err != nil {
+		t.Fatal(err)
+	}
+	ends(t, socket)
 }

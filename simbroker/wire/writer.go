@@ -99,8 +99,11 @@ func (w *writer) collect(buffer []byte, a received) (encoded []byte, size int64,
 		size += a.size
 		buffer = append(buffer, a.bare...)
 		if a.response != nil {
-			buffer = slices.Grow(buffer, int(a.size))
-			buffer = appendResponse(buffer, a.correlationID, a.response)
+			extended := appendResponse(slices.Grow(buffer, int(a.size)), a.correlationID, a.response)
+			if extended == nil {
+				return buffer, size, true
+			}
+			buffer = extended
 		}
 		<-w.slots
 		if len(buffer) >= flushSize {
@@ -126,7 +129,7 @@ func (w *writer) sendShaped(a received) bool {
 	rest := appendResponse(nil, a.correlationID, a.response)
 	<-w.slots
 	defer w.sent(a.size)
-	if a.shape.Cut {
+	if a.shape.Cut || rest == nil {
 		w.send(rest[:min(a.shape.Bytes, len(rest))])
 		return false
 	}

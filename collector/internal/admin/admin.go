@@ -125,6 +125,9 @@ func writeResponse(w io.Writer, correlation int32, resp kmsg.Response) error {
 		frame = append(frame, 0) // no tagged fields
 	}
 	frame = resp.AppendTo(frame)
+	if frame == nil { // kmsg decodes a string of more than 32,767 bytes, but does not encode it
+		return errors.New("a field of the response is too long")
+	}
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
 	_, err := w.Write(frame)
 	return err
