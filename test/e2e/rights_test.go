@@ -16,6 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
 	"github.com/lso-exporter/lso-exporter/test/internal/inprocess"
+	"github.com/lso-exporter/lso-exporter/test/internal/coordinators"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 	"github.com/lso-exporter/lso-exporter/test/litmus"
 )
@@ -114,6 +115,7 @@ func TestLimitedACLsOnKafka(t *testing.T) {
 	defer network.Close()
 	for name, text := range texts(t, "rights") {
 		t.Run(name, func(t *testing.T) {
+			coordinators.Await(t, network, name)
 			s := newStage()
 			s.t, s.cluster = t, network.Secured(cluster.UserListeners())
 			play(t, "rights", name, text, s, scenario.Options{Given: litmus.Properties()}, *update)

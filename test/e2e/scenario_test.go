@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,7 +17,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
+	"github.com/lso-exporter/lso-exporter/test/internal/coordinators"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 	"github.com/lso-exporter/lso-exporter/test/litmus"
 	"github.com/lso-exporter/lso-exporter/test/witness"
@@ -92,6 +95,28 @@ func TestOnOlderSimulator(t *testing.T) {
 	}, "both", "long")
 }
 
+// The simulator loads a coordinator at once, and a real Kafka does not. Here a step that does not wait
+// for a coordinator after a fault fails every time, and not only on a busy machine.
+func TestWithSlowCoordinators(t *testing.T) {
+	movesCoordinators := regexp.MustCompile(`(?m)^(start|resume|reassign) `)
+	for _, folder := range []string{"both", "long"} {
+		for name, text := range texts(t, folder) {
+			if !movesCoordinators.MatchString(text) {
+				continue
+			}
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				synctest.Test(t, func(t *testing.T) {
+					s, opts := simulatedStage(t, name, text, nil)
+					coordinators.Await(t, s.cluster, name)
+					s.sim.Install(simbroker.DelayLoading{Loading: 5 * time.Second})
+					play(t, folder, name, text, s, opts, false)
+				})
+			})
+		}
+	}
+}
+
 func playOnSimulator(t *testing.T, features map[string]int16, folders ...string) {
 	for _, folder := range folders {
 		all := texts(t, folder)
@@ -162,6 +187,7 @@ func TestOnKafka(t *testing.T) {
 				}
 				s := newStage()
 				s.cluster, s.witness, s.kafka = watched.Watch(network), watched, cluster
+				coordinators.Await(t, s.cluster, name)
 				s.restart = func() *exporter {
 					seeds := cluster.Bootstrap()
 					if s.seeds != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
+	"github.com/lso-exporter/lso-exporter/test/internal/coordinators"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 	"github.com/lso-exporter/lso-exporter/test/witness"
 )
@@ -78,6 +79,7 @@ func newStage() *stage {
 //	                             the member commits between the first two sweeps of the next report
 //	abort PARTITION              runs the report's abort command, on a real Kafka with Kafka's own tool
 //	ready                        the /readyz response
+//	coordinators                 "loaded" if all of them are; await it after start, unless the sweeps are awaited
 //	exporter OPTION=VALUE…       restarts the exporter with options: period, still-after, look-up-after, census, txnlog, member-lag,
 //	                             applications=default (put it after census and txnlog, which make each ID its own application), read-uncommitted=GROUP, without=readable-lag|time-index|pending-commits
 //	join GROUP TOPIC             a member joins a classic group and is assigned partition 0; leave GROUP ends it
@@ -118,9 +120,17 @@ func (s *stage) verbs() []scenario.Verb {
 		{Name: "scrape", Usage: "scrape", Parse: plain(s.scrape)},
 		{Name: "restart", Usage: "restart", Parse: plain(func() string { s.exporter = s.restart(); return "" })},
 		{Name: "ready", Usage: "ready", Parse: plain(s.ready)},
+		{Name: "coordinators", Usage: "coordinators", Parse: plain(s.coordinators)},
 		{Name: "show", Usage: "show METRIC [of…] [label=value…] [with=label,…] [round=N] [sum] [left]", Parse: s.show},
 	}
 	return slices.Concat(verbs, s.clientVerbs(), s.blockerVerbs(), s.groupVerbs(), s.diagnoseVerbs())
+}
+
+func (s *stage) coordinators() string {
+	if err := coordinators.CheckLoaded(s.t.Context(), s.cluster); err != nil {
+		return err.Error()
+	}
+	return "loaded"
 }
 
 func (s *stage) sweep() string {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
+	"github.com/lso-exporter/lso-exporter/test/internal/coordinators"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
@@ -93,6 +94,7 @@ func playAndUpdate(t *testing.T, s *scenario.Scenario, network *scenario.Network
 	if *update {
 		opts.Settle = time.Second
 	}
+	coordinators.Await(t, network, s.Name)
 	result, err := s.Run(context.Background(), network, opts)
 	report(t)(result, err)
 	if !*update {

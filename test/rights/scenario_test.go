@@ -12,6 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
+	"github.com/lso-exporter/lso-exporter/test/internal/coordinators"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 )
 
@@ -103,6 +104,7 @@ func TestScenariosOnKafka(t *testing.T) {
 	defer network.Close()
 	for _, s := range scenarios(t) {
 		t.Run(s.Name, func(t *testing.T) {
+			coordinators.Await(t, network, s.Name)
 			result := runScenario(t, s, network.Secured(cluster.UserListeners()), scenario.Options{})
 			if !*update {
 				return
