@@ -1,6 +1,7 @@
 package coordinators_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -14,7 +15,7 @@ import (
 func TestAScenarioFindsNoCoordinatorThatThePreviousOneLeftLoading(t *testing.T) {
 	for name, previous := range map[string]string{
 		"new internal topics": "id X1 coordinator=A\nFindCoordinator X1 => A\n",
-		"a killed broker":     "id X1 coordinator=A\nwait 10s\nkill B\nawait broker B => fenced\n",
+		"a killed broker":     "id X1 coordinator=A\nFindCoordinator X1 => A\nwait 10s\nkill B\nawait broker B => fenced\n",
 		"a moved transaction": "id X1 coordinator=A\nwait 10s\nreassign X1-log to B => ok\n",
 		"a moved group":       "group G1 coordinator=A\nwait 10s\nreassign G1-log to B => ok\n",
 	} {
@@ -28,7 +29,7 @@ func TestAScenarioFindsNoCoordinatorThatThePreviousOneLeftLoading(t *testing.T) 
 			cluster := simulated.New(sim)
 			run(t, cluster, previous)
 			coordinators.Await(t, cluster, "next")
-			run(t, cluster, "hold 10s ListTransactions all => none\nhold 10s ListGroups => none\n")
+			run(t, cluster, strings.Repeat("ListTransactions all => none\nListGroups => none\nwait 1s\n", 10))
 		})
 	}
 }
