@@ -42,38 +42,38 @@ func TestFaultDocuments(t *testing.T) {
 }
 
 func TestInvalidFaultDocuments(t *testing.T) {
-	for document, want := range map[string]string{
-		`hold markers`:                                                   `not a JSON object; expected one such as {"fault": "hold_markers", "topic": "orders"} (invalid character 'h' looking for beginning of value, at byte 1)`,
-		`["hold_markers"]`:                                               `not a JSON object; expected one`,
-		`null`:                                                           `not a JSON object; expected one`,
-		`{"fault":"hold_markers"} {}`:                                    `not a JSON object; expected one`,
-		`{"fault":7}`:                                                    `field fault: invalid value 7; expected a string`,
-		`{"fault":"hold_markers","topic":7}`:                             `field topic: invalid value 7; expected a string`,
-		`{"fault":"hold_markers","partitions":0}`:                        `field partitions: invalid value 0; expected a list of integers, such as [0, 2]`,
-		`{"fault":"hold_markers","partitions":[-1]}`:                     `partitions: invalid partition -1; expected non-negative integers`,
-		`{"fault":"hold_fetches","broker":1.5}`:                          `field broker: invalid value 1.5; expected an integer broker ID`,
-		`{"fault":"cut_off","broker":-1}`:                                `invalid broker -1`,
-		`{"fault":"hold_markers","topics":["orders"]}`:                   `hold_markers has no field topics; valid fields: topic, partitions`,
-		`{"fault":"hold_markers","Topic":"orders"}`:                      `hold_markers has no field Topic; valid fields: topic, partitions`,
-		`{"fault":"fail_requests","error":"NOT_COORDINATOR","times":-1}`: `invalid times -1; expected a positive count`,
-		`{"fault":"delay_loading"}`:                                      `unaware and loading are missing`,
-		`{"fault":"delay_loading","unaware":"0s","loading":"0s"}`:        `unaware and loading are missing`,
-		`{"fault":"delay_loading","unaware":"5s","topic":"orders"}`:      `topic "orders" has no coordinators; expected __transaction_state`,
-		`{"fault":"trickle_answers","every":"1s"}`:                       `invalid bytes 0; expected at least 1`,
-		`{"fault":"trickle_answers","bytes":5}`:                          `every is missing`,
-		`{"fault":"cut_answers","bytes":-1}`:                             `invalid bytes -1`,
-		`{"fault":"skew_clock"}`:                                         `by is missing`,
-		`{"topic":"orders"}`:                                             `unknown kind ""`,
-		`{"fault":"hold_markers","delay":"5s"}`:                          "hold_markers has no field delay; valid fields: topic, partitions",
-		`{"fault":"delay_requests"}`:                                     "delay is missing",
-		`{"fault":"delay_requests","delay":"5"}`:                         `field delay: invalid value "5"; expected a duration string such as "5s"`,
-		`{"fault":"delay_requests","delay":"-5s"}`:                       "expected a positive duration",
-		`{"fault":"delay_requests","delay":"5s","apis":["List"]}`:        `unsupported API "List"`,
-		`{"fault":"fail_requests","error":"BROKEN"}`:                     `unknown error "BROKEN"`,
-		`{"fault":"forget_transactional_id"}`:                            "transactional_id is missing",
+	for _, tt := range []struct{ document, want string }{
+		{`hold markers`, `not a JSON object; expected one such as {"fault": "hold_markers", "topic": "orders"} (invalid character 'h' looking for beginning of value, at byte 1)`},
+		{`["hold_markers"]`, `not a JSON object; expected one`},
+		{`null`, `not a JSON object; expected one`},
+		{`{"fault":"hold_markers"} {}`, `not a JSON object; expected one`},
+		{`{"fault":7}`, `field fault: invalid value 7; expected a string`},
+		{`{"fault":"hold_markers","topic":7}`, `field topic: invalid value 7; expected a string`},
+		{`{"fault":"hold_markers","partitions":0}`, `field partitions: invalid value 0; expected a list of integers, such as [0, 2]`},
+		{`{"fault":"hold_markers","partitions":[-1]}`, `partitions: invalid partition -1; expected non-negative integers`},
+		{`{"fault":"hold_fetches","broker":1.5}`, `field broker: invalid value 1.5; expected an integer broker ID`},
+		{`{"fault":"cut_off","broker":-1}`, `invalid broker -1`},
+		{`{"fault":"hold_markers","topics":["orders"]}`, `hold_markers has no field topics; valid fields: topic, partitions`},
+		{`{"fault":"hold_markers","Topic":"orders"}`, `hold_markers has no field Topic; valid fields: topic, partitions`},
+		{`{"fault":"fail_requests","error":"NOT_COORDINATOR","times":-1}`, `invalid times -1; expected a positive count`},
+		{`{"fault":"delay_loading"}`, `unaware and loading are missing`},
+		{`{"fault":"delay_loading","unaware":"0s","loading":"0s"}`, `unaware and loading are missing`},
+		{`{"fault":"delay_loading","unaware":"5s","topic":"orders"}`, `topic "orders" has no coordinators; expected __transaction_state`},
+		{`{"fault":"trickle_answers","every":"1s"}`, `invalid bytes 0; expected at least 1`},
+		{`{"fault":"trickle_answers","bytes":5}`, `every is missing`},
+		{`{"fault":"cut_answers","bytes":-1}`, `invalid bytes -1`},
+		{`{"fault":"skew_clock"}`, `by is missing`},
+		{`{"topic":"orders"}`, `unknown kind ""`},
+		{`{"fault":"hold_markers","delay":"5s"}`, "hold_markers has no field delay; valid fields: topic, partitions"},
+		{`{"fault":"delay_requests"}`, "delay is missing"},
+		{`{"fault":"delay_requests","delay":"5"}`, `field delay: invalid value "5"; expected a duration string such as "5s"`},
+		{`{"fault":"delay_requests","delay":"-5s"}`, "expected a positive duration"},
+		{`{"fault":"delay_requests","delay":"5s","apis":["List"]}`, `unsupported API "List"`},
+		{`{"fault":"fail_requests","error":"BROKEN"}`, `unknown error "BROKEN"`},
+		{`{"fault":"forget_transactional_id"}`, "transactional_id is missing"},
 	} {
-		if f, err := simbroker.ParseFault([]byte(document)); !errors.Is(err, simbroker.ErrFaultDocument) || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, %v, want %s", document, f, err, want)
+		if f, err := simbroker.ParseFault([]byte(tt.document)); !errors.Is(err, simbroker.ErrFaultDocument) || !strings.Contains(err.Error(), tt.want) {
+			t.Errorf("%s: %v, %v, want %s", tt.document, f, err, tt.want)
 		}
 	}
 }
