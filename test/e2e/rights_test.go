@@ -15,8 +15,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
-	"github.com/lso-exporter/lso-exporter/test/internal/inprocess"
 	"github.com/lso-exporter/lso-exporter/test/internal/coordinators"
+	"github.com/lso-exporter/lso-exporter/test/internal/inprocess"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
 	"github.com/lso-exporter/lso-exporter/test/litmus"
 )
