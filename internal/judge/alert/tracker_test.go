@@ -267,6 +267,18 @@ func TestOnlyTransactionsEndsAndWithholdsAConsumersPage(t *testing.T) {
 	s.expect(t, "LSOStalled due, GroupStopped due, GroupLSOLagSeconds superseded")
 }
 
+// A transaction is the cause, although the alert names a group.
+func TestOnlyTransactionsKeepsAPendingOffsetCommit(t *testing.T) {
+	s := working()
+	onlyTransactions := options
+	onlyTransactions.OnlyTransactions = true
+	s.alerts.Reconfigure(onlyTransactions)
+	sent := s.now
+	s.amend = func(v *lag.View) { v.Groups[0].Pending = []lag.PendingCommit{{Topic: "orders", For: s.now - sent}} }
+	s.run(20*time.Minute, s.catchUp)
+	s.expect(t, "GroupOffsetCommitPending due")
+}
+
 func TestTheNearestDeadlineComesFirst(t *testing.T) {
 	s := working()
 	s.open("sink", lag.OngoingTransaction, 15*time.Minute)
