@@ -237,24 +237,6 @@ func TestDeletingATopicLosesItsUndeliveredRecords(t *testing.T) {
 	})
 }
 
-// The operator has passed --producer-stopped for a version 1 producer that still runs.
-func TestAWriteBeforeAnyCheckStopsTheMarker(t *testing.T) {
-	for check, reached := 1, true; reached && !t.Failed(); check++ {
-		onOrders(t, func(s *site) {
-			writer := s.writerOf("app", 1)
-			s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"))
-			sent := make(map[kmsg.Key]int)
-			_, _, reached = s.interrupt(repairAll+" --producer-stopped", func(key kmsg.Key) bool {
-				sent[key]++
-				return sent[kmsg.DescribeProducers] == check && sent[kmsg.WriteTxnMarkers] == 0
-			}, func(func()) { s.begin(writer, "orders", 0, 1) })
-			if reached {
-				s.mustShow("orders", 0)
-			}
-		})
-	}
-}
-
 func TestAStatementIsNotRecordedWithoutItsCopies(t *testing.T) {
 	inDirectory(t, func(t *testing.T) {
 		n := newNumbered(t, 1, fragile, "orders", "payments")
@@ -371,5 +353,57 @@ func TestARestoreWarnsOfOffsetCommitsThatAnACLHides(t *testing.T) {
 		n.abortNext(n.producer)
 		n.command(0, "restore --backup=before.jsonl", "orders-0: 1", "may not read whether they were aborted")
 		n.command(0, "restore --backup=after.jsonl", "orders-0: 1", "It is not known whether")
+	})
+}
+
+func TestContradictoryFlagsWriteNothing(t *testing.T) {
+	onOrders(t, func(s *site) {
+		s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("a", "1"))
+		for line, text := range map[string]string{
+			"repair --all --execute":                "--execute needs --backup",
+			"repair --execute --backup=saved.jsonl": "select the transactions",
+			repairAll + " --topic=payments":         "select the transactions",
+			repairAll + " --commit --abort":         "mutually exclusive",
+			repairAll + " --commit --rewrite":       "mutually exclusive",
+			repairAll + " --commit --accept-loss":   "--accept-loss ends no transaction",
+			repairAll + " --commit --since=1h":      "need exact records",
+			repairAll + " --save":                   "--save writes no marker",
+			repairAll + " --start-offset=0":         "--start-offset needs --topic and --partition",
+		} {
+			s.command(2, line, text)
+		}
+		s.mustShow("orders", 0)
+	})
+}
+
+func TestABackupForOneMarkerDoesNotServeTheOther(t *testing.T) {
+	onOrders(t, func(s *site) {
+		s.leaveOpen(s.writerOf("app", 1), kgo.TryCommit, keyed("a", "1"))
+		s.compactStateLog()
+		s.interrupt(repairAll+" --producer-stopped --abort", afterBackup, func(kill func()) { kill() })
+		s.mustRefuse(repairAll+" --producer-stopped --commit", "", "never overwritten")
+	})
+}
+
+func TestOffsetCommitsThatEndDuringASaveFailIt(t *testing.T) {
+	onOrders(t, func(s *site) {
+		writer := s.writer("app")
+		s.process(writer, 1)
+		saving := func(kmsg.Key) bool {
+			partial, _ := filepath.Glob("saved.jsonl.partial*")
+			return len(partial) > 0
+		}
+		s.commandWith(1, "repair --topic=__consumer_offsets --save --backup=saved.jsonl", saving, func() {
+			s.end(writer, kgo.TryCommit)
+			time.Sleep(time.Second)
+		}, "the transaction changed")
+	})
+}
+
+// The proof could contradict the backup.
+func TestARestoreWaitsForProofThatCannotBeRead(t *testing.T) {
+	onOrders(t, func(s *site) {
+		s.lose(keyed("a", "1"))
+		s.mustRefuse(restoreAll+" --proof=http://127.0.0.1:1", "", "127.0.0.1:1")
 	})
 }

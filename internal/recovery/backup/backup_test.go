@@ -107,6 +107,23 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
+// Two repairs were given the same file, and the other has finished first.
+func TestAFileThatAppearsDuringASaveIsNotOverwritten(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "saved.jsonl")
+	w, err := Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = w.Add(Header{Topic: "orders"}, records(nil, nil))
+	if err := errors.Join(err, os.WriteFile(path, []byte("the other backup"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	err = w.Commit()
+	if content, _ := os.ReadFile(path); err == nil || string(content) != "the other backup" {
+		t.Errorf("the error is %v, and the file has %q", err, content)
+	}
+}
+
 func TestABackupSurvivesACodePage(t *testing.T) {
 	path, want := sample(t)
 	content, _ := os.ReadFile(path)

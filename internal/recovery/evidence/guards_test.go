@@ -109,3 +109,24 @@ func TestRangesAreJoinedOnlyOnEvidence(t *testing.T) {
 		}
 	}
 }
+
+// A transaction that has not ended can still add the topic.
+func TestOnlyAnEndedTransactionExcludesATopic(t *testing.T) {
+	state := &proof.State{Version2: true}
+	for name, c := range map[string]struct {
+		ends []*proof.State
+		want bool
+	}{
+		"it has ended":             {[]*proof.State{state}, true},
+		"it is open":               {[]*proof.State{nil}, false},
+		"the first of two is open": {[]*proof.State{nil, state}, false},
+	} {
+		f := finding{allOwners: true}
+		for _, end := range c.ends {
+			f.owners = append(f.owners, transaction{State: state, addition: state, end: end})
+		}
+		if got := reachOf(f).Excludes("payments", logread.Verification{}); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}

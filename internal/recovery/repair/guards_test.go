@@ -231,3 +231,20 @@ func TestAHangInThePlanExcusesNoOtherOpenTransaction(t *testing.T) {
 		}
 	}
 }
+
+func TestASecondPlanMustTakeTheSameActionOnTheSameRecords(t *testing.T) {
+	for difference, change := range map[string]func(*Item){
+		"none":      func(*Item) {},
+		"action":    func(i *Item) { i.Action = Abort },
+		"partition": func(i *Item) { i.open.Partition = orders1 },
+		"producer":  func(i *Item) { i.ProducerID++ },
+		"records":   func(i *Item) { i.open.Producer.LastSequence++ },
+	} {
+		first, second := hanging(), hanging()
+		first.Action, second.Action = Commit, Commit
+		change(second)
+		if got := first.agreesWith(second); got != (difference == "none") {
+			t.Errorf("difference %s: agreement is %t", difference, got)
+		}
+	}
+}
