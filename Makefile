@@ -36,6 +36,8 @@ ON_KAFKA = -run Kafka ./test/conformance/... $(addprefix ./test/,e2e e2e/clients
 GENERATORS = $(shell go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | awk '/ .*testutil\/golden/ {print $$1}')
 # MODULES are those that "make lint" checks. "make chart" checks the two that compile Kubernetes.
 MODULES = . deploy/image test/conformance/suites test/deploy/chart
+# GOFMT belongs to the toolchain that GOTOOLCHAIN selects. The one on the PATH can be of another version.
+GOFMT = "$$(go env GOROOT)/bin/gofmt"
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 ACTIONLINT = github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
@@ -66,7 +68,7 @@ race: ## Run all their cases with the race detector (47 minutes of CPU).
 	go test -race -cpu 1 -timeout $(TIMEOUT) ./...
 
 lint: ## Check formatting, go vet, staticcheck and the GitHub workflows.
-	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "run gofmt -w on these"; exit 1; }
+	@files=$$($(GOFMT) -l $$(git ls-files '*.go')) && test -z "$$files" || { echo "$$files"; echo "run gofmt -w on these"; exit 1; }
 	$(call analyze,$(MODULES))
 	go run $(ACTIONLINT)
 
@@ -81,7 +83,7 @@ soak: ## Watch a tenth of cluster D for a simulated day, and check that heap and
 vuln: ## Check for known vulnerabilities. Needs: vulndb.
 	go run $(GOVULNCHECK) ./...
 
-ci: ## Run the checks required before a merge (half an hour).
+ci: ## Run the checks required before a merge (up to an hour).
 	.ci/run
 
 long: ## Run the long tests on the simulator, also with real clients (25 minutes). Needs: java, clients, kerberos.
