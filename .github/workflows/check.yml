@@ -20,17 +20,25 @@ jobs:
       matrix:
         part: [tests, rules, lint, race, alerts, kafka, scenarios]
     runs-on: ubuntu-24.04 # includes Maven, JDK 17 and gcc
-    timeout-minutes: 30
+    timeout-minutes: 45
+    env:
+      PART: ${{ matrix.part }}
     steps:
       - uses: actions/checkout@v6
         with: {fetch-depth: 0, persist-credentials: false}
+      # The parts compile different code, so each needs its own cache. Its key is a hash of files in the checkout.
+      - run: mkdir dist && echo "$PART" > dist/part
       - uses: actions/setup-go@v6
-        with: {go-version: stable}
+        with:
+          go-version: "1.26"
+          check-latest: true
+          cache-dependency-path: |
+            **/go.sum
+            Makefile
+            dist/part
       # .ci/run installs what is missing, but only as root.
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends prometheus prometheus-alertmanager
-      - env:
-          PART: ${{ matrix.part }}
-        run: .ci/run "$PART"
+      - run: .ci/run "$PART"
 
   # A branch rule can require this one job. It always runs, because a skipped job counts as passed.
   ci:

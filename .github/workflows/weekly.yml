@@ -1,4 +1,5 @@
-# Runs every check of the Makefile as its own job.
+# Runs every check of the Makefile as its own job. No job saves a cache: GitHub would delete it after a
+# week, and until then it would displace those of the pull requests.
 name: weekly
 
 on:
@@ -13,6 +14,17 @@ defaults:
   run: {shell: bash}
 
 jobs:
+  # Contributors may use any later Go, so this job finds a break before they do.
+  newest-go:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v6
+        with: {fetch-depth: 0, persist-credentials: false}
+      - uses: actions/setup-go@v6
+        with: {go-version: stable, cache: false}
+      - run: make --keep-going lint test
+
   list:
     runs-on: ubuntu-24.04
     outputs:
@@ -45,7 +57,7 @@ jobs:
         with: {fetch-depth: 0, persist-credentials: false}
       - run: git config --system safe.directory '*' # the checkout belongs to the runner's user
       - uses: actions/setup-go@v6
-        with: {go-version: stable}
+        with: {go-version: "1.26", check-latest: true, cache: false}
       - if: matrix.check == 'kubernetes'
         uses: mamba-org/setup-micromamba@v2
       - env:
