@@ -250,7 +250,11 @@ func (c *conn) roundTrip(ctx context.Context, client string, req kmsg.Request) (
 	}
 	c.correlation++
 	formatter := kmsg.NewRequestFormatter(kmsg.FormatterClientID(client))
-	if _, err := c.Write(formatter.AppendRequest(nil, req, c.correlation)); err != nil {
+	frame := formatter.AppendRequest(nil, req, c.correlation)
+	if frame == nil {
+		return nil, errors.New("the request has a string of more than 32,767 bytes")
+	}
+	if _, err := c.Write(frame); err != nil {
 		return nil, err
 	}
 	resp := req.ResponseKind()

@@ -3,9 +3,13 @@ package simulated
 import (
 	"context"
 	"errors"
+	"math"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/control"
@@ -159,6 +163,19 @@ func TestFaultsByControl(t *testing.T) {
 	runText(t, connectionStory, network)
 	if left := cluster.Faults(); left != nil {
 		t.Errorf("faults are left: %v", left)
+	}
+}
+
+func TestARequestThatCannotBeEncodedFailsAtOnce(t *testing.T) {
+	cluster := start(t, simbroker.Config{ListenAddress: "127.0.0.1:0"})
+	network, err := scenario.Dial(t.Context(), cluster.Bootstrap(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer network.Close()
+	_, err = network.Request(t.Context(), 1, "test", &kmsg.HeartbeatRequest{Group: strings.Repeat("x", math.MaxInt16+1)})
+	if err == nil || !strings.Contains(err.Error(), "a string of more than 32,767 bytes") {
+		t.Errorf("got %v", err)
 	}
 }
 
