@@ -27,6 +27,7 @@ jobs:
         with: {install-only: true, version: "~> v2"}
       - uses: anchore/sbom-action/download-syft@e22c389904149dbc22b58101806040fa8d37a610 # v0.24.0
       - uses: azure/setup-helm@9bc31f4ebc9c6b171d7bfbaa5d006ae7abdb4310 # v5.0.1
+        with: {version: v3.22.0} # as in .ci/needs
       - run: env --unset RELEASE_TAG LSO_FULL=1 make test
       # An owner's name can have capitals, but an image's cannot.
       - run: echo "REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" >> "$GITHUB_ENV"
