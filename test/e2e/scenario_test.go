@@ -95,8 +95,8 @@ func TestOnOlderSimulator(t *testing.T) {
 	}, "both", "long")
 }
 
-// The simulator loads a coordinator at once, and a real Kafka does not. Here a step that does not wait
-// for a coordinator after a fault fails every time, and not only on a busy machine.
+// The simulator loads a coordinator at once, and a real Kafka does not. Here it takes seconds, to
+// find the steps that would fail by chance after a fault.
 func TestWithSlowCoordinators(t *testing.T) {
 	movesCoordinators := regexp.MustCompile(`(?m)^(start|resume|reassign) `)
 	for _, folder := range []string{"both", "long"} {

@@ -79,7 +79,7 @@ func newStage() *stage {
 //	                             the member commits between the first two sweeps of the next report
 //	abort PARTITION              runs the report's abort command, on a real Kafka with Kafka's own tool
 //	ready                        the /readyz response
-//	coordinators                 "loaded" if all of them are; await it after start, unless the sweeps are awaited
+//	coordinators                 "loaded" if all of them are; await it after start
 //	exporter OPTION=VALUE…       restarts the exporter with options: period, still-after, look-up-after, census, txnlog, member-lag,
 //	                             applications=default (put it after census and txnlog, which make each ID its own application), read-uncommitted=GROUP, without=readable-lag|time-index|pending-commits
 //	join GROUP TOPIC             a member joins a classic group and is assigned partition 0; leave GROUP ends it
