@@ -31,6 +31,7 @@ func pack(p *proof.Proof) (*kept, error) {
 	if err != nil {
 		return nil, err
 	}
+	//lint:ignore SA1019 the blocks never leave memory, and another format would change how many fit into maxKeptBytes.
 	return &kept{key: p.Key, file: proof.FileName(p.ClusterID, p.TopicID, p.Key), compressed: slices.Clone(s2.EncodeBetter(nil, encoded))}, nil
 }
 
