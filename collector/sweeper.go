@@ -210,7 +210,14 @@ func (s *Sweeper) readOptIn(ctx context.Context, round *broker.Round, topo *topo
 			watch.lap(name)
 		}
 	}
-	run(TransactionLog, func(c broker.Caller) { sample.TransactionRecords = s.readers.tail.Read(ctx, c, topo.TransactionState) })
+	run(TransactionLog, func(c broker.Caller) {
+		sample.TransactionRecords, sample.NoTransactionLog = s.readers.tail.Read(ctx, c, topo.TransactionState)
+		if sample.NoTransactionLog && sample.Census != nil && sample.Census.IDs.IsKnown() {
+			// Without the topic, a count is known only if it found IDs. No error is counted, because
+			// nothing that an operator does could end its ticket.
+			c.Errors.Fail(broker.Collector(TransactionLog))
+		}
+	})
 	run(ReplicaOffsets, func(c broker.Caller) { sample.Storage.Replicas = replicas.Read(ctx, c, topo, s.options.Shard.Owns) })
 	run(LogDirs, func(c broker.Caller) { sample.Storage.LogDirs = logdirs.Read(ctx, c, topo) })
 }

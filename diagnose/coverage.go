@@ -7,6 +7,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -79,9 +80,9 @@ func (r *reporter) coverage() {
 }
 
 // withoutTransactionLog says what a report on producers or their topics cannot show while the txnlog
-// collector is off or denied, and until it has read the log for as long as an event lasts.
+// collector is off, denied or without its topic, and until it has read the log for as long as an event lasts.
 func (r *reporter) withoutTransactionLog() {
-	if !r.showsProducers() {
+	if !r.showsProducers() && (r.narrowed() || !r.view.HidesTransactionLog()) {
 		return
 	}
 	note := NotChecked{Kind: string(lag.MissUnauthorized), Subject: "collector txnlog", Count: 1, Harmless: !r.needsTransactionLog()}
@@ -90,6 +91,9 @@ func (r *reporter) withoutTransactionLog() {
 	case !r.view.Coverage.TransactionLog:
 		note.Kind = "disabled"
 		note.Sentence = onlyInLog + " are not read; they show only in a standalone exporter that runs with --collector.txnlog (in shard 0, if it has shards)"
+	case r.view.HidesTransactionLog(), r.view.NoTransactionLog && r.needsTransactionLog():
+		note.Kind = "no_transaction_log"
+		note.Sentence = onlyInLog + " are not read; " + denial.NoLog
 	case gap.State == condition.GapOpen:
 		note.Sentence = onlyInLog + " are not read; the txnlog collector lacks the Read ACL on " + stateTopic
 	case gap.State == condition.GapClosed && readFor < condition.EventLasts:

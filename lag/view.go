@@ -43,6 +43,9 @@ type View struct {
 	// TransactionLog summarizes the new records of __transaction_state, or is nil if
 	// there are none. Each record appears in exactly one view.
 	TransactionLog *TransactionLog
+	// NoTransactionLog means that the txnlog collector has found that topic not to exist. That is normal
+	// until a cluster has its first transactional ID. A hosted service may never show the topic.
+	NoTransactionLog bool
 
 	// Fetched holds the ends of transactions that a Fetch has shown in this sweep. It covers only
 	// producers whose transactions seem to fail. Durations are lower bounds.
@@ -93,6 +96,11 @@ func (v *View) Complete() bool {
 		}
 	}
 	return v.Failure == ""
+}
+
+// HidesTransactionLog reports whether the txnlog collector finds no topic although transactional IDs exist.
+func (v *View) HidesTransactionLog() bool {
+	return v.NoTransactionLog && len(v.TransactionalIDs.value) > 0
 }
 
 // PartitionsRead counts the partitions whose last stable offset the sweep read.

@@ -83,7 +83,7 @@ func bothHistograms(o Options, m Metric, buckets []float64) *prometheus.Histogra
 }
 
 // announce starts the counters of the view's applications at 0, so that increase()
-// sees their first event. It removes those of applications that are gone.
+// sees their first event. It removes those of applications that are gone, and all if the log is.
 func (s *logSums) announce(view *lag.View) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -106,7 +106,7 @@ func (s *logSums) announce(view *lag.View) {
 			start(application)
 		}
 	}
-	s.expire(view.Ended)
+	s.expire(view)
 	s.applications.expire(view.Ended)
 }
 
@@ -114,9 +114,9 @@ func (s *logSums) announce(view *lag.View) {
 // without records keeps its series.
 const applicationRetention = 24 * time.Hour
 
-func (s *logSums) expire(now time.Time) {
+func (s *logSums) expire(view *lag.View) {
 	for name, seen := range s.seen {
-		if now.Sub(seen) <= applicationRetention {
+		if view.Ended.Sub(seen) <= applicationRetention && !view.HidesTransactionLog() {
 			continue
 		}
 		delete(s.seen, name)

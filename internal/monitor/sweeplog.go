@@ -18,6 +18,8 @@ type sweepLog struct {
 	last      string // see sweepState
 	scope     scopeLog
 	unmatched []lag.Unmatched
+	// warnedOfLog means that the missing transaction log was logged.
+	warnedOfLog bool
 }
 
 // maxLoggedErrors limits the collection errors in one log line.
@@ -29,6 +31,10 @@ func (l *sweepLog) observe(view *lag.View) {
 		l.scope.observe(l.logger, view)
 	} else {
 		l.warnUnmatched(view)
+	}
+	if view.HidesTransactionLog() && !l.warnedOfLog {
+		l.warnedOfLog = true
+		l.logger.Warn().Msg(denial.NoLog + "; run lso-exporter diagnose --setup to see which pages are lost")
 	}
 	state := sweepState(view)
 	if state == l.last {

@@ -46,21 +46,19 @@ func NewTail(application func(id string) string) *Tail {
 
 // Read returns the records appended since the last call. It catches up after an outage. After a denial it
 // starts again at the end, because an ACL can be missing for days, and old records would count as new events.
-func (t *Tail) Read(ctx context.Context, c broker.Caller, leaders topology.Coordinators) (records []lag.TransactionRecord) {
-	switch {
-	case len(leaders) == 0 && hidden(ctx, c):
-		t.seen = true
-		clear(t.next)
-		return nil
-	case t.seen:
-	case len(leaders) == 0:
-		t.absentAt = c.Now()
-	case !t.absentAt.IsZero():
+//
+// absent means that Kafka says that the topic does not exist. A new cluster creates it for its first
+// producer, and some hosted services never show it.
+func (t *Tail) Read(ctx context.Context, c broker.Caller, leaders topology.Coordinators) (records []lag.TransactionRecord, absent bool) {
+	if len(leaders) == 0 {
+		return nil, t.explainUnlisted(ctx, c)
+	}
+	if !t.seen && !t.absentAt.IsZero() {
 		for n := range leaders {
 			t.next[int32(n)] = 0
 		}
 	}
-	t.seen = t.seen || len(leaders) > 0
+	t.seen = true
 	t.findEnds(ctx, c.As(lag.APITransactionLogEnds), leaders)
 	behind := slices.Sorted(maps.Keys(t.next))
 	codes := make(map[int32]int16) // the last error code of each partition with a response
@@ -84,16 +82,21 @@ func (t *Tail) Read(ctx context.Context, c broker.Caller, leaders topology.Coord
 		})
 	}
 	t.forgetDenied(codes)
-	return records
+	return records, false
 }
 
-// hidden reports whether Metadata has omitted the topic for a missing ACL, and counts that as an error.
-func hidden(ctx context.Context, c broker.Caller) bool {
-	if metadata.MayDescribeTopic(ctx, c, c.Any(), kafka.TransactionStateTopic) != lag.Known(false) {
-		return false
+// explainUnlisted finds out why Metadata has omitted the topic. A missing ACL counts as an error.
+func (t *Tail) explainUnlisted(ctx context.Context, c broker.Caller) (absent bool) {
+	allowed, known := metadata.MayDescribeTopic(ctx, c, c.Any(), kafka.TransactionStateTopic).Get()
+	switch {
+	case known && !allowed:
+		c.ReportCode(stateTopic, lag.APIMetadata, kerr.TopicAuthorizationFailed.Code)
+		t.seen = true
+		clear(t.next)
+	case !t.seen:
+		t.absentAt = c.Now()
 	}
-	c.ReportCode(stateTopic, lag.APIMetadata, kerr.TopicAuthorizationFailed.Code)
-	return true
+	return allowed
 }
 
 // forgetDenied drops the positions that a denial has made obsolete. The ACL covers the whole topic, so

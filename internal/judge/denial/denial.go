@@ -12,6 +12,9 @@ import (
 // that a running exporter needs: Read on a topic, or Describe on the cluster.
 const Probe lag.API = "ACL probe"
 
+// NoLog describes a transaction log that no ACL reveals.
+const NoLog = "the txnlog collector finds no topic __transaction_state, which some hosted services hide regardless of ACLs"
+
 // stateTopic holds the transaction log.
 var stateTopic = lag.TopicResource("__transaction_state")
 
