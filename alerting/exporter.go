@@ -232,8 +232,8 @@ func (s scope) exporterUnauthorized() Alert {
 		Expr: s.errors(`kind="unauthorized"`) + "\nor " +
 			s.latest("kafka_partition_blocking_transaction_info", `reason=~"no_read_on_topic|no_describe_on_.*"`),
 		Summary:     "Exporter " + s.ofExporter() + " is missing a Kafka ACL",
-		Description: "The affected topics, groups and transactions cannot alert.",
-		NextStep:    "Run lso-exporter diagnose with the exporter's configuration. It prints the kafka-acls.sh commands.",
+		Description: "Some incidents may page later, or not at all. Alerts that do not need this ACL still work.",
+		NextStep:    "Run lso-exporter diagnose with the exporter's configuration, which names the ACL. With --setup, it says which pages are lost.",
 		Runbook:     "exporter-unauthorized",
 		Meaning:     "The exporter's principal is missing an ACL.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},

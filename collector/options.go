@@ -80,6 +80,10 @@ type Options struct {
 	// transaction is then called ownerless.
 	ExternalAuthorization bool
 
+	// ReadWithheld, unless nil, reports whether the Read ACL on a topic is withheld on purpose. Such a
+	// denial is no collection error. The requests are still sent, so a wrong name costs no data.
+	ReadWithheld func(topic string) bool
+
 	// NoReadableLag disables Fetch requests, which need the Read ACL. NoTimeIndex disables
 	// timestamp lookups. NoPendingCommits disables requests for pending offsets.
 	NoReadableLag, NoTimeIndex, NoPendingCommits bool
@@ -233,6 +237,7 @@ func (o Options) resolve() (Options, broker.Options) {
 		ConnectTimeout: broker.Limit{Base: full.ConnectTimeout, Adaptive: o.ConnectTimeout == 0},
 		Serial:         o.Serial, Now: full.Now, Logger: full.Logger,
 		OnRequest: full.Observer.Request, OnThrottle: func(int32, time.Duration) {},
+		ReadWithheld: o.ReadWithheld,
 	}
 	if o.OnThrottle != nil {
 		policy.OnThrottle = o.OnThrottle

@@ -15,6 +15,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"regexp"
 )
 
 // Config is the exporter's configuration. It does not change after
@@ -43,6 +44,8 @@ type Config struct {
 	// Topics and Groups select what is monitored.
 	Topics Filter
 	Groups Filter
+	// TopicsWithoutRead matches the topics on which the Read ACL is withheld on purpose; nil for none.
+	TopicsWithoutRead *regexp.Regexp
 
 	Compatibility Compatibility
 

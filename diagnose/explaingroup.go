@@ -374,7 +374,7 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 	case len(r.view.Missed) > 0:
 		f.remedy("Fix the errors listed below and run again.")
 	default:
-		f.remedy("Check that groups.readable_lag is enabled and that Fetch requests succeed (--log.level=debug).")
+		f.remedy("Check that groups.readable_lag is enabled, that the topic is not in topics.without_read, and that Fetch requests succeed (--log.level=debug).")
 	}
 }
 

@@ -104,6 +104,10 @@ var unknownReasons = map[lag.Reason]explanation{
 		"The producer is unknown because DescribeProducers needs the Read ACL on the topic.",
 		grantACL,
 	},
+	lag.ReasonReadWithheld: {
+		"The producer is unknown because DescribeProducers needs the Read ACL on the topic, which topics.without_read says is withheld.",
+		"To find out whether it hangs, run diagnose with --bootstrap-server and the --command-config of a principal that may read the topic.",
+	},
 	lag.ReasonNoDescribeOnTransactionalID: {
 		"The producer's transactional ID was not found. Kafka silently omits transactional IDs without a Describe ACL, so a hidden ID looks the same as an ownerless transaction.",
 		grantACL,

@@ -52,7 +52,7 @@ type Lookup struct {
 // ProducersRefused reports whether an ACL or the broker's version rules out DescribeProducers. Only
 // the coordinators can then say which transactions are open in the partition.
 func (l *Lookup) ProducersRefused() bool {
-	return l.ProducersFailed == ReasonNoReadOnTopic || l.ProducersFailed == ReasonAPIMissing
+	return l.ProducersFailed == ReasonNoReadOnTopic || l.ProducersFailed == ReasonReadWithheld || l.ProducersFailed == ReasonAPIMissing
 }
 
 // leadersDisputed reports whether a broker knows a newer leader of the partition or of its coordinator.

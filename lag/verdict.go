@@ -41,6 +41,9 @@ const (
 
 	// ReasonNoReadOnTopic: DescribeProducers needs the Read ACL on the topic.
 	ReasonNoReadOnTopic Reason = "no_read_on_topic"
+	// ReasonReadWithheld: the same, but the operator withholds that ACL on purpose. The rules of every
+	// release raise a ticket on ReasonNoReadOnTopic, so this case needs a value of its own.
+	ReasonReadWithheld Reason = "read_withheld"
 	// ReasonNoDescribeOnTransactionalID: without the Describe ACL on all transactional
 	// IDs, an existing ID can appear absent.
 	ReasonNoDescribeOnTransactionalID Reason = "no_describe_on_transactional_id"
@@ -77,7 +80,7 @@ const (
 func Reasons() []Reason {
 	return []Reason{
 		ReasonNone, ReasonNotYetConfirmed, ReasonStaleAnswer, ReasonAmbiguous, ReasonUnexpectedState,
-		ReasonNoReadOnTopic, ReasonNoDescribeOnTransactionalID, ReasonNoTransactionState, ReasonNoDescribeOnCluster,
+		ReasonNoReadOnTopic, ReasonReadWithheld, ReasonNoDescribeOnTransactionalID, ReasonNoTransactionState, ReasonNoDescribeOnCluster,
 		ReasonLeaderChanged, ReasonLeaderUnreachable,
 		ReasonCoordinatorLoading, ReasonCoordinatorUnreachable, ReasonCoordinatorUnavailable,
 		ReasonAPIMissing, ReasonBudget, ReasonError,

@@ -37,7 +37,9 @@ func probeACLs(ctx context.Context, client collector.Client, c config.Config, vi
 	var denied []lag.Resource
 	options := collectorOptions(c)
 	if !slices.Contains(options.Disabled, collector.Transactions) || !options.NoReadableLag {
-		denied = unreadableTopics(send, view)
+		denied = slices.DeleteFunc(unreadableTopics(send, view), func(topic lag.Resource) bool {
+			return options.ReadWithheld != nil && options.ReadWithheld(topic.Name)
+		})
 	}
 	if options.LogDirs && logDirsDenied(send) {
 		denied = append(denied, lag.Resource{Type: lag.ResourceCluster})

@@ -59,6 +59,9 @@ func collectorOptions(c config.Config) collector.Options {
 	if re := c.GroupStates.ReadUncommitted; re != nil {
 		options.ReadUncommitted = re.MatchString
 	}
+	if re := c.TopicsWithoutRead; re != nil {
+		options.ReadWithheld = re.MatchString
+	}
 	registerCollectors(c, &options)
 	switch c.Scope.Kind {
 	case config.ScopeAuto:

@@ -49,10 +49,19 @@ func (c Caller) Half() Caller {
 // Report counts an error against the caller's collectors.
 func (c Caller) Report(m lag.Miss) { c.Errors.Add(m, c.collectors...) }
 
-// ReportCode counts an error code of a response and returns its kind.
+// ReportCode counts an error code of a response, unless the operator expects it, and returns its kind.
 func (c Caller) ReportCode(resource lag.Resource, api lag.API, code int16) lag.MissKind {
-	c.Report(CodeError(resource, api, code))
+	if !c.Withheld(resource, api, code) {
+		c.Report(CodeError(resource, api, code))
+	}
 	return kafka.KindOfCode(code)
+}
+
+// Withheld reports whether an error code denies a Read ACL that is withheld on purpose.
+func (c Caller) Withheld(resource lag.Resource, api lag.API, code int16) bool {
+	needsRead := resource.Type == lag.ResourceTopic && (api == lag.APIFetch || api == lag.APIDescribeProducers)
+	withheld := c.Pool.options.ReadWithheld
+	return needsRead && kafka.Denied(code) && withheld != nil && withheld(resource.Name)
 }
 
 func (c Caller) apiOf(req kmsg.Request) lag.API {

@@ -112,6 +112,10 @@ func (l leaders) applyProducers(leader int32, topic string, result kmsg.Describe
 	}
 	stall.described, stall.holder = l.caller.Number, nil
 	p.Lookup.Producers, p.Lookup.Remembered = nil, false
+	if l.caller.Withheld(lag.TopicResource(topic), lag.APIDescribeProducers, result.ErrorCode) {
+		p.Lookup.ProducersFailed = lag.ReasonReadWithheld
+		return
+	}
 	if result.ErrorCode != 0 {
 		p.Lookup.ProducersFailed = leaderReason(l.caller.ReportCode(lag.TopicResource(topic), lag.APIDescribeProducers, result.ErrorCode))
 		return
