@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
+	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -50,28 +51,53 @@ func (r *reporter) abortOf(b *lag.Blocker, p *HeldPartition) *Abort {
 	}
 }
 
-// explainOldBroker gives the advice for a broker that describes producers but not
-// transactions, such as Kafka 2.8. No verdict is possible there, so the operator confirms
-// the hang unless the coordinator's log does.
-func (r *reporter) explainOldBroker(t *Transaction) {
+// explainManualAbort gives the advice where no verdict is possible, as on Kafka 2.8 and on some hosted
+// services. The operator then confirms the hang.
+func (r *reporter) explainManualAbort(t *Transaction) {
+	// Kafka 2.8 describes producers but not transactions. Its coordinators' log can replace the verdict.
+	oldBroker := denial.LacksTransactionAPIs(r.view)
 	works := fmt.Sprintf("It works here if %s shows that the transaction has completed.", stateTopic)
-	if t.endangered {
+	switch {
+	case oldBroker && t.endangered:
 		t.remedy("Try the repair command. %s %s", works, dryRun)
 		t.Commands = append(t.Commands, r.repairCommand(*t))
 		return
+	case oldBroker:
+		t.remedy("Try the repair command. %s Otherwise continue with the next step. %s\n%s", works, dryRun, r.repairCommand(*t))
+	case t.endangered:
+		t.remedy("The repair command refuses a hang that it cannot prove. WARNING: an abort discards these records until you restore them from that file. "+
+			"If nothing else ends the stall, follow %s#with-kafkas-own-tools, and then run the restore command.", hangingRunbook)
+		return
+	default:
+		t.meaning("The repair command refuses a hang that it cannot prove. The steps below end it with an abort, which can lose committed records.")
 	}
-	t.remedy("Try the repair command. %s Otherwise continue with the next step. %s\n%s", works, dryRun, r.repairCommand(*t))
 	t.remedy("Confirm that it hangs. While %s has its in-sync replicas, Kafka ends every live transaction within transaction.max.timeout.ms (15 minutes by default). "+
 		"It hangs if the LSO is still the same after that time.", stateTopic)
 	t.remedy("If it hangs, stop the producer between two transactions. Stop a two-phase sink only with a savepoint.")
 	t.remedy("Save its records in all partitions, and use this file for any restore. The first abort can destroy the evidence of their outcome:\n%s", r.saveCommand(*t))
-	t.remedy("Abort it, using kafka-transactions.sh from Kafka 3.0 or later, which needs the ClusterAction ACL. Each line first saves that partition again, and stops if that fails. "+
-		"WARNING: the abort permanently discards %s, and likewise in any other partition:", t.Partitions[0].abort.Discards)
+	t.remedy("Abort it, using kafka-transactions.sh from Kafka 3.0 or later, %s Each line first saves that partition again, and stops if that fails. "+
+		"WARNING: the abort permanently discards %s, and likewise in any other partition:", r.abortNeeds(), t.Partitions[0].abort.Discards)
 	for _, p := range t.Partitions {
-		if p.abort != nil {
+		switch {
+		case p.abort == nil:
+		case oldBroker:
 			t.Commands = append(t.Commands, advice.Chain(p.abort.savePartition, p.abort.OlderCommand))
+		default:
+			t.Commands = append(t.Commands, advice.Chain(p.abort.savePartition, p.abort.Command))
 		}
 	}
+}
+
+// abortNeeds ends a sentence with the permission that Kafka's tool needs for an abort.
+func (r *reporter) abortNeeds() string {
+	const orSupport = " If your service allows no abort, ask its support to end the transaction."
+	switch {
+	case r.Authorization == advice.IAM:
+		return "which needs kafka-cluster:AlterCluster and brokers of Kafka 3.8 or later." + orSupport
+	case denial.LacksTransactionAPIs(r.view):
+		return "which needs the ClusterAction ACL."
+	}
+	return "which needs the Alter permission on the cluster, or ClusterAction before Kafka 3.8." + orSupport
 }
 
 // tool starts the command line of one of Kafka's admin tools.

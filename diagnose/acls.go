@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -15,9 +16,11 @@ type Missing struct {
 	Right string `json:"right"`
 	// Hides is the data that is unavailable without the ACL.
 	Hides string `json:"hides"`
-	// Grant is the command that adds the ACL. It is empty if the ACL is unknown or a Deny
-	// ACL is the cause.
+	// Grant is the command that adds the ACL. It is empty if the ACL is unknown, a Deny
+	// ACL is the cause, or authorization is external.
 	Grant string `json:"grant,omitempty"`
+	// Permission says what to grant and where, if authorization is external.
+	Permission string `json:"permission,omitempty"`
 	// Find is the command that lists the Deny ACLs to remove, if they are the cause.
 	Find string `json:"find,omitempty"`
 	// Harmless means that this report's status does not depend on the ACL. Alerts may.
@@ -80,14 +83,18 @@ func (r *reporter) listMissing(op operation, on resource, object string, harmles
 	case on == clusterResource:
 		m.Right = op.name + " on the cluster"
 	case object == wildcard:
-		m.Right = fmt.Sprintf("%s on %s *", op.name, plural(on.noun))
+		m.Right = onAll(op, on)
 		target = option(target, object)
 	default:
 		m.Right = fmt.Sprintf("%s on %s %s", op.name, on.noun, name(object))
 		target = option(target, object)
 	}
-	if m.Find == "" {
-		m.Grant = r.grant(op, target)
+	switch {
+	case r.Authorization != advice.KafkaACLs:
+		m.Permission = fmt.Sprintf("Allow this principal %s in %s.",
+			r.Authorization.Name(advice.Permission{Operation: op.option, Resource: on.option}), r.Authorization.Service())
+	case m.Find == "":
+		m.Grant = advice.Grant(r.tool("kafka-acls.sh"), r.Principal(), op.option, target)
 	}
 	for i := range r.report.Missing {
 		if known := &r.report.Missing[i]; known.Right == m.Right {
@@ -98,16 +105,20 @@ func (r *reporter) listMissing(op operation, on resource, object string, harmles
 	r.report.Missing = append(r.report.Missing, m)
 }
 
+// onAll names the ACL for an operation on all resources of a type.
+func onAll(op operation, on resource) string {
+	return fmt.Sprintf("%s on %s *", op.name, plural(on.noun))
+}
+
 // someIDsDenied reports whether Deny ACLs explain a hidden transactional ID. That is
 // the case if the ACL probe shows a grant on all IDs.
 func (r *reporter) someIDsDenied() bool {
-	return r.probes().AllTransactionalIDs == lag.Known(true)
+	return r.Authorization == advice.KafkaACLs && r.probes().AllTransactionalIDs == lag.Known(true)
 }
 
-// grant returns the command that grants this principal an operation on a target.
-func (r *reporter) grant(op operation, target string) string {
-	return fmt.Sprintf("%s --add --allow-principal %s --operation %s %s",
-		r.tool("kafka-acls.sh"), shell(r.Principal()), op.option, target)
+// noACLRevealsLog reports whether __transaction_state, if it is not listed, does not exist for clients.
+func (r *reporter) noACLRevealsLog() bool {
+	return r.view.NoTransactionLog || r.probes().AllTopics == lag.Known(true)
 }
 
 // collectMissingACLs lists the missing ACLs, harmless ACLs last. They come from denied requests,
@@ -160,7 +171,9 @@ func (r *reporter) aclsForVerdicts() {
 			if !r.probes().AllTransactionalIDs.IsKnown() {
 				r.addMissing(describe, idResource, wildcard, false, "the transactional ID, if it is one that this principal may not describe")
 			}
-			r.addMissing(describe, topicResource, stateTopic, false, "whether all transaction coordinators were queried (a hosted service may hide this topic regardless of ACLs)")
+			if !r.noACLRevealsLog() {
+				r.addMissing(describe, topicResource, stateTopic, false, "whether all transaction coordinators were queried (a hosted service may hide this topic regardless of ACLs)")
+			}
 		case lag.ReasonNoDescribeOnCluster:
 			r.addMissing(describe, clusterResource, "", false, whetherDenied)
 		}
@@ -246,7 +259,7 @@ func (r *reporter) aclsForProbes() {
 			r.addMissing(describe, clusterResource, "", true, logDirectories)
 		}
 	}
-	grantsAll := func(m Missing) bool { return m.Grant == r.grant(read, option(topicResource.option, wildcard)) }
+	grantsAll := func(m Missing) bool { return m.Right == onAll(read, topicResource) }
 	if slices.ContainsFunc(r.report.Missing, grantsAll) {
 		return // the audit has named the ACL already
 	}

@@ -78,14 +78,6 @@ func gapOf(m *lag.Miss) (gap apiGap, known bool) {
 // cannotListTransactions replaces the command kafka-transactions.sh list where that would fail.
 const cannotListTransactions = "The brokers cannot list transactions, which needs Kafka 3.0 or later."
 
-// lacksTransactionAPIs reports whether a broker is known to lack one of transactionAPIs.
-func (r *reporter) lacksTransactionAPIs() bool {
-	return slices.ContainsFunc(r.view.Missed, func(m lag.Miss) bool {
-		_, ofTransactions := transactionAPIs[m.API]
-		return m.Kind == lag.MissAPIMissing && ofTransactions
-	})
-}
-
 // hidesVerdict reports whether the lack of an API leaves a reported transaction unknown.
 func (r *reporter) hidesVerdict(api lag.API) bool {
 	_, ofVerdicts := transactionAPIs[api]

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 )
 
 // This file explains the lag of a group that is not stopped.
@@ -81,7 +82,7 @@ func (r *reporter) explainAborted(f *Group) bool {
 	}
 	const findError = "If the lag grows, look for an error that repeats in the producer's log. A standalone exporter with collectors.txnlog names that producer, and pages for it."
 	f.Runbook = runbookOf(condition.Aborting)
-	if r.lacksTransactionAPIs() {
+	if denial.LacksTransactionAPIs(r.view) {
 		f.remedy("%s %s", findError, cannotListTransactions)
 		return true
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 )
 
 // This file explains offset commits that wait in an open transaction.
@@ -28,7 +29,7 @@ func (r *reporter) explainPending(f *Group) {
 	f.Runbook = pendingRunbook
 	switch {
 	case transaction != "":
-	case r.lacksTransactionAPIs():
+	case denial.LacksTransactionAPIs(r.view):
 		f.meaning("The transaction's ID is unknown. %s", cannotListTransactions)
 	default:
 		f.remedy("To identify it, list the transactions, and describe each Ongoing one with --transactional-id. It is as old as this wait, and its partitions include %s:", offsetsTopic)

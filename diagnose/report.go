@@ -15,6 +15,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
@@ -44,6 +45,8 @@ type Options struct {
 	// Principal returns the principal for ACL commands, such as "User:exporter". It may
 	// only be known after connecting.
 	Principal func() string
+	// Authorization decides whether a missing ACL gets a command. Default: Kafka's ACLs.
+	Authorization advice.Authorization
 
 	// ReadUncommitted matches the groups that use read_uncommitted. Nil matches none.
 	ReadUncommitted func(group string) bool

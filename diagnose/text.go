@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -254,13 +255,16 @@ func (t *text) missingACLs(r *Report) {
 			s += "; this report did not need it"
 		}
 		t.prose("", m.Right+" "+s)
+		if m.Permission != "" {
+			t.prose("  ", m.Permission)
+		}
 		if command := cmp.Or(m.Grant, m.Find); command != "" {
 			t.command(command)
 		}
 	}
 	if slices.ContainsFunc(r.Missing, func(m Missing) bool { return m.Grant != "" || m.Find != "" }) {
 		t.WriteString("\n")
-		t.prose("", "Run kafka-acls.sh with an administrator's --command-config file, not with the exporter's.")
+		t.prose("", advice.AsAdministrator)
 	}
 }
 

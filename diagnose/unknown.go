@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
+	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -13,6 +14,9 @@ func (r *reporter) explainUnknown(t *Transaction) {
 	e, ok := unknownReasons[t.Reason]
 	if !ok {
 		panic(fmt.Sprintf("diagnose: no sentence for the reason %q of an unknown verdict", t.Reason))
+	}
+	if instead, replaced := r.withoutFix(t); replaced {
+		e = instead
 	}
 	t.meaning("%s", e.meaning)
 	if t.Deadline != nil {
@@ -25,14 +29,17 @@ func (r *reporter) explainUnknown(t *Transaction) {
 	}
 	t.remedyIfSinkIsDown()
 	switch {
-	case t.Reason == lag.ReasonAPIMissing && t.HeldBack && t.Partitions[0].abort != nil:
-		r.explainOldBroker(t)
+	case e.remedy == confirmByHand && t.HeldBack && t.Partitions[0].abort != nil:
+		r.explainManualAbort(t)
 	case t.Reason == lag.ReasonNoDescribeOnTransactionalID && r.someIDsDenied():
 		t.remedy("Remove this principal's Deny ACLs on transactional IDs, then run diagnose again.")
 	case e.remedy != "":
 		t.remedy("%s", e.remedy)
 	}
 	if t.HeldBack {
+		if t.Reason == lag.ReasonNoTransactionState && e.remedy == grantACL {
+			t.remedy("Skip that step if you cannot grant the ACL. %s", confirmByHand)
+		}
 		return
 	}
 	age := time.Duration(t.AgeSeconds * float64(time.Second))
@@ -48,6 +55,23 @@ func (r *reporter) explainUnknown(t *Transaction) {
 	if e.remedy != waitLonger {
 		t.remedy(waitLonger)
 	}
+}
+
+// withoutFix explains an unknown verdict that neither an ACL nor a newer broker would decide. Hosted
+// services cause these, and they share their released reasons with other causes.
+func (r *reporter) withoutFix(t *Transaction) (e explanation, applies bool) {
+	const unlisted = "No coordinator lists the producer, so the transaction may hang. "
+	hasAPIs := t.Reason == lag.ReasonAPIMissing && !denial.LacksTransactionAPIs(r.view)
+	seesAllIDs := r.probes().AllTransactionalIDs == lag.Known(true)
+	switch {
+	case hasAPIs && t.ProducerID == nil:
+		return explanation{"The leader does not report which producer holds the partition.", confirmByHand}, true
+	case hasAPIs:
+		return explanation{unlisted + "That cannot be proven, because Kafka's ACLs do not show whether this cluster hides its transactional ID.", confirmByHand}, true
+	case t.Reason == lag.ReasonNoTransactionState && seesAllIDs && r.noACLRevealsLog():
+		return explanation{unlisted + "That cannot be proven, because this cluster does not show " + stateTopic + ", which lists the coordinators.", confirmByHand}, true
+	}
+	return explanation{}, false
 }
 
 // remedyIfSinkIsDown adds the step that precedes any wait for an unidentified transaction, and any abort.
@@ -77,6 +101,10 @@ const (
 	waitLonger = "Run diagnose again with a longer --wait."
 	grantACL   = "Grant the missing ACL listed below, then run diagnose again."
 )
+
+// confirmByHand is the advice where the exporter cannot decide whether a transaction hangs.
+var confirmByHand = "If the stall outlasts transaction.max.timeout.ms (15 minutes by default), the transaction probably hangs. " +
+	"Find its producer with the inspect command, and follow " + hangingRunbook + "#with-kafkas-own-tools."
 
 // unknownReasons explains every reason for an unknown verdict.
 var unknownReasons = map[lag.Reason]explanation{
@@ -142,7 +170,7 @@ var unknownReasons = map[lag.Reason]explanation{
 	},
 	lag.ReasonAPIMissing: {
 		"A broker does not support DescribeProducers, ListTransactions or DescribeTransactions. It may be older than Kafka 3.0, or not be Apache Kafka.",
-		"If the stall outlasts transaction.max.timeout.ms (15 minutes by default), the transaction probably hangs. Find its producer with the inspect command, and follow " + hangingRunbook + "#with-kafkas-own-tools.",
+		confirmByHand,
 	},
 	lag.ReasonBudget: {
 		"A lookup timed out or was throttled, or more partitions are stalled than one sweep looks up.",

@@ -12,6 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/collector/security"
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 )
 
 // NewConnector returns the connector for the configured cluster. It does not
@@ -115,6 +116,17 @@ func commandConfig(k config.Kafka) string {
 		return "client.properties"
 	}
 	return k.CommandConfig
+}
+
+// authorization returns what decides the principal's permissions.
+func authorization(k config.Kafka) advice.Authorization {
+	switch {
+	case !k.ExternalAuthorization():
+		return advice.KafkaACLs
+	case security.Mechanism(k.SASL.Mechanism) == security.AWSMSKIAM:
+		return advice.IAM
+	}
+	return advice.External
 }
 
 func connectTimeout(c config.Config) time.Duration {

@@ -1,5 +1,5 @@
-// Package denial tells apart the requests that Kafka has denied for a missing ACL, for the packages
-// that judge a view and those that report on it.
+// Package denial tells apart the requests that Kafka has denied for a missing ACL or API, for the
+// packages that judge a view and those that report on it.
 package denial
 
 import (
@@ -21,6 +21,14 @@ var stateTopic = lag.TopicResource("__transaction_state")
 // Any reports whether a sweep was denied a request.
 func Any(view *lag.View) bool {
 	return slices.ContainsFunc(view.Missed, func(m lag.Miss) bool { return m.Kind == lag.MissUnauthorized })
+}
+
+// LacksTransactionAPIs reports whether a broker has lacked an API on which a verdict depends.
+func LacksTransactionAPIs(view *lag.View) bool {
+	return slices.ContainsFunc(view.Missed, func(m lag.Miss) bool {
+		ofVerdicts := m.API == lag.APIDescribeProducers || m.API == lag.APIListTransactions || m.API == lag.APIDescribeTransactions
+		return m.Kind == lag.MissAPIMissing && ofVerdicts
+	})
 }
 
 // OfLog reports whether an error is a denial of the txnlog collector. Without Describe on the topic,

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -150,4 +151,15 @@ func (c *Cluster) Access(ctx context.Context, tp TopicPartition) (Access, error)
 		WriteDenied: onTopic > 0 && onTopic&(1<<kmsg.ACLOperationWrite) == 0,
 		Marker:      markerAccess(resp.AuthorizedOperations),
 	}, nil
+}
+
+// LacksMarkers reports whether a partition's leader lists its APIs without WriteTxnMarkers, as Redpanda does.
+func (c *Cluster) LacksMarkers(ctx context.Context, tp TopicPartition) bool {
+	leader, err := c.Leader(tp)
+	if err != nil {
+		return false
+	}
+	resp, err := request[*kmsg.ApiVersionsResponse](ctx, c.Source, leader, &kmsg.ApiVersionsRequest{ClientSoftwareName: "lso-exporter", ClientSoftwareVersion: "1"})
+	isMarkers := func(api kmsg.ApiVersionsResponseApiKey) bool { return api.ApiKey == kmsg.WriteTxnMarkers.Int16() }
+	return err == nil && resp.ErrorCode == 0 && !slices.ContainsFunc(resp.ApiKeys, isMarkers)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
@@ -137,6 +138,8 @@ func explainMarker(err error) error {
 	switch {
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):
 		return ErrMarkerACL
+	case errors.Is(err, collector.ErrAPIMissing): // the request was not sent
+		return errNoMarkerAPI
 	case errors.Is(err, kerr.InvalidProducerEpoch), errors.Is(err, kerr.TransactionCoordinatorFenced):
 		return fmt.Errorf("the leader rejected the marker: %w", errChanged)
 	}

@@ -36,11 +36,20 @@ func rank(i *Item) int {
 	return 1
 }
 
-// checkAccess refuses the markers that the principal may not write. It only warns if that depends
-// on the brokers' release, because a wrong guess would block a repair that works.
+// checkAccess refuses the markers that the principal or the broker cannot write. It only warns if that
+// depends on the brokers' release, because a wrong guess would block a repair that works.
 func (p *Plan) checkAccess(ctx context.Context, cluster *logread.Cluster) {
 	marked := slices.DeleteFunc(p.feasible(), func(i *Item) bool { return i.Action == Save || i.aborted != nil })
-	if len(marked) == 0 || p.request.OtherPrincipal {
+	if len(marked) == 0 {
+		return
+	}
+	if cluster.LacksMarkers(ctx, marked[0].open.Partition) {
+		for _, i := range marked {
+			i.Refusal = errNoMarkerAPI
+		}
+		return
+	}
+	if p.request.OtherPrincipal {
 		return
 	}
 	access, _ := cluster.Access(ctx, marked[0].open.Partition) // after an error, the marker's response tells

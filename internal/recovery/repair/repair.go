@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
@@ -228,7 +229,7 @@ func (i *Item) adopt(view *lag.View) (settled bool) {
 			case b.Verdict == lag.Ownerless:
 				i.Verdict, i.Reason = b.Verdict, ""
 			case b.Verdict == lag.Unknown && i.Verdict == lag.Unknown:
-				i.Reason = b.Reason
+				i.Reason, i.oldBroker = b.Reason, denial.LacksTransactionAPIs(view)
 			}
 			return b.Reason != lag.ReasonNotYetConfirmed
 		}

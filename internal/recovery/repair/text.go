@@ -162,7 +162,7 @@ func (p *Plan) writeGroup(out *strings.Builder, group []*Item) {
 	fact("Partitions:", partitions...)
 	fact("Verdict:", string(first.Verdict))
 	if first.Verdict == lag.Unknown {
-		fact("Reason:", explainReason(first.Reason))
+		fact("Reason:", first.explainReason())
 	}
 	if first.Merged {
 		fact("Outcome:", "merged: some records are committed, others aborted")
@@ -200,12 +200,15 @@ func (p *Plan) writeGroup(out *strings.Builder, group []*Item) {
 	out.WriteString("\n")
 }
 
-// explainReason names the release that an unknown verdict needs, if that is its cause.
-func explainReason(reason lag.Reason) string {
-	if reason == lag.ReasonAPIMissing {
-		return string(reason) + " (coordinators describe their transactions only since Kafka 3.0)"
+// explainReason tells apart the causes that share the reason api_missing.
+func (i *Item) explainReason() string {
+	switch {
+	case i.Reason != lag.ReasonAPIMissing:
+		return string(i.Reason)
+	case i.oldBroker:
+		return string(i.Reason) + " (coordinators describe their transactions only since Kafka 3.0)"
 	}
-	return string(reason)
+	return string(i.Reason) + " (Kafka's ACLs do not show whether this cluster hides the transactional ID)"
 }
 
 // onlyRecordsOutcome reports whether a group has nothing to copy, and only a statement to record.
