@@ -12,6 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/alerting"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 )
 
 // The output formats of rules.
@@ -68,6 +69,11 @@ func rulesCommand(app *kingpin.Application, p *cli.Process) {
 			return err
 		}
 		printWarnings(p, c)
+		if c.Cluster != "" {
+			limit := fmt.Sprintf("cover only the cluster %s. Other clusters raise no alert, unless you load their rules too, or generate these without the setting cluster.", quote.Name(c.Cluster))
+			warnTo(p)("these rules " + limit)
+			rules = append([]byte("# These rules "+limit+"\n"), rules...)
+		}
 		_, err = p.Stdout.Write(rules)
 		return cli.Failed(err)
 	})

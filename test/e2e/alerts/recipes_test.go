@@ -60,7 +60,7 @@ func TestTestAlertsAndTeamLabel(t *testing.T) {
 	folder, webhook := t.TempDir(), newWebhook(t)
 	exporter := start(t, program.Path(t), "demo", "--web.listen-address=127.0.0.1:0").Await(`metrics  http://(\S+)/metrics\n`)[1]
 	routing := replaced(t, read(t, "docs/alertmanager.yml"), "group_wait: 30s", "group_wait: 1s", "http://127.0.0.1:9095", webhook.url)
-	write(t, filepath.Join(folder, "rules.yml"), read(t, "deploy/prometheus/test.rules.yml")+`
+	write(t, filepath.Join(folder, "rules.yml"), replaced(t, read(t, "deploy/prometheus/test.rules.yml"), "for: 30s", "for: 1s")+`
       - {alert: KafkaGroupStopped, expr: vector(1), labels: {topic: a, group: billing-eu}}
       - {alert: KafkaGroupStopped, expr: vector(1), labels: {topic: b, group: rebilling}}
       - {alert: KafkaLSOStalled, expr: vector(1), labels: {topic: c, application: billing}}

@@ -3,13 +3,33 @@
 groups:
   - name: lso-exporter-test
     rules:
-      - alert: LSOExporterTestPage
-        expr: max(lso_exporter_last_sweep_success)
+      - &page
+        alert: LSOExporterTestPage
+        # The generated rules record lso_exporter:reading or :stale for each exporter and cluster that they cover.
+        # 2: they have not recorded one that reads Kafka. The label for clusters can have any name, so this counts.
+        # 0: an exporter's last sweep was incomplete, and no other reads its cluster.
+        # 1: all is well.
+        expr: |
+          2 * group by (cluster) (
+            lso_exporter_last_sweep_success unless on (cluster, job, instance) lso_exporter:reading{cluster!=""}
+            and on (job, instance) (
+              count by (job, instance) (lso_exporter_last_sweep_success > 0 or lso_exporter_partitions_read > 0)
+              > (count by (job, instance) (lso_exporter:reading or lso_exporter:stale) or 0 * count by (job, instance) (lso_exporter_last_sweep_success))
+            )
+          )
+          or on () max(lso_exporter_last_sweep_success == 0 unless on (cluster) lso_exporter:reading)
+          or on () 0 * max(lso_exporter:stale)
+          or on () max(lso_exporter_last_sweep_success)
+        for: 30s # rules that were loaded with this file must be evaluated first
         labels: {severity: critical}
-        annotations: &text
-          summary: Test of lso-exporter's notifications
-          next_step: '{{ if $value }}Nothing. The exporter reads Kafka, and its alerts reach you.{{ else }}Read the log of the exporter. Its alerts reach you, but its last sweep of Kafka was incomplete.{{ end }}'
-      - alert: LSOExporterTestTicket
-        expr: max(lso_exporter_last_sweep_success)
+        annotations:
+          summary: Test of lso-exporter's notifications{{ if eq $value 2.0 }}, which found no rules{{ end }}
+          next_step: >-
+            {{ if eq $value 1.0 }}Nothing. The exporter reads Kafka, and its alerts reach you.
+            {{- else if eq $value 0.0 }}Read the log of the exporter. Notifications reach you, but its last sweep of Kafka was incomplete or is too old.
+            {{- else }}Notifications reach you, but this test found no generated rules for {{ with $labels.cluster }}the cluster {{ . }}{{ else }}an exporter's cluster{{ end }}, so its incidents may not page.
+            Load the output of lso-exporter rules, generated without the setting cluster.
+            If you use the plain rules or a rule file from before 0.5.0, this test cannot tell whether they cover it.{{ end }}
+      - <<: *page
+        alert: LSOExporterTestTicket
         labels: {severity: warning}
-        annotations: *text

@@ -10,7 +10,7 @@
   {{- $test := first (.Files.Get "files/test.rules.yml" | fromYaml).groups }}
   {{- range $test.rules }}
     {{- /* Long enough for the Operator, the first scrape and group_wait. */}}
-    {{- $_ := set . "expr" (printf "%s and on () vector(time()) < %s" .expr (now | dateModify "15m" | unixEpoch)) }}
+    {{- $_ := set . "expr" (printf "(%s) and on () vector(time()) < %s" .expr (now | dateModify "15m" | unixEpoch)) }}
   {{- end }}
   {{- $_ := set $spec "groups" (append $spec.groups $test) }}
 {{- end }}
