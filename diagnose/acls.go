@@ -53,7 +53,7 @@ const (
 	whichID          = "which transactional ID holds a partition, and whether the transaction is ownerless"
 	whetherRecords   = "whether groups that do not commit on it have records to read"
 	logDirectories   = "the log directories of the log_dirs collector"
-	whatPagesNeed    = "what some pages need: hanging transactions, repeated timeouts, and whether a small lag is a record"
+	whatPagesNeed    = "what some pages need (diagnose --setup lists them)"
 )
 
 // maxProbedTopics is how many topics without the Read ACL get a command each. A principal that lacks

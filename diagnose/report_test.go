@@ -314,6 +314,9 @@ func unknownFor(reason lag.Reason) func(*lag.View) {
 		b := blocker(lag.Unknown, "", 12*time.Second)
 		b.TransactionalID, b.Coordinator, b.Reason, b.AgeSource = "", lag.NoBroker, reason, lag.AgeByObservation
 		held(v, "orders", 3, b).StalledFor = 12 * time.Second
+		if reason == lag.ReasonAPIMissing {
+			v.Missed = append(v.Missed, lag.Miss{Kind: lag.MissAPIMissing, API: lag.APIListTransactions, Subject: "broker 1", Count: 1})
+		}
 	}
 }
 

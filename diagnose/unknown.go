@@ -37,9 +37,6 @@ func (r *reporter) explainUnknown(t *Transaction) {
 		t.remedy("%s", e.remedy)
 	}
 	if t.HeldBack {
-		if t.Reason == lag.ReasonNoTransactionState && e.remedy == grantACL {
-			t.remedy("Skip that step if you cannot grant the ACL. %s", confirmByHand)
-		}
 		return
 	}
 	age := time.Duration(t.AgeSeconds * float64(time.Second))
@@ -142,7 +139,7 @@ var unknownReasons = map[lag.Reason]explanation{
 	},
 	lag.ReasonNoTransactionState: {
 		"This principal cannot describe " + stateTopic + ", so the list of coordinators may be incomplete.",
-		grantACL,
+		grantACL + " If you cannot grant it, confirm the hang yourself. " + confirmByHand,
 	},
 	lag.ReasonNoDescribeOnCluster: {
 		"No coordinator lists the producer. A Deny ACL could be hiding its ID, and checking that needs the Describe ACL on the cluster.",

@@ -6,12 +6,13 @@
 //	/healthz      200 while the process runs, whatever the cluster's state
 //	/readyz       200 while the last view is fresh, else 503 with the reason
 //	/api/report   the diagnose report, as JSON
+//	/api/setup    which incidents page, as JSON
 //	/api/v1/…     the status page's tables, as paged JSON
 //	/config       the configuration in effect, without secrets
 //	/runbooks/…   the runbooks, and beside them the pages that they link to
 //
-// No route sends a request to Kafka or waits for a sweep. Package metrics renders the
-// metrics, and package diagnose builds the report.
+// No route waits for a sweep, and only the check of the setup sends requests to Kafka. Package
+// metrics renders the metrics, and package diagnose builds the report.
 package web
 
 import (

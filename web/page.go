@@ -12,6 +12,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
 )
 
 // previewRows is the length of a table that shares its page with others.
@@ -22,7 +23,7 @@ const maxBlockers = 3
 
 // views are the values of the parameter "view". Without one, a page previews each
 // table that concerns its subject.
-var views = []string{"transactions", "groups", "topics", "partitions", "incidents", "exporter"}
+var views = []string{"transactions", "groups", "topics", "partitions", "incidents", "exporter", "setup"}
 
 // page is the input of the templates.
 type page struct {
@@ -50,6 +51,7 @@ type page struct {
 	Unapplied    []string // sentences on the patterns that apply to no group
 	GroupsNotice string   // set if groups could not be read
 	Scope        *scopeSection
+	Setup        *setup.Report
 
 	Transactions *table[api.Transaction]
 	Groups       *table[api.Group]

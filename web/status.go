@@ -3,6 +3,8 @@ package web
 import (
 	"bytes"
 	"cmp"
+	"context"
+	"encoding/json"
 	"io"
 	"iter"
 	"net/http"
@@ -14,6 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/recent"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -44,6 +47,8 @@ type Status struct {
 	Proofs func(topic string, partition int32) iter.Seq[[]byte]
 	// Recent returns the recent lag of a group on a topic. It may be nil.
 	Recent func(group, topic string) []recent.Point
+	// Setup asks Kafka which incidents page. Nil disables its route and its page.
+	Setup func(context.Context) *setup.Report
 	// Activity counts sweeps and errors.
 	Activity *Activity
 	// TelemetryPath is the route of the metrics.
@@ -62,6 +67,7 @@ var statusPaths = []string{"/{$}", "/config", "/api/"}
 //	/             the status pages, selected by query parameters
 //	/api/v1/…     their data as paged JSON
 //	/api/report   the report, as "lso-exporter diagnose --output=json" prints it
+//	/api/setup    which incidents page, as "lso-exporter diagnose --setup --output=json" prints it
 //	/config       the configuration in effect
 //
 // Its links are relative, so it works under any path prefix.
@@ -72,6 +78,9 @@ func NewStatus(s Status) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", s.servePage)
 	mux.HandleFunc("GET /api/report", s.serveReport)
+	if s.Setup != nil {
+		mux.HandleFunc("GET /api/setup", s.serveSetup)
+	}
 	mux.Handle("GET /api/v1/proofs", api.Proofs(s.Proofs))
 	for _, pattern := range []string{"GET /api/v1/{list}", "GET /api/"} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.snapshot().ServeHTTP(w, r) })
@@ -130,7 +139,18 @@ func (s *Status) servePage(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+	if p.View == "setup" && s.Setup != nil {
+		p.Setup = s.Setup(r.Context())
+	}
 	render(w, "text/html; charset=utf-8", func(w io.Writer) error { return templates.ExecuteTemplate(w, "status.html", p) })
+}
+
+func (s *Status) serveSetup(w http.ResponseWriter, r *http.Request) {
+	if name := r.URL.Query().Get("cluster"); name != "" && name != s.Cluster {
+		unknownCluster(w, name, *s)
+		return
+	}
+	render(w, "application/json", func(w io.Writer) error { return json.NewEncoder(w).Encode(s.Setup(r.Context())) })
 }
 
 func (s *Status) serveReport(w http.ResponseWriter, r *http.Request) {

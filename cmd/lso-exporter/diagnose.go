@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +24,7 @@ import (
 // diagnoseFlags are the flags of diagnose other than settings.
 type diagnoseFlags struct {
 	output string
+	setup  bool
 	groups []string
 	topics []string
 	ids    []string
@@ -49,6 +52,8 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	command := app.Command("diagnose", "Report blocked partitions and groups, the cause and the fix. Exits with 0 if healthy, 1 on findings, 2 if unknown.")
 	flags := &diagnoseFlags{output: "text"}
 	cli.ChoiceFlag(command, "output", "Output format: text or json (docs/guides/diagnose.md). Default: text.", &flags.output, "text", "json")
+	command.Flag("setup", "List which kinds of incident page with these brokers, ACLs and settings, instead of looking for incidents. Exits with 1 if a page is lost, 2 if that is unknown.").
+		BoolVar(&flags.setup)
 	command.Flag("group", "Report only this group. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.groups)
 	command.Flag("topic", "Report only this topic. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.topics)
 	command.Flag("transactional-id", "Report only this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&flags.ids)
@@ -65,20 +70,17 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 		if *runbook != "" {
 			return printRunbook(p.Stdout, *runbook)
 		}
+		if flags.setup {
+			return checkSetup(p, settings, flags)
+		}
 		if flags.exporter != "" && len(flags.proof.sources) > 0 {
 			return cli.Usage(errors.New("command line: --exporter prints that exporter's own report, to which --proof cannot add; remove one of them"))
 		}
 		if flags.exporter != "" {
 			return queryExporter(p, settings, flags)
 		}
-		if len(flags.applications) > 0 || flags.proof.httpConfig != "" && len(flags.proof.sources) == 0 {
-			return cli.Usage(errors.New("command line: --application and --exporter.http-config are for a running exporter; add --exporter=HOST:PORT"))
-		}
-		c, err := validConfig(p, settings)
+		c, err := flags.ownConfig(p, settings)
 		if err != nil {
-			return err
-		}
-		if err := flags.cluster.checkName(p, c); err != nil {
 			return err
 		}
 		if !flags.waitGiven && len(flags.proof.sources) == 0 && !namesBrokers(parsed) {
@@ -94,6 +96,18 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 		flags.connection = givenConnection(parsed, c.Kafka.Brokers)
 		return runDiagnose(p, c, flags)
 	})
+}
+
+// ownConfig returns the configuration of a command that asks Kafka itself.
+func (f *diagnoseFlags) ownConfig(p *cli.Process, settings *config.Flags) (config.Config, error) {
+	if len(f.applications) > 0 || f.proof.httpConfig != "" && len(f.proof.sources) == 0 {
+		return config.Config{}, cli.Usage(errors.New("command line: --application and --exporter.http-config are for a running exporter; add --exporter=HOST:PORT"))
+	}
+	c, err := validConfig(p, settings)
+	if err != nil {
+		return c, err
+	}
+	return c, f.cluster.checkName(p, c)
 }
 
 // givenConnection returns the given flags that select and secure the cluster. They hold no
@@ -151,38 +165,54 @@ func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
 	return printReport(p, flags, report, err)
 }
 
-// queryExporter prints the report of a running exporter.
-func queryExporter(p *cli.Process, settings *config.Flags, flags *diagnoseFlags) error {
+// remoteExporter is the exporter that --exporter names.
+type remoteExporter struct {
+	client  *http.Client
+	address *url.URL
+	cluster string // empty for its only one
+}
+
+func (f *diagnoseFlags) runningExporter(p *cli.Process, settings *config.Flags) (e remoteExporter, err error) {
 	loaded, err := config.LoadContext(p.Stop, config.Sources{File: settings.File, Environment: p.Environment, Flags: settings, Offline: true})
 	if err != nil {
-		return err
+		return e, err
 	}
 	c, err := loaded.ValidatedOffline()
 	if err != nil {
+		return e, err
+	}
+	e.cluster = c.Cluster
+	if e.address, err = monitor.ParseExporter(f.exporter); err != nil {
+		return e, cli.Usage(fmt.Errorf("command line: invalid --exporter: %w", err))
+	}
+	if e.client, err = monitor.HTTPClient(f.proof.httpConfig); err != nil {
+		return e, cli.Usage(fmt.Errorf("command line: --exporter.http-config: %w", err))
+	}
+	return e, nil
+}
+
+// queryExporter prints the report of a running exporter.
+func queryExporter(p *cli.Process, settings *config.Flags, flags *diagnoseFlags) error {
+	exporter, err := flags.runningExporter(p, settings)
+	if err != nil {
 		return err
 	}
-	exporter, err := monitor.ParseExporter(flags.exporter)
-	if err != nil {
-		return cli.Usage(fmt.Errorf("command line: invalid --exporter: %w", err))
-	}
-	client, err := monitor.HTTPClient(flags.proof.httpConfig)
-	if err != nil {
-		return cli.Usage(fmt.Errorf("command line: --exporter.http-config: %w", err))
-	}
-	report, err := monitor.AskExporter(p.Stop, client, exporter, c.Cluster, flags.selection(), warnTo(p))
+	report, err := monitor.AskExporter(p.Stop, exporter.client, exporter.address, exporter.cluster, flags.selection(), warnTo(p))
 	flags.proof.sources = []string{flags.exporter} // the printed commands take the proof from there
 	return printReport(p, flags, report, err)
+}
+
+// exitUnknown prints an error, and returns the exit status for unknown.
+func exitUnknown(p *cli.Process, err error) error {
+	fmt.Fprintf(p.Stderr, "lso-exporter: %v\n", err)
+	return cli.ExitStatus(diagnose.Unknown.ExitCode())
 }
 
 // printReport prints a report, or the error that prevented it. Any error gives the exit
 // status for unknown.
 func printReport(p *cli.Process, flags *diagnoseFlags, report *diagnose.Report, err error) error {
-	unknown := func(err error) error {
-		fmt.Fprintf(p.Stderr, "lso-exporter: %v\n", err)
-		return cli.ExitStatus(diagnose.Unknown.ExitCode())
-	}
 	if err != nil {
-		return unknown(err)
+		return exitUnknown(p, err)
 	}
 	if reached := report.Cluster.ID != "" || report.Status != diagnose.Unknown; reached {
 		if err := flags.cluster.checkID(report.Cluster.ID); err != nil {
@@ -199,7 +229,7 @@ func printReport(p *cli.Process, flags *diagnoseFlags, report *diagnose.Report, 
 		err = report.Text(p.Stdout, colours(p))
 	}
 	if err != nil {
-		return unknown(fmt.Errorf("write the report: %w", err))
+		return exitUnknown(p, fmt.Errorf("write the report: %w", err))
 	}
 	return cli.ExitStatus(report.Status.ExitCode())
 }

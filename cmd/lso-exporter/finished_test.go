@@ -23,10 +23,12 @@ const (
 		"If they did not, have the application produce them again. Only a backup that was saved before the deletion"
 )
 
-func (s *site) mustLack(output, text string) {
+func (s *site) mustLack(output string, texts ...string) {
 	s.t.Helper()
-	if strings.Contains(output, text) {
-		s.t.Fatalf("%q is in\n%s", text, output)
+	for _, text := range texts {
+		if strings.Contains(output, text) {
+			s.t.Fatalf("%q is in\n%s", text, output)
+		}
 	}
 }
 

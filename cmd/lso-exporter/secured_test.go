@@ -1,6 +1,7 @@
 package main
 
 import (
+	"maps"
 	"regexp"
 	"strings"
 	"testing"
@@ -21,7 +22,14 @@ type secured struct{ *site }
 
 // newSecured grants the exporter some ACLs, and does not start it.
 func newSecured(t *testing.T, acls ...string) secured {
-	cluster := startCluster(t, simbroker.Config{Brokers: 3, Properties: map[string]string{
+	s := newSecuredWith(t, "", nil)
+	s.grant(acls...)
+	return s
+}
+
+// newSecuredWith starts a vendor's brokers with further properties, and grants nothing.
+func newSecuredWith(t *testing.T, vendor string, further map[string]string) secured {
+	properties := map[string]string{
 		"offsets.topic.num.partitions":              "3",
 		"transaction.state.log.num.partitions":      "3",
 		"listeners":                                 "PLAINTEXT://:0,SASL://:0",
@@ -30,11 +38,11 @@ func newSecured(t *testing.T, acls ...string) secured {
 		"listener.name.sasl.plain.sasl.jaas.config": `org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="right";`,
 		"authorizer.class.name":                     "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 		"super.users":                               "User:admin",
-	}})
-	s := secured{&site{t: t, cluster: cluster}}
+	}
+	maps.Copy(properties, further)
+	s := secured{&site{t: t, cluster: startCluster(t, simbroker.Config{Vendor: vendor, Brokers: 3, Properties: properties})}}
 	s.client = s.connect()
 	s.admin = kadm.NewClient(s.client)
-	s.grant(acls...)
 	s.create("shop.orders", everywhere(1))
 	return s
 }

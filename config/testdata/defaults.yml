@@ -569,6 +569,11 @@ topics:
   # --topics.exclude, LSO_EXPORTER_TOPICS_EXCLUDE; source: default
   exclude: ""
 
+  # Topics on which you withhold the Read ACL on purpose. A denied Read on them raises no
+  # ticket. They are still monitored, and `diagnose --setup` says which pages they lose.
+  # --topics.without-read, LSO_EXPORTER_TOPICS_WITHOUT_READ; source: default
+  without_read: ""
+
 # The consumer groups to monitor. Expressions match whole names and apply before requests
 # are sent.
 groups:

@@ -987,8 +987,8 @@ groups:
           pod: ""
           severity: warning
         annotations:
-          description: The affected topics, groups and transactions cannot alert.
-          next_step: Run lso-exporter diagnose with the exporter's configuration. It prints the kafka-acls.sh commands.
+          description: Some incidents may page later, or not at all. Alerts that do not need this ACL still work.
+          next_step: Run lso-exporter diagnose with the exporter's configuration, which names the ACL. With --setup, it says which pages are lost.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-unauthorized.md
           summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} is missing a Kafka ACL{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}
       - alert: LSOExporterReloadFailed

@@ -3,8 +3,10 @@ package monitor
 import (
 	"regexp/syntax"
 	"slices"
+	"strings"
 
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
 )
 
 // maxNames limits the names that are requested individually.
@@ -19,6 +21,46 @@ func literalNames(f config.Filter) []string {
 	}
 	names := slices.DeleteFunc(expand(re.Simplify()), func(name string) bool { return name == "" || !f.Match(name) })
 	return slices.Compact(slices.Sorted(slices.Values(names)))
+}
+
+// aclNames returns the names and prefixes on which a filter needs ACLs: orders and the prefix billing- for
+// "orders|billing-.*". A single dot counts as a dot, as in "shop.orders".
+func aclNames(f config.Filter) (names []setup.Name) {
+	re, err := syntax.Parse(f.Include.String(), syntax.Perl)
+	if err != nil {
+		return []setup.Name{setup.All}
+	}
+	for _, text := range expand(markOpenParts(re.Simplify())) {
+		var n setup.Name
+		n.Text, _, n.Prefix = strings.Cut(text, openPart)
+		excluded := !n.Prefix && (n.Text == "" || !f.Match(n.Text))
+		if !excluded && !slices.Contains(names, n) {
+			names = append(names, n)
+		}
+	}
+	return names
+}
+
+// openPart stands for any text. No name in Kafka has it.
+const openPart = "\x00"
+
+// markOpenParts returns an expression that expand can list, because openPart replaces the parts with many matches.
+func markOpenParts(re *syntax.Regexp) *syntax.Regexp {
+	switch re.Op {
+	case syntax.OpAnyChar, syntax.OpAnyCharNotNL:
+		return &syntax.Regexp{Op: syntax.OpLiteral, Rune: []rune(".")}
+	case syntax.OpStar, syntax.OpPlus:
+		return &syntax.Regexp{Op: syntax.OpLiteral, Rune: []rune(openPart)}
+	}
+	marked := *re
+	marked.Sub = nil
+	for _, sub := range re.Sub {
+		marked.Sub = append(marked.Sub, markOpenParts(sub))
+	}
+	if expand(&marked) == nil {
+		return &syntax.Regexp{Op: syntax.OpLiteral, Rune: []rune(openPart)}
+	}
+	return &marked
 }
 
 // expand returns every string that re can match, or nil if there are too many.

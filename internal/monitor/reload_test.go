@@ -40,8 +40,8 @@ func configWith(t *testing.T, variables ...string) config.Config {
 	return c
 }
 
-// probe is the name that every changed pattern matches.
-const probe = "probe"
+// example is the name that every changed pattern matches.
+const example = "probe"
 
 // A change is a new value of a setting, and the variables without which it is invalid.
 type change struct {
@@ -57,18 +57,18 @@ var changes = map[string]change{
 	"kafka.authorization":       {value: "external"},
 	"kafka.address_map":         {value: "kafka:9092=127.0.0.1:2"},
 	"kafka.command_config":      {value: "/dev/null"},
-	"transactions.durations":    {value: probe + " 9m", beside: []string{"TRANSACTIONS_APPLICATIONS=(.*)"}},
+	"transactions.durations":    {value: example + " 9m", beside: []string{"TRANSACTIONS_APPLICATIONS=(.*)"}},
 	"transactions.applications": {value: "(pro)be"},
 	"alerts.exporter_stale":     {value: "1h"},
-	"alerts.group_lag":          {value: probe + " 5 -"},
+	"alerts.group_lag":          {value: example + " 5 -"},
 	"alerts.runbooks":           {value: "https://wiki.example/"},
 	"alerts.grafana_url":        {value: "https://grafana.example/"},
-	"groups.commit_intervals":   {value: probe + " 9m"},
+	"groups.commit_intervals":   {value: example + " 9m"},
 	"scope.kind":                {value: "assigned", beside: []string{"SCOPE_KIND=auto", "SCOPE_HOST=127.0.0.2"}},
 	"scope.host":                {value: "127.0.0.2", beside: []string{"SCOPE_KIND=auto", "SCOPE_POD=pod"}},
-	"scope.client_id":           {value: probe, beside: []string{"SCOPE_KIND=auto", "SCOPE_POD=pod"}},
-	"scope.pod":                 {value: probe, beside: []string{"SCOPE_KIND=auto", "SCOPE_POD=pod"}},
-	"scope.transactional_ids":   {value: probe, beside: []string{"SCOPE_KIND=auto", "SCOPE_POD=pod"}},
+	"scope.client_id":           {value: example, beside: []string{"SCOPE_KIND=auto", "SCOPE_POD=pod"}},
+	"scope.pod":                 {value: example, beside: []string{"SCOPE_KIND=auto", "SCOPE_POD=pod"}},
+	"scope.transactional_ids":   {value: example, beside: []string{"SCOPE_KIND=auto", "SCOPE_POD=pod"}},
 	"shard.count":               {value: "2"},
 	"shard.index":               {value: "1", beside: []string{"SHARD_COUNT=2"}},
 	"web.listen_address":        {value: "127.0.0.1:2"},
@@ -96,7 +96,7 @@ func changeOf(t *testing.T, key, kind, initial string) change {
 		d, _ := time.ParseDuration(initial) // without a default, 2s is a change too
 		return change{value: (d + 2*time.Second).String()}
 	}
-	return change{value: probe}
+	return change{value: example}
 }
 
 // ofCredentials matches the settings that are valid only with files or with each other. They are options of
@@ -227,13 +227,13 @@ func (w *optionWalk) record(path string, v reflect.Value) {
 	}
 }
 
-// resultOf returns what a function that examines a name or a member says of the probe.
+// resultOf returns what a function that examines a name or a member says of the example.
 func resultOf(f reflect.Value) string {
 	if f.IsNil() {
 		return "nil"
 	}
-	member := lag.Member{ClientID: probe, InstanceID: probe, Host: "/127.0.0.2"}
-	for _, argument := range []reflect.Value{reflect.ValueOf(probe), reflect.ValueOf(member)} {
+	member := lag.Member{ClientID: example, InstanceID: example, Host: "/127.0.0.2"}
+	for _, argument := range []reflect.Value{reflect.ValueOf(example), reflect.ValueOf(member)} {
 		if t := f.Type(); t.NumIn() == 1 && t.In(0) == argument.Type() && t.NumOut() == 1 {
 			return fmt.Sprint(f.Call([]reflect.Value{argument})[0])
 		}

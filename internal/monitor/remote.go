@@ -18,6 +18,7 @@ import (
 	promconfig "github.com/prometheus/common/config"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 )
 
@@ -67,31 +68,63 @@ func AskExporter(ctx context.Context, client *http.Client, base *url.URL, cluste
 	ctx, cancel := context.WithTimeout(ctx, remoteTimeout)
 	defer cancel()
 	query := url.Values{"group": s.Groups, "topic": s.Topics, "transaction": s.TransactionalIDs, "application": s.Applications, "cluster": {cluster}}.Encode()
-	root := strings.TrimSuffix(base.String(), "/")
-	status, body, final, err := get(ctx, client, root+"/api/report?"+query)
-	if route := clusterRoute.FindStringSubmatch(strings.TrimPrefix(final, base.Path)); route != nil {
-		warn(fmt.Sprintf("the exporter monitors several clusters; this report is on %q, the only one in which the selection is held back", route[1]))
-	}
-	if err == nil && status == http.StatusNotFound && strings.Contains(string(body), "several clusters") {
-		if cluster == "" {
-			return nil, fmt.Errorf("the exporter at %s monitors several clusters; select one with --cluster", base)
-		}
-		status, body, _, err = get(ctx, client, root+"/clusters/"+url.PathEscape(cluster)+"/api/report?"+query)
-	}
+	body, err := getReport(ctx, client, base, cluster, "/api/report?"+query, warn)
 	var report diagnose.Report
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("request the report of the exporter at %s: %w", base, err)
-	case status == http.StatusUnauthorized:
-		return nil, fmt.Errorf("the exporter at %s requires authentication; pass --exporter.http-config", base)
-	case status != http.StatusOK:
-		return nil, fmt.Errorf("the exporter at %s has no report: status %d, %.200q", base, status, strings.TrimSpace(string(body)))
+		return nil, err
 	case json.Unmarshal(body, &report) != nil || report.Format != diagnose.Format:
 		return nil, fmt.Errorf("the response of %s is no report of lso-exporter; check the address", base)
 	case report.Conditions == nil:
 		return nil, fmt.Errorf("the exporter at %s is too old to report on a selection; upgrade it, or use --bootstrap-server", base)
 	}
 	return &report, nil
+}
+
+// AskForSetup returns which incidents page with a running exporter. cluster is as for AskExporter.
+func AskForSetup(ctx context.Context, client *http.Client, base *url.URL, cluster string) (*setup.Report, error) {
+	ctx, cancel := context.WithTimeout(ctx, remoteTimeout)
+	defer cancel()
+	body, err := getReport(ctx, client, base, cluster, "/api/setup?cluster="+url.QueryEscape(cluster), func(string) {})
+	var report setup.Report
+	switch {
+	case errors.Is(err, errNoRoute):
+		return nil, fmt.Errorf("the exporter at %s cannot check its setup; upgrade it to 0.12.0, or run the command with its settings instead of --exporter", base)
+	case err != nil:
+		return nil, err
+	case json.Unmarshal(body, &report) != nil || report.Format != diagnose.Format || len(report.Incidents) == 0:
+		return nil, fmt.Errorf("the response of %s is no report of lso-exporter; check the address", base)
+	}
+	return &report, nil
+}
+
+// errNoRoute is the response of an exporter that is older than a route.
+var errNoRoute = errors.New("it does not know the route")
+
+// getReport returns the body of a route of one cluster, whether or not the exporter monitors several.
+func getReport(ctx context.Context, client *http.Client, base *url.URL, cluster, route string, warn func(string)) ([]byte, error) {
+	root := strings.TrimSuffix(base.String(), "/")
+	status, body, final, err := get(ctx, client, root+route)
+	if chosen := clusterRoute.FindStringSubmatch(strings.TrimPrefix(final, base.Path)); chosen != nil {
+		warn(fmt.Sprintf("the exporter monitors several clusters; this report is on %q, the only one in which the selection is held back", chosen[1]))
+	}
+	if err == nil && status == http.StatusNotFound && strings.Contains(string(body), "several clusters") {
+		if cluster == "" {
+			return nil, fmt.Errorf("the exporter at %s monitors several clusters; select one with --cluster", base)
+		}
+		status, body, _, err = get(ctx, client, root+"/clusters/"+url.PathEscape(cluster)+route)
+	}
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("request the report of the exporter at %s: %w", base, err)
+	case status == http.StatusUnauthorized:
+		return nil, fmt.Errorf("the exporter at %s requires authentication; pass --exporter.http-config", base)
+	case status == http.StatusNotFound && json.Valid(body):
+		return nil, fmt.Errorf("the exporter at %s has no report: %w", base, errNoRoute)
+	case status != http.StatusOK:
+		return nil, fmt.Errorf("the exporter at %s has no report: status %d, %.200q", base, status, strings.TrimSpace(string(body)))
+	}
+	return body, nil
 }
 
 // MonitoredCluster returns wanted if a running exporter monitors a cluster of that name. Otherwise it

@@ -60,7 +60,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
-		packages: []string{"web"}, own: []string{"docs", "internal/manual", "lag", "internal/judge/forecast", "diagnose", "internal/monitor/api", "internal/monitor/incident", "internal/monitor/recent", "internal/connect/socket", "internal/judge/alert"}, others: []string{"github.com/prometheus/exporter-toolkit", "github.com/yuin/goldmark"},
+		packages: []string{"web"}, own: []string{"docs", "internal/manual", "lag", "internal/judge/forecast", "diagnose", "internal/monitor/api", "internal/monitor/incident", "internal/monitor/recent", "internal/monitor/setup", "internal/connect/socket", "internal/judge/alert"}, others: []string{"github.com/prometheus/exporter-toolkit", "github.com/yuin/goldmark"},
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
 )
 
 var quoted = regexp.MustCompile("`([a-z_]+)`")
@@ -41,10 +42,14 @@ func TestReportFieldsAreDocumented(t *testing.T) {
 		default:
 			return
 		}
-		if of.PkgPath() == "time" || seen[of.Name()] {
+		title := of.Name()
+		if of == reflect.TypeFor[setup.Report]() {
+			title = "Setup"
+		}
+		if of.PkgPath() == "time" || seen[title] {
 			return
 		}
-		seen[of.Name()] = true
+		seen[title] = true
 		var fields []string
 		for i := range of.NumField() {
 			field := of.Field(i)
@@ -55,14 +60,15 @@ func TestReportFieldsAreDocumented(t *testing.T) {
 			fields = append(fields, name)
 			check(field.Type)
 		}
-		page := documented[of.Name()]
+		page := documented[title]
 		slices.Sort(fields)
 		slices.Sort(page)
 		if !slices.Equal(fields, page) {
-			t.Errorf("%s has the fields\n%v\nthe page\n%v", of.Name(), fields, page)
+			t.Errorf("%s has the fields\n%v\nthe page\n%v", title, fields, page)
 		}
-		delete(documented, of.Name())
+		delete(documented, title)
 	}
+	check(reflect.TypeFor[setup.Report]())
 	check(reflect.TypeFor[diagnose.Report]())
 	for name, fields := range documented {
 		if len(fields) > 0 {

@@ -126,6 +126,7 @@ sweep.interval: {kind: duration, default: "10s", min: 100, max: 3600000}
 sweep.timeout: {kind: duration, default: "0s", min: 0, max: 3600000}
 topics.exclude: {kind: regular expression, default: ""}
 topics.include: {kind: regular expression, default: ".*"}
+topics.without_read: {kind: regular expression, default: ""}
 transactions.applications: {kind: list of patterns, default: [ "streams", "flink", "kubernetes", "connect", "spring", "plain" ]}
 transactions.census_interval: {kind: duration, default: "1m", min: 60000, max: 86400000}
 transactions.durations: {kind: list of patterns, default: []}

@@ -1030,8 +1030,8 @@ groups:
           severity: warning
         annotations:
           dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
-          description: The affected topics, groups and transactions cannot alert.
-          next_step: Run lso-exporter diagnose with the exporter's configuration. It prints the kafka-acls.sh commands.
+          description: Some incidents may page later, or not at all. Alerts that do not need this ACL still work.
+          next_step: Run lso-exporter diagnose with the exporter's configuration, which names the ACL. With --setup, it says which pages are lost.
           runbook_url: __runbooks__exporter-unauthorized.md
           summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} is missing a Kafka ACL{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}
       - alert: LSOExporterReloadFailed

@@ -1,0 +1,63 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+
+	"github.com/rs/zerolog"
+
+	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/app"
+	"github.com/lso-exporter/lso-exporter/internal/app/cli"
+	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
+)
+
+// checkSetup runs diagnose --setup.
+func checkSetup(p *cli.Process, settings *config.Flags, flags *diagnoseFlags) error {
+	selects := len(flags.groups)+len(flags.topics)+len(flags.ids)+len(flags.applications) > 0
+	if selects || flags.waitGiven || len(flags.proof.sources) > 0 {
+		return cli.Usage(errors.New("command line: --setup answers for everything that the settings select; remove --group, --topic, --transactional-id, --application, --wait and --proof"))
+	}
+	if flags.exporter != "" {
+		exporter, err := flags.runningExporter(p, settings)
+		if err != nil {
+			return err
+		}
+		report, err := monitor.AskForSetup(p.Stop, exporter.client, exporter.address, exporter.cluster)
+		return printSetup(p, flags, report, err)
+	}
+	c, err := flags.ownConfig(p, settings)
+	if err != nil {
+		return err
+	}
+	logger := slog.New(zerolog.NewSlogHandler(app.NewLogger(p.Stderr, c.Log)))
+	report, err := monitor.CheckSetup(p.Stop, c, logger, warnTo(p))
+	return printSetup(p, flags, report, err)
+}
+
+// printSetup prints a report, or the error that prevented it.
+func printSetup(p *cli.Process, flags *diagnoseFlags, report *setup.Report, err error) error {
+	if err != nil {
+		return exitUnknown(p, err)
+	}
+	if report.Failure == "" {
+		if err := flags.cluster.checkID(report.ClusterID); err != nil {
+			return err
+		}
+	}
+	if flags.output == "json" {
+		encoder := json.NewEncoder(p.Stdout)
+		encoder.SetIndent("", "  ")
+		err = encoder.Encode(report)
+	} else {
+		_, err = io.WriteString(p.Stdout, report.Text())
+	}
+	if err != nil {
+		return exitUnknown(p, fmt.Errorf("write the report: %w", err))
+	}
+	return cli.ExitStatus(report.ExitCode())
+}

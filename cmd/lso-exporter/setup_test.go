@@ -1,0 +1,154 @@
+package main
+
+import (
+	"html"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+)
+
+// withInstallation runs a test on an installation whose application works.
+func withInstallation(t *testing.T, i installation, test func(secured)) {
+	inDirectory(t, func(t *testing.T) { test(i.start(t)) })
+}
+
+func TestSetupPrintsOneScreen(t *testing.T) {
+	withInstallation(t, installation{acls: allACLsBut(describeIDs), settings: noLog}, func(s secured) {
+		s.commit("reports", shopInput, 0, 1)
+		time.Sleep(20 * time.Second)
+		want := `4 of 9 incidents page here.
+
+A partition stays blocked         pages after 10 m
+A transaction hangs               partly: only as a stall; this principal may not describe transactional IDs
+A transaction nears its timeout   no page: this principal may not describe transactional IDs
+Transactions keep timing out      no page: this principal may not describe transactional IDs
+An application aborts everything  off: collectors.txnlog is false
+An offset commit stays open       pages after 10 m
+Committed records get aborted     partly: only after a broker outage; this principal may not describe transactional IDs
+A consumer group stops            pages 5 m after its commit is late (1 of 2 groups declared)
+Retention nears unread records    pages before retention.ms deletes them
+
+This checks the exporter only. The test notification checks Prometheus and Alertmanager.
+
+To get the other pages:
+- Set collectors.txnlog to true.
+- Run kafka-acls.sh with an administrator's --command-config file, not with the exporter's.
+    kafka-acls.sh --bootstrap-server ` + strings.Join(s.cluster.Bootstrap(), ",") + ` --add --allow-principal User:ANONYMOUS --operation Describe --transactional-id '*'
+`
+		if d := s.diagnoseExporter("--setup"); d.stdout != want || d.status != 1 {
+			s.t.Errorf("status %d and\n%s\nwant\n%s", d.status, d.stdout, want)
+		}
+		_, page := get(s.t, s.base+"/?view=setup")
+		for _, text := range []string{"4 of 9 incidents page here.", "no page: this principal may not describe transactional IDs", "--transactional-id '*'"} {
+			if !strings.Contains(html.UnescapeString(page), text) {
+				s.t.Errorf("the status page lacks %q", text)
+			}
+		}
+		_, overview := get(s.t, s.base+"/")
+		s.mustLack(overview+s.diagnoseExporter().stdout+s.diagnose("--wait=0s").stdout, "incidents page")
+	})
+}
+
+func TestARunningExporterShowsAGrantAtOnce(t *testing.T) {
+	withInstallation(t, installation{acls: []string{describeTopics, describeGroups}}, func(s secured) {
+		d := s.diagnoseExporter("--setup")
+		mustGrant(s.t, "the first check", d.stdout, "Read --topic '*'", describeIDs, describeCluster, topicConfigs)
+		s.grant(grantsIn(d.stdout)...)
+		time.Sleep(15 * time.Second) // the txnlog collector needs a sweep
+		s.diagnoseExporter("--setup").mustSay(s.t, 0, `^9 of 9 incidents page here\.$`)
+	})
+}
+
+func TestSetupAsksATeamOnlyForItsOwnNames(t *testing.T) {
+	i := installation{acls: []string{"Describe --topic shop.", "Describe --group shop."}, settings: noLog + ` --topics.include=shop\..*|refunds --groups.include=shop.billing`}
+	withInstallation(t, i, func(s secured) {
+		s.diagnoseExporter("--setup").mustSay(s.t, 1, `^A partition stays blocked +partly: this principal may not describe all topics$`,
+			`--operation Read --topic refunds --topic __transaction_state$`, `--operation Read --topic shop\. --resource-pattern-type prefixed$`, `^A consumer group stops +partly: `)
+	})
+}
+
+// An unused name meets only the grant on all names.
+func TestSetupNoticesADenyACL(t *testing.T) {
+	withInstallation(t, installation{acls: allACLsBut()}, func(s secured) {
+		deny := aclOf(s.t, "Describe --transactional-id payroll.")
+		deny.PermissionType = kmsg.ACLPermissionTypeDeny
+		_, err := (&kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{deny}}).RequestWith(s.t.Context(), s.client)
+		s.must(err)
+		time.Sleep(time.Second)
+		s.diagnoseExporter("--setup").mustSay(s.t, 1, `^A transaction nears its timeout +partly: this principal may not describe all transactional IDs$`, `Deny ACLs`)
+	})
+}
+
+func TestSetupNeedsEvidenceForAPage(t *testing.T) {
+	t.Run("a new cluster", func(t *testing.T) {
+		inDirectory(t, func(t *testing.T) {
+			s := newSite(t, newCluster(t))
+			s.diagnose("--setup").mustSay(t, 2, `^0 of 9 `)
+			s.create("orders", everywhere(1))
+			s.commit("billing", "orders", 0, 0)
+			s.diagnose("--setup").mustSay(t, 2, `^4 of 9 `, `^A transaction hangs +unknown: no broker lists a transactional ID yet$`)
+		})
+	})
+	for _, api := range []kmsg.Key{kmsg.DescribeProducers, kmsg.ListTransactions, kmsg.DescribeTransactions} {
+		t.Run("an error from "+api.Name(), func(t *testing.T) {
+			withInstallation(t, installation{}, func(s secured) {
+				for broker := range kafka.BrokerID(3) {
+					s.cluster.Install(simbroker.FailRequests{Broker: broker + 1, APIs: []kmsg.Key{api}, Err: kafka.ErrUnknownServerError})
+				}
+				s.diagnoseExporter("--setup").mustSay(s.t, 2, `^A transaction hangs +unknown: `+api.Name()+` returned UNKNOWN_SERVER_ERROR$`)
+			})
+		})
+	}
+	t.Run("a broker that is down", func(t *testing.T) {
+		withInstallation(t, installation{}, func(s secured) {
+			s.must(s.cluster.Kill(2))
+			time.Sleep(30 * time.Second)
+			s.diagnoseExporter("--setup").mustSay(s.t, 2, `^A partition stays blocked +unknown: the last sweep could not read 1 partition$`)
+		})
+	})
+	t.Run("no broker", func(t *testing.T) {
+		withInstallation(t, installation{}, func(s secured) {
+			for broker := range kafka.BrokerID(3) {
+				s.must(s.cluster.Kill(broker + 1))
+			}
+			time.Sleep(30 * time.Second)
+			for _, d := range []diagnosis{s.diagnoseExporter("--setup"), s.diagnose("--setup")} {
+				d.mustSay(s.t, 2, `^0 of 9 `, `^Kafka could not be read: `)
+			}
+		})
+	})
+}
+
+func TestSetupNamesThePermissionsOfExternalAuthorization(t *testing.T) {
+	withInstallation(t, installation{acls: allACLsBut(topicConfigs), settings: "--kafka.authorization=external"}, func(s secured) {
+		d := s.diagnoseExporter("--setup")
+		d.mustSay(s.t, 1, `^- Allow this principal DescribeConfigs on all topics, in the service that manages access to this cluster\.$`)
+		s.mustLack(d.stdout, "kafka-acls.sh")
+	})
+}
+
+func TestSetupRefusesASelection(t *testing.T) {
+	for _, flag := range []string{"--topic=orders", "--group=billing", "--wait=5s"} {
+		if d := diagnoseAt("127.0.0.1:1", "--setup", flag); d.status != 2 || !regexp.MustCompile(`--setup answers for everything .* remove`).MatchString(d.stderr) {
+			t.Errorf("%s: %+v", flag, d)
+		}
+	}
+}
+
+func TestSetupSaysThatAnExporterIsTooOld(t *testing.T) {
+	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, `{"error":"no such route"}`, http.StatusNotFound)
+	}))
+	defer old.Close()
+	if d := diagnoseAt("127.0.0.1:1", "--setup", "--exporter="+old.URL); d.status != 2 || !strings.Contains(d.stderr, "cannot check its setup; upgrade it") {
+		t.Errorf("%+v", d)
+	}
+}

@@ -1,0 +1,232 @@
+package probe
+
+import (
+	"context"
+	"slices"
+	"strconv"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
+)
+
+// noPartition cannot exist, so any broker will do for a request on it.
+const noPartition = -1
+
+// notHere are the errors for a group or transactional ID that the principal may describe, if the broker
+// does not coordinate it or does not know it.
+var notHere = []*kerr.Error{
+	kerr.NotCoordinator, kerr.CoordinatorNotAvailable, kerr.CoordinatorLoadInProgress, kerr.GroupIDNotFound, kerr.TransactionalIDNotFound,
+}
+
+// byExample returns the example of each name, and the name of each example.
+func byExample(names []setup.Name) (examples []string, nameOf map[string]setup.Name) {
+	nameOf = make(map[string]setup.Name)
+	for _, n := range names {
+		if _, known := nameOf[example(n)]; !known {
+			examples = append(examples, example(n))
+			nameOf[example(n)] = n
+		}
+	}
+	return examples, nameOf
+}
+
+// metadata returns the response on some topics. It never creates one.
+func (p *Prober) metadata(ctx context.Context, a *setup.Answer, topics ...string) (req *kmsg.MetadataRequest, results []kmsg.MetadataResponseTopic) {
+	req = kmsg.NewPtrMetadataRequest()
+	for _, topic := range topics {
+		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &topic})
+	}
+	if len(topics) == 0 {
+		return req, nil
+	}
+	if resp, ok := send[*kmsg.MetadataResponse](ctx, p, p.brokers[0], req, a); ok {
+		results = slices.DeleteFunc(resp.Topics, func(t kmsg.MetadataResponseTopic) bool { return t.Topic == nil })
+	}
+	return req, results
+}
+
+func (p *Prober) describeTopics(ctx context.Context, names []setup.Name) (a setup.Answer) {
+	examples, nameOf := byExample(names)
+	req, results := p.metadata(ctx, &a, examples...)
+	for _, t := range results {
+		record(&a, req, nameOf[*t.Topic], t.ErrorCode, kerr.UnknownTopicOrPartition, kerr.InvalidTopicException)
+	}
+	return a
+}
+
+// exists returns the zero value for a topic that does not exist.
+func (p *Prober) exists(ctx context.Context, topic string) (a setup.Answer) {
+	req, results := p.metadata(ctx, &a, topic)
+	for _, t := range results {
+		if t.ErrorCode != kerr.UnknownTopicOrPartition.Code {
+			record(&a, req, setup.Name{Text: topic}, t.ErrorCode)
+		}
+	}
+	return a
+}
+
+func (p *Prober) describeGroups(ctx context.Context, names []setup.Name) (a setup.Answer) {
+	examples, nameOf := byExample(names)
+	if len(examples) == 0 {
+		return a
+	}
+	req := &kmsg.DescribeGroupsRequest{Groups: examples}
+	if resp, ok := send[*kmsg.DescribeGroupsResponse](ctx, p, p.brokers[0], req, &a); ok {
+		for _, g := range resp.Groups {
+			record(&a, req, nameOf[g.Group], g.ErrorCode, notHere...)
+		}
+	}
+	return a
+}
+
+func (p *Prober) describeIDs(ctx context.Context, names []setup.Name) setup.Answer {
+	return p.describeIDsAt(ctx, p.brokers[0], names, notHere...)
+}
+
+func (p *Prober) describeIDsAt(ctx context.Context, broker int32, names []setup.Name, expected ...*kerr.Error) (a setup.Answer) {
+	examples, nameOf := byExample(names)
+	req := &kmsg.DescribeTransactionsRequest{TransactionalIDs: examples}
+	if resp, ok := send[*kmsg.DescribeTransactionsResponse](ctx, p, broker, req, &a); ok {
+		for _, t := range resp.TransactionStates {
+			record(&a, req, nameOf[t.TransactionalID], t.ErrorCode, expected...)
+		}
+	}
+	return a
+}
+
+// list returns the transactions that a broker lists for some producers, or for all.
+func (p *Prober) list(ctx context.Context, broker int32, a *setup.Answer, producers ...int64) []kmsg.ListTransactionsResponseTransactionState {
+	req := kmsg.NewPtrListTransactionsRequest()
+	req.ProducerIDFilters = producers
+	resp, ok := send[*kmsg.ListTransactionsResponse](ctx, p, broker, req, a)
+	if !ok {
+		return nil
+	}
+	record(a, req, setup.All, resp.ErrorCode)
+	return resp.TransactionStates
+}
+
+// anyTransaction describes the first transactional ID that a broker lists. A listing can be large, so
+// the brokers are asked in turn.
+func (p *Prober) anyTransaction(ctx context.Context) setup.Answer {
+	for _, broker := range p.brokers {
+		var listing setup.Answer // askEachBroker has its errors
+		if listed := p.list(ctx, broker, &listing); len(listed) > 0 {
+			return p.describeIDsAt(ctx, broker, []setup.Name{{Text: listed[0].TransactionalID}})
+		}
+	}
+	return setup.Answer{}
+}
+
+// denyACLs returns the names that have a Deny ACL for any principal.
+func (p *Prober) denyACLs(ctx context.Context) (a setup.Answer, denies map[kmsg.ACLResourceType][]setup.Name) {
+	req := &kmsg.DescribeACLsRequest{
+		ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
+		Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeDeny,
+	}
+	resp, ok := send[*kmsg.DescribeACLsResponse](ctx, p, p.brokers[0], req, &a)
+	if !ok {
+		return a, nil
+	}
+	record(&a, req, setup.All, resp.ErrorCode, kerr.SecurityDisabled) // without an authorizer, nothing is hidden
+	denies = make(map[kmsg.ACLResourceType][]setup.Name)
+	for _, r := range resp.Resources {
+		name := setup.Name{Text: r.ResourceName, Prefix: r.ResourcePatternType == kmsg.ACLResourcePatternTypePrefixed}
+		if name == (setup.Name{Text: "*"}) {
+			name = setup.All
+		}
+		denies[r.ResourceType] = append(denies[r.ResourceType], name)
+	}
+	return a, denies
+}
+
+// Read checks the Read ACL on topics with DescribeProducers, which needs Kafka 2.8.
+func (p *Prober) Read(ctx context.Context, topics []string) setup.Answer {
+	var partitions []kmsg.DescribeProducersRequestTopic
+	for _, topic := range topics {
+		partitions = append(partitions, kmsg.DescribeProducersRequestTopic{Topic: topic, Partitions: []int32{noPartition}})
+	}
+	return p.producers(ctx, p.brokers[0], partitions, kerr.UnknownTopicOrPartition, kerr.NotLeaderForPartition)
+}
+
+func (p *Prober) producers(ctx context.Context, broker int32, topics []kmsg.DescribeProducersRequestTopic, expected ...*kerr.Error) (a setup.Answer) {
+	if len(topics) == 0 {
+		return a
+	}
+	req := &kmsg.DescribeProducersRequest{Topics: topics}
+	if resp, ok := send[*kmsg.DescribeProducersResponse](ctx, p, broker, req, &a); ok {
+		for _, t := range resp.Topics {
+			for _, result := range t.Partitions {
+				record(&a, req, setup.Name{Text: t.Topic}, result.ErrorCode, expected...)
+			}
+		}
+	}
+	return a
+}
+
+// fetch checks the Read ACL on topics with a Fetch, which every broker supports.
+func (p *Prober) fetch(ctx context.Context, topics []string) (a setup.Answer) {
+	req := kmsg.NewPtrFetchRequest()
+	for _, topic := range topics {
+		partition := kmsg.NewFetchRequestTopicPartition()
+		partition.Partition = noPartition
+		req.Topics = append(req.Topics, kmsg.FetchRequestTopic{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{partition}})
+	}
+	if resp, ok := send[*kmsg.FetchResponse](ctx, p, p.brokers[0], req, &a); ok {
+		for _, t := range resp.Topics {
+			for _, result := range t.Partitions {
+				record(&a, req, setup.Name{Text: t.Topic}, result.ErrorCode, kerr.UnknownTopicOrPartition, kerr.NotLeaderForPartition)
+			}
+		}
+	}
+	return a
+}
+
+// retention reads retention.ms of topics.
+func (p *Prober) retention(ctx context.Context, topics []string) (a setup.Answer) {
+	const (
+		property   = "retention.ms"
+		perRequest = 1000 // a sweep can share the connection, and must not wait long
+	)
+	hasValue := func(c kmsg.DescribeConfigsResponseResourceConfig) bool {
+		if c.Name != property || c.Value == nil {
+			return false
+		}
+		_, err := strconv.ParseInt(*c.Value, 10, 64)
+		return err == nil
+	}
+	for part := range slices.Chunk(topics, perRequest) {
+		req := kmsg.NewPtrDescribeConfigsRequest()
+		for _, topic := range part {
+			req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{
+				ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic, ConfigNames: []string{property},
+			})
+		}
+		resp, ok := send[*kmsg.DescribeConfigsResponse](ctx, p, p.brokers[0], req, &a)
+		if !ok {
+			break
+		}
+		for _, r := range resp.Resources {
+			if r.ErrorCode == 0 && !slices.ContainsFunc(r.Configs, hasValue) {
+				a.Unsupported = "the property " + property
+				continue
+			}
+			record(&a, req, setup.Name{Text: r.ResourceName}, r.ErrorCode)
+		}
+	}
+	return a
+}
+
+// LogDirsDenied requests the log directories without any topic.
+func (p *Prober) LogDirsDenied(ctx context.Context) bool {
+	req := kmsg.NewPtrDescribeLogDirsRequest()
+	req.Topics = []kmsg.DescribeLogDirsRequestTopic{}
+	resp, ok := send[*kmsg.DescribeLogDirsResponse](ctx, p, p.brokers[0], req, &setup.Answer{})
+	if !ok {
+		return false
+	}
+	withoutCode := resp.ErrorCode == 0 && len(resp.Dirs) == 0 // a denial before version 3
+	return withoutCode || resp.ErrorCode == kerr.ClusterAuthorizationFailed.Code
+}

@@ -1,0 +1,68 @@
+package setup
+
+import (
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Facts are what a report rests on.
+type Facts struct {
+	Config config.Config
+	// View is a recent sweep with these settings. If it has a Failure, nothing is known.
+	View *lag.View
+	Selection
+	Answers
+
+	// Principal is the exporter's. Tool is kafka-acls.sh with its connection flags.
+	Principal, Tool string
+	Authorization   advice.Authorization
+}
+
+// A Name is the name of a resource in an ACL, or a prefix of names.
+type Name struct {
+	Text   string
+	Prefix bool
+}
+
+// All is every name.
+var All = Name{Prefix: true}
+
+// Covers reports whether an ACL on n applies to everything that one on other does.
+func (n Name) Covers(other Name) bool {
+	return n == other || n.Prefix && strings.HasPrefix(other.Text, n.Text)
+}
+
+// Selection has the names that the settings select, whether or not they exist. Kafka omits what a principal
+// may not describe, so a sweep alone cannot show that nothing is hidden. A list is empty if a scope finds
+// its names by itself.
+type Selection struct{ TopicNames, GroupNames, IDNames []Name }
+
+// Answers are Kafka's responses to the requests that an incident would cause.
+type Answers struct {
+	// Topics, Groups and IDs are for Describe on the Selection.
+	Topics, Groups, IDs Answer
+	// Read and Configs are for Read and DescribeConfigs on the watched topics.
+	Read, Configs Answer
+	// Producers is for DescribeProducers on each leader, and Coordinators for ListTransactions on each broker.
+	Producers, Coordinators Answer
+	// Listed is for a transactional ID that a broker has listed and then described.
+	Listed Answer
+	// AllIDs and ACLs are for what proves that no transactional ID is hidden.
+	AllIDs, ACLs Answer
+	// OffsetsTopic and LogTopic are allowed if that internal topic exists. ReadLog is for Read on the latter.
+	OffsetsTopic, LogTopic, ReadLog Answer
+
+	// HasDenyACLs means that the cluster has some, so a grant may not be enough.
+	HasDenyACLs bool
+}
+
+// An Answer sums the responses to one kind of request. The zero value is no evidence.
+type Answer struct {
+	Allowed int
+	Denied  []Name
+	// Unsupported is an API that a broker lacks, and Failure any other error.
+	Unsupported, Failure string
+}

@@ -1,0 +1,310 @@
+package setup
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// A need is something that a page depends on.
+type need struct {
+	// manual names it in the manual's table. It is empty for a need that only the report explains.
+	manual string
+	check  func(*Facts) gap
+}
+
+// The needs that are settings.
+var (
+	lookups        = setting("collectors.transactions", func(c *config.Config) bool { return c.Collectors.Transactions })
+	outcomes       = setting("transactions.outcomes", func(c *config.Config) bool { return c.Transactions.Outcomes })
+	readableLag    = setting("groups.readable_lag", func(c *config.Config) bool { return c.GroupStates.ReadableLag })
+	timeIndex      = setting("groups.time_index", func(c *config.Config) bool { return c.GroupStates.TimeIndex })
+	pendingCommits = setting("groups.pending_commits", func(c *config.Config) bool { return c.GroupStates.PendingCommits })
+)
+
+// setting returns the need for a key to be true.
+func setting(key string, on func(*config.Config) bool) *need {
+	return &need{"`" + key + "`", func(f *Facts) gap {
+		if on(&f.Config) {
+			return met
+		}
+		return turnedOff(key)
+	}}
+}
+
+func turnedOff(key string) gap { return lack(Off, key+" is false", "Set "+key+" to true.") }
+
+var consumerAlerts = &need{"`alerts.only_transactions` off", func(f *Facts) gap {
+	if f.Config.Alerts.OnlyTransactions {
+		return lack(Off, "alerts.only_transactions is true", "Set alerts.only_transactions to false, unless another tool watches your consumers.")
+	}
+	return met
+}}
+
+// defaultTimeout is Kafka's default of transaction.timeout.ms. A slower exporter misses such transactions.
+const defaultTimeout = time.Minute
+
+var promptLookups = &need{"", func(f *Facts) gap {
+	key, wait := "transactions.look_up_after", f.Config.Transactions.LookUpAfter
+	if f.Config.Sweep.Interval > wait {
+		key, wait = "sweep.interval", f.Config.Sweep.Interval
+	}
+	if wait <= defaultTimeout {
+		return met
+	}
+	return lack(Partly, fmt.Sprintf("late or never, because %s is %s", key, diagnose.Span(wait)), "Set "+key+" to at most 1m.")
+}}
+
+var lastingGroups = &need{"", func(f *Facts) gap {
+	if len(f.View.Groups) > 0 && !slices.ContainsFunc(f.View.Groups, func(g lag.GroupView) bool { return !g.Ephemeral }) {
+		return lack(Off, "alerts.ephemeral_groups matches every group", "Limit alerts.ephemeral_groups to groups that may leave for good.")
+	}
+	return met
+}}
+
+var expectedGroups = &need{"", func(f *Facts) gap {
+	if c := &f.Config; c.Alerts.GroupSeen <= c.GroupStates.StillAfter+c.Alerts.GroupStopped {
+		return lack(Off, "alerts.group_seen ends before the page", "Raise alerts.group_seen.")
+	}
+	return met
+}}
+
+var everyPartition = &need{"", func(f *Facts) gap {
+	switch on := f.Config.Collectors; {
+	case on.Offsets || on.Transactions:
+		return met
+	case on.Groups:
+		return lack(Partly, "only on partitions that groups read; collectors.offsets is false", "Set collectors.offsets to true.")
+	}
+	return turnedOff("collectors.offsets")
+}}
+
+var describeTopics = &need{"Describe on topics", func(f *Facts) gap {
+	answer := f.Topics
+	answer.Allowed += len(f.WatchedTopics())
+	for _, m := range f.View.Missed {
+		if m.Kind == lag.MissUnauthorized && m.Topic != "" { // a group's topic
+			answer.Denied = append(slices.Clip(answer.Denied), Name{Text: m.Topic})
+		}
+	}
+	visible := answer.gap(permission{"Describe", topics}, "topics")
+	if visible.result == Partly {
+		visible.steps = []string{"If this exporter is for one team, limit topics.include to its topics. It then needs no others."}
+	}
+	return worst(visible, f.readsOffsets())
+}}
+
+// readsOffsets requires that the sweep has read every partition that it should.
+func (f *Facts) readsOffsets() gap {
+	partitions := 0
+	for i := range f.View.Topics {
+		partitions += len(f.View.Topics[i].Partitions)
+	}
+	switch unread := partitions - f.View.PartitionsRead(); {
+	case len(f.WatchedTopics()) == 0:
+		return lack(Unknown, "no topic is watched yet", "Check topics.include and the scope, or run the check again once a topic is in use.")
+	case unread > 0 && (everyPartition.check(f).result == Page || !f.View.Complete()):
+		return lack(Unknown, "the last sweep could not read "+diagnose.Count(unread, "partition"), findErrors)
+	}
+	return met
+}
+
+var describeGroups = &need{"Describe on groups", func(f *Facts) gap {
+	switch {
+	case !f.Config.Collectors.Groups:
+		return turnedOff("collectors.groups")
+	case f.Config.Scope.Kind == config.ScopeTransactionalID:
+		return lack(Off, "the scope transactional-id has no groups", useStandalone)
+	}
+	answer := f.Groups
+	for i := range f.View.Groups {
+		g := &f.View.Groups[i]
+		denied := func(m lag.Miss) bool {
+			return m.Kind == lag.MissUnauthorized && m.Resource == lag.GroupResource(g.Name) && m.Topic == ""
+		}
+		switch {
+		case g.Orphans.IsKnown(): // its committed offsets were read
+			answer.Allowed++
+		case !slices.ContainsFunc(f.View.Missed, denied) && g.Type != lag.ShareGroup:
+			answer.Failure = "the last sweep could not read every group"
+		}
+	}
+	for _, m := range f.View.Missed {
+		ofGroups := m.API == lag.APIListGroups || m.API == lag.APIOffsetFetch || m.Silent()
+		switch {
+		case m.Kind != lag.MissUnauthorized && ofGroups:
+			answer.Failure = "the last sweep could not read every group"
+		case m.Kind == lag.MissUnauthorized && m.Resource.Type == lag.ResourceGroup && m.API == lag.APIOffsetFetch && m.Topic == "":
+			answer.Denied = append(slices.Clip(answer.Denied), Name{Text: m.Resource.Name})
+		}
+	}
+	visible := answer.gap(permission{"Describe", groups}, "groups")
+	if visible.result == Partly {
+		visible.steps = []string{"If this exporter is for one team, limit groups.include to its groups. It then needs no others."}
+	}
+	selectsNone := slices.ContainsFunc(f.View.Unmatched, func(u lag.Unmatched) bool { return u.Selection == lag.SelectGroups })
+	if len(f.View.Groups) == 0 && (f.View.Coverage.Scoped || selectsNone) {
+		return worst(lack(Unknown, "no group is watched yet", "Name the group in groups.include. If there is none, set collectors.groups to false."), visible)
+	}
+	return visible
+}}
+
+var readTopics = &need{"Read on topics", func(f *Facts) gap {
+	readable, withheld := f.Read.gap(permission{"Read", topics}, "topics"), f.Config.TopicsWithoutRead
+	if len(readable.grants) == 0 {
+		return readable
+	}
+	if withheld == nil {
+		readable.steps = []string{"Read also lets this principal fetch records. If you withhold it on purpose, set topics.without_read."}
+		return f.widened(readable)
+	}
+	others := slices.DeleteFunc(slices.Clone(f.Read.Denied), func(n Name) bool { return withheld.MatchString(n.Text) })
+	if len(others) == 0 {
+		return lack(readable.result, "Read is withheld on "+diagnose.Count(len(f.Read.Denied), "topic"),
+			"The topics in topics.without_read lack Read on purpose. Grant it if they need these pages.")
+	}
+	readable.grants[0].names = others
+	return readable
+}}
+
+var topicConfigs = &need{"DescribeConfigs on topics", func(f *Facts) gap {
+	return f.widened(f.Configs.gap(permission{"DescribeConfigs", topics}, "topics"))
+}}
+
+// widened asks for the selected names instead of today's topics, if all or many of these are denied.
+func (f *Facts) widened(g gap) gap {
+	if len(g.grants) == 0 || len(f.TopicNames) == 0 {
+		return g
+	}
+	if g.result == None || len(g.grants[0].names) > maxNames {
+		g.grants[0].names = f.TopicNames
+	}
+	return g
+}
+
+var producerAPI = &need{"Kafka 3.0 or later", func(f *Facts) gap { return f.Producers.gap(permission{"Read", topics}, "topics") }}
+
+var transactionAPIs = &need{"Kafka 3.0 or later", func(f *Facts) gap {
+	answer := f.Coordinators
+	answer.Unsupported = cmp.Or(answer.Unsupported, f.IDs.Unsupported)
+	return answer.gap(permission{"Describe", ids}, "transactional IDs")
+}}
+
+var describeIDs = &need{"Describe on transactional IDs", func(f *Facts) gap {
+	answer := f.IDs
+	answer.Allowed += f.Listed.Allowed
+	visible := answer.gap(permission{"Describe", ids}, "transactional IDs")
+	if f.Listed.Allowed > 0 {
+		return visible
+	}
+	// A service can offer the APIs and still list nothing.
+	if f.Listed.Failure != "" {
+		return worst(visible, f.Listed.gap(permission{}, ""))
+	}
+	return worst(visible, noTransactionYet)
+}}
+
+var noTransactionYet = lack(Unknown, "no broker lists a transactional ID yet", "Run a transactional producer, and then this check again.")
+
+var ownerlessProof = &need{"Describe on the cluster, on all transactional IDs and on `" + outage.TransactionTopic + "`", func(f *Facts) gap {
+	if f.Authorization != advice.KafkaACLs {
+		return lack(None, "authorization is external", "Only if Kafka's ACLs alone decide access here, set kafka.authorization to acls.")
+	}
+	return worst(
+		f.AllIDs.gap(permission{"Describe", ids}, "all transactional IDs"),
+		f.ACLs.gap(permission{"Describe", cluster}, "the cluster"),
+		f.hasLog(permission{"Describe", topics}))
+}}
+
+// hasLog requires that the transaction log is visible. If it is denied, the fix is a permission.
+func (f *Facts) hasLog(p permission) gap {
+	switch {
+	case !f.LogTopic.absent():
+		return f.LogTopic.gap(p, outage.TransactionTopic)
+	case f.Coordinators.Unsupported != "": // nothing shows whether the cluster has had a transaction
+		return lack(Unknown, "Kafka shows no "+outage.TransactionTopic, "If a transactional producer has run, this service hides "+outage.TransactionTopic+". Otherwise run one, and check again.")
+	case f.Listed.Allowed == 0:
+		return noTransactionYet
+	}
+	return lack(None, "Kafka shows no "+outage.TransactionTopic, "No ACL or setting reveals "+outage.TransactionTopic+" here. Ask your provider whether clients can read it.")
+}
+
+var readLog = &need{"Read on `" + outage.TransactionTopic + "`", func(f *Facts) gap {
+	read := permission{"Read", topics} // it implies Describe
+	if exists := f.hasLog(read); exists.result != Page {
+		return exists
+	}
+	answer := f.ReadLog
+	for _, m := range f.View.Missed {
+		if m.API == lag.APITransactionLog || m.API == lag.APITransactionLogEnds {
+			answer.Failure = "the last sweep could not read " + outage.TransactionTopic
+		}
+	}
+	return answer.gap(read, outage.TransactionTopic)
+}}
+
+var logCollector = &need{"`collectors.txnlog` in a standalone exporter", func(f *Facts) gap {
+	switch {
+	case f.View.Coverage.Scoped:
+		return lack(Off, "a sidecar or scope does not read the transaction log", useStandalone)
+	case !f.Config.Shard.OwnsCluster():
+		return lack(Off, "only shard 0 reads the transaction log", askOtherShards)
+	case f.Config.Collectors.TransactionLog:
+		return met
+	case f.LogTopic.absent() && f.Listed.Allowed > 0:
+		return f.hasLog(permission{}) // the setting would not help
+	}
+	return turnedOff("collectors.txnlog")
+}}
+
+var ownsOffsetsTopic = &need{"", func(f *Facts) gap {
+	if !f.Config.Shard.Owns(outage.OffsetsTopic) {
+		return lack(Off, "another shard watches "+outage.OffsetsTopic, askOtherShards)
+	}
+	return met
+}}
+
+var offsetsTopic = &need{"a standalone exporter that watches `" + outage.OffsetsTopic + "`", func(f *Facts) gap {
+	const name = outage.OffsetsTopic
+	watched := slices.ContainsFunc(f.View.Topics, func(t lag.TopicView) bool { return t.Name == name && len(t.Partitions) > 0 })
+	switch scope := f.Config.Scope; {
+	case watched:
+		return f.readsOffsets()
+	case f.View.Coverage.Scoped && scope.TransactionalIDs == nil:
+		return lack(Off, "a sidecar does not watch "+name, useStandalone)
+	case !f.Config.Topics.Match(name):
+		return lack(Off, "the topic filter omits "+name, "Let topics.include and topics.exclude select "+name+".")
+	case f.OffsetsTopic.Allowed > 0: // a scope has only the partitions that its IDs have written to
+		return lack(Unknown, "no watched producer has committed offsets yet", "Run the check again once a producer has committed offsets in a transaction.")
+	case !f.OffsetsTopic.absent():
+		return f.OffsetsTopic.gap(permission{"Describe", topics}, name)
+	case len(f.View.Groups) == 0:
+		return lack(Unknown, "no group has committed offsets yet", "Run a consumer, and then this check again.")
+	}
+	return lack(None, "Kafka shows no "+name, "No ACL or setting reveals "+name+" here. Ask your provider whether clients can describe it.")
+}}
+
+// Steps that several needs share.
+const (
+	useStandalone  = "For what this scope lacks, also run a standalone exporter, and check that one."
+	askOtherShards = "Check the other shards too, because each answers only for its own part."
+	findErrors     = "Run lso-exporter diagnose without --setup, fix the errors that it lists, and run this check again."
+)
+
+// WatchedTopics returns the names of the view's topics, without Kafka's own.
+func (f *Facts) WatchedTopics() (names []string) {
+	for i := range f.View.Topics {
+		t := &f.View.Topics[i]
+		if !t.Internal && t.Name != outage.OffsetsTopic && t.Name != outage.TransactionTopic && len(t.Partitions) > 0 {
+			names = append(names, t.Name)
+		}
+	}
+	return names
+}
