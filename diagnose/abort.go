@@ -54,22 +54,16 @@ func (r *reporter) abortOf(b *lag.Blocker, p *HeldPartition) *Abort {
 // explainManualAbort gives the advice where no verdict is possible, as on Kafka 2.8 and on some hosted
 // services. The operator then confirms the hang.
 func (r *reporter) explainManualAbort(t *Transaction) {
-	// Kafka 2.8 describes producers but not transactions. Its coordinators' log can replace the verdict.
-	oldBroker := denial.LacksTransactionAPIs(r.view)
 	works := fmt.Sprintf("It works here if %s shows that the transaction has completed.", stateTopic)
 	switch {
-	case oldBroker && t.endangered:
+	case t.Reason == lag.ReasonNoTransactionState: // only the coordinators' log can replace the verdict
+		t.meaning("The repair command refuses a hang that it cannot prove. The steps below end it with an abort, which can lose committed records.")
+	case t.endangered:
 		t.remedy("Try the repair command. %s %s", works, dryRun)
 		t.Commands = append(t.Commands, r.repairCommand(*t))
 		return
-	case oldBroker:
-		t.remedy("Try the repair command. %s Otherwise continue with the next step. %s\n%s", works, dryRun, r.repairCommand(*t))
-	case t.endangered:
-		t.remedy("The repair command refuses a hang that it cannot prove. WARNING: an abort discards these records until you restore them from that file. "+
-			"If nothing else ends the stall, follow %s#with-kafkas-own-tools, and then run the restore command.", hangingRunbook)
-		return
 	default:
-		t.meaning("The repair command refuses a hang that it cannot prove. The steps below end it with an abort, which can lose committed records.")
+		t.remedy("Try the repair command. %s Otherwise continue with the next step. %s\n%s", works, dryRun, r.repairCommand(*t))
 	}
 	t.remedy("Confirm that it hangs. While %s has its in-sync replicas, Kafka ends every live transaction within transaction.max.timeout.ms (15 minutes by default). "+
 		"It hangs if the LSO is still the same after that time.", stateTopic)
@@ -80,7 +74,7 @@ func (r *reporter) explainManualAbort(t *Transaction) {
 	for _, p := range t.Partitions {
 		switch {
 		case p.abort == nil:
-		case oldBroker:
+		case denial.LacksTransactionAPIs(r.view):
 			t.Commands = append(t.Commands, advice.Chain(p.abort.savePartition, p.abort.OlderCommand))
 		default:
 			t.Commands = append(t.Commands, advice.Chain(p.abort.savePartition, p.abort.Command))

@@ -373,7 +373,9 @@ func (r *reporter) aclsForAudit() {
 		case lag.GapNoDescribeConfigsOnTopic:
 			r.addMissing(describeConfigs, topicResource, wildcard, true, "min.insync.replicas, unclean.leader.election.enable, and the retention, which the alerts on deadlines need")
 		case lag.GapNoReadOnTopic:
-			r.addMissing(read, topicResource, wildcard, true, whatPagesNeed)
+			if !r.WithholdsRead { // the audit does not say on which topics
+				r.addMissing(read, topicResource, wildcard, true, whatPagesNeed)
+			}
 		}
 	}
 }

@@ -48,6 +48,9 @@ type Options struct {
 	// Authorization decides whether a missing ACL gets a command. Default: Kafka's ACLs.
 	Authorization advice.Authorization
 
+	// WithholdsRead means that the Read ACL is withheld from some topics on purpose.
+	WithholdsRead bool
+
 	// ReadUncommitted matches the groups that use read_uncommitted. Nil matches none.
 	ReadUncommitted func(group string) bool
 

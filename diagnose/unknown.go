@@ -15,8 +15,9 @@ func (r *reporter) explainUnknown(t *Transaction) {
 	if !ok {
 		panic(fmt.Sprintf("diagnose: no sentence for the reason %q of an unknown verdict", t.Reason))
 	}
-	if instead, replaced := r.withoutFix(t); replaced {
-		e = instead
+	undecidable := t.Reason == lag.ReasonAPIMissing
+	if instead, applies := r.withoutFix(t); applies {
+		e, undecidable = instead, true
 	}
 	t.meaning("%s", e.meaning)
 	if t.Deadline != nil {
@@ -29,7 +30,7 @@ func (r *reporter) explainUnknown(t *Transaction) {
 	}
 	t.remedyIfSinkIsDown()
 	switch {
-	case e.remedy == confirmByHand && t.HeldBack && t.Partitions[0].abort != nil:
+	case undecidable && t.HeldBack && t.Partitions[0].abort != nil:
 		r.explainManualAbort(t)
 	case t.Reason == lag.ReasonNoDescribeOnTransactionalID && r.someIDsDenied():
 		t.remedy("Remove this principal's Deny ACLs on transactional IDs, then run diagnose again.")

@@ -57,7 +57,7 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	command.Flag("group", "Report only this group. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.groups)
 	command.Flag("topic", "Report only this topic. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.topics)
 	command.Flag("transactional-id", "Report only this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&flags.ids)
-	command.Flag("exporter", "Ask this running exporter instead of Kafka. Its report rests on what it has learned, like the alerts. Default: one on this machine with the same settings, unless the command line names the brokers.").
+	command.Flag("exporter", "Ask this running exporter instead of Kafka. Its report rests on what it has learned, like the alerts. Default: one on this machine with the same settings, unless the command line names the brokers. With --setup, only in its pod.").
 		PlaceHolder("HOST:PORT").StringVar(&flags.exporter)
 	flags.proof.add(command)
 	flags.cluster.add(command)
@@ -71,7 +71,7 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 			return printRunbook(p.Stdout, *runbook)
 		}
 		if flags.setup {
-			return checkSetup(p, settings, flags)
+			return checkSetup(p, parsed, settings, flags)
 		}
 		if flags.exporter != "" && len(flags.proof.sources) > 0 {
 			return cli.Usage(errors.New("command line: --exporter prints that exporter's own report, to which --proof cannot add; remove one of them"))

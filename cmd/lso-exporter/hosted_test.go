@@ -89,7 +89,7 @@ func TestAHangThatCannotBeProvenHasAWayOut(t *testing.T) {
 				report := s.command(1, "diagnose --topic=shop.orders "+external)
 				plan := s.command(0, "repair --topic=shop.orders "+external, "only a confirmed hanging or ownerless")
 				s.mustLack(report+plan, "older than", "only since Kafka", "MISSING ACLS", "Grant the missing")
-				steps := regexp.MustCompile(`can lose committed records.* Confirm that it hangs.* needs the Alter permission.* WARNING: .* (lso-exporter repair \S.*) && kafka-transactions.sh .* abort --topic shop.orders --partition 0 --start-offset 2`)
+				steps := regexp.MustCompile(`Confirm that it hangs.* needs the Alter permission.* WARNING: .* (lso-exporter repair \S.*) && kafka-transactions.sh .* abort --topic shop.orders --partition 0 --start-offset 2`)
 				found := steps.FindStringSubmatch(strings.Join(strings.Fields(report), " "))
 				if found == nil {
 					t.Fatalf("want the warnings, and then an abort:\n%s", report)
@@ -100,6 +100,17 @@ func TestAHangThatCannotBeProvenHasAWayOut(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The coordinator's log proves the commit, so no step may lead to an abort.
+func TestExternalAuthorizationStillOffersARepairThatWorks(t *testing.T) {
+	onOrders(t, func(s *site) {
+		s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("a", "1"))
+		s.cluster.Install(simbroker.ForgetTransactionalID{ID: "app"})
+		s.mustLack(s.command(1, "diagnose "+external, "Try the repair command"), "kafka-transactions.sh")
+		s.command(0, repairAll+" --producer-stopped "+external)
+		s.mustShow("orders", 0, "1")
+	})
 }
 
 func TestExternalAuthorizationGetsNoACLCommand(t *testing.T) {

@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net/http"
+	"slices"
 
+	"github.com/alecthomas/kingpin/v2"
 	"github.com/rs/zerolog"
 
 	"github.com/lso-exporter/lso-exporter/config"
@@ -17,7 +20,7 @@ import (
 )
 
 // checkSetup runs diagnose --setup.
-func checkSetup(p *cli.Process, settings *config.Flags, flags *diagnoseFlags) error {
+func checkSetup(p *cli.Process, parsed *kingpin.ParseContext, settings *config.Flags, flags *diagnoseFlags) error {
 	selects := len(flags.groups)+len(flags.topics)+len(flags.ids)+len(flags.applications) > 0
 	if selects || flags.waitGiven || len(flags.proof.sources) > 0 {
 		return cli.Usage(errors.New("command line: --setup answers for everything that the settings select; remove --group, --topic, --transactional-id, --application, --wait and --proof"))
@@ -34,9 +37,32 @@ func checkSetup(p *cli.Process, settings *config.Flags, flags *diagnoseFlags) er
 	if err != nil {
 		return err
 	}
+	if c.Pod != nil && !givesSettings(parsed) {
+		// Only the pod's exporter knows its command line, from which a sidecar takes its scope.
+		report, err := askOwnExporter(p, c)
+		if sidecar := c.Pod.Name != ""; err == nil || sidecar {
+			return printSetup(p, flags, report, err)
+		}
+	}
 	logger := slog.New(zerolog.NewSlogHandler(app.NewLogger(p.Stderr, c.Log)))
 	report, err := monitor.CheckSetup(p.Stop, c, logger, warnTo(p))
 	return printSetup(p, flags, report, err)
+}
+
+// givesSettings reports whether the command line describes an exporter of its own.
+func givesSettings(parsed *kingpin.ParseContext) bool {
+	return slices.ContainsFunc(parsed.Elements, func(element *kingpin.ParseElement) bool {
+		flag, isFlag := element.Clause.(*kingpin.FlagClause)
+		return isFlag && !slices.Contains([]string{"setup", "output", "cluster", "cluster-id"}, flag.Model().Name)
+	})
+}
+
+func askOwnExporter(p *cli.Process, c config.Config) (*setup.Report, error) {
+	address, err := monitor.ParseExporter(localAddress(c))
+	if err != nil {
+		return nil, fmt.Errorf("the address of this pod's exporter %w", err)
+	}
+	return monitor.AskForSetup(p.Stop, http.DefaultClient, address, c.Cluster)
 }
 
 // printSetup prints a report, or the error that prevented it.

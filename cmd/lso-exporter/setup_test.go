@@ -75,6 +75,16 @@ func TestSetupAsksATeamOnlyForItsOwnNames(t *testing.T) {
 	})
 }
 
+func TestSetupAsksForNoReadOnExcludedTopics(t *testing.T) {
+	for _, setting := range []string{"--topics.exclude=customers", "--topics.include=.*orders|.*invoices|__consumer_offsets", "--topics.without-read=customers"} {
+		withInstallation(t, installation{acls: allACLsBut(readShop), settings: setting}, func(s secured) {
+			s.create("customers", everywhere(1))
+			time.Sleep(20 * time.Second)
+			mustGrant(s.t, setting, s.diagnoseExporter("--setup").stdout, "Read --topic shop.invoices --topic shop.orders")
+		})
+	}
+}
+
 // An unused name meets only the grant on all names.
 func TestSetupNoticesADenyACL(t *testing.T) {
 	withInstallation(t, installation{acls: allACLsBut()}, func(s secured) {
@@ -132,6 +142,20 @@ func TestSetupNamesThePermissionsOfExternalAuthorization(t *testing.T) {
 		d := s.diagnoseExporter("--setup")
 		d.mustSay(s.t, 1, `^- Allow this principal DescribeConfigs on all topics, in the service that manages access to this cluster\.$`)
 		s.mustLack(d.stdout, "kafka-acls.sh")
+	})
+}
+
+// The pod's environment alone describes a standalone exporter, which has more pages.
+func TestSetupInASidecarsPodAnswersForTheSidecar(t *testing.T) {
+	withInstallation(t, installation{}, func(s secured) {
+		pod := []string{"POD_NAMESPACE=shop", "POD_CONTAINER=lso-exporter", "LSO_EXPORTER_GROUPS_INCLUDE=" + shopGroup, "LSO_EXPORTER_WEB_LISTEN_ADDRESS=127.0.0.1:10308"}
+		if d := s.diagnoseInPod(pod, "--setup"); d.status != 2 || d.stdout != "" {
+			s.t.Errorf("without its sidecar: %+v", d)
+		}
+		newSidecar(s.t, s.cluster, "app-0", "--groups.include="+shopGroup, atFixedPort)
+		time.Sleep(time.Minute)
+		s.diagnoseInPod(pod, "--setup").mustSay(s.t, 1, `within this exporter's scope`, `partly: only a ticket; a sidecar does not watch __consumer_offsets`)
+		s.diagnoseInPod(pod, "--setup", "--collector.txnlog").mustSay(s.t, 0, `^9 of 9 `)
 	})
 }
 

@@ -15,7 +15,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
@@ -35,8 +34,10 @@ type installation struct {
 }
 
 const (
-	noLog     = "--no-collector.txnlog"
-	teamNames = `--topics.include=shop\..* --groups.include=shop\..*`
+	noLog        = "--no-collector.txnlog"
+	sidecarNames = `--scope.kind=auto --groups.include=shop\.billing --topics.include=shop\..*|__consumer_offsets`
+	ownIDs       = `--scope.kind=transactional-id --scope.transactional-ids=shop\..*`
+	teamNames    = `--topics.include=shop\..* --groups.include=shop\..*`
 )
 
 var teamACLs = []string{readShop, "DescribeConfigs --topic shop.", "Describe --group shop.", "Describe --transactional-id shop."}
@@ -52,13 +53,14 @@ var installations = []installation{
 	{name: "no Describe on IDs", acls: allACLsBut(describeIDs), settings: noLog, lost: "partly: hang undelivered; none: deadline timeouts; off: aborts"},
 	{name: "no Describe on the cluster", acls: allACLsBut(describeCluster), lost: "partly: hang"},
 	{name: "no Read on the log", acls: allACLsBut(readLog), lost: "partly: undelivered; none: aborts"},
-	{name: "no Read on the offsets", acls: allACLsBut(readOffsets)},
+	{name: "no Read on the offsets", acls: allACLsBut(readOffsets), lost: "partly: hang"},
 	{name: "no DescribeConfigs on topics", acls: allACLsBut(topicConfigs), lost: "none: retention"},
 	{name: "no other DescribeConfigs", acls: allACLsBut(clusterConfigs, groupConfigs)},
 	{name: "prefixed ACLs", acls: teamACLs, settings: noLog, lost: "partly: stall hang deadline timeouts offset_commit undelivered group_stopped retention; off: aborts"},
 	{name: "prefixed ACLs and filters", acls: teamACLs, settings: noLog + " " + teamNames, lost: "partly: hang deadline timeouts offset_commit undelivered; off: aborts"},
-	{name: "a scope of IDs", acls: teamACLs, settings: `--scope.kind=transactional-id --scope.transactional-ids=shop\..*`,
-		lost: "partly: hang undelivered; none: offset_commit; off: aborts group_stopped retention"},
+	{name: "a scope of IDs", acls: teamACLs, settings: ownIDs + " " + teamNames, lost: "partly: hang undelivered; off: aborts offset_commit group_stopped retention"},
+	{name: "a scope of IDs on unnamed topics", acls: teamACLs, settings: ownIDs,
+		lost: "partly: stall hang deadline timeouts undelivered; none: offset_commit; off: aborts group_stopped retention"},
 	{name: "Kafka 2.8", vendor: "kafka-2.8", settings: noLog, lost: "partly: hang undelivered; none: deadline timeouts; off: aborts"},
 	{name: "Kafka 2.8 with its log", vendor: "kafka-2.8", lost: "partly: hang undelivered; none: deadline"},
 	{name: "Kafka 3.0", vendor: "kafka-3.0"},
@@ -73,12 +75,14 @@ var installations = []installation{
 	{name: "no fetches", settings: noLog + " --no-groups.readable-lag --no-transactions.outcomes", lost: "partly: group_stopped retention; off: timeouts aborts undelivered"},
 	{name: "no timestamps", settings: "--no-groups.time-index --no-groups.pending-commits", lost: "off: retention"},
 	{name: "only transactions", settings: "--alerts.only-transactions", lost: "off: group_stopped retention"},
+	{name: "only transactions, without fetches", settings: noLog + " --alerts.only-transactions --no-groups.readable-lag", lost: "off: timeouts aborts group_stopped retention"},
+	{name: "only transactions, in a sidecar", settings: sidecarNames + " --alerts.only-transactions", lost: "partly: offset_commit; off: aborts group_stopped retention"},
 	{name: "slow sweeps", settings: noLog + " --sweep.interval=1m --transactions.look-up-after=1m", lost: "off: aborts"},
 	{name: "late lookups", settings: "--transactions.look-up-after=5m", lost: "partly: hang deadline undelivered"},
 	{name: "ephemeral groups", settings: "--alerts.ephemeral-groups=.*", lost: "partly: group_stopped retention"},
 	{name: "groups that are soon abandoned", settings: "--alerts.group-seen=5m", lost: "partly: group_stopped"},
 	{name: "a topic filter", settings: teamNames + " --no-groups.pending-commits", lost: "off: offset_commit"},
-	{name: "a sidecar", settings: `--scope.kind=auto --groups.include=shop\.billing --topics.include=shop\..*|__consumer_offsets`, lost: "partly: offset_commit; off: aborts"},
+	{name: "a sidecar", settings: sidecarNames, lost: "partly: offset_commit; off: aborts"},
 	{name: "the first shard", shard: config.Shard{Index: 0, Count: 2}, lost: "off: offset_commit"},
 	{name: "another shard", shard: config.Shard{Index: 1, Count: 2}, lost: "off: aborts"},
 	{name: "only groups", settings: noLog + " --no-collector.offsets --no-collector.transactions", lost: "partly: stall offset_commit undelivered; off: hang deadline timeouts aborts"},
@@ -112,6 +116,12 @@ var causes = []cause{{
 	name: "a forgotten ID", id: "hang", alert: "KafkaTransactionOwnerless", topic: shopOutput, within: 5 * time.Minute,
 	begin: func(s secured) {
 		s.begin(s.producer(shopID, time.Hour), shopOutput, 0, 1)
+		s.cluster.Install(simbroker.ForgetTransactionalID{ID: shopID})
+	},
+}, {
+	name: "a forgotten offset commit", id: "hang", alert: "KafkaTransactionOwnerless", topic: "__consumer_offsets", within: 5 * time.Minute,
+	begin: func(s secured) {
+		s.leaveOffsetOpen()
 		s.cluster.Install(simbroker.ForgetTransactionalID{ID: shopID})
 	},
 }, {
@@ -168,9 +178,9 @@ func TestSetupPredictsThePages(t *testing.T) {
 						t.Errorf("want the results %v:\n%s", want, s.diagnoseExporter("--setup").stdout)
 					}
 					switch result, paged := said[c.id], s.pages(c); {
-					case result == setup.Page && !paged:
+					case result == "page" && !paged:
 						t.Errorf("no %s came, although the report said so:\n%s", c.alert, s.diagnoseExporter().stdout)
-					case (result == setup.None || result == setup.Off) && paged:
+					case (result == "none" || result == "off") && paged:
 						t.Errorf("%s came, although the report said %s", c.alert, result)
 					}
 				})
@@ -207,28 +217,32 @@ func (i installation) canHave(c cause) bool {
 		return i.shard.Owns(shopGroup)
 	case i.vendor == "event-hubs": // these brokers have no transactions
 		return false
+	case c.topic == shopOutput, c.id == "timeouts":
+		return i.shard.Owns(shopOutput)
+	case c.id == "hang": // on __consumer_offsets, which has a row of its own
+		return i.results()["offset_commit"] == "page"
 	}
-	return c.topic != shopOutput && c.id != "timeouts" || i.shard.Owns(shopOutput)
+	return true
 }
 
 var incidentIDs = strings.Fields("stall hang deadline timeouts aborts offset_commit undelivered group_stopped retention")
 
-func (i installation) results() map[string]setup.Result {
-	results := make(map[string]setup.Result)
+func (i installation) results() map[string]string {
+	results := make(map[string]string)
 	for _, id := range incidentIDs {
-		results[id] = setup.Page
+		results[id] = "page"
 	}
 	for part := range strings.SplitSeq(i.lost, "; ") {
 		result, ids, _ := strings.Cut(part, ": ")
 		for id := range strings.FieldsSeq(ids) {
-			results[id] = setup.Result(result)
+			results[id] = result
 		}
 	}
 	return results
 }
 
 // resultsOf reads the JSON of diagnose --setup, and checks its exit status and its fixes.
-func resultsOf(t *testing.T, d diagnosis) map[string]setup.Result {
+func resultsOf(t *testing.T, d diagnosis) map[string]string {
 	t.Helper()
 	var report struct {
 		Incidents []struct{ ID, Result, Reason, Fix string }
@@ -236,17 +250,17 @@ func resultsOf(t *testing.T, d diagnosis) map[string]setup.Result {
 	if err := json.Unmarshal([]byte(d.stdout), &report); err != nil {
 		t.Fatalf("%v in %+v", err, d)
 	}
-	results := make(map[string]setup.Result)
+	results := make(map[string]string)
 	for _, row := range report.Incidents {
-		results[row.ID] = setup.Result(row.Result)
+		results[row.ID] = row.Result
 		if row.Reason == "" || (row.Fix == "") != (row.Result == "page") {
 			t.Errorf("want a reason, and a fix unless it pages: %+v", row)
 		}
 	}
 	status, all := 0, slices.Collect(maps.Values(results))
-	if slices.Contains(all, setup.Partly) || slices.Contains(all, setup.None) {
+	if slices.Contains(all, "partly") || slices.Contains(all, "none") {
 		status = 1
-	} else if slices.Contains(all, setup.Unknown) {
+	} else if slices.Contains(all, "unknown") {
 		status = 2
 	}
 	if d.status != status {

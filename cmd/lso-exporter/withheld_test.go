@@ -37,6 +37,7 @@ func TestWithheldReadRaisesNoTicket(t *testing.T) {
 			t.Error("a withheld topic raises the ticket")
 		}
 		s.await(has(page{sweepSuccess: 1}))
+		mustGrant(t, "the report", s.diagnoseExporter().stdout)
 
 		s.begin(s.producer("invoicing-0", 8*time.Minute), "shop.orders", 0, 1)
 		time.Sleep(5 * time.Minute)

@@ -7,7 +7,7 @@ groups:
         alert: LSOExporterTestPage
         # The generated rules record lso_exporter:reading or :stale for each exporter and cluster that they cover.
         # 2: they have not recorded one that reads Kafka. The label for clusters can have any name, so this counts.
-        # 0: an exporter's last sweep was incomplete, and no other reads its cluster.
+        # 0: an exporter reads nothing and no other is known to read its cluster, one is stale, or none has read everything.
         # 1: all is well.
         expr: |
           2 * group by (cluster) (
@@ -17,13 +17,13 @@ groups:
               > (count by (job, instance) (lso_exporter:reading or lso_exporter:stale) or 0 * count by (job, instance) (lso_exporter_last_sweep_success))
             )
           )
-          or on () max(lso_exporter_last_sweep_success == 0 unless on (cluster) lso_exporter:reading)
+          or on () max(lso_exporter_last_sweep_success == 0 unless on (job, instance) lso_exporter:reading unless on (cluster) lso_exporter:reading{cluster!=""})
           or on () 0 * max(lso_exporter:stale)
           or on () max(lso_exporter_last_sweep_success)
         for: 30s # rules that were loaded with this file must be evaluated first
         labels: {severity: critical}
         annotations:
-          summary: Test of lso-exporter's notifications{{ if eq $value 2.0 }}, which found no rules{{ end }}
+          summary: Test of lso-exporter's notifications{{ if eq $value 2.0 }}, which found no generated rules{{ end }}
           next_step: >-
             {{ if eq $value 1.0 }}Nothing. The exporter reads Kafka, and its alerts reach you.
             {{- else if eq $value 0.0 }}Read the log of the exporter. Notifications reach you, but its last sweep of Kafka was incomplete or is too old.

@@ -15,6 +15,7 @@ func TestTheNamesThatAFilterNeedsACLsOn(t *testing.T) {
 		`.*-events`:            "*",
 		`(?i)orders`:           "*",
 		`orders|skipped`:       "orders",
+		`orders-.`:             "orders-*",
 		`shop.orders`:          "shop.orders",
 		`billing-.*|billboard`: "billboard billing-*",
 		`billing(-v[0-9]+)?`:   "billing billing-v*",

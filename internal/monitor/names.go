@@ -24,7 +24,7 @@ func literalNames(f config.Filter) []string {
 }
 
 // aclNames returns the names and prefixes on which a filter needs ACLs: orders and the prefix billing- for
-// "orders|billing-.*". A single dot counts as a dot, as in "shop.orders".
+// "orders|billing-.*". A single dot within a name counts as a dot, as in "shop.orders".
 func aclNames(f config.Filter) (names []setup.Name) {
 	re, err := syntax.Parse(f.Include.String(), syntax.Perl)
 	if err != nil {
@@ -33,6 +33,9 @@ func aclNames(f config.Filter) (names []setup.Name) {
 	for _, text := range expand(markOpenParts(re.Simplify())) {
 		var n setup.Name
 		n.Text, _, n.Prefix = strings.Cut(text, openPart)
+		if !n.Prefix && strings.HasSuffix(text, ".") { // no name ends with a dot, so it stands for any character
+			n = setup.Name{Text: strings.TrimRight(text, "."), Prefix: true}
+		}
 		excluded := !n.Prefix && (n.Text == "" || !f.Match(n.Text))
 		if !excluded && !slices.Contains(names, n) {
 			names = append(names, n)

@@ -164,7 +164,8 @@ func expositionOptions(c config.Config) metrics.Options {
 func diagnoseOptions(c config.Config, kafka *collector.Kafka) diagnose.Options {
 	o := collectorOptions(c)
 	return diagnose.Options{
-		Bootstrap: strings.Join(c.Kafka.Brokers, ","), Principal: kafka.Principal, CommandConfig: commandConfig(c.Kafka), Authorization: authorization(c.Kafka),
+		Bootstrap: strings.Join(c.Kafka.Brokers, ","), Principal: kafka.Principal, CommandConfig: commandConfig(c.Kafka),
+		Authorization: authorization(c.Kafka), WithholdsRead: o.ReadWithheld != nil,
 		HeldAfter: o.LookUpAfter, StillAfter: o.StillAfter, AbandonedAfter: c.Alerts.GroupSeen, ReadUncommitted: o.ReadUncommitted,
 		ScopeIDs: c.Scope.TransactionalIDs, TopicsFiltered: o.Topics != nil, GroupsFiltered: o.Groups != nil,
 		LikelyFilters: map[lag.Selection]string{lag.SelectTopics: likelyFilter(c.Topics), lag.SelectGroups: likelyFilter(c.Groups)},

@@ -105,7 +105,7 @@ func checkSetup(ctx context.Context, kafka *collector.Kafka, c config.Config, vi
 // selectionOf returns the names on which a configuration needs permissions.
 func selectionOf(c config.Config) setup.Selection {
 	s, whole := setup.Selection{IDNames: []setup.Name{setup.All}}, c.Scope.Kind == config.ScopeAll
-	if whole || c.Topics.Named() {
+	if whole || c.Topics.Named() || c.Scope.TransactionalIDs != nil { // Kafka omits a transaction's hidden topics
 		s.TopicNames = slices.DeleteFunc(aclNames(c.Topics), func(n setup.Name) bool { return n.Text == outage.OffsetsTopic })
 	}
 	if whole || c.Groups.Named() {

@@ -63,6 +63,9 @@ func (p *Prober) Answers(ctx context.Context, f *setup.Facts) (a setup.Answers) 
 		a.Producers.Unsupported = a.Read.Unsupported
 		a.Read = p.fetch(ctx, watched)
 	}
+	if f.Watches(outage.OffsetsTopic) {
+		a.ReadOffsets = p.Read(ctx, []string{outage.OffsetsTopic})
+	}
 	if a.LogTopic.Allowed > 0 && (f.Config.Collectors.TransactionLog || f.Config.Transactions.Outcomes) {
 		a.ReadLog = p.fetch(ctx, []string{outage.TransactionTopic})
 	}

@@ -111,13 +111,13 @@ func (p *Prober) list(ctx context.Context, broker int32, a *setup.Answer, produc
 // anyTransaction describes the first transactional ID that a broker lists. A listing can be large, so
 // the brokers are asked in turn.
 func (p *Prober) anyTransaction(ctx context.Context) setup.Answer {
+	var listing setup.Answer
 	for _, broker := range p.brokers {
-		var listing setup.Answer // askEachBroker has its errors
 		if listed := p.list(ctx, broker, &listing); len(listed) > 0 {
 			return p.describeIDsAt(ctx, broker, []setup.Name{{Text: listed[0].TransactionalID}})
 		}
 	}
-	return setup.Answer{}
+	return setup.Answer{Failure: listing.Failure}
 }
 
 // denyACLs returns the names that have a Deny ACL for any principal.

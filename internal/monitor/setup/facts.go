@@ -1,10 +1,12 @@
 package setup
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
+	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -52,8 +54,10 @@ type Answers struct {
 	Listed Answer
 	// AllIDs and ACLs are for what proves that no transactional ID is hidden.
 	AllIDs, ACLs Answer
-	// OffsetsTopic and LogTopic are allowed if that internal topic exists. ReadLog is for Read on the latter.
-	OffsetsTopic, LogTopic, ReadLog Answer
+	// OffsetsTopic and LogTopic are allowed if that internal topic exists.
+	OffsetsTopic, LogTopic Answer
+	// ReadOffsets and ReadLog are for Read on them.
+	ReadOffsets, ReadLog Answer
 
 	// HasDenyACLs means that the cluster has some, so a grant may not be enough.
 	HasDenyACLs bool
@@ -65,4 +69,20 @@ type Answer struct {
 	Denied  []Name
 	// Unsupported is an API that a broker lacks, and Failure any other error.
 	Unsupported, Failure string
+}
+
+// WatchedTopics returns the names of the view's topics, without Kafka's own.
+func (f *Facts) WatchedTopics() (names []string) {
+	for i := range f.View.Topics {
+		t := &f.View.Topics[i]
+		if !t.Internal && t.Name != outage.OffsetsTopic && t.Name != outage.TransactionTopic && len(t.Partitions) > 0 {
+			names = append(names, t.Name)
+		}
+	}
+	return names
+}
+
+// Watches reports whether the view has a partition of a topic.
+func (f *Facts) Watches(topic string) bool {
+	return slices.ContainsFunc(f.View.Topics, func(t lag.TopicView) bool { return t.Name == topic && len(t.Partitions) > 0 })
 }

@@ -92,7 +92,7 @@ func (f *Facts) spell(x fix) (steps, commands []string) {
 		names := x.needed(g)
 		if len(names) > maxNames {
 			names = names[:maxNames]
-			steps = append(steps, fmt.Sprintf("More %s lack %s than are listed here, so run this check again after the grant.", g.on.plural, g.operation))
+			steps = append(steps, fmt.Sprintf("Only %d of the %s that lack %s are named here. Grant it on their prefixes if you can, and check again.", maxNames, g.on.plural, g.operation))
 		}
 		switch {
 		case len(names) == 0:

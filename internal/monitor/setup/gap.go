@@ -95,7 +95,7 @@ func (a Answer) gap(p permission, what string) gap {
 	}
 	switch {
 	case a.Unsupported != "":
-		return lack(result, "a broker lacks "+a.Unsupported, "Upgrade to Kafka 3.0 or later, or ask your provider for the APIs that the brokers lack.")
+		return lack(result, "a broker lacks "+a.Unsupported, "Upgrade the brokers, or ask your provider for what they lack. Apache Kafka has it since 3.0.")
 	case len(a.Denied) > 0:
 		return gap{result, "this principal may not " + p.verb() + " " + a.deniedPart(p, what), fix{grants: []grant{{p, a.Denied}}}}
 	case a.Failure != "":

@@ -47,6 +47,7 @@ var incidents = []incident{{
 	needs: []*need{describeTopics, lookups, promptLookups},
 	lesser: []lesser{
 		{outcome: "only as a stall", needs: []*need{transactionAPIs, producerAPI, readTopics, describeIDs}},
+		{outcome: "an offset commit only as a stall", needs: []*need{readOffsets}},
 		{outcome: "an ownerless one only as a stall", needs: []*need{ownerlessProof}},
 	},
 }, {

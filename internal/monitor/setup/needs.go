@@ -95,7 +95,7 @@ var describeTopics = &need{"Describe on topics", func(f *Facts) gap {
 		}
 	}
 	visible := answer.gap(permission{"Describe", topics}, "topics")
-	if visible.result == Partly {
+	if visible.result == Partly && !f.Config.Topics.Named() {
 		visible.steps = []string{"If this exporter is for one team, limit topics.include to its topics. It then needs no others."}
 	}
 	return worst(visible, f.readsOffsets())
@@ -108,6 +108,8 @@ func (f *Facts) readsOffsets() gap {
 		partitions += len(f.View.Topics[i].Partitions)
 	}
 	switch unread := partitions - f.View.PartitionsRead(); {
+	case len(f.WatchedTopics()) == 0 && f.Config.Scope.TransactionalIDs != nil:
+		return lack(Unknown, "the scope has seen no open transaction yet", "Pass --exporter to ask an exporter that has run for a while.")
 	case len(f.WatchedTopics()) == 0:
 		return lack(Unknown, "no topic is watched yet", "Check topics.include and the scope, or run the check again once a topic is in use.")
 	case unread > 0 && (everyPartition.check(f).result == Page || !f.View.Complete()):
@@ -146,7 +148,7 @@ var describeGroups = &need{"Describe on groups", func(f *Facts) gap {
 		}
 	}
 	visible := answer.gap(permission{"Describe", groups}, "groups")
-	if visible.result == Partly {
+	if visible.result == Partly && !f.Config.Groups.Named() {
 		visible.steps = []string{"If this exporter is for one team, limit groups.include to its groups. It then needs no others."}
 	}
 	selectsNone := slices.ContainsFunc(f.View.Unmatched, func(u lag.Unmatched) bool { return u.Selection == lag.SelectGroups })
@@ -157,22 +159,37 @@ var describeGroups = &need{"Describe on groups", func(f *Facts) gap {
 }}
 
 var readTopics = &need{"Read on topics", func(f *Facts) gap {
-	readable, withheld := f.Read.gap(permission{"Read", topics}, "topics"), f.Config.TopicsWithoutRead
-	if len(readable.grants) == 0 {
-		return readable
-	}
-	if withheld == nil {
-		readable.steps = []string{"Read also lets this principal fetch records. If you withhold it on purpose, set topics.without_read."}
+	readable := f.readable(f.Read, "topics")
+	// Read shows records, so it is not asked for on more topics than the settings select.
+	c := &f.Config
+	if exact := c.Topics.All() || c.Topics.Exclude == nil && !slices.Contains(f.TopicNames, All); exact && c.TopicsWithoutRead == nil {
 		return f.widened(readable)
 	}
-	others := slices.DeleteFunc(slices.Clone(f.Read.Denied), func(n Name) bool { return withheld.MatchString(n.Text) })
-	if len(others) == 0 {
-		return lack(readable.result, "Read is withheld on "+diagnose.Count(len(f.Read.Denied), "topic"),
-			"The topics in topics.without_read lack Read on purpose. Grant it if they need these pages.")
-	}
-	readable.grants[0].names = others
 	return readable
 }}
+
+var readOffsets = &need{"Read on `" + outage.OffsetsTopic + "`", func(f *Facts) gap {
+	if !f.Watches(outage.OffsetsTopic) {
+		return met
+	}
+	return f.readable(f.ReadOffsets, outage.OffsetsTopic)
+}}
+
+// readable judges an answer on Read, and asks for no grant that is withheld on purpose.
+func (f *Facts) readable(a Answer, what string) gap {
+	g, withheld := a.gap(permission{"Read", topics}, what), f.Config.TopicsWithoutRead
+	if len(g.grants) == 0 {
+		return g
+	}
+	others := slices.DeleteFunc(slices.Clone(a.Denied), func(n Name) bool { return withheld != nil && withheld.MatchString(n.Text) })
+	if len(others) == 0 {
+		return lack(g.result, "Read is withheld on "+diagnose.Count(len(a.Denied), "topic"),
+			"The topics in topics.without_read lack Read on purpose. Grant it if they need these pages.")
+	}
+	g.grants[0].names = others
+	g.steps = []string{"Read also lets this principal fetch records. If you withhold it on purpose, set topics.without_read."}
+	return g
+}
 
 var topicConfigs = &need{"DescribeConfigs on topics", func(f *Facts) gap {
 	return f.widened(f.Configs.gap(permission{"DescribeConfigs", topics}, "topics"))
@@ -204,14 +221,16 @@ var describeIDs = &need{"Describe on transactional IDs", func(f *Facts) gap {
 	if f.Listed.Allowed > 0 {
 		return visible
 	}
-	// A service can offer the APIs and still list nothing.
-	if f.Listed.Failure != "" {
-		return worst(visible, f.Listed.gap(permission{}, ""))
-	}
-	return worst(visible, noTransactionYet)
+	return worst(visible, f.noneListed()) // a service can offer the APIs and still list nothing
 }}
 
-var noTransactionYet = lack(Unknown, "no broker lists a transactional ID yet", "Run a transactional producer, and then this check again.")
+// noneListed says why no broker has shown a transactional ID.
+func (f *Facts) noneListed() gap {
+	if f.Listed.Failure != "" {
+		return lack(Unknown, f.Listed.Failure, findErrors)
+	}
+	return lack(Unknown, "no broker lists a transactional ID yet", "Run a transactional producer, and then this check again.")
+}
 
 var ownerlessProof = &need{"Describe on the cluster, on all transactional IDs and on `" + outage.TransactionTopic + "`", func(f *Facts) gap {
 	if f.Authorization != advice.KafkaACLs {
@@ -231,7 +250,7 @@ func (f *Facts) hasLog(p permission) gap {
 	case f.Coordinators.Unsupported != "": // nothing shows whether the cluster has had a transaction
 		return lack(Unknown, "Kafka shows no "+outage.TransactionTopic, "If a transactional producer has run, this service hides "+outage.TransactionTopic+". Otherwise run one, and check again.")
 	case f.Listed.Allowed == 0:
-		return noTransactionYet
+		return f.noneListed()
 	}
 	return lack(None, "Kafka shows no "+outage.TransactionTopic, "No ACL or setting reveals "+outage.TransactionTopic+" here. Ask your provider whether clients can read it.")
 }
@@ -273,9 +292,8 @@ var ownsOffsetsTopic = &need{"", func(f *Facts) gap {
 
 var offsetsTopic = &need{"a standalone exporter that watches `" + outage.OffsetsTopic + "`", func(f *Facts) gap {
 	const name = outage.OffsetsTopic
-	watched := slices.ContainsFunc(f.View.Topics, func(t lag.TopicView) bool { return t.Name == name && len(t.Partitions) > 0 })
 	switch scope := f.Config.Scope; {
-	case watched:
+	case f.Watches(name):
 		return f.readsOffsets()
 	case f.View.Coverage.Scoped && scope.TransactionalIDs == nil:
 		return lack(Off, "a sidecar does not watch "+name, useStandalone)
@@ -297,14 +315,3 @@ const (
 	askOtherShards = "Check the other shards too, because each answers only for its own part."
 	findErrors     = "Run lso-exporter diagnose without --setup, fix the errors that it lists, and run this check again."
 )
-
-// WatchedTopics returns the names of the view's topics, without Kafka's own.
-func (f *Facts) WatchedTopics() (names []string) {
-	for i := range f.View.Topics {
-		t := &f.View.Topics[i]
-		if !t.Internal && t.Name != outage.OffsetsTopic && t.Name != outage.TransactionTopic && len(t.Partitions) > 0 {
-			names = append(names, t.Name)
-		}
-	}
-	return names
-}

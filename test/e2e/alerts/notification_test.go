@@ -40,7 +40,7 @@ func TestTheTestPageSucceedsOnlyWithRulesForEveryCluster(t *testing.T) {
 			alert = says(fmt.Sprintf(testNoRules, "the cluster "+cluster))
 			alert.Labels["cluster"] = cluster
 		}
-		alert.Annotations["summary"] += ", which found no rules"
+		alert.Annotations["summary"] += ", which found no generated rules"
 		return alert
 	}
 	const (
@@ -54,22 +54,23 @@ func TestTheTestPageSucceedsOnlyWithRulesForEveryCluster(t *testing.T) {
 		reading, blind []string
 		want           promtool.Alert
 	}{
-		"rules for all clusters":        {all, []string{production, staging}, nil, says(testSucceeds)},
-		"a cluster without a name":      {all, []string{unnamed}, nil, says(testSucceeds)},
-		"rules for the only cluster":    {onlyProduction, []string{production}, nil, says(testSucceeds)},
-		"rules for one of two":          {onlyProduction, []string{production, staging}, nil, lacksRules("staging")},
-		"rules for another cluster":     {onlyProduction, []string{staging}, nil, lacksRules("staging")},
-		"two clusters in one process":   {onlyProduction, []string{production, `cluster="staging",instance="a"`}, nil, lacksRules("staging")},
-		"no rules":                      {"groups: []", []string{unnamed}, nil, lacksRules("")},
-		"the plain rules":               {read(t, "deploy/prometheus/plain.rules.yml"), []string{production}, nil, lacksRules("production")},
-		"the rules of 0.4.0":            {read(t, "test/e2e/alertoracle/testdata/rules-0.4.0.yml"), []string{production}, nil, lacksRules("production")},
-		"the rules of 0.5.0":            {read(t, "test/e2e/alertoracle/testdata/rules-0.5.0.yml"), []string{production}, nil, says(testSucceeds)},
-		"the rules of 0.11.0":           {read(t, "test/e2e/alertoracle/testdata/rules-0.11.0.yml"), []string{production}, nil, says(testSucceeds)},
-		"a blind exporter":              {all, nil, []string{production}, says(testIsBlind)},
-		"a blind second cluster":        {onlyProduction, []string{production}, []string{staging}, says(testIsBlind)},
-		"a blind replica":               {all, []string{production}, []string{`cluster="production",instance="b"`}, says(testSucceeds)},
-		"another label for the cluster": {generated("--cluster-label=kafka"), []string{`kafka="a",cluster="k8s",instance="a"`}, nil, says(testSucceeds)},
-		"that label and two clusters":   {generated("--cluster-label=kafka", "--cluster=a"), []string{`kafka="a",instance="a"`, `kafka="b",instance="a"`}, nil, lacksRules("")},
+		"rules for all clusters":         {all, []string{production, staging}, nil, says(testSucceeds)},
+		"a cluster without a name":       {all, []string{unnamed}, nil, says(testSucceeds)},
+		"rules for the only cluster":     {onlyProduction, []string{production}, nil, says(testSucceeds)},
+		"rules for one of two":           {onlyProduction, []string{production, staging}, nil, lacksRules("staging")},
+		"rules for another cluster":      {onlyProduction, []string{staging}, nil, lacksRules("staging")},
+		"two clusters in one process":    {onlyProduction, []string{production, `cluster="staging",instance="a"`}, nil, lacksRules("staging")},
+		"no rules":                       {"groups: []", []string{unnamed}, nil, lacksRules("")},
+		"the plain rules":                {read(t, "deploy/prometheus/plain.rules.yml"), []string{production}, nil, lacksRules("production")},
+		"the rules of 0.4.0":             {read(t, "test/e2e/alertoracle/testdata/rules-0.4.0.yml"), []string{production}, nil, lacksRules("production")},
+		"the rules of 0.5.0":             {read(t, "test/e2e/alertoracle/testdata/rules-0.5.0.yml"), []string{production}, nil, says(testSucceeds)},
+		"the rules of 0.11.0":            {read(t, "test/e2e/alertoracle/testdata/rules-0.11.0.yml"), []string{production}, nil, says(testSucceeds)},
+		"a blind exporter":               {all, nil, []string{production}, says(testIsBlind)},
+		"a blind second cluster":         {onlyProduction, []string{production}, []string{staging}, says(testIsBlind)},
+		"a blind replica":                {all, []string{production}, []string{`cluster="production",instance="b"`}, says(testSucceeds)},
+		"another label for the cluster":  {generated("--cluster-label=kafka"), []string{`kafka="a",cluster="k8s",instance="a"`}, nil, says(testSucceeds)},
+		"that label and a blind cluster": {generated("--cluster-label=kafka", "--cluster=a"), []string{`kafka="a",instance="a"`}, []string{`kafka="b",instance="b"`}, says(testIsBlind)},
+		"that label and two clusters":    {generated("--cluster-label=kafka", "--cluster=a"), []string{`kafka="a",instance="a"`, `kafka="b",instance="a"`}, nil, lacksRules("")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			series := make(map[string]string)
