@@ -235,16 +235,7 @@ func TestReferenceDocument(t *testing.T) {
 		begin    = "<!-- alerts: made by go test ./alerting -update -->\n"
 		end      = "<!-- end of alerts -->\n"
 	)
-	content, err := os.ReadFile(document)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, rest, found := strings.Cut(string(content), begin)
-	_, after, closed := strings.Cut(rest, end)
-	if !found || !closed {
-		t.Fatalf("%s has no marks %q and %q", document, begin, end)
-	}
-	golden.Check(t, document, before+begin+Reference(All("", defaults(t)))+end+after)
+	golden.CheckSection(t, document, begin, end, Reference(All("", defaults(t))))
 }
 
 // The checked-in rules match the default configuration.

@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -17,16 +16,7 @@ func TestReferencePage(t *testing.T) {
 		begin = "<!-- settings: made by go test ./config -update -->\n"
 		end   = "<!-- end of settings -->\n"
 	)
-	content, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, rest, found := strings.Cut(string(content), begin)
-	_, after, closed := strings.Cut(rest, end)
-	if !found || !closed {
-		t.Fatalf("%s has no marks %q and %q", page, begin, end)
-	}
-	golden.Check(t, page, before+begin+manualTables()+end+after)
+	golden.CheckSection(t, page, begin, end, manualTables())
 }
 
 // commonSections come first in the manual. The empty key is the top level.

@@ -2,7 +2,6 @@ package setup
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -16,20 +15,11 @@ func TestTheManualHasTheTable(t *testing.T) {
 		begin    = "<!-- incidents: make generate fills in this table. -->\n\n"
 		end      = "\n<!-- end of incidents -->\n"
 	)
-	content, err := os.ReadFile(document)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, rest, found := strings.Cut(string(content), begin)
-	_, after, closed := strings.Cut(rest, end)
-	if !found || !closed {
-		t.Fatalf("%s has no marks %q and %q", document, begin, end)
-	}
 	table := "| incident | ID | page | needs |\n|---|---|---|---|\n"
 	for _, i := range incidents {
 		table += fmt.Sprintf("| %s | `%s` | [`%s`](../runbooks/%s.md) | %s |\n", i.title, i.id, i.alert.Alert, i.alert.Runbook, needsOf(i))
 	}
-	golden.Check(t, document, before+begin+table+end+after)
+	golden.CheckSection(t, document, begin, end, table)
 }
 
 func needsOf(i incident) string {

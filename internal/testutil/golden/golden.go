@@ -30,6 +30,21 @@ func Check[T string | []byte](t testing.TB, file string, generated T) {
 	}
 }
 
+// CheckSection is Check for the part of a file between two marks.
+func CheckSection(t testing.TB, file, begin, end, generated string) {
+	t.Helper()
+	content, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, rest, found := strings.Cut(string(content), begin)
+	_, after, closed := strings.Cut(rest, end)
+	if !found || !closed {
+		t.Fatalf("%s has no marks %q and %q", file, begin, end)
+	}
+	Check(t, file, before+begin+generated+end+after)
+}
+
 // firstDifference returns the number of the first line in which two different texts differ, and that
 // line of each. It is empty for a text that has ended.
 func firstDifference(a, b string) (line int, inA, inB string) {
