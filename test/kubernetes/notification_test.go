@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // The guide's three commands and its values file lead to a page in PagerDuty and a ticket in Slack.
@@ -52,5 +54,8 @@ func TestFirstNotification(t *testing.T) {
 	t.Logf("both arrived %v after the second command began", time.Since(begun).Round(time.Second))
 
 	s.feed([]workload{{input: "orders"}})
-	s.awaitOutput(strings.TrimSpace(plaintext.fromGuide(t, checkCluster)), "HEALTHY")
+	if _, _, err := s.client(kgo.TransactionalID("billing-0")).ProducerID(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitOutput(strings.TrimSpace(plaintext.fromGuide(t, checkCluster)), "9 of 9 incidents page here.")
 }

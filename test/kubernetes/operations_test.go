@@ -313,9 +313,10 @@ func (s *story) awaitHalves() {
 func (s *story) checkDiagnose() {
 	command := strings.TrimSpace(standalone.fromGuide(s.t, checkCluster))
 	for _, pod := range []string{"monitoring exec deployment/lso-exporter", "default exec deployment/writer", "default exec books-1"} {
-		s.awaitOutput(strings.NewReplacer("monitoring exec deployment/lso-exporter", pod, "--topic orders", "--topic "+writer.output).Replace(command), "transaction blocks 1 partition")
+		s.awaitOutput(strings.NewReplacer("monitoring exec deployment/lso-exporter", pod, "--setup", "--topic "+writer.output).Replace(command), "transaction blocks 1 partition")
 	}
 	s.awaitOutput("kubectl exec books-1 --container lso-exporter -- lso-exporter diagnose --exporter=localhost:10308 --group books", "ask the sidecar of books-0")
+	s.awaitOutput("kubectl exec deployment/writer --container lso-exporter -- lso-exporter diagnose --setup", "incidents page here, within this exporter's scope")
 	s.t.Log("diagnose works in every form")
 }
 
