@@ -85,14 +85,30 @@ func TestSetupAsksForNoReadOnExcludedTopics(t *testing.T) {
 	}
 }
 
+// deny adds a Deny ACL in the notation of aclOf, and waits for a sweep.
+func (s secured) deny(text string) {
+	acl := aclOf(s.t, text)
+	acl.PermissionType = kmsg.ACLPermissionTypeDeny
+	_, err := (&kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{acl}}).RequestWith(s.t.Context(), s.client)
+	s.must(err)
+	time.Sleep(20 * time.Second)
+}
+
+// An external authorizer lists no ACLs, so only the sweep shows that one group is denied.
+func TestSetupNoticesADeniedGroupWithoutItsACL(t *testing.T) {
+	withInstallation(t, installation{acls: allACLsBut()}, func(s secured) {
+		for broker := range kafka.BrokerID(3) {
+			s.cluster.Install(simbroker.FailRequests{Broker: broker + 1, APIs: []kmsg.Key{kmsg.DescribeACLs}, Err: kafka.ErrUnknownServerError})
+		}
+		s.deny("Describe --group " + shopGroup)
+		s.diagnoseExporter("--setup").mustSay(s.t, 1, `^A consumer group stops +partly: this principal may not describe all groups`)
+	})
+}
+
 // An unused name meets only the grant on all names.
 func TestSetupNoticesADenyACL(t *testing.T) {
 	withInstallation(t, installation{acls: allACLsBut()}, func(s secured) {
-		deny := aclOf(s.t, "Describe --transactional-id payroll.")
-		deny.PermissionType = kmsg.ACLPermissionTypeDeny
-		_, err := (&kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{deny}}).RequestWith(s.t.Context(), s.client)
-		s.must(err)
-		time.Sleep(time.Second)
+		s.deny("Describe --transactional-id payroll.")
 		s.diagnoseExporter("--setup").mustSay(s.t, 1, `^A transaction nears its timeout +partly: this principal may not describe all transactional IDs$`, `Deny ACLs`)
 	})
 }

@@ -57,29 +57,7 @@ var describeGroups = &need{"Describe on groups", func(f *Facts) gap {
 	case f.Config.Scope.Kind == config.ScopeTransactionalID:
 		return lack(Off, "the scope transactional-id has no groups", useStandalone)
 	}
-	answer := f.Groups
-	for i := range f.View.Groups {
-		g := &f.View.Groups[i]
-		denied := func(m lag.Miss) bool {
-			return m.Kind == lag.MissUnauthorized && m.Resource == lag.GroupResource(g.Name) && m.Topic == ""
-		}
-		switch {
-		case g.Orphans.IsKnown(): // its committed offsets were read
-			answer.Allowed++
-		case !slices.ContainsFunc(f.View.Missed, denied) && g.Type != lag.ShareGroup:
-			answer.Failure = "the last sweep could not read every group"
-		}
-	}
-	for _, m := range f.View.Missed {
-		ofGroups := m.API == lag.APIListGroups || m.API == lag.APIOffsetFetch || m.Silent()
-		switch {
-		case m.Kind != lag.MissUnauthorized && ofGroups:
-			answer.Failure = "the last sweep could not read every group"
-		case m.Kind == lag.MissUnauthorized && m.Resource.Type == lag.ResourceGroup && m.API == lag.APIOffsetFetch && m.Topic == "":
-			answer.Denied = append(slices.Clip(answer.Denied), Name{Text: m.Resource.Name})
-		}
-	}
-	visible := answer.gap(permission{"Describe", groups}, "groups")
+	visible := f.groupsInSweep().gap(permission{"Describe", groups}, "groups")
 	if visible.result == Partly && !f.Config.Groups.Named() {
 		visible.steps = []string{"If this exporter is for one team, limit groups.include to its groups. It then needs no others."}
 	}
@@ -89,6 +67,32 @@ var describeGroups = &need{"Describe on groups", func(f *Facts) gap {
 	}
 	return visible
 }}
+
+// groupsInSweep adds what the sweep has read of the groups to the probes' answer.
+func (f *Facts) groupsInSweep() Answer {
+	const (
+		unread                   = "the last sweep could not read every group"
+		groupAuthorizationFailed = 30
+	)
+	answer := f.Groups
+	answer.Denied = slices.Clone(answer.Denied)
+	for i := range f.View.Groups {
+		if g := &f.View.Groups[i]; g.Orphans.IsKnown() { // its committed offsets were read
+			answer.Allowed++
+		} else if g.Type != lag.ShareGroup {
+			answer.Failure = unread
+		}
+	}
+	for _, m := range f.View.Missed {
+		switch {
+		case m.Code == groupAuthorizationFailed && m.Resource.Type == lag.ResourceGroup && m.API != lag.APIDescribeConfigs:
+			answer.Denied = append(answer.Denied, Name{Text: m.Resource.Name})
+		case m.API == lag.APIListGroups, m.Silent():
+			answer.Failure = unread
+		}
+	}
+	return answer
+}
 
 var readTopics = &need{"Read on topics", func(f *Facts) gap {
 	readable := f.readable(f.Read, "topics")
