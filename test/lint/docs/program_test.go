@@ -146,6 +146,9 @@ func (d workstation) folder(t *testing.T) string {
 
 var ipAddress = regexp.MustCompile(`\b\d+\.\d+\.\d+\.\d+:\d+`)
 
+// judgesNoIncident matches the flags with which the status of diagnose does not depend on a blocked partition.
+var judgesNoIncident = regexp.MustCompile(` --(help|runbook|setup)\b`)
+
 // check runs a command and verifies its exit status.
 func (d workstation) check(t *testing.T, folder, text string) {
 	t.Helper()
@@ -159,7 +162,7 @@ func (d workstation) check(t *testing.T, folder, text string) {
 	}
 	status, output := run(t, folder, text)
 	want := 0
-	if strings.Contains(text, "lso-exporter diagnose") && !strings.HasSuffix(text, "--help") && !strings.Contains(text, " --runbook ") {
+	if strings.Contains(text, "lso-exporter diagnose") && !judgesNoIncident.MatchString(text) {
 		want = 1 // the workstation's cluster has a blocked partition
 	}
 	if strings.Contains(text, "--execute") && (strings.Contains(text, "lso-exporter restore") || strings.Contains(text, "--partition")) {
