@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -60,13 +61,6 @@ var apiGaps = map[lag.API]apiGap{
 	lag.APITransactionLogEnds:        {"the end of its transaction log", true},
 }
 
-// transactionAPIs has the Kafka version that added each API on which a verdict depends.
-var transactionAPIs = map[lag.API]string{
-	lag.APIDescribeProducers:    "2.8",
-	lag.APIListTransactions:     "3.0",
-	lag.APIDescribeTransactions: "3.0",
-}
-
 // gapOf returns the data that an unsupported API hides.
 func gapOf(m *lag.Miss) (gap apiGap, known bool) {
 	if m.Kind == lag.MissAPIMissing {
@@ -80,7 +74,7 @@ const cannotListTransactions = "The brokers cannot list transactions, which need
 
 // hidesVerdict reports whether the lack of an API leaves a reported transaction unknown.
 func (r *reporter) hidesVerdict(api lag.API) bool {
-	_, ofVerdicts := transactionAPIs[api]
+	_, ofVerdicts := denial.TransactionAPIs[api]
 	return ofVerdicts && slices.ContainsFunc(r.report.Transactions, func(t Transaction) bool { return t.Reason == lag.ReasonAPIMissing })
 }
 
@@ -113,7 +107,7 @@ func (r *reporter) collectionErrors() {
 		if m.Detail != "" {
 			sentence += " (" + printable(m.Detail) + ")"
 		}
-		if version := transactionAPIs[m.API]; known && version != "" {
+		if version := denial.TransactionAPIs[m.API]; known && version != "" {
 			sentence += "; it came with Kafka " + version
 		}
 		apiNotNeeded := gap.harmless && !r.hidesVerdict(m.API)

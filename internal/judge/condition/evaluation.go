@@ -21,7 +21,7 @@ type evaluation struct {
 	episodes map[key]*episode
 
 	notCommitting identity.Index[string] // the applications for which NotCommitting holds
-	aborting      identity.Index[string] // the applications with repeatedAborts, even if NotCommitting is excused
+	aborting      identity.Index[string] // the applications with RepeatedAborts, even if NotCommitting is excused
 
 	objective struct { // the last result of objectiveOf
 		group string

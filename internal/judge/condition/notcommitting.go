@@ -28,8 +28,8 @@ var NotCommitting = &Kind{
 }
 
 const (
-	// repeatedAborts is how many aborts are a pattern. Two may be one restart.
-	repeatedAborts = 3
+	// RepeatedAborts is how many aborts are a pattern. Two may be one restart.
+	RepeatedAborts = 3
 	// repeatedTimeouts is how many timeouts are a pattern. One may be a killed process.
 	repeatedTimeouts = 2
 	// sameOnset is how far apart a group's stop and its producer's failures can seem to begin. A
@@ -99,7 +99,7 @@ func (e abortEvidence) find(s *evaluation) {
 		if !s.put(c).Excused {
 			s.notCommitting.Add(application, application)
 		}
-		if worst[application].aborts >= repeatedAborts {
+		if worst[application].aborts >= RepeatedAborts {
 			s.aborting.Add(application, application)
 		}
 	}
@@ -123,7 +123,7 @@ func (a *series) stage(threshold time.Duration) stage {
 	timesOut := a.timeouts >= repeatedTimeouts
 	// Each long timeout pages for its deadline, so waiting for a third would only add a page.
 	repeatsLongTimeout := timesOut && a.id != "" && a.timeout >= threshold
-	pattern := a.aborts >= repeatedAborts || repeatsLongTimeout
+	pattern := a.aborts >= RepeatedAborts || repeatsLongTimeout
 	switch {
 	case pattern && a.last.Sub(a.first) >= a.dueAfter(threshold): // only an abort shows that the producer still fails
 		return lasting

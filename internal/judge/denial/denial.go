@@ -23,10 +23,17 @@ func Any(view *lag.View) bool {
 	return slices.ContainsFunc(view.Missed, func(m lag.Miss) bool { return m.Kind == lag.MissUnauthorized })
 }
 
-// LacksTransactionAPIs reports whether a broker has lacked an API on which a verdict depends.
+// TransactionAPIs has the Kafka version that added each API on which a verdict depends.
+var TransactionAPIs = map[lag.API]string{
+	lag.APIDescribeProducers:    "2.8",
+	lag.APIListTransactions:     "3.0",
+	lag.APIDescribeTransactions: "3.0",
+}
+
+// LacksTransactionAPIs reports whether a broker has lacked one of TransactionAPIs.
 func LacksTransactionAPIs(view *lag.View) bool {
 	return slices.ContainsFunc(view.Missed, func(m lag.Miss) bool {
-		ofVerdicts := m.API == lag.APIDescribeProducers || m.API == lag.APIListTransactions || m.API == lag.APIDescribeTransactions
+		_, ofVerdicts := TransactionAPIs[m.API]
 		return m.Kind == lag.MissAPIMissing && ofVerdicts
 	})
 }

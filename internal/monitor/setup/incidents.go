@@ -57,7 +57,7 @@ var incidents = []incident{{
 }, {
 	id: "timeouts", title: "Transactions keep timing out", alert: condition.NotCommitting,
 	limit: func(f *Facts) string {
-		return "once 3 timeouts span " + diagnose.Span(f.Config.Alerts.ProducersFailing)
+		return fmt.Sprintf("once %d timeouts span %s", condition.RepeatedAborts, diagnose.Span(f.Config.Alerts.ProducersFailing))
 	},
 	needs:  []*need{describeTopics, lookups, promptLookups, transactionAPIs, describeIDs, readTopics, readableLag},
 	enough: []*need{readLog, logCollector},
