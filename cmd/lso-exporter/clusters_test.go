@@ -35,6 +35,8 @@ func TestSeveralClusters(t *testing.T) {
 		r.awaitText("/clusters/blue/api/v1/topics", `"topic":"orders"`)
 		r.awaitText("/api/v1/status", "use /clusters/NAME/api/")
 		r.awaitText("/", `href="./clusters/blue/"`)
+		r.awaitText("/", `href="./README.md"`)
+		r.awaitText("/README.md", "lso-exporter manual")
 
 		r.reload(shared+blue+entry("green", "BROKERS", "ledger"), reloaded)
 		body := r.awaitText("/metrics", `kafka_partition_high_watermark{cluster="green",partition="0",topic="ledger"} 7`)
