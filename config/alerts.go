@@ -149,7 +149,7 @@ var alertSettings = []setting{
 		func(c *Config) *time.Duration { return &c.Alerts.ProducersFailing }, 0, week),
 	duration("alerts.exporter_down", "alerts.exporter-down", "How long an exporter may be down, read nothing, fail authentication or lack an ACL.",
 		func(c *Config) *time.Duration { return &c.Alerts.ExporterDown }, 0, week),
-	duration("alerts.exporter_stale", "alerts.exporter-stale", "Age at which an exporter's data is stale. It must be at least three times sweep.interval, and above sweep.interval plus the scrape interval. `0s` means three times sweep.interval plus 2m.",
+	duration("alerts.exporter_stale", "alerts.exporter-stale", "Age at which an exporter's data is stale. It must be at least three times sweep.interval. `0s` means three times sweep.interval plus 2m.",
 		func(c *Config) *time.Duration { return &c.Alerts.ExporterStale }, 0, week),
 	duration("alerts.exporter_incomplete", "alerts.exporter-incomplete", "How long every sweep may have collection errors.",
 		func(c *Config) *time.Duration { return &c.Alerts.ExporterIncomplete }, 0, week),

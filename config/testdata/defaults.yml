@@ -531,8 +531,7 @@ alerts:
   exporter_down: 5m
 
   # Age at which an exporter's data is stale. It must be at least three times
-  # sweep.interval, and above sweep.interval plus the scrape interval. `0s` means three
-  # times sweep.interval plus 2m.
+  # sweep.interval. `0s` means three times sweep.interval plus 2m.
   # --alerts.exporter-stale, LSO_EXPORTER_ALERTS_EXPORTER_STALE; source: default
   exporter_stale: 0s
 
