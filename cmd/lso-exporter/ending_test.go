@@ -16,7 +16,7 @@ func TestAnIncidentEndsWithItsRepair(t *testing.T) {
 	added := map[string]string{ // to the command of each page
 		"KafkaTransactionHanging":     " --execute --backup saved.jsonl --producer-stopped",
 		"KafkaTransactionOwnerless":   " --execute --backup saved.jsonl --producer-stopped --abort",
-		"KafkaTransactionUndelivered": "",
+		"KafkaTransactionUndelivered": " --execute --backup saved.jsonl",
 	}
 	for _, c := range causes {
 		if _, needsRepair := added[c.alert]; !needsRepair {

@@ -39,7 +39,7 @@ func TestDoubtfulRecordsKeepThePage(t *testing.T) {
 			n.command(0, page, "Nothing to repair")
 		}, 0, "records_delivered"},
 		"restored": {func(n *numbered, _ string) {
-			n.command(0, "restore --backup=undelivered-e52ffdee-0-0-2.jsonl --include=unknown --execute", "Records restored: 9")
+			n.command(0, "restore --backup=undelivered.jsonl --include=unknown --execute", "Records restored: 9")
 		}, 0, "records_delivered"},
 		"given up": {func(n *numbered, page string) { n.command(0, page+" --accept-loss") }, 9, "loss_accepted"},
 		"deleted": {func(n *numbered, page string) {
@@ -52,7 +52,7 @@ func TestDoubtfulRecordsKeepThePage(t *testing.T) {
 			watching(t, 1, onlyOrders, func(n *numbered) {
 				n.loseCommit(41*time.Second, 10)
 				n.exporter.mustReport(undeliveredAt2 + " Those at offsets 3 to 11 may be committed too")
-				page := n.exporter.pageCommand(undeliveredAlert)
+				page := applying(n.exporter.pageCommand(undeliveredAlert))
 				n.command(1, page, "produced again: 1", "Skipped 3: the transaction was aborted", "--range=orders:0:3-11 --commit")
 				n.exporter.mustReport("Undelivered: The records of transactional ID app at offsets 3 to 11")
 				n.exporter.awaitText("/api/v1/incidents", `"ending":"records_undelivered"`)
@@ -88,8 +88,8 @@ func TestAPagesCommandNeedsNoExporter(t *testing.T) {
 				n.exporter.awaitText("/api/v1/alerts", "does not mean delivered")
 				n.replaceExporter()
 				c.meanwhile(n)
-				n.command(c.status, dryRunOf(page))
-				output := n.command(c.status, page, c.text)
+				n.command(c.status, page)
+				output := n.command(c.status, applying(page), c.text)
 				n.stateOutcomes(output)
 				if d := n.damage(); strings.Contains(output, "Nothing to repair") || len(d.undelivered)+len(d.exposed) > 0 {
 					n.t.Errorf("%+v after\n%s", d, output)
@@ -121,7 +121,7 @@ func TestOneShardsCommandDeliversTheWholeTransaction(t *testing.T) {
 		other := newSite(t, n.cluster, "--shard.count=2", "--shard.index=1")
 		n.loseCommit(12*time.Second, 2)
 		for _, page := range []string{n.exporter.pageCommand(undeliveredAlert), other.pageCommand(undeliveredAlert)} {
-			n.command(0, page)
+			n.command(0, n.executing(page))
 			n.mustBeWhole()
 		}
 		other.awaitEnding("records_delivered")
@@ -224,7 +224,7 @@ func TestATransactionBeyondTheReadLimit(t *testing.T) {
 	t.Run("is lost", func(t *testing.T) {
 		watching(t, 2, onlyOrders, func(n *numbered) {
 			n.loseCommit(time.Second, batches)
-			n.command(0, n.exporter.pageCommand(undeliveredAlert))
+			n.command(0, applying(n.exporter.pageCommand(undeliveredAlert)))
 			n.mustBeWhole()
 			n.exporter.awaitEnding("records_delivered")
 		})

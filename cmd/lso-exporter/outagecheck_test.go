@@ -111,7 +111,7 @@ func TestARunningProducersLostMarker(t *testing.T) {
 					}
 					e.awaitText("/", "exactly-once: "+c.result)
 					if slices.Contains(c.want, undeliveredAt2) {
-						s.command(0, e.pageCommand("KafkaTransactionUndelivered"))
+						s.command(0, applying(e.pageCommand("KafkaTransactionUndelivered")))
 						s.mustShow("orders", 0, "next", "hung")
 						e.mustReport()
 					}

@@ -18,6 +18,25 @@ func (s *site) pageCommand(alert string) string {
 	return command
 }
 
+// applying returns the command that applies the plan of a page.
+func applying(page string) string { return page + " --execute --backup=undelivered.jsonl" }
+
+func TestThePageOnUndeliveredRecordsOnlyPrintsAPlan(t *testing.T) {
+	const changelog = "counter-totals-changelog"
+	inDirectory(t, func(t *testing.T) {
+		s := newOrders(t)
+		s.create(changelog, fragile)
+		s.leaveOpen(s.writer("counter"), kgo.TryCommit, record(changelog, 0, "state"))
+		e := newSite(t, s.cluster, atFixedPort)
+		e.dueAlert("KafkaTransactionHanging", "critical")
+		s.abortByHand(changelog)
+		for _, command := range []string{e.pageCommand(undeliveredAlert), e.awaitUndelivered().Commands[0]} {
+			s.command(0, command, "Keep the application stopped", "To apply the plan, add --execute")
+			s.mustShow(changelog, 0)
+		}
+	})
+}
+
 // hangInTwoTopics leaves a committed transaction open in "orders" and "payments".
 func (s *site) hangInTwoTopics(writer *kgo.Client) {
 	s.create("payments", fragile)
@@ -87,7 +106,7 @@ func TestDeliveryWithTheNamesOfKafkaStreams(t *testing.T) {
 			t.Errorf("the step is %q", step)
 		}
 		s.command(1, "repair --topic orders --accept-loss --execute --backup lost.jsonl --proof "+e.base, "Accepted the loss")
-		s.command(0, command)
+		s.command(0, applying(command))
 		s.mustShow(changelog, 0, "state")
 		s.mustShow("orders", 0)
 		s.command(0, command, "Nothing to repair")

@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -152,7 +151,7 @@ func (h *outageHistory) apply(command string) (status int, stdout, stderr string
 	ctx := h.t.Context()
 	if h.streamed {
 		withoutScratch(h.t)
-		save := regexp.MustCompile(` --backup[= ]\S+`).ReplaceAllString(dryRunOf(command), "") + " --backup=-"
+		save := command + " --backup=-"
 		if status, saved, _ := h.start(ctx, save); status == 0 { // otherwise the plan has no records
 			h.mustRefuseDamage(save+" --execute", saved)
 			return h.startWith(ctx, save+" --execute", saved)

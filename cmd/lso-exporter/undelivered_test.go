@@ -104,12 +104,12 @@ func TestThePrintedCommandDeliversAbortedRecords(t *testing.T) {
 			found := e.awaitUndelivered("transactional ID app: 2, at offsets 0 to 1", "at least until 2000-01-08 00:00 UTC")
 			e.awaitText("/api/v1/incidents", `"ending":"records_undelivered"`)
 			s.compactStateLog()
-			s.command(1, "diagnose --proof "+e.base, "has committed records that were aborted", "--execute")
+			s.command(1, "diagnose --proof "+e.base, "has committed records that were aborted", "lso-exporter repair")
 			s.command(0, "diagnose --topic __consumer_offsets --proof "+e.base)
 			s.command(0, "repair --all --proof "+e.base, "Deliver the records", "to produce again: 2")
 			s.mustShow("orders", 0)
 			_, command, _ := strings.Cut(e.dueAlert("KafkaTransactionUndelivered", "critical"), " Run: ")
-			s.command(0, command, "produced again: 2")
+			s.command(0, applying(command), "produced again: 2")
 			s.command(0, found.Commands[0], "Nothing to repair")
 			s.mustShow("orders", 0, "1", "2")
 			e.awaitEnding("records_delivered")
@@ -128,7 +128,7 @@ func TestUndeliveredRecordsOutlastTheExporter(t *testing.T) {
 		s.must(os.CopyFS("moved", os.DirFS("proofs")))
 		s.command(1, "diagnose --proof moved", "Undelivered records of transactional ID app: 2")
 		second := exporterOf(t, s.cluster, "moved")
-		s.command(0, second.awaitUndelivered().Commands[0])
+		s.command(0, applying(second.awaitUndelivered().Commands[0]))
 		s.mustShow("orders", 0, "1", "2")
 		second.awaitEnding("records_delivered")
 		s.forgetRestores()
@@ -148,7 +148,7 @@ func TestEachEndOfUndeliveredRecords(t *testing.T) {
 	for ending, act := range map[string]func(s *site, command string){
 		"loss_accepted": func(s *site, command string) {
 			s.command(0, dryRunOf(command)+" --accept-loss", "Accept the loss", "Dry run")
-			s.command(0, command+" --accept-loss", "Records saved to undelivered-e52ffdee-0-0-0.jsonl", "Accepted the loss")
+			s.command(0, command+" --accept-loss", "Records saved to undelivered.jsonl", "Accepted the loss")
 			s.command(0, command, "Nothing to repair")
 			s.mustShow("orders", 0)
 		},
@@ -161,10 +161,10 @@ func TestEachEndOfUndeliveredRecords(t *testing.T) {
 			inDirectory(t, func(t *testing.T) {
 				s := newOrders(t)
 				e := s.loseAfterPage(2)
-				act(s, e.awaitUndelivered().Commands[0])
+				act(s, applying(e.awaitUndelivered().Commands[0]))
 				e.awaitEnding(ending)
 				if ending == "loss_accepted" {
-					s.command(0, "restore --execute --backup undelivered-e52ffdee-0-0-0.jsonl")
+					s.command(0, "restore --execute --backup undelivered.jsonl")
 					s.mustShow("orders", 0, "1", "2")
 				}
 			})
@@ -186,7 +186,7 @@ func TestPartlyDeliveredRecordsStayReported(t *testing.T) {
 		_, err := s.admin.DeleteRecords(t.Context(), kadm.Offsets{"orders": {0: {Topic: "orders", At: 1}}})
 		s.must(err)
 		time.Sleep(time.Minute)
-		s.command(1, e.awaitUndelivered("live: 1, at offsets 2 to 2").Commands[0], "Kafka has deleted 1 of the 3")
+		s.command(1, applying(e.awaitUndelivered("live: 1, at offsets 2 to 2").Commands[0]), "Kafka has deleted 1 of the 3")
 		s.mustShow("orders", 0, "2", "3")
 		e.awaitLoss("live at offsets 0 to 0")
 	})
@@ -221,7 +221,7 @@ func TestAnInterruptedRewriteIsReported(t *testing.T) {
 		e := newSite(t, s.cluster)
 		e.awaitUndelivered("app: 2, at offsets 0 to 1")
 		_, command, _ := strings.Cut(e.dueAlert("KafkaTransactionUndelivered", "critical"), " Run: ")
-		s.command(0, command)
+		s.command(0, applying(command))
 		s.mustShow("orders", 0, "1", "2")
 		e.awaitEnding("records_delivered")
 		s.command(0, "diagnose")
@@ -410,7 +410,7 @@ func TestOutputWaitsForItsOffsets(t *testing.T) {
 			e := newSite(t, s.cluster)
 			e.awaitText("/api/v1/proofs?topic=orders", `"proof_version":2`)
 			s.abortNext(cl)
-			command := e.awaitUndelivered().Commands[0]
+			command := applying(e.awaitUndelivered().Commands[0])
 			s.command(0, "repair --topic orders --proof "+e.base, "Refused: the transaction's offset commits are still open")
 			decide(s, command)
 			time.Sleep(time.Minute)

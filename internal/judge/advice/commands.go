@@ -98,7 +98,7 @@ func (c Commands) BeforeAbort(t Transaction) string {
 	if id, known := t.ProducerID.Get(); known {
 		selection = append(selection, Flag{"--producer-id", fmt.Sprint(id)})
 	}
-	file := t.partitionBackupName("open")
+	file := t.partitionBackupName()
 	return Chain(c.save(selection, file), fmt.Sprintf(hasNoCommittedRecord, file))
 }
 

@@ -11,22 +11,18 @@ import (
 // This file has the commands for transactions that have ended. In Kubernetes they name the workload,
 // because they must work after the exporter's pod is replaced.
 
-// Deliver returns the step and the command for undelivered records. The usual step does not
-// offer --accept-loss, because the command also selects the transactions' other topics.
+// Deliver returns the step for undelivered records, and the dry run that prints how to carry it out. The
+// usual step does not offer --accept-loss, because the command also selects the transactions' other topics.
 func (c Commands) Deliver(ends []lag.EndedHang) (step, command string) {
-	if onlyDoubtful(ends) {
-		return "Find their outcome in the application's log, and state it. This dry run prints how.", c.CheckHangs(ends)
+	switch {
+	case onlyDoubtful(ends):
+		step = "Find their outcome in the application's log, and state it. This dry run prints how."
+	case slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return e.MayBeReprocessed }):
+		step = "Check whether the application has processed their input again. If not, --commit delivers them. If so, --accept-loss ends this alert. This dry run prints both commands."
+	default:
+		step = "Deliver them. They get new offsets, so read_uncommitted consumers receive them twice. " + PrintsPlan
 	}
-	if slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return e.MayBeReprocessed }) {
-		return "Check whether the application has processed their input again. If not, --commit delivers them. If so, --accept-loss ends this alert. This dry run prints both commands.", c.CheckHangs(ends)
-	}
-	step = "Deliver them. They get new offsets, so read_uncommitted consumers receive them twice."
-	if c.Container != nil { // the plan has the commands that take the backup out of the pod
-		return step + " " + PrintsPlan, c.CheckHangs(ends)
-	}
-	parts := partsOf(ends)
-	file := parts[0].partitionBackupName("undelivered")
-	return step + " With ACLs, add your own --credentials.", c.Repair(append(Locate(parts...), Flag{Name: "--execute"}, Flag{"--backup", file})...)
+	return step, c.CheckHangs(ends)
 }
 
 // onlyDoubtful reports whether the outcome of all undelivered records is unknown.

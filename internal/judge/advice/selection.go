@@ -39,8 +39,8 @@ func (t Transaction) backupName(prefix string) string {
 
 // partitionBackupName adds a checksum of the topic, because one transaction often has the same partition
 // number and offset in two topics.
-func (t Transaction) partitionBackupName(prefix string) string {
-	return t.backupName(fmt.Sprintf("%s-%08x", prefix, crc32.ChecksumIEEE([]byte(t.Topic))))
+func (t Transaction) partitionBackupName() string {
+	return t.backupName(fmt.Sprintf("open-%08x", crc32.ChecksumIEEE([]byte(t.Topic))))
 }
 
 // Range returns the flag with which repair finds the transaction after it has ended.

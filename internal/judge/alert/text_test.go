@@ -3,10 +3,12 @@ package alert
 import (
 	"fmt"
 	"slices"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
@@ -204,6 +206,24 @@ func TestTexts(t *testing.T) {
 		got.WriteString("\n")
 	}
 	golden.Check(t, "testdata/texts.txt", got.String())
+}
+
+// An operator runs a page's command before reading a plan, so no such command may change anything.
+func TestNoAlertsCommandWritesToKafka(t *testing.T) {
+	readOnly := regexp.MustCompile(`^(kubectl [^;|&]* -- )?lso-exporter (diagnose|inspect|repair)( [^;|&]*)?$`)
+	for _, container := range []*advice.Container{nil, {Namespace: "shop", Name: "exporter", Target: "billing-0", ProofTarget: "billing-0"}} {
+		defer func(usual *advice.Container) { options.Container = usual }(options.Container)
+		options.Container = container
+		for _, c := range causes {
+			s := working()
+			c.steps(s)
+			for _, a := range s.set.All {
+				if !readOnly.MatchString(a.Command) || strings.Contains(a.Command, "--execute") {
+					t.Errorf("%s: %s has the command %q", c.name, a.Name, a.Command)
+				}
+			}
+		}
+	}
 }
 
 // Each text is a series.

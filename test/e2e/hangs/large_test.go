@@ -102,9 +102,7 @@ func (r *run) commandOnLoss(exporter *program.Server) (command string) {
 
 // apply runs a repair command with --execute.
 func (r *run) apply(command, file string) (out string, status int) {
-	if !strings.Contains(command, "--execute") {
-		command += " --execute --backup=" + file
-	}
+	command += " --execute --backup=" + file
 	began := time.Now()
 	out, status = r.shell(command)
 	r.t.Logf("%s\n%sstatus %d after %v", command, out, status, time.Since(began).Round(time.Second))

@@ -69,7 +69,8 @@ func TestUndeliveredRecords(t *testing.T) {
 	if !strings.Contains(page, id+": 3, at offsets 0 to 2") || command == "" {
 		t.Fatal("the page lacks the records or the command")
 	}
-	for range 2 {
+	apply := command + " --execute --backup=undelivered.jsonl"
+	for _, command := range []string{command, apply, apply} {
 		out, status := r.shell(command)
 		t.Log(out)
 		if status != 0 {
