@@ -220,16 +220,6 @@ func TestAnAnswerOnReprocessedInputCoversOneTransaction(t *testing.T) {
 	}
 }
 
-func TestUnreadableOffsetsOnlyWarn(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 2, fragile, "orders")
-		n.loseOutputAndOffsets(n.producer)
-		n.denyRead("__consumer_offsets")
-		n.command(0, n.executing("repair --range=orders:0:0"), "WARNING: It is not known whether the transaction's offset commits")
-		n.mustShow("orders", 0, "output-1")
-	})
-}
-
 func TestTwoTransactionsUnderOneMarkerAreTwoDecisions(t *testing.T) {
 	onOrders(t, func(s *site) {
 		writer := s.writer("app")

@@ -342,20 +342,6 @@ func TestCopiesThatHangAreNotDelivered(t *testing.T) {
 	})
 }
 
-func TestARestoreWarnsOfOffsetCommitsThatAnACLHides(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 2, fragile, "orders")
-		n.process(n.producer, 1)
-		n.endOffline(n.producer, kgo.TryCommit)
-		n.command(0, "repair --topic=orders --save --backup=before.jsonl")
-		n.denyRead("__consumer_offsets")
-		n.command(0, "repair --topic=orders --save --backup=after.jsonl")
-		n.abortNext(n.producer)
-		n.command(0, "restore --backup=before.jsonl", "orders-0: 1", "may not read whether they were aborted")
-		n.command(0, "restore --backup=after.jsonl", "orders-0: 1", "It is not known whether")
-	})
-}
-
 func TestContradictoryFlagsWriteNothing(t *testing.T) {
 	onOrders(t, func(s *site) {
 		s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("a", "1"))

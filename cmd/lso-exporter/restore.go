@@ -40,6 +40,7 @@ func restoreCommand(app *kingpin.Application, p *cli.Process) {
 		}})
 	command.Flag("source-topic", "Restore only the records saved from this topic.").PlaceHolder("NAME").StringVar(&f.SourceTopic)
 	partitionFlag(command, "source-partition", "Restore only the records saved from this partition.", &f.SourcePartition)
+	int64Flag(command, "producer-id", "ID", "Restore only the records of this producer ID.", &f.ProducerID)
 	int64Flag(command, "from", "OFFSET", "First saved offset to restore.", &f.From)
 	int64Flag(command, "to", "OFFSET", "Last saved offset to restore.", &f.To)
 	f.proof.add(command)
@@ -89,6 +90,16 @@ func verifyBackup(p *cli.Process, f *restoreFlags) error {
 	return cli.Failed(err)
 }
 
+func (f *restoreFlags) duty() result.Duty {
+	switch {
+	case !f.execute:
+		return result.Planning
+	case f.From.IsKnown() || f.To.IsKnown():
+		return result.SettlingSelection
+	}
+	return result.SettlingTransactions
+}
+
 func runRestore(p *cli.Process, c config.Config, f *restoreFlags) error {
 	file, err := f.operator.openBackup(f.backup)
 	if err != nil {
@@ -113,11 +124,7 @@ func runRestore(p *cli.Process, c config.Config, f *restoreFlags) error {
 	if plan == nil {
 		return err
 	}
-	duty := result.Planning
-	if limited := f.From.IsKnown() || f.To.IsKnown(); f.execute && !limited {
-		duty = result.SettlingTransactions
-	}
-	conclusion := plan.Conclude(duty)
+	conclusion := plan.Conclude(f.duty())
 	err = cmp.Or(err, conclusion.Err)
 	if f.output == "json" {
 		return errors.Join(err, writeJSON(p.Stdout, plan))

@@ -321,7 +321,7 @@ func TestAChangedTopicNeedsConsent(t *testing.T) {
 		want    []string
 	}{
 		"re-created":            {recreate, "recreated", []string{"new", "x", "2"}},
-		"re-created, version 2": {func(s *site) { s.asVersion2(); recreate(s) }, "recreated", []string{"new", "x", "2"}},
+		"re-created, version 2": {func(s *site) { s.asVersion2(); recreate(s) }, "recreated --include reprocessed", []string{"new", "x", "2"}},
 		"repartitioned": {func(s *site) {
 			_, err := s.admin.CreatePartitions(s.t.Context(), 1, "orders")
 			s.must(err)
@@ -333,7 +333,7 @@ func TestAChangedTopicNeedsConsent(t *testing.T) {
 				s := newCompacted(t)
 				s.lose(keyed("a", "1"), keyed("b", "2"))
 				c.change(s)
-				s.command(1, restoreAll, "WARNING: Skipped 2", "--include "+c.include)
+				s.command(1, restoreAll, "WARNING: Skipped 2", "--include "+strings.Fields(c.include)[0])
 				s.command(0, restoreAll+" --include "+c.include)
 				s.command(1, restoreAll+" --include "+c.include, "already visible")
 				s.mustShow("orders", 0, c.want...)

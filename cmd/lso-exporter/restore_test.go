@@ -172,7 +172,7 @@ func TestRestoreChecksAVersion1BackupAgain(t *testing.T) {
 		producer := s.abortByHand(topic)
 		s.configure(topic, "message.timestamp.after.max.ms", "9223372036854775807") // the test clock is in 2000
 		s.must(os.WriteFile("foreign.jsonl", content, 0o600))
-		s.command(0, "restore --backup foreign.jsonl --topic "+topic, "Skipped 3: the transaction was aborted", "whose outcome can be wrong")
+		s.command(0, "restore --backup foreign.jsonl --topic "+topic, "Skipped 3: the outcome is unknown", "whose outcome can be wrong")
 
 		// The simulator draws the identities that the file refers to.
 		meta, err := s.admin.Metadata(t.Context())

@@ -18,9 +18,20 @@ func AddOffsets(ctx context.Context, cluster *logread.Cluster, open []*Open) {
 		return
 	}
 	byProducer, complete := openOffsets(ctx, cluster, open)
-	for _, o := range open {
-		o.setOffsets(proof.Offsets{OpenOffsets: byProducer[o.Producer.ProducerID], OffsetsUnknown: !complete})
+	var brokers logread.Verification
+	if !complete {
+		brokers = cluster.Verification(ctx)
 	}
+	for _, o := range open {
+		o.setOffsets(proof.Offsets{OpenOffsets: byProducer[o.Producer.ProducerID], OffsetsUnknown: !complete && !o.hasNoOffsets(brokers)})
+	}
+}
+
+// hasNoOffsets reports whether the coordinator's log proves that the subject's transactions have no offset
+// commits. That needs no access to __consumer_offsets.
+func (s *Subject) hasNoOffsets(brokers logread.Verification) bool {
+	listsOffsets := func(p *proof.Proof) bool { return len(p.OpenOffsets) > 0 }
+	return s.reach.Excludes(offsetsTopic, brokers) && !slices.ContainsFunc(s.Kept.Of(s.Key()), listsOffsets)
 }
 
 func (s *Subject) setOffsets(offsets proof.Offsets) {
@@ -61,7 +72,7 @@ func openOffsets(ctx context.Context, cluster *logread.Cluster, open []*Open) (b
 
 // AddUnmarkedOffsets adds the offset commits of a decided subject's transactions that can have lost
 // their COMMIT marker, whether or not they are still open. The coordinator's log names their partitions
-// until it is compacted, and the leaders do until the producer expires.
+// until it is compacted, and the leaders do until the producer expires. After both, they are unknown.
 func (s *Subject) AddUnmarkedOffsets(ctx context.Context, cluster *logread.Cluster) {
 	if mayNeedCopies := s.Committed || s.Incomplete; !mayNeedCopies || !s.trace.Known() || s.Partition.Topic == offsetsTopic {
 		return
@@ -69,7 +80,11 @@ func (s *Subject) AddUnmarkedOffsets(ctx context.Context, cluster *logread.Clust
 	found := s.Offsets
 	partitions, err := cluster.Partitions(offsetsTopic)
 	found.OffsetsUnknown = found.OffsetsUnknown || (err != nil && !cluster.Absent(ctx, offsetsTopic))
-	described := cluster.Producers(ctx, partitions...)
+	described := cluster.Producers(ctx, append(slices.Clip(partitions), s.Partition)...)
+	_, remembered := described[s.Partition].ByID[s.Producer.ProducerID]
+	if forgotten := !remembered && len(s.trace.Partitions) == 0; forgotten && len(partitions) > 0 {
+		found.OffsetsUnknown = true
+	}
 	for _, tp := range partitions {
 		err := described[tp].Err
 		if _, wrote := described[tp].ByID[s.Producer.ProducerID]; wrote || slices.Contains(s.trace.Partitions, tp) {
@@ -82,6 +97,7 @@ func (s *Subject) AddUnmarkedOffsets(ctx context.Context, cluster *logread.Clust
 		}
 		found.OffsetsUnknown = found.OffsetsUnknown || err != nil
 	}
+	found.OffsetsUnknown = found.OffsetsUnknown && !s.hasNoOffsets(cluster.Verification(ctx))
 	s.setOffsets(found)
 }
 

@@ -94,15 +94,21 @@ func (r *Repairer) checkCopies(ctx context.Context, cluster *logread.Cluster, pl
 		if err != nil {
 			continue // saving reports it
 		}
-		// A commit needs no DescribeConfigs ACL, so an error is no refusal.
 		preview, err := r.Restorer.Plan(ctx, restore.Request{Transactions: []*backup.Transaction{t}})
-		if err == nil && preview.Transactions[0].Skipped[restore.Visible] > 0 {
+		switch {
+		case err == nil && preview.Transactions[0].Skipped[restore.Visible] > 0:
 			i.Refusal = errCopied
-		}
-		if errors.Is(err, restore.ErrMemory) {
+		case errors.Is(err, restore.ErrMemory), err != nil && i.hasCopiesAfterStart(ctx, cluster):
 			i.Refusal = refusalOf(err)
 		}
 	}
+}
+
+// hasCopiesAfterStart reports whether the coordinators list copies of records that can be the item's. It
+// stands in for a comparison that has failed, because a commit needs no DescribeConfigs ACL.
+func (i *Item) hasCopiesAfterStart(ctx context.Context, cluster *logread.Cluster) bool {
+	l, _ := ledger.Read(ctx, cluster) // after an error, it has the coordinators that have responded
+	return len(restore.RecordedOn(cluster, l, i.open.Key()).Copied.After(i.StartOffset-1)) > 0
 }
 
 // mayHaveCopies reports false if the coordinators list no restore. The records then need no

@@ -25,6 +25,9 @@ func (r *Repairer) decideOnReprocessed(ctx context.Context, cluster *logread.Clu
 		if !i.previewed() || len(i.Restore.MayBeReprocessed) == 0 {
 			continue
 		}
+		if i.Restore.OffsetsUnread {
+			plan.warn("%s", restore.WhyOffsetsAreUnread)
+		}
 		u := req.unresolvedIn(i.aborted)
 		u.Outcome, u.MayBeReprocessed = lag.OutcomeCommitted, true
 		items = append(items, i)

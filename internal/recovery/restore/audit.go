@@ -224,7 +224,7 @@ func (a *Auditor) read(ctx context.Context, c *Claim) (*window, error) {
 	if err := d.load(ctx, a.cluster.Source, nil, w.saved, Request{}); err != nil || w.committed == 0 {
 		return w, err
 	}
-	if err := w.saved.checkOffsets(ctx, a.cluster, Request{}); err != nil {
+	if err := w.saved.checkOffsets(ctx, a.cluster, t.Offsets, Request{}); err != nil {
 		return nil, err
 	}
 	d.start()

@@ -99,9 +99,6 @@ func (r *run) warnOfTopic(d *destination, s *saved) {
 	if s.fate == stillOpen && !r.abortDue {
 		r.plan.warn("The transaction in %s has not ended. If it commits, or repair commits it, consumers receive both the originals and the copies.", s.backup.TopicPartition())
 	}
-	if s.local && (s.backup.OffsetsUnknown || s.backup.Version < 3) {
-		r.plan.warn("It is not known whether the transaction's offset commits in %s were open too. If they were aborted, the application may have produced these records again by itself, and the copies would duplicate them.", offsetsTopic)
-	}
 	if d.config.Compacted {
 		r.plan.warn("%s is compacted. If an application updates one of the keys meanwhile, the copies are aborted and written again without it. "+
 			"read_uncommitted consumers also receive the aborted copies, so they can end with the old value of that key. Pause the writers if such consumers exist.", s.Topic)
@@ -113,10 +110,7 @@ func (r *run) warnOfTopic(d *destination, s *saved) {
 		r.plan.warn("%s appears to be a Kafka Streams changelog, which the application reads only when it starts. Keep the application stopped until the records are restored. "+
 			"If it has resumed since they were aborted, its state lacks them: stop it, delete its local state, restore, and correct the keys that it has updated since.", s.Topic)
 	}
-	switch count := s.backup.PartitionCount; {
-	case count == 0 && d.config.Compacted && len(partitions) > 1:
-		r.plan.warn("The backup has no partition count. If %s has gained partitions since, a key can have a newer value in another partition.", s.Topic)
-	case count > 0 && count != len(partitions):
+	if count := s.backup.PartitionCount; count > 0 && count != len(partitions) {
 		r.plan.warn("%s has %d partitions, but the records were saved from one of %d. They keep their partition number, whatever their key.", s.Topic, len(partitions), count)
 	}
 }

@@ -41,7 +41,8 @@ func (c *Claim) combine(proven evidence.Recollection, from sources) {
 		if len(spansWith(proven.Original, lag.OutcomeCommitted)) == 0 { // only such proof lists offset commits
 			c.offsets = c.Judged.Offsets
 		}
-		c.offsets = c.offsets.With(c.Judged.OpenOffsets) // they can have been aborted before the proof was taken
+		c.offsets = c.offsets.With(c.Judged.OpenOffsets)   // they can have been aborted before the proof was taken
+		c.offsets.OffsetsUnknown = c.Judged.OffsetsUnknown // so only the scan can be complete
 	}
 	aborted := spansWith(proven.Ranges, lag.OutcomeAborted)
 	c.committed = spansWith(proven.Ranges, lag.OutcomeCommitted).Union(c.judged(lag.OutcomeCommitted).Without(aborted))

@@ -153,7 +153,7 @@ func TestAnIntentLeavesOutOutputThatAwaitsADecision(t *testing.T) {
 	} {
 		f := newFixture()
 		c.change(f.s)
-		if got := f.s.intent().Count; got != c.want || !f.d.owes(f.s.records[1]) {
+		if got := f.intent(f.s).Count; got != c.want || !f.d.owes(f.s.records[1]) {
 			t.Errorf("%s: the intent lists %d records, want %d, and both must stay undelivered", name, got, c.want)
 		}
 	}
@@ -287,7 +287,7 @@ func TestACopySupersedesOlderValuesOfItsKey(t *testing.T) {
 func TestOnlyCommittedRecordsAreAnnounced(t *testing.T) {
 	f := newFixture()
 	f.first.outcome, f.s.records[1].outcome = withdrawn, undecided
-	if i := f.s.intent(); i.Count > 0 || f.d.owes(f.first) {
+	if i := f.intent(f.s); i.Count > 0 || f.d.owes(f.first) {
 		t.Errorf("the intent is %+v", i)
 	}
 }

@@ -37,10 +37,10 @@ func intentOn(t *backup.Transaction, partition ledger.Digest) ledger.Intent {
 
 // intent lists the records that must be delivered. It cannot name offset commits, so it leaves
 // out the output that depends on them.
-func (s *saved) intent() ledger.Intent {
+func (req Request) intent(s *saved) ledger.Intent {
 	i := intentOn(s.backup, s.source)
 	i.Committed, i.Count = spansOf(s.records, func(rec *record) bool {
-		return rec.outcome == committed && !rec.mayBeReprocessed() && !rec.awaitsOffsets()
+		return rec.outcome == committed && !req.withholds(rec) && !rec.awaitsOffsets()
 	})
 	return i
 }
@@ -62,7 +62,7 @@ func (r *run) announce(ctx context.Context) error {
 			if !r.needsIntent(d, s) {
 				continue
 			}
-			if _, err := r.writer.Init(ctx, s.intent().Encode()); err != nil {
+			if _, err := r.writer.Init(ctx, r.intent(s).Encode()); err != nil {
 				return err
 			}
 			s.announced = true
@@ -76,7 +76,7 @@ func (r *run) needsIntent(d *destination, s *saved) bool {
 	if !s.local || s.announced {
 		return false
 	}
-	intent := s.intent()
+	intent := r.intent(s)
 	switch {
 	case intent.Count == 0, !slices.ContainsFunc(s.records, d.owes):
 		return false

@@ -5,13 +5,11 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
@@ -30,36 +28,62 @@ func batchesOf(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPa
 	}
 }
 
+// WhyOffsetsAreUnread goes with the records that are skipped for Item.OffsetsUnread.
+const WhyOffsetsAreUnread = "It could not be checked whether the transaction has aborted offset commits. " +
+	"That check needs the Read ACL on " + offsetsTopic + " in the original cluster, and fails once Kafka has forgotten the transaction."
+
 // offsetsOf returns the offset commits that were open together with a transaction. A
 // backup before version 3 only has those whose partition was saved too.
-func (req Request) offsetsOf(t *backup.Transaction) []proof.OpenOffsets {
-	all := slices.Clone(t.OpenOffsets)
-	for _, other := range req.Transactions {
-		if t.Version >= 3 || other.Topic != offsetsTopic || other.ProducerID != t.ProducerID {
-			continue
-		}
-		all = append(all, proof.OpenOffsets{Partition: other.Partition, StartOffset: other.StartOffset})
+func (req Request) offsetsOf(t *backup.Transaction) proof.Offsets {
+	if t.Version >= 3 {
+		return t.Offsets
 	}
-	return all
+	found := proof.Offsets{OffsetsUnknown: true}
+	for _, other := range req.Transactions {
+		if other.Topic == offsetsTopic && other.ProducerID == t.ProducerID {
+			found = found.With([]proof.OpenOffsets{{Partition: other.Partition, StartOffset: other.StartOffset}})
+		}
+	}
+	return found
+}
+
+// completeOffsets searches for the offset commits that a backup may lack. Whoever saved it can have had
+// fewer ACLs than this principal.
+func (s *saved) completeOffsets(ctx context.Context, cluster *logread.Cluster, listed proof.Offsets, kept *proof.Set) (proof.Offsets, error) {
+	switch {
+	case !listed.OffsetsUnknown, s.backup.ClusterID != cluster.ID:
+		return listed, nil
+	case cluster.Absent(ctx, offsetsTopic):
+		return proof.Offsets{OpenOffsets: listed.OpenOffsets}, nil
+	case !s.local:
+		return listed, nil
+	}
+	judged, err := s.judge(ctx, cluster, kept)
+	if judged == nil || len(spansWith(judged.Ranges, lag.OutcomeCommitted)) == 0 {
+		return listed, err
+	}
+	return judged.With(listed.OpenOffsets), nil
 }
 
 // checkOffsets finds the records whose input the application may have processed again. Kafka cannot
 // show whether it did: a restarted consumer rewinds to its committed offset, but a running one carries
 // on. So unless the offset commits are proven committed, only the operator can ask for copies.
-func (s *saved) checkOffsets(ctx context.Context, cluster *logread.Cluster, req Request) error {
-	if s.backup.ClusterID != cluster.ID || s.Topic != s.SourceTopic {
+func (s *saved) checkOffsets(ctx context.Context, cluster *logread.Cluster, listed proof.Offsets, req Request) error {
+	if s.Topic != s.SourceTopic { // the application writes no duplicates there
 		return nil
 	}
-	s.notReprocessed = req.notReprocessed(s.backup)
-	for _, offsets := range req.offsetsOf(s.backup) {
+	if listed.OffsetsUnknown {
+		const firstEpoch = 0
+		s.reprocessedFrom, s.OffsetsUnread = lag.Known[int16](firstEpoch), true
+	}
+	for _, offsets := range listed.OpenOffsets {
 		producer := Producer{logread.TopicPartition{Topic: offsetsTopic, Number: offsets.Partition}, s.ProducerID}
-		found, err := readCommits(ctx, cluster, producer, offsets)
+		found, err := s.readCommits(ctx, cluster, producer, offsets)
 		e := result.Entry{Place: result.In(producer.Partition).Of(producer.ID), State: result.Settled}
 		switch marker := cmp.Or(found.marker, req.Planned[producer]); {
 		case errors.Is(err, logread.ErrNoAccess):
 			e.State = result.Unchecked
-			s.note("WARNING: The producer had open offset commits in %s from offset %d, and this principal may not read whether they were aborted. "+
-				"The records are therefore restored. Check whether the application has processed their input again: if so, the copies duplicate its output.", producer.Partition, offsets.StartOffset)
+			s.reprocessedFrom, s.OffsetsUnread = earliest(s.reprocessedFrom, offsets.ProducerEpoch), true
 		case err != nil:
 			return err
 		case !found.retained, marker == logread.Abort:
@@ -70,35 +94,27 @@ func (s *saved) checkOffsets(ctx context.Context, cluster *logread.Cluster, req 
 		case marker == "":
 			e.State = result.Open
 			s.awaitsOffsetsFrom = earliest(s.awaitsOffsetsFrom, found.epoch)
-		default:
+		case !listed.OffsetsUnknown:
 			s.note("The producer's offset commits in %s are committed, so the application does not produce these records again.", producer.Partition)
 		}
 		s.offsetCommits = append(s.offsetCommits, e)
 	}
-	if slices.ContainsFunc(s.records, func(r *record) bool { return r.lostOffsets() && !r.mayBeReprocessed() }) {
+	if slices.ContainsFunc(s.records, func(r *record) bool { return r.lostOffsets() && !req.withholds(r) }) {
 		s.note("WARNING: The transaction's offset commits are not proven committed. If the application has processed that input again, the copies duplicate its output.")
 	}
 	return nil
 }
 
-// notReprocessed returns the records of which the operator has stated that the application has not
-// produced them again.
-func (req Request) notReprocessed(t *backup.Transaction) ledger.Spans {
-	if !slices.Contains(req.Include, Reprocessed) {
-		return req.NotReprocessed[t]
-	}
-	first, _ := req.From.Get()
-	last, limited := req.To.Get()
-	if !limited {
-		last = math.MaxInt64
-	}
-	return ledger.Spans{{First: first, Last: last}}
+// withholds reports whether a record may be reprocessed, and the operator has not asked for it.
+func (req Request) withholds(r *record) bool {
+	included := r.selected && slices.Contains(req.Include, Reprocessed)
+	return r.mayBeReprocessed() && !included
 }
 
 // offsetsInDoubt reports whether a transaction has offset commits that are not proven committed.
 func offsetsInDoubt(ctx context.Context, cluster *logread.Cluster, t *backup.Transaction) (bool, error) {
 	s := &saved{backup: t, Item: &Item{SourceTopic: t.Topic, Topic: t.Topic, ProducerID: t.ProducerID}}
-	err := s.checkOffsets(ctx, cluster, Request{})
+	err := s.checkOffsets(ctx, cluster, t.Offsets, Request{})
 	return s.reprocessedFrom.IsKnown(), err
 }
 
@@ -119,7 +135,10 @@ type commits struct {
 	marker logread.Marker
 }
 
-func readCommits(ctx context.Context, cluster *logread.Cluster, p Producer, offsets proof.OpenOffsets) (commits, error) {
+func (s *saved) readCommits(ctx context.Context, cluster *logread.Cluster, p Producer, offsets proof.OpenOffsets) (commits, error) {
+	if s.backup.ClusterID != cluster.ID { // a mirror can bring the application's new output here
+		return commits{}, logread.ErrNoAccess
+	}
 	log, err := cluster.Partition(ctx, p.Partition)
 	if err != nil {
 		return commits{}, err

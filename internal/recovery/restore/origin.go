@@ -11,16 +11,24 @@ import (
 )
 
 // checkOrigin compares a saved transaction with the partition that it was saved from.
-func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan *Plan, kept *proof.Set) error {
+func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan *Plan, config logread.TopicConfig, kept *proof.Set) error {
 	t, tp := s.backup, s.backup.TopicPartition()
+	if t.Version == 1 { // its outcome can be wrong, and only checkOutcome confirms it
+		s.forgetOutcomes()
+	}
 	s.source, s.fate = partitionDigest(t.ClusterID, t.TopicID, tp), elsewhere
 	partitions, err := cluster.Partitions(t.Topic)
-	onlySourceMissing := err != nil && s.Topic != t.Topic
-	if t.ClusterID != cluster.ID || onlySourceMissing {
+	onlySourceMissing := s.Topic != t.Topic && cluster.Absent(ctx, t.Topic)
+	switch {
+	case t.ClusterID != cluster.ID || onlySourceMissing:
 		plan.warn("The original partition is not in this cluster, so it is not known whether the transaction has ended.")
 		if t.Version == 1 {
 			plan.warn("The backup has version 1, whose outcome can be wrong. Only the original cluster can confirm it.")
 		}
+		return nil
+	case err != nil && s.Topic != t.Topic:
+		s.fate = stillOpen
+		s.note("This principal may not read the original partition, so the transaction counts as open.")
 		return nil
 	}
 	replaced, err := s.replaced(ctx, cluster)
@@ -29,7 +37,10 @@ func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan 
 	}
 	if s.Topic == t.Topic {
 		s.recreated, s.local = replaced, !replaced
-		s.repartitioned = t.PartitionCount > 0 && t.PartitionCount != len(partitions)
+		s.repartitioned = t.PartitionCount != len(partitions)
+		if t.PartitionCount == 0 { // before version 3, a backup has no count
+			s.repartitioned = config.Compacted && len(partitions) > 1
+		}
 	}
 	if replaced {
 		return nil
@@ -59,14 +70,19 @@ func (s *saved) has(o outcome) bool {
 	return slices.ContainsFunc(s.records, func(r *record) bool { return r.outcome == o })
 }
 
+// judge scans the original partition. The result is nil unless the transaction can have lost its marker.
+func (s *saved) judge(ctx context.Context, cluster *logread.Cluster, kept *proof.Set) (*evidence.Judgement, error) {
+	log, err := cluster.Partition(ctx, s.backup.TopicPartition())
+	if err != nil {
+		return nil, err
+	}
+	return evidence.Judge(ctx, cluster, log, evidence.WindowAt(s.StartOffset), kept)
+}
+
 // applyMarker finds the aborted records among those of unknown outcome. The transaction that followed
 // the committed records can have been live when they were saved.
 func (s *saved) applyMarker(ctx context.Context, cluster *logread.Cluster, kept *proof.Set) error {
-	log, err := cluster.Partition(ctx, s.backup.TopicPartition())
-	if err != nil {
-		return err
-	}
-	judged, err := evidence.Judge(ctx, cluster, log, evidence.WindowAt(s.StartOffset), kept)
+	judged, err := s.judge(ctx, cluster, kept)
 	if judged == nil {
 		return err
 	}
@@ -103,11 +119,15 @@ func (s *saved) applyProof(ctx context.Context, cluster *logread.Cluster, kept *
 	}
 	if contradicted {
 		s.note("The kept proof contradicts the backup or itself, so the outcome is unknown.")
-		for _, r := range s.records {
-			r.outcome = undecided
-		}
+		s.forgetOutcomes()
 	}
 	return nil
+}
+
+func (s *saved) forgetOutcomes() {
+	for _, r := range s.records {
+		r.outcome = undecided
+	}
 }
 
 func isOpen(ctx context.Context, cluster *logread.Cluster, tp logread.TopicPartition, producer, start int64) (bool, error) {

@@ -19,10 +19,11 @@ type Request struct {
 	Transactions []*backup.Transaction
 	// Topic replaces the saved topic, if set.
 	Topic string
-	// SourceTopic, SourcePartition, From and To select saved records, if set. The offsets
-	// are inclusive.
+	// SourceTopic, SourcePartition, ProducerID, From and To select saved records, if set. The
+	// offsets are inclusive.
 	SourceTopic     string
 	SourcePartition lag.Optional[int32]
+	ProducerID      lag.Optional[int64]
 	From, To        lag.Optional[int64]
 	// Kept is proof from earlier, or nil. It decides on records that were saved as unknown.
 	Kept *proof.Set
@@ -80,6 +81,8 @@ type Item struct {
 	Committed int `json:"-"`
 	// MayBeReprocessed encloses the records that are skipped as Reprocessed.
 	MayBeReprocessed ledger.Spans `json:"-"`
+	// OffsetsUnread reports that the transaction has or may have offset commits that could not be read.
+	OffsetsUnread bool `json:"-"`
 	// LastWrite describes the last saved record.
 	LastWrite proof.LastWrite `json:"-"`
 }
@@ -130,6 +133,9 @@ func (i *Item) details(said map[string]bool) (lines []string) {
 		default:
 			lines = append(lines, fmt.Sprintf("Skipped %d: %s.", n, text))
 		}
+	}
+	if i.OffsetsUnread && i.Skipped[Reprocessed] > 0 {
+		lines = append(lines, once(WhyOffsetsAreUnread, "The offset commits could not be checked, as above."))
 	}
 	for _, note := range i.Notes {
 		lines = append(lines, once(note, "The advice above applies here too."))

@@ -28,6 +28,14 @@ const (
 // Overridable lists the reasons that a request can include.
 var Overridable = []Reason{Unknown, Aborted, Open, Superseded, Deleted, Recreated, Repartitioned, Reprocessed, Unverified}
 
+// includedAs returns the reason that a request must include to override this one.
+func (r Reason) includedAs() Reason {
+	if r == OffsetsOpen {
+		return Reprocessed
+	}
+	return r
+}
+
 // Settlement is what a skipped record still needs.
 type Settlement int
 
@@ -92,7 +100,7 @@ var explanations = []struct {
 	{Contested, false, "the key has a newer value in an open transaction, which may still abort"},
 	{Deleted, true, "the originals and their marker are deleted, or the originals may have been deleted before their COMMIT marker; " + IfRepaired + ". " + IfLost},
 	{Recreated, true, "the topic was re-created or truncated since the backup; consumers of the old log may receive the records twice, but if they belong in the new log, use restore --include recreated"},
-	{Repartitioned, true, "the topic has gained partitions since the backup, so a key can have newer records in another partition; " +
+	{Repartitioned, true, "the topic has gained partitions since the backup, or is compacted and the backup has no partition count, so a key can have newer records in another partition; " +
 		"restore --include repartitioned uses the old partition anyway, and restore --topic writes to a topic from which you can forward them by key"},
 	{Reprocessed, true, "the transaction's offset commits are not proven committed, so the application may have processed that input again and produced this output itself; " +
 		"copies would then be duplicates; if it has not, use restore --include reprocessed, and if it has, end any alert with repair --accept-loss"},
@@ -109,7 +117,7 @@ var (
 	ErrContested = errors.New("the only newer value of some keys is in another open transaction, whose outcome decides whether to produce them again: " +
 		"wait until it has ended, or repair it if it hangs (diagnose shows which), then try again")
 	ErrExpired     = errors.New("retention could delete the copies at once, because they keep their timestamps: raise the topic's retention.ms until consumers have read them, then try again")
-	ErrReprocessed = errors.New("the transaction's offset commits are open too or were aborted, and this command does not commit them. If they get a COMMIT marker, repair them first. " +
+	ErrReprocessed = errors.New("the transaction's offset commits are open too, were aborted or could not be read, and this command does not commit them. If they get a COMMIT marker, repair them first. " +
 		"Otherwise pass --transactional-id and --rewrite to abort both. The application may then process that input again, so you decide on its output afterwards, with --commit or --accept-loss")
 	ErrOffsetsOpen = errors.New("the transaction's offset commits are still open, and their marker decides whether the application produces these records again: " +
 		"select by --transactional-id, which repairs both, or wait until the live transaction has ended")

@@ -82,6 +82,7 @@ func (r *Restorer) start(ctx context.Context, req Request) (*run, error) {
 			d.end(producer.ID, marker)
 		}
 	}
+	run.plan.refuse(run.checkAnswers())
 	if err := run.settle(ctx); err != nil {
 		return nil, err
 	}

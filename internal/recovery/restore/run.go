@@ -85,10 +85,15 @@ func (r *run) add(ctx context.Context, s *saved) (err error) {
 	if s.Topic == offsetsTopic {
 		return s.explainOffsets()
 	}
-	if err := s.checkOrigin(ctx, r.cluster, r.plan, r.Kept); err != nil {
+	if err := s.checkOrigin(ctx, r.cluster, r.plan, d.config, r.Kept); err != nil {
 		return err
 	}
-	return s.checkOffsets(ctx, r.cluster, r.Request)
+	s.notReprocessed = r.NotReprocessed[s.backup]
+	offsets, err := s.completeOffsets(ctx, r.cluster, r.offsetsOf(s.backup), r.Kept)
+	if err != nil {
+		return err
+	}
+	return s.checkOffsets(ctx, r.cluster, offsets, r.Request)
 }
 
 // recall applies the restores that the coordinators remember as committed, because their
@@ -132,15 +137,17 @@ func (r *run) earlierID() string {
 	return fmt.Sprintf("%s%x", ledger.Prefix, h.Sum(nil)[:8])
 }
 
-// reason returns the most important reason against copying a record now, or "". Planning
-// and verification both use it.
-func (r *run) reason(d *destination, rec *record) Reason {
+// An objection is a reason against a copy, and whether it applies to a record.
+type objection struct {
+	applies bool
+	reason  Reason
+}
+
+// objections are in the order of their importance. They are an array, because a run checks millions of records.
+func (r *run) objections(d *destination, rec *record) [14]objection {
 	s := rec.of
 	open := s.fate == stillOpen && !r.abortDue
-	for _, c := range [...]struct {
-		applies bool
-		reason  Reason
-	}{
+	return [...]objection{
 		{s.Topic == offsetsTopic, Offsets},
 		{internal(s.Topic), Internal},
 		{rec.visible(), Visible},
@@ -154,10 +161,16 @@ func (r *run) reason(d *destination, rec *record) Reason {
 		{s.fate == markerLost || s.fate == markedCommit, Deleted},
 		{s.repartitioned, Repartitioned},
 		{rec.mayBeReprocessed(), Reprocessed},
-		{rec.awaitsOffsets() && !slices.Contains(r.Include, Reprocessed), OffsetsOpen},
-	} {
-		if c.applies && !slices.Contains(r.Include, c.reason) {
-			return c.reason
+		{rec.awaitsOffsets(), OffsetsOpen},
+	}
+}
+
+// reason returns the most important reason against copying a record now, or "". Planning
+// and verification both use it.
+func (r *run) reason(d *destination, rec *record) Reason {
+	for _, o := range r.objections(d, rec) {
+		if o.applies && !slices.Contains(r.Include, o.reason.includedAs()) {
+			return o.reason
 		}
 	}
 	reason, _ := r.blocker(d, rec)

@@ -30,13 +30,16 @@ func (req Request) selection(clusterID string) ([]*saved, error) {
 		}})
 	}
 	if len(all) == 0 {
-		return nil, errors.New("the backup has no transaction in --source-topic and --source-partition: run without them to list its content")
+		return nil, errors.New("the backup has no transaction in --source-topic, --source-partition and --producer-id: run without them to list its content")
 	}
 	return all, nil
 }
 
 func (req Request) selectsSource(t *backup.Transaction) bool {
 	if partition, restricted := req.SourcePartition.Get(); restricted && t.Partition != partition {
+		return false
+	}
+	if producer, restricted := req.ProducerID.Get(); restricted && t.ProducerID != producer {
 		return false
 	}
 	return req.SourceTopic == "" || t.Topic == req.SourceTopic
