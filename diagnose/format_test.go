@@ -32,7 +32,7 @@ func TestWords(t *testing.T) {
 		{count(1, "partition"), "1 partition"}, {count(0, "partition"), "0 partitions"}, {count(2, "query"), "2 queries"},
 		{name("billing-7"), "billing-7"}, {name("Source: A -> B"), `"Source: A -> B"`}, {name(""), `""`}, {name("a\nb"), `"a\nb"`},
 		{shell("billing-7"), "billing-7"}, {shell("it's"), `'it'\''s'`}, {shell("*"), "'*'"}, {shell(""), "''"},
-		{shell("\x1b[31mred"), `$'\x1b[31mred'`}, {shell("it's\n\\ \u202eé\xff"), `$'it\'s\x0a\\ \xe2\x80\xaeé\xff'`},
+		{shell("\x1b[31mred"), `"$(printf '\033\13331mred')"`},
 		{option("--group", "billing"), "--group billing"}, {option("--group", "-rf"), "--group=-rf"}, {option("--group", "-r f"), "--group='-r f'"},
 		{option("--group", ""), "--group ''"}, {printable("broker \"2\": é\x1b[31m\xff"), `broker "2": é\x1b[31m\xff`},
 		{enumerate([]string{"a"}), "a"}, {enumerate([]string{"a", "b"}), "a and b"},

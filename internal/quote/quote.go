@@ -3,7 +3,6 @@
 package quote
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -24,45 +23,6 @@ func Name(s string) string {
 		return s
 	}
 	return strconv.Quote(s)
-}
-
-// Shell quotes an argument for a POSIX shell. Non-printing characters need a shell with
-// $'…' quoting (POSIX.1-2024, bash, zsh).
-func Shell(s string) string {
-	switch {
-	case plain(s):
-		return s
-	case Printable(s) == s:
-		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
-	}
-	var b strings.Builder
-	b.WriteString("$'")
-	for i := 0; i < len(s); {
-		r, size := utf8.DecodeRuneInString(s[i:])
-		switch {
-		case r == '\\' || r == '\'':
-			b.WriteByte('\\')
-			b.WriteRune(r)
-		case prints(r, size):
-			b.WriteRune(r)
-		default:
-			for _, c := range []byte(s[i : i+size]) {
-				fmt.Fprintf(&b, `\x%02x`, c)
-			}
-		}
-		i += size
-	}
-	b.WriteByte('\'')
-	return b.String()
-}
-
-// Option formats a flag with its value. A value that starts with "-" is joined with "="
-// so that it is not parsed as a flag.
-func Option(name, value string) string {
-	if strings.HasPrefix(value, "-") {
-		return name + "=" + Shell(value)
-	}
-	return name + " " + Shell(value)
 }
 
 // prints reports whether a decoded rune is valid and printable.

@@ -15,7 +15,7 @@ const andThen = " && "
 func Chain(commands ...string) string { return strings.Join(commands, andThen) }
 
 // quotedOrSeparator matches what quote.Shell writes, so that a value cannot pass for the separator of a chain.
-var quotedOrSeparator = regexp.MustCompile(`\$'(?:[^'\\]|\\.)*'|'[^']*'|\\.|` + andThen)
+var quotedOrSeparator = regexp.MustCompile(`'[^']*'|\\.|` + andThen)
 
 // unchain returns the commands of a line.
 func unchain(line string) (commands []string) {
