@@ -3,7 +3,6 @@ package config
 import (
 	"errors"
 	"fmt"
-	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -106,20 +105,6 @@ func readable(s setting) setting {
 		}
 		return nil
 	})
-}
-
-// endpoint declares an optional HTTP URL.
-func endpoint(key, flag, help string, field func(*Config) *string) setting {
-	return namesHost(text(key, flag, help, field, noneOr(func(text string) error {
-		u, err := url.Parse(text)
-		switch {
-		case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http":
-			return errors.New("must be a URL that starts with https:// or http://")
-		case u.User != nil:
-			return errors.New("contains credentials; move them to their own settings")
-		}
-		return nil
-	})))
 }
 
 // texts declares a list of distinct texts, or of NAME=VALUE with distinct names.

@@ -36,15 +36,24 @@ func expand(text string, environment map[string]string) (string, error) {
 func (s setting) expand(written string, environment map[string]string, offline bool) (string, error) {
 	text, err := expand(written, environment)
 	switch {
-	case !s.kind.secret:
-	case err != nil && !secretReference.MatchString(written):
+	case !s.kind.secret && s.mask == nil:
+	case err != nil && s.hides(written):
 		err = errors.New("has a ${ that does not refer to a set variable; use ${NAME} for a variable, or $${ for a literal ${")
+	case !s.kind.secret:
 	case err != nil && offline:
 		return written, nil
 	case strings.HasPrefix(text, secretFilePrefix) && !strings.HasPrefix(written, secretFilePrefix):
 		err = errors.New("expands to text that starts with file:, which is ambiguous; put file: before the reference, or put the secret in a file")
 	}
 	return text, err
+}
+
+// hides reports whether output omits a part of a text, in a setting that is or can contain a secret.
+func (s setting) hides(text string) bool {
+	if s.kind.secret {
+		return !secretReference.MatchString(text)
+	}
+	return s.mask(text) != text
 }
 
 var onlyReference = regexp.MustCompile(`^\$\{[A-Za-z_][A-Za-z0-9_]*\}$`)

@@ -187,6 +187,9 @@ func (f *file) value(s setting, line int, node *yaml.Node) {
 	} else if s.kind == regexpKind && !slices.Equal(a.texts, a.written) {
 		a.written = []string{strings.Join(a.written, "|")}
 	}
+	if !slices.Equal(a.texts, a.written) { // output then shows what is written
+		a.written = s.masked(a.written)
+	}
 	f.assignments = append(f.assignments, a)
 }
 
@@ -219,7 +222,7 @@ func wrongEntry(s setting, node *yaml.Node, fault string) string {
 	case isNull(node):
 		return "has an empty entry; remove it"
 	}
-	return fmt.Sprintf("has the entry %s, which %s", cut(node.Value), fault)
+	return fmt.Sprintf("has the entry %s, which %s", cut(s.shown(node.Value)), fault)
 }
 
 // listExamples has a valid value for each setting whose kind is a list.

@@ -12,7 +12,7 @@ func valueOf(c Config, key string) string {
 	if s.secret != nil {
 		return s.secret(&c).orEmpty()
 	}
-	return strings.Join(s.get(&c), " + ")
+	return strings.Join(valueIn(s, &c), " + ")
 }
 
 func TestSpellingsInEverySource(t *testing.T) {

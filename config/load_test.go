@@ -188,7 +188,7 @@ func TestEverySettingFromEverySource(t *testing.T) {
 					continue
 				}
 				for _, other := range settings {
-					got, want := inline(other.get(&loaded.config)), inline(other.get(&fallback))
+					got, want := inline(valueIn(other, &loaded.config)), inline(valueIn(other, &fallback))
 					if other.key == s.key {
 						want = value.text
 					}

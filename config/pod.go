@@ -34,7 +34,6 @@ func (l *Loaded) pod() *Pod {
 		p.Flags = append(p.Flags, [2]string{"--config.file", l.file})
 	}
 	for _, s := range settings {
-		// The command line accepts only references to secrets.
 		if origin := l.origins[s.key]; origin.Source == fromCommandLine && strings.HasPrefix(s.key, "kafka.") {
 			p.Flags = append(p.Flags, [2]string{origin.Key, inline(l.texts(s))})
 		}

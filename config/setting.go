@@ -3,6 +3,7 @@ package config
 import (
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -79,6 +80,10 @@ type setting struct {
 	set func(c *Config, texts []string) error
 	// get is the inverse of set, except that it masks a secret.
 	get func(c *Config) []string
+	// mask hides the secret parts of a valid text. It is nil if there are none.
+	mask func(text string) string
+	// unmasked is get without mask. It is nil if mask is.
+	unmasked func(c *Config) []string
 	// verify checks external state, such as whether a file is readable. It may be nil.
 	verify func(c *Config) error
 	// files returns the files that the value refers to. It may be nil.
@@ -145,13 +150,26 @@ func (s setting) name() string {
 	return name
 }
 
+// differs compares the setting's values in two configurations, including their secrets.
+func (s setting) differs(a, b *Config) bool {
+	switch {
+	case s.secret != nil:
+		return !s.secret(a).equal(*s.secret(b))
+	case s.unmasked != nil:
+		return !slices.Equal(s.unmasked(a), s.unmasked(b))
+	}
+	return !slices.Equal(s.get(a), s.get(b))
+}
+
 // shown returns a value with its secrets masked.
 func (s setting) shown(text string) string {
 	switch {
 	case s.kind.secret || s.kind.mapping && strings.Contains(text, "@") || strings.Contains(text, pemMarker):
 		return maskSecret(text)
 	case s.kind.host:
-		return configtext.MaskAddress(text)
+		return configtext.MaskAddress(s.masked([]string{text})[0])
+	case s.mask != nil && strings.Trim(text, "[{…}]") != "": // in an invalid list, any word can be a value
+		return shownSecret
 	}
 	return text
 }

@@ -31,7 +31,7 @@ func (l *Loaded) Files() []string {
 func (c Config) Changes(other Config) []string {
 	var keys []string
 	for _, s := range settings {
-		if !slices.Equal(s.get(&c), s.get(&other)) || s.secret != nil && !s.secret(&c).equal(*s.secret(&other)) {
+		if s.differs(&c, &other) {
 			keys = append(keys, s.key)
 		}
 	}

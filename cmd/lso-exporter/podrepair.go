@@ -25,7 +25,7 @@ func planFlags(parsed *kingpin.ParseContext) (flags []advice.Flag) {
 		case *element.Value == "": // without the equals sign, it would take the next argument
 			flags = append(flags, advice.Flag{Name: "--" + model.Name + "="})
 		default:
-			flags = append(flags, advice.Flag{Name: "--" + model.Name, Value: *element.Value})
+			flags = append(flags, advice.Flag{Name: "--" + model.Name, Value: config.MaskFlag(model.Name, *element.Value)})
 		}
 	}
 	return flags

@@ -320,10 +320,11 @@ func TestPasswordThatCannotBeRead(t *testing.T) {
 
 // A broker's authentication error is not repeated if it contains a secret.
 func TestBrokerErrorsDoNotLeakSecrets(t *testing.T) {
-	c := newConnector(t, Settings{Login: &Login{Mechanism: Plain, User: "alice", Password: &text{content: "hunter2"}}})
+	c := newConnector(t, Settings{Login: &Login{Mechanism: Plain, User: "alice", Password: &text{content: "hunter2"}, OAuth: OAuth{Extensions: map[string]string{"pool": "p-7"}}}})
 	for message, want := range map[string]string{
 		"Invalid username or\n password": " (Invalid username or password)",
 		"wrong password: hunter2":        "",
+		"invalid extension: p-7":         "",
 		"":                               "",
 	} {
 		err := errors.New("SASL_AUTHENTICATION_FAILED: SASL Authentication failed.: " + message)

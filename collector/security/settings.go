@@ -3,6 +3,8 @@ package security
 import (
 	"crypto/sha256"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/input"
@@ -142,7 +144,8 @@ func (t *TLS) revision() revision {
 }
 
 func (l *Login) secrets() []string {
-	return secretValues(l.Password, l.OAuth.ClientSecret, l.AWS.AccessKeyID, l.AWS.SecretAccessKey, l.AWS.SessionToken)
+	values := secretValues(l.Password, l.OAuth.ClientSecret, l.AWS.AccessKeyID, l.AWS.SecretAccessKey, l.AWS.SessionToken)
+	return append(values, slices.Sorted(maps.Values(l.OAuth.Extensions))...) // in a fixed order, for revision
 }
 
 func (l *Login) revision() revision {

@@ -209,8 +209,7 @@ kafka:
       # --kafka.sasl.oauth.scopes, LSO_EXPORTER_KAFKA_SASL_OAUTH_SCOPES; source: default
       scopes: []
 
-      # Additional NAME=VALUE parameters of the token request, such as `audience`. Not for
-      # secrets.
+      # Additional NAME=VALUE parameters of the token request, such as `audience`.
       # --kafka.sasl.oauth.parameters, LSO_EXPORTER_KAFKA_SASL_OAUTH_PARAMETERS; source:
       # default
       parameters: []
