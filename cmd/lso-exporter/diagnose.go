@@ -57,7 +57,7 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	command.Flag("group", "Report only this group. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.groups)
 	command.Flag("topic", "Report only this topic. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.topics)
 	command.Flag("transactional-id", "Report only this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&flags.ids)
-	command.Flag("exporter", "Ask this running exporter instead of Kafka. Its report rests on what it has learned, like the alerts. Default: one on this machine with the same settings, unless the command line names the brokers. With --setup, only in its pod.").
+	command.Flag("exporter", "Ask this running exporter instead of Kafka. Its report rests on what it has learned, like the alerts. Default: none, except that a command in an exporter's pod asks that one, unless it has --wait or connection flags.").
 		PlaceHolder("HOST:PORT").StringVar(&flags.exporter)
 	flags.proof.add(command)
 	flags.cluster.add(command)
@@ -83,7 +83,7 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 		if err != nil {
 			return err
 		}
-		if !flags.waitGiven && len(flags.proof.sources) == 0 && !namesBrokers(parsed) {
+		if flags.asksOwnExporter(c, parsed) {
 			if report, address := localReport(p, c, flags); report != nil {
 				flags.proof.sources = []string{address}
 				return printReport(p, flags, report, nil)
@@ -110,8 +110,7 @@ func (f *diagnoseFlags) ownConfig(p *cli.Process, settings *config.Flags) (confi
 	return c, f.cluster.checkName(p, c)
 }
 
-// givenConnection returns the given flags that select and secure the cluster. They hold no
-// secrets, because the command line accepts only references to them. The brokers are added
+// givenConnection returns the given flags that select and secure the cluster. The brokers are added
 // if they can only come from the environment.
 func givenConnection(parsed *kingpin.ParseContext, brokers []string) (flags [][2]string) {
 	addressed := false
@@ -121,9 +120,9 @@ func givenConnection(parsed *kingpin.ParseContext, brokers []string) (flags [][2
 			continue
 		}
 		name := flag.Model().Name
-		address := slices.Contains([]string{"config.file", "command-config", "bootstrap-server", "kafka.brokers"}, name)
-		if address || name == "cluster" || strings.HasPrefix(name, "kafka.") {
-			flags, addressed = append(flags, [2]string{"--" + name, *element.Value}), addressed || address
+		if setsConnection(name) || name == "cluster" {
+			flags = append(flags, [2]string{"--" + name, config.MaskFlag(name, *element.Value)})
+			addressed = addressed || slices.Contains(addressFlags, name)
 		}
 	}
 	if !addressed {

@@ -15,12 +15,23 @@ import (
 // outsideExporter are the kinds of unchecked things for which a look at Kafka itself can do better.
 var outsideExporter = []string{"filtered", "not_listed", "nothing_selected", "disabled", "upstream"}
 
-// namesBrokers reports whether the command line says which Kafka to read.
-func namesBrokers(parsed *kingpin.ParseContext) bool {
-	return slices.ContainsFunc(parsed.Elements, func(element *kingpin.ParseElement) bool {
+// addressFlags can say which Kafka to read.
+var addressFlags = []string{"config.file", "command-config", "bootstrap-server", "kafka.brokers"}
+
+// setsConnection reports whether a flag can change how a command connects to Kafka.
+func setsConnection(flag string) bool {
+	return slices.Contains(addressFlags, flag) || strings.HasPrefix(flag, "kafka.")
+}
+
+// asksOwnExporter reports whether a command without --exporter prefers a running exporter's report, as
+// an alert's command in a pod does. Such a report tests no credentials, because the exporter's connections
+// stay authenticated. So any command that says how to connect reads Kafka itself.
+func (f *diagnoseFlags) asksOwnExporter(c config.Config, parsed *kingpin.ParseContext) bool {
+	connects := slices.ContainsFunc(parsed.Elements, func(element *kingpin.ParseElement) bool {
 		flag, isFlag := element.Clause.(*kingpin.FlagClause)
-		return isFlag && slices.Contains([]string{"bootstrap-server", "kafka.brokers", "command-config"}, flag.Model().Name)
+		return isFlag && setsConnection(flag.Model().Name)
 	})
+	return c.Pod != nil && !connects && !f.waitGiven && len(f.proof.sources) == 0
 }
 
 // localAddress returns the address of an exporter that runs with the same settings on this machine.
@@ -28,9 +39,8 @@ func localAddress(c config.Config) string {
 	return monitor.ExporterAddress(c.Web, func() string { return "localhost" })
 }
 
-// localReport returns the report of an exporter that runs with the same settings on this machine, as
-// in its pod, and that exporter's address. Only it knows what the alerts rest on. The report is nil if
-// there is no such exporter, or if it does not watch the selection.
+// localReport returns the report and the address of the pod's exporter. Only it knows what the alerts
+// rest on. The report is nil if that exporter does not respond, or does not watch the selection.
 func localReport(p *cli.Process, c config.Config, flags *diagnoseFlags) (*diagnose.Report, string) {
 	address := localAddress(c)
 	base, err := monitor.ParseExporter(address)
