@@ -38,7 +38,7 @@ func (s *site) alerts(query string) []diagnose.Alert {
 
 // diagnoseBeside runs diagnose with the settings of the site's exporter, as kubectl exec does.
 func (s *site) diagnoseBeside(arguments ...string) diagnosis {
-	return s.diagnoseInPod([]string{"LSO_EXPORTER_WEB_LISTEN_ADDRESS=" + strings.TrimPrefix(s.base, "http://")}, arguments...)
+	return s.diagnoseInPod(append(podVariables, "LSO_EXPORTER_WEB_LISTEN_ADDRESS="+strings.TrimPrefix(s.base, "http://")), arguments...)
 }
 
 // The metrics, the API, the status page and diagnose have the same text, and its command works.
