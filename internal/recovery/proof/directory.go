@@ -120,11 +120,20 @@ func (d Directory) files() ([]fs.FileInfo, error) {
 	return files, err
 }
 
-// Prune deletes the oldest proof files beyond the size limit, except those that are needed.
+// Prune deletes the oldest proof files beyond the size limit, except those that are needed. Settled
+// proofs go first, because the caller does not know what other clusters and exporters need.
 func (d Directory) Prune(needed func(name string) bool) error {
 	files, err := d.files()
-	var total int64
+	var unsettled, settled []fs.FileInfo
 	for _, file := range files {
+		if d.settled(file.Name()) {
+			settled = append(settled, file)
+		} else {
+			unsettled = append(unsettled, file)
+		}
+	}
+	var total int64
+	for _, file := range slices.Concat(unsettled, settled) {
 		total += file.Size()
 		if total > maxDirectoryBytes && !needed(file.Name()) {
 			path := filepath.Join(string(d), file.Name())
