@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"net"
 	"net/netip"
 	"os"
@@ -45,14 +46,11 @@ func alertOptions(c config.Config) alert.Options {
 	return o
 }
 
-// Container returns where the commands of an exporter in a pod run.
+// Container returns where the commands of an exporter in a pod run. Only this pod is sure to have
+// the proof, because a proof directory can be on a volume that no other pod mounts.
 func Container(c config.Config) *advice.Container {
 	pod := c.Pod
-	container := &advice.Container{Namespace: pod.Namespace, Name: pod.Container, Target: pod.Workload, ProofTarget: pod.Workload}
-	if pod.Name != "" && c.Transactions.ProofDirectory == "" { // the proof ends with this pod
-		container.ProofTarget = pod.Name
-	}
-	return container
+	return &advice.Container{Namespace: pod.Namespace, Name: pod.Container, Target: pod.Workload, ProofTarget: cmp.Or(pod.Name, pod.Workload)}
 }
 
 // ExporterAddress returns the value of --exporter for an exporter's listener, or "" if it has none.
