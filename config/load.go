@@ -172,6 +172,7 @@ func (l *Loaded) apply(ctx context.Context, assignments []assignment, offline bo
 		}
 	}
 	l.nameCASetting()
+	l.applyStateDirectory()
 	return append(problems, l.applyScopeDefaults(fallbacks)...)
 }
 

@@ -2,6 +2,7 @@ package config
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
@@ -39,6 +40,8 @@ func (t Transactions) DurationOf(id string) time.Duration {
 	return t.Durations.Of(former)
 }
 
+const proofDirectoryKey = "transactions.proof_directory"
+
 var transactionSettings = []setting{
 	duration("transactions.look_up_after", "transactions.look-up-after", "How long the last stable offset must be stalled before the exporter looks up the transaction. The first sweep looks up all open transactions.",
 		func(c *Config) *time.Duration { return &c.Transactions.LookUpAfter }, time.Second, time.Hour),
@@ -52,10 +55,25 @@ var transactionSettings = []setting{
 
 	boolean("transactions.outcomes", "transactions.outcomes", "Determine whether a hanging transaction was committed or aborted, and keep the proof. This needs the Read ACL on its topic and on `__transaction_state`. A cluster without a hang gets no request.",
 		func(c *Config) *bool { return &c.Transactions.Outcomes }),
-	text("transactions.proof_directory", "transactions.proof-directory", "Directory that receives the proof of each outcome, so that it outlasts the process. Without it, the proof is only in memory.",
+	text(proofDirectoryKey, "transactions.proof-directory", "Directory that receives the proof of each outcome, so that it outlasts the process. If it is empty, the variable STATE_DIRECTORY supplies it, which the systemd unit and the standalone chart set. Without either, the proof is only in memory.",
 		func(c *Config) *string { return &c.Transactions.ProofDirectory }, anyText),
 }
 
 func defaultTransactions() Transactions {
 	return Transactions{LookUpAfter: defaults.LookUpAfter, CensusInterval: time.Minute, Applications: defaultApplications(), Outcomes: true}
+}
+
+// stateDirectoryVariable names the directories that a service may write to, separated by colons.
+// systemd sets it for a unit with StateDirectory, and the standalone chart does the same.
+const stateDirectoryVariable = "STATE_DIRECTORY"
+
+// applyStateDirectory keeps the proof in the service's first state directory, unless a source names
+// another. An empty setting names none, because a file from "config print" can have one.
+func (l *Loaded) applyStateDirectory() {
+	first, _, _ := strings.Cut(l.environment[stateDirectoryVariable], ":")
+	if l.config.Transactions.ProofDirectory != "" || first == "" {
+		return
+	}
+	l.config.Transactions.ProofDirectory = first
+	l.origins[proofDirectoryKey] = Origin{Source: fromEnvironment, Key: stateDirectoryVariable}
 }

@@ -440,8 +440,9 @@ transactions:
   # --transactions.outcomes, LSO_EXPORTER_TRANSACTIONS_OUTCOMES; source: default
   outcomes: true
 
-  # Directory that receives the proof of each outcome, so that it outlasts the process.
-  # Without it, the proof is only in memory.
+  # Directory that receives the proof of each outcome, so that it outlasts the process. If
+  # it is empty, the variable STATE_DIRECTORY supplies it, which the systemd unit and the
+  # standalone chart set. Without either, the proof is only in memory.
   # --transactions.proof-directory, LSO_EXPORTER_TRANSACTIONS_PROOF_DIRECTORY; source:
   # default
   proof_directory: ""
