@@ -6,6 +6,7 @@
 //   - What its predecessors learned, and since when they saw a problem.
 //   - Which exporter's report to use, so that two exporters raise one alert.
 //   - Whether the absence of a report means that the problem has ended.
+//   - That a page on undelivered records has ended although nobody saw them delivered.
 //   - That many groups have stopped together.
 //   - Whether the exporters themselves work.
 //
@@ -65,6 +66,9 @@ type Alert struct {
 	Meaning string
 	// Thresholds are the settings that Expr depends on.
 	Thresholds []Threshold
+
+	// follows names the page whose last report supplies this alert's text. It is empty for most alerts.
+	follows string
 }
 
 // Record is a recording rule.

@@ -20,7 +20,7 @@ func All(cluster string, thresholds config.Alerts) []Group {
 		Alerts: append(s.forwarded(isOtherPage), s.exporterAlertsDropped()),
 	}, {
 		Name: "tickets", Title: "Other tickets", Interval: ticketInterval(s.GroupLagFor),
-		Records: s.objectiveRecords(), Alerts: s.forwarded(isOtherTicket),
+		Records: s.objectiveRecords(), Alerts: append(s.forwarded(isOtherTicket), s.deliveryUnconfirmed()),
 	}, {
 		Name: "lag", Title: "Lag tickets", Interval: lagInterval(s.GroupLagFor), Alerts: s.forwarded(isLag),
 	}, {

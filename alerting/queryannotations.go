@@ -30,17 +30,20 @@ func (a *Alert) queryTexts() {
 	if len(texts) == 0 {
 		return
 	}
-	source, identity := chosen+`{alertname=`+quote(a.Name)+`,`, a.Subject
-	if slices.Contains(a.Subject, "instance") {
-		source, identity = "up{", []string{"job", "instance"}
+	source, identity := chosen+`{alertname=`+quote(a.Name)+`,%s}`, a.Subject
+	switch {
+	case slices.Contains(a.Subject, "instance"):
+		source, identity = "up{%s}", []string{"job", "instance"}
+	case a.follows != "":
+		source = ofProcess.lastReports(a.follows, "%s")
 	}
 	var matchers, arguments []string
 	for _, label := range identity {
 		matchers = append(matchers, label+"=%q")
 		arguments = append(arguments, `(or $labels.`+label+` "")`) // an absent label is nil on vmalert
 	}
-	query := fmt.Sprintf("{{$text := $labels}}{{range printf `topk(1, %s%s})` %s | query}}{{$text = .Labels}}{{end}}",
-		source, strings.Join(matchers, ","), strings.Join(arguments, " "))
+	query := fmt.Sprintf("{{$text := $labels}}{{range printf `topk(1, %s)` %s | query}}{{$text = .Labels}}{{end}}",
+		fmt.Sprintf(source, strings.Join(matchers, ",")), strings.Join(arguments, " "))
 	queried := func(template string) string {
 		changed := labelReference.ReplaceAllStringFunc(template, func(reference string) string {
 			if label := strings.TrimPrefix(reference, "$labels."); slices.Contains(texts, label) {

@@ -114,6 +114,7 @@ var sidecarStories = []story{
 			{"KafkaTransactionHanging", inShop(stalledPartitionLabels()), 0, 49},
 			{"KafkaTransactionOwnerless", inShop(stalledPartitionLabels()), 0, 49},
 			{"KafkaTransactionUndelivered", inShop(orders0()), 0, 49},
+			{unconfirmed, inShop(orders0()), 50, 53},
 			{"KafkaGroupStopped", inShop(billing()), 5, 30},
 		},
 	},

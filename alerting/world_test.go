@@ -1,6 +1,7 @@
 package alerting
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -45,6 +46,7 @@ type cluster struct {
 	partitions int
 	reports    []report
 	limits     []knownLimit
+	ended      []endedHang
 	extra      []extra
 }
 
@@ -65,6 +67,8 @@ type report struct {
 	cause           condition.Cause
 	writes, ticking bool
 	blocked         []string
+	// command replaces the usual one.
+	command string
 }
 
 // undecided is the dueAfter of an alert that an exporter cannot make due.
@@ -74,6 +78,12 @@ const undecided = -1
 type knownLimit struct {
 	key string
 	condition.Limit
+}
+
+// endedHang is a result that an exporter has for ten minutes.
+type endedHang struct {
+	lag.EndedHang
+	from float64
 }
 
 // extra is any further series of a cluster.
@@ -266,14 +276,20 @@ func (e *exporter) gather(m float64) []*dto.MetricFamily {
 			alerts.All = append(alerts.All, r.alert(m, e.started))
 		}
 	}
-	if len(alerts.All)+len(conditions.Limits) == 0 {
+	view := &lag.View{}
+	for _, h := range e.of.ended {
+		if between(h.from, h.from+10)(m) {
+			view.EndedHangs = append(view.EndedHangs, h.EndedHang)
+		}
+	}
+	if len(alerts.All)+len(conditions.Limits)+len(view.EndedHangs) == 0 {
 		return nil
 	}
 	exposition := metrics.NewExposition(metrics.Options{
 		Now:   func() time.Time { return time.Time{} },
 		Judge: func(*lag.View) *condition.Set { return conditions }, Alerts: func(*lag.View) *alert.Set { return alerts },
 	})
-	exposition.Publish(&lag.View{})
+	exposition.Publish(view)
 	families, _, _ := exposition.Gather()
 	return slices.DeleteFunc(families, func(f *dto.MetricFamily) bool { return !strings.HasPrefix(f.GetName(), "kafka_alert_") })
 }
@@ -283,7 +299,7 @@ func (r report) alert(m, started float64) alert.Alert {
 	a := alert.Alert{
 		Key: alert.Key{Name: r.kind.Alert, Subject: r.Subject}, Kind: r.kind, State: alert.Pending,
 		For: minutes(m - r.from), DueAfter: minutes(r.dueAfter), Episode: r.episode, Unlearned: r.unlearned,
-		Text: alert.Text{Title: "The title", Step: "The step.", Command: "the command", Detail: "The detail."},
+		Text: alert.Text{Title: "The title", Step: "The step.", Command: cmp.Or(r.command, "the command"), Detail: "The detail."},
 	}
 	if !r.dated && started > r.from {
 		a.For = minutes(m - started)

@@ -37,6 +37,11 @@ const (
 // Final reports whether the result can no longer change.
 func (r HangResult) Final() bool { return r != "" && r != HangUnchecked && r != HangUndelivered }
 
+// Settles reports whether the result says what became of undelivered records.
+func (r HangResult) Settles() bool {
+	return r == HangDelivered || r == HangNotNeeded || r == HangAccepted || r == HangDeleted
+}
+
 // EndedHang is a hanging transaction that has got a marker in one partition.
 type EndedHang struct {
 	Topic           string

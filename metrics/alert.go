@@ -13,6 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
 	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // The labels of an alert's series, in the order of the functions that return their values.
@@ -110,6 +111,34 @@ var alertSources = []source{
 			}
 		}
 	}, "id", "subject"),
+
+	ofConditions(Metric{
+		Name:    "kafka_alert_settled_info",
+		Meaning: "1 if the undelivered records of a transaction were delivered, needed no copy, were given up or were deleted. The labels are those of their page in kafka_alert_seconds. The rules raise a ticket if that page ends without this series.",
+		Sparse:  "for 10 minutes after the exporter has seen it",
+	}, func(o *objects, add emit) {
+		for _, a := range settledPages(o.views[0].object) {
+			joined := joinedBy(&a)
+			add(1, joined[0], joined[1])
+		}
+	}, "id", "episode"),
+}
+
+// settledPages returns the identity of the page that each settled hang had, or would have had.
+func settledPages(view *lag.View) (pages []alert.Alert) {
+	type page struct {
+		subject condition.Subject
+		episode string
+	}
+	listed := make(map[page]bool) // a topic that was created again repeats its offsets
+	for _, e := range view.EndedHangs {
+		p := page{condition.OfPartition(e.Topic, e.Partition), condition.EpisodeOf(e)}
+		if e.Result.Settles() && !listed[p] {
+			listed[p] = true
+			pages = append(pages, alert.Alert{Key: alert.Key{Name: condition.Undelivered.Alert, Subject: p.subject}, Episode: p.episode})
+		}
+	}
+	return pages
 }
 
 // alertsCurrent tells the rules whether they may end an alert that this exporter lacks. An exporter

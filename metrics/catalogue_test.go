@@ -51,6 +51,7 @@ func viewWithRareValues() *lag.View {
 		Replicas: []lag.Replica{{Topic: "orders", Lag: lag.Known[lag.Count](1)}},
 		LogDirs:  []lag.LogDir{{Path: "/data", TopicBytes: map[string]int64{"orders": 1}, VolumeBytes: lag.Known[int64](3), UsableBytes: lag.Known[int64](2)}},
 	}
+	v.EndedHangs = []lag.EndedHang{{Topic: "orders", Result: lag.HangDelivered}}
 	v.Unmatched = []lag.Unmatched{{Selection: lag.SelectGroups}}
 	v.Scope = lag.Known([]lag.Watch{{Reason: lag.WatchTopic, Topic: "orders", Partitions: []int32{0}}})
 	v.Groups[0].MemberList = []lag.Member{{ClientID: "billing-1", Host: "/10.0.0.1"}}

@@ -657,6 +657,23 @@ groups:
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/falling-behind.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
+      - alert: KafkaTransactionDeliveryUnconfirmed
+        expr: |
+          topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,namespace,next_step,episode) (
+            last_over_time(lso_exporter:alert{alertname="KafkaTransactionUndelivered", episode!=""}[12h])
+            unless on(cluster,id,episode) last_over_time(kafka_alert_settled_info[1d])
+            unless on(cluster,id) lso_exporter:alert{alertname="KafkaTransactionUndelivered"}
+          ))
+        for: 5m
+        labels:
+          episode: ""
+          next_step: ""
+          severity: warning
+        annotations:
+          description: Their page resolves because no exporter reports them any more, as happens when a pod is replaced. Consumers may still lack them. This ticket lasts up to 12h, whether or not somebody has checked or delivered them.
+          next_step: 'Check whether they still need delivering. Run: {{if match " Run: .*lso-exporter repair " $labels.next_step}}{{reReplaceAll "^.*? Run: " "" $labels.next_step}}{{else}}lso-exporter repair --range={{$labels.topic}}:{{$labels.partition}}:{{$labels.episode}}{{end}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/undelivered-records.md
+          summary: No exporter has reported a delivery of the committed records that were aborted in {{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}}
   - name: lso-exporter-lag
     interval: 2m
     rules:

@@ -6,8 +6,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
-// Only an exporter's memory keeps these alerts firing.
+// These alerts can end although nothing was repaired.
 const (
+	endsWithProof   = `This alert also ends if the exporter loses its proof, so "resolved" does not mean delivered.`
 	endsWithRestart = `A restart of the exporter can end this alert, so "resolved" does not mean delivered.`
 	endsByItself    = `This alert ends after 10 minutes, so "resolved" does not mean delivered.`
 )
@@ -42,7 +43,7 @@ func (w *writer) writeUndelivered(t *Text, c *condition.Condition) {
 		t.Title += ", and Kafka can delete them from " + t.Deadline.UTC().Format(timeOfDay)
 	}
 	t.Step, t.Command = w.commands().Deliver(ends)
-	t.warn(endsWithRestart)
+	t.warn(endsWithProof)
 	if k := w.Container; k != nil && k.ProofTarget != k.Target {
 		t.Detail = sentences(t.Detail, "If Kafka has compacted the evidence, run the command in the pod "+k.ProofTarget+".")
 	}

@@ -25,7 +25,7 @@ var Undelivered = &Kind{
 	Runbook:  "undelivered-records",
 	finder: stateless(func(s *evaluation) {
 		for subject, ends := range s.endedWith(lag.HangUndelivered) {
-			c := Condition{Subject: subject, Episode: offset(ends[0].Start)}
+			c := Condition{Subject: subject, Episode: EpisodeOf(ends[0])}
 			if allAnnounced(ends) {
 				c.delay(delay.Repair, copyingFor)
 			}
@@ -39,6 +39,9 @@ var Undelivered = &Kind{
 		}
 	}),
 }
+
+// EpisodeOf returns the episode of Undelivered while a hang is the oldest behind it.
+func EpisodeOf(e lag.EndedHang) string { return offset(e.Start) }
 
 // allAnnounced reports whether a coordinator lists the records of every hang, as it does during a repair.
 func allAnnounced(ends []lag.EndedHang) bool {

@@ -686,6 +686,24 @@ groups:
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__falling-behind.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
+      - alert: KafkaTransactionDeliveryUnconfirmed
+        expr: |
+          topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,namespace,next_step,episode) (
+            last_over_time(lso_exporter:alert{alertname="KafkaTransactionUndelivered", episode!=""}[12h])
+            unless on(__cluster__,id,episode) last_over_time(kafka_alert_settled_info[1d])
+            unless on(__cluster__,id) lso_exporter:alert{alertname="KafkaTransactionUndelivered"}
+          ))
+        for: 5m
+        labels:
+          episode: ""
+          next_step: ""
+          severity: warning
+        annotations:
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}{{with $labels.partition}}&var-partition={{urlquery .}}{{end}}
+          description: Their page resolves because no exporter reports them any more, as happens when a pod is replaced. Consumers may still lack them. This ticket lasts up to 12h, whether or not somebody has checked or delivered them.
+          next_step: 'Check whether they still need delivering. Run: {{if match " Run: .*lso-exporter repair " $labels.next_step}}{{reReplaceAll "^.*? Run: " "" $labels.next_step}}{{else}}lso-exporter repair --range={{$labels.topic}}:{{$labels.partition}}:{{$labels.episode}}{{end}}'
+          runbook_url: __runbooks__undelivered-records.md
+          summary: No exporter has reported a delivery of the committed records that were aborted in {{$labels.topic}}-{{$labels.partition}}{{with $labels.__cluster__}} in {{.}}{{end}}
   - name: lso-exporter-lag
     interval: __duration/alerts.group_lag_for/40/10000/120000__
     rules:
