@@ -186,7 +186,7 @@ user: 65532
 env: []
 
 # Additional configMap, secret, projected, csi and persistentVolumeClaim volumes, and their
-# mounts. A claim keeps the files of config.transactions.proof_directory.
+# mounts.
 #
 # volumes:
 #   - {name: company-ca, configMap: {name: company-ca}}
@@ -195,9 +195,19 @@ env: []
 volumes: []
 volumeMounts: []
 
-# An emptyDir at /tmp, for the few repairs that need a copy of their backup (see
-# docs/reference/recovery.md). With it, kubectl drain needs --delete-emptydir-data.
+# An emptyDir at /tmp. It keeps the proof of transaction outcomes when the container restarts,
+# and serves the few repairs that need a copy of their backup (docs/reference/recovery.md).
+# With it, kubectl drain needs --delete-emptydir-data.
 scratchVolume: true
+
+# A volume claim for each exporter or shard, which keeps that proof when a pod is replaced.
+# It cannot be combined with more than one replica.
+persistence:
+  enabled: false
+  # The proof needs about 64Mi. Many providers have no volume below 1Gi.
+  size: 1Gi
+  # Default: the cluster's default storage class.
+  storageClass: ""
 
 # Labels of every object and pod.
 commonLabels: {}

@@ -47,6 +47,7 @@ func TestAPIServer(t *testing.T) {
 	t.Run("commands of the pages", func(t *testing.T) { commandsOfThePages(t, d) })
 	t.Run("commands of the examples", func(t *testing.T) { commandsOfTheExamples(t, d) })
 	t.Run("a release, from its installation to its end", func(t *testing.T) { life(t, d) })
+	t.Run("an upgrade adds and removes claims", func(t *testing.T) { upgradeToClaims(t, d) })
 	t.Run("every mode and value", func(t *testing.T) { everyCase(t, d) })
 }
 
@@ -386,6 +387,25 @@ func life(t *testing.T, d *workstation) {
 	d.must(t, ".", "helm uninstall watch --namespace life")
 	if all := objects(); len(all) > 0 {
 		t.Errorf("left behind are %v", all)
+	}
+}
+
+// upgradeToClaims turns persistence on and off. The server refuses to change a StatefulSet's claims.
+func upgradeToClaims(t *testing.T, d *workstation) {
+	d.namespace(t, "claims")
+	for release, c := range map[string]struct{ shards, want string }{
+		"single": {"1", "deployment.apps/single-lso-exporter persistentvolumeclaim/single-lso-exporter-proof"},
+		"shards": {"2", "statefulset.apps/shards-lso-exporter-proof"},
+	} {
+		chart := " " + release + " deploy/helm/lso-exporter --namespace claims"
+		d.must(t, ".", "helm install"+chart+" --set bootstrapServer=kafka-1:9092 --set shards="+c.shards)
+		d.must(t, ".", "helm upgrade"+chart+" --reuse-values --set persistence.enabled=true")
+		objects := d.must(t, ".", "kubectl --namespace claims get deployments,statefulsets,persistentvolumeclaims --output name --selector app.kubernetes.io/instance="+release)
+		if got := strings.Join(strings.Fields(objects), " "); got != c.want {
+			t.Errorf("%s has %s, want %s", release, got, c.want)
+		}
+		d.must(t, ".", "helm upgrade"+chart+" --reuse-values --set commonLabels.team=streams")
+		d.must(t, ".", "helm upgrade"+chart+" --reuse-values --set persistence.enabled=false")
 	}
 }
 

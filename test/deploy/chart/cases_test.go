@@ -107,6 +107,9 @@ instances:
   twenty-characters-xx:`},
 }
 
+// persistence is no toggle, because it excludes replicas.
+const persistence = `persistence: {enabled: true, size: 2Gi, storageClass: standard}`
+
 // sidecarToggles are the optional features of the library chart.
 var sidecarToggles = []struct{ name, values string }{
 	{"off", `enabled: false`},
@@ -135,6 +138,10 @@ func cases(t *testing.T) []renderCase {
 		everything = append(everything, toggle.values)
 	}
 	all = append(all, renderCase{"standalone, all at once", standalone, everything}, renderCase{"shards", standalone, []string{minimal, `shards: 3`}})
+	all = append(all,
+		renderCase{"a claim", standalone, []string{minimal, persistence}},
+		renderCase{"claims of instances", standalone, []string{minimal, persistence, `instances: {a: {}, b: {}}`}},
+		renderCase{"claims of shards", standalone, []string{minimal, persistence, `{shards: 3, fullnameOverride: ` + strings.Repeat("a", 42) + `}`}})
 
 	all = append(all, renderCase{"sidecar", application, []string{minimalSidecar}}, renderCase{"sidecar, example", consumer, nil})
 	everything = []string{minimalSidecar}
@@ -177,6 +184,7 @@ func TestCasesSetEveryValue(t *testing.T) {
 		collect(t, set, standalone, toggle.values)
 	}
 	collect(t, set, standalone, minimal)
+	collect(t, set, standalone, persistence)
 	for _, toggle := range sidecarToggles {
 		collect(t, set, library, toggle.values)
 	}

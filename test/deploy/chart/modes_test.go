@@ -40,7 +40,7 @@ func TestMemoryLimitReachesGo(t *testing.T) {
 		`resources: null`:                           "",
 	} {
 		d := only(t, mustRender(t, standalone, "1.37.2", minimal, values), "Deployment")
-		if got := fmt.Sprint(d.at("spec", "template", "spec", "containers", 0, "env")); got != "["+want+commonVariables+" map[name:POD_WORKLOAD value:deployment/"+d.text("metadata", "name")+"]]" {
+		if got := fmt.Sprint(d.at("spec", "template", "spec", "containers", 0, "env")); got != "["+want+commonVariables+" map[name:POD_WORKLOAD value:deployment/"+d.text("metadata", "name")+"] "+stateVariable+"]" {
 			t.Errorf("%s: %s", values, got)
 		}
 	}
@@ -161,7 +161,7 @@ func TestShards(t *testing.T) {
 		t.Errorf("%v", set)
 	}
 	const want = "[map[name:LSO_EXPORTER_SHARD_COUNT value:3] map[name:LSO_EXPORTER_SHARD_INDEX valueFrom:map[fieldRef:map[fieldPath:metadata.name]]] " + commonVariables +
-		" map[name:POD_WORKLOAD valueFrom:map[fieldRef:map[fieldPath:metadata.name]]]]"
+		" map[name:POD_WORKLOAD valueFrom:map[fieldRef:map[fieldPath:metadata.name]]] " + stateVariable + "]"
 	if got := fmt.Sprint(set.at("spec", "template", "spec", "containers", 0, "env")); got != want {
 		t.Errorf("env: %s", got)
 	}
@@ -170,6 +170,9 @@ func TestShards(t *testing.T) {
 // commonVariables are in every container of the charts.
 const commonVariables = "map[name:LSO_EXPORTER_CONFIG_FILE value:/etc/lso-exporter/config/lso-exporter.yml] " +
 	"map[name:POD_CONTAINER value:lso-exporter] map[name:POD_NAMESPACE valueFrom:map[fieldRef:map[fieldPath:metadata.namespace]]]"
+
+// stateVariable is in the standalone chart's containers.
+const stateVariable = "map[name:STATE_DIRECTORY value:/tmp/lso-exporter-proof]"
 
 func TestAnAlertKeepsItsOwnApplication(t *testing.T) {
 	text := manifests(mustRender(t, standalone, "1.37.2", rulesOnly, `rules: {alertLabels: {application: shop}}`))

@@ -1,4 +1,5 @@
 {{- $shards := include "lso-exporter.shards" . }}
+{{- $claims := include "lso-exporter.claims" . }}
 {{- $env := .Values.env | default list }}
 {{- if $shards }}
   {{- /* Variables, not the file: a new count must replace the pods. */}}
@@ -11,7 +12,7 @@
 apiVersion: apps/v1
 kind: {{ if $shards }}StatefulSet{{ else }}Deployment{{ end }}
 metadata:
-  name: {{ .name }}
+  name: {{ include "lso-exporter.workloadName" (dict "root" $ "exporter" .) }}
   labels:
     {{- include "lso-exporter.labels" $ | nindent 4 }}
     app.kubernetes.io/component: {{ .component }}
@@ -25,9 +26,18 @@ spec:
   {{- if $shards }}
   serviceName: {{ .name }}
   podManagementPolicy: Parallel
+  {{- if $claims }}
+  {{- /* These templates cannot change, so they have no label that an upgrade changes. */}}
+  volumeClaimTemplates:
+    - metadata:
+        name: {{ include "lso-exporter.claimVolume" $ }}
+      spec:
+        {{- include "lso-exporter.claimSpec" $ | nindent 8 }}
+  {{- end }}
   {{- else }}
   {{- /*
-  Stopping the old pod first loses one sweep. An overlap would duplicate every series.
+  Stopping the old pod first loses one sweep. An overlap would duplicate every series,
+  and the new pod could not mount a claim on another node.
   */}}
   strategy:
     {{- if gt (int .replicas) 1 }}
@@ -98,7 +108,9 @@ spec:
           {{- end }}
           {{- $workload := dict "values" (dict "POD_WORKLOAD" (print "deployment/" .name)) }}
           {{- if $shards }}{{ $workload = dict "fields" (dict "POD_WORKLOAD" "metadata.name") }}{{ end }}
-          {{- with include "lso-exporter.env" (merge (dict "env" $env "resources" .resources) $workload) }}
+          {{- $state := dict }}
+          {{- with include "lso-exporter.stateDirectory" $ }}{{ $state = dict "values" (dict "STATE_DIRECTORY" .) }}{{ end }}
+          {{- with include "lso-exporter.env" (merge (dict "env" $env "resources" .resources) $workload $state) }}
           env:
             {{- . | nindent 12 }}
           {{- end }}
@@ -156,6 +168,10 @@ spec:
             - name: {{ . }}
               mountPath: /tmp
             {{- end }}
+            {{- if $claims }}
+            - name: {{ include "lso-exporter.claimVolume" $ }}
+              mountPath: {{ include "lso-exporter.stateDirectory" $ }}
+            {{- end }}
             {{- with $.Values.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -184,6 +200,11 @@ spec:
         {{- with include "lso-exporter.scratchVolume" $.Values }}
         - name: {{ . }}
           emptyDir: {}
+        {{- end }}
+        {{- if and $claims (not $shards) }}
+        - name: {{ include "lso-exporter.claimVolume" $ }}
+          persistentVolumeClaim:
+            claimName: {{ .name }}-proof
         {{- end }}
         {{- with $.Values.volumes }}
         {{- toYaml . | nindent 8 }}

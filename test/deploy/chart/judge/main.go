@@ -53,14 +53,15 @@ import (
 // strategies holds Kubernetes' create strategy for each kind. A built-in kind without an entry is
 // reported as a problem.
 var strategies = map[string]rest.RESTCreateStrategy{
-	"ConfigMap":           validating(validation.ValidateConfigMap),
-	"Deployment":          deployment.Strategy,
-	"NetworkPolicy":       networkpolicy.Strategy,
-	"PodDisruptionBudget": poddisruptionbudget.Strategy,
-	"StatefulSet":         statefulset.Strategy,
-	"Secret":              validating(validation.ValidateSecret),
-	"Service":             validating(addressed(validation.ValidateServiceCreate)),
-	"ServiceAccount":      validating(validation.ValidateServiceAccount),
+	"ConfigMap":             validating(validation.ValidateConfigMap),
+	"Deployment":            deployment.Strategy,
+	"NetworkPolicy":         networkpolicy.Strategy,
+	"PersistentVolumeClaim": validating(validateClaim),
+	"PodDisruptionBudget":   poddisruptionbudget.Strategy,
+	"StatefulSet":           statefulset.Strategy,
+	"Secret":                validating(validation.ValidateSecret),
+	"Service":               validating(addressed(validation.ValidateServiceCreate)),
+	"ServiceAccount":        validating(validation.ValidateServiceAccount),
 }
 
 // A validator creates objects of a kind that needs no preparation. Kubernetes has strategies for
@@ -72,6 +73,10 @@ type validator struct {
 
 func validating[T runtime.Object](validate func(T) field.ErrorList) rest.RESTCreateStrategy {
 	return validator{deployment.Strategy, func(object runtime.Object) field.ErrorList { return validate(object.(T)) }}
+}
+
+func validateClaim(claim *core.PersistentVolumeClaim) field.ErrorList {
+	return validation.ValidatePersistentVolumeClaim(claim, validation.ValidationOptionsForPersistentVolumeClaim(claim, nil))
 }
 
 // addressed validates a Service after copying its cluster IP into the list of IPs, as Kubernetes
