@@ -96,14 +96,20 @@ func (s *site) settledSeries() (found []string) {
 	return found
 }
 
+// commandOfAGonePod lets a sidecar page for lost records, ends its pod, and returns the page's command.
+func (s *site) commandOfAGonePod() string {
+	s.t.Helper()
+	e := newSiteWith(s.t, s.cluster, writerPod("x2x4z"), atFixedPort)
+	defer e.stop()
+	s.loseUnder(e)
+	return e.pageCommand("KafkaTransactionUndelivered")
+}
+
 // The ticket after a page without a delivery repeats that page's command.
 func TestThePagesCommandWorksInTheNextPod(t *testing.T) {
 	inDirectory(t, func(t *testing.T) {
 		s := newOrders(t)
-		first := newSiteWith(t, s.cluster, writerPod("x2x4z"), atFixedPort)
-		s.loseUnder(first)
-		command := first.pageCommand("KafkaTransactionUndelivered")
-		first.stop()
+		command := s.commandOfAGonePod()
 
 		pod := writerPod("b7k9q")
 		second := newSiteWith(t, s.cluster, pod, atFixedPort)
@@ -129,10 +135,7 @@ func TestThePagesCommandWorksInTheNextPod(t *testing.T) {
 func TestThePagesCommandAsksOnceTheEvidenceIsGone(t *testing.T) {
 	inDirectory(t, func(t *testing.T) {
 		s := newOrders(t)
-		first := newSiteWith(t, s.cluster, writerPod("x2x4z"), atFixedPort)
-		s.loseUnder(first)
-		command := first.pageCommand("KafkaTransactionUndelivered")
-		first.stop()
+		command := s.commandOfAGonePod()
 		s.compactStateLog()
 
 		pod := writerPod("b7k9q")
