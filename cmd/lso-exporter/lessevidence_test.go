@@ -26,6 +26,7 @@ func TestARestoreSkipsOutputWhoseOffsetCommitsItCannotCheck(t *testing.T) {
 		"denied throughout":     func(n *numbered) { n.denyRead(offsetsTopic); n.command(0, save) },
 		"denied at the backup":  func(n *numbered) { grant := n.denyRead(offsetsTopic); n.command(0, save); grant() },
 		"a version 2 backup":    func(n *numbered) { n.command(0, save); n.asVersion2() },
+		"another cluster":       func(n *numbered) { n.command(0, save); n.editBackup(`"cluster_id":"`, `"cluster_id":"x`) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inDirectory(t, func(t *testing.T) {
@@ -36,9 +37,9 @@ func TestARestoreSkipsOutputWhoseOffsetCommitsItCannotCheck(t *testing.T) {
 				prepare(n)
 				n.end(n.producer, kgo.TryAbort)
 				time.Sleep(time.Second)
-				n.command(1, restoreAll, "--include reprocessed")
+				n.command(1, restoreAll+" --topic=orders", "--include reprocessed")
 				n.mustShow("orders", 0)
-				n.command(0, restoreAll+" --include=reprocessed", "Records restored: 1")
+				n.command(0, restoreAll+" --topic=orders --to=0 --include=reprocessed", "Records restored: 1")
 				n.mustShow("orders", 0, "output-1")
 			})
 		})
@@ -54,6 +55,16 @@ func TestARepairAsksAboutOutputWhoseOffsetCommitsItCannotCheck(t *testing.T) {
 		n.mustShow("orders", 0)
 		n.command(0, n.executing(n.only(plan, "--commit")))
 		n.mustShow("orders", 0, "output-1")
+	})
+}
+
+func TestOffsetCommitsThatKafkaHasForgottenAreInDoubt(t *testing.T) {
+	const producerExpiration = 24 * time.Hour
+	onOrders(t, func(s *site) {
+		s.loseOutputAndOffsets(s.writer("app"))
+		s.compactStateLog()
+		time.Sleep(producerExpiration + time.Hour)
+		s.command(1, "repair --range=orders:0:0", "did the application commit, and not produce again")
 	})
 }
 
