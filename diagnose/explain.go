@@ -132,6 +132,11 @@ func (r *reporter) explainOngoing(t *Transaction) {
 		t.Remedy = slices.Insert(t.Remedy, 0, advice.BeforeRestart(other))
 		return
 	}
+	if r.awaitsEvidence(t.TransactionalID) {
+		t.Remedy = slices.Insert(t.Remedy, 0, "Do not abort the transaction or restart its application yet. A leader election can have left committed records "+
+			"among its open ones, and the check for them has not finished. Get this report again in a minute.")
+		return
+	}
 	t.remedy("If the application is stuck or dead, restart it with the same transactional ID, which aborts the transaction.")
 	if t.TransactionalID != "" {
 		t.remedy("Abort the transaction only if the application will not be restored from its checkpoint. This discards its records in every partition and fences the producer.%s It needs the tools of Kafka 4.1 or later:", r.whoseFile())

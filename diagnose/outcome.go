@@ -71,6 +71,17 @@ func (r *reporter) lostMarker(b *lag.Blocker) bool {
 	return b.Verdict.NeedsRepair() || advice.SuggestsCommit(&e)
 }
 
+// awaitsEvidence reports whether the open records of a transactional ID are still being checked for a lost
+// marker. A restart ends them in every partition, including those that are not selected.
+func (r *reporter) awaitsEvidence(transactionalID string) bool {
+	for b, e := range r.evidence {
+		if b.TransactionalID == transactionalID && e.Reason == lag.OutcomeNotRead {
+			return true
+		}
+	}
+	return false
+}
+
 // merged reports whether committed records are proven to be open together with aborted records, or
 // with the records of a live transaction.
 func merged(b *lag.Blocker, e lag.Evidence) bool {

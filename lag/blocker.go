@@ -50,7 +50,8 @@ type Blocker struct {
 	Groups []string
 
 	// Evidence is what is known about the outcome of the open records. A sweep leaves the field nil; the
-	// exporter sets the field after reading the logs on a hang.
+	// exporter sets the field after reading the logs on a hang, or on a live transaction that can cover one.
+	// While it checks such a live transaction, the Reason is OutcomeNotRead.
 	Evidence *Evidence
 }
 

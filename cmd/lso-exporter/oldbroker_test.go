@@ -59,7 +59,9 @@ func splitAbortLine(t *testing.T, line string) (save, check, abort string) {
 	return commands[0], commands[1], commands[2]
 }
 
-// A running exporter reads no outcome on Kafka 2.8, so its report has the same steps for every outcome.
+// withoutOutcomes makes an exporter's report on Kafka 2.8 offer the abort for every outcome, as a missing ACL does.
+const withoutOutcomes = "--transactions.outcomes=false"
+
 func TestThePagesStepsOnKafka28StopAtAProvenCommit(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil {
 		t.Skip("not run: needs a POSIX shell")
@@ -79,7 +81,7 @@ func TestThePagesStepsOnKafka28StopAtAProvenCommit(t *testing.T) {
 			inDirectory(t, func(t *testing.T) {
 				n := onVendor(t, "kafka-2.8", 1, "orders")
 				c.prepare(n)
-				e := newSite(t, n.cluster, atFixedPort)
+				e := newSite(t, n.cluster, atFixedPort, withoutOutcomes)
 				time.Sleep(untilTheStallPages)
 				report := n.command(1, e.pageCommand("KafkaLSOStalled"), "If its plan shows the outcome (committed, aborted or merged), stop here",
 					"A missing ACL is no reason to continue: add --credentials", "If the command warns of committed records, stop here", "an administrator's --command-config file")
@@ -162,7 +164,7 @@ func TestTheReportOnKafka28SavesEveryPartitionBeforeTheFirstAbort(t *testing.T) 
 		inDirectory(t, func(t *testing.T) {
 			n := onVendor(t, "kafka-2.8", 1, "orders", "payments")
 			n.leaveOpen(n.producer, kgo.TryCommit, record("orders", 0, "a"), record("payments", 0, "b"))
-			newSite(t, n.cluster, atFixedPort)
+			newSite(t, n.cluster, atFixedPort, withoutOutcomes)
 			time.Sleep(untilTheStallPages)
 			report := n.command(1, "diagnose --exporter=127.0.0.1:10308 --topic="+strings.Join(topics, " --topic="))
 			saves := regexp.MustCompile(`(?m)^ +(lso-exporter repair .* --save --backup=(\S+) --proof=\S+)`).FindAllStringSubmatch(report, -1)

@@ -276,7 +276,7 @@ func TestAHangOfUnknownOutcomeEndsWithATicket(t *testing.T) {
 			t.Errorf("the step for a compacted topic is %q", step)
 		}
 		s.abortNext(writer)
-		e.mustReport("Unchecked: The records of producer 0 at offsets 0 to 1 got the marker ABORT, and their outcome is unknown.")
+		e.mustReport("Unchecked: The records of transactional ID app at offsets 0 to 0 got the marker ABORT, and their outcome is unknown.")
 		e.awaitText("/api/v1/incidents", `"ending":"marker_unproven"`)
 	})
 }

@@ -103,7 +103,7 @@ func TestManyHangsAreReadOnce(t *testing.T) {
 		e := newSite(t, s.cluster)
 		kit.Until(t, time.Minute, time.Second, "every outcome", func() bool { return e.logged("outcome of a hanging transaction") == hangs })
 		for api := range tap.after(15 * time.Second) {
-			if !regexp.MustCompile(`^(ApiVersions|Metadata|Fetch|FindCoordinator|OffsetFetch|List.*|.*Describe.*)$`).MatchString(api) {
+			if !regexp.MustCompile(`^(ApiVersions|Metadata|Fetch|FindCoordinator|OffsetFetch|OffsetForLeaderEpoch|List.*|.*Describe.*)$`).MatchString(api) {
 				t.Errorf("monitoring sent %s", api)
 			}
 		}

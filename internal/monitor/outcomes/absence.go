@@ -60,8 +60,8 @@ func positionOf(p *lag.PartitionView) lag.Optional[position] {
 //
 // The check reads from the last LSO before the outage. It covers a partition that had no leader, and
 // one whose leader epoch rose while it had one in-sync replica, while no broker responded, or while it
-// was unreadable for failoverTime. Any other election with an incomplete ISR is only checked for
-// truncation.
+// was unreadable for failoverTime. Any other election with an incomplete ISR is checked for truncation.
+// If no view shows what happened around an election, the transactions that are still open are checked.
 type absences struct {
 	previous *lag.View
 	current  map[place]*absence
@@ -76,6 +76,7 @@ func (as *absences) observe(view *lag.View) (returned []*absence) {
 	if as.previous != nil {
 		as.addMissing(view)
 	}
+	as.addUnwatched(view)
 	as.previous = view
 	complete := view.Complete()
 	for at, a := range as.current {
@@ -88,7 +89,7 @@ func (as *absences) observe(view *lag.View) (returned []*absence) {
 			continue
 		}
 		delete(as.current, at)
-		if a.mayHaveLostMarker() || a.mayBeTruncated() {
+		if a.mayHaveLostMarker() || a.mayBeTruncated() || a.mayCoverLostMarker() {
 			returned = append(returned, a)
 		}
 	}
@@ -125,6 +126,29 @@ func (as *absences) addMissing(view *lag.View) {
 			}
 			a.noteInSync(as.previous, before)
 			as.current[a.place] = cmp.Or(as.current[a.place], a)
+		}
+	}
+}
+
+// addUnwatched adds an absence for each partition with an open transaction whose leader epoch the previous
+// view did not show. That includes every such partition of the first view, and of a scope that has grown.
+func (as *absences) addUnwatched(view *lag.View) {
+	for i := range view.Topics {
+		topic := &view.Topics[i]
+		var was *lag.TopicView
+		if as.previous != nil {
+			was = history.Topic(as.previous, topic.Name)
+		}
+		for j := range topic.Partitions {
+			p := &topic.Partitions[j]
+			if !p.Below {
+				continue
+			}
+			before := positionOf(partitionIn(was, p.Number))
+			if last, _ := before.Get(); p.LeaderEpoch > last.leaderEpoch {
+				a := &absence{place: placeIn(as.cluster, topic, p.Number), since: view.Ended, lastRead: view.Started, before: before}
+				as.current[a.place] = cmp.Or(as.current[a.place], a)
+			}
 		}
 	}
 }
@@ -171,6 +195,16 @@ func (a *absence) mayHaveLostMarker() bool {
 	before, _ := a.before.Get()
 	after, read := a.after.Get()
 	return a.cause == leaderless || (a.cause == unexplained && read && after.leaderEpoch != before.leaderEpoch)
+}
+
+// mayCoverLostMarker reports that a transaction is open after an election that can have lost a marker
+// unnoticed. Losing and regaining a leader raises the leader epoch twice, so a single election among a
+// complete ISR, as in a rolling restart, has lost none.
+func (a *absence) mayCoverLostMarker() bool {
+	before, known := a.before.Get()
+	after, _ := a.after.Get()
+	handedOver := known && after.leaderEpoch == before.leaderEpoch+1 && before.inSync == before.replicas
+	return after.lastStable < after.highWatermark && after.leaderEpoch > before.leaderEpoch && !handedOver
 }
 
 // mayBeTruncated reports an election in which a replica without all records can have won.

@@ -267,7 +267,7 @@ func (a *audit) apply(now time.Time) (changed bool) {
 	c.queued, c.at = false, now
 	if a.err != nil {
 		c.end.Failure = a.err.Error()
-		c.pause = min(max(2*c.pause, firstPause), longestPause)
+		c.pause = nextPause(c.pause)
 		return false
 	}
 	c.Claim, c.pause = a.copy, max(auditPause, auditShare*a.took)

@@ -23,7 +23,8 @@ type outage struct {
 // A check compares the markers of one returned partition with the coordinators' log.
 type check struct {
 	absence
-	// outage is nil for a failover, which is only checked for truncation.
+	kind checkKind
+	// outage is nil unless the kind is ofOutage.
 	outage *outage
 	state  checkState
 	// open has the start offsets of the transactions that remain after the first read.
@@ -41,6 +42,20 @@ type check struct {
 	// truncated means proof that an election has removed records.
 	truncated bool
 }
+
+// checkKind is what a check reads, and whom it tells.
+type checkKind int
+
+const (
+	// ofOutage covers every transaction of a partition that a view has missed. Its outage reports the result.
+	ofOutage checkKind = iota
+	// ofFailover only looks for a truncation.
+	ofFailover
+	// ofElection asks which open transactions began before the last election, and then becomes ofSpanning.
+	ofElection
+	// ofSpanning covers only those transactions. Most are healthy, so it reports nothing but their claims.
+	ofSpanning
+)
 
 type checkState int
 
@@ -60,6 +75,8 @@ type outages struct {
 	count    int
 	// failovers become outages if their log turns out to be truncated.
 	failovers []*check
+	// elections are the unfinished checks of the kinds ofElection and ofSpanning.
+	elections []*check
 }
 
 // observe applies a view, and returns the results for it.
@@ -68,11 +85,17 @@ func (all *outages) observe(view *lag.View, known *claims) (results []lag.Outage
 	for _, a := range all.absences.observe(view) {
 		if a.mayHaveLostMarker() {
 			all.add(a, now)
-		} else {
-			all.failovers = append(all.failovers, &check{absence: *a, dueSince: now})
+			continue
+		}
+		if a.mayBeTruncated() {
+			all.failovers = append(all.failovers, &check{absence: *a, kind: ofFailover, dueSince: now})
+		}
+		if a.mayCoverLostMarker() {
+			all.elections = append(all.elections, &check{absence: *a, kind: ofElection, dueSince: now})
 		}
 	}
 	all.advanceFailovers(view, known)
+	all.advanceElections(view, known)
 	all.list = slices.DeleteFunc(all.list, func(o *outage) bool {
 		finished := o.Pending == 0 && now.Sub(o.pendingAt) > resultLasts
 		return finished || now.Sub(o.Returned) > forgetAfter || o.checks[0].place.cluster != all.absences.cluster
@@ -100,6 +123,15 @@ func (all *outages) advanceFailovers(view *lag.View, known *claims) {
 	all.failovers = slices.DeleteFunc(all.failovers, func(c *check) bool { return c.state == checkDone || c.place.cluster != all.absences.cluster })
 }
 
+func (all *outages) advanceElections(view *lag.View, known *claims) {
+	for _, c := range all.elections {
+		c.advance(view, known)
+	}
+	all.elections = slices.DeleteFunc(all.elections, func(c *check) bool {
+		return c.state == checkDone || view.Ended.Sub(c.since) > forgetAfter || c.place.cluster != all.absences.cluster
+	})
+}
+
 // add begins the check of a returned partition.
 func (all *outages) add(a *absence, now time.Time) {
 	if n := len(all.list); n == 0 || a.since.After(all.list[n-1].Returned) {
@@ -121,22 +153,26 @@ func (all *outages) add(a *absence, now time.Time) {
 	}
 }
 
+// unfinished returns the checks of every kind that are not done.
+func (all *outages) unfinished() (checks []*check) {
+	for _, o := range all.list {
+		checks = append(checks, o.checks...)
+	}
+	return slices.DeleteFunc(slices.Concat(checks, all.failovers, all.elections), func(c *check) bool { return c.state == checkDone })
+}
+
 // due returns up to a batch of the checks that must be read. Those that have waited longest come first,
 // so that a long scan delays no other.
-func (all *outages) due() (batch []*check) {
-	add := func(checks []*check) {
-		for _, c := range checks {
-			if c.state == checkDue {
-				batch = append(batch, c)
-			}
-		}
-	}
-	for _, o := range all.list {
-		add(o.checks)
-	}
-	add(all.failovers)
+func (all *outages) due() []*check {
+	batch := slices.DeleteFunc(all.unfinished(), func(c *check) bool { return c.state != checkDue || c.kind == ofElection })
 	slices.SortStableFunc(batch, func(a, b *check) int { return a.readAt.Compare(b.readAt) })
 	return batch[:min(len(batch), batchSize)]
+}
+
+// unscreened returns the checks of the kind ofElection that are due. They share their requests, so they need
+// no batches.
+func (all *outages) unscreened() []*check {
+	return slices.DeleteFunc(slices.Clone(all.elections), func(c *check) bool { return c.state != checkDue || c.kind != ofElection })
 }
 
 // tally counts the partitions by result. Those that have not returned are pending.

@@ -3,10 +3,11 @@
 // committed records that were aborted until they are delivered.
 //
 // A running producer ends a hang before a sweep can confirm it. A partition that returns from an
-// outage is therefore checked for hangs that have already ended.
+// outage is therefore checked for hangs that have already ended. The producer's next transaction
+// can also cover a hang, so open transactions that span a leader election are checked too.
 //
-// The reads run beside the sweeps, on connections of their own. A cluster without a hang or an
-// outage gets no request.
+// The reads run beside the sweeps, on connections of their own. No log is read without a hang, an
+// outage or a transaction that spans an election.
 package outcomes
 
 import (
@@ -43,6 +44,7 @@ type Finder struct {
 	mu      sync.Mutex
 	options Options
 	hangs   map[place]*hang
+	running runningSet
 	now     time.Time // of the last view
 	proofs  store
 	claims  claims
@@ -138,7 +140,8 @@ func (f *Finder) Attach(view *lag.View) {
 	}
 	view.EndedHangs = f.claims.ended()
 	view.OutageChecks = f.outages.observe(view, &f.claims)
-	due = due || len(f.claims.queued()) > 0 || len(f.outages.due()) > 0
+	f.running.observe(view, f.outages.unfinished())
+	due = due || len(f.claims.queued())+len(f.outages.due())+len(f.outages.unscreened())+len(f.running.queued()) > 0
 	if due && !f.working && f.ctx.Err() == nil {
 		f.working = true
 		ctx, options := f.ctx, f.options
@@ -190,7 +193,7 @@ func (h *hang) due(now time.Time) bool {
 	if h.evidence == nil {
 		return true
 	}
-	return now.Sub(h.at) >= h.pause && (h.again != never || h.grown(h.blocker.Blocker))
+	return now.Sub(h.at) >= h.pause && (h.again != never || grown(&h.read, h.blocker.Blocker))
 }
 
 func (h *hang) observeStarts(starts []lag.Offset) {
@@ -208,11 +211,18 @@ func (h *hang) behindDue(now time.Time) bool {
 	})
 }
 
-// grown reports whether the producer has written to the partition since the last read.
-func (h *hang) grown(b *lag.Blocker) bool {
-	before, _ := h.read.Producer.Get()
+// grown reports whether a blocker's producer has written to the partition since an earlier view.
+func grown(earlier, b *lag.Blocker) bool {
+	before, _ := earlier.Producer.Get()
 	now, _ := b.Producer.Get()
 	return before.Epoch != now.Epoch || !before.LastTimestamp.Equal(now.LastTimestamp)
+}
+
+// outdated returns evidence that no longer covers all open records.
+func outdated(e lag.Evidence) lag.Evidence {
+	e.Incomplete, e.Reason = true, lag.OutcomeStale
+	e.Facts = append(slices.Clip(e.Facts), "The producer has continued in the partition since this evidence was read.")
+	return e
 }
 
 // evidenceOn returns what the last read says about a blocker of a later view, or nil.
@@ -222,9 +232,8 @@ func (h *hang) evidenceOn(b *lag.Blocker, now time.Time) *lag.Evidence {
 	}
 	e := *h.evidence
 	// Records can have equal timestamps, so a live transaction in the partition counts too.
-	if h.grown(b) || b.Verdict == lag.OngoingTransaction || b.Verdict == lag.Overdue || b.Verdict == lag.Completing {
-		e.Incomplete, e.Reason = true, lag.OutcomeStale
-		e.Facts = append(e.Facts[:len(e.Facts):len(e.Facts)], "The producer has continued in the partition since this evidence was read.")
+	if grown(&h.read, b) || b.Verdict == lag.OngoingTransaction || b.Verdict == lag.Overdue || b.Verdict == lag.Completing {
+		e = outdated(e)
 		h.again = max(h.again, afterPause)
 	}
 	e.Behind = h.behindAged(now)

@@ -137,7 +137,7 @@ func (r *reading) dropIfDeleted(ctx context.Context, cluster *logread.Cluster) b
 // transactions, because some brokers hide it.
 func findWriters(ctx context.Context, cluster *logread.Cluster, batch []*reading) {
 	batch = slices.DeleteFunc(slices.Clone(batch), func(r *reading) bool {
-		return r.err != nil || r.of.outage == nil || r.of.place.Topic == evidence.StateTopic
+		return r.err != nil || r.of.kind == ofFailover || r.of.place.Topic == evidence.StateTopic
 	})
 	var partitions []logread.TopicPartition
 	for _, r := range batch {
@@ -219,16 +219,13 @@ func (r *reading) apply(known *claims, now time.Time) (claimed []*evidence.Stret
 		return nil
 	}
 	c.state = checkDone
-	if c.outage == nil {
+	switch c.kind {
+	case ofFailover:
 		c.doubted = r.truncated()
 		return nil
+	case ofOutage:
+		r.doubtUnread(unread, now)
 	}
-	r.doubtTruncation(now)
-	if unread != "" {
-		c.doubt(r.window.Start(), r.window.Until-1, unread, now)
-		c.outage.Unlisted = c.outage.Unlisted || !r.located() || !c.after.IsKnown()
-	}
-	c.doubted = c.doubted || r.writers == hidden
 	if c.rest == nil {
 		c.open = nil
 	} else if len(c.open) > 0 { // an earlier part of the scan has left suspects undecided
@@ -241,6 +238,17 @@ func (r *reading) apply(known *claims, now time.Time) (claimed []*evidence.Stret
 		c.state = checkDue
 	}
 	return claimed
+}
+
+// doubtUnread records what the check of an outage could not read. The reason is empty if it read its window.
+func (r *reading) doubtUnread(reason lag.OutcomeReason, now time.Time) {
+	c := r.of
+	r.doubtTruncation(now)
+	if reason != "" {
+		c.doubt(r.window.Start(), r.window.Until-1, reason, now)
+		c.outage.Unlisted = c.outage.Unlisted || !r.located() || !c.after.IsKnown()
+	}
+	c.doubted = c.doubted || r.writers == hidden
 }
 
 func (r *reading) applyStretches(known *claims, now time.Time) (claimed []*evidence.Stretch) {
@@ -256,11 +264,14 @@ func (r *reading) applyStretches(known *claims, now time.Time) (claimed []*evide
 			continue
 		}
 		// The claim on a hang or on aborted records reports an unknown outcome itself.
-		hung := known.find(c.place, s.Key()) != nil
-		if lost := s.Contradicted() && s.Marker.Type == logread.Abort; s.Incomplete && !hung && !lost {
+		hung, aborted := known.find(c.place, s.Key()) != nil, s.Marker.Type == logread.Abort
+		undecided := s.Incomplete && !hung && !(aborted && s.Contradicted())
+		if undecided && c.kind == ofOutage {
 			c.doubt(s.Key().StartOffset, s.LastOffset(), s.Reason, now)
 		}
-		if hung || s.Contradicted() {
+		// Without a known outage, only an ABORT marker justifies a ticket. A COMMIT marker loses no record.
+		mayBeLost := undecided && aborted && c.kind == ofSpanning
+		if hung || s.Contradicted() || mayBeLost {
 			claimed = append(claimed, s)
 		}
 	}

@@ -9,6 +9,9 @@ const (
 	longestPause = 10 * time.Minute
 )
 
+// nextPause returns the pause that follows one, or the first pause after 0.
+func nextPause(last time.Duration) time.Duration { return min(max(2*last, firstPause), longestPause) }
+
 // behindPause is the time between two reads of the transactions that stay open behind a hang.
 const behindPause = 30 * time.Second
 

@@ -30,13 +30,28 @@ type job struct {
 
 // turn is what the worker reads before it looks for new work.
 type turn struct {
-	hangs    []job
-	readings []*reading
-	audits   []*audit
-	now      time.Time
+	hangs      []job
+	running    []*running
+	screenings []*screening
+	readings   []*reading
+	audits     []*audit
+	now        time.Time
 }
 
-func (t turn) empty() bool { return len(t.hangs)+len(t.readings)+len(t.audits) == 0 }
+func (t turn) empty() bool {
+	return len(t.hangs)+len(t.running)+len(t.screenings)+len(t.readings)+len(t.audits) == 0
+}
+
+// blockers returns those of the hangs, and then those of the running transactions.
+func (t turn) blockers() (all []evidence.Blocked) {
+	for _, j := range t.hangs {
+		all = append(all, j.blocker)
+	}
+	for _, r := range t.running {
+		all = append(all, r.blocker)
+	}
+	return all
+}
 
 // unconnected is a client that could not be created. Each read reports its error.
 type unconnected struct{ err error }
@@ -61,8 +76,12 @@ func (f *Finder) work(ctx context.Context, o Options) {
 		if t.empty() {
 			return
 		}
-		if findings := f.read(ctx, client, o.Directory, t.hangs, t.now); ctx.Err() == nil {
-			f.record(o, t.hangs, findings)
+		if findings := f.read(ctx, client, o.Directory, t.blockers(), t.now); ctx.Err() == nil {
+			f.record(o, t.hangs, findings[:len(t.hangs)])
+			f.recordRunning(o, t.running, findings[len(t.hangs):])
+		}
+		if runScreenings(ctx, client, t.screenings); ctx.Err() == nil {
+			f.recordScreenings(t.screenings)
 		}
 		if done := runReadings(ctx, paced, t.readings); ctx.Err() == nil {
 			f.recordReadings(done)
@@ -95,6 +114,12 @@ func (f *Finder) next(ctx context.Context) (t turn) {
 	if ctx.Err() == nil {
 		audits := f.claims.queued()
 		t = turn{hangs: f.nextHangs(), audits: audits[:min(len(audits), batchSize)], now: f.now}
+		if len(t.hangs) == 0 { // a page waits for the outcome of a hang, so nothing shares its limits
+			t.running = f.running.queued()
+		}
+		for _, c := range f.outages.unscreened() {
+			t.screenings = append(t.screenings, newScreening(c))
+		}
 		for _, c := range f.outages.due() {
 			t.readings = append(t.readings, newReading(c, f.now))
 		}
@@ -119,7 +144,7 @@ func (f *Finder) nextHangs() (batch []job) {
 		if len(batch) > 0 && h.again == alone {
 			break
 		}
-		j := job{hang: h, blocker: h.blocker, highWatermark: h.highWatermark, behindOnly: h.evidence != nil && h.again == never && !h.grown(h.blocker.Blocker)}
+		j := job{hang: h, blocker: h.blocker, highWatermark: h.highWatermark, behindOnly: h.evidence != nil && h.again == never && !grown(&h.read, h.blocker.Blocker)}
 		if j.behindOnly {
 			j.blocker.Examined = append(slices.Clone(h.examined), h.blocker.Key().StartOffset)
 		}
@@ -128,20 +153,16 @@ func (f *Finder) nextHangs() (batch []job) {
 	return batch
 }
 
-// read returns a finding for each job. Proof from memory and from the directory counts too.
-func (f *Finder) read(ctx context.Context, client logread.Client, directory proof.Directory, batch []job, now time.Time) []evidence.Finding {
-	if len(batch) == 0 {
+// read returns a finding for each blocker. Proof from memory and from the directory counts too.
+func (f *Finder) read(ctx context.Context, client logread.Client, directory proof.Directory, blockers []evidence.Blocked, now time.Time) []evidence.Finding {
+	if len(blockers) == 0 {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
 	defer cancel()
 	cluster, err := logread.Frugal(client).Connect(ctx)
 	if err != nil {
-		return slices.Repeat([]evidence.Finding{{Evidence: evidence.Failure(err), Provisional: true}}, len(batch))
-	}
-	var blockers []evidence.Blocked
-	for _, j := range batch {
-		blockers = append(blockers, j.blocker)
+		return slices.Repeat([]evidence.Finding{{Evidence: evidence.Failure(err), Provisional: true}}, len(blockers))
 	}
 	return evidence.ForHangs(ctx, cluster, blockers, now, func(key proof.Key) *proof.Set {
 		return f.kept(directory, place{cluster.ID, cluster.TopicID(key.Topic), logread.TopicPartition{Topic: key.Topic, Number: key.Partition}}, key)
@@ -173,15 +194,7 @@ func (f *Finder) kept(directory proof.Directory, at place, key proof.Key) *proof
 func (f *Finder) record(o Options, batch []job, findings []evidence.Finding) {
 	for i, j := range batch {
 		found := findings[i]
-		var packed []*kept
-		for _, p := range found.Proofs {
-			k, err := pack(p)
-			if err != nil {
-				f.warn(o, "the proof on "+j.blocker.Partition.String()+" is not kept: "+err.Error())
-				continue
-			}
-			packed = append(packed, k)
-		}
+		packed := f.packAll(o, j.blocker.Partition, found.Proofs)
 		f.mu.Lock()
 		h := j.hang
 		changed := !j.behindOnly && (h.evidence == nil || h.evidence.Summary() != found.Summary() || h.evidence.Reason != found.Reason)
@@ -210,15 +223,59 @@ func (f *Finder) record(o Options, batch []job, findings []evidence.Finding) {
 	}
 }
 
+// packAll compresses the proofs of a partition, and warns of those that it must leave out.
+func (f *Finder) packAll(o Options, partition logread.TopicPartition, proofs []*proof.Proof) (packed []*kept) {
+	for _, p := range proofs {
+		k, err := pack(p)
+		if err != nil {
+			f.warn(o, "the proof on "+partition.String()+" is not kept: "+err.Error())
+			continue
+		}
+		packed = append(packed, k)
+	}
+	return packed
+}
+
+// recordRunning applies the findings on running transactions. One that covers the records of an earlier
+// transaction gets a claim, like a hang. Any other is healthy as far as is known, so nothing follows it.
+func (f *Finder) recordRunning(o Options, batch []*running, findings []evidence.Finding) {
+	for i, r := range batch {
+		found := findings[i]
+		covers := found.Committed || found.Aborted
+		var packed []*kept
+		if covers {
+			packed = f.packAll(o, r.blocker.Partition, found.Proofs)
+		}
+		f.mu.Lock()
+		r.apply(found, f.now)
+		if covers {
+			f.proofs.put(r.place, packed)
+			f.claims.add(r.place, r.blocker.Key(), f.now)
+		}
+		f.mu.Unlock()
+		if covers && o.Found != nil {
+			o.Found(r.blocker.Key(), found.Evidence)
+		}
+	}
+}
+
+func (f *Finder) recordScreenings(batch []*screening) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, s := range batch {
+		s.apply(f.now)
+	}
+}
+
 // apply records a read of the hang, and when to repeat it.
 func (h *hang) apply(found evidence.Finding, read lag.Blocker, now time.Time, shared bool) {
 	// Any later read starts from the kept proof. One that fails must not replace its result.
-	if h.evidence == nil || !found.Provisional || h.grown(&read) || h.evidence.Outcome() == lag.OutcomeUnknown && !h.evidence.Committed {
+	if h.evidence == nil || !found.Provisional || grown(&h.read, &read) || h.evidence.Outcome() == lag.OutcomeUnknown && !h.evidence.Committed {
 		h.evidence = new(found.Evidence) // a pointer into found would keep its uncompressed proofs
 		h.read, h.examined, h.behindAt = read, found.Examined, now
 	}
 	h.queued, h.at = false, now
-	h.pause = min(max(2*h.pause, firstPause), longestPause)
+	h.pause = nextPause(h.pause)
 	switch {
 	case found.Reason == lag.OutcomeStoppedEarly && shared:
 		h.again = alone

@@ -3,6 +3,7 @@ package evidence
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -11,7 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// maxOngoing limits the partitions of ongoing transactions that are examined.
+// maxOngoing limits the partitions of ongoing transactions that are examined without any sign of a lost marker.
 const maxOngoing = 8
 
 // Blocked is a partition with its blocker.
@@ -36,17 +37,24 @@ func (b Blocked) Located() bool {
 	return p.Start.IsKnown()
 }
 
+// MayRun reports whether the blocker is a live transaction, or can be one for all that the brokers show.
+// An abort, a restart or the timeout then ends every open record of its producer.
+func (b Blocked) MayRun() bool {
+	return b.Verdict == lag.OngoingTransaction || b.Verdict == lag.Overdue || b.Reason == lag.ReasonAPIMissing
+}
+
 // crowded reports whether other transactions are open behind the blocker.
 func (b Blocked) crowded() bool {
 	open, _ := b.OpenTransactions.Get()
 	return open > 1 && b.Verdict != lag.Unknown
 }
 
-// ForView returns the evidence on the blockers of a view that hang or may hang, and on
-// the oldest ongoing ones: their open records can begin in an earlier transaction. It
-// includes the transactions that hang behind a blocker. kept may be nil.
+// ForView returns the evidence on the blockers of a view that hang or may hang. The open records of an
+// ongoing one can begin in an earlier transaction, so it also examines the oldest of those, and then as
+// many as time allows of those that span a leader election. It includes the transactions that hang behind
+// a blocker. kept may be nil.
 func ForView(ctx context.Context, source logread.Source, view *lag.View, kept *proof.Set) map[*lag.Blocker]lag.Evidence {
-	examined, crowded := candidates(view)
+	examined, younger, crowded := candidates(view)
 	if len(examined)+len(crowded) == 0 {
 		return nil
 	}
@@ -68,6 +76,7 @@ func ForView(ctx context.Context, source logread.Source, view *lag.View, kept *p
 	for i, b := range examined {
 		found[b.Blocker] = open[i].report()
 	}
+	maps.Copy(found, forSpanning(ctx, cluster, younger, kept))
 	for _, b := range crowded {
 		e := found[b.Blocker]
 		e.Behind = hangsIn(b.Partition, behind, view.Ended)
@@ -200,9 +209,9 @@ func hangsIn(tp logread.TopicPartition, examined []*Open, now time.Time) (hangs 
 	return hangs
 }
 
-// candidates returns the blockers to examine, most important first, and those that
-// share their partition with other open transactions.
-func candidates(view *lag.View) (examined, crowded []Blocked) {
+// candidates returns the blockers to examine, most important first, the remaining ongoing ones, and
+// those that share their partition with other open transactions.
+func candidates(view *lag.View) (examined, younger, crowded []Blocked) {
 	var ongoing []Blocked
 	for _, topic := range view.Topics {
 		for i := range topic.Partitions {
@@ -215,7 +224,7 @@ func candidates(view *lag.View) (examined, crowded []Blocked) {
 				continue
 			case b.Verdict.NeedsRepair():
 				examined = append(examined, b)
-			case b.Verdict == lag.OngoingTransaction, b.Verdict == lag.Overdue, b.Reason == lag.ReasonAPIMissing:
+			case b.MayRun():
 				ongoing = append(ongoing, b)
 			default:
 				continue
@@ -226,7 +235,8 @@ func candidates(view *lag.View) (examined, crowded []Blocked) {
 		}
 	}
 	slices.SortStableFunc(ongoing, func(a, b Blocked) int { return cmp.Compare(b.Age, a.Age) })
-	return append(examined, ongoing[:min(len(ongoing), maxOngoing)]...), crowded
+	oldest := min(len(ongoing), maxOngoing)
+	return append(examined, ongoing[:oldest]...), ongoing[oldest:], crowded
 }
 
 // findBehind returns the transactions that may hang behind blockers.

@@ -3,6 +3,7 @@ package logread
 import (
 	"context"
 	"errors"
+	"maps"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -35,6 +36,23 @@ func (c *Cluster) EpochEnds(ctx context.Context, epochs map[TopicPartition]int32
 			found[tp] = epochEndOf(tp, resp, err)
 		}
 	}
+	return found
+}
+
+// LastElections returns where the current leader epoch of each partition begins, at the cost of
+// EpochEnds. Losing a marker takes a leader election, so only a transaction that starts before that
+// offset can have lost one.
+func (c *Cluster) LastElections(ctx context.Context, partitions []TopicPartition) map[TopicPartition]EpochEnd {
+	found := make(map[TopicPartition]EpochEnd)
+	previous := make(map[TopicPartition]int32)
+	for _, tp := range partitions {
+		l, err := c.leadership(tp)
+		found[tp] = EpochEnd{Err: err}
+		if err == nil && l.epoch > 0 {
+			previous[tp] = l.epoch - 1
+		}
+	}
+	maps.Copy(found, c.EpochEnds(ctx, previous))
 	return found
 }
 
