@@ -435,8 +435,8 @@ transactions:
   durations: []
 
   # Determine whether a hanging transaction was committed or aborted, and keep the proof.
-  # This needs the Read ACL on its topic and on `__transaction_state`. A cluster without a
-  # hang gets no request.
+  # This needs the Read ACL on its topic and on `__transaction_state`. No log is read
+  # without a hang, an outage or a transaction that spans a leader election.
   # --transactions.outcomes, LSO_EXPORTER_TRANSACTIONS_OUTCOMES; source: default
   outcomes: true
 
