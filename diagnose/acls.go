@@ -7,111 +7,24 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
+	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/lag"
-)
-
-// Missing is a missing ACL.
-type Missing struct {
-	// Right is the operation and resource: "READ on topic orders".
-	Right string `json:"right"`
-	// Hides is the data that is unavailable without the ACL.
-	Hides string `json:"hides"`
-	// Grant is the command that adds the ACL. It is empty if the ACL is unknown, a Deny
-	// ACL is the cause, or authorization is external.
-	Grant string `json:"grant,omitempty"`
-	// Permission says what to grant and where, if authorization is external.
-	Permission string `json:"permission,omitempty"`
-	// Find is the command that lists the Deny ACLs to remove, if they are the cause.
-	Find string `json:"find,omitempty"`
-	// Harmless means that this report's status does not depend on the ACL. Alerts may.
-	Harmless bool `json:"harmless,omitempty"`
-}
-
-// operation is an ACL operation: its protocol name and its kafka-acls.sh name.
-type operation struct{ name, option string }
-
-var (
-	read            = operation{"READ", "Read"}
-	describe        = operation{"DESCRIBE", "Describe"}
-	describeConfigs = operation{"DESCRIBE_CONFIGS", "DescribeConfigs"}
-)
-
-// resource is an ACL resource type and its kafka-acls.sh flag.
-type resource struct{ noun, option string }
-
-var (
-	topicResource   = resource{"topic", "--topic"}
-	groupResource   = resource{"group", "--group"}
-	idResource      = resource{"transactional id", "--transactional-id"}
-	clusterResource = resource{"the cluster", "--cluster"}
 )
 
 // The data that the requests provide.
 const (
-	whetherDenied    = "the Deny ACLs on transactional IDs, which are needed to prove that a transaction is ownerless"
+	whetherDenied    = "the ACLs on transactional IDs, which are needed to prove that a transaction is ownerless"
 	whichTransaction = "which transaction holds its partitions (no record is read)"
 	whichID          = "which transactional ID holds a partition, and whether the transaction is ownerless"
 	whetherRecords   = "whether groups that do not commit on it have records to read"
 	logDirectories   = "the log directories of the log_dirs collector"
+	brokerSettings   = "transaction.max.timeout.ms and transaction.partition.verification.enable"
+	topicSettings    = "min.insync.replicas, unclean.leader.election.enable, and the retention, which the alerts on deadlines need"
 	whatPagesNeed    = "what some pages need (diagnose --setup lists them)"
 )
 
-// maxProbedTopics is how many topics without the Read ACL get a command each. A principal that lacks
-// more needs a pattern.
-const maxProbedTopics = 10
-
-// wildcard is the resource name that matches all resources.
-const wildcard = "*"
-
-// addMissing adds a missing ACL once. A narrowed report omits harmless ACLs, unless it selects their resource.
-func (r *reporter) addMissing(op operation, on resource, object string, harmless bool, hides string, a ...any) {
-	named := on == topicResource && slices.Contains(r.Topics, object) || on == groupResource && slices.Contains(r.Groups, object)
-	if !harmless || !r.narrowed() || named {
-		r.listMissing(op, on, object, harmless, hides, a...)
-	}
-}
-
-// listMissing is addMissing for any selection.
-func (r *reporter) listMissing(op operation, on resource, object string, harmless bool, hides string, a ...any) {
-	m := Missing{Hides: fmt.Sprintf(hides, a...), Harmless: harmless}
-	target := on.option
-	switch {
-	case on == idResource && r.someIDsDenied():
-		m.Right = op.name + " on transactional ids that are denied to this principal"
-		m.Hides += "; all other IDs are allowed, so remove the Deny ACLs"
-		m.Find = r.tool("kafka-acls.sh") + " --list"
-	case on == clusterResource:
-		m.Right = op.name + " on the cluster"
-	case object == wildcard:
-		m.Right = onAll(op, on)
-		target = option(target, object)
-	default:
-		m.Right = fmt.Sprintf("%s on %s %s", op.name, on.noun, name(object))
-		target = option(target, object)
-	}
-	switch {
-	case r.Authorization != advice.KafkaACLs:
-		m.Permission = fmt.Sprintf("Allow this principal %s in %s.",
-			r.Authorization.Name(advice.Permission{Operation: op.option, Resource: on.option}), r.Authorization.Service())
-	case m.Find == "":
-		m.Grant = advice.Grant(r.tool("kafka-acls.sh"), r.Principal(), op.option, target)
-	}
-	for i := range r.report.Missing {
-		if known := &r.report.Missing[i]; known.Right == m.Right {
-			known.Harmless = known.Harmless && harmless
-			return
-		}
-	}
-	r.report.Missing = append(r.report.Missing, m)
-}
-
-// onAll names the ACL for an operation on all resources of a type.
-func onAll(op operation, on resource) string {
-	return fmt.Sprintf("%s on %s *", op.name, plural(on.noun))
-}
-
-// someIDsDenied reports whether Deny ACLs explain a hidden transactional ID. That is
-// the case if the ACL probe shows a grant on all IDs.
+// someIDsDenied reports whether an ACL on particular transactional IDs explains a hidden one. That is
+// the case if Kafka allows an unused ID.
 func (r *reporter) someIDsDenied() bool {
 	return r.Authorization == advice.KafkaACLs && r.probes().AllTransactionalIDs == lag.Known(true)
 }
@@ -124,6 +37,7 @@ func (r *reporter) noACLRevealsLog() bool {
 // collectMissingACLs lists the missing ACLs, harmless ACLs last. They come from denied requests,
 // unknown verdicts and ACL probes.
 func (r *reporter) collectMissingACLs() {
+	r.recordUnusedDenials()
 	r.aclForTransactionLog()
 	r.aclsForVerdicts()
 	r.aclsForErrors()
@@ -131,8 +45,9 @@ func (r *reporter) collectMissingACLs() {
 	r.aclsForRecords()
 	r.aclsForIsolation()
 	r.aclsForRecentDenials()
-	r.aclsForAudit()
-	r.aclsForProbes()
+	r.aclsForConfigs()
+	r.aclsForRead()
+	r.aclForLogDirs()
 	slices.SortStableFunc(r.report.Missing, func(a, b Missing) int {
 		switch {
 		case a.Harmless == b.Harmless:
@@ -144,12 +59,18 @@ func (r *reporter) collectMissingACLs() {
 	})
 }
 
-// aclForTransactionLog adds the ACL of a denied txnlog collector. Read implies Describe, so it also
-// reveals a hidden topic.
+// aclForTransactionLog adds the ACLs of a denied txnlog collector.
 func (r *reporter) aclForTransactionLog() {
 	concerned := !r.narrowed() || r.showsProducers()
-	if concerned && r.judged.LogGap.State == condition.GapOpen && r.view.Failure == "" {
-		r.listMissing(read, topicResource, stateTopic, !r.needsTransactionLog(), "%s from the txnlog collector (if you cannot grant it, turn off collectors.txnlog)", onlyInLog)
+	if !concerned || r.judged.LogGap.State != condition.GapOpen || r.view.Failure != "" {
+		return
+	}
+	const hides = onlyInLog + " from the txnlog collector (if you cannot grant it, turn off collectors.txnlog)"
+	log, harmless := r.denial(grant.Topics, stateTopic), !r.needsTransactionLog()
+	r.listMissing(read, log, harmless, hides)
+	hidden := slices.ContainsFunc(r.view.Missed, func(m lag.Miss) bool { return denial.OfLog(m) && m.API != lag.APITransactionLog })
+	if hidden && !r.Authorization.ReadImpliesDescribe() {
+		r.listMissing(describe, log, harmless, hides)
 	}
 }
 
@@ -160,22 +81,23 @@ func (r *reporter) aclsForVerdicts() {
 		switch t.Reason {
 		case lag.ReasonNoReadOnTopic:
 			for _, p := range t.Partitions {
-				r.addMissing(read, topicResource, p.Topic, false, whichTransaction)
+				r.addMissing(read, r.denial(grant.Topics, p.Topic), false, whichTransaction)
 			}
 		case lag.ReasonNoDescribeOnTransactionalID:
-			r.addMissing(describe, idResource, wildcard, false, whichID)
+			r.addMissing(describe, every(grant.IDs), false, whichID)
 		case lag.ReasonNoTransactionState:
 			if denied(r.probes().AllTransactionalIDs) {
 				continue // a hidden ID is the likelier cause, and aclsForListing names it
 			}
 			if !r.probes().AllTransactionalIDs.IsKnown() {
-				r.addMissing(describe, idResource, wildcard, false, "the transactional ID, if it is one that this principal may not describe")
+				r.addMissing(describe, every(grant.IDs), false, "the transactional ID, if it is one that this principal may not describe")
 			}
 			if !r.noACLRevealsLog() {
-				r.addMissing(describe, topicResource, stateTopic, false, "whether all transaction coordinators were queried (a hosted service may hide this topic regardless of ACLs)")
+				unlisted := target{grant.Topics, []grant.Name{{Text: stateTopic}}} // it may not exist, and be open
+				r.addMissing(describe, unlisted, false, "whether all transaction coordinators were queried (a hosted service may hide this topic regardless of ACLs)")
 			}
 		case lag.ReasonNoDescribeOnCluster:
-			r.addMissing(describe, clusterResource, "", false, whetherDenied)
+			r.addMissing(describe, r.clusterDenial(), false, whetherDenied)
 		}
 	}
 }
@@ -191,18 +113,18 @@ func (r *reporter) aclsForErrors() {
 			harmless := !selected(r.Topics, object)
 			switch m.API {
 			case lag.APIDescribeProducers:
-				r.addMissing(read, topicResource, object, harmless, whichTransaction)
+				r.addMissing(read, r.denial(grant.Topics, object), harmless, whichTransaction)
 			case lag.APIFetch: // see aclsForRecords and aclsForRecentDenials
 			default:
-				r.addMissing(describe, topicResource, object, harmless, "its offsets")
+				r.addMissing(describe, r.denial(grant.Topics, object), harmless, "its offsets")
 			}
 		case lag.ResourceGroup:
 			r.aclForGroup(m)
 		case lag.ResourceTransactionalIDs:
-			r.addMissing(describe, idResource, wildcard, len(r.report.Transactions) == 0, whichID)
+			r.addMissing(describe, every(grant.IDs), len(r.report.Transactions) == 0, whichID)
 		case lag.AllTopics, lag.AllGroups: // see aclsForListing
 		case lag.ResourceCluster:
-			r.addMissing(describe, clusterResource, "", len(r.report.Transactions) == 0, whetherDenied)
+			r.addMissing(describe, r.clusterDenial(), len(r.report.Transactions) == 0, whetherDenied)
 		default:
 			r.aclForBroker(m)
 		}
@@ -213,11 +135,11 @@ func (r *reporter) aclsForErrors() {
 func (r *reporter) aclForBroker(m lag.Miss) {
 	switch m.API {
 	case lag.APIDescribeLogDirs:
-		r.addMissing(describe, clusterResource, "", false, logDirectories)
+		r.addMissing(describe, r.clusterDenial(), false, logDirectories)
 	case lag.APIListGroups:
-		r.addMissing(describe, clusterResource, "", false, "the list of groups")
+		r.addMissing(describe, r.clusterDenial(), false, "the list of groups")
 	case lag.APIListTransactions, lag.APIDescribeTransactions:
-		r.addMissing(describe, idResource, wildcard, false, whichID)
+		r.addMissing(describe, every(grant.IDs), false, whichID)
 	default:
 		r.report.Missing = append(r.report.Missing, Missing{
 			Right: "an ACL that " + subject(m) + " requires", Hides: fmt.Sprintf("the response to a request (%s); the broker's authorizer log names the ACL", printable(m.Detail)),
@@ -235,40 +157,43 @@ func (r *reporter) aclsForRecentDenials() {
 		switch request.api {
 		case lag.APIFetch:
 			if request.resource.Type == lag.ResourceTopic {
-				r.addMissing(read, topicResource, request.resource.Name, true, "%s", whetherRecords+when)
+				r.addMissing(read, r.denial(grant.Topics, request.resource.Name), true, "%s", whetherRecords+when)
 			}
 		case lag.APIDescribeProducers:
-			r.addMissing(read, topicResource, request.resource.Name, true, "%s", whichTransaction+when)
+			r.addMissing(read, r.denial(grant.Topics, request.resource.Name), true, "%s", whichTransaction+when)
 		case lag.APIDescribeTransactions:
-			r.addMissing(describe, idResource, wildcard, true, "%s", whichID+when)
+			r.addMissing(describe, every(grant.IDs), true, "%s", whichID+when)
 		case lag.APIDescribeACLs:
-			r.addMissing(describe, clusterResource, "", true, "%s", whetherDenied+when)
+			r.addMissing(describe, r.clusterDenial(), true, "%s", whetherDenied+when)
 		}
 	}
 }
 
-// aclsForProbes adds the ACLs that a one-off diagnosis has tested for a running exporter.
-func (r *reporter) aclsForProbes() {
+// aclsForRead adds the Read ACLs that the audit lacked, or that a one-off diagnosis has tested for a
+// running exporter.
+func (r *reporter) aclsForRead() {
 	var topics []string
 	for _, m := range r.view.Missed {
-		switch {
-		case m.API != denial.Probe:
-		case m.Resource.Type == lag.ResourceTopic:
+		if m.API == denial.Probe && m.Resource.Type == lag.ResourceTopic {
 			topics = append(topics, m.Resource.Name)
-		default:
-			r.addMissing(describe, clusterResource, "", true, logDirectories)
 		}
 	}
-	grantsAll := func(m Missing) bool { return m.Right == onAll(read, topicResource) }
-	if slices.ContainsFunc(r.report.Missing, grantsAll) {
-		return // the audit has named the ACL already
+	inAudit := r.auditLacks(lag.GapNoReadOnTopic) && !r.WithholdsRead
+	if inAudit {
+		topics = slices.Compact(slices.Sorted(slices.Values(slices.Concat(topics, r.audited.DeniedRead))))
 	}
-	if len(topics) > maxProbedTopics && len(r.Topics) == 0 {
-		r.addMissing(read, topicResource, wildcard, true, "%s (denied on %s)", whatPagesNeed, enumerate(topics))
+	many := len(topics) > maxSingleTopics && !r.narrowed()
+	if (inAudit || many) && r.acls.Safe(grant.Topics, grant.All) {
+		r.addMissing(read, every(grant.Topics), true, whatPagesNeed)
 		return
 	}
-	for _, topic := range topics {
-		r.addMissing(read, topicResource, topic, true, whatPagesNeed)
+	r.addDeniedTopics(read, topics, whatPagesNeed)
+}
+
+// aclForLogDirs adds the ACL on the cluster that a one-off diagnosis has tested for a running exporter.
+func (r *reporter) aclForLogDirs() {
+	if slices.ContainsFunc(r.view.Missed, func(m lag.Miss) bool { return m.API == denial.Probe && m.Resource.Type == lag.ResourceCluster }) {
+		r.addMissing(describe, r.clusterDenial(), true, logDirectories)
 	}
 }
 
@@ -280,11 +205,11 @@ func (r *reporter) aclForGroup(m lag.Miss) {
 	harmless := !selected(r.Groups, group)
 	switch {
 	case m.Topic != "":
-		r.addMissing(describe, topicResource, m.Topic, harmless, "the committed offsets of group %s on it", name(group))
+		r.addMissing(describe, r.denial(grant.Topics, m.Topic), harmless, "the committed offsets of group %s on it", name(group))
 	case m.Code == topicAuthorizationFailed:
-		r.addMissing(describe, topicResource, wildcard, harmless, "the members of group %s: Kafka denies the request if one assigned topic lacks the ACL", name(group))
+		r.addMissing(describe, every(grant.Topics), harmless, "the members of group %s: Kafka denies the request if one assigned topic lacks the ACL", name(group))
 	default:
-		r.addMissing(describe, groupResource, group, harmless, "its members and committed offsets")
+		r.addMissing(describe, r.denial(grant.Groups, group), harmless, "its members and committed offsets")
 	}
 }
 
@@ -294,13 +219,13 @@ func (r *reporter) aclsForIsolation() {
 	for _, reader := range r.unknownIsolation() {
 		held := func(p lag.PartitionView) bool { return r.held(reader.topic, p.Number) }
 		if slices.ContainsFunc(r.topics[reader.topic].Partitions, held) {
-			r.addMissing(describeConfigs, groupResource, reader.group, false,
+			r.addMissing(describeConfigs, r.denial(grant.Groups, reader.group), false,
 				"its share.isolation.level: with read_committed, a transaction blocks it on %s", name(reader.topic))
 		}
 	}
 	for i := range r.view.Groups {
 		if g := &r.view.Groups[i]; g.IsolationAssumed {
-			r.addMissing(describeConfigs, groupResource, g.Name, true, "its share.isolation.level, so read_uncommitted is assumed")
+			r.addMissing(describeConfigs, r.denial(grant.Groups, g.Name), true, "its share.isolation.level, so read_uncommitted is assumed")
 		}
 	}
 }
@@ -310,16 +235,16 @@ func (r *reporter) aclsForIsolation() {
 func (r *reporter) aclsForListing() {
 	probes := r.probes()
 	if denied(probes.AllTopics) || r.missed(lag.AllTopics) {
-		r.addMissing(describe, topicResource, wildcard, r.sees(r.Topics, func(n string) bool { return r.topics[n] != nil }),
+		r.addMissing(describe, every(grant.Topics), r.sees(r.Topics, func(n string) bool { return r.topics[n] != nil }),
 			"some topics and the committed offsets on them: Kafka omits them without an error")
 	}
 	if denied(probes.AllGroups) || r.missed(lag.AllGroups) {
-		r.addMissing(describe, groupResource, wildcard, r.sees(r.Groups, r.seesGroup),
+		r.addMissing(describe, every(grant.Groups), r.sees(r.Groups, r.seesGroup),
 			"some groups: Kafka omits them without an error")
 	}
 	if denied(probes.AllTransactionalIDs) {
 		unnamed := slices.ContainsFunc(r.report.Transactions, func(t Transaction) bool { return t.TransactionalID == "" })
-		r.addMissing(describe, idResource, wildcard, !unnamed,
+		r.addMissing(describe, every(grant.IDs), !unnamed,
 			"the IDs and deadlines of some transactions, which the pages on timeouts need")
 	}
 }
@@ -356,26 +281,26 @@ func (r *reporter) seesGroup(group string) bool {
 func (r *reporter) aclsForRecords() {
 	for _, f := range r.report.Groups {
 		if f.Kind == KindUndetermined && r.unreadable[f.Topic] {
-			r.addMissing(read, topicResource, f.Topic, false, whetherRecords)
+			r.addMissing(read, r.denial(grant.Topics, f.Topic), false, whetherRecords)
 		}
 	}
 }
 
-// aclsForAudit adds the ACLs that the audit lacked.
-func (r *reporter) aclsForAudit() {
-	if r.audited == nil || r.narrowed() {
-		return
+// aclsForConfigs adds the DescribeConfigs ACLs that the audit lacked.
+func (r *reporter) aclsForConfigs() {
+	if r.auditLacks(lag.GapNoDescribeConfigsOnCluster) {
+		r.addMissing(describeConfigs, r.clusterDenial(), true, brokerSettings)
 	}
-	for _, c := range r.audited.Checks {
-		switch c.Gap {
-		case lag.GapNoDescribeConfigsOnCluster:
-			r.addMissing(describeConfigs, clusterResource, "", true, "transaction.max.timeout.ms and transaction.partition.verification.enable")
-		case lag.GapNoDescribeConfigsOnTopic:
-			r.addMissing(describeConfigs, topicResource, wildcard, true, "min.insync.replicas, unclean.leader.election.enable, and the retention, which the alerts on deadlines need")
-		case lag.GapNoReadOnTopic:
-			if !r.WithholdsRead { // the audit does not say on which topics
-				r.addMissing(read, topicResource, wildcard, true, whatPagesNeed)
-			}
-		}
+	switch {
+	case !r.auditLacks(lag.GapNoDescribeConfigsOnTopic):
+	case r.acls.Safe(grant.Topics, grant.All):
+		r.addMissing(describeConfigs, every(grant.Topics), true, topicSettings)
+	default:
+		r.addDeniedTopics(describeConfigs, r.audited.DeniedConfigs, topicSettings)
 	}
+}
+
+// auditLacks reports whether the report shows an audit in which a check has some gap.
+func (r *reporter) auditLacks(gap lag.Gap) bool {
+	return r.audited != nil && !r.narrowed() && slices.ContainsFunc(r.audited.Checks, func(c lag.Check) bool { return c.Gap == gap })
 }

@@ -14,7 +14,7 @@ func TestEachDenialNamesItsACL(t *testing.T) {
 	const (
 		readOrders = "READ on topic orders"
 		cluster    = "DESCRIBE on the cluster"
-		ids        = "DESCRIBE on transactional ids *"
+		ids        = "DESCRIBE on some transactional ids"
 	)
 	orders, broker := lag.TopicResource("orders"), lag.BrokerResource(2)
 	for _, c := range []struct {
@@ -55,7 +55,7 @@ func TestEachDenialNamesItsACL(t *testing.T) {
 func TestAProbeDoesNotRepeatTheAudit(t *testing.T) {
 	for gap, want := range map[lag.Gap]string{"": "READ on topic orders", lag.GapNoReadOnTopic: "READ on topics *"} {
 		w, view := NewWatch(Options{}), aView(noon)
-		view.Audit = &lag.Audit{Checks: []lag.Check{{Gap: gap}}}
+		view.Audit = &lag.Audit{Checks: []lag.Check{{Gap: gap}}, DeniedUnused: unusedNames(lag.ResourceTopic)}
 		refused(lag.Miss{Resource: lag.TopicResource("orders"), API: denial.Probe}, "")(view)
 		w.See(view)
 		r := w.reporter()

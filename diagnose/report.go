@@ -18,6 +18,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -201,7 +202,9 @@ type reporter struct {
 	report *Report
 	// audited is the last audit, or nil.
 	audited *lag.Audit
-	topics  map[string]*lag.TopicView
+	// acls decides which of the missing ACLs are safe to grant.
+	acls   grant.Evidence
+	topics map[string]*lag.TopicView
 	// named holds the groups already listed under a transaction.
 	named map[groupOn]bool
 	// blocked holds the blocked groups of each partition, once they were needed.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -295,9 +296,22 @@ var states = map[string]scene{
 
 func TestGroupStates(t *testing.T) { play(t, "group", states) }
 
-// sight returns an audit by a principal with partial visibility.
+// probes returns an audit by a principal with partial visibility, on a cluster that denies by default.
 func probes(topics, groups, ids bool) *lag.Audit {
-	return &lag.Audit{At: noon, Sight: lag.Sight{AllTopics: lag.Known(topics), AllGroups: lag.Known(groups), AllTransactionalIDs: lag.Known(ids)}}
+	a := &lag.Audit{At: noon, Sight: lag.Sight{AllTopics: lag.Known(topics), AllGroups: lag.Known(groups), AllTransactionalIDs: lag.Known(ids)}}
+	for kind, visible := range map[lag.ResourceType]bool{lag.ResourceTopic: topics, lag.ResourceGroup: groups, lag.ResourceTransactionalIDs: ids} {
+		if !visible {
+			a.DeniedUnused = append(a.DeniedUnused, unusedNames(kind)...)
+		}
+	}
+	return a
+}
+
+func unusedNames(kind lag.ResourceType) (names []lag.Resource) {
+	for _, name := range grant.Unused {
+		names = append(names, lag.Resource{Type: kind, Name: name})
+	}
+	return names
 }
 
 // refused adds one authorization error.
@@ -326,7 +340,7 @@ var aclScenes = map[string]scene{
 	"describe-group":            over(0, refused(lag.Miss{Resource: lag.GroupResource("billing")}, "DescribeGroups: GROUP_AUTHORIZATION_FAILED")),
 	"describe-topics-of-group":  over(0, refused(lag.Miss{Resource: lag.GroupResource("billing"), Code: 29}, "ConsumerGroupDescribe: TOPIC_AUTHORIZATION_FAILED")),
 	"describe-hidden-topic":     over(0, refused(lag.Miss{Resource: lag.GroupResource("billing"), Topic: "secret"}, "")),
-	"describe-transactional-id": once(unknownFor(lag.ReasonNoDescribeOnTransactionalID)),
+	"describe-transactional-id": once(unknownFor(lag.ReasonNoDescribeOnTransactionalID)).audited(probes(true, true, false)),
 	// A wildcard allows all, and an ACL denies one.
 	"describe-denied-ids": once(func(v *lag.View) {
 		unknownFor(lag.ReasonNoDescribeOnTransactionalID)(v)
@@ -351,6 +365,7 @@ func TestMissingACLs(t *testing.T) { play(t, "acl", aclScenes) }
 // wholeAudit is an audit in which every check has a result.
 func wholeAudit(result func(lag.CheckName) lag.Check) *lag.Audit {
 	a := probes(true, true, true)
+	a.DeniedUnused = unusedNames(lag.ResourceTopic)
 	a.StateCompaction = lag.Known(lag.Compaction{SegmentBytes: 100 << 20, SegmentTime: 7 * 24 * time.Hour})
 	for _, name := range lag.CheckNames() {
 		c := result(name)
@@ -634,7 +649,7 @@ func TestUnprintableNames(t *testing.T) {
 		"misses": once(func(v *lag.View) {
 			v.Missed = []lag.Miss{
 				{Kind: lag.MissNoCoordinator, Subject: "group " + red, Resource: lag.GroupResource(red), Count: 1, Detail: red},
-				{Kind: lag.MissUnauthorized, Subject: "group " + red, Resource: lag.GroupResource(red), Count: 1, Detail: "DescribeGroups: GROUP_AUTHORIZATION_FAILED"},
+				{Kind: lag.MissUnauthorized, Subject: "group a" + red, Resource: lag.GroupResource("a" + red), Count: 1, Detail: "DescribeGroups: GROUP_AUTHORIZATION_FAILED"},
 				{Kind: lag.MissUnauthorized, Subject: "group -rf", Resource: lag.GroupResource("-rf"), Count: 1, Detail: "DescribeGroups: GROUP_AUTHORIZATION_FAILED"},
 				{Kind: lag.MissUnauthorized, Subject: "broker 2", Count: 1, Detail: red},
 			}
@@ -647,7 +662,7 @@ func TestUnprintableNames(t *testing.T) {
 		}
 		for _, want := range map[string][]string{
 			"commands": {`--transactionalId $'\x1b[31mred'`, "--transactionalId=-rf", `--group $'\x1b[31mred' --topic payments`, `transaction "\x1b[31mred"`},
-			"misses":   {`group "\x1b[31mred" has no available coordinator`, "--group=-rf", `--group $'\x1b[31mred'`},
+			"misses":   {`group "\x1b[31mred" has no available coordinator`, "--group=-rf", `--group $'a\x1b[31mred'`},
 		}[what] {
 			if !strings.Contains(text, want) {
 				t.Errorf("%s: no %s in\n%s", what, want, text)
@@ -779,7 +794,7 @@ func everythingAtOnce() scene {
 			{Kind: lag.MissAPIMissing, Subject: "broker 3", Count: 1, API: lag.APIConsumerGroupDescribe, Detail: "ConsumerGroupDescribe"},
 			{Kind: lag.MissUnauthorized, Subject: "group other", Resource: lag.GroupResource("other"), Count: 1, Detail: "DescribeGroups: GROUP_AUTHORIZATION_FAILED"},
 		}
-	}).audited(&lag.Audit{At: noon, Sight: lag.Sight{AllTransactionalIDs: lag.Known(false)}, Checks: []lag.Check{
+	}).audited(&lag.Audit{At: noon, Sight: lag.Sight{AllTransactionalIDs: lag.Known(false)}, DeniedUnused: unusedNames(lag.ResourceTransactionalIDs), Checks: []lag.Check{
 		{Name: lag.TransactionStateReplication, Result: lag.Good, Value: "3"},
 		{Name: lag.UncleanElection, Result: lag.Weak, Value: "1", Subjects: []string{"orders"}, Unchecked: 1, Gap: lag.GapError},
 	}})

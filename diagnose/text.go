@@ -180,7 +180,7 @@ func (t *text) downstream(r *Report) {
 	}, func(i int) { t.headline(Title(r.Downstream[i].headline())) }, func(int) bool { return false })
 	t.WriteString("\n")
 	if len(r.Downstream) > 0 {
-		t.prose("", "Their missing input has not been written yet, so restarting them does not help. Run diagnose with --topic "+shell(r.Downstream[0].Root.Topic)+" for advice on the transaction.")
+		t.prose("", "Their missing input has not been written yet, so restarting them does not help. Run diagnose with "+option("--topic", r.Downstream[0].Root.Topic)+" for advice on the transaction.")
 	}
 	byReason := make(map[string][]string)
 	for _, u := range r.Untraced {

@@ -33,7 +33,7 @@ func (r *reporter) explainUnknown(t *Transaction) {
 	case undecidable && t.HeldBack && t.Partitions[0].abort != nil:
 		r.explainManualAbort(t)
 	case t.Reason == lag.ReasonNoDescribeOnTransactionalID && r.someIDsDenied():
-		t.remedy("Remove this principal's Deny ACLs on transactional IDs, then run diagnose again.")
+		t.remedy("A Deny ACL, or an ACL of another principal, hides some transactional IDs. Follow diagnose --setup, then run diagnose again.")
 	case e.remedy != "":
 		t.remedy("%s", e.remedy)
 	}
@@ -143,7 +143,7 @@ var unknownReasons = map[lag.Reason]explanation{
 		grantACL + " If you cannot grant it, confirm the hang yourself. " + confirmByHand,
 	},
 	lag.ReasonNoDescribeOnCluster: {
-		"No coordinator lists the producer. A Deny ACL could be hiding its ID, and checking that needs the Describe ACL on the cluster.",
+		"No coordinator lists the producer. An ACL could be hiding its ID, and checking that needs the Describe ACL on the cluster.",
 		grantACL,
 	},
 	lag.ReasonLeaderChanged: {

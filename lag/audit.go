@@ -2,6 +2,7 @@ package lag
 
 import (
 	"cmp"
+	"slices"
 	"time"
 )
 
@@ -23,6 +24,8 @@ type AuditSample struct {
 	FeaturesGap Gap
 
 	Sight Sight
+	// DeniedUnused has the unused names on which Kafka has denied an operation.
+	DeniedUnused []Resource
 }
 
 // AuditedBroker holds the configuration of one broker.
@@ -58,6 +61,14 @@ type AuditedTopic struct {
 
 	// Compaction is read only for __transaction_state.
 	Compaction Optional[Compaction]
+}
+
+// DeniesConfigs reports whether Kafka has denied DescribeConfigs on the topic.
+func (t *AuditedTopic) DeniesConfigs() bool { return t.ConfigGap == GapNoDescribeConfigsOnTopic }
+
+// DeniesRead reports whether Kafka has denied Read on the topic.
+func (t *AuditedTopic) DeniesRead() bool {
+	return slices.ContainsFunc(t.Partitions, func(p AuditedPartition) bool { return p.Gap == GapNoReadOnTopic })
 }
 
 // AuditedPartition is one partition of an AuditedTopic.
@@ -142,6 +153,10 @@ type Audit struct {
 	// Checks holds every check, in the order of CheckNames.
 	Checks []Check
 	Sight  Sight
+	// DeniedUnused has the unused names on which Kafka has denied an operation.
+	DeniedUnused []Resource
+	// DeniedConfigs and DeniedRead have the topics on which it has denied DescribeConfigs and Read.
+	DeniedConfigs, DeniedRead []string
 	// StateCompaction is the compaction of __transaction_state.
 	StateCompaction Optional[Compaction]
 }

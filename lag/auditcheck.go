@@ -79,9 +79,17 @@ const (
 
 // Judge runs every check on the sample. [Audit.WithGroups] completes the check on groups.
 func (s *AuditSample) Judge() *Audit {
-	a := &Audit{At: s.At, Failure: s.Failure, Sight: s.Sight}
+	a := &Audit{At: s.At, Failure: s.Failure, Sight: s.Sight, DeniedUnused: s.DeniedUnused}
 	if s.Failure != "" {
 		return a
+	}
+	for _, t := range s.Topics {
+		if t.DeniesConfigs() {
+			a.DeniedConfigs = append(a.DeniedConfigs, t.Name)
+		}
+		if t.DeniesRead() {
+			a.DeniedRead = append(a.DeniedRead, t.Name)
+		}
 	}
 	state, offsets := s.topic(outage.TransactionTopic), s.topic(outage.OffsetsTopic)
 	a.Checks = []Check{

@@ -33,7 +33,7 @@ const (
 // Resource is the object of a collection error.
 type Resource struct {
 	Type ResourceType
-	Name string // of a broker (its ID), topic or group; otherwise empty
+	Name string // of a broker (its ID), topic, group or single transactional ID; otherwise empty
 }
 
 // ResourceType is the type of a Resource.

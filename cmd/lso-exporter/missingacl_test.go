@@ -206,9 +206,10 @@ func TestManyUnreadableTopicsGetOneCommand(t *testing.T) {
 		for n := range 10 {
 			s.create(fmt.Sprint("shop.", n), everywhere(1))
 		}
+		mustGrant(t, "the report", s.diagnose().stdout, "Read --topic '*'")
+		// Only the audit shows that a wildcard is safe.
 		d := s.diagnose("--no-collector.audit")
-		d.mustSay(t, 0, `\(denied\s+on\s+shop.0,[^)]+6\s+more\)`)
-		mustGrant(t, "the report", d.stdout, "Read --topic '*'")
+		d.mustSay(t, 0, `^  READ on topics shop.0, .* and 6 more hides`, `--operation Read( --topic shop\.\w+){11}$`)
 	})
 }
 

@@ -99,9 +99,17 @@ func aclOf(t *testing.T, text string) kmsg.CreateACLsRequestCreation {
 func (s secured) grant(acls ...string) {
 	s.t.Helper()
 	for _, text := range acls {
-		resp, err := (&kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{aclOf(s.t, text)}}).RequestWith(s.t.Context(), s.client)
+		s.add(aclOf(s.t, text))
+	}
+}
+
+// add creates ACLs.
+func (s secured) add(acls ...kmsg.CreateACLsRequestCreation) {
+	s.t.Helper()
+	for _, acl := range acls {
+		resp, err := (&kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{acl}}).RequestWith(s.t.Context(), s.client)
 		if err != nil || resp.Results[0].ErrorCode != 0 {
-			s.t.Fatalf("grant %s: %+v, %v", text, resp, err)
+			s.t.Fatalf("add %+v: %+v, %v", acl, resp, err)
 		}
 	}
 }

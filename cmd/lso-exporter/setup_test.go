@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
@@ -37,10 +38,11 @@ A consumer group stops            pages 5 m after its commit is late (1 of 2 gro
 Retention nears unread records    pages before retention.ms deletes them
 
 This checks the exporter only. The test notification checks Prometheus and Alertmanager.
+This cluster denies access by default.
 
 To get the other pages:
 - Set collectors.txnlog to true.
-- Run kafka-acls.sh with an administrator's --command-config file, not with the exporter's.
+- ` + advice.AsAdministrator + `
     kafka-acls.sh --bootstrap-server ` + strings.Join(s.cluster.Bootstrap(), ",") + ` --add --allow-principal User:ANONYMOUS --operation Describe --transactional-id '*'
 `
 		if d := s.diagnoseExporter("--setup"); d.stdout != want || d.status != 1 {
@@ -89,8 +91,7 @@ func TestSetupAsksForNoReadOnExcludedTopics(t *testing.T) {
 func (s secured) deny(text string) {
 	acl := aclOf(s.t, text)
 	acl.PermissionType = kmsg.ACLPermissionTypeDeny
-	_, err := (&kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{acl}}).RequestWith(s.t.Context(), s.client)
-	s.must(err)
+	s.add(acl)
 	time.Sleep(20 * time.Second)
 }
 

@@ -201,7 +201,7 @@ func TestSetupSaysTheSameWithoutAnExporter(t *testing.T) {
 				if got, want := resultsOf(t, s.diagnose(append(i.flags(), "--setup", "--output=json")...)), i.results(); !maps.Equal(got, want) {
 					t.Errorf("want the results %v:\n%s", want, text.stdout)
 				}
-				const screen = 24
+				const screen = 25
 				if lines := strings.Count(text.stdout, "\n"); lines > screen {
 					t.Errorf("%d lines:\n%s", lines, text.stdout)
 				}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
+	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 )
 
 // maxNames limits the names that are requested individually.
@@ -25,16 +25,16 @@ func literalNames(f config.Filter) []string {
 
 // aclNames returns the names and prefixes on which a filter needs ACLs: orders and the prefix billing- for
 // "orders|billing-.*". A single dot within a name counts as a dot, as in "shop.orders".
-func aclNames(f config.Filter) (names []setup.Name) {
+func aclNames(f config.Filter) (names []grant.Name) {
 	re, err := syntax.Parse(f.Include.String(), syntax.Perl)
 	if err != nil {
-		return []setup.Name{setup.All}
+		return []grant.Name{grant.All}
 	}
 	for _, text := range expand(markOpenParts(re.Simplify())) {
-		var n setup.Name
+		var n grant.Name
 		n.Text, _, n.Prefix = strings.Cut(text, openPart)
 		if !n.Prefix && strings.HasSuffix(text, ".") { // no name ends with a dot, so it stands for any character
-			n = setup.Name{Text: strings.TrimRight(text, "."), Prefix: true}
+			n = grant.Name{Text: strings.TrimRight(text, "."), Prefix: true}
 		}
 		excluded := !n.Prefix && (n.Text == "" || !f.Match(n.Text))
 		if !excluded && !slices.Contains(names, n) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/probe"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
@@ -90,7 +91,7 @@ func checkSetup(ctx context.Context, kafka *collector.Kafka, c config.Config, vi
 	}
 	facts := &setup.Facts{
 		Config: c, View: view, Selection: selectionOf(c),
-		Principal: kafka.Principal(), Tool: aclTool(c.Kafka), Authorization: authorization(c.Kafka),
+		Exporter: grant.Grantee{Tool: aclTool(c.Kafka), Principal: kafka.Principal()}, Authorization: authorization(c.Kafka),
 	}
 	switch prober := probe.New(kafka, view, setupProbeTimeout); {
 	case view.Failure != "":
@@ -104,9 +105,9 @@ func checkSetup(ctx context.Context, kafka *collector.Kafka, c config.Config, vi
 
 // selectionOf returns the names on which a configuration needs permissions.
 func selectionOf(c config.Config) setup.Selection {
-	s, whole := setup.Selection{IDNames: []setup.Name{setup.All}}, c.Scope.Kind == config.ScopeAll
+	s, whole := setup.Selection{IDNames: []grant.Name{grant.All}}, c.Scope.Kind == config.ScopeAll
 	if whole || c.Topics.Named() || c.Scope.TransactionalIDs != nil { // Kafka omits a transaction's hidden topics
-		s.TopicNames = slices.DeleteFunc(aclNames(c.Topics), func(n setup.Name) bool { return n.Text == outage.OffsetsTopic })
+		s.TopicNames = slices.DeleteFunc(aclNames(c.Topics), func(n grant.Name) bool { return n.Text == outage.OffsetsTopic })
 	}
 	if whole || c.Groups.Named() {
 		s.GroupNames = aclNames(c.Groups)

@@ -68,6 +68,7 @@ func Read(ctx context.Context, c broker.Caller, filter func(topic string) bool) 
 		readTopicConfigs(ctx, c, part)
 	}
 	readProducers(ctx, c, sample.Topics, !topo.IsRedpanda())
+	sample.DeniedUnused = deniedUnused(ctx, c, &sample)
 	return sample
 }
 

@@ -54,7 +54,7 @@ func (r *Reader) Read(ctx context.Context, round *broker.Round, topo *topology.T
 		metadata.MayDescribeGroup(ctx, v.caller, round.Any(source), r.options.Probe) == lag.Known(false) {
 		v.caller.Report(lag.Miss{
 			Kind: lag.MissUnauthorized, Resource: lag.Resource{Type: lag.ResourceAllGroups}, API: lag.APIDescribeGroups,
-			Detail: "not authorized to list groups: grant Describe on groups, or on the cluster",
+			Detail: "not authorized to list groups: diagnose --setup says what to grant",
 		})
 	}
 	return v.result()

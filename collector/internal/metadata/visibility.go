@@ -58,7 +58,7 @@ func (r *Reader) ReportErrors(ctx context.Context, round *broker.Round, probe st
 	if MayDescribeTopic(ctx, c, round.Any(r.source), probe) == lag.Known(false) {
 		c.Report(lag.Miss{
 			Kind: lag.MissUnauthorized, Resource: lag.Resource{Type: lag.ResourceAllTopics}, API: lag.APIMetadata,
-			Detail: "not authorized to list topics: grant Describe on topics",
+			Detail: "not authorized to list topics: diagnose --setup says what to grant",
 		})
 	}
 }

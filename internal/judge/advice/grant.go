@@ -1,12 +1,5 @@
 package advice
 
-import (
-	"fmt"
-	"strings"
-
-	"github.com/lso-exporter/lso-exporter/internal/quote"
-)
-
 // Authorization is what decides whether a principal may send a request.
 type Authorization int
 
@@ -49,11 +42,10 @@ func (a Authorization) Service() string {
 	return "the service that manages access to this cluster"
 }
 
-// Grant returns the command that adds ACLs. tool is kafka-acls.sh with its connection flags, and each
-// target a quoted flag such as "--topic orders".
-func Grant(tool, principal, operation string, targets ...string) string {
-	return fmt.Sprintf("%s --add --allow-principal %s --operation %s %s", tool, quote.Shell(principal), operation, strings.Join(targets, " "))
-}
+// ReadImpliesDescribe reports whether a principal that may read a topic may also describe it. With IAM,
+// ReadData does not include DescribeTopic, and other services have rules of their own.
+func (a Authorization) ReadImpliesDescribe() bool { return a == KafkaACLs }
 
-// AsAdministrator accompanies the commands of Grant.
-const AsAdministrator = "Run kafka-acls.sh with an administrator's --command-config file, not with the exporter's."
+// AsAdministrator accompanies the commands that add ACLs.
+const AsAdministrator = "Run kafka-acls.sh with an administrator's --command-config file, not with the exporter's. " +
+	"If a Strimzi KafkaUser defines this principal, add the ACLs there instead, because the User Operator deletes any others."

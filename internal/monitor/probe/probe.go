@@ -16,6 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -47,21 +49,26 @@ func New(client collector.Client, view *lag.View, timeout time.Duration) *Prober
 
 // Answers runs every probe for the selection and the watched topics of f.
 func (p *Prober) Answers(ctx context.Context, f *setup.Facts) (a setup.Answers) {
-	var denies map[kmsg.ACLResourceType][]setup.Name
-	a.ACLs, denies = p.denyACLs(ctx)
-	a.HasDenyACLs = len(denies) > 0
-	deniedIDs := denies[kmsg.ACLResourceTypeTransactionalId]
-	a.Topics = p.describeTopics(ctx, withDenies(f.TopicNames, denies[kmsg.ACLResourceTypeTopic], f.Config.Topics.Match))
-	a.Groups = p.describeGroups(ctx, withDenies(f.GroupNames, denies[kmsg.ACLResourceTypeGroup], f.Config.Groups.Match))
-	a.IDs = p.describeIDs(ctx, withDenies(f.IDNames, deniedIDs, func(string) bool { return true }))
-	a.AllIDs = p.describeIDs(ctx, append([]setup.Name{setup.All}, deniedIDs...))
+	p.listACLs(ctx, &a)
+	a.Unused = p.probeUnused(ctx)
+	topics := withPatterns(f.TopicNames, a.Patterns[grant.Topics], f.Config.Topics)
+	delete(topics, outage.OffsetsTopic) // these two have needs of their own
+	delete(topics, outage.TransactionTopic)
+	a.Topics = p.describeTopics(ctx, topics)
+	a.Groups = p.describeGroups(ctx, withPatterns(f.GroupNames, a.Patterns[grant.Groups], f.Config.Groups))
+	a.IDs = p.describeIDs(ctx, withPatterns(f.IDNames, a.Patterns[grant.IDs], config.Filter{}))
+	a.AllIDs = a.IDs
+	if !slices.Contains(f.IDNames, grant.All) {
+		a.AllIDs = p.describeIDs(ctx, withPatterns([]grant.Name{grant.All}, a.Patterns[grant.IDs], config.Filter{}))
+	}
 	a.OffsetsTopic, a.LogTopic = p.exists(ctx, outage.OffsetsTopic), p.exists(ctx, outage.TransactionTopic)
 
-	watched := f.WatchedTopics()
-	a.Read = p.Read(ctx, watched)
+	watched, read := f.WatchedTopics(), p.Read
+	a.Read = read(ctx, watched)
 	if a.Read.Unsupported != "" {
 		a.Producers.Unsupported = a.Read.Unsupported
-		a.Read = p.fetch(ctx, watched)
+		read = p.fetch
+		a.Read = read(ctx, watched)
 	}
 	if f.Watches(outage.OffsetsTopic) {
 		a.ReadOffsets = p.Read(ctx, []string{outage.OffsetsTopic})
@@ -70,28 +77,34 @@ func (p *Prober) Answers(ctx context.Context, f *setup.Facts) (a setup.Answers) 
 		a.ReadLog = p.fetch(ctx, []string{outage.TransactionTopic})
 	}
 	a.Configs = p.retention(ctx, watched)
-	p.askEachBroker(ctx, &a, slices.DeleteFunc(watched, func(topic string) bool { return slices.Contains(a.Read.Denied, setup.Name{Text: topic}) }))
+	hidden := standInsFor(toBeWatched(f, a.Topics), a.Patterns[grant.Topics])
+	a.Read.Denied = append(a.Read.Denied, deniedOf(ctx, hidden, read)...)
+	a.Configs.Denied = append(a.Configs.Denied, deniedOf(ctx, hidden, p.retention)...)
+	unreadable := grant.SetOf(a.Read.Denied)
+	p.askEachBroker(ctx, &a, slices.DeleteFunc(watched, func(topic string) bool { return unreadable[grant.Name{Text: topic}] }))
 	a.Listed = p.anyTransaction(ctx)
 	return a
 }
 
-// withDenies adds the selected names that have a Deny ACL, which an unused name would not meet.
-func withDenies(selected, denies []setup.Name, matches func(string) bool) []setup.Name {
-	names := slices.Clone(selected)
-	for _, deny := range denies {
-		if slices.ContainsFunc(selected, func(n setup.Name) bool { return n.Covers(deny) }) && matches(example(deny)) {
-			names = append(names, deny)
-		}
+// toBeWatched returns the hidden topics whose other ACLs are checked at once, which saves a round of grants.
+// It returns none for an exporter that may be meant for a few topics, although its filter selects all.
+func toBeWatched(f *setup.Facts, topics setup.Answer) []grant.Name {
+	limitedByACLs := slices.Contains(topics.Denied, grant.All) && len(f.WatchedTopics()) > 0
+	if !f.Config.Topics.Named() && (f.View.Coverage.Scoped || limitedByACLs) {
+		return nil
 	}
-	return names
+	return topics.Denied
 }
 
-// example returns a name that needs the same permission as a name or prefix.
-func example(n setup.Name) string {
-	if n.Prefix {
-		return n.Text + "-.lso-exporter.unused"
+// deniedOf returns the names whose stand-ins a probe finds denied.
+func deniedOf(ctx context.Context, names standIns, probe func(context.Context, []string) setup.Answer) (denied []grant.Name) {
+	if len(names) == 0 {
+		return nil
 	}
-	return n.Text
+	for _, standIn := range probe(ctx, names.sorted()).Denied {
+		denied = append(denied, names[standIn.Text])
+	}
+	return denied
 }
 
 // askEachBroker checks the APIs of a lookup on every broker, because any can be a leader or coordinator.
@@ -158,7 +171,7 @@ var denials = []*kerr.Error{
 
 // record adds the error code for a name to an answer. Kafka returns the expected errors after its check
 // of the permission.
-func record(a *setup.Answer, req kmsg.Request, name setup.Name, code int16, expected ...*kerr.Error) {
+func record(a *setup.Answer, req kmsg.Request, name grant.Name, code int16, expected ...*kerr.Error) {
 	switch err := kerr.TypedErrorForCode(code); {
 	case err == nil, slices.Contains(expected, err):
 		a.Allowed++

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
 )
 
@@ -20,21 +21,10 @@ var notHere = []*kerr.Error{
 	kerr.NotCoordinator, kerr.CoordinatorNotAvailable, kerr.CoordinatorLoadInProgress, kerr.GroupIDNotFound, kerr.TransactionalIDNotFound,
 }
 
-// byExample returns the example of each name, and the name of each example.
-func byExample(names []setup.Name) (examples []string, nameOf map[string]setup.Name) {
-	nameOf = make(map[string]setup.Name)
-	for _, n := range names {
-		if _, known := nameOf[example(n)]; !known {
-			examples = append(examples, example(n))
-			nameOf[example(n)] = n
-		}
-	}
-	return examples, nameOf
-}
-
 // metadata returns the response on some topics. It never creates one.
 func (p *Prober) metadata(ctx context.Context, a *setup.Answer, topics ...string) (req *kmsg.MetadataRequest, results []kmsg.MetadataResponseTopic) {
 	req = kmsg.NewPtrMetadataRequest()
+	req.IncludeTopicAuthorizedOperations = true
 	for _, topic := range topics {
 		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &topic})
 	}
@@ -47,11 +37,10 @@ func (p *Prober) metadata(ctx context.Context, a *setup.Answer, topics ...string
 	return req, results
 }
 
-func (p *Prober) describeTopics(ctx context.Context, names []setup.Name) (a setup.Answer) {
-	examples, nameOf := byExample(names)
-	req, results := p.metadata(ctx, &a, examples...)
+func (p *Prober) describeTopics(ctx context.Context, names standIns) (a setup.Answer) {
+	req, results := p.metadata(ctx, &a, names.sorted()...)
 	for _, t := range results {
-		record(&a, req, nameOf[*t.Topic], t.ErrorCode, kerr.UnknownTopicOrPartition, kerr.InvalidTopicException)
+		record(&a, req, names[*t.Topic], t.ErrorCode, kerr.UnknownTopicOrPartition, kerr.InvalidTopicException)
 	}
 	return a
 }
@@ -61,36 +50,34 @@ func (p *Prober) exists(ctx context.Context, topic string) (a setup.Answer) {
 	req, results := p.metadata(ctx, &a, topic)
 	for _, t := range results {
 		if t.ErrorCode != kerr.UnknownTopicOrPartition.Code {
-			record(&a, req, setup.Name{Text: topic}, t.ErrorCode)
+			record(&a, req, grant.Name{Text: topic}, t.ErrorCode)
 		}
 	}
 	return a
 }
 
-func (p *Prober) describeGroups(ctx context.Context, names []setup.Name) (a setup.Answer) {
-	examples, nameOf := byExample(names)
-	if len(examples) == 0 {
+func (p *Prober) describeGroups(ctx context.Context, names standIns) (a setup.Answer) {
+	if len(names) == 0 {
 		return a
 	}
-	req := &kmsg.DescribeGroupsRequest{Groups: examples}
+	req := &kmsg.DescribeGroupsRequest{Groups: names.sorted()}
 	if resp, ok := send[*kmsg.DescribeGroupsResponse](ctx, p, p.brokers[0], req, &a); ok {
 		for _, g := range resp.Groups {
-			record(&a, req, nameOf[g.Group], g.ErrorCode, notHere...)
+			record(&a, req, names[g.Group], g.ErrorCode, notHere...)
 		}
 	}
 	return a
 }
 
-func (p *Prober) describeIDs(ctx context.Context, names []setup.Name) setup.Answer {
+func (p *Prober) describeIDs(ctx context.Context, names standIns) setup.Answer {
 	return p.describeIDsAt(ctx, p.brokers[0], names, notHere...)
 }
 
-func (p *Prober) describeIDsAt(ctx context.Context, broker int32, names []setup.Name, expected ...*kerr.Error) (a setup.Answer) {
-	examples, nameOf := byExample(names)
-	req := &kmsg.DescribeTransactionsRequest{TransactionalIDs: examples}
+func (p *Prober) describeIDsAt(ctx context.Context, broker int32, names standIns, expected ...*kerr.Error) (a setup.Answer) {
+	req := &kmsg.DescribeTransactionsRequest{TransactionalIDs: names.sorted()}
 	if resp, ok := send[*kmsg.DescribeTransactionsResponse](ctx, p, broker, req, &a); ok {
 		for _, t := range resp.TransactionStates {
-			record(&a, req, nameOf[t.TransactionalID], t.ErrorCode, expected...)
+			record(&a, req, names[t.TransactionalID], t.ErrorCode, expected...)
 		}
 	}
 	return a
@@ -104,7 +91,7 @@ func (p *Prober) list(ctx context.Context, broker int32, a *setup.Answer, produc
 	if !ok {
 		return nil
 	}
-	record(a, req, setup.All, resp.ErrorCode)
+	record(a, req, grant.All, resp.ErrorCode)
 	return resp.TransactionStates
 }
 
@@ -114,32 +101,10 @@ func (p *Prober) anyTransaction(ctx context.Context) setup.Answer {
 	var listing setup.Answer
 	for _, broker := range p.brokers {
 		if listed := p.list(ctx, broker, &listing); len(listed) > 0 {
-			return p.describeIDsAt(ctx, broker, []setup.Name{{Text: listed[0].TransactionalID}})
+			return p.describeIDsAt(ctx, broker, literally(listed[0].TransactionalID))
 		}
 	}
 	return setup.Answer{Failure: listing.Failure}
-}
-
-// denyACLs returns the names that have a Deny ACL for any principal.
-func (p *Prober) denyACLs(ctx context.Context) (a setup.Answer, denies map[kmsg.ACLResourceType][]setup.Name) {
-	req := &kmsg.DescribeACLsRequest{
-		ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
-		Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeDeny,
-	}
-	resp, ok := send[*kmsg.DescribeACLsResponse](ctx, p, p.brokers[0], req, &a)
-	if !ok {
-		return a, nil
-	}
-	record(&a, req, setup.All, resp.ErrorCode, kerr.SecurityDisabled) // without an authorizer, nothing is hidden
-	denies = make(map[kmsg.ACLResourceType][]setup.Name)
-	for _, r := range resp.Resources {
-		name := setup.Name{Text: r.ResourceName, Prefix: r.ResourcePatternType == kmsg.ACLResourcePatternTypePrefixed}
-		if name == (setup.Name{Text: "*"}) {
-			name = setup.All
-		}
-		denies[r.ResourceType] = append(denies[r.ResourceType], name)
-	}
-	return a, denies
 }
 
 // Read checks the Read ACL on topics with DescribeProducers, which needs Kafka 2.8.
@@ -159,7 +124,7 @@ func (p *Prober) producers(ctx context.Context, broker int32, topics []kmsg.Desc
 	if resp, ok := send[*kmsg.DescribeProducersResponse](ctx, p, broker, req, &a); ok {
 		for _, t := range resp.Topics {
 			for _, result := range t.Partitions {
-				record(&a, req, setup.Name{Text: t.Topic}, result.ErrorCode, expected...)
+				record(&a, req, grant.Name{Text: t.Topic}, result.ErrorCode, expected...)
 			}
 		}
 	}
@@ -177,7 +142,7 @@ func (p *Prober) fetch(ctx context.Context, topics []string) (a setup.Answer) {
 	if resp, ok := send[*kmsg.FetchResponse](ctx, p, p.brokers[0], req, &a); ok {
 		for _, t := range resp.Topics {
 			for _, result := range t.Partitions {
-				record(&a, req, setup.Name{Text: t.Topic}, result.ErrorCode, kerr.UnknownTopicOrPartition, kerr.NotLeaderForPartition)
+				record(&a, req, grant.Name{Text: t.Topic}, result.ErrorCode, kerr.UnknownTopicOrPartition, kerr.NotLeaderForPartition)
 			}
 		}
 	}
@@ -213,7 +178,7 @@ func (p *Prober) retention(ctx context.Context, topics []string) (a setup.Answer
 				a.Unsupported = "the property " + property
 				continue
 			}
-			record(&a, req, setup.Name{Text: r.ResourceName}, r.ErrorCode)
+			record(&a, req, grant.Name{Text: r.ResourceName}, r.ErrorCode)
 		}
 	}
 	return a

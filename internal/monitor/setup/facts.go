@@ -2,10 +2,10 @@ package setup
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
+	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -18,35 +18,24 @@ type Facts struct {
 	Selection
 	Answers
 
-	// Principal is the exporter's. Tool is kafka-acls.sh with its connection flags.
-	Principal, Tool string
-	Authorization   advice.Authorization
-}
+	// Exporter is who the printed grants are for.
+	Exporter      grant.Grantee
+	Authorization advice.Authorization
 
-// A Name is the name of a resource in an ACL, or a prefix of names.
-type Name struct {
-	Text   string
-	Prefix bool
-}
-
-// All is every name.
-var All = Name{Prefix: true}
-
-// Covers reports whether an ACL on n applies to everything that one on other does.
-func (n Name) Covers(other Name) bool {
-	return n == other || n.Prefix && strings.HasPrefix(other.Text, n.Text)
+	// evidence follows from the answers and the view. Report sets it.
+	evidence grant.Evidence
 }
 
 // Selection has the names that the settings select, whether or not they exist. Kafka omits what a principal
 // may not describe, so a sweep alone cannot show that nothing is hidden. A list is empty if a scope finds
 // its names by itself.
-type Selection struct{ TopicNames, GroupNames, IDNames []Name }
+type Selection struct{ TopicNames, GroupNames, IDNames []grant.Name }
 
 // Answers are Kafka's responses to the requests that an incident would cause.
 type Answers struct {
 	// Topics, Groups and IDs are for Describe on the Selection.
 	Topics, Groups, IDs Answer
-	// Read and Configs are for Read and DescribeConfigs on the watched topics.
+	// Read and Configs are for Read and DescribeConfigs on the watched topics, and on the hidden ones.
 	Read, Configs Answer
 	// Producers is for DescribeProducers on each leader, and Coordinators for ListTransactions on each broker.
 	Producers, Coordinators Answer
@@ -59,14 +48,28 @@ type Answers struct {
 	// ReadOffsets and ReadLog are for Read on them.
 	ReadOffsets, ReadLog Answer
 
+	Unused Unused
+
+	// Patterns are those of all principals' ACLs, or nil if Kafka has not listed them.
+	Patterns map[grant.Resource]grant.Names
 	// HasDenyACLs means that the cluster has some, so a grant may not be enough.
 	HasDenyACLs bool
+	// NoAuthorizer means that the brokers check no ACLs.
+	NoAuthorizer bool
+}
+
+// Unused are the answers on the names in grant.Unused. A name counts as denied if any operation is.
+type Unused struct {
+	Topics, Groups, IDs Answer
+	// Unrestricted means that the principal may do anything with one of them, as on a cluster that is
+	// open by default.
+	Unrestricted bool
 }
 
 // An Answer sums the responses to one kind of request. The zero value is no evidence.
 type Answer struct {
 	Allowed int
-	Denied  []Name
+	Denied  []grant.Name
 	// Unsupported is an API that a broker lacks, and Failure any other error.
 	Unsupported, Failure string
 }

@@ -6,23 +6,14 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
+	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/internal/quote"
-)
-
-// A resource is a type of resource in ACLs, with its flag in kafka-acls.sh.
-type resource struct{ plural, flag string }
-
-var (
-	topics  = resource{"topics", "--topic"}
-	groups  = resource{"groups", "--group"}
-	ids     = resource{"transactional IDs", "--transactional-id"}
-	cluster = resource{"the cluster", "--cluster"}
 )
 
 // A permission is an operation, as kafka-acls.sh spells it, on a type of resource.
 type permission struct {
 	operation string
-	on        resource
+	on        grant.Resource
 }
 
 func (p permission) verb() string {
@@ -32,19 +23,16 @@ func (p permission) verb() string {
 	return strings.ToLower(p.operation)
 }
 
-// A grant gives a permission on some names.
-type grant struct {
+// An allowance is a permission on some names.
+type allowance struct {
 	permission
-	names []Name
+	names []grant.Name
 }
-
-// maxNames is how many names fit into one command.
-const maxNames = 10
 
 // A fix restores pages.
 type fix struct {
 	steps  []string
-	grants []grant
+	grants []allowance
 }
 
 // add merges another fix into this one.
@@ -55,52 +43,64 @@ func (x *fix) add(other fix) {
 		}
 	}
 	for _, g := range other.grants {
-		at := slices.IndexFunc(x.grants, func(known grant) bool { return known.permission == g.permission })
+		at := slices.IndexFunc(x.grants, func(known allowance) bool { return known.permission == g.permission })
 		if at < 0 {
-			at, x.grants = len(x.grants), append(x.grants, grant{permission: g.permission})
+			at, x.grants = len(x.grants), append(x.grants, allowance{permission: g.permission})
 		}
 		x.grants[at].names = slices.Concat(x.grants[at].names, g.names)
 	}
 }
 
-// needed returns a grant's names, without those that the fix grants anyway. It stops beyond maxNames.
-func (x *fix) needed(g grant) (names []Name) {
-	var implied []Name
+// safePart returns a fix without the names that are not safe to grant on, and with the steps that replace them.
+func (f *Facts) safePart(x fix) fix {
+	safe := fix{steps: slices.Clone(x.steps)}
+	for _, g := range x.grants {
+		names := slices.DeleteFunc(slices.Clone(g.names), func(n grant.Name) bool { return !f.evidence.Safe(g.on, n) })
+		safe.add(fix{grants: []allowance{{g.permission, names}}})
+		if left := fewest(g.names, grant.SetOf(names)); len(left) > 0 {
+			safe.add(fix{steps: []string{"Kafka denies some of " + describe(g.on, left) + ", but a grant there could lock other principals out. " +
+				"Grant access only on the patterns of existing ACLs."}})
+			safe.add(f.listsACLs().fix) // the next check can then name those patterns
+		}
+	}
+	return safe
+}
+
+// needed returns an allowance's names, without those that a fix grants anyway.
+func (f *Facts) needed(x fix, g allowance) []grant.Name {
+	var implied grant.Names
 	for _, other := range x.grants {
-		if g.operation == "Describe" && other.permission == (permission{"Read", g.on}) {
-			implied = other.names
+		if g.operation == "Describe" && other.permission == (permission{"Read", g.on}) && f.Authorization.ReadImpliesDescribe() {
+			implied = grant.SetOf(other.names)
 		}
 	}
-	prefixes := slices.DeleteFunc(slices.Clone(g.names), func(n Name) bool { return !n.Prefix })
-	for _, n := range g.names {
-		granted := func(other Name) bool { return other.Covers(n) }
-		wider := func(other Name) bool { return other != n && other.Covers(n) }
-		if !slices.ContainsFunc(implied, granted) && !slices.ContainsFunc(names, granted) && !slices.ContainsFunc(prefixes, wider) {
-			names = append(names, n)
+	return fewest(g.names, implied)
+}
+
+// fewest returns the shortest list that covers some names, apart from those that are granted.
+func fewest(names []grant.Name, granted grant.Names) (list []grant.Name) {
+	all, seen := grant.SetOf(names), make(grant.Names)
+	for _, n := range names {
+		if !seen[n] && !all.HasWider(n) && !granted.Covers(n) {
+			list = append(list, n)
 		}
-		if len(names) > maxNames {
-			break
-		}
+		seen[n] = true
 	}
-	return names
+	return list
 }
 
 // spell returns a fix as sentences, and the commands that follow them.
 func (f *Facts) spell(x fix) (steps, commands []string) {
-	steps = slices.Clone(x.steps)
+	x = f.safePart(x)
+	steps = x.steps
 	for _, g := range x.grants {
-		names := x.needed(g)
-		if len(names) > maxNames {
-			names = names[:maxNames]
-			steps = append(steps, fmt.Sprintf("Only %d of the %s that lack %s are named here. Grant it on their prefixes if you can, and check again.", maxNames, g.on.plural, g.operation))
-		}
-		switch {
+		switch names := f.needed(x, g); {
 		case len(names) == 0:
 		case f.Authorization == advice.KafkaACLs:
-			commands = append(commands, f.commands(g.permission, names)...)
+			commands = append(commands, f.evidence.Commands(f.Exporter, g.operation, g.on, names...)...)
 		default:
-			name := f.Authorization.Name(advice.Permission{Operation: g.operation, Resource: g.on.flag})
-			steps = append(steps, fmt.Sprintf("Allow this principal %s on %s, in %s.", name, g.on.describe(names), f.Authorization.Service()))
+			name := f.Authorization.Name(advice.Permission{Operation: g.operation, Resource: g.on.Flag})
+			steps = append(steps, fmt.Sprintf("Allow this principal %s on %s, in %s.", name, describe(g.on, names), f.Authorization.Service()))
 		}
 	}
 	if len(commands) > 0 && f.HasDenyACLs {
@@ -112,45 +112,21 @@ func (f *Facts) spell(x fix) (steps, commands []string) {
 	return steps, commands
 }
 
-// commands returns one command for the literal names, and one for the prefixes.
-func (f *Facts) commands(p permission, names []Name) (commands []string) {
-	var literal, prefixed []string
-	for _, n := range names {
-		switch {
-		case p.on == cluster:
-			literal = append(literal, p.on.flag)
-		case n == All:
-			literal = append(literal, quote.Option(p.on.flag, "*"))
-		case n.Prefix:
-			prefixed = append(prefixed, quote.Option(p.on.flag, n.Text))
-		default:
-			literal = append(literal, quote.Option(p.on.flag, n.Text))
-		}
-	}
-	if literal != nil {
-		commands = append(commands, advice.Grant(f.Tool, f.Principal, p.operation, literal...))
-	}
-	if prefixed != nil {
-		commands = append(commands, advice.Grant(f.Tool, f.Principal, p.operation, append(prefixed, "--resource-pattern-type prefixed")...))
-	}
-	return commands
-}
-
 // describe names some resources in a sentence.
-func (r resource) describe(names []Name) string {
-	if r == cluster {
-		return r.plural
+func describe(on grant.Resource, names []grant.Name) string {
+	if on == grant.Cluster {
+		return on.Plural
 	}
 	var texts []string
 	for _, n := range names {
 		switch {
-		case n == All:
-			return "all " + r.plural
+		case n == grant.All:
+			return "all " + on.Plural
 		case n.Prefix:
 			texts = append(texts, quote.Name(n.Text)+"*")
 		default:
 			texts = append(texts, quote.Name(n.Text))
 		}
 	}
-	return "the " + r.plural + " " + strings.Join(texts, ", ")
+	return "the " + on.Plural + " " + strings.Join(texts, ", ")
 }

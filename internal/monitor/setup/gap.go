@@ -97,7 +97,7 @@ func (a Answer) gap(p permission, what string) gap {
 	case a.Unsupported != "":
 		return lack(result, "a broker lacks "+a.Unsupported, "Upgrade the brokers, or ask your provider for what they lack. Apache Kafka has it since 3.0.")
 	case len(a.Denied) > 0:
-		return gap{result, "this principal may not " + p.verb() + " " + a.deniedPart(p, what), fix{grants: []grant{{p, a.Denied}}}}
+		return gap{result, "this principal may not " + p.verb() + " " + a.deniedPart(p, what), fix{grants: []allowance{{p, a.Denied}}}}
 	case a.Failure != "":
 		return lack(Unknown, a.Failure, findErrors)
 	case a.Allowed == 0:
@@ -112,7 +112,7 @@ func (a Answer) deniedPart(p permission, what string) string {
 	case a.Allowed == 0:
 		return what
 	case p.operation == "Describe": // what is hidden cannot be counted
-		return "all " + p.on.plural
+		return "all " + p.on.Plural
 	}
 	return diagnose.Count(len(a.Denied), "topic")
 }

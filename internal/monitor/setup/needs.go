@@ -7,6 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
+	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -19,19 +20,25 @@ type need struct {
 }
 
 var describeTopics = &need{"Describe on topics", func(f *Facts) gap {
-	answer := f.Topics
-	answer.Allowed += len(f.WatchedTopics())
-	for _, m := range f.View.Missed {
-		if m.Kind == lag.MissUnauthorized && m.Topic != "" { // a group's topic
-			answer.Denied = append(slices.Clip(answer.Denied), Name{Text: m.Topic})
-		}
-	}
-	visible := answer.gap(permission{"Describe", topics}, "topics")
+	visible := f.topicsInSweep().gap(permission{"Describe", grant.Topics}, "topics")
 	if visible.result == Partly && !f.Config.Topics.Named() {
 		visible.steps = []string{"If this exporter is for one team, limit topics.include to its topics. It then needs no others."}
 	}
-	return worst(visible, f.readsOffsets())
+	return worst(visible, f.readsOffsets(), f.knowsHidden(grant.Topics, f.TopicNames))
 }}
+
+// topicsInSweep adds what the sweep has read of the topics to the probes' answer.
+func (f *Facts) topicsInSweep() Answer {
+	answer := f.Topics
+	answer.Allowed += len(f.WatchedTopics())
+	answer.Denied = slices.Clone(answer.Denied)
+	for _, m := range f.View.Missed {
+		if m.Kind == lag.MissUnauthorized && m.Topic != "" { // a group's topic
+			answer.Denied = append(answer.Denied, grant.Name{Text: m.Topic})
+		}
+	}
+	return answer
+}
 
 // readsOffsets requires that the sweep has read every partition that it should.
 func (f *Facts) readsOffsets() gap {
@@ -57,13 +64,14 @@ var describeGroups = &need{"Describe on groups", func(f *Facts) gap {
 	case f.Config.Scope.Kind == config.ScopeTransactionalID:
 		return lack(Off, "the scope transactional-id has no groups", useStandalone)
 	}
-	visible := f.groupsInSweep().gap(permission{"Describe", groups}, "groups")
+	visible := f.groupsInSweep().gap(permission{"Describe", grant.Groups}, "groups")
 	if visible.result == Partly && !f.Config.Groups.Named() {
 		visible.steps = []string{"If this exporter is for one team, limit groups.include to its groups. It then needs no others."}
 	}
+	visible = worst(visible, f.knowsHidden(grant.Groups, f.GroupNames))
 	selectsNone := slices.ContainsFunc(f.View.Unmatched, func(u lag.Unmatched) bool { return u.Selection == lag.SelectGroups })
 	if len(f.View.Groups) == 0 && (f.View.Coverage.Scoped || selectsNone) {
-		return worst(lack(Unknown, "no group is watched yet", "Name the group in groups.include. If there is none, set collectors.groups to false."), visible)
+		return worst(lack(Unknown, "no group is watched yet", "grant.Name the group in groups.include. If there is none, set collectors.groups to false."), visible)
 	}
 	return visible
 }}
@@ -86,7 +94,7 @@ func (f *Facts) groupsInSweep() Answer {
 	for _, m := range f.View.Missed {
 		switch {
 		case m.Code == groupAuthorizationFailed && m.Resource.Type == lag.ResourceGroup && m.API != lag.APIDescribeConfigs:
-			answer.Denied = append(answer.Denied, Name{Text: m.Resource.Name})
+			answer.Denied = append(answer.Denied, grant.Name{Text: m.Resource.Name})
 		case m.API == lag.APIListGroups, m.Silent():
 			answer.Failure = unread
 		}
@@ -95,13 +103,14 @@ func (f *Facts) groupsInSweep() Answer {
 }
 
 var readTopics = &need{"Read on topics", func(f *Facts) gap {
-	readable := f.readable(f.Read, "topics")
 	// Read shows records, so it is not asked for on more topics than the settings select.
 	c := &f.Config
-	if exact := c.Topics.All() || c.Topics.Exclude == nil && !slices.Contains(f.TopicNames, All); exact && c.TopicsWithoutRead == nil {
-		return f.widened(readable)
+	if exact := c.Topics.All() || c.Topics.Exclude == nil && !slices.Contains(f.TopicNames, grant.All); exact && c.TopicsWithoutRead == nil {
+		return f.widened(f.readable(f.Read, "topics"))
 	}
-	return readable
+	answer := f.Read
+	answer.Denied = slices.DeleteFunc(slices.Clone(answer.Denied), func(n grant.Name) bool { return n.Prefix })
+	return f.readable(answer, "topics")
 }}
 
 var readOffsets = &need{"Read on `" + outage.OffsetsTopic + "`", func(f *Facts) gap {
@@ -113,11 +122,11 @@ var readOffsets = &need{"Read on `" + outage.OffsetsTopic + "`", func(f *Facts) 
 
 // readable judges an answer on Read, and asks for no grant that is withheld on purpose.
 func (f *Facts) readable(a Answer, what string) gap {
-	g, withheld := a.gap(permission{"Read", topics}, what), f.Config.TopicsWithoutRead
+	g, withheld := a.gap(permission{"Read", grant.Topics}, what), f.Config.TopicsWithoutRead
 	if len(g.grants) == 0 {
 		return g
 	}
-	others := slices.DeleteFunc(slices.Clone(a.Denied), func(n Name) bool { return withheld != nil && withheld.MatchString(n.Text) })
+	others := slices.DeleteFunc(slices.Clone(a.Denied), func(n grant.Name) bool { return withheld != nil && withheld.MatchString(n.Text) })
 	if len(others) == 0 {
 		return lack(g.result, "Read is withheld on "+diagnose.Count(len(a.Denied), "topic"),
 			"The topics in topics.without_read lack Read on purpose. Grant it if they need these pages.")
@@ -128,32 +137,35 @@ func (f *Facts) readable(a Answer, what string) gap {
 }
 
 var topicConfigs = &need{"DescribeConfigs on topics", func(f *Facts) gap {
-	return f.widened(f.Configs.gap(permission{"DescribeConfigs", topics}, "topics"))
+	return f.widened(f.Configs.gap(permission{"DescribeConfigs", grant.Topics}, "topics"))
 }}
 
-// widened asks for the selected names instead of today's topics, if all or many of these are denied.
+// manyTopics is the number of denied topics above which a pattern is easier to maintain than their names.
+const manyTopics = 10
+
+// widened also asks for the selected names that are safe to grant on, if all or many of today's topics
+// are denied. That covers tomorrow's topics too.
 func (f *Facts) widened(g gap) gap {
-	if len(g.grants) == 0 || len(f.TopicNames) == 0 {
+	if len(g.grants) == 0 || g.result != None && len(g.grants[0].names) <= manyTopics {
 		return g
 	}
-	if g.result == None || len(g.grants[0].names) > maxNames {
-		g.grants[0].names = f.TopicNames
-	}
+	safe := slices.DeleteFunc(slices.Clone(f.TopicNames), func(n grant.Name) bool { return !f.evidence.Safe(grant.Topics, n) })
+	g.grants[0].names = slices.Concat(safe, g.grants[0].names)
 	return g
 }
 
-var producerAPI = &need{"Kafka 3.0 or later", func(f *Facts) gap { return f.Producers.gap(permission{"Read", topics}, "topics") }}
+var producerAPI = &need{"Kafka 3.0 or later", func(f *Facts) gap { return f.Producers.gap(permission{"Read", grant.Topics}, "topics") }}
 
 var transactionAPIs = &need{"Kafka 3.0 or later", func(f *Facts) gap {
 	answer := f.Coordinators
 	answer.Unsupported = cmp.Or(answer.Unsupported, f.IDs.Unsupported)
-	return answer.gap(permission{"Describe", ids}, "transactional IDs")
+	return answer.gap(permission{"Describe", grant.IDs}, "transactional IDs")
 }}
 
 var describeIDs = &need{"Describe on transactional IDs", func(f *Facts) gap {
 	answer := f.IDs
 	answer.Allowed += f.Listed.Allowed
-	visible := answer.gap(permission{"Describe", ids}, "transactional IDs")
+	visible := worst(answer.gap(permission{"Describe", grant.IDs}, "transactional IDs"), f.knowsHidden(grant.IDs, f.IDNames))
 	if f.Listed.Allowed > 0 {
 		return visible
 	}
@@ -173,9 +185,9 @@ var ownerlessProof = &need{"Describe on the cluster, on all transactional IDs an
 		return lack(None, "authorization is external", "Only if Kafka's ACLs alone decide access here, set kafka.authorization to acls.")
 	}
 	return worst(
-		f.AllIDs.gap(permission{"Describe", ids}, "all transactional IDs"),
-		f.ACLs.gap(permission{"Describe", cluster}, "the cluster"),
-		f.hasLog(permission{"Describe", topics}))
+		f.AllIDs.gap(permission{"Describe", grant.IDs}, "all transactional IDs"),
+		f.listsACLs(),
+		f.hasLog(permission{"Describe", grant.Topics}))
 }}
 
 // hasLog requires that the transaction log is visible. If it is denied, the fix is a permission.
@@ -192,9 +204,9 @@ func (f *Facts) hasLog(p permission) gap {
 }
 
 var readLog = &need{"Read on `" + outage.TransactionTopic + "`", func(f *Facts) gap {
-	read := permission{"Read", topics} // it implies Describe
+	read := permission{"Read", grant.Topics}
 	if exists := f.hasLog(read); exists.result != Page {
-		return exists
+		return worst(exists, f.hasLog(permission{"Describe", grant.Topics}))
 	}
 	answer := f.ReadLog
 	for _, m := range f.View.Missed {
@@ -238,7 +250,7 @@ var offsetsTopic = &need{"a standalone exporter that watches `" + outage.Offsets
 	case f.OffsetsTopic.Allowed > 0: // a scope has only the partitions that its IDs have written to
 		return lack(Unknown, "no watched producer has committed offsets yet", "Run the check again once a producer has committed offsets in a transaction.")
 	case !f.OffsetsTopic.absent():
-		return f.OffsetsTopic.gap(permission{"Describe", topics}, name)
+		return f.OffsetsTopic.gap(permission{"Describe", grant.Topics}, name)
 	case len(f.View.Groups) == 0:
 		return lack(Unknown, "no group has committed offsets yet", "Run a consumer, and then this check again.")
 	}

@@ -19,6 +19,8 @@ type Report struct {
 	// Failure is why Kafka could not be read, if so.
 	Failure   string `json:"failure,omitempty"`
 	Incidents []Row  `json:"incidents"`
+	// DefaultAccess is the step that comes before the manual's fixed ACL commands.
+	DefaultAccess DefaultAccess `json:"default_access,omitempty"`
 	// Steps and then Commands restore the pages of all rows.
 	Steps    []string `json:"steps,omitempty"`
 	Commands []string `json:"commands,omitempty"`
@@ -37,8 +39,9 @@ type Row struct {
 
 // Report judges every kind of incident.
 func (f *Facts) Report() *Report {
+	f.evidence = f.gatherEvidence()
 	cluster, _ := f.View.Cluster.Get()
-	r := &Report{Format: diagnose.Format, At: f.View.Ended, ClusterID: cluster.ID, Failure: f.View.FailureLine()}
+	r := &Report{Format: diagnose.Format, At: f.View.Ended, ClusterID: cluster.ID, Failure: f.View.FailureLine(), DefaultAccess: f.defaultAccess()}
 	var all fix
 	paging := 0
 	for i := range incidents {
@@ -114,6 +117,9 @@ func (r *Report) Text() string {
 	}
 	line("")
 	line("%s", r.Limit())
+	if sentence := r.DefaultAccess.Sentence(); sentence != "" {
+		line("%s", sentence)
+	}
 	if len(r.Steps) > 0 {
 		line("")
 		line("To get the other pages:")

@@ -31,6 +31,10 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "it only classifies the errors of a view",
 	},
 	{
+		packages: []string{"internal/judge/grant"}, own: []string{"internal/quote"},
+		why: "whether a grant is safe follows from Kafka's responses alone",
+	},
+	{
 		packages: []string{"internal/judge/history"}, own: []string{"lag", "internal/judge/denial", "internal/lag/cadence"},
 		why: "a history follows from views alone",
 	},
@@ -64,7 +68,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
-		packages: []string{"diagnose"}, own: []string{"internal/lag/identity", "internal/judge/delay", "internal/judge/denial", "internal/lag/outage", "internal/judge/advice", "internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "internal/lag/cadence", "internal/judge/condition", "internal/quote", "internal/judge/alert"}, testsToo: true,
+		packages: []string{"diagnose"}, own: []string{"internal/lag/identity", "internal/judge/delay", "internal/judge/denial", "internal/judge/grant", "internal/lag/outage", "internal/judge/advice", "internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "internal/lag/cadence", "internal/judge/condition", "internal/quote", "internal/judge/alert"}, testsToo: true,
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
@@ -150,7 +154,7 @@ var collectorLayers = [][]string{
 func layerBoundaries() (rules []boundary) {
 	for i, layer := range collectorLayers {
 		rules = append(rules, boundary{
-			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "internal/recordbatch", "internal/lag/outage", "internal/judge/forecast", "collector/security", "internal/monitor/shard", "internal/connect/tunnel"), others: []string{"github.com/twmb/franz-go"},
+			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "internal/recordbatch", "internal/lag/outage", "internal/judge/grant", "internal/judge/forecast", "collector/security", "internal/monitor/shard", "internal/connect/tunnel"), others: []string{"github.com/twmb/franz-go"},
 			why: "a package of the collector imports only lower layers, so no reader depends on another",
 		})
 	}

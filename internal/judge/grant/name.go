@@ -1,0 +1,71 @@
+package grant
+
+import "strings"
+
+// A Resource is a type of resource in ACLs.
+type Resource struct {
+	// Plural names the type in a sentence, and Flag in kafka-acls.sh.
+	Plural, Flag string
+}
+
+// The types of resource.
+var (
+	Topics  = Resource{"topics", "--topic"}
+	Groups  = Resource{"groups", "--group"}
+	IDs     = Resource{"transactional IDs", "--transactional-id"}
+	Cluster = Resource{"the cluster", "--cluster"}
+)
+
+// A Name is the name of a resource in an ACL, or a prefix of names.
+type Name struct {
+	Text   string
+	Prefix bool
+}
+
+var (
+	// All is every name.
+	All = Name{Prefix: true}
+	// ClusterName is the only name of the type Cluster.
+	ClusterName = Name{Text: "kafka-cluster"}
+)
+
+// wildcard is how an ACL spells All. A group or a transactional ID can also have this name.
+const wildcard = "*"
+
+// Pattern returns the names that an ACL with a resource name applies to.
+func Pattern(name string, prefixed bool) Name {
+	if name == wildcard && !prefixed {
+		return All
+	}
+	return Name{name, prefixed}
+}
+
+// Covers reports whether an ACL on n applies to everything that one on other does.
+func (n Name) Covers(other Name) bool {
+	return n == other || n.Prefix && strings.HasPrefix(other.Text, n.Text)
+}
+
+// Names is a set of names and prefixes.
+type Names map[Name]bool
+
+// SetOf returns the set of some names.
+func SetOf(names []Name) Names {
+	set := make(Names, len(names))
+	for _, n := range names {
+		set[n] = true
+	}
+	return set
+}
+
+// Covers reports whether a member covers n.
+func (s Names) Covers(n Name) bool { return s[n] || s.HasWider(n) }
+
+// HasWider reports whether a member other than n covers n.
+func (s Names) HasWider(n Name) bool {
+	for length := range len(n.Text) + 1 {
+		if prefix := (Name{n.Text[:length], true}); prefix != n && s[prefix] {
+			return true
+		}
+	}
+	return false
+}
