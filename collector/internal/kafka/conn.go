@@ -27,6 +27,7 @@ type conn struct {
 	identify    sync.Once
 	identifyErr error
 	clusterID   string
+	metadata    metadataGuard
 
 	dialing atomic.Pointer[setup] // finishes with the next socket
 	fetched atomic.Bool           // franz-go has opened its second socket, for Fetch
@@ -71,7 +72,7 @@ func (c *conn) request(ctx context.Context, trace *Trace, req kmsg.Request) (res
 			first = Metadata()
 		}
 		var described *kmsg.MetadataResponse
-		described, c.identifyErr = first.RequestWith(ctx, peer)
+		described, c.identifyErr = c.metadata.request(ctx, peer, first)
 		if c.identifyErr != nil {
 			return
 		}
@@ -99,8 +100,16 @@ func (c *conn) request(ctx context.Context, trace *Trace, req kmsg.Request) (res
 		c.dialing.Store(second)
 		trace.setup.Store(second)
 	}
-	if resp, err = peer.Request(ctx, req); err == nil && c.broken.Load() {
+	if metadata, isMetadata := req.(*kmsg.MetadataRequest); isMetadata {
+		resp, err = c.metadata.request(ctx, peer, metadata)
+	} else {
+		resp, err = peer.Request(ctx, req)
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case c.broken.Load():
 		return nil, ErrClosed
 	}
-	return resp, err
+	return resp, nil
 }
