@@ -4,6 +4,7 @@
 #   helm install lso-exporter ../lso-exporter -f values-strimzi-mtls.yaml
 #
 # Run both in the cluster's namespace: a pod can only mount Secrets from its own.
+# Then add the missing ACLs, as kafkauser.yaml describes.
 image:
   repository: registry.example/lso-exporter
 
