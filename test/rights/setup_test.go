@@ -192,7 +192,7 @@ func (s *site) followTheCheck(check string) (output string) {
 func (s *site) checkWithoutTheList(check string) {
 	await := func(first, second string) {
 		kit.Until(s.t, 30*time.Second, time.Second, first, func() bool {
-			output, _ := s.run(check)
+			output, _ := s.run(check + " --topics.include='ord.*'")
 			return strings.Contains(output, first) && strings.Contains(output, second)
 		})
 	}
@@ -201,7 +201,7 @@ func (s *site) checkWithoutTheList(check string) {
 	_, err := kadm.NewClient(s.superUser).CreateACLs(s.t.Context(),
 		kadm.NewACLs().Allow("User:lso-exporter").Topics("*").Operations(kadm.OpDescribe).ResourcePatternType(kadm.ACLPatternLiteral))
 	s.must(err)
-	await("cannot tell which transactional IDs", "--operation DescribeConfigs --topic '*'")
+	await("cannot tell which transactional IDs", "--operation DescribeConfigs --topic ord --resource-pattern-type prefixed")
 }
 
 func (s *site) mustRun(line string) {
