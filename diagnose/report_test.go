@@ -661,8 +661,8 @@ func TestUnprintableNames(t *testing.T) {
 			t.Errorf("%s: a character that does not print: %q", what, text[max(0, i-60):min(len(text), i+20)])
 		}
 		for _, want := range map[string][]string{
-			"commands": {`--transactionalId $'\x1b[31mred'`, "--transactionalId=-rf", `--group $'\x1b[31mred' --topic payments`, `transaction "\x1b[31mred"`},
-			"misses":   {`group "\x1b[31mred" has no available coordinator`, "--group=-rf", `--group $'a\x1b[31mred'`},
+			"commands": {`--transactionalId "$(printf '\033\13331mred')"`, "--transactionalId=-rf", `--group "$(printf '\033\13331mred')" --topic payments`, `transaction "\x1b[31mred"`},
+			"misses":   {`group "\x1b[31mred" has no available coordinator`, "--group=-rf", `--group "$(printf 'a\033\13331mred')"`},
 		}[what] {
 			if !strings.Contains(text, want) {
 				t.Errorf("%s: no %s in\n%s", what, want, text)
