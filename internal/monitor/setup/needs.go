@@ -71,7 +71,7 @@ var describeGroups = &need{"Describe on groups", func(f *Facts) gap {
 	visible = worst(visible, f.knowsHidden(grant.Groups, f.GroupNames))
 	selectsNone := slices.ContainsFunc(f.View.Unmatched, func(u lag.Unmatched) bool { return u.Selection == lag.SelectGroups })
 	if len(f.View.Groups) == 0 && (f.View.Coverage.Scoped || selectsNone) {
-		return worst(lack(Unknown, "no group is watched yet", "grant.Name the group in groups.include. If there is none, set collectors.groups to false."), visible)
+		return worst(lack(Unknown, "no group is watched yet", "Name the group in groups.include. If there is none, set collectors.groups to false."), visible)
 	}
 	return visible
 }}
