@@ -166,7 +166,25 @@ func TestARestoreRefusesOneAnswerForSeveralProducers(t *testing.T) {
 				}
 				s.command(0, command, "Records restored: 1")
 				s.mustShow("orders", 0, c.want...)
+				if c.refused { // the other producer's records still need their own answer
+					s.command(1, restoreAll+" --include=unknown", "(transactional ID checkout)")
+					s.mustShow("orders", 0, c.want...)
+				}
 			})
 		})
 	}
+}
+
+func TestAnAnswerOnProvenRecordsDoesNotReachAnotherProducer(t *testing.T) {
+	onOrders(t, func(s *site) {
+		app, other := s.writer("app"), s.writer("checkout")
+		s.leaveOpen(app, kgo.TryCommit, keyed("a", "committed"))
+		s.begin(other, "orders", 0, 1)
+		s.command(0, "repair --topic=orders --save --backup=saved.jsonl")
+		s.abortNext(app)
+		s.end(other, kgo.TryAbort)
+		time.Sleep(time.Second)
+		s.command(1, restoreAll+" --include=unknown", "(transactional ID app)", "(transactional ID checkout)")
+		s.mustShow("orders", 0)
+	})
 }

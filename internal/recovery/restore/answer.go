@@ -15,21 +15,30 @@ import (
 // describe the topic, which is the same for all its producers.
 func (r Reason) isAnswer() bool { return r != Superseded && r != Recreated && r != Repartitioned }
 
-// checkAnswers returns an error if an included reason decides on the records of several producers.
+// checkAnswers returns an error if an included reason decides on any record, and can be meant for several
+// producers. The operator may have checked a producer whose records need no answer, or no longer do.
 func (r *run) checkAnswers() error {
+	producers := r.inQuestion()
 	for _, answer := range r.Include {
-		var producers []*saved
-		for _, s := range r.saved {
-			listed := slices.ContainsFunc(producers, func(other *saved) bool { return other.ProducerID == s.ProducerID })
-			if answer.isAnswer() && !listed && r.decidesOn(s, answer) {
-				producers = append(producers, s)
-			}
-		}
-		if len(producers) > 1 {
+		decides := func(s *saved) bool { return r.decidesOn(s, answer) }
+		if len(producers) > 1 && answer.isAnswer() && slices.ContainsFunc(r.saved, decides) {
 			return severalProducers(answer, producers)
 		}
 	}
 	return nil
+}
+
+// inQuestion returns a transaction of each producer whose selected records are not delivered by a COMMIT
+// marker of their own.
+func (r *run) inQuestion() (producers []*saved) {
+	for _, s := range r.saved {
+		listed := slices.ContainsFunc(producers, func(other *saved) bool { return other.ProducerID == s.ProducerID })
+		committed := s.fate == markedCommit && !r.decidesOn(s, Deleted)
+		if !listed && !committed && slices.ContainsFunc(s.records, func(rec *record) bool { return rec.selected }) {
+			producers = append(producers, s)
+		}
+	}
+	return producers
 }
 
 // decidesOn reports whether an answer lifts an objection to a selected record that may still get a copy.
@@ -54,6 +63,6 @@ func severalProducers(answer Reason, producers []*saved) error {
 		}
 		selections = append(selections, selection)
 	}
-	return fmt.Errorf("--include %s would apply to the records of %d producers, whose transactions can have ended differently: check each producer separately, and select it with %s",
+	return fmt.Errorf("--include %s can be meant for the records of %d producers, whose transactions can have ended differently: check each producer separately, and select it with %s",
 		answer, len(producers), strings.Join(selections, " or "))
 }
