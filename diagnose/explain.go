@@ -133,8 +133,7 @@ func (r *reporter) explainOngoing(t *Transaction) {
 		return
 	}
 	if r.awaitsEvidence(t.TransactionalID) {
-		t.Remedy = slices.Insert(t.Remedy, 0, "Do not abort the transaction or restart its application yet. A leader election can have left committed records "+
-			"among its open ones, and the check for them has not finished. Get this report again in a minute.")
+		t.Remedy = slices.Insert(t.Remedy, 0, awaitEvidence)
 		return
 	}
 	t.remedy("If the application is stuck or dead, restart it with the same transactional ID, which aborts the transaction.")

@@ -71,11 +71,16 @@ func (r *reporter) lostMarker(b *lag.Blocker) bool {
 	return b.Verdict.NeedsRepair() || advice.SuggestsCommit(&e)
 }
 
+// awaitEvidence replaces the steps that end a transaction while awaitsEvidence holds.
+const awaitEvidence = "Do not abort the transaction or restart its application yet. A leader election can have left committed records " +
+	"among its open ones, and the check for them has not finished. Get this report again in a minute."
+
 // awaitsEvidence reports whether the open records of a transactional ID are still being checked for a lost
-// marker. A restart ends them in every partition, including those that are not selected.
+// marker. A restart ends them in every partition, including those that are not selected. Unidentified
+// transactions all have the empty ID, because any of them can be the same.
 func (r *reporter) awaitsEvidence(transactionalID string) bool {
 	for b, e := range r.evidence {
-		if b.TransactionalID == transactionalID && e.Reason == lag.OutcomeNotRead {
+		if b.TransactionalID == transactionalID && e.Pending() {
 			return true
 		}
 	}

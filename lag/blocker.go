@@ -51,7 +51,6 @@ type Blocker struct {
 
 	// Evidence is what is known about the outcome of the open records. A sweep leaves the field nil; the
 	// exporter sets the field after reading the logs on a hang, or on a live transaction that can cover one.
-	// While it checks such a live transaction, the Reason is OutcomeNotRead.
 	Evidence *Evidence
 }
 
@@ -84,6 +83,12 @@ type Hang struct {
 	Blocker  *Blocker
 	Evidence Evidence
 }
+
+// PendingEvidence returns the evidence on a live transaction that the exporter is about to read.
+func PendingEvidence() Evidence { return Evidence{Incomplete: true, Reason: OutcomeNotRead} }
+
+// Pending reports whether the evidence is PendingEvidence. Every read leaves a fact.
+func (e Evidence) Pending() bool { return e.Reason == OutcomeNotRead && len(e.Facts) == 0 }
 
 // Merged reports whether committed and aborted transactions are open together.
 // No single marker is correct for them.

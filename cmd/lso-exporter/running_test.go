@@ -126,9 +126,11 @@ func TestACoveredCommitOnKafka28(t *testing.T) {
 	inDirectory(t, func(t *testing.T) {
 		n := onVendor(t, "kafka-2.8", 1, "orders")
 		n.coverCommit(25 * time.Second)
-		n.replaceExporter()
 		time.Sleep(untilTheStallPages)
-		report := n.command(1, n.exporter.pageCommand("KafkaLSOStalled"), "Do not abort it, and do not restart its producer yet")
+		n.replaceExporter()
+		n.mustLack(n.reportText("--exporter "+n.exporter.base), "kafka-transactions.sh")
+		time.Sleep(time.Minute)
+		report := n.command(1, "diagnose --exporter "+n.exporter.base, "Do not abort it, and do not restart its producer yet")
 		n.mustLack(report, "kafka-transactions.sh")
 		n.finish(kgo.TryAbort)
 		n.exporter.mustReport(undeliveredAt2)
@@ -174,7 +176,7 @@ func TestAHealthyTransactionThatSpansAnElection(t *testing.T) {
 		{2, "", kgo.TryCommit, nil},
 		{2, "", kgo.TryAbort, nil},
 		{2, "__transaction_state", kgo.TryCommit, nil},
-		{2, "__transaction_state", kgo.TryAbort, []string{"Unchecked: The records of transactional ID app at offsets 2 to 2 got the marker ABORT"}},
+		{2, "__transaction_state", kgo.TryAbort, []string{"Unchecked: The check needs the Read ACL"}},
 	} {
 		t.Run(fmt.Sprintf("version %d, commits %v, without Read on %q", c.version, c.how, c.denied), func(t *testing.T) {
 			inDirectory(t, func(t *testing.T) {
@@ -199,6 +201,101 @@ func TestAHealthyTransactionThatSpansAnElection(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestASuspicionOfCoveredRecordsOutlastsARestart(t *testing.T) {
+	const keepsProof = "--transactions.proof-directory=proofs"
+	inDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 1, fragile, "orders")
+		n.write(1)
+		n.finish(kgo.TryCommit)
+		time.Sleep(time.Second) // too short to tell the two commits apart
+		n.write(1)
+		n.during(25*time.Second, func() { n.finish(kgo.TryCommit) })
+		n.write(1)
+		n.replaceExporter(keepsProof)
+		n.exporter.mustNeverOfferAbort()
+		n.exporter.stop()
+		n.restartProducer()
+		n.replaceExporter(keepsProof)
+		n.exporter.mustReport("Unchecked: The records of transactional ID app at offsets 2 to")
+	})
+}
+
+func TestTheWarningLastsAsLongAsTheTransaction(t *testing.T) {
+	const rarely = "--sweep.interval=5m"
+	for name, prepare := range map[string]func(*numbered){
+		"the exporter starts afterwards": func(n *numbered) { n.coverCommit(25 * time.Second); n.replaceExporter(rarely) },
+		"the exporter watches":           func(n *numbered) { n.replaceExporter(rarely); n.coverCommit(25 * time.Second) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			matrix.SkipUnlessFull(t)
+			inDirectory(t, func(t *testing.T) {
+				s := newFragileWith(t, "", map[string]string{"transaction.max.timeout.ms": fmt.Sprint((72 * time.Hour).Milliseconds())})
+				s.create("orders", fragile)
+				sink := connect(t, s.cluster, kgo.TransactionalID("app"), kgo.TransactionTimeout(72*time.Hour), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+				n := &numbered{site: s, producer: sink, topics: []string{"orders"}, committed: make(map[string]bool)}
+				prepare(n)
+				time.Sleep(25 * time.Hour)
+				n.exporter.mustNeverOfferAbort()
+			})
+		})
+	}
+}
+
+func TestAbortsOfUnknownOutcomeShareOneTicket(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, fragile, "orders", "payments", "ledger")
+		n.denyRead("__transaction_state")
+		n.write(1)
+		n.during(5*time.Second, func() {})
+		n.replaceExporter()
+		n.exporter.mustReport()
+		n.restartProducer()
+		n.exporter.mustReport("Unchecked: The check needs the Read ACL")
+		n.command(1, "diagnose --exporter "+n.exporter.base, "1 of 3 unchecked partitions", "--range=payments:0:0")
+	})
+}
+
+func TestAWatchedFailoverBesideAStoppedFollowerIsNoTicket(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, []int32{2, 3, 1}, "orders")
+		n.denyRead("__transaction_state")
+		n.replaceExporter()
+		n.must(n.cluster.Stop(3))
+		time.Sleep(time.Minute)
+		n.write(1)
+		n.during(20*time.Second, func() {})
+		n.restartProducer()
+		n.exporter.mustReport()
+	})
+}
+
+func TestReadsOfSpanningTransactionsArePaced(t *testing.T) {
+	const partitions, requestsPerSecond, ofASweep = 150, 200, 40
+	inDirectory(t, func(t *testing.T) {
+		s := newFragile(t, "")
+		s.create("orders", slices.Repeat([][]int32{{2, 3, 1}}, partitions)...)
+		sink := s.writer("sink")
+		s.must(sink.BeginTransaction())
+		for partition := range int32(partitions) {
+			s.must(sink.ProduceSync(t.Context(), record("orders", partition, "a")).FirstErr())
+		}
+		s.during(time.Second, func() {})
+		tap := s.tap()
+		newSite(t, s.cluster)
+		fetches := 0
+		for range 60 {
+			sent := tap.after(time.Second)
+			fetches += sent["Fetch"]
+			if n := sent["Fetch"] + sent["ListOffsets"]; n > requestsPerSecond+ofASweep {
+				t.Errorf("%d requests in one second", n)
+			}
+		}
+		if fetches < partitions {
+			t.Errorf("only %d Fetch requests", fetches)
+		}
+	})
 }
 
 func TestAnElectionWithoutTheReadACLIsNoTicket(t *testing.T) {

@@ -198,12 +198,12 @@ func (a *absence) mayHaveLostMarker() bool {
 }
 
 // mayCoverLostMarker reports that a transaction is open after an election that can have lost a marker
-// unnoticed. Losing and regaining a leader raises the leader epoch twice, so a single election among a
-// complete ISR, as in a rolling restart, has lost none.
+// unnoticed. Losing and regaining a leader raises the leader epoch twice, so a single election in which
+// an in-sync replica could take over, as in a rolling restart, has lost none.
 func (a *absence) mayCoverLostMarker() bool {
 	before, known := a.before.Get()
 	after, _ := a.after.Get()
-	handedOver := known && after.leaderEpoch == before.leaderEpoch+1 && before.inSync == before.replicas
+	handedOver := known && after.leaderEpoch == before.leaderEpoch+1 && before.inSync > 1
 	return after.lastStable < after.highWatermark && after.leaderEpoch > before.leaderEpoch && !handedOver
 }
 

@@ -39,6 +39,8 @@ type check struct {
 	// claims follow the transactions that hang, or that got a wrong marker.
 	claims  []*claim
 	doubted bool
+	// undecided has the aborted records of unknown outcome that no outage lists yet.
+	undecided []lag.Doubt
 	// truncated means proof that an election has removed records.
 	truncated bool
 }
@@ -53,7 +55,8 @@ const (
 	ofFailover
 	// ofElection asks which open transactions began before the last election, and then becomes ofSpanning.
 	ofElection
-	// ofSpanning covers only those transactions. Most are healthy, so it reports nothing but their claims.
+	// ofSpanning covers only those transactions. Most are healthy, so it becomes part of an outage only
+	// if one of unknown outcome is aborted.
 	ofSpanning
 )
 
@@ -97,8 +100,11 @@ func (all *outages) observe(view *lag.View, known *claims) (results []lag.Outage
 	all.advanceFailovers(view, known)
 	all.advanceElections(view, known)
 	all.list = slices.DeleteFunc(all.list, func(o *outage) bool {
-		finished := o.Pending == 0 && now.Sub(o.pendingAt) > resultLasts
-		return finished || now.Sub(o.Returned) > forgetAfter || o.checks[0].place.cluster != all.absences.cluster
+		finished, expired := o.Pending == 0 && now.Sub(o.pendingAt) > resultLasts, now.Sub(o.Returned) > forgetAfter
+		if expired {
+			all.outlast(o)
+		}
+		return finished || expired || o.checks[0].place.cluster != all.absences.cluster
 	})
 	for _, o := range all.list {
 		for _, c := range o.checks {
@@ -124,16 +130,48 @@ func (all *outages) advanceFailovers(view *lag.View, known *claims) {
 }
 
 func (all *outages) advanceElections(view *lag.View, known *claims) {
-	for _, c := range all.elections {
+	awaited := make(map[place][]int64)
+	for _, c := range slices.Backward(all.elections) {
 		c.advance(view, known)
+		all.reportUndecided(c, view.Ended)
+		if c.state != checkAwaitsMarker {
+			continue
+		}
+		// A leader that keeps changing must not pile up checks of the same transactions.
+		repeated := !slices.ContainsFunc(c.open, func(start int64) bool { return !slices.Contains(awaited[c.place], start) })
+		unwatched := view.Ended.Sub(c.since) > forgetAfter && view.Complete() && partitionAt(view, c.place) == nil
+		if repeated || unwatched {
+			c.state = checkDone
+		}
+		awaited[c.place] = append(awaited[c.place], c.open...)
 	}
-	all.elections = slices.DeleteFunc(all.elections, func(c *check) bool {
-		return c.state == checkDone || view.Ended.Sub(c.since) > forgetAfter || c.place.cluster != all.absences.cluster
-	})
+	all.elections = slices.DeleteFunc(all.elections, func(c *check) bool { return c.state == checkDone || c.place.cluster != all.absences.cluster })
 }
 
-// add begins the check of a returned partition.
-func (all *outages) add(a *absence, now time.Time) {
+// reportUndecided moves the undecided records of a check to an outage, so that all partitions share one ticket.
+func (all *outages) reportUndecided(c *check, now time.Time) {
+	if len(c.undecided) == 0 {
+		return
+	}
+	result := all.add(&c.absence, now)
+	result.state = checkDone
+	for _, d := range c.undecided {
+		result.doubt(int64(d.First), int64(d.Last), d.Reason, now)
+	}
+	c.undecided = nil
+}
+
+// outlast continues the checks of an expired outage whose transactions are still open.
+func (all *outages) outlast(o *outage) {
+	for _, c := range o.checks {
+		if c.state == checkAwaitsMarker {
+			all.elections = append(all.elections, &check{absence: c.absence, kind: ofSpanning, state: c.state, open: c.open, readAt: c.readAt})
+		}
+	}
+}
+
+// add begins the check of a returned partition, and returns it.
+func (all *outages) add(a *absence, now time.Time) *check {
 	if n := len(all.list); n == 0 || a.since.After(all.list[n-1].Returned) {
 		all.count++
 		all.list = append(all.list, &outage{OutageCheck: lag.OutageCheck{ID: all.count, Began: a.since}})
@@ -151,6 +189,7 @@ func (all *outages) add(a *absence, now time.Time) {
 	if len(o.Partitions) < maxListed {
 		o.Partitions = append(o.Partitions, lag.ReturnedPartition{Topic: a.place.Topic, Partition: a.place.Number})
 	}
+	return c
 }
 
 // unfinished returns the checks of every kind that are not done.

@@ -265,13 +265,14 @@ func (r *reading) applyStretches(known *claims, now time.Time) (claimed []*evide
 		}
 		// The claim on a hang or on aborted records reports an unknown outcome itself.
 		hung, aborted := known.find(c.place, s.Key()) != nil, s.Marker.Type == logread.Abort
-		undecided := s.Incomplete && !hung && !(aborted && s.Contradicted())
-		if undecided && c.kind == ofOutage {
+		switch lost := aborted && s.Contradicted(); {
+		case !s.Incomplete, hung, lost:
+		case c.kind == ofOutage:
 			c.doubt(s.Key().StartOffset, s.LastOffset(), s.Reason, now)
+		case aborted: // without a known outage, a COMMIT marker justifies no ticket, because it loses no record
+			c.undecided = append(c.undecided, lag.Doubt{First: lag.Offset(s.Key().StartOffset), Last: lag.Offset(s.LastOffset()), Reason: s.Reason})
 		}
-		// Without a known outage, only an ABORT marker justifies a ticket. A COMMIT marker loses no record.
-		mayBeLost := undecided && aborted && c.kind == ofSpanning
-		if hung || s.Contradicted() || mayBeLost {
+		if hung || s.Contradicted() {
 			claimed = append(claimed, s)
 		}
 	}

@@ -2,13 +2,23 @@ package outcomes
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Limits of one read of running transactions. Most are healthy, so the read is paced. It ends early enough
+// for a new hang to get its outcome before its page stops waiting.
+const (
+	runningBatchSize = 10
+	runningTimeout   = 30 * time.Second
 )
 
 // running is a live transaction that blocks a partition, and whose records began before a leader election.
@@ -68,12 +78,9 @@ func (set runningSet) examine(c *check, p *lag.PartitionView, now time.Time) {
 		r.queued = r.queued || !r.retryAt.IsZero() && !now.Before(r.retryAt)
 		b.Evidence = new(r.evidenceOn(b.Blocker))
 	case b.MayRun() && c.state == checkDue && start < int64(after.highWatermark):
-		b.Evidence = new(notReadYet)
+		b.Evidence = new(lag.PendingEvidence())
 	}
 }
-
-// notReadYet is the evidence on a transaction whose check has not finished.
-var notReadYet = lag.Evidence{Incomplete: true, Reason: lag.OutcomeNotRead}
 
 func newRunning(at place, p *lag.PartitionView) *running {
 	alone := *p.Blocker
@@ -85,7 +92,7 @@ func newRunning(at place, p *lag.PartitionView) *running {
 func (r *running) evidenceOn(b *lag.Blocker) lag.Evidence {
 	switch {
 	case r.evidence == nil:
-		return notReadYet
+		return lag.PendingEvidence()
 	case !r.evidence.Incomplete && grown(r.blocker.Blocker, b):
 		return outdated(*r.evidence)
 	}
@@ -99,7 +106,45 @@ func (set runningSet) queued() []*running {
 		return cmp.Or(strings.Compare(a.blocker.TransactionalID, b.blocker.TransactionalID),
 			strings.Compare(a.place.Topic, b.place.Topic), cmp.Compare(a.place.Number, b.place.Number))
 	})
-	return batch[:min(len(batch), batchSize)]
+	return batch[:min(len(batch), runningBatchSize)]
+}
+
+func (f *Finder) readRunning(ctx context.Context, client logread.Client, directory proof.Directory, t turn) []evidence.Finding {
+	var blockers []evidence.Blocked
+	for _, r := range t.running {
+		blockers = append(blockers, r.blocker)
+	}
+	ctx, cancel := context.WithTimeout(ctx, runningTimeout)
+	defer cancel()
+	return f.read(ctx, client, directory, blockers, t.now)
+}
+
+// recordRunning applies the findings on running transactions. One that covers the records of an earlier
+// transaction gets a claim, like a hang, so that a restart does not forget it.
+func (f *Finder) recordRunning(o Options, batch []*running, findings []evidence.Finding) {
+	for i, r := range batch {
+		found := findings[i]
+		var packed []*kept
+		if coversHang(found.Evidence) {
+			packed = f.packAll(o, r.blocker.Partition, found.Proofs)
+		}
+		f.mu.Lock()
+		r.apply(found, f.now)
+		if coversHang(found.Evidence) {
+			f.proofs.put(r.place, packed)
+			f.claims.add(r.place, r.blocker.Key(), f.now)
+		}
+		f.mu.Unlock()
+		if coversHang(found.Evidence) && o.Found != nil {
+			o.Found(r.blocker.Key(), found.Evidence)
+		}
+	}
+}
+
+// coversHang reports whether the open records of a live transaction are, or appear to be, in part an
+// earlier transaction's. A read that has stopped early suspects every transaction that spans an election.
+func coversHang(e lag.Evidence) bool {
+	return e.Committed || e.Aborted || e.Suspect && e.Reason != lag.OutcomeStoppedEarly
 }
 
 // apply records a read, and when to repeat it.

@@ -76,6 +76,14 @@ func (s *screening) addOpen(producers logread.Producers, before int64) {
 	slices.Sort(s.spanning)
 }
 
+func (f *Finder) recordScreenings(batch []*screening) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, s := range batch {
+		s.apply(f.now)
+	}
+}
+
 // apply records a screening in its check. An election alone justifies no ticket, so a check that is not
 // possible just ends.
 func (s *screening) apply(now time.Time) {

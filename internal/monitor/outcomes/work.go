@@ -42,17 +42,6 @@ func (t turn) empty() bool {
 	return len(t.hangs)+len(t.running)+len(t.screenings)+len(t.readings)+len(t.audits) == 0
 }
 
-// blockers returns those of the hangs, and then those of the running transactions.
-func (t turn) blockers() (all []evidence.Blocked) {
-	for _, j := range t.hangs {
-		all = append(all, j.blocker)
-	}
-	for _, r := range t.running {
-		all = append(all, r.blocker)
-	}
-	return all
-}
-
 // unconnected is a client that could not be created. Each read reports its error.
 type unconnected struct{ err error }
 
@@ -76,11 +65,13 @@ func (f *Finder) work(ctx context.Context, o Options) {
 		if t.empty() {
 			return
 		}
-		if findings := f.read(ctx, client, o.Directory, t.blockers(), t.now); ctx.Err() == nil {
-			f.record(o, t.hangs, findings[:len(t.hangs)])
-			f.recordRunning(o, t.running, findings[len(t.hangs):])
+		if findings := f.readHangs(ctx, client, o.Directory, t); ctx.Err() == nil {
+			f.record(o, t.hangs, findings)
 		}
-		if runScreenings(ctx, client, t.screenings); ctx.Err() == nil {
+		if findings := f.readRunning(ctx, paced, o.Directory, t); ctx.Err() == nil {
+			f.recordRunning(o, t.running, findings)
+		}
+		if runScreenings(ctx, paced, t.screenings); ctx.Err() == nil {
 			f.recordScreenings(t.screenings)
 		}
 		if done := runReadings(ctx, paced, t.readings); ctx.Err() == nil {
@@ -113,10 +104,7 @@ func (f *Finder) next(ctx context.Context) (t turn) {
 	defer f.mu.Unlock()
 	if ctx.Err() == nil {
 		audits := f.claims.queued()
-		t = turn{hangs: f.nextHangs(), audits: audits[:min(len(audits), batchSize)], now: f.now}
-		if len(t.hangs) == 0 { // a page waits for the outcome of a hang, so nothing shares its limits
-			t.running = f.running.queued()
-		}
+		t = turn{hangs: f.nextHangs(), running: f.running.queued(), audits: audits[:min(len(audits), batchSize)], now: f.now}
 		for _, c := range f.outages.unscreened() {
 			t.screenings = append(t.screenings, newScreening(c))
 		}
@@ -153,13 +141,21 @@ func (f *Finder) nextHangs() (batch []job) {
 	return batch
 }
 
+func (f *Finder) readHangs(ctx context.Context, client logread.Client, directory proof.Directory, t turn) []evidence.Finding {
+	var blockers []evidence.Blocked
+	for _, j := range t.hangs {
+		blockers = append(blockers, j.blocker)
+	}
+	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
+	defer cancel()
+	return f.read(ctx, client, directory, blockers, t.now)
+}
+
 // read returns a finding for each blocker. Proof from memory and from the directory counts too.
 func (f *Finder) read(ctx context.Context, client logread.Client, directory proof.Directory, blockers []evidence.Blocked, now time.Time) []evidence.Finding {
 	if len(blockers) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
-	defer cancel()
 	cluster, err := logread.Frugal(client).Connect(ctx)
 	if err != nil {
 		return slices.Repeat([]evidence.Finding{{Evidence: evidence.Failure(err), Provisional: true}}, len(blockers))
@@ -234,37 +230,6 @@ func (f *Finder) packAll(o Options, partition logread.TopicPartition, proofs []*
 		packed = append(packed, k)
 	}
 	return packed
-}
-
-// recordRunning applies the findings on running transactions. One that covers the records of an earlier
-// transaction gets a claim, like a hang. Any other is healthy as far as is known, so nothing follows it.
-func (f *Finder) recordRunning(o Options, batch []*running, findings []evidence.Finding) {
-	for i, r := range batch {
-		found := findings[i]
-		covers := found.Committed || found.Aborted
-		var packed []*kept
-		if covers {
-			packed = f.packAll(o, r.blocker.Partition, found.Proofs)
-		}
-		f.mu.Lock()
-		r.apply(found, f.now)
-		if covers {
-			f.proofs.put(r.place, packed)
-			f.claims.add(r.place, r.blocker.Key(), f.now)
-		}
-		f.mu.Unlock()
-		if covers && o.Found != nil {
-			o.Found(r.blocker.Key(), found.Evidence)
-		}
-	}
-}
-
-func (f *Finder) recordScreenings(batch []*screening) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, s := range batch {
-		s.apply(f.now)
-	}
 }
 
 // apply records a read of the hang, and when to repeat it.
