@@ -88,8 +88,8 @@ func TestCommandsIgnoreTheProofOfAnotherCluster(t *testing.T) {
 
 // settledSeries returns the series with which an exporter tells the rules that undelivered records are settled.
 func (s *site) settledSeries() (found []string) {
-	for series := range s.scrape() {
-		if strings.HasPrefix(series, "kafka_alert_settled_info{") {
+	for series, value := range s.scrape() {
+		if strings.HasPrefix(series, "kafka_alert_settled_info{") && value == 1 {
 			found = append(found, series)
 		}
 	}
