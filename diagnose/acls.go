@@ -93,7 +93,7 @@ func (r *reporter) aclsForVerdicts() {
 				r.addMissing(describe, every(grant.IDs), false, "the transactional ID, if it is one that this principal may not describe")
 			}
 			if !r.noACLRevealsLog() {
-				unlisted := target{grant.Topics, []grant.Name{{Text: stateTopic}}} // it may not exist, and be open
+				unlisted := targetOf(grant.Topics, stateTopic) // it may not exist, and be open
 				r.addMissing(describe, unlisted, false, "whether all transaction coordinators were queried (a hosted service may hide this topic regardless of ACLs)")
 			}
 		case lag.ReasonNoDescribeOnCluster:
@@ -150,21 +150,21 @@ func (r *reporter) aclForBroker(m lag.Miss) {
 // aclsForRecentDenials adds the ACLs of occasional requests, which the last sweep may not have sent.
 func (r *reporter) aclsForRecentDenials() {
 	for _, request := range r.denials.sorted() {
-		when := ""
+		when, deniedOn := "", r.denial
 		if ago := r.view.Ended.Sub(r.denials[request]); ago > 0 {
-			when = " (last denied " + span(ago) + " ago)"
+			when, deniedOn = " (last denied "+span(ago)+" ago)", r.pastDenial
 		}
 		switch request.api {
 		case lag.APIFetch:
 			if request.resource.Type == lag.ResourceTopic {
-				r.addMissing(read, r.denial(grant.Topics, request.resource.Name), true, "%s", whetherRecords+when)
+				r.addMissing(read, deniedOn(grant.Topics, request.resource.Name), true, "%s", whetherRecords+when)
 			}
 		case lag.APIDescribeProducers:
-			r.addMissing(read, r.denial(grant.Topics, request.resource.Name), true, "%s", whichTransaction+when)
+			r.addMissing(read, deniedOn(grant.Topics, request.resource.Name), true, "%s", whichTransaction+when)
 		case lag.APIDescribeTransactions:
 			r.addMissing(describe, every(grant.IDs), true, "%s", whichID+when)
 		case lag.APIDescribeACLs:
-			r.addMissing(describe, r.clusterDenial(), true, "%s", whetherDenied+when)
+			r.addMissing(describe, deniedOn(grant.Cluster, grant.ClusterName.Text), true, "%s", whetherDenied+when)
 		}
 	}
 }
@@ -289,7 +289,7 @@ func (r *reporter) aclsForRecords() {
 // aclsForConfigs adds the DescribeConfigs ACLs that the audit lacked.
 func (r *reporter) aclsForConfigs() {
 	if r.auditLacks(lag.GapNoDescribeConfigsOnCluster) {
-		r.addMissing(describeConfigs, r.clusterDenial(), true, brokerSettings)
+		r.addMissing(describeConfigs, r.pastDenial(grant.Cluster, grant.ClusterName.Text), true, brokerSettings)
 	}
 	switch {
 	case !r.auditLacks(lag.GapNoDescribeConfigsOnTopic):

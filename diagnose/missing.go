@@ -49,12 +49,27 @@ func every(on grant.Resource) target { return target{on, []grant.Name{grant.All}
 
 // denial returns the target of an ACL on names that Kafka has denied, and records that as evidence.
 func (r *reporter) denial(on grant.Resource, names ...string) target {
-	t := target{on: on}
 	for _, text := range names {
 		r.acls.Deny(on, text)
+	}
+	return targetOf(on, names...)
+}
+
+func targetOf(on grant.Resource, names ...string) target {
+	t := target{on: on}
+	for _, text := range names {
 		t.names = append(t.names, grant.Name{Text: text})
 	}
 	return t
+}
+
+// pastDenial is denial for the audit, or for an earlier sweep. In a running exporter, those can be hours
+// old. Somebody may have removed the resource's last ACL since, so they are no evidence that it is closed.
+func (r *reporter) pastDenial(on grant.Resource, names ...string) target {
+	if r.Unending {
+		return targetOf(on, names...)
+	}
+	return r.denial(on, names...)
 }
 
 // clusterDenial is denial for the cluster.
@@ -69,7 +84,7 @@ func (r *reporter) recordUnusedDenials() {
 		lag.ResourceTopic: grant.Topics, lag.ResourceGroup: grant.Groups, lag.ResourceTransactionalIDs: grant.IDs,
 	}
 	for _, unused := range r.audited.DeniedUnused {
-		r.acls.Deny(types[unused.Type], unused.Name)
+		r.pastDenial(types[unused.Type], unused.Name)
 	}
 }
 
@@ -84,7 +99,7 @@ func (r *reporter) addMissing(op operation, t target, harmless bool, hides strin
 
 // listMissing is addMissing for any selection.
 func (r *reporter) listMissing(op operation, t target, harmless bool, hides string, a ...any) {
-	safe := r.acls.Safe(t.on, t.names[0])
+	safe := !slices.ContainsFunc(t.names, func(n grant.Name) bool { return !r.acls.Safe(t.on, n) })
 	m := Missing{Right: op.name + " on " + t.describe(safe), Hides: fmt.Sprintf(hides, a...), Harmless: harmless}
 	if !safe {
 		m.Hides += "; diagnose --setup says what is safe to grant"
@@ -132,10 +147,13 @@ const maxSingleTopics = 10
 // addDeniedTopics adds a harmless ACL by name, on each of some topics that Kafka has denied.
 func (r *reporter) addDeniedTopics(op operation, topics []string, hides string) {
 	perEntry := 1
-	if len(topics) > maxSingleTopics && !r.narrowed() {
+	switch many := len(topics) > maxSingleTopics && !r.narrowed(); {
+	case many && r.Unending: // it prints no command, so one entry suffices
+		perEntry = len(topics)
+	case many:
 		perEntry = grant.NamesPerCommand
 	}
 	for part := range slices.Chunk(topics, perEntry) {
-		r.addMissing(op, r.denial(grant.Topics, part...), true, "%s", hides)
+		r.addMissing(op, r.pastDenial(grant.Topics, part...), true, "%s", hides)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"html"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -37,19 +38,19 @@ func allACLsBut(withheld ...string) []string {
 
 var everyCollector = []string{"--collector.txnlog", "--collector.log-dirs", "--collector.replica-offsets"}
 
-// monitoringACLs has each row of the manual's table: what to withhold, and what the report then grants.
-// Read implies Describe, so it is withheld too.
-var monitoringACLs = map[string]struct{ withheld, granted []string }{
-	"Describe on topics":            {[]string{describeTopics, readShop}, []string{describeTopics}},
-	"Describe on groups":            {[]string{describeGroups}, []string{"Describe --group billing", "Describe --group warehouse", describeGroups}},
-	"Describe on the cluster":       {[]string{describeCluster}, []string{describeCluster}},
-	"Read on topics":                {[]string{readShop}, []string{"Read --topic shop.orders", "Read --topic '*'"}},
-	"Describe on transactional IDs": {[]string{describeIDs}, []string{describeIDs}},
-	"Describe on `__transaction_state` and `__consumer_offsets`": {[]string{describeTopics, readLog, readOffsets}, []string{describeTopics, readLog}},
-	"Read on `__transaction_state`":                              {[]string{readLog}, []string{readLog}},
-	"DescribeConfigs on topics":                                  {[]string{topicConfigs}, []string{topicConfigs}},
-	"DescribeConfigs on a share group":                           {[]string{groupConfigs}, []string{"DescribeConfigs --group warehouse"}},
-	"DescribeConfigs on the cluster":                             {[]string{clusterConfigs}, []string{clusterConfigs}},
+// monitoringACLs has each row of the manual's table: what to withhold, and what the report then grants for a
+// sweep's denials and for the audit's. Read implies Describe, so it is withheld too.
+var monitoringACLs = map[string]struct{ withheld, forSweep, forAudit []string }{
+	"Describe on topics":            {[]string{describeTopics, readShop}, nil, []string{describeTopics}},
+	"Describe on groups":            {[]string{describeGroups}, []string{"Describe --group billing", "Describe --group warehouse"}, []string{describeGroups}},
+	"Describe on the cluster":       {[]string{describeCluster}, []string{describeCluster}, nil},
+	"Read on topics":                {[]string{readShop}, []string{"Read --topic shop.orders"}, []string{"Read --topic '*'"}},
+	"Describe on transactional IDs": {[]string{describeIDs}, nil, []string{describeIDs}},
+	"Describe on `__transaction_state` and `__consumer_offsets`": {[]string{describeTopics, readLog, readOffsets}, []string{readLog}, []string{describeTopics}},
+	"Read on `__transaction_state`":                              {[]string{readLog}, []string{readLog}, nil},
+	"DescribeConfigs on topics":                                  {[]string{topicConfigs}, nil, []string{topicConfigs}},
+	"DescribeConfigs on a share group":                           {[]string{groupConfigs}, []string{"DescribeConfigs --group warehouse"}, nil},
+	"DescribeConfigs on the cluster":                             {[]string{clusterConfigs}, nil, []string{clusterConfigs}},
 }
 
 // documentedACLs returns the first column of the manual's table of monitoring ACLs.
@@ -77,6 +78,8 @@ func mustGrant(t *testing.T, where, text string, want ...string) {
 	}
 }
 
+var refersToSetup = regexp.MustCompile(`diagnose\s+--setup\s+says\s+what\s+is\s+safe`)
+
 func TestEveryMissingACLIsNamed(t *testing.T) {
 	documented := documentedACLs(t)
 	if tested := slices.Sorted(maps.Keys(monitoringACLs)); !slices.Equal(tested, slices.Sorted(slices.Values(documented))) {
@@ -97,13 +100,18 @@ func TestEveryMissingACLIsNamed(t *testing.T) {
 
 				oneOff := append([]string{"--wait=5s"}, everyCollector...)
 				_, statusPage := get(t, s.base+"/")
-				mustGrant(t, "the status page", html.UnescapeString(statusPage), acl.granted...)
-				mustGrant(t, "the exporter's report", s.diagnoseExporter().stdout, acl.granted...)
-				mustGrant(t, "a one-off report", s.diagnose(oneOff...).stdout, acl.granted...)
+				for where, text := range map[string]string{"the status page": html.UnescapeString(statusPage), "the exporter's report": s.diagnoseExporter().stdout} {
+					mustGrant(t, where, text, acl.forSweep...)
+					if len(acl.forSweep) == 0 && !refersToSetup.MatchString(text) {
+						t.Errorf("%s does not name the ACL:\n%s", where, text)
+					}
+				}
+				granted := slices.Concat(acl.forSweep, acl.forAudit)
+				mustGrant(t, "a one-off report", s.diagnose(oneOff...).stdout, granted...)
 
-				s.grant(acl.granted...)
+				s.grant(granted...)
 				for _, still := range grantsIn(s.diagnose(oneOff...).stdout) {
-					if slices.Contains(acl.granted, still) {
+					if slices.Contains(granted, still) {
 						t.Errorf("%s is missing after its grant", still)
 					}
 				}
@@ -171,17 +179,20 @@ func TestAnACLIsNamedAfterItsStallHasEnded(t *testing.T) {
 				time.Sleep(time.Minute)
 				s.end(producer, kgo.TryCommit)
 				time.Sleep(4 * time.Minute)
+				for _, d := range []diagnosis{s.diagnoseExporter(), s.diagnoseExporter("--topic=shop.orders")} {
+					d.mustSay(t, 0, `^  READ on topic shop\.orders hides `, refersToSetup.String())
+				}
 				for where, d := range map[string]diagnosis{
-					"the exporter's report":              s.diagnoseExporter(),
-					"the exporter's report on the topic": s.diagnoseExporter("--topic=shop.orders"),
-					"a one-off report":                   s.diagnose(settings...),
-					"a one-off report on the topic":      s.diagnose(append(settings, "--topic=shop.orders")...),
+					"a one-off report":              s.diagnose(settings...),
+					"a one-off report on the topic": s.diagnose(append(settings, "--topic=shop.orders")...),
 				} {
 					d.mustSay(t, 0)
 					mustGrant(t, where, d.stdout, "Read --topic shop.orders")
 				}
 				time.Sleep(7 * time.Minute)
-				mustGrant(t, "the report after the ticket", s.diagnoseExporter().stdout)
+				if report := s.diagnoseExporter().stdout; strings.Contains(report, "READ on topic") {
+					t.Errorf("the report after the ticket names the ACL:\n%s", report)
+				}
 			})
 		})
 	}
