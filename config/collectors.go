@@ -59,7 +59,7 @@ func checkReplicaOffsets(c *Config) error {
 }
 
 var auditSettings = []setting{
-	duration("audit.interval", "audit.interval", "Time between configuration audits. Each costs up to 6 requests, plus 3 per broker.",
+	duration("audit.interval", "audit.interval", "Time between configuration audits. Each costs up to 9 requests, plus 3 per broker.",
 		func(c *Config) *time.Duration { return &c.Audit.Interval }, 10*time.Second, 24*time.Hour),
 }
 

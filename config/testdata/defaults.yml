@@ -449,7 +449,7 @@ transactions:
 
 # Checks of the cluster's configuration.
 audit:
-  # Time between configuration audits. Each costs up to 6 requests, plus 3 per broker.
+  # Time between configuration audits. Each costs up to 9 requests, plus 3 per broker.
   # --audit.interval, LSO_EXPORTER_AUDIT_INTERVAL; source: default
   interval: 10m
 
