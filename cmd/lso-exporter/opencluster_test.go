@@ -53,10 +53,8 @@ func TestManyDeniedTopicsAreGrantedByNameOnAnOpenCluster(t *testing.T) {
 		}
 		s.serve()
 		time.Sleep(time.Minute)
-		_, statusPage := get(t, s.base+"/")
 		for where, text := range map[string]string{
-			"the check": s.diagnose("--setup").stdout, "a one-off report": s.diagnose().stdout,
-			"the exporter's report": s.diagnoseExporter().stdout, "the status page": html.UnescapeString(statusPage),
+			"the check": s.diagnose("--setup").stdout, "a one-off report": s.diagnose().stdout, "the exporter's check": s.diagnoseExporter("--setup").stdout,
 		} {
 			s.mustCloseNothing(where, text)
 			if named := strings.Count(text, " --topic payments-"); named < protected {
@@ -65,6 +63,52 @@ func TestManyDeniedTopicsAreGrantedByNameOnAnOpenCluster(t *testing.T) {
 		}
 		s.add(printedACLs(t, s.diagnose("--setup").stdout)...)
 		s.diagnose("--setup", "--collector.txnlog").mustSay(t, 0, `^9 of 9 `, `^This cluster may allow access by default\. `)
+	})
+}
+
+func TestARunningExporterPrintsNoGrantForRemovedACLs(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newOpen(t)
+		s.grant("Read --topic *", "Describe --cluster", "Alter --cluster")
+		s.serve()
+		time.Sleep(time.Minute)
+		_, err := (&kmsg.DeleteACLsRequest{Filters: []kmsg.DeleteACLsRequestFilter{{
+			ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
+			Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
+		}}}).RequestWith(t.Context(), s.client)
+		s.must(err)
+		time.Sleep(time.Minute)
+		_, statusPage := get(t, s.base+"/")
+		s.mustCloseNothing("the status page", html.UnescapeString(statusPage))
+		s.mustCloseNothing("the exporter's report", s.diagnoseExporter().stdout)
+	})
+}
+
+func TestSetupAsksForWhatThePageOnExpiringOffsetsNeeds(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newOpen(t)
+		s.reserve("All --cluster")
+		s.grant("Describe --cluster")
+		s.diagnose("--setup", "--collector.txnlog").mustSay(t, 1, `partly: not before offsets expire`, `--operation DescribeConfigs --cluster$`)
+	})
+}
+
+func TestExternalAuthorizationNeedsNoListOfACLs(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newOpen(t)
+		s.reserve("All --cluster")
+		if check := s.diagnose("--setup", "--kafka.authorization=external").stdout; strings.Contains(check, "cannot tell") {
+			t.Error(check)
+		}
+	})
+}
+
+func TestSetupFindsAHiddenTopicThatADotSelects(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newOpen(t)
+		s.create("shop-orders", everywhere(1))
+		s.reserve("All --topic shop-orders")
+		s.diagnose("--setup", "--topics.include=shop.orders").mustSay(t, 1, `--operation Read --topic shop-orders$`)
 	})
 }
 
@@ -111,7 +155,7 @@ func TestADeniedNameDoesNotMakeItsPrefixSafe(t *testing.T) {
 		mustGrant(t, "the check", d.stdout, "Read --topic billing- --resource-pattern-type prefixed", "DescribeConfigs --topic billing- --resource-pattern-type prefixed")
 
 		s.reserve("Alter --cluster")
-		mustGrant(t, "the check without the list of ACLs", s.diagnose("--setup", "--topics.include=billing.*").stdout, describeCluster)
+		mustGrant(t, "the check without the list of ACLs", s.diagnose("--setup", "--topics.include=billing.*").stdout, describeCluster, clusterConfigs)
 	})
 }
 
@@ -122,7 +166,7 @@ func TestSetupCannotTellWithoutTheListOfACLs(t *testing.T) {
 		s.reserve("Alter --cluster", "All --topic payments")
 		d := s.diagnose("--setup")
 		d.mustSay(t, 1, `^A partition stays blocked`+fmt.Sprintf(cannotTell, "topics"))
-		mustGrant(t, "the check", d.stdout, describeCluster)
+		mustGrant(t, "the check", d.stdout, describeCluster, clusterConfigs)
 		s.diagnose("--setup", `--topics.include=shop\.orders`).mustSay(t, 1, `^A partition stays blocked +pages`)
 
 		s.grant("Read --topic '*'", topicConfigs)

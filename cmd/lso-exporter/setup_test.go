@@ -62,7 +62,7 @@ To get the other pages:
 func TestARunningExporterShowsAGrantAtOnce(t *testing.T) {
 	withInstallation(t, installation{acls: []string{describeTopics, describeGroups}}, func(s secured) {
 		d := s.diagnoseExporter("--setup")
-		mustGrant(s.t, "the first check", d.stdout, "Read --topic '*'", describeIDs, describeCluster, topicConfigs)
+		mustGrant(s.t, "the first check", d.stdout, "Read --topic '*'", describeIDs, describeCluster, topicConfigs, clusterConfigs)
 		s.grant(grantsIn(d.stdout)...)
 		time.Sleep(15 * time.Second) // the txnlog collector needs a sweep
 		s.diagnoseExporter("--setup").mustSay(s.t, 0, `^9 of 9 incidents page here\.$`)

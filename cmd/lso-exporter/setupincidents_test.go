@@ -55,9 +55,9 @@ var installations = []installation{
 	{name: "no Read on the log", acls: allACLsBut(readLog), lost: "partly: undelivered; none: aborts"},
 	{name: "no Read on the offsets", acls: allACLsBut(readOffsets), lost: "partly: hang"},
 	{name: "no DescribeConfigs on topics", acls: allACLsBut(topicConfigs), lost: "none: retention"},
-	{name: "no other DescribeConfigs", acls: allACLsBut(clusterConfigs, groupConfigs)},
+	{name: "no other DescribeConfigs", acls: allACLsBut(clusterConfigs, groupConfigs), lost: "partly: retention"},
 	{name: "prefixed ACLs", acls: teamACLs, settings: noLog, lost: "partly: stall hang deadline timeouts offset_commit undelivered group_stopped retention; off: aborts"},
-	{name: "prefixed ACLs and filters", acls: teamACLs, settings: noLog + " " + teamNames, lost: "partly: hang deadline timeouts offset_commit undelivered; off: aborts"},
+	{name: "prefixed ACLs and filters", acls: teamACLs, settings: noLog + " " + teamNames, lost: "partly: hang deadline timeouts offset_commit undelivered retention; off: aborts"},
 	{name: "a scope of IDs", acls: teamACLs, settings: ownIDs + " " + teamNames, lost: "partly: hang undelivered; off: aborts offset_commit group_stopped retention"},
 	{name: "a scope of IDs on unnamed topics", acls: teamACLs, settings: ownIDs,
 		lost: "partly: stall hang deadline timeouts undelivered; none: offset_commit; off: aborts group_stopped retention"},
@@ -201,7 +201,7 @@ func TestSetupSaysTheSameWithoutAnExporter(t *testing.T) {
 				if got, want := resultsOf(t, s.diagnose(append(i.flags(), "--setup", "--output=json")...)), i.results(); !maps.Equal(got, want) {
 					t.Errorf("want the results %v:\n%s", want, text.stdout)
 				}
-				const screen = 25
+				const screen = 26
 				if lines := strings.Count(text.stdout, "\n"); lines > screen {
 					t.Errorf("%d lines:\n%s", lines, text.stdout)
 				}

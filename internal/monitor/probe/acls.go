@@ -94,7 +94,8 @@ func example(n grant.Name, patterns grant.Names) string {
 func withPatterns(selected []grant.Name, patterns grant.Names, filter config.Filter) standIns {
 	names, selection := slices.Clone(selected), grant.SetOf(selected)
 	for n := range patterns {
-		if selection.HasWider(n) && maySelect(filter, n) {
+		// The selection takes a dot in the expression for a dot, whereas the filter also matches other names.
+		if selection.HasWider(n) && maySelect(filter, n) || !n.Prefix && filter.Include != nil && filter.Match(n.Text) {
 			names = append(names, n)
 		}
 	}

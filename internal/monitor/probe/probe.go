@@ -76,7 +76,7 @@ func (p *Prober) Answers(ctx context.Context, f *setup.Facts) (a setup.Answers) 
 	if a.LogTopic.Allowed > 0 && (f.Config.Collectors.TransactionLog || f.Config.Transactions.Outcomes) {
 		a.ReadLog = p.fetch(ctx, []string{outage.TransactionTopic})
 	}
-	a.Configs = p.retention(ctx, watched)
+	a.Configs, a.BrokerConfigs = p.retention(ctx, watched), p.offsetRetention(ctx)
 	hidden := standInsFor(toBeWatched(f, a.Topics), a.Patterns[grant.Topics])
 	a.Read.Denied = append(a.Read.Denied, deniedOf(ctx, hidden, read)...)
 	a.Configs.Denied = append(a.Configs.Denied, deniedOf(ctx, hidden, p.retention)...)

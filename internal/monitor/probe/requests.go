@@ -184,6 +184,20 @@ func (p *Prober) retention(ctx context.Context, topics []string) (a setup.Answer
 	return a
 }
 
+// offsetRetention reads offsets.retention.minutes of a broker.
+func (p *Prober) offsetRetention(ctx context.Context) (a setup.Answer) {
+	req := kmsg.NewPtrDescribeConfigsRequest()
+	req.Resources = []kmsg.DescribeConfigsRequestResource{{
+		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(p.brokers[0])), ConfigNames: []string{"offsets.retention.minutes"},
+	}}
+	if resp, ok := send[*kmsg.DescribeConfigsResponse](ctx, p, p.brokers[0], req, &a); ok {
+		for _, r := range resp.Resources {
+			record(&a, req, grant.ClusterName, r.ErrorCode)
+		}
+	}
+	return a
+}
+
 // LogDirsDenied requests the log directories without any topic.
 func (p *Prober) LogDirsDenied(ctx context.Context) bool {
 	req := kmsg.NewPtrDescribeLogDirsRequest()

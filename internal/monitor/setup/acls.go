@@ -14,7 +14,7 @@ func (f *Facts) gatherEvidence() grant.Evidence {
 		grant.Topics:  {f.Unused.Topics, f.topicsInSweep(), f.Read, f.Configs, f.Producers, f.OffsetsTopic, f.LogTopic, f.ReadOffsets, f.ReadLog},
 		grant.Groups:  {f.Unused.Groups, f.groupsInSweep()},
 		grant.IDs:     {f.Unused.IDs, f.IDs, f.AllIDs},
-		grant.Cluster: {f.ACLs},
+		grant.Cluster: {f.ACLs, f.BrokerConfigs},
 	} {
 		for _, a := range answers {
 			for _, n := range a.Denied {
@@ -30,7 +30,7 @@ func (f *Facts) gatherEvidence() grant.Evidence {
 // knowsHidden requires that the probes have met every ACL that can hide a selected name. On a cluster that
 // is open by default, only the list of ACLs shows which names other principals have closed.
 func (f *Facts) knowsHidden(on grant.Resource, selected []grant.Name) gap {
-	unlisted := len(f.ACLs.Denied) > 0 || f.ACLs.Failure != ""
+	unlisted := f.Authorization == advice.KafkaACLs && (len(f.ACLs.Denied) > 0 || f.ACLs.Failure != "")
 	mayBeOpen := f.Unused.Unrestricted && !f.evidence.Safe(on, grant.All)
 	if !unlisted || !mayBeOpen || !slices.ContainsFunc(selected, func(n grant.Name) bool { return n.Prefix }) {
 		return met
@@ -54,7 +54,7 @@ const (
 
 func (f *Facts) defaultAccess() DefaultAccess {
 	switch {
-	case f.View.Failure != "" || f.NoAuthorizer || f.Authorization != advice.KafkaACLs:
+	case f.View.Failure != "" || f.NoAuthorizer || f.ACLs.Unsupported != "" || f.Authorization != advice.KafkaACLs:
 		return ""
 	case f.evidence.DeniesByDefault():
 		return Denied

@@ -37,6 +37,8 @@ type Answers struct {
 	Topics, Groups, IDs Answer
 	// Read and Configs are for Read and DescribeConfigs on the watched topics, and on the hidden ones.
 	Read, Configs Answer
+	// BrokerConfigs is for DescribeConfigs on the cluster.
+	BrokerConfigs Answer
 	// Producers is for DescribeProducers on each leader, and Coordinators for ListTransactions on each broker.
 	Producers, Coordinators Answer
 	// Listed is for a transactional ID that a broker has listed and then described.

@@ -59,7 +59,7 @@ func (f *Facts) safePart(x fix) fix {
 		safe.add(fix{grants: []allowance{{g.permission, names}}})
 		if left := fewest(g.names, grant.SetOf(names)); len(left) > 0 {
 			safe.add(fix{steps: []string{"Kafka denies some of " + describe(g.on, left) + ", but a grant there could lock other principals out. " +
-				"Grant access only on the patterns of existing ACLs."}})
+				"Grant access only on the patterns of existing ACLs, and not with kafka-acls.sh if a name begins or ends with white space."}})
 			safe.add(f.listsACLs().fix) // the next check can then name those patterns
 		}
 	}

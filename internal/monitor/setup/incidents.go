@@ -94,6 +94,7 @@ var incidents = []incident{{
 	lesser: []lesser{
 		{outcome: "not for a small lag", needs: []*need{readTopics, readableLag}},
 		{outcome: "only while the group has members", needs: []*need{lastingGroups}},
+		{outcome: "not before offsets expire", needs: []*need{brokerConfigs}},
 	},
 }}
 

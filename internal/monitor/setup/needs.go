@@ -140,6 +140,14 @@ var topicConfigs = &need{"DescribeConfigs on topics", func(f *Facts) gap {
 	return f.widened(f.Configs.gap(permission{"DescribeConfigs", grant.Topics}, "topics"))
 }}
 
+// brokerConfigs lacks something only if it is denied. A service that hides the property has no fix.
+var brokerConfigs = &need{"DescribeConfigs on the cluster", func(f *Facts) gap {
+	if len(f.BrokerConfigs.Denied) == 0 {
+		return met
+	}
+	return f.BrokerConfigs.gap(permission{"DescribeConfigs", grant.Cluster}, "the cluster")
+}}
+
 // manyTopics is the number of denied topics above which a pattern is easier to maintain than their names.
 const manyTopics = 10
 
