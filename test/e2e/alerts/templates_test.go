@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -75,6 +76,10 @@ func expand(t *testing.T, annotation, alert string) string {
 	functions := template.FuncMap{
 		"query":             func(string) []any { return nil },
 		"humanizeTimestamp": fmt.Sprint,
+		"match":             regexp.MatchString,
+		"reReplaceAll": func(pattern, replacement, text string) string {
+			return regexp.MustCompile(pattern).ReplaceAllString(text, replacement)
+		},
 	}
 	parsed, err := template.New(alert).Funcs(functions).Option("missingkey=zero").Parse("{{$labels := .}}{{$value := 1}}" + annotation)
 	var text strings.Builder
