@@ -24,7 +24,8 @@ type AuditSample struct {
 	FeaturesGap Gap
 
 	Sight Sight
-	// DeniedUnused has the unused names on which Kafka has denied an operation.
+	// DeniedUnused has the names of no real resource on which Kafka has denied an operation. They show
+	// whether a wildcard is safe to grant. A type is probed only if the principal lacks an ACL on it.
 	DeniedUnused []Resource
 }
 
@@ -153,9 +154,9 @@ type Audit struct {
 	// Checks holds every check, in the order of CheckNames.
 	Checks []Check
 	Sight  Sight
-	// DeniedUnused has the unused names on which Kafka has denied an operation.
+	// DeniedUnused is that of the AuditSample.
 	DeniedUnused []Resource
-	// DeniedConfigs and DeniedRead have the topics on which it has denied DescribeConfigs and Read.
+	// DeniedConfigs and DeniedRead have the topics on which Kafka has denied DescribeConfigs and Read.
 	DeniedConfigs, DeniedRead []string
 	// StateCompaction is the compaction of __transaction_state.
 	StateCompaction Optional[Compaction]

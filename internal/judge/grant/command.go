@@ -13,11 +13,14 @@ const NamesPerCommand = 100
 
 // A Grantee is a principal, with the tool that changes the ACLs of its cluster.
 type Grantee struct {
-	// Tool is kafka-acls.sh with its connection flags.
-	Tool, Principal string
+	// Tool is kafka-acls.sh with its connection flags, quoted for a shell.
+	Tool string
+	// Principal has its type and no quotes: User:lso-exporter.
+	Principal string
 }
 
-// Commands returns the commands that allow an operation on those of the names that are safe.
+// Commands returns the commands that allow an operation on those of the names that are safe, and none
+// if no name is. The operation is spelled as in kafka-acls.sh: DescribeConfigs.
 func (e *Evidence) Commands(to Grantee, operation string, on Resource, names ...Name) (commands []string) {
 	var literal, prefixed []string
 	for _, n := range names {

@@ -1,7 +1,5 @@
 package grant
 
-import "strings"
-
 // A Resource is a type of resource in ACLs.
 type Resource struct {
 	// Plural names the type in a sentence, and Flag in kafka-acls.sh.
@@ -40,11 +38,6 @@ func Pattern(name string, prefixed bool) Name {
 	return Name{name, prefixed}
 }
 
-// Covers reports whether an ACL on n applies to everything that one on other does.
-func (n Name) Covers(other Name) bool {
-	return n == other || n.Prefix && strings.HasPrefix(other.Text, n.Text)
-}
-
 // Names is a set of names and prefixes.
 type Names map[Name]bool
 
@@ -57,10 +50,10 @@ func SetOf(names []Name) Names {
 	return set
 }
 
-// Covers reports whether a member covers n.
+// Covers reports whether an ACL on some member applies to everything that one on n does.
 func (s Names) Covers(n Name) bool { return s[n] || s.HasWider(n) }
 
-// HasWider reports whether a member other than n covers n.
+// HasWider is Covers without n itself: some other member is a prefix of n.
 func (s Names) HasWider(n Name) bool {
 	for length := range len(n.Text) + 1 {
 		if prefix := (Name{n.Text[:length], true}); prefix != n && s[prefix] {

@@ -48,7 +48,9 @@ type DefaultAccess string
 
 // The kinds of default access. The empty string means that Kafka's ACLs do not apply, or were not checked.
 const (
-	Denied       DefaultAccess = "denied"
+	// Denied means that every resource is closed already, by the default or by wildcard ACLs.
+	Denied DefaultAccess = "denied"
+	// MaybeAllowed means that Kafka's responses do not prove that.
 	MaybeAllowed DefaultAccess = "maybe_allowed"
 )
 

@@ -50,6 +50,7 @@ type Answers struct {
 	// ReadOffsets and ReadLog are for Read on them.
 	ReadOffsets, ReadLog Answer
 
+	// Unused shows whether a whole type of resource is closed.
 	Unused Unused
 
 	// Patterns are those of all principals' ACLs, or nil if Kafka has not listed them.
