@@ -2,15 +2,12 @@ package outcomes
 
 import (
 	"cmp"
-	"context"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -109,33 +106,24 @@ func (set runningSet) queued() []*running {
 	return batch[:min(len(batch), runningBatchSize)]
 }
 
-func (f *Finder) readRunning(ctx context.Context, client logread.Client, directory proof.Directory, t turn) []evidence.Finding {
-	var blockers []evidence.Blocked
-	for _, r := range t.running {
-		blockers = append(blockers, r.blocker)
-	}
-	ctx, cancel := context.WithTimeout(ctx, runningTimeout)
-	defer cancel()
-	return f.read(ctx, client, directory, blockers, t.now)
-}
-
 // recordRunning applies the findings on running transactions. One that covers the records of an earlier
 // transaction gets a claim, like a hang, so that a restart does not forget it.
 func (f *Finder) recordRunning(o Options, batch []*running, findings []evidence.Finding) {
 	for i, r := range batch {
 		found := findings[i]
+		covers := coversHang(found.Evidence)
 		var packed []*kept
-		if coversHang(found.Evidence) {
+		if covers {
 			packed = f.packAll(o, r.blocker.Partition, found.Proofs)
 		}
 		f.mu.Lock()
 		r.apply(found, f.now)
-		if coversHang(found.Evidence) {
+		if covers {
 			f.proofs.put(r.place, packed)
 			f.claims.add(r.place, r.blocker.Key(), f.now)
 		}
 		f.mu.Unlock()
-		if coversHang(found.Evidence) && o.Found != nil {
+		if covers && o.Found != nil {
 			o.Found(r.blocker.Key(), found.Evidence)
 		}
 	}

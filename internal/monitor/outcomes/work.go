@@ -42,6 +42,17 @@ func (t turn) empty() bool {
 	return len(t.hangs)+len(t.running)+len(t.screenings)+len(t.readings)+len(t.audits) == 0
 }
 
+// blockers returns the transactions whose evidence the turn reads.
+func (t turn) blockers() (hanging, live []evidence.Blocked) {
+	for _, j := range t.hangs {
+		hanging = append(hanging, j.blocker)
+	}
+	for _, r := range t.running {
+		live = append(live, r.blocker)
+	}
+	return hanging, live
+}
+
 // unconnected is a client that could not be created. Each read reports its error.
 type unconnected struct{ err error }
 
@@ -65,10 +76,11 @@ func (f *Finder) work(ctx context.Context, o Options) {
 		if t.empty() {
 			return
 		}
-		if findings := f.readHangs(ctx, client, o.Directory, t); ctx.Err() == nil {
+		hanging, live := t.blockers()
+		if findings := f.read(ctx, batchTimeout, client, o.Directory, hanging, t.now); ctx.Err() == nil {
 			f.record(o, t.hangs, findings)
 		}
-		if findings := f.readRunning(ctx, paced, o.Directory, t); ctx.Err() == nil {
+		if findings := f.read(ctx, runningTimeout, paced, o.Directory, live, t.now); ctx.Err() == nil {
 			f.recordRunning(o, t.running, findings)
 		}
 		if runScreenings(ctx, paced, t.screenings); ctx.Err() == nil {
@@ -141,21 +153,13 @@ func (f *Finder) nextHangs() (batch []job) {
 	return batch
 }
 
-func (f *Finder) readHangs(ctx context.Context, client logread.Client, directory proof.Directory, t turn) []evidence.Finding {
-	var blockers []evidence.Blocked
-	for _, j := range t.hangs {
-		blockers = append(blockers, j.blocker)
-	}
-	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
-	defer cancel()
-	return f.read(ctx, client, directory, blockers, t.now)
-}
-
 // read returns a finding for each blocker. Proof from memory and from the directory counts too.
-func (f *Finder) read(ctx context.Context, client logread.Client, directory proof.Directory, blockers []evidence.Blocked, now time.Time) []evidence.Finding {
+func (f *Finder) read(ctx context.Context, timeout time.Duration, client logread.Client, directory proof.Directory, blockers []evidence.Blocked, now time.Time) []evidence.Finding {
 	if len(blockers) == 0 {
 		return nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	cluster, err := logread.Frugal(client).Connect(ctx)
 	if err != nil {
 		return slices.Repeat([]evidence.Finding{{Evidence: evidence.Failure(err), Provisional: true}}, len(blockers))
