@@ -32,12 +32,13 @@ func (g *metadataGuard) request(ctx context.Context, peer kmsg.Requestor, req *k
 	if resp.Version >= firstHarmlessMetadata {
 		return resp, nil
 	}
-	omitted := slices.DeleteFunc(slices.Clone(req.Topics), func(t kmsg.MetadataRequestTopic) bool { return !g.mayCreate(t) })
+	harmless := func(t kmsg.MetadataRequestTopic) bool { return !g.mayCreate(t) }
+	omitted := slices.DeleteFunc(slices.Clone(req.Topics), harmless)
 	unavailable, err := g.lookUp(ctx, peer, omitted)
 	switch {
 	case err != nil:
 		return nil, err
-	case slices.ContainsFunc(omitted, func(t kmsg.MetadataRequestTopic) bool { return !g.mayCreate(t) }):
+	case slices.ContainsFunc(omitted, harmless): // the lookup has found one to exist
 		return g.request(ctx, peer, req)
 	}
 	resp.Topics = append(resp.Topics, unavailable...)
