@@ -133,7 +133,7 @@ func (r *reporter) explainOngoing(t *Transaction) {
 		return
 	}
 	if r.awaitsEvidence(t.TransactionalID) {
-		t.Remedy = slices.Insert(t.Remedy, 0, awaitEvidence)
+		t.Remedy = slices.Insert(t.Remedy, 0, doNotEndYet)
 		return
 	}
 	t.remedy("If the application is stuck or dead, restart it with the same transactional ID, which aborts the transaction.")

@@ -71,8 +71,8 @@ func (r *reporter) lostMarker(b *lag.Blocker) bool {
 	return b.Verdict.NeedsRepair() || advice.SuggestsCommit(&e)
 }
 
-// awaitEvidence replaces the steps that end a transaction while awaitsEvidence holds.
-const awaitEvidence = "Do not abort the transaction or restart its application yet. A leader election can have left committed records " +
+// doNotEndYet replaces the steps that end a transaction while awaitsEvidence holds.
+const doNotEndYet = "Do not abort the transaction or restart its application yet. A leader election can have left committed records " +
 	"among its open ones, and the check for them has not finished. Get this report again in a minute."
 
 // awaitsEvidence reports whether the open records of a transactional ID are still being checked for a lost

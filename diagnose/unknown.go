@@ -31,7 +31,7 @@ func (r *reporter) explainUnknown(t *Transaction) {
 	t.remedyIfSinkIsDown()
 	switch {
 	case undecidable && !t.endangered && r.awaitsEvidence(t.TransactionalID):
-		t.remedy(awaitEvidence)
+		t.remedy(doNotEndYet)
 	case undecidable && t.HeldBack && t.Partitions[0].abort != nil:
 		r.explainManualAbort(t)
 	case t.Reason == lag.ReasonNoDescribeOnTransactionalID && r.someIDsDenied():
