@@ -26,6 +26,14 @@ type Missing struct {
 	Harmless bool `json:"harmless,omitempty"`
 }
 
+// ACLNote says how to run the commands of the missing ACLs. It is empty if none has a command.
+func (r *Report) ACLNote() string {
+	if slices.ContainsFunc(r.Missing, func(m Missing) bool { return m.Grant != "" || m.Find != "" }) {
+		return advice.AsAdministrator
+	}
+	return ""
+}
+
 // operation is an ACL operation: its protocol name and its kafka-acls.sh name.
 type operation struct{ name, option string }
 

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -262,9 +261,9 @@ func (t *text) missingACLs(r *Report) {
 			t.command(command)
 		}
 	}
-	if slices.ContainsFunc(r.Missing, func(m Missing) bool { return m.Grant != "" || m.Find != "" }) {
+	if note := r.ACLNote(); note != "" {
 		t.WriteString("\n")
-		t.prose("", advice.AsAdministrator)
+		t.prose("", note)
 	}
 }
 
