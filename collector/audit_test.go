@@ -352,6 +352,29 @@ func TestAuditProbesInTwoRequests(t *testing.T) {
 	}
 }
 
+// With ACLs on single topics, the audit probes the unused names of all three types. That gives the 9
+// requests in the help on audit.interval. A broker gets its third request only if it has many partitions.
+func TestAuditProbesUnusedNamesOncePerType(t *testing.T) {
+	c := audited(t)
+	grant(t, c, "cluster - DESCRIBE_CONFIGS", "topic quick READ", "topic quick DESCRIBE_CONFIGS", "topic single READ")
+	k, err := collector.NewKafka(kgo.SeedBrokers(c.BootstrapOf("SASL")...), kgo.SASL(plain.Auth{User: "alice", Pass: "alicepw"}.AsMechanism()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer k.Close()
+	var count counter
+	a := collector.NewAuditor(k, collector.Options{Observer: &count})
+	const want = 9 + 2*3
+	// An ACL takes a moment to reach every broker.
+	for deadline := time.Now().Add(10 * time.Second); count.audits != want && time.Now().Before(deadline); {
+		count.audits = 0
+		a.Audit(t.Context())
+	}
+	if count.audits != want {
+		t.Errorf("%d requests, want %d", count.audits, want)
+	}
+}
+
 // longProperty adds a property to the configuration of broker 1. Its value is longer than Apache Kafka
 // sends, but the protocol's compact strings can hold it.
 type longProperty struct{ inProcess }

@@ -97,9 +97,10 @@ func TestExternalAuthorizationNeedsNoListOfACLs(t *testing.T) {
 	inDirectory(t, func(t *testing.T) {
 		s := newOpen(t)
 		s.reserve("All --cluster")
-		if check := s.diagnose("--setup", "--kafka.authorization=external").stdout; strings.Contains(check, "cannot tell") {
-			t.Error(check)
-		}
+		s.diagnose("--setup").mustSay(t, 1, `cannot tell`)
+		d := s.diagnose("--setup", "--kafka.authorization=external")
+		d.mustSay(t, 1, `^A partition stays blocked +pages`)
+		s.mustLack(d.stdout, "cannot tell")
 	})
 }
 
@@ -196,7 +197,9 @@ func TestANameThatMeansAnotherIsNotGranted(t *testing.T) {
 			acl := ofApplication(t, "Read --group name")
 			acl.ResourceName, acl.ResourcePatternType = prefix, kmsg.ACLResourcePatternTypePrefixed
 			s.add(acl)
-			s.mustCloseNothing("the check", s.diagnose("--setup").stdout)
+			check := s.diagnose("--setup")
+			check.mustSay(t, 1, `this principal may not describe all groups`)
+			s.mustCloseNothing("the check", check.stdout)
 			s.mustCloseNothing("the report", s.diagnose().stdout)
 		})
 	}
