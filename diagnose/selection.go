@@ -83,7 +83,8 @@ func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
 	case c.Kind.Level == condition.Broker:
 		return !r.narrowed()
 	case c.Kind.Level == condition.Application:
-		return !r.narrowed() || slices.Contains(r.Applications, c.Application) || r.failsOnSelectedTopic(c.Kind, c.Application, c.Failed)
+		ofProducer := slices.Contains(r.Applications, c.Application) || c.Failed.HasAny(r.TransactionalIDs)
+		return !r.narrowed() || ofProducer || r.failsOnSelectedTopic(c.Kind, c.Application, c.Failed)
 	case r.ofProducers():
 		return listed && c.Kind.OfTransaction
 	}
@@ -116,7 +117,7 @@ func (r *reporter) selects(a *alert.Alert) bool {
 		return r.report.KafkaFault != nil
 	case r.ofProducers():
 		ofID := a.Transaction != nil && slices.Contains(r.TransactionalIDs, a.Transaction.TransactionalID)
-		ofProducer := ofID || slices.Contains(r.Applications, a.Application())
+		ofProducer := ofID || a.Failed.HasAny(r.TransactionalIDs) || slices.Contains(r.Applications, a.Application())
 		onOtherTopic := a.Topic != "" && !selected(r.Topics, a.Topic)
 		return ofProducer && !onOtherTopic
 	case a.Kind.Level == condition.Application:

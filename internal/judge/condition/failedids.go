@@ -31,6 +31,11 @@ func (m FailedIDs) OnlyElsewhere(topic, writer string) bool {
 	return len(m) > 0
 }
 
+// HasAny reports whether one of some transactional IDs has failed.
+func (m FailedIDs) HasAny(ids []string) bool {
+	return slices.ContainsFunc(ids, func(id string) bool { _, failed := m[id]; return failed })
+}
+
 // Only returns the failures of one transactional ID. Their topics are unknown if m lacks it.
 func (m FailedIDs) Only(id string) FailedIDs { return FailedIDs{id: m[id]} }
 

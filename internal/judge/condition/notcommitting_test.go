@@ -49,7 +49,8 @@ func TestWhenAProducerCommitsNothing(t *testing.T) {
 			t.Errorf("%s: %q, want %q", minutes, got, want)
 		}
 		// The ticket ends together with the page.
-		if repeated := strings.Count(minutes, "t") > 1 && want != ""; set.Holds(TimedOut, subject) != repeated {
+		timeout := set.Find(TimedOut, subject)
+		if repeated := strings.Count(minutes, "t") > 1 && want != ""; (timeout != nil && timeout.Due()) != repeated {
 			t.Errorf("%s: the ticket on timeouts is not %t", minutes, repeated)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -31,27 +32,39 @@ type lastTimeout struct {
 	at              time.Time
 	transactionalID string
 	timeout         time.Duration
-	// paged means that the timeout belongs to a series that has paged.
-	paged bool
+	notice          notice
 	// failed also has the earlier timeouts, within EventLasts.
 	failed FailedIDs
 }
 
+// A notice says who learns of a timeout.
+type notice int
+
+const (
+	inReports notice = iota // the reader of a report
+	byTicket
+	byPage // the timeout belongs to a series that has paged
+)
+
 func (m lastTimeouts) find(s *evaluation) {
 	for _, e := range s.log().Ended {
 		if e.Result == lag.TimedOut {
-			m.record(e, s.Ended)
+			m.record(e, s.Ended, byTicket)
 		}
 	}
-	// A Fetch sees only some timeouts, so they count once they repeat. A timeout whose deadline can
-	// page counts at once, because the end of that page would otherwise read as a rescue.
+	// A Fetch sees only some timeouts, and in a sidecar those of other teams, so they get a ticket once they
+	// repeat. A timeout whose deadline can page gets it at once, because the end of that page would
+	// otherwise read as a rescue.
 	for _, e := range s.Fetched {
 		if e.Result != lag.TimedOut {
 			continue
 		}
 		_, pages := cadence.AtRisk(e.Timeout, 0)
-		if pages || s.set.Holds(NotCommitting, Subject{Application: e.Application}) {
-			m.record(e, s.Ended)
+		switch {
+		case pages || s.set.Holds(NotCommitting, Subject{Application: e.Application}):
+			m.record(e, s.Ended, byTicket)
+		case m[e.Application].notice == inReports:
+			m.record(e, s.Ended, inReports)
 		}
 	}
 	m.expire(s)
@@ -60,6 +73,13 @@ func (m lastTimeouts) find(s *evaluation) {
 		m[name].failed.forgetBefore(s.Ended.Add(-EventLasts))
 		c.Failed = maps.Clone(m[name].failed)
 		_, c.MissedDeadline = cadence.AtRisk(m[name].timeout, 0)
+		if m[name].notice == inReports {
+			c.Concern = Ordinary
+			c.delay(delay.FewFailures, Never)
+		}
+		if id := m[name].transactionalID; id != "" {
+			c.Detail = "Transactional ID " + text(id) + " timed out after " + exactly(m[name].timeout) + "."
+		}
 		if advice.MayBeTwoPhase(m[name].transactionalID) {
 			c.hint(checkOutput)
 		}
@@ -67,13 +87,13 @@ func (m lastTimeouts) find(s *evaluation) {
 	}
 }
 
-func (m lastTimeouts) record(e lag.EndedTransaction, at time.Time) {
+func (m lastTimeouts) record(e lag.EndedTransaction, at time.Time, n notice) {
 	failed := m[e.Application].failed
 	if failed == nil {
 		failed = make(FailedIDs)
 	}
 	failed.addAbort(e, at)
-	m[e.Application] = lastTimeout{at: at, transactionalID: e.ID, timeout: e.Timeout, failed: failed}
+	m[e.Application] = lastTimeout{at: at, transactionalID: e.ID, timeout: e.Timeout, notice: n, failed: failed}
 }
 
 // expire drops old timeouts. The timeouts of a series end with its page, or with its application's recovery.
@@ -83,10 +103,10 @@ func (m lastTimeouts) expire(s *evaluation) {
 		series := s.set.Find(NotCommitting, Subject{Application: name})
 		_, missedDeadline := cadence.AtRisk(last.timeout, 0)
 		switch {
-		case s.Ended.Sub(last.at) >= EventLasts, last.paged && series == nil, s.hasRecovered(name) && !missedDeadline:
+		case s.Ended.Sub(last.at) >= EventLasts, last.notice == byPage && series == nil, s.hasRecovered(name) && !missedDeadline:
 			delete(m, name)
 		case series != nil && series.Due():
-			last.paged = true
+			last.notice = byPage
 			m[name] = last
 		}
 	}
