@@ -55,6 +55,9 @@ type Options struct {
 	// __transaction_state.
 	TransactionLog bool
 
+	// OptionalTransactionLog means that a denial of that ACL is no collection error, and is retried rarely.
+	OptionalTransactionLog bool
+
 	// ReplicaOffsets and LogDirs enable the collectors of those names. The first needs
 	// the Offsets collector, the second the Describe ACL on the cluster.
 	ReplicaOffsets, LogDirs bool

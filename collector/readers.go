@@ -49,6 +49,6 @@ func newReaders(o *Options, clusterID string) *readers {
 		ids:       ids,
 		counter:   &txn.Counter{Interval: o.CensusPeriod, Application: o.Application, Scope: ids, ProbePrefix: o.ACLProbeID},
 		records:   &records.Reader{},
-		tail:      records.NewTail(o.Application),
+		tail:      records.NewTail(records.TailOptions{Application: o.Application, Optional: o.OptionalTransactionLog}),
 	}
 }

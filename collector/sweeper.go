@@ -57,7 +57,7 @@ func NewSweeper(client Client, options Options) *Sweeper {
 	s := &Sweeper{options: o, coverage: coverageOf(options), brokers: broker.NewPool(client, policy), metadata: metadata.NewReader(o.Topics)}
 	s.wanted = txn.Wanted{Producers: func(string, int32) bool { return true }, AtOnce: func(string, int32) bool { return false }}
 	s.scope = newScopeReader(&s.options, s.metadata)
-	if o.enabled(TransactionLog) {
+	if o.enabled(TransactionLog) && !o.OptionalTransactionLog {
 		s.metadata.Tail(kafka.TransactionStateTopic)
 	}
 	if o.Shard.Partial() {
@@ -92,7 +92,7 @@ func (s *Sweeper) Sweep(ctx context.Context) lag.Sample {
 // read runs the phases of a sweep, in order of priority.
 //
 // Offsets and groups come first, then the transactions that hold an LSO, then Fetch and timestamp lookups,
-// then opt-in collectors. A sweep that runs out of time thus loses the least important data.
+// then the other collectors. A sweep that runs out of time thus loses the least important data.
 func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatch, sample *lag.Sample) error {
 	o := &s.options
 	topo, err := s.readTopology(ctx, round)
@@ -147,7 +147,7 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 		s.readGroupDetails(ctx, round, topo, committed, soFar)
 		watch.lap(Groups)
 	}
-	s.readOptIn(ctx, round, topo, watch, soFar())
+	s.readExtras(ctx, round, topo, watch, soFar())
 	return nil
 }
 
@@ -202,8 +202,8 @@ func (s *Sweeper) readGroupDetails(ctx context.Context, round *broker.Round, top
 	}
 }
 
-// readOptIn runs the collectors that are off by default.
-func (s *Sweeper) readOptIn(ctx context.Context, round *broker.Round, topo *topology.Topology, watch *stopwatch, sample *lag.Sample) {
+// readExtras runs the collectors on which no other data depends.
+func (s *Sweeper) readExtras(ctx context.Context, round *broker.Round, topo *topology.Topology, watch *stopwatch, sample *lag.Sample) {
 	run := func(name Collector, read func(broker.Caller)) {
 		if s.options.enabled(name) {
 			read(round.Caller(broker.Optional, broker.Collector(name)))
@@ -211,10 +211,11 @@ func (s *Sweeper) readOptIn(ctx context.Context, round *broker.Round, topo *topo
 		}
 	}
 	run(TransactionLog, func(c broker.Caller) {
-		sample.TransactionRecords, sample.NoTransactionLog = s.readers.tail.Read(ctx, c, topo.TransactionState)
-		if sample.NoTransactionLog && sample.Census != nil && sample.Census.IDs.IsKnown() {
-			// Without the topic, a count is known only if it found IDs. No error is counted, because
-			// nothing that an operator does could end its ticket.
+		sample.TransactionRecords, sample.LogAccess = s.readers.tail.Read(ctx, c, topo.TransactionState)
+		// Without the topic, a count is known only if it found IDs. No error is counted for a hidden topic,
+		// because nothing that an operator does could end its ticket.
+		hidden := sample.LogAccess == lag.LogAbsent && sample.Census != nil && sample.Census.IDs.IsKnown()
+		if hidden || sample.LogAccess == lag.LogDenied {
 			c.Errors.Fail(broker.Collector(TransactionLog))
 		}
 	})

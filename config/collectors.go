@@ -17,8 +17,9 @@ type Collectors struct {
 	Audit bool
 	// Replicas reads leader, replicas and in-sync replicas of each partition.
 	Replicas bool
-	// TransactionLog reads the records of __transaction_state.
-	TransactionLog bool
+	// TransactionLog reads the records of __transaction_state. TransactionLogSet reports that it was set
+	// explicitly. See [Config.TransactionLog] for what follows from both.
+	TransactionLog, TransactionLogSet bool
 	// ReplicaOffsets reads the log end offset of every replica.
 	ReplicaOffsets bool
 	// LogDirs reads the sizes of log directories.
@@ -41,14 +42,52 @@ var collectorSettings = []setting{
 	boolean("collectors.replicas", "collector.replicas", "Export leader, replicas and in-sync replicas of each partition.",
 		func(c *Config) *bool { return &c.Collectors.Replicas }),
 
-	boolean("collectors.txnlog", "collector.txnlog", "Tail `__transaction_state` for transaction outcomes, durations and producer initializations. Needs the Read ACL on that topic. Costs one to eight Fetch requests per broker per sweep.",
-		func(c *Config) *bool { return &c.Collectors.TransactionLog }),
+	transactionLogSetting(),
 	verified(boolean("collectors.replica_offsets", "collector.replica-offsets", "Read the log end offset and lag of every replica. Needs collectors.offsets. Costs two requests per broker per sweep and two series per replica.",
 		func(c *Config) *bool { return &c.Collectors.ReplicaOffsets }), checkReplicaOffsets),
 	boolean("collectors.log_dirs", "collector.log-dirs", "Read the size of each log directory and of the topics in it. Needs the Describe ACL on the cluster. Costs one request per broker per sweep.",
 		func(c *Config) *bool { return &c.Collectors.LogDirs }),
 	boolean("collectors.audit", "collector.audit", "Check the cluster for settings that weaken exactly-once processing.",
 		func(c *Config) *bool { return &c.Collectors.Audit }),
+}
+
+func transactionLogSetting() setting {
+	s := boolean("collectors.txnlog", "collector.txnlog", "Read `__transaction_state` for transaction outcomes, durations and producer initializations. "+
+		"Unless you set it, it is off with a filter on topics or groups, and a missing Read ACL on that topic raises no ticket. "+
+		"It is always off in a scope. Costs one to eight Fetch requests per broker per sweep.",
+		func(c *Config) *bool { return &c.Collectors.TransactionLog })
+	store := s.set
+	s.set = func(c *Config, texts []string) error {
+		c.Collectors.TransactionLogSet = true
+		return store(c, texts)
+	}
+	s.isSet = func(c *Config) bool { return c.Collectors.TransactionLogSet }
+	return s
+}
+
+// LogUse says on which terms an exporter reads the transaction log.
+type LogUse int
+
+// The uses.
+const (
+	LogOff      LogUse = iota
+	LogOptional        // it reads the log if Kafka allows that
+	LogRequired        // a denial is a collection error
+)
+
+// TransactionLog returns the use of the transaction log that the settings ask for. The log has the
+// transactions of every application, so by default an exporter that watches a part of the cluster leaves
+// it off. It would alert on other teams' applications.
+func (c Config) TransactionLog() LogUse {
+	switch {
+	case !c.Collectors.TransactionLog:
+		return LogOff
+	case c.Collectors.TransactionLogSet:
+		return LogRequired
+	case c.Scope.Kind == ScopeAll && c.Topics.All() && c.Groups.All():
+		return LogOptional
+	}
+	return LogOff
 }
 
 func checkReplicaOffsets(c *Config) error {
@@ -64,7 +103,7 @@ var auditSettings = []setting{
 }
 
 func defaultCollectors() Collectors {
-	return Collectors{Offsets: true, Groups: true, Transactions: true, Replicas: true, Audit: true}
+	return Collectors{Offsets: true, Groups: true, Transactions: true, Replicas: true, Audit: true, TransactionLog: true}
 }
 
 func defaultAudit() Audit {

@@ -42,8 +42,11 @@ func (l *Loaded) Print(w io.Writer) error {
 			fmt.Fprintf(&b, "%s# %s: %s\n", indent, s.name(), yamlValue(s, []string{s.example}, false))
 			continue
 		}
-		if source := l.origins[s.key].Source; source != "" && source == l.config.Kafka.CommandConfig {
+		switch source := l.origins[s.key].Source; {
+		case source != "" && source == l.config.Kafka.CommandConfig:
 			indent += "# " // the properties file keeps supplying it
+		case s.isSet != nil && !s.isSet(&l.config):
+			indent += "# " // loading the printed file would set it
 		}
 		fmt.Fprintf(&b, "%s%s: %s\n", indent, s.name(), yamlValue(s, texts, isReference))
 	}

@@ -80,6 +80,9 @@ type setting struct {
 	set func(c *Config, texts []string) error
 	// get is the inverse of set, except that it masks a secret.
 	get func(c *Config) []string
+	// isSet reports whether a source has set it. It is nil unless setting the default's value differs
+	// from leaving the setting out.
+	isSet func(c *Config) bool
 	// mask hides the secret parts of a valid text. It is nil if there are none.
 	mask func(text string) string
 	// unmasked is get without mask. It is nil if mask is.
@@ -155,6 +158,8 @@ func (s setting) differs(a, b *Config) bool {
 	switch {
 	case s.secret != nil:
 		return !s.secret(a).equal(*s.secret(b))
+	case s.isSet != nil && s.isSet(a) != s.isSet(b):
+		return true
 	case s.unmasked != nil:
 		return !slices.Equal(s.unmasked(a), s.unmasked(b))
 	}

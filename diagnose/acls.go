@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -31,7 +30,7 @@ func (r *reporter) someIDsDenied() bool {
 
 // noACLRevealsLog reports whether __transaction_state, if it is not listed, does not exist for clients.
 func (r *reporter) noACLRevealsLog() bool {
-	return r.view.NoTransactionLog || r.probes().AllTopics == lag.Known(true)
+	return r.view.LogAccess == lag.LogAbsent || r.probes().AllTopics == lag.Known(true)
 }
 
 // collectMissingACLs lists the missing ACLs, harmless ACLs last. They come from denied requests,
@@ -59,13 +58,13 @@ func (r *reporter) collectMissingACLs() {
 	})
 }
 
-// aclForTransactionLog adds the ACLs of a denied txnlog collector.
+// aclForTransactionLog adds the ACLs of a txnlog collector whose denial is a collection error.
 func (r *reporter) aclForTransactionLog() {
 	concerned := !r.narrowed() || r.showsProducers()
-	if !concerned || r.judged.LogGap.State != condition.GapOpen || r.view.Failure != "" {
+	if !concerned || !slices.ContainsFunc(r.view.Missed, denial.OfLog) {
 		return
 	}
-	const hides = onlyInLog + " from the txnlog collector (if you cannot grant it, turn off collectors.txnlog)"
+	const hides = onlyInLog + " from the txnlog collector (if you cannot grant it, remove the setting collectors.txnlog)"
 	log, harmless := r.denial(grant.Topics, stateTopic), !r.needsTransactionLog()
 	r.listMissing(read, log, harmless, hides)
 	hidden := slices.ContainsFunc(r.view.Missed, func(m lag.Miss) bool { return denial.OfLog(m) && m.API != lag.APITransactionLog })

@@ -90,12 +90,12 @@ func (r *reporter) withoutTransactionLog() {
 	switch readFor := r.view.Ended.Sub(gap.Ended); {
 	case !r.view.Coverage.TransactionLog:
 		note.Kind = "disabled"
-		note.Sentence = onlyInLog + " are not read; they show only in a standalone exporter that runs with --collector.txnlog (in shard 0, if it has shards)"
-	case r.view.HidesTransactionLog(), r.view.NoTransactionLog && r.needsTransactionLog():
+		note.Sentence = onlyInLog + " are not read; they show only in a running standalone exporter with the txnlog collector (in shard 0, if it has shards)"
+	case r.view.HidesTransactionLog(), r.view.LogAccess == lag.LogAbsent && r.needsTransactionLog():
 		note.Kind = "no_transaction_log"
 		note.Sentence = onlyInLog + " are not read; " + denial.NoLog
 	case gap.State == condition.GapOpen:
-		note.Sentence = onlyInLog + " are not read; the txnlog collector lacks the Read ACL on " + stateTopic
+		note.Sentence = onlyInLog + " are not read; " + denial.LogDenied
 	case gap.State == condition.GapClosed && readFor < condition.EventLasts:
 		note.Sentence = fmt.Sprintf("the txnlog collector has had its ACL for only %s, so earlier timeouts, aborts and fencing are unknown; try again in %s",
 			span(readFor), span(condition.EventLasts-readFor))

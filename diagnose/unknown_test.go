@@ -61,7 +61,7 @@ func TestAHiddenLogOffersNoAbortOfCommittedRecords(t *testing.T) {
 	for _, committed := range []bool{false, true} {
 		s := once(func(v *lag.View) {
 			unknownFor(lag.ReasonNoTransactionState)(v)
-			v.NoTransactionLog = true
+			v.LogAccess = lag.LogAbsent
 		}).audited(&lag.Audit{At: noon, Sight: lag.Sight{AllTransactionalIDs: lag.Known(true)}})
 		s.evidence = &lag.Evidence{Committed: committed, Incomplete: !committed}
 		if steps := strings.Join(stepsOf(s), "\n"); strings.Contains(steps, " abort --topic") == committed {

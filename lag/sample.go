@@ -42,8 +42,8 @@ type Sample struct {
 	// TransactionRecords are the records appended to __transaction_state since the
 	// previous sweep. They are in log order for each transactional ID.
 	TransactionRecords []TransactionRecord
-	// NoTransactionLog means that the txnlog collector has found that topic not to exist.
-	NoTransactionLog bool
+	// LogAccess says whether Kafka lets the txnlog collector read that topic.
+	LogAccess LogAccess
 
 	// Census is the latest listing of transactional IDs, or nil if no listing exists or the listing has
 	// expired.

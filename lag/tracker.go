@@ -168,7 +168,7 @@ func (t *Tracker) Observe(s Sample) *View {
 	t.observeTopics(view, s)
 	t.observeCensus(view, s.Census)
 	view.Intents = slices.Clone(s.Intents)
-	view.NoTransactionLog = s.NoTransactionLog
+	view.LogAccess = s.LogAccess
 	t.observeLog(view, s.TransactionRecords)
 	t.observeGroups(view, &s)
 	t.markLeftovers(view)

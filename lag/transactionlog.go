@@ -65,6 +65,20 @@ type EndedTransaction struct {
 	AbortedOn *TopicNames
 }
 
+// LogAccess says whether Kafka lets the txnlog collector read __transaction_state.
+type LogAccess int
+
+// The kinds of access.
+const (
+	// LogNotRefused: Kafka has not refused the topic. A request may have failed, or the collector may be off.
+	LogNotRefused LogAccess = iota
+	// LogAbsent: Kafka says that the topic does not exist. That is normal until a cluster has its first
+	// transactional ID. A hosted service may never show the topic.
+	LogAbsent
+	// LogDenied: the principal lacks the Describe or the Read ACL on the topic.
+	LogDenied
+)
+
 // TransactionLog summarizes the __transaction_state records of one sweep.
 type TransactionLog struct {
 	Ended []EndedTransaction

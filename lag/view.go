@@ -43,9 +43,8 @@ type View struct {
 	// TransactionLog summarizes the new records of __transaction_state, or is nil if
 	// there are none. Each record appears in exactly one view.
 	TransactionLog *TransactionLog
-	// NoTransactionLog means that the txnlog collector has found that topic not to exist. That is normal
-	// until a cluster has its first transactional ID. A hosted service may never show the topic.
-	NoTransactionLog bool
+	// LogAccess says whether Kafka lets the txnlog collector read that topic.
+	LogAccess LogAccess
 
 	// Fetched holds the ends of transactions that a Fetch has shown in this sweep. It covers only
 	// producers whose transactions seem to fail. Durations are lower bounds.
@@ -100,7 +99,7 @@ func (v *View) Complete() bool {
 
 // HidesTransactionLog reports whether the txnlog collector finds no topic although transactional IDs exist.
 func (v *View) HidesTransactionLog() bool {
-	return v.NoTransactionLog && len(v.TransactionalIDs.value) > 0
+	return v.LogAccess == LogAbsent && len(v.TransactionalIDs.value) > 0
 }
 
 // PartitionsRead counts the partitions whose last stable offset the sweep read.

@@ -83,7 +83,7 @@ func bothHistograms(o Options, m Metric, buckets []float64) *prometheus.Histogra
 }
 
 // announce starts the counters of the view's applications at 0, so that increase()
-// sees their first event. It removes those of applications that are gone, and all if the log is.
+// sees their first event. It removes those of applications that are gone, and all if Kafka refuses the log.
 func (s *logSums) announce(view *lag.View) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -116,7 +116,7 @@ const applicationRetention = 24 * time.Hour
 
 func (s *logSums) expire(view *lag.View) {
 	for name, seen := range s.seen {
-		if view.Ended.Sub(seen) <= applicationRetention && !view.HidesTransactionLog() {
+		if view.Ended.Sub(seen) <= applicationRetention && !view.HidesTransactionLog() && view.LogAccess != lag.LogDenied {
 			continue
 		}
 		delete(s.seen, name)

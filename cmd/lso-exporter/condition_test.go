@@ -41,7 +41,7 @@ func TestExporterReportsADeadConsumer(t *testing.T) {
 		s.diagnoseExporter("--group=bill'ing").mustSay(t, 1, `^HELD BACK: 1 group is stopped$`)
 		s.diagnoseExporter("--group=bill'ing", "--output=json").mustSay(t, 1, `"alert": "KafkaGroupStopped"`)
 		s.diagnoseExporter("--group=other").mustSay(t, 2, `other`)
-		s.diagnoseExporter("--application=sink").mustSay(t, 2, `--collector.txnlog`)
+		s.diagnoseExporter("--application=sink").mustSay(t, 2, `has not seen the application sink`)
 		if _, body := get(t, s.base+"/api/v1/conditions?topic=orders"); !strings.Contains(body, `"condition":"stopped"`) {
 			t.Errorf("the API lists %s", body)
 		}

@@ -184,7 +184,7 @@ func TestARollingRestartCostsNoFetch(t *testing.T) {
 		s.create("orders", []int32{2, 3, 1})
 		s.create("plain", fragile)
 		tap := s.tap()
-		e, writer := newSite(t, s.cluster), s.writer("app")
+		e, writer := newSite(t, s.cluster, withoutLog), s.writer("app")
 		for _, stop := range []func(kafka.BrokerID) error{s.cluster.Stop, s.cluster.Kill} {
 			for _, broker := range []kafka.BrokerID{2, 3, 1} {
 				time.Sleep(27 * time.Second)

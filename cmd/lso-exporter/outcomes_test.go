@@ -100,7 +100,7 @@ func TestManyHangsAreReadOnce(t *testing.T) {
 		s.leaveOpen(s.writerOf("committer", 1), kgo.TryCommit, records[0]...)
 		s.leaveOpen(s.writerOf("aborter", 2), kgo.TryAbort, records[1]...)
 		tap := s.tap()
-		e := newSite(t, s.cluster)
+		e := newSite(t, s.cluster, withoutLog)
 		kit.Until(t, time.Minute, time.Second, "every outcome", func() bool { return e.logged("outcome of a hanging transaction") == hangs })
 		for api := range tap.after(15 * time.Second) {
 			if !regexp.MustCompile(`^(ApiVersions|Metadata|Fetch|FindCoordinator|OffsetFetch|OffsetForLeaderEpoch|List.*|.*Describe.*)$`).MatchString(api) {

@@ -344,7 +344,7 @@ func TestAStartBesideHealthyTransactionsReadsNoLog(t *testing.T) {
 			s.begin(s.writer(fmt.Sprint("app-", partition)), "orders", partition, 1)
 		}
 		tap := s.tap()
-		e := newSite(t, s.cluster)
+		e := newSite(t, s.cluster, withoutLog)
 		sent := tap.after(time.Minute)
 		if sent["Fetch"] > 0 || sent["OffsetForLeaderEpoch"] != 1 { // only broker 2 has had elections
 			t.Errorf("the exporter sent %v", sent)

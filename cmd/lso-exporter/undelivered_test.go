@@ -100,7 +100,7 @@ func TestThePrintedCommandDeliversAbortedRecords(t *testing.T) {
 		inDirectory(t, func(t *testing.T) {
 			s := newOrders(t)
 			tap := s.tap()
-			e := s.loseAfterPage(version, "--web.listen-address=127.0.0.1:10308") // on the in-memory network
+			e := s.loseAfterPage(version, withoutLog, "--web.listen-address=127.0.0.1:10308") // on the in-memory network
 			found := e.awaitUndelivered("transactional ID app: 2, at offsets 0 to 1", "at least until 2000-01-08 00:00 UTC")
 			e.awaitText("/api/v1/incidents", `"ending":"records_undelivered"`)
 			s.compactStateLog()

@@ -388,11 +388,12 @@ collectors:
   # --collector.replicas, LSO_EXPORTER_COLLECTORS_REPLICAS; source: default
   replicas: true
 
-  # Tail `__transaction_state` for transaction outcomes, durations and producer
-  # initializations. Needs the Read ACL on that topic. Costs one to eight Fetch requests
-  # per broker per sweep.
+  # Read `__transaction_state` for transaction outcomes, durations and producer
+  # initializations. Unless you set it, it is off with a filter on topics or groups, and a
+  # missing Read ACL on that topic raises no ticket. It is always off in a scope. Costs
+  # one to eight Fetch requests per broker per sweep.
   # --collector.txnlog, LSO_EXPORTER_COLLECTORS_TXNLOG; source: default
-  txnlog: false
+  # txnlog: true
 
   # Read the log end offset and lag of every replica. Needs collectors.offsets. Costs two
   # requests per broker per sweep and two series per replica.

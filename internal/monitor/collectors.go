@@ -24,7 +24,7 @@ func registrations(c config.Config, o *collector.Options) []registration {
 		{collector.Transactions, on.Transactions, true, nil},
 		{collector.Replicas, on.Replicas, true, nil},
 		{collector.Audits, on.Audit, whole, nil},
-		{collector.TransactionLog, on.TransactionLog, whole, &o.TransactionLog},
+		{collector.TransactionLog, c.TransactionLog() != config.LogOff, whole, &o.TransactionLog},
 		{collector.ReplicaOffsets, on.ReplicaOffsets, whole, &o.ReplicaOffsets},
 		{collector.LogDirs, on.LogDirs, whole, &o.LogDirs},
 	}

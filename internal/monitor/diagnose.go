@@ -171,6 +171,9 @@ func (d Diagnosis) Options(c config.Config) collector.Options {
 	options.CensusPeriod = c.Transactions.CensusInterval // it finds interrupted rewrites, also in a sidecar's pod
 	options.Shard = config.Shard{}                       // in a shard's pod too, the command examines the whole cluster
 	options.Logger, options.ReplicaOffsets, options.LogDirs = d.Logger, false, false
+	if options.OptionalTransactionLog {
+		options.TransactionLog = false // a few seconds of the log say nothing about a producer
+	}
 	if len(d.Groups) > 0 {
 		options.Groups = among(d.Groups, options.Groups)
 		options.GroupNames = slices.DeleteFunc(slices.Clone(d.Groups), func(name string) bool { return !options.Groups(name) })

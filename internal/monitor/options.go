@@ -36,6 +36,8 @@ func collectorOptions(c config.Config) collector.Options {
 		NoReadableLag:         !c.GroupStates.ReadableLag,
 		NoTimeIndex:           !c.GroupStates.TimeIndex,
 		NoPendingCommits:      !c.GroupStates.PendingCommits,
+
+		OptionalTransactionLog: c.TransactionLog() == config.LogOptional,
 	}
 	if c.Sweep.FixedTimeout {
 		options.Deadline = c.Sweep.Timeout

@@ -18,8 +18,8 @@ type sweepLog struct {
 	last      string // see sweepState
 	scope     scopeLog
 	unmatched []lag.Unmatched
-	// warnedOfLog means that the missing transaction log was logged.
-	warnedOfLog bool
+	// logWarning is the last warning that Kafka refuses the transaction log.
+	logWarning string
 }
 
 // maxLoggedErrors limits the collection errors in one log line.
@@ -32,10 +32,7 @@ func (l *sweepLog) observe(view *lag.View) {
 	} else {
 		l.warnUnmatched(view)
 	}
-	if view.HidesTransactionLog() && !l.warnedOfLog {
-		l.warnedOfLog = true
-		l.logger.Warn().Msg(denial.NoLog + "; run lso-exporter diagnose --setup to see which pages are lost")
-	}
+	l.warnOfLog(view)
 	state := sweepState(view)
 	if state == l.last {
 		return
@@ -61,6 +58,21 @@ func (l *sweepLog) observe(view *lag.View) {
 		}
 		l.logger.Info().Int("topics", len(view.Topics)).Int("partitions", partitions).Int("groups", len(view.Groups)).
 			Stringer("took", view.Ended.Sub(view.Started).Round(time.Millisecond)).Msg("sweep complete")
+	}
+}
+
+// warnOfLog logs once that Kafka hides or denies the transaction log.
+func (l *sweepLog) warnOfLog(view *lag.View) {
+	warning := l.logWarning
+	switch {
+	case view.HidesTransactionLog():
+		warning = denial.NoLog
+	case view.LogAccess == lag.LogDenied:
+		warning = denial.LogDenied
+	}
+	if warning != l.logWarning {
+		l.logWarning = warning
+		l.logger.Warn().Msg(warning + "; run lso-exporter diagnose --setup to see which pages are lost")
 	}
 }
 

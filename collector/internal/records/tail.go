@@ -25,34 +25,78 @@ const (
 	// maxTailPasses limits the Fetch requests per leader and sweep.
 	maxTailPasses  = 8
 	tailFetchBytes = 1 << 20 // per partition
+	// refusalLasts is the time between an optional tail's attempts while Kafka refuses the topic. Brokers
+	// log each denial. It is the default interval of the audit, whose probes they log too.
+	refusalLasts = 10 * time.Minute
 )
 
 var stateTopic = lag.TopicResource(kafka.TransactionStateTopic)
 
+// TailOptions configure a Tail.
+type TailOptions struct {
+	// Application returns the application of a transactional ID.
+	Application func(id string) string
+	// Optional means that a denial is no collection error, and that a refusal is retried only after refusalLasts.
+	Optional bool
+}
+
 // A Tail reads the records that are appended to __transaction_state.
 type Tail struct {
-	application func(id string) string
-	next        map[int32]int64 // the first unread offset of each partition
-	seen        bool            // Metadata has listed the topic, or denied it
+	TailOptions
+	next map[int32]int64 // the first unread offset of each partition
+	seen bool            // Metadata has listed the topic, or denied it
 	// absentAt is when the topic was last missing before it was first seen. It is then
 	// read from the start. Older records show that it was only hidden, and are skipped.
 	absentAt time.Time
+
+	access  lag.LogAccess // in the current sweep
+	refusal refusal       // the last one of an optional tail
+}
+
+// A refusal is a sweep in which Kafka denied the whole topic, or said that it does not exist.
+type refusal struct {
+	access lag.LogAccess
+	listed bool // Metadata had the topic
+	at     time.Time
+}
+
+// holds reports whether the refusal still stands for a new attempt. A change in Metadata ends it early,
+// because that shows a new topic or a new ACL without a request.
+func (r refusal) holds(listed bool, now time.Time) bool {
+	return r.access != lag.LogNotRefused && r.listed == listed && now.Sub(r.at) < refusalLasts
 }
 
 // NewTail returns a tail that starts at the current end of the log.
-func NewTail(application func(id string) string) *Tail {
-	return &Tail{application: application, next: make(map[int32]int64)}
+func NewTail(options TailOptions) *Tail {
+	return &Tail{TailOptions: options, next: make(map[int32]int64)}
 }
 
 // Read returns the records appended since the last call. It catches up after an outage. After a denial it
 // starts again at the end, because an ACL can be missing for days, and old records would count as new events.
-//
-// absent means that Kafka says that the topic does not exist. A new cluster creates it for its first
-// producer, and some hosted services never show it.
-func (t *Tail) Read(ctx context.Context, c broker.Caller, leaders topology.Coordinators) (records []lag.TransactionRecord, absent bool) {
-	if len(leaders) == 0 {
-		return nil, t.explainUnlisted(ctx, c)
+func (t *Tail) Read(ctx context.Context, c broker.Caller, leaders topology.Coordinators) (records []lag.TransactionRecord, access lag.LogAccess) {
+	listed := len(leaders) > 0
+	if !listed && !t.seen {
+		t.absentAt = c.Now()
 	}
+	if t.refusal.holds(listed, c.Now()) {
+		return nil, t.refusal.access
+	}
+	t.access = lag.LogNotRefused
+	if listed {
+		records = t.fetch(ctx, c, leaders)
+	} else {
+		t.explainUnlisted(ctx, c)
+	}
+	// A partition that kept its position was served, so a changed ACL has not reached all brokers yet.
+	if t.Optional && (!listed || len(t.next) == 0) {
+		t.refusal = refusal{t.access, listed, c.Now()}
+	} else {
+		t.refusal = refusal{}
+	}
+	return records, t.access
+}
+
+func (t *Tail) fetch(ctx context.Context, c broker.Caller, leaders topology.Coordinators) (records []lag.TransactionRecord) {
 	if !t.seen && !t.absentAt.IsZero() {
 		for n := range leaders {
 			t.next[int32(n)] = 0
@@ -67,7 +111,7 @@ func (t *Tail) Read(ctx context.Context, c broker.Caller, leaders topology.Coord
 		behind = nil
 		broker.SendAll(ctx, c.As(lag.APITransactionLog), requests, func(resp *kmsg.FetchResponse, from broker.Origin) {
 			if resp.ErrorCode != 0 {
-				c.ReportCode(lag.BrokerResource(from.Broker), lag.APITransactionLog, resp.ErrorCode)
+				t.reportCode(c, lag.BrokerResource(from.Broker), lag.APITransactionLog, resp.ErrorCode)
 				return
 			}
 			for _, topic := range resp.Topics {
@@ -81,30 +125,38 @@ func (t *Tail) Read(ctx context.Context, c broker.Caller, leaders topology.Coord
 			}
 		})
 	}
-	t.forgetDenied(codes)
-	return records, false
+	if t.access == lag.LogDenied {
+		t.forgetUnserved(codes)
+	}
+	return records
 }
 
-// explainUnlisted finds out why Metadata has omitted the topic. A missing ACL counts as an error.
-func (t *Tail) explainUnlisted(ctx context.Context, c broker.Caller) (absent bool) {
-	allowed, known := metadata.MayDescribeTopic(ctx, c, c.Any(), kafka.TransactionStateTopic).Get()
-	switch {
-	case known && !allowed:
-		c.ReportCode(stateTopic, lag.APIMetadata, kerr.TopicAuthorizationFailed.Code)
+// explainUnlisted finds out why Metadata has omitted the topic.
+func (t *Tail) explainUnlisted(ctx context.Context, c broker.Caller) {
+	switch metadata.MayDescribeTopic(ctx, c, c.Any(), kafka.TransactionStateTopic) {
+	case lag.Known(true):
+		t.access = lag.LogAbsent
+	case lag.Known(false):
+		t.reportCode(c, stateTopic, lag.APIMetadata, kerr.TopicAuthorizationFailed.Code)
 		t.seen = true
 		clear(t.next)
-	case !t.seen:
-		t.absentAt = c.Now()
 	}
-	return allowed
 }
 
-// forgetDenied drops the positions that a denial has made obsolete. The ACL covers the whole topic, so
-// that includes the partitions whose leader did not respond.
-func (t *Tail) forgetDenied(codes map[int32]int16) {
-	if !slices.ContainsFunc(slices.Collect(maps.Values(codes)), kafka.Denied) {
-		return
+// reportCode records a denial, and counts an error code unless it denies an optional tail.
+func (t *Tail) reportCode(c broker.Caller, resource lag.Resource, api lag.API, code int16) {
+	denied := kafka.Denied(code)
+	if denied {
+		t.access = lag.LogDenied
 	}
+	if !denied || !t.Optional {
+		c.ReportCode(resource, api, code)
+	}
+}
+
+// forgetUnserved drops the positions that a denial has made obsolete. The ACL covers the whole topic, so
+// that includes the partitions whose leader did not respond.
+func (t *Tail) forgetUnserved(codes map[int32]int16) {
 	maps.DeleteFunc(t.next, func(partition int32, _ int64) bool {
 		code, responded := codes[partition]
 		return !responded || code != 0
@@ -127,7 +179,7 @@ func (t *Tail) findEnds(ctx context.Context, c broker.Caller, leaders topology.C
 	broker.SendAll(ctx, c, requests, func(resp *kmsg.ListOffsetsResponse, _ broker.Origin) {
 		for _, result := range kafka.Offsets(resp) {
 			if result.ErrorCode != 0 {
-				c.ReportCode(stateTopic, lag.APITransactionLogEnds, result.ErrorCode)
+				t.reportCode(c, stateTopic, lag.APITransactionLogEnds, result.ErrorCode)
 			} else {
 				t.next[result.Partition] = result.Offset
 			}
@@ -161,7 +213,7 @@ func (t *Tail) apply(c broker.Caller, result *kmsg.FetchResponseTopicPartition) 
 		if result.ErrorCode == kerr.OffsetOutOfRange.Code {
 			delete(t.next, result.Partition)
 		}
-		c.ReportCode(stateTopic, lag.APITransactionLog, result.ErrorCode)
+		t.reportCode(c, stateTopic, lag.APITransactionLog, result.ErrorCode)
 		return nil
 	}
 	report := func(err error) {
@@ -176,7 +228,7 @@ func (t *Tail) apply(c broker.Caller, result *kmsg.FetchResponseTopicPartition) 
 		if record, err := parseRecord(r); err != nil {
 			report(err)
 		} else if record.ID != "" && r.Timestamp.After(t.absentAt.Add(-clockTolerance)) {
-			record.Application = t.application(record.ID)
+			record.Application = t.Application(record.ID)
 			records = append(records, record)
 		}
 	}

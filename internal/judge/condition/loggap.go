@@ -1,10 +1,8 @@
 package condition
 
 import (
-	"slices"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -29,7 +27,7 @@ const (
 // observe applies the next view.
 func (g *LogGap) observe(view *lag.View) {
 	switch {
-	case slices.ContainsFunc(view.Missed, denial.OfLog):
+	case view.LogAccess == lag.LogDenied:
 		*g = LogGap{State: GapOpen}
 	case g.State == GapOpen && view.Failure == "":
 		*g = LogGap{State: GapClosed, Ended: view.Ended}

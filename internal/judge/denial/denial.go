@@ -15,6 +15,9 @@ const Probe lag.API = "ACL probe"
 // NoLog describes a transaction log that no ACL reveals.
 const NoLog = "the txnlog collector finds no topic __transaction_state, which some hosted services hide regardless of ACLs"
 
+// LogDenied describes a transaction log that needs an ACL.
+const LogDenied = "the txnlog collector lacks the Read ACL on __transaction_state"
+
 // stateTopic holds the transaction log.
 var stateTopic = lag.TopicResource("__transaction_state")
 

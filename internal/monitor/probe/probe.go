@@ -73,7 +73,7 @@ func (p *Prober) Answers(ctx context.Context, f *setup.Facts) (a setup.Answers) 
 	if f.Watches(outage.OffsetsTopic) {
 		a.ReadOffsets = p.Read(ctx, []string{outage.OffsetsTopic})
 	}
-	if a.LogTopic.Allowed > 0 && (f.Config.Collectors.TransactionLog || f.Config.Transactions.Outcomes) {
+	if a.LogTopic.Allowed > 0 && (f.Config.TransactionLog() != config.LogOff || f.Config.Transactions.Outcomes) {
 		a.ReadLog = p.fetch(ctx, []string{outage.TransactionTopic})
 	}
 	a.Configs, a.BrokerConfigs = p.retention(ctx, watched), p.offsetRetention(ctx)

@@ -231,10 +231,13 @@ var logCollector = &need{"`collectors.txnlog` in a standalone exporter", func(f 
 		return lack(Off, "a sidecar or scope does not read the transaction log", useStandalone)
 	case !f.Config.Shard.OwnsCluster():
 		return lack(Off, "only shard 0 reads the transaction log", askOtherShards)
-	case f.Config.Collectors.TransactionLog:
+	case f.Config.TransactionLog() != config.LogOff:
 		return met
 	case f.LogTopic.absent() && f.Listed.Allowed > 0:
 		return f.hasLog(permission{}) // the setting would not help
+	case !f.Config.Collectors.TransactionLogSet:
+		return lack(Off, "a filter on topics or groups turns collectors.txnlog off",
+			"Set collectors.txnlog to true, unless another exporter reads the log. It alerts on every application in the cluster, whatever the filter.")
 	}
 	return turnedOff("collectors.txnlog")
 }}

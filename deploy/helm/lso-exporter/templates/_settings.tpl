@@ -31,7 +31,7 @@ collectors.offsets: {kind: boolean, default: true}
 collectors.replica_offsets: {kind: boolean, default: false}
 collectors.replicas: {kind: boolean, default: true}
 collectors.transactions: {kind: boolean, default: true}
-collectors.txnlog: {kind: boolean, default: false}
+collectors.txnlog: {kind: boolean, default: true}
 compatibility.kafka_exporter: {kind: boolean, default: false}
 granularity: {kind: text, default: "partition"}
 groups.commit_intervals: {kind: list of patterns, default: []}
