@@ -9,7 +9,7 @@ import (
 )
 
 // logRow shows transaction outcomes from the transaction log. It is collapsed, because
-// the collector is off by default.
+// sidecars do not read that log.
 func logRow() row {
 	const (
 		completed = "kafka_transactions_completed_total"

@@ -24,6 +24,8 @@ instances:
       groups: {exclude: "payments-.*"}
       collectors:
         audit: true
+        # A filter turns this off. One instance needs it, and then alerts on every producer.
+        txnlog: true
     resources:
       limits:
         memory: 512Mi

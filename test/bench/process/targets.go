@@ -18,7 +18,10 @@ const (
 const samplesPerApplication = 120
 
 // guideSettings are those that the Kubernetes guide recommends. The README gives their cost.
-var guideSettings = []string{"--granularity=compact", "--collector.txnlog"}
+var guideSettings = []string{"--granularity=compact"}
+
+// withoutLog shows what the txnlog collector costs.
+const withoutLog = "--no-collector.txnlog"
 
 // compareOnTransactions measures the compact system on cluster D and its variants.
 func compareOnTransactions(ctx context.Context) error {
@@ -37,7 +40,7 @@ func compareOnTransactions(ctx context.Context) error {
 		if run.length == 0 {
 			continue
 		}
-		compact := ours("compact+rules", 0, "--granularity=compact").scrapedBy(prometheus{rules: *binary})
+		compact := ours("compact+rules", 0, "--granularity=compact", withoutLog).scrapedBy(prometheus{rules: *binary})
 		compact.health = &health{expected: run.stuck == 0}
 		round := []*exporter{compact}
 		limited := ours("limited+rules", 0, "--granularity=compact", fmt.Sprint("--sample-limit=", run.sampleLimit)).
@@ -55,7 +58,7 @@ func compareOnTransactions(ctx context.Context) error {
 			round = append(round, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
 		}
 		if *baseline != "" {
-			earlier := build(*baseline, "baseline+rules", 0, "--granularity=compact").scrapedBy(prometheus{rules: *baseline})
+			earlier := build(*baseline, "baseline+rules", 0, "--granularity=compact", withoutLog).scrapedBy(prometheus{rules: *baseline})
 			earlier.health = &health{} // its reports cost the same
 			round = append(round, earlier)
 		}

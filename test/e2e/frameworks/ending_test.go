@@ -22,7 +22,7 @@ func TestTheEndOfAnIncident(t *testing.T) {
 	l := &live{site: newSite(t, "clients")}
 	t.Parallel()
 	l.producer = l.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	pager, _, _ := l.monitorWith(1, "--collector.txnlog")
+	pager, _, _ := l.monitorWith(1)
 	l.topic(kit.Sized("input", 1, 1), time.Second, 0)
 	kit.Create(t, l.producer, kit.Sized("enricher", 1, 1))
 	var failing *os.Process

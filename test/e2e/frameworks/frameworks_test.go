@@ -64,7 +64,7 @@ func TestFrameworks(t *testing.T) {
 	s.awaitOutput(topics)
 	// The jobs can take minutes to start. A group that appears that long after the exporter, and leaves
 	// within half an hour, counts as a test and does not page.
-	prometheus := s.startMonitoring("--collector.txnlog", "--transactions.durations=flink-declared 8m", "--groups.commit-intervals=flink-declared 8m")
+	prometheus := s.startMonitoring("--transactions.durations=flink-declared 8m", "--groups.commit-intervals=flink-declared 8m")
 	s.record("input", "flink-8m", "flink-looping", "streams-frozen", "listener-poisoned")
 	l := timeline{start: time.Now()}
 	at := func(offset time.Duration, event string) time.Time {
