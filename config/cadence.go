@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -30,12 +31,21 @@ func (list *Cadences) entries() []Cadence {
 
 // Of returns the cycle of the first entry that matches name, or 0.
 func (list *Cadences) Of(name string) time.Duration {
-	for _, c := range list.entries() {
-		if c.Names.MatchString(name) {
-			return c.Cycle
-		}
+	if i := list.index(name); i >= 0 {
+		return (*list)[i].Cycle
 	}
 	return 0
+}
+
+// SameEntry reports whether one entry applies to both names.
+func (list *Cadences) SameEntry(a, b string) bool {
+	i := list.index(a)
+	return i >= 0 && i == list.index(b)
+}
+
+// index returns the position of the first entry that matches name, or -1.
+func (list *Cadences) index(name string) int {
+	return slices.IndexFunc(list.entries(), func(c Cadence) bool { return c.Names.MatchString(name) })
 }
 
 // parseCadence parses "PATTERN DURATION". The pattern may contain spaces.

@@ -23,9 +23,9 @@ type classifier struct {
 
 	idle            bool          // no members, and no commit for overall.LateAfter
 	hasLongWait     bool          // some partition has waited for Settings.StillAfter
-	ephemeral       bool          // by configuration
+	ephemeral       bool          // by configuration, at least perhaps
 	readUncommitted bool          // by configuration
-	expectedFor     time.Duration // how long the group's records may wait before the group counts as abandoned
+	expectedFor     time.Duration // how long records may wait before an undeclared group counts as abandoned
 
 	// The topic of the last call to partition.
 	topic        *Topic
@@ -45,7 +45,8 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 		tracker: t, view: view, sample: s, group: g, result: v, tracked: t.trackGroup(view, s, g),
 		readUncommitted: t.readsUncommitted(g),
 	}
-	c.ephemeral = t.ephemeral(g.Name, c.tracked)
+	t.matchLifespan(g.Name, c.tracked)
+	c.ephemeral = c.tracked.lifespan != lasting
 	elapsed := observedTime(c.tracked.read, s.Ended, t.settings.Period)
 	c.recordCommits()
 	v.CommitsLastRecord, v.ReadUncommitted = c.tracked.shift > 0, c.readUncommitted
@@ -88,10 +89,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 // declaredJob reports whether the group runs rarely by configuration, and has not run yet. The age of
 // its next record then counts as its wait at once, without the time that backdate needs.
 func (c *classifier) declaredJob() bool {
-	if c.ephemeral || !c.tracked.active.IsZero() {
-		return false
-	}
-	return c.result.Rhythm.Declared && c.overall.Usual > rareJob
+	return c.declared() && c.tracked.active.IsZero() && c.overall.Usual > rareJob
 }
 
 // classifyTopic fills in the rows of one topic and their aggregates.
@@ -163,8 +161,8 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	row.WaitingFor, row.UnchangedFor = m.waited, m.watched
 	row.PausedFor, row.UnassignedFor = m.excused, m.unassigned
 	c.hasLongWait = c.hasLongWait || m.waited >= c.tracker.settings.StillAfter
-	if age, known := row.LSOLagFor.Get(); known && c.result.Rhythm.Declared {
-		c.applyDeclaration(row, &s, age)
+	if c.result.Rhythm.Declared {
+		c.applyDeclaration(row, &s)
 	}
 	row.State, row.Waits, row.RecordSeen = s.state(), s.waitsForTransaction(), s.recordSeen()
 	row.discountMarker(&s, m.arrivals, c.tracker.settings.Period)
@@ -186,9 +184,10 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 
 // applyDeclaration judges a row of a group with a declared interval. Until the tracker has seen the
 // group run, the age of its next record shows when the group last ran.
-func (c *classifier) applyDeclaration(row *GroupPartitionView, s *stateInputs, age time.Duration) {
-	s.works = s.works || age < c.overall.LateAfter // no commit was seen yet, but no commit is due
-	if seenRunning := !c.tracked.active.IsZero(); seenRunning || c.ephemeral {
+func (c *classifier) applyDeclaration(row *GroupPartitionView, s *stateInputs) {
+	age, dated := row.LSOLagFor.Get()
+	s.works = s.works || dated && age < c.overall.LateAfter // no commit was seen yet, but no commit is due
+	if seenRunning := !c.tracked.active.IsZero(); seenRunning || !c.declared() {
 		return
 	}
 	if row.WaitingFor < c.tracker.settings.StillAfter {
@@ -197,13 +196,10 @@ func (c *classifier) applyDeclaration(row *GroupPartitionView, s *stateInputs, a
 	if c.declaredJob() { // the job's period may be longer than this process has run
 		row.WaitingFor = max(age, row.WaitingFor)
 		s.waitedTooLong = row.WaitingFor >= c.overall.LateAfter
-		s.idle = age >= c.expectedFor
+		s.idle = false
 	}
-	s.awaited = age < c.expectedFor
-	if s.awaited {
-		c.result.Duty = DutyExpected
-		c.result.Abandoned = false
-	}
+	s.awaited = true
+	c.result.Duty, c.result.Abandoned = c.declaredDuty(), false
 }
 
 // inputs applies the sweep's fetches and returns the inputs of a group's state.

@@ -19,11 +19,11 @@ const (
 // Duty is the evidence that a group should be running (docs/concepts/conditions.md).
 //
 // A group with members has DutyTrying or DutyExpected. Every other duty implies that the group has no
-// members. From DutyUnproven on, the tracker has seen the group run, or the group is declared and its
-// records are recent.
+// members. From DutyUnproven on, the tracker has seen the group run or appear with committed offsets, or the
+// group is declared and has records to read.
 //
-// A stop pages from DutyTrying on. With DutyLikely and DutyReplaced, it gets a ticket. With DutyUnproven,
-// it shows only in the state. classifier.duty in standing.go decides the duty.
+// A stop pages from DutyTrying on. With DutyLikely, DutyUnproven and DutyReplaced, it gets a ticket.
+// classifier.duty in standing.go decides the duty.
 type Duty uint8
 
 // The duties, from the least evidence to the most.
@@ -31,16 +31,17 @@ const (
 	// DutyUnknown: the group is older than the tracker, which has not seen enough of the group. The group
 	// may be abandoned, a rare job, or a service that has just died.
 	DutyUnknown Duty = iota
-	// DutyNone: the group is ephemeral by configuration, or it came and went.
+	// DutyNone: the group is ephemeral by configuration, or it came and went over Policy.GroupSeen ago.
 	DutyNone
 	// DutyReplaced: the group left when a group with a similar name began to read its topics.
 	DutyReplaced
-	// DutyLapsed: the group had DutyExpected until its records had waited for Policy.GroupSeen.
+	// DutyLapsed: the group is not declared, and had DutyExpected until its records had waited for Policy.GroupSeen.
 	DutyLapsed
 	// DutyUnproven: the group ran recently, but is new and ran briefly, as a test does, or has not
-	// committed.
+	// committed. Unlike DutyLikely, it gets no ticket on retention or on the deletion of its offsets.
 	DutyUnproven
 	// DutyLikely: the group was seen working and is no test, but has not worked for as long as a service.
+	// Or it is declared, and Policy.PerhapsEphemeral applies.
 	DutyLikely
 	// DutyTrying: the group has members, or they keep joining and leaving without a commit.
 	DutyTrying

@@ -27,8 +27,8 @@ type groupTracker struct {
 	topics []*topicCommitsTracker // by name
 
 	firstSeen firstSeen
-	// ephemeral is the result of Policy.Ephemeral with the settings of that generation.
-	ephemeral  bool
+	// lifespan follows from the settings of that generation.
+	lifespan   lifespan
 	generation int
 	successor  *newcomer   // the group that has replaced this group, if any
 	inherited  inheritance // from a group that this group has replaced
@@ -86,12 +86,27 @@ type topicCommitsTracker struct {
 	usualPause time.Duration // of schedule, as of the last sweep
 }
 
-// ephemeral matches a group's name once for each configuration, because the search for a UUID is slow.
-func (t *Tracker) ephemeral(name string, m *groupTracker) bool {
-	if m.generation != t.generation {
-		m.ephemeral, m.generation = t.settings.Policy.Ephemeral(name), t.generation
+// lifespan says whether the configuration lets a group leave for good.
+type lifespan uint8
+
+const (
+	lasting          lifespan = iota
+	perhapsEphemeral          // see Policy.PerhapsEphemeral; it is judged as ephemeral, but gets the ticket on a stop
+	ephemeral
+)
+
+// matchLifespan matches a group's name once for each configuration, because the search for a UUID is slow.
+func (t *Tracker) matchLifespan(name string, m *groupTracker) {
+	switch policy := &t.settings.Policy; {
+	case m.generation == t.generation:
+	case !policy.Ephemeral(name):
+		m.lifespan = lasting
+	case policy.PerhapsEphemeral(name):
+		m.lifespan = perhapsEphemeral
+	default:
+		m.lifespan = ephemeral
 	}
-	return m.ephemeral
+	m.generation = t.generation
 }
 
 // observedTime returns the time between two sweeps, or 0 if it exceeds intervalPeriods.

@@ -28,6 +28,13 @@ type Policy struct {
 	// Ephemeral reports whether a group may leave for good, as a console consumer
 	// does. Default: none.
 	Ephemeral func(group string) bool
+	// PerhapsEphemeral reports whether only a guess makes an ephemeral group so, against its
+	// declaration. Its death then gets a ticket. Default: none.
+	PerhapsEphemeral func(group string) bool
+
+	// DeclaredTogether reports whether one declaration covers two groups. Only then can the second
+	// replace a first one that is declared. Default: all are.
+	DeclaredTogether func(a, b string) bool
 
 	// FixedStillAfter reports whether Settings.StillAfter applies to a group whatever its
 	// commit interval. It may be nil.
@@ -42,7 +49,7 @@ type Policy struct {
 	ReadsPartially func(group string) bool
 
 	// GroupSeen is how long records may wait for a group without members before it counts as
-	// abandoned. Default: 24 hours.
+	// abandoned, unless it is declared. Default: 24 hours.
 	GroupSeen time.Duration
 	// ActiveFor applies if GroupSeen is 0.
 	//
@@ -75,6 +82,12 @@ func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
 	}
 	if p.Ephemeral == nil {
 		p.Ephemeral = func(string) bool { return false }
+	}
+	if p.PerhapsEphemeral == nil {
+		p.PerhapsEphemeral = func(string) bool { return false }
+	}
+	if p.DeclaredTogether == nil {
+		p.DeclaredTogether = func(string, string) bool { return true }
 	}
 	if p.CommitsLastRecord == nil {
 		p.CommitsLastRecord = func(string) bool { return false }

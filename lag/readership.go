@@ -108,7 +108,9 @@ func (c *classifier) readershipWithoutMember(topic *topicCommitsTracker) Readers
 		stuck = stuck || m.stoppedWithMember
 	}
 	switch {
-	case c.ephemeral, waited >= c.expectedFor+cadence.LateAfter(0, topic.usualPause):
+	case topic.readership == ReadershipStuck && c.declared() && c.result.Empty():
+		return ReadershipStuck // the whole group is dead, so its page lasts
+	case c.tracked.lifespan == ephemeral, waited >= c.expectedFor+cadence.LateAfter(0, topic.usualPause):
 		return ReadershipAbandoned
 	case stuck:
 		return ReadershipStuck

@@ -20,7 +20,7 @@ const (
 	// startWindow is how long after the tracker's start a new group counts as there from the start.
 	// It covers a coordinator that does not respond at first.
 	startWindow = 2 * time.Minute
-	// briefRun is the longest life of a test or a pipeline run. Such a group is awaited for as long again.
+	// briefRun is the longest life of a test or a pipeline run.
 	briefRun = 30 * time.Minute
 	// crashLoop is how many starts without a commit show that something restarts a consumer. One
 	// may be a developer's second try.
@@ -81,6 +81,19 @@ func (c *classifier) proven() bool {
 	return scheduled || service
 }
 
+// declared reports whether the group has a declared interval, and the operator has not also made it ephemeral.
+func (c *classifier) declared() bool {
+	return c.result.Rhythm.Declared && c.tracked.lifespan != ephemeral
+}
+
+// declaredDuty returns the duty of a declared group without members, however long it has been away.
+func (c *classifier) declaredDuty() Duty {
+	if c.tracked.lifespan == perhapsEphemeral {
+		return DutyLikely
+	}
+	return DutyExpected
+}
+
 // duty returns the first duty that applies.
 func (c *classifier) duty() Duty {
 	m, now := c.tracked, c.sample.Ended
@@ -91,19 +104,25 @@ func (c *classifier) duty() Duty {
 	// Only time with records to read counts, so a quiet weekend does not retire a group.
 	awayWithRecords := now.Sub(m.settled)
 	hasMembers := !m.joined.IsZero() // a failed description removes no member
+	// A job without members first shows with its first checkpoint.
+	committedUnseen := m.firstSeen == appeared && len(m.topics) > 0
 	switch {
 	case hasMembers && proven && !c.ephemeral:
 		return DutyExpected
 	case hasMembers:
 		return DutyTrying
-	case c.ephemeral:
+	case m.lifespan == ephemeral:
 		return DutyNone
+	case m.active.IsZero() && committedUnseen && awayWithRecords < c.expectedFor:
+		return DutyUnproven
 	case m.active.IsZero():
-		return m.withoutEvidence()
+		return m.withoutEvidence() // but see applyDeclaration
 	case m.successor != nil && awayWithRecords < c.expectedFor:
 		return DutyReplaced
 	case m.successor != nil:
 		return DutyNone
+	case c.declared():
+		return c.declaredDuty()
 	case proven && awayWithRecords < c.expectedFor:
 		return DutyExpected
 	case proven:
@@ -112,7 +131,7 @@ func (c *classifier) duty() Duty {
 		return DutyTrying
 	case worked && awayWithRecords < c.expectedFor:
 		return DutyLikely
-	case awayWithRecords < briefRun:
+	case awayWithRecords < c.expectedFor:
 		return DutyUnproven
 	}
 	return m.withoutEvidence()

@@ -132,11 +132,11 @@ func TestDuty(t *testing.T) {
 		"an old group runs briefly":    {alone(40*minute, from(away, change{3 * minute, works}, change{5 * minute, away})), "0s unknown, 3m0s trying, 5m0s likely"},
 		"a first checkpoint":           {alone(21*minute, from(away, change{20 * minute, checkpoint})), "0s unknown, 20m0s expected"},
 		"a first checkpoint, too late": {alone(21*minute, from(away, change{20*minute + tick, checkpoint})), "0s unknown, 20m10s likely"},
-		"a test":                       {alone(70*minute, visits(34*minute)), "5m0s trying, 34m0s unproven, 1h3m50s none"},
-		"more than a test":             {alone(70*minute, visits(35*minute+tick)).with(day), "5m0s trying, 35m10s likely, 55m0s unproven, 1h5m0s none"},
+		"a test":                       {alone(70*minute, visits(34*minute)).with(day), "5m0s trying, 34m0s unproven, 53m50s none"},
+		"more than a test":             {alone(70*minute, visits(35*minute+tick)).with(day), "5m0s trying, 35m10s likely, 55m0s none"},
 		"a new service":                {alone(130*minute, visits(128*minute)), "5m0s trying, 2h5m0s expected"},
 		"a new job":                    {alone(hour, periodic(from(absent), 5*minute, 20*minute, minute, works)), "5m0s trying, 6m0s unproven, 25m0s trying, 26m0s unproven, 45m0s expected"},
-		"a new job with short pauses":  {alone(hour, periodic(from(absent), 5*minute, 4*minute, tick, checkpoint)), "5m0s none, 9m0s unproven, 37m0s expected"},
+		"a new job with short pauses":  {alone(hour, periodic(from(absent), 5*minute, 4*minute, tick, checkpoint)), "5m0s unproven, 37m0s expected"},
 		"a crash loop that ends": {alone(45*minute, func(now time.Duration) act {
 			return periodic(visits(7*minute), 10*minute, 5*minute, tick, hangs)(min(now, 21*minute))
 		}), "5m0s trying, 7m0s unproven, 10m0s trying, 10m10s unproven, 15m0s trying, 30m10s unproven"},
@@ -165,6 +165,21 @@ func TestDuty(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%s: %q, want %q", reason, got, c.want)
 		}
+	}
+}
+
+func TestAReloadThatSeparatesTwoDeclarationsEndsARename(t *testing.T) {
+	together := true
+	policy := Policy{CommitInterval: func(string) time.Duration { return time.Second }, DeclaredTogether: func(string, string) bool { return together }}
+	renamed := func(now time.Duration) act {
+		together = now < 25*minute
+		return from(absent, change{14 * minute, works})(now)
+	}
+	got := alone(30*minute, from(works, change{15 * minute, away})).with(policy).beside("g2", renamed).timeline(func(g *GroupView) string {
+		return fmt.Sprint(g.Duty == DutyExpected)
+	})
+	if want := "0s true, 15m0s false, 25m0s true"; got != want {
+		t.Errorf("expected to run: %q, want %q", got, want)
 	}
 }
 
@@ -225,7 +240,7 @@ func TestFamily(t *testing.T) {
 }
 
 func TestGroupsThatAReloadRevealsAreNotNew(t *testing.T) {
-	for reloads, want := range map[bool]Duty{false: DutyNone, true: DutyUnknown} {
+	for reloads, want := range map[bool]Duty{false: DutyUnproven, true: DutyUnknown} {
 		tracker := NewTracker(tick)
 		for now := 0.0; now < 300; now += 10 {
 			tracker.Observe(sampled(now, nil))
@@ -240,7 +255,7 @@ func TestGroupsThatAReloadRevealsAreNotNew(t *testing.T) {
 }
 
 func TestGroupsBehindASilentCoordinatorAreNotNew(t *testing.T) {
-	for kind, want := range map[MissKind]Duty{MissNoLeader: DutyNone, MissUnreachable: DutyUnknown} {
+	for kind, want := range map[MissKind]Duty{MissNoLeader: DutyUnproven, MissUnreachable: DutyUnknown} {
 		tracker := NewTracker(tick)
 		for now := 0.0; now < 300; now += 10 {
 			s := sampled(now, nil)

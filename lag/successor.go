@@ -14,6 +14,7 @@ import (
 //
 //   - a new group appeared around the time at which the old group left;
 //   - its name has a digit, and equals the old name apart from generated words;
+//   - if the old group is declared, the same declaration covers the new one;
 //   - both groups use group membership;
 //   - the new group commits on all of its topics;
 //   - the old group had not yet been stopped for the threshold of its page;
@@ -108,6 +109,8 @@ func (c *classifier) findSuccessor() {
 	m := c.tracked
 	switch {
 	case m.active.Equal(c.sample.Ended):
+		c.setSuccessor(nil)
+	case m.successor != nil && !c.declarationAllows(m.successor): // since a reload
 		c.setSuccessor(nil)
 	case m.successor != nil:
 		c.reviewSuccessor()
@@ -235,11 +238,17 @@ func (c *classifier) similarNewcomer(by time.Time) *newcomer {
 		if family == "" {
 			family = stem(c.group.Name) // only the new name needs a digit, as when billing becomes billing-v2
 		}
-		if n.family == family && n.tracked.commitsOnTopicsOf(m) {
+		if n.family == family && n.tracked.commitsOnTopicsOf(m) && c.declarationAllows(&n) {
 			return new(n)
 		}
 	}
 	return nil
+}
+
+// declarationAllows reports whether a new group may replace this group. Groups with separate declarations
+// are separate services, however similar their names are.
+func (c *classifier) declarationAllows(n *newcomer) bool {
+	return !c.result.Rhythm.Declared || c.tracker.settings.Policy.DeclaredTogether(c.group.Name, n.name)
 }
 
 // commitsOnTopicsOf reports whether the group has committed offsets on every topic that another group read.

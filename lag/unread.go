@@ -87,7 +87,7 @@ func (t *Tracker) live(g *Group, now time.Time) bool {
 		return true
 	}
 	m := t.groups[g.Name]
-	if m == nil || m.ephemeral {
+	if m == nil || m.lifespan == ephemeral {
 		return false
 	}
 	return now.Sub(m.active) < t.settings.Policy.GroupSeen

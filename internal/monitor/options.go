@@ -48,10 +48,9 @@ func collectorOptions(c config.Config) collector.Options {
 	options.Policy = lag.Policy{
 		CommitInterval: c.GroupStates.CommitIntervals.Of, DurationOfID: c.Transactions.DurationOf, GroupSeen: c.Alerts.GroupSeen,
 		FixedStillAfter: c.GroupStates.Fixed, GroupStopped: lag.Known(c.Alerts.GroupStopped),
+		DeclaredTogether: c.GroupStates.CommitIntervals.SameEntry,
 	}
-	if re := c.Alerts.EphemeralGroups; re != nil {
-		options.Policy.Ephemeral = re.MatchString
-	}
+	options.Policy.Ephemeral, options.Policy.PerhapsEphemeral = c.EphemeralGroups()
 	if re := c.GroupStates.CommitsLastRecord; re != nil {
 		options.Policy.CommitsLastRecord = re.MatchString
 	}

@@ -52,6 +52,7 @@ func diedAt(before time.Duration) func(*consumer) {
 
 func TestDoubtGivesATicket(t *testing.T) {
 	const page, ticket, lagging = "stopped", "may_be_stopped", "lag_seconds"
+	const brief = "This exporter has seen it work for less than two hours"
 	objective := Objective{Age: 10 * minute}
 	declared := lag.Policy{CommitInterval: func(string) time.Duration { return 5 * time.Second }}
 	for name, c := range map[string]struct {
@@ -70,16 +71,16 @@ func TestDoubtGivesATicket(t *testing.T) {
 			}
 		})}, alerts{}, ""},
 
-		"a test ends":        {run{behave: visits(30*minute, leaves), objective: objective}, alerts{}, ""},
-		"a new service ends": {run{behave: visits(hour, leaves), objective: objective}, alerts{ticket: {{75, 120}}}, "This exporter has seen it work for less than two hours"},
+		"a test ends":        {run{behave: visits(30*minute, leaves), objective: objective}, alerts{ticket: {{45, 120}}}, brief},
+		"a new service ends": {run{behave: visits(hour, leaves), objective: objective}, alerts{ticket: {{75, 120}}}, brief},
 		"a written objective applies to a test": {run{behave: visits(30*minute, leaves), objective: Objective{Age: 10 * minute, Configured: true}},
-			alerts{lagging: {{45, 59}}}, ""},
-		"a test loses records": {run{behave: with(retained(12*minute, 0), visits(30*minute, leaves))}, alerts{}, ""},
+			alerts{lagging: {{45, 120}}, ticket: {{45, 120}}}, brief},
+		"a test loses records": {run{behave: with(retained(12*minute, 0), visits(30*minute, leaves))}, alerts{ticket: {{45, 120}}}, brief},
 		"a new service loses records": {run{behave: with(retained(40*minute, 0), visits(hour, leaves))},
-			alerts{ticket: {{75, 120}}, "retention_near": {{80, 120}}}, "This exporter has seen it work for less than two hours"},
+			alerts{ticket: {{75, 120}}, "retention_near": {{80, 120}}}, brief},
 		"died just before the start":          {run{behave: diedAt(50 * minute)}, alerts{ticket: {{90, 120}}}, "This exporter has not seen it work"},
 		"declared, and died before the start": {run{behave: diedAt(2 * hour), settings: declared}, alerts{page: {{6, 120}}}, ""},
-		"declared, and abandoned days ago":    {run{behave: diedAt(48 * hour), settings: declared}, alerts{}, ""},
+		"declared, and died days ago":         {run{behave: diedAt(48 * hour), settings: declared}, alerts{page: {{6, 120}}}, ""},
 		"died long before":                    {run{behave: diedAt(2 * hour)}, alerts{}, ""},
 
 		"freezes, without Read":                 {run{behave: with(withoutRead, service(1, 1, freezes))}, alerts{page: {{36, 120}}}, ""},
@@ -126,8 +127,7 @@ func TestLimitsPassedToTheNextExporter(t *testing.T) {
 		"it has left":           {run{length: hour, behave: service(1, 1, leaves)}, "doubt/g never, group/g 5m, loss/g 5m, members/g 5m, retention/t/g 5m"},
 		"for too long":          {run{length: hour, behave: service(1, 1, leaves), settings: lag.Policy{GroupSeen: 20 * minute}}, "doubt/g never, group/g never, loss/g 5m, members/g 5m, retention/t/g 5m"},
 		"a new group":           {run{length: 15 * minute, behave: visits(hour, leaves)}, ""},
-		"a test has ended":      {run{length: 70 * minute, behave: visits(15*minute, leaves)}, "doubt/g never"},
-		"it ended long ago":     {run{length: 80 * minute, behave: visits(15*minute, leaves)}, ""},
+		"a test has ended":      {run{length: 70 * minute, behave: visits(15*minute, leaves)}, "doubt/g 14m"},
 		"a new service is gone": {run{length: 70 * minute, behave: visits(hour, leaves)}, "doubt/g 14m, members/g 5m, retention/t/g 5m"},
 		"a nightly job":         {run{length: 3 * hour, behave: nightly}, "doubt/g 33h4m, pending/g 33h, retention/t/g 5m"},
 		"declared": {run{length: minute, behave: service(1, 1, freezes), settings: lag.Policy{CommitInterval: func(string) time.Duration { return hour }}},

@@ -106,7 +106,6 @@ func (s *evaluation) limitGroups() {
 		case known && usesMembership && !retired(g):
 			limit(withMembers, s.stopDueAfter(g, g.Rhythm.WithMembers))
 		}
-		mayBeTest := g.Appeared && g.Duty <= lag.DutyUnproven
 		switch {
 		case expected:
 			limit(withoutMembers, s.stopDueAfter(g, g.Rhythm.WithoutMembers))
@@ -118,11 +117,9 @@ func (s *evaluation) limitGroups() {
 		case g.Duty == lag.DutyLapsed:
 			limit(withoutMembers, Always)
 			limit(ticketLimitPrefix, Always)
-		case g.Duty == lag.DutyLikely && mayBeRareJob(g):
+		case (g.Duty == lag.DutyLikely || g.Duty == lag.DutyUnproven) && mayBeRareJob(g):
 			// One exporter rarely sees the second pause of a nightly job.
 			limit(ticketLimitPrefix, s.ticketDueAfter(g))
-		case mayBeTest && g.EmptyFor <= recentStop:
-			limit(ticketLimitPrefix, Always)
 		}
 		if lossPages := expected || g.Duty == lag.DutyLapsed; lossPages && g.Empty() {
 			limit(ofLoss, s.policy.Thresholds["alerts.commits"])

@@ -33,7 +33,7 @@ func findMayBeStopped(s *evaluation) {
 }
 
 // doubtfulWaits returns the partitions whose commit is late, and whose lag may hold a record. It skips a
-// group that a setting exempts, or that this exporter has not seen working for half an hour and does not await.
+// group that a setting exempts, or that has been away for too long.
 func (s *evaluation) doubtfulWaits(h *history.Subject) []*lag.GroupPartitionView {
 	g := h.GroupView
 	leftover := g.Duty == lag.DutyUnknown && Dormant(g)
@@ -125,7 +125,8 @@ func (s *evaluation) deservesTicket(g *lag.GroupView, wait time.Duration) bool {
 		missedHourlyRun := s.set.Observed >= cadence.LateAfter(0, cadence.ProvisionalWait)
 		return stoppedJustBeforeStart && missedHourlyRun
 	}
-	return g.Duty != lag.DutyUnproven
+	onlyLooked := g.Duty == lag.DutyUnproven && neverCommitted(g)
+	return !onlyLooked
 }
 
 // doubt says which evidence is missing, and when the group would page.
@@ -139,6 +140,8 @@ func (s *evaluation) doubt(h *history.Subject, waiting []*lag.GroupPartitionView
 	case g.Duty == lag.DutyReplaced:
 		return "It left when group " + text(g.Successor) + " began to read the same topics. That group may have replaced it, so it does not page. " +
 			"This ticket ends by itself."
+	case !shouldRun(g) && g.Ephemeral:
+		return "Its name looks like that of a temporary group, so it does not page. If it should, add its exact name to groups.commit_intervals."
 	case !shouldRun(g) && g.Duty == lag.DutyUnknown:
 		return "This exporter has not seen it work, so it does not page unless an earlier exporter has. If it should run, add it to groups.commit_intervals."
 	case !shouldRun(g):

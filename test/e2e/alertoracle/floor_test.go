@@ -126,7 +126,9 @@ func (p *progress) exempt(c *config.Config) bool {
 	}
 	matches := func(names *regexp.Regexp) bool { return names != nil && names.MatchString(p.group) }
 	commitsLastRecord := p.staysOneShort || matches(c.GroupStates.CommitsLastRecord)
-	return c.Alerts.OnlyTransactions || matches(c.Alerts.EphemeralGroups) || (unread == 1 && commitsLastRecord)
+	ephemeral, inDoubt := c.EphemeralGroups()
+	mayLeave := ephemeral != nil && ephemeral(p.group) && !inDoubt(p.group)
+	return c.Alerts.OnlyTransactions || mayLeave || (unread == 1 && commitsLastRecord)
 }
 
 // limitOf returns a group's declared limit, or else the most that an exporter can have learned from its waits.

@@ -24,8 +24,8 @@ func TestAGroupThatWorkedAndLeavesIsReported(t *testing.T) {
 		orders.consumer("new-and-brief", w.lives(3*minute, 8*minute))
 	}})
 	want := []string{
-		"KafkaGroupMayBeStopped mailer", "KafkaGroupMayBeStopped old-and-brief", "KafkaGroupMayBeStopped tenant-1", "KafkaGroupMayBeStopped tenant-2",
-		"KafkaGroupStopped prod-eu1-billing",
+		"KafkaGroupMayBeStopped mailer", "KafkaGroupMayBeStopped new-and-brief", "KafkaGroupMayBeStopped old-and-brief",
+		"KafkaGroupMayBeStopped tenant-1", "KafkaGroupMayBeStopped tenant-2", "KafkaGroupStopped prod-eu1-billing",
 	}
 	if !slices.Equal(slices.Sorted(maps.Keys(began)), want) {
 		t.Errorf("alerts began at %v, want %q", began, want)
