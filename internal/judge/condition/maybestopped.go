@@ -30,6 +30,9 @@ func findMayBeStopped(s *evaluation) {
 			s.doubtWaits(h, waiting)
 		}
 	}
+	for _, r := range s.history.Recreations {
+		s.doubtRecreation(r)
+	}
 }
 
 // doubtfulWaits returns the partitions whose commit is late, and whose lag may hold a record. It skips a

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -33,10 +34,12 @@ func (s *Store) Rescope() {
 	for _, subject := range s.all {
 		subject.running = false
 	}
+	maps.DeleteFunc(s.awaited, func(_ Key, r *awaitedReader) bool { return !r.recreated })
 }
 
 // recordRemovals forgets the committed offsets that a view has shown to be gone. They left the scope
-// if the exporter has a scope, and were removed otherwise.
+// if the exporter has a scope, and were removed otherwise. Those of a re-created topic must not be restored, so
+// recordRecreations has them instead.
 func (s *Store) recordRemovals(view *lag.View) {
 	s.Removals = slices.DeleteFunc(s.Removals, func(r Removal) bool { return view.Ended.Sub(r.At) > subjectRetention })
 	// A removal takes two sweeps. Deleting a topic deletes its offsets, and one sweep may see only that.
@@ -74,9 +77,18 @@ func (s *Store) recordRemovals(view *lag.View) {
 
 // absent reports whether a view would have shown the subject's committed offsets if they existed.
 func (s *Subject) absent(view *lag.View) bool {
-	i, found := slices.BinarySearchFunc(view.Groups, s.Group, func(g lag.GroupView, name string) int { return strings.Compare(g.Name, name) })
-	offsetsRead := found && view.Groups[i].Uncommitted.IsKnown()
+	g := group(view, s.Group)
+	offsetsRead := g != nil && g.Uncommitted.IsKnown()
 	return offsetsRead || showsAllGroups(view)
+}
+
+// group returns a group of a view, or nil.
+func group(view *lag.View, name string) *lag.GroupView {
+	i, found := slices.BinarySearchFunc(view.Groups, name, func(g lag.GroupView, name string) int { return strings.Compare(g.Name, name) })
+	if !found {
+		return nil
+	}
+	return &view.Groups[i]
 }
 
 // showsAllGroups reports whether a view is complete, apart from missing APIs and denials that hide no group.

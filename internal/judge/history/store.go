@@ -22,10 +22,13 @@ type Store struct {
 	Skips    []Skip
 	// Removals holds the committed offsets that disappeared within the last hour, oldest first.
 	Removals []Removal
+	// Recreations are the groups that have not returned to a re-created topic, by group and topic.
+	Recreations []Recreation
 
 	first   time.Time
 	cluster string
 	all     map[Key]*Subject
+	awaited map[Key]*awaitedReader
 	denied  bool // the previous view lacked an ACL that can hide a removal
 }
 
@@ -34,7 +37,7 @@ func (s *Store) Observe(view *lag.View, stillAfter time.Duration) {
 	cluster, known := view.Cluster.Get()
 	otherCluster := known && cluster.ID != s.cluster
 	if s.all == nil || otherCluster {
-		*s = Store{first: view.Ended, cluster: cluster.ID, all: make(map[Key]*Subject)}
+		*s = Store{first: view.Ended, cluster: cluster.ID, all: make(map[Key]*Subject), awaited: make(map[Key]*awaitedReader)}
 	}
 	for _, subject := range s.Subjects {
 		subject.GroupView, subject.TopicView, subject.Log = nil, nil, nil // lets the old view go
@@ -63,6 +66,7 @@ func (s *Store) Observe(view *lag.View, stillAfter time.Duration) {
 		}
 	}
 	s.recordRemovals(view)
+	s.recordRecreations(view)
 	s.denied = slices.ContainsFunc(view.Missed, denial.MayHideGroups)
 	maps.DeleteFunc(s.all, func(_ Key, subject *Subject) bool { return (now - subject.now).Duration() > subjectRetention })
 }
