@@ -45,13 +45,13 @@ func TestAnOldBrokerIsNotAskedForAMissingInternalTopic(t *testing.T) {
 		s.serve("--collector.txnlog")
 		sidecar := newSite(t, s.cluster, "--scope.kind=auto", `--topics.include=shop\.orders`)
 		time.Sleep(time.Minute)
-		s.diagnose("--setup", "--collector.txnlog").mustSay(t, 2, `^An application aborts everything +unknown: `)
+		s.diagnose("--setup", declaresAll, "--collector.txnlog").mustSay(t, 2, `^An application aborts everything +unknown: `)
 		sidecar.diagnoseExporter().mustSay(t, 0)
 		if n := named.Load(); n > 0 {
 			t.Errorf("%d Metadata requests named a missing internal topic", n)
 		}
 
 		s.work("shop.orders", shopGroup, shopID)
-		s.diagnose("--setup", "--collector.txnlog").mustSay(t, 0, `^9 of 9 `)
+		s.diagnose("--setup", declaresAll, "--collector.txnlog").mustSay(t, 0, `^9 of 9 `)
 	})
 }

@@ -62,7 +62,7 @@ func TestManyDeniedTopicsAreGrantedByNameOnAnOpenCluster(t *testing.T) {
 			}
 		}
 		s.add(printedACLs(t, s.diagnose("--setup").stdout)...)
-		s.diagnose("--setup", "--collector.txnlog").mustSay(t, 0, `^9 of 9 `, `^This cluster may allow access by default\. `)
+		s.diagnose("--setup", declaresAll, "--collector.txnlog").mustSay(t, 0, `^9 of 9 `, `^This cluster may allow access by default\. `)
 	})
 }
 
@@ -128,7 +128,7 @@ func TestSetupFindsWhatOtherPrincipalsHide(t *testing.T) {
 				d.mustSay(t, 1, `partly: .*this principal may not describe all `)
 				mustGrant(t, "the check", d.stdout, want...)
 				s.add(printedACLs(t, d.stdout)...)
-				s.diagnose("--setup", "--collector.txnlog").mustSay(t, 0, `^9 of 9 `)
+				s.diagnose("--setup", declaresAll, "--collector.txnlog").mustSay(t, 0, `^9 of 9 `)
 			})
 		})
 	}
@@ -138,8 +138,8 @@ func TestSetupAsksForNothingThatAFilterExcludes(t *testing.T) {
 	inDirectory(t, func(t *testing.T) {
 		s := newOpen(t)
 		s.reserve("All --topic payments.", "All --topic refunds")
-		s.diagnose("--setup", "--collector.txnlog", `--topics.exclude=payments\..+|refunds`).mustSay(t, 0, `^9 of 9 `)
-		s.diagnose("--setup", "--collector.txnlog", `--topics.include=shop\..*|__consumer_offsets`).mustSay(t, 0, `^9 of 9 `)
+		s.diagnose("--setup", declaresAll, "--collector.txnlog", `--topics.exclude=payments\..+|refunds`).mustSay(t, 0, `^9 of 9 `)
+		s.diagnose("--setup", declaresAll, "--collector.txnlog", `--topics.include=shop\..*|__consumer_offsets`).mustSay(t, 0, `^9 of 9 `)
 		// This filter has no prefix, and can select a topic under any.
 		s.diagnose("--setup", `--topics.include=.*orders`).mustSay(t, 1, `--operation Describe --topic payments\. --resource-pattern-type prefixed$`)
 	})
@@ -171,7 +171,7 @@ func TestSetupCannotTellWithoutTheListOfACLs(t *testing.T) {
 		s.diagnose("--setup", `--topics.include=shop\.orders`).mustSay(t, 1, `^A partition stays blocked +pages`)
 
 		s.grant("Read --topic '*'", topicConfigs)
-		s.diagnose("--setup").mustSay(t, 1, `^A partition stays blocked +pages`,
+		s.diagnose("--setup", declaresAll).mustSay(t, 1, `^A partition stays blocked +pages`,
 			`^A transaction nears its timeout`+fmt.Sprintf(cannotTell, "transactional IDs"), `^A consumer group stops`+fmt.Sprintf(cannotTell, "groups"))
 	})
 }
@@ -212,7 +212,7 @@ func TestSetupSaysWhenAClusterDeniesByDefault(t *testing.T) {
 		d := s.diagnose("--setup", "--collector.txnlog")
 		d.mustSay(t, 1, `^This cluster denies access by default\.$`, `Strimzi KafkaUser`)
 		s.add(printedACLs(t, d.stdout)...)
-		s.diagnose("--setup", "--collector.txnlog").mustSay(t, 0, `^9 of 9 `, `^This cluster denies access by default\.$`)
+		s.diagnose("--setup", declaresAll, "--collector.txnlog").mustSay(t, 0, `^9 of 9 `, `^This cluster denies access by default\.$`)
 	})
 	inDirectory(t, func(t *testing.T) {
 		s := newOpen(t)

@@ -118,10 +118,10 @@ func TestSetupNeedsEvidenceForAPage(t *testing.T) {
 	t.Run("a new cluster", func(t *testing.T) {
 		inDirectory(t, func(t *testing.T) {
 			s := newSite(t, newCluster(t))
-			s.diagnose("--setup").mustSay(t, 2, `^0 of 9 `)
+			s.diagnose("--setup", declaresAll).mustSay(t, 2, `^0 of 9 `)
 			s.create("orders", everywhere(1))
 			s.commit("billing", "orders", 0, 0)
-			s.diagnose("--setup").mustSay(t, 2, `^4 of 9 `, `^A transaction hangs +unknown: no broker lists a transactional ID yet$`)
+			s.diagnose("--setup", declaresAll).mustSay(t, 2, `^4 of 9 `, `^A transaction hangs +unknown: no broker lists a transactional ID yet$`)
 		})
 	})
 	for _, api := range []kmsg.Key{kmsg.DescribeProducers, kmsg.ListTransactions, kmsg.DescribeTransactions} {
@@ -172,7 +172,7 @@ func TestSetupInASidecarsPodAnswersForTheSidecar(t *testing.T) {
 		newSidecar(s.t, s.cluster, "app-0", "--groups.include="+shopGroup, atFixedPort)
 		time.Sleep(time.Minute)
 		s.diagnoseInPod(pod, "--setup").mustSay(s.t, 1, `within this exporter's scope`, `partly: only a ticket; a sidecar does not watch __consumer_offsets`)
-		s.diagnoseInPod(pod, "--setup", "--collector.txnlog").mustSay(s.t, 0, `^9 of 9 `)
+		s.diagnoseInPod(pod, "--setup", declaresAll, "--collector.txnlog").mustSay(s.t, 0, `^9 of 9 `)
 	})
 }
 

@@ -81,11 +81,12 @@ var incidents = []incident{{
 		{outcome: "mostly a ticket", needs: []*need{readLog}},
 	},
 }, {
-	id: "group_stopped", title: "A consumer group stops", alert: condition.Stopped, limit: afterLateCommit, remark: declared,
+	id: "group_stopped", title: "A consumer group stops", alert: condition.Stopped, limit: afterLateCommit, remark: shareDeclared,
 	needs: []*need{consumerAlerts, describeGroups, describeTopics},
 	lesser: []lesser{
 		{outcome: "not for a small lag", needs: []*need{readTopics, readableLag}},
 		{outcome: "only while it has members", needs: []*need{lastingGroups, expectedGroups}},
+		{outcome: "late or as a ticket for a new group", needs: []*need{someDeclared}},
 	},
 }, {
 	id: "retention", title: "Retention nears unread records", alert: condition.RetentionImminent,
@@ -104,15 +105,4 @@ func afterStall(f *Facts) string {
 
 func afterLateCommit(f *Facts) string {
 	return diagnose.Span(f.Config.Alerts.GroupStopped) + " after its commit is late"
-}
-
-// declared counts the groups with a declared interval. The others depend on what the exporter has learned.
-func declared(f *Facts) string {
-	n := 0
-	for i := range f.View.Groups {
-		if g := &f.View.Groups[i]; !g.Ephemeral && f.Config.GroupStates.CommitIntervals.Of(g.Name) > 0 {
-			n++
-		}
-	}
-	return fmt.Sprintf("%d of %s declared", n, diagnose.Count(len(f.View.Groups), "group"))
 }
