@@ -21,10 +21,10 @@ func (s scope) hasOwnObjectives() bool {
 	return !s.OnlyTransactions && (len(s.GroupLag) != 1 || s.GroupLag[0].Absolute())
 }
 
-// objectives returns the objectives as configured.
+// objectives returns the objectives in effect.
 func (s scope) objectives() string {
 	var all []string
-	for _, o := range s.GroupLag {
+	for _, o := range s.LagObjectives() {
 		all = append(all, o.String())
 	}
 	return strings.Join(all, ", ")
@@ -52,7 +52,7 @@ func (s scope) objectiveRecords() []Record {
 		return nil
 	}
 	var lines string
-	for _, o := range s.GroupLag {
+	for _, o := range s.LagObjectives() {
 		lines += s.compare(o) + " or on(" + s.by("group, topic") + ")\n"
 	}
 	return []Record{s.record("backlog"), {

@@ -67,7 +67,16 @@ var overrideStories = []story{
 		firing:    []firing{{"KafkaGroupLSOLagSeconds", objectiveOf(billing(), ".* 100000 10m"), 7, 10}},
 	},
 	{
-		name: "a group that matches no objective has no lag alert", minutes: 10, settings: []string{"ALERTS_GROUP_LAG="},
+		name: "a group that matches no entry has the default objective", minutes: 10, settings: []string{"ALERTS_GROUP_LAG=other 10 1m"},
+		exporters: []*exporter{watched(behind("billing", 2000, 900, lagging("billing")))},
+		firing:    []firing{{"KafkaGroupLSOLagSeconds", objectiveOf(billing(), ".* 100000 10m"), 7, 10}},
+	},
+	{
+		name: "an entry for all groups turns the default objective off", minutes: 10, settings: []string{"ALERTS_GROUP_LAG=other 10 1m,.* - -"},
+		exporters: []*exporter{watched(behind("billing", 2000, 900, lagging("billing")))},
+	},
+	{
+		name: "an empty list of objectives turns the lag alerts off", minutes: 10, settings: []string{"ALERTS_GROUP_LAG="},
 		exporters: []*exporter{watched(behind("billing", 2000, 900, lagging("billing")))},
 	},
 }

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,7 +31,7 @@ type Alerts struct {
 	OnlyTransactions bool
 	// GroupBlocked and GroupStopped are how long a group may be in that state.
 	GroupBlocked, GroupStopped time.Duration
-	// GroupLag holds the lag objectives; the first match applies. GroupLagFor is how long
+	// GroupLag holds the lag objectives as configured; see LagObjectives. GroupLagFor is how long
 	// a group may exceed its objective.
 	GroupLag    []LagObjective
 	GroupLagFor time.Duration
@@ -110,7 +111,18 @@ func (o LagObjective) Absolute() bool {
 	return o.Offsets != d.Offsets || o.Age != d.Age || o.Pattern() != d.Pattern()
 }
 
-// DefaultLagObjective returns the objective that applies without alerts.group_lag.
+// LagObjectives returns the objectives in effect; the first match applies. The default objective follows
+// those of GroupLag, so that an entry for one group does not end the lag tickets of all others. An empty
+// GroupLag turns them all off. The chart's _rules.tpl repeats this.
+func (a Alerts) LagObjectives() []LagObjective {
+	forAllGroups := func(o LagObjective) bool { return o.Pattern() == defaultObjective.Pattern() }
+	if len(a.GroupLag) == 0 || slices.ContainsFunc(a.GroupLag, forAllGroups) {
+		return a.GroupLag
+	}
+	return append(slices.Clip(a.GroupLag), defaultObjective)
+}
+
+// DefaultLagObjective returns the objective that applies to the groups that no entry of alerts.group_lag matches.
 func DefaultLagObjective() LagObjective { return defaultObjective }
 
 var defaultObjective = LagObjective{Groups: regexp.MustCompile(matchAll), Offsets: 100_000, Age: 10 * time.Minute}
@@ -135,7 +147,7 @@ var alertSettings = []setting{
 		func(c *Config) *time.Duration { return &c.Alerts.GroupBlocked }, time.Second, week),
 	duration("alerts.group_stopped", "alerts.group-stopped", "How long a group may be in the state stopped.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupStopped }, 0, week),
-	objectives("alerts.group_lag", "alerts.group-lag", "Lag objectives per topic. Each entry has a regular expression for group names, the maximum LSO lag in offsets and the maximum age of an unread record, separated by spaces. `-` means no limit. The first matching entry applies. The list replaces the default entry, so a group that matches no entry has no lag alert. Cadence extends only the default entry.",
+	objectives("alerts.group_lag", "alerts.group-lag", "Lag objectives per topic. Each entry has a regular expression for group names, the maximum LSO lag in offsets and the maximum age of an unread record, separated by spaces. `-` means no limit. The first matching entry applies. A group that matches no entry has the default one, unless the list is empty. `.* - -` turns that off. Cadence extends only the default entry.",
 		func(c *Config) *[]LagObjective { return &c.Alerts.GroupLag }),
 	duration("alerts.group_lag_for", "alerts.group-lag-for", "How long a group may exceed its lag objective.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupLagFor }, 0, week),

@@ -497,9 +497,9 @@ alerts:
 
   # Lag objectives per topic. Each entry has a regular expression for group names, the
   # maximum LSO lag in offsets and the maximum age of an unread record, separated by
-  # spaces. `-` means no limit. The first matching entry applies. The list replaces the
-  # default entry, so a group that matches no entry has no lag alert. Cadence extends only
-  # the default entry.
+  # spaces. `-` means no limit. The first matching entry applies. A group that matches no
+  # entry has the default one, unless the list is empty. `.* - -` turns that off. Cadence
+  # extends only the default entry.
   # --alerts.group-lag, LSO_EXPORTER_ALERTS_GROUP_LAG; source: default
   group_lag: [".* 100000 10m"]
 

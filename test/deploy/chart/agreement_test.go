@@ -28,6 +28,8 @@ func TestThresholdsRenderAsTheExporterPrintsThem(t *testing.T) {
 		`{alerts: {group_lag: ['app-\d{1,3} 100 90s', 'a"b - 60m', 'skip - -', '.* 5000000 -'], ephemeral_groups: ['tmp\..*', b]}}`,
 		`{alerts: {group_lag: ['a$ 10 -', '.* 100000 10m'], group_lag_for: 2m, pending_commit: 1h, producers_failing: 1m}}`,
 		`{alerts: {group_lag: 'app-\d{1,3} 100 5m, .* 1 1h30m'}}`,
+		`{alerts: {group_lag: ['billing.* 10 1m', '.*-eu - 1h']}}`,
+		`{alerts: {group_lag: ['billing 10 1m', '.* - -']}}`,
 		`{alerts: {group_lag: ['.* 10 1m'], only_transactions: true}}`,
 	} {
 		want, err := runExporter(t, "rules", config)

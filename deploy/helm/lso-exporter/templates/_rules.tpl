@@ -57,7 +57,12 @@ names and numbers. The placeholders are described in test/deploy/rules_test.go.
 {{- $override := first . -}}
 {{- $names := list -}}
 {{- $comparisons := "" -}}
-{{- range get (last .) "alerts.group_lag" -}}
+{{- $entries := get (last .) "alerts.group_lag" -}}
+{{- /* See Alerts.LagObjectives in package config. */ -}}
+{{- if and $entries (not (regexMatch `(?m)^\s*\.\*\s` (join "\n" $entries))) -}}
+  {{- $entries = append $entries $override.default -}}
+{{- end -}}
+{{- range $entries -}}
   {{- $fields := regexFindAll `\S+` . -1 -}}
   {{- $groups := index $fields 0 }}{{ $offsets := index $fields 1 }}{{ $age := index $fields 2 -}}
   {{- $millis := include "lso-exporter.millis" $age -}}
