@@ -3,6 +3,8 @@ package alerting
 import (
 	"fmt"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 )
 
 // absentAfter is how long rules may exist without any exporter. It leaves time to install one.
@@ -274,24 +276,28 @@ func (s scope) exporterOutdated() Alert {
 		Expr:        s.latest(alive) + "\nunless " + s.latest(alertsCurrent),
 		Summary:     "Exporter " + s.ofExporter() + " is too old for these rules",
 		Description: "It exports no alerts, so its partitions and groups cannot alert.",
-		NextStep:    "Upgrade it, or load the rules that its own version prints.",
+		NextStep:    "Upgrade it, or load the rules that its own version prints. If it is current, make the scrape job keep " + alertsCurrent + ".",
 		Runbook:     "exporter-outdated",
 		Meaning:     "An exporter lacks the metrics that the rules read.",
 		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }
 
-// exporterAlertsDropped compares an alert's two series. A limit on labels drops only the series with
-// the text, and only during an incident.
+// exporterAlertsDropped looks for two losses. A scrape job that renames or drops the alerts does so to the
+// canary too, which shows before an incident. A limit on labels drops only the series with a text, so only an
+// incident shows that.
 func (s scope) exporterAlertsDropped() Alert {
 	const partialWrites = 2 * time.Minute // remote write can deliver the series of one scrape apart
+	// The match omits the job, because one complete scrape of an exporter is enough.
+	withoutCanary := s.series(alertsCurrent, `canary="true"`) + " == 1" + s.on("unless", "instance", s.series("kafka_alert_seconds", "id="+quote(alert.CanaryID)))
+	withoutText := s.expand(`kafka_alert_due_after_seconds{} unless on($cluster,id) kafka_alert_seconds{}`)
 	return Alert{
 		Name: "LSOExporterAlertsDropped", Severity: Critical, Subject: s.subject(""), For: partialWrites, KeepFiring: s.KeepFiring,
-		Expr:        s.expand(`count by($cluster) (kafka_alert_due_after_seconds{} unless on($cluster,id) kafka_alert_seconds{})`),
+		Expr:        fmt.Sprintf("count by(%s) %s", s.by(""), block(withoutCanary+"\nor "+withoutText)),
 		Summary:     "Alerts on " + s.toCluster() + " are dropped before they reach the rules",
-		Description: "An exporter has due or pending alerts that cannot fire. A limit on labels is the usual cause.",
-		NextStep:    "Read the alerts on the exporter's status page, and handle those first. Then raise the label limit for kafka_alert_seconds.",
+		Description: "Incidents can go without a notification. Relabeling renames or drops kafka_alert_seconds, or a limit on labels discards it.",
+		NextStep:    "Read the alerts on the exporter's status page, and handle those first. Then make the scrape job keep kafka_alert_seconds unchanged, or raise the label limit.",
 		Runbook:     "exporter-alerts-dropped",
-		Meaning:     "An alert has had no series of `kafka_alert_seconds` for " + duration(partialWrites) + ", although its other series arrives.",
+		Meaning:     "For " + duration(partialWrites) + ", a series of `kafka_alert_seconds` has not arrived: that of an alert, or the one that an exporter always has.",
 	}
 }

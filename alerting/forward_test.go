@@ -143,8 +143,49 @@ var forwardStories = []story{
 	},
 	{
 		name: "a label limit drops the series with the text", minutes: 14,
-		exporters: []*exporter{watched(having(hang(2, 8))).with(func(e *exporter) { e.without = []string{"kafka_alert_seconds"} })},
+		exporters: []*exporter{watched(having(hang(2, 8))).with(func(e *exporter) { e.without, e.beforeCanary = []string{"kafka_alert_seconds"}, true })},
 		firing:    []firing{{"LSOExporterAlertsDropped", of(), 4, 12}},
+	},
+	{
+		name: "a job that drops the alerts pages before an incident", minutes: 4,
+		exporters: []*exporter{watched(readable(blue)).with(func(e *exporter) { e.without = []string{"kafka_alert_seconds"} })},
+		firing:    []firing{{"LSOExporterAlertsDropped", of(), 2, 4}},
+	},
+	{
+		name: "another exporter does not hide that a sidecar loses its alerts", minutes: 4,
+		exporters: []*exporter{watched(readable(blue)), {of: readable(blue), instance: "billing-0", workload: "shop/billing", without: []string{"kafka_"}}},
+		firing:    []firing{{"LSOExporterAlertsDropped", of(), 2, 4}},
+	},
+	{
+		name: "an exporter without a canary loses no alert", minutes: 4,
+		exporters: []*exporter{watched(readable(blue)).with(func(e *exporter) { e.beforeCanary = true })},
+	},
+
+	// A loss pages once.
+	{
+		name: "a skip does not repeat the page on a loss", minutes: 24,
+		exporters: []*exporter{watched(having(belowLogStart(0, 8), repeatedSkip(8, undecided)))},
+		firing:    []firing{{"KafkaGroupCommitsLost", billing(), 5, 12}},
+	},
+	{
+		name: "a skip does not repeat the page of an earlier exporter", minutes: 24,
+		exporters: []*exporter{watched(having(belowLogStart(0, 10), repeatedSkip(10, 0))).with(func(e *exporter) { e.starts = []float64{8} })},
+		firing:    []firing{{"KafkaGroupCommitsLost", billing(), 5, 14}},
+	},
+	{
+		name: "a skip pages if the loss ended between two evaluations", minutes: 10,
+		exporters: []*exporter{watched(having(belowLogStart(0.25, 5.75), repeatedSkip(5.75, undecided)))},
+		firing:    []firing{{"KafkaGroupSkippedRecords", billing(), 6, 10}},
+	},
+	{
+		name: "a skip pages if the rules have a higher threshold for the loss", minutes: 12, settings: []string{"ALERTS_COMMITS=1h"},
+		exporters: []*exporter{watched(having(belowLogStart(0, 8), repeatedSkip(8, undecided)))},
+		firing:    []firing{{"KafkaGroupSkippedRecords", billing(), 8, 12}},
+	},
+	{
+		name: "a further skip pages after the page on a loss", minutes: 10,
+		exporters: []*exporter{watched(having(belowLogStart(0, 8), repeatedSkip(8, 0).with(func(r *report) { r.unlearned = "" })))},
+		firing:    []firing{{"KafkaGroupCommitsLost", billing(), 5, 10}, {"KafkaGroupSkippedRecords", billing(), 8, 10}},
 	},
 
 	// Slow scrapes.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -111,6 +112,8 @@ type exporter struct {
 	starts []float64
 	// without lists the prefixes of metrics that it does not export.
 	without []string
+	// beforeCanary means that it is of 0.12.0.
+	beforeCanary bool
 	// incomplete is when its sweeps have collection errors of the given kind.
 	incomplete present
 	kind       string
@@ -242,12 +245,19 @@ func (e *exporter) scrape(m float64) map[string]float64 {
 	}
 	add(e.errors, "lso_exporter_errors_total", "kind", kind)
 	add(boolean(e.misread == nil || !e.misread(m)), reloadSuccessful)
-	add(boolean(!e.sweepless && (complete || e.of.partitions > 0)), alertsCurrent, "shard", e.shardIndex())
+	canary := "true"
+	if e.beforeCanary {
+		canary = ""
+	}
+	add(boolean(!e.sweepless && (complete || e.of.partitions > 0)), alertsCurrent, "shard", e.shardIndex(), "canary", canary)
 	for _, family := range e.gather(m) {
 		for _, sample := range family.Metric {
 			var pairs []string
 			for _, l := range sample.Label {
 				pairs = append(pairs, l.GetName(), l.GetValue())
+			}
+			if e.beforeCanary && slices.Contains(pairs, alert.CanaryID) {
+				continue
 			}
 			if family.GetName() == "kafka_alert_seconds" {
 				pairs = append(pairs, "shard", e.shardIndex())
@@ -283,8 +293,17 @@ func (e *exporter) gather(m float64) []*dto.MetricFamily {
 		}
 	}
 	if len(alerts.All)+len(conditions.Limits)+len(view.EndedHangs) == 0 {
-		return nil
+		return withoutAlerts()
 	}
+	return alertFamilies(view, conditions, alerts)
+}
+
+// withoutAlerts is the result of gather for most scrapes.
+var withoutAlerts = sync.OnceValue(func() []*dto.MetricFamily {
+	return alertFamilies(&lag.View{}, &condition.Set{Forecasts: &forecast.Set{}}, &alert.Set{})
+})
+
+func alertFamilies(view *lag.View, conditions *condition.Set, alerts *alert.Set) []*dto.MetricFamily {
 	exposition := metrics.NewExposition(metrics.Options{
 		Now:   func() time.Time { return time.Time{} },
 		Judge: func(*lag.View) *condition.Set { return conditions }, Alerts: func(*lag.View) *alert.Set { return alerts },

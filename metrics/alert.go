@@ -23,7 +23,17 @@ var (
 	verdictLabels     = []string{"due", "configured", "shard"}
 	textLabels        = []string{"summary", "next_step", "detail"}
 	transactionLabels = []string{"transactional_id", "verdict", "deadline", "last_stable_offset", "blocked_groups", "partial", "writes"}
+
+	alertLabels = slices.Concat(joinLabels, subjectLabels, verdictLabels, textLabels, transactionLabels, []string{"missed_deadline", "affects"})
 )
+
+// canary returns the labels of the series of kafka_alert_seconds that every view has. A scrape job that renames
+// or drops the alerts does the same to this series, so the rules notice that before an incident.
+func canary() []string {
+	values := make([]string, len(alertLabels))
+	values[slices.Index(alertLabels, "id")] = alert.CanaryID
+	return values
+}
 
 // hourLayout is the format of the label started. The sidecars of one deployment mostly share an hour, so
 // the rules remember their limits as one series.
@@ -33,9 +43,9 @@ const hourLayout = "2006-01-02T15"
 var alertSources = []source{
 	ofConditions(Metric{
 		Name: "kafka_alert_seconds", Unit: "seconds, as of the sweep",
-		Meaning: "Age of the problem behind an alert. The label due is the exporter's verdict, and the labels hold the alert's text. Labels that do not apply are empty.",
-		Sparse:  "while an alert is due, or can become due",
+		Meaning: "Age of the problem behind an alert. The label due is the exporter's verdict, and the labels hold the alert's text. Labels that do not apply are empty. The one series without an alertname is no alert: it is always 0, and shows that this metric reaches the rules.",
 	}, func(o *objects, add emit) {
+		add(0, canary()...)
 		var values []string
 		for _, a := range o.alerts {
 			values = append(values[:0], joinedBy(a)...)
@@ -46,7 +56,7 @@ var alertSources = []source{
 			values = append(values, ifTrue(a.MissedDeadline), string(a.Affects))
 			add(a.For.Seconds(), values...)
 		}
-	}, slices.Concat(joinLabels, subjectLabels, verdictLabels, textLabels, transactionLabels, []string{"missed_deadline", "affects"})...),
+	}, alertLabels...),
 
 	ofConditions(Metric{
 		Name: "kafka_alert_due_after_seconds", Unit: "seconds",
@@ -142,10 +152,11 @@ func settledPages(view *lag.View) (pages []alert.Alert) {
 }
 
 // alertsCurrent tells the rules whether they may end an alert that this exporter lacks. An exporter
-// has it from its start, so the rules also notice one that is too old for them.
+// has it from its start, so the rules also notice one that is too old for them. The label canary is on this
+// metric, because every scrape job that works with the rules keeps it.
 var alertsCurrent = Metric{
-	Name: "lso_exporter_alerts_current", Type: Gauge, Cluster: true, Labels: []string{"shard"},
-	Meaning: "1 if an alert that this exporter lacks has ended. 0 while it reads nothing, and after its start until a sweep is complete, for at most 10 minutes. An exporter that starts during a fault of the coordinators has 0 until it sees a commit or the recovery.",
+	Name: "lso_exporter_alerts_current", Type: Gauge, Cluster: true, Labels: []string{"shard", "canary"},
+	Meaning: "1 if an alert that this exporter lacks has ended. 0 while it reads nothing, and after its start until a sweep is complete, for at most 10 minutes. An exporter that starts during a fault of the coordinators has 0 until it sees a commit or the recovery. The label canary is always true: with the value 1, kafka_alert_seconds has its series without an alertname.",
 }
 
 // joinedBy returns the labels on which the rules join. They build the same id from the labels of a

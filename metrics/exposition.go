@@ -236,7 +236,7 @@ func (c *pageCollector) Collect(samples chan<- prometheus.Metric) {
 	if shown.objects.decided.Current {
 		current = 1
 	}
-	gauge(c.current, current, shardLabel(c.exposition.options.Shard))
+	gauge(c.current, current, shardLabel(c.exposition.options.Shard), "true")
 	gauge(c.partitions, float64(shown.objects.partitionCount))
 	gauge(c.groups, float64(len(shown.objects.groups)))
 	for _, label := range alterableLabels {

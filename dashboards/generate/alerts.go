@@ -24,7 +24,7 @@ var wrapped = []dashboard.DynamicConfigValue{
 	{Id: "custom.inspect", Value: true},
 }
 
-// alertsOf selects the exporters' alerts. It omits the copy of a Kafka fault for the rules of 0.5.0.
+// alertsOf selects the exporters' alerts. It omits the canary, and the copy of a Kafka fault for the rules of 0.5.0.
 func alertsOf(matchers ...string) string {
 	return ofCluster(alertSeconds, append(matchers, `id!~"KafkaGroupStopped//////.*"`)...)
 }

@@ -441,14 +441,19 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/retention-deadline.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: LSOExporterAlertsDropped
-        expr: count by(cluster) (kafka_alert_due_after_seconds unless on(cluster,id) kafka_alert_seconds)
+        expr: |
+          count by(cluster) (
+            lso_exporter_alerts_current{canary="true"} == 1
+            unless on(cluster,instance) kafka_alert_seconds{id="KafkaGroupStopped//////canary"}
+            or kafka_alert_due_after_seconds unless on(cluster,id) kafka_alert_seconds
+          )
         for: 2m
         keep_firing_for: 5m
         labels:
           severity: critical
         annotations:
-          description: An exporter has due or pending alerts that cannot fire. A limit on labels is the usual cause.
-          next_step: Read the alerts on the exporter's status page, and handle those first. Then raise the label limit for kafka_alert_seconds.
+          description: Incidents can go without a notification. Relabeling renames or drops kafka_alert_seconds, or a limit on labels discards it.
+          next_step: Read the alerts on the exporter's status page, and handle those first. Then make the scrape job keep kafka_alert_seconds unchanged, or raise the label limit.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-alerts-dropped.md
           summary: Alerts on {{with $labels.cluster}}cluster {{.}}{{else}}the cluster{{end}} are dropped before they reach the rules
   - name: lso-exporter-tickets
@@ -1059,7 +1064,7 @@ groups:
           severity: warning
         annotations:
           description: It exports no alerts, so its partitions and groups cannot alert.
-          next_step: Upgrade it, or load the rules that its own version prints.
+          next_step: Upgrade it, or load the rules that its own version prints. If it is current, make the scrape job keep lso_exporter_alerts_current.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-outdated.md
           summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} is too old for these rules{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}
   - name: lso-exporter-history

@@ -105,7 +105,7 @@ func TestASampleLimitOmitsOnlyDetail(t *testing.T) {
 					checkLimited(t, cmp.Or(limit, math.MaxInt), full, essential, responseOf(e))
 				}
 			}
-			if len(full.having("kafka_alert_seconds")) == 0 {
+			if len(full.having("kafka_alert_due_after_seconds")) == 0 {
 				t.Error("the history has no alert")
 			}
 			if has := len(full.having(memberMetrics)) > 0; has != options.MemberLag {

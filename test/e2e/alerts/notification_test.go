@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"os/exec"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/prometheus/common/model"
 
+	decision "github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/test/program"
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
@@ -17,7 +19,9 @@ const (
 	testSummary  = "Test of lso-exporter's notifications"
 	testSucceeds = "Nothing. The exporter reads Kafka, and its alerts reach you."
 	testIsBlind  = "Read the log of the exporter. Notifications reach you, but its last sweep of Kafka was incomplete or is too old."
-	testNoRules  = "Notifications reach you, but this test found no generated rules for %s, so its incidents may not page. " +
+	testDrops    = "Notifications reach you, but the alerts of an exporter do not reach the rules, so its incidents will not page. " +
+		"Make its scrape job keep the metrics kafka_alert_seconds and lso_exporter_*, with their names and labels."
+	testNoRules = "Notifications reach you, but this test found no generated rules for %s, so its incidents may not page. " +
 		"Load the output of lso-exporter rules, generated without the setting cluster. " +
 		"If you use the plain rules or a rule file from before 0.5.0, this test cannot tell whether they cover it."
 )
@@ -77,6 +81,7 @@ func TestTheTestPageSucceedsOnlyWithRulesForEveryCluster(t *testing.T) {
 			for samples, exporters := range map[string][]string{"1x5": c.reading, "0x5": c.blind} {
 				for _, labels := range exporters {
 					series[`lso_exporter_last_sweep_success{job="lso-exporter",`+labels+`}`] = samples
+					series[`lso_exporter_alerts_current{job="lso-exporter",`+labels+`}`] = samples
 					series[`lso_exporter_partitions_read{job="lso-exporter",`+labels+`}`] = samples
 				}
 			}
@@ -90,6 +95,46 @@ func TestTheTestPageSucceedsOnlyWithRulesForEveryCluster(t *testing.T) {
 				{At: model.Duration(2 * time.Minute), Name: page, Alerts: []promtool.Alert{c.want}},
 				{At: model.Duration(2 * time.Minute), Name: "LSOExporterTestTicket", Alerts: []promtool.Alert{ticket}},
 			}); differences != "" {
+				t.Error(differences)
+			}
+		})
+	}
+}
+
+func TestTheTestPageNoticesDroppedAlerts(t *testing.T) {
+	promtool.Require(t)
+	const (
+		target  = `job="lso-exporter",instance="a"`
+		up      = "up{" + target + "}"
+		alive   = "lso_exporter_last_sweep_success{" + target + "}"
+		current = `lso_exporter_alerts_current{canary="true",` + target + "}"
+		canary  = `kafka_alert_seconds{id="` + decision.CanaryID + `",` + target + "}"
+	)
+	for name, c := range map[string]struct {
+		series  []string
+		dropped bool
+	}{
+		"a complete scrape":               {[]string{up, alive, current, canary}, false},
+		"an exporter of 0.12.0":           {[]string{up, alive, "lso_exporter_alerts_current{" + target + "}"}, false},
+		"a second job that keeps less":    {[]string{up, alive, current, canary, strings.Replace(current, `job="lso-exporter"`, `job="pods"`, 1)}, false},
+		"a prefix before kafka_":          {[]string{up, alive, current, "acme_" + canary}, true},
+		"a prefix before every name":      {[]string{up, "acme_" + alive, "acme_" + current, "acme_" + canary}, true},
+		"a list with only the last sweep": {[]string{up, alive}, true},
+		"a job that drops the label id":   {[]string{up, alive, current, "kafka_alert_seconds{" + target + "}"}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			input := promtool.Input{
+				Rules:  [][]byte{[]byte(read(t, "deploy/prometheus/test.rules.yml")), []byte(read(t, "deploy/prometheus/lso-exporter.rules.yml"))},
+				Scrape: time.Minute, Evaluation: time.Minute, Series: make(map[string]string),
+			}
+			for _, series := range c.series {
+				input.Series[series] = "1x5"
+			}
+			want := promtool.Alert{Labels: map[string]string{"severity": "critical"}, Annotations: map[string]string{"summary": testSummary, "next_step": testSucceeds}}
+			if c.dropped {
+				want.Annotations = map[string]string{"summary": testSummary + ", which found that alerts are dropped", "next_step": testDrops}
+			}
+			if differences := input.Compare(t, []promtool.Firing{{At: model.Duration(2 * time.Minute), Name: "LSOExporterTestPage", Alerts: []promtool.Alert{want}}}); differences != "" {
 				t.Error(differences)
 			}
 		})

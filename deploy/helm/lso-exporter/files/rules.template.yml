@@ -455,15 +455,20 @@ groups:
           runbook_url: __runbooks__retention-deadline.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: LSOExporterAlertsDropped
-        expr: count by(__cluster__) (kafka_alert_due_after_seconds unless on(__cluster__,id) kafka_alert_seconds)
+        expr: |
+          count by(__cluster__) (
+            lso_exporter_alerts_current{canary="true"} == 1
+            unless on(__cluster__,instance) kafka_alert_seconds{id="KafkaGroupStopped//////canary"}
+            or kafka_alert_due_after_seconds unless on(__cluster__,id) kafka_alert_seconds
+          )
         for: 2m
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           severity: critical
         annotations:
           dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
-          description: An exporter has due or pending alerts that cannot fire. A limit on labels is the usual cause.
-          next_step: Read the alerts on the exporter's status page, and handle those first. Then raise the label limit for kafka_alert_seconds.
+          description: Incidents can go without a notification. Relabeling renames or drops kafka_alert_seconds, or a limit on labels discards it.
+          next_step: Read the alerts on the exporter's status page, and handle those first. Then make the scrape job keep kafka_alert_seconds unchanged, or raise the label limit.
           runbook_url: __runbooks__exporter-alerts-dropped.md
           summary: Alerts on {{with $labels.__cluster__}}cluster {{.}}{{else}}the cluster{{end}} are dropped before they reach the rules
   - name: lso-exporter-tickets
@@ -1106,7 +1111,7 @@ groups:
         annotations:
           dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: It exports no alerts, so its partitions and groups cannot alert.
-          next_step: Upgrade it, or load the rules that its own version prints.
+          next_step: Upgrade it, or load the rules that its own version prints. If it is current, make the scrape job keep lso_exporter_alerts_current.
           runbook_url: __runbooks__exporter-outdated.md
           summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} is too old for these rules{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}
   - name: lso-exporter-history
