@@ -223,3 +223,14 @@ var forwardStories = []story{
 		firing: []firing{{"KafkaTransactionHanging", stalledPartitionLabels(), 2, 20}, {"LSOExporterShardMissing", of("shard", "1", "shards", "2"), 10, 20}},
 	},
 }
+
+// belowLogStart is the loss of billing.
+func belowLogStart(from, to float64) report {
+	return report{kind: condition.Lost, Subject: condition.Subject{Group: "billing", Topic: "orders"}, from: from, to: to, dueAfter: 5, episode: "0@100"}
+}
+
+// repeatedSkip is the commit that ends such a loss.
+func repeatedSkip(at, dueAfter float64) report {
+	to := at + condition.EventLasts.Minutes()
+	return report{kind: condition.Skipped, Subject: condition.Subject{Group: "billing", Topic: "orders"}, from: at, to: to, dueAfter: dueAfter, unlearned: "repeat"}
+}

@@ -101,7 +101,10 @@ groups:
               )
             or lso_exporter:due_by_memory
             or lso_exporter:continued
+            or kafka_alert_due_after_seconds{subject="repeat"}
           )
+          # A skip that repeats a loss pages only if that loss has not. The skip is reported for ten minutes.
+          unless (kafka_alert_seconds{subject="repeat"} and on(cluster,group,topic) last_over_time(lso_exporter:alert{alertname="KafkaGroupCommitsLost"}[15m]))
           # No alert on loss begins if earlier exporters have cleared all its gaps.
           unless on(cluster,id,job,instance) (kafka_alert_gap_end_offset unless on(cluster,id,job,instance) (kafka_alert_gap_end_offset unless kafka_alert_gap_end_offset <= on(cluster,subject) group_left() max by(cluster,subject) (last_over_time(lso_exporter:limit{subject=~"cleared/.*"}[2h]))) unless on(cluster,id) lso_exporter:firing)
       - record: lso_exporter:job_current

@@ -15,7 +15,7 @@ import (
 //   - Lost pages while its committed offset is below the log start, if it should be reading.
 //   - RetentionNear says so as a ticket, if it may be retired or may have read them, or if they may have
 //     been markers. That is this file.
-//   - Skipped pages once it commits after the gap.
+//   - Skipped pages once it commits after the gap, unless Lost has paged for the same offsets.
 
 // lossIsTicket reports whether a subject has deleted records, and the evidence is too weak for a page.
 func lossIsTicket(h *history.Subject) bool {
@@ -64,7 +64,7 @@ func (s *evaluation) doubtLoss(h *history.Subject) bool {
 	const hint = "The topic has transactions and no record was seen there, so the deleted offsets may have been only transaction markers."
 	lost := rows(h.TopicView, inState(lag.StateLost))
 	present := gapsOf(h, lost)
-	switch skips, passed := s.recentSkips(h); {
+	switch skips, passed := s.recentSkips(h, history.Paged); {
 	case worstOf(passed) == history.PerhapsMarkers:
 		c := s.ofSkips(h, skips, slices.Concat(passed, present))
 		for _, k := range skips {

@@ -35,7 +35,7 @@ type Limit struct {
 // AsksForLimit reports whether a value of Condition.Unlearned lets the rules replace this exporter's verdict
 // by a remembered limit. The other keys have no limit.
 func AsksForLimit(unlearned string) bool {
-	return !slices.Contains([]string{"", faultKey, unassignedKey, LapsedKey}, unlearned)
+	return !slices.Contains([]string{"", faultKey, unassignedKey, LapsedKey, repeatKey}, unlearned)
 }
 
 // DueAfter returns the value of Counted from which the alert is due if Kafka serves its subject, or Never.

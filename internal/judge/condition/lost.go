@@ -33,6 +33,9 @@ func findLost(s *evaluation) {
 		switch worstOf(gapsOf(h, lost)) {
 		case history.Records:
 			s.addTimed(s.ofLostRows(h, lost))
+			if page := s.set.Find(s.kind, Subject{Group: h.Group, Topic: h.Topic}); page != nil && page.Due() {
+				h.NotePage(lost)
+			}
 		case history.PerhapsMarkers:
 			// RetentionNear has the ticket. This only continues the page of an earlier exporter that saw a record.
 			c := s.ofLostRows(h, lost)

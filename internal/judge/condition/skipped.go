@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -15,21 +16,37 @@ var Skipped = &Kind{
 	Summary:  "probably skipped records",
 	Impact:   "The log start offset passed its committed offset, and its next commit was after the gap.",
 	NextStep: advice.UnlessPurged + "increase the retention. A rewind repeats all later records, but recovers the skipped ones that still exist.",
-	Meaning:  "A group continued after records that were deleted before it read them, in the last 10 minutes.",
+	Meaning:  "A group continued after records that were deleted before it read them, in the last 10 minutes. Offsets that `KafkaGroupCommitsLost` has reported do not page again.",
 	Runbook:  "skipped-records",
 	finder:   ofEachSubject(findSkipped),
 }
 
+// repeatKey is the Unlearned of skips that Lost may have reported. No limit has this key. Only the rules know
+// whether that page was sent: it can be an earlier exporter's, or too brief for them. They begin this page
+// unless it was.
+const repeatKey = "repeat"
+
+// findSkipped judges the skips with the least notice, so that a further loss pages whatever came before it.
 func findSkipped(s *evaluation, h *history.Subject) {
-	if skips, gaps := s.recentSkips(h); worstOf(gaps) == history.Records {
-		s.put(s.ofSkips(h, skips, gaps))
+	for _, notice := range []history.Notice{history.Unreported, history.PerhapsPaged, history.Paged} {
+		skips, gaps := s.recentSkips(h, notice)
+		if worstOf(gaps) != history.Records {
+			continue
+		}
+		c := s.ofSkips(h, skips, gaps)
+		if notice != history.Unreported {
+			c.Unlearned = repeatKey
+		}
+		c.delayWhile(notice == history.Paged, delay.SameLoss)
+		s.put(c)
+		return
 	}
 }
 
-// recentSkips returns the skips whose event still lasts, and the gap of each.
-func (s *evaluation) recentSkips(h *history.Subject) (skips []history.Skip, gaps []history.Gap) {
+// recentSkips returns the skips whose event still lasts and that have at most some notice, and the gap of each.
+func (s *evaluation) recentSkips(h *history.Subject, most history.Notice) (skips []history.Skip, gaps []history.Gap) {
 	for _, k := range h.Skips {
-		if s.Ended.Sub(k.At) < EventLasts {
+		if s.Ended.Sub(k.At) < EventLasts && k.Notice() <= most {
 			skips = append(skips, k)
 			gaps = append(gaps, k.Gap())
 		}

@@ -104,6 +104,9 @@ var (
 	SameTransaction = declare("same_transaction", OtherAlert,
 		"Over 100 partitions alert, and another one has the alert on this transaction.",
 		"when that alert ends")
+	SameLoss = declare("same_loss", OtherAlert,
+		"`KafkaGroupCommitsLost` has reported the offsets that the group skipped.",
+		"when the group loses further records")
 	PerhapsMarkers = declare("perhaps_markers", OtherAlert,
 		"The deleted offsets may have been transaction markers, which is only a ticket.",
 		"when there is [evidence of a record](#deleted-transaction-markers) among them")

@@ -60,6 +60,9 @@ type Subject struct {
 	purgedAt Seconds // when deletion last followed a commit closely; 0 for never
 	// committedAt is when an offset last advanced, or 0. lastPause is the latest time between two runs.
 	committedAt, lastPause Seconds
+	// paged holds, by partition, the committed offset for whose gap a page was due; see NotePage.
+	paged   map[int32]lag.Offset
+	joining joining
 	// suspended holds the Readings while the topic has no member; see suspendReadings.
 	suspended []Reading
 }

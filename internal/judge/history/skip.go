@@ -31,7 +31,8 @@ type Skip struct {
 	From lag.Offset `json:"from"`
 	To   lag.Offset `json:"to"`
 
-	gap Gap
+	gap    Gap
+	notice Notice
 }
 
 // Gap returns the deleted offsets that caused the skip.
@@ -88,6 +89,7 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 		if log == nil || !measured(row) {
 			continue
 		}
+		s.noteOwner(row)
 		s.transactional = s.transactional || s.showsTransactions(row, log)
 		p, atStart := &s.readers[row.Partition], row.Committed == log.LogStart
 		logStartReachedCommit := atStart && !p.atStart
@@ -99,8 +101,11 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 		case value(row.Committed) > last.committed:
 			skips = append(skips, s.advance(view, row, last, value(log.LogStart))...)
 			s.noteCommit()
+			s.noteCommitter()
+			delete(s.paged, row.Partition)
 			p.restart(now)
 		case value(row.Committed) < last.committed:
+			delete(s.paged, row.Partition)
 			p.restart(now)
 		case logStartReachedCommit && row.UnchangedFor < purgeDelay:
 			s.purgedAt = now
@@ -190,8 +195,9 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last last
 	}
 	from := last.committed + lag.Offset(p.empty)
 	gap, deleted := logStart-from, s.gap(row.Partition, last.committed, logStart)
+	notice := s.noticeOf(row, last, logStart)
 	skip := func(cause Cause, from, to lag.Offset) []Skip {
-		return append(skips, Skip{view.Ended, s.Group, s.Topic, row.Partition, cause, from, to, deleted})
+		return append(skips, Skip{view.Ended, s.Group, s.Topic, row.Partition, cause, from, to, deleted, notice})
 	}
 	jumpedToEnd := s.jumpedToEnd(row, committed-logStart, ordinary)
 	endsAtCommit := !wasOvertaken && committed == logStart
@@ -238,7 +244,12 @@ func (s *Subject) jumpedToEnd(row *lag.GroupPartitionView, jump, ordinary lag.Of
 	if s.GroupView.Type == lag.ShareGroup {
 		return false // it always continues at the log start
 	}
-	return jump > max(1, jumpFactor*ordinary) && float64(value(row.LSOLag)) <= atEndShare*float64(jump)
+	return jump > max(1, jumpFactor*ordinary) && endsAtEnd(row, jump)
+}
+
+// endsAtEnd reports whether a commit that advanced by some offsets has reached the end of the log.
+func endsAtEnd(row *lag.GroupPartitionView, advance lag.Offset) bool {
+	return float64(value(row.LSOLag)) <= atEndShare*float64(advance)
 }
 
 // mayBeFirstCycle reports whether a group whose usual wait is unknown may have read some deleted offsets,

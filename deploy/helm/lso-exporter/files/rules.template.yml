@@ -101,7 +101,10 @@ groups:
               )
             or lso_exporter:due_by_memory
             or lso_exporter:continued
+            or kafka_alert_due_after_seconds{subject="repeat"}
           )
+          # A skip that repeats a loss pages only if that loss has not. The skip is reported for ten minutes.
+          unless (kafka_alert_seconds{subject="repeat"} and on(__cluster__,group,topic) last_over_time(lso_exporter:alert{alertname="KafkaGroupCommitsLost"}[15m]))
           # No alert on loss begins if earlier exporters have cleared all its gaps.
           unless on(__cluster__,id,job,instance) (kafka_alert_gap_end_offset unless on(__cluster__,id,job,instance) (kafka_alert_gap_end_offset unless kafka_alert_gap_end_offset <= on(__cluster__,subject) group_left() max by(__cluster__,subject) (last_over_time(lso_exporter:limit{subject=~"cleared/.*"}[2h]))) unless on(__cluster__,id) lso_exporter:firing)
       - record: lso_exporter:job_current
