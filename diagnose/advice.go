@@ -16,8 +16,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-const fixTimestamps = "Fix the producer's timestamps, which must be in milliseconds, or set message.timestamp.type=LogAppendTime on the topic."
-
 // advise adds figures and commands to the conditions on deadlines and losses.
 func (r *reporter) advise(out *Condition, c *condition.Condition) {
 	f := r.judged.Forecasts.Of(c.Group, c.Topic)
@@ -75,7 +73,7 @@ func (r *reporter) adviseOnSkips(out *Condition, c *condition.Condition, skips [
 	}
 	out.NextStep = advice.UnlessPurged + "increase the retention or make the group faster."
 	if c.Deadline.Backdated > 0 {
-		out.NextStep = fixTimestamps
+		out.NextStep = advice.FixTimestamps
 	}
 	out.NextStep += " Only the source can restore the deleted records."
 	var rewound []int32
@@ -151,7 +149,7 @@ func (r *reporter) adviseOnDeadline(out *Condition, c *condition.Condition) {
 		values = extension(retention, least)
 	}
 	if d.Backdated > 0 {
-		out.NextStep = fixTimestamps + " The next record is dated " + span(d.Backdated) + " ago."
+		out.NextStep = advice.FixTimestamps + " The next record is dated " + span(d.Backdated) + " ago."
 		if d.Backdated >= max(2*d.Of, least) {
 			out.NextStep += " Doubling the retention would not keep it."
 			return

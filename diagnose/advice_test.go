@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -85,11 +86,11 @@ func TestAdviceSuitsTheCause(t *testing.T) {
 		},
 		"a longer retention keeps slightly old timestamps": {
 			scene: backdated(58 * time.Minute),
-			says:  []string{fixTimestamps, "--add-config retention.ms=7200000"},
+			says:  []string{advice.FixTimestamps, "--add-config retention.ms=7200000"},
 		},
 		"no retention is offered for very old timestamps": {
 			scene:  backdated(30 * 24 * time.Hour),
-			says:   []string{fixTimestamps, "Doubling the retention would not keep it."},
+			says:   []string{advice.FixTimestamps, "Doubling the retention would not keep it."},
 			avoids: []string{"kafka-configs.sh"},
 		},
 	} {

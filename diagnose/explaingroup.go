@@ -58,10 +58,9 @@ func (r *reporter) explainGroup(f *Group) {
 		f.meaning("Its committed offset stays below the log start offset. Its consumers will continue according to auto.offset.reset.")
 		if f.cause != nil && f.cause.Deadline.Backdated > 0 {
 			f.meaning("%s", f.cause.Hint)
-			f.remedy(fixTimestamps)
-		} else {
-			f.remedy(advice.UnlessPurged + "increase the topic's retention before more is lost. If the group should run, find out why it stopped.")
 		}
+		f.remedy("%s", alert.StepAfterLoss(f.view, f.cause))
+		r.offerEarliest(f)
 		f.Runbook = runbookOf(condition.Lost)
 	case KindBlocked:
 		f.Headline = fmt.Sprintf("%s on %s is blocked: an open transaction makes %s unreadable", who, where, lagOf(f.HWMLag, "offset"))
@@ -119,11 +118,7 @@ func (r *reporter) explainInactive(f *Group, who, where string) {
 // records comes last.
 func (r *reporter) adviseAhead(f *Group) {
 	const repeats = "The group then processes again whatever it has already read there."
-	numbers := make([]int32, len(f.Partitions))
-	for i, p := range f.Partitions {
-		numbers[i] = p.Partition
-	}
-	reset := r.resetOf(f.Group, f.Topic, numbers...)
+	reset := r.resetOfEntry(f)
 	if f.cause != nil && f.cause.Hint != "" {
 		f.meaning("%s", f.cause.Hint)
 		if len(f.Partitions) < len(f.topic.Partitions) {
@@ -138,6 +133,21 @@ func (r *reporter) adviseAhead(f *Group) {
 	f.remedy("After a re-creation, the first command reads these partitions from their start. %s After an unclean election, the second one continues at the end: "+
 		"it skips every record that the group has not read.%s Stop the members, and replace --dry-run with --execute:", repeats, r.whoseFile())
 	f.Commands = []string{reset + " --to-earliest --dry-run", reset + " --to-latest --dry-run"}
+}
+
+// resetOfEntry returns the start of a command that resets an entry's partitions.
+func (r *reporter) resetOfEntry(f *Group) string {
+	numbers := make([]int32, len(f.Partitions))
+	for i, p := range f.Partitions {
+		numbers[i] = p.Partition
+	}
+	return r.resetOf(f.Group, f.Topic, numbers...)
+}
+
+// offerEarliest adds the command for a step that resets an entry's partitions to their oldest records.
+func (r *reporter) offerEarliest(f *Group) {
+	f.remedy("This command names the affected partitions. On any other, the group would process its records again.%s Replace --dry-run with --execute:", r.whoseFile())
+	f.Commands = []string{r.resetOfEntry(f) + " --to-earliest --dry-run"}
 }
 
 // topicOption names a topic, or a partition as TOPIC:NUMBER, to the tool for a type of group.
@@ -233,7 +243,16 @@ func (r *reporter) stillLearning(a *alert.Alert) bool {
 // so no command deletes the offsets.
 func (r *reporter) explainUnassigned(f *Group, who, where string) {
 	f.Headline = fmt.Sprintf("%s has no member on %s: its committed offsets there are %s behind", who, where, lagOf(f.readable(), "offset"))
+	f.Runbook = runbookOf(condition.MayBeStopped)
+	if c := r.judged.Find(condition.MayBeStopped, f.subject()); c != nil && c.LockedOutBy != "" {
+		f.meaning("No member of the group is assigned this topic, and its consumer has never been seen as one.")
+		f.remedy("%s", advice.EndLockout(c.LockedOutBy))
+		return
+	}
 	f.meaning("No member of the group is assigned this topic. Its listener may have died, or a deployment may have changed the subscription.")
+	if f.topic.Readership == lag.ReadershipUnwitnessed && len(f.view.MemberList) > 0 {
+		f.meaning("If its consumer assigns partitions itself, Kafka refuses its commits, because %s has joined the group.", condition.NameMembers(f.view.MemberList))
+	}
 	switch {
 	case f.topic.UsualPause > r.StillAfter:
 		f.meaning("Its listener seems to run on a schedule, and usually pauses for %s.", span(f.topic.UsualPause))
@@ -244,7 +263,6 @@ func (r *reporter) explainUnassigned(f *Group, who, where string) {
 		f.meaning("Kafka has already deleted up to %s per partition that the group had not committed.", count(most, "offset"))
 	}
 	f.remedy("Check whether the application should still read %s. If so, look in its log for a listener that has stopped. If not, see the runbook.", name(f.Topic))
-	f.Runbook = runbookOf(condition.MayBeStopped)
 }
 
 // lateAfter returns how long an entry's records may wait for a commit.
@@ -280,12 +298,14 @@ func (r *reporter) explainUncommitted(f *Group, who, where string) {
 	switch {
 	case f.Kind == KindStopped && f.Partitions[0].Owner == nil:
 		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited %s, and no member is assigned there", who, where, span(f.waited()))
-		f.meaning("The group reads other partitions of the topic. Its members may not have discovered these yet (metadata.max.age.ms).")
-		f.remedy("With auto.offset.reset=latest, the next rebalance skips these records. To keep them, stop the members and reset these partitions with --to-earliest.")
+		f.meaning("The group reads other partitions of the topic. " + advice.Undiscovered + " They look for them every metadata.max.age.ms.")
+		f.remedy(advice.KeepUncommitted)
+		r.offerEarliest(f)
 	case f.Kind == KindStopped:
 		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited %s for its first commit", who, where, span(f.waited()))
 		f.meaning("The group commits on other partitions. Its member may be stuck on the first record here.")
-		f.remedy("With auto.offset.reset=latest, restarting the member skips these records. Check its log first.")
+		f.remedy("Check the member's log first. " + advice.KeepUncommitted)
+		r.offerEarliest(f)
 	case f.waited() > 0:
 		f.Headline = fmt.Sprintf("%s on %s may be stopped: new offsets have waited %s for its first commit", who, where, span(f.waited()))
 		f.meaning("%s", r.describeLimit(f))

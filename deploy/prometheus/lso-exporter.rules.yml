@@ -410,7 +410,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
-          description: Its committed offset is below the log start offset. Retention or DeleteRecords may have been faster than the group.
+          description: Its committed offset is below the log start offset. Retention or DeleteRecords may have been faster than the group. Only the source can restore the deleted records.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-lost.md

@@ -13,3 +13,35 @@ const UnlessPurged = "Unless somebody called DeleteRecords, "
 
 // MakeEphemeral ends a sentence that begins with "If". The setting's price comes before its name.
 const MakeEphemeral = ", and you accept that its death will notify nobody, add it to alerts.ephemeral_groups."
+
+// resetToEarliest continues a group at the oldest records. Kafka's tool would reset the whole topic unless it is
+// given partitions, and the group would repeat the records of the healthy ones.
+const resetToEarliest = "reset only the affected partitions with --reset-offsets --to-earliest"
+
+// AfterLoss returns the steps for a group whose committed offset is below the log start. stopLoss is the sentence
+// that keeps more records from being deleted. A member can stay at that offset for good, so its reset comes first.
+func AfterLoss(hasMembers bool, stopLoss string) string {
+	if hasMembers {
+		return "Stop its consumers, " + resetToEarliest + ", and start them again. " + stopLoss
+	}
+	return stopLoss + " If the group should run, " + resetToEarliest + " while its consumers are stopped, and then start them."
+}
+
+// ExtendRetention is the usual way to stop a loss.
+const ExtendRetention = UnlessPurged + "increase the topic's retention before more is lost."
+
+// FixTimestamps replaces ExtendRetention if records are deleted because their timestamps are old.
+const FixTimestamps = "Fix the producer's timestamps, which must be in milliseconds, or set message.timestamp.type=LogAppendTime on the topic."
+
+// KeepUncommitted is the step for a partition with waiting records and no committed offset.
+const KeepUncommitted = "Without a committed offset, a restart or rebalance skips the waiting records if auto.offset.reset is latest. " +
+	"To keep them, stop the consumers, " + resetToEarliest + ", and start them again."
+
+// Undiscovered is the usual cause if no member is assigned such a partition.
+const Undiscovered = "Its consumers may not have discovered added partitions."
+
+// EndLockout returns the step for a group whose members keep a consumer outside the group from committing.
+func EndLockout(members string) string {
+	return "It committed here without members, but Kafka refuses such commits now that " + members + " has joined. " +
+		"Stop that program, or give it its own group.id. A restart of the topic's consumer does not help."
+}

@@ -106,5 +106,5 @@ func TestAStopNamesTheFirstDeadlineOfItsTransactions(t *testing.T) {
 		v.Topics = slices.Insert(v.Topics, 0, lag.TopicView{Name: outage.OffsetsTopic, Partitions: []lag.PartitionView{held}})
 	}
 	s.run(7 * time.Minute)
-	checkStop(t, s, "times out within 15 minutes", "hour")
+	checkStop(t, s, "times out at 10:", "hour")
 }

@@ -56,12 +56,14 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 	case condition.Blocked:
 		w.writeBlocked(&t, c)
 	case condition.Stopped, condition.NotRecovered:
-		w.writeStop(&t, c, a.State)
+		w.writeStop(&t, c)
 	case condition.MayBeStopped:
 		w.writeDoubt(&t, c)
 	case condition.PendingCommit:
 		t.relate(w.holderOfOffsets(groupOf(w.view, c.Group), c))
-	case condition.Lost, condition.Ahead, condition.Skipped: // a reset of their offsets needs a restart
+	case condition.Lost:
+		w.writeLoss(&t, c)
+	case condition.Ahead, condition.Skipped: // a reset of their offsets needs a restart
 		w.warnOfRestart(&t, groupOf(w.view, c.Group))
 	case condition.RetentionNear, condition.RetentionImminent:
 		w.writeRetention(&t, c)

@@ -271,17 +271,6 @@ func TestALongNameDoesNotCutTheCommand(t *testing.T) {
 	}
 }
 
-func TestTimesLeftAreRoundedUp(t *testing.T) {
-	for left, want := range map[time.Duration]string{
-		time.Second: "2 minutes", 4 * time.Minute: "4 minutes", 241 * time.Second: "6 minutes", time.Hour: "60 minutes",
-		61 * time.Minute: "2 hours", 24 * time.Hour: "24 hours", 25 * time.Hour: "2 days", 48 * time.Hour: "2 days",
-	} {
-		if got := within(left); got != "within "+want {
-			t.Errorf("%v is %s, want within %s", left, got, want)
-		}
-	}
-}
-
 func TestTitlesWithoutATopic(t *testing.T) {
 	for subject, want := range map[condition.Subject]string{{Broker: "2"}: "Broker 2 fails", {Application: "a b"}: `Application "a b" fails`} {
 		if got := title(subject, "fails"); got != want {
@@ -303,8 +292,8 @@ func TestAStepAgreesWithItsCommandAtAnyLength(t *testing.T) {
 	}
 }
 
-// The rules can send a stop that is not due, so its title needs the deadline too.
-func TestOnlyADueStopCountsDownToATimeout(t *testing.T) {
+// A notification is read later than it is written, and the rules can send a stop that is not due.
+func TestAStopGivesTheTimeOfATimeout(t *testing.T) {
 	const timeout, beforeThePage = 10 * time.Minute, 5 * time.Minute
 	s := working()
 	s.open("billing", lag.OngoingTransaction, timeout)
@@ -319,7 +308,7 @@ func TestOnlyADueStopCountsDownToATimeout(t *testing.T) {
 		t.Errorf("want one title with the time %s, got %v", deadline, titles)
 	}
 	s.run(2 * time.Minute)
-	if stop := s.find(condition.Stopped); stop.State != Due || !strings.Contains(stop.Title, "times out within 4 minutes") {
+	if stop := s.find(condition.Stopped); stop.State != Due || !strings.Contains(stop.Title, "times out at "+deadline) {
 		t.Errorf("the stop is %s: %s", stop.State, stop.Title)
 	}
 }

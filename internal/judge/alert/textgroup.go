@@ -25,12 +25,18 @@ const (
 	silent
 	// unassigned: the group has members, but no member has the partitions.
 	unassigned
+	// undiscovered: the same, and the group has never committed there.
+	undiscovered
+	// lockedOut: the topic's consumer is no member, and the group's members keep it from committing.
+	lockedOut
 	// rebalancing: the group is between two assignments.
 	rebalancing
 	// hinted: the condition names a cause.
 	hinted
 	// frozen: the group's member commits nothing.
 	frozen
+	// belowLogStart: the group's member stays at an offset that Kafka has deleted.
+	belowLogStart
 	// stuckOnRecord: the group's member commits on other partitions.
 	stuckOnRecord
 	// crashLooping: the group commits between its stops.
@@ -41,12 +47,18 @@ const (
 func (w *writer) causeOfStop(g *lag.GroupView, c *condition.Condition) stopCause {
 	members, known := g.Members.Get()
 	switch {
+	case c.LockedOutBy != "" && lostAssignment(g, c):
+		return lockedOut
+	case members > 0 && lostAssignment(g, c) && !slices.ContainsFunc(c.Rows, hasCommit):
+		return undiscovered
 	case members > 0 && lostAssignment(g, c):
 		return unassigned
 	case c.Kind == condition.Stopped && c.Hint != "":
 		return hinted
 	case Rebalances(g):
 		return rebalancing
+	case members > 0 && slices.ContainsFunc(c.Rows, isLost):
+		return belowLogStart
 	case w.conditions.Find(condition.NotRecovered, c.Subject) != nil:
 		return crashLooping
 	case !known:
@@ -60,6 +72,10 @@ func (w *writer) causeOfStop(g *lag.GroupView, c *condition.Condition) stopCause
 	}
 	return frozen
 }
+
+func hasCommit(row *lag.GroupPartitionView) bool { return row.Committed.IsKnown() }
+
+func isLost(row *lag.GroupPartitionView) bool { return row.State == lag.StateLost }
 
 // lostAssignment reports whether a group's assignment lacks all stopped partitions, or their topic.
 func lostAssignment(g *lag.GroupView, stop *condition.Condition) bool {
@@ -97,7 +113,7 @@ const retentionMatters = 12 * time.Hour
 // ifRetired is no advice to delete the group, because nothing that the exporter sees shows that it is retired.
 const ifRetired = "If it is retired, the runbook shows how to end this alert."
 
-func (w *writer) writeStop(t *Text, c *condition.Condition, state State) {
+func (w *writer) writeStop(t *Text, c *condition.Condition) {
 	g := groupOf(w.view, c.Group)
 	if g == nil || len(c.Rows) == 0 {
 		return
@@ -108,13 +124,13 @@ func (w *writer) writeStop(t *Text, c *condition.Condition, state State) {
 	}
 	held := w.heldOffsetsOf(g, c)
 	if held >= someHeld && c.Producer == "" { // a producer whose transactions keep failing explains more
-		w.writeHeld(t, g, c, held, state)
+		w.writeHeld(t, g, c, held)
 		w.warnOfRestart(t, g)
 		return
 	}
 	mayRestart := held == noneHeld && w.endangeredByRestart(g) == nil
-	wrong := writeCause(t, c, w.causeOfStop(g, c), mayRestart)
-	wrong += w.addDeadline(t, g, c, state)
+	wrong := w.writeCause(t, g, c, mayRestart)
+	wrong += w.addDeadline(t, g, c)
 	t.Title = title(c.Subject, wrong, w.podAtFault(c.Rows)...)
 	if held == othersHeld {
 		t.Title = title(c.Subject, wrong)
@@ -124,14 +140,15 @@ func (w *writer) writeStop(t *Text, c *condition.Condition, state State) {
 }
 
 // writeCause writes the step for the cause of a stop, and returns the words for its title.
-func writeCause(t *Text, c *condition.Condition, cause stopCause, mayRestart bool) (wrong string) {
+func (w *writer) writeCause(t *Text, g *lag.GroupView, c *condition.Condition, mayRestart bool) (wrong string) {
+	uncommitted := slices.ContainsFunc(c.Rows, func(row *lag.GroupPartitionView) bool { return !hasCommit(row) })
 	restart := func(words string) string {
-		if mayRestart {
+		if mayRestart && !uncommitted {
 			return words
 		}
 		return ""
 	}
-	switch at := position(c.Rows[0]); cause {
+	switch at := position(c.Rows[0]); w.causeOfStop(g, c) {
 	case unexplained:
 		wrong, t.Step = c.Kind.Summary, condition.CheckApplication
 	case hinted:
@@ -146,6 +163,10 @@ func writeCause(t *Text, c *condition.Condition, cause stopCause, mayRestart boo
 	case unassigned:
 		wrong = "has stopped: no member is assigned its partitions"
 		t.Step = "A listener may hang or have died, or the subscription may have changed. Check the application's log" + restart(", and take a thread dump before you restart it") + "."
+	case undiscovered:
+		wrong, t.Step = "has stopped: no member is assigned its partitions", advice.Undiscovered
+	case lockedOut:
+		return writeLockout(t, c)
 	case rebalancing:
 		wrong = "has stopped: it is rebalancing"
 		t.Step = "A busy member may be holding up the rebalance until its max.poll.interval.ms ends. Look for a member that does not poll, or for members that keep joining."
@@ -155,6 +176,9 @@ func writeCause(t *Text, c *condition.Condition, cause stopCause, mayRestart boo
 		if c.Aborts != "" {
 			t.Step = "It seems to abort its transactions. Look in the consumer's log for an error that repeats at " + at + "."
 		}
+	case belowLogStart:
+		wrong = "has stopped at an offset that Kafka has deleted"
+		t.Step = sentences(StepAfterLoss(g, w.conditions.Find(condition.Lost, c.Subject)), "Its log may show why it stopped.")
 	case stuckOnRecord:
 		wrong = "has stopped on some partitions, and may be stuck on a record"
 		t.Step = "Its consumer commits on other partitions. Look in its log for an error at " + at + ", or for a paused partition. Skipping the record loses it; the runbook shows how."
@@ -162,19 +186,46 @@ func writeCause(t *Text, c *condition.Condition, cause stopCause, mayRestart boo
 		wrong = "stops again and again, and may be in a crash loop"
 		t.Step = "Look for an exception or a rebalance that repeats in the application's log."
 	}
-	if slices.ContainsFunc(c.Rows, func(row *lag.GroupPartitionView) bool { return !row.Committed.IsKnown() }) {
-		const warning = "A partition has no committed offset, so a restart can skip its records."
-		if cause == hinted { // that step advises no restart, and its cause matters more
-			t.Step = sentences(t.Step, warning)
-		} else {
-			t.Step = sentences(warning, t.Step)
-		}
+	if uncommitted {
+		t.Step = sentences(t.Step, advice.KeepUncommitted)
 	}
 	return wrong
 }
 
+// writeLockout is writeCause for lockedOut. It removes the hint, which names less likely causes.
+func writeLockout(t *Text, c *condition.Condition) (wrong string) {
+	t.Step = advice.EndLockout(c.LockedOutBy)
+	t.Detail = strings.TrimSpace(strings.TrimPrefix(t.Detail, c.Hint))
+	return "has stopped committing: another program has joined the group"
+}
+
+// writeLoss gives the page on a committed offset below the log start its steps.
+func (w *writer) writeLoss(t *Text, c *condition.Condition) {
+	g := groupOf(w.view, c.Group)
+	t.Step = StepAfterLoss(g, c)
+	w.warnOfRestart(t, g)
+}
+
+// StepAfterLoss returns the steps for a group below the log start, for its alert and its report. The group and
+// the condition may be nil.
+func StepAfterLoss(g *lag.GroupView, lost *condition.Condition) string {
+	stopLoss := advice.ExtendRetention
+	if lost != nil && lost.Deadline.Backdated > 0 {
+		stopLoss = advice.FixTimestamps
+	}
+	var members int
+	if g != nil {
+		members, _ = g.Members.Get()
+	}
+	return advice.AfterLoss(members > 0, stopLoss)
+}
+
 // writeDoubt gives the ticket on a topic without a member its own title and step.
 func (w *writer) writeDoubt(t *Text, c *condition.Condition) {
+	if c.LockedOutBy != "" {
+		t.Title = title(c.Subject, writeLockout(t, c))
+		return
+	}
 	if topic := groupTopicOf(groupOf(w.view, c.Group), c.Topic); topic != nil && topic.Left {
 		t.Title = title(c.Subject, "has unread records, and no member is assigned the topic")
 		t.Step = "Check whether the application should still read this topic. If so, look in its log for a listener that has stopped. " +
@@ -183,14 +234,14 @@ func (w *writer) writeDoubt(t *Text, c *condition.Condition) {
 }
 
 // addDeadline adds the nearest deadline of a stopped group to a text, and returns its part of the title.
-func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition, state State) string {
+func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition) string {
 	own := w.ownTransaction(g, c)
 	if own == nil {
 		w.warnOfLaterTransaction(t, g)
 		return w.addRetention(t, c)
 	}
 	t.Step = sentences(advice.IfTwoPhase(own.Cause.TransactionalID, advice.RestoreFirst), t.Step)
-	if timeout := w.addTimeout(t, own, state); timeout != "" {
+	if timeout := w.addTimeout(t, own); timeout != "" {
 		return ", and an open transaction " + timeout
 	}
 	return ""

@@ -78,7 +78,7 @@ const heldElsewhere = "An open transaction holds its offsets on other partitions
 
 // writeHeld writes the stop of a group that waits for its own pending offsets. The assigned member may be a
 // healthy one that has taken over, so the text blames neither it nor its pod.
-func (w *writer) writeHeld(t *Text, g *lag.GroupView, stop *condition.Condition, held heldOffsets, state State) {
+func (w *writer) writeHeld(t *Text, g *lag.GroupView, stop *condition.Condition, held heldOffsets) {
 	holder := w.holderOfOffsets(g, stop)
 	t.Step = advice.FindHolder + " The report shows how to get its transactional ID."
 	if holder != nil {
@@ -96,26 +96,22 @@ func (w *writer) writeHeld(t *Text, g *lag.GroupView, stop *condition.Condition,
 	}
 	if holder == nil {
 		wrong += w.addRetention(t, stop)
-	} else if timeout := w.addTimeout(t, holder, state); timeout != "" {
+	} else if timeout := w.addTimeout(t, holder); timeout != "" {
 		wrong += ", and " + timeout
 	}
 	t.Title = title(stop.Subject, wrong)
 }
 
 // addTimeout adds the deadline of a group's own transaction to a text. It returns the words for the title if
-// that deadline is near. Only a due alert counts down, because each title is a series. Any other gives the time,
-// because the rules may send it all the same.
-func (w *writer) addTimeout(t *Text, own *condition.Condition, state State) string {
+// that deadline is near.
+func (w *writer) addTimeout(t *Text, own *condition.Condition) string {
 	t.relate(own)
 	t.Deadline = own.Cause.Deadline
 	at := t.Deadline.UTC().Format(timeOfDay)
 	t.Detail = sentences(t.Detail, fmt.Sprintf("The transaction %s is open on %s, and times out at %s. It may be this application's.",
 		own.Cause.Name(), place(own.Subject), at), describeWaiting("groups", w.blocked[own.Topic]))
-	switch {
-	case !w.deadlineIsNear(own.Cause):
+	if !w.deadlineIsNear(own.Cause) {
 		return ""
-	case state != Due && t.Deadline.After(w.view.Ended):
-		return "times out at " + at
 	}
 	return w.timesOut(own.Cause)
 }

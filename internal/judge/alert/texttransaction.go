@@ -51,10 +51,11 @@ func ofApplication(cause condition.Cause) string {
 	return fmt.Sprintf(" (application %q)", cause.Producer())
 }
 
-// timesOut says when the coordinator aborts a transaction.
+// timesOut says when the coordinator aborts a transaction. It gives a time, because a notification is read
+// minutes after it is written. The seconds are cut off, so that time is never too late.
 func (w *writer) timesOut(cause condition.Cause) string {
-	if left := cause.Deadline.Sub(w.view.Ended); left > 0 {
-		return "times out " + within(left)
+	if cause.Deadline.After(w.view.Ended) {
+		return "times out at " + cause.Deadline.UTC().Format(timeOfDay)
 	}
 	return "has passed its timeout"
 }

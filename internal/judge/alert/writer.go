@@ -109,22 +109,6 @@ const (
 // near is the time from which a title has a deadline.
 const near = time.Hour
 
-// within rounds the time until a deadline up to a few steps, because each text is a series.
-func within(left time.Duration) string {
-	for _, minutes := range []time.Duration{2, 4, 6, 8, 10, 15, 30, 60} {
-		if left <= minutes*time.Minute {
-			return fmt.Sprintf("within %d minutes", minutes)
-		}
-	}
-	for _, hours := range []time.Duration{2, 4, 8, 12, 24} {
-		if left <= hours*time.Hour {
-			return fmt.Sprintf("within %d hours", hours)
-		}
-	}
-	const day = 24 * time.Hour
-	return fmt.Sprintf("within %d days", (left+day-1)/day)
-}
-
 // diagnose returns the command for the report on a subject.
 func (w *writer) diagnose(s condition.Subject) string {
 	switch {

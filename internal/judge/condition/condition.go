@@ -168,6 +168,8 @@ type Condition struct {
 	// Aborts describes the aborted transactions of a waiting group's own producer. It decides nothing, and is
 	// no part of Detail.
 	Aborts string
+	// LockedOutBy names the members because of which Kafka refuses the group's commits on the topic, or is empty.
+	LockedOutBy string
 	// MissedDeadline marks a timeout that was long enough for a page on its deadline.
 	MissedDeadline bool
 	// Hint names the likely cause, if a cause is known. Detail includes the hint.

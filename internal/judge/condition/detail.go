@@ -32,11 +32,7 @@ func owners(g *lag.GroupView, affected []*lag.GroupPartitionView) string {
 			numbers = append(numbers, strconv.Itoa(int(row.Partition)))
 		}
 		if m := row.Owner; m != nil && m != previous && len(members) <= maxMembers {
-			member := text(m.ClientID) + " at " + text(strings.TrimPrefix(m.Host, "/"))
-			if m.InstanceID != "" { // Kafka keeps a static member's first address
-				member = text(m.ClientID) + " (instance " + text(m.InstanceID) + ")"
-			}
-			if !slices.Contains(members, member) {
+			if member := nameMember(m); !slices.Contains(members, member) {
 				members = append(members, member)
 			}
 		}
@@ -52,6 +48,23 @@ func owners(g *lag.GroupView, affected []*lag.GroupPartitionView) string {
 		sentences = append(sentences, "The group has "+strconv.Itoa(n)+" "+plural(n, "member")+".")
 	}
 	return strings.Join(sentences, " ")
+}
+
+func nameMember(m *lag.Member) string {
+	if m.InstanceID != "" { // Kafka keeps a static member's first address
+		return text(m.ClientID) + " (instance " + text(m.InstanceID) + ")"
+	}
+	return text(m.ClientID) + " at " + text(strings.TrimPrefix(m.Host, "/"))
+}
+
+// NameMembers names some members for a sentence, whatever their order. It returns "" for none.
+func NameMembers(members []lag.Member) string {
+	names := make([]string, len(members))
+	for i := range members {
+		names[i] = nameMember(&members[i])
+	}
+	slices.Sort(names)
+	return enumerate(slices.Compact(names), maxMembers)
 }
 
 func plural(n int, noun string) string {

@@ -42,7 +42,10 @@ func inState(state lag.GroupState) func(*lag.GroupPartitionView) bool {
 
 // ofRows returns a condition of some partitions of a subject.
 func ofRows(h *history.Subject, affected []*lag.GroupPartitionView) Condition {
-	return Condition{Subject: Subject{Group: h.Group, Topic: h.Topic}, Rows: affected, Detail: owners(h.GroupView, affected)}
+	return Condition{
+		Subject: Subject{Group: h.Group, Topic: h.Topic}, Rows: affected,
+		Detail: owners(h.GroupView, affected), LockedOutBy: NameMembers(h.LockedOutBy()),
+	}
 }
 
 // continueAlert records a condition of some partitions that keeps an alert firing, but begins none.

@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -12,7 +13,7 @@ var PartitionsUnread = &Kind{
 	Setting:  Stopped.Setting,
 	Summary:  "has no committed offset on some partitions",
 	Impact:   "They get new records, and the group commits only on the others. It may not have discovered added partitions.",
-	NextStep: "With auto.offset.reset=latest, a restart skips these records. If it omits the partitions on purpose, add it to groups.reads_partially.",
+	NextStep: advice.KeepUncommitted + " If it omits the partitions on purpose, add it to groups.reads_partially.",
 	Meaning:  "A group without members commits on a topic, but has no offset on partitions that get records.",
 	Runbook:  "partitions-unread",
 	finder: ofEachSubject(func(s *evaluation, h *history.Subject) {

@@ -422,7 +422,7 @@ groups:
           summary: ""
         annotations:
           dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
-          description: Its committed offset is below the log start offset. Retention or DeleteRecords may have been faster than the group.
+          description: Its committed offset is below the log start offset. Retention or DeleteRecords may have been faster than the group. Only the source can restore the deleted records.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__commits-lost.md
