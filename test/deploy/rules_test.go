@@ -208,6 +208,6 @@ func overridesFrom(t *testing.T, raised, lowered time.Duration) overrides {
 	o.Backlog.Record, o.Backlog.Expr = "lso_exporter:backlog", recordOf(t, alerts, "lso_exporter:backlog")+"\n"
 	names := strings.NewReplacer(alerts.GroupLag[0].String(), "__objective__", fmt.Sprint(alerts.GroupLag[0].Offsets), "__offsets__", fmt.Sprint(raised.Seconds()), "__age__")
 	compared := strings.Split(names.Replace(recordOf(t, alerts, "lso_exporter:objective")), "\n")
-	o.First, o.Comparison, o.Last = compared[0]+"\n", compared[1], compared[2]+"\n"
+	o.First, o.Comparison, o.Last = compared[0]+"\n", compared[1], compared[len(compared)-1]+"\n" // the chart adds the default objective itself
 	return file
 }

@@ -11,7 +11,7 @@ const (
 )
 
 // TimeToAct is the least time from a deadline page's condition to the deadline. Sweep,
-// scrape, rule evaluation and Alertmanager's group_wait take about a minute of it.
+// scrape, rule evaluation and Alertmanager's group_wait can take over two minutes of it.
 const TimeToAct = 3 * time.Minute
 
 // AtRisk returns the age from which a transaction is at risk of timing out. usual is 0 if

@@ -62,4 +62,4 @@ objectives:
         # Whether each backlog exceeds the first objective that matches its group.
     comparison: label_replace(lso_exporter:backlog{alertname="KafkaGroupLSOLagOffsets", group=~"__groups__"} > bool __offsets__ or lso_exporter:backlog{alertname="KafkaGroupLSOLagSeconds", group=~"__groups__"} > bool __age__, "objective", "__objective__", "", "") or on(__cluster__,group,topic)
     last: |
-        label_replace(lso_exporter:backlog{alertname="KafkaGroupLSOLagOffsets", group=~".*"} > bool +Inf or lso_exporter:backlog{alertname="KafkaGroupLSOLagSeconds", group=~".*"} > bool +Inf, "objective", ".* 100000 10m", "", "") or on(__cluster__,group,topic)
+        0 * lso_exporter:backlog
