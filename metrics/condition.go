@@ -124,7 +124,7 @@ var conditionSources = []source{
 
 	ofGroupsThat(Metric{
 		Name:    "kafka_group_dormant",
-		Meaning: "Always 1. The group has no members, and this exporter has not seen it run, or its records have waited for alerts.group_seen.",
+		Meaning: "Always 1. The group has no members, and this exporter has not seen it run, or it is not declared and its records have waited for alerts.group_seen.",
 	}, condition.Dormant),
 }
 

@@ -12,9 +12,9 @@ func TestSetupPromisesThePageOnAStopOnlyWithADeclaration(t *testing.T) {
 		advice = `^- Declare the groups that matter in groups\.commit_intervals`
 		tenant = "tenant-3f2b8c1e-7a4d-4e0b-9c55-0d6e1a2b3c4d"
 	)
-	inDirectory(t, func(t *testing.T) {
-		s := newOpen(t)
-		s.commit(tenant, "shop.orders", 0, 1)
+	withInstallation(t, installation{}, func(s secured) {
+		t := s.t
+		s.commit(tenant, shopInput, 0, 1)
 		s.diagnose("--setup").mustSay(t, 1, `^8 of 9 `, partly, advice)
 		for _, noPage := range []string{"misspelled", "tenant-.*"} {
 			s.diagnose("--setup", "--groups.commit-intervals="+noPage+" 10s").mustSay(t, 1, partly, advice)
