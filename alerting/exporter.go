@@ -298,6 +298,6 @@ func (s scope) exporterAlertsDropped() Alert {
 		Description: "Incidents can go without a notification. Relabeling renames or drops kafka_alert_seconds, or a limit on labels discards it.",
 		NextStep:    "Read the alerts on the exporter's status page, and handle those first. Then make the scrape job keep kafka_alert_seconds unchanged, or raise the label limit.",
 		Runbook:     "exporter-alerts-dropped",
-		Meaning:     "For " + duration(partialWrites) + ", a series of `kafka_alert_seconds` has not arrived: that of an alert, or the one that an exporter always has.",
+		Meaning:     "For " + duration(partialWrites) + ", a series of `kafka_alert_seconds` has not arrived: that of an alert, or the one that a working exporter always has.",
 	}
 }

@@ -277,7 +277,7 @@ func (e *exporter) shardIndex() string {
 
 // gather returns the metrics of the exporter's alerts and limits.
 func (e *exporter) gather(m float64) []*dto.MetricFamily {
-	conditions, alerts := &condition.Set{Limits: make(map[string]condition.Limit), Forecasts: &forecast.Set{}}, &alert.Set{}
+	conditions, alerts := &condition.Set{Limits: make(map[string]condition.Limit), Forecasts: &forecast.Set{}}, &alert.Set{Current: true}
 	for _, l := range e.of.limits {
 		conditions.Limits[l.key] = l.Limit
 	}
@@ -300,7 +300,7 @@ func (e *exporter) gather(m float64) []*dto.MetricFamily {
 
 // withoutAlerts is the result of gather for most scrapes.
 var withoutAlerts = sync.OnceValue(func() []*dto.MetricFamily {
-	return alertFamilies(&lag.View{}, &condition.Set{Forecasts: &forecast.Set{}}, &alert.Set{})
+	return alertFamilies(&lag.View{}, &condition.Set{Forecasts: &forecast.Set{}}, &alert.Set{Current: true})
 })
 
 func alertFamilies(view *lag.View, conditions *condition.Set, alerts *alert.Set) []*dto.MetricFamily {

@@ -27,8 +27,8 @@ var (
 	alertLabels = slices.Concat(joinLabels, subjectLabels, verdictLabels, textLabels, transactionLabels, []string{"missed_deadline", "affects"})
 )
 
-// canary returns the labels of the series of kafka_alert_seconds that every view has. A scrape job that renames
-// or drops the alerts does the same to this series, so the rules notice that before an incident.
+// canary returns the labels of the series of kafka_alert_seconds that every current view has. A scrape job that
+// renames or drops the alerts does the same to this series, so the rules notice that before an incident.
 func canary() []string {
 	values := make([]string, len(alertLabels))
 	values[slices.Index(alertLabels, "id")] = alert.CanaryID
@@ -44,8 +44,11 @@ var alertSources = []source{
 	ofConditions(Metric{
 		Name: "kafka_alert_seconds", Unit: "seconds, as of the sweep",
 		Meaning: "Age of the problem behind an alert. The label due is the exporter's verdict, and the labels hold the alert's text. Labels that do not apply are empty. The one series without an alertname is no alert: it is always 0, and shows that this metric reaches the rules.",
+		Sparse:  "while an alert is due or can become due, and without an alertname while lso_exporter_alerts_current is 1",
 	}, func(o *objects, add emit) {
-		add(0, canary()...)
+		if o.decided.Current {
+			add(0, canary()...)
+		}
 		var values []string
 		for _, a := range o.alerts {
 			values = append(values[:0], joinedBy(a)...)

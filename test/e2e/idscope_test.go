@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
@@ -207,6 +208,9 @@ func (s *idScopeStory) compare(when string) {
 			}
 			for _, m := range samples {
 				l := labelsOf(m)
+				if l["id"] == alert.CanaryID { // every exporter has it
+					continue
+				}
 				counts := slices.Contains([]string{"kafka_transactional_ids", "kafka_transactions_max_completing_seconds"}, name)
 				if l["partition"] == "" && !counts {
 					s.t.Errorf("%s: %s shows %s %v", when, team, name, l)

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
@@ -188,6 +189,9 @@ func (s *scopeStory) compare(when string, partitions map[string]int) {
 				continue
 			}
 			for _, m := range samples {
+				if labelsOf(m)["id"] == alert.CanaryID { // every exporter has it
+					continue
+				}
 				series := fmt.Sprint(name, labelsOf(m))
 				if _, twice := shown[series]; twice {
 					s.t.Errorf("%s: %s is shown twice", when, series)

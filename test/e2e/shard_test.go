@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -47,7 +48,7 @@ func compareShards(t *testing.T, whole string, shards []*exporter) {
 	surplus := make(map[string]int)
 	count := func(text string, n int) {
 		for line := range strings.Lines(text) {
-			if ofFault.MatchString(line) {
+			if ofFault.MatchString(line) || strings.Contains(line, alert.CanaryID) { // every exporter has the canary
 				continue
 			}
 			if strings.HasPrefix(line, "kafka_") || strings.HasPrefix(line, "lso_exporter_selection_empty") {
