@@ -128,6 +128,7 @@ func TestLimitsPassedToTheNextExporter(t *testing.T) {
 		"for too long":          {run{length: hour, behave: service(1, 1, leaves), settings: lag.Policy{GroupSeen: 20 * minute}}, "doubt/g never, group/g never, loss/g 5m, members/g 5m, retention/t/g 5m"},
 		"a new group":           {run{length: 15 * minute, behave: visits(hour, leaves)}, ""},
 		"a test has ended":      {run{length: 70 * minute, behave: visits(15*minute, leaves)}, "doubt/g 14m"},
+		"its ticket has ended":  {run{length: 70 * minute, behave: visits(15*minute, leaves), settings: lag.Policy{GroupSeen: 30 * minute}}, "doubt/g never"},
 		"a new service is gone": {run{length: 70 * minute, behave: visits(hour, leaves)}, "doubt/g 14m, members/g 5m, retention/t/g 5m"},
 		"a nightly job":         {run{length: 3 * hour, behave: nightly}, "doubt/g 33h4m, pending/g 33h, retention/t/g 5m"},
 		"declared": {run{length: minute, behave: service(1, 1, freezes), settings: lag.Policy{CommitInterval: func(string) time.Duration { return hour }}},

@@ -120,6 +120,8 @@ func (s *evaluation) limitGroups() {
 		case (g.Duty == lag.DutyLikely || g.Duty == lag.DutyUnproven) && mayBeRareJob(g):
 			// One exporter rarely sees the second pause of a nightly job.
 			limit(ticketLimitPrefix, s.ticketDueAfter(g))
+		case g.Duty == lag.DutyNone && g.Appeared && !g.Ephemeral:
+			limit(ticketLimitPrefix, Always) // its ticket has ended, and the next exporter must not repeat it
 		}
 		if lossPages := expected || g.Duty == lag.DutyLapsed; lossPages && g.Empty() {
 			limit(ofLoss, s.policy.Thresholds["alerts.commits"])

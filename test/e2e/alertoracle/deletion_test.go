@@ -149,7 +149,10 @@ func (w *world) mayBeRetired() {
 
 func wantedOfRetired(from, to time.Duration) map[string]wanted {
 	ticket := oneRetentionTicket(from, to)
-	return map[string]wanted{"listener": ticket, "young": ticket, "billing-v1": ticket, "billing-v2|test": nothing}
+	onlyOnItsStop := wanted{"one KafkaGroupMayBeStopped, and no other alert", func(s seen) bool {
+		return len(s.alerts) == 1 && s.alerts[0].labels["alertname"] == "KafkaGroupMayBeStopped"
+	}}
+	return map[string]wanted{"listener": ticket, "young": ticket, "billing-v1": ticket, "billing-v2": nothing, "test": onlyOnItsStop}
 }
 
 func TestRecordsAreDeleted(t *testing.T) {
