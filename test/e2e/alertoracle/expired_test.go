@@ -43,6 +43,10 @@ func TestSkipsOfExpiredRecords(t *testing.T) {
 					})
 				}
 				skipped := notifiedBy("SkippedRecords", 30*minute)
+				if input == "bursts" { // nothing more is deleted between two bursts, so the skip can repeat a loss
+					lost, skip := notifiedBy("CommitsLost", 30*minute), skipped
+					skipped = wanted{"a page on the loss or on the skip", func(s seen) bool { return lost.holds(s) || skip.holds(s) }}
+				}
 				add("punctual", nothing, always)
 				add("late", nothing, w.except(fault+6*minute, fault+6*minute+30*time.Second))
 				add("stops-before", skipped, w.except(fault-2*minute, fault+outage-30*time.Second))
