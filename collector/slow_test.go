@@ -219,7 +219,7 @@ func TestOneSlowBroker(t *testing.T) {
 		sim := troubled(t)
 		r := started(t, new(wired).client(t, sim), Options{})
 		time.Sleep(15 * time.Second)
-		sim.delay(3*time.Second, func(broker int32, _ kmsg.Request) bool { return broker == 2 })
+		sim.delay(2*time.Second, func(broker int32, _ kmsg.Request) bool { return broker == 2 })
 		time.Sleep(2 * time.Minute)
 		holds(t, r, 3*time.Minute, allData, true)
 

@@ -15,7 +15,8 @@
 //
 // A failure costs only the data that depends on it, and is listed in the sample. A
 // hanging broker delays the first sweep by one request timeout, and later sweeps by a
-// twentieth of it. Package broker has the policy.
+// twentieth of it. A slow one delays a sweep by at most 24 s at the default interval.
+// Package broker has the policy.
 package collector
 
 import (

@@ -184,7 +184,8 @@ const retryFor = 10 * time.Second
 // that never responded is not retried.
 func (w *Watch) hasTransientError(view *lag.View) bool {
 	if view.Failure != "" {
-		return w.reached
+		slowSeed := func(m lag.Miss) bool { return m.Kind == lag.MissDeadline }
+		return w.reached || slices.ContainsFunc(view.Missed, slowSeed)
 	}
 	return slices.ContainsFunc(view.Missed, func(m lag.Miss) bool {
 		return slices.Contains(transient, m.Kind) && !w.options.elsewhere(m.Resource)

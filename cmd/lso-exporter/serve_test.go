@@ -84,7 +84,10 @@ func newSiteWith(t *testing.T, cluster *simbroker.Cluster, environment []string,
 	reader, writer := io.Pipe()
 	p := &cli.Process{Stop: stop, Environment: environment, Stdout: io.Discard, Stderr: writer}
 	done := make(chan int, 1)
-	arguments = append([]string{"serve", "--kafka.brokers=" + strings.Join(cluster.Bootstrap(), ","), "--log.format=json"}, arguments...)
+	arguments = append([]string{"serve", "--log.format=json"}, arguments...)
+	if !strings.Contains(strings.Join(arguments, " "), "--kafka.brokers") {
+		arguments = append(arguments, "--kafka.brokers="+strings.Join(cluster.Bootstrap(), ","))
+	}
 	if !strings.Contains(strings.Join(arguments, " "), "--web.listen-address") {
 		arguments = append(arguments, "--web.listen-address=127.0.0.1:0")
 	}

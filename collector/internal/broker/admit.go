@@ -23,6 +23,7 @@ func (c Caller) admit(ctx context.Context, id int32, api lag.API) lag.MissKind {
 	contact := c.contact(id)
 	c.Pool.mu.Unlock()
 	contact.check.Do(func() { c.checkSuspect(ctx, id) })
+	tooSlow := c.checkSlow(ctx, id)
 
 	c.Pool.mu.Lock()
 	defer c.Pool.mu.Unlock()
@@ -33,6 +34,9 @@ func (c Caller) admit(ctx context.Context, id int32, api lag.API) lag.MissKind {
 	case earlier != "":
 		c.Errors.Fail(c.collectors...)
 		return earlier
+	case tooSlow != nil: // a later request may have more time, so the API stays in use
+		c.reportSkipped(id, api, tooSlow)
+		return lag.MissDeadline
 	case c.priority != Required && a.backoff.Active(c.Number):
 		c.skip(id, api, kafka.Errorf(lag.MissSuspended, "in backoff after a failure (%s)", a.failure))
 		contact.skipped[api] = a.failure
@@ -48,18 +52,38 @@ func (c Caller) admit(ctx context.Context, id int32, api lag.API) lag.MissKind {
 // skip stops using an API of a broker for this round, and counts that as one error.
 // The caller holds Pool.mu.
 func (c Caller) skip(id int32, api lag.API, err error) lag.MissKind {
+	kind := kafka.KindOfError(err)
+	c.reportSkipped(id, api, err)
+	c.contact(id).skipped[api] = kind
+	return kind
+}
+
+// reportSkipped counts a request that was not made. The caller holds Pool.mu.
+func (c Caller) reportSkipped(id int32, api lag.API, err error) {
 	m := lag.Miss{Kind: kafka.KindOfError(err), Resource: lag.BrokerResource(id), API: api, Detail: string(api)}
 	if m.Kind != lag.MissAPIMissing {
 		m.Detail += ": " + err.Error()
 	}
-	skipped := c.contact(id).skipped
-	if skipped[api] == "" && (m.Kind != lag.MissDeadline || !c.Errors.Has(m.Kind, m.Resource)) {
+	if c.contact(id).skipped[api] == "" && (m.Kind != lag.MissDeadline || c.firstOutOfTime(id, err)) {
 		c.Report(m)
 	} else if m.Kind != lag.MissAPIMissing {
 		c.Errors.Fail(c.collectors...)
 	}
-	skipped[api] = m.Kind
-	return m.Kind
+}
+
+// firstOutOfTime reports whether a lack of time is news. It is once per broker. A slow broker loses only
+// some of its data, so its errors show each collector that is affected. The caller holds Pool.mu.
+func (c Caller) firstOutOfTime(id int32, err error) bool {
+	var affected Collector
+	if errors.Is(err, errSlow) && len(c.collectors) > 0 {
+		affected = c.collectors[0]
+	}
+	contact := c.contact(id)
+	if slices.Contains(contact.outOfTime, affected) {
+		return false
+	}
+	contact.outOfTime = append(contact.outOfTime, affected)
+	return true
 }
 
 // fail records a failed request against its broker or, if that is alive, its API.

@@ -18,7 +18,8 @@ type Caller struct {
 	collectors []Collector
 	api        lag.API
 	budgeted   bool
-	halfFrom   time.Time // unless zero, when its half of the remaining time began
+	halved     bool
+	halfFrom   time.Duration // on the round's clock, when its half of the remaining time began
 	routing    kafka.Routing
 }
 
@@ -42,7 +43,9 @@ func (c Caller) Budgeted(budgeted bool) Caller {
 // Half limits the caller to half of the time that the round has left, so that later
 // phases still run.
 func (c Caller) Half() Caller {
-	c.halfFrom = time.Now()
+	c.Pool.mu.Lock()
+	defer c.Pool.mu.Unlock()
+	c.halved, c.halfFrom = true, c.used()
 	return c
 }
 
@@ -72,9 +75,9 @@ func (c Caller) apiOf(req kmsg.Request) lag.API {
 func (c Caller) timeLeft() time.Duration {
 	c.Pool.mu.Lock()
 	defer c.Pool.mu.Unlock()
-	end := c.began.Add(c.Pool.roundTimeout())
-	if !c.halfFrom.IsZero() {
-		end = c.halfFrom.Add(end.Sub(c.halfFrom) / 2)
+	end := c.Pool.roundTimeout()
+	if c.halved {
+		end = (c.halfFrom + end) / 2
 	}
-	return time.Until(end)
+	return end - c.used()
 }

@@ -26,8 +26,8 @@ type Errors struct {
 	failed map[Collector]bool
 }
 
-// errorKey identifies the errors that are counted together. Each unsupported API
-// is listed separately, because each hides different data. So are the denials that
+// errorKey identifies the errors that are counted together. Each API that is unsupported
+// or had no time is listed separately, because each hides different data. So are the denials that
 // can need different ACLs.
 type errorKey struct {
 	kind     lag.MissKind
@@ -41,7 +41,7 @@ func keyOf(m *lag.Miss) errorKey {
 	switch denied := m.Kind == lag.MissUnauthorized; {
 	case denied && m.Resource.Type == lag.ResourceGroup: // every request needs Describe, on the group or on a topic
 		key.topic = m.Topic
-	case denied, m.Kind == lag.MissAPIMissing:
+	case denied, m.Kind == lag.MissAPIMissing, m.Kind == lag.MissDeadline:
 		key.api = m.API
 	}
 	return key

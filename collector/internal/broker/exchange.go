@@ -29,7 +29,11 @@ type exchange struct {
 	timeout   time.Duration // for the response
 	allowance time.Duration // added while connecting
 	throttle  time.Duration // added for the throttle time that is still running
+	reserve   time.Duration // taken from the patience, if the broker is slow
 	patient   bool          // wait beyond the timeout until any broker responds
+	excused   bool          // the round has waited for it as for a slow broker
+
+	handshake time.Duration // see recordHandshake; guarded by Pool.mu
 
 	began  time.Time
 	window *lag.Window
@@ -48,11 +52,12 @@ var errOutOfTime = kafka.Errorf(lag.MissDeadline, "the sweep ran out of time; ra
 func (c Caller) newExchange(id int32, req kmsg.Request) *exchange {
 	x := &exchange{caller: c, broker: id, api: c.apiOf(req), req: req, began: time.Now(), window: &lag.Window{Sent: c.Now()}}
 	x.trace.Routing = c.routing
-	x.trace.ClusterID = c.clusterID
+	x.trace.ClusterID, x.trace.OnHandshake = c.clusterID, x.recordHandshake
 	p := c.Pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	x.timeout, x.allowance = p.requestTimeout(id, x.api), p.setupAllowance(id)
+	x.reserve = c.reserve(id)
 	x.throttle = min(max(p.health(id).throttledUntil.Sub(x.window.Sent), 0), maxRequestTimeout)
 	return x
 }
@@ -74,6 +79,11 @@ func (x *exchange) run(ctx context.Context) (kmsg.Response, error) {
 		p.background.Go(func() { done <- x.transmit(lifetime) })
 		r = x.await(ctx, done)
 	}
+	if x.excused {
+		p.mu.Lock()
+		x.caller.excuse(x.began)
+		p.mu.Unlock()
+	}
 	x.window.Answered = r.replied
 	if !errors.Is(r.err, security.ErrHeld) { // otherwise nothing was sent
 		p.options.OnRequest(string(family(x.api)), x.broker, r.replied.Sub(x.window.Sent), kafka.KindOfError(r.err))
@@ -89,6 +99,9 @@ func (x *exchange) register() time.Duration {
 	defer p.mu.Unlock()
 	a := p.api(x.broker, x.api)
 	a.inFlight++
+	if h := p.health(x.broker); h.unanswered.IsZero() {
+		h.unanswered = x.began
+	}
 	switch timeout := max(x.timeout, p.requestTimeout(x.broker, x.api)) + x.throttle; {
 	case a.inFlight > 1 && !x.patient:
 		return timeout + x.allowance
@@ -113,7 +126,7 @@ func (x *exchange) await(ctx context.Context, done <-chan result) result {
 			return r
 		case <-ctx.Done():
 			return result{err: errOutOfTime, replied: x.caller.Now()}
-		case <-time.After(min(own, round, x.timeout)): // the limits may have changed by then
+		case <-time.After(min(own, round, x.caller.Pool.options.RequestTimeout.Base)): // the limits may have changed by then
 		}
 	}
 }
@@ -128,6 +141,13 @@ func (x *exchange) timeLeft() (own, round time.Duration) {
 	p := x.caller.Pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if _, slow := x.slow(); slow {
+		x.excused, round = true, x.caller.patienceLeft()-x.reserve
+		if p.options.RequestTimeout.Adaptive {
+			own = round
+		}
+		return own, round
+	}
 	if x.patient { // a rival may have shown meanwhile that the cluster is slow
 		own += max(p.requestTimeout(x.broker, x.api)-x.timeout, 0)
 	}
@@ -147,6 +167,9 @@ func (x *exchange) timeLeft() (own, round time.Duration) {
 // in this round and had half of the timeout or a quarter of the round.
 func (x *exchange) expired(cutShort bool) error {
 	p := x.caller.Pool
+	if err := x.tooSlow(cutShort); err != nil {
+		return err
+	}
 	address := p.Address(x.broker)
 	if address != "" {
 		address += ": "
@@ -214,13 +237,19 @@ func (x *exchange) record(r result, throttle time.Duration) {
 	defer p.mu.Unlock()
 	h, a := p.health(x.broker), p.api(x.broker, x.api)
 	a.inFlight = max(a.inFlight-1, 0) // the broker may have been forgotten meanwhile
-	if setup, connecting := x.trace.Setup(); setup > 0 && !connecting {
-		h.setup, p.setup = setup, setup
-	}
 	latency := x.latency(r.replied)
+	if setup, connecting := x.trace.Setup(); setup > 0 && !connecting {
+		h.setup = setup
+		if !p.outlier(latency) {
+			p.setup = setup
+		}
+	}
 	if r.err != nil && !errors.Is(r.err, kafka.ErrAPIMissing) {
 		if latency >= maxRequestTimeout {
 			a.latency = peak{} // it hangs now, so waiting longer is useless
+		}
+		if kafka.KindOfError(r.err) != lag.MissTimeout {
+			h.delay = 0 // it fails, which the next request must show
 		}
 		return
 	}
@@ -234,11 +263,18 @@ func (x *exchange) record(r result, throttle time.Duration) {
 	} else {
 		a.replied = x.caller.Number
 	}
-	h.suspended = false
+	h.suspended, h.unanswered, h.lastRound = false, time.Time{}, p.rounds
 	if x.trace.Pipeline == 0 { // otherwise it includes the time in the queue
 		h.latency = latency
+		if x.caller.priority != Optional || x.caller.pinging() {
+			h.delay = latency
+		}
 	}
-	a.latency.observe(max(latency, throttle))
+	a.last, a.lastRound = max(latency, throttle), p.rounds
+	a.latency.observe(a.last)
+	if p.seeded && p.outlier(p.baseline) { // only the seed is slow, so it says nothing about the cluster
+		p.baseline, p.setup, p.seeded = latency, h.setup, false
+	}
 	a.optional = x.caller.priority == Optional
 	if x.api != lag.APIMetadata {
 		x.caller.contact(x.broker).responded = true

@@ -47,8 +47,7 @@ func (p *Pool) interval() time.Duration {
 }
 
 // requestTimeout returns how long to wait for a response. A broker or API that is
-// slower than the cluster gets at most one interval, so that waiting for it cannot
-// make the last view expire.
+// slower than the cluster gets at most one interval, unless it is known to be slow.
 func (p *Pool) requestTimeout(id int32, api lag.API) time.Duration {
 	limit := p.options.RequestTimeout
 	if !limit.Adaptive {
@@ -58,7 +57,8 @@ func (p *Pool) requestTimeout(id int32, api lag.API) time.Duration {
 	return min(max(limit.Base, headroom*p.baseline, own), maxRequestTimeout)
 }
 
-// roundTimeout returns how long a round may take. It can grow during the round.
+// roundTimeout returns how long a round may take, besides its wait for slow brokers. It can
+// change during the round.
 func (p *Pool) roundTimeout() time.Duration {
 	limit := p.options.RoundTimeout
 	if !limit.Adaptive {
@@ -67,8 +67,8 @@ func (p *Pool) roundTimeout() time.Duration {
 	var slowest time.Duration
 	for id, h := range p.brokers {
 		for _, a := range h.apis {
-			if !a.optional && (id >= 0 || p.baseline == 0) {
-				slowest = max(slowest, a.latency.Duration)
+			if !a.optional && (id >= 0 || p.baseline == 0) && a.latency.Duration > slowest && !p.outlier(a.latency.Duration) {
+				slowest = a.latency.Duration
 			}
 		}
 	}

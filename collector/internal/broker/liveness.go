@@ -35,7 +35,7 @@ func (c Caller) checkSuspect(ctx context.Context, id int32) {
 		if err = c.ping(ctx, id, 0, 0); kafka.KindOfError(err) == lag.MissTimeout {
 			err = stillSilent
 		}
-	case !overtaken.IsZero():
+	case !overtaken.IsZero() && !p.Slow(id):
 		if err = c.ping(ctx, id, timeout-time.Since(overtaken), allowance); kafka.KindOfError(err) == lag.MissTimeout {
 			err = kafka.Errorf(lag.MissTimeout, "no response within %v (kafka.request_timeout)", time.Since(overtaken).Round(10*time.Millisecond))
 		}
@@ -60,6 +60,9 @@ func (c Caller) ping(ctx context.Context, id int32, timeout, allowance time.Dura
 	}
 	return nil
 }
+
+// pinging reports whether the caller is that of a liveness check.
+func (c Caller) pinging() bool { return c.api == lag.APIVersions && c.priority == Optional }
 
 // brokerFailed reports whether an error affects the whole broker rather than one API.
 func (x *exchange) brokerFailed(ctx context.Context, err error) bool {

@@ -19,7 +19,8 @@ type Pool struct {
 	rounds   int
 	brokers  map[int32]*health
 	baseline time.Duration // latency of the last Metadata response that won a race
-	setup    time.Duration // duration of the last connection setup
+	seeded   bool          // that response came from a seed
+	setup    time.Duration // duration of the last connection setup, unless that broker was slow
 	duration peak          // of rounds
 }
 
@@ -31,6 +32,10 @@ type health struct {
 	latency   time.Duration // of its last response
 	setup     time.Duration // duration of its last connection setup
 
+	delay      time.Duration // latency of its last response, except to an optional lookup
+	lastRound  int           // in which its last response arrived; 0 for none
+	unanswered time.Time     // when the first request since then was sent; zero for none
+
 	throttledUntil time.Time
 	throttledRound int // the last round with a throttled response; 0 for none
 
@@ -39,9 +44,11 @@ type health struct {
 
 // apiHealth is the state of one API on one broker.
 type apiHealth struct {
-	latency  peak
-	optional bool
-	inFlight int
+	latency   peak
+	last      time.Duration // latency of the last response, timely or late
+	lastRound int           // in which that response arrived
+	optional  bool
+	inFlight  int
 
 	backoff Backoff
 	failure lag.MissKind // the cause of the backoff

@@ -105,7 +105,10 @@ func (c Caller) settle(ctx context.Context, e entrant) error {
 	c.spent.Add(1)
 	c.Pool.mu.Lock()
 	defer c.Pool.mu.Unlock()
-	c.Pool.baseline, c.responded = e.latency(e.window.Answered), true
+	if e.broker < 0 && !c.responded && c.Pool.options.RoundTimeout.Adaptive {
+		c.began = time.Now() // only the seed may be slow, so the brokers get the whole time
+	}
+	c.Pool.baseline, c.Pool.seeded, c.responded = e.latency(e.window.Answered), e.broker < 0, true
 	return nil
 }
 

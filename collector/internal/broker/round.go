@@ -21,7 +21,7 @@ type Round struct {
 	Number int
 
 	lifetime context.Context // of requests, which may outlive the round
-	began    time.Time
+	opened   time.Time
 	spent    atomic.Int64 // budgeted requests
 
 	// Set between phases.
@@ -31,6 +31,13 @@ type Round struct {
 	// Guarded by Pool.mu.
 	contacts  map[int32]*contact
 	responded bool // any broker has returned Metadata
+
+	// The round's clock and its patience with slow brokers. Guarded by Pool.mu.
+	began        time.Time     // when both started
+	excused      time.Duration // how long the round has waited for slow brokers
+	excusedUntil time.Time     // the end of the last such wait
+	reserved     map[int32]int // see Reserve
+	gaveUp       bool          // a slow broker needed more patience
 }
 
 // contact is what happened with one broker in one round.
@@ -41,6 +48,7 @@ type contact struct {
 	down      lag.MissKind // why it is sent nothing more
 	newlyDown bool
 	skipped   map[lag.API]lag.MissKind // APIs that are not sent again
+	outOfTime []Collector              // see firstOutOfTime
 }
 
 // Begin starts a round. Its requests are canceled when ctx is done.
@@ -55,14 +63,19 @@ func (p *Pool) Begin(ctx context.Context) *Round {
 		}
 	}
 	p.rounds++
-	return &Round{Pool: p, Errors: newErrors(), Number: p.rounds, lifetime: ctx, began: time.Now(), contacts: make(map[int32]*contact)}
+	return &Round{Pool: p, Errors: newErrors(), Number: p.rounds, lifetime: ctx, opened: time.Now(), began: time.Now(), contacts: make(map[int32]*contact)}
 }
 
-// End records the duration of the round for Pool.Interval.
+// End records the duration of the round for Pool.Interval. If a slow broker needed more
+// patience, the interval grows enough to give the next round all of it.
 func (r *Round) End() {
 	r.Pool.mu.Lock()
 	defer r.Pool.mu.Unlock()
-	r.Pool.duration.observe(time.Since(r.began))
+	took := time.Since(r.opened)
+	if r.gaveUp {
+		took = max(took, time.Duration(float64(r.Pool.fullPatience())/patienceBeforeExpiry))
+	}
+	r.Pool.duration.observe(took)
 }
 
 // Now returns the time on the clock of samples.
@@ -96,14 +109,19 @@ func (r *Round) Brokers() []int32 { return r.brokers }
 func (r *Round) Usable(id int32) bool { return slices.Contains(r.brokers, id) && r.Down(id) == "" }
 
 // Any returns a broker for a request that every broker can serve: the preferred one
-// if it is healthy, and otherwise the first that is.
+// if it is healthy, otherwise the first that is, and otherwise a slow one.
 func (r *Round) Any(preferred ...int32) int32 {
+	fallback := r.brokers[0]
 	for _, id := range slices.Concat(preferred, r.brokers) {
-		if r.Usable(id) && !r.Pool.Suspended(id) {
+		switch {
+		case !r.Usable(id) || r.Pool.Suspended(id):
+		case r.Pool.Slow(id):
+			fallback = id
+		default:
 			return id
 		}
 	}
-	return r.brokers[0]
+	return fallback
 }
 
 // Down returns why a broker is sent nothing more in this round, or "".
@@ -163,7 +181,11 @@ func (r *Round) Budget() int { return 2 + 8*len(r.brokers) - int(r.spent.Load())
 
 // Unhurried reports whether the round has used less than half of its configured
 // time. Work that can continue in the next round stops when it has used more.
-func (r *Round) Unhurried() bool { return time.Since(r.began) < r.Pool.options.RoundTimeout.Base/2 }
+func (r *Round) Unhurried() bool {
+	r.Pool.mu.Lock()
+	defer r.Pool.mu.Unlock()
+	return r.used() < r.Pool.options.RoundTimeout.Base/2
+}
 
 // Each calls f for every element in parallel, or in order if the pool is serial, and
 // returns the results. Every request has a time limit, so it waits for all calls.

@@ -29,6 +29,7 @@ type conn struct {
 	clusterID   string
 	metadata    metadataGuard
 
+	opener  atomic.Pointer[Trace] // of the request that opens the connection
 	dialing atomic.Pointer[setup] // finishes with the next socket
 	fetched atomic.Bool           // franz-go has opened its second socket, for Fetch
 	broken  atomic.Bool
@@ -44,6 +45,13 @@ func newConn(address string, options []kgo.Opt) (c *conn, err error) {
 func (c *conn) OnBrokerConnect(_ kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error) {
 	if s := c.dialing.Load(); s != nil && err == nil {
 		s.finish()
+	}
+}
+
+// OnBrokerRead implements kgo.HookBrokerRead.
+func (c *conn) OnBrokerRead(_ kgo.BrokerMetadata, _ int16, _ int, _, took time.Duration, err error) {
+	if t := c.opener.Load(); t != nil && t.OnHandshake != nil && err == nil && !c.established() {
+		t.OnHandshake(took)
 	}
 }
 
@@ -65,6 +73,8 @@ func (c *conn) request(ctx context.Context, trace *Trace, req kmsg.Request) (res
 	}
 	peer := c.client.SeedBrokers()[0]
 	c.identify.Do(func() {
+		c.opener.Store(trace)
+		defer c.opener.Store(nil)
 		first, isMetadata := req.(*kmsg.MetadataRequest)
 		if isMetadata {
 			c.dialing.Store(&c.opening)

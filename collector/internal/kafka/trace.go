@@ -23,6 +23,9 @@ type Routing struct {
 // a Client that wraps a Network.
 type Trace struct {
 	Routing
+	// OnHandshake, unless nil, receives the latency of each response while a connection is opened.
+	OnHandshake func(time.Duration)
+
 	setup     atomic.Pointer[setup]
 	unreached atomic.Bool // the address comes from Metadata and has never responded
 }

@@ -147,12 +147,12 @@ func (r *Reader) Extend(ctx context.Context, round *broker.Round, names []string
 }
 
 // order returns the brokers to ask: the healthy ones, starting after the last source,
-// then the seeds, then the suspended ones.
+// then the seeds, then the slow and the suspended ones.
 func (r *Reader) order(round *broker.Round) []int32 {
-	var healthy, seeds, suspended []int32
+	var healthy, seeds, troubled []int32
 	for _, id := range round.Brokers() {
-		if round.Pool.Suspended(id) {
-			suspended = append(suspended, id)
+		if round.Pool.Suspended(id) || round.Pool.Slow(id) {
+			troubled = append(troubled, id)
 		} else {
 			healthy = append(healthy, id)
 		}
@@ -166,7 +166,7 @@ func (r *Reader) order(round *broker.Round) []int32 {
 	if first < 0 {
 		first, _ = slices.BinarySearch(healthy, r.source+1)
 	}
-	order := slices.Concat(healthy[first:], healthy[:first], seeds, suspended)
+	order := slices.Concat(healthy[first:], healthy[:first], seeds, troubled)
 	return slices.DeleteFunc(order, func(id int32) bool { return round.Down(id) != "" })
 }
 

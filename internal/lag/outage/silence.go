@@ -27,6 +27,10 @@ func (s silences) next(silent []int32, at time.Time, afterGap bool) silences {
 	return next
 }
 
+// SeenSilent reports whether the exporter itself has seen a broker stay silent. A broker that is suspected
+// right after a gap may only be slow, with its first response still to come.
+func (s *Set) SeenSilent() bool { return s.outdated && s.now.Sub(s.gapEnded) >= staysSilent }
+
 // lasting returns the brokers that are suspected at a time, in no order.
 func (s silences) lasting(at time.Time) (brokers []int32) {
 	for broker, from := range s {

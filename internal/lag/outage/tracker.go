@@ -60,6 +60,8 @@ type Set struct {
 	clocks    map[Subject]Clock
 	// common has the pauses in which no broker responded. They apply to subjects without a clock too.
 	common Clock
+	// gapEnded is the first sweep that read metadata, since the start or since no broker responded.
+	gapEnded time.Time
 }
 
 // GroupTopic names a group on one of its topics.
@@ -98,7 +100,11 @@ func (t *Tracker) Begin(at time.Time, r *Reading) {
 	if t.Unreachable() {
 		onset.Since = t.common.Began()
 	}
-	t.silences = t.silences.next(r.Silent, at, onset.Inherited || t.Unreachable())
+	afterGap := onset.Inherited || t.Unreachable()
+	if afterGap {
+		t.gapEnded = at
+	}
+	t.silences = t.silences.next(r.Silent, at, afterGap)
 	lasting := *r
 	lasting.Silent = t.silences.lasting(at)
 	t.advance(at)
