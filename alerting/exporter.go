@@ -201,10 +201,16 @@ func (s scope) exporterSelectsNothing() Alert {
 }
 
 func (s scope) exporterIncomplete() Alert {
+	incomplete := s.latest(alive) + " == 0"
+	// The window holds two samples even with slow scrapes.
+	failures := s.over("increase", "lso_exporter_requests_total", 10*time.Minute, `error!~"none|api_missing"`, `broker!="seed"`)
+	worst := fmt.Sprintf("topk by(%s) %s", s.by(ofTarget), block("1, sum by("+s.by(ofTarget+", broker")+") (\n  "+failures+") > 0"))
 	return Alert{
 		Name: "LSOExporterIncomplete", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterIncomplete,
-		Expr:        s.latest(alive) + " == 0",
-		Summary:     "Exporter " + s.ofExporter() + " has incomplete data",
+		Expr: block(incomplete) + "\n" + comment("The broker with the most failed requests.", "* on("+s.by(ofTarget)+") group_left(broker) "+worst) +
+			s.on("or", ofTarget, incomplete),
+		Labels:      map[string]string{"broker": ""}, // another broker is no new alert
+		Summary:     "Exporter " + s.ofExporter() + " has incomplete data{{with $labels.broker}}: requests to broker {{.}} are too slow or fail{{end}}",
 		Description: "The affected partitions and groups cannot alert.",
 		NextStep:    "Find the error in the exporter's log. " + errorsTotal + " counts them by kind.",
 		Runbook:     "exporter-incomplete",

@@ -35,7 +35,10 @@ func (s scope) namespace() string {
 func (s scope) locateExporter(a *Alert) {
 	if slices.Contains(a.Subject, "instance") {
 		a.Expr = fmt.Sprintf("topk by(%s) %s", s.by(ofTarget), block("1,\n"+a.Expr))
-		a.Labels = map[string]string{"pod": ""}
+		if a.Labels == nil {
+			a.Labels = make(map[string]string)
+		}
+		a.Labels["pod"] = ""
 		a.Summary += "{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}"
 	}
 	if slices.Contains(a.Subject, "job") && s.ClusterLabel != namespaceLabel {

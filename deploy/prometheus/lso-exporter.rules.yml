@@ -962,18 +962,25 @@ groups:
           label_replace(
             topk by(cluster,job,instance) (
               1,
-              max by(cluster,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0
+              (max by(cluster,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0)
+              # The broker with the most failed requests.
+              * on(cluster,job,instance) group_left(broker) topk by(cluster,job,instance) (
+                1, sum by(cluster,job,instance,broker) (
+                  increase(lso_exporter_requests_total{error!~"none|api_missing", broker!="seed"}[10m])) > 0
+              )
+              or on(cluster,job,instance) max by(cluster,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0
             ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: 15m
         labels:
+          broker: ""
           pod: ""
           severity: warning
         annotations:
           description: The affected partitions and groups cannot alert.
           next_step: Find the error in the exporter's log. lso_exporter_errors_total counts them by kind.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-incomplete.md
-          summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} has incomplete data{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}
+          summary: 'Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} has incomplete data{{with $labels.broker}}: requests to broker {{.}} are too slow or fail{{end}}{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}'
       - alert: LSOExporterAuthenticationFailed
         expr: |
           label_replace(

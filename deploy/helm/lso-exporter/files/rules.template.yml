@@ -1003,11 +1003,18 @@ groups:
           label_replace(
             topk by(__cluster__,job,instance) (
               1,
-              max by(__cluster__,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0
+              (max by(__cluster__,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0)
+              # The broker with the most failed requests.
+              * on(__cluster__,job,instance) group_left(broker) topk by(__cluster__,job,instance) (
+                1, sum by(__cluster__,job,instance,broker) (
+                  increase(lso_exporter_requests_total{error!~"none|api_missing", broker!="seed"}[10m])) > 0
+              )
+              or on(__cluster__,job,instance) max by(__cluster__,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0
             ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: __duration/alerts.exporter_incomplete/100/0/0__
         labels:
+          broker: ""
           pod: ""
           severity: warning
         annotations:
@@ -1015,7 +1022,7 @@ groups:
           description: The affected partitions and groups cannot alert.
           next_step: Find the error in the exporter's log. lso_exporter_errors_total counts them by kind.
           runbook_url: __runbooks__exporter-incomplete.md
-          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} has incomplete data{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}
+          summary: 'Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} has incomplete data{{with $labels.broker}}: requests to broker {{.}} are too slow or fail{{end}}{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}'
       - alert: LSOExporterAuthenticationFailed
         expr: |
           label_replace(
