@@ -83,7 +83,9 @@ func (w *Watch) See(view *lag.View) {
 	w.last, w.judged = view, w.options.Judge(view)
 	w.decided = w.options.Alerts(view)
 	w.sweeps++
-	w.reached = w.reached || view.Failure == ""
+	if !w.reached && view.Failure == "" {
+		w.reached, w.failingSince = true, time.Time{} // a slow bootstrap server must not use up the brokers' retries
+	}
 	switch {
 	case !w.hasTransientError(view):
 		w.failingSince = time.Time{}

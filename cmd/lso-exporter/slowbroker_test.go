@@ -15,6 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
@@ -99,7 +100,7 @@ func newBusySite(t *testing.T, role slowRole) *busySite {
 	s := &busySite{site: newUnmonitored(t, nil), role: role}
 	s.create("clock", everywhere(1))
 	s.create("on-1", everywhere(1))
-	s.tick()
+	s.commit("a", "clock", 0, 0)
 	s.work("c", "on-1")
 	if role.leads {
 		s.create("on-3", everywhere(3))
@@ -142,7 +143,11 @@ func (s *busySite) work(name, topic string) {
 func (s *busySite) tick() {
 	s.produce("clock", 0, 1)
 	s.ticks++
-	s.commit("a", "clock", 0, s.ticks)
+	// A client would sometimes ask the slow broker for the coordinator.
+	commit := &kmsg.OffsetCommitRequest{Group: "a", Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{
+		{Topic: "clock", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: s.ticks, LeaderEpoch: -1}}},
+	}}
+	kit.Send(kit.Client{T: s.t, Cluster: s.cluster, ID: "clock"}, 2, commit, 8, func(r *kmsg.OffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
 }
 
 func (s *busySite) bootstrap() string {
@@ -268,7 +273,7 @@ func TestDiagnoseWithASlowBroker(t *testing.T) {
 		case s.role.bootstraps: // the command does not wait for a first response that long
 			want = []string{"UNKNOWN: no broker responded"}
 		default:
-			want = []string{"3 brokers", "broker 3 is in backoff"}
+			want = []string{"3 brokers", "UNCONFIRMED OR NOT READ", "broker 3"}
 		}
 		for _, text := range want {
 			if !strings.Contains(report, text) || d.status == cli.ExitOK && delay > 2*time.Second {
