@@ -30,7 +30,7 @@ var outageSources = []source{
 		Sparse:  duringFault + ", or while a silent broker is suspected",
 	}, func(o *objects, add emit) {
 		for _, v := range o.views {
-			if s := &v.object.Outages; s.Fault != nil || (s.Outdated() && s.Suspected()) {
+			if s := &v.object.Outages; s.Fault != nil || (s.SeenSilent() && s.Suspected()) {
 				for _, id := range s.MissingBrokers() {
 					add(1, strconv.Itoa(int(id)))
 				}

@@ -252,7 +252,11 @@ func TestBrokerIsSlowFromTheStart(t *testing.T) {
 		if s.role.bootstraps {
 			first += 3 * delay
 		}
-		time.Sleep(first)
+		for began := time.Now(); time.Since(began) < first; time.Sleep(time.Second) {
+			if _, down := s.scrape()[`kafka_fault_missing_broker_info{broker="3"}`]; down {
+				s.t.Fatalf("after %v: the broker is reported as down", time.Since(began))
+			}
+		}
 		s.watch(3*time.Minute, anything)
 		s.watch(5*time.Minute, s.readInTime(delay))
 	})
