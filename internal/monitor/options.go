@@ -130,8 +130,9 @@ func Policy(c config.Config) condition.Policy {
 	policy.StoppedAlertsAfter, policy.Lowered = c.Alerts.GroupStopped, c.Alerts.Absolute()
 	policy.Thresholds, policy.GroupSeen = c.Alerts.Thresholds(), c.Alerts.GroupSeen
 	policy.OnlyTransactions = c.Alerts.OnlyTransactions
+	objectives := c.Alerts.LagObjectives()
 	policy.Objective = func(group string) condition.Objective {
-		for _, o := range c.Alerts.GroupLag {
+		for _, o := range objectives {
 			if o.Groups.MatchString(group) {
 				return condition.Objective{Offsets: o.Offsets, Age: o.Age, Name: o.String(), Configured: o.Absolute()}
 			}
