@@ -38,7 +38,7 @@ type Alerts struct {
 	// Commits is how long a committed offset may be above the HWM or below the log start
 	// offset.
 	Commits time.Duration
-	// GroupSeen is how long records may wait for a group without members before it is abandoned.
+	// GroupSeen is how long records may wait for an undeclared group without members before it is abandoned.
 	GroupSeen time.Duration
 	// EphemeralGroups matches the groups that may leave for good; nil for none.
 	EphemeralGroups *regexp.Regexp
@@ -155,7 +155,7 @@ var alertSettings = []setting{
 		func(c *Config) *time.Duration { return &c.Alerts.Commits }, 0, week),
 	duration("alerts.group_seen", "alerts.group-seen", "How long records may wait for a group without members before it counts as abandoned. Group states use this too.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupSeen }, time.Minute, 4*week),
-	expression("alerts.ephemeral_groups", "alerts.ephemeral-groups", "Groups whose death notifies nobody: they are not expected to run once their members have left. Group states use this too.",
+	expression("alerts.ephemeral_groups", "alerts.ephemeral-groups", "Groups whose death notifies nobody: they are not expected to run once their members have left. The default patterns do not silence a declared group. Group states use this too.",
 		func(c *Config) **regexp.Regexp { return &c.Alerts.EphemeralGroups }, false),
 	duration("alerts.producers_failing", "alerts.producers-failing", "How long an application may keep aborting without a commit, or its producers keep fencing each other. Below 5m, a single restart can raise these alerts.",
 		func(c *Config) *time.Duration { return &c.Alerts.ProducersFailing }, 0, week),
@@ -179,7 +179,7 @@ func defaultAlerts() Alerts {
 	c := Config{Alerts: Alerts{
 		GroupLag:           []LagObjective{defaultObjective},
 		GroupSeen:          defaults.GroupSeen,
-		EphemeralGroups:    regexp.MustCompile("^(?s:(console|perf)-consumer-.*|.*[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}.*)$"),
+		EphemeralGroups:    regexp.MustCompile("^(?s:" + strings.Join(defaultEphemeralPatterns, "|") + ")$"),
 		ExporterDown:       5 * time.Minute,
 		ExporterIncomplete: 15 * time.Minute,
 		ExporterReload:     10 * time.Minute,

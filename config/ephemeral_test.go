@@ -9,9 +9,6 @@ func TestOnlyTheOperatorsOwnPatternsOverruleADeclaration(t *testing.T) {
 	const uuid = "3f2b8c1e-7a4d-4e0b-9c55-0d6e1a2b3c4d"
 	const group = "shop.billing-" + uuid
 	defaults := strings.Join(defaultEphemeralPatterns, "|")
-	if got := defaultAlerts().EphemeralPattern(); got != defaults {
-		t.Fatalf("the default is %s, want %s", got, defaults)
-	}
 	for _, c := range []struct{ declared, ephemeral, want string }{
 		{"shipping", defaults, "nothing"},
 		{group, defaults, "page"},

@@ -518,7 +518,8 @@ alerts:
   group_seen: 24h
 
   # Groups whose death notifies nobody: they are not expected to run once their members
-  # have left. Group states use this too.
+  # have left. The default patterns do not silence a declared group. Group states use this
+  # too.
   # --alerts.ephemeral-groups, LSO_EXPORTER_ALERTS_EPHEMERAL_GROUPS; source: default
   ephemeral_groups: "(console|perf)-consumer-.*|.*[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}.*"
 
