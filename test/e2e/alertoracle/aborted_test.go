@@ -41,7 +41,7 @@ func TestAbortedRecordsAreNoWorkForAWorkingConsumer(t *testing.T) {
 	var reports reporter
 	var backlog lag.Optional[lag.Count]
 	fetches, saidChecking := make(map[time.Duration]int), false
-	(&story{length: 12 * minute, settings: []string{"ALERTS_GROUP_LAG=.* 100 1m"}, setup: func(w *world) {
+	(&story{length: 12 * minute, settings: []string{"ALERTS_GROUP_LAG=.* 100 1m", withoutLog}, setup: func(w *world) {
 		trips := w.topic("trips", partitions).fed(w.trickle(aborted-minute, never, never))
 		trips.consumer("loader", at(plenty))
 		w.once(aborted, func() { trips.aborts(36 << 20) })

@@ -177,7 +177,7 @@ func TestAReportTellsAbortedRecordsFromMarkers(t *testing.T) {
 func TestTheTransactionLogShowsAReaderItsAbortingProducer(t *testing.T) {
 	const by = 13 * minute
 	story{
-		length: by, settings: []string{"COLLECTORS_TXNLOG=true"}, paged: dueBy{"trades-feed": by},
+		length: by, paged: dueBy{"trades-feed": by},
 		setup: func(w *world) { w.abortsQuickly(minute) },
 	}.checkReports(t, by-minute, map[string][]string{
 		"reads-trades": {"HELD BACK", "trades-feed", "KafkaProducersNotCommitting, firing"},

@@ -201,7 +201,7 @@ func eachRecovery(t *testing.T, fixed func(recovers time.Duration) time.Duration
 	const earliest, latest, step = breaks + 5*minute, breaks + 15*minute, 50 * time.Second
 	nameOf := func(recovers time.Duration) string { return fmt.Sprintf("app%c", 'a'+(recovers-earliest)/step) }
 	for _, timeout := range matrix.Sample([]time.Duration{minute, 2 * minute, 5 * minute, 4 * minute, 20 * time.Second}, 2) {
-		for _, txnlog := range []string{"COLLECTORS_TXNLOG=false", "COLLECTORS_TXNLOG=true"} {
+		for _, txnlog := range []string{withoutLog, "COLLECTORS_TXNLOG=true"} {
 			t.Run(fmt.Sprint(timeout, " ", txnlog), func(t *testing.T) {
 				t.Parallel()
 				began := onsets(t, story{length: latest + aftermath, settings: []string{txnlog}, setup: func(w *world) {

@@ -51,7 +51,7 @@ func commitsAlways(w *world, id, topic string) {
 }
 
 func TestAHealthyInstanceDoesNotHideAFailingOne(t *testing.T) {
-	for _, setting := range []string{"COLLECTORS_TXNLOG=false", "COLLECTORS_TXNLOG=true"} {
+	for _, setting := range []string{withoutLog, "COLLECTORS_TXNLOG=true"} {
 		t.Run(setting, func(t *testing.T) {
 			t.Parallel()
 			v := judge(t, 9*minute, []string{setting}, func(w *world) {
@@ -70,7 +70,7 @@ func TestAHealthyInstanceDoesNotHideAFailingOne(t *testing.T) {
 
 // Only the transaction log shows the commits of the healthy instance, because it has its own topic.
 func TestTheTransactionLogRemovesNoPage(t *testing.T) {
-	for _, setting := range []string{"COLLECTORS_TXNLOG=false", "COLLECTORS_TXNLOG=true"} {
+	for _, setting := range []string{withoutLog, "COLLECTORS_TXNLOG=true"} {
 		t.Run(setting, func(t *testing.T) {
 			t.Parallel()
 			began := onsets(t, story{length: 15 * minute, settings: []string{setting}, setup: func(w *world) {
@@ -118,7 +118,7 @@ func TestAScheduledLongTransactionPagesOnlyOnce(t *testing.T) {
 func TestTimeoutsInStepWithTheSweepsAreFoundIfASweepSeesThemOpen(t *testing.T) {
 	t.Parallel()
 	for offset, seenOpen := range map[time.Duration]bool{9 * time.Second: true, 2 * time.Second: false} {
-		began := onsets(t, story{length: 7 * minute, setup: func(w *world) {
+		began := onsets(t, story{length: 7 * minute, settings: []string{withoutLog}, setup: func(w *world) {
 			worker{timeout: 6 * time.Second, work: takes(10 * time.Second)}.start(w, "invoicing")
 			w.sim.Advance(offset)
 		}})

@@ -203,7 +203,7 @@ var unassignedStories = []*story{{
 		"declared-freezes": firesBetween("KafkaGroupMayBeStopped", 135*minute, 155*minute),
 	},
 }, {
-	name: "offsets were abandoned before the exporter started", length: 40 * minute, scrape: minute,
+	name: "offsets were abandoned before the exporter started", length: 40 * minute, scrape: minute, settings: []string{withoutLog},
 	setup: func(w *world) {
 		w.twoListeners("migrated").closes(2 * minute)
 		w.absent = func() bool { return w.now < 5*minute }

@@ -89,7 +89,8 @@ func TestStoriesOfTheManual(t *testing.T) {
 				w.freezesInATransaction("ends-later", 28*minute)
 			},
 			wanted: map[string]wanted{
-				"brief.*":        unnotified,
+				"brief":          allOf(firesAfter("KafkaTransactionTimedOut", 5*minute), exactly(0, 1)),
+				"brief-reader":   unnotified,
 				"sink":           allOf(firesAfter(nearTimeout, 9*minute), notifiedBy("KafkaTransactionTimedOut", tenOClock+18*minute)),
 				"sink-reader":    allOf(firesAfter("KafkaGroupBlockedByTransaction", 5*minute), unnotified),
 				"failing":        firesAfter("KafkaProducersNotCommitting", 8*minute),

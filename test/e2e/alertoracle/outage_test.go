@@ -79,7 +79,7 @@ var (
 				streams("ok-scorer", events, w.fragile("scores").readBy("ok-reader", always), always)
 				w.down(breaks, breaks+18*minute, 3)
 			},
-			exporters: [][]string{nil, {"COLLECTORS_TXNLOG=true"}},
+			exporters: [][]string{nil, {withoutLog}},
 			paged:     map[string]time.Duration{"cluster": breaks + 6*minute, "frozen": breaks + 8*minute, "scores": never},
 			says:      map[string][]string{"cluster": {"broker 3 is down", "No leader: scores-1.", "Waiting groups: ok-reader and ok-scorer."}},
 			wanted:    map[string]wanted{"cluster": oneKafkaPage(breaks, breaks+18*minute), "ok-.*": nothing, "frozen": onePage(breaks, breaks+10*minute)},

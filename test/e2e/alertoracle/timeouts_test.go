@@ -82,6 +82,9 @@ const fetchKey = 1
 
 // The coordinator looks for timeouts every ten seconds, as the exporter does for stalls. The offset
 // between the two decides how often a sweep sees a short transaction.
+// withoutLog is the setting of an exporter that must find timeouts with Fetch requests to the producer's topics.
+const withoutLog = "COLLECTORS_TXNLOG=false"
+
 func TestAProducerThatOnlyTimesOutPages(t *testing.T) {
 	const second = time.Second
 	workers := map[string]worker{
@@ -94,9 +97,9 @@ func TestAProducerThatOnlyTimesOutPages(t *testing.T) {
 		offset   time.Duration
 		settings []string
 	}{
-		"just after the coordinator": {offset: 0},
-		"just before it":             {offset: 8 * second},
-		"with the transaction log":   {offset: 4 * second, settings: []string{"COLLECTORS_TXNLOG=true"}},
+		"just after the coordinator": {offset: 0, settings: []string{withoutLog}},
+		"just before it":             {offset: 8 * second, settings: []string{withoutLog}},
+		"with the transaction log":   {offset: 4 * second},
 		"in a sidecar":               {offset: 4 * second, settings: []string{"SCOPE_KIND=auto", "SCOPE_TRANSACTIONAL_IDS=.*-0"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -123,7 +126,7 @@ func TestTheTopicOfAProducerThatTimesOutIsNotHealthy(t *testing.T) {
 	t.Parallel()
 	const paged, length = 8 * minute, 12 * minute
 	var reports reporter
-	play(t, &story{length: length, scrape: length, setup: func(w *world) {
+	play(t, &story{length: length, scrape: length, settings: []string{withoutLog}, setup: func(w *world) {
 		w.tick = time.Second
 		worker{timeout: minute, work: takes(80 * time.Second)}.start(w, "invoices")
 		w.commit("mailing", noMember, "invoices", 0, 0)
@@ -148,7 +151,7 @@ func TestProducersThatCommitStayQuiet(t *testing.T) {
 			return 2 * second
 		}
 	}
-	v := judge(t, 14*minute, nil, func(w *world) {
+	v := judge(t, 14*minute, []string{withoutLog}, func(w *world) {
 		worker{timeout: minute, work: slowAt(func(n int) bool { return n == 5 })}.start(w, "once")
 		worker{timeout: minute, work: slowAt(func(n int) bool { return n%3 == 0 })}.start(w, "often")
 		worker{timeout: minute, work: takes(58 * second)}.start(w, "close")
@@ -162,7 +165,7 @@ func TestProducersThatCommitStayQuiet(t *testing.T) {
 // The page on a deadline resolves after a commit and after a timeout alike.
 func TestAMissedDeadlineGivesATicket(t *testing.T) {
 	t.Parallel()
-	v := judge(t, 8*minute, nil, func(w *world) {
+	v := judge(t, 8*minute, []string{withoutLog}, func(w *world) {
 		worker{timeout: 6 * minute, work: takes(hour)}.start(w, "missed")
 		worker{timeout: 6 * minute, work: takes(6*minute - 2*time.Second)}.start(w, "rescued")
 	})
@@ -175,7 +178,7 @@ func TestAMissedDeadlineGivesATicket(t *testing.T) {
 func TestHealthyProducersCostNoFetch(t *testing.T) {
 	t.Parallel()
 	const second = time.Second
-	v := judge(t, 6*minute, nil, func(w *world) {
+	v := judge(t, 6*minute, []string{withoutLog}, func(w *world) {
 		worker{timeout: 10 * second, work: takes(second), steady: true}.start(w, "streams")
 		worker{timeout: minute, work: takes(7 * second), steady: true}.start(w, "batches")
 		worker{timeout: minute, work: takes(second), pause: 13 * second}.start(w, "sporadic")
@@ -189,7 +192,7 @@ func TestHealthyProducersCostNoFetch(t *testing.T) {
 
 func TestThePageOnTimeoutsEndsWithACommit(t *testing.T) {
 	t.Parallel()
-	v := judge(t, 9*minute, nil, func(w *world) {
+	v := judge(t, 9*minute, []string{withoutLog}, func(w *world) {
 		worker{timeout: minute, work: func(n int) time.Duration {
 			if n < 6 {
 				return 75 * time.Second
@@ -204,7 +207,7 @@ func TestThePageOnTimeoutsEndsWithACommit(t *testing.T) {
 
 func TestAnApplicationAndItsGroupAreOneIncident(t *testing.T) {
 	t.Parallel()
-	v := judge(t, 9*minute, nil, func(w *world) {
+	v := judge(t, 9*minute, []string{withoutLog}, func(w *world) {
 		w.topic("input", 1).fed(func() int { return 1 }).groupNamed("pricing").until(time.Second, func(*group) {})
 		worker{timeout: minute, work: takes(75 * time.Second)}.start(w, "pricing")
 	})
