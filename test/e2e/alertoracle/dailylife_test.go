@@ -102,7 +102,8 @@ var dailyLife = []story{{
 	},
 	wanted: map[string]wanted{
 		"never-commits": patiently(hour), "crashes-at-once": patiently(hour), "crashes": stays(clock(1, 22)), "freezes": stays(clock(1, 43)),
-		"becomes-a-service": stays(clock(2, 20)), "console-.*|debug-short|ci-.*": nothing, "debug-long": ticketBy(clock(1, 40)),
+		"becomes-a-service": stays(clock(2, 20)), "console-.*": nothing,
+		"debug-short": onlyTicket(35 * minute), "debug-long": ticketBy(clock(1, 40)), "ci-.*": ticketBy(30 * minute),
 	},
 }, {
 	name: "a deployment replaces groups", length: 70 * minute, scrape: minute,
@@ -135,7 +136,7 @@ var dailyLife = []story{{
 		}
 		orders.consumer("payments", w.lives(0, 90*minute))
 	},
-	wanted: map[string]wanted{"report.*": nothing, "payments": stays(90 * minute)},
+	wanted: map[string]wanted{"report.*": allOf(ticketBy(45*minute), tickets(1)), "payments": stays(90 * minute)},
 }, {
 	name: "failures of teams", length: clock(3, 30), scrape: minute,
 	setup: func(w *world) {
@@ -317,7 +318,7 @@ var dailyLife = []story{{
 	wanted: map[string]wanted{
 		"dies-just-before": stays(2 * hour), "dies-in-the-gap": onePage(clock(3, 26), clock(3, 45)), "dead": stays(hour),
 		"ci-1": pages(1, 1), // the new exporter finds the group running, and takes it for a service
-		"ci-2": nothing, "early-outage": promptly(fault, 3*hour), "quiet-dies": stays(clock(2, 50)),
+		"ci-2": onlyTicket(clock(1, 45)), "early-outage": promptly(fault, 3*hour), "quiet-dies": stays(clock(2, 50)),
 	},
 }, {
 	name: "nightly jobs and daily restarts", length: 88 * hour, scrape: 4 * minute, settings: []string{"SWEEP_INTERVAL=1m"},
