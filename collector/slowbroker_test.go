@@ -69,6 +69,45 @@ func TestSlowAPIOfOneBrokerLeavesItsPartitions(t *testing.T) {
 	}
 }
 
+func TestSlowListOffsetsOfOneBrokerStillGivesItsEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sim := troubled(t)
+		r := jittered(t, sim)
+		sim.delay(9*time.Second, func(broker int32, req kmsg.Request) bool { return broker == 2 && isAPI(kmsg.ListOffsets)(broker, req) })
+		staysFresh(t, r, 2*time.Minute, 4)
+		staysFresh(t, r, 3*time.Minute, 6)
+		sim.set(func() { sim.before = nil })
+		staysFresh(t, r, time.Minute, 6)
+		holds(t, r, time.Minute, allData, true)
+	})
+}
+
+// The third broker responds at once, but only because it has no offsets to return.
+func TestSlowListOffsetsOfAllLeadersGivesCompleteData(t *testing.T) {
+	for _, delay := range []time.Duration{9 * time.Second, 15 * time.Second} {
+		inBubble(t, delay.String(), func(t *testing.T) {
+			sim := newCluster(t, 3)
+			sim.calm("orders", 2)
+			r := jittered(t, sim)
+			sim.delay(delay, isAPI(kmsg.ListOffsets))
+			time.Sleep(5 * time.Minute)
+			holds(t, r, 5*time.Minute, "2 partitions", true)
+		})
+	}
+}
+
+// In a scope, a sweep reads the groups before it knows the leaders.
+func TestSlowCoordinatorLeavesTimeForItsPartitions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sim := troubled(t)
+		r := started(t, new(wired).client(t, sim), Options{Auto: &AutoScope{NamedGroups: true, NamedTopics: true}, Topics: func(name string) bool { return name == "orders" }})
+		time.Sleep(15 * time.Second)
+		sim.delay(9*time.Second, func(broker int32, _ kmsg.Request) bool { return broker == 2 })
+		staysFresh(t, r, 2*time.Minute, 2)
+		staysFresh(t, r, 3*time.Minute, 3)
+	})
+}
+
 func TestSlowBrokerThatStopsRespondingIsDown(t *testing.T) {
 	for _, delay := range []time.Duration{2 * time.Second, 9 * time.Second, 25 * time.Second} {
 		inBubble(t, delay.String(), func(t *testing.T) {

@@ -23,7 +23,7 @@ func (c Caller) admit(ctx context.Context, id int32, api lag.API) lag.MissKind {
 	contact := c.contact(id)
 	c.Pool.mu.Unlock()
 	contact.check.Do(func() { c.checkSuspect(ctx, id) })
-	tooSlow := c.checkSlow(ctx, id)
+	tooSlow := c.checkSlow(ctx, id, api)
 
 	c.Pool.mu.Lock()
 	defer c.Pool.mu.Unlock()

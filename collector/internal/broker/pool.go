@@ -22,6 +22,7 @@ type Pool struct {
 	seeded   bool          // that response came from a seed
 	setup    time.Duration // duration of the last connection setup, unless that broker was slow
 	duration peak          // of rounds
+	leaders  []int32       // see Round.SetLeaders
 }
 
 // health is the state of one broker.

@@ -36,7 +36,7 @@ type Round struct {
 	began        time.Time     // when both started
 	excused      time.Duration // how long the round has waited for slow brokers
 	excusedUntil time.Time     // the end of the last such wait
-	reserved     map[int32]int // see Reserve
+	released     bool          // see ReleaseReserve
 	gaveUp       bool          // a slow broker needed more patience
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
@@ -28,6 +29,8 @@ const (
 	// A view expires after three effective intervals. One of them passes before the next sweep starts,
 	// and the rest is for jitter and the other brokers.
 	patienceBeforeExpiry = 1.4
+	// essentialOffsets counts the HWM and the LSO, which come first if a slow leader has time for only a few requests.
+	essentialOffsets = 2
 )
 
 var errSlow = errors.New("the broker is slow")
@@ -44,22 +47,26 @@ func (p *Pool) Slow(id int32) bool {
 	return p.slow(id, p.health(id).delay)
 }
 
-// Reserve keeps the time for some requests to each of these brokers, if they are slow, until the
-// next call.
-func (r *Round) Reserve(requests int, brokers ...int32) {
+// SetLeaders names the brokers whose offsets are read, in this round and until the next call. If one of
+// them is slow, a round keeps the time for its HWM and LSO until ReleaseReserve.
+func (r *Round) SetLeaders(leaders []int32) {
 	r.Pool.mu.Lock()
 	defer r.Pool.mu.Unlock()
-	r.reserved = make(map[int32]int, len(brokers))
-	for _, id := range brokers {
-		r.reserved[id] = requests
-	}
+	r.Pool.leaders = leaders
+}
+
+// ReleaseReserve lets the following requests use the time that the round has kept for slow leaders.
+func (r *Round) ReleaseReserve() {
+	r.Pool.mu.Lock()
+	defer r.Pool.mu.Unlock()
+	r.released = true
 }
 
 // checkSlow returns an error if a broker would respond after the round's patience has ended.
-func (c Caller) checkSlow(ctx context.Context, id int32) error {
+func (c Caller) checkSlow(ctx context.Context, id int32, api lag.API) error {
 	p := c.Pool
 	p.mu.Lock()
-	late, pinging := c.wouldBeLate(id), p.api(id, lag.APIVersions).inFlight > 0
+	late, pinging := c.wouldBeLate(id, api), p.api(id, lag.APIVersions).inFlight > 0
 	p.mu.Unlock()
 	if !late {
 		return nil
@@ -72,10 +79,10 @@ func (c Caller) checkSlow(ctx context.Context, id int32) error {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !c.wouldBeLate(id) {
+	if !c.wouldBeLate(id, api) {
 		return nil
 	}
-	return c.giveUp(p.health(id).delay)
+	return c.giveUp(c.expectedDelay(id, api))
 }
 
 // recordHandshake notes a late response on a connection that is still being opened. That takes up to
@@ -122,13 +129,15 @@ func (p *Pool) slow(id int32, latency time.Duration) bool {
 	return p.options.RoundTimeout.Adaptive && latency < maxRequestTimeout && p.health(id).alive() && p.outlier(latency)
 }
 
-// outlier reports whether a latency is intolerable, and far above that of some broker.
+// outlier reports whether a latency is intolerable, and far above that of some broker. Among several leaders,
+// only those compare: if all of them are slow, there are no other offsets to protect.
 func (p *Pool) outlier(latency time.Duration) bool {
 	if latency <= p.tolerableDelay() {
 		return false
 	}
 	for id, h := range p.brokers {
-		if id >= 0 && h.lastRound > 0 && h.alive() && latency > headroom*h.recentLatency() {
+		compares := id >= 0 && (len(p.leaders) < 2 || slices.Contains(p.leaders, id))
+		if compares && h.lastRound > 0 && h.alive() && latency > headroom*h.recentLatency() {
 			return true
 		}
 	}
@@ -161,11 +170,26 @@ func (r *Round) patienceLeft() time.Duration {
 
 // reserve returns the part of the patience that a broker needs for later requests.
 func (r *Round) reserve(id int32) time.Duration {
-	return time.Duration(r.reserved[id]) * r.Pool.health(id).delay
+	if !r.reserves(id) {
+		return 0
+	}
+	return essentialOffsets * r.expectedDelay(id, lag.APIListOffsets)
 }
 
-func (r *Round) wouldBeLate(id int32) bool {
+func (r *Round) reserves(id int32) bool { return !r.released && slices.Contains(r.Pool.leaders, id) }
+
+// expectedDelay returns how late a broker would respond. A slow ListOffsets counts only for the reserve,
+// so that the request for the HWM shows its recovery.
+func (r *Round) expectedDelay(id int32, api lag.API) time.Duration {
 	delay := r.Pool.health(id).delay
+	if family(api) == lag.APIListOffsets && r.reserves(id) {
+		return max(delay, r.Pool.api(id, api).last)
+	}
+	return delay
+}
+
+func (r *Round) wouldBeLate(id int32, api lag.API) bool {
+	delay := r.expectedDelay(id, api)
 	return r.Pool.slow(id, delay) && delay > r.patienceLeft()-r.reserve(id)
 }
 

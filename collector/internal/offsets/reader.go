@@ -14,9 +14,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// essentialEnds counts the HWM and the LSO, which come first if a slow leader has time for only a few requests.
-const essentialEnds = 2
-
 // Options configures a Reader.
 type Options struct {
 	// LogEnd enables the log end offset.
@@ -66,7 +63,7 @@ func (r *Reader) ReadStarts(ctx context.Context, round *broker.Round, topo *topo
 		reader: r, caller: round.Caller(broker.Required, broker.Offsets),
 		topo: topo, selected: selected, plan: r.plan, codes: make([]int16, len(topo.Partitions)),
 	}
-	round.Reserve(essentialEnds, broker.IDs(p.plan)...)
+	round.SetLeaders(broker.IDs(p.plan))
 	p.read(ctx, p.caller.Half(), p.plan, func(int32) []lag.API { return []lag.API{lag.APILogStart} })
 	return p
 }
