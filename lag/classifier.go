@@ -154,6 +154,9 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	}
 	if age, known := row.LSOLagFor.Get(); known && c.result.Empty() {
 		m.backdate(age)
+		if c.tracked.active.IsZero() {
+			c.tracked.oldestUnread = max(c.tracked.oldestUnread, age)
+		}
 	}
 	if age, known := row.LSOLagFor.Get(); known && s.hasRecord() {
 		m.countUnobserved(age, topic.Expectation.LateAfter)

@@ -44,6 +44,7 @@ type groupTracker struct {
 	commits      int           // the sweeps in which an offset changed
 	starts       int           // how often members have joined since then, while records waited
 	served       time.Duration // the longest time with members, up to a wait that has not ended
+	oldestUnread time.Duration // the greatest age of an unread record that was seen before the group ran
 	seemsEmpty   bool          // see GroupView.Empty
 	selfAssigned bool          // the group commits without members
 	nextOffset   bool          // the group was seen with nothing to read, if only after a reset

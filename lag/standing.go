@@ -104,7 +104,8 @@ func (c *classifier) duty() Duty {
 	// Only time with records to read counts, so a quiet weekend does not retire a group.
 	awayWithRecords := now.Sub(m.settled)
 	hasMembers := !m.joined.IsZero() // a failed description removes no member
-	// A job without members first shows with its first checkpoint.
+	// A job without members first shows with its first checkpoint. So does a group that was abandoned long
+	// ago, when the exporter is granted its ACL.
 	committedUnseen := m.firstSeen == appeared && len(m.topics) > 0
 	switch {
 	case hasMembers && proven && !c.ephemeral:
@@ -113,7 +114,7 @@ func (c *classifier) duty() Duty {
 		return DutyTrying
 	case m.lifespan == ephemeral:
 		return DutyNone
-	case m.active.IsZero() && committedUnseen && awayWithRecords < c.expectedFor:
+	case m.active.IsZero() && committedUnseen && max(awayWithRecords, m.oldestUnread) < c.expectedFor:
 		return DutyUnproven
 	case m.active.IsZero():
 		return m.withoutEvidence() // but see applyDeclaration

@@ -130,6 +130,10 @@ func Policy(c config.Config) condition.Policy {
 	policy.StoppedAlertsAfter, policy.Lowered = c.Alerts.GroupStopped, c.Alerts.Absolute()
 	policy.Thresholds, policy.GroupSeen = c.Alerts.Thresholds(), c.Alerts.GroupSeen
 	policy.OnlyTransactions = c.Alerts.OnlyTransactions
+	ephemeral, inDoubt := c.EphemeralGroups()
+	policy.Exempt = func(group string) bool {
+		return !c.Groups.Match(group) || ephemeral != nil && ephemeral(group) && !inDoubt(group)
+	}
 	objectives := c.Alerts.LagObjectives()
 	policy.Objective = func(group string) condition.Objective {
 		for _, o := range objectives {

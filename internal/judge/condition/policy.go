@@ -28,6 +28,9 @@ type Policy struct {
 	Lowered map[string]time.Duration
 	// OnlyTransactions means that no group pages, so none stands for its producer.
 	OnlyTransactions bool
+	// Exempt reports whether a filter hides a group, or the group may leave for good. A view shows both for
+	// the groups that Kafka still has. Default: none.
+	Exempt func(group string) bool
 	// Objective returns a group's lag objective. Default: no limits.
 	Objective func(group string) Objective
 }
@@ -55,6 +58,9 @@ func (p Policy) withDefaults() Policy {
 	}
 	if p.CommitsLastRecord == nil {
 		p.CommitsLastRecord = func(string) bool { return false }
+	}
+	if p.Exempt == nil {
+		p.Exempt = func(string) bool { return false }
 	}
 	if p.Objective == nil {
 		p.Objective = func(string) Objective { return Objective{} }

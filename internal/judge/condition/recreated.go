@@ -14,7 +14,7 @@ const recreatedHint = "The topic was deleted and created again, which removed th
 func (s *evaluation) doubtRecreation(r history.Recreation) {
 	late := max(s.policy.StillAfter, r.LateAfter)
 	wait := r.WaitedBefore + r.WaitedSince
-	if wait < late {
+	if wait < late || s.policy.Exempt(r.Group) {
 		return
 	}
 	c := Condition{Subject: Subject{Group: r.Group, Topic: r.Topic}, For: wait - s.policy.StillAfter}
