@@ -249,7 +249,7 @@ func (e *exporter) scrape(m float64) map[string]float64 {
 	if e.beforeCanary {
 		canary = ""
 	}
-	add(boolean(!e.sweepless && (complete || e.of.partitions > 0)), alertsCurrent, "shard", e.shardIndex(), "canary", canary)
+	add(boolean(!e.sweepless && (complete || e.of.partitions > 0)), alertsCurrent, "shard", e.shardIndex(), "lso_canary", canary)
 	for _, family := range e.gather(m) {
 		for _, sample := range family.Metric {
 			var pairs []string

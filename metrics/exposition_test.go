@@ -224,7 +224,7 @@ func TestFailedSweepShowsNothing(t *testing.T) {
 			t.Errorf("still served: %s", line)
 		}
 	}
-	if page := text(t, e); !strings.Contains(page, `lso_exporter_alerts_current{canary="true",shard=""} 0`) {
+	if page := text(t, e); !strings.Contains(page, `lso_exporter_alerts_current{lso_canary="true",shard=""} 0`) {
 		t.Errorf("its alerts count as current:\n%s", page)
 	}
 }

@@ -19,7 +19,8 @@ groups:
             )
           )
           or on () 3 * group(
-            lso_exporter_alerts_current{canary="true"} == 1 unless on (instance) kafka_alert_seconds{id="KafkaGroupStopped//////canary"}
+            lso_exporter_alerts_current{lso_canary="true"} == 1 unless on (instance) kafka_alert_seconds{id="KafkaGroupStopped//////canary"}
+            or kafka_alert_seconds{id=""}
             or lso_exporter_last_sweep_success unless on (instance) lso_exporter_alerts_current
             or up{job=~".*lso-exporter"} == 1 unless on (instance) (lso_exporter_last_sweep_success or lso_exporter_config_last_reload_successful == 0)
           )

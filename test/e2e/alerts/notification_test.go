@@ -107,7 +107,7 @@ func TestTheTestPageNoticesDroppedAlerts(t *testing.T) {
 		target  = `job="lso-exporter",instance="a"`
 		up      = "up{" + target + "}"
 		alive   = "lso_exporter_last_sweep_success{" + target + "}"
-		current = `lso_exporter_alerts_current{canary="true",` + target + "}"
+		current = `lso_exporter_alerts_current{lso_canary="true",` + target + "}"
 		canary  = `kafka_alert_seconds{id="` + decision.CanaryID + `",` + target + "}"
 	)
 	for name, c := range map[string]struct {
@@ -120,6 +120,8 @@ func TestTheTestPageNoticesDroppedAlerts(t *testing.T) {
 		"a prefix before kafka_":          {[]string{up, alive, current, "acme_" + canary}, true},
 		"a prefix before every name":      {[]string{up, "acme_" + alive, "acme_" + current, "acme_" + canary}, true},
 		"a list with only the last sweep": {[]string{up, alive}, true},
+		"a list of labels to keep":        {[]string{up, alive, "lso_exporter_alerts_current{" + target + "}", "kafka_alert_seconds{" + target + "}"}, true},
+		"0.12.0 in a canary pod":          {[]string{up, alive, `lso_exporter_alerts_current{canary="true",` + target + "}"}, false},
 		"a job that drops the label id":   {[]string{up, alive, current, "kafka_alert_seconds{" + target + "}"}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
