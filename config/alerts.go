@@ -153,7 +153,7 @@ var alertSettings = []setting{
 		func(c *Config) *time.Duration { return &c.Alerts.GroupLagFor }, 0, week),
 	duration("alerts.commits", "alerts.commits", "How long a committed offset may be above the high watermark or below the log start offset.",
 		func(c *Config) *time.Duration { return &c.Alerts.Commits }, 0, week),
-	duration("alerts.group_seen", "alerts.group-seen", "How long records may wait for a group without members before it counts as abandoned. Group states use this too.",
+	duration("alerts.group_seen", "alerts.group-seen", "How long records may wait for an undeclared group without members before it counts as abandoned. Group states use this too.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupSeen }, time.Minute, 4*week),
 	expression("alerts.ephemeral_groups", "alerts.ephemeral-groups", "Groups whose death notifies nobody: they are not expected to run once their members have left. The default patterns do not silence a declared group. Group states use this too.",
 		func(c *Config) **regexp.Regexp { return &c.Alerts.EphemeralGroups }, false),

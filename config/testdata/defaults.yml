@@ -512,8 +512,8 @@ alerts:
   # --alerts.commits, LSO_EXPORTER_ALERTS_COMMITS; source: default
   commits: 5m
 
-  # How long records may wait for a group without members before it counts as abandoned.
-  # Group states use this too.
+  # How long records may wait for an undeclared group without members before it counts as
+  # abandoned. Group states use this too.
   # --alerts.group-seen, LSO_EXPORTER_ALERTS_GROUP_SEEN; source: default
   group_seen: 24h
 

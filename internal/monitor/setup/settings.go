@@ -61,7 +61,7 @@ var lastingGroups = &need{"", func(f *Facts) gap {
 
 var expectedGroups = &need{"", func(f *Facts) gap {
 	if c := &f.Config; c.Alerts.GroupSeen <= c.GroupStates.StillAfter+c.Alerts.GroupStopped {
-		return lack(Off, "alerts.group_seen ends before the page", "Raise alerts.group_seen.")
+		return lack(Off, "alerts.group_seen ends before the page of an undeclared group", "Raise alerts.group_seen.")
 	}
 	return met
 }}
