@@ -57,5 +57,5 @@ func TestFirstNotification(t *testing.T) {
 	if _, _, err := s.client(kgo.TransactionalID("billing-0")).ProducerID(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	s.awaitOutput(strings.TrimSpace(plaintext.fromGuide(t, checkCluster)), "9 of 9 incidents page here.")
+	s.awaitOutput(strings.TrimSpace(plaintext.fromGuide(t, checkCluster)), "8 of 9 incidents page here.") // the guide's values declare no group
 }

@@ -28,8 +28,8 @@ sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule require
 const exporterConfig = `kafka:
   brokers: [%q]
   command_config: lso-exporter.properties
-collectors:
-  txnlog: true
+groups:
+  commit_intervals: [billing 10s]
 `
 
 var (

@@ -147,14 +147,16 @@ func (d workstation) folder(t *testing.T) string {
 
 var ipAddress = regexp.MustCompile(`\b\d+\.\d+\.\d+\.\d+:\d+`)
 
-// judgesNoIncident matches the flags with which the status of diagnose does not depend on a blocked partition.
-var judgesNoIncident = regexp.MustCompile(` --(help|runbook|setup)\b`)
+// judgesNothing matches the flags with which diagnose does not read the cluster.
+var judgesNothing = regexp.MustCompile(` --(help|runbook)\b`)
 
 // check runs a command and verifies its exit status.
 func (d workstation) check(t *testing.T, folder, text string) {
 	t.Helper()
-	if _, err := exec.LookPath("curl"); err != nil && program(text) == "curl" {
-		t.Skipf("not run: %v", err)
+	for _, tool := range []string{"curl", "jq"} {
+		if _, err := exec.LookPath(tool); err != nil && strings.Contains(text, tool+" -") {
+			t.Skipf("not run: %v", err)
+		}
 	}
 	for _, address := range ipAddress.FindAllString(text, -1) {
 		if !strings.HasPrefix(address, "127.") {
@@ -163,8 +165,8 @@ func (d workstation) check(t *testing.T, folder, text string) {
 	}
 	status, output := run(t, folder, text)
 	want := 0
-	if strings.Contains(text, "lso-exporter diagnose") && !judgesNoIncident.MatchString(text) {
-		want = 1 // the workstation's cluster has a blocked partition
+	if strings.Contains(text, "lso-exporter diagnose") && !judgesNothing.MatchString(text) {
+		want = 1 // the workstation's cluster has a blocked partition, and --setup finds no declared group
 	}
 	if strings.Contains(text, "--execute") && (strings.Contains(text, "lso-exporter restore") || strings.Contains(text, "--partition")) {
 		want = 1 // the transaction is live, so repair and restore must refuse
