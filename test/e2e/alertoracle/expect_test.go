@@ -216,8 +216,11 @@ func (h *history) expectOfReader(db *database, r *reader) (required int) {
 	if restart, found := h.restartDuringStop(r, at); found && at-restart < firstCycle {
 		return required
 	}
-	// A new exporter cannot know a skip that began before it.
-	if h.after(r.overtaken, at-r.overtaken) == at {
+	switch lossPages := r.commitOvertaken + pending; {
+	case h.after(r.overtaken, at-r.overtaken) != at: // a new exporter cannot know a skip that began before it
+	case lossPages < at && !r.latest: // the group continues at the log start, so the skip can repeat that loss
+		must("KafkaGroupCommitsLost", lossPages, at)
+	default:
 		must(skipped, at, h.eventEnds(at, keepFiring))
 	}
 	return required

@@ -51,6 +51,7 @@ type reader struct {
 	hung, position           int64
 	missed, unsaved          loss            // as of the last commit, and since then
 	overtaken, warned, paged time.Duration   // when that first happened
+	commitOvertaken          time.Duration   // when the log start first passed its committed offset, which trails its position
 	skips                    []time.Duration // the commits from below the log start
 	ages                     []time.Duration // of the next record by the commit, in each step
 	promises                 map[int64]time.Duration
@@ -158,6 +159,9 @@ func (r *reader) consume() {
 	start, target := r.input.logStart(), r.end()
 	if r.position < start && r.overtaken == 0 && r.conduct != replays {
 		r.overtaken = r.now
+	}
+	if r.committed() < start && r.commitOvertaken == 0 {
+		r.commitOvertaken = r.now
 	}
 	switch {
 	case r.paused():

@@ -122,8 +122,8 @@ func TestDashboardTables(t *testing.T) {
 		{"Group state and lag", "topic,state,LSO lag,HWM lag", stuck, "billing", "sessions blocked 1 4"},
 		{"Lag by partition", "topic,partition,LSO lag,HWM lag", healthy, "archive", "legacy 0 3 3"},
 		{"Lag by partition", "topic,partition,LSO lag,HWM lag", stuck, "billing", "sessions 0 1 4"},
-		{"Collectors", "collector,complete", healthy, ".*", "groups 1; offsets 1; replicas 1; transactions 1"},
-		{"Collectors", "collector,complete", brokerDown, ".*", "groups 1; offsets 0; replicas 1; transactions 1"},
+		{"Collectors", "collector,complete", healthy, ".*", "groups 1; offsets 1; replicas 1; transactions 1; txnlog 1"},
+		{"Collectors", "collector,complete", brokerDown, ".*", "groups 1; offsets 0; replicas 1; transactions 1; txnlog 1"},
 	} {
 		variables := strings.NewReplacer("$group", c.group, "$cluster", ".*", "$topic", ".*", "$partition", ".*", "$__range", "1h")
 		var rows []string
