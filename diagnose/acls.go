@@ -109,7 +109,7 @@ func (r *reporter) aclsForErrors() {
 		}
 		switch object := m.Resource.Name; m.Resource.Type {
 		case lag.ResourceTopic:
-			harmless := !selected(r.Topics, object)
+			harmless := r.selected.elsewhere(m.Resource)
 			switch m.API {
 			case lag.APIDescribeProducers:
 				r.addMissing(read, r.denial(grant.Topics, object), harmless, whichTransaction)
@@ -201,7 +201,7 @@ func (r *reporter) aclForLogDirs() {
 func (r *reporter) aclForGroup(m lag.Miss) {
 	const topicAuthorizationFailed = 29
 	group := m.Resource.Name
-	harmless := !selected(r.Groups, group)
+	harmless := r.selected.elsewhere(m.Resource)
 	switch {
 	case m.Topic != "":
 		r.addMissing(describe, r.denial(grant.Topics, m.Topic), harmless, "the committed offsets of group %s on it", name(group))
@@ -234,11 +234,11 @@ func (r *reporter) aclsForIsolation() {
 func (r *reporter) aclsForListing() {
 	probes := r.probes()
 	if denied(probes.AllTopics) || r.missed(lag.AllTopics) {
-		r.addMissing(describe, every(grant.Topics), r.sees(r.Topics, func(n string) bool { return r.topics[n] != nil }),
+		r.addMissing(describe, every(grant.Topics), r.sees(r.selected.NeededTopics(), func(n string) bool { return r.topics[n] != nil }),
 			"some topics and the committed offsets on them: Kafka omits them without an error")
 	}
 	if denied(probes.AllGroups) || r.missed(lag.AllGroups) {
-		r.addMissing(describe, every(grant.Groups), r.sees(r.Groups, r.seesGroup),
+		r.addMissing(describe, every(grant.Groups), r.sees(r.selected.NeededGroups(), r.seesGroup),
 			"some groups: Kafka omits them without an error")
 	}
 	if denied(probes.AllTransactionalIDs) {

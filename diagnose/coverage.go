@@ -64,8 +64,8 @@ func (r *reporter) coverage() {
 	for _, collector := range r.Disabled {
 		add("disabled", "collector "+collector, fmt.Sprintf("the %[1]s collector is disabled; enable it with --collector.%[1]s", collector))
 	}
-	if r.TopicsFiltered && len(r.TransactionalIDs) > 0 && len(r.Topics) == 0 {
-		add("filtered", "topics", "the topic filter can hide partitions that the transactional ID blocks; remove it, or name the topics with --topic")
+	if r.TopicsFiltered && len(r.TransactionalIDs) > 0 {
+		add("filtered", "topics", "the topic filter can hide partitions that the transactional ID blocks; remove it, or ask only about its topics with --topic")
 	}
 	r.withoutTransactionLog()
 	if observed := r.judged.Observed; r.Unending && r.narrowed() && observed < r.historyNeeded() {
@@ -108,12 +108,12 @@ func (r *reporter) withoutTransactionLog() {
 // onlyInLog is what only the txnlog collector sees.
 const onlyInLog = "single timeouts, quick aborts and fencing"
 
-// showsProducers reports whether the report is narrowed to producers or their topics.
-func (o *Options) showsProducers() bool { return o.ofProducers() || len(o.Topics) > 0 }
+// showsProducers reports whether the selection names producers or their topics.
+func (s Selection) showsProducers() bool { return s.ofProducers() || len(s.Topics) > 0 }
 
 // needsTransactionLog reports whether the status depends on the txnlog collector. Only that of an
 // application does, because its failures block nobody.
-func (o *Options) needsTransactionLog() bool { return len(o.Applications) > 0 }
+func (s Selection) needsTransactionLog() bool { return len(s.Applications) > 0 }
 
 // blockedUpstream returns a blocked group whose output a selected group may lack, or "". A running
 // exporter reads no records to find out.
@@ -173,10 +173,10 @@ func (r *reporter) limits() (parts []string) {
 	if r.view.Coverage.Scoped {
 		return append(parts, "the exporter's scope")
 	}
-	if r.TopicsFiltered && len(r.Topics) == 0 {
+	if r.TopicsFiltered && len(r.selected.NeededTopics()) == 0 {
 		parts = append(parts, "what the topic filter selects")
 	}
-	if r.GroupsFiltered && len(r.Groups) == 0 {
+	if r.GroupsFiltered && len(r.selected.NeededGroups()) == 0 {
 		parts = append(parts, "what the group filter selects")
 	}
 	return parts
@@ -185,7 +185,7 @@ func (r *reporter) limits() (parts []string) {
 // withBlocker returns a partition for the list of transactions, or nil if nothing
 // holds it. A stall without a lookup gets an unknown blocker.
 func (r *reporter) withBlocker(topic string, p *lag.PartitionView) *lag.PartitionView {
-	if !p.Below || !selected(r.Applications, p.Application) {
+	if !p.Below {
 		return nil
 	}
 	if p.Blocker != nil {

@@ -113,7 +113,7 @@ func (r *reporter) collectionErrors() {
 		apiNotNeeded := gap.harmless && !r.hidesVerdict(m.API)
 		r.report.Untold = append(r.report.Untold, NotChecked{
 			Kind: string(m.Kind), Subject: m.Subject, Count: m.Count, Detail: m.Detail, Sentence: sentence,
-			Harmless: apiNotNeeded || r.elsewhere(m.Resource),
+			Harmless: apiNotNeeded || r.selected.elsewhere(m.Resource),
 		})
 	}
 	for _, g := range r.Groups {
@@ -166,17 +166,6 @@ func (r *reporter) hasGroupError(group string) bool {
 		if m.Resource == lag.GroupResource(group) || m.Kind == lag.MissWrongBroker {
 			return true
 		}
-	}
-	return false
-}
-
-// elsewhere reports whether a resource is a topic or group outside the report.
-func (o *Options) elsewhere(r lag.Resource) bool {
-	switch r.Type {
-	case lag.ResourceTopic:
-		return !selected(o.Topics, r.Name)
-	case lag.ResourceGroup:
-		return !selected(o.Groups, r.Name)
 	}
 	return false
 }

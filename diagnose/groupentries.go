@@ -14,11 +14,8 @@ import (
 func (r *reporter) groups() {
 	for i := range r.view.Groups {
 		g := &r.view.Groups[i]
-		if !selected(r.Groups, g.Name) {
-			continue
-		}
 		for t := range g.AllTopics {
-			if selected(r.Topics, t.Topic) {
+			if r.selected.HasGroupOn(g.Name, t.Topic) {
 				r.addEntries(g, t, t.Partitions)
 				r.addEntries(g, t, t.Uncommitted)
 			}
@@ -47,7 +44,7 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 		if kind == "" {
 			continue
 		}
-		if kind.healthy() && !r.showsHealthy(row.WaitingFor) { // most rows, and never reported
+		if kind.healthy() && !r.showsHealthy(g.Name, row.WaitingFor) { // most rows, and never reported
 			continue
 		}
 		if r.listedAsBlocked(g.Name, t.Topic, row, kind) {
@@ -108,21 +105,19 @@ func (r *reporter) causesOf(g *lag.GroupView, t *lag.GroupTopicView) map[*lag.Gr
 // worthReporting filters entries. Healthy groups appear only if they were selected.
 func (r *reporter) worthReporting(f *Group) bool {
 	switch {
-	case r.ofProducers():
-		return false // blocking transactions have their own entries
 	case f.Type == lag.ShareGroup && f.Kind.healthy():
 		return false // the group's entry of KindShare has the coordinator's lag
 	case f.Kind.healthy(), f.Kind == KindShare:
-		return r.showsHealthy(f.waited())
+		return r.showsHealthy(f.Group, f.waited())
 	}
 	return true
 }
 
 // showsHealthy reports whether a healthy group is listed, given how long its records have waited. A report
 // on a topic lists only the readers that could be taken for stopped.
-func (r *reporter) showsHealthy(waited time.Duration) bool {
+func (r *reporter) showsHealthy(group string, waited time.Duration) bool {
 	looksStopped := len(r.Topics) > 0 && waited >= r.StillAfter
-	return len(r.Groups) > 0 || looksStopped
+	return slices.Contains(r.Groups, group) || looksStopped
 }
 
 // addRow adds a partition to an entry.
@@ -179,7 +174,7 @@ func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartiti
 		}
 	case KindInactive, KindLost:
 		// A group that the user selected by name is expected to run.
-		expectedToRun := len(r.Groups) > 0
+		expectedToRun := slices.Contains(r.Groups, f.Group)
 		missesRecords := row.HasUnread || f.Kind == KindLost
 		if expectedToRun && missesRecords {
 			f.doubtful = true
@@ -192,7 +187,7 @@ func (r *reporter) sharesOf(g *lag.GroupView) {
 	byTopic := make(map[string]*Group)
 	for _, s := range g.Shares {
 		lagging, known := s.Lag.Get()
-		if !known || !selected(r.Topics, s.Topic) {
+		if !known || !r.selected.HasGroupOn(g.Name, s.Topic) {
 			continue
 		}
 		f := byTopic[s.Topic]

@@ -12,7 +12,7 @@ import (
 func (r *reporter) pendingOf(g *lag.GroupView) {
 	byTopic := make(map[string]*Group)
 	for _, c := range g.Pending {
-		if r.ofProducers() || !selected(r.Topics, c.Topic) || !r.isPending(g, c) {
+		if !r.selected.HasGroupOn(g.Name, c.Topic) || !r.isPending(g, c) {
 			continue
 		}
 		f := byTopic[c.Topic]

@@ -68,7 +68,7 @@ func TestReportsTakeLinearTime(t *testing.T) {
 		{lag.StateBlocked, lag.OngoingTransaction, []string{"n000007"}},
 	}, 3) {
 		cost := func(groups int) time.Duration {
-			w := NewWatch(Options{Unending: true, Judge: condition.NewTracker(policy).Judge, Groups: c.selected, HeldAfter: 10 * time.Second, StillAfter: time.Minute})
+			w := NewWatch(Options{Unending: true, Judge: condition.NewTracker(policy).Judge, Selection: Selection{Groups: c.selected}, HeldAfter: 10 * time.Second, StillAfter: time.Minute})
 			w.See(wideIncident(groups, c.state, c.verdict))
 			runtime.GC()
 			began := userTime(t)

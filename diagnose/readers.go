@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// reads reports whether the transactions of a partition concern a selected group. With outage.AnyPartition,
+// reads reports whether the transactions of a partition concern a named group. With outage.AnyPartition,
 // one partition of the topic is enough.
 //
 // A read_uncommitted group needs a committed offset on the partition, and a share group must be known
@@ -32,6 +32,9 @@ func (r *reporter) indexConsumed(g *lag.GroupView) {
 		return // Kafka delivers its records whatever becomes of their transaction
 	}
 	add := func(topic string, partition int32) {
+		if !r.selected.namesGroupOn(g.Name, topic) {
+			return
+		}
 		r.consumed[condition.OfPartition(topic, partition)] = true
 		r.consumed[condition.OfPartition(topic, outage.AnyPartition)] = true
 	}
@@ -81,7 +84,7 @@ func (r *reporter) unknownIsolation() (readers []groupOn) {
 			readPast[t.Topic] = t.ReadUncommitted
 		}
 		for _, topic := range slices.Sorted(keys(readPast)) {
-			if !readPast[topic] && selected(r.Topics, topic) {
+			if !readPast[topic] && r.selected.namesGroupOn(g.Name, topic) {
 				readers = append(readers, groupOn{g.Name, topic})
 			}
 		}
@@ -102,9 +105,7 @@ func (r *reporter) waiting(topic string, p *lag.PartitionView) []string {
 	if r.blocked == nil {
 		r.blocked = make(map[condition.Subject][]string)
 		for i := range r.view.Groups {
-			if g := &r.view.Groups[i]; selected(r.Groups, g.Name) {
-				r.indexBlocked(g)
-			}
+			r.indexBlocked(&r.view.Groups[i])
 		}
 	}
 	return r.blocked[condition.OfPartition(topic, p.Number)]

@@ -27,7 +27,7 @@ func (r *reporter) ofSelectedGroup(id string) bool {
 	if r.relatedIDs == nil {
 		r.relatedIDs = make(map[string]bool)
 		for i := range r.decided.All {
-			if a := &r.decided.All[i]; a.State != alert.Ended && selected(r.Groups, a.Group) && selected(r.Topics, a.Topic) {
+			if a := &r.decided.All[i]; a.State != alert.Ended && r.selected.namesGroupOn(a.Group, a.Topic) {
 				r.relatedIDs[a.RelatedID] = true
 			}
 		}
@@ -35,14 +35,27 @@ func (r *reporter) ofSelectedGroup(id string) bool {
 	return r.relatedIDs[id]
 }
 
+// namesFailing reports whether the selection names a failing application, or one of its failing IDs.
+func (s Selection) namesFailing(application string, failed condition.FailedIDs) bool {
+	return slices.Contains(s.Applications, application) || failed.HasAny(s.TransactionalIDs)
+}
+
+// mayName reports whether a transactional ID is named. An unknown ID may be any named one.
+func (s Selection) mayName(id string) bool {
+	return slices.Contains(s.TransactionalIDs, id) || id == "" && len(s.TransactionalIDs) > 0
+}
+
+// namesHolder reports whether a partition's blocking transaction may be that of a named producer.
+func (s Selection) namesHolder(p *lag.PartitionView) bool {
+	return s.mayName(p.Blocker.TransactionalID) || slices.Contains(s.Applications, p.Application)
+}
+
 // failsOnSelectedTopic reports whether an application has a condition of a kind, and writes to a topic of the
 // selection. Between two of its transactions, nothing else shows there.
 func (r *reporter) failsOnSelectedTopic(kind *condition.Kind, application string, failed condition.FailedIDs) bool {
-	if r.ofProducers() {
-		return false
-	}
-	if kind.Event && len(r.Groups) > 0 {
-		return false // a past timeout keeps nothing from a reader
+	topics := r.selected.wholeTopics
+	if !kind.Event { // a past timeout keeps nothing from a reader
+		topics = slices.Concat(topics, r.topicsOfGroups())
 	}
 	lastHeld := func(p lag.PartitionView) bool { return p.Application == application }
 	if c := r.judged.Find(kind, condition.Subject{Application: application}); c != nil && c.Cause.TransactionalID != "" {
@@ -51,7 +64,7 @@ func (r *reporter) failsOnSelectedTopic(kind *condition.Kind, application string
 			return p.HolderName() == identity.Of(application, c.Cause.TransactionalID)
 		}
 	}
-	return slices.ContainsFunc(r.selectedTopics(), func(name string) bool {
+	return slices.ContainsFunc(topics, func(name string) bool {
 		if r.judged.KeepsAbortingOn(application, name) && !failed.OnlyElsewhere(name, "") {
 			return true
 		}
@@ -65,7 +78,7 @@ func (r *reporter) failsOnSelectedTopic(kind *condition.Kind, application string
 // namesForeignID reports whether a condition names a transactional ID that fails only outside the selection.
 // An application has one condition, however many of its IDs fail.
 func (r *reporter) namesForeignID(c *condition.Condition) bool {
-	if !r.narrowed() || r.ofProducers() {
+	if !r.narrowed() || r.namesFailing(c.Application, c.Failed) {
 		return false
 	}
 	return !r.failsOnSelectedTopic(c.Kind, c.Application, c.Failed.Only(c.Cause.TransactionalID))
@@ -79,24 +92,23 @@ func (t *Transaction) mayBeAmong(failed condition.FailedIDs) bool {
 	return slices.ContainsFunc(t.Partitions, func(p HeldPartition) bool { return !failed.OnlyElsewhere(p.Topic, t.TransactionalID) })
 }
 
-// selectedTopics returns the selected topics. If groups are selected, it returns those that they read.
-func (r *reporter) selectedTopics() (topics []string) {
-	if len(r.Groups) == 0 {
-		return r.Topics
-	}
+// topicsOfGroups returns the selected topics that the named groups read.
+func (r *reporter) topicsOfGroups() (topics []string) {
 	for i := range r.view.Groups {
 		g := &r.view.Groups[i]
-		if !selected(r.Groups, g.Name) {
+		if !slices.Contains(r.Groups, g.Name) {
 			continue
 		}
 		for t := range g.AllTopics {
-			if !t.Left {
+			if !t.Left && r.selected.namesGroupOn(g.Name, t.Topic) {
 				topics = append(topics, t.Topic)
 			}
 		}
 		for _, t := range r.missingOffsets(g) {
-			topics = append(topics, t.Topic)
+			if r.selected.namesGroupOn(g.Name, t.Topic) {
+				topics = append(topics, t.Topic)
+			}
 		}
 	}
-	return slices.DeleteFunc(topics, func(name string) bool { return !selected(r.Topics, name) })
+	return topics
 }

@@ -12,7 +12,6 @@ package diagnose
 import (
 	"cmp"
 	"regexp"
-	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
@@ -25,11 +24,7 @@ import (
 
 // Options select a report's subjects and supply the values for its commands.
 type Options struct {
-	// Groups, Topics and TransactionalIDs restrict the report. Empty means all.
-	Groups, Topics, TransactionalIDs []string
-	// Applications restricts the report like TransactionalIDs, and adds their timeouts, aborts and
-	// fencing.
-	Applications []string
+	Selection
 
 	// Judge returns a view's conditions. Default: a tracker with HeldAfter and StillAfter.
 	Judge func(*lag.View) *condition.Set
@@ -82,19 +77,6 @@ type Options struct {
 	// it to run. Default: 24h.
 	AbandonedAfter time.Duration
 }
-
-// selected reports whether a name is in a selection. An empty selection has all names.
-func selected(names []string, name string) bool {
-	return len(names) == 0 || slices.Contains(names, name)
-}
-
-// narrowed reports whether the report covers only a part of the cluster.
-func (o *Options) narrowed() bool {
-	return len(o.Groups)+len(o.Topics) > 0 || o.ofProducers()
-}
-
-// ofProducers reports whether the report covers only the transactions of some producers.
-func (o *Options) ofProducers() bool { return len(o.TransactionalIDs)+len(o.Applications) > 0 }
 
 // Status is a report's overall result.
 type Status string
@@ -198,8 +180,9 @@ type Untold = NotChecked
 type reporter struct {
 	Options
 	*Watch
-	view   *lag.View
-	report *Report
+	view     *lag.View
+	selected Selected
+	report   *Report
 	// audited is the last audit, or nil.
 	audited *lag.Audit
 	// acls decides which of the missing ACLs are safe to grant.
@@ -241,7 +224,7 @@ func (w *Watch) reporterWith(o Options) *reporter {
 	hidesGroups := covered.GroupsFiltered && len(w.options.Groups) == 0
 	o.TopicsFiltered = o.TopicsFiltered || hidesTopics
 	o.GroupsFiltered = o.GroupsFiltered || hidesGroups
-	r := &reporter{Options: o, Watch: w, view: w.last, audited: cmp.Or(w.audit.WithGroups(w.last), w.last.Audit), topics: make(map[string]*lag.TopicView), named: make(map[groupOn]bool), report: &Report{
+	r := &reporter{Options: o, Watch: w, view: w.last, selected: o.In(w.last), audited: cmp.Or(w.audit.WithGroups(w.last), w.last.Audit), topics: make(map[string]*lag.TopicView), named: make(map[groupOn]bool), report: &Report{
 		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.started).Seconds(),
 		Conditions: []Condition{}, Transactions: []Transaction{}, Groups: []Group{}, Missing: []Missing{}, Untold: []NotChecked{},
 	}}
@@ -254,13 +237,10 @@ func (w *Watch) reporterWith(o Options) *reporter {
 // Report returns the report on the last view. It panics before the first See.
 func (w *Watch) Report() *Report { return w.reporter().build() }
 
-// Selection restricts a report like the fields of Options with the same names.
-type Selection struct{ Groups, Topics, TransactionalIDs, Applications []string }
-
 // ReportOn is Report for another selection.
 func (w *Watch) ReportOn(s Selection) *Report {
 	o := w.options
-	o.Groups, o.Topics, o.TransactionalIDs, o.Applications = s.Groups, s.Topics, s.TransactionalIDs, s.Applications
+	o.Selection = s
 	return w.reporterWith(o).build()
 }
 

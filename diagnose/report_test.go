@@ -508,11 +508,11 @@ func TestCommitsThatWereNotRead(t *testing.T) {
 }
 
 func TestFilterThatCanHideTheSubjectIsNotHealthy(t *testing.T) {
-	for _, subject := range []Options{{Groups: []string{"billing"}}, {TransactionalIDs: []string{"billing-7"}}} {
+	for _, subject := range []Selection{{Groups: []string{"billing"}}, {TransactionalIDs: []string{"billing-7"}}} {
 		r := once(func(v *lag.View) {
 			v.Groups = []lag.GroupView{{Name: "billing", Type: lag.Classic, State: "Stable", Members: lag.Known(2), Orphans: lag.Known[lag.Count](0)}}
 		}).about(func(o *Options) {
-			o.Groups, o.TransactionalIDs, o.TopicsFiltered = subject.Groups, subject.TransactionalIDs, true
+			o.Selection, o.TopicsFiltered = subject, true
 		}).watch().Report()
 		if len(r.Untold) == 0 || r.Untold[0].Harmless {
 			t.Errorf("%v%v: %+v", subject.Groups, subject.TransactionalIDs, r.Untold)

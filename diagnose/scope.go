@@ -35,8 +35,7 @@ func (r *reporter) outsideScope() {
 		}
 	}
 	for _, id := range r.TransactionalIDs {
-		inScope := r.ScopeIDs != nil && r.ScopeIDs.MatchString(id)
-		if len(r.Topics) == 0 && !inScope {
+		if r.ScopeIDs == nil || !r.ScopeIDs.MatchString(id) {
 			add("transactional ID "+id, fmt.Sprintf("transactional ID %s may write to partitions that this exporter does not watch", name(id)), "")
 		}
 	}

@@ -83,12 +83,10 @@ func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
 	case c.Kind.Level == condition.Broker:
 		return !r.narrowed()
 	case c.Kind.Level == condition.Application:
-		ofProducer := slices.Contains(r.Applications, c.Application) || c.Failed.HasAny(r.TransactionalIDs)
-		return !r.narrowed() || ofProducer || r.failsOnSelectedTopic(c.Kind, c.Application, c.Failed)
-	case r.ofProducers():
-		return listed && c.Kind.OfTransaction
+		return !r.narrowed() || r.namesFailing(c.Application, c.Failed) || r.failsOnSelectedTopic(c.Kind, c.Application, c.Failed)
 	}
-	return selected(r.Groups, c.Group) && selected(r.Topics, c.Topic)
+	waitsForListed := listed && c.Kind.OfTransaction
+	return waitsForListed || r.selected.HasGroupOn(c.Group, c.Topic)
 }
 
 // alerts lists the alerts of the selection.
@@ -115,35 +113,27 @@ func (r *reporter) selects(a *alert.Alert) bool {
 		return true
 	case a.Kind == condition.Unavailable:
 		return r.report.KafkaFault != nil
-	case r.ofProducers():
-		ofID := a.Transaction != nil && slices.Contains(r.TransactionalIDs, a.Transaction.TransactionalID)
-		ofProducer := ofID || a.Failed.HasAny(r.TransactionalIDs) || slices.Contains(r.Applications, a.Application())
-		onOtherTopic := a.Topic != "" && !selected(r.Topics, a.Topic)
-		return ofProducer && !onOtherTopic
+	case r.namesFailing(a.Application(), a.Failed), a.Transaction != nil && slices.Contains(r.TransactionalIDs, a.Transaction.TransactionalID):
+		return true
 	case a.Kind.Level == condition.Application:
 		return r.failsOnSelectedTopic(a.Kind, a.Application(), a.Failed)
 	case a.Kind.Level == condition.Partition && a.Transaction != nil && r.ofSelectedGroup(a.Transaction.TransactionalID):
 		return true
-	case a.Topic == "" || !selected(r.Topics, a.Topic):
-		return false
 	case a.Kind.Level != condition.Partition:
-		return selected(r.Groups, a.Group)
+		return r.selected.HasGroupOn(a.Group, a.Topic)
 	}
 	partition, _ := strconv.ParseInt(a.Partition, 10, 32) // a condition wrote this number
-	return len(r.Groups) == 0 || r.reads(a.Topic, int32(partition))
+	return r.selected.HasWholeTopic(a.Topic) || r.reads(a.Topic, int32(partition))
 }
 
-// forecasts lists the outlook of the selected groups.
+// forecasts lists the outlook of the selected groups, and of those that a selected producer blocks.
 func (r *reporter) forecasts() {
 	listed := make(map[groupOn]bool)
 	for _, c := range r.report.Conditions {
 		listed[groupOn{c.Group, c.Topic}] = true
 	}
 	for _, f := range r.judged.Forecasts.All {
-		if r.ofProducers() && !listed[groupOn{f.Group, f.Topic}] {
-			continue // the selected producers do not affect this group
-		}
-		if f.Behind && selected(r.Groups, f.Group) && selected(r.Topics, f.Topic) {
+		if f.Behind && (r.selected.HasGroupOn(f.Group, f.Topic) || listed[groupOn{f.Group, f.Topic}]) {
 			r.report.Forecasts = append(r.report.Forecasts, newForecast(f, r.view.Retention[f.Topic]))
 		}
 	}
@@ -162,8 +152,8 @@ func (r *reporter) storesSelectedOffsets(topic string, partition int32) bool {
 	if slices.ContainsFunc(r.Groups, func(g string) bool { return r.offsetsPartitionOf(g) == partition }) {
 		return true
 	}
-	return len(r.Topics) > 0 && slices.ContainsFunc(r.view.Groups, func(g lag.GroupView) bool {
-		storedHere := selected(r.Groups, g.Name) && r.offsetsPartitionOf(g.Name) == partition
-		return storedHere && slices.ContainsFunc(g.Pending, func(c lag.PendingCommit) bool { return selected(r.Topics, c.Topic) })
+	return len(r.selected.wholeTopics) > 0 && slices.ContainsFunc(r.view.Groups, func(g lag.GroupView) bool {
+		storedHere := r.offsetsPartitionOf(g.Name) == partition
+		return storedHere && slices.ContainsFunc(g.Pending, func(c lag.PendingCommit) bool { return r.selected.HasWholeTopic(c.Topic) })
 	})
 }

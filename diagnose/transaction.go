@@ -186,16 +186,8 @@ func (r *reporter) wants(topic string, p *lag.PartitionView) bool {
 
 // about reports whether a blocked partition is selected.
 func (r *reporter) about(topic string, p *lag.PartitionView) bool {
-	if id := p.Blocker.TransactionalID; id != "" && !selected(r.TransactionalIDs, id) {
-		return false
-	}
-	if r.storesSelectedOffsets(topic, p.Number) || r.ofSelectedGroup(p.Blocker.TransactionalID) {
-		return true
-	}
-	if !selected(r.Topics, topic) {
-		return false
-	}
-	return len(r.Groups) == 0 || r.reads(topic, p.Number)
+	ofProducer := r.namesHolder(p) || r.ofSelectedGroup(p.Blocker.TransactionalID)
+	return r.selected.HasWholeTopic(topic) || ofProducer || r.reads(topic, p.Number) || r.storesSelectedOffsets(topic, p.Number)
 }
 
 // keyOf returns the key that groups partitions by transaction.
@@ -244,8 +236,10 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 		}
 	}
 	for _, group := range r.waiting(topic, p) {
-		held.Groups = append(held.Groups, group)
-		r.named[groupOn{group, topic}] = true
+		if r.selected.HasGroupOn(group, topic) || r.namesHolder(p) {
+			held.Groups = append(held.Groups, group)
+			r.named[groupOn{group, topic}] = true
+		}
 	}
 	if topic == offsetsTopic {
 		held.Keeps = b.Groups

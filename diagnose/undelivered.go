@@ -14,15 +14,11 @@ import (
 func (r *reporter) selectsEnded(e lag.EndedHang) bool {
 	if len(r.Applications) > 0 {
 		p := r.partition(e.Topic, e.Partition)
-		if p != nil && p.Application != "" && !slices.Contains(r.Applications, p.Application) {
-			return false
+		if p == nil || p.Application == "" || slices.Contains(r.Applications, p.Application) {
+			return true
 		}
 	}
-	ofOtherProducer := e.TransactionalID != "" && !selected(r.TransactionalIDs, e.TransactionalID)
-	if ofOtherProducer || !selected(r.Topics, e.Topic) {
-		return false
-	}
-	return len(r.Groups) == 0 || r.reads(e.Topic, outage.AnyPartition)
+	return r.mayName(e.TransactionalID) || r.selected.HasWholeTopic(e.Topic) || r.reads(e.Topic, outage.AnyPartition)
 }
 
 // endedBehind returns the selected ended hangs behind a condition.

@@ -189,8 +189,9 @@ func (w *Watch) hasTransientError(view *lag.View) bool {
 		slowSeed := func(m lag.Miss) bool { return m.Kind == lag.MissDeadline }
 		return w.reached || slices.ContainsFunc(view.Missed, slowSeed)
 	}
+	selected := w.options.In(view)
 	return slices.ContainsFunc(view.Missed, func(m lag.Miss) bool {
-		return slices.Contains(transient, m.Kind) && !w.options.elsewhere(m.Resource)
+		return slices.Contains(transient, m.Kind) && !selected.elsewhere(m.Resource)
 	})
 }
 

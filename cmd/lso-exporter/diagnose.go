@@ -54,14 +54,14 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	cli.ChoiceFlag(command, "output", "Output format: text or json (docs/guides/diagnose.md). Default: text.", &flags.output, "text", "json")
 	command.Flag("setup", "List which kinds of incident page with these brokers, ACLs and settings, instead of looking for incidents. Exits with 1 if a page is lost, 2 if that is unknown.").
 		BoolVar(&flags.setup)
-	command.Flag("group", "Report only this group. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.groups)
-	command.Flag("topic", "Report only this topic. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.topics)
-	command.Flag("transactional-id", "Report only this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&flags.ids)
+	command.Flag("group", "Report on this group, or with --topic only on that one of its topics. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.groups)
+	command.Flag("topic", "Report on this topic. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.topics)
+	command.Flag("transactional-id", "Report on this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&flags.ids)
 	command.Flag("exporter", "Ask this running exporter instead of Kafka. Its report rests on what it has learned, like the alerts. Default: none, except that a command in an exporter's pod asks that one, unless it has --wait or connection flags.").
 		PlaceHolder("HOST:PORT").StringVar(&flags.exporter)
 	flags.proof.add(command)
 	flags.cluster.add(command)
-	command.Flag("application", "Report only this application, with its timeouts, aborts and fencing. Needs --exporter. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.applications)
+	command.Flag("application", "Report on this application, with its timeouts, aborts and fencing. Needs --exporter. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.applications)
 	cli.DurationFlag(command, "wait", "How long to keep polling, every 2s, while a verdict is pending. With 0s, poll once. Default: 75s (groups.still_after + 15s).", &flags.wait, 0, 24*time.Hour).
 		IsSetByUser(&flags.waitGiven)
 	runbook := command.Flag("runbook", "Print this runbook instead of a report. Takes its name, such as group-stopped, or an alert's link to it.").PlaceHolder("NAME").String()
@@ -143,8 +143,7 @@ func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
 	}
 	progress := newProgress(p.Stderr)
 	d := monitor.Diagnosis{
-		Kept:   kept,
-		Groups: flags.groups, Topics: flags.topics, TransactionalIDs: flags.ids, Wait: flags.wait, MinSweeps: flags.minSweeps, Connection: flags.connection,
+		Selection: flags.selection(), Kept: kept, Wait: flags.wait, MinSweeps: flags.minSweeps, Connection: flags.connection,
 		Logger:   slog.New(zerolog.NewSlogHandler(app.NewLogger(p.Stderr, c.Log))),
 		Progress: progress.show,
 		Warn:     warnTo(p),

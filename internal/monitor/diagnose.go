@@ -26,8 +26,7 @@ import (
 
 // A Diagnosis is a one-off examination of a cluster.
 type Diagnosis struct {
-	// Groups, Topics and TransactionalIDs restrict the report. Empty means all.
-	Groups, Topics, TransactionalIDs []string
+	diagnose.Selection
 	// Connection holds the connection flags to repeat in printed commands.
 	Connection [][2]string
 	// Kept is proof from earlier, or nil.
@@ -68,7 +67,7 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 	}
 	defer kafka.Close()
 	about := diagnoseOptions(c, kafka)
-	about.Groups, about.Topics, about.TransactionalIDs = d.Groups, d.Topics, d.TransactionalIDs
+	about.Selection = d.Selection
 	seen := &observed{tracker: condition.NewTracker(Policy(c))}
 	about.Connection, about.Judge = d.Connection, seen.judge
 	if c.Pod != nil { // the reader is outside the pod, and needs the commands for kubectl
@@ -111,6 +110,11 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 	for n := 1; ; n++ {
 		d.Progress("reading the cluster")
 		runner.Sweep(ctx)
+		if view := runner.View(); view != nil && view.Failure == "" && d.widen(view) {
+			options = d.Options(c)
+			runner = collector.NewRunner(kafka, options)
+			runner.Sweep(ctx)
+		}
 		view := runner.View()
 		if ctx.Err() != nil || view == nil {
 			return n > 1
@@ -151,6 +155,14 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 		case <-timer.C:
 		}
 	}
+}
+
+// widen stops limiting sweeps to the named groups or topics if a view shows that the report needs others,
+// as for a group and a topic that it does not read. It reports whether it has removed a limit.
+func (d *Diagnosis) widen(view *lag.View) bool {
+	selected, before := d.In(view), len(d.Groups)+len(d.Topics)
+	d.Groups, d.Topics = selected.NeededGroups(), selected.NeededTopics()
+	return len(d.Groups)+len(d.Topics) < before
 }
 
 // auditOnce audits the cluster. It returns nil if ctx is done.

@@ -59,7 +59,7 @@ func (d Diagnosis) trace(ctx context.Context, kafka *collector.Kafka, c config.C
 		}
 	}
 	if len(roots) > 0 {
-		report.AddDownstream(d.concerned(downstream.Walk(seen.last, roots, downstream.ReadLogs(ctx, cluster, seen.first, seen.last))))
+		report.AddDownstream(d.concerned(d.In(seen.last), downstream.Walk(seen.last, roots, downstream.ReadLogs(ctx, cluster, seen.first, seen.last))))
 	}
 }
 
@@ -85,13 +85,16 @@ func (d Diagnosis) survey(ctx context.Context, source logread.Source, kafka *col
 }
 
 // concerned returns the paths that pass through the selection. If none does, any gap may hide one.
-func (d Diagnosis) concerned(r downstream.Result) (groups []diagnose.Downstream, untraced []diagnose.Untraced) {
+func (d Diagnosis) concerned(selected diagnose.Selected, r downstream.Result) (groups []diagnose.Downstream, untraced []diagnose.Untraced) {
 	passes := func(p downstream.Path) bool {
 		groups, topics := []string{p.Group}, []string{p.Root.Topic}
 		for _, link := range p.Links {
 			groups, topics = append(groups, link.Group), append(topics, link.Topic)
 		}
-		return meets(d.Groups, groups...) && meets(d.Topics, topics...) && meets(d.TransactionalIDs, p.Root.Cause.TransactionalID)
+		hasGroup := func(group string) bool {
+			return slices.ContainsFunc(topics, func(topic string) bool { return selected.HasGroupOn(group, topic) })
+		}
+		return slices.ContainsFunc(groups, hasGroup) || slices.Contains(d.TransactionalIDs, p.Root.Cause.TransactionalID)
 	}
 	for _, s := range r.Starved {
 		if !passes(s.Path) {
@@ -105,16 +108,12 @@ func (d Diagnosis) concerned(r downstream.Result) (groups []diagnose.Downstream,
 		}
 		groups = append(groups, g)
 	}
-	unrelated := len(groups)+len(d.TransactionalIDs) == 0 && !slices.ContainsFunc(r.Gaps, func(g downstream.Gap) bool { return passes(g.Path) })
+	onlyIDs := len(d.Groups)+len(d.Topics) == 0 && len(d.TransactionalIDs) > 0
+	unrelated := len(groups) == 0 && !onlyIDs && !slices.ContainsFunc(r.Gaps, func(g downstream.Gap) bool { return passes(g.Path) })
 	for _, g := range r.Gaps {
 		if u := (diagnose.Untraced{Group: g.Group, Reason: g.Reason}); (unrelated || passes(g.Path)) && !slices.Contains(untraced, u) {
 			untraced = append(untraced, u)
 		}
 	}
 	return groups, untraced
-}
-
-// meets reports whether a selection has one of some names. An empty one has all.
-func meets(selection []string, names ...string) bool {
-	return len(selection) == 0 || slices.ContainsFunc(names, func(name string) bool { return slices.Contains(selection, name) })
 }

@@ -206,7 +206,7 @@ func (s *stage) abort(words []string) (scenario.Action, error) {
 		if err != nil {
 			return "", err
 		}
-		r, err := s.lookAround(ctx, diagnose.Options{Topics: []string{topic}})
+		r, err := s.lookAround(ctx, diagnose.Options{Selection: diagnose.Selection{Topics: []string{topic}}})
 		if err != nil {
 			return "", err
 		}

@@ -55,11 +55,11 @@ type diagnosis struct {
 }
 
 func (h *history) newDiagnosis(topic string) *diagnosis {
-	command := monitor.Diagnosis{Topics: []string{topic}}
+	command := monitor.Diagnosis{Selection: diagnose.Selection{Topics: []string{topic}}}
 	options := command.Options(h.config)
 	options.Serial, options.Now = true, h.sim.Now
 	return &diagnosis{collector.NewRunner(&exporter{history: h}, options), diagnose.NewWatch(diagnose.Options{
-		Topics: command.Topics, Judge: condition.NewTracker(monitor.Policy(h.config)).Judge,
+		Selection: command.Selection, Judge: condition.NewTracker(monitor.Policy(h.config)).Judge,
 		HeldAfter: h.config.Transactions.LookUpAfter, StillAfter: options.StillAfter,
 	})}
 }
