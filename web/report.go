@@ -8,13 +8,16 @@ import (
 )
 
 func (s *Status) serveReport(w http.ResponseWriter, r *http.Request) {
-	q := r.URL.Query()
-	if name := q.Get("cluster"); name != "" && name != s.Cluster {
+	if name := r.URL.Query().Get("cluster"); name != "" && name != s.Cluster {
 		unknownCluster(w, name, *s)
 		return
 	}
+	reportQueue.serve(w, r, s.renderReport)
+}
+
+func (s *Status) renderReport(w http.ResponseWriter, r *http.Request) {
 	report := s.Report()
-	if selection, selects := selectionOf(q); selects && s.ReportOn != nil {
+	if selection, selects := selectionOf(r.URL.Query()); selects && s.ReportOn != nil {
 		report = s.ReportOn(selection)
 	}
 	if view := s.View(); report == nil || view != nil && view.Expired(s.Now()) {

@@ -32,6 +32,9 @@ func Listen(addresses []string) ([]net.Listener, error) {
 	return listeners, nil
 }
 
+// maxRequest limits a request's URL and headers. It leaves room for the cookies of an authenticating proxy.
+const maxRequest = 64 << 10
+
 // stopTimeout is how long requests may continue during shutdown.
 const stopTimeout = 5 * time.Second
 
@@ -46,11 +49,12 @@ func Serve(ctx context.Context, listeners []net.Listener, handler http.Handler, 
 	failed := make(chan error, len(listeners))
 	for i, l := range listeners {
 		servers[i] = &http.Server{
-			Handler:           handler,
-			ReadHeaderTimeout: 10 * time.Second,
-			WriteTimeout:      time.Minute,
-			IdleTimeout:       2 * time.Minute,
-			ErrorLog:          slog.NewLogLogger(logger.Handler(), slog.LevelWarn),
+			Handler:        handler,
+			MaxHeaderBytes: maxRequest,
+			ReadTimeout:    10 * time.Second,
+			WriteTimeout:   time.Minute,
+			IdleTimeout:    2 * time.Minute,
+			ErrorLog:       slog.NewLogLogger(logger.Handler(), slog.LevelWarn),
 		}
 		go func() {
 			err := toolkit.Serve(l, servers[i], &toolkit.FlagConfig{WebConfigFile: &configFile}, toolkitLogger)

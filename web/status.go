@@ -82,7 +82,7 @@ func NewStatus(s Status) http.Handler {
 	}
 	mux.Handle("GET /api/v1/proofs", api.Proofs(s.Proofs))
 	for _, pattern := range []string{"GET /api/v1/{list}", "GET /api/"} {
-		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.snapshot().ServeHTTP(w, r) })
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { pageQueue.serve(w, r, s.renderList) })
 	}
 	if s.Configuration != nil {
 		mux.HandleFunc("GET /config", func(w http.ResponseWriter, _ *http.Request) { render(w, "text/plain; charset=utf-8", s.Configuration) })
@@ -132,15 +132,23 @@ func render(w http.ResponseWriter, contentType string, write func(io.Writer) err
 	_, _ = body.WriteTo(w) // fails only if the client has gone
 }
 
+func (s *Status) renderList(w http.ResponseWriter, r *http.Request) { s.snapshot().ServeHTTP(w, r) }
+
 func (s *Status) servePage(w http.ResponseWriter, r *http.Request) {
+	var checked *setup.Report
+	if r.URL.Query().Get("view") == "setup" && s.Setup != nil {
+		checked = s.Setup(r.Context())
+	}
+	pageQueue.serve(w, r, func(w http.ResponseWriter, r *http.Request) { s.renderPage(w, r, checked) })
+}
+
+func (s *Status) renderPage(w http.ResponseWriter, r *http.Request, checked *setup.Report) {
 	p, err := s.newPage(r.URL.Query())
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	if p.View == "setup" && s.Setup != nil {
-		p.Setup = s.Setup(r.Context())
-	}
+	p.Setup = checked
 	render(w, "text/html; charset=utf-8", func(w io.Writer) error { return templates.ExecuteTemplate(w, "status.html", p) })
 }
 
