@@ -141,7 +141,7 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 			sample.RecentWriters = s.readers.ids.RecentWriters(ctx, round, topo)
 		}
 		sample.Census = s.readers.counter.Read(ctx, round, topo)
-		sample.Intents = s.readers.counter.Intents()
+		sample.Intents, sample.ListedIDs = s.readers.counter.Intents(), s.readers.counter.Listed()
 		watch.lap(Transactions)
 	}
 	if o.enabled(Groups) {

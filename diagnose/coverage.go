@@ -76,7 +76,23 @@ func (r *reporter) coverage() {
 		add("upstream", "pipeline", fmt.Sprintf("a selected group has nothing to read and no recent commit, and may be downstream of the blocked group %s; "+
 			"run the command with --bootstrap-server instead of --exporter to follow the pipeline", name(blocked)))
 	}
+	for _, id := range r.TransactionalIDs {
+		if r.Unending && !r.seesID(id) { // a single diagnosis asks Kafka, and calls IDNotFound
+			add("not_listed", "transactional ID "+id, fmt.Sprintf("the exporter has not seen the transactional ID %s; check its spelling, "+
+				"or run the command without --exporter if the ID is new or this exporter cannot list it", name(id)))
+		}
+	}
 	r.report.Untold = append(r.report.Untold, r.missingIDs...)
+}
+
+// seesID reports whether Kafka has listed a transactional ID, or a partition shows it. The listing can be as
+// old as transactions.census_interval. Only shard 0 has one, and a sidecar only for the IDs of its scope.
+func (r *reporter) seesID(id string) bool {
+	shows := func(p lag.PartitionView) bool {
+		return p.HolderID() == id || p.Blocker != nil && p.Blocker.TransactionalID == id
+	}
+	onPartition := func(t lag.TopicView) bool { return slices.ContainsFunc(t.Partitions, shows) }
+	return r.view.ListedIDs.Has(id) || id != "" && slices.ContainsFunc(r.view.Topics, onPartition)
 }
 
 // withoutTransactionLog says what a report on producers or their topics cannot show while the txnlog

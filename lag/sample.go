@@ -52,6 +52,8 @@ type Sample struct {
 	// Intents are the transactional IDs with IntentPrefix that have not committed, as of the last
 	// listing of the census or the scope.
 	Intents []string
+	// ListedIDs are the transactional IDs in that listing. It is empty without one.
+	ListedIDs IDSet
 
 	// Audit is the latest finished audit, or nil.
 	Audit *Audit

@@ -167,7 +167,7 @@ func (t *Tracker) Observe(s Sample) *View {
 	t.stopGroups(&s)
 	t.observeTopics(view, s)
 	t.observeCensus(view, s.Census)
-	view.Intents = slices.Clone(s.Intents)
+	view.Intents, view.ListedIDs = slices.Clone(s.Intents), s.ListedIDs
 	view.LogAccess = s.LogAccess
 	t.observeLog(view, s.TransactionRecords)
 	t.observeGroups(view, &s)

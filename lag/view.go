@@ -32,8 +32,9 @@ type View struct {
 	TransactionalIDs Optional[[]IDCount]
 	Completing       []Completion
 
-	// Intents come from the sample.
-	Intents []string
+	// Intents and ListedIDs come from the sample.
+	Intents   []string
+	ListedIDs IDSet
 	// EndedHangs are the hanging transactions with undelivered records, and others that got a marker
 	// recently. A sweep leaves the list empty; the exporter fills the list after reading the logs.
 	EndedHangs []EndedHang

@@ -33,6 +33,30 @@ func TestAServiceIsNotHealthyIfOneOfItsNamesIsNot(t *testing.T) {
 	})
 }
 
+func TestAnExporterKnowsWhichTransactionalIDsExist(t *testing.T) {
+	for name, flags := range map[string][]string{
+		"default settings": nil,
+		"without the log":  {"--no-collector.txnlog"},
+		"a sidecar":        {"--scope.kind=auto", "--scope.transactional-ids=mail.*"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				before := newUnmonitored(t, nil)
+				before.create("events", everywhere(1))
+				before.commitOnce("mailer", "events") // it is idle while the exporter runs
+				s := newSite(t, before.cluster, flags...)
+				busy := s.writer("mailing") // it brings the topic into the sidecar's scope
+				s.begin(busy, "events", 0, 1)
+				time.Sleep(15 * time.Second)
+				s.end(busy, kgo.TryCommit)
+				time.Sleep(11 * time.Minute)
+				s.diagnoseExporter("--transactional-id=mailer").mustSay(t, 0, `^HEALTHY`)
+				s.diagnoseExporter("--transactional-id=mailer", "--transactional-id=mailre").mustSay(t, 2, `has not seen the transactional ID mailre;`)
+			})
+		})
+	}
+}
+
 // A direct diagnosis first reads only the named groups on the named topics.
 func TestADirectDiagnosisReadsWhatEveryNameNeeds(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {

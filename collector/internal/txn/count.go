@@ -3,6 +3,7 @@ package txn
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -34,7 +35,16 @@ type Counter struct {
 	last        *lag.Census
 	authorized  bool // the last count was denied no ID
 	scopeDenied bool
-	intents     []string // of the last count
+	intents     []string  // of the last count
+	listed      lag.IDSet // by the last count
+}
+
+// Listed returns the IDs of the last listing. A scope lists its IDs in every sweep, so it is newer than the count.
+func (n *Counter) Listed() lag.IDSet {
+	if n.Scope != nil {
+		return n.Scope.listed
+	}
+	return n.listed
 }
 
 // Intents returns the unfinished intents that the count and the scope have last listed, sorted.
@@ -85,6 +95,7 @@ func (n *Counter) count(ctx context.Context, coverage *coverage, census *lag.Cen
 			states[id], listedBy[id] = lag.TransactionState(s.TransactionState), from
 		}
 	})
+	n.listed = lag.NewIDSet(maps.Keys(states))
 	describe := make(map[int32][]string)
 	for id, from := range listedBy {
 		if decided(string(states[id])) && len(describe[from]) < maxIDs {

@@ -26,7 +26,8 @@ type Scope struct {
 	pattern         *regexp.Regexp
 	patternRejected atomic.Bool // a broker's RE2 dialect does not accept it
 	writers         map[topology.Key]*writer
-	intents         []string // unfinished, in the last listing
+	intents         []string  // unfinished, in the last listing
+	listed          lag.IDSet // by the last listing
 }
 
 // writer is the ID that was last seen writing to a partition.
@@ -81,6 +82,7 @@ func (s *Scope) Read(ctx context.Context, round *broker.Round, topo *topology.To
 			listed[id] = true
 		}
 	}
+	s.listed = lag.NewIDSet(maps.Keys(listed))
 	complete := len(topo.TransactionState) > 0 && !slices.ContainsFunc(topo.TransactionState, func(t lag.Term) bool { return !responded[int32(t.Leader)] })
 	maps.DeleteFunc(s.writers, func(_ topology.Key, w *writer) bool {
 		if listed[w.id] {
