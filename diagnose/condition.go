@@ -65,7 +65,7 @@ func newCondition(c *condition.Condition, explained bool) Condition {
 	case c.Kind.Level != condition.Partition:
 		subject = "group " + name(c.Group) + " on " + subject
 	}
-	when := "for " + span(c.For)
+	when := "for at least " + span(c.For) // it can have begun before the first sweep
 	if c.Kind.Event {
 		when = span(c.For) + " ago"
 	}

@@ -169,7 +169,8 @@ func (r *reporter) toolFor(kind lag.GroupType) string {
 	return r.tool("kafka-consumer-groups.sh")
 }
 
-// waited is the longest time that the group has had something to read without committing.
+// waited is the longest time that the group has had something to read without committing. It is a lower
+// bound, because the wait can have begun before the first sweep.
 func (f *Group) waited() time.Duration {
 	return f.longest(func(p *GroupPartition) float64 { return p.UnmovedSeconds })
 }
@@ -181,7 +182,7 @@ func (f *Group) idleFor() time.Duration {
 
 func (r *reporter) explainStopped(f *Group, who, where string) {
 	behind, _ := f.unread()
-	f.Headline = fmt.Sprintf("%s on %s is stopped: %s to read and no commit for %s", who, where, lagOf(behind, "offset"), span(f.waited()))
+	f.Headline = fmt.Sprintf("%s on %s is stopped: %s to read and no commit for at least %s", who, where, lagOf(behind, "offset"), span(f.waited()))
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
 	step := condition.CheckApplication
@@ -297,17 +298,17 @@ func (r *reporter) explainUncommitted(f *Group, who, where string) {
 	f.Runbook = stoppedRunbook
 	switch {
 	case f.Kind == KindStopped && f.Partitions[0].Owner == nil:
-		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited %s, and no member is assigned there", who, where, span(f.waited()))
+		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited at least %s, and no member is assigned there", who, where, span(f.waited()))
 		f.meaning("The group reads other partitions of the topic. " + advice.Undiscovered + " They look for them every metadata.max.age.ms.")
 		f.remedy(advice.KeepUncommitted)
 		r.offerEarliest(f)
 	case f.Kind == KindStopped:
-		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited %s for its first commit", who, where, span(f.waited()))
+		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited at least %s for its first commit", who, where, span(f.waited()))
 		f.meaning("The group commits on other partitions. Its member may be stuck on the first record here.")
 		f.remedy("Check the member's log first. " + advice.KeepUncommitted)
 		r.offerEarliest(f)
 	case f.waited() > 0:
-		f.Headline = fmt.Sprintf("%s on %s may be stopped: new offsets have waited %s for its first commit", who, where, span(f.waited()))
+		f.Headline = fmt.Sprintf("%s on %s may be stopped: new offsets have waited at least %s for its first commit", who, where, span(f.waited()))
 		f.meaning("%s", r.describeLimit(f))
 		f.remedy("Check the member's log. If the group stores its offsets outside Kafka" + advice.MakeEphemeral)
 	default:
@@ -370,7 +371,7 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 		return
 	}
 	behind, _ := f.unread()
-	f.Headline = fmt.Sprintf("%s on %s may be stopped: %s behind and no commit for %s", who, where, lagOf(behind, "offset"), span(f.waited()))
+	f.Headline = fmt.Sprintf("%s on %s may be stopped: %s behind and no commit for at least %s", who, where, lagOf(behind, "offset"), span(f.waited()))
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
 	if r.explainCommitInside(f) == len(f.Partitions) {

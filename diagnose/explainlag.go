@@ -21,11 +21,11 @@ func (r *reporter) explainConsuming(f *Group, who, where string) {
 	idle := f.part(func(p GroupPartition) bool { return p.idleFor >= r.StillAfter })
 	switch {
 	case idle != nil && len(idle.Partitions) == len(f.Partitions):
-		f.Headline = fmt.Sprintf("%s on %s has not committed for %s: %s", who, where, span(f.idleFor()), behind)
+		f.Headline = fmt.Sprintf("%s on %s has not committed for at least %s: %s", who, where, span(f.idleFor()), behind)
 		f.meaning("It does not count as stopped yet. %s", r.describeLimit(f))
 	case idle != nil:
 		f.Headline = fmt.Sprintf("%s on %s is %s: %s", who, where, f.Kind, behind)
-		f.meaning("Records have waited for %s on %s. That does not count as a stop yet. %s", span(idle.idleFor()), idle.names(), r.describeLimit(f))
+		f.meaning("Records have waited for at least %s on %s. That does not count as a stop yet. %s", span(idle.idleFor()), idle.names(), r.describeLimit(f))
 	case f.Kind == KindSlow:
 		f.Headline = fmt.Sprintf("%s on %s is slow: %s", who, where, behind)
 		f.meaning("The group commits, and no transaction blocks these records.")

@@ -143,12 +143,12 @@ func TestReportsClaimOnlyWhatWasSeen(t *testing.T) {
 		},
 		"a declared interval explains a wait": {
 			scene:  pausing(lag.BasisConfigured).about(ofBilling),
-			says:   []string{"HEALTHY", "has not committed for 10 m", "late after 1 h 30 m, by groups.commit_intervals"},
+			says:   []string{"HEALTHY", "has not committed for at least 10 m", "late after 1 h 30 m, by groups.commit_intervals"},
 			avoids: []string{"is consuming"},
 		},
 		"a learned interval explains a wait on a selected topic": {
 			scene: pausing(lag.BasisWithMembers).about(func(o *Options) { o.Topics = []string{"orders"} }),
-			says:  []string{"has not committed for 10 m", "late after 1 h 30 m, because the group's usual wait is 1 h"},
+			says:  []string{"has not committed for at least 10 m", "late after 1 h 30 m, because the group's usual wait is 1 h"},
 		},
 		"a group with a backlog does not lack input": {
 			scene:  besideBlocked(9123, lag.StateConsuming),

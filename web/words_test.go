@@ -45,5 +45,5 @@ func TestTheGroupsPageSaysWhenARareCommitIsLate(t *testing.T) {
 	watch.See(v)
 	s := statusOf(v)
 	s.ReportOn = watch.ReportOn
-	checkPageSays(t, s, "/?group=billing", "has not committed for 1 m", "late after 1 h 30 m")
+	checkPageSays(t, s, "/?group=billing", "has not committed for at least 1 m", "late after 1 h 30 m")
 }

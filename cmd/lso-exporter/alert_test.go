@@ -85,6 +85,19 @@ func TestADeadConsumerIsNotHealthyAfterARestart(t *testing.T) {
 	})
 }
 
+// The group has not committed for ten minutes, of which the exporter has seen only the last ones.
+func TestAfterARestartTheWaitIsALowerBound(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		before := newUnmonitored(t, nil)
+		before.stopBilling()
+		before.joinBilling()
+		time.Sleep(7 * time.Minute)
+		s := newSite(t, before.cluster)
+		time.Sleep(3 * time.Minute)
+		s.diagnoseExporter("--group=billing").mustSay(t, 1, `to read and no commit for at least [23] m`)
+	})
+}
+
 // Only a group with nothing to read can lack the output of a blocked one.
 func TestAStoppedGroupIsNotCalledDownstream(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {

@@ -287,7 +287,7 @@ func TestDiagnoseStopped(t *testing.T) {
 		s.diagnose("--wait=0s", "--group=billing").mustSay(t, 2, `^UNKNOWN: 1 group that may be stopped$`, `^Group billing on orders-0 may be stopped: 6 offsets behind`)
 		s.diagnose("--groups.still-after=2s", "--group=billing").mustSay(t, 1,
 			`^HELD BACK: 1 group is stopped$`,
-			`^Group billing on orders-0 is stopped: 6 offsets to read and no commit for 2 s$`,
+			`^Group billing on orders-0 is stopped: 6 offsets to read and no commit for at least 2 s$`,
 			` Assigned to worker-1 at \S+\.$`, `docs/runbooks/group-stopped\.md$`)
 	})
 }
