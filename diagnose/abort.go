@@ -31,7 +31,7 @@ func (r *reporter) abortOf(b *lag.Blocker, p *HeldPartition) *Abort {
 	if !known || p.StartOffset == nil {
 		return nil
 	}
-	abort := r.tool("kafka-transactions.sh") + " abort " + p.flags()
+	abort := r.changingTool("kafka-transactions.sh") + " abort " + p.flags()
 	from := max(*p.StartOffset, p.LastStableOffset) // retention may have passed the start
 	discards := fmt.Sprintf("every record of producer %d in %s from offset %d on", producer.ID, p.name(), from)
 	switch e := r.evidence[b]; {
@@ -110,7 +110,7 @@ func (r *reporter) credentialsInPod() string {
 // asAdministrator accompanies a command of Kafka's tools that changes something.
 const asAdministrator = "Run the tool with an administrator's --command-config file, because the exporter's principal may only read."
 
-// whoseFile returns asAdministrator, after a space, if the commands name the exporter's file.
+// whoseFile returns asAdministrator, after a space, if the commands name a file.
 func (r *reporter) whoseFile() string {
 	if r.CommandConfig == "" {
 		return ""
@@ -118,17 +118,25 @@ func (r *reporter) whoseFile() string {
 	return " " + asAdministrator
 }
 
-// tool starts the command line of one of Kafka's admin tools.
-func (r *reporter) tool(script string) string {
-	return script + " --bootstrap-server " + shell(r.Bootstrap) + r.clientConfig("--command-config")
+// tool starts the command line of one of Kafka's admin tools, for a command that only reads.
+func (r *reporter) tool(script string) string { return r.toolWith(script, r.CommandConfig) }
+
+// changingTool is tool for a command that changes Kafka. A running exporter's principal may only read. A
+// single diagnosis has the file that its user has passed, which may be an administrator's.
+func (r *reporter) changingTool(script string) string {
+	if r.Unending {
+		return r.toolWith(script, advice.AdminFile)
+	}
+	return r.tool(script)
 }
 
-// clientConfig returns a flag that passes the client properties, if there are any.
-func (r *reporter) clientConfig(flag string) string {
+// toolWith omits the file of client properties if the listener needs none.
+func (r *reporter) toolWith(script, file string) string {
+	command := script + " --bootstrap-server " + shell(r.Bootstrap)
 	if r.CommandConfig == "" {
-		return ""
+		return command
 	}
-	return " " + option(flag, r.CommandConfig)
+	return command + " " + option("--command-config", file)
 }
 
 // flags select the partition in a command line.

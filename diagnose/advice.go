@@ -112,13 +112,13 @@ func (r *reporter) resetOf(group, topic string, partitions ...int32) string {
 		numbers[i] = fmt.Sprint(n)
 	}
 	kind := r.typeOf(group)
-	return fmt.Sprintf("%s --reset-offsets %s %s", r.toolFor(kind), option("--group", group), topicOption(kind, topic+":"+strings.Join(numbers, ",")))
+	return fmt.Sprintf("%s --reset-offsets %s %s", r.changingTool(scriptFor(kind)), option("--group", group), topicOption(kind, topic+":"+strings.Join(numbers, ",")))
 }
 
 // describeOffsets returns the command that prints a group's committed offsets.
 func (r *reporter) describeOffsets(group string) string {
 	kind := r.typeOf(group)
-	command := r.toolFor(kind) + " --describe " + option("--group", group)
+	command := r.tool(scriptFor(kind)) + " --describe " + option("--group", group)
 	if kind == lag.StreamsGroup {
 		command += " --offsets --verbose" // otherwise the tool prints only the lag
 	}
@@ -156,7 +156,7 @@ func (r *reporter) adviseOnDeadline(out *Condition, c *condition.Condition) {
 		}
 	}
 	out.NextStep += " Check the free disk space first: this command at least doubles what the topic keeps." + r.whoseFile()
-	out.Commands = []string{fmt.Sprintf("%s --alter --entity-type topics %s --add-config %s", r.tool("kafka-configs.sh"), option("--entity-name", c.Topic), values)}
+	out.Commands = []string{fmt.Sprintf("%s --alter --entity-type topics %s --add-config %s", r.changingTool("kafka-configs.sh"), option("--entity-name", c.Topic), values)}
 }
 
 // extension returns the properties that double a topic's retention.

@@ -139,7 +139,7 @@ func (r *reporter) explainOngoing(t *Transaction) {
 	t.remedy("If the application is stuck or dead, restart it with the same transactional ID, which aborts the transaction.")
 	if t.TransactionalID != "" {
 		t.remedy("Abort the transaction only if the application will not be restored from its checkpoint. This discards its records in every partition and fences the producer.%s It needs the tools of Kafka 4.1 or later:", r.whoseFile())
-		t.Commands = append(t.Commands, fmt.Sprintf("%s forceTerminateTransaction %s", r.tool("kafka-transactions.sh"), option("--transactionalId", t.TransactionalID)))
+		t.Commands = append(t.Commands, fmt.Sprintf("%s forceTerminateTransaction %s", r.changingTool("kafka-transactions.sh"), option("--transactionalId", t.TransactionalID)))
 	}
 }
 

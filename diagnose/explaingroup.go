@@ -158,15 +158,15 @@ func topicOption(kind lag.GroupType, topic string) string {
 	return option("--topic", topic)
 }
 
-// toolFor returns the start of a command for a type of group. Each tool rejects the other types.
-func (r *reporter) toolFor(kind lag.GroupType) string {
+// scriptFor returns Kafka's tool for a type of group. Each tool rejects the other types.
+func scriptFor(kind lag.GroupType) string {
 	switch kind {
 	case lag.ShareGroup:
-		return r.tool("kafka-share-groups.sh")
+		return "kafka-share-groups.sh"
 	case lag.StreamsGroup:
-		return r.tool("kafka-streams-groups.sh")
+		return "kafka-streams-groups.sh"
 	}
-	return r.tool("kafka-consumer-groups.sh")
+	return "kafka-consumer-groups.sh"
 }
 
 // waited is the longest time that the group has had something to read without committing. It is a lower

@@ -112,7 +112,7 @@ func (r *reporter) listMissing(op operation, t target, harmless bool, hides stri
 	if !safe {
 		m.Hides += "; diagnose --setup says what is safe to grant"
 	}
-	switch tool := r.tool("kafka-acls.sh"); {
+	switch tool := r.toolWith("kafka-acls.sh", advice.AdminFile); {
 	case r.Authorization != advice.KafkaACLs:
 		m.Permission = fmt.Sprintf("Allow this principal %s in %s.",
 			r.Authorization.Name(advice.Permission{Operation: op.option, Resource: t.on.Flag}), r.Authorization.Service())

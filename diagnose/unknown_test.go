@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"slices"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -82,6 +83,21 @@ func TestOnlyACommandThatChangesKafkaAsksForAnAdministrator(t *testing.T) {
 		s := once(c.entry).about(func(o *Options) { o.CommandConfig = "exporter.properties" })
 		if steps := strings.Join(stepsOf(s), "\n"); strings.Contains(steps, asAdministrator) != c.asks {
 			t.Errorf("%s: the steps are:\n%s", name, steps)
+		}
+	}
+}
+
+func TestNoCommandThatChangesKafkaHasTheExportersFile(t *testing.T) {
+	for name, entry := range map[string]func(*lag.View){
+		"kafka-acls.sh": refused(lag.Miss{Resource: lag.TopicResource("orders")}, "TOPIC_AUTHORIZATION_FAILED"),
+		"abort":         unknownFor(lag.ReasonAPIMissing),
+		"termination":   func(v *lag.View) { held(v, "orders", 3, blocker(lag.OngoingTransaction, lag.Ongoing, time.Hour)) },
+		"reset":         func(v *lag.View) { group(v, "billing", "orders", 3, 20000, lag.StateAhead) },
+	} {
+		text := over(2*time.Minute, entry).about(func(o *Options) { o.CommandConfig, o.Unending = "exporter.properties", true }).report()
+		changing := regexp.MustCompile(`--command-config (\S+) (--add|abort|forceTerminate|--reset-offsets)`).FindStringSubmatch(text)
+		if changing == nil || changing[1] != "admin.properties" {
+			t.Errorf("%s: the report is:\n%s", name, text)
 		}
 	}
 }

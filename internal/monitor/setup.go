@@ -10,6 +10,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/probe"
@@ -122,7 +123,7 @@ func selectionOf(c config.Config) setup.Selection {
 func aclTool(k config.Kafka) string {
 	tool := "kafka-acls.sh --bootstrap-server " + quote.Shell(strings.Join(k.Brokers, ","))
 	if commandConfig(k) != "" {
-		tool += " --command-config admin.properties"
+		tool += " --command-config " + advice.AdminFile
 	}
 	return tool
 }

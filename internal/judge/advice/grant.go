@@ -46,6 +46,9 @@ func (a Authorization) Service() string {
 // ReadData does not include DescribeTopic, and other services have rules of their own.
 func (a Authorization) ReadImpliesDescribe() bool { return a == KafkaACLs }
 
+// AdminFile stands for an administrator's client properties in the commands that change Kafka.
+const AdminFile = "admin.properties"
+
 // AsAdministrator accompanies the commands that add ACLs.
 const AsAdministrator = "Run kafka-acls.sh with an administrator's --command-config file, not with the exporter's. " +
 	"If a Strimzi KafkaUser defines this principal, add the ACLs there instead, because the User Operator deletes any others."
