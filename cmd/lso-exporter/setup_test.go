@@ -118,10 +118,10 @@ func TestSetupNeedsEvidenceForAPage(t *testing.T) {
 	t.Run("a new cluster", func(t *testing.T) {
 		inDirectory(t, func(t *testing.T) {
 			s := newSite(t, newCluster(t))
-			s.diagnose("--setup", declaresAll).mustSay(t, 2, `^0 of 9 `)
+			s.diagnose("--setup", declaresAll).mustSay(t, 2, `^It is unknown which incidents page here`)
 			s.create("orders", everywhere(1))
 			s.commit("billing", "orders", 0, 0)
-			s.diagnose("--setup", declaresAll).mustSay(t, 2, `^4 of 9 `, `^A transaction hangs +unknown: no broker lists a transactional ID yet$`)
+			s.diagnose("--setup", declaresAll).mustSay(t, 2, `^4 of 9 .* The result is unknown for \d\.$`, `^A transaction hangs +unknown: no broker lists a transactional ID yet$`)
 		})
 	})
 	for _, api := range []kmsg.Key{kmsg.DescribeProducers, kmsg.ListTransactions, kmsg.DescribeTransactions} {
@@ -148,7 +148,7 @@ func TestSetupNeedsEvidenceForAPage(t *testing.T) {
 			}
 			time.Sleep(30 * time.Second)
 			for _, d := range []diagnosis{s.diagnoseExporter("--setup"), s.diagnose("--setup")} {
-				d.mustSay(s.t, 2, `^0 of 9 `, `^Kafka could not be read: `)
+				d.mustSay(s.t, 2, `^It is unknown which incidents page here\.$`, `^Kafka could not be read: `)
 			}
 		})
 	})

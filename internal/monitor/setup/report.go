@@ -43,12 +43,12 @@ func (f *Facts) Report() *Report {
 	cluster, _ := f.View.Cluster.Get()
 	r := &Report{Format: diagnose.Format, At: f.View.Ended, ClusterID: cluster.ID, Failure: f.View.FailureLine(), DefaultAccess: f.defaultAccess()}
 	var all fix
-	paging := 0
+	results := make(map[Result]int)
 	for i := range incidents {
 		kind := &incidents[i]
 		g := f.judge(kind)
+		results[g.result]++
 		if g.result == Page {
-			paging++
 			g.reason = kind.limit(f)
 		}
 		if kind.remark != nil && (g.result == Page || g.result == Partly) {
@@ -58,9 +58,21 @@ func (f *Facts) Report() *Report {
 		r.Incidents = append(r.Incidents, Row{kind.id, kind.title, g.result, g.reason, strings.Join(append(steps, commands...), "\n")})
 		all.add(g.fix)
 	}
-	r.Summary = fmt.Sprintf("%d of %d incidents page here%s.", paging, len(incidents), f.part())
+	r.Summary = f.summary(results[Page], results[Unknown])
 	r.Steps, r.Commands = f.spell(all)
 	return r
+}
+
+// summary counts the incidents that page. Those whose result is unknown must not read as lost pages.
+func (f *Facts) summary(paging, unknown int) string {
+	if unknown == len(incidents) {
+		return "It is unknown which incidents page here."
+	}
+	text := fmt.Sprintf("%d of %d incidents page here%s.", paging, len(incidents), f.part())
+	if unknown > 0 {
+		text += fmt.Sprintf(" The result is unknown for %d.", unknown)
+	}
+	return text
 }
 
 // part continues the summary if the exporter watches only a part of the cluster.
