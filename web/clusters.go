@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
@@ -42,15 +43,7 @@ func NewClustersHandler(clusters []Cluster, metrics http.Handler) http.Handler {
 	handleManual(mux, all[0].TelemetryPath)
 	mux.HandleFunc("GET /readyz", all.serveReadiness)
 	mux.Handle("GET /{$}", secured(http.HandlerFunc(all.serveIndex)))
-	mux.HandleFunc("GET /api/", func(w http.ResponseWriter, r *http.Request) {
-		if name, found := all.onlyHeldBack(r); found {
-			// http.Redirect would make it absolute, which breaks under a path prefix.
-			w.Header().Set("Location", "../clusters/"+url.PathEscape(name)+"/api/report?"+r.URL.RawQuery)
-			w.WriteHeader(http.StatusTemporaryRedirect)
-			return
-		}
-		api.Fail(w, http.StatusNotFound, errors.New("this exporter monitors several clusters: use /clusters/NAME/api/"))
-	})
+	mux.Handle("GET /api/", withValidQuery(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { reportQueue.serve(w, r, all.serveAPI) })))
 	mux.HandleFunc("GET /clusters/{name}/{route...}", func(w http.ResponseWriter, r *http.Request) {
 		h, found := handlers[r.PathValue("name")]
 		if !found {
@@ -62,6 +55,17 @@ func NewClustersHandler(clusters []Cluster, metrics http.Handler) http.Handler {
 		h.ServeHTTP(w, r)
 	})
 	return mux
+}
+
+// serveAPI responds to a request that names no cluster.
+func (f fleet) serveAPI(w http.ResponseWriter, r *http.Request) {
+	if name, found := f.onlyHeldBack(r); found {
+		// http.Redirect would make it absolute, which breaks under a path prefix.
+		w.Header().Set("Location", "../clusters/"+url.PathEscape(name)+"/api/report?"+r.URL.RawQuery)
+		w.WriteHeader(http.StatusTemporaryRedirect)
+		return
+	}
+	api.Fail(w, http.StatusNotFound, errors.New("this exporter monitors several clusters: use /clusters/NAME/api/"))
 }
 
 // onlyHeldBack returns the one cluster in which a report's selection is held back. The command
@@ -107,10 +111,16 @@ func (f fleet) serveIndex(w http.ResponseWriter, _ *http.Request) {
 	type row struct {
 		Name, URL string
 		Result    api.Status
+		freshness
 	}
-	var rows []row
+	var index struct {
+		Rows      []row
+		Freshness freshness // of the row that is old first
+	}
 	for _, s := range f {
-		rows = append(rows, row{s.Cluster, "./clusters/" + url.PathEscape(s.Cluster) + "/", s.snapshot().Status()})
+		fresh := freshnessOf(s.View(), s.Now())
+		index.Rows = append(index.Rows, row{s.Cluster, "./clusters/" + url.PathEscape(s.Cluster) + "/", s.snapshot().Status(), fresh})
 	}
-	render(w, "text/html; charset=utf-8", func(w io.Writer) error { return templates.ExecuteTemplate(w, "clusters.html", rows) })
+	index.Freshness = slices.MinFunc(index.Rows, func(a, b row) int { return cmp.Compare(a.CurrentFor, b.CurrentFor) }).freshness
+	render(w, "text/html; charset=utf-8", func(w io.Writer) error { return templates.ExecuteTemplate(w, "clusters.html", index) })
 }

@@ -27,15 +27,16 @@ var views = []string{"transactions", "groups", "topics", "partitions", "incident
 
 // page is the input of the templates.
 type page struct {
-	Exporter *Status
-	Activity activitySummary
-	Status   api.Status
-	Report   *diagnose.Report // nil without fresh data
-	Headline string
-	Notes    []string
-	Query    api.Query
-	View     string
-	Refresh  int // seconds; 0 for never
+	Exporter  *Status
+	Activity  activitySummary
+	Status    api.Status
+	Report    *diagnose.Report // nil without fresh data
+	Headline  string
+	Notes     []string
+	Query     api.Query
+	View      string
+	Refresh   int // seconds; 0 for never
+	Freshness freshness
 
 	// Kind and Subject name the group, topic or transaction that the page is about.
 	Kind, Subject string
@@ -67,8 +68,9 @@ func (s *Status) newPage(values url.Values) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
+	fresh := freshnessOf(s.View(), s.Now()) // first, so that the data cannot be older
 	data := s.snapshot()
-	p := &page{Exporter: s, Activity: s.Activity.summary(), Status: data.Status(), Report: data.Report, Query: q, View: values.Get("view"), links: links{values}}
+	p := &page{Exporter: s, Activity: s.Activity.summary(), Status: data.Status(), Report: data.Report, Freshness: fresh, Query: q, View: values.Get("view"), links: links{values}}
 	if p.View != "" && !slices.Contains(views, p.View) {
 		return nil, errors.New("invalid view: must be one of " + strings.Join(views, ", "))
 	}
@@ -128,7 +130,7 @@ func (p *page) load(data api.Snapshot) error {
 		loadTable(p, &p.Transactions, "transactions", true, data.Transactions),
 		loadTable(p, &p.Groups, "groups", p.Kind != "transaction", data.Groups),
 		loadTable(p, &p.Topics, "topics", p.Kind == "" && p.Query.Search != "", data.Topics),
-		loadTable(p, &p.Partitions, "partitions", p.Kind != "", data.Partitions))
+		loadTable(p, &p.Partitions, "partitions", p.Kind != "" || p.Query.Search != "", data.Partitions))
 	if p.Kind != "" && p.View == "" && p.Groups != nil && p.Exporter.Recent != nil {
 		for _, g := range p.Groups.Items[:min(maxCharts, len(p.Groups.Items))] {
 			if c := newChart(g.Group, g.Topic, p.Exporter.Recent(g.Group, g.Topic)); c != nil {

@@ -5,9 +5,11 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"iter"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -87,7 +89,32 @@ func NewStatus(s Status) http.Handler {
 	if s.Configuration != nil {
 		mux.HandleFunc("GET /config", func(w http.ResponseWriter, _ *http.Request) { render(w, "text/plain; charset=utf-8", s.Configuration) })
 	}
-	return secured(mux)
+	return secured(withValidQuery(mux))
+}
+
+// maxQueryBytes limits a request's parameters, because each name is compared with every row, and a page
+// repeats them in its links. It holds 60 topic names of the greatest length.
+const maxQueryBytes = 16 << 10
+
+// withValidQuery refuses a query that is too long, or of which some part cannot be decoded. That part
+// would be ignored, and the answer would be about another selection.
+func withValidQuery(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		refuse := func(status int, err error) {
+			if strings.HasPrefix(r.URL.Path, "/api/") {
+				api.Fail(w, status, err)
+			} else {
+				plain(w, status, err.Error())
+			}
+		}
+		if size := len(r.URL.RawQuery); size > maxQueryBytes {
+			refuse(http.StatusRequestURITooLong, fmt.Errorf("the query has %d bytes: the limit is %d KiB", size, maxQueryBytes>>10))
+		} else if _, err := url.ParseQuery(r.URL.RawQuery); err != nil {
+			refuse(http.StatusBadRequest, fmt.Errorf("invalid query: %w", err))
+		} else {
+			next.ServeHTTP(w, r)
+		}
+	})
 }
 
 // secured adds the headers that restrict what a browser may do with a response.

@@ -156,7 +156,7 @@ func TestStatusPage(t *testing.T) {
 			if w.Code != http.StatusOK {
 				t.Fatalf("status %d", w.Code)
 			}
-			golden.Check(t, "testdata/status-"+name+".html", strings.Replace(w.Body.String(), statusStyle, "", 1))
+			golden.Check(t, "testdata/status-"+name+".html", strings.NewReplacer(statusStyle, "", freshnessScript, "").Replace(w.Body.String()))
 			for _, fault := range harm(w.Body.String()) {
 				t.Error(fault)
 			}
@@ -174,6 +174,7 @@ var (
 // template, and links that lead outside the exporter and its documentation.
 func harm(page string) (faults []string) {
 	fault := func(format string, a ...any) { faults = append(faults, fmt.Sprintf(format, a...)) }
+	page = strings.Replace(page, "<script>"+freshnessScript+"</script>", "", 1)
 	before, rest, _ := strings.Cut(page, "<style>")
 	_, after, found := strings.Cut(rest, "</style>")
 	if !found {
@@ -197,7 +198,7 @@ func harm(page string) (faults []string) {
 					fault("the page leads to %s", a[2])
 				}
 			case "class", "lang", "charset", "name", "content", "rel", "role", "type", "value", "placeholder", "id", "hidden",
-				"aria-label", "aria-sort", "aria-current", "aria-hidden", "data-refresh", "data-label", "x", "width", "height":
+				"aria-label", "aria-sort", "aria-current", "aria-hidden", "data-refresh", "data-current-ms", "data-key", "data-label", "x", "width", "height":
 			default:
 				fault("the page has the attribute %s", a[0])
 			}
@@ -258,13 +259,8 @@ func TestStatusPagesOfALargeCluster(t *testing.T) {
 }
 
 func TestStatusPageRefreshes(t *testing.T) {
-	for query, want := range map[string]string{
-		"": "", "?refresh=10": `data-refresh="10"`, "?refresh=0": "", "?refresh=-1": "", "?refresh=3601": "", "?refresh=1;url=//x": "", "?refresh=x": "",
-	} {
-		page := get(handler(aView()), http.MethodGet, "/"+query).Body.String()
-		if got := strings.Contains(page, "<script>"); got != (want != "") || !strings.Contains(page, want) {
-			t.Errorf("%q: the page loads again: %v", query, got)
-		}
+	for query, want := range map[string]int{"": 0, "?refresh=10": 10, "?refresh=0": 0, "?refresh=-1": 0, "?refresh=3601": 0, "?refresh=x": 0} {
+		checkPageSays(t, statusOf(aView()), "/"+query, fmt.Sprintf(`data-refresh="%d"`, want))
 	}
 }
 

@@ -20,12 +20,12 @@ var (
 	templateFiles embed.FS
 	//go:embed templates/status.css
 	statusStyle string
-	//go:embed templates/refresh.js
-	refreshScript string
+	//go:embed templates/freshness.js
+	freshnessScript string
 
 	templates = template.Must(template.New("").Funcs(template.FuncMap{
 		"style":   func() template.CSS { return template.CSS(statusStyle) },
-		"script":  func() template.JS { return template.JS(refreshScript) },
+		"script":  func() template.JS { return template.JS(freshnessScript) },
 		"views":   func() []string { return views },
 		"number":  func(n int) string { return known(&n) },
 		"members": known[int],
@@ -38,7 +38,7 @@ var (
 		"clock":   func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") },
 		"served":  servedAddress,
 		"title":   diagnose.Title,
-		"words":   words,
+		"words":   api.Words,
 		"ending":  describeEnding,
 		"verdict": describeVerdict,
 		"bar":     bar,
@@ -48,7 +48,7 @@ var (
 
 	// statusPolicy allows only the page's own style and script, by their hashes, and the manual's pictures.
 	statusPolicy = fmt.Sprintf("default-src 'none'; style-src %s; script-src %s; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'",
-		hashSource(statusStyle), hashSource(refreshScript))
+		hashSource(statusStyle), hashSource(freshnessScript))
 )
 
 func hashSource(text string) string {

@@ -2,15 +2,11 @@ package web
 
 import (
 	"cmp"
-	"fmt"
-	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
-
-// words spells an identifier of the API for a reader: "caught_up" becomes "caught up".
-func words(identifier any) string { return strings.ReplaceAll(fmt.Sprint(identifier), "_", " ") }
 
 // endings has the endings of incidents whose identifiers do not explain themselves.
 var endings = map[incident.Ending]string{
@@ -22,7 +18,7 @@ var endings = map[incident.Ending]string{
 	incident.Ending(lag.HangUnproven):  "its marker may be wrong",
 }
 
-func describeEnding(e incident.Ending) string { return cmp.Or(endings[e], words(e)) }
+func describeEnding(e incident.Ending) string { return cmp.Or(endings[e], api.Words(e)) }
 
 // pastVerdicts has what each verdict says about a transaction that has ended.
 var pastVerdicts = map[lag.Verdict]string{

@@ -47,3 +47,11 @@ func TestTheGroupsPageSaysWhenARareCommitIsLate(t *testing.T) {
 	s.ReportOn = watch.ReportOn
 	checkPageSays(t, s, "/?group=billing", "has not committed for at least 1 m", "late after 1 h 30 m")
 }
+
+func TestTheSetupIsUnknownWhileKafkaIsDown(t *testing.T) {
+	checkPageSays(t, kafkaDown(), "/?view=setup", "<b>It is unknown which incidents page here.</b>")
+}
+
+func TestAnAlertThatIsNotDueLinksItsRunbook(t *testing.T) {
+	checkPageSays(t, longWatched(servicesView()), "/", `alerts.group_stopped. <a href="./runbooks/group-stopped.md">Runbook</a>`)
+}

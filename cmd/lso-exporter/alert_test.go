@@ -171,7 +171,7 @@ func TestTheStatusPageStartsWithTheDueAlerts(t *testing.T) {
 			t.Fatalf("the first section is not that of the alerts:\n%s", rest)
 		}
 		alerts, _, _ := strings.Cut(strings.TrimPrefix(rest, "<h2>"), "<h2")
-		if !regexp.MustCompile(`(?s)<article class="critical">.*billing.*</article>.*archive.*KafkaGroupStopped, due in `).MatchString(alerts) {
+		if !regexp.MustCompile(`(?s)<article class="critical" .*billing.*</article>.*archive.*KafkaGroupStopped, due in `).MatchString(alerts) {
 			t.Errorf("want the page on billing, and then when that on archive is due:\n%s", alerts)
 		}
 	})

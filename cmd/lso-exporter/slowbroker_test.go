@@ -49,7 +49,7 @@ func TestStatusPageWithASlowBroker(t *testing.T) {
 				time.Sleep(7 * time.Minute)
 				check := func(when string, rows int) {
 					_, page := get(t, s.base+"/")
-					_, page, _ = strings.Cut(page, "<main>")
+					_, page, _ = strings.Cut(page, "<main ")
 					if strings.Contains(page, "HEALTHY") || strings.Contains(page, notice) != (rows < len(groups)) ||
 						strings.Count(page, `data-label="Topic"><a`) != rows || strings.Count(page, "KafkaGroupStopped, critical") != len(groups) {
 						t.Fatalf("%s: want %d groups with offsets, and all alerts:\n%s", when, rows, page)

@@ -11,7 +11,7 @@ var alertOrders = orders[diagnose.Alert]{
 func (s Snapshot) SelectAlerts(q Query) (items []diagnose.Alert) {
 	for _, a := range s.Alerts {
 		selected := selects(q.Group, a.Group) && selects(q.Topic, a.Topic) && selects(q.Transaction, a.TransactionalID)
-		if selected && q.finds(a.Name, a.State, a.Group, a.Topic, a.Application, a.TransactionalID) {
+		if selected && q.finds(a.Name, a.State, a.Group, partitionName(a.Topic, a.Partition), a.Application, a.TransactionalID) {
 			items = append(items, a)
 		}
 	}

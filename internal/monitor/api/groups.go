@@ -60,8 +60,8 @@ func (s Snapshot) Groups(q Query) (*Page[Group], error) {
 			topics = []lag.GroupTopicView{{}}
 		}
 		for _, t := range topics {
-			if selects(q.Group, g.Name) && selects(q.Topic, t.Topic) && q.finds(g.Name, t.Topic, string(t.State)) {
-				f := forecasts[forecast.Subject{Group: g.Name, Topic: t.Topic}]
+			f := forecasts[forecast.Subject{Group: g.Name, Topic: t.Topic}]
+			if selects(q.Group, g.Name) && selects(q.Topic, t.Topic) && (q.finds(g.Name, t.Topic, string(t.State)) || q.finds(s.printedState(g.Name, &t, f))) {
 				items = append(items, Group{
 					Group: g.Name, Topic: t.Topic, State: t.State, Members: pointer(g.Members), LSOLag: pointer(t.LSOLag), HWMLag: pointer(t.HWMLag),
 					LSOLagSeconds: seconds(t.LSOLagFor), HWMLagSeconds: seconds(t.HWMLagFor), CommitInterval: seconds(g.CommitInterval), Declared: g.Rhythm.Declared,
@@ -73,6 +73,12 @@ func (s Snapshot) Groups(q Query) (*Page[Group], error) {
 	}
 	slices.SortStableFunc(items, func(a, b Group) int { return cmp.Or(groupOrders["state"](b, a), groupOrders["hwm_lag"](b, a)) })
 	return paged(items, q, groupOrders)
+}
+
+// printedState returns a group's state on a topic in the words of the status page.
+func (s Snapshot) printedState(group string, t *lag.GroupTopicView, f diagnose.Forecast) string {
+	_, description := s.Report.GroupState(group, t.Topic, t.State, f.CatchUpSeconds != nil)
+	return Words(description)
 }
 
 // forecasts indexes the report's forecasts.

@@ -25,8 +25,7 @@ var parameters = map[string]string{
 }
 
 // checkParameters rejects a query of which some part would be ignored.
-func checkParameters(query string, allowed []string) error {
-	values, err := url.ParseQuery(query)
+func checkParameters(values url.Values, allowed []string) error {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		switch {
 		case !slices.Contains(allowed, key):
@@ -35,14 +34,14 @@ func checkParameters(query string, allowed []string) error {
 			return fmt.Errorf("repeated parameter %q: pass it once", key)
 		}
 	}
-	return err
+	return nil
 }
 
 // ServeHTTP serves the route /api/v1/{list}, and a JSON error for any other.
 func (s Snapshot) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	list := r.PathValue("list")
 	allowed, found := parameters[list]
-	switch err := checkParameters(r.URL.RawQuery, strings.Fields(allowed)); {
+	switch err := checkParameters(r.URL.Query(), strings.Fields(allowed)); {
 	case !found:
 		Fail(w, http.StatusNotFound, errors.New("unknown route: use /api/v1/ followed by status, alerts, conditions, transactions, groups, topics, partitions, incidents or proofs"))
 	case err != nil:

@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
@@ -78,7 +77,7 @@ func (s Snapshot) Partitions(q Query) (*Page[Partition], error) {
 		for _, p := range t.Partitions {
 			r, read := readers[incident.Partition{Topic: t.Name, Partition: p.Number}]
 			holder := holderOf(&p)
-			if !selects(q.Topic, t.Name) || q.Group != nil && !read || !selects(q.Transaction, holder) || !q.finds(fmt.Sprint(t.Name, "-", p.Number), holder) {
+			if !selects(q.Topic, t.Name) || q.Group != nil && !read || !selects(q.Transaction, holder) || !q.finds(partitionName(t.Name, &p.Number), holder) {
 				continue
 			}
 			item := Partition{

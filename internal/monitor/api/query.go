@@ -8,18 +8,22 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 const (
 	defaultLimit = 50
 	maxLimit     = 1000
 	maxPage      = 1_000_000
+	// maxSearch is the length of a search text in characters. It holds four topic names of the greatest length.
+	maxSearch = 1000
 )
 
 // Query selects, orders and pages the items of a list.
 type Query struct {
 	// Search is a substring of a name or state, in any case.
 	Search string
+	wanted string // Search as it is compared
 	// Group, Topic and Transaction are exact names. Nil means any.
 	Group, Topic, Transaction *string
 	// Sort is a field name, with "-" before it for descending order. Empty puts the
@@ -43,18 +47,40 @@ func ParseQuery(values url.Values) (Query, error) {
 		}
 		return n, nil
 	}
+	search := strings.TrimSpace(values.Get("q"))
+	if utf8.RuneCountInString(search) > maxSearch {
+		return Query{}, fmt.Errorf("invalid q: a search text must have at most %d characters", maxSearch)
+	}
 	page, pageErr := number("page", 1, maxPage)
 	limit, limitErr := number("limit", defaultLimit, maxLimit)
 	return Query{
-		Search: strings.TrimSpace(values.Get("q")), Sort: values.Get("sort"), Page: page, Limit: limit,
+		Search: search, wanted: strings.ToLower(unquoted(search)), Sort: values.Get("sort"), Page: page, Limit: limit,
 		Group: name("group"), Topic: name("topic"), Transaction: name("transaction"),
 	}, cmp.Or(pageErr, limitErr)
 }
 
 // finds reports whether the search matches one of the texts.
 func (q Query) finds(texts ...string) bool {
-	search := strings.ToLower(q.Search)
-	return search == "" || slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(strings.ToLower(text), search) })
+	return q.wanted == "" || slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(strings.ToLower(text), q.wanted) })
+}
+
+// unquoted undoes the quotes in which pages and alerts print a name.
+func unquoted(search string) string {
+	if name, err := strconv.Unquote(search); err == nil && search[0] == '"' {
+		return name
+	}
+	return search
+}
+
+// Words spells an identifier for a reader: "caught_up" becomes "caught up".
+func Words(identifier any) string { return strings.ReplaceAll(fmt.Sprint(identifier), "_", " ") }
+
+// partitionName returns "orders-3", or the topic alone if there is no partition.
+func partitionName(topic string, partition *int32) string {
+	if partition == nil {
+		return topic
+	}
+	return fmt.Sprint(topic, "-", *partition)
 }
 
 // selects reports whether a filter is unset or equals one of the names.

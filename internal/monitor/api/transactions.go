@@ -37,13 +37,15 @@ func (s Snapshot) Transactions(q Query) (*Page[Transaction], error) {
 	forecasts := s.forecasts()
 	for _, reported := range s.Report.Transactions {
 		t := Transaction{Name: transactionName(reported.TransactionalID, reported.ProducerID), Groups: []string{}, Transaction: reported}
+		names := []string{t.Name, t.Application, string(t.Verdict)}
 		for _, p := range t.Partitions {
+			names = append(names, partitionName(p.Topic, &p.Partition))
 			t.Topics, t.Groups = append(t.Topics, p.Topic), append(t.Groups, p.Groups...)
 		}
 		t.RetentionHeadroom = headroom(forecasts, t.Partitions)
 		slices.Sort(t.Groups)
 		t.Topics, t.Groups = slices.Compact(t.Topics), slices.Compact(t.Groups)
-		if q.involves(t.Name, t.Verdict, t.Topics, t.Groups) {
+		if q.involves(t.Name, t.Topics, t.Groups) && (q.finds(names...) || q.finds(t.Groups...)) {
 			items = append(items, t)
 		}
 	}
@@ -63,9 +65,8 @@ func (s Snapshot) Transactions(q Query) (*Page[Transaction], error) {
 }
 
 // involves reports whether the query matches a transaction.
-func (q Query) involves(name string, verdict lag.Verdict, topics, groups []string) bool {
-	return selects(q.Transaction, name) && selects(q.Topic, topics...) && selects(q.Group, groups...) &&
-		q.finds(slices.Concat([]string{name, string(verdict)}, topics, groups)...)
+func (q Query) involves(name string, topics, groups []string) bool {
+	return selects(q.Transaction, name) && selects(q.Topic, topics...) && selects(q.Group, groups...)
 }
 
 // Incidents lists the recent abnormal stalls, skips and removed offsets. It needs no view.
@@ -73,7 +74,9 @@ func (s Snapshot) Incidents(q Query) (*Page[incident.Incident], error) {
 	var items []incident.Incident
 	for _, i := range s.History {
 		var topics []string
+		names := []string{i.TransactionalID, string(i.Verdict)}
 		for _, p := range i.Partitions {
+			names = append(names, partitionName(p.Topic, &p.Partition))
 			topics = append(topics, p.Topic)
 		}
 		groups := i.Groups
@@ -83,7 +86,7 @@ func (s Snapshot) Incidents(q Query) (*Page[incident.Incident], error) {
 		if i.Removed != nil {
 			groups = []string{i.Removed.Group}
 		}
-		if q.involves(i.TransactionalID, i.Verdict, topics, groups) {
+		if q.involves(i.TransactionalID, topics, groups) && (q.finds(names...) || q.finds(groups...)) {
 			items = append(items, i)
 		}
 	}
