@@ -88,8 +88,8 @@ func TestAPILists(t *testing.T) {
 
 func TestAPIErrors(t *testing.T) {
 	for path, want := range map[string]int{
-		"groups?limit=0": 400, "groups?page=9999999999999": 400, "groups?sort=size": 400, "groups?gruop=x": 400, "groups?transaction=x": 400,
-		"topics?group=x": 400, "status?group=x": 400, "groups?group=a&group=b": 400, "groups?group=%zz": 400, "brokers": 404, "": 404, "groups/billing": 404,
+		"groups?limit=0": 400, "groups?page=9999999999999": 400, "groups?sort=size": 400, "groups?gruop=x": 400,
+		"status?q=x": 400, "groups?q=a&q=b": 400, "proofs?topic=a&topic=b": 400, "groups?group=%zz": 400, "brokers": 404, "": 404, "groups/billing": 404,
 	} {
 		if w := get(handler(aView()), http.MethodGet, "/api/v1/"+path); w.Code != want || !strings.HasPrefix(w.Body.String(), `{"error":`) {
 			t.Errorf("%s: %d %s, want %d", path, w.Code, w.Body, want)

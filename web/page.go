@@ -30,7 +30,7 @@ type page struct {
 	Exporter  *Status
 	Activity  activitySummary
 	Status    api.Status
-	Report    *diagnose.Report // nil without fresh data
+	Report    *diagnose.Report // of the selection; nil without fresh data
 	Headline  string
 	Notes     []string
 	Query     api.Query
@@ -38,13 +38,14 @@ type page struct {
 	Refresh   int // seconds; 0 for never
 	Freshness freshness
 
-	// Kind and Subject name the group, topic or transaction that the page is about.
-	Kind, Subject string
+	// Subject names the page's selection, and Rest sums up the cluster without it. Both are empty on the
+	// page of the whole cluster.
+	Subject, Rest string
 	// Alerts need attention, most urgent first. MoreAlerts counts those that the page omits.
 	Alerts       []diagnose.AlertGroup
 	MoreAlerts   int
 	FiringNote   string
-	Blockers     []blocker
+	Blockers     []api.Transaction
 	Findings     []diagnose.Group
 	Conditions   []diagnose.Condition // of the subject, that no finding or table explains
 	Charts       []*chart
@@ -69,7 +70,7 @@ func (s *Status) newPage(values url.Values) (*page, error) {
 		return nil, err
 	}
 	fresh := freshnessOf(s.View(), s.Now()) // first, so that the data cannot be older
-	data := s.snapshot()
+	data := s.snapshotOf(values)
 	p := &page{Exporter: s, Activity: s.Activity.summary(), Status: data.Status(), Report: data.Report, Freshness: fresh, Query: q, View: values.Get("view"), links: links{values}}
 	if p.View != "" && !slices.Contains(views, p.View) {
 		return nil, errors.New("invalid view: must be one of " + strings.Join(views, ", "))
@@ -88,24 +89,23 @@ func (s *Status) newPage(values url.Values) (*page, error) {
 	if s.UnappliedPatterns != nil {
 		p.Unapplied = s.UnappliedPatterns()
 	}
-	for _, kind := range []string{"topic", "group", "transaction"} {
-		if values.Has(kind) {
-			p.Kind, p.Subject = kind, values.Get(kind)
-		}
+	p.Subject = describeSelection(data.Selection)
+	if p.Subject != "" && data.NotReady == "" {
+		p.Rest = describeRest(s.Report(), data.Report)
 	}
 	return p, p.load(data)
 }
 
-// load fills in the tables that the page shows.
+// load fills in the alerts and tables that the page shows.
 func (p *page) load(data api.Snapshot) error {
 	if p.View == "" {
-		selected := data.SelectAlerts(p.Query)
-		p.FiringNote = diagnose.FiringNote(selected)
-		all := diagnose.GroupAlerts(selected)
+		found := data.FindAlerts(p.Query)
+		p.FiringNote = diagnose.FiringNote(found)
+		all := diagnose.GroupAlerts(found)
 		p.Alerts = all[:min(len(all), previewRows)]
 		p.MoreAlerts = len(all) - len(p.Alerts)
 	}
-	if listsGroups := p.View == "groups" || p.View == "" && p.Kind != "transaction"; listsGroups && p.Exporter.View() != nil {
+	if (p.View == "groups" || p.View == "") && p.Exporter.View() != nil {
 		p.GroupsNotice = groupsNotice(data.View)
 	}
 	err := loadTable(p, &p.Incidents, "incidents", true, data.Incidents)
@@ -113,65 +113,51 @@ func (p *page) load(data api.Snapshot) error {
 		return err
 	}
 	p.Scope = newScopeSection(data.View)
-	for _, g := range p.groupFindings() {
-		concerned := p.Kind == "topic" && g.Topic == p.Subject || p.Kind == "" && g.Kind == diagnose.KindPending
-		if p.Kind == "group" && g.Group == p.Subject || concerned && len(p.Findings) < previewRows {
-			p.Findings = append(p.Findings, g)
-		}
-	}
-	for _, c := range data.Report.Conditions {
-		concerned := p.Kind == "topic" && c.Topic == p.Subject || p.Kind == "group" && c.Group == p.Subject
-		pendingFault := p.Kind == "" && c.OfKafka() && !slices.ContainsFunc(p.Alerts, func(n diagnose.AlertGroup) bool { return n.Name == c.Alert && n.Due() })
-		if (concerned || pendingFault) && !c.Explained && len(p.Conditions) < previewRows {
-			p.Conditions = append(p.Conditions, c)
-		}
-	}
+	p.loadFindings()
 	err = cmp.Or(
 		loadTable(p, &p.Transactions, "transactions", true, data.Transactions),
-		loadTable(p, &p.Groups, "groups", p.Kind != "transaction", data.Groups),
-		loadTable(p, &p.Topics, "topics", p.Kind == "" && p.Query.Search != "", data.Topics),
-		loadTable(p, &p.Partitions, "partitions", p.Kind != "" || p.Query.Search != "", data.Partitions))
-	if p.Kind != "" && p.View == "" && p.Groups != nil && p.Exporter.Recent != nil {
-		for _, g := range p.Groups.Items[:min(maxCharts, len(p.Groups.Items))] {
-			if c := newChart(g.Group, g.Topic, p.Exporter.Recent(g.Group, g.Topic)); c != nil {
-				p.Charts = append(p.Charts, c)
-			}
-		}
-	}
-	if p.Kind != "" && p.View == "" && p.Transactions != nil {
-		for _, t := range p.Transactions.Items[:min(maxBlockers, len(p.Transactions.Items))] {
-			i := slices.IndexFunc(t.Partitions, func(h diagnose.HeldPartition) bool {
-				return p.Kind == "topic" && h.Topic == p.Subject || p.Kind == "group" && slices.Contains(h.Groups, p.Subject)
-			})
-			p.Blockers = append(p.Blockers, blocker{t, t.Partitions[max(i, 0)].Headline})
-		}
+		loadTable(p, &p.Groups, "groups", true, data.Groups),
+		loadTable(p, &p.Topics, "topics", p.Subject == "" && p.Query.Search != "", data.Topics),
+		loadTable(p, &p.Partitions, "partitions", p.Subject != "" || p.Query.Search != "", data.Partitions))
+	if p.Subject != "" && p.View == "" {
+		p.loadDetails()
 	}
 	return err
 }
 
-// groupFindings returns the findings on groups that the page can show. Only the report on the page's own
-// subject says why a group that has not committed for a while still counts as consuming.
-func (p *page) groupFindings() []diagnose.Group {
-	var selection diagnose.Selection
-	switch {
-	case p.Exporter.ReportOn == nil:
-		return p.Report.Groups
-	case p.Kind == "group":
-		selection.Groups = []string{p.Subject}
-	case p.Kind == "topic":
-		selection.Topics = []string{p.Subject}
-	default:
-		return p.Report.Groups
+// loadFindings fills in the findings that say more than a row. The page of the whole cluster has only
+// those that no table or alert shows.
+func (p *page) loadFindings() {
+	for _, g := range p.Report.Groups {
+		hasAdvice := len(g.Meaning)+len(g.Remedy) > 0
+		if (p.Subject != "" && hasAdvice || g.Kind == diagnose.KindPending) && len(p.Findings) < previewRows {
+			p.Findings = append(p.Findings, g)
+		}
 	}
-	report := cmp.Or(p.Exporter.ReportOn(selection), p.Report)
-	onlyRepeatsTable := func(g diagnose.Group) bool { return len(g.Meaning)+len(g.Remedy) == 0 }
-	return slices.DeleteFunc(slices.Clone(report.Groups), onlyRepeatsTable)
+	for _, c := range p.Report.Conditions {
+		shown := p.Subject != ""
+		if c.OfKafka() {
+			shown = !slices.ContainsFunc(p.Alerts, func(n diagnose.AlertGroup) bool { return n.Name == c.Alert && n.Due() })
+		}
+		if shown && !c.Explained && len(p.Conditions) < previewRows {
+			p.Conditions = append(p.Conditions, c)
+		}
+	}
 }
 
-// blocker is a transaction with the headline of a partition that concerns the subject.
-type blocker struct {
-	api.Transaction
-	Headline string
+// loadDetails explains the first transactions of a selection, and draws the lag of its first groups.
+func (p *page) loadDetails() {
+	if p.Transactions != nil {
+		p.Blockers = p.Transactions.Items[:min(maxBlockers, len(p.Transactions.Items))]
+	}
+	if p.Groups == nil || p.Exporter.Recent == nil {
+		return
+	}
+	for _, g := range p.Groups.Items[:min(maxCharts, len(p.Groups.Items))] {
+		if c := newChart(g.Group, g.Topic, p.Exporter.Recent(g.Group, g.Topic)); c != nil {
+			p.Charts = append(p.Charts, c)
+		}
+	}
 }
 
 // table is one page of a list, with its links.
@@ -229,7 +215,7 @@ func (l links) ToSubject(a diagnose.Alert) string {
 	case a.Application == "":
 		return l.To("view", "incidents")
 	}
-	return l.To("q", a.Application)
+	return l.To("application", a.Application)
 }
 
 // header is a sortable column header.

@@ -34,8 +34,8 @@ type Status struct {
 	// first sweep.
 	View   func() *lag.View
 	Report func() *diagnose.Report
-	// ReportOn returns the report for a selection, or nil before the first sweep. It may be
-	// nil.
+	// ReportOn returns the report for a selection, or nil before the first sweep. If it is
+	// nil, every selection gets the report on the whole cluster.
 	ReportOn func(diagnose.Selection) *diagnose.Report
 	// SeriesAdvice returns a note on the number of series, or "". It may be nil.
 	SeriesAdvice func() string
@@ -129,11 +129,18 @@ func secured(next http.Handler) http.Handler {
 	})
 }
 
-// snapshot returns the current data. It omits a view that has expired or is empty
-// because the sweep failed.
-func (s *Status) snapshot() api.Snapshot {
+// snapshot returns the current data on the whole cluster.
+func (s *Status) snapshot() api.Snapshot { return s.snapshotOf(nil) }
+
+// snapshotOf returns the current data on a query's selection. It omits a view that has expired or is
+// empty because the sweep failed.
+func (s *Status) snapshotOf(query url.Values) api.Snapshot {
 	view, report, now := s.View(), s.Report(), s.Now()
-	snapshot := api.Snapshot{NotReady: oneLine(NotReady(view, now))}
+	selection, selects := selectionOf(query)
+	if selects && s.ReportOn != nil {
+		report = s.ReportOn(selection)
+	}
+	snapshot := api.Snapshot{Selection: selection, NotReady: oneLine(NotReady(view, now))}
 	if s.Incidents != nil {
 		snapshot.History = s.Incidents()
 	}
@@ -159,7 +166,9 @@ func render(w http.ResponseWriter, contentType string, write func(io.Writer) err
 	_, _ = body.WriteTo(w) // fails only if the client has gone
 }
 
-func (s *Status) renderList(w http.ResponseWriter, r *http.Request) { s.snapshot().ServeHTTP(w, r) }
+func (s *Status) renderList(w http.ResponseWriter, r *http.Request) {
+	s.snapshotOf(r.URL.Query()).ServeHTTP(w, r)
+}
 
 func (s *Status) servePage(w http.ResponseWriter, r *http.Request) {
 	var checked *setup.Report

@@ -46,7 +46,7 @@ func statusOf(view *lag.View) Status {
 	watch.See(view)
 	var history incident.History
 	history.Observe(view, condition.NewTracker(condition.Policy{}).Judge(view), time.Minute)
-	s.Report, s.Incidents = sync.OnceValue(watch.Report), history.List
+	s.Report, s.ReportOn, s.Incidents = sync.OnceValue(watch.Report), watch.ReportOn, history.List
 	for range 12 {
 		s.Activity.Sweep("complete", 12*time.Millisecond)
 	}

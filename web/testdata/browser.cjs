@@ -91,7 +91,7 @@ async function mustNotify(page, notice) {
 
 async function mustBeOld(page, notice = /Out of date.*2026-11-30 11:59:57 UTC/) {
   await mustNotify(page, notice);
-  assert.match(await page.title(), /^OUT OF DATE – lso-exporter/);
+  assert.match(await page.title(), /^OUT OF DATE – .*lso-exporter/);
 }
 
 async function mustBeCurrent(page) {
@@ -155,7 +155,7 @@ onEachScreen("a refresh keeps open details and the focus", async (page) => {
 });
 
 onEachScreen("a selected command stays, with a notice, until it is deselected", async (page) => {
-  await page.goto("/services/?transaction=ledger-writer-1&refresh=10");
+  await page.goto("/services/?refresh=10");
   await page.locator("pre", { hasText: "lso-exporter repair" }).first().selectText();
   await switchTo(page, "repaired");
   await refresh(page);
@@ -164,7 +164,7 @@ onEachScreen("a selected command stays, with a notice, until it is deselected", 
   await mustBeOld(page, /does not refresh while text is selected/);
   await page.evaluate(() => getSelection().removeAllRanges());
   await refresh(page);
-  assert.match(await page.title(), /^HEALTHY/);
+  assert.doesNotMatch(await page.innerText("main"), /hanging/);
   await mustBeCurrent(page);
 });
 
@@ -234,6 +234,31 @@ onEachScreen("search finds a partition and a state as they are printed", async (
   await shot(page, "search");
   await search(page, "caught up");
   assert.deepEqual(await texts(page, "#groups td:first-child"), ["archive", "archive", "invoicing", "invoicing"]);
+});
+
+onEachScreen("a producer's alert is on its page and on its topic's", async (page) => {
+  for (const query of ["application=carrier-sync", "transaction=carrier-sync-0", "topic=shipments"]) {
+    await page.goto(`/services/?${query}`);
+    assert.match((await texts(page, "article.critical")).join(), /KafkaProducersNotCommitting/, query);
+    assert.equal(await page.locator("article.critical").count(), 1, query);
+  }
+  await follow(page, "article b a");
+  assert.equal(await page.textContent(".subject"), "application carrier-sync");
+  await shot(page, "application");
+});
+
+onEachScreen("a service has its own headline, and one line on the rest", async (page) => {
+  await page.goto("/services/?group=invoicing");
+  assert.match(await page.innerText(".answer"), /^HEALTHY/);
+  assert.match(await page.title(), /^HEALTHY – group invoicing/);
+  assert.equal(await page.innerText("#rest"), "Rest of the cluster: 3 alerts firing.");
+  assert.equal(await page.locator("article.critical").count(), 0);
+  await shot(page, "service");
+  await page.goto("/services/?application=ledger-writer");
+  assert.match(await page.innerText(".answer"), /^HELD BACK: 1 hanging transaction blocks 1 partition/);
+  await page.goto("/services/?group=invoicng");
+  assert.match(await page.innerText(".answer"), /^UNKNOWN: group invoicng is not listed/);
+  await shot(page, "misspelled");
 });
 
 onEachScreen("long names keep their ends", async (page) => {

@@ -7,11 +7,10 @@ var alertOrders = orders[diagnose.Alert]{
 	"since": by(func(a diagnose.Alert) int64 { return a.Since.UnixNano() }),
 }
 
-// SelectAlerts returns the alerts that a query selects, most urgent first.
-func (s Snapshot) SelectAlerts(q Query) (items []diagnose.Alert) {
+// FindAlerts returns the alerts that a search matches, most urgent first.
+func (s Snapshot) FindAlerts(q Query) (items []diagnose.Alert) {
 	for _, a := range s.Alerts {
-		selected := selects(q.Group, a.Group) && selects(q.Topic, a.Topic) && selects(q.Transaction, a.TransactionalID)
-		if selected && q.finds(a.Name, a.State, a.Group, partitionName(a.Topic, a.Partition), a.Application, a.TransactionalID) {
+		if q.finds(a.Name, a.State, a.Group, partitionName(a.Topic, a.Partition), a.Application, a.TransactionalID) {
 			items = append(items, a)
 		}
 	}
@@ -19,5 +18,5 @@ func (s Snapshot) SelectAlerts(q Query) (items []diagnose.Alert) {
 }
 
 func (s Snapshot) pageOfAlerts(q Query) (*Page[diagnose.Alert], error) {
-	return paged(s.SelectAlerts(q), q, alertOrders)
+	return paged(s.FindAlerts(q), q, alertOrders)
 }

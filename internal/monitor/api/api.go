@@ -12,6 +12,8 @@ import (
 
 // Snapshot is the data of one request.
 type Snapshot struct {
+	// Selection restricts the status and every list. Report and Alerts are those of the selection.
+	Selection diagnose.Selection
 	// View and Report are nil if there is no fresh data. NotReady then says why.
 	View     *lag.View
 	Report   *diagnose.Report

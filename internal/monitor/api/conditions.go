@@ -11,7 +11,7 @@ var conditionOrders = orders[diagnose.Condition]{
 func (s Snapshot) Conditions(q Query) (*Page[diagnose.Condition], error) {
 	var items []diagnose.Condition
 	for _, c := range s.Report.Conditions {
-		if selects(q.Group, c.Group) && selects(q.Topic, c.Topic) && q.finds(c.Condition, c.Alert, c.Group, partitionName(c.Topic, c.Partition), c.Application) {
+		if q.finds(c.Condition, c.Alert, c.Group, partitionName(c.Topic, c.Partition), c.Application) {
 			items = append(items, c)
 		}
 	}

@@ -51,7 +51,19 @@ var groupOrders = orders[Group]{
 }
 
 // Groups lists each group on each of its topics.
-func (s Snapshot) Groups(q Query) (*Page[Group], error) {
+func (s Snapshot) Groups(q Query) (*Page[Group], error) { return s.groups(q, s.selectedGroups()) }
+
+// groupsOrPair is Groups, except that one group with one topic gives at most their own row. Autoscalers
+// read the first item, and must not get the backlog of another group or topic while that row is missing.
+func (s Snapshot) groupsOrPair(q Query) (*Page[Group], error) {
+	named := s.Selection
+	if len(named.Groups) != 1 || len(named.Topics) != 1 || len(named.TransactionalIDs)+len(named.Applications) > 0 {
+		return s.Groups(q)
+	}
+	return s.groups(q, func(group, topic string) bool { return group == named.Groups[0] && topic == named.Topics[0] })
+}
+
+func (s Snapshot) groups(q Query, selected func(group, topic string) bool) (*Page[Group], error) {
 	var items []Group
 	forecasts := s.forecasts()
 	for _, g := range s.View.Groups {
@@ -61,7 +73,7 @@ func (s Snapshot) Groups(q Query) (*Page[Group], error) {
 		}
 		for _, t := range topics {
 			f := forecasts[forecast.Subject{Group: g.Name, Topic: t.Topic}]
-			if selects(q.Group, g.Name) && selects(q.Topic, t.Topic) && (q.finds(g.Name, t.Topic, string(t.State)) || q.finds(s.printedState(g.Name, &t, f))) {
+			if selected(g.Name, t.Topic) && (q.finds(g.Name, t.Topic, string(t.State)) || q.finds(s.printedState(g.Name, &t, f))) {
 				items = append(items, Group{
 					Group: g.Name, Topic: t.Topic, State: t.State, Members: pointer(g.Members), LSOLag: pointer(t.LSOLag), HWMLag: pointer(t.HWMLag),
 					LSOLagSeconds: seconds(t.LSOLagFor), HWMLagSeconds: seconds(t.HWMLagFor), CommitInterval: seconds(g.CommitInterval), Declared: g.Rhythm.Declared,

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,24 +11,22 @@ import (
 	"strings"
 )
 
-// parameters are those that each route applies.
-var parameters = map[string]string{
-	"status":       "",
-	"alerts":       "q topic group transaction sort page limit",
-	"transactions": "q topic group transaction sort page limit",
-	"groups":       "q topic group sort page limit",
-	"topics":       "q topic sort page limit",
-	"partitions":   "q topic group transaction sort page limit",
-	"conditions":   "q topic group sort page limit",
-	"incidents":    "q topic group transaction sort page limit",
-}
+// selectors are the parameters of a selection. Only they may be repeated.
+var selectors = []string{"group", "topic", "transaction", "application"}
+
+// lists are the routes that take listParameters besides the selectors.
+var (
+	lists          = []string{"alerts", "conditions", "transactions", "groups", "topics", "partitions", "incidents"}
+	listParameters = []string{"q", "sort", "page", "limit"}
+)
 
 // checkParameters rejects a query of which some part would be ignored.
-func checkParameters(values url.Values, allowed []string) error {
+func checkParameters(values url.Values, single, repeatable []string) error {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		switch {
-		case !slices.Contains(allowed, key):
-			return fmt.Errorf("unknown parameter %q: this route accepts %s", key, cmp.Or(strings.Join(allowed, ", "), "none"))
+		case slices.Contains(repeatable, key):
+		case !slices.Contains(single, key):
+			return fmt.Errorf("unknown parameter %q: this route accepts %s", key, strings.Join(slices.Concat(repeatable, single), ", "))
 		case len(values[key]) > 1:
 			return fmt.Errorf("repeated parameter %q: pass it once", key)
 		}
@@ -40,34 +37,37 @@ func checkParameters(values url.Values, allowed []string) error {
 // ServeHTTP serves the route /api/v1/{list}, and a JSON error for any other.
 func (s Snapshot) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	list := r.PathValue("list")
-	allowed, found := parameters[list]
-	switch err := checkParameters(r.URL.Query(), strings.Fields(allowed)); {
-	case !found:
+	var single []string
+	if list != "status" {
+		single = listParameters
+	}
+	switch err := checkParameters(r.URL.Query(), single, selectors); {
+	case list != "status" && !slices.Contains(lists, list):
 		Fail(w, http.StatusNotFound, errors.New("unknown route: use /api/v1/ followed by status, alerts, conditions, transactions, groups, topics, partitions, incidents or proofs"))
 	case err != nil:
 		Fail(w, http.StatusBadRequest, err)
 	case list == "status":
 		respond(w, http.StatusOK, s.Status())
 	case list == "incidents":
-		serveList(w, r, s.Incidents)
+		serveList(w, r, s, s.Incidents)
 	case list == "alerts" && (s.View != nil || len(s.Alerts) > 0):
-		serveList(w, r, s.pageOfAlerts)
+		serveList(w, r, s, s.pageOfAlerts)
 	case s.View == nil:
 		Fail(w, http.StatusServiceUnavailable, errors.New(s.NotReady))
 	case list == "conditions":
-		serveList(w, r, s.Conditions)
+		serveList(w, r, s, s.Conditions)
 	case list == "transactions":
-		serveList(w, r, s.Transactions)
+		serveList(w, r, s, s.Transactions)
 	case list == "groups":
-		serveList(w, r, s.Groups)
+		serveList(w, r, s, s.groupsOrPair)
 	case list == "topics":
-		serveList(w, r, s.Topics)
+		serveList(w, r, s, s.Topics)
 	case list == "partitions":
-		serveList(w, r, s.Partitions)
+		serveList(w, r, s, s.Partitions)
 	}
 }
 
-func serveList[T any](w http.ResponseWriter, r *http.Request, list func(Query) (*Page[T], error)) {
+func serveList[T any](w http.ResponseWriter, r *http.Request, s Snapshot, list func(Query) (*Page[T], error)) {
 	var page *Page[T]
 	q, err := ParseQuery(r.URL.Query())
 	if err == nil {
@@ -77,6 +77,7 @@ func serveList[T any](w http.ResponseWriter, r *http.Request, list func(Query) (
 		Fail(w, http.StatusBadRequest, err)
 		return
 	}
+	page.NotFound = s.notFound()
 	respond(w, http.StatusOK, page)
 }
 

@@ -19,8 +19,10 @@ type Topic struct {
 // Topics lists the topics.
 func (s Snapshot) Topics(q Query) (*Page[Topic], error) {
 	var items []Topic
+	selected, selectedPartition := s.selected(), s.selectedPartitions(s.readers())
 	for _, t := range s.View.Topics {
-		if t.Unreadable || !selects(q.Topic, t.Name) || !q.finds(t.Name) {
+		involved := selected.HasWholeTopic(t.Name) || slices.ContainsFunc(t.Partitions, func(p lag.PartitionView) bool { return selectedPartition(t.Name, &p) })
+		if t.Unreadable || !involved || !q.finds(t.Name) {
 			continue
 		}
 		item := Topic{Topic: t.Name, Partitions: len(t.Partitions), Unstable: new(lag.Count), StalledSeconds: new(float64)}
@@ -71,13 +73,14 @@ var partitionOrders = orders[Partition]{
 
 // Partitions lists the partitions.
 func (s Snapshot) Partitions(q Query) (*Page[Partition], error) {
-	readers := s.readers(q)
+	readers := s.readers()
+	selected := s.selectedPartitions(readers)
 	var items []Partition
 	for _, t := range s.View.Topics {
 		for _, p := range t.Partitions {
 			r, read := readers[incident.Partition{Topic: t.Name, Partition: p.Number}]
 			holder := holderOf(&p)
-			if !selects(q.Topic, t.Name) || q.Group != nil && !read || !selects(q.Transaction, holder) || !q.finds(partitionName(t.Name, &p.Number), holder) {
+			if !selected(t.Name, &p) || !q.finds(partitionName(t.Name, &p.Number), holder) {
 				continue
 			}
 			item := Partition{
@@ -113,25 +116,32 @@ func holderOf(p *lag.PartitionView) string {
 // reader is a group on a partition.
 type reader struct {
 	group string
+	named bool // the selection asks for this group here
 	*lag.GroupPartitionView
 }
 
-// readers returns the selected group that is furthest behind on each partition.
-// Abandoned groups count only if they are requested by name.
-func (s Snapshot) readers(q Query) map[incident.Partition]reader {
+// outranks reports whether a partition's row shows this reader rather than another.
+func (r reader) outranks(other reader) bool {
+	if r.named != other.named {
+		return r.named
+	}
+	return byKnown(func(r reader) *lag.Count { return pointer(r.HWMLag) })(r, other) > 0
+}
+
+// readers returns a group for each partition: a named one, or else the one that is furthest behind.
+// Abandoned groups count only if they are named.
+func (s Snapshot) readers() map[incident.Partition]reader {
 	readers := make(map[incident.Partition]reader)
-	compare := byKnown(func(r reader) *lag.Count { return pointer(r.HWMLag) })
+	selected := s.selected()
 	for _, g := range s.View.Groups {
-		if !selects(q.Group, g.Name) || g.Abandoned && q.Group == nil {
-			continue
-		}
 		for t := range g.AllTopics {
-			if !selects(q.Topic, t.Topic) {
+			named := slices.Contains(s.Selection.Groups, g.Name) && selected.HasGroupOn(g.Name, t.Topic)
+			if g.Abandoned && !named {
 				continue
 			}
 			for row := range t.AllPartitions {
-				at, r := incident.Partition{Topic: t.Topic, Partition: row.Partition}, reader{g.Name, row}
-				if other, found := readers[at]; !found || compare(r, other) > 0 {
+				at, r := incident.Partition{Topic: t.Topic, Partition: row.Partition}, reader{g.Name, named, row}
+				if other, found := readers[at]; !found || r.outranks(other) {
 					readers[at] = r
 				}
 			}

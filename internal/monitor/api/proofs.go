@@ -14,7 +14,7 @@ type Proofs func(topic string, partition int32) iter.Seq[[]byte]
 // ServeHTTP serves /api/v1/proofs: one proof per line, as the option --proof reads them. It
 // needs no view, because an unreachable cluster makes no proof invalid.
 func (p Proofs) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if err := checkParameters(r.URL.Query(), []string{"topic", "partition"}); err != nil {
+	if err := checkParameters(r.URL.Query(), []string{"topic", "partition"}, nil); err != nil {
 		Fail(w, http.StatusBadRequest, err)
 		return
 	}

@@ -19,13 +19,11 @@ const (
 	maxSearch = 1000
 )
 
-// Query selects, orders and pages the items of a list.
+// Query searches, orders and pages the items of a list.
 type Query struct {
 	// Search is a substring of a name or state, in any case.
 	Search string
 	wanted string // Search as it is compared
-	// Group, Topic and Transaction are exact names. Nil means any.
-	Group, Topic, Transaction *string
 	// Sort is a field name, with "-" before it for descending order. Empty puts the
 	// most urgent items first.
 	Sort        string
@@ -34,12 +32,6 @@ type Query struct {
 
 // ParseQuery reads the parameters of a request. Its error is for the client.
 func ParseQuery(values url.Values) (Query, error) {
-	name := func(key string) *string {
-		if !values.Has(key) {
-			return nil
-		}
-		return new(values.Get(key))
-	}
 	number := func(key string, fallback, most int) (int, error) {
 		n, err := strconv.Atoi(cmp.Or(values.Get(key), strconv.Itoa(fallback)))
 		if err != nil || n < 1 || n > most {
@@ -55,7 +47,6 @@ func ParseQuery(values url.Values) (Query, error) {
 	limit, limitErr := number("limit", defaultLimit, maxLimit)
 	return Query{
 		Search: search, wanted: strings.ToLower(unquoted(search)), Sort: values.Get("sort"), Page: page, Limit: limit,
-		Group: name("group"), Topic: name("topic"), Transaction: name("transaction"),
 	}, cmp.Or(pageErr, limitErr)
 }
 
@@ -83,17 +74,14 @@ func partitionName(topic string, partition *int32) string {
 	return fmt.Sprint(topic, "-", *partition)
 }
 
-// selects reports whether a filter is unset or equals one of the names.
-func selects(filter *string, names ...string) bool {
-	return filter == nil || slices.Contains(names, *filter)
-}
-
 // Page is one page of a list. Total counts the matching items of all pages.
 type Page[T any] struct {
 	Items []T `json:"items"`
 	Total int `json:"total"`
 	Page  int `json:"page"`
 	Pages int `json:"pages"`
+	// NotFound tells a wrong name in the selection from one without items.
+	NotFound []string `json:"not_found,omitempty"`
 }
 
 // orders holds the comparison for each sortable field.

@@ -45,7 +45,7 @@ func (s Snapshot) Transactions(q Query) (*Page[Transaction], error) {
 		t.RetentionHeadroom = headroom(forecasts, t.Partitions)
 		slices.Sort(t.Groups)
 		t.Topics, t.Groups = slices.Compact(t.Topics), slices.Compact(t.Groups)
-		if q.involves(t.Name, t.Topics, t.Groups) && (q.finds(names...) || q.finds(t.Groups...)) {
+		if q.finds(names...) || q.finds(t.Groups...) {
 			items = append(items, t)
 		}
 	}
@@ -64,29 +64,16 @@ func (s Snapshot) Transactions(q Query) (*Page[Transaction], error) {
 	})
 }
 
-// involves reports whether the query matches a transaction.
-func (q Query) involves(name string, topics, groups []string) bool {
-	return selects(q.Transaction, name) && selects(q.Topic, topics...) && selects(q.Group, groups...)
-}
-
 // Incidents lists the recent abnormal stalls, skips and removed offsets. It needs no view.
 func (s Snapshot) Incidents(q Query) (*Page[incident.Incident], error) {
 	var items []incident.Incident
+	selected := s.selectedIncidents()
 	for _, i := range s.History {
-		var topics []string
 		names := []string{i.TransactionalID, string(i.Verdict)}
 		for _, p := range i.Partitions {
 			names = append(names, partitionName(p.Topic, &p.Partition))
-			topics = append(topics, p.Topic)
 		}
-		groups := i.Groups
-		if len(i.Skipped) > 0 {
-			groups = []string{i.Skipped[0].Group}
-		}
-		if i.Removed != nil {
-			groups = []string{i.Removed.Group}
-		}
-		if q.involves(i.TransactionalID, topics, groups) && (q.finds(names...) || q.finds(groups...)) {
+		if selected(&i) && (q.finds(names...) || q.finds(groupsOf(&i)...)) {
 			items = append(items, i)
 		}
 	}
@@ -94,4 +81,15 @@ func (s Snapshot) Incidents(q Query) (*Page[incident.Incident], error) {
 		"start":            by(func(i incident.Incident) int64 { return i.Start.UnixMilli() }),
 		"transactional_id": by(func(i incident.Incident) string { return i.TransactionalID }),
 	})
+}
+
+// groupsOf returns the groups that an incident involves.
+func groupsOf(i *incident.Incident) []string {
+	switch {
+	case i.Removed != nil:
+		return []string{i.Removed.Group}
+	case len(i.Skipped) > 0:
+		return []string{i.Skipped[0].Group}
+	}
+	return i.Groups
 }

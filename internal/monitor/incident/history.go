@@ -82,6 +82,15 @@ type Incident struct {
 	unproven    bool      // a partition was released without evidence that the transaction ended
 }
 
+// Applications returns the application of an incident's transaction, which is empty if it is unknown, or
+// those that waited for Kafka.
+func (i *Incident) Applications() []string {
+	if i.Outage != nil {
+		return i.Outage.Applications
+	}
+	return []string{i.application}
+}
+
 // hold is a partition of an open incident, as it was last read.
 type hold struct {
 	*Incident

@@ -1,0 +1,77 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// The report has a selection's alerts, conditions and transactions. This file finds its rows in the lists
+// that a report lacks, because they include what is healthy or over.
+
+// selected returns the meaning of the selection. Without a view, no topic narrows a group.
+func (s Snapshot) selected() diagnose.Selected {
+	return s.Selection.In(cmp.Or(s.View, &lag.View{}))
+}
+
+// selectedGroups returns whether a group on a topic is selected, or waits for a selected transaction.
+func (s Snapshot) selectedGroups() func(group, topic string) bool {
+	selected, blocked := s.selected(), make(map[forecast.Subject]bool)
+	for _, t := range s.Report.Transactions {
+		for _, p := range t.Partitions {
+			for _, group := range p.Groups {
+				blocked[forecast.Subject{Group: group, Topic: p.Topic}] = true
+			}
+		}
+	}
+	return func(group, topic string) bool {
+		return selected.HasGroupOn(group, topic) || blocked[forecast.Subject{Group: group, Topic: topic}]
+	}
+}
+
+// selectedPartitions returns whether a partition is selected by its topic, its reader or its producer.
+func (s Snapshot) selectedPartitions(readers map[incident.Partition]reader) func(topic string, p *lag.PartitionView) bool {
+	selected := s.selected()
+	return func(topic string, p *lag.PartitionView) bool {
+		return selected.HasWholeTopic(topic) || readers[incident.Partition{Topic: topic, Partition: p.Number}].named ||
+			s.namesProducer(holderOf(p), p.Application)
+	}
+}
+
+// selectedIncidents returns whether an incident involves a selected topic, group or producer.
+func (s Snapshot) selectedIncidents() func(*incident.Incident) bool {
+	selected := s.selected()
+	return func(i *incident.Incident) bool {
+		onTopic := func(topic string) bool {
+			return selected.HasWholeTopic(topic) || slices.ContainsFunc(groupsOf(i), func(group string) bool { return selected.HasGroupOn(group, topic) })
+		}
+		const noTopic = "" // a Kafka fault can involve groups alone
+		return onTopic(noTopic) || slices.ContainsFunc(i.Partitions, func(p incident.Partition) bool { return onTopic(p.Topic) }) ||
+			s.namesProducer(i.TransactionalID, i.Applications()...)
+	}
+}
+
+// namesProducer reports whether the selection names a transaction, which may be empty, or one of some applications.
+func (s Snapshot) namesProducer(transaction string, applications ...string) bool {
+	named := func(application string) bool {
+		return application != "" && slices.Contains(s.Selection.Applications, application)
+	}
+	return transaction != "" && slices.Contains(s.Selection.TransactionalIDs, transaction) || slices.ContainsFunc(applications, named)
+}
+
+// notFound returns a sentence on each name of the selection that the exporter does not know.
+func (s Snapshot) notFound() (sentences []string) {
+	if s.Report == nil {
+		return nil
+	}
+	for _, u := range s.Report.Untold {
+		if u.Kind == "not_listed" {
+			sentences = append(sentences, u.Sentence)
+		}
+	}
+	return sentences
+}
