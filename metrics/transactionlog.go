@@ -39,8 +39,12 @@ var logMetrics = []Metric{transactionsCompleted, idInitializations, idTakeovers,
 // Classic bucket bounds. A transaction lasts from milliseconds to the default limit of
 // 15 minutes. Its completion rarely takes more than a minute. It writes to a few
 // partitions, or to all of an application's.
+//
+// A quantile can be off by the width of its bucket. From 100 s to 900 s, where checkpoints and timeouts
+// lie, each bound is therefore at most a third above the previous one. Each bound costs a series per
+// application and result, and these are the fewest that keep the released bounds 60, 300 and 900.
 var (
-	transactionBuckets = []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 300, 900}
+	transactionBuckets = []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 100, 130, 170, 225, 300, 400, 530, 700, 900}
 	completionBuckets  = []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 60}
 	partitionBuckets   = []float64{1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024}
 )
