@@ -226,8 +226,11 @@ func variables() []cog.Builder[dashboard.VariableModel] {
 				Value:    dashboard.StringOrArrayOfString{ArrayOfString: []string{"$__all"}},
 			})
 	}
+	// Grafana selects its default data source only if both the text and the value say so, and otherwise its first.
+	byDefault := dashboard.StringOrArrayOfString{String: new("default")}
 	return []cog.Builder[dashboard.VariableModel]{
 		dashboard.NewDatasourceVariableBuilder("datasource").Label("Data source").Type("prometheus").
+			Current(dashboard.VariableOption{Text: byDefault, Value: byDefault}).
 			Description("The Prometheus-compatible data source with lso-exporter's metrics."),
 		query("cluster", "Cluster", "The exporters' cluster setting. Exporters without one appear under All.", labelValues("cluster", named(sweepSuccess))),
 		query("topic", "Topic", "", valuesInAny("topic", "kafka_partition_high_watermark", "kafka_topic_high_watermark_offsets")),

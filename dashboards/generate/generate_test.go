@@ -300,6 +300,34 @@ func TestVariablesDependOnEarlierOnes(t *testing.T) {
 	}
 }
 
+func TestDashboardsOpenOnTheDefaultDataSource(t *testing.T) {
+	forEachDashboard(t, func(t *testing.T, l layout) {
+		var d struct {
+			Templating struct {
+				List []struct{ Current struct{ Text, Value any } }
+			}
+		}
+		if err := json.Unmarshal(encoded(t, l), &d); err != nil {
+			t.Fatal(err)
+		}
+		if source := d.Templating.List[0].Current; source.Text != "default" || source.Value != "default" {
+			t.Errorf("the data source is %+v", source)
+		}
+	})
+}
+
+// A rate over a step needs two scrapes. The other tests miss that for a query that falls back to 0.
+func TestRatesHaveAMinimumStep(t *testing.T) {
+	overStep := regexp.MustCompile(`\b(rate|increase|deriv)\([^[]*\[\$__rate_interval]`)
+	for _, p := range panels(t, layouts()...) {
+		for _, target := range p.Targets {
+			if q := target.(prometheus.Dataquery); overStep.MatchString(q.Expr) && q.Interval == nil {
+				t.Errorf("%s: use overRates for %s", *p.Title, q.Expr)
+			}
+		}
+	}
+}
+
 // Panels leave no gaps, have descriptions, and link to existing pages.
 func TestPanels(t *testing.T) { forEachDashboard(t, checkPanels) }
 

@@ -70,10 +70,10 @@ func groupRow(topics topicFilter, lagWidth uint32) row {
 			halfWidth, unitSeconds, over(worst(graphSeries, byGroupTopic, catchUp), legend)),
 		graph("Produce rate", "concepts/offsets-and-lag.md",
 			"Growth of the high watermark in offsets per second, including transaction markers and aborted records. Top 10 topics.",
-			halfWidth, unitPerSec, over(throughput(byTopic, "kafka_topic_high_watermark_offsets", "kafka_partition_high_watermark", topics), "{{topic}} {{cluster}}")),
+			halfWidth, unitPerSec, overRates(throughput(byTopic, "kafka_topic_high_watermark_offsets", "kafka_partition_high_watermark", topics), "{{topic}} {{cluster}}")),
 		graph("Consume rate", "runbooks/group-lag.md",
 			"Growth of the committed offsets per second. A group that commits rarely shows bursts. Top 10. Empty at granularity topic or group.",
-			halfWidth, unitPerSec, over(throughput(byGroupTopic, "kafka_group_topic_committed_offsets", committed, allTopics), legend)),
+			halfWidth, unitPerSec, overRates(throughput(byGroupTopic, "kafka_group_topic_committed_offsets", committed, allTopics), legend)),
 	}}
 }
 

@@ -54,6 +54,16 @@ func over(expr, legend string) *prometheus.DataqueryBuilder {
 	return prometheus.NewDataqueryBuilder().Datasource(source).Expr(expr).LegendFormat(legend).Range()
 }
 
+// overRates returns a range query that needs two scrapes in [eachStep], as rate and deriv do. Grafana
+// makes that window four minimum steps long. Without one, it assumes a scrape every 15 seconds, and the
+// window of one minute is too short for Prometheus' default interval.
+//
+// Other queries keep the finer step, because the longer window would make an incident look longer.
+func overRates(expr, legend string) *prometheus.DataqueryBuilder {
+	const defaultScrapeInterval = "1m"
+	return over(expr, legend).Interval(defaultScrapeInterval)
+}
+
 // atEnd returns an instant query at the end of the time range.
 func atEnd(expr, legend string) *prometheus.DataqueryBuilder {
 	return prometheus.NewDataqueryBuilder().Datasource(source).Expr(expr).LegendFormat(legend).

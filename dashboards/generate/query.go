@@ -138,10 +138,16 @@ func numberBy(by, query string) string { return fmt.Sprintf("count by (%s) (%s)"
 // each is 1 for each series of a query.
 func each(query string) string { return "(" + query + " >= bool 0)" }
 
-// quantile returns a histogram quantile per group of labels. It is absent without
-// observations.
+// quantile returns a quantile of a histogram per group of labels.
 func quantile(q string, by, name string) string {
-	return fmt.Sprintf("histogram_quantile(%s, sum by (%s, le) (%s)) >= 0", q, by, rate(buckets(name)))
+	return quantileOf(q, by, rate(of(name)), rate(buckets(name)))
+}
+
+// quantileOf returns a quantile from the rates of a native histogram, or else from those of its classic
+// buckets. A Prometheus that stores the first, or converts to it, usually drops the second. The quantile
+// is absent without observations.
+func quantileOf(q, by, native, classic string) string {
+	return fmt.Sprintf("histogram_quantile(%[1]s, %[2]s) >= 0\nor histogram_quantile(%[1]s, %[3]s) >= 0", q, sumBy(by, native), sumBy(by+", le", classic))
 }
 
 // labelValues lists the values of a label, for a variable.

@@ -11,7 +11,7 @@ type reading func(selector string) string
 
 // The windows of range selectors.
 const (
-	// eachStep covers a step of a graph, and at least four scrapes. $__interval may hold none.
+	// eachStep covers a step of a graph, and at least one scrape. $__interval may hold none. See [overRates].
 	eachStep = "[$__rate_interval]"
 	// wholeRange is the dashboard's time range, at every step.
 	wholeRange = "[$__range] @ end()"

@@ -17,6 +17,7 @@ const (
 	overviewUID     = "lso-exporter"
 	groupsUID       = "lso-exporter-groups"
 	transactionsUID = "lso-exporter-transactions"
+	healthUID       = "lso-exporter-health"
 
 	calmTile, unknownTile = "0 green", "unknown purple"
 
@@ -112,10 +113,10 @@ func (n night) checkHistory(t *testing.T, cluster string) {
 		{"Stopped and blocked groups", "billing blocked on orders", incidentSeconds},
 		{"Stopped and blocked groups", "refunds stopped on returns", stoppedSeconds},
 	}
-	// The longer ranges end in the future. The steps of the week fall before, into and after the incident.
+	// The longer ranges end in the future. The steps of the week fall on the start of the incident, into it and after it.
 	for _, r := range []struct{ end, length, step time.Duration }{
 		{troubleFrom, hour, scrapeInterval}, {8 * hour, day, 2 * minute},
-		{day, 7 * day, 30 * minute}, {day + 10*minute, 7 * day, 30 * minute}, {day + 20*minute, 7 * day, 30 * minute},
+		{day, 7 * day, 15 * minute}, {day, 7 * day, 20 * minute}, {day, 7 * day, 30 * minute},
 	} {
 		v := n.open(t, overviewUID, cluster, r.end)
 		v.Range, v.Step = r.length, r.step
@@ -183,7 +184,7 @@ func (n night) checkExporters(t *testing.T) {
 }
 
 func (n night) checkNoData(t *testing.T) {
-	for _, uid := range []string{overviewUID, "lso-exporter-health"} {
+	for _, uid := range []string{overviewUID, healthUID} {
 		shows(t, uid, slices.Compact(n.open(t, uid, "", day).Tiles()), unknownTile)
 	}
 }

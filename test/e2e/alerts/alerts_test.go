@@ -26,6 +26,7 @@ import (
 type site struct {
 	exporter, prometheus string // addresses
 	crowd                string // the address of a Prometheus with several exporters
+	native               string // the address of a Prometheus with native histograms
 	brokers              []string
 	webhook              *webhook
 }
@@ -88,6 +89,7 @@ func begin(t *testing.T) *site {
 	s.brokers = strings.Split(demo.Await(`brokers  (\S+)\n`)[1], ",")
 	s.monitor(t, "group_wait: 30s", "group_wait: 1s", "group_interval: 5m", "group_interval: 1s", "group_interval: 1m", "group_interval: 1s")
 	s.crowd = s.startCrowd(t, t.TempDir(), program.Path(t))
+	s.native = s.startNative(t)
 	return s
 }
 

@@ -67,6 +67,14 @@ func (s *site) startCrowd(t *testing.T, folder, program string) string {
 	return promserver.Server{Dir: folder, Config: scrapes}.Start(t)
 }
 
+// startNative starts a Prometheus that scrapes the demo's exporter with native histograms, and returns its address.
+func (s *site) startNative(t *testing.T) string {
+	t.Helper()
+	const scrapes = "scrape_configs: [{job_name: native, scrape_interval: 1s, honor_labels: true, static_configs: [{targets: [%q]}]}]"
+	server := promserver.Server{Dir: t.TempDir(), Config: fmt.Sprintf(scrapes, s.exporter), Flags: []string{"--enable-feature=native-histograms"}}
+	return server.Start(t)
+}
+
 // A panel holds the data-related fields of a dashboard panel. A collapsed row
 // is a panel with nested panels.
 type panel struct {
@@ -177,25 +185,34 @@ func (b board) query(title string) string {
 // dashboardHasData checks every deployment at a time when ledger and shipments are blocked.
 func (s *site) dashboardHasData(t *testing.T, begun, held time.Time) {
 	b := allDashboards(t)
+	hasData := func(t *testing.T, prometheus, cluster string) {
+		b.checkPanels(t, cluster, func(expression string, instant bool) []series {
+			expression = picks{"cluster": cluster}.filled(expression)
+			if reply := evaluate(t, prometheus, expression, instant, begun, held); len(reply) > 0 {
+				return reply
+			}
+			// Transactional IDs are counted once a minute. The first count fails if a
+			// coordinator is still loading.
+			return evaluate(t, prometheus, expression, false, begun, time.Now())
+		})
+	}
 	for _, cluster := range slices.AppendSeq([]string{".*", "demo", ""}, maps.Keys(deployments)) {
 		t.Run("cluster="+cluster, func(t *testing.T) {
-			query := func(expression string, instant bool) []series {
-				return evaluate(t, s.crowd, picks{"cluster": cluster}.filled(expression), instant, begun, held)
-			}
-			b.checkPanels(t, cluster, func(expression string, instant bool) []series {
-				if reply := query(expression, instant); len(reply) > 0 {
-					return reply
-				}
-				// Transactional IDs are counted once a minute. The first count fails if a
-				// coordinator is still loading.
-				return evaluate(t, s.crowd, picks{"cluster": cluster}.filled(expression), false, begun, time.Now())
-			})
+			hasData(t, s.crowd, cluster)
 			s.checkVariables(t, b, cluster)
 			if cluster != ".*" {
-				b.checkValues(t, query)
+				b.checkValues(t, func(expression string, instant bool) []series {
+					return evaluate(t, s.crowd, picks{"cluster": cluster}.filled(expression), instant, begun, held)
+				})
 			}
 		})
 	}
+	t.Run("native histograms", func(t *testing.T) {
+		if len(evaluate(t, s.native, "kafka_transaction_duration_seconds_bucket", false, begun, held)) > 0 {
+			t.Error("Prometheus has classic buckets")
+		}
+		hasData(t, s.native, "demo")
+	})
 	// Exporters with granularity group have no series per topic.
 	for _, title := range []string{"Group state and lag", "LSO lag", "HWM lag", "LSO lag in time", "HWM lag in time"} {
 		expression := strings.ReplaceAll(picks{"cluster": "demo"}.filled(b.query(title)), "kafka_group_topic_", "absent_")

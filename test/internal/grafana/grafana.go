@@ -6,7 +6,9 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
+	"math"
 	"net/url"
 	"regexp"
 	"slices"
@@ -38,6 +40,7 @@ type Panel struct {
 type Target struct {
 	Expr, LegendFormat, RefID string
 	Instant                   bool
+	MinStep                   model.Duration `json:"interval"`
 }
 
 // display has the colours of a tile.
@@ -88,10 +91,41 @@ type View struct {
 	Scrape     time.Duration // the data source's scrape interval
 	Panels     []Panel
 
-	End         time.Time
-	Range, Step time.Duration
+	End   time.Time
+	Range time.Duration
+	Step  time.Duration // $__interval, which a query's minimum step can exceed
 	// The variables. An empty one is All.
 	Cluster, Topic, Partition, Group string
+}
+
+// DefaultScrape is the scrape interval that a data source assumes, whatever that of its Prometheus is.
+const DefaultScrape = 15 * time.Second
+
+// AutomaticStep returns the step that Grafana chooses for one of its preset time ranges, in a graph
+// that is about 1,000 pixels wide.
+func (v View) AutomaticStep() time.Duration {
+	const day = 24 * time.Hour
+	rounded := map[time.Duration]time.Duration{
+		5 * time.Minute: 200 * time.Millisecond, time.Hour: 5 * time.Second, 6 * time.Hour: 20 * time.Second,
+		day: time.Minute, 7 * day: 10 * time.Minute,
+	}
+	if rounded[v.Range] == 0 {
+		v.T.Fatalf("the step of the time range %v is unknown", v.Range)
+	}
+	return max(rounded[v.Range], v.Scrape)
+}
+
+// steps returns the first and the last time of a range query, and its step. Grafana rounds both times
+// down to a multiple of the step.
+func (v View) steps(target Target) (start, end time.Time, step time.Duration) {
+	step = max(v.Step, time.Duration(target.MinStep))
+	return v.End.Add(-v.Range).Truncate(step), v.End.Truncate(step), step
+}
+
+// rateInterval returns $__rate_interval. A minimum step replaces the data source's scrape interval.
+func (v View) rateInterval(target Target) time.Duration {
+	scrape := cmp.Or(time.Duration(target.MinStep), v.Scrape)
+	return max(v.Step+scrape, 4*scrape)
 }
 
 func (v View) panel(title string) Panel {
@@ -107,14 +141,16 @@ func (v View) panel(title string) Panel {
 func (v View) request(target Target) (route string, parameters url.Values) {
 	const all = ".*"
 	query := strings.NewReplacer(
-		"$__range", model.Duration(v.Range).String(), "$__rate_interval", model.Duration(max(v.Step+v.Scrape, 4*v.Scrape)).String(),
+		"$__range", model.Duration(v.Range).String(), "$__rate_interval", model.Duration(v.rateInterval(target)).String(),
 		"$cluster", cmp.Or(v.Cluster, all), "$topic", cmp.Or(v.Topic, all), "$partition", cmp.Or(v.Partition, all), "$group", cmp.Or(v.Group, all),
 	).Replace(target.Expr)
-	start, end := v.End.Add(-v.Range).Format(time.RFC3339), v.End.Format(time.RFC3339)
 	if target.Instant {
-		return "query", url.Values{"query": {query}, "time": {end}}
+		return "query", url.Values{"query": {query}, "time": {v.End.Format(time.RFC3339)}}
 	}
-	return "query_range", url.Values{"query": {query}, "start": {start}, "end": {end}, "step": {model.Duration(v.Step).String()}}
+	start, end, step := v.steps(target)
+	return "query_range", url.Values{
+		"query": {query}, "start": {start.Format(time.RFC3339)}, "end": {end.Format(time.RFC3339)}, "step": {model.Duration(step).String()},
+	}
 }
 
 func run[R model.Vector | model.Matrix](v View, target Target) R {
@@ -142,6 +178,41 @@ func (v View) Samples() (total int) {
 		}
 	}
 	return total
+}
+
+// Gaps describes each query without a result, and each graph's query that draws nothing at some step
+// from a time on. It includes the panels of collapsed rows.
+func (v View) Gaps(from time.Time) (gaps []string) {
+	v.T.Helper()
+	for _, p := range v.Panels {
+		for _, target := range p.Targets {
+			if at, found := v.firstGap(target, from); found {
+				gaps = append(gaps, fmt.Sprintf("%s, query %s: no data at %s", p.Title, target.RefID, at.Format(time.TimeOnly)))
+			}
+		}
+	}
+	return gaps
+}
+
+func (v View) firstGap(target Target, from time.Time) (at time.Time, found bool) {
+	if target.Instant {
+		return v.End, len(run[model.Vector](v, target)) == 0
+	}
+	drawn := make(map[int64]bool)
+	for _, line := range run[model.Matrix](v, target) {
+		for _, point := range line.Values {
+			if !math.IsNaN(float64(point.Value)) {
+				drawn[point.Timestamp.Unix()] = true
+			}
+		}
+	}
+	start, end, step := v.steps(target)
+	for at = start; !at.After(end); at = at.Add(step) {
+		if !at.Before(from) && !drawn[at.Unix()] {
+			return at, true
+		}
+	}
+	return time.Time{}, false
 }
 
 // Choices returns the sorted values of a dashboard's variable that uses query_result.

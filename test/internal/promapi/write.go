@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/snappy"
+	dto "github.com/prometheus/client_model/go"
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
@@ -18,6 +19,8 @@ import (
 type Series struct {
 	Labels map[string]string
 	Values []float64
+	// Histograms replaces Values in the series of a native histogram. It has nil for no sample.
+	Histograms []*dto.Histogram
 }
 
 // staleMarker is the NaN with which Prometheus ends a series.
@@ -27,6 +30,7 @@ const staleMarker uint64 = 0x7ff0000000000002
 const (
 	requestSeries               = 1
 	seriesLabels, seriesSamples = 1, 2
+	seriesHistograms            = 4
 	labelName, labelValue       = 1, 2
 	sampleValue, sampleTime     = 1, 2
 )
@@ -64,13 +68,25 @@ func (s Series) encode(start time.Time, interval time.Duration) (message []byte)
 			message = appendSample(message, at, staleMarker)
 		}
 	}
+	for i, h := range s.Histograms {
+		if h != nil {
+			message = appendField(message, seriesHistograms, encodeHistogram(h, start.Add(time.Duration(i)*interval)))
+		}
+	}
 	return message
 }
 
 func appendSample(series []byte, at time.Time, bits uint64) []byte {
-	sample := protowire.AppendFixed64(protowire.AppendTag(nil, sampleValue, protowire.Fixed64Type), bits)
-	sample = protowire.AppendVarint(protowire.AppendTag(sample, sampleTime, protowire.VarintType), uint64(at.UnixMilli()))
+	sample := appendVarint(appendFloat(nil, sampleValue, bits), sampleTime, uint64(at.UnixMilli()))
 	return appendField(series, seriesSamples, sample)
+}
+
+func appendFloat(message []byte, field protowire.Number, bits uint64) []byte {
+	return protowire.AppendFixed64(protowire.AppendTag(message, field, protowire.Fixed64Type), bits)
+}
+
+func appendVarint(message []byte, field protowire.Number, value uint64) []byte {
+	return protowire.AppendVarint(protowire.AppendTag(message, field, protowire.VarintType), value)
 }
 
 func appendField(message []byte, field protowire.Number, content []byte) []byte {
