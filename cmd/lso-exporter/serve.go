@@ -20,10 +20,7 @@ func serveCommand(root *kingpin.Application, p *cli.Process) {
 	flags := config.AddFlags(command)
 	command.Flag("sidecar", "Never exit on an invalid configuration or a port in use, which would make the pod unready. Report the error in the log and the metrics, and retry. In a pod that sets POD_IP or POD_NAME, scope.kind defaults to auto.").BoolVar(&flags.Sidecar)
 	command.Action(func(*kingpin.ParseContext) error {
-		hangUps := make(chan os.Signal, 1)
-		if p.NotifyHangUp != nil {
-			p.NotifyHangUp(hangUps)
-		}
+		hangUps := catchHangUps(p)
 		prepare := func() (func() error, error) {
 			loaded, err := loadConfig(p, flags)
 			if err != nil {
@@ -44,6 +41,16 @@ func serveCommand(root *kingpin.Application, p *cli.Process) {
 	})
 }
 
+// catchHangUps keeps SIGHUP from ending the process, and returns the channel that receives it. main
+// cannot do that earlier, because commands such as diagnose must end with their terminal.
+func catchHangUps(p *cli.Process) <-chan os.Signal {
+	hangUps := make(chan os.Signal, 1)
+	if p.NotifyHangUp != nil {
+		p.NotifyHangUp(hangUps)
+	}
+	return hangUps
+}
+
 // rejectCommandLine reports a command line that cannot be parsed and returns the
 // exit status. A sidecar keeps running even then.
 func rejectCommandLine(p *cli.Process, command *kingpin.CmdModel, arguments []string, problem error) int {
@@ -51,7 +58,8 @@ func rejectCommandLine(p *cli.Process, command *kingpin.CmdModel, arguments []st
 		fmt.Fprintln(p.Stderr, problem)
 		return cli.ExitUsage
 	}
-	app.Sidecar{Process: p, Flags: config.SalvageFlags(arguments), Prepare: func() (func() error, error) { return nil, problem }}.Run()
+	reject := func() (func() error, error) { return nil, problem }
+	app.Sidecar{Process: p, Flags: config.SalvageFlags(arguments), HangUps: catchHangUps(p), Prepare: reject}.Run()
 	return cli.ExitOK
 }
 

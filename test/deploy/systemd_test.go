@@ -5,9 +5,22 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
+
+const unitFile = "../../deploy/systemd/lso-exporter.service"
+
+// The exporter cannot handle SIGHUP while Go initializes its packages. Restart=on-failure takes an end by
+// that signal for a clean exit.
+func TestSystemdRestartsAfterAnEarlyHangUp(t *testing.T) {
+	_, service, _ := strings.Cut(string(read(t, unitFile)), "\n[Service]\n")
+	service, _, _ = strings.Cut(service, "\n[")
+	if !slices.Contains(strings.Split(service, "\n"), "RestartForceExitStatus=SIGHUP") {
+		t.Errorf("the service stays down after an early SIGHUP:\n%s", service)
+	}
+}
 
 // systemd only warns of a misspelled key, so the output must not mention the unit.
 func TestSystemdUnit(t *testing.T) {
@@ -17,7 +30,7 @@ func TestSystemdUnit(t *testing.T) {
 	}
 	// The unit's programs need not be installed here. Any executable can take their place.
 	programs := strings.NewReplacer("/usr/local/bin/lso-exporter", analyze, "/bin/kill", analyze)
-	unit := programs.Replace(string(read(t, "../../deploy/systemd/lso-exporter.service")))
+	unit := programs.Replace(string(read(t, unitFile)))
 	file := filepath.Join(t.TempDir(), "lso-exporter.service")
 	if err := os.WriteFile(file, []byte(unit), 0o644); err != nil {
 		t.Fatal(err)
