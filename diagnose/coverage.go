@@ -76,13 +76,22 @@ func (r *reporter) coverage() {
 		add("upstream", "pipeline", fmt.Sprintf("a selected group has nothing to read and no recent commit, and may be downstream of the blocked group %s; "+
 			"run the command with --bootstrap-server instead of --exporter to follow the pipeline", name(blocked)))
 	}
+	r.unseenIDs()
+	r.report.Untold = append(r.report.Untold, r.missingIDs...)
+}
+
+// unseenIDs lists the named transactional IDs for whose existence a running exporter has no evidence. A
+// single diagnosis asks Kafka instead, and calls IDNotFound.
+func (r *reporter) unseenIDs() {
 	for _, id := range r.TransactionalIDs {
-		if r.Unending && !r.seesID(id) { // a single diagnosis asks Kafka, and calls IDNotFound
-			add("not_listed", "transactional ID "+id, fmt.Sprintf("the exporter has not seen the transactional ID %s; check its spelling, "+
-				"or run the command without --exporter if the ID is new or this exporter cannot list it", name(id)))
+		if r.Unending && !r.idOutsideScope(id) && !r.seesID(id) {
+			r.report.Untold = append(r.report.Untold, NotChecked{
+				Kind: "not_listed", Subject: "transactional ID " + id, Count: 1,
+				Sentence: fmt.Sprintf("the exporter has not seen the transactional ID %s; check its spelling, "+
+					"or run the command without --exporter if the ID is new or this exporter cannot list it", name(id)),
+			})
 		}
 	}
-	r.report.Untold = append(r.report.Untold, r.missingIDs...)
 }
 
 // seesID reports whether Kafka has listed a transactional ID, or a partition shows it. The listing can be as

@@ -35,10 +35,15 @@ func (r *reporter) outsideScope() {
 		}
 	}
 	for _, id := range r.TransactionalIDs {
-		if r.ScopeIDs == nil || !r.ScopeIDs.MatchString(id) {
+		if r.idOutsideScope(id) {
 			add("transactional ID "+id, fmt.Sprintf("transactional ID %s may write to partitions that this exporter does not watch", name(id)), "")
 		}
 	}
+}
+
+// idOutsideScope reports whether the exporter has a scope that does not follow a transactional ID.
+func (r *reporter) idOutsideScope(id string) bool {
+	return r.view.Scope.IsKnown() && (r.ScopeIDs == nil || !r.ScopeIDs.MatchString(id))
 }
 
 // partlyWatched reports whether a group may have partitions outside the scope.
