@@ -84,8 +84,8 @@ func transactionRow() row {
 			8, unitOffsets, over(worst(graphSeries, byPartition, unreplicated), partition)),
 		coloured(counts("Replicas", "runbooks/completing-too-long.md",
 			"Under-replicated partitions, leaderless partitions, and offsets that decreased after a truncation or an unclean election."+needsPartitions,
-			overRates(number(maxBy(byPartition, of("kafka_partition_in_sync_replicas"))+" < "+maxBy(byPartition, of("kafka_partition_replicas")), of("kafka_partition_replicas")), "under-replicated"),
-			overRates(number(maxBy(byPartition, of("kafka_partition_replicas"))+" unless on ("+byPartition+") "+of("kafka_partition_leader"), of("kafka_partition_replicas")), "without a leader"),
+			over(number(maxBy(byPartition, of("kafka_partition_in_sync_replicas"))+" < "+maxBy(byPartition, of("kafka_partition_replicas")), of("kafka_partition_replicas")), "under-replicated"),
+			over(number(maxBy(byPartition, of("kafka_partition_replicas"))+" unless on ("+byPartition+") "+of("kafka_partition_leader"), of("kafka_partition_replicas")), "without a leader"),
 			overRates("sum("+maxBy(byPartition+", offset", within("increase", eachStep)(of("kafka_partition_offset_regressions_total")))+") or 0 * count("+of("kafka_partition_replicas")+")", "offsets decreased"),
 		), map[string]string{"/^under/": worrying, "/^without/": bad, "/^offsets/": unknown}).Span(8),
 	}}
