@@ -91,8 +91,8 @@ func TestStuckClientsHoldLittleMemoryAndLockNobodyOut(t *testing.T) {
 
 func TestReportsOnSelectionsAreBuiltOneAtATime(t *testing.T) {
 	for name, paths := range map[string][]string{
-		"reports": {"/clusters/blue/api/report?group=billing", "/clusters/green/api/report?group=billing"},
-		"pages":   {"/clusters/blue/?group=billing", "/clusters/green/?topic=orders"},
+		"reports": {"/clusters/blue/api/report?group=billing", "/clusters/green/api/report?group=billing", "/api/report?group=billing"},
+		"pages":   {"/clusters/blue/?group=billing", "/clusters/green/?topic=orders", "/clusters/blue/api/v1/alerts?group=billing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var building, built, overlaps atomic.Int32
