@@ -205,6 +205,14 @@ func (l links) To(key, value string) string {
 	return links{url.Values{key: {value}}}.With("refresh", l.values.Get("refresh"))
 }
 
+// ToBlocker links to the page that explains a transaction. Without an ID, only its topic can select it.
+func (l links) ToBlocker(transactionalID, topic string) string {
+	if transactionalID == "" {
+		return l.To("topic", topic)
+	}
+	return l.To("transaction", transactionalID)
+}
+
 // ToSubject links to the page of an alert's subject.
 func (l links) ToSubject(a diagnose.Alert) string {
 	switch {

@@ -136,3 +136,18 @@ func TestASelectionIsUnknownWhileKafkaIsDown(t *testing.T) {
 	s.Incidents = func() []Incident { return []Incident{{TransactionalID: "billing-7", Groups: []string{"billing"}}} }
 	checkPageSays(t, s, "/?group=billing", "<title>UNKNOWN – group billing", "No current data from Kafka", ">billing-7<")
 }
+
+func TestATransactionWithoutAnIDIsFoundByItsTopicOrItsName(t *testing.T) {
+	v := aView()
+	hold(v, "")
+	s := longWatched(v)
+	checkPageSays(t, s, "/?topic=orders", `<a href="?topic=orders">producer 4012</a>`, "lso-exporter repair")
+	if page := get(NewStatus(s), http.MethodGet, "/?topic=orders").Body.String(); strings.Contains(page, "?transaction=") {
+		t.Error("the page links to a transactional ID that does not exist")
+	}
+	for _, name := range []string{"transactions", "partitions"} {
+		if got := list[struct{}](t, NewStatus(s), name+"?transaction=producer+4012").Total; got != 1 {
+			t.Errorf("%d %s, want 1", got, name)
+		}
+	}
+}

@@ -61,6 +61,9 @@ type Partition struct {
 	State          lag.GroupState `json:"state,omitempty"`
 	Committed      *lag.Offset    `json:"committed_offset,omitempty"`
 	HWMLag         *lag.Count     `json:"hwm_lag,omitempty"`
+
+	// TransactionalID is Transaction, unless that only describes a transaction without an ID.
+	TransactionalID string `json:"-"`
 }
 
 var partitionOrders = orders[Partition]{
@@ -86,6 +89,9 @@ func (s Snapshot) Partitions(q Query) (*Page[Partition], error) {
 			item := Partition{
 				Topic: t.Name, Partition: p.Number, Transaction: holder,
 				LogStart: pointer(p.LogStart), LastStable: pointer(p.LastStable), HighWatermark: pointer(p.HighWatermark), LogEnd: pointer(p.LogEnd),
+			}
+			if p.Blocker != nil {
+				item.TransactionalID = p.Blocker.TransactionalID
 			}
 			if p.LastStable.IsKnown() {
 				item.StalledSeconds = new(p.StalledFor.Seconds())
