@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"net"
 	"net/netip"
-	"os"
 
 	"gopkg.in/yaml.v3"
 
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/input"
 	"github.com/lso-exporter/lso-exporter/internal/input/podname"
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
@@ -93,6 +93,6 @@ func servesTLS(file string) bool {
 			Text string `yaml:"cert"`
 		} `yaml:"tls_server_config"`
 	}
-	content, err := os.ReadFile(file)
+	content, err := input.Read(file)
 	return err == nil && yaml.Unmarshal(content, &web) == nil && web.TLS.File+web.TLS.Text != ""
 }

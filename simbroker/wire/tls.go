@@ -6,10 +6,8 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
@@ -47,7 +45,7 @@ func NewTLS(s Stores) (*tls.Config, error) {
 	}
 	chain, key := []byte(s.Chain), []byte(s.Key)
 	if s.Chain == "" {
-		content, err := os.ReadFile(s.KeyStore)
+		content, err := readFile(s.KeyStore)
 		if err != nil {
 			return nil, fmt.Errorf("key store: %w", err)
 		}
@@ -76,7 +74,7 @@ func NewTLS(s Stores) (*tls.Config, error) {
 	}
 	authorities := []byte(s.Authorities)
 	if s.Authorities == "" {
-		if authorities, err = os.ReadFile(s.TrustStore); err != nil {
+		if authorities, err = readFile(s.TrustStore); err != nil {
 			return nil, fmt.Errorf("trust store: %w", err)
 		}
 	}
@@ -109,7 +107,7 @@ func ReadKeys(address string) (*sasl.Keys, error) {
 		return nil, err
 	}
 	if u.Scheme == "file" {
-		document, err := os.ReadFile(u.Path)
+		document, err := readFile(u.Path)
 		if err != nil {
 			return nil, err
 		}
@@ -120,7 +118,7 @@ func ReadKeys(address string) (*sasl.Keys, error) {
 		return nil, err
 	}
 	defer response.Body.Close()
-	document, err := io.ReadAll(response.Body)
+	document, err := readLimited(address, response.Body)
 	if err != nil {
 		return nil, err
 	}

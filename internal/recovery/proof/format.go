@@ -26,6 +26,8 @@ const (
 	MaxBytes = 1 << 20
 	// MaxTotalBytes limits the proofs of one file, directory or response.
 	MaxTotalBytes = 256 << 20
+	// maxInvalid is the number of invalid proofs after which a source counts as something else, such as a log.
+	maxInvalid = 1000
 )
 
 // ErrTooLarge rejects a proof that exceeds MaxBytes.
@@ -35,6 +37,8 @@ var ErrTooLarge = fmt.Errorf("the proof exceeds %d MiB", MaxBytes>>20)
 var ErrTruncated = errors.New("it is truncated: use a complete copy")
 
 var errTooMany = fmt.Errorf("it exceeds %d MiB: select fewer proofs", MaxTotalBytes>>20)
+
+var errNoProofs = fmt.Errorf("it was not read beyond its first %d invalid entries: check that it is the right source", maxInvalid)
 
 // envelope is an encoded proof. The checksum detects damage; it is no signature.
 type envelope struct {
@@ -133,13 +137,14 @@ func (s *Set) Unsettled() []Key {
 }
 
 // AddEncoded adds an encoded proof, or records why it is invalid.
-func (s *Set) AddEncoded(source string, encoded []byte) {
+func (s *Set) AddEncoded(source string, encoded []byte) (valid bool) {
 	p, err := Decode(encoded)
 	if err != nil {
 		s.Reject(source, err)
-		return
+		return false
 	}
 	s.Add(p)
+	return true
 }
 
 // Reject records why a source could not be used.
@@ -166,13 +171,15 @@ func (s *Set) Read(source string, r io.Reader) {
 	// The decoder buffers a whole value, so each gets a limit of its own.
 	value := &io.LimitedReader{R: transform.NewReader(limited, unicode.BOMOverride(transform.Nop))}
 	decoder := json.NewDecoder(value)
-	for {
+	for invalid := 0; invalid < maxInvalid; {
 		value.N = 2 * MaxBytes // a proof that is only a little too large costs no other
 		var encoded json.RawMessage
 		err := decoder.Decode(&encoded)
 		switch {
 		case err == nil:
-			s.AddEncoded(source, encoded)
+			if !s.AddEncoded(source, encoded) {
+				invalid++
+			}
 			continue
 		case limited.N == 0:
 			s.Reject(source, errTooMany)
@@ -185,4 +192,5 @@ func (s *Set) Read(source string, r io.Reader) {
 		}
 		return
 	}
+	s.Reject(source, errNoProofs)
 }
