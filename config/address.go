@@ -27,7 +27,7 @@ func CheckBroker(address string) error {
 // CheckListenAddress validates a host:port address to listen on. An empty host
 // means all interfaces, and port 0 any free port.
 func CheckListenAddress(address string) error {
-	_, _, err := splitAddress(address, ":10308 or 127.0.0.1:10308", 0)
+	_, err := parseListener(address)
 	return err
 }
 
@@ -72,17 +72,24 @@ func splitAddress(address, example string, leastPort int) (host string, port uin
 	return host, uint16(n), nil
 }
 
-// sameListener reports whether the two addresses conflict.
-func sameListener(a, b string) bool {
-	hostA, portA, _ := net.SplitHostPort(a)
-	hostB, portB, _ := net.SplitHostPort(b)
-	if portA != portB || portA == "0" {
-		return false
-	}
-	ipA, _ := netip.ParseAddr(hostA) // not valid for a name
-	ipB, _ := netip.ParseAddr(hostB)
-	covers := func(host string, ip, other netip.Addr) bool {
-		return host == "" || ip.IsUnspecified() && (ip.Is6() || !other.Is6())
-	}
-	return strings.EqualFold(hostA, hostB) || ipA.IsValid() && ipA == ipB || covers(hostA, ipA, ipB) || covers(hostB, ipB, ipA)
+// A listener is an address to listen on.
+type listener struct {
+	host string     // in lower case
+	ip   netip.Addr // not valid for a name
+	port uint16
+}
+
+func parseListener(address string) (listener, error) {
+	host, port, err := splitAddress(address, ":10308 or 127.0.0.1:10308", 0)
+	ip, _ := netip.ParseAddr(host)
+	return listener{strings.ToLower(host), ip, port}, err
+}
+
+// conflicts reports whether only one of two listeners can be opened.
+func (a listener) conflicts(b listener) bool {
+	return a.port == b.port && a.port != 0 && (a.host == b.host || a.ip.IsValid() && a.ip == b.ip || a.covers(b) || b.covers(a))
+}
+
+func (a listener) covers(b listener) bool {
+	return a.host == "" || a.ip.IsUnspecified() && (a.ip.Is6() || !b.ip.Is6())
 }

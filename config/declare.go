@@ -186,8 +186,8 @@ func expression(key, flag, help string, field func(*Config) **regexp.Regexp, req
 	}
 }
 
-// addresses declares a list of addresses in which no two clash.
-func addresses(key, flag, help string, field func(*Config) *[]string, check func(string) error, clash func(a, b string) bool) setting {
+// addresses declares a list of addresses in which no two clash. Each pair is compared, so parse does the costly part.
+func addresses[T any](key, flag, help string, field func(*Config) *[]string, parse func(string) (T, error), clash func(a, b T) bool) setting {
 	return setting{
 		key: key, flag: flag, help: help, kind: addressList,
 		set: func(c *Config, texts []string) error {
@@ -198,15 +198,17 @@ func addresses(key, flag, help string, field func(*Config) *[]string, check func
 			if err := checkNoCredentials(inline(texts)); err != nil {
 				return err
 			}
+			parsed := make([]T, len(texts))
 			for i, address := range texts {
-				if err := check(address); err != nil {
+				var err error
+				if parsed[i], err = parse(address); err != nil {
 					return fmt.Errorf("entry %s %w", quote(configtext.MaskAddress(address)), err)
 				}
-				for _, before := range texts[:i] {
+				for j, before := range texts[:i] {
 					switch {
 					case before == address:
 						return fmt.Errorf("has the entry %s twice; remove one", quote(address))
-					case clash(before, address):
+					case clash(parsed[j], parsed[i]):
 						return fmt.Errorf("has the entries %s and %s, which are the same; remove one", quote(before), quote(address))
 					}
 				}

@@ -21,6 +21,7 @@ type file struct {
 	name        string
 	environment map[string]string
 	offline     bool           // as in Sources
+	text        []string       // by line
 	lines       map[string]int // of the keys seen so far
 	assignments []assignment
 	problems    Problems
@@ -41,6 +42,7 @@ func readFile(ctx context.Context, name string, environment map[string]string, o
 }
 
 func (f *file) read(content []byte) {
+	f.text = strings.Split(string(content), "\n")
 	if line, fault := notText(content); fault != "" {
 		f.complainAt(line, fault)
 		return
@@ -73,6 +75,9 @@ func (f *file) read(content []byte) {
 func isNull(node *yaml.Node) bool { return node.ShortTag() == "!!null" }
 
 func (f *file) complain(line int, key, value, fault string) {
+	if 0 < line && line <= len(f.text) && len(f.problems) < maxProblems { // later problems are only counted
+		fault = withPastedCharacter(fault, "the line", f.text[line-1])
+	}
 	f.problems = append(f.problems, Problem{Source: f.name, Line: line, Key: key, Value: value, Fault: fault})
 }
 

@@ -36,12 +36,12 @@ func (f Filter) Example() string {
 }
 
 var filterSettings = []setting{
-	expression("topics.include", "topics.include", "Topics to monitor. Internal topics are matched like any other.",
-		func(c *Config) **regexp.Regexp { return &c.Topics.Include }, true),
-	expression("topics.exclude", "topics.exclude", "Topics to skip, even if included.",
-		func(c *Config) **regexp.Regexp { return &c.Topics.Exclude }, false),
-	expression("topics.without_read", "topics.without-read", "Topics on which you withhold the Read ACL on purpose. A denied Read on them raises no ticket. They are still monitored, and `diagnose --setup` says which pages they lose.",
-		func(c *Config) **regexp.Regexp { return &c.TopicsWithoutRead }, false),
+	ofTopics(dropsTopic, expression("topics.include", "topics.include", "Topics to monitor. Internal topics are matched like any other.",
+		func(c *Config) **regexp.Regexp { return &c.Topics.Include }, true)),
+	ofTopics(isNotASCII, expression("topics.exclude", "topics.exclude", "Topics to skip, even if included.",
+		func(c *Config) **regexp.Regexp { return &c.Topics.Exclude }, false)),
+	ofTopics(isNotASCII, expression("topics.without_read", "topics.without-read", "Topics on which you withhold the Read ACL on purpose. A denied Read on them raises no ticket. They are still monitored, and `diagnose --setup` says which pages they lose.",
+		func(c *Config) **regexp.Regexp { return &c.TopicsWithoutRead }, false)),
 	expression("groups.include", "groups.include", "Consumer groups to monitor.",
 		func(c *Config) **regexp.Regexp { return &c.Groups.Include }, true),
 	expression("groups.exclude", "groups.exclude", "Consumer groups to skip, even if included.",

@@ -60,11 +60,13 @@ func (k Kafka) ExternalAuthorization() bool {
 var protocolPrefix = regexp.MustCompile(`(?i)^(?:SASL_)?(?:PLAINTEXT|SSL)://`)
 
 func brokersSetting() setting {
-	withoutProtocol := func(address string) string { return protocolPrefix.ReplaceAllString(address, "") }
+	parse := func(address string) (string, error) {
+		address = protocolPrefix.ReplaceAllString(address, "")
+		return strings.ToLower(address), CheckBroker(address)
+	}
 	s := addresses("kafka.brokers", "kafka.brokers", "Bootstrap servers, as host:port. Required. Aliases: `--bootstrap-server` and `kafka.bootstrap_servers`.",
 		func(c *Config) *[]string { return &c.Kafka.Brokers },
-		func(address string) error { return CheckBroker(withoutProtocol(address)) },
-		func(a, b string) bool { return strings.EqualFold(withoutProtocol(a), withoutProtocol(b)) })
+		parse, func(a, b string) bool { return a == b })
 	s.aliases = []string{"bootstrap_server", "bootstrap_servers"}
 	return required(s, "kafka-1:9092")
 }

@@ -250,6 +250,9 @@ func (l *Loaded) assign(a assignment) *Problem {
 	}
 	if err != nil {
 		fault := err.Error()
+		if !a.setting.kind.secret {
+			fault = withPastedCharacter(fault, "the value", inline(a.texts))
+		}
 		if referred || a.literal {
 			fault = quoted.ReplaceAllLiteralString(fault, "…")
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -74,16 +73,16 @@ func objectives(key, flag, help string, field func(*Config) *[]LagObjective) set
 	return setting{
 		key: key, flag: flag, help: help, kind: objectiveList,
 		set: func(c *Config, texts []string) error {
-			parsed := []LagObjective{}
+			parsed, seen := []LagObjective{}, make(map[string]bool)
 			for _, text := range texts {
 				o, err := parseObjective(text)
 				if err != nil {
 					return fmt.Errorf("entry %s %w", quote(text), err)
 				}
-				if slices.ContainsFunc(parsed, func(before LagObjective) bool { return before.Pattern() == o.Pattern() }) {
+				if seen[o.Pattern()] {
 					return fmt.Errorf("has two entries for %s, and the second would never apply; remove one", cut(o.Pattern()))
 				}
-				parsed = append(parsed, o)
+				parsed, seen[o.Pattern()] = append(parsed, o), true
 			}
 			*field(c) = parsed
 			return nil

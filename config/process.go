@@ -43,7 +43,7 @@ type Log struct {
 
 var processSettings = []setting{
 	fixed(addresses("web.listen_address", "web.listen-address", "Addresses to listen on, as host:port. An empty host means all interfaces.",
-		func(c *Config) *[]string { return &c.Web.ListenAddresses }, CheckListenAddress, sameListener)),
+		func(c *Config) *[]string { return &c.Web.ListenAddresses }, parseListener, listener.conflicts)),
 	fixed(namesHost(text("web.health_listen_address", "web.health-listen-address", "Additional host:port that serves only `/healthz` and `/readyz`, without TLS or authentication, for kubelet probes.",
 		func(c *Config) *string { return &c.Web.HealthListenAddress }, noneOr(CheckListenAddress)))),
 	fixed(filePath("web.config_file", "web.config.file", "Prometheus exporter toolkit file that enables TLS and basic authentication.",

@@ -10,12 +10,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
-// Warnings describes the settings that are valid but have no effect.
-func Warnings(c config.Config) (warnings []string) {
-	for i, o := range c.Alerts.GroupLag {
-		if shadowed(o, c.Alerts.GroupLag[:i]) {
-			warnings = append(warnings, fmt.Sprintf("alerts.group_lag: the entry %q never applies, because earlier entries match all its groups; move it before them", o))
-		}
+// Warnings describes the settings that are valid but have no effect, or not the intended one.
+func Warnings(c config.Config) []string {
+	warnings := c.PastedCharacters()
+	for _, o := range shadowed(c.Alerts.GroupLag) {
+		warnings = append(warnings, fmt.Sprintf("alerts.group_lag: the entry %q never applies, because earlier entries match all its groups; move it before them", o))
 	}
 	for _, r := range registrations(c, &collector.Options{}) {
 		if r.optIn != nil && r.enabled && !r.inScope {
@@ -25,17 +24,24 @@ func Warnings(c config.Config) (warnings []string) {
 	return warnings
 }
 
-// shadowed reports whether earlier objectives match all groups of an objective. It recognizes
+// shadowed returns the objectives of which earlier ones match all groups. It recognizes
 // lists of names, and patterns behind one that is a prefix followed by ".*".
-func shadowed(o config.LagObjective, earlier []config.LagObjective) bool {
-	if names := literalNames(config.Filter{Include: o.Groups}); len(names) > 0 {
-		return !slices.ContainsFunc(names, func(name string) bool {
-			return !slices.ContainsFunc(earlier, func(e config.LagObjective) bool { return e.Groups.MatchString(name) })
-		})
+func shadowed(objectives []config.LagObjective) (found []config.LagObjective) {
+	var prefixes []string // of which an earlier objective matches all groups
+	for i, o := range objectives {
+		start, _ := regexp.MustCompile(o.Pattern()).LiteralPrefix()
+		reachable := !slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(start, prefix) })
+		if names := literalNames(config.Filter{Include: o.Groups}); len(names) > 0 {
+			reachable = slices.ContainsFunc(names, func(name string) bool {
+				return !slices.ContainsFunc(objectives[:i], func(e config.LagObjective) bool { return e.Groups.MatchString(name) })
+			})
+		}
+		if !reachable {
+			found = append(found, o)
+		}
+		if o.Pattern() == ".+" || o.Pattern() == regexp.QuoteMeta(start)+".*" {
+			prefixes = append(prefixes, start)
+		}
 	}
-	start, _ := regexp.MustCompile(o.Pattern()).LiteralPrefix()
-	return slices.ContainsFunc(earlier, func(e config.LagObjective) bool {
-		prefix, _ := regexp.MustCompile(e.Pattern()).LiteralPrefix()
-		return e.Pattern() == ".+" || e.Pattern() == regexp.QuoteMeta(prefix)+".*" && strings.HasPrefix(start, prefix)
-	})
+	return found
 }
