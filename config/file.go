@@ -111,7 +111,7 @@ func (f *file) section(path string, node *yaml.Node) {
 		case value.Kind == yaml.MappingNode:
 			f.section(key, value)
 		case !isNull(value): // null if all its keys are commented out
-			f.complain(line, key, "", "must be a section, with its keys on indented lines below it")
+			f.complain(value.Line, key, "", "must be a section, with its keys on indented lines below it")
 		}
 	}
 }

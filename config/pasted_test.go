@@ -22,6 +22,7 @@ func TestPastedCharactersAreNamed(t *testing.T) {
 		"topics.exclude: “test-.*”":                      quote,
 		"topics.without_read: pii\u00a0":                 space,
 		"topics:\n\u00a0\u00a0include: orders":           "the line has " + space,
+		"groups:\n  include:\u00a0billing":               "the line has " + space,
 		"kafka.brokers: [kafka\u00a0:9092]":              "the value has " + space,
 		"kafka.address_map: [a:1=b\u00a0:2]":             space,
 		"sweep.interval: “15s”":                          "the value has " + quote,

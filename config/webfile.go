@@ -54,7 +54,7 @@ func checkReferencedSizes(node *yaml.Node, dir string) error {
 	}
 	for i, child := range node.Content {
 		if i%2 == 1 && strings.HasSuffix(node.Content[i-1].Value, "_file") {
-			name := child.Value
+			name := cmp.Or(child.Alias, child).Value
 			if !filepath.IsAbs(name) {
 				name = filepath.Join(dir, name)
 			}

@@ -15,6 +15,9 @@ import (
 // maxValueBytes limits one string, number or unknown field. The decoder buffers each of them.
 const maxValueBytes = 4 << 20
 
+// copiesOfList counts a growing list, its successor, and the earlier copies that are not collected yet.
+const copiesOfList = 3
+
 var (
 	// ErrTooLarge is returned for a document that exceeds its limit.
 	ErrTooLarge = errors.New("the document is too large")
@@ -101,7 +104,7 @@ func (d *decoder) list(v reflect.Value) error {
 		v.Grow(1)
 		v.SetLen(i + 1)
 		entry, before := v.Index(i), d.filled
-		d.left.total -= 2 * int64(entry.Type().Size()) // a growing list exists twice
+		d.left.total -= copiesOfList * int64(entry.Type().Size())
 		if err := d.value(entry); err != nil {
 			return err
 		}
