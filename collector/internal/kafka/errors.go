@@ -22,7 +22,7 @@ import (
 var (
 	ErrAPIMissing = errors.New("the broker does not support a usable version of this API")
 	ErrClosed     = errors.New("the broker closed the connection")
-	ErrTooLarge   = errors.New("the response exceeds the client's size limit")
+	ErrTooLarge   = errors.New("the response exceeds the limit of 100 MiB; check that the address is a Kafka broker's") // franz-go's default
 )
 
 // Error is a failed request with a message for operators.
