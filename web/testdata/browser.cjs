@@ -283,6 +283,7 @@ onEachScreen("the manual has whole tables, and fits the screen", async (page) =>
       return !heading.offsetWidth || heading.offsetLeft !== cell.offsetLeft || cell.scrollWidth > cell.clientWidth;
     }).length);
     assert.equal(misplaced, 0, `${path} has cells that are cut, or not below their heading`);
+    if (width >= 1280) assert.ok(await page.$$eval("table", (all) => all.every((table) => table.scrollWidth <= table.clientWidth)), `a table of ${path} scrolls sideways`);
   }
   await page.goto("/services/reference/performance.md");
   await shot(page, "manual");
