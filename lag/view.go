@@ -85,7 +85,10 @@ type View struct {
 const intervalPeriods = 3
 
 // Expired reports whether the view is too old to show: it ended more than three periods ago.
-func (v *View) Expired(now time.Time) bool { return now.Sub(v.Ended) > intervalPeriods*v.Period }
+func (v *View) Expired(now time.Time) bool { return now.Sub(v.Ended) > v.Lifetime() }
+
+// Lifetime is the age at which the view expires.
+func (v *View) Lifetime() time.Duration { return intervalPeriods * v.Period }
 
 // Complete reports whether the sweep had no collection errors other than unsupported
 // APIs and a hidden transaction log. A hosted service can make both permanent.

@@ -24,8 +24,5 @@ func freshnessOf(view *lag.View, now time.Time) freshness {
 	if view == nil || view.Expired(now) {
 		return freshness{now, minCurrentFor}
 	}
-	return freshness{view.Ended, max(lifetime(view), minCurrentFor) - now.Sub(view.Ended)}
+	return freshness{view.Ended, max(view.Lifetime(), minCurrentFor) - now.Sub(view.Ended)}
 }
-
-// lifetime is the age at which a view expires.
-func lifetime(view *lag.View) time.Duration { return 3 * view.Period }

@@ -35,7 +35,7 @@ func NotReady(view *lag.View, now time.Time) string {
 	case view == nil:
 		return "no sweep has ended yet"
 	case view.Expired(now):
-		return fmt.Sprintf("the last sweep ended %s ago, and views expire after %s", now.Sub(view.Ended).Round(time.Second), lifetime(view))
+		return fmt.Sprintf("the last sweep ended %s ago, and views expire after %s", now.Sub(view.Ended).Round(time.Second), view.Lifetime())
 	case view.Failure != "":
 		return view.FailureTitle() + ":" + indented(view.Failure)
 	case view.Offsetless != "":

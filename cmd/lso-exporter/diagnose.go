@@ -54,7 +54,7 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	cli.ChoiceFlag(command, "output", "Output format: text or json (docs/guides/diagnose.md). Default: text.", &flags.output, "text", "json")
 	command.Flag("setup", "List which kinds of incident page with these brokers, ACLs and settings, instead of looking for incidents. Exits with 1 if a page is lost, 2 if that is unknown.").
 		BoolVar(&flags.setup)
-	command.Flag("group", "Report on this group, or with --topic only on that one of its topics. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.groups)
+	command.Flag("group", "Report on this group. A --topic that it reads limits it to that topic. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.groups)
 	command.Flag("topic", "Report on this topic. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.topics)
 	command.Flag("transactional-id", "Report on this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&flags.ids)
 	command.Flag("exporter", "Ask this running exporter instead of Kafka. Its report rests on what it has learned, like the alerts. Default: none, except that a command in an exporter's pod asks that one, unless it has --wait or connection flags.").
