@@ -1,8 +1,8 @@
 package diagnose
 
 import (
-	"slices"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"

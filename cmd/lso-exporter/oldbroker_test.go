@@ -116,7 +116,7 @@ func TestAKafkaFaultKeepsTheStepForASink(t *testing.T) {
 		time.Sleep(time.Minute)
 		s.must(s.cluster.Stop(1)) // the coordinator
 		time.Sleep(2 * time.Minute)
-		alerts := e.alerts("?topic=orders")
+		alerts := e.alerts("?topic=orders&q=KafkaLSOStalled")
 		if len(alerts) != 1 {
 			t.Fatalf("the alerts are %+v", alerts)
 		}
