@@ -9,7 +9,7 @@ const now = () => ({ wall: Date.now(), steady: performance.now() });
 const main = () => document.querySelector("main");
 
 let title = document.title;
-let loaded = now();
+let loaded = { wall: Date.now() - performance.now(), steady: 0 }; // the request's start, as the download can be slow
 
 /** @param {"current" | "expired" | "paused" | "failed"} state selects the notice in status.css */
 function show(state) {
@@ -79,4 +79,8 @@ check();
 setInterval(check, checkMs);
 document.addEventListener("visibilitychange", check);
 document.addEventListener("freeze", expire); // a frozen tab runs no timer, but still shows its title
+document.addEventListener("resume", () => { // also after the Back button
+  if (document.body.dataset.state === "expired") show("current");
+  check();
+});
 if (refreshMs) setTimeout(refresh, refreshMs);

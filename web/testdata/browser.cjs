@@ -210,6 +210,27 @@ for (const [event, happen] of Object.entries({
   });
 }
 
+onEachScreen("a tab that resumes is old only if its data is", async (page) => {
+  const dispatch = (event) => page.evaluate((name) => document.dispatchEvent(new Event(name)), event);
+  await page.goto("/services/");
+  await dispatch("freeze");
+  await dispatch("resume");
+  assert.match(await page.title(), /^HELD BACK/);
+  await dispatch("freeze");
+  await page.clock.setSystemTime("2020-01-03");
+  await dispatch("resume");
+  await mustBeOld(page);
+});
+
+onEachScreen("the time of a slow download counts", async (page) => {
+  await page.addInitScript(() => {
+    const steady = performance.now.bind(performance);
+    performance.now = () => steady() + 60000; // the request began a minute before the script runs
+  });
+  await page.goto("/services/");
+  await mustBeOld(page);
+});
+
 onEachScreen("a notice says that Kafka is down", async (page) => {
   await page.goto("/services/?refresh=10");
   await switchTo(page, "down");
