@@ -38,9 +38,9 @@ type page struct {
 	Refresh   int // seconds; 0 for never
 	Freshness freshness
 
-	// Subject names the page's selection, and Rest sums up the cluster without it. Both are empty on the
-	// page of the whole cluster.
-	Subject, Rest string
+	// Subject names the page's selection, and Rest sums up what else the exporter sees, which Whole names.
+	// They are empty on a page without a selection.
+	Subject, Rest, Whole string
 	// Alerts need attention, most urgent first. MoreAlerts counts those that the page omits.
 	Alerts       []diagnose.AlertGroup
 	MoreAlerts   int
@@ -91,7 +91,7 @@ func (s *Status) newPage(values url.Values) (*page, error) {
 	}
 	p.Subject = describeSelection(data.Selection)
 	if p.Subject != "" && data.NotReady == "" {
-		p.Rest = describeRest(s.Report(), data.Report)
+		p.Rest, p.Whole = describeRest(s.Report(), data.Report), describeWhole(data.View)
 	}
 	return p, p.load(data)
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // describeSelection returns "group billing, topic orders", or "" for the whole cluster.
@@ -19,6 +20,14 @@ func describeSelection(s diagnose.Selection) string {
 	add("application", s.Applications)
 	add("transaction", s.TransactionalIDs)
 	return strings.Join(parts, ", ")
+}
+
+// describeWhole names what an exporter sees. A sidecar without alerts says nothing about the cluster.
+func describeWhole(view *lag.View) string {
+	if c := view.Coverage; c.Scoped || c.Shard != "" || c.TopicsFiltered || c.GroupsFiltered {
+		return "what this exporter watches"
+	}
+	return "the cluster"
 }
 
 // describeRest counts the alerts that a cluster's report has beyond those of a selection. Related alerts

@@ -131,6 +131,14 @@ func TestOneLineSumsUpTheRestOfTheCluster(t *testing.T) {
 	}
 }
 
+func TestAPartialExporterDoesNotSpeakForTheCluster(t *testing.T) {
+	for _, coverage := range []lag.Coverage{{Scoped: true}, {Shard: "shard 1 of 2"}, {TopicsFiltered: true}, {GroupsFiltered: true}} {
+		v := aView()
+		v.Coverage = coverage
+		checkPageSays(t, longWatched(v), "/?group=billing", "Rest of what this exporter watches</a>: no alerts.")
+	}
+}
+
 func TestASelectionIsUnknownWhileKafkaIsDown(t *testing.T) {
 	s := kafkaDown()
 	s.Incidents = func() []Incident { return []Incident{{TransactionalID: "billing-7", Groups: []string{"billing"}}} }
