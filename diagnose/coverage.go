@@ -36,6 +36,16 @@ func (w *Watch) ReportOnSeen(s Selection, seen func(application string) bool) *R
 	return own.ReportOn(s)
 }
 
+// NotFound returns a sentence on each selected name that Kafka or the exporter does not list.
+func (r *Report) NotFound() (sentences []string) {
+	for _, u := range r.Untold {
+		if u.Kind == "not_listed" {
+			sentences = append(sentences, u.Sentence)
+		}
+	}
+	return sentences
+}
+
 // coverage lists what was not examined although no request failed.
 func (r *reporter) coverage() {
 	if r.view.Failure != "" {

@@ -68,8 +68,8 @@ func (f fleet) serveAPI(w http.ResponseWriter, r *http.Request) {
 	api.Fail(w, http.StatusNotFound, errors.New("this exporter monitors several clusters: use /clusters/NAME/api/"))
 }
 
-// onlyHeldBack returns the one cluster in which a report's selection is held back. The command
-// in an alert names no cluster, and this is the one that the alert means.
+// onlyHeldBack returns the one cluster in which a report's selection exists and is held back. Another
+// cluster can have a problem on a topic of the same name, without having the named group.
 func (f fleet) onlyHeldBack(r *http.Request) (name string, found bool) {
 	selection, selects := selectionOf(r.URL.Query())
 	if r.URL.Path != "/api/report" || !selects || r.URL.Query().Get("cluster") != "" {
@@ -80,7 +80,7 @@ func (f fleet) onlyHeldBack(r *http.Request) (name string, found bool) {
 		if s.ReportOn == nil {
 			continue
 		}
-		if report := s.ReportOn(selection); report != nil && report.Status == diagnose.HeldBack {
+		if report := s.ReportOn(selection); report != nil && report.Status == diagnose.HeldBack && report.NotFound() == nil {
 			held = append(held, s.Cluster)
 		}
 	}

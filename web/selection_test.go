@@ -103,6 +103,17 @@ func TestAnAutoscalerGetsNoOtherRow(t *testing.T) {
 	checkPageSays(t, s, "/?group=mailer&topic=sent", `data-key="mailer emails"`, `data-key="archive sent"`)
 }
 
+func TestNoRedirectToAClusterThatLacksAName(t *testing.T) {
+	blue, green := longWatched(servicesView()), longWatched(aView())
+	blue.Cluster, green.Cluster = "blue", "green"
+	h := NewClustersHandler([]Cluster{{blue, http.NotFoundHandler()}, {green, http.NotFoundHandler()}}, http.NotFoundHandler())
+	for query, redirected := range map[string]bool{"group=audit&topic=ledger": true, "group=billing&topic=ledger": false} {
+		if got := get(h, http.MethodGet, "/api/report?"+query).Header().Get("Location"); strings.Contains(got, "blue") != redirected {
+			t.Errorf("%s: redirected to %q", query, got)
+		}
+	}
+}
+
 func TestAWrongNameIsReportedBesideAProblem(t *testing.T) {
 	s := longWatched(servicesView())
 	checkPageSays(t, s, "/?group=mailer&topic=typo", "HELD BACK", "topic typo is not listed")

@@ -77,7 +77,9 @@ func serveList[T any](w http.ResponseWriter, r *http.Request, s Snapshot, list f
 		Fail(w, http.StatusBadRequest, err)
 		return
 	}
-	page.NotFound = s.notFound()
+	if s.Report != nil {
+		page.NotFound = s.Report.NotFound()
+	}
 	respond(w, http.StatusOK, page)
 }
 

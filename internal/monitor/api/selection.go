@@ -62,16 +62,3 @@ func (s Snapshot) namesProducer(transaction string, applications ...string) bool
 	}
 	return transaction != "" && slices.Contains(s.Selection.TransactionalIDs, transaction) || slices.ContainsFunc(applications, named)
 }
-
-// notFound returns a sentence on each name of the selection that the exporter does not know.
-func (s Snapshot) notFound() (sentences []string) {
-	if s.Report == nil {
-		return nil
-	}
-	for _, u := range s.Report.Untold {
-		if u.Kind == "not_listed" {
-			sentences = append(sentences, u.Sentence)
-		}
-	}
-	return sentences
-}
