@@ -120,6 +120,15 @@ func TestReportsOnSelectionsAreBuiltOneAtATime(t *testing.T) {
 	}
 }
 
+func TestAnAutoscalerWaitsForNoPage(t *testing.T) {
+	pageQueue.turn <- struct{}{}
+	defer func() { <-pageQueue.turn }()
+	got := get(NewStatus(longWatched(servicesView())), http.MethodGet, "/api/v1/groups?group=mailer&topic=emails")
+	if got.Code != http.StatusOK || !strings.Contains(got.Body.String(), `"total":1`) {
+		t.Errorf("got the status %d and %s", got.Code, got.Body)
+	}
+}
+
 func TestOversizedRequestIsRefused(t *testing.T) {
 	address, _ := serve(t, http.NotFoundHandler(), "")
 	for size, want := range map[int]int{60 << 10: http.StatusNotFound, 70 << 10: http.StatusRequestHeaderFieldsTooLarge} {

@@ -84,7 +84,7 @@ func NewStatus(s Status) http.Handler {
 	}
 	mux.Handle("GET /api/v1/proofs", api.Proofs(s.Proofs))
 	for _, pattern := range []string{"GET /api/v1/{list}", "GET /api/"} {
-		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { pageQueue.serve(w, r, s.renderList) })
+		mux.HandleFunc(pattern, s.serveList)
 	}
 	if s.Configuration != nil {
 		mux.HandleFunc("GET /config", func(w http.ResponseWriter, _ *http.Request) { render(w, "text/plain; charset=utf-8", s.Configuration) })
@@ -166,8 +166,15 @@ func render(w http.ResponseWriter, contentType string, write func(io.Writer) err
 	_, _ = body.WriteTo(w) // fails only if the client has gone
 }
 
-func (s *Status) renderList(w http.ResponseWriter, r *http.Request) {
-	s.snapshotOf(r.URL.Query()).ServeHTTP(w, r)
+// serveList lets an autoscaler bypass the queue. Its one row needs no report of its own, and its timeout is short.
+func (s *Status) serveList(w http.ResponseWriter, r *http.Request) {
+	if selection, _ := selectionOf(r.URL.Query()); r.PathValue("list") == "groups" && api.IsPair(selection) {
+		snapshot := s.snapshot()
+		snapshot.Selection = selection
+		snapshot.ServeHTTP(w, r)
+		return
+	}
+	pageQueue.serve(w, r, func(w http.ResponseWriter, r *http.Request) { s.snapshotOf(r.URL.Query()).ServeHTTP(w, r) })
 }
 
 func (s *Status) servePage(w http.ResponseWriter, r *http.Request) {

@@ -53,11 +53,16 @@ var groupOrders = orders[Group]{
 // Groups lists each group on each of its topics.
 func (s Snapshot) Groups(q Query) (*Page[Group], error) { return s.groups(q, s.selectedGroups()) }
 
-// groupsOrPair is Groups, except that one group with one topic gives at most their own row. Autoscalers
-// read the first item, and must not get the backlog of another group or topic while that row is missing.
+// IsPair reports whether a selection is one group and one topic, which is what an autoscaler asks for.
+func IsPair(s diagnose.Selection) bool {
+	return len(s.Groups) == 1 && len(s.Topics) == 1 && len(s.TransactionalIDs)+len(s.Applications) == 0
+}
+
+// groupsOrPair is Groups, except that a pair gives at most its own row. Autoscalers read the first item,
+// and must not get the backlog of another group or topic while that row is missing.
 func (s Snapshot) groupsOrPair(q Query) (*Page[Group], error) {
 	named := s.Selection
-	if len(named.Groups) != 1 || len(named.Topics) != 1 || len(named.TransactionalIDs)+len(named.Applications) > 0 {
+	if !IsPair(named) {
 		return s.Groups(q)
 	}
 	return s.groups(q, func(group, topic string) bool { return group == named.Groups[0] && topic == named.Topics[0] })
