@@ -103,6 +103,9 @@ func (a Alert) When() string {
 	case alert.Ended:
 		return "ended, and resolves in a few minutes"
 	case alert.Pending:
+		if a.DueInSeconds == nil { // in a damaged response
+			return "not due yet"
+		}
 		return "due in " + spanOfSeconds(*a.DueInSeconds)
 	case alert.Undecided:
 		if a.Delay == delay.OnlyTransactions.Name {

@@ -57,7 +57,10 @@ func intoJSON(target any) bodyReader {
 		if response.ContentLength < 0 {
 			limit = largestStream
 		}
-		err := jsonstream.Decode(response.Body, target, limit)
+		err := jsonstream.ErrTooLarge
+		if response.ContentLength <= limit {
+			err = jsonstream.Decode(response.Body, target, limit)
+		}
 		if errors.Is(err, jsonstream.ErrTooLarge) {
 			return fmt.Errorf("%w for the limit of %d MiB; check the address, or select a part with --group or --topic", err, limit>>20)
 		}

@@ -70,6 +70,7 @@ func TestEndlessResponseIsRefusedEarly(t *testing.T) {
 		"empty entries": {list, "{},", noReport, 1},
 		"small entries": {list, `{"group":"a"},`, tooLarge, 4},
 		"large entries": {list, `{"group":"` + strings.Repeat("a", 100_000) + `"},`, tooLarge, 64},
+		"invalid text":  {list, `{"group":"` + strings.Repeat("\xff", 100_000) + `"},`, tooLarge, 17},
 		"one string":    {`{"summary":"`, "aaaaaaaa", tooLarge, 5},
 		"blanks":        {"", strings.Repeat(" ", 32<<10), tooLarge, 5},
 	} {
@@ -130,6 +131,27 @@ func TestReportThatStatesItsLengthMayBeLarger(t *testing.T) {
 	response.ContentLength = size + int64(len(start)+len(end))
 	if report, err := askForReport(t, clientOf(response)); err != nil || len(report.Conditions) != entries+1 {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestResponseThatStatesTooGreatALengthIsNotRead(t *testing.T) {
+	body := endless{text: " "}
+	response := streamed(&body)
+	response.ContentLength = largestReport + 1
+	if _, err := askForReport(t, clientOf(response)); !strings.Contains(fmt.Sprint(err), "too large") || body.sent > 0 {
+		t.Errorf("%v after %d bytes", err, body.sent)
+	}
+}
+
+func TestAlertWithoutItsTimeCanBePrinted(t *testing.T) {
+	body := `{"format":1,"conditions":[],"alerts":[{"alert":"KafkaGroupStopped","state":"pending","due_in_seconds":null}]}`
+	report, err := askForReport(t, clientOf(streamed(strings.NewReader(body))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var text strings.Builder
+	if err := report.Text(&text, false); err != nil || !strings.Contains(text.String(), "not due yet") {
+		t.Errorf("got %v and:\n%s", err, text.String())
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"io"
 	"reflect"
 	"strings"
+	"unicode/utf8"
 )
 
 // maxValueBytes limits one string, number or unknown field. The decoder buffers each of them.
@@ -74,7 +75,7 @@ func (d *decoder) value(v reflect.Value) error {
 		t = t.Elem()
 	}
 	if t.Kind() != reflect.Slice && t.Kind() != reflect.Struct || reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()) {
-		return d.Decode(v.Addr().Interface())
+		return d.single(v)
 	}
 	opening, err := d.Token()
 	if err != nil || opening == nil {
@@ -94,6 +95,16 @@ func (d *decoder) value(v reflect.Value) error {
 	}
 	if err == nil {
 		_, err = d.Token() // the closing bracket
+	}
+	return err
+}
+
+// single decodes any other value. Each invalid byte of a string grows into a replacement character.
+func (d *decoder) single(v reflect.Value) error {
+	err := d.Decode(v.Addr().Interface())
+	if v.Kind() == reflect.String {
+		const replacement = string(utf8.RuneError)
+		d.left.total -= int64(len(replacement) * strings.Count(v.String(), replacement))
 	}
 	return err
 }
