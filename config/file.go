@@ -76,7 +76,7 @@ func isNull(node *yaml.Node) bool { return node.ShortTag() == "!!null" }
 
 func (f *file) complain(line int, key, value, fault string) {
 	if 0 < line && line <= len(f.text) && len(f.problems) < maxProblems { // later problems are only counted
-		fault = withPastedCharacter(fault, "the line", f.text[line-1])
+		fault = withPastedCharacter(fault, "the line", beforeValue.FindString(f.text[line-1]))
 	}
 	f.problems = append(f.problems, Problem{Source: f.name, Line: line, Key: key, Value: value, Fault: fault})
 }

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"regexp"
 	"regexp/syntax"
 	"slices"
 	"strings"
@@ -9,6 +10,9 @@ import (
 )
 
 // Wikis, chats and word processors replace spaces, quotes and hyphens with characters that look the same.
+
+// beforeValue matches a line's indentation, key and separator. The rest of the line can have a secret.
+var beforeValue = regexp.MustCompile(`^[^:]*(:\pZ)?`)
 
 // isPasted reports whether a character is such a replacement, or invisible.
 func isPasted(r rune) bool {
@@ -22,6 +26,8 @@ func characterName(r rune) string {
 		return "a no-break space (U+00A0)"
 	case r == ' ':
 		return "a space"
+	case r == '\n':
+		return "a line break (in YAML, |- omits the last one)"
 	case !unicode.IsPrint(r):
 		return fmt.Sprintf("the invisible character %U", r)
 	case isNotASCII(r) && unicode.Is(unicode.Quotation_Mark, r):

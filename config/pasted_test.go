@@ -17,7 +17,7 @@ func TestPastedCharactersAreNamed(t *testing.T) {
 		"topics.include: \u200borders":                   "the invisible character U+200B",
 		"topics.include: b\u0456lling":                   "(U+0456)",
 		"topics.include: 'orders | billing'":             "a space",
-		"topics.include: |\n  orders\n":                  "the invisible character U+000A",
+		"topics.include: |\n  orders\n":                  "a line break",
 		`topics.include: '"orders"'`:                     `the character " (U+0022)`,
 		"topics.exclude: “test-.*”":                      quote,
 		"topics.without_read: pii\u00a0":                 space,
@@ -30,6 +30,13 @@ func TestPastedCharactersAreNamed(t *testing.T) {
 		if _, err := Load(Sources{File: inFile(t, file)}); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%q: got %v, want %s", file, err, want)
 		}
+	}
+}
+
+func TestNoCharacterOfASecretIsNamed(t *testing.T) {
+	_, err := Load(Sources{File: inFile(t, `kafka.sasl: {password: "pa–ss", bogus: 1}`)})
+	if err == nil || strings.Contains(err.Error(), "U+2013") {
+		t.Errorf("got %v", err)
 	}
 }
 
