@@ -258,6 +258,7 @@ func (r *reporter) build() *Report {
 	r.coverage()
 	r.findings()
 	r.conclude()
+	r.notePairs()
 	r.noteDeclarations()
 	return r.report
 }

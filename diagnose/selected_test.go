@@ -74,6 +74,10 @@ func TestAGroupWithItsOwnTopicStaysNarrow(t *testing.T) {
 		if !slices.Equal(stopped, c.stopped) || (r.Status == Healthy) != (c.stopped == nil) {
 			t.Errorf("%v and %v: %s, with the stopped groups %v", c.groups, c.topics, r.Status, stopped)
 		}
+		saysPart := slices.Contains(r.Notes, "Group mailer also reads other topics, which were not examined.")
+		if saysPart != slices.Contains(c.groups, "mailer") {
+			t.Errorf("%v and %v: the notes are %q", c.groups, c.topics, r.Notes)
+		}
 	}
 }
 

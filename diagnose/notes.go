@@ -5,6 +5,17 @@ import (
 	"slices"
 )
 
+// notePairs says which groups the report covers only in part, because their other topics may have a problem.
+func (r *reporter) notePairs() {
+	for i := range r.view.Groups {
+		g := &r.view.Groups[i]
+		omitted := func(topic string) bool { return !r.selected.namesGroupOn(g.Name, topic) }
+		if r.selected.pairs[g.Name] != nil && slices.ContainsFunc(inputsOf(g), omitted) {
+			r.report.Notes = append(r.report.Notes, fmt.Sprintf("Group %s also reads other topics, which were not examined.", name(g.Name)))
+		}
+	}
+}
+
 // noteDeclarations gives the declared interval of each selected group, so that the operator can see which
 // entry applies.
 func (r *reporter) noteDeclarations() {
