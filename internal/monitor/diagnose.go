@@ -110,7 +110,8 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 	for n := 1; ; n++ {
 		d.Progress("reading the cluster")
 		runner.Sweep(ctx)
-		if view := runner.View(); view != nil && view.Failure == "" && d.widen(view) {
+		if needed, wider := needs(d.Selection, runner.View()); wider {
+			d.Selection = needed // only for the sweeps, as the watch has the user's selection
 			options = d.Options(c)
 			runner = collector.NewRunner(kafka, options)
 			runner.Sweep(ctx)
@@ -157,12 +158,15 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 	}
 }
 
-// widen stops limiting sweeps to the named groups or topics if a view shows that the report needs others,
-// as for a group and a topic that it does not read. It reports whether it has removed a limit.
-func (d *Diagnosis) widen(view *lag.View) bool {
-	selected, before := d.In(view), len(d.Groups)+len(d.Topics)
-	d.Groups, d.Topics = selected.NeededGroups(), selected.NeededTopics()
-	return len(d.Groups)+len(d.Topics) < before
+// needs returns the names to which sweeps may be limited. wider means that the view lacks groups or topics
+// that the report needs, as for a group and a topic that it does not read.
+func needs(swept diagnose.Selection, view *lag.View) (needed diagnose.Selection, wider bool) {
+	if view == nil || view.Failure != "" {
+		return swept, false
+	}
+	selected := swept.In(view)
+	needed = diagnose.Selection{Groups: selected.NeededGroups(), Topics: selected.NeededTopics()}
+	return needed, len(needed.Groups) < len(swept.Groups) || len(needed.Topics) < len(swept.Topics)
 }
 
 // auditOnce audits the cluster. It returns nil if ctx is done.
