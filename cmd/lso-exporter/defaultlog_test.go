@@ -113,7 +113,7 @@ func TestADeniedDefaultLogIsNoError(t *testing.T) {
 
 				s.timeOut("payments-0", 3*time.Second)
 				s.grant(readLog)
-				time.Sleep(10 * time.Minute)
+				time.Sleep(11 * time.Minute) // the retry comes in the first sweep after ten minutes
 				s.mustBeDue("after the grant")
 				s.transact(s.producer("invoicing-0", time.Minute), kgo.TryCommit, time.Second)
 				s.await(has(page{collectorSuccess: 1, invoicingCommits: 1}))
