@@ -43,7 +43,7 @@ func (s Snapshot) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	switch err := checkParameters(r.URL.Query(), single, selectors); {
 	case list != "status" && !slices.Contains(lists, list):
-		Fail(w, http.StatusNotFound, errors.New("unknown route: use /api/v1/ followed by status, alerts, conditions, transactions, groups, topics, partitions, incidents or proofs"))
+		Fail(w, http.StatusNotFound, fmt.Errorf("unknown route: use /api/v1/ followed by status, %s or proofs", strings.Join(lists, ", ")))
 	case err != nil:
 		Fail(w, http.StatusBadRequest, err)
 	case list == "status":
