@@ -60,7 +60,7 @@ func (r *reporter) collectMissingACLs() {
 
 // aclForTransactionLog adds the ACLs of a txnlog collector whose denial is a collection error.
 func (r *reporter) aclForTransactionLog() {
-	concerned := !r.narrowed() || r.showsProducers()
+	concerned := !r.Narrowed() || r.showsProducers()
 	if !concerned || !slices.ContainsFunc(r.view.Missed, denial.OfLog) {
 		return
 	}
@@ -181,7 +181,7 @@ func (r *reporter) aclsForRead() {
 	if inAudit {
 		topics = slices.Compact(slices.Sorted(slices.Values(slices.Concat(topics, r.audited.DeniedRead))))
 	}
-	many := len(topics) > maxSingleTopics && !r.narrowed()
+	many := len(topics) > maxSingleTopics && !r.Narrowed()
 	if (inAudit || many) && r.acls.Safe(grant.Topics, grant.All) {
 		r.addMissing(read, every(grant.Topics), true, whatPagesNeed)
 		return
@@ -301,5 +301,5 @@ func (r *reporter) aclsForConfigs() {
 
 // auditLacks reports whether the report shows an audit in which a check has some gap.
 func (r *reporter) auditLacks(gap lag.Gap) bool {
-	return r.audited != nil && !r.narrowed() && slices.ContainsFunc(r.audited.Checks, func(c lag.Check) bool { return c.Gap == gap })
+	return r.audited != nil && !r.Narrowed() && slices.ContainsFunc(r.audited.Checks, func(c lag.Check) bool { return c.Gap == gap })
 }

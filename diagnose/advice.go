@@ -221,7 +221,7 @@ func (r *reporter) selectsFault(f *outage.Fault) bool {
 		return slices.ContainsFunc(selection, func(name string) bool { return slices.Contains(waiting, name) })
 	}
 	ofTopic := slices.ContainsFunc(f.Partitions, func(i *outage.Impairment) bool { return slices.Contains(r.Topics, i.Topic) })
-	return !r.narrowed() || ofTopic || overlap(r.Groups, f.Groups) || overlap(r.Applications, f.Applications)
+	return !r.Narrowed() || ofTopic || overlap(r.Groups, f.Groups) || overlap(r.Applications, f.Applications)
 }
 
 // describeFault gives the fault's condition the text of its alert.

@@ -28,7 +28,7 @@ func (r *reporter) conclude() {
 	default:
 		out.Status = Healthy
 		out.Summary = "nothing is blocked"
-		if r.narrowed() {
+		if r.Narrowed() {
 			out.Summary += " in the selection"
 		}
 		if n := r.inactiveWithLag(); n > 0 {

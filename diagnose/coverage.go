@@ -78,7 +78,7 @@ func (r *reporter) coverage() {
 		add("filtered", "topics", "the topic filter can hide partitions that the transactional ID blocks; remove it, or ask only about its topics with --topic")
 	}
 	r.withoutTransactionLog()
-	if observed := r.judged.Observed; r.Unending && r.narrowed() && observed < r.historyNeeded() {
+	if observed := r.judged.Observed; r.Unending && r.Narrowed() && observed < r.historyNeeded() {
 		add("starting", "exporter", fmt.Sprintf("the exporter has run for only %s, so an alert may be firing for an earlier event; try again in %s",
 			span(observed), span(r.historyNeeded()-observed)))
 	}
@@ -117,7 +117,7 @@ func (r *reporter) seesID(id string) bool {
 // withoutTransactionLog says what a report on producers or their topics cannot show while the txnlog
 // collector is off, denied or without its topic, and until it has read the log for as long as an event lasts.
 func (r *reporter) withoutTransactionLog() {
-	if !r.showsProducers() && (r.narrowed() || !r.view.HidesTransactionLog()) {
+	if !r.showsProducers() && (r.Narrowed() || !r.view.HidesTransactionLog()) {
 		return
 	}
 	note := NotChecked{Kind: string(lag.MissUnauthorized), Subject: "collector txnlog", Count: 1, Harmless: !r.needsTransactionLog()}

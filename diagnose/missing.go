@@ -100,7 +100,7 @@ func (r *reporter) recordUnusedDenials() {
 func (r *reporter) addMissing(op operation, t target, harmless bool, hides string, a ...any) {
 	object := t.names[0].Text
 	named := t.on == grant.Topics && slices.Contains(r.Topics, object) || t.on == grant.Groups && slices.Contains(r.Groups, object)
-	if !harmless || !r.narrowed() || named {
+	if !harmless || !r.Narrowed() || named {
 		r.listMissing(op, t, harmless, hides, a...)
 	}
 }
@@ -155,7 +155,7 @@ const maxSingleTopics = 10
 // addDeniedTopics adds a harmless ACL by name, on each of some topics that Kafka has denied.
 func (r *reporter) addDeniedTopics(op operation, topics []string, hides string) {
 	perEntry := 1
-	switch many := len(topics) > maxSingleTopics && !r.narrowed(); {
+	switch many := len(topics) > maxSingleTopics && !r.Narrowed(); {
 	case many && r.Unending: // it prints no command, so one entry suffices
 		perEntry = len(topics)
 	case many:

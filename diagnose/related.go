@@ -78,7 +78,7 @@ func (r *reporter) failsOnSelectedTopic(kind *condition.Kind, application string
 // namesForeignID reports whether a condition names a transactional ID that fails only outside the selection.
 // An application has one condition, however many of its IDs fail.
 func (r *reporter) namesForeignID(c *condition.Condition) bool {
-	if !r.narrowed() || r.namesFailing(c.Application, c.Failed) {
+	if !r.Narrowed() || r.namesFailing(c.Application, c.Failed) {
 		return false
 	}
 	return !r.failsOnSelectedTopic(c.Kind, c.Application, c.Failed.Only(c.Cause.TransactionalID))

@@ -9,8 +9,8 @@ import (
 // Selection has the names that a user asks about. Without any, it is the whole cluster.
 type Selection struct{ Groups, Topics, TransactionalIDs, Applications []string }
 
-// narrowed reports whether the selection is only a part of the cluster.
-func (s Selection) narrowed() bool { return len(s.Groups)+len(s.Topics) > 0 || s.ofProducers() }
+// Narrowed reports whether the selection is only a part of the cluster.
+func (s Selection) Narrowed() bool { return len(s.Groups)+len(s.Topics) > 0 || s.ofProducers() }
 
 // ofProducers reports whether the selection names a producer.
 func (s Selection) ofProducers() bool { return len(s.TransactionalIDs)+len(s.Applications) > 0 }
@@ -65,7 +65,7 @@ func (s Selected) HasGroupOn(group, topic string) bool {
 
 // HasWholeTopic reports whether a topic is selected with all its partitions and readers.
 func (s Selected) HasWholeTopic(topic string) bool {
-	return !s.named.narrowed() || slices.Contains(s.wholeTopics, topic)
+	return !s.named.Narrowed() || slices.Contains(s.wholeTopics, topic)
 }
 
 // namesGroupOn reports whether a group's work on a topic is selected by the group's name.

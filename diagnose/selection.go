@@ -40,7 +40,7 @@ func (r *reporter) conditions() {
 			groups[subject] = cmp.Or(groups[subject], g)
 		}
 	}
-	if !r.narrowed() {
+	if !r.Narrowed() {
 		r.report.Conditions = slices.Grow(r.report.Conditions, 2*len(entries)) // a stall often has a deadline too
 	}
 	for i := range r.judged.All {
@@ -81,9 +81,9 @@ func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
 	case c.Kind.Level == condition.Partition:
 		return listed
 	case c.Kind.Level == condition.Broker:
-		return !r.narrowed()
+		return !r.Narrowed()
 	case c.Kind.Level == condition.Application:
-		return !r.narrowed() || r.namesFailing(c.Application, c.Failed) || r.failsOnSelectedTopic(c.Kind, c.Application, c.Failed)
+		return !r.Narrowed() || r.namesFailing(c.Application, c.Failed) || r.failsOnSelectedTopic(c.Kind, c.Application, c.Failed)
 	}
 	waitsForListed := listed && c.Kind.OfTransaction
 	return waitsForListed || r.selected.HasGroupOn(c.Group, c.Topic)
@@ -109,7 +109,7 @@ func (r *reporter) alerts() {
 // selects reports whether an alert belongs to the selection.
 func (r *reporter) selects(a *alert.Alert) bool {
 	switch {
-	case !r.narrowed():
+	case !r.Narrowed():
 		return true
 	case a.Kind == condition.Unavailable:
 		return r.report.KafkaFault != nil

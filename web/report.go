@@ -33,5 +33,5 @@ func (s *Status) renderReport(w http.ResponseWriter, r *http.Request) {
 // selectionOf returns the selection of a report, and whether the query has one.
 func selectionOf(q url.Values) (s diagnose.Selection, selects bool) {
 	s = diagnose.Selection{Groups: q["group"], Topics: q["topic"], TransactionalIDs: q["transaction"], Applications: q["application"]}
-	return s, len(s.Groups)+len(s.Topics)+len(s.TransactionalIDs)+len(s.Applications) > 0
+	return s, s.Narrowed()
 }

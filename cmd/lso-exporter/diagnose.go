@@ -221,7 +221,7 @@ func printReport(p *cli.Process, flags *diagnoseFlags, report *diagnose.Report, 
 	if flags.output == "json" {
 		err = report.JSON(p.Stdout)
 	} else {
-		if len(flags.groups)+len(flags.topics)+len(flags.ids)+len(flags.applications) > 0 {
+		if flags.selection().Narrowed() {
 			report.Audit = diagnose.Audit{} // the cluster's settings would scroll the answer away
 		}
 		err = report.Text(p.Stdout, colours(p))

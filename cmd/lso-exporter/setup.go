@@ -21,7 +21,7 @@ import (
 
 // checkSetup runs diagnose --setup.
 func checkSetup(p *cli.Process, parsed *kingpin.ParseContext, settings *config.Flags, flags *diagnoseFlags) error {
-	selects := len(flags.groups)+len(flags.topics)+len(flags.ids)+len(flags.applications) > 0
+	selects := flags.selection().Narrowed()
 	if selects || flags.waitGiven || len(flags.proof.sources) > 0 {
 		return cli.Usage(errors.New("command line: --setup answers for everything that the settings select; remove --group, --topic, --transactional-id, --application, --wait and --proof"))
 	}

@@ -58,7 +58,7 @@ const evidenceTimeout = 30 * time.Second
 
 // Run sweeps the cluster until no verdict is pending and returns the report.
 func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, error) {
-	if len(d.Groups)+len(d.Topics)+len(d.TransactionalIDs) > 0 {
+	if d.Narrowed() {
 		c = c.WithoutScope() // a scope must not hide what is selected by name
 	}
 	kafka, err := NewKafka(c, d.Warn)
