@@ -71,8 +71,8 @@ func (f fleet) serveAPI(w http.ResponseWriter, r *http.Request) {
 // onlyHeldBack returns the one cluster in which a report's selection exists and is held back. Another
 // cluster can have a problem on a topic of the same name, without having the named group.
 func (f fleet) onlyHeldBack(r *http.Request) (name string, found bool) {
-	selection, selects := selectionOf(r.URL.Query())
-	if r.URL.Path != "/api/report" || !selects || r.URL.Query().Get("cluster") != "" {
+	selection := selectionOf(r.URL.Query())
+	if r.URL.Path != "/api/report" || !selection.Narrowed() || r.URL.Query().Get("cluster") != "" {
 		return "", false
 	}
 	var held []string

@@ -16,10 +16,7 @@ func (s *Status) serveReport(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Status) renderReport(w http.ResponseWriter, r *http.Request) {
-	report := s.Report()
-	if selection, selects := selectionOf(r.URL.Query()); selects && s.ReportOn != nil {
-		report = s.ReportOn(selection)
-	}
+	report := s.reportOn(selectionOf(r.URL.Query()))
 	if view := s.View(); report == nil || view != nil && view.Expired(s.Now()) {
 		http.Error(w, s.snapshot().NotReady, http.StatusServiceUnavailable)
 		return
@@ -30,8 +27,15 @@ func (s *Status) renderReport(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// selectionOf returns the selection of a report, and whether the query has one.
-func selectionOf(q url.Values) (s diagnose.Selection, selects bool) {
-	s = diagnose.Selection{Groups: q["group"], Topics: q["topic"], TransactionalIDs: q["transaction"], Applications: q["application"]}
-	return s, s.Narrowed()
+// reportOn returns the report on a selection, or nil before the first sweep.
+func (s *Status) reportOn(selection diagnose.Selection) *diagnose.Report {
+	if selection.Narrowed() && s.ReportOn != nil {
+		return s.ReportOn(selection)
+	}
+	return s.Report()
+}
+
+// selectionOf returns the names that a query selects.
+func selectionOf(q url.Values) diagnose.Selection {
+	return diagnose.Selection{Groups: q["group"], Topics: q["topic"], TransactionalIDs: q["transaction"], Applications: q["application"]}
 }

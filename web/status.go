@@ -135,11 +135,8 @@ func (s *Status) snapshot() api.Snapshot { return s.snapshotOf(nil) }
 // snapshotOf returns the current data on a query's selection. It omits a view that has expired or is
 // empty because the sweep failed.
 func (s *Status) snapshotOf(query url.Values) api.Snapshot {
-	view, report, now := s.View(), s.Report(), s.Now()
-	selection, selects := selectionOf(query)
-	if selects && s.ReportOn != nil {
-		report = s.ReportOn(selection)
-	}
+	selection := selectionOf(query)
+	view, report, now := s.View(), s.reportOn(selection), s.Now()
 	snapshot := api.Snapshot{Selection: selection, NotReady: oneLine(NotReady(view, now))}
 	if s.Incidents != nil {
 		snapshot.History = s.Incidents()
@@ -168,7 +165,7 @@ func render(w http.ResponseWriter, contentType string, write func(io.Writer) err
 
 // serveList lets an autoscaler bypass the queue. Its one row needs no report of its own, and its timeout is short.
 func (s *Status) serveList(w http.ResponseWriter, r *http.Request) {
-	if selection, _ := selectionOf(r.URL.Query()); r.PathValue("list") == "groups" && api.IsPair(selection) {
+	if selection := selectionOf(r.URL.Query()); r.PathValue("list") == "groups" && api.IsPair(selection) {
 		snapshot := s.snapshot()
 		snapshot.Selection = selection
 		snapshot.ServeHTTP(w, r)
