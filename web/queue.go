@@ -16,8 +16,8 @@ import (
 const (
 	// maxWait is how long a request waits for its turn. It ends before the timeout of "diagnose --exporter".
 	maxWait = 20 * time.Second
-	// maxUnsent limits the memory of the responses that clients are still reading. It holds thirty
-	// reports of 10 MB, which compress to less than a twentieth.
+	// maxUnsent limits the memory of the responses that clients are still reading. It is an eighth of
+	// a sidecar's 128 MiB, and counts compressed bytes.
 	maxUnsent = 16 << 20
 	// sendingCost is the memory of a decompressor and its copy buffer.
 	sendingCost = 80 << 10

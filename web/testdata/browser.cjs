@@ -19,7 +19,7 @@ before(async () => {
 after(() => browser.close());
 
 /**
- * Declares a test for each screen. The page's clock stands still, years away from the exporter's.
+ * Declares a test for each screen. The page's clock is paused, years away from the exporter's.
  * @param {string} name
  * @param {(page: Page) => Promise<void>} body
  * @param {import("playwright-core").BrowserContextOptions} options
