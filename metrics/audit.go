@@ -7,7 +7,7 @@ import (
 // auditSources are the metrics of the cluster audit.
 var auditSources = []source{
 	declare(Metric{
-		Name: "kafka_cluster_audit_info", Type: Gauge, Section: 7, Collector: "audit",
+		Name: "kafka_cluster_audit_info", Type: Gauge, Collector: "audit",
 		Meaning: "Always 1. One series per audit check, with its result (good, weak or not_checked) and the property value or count found. Updated every audit.interval.",
 	}, nil, []string{"check", "result", "value"}, func(o *objects) []labelled[*lag.Check] { return o.checks },
 		func(c *lag.Check, add emit) { add(1, string(c.Name), string(c.Result), c.Value) }),

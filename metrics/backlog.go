@@ -16,7 +16,7 @@ type backlog struct{ unread, total condition.Unread }
 // the total says the same, because two more series per group and topic would be a tenth of
 // all in the compact profile. The rules then read the total.
 func ofBacklog[T comparable](m Metric, measure func(condition.Unread) lag.Optional[T], sample func(lag.Optional[T], emit)) source {
-	m.Type, m.Section, m.Collector = Gauge, 5, "groups"
+	m.Type, m.Collector = Gauge, "groups"
 	s := declareSeq(m, groupPartitionLabels, nil, func(o *objects) iter.Seq[labelled[backlog]] { return o.backlogs },
 		func(b backlog, add emit) {
 			if measure(b.unread) != measure(b.total) {

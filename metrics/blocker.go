@@ -18,7 +18,7 @@ const blockingTransactionInfo = "kafka_partition_blocking_transaction_info"
 
 // ofBlocked declares a metric of each partition that a transaction holds.
 func ofBlocked(m Metric, samples func(*lag.PartitionView, emit), extra ...string) source {
-	m.Collector, m.Section = "transactions", 4
+	m.Collector = "transactions"
 	m.Sparse = "while the partition has a blocking transaction"
 	return declare(m, partitionLabels, extra, func(o *objects) []labelled[*lag.PartitionView] { return o.blocked }, samples)
 }
@@ -26,7 +26,7 @@ func ofBlocked(m Metric, samples func(*lag.PartitionView, emit), extra ...string
 // blockerSources are the metrics of transactions that hold partitions.
 var blockerSources = []source{
 	declare(Metric{
-		Name: blockingTransactionInfo, Type: Gauge, Section: 4, Collector: "transactions",
+		Name: blockingTransactionInfo, Type: Gauge, Collector: "transactions",
 		Meaning: "Always 1. The transaction that holds the partition's last stable offset, with its verdict. Unknown labels are empty. Only the 1,000 oldest are exported.",
 		Sparse:  "while the partition has a blocking transaction that is not ordinary for it",
 	}, partitionLabels,
@@ -69,7 +69,7 @@ var blockerSources = []source{
 	}, "application"),
 
 	declare(Metric{
-		Name: "kafka_partition_usual_transaction_seconds", Type: Gauge, Unit: "seconds", Section: 4, Collector: "transactions",
+		Name: "kafka_partition_usual_transaction_seconds", Type: Gauge, Unit: "seconds", Collector: "transactions",
 		Meaning: "Usual transaction duration of the application that last held the partition: learned, or set by transactions.durations.",
 		Sparse:  "for applications whose transactions regularly outlast transactions.look_up_after; with granularity compact, 90s",
 	}, partitionLabels, []string{"application"}, func(o *objects) []labelled[*lag.PartitionView] { return o.cadenced },

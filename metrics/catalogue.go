@@ -40,11 +40,6 @@ type Metric struct {
 	// Unit is the unit of the value, such as "offsets" or "seconds". It is empty for
 	// metrics whose value is always 1.
 	Unit string
-	// Section is the subject: 1 offsets, 2 sweeps, 3 lag, 4 stalls, 5 groups,
-	// 6 transactions, 7 the cluster; 0 for none.
-	//
-	// Deprecated: nothing depends on it. Group metrics by the prefix of their Name.
-	Section int
 	// Labels are the label names in order, without "cluster".
 	Labels []string
 	// Cluster marks a metric of the cluster rather than the process. It gets the label

@@ -14,7 +14,7 @@ import (
 // ofTopicTotal declares a total over a topic's partitions. It has no sample if one
 // partition is unknown.
 func ofTopicTotal(name, unit, meaning string, fold func(total float64, p *lag.PartitionView) float64) source {
-	m := Metric{Name: name, Type: Gauge, Unit: unit, Meaning: meaning, Section: 3, Collector: "offsets"}
+	m := Metric{Name: name, Type: Gauge, Unit: unit, Meaning: meaning, Collector: "offsets"}
 	return declare(m, []string{"topic"}, nil, func(o *objects) []labelled[*lag.TopicView] { return o.topics },
 		func(t *lag.TopicView, add emit) {
 			total := 0.0
@@ -70,7 +70,7 @@ var compactSources = []source{
 		"Sum of kafka_partition_observed_seconds_total over the topic's partitions. It does not fall when a partition cannot be read.",
 		func(t *lag.TopicView) float64 { return t.ObservedSeconds }),
 	ofGroupTopic(Metric{
-		Name: "kafka_group_topic_committed_offsets", Type: Gauge, Unit: "offsets", Section: 3,
+		Name: "kafka_group_topic_committed_offsets", Type: Gauge, Unit: "offsets",
 		Meaning: "Sum of the group's committed offsets on the topic. Its rate is the consume rate.",
 	}, func(t *lag.GroupTopicView, add emit) {
 		known(sum(t, func(p *lag.GroupPartitionView) lag.Optional[lag.Offset] { return p.Committed }), add)

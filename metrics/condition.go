@@ -17,7 +17,7 @@ import (
 // ofConditions declares a metric that the alert rules read. Every scope has it, because
 // the rules remove duplicates.
 func ofConditions(m Metric, samples func(*objects, emit), labels ...string) source {
-	m.Type, m.Section = Gauge, 5
+	m.Type = Gauge
 	s := declare(m, nil, labels, func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.base}} }, samples)
 	s.everyScope = true
 	return s

@@ -13,12 +13,12 @@ func ofView(m Metric, samples func(*lag.View, emit), labels ...string) source {
 // coverageSources are the metrics that show whether the exporter sees anything.
 var coverageSources = []source{
 	ofView(Metric{
-		Name: "lso_exporter_partitions_read", Type: Gauge, Unit: "partitions", Section: 2,
+		Name: "lso_exporter_partitions_read", Type: Gauge, Unit: "partitions",
 		Meaning: "Partitions whose last stable offset the last sweep read.",
 	}, func(v *lag.View, add emit) { add(float64(v.PartitionsRead())) }),
 
 	ofView(Metric{
-		Name: "lso_exporter_cluster_info", Type: Gauge, Section: 2,
+		Name: "lso_exporter_cluster_info", Type: Gauge,
 		Meaning: "Always 1. The ID of the cluster that the exporter reads. Unlike kafka_cluster_info, every sidecar and shard has it.",
 	}, func(v *lag.View, add emit) {
 		if c, known := v.Cluster.Get(); known && c.ID != "" {
@@ -27,7 +27,7 @@ var coverageSources = []source{
 	}, "cluster_id"),
 
 	ofView(Metric{
-		Name: "lso_exporter_selection_empty", Type: Gauge, Section: 2,
+		Name: "lso_exporter_selection_empty", Type: Gauge,
 		Meaning: "Always 1. A section of the configuration (topics, groups or scope) selects nothing.",
 		Sparse:  "in that case",
 	}, func(v *lag.View, add emit) {
@@ -37,7 +37,7 @@ var coverageSources = []source{
 	}, "selection"),
 
 	ofView(Metric{
-		Name: "lso_exporter_scope_partitions", Type: Gauge, Unit: "partitions", Section: 2,
+		Name: "lso_exporter_scope_partitions", Type: Gauge, Unit: "partitions",
 		Meaning: "Partitions that the scope selects, by reason: member (assigned to the pod's own member), group (of a named group without a recognized member), topic (of a named topic) or transactional_id (written by a named ID). A partition counts under the first reason that applies.",
 		Sparse:  "with a scope",
 	}, func(v *lag.View, add emit) {

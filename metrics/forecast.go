@@ -11,7 +11,7 @@ import (
 // ofForecast declares a metric of each group that is behind on a topic. A scoped exporter
 // has it too, for its own partitions.
 func ofForecast(m Metric, samples func(*objects, *forecast.Forecast, emit), extra ...string) source {
-	m.Collector, m.Section = "groups", 5
+	m.Collector = "groups"
 	s := declare(m, nil, slices.Concat(groupTopicLabels, extra), func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.base}} },
 		func(o *objects, add emit) {
 			var all []string
@@ -68,7 +68,7 @@ var forecastSources = []source{
 	}, func(_ *objects, f *forecast.Forecast, add emit) { seconds(f.CatchUp, add) }),
 
 	atLevel(perTopic, declare(Metric{
-		Name: "kafka_group_topic_backlog", Type: Gauge, Unit: "offsets", Section: 5, Collector: "groups",
+		Name: "kafka_group_topic_backlog", Type: Gauge, Unit: "offsets", Collector: "groups",
 		Meaning: "Work that more replicas could do, for autoscalers. Records behind an open transaction and known markers count 0. So does a topic that the group has left. At least 1 while a partition has no committed offset. Absent if any partition is unknown.",
 	}, nil, groupTopicLabels, func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.base}} }, func(o *objects, add emit) {
 		for _, l := range o.groups {

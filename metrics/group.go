@@ -43,54 +43,54 @@ func ofFullRow(m Metric, samples func(*lag.GroupPartitionView, emit)) source {
 // groupSources are the metrics of consumer groups.
 var groupSources = []source{
 	ofGroupPartition(Metric{
-		Name: "kafka_group_partition_committed_offset", Type: Gauge, Unit: "offsets", Section: 3,
+		Name: "kafka_group_partition_committed_offset", Type: Gauge, Unit: "offsets",
 		Meaning: "Offset that the group has committed: the next one it will read after a restart.",
 	}, func(p *lag.GroupPartitionView, add emit) { known(p.Committed, add) }),
 
 	ofFullRow(Metric{
-		Name: "kafka_group_partition_hwm_lag", Type: Gauge, Unit: "offsets", Section: 3,
+		Name: "kafka_group_partition_hwm_lag", Type: Gauge, Unit: "offsets",
 		Meaning: "High watermark minus the group's position: the lag of a read_uncommitted consumer. Absent without a committed offset.",
 	}, func(p *lag.GroupPartitionView, add emit) { known(p.HWMLag, add) }),
 
 	ofGroupPartition(Metric{
-		Name: "kafka_group_partition_lso_lag", Type: Gauge, Unit: "offsets", Section: 3,
+		Name: "kafka_group_partition_lso_lag", Type: Gauge, Unit: "offsets",
 		Meaning: "Last stable offset minus the group's position: the lag of a read_committed consumer. Absent without a committed offset.",
 	}, func(p *lag.GroupPartitionView, add emit) { known(p.LSOLag, add) }),
 
 	ofGroupPartition(Metric{
-		Name: "kafka_group_partition_lost_offsets", Type: Gauge, Unit: "offsets", Section: 3,
+		Name: "kafka_group_partition_lost_offsets", Type: Gauge, Unit: "offsets",
 		Meaning: "Log start offset minus committed offset: removed from the log before the group read it. Never part of a lag.",
 		Sparse:  "while it is not zero",
 	}, func(p *lag.GroupPartitionView, add emit) { nonZero(p.Lost, add) }),
 
 	ofGroupPartition(Metric{
-		Name: "kafka_group_partition_ahead_offsets", Type: Gauge, Unit: "offsets", Section: 3,
+		Name: "kafka_group_partition_ahead_offsets", Type: Gauge, Unit: "offsets",
 		Meaning: "Committed offset minus high watermark, once two sweeps have seen it. Causes are an offset reset, mirrored offsets, an unclean leader election or a re-created topic.",
 		Sparse:  "while it is not zero",
 	}, func(p *lag.GroupPartitionView, add emit) { nonZero(p.Ahead, add) }),
 
 	ofGroupTopic(Metric{
-		Name: "kafka_group_topic_hwm_lag", Type: Gauge, Unit: "offsets", Section: 3,
+		Name: "kafka_group_topic_hwm_lag", Type: Gauge, Unit: "offsets",
 		Meaning: "Sum of kafka_group_partition_hwm_lag over the topic. Absent if a partition could not be read.",
 	}, func(t *lag.GroupTopicView, add emit) { known(t.HWMLag, add) }),
 
 	ofGroupTopic(Metric{
-		Name: "kafka_group_topic_lso_lag", Type: Gauge, Unit: "offsets", Section: 3,
+		Name: "kafka_group_topic_lso_lag", Type: Gauge, Unit: "offsets",
 		Meaning: "Sum of kafka_group_partition_lso_lag over the topic. Absent if a partition could not be read.",
 	}, func(t *lag.GroupTopicView, add emit) { known(t.LSOLag, add) }),
 
 	ofGroup(Metric{
-		Name: "kafka_group_hwm_lag", Type: Gauge, Unit: "offsets", Section: 3,
+		Name: "kafka_group_hwm_lag", Type: Gauge, Unit: "offsets",
 		Meaning: "Sum of kafka_group_topic_hwm_lag over the group's topics. Absent if one is unknown or there is none.",
 	}, func(g *lag.GroupView, add emit) { known(g.HWMLag(), add) }),
 
 	ofGroup(Metric{
-		Name: "kafka_group_lso_lag", Type: Gauge, Unit: "offsets", Section: 3,
+		Name: "kafka_group_lso_lag", Type: Gauge, Unit: "offsets",
 		Meaning: "Sum of kafka_group_topic_lso_lag over the group's topics. Absent if one is unknown or there is none.",
 	}, func(g *lag.GroupView, add emit) { known(g.LSOLag(), add) }),
 
 	ofGroup(Metric{
-		Name: "kafka_group_info", Type: Gauge, Section: 7,
+		Name: "kafka_group_info", Type: Gauge,
 		Meaning: "Always 1. The group's type (classic, consumer, share or streams), protocol type and coordinator. Unknown values are empty.",
 	}, func(g *lag.GroupView, add emit) {
 		coordinator := ""
@@ -101,7 +101,7 @@ var groupSources = []source{
 	}, "type", "protocol_type", "coordinator"),
 
 	ofGroup(Metric{
-		Name: "kafka_group_state", Type: Gauge, Section: 7,
+		Name: "kafka_group_state", Type: Gauge,
 		Meaning: "Always 1. The group's state as its coordinator reports it, such as Empty or Stable.",
 	}, func(g *lag.GroupView, add emit) {
 		if g.State != "" {
@@ -110,17 +110,17 @@ var groupSources = []source{
 	}, "state"),
 
 	ofGroup(Metric{
-		Name: "kafka_group_members", Type: Gauge, Unit: "members", Section: 7,
+		Name: "kafka_group_members", Type: Gauge, Unit: "members",
 		Meaning: "Members of the group. A group that only commits has 0.",
 	}, func(g *lag.GroupView, add emit) { known(g.Members, add) }),
 
 	ofGroup(Metric{
-		Name: "kafka_group_uncommitted_partitions", Type: Gauge, Unit: "partitions", Section: 3,
+		Name: "kafka_group_uncommitted_partitions", Type: Gauge, Unit: "partitions",
 		Meaning: "Partitions without a committed offset, in the topics that the group is assigned or has offsets on. They have no lag.",
 	}, func(g *lag.GroupView, add emit) { known(g.Uncommitted, add) }),
 
 	ofGroup(Metric{
-		Name: "kafka_group_orphan_commits", Type: Gauge, Unit: "commits", Section: 7,
+		Name: "kafka_group_orphan_commits", Type: Gauge, Unit: "commits",
 		Meaning: "Committed offsets for partitions that do not exist.",
 	}, func(g *lag.GroupView, add emit) { known(g.Orphans, add) }),
 }

@@ -12,7 +12,7 @@ import (
 // series about a whole group or topic, it has per-partition forms of them.
 var groupStateSources = []source{
 	atLevel(perTopic, declare(Metric{
-		Name: "kafka_group_topic_state", Type: Gauge, Section: 5, Collector: "groups",
+		Name: "kafka_group_topic_state", Type: Gauge, Collector: "groups",
 		Meaning: "Always 1. State of the group on the topic: the first of its partitions' states in the order ahead, lost, blocked, stopped, undetermined, consuming, caught_up, inactive. No sample while a partition is unknown and no other shows a problem.",
 	}, groupTopicLabels, []string{"state"},
 		func(o *objects) []labelled[*lag.GroupTopicView] {
@@ -25,7 +25,7 @@ var groupStateSources = []source{
 		})),
 
 	atLevel(perPartition, declareSeq(Metric{
-		Name: "kafka_group_partition_state", Type: Gauge, Section: 5, Collector: "groups",
+		Name: "kafka_group_partition_state", Type: Gauge, Collector: "groups",
 		Meaning: "Always 1. State of the group on the partition, with the values of kafka_group_topic_state.",
 		Sparse:  "for the state stopped, for an inactive backlog on a blocked topic, or in a sidecar that has no total for the topic",
 	}, groupPartitionLabels, []string{"state"},
@@ -33,13 +33,13 @@ var groupStateSources = []source{
 		func(p *lag.GroupPartitionView, add emit) { add(1, string(p.State)) })),
 
 	ofGroup(Metric{
-		Name: "kafka_group_commit_interval_seconds", Type: Gauge, Unit: "seconds", Section: 5,
+		Name: "kafka_group_commit_interval_seconds", Type: Gauge, Unit: "seconds",
 		Meaning: "Usual wait of a record for the group's commit, on its slowest topic: learned, or set by groups.commit_intervals. A learned value is not below the sweep interval.",
 		Sparse:  "once a whole commit cycle was observed, or if it is configured",
 	}, func(g *lag.GroupView, add emit) { seconds(g.CommitInterval, add) }),
 
 	atLevel(perPartition, declare(Metric{
-		Name: "kafka_group_partition_commit_interval_seconds", Type: Gauge, Unit: "seconds", Section: 5, Collector: "groups",
+		Name: "kafka_group_partition_commit_interval_seconds", Type: Gauge, Unit: "seconds", Collector: "groups",
 		Meaning: "The value of kafka_group_commit_interval_seconds, for each partition of a sidecar.",
 		Sparse:  "in a sidecar that has no total for the topic",
 	}, groupPartitionLabels, nil,
@@ -47,7 +47,7 @@ var groupStateSources = []source{
 		func(interval time.Duration, add emit) { add(interval.Seconds()) })),
 
 	ofGroupPartition(Metric{
-		Name: "kafka_group_partition_lost_empty_offsets", Type: Gauge, Unit: "offsets", Section: 5,
+		Name: "kafka_group_partition_lost_empty_offsets", Type: Gauge, Unit: "offsets",
 		Meaning: "The value of kafka_group_partition_lost_offsets, if the exporter saw that these offsets held only transaction markers and aborted records.",
 		Sparse:  "in that case",
 	}, func(p *lag.GroupPartitionView, add emit) {

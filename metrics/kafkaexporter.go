@@ -70,13 +70,13 @@ func oneIf(b bool) float64 {
 // kafkaExporterSources are the metrics of kafka_exporter.
 var kafkaExporterSources = []source{
 	compatible(declare(Metric{
-		Name: "kafka_brokers", Type: Gauge, Section: 7, Unit: "brokers",
+		Name: "kafka_brokers", Type: Gauge, Unit: "brokers",
 		Meaning: "Number of live brokers." + onlyCompatible,
 	}, nil, nil, func(o *objects) []labelled[*lag.Cluster] { return o.clusters },
 		func(c *lag.Cluster, add emit) { add(float64(len(c.Brokers))) })),
 
 	compatible(declare(Metric{
-		Name: "kafka_topic_partitions", Type: Gauge, Section: 7, Unit: "partitions",
+		Name: "kafka_topic_partitions", Type: Gauge, Unit: "partitions",
 		Meaning: "Partitions of the topic." + onlyCompatible,
 	}, []string{"topic"}, nil, func(o *objects) []labelled[*lag.TopicView] { return o.topics },
 		func(t *lag.TopicView, add emit) {
@@ -86,17 +86,17 @@ var kafkaExporterSources = []source{
 		})),
 
 	compatible(ofEveryPartition(Metric{
-		Name: "kafka_topic_partition_current_offset", Type: Gauge, Section: 1, Unit: "offsets", Collector: "offsets",
+		Name: "kafka_topic_partition_current_offset", Type: Gauge, Unit: "offsets", Collector: "offsets",
 		Meaning: "High watermark of the partition." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) { known(p.HighWatermark, add) })),
 
 	compatible(ofEveryPartition(Metric{
-		Name: "kafka_topic_partition_oldest_offset", Type: Gauge, Section: 1, Unit: "offsets", Collector: "offsets",
+		Name: "kafka_topic_partition_oldest_offset", Type: Gauge, Unit: "offsets", Collector: "offsets",
 		Meaning: "First offset that is still in the log." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) { known(p.LogStart, add) })),
 
 	compatible(ofEveryPartition(Metric{
-		Name: "kafka_topic_partition_leader", Type: Gauge, Section: 7, Unit: "broker ID", Collector: "replicas",
+		Name: "kafka_topic_partition_leader", Type: Gauge, Unit: "broker ID", Collector: "replicas",
 		Meaning: "Broker that leads the partition. No sample while it has no leader." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) {
 		if p.Leader != lag.NoBroker {
@@ -105,51 +105,51 @@ var kafkaExporterSources = []source{
 	})),
 
 	compatible(ofEveryPartition(Metric{
-		Name: "kafka_topic_partition_leader_is_preferred", Type: Gauge, Section: 7, Collector: "replicas",
+		Name: "kafka_topic_partition_leader_is_preferred", Type: Gauge, Collector: "replicas",
 		Meaning: "1 while the first of the assigned replicas leads the partition, else 0." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) {
 		add(oneIf(p.Leader != lag.NoBroker && p.Leader == p.Preferred))
 	})),
 
 	compatible(ofEveryPartition(Metric{
-		Name: "kafka_topic_partition_replicas", Type: Gauge, Section: 7, Unit: "replicas", Collector: "replicas",
+		Name: "kafka_topic_partition_replicas", Type: Gauge, Unit: "replicas", Collector: "replicas",
 		Meaning: "Number of assigned replicas." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) { add(float64(p.Replicas)) })),
 
 	compatible(ofEveryPartition(Metric{
-		Name: "kafka_topic_partition_in_sync_replica", Type: Gauge, Section: 7, Unit: "replicas", Collector: "replicas",
+		Name: "kafka_topic_partition_in_sync_replica", Type: Gauge, Unit: "replicas", Collector: "replicas",
 		Meaning: "Number of in-sync replicas." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) { add(float64(p.InSync)) })),
 
 	compatible(ofEveryPartition(Metric{
-		Name: "kafka_topic_partition_under_replicated_partition", Type: Gauge, Section: 7, Collector: "replicas",
+		Name: "kafka_topic_partition_under_replicated_partition", Type: Gauge, Collector: "replicas",
 		Meaning: "1 while fewer replicas are in sync than are assigned, else 0." + onlyCompatible,
 	}, func(p *lag.PartitionView, add emit) { add(oneIf(p.InSync < p.Replicas)) })),
 
 	compatible(ofConsumerGroupPartition(Metric{
-		Name: "kafka_consumergroup_current_offset", Type: Gauge, Section: 3, Unit: "offsets",
+		Name: "kafka_consumergroup_current_offset", Type: Gauge, Unit: "offsets",
 		Meaning: "Offset that the group has committed. Absent without a committed offset." + onlyCompatible,
 	}, func(p *lag.GroupPartitionView, add emit) { known(p.Committed, add) })),
 
 	compatible(ofConsumerGroupPartition(Metric{
-		Name: "kafka_consumergroup_lag", Type: Gauge, Section: 3, Unit: "offsets",
+		Name: "kafka_consumergroup_lag", Type: Gauge, Unit: "offsets",
 		Meaning: "High watermark minus committed offset, including offsets deleted before the group read them. Never negative. Absent without a committed offset." + onlyCompatible,
 	}, func(p *lag.GroupPartitionView, add emit) { known(lagWithLost(p), add) })),
 
 	compatible(ofConsumerGroupTopic(Metric{
-		Name: "kafka_consumergroup_current_offset_sum", Type: Gauge, Section: 3, Unit: "offsets",
+		Name: "kafka_consumergroup_current_offset_sum", Type: Gauge, Unit: "offsets",
 		Meaning: "Sum of kafka_consumergroup_current_offset over the topic's partitions with a committed offset. Absent if one is unknown." + onlyCompatible,
 	}, func(t *lag.GroupTopicView, add emit) {
 		known(sum(t, func(p *lag.GroupPartitionView) lag.Optional[lag.Offset] { return p.Committed }), add)
 	})),
 
 	compatible(ofConsumerGroupTopic(Metric{
-		Name: "kafka_consumergroup_lag_sum", Type: Gauge, Section: 3, Unit: "offsets",
+		Name: "kafka_consumergroup_lag_sum", Type: Gauge, Unit: "offsets",
 		Meaning: "Sum of kafka_consumergroup_lag over the topic's partitions with a committed offset. Absent if one is unknown." + onlyCompatible,
 	}, func(t *lag.GroupTopicView, add emit) { known(sum(t, lagWithLost), add) })),
 
 	compatible(declare(Metric{
-		Name: "kafka_consumergroup_members", Type: Gauge, Section: 7, Unit: "members", Collector: "groups",
+		Name: "kafka_consumergroup_members", Type: Gauge, Unit: "members", Collector: "groups",
 		Meaning: "Members of the group." + onlyCompatible,
 	}, []string{"consumergroup"}, nil, func(o *objects) []labelled[*lag.GroupView] { return asConsumerGroup(o.groups) },
 		func(g *lag.GroupView, add emit) { known(g.Members, add) })),

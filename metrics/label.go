@@ -11,11 +11,6 @@ import (
 // for one long value.
 const MaxLabelBytes = 511
 
-// MaxLabelValue is an upper bound of the characters in a label value.
-//
-// Deprecated: use MaxLabelBytes, which is the limit.
-const MaxLabelValue = 1024
-
 // alteredSuffixLength is the length of what ends every altered value: "~" and 128 bits of a hash.
 const alteredSuffixLength = 33
 

@@ -4,7 +4,7 @@ import "github.com/lso-exporter/lso-exporter/lag"
 
 // outcomeSources are the metrics of the outcomes of hanging transactions.
 var outcomeSources = []source{declare(Metric{
-	Name: "kafka_partition_hanging_transaction_outcome", Type: Gauge, Section: 4, Collector: "transactions",
+	Name: "kafka_partition_hanging_transaction_outcome", Type: Gauge, Collector: "transactions",
 	Meaning: "Always 1. The outcome of the open records of a hanging or ownerless transaction: committed, aborted, merged or unknown. The label reason says why it is unknown, and is none otherwise.",
 	Sparse:  "while the blocking transaction is hanging or ownerless",
 }, partitionLabels, []string{"outcome", "reason"},

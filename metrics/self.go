@@ -27,12 +27,12 @@ var (
 	sweeps = own("lso_exporter_sweeps_total", Counter, "sweeps",
 		"Total sweeps, by result: complete, partial (some data is missing), failed (no data) or skipped (the previous sweep was still running).", "result")
 	lastSweepTimestamp = Metric{
-		Name: "lso_exporter_last_sweep_timestamp_seconds", Type: Gauge, Unit: "seconds since the epoch", Section: 2, Cluster: true,
+		Name: "lso_exporter_last_sweep_timestamp_seconds", Type: Gauge, Unit: "seconds since the epoch", Cluster: true,
 		Meaning: "Time at which the last sweep ended.",
 		Sparse:  "once a sweep has ended",
 	}
 	lastSweepSuccess = Metric{
-		Name: "lso_exporter_last_sweep_success", Type: Gauge, Section: 2, Cluster: true,
+		Name: "lso_exporter_last_sweep_success", Type: Gauge, Cluster: true,
 		Meaning: "1 if the last sweep read everything and its data has not expired, otherwise 0.",
 	}
 	sweepInterval = Metric{
@@ -46,7 +46,7 @@ var (
 		Sparse:  "once the broker has throttled",
 	}
 	readGap = Metric{
-		Name: "lso_exporter_read_gap_seconds", Type: Histogram, Unit: "seconds", Section: 2, Cluster: true,
+		Name: "lso_exporter_read_gap_seconds", Type: Histogram, Unit: "seconds", Cluster: true,
 		Meaning: "Time between a broker's responses for the high watermark and the last stable offset. Shorter transactions can go unnoticed.",
 	}
 	collectorSuccess = own("lso_exporter_collector_success", Gauge, "",
@@ -66,7 +66,7 @@ var (
 	errorsTotal = own("lso_exporter_errors_total", Counter, "errors",
 		"Total collection errors, by kind. A failed broker is one error, whatever the number of its partitions.", "kind")
 	seriesCut = Metric{
-		Name: "lso_exporter_series_cut_total", Type: Counter, Unit: "series", Section: 4, Cluster: true,
+		Name: "lso_exporter_series_cut_total", Type: Counter, Unit: "series", Cluster: true,
 		Meaning: "Total series omitted because of sample_limit or the limit of a metric, counted in every sweep.",
 		Labels:  []string{"metric"},
 	}
@@ -97,7 +97,7 @@ var selfMetrics = slices.Concat(recorded, []Metric{
 })
 
 var shardInfo = Metric{
-	Name: "lso_exporter_shard_info", Type: Gauge, Section: 2, Labels: []string{"shard", "shards"}, Cluster: true,
+	Name: "lso_exporter_shard_info", Type: Gauge, Labels: []string{"shard", "shards"}, Cluster: true,
 	Meaning: "Always 1. The index of this shard and the number of shards.", Sparse: "with shard.count above 1",
 }
 
@@ -129,19 +129,13 @@ type Build struct {
 type Self struct {
 	registry *prometheus.Registry
 	log      *logSums
-
-	*declared // a pointer keeps Self comparable, as it was released
-}
-
-// declared holds the vectors of the recorded metrics.
-type declared struct {
-	vectors map[string]prometheus.Collector // by metric name; constant after newSelf
+	vectors  map[string]prometheus.Collector // by metric name; constant after newSelf
 }
 
 // newSelf registers the recorded metrics. A counter or histogram without labels starts
 // at zero, unless it is sparse. A gauge has no sample until it is set.
 func newSelf(o Options) *Self {
-	s := &Self{registry: prometheus.NewRegistry(), log: newLogSums(o), declared: &declared{make(map[string]prometheus.Collector)}}
+	s := &Self{registry: prometheus.NewRegistry(), log: newLogSums(o), vectors: make(map[string]prometheus.Collector)}
 	for _, m := range recorded {
 		fromStartup := len(m.Labels) == 0 && m.Sparse == ""
 		switch m.Type {

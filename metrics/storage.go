@@ -10,7 +10,7 @@ import (
 
 // ofReplica declares a gauge of the collector replica_offsets.
 func ofReplica(name, meaning string, value func(lag.Replica, emit)) source {
-	m := Metric{Name: name, Type: Gauge, Section: 7, Unit: "offsets", Collector: "replica_offsets", Meaning: meaning}
+	m := Metric{Name: name, Type: Gauge, Unit: "offsets", Collector: "replica_offsets", Meaning: meaning}
 	return ofView(m, func(v *lag.View, add emit) {
 		for _, r := range v.Storage.Replicas {
 			value(r, func(value float64, _ ...string) {
@@ -22,7 +22,7 @@ func ofReplica(name, meaning string, value func(lag.Replica, emit)) source {
 
 // ofLogDir declares a gauge of the collector log_dirs.
 func ofLogDir(name, meaning string, samples func(lag.LogDir, emit), labels ...string) source {
-	m := Metric{Name: name, Type: Gauge, Section: 7, Unit: "bytes", Collector: "log_dirs", Meaning: meaning}
+	m := Metric{Name: name, Type: Gauge, Unit: "bytes", Collector: "log_dirs", Meaning: meaning}
 	return ofView(m, func(v *lag.View, add emit) {
 		for _, d := range v.Storage.LogDirs {
 			samples(d, func(value float64, extra ...string) {

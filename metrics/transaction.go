@@ -9,13 +9,13 @@ import (
 // transactionSources are the metrics from the coordinators' transaction listings.
 var transactionSources = []source{
 	declare(Metric{
-		Name: "kafka_transactional_ids", Type: Gauge, Unit: "transactional IDs", Section: 6, Collector: "transactions",
+		Name: "kafka_transactional_ids", Type: Gauge, Unit: "transactional IDs", Collector: "transactions",
 		Meaning: "Transactional IDs by state and application, counted every transactions.census_interval. Applications beyond the first 200 count as other. Absent if a coordinator is unavailable or ACLs hide some IDs.",
 	}, nil, []string{"state", "application"}, func(o *objects) []labelled[*lag.IDCount] { return o.idCounts },
 		func(c *lag.IDCount, add emit) { add(float64(c.Count), string(c.State), c.Application) }),
 
 	declare(Metric{
-		Name: "kafka_transactions_max_completing_seconds", Type: Gauge, Unit: "seconds", Section: 6, Collector: "transactions",
+		Name: "kafka_transactions_max_completing_seconds", Type: Gauge, Unit: "seconds", Collector: "transactions",
 		Meaning: "How long the coordinator's oldest transaction has been seen in PrepareCommit or PrepareAbort. Updated every transactions.census_interval, starting at 0.",
 		Sparse:  "while the coordinator has such transactions",
 	}, []string{"broker"}, nil, func(o *objects) []labelled[*lag.Completion] { return o.completing },

@@ -15,7 +15,7 @@ const txnlog = "txnlog"
 
 // ofLog declares a metric of the transactions in the log.
 func ofLog(name string, t Type, unit, meaning string, labels ...string) Metric {
-	return Metric{Name: name, Type: t, Unit: unit, Meaning: meaning, Labels: labels, Cluster: true, Section: 6, Collector: txnlog}
+	return Metric{Name: name, Type: t, Unit: unit, Meaning: meaning, Labels: labels, Cluster: true, Collector: txnlog}
 }
 
 var (
