@@ -51,7 +51,7 @@ func TestACLProbe(t *testing.T) {
 			onlyApp(sim)
 			sim.topic("orders", 1)
 			sim.group("g", 1)
-		}, Options{SightTopic: "app-x", SightGroup: "app-x"}, "[]", map[string]int{"Metadata": 1, "DescribeGroups": 1}},
+		}, Options{ACLProbeTopic: "app-x", ACLProbeGroup: "app-x"}, "[]", map[string]int{"Metadata": 1, "DescribeGroups": 1}},
 		{"a part is watched that may not be seen", func(sim *cluster) {
 			onlyApp(sim)
 			sim.topic("app-orders", 1)

@@ -32,14 +32,6 @@ type Observer interface {
 	Skew(n int)
 }
 
-// ThrottleObserver is an optional extension of Observer.
-//
-// Deprecated: set [Options.OnThrottle], which takes precedence.
-type ThrottleObserver interface {
-	// Throttle reports the throttle time of one response.
-	Throttle(broker int32, throttle time.Duration)
-}
-
 // Collector names a part of the collection that can be turned on or off.
 type Collector string
 

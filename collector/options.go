@@ -130,9 +130,6 @@ type Options struct {
 	// TransactionalIDs. Default: a prefix that no ID has.
 	ACLProbeID string
 
-	// Deprecated: use ACLProbeTopic, ACLProbeGroup and ACLProbeID, which take precedence.
-	SightTopic, SightGroup, SightID string
-
 	// Observer receives events for the exporter's own metrics. Default: Unobserved.
 	Observer Observer
 
@@ -197,9 +194,9 @@ func (o Options) withDefaults() Options {
 	o.ConnectTimeout = cmp.Or(o.ConnectTimeout, DefaultConnectTimeout)
 	o.LookUpAfter = cmp.Or(o.LookUpAfter, defaults.LookUpAfter)
 	o.StillAfter = cmp.Or(o.StillAfter, defaults.StillAfter)
-	o.ACLProbeTopic = cmp.Or(o.ACLProbeTopic, o.SightTopic, kafka.UnusedTopic)
-	o.ACLProbeGroup = cmp.Or(o.ACLProbeGroup, o.SightGroup, kafka.UnusedGroup)
-	o.ACLProbeID = cmp.Or(o.ACLProbeID, o.SightID, kafka.UnusedID)
+	o.ACLProbeTopic = cmp.Or(o.ACLProbeTopic, kafka.UnusedTopic)
+	o.ACLProbeGroup = cmp.Or(o.ACLProbeGroup, kafka.UnusedGroup)
+	o.ACLProbeID = cmp.Or(o.ACLProbeID, kafka.UnusedID)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	if !o.Shard.OwnsCluster() {
 		o.CensusPeriod, o.TransactionLog, o.LogDirs = 0, false, false
@@ -244,8 +241,6 @@ func (o Options) resolve() (Options, broker.Options) {
 	}
 	if o.OnThrottle != nil {
 		policy.OnThrottle = o.OnThrottle
-	} else if t, ok := o.Observer.(ThrottleObserver); ok {
-		policy.OnThrottle = t.Throttle
 	}
 	return full, policy
 }

@@ -162,9 +162,9 @@ func (f fixed) WantEndings(*lag.Sample) []lag.WantedEnding { return nil }
 
 func (f fixed) WantConfirmations(*lag.Sample) []lag.WantedConfirmation { return nil }
 
-func (f fixed) SearchDates(*lag.Sample) func(*lag.Sample) []lag.WantedDate { return f.WantDates }
+func (f fixed) SearchDates(*lag.Sample) func(*lag.Sample) []lag.WantedDate { return f.wantDates }
 
-func (f fixed) WantDates(s *lag.Sample) []lag.WantedDate {
+func (f fixed) wantDates(s *lag.Sample) []lag.WantedDate {
 	if f.dates == nil {
 		return nil
 	}

@@ -248,7 +248,7 @@ func TestThrottling(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sim, w, o := troubled(t), &wired{throttle: time.Second}, &throttles{}
 		sim.latency = time.Millisecond
-		r := started(t, w.client(t, sim), Options{Observer: o})
+		r := started(t, w.client(t, sim), Options{Observer: o, OnThrottle: o.Throttle})
 		time.Sleep(20 * time.Second)
 		holds(t, r, time.Minute, allOffsets+", lag 4", false)
 		holds(t, r, 3*time.Minute, allData, false)
@@ -259,17 +259,6 @@ func TestThrottling(t *testing.T) {
 		}
 		if fetches := count(sim.take())["Fetch"]; w.early.Load() > 0 || time.Duration(o.total.Load()) < time.Minute || fetches == 0 {
 			t.Errorf("%d early requests, %v reported, %d Fetch requests", w.early.Load(), time.Duration(o.total.Load()), fetches)
-		}
-	})
-}
-
-func TestOnThrottleReplacesThrottleObserver(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		option, observer := &throttles{}, &throttles{}
-		started(t, (&wired{throttle: time.Second}).client(t, troubled(t)), Options{Observer: observer, OnThrottle: option.Throttle})
-		time.Sleep(20 * time.Second)
-		if option.total.Load() == 0 || observer.total.Load() != 0 {
-			t.Errorf("reported to the option: %d, to the observer: %d", option.total.Load(), observer.total.Load())
 		}
 	})
 }

@@ -67,14 +67,6 @@ type Alerts struct {
 	GrafanaURL string
 }
 
-// EphemeralPattern returns EphemeralGroups as configured, or "" for none.
-func (a Alerts) EphemeralPattern() string {
-	if a.EphemeralGroups == nil {
-		return ""
-	}
-	return bare(a.EphemeralGroups)
-}
-
 // Thresholds returns the durations that conditions have before they alert, by setting.
 func (a Alerts) Thresholds() map[string]time.Duration {
 	thresholds := make(map[string]time.Duration)

@@ -175,9 +175,3 @@ func maskSecret(text string) string {
 	}
 	return shownSecret
 }
-
-// Shown masks the value of an unknown variable or flag. Any of them may be a secret, so
-// the name does not matter.
-//
-// Deprecated: the exporter no longer prints such values. Use a [Secret] to mask one.
-func Shown(_, value string) string { return maskSecret(value) }

@@ -40,7 +40,7 @@ func (r *reporter) conclude() {
 		r.nameMostUrgent()
 	}
 	r.describeOutage()
-	mayOverstate := out.Status == Healthy || r.Shard != ""
+	mayOverstate := out.Status == Healthy || r.view.Coverage.Shard != ""
 	if limits := r.limits(); len(limits) > 0 && mayOverstate {
 		only := " (only " + strings.Join(limits, " and ") + " was examined)"
 		out.Summary += only
@@ -138,7 +138,7 @@ func (r *reporter) uncertainty() string {
 			parts = append(parts, count(n, noun)+" "+what)
 		}
 	}
-	for _, u := range r.report.Untold {
+	for _, u := range r.report.NotRead {
 		if u.Kind == "failure" {
 			return u.Sentence
 		}
@@ -165,7 +165,7 @@ func (r *reporter) uncertainty() string {
 			missing++
 		}
 	}
-	for _, u := range r.report.Untold {
+	for _, u := range r.report.NotRead {
 		if !u.Harmless {
 			unread = append(unread, u.Sentence)
 		}

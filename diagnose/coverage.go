@@ -38,7 +38,7 @@ func (w *Watch) ReportOnSeen(s Selection, seen func(application string) bool) *R
 
 // NotFound returns a sentence on each selected name that Kafka or the exporter does not list.
 func (r *Report) NotFound() (sentences []string) {
-	for _, u := range r.Untold {
+	for _, u := range r.NotRead {
 		if u.Kind == "not_listed" {
 			sentences = append(sentences, u.Sentence)
 		}
@@ -52,7 +52,7 @@ func (r *reporter) coverage() {
 		return
 	}
 	add := func(kind, subject, sentence string) {
-		r.report.Untold = append(r.report.Untold, NotChecked{Kind: kind, Subject: subject, Count: 1, Sentence: sentence})
+		r.report.NotRead = append(r.report.NotRead, NotChecked{Kind: kind, Subject: subject, Count: 1, Sentence: sentence})
 	}
 	for _, u := range r.view.Unmatched {
 		ofNamedTopics := u.Selection == lag.SelectTopics && len(r.Topics) > 0
@@ -71,7 +71,7 @@ func (r *reporter) coverage() {
 			"to find one that already hangs, name their topics with --topic, or in the topics.include of a sidecar")
 	}
 	r.outsideScope()
-	for _, collector := range r.Disabled {
+	for _, collector := range r.view.Coverage.Disabled {
 		add("disabled", "collector "+collector, fmt.Sprintf("the %[1]s collector is disabled; enable it with --collector.%[1]s", collector))
 	}
 	if r.TopicsFiltered && len(r.TransactionalIDs) > 0 {
@@ -87,7 +87,7 @@ func (r *reporter) coverage() {
 			"run the command with --bootstrap-server instead of --exporter to follow the pipeline", name(blocked)))
 	}
 	r.unseenIDs()
-	r.report.Untold = append(r.report.Untold, r.missingIDs...)
+	r.report.NotRead = append(r.report.NotRead, r.missingIDs...)
 }
 
 // unseenIDs lists the named transactional IDs for whose existence a running exporter has no evidence. A
@@ -95,7 +95,7 @@ func (r *reporter) coverage() {
 func (r *reporter) unseenIDs() {
 	for _, id := range r.TransactionalIDs {
 		if r.Unending && !r.idOutsideScope(id) && !r.seesID(id) {
-			r.report.Untold = append(r.report.Untold, NotChecked{
+			r.report.NotRead = append(r.report.NotRead, NotChecked{
 				Kind: "not_listed", Subject: "transactional ID " + id, Count: 1,
 				Sentence: fmt.Sprintf("the exporter has not seen the transactional ID %s; check its spelling, "+
 					"or run the command without --exporter if the ID is new or this exporter cannot list it", name(id)),
@@ -137,7 +137,7 @@ func (r *reporter) withoutTransactionLog() {
 	default:
 		return
 	}
-	r.report.Untold = append(r.report.Untold, note)
+	r.report.NotRead = append(r.report.NotRead, note)
 }
 
 // onlyInLog is what only the txnlog collector sees.
@@ -202,8 +202,8 @@ func (r *reporter) historyNeeded() time.Duration {
 // limits names the parts of the cluster that the report is limited to, other than by its
 // selection.
 func (r *reporter) limits() (parts []string) {
-	if r.Shard != "" {
-		parts = append(parts, r.Shard)
+	if r.view.Coverage.Shard != "" {
+		parts = append(parts, r.view.Coverage.Shard)
 	}
 	if r.view.Coverage.Scoped {
 		return append(parts, "the exporter's scope")
@@ -226,7 +226,7 @@ func (r *reporter) withBlocker(topic string, p *lag.PartitionView) *lag.Partitio
 	if p.Blocker != nil {
 		return p
 	}
-	commandWithoutLookups := !r.Unending && slices.Contains(r.Disabled, "transactions")
+	commandWithoutLookups := !r.Unending && slices.Contains(r.view.Coverage.Disabled, "transactions")
 	mayBeStalled := r.sweeps == 1 || p.StalledFor > 0 // one sweep cannot show that the LSO moves
 	suspect := commandWithoutLookups && mayBeStalled
 	if !suspect && !r.held(topic, p.Number) {

@@ -85,7 +85,7 @@ func (r *reporter) collectionErrors() {
 		if slices.ContainsFunc(r.view.Missed, func(m lag.Miss) bool { return m.Rejected }) {
 			seen = "no broker accepted the authentication or the TLS handshake: "
 		}
-		r.report.Untold = append(r.report.Untold, NotChecked{
+		r.report.NotRead = append(r.report.NotRead, NotChecked{
 			Kind: "failure", Subject: "the cluster", Count: 1, Detail: r.view.FailureLine(),
 			Sentence: seen + printable(r.view.FailureLine()),
 		})
@@ -111,20 +111,20 @@ func (r *reporter) collectionErrors() {
 			sentence += "; it came with Kafka " + version
 		}
 		apiNotNeeded := gap.harmless && !r.hidesVerdict(m.API)
-		r.report.Untold = append(r.report.Untold, NotChecked{
+		r.report.NotRead = append(r.report.NotRead, NotChecked{
 			Kind: string(m.Kind), Subject: m.Subject, Count: m.Count, Detail: m.Detail, Sentence: sentence,
 			Harmless: apiNotNeeded || r.selected.elsewhere(m.Resource),
 		})
 	}
 	for _, g := range r.Groups {
 		if !r.seesGroup(g) && !r.hasGroupError(g) {
-			r.report.Untold = append(r.report.Untold, r.notListed("group", g, r.GroupsFiltered))
+			r.report.NotRead = append(r.report.NotRead, r.notListed("group", g, r.GroupsFiltered))
 		}
 	}
 	r.groupsWithoutCommits()
 	for _, t := range r.Topics {
 		if r.topics[t] == nil {
-			r.report.Untold = append(r.report.Untold, r.notListed("topic", t, r.TopicsFiltered))
+			r.report.NotRead = append(r.report.NotRead, r.notListed("topic", t, r.TopicsFiltered))
 		}
 	}
 }
@@ -143,7 +143,7 @@ func (r *reporter) notListed(kind, object string, filtered bool) NotChecked {
 	if filtered {
 		cause = fmt.Sprintf("%[1]ss.include or %[1]ss.exclude hides it, %[2]s", kind, cause)
 	}
-	if r.Shard != "" {
+	if r.view.Coverage.Shard != "" {
 		cause = "another shard has it, " + cause
 	}
 	if r.view.Coverage.Scoped {
@@ -185,7 +185,7 @@ func (r *reporter) groupsWithoutCommits() {
 		if offsetsRead := g.Orphans.IsKnown(); !offsetsRead || r.hasGroupError(g.Name) {
 			continue
 		}
-		r.report.Untold = append(r.report.Untold, NotChecked{
+		r.report.NotRead = append(r.report.NotRead, NotChecked{
 			Kind: "no_commits", Subject: "group " + g.Name, Count: 1,
 			Sentence: fmt.Sprintf("group %s has no committed offsets on visible topics", name(g.Name)),
 		})

@@ -213,7 +213,7 @@ func (r *reporter) commands() advice.Commands {
 // repairCommand returns the one command that repairs some transactions.
 func (r *reporter) repairCommand(list ...Transaction) string {
 	selection := advice.Select(partsOf(list...)...)
-	limited := r.TopicsFiltered || r.Shard != "" || r.Narrowed()
+	limited := r.TopicsFiltered || r.view.Coverage.Shard != "" || r.Narrowed()
 	if len(selection) > 1 && !limited {
 		selection = []advice.Flag{{Name: "--all"}}
 	}

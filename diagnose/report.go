@@ -50,19 +50,13 @@ type Options struct {
 	// ReadUncommitted matches the groups that use read_uncommitted. Nil matches none.
 	ReadUncommitted func(group string) bool
 
-	// Disabled, TopicsFiltered, GroupsFiltered and Shard add to the coverage of the views.
-	//
-	// Disabled names the disabled collectors among offsets, groups and transactions.
-	Disabled []string
-	// TopicsFiltered and GroupsFiltered are set if include or exclude can hide some.
+	// TopicsFiltered and GroupsFiltered are set if include or exclude can hide some. They add to the
+	// coverage of the views.
 	TopicsFiltered, GroupsFiltered bool
 	// ScopeIDs matches the transactional IDs that a scope follows. Nil matches none.
 	ScopeIDs *regexp.Regexp
 	// LikelyFilters holds the expressions to suggest if a filter selects nothing.
 	LikelyFilters map[lag.Selection]string
-
-	// Shard names the shard that the views are limited to, if any.
-	Shard string
 
 	// Unending marks a watch that lasts as long as the process. Its reports have no
 	// consume rates.
@@ -141,9 +135,8 @@ type Report struct {
 	Untraced   []Untraced   `json:"untraced_groups,omitempty"`
 	// Missing lists the missing ACLs.
 	Missing []Missing `json:"missing_rights"`
-	// Untold lists the other collection errors. It keeps its released name, because a
-	// field cannot have an alias.
-	Untold []NotChecked `json:"not_read"`
+	// NotRead lists the other collection errors.
+	NotRead []NotChecked `json:"not_read"`
 	// Audit lists configuration risks to exactly-once. It does not affect the status.
 	Audit Audit `json:"audit"`
 }
@@ -170,11 +163,6 @@ type NotChecked struct {
 	// Harmless means that the status does not depend on the missing data.
 	Harmless bool `json:"harmless,omitempty"`
 }
-
-// Untold is the former name of [NotChecked].
-//
-// Deprecated: use [NotChecked].
-type Untold = NotChecked
 
 // reporter builds a report from a Watch.
 type reporter struct {
@@ -215,10 +203,6 @@ func (w *Watch) reporter() *reporter { return w.reporterWith(w.options) }
 
 func (w *Watch) reporterWith(o Options) *reporter {
 	covered := &w.last.Coverage
-	o.Shard = cmp.Or(o.Shard, covered.Shard)
-	if o.Disabled == nil {
-		o.Disabled = covered.Disabled
-	}
 	// A command that is given names filters by them, which hides nothing that it needs.
 	hidesTopics := covered.TopicsFiltered && len(w.options.Topics) == 0
 	hidesGroups := covered.GroupsFiltered && len(w.options.Groups) == 0
@@ -226,7 +210,7 @@ func (w *Watch) reporterWith(o Options) *reporter {
 	o.GroupsFiltered = o.GroupsFiltered || hidesGroups
 	r := &reporter{Options: o, Watch: w, view: w.last, selected: o.In(w.last), audited: cmp.Or(w.audit.WithGroups(w.last), w.last.Audit), topics: make(map[string]*lag.TopicView), named: make(map[groupOn]bool), report: &Report{
 		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.started).Seconds(),
-		Conditions: []Condition{}, Transactions: []Transaction{}, Groups: []Group{}, Missing: []Missing{}, Untold: []NotChecked{},
+		Conditions: []Condition{}, Transactions: []Transaction{}, Groups: []Group{}, Missing: []Missing{}, NotRead: []NotChecked{},
 	}}
 	for i := range r.view.Topics {
 		r.topics[r.view.Topics[i].Name] = &r.view.Topics[i]

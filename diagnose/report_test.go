@@ -501,7 +501,7 @@ func TestCommitsThatWereNotRead(t *testing.T) {
 			}
 			v.Groups = []lag.GroupView{g}
 		}).about(func(o *Options) { o.Groups = []string{"billing"} }).watch().Report()
-		if reported := slices.ContainsFunc(r.Untold, func(u NotChecked) bool { return u.Kind == "no_commits" }); reported != read {
+		if reported := slices.ContainsFunc(r.NotRead, func(u NotChecked) bool { return u.Kind == "no_commits" }); reported != read {
 			t.Errorf("commits read: %v; reported that there are none: %v", read, reported)
 		}
 	}
@@ -514,8 +514,8 @@ func TestFilterThatCanHideTheSubjectIsNotHealthy(t *testing.T) {
 		}).about(func(o *Options) {
 			o.Selection, o.TopicsFiltered = subject, true
 		}).watch().Report()
-		if len(r.Untold) == 0 || r.Untold[0].Harmless {
-			t.Errorf("%v%v: %+v", subject.Groups, subject.TransactionalIDs, r.Untold)
+		if len(r.NotRead) == 0 || r.NotRead[0].Harmless {
+			t.Errorf("%v%v: %+v", subject.Groups, subject.TransactionalIDs, r.NotRead)
 		}
 	}
 }
@@ -821,7 +821,7 @@ func TestReadACLIsNotMissingOnceRecordsAreFetched(t *testing.T) {
 }
 
 func TestSummaryNamesTheShard(t *testing.T) {
-	got := once(func(*lag.View) {}).about(func(o *Options) { o.Shard = "shard 2 of 3" }).watch().Report().Summary
+	got := once(func(v *lag.View) { v.Coverage.Shard = "shard 2 of 3" }).watch().Report().Summary
 	if want := "nothing is blocked (only shard 2 of 3 was examined)"; got != want {
 		t.Errorf("summary %q, want %q", got, want)
 	}
@@ -837,8 +837,8 @@ func TestAnUnlistedGroupMayBeElsewhere(t *testing.T) {
 		report := once(func(v *lag.View) { v.Coverage = coverage }).about(func(o *Options) { o.Groups = []string{"absent"} }).watch().Report()
 		want := "group absent is not listed: " + cause + "it does not exist, or this principal may not describe it; " +
 			"a group exists only after a join or a commit, and Spark keeps its offsets elsewhere"
-		if len(report.Untold) != 1 || report.Untold[0].Sentence != want {
-			t.Errorf("got %+v, want %q", report.Untold, want)
+		if len(report.NotRead) != 1 || report.NotRead[0].Sentence != want {
+			t.Errorf("got %+v, want %q", report.NotRead, want)
 		}
 	}
 }

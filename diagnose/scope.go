@@ -20,7 +20,7 @@ func (r *reporter) outsideScope() {
 		return
 	}
 	add := func(subject, fact, others string) {
-		r.report.Untold = append(r.report.Untold, NotChecked{
+		r.report.NotRead = append(r.report.NotRead, NotChecked{
 			Kind: "filtered", Subject: subject, Count: 1, Sentence: fact + "; run the command without --exporter" + others,
 		})
 	}

@@ -219,7 +219,7 @@ func (t *text) unconfirmed(r *Report) {
 		}
 	}
 	groups := r.otherGroups(func(g *Group) bool { return g.Kind == KindUndetermined && !g.unserved })
-	misses := slices.DeleteFunc(slices.Clone(r.Untold), func(u NotChecked) bool { return u.Kind == "failure" })
+	misses := slices.DeleteFunc(slices.Clone(r.NotRead), func(u NotChecked) bool { return u.Kind == "failure" })
 	if len(transactions)+len(groups)+len(misses) == 0 {
 		return
 	}

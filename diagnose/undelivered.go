@@ -83,6 +83,6 @@ func (r *reporter) uncheckedHangs() {
 		if e.Failure != "" {
 			sentence += ": " + printable(e.Failure)
 		}
-		r.report.Untold = append(r.report.Untold, NotChecked{Kind: "ended_hang", Subject: subject, Count: 1, Detail: e.Failure, Sentence: sentence})
+		r.report.NotRead = append(r.report.NotRead, NotChecked{Kind: "ended_hang", Subject: subject, Count: 1, Detail: e.Failure, Sentence: sentence})
 	}
 }

@@ -143,7 +143,7 @@ func (t *Tracker) applicationOf(id string) string {
 func (t *Tracker) declaredDuration(h *holder) time.Duration {
 	declared, matched := t.declared[h.id]
 	if !matched {
-		declared = cmp.Or(t.settings.Policy.DurationOfID(h.id), t.settings.Policy.TransactionDuration(h.application))
+		declared = t.settings.Policy.DurationOfID(h.id)
 		t.declared[h.id] = declared
 	}
 	return declared

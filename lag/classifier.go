@@ -83,7 +83,6 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	v.CommitsNextOffset = m.nextOffset
 	m.duty = v.Duty
 	m.stopped = slices.ContainsFunc(v.Topics, func(t GroupTopicView) bool { return t.State == StateStopped })
-	v.setFormerFlags()
 }
 
 // declaredJob reports whether the group runs rarely by configuration, and has not run yet. The age of

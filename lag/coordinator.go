@@ -19,8 +19,3 @@ func CoordinatorPartition(name string, partitions int) int32 {
 	}
 	return hash % int32(partitions)
 }
-
-// Keeper is the former name of [CoordinatorPartition].
-//
-// Deprecated: use [CoordinatorPartition].
-func Keeper(name string, partitions int) int32 { return CoordinatorPartition(name, partitions) }

@@ -7,10 +7,6 @@ import "time"
 type Rhythm struct {
 	// Declared means that the operator has set the commit interval, so nothing is learned.
 	Declared bool
-	// Established means that GroupView.Familiarity is not Learning.
-	//
-	// Deprecated: use GroupView.Familiarity.
-	Established bool
 	// WithMembers and WithoutMembers are the usual waits. Each is known if it extends Settings.StillAfter
 	// and rests on more than one wait. In a learned rhythm, one wait of that length is enough, even an
 	// unusual wait.

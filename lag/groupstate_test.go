@@ -289,7 +289,7 @@ func TestConfiguredReadUncommitted(t *testing.T) {
 // moves, on any topic. A new committed offset counts as movement.
 func TestCommitsKeepAGroupActive(t *testing.T) {
 	topics := []Topic{named("a", 1, four(0, 0, 0, 9, 9, 9)), named("b", 2, four(0, 0, 0, 99, 99, 99), four(0, 1, 0, 99, 99, 99))}
-	tracker := Settings{Period: 30 * time.Second, Policy: Policy{ActiveFor: time.Minute}}.NewTracker()
+	tracker := Settings{Period: 30 * time.Second, Policy: Policy{GroupSeen: time.Minute}}.NewTracker()
 	for i, b := range []struct {
 		commits []Commit
 		want    GroupState

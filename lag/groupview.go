@@ -58,10 +58,6 @@ type GroupView struct {
 	Abandoned bool
 	// Running means that the group has members, or that its next commit is not due yet.
 	Running bool
-	// Expected is Duty.Awaited, and Seen also includes DutyLapsed.
-	//
-	// Deprecated: use Duty.
-	Seen, Expected bool
 	// CommitsLastRecord means that the group commits the offset of its last processed record, by
 	// configuration or by evidence. Its states and time lags start after that record. Its lags in offsets
 	// include that record.

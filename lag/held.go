@@ -52,18 +52,6 @@ func (p *PartitionView) HeldAt(age, threshold time.Duration) bool {
 // its first checkpoint after a random part of the interval, and the second must not look late.
 const commonCheckpoint = time.Minute
 
-// A transaction is near its timeout once it has used NearTimeoutShare of the timeout and has lasted
-// NearTimeoutSlack longer than usual. From LastTimeoutShare on, its usual duration no longer matters.
-// A long timeout is near three minutes before it ends, at the latest.
-//
-// Deprecated: the rule is internal and can change. Read the condition from a report or from
-// the metric kafka_condition_seconds.
-const (
-	NearTimeoutShare = cadence.RiskShare
-	NearTimeoutSlack = cadence.RiskSlack
-	LastTimeoutShare = cadence.LastShare
-)
-
 // NearTimeout reports whether the transaction that holds the partition is at risk
 // of being aborted by its timeout.
 func (p *PartitionView) NearTimeout() bool {

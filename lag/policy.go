@@ -5,24 +5,15 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 )
-
-// CadenceTolerance is the multiple of its usual duration that a commit cycle or a
-// transaction may take before it counts as late.
-//
-// Deprecated: the rule is internal and can change. Read the allowances from the metric
-// kafka_condition_allowance_seconds.
-const CadenceTolerance = cadence.Tolerance
 
 // Policy holds what the operator knows about applications. The zero value of each
 // field selects its default.
 type Policy struct {
-	// CommitInterval returns the configured commit interval of a group, and
-	// TransactionDuration the configured transaction duration of an application.
-	// With 0, the default, the tracker learns the value.
-	CommitInterval, TransactionDuration func(name string) time.Duration
-	// DurationOfID is TransactionDuration by transactional ID, and takes precedence.
+	// CommitInterval returns the configured commit interval of a group. With 0, the default,
+	// the tracker learns it.
+	CommitInterval func(group string) time.Duration
+	// DurationOfID is the same for the duration of a transactional ID's transactions.
 	DurationOfID func(id string) time.Duration
 
 	// Ephemeral reports whether a group may leave for good, as a console consumer
@@ -51,10 +42,6 @@ type Policy struct {
 	// GroupSeen is how long records may wait for a group without members before it counts as
 	// abandoned, unless it is declared. Default: 24 hours.
 	GroupSeen time.Duration
-	// ActiveFor applies if GroupSeen is 0.
-	//
-	// Deprecated: use GroupSeen, which has the name of its setting.
-	ActiveFor time.Duration
 
 	// GroupStopped is how long a group may be stopped before it pages. No other group can replace it after
 	// that. Default: 5 minutes.
@@ -74,9 +61,6 @@ func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
 	if p.CommitInterval == nil {
 		p.CommitInterval = learned
 	}
-	if p.TransactionDuration == nil {
-		p.TransactionDuration = learned
-	}
 	if p.DurationOfID == nil {
 		p.DurationOfID = learned
 	}
@@ -92,7 +76,7 @@ func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
 	if p.CommitsLastRecord == nil {
 		p.CommitsLastRecord = func(string) bool { return false }
 	}
-	p.GroupSeen = cmp.Or(p.GroupSeen, p.ActiveFor, defaults.GroupSeen)
+	p.GroupSeen = cmp.Or(p.GroupSeen, defaults.GroupSeen)
 	p.GroupStopped = cmp.Or(p.GroupStopped, Known(defaults.Thresholds["alerts.group_stopped"]))
 	p.HeldAfter = cmp.Or(p.HeldAfter, stalledAfter)
 	return p

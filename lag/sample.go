@@ -129,7 +129,7 @@ type Partition struct {
 	// Lookup is the result of the blocker lookup, or nil if there was none.
 	Lookup *Lookup
 
-	// Datings are the results for Tracker.WantDates, in request order.
+	// Datings are the results for Tracker.SearchDates, in request order.
 	Datings []Dating
 
 	// Fetches are the results for Tracker.WantFetches.

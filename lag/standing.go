@@ -146,10 +146,3 @@ func (m *groupTracker) withoutEvidence() Duty {
 	}
 	return DutyUnknown
 }
-
-// setFormerFlags derives the fields that Familiarity and Duty have replaced.
-func (g *GroupView) setFormerFlags() {
-	g.Rhythm.Established = g.Familiarity != Learning
-	g.Expected = g.Duty.Awaited()
-	g.Seen = g.Expected || g.Duty == DutyLapsed
-}

@@ -156,8 +156,8 @@ func TestDuty(t *testing.T) {
 		"a sibling that has left":    {alone(20*minute, leaves).beside("g2", from(absent, change{10 * minute, works}, change{12 * minute, away})), "0s expected"},
 	} {
 		got := c.timeline(func(g *GroupView) string {
-			hasMembers, seen := g.Members.value > 0, g.Duty >= DutyLapsed
-			if (hasMembers && g.Duty < DutyTrying) || (g.Duty == DutyReplaced) != (g.Successor != "") || g.Seen != seen || g.Expected != (seen && g.Duty != DutyLapsed) {
+			hasMembers := g.Members.value > 0
+			if (hasMembers && g.Duty < DutyTrying) || (g.Duty == DutyReplaced) != (g.Successor != "") {
 				t.Errorf("%s: an invariant is broken: %+v", reason, g)
 			}
 			return names[g.Duty]
@@ -207,7 +207,7 @@ func TestWhenTheUsualWaitIsKnown(t *testing.T) {
 	} {
 		got := c.timeline(func(g *GroupView) string {
 			e := g.Topics[0].Expectation
-			if (e.Provisional && g.Familiarity != Learning) || (e.Basis == BasisConfigured) != (g.Familiarity == Declared) || g.Rhythm.Established != (g.Familiarity != Learning) {
+			if (e.Provisional && g.Familiarity != Learning) || (e.Basis == BasisConfigured) != (g.Familiarity == Declared) {
 				t.Errorf("%s: an invariant is broken: %+v", reason, g)
 			}
 			state := []string{"early", "learned", "declared"}[g.Familiarity]

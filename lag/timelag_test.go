@@ -122,7 +122,7 @@ func (s *story) sweep(tracker *Tracker, l *trueLog, committed, lso Offset, now t
 	g := groupOf(TopicCommits{Topic: "t", Partitions: commits(committed)})
 	sample := Sample{Started: now, Ended: now, Cluster: Known(Cluster{}), Topics: topic(1, p), Groups: []Group{g}}
 	for range 4 {
-		wants := tracker.WantDates(&sample)
+		wants := tracker.SearchDates(&sample)(&sample)
 		if len(wants) == 0 || s.noIndex {
 			break
 		}

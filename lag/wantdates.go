@@ -15,14 +15,9 @@ type WantedDate struct {
 	Recent time.Time
 }
 
-// WantDates returns the timestamp lookups that time lags need, at most one per partition.
-// It takes the sample's Datings into account and changes nothing.
-//
-// Deprecated: use [Tracker.SearchDates], which can refine its lookups within a sweep.
-func (t *Tracker) WantDates(s *Sample) []WantedDate { return t.SearchDates(s)(s) }
-
-// SearchDates is WantDates for several passes over one sweep. It visits the committed
-// offsets only once. Call the result before each pass, with the Datings so far.
+// SearchDates returns a function that lists the timestamp lookups that time lags need, at most one
+// per partition. Call it before each pass over a sweep, with the Datings so far. The committed
+// offsets are visited only once, and the tracker does not change.
 func (t *Tracker) SearchDates(s *Sample) func(*Sample) []WantedDate {
 	search := &dateSearch{period: t.settings.Period}
 	all := t.readers(s, func(string, *topicCommitsTracker) bool { return true })

@@ -23,9 +23,6 @@ type Clock struct {
 	start     time.Time
 }
 
-// Wall returns the wall clock. A cluster on it runs in real time.
-func Wall() Clock { return Clock{} }
-
 // Simulated returns a clock that begins at start. It moves only during Advance,
 // RunUntil and calls that wait for a broker (Start, Stop, Request). Those calls run
 // due events until they complete.

@@ -55,7 +55,7 @@ func localReport(p *cli.Process, c config.Config, flags *diagnoseFlags) (*diagno
 	if err != nil || report.Cluster.Bootstrap != strings.Join(c.Kafka.Brokers, ",") {
 		return nil, ""
 	}
-	limited := slices.ContainsFunc(report.Untold, func(u diagnose.NotChecked) bool { return slices.Contains(outsideExporter, u.Kind) })
+	limited := slices.ContainsFunc(report.NotRead, func(u diagnose.NotChecked) bool { return slices.Contains(outsideExporter, u.Kind) })
 	if limited && report.Status != diagnose.HeldBack && len(report.Alerts) == 0 {
 		return nil, ""
 	}

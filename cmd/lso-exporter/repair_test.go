@@ -352,8 +352,8 @@ func TestAdviceWithoutTransactionAPIs(t *testing.T) {
 			!regexp.MustCompile(`(?s)transaction.max.timeout.ms .* Kafka 3.0 or later.* WARNING`).MatchString(advice) || strings.Contains(advice, "deadline") {
 			t.Errorf("%s\n%s", advice, command)
 		}
-		if len(r.Untold) == 0 || slices.ContainsFunc(r.Untold, func(u diagnose.NotChecked) bool { return u.Harmless }) {
-			t.Errorf("the missing APIs make the verdict unknown, but got %+v", r.Untold)
+		if len(r.NotRead) == 0 || slices.ContainsFunc(r.NotRead, func(u diagnose.NotChecked) bool { return u.Harmless }) {
+			t.Errorf("the missing APIs make the verdict unknown, but got %+v", r.NotRead)
 		}
 		_, dryRun, _ := strings.Cut(r.Transactions[0].Remedy[0], "\n")
 		s.command(0, dryRun, "Write the ABORT marker", "Dry run")

@@ -489,8 +489,8 @@ func TestUndeliveredRecordsWithFewerACLs(t *testing.T) {
 		}
 		allow(kadm.OpDescribe)
 		time.Sleep(time.Minute)
-		if r := e.report(); r.Status != diagnose.Unknown || !strings.Contains(fmt.Sprint(r.Untold), "grant the Read ACL") {
-			t.Errorf("an unread marker gives %s and %v", r.Summary, r.Untold)
+		if r := e.report(); r.Status != diagnose.Unknown || !strings.Contains(fmt.Sprint(r.NotRead), "grant the Read ACL") {
+			t.Errorf("an unread marker gives %s and %v", r.Summary, r.NotRead)
 		}
 		time.Sleep(10 * time.Minute)
 		e.dueAlert("KafkaTransactionUnchecked", "warning")

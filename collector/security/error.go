@@ -27,11 +27,6 @@ type Error struct {
 // Error implements error.
 func (e *Error) Error() string { return e.Text }
 
-// Rejected reports whether the credentials or the TLS settings are at fault.
-//
-// Deprecated: that holds for every Error, because a connection that was only closed gives none.
-func (e *Error) Rejected() bool { return true }
-
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 

@@ -185,9 +185,6 @@ func (n numbered) Build() (dashboard.Panel, error) {
 	return p, nil
 }
 
-// JSON returns the file of the overview dashboard.
-func JSON() ([]byte, error) { return layouts()[0].encode() }
-
 func (l layout) encode() ([]byte, error) {
 	d, err := l.build()
 	if err != nil {

@@ -58,10 +58,6 @@ func NewJudge(truth *Truth) *Judge {
 	return &Judge{truth: truth, histories: map[string]*exporterHistory{}}
 }
 
-// Learned replaces the model with a later model of the same run. The exporters' histories
-// are kept.
-func (j *Judge) Learned(truth *Truth) { j.truth = truth }
-
 // Judge returns a violation for each impossible sample, and for each required sample that
 // is missing.
 func (j *Judge) Judge(sc Scrape) []Violation {

@@ -2,12 +2,12 @@ package cadence
 
 import "time"
 
-// A transaction is at risk once it has used RiskShare of its timeout and has lasted
-// RiskSlack longer than usual. From LastShare on, its usual duration no longer matters.
+// A transaction is at risk once it has used riskShare of its timeout and has lasted
+// riskSlack longer than usual. From lastShare on, its usual duration no longer matters.
 const (
-	RiskShare = 0.6
-	RiskSlack = 90 * time.Second
-	LastShare = 0.9
+	riskShare = 0.6
+	riskSlack = 90 * time.Second
+	lastShare = 0.9
 )
 
 // TimeToAct is the least time from a deadline page's condition to the deadline. Sweep,
@@ -19,11 +19,11 @@ const TimeToAct = 3 * time.Minute
 // would be normal: below half the timeout, or close to the usual duration.
 func AtRisk(timeout, usual time.Duration) (age time.Duration, inTime bool) {
 	share := func(s float64) time.Duration { return time.Duration(s * float64(timeout)) }
-	age = share(RiskShare)
+	age = share(riskShare)
 	if usual > 0 {
-		age = min(max(age, usual+RiskSlack), share(LastShare))
+		age = min(max(age, usual+riskSlack), share(lastShare))
 	}
-	if early := min(age, timeout-TimeToAct); early >= max(timeout/2, usual+RiskSlack/3) {
+	if early := min(age, timeout-TimeToAct); early >= max(timeout/2, usual+riskSlack/3) {
 		return early, true
 	}
 	return age, false

@@ -41,7 +41,7 @@ func checkHiddenShop(t *testing.T, p *monitor.Pipeline) {
 	var reports reporter
 	reports.follow(p)
 	report := reports.watch.ReportOn(diagnose.Selection{Groups: []string{"shop-a", "shop-b", "shop-c"}})
-	if text := fmt.Sprint(report.Untold); !strings.Contains(text, "its coordinator is unavailable") {
+	if text := fmt.Sprint(report.NotRead); !strings.Contains(text, "its coordinator is unavailable") {
 		t.Error(text)
 	}
 }
