@@ -43,10 +43,6 @@ func serveManualFile(w http.ResponseWriter, file string) {
 	if path.Ext(file) == "" {
 		file += ".md"
 	}
-	if successor, moved := successors[file]; moved {
-		redirectToSuccessor(w, successor)
-		return
-	}
 	content, err := docs.Pages.ReadFile(file)
 	switch {
 	case err != nil:

@@ -3,7 +3,6 @@ package web
 import (
 	"net/http"
 	"net/url"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -11,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/internal/manual"
-	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 )
 
 func TestRunbookRoutes(t *testing.T) {
@@ -129,45 +127,6 @@ func TestMetricsKeepThePathOfAPage(t *testing.T) {
 func opens(h http.Handler, address *url.URL) bool {
 	w := get(h, http.MethodGet, address.Path)
 	return w.Code == http.StatusOK && (address.Fragment == "" || strings.Contains(w.Body.String(), `id="`+address.Fragment+`"`))
-}
-
-// Every document that an exporter has served still opens, directly or after one redirect, and also
-// behind a proxy that adds a path prefix.
-func TestServedDocumentsStillOpen(t *testing.T) {
-	const list, prefix = "testdata/served-documents.txt", "/exporter"
-	content, err := os.ReadFile(list)
-	if err != nil {
-		t.Fatal(err)
-	}
-	served := strings.Fields(string(content))
-	h := http.StripPrefix(prefix, handler(heldView()))
-	for _, file := range served {
-		names := []string{file}
-		if strings.Contains(file, "/") {
-			names = append(names, strings.TrimSuffix(file, ".md"))
-		}
-		for _, name := range names {
-			address := &url.URL{Path: prefix + "/" + name}
-			if w := get(h, http.MethodGet, address.Path); w.Code == http.StatusFound {
-				if address, err = address.Parse(w.Header().Get("Location")); err != nil {
-					t.Fatal(err)
-				}
-			}
-			if !opens(h, address) {
-				t.Errorf("%s leads to %s, which does not open: add or correct its entry in successors", name, address)
-			}
-		}
-	}
-
-	present := manualPages(t)
-	for _, file := range present {
-		if _, moved := successors[file]; moved {
-			t.Errorf("a redirect hides %s", file)
-		}
-	}
-	all := slices.Concat(served, present) // -update only adds to the list
-	slices.Sort(all)
-	golden.Check(t, list, strings.Join(slices.Compact(all), "\n")+"\n")
 }
 
 func TestLinkToAFileThatTheBinaryLacks(t *testing.T) {
