@@ -102,7 +102,3 @@ func TestTitleKeepsTheCaseOfATopic(t *testing.T) {
 		}
 	}
 }
-
-func TestTheReportOfAnOlderExporterShowsItsSummary(t *testing.T) {
-	checkWords(t, remoteText(t, &Report{Status: Unknown, Summary: "status unknown: 1 ACL missing"}), []string{"UNKNOWN: 1 ACL missing"}, nil)
-}

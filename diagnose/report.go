@@ -106,7 +106,7 @@ type Report struct {
 	// Summary is the result in one sentence.
 	Summary string `json:"summary"`
 	// Headline is a shorter result, which names the most urgent problem. Notes are the sentences that
-	// complete it. The text and the status page show these two. An exporter before 0.8.0 has neither.
+	// complete it. The text and the status page show these two.
 	Headline string   `json:"headline,omitempty"`
 	Notes    []string `json:"notes,omitempty"`
 

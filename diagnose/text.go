@@ -64,7 +64,7 @@ func (t *text) status(r *Report) {
 	case Unknown:
 		colour, word = yellow, "UNKNOWN"
 	}
-	fmt.Fprintf(t, "%s: %s\n", t.paint(colour, word), cmp.Or(r.Headline, strings.TrimPrefix(r.Summary, unknownPrefix)))
+	fmt.Fprintf(t, "%s: %s\n", t.paint(colour, word), r.Headline)
 	for _, note := range r.Notes {
 		t.prose("", note)
 	}

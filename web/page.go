@@ -77,7 +77,7 @@ func (s *Status) newPage(values url.Values) (*page, error) {
 	}
 	p.Headline = p.Status.Summary
 	if data.NotReady == "" {
-		p.Headline = cmp.Or(data.Report.Headline, p.Headline)
+		p.Headline = data.Report.Headline
 		p.Notes = data.Report.Notes
 	}
 	if n, err := strconv.Atoi(values.Get("refresh")); err == nil && n >= 1 && n <= 3600 {

@@ -94,7 +94,7 @@ func TestAskingAnExporterFails(t *testing.T) {
 			"requires authentication":      {respond(http.StatusUnauthorized, "")},
 			"has no report: status 503":    {respond(http.StatusServiceUnavailable, "no sweep has ended")},
 			"is no report of lso-exporter": {respond(http.StatusOK, "<html>")},
-			"is too old":                   {respond(http.StatusOK, `{"format": 1, "status": "healthy"}`)},
+			"is no report":                 {respond(http.StatusOK, `{"format": 1, "status": "healthy"}`)},
 		} {
 			if d := diagnoseAt("127.0.0.1:1", arguments...); d.status != cli.ExitUsage || !strings.Contains(d.stderr, want) || strings.Contains(d.stderr, "hunter2") || d.stdout != "" {
 				t.Errorf("%v: %+v, want %q", arguments, d, want)

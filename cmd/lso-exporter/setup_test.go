@@ -2,8 +2,6 @@ package main
 
 import (
 	"html"
-	"net/http"
-	"net/http/httptest"
 	"regexp"
 	"strings"
 	"testing"
@@ -181,15 +179,5 @@ func TestSetupRefusesASelection(t *testing.T) {
 		if d := diagnoseAt("127.0.0.1:1", "--setup", flag); d.status != 2 || !regexp.MustCompile(`--setup answers for everything .* remove`).MatchString(d.stderr) {
 			t.Errorf("%s: %+v", flag, d)
 		}
-	}
-}
-
-func TestSetupSaysThatAnExporterIsTooOld(t *testing.T) {
-	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, `{"error":"no such route"}`, http.StatusNotFound)
-	}))
-	defer old.Close()
-	if d := diagnoseAt("127.0.0.1:1", "--setup", "--exporter="+old.URL); d.status != 2 || !strings.Contains(d.stderr, "cannot check its setup; upgrade it") {
-		t.Errorf("%+v", d)
 	}
 }

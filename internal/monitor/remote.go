@@ -2,7 +2,6 @@ package monitor
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -47,8 +46,6 @@ func AskExporter(ctx context.Context, client *http.Client, base *url.URL, cluste
 		return nil, err
 	case report.Format != diagnose.Format || !wellFormed(&report):
 		return nil, noReport(base)
-	case report.Conditions == nil:
-		return nil, fmt.Errorf("the exporter at %s is too old to report on a selection; upgrade it, or use --bootstrap-server", base)
 	}
 	return &report, nil
 }
@@ -59,8 +56,6 @@ func AskForSetup(ctx context.Context, client *http.Client, base *url.URL, cluste
 	defer cancel()
 	var report setup.Report
 	switch err := getReport(ctx, client, base, cluster, "/api/setup?cluster="+url.QueryEscape(cluster), intoJSON(&report), func(string) {}); {
-	case errors.Is(err, errNoRoute):
-		return nil, fmt.Errorf("the exporter at %s cannot check its setup; upgrade it to 0.12.0, or run the command with its settings instead of --exporter", base)
 	case err != nil:
 		return nil, err
 	case report.Format != diagnose.Format || len(report.Incidents) == 0:
@@ -69,17 +64,16 @@ func AskForSetup(ctx context.Context, client *http.Client, base *url.URL, cluste
 	return &report, nil
 }
 
-// wellFormed reports whether a report has the parts that its text relies on.
+// wellFormed reports whether a report has the parts that its text relies on. Every report lists its
+// conditions, even if there are none, so other JSON cannot pass for a healthy one.
 func wellFormed(report *diagnose.Report) bool {
-	return !slices.ContainsFunc(report.Transactions, func(t diagnose.Transaction) bool { return len(t.Partitions) == 0 })
+	return report.Conditions != nil &&
+		!slices.ContainsFunc(report.Transactions, func(t diagnose.Transaction) bool { return len(t.Partitions) == 0 })
 }
 
 func noReport(base *url.URL) error {
 	return fmt.Errorf("the response of %s is no report of lso-exporter; check the address", base)
 }
-
-// errNoRoute is the response of an exporter that is older than a route.
-var errNoRoute = errors.New("it does not know the route")
 
 // getReport reads a route of one cluster, whether or not the exporter monitors several.
 func getReport(ctx context.Context, client *http.Client, base *url.URL, cluster, route string, read bodyReader, warn func(string)) error {
@@ -101,8 +95,6 @@ func getReport(ctx context.Context, client *http.Client, base *url.URL, cluster,
 		return fmt.Errorf("request the report of the exporter at %s: %w", base, err)
 	case r.status == http.StatusUnauthorized:
 		return fmt.Errorf("the exporter at %s requires authentication; pass --exporter.http-config", base)
-	case r.status == http.StatusNotFound && json.Valid([]byte(r.refusal)):
-		return fmt.Errorf("the exporter at %s has no report: %w", base, errNoRoute)
 	case r.status != http.StatusOK:
 		return fmt.Errorf("the exporter at %s has no report: status %d, %.200q", base, r.status, r.refusal)
 	}
@@ -148,7 +140,7 @@ func FetchProofs(ctx context.Context, client *http.Client, base *url.URL, cluste
 	case r.status == http.StatusUnauthorized:
 		return fmt.Errorf("the exporter at %s requires authentication; pass --exporter.http-config", base)
 	case r.status == http.StatusNotFound: // the logs may still decide
-		kept.Reject(base.String(), errors.New("it serves no proof: check the address and --cluster, or upgrade that exporter"))
+		kept.Reject(base.String(), errors.New("it serves no proof: check the address and --cluster"))
 	case r.status != http.StatusOK:
 		return fmt.Errorf("the exporter at %s has no proof: status %d, %.200q", base, r.status, r.refusal)
 	default:
