@@ -57,7 +57,7 @@ func TestProofOutlastsCompaction(t *testing.T) {
 					first.awaitText("/api/v1/conditions", "Outcome: "+outcome+".")
 					first.awaitText("/api/v1/incidents", `"transaction_outcome":"`+outcome)
 					first.awaitText("/", "outcome "+outcome)
-					kept := first.awaitText("/api/v1/proofs?topic=orders&partition=0", `"proof_version":1`)
+					kept := first.awaitText("/api/v1/proofs?topic=orders&partition=0", `"proof_version":2`)
 					if strings.Contains(kept, "secret") || strings.Contains(kept, "c2VjcmV0") {
 						t.Errorf("the proof has the record: %s", kept)
 					}

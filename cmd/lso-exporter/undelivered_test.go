@@ -408,7 +408,7 @@ func TestOutputWaitsForItsOffsets(t *testing.T) {
 			s.process(cl, 1)
 			s.endOffline(cl, kgo.TryCommit)
 			e := newSite(t, s.cluster)
-			e.awaitText("/api/v1/proofs?topic=orders", `"proof_version":2`)
+			e.awaitText("/api/v1/proofs?topic=orders", `"open_offsets":[`)
 			s.abortNext(cl)
 			command := applying(e.awaitUndelivered().Commands[0])
 			s.command(0, "repair --topic orders --proof "+e.base, "Refused: the transaction's offset commits are still open")

@@ -17,7 +17,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 )
 
-// Version is the latest format. Version 1 lacks Offsets.
+// Version is the format that Encode writes. Decode also reads version 1, which lists no offset commits.
 const Version = 2
 
 // Size limits. A typical proof has 1 to 20 KiB.
@@ -60,11 +60,7 @@ func (p *Proof) Encode() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	version := Version
-	if len(p.OpenOffsets) == 0 && !p.OffsetsUnknown {
-		version = 1 // so that earlier releases can read it
-	}
-	line, err := json.Marshal(envelope{version, checksum(body), body})
+	line, err := json.Marshal(envelope{Version, checksum(body), body})
 	if len(line) > MaxBytes {
 		return nil, ErrTooLarge
 	}

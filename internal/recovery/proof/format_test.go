@@ -24,7 +24,7 @@ func TestRead(t *testing.T) {
 		"sorted keys":      {strings.Replace(text, `"topic":"orders","partition":3`, `"partition":3,"topic":"orders"`, 1), ""},
 		"other escapes":    {strings.Replace(text, `\u0026`, "&", 1), ""},
 		"another decision": {strings.Replace(text, "PrepareCommit", "PrepareAbort", 1), "checksum does not match"},
-		"later version":    {strings.Replace(text, `"proof_version":1`, `"proof_version":3`, 1), "upgrade lso-exporter"},
+		"later version":    {strings.Replace(text, `"proof_version":2`, `"proof_version":3`, 1), "upgrade lso-exporter"},
 		"truncated":        {text[:len(text)-1], "truncated"},
 		"too large":        {strings.Replace(text, "orders", strings.Repeat("o", MaxBytes), 1), "exceeds 1 MiB"},
 	} {
