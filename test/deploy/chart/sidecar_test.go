@@ -153,13 +153,11 @@ func TestScratchVolume(t *testing.T) {
 }
 
 func TestOnlyTheStandaloneChartHasAScratchVolumeByDefault(t *testing.T) {
-	for _, values := range []string{`{}`, `{scratchVolume: null}`} {
-		alone := manifests(mustRender(t, standalone, "1.37.2", minimal, values))
-		beside := manifests(mustRender(t, application, "1.37.2", minimalSidecar, library+": "+values))
-		for _, text := range []string{"emptyDir", "safe-to-evict"} {
-			if !strings.Contains(alone, text) || strings.Contains(beside, text) {
-				t.Errorf("%s: want %s only in the first of\n%s\n%s", values, text, alone, beside)
-			}
+	alone := manifests(mustRender(t, standalone, "1.37.2", minimal))
+	beside := manifests(mustRender(t, application, "1.37.2", minimalSidecar))
+	for _, text := range []string{"emptyDir", "safe-to-evict"} {
+		if !strings.Contains(alone, text) || strings.Contains(beside, text) {
+			t.Errorf("want %s only in the first of\n%s\n%s", text, alone, beside)
 		}
 	}
 }

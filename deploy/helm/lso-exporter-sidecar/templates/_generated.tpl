@@ -315,10 +315,10 @@ Lists are split, booleans parsed, and alternative expressions joined.
 {{/*
 The name of the emptyDir that holds a repair's backup. Empty if it is disabled, or if the
 user mounts something at /tmp. It has no sizeLimit, because exceeding one evicts the pod.
-Takes the values, which lack scratchVolume after an upgrade from 0.6.0 with --reuse-values.
+Takes the values.
 */}}
 {{- define "lso-exporter-sidecar.scratchVolume" -}}
-{{- $wanted := ternary .scratchVolume (include "lso-exporter-sidecar.scratchByDefault" . | eq "true") (kindIs "bool" .scratchVolume) -}}
+{{- $wanted := .scratchVolume -}}
 {{- range .volumeMounts }}{{ if eq (clean .mountPath) "/tmp" }}{{ $wanted = false }}{{ end }}{{ end -}}
 {{- if $wanted }}scratch-lso-exporter{{ end -}}
 {{- end -}}

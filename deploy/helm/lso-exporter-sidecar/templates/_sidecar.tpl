@@ -57,9 +57,6 @@ exporter mounts them. A missing volume must not keep the pod from starting.
 {{- end -}}
 {{- end -}}
 
-{{/* An emptyDir would change how the application's pod is evicted. */}}
-{{- define "lso-exporter-sidecar.scratchByDefault" }}false{{ end -}}
-
 {{- define "lso-exporter-sidecar.imagePullSecrets" -}}
 {{- $values := index .Values "lso-exporter-sidecar" -}}
 {{- if $values.enabled }}{{ include "lso-exporter-sidecar.pullSecrets" (dict "global" $values.global) }}{{ end -}}

@@ -128,6 +128,3 @@ httpGet:
 {{- $entry := index .root.Values.secrets .name -}}
 {{- $entry.existingSecret | default (printf "%s-%s" (include "lso-exporter.fullname" .root) .name) -}}
 {{- end -}}
-
-{{/* This pod runs the repairs that a sidecar has no room for. */}}
-{{- define "lso-exporter.scratchByDefault" }}true{{ end -}}
