@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Applications get the sidecar of 0.6.0, and are upgraded without a change to their manifests.
+// Applications get the sidecar of previousRelease, and are upgraded without a change to their manifests.
 //
 // kubectl drain must then evict them without any flag. One sidecar, which has no volume for a
 // backup, rewrites a hang of 1 GB. Each record must arrive once and in order.
@@ -19,7 +19,6 @@ func TestUpgradedSidecarDrainsAndRepairs(t *testing.T) {
 	}
 	r := newRepairStory(t)
 	viaHelm, viaKustomize := repairSidecars[0], repairSidecars[1]
-	viaHelm.upgraded, viaKustomize.upgraded = true, true
 	viaHelm.prepare(t, r.dir)
 	apply := viaKustomize.prepare(t, r.dir)
 	shell(t, r.dir, viaHelm.installPreviousChart()+fmt.Sprintf(`

@@ -35,8 +35,8 @@ const (
 	exporterImage = registry + "/lso-exporter"
 	appImage      = "registry.example/app:1"
 	repository    = "../.."
-	// previousRelease is the commit from which the test upgrades.
-	previousRelease = "32f680bc"
+	// previousRelease is the commit of the last release, from which the tests upgrade.
+	previousRelease = "49f562c2"
 )
 
 // shell runs a script in a directory, with the installed tools first on its path.

@@ -32,7 +32,7 @@ const (
 
 var (
 	standalone = workload{secured: true}
-	writer     = workload{name: "writer", form: byHelm, replicas: 1, brokers: directBrokers, secured: true, upgraded: true, output: "carts", topics: "carts"}
+	writer     = workload{name: "writer", form: byHelm, replicas: 1, brokers: directBrokers, secured: true, output: "carts", topics: "carts"}
 	books      = workload{name: "books", form: byKustomize, replicas: 2, brokers: directBrokers, secured: true, static: true, declared: true, input: "calm", groups: "books"}
 	walled     = workload{name: "walled", form: byKustomize, replicas: 1, brokers: directBrokers, input: "walled", groups: "walled"}
 	cut        = workload{name: "cut", form: byKustomize, replicas: 1, brokers: directBrokers, input: "cut", groups: "cut"}

@@ -46,8 +46,6 @@ type workload struct {
 	// declared sets its group's commit interval, without which a stop pages only after an
 	// exporter has seen the group working for about ten minutes.
 	declared bool
-	// upgraded sidecars begin with previousRelease, which refuses the guide's granularity.
-	upgraded bool
 }
 
 func (w workload) in() string { return cmp.Or(w.namespace, "default") }
@@ -111,9 +109,8 @@ func (w workload) fromGuide(t *testing.T, begin string) string {
 	}
 	omitted := func(line string) bool {
 		secures := strings.Contains(line, "COMMAND_CONFIG") || strings.Contains(line, "commandConfig")
-		compacts := strings.Contains(strings.ToLower(line), "granularity")
 		return w.groups == "" && strings.Contains(line, "my-group") || w.topics == "" && strings.Contains(line, "my-topic") ||
-			secures && !w.secured || compacts && w.upgraded
+			secures && !w.secured
 	}
 	var lines []string
 	for line := range strings.SplitSeq(match[2], "\n") {

@@ -145,15 +145,3 @@ func TestOnlyANewExporterAsksForTheLimitOfAnApplication(t *testing.T) {
 		}
 	}
 }
-
-// The rule files of 0.3.0 and 0.4.0 add an allowance to the first minute and to their threshold.
-func TestAllowancesOfReleasedRules(t *testing.T) {
-	stuck := func(c *consumer) { c.end += 20 }
-	if got := (run{length: 5 * minute, behave: stuck}).last().Provisional[reader]; got != 89*minute {
-		t.Errorf("an unknown group gets %v, want 89m", got)
-	}
-	declared := lag.Policy{CommitInterval: func(string) time.Duration { return 10 * minute }}
-	if got := (run{length: 20 * minute, behave: stuck, settings: declared}).last().Allowances; !maps.Equal(got, map[string]time.Duration{"configured/g": 14 * minute}) {
-		t.Errorf("a declared group gets %v, want 14m", got)
-	}
-}

@@ -1,6 +1,8 @@
 package alertoracle
 
 import (
+	"bytes"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -126,16 +128,22 @@ func TestTheRulesOnlyBridgeAStart(t *testing.T) {
 	}
 }
 
-func TestTheCheckOfVerdictsRejectsEarlierRules(t *testing.T) {
+func TestTheCheckOfVerdictsRejectsBrokenRules(t *testing.T) {
 	promtool.Require(t)
 	t.Parallel()
-	for _, s := range []*story{besideAnotherProgram(), shortPauses("short pauses", never, 0), raisedThreshold("a reload", never)} {
-		s.rules = releasedRules(t, "0.5.0")
+	rules, err := os.ReadFile(shipped)
+	must(t, err)
+	for _, c := range []struct{ right, broken, want string }{
+		{"keep_firing_for: 5m", "keep_firing_for: 15m", "KafkaGroupStopped of billing orders fires at"},
+		{"alert: KafkaGroupStopped\n", "alert: KafkaGroupStopped\n        for: 5m\n", "KafkaGroupStopped of billing orders is due at"},
+	} {
+		s := besideAnotherProgram()
+		s.rules = bytes.ReplaceAll(rules, []byte(c.right), []byte(c.broken))
 		db := play(t, s)
 		alerts := db.alerts(t)
 		db.verdicts.from = 0
-		if found := strings.Join(db.overruled(alerts), "\n"); !strings.Contains(found, "KafkaGroupStopped of billing orders fires at") {
-			t.Errorf("%s: the check finds only %q", s.name, found)
+		if found := strings.Join(db.overruled(alerts), "\n"); !strings.Contains(found, c.want) {
+			t.Errorf("with %q, the check finds only %q", c.broken, found)
 		}
 	}
 }

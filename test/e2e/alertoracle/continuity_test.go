@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -175,7 +176,8 @@ func TestAnUpgradeResolvesNoPage(t *testing.T) {
 		// Alertmanager keeps an alert for four minutes after Prometheus last sent it.
 		resumed = rulesReplaced + minute
 	)
-	released := releasedRules(t, "0.4.0")
+	releasedRules, err := os.ReadFile(released)
+	must(t, err)
 	for _, exportersReplaced := range []time.Duration{rulesReplaced - 5*minute, rulesReplaced} {
 		t.Run(fmt.Sprint("exporters at ", exportersReplaced), func(t *testing.T) {
 			promtool.Require(t)
@@ -186,7 +188,7 @@ func TestAnUpgradeResolvesNoPage(t *testing.T) {
 			}}
 			upgraded := play(t, &s)
 			upgraded.forgetBefore(rulesReplaced)
-			s.rules = released
+			s.rules = releasedRules
 
 			var pages []*alert
 			for _, a := range play(t, &s).alerts(t) {

@@ -183,7 +183,7 @@ func (h *history) checkFloor(db *database, standalone *exporter) {
 		if !f.reportedBy(target{Pipeline: standalone.Pipeline}) {
 			h.t.Errorf("seed %d: %v, and its report is HEALTHY", h.seed, f)
 		}
-		if db != nil && db.queried["kafka_alert_seconds"] { // older rule files decide for themselves
+		if db != nil {
 			db.add(fmt.Sprintf("floor_reached{cluster=%q,subject=%q,group=%q}", h.cluster(false), f.topic, f.group), f.at, 1)
 		}
 	}

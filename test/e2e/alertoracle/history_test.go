@@ -102,9 +102,7 @@ func run(t *testing.T, seed int, db *database) *history {
 	for i, name := range []string{"orders", "ledger"} {
 		h.pipelines = append(h.pipelines, newPipeline(h.world, name, incidents[(2*seed+i)%len(incidents)], h.random))
 	}
-	if db.jobs {
-		h.job = newJob(h.world, habits[seed%len(habits)], rand.New(rand.NewPCG(uint64(seed), 1)))
-	}
+	h.job = newJob(h.world, habits[seed%len(habits)], rand.New(rand.NewPCG(uint64(seed), 1)))
 	for _, p := range h.pipelines {
 		if p.incident == producerKilled || p.incident == lateWrite {
 			h.diagnoseRepeatedly(db, p.name, p.from)

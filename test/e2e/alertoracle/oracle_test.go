@@ -18,7 +18,11 @@ var (
 	count = flag.Int("histories", 7, "number of histories; seven cover every kind of incident and job")
 )
 
-const shipped = "../../../deploy/prometheus/lso-exporter.rules.yml"
+// The default rule files of today and of the last release. deploy/release/README.md says how to renew the latter.
+const (
+	shipped  = "../../../deploy/prometheus/lso-exporter.rules.yml"
+	released = "testdata/released.rules.yml"
+)
 
 // batch is the number of histories that one promtool process evaluates.
 const batch = 4
@@ -133,15 +137,10 @@ func TestReplayWithGaps(t *testing.T) {
 	checkSeed(t, withRetention, 163)
 }
 
-// A rule file of an earlier release still works with today's metrics. Version 0.8.0 generated
-// the same file as 0.9.0.
+// During an upgrade, the rules of the last release read today's metrics.
 func TestReleasedRules(t *testing.T) {
-	for _, release := range []string{"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.9.0", "0.10.0", "0.11.0"} {
-		t.Run(release, func(t *testing.T) {
-			for _, failure := range check(t, withIncidents, "testdata/rules-"+release+".yml", 1, 3) {
-				t.Error(failure)
-			}
-		})
+	for _, failure := range check(t, withIncidents, released, 1, 3) {
+		t.Error(failure)
 	}
 }
 

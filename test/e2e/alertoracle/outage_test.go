@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,7 +20,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	incidentlog "github.com/lso-exporter/lso-exporter/internal/monitor/incident"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
-	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
 var outages = flag.Int("outages", matrix.Choose(1, 3), "the number of seeded broker faults")
@@ -151,15 +151,10 @@ func TestOutageStories(t *testing.T) {
 	}
 }
 
-func TestAKafkaFaultPagesWithTheRulesOfEarlierReleases(t *testing.T) {
-	promtool.Require(t)
-	t.Parallel()
-	pagesForKafka := map[string]wanted{"cluster": notifiedBy("GroupStopped", breaks+8*minute)}
-	for release, wanted := range map[string]map[string]wanted{"0.11.0": eightMinutes, "0.10.0": eightMinutes, "0.9.0": eightMinutes, "0.7.0": eightMinutes, "0.6.0": eightMinutes, "0.5.0": eightMinutes, "0.4.0": pagesForKafka, "0.3.0": pagesForKafka} {
-		t.Run(release, func(t *testing.T) {
-			(&story{cluster: threeReplicas, length: 32 * minute, setup: twoBrokersDown, rules: releasedRules(t, release), wanted: wanted}).check(t)
-		})
-	}
+func TestAKafkaFaultPagesWithTheReleasedRules(t *testing.T) {
+	rules, err := os.ReadFile(released)
+	must(t, err)
+	(&story{cluster: threeReplicas, length: 32 * minute, setup: twoBrokersDown, rules: rules, wanted: eightMinutes}).check(t)
 }
 
 func TestAnOutageIsNeitherAWaitNorLearned(t *testing.T) {

@@ -48,7 +48,6 @@ type database struct {
 	step, length time.Duration
 
 	rules   []byte
-	jobs    bool                 // the rules are new enough for the habits of jobs
 	queried map[string]bool      // the metrics that the rules use
 	series  map[string][]float64 // one value per scrape interval; NaN for none
 
@@ -77,15 +76,6 @@ func newDatabase(t *testing.T, path string) *database {
 	return databaseOf(t, content, scrapeInterval, length)
 }
 
-// releasedRules returns the default rule file of a release, for story.rules.
-func releasedRules(t *testing.T, release string) []byte {
-	content, err := os.ReadFile("testdata/rules-" + release + ".yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return content
-}
-
 func databaseOf(t *testing.T, content []byte, step, length time.Duration) *database {
 	var file ruleFile
 	if err := yaml.Unmarshal(content, &file); err != nil {
@@ -104,7 +94,6 @@ func databaseOf(t *testing.T, content []byte, step, length time.Duration) *datab
 	for _, name := range regexp.MustCompile(`(kafka|lso_exporter)_\w+`).FindAllString(string(db.rules), -1) {
 		db.queried[name] = true
 	}
-	db.jobs = db.queried["kafka_alert_seconds"] || db.queried["kafka_condition_seconds"]
 	// Deployments of one simulated cluster are judged apart by giving them different names, which
 	// the rules would rightly report as a conflict.
 	delete(db.queried, "lso_exporter_cluster_info")

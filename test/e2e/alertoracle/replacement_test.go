@@ -137,15 +137,6 @@ func TestStoriesOfReplacements(t *testing.T) {
 	}
 }
 
-// The rules of 0.9.0 know no pauses. They page as they did, and no later.
-func TestReleasedRulesIgnorePauses(t *testing.T) {
-	s := &story{
-		length: learned + 30*minute, rules: releasedRules(t, "0.9.0"), setup: (*world).pausesAcrossReplacements,
-		wanted: map[string]wanted{"freezes": pagesSince(learned, learned+20*minute), "dies": pagesSince(learned, learned+20*minute)},
-	}
-	s.coarse().check(t)
-}
-
 // coarse returns a story with fewer sweeps and scrapes, on a cluster without Kafka's usual delays.
 func (s story) coarse() *story {
 	s.scrape, s.cluster = minute, promptCluster

@@ -117,7 +117,7 @@ func play(t *testing.T, s *story) *database {
 	}
 	db := databaseOf(t, rules, cmp.Or(s.scrape, scrapeInterval), s.length)
 	if s.rules != nil {
-		db.verdicts.from = never // released and plain rules have their own verdicts
+		db.verdicts.from = never // other rules need not follow the exporter's verdicts
 	}
 	for series, value := range s.foreign {
 		for at := time.Duration(0); at <= s.length; at += db.step {

@@ -103,6 +103,7 @@ var unscheduled = map[string]string{
 	"LSO_SUITES_TOOLS":      "set by the test",
 	"LSO_STRIMZI_CRD":       "names a file of another project",
 	"-first":                "selects the first seed",
+	"-release":              "renews the snapshot of documented names",
 	"-update":               "rewrites golden files",
 }
 

@@ -1,21 +1,16 @@
-// Package compat checks that every public name of every release still exists.
+// Package compat checks that the documented names of the last release still exist.
 //
-// Each directory in testdata lists the names that one release added: release-1 is
-// commit 12c39a2, release-2 is afaebad, release-3 is 33b05fb7, release-4 is 5241a526,
-// release-5 is 8133b021, release-6 is 32f680bc, release-7 is d8a69477, release-8 is 3d63f735,
-// release-9 is 50335bd2, release-10 is 8b3ff5cd and release-11 is 3e68cf9d.
-//
-// To add a release, run this package in its checkout with -release NAME. Never edit a listing to
-// make a test pass.
+// The listings in testdata are a snapshot of that release. Never edit them to make a test pass. To
+// remove a name on purpose, add a line to the unreleased section of CHANGELOG.md that has the word
+// "removed" and the name in backticks. deploy/release/README.md says how a release renews the snapshot.
 package compat
 
 import (
-	"errors"
 	"flag"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -23,43 +18,50 @@ import (
 
 const root = "../../.."
 
-var release = flag.String("release", "", "list the names that no earlier release has in this new directory of testdata")
+// This is not -update, because "make generate" would then approve every removal.
+var release = flag.Bool("release", false, "replace the snapshot with the current names")
 
-// keeps fails for each name in a listing of any release that is not among the current
-// names.
+// keeps fails for each entry of a listing that is not current, unless the changelog announces the
+// removal of one of its words.
 func keeps(t *testing.T, listing string, current []string) {
 	t.Helper()
-	paths, _ := filepath.Glob(filepath.Join("testdata", "*", listing+".txt")) // the pattern is valid
-	if len(paths) == 0 && *release == "" {
-		t.Fatalf("no release has the listing %s", listing)
-	}
-	released := make(map[string]bool, len(current))
-	for _, name := range current {
-		released[name] = false
-	}
-	for _, path := range paths {
-		for line := range strings.Lines(string(read(t, path))) {
-			name := strings.TrimSuffix(line, "\n")
-			if _, exists := released[name]; !exists {
-				t.Errorf("removed or changed since %s: %s", filepath.Base(filepath.Dir(path)), name)
-			}
-			released[name] = true
+	path := filepath.Join("testdata", listing+".txt")
+	if *release {
+		entries := slices.Compact(slices.Sorted(slices.Values(current)))
+		if err := os.WriteFile(path, []byte(strings.Join(entries, "\n")+"\n"), 0o644); err != nil {
+			t.Fatal(err)
 		}
 	}
-	maps.DeleteFunc(released, func(_ string, listed bool) bool { return listed })
-	if *release != "" && len(released) > 0 {
-		create(t, filepath.Join("testdata", *release, listing+".txt"), strings.Join(slices.Sorted(maps.Keys(released)), "\n")+"\n")
+	removed := removedNames(string(read(t, filepath.Join(root, "CHANGELOG.md"))))
+	isRemoved := func(word string) bool { return slices.Contains(removed, word) }
+	for line := range strings.Lines(string(read(t, path))) {
+		entry := strings.TrimSpace(line)
+		if !slices.Contains(current, entry) && !slices.ContainsFunc(strings.Fields(entry), isRemoved) {
+			t.Errorf("%q is gone, but no unreleased line of CHANGELOG.md has its `name` and the word \"removed\"", entry)
+		}
 	}
 }
 
-// create writes a new listing. It never replaces one.
-func create(t *testing.T, path, content string) {
-	t.Helper()
-	if _, err := os.Stat(path); err == nil {
-		t.Fatalf("%s exists; name a new release", path)
+var quoted = regexp.MustCompile("`([^`]+)`")
+
+// removedNames returns the names in backticks on those lines of the unreleased section that say "removed".
+func removedNames(changelog string) (names []string) {
+	_, unreleased, _ := strings.Cut(changelog, "\n## Unreleased")
+	unreleased, _, _ = strings.Cut(unreleased, "\n## ")
+	for line := range strings.Lines(unreleased) {
+		if strings.Contains(strings.ToLower(line), "removed") {
+			for _, m := range quoted.FindAllStringSubmatch(line, -1) {
+				names = append(names, m[1])
+			}
+		}
 	}
-	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(content), 0o644)); err != nil {
-		t.Fatal(err)
+	return names
+}
+
+func TestOnlyAnUnreleasedRemovalExcusesAName(t *testing.T) {
+	const changelog = "# Changelog\n\n## Unreleased (2.0.0)\n\n- `a` is faster.\n- Removed: `b` and `c`.\n\n## 1.0.0\n\n- `d` is removed.\n"
+	if got, want := removedNames(changelog), []string{"b", "c"}; !slices.Equal(got, want) {
+		t.Errorf("removed names: %q, want %q", got, want)
 	}
 }
 

@@ -85,12 +85,12 @@ func TestChartValues(t *testing.T) {
 	keeps(t, "chart-values", values)
 }
 
-// A metric keeps its released labels. It may gain others after them.
 func TestMetrics(t *testing.T) {
 	var lines []string
 	for _, m := range metrics.Catalogue() {
-		for n := range len(m.Labels) + 1 {
-			lines = append(lines, fmt.Sprintf("%s %s %v", m.Name, m.Type, m.Labels[:n]))
+		lines = append(lines, fmt.Sprint(m.Name, " ", m.Type))
+		for _, label := range m.Labels {
+			lines = append(lines, fmt.Sprint(m.Name, " label ", label))
 		}
 	}
 	keeps(t, "metrics", lines)

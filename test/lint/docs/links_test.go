@@ -72,27 +72,30 @@ func TestIndexListsEveryPage(t *testing.T) {
 	}
 }
 
-// Released rules, dashboards, charts and binaries name these files and headings in the repository,
-// where nothing can redirect them.
-func TestReleasedTargetsStay(t *testing.T) {
+// Rules, dashboards and charts name pages of the manual. So do the rules of the last release, which
+// keep running during an upgrade.
+func TestLinksOfDeployedFiles(t *testing.T) {
 	all := pages(t)
-	for _, target := range []string{
-		"concepts/blocking-transactions.md#reasons", "concepts/blocking-transactions.md#verdicts",
-		"concepts/group-states.md", "concepts/offsets-and-lag.md", "concepts/sweeps.md",
-		"concepts/transaction-outcome.md", "concepts/transaction-statistics.md",
-		"guides/alerting.md", "guides/dashboard.md", "guides/diagnose.md", "guides/handling-a-page.md",
-		"guides/kubernetes.md#sidecar", "guides/recipes.md#find-the-instance-that-is-behind",
-		"guides/repair.md#deleted-records", "guides/scaling.md", "guides/scopes.md", "guides/security.md",
-		"guides/sidecars.md", "guides/status-page.md",
-		"reference/alerts.md", "reference/audit.md", "reference/configuration.md", "reference/image.md",
-		"reference/kubernetes.md#alertmanagerconfig", "reference/metrics.md",
-		"reference/recovery.md#repairs-that-need-a-file",
-		"simulator/overview.md", "simulator/scenarios.md",
+	manualLink := regexp.MustCompile(`(docs/[\w/-]+\.md)(?:#([\w-]+))?`)
+	for _, pattern := range []string{
+		"dashboards/*.json", "deploy/*/*.y*ml", "deploy/helm/*/*.*", "deploy/helm/*/*/*.*",
+		"test/e2e/alertoracle/testdata/released.rules.yml",
 	} {
-		page, anchor, _ := strings.Cut(target, "#")
-		content, found := all["docs/"+page]
-		if !found || (anchor != "" && !slices.Contains(anchors(content), anchor)) {
-			t.Errorf("a released file links to docs/%s, which is missing", target)
+		files, err := filepath.Glob(filepath.Join(root, pattern))
+		if err != nil || len(files) == 0 {
+			t.Fatalf("no file matches %s: %v", pattern, err)
+		}
+		for _, file := range files {
+			content, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, m := range manualLink.FindAllStringSubmatch(string(content), -1) {
+				page, found := all[m[1]]
+				if anchor := m[2]; !found || (anchor != "" && !slices.Contains(anchors(page), anchor)) {
+					t.Errorf("%s links to %s, which is missing", file, m[0])
+				}
+			}
 		}
 	}
 }

@@ -7,103 +7,213 @@ groups:
         expr: |
           # When each problem began. The label id identifies an alert, whichever exporter reports it.
           # An episode is a value in Kafka, such as the offset at which a group waits.
-          # A new exporter that finds the same episode within 15 minutes continues its predecessor's wait.
           min by(cluster,id,episode) (
             timestamp(kafka_alert_seconds) - kafka_alert_seconds
-            or last_over_time(lso_exporter:began{episode!=""}[15m]) and on(cluster,id,episode) kafka_alert_due_after_seconds{episode!=""}
+            # A new exporter that finds the same episode within 15 minutes continues its predecessor's wait.
+            or last_over_time(lso_exporter:began{episode!=""}[15m])
+              and on(cluster,id,episode) kafka_alert_due_after_seconds{episode!="",witnessed=""}
+              # A report without an episode has interrupted the wait.
+              unless on(cluster,id) last_over_time(lso_exporter:began{episode=""}[15m])
+            # An offset does not recur, but the same brokers can fail again. Once a fault's exporter has seen
+            # its end, +Inf replaces the start, so nothing continues that fault.
+            or Inf + last_over_time(kafka_alert_due_after_seconds{subject="fault",episode!=""}[15m])
+              and on(cluster,job,instance) lso_exporter_alerts_current == 1
+          )
+      - record: lso_exporter:remembered_due_after
+        expr: |
+          # The threshold that earlier exporters had for an alert. An exporter asks for it by the label
+          # subject, until it has learned the group or application.
+          min by(cluster,id,episode,subject) (
+            group by(cluster,id,episode,subject) (kafka_alert_due_after_seconds{subject!=""})
+            * on(cluster,subject) group_left() max by(cluster,subject) (
+              # A year on a group's wait means that the limit was withdrawn.
+              lso_exporter:limit{subject=~"(group|members)/.*"} < 365 * 86400 or lso_exporter:limit{subject!~"(group|members|pause|cleared)/.*"}
+            )
+            # An exporter that cannot decide the alert keeps its predecessor's threshold for 15 minutes.
+            or on(cluster,id,episode,subject) last_over_time(kafka_alert_due_after_seconds{subject!="",episode!=""}[15m])
+              and on(cluster,id,episode,subject) kafka_alert_due_after_seconds{subject!=""} == +Inf
           )
       - record: lso_exporter:overdue
         expr: |
           # The seconds since each alert became due, as of its last scrape. They are negative while it is pending.
-          max by(cluster,id) (
-            max by(cluster,id,episode) (timestamp(kafka_alert_due_after_seconds))
-            - on(cluster,id,episode) min by(cluster,id,episode) (lso_exporter:began)
-            - on(cluster,id,episode) min by(cluster,id,episode) (
-              # An exporter sets the label subject while it has not learned the group or application.
-              group by(cluster,id,episode,subject) (kafka_alert_due_after_seconds{subject!=""})
-                * on(cluster,subject) group_left() max by(cluster,subject) (lso_exporter:limit)
-              # One that cannot decide at all keeps its predecessor's threshold for the same episode.
-              or on(cluster,id,episode,subject) last_over_time(kafka_alert_due_after_seconds{subject!="",episode!=""}[15m])
-                and on(cluster,id,episode,subject) kafka_alert_due_after_seconds{subject!=""} == +Inf
-              or on(cluster,id,episode,subject) kafka_alert_due_after_seconds
+          min by(cluster,id,episode,subject,witnessed) (
+            max by(cluster,id,episode,subject,witnessed) (timestamp(kafka_alert_due_after_seconds))
+            - on(cluster,id,episode) group_left() min by(cluster,id,episode) (lso_exporter:began)
+            - on(cluster,id,episode,subject) group_left() min by(cluster,id,episode,subject) (
+              lso_exporter:remembered_due_after or on(cluster,id,episode,subject) kafka_alert_due_after_seconds
+            )
+            # The longest remembered pause must be over too. It may have begun before its exporter started.
+            or (
+              timestamp(kafka_alert_pause_seconds) - on(cluster,id,episode) group_left() min by(cluster,id,episode) (lso_exporter:began{episode!=""})
+              or kafka_alert_pause_seconds
+            ) - on(cluster,pause) group_left() max by(cluster,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0)
+          )
+      - record: lso_exporter:due_by_memory
+        expr: |
+          # The alerts of new exporters that are due by a remembered threshold or a remembered start.
+          group by(cluster,id) (
+            lso_exporter:overdue{subject!=""} >= 0 or lso_exporter:overdue{subject="",episode!="",witnessed=""} >= 0
+            # An exporter that does not know a group's pause gives the group up too soon, even before its page.
+            or kafka_alert_pause_seconds{subject="lapsed"} - on(cluster,pause) group_left() max by(cluster,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0) >= 0 < 86400
+          )
+      - record: lso_exporter:firing
+        expr: |
+          # The alerts that fire, with the id that exporters give them.
+          group by(cluster,id,group,application,namespace,mass_stop) (
+            label_join(
+              group without(id) (
+                ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}
+                # For ten minutes after an upgrade, the alerts of the earlier rules count too.
+                or on(cluster,alertname,group,topic,partition) last_over_time(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}[10m])
+                  unless on() lso_exporter:job_current offset 10m
+              ),
+              "id", "/", "alertname", "group", "topic", "partition", "broker", "objective"
+            )
+            or label_join(label_join(
+              group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",topic=""}),
+              "id", "/", "alertname", "group", "topic", "partition", "broker", "objective", "application"
+            ), "id", "", "id", "affects")
+          )
+      - record: lso_exporter:continued
+        expr: |
+          # The firing alerts that a new exporter reports, but needs more time to find due.
+          group by(cluster,id) (
+            lso_exporter:overdue{witnessed=""}
+            # A wait that is five minutes short of its remembered limit is a usual wait, and no problem.
+            unless (
+              lso_exporter:overdue{subject!="",episode!=""} < -300 and on(cluster,subject) lso_exporter:limit{subject!~"(pause|cleared)/.*"}
+              # A wait that the last exporter reported without an episode, as after an outage, may be much older.
+              unless on(cluster,id) last_over_time(lso_exporter:began{episode=""}[15m])
             )
           )
-      - record: lso_exporter:routing
-        expr: |
-          # The labels that an alert has beyond its subject, and whether it fires.
-          time() * topk by(cluster,id) (1, group by(cluster,id,alertstate,group,application,namespace,mass_stop) (
-            # A firing alert keeps its labels, or it would page again.
-            label_join(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")
-            or label_join(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic=""}, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective", "application")
-            # An alert that fired just before these rules were loaded counts too, as in an upgrade.
-            or on(cluster,id) label_join(last_over_time(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}[10m])
-              unless on() lso_exporter:reading offset 10m, "id", "/", "alertname", "group", "topic", "partition", "broker", "objective")
-            or on(cluster,id) label_replace(
-              group by(cluster,id,group,application,job,mass_stop) (
-                # A stop is part of a mass stop if 10 groups become due together, unless an older one still fires.
-                label_replace(
-                  kafka_alert_seconds{alertname="KafkaGroupStopped"}
-                  and on(cluster,id) lso_exporter:overdue > -150
-                  unless on(cluster,group,topic) ALERTS{alertname="KafkaGroupStopped"} offset 2m30s
-                  and on(cluster) count by(cluster) (group by(cluster,group) (
-                    kafka_alert_seconds{alertname="KafkaGroupStopped"}
-                    and on(cluster,id) lso_exporter:overdue > -150
-                    unless on(cluster,group,topic) ALERTS{alertname="KafkaGroupStopped"} offset 2m30s
-                  )) >= 10
-                  unless on(cluster) ALERTS{alertname="KafkaGroupMassStop"} offset 10m,
-                  "mass_stop", "true", "", ""
-                )
-                # The namespace is that of a sidecar. A producer's comes first, then one that knows the transaction.
-                or on(cluster,id) kafka_alert_seconds{writes="true"}
-                or on(cluster,id) kafka_alert_seconds{partial="",job=~"(.+)/.+-lso-exporter"}
-                or on(cluster,id) kafka_alert_seconds{partial=""}
-                or on(cluster,id) kafka_alert_seconds{partial="true"}
-                # An alert on a threshold that only the rules have lacks an exporter's verdict.
-                or on(cluster,id) lso_exporter:reported{due=""}
-              ),
-              "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
-            )
-          ))
+          and on(cluster,id) lso_exporter:firing
+          unless on(cluster,id) lso_exporter:due_by_memory
       - record: lso_exporter:reported
         expr: |
           # The exporters' reports of each alert that must fire.
-          # A firing alert continues while an exporter has it at all, because a new one needs time to find it due.
-          kafka_alert_seconds and on(cluster,id) lso_exporter:routing{alertstate="firing"}
-            # A wait that a remembered limit shows to be a usual one does not count. Only an episode's wait survives a restart.
-            unless on(cluster,id,subject) (kafka_alert_due_after_seconds{subject!="",episode!=""} and on(cluster,subject) lso_exporter:limit and on(cluster,id) lso_exporter:overdue < -300)
-          # An alert begins on an exporter's verdict, or on what its predecessors knew.
-          or (
-            kafka_alert_seconds{due="true"} unless on(cluster,subject) lso_exporter:limit
-            or kafka_alert_seconds and on(cluster,id) lso_exporter:overdue >= 0
+          kafka_alert_seconds and on(cluster,id) (
+            # An exporter's verdict stands, unless the exporter asks for a limit that is remembered,
+            kafka_alert_seconds{due="true"} unless on(cluster,subject) lso_exporter:limit{subject!~"(pause|cleared)/.*"}
+              # or the alert would begin within a remembered pause.
+              unless on(cluster,id,job,instance) (
+                kafka_alert_pause_seconds < on(cluster,pause) group_left() max by(cluster,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0)
+                unless on(cluster,id) lso_exporter:firing
+              )
+            or lso_exporter:due_by_memory
+            or lso_exporter:continued
+          )
+          # No alert on loss begins if earlier exporters have cleared all its gaps.
+          unless on(cluster,id,job,instance) (kafka_alert_gap_end_offset unless on(cluster,id,job,instance) (kafka_alert_gap_end_offset unless kafka_alert_gap_end_offset <= on(cluster,subject) group_left() max by(cluster,subject) (last_over_time(lso_exporter:limit{subject=~"cleared/.*"}[2h]))) unless on(cluster,id) lso_exporter:firing)
+      - record: lso_exporter:job_current
+        expr: |
+          # 1 if all of a job's exporters of a cluster read that cluster. An exporter that is down counts as 0.
+          min by(cluster,job) (
+            0 * lso_exporter:past_target and on(job,instance,pod) up == 0
+            or lso_exporter_alerts_current
+          )
+      - record: lso_exporter:held
+        expr: |
+          # The alerts whose end no exporter can see. Each is held for up to a day, until
+          lso_exporter:alert > time() - 86400
+          # its own exporter reads the cluster,
+          unless on(cluster,job,instance) lso_exporter_alerts_current == 1
+          # or the exporters of its job do, and they include its shard,
+          unless on(cluster,job,shard) (lso_exporter_alerts_current == 1 and on(cluster,job) lso_exporter:job_current == 1)
+          # or any exporter does, if the alert has no job,
+          unless on(cluster,job) group by(cluster) (lso_exporter_alerts_current == 1)
+          # or it ends with its workload.
+          unless on(cluster,job,alertname) lso_exporter:workload_gone
+          # A page is held longer if a Kafka fault hides its subject from a new exporter.
+          or lso_exporter:alert{severity="critical"} > time() - 86400
+            and on(cluster,job,group,topic,partition) kafka_fault_unseen_info
+          or lso_exporter:alert{severity="critical",group!=""} > time() - 86400
+            and on(cluster,job) kafka_fault_unseen_info{topic="__consumer_offsets"}
+            unless on(cluster,group) kafka_group_members
+          # A new exporter needs up to five minutes to find a problem. If keep_firing_for is shorter, only the
+          # process that reported an alert ends it sooner.
+          or lso_exporter:alert{job!=""} > time() - 300 + 300 unless on(cluster,id) (
+            lso_exporter:alert and on(cluster,job,instance) lso_exporter_alerts_current
+            unless on(cluster,job,instance) resets(lso_exporter_sweeps_total[5m]) > 0
+            # A crash loop and repeated timeouts are reported with gaps until the new exporter finds them due.
+            unless lso_exporter:alert{due="false",alertname=~"KafkaGroupStopped|KafkaProducersNotCommitting"}
+          )
+      - record: lso_exporter:stopping
+        expr: |
+          # The stops of groups that become due within 150 s, or did so in the last 150 s. That covers a
+          # rolling deployment, and leaves a later, unrelated stop its own page.
+          group by(cluster,id,group,application,job) (
+            kafka_alert_seconds{alertname="KafkaGroupStopped",group!=""}
+            and on(cluster,id) lso_exporter:overdue > -150
+            unless on(cluster,group,topic) ALERTS{alertname="KafkaGroupStopped"} offset 150s
+          )
+      - record: lso_exporter:mass_stop_member
+        expr: |
+          # The stops of a mass stop, in which ten groups become due together.
+          label_replace(lso_exporter:stopping, "mass_stop", "true", "", "")
+          and on(cluster) count by(cluster) (group by(cluster,group) (lso_exporter:stopping)) >= 10
+          # A mass stop takes no groups after ten minutes, because its page has long been sent.
+          unless on(cluster) ALERTS{alertname="KafkaGroupMassStop"} offset 10m
+      - record: lso_exporter:first_labels
+        expr: |
+          # The labels with which an alert would begin. The first matching line gives them, and a sidecar's
+          # job gives the namespace.
+          topk by(cluster,id) (1, group by(cluster,id,group,application,namespace,mass_stop) (label_replace(
+            group by(cluster,id,group,application,job,mass_stop) (
+              lso_exporter:mass_stop_member
+              or on(cluster,id) kafka_alert_seconds{writes="true"} # the producer's sidecar
+              or on(cluster,id) kafka_alert_seconds{partial="",job=~"(.+)/.+-lso-exporter"}
+              or on(cluster,id) kafka_alert_seconds{partial=""}
+              or on(cluster,id) kafka_alert_seconds{partial="true"} # the transaction is not fully known
+              or on(cluster,id) lso_exporter:reported{due=""} # a threshold that only the rules have
+            ) unless on(cluster,id) lso_exporter:firing,
+            "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
+          )))
+      - record: lso_exporter:report_with_groups
+        expr: |
+          # The best report on each partition that blocks groups. A producer's sidecar watches no group, so
+          # its report takes the groups from another exporter.
+          topk by(cluster,id) (1,
+            kafka_alert_seconds{partial="",blocked_groups!=""}
+            or on(cluster,id) kafka_alert_seconds{partial="",blocked_groups="",last_stable_offset!=""}
+              + on(cluster,id) group_left(blocked_groups) 0 * topk by(cluster,id) (1, kafka_alert_seconds{partial="true",blocked_groups!=""})
+            or on(cluster,id) kafka_alert_seconds{partial="true",blocked_groups!=""}
           )
       - record: lso_exporter:alert
         expr: |
-          # One report of each alert, preferably a complete one, with its labels. The value is when it was last reported.
-          topk by(cluster,id) (1, lso_exporter:routing)
-            + on(cluster,id) group_right(application,namespace,mass_stop)
-            0 * topk by(cluster,id) (1, lso_exporter:reported{partial=""} or on(cluster,id) lso_exporter:reported{partial="true"})
-          # The last report stays for up to a day, until its absence shows that the problem has ended:
-          or on(cluster,id) (
-            lso_exporter:alert > time() - 86400
-            # its own exporter reads the cluster,
-            unless on(cluster,job,instance) lso_exporter_alerts_current == 1
-            # or every exporter of its job does,
-            unless on(cluster,job,shard) (
-              lso_exporter_alerts_current == 1
-              unless on(job) (up unless on(job,instance) lso_exporter_alerts_current == 1)
-            )
-            # or its sidecar's workload has had no pod for 15 minutes, and another exporter reads the cluster.
-            unless on(cluster,id) (
-              lso_exporter:alert{job=~"(.+)/.+-lso-exporter|"}
-              unless on(job) last_over_time(up{job=~"(.+)/.+-lso-exporter"}[15m])
-              and on(cluster) lso_exporter_alerts_current == 1
-            )
+          # The best report of each alert, with the alert's labels. The value is when it was last reported.
+          # A firing alert keeps its labels, or it would page again.
+          time() * topk by(cluster,id) (1, lso_exporter:firing or on(cluster,id) lso_exporter:first_labels)
+          + on(cluster,id) group_right(application,namespace,mass_stop) 0 * topk by(cluster,id) (1,
+            (lso_exporter:report_with_groups and on(cluster,id) lso_exporter:reported{last_stable_offset!=""})
+            or on(cluster,id) lso_exporter:reported{partial=""}
+            or on(cluster,id) lso_exporter:reported{partial="true"}
           )
+          or on(cluster,id) lso_exporter:held
+      - alert: KafkaCoordinatorOrPartitionDown
+        expr: topk by(cluster,affects) (1, max by(cluster,affects,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaCoordinatorOrPartitionDown"}))
+        keep_firing_for: 5m
+        labels:
+          detail: ""
+          next_step: ""
+          severity: critical
+          summary: ""
+        annotations:
+          deadline: '{{range printf `bottomk(1, kafka_fault_deadline_timestamp_seconds{cluster=%q})` (or $labels.cluster "") | query}}{{.Value | humanizeTimestamp}}, when a transaction of {{printf "%q" .Labels.application}} times out{{end}}'
+          description: The pages of the applications that wait are delayed.
+          detail: '{{$labels.detail}}'
+          impact: '{{with printf `group by(group) (kafka_fault_waiting_info{group!="",cluster=%q})` (or $labels.cluster "") | query}}Waiting groups:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.group}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}{{with printf `group by(application) (kafka_fault_waiting_info{application!="",cluster=%q})` (or $labels.cluster "") | query}}Waiting producers:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.application}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/kafka-unavailable.md
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaLSOStalled
         expr: |
           topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaLSOStalled"}))
-          # Another exporter may know more. A stall that has not paged yet then needs no page of its own.
-          unless on(cluster,topic,partition) ((lso_exporter:alert{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"} or ALERTS{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}) unless on(cluster,topic,partition) ALERTS{alertname="KafkaLSOStalled"})
+          # A stall does not begin while another exporter pages for its transaction or its application's group.
+          unless on(cluster,topic,partition) ((
+            lso_exporter:alert{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}
+            or ALERTS{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}
+            or lso_exporter:alert{alertname="KafkaLSOStalled"} and on(cluster,application) ALERTS{alertname="KafkaGroupStopped",application!=""}
+          ) unless on(cluster,topic,partition) ALERTS{alertname="KafkaLSOStalled"})
         keep_firing_for: 5m
         labels:
           blocked_groups: ""
@@ -169,6 +279,35 @@ groups:
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
+      - alert: KafkaGroupStopped
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped", topic!=""}))
+        keep_firing_for: 5m
+        labels:
+          detail: ""
+          next_step: ""
+          severity: critical
+          summary: ""
+        annotations:
+          description: It does not commit in time, although records are readable.
+          detail: '{{$labels.detail}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-stopped.md
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
+      - alert: KafkaGroupMassStop
+        expr: |
+          count by(cluster) (group by(cluster,group) (lso_exporter:firing{mass_stop="true"} or lso_exporter:first_labels{mass_stop="true"})) >= 10
+          and on(cluster) (lso_exporter:alert{mass_stop="true"} or ALERTS{alertname="KafkaGroupStopped",mass_stop="true"})
+        keep_firing_for: 2m
+        labels:
+          severity: critical
+        annotations:
+          description: They may share a cause, such as Kafka, a database, a deployment or a credential. Their own pages are inhibited.
+          next_step: List them with the query ALERTS{mass_stop="true"}, and look for what they share.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/groups-stopped.md
+          summary: '{{$value}} groups{{with $labels.cluster}} in {{.}}{{end}} have stopped together'
+  - name: lso-exporter-other-pages
+    interval: 1m
+    rules:
       - alert: KafkaTransactionOwnerless
         expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionOwnerless"}))
         keep_firing_for: 5m
@@ -206,7 +345,7 @@ groups:
         annotations:
           blocked_groups: '{{with $labels.blocked_groups}}{{.}}{{else}}none known{{end}}'
           description: '{{$labels.detail}} read_committed consumers and log compaction cannot get past the last stable offset.'
-          impact: Its coordinator has not aborted it. Usually the coordinator cannot write to __transaction_state.
+          impact: Its coordinator has not aborted it. The coordinator may be unable to write to __transaction_state.
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/overdue-transaction.md
@@ -226,7 +365,7 @@ groups:
         annotations:
           description: The group has read everything up to the last stable offset.
           detail: '{{$labels.detail}}'
-          next_step: '{{with $labels.next_step}}{{.}}{{else}}Do not restart its consumers, which would not help.{{end}}'
+          next_step: '{{with $labels.next_step}}{{.}}{{else}}Do not restart its consumers, which have read all that is readable.{{end}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-blocked.md
           summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is blocked by an open transaction{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
@@ -254,24 +393,10 @@ groups:
           severity: critical
           summary: ""
         annotations:
-          description: read_committed consumers get no records from it, and their lag looks normal.
+          description: read_committed consumers get no records from that producer, and their lag can look normal.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/producers-not-committing.md
-          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
-      - alert: KafkaGroupStopped
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped"}))
-        keep_firing_for: 5m
-        labels:
-          detail: ""
-          next_step: ""
-          severity: critical
-          summary: ""
-        annotations:
-          description: It does not commit in time, although records are readable.
-          detail: '{{$labels.detail}}'
-          next_step: '{{$labels.next_step}}'
-          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-stopped.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupCommitsLost
         expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsLost"}))
@@ -282,7 +407,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
-          description: Retention or DeleteRecords was faster than the group.
+          description: Its committed offset is below the log start offset. Retention or DeleteRecords may have been faster than the group.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-lost.md
@@ -296,7 +421,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
-          description: Deletion overtook the group, and it continued after the gap.
+          description: The log start offset passed its committed offset, and its next commit was after the gap.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/skipped-records.md
@@ -315,18 +440,17 @@ groups:
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/retention-deadline.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
-      - alert: KafkaGroupMassStop
-        expr: |
-          count by(cluster) (group by(cluster,group) (lso_exporter:routing{mass_stop="true"})) >= 10
-          and on(cluster) (lso_exporter:alert{mass_stop="true"} or ALERTS{mass_stop="true"})
-        keep_firing_for: 2m
+      - alert: LSOExporterAlertsDropped
+        expr: count by(cluster) (kafka_alert_due_after_seconds unless on(cluster,id) kafka_alert_seconds)
+        for: 2m
+        keep_firing_for: 5m
         labels:
           severity: critical
         annotations:
-          description: They probably share a cause, such as a database, a deployment or a credential. Their own pages are inhibited.
-          next_step: List them with the query ALERTS{mass_stop="true"}, and look for what they share.
-          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/groups-stopped.md
-          summary: '{{$value}} groups{{with $labels.cluster}} in {{.}}{{end}} have stopped together'
+          description: An exporter has due or pending alerts that cannot fire. A limit on labels is the usual cause.
+          next_step: Read the alerts on the exporter's status page, and handle those first. Then raise the label limit for kafka_alert_seconds.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-alerts-dropped.md
+          summary: Alerts on {{with $labels.cluster}}cluster {{.}}{{else}}the cluster{{end}} are dropped before they reach the rules
   - name: lso-exporter-tickets
     interval: 1m
     rules:
@@ -374,28 +498,28 @@ groups:
           severity: warning
           summary: ""
         annotations:
-          description: Committed records may have been aborted, and no page would say so.
+          description: Records may be lost or duplicated, and no other alert would say so.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/undelivered-records.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionTimedOut
-        expr: topk by(cluster,application) (1, max by(cluster,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
-        keep_firing_for: 5m
+        expr: topk by(cluster,application) (1, max by(cluster,application,namespace,missed_deadline,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
+        keep_firing_for: 3m
         labels:
           detail: ""
           next_step: ""
           severity: warning
           summary: ""
         annotations:
-          description: The coordinator aborted it. A two-phase sink such as Flink has lost its records if they were part of a completed checkpoint.
+          description: The coordinator aborted it, so read_committed consumers never get its records.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transaction-timed-out.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionsAborting
         expr: topk by(cluster,application) (1, max by(cluster,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionsAborting"}))
-        keep_firing_for: 5m
+        keep_firing_for: 3m
         labels:
           detail: ""
           next_step: ""
@@ -416,7 +540,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
-          description: Two instances share a transactional ID, or one instance keeps replacing its producer.
+          description: Two instances may share a transactional ID and keep fencing each other, or one instance may keep replacing its producer.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/producers-fencing.md
@@ -451,7 +575,7 @@ groups:
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupOffsetCommitPending
         expr: topk by(cluster,group,topic,partition) (1, max by(cluster,group,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetCommitPending"}))
-        keep_firing_for: 5m
+        keep_firing_for: 3m
         labels:
           detail: ""
           next_step: ""
@@ -472,7 +596,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
-          description: The topic was re-created or truncated, or the offsets come from another cluster. The group will skip records or start over, depending on auto.offset.reset.
+          description: The topic may have been re-created or truncated, or the offsets may come from another cluster. The group will skip records or start over, depending on auto.offset.reset.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-ahead.md
@@ -545,7 +669,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
-          description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
+          description: No transaction blocks these records. The group may be too slow, may be working off a backlog or may have stopped.
           detail: '{{$labels.detail}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
@@ -559,7 +683,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
-          description: No transaction blocks these records. The group is too slow, is working off a backlog or has stopped.
+          description: No transaction blocks these records. The group may be too slow, may be working off a backlog or may have stopped.
           detail: '{{$labels.detail}}'
           next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
@@ -651,14 +775,23 @@ groups:
           # A cluster without topics is not an error.
           and (max by(cluster) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0
             or max by(cluster) ((lso_exporter_selection_empty or last_over_time(lso_exporter_selection_empty[2m30s]))))
+          # Partitions without a leader have their own page.
+          unless max by(cluster) (kafka_fault_partitions)
+          # A fault that remains has its own page, and this page stays open until that one has been sent.
+          or 0 * max by(cluster) (ALERTS{alertname="LSOExporterBlind",alertstate="firing"}) and on(cluster) (
+            kafka_alert_due_after_seconds{subject="fault"} < +Inf unless on(cluster,id) lso_exporter:firing offset 1m
+          )
         for: 5m
         labels:
           severity: critical
         annotations:
-          description: The brokers are unreachable or reject the exporter, or its filter or scope selects nothing.
-          next_step: Check that the brokers are up. The exporter's log names the cause.
+          deadline: '{{range printf `bottomk(1, kafka_fault_deadline_timestamp_seconds{cluster=%q})` (or $labels.cluster "") | query}}{{.Value | humanizeTimestamp}}, when a transaction of {{printf "%q" .Labels.application}} times out{{end}}'
+          description: The brokers may be unreachable, they may reject the exporter's authentication, or its filter or scope may select nothing.
+          detail: '{{with printf `group by(broker) (kafka_fault_missing_broker_info{broker!="",cluster=%q})` (or $labels.cluster "") | query}}No response from the brokers:{{range $i, $s := .}}{{if lt $i 1000}}{{if $i}},{{end}} {{printf "%q" $s.Labels.broker}}{{end}}{{end}}{{if gt (len .) 1000}} and more, {{len .}} in all{{end}}. {{end}}'
+          impact: '{{with printf `group by(group) (kafka_fault_waiting_info{group!="",cluster=%q})` (or $labels.cluster "") | query}}Waiting groups:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.group}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}{{with printf `group by(application) (kafka_fault_waiting_info{application!="",cluster=%q})` (or $labels.cluster "") | query}}Waiting producers:{{range $i, $s := .}}{{if lt $i 5}}{{if $i}},{{end}} {{printf "%q" $s.Labels.application}}{{end}}{{end}}{{if gt (len .) 5}} and more, {{len .}} in all{{end}}. {{end}}'
+          next_step: Run lso-exporter diagnose with the exporter's configuration, which names the cause. If the brokers are down, restore them first.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-incomplete.md
-          summary: No exporter reads any offsets of {{with $labels.cluster}}cluster {{.}}{{else}}the cluster{{end}}
+          summary: 'No exporter reads any offsets of {{with $labels.cluster}}cluster {{.}}{{else}}the cluster{{end}}: {{if printf `increase(lso_exporter_errors_total{kind=~"authentication|tls",cluster=%q}[5m]) > 0` (or $labels.cluster "") | query}}authentication or the TLS handshake fails{{else}}Kafka may be down{{end}}'
       - alert: LSOExporterTargetBlind
         expr: |
           label_replace(
@@ -739,14 +872,46 @@ groups:
         expr: |
           count by(cluster_id) (max by(cluster,cluster_id) (lso_exporter_cluster_info)) > 1 and on(cluster_id) lso_exporter_cluster_info
           or count by(cluster) (max by(cluster,cluster_id) (lso_exporter_cluster_info)) > 1
+          # Without honor_labels, a target label replaces the exporter's label of the same name.
+          or group by(cluster,target_label) (
+            label_replace(last_over_time(kafka_alert_seconds{exported_id!=""}[15m]), "target_label", "id", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_episode!=""}[15m]), "target_label", "episode", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_subject!=""}[15m]), "target_label", "subject", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_alertname!=""}[15m]), "target_label", "alertname", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_severity!=""}[15m]), "target_label", "severity", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_group!=""}[15m]), "target_label", "group", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_topic!=""}[15m]), "target_label", "topic", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_partition!=""}[15m]), "target_label", "partition", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_broker!=""}[15m]), "target_label", "broker", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_objective!=""}[15m]), "target_label", "objective", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_application!=""}[15m]), "target_label", "application", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_affects!=""}[15m]), "target_label", "affects", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_missed_deadline!=""}[15m]), "target_label", "missed_deadline", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_due!=""}[15m]), "target_label", "due", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_configured!=""}[15m]), "target_label", "configured", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_partial!=""}[15m]), "target_label", "partial", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_writes!=""}[15m]), "target_label", "writes", "", "")
+            or label_replace(last_over_time(kafka_alert_due_after_seconds{exported_witnessed!=""}[15m]), "target_label", "witnessed", "", "")
+            or label_replace(last_over_time(kafka_alert_limit_seconds{exported_group!=""}[15m]), "target_label", "group", "", "")
+            or label_replace(last_over_time(kafka_alert_limit_seconds{exported_application!=""}[15m]), "target_label", "application", "", "")
+            or label_replace(last_over_time(kafka_alert_limit_seconds{exported_pause!=""}[15m]), "target_label", "pause", "", "")
+            or label_replace(last_over_time(kafka_alert_limit_seconds{exported_started!=""}[15m]), "target_label", "started", "", "")
+            or label_replace(last_over_time(kafka_alert_limit_seconds{exported_declared!=""}[15m]), "target_label", "declared", "", "")
+            or label_replace(last_over_time(kafka_alert_limit_seconds{exported_mature!=""}[15m]), "target_label", "mature", "", "")
+            or label_replace(last_over_time(lso_exporter_shard_info{exported_shard!=""}[15m]), "target_label", "shard", "", "")
+            or label_replace(last_over_time(lso_exporter_shard_info{exported_shards!=""}[15m]), "target_label", "shards", "", "")
+            or label_replace(last_over_time(lso_exporter_cluster_info{exported_cluster_id!=""}[15m]), "target_label", "cluster_id", "", "")
+            or label_replace(last_over_time(lso_exporter_selection_empty{exported_selection!=""}[15m]), "target_label", "selection", "", "")
+            or label_replace(last_over_time(lso_exporter_errors_total{exported_kind!=""}[15m]), "target_label", "kind", "", "")
+          )
         for: 5m
         labels:
           severity: warning
         annotations:
-          description: '{{if $labels.cluster_id}}Each of its incidents alerts once per name.{{else}}Their topics and groups are confused, and one''s alert can hide another''s.{{end}}'
-          next_step: Query lso_exporter_cluster_info. Give all exporters of one Kafka cluster the same cluster setting, and no other exporter.
+          description: '{{with $labels.target_label}}The rules need this label, so alerts can be lost.{{else}}{{if $labels.cluster_id}}Each of its incidents alerts once per name.{{else}}Their topics and groups are confused, and one''s alert can hide another''s.{{end}}{{end}}'
+          next_step: '{{with $labels.target_label}}Set honor_labels: true in the scrape job, or remove that target label. Until then, read the alerts on the exporter''s status page.{{else}}Query lso_exporter_cluster_info. Give all exporters of one Kafka cluster the same cluster setting, and no other exporter.{{end}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-cluster-conflict.md
-          summary: '{{with $labels.cluster_id}}The Kafka cluster {{.}} has several names{{else}}Several Kafka clusters have {{with $labels.cluster}}the name {{.}}{{else}}no name{{end}}{{end}}'
+          summary: '{{with $labels.target_label}}A target label replaces the exporter''s label {{.}}{{with $labels.cluster}} in {{.}}{{end}}: set honor_labels{{else}}{{with $labels.cluster_id}}The Kafka cluster {{.}} has several names{{else}}Several Kafka clusters have {{with $labels.cluster}}the name {{.}}{{else}}no name{{end}}{{end}}{{end}}'
       - alert: LSOExporterStale
         expr: |
           label_replace(
@@ -822,8 +987,8 @@ groups:
           pod: ""
           severity: warning
         annotations:
-          description: The affected topics, groups and transactions cannot alert.
-          next_step: Run lso-exporter diagnose with the exporter's configuration. It prints the kafka-acls.sh commands.
+          description: Some incidents may page later, or not at all. Alerts that do not need this ACL still work.
+          next_step: Run lso-exporter diagnose with the exporter's configuration, which names the ACL. With --setup, it says which pages are lost.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-unauthorized.md
           summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} is missing a Kafka ACL{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}
       - alert: LSOExporterReloadFailed
@@ -883,17 +1048,47 @@ groups:
   - name: lso-exporter-history
     interval: 1m
     rules:
+      - record: lso_exporter:limit_seen
+        expr: |
+          # When an exporter last had each limit on a pause, and each cleared offset. They end eight days later.
+          max by(cluster,subject,group,started) (
+            timestamp(kafka_alert_limit_seconds{pause!=""}) or timestamp(kafka_alert_cleared_offset)
+            # A pause ends at once when an exporter knows the group well enough by itself.
+            # The time is -Inf, because 0 is within eight days of the start of a promtool test.
+            or -Inf * (lso_exporter:limit_seen{started!=""} > 0) and on(cluster,group) kafka_alert_limit_seconds{mature="true"}
+            or last_over_time(lso_exporter:limit_seen[2h]) > time() - 8 * 86400
+          )
       - record: lso_exporter:limit
         expr: |
-          # How long each group or application may take. What a running exporter has learned replaces what is remembered.
-          max by(cluster,subject,group,application,declared) (
-            kafka_alert_limit_seconds
-            # A learned limit is renewed while its group or application exists, and expires a day later.
-            or on(cluster,subject) last_over_time(lso_exporter:limit{declared=""}[1d])
-              and on(cluster,group,application) (kafka_group_running or kafka_group_dormant or kafka_transactional_ids or kafka_alert_seconds or ALERTS)
-            # An application's limit has no gap, because a new exporter can find its transaction due at once.
-            or on(cluster,subject) last_over_time(kafka_alert_limit_seconds{application!=""}[1d])
+          # How long each group or application may take, and up to which offset a group can lose no record.
+          # A running exporter's value replaces a remembered value.
+          max by(cluster,subject,group,application,declared,pause,started) (
+            kafka_alert_limit_seconds or kafka_alert_cleared_offset
+            # A group's limit is renewed while the group exists, and ends a day later.
+            or on(cluster,subject) last_over_time(lso_exporter:limit{application="",declared="",subject!~"(pause|cleared)/.*"}[1d])
+              and on(cluster,group) (kafka_group_running or kafka_group_dormant or kafka_alert_seconds or lso_exporter:firing)
+            # An application's limit ends a day after an exporter last had the limit.
+            or on(cluster,subject) last_over_time(lso_exporter:limit{application!=""}[1d])
+              and on(cluster,subject) last_over_time(kafka_alert_limit_seconds{application!=""}[1d])
+            # A limit on a pause is kept for each exporter, because the next one needs days to learn it.
+            # Its last value is 0 once limit_seen has ended it, because the rules on pages read only this series.
+            or on(cluster,subject,started) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0)
+              * on(cluster,subject,started) group_left() (
+                max by(cluster,subject,started) (last_over_time(lso_exporter:limit_seen{started!=""}[2h])) > bool time() - 8 * 86400
+              )
+            # A cleared offset is also kept while an exporter asks for it.
+            or on(cluster,subject) last_over_time(lso_exporter:limit{subject=~"cleared/.*"}[2h]) > 0
+              and on(cluster,subject) (lso_exporter:limit_seen{started=""} > 0 or kafka_alert_gap_end_offset)
           )
+      - record: lso_exporter:workload_gone
+        expr: |
+          # The alerts of sidecars that have had no pod for 15 minutes, while another exporter reads the cluster.
+          # A hang and its undelivered records outlast their workload, which is often stopped for the repair.
+          group by(cluster,job,alertname) (
+            lso_exporter:alert{job=~"(.+)/.+-lso-exporter",alertname!~"KafkaTransaction(Hanging|Ownerless|Undelivered)"}
+          )
+          unless on(job) last_over_time(up{job=~"(.+)/.+-lso-exporter"}[15m])
+          and on(cluster) lso_exporter_alerts_current == 1
       - record: lso_exporter:past_target
         expr: |
           # The exporters that were scraped within a day.
