@@ -54,7 +54,10 @@ func TestMetricsExist(t *testing.T) {
 		known = append(known, m.Name)
 	}
 	for page, content := range pages(t) {
-		if page == "docs/guides/migrating.md" {
+		switch page {
+		case "CHANGELOG.md":
+			continue // it names removed metrics
+		case "docs/guides/migrating.md":
 			content = withoutFirstColumns(content) // metric names of other exporters
 		}
 		for _, name := range metricName.FindAllString(content, -1) {
