@@ -155,7 +155,7 @@ func settledPages(view *lag.View) (pages []alert.Alert) {
 }
 
 // alertsCurrent tells the rules whether they may end an alert that this exporter lacks. An exporter
-// has it from its start, so the rules also notice one that is too old for them. The label lso_canary is on
+// has it from its start, so the rules also notice a scrape job that drops it. The label lso_canary is on
 // this metric, because every scrape job that works with the rules keeps it. Pods often have a label canary.
 var alertsCurrent = Metric{
 	Name: "lso_exporter_alerts_current", Type: Gauge, Cluster: true, Labels: []string{"shard", "lso_canary"},
@@ -163,8 +163,8 @@ var alertsCurrent = Metric{
 }
 
 // joinedBy returns the labels on which the rules join. They build the same id from the labels of a
-// firing alert, so it must consist of label values. The extent has no separator, so that all other
-// alerts have the id that earlier rule files build.
+// firing alert, so it must consist of label values. Only a Kafka fault has an extent, which
+// follows without a separator.
 func joinedBy(a *alert.Alert) []string {
 	parts := []string{a.Name, a.Group, a.Topic, a.Partition, a.Broker, a.Objective}
 	if a.Topic == "" {
@@ -219,17 +219,6 @@ func shardLabel(s shard.Shard) string {
 // application and group, so that the limit costs nobody a notification.
 const maxAlerts = 10_000
 
-// forEarlierRules returns the alert on a Kafka fault under a name that the rule file of 0.5.0 forwards.
-// Later rule files ignore a stop without a topic.
-func forEarlierRules(fault alert.Alert) *alert.Alert {
-	fault.Name = condition.Stopped.Alert
-	fault.Detail = fault.WholeDetail()
-	// That file would continue the wait of any fault of the last 15 minutes.
-	fault.Episode = ""
-	fault.Unlearned = ""
-	return &fault
-}
-
 // setAlerts lists the alerts that have series.
 func (o *objects) setAlerts(decided *alert.Set) {
 	o.decided = decided
@@ -237,9 +226,6 @@ func (o *objects) setAlerts(decided *alert.Set) {
 		a := &decided.All[i]
 		if a.Forwarded() && (a.Kind.Level != condition.Partition || o.shard.Owns(a.Topic)) {
 			o.alerts = append(o.alerts, a)
-		}
-		if a.Forwarded() && a.Kind == condition.Unavailable {
-			o.alerts = append(o.alerts, forEarlierRules(*a))
 		}
 	}
 	if len(o.alerts) <= maxAlerts {

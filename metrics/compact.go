@@ -180,8 +180,8 @@ func mayAwaitCheckpoint(g *lag.GroupView, t *lag.GroupTopicView) bool {
 }
 
 // groupInTrouble reports whether the compact profile shows a group's partitions of a
-// topic. It shows all or none, so that sums are right. Rule files of release 0.2 also need
-// them to recognize a lag that is harmless.
+// topic. It shows all or none, so that sums are right. It also shows them if they tell why a lag
+// is harmless.
 func (o *objects) groupInTrouble(g *lag.GroupView, t *lag.GroupTopicView) bool {
 	switch t.State {
 	case lag.StateAhead, lag.StateLost:

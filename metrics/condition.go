@@ -1,14 +1,10 @@
 package metrics
 
 import (
-	"cmp"
 	"encoding/base64"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -35,24 +31,12 @@ func ofGroupsThat(m Metric, test func(*lag.GroupView) bool) source {
 	}, groupLabels...)
 }
 
-// byGroupTopic emits a duration for each group and topic, in order.
-func byGroupTopic(values map[condition.Subject]time.Duration, add emit) {
-	for _, subject := range slices.SortedFunc(maps.Keys(values), func(a, b condition.Subject) int {
-		return cmp.Or(strings.Compare(a.Group, b.Group), strings.Compare(a.Topic, b.Topic))
-	}) {
-		add(values[subject].Seconds(), subject.Group, subject.Topic)
-	}
-}
-
-// conditionSources are the inputs from which the rule files of 0.3 and 0.4 decide alerts themselves.
-// The current rules still read five of them:
+// conditionSources are what the rules read beside the exporter's alerts:
 //
 //   - kafka_condition_seconds, for thresholds that only the rules have. The dashboards read it too.
 //   - kafka_group_unread_offsets and kafka_group_unread_seconds, for lag objectives that the operator wrote.
 //   - kafka_group_running and kafka_group_dormant, to keep a group's limits while the group exists. Those
 //     objectives also read the second.
-//
-// No current rule or dashboard reads the other four.
 var conditionSources = []source{
 	ofConditions(Metric{
 		Name: "kafka_condition_seconds", Unit: "seconds, as of the sweep",
@@ -72,19 +56,9 @@ var conditionSources = []source{
 				topicID = base64.RawURLEncoding.EncodeToString(shown.TopicID[:]) // as Kafka prints it
 			}
 			add(c.For.Seconds(), c.Kind.Name, c.Group, c.Topic, c.Partition, c.Application+c.Cause.Application, c.Broker,
-				shown.Episode, c.Allowance, shown.Cause.Name(), string(c.Cause.Verdict), deadline, shown.Detail, topicID)
+				shown.Episode, shown.Cause.Name(), string(c.Cause.Verdict), deadline, shown.Detail, topicID)
 		}
-	}, "condition", "group", "topic", "partition", "application", "broker", "episode", "allowance", "transactional_id", "verdict", "deadline", "detail", "topic_id"),
-
-	ofConditions(Metric{
-		Name: "kafka_condition_allowance_seconds", Unit: "seconds",
-		Meaning: "Duration of a condition that a learned or declared cadence excuses. It applies to the series of kafka_condition_seconds with the same label allowance.",
-		Sparse:  "for slow applications and groups",
-	}, func(o *objects, add emit) {
-		for _, key := range slices.Sorted(maps.Keys(o.conditions.Allowances)) {
-			add(o.conditions.Allowances[key].Seconds(), key)
-		}
-	}, "allowance"),
+	}, "condition", "group", "topic", "partition", "application", "broker", "episode", "transactional_id", "verdict", "deadline", "detail", "topic_id"),
 
 	ofBacklog(Metric{
 		Name: "kafka_group_unread_offsets", Unit: "offsets",
@@ -97,25 +71,6 @@ var conditionSources = []source{
 		Meaning: "Age of the oldest record that counts against the group's objective, or 0 if there is none.",
 		Sparse:  "where kafka_group_topic_max_lso_lag_seconds is different or absent, and in sidecars",
 	}, func(b condition.Unread) lag.Optional[time.Duration] { return b.Age }, seconds),
-
-	atLevel(perTopic, ofConditions(Metric{
-		Name: "kafka_group_usual_unread_seconds", Unit: "seconds", Collector: "groups",
-		Meaning: "Value of kafka_group_unread_seconds that the cadence of the group and its producers explains. The default objective does not apply below it.",
-		Sparse:  "if one of these cycles is longer than a minute",
-	}, func(o *objects, add emit) {
-		byGroupTopic(o.conditions.UsualLags, add)
-	}, groupTopicLabels...)),
-
-	ofConditions(Metric{
-		Name: "kafka_group_provisional_allowance_seconds", Unit: "seconds", Collector: "groups",
-		Meaning: "Further time that a stopped group gets, because this exporter has not seen it working. The rules ignore it if an earlier exporter has.",
-		Sparse:  "in that case",
-	}, func(o *objects, add emit) { byGroupTopic(o.conditions.Provisional, add) }, groupTopicLabels...),
-
-	ofGroupsThat(Metric{
-		Name:    "kafka_group_cadence_known",
-		Meaning: "Always 1. This exporter has seen the group working for about ten minutes, or its interval is configured.",
-	}, func(g *lag.GroupView) bool { return g.Familiarity != lag.Learning }),
 
 	ofGroupsThat(Metric{
 		Name:    "kafka_group_running",
@@ -143,8 +98,6 @@ func (o *objects) setConditions() {
 			// The rules compare the backlog themselves. They need these only for its members.
 		case (c.Kind == condition.MayBeStopped || c.Kind == condition.NotCommitting) && !c.Due():
 		case c.Affects != outage.SomePartitions: // every fault has the narrower condition too
-		case c.Kind == condition.Unavailable:
-			o.exported = append(o.exported, c, o.faultAsStop(c))
 		case !c.Kind.OfTransaction && c.Kind != condition.PendingCommit:
 			o.exported = append(o.exported, c)
 		case c.Concern == condition.Trouble:
@@ -156,16 +109,4 @@ func (o *objects) setConditions() {
 	limited := slices.Concat(limitConditions(trouble, maxTrouble), limitConditions(others, maxOthers))
 	o.noteCut("kafka_condition_seconds", len(trouble)+len(others)-len(limited))
 	o.exported = append(limited, o.exported...)
-}
-
-// faultAsStop returns a Kafka fault as a stop without a group, for which the rules of 0.3 and 0.4 page.
-func (o *objects) faultAsStop(fault *condition.Condition) *condition.Condition {
-	text := alert.FaultText(&o.views[0].object.Outages)
-	return &condition.Condition{Kind: condition.Stopped, For: fault.Counted(), Detail: text.Title + ". " + text.Step}
-}
-
-// conditionsInfo lets the rules of 0.3 and 0.4 notice an exporter that lacks conditionSources.
-var conditionsInfo = Metric{
-	Name: "lso_exporter_conditions_info", Type: Gauge, Cluster: true,
-	Meaning: "Always 1. This exporter has the metrics that the rules of 0.3 and 0.4 read.",
 }

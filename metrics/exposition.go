@@ -192,7 +192,7 @@ func (e *Exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) { combine
 type pageCollector struct {
 	exposition *Exposition
 
-	partitions, groups, timestamp, success, altered, conditions, current *prometheus.Desc
+	partitions, groups, timestamp, success, altered, current *prometheus.Desc
 }
 
 func newPageCollector(e *Exposition) *pageCollector {
@@ -203,13 +203,13 @@ func newPageCollector(e *Exposition) *pageCollector {
 		exposition: e,
 		partitions: desc(partitions), groups: desc(groups),
 		timestamp: desc(lastSweepTimestamp), success: desc(lastSweepSuccess), altered: desc(alteredLabelValues),
-		conditions: desc(conditionsInfo), current: desc(alertsCurrent),
+		current: desc(alertsCurrent),
 	}
 }
 
 // Describe implements prometheus.Collector.
 func (c *pageCollector) Describe(descs chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{c.partitions, c.groups, c.timestamp, c.success, c.altered, c.conditions, c.current} {
+	for _, d := range []*prometheus.Desc{c.partitions, c.groups, c.timestamp, c.success, c.altered, c.current} {
 		descs <- d
 	}
 }
@@ -227,7 +227,6 @@ func (c *pageCollector) Collect(samples chan<- prometheus.Metric) {
 		}
 	}
 	gauge(c.success, success)
-	gauge(c.conditions, 1)
 	shown := c.exposition.current()
 	if shown == nil {
 		shown = &page{objects: &objects{decided: &alert.Set{}}}

@@ -3,7 +3,6 @@ package metrics
 import (
 	"iter"
 	"slices"
-	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -37,14 +36,6 @@ var groupStateSources = []source{
 		Meaning: "Usual wait of a record for the group's commit, on its slowest topic: learned, or set by groups.commit_intervals. A learned value is not below the sweep interval.",
 		Sparse:  "once a whole commit cycle was observed, or if it is configured",
 	}, func(g *lag.GroupView, add emit) { seconds(g.CommitInterval, add) }),
-
-	atLevel(perPartition, declare(Metric{
-		Name: "kafka_group_partition_commit_interval_seconds", Type: Gauge, Unit: "seconds", Collector: "groups",
-		Meaning: "The value of kafka_group_commit_interval_seconds, for each partition of a sidecar.",
-		Sparse:  "in a sidecar that has no total for the topic",
-	}, groupPartitionLabels, nil,
-		func(o *objects) []labelled[time.Duration] { return o.partitionIntervals },
-		func(interval time.Duration, add emit) { add(interval.Seconds()) })),
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_lost_empty_offsets", Type: Gauge, Unit: "offsets",
@@ -116,9 +107,6 @@ func (o *objects) addPartitionStates(g *lag.GroupView, t *lag.GroupTopicView, ro
 		}
 		run := &o.statedRows[len(o.statedRows)-1]
 		run.object, end = run.object[:len(run.object)+1], i+1
-		partition := o.partition(row.Partition) // so that concurrent scrapes only read the labels
-		if interval, ok := g.CommitInterval.Get(); ok && !hasTotal {
-			o.partitionIntervals = append(o.partitionIntervals, labelled[time.Duration]{interval, o.labels(group, partition, topic)})
-		}
+		o.partition(row.Partition) // so that concurrent scrapes only read the labels
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"iter"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
@@ -35,9 +34,8 @@ type objects struct {
 	shares       []labelled[*lag.ShareView]
 	members      []labelled[*memberTotal]
 
-	statedTopics       []labelled[*lag.GroupTopicView] // with a state, but without committed offsets
-	statedRows         []rowRun                        // the partitions whose state is shown
-	partitionIntervals []labelled[time.Duration]
+	statedTopics []labelled[*lag.GroupTopicView] // with a state, but without committed offsets
+	statedRows   []rowRun                        // the partitions whose state is shown
 
 	// These are set only for kafka_exporter's metrics.
 	compatiblePartitions []labelled[*lag.PartitionView]
@@ -137,7 +135,7 @@ func (o *objects) addTopic(t *lag.TopicView) {
 		if o.showsPartition(t.Name, p) {
 			o.addPartition(t.Name, p)
 		} else if usual, _ := p.UsualTransaction.Get(); usual > condition.Brief && !o.rollup.scoped {
-			// Rule files of release 0.2 remember it per partition. A brief one excuses nothing there.
+			// A long usual duration explains a held LSO, so the compact profile keeps it. A brief one does not.
 			o.cadenced = append(o.cadenced, o.withLabels(t.Name, p))
 		}
 	}

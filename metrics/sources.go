@@ -20,7 +20,7 @@ func Catalogue() []Metric {
 		all = append(all, s.Metric)
 	}
 	all = append(all, selfMetrics...)
-	all = append(append(all, logMetrics...), conditionsInfo, alertsCurrent)
+	all = append(append(all, logMetrics...), alertsCurrent)
 	slices.SortFunc(all, func(a, b Metric) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }

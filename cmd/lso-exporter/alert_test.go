@@ -186,7 +186,7 @@ func TestADeclaredGroupIsKnownAtOnce(t *testing.T) {
 		time.Sleep(time.Minute)
 
 		_, metrics := get(t, s.base+"/metrics")
-		known := regexp.MustCompile(`(?m)^kafka_group_cadence_known.*`).FindAllString(metrics, -1)
+		known := regexp.MustCompile(`(?m)^kafka_group_commit_interval_seconds.*`).FindAllString(metrics, -1)
 		if len(known) != 1 || !strings.Contains(known[0], `group="declared"`) {
 			t.Errorf("got %q, want only the declared group", known)
 		}

@@ -62,7 +62,6 @@ var rules = map[string]func(*verifier, sample){
 	"kafka_cluster_audit_info":    (*verifier).requireValueOne,
 	"kafka_topic_info":            (*verifier).topicInfo,
 	"kafka_group_partition_state": (*verifier).requireValueOne,
-	"kafka_group_cadence_known":   (*verifier).groupInfo,
 
 	"kafka_brokers":                                    countOf("kafka_broker_info"),
 	"kafka_topic_partitions":                           countOf(replicas),

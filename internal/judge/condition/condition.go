@@ -132,9 +132,6 @@ type Condition struct {
 	Episode string
 	// TopicID tells a re-created topic from the earlier topic, whose offsets recur. It may be zero.
 	TopicID lag.TopicID
-	// Allowance is the key in Set.Allowances of the cadence that can excuse the condition, or empty.
-	// The rules remember allowances for a process that has not learned them yet.
-	Allowance string
 
 	// Excused means that what was seen is still normal for the subject, as far as this exporter knows. An
 	// excused condition is never Due, and reports do not count it. It is exported all the same, because the
@@ -235,13 +232,6 @@ type Set struct {
 	Limits map[string]Limit
 	// Cleared holds the offsets whose deletion needs no alert from a later exporter, by Boundary.Key.
 	Cleared map[string]Boundary
-	// Allowances are the durations that learned cadence excuses, by Condition.Allowance.
-	Allowances map[string]time.Duration
-	// Provisional holds the allowances of stopped groups that have not been seen working. The
-	// rules apply them only if no exporter has seen that, and never remember them.
-	Provisional map[Subject]time.Duration
-	// UsualLags are the time lags that cadence explains, by group and topic.
-	UsualLags map[Subject]time.Duration
 	// Retired holds the groups that have ended on purpose. No memory of the rules can make them
 	// alert, because they have no dormant conditions, and a backlog of 0. This exporter can still give
 	// a replaced group its tickets.

@@ -11,7 +11,7 @@ import (
 // Never is the DueAfter of a condition for which this exporter begins no alert.
 const Never = delay.Open
 
-// Always is an allowance that excuses any duration. As a Limit it has two meanings, and the rules repeat
+// Always is a wait that is never reached. As a Limit it has two meanings, and the rules repeat
 // its value; see alerting/records/README.md.
 const Always = 365 * 24 * time.Hour
 
@@ -72,6 +72,9 @@ func (c *Condition) delayWhile(fact bool, r *delay.Reason) {
 		c.delay(r, delay.Open)
 	}
 }
+
+// tooEarly lets a condition whose cause may be an ordinary pause continue a firing alert, but begin none.
+func (c *Condition) tooEarly() { c.delay(delay.TimeLeft, delay.Open) }
 
 // Counted returns the part of the condition's duration that counts toward its alert.
 func (c *Condition) Counted() time.Duration { return c.For - c.Paused }

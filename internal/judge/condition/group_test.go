@@ -200,43 +200,43 @@ func TestDetails(t *testing.T) {
 	for _, c := range []struct {
 		kind *Kind
 		run
-		detail, episode, allowance string
+		detail, episode string
 	}{
-		{Stopped, run{behave: service(1, 1, freezes)}, first + prompt, "0@3620", "members/g"},
-		{Stopped, run{behave: service(1, 1, leaves)}, empty + prompt, "0@3620", "group/g"},
-		{Stopped, run{behave: checkpoints}, empty + " Its usual wait is 8m.", "0@2900", "group/g"},
-		{Stopped, run{behave: checkpoints, settings: lag.Policy{CommitInterval: func(string) time.Duration { return 10 * minute }}}, empty + " Its usual wait is 10m.", "0@2900", "configured/g"},
-		{Stopped, run{behave: service(1, 1, freezes), settings: lag.Policy{FixedStillAfter: func(string) bool { return true }}}, first, "0@3620", ""},
-		{Stopped, run{behave: func(c *consumer) { c.end += 20 }}, first + " Its usual wait is not known yet.", "0@0", "members/g"},
+		{Stopped, run{behave: service(1, 1, freezes)}, first + prompt, "0@3620"},
+		{Stopped, run{behave: service(1, 1, leaves)}, empty + prompt, "0@3620"},
+		{Stopped, run{behave: checkpoints}, empty + " Its usual wait is 8m.", "0@2900"},
+		{Stopped, run{behave: checkpoints, settings: lag.Policy{CommitInterval: func(string) time.Duration { return 10 * minute }}}, empty + " Its usual wait is 10m.", "0@2900"},
+		{Stopped, run{behave: service(1, 1, freezes), settings: lag.Policy{FixedStillAfter: func(string) bool { return true }}}, first, "0@3620"},
+		{Stopped, run{behave: func(c *consumer) { c.end += 20 }}, first + " Its usual wait is not known yet.", "0@0"},
 		{Stopped, run{behave: service(12, 4, freezes)}, "It concerns partitions 0, 1, 2, 3, 4, 5, 6, 7, 8, 9 and more. " +
-			"Assigned to pod-0 at 10.0.0.0 and more. The group has 4 members." + prompt, "0@3620", "members/g"},
+			"Assigned to pod-0 at 10.0.0.0 and more. The group has 4 members." + prompt, "0@3620"},
 		{Stopped, run{behave: service(3, 3, freezes)}, "It concerns partitions 0, 1, 2. " +
-			"Assigned to pod-0 at 10.0.0.0 and more. The group has 3 members." + prompt, "0@3620", "members/g"},
+			"Assigned to pod-0 at 10.0.0.0 and more. The group has 3 members." + prompt, "0@3620"},
 		{Stopped, run{behave: service(2, 2, func(c *consumer) { // the longer wait names the episode
 			if c.now < 40*minute {
 				c.catchUp()
 			}
-		})}, "It concerns partitions 0, 1.*", "1@3620", "members/g"},
-		{Stopped, run{behave: service(1, 1, func(c *consumer) { c.owner = nobody })}, "No member is assigned these partitions.*", "0@3620", "members/g"},
-		{Stopped, run{behave: func(c *consumer) { c.end, c.committed = 5, 4 }}, "It is exactly one record behind on every partition.*", "0@4", "one-record/g"},
-		{NotRecovered, run{behave: service(1, 1, crashLoop(4*minute, 1))}, "It has committed between its stops, which may be a crash loop. " + empty + prompt, "", "group/g"},
-		{Ahead, run{behave: service(1, 1, func(c *consumer) { c.committed = 1 << 20 })}, first, "0@1048576", ""},
-		{Ahead, run{behave: service(1, 1, func(c *consumer) { c.committed, c.topicID = 1<<20, 1 })}, "The topic was deleted and created again. " + first, "0@1048576", ""},
-		{Lost, run{behave: service(1, 1, func(c *consumer) { c.start = 3630 })}, first, "0@3620", "lost/g/t/0@3620+10"},
-		{Lost, run{behave: with(retained(10*hour, 10*hour-5*minute), service(1, 1, freezes))}, "The records have timestamps that are much older*", "0@3620", "lost/*"},
-		{RetentionNear, run{behave: with(limited(lag.Retention{Tombstones: lag.Known(20 * minute)}), service(1, 1, freezes))}, "The limit is delete.retention.ms*", "", ""},
-		{RetentionNear, run{behave: with(limited(lag.Retention{Offsets: lag.Known(20 * minute), Tombstones: lag.Known(30 * minute)}), service(1, 1, leaves))}, "The limit is offsets.retention.minutes*", "", ""},
+		})}, "It concerns partitions 0, 1.*", "1@3620"},
+		{Stopped, run{behave: service(1, 1, func(c *consumer) { c.owner = nobody })}, "No member is assigned these partitions.*", "0@3620"},
+		{Stopped, run{behave: func(c *consumer) { c.end, c.committed = 5, 4 }}, "It is exactly one record behind on every partition.*", "0@4"},
+		{NotRecovered, run{behave: service(1, 1, crashLoop(4*minute, 1))}, "It has committed between its stops, which may be a crash loop. " + empty + prompt, ""},
+		{Ahead, run{behave: service(1, 1, func(c *consumer) { c.committed = 1 << 20 })}, first, "0@1048576"},
+		{Ahead, run{behave: service(1, 1, func(c *consumer) { c.committed, c.topicID = 1<<20, 1 })}, "The topic was deleted and created again. " + first, "0@1048576"},
+		{Lost, run{behave: service(1, 1, func(c *consumer) { c.start = 3630 })}, first, "0@3620"},
+		{Lost, run{behave: with(retained(10*hour, 10*hour-5*minute), service(1, 1, freezes))}, "The records have timestamps that are much older*", "0@3620"},
+		{RetentionNear, run{behave: with(limited(lag.Retention{Tombstones: lag.Known(20 * minute)}), service(1, 1, freezes))}, "The limit is delete.retention.ms*", ""},
+		{RetentionNear, run{behave: with(limited(lag.Retention{Offsets: lag.Known(20 * minute), Tombstones: lag.Known(30 * minute)}), service(1, 1, leaves))}, "The limit is offsets.retention.minutes*", ""},
 		{LagOffsets, run{behave: service(2, 2, reads(19)), objective: Objective{Offsets: 100}},
-			"Its objective is a lag of at most 100 offsets. It concerns partition 1. Assigned to pod-1 at 10.0.0.1. The group has 2 members.", "", ""},
+			"Its objective is a lag of at most 100 offsets. It concerns partition 1. Assigned to pod-1 at 10.0.0.1. The group has 2 members.", ""},
 		{Skipped, run{behave: service(2, 2, resets(4000, 1<<20))}, "Up to 380 offsets were deleted before it read them. It concerns partition 0. " +
-			"Assigned to pod-0 at 10.0.0.0. The group has 2 members. It may also have jumped over 1420 to the end of the log.", "", ""},
-		{Skipped, run{behave: service(1, 1, resets(4000, 4010))}, "Up to 380 offsets were deleted before it read them. " + first, "", ""},
-		{OffsetsRemoved, run{behave: service(2, 1, func(c *consumer) { c.deleted = c.now > 45*minute })}, "It had committed 3620 on partition 0, 3620 on partition 1.", "", ""},
+			"Assigned to pod-0 at 10.0.0.0. The group has 2 members. It may also have jumped over 1420 to the end of the log.", ""},
+		{Skipped, run{behave: service(1, 1, resets(4000, 4010))}, "Up to 380 offsets were deleted before it read them. " + first, ""},
+		{OffsetsRemoved, run{behave: service(2, 1, func(c *consumer) { c.deleted = c.now > 45*minute })}, "It had committed 3620 on partition 0, 3620 on partition 1.", ""},
 	} {
 		c.length = 50 * minute
 		found := c.last().Find(c.kind, reader)
-		if found == nil || !matches(found.Detail, c.detail) || found.Episode != c.episode || !matches(found.Allowance, c.allowance) {
-			t.Errorf("%s: got %+v\nwant %q, episode %q, allowance %q", c.kind.Name, found, c.detail, c.episode, c.allowance)
+		if found == nil || !matches(found.Detail, c.detail) || found.Episode != c.episode {
+			t.Errorf("%s: got %+v\nwant %q, episode %q", c.kind.Name, found, c.detail, c.episode)
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 )
 
 // LagOffsets and LagSeconds hold while a group's backlog exceeds its objective. An
-// objective may be known only to the rules, so these compare the exported Unread and
-// Set.UsualLags. The conditions serve the reports and name the members.
+// objective may be known only to the rules, which then compare the exported Unread.
+// The conditions serve the reports and name the members.
 var (
 	LagOffsets = lagKind("lag_offsets", "KafkaGroupLSOLagOffsets", "is more offsets behind than its objective allows",
 		"A group's LSO lag exceeds its objective.",
@@ -42,17 +42,13 @@ const farBehindShare = 4
 
 func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objective) bool) {
 	t, objective := h.TopicView, s.objectiveOf(h.Group)
-	usual := usualLag(h)
-	if usual > 0 {
-		s.set.UsualLags[Subject{Group: h.Group, Topic: h.Topic}] = usual
-	}
 	// The totals are upper bounds, and spare most subjects a visit to their partitions.
 	totalsKnown := t.LSOLag.IsKnown() && t.LSOLagFor.IsKnown()
 	if totalsKnown && !exceeds(Unread{t.LSOLag, t.LSOLagFor}, objective) {
 		return
 	}
 	backlog := UnreadOf(t, t.Partitions)
-	withinUsualLag := backlog.Age.IsKnown() && value(backlog.Age) <= usual
+	withinUsualLag := backlog.Age.IsKnown() && value(backlog.Age) <= usualLag(h)
 	explained := withinUsualLag && !objective.Configured
 	if !exceeds(backlog, objective) || explained {
 		return

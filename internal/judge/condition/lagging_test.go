@@ -74,9 +74,8 @@ func TestCadenceExtendsTheDefaultObjective(t *testing.T) {
 			view.Groups[0].Topics[0].Slowed = c.slowed
 			view.Topics[0].Partitions[0].UsualTransaction = lag.Known(c.transaction)
 			set := NewTracker(Policy{Objective: func(string) Objective { return objective }}).Judge(view)
-			usual, exported := set.UsualLags[reader]
-			if exceeded := excess > 0; set.Holds(LagSeconds, reader) != exceeded || set.Holds(LagOffsets, reader) != exceeded || usual != c.excused || exported != (c.excused > 0) {
-				t.Errorf("%s, exceeded by %d: usual lags %v, conditions %+v", reason, excess, set.UsualLags, set.All)
+			if exceeded := excess > 0; set.Holds(LagSeconds, reader) != exceeded || set.Holds(LagOffsets, reader) != exceeded {
+				t.Errorf("%s, exceeded by %d: conditions %+v", reason, excess, set.All)
 			}
 		}
 	}

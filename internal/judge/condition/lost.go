@@ -41,7 +41,6 @@ func findLost(s *evaluation) {
 			c := s.ofLostRows(h, lost)
 			c.Unlearned = lossKey(h, lost)
 			c.Excused = true
-			c.Allowance = TooEarly
 			c.delay(delay.PerhapsMarkers, delay.Open)
 			s.addTimed(c)
 		default:
@@ -54,8 +53,7 @@ func findLost(s *evaluation) {
 func (s *evaluation) ofLostRows(h *history.Subject, lost []*lag.GroupPartitionView) Condition {
 	c := ofRows(h, lost)
 	c.Episode = episodeOf(lost[0])
-	c.Allowance = lossKey(h, lost)
-	c.Unlearned = c.Allowance
+	c.Unlearned = lossKey(h, lost)
 	c.Gaps = inheritedGaps(h, gapsOf(h, lost))
 	c.delayWhile(dormantNotLapsed(h.GroupView), delay.Dormant)
 	c.delayWhile(needNotRead(h), delay.NeedNotRun)
@@ -77,7 +75,6 @@ func (s *evaluation) bridgeLoss(h *history.Subject) {
 	}
 	// Rule files before 0.10.0 have these limits instead of Set.Cleared.
 	if harmless := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return row.LostNoRecords }); len(harmless) > 0 {
-		s.set.Allowances[lossKey(h, harmless)] = Always
 		s.set.Limits[lossKey(h, harmless)] = Limit{DueAfter: Always, Group: h.Group}
 	}
 }

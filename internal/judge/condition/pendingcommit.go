@@ -31,7 +31,6 @@ func findPendingCommits(s *evaluation) {
 			log = &offsets.Partitions[lag.CoordinatorPartition(g.Name, len(offsets.Partitions))]
 		}
 		limit := pendingLimitOf(g, log)
-		s.allowPending(g, limit.learned)
 		if limit.learned > s.threshold(s.kind) {
 			s.set.Limits[pendingKey(g.Name)] = Limit{DueAfter: limit.learned, Group: g.Name}
 		}
@@ -40,6 +39,8 @@ func findPendingCommits(s *evaluation) {
 		}
 	}
 }
+
+func pendingKey(group string) string { return "pending/" + group }
 
 // pendingLimit is how long a group's offset commit is normally pending. The commit lasts as long as
 // its transaction, which is the group's commit cycle, or the cycle of the application on the group's
@@ -67,13 +68,12 @@ func addPendingCommits(s *evaluation, g *lag.GroupView, limit pendingLimit, stal
 	for _, commit := range g.Pending {
 		c := Condition{Subject: Subject{Group: g.Name, Topic: commit.Topic, Partition: strconv.Itoa(int(commit.Partition))}, For: commit.For}
 		c.delay(delay.UsualTransaction, max(limit.declared, limit.learned))
-		c.Allowance = pendingKey(g.Name)
 		if limit == (pendingLimit{}) {
 			c.Unlearned = pendingKey(g.Name)
 		}
 		switch {
 		case abnormal:
-			c.Allowance, c.Concern = stall.Allowance, stall.Concern
+			c.Concern = stall.Concern
 			c.Delays = stall.Delays.Only(delay.UsualTransaction)
 			c.Unlearned = rekey(stall, ofBlocked)
 		case commit.For < max(s.policy.HeldAfter, limit.declared):

@@ -54,7 +54,7 @@ func (m *stallTracker) find(s *evaluation) {
 		topicGone := idle > memory && s.topic(at.Topic) == nil
 		return idle > cadence.Remembered || topicGone
 	})
-	m.allow(s)
+	m.limitApplications(s)
 	for i := range s.Topics {
 		t := &s.Topics[i]
 		for j := range t.Partitions {
@@ -96,14 +96,11 @@ func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionVi
 		c.Detail = describe(st.blocker)
 	}
 	learnsDuration := p.Application != "" && !configured
-	if learnsDuration && !outlivesTimeout(c.Cause.Verdict) {
-		c.Allowance = applicationKey(p.HolderName())
-		if began := s.set.Observed - age; !p.ApplicationLearned && began < applicationBridge {
-			c.Unlearned = ofStall + p.HolderName()
-		}
-	}
 	if !outlivesTimeout(c.Cause.Verdict) {
 		c.delay(delay.UsualTransaction, cadence.Allowance(value(p.UsualTransaction), st.timeout()))
+		if began := s.set.Observed - age; learnsDuration && !p.ApplicationLearned && began < applicationBridge {
+			c.Unlearned = ofStall + p.HolderName()
+		}
 	}
 	s.add(c)
 }
@@ -230,9 +227,9 @@ func describe(b *lag.Blocker) string {
 	return describeOutcome(b) + sentence + "." // first, because a long ID is cut off
 }
 
-// allow sets the allowance of each application with a learned duration: the age up to which
+// limitApplications sets the limits of each application with a learned duration: the age up to which
 // its transactions are neither late nor at risk of timing out.
-func (m *stallTracker) allow(s *evaluation) {
+func (m *stallTracker) limitApplications(s *evaluation) {
 	usual := make(map[string]time.Duration)
 	for i := range s.Topics {
 		for j := range s.Topics[i].Partitions {
@@ -251,7 +248,6 @@ func (m *stallTracker) allow(s *evaluation) {
 	}
 	for name, application := range m.learned {
 		duration, present := usual[name]
-		s.allowApplication(name, duration, application.timeout)
 		switch {
 		case present:
 			s.limitApplication(name, duration, application.timeout, application.extended)

@@ -22,8 +22,7 @@ const CheckApplication = "Check the application and its log."
 // whether the group pages at all. Where the page is much later or does not come, MayBeStopped is the ticket.
 //
 // The condition's duration is the wait beyond Policy.StillAfter, whatever the group's cadence. It therefore
-// means the same in a process that has not learned the cadence. Only the rules of 0.3.0 and 0.4.0 subtract
-// the allowance.
+// means the same in a process that has not learned the cadence.
 var Stopped = &Kind{
 	Name: "stopped", Alert: "KafkaGroupStopped", Level: GroupTopic, Critical: true, Timing: ServedTime,
 	Setting: "alerts.group_stopped",
@@ -43,7 +42,6 @@ var Stopped = &Kind{
 }
 
 func findStopped(s *evaluation) {
-	s.allowGroups()
 	s.limitGroups()
 	suspects := s.hangingChangelogs()
 	for _, h := range s.history.Subjects {
@@ -137,7 +135,6 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 		c.hint("No member is assigned these partitions. Its subscription may match nothing, or its metadata may be outdated.")
 	case OneRecordBehind(h.GroupView, h.TopicView):
 		c.hint("It is exactly one record behind on every partition. If it commits the offset of its last record instead of the next one, fix the client or add it to groups.commits_last_record.")
-		c.Allowance = s.allowanceOf(h, ofOneRecord)
 		if h.GroupView.Familiarity == lag.Learned || c.Due() {
 			c.Unlearned = ofOneRecord + h.Group
 		}

@@ -62,9 +62,8 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 	t.history.Observe(view, t.policy.StillAfter)
 	t.logGap.observe(view)
 	s := &evaluation{View: withoutExcusedFailures(view), policy: &t.policy, history: &t.history, episodes: t.episodes, previous: t.set, set: &Set{
-		Allowances: make(map[string]time.Duration), UsualLags: make(map[Subject]time.Duration), Retired: make(map[string]bool),
 		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: forecast.From(view, &t.history),
-		Limits: make(map[string]Limit), Provisional: make(map[Subject]time.Duration), Removals: slices.Clone(t.history.Removals),
+		Limits: make(map[string]Limit), Retired: make(map[string]bool), Removals: slices.Clone(t.history.Removals),
 		Cleared: make(map[string]Boundary), LogGap: t.logGap,
 	}}
 	if t.set != nil {

@@ -123,9 +123,6 @@ func rating(c *Condition) string {
 	if c.Excused {
 		text += ", excused"
 	}
-	if c.Allowance != "" {
-		text += ", " + c.Allowance
-	}
 	return text
 }
 
@@ -142,17 +139,17 @@ func TestStalls(t *testing.T) {
 		want   string
 	}{
 		"too young":                  {view: open(9*s, 0, 0, ongoing), want: "none"},
-		"brief":                      {view: open(10*s, 0, 0, ongoing), want: "unfamiliar, application/app"},
-		"no longer brief":            {view: open(Brief, 0, 0, ongoing), want: "trouble, application/app"},
-		"brief, but not looked up":   {view: open(20*s, 0, 0, lag.Unknown), want: "unfamiliar, application/app"},
-		"long, and not looked up":    {view: open(Brief, 0, 0, lag.Unknown), want: "trouble, application/app"},
+		"brief":                      {view: open(10*s, 0, 0, ongoing), want: "unfamiliar"},
+		"no longer brief":            {view: open(Brief, 0, 0, ongoing), want: "trouble"},
+		"brief, but not looked up":   {view: open(20*s, 0, 0, lag.Unknown), want: "unfamiliar"},
+		"long, and not looked up":    {view: open(Brief, 0, 0, lag.Unknown), want: "trouble"},
 		"brief and usual":            {view: open(Brief-s, 0, 8*minute, ongoing), want: "none"},
-		"long, but usual":            {view: open(Brief, 0, 8*minute, ongoing), want: "ordinary, excused, application/app"},
-		"longer than usual":          {view: open(12*minute, 0, 8*minute, ongoing), want: "trouble, application/app"},
+		"long, but usual":            {view: open(Brief, 0, 8*minute, ongoing), want: "ordinary, excused"},
+		"longer than usual":          {view: open(12*minute, 0, 8*minute, ongoing), want: "trouble"},
 		"declared":                   {view: declared(open(7*minute, 0, 8*minute, ongoing)), want: "none"},
 		"longer than declared":       {view: declared(open(12*minute, 0, 8*minute, ongoing)), want: "trouble"},
-		"at a lowered threshold":     {policy: lowered, view: open(3*minute, 0, 8*minute, ongoing), want: "ordinary, excused, application/app"},
-		"beyond a lowered threshold": {policy: lowered, view: open(3*minute+s, 0, 8*minute, ongoing), want: "trouble, application/app"},
+		"at a lowered threshold":     {policy: lowered, view: open(3*minute, 0, 8*minute, ongoing), want: "ordinary, excused"},
+		"beyond a lowered threshold": {policy: lowered, view: open(3*minute+s, 0, 8*minute, ongoing), want: "trouble"},
 		"no cadence explains a hang": {view: open(s, 0, 8*minute, lag.Hanging), want: "trouble"},
 		"nor an overdue transaction": {view: open(20*s, 0, 8*minute, lag.Overdue), want: "trouble"},
 	} {
@@ -197,14 +194,14 @@ func TestNearTimeoutNeedsTimeToAct(t *testing.T) {
 	}
 }
 
-func TestApplicationAllowanceRemembersTheTimeout(t *testing.T) {
+func TestAnApplicationsLimitRemembersTheTimeout(t *testing.T) {
 	tracker := started(Policy{})
 	for _, step := range []struct{ timeout, usual, want time.Duration }{
-		{0, 8 * minute, 12 * minute}, {15 * minute, 8 * minute, 570 * time.Second}, {0, 8 * minute, 570 * time.Second},
-		{0, 0, 0}, {0, 8 * minute, 570 * time.Second},
+		{0, 16 * minute, 24 * minute}, {30 * minute, 16 * minute, 18 * minute}, {0, 16 * minute, 18 * minute},
+		{0, 0, DefaultThresholds["alerts.stalled"]}, {0, 16 * minute, 18 * minute},
 	} {
-		if got := tracker.Judge(open(minute, step.timeout, step.usual, lag.OngoingTransaction)).Allowances["application/app"]; got != step.want {
-			t.Errorf("%+v: allowance %v", step, got)
+		if got := tracker.Judge(open(minute, step.timeout, step.usual, lag.OngoingTransaction)).Limits["stalled/app"].DueAfter; got != step.want {
+			t.Errorf("%+v: limit %v", step, got)
 		}
 	}
 }
@@ -287,16 +284,16 @@ func TestPendingCommits(t *testing.T) {
 		pending, usual, stalled time.Duration
 		want                    string
 	}{
-		{9 * time.Second, 0, 0, "none"}, {10 * time.Second, 0, 0, "unfamiliar, pending/g"}, {earliestAlert, 0, 0, "trouble, pending/g"},
-		{11 * minute, 8 * minute, 0, "ordinary, excused, pending/g"}, {12 * minute, 8 * minute, 0, "trouble, pending/g"},
-		{time.Second, 8 * minute, 6 * minute, "trouble, application/app"},
+		{9 * time.Second, 0, 0, "none"}, {10 * time.Second, 0, 0, "unfamiliar"}, {earliestAlert, 0, 0, "trouble"},
+		{11 * minute, 8 * minute, 0, "ordinary, excused"}, {12 * minute, 8 * minute, 0, "trouble"},
+		{time.Second, 8 * minute, 6 * minute, "trouble"},
 	} {
 		view := open(c.stalled, 0, 0, lag.OngoingTransaction)
 		view.Topics[0].Name = "__consumer_offsets"
 		view.Groups = []lag.GroupView{{Name: "g", CommitInterval: lag.Known(c.usual), Pending: []lag.PendingCommit{{Topic: "in", For: c.pending}}}}
 		set := started(Policy{}).Judge(view)
-		if got := rating(set.Find(PendingCommit, Subject{Group: "g", Topic: "in", Partition: "0"})); got != c.want || set.Allowances["pending/g"] != c.usual*3/2 {
-			t.Errorf("%+v: %s, allowances %v", c, got, set.Allowances)
+		if got := rating(set.Find(PendingCommit, Subject{Group: "g", Topic: "in", Partition: "0"})); got != c.want || set.Limits["pending/g"].DueAfter != c.usual*3/2 {
+			t.Errorf("%+v: %s, limits %v", c, got, set.Limits)
 		}
 	}
 }
@@ -354,21 +351,5 @@ func TestCoordinatorCompleting(t *testing.T) {
 	set := NewTracker(Policy{}).Judge(&lag.View{Completing: []lag.Completion{{Broker: 1}, {Broker: 2, Longest: minute}}})
 	if c := set.Find(CoordinatorCompleting, Subject{Broker: "2"}); len(set.All) != 1 || c == nil || c.For != minute {
 		t.Errorf("%+v", set.All)
-	}
-}
-
-func TestOnlyLongAllowancesAreExportedWithoutAPendingCommit(t *testing.T) {
-	for _, c := range []struct {
-		usual   time.Duration
-		pending int
-		want    bool
-	}{{0, 1, false}, {time.Second, 1, true}, {Brief * 2 / 3, 0, false}, {Brief, 0, true}} {
-		set := NewTracker(Policy{}).Judge(&lag.View{
-			Topics: []lag.TopicView{{Name: "__consumer_offsets", Partitions: []lag.PartitionView{{Application: "app", UsualTransaction: lag.Known(c.usual)}}}},
-			Groups: []lag.GroupView{{Name: "g", Pending: make([]lag.PendingCommit, c.pending)}},
-		})
-		if _, got := set.Allowances["pending/g"]; got != c.want {
-			t.Errorf("%+v: allowances %v", c, set.Allowances)
-		}
 	}
 }

@@ -72,8 +72,6 @@ func (s *evaluation) continueStop(h *history.Subject) {
 	c.Unlearned = unassignedKey
 	c.Excused = true
 	c.delay(delay.NeedNotRun, delay.Open)
-	c.Allowance = unassignedKey
-	s.set.Allowances[unassignedKey] = Always
 	s.put(c)
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // Unavailable holds while applications wait for partitions that Kafka does not serve. The name of its
-// alert begins like the names that the Alertmanager routes of earlier releases match.
+// alert begins with KafkaCoordinator, because users' Alertmanager routes match only a few prefixes.
 //
 // If no broker responds, LSOExporterBlind pages instead. Only the rules know whether any exporter reaches Kafka.
 var Unavailable = &Kind{

@@ -38,7 +38,6 @@ func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionVi
 		c.Unlearned = s.unlearned(h.GroupView, waitKey(h))
 	}
 	c.Pause = s.pauseOf(h, anyRecords, c.For)
-	s.allowWait(&c, h)
 	s.nameAborts(&c)
 	switch {
 	case e.Provisional:

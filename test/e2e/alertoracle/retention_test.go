@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -201,7 +202,7 @@ func (r *reader) consume() {
 func (r *reader) judge(set *condition.Set) {
 	holds := func(kind *condition.Kind) bool {
 		c := set.Find(kind, condition.Subject{Group: r.name, Topic: r.input.name})
-		return c != nil && c.Holds() && c.Allowance != condition.TooEarly
+		return c != nil && c.Holds() && !c.Delays.Has(delay.TimeLeft)
 	}
 	for _, kind := range []*condition.Kind{condition.Skipped, condition.RetentionNear, condition.RetentionImminent, condition.FallingBehind} {
 		skipWithoutLoss := kind == condition.Skipped && r.missed.deleted == 0
