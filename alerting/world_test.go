@@ -16,6 +16,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
@@ -304,11 +305,8 @@ var withoutAlerts = sync.OnceValue(func() []*dto.MetricFamily {
 })
 
 func alertFamilies(view *lag.View, conditions *condition.Set, alerts *alert.Set) []*dto.MetricFamily {
-	exposition := metrics.NewExposition(metrics.Options{
-		Now:   func() time.Time { return time.Time{} },
-		Judge: func(*lag.View) *condition.Set { return conditions }, Alerts: func(*lag.View) *alert.Set { return alerts },
-	})
-	exposition.Publish(view)
+	exposition := metrics.NewExposition(metrics.Options{Now: func() time.Time { return time.Time{} }})
+	exposition.Publish(judge.Result{View: view, Conditions: conditions, Alerts: alerts})
 	families, _, _ := exposition.Gather()
 	return slices.DeleteFunc(families, func(f *dto.MetricFamily) bool { return !strings.HasPrefix(f.GetName(), "kafka_alert_") })
 }

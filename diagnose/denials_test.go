@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -32,9 +33,9 @@ func TestEachDenialNamesItsACL(t *testing.T) {
 		{lag.Resource{Type: lag.ResourceCluster}, lag.APIDescribeACLs, Healthy, []string{cluster}, []string{cluster}},
 		{lag.TopicResource(stateTopic), lag.APITransactionLog, Healthy, []string{"READ on topic " + stateTopic}, nil},
 	} {
-		w := NewWatch(Options{})
+		w, j := NewWatch(Options{}), judge.New(judge.Options{})
 		check := func(view *lag.View, status Status, want []string) {
-			w.See(view)
+			w.See(j.Next(view))
 			report := w.Report()
 			var got []string
 			for _, m := range report.Missing {
@@ -57,7 +58,7 @@ func TestAProbeDoesNotRepeatTheAudit(t *testing.T) {
 		w, view := NewWatch(Options{}), aView(noon)
 		view.Audit = &lag.Audit{Checks: []lag.Check{{Gap: gap}}, DeniedUnused: unusedNames(lag.ResourceTopic)}
 		refused(lag.Miss{Resource: lag.TopicResource("orders"), API: denial.Probe}, "")(view)
-		w.See(view)
+		w.See(judge.New(judge.Options{}).Next(view))
 		r := w.reporter()
 		if r.collectMissingACLs(); len(r.report.Missing) != 1 || r.report.Missing[0].Right != want {
 			t.Errorf("with the gap %q: %+v, want only %s", gap, r.report.Missing, want)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -68,8 +69,8 @@ func TestReportsTakeLinearTime(t *testing.T) {
 		{lag.StateBlocked, lag.OngoingTransaction, []string{"n000007"}},
 	}, 3) {
 		cost := func(groups int) time.Duration {
-			w := NewWatch(Options{Unending: true, Judge: condition.NewTracker(policy).Judge, Selection: Selection{Groups: c.selected}, HeldAfter: 10 * time.Second, StillAfter: time.Minute})
-			w.See(wideIncident(groups, c.state, c.verdict))
+			w := NewWatch(Options{Unending: true, Selection: Selection{Groups: c.selected}, HeldAfter: 10 * time.Second, StillAfter: time.Minute})
+			w.See(judge.New(judge.Options{Conditions: policy}).Next(wideIncident(groups, c.state, c.verdict)))
 			runtime.GC()
 			began := userTime(t)
 			for range large / groups {

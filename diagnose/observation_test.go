@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -177,14 +177,14 @@ func TestAnExporterThatSawTheStopBeginKnowsWhetherItPages(t *testing.T) {
 		minute, waited time.Duration
 		state          lag.GroupState
 	}
-	w := NewWatch(Options{Unending: true, StillAfter: time.Minute})
+	w, j := NewWatch(Options{Unending: true, StillAfter: time.Minute}), judge.New(judge.Options{})
 	see := func(sweeps ...sweep) string {
 		for _, s := range sweeps {
 			v := aView(noon.Add(s.minute * time.Minute))
 			row := group(v, "billing", "orders", 3, lag.Offset(100*(s.minute-s.waited)), s.state)
 			row.HasUnread, row.WaitingFor = true, s.waited*time.Minute
 			v.Groups[0].Duty, v.Groups[0].Familiarity = lag.DutyExpected, lag.Learned
-			w.See(v)
+			w.See(j.Next(v))
 		}
 		page := w.Report().Alerts[0]
 		if page.MayBeFiring {
@@ -223,10 +223,7 @@ func TestAFaultThatStoppedNoClockIsReported(t *testing.T) {
 }
 
 func TestAnAlertThatIsTurnedOffIsNeitherFiringNorHealthy(t *testing.T) {
-	report := states["lost-without-members"].about(func(o *Options) {
-		conditions, alerts := condition.NewTracker(condition.Policy{}), alert.NewTracker(alert.Options{OnlyTransactions: true})
-		o.Alerts = func(v *lag.View) *alert.Set { return alerts.Decide(v, conditions.Judge(v)) }
-	}).report()
+	report := states["lost-without-members"].alerting(alert.Options{OnlyTransactions: true}).report()
 	says := []string{"UNKNOWN: KafkaGroupCommitsLost for billing may apply, but alerts.only_transactions turns it off", "exit 2"}
 	checkWords(t, report, says, []string{"may be firing"})
 }

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -85,9 +84,7 @@ func TestEveryAbortFollowsASaveCommand(t *testing.T) {
 
 func TestAnExporterPointsToItsProof(t *testing.T) {
 	s := once(func(v *lag.View) { held(v, "orders", 3, blocker(lag.Hanging, lag.CompleteCommit, time.Hour)) })
-	s.options.Alerts = func(*lag.View) *alert.Set {
-		return &alert.Set{Commands: advice.Commands{Connection: []string{"--bootstrap-server=kafka:9092"}, Exporter: "exporter:10308"}}
-	}
+	s = s.alerting(alert.Options{Connection: []string{"--bootstrap-server=kafka:9092"}, Address: "exporter:10308"})
 	if text := s.flat(); !strings.Contains(text, "repair --bootstrap-server=kafka:9092 --transactional-id=billing-7 --range=orders:3:9123 --proof=exporter:10308") {
 		t.Error(text)
 	}

@@ -67,11 +67,7 @@ func TestAReportHasTheCommandOfTheAlertOnAHang(t *testing.T) {
 			for i, id := range ids {
 				held(v, "orders", i, blocker(lag.Hanging, lag.CompleteCommit, time.Hour)).Blocker.TransactionalID = id
 			}
-		}).about(ofExporter).about(func(o *Options) {
-			o.Judge = condition.NewTracker(condition.Policy{}).Judge
-			tracker := alert.NewTracker(alert.Options{Address: "exporter:10308", Connection: []string{"--bootstrap-server=kafka-1:9092"}})
-			o.Alerts = func(v *lag.View) *alert.Set { return tracker.Decide(v, o.Judge(v)) }
-		}).watch().Report()
+		}).about(ofExporter).alerting(alert.Options{Address: "exporter:10308", Connection: []string{"--bootstrap-server=kafka-1:9092"}}).watch().Report()
 		text, printed := remoteText(t, r), 0
 		for _, a := range r.Alerts {
 			if a.Name == condition.Hanging.Alert && strings.Contains(text, a.Command+"\n") {

@@ -26,11 +26,6 @@ import (
 type Options struct {
 	Selection
 
-	// Judge returns a view's conditions. Default: a tracker with HeldAfter and StillAfter.
-	Judge func(*lag.View) *condition.Set
-	// Alerts returns a view's alerts. Default: a tracker of the conditions of Judge.
-	Alerts func(*lag.View) *alert.Set
-
 	// Bootstrap is the value of --bootstrap-server in commands.
 	Bootstrap string
 	// CommandConfig is the value of --command-config in commands. Empty omits the flag.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -809,11 +810,12 @@ func TestReadACLIsNotMissingOnceRecordsAreFetched(t *testing.T) {
 		other   lag.GroupState
 		missing int
 	}{{lag.StateUndetermined, 1}, {lag.StateStopped, 0}} {
-		w.See(once(func(v *lag.View) {
+		next := once(func(v *lag.View) {
 			group(v, "billing", "orders", 3, 9000, lag.StateUndetermined)
 			group(v, "shipping", "orders", 3, 9001, c.other)
 			v.Groups[1].Topics[0].Partitions[0].RecordSeen = c.other == lag.StateStopped
-		}).watch().last)
+		}).watch()
+		w.See(judge.Result{View: next.last, Conditions: next.judged, Alerts: next.decided})
 		if missing := w.Report().Missing; len(missing) != c.missing {
 			t.Errorf("beside a %s group: missing ACLs %v, want %d", c.other, missing, c.missing)
 		}

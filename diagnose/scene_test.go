@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge"
+	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -17,6 +19,7 @@ var noon = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 // the report.
 type scene struct {
 	options  Options
+	alerts   alert.Options
 	sweeps   []time.Duration // before noon
 	change   func(v *lag.View, n int)
 	audit    *lag.Audit
@@ -39,6 +42,12 @@ func (s scene) about(narrow func(*Options)) scene {
 	return s
 }
 
+// alerting sets the options of a scene's alerts.
+func (s scene) alerting(o alert.Options) scene {
+	s.alerts = o
+	return s
+}
+
 // audited adds an audit.
 func (s scene) audited(a *lag.Audit) scene {
 	s.audit = a
@@ -50,12 +59,12 @@ func (s scene) watch() *Watch {
 	o := s.options
 	o.Bootstrap, o.Principal = "kafka-1:9092,kafka-2:9092", func() string { return "User:exporter" }
 	o.HeldAfter, o.StillAfter = 10*time.Second, time.Minute
-	w := NewWatch(o)
+	w, j := NewWatch(o), judge.New(judge.Options{Alerts: s.alerts})
 	for n, before := range s.sweeps {
 		v := aView(noon.Add(-before))
 		s.change(v, n)
 		setTimes(v, s.sweeps[0]-before)
-		w.See(v)
+		w.See(j.Next(v))
 	}
 	if s.evidence != nil {
 		w.Investigate(func(v *lag.View) map[*lag.Blocker]lag.Evidence {

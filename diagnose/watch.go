@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Watch collects the views of consecutive sweeps for a report. It takes group states
-// from the views, and conditions from package condition. It is not safe for concurrent use.
+// Watch collects the judged views of consecutive sweeps for a report. It is not safe for
+// concurrent use.
 //
 // For a quick report, run the tracker with [lag.Policy.FetchEarly].
 type Watch struct {
@@ -58,13 +59,6 @@ type observation struct {
 // NewWatch returns a watch that has seen nothing yet. Without Options.Principal, ACL commands have
 // the placeholder "User:NAME".
 func NewWatch(o Options) *Watch {
-	if o.Judge == nil {
-		o.Judge = condition.NewTracker(condition.Policy{HeldAfter: o.HeldAfter, StillAfter: o.StillAfter}).Judge
-	}
-	if o.Alerts == nil {
-		tracker, judge := alert.NewTracker(alert.Options{}), o.Judge
-		o.Alerts = func(view *lag.View) *alert.Set { return tracker.Decide(view, judge(view)) }
-	}
 	if o.Principal == nil {
 		o.Principal = func() string { return "User:NAME" }
 	}
@@ -75,13 +69,13 @@ func NewWatch(o Options) *Watch {
 // Audited sets the report's audit. The default is the last view's.
 func (w *Watch) Audited(a *lag.Audit) { w.audit = a }
 
-// See records the view of the next sweep.
-func (w *Watch) See(view *lag.View) {
+// See records the result of the next sweep.
+func (w *Watch) See(result judge.Result) {
+	view := result.View
 	if w.sweeps == 0 {
 		w.started = view.Ended
 	}
-	w.last, w.judged = view, w.options.Judge(view)
-	w.decided = w.options.Alerts(view)
+	w.last, w.judged, w.decided = view, result.Conditions, result.Alerts
 	w.sweeps++
 	if !w.reached && view.Failure == "" {
 		w.reached, w.failingSince = true, time.Time{} // a slow bootstrap server must not use up the brokers' retries

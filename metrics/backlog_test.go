@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -16,8 +15,8 @@ func TestBacklogOfARetiredGroup(t *testing.T) {
 	}}
 	view := aView()
 	view.Groups = []lag.GroupView{{Name: "kept", Members: lag.Known(0), Topics: topics}, {Name: "retired", Duty: lag.DutyNone, Members: lag.Known(0), Topics: topics}}
-	e := at(0, Options{Judge: condition.NewTracker(condition.Policy{}).Judge})
-	e.Publish(view)
+	e := at(0, Options{})
+	e.Publish(judged(view))
 	const want = `kafka_group_unread_offsets{group="retired",partition="",topic="t"} 0` + "\n"
 	if page := text(t, e); !strings.Contains(page, want) || strings.Count(page, "kafka_group_unread_offsets{") != 1 {
 		t.Errorf("want only\n%sin\n%s", want, ofKafka(page))

@@ -62,7 +62,7 @@ func BenchmarkScrape(b *testing.B) {
 	for name, view := range map[string]*lag.View{"20000 partitions, 5000 groups": aLargeView(), "4 partitions, 3 groups": aView()} {
 		b.Run(name, func(b *testing.B) {
 			e := at(0, Options{})
-			e.Publish(view)
+			e.Publish(judged(view))
 			r := scrapeRequest()
 			e.ServeHTTP(discard{http.Header{}}, r)
 			b.ReportAllocs()
@@ -76,14 +76,14 @@ func BenchmarkScrape(b *testing.B) {
 // Measures publishing a large view and encoding it in one format, the cost of
 // every sweep.
 func BenchmarkPublish(b *testing.B) {
-	view := aLargeView()
+	large := judged(aLargeView())
 	for _, limit := range []int{0, 120_000, 1_000_000} { // none, exceeded, and not reached
 		b.Run(fmt.Sprint("sample limit ", limit), func(b *testing.B) {
 			e := at(0, Options{SampleLimit: limit})
 			r := scrapeRequest()
 			b.ReportAllocs()
 			for b.Loop() {
-				e.Publish(view)
+				e.Publish(large)
 				e.ServeHTTP(discard{http.Header{}}, r)
 			}
 		})

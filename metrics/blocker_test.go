@@ -67,12 +67,12 @@ kafka_partition_open_transactions{partition="0",topic="orders"} 4
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			e := at(0, Options{})
-			e.Publish(blocked(c.blocker))
+			e.Publish(judged(blocked(c.blocker)))
 			if got := samplesOf(text(t, e)); got != c.want {
 				t.Errorf("got\n%swant\n%s", got, c.want)
 			}
 			off := at(0, Options{Without: []string{"transactions"}})
-			off.Publish(blocked(c.blocker))
+			off.Publish(judged(blocked(c.blocker)))
 			if got := samplesOf(text(t, off)); got != "" {
 				t.Errorf("the collector is switched off, and the page has\n%s", got)
 			}
@@ -93,7 +93,7 @@ func TestBlockingTransactionSeriesAreCapped(t *testing.T) {
 	}
 	e := at(0, Options{})
 	for n := 1; n <= 2; n++ {
-		e.Publish(blocked(blockers...))
+		e.Publish(judged(blocked(blockers...)))
 		for range 3 { // scrapes do not count
 			page := text(t, e)
 			if got := strings.Count(page, "\n"+blockingTransactionInfo+"{"); got != MaxBlockingTransactions {
@@ -123,11 +123,11 @@ func TestBlockingTransactionSeriesAreCapped(t *testing.T) {
 func TestTransactionalIDsThatCannotBeShownAreCounted(t *testing.T) {
 	long := strings.Repeat("x", MaxLabelBytes+1)
 	e := at(0, Options{})
-	e.Publish(blocked(
+	e.Publish(judged(blocked(
 		&lag.Blocker{Verdict: lag.Hanging, TransactionalID: long + "a", Coordinator: 1},
 		&lag.Blocker{Verdict: lag.Hanging, TransactionalID: long + "b", Coordinator: 1},
 		&lag.Blocker{Verdict: lag.Hanging, TransactionalID: `Source: "Custom" \ Sink` + "\n", Coordinator: 1},
-	))
+	)))
 	page := text(t, e)
 	if want := "\nlso_exporter_altered_label_values{label=\"transactional_id\"} 2\n"; !strings.Contains(page, want) {
 		t.Errorf("the page has no line %q", want)

@@ -37,7 +37,7 @@ func TestEncodingsEqualClientGolang(t *testing.T) {
 		var clusters combined
 		for n := range 1 + seed%3 {
 			e := at(0, Options{Cluster: fmt.Sprint("cluster ", n)})
-			e.Publish(randomView(random))
+			e.Publish(judged(randomView(random)))
 			clusters = append(clusters, e)
 		}
 		reference := promhttp.HandlerForTransactional(selected{combined: clusters}, promhttp.HandlerOpts{EnableOpenMetrics: true})

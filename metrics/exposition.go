@@ -8,9 +8,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // Exposition serves the last published view and the exporter's own metrics. It
@@ -35,12 +34,6 @@ func NewExposition(options Options) *Exposition {
 // Succeed returns a replacement for e with new options. It keeps e's counters if the
 // cluster label is unchanged, and serves e's last view until the next is published.
 func (e *Exposition) Succeed(options Options) *Exposition {
-	if options.Judge == nil {
-		options.Judge = e.options.Judge
-	}
-	if options.Alerts == nil {
-		options.Alerts = e.options.Alerts
-	}
 	options = options.withDefaults()
 	self := e.Self
 	if options.Cluster != e.options.Cluster || options.ClusterLabel != e.options.ClusterLabel {
@@ -49,7 +42,7 @@ func (e *Exposition) Succeed(options Options) *Exposition {
 	self.forget(options.Without)
 	next := newExposition(options, self)
 	if last := e.page.Load(); last != nil {
-		next.show(last.view, last)
+		next.show(last.Result, last)
 	}
 	return next
 }
@@ -72,11 +65,12 @@ func newExposition(options Options, self *Self) *Exposition {
 // Withdraw stops serving the last view.
 func (e *Exposition) Withdraw() { e.page.Store(nil) }
 
-// Publish replaces the view that is served. Views must be published in order. It
+// Publish replaces the result that is served. Results must be published in order. It
 // compresses the view before it returns, in the formats of the scrapes that it expects
 // before the next view. It panics if the view holds an object twice.
-func (e *Exposition) Publish(view *lag.View) {
-	for metric, n := range e.show(view, e.page.Load()) {
+func (e *Exposition) Publish(judged judge.Result) {
+	view := judged.View
+	for metric, n := range e.show(judged, e.page.Load()) {
 		e.Self.counter(seriesCut, metric).Add(float64(n))
 	}
 	e.Self.gauge(sweepInterval).Set(view.Period.Seconds())
@@ -85,15 +79,15 @@ func (e *Exposition) Publish(view *lag.View) {
 }
 
 // show is Publish without updating counters. It returns the number of omitted series by metric.
-func (e *Exposition) show(view *lag.View, previous *page) (cut map[string]int) {
-	next := newPage(view, &e.options, &e.Self.log.applications)
+func (e *Exposition) show(judged judge.Result, previous *page) (cut map[string]int) {
+	next := newPage(judged, &e.options, &e.Self.log.applications)
 	if limit := e.options.SampleLimit; limit > 0 {
 		own, _ := e.own.Gather() // a scrape counts them again
 		next = next.with(inventoryOf(next).fit(limit, countOwn(own), previous.omitted()))
 		next.selection.addOmitted(next.objects.cut, own)
 	}
 	for format := range encodings {
-		if e.scrapes[format].expects(e.options.Now(), view.Period) {
+		if e.scrapes[format].expects(e.options.Now(), judged.View.Period) {
 			next.compressed[format]()
 		}
 	}
@@ -120,11 +114,9 @@ func (e *Exposition) Series(granularity Granularity) (n int) {
 	if p == nil {
 		return 0
 	}
-	if options, judged := e.options, p.objects.conditions; granularity != options.Granularity {
-		options.Granularity, options.Judge = granularity, func(*lag.View) *condition.Set { return judged }
-		decided := p.objects.decided
-		options.Alerts = func(*lag.View) *alert.Set { return decided }
-		p = newPage(p.view, &options, &e.Self.log.applications)
+	if options := e.options; granularity != options.Granularity {
+		options.Granularity = granularity
+		p = newPage(p.Result, &options, &e.Self.log.applications)
 	}
 	p = p.with(nil)
 	for i := range sources {
@@ -136,7 +128,7 @@ func (e *Exposition) Series(granularity Granularity) (n int) {
 // current returns the page to serve, or nil if the view is missing or expired.
 func (e *Exposition) current() *page {
 	p := e.page.Load()
-	if p == nil || p.view.Expired(e.options.Now()) {
+	if p == nil || p.View.Expired(e.options.Now()) {
 		return nil
 	}
 	return p
@@ -178,7 +170,7 @@ func (e *Exposition) makeRoom(p *page, own ownSamples) *page {
 
 // gatherLog returns the transaction log metrics, unless there is no current data.
 func (e *Exposition) gatherLog() ([]*dto.MetricFamily, error) {
-	if p := e.current(); p == nil || p.view.Failure != "" {
+	if p := e.current(); p == nil || p.View.Failure != "" {
 		return nil, nil
 	}
 	return e.Self.log.registry.Gather()
@@ -221,8 +213,8 @@ func (c *pageCollector) Collect(samples chan<- prometheus.Metric) {
 	}
 	success := 0.0
 	if last := c.exposition.page.Load(); last != nil {
-		gauge(c.timestamp, float64(last.view.Ended.UnixMilli())/1000)
-		if last.view.Complete() && c.exposition.current() != nil {
+		gauge(c.timestamp, float64(last.View.Ended.UnixMilli())/1000)
+		if last.View.Complete() && c.exposition.current() != nil {
 			success = 1
 		}
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -35,6 +36,9 @@ func at(age time.Duration, options Options) *Exposition {
 	options.Now = func() time.Time { return sweepEnd.Add(age) }
 	return NewExposition(options)
 }
+
+// judged returns what a new exporter with default settings decides about a view.
+func judged(view *lag.View) judge.Result { return judge.New(judge.Options{}).Next(view) }
 
 // scrape sends a request with the given Accept and Accept-Encoding headers.
 func scrape(t *testing.T, h http.Handler, target, accept, encoding string) *httptest.ResponseRecorder {
@@ -77,7 +81,7 @@ func TestPage(t *testing.T) {
 	e.Self.Errors(lag.MissNoLeader, 1)
 	e.Self.Sweep("partial", 100*time.Millisecond)
 	e.Self.Sweep("skipped", 0)
-	e.Publish(aView())
+	e.Publish(judged(aView()))
 	golden.Check(t, "testdata/page.txt", text(t, e))
 }
 
@@ -89,7 +93,7 @@ func TestLint(t *testing.T) {
 	e := at(0, Options{Cluster: "blue"})
 	e.Self.Request("Metadata", 1, time.Millisecond, "")
 	e.Self.Collector("offsets", true, time.Millisecond)
-	e.Publish(aView())
+	e.Publish(judged(aView()))
 	families, done, err := e.Gather()
 	defer done()
 	if err != nil {
@@ -124,7 +128,7 @@ func TestEncodingsAgreeWithPromhttp(t *testing.T) {
 	for name, view := range map[string]*lag.View{"view": aView(), "no view": nil} {
 		e := at(0, Options{Cluster: "blue"})
 		if view != nil {
-			e.Publish(view)
+			e.Publish(judged(view))
 		}
 		reference := promhttp.HandlerForTransactional(e, promhttp.HandlerOpts{EnableOpenMetrics: true, DisableCompression: true})
 		for _, accept := range formats {
@@ -182,7 +186,7 @@ func gunzip(t *testing.T, b []byte) []byte {
 
 func TestMetricsByName(t *testing.T) {
 	e := at(0, Options{})
-	e.Publish(aView())
+	e.Publish(judged(aView()))
 	got := scrape(t, e, "/metrics?"+url.Values{"name[]": {"kafka_partition_leader", "lso_exporter_groups"}}.Encode(), "text/plain", "").Body.String()
 	for _, want := range []string{`kafka_partition_leader{partition="0",topic="orders"} 1`, "lso_exporter_groups 4"} {
 		if !strings.Contains(got, want) {
@@ -200,7 +204,7 @@ func TestExpiry(t *testing.T) {
 	ended := fmt.Sprintf("lso_exporter_last_sweep_timestamp_seconds %v\n", float64(sweepEnd.Unix()))
 	for age, partitions := range map[time.Duration]int{0: 4, 30 * time.Second: 4, 30*time.Second + 1: 0, time.Hour: 0} {
 		e := at(age, Options{})
-		e.Publish(aView())
+		e.Publish(judged(aView()))
 		page := text(t, e)
 		if got := ofKafka(page) != ""; got != (partitions > 0) {
 			t.Errorf("after %v, the cluster's metrics are served: %v", age, got)
@@ -217,8 +221,8 @@ func TestExpiry(t *testing.T) {
 // series disappear.
 func TestFailedSweepShowsNothing(t *testing.T) {
 	e := at(0, Options{})
-	e.Publish(aView())
-	e.Publish(&lag.View{Ended: sweepEnd, Period: time.Second, Failure: "no broker reachable"})
+	e.Publish(judged(aView()))
+	e.Publish(judged(&lag.View{Ended: sweepEnd, Period: time.Second, Failure: "no broker reachable"}))
 	for line := range strings.Lines(ofKafka(text(t, e))) {
 		if !strings.Contains(line, "kafka_alert_") { // nothing shows that they have ended
 			t.Errorf("still served: %s", line)
@@ -237,10 +241,10 @@ func TestScrapeShowsOneView(t *testing.T) {
 	published := 0
 	publish := func() {
 		published++
-		e.Publish(&lag.View{
+		e.Publish(judged(&lag.View{
 			Started: sweepEnd, Ended: sweepEnd.Add(time.Duration(published) * time.Second), Period: time.Hour,
 			Groups: []lag.GroupView{{Name: strconv.FormatInt(sweepEnd.Unix()+int64(published), 10)}},
-		})
+		}))
 	}
 	e = at(0, Options{Process: prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 		if published < 5 {
@@ -263,11 +267,11 @@ func TestScrapeShowsOneView(t *testing.T) {
 
 func TestSeriesEndWithTheirObject(t *testing.T) {
 	e := at(0, Options{})
-	e.Publish(aView())
+	e.Publish(judged(aView()))
 	next := aView()
 	next.Topics = next.Topics[:1]
 	next.Groups = next.Groups[1:2]
-	e.Publish(next)
+	e.Publish(judged(next))
 	page := ofKafka(text(t, e))
 	for _, gone := range []string{`kafka_topic_info{internal="false"`, `group="billing"`, `group="refused"`, `kafka_partition_high_watermark{partition="0",topic="orders"}`} {
 		if strings.Contains(page, gone) {
@@ -285,7 +289,7 @@ func TestSeriesEndWithTheirObject(t *testing.T) {
 func TestGranularity(t *testing.T) {
 	groupMetrics := func(granularity Granularity) string {
 		e := at(0, Options{Granularity: granularity})
-		e.Publish(aView())
+		e.Publish(judged(aView()))
 		var names strings.Builder
 		for _, name := range slices.Sorted(maps.Keys(familiesOf(t, text(t, e)))) {
 			if strings.HasPrefix(name, "kafka_group_") || strings.HasPrefix(name, "kafka_share_group_") {
@@ -307,10 +311,10 @@ func TestGranularity(t *testing.T) {
 // Disabling a collector removes its metrics and no others.
 func TestWithoutCollectors(t *testing.T) {
 	all := at(0, Options{})
-	all.Publish(aView())
+	all.Publish(judged(aView()))
 	for _, collector := range []string{"offsets", "groups", "replicas"} {
 		e := at(0, Options{Without: []string{collector}})
-		e.Publish(aView())
+		e.Publish(judged(aView()))
 		page := familiesOf(t, text(t, e))
 		for name := range familiesOf(t, text(t, all)) {
 			at := slices.IndexFunc(Catalogue(), func(m Metric) bool { return m.Name == name })
@@ -341,7 +345,7 @@ func TestOddNames(t *testing.T) {
 	}
 	slices.Sort(names)
 	e := at(0, Options{})
-	e.Publish(viewOfGroups(names))
+	e.Publish(judged(viewOfGroups(names)))
 	for _, accept := range []string{"text/plain", string(expfmt.FmtProtoDelim)} {
 		got := groupsOn(t, e, accept)
 		if !slices.Equal(got, names) {
@@ -368,7 +372,7 @@ func TestAlteredNames(t *testing.T) {
 	slices.Sort(names)
 	names = slices.Compact(names)
 	e := at(0, Options{})
-	e.Publish(viewOfGroups(names))
+	e.Publish(judged(viewOfGroups(names)))
 	for _, accept := range []string{"text/plain", string(expfmt.FmtProtoDelim)} {
 		got := groupsOn(t, e, accept)
 		if len(got) != len(names) {
@@ -467,7 +471,7 @@ func TestDuplicatesInAView(t *testing.T) {
 					t.Error("published")
 				}
 			}()
-			at(0, Options{}).Publish(view)
+			at(0, Options{}).Publish(judged(view))
 		})
 	}
 }
@@ -477,8 +481,8 @@ func TestViewsAreCompressedAhead(t *testing.T) {
 	e := at(0, Options{})
 	for _, ahead := range []bool{false, true} {
 		view := aView()
-		e.Publish(aView())
-		e.Publish(view)
+		e.Publish(judged(aView()))
+		e.Publish(judged(view))
 		view.Groups[0].Members = lag.Known(4711) // shows only if the scrape encodes the view
 		if late := bytes.Contains(gunzip(t, scrape(t, e, "/", "text/plain", "gzip").Body.Bytes()), []byte("} 4711\n")); late == ahead {
 			t.Errorf("compressed ahead: %t, want %t", !late, ahead)
@@ -490,7 +494,7 @@ func TestExpiredViewIsNotASuccess(t *testing.T) {
 	for age, want := range map[time.Duration]string{0: "1", time.Hour: "0"} {
 		e, view := at(age, Options{}), aView()
 		view.Missed = nil
-		e.Publish(view)
+		e.Publish(judged(view))
 		if !strings.Contains(text(t, e), "\nlso_exporter_last_sweep_success "+want) {
 			t.Errorf("after %v: want last_sweep_success %s", age, want)
 		}
@@ -500,14 +504,14 @@ func TestExpiredViewIsNotASuccess(t *testing.T) {
 // Views may be published while scrapes are served.
 func TestPublishWhileServing(t *testing.T) {
 	e := at(0, Options{})
-	e.Publish(aView())
+	e.Publish(judged(aView()))
 	var wait sync.WaitGroup
 	for i := range 4 {
 		wait.Go(func() {
 			for range 50 {
 				switch i {
 				case 0:
-					e.Publish(aView())
+					e.Publish(judged(aView()))
 				case 1:
 					e.Self.Request("ListOffsets", 1, time.Millisecond, "")
 					text(t, e)

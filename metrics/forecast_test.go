@@ -5,13 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // forecasting returns an exposition that has watched a group for three minutes. The group
 // skipped 100 deleted offsets, and reads 110 offsets per sweep while 10 arrive.
 func forecasting(o Options, amend func(*lag.View)) *Exposition {
-	e := at(0, o)
+	e, j := at(0, o), judge.New(judge.Options{})
 	for sweep := range int64(19) {
 		now := sweepEnd.Add(time.Duration(sweep-18) * 10 * time.Second)
 		committed, end := lag.Offset(100*min(sweep, 1)+110*sweep), lag.Offset(10_000+10*sweep)
@@ -32,7 +33,7 @@ func forecasting(o Options, amend func(*lag.View)) *Exposition {
 		if sweep == 18 {
 			amend(view)
 		}
-		e.Publish(view)
+		e.Publish(j.Next(view))
 	}
 	return e
 }

@@ -53,7 +53,7 @@ func aViewForKafkaExporter() *lag.View {
 
 func TestKafkaExporter(t *testing.T) {
 	e := at(0, Options{KafkaExporter: true})
-	e.Publish(aViewForKafkaExporter())
+	e.Publish(judged(aViewForKafkaExporter()))
 	const want = `kafka_brokers 2
 kafka_consumergroup_current_offset{consumergroup="billing",partition="0",topic="orders"} 3
 kafka_consumergroup_current_offset{consumergroup="billing",partition="1",topic="orders"} 6
@@ -92,7 +92,7 @@ kafka_topic_partitions{topic="orders"} 3
 func TestKafkaExporterIsCompleteUnderCompact(t *testing.T) {
 	page := func(granularity Granularity) string {
 		e := at(0, Options{KafkaExporter: true, Granularity: granularity})
-		e.Publish(aViewForKafkaExporter())
+		e.Publish(judged(aViewForKafkaExporter()))
 		return text(t, e)
 	}
 	compact := page(Compact)
@@ -118,7 +118,7 @@ func TestKafkaExporterIsOptIn(t *testing.T) {
 		{Options{KafkaExporter: true, Cluster: "blue"}, nil, []string{`kafka_brokers{cluster="blue"} 2`, `kafka_consumergroup_lag{cluster="blue",consumergroup="billing",partition="0",topic="orders"} 7`}},
 	} {
 		e := at(0, c.options)
-		e.Publish(aViewForKafkaExporter())
+		e.Publish(judged(aViewForKafkaExporter()))
 		page := "\n" + kafkaExporterPage(text(t, e))
 		for _, each := range c.absent {
 			if strings.Contains(page, "\n"+each) {

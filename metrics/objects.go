@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
@@ -60,12 +61,13 @@ type objects struct {
 }
 
 // objectsOf lists the objects of a view. It panics if the view holds one twice.
-func objectsOf(view *lag.View, options *Options, applications *applicationLabels) *objects {
+func objectsOf(judged judge.Result, options *Options, applications *applicationLabels) *objects {
+	view := judged.View
 	o := &objects{cut: make(map[string]int), altered: make(map[string]int), topicLabels: make(map[string]*label, len(view.Topics)), numbers: make(map[int32]*label)}
 	if options.Cluster != "" {
 		o.base = []*label{o.pair(options.ClusterLabel, options.Cluster)}
 	}
-	o.conditions = options.Judge(view)
+	o.conditions = judged.Conditions
 	o.rollup = rollupOf(view, options)
 	o.shard = options.Shard
 	o.views = []labelled[*lag.View]{{view, o.base}}
@@ -101,7 +103,7 @@ func objectsOf(view *lag.View, options *Options, applications *applicationLabels
 	o.setTransactions(view, applications)
 	o.setBlocked()
 	o.setConditions()
-	o.setAlerts(options.Alerts(view))
+	o.setAlerts(judged.Alerts)
 	return o
 }
 

@@ -24,7 +24,7 @@ func TestLabelsOfGroupPartitions(t *testing.T) {
 		"zone":    `group="g",partition="%d",topic="t",zone="c"`,
 	} {
 		e := at(0, Options{Cluster: "c", ClusterLabel: name})
-		e.Publish(view)
+		e.Publish(judged(view))
 		want := ""
 		for _, p := range topic.Partitions {
 			want += fmt.Sprintf("kafka_group_partition_committed_offset{"+labels+"} %d\n", p.Partition, p.Partition+1)
@@ -49,7 +49,7 @@ func TestStatesOfScatteredPartitions(t *testing.T) {
 	view := aView()
 	view.Groups = []lag.GroupView{{Name: "g", Topics: []lag.GroupTopicView{topic}}}
 	e := at(0, Options{})
-	e.Publish(view)
+	e.Publish(judged(view))
 	if page := text(t, e); !strings.Contains(page, want) || strings.Count(page, "kafka_group_partition_state{") != 3 {
 		t.Errorf("want only\n%sin\n%s", want, ofKafka(page))
 	}

@@ -7,10 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
-	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // Granularity is the finest level of group series.
@@ -30,10 +27,6 @@ type Options struct {
 	// Cluster is the value of the label ClusterLabel; empty for no such label. The label's
 	// default name is "cluster".
 	Cluster, ClusterLabel string
-	// Judge returns a view's conditions. Default: a tracker with the default policy.
-	Judge func(*lag.View) *condition.Set
-	// Alerts returns a view's alerts. Default: a tracker of the conditions of Judge.
-	Alerts func(*lag.View) *alert.Set
 	// Granularity defaults to PerPartition.
 	Granularity Granularity
 	// SampleLimit is the number of samples above which a scrape omits detail; 0 for no limit.
@@ -97,13 +90,6 @@ func (o Options) scopeShows(s source) bool {
 func (o Options) withDefaults() Options {
 	if o.Granularity == "" || o.Granularity == Compact && o.OwnIDs { // that scope has no totals
 		o.Granularity = PerPartition
-	}
-	if o.Judge == nil {
-		o.Judge = condition.NewTracker(condition.Policy{}).Judge
-	}
-	if o.Alerts == nil {
-		tracker, judge := alert.NewTracker(alert.Options{}), o.Judge
-		o.Alerts = func(view *lag.View) *alert.Set { return tracker.Decide(view, judge(view)) }
 	}
 	o.ClusterLabel = cmp.Or(o.ClusterLabel, "cluster")
 	if o.Now == nil {

@@ -3,15 +3,15 @@ package metrics
 import (
 	"sync"
 
-	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 )
 
 // chunkSize is how much of an uncompressed page is held in memory.
 const chunkSize = 32 << 10
 
-// A page holds the samples of one view.
+// A page holds the samples of one judged view.
 type page struct {
-	view    *lag.View
+	judge.Result
 	options *Options
 	objects *objects
 	// selection is nil without a sample limit.
@@ -22,8 +22,8 @@ type page struct {
 }
 
 // newPage panics if the view holds an object twice.
-func newPage(view *lag.View, options *Options, applications *applicationLabels) *page {
-	p := page{view: view, options: options, objects: objectsOf(view, options, applications)}
+func newPage(judged judge.Result, options *Options, applications *applicationLabels) *page {
+	p := page{Result: judged, options: options, objects: objectsOf(judged, options, applications)}
 	return p.with(nil)
 }
 

@@ -10,7 +10,7 @@ import (
 // and ends with the EOF marker.
 func TestOpenMetricsResponse(t *testing.T) {
 	e := at(0, Options{Process: Process()})
-	e.Publish(aView())
+	e.Publish(judged(aView()))
 	r := httptest.NewRequest("GET", "/metrics", nil)
 	r.Header.Set("Accept", "application/openmetrics-text;version=1.0.0")
 	w := httptest.NewRecorder()

@@ -48,8 +48,8 @@ func anIncident() *lag.View {
 func limitedTo(limit int, options Options, view *lag.View) *Exposition {
 	options.SampleLimit = limit
 	e := at(0, options)
-	e.Publish(view)
-	e.Publish(view)
+	e.Publish(judged(view))
+	e.Publish(judged(view))
 	return e
 }
 
@@ -138,10 +138,10 @@ func TestSampleLimitIsStable(t *testing.T) {
 	offsets := regexp.MustCompile(`\nkafka_(partition_high_watermark|group_partition_lso_lag)\{.*`)
 	for limit := 1500; limit < 2200; limit += 70 {
 		e := limitedTo(limit, Options{}, busy)
-		e.Publish(calm)
+		e.Publish(judged(calm))
 		first := offsets.FindAllString(text(t, e), -1)
 		for _, view := range []*lag.View{busy, calm, busy} {
-			e.Publish(view)
+			e.Publish(judged(view))
 			if got := offsets.FindAllString(text(t, e), -1); !slices.Equal(got, first) {
 				t.Fatalf("limit %d: the choice changed from %d series to %d", limit, len(first), len(got))
 			}
@@ -155,7 +155,7 @@ func TestOmittedSeriesReturn(t *testing.T) {
 	if n := matching(text(t, e), "kafka_partition_high_watermark.*topic-[56]"); n != 0 {
 		t.Fatalf("%d healthy partitions have series during the incident", n)
 	}
-	e.Publish(&lag.View{Ended: view.Ended, Period: view.Period, Topics: view.Topics[5:7]})
+	e.Publish(judged(&lag.View{Ended: view.Ended, Period: view.Period, Topics: view.Topics[5:7]}))
 	if n := matching(text(t, e), "kafka_partition_high_watermark"); n != 40 {
 		t.Errorf("%d partitions have series, want all 40", n)
 	}

@@ -13,7 +13,7 @@ import (
 // the new options.
 func TestReconfigure(t *testing.T) {
 	before := at(0, Options{})
-	before.Publish(aView())
+	before.Publish(judged(aView()))
 	before.Self.Sweep("complete", time.Second)
 	before.Self.Collector("groups", true, time.Second)
 	before.Self.Collector("offsets", true, time.Second)
@@ -56,7 +56,7 @@ func TestReconfigureDoesNotCountAgain(t *testing.T) {
 		blockers[i] = &lag.Blocker{Verdict: lag.Hanging, Reason: lag.ReasonNone, Coordinator: 1}
 	}
 	view := blocked(blockers...)
-	before.Publish(view)
+	before.Publish(judged(view))
 	after := before.Succeed(Options{Now: before.options.Now})
 	if page := text(t, after); !strings.Contains(page, name+"3\n") {
 		t.Errorf("no %s3", name)

@@ -16,10 +16,10 @@ func TestTransactionHistograms(t *testing.T) {
 		{Application: "billing", Result: lag.Committed, Duration: lag.Known(3 * time.Second), Completion: lag.Known(100 * time.Millisecond), Partitions: lag.Known(5)},
 		{Application: "billing", Result: lag.Committed, Duration: lag.Known(time.Second)},
 	}}
-	e.Publish(v)
+	e.Publish(judged(v))
 	next := aView()
 	next.TransactionLog = nil
-	e.Publish(next)
+	e.Publish(judged(next))
 	families, done, err := e.Gather()
 	defer done()
 	if err != nil {

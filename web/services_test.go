@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -81,10 +82,11 @@ func servicesView() *lag.View {
 // alerts are due, and a selection can be healthy.
 func longWatched(view *lag.View) Status {
 	watch := diagnose.NewWatch(diagnose.Options{Bootstrap: "kafka-1:9092", Unending: true, HeldAfter: 10 * time.Second, StillAfter: time.Minute})
+	j := judge.New(judge.Options{})
 	for ago := 15 * time.Minute; ago >= 0; ago -= view.Period {
 		earlier := *view
 		earlier.Started, earlier.Ended = view.Started.Add(-ago), view.Ended.Add(-ago)
-		watch.See(&earlier)
+		watch.See(j.Next(&earlier))
 	}
 	s := statusOf(view)
 	s.Report, s.ReportOn = sync.OnceValue(watch.Report), watch.ReportOn

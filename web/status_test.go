@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -42,10 +42,11 @@ func statusOf(view *lag.View) Status {
 	})
 	before := *view
 	before.Ended = view.Ended.Add(-time.Minute)
-	watch.See(&before)
-	watch.See(view)
+	j := judge.New(judge.Options{})
+	watch.See(j.Next(&before))
+	watch.See(j.Next(view))
 	var history incident.History
-	history.Observe(view, condition.NewTracker(condition.Policy{}).Judge(view), time.Minute)
+	history.Observe(judge.New(judge.Options{}).Next(view), time.Minute)
 	s.Report, s.ReportOn, s.Incidents = sync.OnceValue(watch.Report), watch.ReportOn, history.List
 	for range 12 {
 		s.Activity.Sweep("complete", 12*time.Millisecond)

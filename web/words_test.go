@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -42,7 +43,7 @@ func TestTheGroupsPageSaysWhenARareCommitIsLate(t *testing.T) {
 	v.Groups[0] = groupOn("billing", "orders", lag.StateConsuming, 5, 5)
 	v.Groups[0].Topics[0].Expectation = lag.Expectation{LateAfter: 90 * time.Minute, Basis: lag.BasisConfigured}
 	watch := diagnose.NewWatch(diagnose.Options{Unending: true, StillAfter: time.Minute})
-	watch.See(v)
+	watch.See(judge.New(judge.Options{}).Next(v))
 	s := statusOf(v)
 	s.ReportOn = watch.ReportOn
 	checkPageSays(t, s, "/?group=billing", "has not committed for at least 1 m", "late after 1 h 30 m")

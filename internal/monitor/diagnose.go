@@ -13,8 +13,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
@@ -68,21 +66,17 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 	defer kafka.Close()
 	about := diagnoseOptions(c, kafka)
 	about.Selection = d.Selection
-	seen := &observed{tracker: condition.NewTracker(Policy(c))}
-	about.Connection, about.Judge = d.Connection, seen.judge
-	if c.Pod != nil { // the reader is outside the pod, and needs the commands for kubectl
-		alerts := alert.NewTracker(alertOptions(c))
-		about.Alerts = func(view *lag.View) *alert.Set { return alerts.Decide(view, seen.judge(view)) }
-	}
-	watch := diagnose.NewWatch(about)
-	if !d.watch(ctx, watch, kafka, c) {
+	about.Connection = d.Connection
+	watch, seen := diagnose.NewWatch(about), newObserved(c)
+	if !d.watch(ctx, watch, seen, kafka, c) {
 		return nil, errors.New("interrupted before the first sweep finished")
 	}
 	if err := d.checkIDs(ctx, c, watch); err != nil {
 		return nil, err
 	}
 	// The view has been judged, so these errors reach only the report.
-	seen.last.Missed = slices.Concat(seen.last.Missed, probeACLs(ctx, kafka, c, seen.last))
+	last := seen.last.View
+	last.Missed = slices.Concat(last.Missed, probeACLs(ctx, kafka, c, last))
 	// An interrupt ends the wait for verdicts, but the report still needs outcomes.
 	watch.Investigate(d.gatherEvidence(context.WithoutCancel(ctx), kafka))
 	report := watch.Report()
@@ -100,7 +94,7 @@ func (d Diagnosis) gatherEvidence(ctx context.Context, client collector.Client) 
 
 // watch audits the cluster once and sweeps it until nothing is pending, the wait ends
 // or ctx is done. It reports whether any sweep finished.
-func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *collector.Kafka, c config.Config) bool {
+func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, seen *observed, kafka *collector.Kafka, c config.Config) bool {
 	options := d.Options(c)
 	runner := collector.NewRunner(kafka, options)
 	preview := diagnose.Preview{Colours: d.Colours}
@@ -123,7 +117,7 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, kafka *coll
 		limited, cancel := context.WithTimeout(ctx, evidenceTimeout)
 		checker.Attach(limited, view)
 		cancel()
-		watch.See(view)
+		watch.See(seen.next(view))
 		if n == 1 {
 			begun = time.Now() // groups are observed from here, however slow the sweep was
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/downstream"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -18,25 +18,36 @@ import (
 // lag of transaction markers one more.
 const surveySweeps = 3
 
-// observed is the first and last of some views, and the conditions of the last.
+// observed judges the sweeps of one command, and keeps the first view and the last result.
 type observed struct {
-	tracker     *condition.Tracker
-	first, last *lag.View
-	judged      *condition.Set
+	judge *judge.Judge
+	first *lag.View
+	last  judge.Result
 }
 
-func (o *observed) judge(view *lag.View) *condition.Set {
+// newObserved returns an observed without a view. Outside a pod, its alerts have the default
+// options, because those of the configuration describe a running exporter.
+func newObserved(c config.Config) *observed {
+	options := judge.Options{Conditions: Policy(c)}
+	if c.Pod != nil { // the reader is outside the pod, and needs the commands for kubectl
+		options.Alerts = alertOptions(c)
+	}
+	return &observed{judge: judge.New(options)}
+}
+
+// next judges the view of the next sweep.
+func (o *observed) next(view *lag.View) judge.Result {
 	if o.first == nil {
 		o.first = view
 	}
-	o.last, o.judged = view, o.tracker.Judge(view)
-	return o.judged
+	o.last = o.judge.Next(view)
+	return o.last
 }
 
 // trace adds the groups downstream of blocked ones to a report.
 func (d Diagnosis) trace(ctx context.Context, kafka *collector.Kafka, c config.Config, seen *observed, report *diagnose.Report) {
-	roots, narrowed := downstream.Roots(seen.last, seen.judged), len(d.Groups)+len(d.Topics) > 0
-	if ctx.Err() != nil || seen.last.Failure != "" || len(roots) == 0 && !narrowed {
+	roots, narrowed := downstream.Roots(seen.last), len(d.Groups)+len(d.Topics) > 0
+	if ctx.Err() != nil || seen.last.View.Failure != "" || len(roots) == 0 && !narrowed {
 		return
 	}
 	d.Progress("following the pipeline")
@@ -51,15 +62,15 @@ func (d Diagnosis) trace(ctx context.Context, kafka *collector.Kafka, c config.C
 		return
 	}
 	if narrowed {
-		if len(roots) == 0 && !downstream.FedByTransactions(ctx, cluster, seen.last) {
+		if len(roots) == 0 && !downstream.FedByTransactions(ctx, cluster, seen.last.View) {
 			return
 		}
-		if whole := d.survey(ctx, cluster.Source, kafka, c); whole.last != nil && whole.last.Failure == "" {
-			seen, roots = whole, downstream.Roots(whole.last, whole.judged)
+		if whole := d.survey(ctx, cluster.Source, kafka, c); whole.last.View != nil && whole.last.View.Failure == "" {
+			seen, roots = whole, downstream.Roots(whole.last)
 		}
 	}
 	if len(roots) > 0 {
-		report.AddDownstream(d.concerned(d.In(seen.last), downstream.Walk(seen.last, roots, downstream.ReadLogs(ctx, cluster, seen.first, seen.last))))
+		report.AddDownstream(d.concerned(d.In(seen.last.View), downstream.Walk(seen.last.View, roots, downstream.ReadLogs(ctx, cluster, seen.first, seen.last.View))))
 	}
 }
 
@@ -68,14 +79,14 @@ func (d Diagnosis) survey(ctx context.Context, source logread.Source, kafka *col
 	d.Groups, d.Topics = nil, nil
 	options := d.Options(c)
 	options.NoTimeIndex = true
-	runner, seen := collector.NewRunner(kafka, options), &observed{tracker: condition.NewTracker(Policy(c))}
+	runner, seen := collector.NewRunner(kafka, options), newObserved(c)
 	for n := 0; n < surveySweeps && (n == 0 || source.Wait(ctx, min(time.Second, c.Sweep.Interval)) == nil); n++ {
 		runner.Sweep(ctx)
 		if ctx.Err() != nil {
 			break
 		}
-		seen.judge(runner.View())
-		if !slices.ContainsFunc(seen.last.Topics, func(t lag.TopicView) bool {
+		seen.next(runner.View())
+		if !slices.ContainsFunc(seen.last.View.Topics, func(t lag.TopicView) bool {
 			return slices.ContainsFunc(t.Partitions, func(p lag.PartitionView) bool { return p.Below })
 		}) {
 			break

@@ -16,6 +16,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/recent"
 	"github.com/lso-exporter/lso-exporter/internal/version"
@@ -60,7 +61,7 @@ func New(c config.Config, logger zerolog.Logger, onView func(*lag.View)) (*Monit
 	if m.kafka, err = NewKafka(c, m.warn); err != nil {
 		return nil, err
 	}
-	m.pipeline = NewPipeline(m.kafka, m.collectorOptions(), expositionOptions(c))
+	m.pipeline = NewPipeline(m.kafka, m.collectorOptions(), judgeOptions(c), expositionOptions(c))
 	m.pipeline.warn = m.warn
 	m.pipeline.readsOutcomes = true
 	m.pipeline.Configure(c)
@@ -87,23 +88,25 @@ func (m *Monitor) collectorOptions() collector.Options {
 
 func (m *Monitor) warn(message string) { m.logger.Warn().Msg(message) }
 
-// subscribe feeds the current runner's views to new reports and to the log.
+// subscribe feeds the current runner's results to new reports and to the log.
 func (m *Monitor) subscribe() {
 	p, threshold := m.pipeline, m.config.GroupStates.StillAfter
-	m.reports = newReports(m.config, m.kafka, p)
-	if view := p.View(); view != nil {
-		m.reports.see(view)
+	m.reports = newReports(m.config, m.kafka)
+	if last := p.Last(); last.View != nil {
+		m.reports.see(last)
 	}
-	p.subscribers = append(p.subscribers, m.reports.see, m.recent.Observe, m.sweepLog.observe, func(view *lag.View) {
-		logIncidents(m.logger, m.incidents.Observe(view, p.Judge(view), threshold))
-		m.incidents.NoteAlerts(p.Alerts(view))
+	p.subscribers = append(p.subscribers, m.reports.see, func(judged judge.Result) {
+		view := judged.View
+		m.recent.Observe(view)
+		m.sweepLog.observe(view)
+		logIncidents(m.logger, m.incidents.Observe(judged, threshold))
 		m.unapplied.observe(view, m.warn)
 		m.overflow.observe(m.logger, view, p.Exposition())
 		m.cost.observe(m.logger, view, p.Exposition())
+		if m.onView != nil {
+			m.onView(view)
+		}
 	})
-	if m.onView != nil {
-		p.subscribers = append(p.subscribers, m.onView)
-	}
 }
 
 // LogAs adds the field "cluster" to all further log lines. An empty name removes it.

@@ -31,7 +31,7 @@ func TestThePageOnAHangWaitsOnlyIfOutcomesAreRead(t *testing.T) {
 		defer m.kafka.Close()
 		hang := lag.PartitionView{Below: true, StalledFor: time.Minute, Blocker: &lag.Blocker{Verdict: lag.Hanging}}
 		view := &lag.View{Ended: time.Now(), Topics: []lag.TopicView{{Name: "orders", Partitions: []lag.PartitionView{hang}}}}
-		decided := m.pipeline.alerts.Decide(view, m.pipeline.conditions.Judge(view))
+		decided := m.pipeline.judge.Next(view).Alerts
 		if pages := slices.ContainsFunc(decided.All, func(a alert.Alert) bool { return a.Kind == condition.Hanging }); pages == outcomes {
 			t.Errorf("with transactions.outcomes %t, the hang pages at once: %t", outcomes, pages)
 		}

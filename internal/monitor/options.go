@@ -8,6 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/input/podname"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -116,17 +117,15 @@ func matcher(f config.Filter) func(string) bool {
 	return f.Match
 }
 
-// policyOf returns the part of the policy of conditions that group states have too.
-func policyOf(o collector.Options) condition.Policy {
-	return condition.Policy{
-		HeldAfter: o.LookUpAfter, StillAfter: o.StillAfter,
-		CommitsLastRecord: o.Policy.CommitsLastRecord,
-	}
+// judgeOptions maps the configuration to the settings of conditions and alerts.
+func judgeOptions(c config.Config) judge.Options {
+	return judge.Options{Conditions: Policy(c), Alerts: alertOptions(c)}
 }
 
 // Policy maps the configuration to the policy of conditions.
 func Policy(c config.Config) condition.Policy {
-	policy := policyOf(collectorOptions(c))
+	o := collectorOptions(c) // conditions and group states must agree on these
+	policy := condition.Policy{HeldAfter: o.LookUpAfter, StillAfter: o.StillAfter, CommitsLastRecord: o.Policy.CommitsLastRecord}
 	policy.StoppedAlertsAfter, policy.Lowered = c.Alerts.GroupStopped, c.Alerts.Absolute()
 	policy.Thresholds, policy.GroupSeen = c.Alerts.Thresholds(), c.Alerts.GroupSeen
 	policy.OnlyTransactions = c.Alerts.OnlyTransactions

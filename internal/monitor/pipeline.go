@@ -10,15 +10,14 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/web"
 )
 
-// A Pipeline connects a collector to its conditions and metrics.
+// A Pipeline connects a collector to a judge, and the judge to the metrics and other presenters.
 type Pipeline struct {
 	Runner   *collector.Runner
 	Activity *web.Activity
@@ -30,32 +29,21 @@ type Pipeline struct {
 	listener net.Addr
 	warn     func(message string)
 
-	// subscribers get each view that the metrics have accepted.
-	subscribers []func(*lag.View)
-	view        atomic.Pointer[lag.View]
-	result      collector.Result // of the sweep that is about to be published
+	// subscribers get each result that the metrics have accepted.
+	subscribers []func(judge.Result)
+	last        atomic.Pointer[judge.Result] // nil before the first sweep
+	sweep       collector.Result             // of the sweep that is about to be published
 
-	// mu ensures that a view arriving during a reload is published exactly once,
+	// mu ensures that a view arriving during a reload is judged and published exactly once,
 	// by the exposition that serves scrapes.
 	mu         sync.Mutex
+	judge      *judge.Judge
 	exposition *metrics.Exposition
-
-	// judging guards the trackers against a reload. judged and decided are their last results.
-	judging    sync.Mutex
-	conditions *condition.Tracker
-	judged     atomic.Pointer[condition.Set]
-	alerts     *alert.Tracker
-	decided    atomic.Pointer[alert.Set]
 }
 
-// NewPipeline returns a pipeline that has not swept yet. It sets options.Observer,
-// page.Judge and page.Alerts.
-func NewPipeline(client collector.Client, options collector.Options, page metrics.Options) *Pipeline {
-	p := &Pipeline{Activity: web.NewActivity(), warn: func(string) {}}
-	p.conditions = condition.NewTracker(policyOf(options))
-	p.alerts = alert.NewTracker(alert.Options{})
-	page.Judge, page.Alerts = p.Judge, p.Alerts
-	p.exposition = metrics.NewExposition(page)
+// NewPipeline returns a pipeline that has not swept yet. It sets options.Observer.
+func NewPipeline(client collector.Client, options collector.Options, judging judge.Options, page metrics.Options) *Pipeline {
+	p := &Pipeline{Activity: web.NewActivity(), warn: func(string) {}, judge: judge.New(judging), exposition: metrics.NewExposition(page)}
 	p.connect(collector.NewRunner, client, options)
 	return p
 }
@@ -65,57 +53,40 @@ func NewPipeline(client collector.Client, options collector.Options, page metric
 func NewSerialPipeline(client collector.Client, c config.Config, now func() time.Time) *Pipeline {
 	options, page := collectorOptions(c), expositionOptions(c)
 	options.Serial, options.Now, page.Now = true, now, now
-	p := NewPipeline(client, options, page)
-	p.Configure(c)
-	return p
+	return NewPipeline(client, options, judgeOptions(c), page)
+}
+
+// Last returns the last published result, or the zero value.
+func (p *Pipeline) Last() judge.Result {
+	if last := p.last.Load(); last != nil {
+		return *last
+	}
+	return judge.Result{}
 }
 
 // View returns the last published view, or nil.
-func (p *Pipeline) View() *lag.View { return p.view.Load() }
-
-// Judge returns the conditions of the view that is being published, or was published last.
-func (p *Pipeline) Judge(*lag.View) *condition.Set { return p.judged.Load() }
-
-// Alerts returns the alerts of the view that is being published, or was published last.
-func (p *Pipeline) Alerts(*lag.View) *alert.Set { return p.decided.Load() }
-
-// judge is the step from a view to its conditions and alerts. Presenters only read its result.
-func (p *Pipeline) judge(view *lag.View) {
-	p.judging.Lock()
-	defer p.judging.Unlock()
-	conditions := p.conditions.Judge(view)
-	p.decided.Store(p.alerts.Decide(view, conditions))
-	p.judged.Store(conditions)
-}
+func (p *Pipeline) View() *lag.View { return p.Last().View }
 
 // Configure applies the settings of conditions and alerts from the next view on.
 func (p *Pipeline) Configure(c config.Config) {
 	if p.listener != nil { // the configured port may be 0
 		c.Web.ListenAddresses = []string{p.listener.String()}
 	}
-	options := alertOptions(c)
-	options.ReadsOutcomes = p.readsOutcomes && c.Transactions.Outcomes
-	p.judging.Lock()
-	defer p.judging.Unlock()
-	p.conditions.Reconfigure(Policy(c))
-	p.alerts.Reconfigure(options)
+	options := judgeOptions(c)
+	options.Alerts.ReadsOutcomes = p.readsOutcomes && c.Transactions.Outcomes
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.judge.Reconfigure(options)
 }
 
-// SetPolicy replaces the policy of conditions from the next view on.
-func (p *Pipeline) SetPolicy(policy condition.Policy) {
-	p.judging.Lock()
-	defer p.judging.Unlock()
-	p.conditions.Reconfigure(policy)
-}
-
-// forget drops everything that is known about the cluster. The runner must have stopped.
+// forget drops everything that is known about the cluster. The runner must have stopped, and
+// Configure must follow.
 func (p *Pipeline) forget() {
-	p.Exposition().Withdraw()
-	p.view.Store(nil)
-	p.judging.Lock()
-	defer p.judging.Unlock()
-	p.conditions = condition.NewTracker(condition.Policy{})
-	p.alerts = alert.NewTracker(alert.Options{})
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.exposition.Withdraw()
+	p.last.Store(nil)
+	p.judge = judge.New(judge.Options{})
 }
 
 // Exposition returns the handler that serves scrapes.
@@ -134,33 +105,37 @@ func (p *Pipeline) connect(newRunner func(collector.Client, collector.Options) *
 	p.Runner.Subscribe(p.publish)
 }
 
-// publish serves a view and counts its sweep. A view that the metrics reject is a failed
-// sweep everywhere, so that one cluster's invalid responses do not end the process.
+// publish serves a view and counts its sweep. A view that the judge or the metrics reject is a
+// failed sweep everywhere, so that one cluster's invalid responses do not end the process.
 func (p *Pipeline) publish(view *lag.View) {
 	p.Outcomes.Attach(view)
-	if failure := p.expose(view); failure != "" {
-		view, p.result = &lag.View{Started: view.Started, Ended: view.Ended, Period: view.Period, Failure: failure}, collector.Failed
-		p.expose(view)
+	judged, failure := p.expose(view)
+	if failure != "" {
+		p.sweep = collector.Failed
+		judged, _ = p.expose(&lag.View{Started: view.Started, Ended: view.Ended, Period: view.Period, Failure: failure})
 	}
-	p.view.Store(view)
-	p.count(p.result, view.Ended.Sub(view.Started))
+	p.last.Store(&judged)
+	p.count(p.sweep, view.Ended.Sub(view.Started))
 	for _, f := range p.subscribers {
-		f(view)
+		f(judged)
 	}
 }
 
-// expose judges a view and publishes it as metrics, or logs and returns why that failed.
-func (p *Pipeline) expose(view *lag.View) (failure string) {
+// expose judges a view and publishes it as metrics, or logs and returns why that failed. If the
+// judge fails, the result has the view with the last conditions and alerts.
+func (p *Pipeline) expose(view *lag.View) (judged judge.Result, failure string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if cause, stack := panicOf(func() { p.judge(view) }); cause != nil {
+	judged = p.Last()
+	judged.View = view
+	if cause, stack := panicOf(func() { judged = p.judge.Next(view) }); cause != nil {
 		failure = fmt.Sprint("internal error while judging a sweep; please report this bug: ", cause)
 		p.warn(failure + "\n" + stack)
-	} else if cause, _ := panicOf(func() { p.exposition.Publish(view) }); cause != nil {
+	} else if cause, _ := panicOf(func() { p.exposition.Publish(judged) }); cause != nil {
 		failure = fmt.Sprint("invalid data from the cluster: ", cause)
 		p.warn(failure)
 	}
-	return failure
+	return judged, failure
 }
 
 // panicOf runs a step, and returns the value and the stack of its panic, if any.
@@ -204,7 +179,7 @@ func (o observer) Sweep(result collector.Result, took time.Duration) {
 	if result == collector.Skipped {
 		o.pipeline.count(result, took)
 	} else {
-		o.pipeline.result = result // publish counts it
+		o.pipeline.sweep = result // publish counts it
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
-	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
@@ -17,10 +17,9 @@ import (
 func TestInvalidViewFailsOnlyItsSweep(t *testing.T) {
 	var warning string
 	p := &Pipeline{exposition: metrics.NewExposition(metrics.Options{}), Activity: web.NewActivity(), warn: func(message string) { warning = message }}
-	p.conditions = condition.NewTracker(policyOf(collector.Options{}))
-	p.alerts = alert.NewTracker(alert.Options{})
+	p.judge = judge.New(judge.Options{})
 	var seen *lag.View
-	p.subscribers, p.result = append(p.subscribers, func(v *lag.View) { seen = v }), collector.Complete
+	p.subscribers, p.sweep = append(p.subscribers, func(judged judge.Result) { seen = judged.View }), collector.Complete
 	p.publish(&lag.View{Ended: time.Now(), Period: time.Hour, Topics: []lag.TopicView{{Name: "twice"}, {Name: "twice"}}})
 	w := httptest.NewRecorder()
 	p.Exposition().ServeHTTP(w, httptest.NewRequest("GET", "/", nil))
@@ -35,8 +34,7 @@ func TestInvalidViewFailsOnlyItsSweep(t *testing.T) {
 func TestAPanicInTheJudgeIsLoggedWithItsStack(t *testing.T) {
 	var warning string
 	p := &Pipeline{exposition: metrics.NewExposition(metrics.Options{}), Activity: web.NewActivity(), warn: func(message string) { warning = message }}
-	p.conditions = condition.NewTracker(condition.Policy{CommitsLastRecord: func(string) bool { panic("broken policy") }})
-	p.alerts = alert.NewTracker(alert.Options{})
+	p.judge = judge.New(judge.Options{Conditions: condition.Policy{CommitsLastRecord: func(string) bool { panic("broken policy") }}})
 	p.publish(&lag.View{Ended: time.Now(), Period: time.Hour, Groups: []lag.GroupView{{Name: "billing", CommitsLastRecord: true}}})
 	const want = "internal error while judging a sweep; please report this bug: broken policy"
 	if p.View().Failure != want || !strings.HasPrefix(warning, want) || !strings.Contains(warning, "condition.(*Tracker).Judge") {

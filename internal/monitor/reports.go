@@ -9,6 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -33,17 +34,17 @@ type snapshot struct {
 }
 
 // newReports returns a reports without a view.
-func newReports(c config.Config, kafka *collector.Kafka, p *Pipeline) *reports {
+func newReports(c config.Config, kafka *collector.Kafka) *reports {
 	o := diagnoseOptions(c, kafka)
-	o.Unending, o.Judge, o.Alerts = true, p.Judge, p.Alerts
+	o.Unending = true
 	return &reports{watch: diagnose.NewWatch(o), applications: make(map[string]time.Time)}
 }
 
-// see records the view of the next sweep.
-func (r *reports) see(view *lag.View) {
-	r.watch.See(view)
+// see records the result of the next sweep.
+func (r *reports) see(judged judge.Result) {
+	r.watch.See(judged)
 	r.watch.Investigate(attachedEvidence)
-	r.recordApplications(view)
+	r.recordApplications(judged.View)
 	watch := r.watch.Snapshot()
 	r.last.Store(&snapshot{watch, sync.OnceValue(watch.Report)})
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -21,10 +22,11 @@ func TestReportDoesNotHoldUpASweep(t *testing.T) {
 	}
 	r := &reports{watch: diagnose.NewWatch(diagnose.Options{Unending: true, ReadUncommitted: pause})}
 	topic := lag.GroupTopicView{Topic: "orders", Partitions: []lag.GroupPartitionView{{State: lag.StateUndetermined}}}
-	r.see(&lag.View{
+	j := judge.New(judge.Options{})
+	r.see(j.Next(&lag.View{
 		Topics: []lag.TopicView{{Name: "orders", Partitions: make([]lag.PartitionView, 1)}},
 		Groups: []lag.GroupView{{Name: "billing", Topics: []lag.GroupTopicView{topic}}},
-	})
+	}))
 	await := func(event <-chan struct{}, failure string) {
 		select {
 		case <-event:
@@ -36,7 +38,7 @@ func TestReportDoesNotHoldUpASweep(t *testing.T) {
 	await(building, "the report did not examine the group")
 	swept := make(chan struct{})
 	go func() {
-		r.see(&lag.View{})
+		r.see(j.Next(&lag.View{}))
 		close(swept)
 	}()
 	await(swept, "the sweep waits for the report")

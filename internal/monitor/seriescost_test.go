@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
@@ -24,7 +25,7 @@ func TestSeriesCostIsLoggedOnce(t *testing.T) {
 		}
 		for hour := range time.Duration(2) {
 			view := &lag.View{Ended: time.Now().Add(hour * time.Hour), Period: time.Hour, Topics: []lag.TopicView{topic}}
-			e.Publish(view)
+			e.Publish(judge.New(judge.Options{}).Next(view))
 			cost.observe(zerolog.New(&log), view, e)
 		}
 		shown := cost.advice(config.Config{})()

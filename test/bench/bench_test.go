@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
@@ -149,7 +150,8 @@ func BenchmarkScrape(b *testing.B) {
 	b.Cleanup(kafka.Close)
 	runner := collector.NewRunner(kafka, collector.Options{})
 	exposition := metrics.NewExposition(metrics.Options{})
-	runner.Subscribe(exposition.Publish)
+	j := judge.New(judge.Options{})
+	runner.Subscribe(func(view *lag.View) { exposition.Publish(j.Next(view)) })
 	runner.Sweep(context.Background())
 	ours := httptest.NewServer(exposition)
 	b.Cleanup(ours.Close)

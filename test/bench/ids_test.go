@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
@@ -143,7 +144,8 @@ func newHeldExporter(k *known) *heldExporter {
 		LookUpAfter: time.Nanosecond, Now: k.Cluster.Now, Serial: true, CensusPeriod: 30 * time.Minute, Application: application,
 	})
 	e.exposition = metrics.NewExposition(metrics.Options{Now: k.Cluster.Now})
-	e.runner.Subscribe(e.exposition.Publish)
+	j := judge.New(judge.Options{})
+	e.runner.Subscribe(func(view *lag.View) { e.exposition.Publish(j.Next(view)) })
 	e.sweep() // the next sweep then finds the LSO stalled
 	return e
 }

@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
+	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/test/internal/inprocess"
@@ -50,7 +52,8 @@ func sweepLarge(b *testing.B, client collector.Client) {
 	before := heap()
 	runner := collector.NewRunner(client, collector.Options{Period: time.Minute, Serial: true, NoReadableLag: true, NoTimeIndex: true})
 	exposition := metrics.NewExposition(metrics.Options{})
-	runner.Subscribe(exposition.Publish)
+	j := judge.New(judge.Options{})
+	runner.Subscribe(func(view *lag.View) { exposition.Publish(j.Next(view)) })
 	sweep := func() {
 		page(exposition, "gzip") // a view is pre-encoded only in encodings that were scraped before
 		runner.Sweep(context.Background())

@@ -13,6 +13,8 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/test/oracle"
@@ -51,11 +53,12 @@ func (s *stage) lookAround(ctx context.Context, o diagnose.Options) (*diagnose.R
 	}
 	runner := collector.NewRunner(client, options)
 	watch := diagnose.NewWatch(o)
+	j := judge.New(judge.Options{Conditions: condition.Policy{HeldAfter: o.HeldAfter, StillAfter: o.StillAfter}})
 	audit := collector.NewAuditor(s.exporter.client, options).Audit(ctx)
 	watch.Audited(audit.Judge())
 	for range 40 {
 		runner.Sweep(ctx)
-		watch.See(runner.View())
+		watch.See(j.Next(runner.View()))
 		if len(watch.Pending()) == 0 {
 			break
 		}

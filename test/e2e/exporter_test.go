@@ -16,6 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
@@ -57,7 +59,8 @@ func newExporter(t testing.TB, name string, client collector.Client, now func() 
 	page.Now, options.Now = now, now
 	page.Fingerprint = "fingerprint"
 	page.Build = metrics.Build{Version: "v0", Revision: "r", GoVersion: "go"}
-	pipeline := monitor.NewPipeline(client, options, page)
+	policy := condition.Policy{HeldAfter: options.LookUpAfter, StillAfter: options.StillAfter, CommitsLastRecord: options.Policy.CommitsLastRecord}
+	pipeline := monitor.NewPipeline(client, options, judge.Options{Conditions: policy}, page)
 	e := &exporter{t: t, name: name, period: options.Period, now: now, client: client, runner: pipeline.Runner, judged: true, sweeps: map[int64]sweepTime{}}
 	e.runner.Subscribe(func(v *lag.View) {
 		e.mu.Lock()

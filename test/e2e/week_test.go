@@ -8,7 +8,10 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/test/kafka"
@@ -81,11 +84,13 @@ func TestFootprintStaysFlatForAWeek(t *testing.T) {
 	})
 	pipelines := make(map[int]*monitor.Pipeline) // by the hour at which they are measured
 	for _, hour := range []int{early, late} {
-		pipelines[hour] = monitor.NewPipeline(newInProcess(w.sim), collector.Options{
+		p := monitor.NewPipeline(newInProcess(w.sim), collector.Options{
 			Period: interval, LookUpAfter: lookUpAfter, CensusPeriod: interval, TransactionLog: true,
 			Application: func(id string) string { return id }, Now: w.sim.Now, Serial: true,
-		}, metrics.Options{Now: w.sim.Now})
-		pipelines[hour].Runner.Subscribe(diagnose.NewWatch(diagnose.Options{Unending: true}).See)
+		}, judge.Options{Conditions: condition.Policy{HeldAfter: lookUpAfter}}, metrics.Options{Now: w.sim.Now})
+		watch := diagnose.NewWatch(diagnose.Options{Unending: true})
+		p.Runner.Subscribe(func(*lag.View) { watch.See(p.Last()) })
+		pipelines[hour] = p
 	}
 	sweep := func() {
 		for _, p := range pipelines {

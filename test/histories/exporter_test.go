@@ -13,6 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
+	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
@@ -41,10 +43,11 @@ const sweepPeriod = 5 * time.Second
 func (a *actor) newExporter(n int, scrapes *[]oracle.Scrape) *exporter {
 	now := a.sim.Now
 	e := &exporter{actor: a, life: fmt.Sprintf("%s-%d", a.name, n), scrapes: scrapes, muted: map[int32]time.Time{}}
+	policy := condition.Policy{HeldAfter: 2 * time.Second, StillAfter: 20 * time.Second}
 	pipeline := monitor.NewPipeline(e, collector.Options{
-		Period: sweepPeriod, LookUpAfter: 2 * time.Second, StillAfter: 20 * time.Second, Serial: true, Now: now,
+		Period: sweepPeriod, LookUpAfter: policy.HeldAfter, StillAfter: policy.StillAfter, Serial: true, Now: now,
 		CensusPeriod: 15 * time.Second, AuditPeriod: time.Minute, Random: a.random.Float64,
-	}, metrics.Options{Now: now, MemberLag: true, Fingerprint: "fingerprint", Build: metrics.Build{Version: "v0", Revision: "r", GoVersion: "go"}})
+	}, judge.Options{Conditions: policy}, metrics.Options{Now: now, MemberLag: true, Fingerprint: "fingerprint", Build: metrics.Build{Version: "v0", Revision: "r", GoVersion: "go"}})
 	e.runner, e.page = pipeline.Runner, pipeline.Exposition()
 	e.runner.Subscribe(func(v *lag.View) { e.began, e.ended = v.Started, v.Ended })
 	return e

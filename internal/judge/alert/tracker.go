@@ -50,12 +50,8 @@ func (t *Tracker) Reconfigure(o Options) {
 	t.reconfigured = true
 }
 
-// Decide returns the alerts of the next view and its conditions. For the same view it returns the
-// same set, so several presenters can share a tracker.
+// Decide returns the alerts of the next view and its conditions.
 func (t *Tracker) Decide(view *lag.View, conditions *condition.Set) *Set {
-	if view == t.view {
-		return t.set
-	}
 	t.start.observe(t.view, view, t.set != nil && t.set.Current)
 	w := newWriter(view, conditions, &t.options)
 	chosen, present := candidates(conditions, len(t.previous))

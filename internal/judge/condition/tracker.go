@@ -30,9 +30,7 @@ type Tracker struct {
 	first    time.Time
 	history  history.Store
 	logGap   LogGap
-
-	view *lag.View // the last view
-	set  *Set
+	previous *Set // of the last view; nil before the first
 }
 
 // NewTracker returns a tracker that has seen no view.
@@ -50,25 +48,21 @@ func (t *Tracker) Reconfigure(policy Policy) {
 	t.history.Rescope()
 }
 
-// Judge returns the conditions of the next view. For the same view it returns the same set,
-// so several presenters can share a tracker.
+// Judge returns the conditions of the next view.
 func (t *Tracker) Judge(view *lag.View) *Set {
-	if view == t.view {
-		return t.set
-	}
 	if t.first.IsZero() {
 		t.first = view.Ended
 	}
 	t.history.Observe(view, t.policy.StillAfter)
 	t.logGap.observe(view)
-	s := &evaluation{View: withoutExcusedFailures(view), policy: &t.policy, history: &t.history, episodes: t.episodes, previous: t.set, set: &Set{
+	s := &evaluation{View: withoutExcusedFailures(view), policy: &t.policy, history: &t.history, episodes: t.episodes, previous: t.previous, set: &Set{
 		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: forecast.From(view, &t.history),
 		Limits: make(map[string]Limit), Retired: make(map[string]bool), Removals: slices.Clone(t.history.Removals),
 		Cleared: make(map[string]Boundary), LogGap: t.logGap,
 	}}
-	if t.set != nil {
+	if t.previous != nil {
 		const growth = 8 // most conditions continue, and an eighth more need no copy of the list
-		expected := len(t.set.All) + len(t.set.All)/growth
+		expected := len(t.previous.All) + len(t.previous.All)/growth
 		s.set.All, s.set.index = slices.Grow(s.set.All, expected), make(map[key]int, expected)
 	}
 	for i := range view.Groups {
@@ -86,6 +80,6 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 	s.withholdOutdatedPages()
 	s.discountOutages()
 	maps.DeleteFunc(t.episodes, func(_ key, e *episode) bool { return view.Ended.Sub(e.seen) > memory })
-	t.view, t.set = view, s.set
+	t.previous = s.set
 	return s.set
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -65,7 +66,8 @@ type Outputs interface {
 }
 
 // Roots returns the blocked groups, each with its oldest stall.
-func Roots(view *lag.View, judged *condition.Set) (roots []Root) {
+func Roots(result judge.Result) (roots []Root) {
+	view, judged := result.View, result.Conditions
 	for i := range view.Groups {
 		g, oldest := &view.Groups[i], Root{}
 		for _, t := range g.Topics {

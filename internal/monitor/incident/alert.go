@@ -7,11 +7,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 )
 
-// NoteAlerts gives each open incident the most urgent alert that is due on its partitions. An incident
+// noteAlerts gives each open incident the most urgent alert that is due on its partitions. An incident
 // keeps its last one when it ends.
-func (h *History) NoteAlerts(alerts *alert.Set) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
+func (h *History) noteAlerts(alerts *alert.Set) {
 	noted := make(map[*Incident]bool)
 	for i := range alerts.All {
 		a := &alerts.All[i]

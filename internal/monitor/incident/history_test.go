@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -29,7 +29,7 @@ func view(minutes time.Duration, verdict lag.Verdict) *lag.View {
 
 // observe applies a view with the conditions that a new process would find in it.
 func (h *History) observe(v *lag.View) []Incident {
-	return h.Observe(v, condition.NewTracker(condition.Policy{}).Judge(v), time.Minute)
+	return h.Observe(judge.New(judge.Options{}).Next(v), time.Minute)
 }
 
 func TestEndings(t *testing.T) {

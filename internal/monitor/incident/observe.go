@@ -4,15 +4,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Observe applies the next view and returns the incidents that started or ended with
+// Observe applies the next result and returns the incidents that started or ended with
 // it. A stall is an incident once its condition has held for threshold, or at once if the
 // transaction is in trouble.
-func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.Duration) (changed []Incident) {
+func (h *History) Observe(result judge.Result, threshold time.Duration) (changed []Incident) {
+	view, judged := result.View, result.Conditions
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	known, unseen := h.count, h.held
@@ -79,5 +79,6 @@ func (h *History) Observe(view *lag.View, judged *condition.Set, threshold time.
 	changed = append(changed, h.addSkips(judged.Forecasts.Skips)...)
 	changed = append(changed, h.addRemovals(judged.Removals, view.Ended)...)
 	h.ended = slices.Delete(h.ended, 0, max(0, len(h.ended)-maxEnded))
+	h.noteAlerts(result.Alerts)
 	return changed
 }

@@ -48,7 +48,7 @@ func (d *simulatedD) measureSweeps(b *testing.B, e *localExporter, phase string,
 		began, waited := time.Now(), d.responding
 		pprof.Do(b.Context(), pprof.Labels("incident", phase), func(ctx context.Context) {
 			e.Runner.Sweep(ctx)
-			e.watch.See(e.View())
+			e.watch.See(e.Last())
 			e.scrape()
 			if err := e.watch.Report().JSON(io.Discard); err != nil {
 				b.Fatal(err)
@@ -57,5 +57,5 @@ func (d *simulatedD) measureSweeps(b *testing.B, e *localExporter, phase string,
 		took += time.Since(began) - (d.responding - waited)
 	}
 	b.ReportMetric(float64(took)/float64(b.N), "ns/op")
-	b.ReportMetric(float64(len(e.Judge(e.View()).All)), "conditions")
+	b.ReportMetric(float64(len(e.Last().Conditions.All)), "conditions")
 }

@@ -89,7 +89,7 @@ func (d *simulatedD) startExporter(granularity string) *localExporter {
 		d.t.Fatal(err)
 	}
 	p := monitor.NewSerialPipeline(d, c, d.sim.Now)
-	options := diagnose.Options{Unending: true, Judge: p.Judge, Alerts: p.Alerts, HeldAfter: c.Transactions.LookUpAfter, StillAfter: c.GroupStates.StillAfter}
+	options := diagnose.Options{Unending: true, HeldAfter: c.Transactions.LookUpAfter, StillAfter: c.GroupStates.StillAfter}
 	return &localExporter{p, diagnose.NewWatch(options)}
 }
 
@@ -100,7 +100,7 @@ func (e *localExporter) sweep(t testing.TB) {
 	if !view.Complete() {
 		t.Fatalf("incomplete sweep: %s %v", view.Failure, view.Missed)
 	}
-	e.watch.See(view)
+	e.watch.See(e.Last())
 }
 
 // scrape returns the name and labels of each series.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 )
@@ -19,7 +20,7 @@ func (e *exporter) report(db *database) {
 		return
 	}
 	view, reports := e.Runner.View(), make(map[string]*diagnose.Report)
-	unsure := !view.Complete() || e.Judge(view).Observed < allowed(condition.EventLasts, slices.Max(cycles))+latency
+	unsure := !view.Complete() || e.Last().Conditions.Observed < allowed(condition.EventLasts, slices.Max(cycles))+latency
 	db.add(fmt.Sprintf("reporting{cluster=%q}", e.cluster(false)), e.now, 1)
 	for _, g := range e.groups {
 		for _, k := range condition.Kinds() {
@@ -51,6 +52,7 @@ func (h *history) reported(alert, subject string) string {
 // diagnosis is one run of diagnose against Kafka.
 type diagnosis struct {
 	runner *collector.Runner
+	judge  *judge.Judge
 	watch  *diagnose.Watch
 }
 
@@ -58,9 +60,8 @@ func (h *history) newDiagnosis(topic string) *diagnosis {
 	command := monitor.Diagnosis{Selection: diagnose.Selection{Topics: []string{topic}}}
 	options := command.Options(h.config)
 	options.Serial, options.Now = true, h.sim.Now
-	return &diagnosis{collector.NewRunner(&exporter{history: h}, options), diagnose.NewWatch(diagnose.Options{
-		Selection: command.Selection, Judge: condition.NewTracker(monitor.Policy(h.config)).Judge,
-		HeldAfter: h.config.Transactions.LookUpAfter, StillAfter: options.StillAfter,
+	return &diagnosis{collector.NewRunner(&exporter{history: h}, options), judge.New(h.judging()), diagnose.NewWatch(diagnose.Options{
+		Selection: command.Selection, HeldAfter: h.config.Transactions.LookUpAfter, StillAfter: options.StillAfter,
 	})}
 }
 
@@ -78,7 +79,7 @@ func (h *history) diagnoseRepeatedly(db *database, topic string, from time.Durat
 		}
 		if d.runner.View() == nil || len(d.watch.Pending()) > 0 {
 			d.runner.Sweep(h.t.Context())
-			d.watch.See(d.runner.View())
+			d.watch.See(d.judge.Next(d.runner.View()))
 		}
 		if h.every(scrapeInterval) {
 			for _, c := range d.watch.Report().Conditions {

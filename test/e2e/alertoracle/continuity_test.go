@@ -56,11 +56,11 @@ func (r *reporter) follow(p *monitor.Pipeline) {
 	if p != r.pipeline {
 		r.pipeline = p
 		r.watch = diagnose.NewWatch(diagnose.Options{
-			Unending: true, Judge: p.Judge, Alerts: p.Alerts, HeldAfter: sweepInterval, StillAfter: minute,
+			Unending: true, HeldAfter: sweepInterval, StillAfter: minute,
 			Principal: func() string { return "User:exporter" },
 		})
 	}
-	r.watch.See(p.View())
+	r.watch.See(p.Last())
 }
 
 func (r *reporter) see(p *monitor.Pipeline, now time.Duration) {

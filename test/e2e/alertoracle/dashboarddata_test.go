@@ -11,6 +11,7 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
@@ -187,7 +188,8 @@ func TestGraphOfTransactionDurationIsWithinAThird(t *testing.T) {
 		e := metrics.NewExposition(metrics.Options{Cluster: cluster, Now: func() time.Time { return epoch }})
 		for now := time.Duration(0); now <= end; now += grafana.DefaultScrape {
 			ended := lag.EndedTransaction{Application: "sink", Result: lag.Committed, Duration: lag.Known(d)}
-			e.Publish(&lag.View{Ended: epoch, TransactionLog: &lag.TransactionLog{Ended: []lag.EndedTransaction{ended}}})
+			view := &lag.View{Ended: epoch, TransactionLog: &lag.TransactionLog{Ended: []lag.EndedTransaction{ended}}}
+			e.Publish(judge.New(judge.Options{}).Next(view))
 			for _, j := range jobs {
 				j.scrape(t, cluster, e, now)
 			}

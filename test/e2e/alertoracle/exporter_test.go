@@ -11,6 +11,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
@@ -44,13 +45,17 @@ func (h *history) newExporter(pod string) *exporter {
 	if h.seed%compactEvery == 0 {
 		page.Granularity = metrics.Compact
 	}
-	e.Pipeline = monitor.NewPipeline(e, options, page)
-	e.SetPolicy(monitor.Policy(h.config))
+	e.Pipeline = monitor.NewPipeline(e, options, h.judging(), page)
 	if !sidecar {
-		e.reports = diagnose.NewWatch(diagnose.Options{Unending: true, Judge: e.Judge, Alerts: e.Alerts, HeldAfter: sweepInterval, StillAfter: time.Minute})
-		e.Runner.Subscribe(e.reports.See)
+		e.reports = diagnose.NewWatch(diagnose.Options{Unending: true, HeldAfter: sweepInterval, StillAfter: time.Minute})
+		e.Runner.Subscribe(func(*lag.View) { e.reports.See(e.Last()) }) // after the pipeline's own subscriber
 	}
 	return e
+}
+
+// judging returns the configured policy of conditions, with the default options of alerts.
+func (h *history) judging() judge.Options {
+	return judge.Options{Conditions: monitor.Policy(h.config)}
 }
 
 // Request implements collector.Client.

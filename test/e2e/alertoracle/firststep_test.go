@@ -79,7 +79,7 @@ func TestAlertAndReportGiveTheSameFirstStep(t *testing.T) {
 			var reports reporter
 			reports.follow(p)
 			var due decision.Alert
-			for _, a := range p.Alerts(p.View()).All {
+			for _, a := range p.Last().Alerts.All {
 				if a.Name == c.alert && a.State == decision.Due {
 					due = a
 				}

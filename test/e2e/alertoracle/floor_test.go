@@ -164,7 +164,7 @@ func (f floorCase) notified(alerts []*alert, sent []notification) bool {
 // dueIn reports whether an exporter has a due alert on the group or on Kafka. It stands in for notified
 // where Prometheus does not run.
 func (f floorCase) dueIn(e target) bool {
-	return slices.ContainsFunc(e.Alerts(e.View()).All, func(a decision.Alert) bool {
+	return slices.ContainsFunc(e.Last().Alerts.All, func(a decision.Alert) bool {
 		return a.State == decision.Due && (a.Group == f.group && a.Topic == f.topic || slices.Contains(coveringPages, a.Name))
 	})
 }

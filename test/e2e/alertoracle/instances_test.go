@@ -21,7 +21,7 @@ func onsets(t *testing.T, s story) map[string][]time.Duration {
 		w.tick = time.Second
 		w.swept = func(p *monitor.Pipeline) {
 			due := make(map[string]bool)
-			for _, a := range p.Alerts(p.View()).All {
+			for _, a := range p.Last().Alerts.All {
 				if a.State == decision.Due {
 					due[a.Name+" "+a.Group+a.Application()] = true
 				}
@@ -54,7 +54,7 @@ func TestAHealthyInstanceDoesNotHideAFailingOne(t *testing.T) {
 	for _, setting := range []string{withoutLog, "COLLECTORS_TXNLOG=true"} {
 		t.Run(setting, func(t *testing.T) {
 			t.Parallel()
-			v := judge(t, 9*minute, []string{setting}, func(w *world) {
+			v := verdictsOf(t, 9*minute, []string{setting}, func(w *world) {
 				worker{timeout: minute, work: takes(90 * time.Second)}.start(w, "failing")
 				commitsAlways(w, "failing-1", "failing")
 				worker{timeout: minute, work: takes(hour)}.start(w, "killed")

@@ -87,7 +87,6 @@ func TestASampleLimitOmitsOnlyDetail(t *testing.T) {
 				variables = "SCOPE_KIND=auto GROUPS_INCLUDE=events.* TOPICS_INCLUDE=events.* SCOPE_CLIENT_ID=" + pod(0)
 			}
 			source := monitor.NewSerialPipeline(w, settings(t, strings.Fields(variables)...), w.sim.Now)
-			options.Judge, options.Alerts = source.Judge, source.Alerts
 			byLimit := make(map[int]*metrics.Exposition)
 			for _, options.SampleLimit = range []int{0, 1, 300 + random.IntN(300), 600 + random.IntN(1500)} {
 				byLimit[options.SampleLimit] = metrics.NewExposition(options)
@@ -96,7 +95,7 @@ func TestASampleLimitOmitsOnlyDetail(t *testing.T) {
 			for range w.ticks(6 * minute) {
 				source.Runner.Sweep(t.Context())
 				for _, e := range byLimit {
-					e.Publish(source.View())
+					e.Publish(source.Last())
 					e.Self.Request("Metadata", int32(w.now/minute), 0, lag.MissTimeout) // a series that is newer than the view
 				}
 				full = responseOf(byLimit[0])

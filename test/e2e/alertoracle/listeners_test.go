@@ -143,7 +143,7 @@ var unassignedStories = []*story{{
 			if w.now != breaks+20*minute {
 				return
 			}
-			g, alerts := &p.View().Groups[0], p.Alerts(p.View()).All
+			g, alerts := &p.View().Groups[0], p.Last().Alerts.All
 			if backlog := forecast.Backlog(p.View(), g, &g.Topics[1]); backlog != lag.Known[lag.Count](0) {
 				w.t.Errorf("the backlog is %v", backlog)
 			}
@@ -221,7 +221,7 @@ var unassignedStories = []*story{{
 		w.service("migrated", consumerProtocol, 1, w.busy("orders", 1), drained).closes(2*minute + 20*time.Second)
 		w.restarts = func() bool { return w.now == 20*minute }
 		w.swept = func(p *monitor.Pipeline) {
-			if alerts := p.Alerts(p.View()).All; len(alerts) > 0 && slices.Contains([]time.Duration{19 * minute, 39 * minute}, w.now) {
+			if alerts := p.Last().Alerts.All; len(alerts) > 0 && slices.Contains([]time.Duration{19 * minute, 39 * minute}, w.now) {
 				w.t.Errorf("at %v: %+v", w.now, alerts)
 			}
 		}

@@ -228,7 +228,7 @@ func TestAKafkaFaultIsOneIncident(t *testing.T) {
 	var incidents incidentlog.History
 	(&story{cluster: threeReplicas, length: 26 * minute, setup: func(w *world) {
 		twoBrokersDown(w)
-		w.swept = func(p *monitor.Pipeline) { incidents.Observe(p.View(), p.Judge(p.View()), minute) }
+		w.swept = func(p *monitor.Pipeline) { incidents.Observe(p.Last(), minute) }
 	}}).run(t)
 	list := incidents.List()
 	if len(list) != 1 || list[0].Ending != incidentlog.KafkaRecovered || !slices.Equal(list[0].Outage.Brokers, []int32{2, 3}) || len(list[0].Groups) != 4 {

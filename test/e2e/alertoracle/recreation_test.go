@@ -65,7 +65,7 @@ func TestADeadGroupKeepsATicketIfItsTopicIsRecreated(t *testing.T) {
 		}
 		s.run(t)
 		due := make(map[string]string)
-		for _, a := range last.Alerts(last.View()).All {
+		for _, a := range last.Last().Alerts.All {
 			if a.State == decision.Due {
 				due[a.Group] = a.Name
 			}

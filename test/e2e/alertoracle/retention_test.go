@@ -296,9 +296,9 @@ func runRetention(t *testing.T, seed int, db *database) *history {
 		switch {
 		case db == nil:
 			for _, r := range h.readers {
-				r.judge(e.Judge(e.View()))
+				r.judge(e.Last().Conditions)
 				if now == length {
-					r.conclude(e.Judge(e.View()))
+					r.conclude(e.Last().Conditions)
 				}
 			}
 		case h.every(scrapeInterval):

@@ -96,7 +96,7 @@ func (s *story) startExporters(w *world) (started []target) {
 }
 
 func notePages(due map[string]dueAlert, p *monitor.Pipeline, now time.Duration) {
-	for _, a := range p.Alerts(p.View()).All {
+	for _, a := range p.Last().Alerts.All {
 		subject := cmp.Or(a.Group, a.Application(), a.Topic, "cluster")
 		deadline := a.Kind == condition.NearTimeout && strings.HasPrefix(a.Step, "Kafka ")
 		if _, seen := due[subject]; !seen && a.State == decision.Due && a.Critical() && !deadline {

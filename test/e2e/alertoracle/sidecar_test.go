@@ -195,8 +195,7 @@ func (h podHistory) newPod(d *deployment, name string) *appPod {
 	e := &exporter{history: h.history, target: fmt.Sprintf(`job="%s/%s",instance=%q`, h.name, d.name, name)}
 	e.Pipeline = monitor.NewPipeline(e, collector.Options{
 		Serial: true, Now: h.sim.Now, Auto: scope, Groups: among(d.groups), GroupNames: d.groups, Topics: among(d.topics), TopicNames: d.topics,
-	}, metrics.Options{Cluster: h.name, Scoped: true, Granularity: h.granularity, Now: h.sim.Now})
-	e.SetPolicy(monitor.Policy(h.config))
+	}, h.judging(), metrics.Options{Cluster: h.name, Scoped: true, Granularity: h.granularity, Now: h.sim.Now})
 	return &appPod{exporter: e, name: name, started: h.now}
 }
 

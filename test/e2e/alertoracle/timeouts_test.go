@@ -55,7 +55,7 @@ type verdicts struct {
 	fetches int
 }
 
-func judge(t *testing.T, length time.Duration, settings []string, setup func(*world)) *verdicts {
+func verdictsOf(t *testing.T, length time.Duration, settings []string, setup func(*world)) *verdicts {
 	v := &verdicts{first: make(map[string]time.Duration), hints: make(map[string]string)}
 	play(t, &story{length: length, scrape: length, settings: settings, setup: func(w *world) {
 		w.tick = time.Second
@@ -65,7 +65,7 @@ func judge(t *testing.T, length time.Duration, settings []string, setup func(*wo
 			}
 		}
 		w.swept = func(p *monitor.Pipeline) {
-			v.last = p.Judge(p.View())
+			v.last = p.Last().Conditions
 			for _, c := range v.last.All {
 				key := c.Kind.Alert + " " + c.Group + c.Application
 				if _, seen := v.first[key]; !seen && c.Due() {
@@ -104,7 +104,7 @@ func TestAProducerThatOnlyTimesOutPages(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			v := judge(t, 10*minute, c.settings, func(w *world) {
+			v := verdictsOf(t, 10*minute, c.settings, func(w *world) {
 				for name, k := range workers {
 					k.start(w, name)
 				}
@@ -151,7 +151,7 @@ func TestProducersThatCommitStayQuiet(t *testing.T) {
 			return 2 * second
 		}
 	}
-	v := judge(t, 14*minute, []string{withoutLog}, func(w *world) {
+	v := verdictsOf(t, 14*minute, []string{withoutLog}, func(w *world) {
 		worker{timeout: minute, work: slowAt(func(n int) bool { return n == 5 })}.start(w, "once")
 		worker{timeout: minute, work: slowAt(func(n int) bool { return n%3 == 0 })}.start(w, "often")
 		worker{timeout: minute, work: takes(58 * second)}.start(w, "close")
@@ -165,7 +165,7 @@ func TestProducersThatCommitStayQuiet(t *testing.T) {
 // The page on a deadline resolves after a commit and after a timeout alike.
 func TestAMissedDeadlineGivesATicket(t *testing.T) {
 	t.Parallel()
-	v := judge(t, 8*minute, []string{withoutLog}, func(w *world) {
+	v := verdictsOf(t, 8*minute, []string{withoutLog}, func(w *world) {
 		worker{timeout: 6 * minute, work: takes(hour)}.start(w, "missed")
 		worker{timeout: 6 * minute, work: takes(6*minute - 2*time.Second)}.start(w, "rescued")
 	})
@@ -178,7 +178,7 @@ func TestAMissedDeadlineGivesATicket(t *testing.T) {
 func TestHealthyProducersCostNoFetch(t *testing.T) {
 	t.Parallel()
 	const second = time.Second
-	v := judge(t, 6*minute, []string{withoutLog}, func(w *world) {
+	v := verdictsOf(t, 6*minute, []string{withoutLog}, func(w *world) {
 		worker{timeout: 10 * second, work: takes(second), steady: true}.start(w, "streams")
 		worker{timeout: minute, work: takes(7 * second), steady: true}.start(w, "batches")
 		worker{timeout: minute, work: takes(second), pause: 13 * second}.start(w, "sporadic")
@@ -192,7 +192,7 @@ func TestHealthyProducersCostNoFetch(t *testing.T) {
 
 func TestThePageOnTimeoutsEndsWithACommit(t *testing.T) {
 	t.Parallel()
-	v := judge(t, 9*minute, []string{withoutLog}, func(w *world) {
+	v := verdictsOf(t, 9*minute, []string{withoutLog}, func(w *world) {
 		worker{timeout: minute, work: func(n int) time.Duration {
 			if n < 6 {
 				return 75 * time.Second
@@ -207,7 +207,7 @@ func TestThePageOnTimeoutsEndsWithACommit(t *testing.T) {
 
 func TestAnApplicationAndItsGroupAreOneIncident(t *testing.T) {
 	t.Parallel()
-	v := judge(t, 9*minute, []string{withoutLog}, func(w *world) {
+	v := verdictsOf(t, 9*minute, []string{withoutLog}, func(w *world) {
 		w.topic("input", 1).fed(func() int { return 1 }).groupNamed("pricing").until(time.Second, func(*group) {})
 		worker{timeout: minute, work: takes(75 * time.Second)}.start(w, "pricing")
 	})

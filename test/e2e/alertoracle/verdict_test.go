@@ -72,7 +72,7 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 	if v.processes[p] == nil {
 		v.processes[p] = &process{started: now}
 	}
-	exporter, set := v.processes[p], p.Alerts(p.View())
+	exporter, set := v.processes[p], p.Last().Alerts
 	if set == nil {
 		return
 	}
@@ -82,7 +82,7 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 		exporter.watched = 0
 	}
 	exporter.partitions = read
-	exporter.conditions = p.Judge(p.View())
+	exporter.conditions = p.Last().Conditions
 	othersCurrent, hasOthers := v.current[now]
 	v.current[now] = set.Current && (othersCurrent || !hasOthers)
 	foundAtStart := make(map[judged.Key]bool)

@@ -13,6 +13,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
@@ -33,7 +34,8 @@ func newExporter(c *cluster) *exporter {
 	// A broker may respond slowly on a busy machine.
 	e := &exporter{cluster: c, exposition: metrics.NewExposition(metrics.Options{MemberLag: true}),
 		runner: collector.NewRunner(client, collector.Options{Period: time.Minute, BrokerTimeout: 10 * time.Second})}
-	e.runner.Subscribe(e.exposition.Publish)
+	j := judge.New(judge.Options{})
+	e.runner.Subscribe(func(view *lag.View) { e.exposition.Publish(j.Next(view)) })
 	return e
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -63,10 +64,10 @@ func (w *world) diagnose() diagnose.Transaction {
 
 func (w *world) transactions() []diagnose.Transaction {
 	runner := collector.NewRunner(w, w.sweepOptions())
-	watch := diagnose.NewWatch(diagnose.Options{})
+	watch, j := diagnose.NewWatch(diagnose.Options{}), judge.New(judge.Options{})
 	for range 3 {
 		runner.Sweep(w.t.Context())
-		watch.See(runner.View())
+		watch.See(j.Next(runner.View()))
 		w.settle()
 	}
 	watch.Investigate(func(v *lag.View) map[*lag.Blocker]lag.Evidence {
