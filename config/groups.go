@@ -32,14 +32,14 @@ type GroupStates struct {
 	MemberLag bool
 
 	// written holds the patterns of which each regular expression is the union.
-	written struct{ readUncommitted, commitsLastRecord, readsPartially *patterns }
+	written struct{ readUncommitted, commitsLastRecord, readsPartially patterns }
 }
 
-// patterns are regular expressions as the operator wrote them. A pointer to them keeps Config comparable.
+// patterns are regular expressions as the operator wrote them.
 type patterns []*regexp.Regexp
 
 // groupAlternatives declares a regular expression for groups that also keeps its alternatives apart.
-func groupAlternatives(key, flag, help string, fields func(*GroupStates) (**regexp.Regexp, **patterns)) setting {
+func groupAlternatives(key, flag, help string, fields func(*GroupStates) (**regexp.Regexp, *patterns)) setting {
 	s := expression(key, flag, help, func(c *Config) **regexp.Regexp {
 		union, _ := fields(&c.GroupStates)
 		return union
@@ -53,10 +53,7 @@ func groupAlternatives(key, flag, help string, fields func(*GroupStates) (**rege
 			}
 		}
 		_, written := fields(&c.GroupStates)
-		*written = nil
-		if parsed != nil {
-			*written = &parsed
-		}
+		*written = parsed
 		return setUnion(c, texts)
 	}
 	return s
@@ -75,15 +72,15 @@ var groupSettings = []setting{
 	cadences("groups.commit_intervals", "groups.commit-intervals", "Commit intervals that replace the learned ones. Each entry is a regular expression for group names and a duration, such as `flink-.* 10m`. The first matching entry applies. The group is stopped after 1.5 times that duration.",
 		func(c *Config) **Cadences { return &c.GroupStates.CommitIntervals }),
 	groupAlternatives("groups.read_uncommitted", "groups.read-uncommitted", "Groups known to use read_uncommitted. They are measured against the high watermark and are never blocked. Others are detected when they commit above the last stable offset.",
-		func(g *GroupStates) (**regexp.Regexp, **patterns) {
+		func(g *GroupStates) (**regexp.Regexp, *patterns) {
 			return &g.ReadUncommitted, &g.written.readUncommitted
 		}),
 	groupAlternatives("groups.commits_last_record", "groups.commits-last-record", "Groups that commit the offset of their last processed record instead of the next one. That record does not count as unread, but any further one does.",
-		func(g *GroupStates) (**regexp.Regexp, **patterns) {
+		func(g *GroupStates) (**regexp.Regexp, *patterns) {
 			return &g.CommitsLastRecord, &g.written.commitsLastRecord
 		}),
 	groupAlternatives("groups.reads_partially", "groups.reads-partially", "Groups without members that read only some partitions of their topics on purpose. Partitions on which they have never committed are ignored.",
-		func(g *GroupStates) (**regexp.Regexp, **patterns) {
+		func(g *GroupStates) (**regexp.Regexp, *patterns) {
 			return &g.ReadsPartially, &g.written.readsPartially
 		}),
 	boolean("groups.readable_lag", "groups.readable-lag", "Fetch records to check whether a waiting group has anything to read. Needs the Read ACL on the topics. Without it, a stopped group is undetermined.",

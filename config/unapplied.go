@@ -56,12 +56,9 @@ func unappliedEntries(key string, entries []groupPattern, groups []string) (sent
 	return sentences
 }
 
-// unmatched examines alternatives, whose order does not matter. list may be nil.
-func (list *patterns) unmatched(key string, groups []string) (sentences []string) {
-	if list == nil {
-		return nil
-	}
-	for _, re := range *list {
+// unmatched examines alternatives, whose order does not matter.
+func (list patterns) unmatched(key string, groups []string) (sentences []string) {
+	for _, re := range list {
 		if !slices.ContainsFunc(groups, re.MatchString) {
 			sentences = append(sentences, matchesNoGroup(key, bare(re)))
 		}

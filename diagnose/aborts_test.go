@@ -13,7 +13,7 @@ func rollingBack(application string) scene {
 	return scene{sweeps: []time.Duration{2 * time.Minute, time.Minute, 0}, change: func(v *lag.View, _ int) {
 		group(v, "billing", "orders", 3, 9123, lag.StateStopped)
 		v.TransactionLog = &lag.TransactionLog{Ended: []lag.EndedTransaction{
-			{Application: application, ID: application + "-0", Result: lag.Aborted, AbortedOn: &lag.TopicNames{"bills"}},
+			{Application: application, ID: application + "-0", Result: lag.Aborted, AbortedOn: []string{"bills"}},
 		}}
 	}}
 }

@@ -222,7 +222,7 @@ func (e *endingTracker) follow(producer ProducerID) *failingProducer {
 // aborted returns the transaction after its abort. Without the marker's time, the sweep's is the
 // best that is known.
 func (h *holder) aborted(topic string, marked Optional[time.Time], seen time.Time) EndedTransaction {
-	e := EndedTransaction{ID: h.id, Application: h.application, Result: Aborted, Timeout: h.timeout, Duration: Known(h.age), AbortedOn: &TopicNames{topic}}
+	e := EndedTransaction{ID: h.id, Application: h.application, Result: Aborted, Timeout: h.timeout, Duration: Known(h.age), AbortedOn: []string{topic}}
 	if marked.known {
 		seen = marked.value
 	}

@@ -25,11 +25,8 @@ type TransactionRecord struct {
 	// count of an ended transaction comes from its Prepare* record.
 	Partitions int
 	// AbortedOn has the topics of a PrepareAbort record, and is nil otherwise.
-	AbortedOn *TopicNames
+	AbortedOn []string
 }
-
-// TopicNames is an immutable list of topics. Structs refer to it by a pointer, so that they stay comparable.
-type TopicNames []string
 
 // TransactionResult is how a transaction ended.
 type TransactionResult string
@@ -62,7 +59,7 @@ type EndedTransaction struct {
 	// record was not read.
 	Partitions Optional[int]
 	// AbortedOn has topics in which the transaction was aborted. It is nil after a commit, or if none is known.
-	AbortedOn *TopicNames
+	AbortedOn []string
 }
 
 // LogAccess says whether Kafka lets the txnlog collector read __transaction_state.
@@ -98,7 +95,7 @@ type logTracker map[string]preparation
 // preparation is what a Prepare* record has, and its Complete* record lacks.
 type preparation struct {
 	partitions int
-	abortedOn  *TopicNames
+	abortedOn  []string
 }
 
 // record applies one record.

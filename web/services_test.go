@@ -73,7 +73,7 @@ func servicesView() *lag.View {
 	}
 	v.Coverage.TransactionLog = true
 	v.TransactionLog = &lag.TransactionLog{Ended: []lag.EndedTransaction{
-		{Application: "carrier-sync", ID: "carrier-sync-0", Result: lag.TimedOut, Timeout: time.Minute, AbortedOn: &lag.TopicNames{"shipments"}},
+		{Application: "carrier-sync", ID: "carrier-sync-0", Result: lag.TimedOut, Timeout: time.Minute, AbortedOn: []string{"shipments"}},
 	}}
 	return v
 }

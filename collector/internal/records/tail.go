@@ -289,11 +289,11 @@ func parseRecord(r *kgo.Record) (record lag.TransactionRecord, err error) {
 		record.Partitions += len(topic.Partitions)
 	}
 	if record.State == lag.PrepareAbort {
-		names := make(lag.TopicNames, len(value.Topics))
+		names := make([]string, len(value.Topics))
 		for i, topic := range value.Topics {
 			names[i] = topic.Topic
 		}
-		record.AbortedOn = &names
+		record.AbortedOn = names
 	}
 	return record, nil
 }

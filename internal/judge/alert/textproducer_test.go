@@ -11,18 +11,18 @@ import (
 )
 
 // endTransactions makes an application end one transaction in each sweep. The results repeat.
-func (s *scene) endTransactions(application string, topics lag.TopicNames, results ...lag.TransactionResult) {
+func (s *scene) endTransactions(application string, topics []string, results ...lag.TransactionResult) {
 	s.amend = func(v *lag.View) {
 		e := lag.EndedTransaction{Application: application, ID: application + "-0", Result: results[int(s.now/sweepInterval)%len(results)]}
 		if e.Result != lag.Committed {
-			e.AbortedOn = &topics
+			e.AbortedOn = topics
 		}
 		v.TransactionLog = &lag.TransactionLog{Ended: []lag.EndedTransaction{e}}
 	}
 }
 
 func TestAnAlertOnAProducerNamesItsTopics(t *testing.T) {
-	for want, topics := range map[string]lag.TopicNames{
+	for want, topics := range map[string][]string{
 		"topic bills.":             {"__consumer_offsets", "bills"},
 		"topics a, b, c and more.": {"d", "c", "b", "a"},
 		`topic "a\nb".`:            {"a\nb"},
@@ -64,7 +64,7 @@ func TestAStopNamesOnlyTheAbortsOfItsOwnProducer(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, control := working(), working()
-			s.endTransactions(c.application, lag.TopicNames{"bills"}, c.results...)
+			s.endTransactions(c.application, []string{"bills"}, c.results...)
 			s.run(c.headStart, s.catchUp)
 			control.run(c.headStart, control.catchUp)
 			texts := make(map[string]bool)
@@ -105,7 +105,7 @@ func TestAStopThatNamesAbortsChangesNoAlertOnTheProducer(t *testing.T) {
 
 func TestAStopThatStandsForItsProducerNamesTheTopics(t *testing.T) {
 	s := working()
-	s.endTransactions("billing", lag.TopicNames{"bills"}, lag.Aborted)
+	s.endTransactions("billing", []string{"bills"}, lag.Aborted)
 	s.run(12 * time.Minute)
 	if page := s.find(condition.Stopped); page.Application() != "billing" || !strings.Contains(page.Detail, "topic bills") {
 		t.Errorf("got %+v", page)

@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -125,10 +126,10 @@ func TestWhichFailuresAnOutageExcuses(t *testing.T) {
 		Outages:        unserved(origin, minute, 0, outage.Application("waiting")),
 	}
 	got := withoutExcusedFailures(view)
-	if log := got.TransactionLog; !slices.Equal(got.Fetched, ended[2:]) || !slices.Equal(log.Ended, ended[2:]) || !slices.Equal(log.TakenOver, []string{"served"}) {
+	if log := got.TransactionLog; !reflect.DeepEqual(got.Fetched, ended[2:]) || !reflect.DeepEqual(log.Ended, ended[2:]) || !slices.Equal(log.TakenOver, []string{"served"}) {
 		t.Errorf("fetched %+v, logged %+v", got.Fetched, log)
 	}
-	if !slices.Equal(view.Fetched, ended) || !slices.Equal(view.TransactionLog.Ended, ended) {
+	if !reflect.DeepEqual(view.Fetched, ended) || !reflect.DeepEqual(view.TransactionLog.Ended, ended) {
 		t.Errorf("the view that others read has changed: %+v", view)
 	}
 }

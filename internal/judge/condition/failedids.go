@@ -41,11 +41,7 @@ func (m FailedIDs) Only(id string) FailedIDs { return FailedIDs{id: m[id]} }
 
 // addAbort records a transaction that did not commit.
 func (m FailedIDs) addAbort(e lag.EndedTransaction, at time.Time) {
-	f := failedID{last: at}
-	if e.AbortedOn != nil {
-		f.topics = *e.AbortedOn
-	}
-	m.add(e.ID, f)
+	m.add(e.ID, failedID{last: at, topics: e.AbortedOn})
 }
 
 // add joins a failure with the earlier ones of its ID.

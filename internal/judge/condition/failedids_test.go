@@ -9,14 +9,14 @@ import (
 
 func TestOnlyElsewhere(t *testing.T) {
 	for name, c := range map[string]struct {
-		topics *lag.TopicNames
+		topics []string
 		writer string
 		want   bool
 	}{
-		"aborted here too":           {&lag.TopicNames{"invoices", "parcels"}, "tx-b", false},
+		"aborted here too":           {[]string{"invoices", "parcels"}, "tx-b", false},
 		"unknown topics":             {nil, "tx-b", false},
-		"the failing ID writes here": {&lag.TopicNames{"invoices"}, "tx-a", false},
-		"another ID writes here":     {&lag.TopicNames{"invoices"}, "tx-b", true},
+		"the failing ID writes here": {[]string{"invoices"}, "tx-a", false},
+		"another ID writes here":     {[]string{"invoices"}, "tx-b", true},
 	} {
 		failed := make(FailedIDs)
 		failed.addAbort(lag.EndedTransaction{ID: "tx-a", AbortedOn: c.topics}, time.Time{})

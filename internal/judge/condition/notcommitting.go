@@ -207,10 +207,8 @@ func (m abortSeries) observe(view *lag.View, ended []lag.EndedTransaction) {
 
 // add counts an aborted transaction.
 func (a *series) add(e lag.EndedTransaction, at time.Time) {
-	if e.AbortedOn != nil {
-		for _, topic := range *e.AbortedOn {
-			a.topics[topic] = true
-		}
+	for _, topic := range e.AbortedOn {
+		a.topics[topic] = true
 	}
 	// One abort shows on each of its partitions, perhaps in different sweeps.
 	if a.aborts > 0 && at.Sub(a.last) <= a.lasted/2 {
