@@ -218,7 +218,7 @@ var exporterStories = []story{
 		firing: []firing{{"LSOExporterBlind", of(), 5, 12}, {"LSOExporterReloadFailed", exporterA(), 10, 12}},
 	},
 	{
-		name: "an exporter of an earlier release", minutes: 6,
+		name: "a job that drops lso_exporter_alerts_current", minutes: 6,
 		exporters: []*exporter{{of: readable(blue), instance: "a:10308", without: []string{alertsCurrent}}},
 		firing:    []firing{{"LSOExporterOutdated", exporterA(), 5, 6}},
 	},

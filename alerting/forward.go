@@ -21,7 +21,7 @@ var subjects = map[condition.Level]string{
 var inhibited = []*condition.Kind{
 	condition.MayBeStopped, condition.LagSeconds, condition.LagOffsets, condition.FallingBehind,
 	condition.TimedOut, condition.Aborting, condition.PendingCommit,
-	condition.Blocked, // by the inhibitions of 0.5.0
+	condition.Blocked, // not inhibited, but the page on its stall names the group
 }
 
 // pageInterval returns the evaluation interval of pages. One transaction can raise a thousand, and a
@@ -107,12 +107,8 @@ func (s scope) forward(k *condition.Kind) Alert {
 	if k == condition.Unavailable {
 		identity = append(slices.Clone(identity), "affects")
 	}
-	matchers := []string{"alertname=" + quote(k.Alert)}
-	if k == condition.Stopped {
-		matchers = append(matchers, `topic!=""`) // a report without a topic is meant for the rules of 0.5.0
-	}
 	a.Expr = fmt.Sprintf("topk by(%s) (1, max by(%s) (%s))", strings.Join(identity, ","),
-		strings.Join(slices.Concat(a.Subject, a.Routing, texts), ","), s.series(chosen, matchers...))
+		strings.Join(slices.Concat(a.Subject, a.Routing, texts), ","), s.series(chosen, "alertname="+quote(k.Alert)))
 	if k == condition.Stalled {
 		a.Expr += "\n" + s.unlessPagedElsewhere()
 	}

@@ -138,10 +138,6 @@ var forwardStories = []story{
 		firing:    []firing{{"KafkaTransactionHanging", map[string]string{"topic": "orders", "partition": "0", "application": "billing"}, 2, 3}},
 	},
 	{
-		name: "a stop without a group is for earlier rules", minutes: 7,
-		exporters: []*exporter{watched(having(stop(0, forever).with(func(r *report) { r.Subject = condition.Subject{} })))},
-	},
-	{
 		name: "a label limit drops the series with the text", minutes: 14,
 		exporters: []*exporter{watched(having(hang(2, 8))).with(func(e *exporter) { e.without, e.beforeCanary = []string{"kafka_alert_seconds"}, true })},
 		firing:    []firing{{"LSOExporterAlertsDropped", of(), 4, 12}},

@@ -28,7 +28,7 @@ func ordinaryTransaction() *cluster {
 	c := having()
 	c.extra = []extra{{"kafka_condition_seconds", []string{
 		"condition", "stalled", "topic", "orders", "partition", "0", "application", "billing", "verdict", "ongoing",
-		"group", "", "broker", "", "episode", "", "allowance", "", "transactional_id", "", "deadline", "", "detail", "", "topic_id", "",
+		"group", "", "broker", "", "episode", "", "transactional_id", "", "deadline", "", "detail", "", "topic_id", "",
 	}, 200, from(3)}}
 	return c
 }

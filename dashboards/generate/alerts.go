@@ -24,10 +24,8 @@ var wrapped = []dashboard.DynamicConfigValue{
 	{Id: "custom.inspect", Value: true},
 }
 
-// alertsOf selects the exporters' alerts. It omits the canary, and the copy of a Kafka fault for the rules of 0.5.0.
-func alertsOf(matchers ...string) string {
-	return ofCluster(alertSeconds, append(matchers, `id!~"KafkaGroupStopped//////.*"`)...)
-}
+// alertsOf selects the exporters' alerts. That includes the canary, which is never due and never fires.
+func alertsOf(matchers ...string) string { return ofCluster(alertSeconds, matchers...) }
 
 // dueAlerts shows each alert with the text of its notification, and each page that no exporter reports.
 func dueAlerts() *table.PanelBuilder {

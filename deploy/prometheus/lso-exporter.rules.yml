@@ -61,12 +61,7 @@ groups:
           # The alerts that fire, with the id that exporters give them.
           group by(cluster,id,group,application,namespace,mass_stop) (
             label_join(
-              group without(id) (
-                ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}
-                # For ten minutes after an upgrade, the alerts of the earlier rules count too.
-                or on(cluster,alertname,group,topic,partition) last_over_time(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}[10m])
-                  unless on() lso_exporter:job_current offset 10m
-              ),
+              group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}),
               "id", "/", "alertname", "group", "topic", "partition", "broker", "objective"
             )
             or label_join(label_join(
@@ -283,7 +278,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaGroupStopped
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped", topic!=""}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped"}))
         keep_firing_for: 5m
         labels:
           detail: ""

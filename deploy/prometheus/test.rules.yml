@@ -38,7 +38,7 @@ groups:
             Make its scrape job keep the metrics kafka_alert_seconds and lso_exporter_*, with their names and labels.
             {{- else }}Notifications reach you, but this test found no generated rules for {{ with $labels.cluster }}the cluster {{ . }}{{ else }}an exporter's cluster{{ end }}, so its incidents may not page.
             Load the output of lso-exporter rules, generated without the setting cluster.
-            If you use the plain rules or a rule file from before 0.5.0, this test cannot tell whether they cover it.{{ end }}
+            If you use the plain rules, this test cannot tell whether they cover it.{{ end }}
       - <<: *page
         alert: LSOExporterTestTicket
         labels: {severity: warning}

@@ -33,7 +33,7 @@ type Limit struct {
 }
 
 // AsksForLimit reports whether a value of Condition.Unlearned lets the rules replace this exporter's verdict
-// by a remembered limit. The other keys have no limit.
+// by a remembered limit, or for a loss by cleared offsets. The other keys have neither.
 func AsksForLimit(unlearned string) bool {
 	return !slices.Contains([]string{"", faultKey, unassignedKey, LapsedKey, repeatKey}, unlearned)
 }
@@ -101,7 +101,6 @@ const (
 	withoutMembers    = "group/"
 	withMembers       = "members/"
 	ofOneRecord       = "one-record/" // Always if the group commits its last record's offset
-	ofEmptyLoss       = "lost/"       // Always if deleted offsets held no record
 	ticketLimitPrefix = "doubt/"      // the wait after which the group gets a ticket
 	ofListener        = "listener/"   // the same for a topic that has lost its member
 	ofLoss            = "loss/"       // the group has run, so a loss of its records pages

@@ -64,26 +64,23 @@ func (s *evaluation) ofLostRows(h *history.Subject, lost []*lag.GroupPartitionVi
 	return c
 }
 
-// bridgeLoss records what other exporters need of a subject for which this exporter finds no loss.
+// bridgeLoss continues an earlier exporter's page on a subject for which this exporter finds no loss yet.
 func (s *evaluation) bridgeLoss(h *history.Subject) {
-	// A new exporter has not watched for long enough to call the group lost. It only continues an earlier page.
+	// A new exporter has not watched for long enough to call the group lost.
 	overtaken := func(row *lag.GroupPartitionView) bool {
 		return history.MayHaveLost(row) && s.mayBeLate(h, row)
 	}
 	if h.HadLongWait() {
 		s.continueAlert(h, rows(h.TopicView, overtaken))
 	}
-	// Rule files before 0.10.0 have these limits instead of Set.Cleared.
-	if harmless := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return row.LostNoRecords }); len(harmless) > 0 {
-		s.set.Limits[lossKey(h, harmless)] = Limit{DueAfter: Always, Group: h.Group}
-	}
 }
 
-// lossKey identifies the deleted offsets of a group on a topic.
+// lossKey identifies the deleted offsets of a group on a topic. No limit has this key. It passes a pending
+// page's threshold to a next exporter that cannot tell whether those offsets held a record.
 func lossKey(h *history.Subject, lost []*lag.GroupPartitionView) string {
 	var deleted lag.Count
 	for _, row := range lost {
 		deleted += value(row.Lost)
 	}
-	return fmt.Sprintf("%s%s/%s/%s+%d", ofEmptyLoss, h.Group, h.Topic, episodeOf(lost[0]), deleted)
+	return fmt.Sprintf("lost/%s/%s/%s+%d", h.Group, h.Topic, episodeOf(lost[0]), deleted)
 }

@@ -188,10 +188,13 @@ func TestAnUpgradeResolvesNoPage(t *testing.T) {
 			}}
 			upgraded := play(t, &s)
 			upgraded.forgetBefore(rulesReplaced)
+			upgraded.alertOnlyFrom(t, rulesReplaced)
 			s.rules = releasedRules
+			before := play(t, &s)
+			upgraded.inheritRecords(t, before, rulesReplaced-minute)
 
 			var pages []*alert
-			for _, a := range play(t, &s).alerts(t) {
+			for _, a := range before.alerts(t) {
 				if a.labels["severity"] == "critical" && a.firesAt(rulesReplaced) {
 					pages = append(pages, a)
 					upgraded.fired(a, rulesReplaced-minute)
@@ -221,15 +224,31 @@ func (db *database) forgetBefore(at time.Duration) {
 	}
 }
 
-// fired stores the series ALERTS that other rules have written for an alert until a time.
-func (db *database) fired(a *alert, until time.Duration) {
-	var labels []string
-	for name, value := range a.labels {
+// inheritRecords stores what the rules of another database have recorded at a time. The series get no
+// staleness marker, so these rules can continue them.
+func (db *database) inheritRecords(t *testing.T, other *database, at time.Duration) {
+	input := promtool.Input{Rules: [][]byte{other.rules}, Scrape: other.step, Evaluation: other.step, Series: promtool.Notation(other.series)}
+	for _, sample := range input.Query(t, `{__name__=~"lso_exporter:.*"} > -Inf < +Inf`, at) { // Query reads only finite values
+		series := seriesOf(sample.Labels["__name__"], sample.Labels)
+		db.add(series, at, sample.Value)
+		db.series[series] = db.series[series][:at/db.step+1]
+	}
+}
+
+// seriesOf returns a series in promtool's notation.
+func seriesOf(metric string, labels map[string]string) string {
+	var pairs []string
+	for name, value := range labels {
 		if name != "__name__" {
-			labels = append(labels, name+"="+strconv.Quote(value))
+			pairs = append(pairs, name+"="+strconv.Quote(value))
 		}
 	}
-	series := "ALERTS{" + strings.Join(labels, ",") + "}"
+	return metric + "{" + strings.Join(pairs, ",") + "}"
+}
+
+// fired stores the series ALERTS that other rules have written for an alert until a time.
+func (db *database) fired(a *alert, until time.Duration) {
+	series := seriesOf("ALERTS", a.labels)
 	for at := a.from; at < until; at += db.step {
 		db.add(series, at, 1)
 	}

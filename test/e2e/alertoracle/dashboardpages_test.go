@@ -172,7 +172,7 @@ func (n night) checkCountedOnce(t *testing.T) {
 
 		firingPage("KafkaCoordinatorOrPartitionDown", `affects="coordinators"`),
 		reportedPage("KafkaCoordinatorOrPartitionDown//////coordinators", fault),
-		reportedPage("KafkaGroupStopped//////coordinators", fault),
+		`kafka_alert_seconds{id="KafkaGroupStopped//////canary"}`,
 
 		firingPage("KafkaProducersNotCommitting", `application="a"`),
 		firingPage("KafkaProducersNotCommitting", `application="b"`),

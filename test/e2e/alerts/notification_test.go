@@ -23,7 +23,7 @@ const (
 		"Make its scrape job keep the metrics kafka_alert_seconds and lso_exporter_*, with their names and labels."
 	testNoRules = "Notifications reach you, but this test found no generated rules for %s, so its incidents may not page. " +
 		"Load the output of lso-exporter rules, generated without the setting cluster. " +
-		"If you use the plain rules or a rule file from before 0.5.0, this test cannot tell whether they cover it."
+		"If you use the plain rules, this test cannot tell whether they cover it."
 )
 
 func TestTheTestPageSucceedsOnlyWithRulesForEveryCluster(t *testing.T) {

@@ -61,12 +61,7 @@ groups:
           # The alerts that fire, with the id that exporters give them.
           group by(__cluster__,id,group,application,namespace,mass_stop) (
             label_join(
-              group without(id) (
-                ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}
-                # For ten minutes after an upgrade, the alerts of the earlier rules count too.
-                or on(__cluster__,alertname,group,topic,partition) last_over_time(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}[10m])
-                  unless on() lso_exporter:job_current offset 10m
-              ),
+              group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}),
               "id", "/", "alertname", "group", "topic", "partition", "broker", "objective"
             )
             or label_join(label_join(
@@ -287,7 +282,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaGroupStopped
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped", topic!=""}))
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
