@@ -204,8 +204,8 @@ func TestWhatIsRememberedExpires(t *testing.T) {
 	}
 }
 
-// Earlier rule files ended a pause only in limit_seen, and left its limit as it was.
-func TestAPauseThatEarlierRulesEndedDelaysNoPage(t *testing.T) {
+// Prometheus can stop after it has ended a pause in limit_seen, and before it has updated the limit.
+func TestAPauseThatEndedBeforeAnOutageDelaysNoPage(t *testing.T) {
 	promtool.Require(t)
 	groups := All("", defaults(t))
 	input := promtool.Input{Rules: [][]byte{PrometheusRules(groups[len(groups)-1:])}, Scrape: time.Minute, Evaluation: time.Hour, Series: map[string]string{

@@ -140,7 +140,7 @@ groups:
           # The stops of groups that become due within 150 s, or did so in the last 150 s. That covers a
           # rolling deployment, and leaves a later, unrelated stop its own page.
           group by(cluster,id,group,application,job) (
-            kafka_alert_seconds{alertname="KafkaGroupStopped",group!=""}
+            kafka_alert_seconds{alertname="KafkaGroupStopped"}
             and on(cluster,id) lso_exporter:overdue > -150
             unless on(cluster,group,topic) ALERTS{alertname="KafkaGroupStopped"} offset 150s
           )

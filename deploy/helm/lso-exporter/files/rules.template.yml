@@ -140,7 +140,7 @@ groups:
           # The stops of groups that become due within 150 s, or did so in the last 150 s. That covers a
           # rolling deployment, and leaves a later, unrelated stop its own page.
           group by(__cluster__,id,group,application,job) (
-            kafka_alert_seconds{alertname="KafkaGroupStopped",group!=""}
+            kafka_alert_seconds{alertname="KafkaGroupStopped"}
             and on(__cluster__,id) lso_exporter:overdue > -150
             unless on(__cluster__,group,topic) ALERTS{alertname="KafkaGroupStopped"} offset 150s
           )
