@@ -13,7 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
+	"github.com/lso-exporter/lso-exporter/internal/shard"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

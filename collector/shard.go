@@ -5,7 +5,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/groups"
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
+	"github.com/lso-exporter/lso-exporter/internal/shard"
 )
 
 // shardTopics selects the topics that a shard reads: its own, those that its groups

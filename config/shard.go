@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strconv"
 
-	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
+	"github.com/lso-exporter/lso-exporter/internal/shard"
 )
 
 // Shard is this exporter's Index among the Count exporters that share a cluster.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // KafkaFault is an outage of Kafka for which applications wait (docs/concepts/conditions.md).

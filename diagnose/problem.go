@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
 
 // A problem is one finding of the text: everything that is wrong with one transaction, or with one

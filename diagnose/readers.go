@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // reads reports whether the transactions of a partition concern a named group. With outage.AnyPartition,

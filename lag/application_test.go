@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // afterTransactions runs consecutive transactions of an application on one partition. It returns

@@ -1,6 +1,6 @@
 package lag
 
-import "github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+import "github.com/lso-exporter/lso-exporter/lag/cadence"
 
 // Attendance says whether a consumer may be reading a topic ahead of its committed offsets. It decides
 // what a deletion of uncommitted records means.

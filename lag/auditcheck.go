@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // Check is the result of one audit check.

@@ -3,7 +3,7 @@ package lag
 import (
 	"slices"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // setBlockedGroups sets Blocker.Groups. See GroupPartitionView.Waits.

@@ -3,7 +3,7 @@ package lag
 import (
 	"strconv"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // Miss is a collection error: data that a sweep should have read and did not. A

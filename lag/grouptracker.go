@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // readUncommittedRetention is how long a group counts as read_uncommitted after it last committed

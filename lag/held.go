@@ -3,7 +3,7 @@ package lag
 import (
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // This file decides whether an open transaction is older than is normal for its application.

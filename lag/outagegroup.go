@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // This file finds the groups that Kafka cannot serve. Package outage keeps their clocks.

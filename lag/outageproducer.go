@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
-	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // This file finds the producers that Kafka cannot serve. Package outage keeps their clocks.

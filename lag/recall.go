@@ -3,7 +3,7 @@ package lag
 import (
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // A declared service has a listener for orders and one for refunds. The first fails, and ten seconds later a

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // recordCommits applies the sweep's committed offsets to the group's state.

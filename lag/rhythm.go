@@ -3,7 +3,7 @@ package lag
 import (
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // startingUp is how long a group counts as without members after a member has joined. A job has

@@ -3,7 +3,7 @@ package lag
 import (
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // A schedule learns the pauses of a listener that its application starts only at certain times, by the

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // firstSeen is how a group came to the tracker's notice.

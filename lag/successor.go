@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // A release can rename a group, as from billing to billing-v2. The old group then looks like a dead

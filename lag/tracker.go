@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // Tracker turns consecutive samples of one cluster into views and keeps the state between them. Create

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // View is the result of a sweep. It is immutable, so renderers share it without locks.

@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/judge"
 	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/shard"
+	"github.com/lso-exporter/lso-exporter/internal/shard"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

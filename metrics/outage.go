@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // duringFault says when the metrics of a Kafka fault have samples.

@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // unapplied names the configuration's patterns that apply to no group. A misspelled declaration would

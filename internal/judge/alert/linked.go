@@ -5,7 +5,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
-	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
 
 // An application that reads and writes in transactions has two symptoms when it is stuck: its group

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // A relatedStall is the stall of a transaction that may belong to a group's application. Kafka links the

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // A text is a label value with a limited length, so its lists end after some items. The report has all.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // faultOf returns the outages of a cluster in which a group waits for every degraded partition.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
 
 // This file writes what the alerts on a group say about the transactions of its own application.

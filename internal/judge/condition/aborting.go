@@ -4,8 +4,8 @@ import (
 	"maps"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
 
 // Aborting holds while an application keeps aborting transactions and commits none.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // Concern is how likely a transaction is to need an operator. Transactions are open all the time where

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // Never is the DueAfter of a condition for which this exporter begins no alert.

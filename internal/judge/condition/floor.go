@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // The floor is "The promise" in docs/concepts/conditions.md. A group that was seen working on a

@@ -2,8 +2,8 @@ package condition
 
 import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // NearTimeout holds while an open transaction is at risk of timing out, provided that an

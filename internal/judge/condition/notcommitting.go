@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
-	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // NotCommitting holds while the transactions of an application, or of one of its transactional IDs,

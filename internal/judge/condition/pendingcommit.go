@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // PendingCommit holds while an offset commit waits for its transaction to end.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
-	"github.com/lso-exporter/lso-exporter/internal/lag/identity"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
 
 // A commit ends a series of aborts only for its own transactional ID. An application that is fixed and

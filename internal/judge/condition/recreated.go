@@ -3,7 +3,7 @@ package condition
 import (
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 const recreatedHint = "The topic was deleted and created again, which removed the group's offsets, and the group has not returned. " +

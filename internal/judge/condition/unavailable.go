@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/delay"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // Unavailable holds while applications wait for partitions that Kafka does not serve. The name of its

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // Removal is the expiry or deletion of a running group's committed offsets on one topic.

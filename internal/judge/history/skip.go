@@ -3,8 +3,8 @@ package history
 import (
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // Cause is why a group skipped some offsets.

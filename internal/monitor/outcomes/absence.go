@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/judge/history"
-	faults "github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag"
+	faults "github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // failoverTime is how long a replicated partition can be unreadable while another replica takes

@@ -11,7 +11,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/internal/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // An incident is one kind of trouble that should page.

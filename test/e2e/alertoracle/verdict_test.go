@@ -8,8 +8,8 @@ import (
 
 	judged "github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/internal/lag/outage"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // Every story checks that the rules overrule an exporter only to bridge its start. Otherwise an alert

@@ -23,7 +23,7 @@ type boundary struct {
 // simulator's own packages.
 var boundaries = append(layerBoundaries(), []boundary{
 	{
-		packages: []string{"lag", "internal/lag/cadence", "internal/lag/outage", "internal/lag/identity"}, own: []string{"internal/lag/cadence", "internal/lag/outage", "internal/lag/identity"}, testsToo: true,
+		packages: []string{"lag", "lag/cadence", "lag/outage", "lag/identity"}, own: []string{"lag/cadence", "lag/outage", "lag/identity"}, testsToo: true,
 		why: "lag is pure arithmetic: it must not depend on Prometheus or on the Kafka client, whose types carry sentinels such as -1",
 	},
 	{
@@ -35,23 +35,23 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "whether a grant is safe follows from Kafka's responses alone",
 	},
 	{
-		packages: []string{"internal/judge/history"}, own: []string{"lag", "internal/judge/denial", "internal/lag/cadence"},
+		packages: []string{"internal/judge/history"}, own: []string{"lag", "internal/judge/denial", "lag/cadence"},
 		why: "a history follows from views alone",
 	},
 	{
-		packages: []string{"internal/judge/forecast"}, own: []string{"lag", "internal/lag/cadence", "internal/judge/history"},
+		packages: []string{"internal/judge/forecast"}, own: []string{"lag", "lag/cadence", "internal/judge/history"},
 		why: "forecasts follow from views alone",
 	},
 	{
-		packages: []string{"internal/judge/advice", "internal/judge/delay", "internal/judge/condition"}, own: []string{"internal/judge/delay", "internal/judge/denial", "internal/lag/identity", "internal/lag/outage", "lag", "internal/quote", "internal/judge/advice", "internal/lag/cadence", "internal/judge/history", "internal/judge/forecast"},
+		packages: []string{"internal/judge/advice", "internal/judge/delay", "internal/judge/condition"}, own: []string{"internal/judge/delay", "internal/judge/denial", "lag/identity", "lag/outage", "lag", "internal/quote", "internal/judge/advice", "lag/cadence", "internal/judge/history", "internal/judge/forecast"},
 		why: "conditions follow from views and a policy alone, so that every presenter can import them",
 	},
 	{
-		packages: []string{"internal/judge/alert"}, own: []string{"internal/judge/delay", "internal/lag/identity", "internal/lag/outage", "lag", "internal/judge/advice", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/quote"},
+		packages: []string{"internal/judge/alert"}, own: []string{"internal/judge/delay", "lag/identity", "lag/outage", "lag", "internal/judge/advice", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/quote"},
 		why: "alerts follow from views and conditions alone, so that every presenter can import them",
 	},
 	{
-		packages: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "internal/garbage", "internal/judge/forecast", "collector/security", "internal/monitor/shard", "internal/input/podname"), others: []string{"github.com/twmb/franz-go"},
+		packages: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "internal/garbage", "internal/judge/forecast", "collector/security", "internal/shard", "internal/input/podname"), others: []string{"github.com/twmb/franz-go"},
 		why: "the collector reads Kafka and returns only samples",
 	},
 	{
@@ -60,7 +60,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why:    "it only opens connections, and its callers supply the secrets",
 	},
 	{
-		packages: []string{"metrics"}, own: []string{"internal/lag/outage", "lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/monitor/shard", "internal/judge/alert", "internal/quote"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
+		packages: []string{"metrics"}, own: []string{"lag/outage", "lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/shard", "internal/judge/alert", "internal/quote"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
@@ -68,7 +68,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
-		packages: []string{"diagnose"}, own: []string{"internal/lag/identity", "internal/judge/delay", "internal/judge/denial", "internal/judge/grant", "internal/lag/outage", "internal/judge/advice", "internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "internal/lag/cadence", "internal/judge/condition", "internal/quote", "internal/judge/alert"}, testsToo: true,
+		packages: []string{"diagnose"}, own: []string{"lag/identity", "internal/judge/delay", "internal/judge/denial", "internal/judge/grant", "lag/outage", "internal/judge/advice", "internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "lag/cadence", "internal/judge/condition", "internal/quote", "internal/judge/alert"}, testsToo: true,
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
@@ -84,7 +84,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "it only decodes bytes, for both the collector and recovery",
 	},
 	{
-		packages: []string{"internal/monitor/shard"},
+		packages: []string{"internal/shard"},
 		why:      "ownership is a pure function of a name",
 	},
 	{
@@ -108,7 +108,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "queries use the catalogue's metrics and label values and the rules' alert names, and colours use the default alert thresholds",
 	},
 	{
-		packages: []string{"config"}, own: []string{"internal/manual", "internal/input/configtext", "internal/input", "internal/connect/keystore", "internal/input/properties", "internal/input/podname", "internal/monitor/shard", "internal/connect/tunnel", "internal/connect/ciphers"},
+		packages: []string{"config"}, own: []string{"internal/manual", "internal/input/configtext", "internal/input", "internal/connect/keystore", "internal/input/properties", "internal/input/podname", "internal/shard", "internal/connect/tunnel", "internal/connect/ciphers"},
 		others: []string{"gopkg.in/yaml.v3", "github.com/prometheus/common/model", "github.com/alecthomas/kingpin/v2", "github.com/prometheus/exporter-toolkit", "github.com/aws/aws-sdk-go-v2/service/sts"},
 		why:    "configuration is plain values, so that every package can be used without a file or flags",
 	},
@@ -154,7 +154,7 @@ var collectorLayers = [][]string{
 func layerBoundaries() (rules []boundary) {
 	for i, layer := range collectorLayers {
 		rules = append(rules, boundary{
-			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "internal/recordbatch", "internal/lag/outage", "internal/judge/grant", "internal/judge/forecast", "collector/security", "internal/monitor/shard", "internal/connect/tunnel"), others: []string{"github.com/twmb/franz-go"},
+			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "internal/recordbatch", "lag/outage", "internal/judge/grant", "internal/judge/forecast", "collector/security", "internal/shard", "internal/connect/tunnel"), others: []string{"github.com/twmb/franz-go"},
 			why: "a package of the collector imports only lower layers, so no reader depends on another",
 		})
 	}
