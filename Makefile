@@ -133,7 +133,7 @@ alerts: ## Test the rules, routes and notification templates. Needs: prometheus.
 SIDECAR_STORIES = TestSidecars|TestOmittedSeries|TestPlainRules|TestAGuess|TestOneListener|TestOutageStories|TestASilentBroker
 
 stories: ## Check the notifications of every story, and of seeded consumers, histories and pairs (about 45 minutes of CPU). Needs: prometheus.
-	go test -timeout $(TIMEOUT) -run SeededApplications ./internal/judge/condition -seeds $(VARIATIONS)
+	go test -timeout $(TIMEOUT) -run SeededApplications ./judge/condition -seeds $(VARIATIONS)
 	LSO_PROMETHEUS=1 go test -timeout $(TIMEOUT) -run TestWhatIsRememberedExpires ./alerting
 	LSO_PROMETHEUS=1 go test -timeout $(TIMEOUT) -v ./test/e2e/alertoracle \
 		-run 'TestStories|TestVariations|TestRandomBrokerFaults|TestASecondEvent|TestReleasedRules|TestShipped|TestRetentionHistories|$(SIDECAR_STORIES)' \

@@ -1,6 +1,6 @@
 // Package alerting writes the alerts as Prometheus rules.
 //
-// The exporter decides and writes every alert on Kafka, in package internal/judge/alert. The rules
+// The exporter decides and writes every alert on Kafka, in package judge/alert. The rules
 // forward those alerts, and add only what one exporter cannot know:
 //
 //   - What its predecessors learned, and since when they saw a problem.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
 )
 
 // linkedRange is longer than the dashboards' default, because a ticket can come an hour after its cause.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
+	"github.com/lso-exporter/lso-exporter/judge/alert"
 )
 
 // absentAfter is how long rules may exist without any exporter. It leaves time to install one.

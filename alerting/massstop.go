@@ -3,7 +3,7 @@ package alerting
 import (
 	"fmt"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
 )
 
 // A mass stop needs the reports of many sidecars, so the rules find it and not the exporter.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
 )
 
 // One rule file often serves the sidecars of many teams, which have default settings. A threshold or

@@ -1,6 +1,6 @@
 package alerting
 
-import "github.com/lso-exporter/lso-exporter/internal/judge/condition"
+import "github.com/lso-exporter/lso-exporter/judge/condition"
 
 // sidecarOf returns a sidecar of a workload in the namespace shop.
 func sidecarOf(workload, pod string, c *cluster) *exporter {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
 )
 
 // The page on undelivered records also ends if its exporter loses the proof, as a replaced pod does.

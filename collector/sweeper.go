@@ -33,7 +33,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector/internal/replicas"
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
-	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

@@ -3,9 +3,9 @@ package diagnose
 import (
 	"fmt"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
+	"github.com/lso-exporter/lso-exporter/judge/advice"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/denial"
 )
 
 // This file explains offset commits that wait in an open transaction.

@@ -3,7 +3,7 @@ package diagnose
 import (
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

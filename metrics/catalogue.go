@@ -4,7 +4,7 @@
 // Each metric is declared once, with its name, help, type and labels. A Kafka metric
 // also has a function that reads its value from a view. The exporter's own metrics are
 // in self.go. [Catalogue] lists them all, and docs/reference/metrics.md is generated
-// from it. Package lag computes every Kafka value, and internal/judge/condition judges them.
+// from it. Package lag computes every Kafka value, and judge/condition judges them.
 //
 // The package guarantees:
 //

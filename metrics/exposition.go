@@ -8,8 +8,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge"
-	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
+	"github.com/lso-exporter/lso-exporter/judge"
+	"github.com/lso-exporter/lso-exporter/judge/alert"
 )
 
 // Exposition serves the last published view and the exporter's own metrics. It

@@ -3,9 +3,9 @@ package metrics
 import (
 	"slices"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
-	"github.com/lso-exporter/lso-exporter/internal/judge/history"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/judge/history"
 )
 
 // ofForecast declares a metric of each group that is behind on a topic. A scoped exporter

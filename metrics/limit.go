@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
 )
 
 // The limits on series that only transactions or failures create. docs/guides/scaling.md

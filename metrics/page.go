@@ -3,7 +3,7 @@ package metrics
 import (
 	"sync"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge"
+	"github.com/lso-exporter/lso-exporter/judge"
 )
 
 // chunkSize is how much of an uncompressed page is held in memory.

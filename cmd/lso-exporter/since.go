@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
+	"github.com/lso-exporter/lso-exporter/judge/advice"
 )
 
 // The forms in which alerts, reports, logs and the status page print a time. Each has its zone. UTC is

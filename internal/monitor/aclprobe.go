@@ -7,8 +7,8 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/probe"
+	"github.com/lso-exporter/lso-exporter/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
+	"github.com/lso-exporter/lso-exporter/judge/grant"
 )
 
 // maxNames limits the names that are requested individually.

@@ -12,7 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/collector/security"
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
+	"github.com/lso-exporter/lso-exporter/judge/advice"
 )
 
 // NewConnector returns the connector for the configured cluster. It does not

@@ -10,11 +10,11 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
-	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/probe"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
 	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/judge/advice"
+	"github.com/lso-exporter/lso-exporter/judge/grant"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 	"github.com/lso-exporter/lso-exporter/web"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/denial"
+	"github.com/lso-exporter/lso-exporter/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
+	"github.com/lso-exporter/lso-exporter/judge/grant"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

@@ -3,8 +3,8 @@ package incident
 import (
 	"strconv"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/alert"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
 )
 
 // noteAlerts gives each open incident the most urgent alert that is due on its partitions. An incident

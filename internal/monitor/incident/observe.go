@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge"
-	"github.com/lso-exporter/lso-exporter/internal/judge/alert"
+	"github.com/lso-exporter/lso-exporter/judge"
+	"github.com/lso-exporter/lso-exporter/judge/alert"
 )
 
 // Observe applies the next result and returns the incidents that started or ended with

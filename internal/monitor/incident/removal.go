@@ -3,7 +3,7 @@ package incident
 import (
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
 )
 
 // addRemovals records the removals of the view that ended now, and returns their incidents. Their

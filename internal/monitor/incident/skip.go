@@ -3,8 +3,8 @@ package incident
 import (
 	"slices"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
-	"github.com/lso-exporter/lso-exporter/internal/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/forecast"
 )
 
 // addSkips records skips, and returns the incidents that they began. A group that skips again

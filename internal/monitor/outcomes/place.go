@@ -3,9 +3,9 @@ package outcomes
 import (
 	"encoding/base64"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/history"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
+	"github.com/lso-exporter/lso-exporter/judge/grant"
 )
 
 var resources = map[kmsg.ACLResourceType]grant.Resource{

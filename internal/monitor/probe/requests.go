@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
+	"github.com/lso-exporter/lso-exporter/judge/grant"
 )
 
 // noPartition cannot exist, so any broker will do for a request on it.

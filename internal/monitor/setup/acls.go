@@ -3,8 +3,8 @@ package setup
 import (
 	"slices"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/advice"
-	"github.com/lso-exporter/lso-exporter/internal/judge/grant"
+	"github.com/lso-exporter/lso-exporter/judge/advice"
+	"github.com/lso-exporter/lso-exporter/judge/grant"
 )
 
 // gatherEvidence collects what the probes and the sweep show about the cluster's ACLs.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
 )
 
 // The documented times, with default settings.

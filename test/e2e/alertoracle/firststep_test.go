@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	decision "github.com/lso-exporter/lso-exporter/internal/judge/alert"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	decision "github.com/lso-exporter/lso-exporter/judge/alert"
 )
 
 func TestAlertAndReportGiveTheSameFirstStep(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	decision "github.com/lso-exporter/lso-exporter/internal/judge/alert"
+	decision "github.com/lso-exporter/lso-exporter/judge/alert"
 )
 
 // Every story and history checks the floor: the promise of docs/concepts/conditions.md.

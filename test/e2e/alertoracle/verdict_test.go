@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	judged "github.com/lso-exporter/lso-exporter/internal/judge/alert"
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	judged "github.com/lso-exporter/lso-exporter/judge/alert"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
-	decision "github.com/lso-exporter/lso-exporter/internal/judge/alert"
+	decision "github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/test/program"
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )

@@ -49,7 +49,7 @@ var wallClock = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc",
 
 func TestLagIsPure(t *testing.T) {
 	for _, s := range tree(t) {
-		if s.test || !slices.Contains([]string{"lag", "lag/cadence", "lag/outage", "internal/judge/history", "internal/judge/condition"}, s.pkg()) {
+		if s.test || !slices.Contains([]string{"lag", "lag/cadence", "lag/outage", "judge/history", "judge/condition"}, s.pkg()) {
 			continue
 		}
 		for _, imported := range s.imports {

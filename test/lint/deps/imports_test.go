@@ -27,31 +27,31 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "lag is pure arithmetic: it must not depend on Prometheus or on the Kafka client, whose types carry sentinels such as -1",
 	},
 	{
-		packages: []string{"internal/judge/denial"}, own: []string{"lag"},
+		packages: []string{"judge/denial"}, own: []string{"lag"},
 		why: "it only classifies the errors of a view",
 	},
 	{
-		packages: []string{"internal/judge/grant"}, own: []string{"internal/quote"},
+		packages: []string{"judge/grant"}, own: []string{"internal/quote"},
 		why: "whether a grant is safe follows from Kafka's responses alone",
 	},
 	{
-		packages: []string{"internal/judge/history"}, own: []string{"lag", "internal/judge/denial", "lag/cadence"},
+		packages: []string{"judge/history"}, own: []string{"lag", "judge/denial", "lag/cadence"},
 		why: "a history follows from views alone",
 	},
 	{
-		packages: []string{"internal/judge/forecast"}, own: []string{"lag", "lag/cadence", "internal/judge/history"},
+		packages: []string{"judge/forecast"}, own: []string{"lag", "lag/cadence", "judge/history"},
 		why: "forecasts follow from views alone",
 	},
 	{
-		packages: []string{"internal/judge/advice", "internal/judge/delay", "internal/judge/condition"}, own: []string{"internal/judge/delay", "internal/judge/denial", "lag/identity", "lag/outage", "lag", "internal/quote", "internal/judge/advice", "lag/cadence", "internal/judge/history", "internal/judge/forecast"},
+		packages: []string{"judge/advice", "judge/delay", "judge/condition"}, own: []string{"judge/delay", "judge/denial", "lag/identity", "lag/outage", "lag", "internal/quote", "judge/advice", "lag/cadence", "judge/history", "judge/forecast"},
 		why: "conditions follow from views and a policy alone, so that every presenter can import them",
 	},
 	{
-		packages: []string{"internal/judge/alert"}, own: []string{"internal/judge/delay", "lag/identity", "lag/outage", "lag", "internal/judge/advice", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/quote"},
+		packages: []string{"judge/alert"}, own: []string{"judge/delay", "lag/identity", "lag/outage", "lag", "judge/advice", "judge/history", "judge/forecast", "judge/condition", "internal/quote"},
 		why: "alerts follow from views and conditions alone, so that every presenter can import them",
 	},
 	{
-		packages: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "internal/garbage", "internal/judge/forecast", "collector/security", "internal/shard", "internal/input/podname"), others: []string{"github.com/twmb/franz-go"},
+		packages: []string{"collector"}, own: append(slices.Concat(collectorLayers...), "lag", "internal/garbage", "judge/forecast", "collector/security", "internal/shard", "internal/input/podname"), others: []string{"github.com/twmb/franz-go"},
 		why: "the collector reads Kafka and returns only samples",
 	},
 	{
@@ -60,19 +60,19 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why:    "it only opens connections, and its callers supply the secrets",
 	},
 	{
-		packages: []string{"metrics"}, own: []string{"lag/outage", "lag", "internal/judge/history", "internal/judge/forecast", "internal/judge/condition", "internal/shard", "internal/judge/alert", "internal/quote"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
+		packages: []string{"metrics"}, own: []string{"lag/outage", "lag", "judge/history", "judge/forecast", "judge/condition", "internal/shard", "judge/alert", "internal/quote"}, others: []string{"github.com/prometheus", "google.golang.org/protobuf", "github.com/klauspost/compress"},
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
-		packages: []string{"web"}, own: []string{"docs", "internal/manual", "lag", "internal/judge/forecast", "diagnose", "internal/monitor/api", "internal/monitor/incident", "internal/monitor/recent", "internal/monitor/setup", "internal/connect/socket", "internal/judge/alert"}, others: []string{"github.com/prometheus/exporter-toolkit", "github.com/yuin/goldmark"},
+		packages: []string{"web"}, own: []string{"docs", "internal/manual", "lag", "judge/forecast", "diagnose", "internal/monitor/api", "internal/monitor/incident", "internal/monitor/recent", "internal/monitor/setup", "internal/connect/socket", "judge/alert"}, others: []string{"github.com/prometheus/exporter-toolkit", "github.com/yuin/goldmark"},
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
-		packages: []string{"diagnose"}, own: []string{"lag/identity", "internal/judge/delay", "internal/judge/denial", "internal/judge/grant", "lag/outage", "internal/judge/advice", "internal/manual", "lag", "internal/judge/history", "internal/judge/forecast", "lag/cadence", "internal/judge/condition", "internal/quote", "internal/judge/alert"}, testsToo: true,
+		packages: []string{"diagnose"}, own: []string{"lag/identity", "judge/delay", "judge/denial", "judge/grant", "lag/outage", "judge/advice", "internal/manual", "lag", "judge/history", "judge/forecast", "lag/cadence", "judge/condition", "internal/quote", "judge/alert"}, testsToo: true,
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
-		packages: []string{"alerting"}, own: []string{"config", "lag", "internal/judge/condition", "internal/judge/alert"}, others: []string{"github.com/prometheus/common", "gopkg.in/yaml.v3"},
+		packages: []string{"alerting"}, own: []string{"config", "lag", "judge/condition", "judge/alert"}, others: []string{"github.com/prometheus/common", "gopkg.in/yaml.v3"},
 		why: "rules need only thresholds and metric names, which a test checks against the catalogue",
 	},
 	{
@@ -154,7 +154,7 @@ var collectorLayers = [][]string{
 func layerBoundaries() (rules []boundary) {
 	for i, layer := range collectorLayers {
 		rules = append(rules, boundary{
-			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "internal/recordbatch", "lag/outage", "internal/judge/grant", "internal/judge/forecast", "collector/security", "internal/shard", "internal/connect/tunnel"), others: []string{"github.com/twmb/franz-go"},
+			packages: layer, own: append(slices.Concat(collectorLayers[:i]...), "lag", "internal/recordbatch", "lag/outage", "judge/grant", "judge/forecast", "collector/security", "internal/shard", "internal/connect/tunnel"), others: []string{"github.com/twmb/franz-go"},
 			why: "a package of the collector imports only lower layers, so no reader depends on another",
 		})
 	}
@@ -163,7 +163,7 @@ func layerBoundaries() (rules []boundary) {
 
 // free are the directories whose packages need no rule. TestSimulatorSharesNoCode and
 // its own tests constrain the simulator.
-var free = []string{"cmd", "internal", "deploy", "test", "simbroker"}
+var free = []string{"judge", "cmd", "internal", "deploy", "test", "simbroker"}
 
 func TestBoundaries(t *testing.T) {
 	for _, s := range tree(t) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lso-exporter/lso-exporter/internal/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
 )
 
 // The page covers aborts and timeouts, and the remedy for one does not help with the other.

@@ -1,0 +1,68 @@
+package alert
+
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
+)
+
+// An application that reads and writes in transactions has two symptoms when it is stuck: its group
+// stops, and its transactions stall or abort. The symptom that is due first pages, and stands for the
+// other. A deadline or a hang still pages.
+
+// sameOnset is the most by which a stall may be older than a stop that it stands for. A stop counts
+// from a minute after the first unread record. A later stop is a new problem.
+const sameOnset = 3 * time.Minute
+
+// producerOf returns the application that has failed together with a stopped group, or "". A name that
+// is only similar to the group's does not link a transaction.
+func (w *writer) producerOf(stop *condition.Condition) string {
+	if stop.Kind.Alert != condition.Stopped.Alert {
+		return ""
+	}
+	for _, stall := range w.relatedTo(groupOf(w.view, stop.Group)) {
+		cause := stall.Cause
+		if cause.Verdict.NeedsRepair() || cause.Application == identity.Unnamed {
+			continue
+		}
+		if linked := stall.likeness == identity.Equal || stall.holdsOffsets; linked && stall.spans(stop) {
+			return cause.Application
+		}
+	}
+	return stop.Producer
+}
+
+// joinSymptoms keeps the second symptom of an application from paging. was tests the state
+// that an alert had in the previous view.
+func joinSymptoms(alerts []Alert, was func(Key, State) bool) {
+	ofProducers := make(map[string][]*Alert) // by application
+	for i := range alerts {
+		a := &alerts[i]
+		producerFails := a.Kind == condition.Stalled || a.Kind == condition.NotCommitting
+		if producerFails && a.State != Ended {
+			ofProducers[a.Application()] = append(ofProducers[a.Application()], a)
+		}
+	}
+	for i := range alerts {
+		stop := &alerts[i]
+		if stop.producer == "" || stop.State == Ended {
+			continue
+		}
+		for _, producer := range ofProducers[stop.producer] {
+			producerHasPaged := producer.State == Due && was(producer.Key, Due)
+			stopPages := stop.State == Due && !condition.AsksForLimit(stop.Unlearned) // otherwise the rules may delay the stop
+			stalledTogether := producer.Kind == condition.Stalled && producer.For-stop.For <= sameOnset
+			switch {
+			case producerHasPaged && stalledTogether && !was(stop.Key, Due):
+				stop.yield(delay.SameApplication)
+			case stopPages && !producerHasPaged:
+				producer.yield(delay.SameApplication)
+				if producer.For >= producer.threshold {
+					stop.Pause = condition.Pause{} // the producer would page now, so the stop must
+				}
+			}
+		}
+	}
+}

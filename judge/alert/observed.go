@@ -1,0 +1,114 @@
+package alert
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
+)
+
+// missingFor is how long a topic or group must be absent from incomplete views before it counts as
+// deleted. The time spans an outage of a coordinator. A lasting error must not keep alerts for good.
+const missingFor = 30 * time.Minute
+
+// observes reports whether a view would have the condition of an alert if that still held.
+func observes(view *lag.View, a *Alert) bool {
+	switch {
+	case a.Kind.Event && a.For >= condition.EventLasts:
+		return true
+	case view.Failure != "":
+		return false
+	case a.Kind.Level == condition.Application && !a.Kind.Event:
+		return !view.Outages.Clock(outage.Application(a.Application())).Paused() // the application's failures are ignored meanwhile
+	case a.Kind.Event, a.Topic == "":
+		return true
+	case a.Group == "":
+		return observesPartition(view, a)
+	}
+	return observesGroup(view, a)
+}
+
+// Deleted reports whether a topic, partition or group that a view lacks no longer exists. seen is
+// when a view last had it.
+func Deleted(view *lag.View, seen time.Time) bool {
+	return view.Complete() || view.Ended.Sub(seen) > missingFor
+}
+
+func observesPartition(view *lag.View, a *Alert) bool {
+	p := partitionOf(view, a.Subject)
+	if p == nil {
+		return Deleted(view, a.seen)
+	}
+	lso, read := p.LastStable.Get()
+	if !read {
+		return false
+	}
+	if a.Transaction == nil {
+		return true
+	}
+	stalledAtSameOffset := p.Below && strconv.FormatInt(int64(lso), 10) == a.Transaction.LastStable
+	if !stalledAtSameOffset {
+		return true
+	}
+	// The same transaction still holds the partition. A hang continues when its producer begins another
+	// transaction.
+	if p.Blocker == nil || p.Blocker.Verdict == lag.Unknown {
+		return false
+	}
+	return p.Blocker.Verdict.NeedsRepair() || !a.Kind.OfHang()
+}
+
+func observesGroup(view *lag.View, a *Alert) bool {
+	g := groupOf(view, a.Group)
+	if g != nil && a.Kind.Level == condition.GroupPartition {
+		return g.Orphans.IsKnown() // the group's offsets were read
+	}
+	t := groupTopicOf(g, a.Topic)
+	if t == nil {
+		return Deleted(view, a.seen) && !view.Outages.Clock(outage.Group(a.Group)).Paused()
+	}
+	for row := range t.AllPartitions {
+		concerned := len(a.partitions) == 0 || slices.Contains(a.partitions, row.Partition)
+		if concerned && row.State == "" {
+			return false
+		}
+	}
+	return true
+}
+
+// partitionOf returns the partition of a subject, or nil.
+func partitionOf(view *lag.View, s condition.Subject) *lag.PartitionView {
+	number, err := strconv.ParseInt(s.Partition, 10, 32)
+	t := history.Topic(view, s.Topic)
+	if err != nil || t == nil {
+		return nil
+	}
+	return history.Partition(t, int32(number))
+}
+
+// groupOf returns a group of a view, or nil.
+func groupOf(view *lag.View, name string) *lag.GroupView {
+	i, found := slices.BinarySearchFunc(view.Groups, name, func(g lag.GroupView, name string) int { return strings.Compare(g.Name, name) })
+	if !found {
+		return nil
+	}
+	return &view.Groups[i]
+}
+
+// groupTopicOf returns a topic of a group, or nil. The group may be nil.
+func groupTopicOf(g *lag.GroupView, topic string) *lag.GroupTopicView {
+	if g == nil {
+		return nil
+	}
+	for _, topics := range [][]lag.GroupTopicView{g.Topics, g.ShareTopics, g.UncommittedTopics} {
+		if i := slices.IndexFunc(topics, func(t lag.GroupTopicView) bool { return t.Topic == topic }); i >= 0 {
+			return &topics[i]
+		}
+	}
+	return nil
+}

@@ -1,0 +1,154 @@
+package condition
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
+)
+
+// Never is the DueAfter of a condition for which this exporter begins no alert.
+const Never = delay.Open
+
+// Always is a wait that is never reached. As a Limit it has two meanings, and the rules repeat
+// its value; see alerting/records/README.md.
+const Always = 365 * 24 * time.Hour
+
+// A Limit is a DueAfter that this exporter has learned, or that was declared. The rules remember the
+// limit for an exporter that has not learned the subject yet.
+type Limit struct {
+	DueAfter time.Duration
+	// Group or Application is the subject of the limit.
+	Group, Application string
+	// Declared means that the limit follows from a declared interval. The rules then forget the limit with
+	// its exporter.
+	Declared bool
+	// Mature means that this exporter needs no pauses that others have learned for the group. The rules
+	// then forget them.
+	Mature bool
+	// Started is set only for a limit on a Pause. It is this exporter's start, by which the rules keep the
+	// limit apart from those of later exporters.
+	Started time.Time
+}
+
+// AsksForLimit reports whether a value of Condition.Unlearned lets the rules replace this exporter's verdict
+// by a remembered limit, or for a loss by cleared offsets. The other keys have neither.
+func AsksForLimit(unlearned string) bool {
+	return !slices.Contains([]string{"", faultKey, unassignedKey, LapsedKey, repeatKey}, unlearned)
+}
+
+// DueAfter returns the value of Counted from which the alert is due if Kafka serves its subject, or Never.
+func (c *Condition) DueAfter() time.Duration {
+	return c.Delays.Without(delay.KafkaFault).Decide().Until
+}
+
+// Due reports whether the condition's alert is due.
+func (c *Condition) Due() bool { return !c.Ended && c.Counted() >= c.Delays.Decide().Until }
+
+// AwaitsKafka reports whether the alert must not begin now, because Kafka is the likely cause.
+func (c *Condition) AwaitsKafka() bool { return c.Delays.Has(delay.KafkaFault) }
+
+// Dormant reports whether the group has no members, and this exporter has no evidence that it should run.
+// A dormant condition has a delay without an end, so it is never Due, and reports do not count it. It
+// becomes an alert only if it is Unlearned too. Unlike an excuse, dormancy does not end as the wait grows:
+// it takes a member, a commit or a declared interval.
+//
+// For example, a new exporter finds the group reports without members and with records of the last three
+// hours. It may be a leftover or a dead service. The rules page only if an earlier exporter expected it.
+func (c *Condition) Dormant() bool { return c.Delays.Has(delay.Dormant) }
+
+// Configured reports whether the threshold of the condition's kind is not the default.
+func (c *Condition) Configured() bool {
+	return c.Delays.Has(delay.Configured) || c.Delays.Has(delay.Lowered)
+}
+
+// delay keeps the alert from beginning until the condition has an age.
+func (c *Condition) delay(r *delay.Reason, until time.Duration) { c.Delays = c.Delays.With(r, until) }
+
+// delayWhile keeps the alert from beginning if a fact holds in this view.
+func (c *Condition) delayWhile(fact bool, r *delay.Reason) {
+	if fact {
+		c.delay(r, delay.Open)
+	}
+}
+
+// tooEarly lets a condition whose cause may be an ordinary pause continue a firing alert, but begin none.
+func (c *Condition) tooEarly() { c.delay(delay.TimeLeft, delay.Open) }
+
+// Counted returns the part of the condition's duration that counts toward its alert.
+func (c *Condition) Counted() time.Duration { return c.For - c.Paused }
+
+// threshold returns the time for which a kind must hold at least.
+func (s *evaluation) threshold(k *Kind) time.Duration { return s.policy.Thresholds[k.Setting] }
+
+// addCommonDelays adds the delays that every kind has to those of a finder.
+func (s *evaluation) addCommonDelays(c *Condition) {
+	threshold := delay.Delay{Reason: delay.Threshold, Until: s.threshold(c.Kind)}
+	switch _, lowered := s.policy.Lowered[c.Kind.Setting]; {
+	case lowered && c.Kind.Relaxed:
+		threshold.Reason = delay.Lowered
+		c.Unlearned = ""
+	case threshold.Until != DefaultThresholds[c.Kind.Setting]:
+		threshold.Reason = delay.Configured
+	}
+	c.Delays = slices.Concat(delay.List{threshold}, c.Delays) // first, so that it is the reason for an equal delay
+	c.delayWhile(c.Excused && c.Due(), delay.NotLate)
+}
+
+// The prefixes of a group's limits. alerting/records/README.md lists all keys.
+const (
+	withoutMembers    = "group/"
+	withMembers       = "members/"
+	ofOneRecord       = "one-record/" // Always if the group commits its last record's offset
+	ticketLimitPrefix = "doubt/"      // the wait after which the group gets a ticket
+	ofListener        = "listener/"   // the same for a topic that has lost its member
+	ofLoss            = "loss/"       // the group has run, so a loss of its records pages
+	ofRetention       = "retention/"  // the group has worked on a topic, so a loss there gets at least a ticket
+)
+
+// The prefixes of an application's limits.
+const (
+	ofStall    = "stalled/"
+	ofBlocked  = "blocked/"
+	ofDeadline = "deadline/"
+)
+
+// applicationBridge is the time after an exporter's start in which a transaction must begin to get a
+// remembered limit. An hourly job has run once by then. A longer bridge would let an outdated limit
+// hide a deadline for longer.
+const applicationBridge = time.Hour
+
+// limitApplication sets the limits of an application, where its usual duration extends them. Most
+// applications have no limit, because their transactions are short. A limit that was once extended
+// stays exported, so that its new value replaces the remembered value. extended holds the prefixes of
+// those limits. timeout is 0 if unknown.
+func (s *evaluation) limitApplication(name string, usual, timeout time.Duration, extended map[string]bool) {
+	extend := func(prefix string, unlearned, learned time.Duration) {
+		if learned > unlearned || extended[prefix] {
+			extended[prefix] = true
+			s.set.Limits[prefix+name] = Limit{DueAfter: max(learned, unlearned), Application: name}
+		}
+	}
+	extend(ofStall, s.policy.Thresholds["alerts.stalled"], cadence.Allowance(usual, timeout))
+	extend(ofBlocked, s.policy.Thresholds["alerts.group_blocked"], cadence.Allowance(usual, timeout))
+	if timeout > 0 {
+		extend(ofDeadline, deadlineDueAfter(timeout, 0), deadlineDueAfter(timeout, usual))
+	}
+}
+
+// deadlineDueAfter returns the age from which a transaction is near its timeout.
+func deadlineDueAfter(timeout, usual time.Duration) time.Duration {
+	if age, inTime := cadence.AtRisk(timeout, usual); inTime {
+		return age
+	}
+	return Always
+}
+
+// rekey returns the key of another limit of the application that a stall's key names, if any.
+func rekey(stall *Condition, prefix string) string {
+	if stall.Unlearned == "" {
+		return ""
+	}
+	return prefix + stall.Unlearned[len(ofStall):]
+}

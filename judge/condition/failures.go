@@ -1,0 +1,98 @@
+package condition
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+const (
+	// failureWindow is how long a failure of a producer counts.
+	failureWindow = 4 * time.Minute
+	// burst is how long the failures of one restart take. They are no pattern yet.
+	burst = 30 * time.Second
+)
+
+// log returns the view's transaction log, which may be empty.
+func (s *evaluation) log() *lag.TransactionLog {
+	if s.TransactionLog == nil {
+		return &lag.TransactionLog{}
+	}
+	return s.TransactionLog
+}
+
+// failures tracks one sort of failure for each application that had one recently.
+type failures map[string]*failing
+
+type failing struct {
+	recent []failure // within failureWindow, oldest first
+	id     string    // the transactional ID of the last failure, if that is known
+	last   time.Time // of any failure
+	since  time.Time // of the condition; zero if it does not hold
+	found  time.Time // when the condition was first reported
+	held   time.Time // when the condition last held
+	failed FailedIDs // within failureWindow
+}
+
+// failure counts the failures of one sweep.
+type failure struct {
+	at    time.Time
+	count int
+}
+
+// record counts a failure of an application.
+func (m failures) record(application string, at time.Time) {
+	f := m[application]
+	if f == nil {
+		f = &failing{failed: make(FailedIDs)}
+		m[application] = f
+	}
+	if !f.last.Equal(at) {
+		f.recent, f.last = append(f.recent, failure{at: at}), at
+	}
+	f.recent[len(f.recent)-1].count++
+}
+
+// report adds a condition for each application whose failures outlast a burst and pass a
+// test.
+func (m failures) report(s *evaluation, test func(application string, count int) bool) {
+	maps.DeleteFunc(m, func(_ string, f *failing) bool { return s.Ended.Sub(f.last) > EventLasts })
+	for _, name := range slices.Sorted(maps.Keys(m)) {
+		f, count := m[name], 0
+		f.recent = slices.DeleteFunc(f.recent, func(e failure) bool { return s.Ended.Sub(e.at) > failureWindow })
+		f.failed.forgetBefore(s.Ended.Add(-failureWindow))
+		for _, e := range f.recent {
+			count += e.count
+		}
+		repeated := count > 0 && f.outlastsBurst()
+		if !repeated || !test(name, count) {
+			f.since = time.Time{}
+			if s.Ended.Sub(f.held) < endedFor {
+				s.add(Condition{Subject: Subject{Application: name}, Ended: true})
+			}
+			continue
+		}
+		f.held = s.Ended
+		if f.since.IsZero() {
+			f.since = f.recent[0].at
+			f.found = s.Ended
+		}
+		c := Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(f.since), Cause: Cause{TransactionalID: f.id}, Failed: maps.Clone(f.failed)}
+		c.delay(delay.Threshold, f.found.Sub(f.since)+s.threshold(s.kind))
+		s.add(c)
+	}
+}
+
+// wasDue reports whether the condition held for its threshold when it was last reported.
+func (f *failing) wasDue(threshold time.Duration) bool {
+	return !f.since.IsZero() && f.held.Sub(f.found) >= threshold
+}
+
+// outlastsBurst reports whether the recent failures, of which there must be one, are more than a burst.
+func (f *failing) outlastsBurst() bool {
+	alreadyReported := !f.since.IsZero()
+	return alreadyReported || f.last.Sub(f.recent[0].at) >= burst
+}

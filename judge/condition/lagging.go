@@ -1,0 +1,178 @@
+package condition
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
+)
+
+// LagOffsets and LagSeconds hold while a group's backlog exceeds its objective. An
+// objective may be known only to the rules, which then compare the exported Unread.
+// The conditions serve the reports and name the members.
+var (
+	LagOffsets = lagKind("lag_offsets", "KafkaGroupLSOLagOffsets", "is more offsets behind than its objective allows",
+		"A group's LSO lag exceeds its objective.",
+		func(b Unread, o Objective) bool { return o.Offsets > 0 && int64(value(b.Offsets)) > o.Offsets })
+	LagSeconds = lagKind("lag_seconds", "KafkaGroupLSOLagSeconds", "has an older unread record than its objective allows",
+		"A group's oldest unread record is older than its objective.",
+		func(b Unread, o Objective) bool { return o.Age > 0 && value(b.Age) > o.Age })
+)
+
+// lagKind declares one limit of an objective.
+func lagKind(name, alert, summary, meaning string, exceeds func(Unread, Objective) bool) *Kind {
+	return &Kind{
+		Name: name, Alert: alert, Level: GroupTopic, Setting: "alerts.group_lag_for",
+		Summary:  summary,
+		Impact:   "No transaction blocks these records. The group may be too slow, may be working off a backlog or may have stopped.",
+		NextStep: "Compare the group's consume rate with the topic's produce rate.",
+		Meaning:  meaning,
+		Runbook:  "group-lag",
+		finder:   ofEachSubject(func(s *evaluation, h *history.Subject) { findLagging(s, h, exceeds) }),
+	}
+}
+
+// farBehindShare is the part of the average backlog from which a partition is named. Naming the
+// others would change the detail in every sweep.
+const farBehindShare = 4
+
+func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objective) bool) {
+	t, objective := h.TopicView, s.objectiveOf(h.Group)
+	// The totals are upper bounds, and spare most subjects a visit to their partitions.
+	totalsKnown := t.LSOLag.IsKnown() && t.LSOLagFor.IsKnown()
+	if totalsKnown && !exceeds(Unread{t.LSOLag, t.LSOLagFor}, objective) {
+		return
+	}
+	backlog := UnreadOf(t, t.Partitions)
+	withinUsualLag := backlog.Age.IsKnown() && value(backlog.Age) <= usualLag(h)
+	explained := withinUsualLag && !objective.Configured
+	if !exceeds(backlog, objective) || explained {
+		return
+	}
+	c := ofRows(h, rows(t, func(row *lag.GroupPartitionView) bool {
+		return unread(row) && value(row.LSOLag) >= value(backlog.Offsets)/lag.Count(farBehindShare*len(t.Partitions))
+	}))
+	c.Objective, c.OwnObjective = objective.Name, objective.Configured
+	if !objective.Configured {
+		c.Pause = s.pauseBehind(&c)
+	}
+	c.delayWhile(Dormant(h.GroupView), delay.Dormant)
+	g := h.GroupView
+	mayBeJob := t.Expectation.Provisional && g.Empty()
+	pauseMayExcuse := mayBeJob && !c.Dormant() && !objective.Configured
+	if pauseMayExcuse || s.mayBeExpected(h) {
+		c.Unlearned = s.unlearned(g, withoutMembers+g.Name)
+	}
+	c.delayWhile(mayHaveEnded(h.GroupView) && !objective.Configured, delay.NeedNotRun)
+	if f := s.set.Forecasts.Of(h.Group, h.Topic); f != nil && f.CatchUp.IsKnown() {
+		c.Detail = "At this rate, it catches up within " + roughly(roundUp(value(f.CatchUp))) + ". " + c.Detail
+	}
+	c.Detail = objective.sentence() + " " + c.Detail
+	s.addTimed(c)
+}
+
+// sentence states the limits of an objective, which must have at least one limit.
+func (o Objective) sentence() string {
+	var limits []string
+	if o.Offsets > 0 {
+		limits = append(limits, quantity(o.Offsets, "offset"))
+	}
+	switch {
+	case o.Age == 0:
+	case o.Age%time.Hour == 0:
+		limits = append(limits, quantity(int64(o.Age.Hours()), "hour"))
+	case o.Age%time.Minute == 0:
+		limits = append(limits, quantity(int64(o.Age.Minutes()), "minute"))
+	default:
+		limits = append(limits, quantity(o.Age.Seconds(), "second"))
+	}
+	return "Its objective is a lag of at most " + strings.Join(limits, " and ") + "."
+}
+
+func quantity[N int64 | float64](n N, unit string) string {
+	if n != 1 {
+		unit += "s"
+	}
+	return fmt.Sprint(n, " ", unit)
+}
+
+// roundUp returns the next of 15m, 30m, 1h, 2h and so on, because each detail is a series.
+func roundUp(d time.Duration) time.Duration {
+	bound := 15 * time.Minute
+	for bound < d {
+		bound *= 2
+	}
+	return bound
+}
+
+// objectiveOf returns a group's objective. Matching the name is slow, and a group's subjects are
+// adjacent.
+func (s *evaluation) objectiveOf(group string) Objective {
+	if s.objective.group != group {
+		s.objective.group, s.objective.Objective = group, s.policy.Objective(group)
+	}
+	return s.objective.Objective
+}
+
+// Unread is the lag that counts against an objective. It excludes leading markers and aborted
+// records, records behind an open transaction, and topics that the group has left.
+type Unread struct {
+	Offsets lag.Optional[lag.Count]
+	// Age is the age of the oldest unread record.
+	Age lag.Optional[time.Duration]
+}
+
+// UnreadOf returns a group's backlog on some partitions of a topic. If one of them is
+// unknown, the others give a lower bound, so that one offline partition hides no alert. A
+// lower bound of 0 says nothing and is unknown.
+func UnreadOf(t *lag.GroupTopicView, partitions []lag.GroupPartitionView) (b Unread) {
+	var offsets lag.Count
+	var age time.Duration
+	counted, dated := true, true
+	for i := range partitions {
+		switch row := &partitions[i]; {
+		case row.State == "", row.Checking:
+			counted, dated = false, false
+		case unread(row) && !t.Left:
+			offsets += value(row.LSOLag)
+			if row.Empty > 1 { // a single marker is not worth a series beside the lag
+				offsets -= lag.Count(row.Empty)
+			}
+			age = max(age, value(row.LSOLagFor))
+			dated = dated && row.LSOLagFor.IsKnown()
+		}
+	}
+	if counted || offsets > 0 {
+		b.Offsets = lag.Known(offsets)
+	}
+	if dated || age > 0 {
+		b.Age = lag.Known(age)
+	}
+	return b
+}
+
+// longCycle is the cycle up to which objectives apply unchanged.
+const longCycle = time.Minute
+
+// usualLag returns the time lag that cadence explains, or 0. A record first waits for its
+// producer's commit and then for the group's. A learned wait does not count for members
+// that have become slow: they are late, however regularly.
+//
+// If a group commits every 8 minutes and its producer every 4, records may be 1.5 × (8 + 4) = 18 minutes
+// old.
+func usualLag(h *history.Subject) time.Duration {
+	var usual time.Duration
+	e := h.TopicView.Expectation
+	membersSlowed := e.Basis == lag.BasisWithMembers && h.TopicView.Slowed
+	if e.Usual > longCycle && !membersSlowed {
+		usual = e.Usual
+	}
+	if transaction := h.UsualTransaction; transaction > longCycle {
+		usual += transaction
+	}
+	return cadence.LateAfter(0, usual)
+}

@@ -1,0 +1,304 @@
+package condition
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
+)
+
+// NotCommitting holds while the transactions of an application, or of one of its transactional IDs,
+// end in aborts and none commits. Unlike Aborting it needs no transaction log, if they time out. Its
+// duration is the time since the first abort.
+var NotCommitting = &Kind{
+	Name: "not_committing", Alert: "KafkaProducersNotCommitting", Level: Application, Critical: true,
+	Setting:  "alerts.producers_failing",
+	Summary:  "has a producer that commits none of its transactions",
+	Impact:   "read_committed consumers get no records from that producer, and their lag can look normal.",
+	NextStep: "Check the application's log.",
+	Meaning:  "The transactions of an application, or of one transactional ID, keep timing out without a commit. Aborts for other reasons need twice the threshold.",
+	Runbook:  "producers-not-committing",
+	finder:   func() func(*evaluation) { return abortEvidence{make(abortSeries), make(abortSeries)}.find },
+}
+
+const (
+	// RepeatedAborts is how many aborts are a pattern. Two may be one restart.
+	RepeatedAborts = 3
+	// repeatedTimeouts is how many timeouts are a pattern. One may be a killed process.
+	repeatedTimeouts = 2
+	// sameOnset is how far apart a group's stop and its producer's failures can seem to begin. A
+	// Fetch can find the first timeout two minutes late.
+	sameOnset = 3 * time.Minute
+	// restartPause is the longest time between an abort and the next transaction of one series. It
+	// is Kubernetes' longest backoff, and two minutes to start.
+	restartPause = 7 * time.Minute
+)
+
+// abortEvidence keeps the two sources of aborts apart, and the worse result counts. The transaction log
+// can thus only add a page. In a common series, the commits of healthy instances that only the log shows
+// would hide an instance that takes a new ID after each timeout.
+type abortEvidence struct{ fetched, logged abortSeries }
+
+// abortSeries holds the aborts of each producer since its last commit.
+//
+// Each transactional ID has a series, so that a healthy instance does not hide a failing one. So has each
+// application, because IDs can change with every restart.
+type abortSeries map[producer]*series
+
+type series struct {
+	producer
+	first, last      time.Time
+	aborts, timeouts int             // counted once per sweep
+	lasted           time.Duration   // the last transaction
+	timeout          time.Duration   // of the last transaction that timed out
+	topics           map[string]bool // in which a transaction was aborted
+	failed           FailedIDs
+	stopped          time.Time // the last sweep in which the application's group was stopped, if any
+}
+
+func (e abortEvidence) find(s *evaluation) {
+	threshold := s.threshold(s.kind)
+	if s.followsLogGap() {
+		maps.DeleteFunc(e.logged, func(_ producer, a *series) bool { return a.stage(threshold) != lasting })
+	}
+	e.fetched.observe(s.View, s.Fetched)
+	e.logged.observe(s.View, s.log().Ended)
+	worst := make(map[string]*series) // by application
+	failed := make(map[string]FailedIDs)
+	s.set.timingOut = make(map[producer]bool)
+	s.set.abortingOn = make(map[Subject]bool)
+	s.lasting = make(map[string][]*series)
+	for _, a := range slices.AppendSeq(slices.Collect(maps.Values(e.logged)), maps.Values(e.fetched)) {
+		s.failing.Add(a.application, a)
+		stage := a.stage(threshold)
+		if stage == isolated {
+			continue
+		}
+		if stage == lasting {
+			s.lasting[a.application] = append(s.lasting[a.application], a)
+		}
+		for topic := range a.topics {
+			s.set.abortingOn[Subject{Application: a.application, Topic: topic}] = true
+		}
+		if failed[a.application] == nil {
+			failed[a.application] = make(FailedIDs)
+		}
+		for id, f := range a.failed {
+			failed[a.application].add(id, f)
+		}
+		if stage == lasting && a.timeouts >= repeatedTimeouts {
+			s.set.timingOut[a.producer] = true
+		}
+		if other := worst[a.application]; other == nil || a.outranks(other, threshold) {
+			worst[a.application] = a
+		}
+	}
+	for _, application := range slices.Sorted(maps.Keys(worst)) {
+		c := worst[application].condition(s.Ended, threshold)
+		c.Failed = failed[application]
+		if !s.put(c).Excused {
+			s.notCommitting.Add(application, application)
+		}
+		if worst[application].aborts >= RepeatedAborts {
+			s.aborting.Add(application, application)
+		}
+	}
+}
+
+// A stage is how much a series of aborts shows.
+type stage int
+
+const (
+	// isolated: a restart explains the aborts.
+	isolated stage = iota
+	// suspected: the aborts only continue the page of an earlier exporter.
+	suspected
+	// repeating: reports show the timeouts.
+	repeating
+	// lasting: the page is due.
+	lasting
+)
+
+func (a *series) stage(threshold time.Duration) stage {
+	timesOut := a.timeouts >= repeatedTimeouts
+	// Each long timeout pages for its deadline, so waiting for a third would only add a page.
+	repeatsLongTimeout := timesOut && a.id != "" && a.timeout >= threshold
+	pattern := a.aborts >= RepeatedAborts || repeatsLongTimeout
+	switch {
+	case pattern && a.last.Sub(a.first) >= a.dueAfter(threshold): // only an abort shows that the producer still fails
+		return lasting
+	case timesOut:
+		return repeating
+	case pattern, a.timeouts > 0 && a.id == "":
+		return suspected
+	}
+	return isolated
+}
+
+// dueAfter returns how long the series must last for a page.
+func (a *series) dueAfter(threshold time.Duration) time.Duration {
+	if a.timeouts < repeatedTimeouts {
+		return 2 * threshold // the ticket of Aborting comes first
+	}
+	return threshold
+}
+
+// outranks reports whether a series describes its application better than another. At the same stage
+// the older series does, and then the series of a transactional ID, because the ID names the instance.
+func (a *series) outranks(other *series, threshold time.Duration) bool {
+	return cmp.Or(cmp.Compare(a.stage(threshold), other.stage(threshold)), other.first.Compare(a.first), cmp.Compare(a.id, other.id)) > 0
+}
+
+// condition returns the condition of a series that is not isolated.
+func (a *series) condition(now time.Time, threshold time.Duration) Condition {
+	c := Condition{Subject: Subject{Application: a.application}, For: now.Sub(a.first), Cause: Cause{TransactionalID: a.id}, lead: a.lasted}
+	stage := a.stage(threshold)
+	c.delay(delay.FewFailures, a.dueAfter(threshold))
+	c.delayWhile(stage != lasting, delay.FewFailures)
+	if stage == suspected {
+		c.Excused = true
+		return c
+	}
+	var causes []string
+	if a.id != "" {
+		causes = append(causes, "Transactional ID "+text(a.id)+" keeps failing.")
+	}
+	if a.timeouts > 0 {
+		causes = append(causes, "Its transactions take longer than their transaction.timeout.ms of "+exactly(a.timeout)+". Make them shorter, or increase it.")
+	}
+	c.hint(strings.Join(causes, " "))
+	return c
+}
+
+// observe applies the transactions that have ended. The transactions of one sweep have no order, so
+// any commit of a producer ends its series.
+func (m abortSeries) observe(view *lag.View, ended []lag.EndedTransaction) {
+	maps.DeleteFunc(m, func(_ producer, a *series) bool {
+		quiet := view.Ended.Sub(a.last)
+		return quiet-view.Outages.Clock(outage.Application(identity.Of(a.application, a.id))).PausedWithin(quiet) > a.lasted+restartPause
+	})
+	for _, e := range ended {
+		if e.Result == lag.Committed {
+			continue
+		}
+		for _, p := range producersOf(e.Application, e.ID) {
+			if m[p] == nil {
+				m[p] = &series{producer: p, first: view.Ended, topics: make(map[string]bool), failed: make(FailedIDs)}
+			}
+			m[p].add(e, view.Ended)
+			m[p].failed.addAbort(e, view.Ended)
+		}
+	}
+	for _, e := range ended {
+		if e.Result != lag.Committed {
+			continue
+		}
+		for _, p := range producersOf(e.Application, e.ID) {
+			delete(m, p)
+		}
+	}
+}
+
+// add counts an aborted transaction.
+func (a *series) add(e lag.EndedTransaction, at time.Time) {
+	for _, topic := range e.AbortedOn {
+		a.topics[topic] = true
+	}
+	// One abort shows on each of its partitions, perhaps in different sweeps.
+	if a.aborts > 0 && at.Sub(a.last) <= a.lasted/2 {
+		return
+	}
+	a.failed.forgetBefore(a.last.Add(-a.lasted - restartPause))
+	a.last = at
+	a.lasted = value(e.Duration)
+	a.aborts++
+	if e.Result == lag.TimedOut {
+		a.timeouts++
+		a.timeout = e.Timeout
+		a.lasted = e.Timeout
+	}
+}
+
+// KeepsTimingOut reports whether a page already says that the transactions of a cause's producer
+// time out.
+func (s *Set) KeepsTimingOut(c Cause) bool {
+	if c.Application == identity.Unnamed { // that page names only one of the unnamed producers
+		page := s.Find(NotCommitting, Subject{Application: c.Application})
+		if page == nil || page.Cause.TransactionalID != c.TransactionalID {
+			return false
+		}
+	}
+	return s.timingOut[producer{c.Application, c.TransactionalID}] || s.timingOut[producer{application: c.Application}]
+}
+
+// KeepsAbortingOn reports whether the aborts behind an application's NotCommitting include a topic.
+func (s *Set) KeepsAbortingOn(application, topic string) bool {
+	return s.abortingOn[Subject{Application: application, Topic: topic}]
+}
+
+// joinProducer makes one incident of a group's stop and its own producer that commits nothing. The
+// group's page then names the cause, and the producer has no page.
+func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
+	if s.policy.OnlyTransactions || stop.Dormant() || !shouldRun(g) {
+		return
+	}
+	// A group without any commit is not excused here, because its producer may abort every offset commit.
+	if stop.Excused && !neverCommitted(g) {
+		return
+	}
+	failure := s.ownFailure(stop, &s.notCommitting)
+	if failure == nil {
+		return
+	}
+	failure.delay(delay.SameApplication, delay.Open)
+	stop.Delays = stop.Delays.EndingBy(s.policy.StoppedAlertsAfter)
+	stop.Unlearned = ""
+	stop.Pause = Pause{}
+	stop.Excused = false
+	stop.Producer = failure.Application
+	stop.Detail = strings.TrimPrefix(stop.Detail, stop.Hint+" ") // this cause replaces any guess
+	stop.hint(describeOwn(failure, NotCommitting.Summary, failure.Hint))
+	stop.Aborts = failure.describeTopics() // the hint has the rest
+}
+
+// nameAborts describes the aborts of a waiting group's own producer. A group can page before they have
+// lasted long enough for joinProducer.
+func (s *evaluation) nameAborts(wait *Condition) {
+	if failure := s.ownFailure(wait, &s.aborting); failure != nil {
+		wait.Aborts = describeOwn(failure, "has aborted several transactions in a row", failure.describeTopics())
+	}
+}
+
+// describeOwn says what is wrong with a group's own application. more may be empty.
+func describeOwn(failure *Condition, wrong, more string) string {
+	return strings.TrimSpace("The application " + text(failure.Application) + " " + wrong + ". By its name, the group may belong to it. " + more)
+}
+
+// ownFailure returns the NotCommitting of a stopped group's application, if that is among some applications.
+func (s *evaluation) ownFailure(stop *Condition, applications *identity.Index[string]) *Condition {
+	related := applications.Related(stop.Group)
+	slices.Sort(related)
+	for _, application := range related {
+		if failure := s.set.Find(NotCommitting, Subject{Application: application}); s.sameIncident(stop, failure) {
+			return failure
+		}
+	}
+	return nil
+}
+
+// sameIncident reports whether a stopped group and a failing producer are one application. Kafka
+// does not link them. A name that is only similar counts if both began to fail together.
+func (s *evaluation) sameIncident(stop, failure *Condition) bool {
+	likeness := identity.Compare(stop.Group, failure.Application, "") // one page covers all IDs of the application
+	stoppedFor, failingFor := stop.For+s.policy.StillAfter, failure.For+failure.lead
+	if likeness == identity.Similar {
+		return (stoppedFor - failingFor).Abs() <= sameOnset
+	}
+	return likeness == identity.Equal
+}

@@ -1,0 +1,211 @@
+package condition
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
+)
+
+// A service is scaled down every night. One exporter needs two days to learn that, while its successor
+// finds the service prompt after ten busy minutes, and replaces the group's limit. So each exporter also has
+// limits on pauses, which no successor replaces. They never make an alert earlier. Each is for one topic
+// and one sort of wait, so that it delays only what its exporter delayed.
+
+// matureAfter is how long an exporter relies on the pauses that others have learned. It has seen two whole
+// nights by then, at whatever hour it started.
+const matureAfter = 3 * 24 * time.Hour
+
+// The prefixes of the limits on pauses.
+const (
+	pauseWithMembers    = "pause/members"
+	pauseWithoutMembers = "pause/empty"
+)
+
+// What waits during a pause. It follows the prefix in a key.
+const (
+	anyRecords = "/"
+	oneRecord  = "-one-record/" // on each partition, which is no wait if the group commits its last record's offset
+)
+
+// LapsedKey is the Unlearned of a stop that has outlasted Policy.GroupSeen. No limit has this key. If a
+// remembered pause has delayed the page, the rules delay its end by as much.
+const LapsedKey = "lapsed"
+
+// A Pause lets the rules delay an alert while its group's wait may be usual. One without a key does not.
+type Pause struct {
+	// Key names the limit. The alert does not begin until For has reached every exporter's value of it.
+	Key string
+	For time.Duration
+}
+
+// mature reports whether no earlier exporter can know a group's pauses better than this one.
+func (s *evaluation) mature(g *lag.GroupView) bool {
+	return s.set.Observed >= matureAfter || g.Appeared || g.Familiarity == lag.Declared
+}
+
+// pauseOf returns the Pause of a subject's stop. waiting is anyRecords or oneRecord.
+func (s *evaluation) pauseOf(h *history.Subject, waiting string, stoppedFor time.Duration) Pause {
+	switch {
+	case s.mature(h.GroupView):
+		return Pause{}
+	case h.TopicView.Waits.HadMembers:
+		return Pause{topicKey(pauseWithMembers+waiting, h), stoppedFor}
+	default:
+		return Pause{topicKey(pauseWithoutMembers+waiting, h), stoppedFor}
+	}
+}
+
+// pauseBehind returns the Pause of the stop that explains all partitions of another condition, if there is one.
+func (s *evaluation) pauseBehind(c *Condition) Pause {
+	stop := s.set.Find(Stopped, c.Subject)
+	if stop == nil {
+		return Pause{}
+	}
+	for _, row := range c.Rows {
+		if !slices.Contains(stop.Rows, row) {
+			return Pause{}
+		}
+	}
+	return stop.Pause
+}
+
+// longestNotice limits the time to act that a pause must leave before a deadline. A nightly job that runs
+// for 40 minutes then stays quiet on a topic that keeps a day.
+const longestNotice = 30 * time.Minute
+
+// tooLittleToWatch is the time left from which a record's age counts as the length of a pause that is older
+// than the exporter. That age can come from a backfill, so package lag first watches for half of this time.
+var tooLittleToWatch = safetyFactor * cadence.LateAfter(0, cadence.ProvisionalWait)
+
+// pauseBeforeDeadline returns the Pause of an alert on retention, while time to act remains. It ends when an exporter
+// that knows the pause would find that the job has missed its run; see missedRun.
+//
+// The time to act is half of the page's margin, between 3 and 30 minutes. For tombstones it is 3 minutes,
+// because their default retention of one day leaves a nightly job little more.
+func (s *evaluation) pauseBeforeDeadline(c *Condition) Pause {
+	d, pause := c.Deadline, s.pauseBehind(c)
+	switch notice := min(pageMargin.of(d.Of)/safetyFactor, longestNotice); {
+	case pause.Key == "", d.Left <= cadence.TimeToAct:
+		return Pause{}
+	case d.Limit == forecast.Tombstones:
+		return pause // its default of one day leaves a nightly job no more spare time
+	case d.Left <= notice:
+		return Pause{}
+	}
+	waited := pause.For + s.policy.StillAfter
+	if d.Left <= tooLittleToWatch {
+		for _, row := range c.Rows {
+			waited = max(waited, value(row.LSOLagFor))
+		}
+	}
+	longestMissed := waited - d.Left/safetyFactor // a job with a longer usual pause has not missed its run yet
+	pause.For = max(pause.For, s.dueAfterUsual(longestMissed))
+	return pause
+}
+
+// mayHaveReadAll reports whether a group would not page for some partitions if it were known to commit its
+// last record's offset. Each has one record left, or got its second one only just now.
+func (s *evaluation) mayHaveReadAll(h *history.Subject, stopped []*lag.GroupPartitionView) bool {
+	if g := h.GroupView; g.CommitsLastRecord || g.CommitsNextOffset {
+		return false
+	}
+	all, one := true, lag.Known[lag.Count](1)
+	for _, row := range stopped {
+		k := key{s.kind, OfPartition(h.Topic, row.Partition)}
+		k.Group = h.Group
+		if row.Readable == one || row.LSOLag == one {
+			s.seenFor(k, episodeOf(row))
+		}
+		oneLeft := s.episodes[k]
+		hadOneLeft := oneLeft != nil && oneLeft.id == episodeOf(row)
+		all = all && hadOneLeft && s.Ended.Sub(oneLeft.seen) < s.promptPagesAfter()
+	}
+	return all
+}
+
+// promptPagesAfter returns the wait after which a group without long waits pages.
+func (s *evaluation) promptPagesAfter() time.Duration {
+	return s.policy.StillAfter + s.policy.StoppedAlertsAfter
+}
+
+// pauseLimits holds when each subject last had a limit on a pause, by the start of the limit's key.
+type pauseLimits map[pauseID]time.Time
+
+type pauseID struct {
+	history.Key
+	prefix, waiting string
+}
+
+// limitPauses sets the limits of the subjects that have pauses. A limit that has ended is 0 for a while,
+// because the rules remember its last value.
+func (s *evaluation) limitPauses(had pauseLimits) {
+	started := s.Ended.Add(-s.set.Observed)
+	for _, h := range s.history.Subjects {
+		set := func(prefix, waiting string, dueAfter time.Duration) {
+			id := pauseID{h.Key, prefix, waiting}
+			if dueAfter > 0 {
+				had[id] = s.Ended
+			}
+			if _, exported := had[id]; exported {
+				s.set.Limits[topicKey(prefix+waiting, h)] = Limit{DueAfter: dueAfter, Group: h.Group, Started: started}
+			}
+		}
+		limit := func(prefix string, dueAfter time.Duration) {
+			set(prefix, anyRecords, dueAfter)
+			if s.learnedLastRecord(h.GroupView) {
+				dueAfter = Always
+			}
+			set(prefix, oneRecord, dueAfter)
+		}
+		withMembers, withoutMembers := s.usualPauses(h)
+		limit(pauseWithMembers, s.pauseDueAfter(withMembers))
+		limit(pauseWithoutMembers, s.pauseDueAfter(withoutMembers))
+	}
+	maps.DeleteFunc(had, func(_ pauseID, last time.Time) bool { return s.Ended.Sub(last) > memory })
+}
+
+// longestDeployment is how long a service may have no members without having left.
+const longestDeployment = 15 * time.Minute
+
+// sidecarTrustedAfter is how long an exporter with a scope must run before it passes on a pause. Repeated hangs of
+// a bad release look like pauses. Another exporter withdraws them when the service works again, but a sidecar
+// ends with the rollback, so its limits would delay the service's pages for days.
+const sidecarTrustedAfter = 24 * time.Hour
+
+// usualPauses returns the usual waits that a subject passes on, or 0. A single wait may have been an
+// outage, which must not delay pages for days. It counts only if the group has left again, as a job does.
+func (s *evaluation) usualPauses(h *history.Subject) (withMembers, withoutMembers time.Duration) {
+	g, waits := h.GroupView, h.TopicView.Waits
+	if givenUp := retired(g) || g.Duty == lag.DutyLapsed; givenUp || g.Familiarity != lag.Learned {
+		return 0, 0
+	}
+	if s.Coverage.Scoped && s.set.Observed < sidecarTrustedAfter {
+		return 0, 0
+	}
+	if waits.WithMembers.Recurs {
+		withMembers = waits.WithMembers.Length
+	}
+	if leftAgain := min(g.EmptyFor, g.QuietFor) >= longestDeployment; leftAgain || waits.WithoutMembers.Recurs {
+		withoutMembers = waits.WithoutMembers.Length
+	}
+	return withMembers, withoutMembers
+}
+
+// pauseDueAfter returns the limit for a usual wait. It is 0 for a wait that is over before even a prompt
+// group pages, which spares a series for each job that checkpoints every minute.
+func (s *evaluation) pauseDueAfter(usual time.Duration) time.Duration {
+	if cadence.LateAfter(0, usual) <= s.promptPagesAfter() {
+		return 0
+	}
+	return s.dueAfterUsual(usual)
+}
+
+// learnedLastRecord reports whether this exporter has found by itself that a group commits its last record's offset.
+func (s *evaluation) learnedLastRecord(g *lag.GroupView) bool {
+	return g.CommitsLastRecord && !s.policy.CommitsLastRecord(g.Name)
+}

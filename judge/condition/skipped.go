@@ -1,0 +1,74 @@
+package condition
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/judge/advice"
+	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Skipped holds after a group's commit passed records that it had not read.
+var Skipped = &Kind{
+	Name: "skipped", Alert: "KafkaGroupSkippedRecords", Level: GroupTopic, Critical: true, Event: true,
+	Summary:  "probably skipped records",
+	Impact:   "The log start offset passed its committed offset, and its next commit was after the gap.",
+	NextStep: advice.UnlessPurged + "increase the retention. A rewind repeats all later records, but recovers the skipped ones that still exist.",
+	Meaning:  "A group continued after records that were deleted before it read them, in the last 10 minutes. Offsets that `KafkaGroupCommitsLost` has reported do not page again.",
+	Runbook:  "skipped-records",
+	finder:   ofEachSubject(findSkipped),
+}
+
+// repeatKey is the Unlearned of skips that Lost may have reported. No limit has this key. Only the rules know
+// whether that page was sent: it can be an earlier exporter's, or too brief for them. They begin this page
+// unless it was.
+const repeatKey = "repeat"
+
+// findSkipped judges the skips with the least notice, so that a further loss pages whatever came before it.
+func findSkipped(s *evaluation, h *history.Subject) {
+	for _, notice := range []history.Notice{history.Unreported, history.PerhapsPaged, history.Paged} {
+		skips, gaps := s.recentSkips(h, notice)
+		if worstOf(gaps) != history.Records {
+			continue
+		}
+		c := s.ofSkips(h, skips, gaps)
+		if notice != history.Unreported {
+			c.Unlearned = repeatKey
+		}
+		c.delayWhile(notice == history.Paged, delay.SameLoss)
+		s.put(c)
+		return
+	}
+}
+
+// recentSkips returns the skips whose event still lasts and that have at most some notice, and the gap of each.
+func (s *evaluation) recentSkips(h *history.Subject, most history.Notice) (skips []history.Skip, gaps []history.Gap) {
+	for _, k := range h.Skips {
+		if s.Ended.Sub(k.At) < EventLasts && k.Notice() <= most {
+			skips = append(skips, k)
+			gaps = append(gaps, k.Gap())
+		}
+	}
+	return skips, gaps
+}
+
+// ofSkips returns the condition of at least one skip.
+func (s *evaluation) ofSkips(h *history.Subject, skips []history.Skip, gaps []history.Gap) Condition {
+	offsets := make(map[history.Cause]lag.Count)
+	var partitions []int32
+	for _, k := range skips {
+		offsets[k.Cause] += k.Offsets()
+		partitions = append(partitions, k.Partition)
+	}
+	c := ofRows(h, rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return slices.Contains(partitions, row.Partition) }))
+	c.For = s.Ended.Sub(skips[len(skips)-1].At)
+	c.Gaps = inheritedGaps(h, gaps)
+	c.Detail = fmt.Sprintf("Up to %d offsets were deleted before it read them. %s", offsets[history.Deleted], c.Detail)
+	if jump := offsets[history.Reset]; jump > 0 {
+		c.Detail += fmt.Sprintf(" It may also have jumped over %d to the end of the log.", jump)
+	}
+	c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))
+	return c
+}

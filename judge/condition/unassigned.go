@@ -1,0 +1,82 @@
+package condition
+
+import (
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
+)
+
+// This file has what Stopped and MayBeStopped share for a topic that has lost its member.
+
+// unassignedKey is the Unlearned of such a topic's page. No exporter has a limit with this key. It only lets the
+// rules pass the threshold of a pending alert to a new exporter, which has not seen the topic being read.
+const unassignedKey = "unassigned"
+
+const unassignedHint = "No member is assigned this topic. Its listener may have died, or the group's subscription may have changed."
+
+// listenerLateAfter returns how long a topic's records may wait without a member.
+func (s *evaluation) listenerLateAfter(h *history.Subject) time.Duration {
+	return cadence.LateAfter(s.policy.StillAfter, h.TopicView.UsualPause)
+}
+
+// listenerTicketAfter returns the wait after which a topic that has lost its member gets its ticket.
+func (s *evaluation) listenerTicketAfter(h *history.Subject) time.Duration {
+	return cadence.ListenerTicketAfter(s.lateAfter(h), h.TopicView.UsualPause, s.policy.StoppedAlertsAfter)
+}
+
+// topicKey returns the key of a limit of a group on one topic. A topic's name has no slash.
+func topicKey(prefix string, h *history.Subject) string { return prefix + h.Topic + "/" + h.Group }
+
+// limitListener passes the limit of a left topic to the next exporter, which has not seen it being read.
+func (s *evaluation) limitListener(h *history.Subject) {
+	switch readership := h.TopicView.Readership; {
+	case readership == lag.ReadershipDropped:
+		s.set.Limits[topicKey(ofListener, h)] = Limit{DueAfter: s.listenerTicketAfter(h) - s.policy.StillAfter, Group: h.Group}
+	case readership == lag.ReadershipAbandoned && !h.GroupView.Ephemeral:
+		s.set.Limits[topicKey(ofListener, h)] = Limit{DueAfter: Always, Group: h.Group}
+	}
+}
+
+// unassignedWaits returns the partitions of a left topic on which a record has waited for longer than usual.
+func (s *evaluation) unassignedWaits(h *history.Subject) []*lag.GroupPartitionView {
+	t := h.TopicView
+	if t.Readership == lag.ReadershipAbandoned {
+		return nil
+	}
+	waiting := rows(t, func(row *lag.GroupPartitionView) bool {
+		return row.UnassignedFor >= s.listenerLateAfter(h) && lagMayHoldRecord(row)
+	})
+	for _, row := range waiting {
+		// A new exporter has not seen the whole wait, so the age of the records stands in for it.
+		if t.Readership == lag.ReadershipUnwitnessed && value(row.LSOLagFor) > s.policy.GroupSeen+s.lateAfter(h) {
+			return nil
+		}
+	}
+	return waiting
+}
+
+// continueStop keeps an earlier exporter's page on a left topic firing, and begins none. It does nothing
+// if this exporter has watched the topic's member for long enough to have found a stop itself.
+func (s *evaluation) continueStop(h *history.Subject) {
+	waiting := s.unassignedWaits(h)
+	if len(waiting) == 0 || h.TopicView.WorkedFor > s.lateAfter(h)+s.policy.StillAfter {
+		return
+	}
+	c := ofRows(h, waiting)
+	c.For = longestWait(waiting) - s.policy.StillAfter
+	c.Episode = unassignedEpisode(h, waiting)
+	c.Unlearned = unassignedKey
+	c.Excused = true
+	c.delay(delay.NeedNotRun, delay.Open)
+	s.put(c)
+}
+
+// unassignedEpisode returns an episode that does not depend on a Fetch, which only an exporter that saw
+// the topic being read sends.
+func unassignedEpisode(h *history.Subject, waiting []*lag.GroupPartitionView) string {
+	return strings.TrimSuffix(waitOf(h, waiting), unconfirmed)
+}

@@ -1,0 +1,56 @@
+package condition
+
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
+)
+
+// lateAfter returns how long a subject may have records to read without committing.
+func (s *evaluation) lateAfter(h *history.Subject) time.Duration {
+	return max(s.policy.StillAfter, h.TopicView.Expectation.LateAfter)
+}
+
+// pagesAfter returns the wait after which a subject pages, unless the rules know it better.
+func (s *evaluation) pagesAfter(h *history.Subject) time.Duration {
+	late := s.lateAfter(h)
+	if h.TopicView.Expectation.Provisional {
+		late = cadence.LateAfter(late, cadence.ProvisionalWait)
+	}
+	return late + s.policy.StoppedAlertsAfter
+}
+
+// ofWait returns the condition of partitions that have waited for too long.
+func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionView, wait time.Duration) Condition {
+	c, e := ofRows(h, affected), h.TopicView.Expectation
+	c.For = wait - s.policy.StillAfter
+	reason := delay.UsualWait
+	if e.Provisional {
+		reason = delay.Learning
+	}
+	c.delay(reason, s.pagesAfter(h)-s.policy.StillAfter)
+	c.delayWhile(!shouldRun(h.GroupView), delay.NeedNotRun)
+	groupLimitApplies := !Dormant(h.GroupView) && e.Basis != lag.BasisTopic
+	if groupLimitApplies || s.mayBeExpected(h) {
+		c.Unlearned = s.unlearned(h.GroupView, waitKey(h))
+	}
+	c.Pause = s.pauseOf(h, anyRecords, c.For)
+	s.nameAborts(&c)
+	switch {
+	case e.Provisional:
+		c.Detail += " Its usual wait is not known yet."
+	case e.Usual >= time.Minute:
+		c.Detail += " Its usual wait is " + roughly(e.Usual) + "."
+	case e.Basis != lag.BasisConfigured:
+		c.Detail += " Its usual wait is under a minute."
+	}
+	return c
+}
+
+// ticketAfter returns the wait after which a subject gets a ticket.
+func (s *evaluation) ticketAfter(h *history.Subject) time.Duration {
+	return cadence.TicketAfter(s.lateAfter(h), s.policy.StoppedAlertsAfter)
+}

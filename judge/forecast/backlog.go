@@ -1,0 +1,46 @@
+package forecast
+
+import (
+	"github.com/lso-exporter/lso-exporter/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Backlog returns the work that more replicas of a group could do on a topic. It is unknown
+// if any partition is, because an autoscaler would take a partial sum for less work.
+// A sidecar has none, because it vanishes with the pods that it would scale.
+func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown lag.Optional[lag.Count]) {
+	topic := history.Topic(view, t.Topic)
+	if topic == nil || topic.Unreadable || view.Coverage.Scoped {
+		return unknown
+	}
+	if t.Left {
+		return lag.Known[lag.Count](0)
+	}
+	var total, floor lag.Count
+	rows, readUncommitted := t.Partitions, g.ReadUncommitted || t.ReadUncommitted
+	for i := range topic.Partitions {
+		p := &topic.Partitions[i]
+		if !p.LogStart.IsKnown() || !p.LastStable.IsKnown() {
+			return unknown
+		}
+		if len(rows) == 0 || rows[0].Partition != p.Number {
+			// A backlog of 1 keeps a consumer running, even on an empty partition. A consumer that started later
+			// would skip the records before its start, unless auto.offset.reset is earliest.
+			floor = 1
+			continue
+		}
+		switch row := &rows[0]; {
+		case row.State == "", row.Checking:
+			return unknown
+		case !row.HasUnread:
+		case readUncommitted:
+			total += value(row.HWMLag) - lag.Count(row.Empty)
+		case row.Readable.IsKnown():
+			total += value(row.Readable)
+		default:
+			total += max(0, value(row.LSOLag)-lag.Count(row.Empty))
+		}
+		rows = rows[1:]
+	}
+	return lag.Known(max(total, floor))
+}

@@ -1,0 +1,167 @@
+// Package forecast estimates what will happen to a group's unread records: the time until Kafka
+// deletes some, and the time to catch up. Every estimate is a function of a subject's history.
+// Package condition decides which of that is a problem.
+//
+// docs/concepts/conditions.md explains the estimates to operators.
+package forecast
+
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Subject is a group on a topic.
+type Subject = history.Key
+
+// Skip is a range of offsets that a group passed without reading them.
+type Skip = history.Skip
+
+// Set holds the forecasts of one view. It is immutable.
+type Set struct {
+	// All has an entry for each subject that is behind or has skipped records, in the order
+	// of the view.
+	All []*Forecast
+	// Skips holds the skips that this view revealed.
+	Skips []Skip
+
+	index map[Subject]*Forecast
+}
+
+// Of returns the forecast of a group on a topic, or nil. The set may be nil.
+func (s *Set) Of(group, topic string) *Forecast {
+	if s == nil {
+		return nil
+	}
+	return s.index[Subject{Group: group, Topic: topic}]
+}
+
+// Forecast is the outlook of a group on a topic.
+type Forecast struct {
+	Subject
+	// Behind means that the group is behind on some partition, and Waiting that the group is stopped or
+	// blocked on some partition.
+	Behind, Waiting bool
+	// Notable holds the partitions that fall behind or have used half their time, by number.
+	Notable []Partition
+
+	// Headroom is a lower bound of the time until a time limit costs an unread record, and
+	// Nearest is that deadline. NoHeadroom says why they are unknown, if the group is behind.
+	Headroom   lag.Optional[time.Duration]
+	Nearest    Deadline
+	NoHeadroom Reason
+	// SizeHeadroom estimates the same for retention.bytes.
+	SizeHeadroom lag.Optional[time.Duration]
+	// CatchUp is the time until the slowest member has caught up. It is unknown unless every
+	// member that is behind is on its way.
+	CatchUp lag.Optional[time.Duration]
+
+	// Deleted, Reset and Skips come from the history.
+	Deleted, Reset lag.Count
+	Skips          []Skip
+}
+
+// Partition is the outlook on a partition on which a group is behind.
+type Partition struct {
+	Row *lag.GroupPartitionView
+	// Deadlines holds the limits of which half is used.
+	Deadlines []Deadline
+	Heading   Heading
+	// CatchUp is the time for the partition's member.
+	CatchUp lag.Optional[time.Duration]
+	// FallingFor is how long the lag has grown, once the lag has grown for several windows. It is 0
+	// otherwise.
+	FallingFor time.Duration
+}
+
+// From returns the forecasts of the view that a store has just observed.
+func From(view *lag.View, store *history.Store) *Set {
+	set := &Set{Skips: store.Skips, index: make(map[Subject]*Forecast)}
+	for _, s := range store.Subjects {
+		f := Forecast{Subject: s.Key, Deleted: s.Deleted, Reset: s.Reset, Skips: s.Skips}
+		getsNoReadings := s.GroupView.Abandoned || s.TopicView.Left
+		if len(s.Readings) > 0 || getsNoReadings {
+			f.estimate(view, s)
+		}
+		if f.Behind || len(f.Skips) > 0 {
+			set.index[f.Subject] = new(f)
+			set.All = append(set.All, set.index[f.Subject])
+		}
+	}
+	return set
+}
+
+// hasOutlook reports whether a partition gets a forecast. On a topic that the group has left, only the first
+// deletion matters. Abandoned offsets would otherwise cost timestamp lookups until they expire.
+func hasOutlook(t *lag.GroupTopicView, row *lag.GroupPartitionView) bool {
+	moreThanMarkerDeleted := value(row.Lost) > 1 && !row.LostNoRecords
+	if t.Left && moreThanMarkerDeleted {
+		return false
+	}
+	return history.Behind(row)
+}
+
+// estimate includes every partition on which the group is behind.
+func (f *Forecast) estimate(view *lag.View, s *history.Subject) {
+	var trends *trends
+	var limits limits
+	complete, recovering := true, true
+	for i := range s.TopicView.Partitions {
+		row := &s.TopicView.Partitions[i]
+		complete = complete && row.State != ""
+		if !hasOutlook(s.TopicView, row) {
+			continue
+		}
+		if !f.Behind {
+			f.Behind = true
+			trends, limits = trendsOf(view, s), limitsOf(view, s)
+		}
+		p := trends.of(row)
+		f.addDeadlines(&p, &limits)
+		f.Waiting = f.Waiting || history.StoppedOrBlocked(row)
+		f.CatchUp = lag.Known(max(value(f.CatchUp), value(p.CatchUp)))
+		recovering = recovering && p.CatchUp.IsKnown() && p.FallingFor == 0
+		if p.FallingFor > 0 || len(p.Deadlines) > 0 {
+			f.Notable = append(f.Notable, p)
+		}
+	}
+	// A value that lacks a partition would be too optimistic.
+	var unknown lag.Optional[time.Duration]
+	if f.Behind && !complete {
+		f.NoHeadroom, f.SizeHeadroom = Incomplete, unknown
+	}
+	if f.NoHeadroom != "" {
+		f.Headroom = unknown
+	}
+	if !recovering || !complete {
+		f.CatchUp = unknown
+	}
+}
+
+// notableShare divides a limit into the time left from which any alert can begin.
+const notableShare = 2
+
+// addDeadlines includes a partition's deadlines in the headrooms.
+func (f *Forecast) addDeadlines(p *Partition, l *limits) {
+	deadlines, why := l.deadlines(p.Row)
+	if why != "" {
+		f.NoHeadroom = why
+	}
+	for _, d := range deadlines {
+		switch {
+		case d.Limit == RetentionBytes && d.shortens(f.SizeHeadroom):
+			f.SizeHeadroom = lag.Known(d.Left)
+		case d.Limit != RetentionBytes && d.shortens(f.Headroom):
+			f.Headroom, f.Nearest = lag.Known(d.Left), d
+		}
+		if d.Left <= d.Of/notableShare {
+			p.Deadlines = append(p.Deadlines, d)
+		}
+	}
+}
+
+// shortens reports whether a deadline is the nearest so far. The headroom is unknown before the first.
+func (d Deadline) shortens(headroom lag.Optional[time.Duration]) bool {
+	return !headroom.IsKnown() || d.Left < value(headroom)
+}
