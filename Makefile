@@ -107,7 +107,7 @@ histories: ## Verify every scrape of random histories (18 minutes of CPU).
 	LSO_HISTORIES=$(HISTORIES) go test -count=1 -timeout $(TIMEOUT) -run 'TestHistories$$' ./test/histories
 
 model: ## Check transaction outcomes in every history up to the full bounds, and in long random ones (13 minutes of CPU).
-	GOGC=200 go test -count=1 -timeout $(TIMEOUT) -v -run Histor ./internal/recovery/evidence -full
+	GOGC=200 go test -count=1 -timeout $(TIMEOUT) -v -run Histor ./recovery/evidence -full
 
 protocol: ## Interrupt repair and restore between their requests, and account for every record (12 minutes of CPU).
 	GOGC=400 LSO_LONG=1 go test -count=1 -cpu 1 -timeout $(TIMEOUT) -v -run 'TestRestoreProtocol|TestKilledCommands|TestNoReassuring' ./cmd/lso-exporter -stride $(STRIDE) -outage-seeds $(OUTAGE_SEEDS)

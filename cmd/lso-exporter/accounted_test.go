@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/recovery/logread"
 )
 
 // logged is a record in the log, with the status that its marker gives it.

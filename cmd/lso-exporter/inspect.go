@@ -8,9 +8,9 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/inspect"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/recovery/inspect"
+	"github.com/lso-exporter/lso-exporter/recovery/logread"
 )
 
 // inspectCommand adds the command that lists a partition's batches.

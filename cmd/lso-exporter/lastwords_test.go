@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
+	"github.com/lso-exporter/lso-exporter/recovery/result"
 )
 
 // These tests read the end of a repair as an operator does: each step that it names must be possible.

@@ -17,9 +17,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
+	"github.com/lso-exporter/lso-exporter/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 

@@ -15,10 +15,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/garbage"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/produce"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/recovery/produce"
+	"github.com/lso-exporter/lso-exporter/recovery/restore"
 )
 
 // This file has what the commands that read partitions share: inspect, repair and restore.

@@ -13,8 +13,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/recovery/proof"
 )
 
 // proofFlags name the kept proof that a command uses beside the logs.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/recovery/proof"
 )
 
 // The release 33b05fb7 wrote testdata/backup-v2.jsonl for these transactions.

@@ -11,9 +11,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/repair"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
+	"github.com/lso-exporter/lso-exporter/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/recovery/repair"
 )
 
 type repairFlags struct {

@@ -22,9 +22,9 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/repair"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
+	"github.com/lso-exporter/lso-exporter/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/recovery/repair"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"

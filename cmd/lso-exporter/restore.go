@@ -10,8 +10,8 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/restore"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/result"
+	"github.com/lso-exporter/lso-exporter/recovery/restore"
+	"github.com/lso-exporter/lso-exporter/recovery/result"
 )
 
 type restoreFlags struct {

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/recovery/backup"
 )
 
 const saveToStream, applyFromStream = "repair --all --backup=-", "repair --all --backup=- --execute"

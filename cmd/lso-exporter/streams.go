@@ -10,7 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/input"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/recovery/backup"
 )
 
 // standardStream as a file name means standard input or output. They are the only way into and out

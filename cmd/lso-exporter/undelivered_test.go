@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
+	"github.com/lso-exporter/lso-exporter/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 

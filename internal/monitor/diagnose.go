@@ -13,13 +13,13 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/evidence"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
+	"github.com/lso-exporter/lso-exporter/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/recovery/outcomes"
+	"github.com/lso-exporter/lso-exporter/recovery/proof"
 )
 
 // A Diagnosis is a one-off examination of a cluster.

@@ -9,9 +9,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/downstream"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/judge"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/recovery/logread"
 )
 
 // surveySweeps is how many sweeps show that a group is blocked: the stall needs two, and a

@@ -6,10 +6,10 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/lso-exporter/lso-exporter/collector"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/recovery/outcomes"
+	"github.com/lso-exporter/lso-exporter/recovery/proof"
 )
 
 // outcomeOptions returns how the outcomes of hanging transactions are read. The client is a

@@ -14,7 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/input/jsonstream"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/recovery/proof"
 )
 
 // ParseExporter returns the base URL of a running exporter, given as HOST:PORT or as a URL.

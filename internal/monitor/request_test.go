@@ -16,7 +16,7 @@ import (
 	"testing/synctest"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/recovery/proof"
 )
 
 var someExporter = &url.URL{Scheme: "http", Host: "exporter"}

@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/lso-exporter/lso-exporter/internal/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/recovery/proof"
 )
 
 // noteSettled lists each hang with a verified, right result in its incident. repair relies on that once

@@ -1,5 +1,5 @@
 // Package restore measures the memory and CPU time of the restore and repair commands, as
-// processes beside a simulated cluster. internal/recovery/README.md has the results.
+// processes beside a simulated cluster. recovery/README.md has the results.
 package restore
 
 import (

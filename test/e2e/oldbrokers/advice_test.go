@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 

@@ -8,9 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/internal/recovery/inspect"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/repair"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/recovery/inspect"
+	"github.com/lso-exporter/lso-exporter/recovery/repair"
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	testkafka "github.com/lso-exporter/lso-exporter/test/kafka"

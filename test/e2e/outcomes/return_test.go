@@ -16,9 +16,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/monitor"
-	finder "github.com/lso-exporter/lso-exporter/internal/monitor/outcomes"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/recovery/logread"
+	finder "github.com/lso-exporter/lso-exporter/recovery/outcomes"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )

@@ -19,9 +19,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
 	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
-	"github.com/lso-exporter/lso-exporter/internal/recovery/inspect"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
+	"github.com/lso-exporter/lso-exporter/recovery/inspect"
 	"github.com/lso-exporter/lso-exporter/test/program"
 	"github.com/lso-exporter/lso-exporter/web"
 )

@@ -16,7 +16,7 @@ var fileReaders = []string{
 var mayOpenFiles = []string{
 	"internal/input/input.go",
 	// Backups and proof are streamed, with limits of their own.
-	"internal/recovery/backup", "internal/recovery/proof",
+	"recovery/backup", "recovery/proof",
 	// The simulator shares no code with the exporter.
 	"simbroker/wire/read.go", "simbroker/property/file.go",
 	// These are no part of the program.

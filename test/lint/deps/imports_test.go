@@ -163,7 +163,7 @@ func layerBoundaries() (rules []boundary) {
 
 // free are the directories whose packages need no rule. TestSimulatorSharesNoCode and
 // its own tests constrain the simulator.
-var free = []string{"judge", "cmd", "internal", "deploy", "test", "simbroker"}
+var free = []string{"recovery", "judge", "cmd", "internal", "deploy", "test", "simbroker"}
 
 func TestBoundaries(t *testing.T) {
 	for _, s := range tree(t) {

@@ -1,0 +1,275 @@
+package evidence
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/recovery/proof"
+)
+
+// maxOngoing limits the partitions of ongoing transactions that are examined without any sign of a lost marker.
+const maxOngoing = 8
+
+// Blocked is a partition with its blocker.
+type Blocked struct {
+	Partition logread.TopicPartition
+	*lag.Blocker
+	// Examined has the start offsets of the partition's transactions that ForHangs need not read
+	// again. It can include the blocker's.
+	Examined []int64
+}
+
+// Key identifies the blocker's proof.
+func (b Blocked) Key() proof.Key {
+	p, _ := b.Producer.Get()
+	start, _ := p.Start.Get()
+	return proof.Key{Topic: b.Partition.Topic, Partition: b.Partition.Number, ProducerID: int64(p.ID), StartOffset: int64(start)}
+}
+
+// Located reports whether the blocker's producer and start offset are known.
+func (b Blocked) Located() bool {
+	p, _ := b.Producer.Get()
+	return p.Start.IsKnown()
+}
+
+// MayRun reports whether the blocker is a live transaction, or can be one for all that the brokers show.
+// An abort, a restart or the timeout then ends every open record of its producer.
+func (b Blocked) MayRun() bool {
+	return b.Verdict == lag.OngoingTransaction || b.Verdict == lag.Overdue || b.Reason == lag.ReasonAPIMissing
+}
+
+// crowded reports whether other transactions are open behind the blocker.
+func (b Blocked) crowded() bool {
+	open, _ := b.OpenTransactions.Get()
+	return open > 1 && b.Verdict != lag.Unknown
+}
+
+// ForView returns the evidence on the blockers of a view that hang or may hang. The open records of an
+// ongoing one can begin in an earlier transaction, so it also examines the oldest of those, and then as
+// many as time allows of those that span a leader election. It includes the transactions that hang behind
+// a blocker. kept may be nil.
+func ForView(ctx context.Context, source logread.Source, view *lag.View, kept *proof.Set) map[*lag.Blocker]lag.Evidence {
+	examined, younger, crowded := candidates(view)
+	if len(examined)+len(crowded) == 0 {
+		return nil
+	}
+	found := make(map[*lag.Blocker]lag.Evidence)
+	cluster, err := source.Connect(ctx)
+	if err != nil {
+		for _, b := range examined {
+			found[b.Blocker] = Failure(err)
+		}
+		return found
+	}
+	open, behind := locate(ctx, cluster, examined), findBehind(ctx, cluster, crowded)
+	all := pending(open, behind)
+	for _, o := range all {
+		o.Kept, o.Limits = kept, Bounded
+	}
+	Examine(ctx, cluster, all)
+	noteCompaction(ctx, cluster, all)
+	for i, b := range examined {
+		found[b.Blocker] = open[i].report()
+	}
+	maps.Copy(found, forSpanning(ctx, cluster, younger, kept))
+	for _, b := range crowded {
+		e := found[b.Blocker]
+		e.Behind = hangsIn(b.Partition, behind, view.Ended)
+		found[b.Blocker] = e
+	}
+	return found
+}
+
+// Finding is the evidence on one blocker, with what can be kept of it.
+type Finding struct {
+	lag.Evidence
+	// Proofs are on the blocker and on the transactions that hang behind it.
+	Proofs []*proof.Proof
+	// Examined has the start offsets of the transactions behind it that need no further read.
+	Examined []int64
+	// Provisional reports that another attempt may find more.
+	Provisional bool
+}
+
+// ForHangs returns the findings on some hanging blockers, in their order. Unlike ForView, it
+// sends no request about any other partition than theirs and their transactions'.
+func ForHangs(ctx context.Context, cluster *logread.Cluster, hangs []Blocked, now time.Time, kept func(proof.Key) *proof.Set) []Finding {
+	open := locate(ctx, cluster, hangs)
+	examined := make(map[logread.TopicPartition][]int64)
+	for _, b := range hangs {
+		examined[b.Partition] = b.Examined
+	}
+	behind := findBehind(ctx, cluster, slices.DeleteFunc(slices.Clone(hangs), func(b Blocked) bool { return !b.crowded() }))
+	known := func(o *Open) bool { return slices.Contains(examined[o.Partition], o.Producer.CurrentTxnStartOffset) }
+	behind = slices.DeleteFunc(behind, known)
+	all := slices.DeleteFunc(pending(open, behind), known)
+	for _, o := range all {
+		o.Kept, o.Limits = kept(o.Key()), Bounded
+	}
+	examine(ctx, cluster, all)
+	noteCompaction(ctx, cluster, all)
+	AddOffsets(ctx, cluster, slices.DeleteFunc(slices.Clone(all), func(o *Open) bool { return !o.Committed }))
+	findings := make([]Finding, len(hangs))
+	for i, o := range open {
+		f := Finding{Evidence: o.report(), Provisional: o.Err != nil || o.Closed || o.Reason == lag.OutcomeUnfinished}
+		f.Behind = hangsIn(o.Partition, behind, now)
+		for _, other := range all {
+			if other.Partition != o.Partition {
+				continue
+			}
+			// The proof of one that has just ended shows whether its marker is right.
+			if other.Proof != nil {
+				f.Proofs = append(f.Proofs, other.Proof)
+			}
+			if other != o && other.fullyExamined() {
+				f.Examined = append(f.Examined, other.Producer.CurrentTxnStartOffset)
+			}
+		}
+		findings[i] = f
+	}
+	return findings
+}
+
+// fullyExamined reports whether later examinations of the partition can skip the transaction.
+func (o *Open) fullyExamined() bool {
+	if o.Err != nil || o.Live {
+		return false // another read can find more evidence
+	}
+	return o.Verdict() == lag.Hanging || o.Owner == nil
+}
+
+// noteCompaction marks the transactions in compacted topics. It leaves out offset commits, which no
+// backup can restore.
+func noteCompaction(ctx context.Context, cluster *logread.Cluster, open []*Open) {
+	compacted := map[string]bool{offsetsTopic: false}
+	for _, o := range open {
+		if _, read := compacted[o.Partition.Topic]; !read {
+			settings, _ := cluster.TopicConfig(ctx, o.Partition) // an error only costs a sentence of advice
+			compacted[o.Partition.Topic] = settings.Compacted
+		}
+		o.TopicCompacted = compacted[o.Partition.Topic]
+	}
+}
+
+// Failure returns the evidence that a failed read leaves.
+func Failure(err error) lag.Evidence {
+	var s Subject
+	s.fail(err)
+	return s.Evidence
+}
+
+// locate returns the open transaction of each blocker. It reads the producers again, because
+// a view lacks their sequence numbers.
+func locate(ctx context.Context, cluster *logread.Cluster, blockers []Blocked) []*Open {
+	var partitions []logread.TopicPartition
+	for _, b := range blockers {
+		partitions = append(partitions, b.Partition)
+	}
+	producers := cluster.Producers(ctx, partitions...)
+	var open []*Open
+	for _, b := range blockers {
+		key := b.Key()
+		p, isOpen := producers[b.Partition].Open(key.ProducerID)
+		o := &Open{Subject: Subject{Partition: b.Partition, Producer: p, TransactionalID: b.TransactionalID, presumedLive: !b.Verdict.NeedsRepair()}}
+		if err := producers[b.Partition].Err; err != nil {
+			o.fail(err)
+		} else {
+			o.Closed = !isOpen || p.CurrentTxnStartOffset != key.StartOffset
+		}
+		open = append(open, o)
+	}
+	return open
+}
+
+// pending returns the transactions that remain to be examined.
+func pending(located, behind []*Open) []*Open {
+	return slices.DeleteFunc(slices.Concat(located, behind), func(o *Open) bool { return o.Closed || o.Incomplete })
+}
+
+// report returns the evidence on an examined transaction.
+func (o *Open) report() lag.Evidence {
+	if o.Closed {
+		return lag.Evidence{Incomplete: true, Reason: lag.OutcomeNotRead, Facts: []string{"The transaction ended while its evidence was read."}}
+	}
+	return o.Evidence
+}
+
+// hangsIn returns those of some examined transactions that hang in a partition.
+func hangsIn(tp logread.TopicPartition, examined []*Open, now time.Time) (hangs []lag.Hang) {
+	for _, o := range examined {
+		if o.Partition == tp && o.Verdict() == lag.Hanging {
+			hangs = append(hangs, lag.Hang{Blocker: o.blocker(now), Evidence: o.Evidence})
+		}
+	}
+	return hangs
+}
+
+// candidates returns the blockers to examine, most important first, the remaining ongoing ones, and
+// those that share their partition with other open transactions.
+func candidates(view *lag.View) (examined, younger, crowded []Blocked) {
+	var ongoing []Blocked
+	for _, topic := range view.Topics {
+		for i := range topic.Partitions {
+			b := Blocked{Partition: logread.TopicPartition{Topic: topic.Name, Number: topic.Partitions[i].Number}, Blocker: topic.Partitions[i].Blocker}
+			if b.Blocker == nil {
+				continue
+			}
+			switch {
+			case !b.Located():
+				continue
+			case b.Verdict.NeedsRepair():
+				examined = append(examined, b)
+			case b.MayRun():
+				ongoing = append(ongoing, b)
+			default:
+				continue
+			}
+			if b.crowded() {
+				crowded = append(crowded, b)
+			}
+		}
+	}
+	slices.SortStableFunc(ongoing, func(a, b Blocked) int { return cmp.Compare(b.Age, a.Age) })
+	oldest := min(len(ongoing), maxOngoing)
+	return append(examined, ongoing[:oldest]...), ongoing[oldest:], crowded
+}
+
+// findBehind returns the transactions that may hang behind blockers.
+func findBehind(ctx context.Context, cluster *logread.Cluster, blockers []Blocked) []*Open {
+	var partitions []logread.TopicPartition
+	holders := make(map[logread.TopicPartition]int64)
+	for _, b := range blockers {
+		p, _ := b.Producer.Get()
+		partitions, holders[b.Partition] = append(partitions, b.Partition), int64(p.ID)
+	}
+	survey, err := Find(ctx, cluster, partitions)
+	if err != nil {
+		return nil // the context has ended, which the blockers' evidence reports
+	}
+	return slices.DeleteFunc(survey.Open, func(o *Open) bool { return !o.MayHang() || o.Producer.ProducerID == holders[o.Partition] })
+}
+
+// blocker describes a hanging transaction as a sweep would once it holds the LSO.
+func (o *Open) blocker(now time.Time) *lag.Blocker {
+	last := time.UnixMilli(o.Producer.LastTimestamp)
+	b := &lag.Blocker{
+		Verdict: lag.Hanging, Reason: lag.ReasonNone, TransactionalID: o.TransactionalID, Coordinator: lag.NoBroker,
+		Continued: o.Continued(), AgeSource: lag.AgeByObservation,
+		Producer: lag.Known(lag.Producer{
+			ID: lag.ProducerID(o.Producer.ProducerID), Epoch: lag.ProducerEpoch(o.Producer.ProducerEpoch), LastTimestamp: last,
+			CoordinatorEpoch: lag.CoordinatorEpoch(o.Producer.CoordinatorEpoch), Start: lag.Known(lag.Offset(o.Producer.CurrentTxnStartOffset)),
+		}),
+	}
+	if o.Producer.LastTimestamp > 0 && last.Before(now) {
+		b.Age, b.AgeSource = now.Sub(last), lag.AgeByProducer
+	}
+	if o.Owner != nil {
+		b.State, b.Coordinator = o.Owner.State, o.Owner.Coordinator
+	}
+	return b
+}
