@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/web/api"
 )
 
 // largeView has 5,000 partitions, 400 groups and 40 blockers of six partitions each.

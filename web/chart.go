@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/monitor/recent"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/web/recent"
 )
 
 // maxCharts is the number of charts on a subject's page.

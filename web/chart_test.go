@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/monitor/recent"
+	"github.com/lso-exporter/lso-exporter/web/recent"
 )
 
 func TestChartLeavesGapsOpen(t *testing.T) {

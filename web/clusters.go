@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
+	"github.com/lso-exporter/lso-exporter/web/api"
 )
 
 // Cluster holds the sources of one cluster's routes.

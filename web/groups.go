@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/web/api"
 )
 
 // stateCell is the state in a row of the groups table. Class selects its colour.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
+	"github.com/lso-exporter/lso-exporter/diagnose/setup"
+	"github.com/lso-exporter/lso-exporter/web/api"
 )
 
 // previewRows is the length of a table that shares its page with others.

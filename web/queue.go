@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
+	"github.com/lso-exporter/lso-exporter/web/api"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/web/api"
 )
 
 func decoded[T any](t *testing.T, h http.Handler, path string) (value T) {

@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/recent"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
+	"github.com/lso-exporter/lso-exporter/diagnose/setup"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/web/api"
+	"github.com/lso-exporter/lso-exporter/web/incident"
+	"github.com/lso-exporter/lso-exporter/web/recent"
 )
 
 // Incident is an abnormal stall or a skip in the status page's history.

@@ -3,9 +3,9 @@ package web
 import (
 	"cmp"
 
-	"github.com/lso-exporter/lso-exporter/internal/monitor/api"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/web/api"
+	"github.com/lso-exporter/lso-exporter/web/incident"
 )
 
 // endings has the endings of incidents whose identifiers do not explain themselves.

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	decision "github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/monitor"
 )
 
 // onsets returns the times at which the exporter's alerts became due, by "ALERT subject". It needs no

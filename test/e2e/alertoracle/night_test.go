@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/alerting"
-	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/metrics"
+	"github.com/lso-exporter/lso-exporter/monitor"
 	"github.com/lso-exporter/lso-exporter/test/internal/grafana"
 	"github.com/lso-exporter/lso-exporter/test/internal/promapi"
 	"github.com/lso-exporter/lso-exporter/test/internal/promserver"

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	decision "github.com/lso-exporter/lso-exporter/judge/alert"
+	"github.com/lso-exporter/lso-exporter/monitor"
 )
 
 // Topics are deleted at this time, when a group that died at failsAt has paged.

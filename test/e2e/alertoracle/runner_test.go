@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/alerting"
-	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	decision "github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/monitor"
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 

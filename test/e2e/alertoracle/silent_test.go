@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
+	"github.com/lso-exporter/lso-exporter/monitor"
 )
 
 // withoutQuorum returns a cluster whose controller never fences a broker or shrinks an ISR.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lso-exporter/lso-exporter/internal/monitor"
+	"github.com/lso-exporter/lso-exporter/monitor"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 

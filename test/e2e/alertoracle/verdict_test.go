@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	judged "github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
+	"github.com/lso-exporter/lso-exporter/monitor"
 )
 
 // Every story checks that the rules overrule an exporter only to bridge its start. Otherwise an alert

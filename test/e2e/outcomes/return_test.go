@@ -15,8 +15,8 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/monitor"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/monitor"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	finder "github.com/lso-exporter/lso-exporter/recovery/outcomes"
 	"github.com/lso-exporter/lso-exporter/simbroker"

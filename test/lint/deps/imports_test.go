@@ -64,7 +64,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why: "a renderer of views must not depend on the collector",
 	},
 	{
-		packages: []string{"web"}, own: []string{"docs", "internal/manual", "lag", "judge/forecast", "diagnose", "internal/monitor/api", "internal/monitor/incident", "internal/monitor/recent", "internal/monitor/setup", "internal/connect/socket", "judge/alert"}, others: []string{"github.com/prometheus/exporter-toolkit", "github.com/yuin/goldmark"},
+		packages: []string{"web"}, own: []string{"docs", "internal/manual", "lag", "judge/forecast", "diagnose", "web/api", "web/incident", "web/recent", "diagnose/setup", "internal/connect/socket", "judge/alert"}, others: []string{"github.com/prometheus/exporter-toolkit", "github.com/yuin/goldmark"},
 		why: "a renderer of views must not depend on the collector; the status page shows a report, and other handlers are passed in",
 	},
 	{
@@ -163,7 +163,7 @@ func layerBoundaries() (rules []boundary) {
 
 // free are the directories whose packages need no rule. TestSimulatorSharesNoCode and
 // its own tests constrain the simulator.
-var free = []string{"recovery", "judge", "cmd", "internal", "deploy", "test", "simbroker"}
+var free = []string{"diagnose", "web", "monitor", "recovery", "judge", "cmd", "internal", "deploy", "test", "simbroker"}
 
 func TestBoundaries(t *testing.T) {
 	for _, s := range tree(t) {

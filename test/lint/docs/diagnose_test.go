@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
+	"github.com/lso-exporter/lso-exporter/diagnose/setup"
 )
 
 var quoted = regexp.MustCompile("`([a-z_]+)`")

@@ -11,7 +11,7 @@ import (
 
 func TestTheManualHasTheTable(t *testing.T) {
 	const (
-		document = "../../../docs/guides/check-your-setup.md"
+		document = "../../docs/guides/check-your-setup.md"
 		begin    = "<!-- incidents: make generate fills in this table. -->\n\n"
 		end      = "\n<!-- end of incidents -->\n"
 	)

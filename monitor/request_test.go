@@ -111,7 +111,7 @@ func TestReportWithNullsIsRefused(t *testing.T) {
 }
 
 func TestReportIsReadCompletely(t *testing.T) {
-	document, err := os.ReadFile("../../diagnose/testdata/report.json")
+	document, err := os.ReadFile("../diagnose/testdata/report.json")
 	var want diagnose.Report
 	if err := errors.Join(err, json.Unmarshal(document, &want)); err != nil {
 		t.Fatal(err)

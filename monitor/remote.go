@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/diagnose/setup"
 	"github.com/lso-exporter/lso-exporter/internal/input/jsonstream"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/setup"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
 )
 

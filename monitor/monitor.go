@@ -16,13 +16,13 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/recent"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/judge"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/web"
+	"github.com/lso-exporter/lso-exporter/web/incident"
+	"github.com/lso-exporter/lso-exporter/web/recent"
 )
 
 // A Monitor watches one cluster. Its methods are not safe for concurrent use; the

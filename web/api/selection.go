@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/monitor/incident"
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/web/incident"
 )
 
 // The report has a selection's alerts, conditions and transactions. This file finds its rows in the lists
