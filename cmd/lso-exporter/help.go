@@ -1,6 +1,6 @@
 package main
 
-import "github.com/lso-exporter/lso-exporter/internal/app/cli"
+import "github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
 
 const exampleCluster = " --bootstrap-server kafka-1:9092"
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lso-exporter/lso-exporter/internal/app/cli"
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
 )
 
 func TestHelp(t *testing.T) {

@@ -16,9 +16,9 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/simcmd"
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/app/cli"
-	"github.com/lso-exporter/lso-exporter/internal/app/simcmd"
 	"github.com/lso-exporter/lso-exporter/internal/garbage"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 )

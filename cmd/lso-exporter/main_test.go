@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
 	"github.com/lso-exporter/lso-exporter/collector"
-	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"

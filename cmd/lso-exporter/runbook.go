@@ -7,8 +7,8 @@ import (
 	"path"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
 	"github.com/lso-exporter/lso-exporter/docs"
-	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 )
 
 // printRunbook prints a runbook as Markdown. The name may be the runbook's link, because that

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lso-exporter/lso-exporter/internal/app/cli"
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
 	"github.com/lso-exporter/lso-exporter/internal/manual"
 )
 

@@ -14,9 +14,9 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/alerting"
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/recovery/inspect"

@@ -5,8 +5,8 @@ import (
 	"os"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/internal/app/cli"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/web"
 )
