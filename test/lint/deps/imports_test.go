@@ -104,7 +104,7 @@ var boundaries = append(layerBoundaries(), []boundary{
 		why:      "the binary embeds the generated dashboards, not their generator",
 	},
 	{
-		packages: []string{"dashboards/generate"}, own: []string{"internal/manual", "alerting", "config", "lag", "metrics"}, others: []string{"github.com/grafana/grafana-foundation-sdk/go"},
+		packages: []string{"dashboards/internal/generate"}, own: []string{"internal/manual", "alerting", "config", "lag", "metrics"}, others: []string{"github.com/grafana/grafana-foundation-sdk/go"},
 		why: "queries use the catalogue's metrics and label values and the rules' alert names, and colours use the default alert thresholds",
 	},
 	{

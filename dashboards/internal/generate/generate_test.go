@@ -28,7 +28,7 @@ import (
 // The committed files are the generated ones.
 func TestDashboardsAreGenerated(t *testing.T) {
 	for _, l := range layouts() {
-		golden.Check(t, "../"+l.uid+".json", encoded(t, l))
+		golden.Check(t, "../../"+l.uid+".json", encoded(t, l))
 	}
 }
 
@@ -359,7 +359,7 @@ func checkPanels(t *testing.T, l layout) {
 		t.Fatalf("only %d links", len(links))
 	}
 	for _, l := range links {
-		page, err := os.ReadFile(filepath.Join("../../docs", l[1]))
+		page, err := os.ReadFile(filepath.Join("../../../docs", l[1]))
 		if err != nil {
 			t.Error(err)
 			continue
