@@ -3,10 +3,10 @@ package simbroker
 import (
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/simbroker/controller"
-	"github.com/lso-exporter/lso-exporter/simbroker/group"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/group"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/txn"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
-	"github.com/lso-exporter/lso-exporter/simbroker/txn"
 )
 
 // Snapshot is a cluster's internal state at one moment: the controller's metadata and

@@ -3,7 +3,7 @@ package simbroker
 import (
 	"fmt"
 
-	"github.com/lso-exporter/lso-exporter/simbroker/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/controller"
 	"github.com/lso-exporter/lso-exporter/simbroker/sasl"
 )
 

@@ -3,8 +3,8 @@ package commitlog
 import (
 	"fmt"
 
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/producer"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
-	"github.com/lso-exporter/lso-exporter/simbroker/producer"
 )
 
 // Append holds the parameters of an append on the leader.

@@ -25,8 +25,8 @@ import (
 	"sort"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/producer"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
-	"github.com/lso-exporter/lso-exporter/simbroker/producer"
 )
 
 // Log is one replica's log of a partition. It always has an active segment.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/simbroker/acl"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/acl"
 )
 
 // operationCodes maps ACL operations to Kafka's codes.

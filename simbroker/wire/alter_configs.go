@@ -3,7 +3,7 @@ package wire
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/simbroker/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/controller"
 )
 
 // alterConfigs serves AlterConfigs, the non-incremental API, which unsets every

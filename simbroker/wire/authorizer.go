@@ -1,7 +1,7 @@
 package wire
 
 import (
-	"github.com/lso-exporter/lso-exporter/simbroker/acl"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/acl"
 )
 
 // Authorizer authorizes requests. acl.Authorizer implements it. Its methods

@@ -1,8 +1,8 @@
 package wire
 
 import (
-	"github.com/lso-exporter/lso-exporter/simbroker/acl"
-	"github.com/lso-exporter/lso-exporter/simbroker/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/acl"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/controller"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )

@@ -3,8 +3,8 @@ package wire
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/simbroker/acl"
-	"github.com/lso-exporter/lso-exporter/simbroker/group"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/acl"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/group"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 

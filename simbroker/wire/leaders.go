@@ -1,9 +1,9 @@
 package wire
 
 import (
-	"github.com/lso-exporter/lso-exporter/simbroker/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/share"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
-	"github.com/lso-exporter/lso-exporter/simbroker/share"
 )
 
 // leadership identifies a partition's current leader (KIP-951).

@@ -6,8 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/share"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
-	"github.com/lso-exporter/lso-exporter/simbroker/share"
 )
 
 // shareAcknowledge serves ShareAcknowledge (KIP-932).

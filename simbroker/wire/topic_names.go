@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/lso-exporter/lso-exporter/simbroker/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/controller"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/clock"
-	"github.com/lso-exporter/lso-exporter/simbroker/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/controller"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/lso-exporter/lso-exporter/simbroker/acl"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/acl"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
 )
 

@@ -5,16 +5,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/simbroker/controller"
-	"github.com/lso-exporter/lso-exporter/simbroker/group/coordinator"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/group/coordinator"
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/listener"
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/network"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/replica"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/share"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/txn"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
-	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 	"github.com/lso-exporter/lso-exporter/simbroker/sasl"
-	"github.com/lso-exporter/lso-exporter/simbroker/share"
-	"github.com/lso-exporter/lso-exporter/simbroker/txn"
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
-	"github.com/lso-exporter/lso-exporter/simbroker/group"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/group"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/replica"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/share"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/txn"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
-	"github.com/lso-exporter/lso-exporter/simbroker/replica"
-	"github.com/lso-exporter/lso-exporter/simbroker/share"
-	"github.com/lso-exporter/lso-exporter/simbroker/txn"
 	"github.com/lso-exporter/lso-exporter/simbroker/wire"
 )
 

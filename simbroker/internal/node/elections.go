@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/fault"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/replica"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
-	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
 // elections loads and unloads coordinator state as the broker gains and loses

@@ -4,11 +4,11 @@ import (
 	"iter"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
-	"github.com/lso-exporter/lso-exporter/simbroker/group"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/group"
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/network"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/replica"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/share"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
-	"github.com/lso-exporter/lso-exporter/simbroker/replica"
-	"github.com/lso-exporter/lso-exporter/simbroker/share"
 )
 
 // groupEnvironment returns the group coordinator's dependencies.

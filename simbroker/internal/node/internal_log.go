@@ -4,7 +4,7 @@ import (
 	"iter"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
-	"github.com/lso-exporter/lso-exporter/simbroker/group"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/group"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/replica"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
-	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
 // Check verifies the broker's logs. It reports every partition whose offsets are out

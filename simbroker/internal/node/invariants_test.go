@@ -3,8 +3,8 @@ package node
 import (
 	"testing"
 
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/replica"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
-	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
 func TestInOrder(t *testing.T) {

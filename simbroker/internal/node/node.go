@@ -8,15 +8,15 @@
 package node
 
 import (
-	"github.com/lso-exporter/lso-exporter/simbroker/acl"
-	"github.com/lso-exporter/lso-exporter/simbroker/controller"
-	"github.com/lso-exporter/lso-exporter/simbroker/group/coordinator"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/acl"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/group/coordinator"
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/network"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/replica"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/share"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/txn"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
-	"github.com/lso-exporter/lso-exporter/simbroker/replica"
-	"github.com/lso-exporter/lso-exporter/simbroker/share"
-	"github.com/lso-exporter/lso-exporter/simbroker/txn"
 )
 
 // Node holds a broker's components and its network port. Each start recreates the

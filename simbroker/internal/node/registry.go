@@ -1,7 +1,7 @@
 package node
 
 import (
-	"github.com/lso-exporter/lso-exporter/simbroker/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/controller"
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/network"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/clock"
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/fault"
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/network"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/replica"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
-	"github.com/lso-exporter/lso-exporter/simbroker/replica"
 )
 
 // nothing is the metadata of a cluster without topics.

@@ -1,9 +1,9 @@
 package node
 
 import (
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/replica"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/share"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
-	"github.com/lso-exporter/lso-exporter/simbroker/replica"
-	"github.com/lso-exporter/lso-exporter/simbroker/share"
 )
 
 // shareEnvironment returns the share partitions' dependencies.

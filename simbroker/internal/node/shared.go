@@ -4,11 +4,11 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/clock"
-	"github.com/lso-exporter/lso-exporter/simbroker/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/controller"
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/fault"
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/network"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/share"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
-	"github.com/lso-exporter/lso-exporter/simbroker/share"
 )
 
 // Shared is the state that all brokers of a cluster share.

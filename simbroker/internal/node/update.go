@@ -3,12 +3,12 @@ package node
 import (
 	"slices"
 
-	"github.com/lso-exporter/lso-exporter/simbroker/controller"
-	"github.com/lso-exporter/lso-exporter/simbroker/group"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/controller"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/group"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/replica"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/share"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
-	"github.com/lso-exporter/lso-exporter/simbroker/replica"
-	"github.com/lso-exporter/lso-exporter/simbroker/share"
 )
 
 // applyUpdate passes a metadata update to the components.

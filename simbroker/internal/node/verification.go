@@ -1,11 +1,11 @@
 package node
 
 import (
-	"github.com/lso-exporter/lso-exporter/simbroker/group"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/group"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/producer"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/replica"
+	"github.com/lso-exporter/lso-exporter/simbroker/internal/txn"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
-	"github.com/lso-exporter/lso-exporter/simbroker/producer"
-	"github.com/lso-exporter/lso-exporter/simbroker/replica"
-	"github.com/lso-exporter/lso-exporter/simbroker/txn"
 )
 
 // transactionVerifier implements replica.Verifier: AddPartitionsToTxn between

@@ -1,6 +1,0 @@
-package consumer
-
-import "github.com/lso-exporter/lso-exporter/simbroker/group/shard"
-
-// Protocol serves a shard's consumer protocol groups.
-type Protocol struct{ *shard.Shard }

@@ -1,0 +1,6 @@
+package classic
+
+import "github.com/lso-exporter/lso-exporter/simbroker/internal/group/shard"
+
+// Protocol serves the classic groups of a shard.
+type Protocol struct{ *shard.Shard }
