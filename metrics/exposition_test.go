@@ -26,6 +26,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
+	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/judge"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -71,7 +72,7 @@ func ofKafka(page string) string {
 }
 
 func TestPage(t *testing.T) {
-	e := at(0, Options{Cluster: "blue", Build: Build{Version: "v1.2.3", Revision: "abcdef", GoVersion: "go1.26"}, Fingerprint: "0123456789ab"})
+	e := at(0, Options{Cluster: "blue", Build: version.Build{Version: "v1.2.3", Revision: "abcdef", GoVersion: "go1.26"}, Fingerprint: "0123456789ab"})
 	e.Self.Request("Metadata", -2147483648, 3*time.Millisecond, "")
 	e.Self.Request("ListOffsets", 1, 2*time.Millisecond, "")
 	e.Self.Request("ListOffsets", 2, time.Second, lag.MissTimeout)

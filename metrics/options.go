@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lso-exporter/lso-exporter/internal/shard"
+	"github.com/lso-exporter/lso-exporter/internal/version"
 )
 
 // Granularity is the finest level of group series.
@@ -48,7 +49,7 @@ type Options struct {
 	// MemberLag adds the lag of each consumer instance. With Scoped, only the scope's own members count.
 	MemberLag bool
 	// Build and Fingerprint are shown as metrics.
-	Build       Build
+	Build       version.Build
 	Fingerprint string
 	// Process gathers the process and Go runtime metrics. It may be nil.
 	Process prometheus.Gatherer

@@ -117,13 +117,6 @@ var alterableLabels = []string{"application", "group", "protocol_type", "topic",
 // durationBuckets range from a loopback response to the longest deadline.
 var durationBuckets = []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
 
-// Build describes the running binary.
-type Build struct {
-	// Version is a release or a Go pseudo-version, and Revision is the commit. Each is
-	// empty if unknown. GoVersion is the compiler's version.
-	Version, Revision, GoVersion string
-}
-
 // Self holds the exporter's own metrics. Its methods are fast and safe for concurrent
 // use.
 type Self struct {

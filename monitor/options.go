@@ -154,7 +154,7 @@ func expositionOptions(c config.Config) metrics.Options {
 		SampleLimit:  c.SampleShare(),
 		Shard:        c.Shard,
 		Without:      registerCollectors(c, &collector.Options{}),
-		Build:        version.Build(),
+		Build:        version.Running(),
 		Fingerprint:  c.Fingerprint(),
 		Process:      metrics.Process(),
 

@@ -7,8 +7,6 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
-
-	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
 // next is the content of the file VERSION: the release that this source is, or leads to. The
@@ -21,8 +19,15 @@ var next string
 // same version as its image.
 var release string
 
-// Build returns the version, and the commit that the Go tool recorded.
-func Build() metrics.Build {
+// Build describes a binary.
+type Build struct {
+	// Version is a release, or the next release with a suffix. Revision is the commit, or empty if
+	// that is unknown. GoVersion is the compiler's version.
+	Version, Revision, GoVersion string
+}
+
+// Running returns the version, and the commit that the Go tool recorded.
+func Running() Build {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		info = &debug.BuildInfo{}
@@ -30,7 +35,7 @@ func Build() metrics.Build {
 	return describe(info)
 }
 
-func describe(info *debug.BuildInfo) metrics.Build {
+func describe(info *debug.BuildInfo) Build {
 	var commit, modified string
 	for _, s := range info.Settings {
 		switch {
@@ -51,12 +56,12 @@ func describe(info *debug.BuildInfo) metrics.Build {
 	default:
 		version += "-devel"
 	}
-	return metrics.Build{Version: version, Revision: commit + modified, GoVersion: runtime.Version()}
+	return Build{Version: version, Revision: commit + modified, GoVersion: runtime.Version()}
 }
 
 // Text returns the line that --version prints.
 func Text() string {
-	b := Build()
+	b := Running()
 	text := "lso-exporter " + b.Version
 	if b.Revision != "" {
 		text += " (" + b.Revision + ")"

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/judge"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -58,7 +59,7 @@ func newExporter(t testing.TB, name string, client collector.Client, now func() 
 	}
 	page.Now, options.Now = now, now
 	page.Fingerprint = "fingerprint"
-	page.Build = metrics.Build{Version: "v0", Revision: "r", GoVersion: "go"}
+	page.Build = version.Build{Version: "v0", Revision: "r", GoVersion: "go"}
 	policy := condition.Policy{HeldAfter: options.LookUpAfter, StillAfter: options.StillAfter, CommitsLastRecord: options.Policy.CommitsLastRecord}
 	pipeline := monitor.NewPipeline(client, options, judge.Options{Conditions: policy}, page)
 	e := &exporter{t: t, name: name, period: options.Period, now: now, client: client, runner: pipeline.Runner, judged: true, sweeps: map[int64]sweepTime{}}

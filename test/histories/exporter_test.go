@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/judge"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -47,7 +48,7 @@ func (a *actor) newExporter(n int, scrapes *[]oracle.Scrape) *exporter {
 	pipeline := monitor.NewPipeline(e, collector.Options{
 		Period: sweepPeriod, LookUpAfter: policy.HeldAfter, StillAfter: policy.StillAfter, Serial: true, Now: now,
 		CensusPeriod: 15 * time.Second, AuditPeriod: time.Minute, Random: a.random.Float64,
-	}, judge.Options{Conditions: policy}, metrics.Options{Now: now, MemberLag: true, Fingerprint: "fingerprint", Build: metrics.Build{Version: "v0", Revision: "r", GoVersion: "go"}})
+	}, judge.Options{Conditions: policy}, metrics.Options{Now: now, MemberLag: true, Fingerprint: "fingerprint", Build: version.Build{Version: "v0", Revision: "r", GoVersion: "go"}})
 	e.runner, e.page = pipeline.Runner, pipeline.Exposition()
 	e.runner.Subscribe(func(v *lag.View) { e.began, e.ended = v.Started, v.Ended })
 	return e

@@ -30,7 +30,7 @@ func Serve(p *cli.Process, loaded *config.Loaded, clusters []Cluster, flags *con
 	}
 	e.probes = probes
 	r := &reloader{environment: p.Environment, flags: flags, exporter: e, output: output, loaded: loaded, hangUps: hangUps}
-	build := version.Build()
+	build := version.Running()
 	var brokers []string
 	for _, cluster := range clusters {
 		brokers = append(brokers, cluster.Kafka.Brokers...)
