@@ -41,26 +41,28 @@ func TestSimulatorIsDeterministic(t *testing.T) {
 	}
 }
 
-// impure are packages that lag must not import, because a view depends only on samples.
+// impure are packages that lag and judge must not import, because a result depends only on samples.
 var impure = []string{"context", "io", "math/rand", "math/rand/v2", "net", "net/http", "os", "sync", "sync/atomic"}
 
 // wallClock are the functions of package time that read or wait for the real clock.
 var wallClock = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "NewTimer", "NewTicker", "Tick"}
 
-func TestLagIsPure(t *testing.T) {
+func TestLagAndJudgeArePure(t *testing.T) {
 	for _, s := range tree(t) {
-		if s.test || !slices.Contains([]string{"lag", "lag/cadence", "lag/outage", "judge/history", "judge/condition"}, s.pkg()) {
+		if s.test || !within(s.pkg(), "lag") && !within(s.pkg(), "judge") {
 			continue
 		}
 		for _, imported := range s.imports {
-			if slices.Contains(impure, imported) {
-				t.Errorf("%s imports %s: lag is arithmetic on samples", s.path, imported)
+			// Other libraries are out too: the types of a Kafka client carry sentinels such as -1.
+			isLibrary := !isStandard(imported) && !within(imported, module)
+			if isLibrary || slices.Contains(impure, imported) {
+				t.Errorf("%s imports %s: lag and judge only compute", s.path, imported)
 			}
 		}
 		ast.Inspect(s.syntax, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.GoStmt:
-				t.Errorf("%s: lag starts no goroutine", s.at(n.Pos()))
+				t.Errorf("%s: lag and judge start no goroutine", s.at(n.Pos()))
 			case *ast.SelectorExpr:
 				if of, ok := n.X.(*ast.Ident); ok && of.Name == "time" && slices.Contains(wallClock, n.Sel.Name) {
 					t.Errorf("%s: time.%s: use the sample's time", s.at(n.Pos()), n.Sel.Name)

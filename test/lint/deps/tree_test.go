@@ -34,6 +34,16 @@ func (s source) pkg() string {
 	return dir
 }
 
+// ownImports returns the imported packages of this module, relative to its root.
+func (s source) ownImports() (packages []string) {
+	for _, imported := range s.imports {
+		if own, ok := strings.CutPrefix(imported, module+"/"); ok {
+			packages = append(packages, own)
+		}
+	}
+	return packages
+}
+
 // at formats a position as path:line.
 func (s source) at(pos token.Pos) string {
 	return s.path + ":" + strconv.Itoa(s.set.Position(pos).Line)
@@ -84,6 +94,12 @@ var readTree = sync.OnceValues(func() ([]source, error) {
 	})
 	return all, err
 })
+
+// isStandard reports whether an import path belongs to the standard library.
+func isStandard(imported string) bool {
+	host, _, _ := strings.Cut(imported, "/")
+	return !strings.Contains(host, ".")
+}
 
 // within reports whether a directory or import path is root or below it.
 func within(path, root string) bool { return path == root || strings.HasPrefix(path, root+"/") }
