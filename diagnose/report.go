@@ -265,3 +265,16 @@ func (r *reporter) partition(topic string, number int32) *lag.PartitionView {
 	}
 	return history.Partition(t, number)
 }
+
+// alertOn returns the alert of a kind on a subject, or nil if there is none or it has ended.
+func (r *reporter) alertOn(kind *condition.Kind, subject condition.Subject) *alert.Alert {
+	if r.open == nil {
+		r.open = make(map[alert.Key]*alert.Alert)
+		for i := range r.decided.All {
+			if a := &r.decided.All[i]; a.State != alert.Ended {
+				r.open[a.Key] = a
+			}
+		}
+	}
+	return r.open[alert.Key{Name: kind.Alert, Subject: subject}]
+}
