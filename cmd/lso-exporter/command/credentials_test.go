@@ -1,0 +1,92 @@
+package command
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
+	"github.com/lso-exporter/lso-exporter/test/tokens"
+)
+
+// runIn runs a command line in an environment, and returns its status and all its output.
+func runIn(t *testing.T, environment []string, line string) (status int, output string) {
+	var out bytes.Buffer
+	p := &cli.Process{Stop: t.Context(), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Environment: environment}
+	return Run(p, strings.Fields(line)), out.String()
+}
+
+var podVariables = []string{"POD_NAMESPACE=monitoring", "POD_CONTAINER=lso-exporter", "POD_WORKLOAD=deployment/lso-exporter"}
+
+func TestTheDocumentedTestFailsWithAWrongPassword(t *testing.T) {
+	manual, err := os.ReadFile("../../../docs/reference/client-properties.md")
+	documented := regexp.MustCompile(`(?m)^(kubectl .* -- )?lso-exporter (diagnose.*)$`).FindAllStringSubmatch(string(manual), -1)
+	if err != nil || len(documented) != 2 {
+		t.Fatalf("want one test for a pod and one for elsewhere, got %q: %v", documented, err)
+	}
+	inDirectory(t, func(t *testing.T) {
+		cluster := newSASLCluster(t)
+		file := fmt.Sprintf("kafka: {brokers: [%q], sasl: {mechanism: PLAIN, username: alice, password: %q}}\nweb: {listen_address: ['127.0.0.1:10308']}\n",
+			cluster.Bootstrap()[0], writeSecret(t, ".", "right"))
+		if err := os.WriteFile("lso-exporter.yml", []byte(file), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		inherited := []string{"LSO_EXPORTER_CONFIG_FILE=lso-exporter.yml"}
+		pod := append(inherited, podVariables...)
+		newSiteWith(t, cluster, pod, atFixedPort).await(has(page{sweepSucceeded: 1}))
+		writeSecret(t, ".", "wrong")
+		for _, c := range []struct {
+			environment []string
+			line        string
+			connects    bool
+		}{
+			{nil, documented[0][2], true},
+			{pod, documented[0][2], true},
+			{pod, documented[1][2], true},
+			{inherited, "diagnose", true},
+			{pod, "diagnose", false}, // the command of an alert
+		} {
+			status, output := runIn(t, c.environment, c.line)
+			if failed := status == 2 && strings.Contains(output, "SASL authentication failed"); failed != c.connects {
+				t.Errorf("%s with %q: status %d\n%s", c.line, c.environment, status, output)
+			}
+		}
+	})
+}
+
+func TestPrintedCommandsLackTheValuesOfOAuthFlags(t *testing.T) {
+	const value = "hunter2"
+	inDirectory(t, func(t *testing.T) {
+		s := newFragileWith(t, "", map[string]string{
+			"listeners":                                       "PLAINTEXT://:0,SASL://:0",
+			"listener.security.protocol.map":                  "PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT",
+			"sasl.enabled.mechanisms":                         "OAUTHBEARER",
+			"listener.name.sasl.oauthbearer.sasl.jaas.config": `org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="broker";`,
+		})
+		s.create("orders", fragile)
+		s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("a", "1"))
+		issuer := tokens.NewIssuer(t)
+		issuer.Unsecured, issuer.Clients["exporter"] = true, "right"
+		flags := []string{
+			"--kafka.sasl.mechanism=OAUTHBEARER", "--kafka.sasl.oauth.token-url=http://" + serveHTTP(t, issuer) + "/token?key=" + value,
+			"--kafka.sasl.oauth.client-id=exporter", "--kafka.sasl.oauth.client-secret=" + writeSecret(t, ".", "right"),
+			"--kafka.sasl.oauth.extensions=pool=" + value, "--kafka.sasl.oauth.parameters=password=" + value,
+		}
+		var outputs []string
+		for _, command := range []string{"diagnose", "repair --all", "config print"} {
+			_, output := runIn(t, podVariables, fmt.Sprint(command, " --bootstrap-server=", s.cluster.BootstrapOf("SASL")[0], " ", strings.Join(flags, " ")))
+			outputs = append(outputs, output)
+		}
+		_, served := get(t, newSiteWith(t, newSASLCluster(t), podVariables, flags...).base+"/config")
+		for _, output := range append(outputs, served) {
+			if strings.Contains(output, value) || !strings.Contains(output, "pool=<secret>") {
+				t.Errorf("want only the extension's name in\n%s", output)
+			}
+		}
+	})
+}

@@ -1,0 +1,41 @@
+package command
+
+import "github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
+
+const exampleCluster = " --bootstrap-server kafka-1:9092"
+
+var (
+	connectionFlags = []string{"kafka.brokers", "command-config"}
+	clusterFlags    = append([]string{"cluster"}, connectionFlags...)
+	servingFlags    = append([]string{"granularity", "sample-limit", "topics.include", "groups.include", "web.listen-address"}, clusterFlags...)
+)
+
+// guides holds the examples and common settings that --help opens with.
+var guides = map[string]cli.Guide{
+	"": {Settings: connectionFlags, Examples: []string{
+		"demo",
+		"serve" + exampleCluster,
+		"diagnose" + exampleCluster + " --command-config client.properties",
+	}},
+	"serve": {Settings: servingFlags, Examples: []string{
+		"serve" + exampleCluster + " --command-config client.properties",
+		"serve --config.file lso-exporter.yml",
+	}},
+	"diagnose": {Settings: clusterFlags, Examples: []string{
+		"diagnose" + exampleCluster + " --command-config client.properties",
+		"diagnose" + exampleCluster + " --group billing --output json",
+		"diagnose --exporter localhost:10308 --group billing",
+	}},
+	"inspect": {Settings: clusterFlags, Examples: []string{"inspect" + exampleCluster + " --topic ledger --partition 0"}},
+	"repair":  {Settings: clusterFlags, Examples: []string{"repair" + exampleCluster + " --all"}},
+	"restore": {Settings: clusterFlags, Examples: []string{"restore" + exampleCluster + " --backup incident.jsonl"}},
+	"rules": {Settings: []string{"cluster", "alerts.stalled", "alerts.group-lag"}, Examples: []string{
+		"rules --alerts.stalled 5m",
+		"rules --format prometheusrule --namespace monitoring",
+	}},
+	"config check": {Settings: connectionFlags, Examples: []string{"config check --config.file lso-exporter.yml"}},
+	"config print": {Settings: connectionFlags, Examples: []string{"config print --command-config client.properties"}},
+	"demo":         {Examples: []string{"demo --for 5m"}},
+	"sim":          {Examples: []string{"sim --brokers 1 --kafka.listen-address 127.0.0.1:9092"}},
+	"scenario run": {Examples: []string{"scenario run scenario.txt", "scenario run" + exampleCluster + " scenario.txt"}},
+}

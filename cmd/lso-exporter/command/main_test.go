@@ -1,0 +1,328 @@
+package command
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
+	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
+	"github.com/lso-exporter/lso-exporter/metrics"
+	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/memnet"
+)
+
+// execute runs a command line that ends by itself.
+func execute(t *testing.T, arguments ...string) (status int, stdout, stderr string) {
+	t.Helper()
+	var out, errs bytes.Buffer
+	p := &cli.Process{Stop: context.Background(), Stdout: &out, Stderr: &errs}
+	status = Run(p, arguments)
+	return status, out.String(), errs.String()
+}
+
+func TestExitStatus(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("bad.yml", []byte("sweep:\n  intervall: 10s\nlog:\n  level: loud\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile("good.yml", []byte("kafka:\n  brokers: [kafka-1:9092]\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer taken.Close()
+	address := taken.Addr().String()
+	bad := `bad.yml:2: sweep.intervall is an unknown key; did you mean sweep.interval?
+bad.yml:4: invalid log.level "loud": must be one of trace, debug, info, warn, error
+`
+	tests := []struct {
+		arguments string
+		status    int
+		stderr    string
+	}{
+		{"config check --config.file=good.yml", cli.ExitOK, ""},
+		{"config check --config.file=bad.yml", cli.ExitUsage, bad},
+		{"config print --config.file=bad.yml", cli.ExitUsage, bad},
+		{"serve --config.file=bad.yml", cli.ExitUsage, bad},
+		{"--config.file=bad.yml", cli.ExitUsage, bad},
+		{"--config.file=missing.yml", cli.ExitUsage, "missing.yml: cannot be read (no such file or directory); check the path\n"},
+		{"config check", cli.ExitUsage, `configuration: kafka.brokers is required; pass --bootstrap-server HOST:PORT, or set it in the file or in LSO_EXPORTER_KAFKA_BROKERS` + "\n"},
+		{"config print", cli.ExitOK, ""},
+		{"config schema", cli.ExitOK, ""},
+		{"version", cli.ExitOK, ""},
+		{"--version", cli.ExitOK, ""},
+		{"--help", cli.ExitOK, ""},
+		{"serve --help", cli.ExitOK, ""},
+		{"help", cli.ExitOK, ""},
+		{"help config print", cli.ExitOK, ""},
+		{"--sweep.intervall=3s", cli.ExitUsage, `command line: --sweep.intervall is an unknown flag; did you mean --sweep.interval?` + "\n"},
+		{"--kafka.brokers=127.0.0.1:1 --web.listen-address=" + address, cli.ExitFailed,
+			"lso-exporter: listen on " + address + ": listen tcp " + address + ": bind: address already in use\n"},
+	}
+	for _, test := range tests {
+		t.Run(test.arguments, func(t *testing.T) {
+			status, stdout, stderr := execute(t, strings.Fields(test.arguments)...)
+			if status != test.status || stderr != test.stderr {
+				t.Errorf("status %d, %q; want %d, %q", status, stderr, test.status, test.stderr)
+			}
+			if (status == cli.ExitOK) != (stdout != "") {
+				t.Errorf("status %d and %q on standard output", status, stdout)
+			}
+		})
+	}
+}
+
+// An invalid command line is reported in one line, like every error.
+func TestCommandLineErrors(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for arguments, want := range map[string]string{
+		"":                                  `" " is an empty argument; remove it, or set the shell variable in it; see lso-exporter serve --help`,
+		"servee":                            `"servee" is not a command; did you mean serve?`,
+		"help me":                           `"me" is not a command; use one of serve, diagnose, inspect, repair, restore, demo, sim, `,
+		"frobnicate":                        `"frobnicate" is not a command; use one of serve, diagnose, inspect, repair, restore, demo, sim, `,
+		"config":                            `"config" requires a subcommand: one of check, schema, print`,
+		"config chekc":                      `"chekc" is not a command; did you mean check?`,
+		"serve now":                         `"now" is an unexpected argument; remove it, or pass it as --FLAG=VALUE; see lso-exporter serve --help`,
+		"--log.level=debug config check":    `"config" comes after a flag or another command; put the command first`,
+		"--kafka.broker=a:1":                `--kafka.broker is an unknown flag; did you mean --kafka.brokers?`,
+		"-kafka.brokers=a:1":                `-kafka.brokers is an unknown flag; did you mean --kafka.brokers?`,
+		"--colour=red":                      `--colour is an unknown flag; remove it; see lso-exporter serve --help`,
+		"--kafka.sasl.passwrd=hunter2":      `--kafka.sasl.passwrd is an unknown flag; did you mean --kafka.sasl.password?`,
+		"--no-collector.group":              `--no-collector.group is an unknown flag; did you mean --no-collector.groups?`,
+		"--collector.groups=maybe":          `invalid --collector.groups "maybe": must be true or false`,
+		"--sweep.interval":                  `--sweep.interval requires a value; use --sweep.interval=VALUE`,
+		"--sweep.interval --log.level=x":    `--sweep.interval requires a value; use --sweep.interval=VALUE`,
+		"--cluster=a --cluster=b":           `--cluster is given twice; remove one of the two`,
+		"sim --brokers=x":                   `invalid --brokers "x": must be an integer from 1 to 26`,
+		"sim --brokers=27":                  `invalid --brokers "27": must be an integer from 1 to 26`,
+		"sim --kafka.listen-address=x":      `invalid --kafka.listen-address "x": must include a port, such as :10308 or 127.0.0.1:10308`,
+		"sim --kafka.listen-address=:65534": `invalid --kafka.listen-address ":65534": leaves too few ports for 3 brokers; use a lower port`,
+		"sim --control.listen-address=x":    `invalid --control.listen-address "x": must include a port, such as :10308 or 127.0.0.1:10308`,
+		"sim --control.listen-address=:1":   `invalid --control.listen-address ":1": must be a loopback address (127.0.0.1, [::1] or localhost), because the control API has no authentication`,
+		"sim --vendor=kafka-39":             `invalid --vendor "kafka-39": must be one of ` + strings.Join(simbroker.Vendors(), ", ") + `; did you mean kafka-3.9?`,
+		"demo --for=x":                      `invalid --for "x": must be a duration with a unit (ms, s, m, h, d or w), such as 10s or 1m30s`,
+		"demo --for=-1s":                    `invalid --for "-1s": must be at least 0s`,
+		"demo --sweep.interval=1ms":         `invalid --sweep.interval "1ms": must be at least 100ms`,
+		"demo --web.listen-address=10308":   `invalid --web.listen-address "10308": entry "10308" must be host:port, such as :10308 or 127.0.0.1:10308`,
+		"@missing":                          `"@missing" names a file of arguments that cannot be read (open missing: no such file or directory); check the path, or remove the @`,
+		"sim --scenario=missing":            `invalid --scenario "missing": cannot be read (no such file or directory); check the path`,
+		"sim --server.properties=missing":   `invalid --server.properties "missing": cannot be read (no such file or directory); check the path`,
+		"sim --property=x":                  `--property must be NAME=VALUE`,
+		"diagnose --output=xml":             `invalid --output "xml": must be one of text, json`,
+		"diagnose --wait=soon":              `invalid --wait "soon": must be a duration with a unit (ms, s, m, h, d or w), such as 10s or 1m30s`,
+	} {
+		words := strings.Fields(arguments)
+		if arguments == "" {
+			words = []string{""}
+		}
+		status, stdout, stderr := execute(t, words...)
+		if status != cli.ExitUsage || stdout != "" || !strings.HasPrefix(stderr, "command line: "+want) || strings.Count(stderr, "\n") != 1 {
+			t.Errorf("%s: status %d, %q, %q; want command line: %s", arguments, status, stdout, stderr, want)
+		}
+	}
+}
+
+// serve reads the process environment, and flags take precedence.
+func TestEnvironment(t *testing.T) {
+	var out, errs bytes.Buffer
+	p := &cli.Process{
+		Stop: context.Background(), Stdout: &out, Stderr: &errs,
+		Environment: []string{"LSO_EXPORTER_KAFKA_BROKERS=kafka-1:9092", "LSO_EXPORTER_CLUSTER=blue"},
+	}
+	if status := Run(p, []string{"config", "print", "--cluster=green"}); status != cli.ExitOK {
+		t.Fatalf("status %d: %s", status, &errs)
+	}
+	for _, want := range []string{`brokers: ["kafka-1:9092"]`, `cluster: "green"`, "LSO_EXPORTER_KAFKA_BROKERS; source: environment\n", "LSO_EXPORTER_CLUSTER; source: command line\n"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("no %s in\n%s", want, &out)
+		}
+	}
+}
+
+// If no broker responds, the exporter still serves, reports why it is not ready
+// and shuts down on request.
+func TestServeWithoutKafka(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		nobody, err := socket.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		address := nobody.Addr().String()
+		nobody.Close()
+
+		stop, cancel := context.WithCancel(context.Background())
+		defer cancel()
+		reader, writer := io.Pipe()
+		p := &cli.Process{Stop: stop, Stdout: io.Discard, Stderr: writer}
+		status := make(chan int, 1)
+		go func() {
+			status <- Run(p, []string{"--kafka.brokers=" + address, "--web.listen-address=127.0.0.1:0", "--sweep.interval=500ms", "--log.format=json"})
+			writer.Close()
+		}()
+		log := &journal{lines: logLines(reader)}
+		listening := log.await(t, "Listening on")
+		base := "http://" + listening["address"].(string)
+		// The reason is logged once, however many sweeps fail.
+		if reason, _ := log.await(t, "no broker reachable")["reason"].(string); !strings.Contains(reason, "refused") {
+			t.Errorf("logged the reason %q, want that the connection was refused", reason)
+		}
+		code, body := get(t, base+"/readyz")
+		if code != http.StatusServiceUnavailable || !strings.Contains(body, "no broker reachable") || !strings.Contains(body, "refused") {
+			t.Errorf("/readyz: %d %q, want 503 and the reason", code, body)
+		}
+		code, body = get(t, base+"/healthz")
+		if code != http.StatusOK {
+			t.Errorf("/healthz: %d %q", code, body)
+		}
+		// Once a second sweep has failed, the reason was not logged a second time.
+		again := regexp.MustCompile(`lso_exporter_sweeps_total\{result="failed"\} ([2-9]|\d\d+)\n`)
+		deadline := time.After(10 * time.Second)
+		for poll := time.NewTicker(20 * time.Millisecond); !again.MatchString(body); {
+			select {
+			case <-poll.C:
+			case <-deadline:
+				t.Fatalf("no second sweep:\n%s", body)
+			}
+			code, body = get(t, base+"/metrics")
+			if code != http.StatusOK || strings.Contains(body, "\nkafka_") {
+				t.Fatalf("/metrics: %d\n%s", code, body)
+			}
+		}
+		cancel()
+		if n := log.count("no broker reachable"); n != 1 {
+			t.Errorf("the reason was logged %d times", n)
+		}
+		if got := <-status; got != cli.ExitOK {
+			t.Errorf("status %d after a stop, want 0", got)
+		}
+	})
+}
+
+// logLines decodes JSON log lines as they come.
+func logLines(r io.Reader) <-chan map[string]any {
+	lines := make(chan map[string]any, 1000)
+	go func() {
+		defer close(lines)
+		for scanner := bufio.NewScanner(r); scanner.Scan(); {
+			line := make(map[string]any)
+			if json.Unmarshal(scanner.Bytes(), &line) != nil {
+				line["message"] = scanner.Text()
+			}
+			lines <- line
+		}
+	}()
+	return lines
+}
+
+// A journal holds the log lines so far, in any order.
+type journal struct {
+	lines <-chan map[string]any
+	seen  []map[string]any
+}
+
+// await waits for the first line with the given message and returns it.
+func (j *journal) await(t *testing.T, message string) map[string]any {
+	t.Helper()
+	for _, line := range j.seen {
+		if line["message"] == message {
+			return line
+		}
+	}
+	timeout := time.After(time.Minute) // several sweeps
+	for {
+		select {
+		case line, ok := <-j.lines:
+			if !ok {
+				t.Fatalf("the log ended before %q", message)
+			}
+			j.seen = append(j.seen, line)
+			if line["message"] == message {
+				return line
+			}
+		case <-timeout:
+			t.Fatalf("no log line %q", message)
+		}
+	}
+}
+
+// count returns how many lines have a message, when the log has ended.
+func (j *journal) count(message string) (n int) {
+	for line := range j.lines {
+		j.seen = append(j.seen, line)
+	}
+	for _, line := range j.seen {
+		if line["message"] == message {
+			n++
+		}
+	}
+	return n
+}
+
+func get(t *testing.T, url string) (status int, body string) {
+	t.Helper()
+	response, err := http.Get(url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	content, err := io.ReadAll(response.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return response.StatusCode, string(content)
+}
+
+// The exporter's own metrics name results as the collector does.
+func TestSweepResults(t *testing.T) {
+	got := strings.Join(metrics.SweepResults, " ")
+	var want []string
+	for _, r := range []collector.Result{collector.Complete, collector.Partial, collector.Failed, collector.Skipped} {
+		want = append(want, string(r))
+	}
+	if got != strings.Join(want, " ") {
+		t.Errorf("metrics.SweepResults is %q, want %q", got, want)
+	}
+}
+
+func TestRefusalsQuoteNoSecret(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, content := range map[string]string{"e.properties": "ssl.key.password=SEKRET", "e.yml": "password SEKRET", "cr.txt": "# title\rSEKRET\r"} {
+		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for arguments, want := range map[string]string{ // separated by |
+		"config|check|--command-property=sasl.password=SEKRET":         "--command-property is an unknown flag",
+		"config|check|--user=alice:SEKRET":                             "--user is an unknown flag",
+		"config|check|-pSEKRET":                                        "-p is an unknown flag",
+		"config|check|--kafka.sasl.password SEKRET":                    "use --kafka.sasl.password=VALUE",
+		"config|check|--collector.audit|no|sasl.password=SEKRET":       "argument 5 is an unexpected argument",
+		"config|check|a\nSEKRET":                                       "argument 3 is an unexpected argument",
+		"config|a=\"SEKRET\"":                                          "argument 2 is not a command",
+		"config|check|--bootstrap-server|Endpoint=sb://x/;Key=SEKRET=": "not a connection string",
+		"sim|--kafka.listen-address=u:SEKRET@h:1":                      "without credentials",
+		"sim|--kafka.listen-address=u:SEKRET":                          "must have a port",
+		"config|check|--bootstrap-server=alice:SEKRET":                 "must have a port",
+		"scenario|run|e.properties":                                    "e.properties:1: unknown command; check that",
+		"sim|--scenario=e.yml":                                         "e.yml:1: unknown command password;",
+		"scenario|run|cr.txt":                                          "cr.txt:2: unknown command;",
+	} {
+		status, _, stderr := execute(t, strings.Split(arguments, "|")...)
+		if status != cli.ExitUsage || !strings.Contains(stderr, want) || strings.Contains(stderr, "SEKRET") || strings.Count(stderr, "\n") != 1 {
+			t.Errorf("%s: status %d, %q; want %q", arguments, status, stderr, want)
+		}
+	}
+}

@@ -1,0 +1,145 @@
+package command
+
+import (
+	"encoding/base64"
+	"fmt"
+	"os"
+	"regexp"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/recovery/proof"
+)
+
+// The release 33b05fb7 wrote testdata/backup-v2.jsonl for these transactions.
+func TestRestoreOpensAVersion2Backup(t *testing.T) {
+	content, err := os.ReadFile("testdata/backup-v2.jsonl")
+	inDirectory(t, func(t *testing.T) {
+		s := newFragile(t, "")
+		s.must(err)
+		s.create("orders", fragile)
+		s.create("payments", fragile)
+		s.create("copies", fragile)
+		writer := s.writer("app")
+		keyed := &kgo.Record{Topic: "orders", Key: []byte{0, 0xff}, Value: []byte("b"), Headers: []kgo.RecordHeader{{Key: "trace", Value: []byte("1")}}}
+		s.leaveOpen(writer, kgo.TryCommit, record("orders", 0, "a"), keyed, record("payments", 0, "p"))
+		s.leaveOpen(writer, kgo.TryAbort, record("orders", 0, "aborted"))
+		producer := s.abortByHand("orders")
+		s.abortByHand("payments")
+
+		s.must(os.WriteFile("foreign.jsonl", content, 0o600))
+		s.command(0, "restore --backup foreign.jsonl --source-topic orders --topic copies --execute", "Records restored: 2")
+		s.mustShow("copies", 0, "a", "b")
+		if got := s.visible("copies", 0)[1]; string(got.Key) != string(keyed.Key) || len(got.Headers) == 0 || got.Headers[0].Key != "trace" {
+			t.Errorf("the copy has key %q and headers %q", got.Key, got.Headers)
+		}
+
+		// The simulator draws the identities that the file refers to.
+		meta, err := s.admin.Metadata(t.Context())
+		s.must(err)
+		local := regexp.MustCompile(`"cluster_id":"[^"]*"`).ReplaceAll(content, fmt.Appendf(nil, `"cluster_id":%q`, meta.Cluster))
+		local = regexp.MustCompile(`"producer_id":\d+`).ReplaceAll(local, fmt.Appendf(nil, `"producer_id":%d`, producer))
+		s.must(os.WriteFile("saved.jsonl", local, 0o600))
+		s.command(0, "restore --backup saved.jsonl --execute", "Records restored: 3")
+		s.mustShow("orders", 0, "a", "b")
+		s.mustShow("payments", 0, "p")
+	})
+}
+
+// newReleasedHang leaves the transactions open for which the release 5241a526 wrote
+// testdata/backup-v3.jsonl and testdata/proof-v1.json.
+func newReleasedHang(t *testing.T) *site {
+	s := newOrders(t)
+	writer := s.writer("app")
+	binary := &kgo.Record{Topic: "orders", Key: []byte{0, 0xff}, Value: []byte("b"), Headers: []kgo.RecordHeader{{Key: "id\xff", Value: []byte("1")}}}
+	s.leaveOpen(writer, kgo.TryCommit, record("orders", 0, "a"), binary, &kgo.Record{Topic: "orders", Key: []byte("deleted")})
+	s.leaveOpen(writer, kgo.TryAbort, record("orders", 0, "aborted"))
+	return s
+}
+
+// identities returns the IDs that the simulator has drawn for the cluster, "orders" and "app".
+func (s *site) identities() (cluster, topic string, producer int64) {
+	meta, err := s.admin.Metadata(s.t.Context(), "orders")
+	s.must(err)
+	listed, err := s.admin.ListTransactions(s.t.Context(), nil, nil)
+	s.must(err)
+	id := meta.Topics["orders"].ID
+	return meta.Cluster, base64.RawURLEncoding.EncodeToString(id[:]), listed["app"].ProducerID
+}
+
+func TestRestoreOpensAVersion3Backup(t *testing.T) {
+	content, err := os.ReadFile("testdata/backup-v3.jsonl")
+	inDirectory(t, func(t *testing.T) {
+		s := newReleasedHang(t)
+		s.must(err)
+		s.abortByHand("orders")
+		cluster, topic, producer := s.identities()
+		identity := fmt.Appendf(nil, `"version":3,"cluster_id":%q,"topic":"orders","topic_id":%q,"partition":0,"partition_count":1,"transactional_id":"app","producer_id":%d`, cluster, topic, producer)
+		s.must(os.WriteFile("saved.jsonl", regexp.MustCompile(`"version":3,.*?"producer_id":\d+`).ReplaceAll(content, identity), 0o600))
+		s.command(0, restoreAll, "Records restored: 3", "Skipped 1: the transaction was aborted")
+		s.mustShow("orders", 0, "a", "b", "")
+		got := s.visible("orders", 0)
+		if string(got[1].Key) != "\x00\xff" || got[1].Headers[0].Key != "id\xff" || got[2].Value != nil {
+			t.Errorf("the copies are %+v and %+v", got[1], got[2])
+		}
+	})
+}
+
+func TestRepairDecidesFromAVersion1Proof(t *testing.T) {
+	content, err := os.ReadFile("testdata/proof-v1.json")
+	inDirectory(t, func(t *testing.T) {
+		s := newReleasedHang(t)
+		s.must(err)
+		p, err := proof.Decode(content)
+		s.must(err)
+		p.ClusterID, p.TopicID, p.ProducerID = s.identities()
+		local, err := p.Encode()
+		s.must(err)
+		s.must(os.WriteFile("proof.json", local, 0o600))
+		s.compactStateLog()
+		s.command(0, "repair --all", "Outcome: unknown")
+		s.command(0, repairAll+" --proof proof.json", "Outcome: merged", "produced again: 3")
+		s.mustShow("orders", 0, "a", "b", "")
+	})
+}
+
+// The release 8133b021 wrote testdata/backup-v4.jsonl for the transactions of newReleasedHang. Its
+// checksums cover the cluster's ID, so the test restores the unchanged file into another topic.
+func TestRestoreOpensAVersion4Backup(t *testing.T) {
+	content, err := os.ReadFile("testdata/backup-v4.jsonl")
+	inDirectory(t, func(t *testing.T) {
+		s := newFragile(t, "")
+		s.must(err)
+		s.create("copies", fragile)
+		s.must(os.WriteFile("saved.jsonl", content, 0o600))
+		s.command(0, restoreAll+" --source-topic orders --topic copies", "Records restored: 3", "Skipped 1: the transaction was aborted")
+		s.mustShow("copies", 0, "a", "b", "")
+	})
+}
+
+// The release 8133b021 wrote testdata/proof-v2.json for a committed transaction with an offset commit.
+func TestRepairDecidesFromAVersion2Proof(t *testing.T) {
+	content, err := os.ReadFile("testdata/proof-v2.json")
+	inDirectory(t, func(t *testing.T) {
+		s := newOrders(t)
+		s.must(err)
+		writer := s.writer("app")
+		s.process(writer, 1)
+		s.endOffline(writer, kgo.TryCommit)
+		p, err := proof.Decode(content)
+		s.must(err)
+		if len(p.OpenOffsets) != 1 {
+			t.Errorf("the proof has the offset commits %+v, want one", p.OpenOffsets)
+		}
+		p.ClusterID, p.TopicID, p.ProducerID = s.identities()
+		local, err := p.Encode()
+		s.must(err)
+		s.must(os.WriteFile("proof.json", local, 0o600))
+		_, _, err = s.writer("app").ProducerID(t.Context()) // a new session replaces the coordinator's state
+		s.must(err)
+		s.compactStateLog()
+		s.command(0, "repair --topic orders", "Outcome: unknown")
+		s.command(0, "repair --topic orders --proof proof.json", "Outcome: committed")
+	})
+}
