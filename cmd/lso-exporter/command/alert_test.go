@@ -37,7 +37,7 @@ func (s *site) alerts(query string) []diagnose.Alert {
 }
 
 // diagnoseBeside runs diagnose with the settings of the site's exporter, as kubectl exec does.
-func (s *site) diagnoseBeside(arguments ...string) diagnosis {
+func (s *site) diagnoseBeside(arguments ...string) commandResult {
 	return s.diagnoseInPod(append(podVariables, "LSO_EXPORTER_WEB_LISTEN_ADDRESS="+strings.TrimPrefix(s.base, "http://")), arguments...)
 }
 

@@ -16,8 +16,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/tokens"
 )
 
-const sweepSucceeded = "lso_exporter_last_sweep_success{}"
-
 // newSASLCluster starts a broker that accepts alice's password "right" and unsigned
 // tokens. Its sessions last one minute.
 func newSASLCluster(t *testing.T) *simbroker.Cluster {
@@ -70,7 +68,7 @@ func TestFailedAuthenticationBacksOff(t *testing.T) {
 		}
 		writeSecret(t, dir, "right")
 		time.Sleep(10 * time.Second)
-		if s.scrape()[sweepSucceeded] != 1 {
+		if s.scrape()[sweepSuccess] != 1 {
 			t.Error("the next sweep did not use the corrected password")
 		}
 	})

@@ -16,7 +16,7 @@ import (
 )
 
 // diagnoseExporter runs diagnose against the site's exporter. The brokers that it is given do not exist.
-func (s *site) diagnoseExporter(arguments ...string) diagnosis {
+func (s *site) diagnoseExporter(arguments ...string) commandResult {
 	return diagnoseAt("127.0.0.1:1", append([]string{"--exporter=" + strings.TrimPrefix(s.base, "http://")}, arguments...)...)
 }
 

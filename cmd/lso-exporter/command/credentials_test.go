@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"regexp"
@@ -10,15 +9,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
 	"github.com/lso-exporter/lso-exporter/test/tokens"
 )
 
-// runIn runs a command line in an environment, and returns its status and all its output.
 func runIn(t *testing.T, environment []string, line string) (status int, output string) {
-	var out bytes.Buffer
-	p := &cli.Process{Stop: t.Context(), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Environment: environment}
-	return Run(p, strings.Fields(line)), out.String()
+	r := run(t.Context(), environment, "", strings.Fields(line)...)
+	return r.status, r.stdout + r.stderr
 }
 
 var podVariables = []string{"POD_NAMESPACE=monitoring", "POD_CONTAINER=lso-exporter", "POD_WORKLOAD=deployment/lso-exporter"}
@@ -38,7 +34,7 @@ func TestTheDocumentedTestFailsWithAWrongPassword(t *testing.T) {
 		}
 		inherited := []string{"LSO_EXPORTER_CONFIG_FILE=lso-exporter.yml"}
 		pod := append(inherited, podVariables...)
-		newSiteWith(t, cluster, pod, atFixedPort).await(has(page{sweepSucceeded: 1}))
+		newSiteWith(t, cluster, pod, atFixedPort).await(has(page{sweepSuccess: 1}))
 		writeSecret(t, ".", "wrong")
 		for _, c := range []struct {
 			environment []string

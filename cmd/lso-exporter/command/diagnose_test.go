@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -32,12 +32,9 @@ func newUnmonitored(t *testing.T, properties map[string]string) *site {
 		"offsets.topic.num.partitions":         "3",
 		"transaction.state.log.num.partitions": "3",
 	}
-	for name, value := range properties {
-		all[name] = value
-	}
+	maps.Copy(all, properties)
 	cluster := startCluster(t, simbroker.Config{Brokers: 3, Properties: all})
-	client := connect(t, cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	return &site{t: t, cluster: cluster, client: client, admin: kadm.NewClient(client)}
+	return siteOf(t, cluster)
 }
 
 // writer is a client that writes in transactions.
@@ -69,29 +66,26 @@ func (s *site) end(cl *kgo.Client, how kgo.TransactionEndTry) {
 	}
 }
 
-// diagnosis is the result of one run of the command.
-type diagnosis struct {
+// commandResult is what one run of a command leaves.
+type commandResult struct {
 	status         int
 	stdout, stderr string
 }
 
 // diagnose runs the command.
-func (s *site) diagnose(arguments ...string) diagnosis {
+func (s *site) diagnose(arguments ...string) commandResult {
 	return diagnoseAt(strings.Join(s.cluster.Bootstrap(), ","), arguments...)
 }
 
-// diagnoseAt runs the command against some brokers.
-func diagnoseAt(brokers string, arguments ...string) diagnosis {
-	var out, errs bytes.Buffer
-	p := &cli.Process{Stop: context.Background(), Stdout: &out, Stderr: &errs, Environment: []string{"LSO_EXPORTER_KAFKA_BROKERS=" + brokers}}
-	status := Run(p, append([]string{"diagnose"}, arguments...))
-	return diagnosis{status, out.String(), errs.String()}
+// diagnoseAt runs diagnose against some brokers.
+func diagnoseAt(brokers string, arguments ...string) commandResult {
+	return run(context.Background(), []string{"LSO_EXPORTER_KAFKA_BROKERS=" + brokers}, "", append([]string{"diagnose"}, arguments...)...)
 }
 
 // awaitDiagnosis runs the command until its report holds a text.
-func (s *site) awaitDiagnosis(text string, arguments ...string) diagnosis {
+func (s *site) awaitDiagnosis(text string, arguments ...string) commandResult {
 	s.t.Helper()
-	var d diagnosis
+	var d commandResult
 	kit.Await(s.t, patience, time.Second, func() string {
 		d = s.diagnose(arguments...)
 		if strings.Contains(d.stdout, text) {
@@ -104,7 +98,7 @@ func (s *site) awaitDiagnosis(text string, arguments ...string) diagnosis {
 
 // mustSay checks the exit status and matches report lines against regular
 // expressions.
-func (d diagnosis) mustSay(t *testing.T, status int, expressions ...string) {
+func (d commandResult) mustSay(t *testing.T, status int, expressions ...string) {
 	t.Helper()
 	if d.status != status || d.stderr != "" {
 		t.Errorf("exit status %d, want %d; on standard error %q, want nothing\n%s", d.status, status, d.stderr, d.stdout)
@@ -504,22 +498,4 @@ func (s *site) readCommitted(topic string) int {
 		})
 	}
 	return n
-}
-
-// Progress is one transient line on a terminal, and is not printed otherwise.
-func TestProgress(t *testing.T) {
-	var out bytes.Buffer
-	silent := newProgress(&out)
-	silent.show("looking")
-	silent.end()
-	if out.Len() > 0 {
-		t.Errorf("progress in a pipe: %q", &out)
-	}
-	shown := &progress{terminal: &out}
-	shown.show("looking")
-	shown.show("waiting")
-	shown.end()
-	if want := "\r\x1b[Klooking…\r\x1b[Kwaiting…\r\x1b[K"; out.String() != want {
-		t.Errorf("progress %q, want %q", &out, want)
-	}
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -30,9 +29,7 @@ func (s *site) withClosedOutput(line string) {
 
 func TestAClosedOutputEndsNoRepairOrRestore(t *testing.T) {
 	t.Chdir(t.TempDir())
-	s := &site{t: t, cluster: newCluster(t)}
-	s.client = connect(t, s.cluster)
-	s.admin = kadm.NewClient(s.client)
+	s := siteOf(t, newCluster(t))
 	s.create("orders", []int32{1})
 	writer := s.writer("app")
 	s.begin(writer, "orders", 0, 1)

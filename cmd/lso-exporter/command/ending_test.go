@@ -25,7 +25,7 @@ func TestAnIncidentEndsWithItsRepair(t *testing.T) {
 		for comeback, id := range map[string]string{"its old ID": shopID, "a new ID": "shop.billing-1"} {
 			t.Run(c.name+", and it returns with "+comeback, func(t *testing.T) {
 				inDirectory(t, func(t *testing.T) {
-					shop := installation{settings: noLog + " " + atFixedPort}.start(t)
+					shop := installation{settings: withoutLog + " " + atFixedPort}.start(t)
 					if !shop.pages(c) {
 						t.Fatalf("no %s came", c.alert)
 					}

@@ -63,7 +63,7 @@ func TestBlockedGroupHasADeadline(t *testing.T) {
 		connect(t, s.cluster, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit(), kgo.ClientID("worker-1"))
 		s.begin(s.writer("import-7"), "orders", 0, 3)
 		time.Sleep(7*time.Minute + 30*time.Second)
-		for _, d := range []diagnosis{s.diagnoseExporter("--group=billing"), s.diagnose("--group=billing")} {
+		for _, d := range []commandResult{s.diagnoseExporter("--group=billing"), s.diagnose("--group=billing")} {
 			d.mustSay(t, 1, `^Group billing on orders is about to lose unread records to retention`, `Assigned to worker-1 at 127\.0\.0\.1`, `records in 2 m \d+ s at the earliest`,
 				`^    kafka-configs.sh --bootstrap-server \S+ --alter --entity-type topics --entity-name orders --add-config retention.ms=3600000$`)
 		}

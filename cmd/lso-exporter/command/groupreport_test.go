@@ -134,7 +134,7 @@ func TestAGroupsReportCoversAllThatItReads(t *testing.T) {
 				if c.want == blocked {
 					s.mustServe("/?group=warehouse", "Group warehouse on view-0 is blocked: transaction snapshot-0")
 				}
-				for _, d := range []diagnosis{s.diagnoseExporter("--group=warehouse"), s.diagnose(append(c.flags, "--group=warehouse")...)} {
+				for _, d := range []commandResult{s.diagnoseExporter("--group=warehouse"), s.diagnose(append(c.flags, "--group=warehouse")...)} {
 					d.mustSay(t, status, c.want)
 					s.mustLack(d.stdout, "may be stuck")
 				}
@@ -149,7 +149,7 @@ func TestAHangBlocksAGroupBeforeItsFirstCommit(t *testing.T) {
 		s.joinWarehouse(kgo.ConsumeTopics("orders", "view"), kgo.InstanceID("warehouse-0"))
 		sidecar := newSidecar(t, s.cluster, "warehouse-0")
 		time.Sleep(pastExporterStart)
-		reports := []func(...string) diagnosis{s.diagnose, s.diagnoseExporter, sidecar.diagnoseExporter}
+		reports := []func(...string) commandResult{s.diagnose, s.diagnoseExporter, sidecar.diagnoseExporter}
 		for _, report := range reports {
 			report("--group=warehouse").mustSay(t, 0)
 		}
@@ -166,17 +166,6 @@ func TestAHangBlocksAGroupBeforeItsFirstCommit(t *testing.T) {
 				t.Errorf("an alert on the group: %+v", a)
 			}
 		}
-	})
-}
-
-func TestUndeliveredRecordsConcernAGroupWithoutACommit(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newOrders(t)
-		exporter := s.loseAfterPage(2)
-		s.joinWarehouse(kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
-		exporter.awaitUndelivered()
-		time.Sleep(time.Minute)
-		exporter.diagnoseExporter("--group=warehouse").mustSay(t, 1, `has committed records that were aborted`)
 	})
 }
 

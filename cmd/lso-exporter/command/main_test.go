@@ -9,26 +9,26 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
-	"github.com/lso-exporter/lso-exporter/collector"
-	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
-	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker"
-	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
-// execute runs a command line that ends by itself.
+// run runs a command line to its end.
+func run(stop context.Context, environment []string, stdin string, arguments ...string) commandResult {
+	var stdout, stderr strings.Builder
+	p := &cli.Process{Stop: stop, Environment: environment, Stdin: strings.NewReader(stdin), Stdout: &stdout, Stderr: &stderr}
+	status := Run(p, arguments)
+	return commandResult{status, stdout.String(), stderr.String()}
+}
+
+// execute runs a command line without environment variables or input.
 func execute(t *testing.T, arguments ...string) (status int, stdout, stderr string) {
-	t.Helper()
-	var out, errs bytes.Buffer
-	p := &cli.Process{Stop: context.Background(), Stdout: &out, Stderr: &errs}
-	status = Run(p, arguments)
-	return status, out.String(), errs.String()
+	r := run(t.Context(), nil, "", arguments...)
+	return r.status, r.stdout, r.stderr
 }
 
 func TestExitStatus(t *testing.T) {
@@ -152,67 +152,8 @@ func TestEnvironment(t *testing.T) {
 	}
 }
 
-// If no broker responds, the exporter still serves, reports why it is not ready
-// and shuts down on request.
-func TestServeWithoutKafka(t *testing.T) {
-	memnet.Test(t, func(t *testing.T) {
-		nobody, err := socket.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		address := nobody.Addr().String()
-		nobody.Close()
-
-		stop, cancel := context.WithCancel(context.Background())
-		defer cancel()
-		reader, writer := io.Pipe()
-		p := &cli.Process{Stop: stop, Stdout: io.Discard, Stderr: writer}
-		status := make(chan int, 1)
-		go func() {
-			status <- Run(p, []string{"--kafka.brokers=" + address, "--web.listen-address=127.0.0.1:0", "--sweep.interval=500ms", "--log.format=json"})
-			writer.Close()
-		}()
-		log := &journal{lines: logLines(reader)}
-		listening := log.await(t, "Listening on")
-		base := "http://" + listening["address"].(string)
-		// The reason is logged once, however many sweeps fail.
-		if reason, _ := log.await(t, "no broker reachable")["reason"].(string); !strings.Contains(reason, "refused") {
-			t.Errorf("logged the reason %q, want that the connection was refused", reason)
-		}
-		code, body := get(t, base+"/readyz")
-		if code != http.StatusServiceUnavailable || !strings.Contains(body, "no broker reachable") || !strings.Contains(body, "refused") {
-			t.Errorf("/readyz: %d %q, want 503 and the reason", code, body)
-		}
-		code, body = get(t, base+"/healthz")
-		if code != http.StatusOK {
-			t.Errorf("/healthz: %d %q", code, body)
-		}
-		// Once a second sweep has failed, the reason was not logged a second time.
-		again := regexp.MustCompile(`lso_exporter_sweeps_total\{result="failed"\} ([2-9]|\d\d+)\n`)
-		deadline := time.After(10 * time.Second)
-		for poll := time.NewTicker(20 * time.Millisecond); !again.MatchString(body); {
-			select {
-			case <-poll.C:
-			case <-deadline:
-				t.Fatalf("no second sweep:\n%s", body)
-			}
-			code, body = get(t, base+"/metrics")
-			if code != http.StatusOK || strings.Contains(body, "\nkafka_") {
-				t.Fatalf("/metrics: %d\n%s", code, body)
-			}
-		}
-		cancel()
-		if n := log.count("no broker reachable"); n != 1 {
-			t.Errorf("the reason was logged %d times", n)
-		}
-		if got := <-status; got != cli.ExitOK {
-			t.Errorf("status %d after a stop, want 0", got)
-		}
-	})
-}
-
-// logLines decodes JSON log lines as they come.
-func logLines(r io.Reader) <-chan map[string]any {
+// newJournal decodes JSON log lines as they come.
+func newJournal(r io.Reader) *journal {
 	lines := make(chan map[string]any, 1000)
 	go func() {
 		defer close(lines)
@@ -224,7 +165,7 @@ func logLines(r io.Reader) <-chan map[string]any {
 			lines <- line
 		}
 	}()
-	return lines
+	return &journal{lines: lines}
 }
 
 // A journal holds the log lines so far, in any order.
@@ -283,18 +224,6 @@ func get(t *testing.T, url string) (status int, body string) {
 		t.Fatal(err)
 	}
 	return response.StatusCode, string(content)
-}
-
-// The exporter's own metrics name results as the collector does.
-func TestSweepResults(t *testing.T) {
-	got := strings.Join(metrics.SweepResults, " ")
-	var want []string
-	for _, r := range []collector.Result{collector.Complete, collector.Partial, collector.Failed, collector.Skipped} {
-		want = append(want, string(r))
-	}
-	if got != strings.Join(want, " ") {
-		t.Errorf("metrics.SweepResults is %q, want %q", got, want)
-	}
 }
 
 func TestRefusalsQuoteNoSecret(t *testing.T) {

@@ -179,10 +179,10 @@ func TestAnACLIsNamedAfterItsStallHasEnded(t *testing.T) {
 				time.Sleep(time.Minute)
 				s.end(producer, kgo.TryCommit)
 				time.Sleep(4 * time.Minute)
-				for _, d := range []diagnosis{s.diagnoseExporter(), s.diagnoseExporter("--topic=shop.orders")} {
+				for _, d := range []commandResult{s.diagnoseExporter(), s.diagnoseExporter("--topic=shop.orders")} {
 					d.mustSay(t, 0, `^  READ on topic shop\.orders hides `, refersToSetup.String())
 				}
-				for where, d := range map[string]diagnosis{
+				for where, d := range map[string]commandResult{
 					"a one-off report":              s.diagnose(settings...),
 					"a one-off report on the topic": s.diagnose(append(settings, "--topic=shop.orders")...),
 				} {

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bytes"
 	"os"
 	"regexp"
 	"strings"
@@ -11,8 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
-	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
@@ -30,16 +27,15 @@ var kubectlExec = regexp.MustCompile(`kubectl -n shop exec -i \S+ -c lso-exporte
 // exec runs a printed command as kubectl would, and requires an exit status.
 func (s *site) exec(status int, environment []string, command, stdin string) (stdout, stderr string) {
 	s.t.Helper()
-	var out, errs bytes.Buffer
-	p := &cli.Process{Stop: s.t.Context(), Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &errs, Environment: environment}
 	match := kubectlExec.FindStringSubmatch(command)
 	if match == nil {
 		s.t.Fatalf("no kubectl command: %s", command)
 	}
-	if got := Run(p, strings.Fields(match[1])); got != status {
-		s.t.Fatalf("%s: status %d, want %d\n%s%s", command, got, status, &out, &errs)
+	r := run(s.t.Context(), environment, stdin, strings.Fields(match[1])...)
+	if r.status != status {
+		s.t.Fatalf("%s: status %d, want %d\n%s%s", command, r.status, status, r.stdout, r.stderr)
 	}
-	return out.String(), errs.String()
+	return r.stdout, r.stderr
 }
 
 func TestThreeCommandsRepairInAPod(t *testing.T) {
@@ -123,18 +119,6 @@ func TestCredentialsReplaceThoseOfThePod(t *testing.T) {
 			t.Error(stderr)
 		}
 	})
-}
-
-func TestPrintedCommandsTakeCredentialsIfThePodAuthenticates(t *testing.T) {
-	for mechanism, want := range map[string]int{"none": 0, "PLAIN": 2} {
-		c := config.Config{Pod: &config.Pod{Namespace: "shop", Container: "lso-exporter", Workload: "pod"}}
-		c.Kafka.SASL.Mechanism = mechanism
-		text := applyInPod(c, nil, false)
-		supplied := strings.Count(text, "< admin.properties") + strings.Count(text, "cat admin.properties repair-")
-		if strings.Count(text, "--credentials=-") != want || supplied != want {
-			t.Errorf("with %s, want credentials in %d commands:\n%s", mechanism, want, text)
-		}
-	}
 }
 
 func TestAPlanWithoutAnACLProposesCredentialsFirst(t *testing.T) {

@@ -35,7 +35,7 @@ func TestProbesNeedNoPassword(t *testing.T) {
 			})
 			writer.Close()
 		}()
-		log := &journal{lines: logLines(reader)}
+		log := newJournal(reader)
 		locked := 0
 		for range 2 {
 			base := "http://" + log.await(t, "Listening on")["address"].(string)

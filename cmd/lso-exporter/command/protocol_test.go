@@ -202,7 +202,7 @@ func (tr *trial) loseMarkers(how kgo.TransactionEndTry, rounds ...func(producer 
 func (tr *trial) line(backup string) string {
 	saved := "saved.jsonl"
 	if tr.streamed {
-		backup, saved = standardStream, standardStream
+		backup, saved = "-", "-"
 	}
 	if tr.job != restoring {
 		return "repair --all --execute --proof " + tr.exporter.base + " --backup=" + backup

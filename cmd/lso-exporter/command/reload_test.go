@@ -12,9 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
@@ -31,27 +28,10 @@ type reloading struct {
 func newReloading(t *testing.T, cluster *simbroker.Cluster, content string) *reloading {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	client := connect(t, cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	r := &reloading{site: &site{t: t, cluster: cluster, client: client, admin: kadm.NewClient(client)}}
+	r := &reloading{site: siteOf(t, cluster)}
 	r.write(content)
-	stop, cancel := context.WithCancel(context.Background())
-	reader, writer := io.Pipe()
 	hangUps := make(chan chan<- os.Signal, 1)
-	p := &cli.Process{Stop: stop, Stdout: io.Discard, Stderr: writer, NotifyHangUp: func(c chan<- os.Signal) { hangUps <- c }}
-	done := make(chan int, 1)
-	go func() {
-		done <- Run(p, []string{"--config.file=exporter.yml", "--web.listen-address=127.0.0.1:0", "--log.format=json"})
-		writer.Close()
-	}()
-	r.log = &journal{lines: logLines(reader)}
-	t.Cleanup(func() {
-		cancel()
-		r.log.count("")
-		if status := <-done; status != cli.ExitOK {
-			t.Errorf("serve ended with status %d", status)
-		}
-	})
-	r.base = "http://" + r.log.await(t, "Listening on")["address"].(string)
+	r.startExporter(&cli.Process{NotifyHangUp: func(c chan<- os.Signal) { hangUps <- c }}, "--config.file=exporter.yml")
 	r.hangUps = <-hangUps
 	return r
 }

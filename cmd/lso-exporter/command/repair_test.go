@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -20,7 +19,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/recovery/backup"
@@ -54,10 +52,9 @@ func (s *site) start(stop context.Context, line string) (status int, stdout, std
 }
 
 func (s *site) startWith(stop context.Context, line, stdin string) (status int, stdout, stderr string) {
-	var out, errs bytes.Buffer
-	p := &cli.Process{Stop: stop, Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &errs, Environment: []string{"LSO_EXPORTER_KAFKA_BROKERS=" + strings.Join(s.cluster.Bootstrap(), ",")}}
-	status = Run(p, strings.Fields(strings.TrimPrefix(line, "lso-exporter ")))
-	return status, out.String(), errs.String()
+	environment := []string{"LSO_EXPORTER_KAFKA_BROKERS=" + strings.Join(s.cluster.Bootstrap(), ",")}
+	r := run(stop, environment, stdin, strings.Fields(strings.TrimPrefix(line, "lso-exporter "))...)
+	return r.status, r.stdout, r.stderr
 }
 
 // advice returns the report of diagnose and its only command.
@@ -87,8 +84,7 @@ func newFragile(t *testing.T, vendor string) *site {
 func newFragileWith(t *testing.T, vendor string, properties map[string]string) *site {
 	properties["transaction.state.log.num.partitions"], properties["offsets.topic.num.partitions"] = "1", "1"
 	cluster := startCluster(t, simbroker.Config{Vendor: vendor, Brokers: 3, Properties: properties})
-	client := connect(t, cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	s := &site{t: t, cluster: cluster, client: client, admin: kadm.NewClient(client)}
+	s := siteOf(t, cluster)
 	s.create("__transaction_state", []int32{1})
 	s.create("__consumer_offsets", fragile)
 	return s

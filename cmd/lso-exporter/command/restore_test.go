@@ -1,7 +1,6 @@
 package command
 
 import (
-	"fmt"
 	"os"
 	"reflect"
 	"regexp"
@@ -158,31 +157,6 @@ func TestMergedOffsetsNeedConsent(t *testing.T) {
 		s.command(1, command, "pass --rewrite")
 		s.command(0, command+" --rewrite", "Wrote the ABORT marker", `Group "billing", topic "orders", partition 0: offset 41 (committed)`)
 		s.command(1, "restore --backup saved.jsonl --execute", "--reset-offsets", "offset 42 (aborted)")
-	})
-}
-
-// The release afaebad wrote testdata/backup-v1.jsonl when it aborted the committed
-// records of this scenario.
-func TestRestoreChecksAVersion1BackupAgain(t *testing.T) {
-	content, err := os.ReadFile("testdata/backup-v1.jsonl")
-	inDirectory(t, func(t *testing.T) {
-		const topic = "failed-abort-then-commit-t1"
-		s := play(t, "failed-abort-then-commit")
-		s.must(err)
-		producer := s.abortByHand(topic)
-		s.configure(topic, "message.timestamp.after.max.ms", "9223372036854775807") // the test clock is in 2000
-		s.must(os.WriteFile("foreign.jsonl", content, 0o600))
-		s.command(0, "restore --backup foreign.jsonl --topic "+topic, "Skipped 3: the outcome is unknown", "whose outcome can be wrong")
-
-		// The simulator draws the identities that the file refers to.
-		meta, err := s.admin.Metadata(t.Context())
-		s.must(err)
-		listed, err := s.admin.ListTransactions(t.Context(), []int64{producer}, nil)
-		s.must(err)
-		identity := fmt.Sprintf(`"cluster_id":%q,"topic":%q,"partition":0,"transactional_id":%q,"producer_id":%d`, meta.Cluster, topic, listed.TransactionalIDs()[0], producer)
-		s.must(os.WriteFile("saved.jsonl", regexp.MustCompile(`"cluster_id".*"producer_id":\d+`).ReplaceAll(content, []byte(identity)), 0o600))
-		s.command(0, "restore --backup saved.jsonl --execute", "It says aborted; checked again, the outcome is committed", "Records restored: 3")
-		s.mustShow(topic, 0, "record", "record", "record")
 	})
 }
 

@@ -91,7 +91,7 @@ func TestWarningAboutAnObjectiveThatNeverApplies(t *testing.T) {
 
 func TestRulesForOneClusterSaySo(t *testing.T) {
 	const limit = "cover only the cluster production. Other clusters raise no alert"
-	for _, format := range []string{formatPrometheus, formatPrometheusRule} {
+	for _, format := range []string{"prometheus", "prometheusrule"} {
 		status, stdout, stderr := execute(t, "rules", "--cluster=production", "--format="+format)
 		if status != cli.ExitOK || !strings.HasPrefix(stdout, "# These rules "+limit) || !strings.Contains(stderr, limit) {
 			t.Errorf("%s: status %d, %q and %.200q", format, status, stderr, stdout)

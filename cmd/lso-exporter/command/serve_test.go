@@ -5,11 +5,14 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/collector"
 
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
@@ -79,33 +82,47 @@ func newSite(t *testing.T, cluster *simbroker.Cluster, arguments ...string) *sit
 // newSiteWith is newSite with environment variables.
 func newSiteWith(t *testing.T, cluster *simbroker.Cluster, environment []string, arguments ...string) *site {
 	t.Helper()
-	client := connect(t, cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	stop, cancel := context.WithCancel(context.Background())
-	reader, writer := io.Pipe()
-	p := &cli.Process{Stop: stop, Environment: environment, Stdout: io.Discard, Stderr: writer}
-	done := make(chan int, 1)
-	arguments = append([]string{"serve", "--log.format=json"}, arguments...)
 	if !strings.Contains(strings.Join(arguments, " "), "--kafka.brokers") {
 		arguments = append(arguments, "--kafka.brokers="+strings.Join(cluster.Bootstrap(), ","))
 	}
-	if !strings.Contains(strings.Join(arguments, " "), "--web.listen-address") {
+	s := siteOf(t, cluster)
+	s.startExporter(&cli.Process{Environment: environment}, arguments...)
+	return s
+}
+
+// siteOf returns a site without an exporter.
+func siteOf(t *testing.T, cluster *simbroker.Cluster) *site {
+	t.Helper()
+	client := connect(t, cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	return &site{t: t, cluster: cluster, client: client, admin: kadm.NewClient(client)}
+}
+
+// startExporter runs serve as the process p, and waits until it listens. It stops with the test, and
+// must then exit with 0.
+func (s *site) startExporter(p *cli.Process, flags ...string) {
+	s.t.Helper()
+	arguments := append([]string{"serve", "--log.format=json"}, flags...)
+	if !strings.Contains(strings.Join(flags, " "), "--web.listen-address") {
 		arguments = append(arguments, "--web.listen-address=127.0.0.1:0")
 	}
+	stop, cancel := context.WithCancel(context.Background())
+	reader, writer := io.Pipe()
+	p.Stop, p.Stdout, p.Stderr = stop, io.Discard, writer
+	done := make(chan int, 1)
 	go func() {
 		done <- Run(p, arguments)
 		writer.Close()
 	}()
-	log := &journal{lines: logLines(reader)}
-	end := sync.OnceFunc(func() {
+	s.log = newJournal(reader)
+	s.stop = sync.OnceFunc(func() {
 		cancel()
-		log.count("")
+		s.log.count("")
 		if status := <-done; status != cli.ExitOK {
-			t.Errorf("serve ended with status %d", status)
+			s.t.Errorf("serve ended with status %d", status)
 		}
 	})
-	t.Cleanup(end)
-	base := "http://" + log.await(t, "Listening on")["address"].(string)
-	return &site{t: t, cluster: cluster, client: client, admin: kadm.NewClient(client), base: base, log: log, stop: end}
+	s.t.Cleanup(s.stop)
+	s.base = "http://" + s.log.await(s.t, "Listening on")["address"].(string)
 }
 
 // logged counts the log lines so far that contain a text.
@@ -458,4 +475,75 @@ func TestFilteredNames(t *testing.T) {
 			}
 		}
 	})
+}
+
+// If no broker responds, the exporter still serves, reports why it is not ready
+// and shuts down on request.
+func TestServeWithoutKafka(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		nobody, err := socket.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		address := nobody.Addr().String()
+		nobody.Close()
+
+		stop, cancel := context.WithCancel(context.Background())
+		defer cancel()
+		reader, writer := io.Pipe()
+		p := &cli.Process{Stop: stop, Stdout: io.Discard, Stderr: writer}
+		status := make(chan int, 1)
+		go func() {
+			status <- Run(p, []string{"--kafka.brokers=" + address, "--web.listen-address=127.0.0.1:0", "--sweep.interval=500ms", "--log.format=json"})
+			writer.Close()
+		}()
+		log := newJournal(reader)
+		listening := log.await(t, "Listening on")
+		base := "http://" + listening["address"].(string)
+		// The reason is logged once, however many sweeps fail.
+		if reason, _ := log.await(t, "no broker reachable")["reason"].(string); !strings.Contains(reason, "refused") {
+			t.Errorf("logged the reason %q, want that the connection was refused", reason)
+		}
+		code, body := get(t, base+"/readyz")
+		if code != http.StatusServiceUnavailable || !strings.Contains(body, "no broker reachable") || !strings.Contains(body, "refused") {
+			t.Errorf("/readyz: %d %q, want 503 and the reason", code, body)
+		}
+		code, body = get(t, base+"/healthz")
+		if code != http.StatusOK {
+			t.Errorf("/healthz: %d %q", code, body)
+		}
+		// Once a second sweep has failed, the reason was not logged a second time.
+		again := regexp.MustCompile(`lso_exporter_sweeps_total\{result="failed"\} ([2-9]|\d\d+)\n`)
+		deadline := time.After(10 * time.Second)
+		for poll := time.NewTicker(20 * time.Millisecond); !again.MatchString(body); {
+			select {
+			case <-poll.C:
+			case <-deadline:
+				t.Fatalf("no second sweep:\n%s", body)
+			}
+			code, body = get(t, base+"/metrics")
+			if code != http.StatusOK || strings.Contains(body, "\nkafka_") {
+				t.Fatalf("/metrics: %d\n%s", code, body)
+			}
+		}
+		cancel()
+		if n := log.count("no broker reachable"); n != 1 {
+			t.Errorf("the reason was logged %d times", n)
+		}
+		if got := <-status; got != cli.ExitOK {
+			t.Errorf("status %d after a stop, want 0", got)
+		}
+	})
+}
+
+// The exporter's own metrics name results as the collector does.
+func TestSweepResults(t *testing.T) {
+	got := strings.Join(metrics.SweepResults, " ")
+	var want []string
+	for _, r := range []collector.Result{collector.Complete, collector.Partial, collector.Failed, collector.Skipped} {
+		want = append(want, string(r))
+	}
+	if got != strings.Join(want, " ") {
+		t.Errorf("metrics.SweepResults is %q, want %q", got, want)
+	}
 }

@@ -20,7 +20,7 @@ func withInstallation(t *testing.T, i installation, test func(secured)) {
 }
 
 func TestSetupPrintsOneScreen(t *testing.T) {
-	withInstallation(t, installation{acls: allACLsBut(describeIDs), settings: noLog}, func(s secured) {
+	withInstallation(t, installation{acls: allACLsBut(describeIDs), settings: withoutLog}, func(s secured) {
 		s.commit("reports", shopInput, 0, 1)
 		time.Sleep(20 * time.Second)
 		want := `4 of 9 incidents page here.
@@ -68,7 +68,7 @@ func TestARunningExporterShowsAGrantAtOnce(t *testing.T) {
 }
 
 func TestSetupAsksATeamOnlyForItsOwnNames(t *testing.T) {
-	i := installation{acls: []string{"Describe --topic shop.", "Describe --group shop."}, settings: noLog + ` --topics.include=shop\..*|refunds --groups.include=shop.billing`}
+	i := installation{acls: []string{"Describe --topic shop.", "Describe --group shop."}, settings: withoutLog + ` --topics.include=shop\..*|refunds --groups.include=shop.billing`}
 	withInstallation(t, i, func(s secured) {
 		s.diagnoseExporter("--setup").mustSay(s.t, 1, `^A partition stays blocked +partly: this principal may not describe all topics$`,
 			`--operation Read --topic refunds --topic __transaction_state$`, `--operation Read --topic shop\. --resource-pattern-type prefixed$`, `^A consumer group stops +partly: `)
@@ -145,7 +145,7 @@ func TestSetupNeedsEvidenceForAPage(t *testing.T) {
 				s.must(s.cluster.Kill(broker + 1))
 			}
 			time.Sleep(30 * time.Second)
-			for _, d := range []diagnosis{s.diagnoseExporter("--setup"), s.diagnose("--setup")} {
+			for _, d := range []commandResult{s.diagnoseExporter("--setup"), s.diagnose("--setup")} {
 				d.mustSay(s.t, 2, `^It is unknown which incidents page here\.$`, `^Kafka could not be read: `)
 			}
 		})

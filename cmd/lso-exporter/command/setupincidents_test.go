@@ -34,7 +34,6 @@ type installation struct {
 }
 
 const (
-	noLog        = "--no-collector.txnlog"
 	sidecarNames = `--scope.kind=auto --groups.include=shop\.billing --topics.include=shop\..*|__consumer_offsets`
 	ownIDs       = `--scope.kind=transactional-id --scope.transactional-ids=shop\..*`
 	teamNames    = `--topics.include=shop\..* --groups.include=shop\..*`
@@ -44,40 +43,40 @@ var teamACLs = []string{readShop, "DescribeConfigs --topic shop.", "Describe --g
 
 var installations = []installation{
 	{name: "everything", acls: allACLsBut()},
-	{name: "default settings", settings: noLog, lost: "off: aborts"},
-	{name: "no Read on topics", acls: allACLsBut(readShop), settings: noLog, lost: "partly: hang group_stopped retention; none: timeouts undelivered; off: aborts"},
+	{name: "default settings", settings: withoutLog, lost: "off: aborts"},
+	{name: "no Read on topics", acls: allACLsBut(readShop), settings: withoutLog, lost: "partly: hang group_stopped retention; none: timeouts undelivered; off: aborts"},
 	{name: "no Read on topics, but on the log", acls: allACLsBut(readShop), lost: "partly: hang group_stopped retention; none: undelivered"},
-	{name: "Read withheld", acls: allACLsBut(readShop), settings: noLog + ` --topics.without-read=shop\..*`, lost: "partly: hang group_stopped retention; none: timeouts undelivered; off: aborts"},
+	{name: "Read withheld", acls: allACLsBut(readShop), settings: withoutLog + ` --topics.without-read=shop\..*`, lost: "partly: hang group_stopped retention; none: timeouts undelivered; off: aborts"},
 	{name: "no Describe on topics", acls: allACLsBut(describeTopics, readShop, readOffsets, readLog), lost: "partly: offset_commit; none: stall hang deadline timeouts aborts undelivered group_stopped retention"},
 	{name: "no Describe on groups", acls: allACLsBut(describeGroups), lost: "none: group_stopped retention"},
-	{name: "no Describe on IDs", acls: allACLsBut(describeIDs), settings: noLog, lost: "partly: hang undelivered; none: deadline timeouts; off: aborts"},
+	{name: "no Describe on IDs", acls: allACLsBut(describeIDs), settings: withoutLog, lost: "partly: hang undelivered; none: deadline timeouts; off: aborts"},
 	{name: "no Describe on the cluster", acls: allACLsBut(describeCluster), lost: "partly: hang"},
 	{name: "no Read on the log", acls: allACLsBut(readLog), lost: "partly: undelivered; none: aborts"},
 	{name: "no Read on the offsets", acls: allACLsBut(readOffsets), lost: "partly: hang"},
 	{name: "no DescribeConfigs on topics", acls: allACLsBut(topicConfigs), lost: "none: retention"},
 	{name: "no other DescribeConfigs", acls: allACLsBut(clusterConfigs, groupConfigs), lost: "partly: retention"},
-	{name: "prefixed ACLs", acls: teamACLs, settings: noLog, lost: "partly: stall hang deadline timeouts offset_commit undelivered group_stopped retention; off: aborts"},
-	{name: "prefixed ACLs and filters", acls: teamACLs, settings: noLog + " " + teamNames, lost: "partly: hang deadline timeouts offset_commit undelivered retention; off: aborts"},
+	{name: "prefixed ACLs", acls: teamACLs, settings: withoutLog, lost: "partly: stall hang deadline timeouts offset_commit undelivered group_stopped retention; off: aborts"},
+	{name: "prefixed ACLs and filters", acls: teamACLs, settings: withoutLog + " " + teamNames, lost: "partly: hang deadline timeouts offset_commit undelivered retention; off: aborts"},
 	{name: "a scope of IDs", acls: teamACLs, settings: ownIDs + " " + teamNames, lost: "partly: hang undelivered; off: aborts offset_commit group_stopped retention"},
 	{name: "a scope of IDs on unnamed topics", acls: teamACLs, settings: ownIDs,
 		lost: "partly: stall hang deadline timeouts undelivered; none: offset_commit; off: aborts group_stopped retention"},
-	{name: "Kafka 2.8", vendor: "kafka-2.8", settings: noLog, lost: "partly: hang undelivered; none: deadline timeouts; off: aborts"},
+	{name: "Kafka 2.8", vendor: "kafka-2.8", settings: withoutLog, lost: "partly: hang undelivered; none: deadline timeouts; off: aborts"},
 	{name: "Kafka 2.8 with its log", vendor: "kafka-2.8", lost: "partly: hang undelivered; none: deadline"},
 	{name: "Kafka 3.0", vendor: "kafka-3.0"},
 	{name: "Redpanda's APIs", vendor: "redpanda"},
 	{name: "Event Hubs' APIs", vendor: "event-hubs", lost: "partly: hang undelivered; none: deadline; unknown: timeouts aborts"},
 	{name: "a hidden log", hiddenLog: true, lost: "partly: hang undelivered; none: aborts"},
 	{name: "external authorization", settings: "--kafka.authorization=external", lost: "partly: hang"},
-	{name: "no lookups", settings: noLog + " --no-collector.transactions", lost: "partly: undelivered; off: hang deadline timeouts aborts"},
+	{name: "no lookups", settings: withoutLog + " --no-collector.transactions", lost: "partly: undelivered; off: hang deadline timeouts aborts"},
 	{name: "only the log", settings: "--no-collector.transactions", lost: "partly: undelivered; off: hang deadline"},
 	{name: "no groups", settings: "--no-collector.groups", lost: "off: group_stopped retention"},
 	{name: "no offsets", settings: "--no-collector.offsets --no-collector.audit"},
-	{name: "no fetches", settings: noLog + " --no-groups.readable-lag --no-transactions.outcomes", lost: "partly: group_stopped retention; off: timeouts aborts undelivered"},
+	{name: "no fetches", settings: withoutLog + " --no-groups.readable-lag --no-transactions.outcomes", lost: "partly: group_stopped retention; off: timeouts aborts undelivered"},
 	{name: "no timestamps", settings: "--no-groups.time-index --no-groups.pending-commits", lost: "off: retention"},
 	{name: "only transactions", settings: "--alerts.only-transactions", lost: "off: group_stopped retention"},
-	{name: "only transactions, without fetches", settings: noLog + " --alerts.only-transactions --no-groups.readable-lag", lost: "off: timeouts aborts group_stopped retention"},
+	{name: "only transactions, without fetches", settings: withoutLog + " --alerts.only-transactions --no-groups.readable-lag", lost: "off: timeouts aborts group_stopped retention"},
 	{name: "only transactions, in a sidecar", settings: sidecarNames + " --alerts.only-transactions", lost: "partly: offset_commit; off: aborts group_stopped retention"},
-	{name: "slow sweeps", settings: noLog + " --sweep.interval=1m --transactions.look-up-after=1m", lost: "off: aborts"},
+	{name: "slow sweeps", settings: withoutLog + " --sweep.interval=1m --transactions.look-up-after=1m", lost: "off: aborts"},
 	{name: "late lookups", settings: "--transactions.look-up-after=5m", lost: "partly: hang deadline undelivered"},
 	{name: "ephemeral groups", settings: "--alerts.ephemeral-groups=.*", lost: "partly: group_stopped retention"},
 	{name: "groups that are soon abandoned", settings: "--alerts.group-seen=5m", lost: "partly: group_stopped"},
@@ -85,7 +84,7 @@ var installations = []installation{
 	{name: "a sidecar", settings: sidecarNames, lost: "partly: offset_commit; off: aborts"},
 	{name: "the first shard", shard: config.Shard{Index: 0, Count: 2}, lost: "off: offset_commit"},
 	{name: "another shard", shard: config.Shard{Index: 1, Count: 2}, lost: "off: aborts"},
-	{name: "only groups", settings: noLog + " --no-collector.offsets --no-collector.transactions", lost: "partly: stall offset_commit undelivered; off: hang deadline timeouts aborts"},
+	{name: "only groups", settings: withoutLog + " --no-collector.offsets --no-collector.transactions", lost: "partly: stall offset_commit undelivered; off: hang deadline timeouts aborts"},
 }
 
 // A cause makes an incident happen on a shop, and says which alert is its own page.
@@ -242,7 +241,7 @@ func (i installation) results() map[string]string {
 }
 
 // resultsOf reads the JSON of diagnose --setup, and checks its exit status and its fixes.
-func resultsOf(t *testing.T, d diagnosis) map[string]string {
+func resultsOf(t *testing.T, d commandResult) map[string]string {
 	t.Helper()
 	var report struct {
 		Incidents []struct{ ID, Result, Reason, Fix string }
@@ -274,7 +273,7 @@ func (i installation) flags() []string {
 	if i.shard.Partial() {
 		flags = append(flags, fmt.Sprint("--shard.index=", i.shard.Index), fmt.Sprint("--shard.count=", i.shard.Count))
 	}
-	if !slices.Contains(flags, noLog) {
+	if !slices.Contains(flags, withoutLog) {
 		flags = append(flags, "--collector.txnlog")
 	}
 	return flags

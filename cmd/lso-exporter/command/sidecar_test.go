@@ -10,7 +10,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
@@ -41,13 +40,7 @@ func (s *site) joinBilling(options ...kgo.Opt) *kgo.Client {
 
 // holdOpen writes to a partition in a transaction that stays open.
 func (s *site) holdOpen(id, topic string, partition int32) {
-	producer := connect(s.t, s.cluster, kgo.TransactionalID(id), kgo.TransactionTimeout(15*time.Minute), kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	if err := producer.BeginTransaction(); err != nil {
-		s.t.Fatal(err)
-	}
-	if err := producer.ProduceSync(s.t.Context(), &kgo.Record{Topic: topic, Partition: partition}).FirstErr(); err != nil {
-		s.t.Fatal(err)
-	}
+	s.begin(s.writer(id), topic, partition, 1)
 }
 
 // scopeCounts requires the partitions of each reason.
@@ -172,12 +165,10 @@ func TestSidecarInventsNoGroupState(t *testing.T) {
 	})
 }
 
-// diagnoseInPod runs the command as kubectl exec does in a sidecar's container.
-func (s *site) diagnoseInPod(settings []string, arguments ...string) diagnosis {
-	var out, errs strings.Builder
+// diagnoseInPod runs diagnose as kubectl exec does in a sidecar's container.
+func (s *site) diagnoseInPod(settings []string, arguments ...string) commandResult {
 	environment := append([]string{"POD_IP=10.0.0.1", "POD_NAME=app-0", "LSO_EXPORTER_KAFKA_BROKERS=" + strings.Join(s.cluster.Bootstrap(), ",")}, settings...)
-	status := Run(&cli.Process{Stop: s.t.Context(), Stdout: &out, Stderr: &errs, Environment: environment}, append([]string{"diagnose"}, arguments...))
-	return diagnosis{status, out.String(), errs.String()}
+	return run(s.t.Context(), environment, "", append([]string{"diagnose"}, arguments...)...)
 }
 
 // An ID without an open transaction may be idle or may have left one hanging. That raises no

@@ -499,3 +499,14 @@ func TestUndeliveredRecordsWithFewerACLs(t *testing.T) {
 		e.awaitUndelivered("app: 2", "unknown without the DescribeConfigs ACL")
 	})
 }
+
+func TestUndeliveredRecordsConcernAGroupWithoutACommit(t *testing.T) {
+	inDirectory(t, func(t *testing.T) {
+		s := newOrders(t)
+		exporter := s.loseAfterPage(2)
+		s.joinWarehouse(kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+		exporter.awaitUndelivered()
+		time.Sleep(time.Minute)
+		exporter.diagnoseExporter("--group=warehouse").mustSay(t, 1, `has committed records that were aborted`)
+	})
+}
