@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"encoding/json"
@@ -28,7 +28,7 @@ func (tr *trial) readLog() (records []logged) {
 			Records  []logread.Record
 		}
 	}
-	tr.must(json.Unmarshal([]byte(tr.command(0, "inspect --topic orders --partition 0 --from 0 --max-batches 1000 --records --output json")), &listing))
+	tr.Must(json.Unmarshal([]byte(tr.Command(0, "inspect --topic orders --partition 0 --from 0 --max-batches 1000 --records --output json")), &listing))
 	for _, b := range listing.Batches {
 		for _, r := range b.Records {
 			if !b.Control {

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"encoding/json"
@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 const offsetsTopic = "__consumer_offsets"
@@ -35,24 +37,24 @@ type answerHistory struct {
 
 func newAnswerHistory(t *testing.T, seed int) *answerHistory {
 	h := &answerHistory{random: rand.New(rand.NewPCG(uint64(seed), 2)), endedAs: make(map[string]kgo.TransactionEndTry)}
-	h.numbered = newNumbered(t, 1+seed%2, fragile, "orders", "payments", "refunds")
+	h.numbered = newNumbered(t, 1+seed%2, harness.Fragile, "orders", "payments", "refunds")
 	h.outcome, h.proven, h.parts = kgo.TransactionEndTry(!h.oneIn(4)), h.oneIn(2), slices.Clone(h.topics)
 	if h.oneIn(2) {
 		h.parts = append(h.parts, offsetsTopic)
 	}
 	h.writeTo("hung", h.parts...)
-	h.endOffline(h.producer, h.outcome)
+	h.EndOffline(h.producer, h.outcome)
 	h.restartProducer()
 	for _, part := range h.parts[1:] {
 		if h.oneIn(3) {
 			h.endedAs[part] = kgo.TransactionEndTry(h.oneIn(3))
 			h.writeTo("next", part)
-			h.end(h.producer, h.endedAs[part])
+			h.End(h.producer, h.endedAs[part])
 		}
 	}
 	time.Sleep(time.Second)
 	if !h.proven {
-		h.compactStateLog()
+		compactStateLog(h.numbered.Site)
 	}
 	h.reprocessed = h.outcome == kgo.TryCommit && h.lostOffsets() && h.oneIn(2)
 	t.Logf("version %d, commit %v, proven %v, parts %v, next commits %v, reprocessed %v", h.version, h.outcome, h.proven, h.parts, h.endedAs, h.reprocessed)
@@ -63,17 +65,17 @@ func (h *answerHistory) oneIn(n int) bool { return h.random.IntN(n) == 0 }
 
 // writeTo begins a transaction with a record in each topic, or an offset commit.
 func (n *numbered) writeTo(value string, topics ...string) {
-	n.must(n.producer.BeginTransaction())
+	n.Must(n.producer.BeginTransaction())
 	for _, topic := range topics {
 		if topic != offsetsTopic {
-			n.must(n.producer.ProduceSync(n.t.Context(), &kgo.Record{Topic: topic, Key: []byte(value), Value: []byte(value)}).FirstErr())
+			n.Must(n.producer.ProduceSync(n.T.Context(), &kgo.Record{Topic: topic, Key: []byte(value), Value: []byte(value)}).FirstErr())
 			continue
 		}
 		if len(topics) == 1 { // the client ends only a transaction with a record
-			n.create("elsewhere", []int32{1})
-			n.must(n.producer.ProduceSync(n.t.Context(), record("elsewhere", 0, value)).FirstErr())
+			n.Create("elsewhere", []int32{1})
+			n.Must(n.producer.ProduceSync(n.T.Context(), harness.Record("elsewhere", 0, value)).FirstErr())
 		}
-		n.commitInput(n.producer, "orders", 1)
+		commitInput(n.Site, n.producer, "orders", 1)
 	}
 }
 
@@ -86,11 +88,11 @@ func (h *answerHistory) lostOffsets() bool {
 type observation struct{ open, received, lost, exposed []string }
 
 func (h *answerHistory) observe() (o observation) {
-	stable, err := h.admin.ListCommittedOffsets(h.t.Context(), h.parts...)
-	h.must(err)
+	stable, err := h.Admin.ListCommittedOffsets(h.T.Context(), h.parts...)
+	h.Must(err)
 	for _, part := range h.parts {
 		times := 0
-		for _, r := range h.visible(part, 0) {
+		for _, r := range visible(h.numbered.Site, part, 0) {
 			if string(r.Value) == "hung" {
 				times++
 			}
@@ -98,7 +100,7 @@ func (h *answerHistory) observe() (o observation) {
 		needed := h.outcome == kgo.TryCommit && !slices.Contains(h.givenUp, part)
 		switch {
 		case times > 1:
-			h.t.Fatalf("%s has a duplicate", part)
+			h.T.Fatalf("%s has a duplicate", part)
 		case stable[part][0].Offset == 0:
 			o.open = append(o.open, part)
 		case part == offsetsTopic: // the next transaction overwrites any offset commit that it exposes
@@ -132,10 +134,10 @@ func (h *answerHistory) claimsOf(line string) claims {
 	if asJSON {
 		line += " --output=json"
 	}
-	status, stdout, stderr := h.start(h.t.Context(), h.executing(line))
-	h.t.Logf("$ %s\n%s%s[status %d]", line, stdout, stderr, status)
+	status, stdout, stderr := h.Run(h.T.Context(), h.executing(line))
+	h.T.Logf("$ %s\n%s%s[status %d]", line, stdout, stderr, status)
 	if !asJSON {
-		h.mustBeReadable(stdout + stderr)
+		mustBeReadable(h.numbered.Site, stdout+stderr)
 	}
 	c := claims{status: status, log: stdout + stderr}
 	if !asJSON || stdout == "" {
@@ -147,7 +149,7 @@ func (h *answerHistory) claimsOf(line string) claims {
 		Complete   bool
 		Partitions []struct{ Topic, State string }
 	}
-	h.must(json.Unmarshal([]byte(stdout), &document))
+	h.Must(json.Unmarshal([]byte(stdout), &document))
 	c.complete = document.Complete
 	for _, p := range document.Partitions {
 		if p.State == "delivered" {
@@ -173,28 +175,28 @@ func (h *answerHistory) execute(line string) {
 	o := h.observe()
 	wrong := slices.Concat(o.open, o.lost, o.exposed)
 	if c.complete && (len(wrong) > 0 || c.status != 0) {
-		h.t.Fatalf("complete despite %+v", o)
+		h.T.Fatalf("complete despite %+v", o)
 	}
 	mayDuplicate := h.lostOffsets() && outputMarker.MatchString(c.log)
 	if mayDuplicate && !strings.Contains(c.log, "duplicates its output") {
-		h.t.Fatal("no warning of duplicates")
+		h.T.Fatal("no warning of duplicates")
 	}
 	if mayDuplicate && h.reprocessed && c.complete {
-		h.t.Fatal("complete despite duplicates")
+		h.T.Fatal("complete despite duplicates")
 	}
 	if c.status == 0 && h.mustFail(line, o) {
-		h.t.Fatalf("status 0 despite %+v", o)
+		h.T.Fatalf("status 0 despite %+v", o)
 	}
 	for _, part := range wrong {
 		if !strings.Contains(c.conclusion, part) || strings.Contains(c.delivered, part) {
-			h.t.Fatalf("the conclusion hides %s in %+v", part, o)
+			h.T.Fatalf("the conclusion hides %s in %+v", part, o)
 		}
 	}
 	if len(wrong) > 0 || h.hasUnjudgedPart() {
 		return
 	}
 	if c.status != 0 || !(c.complete || mayDuplicate) {
-		h.t.Fatalf("a correct repair has the status %d, and complete is %v", c.status, c.complete)
+		h.T.Fatalf("a correct repair has the status %d, and complete is %v", c.status, c.complete)
 	}
 }
 
@@ -282,8 +284,8 @@ func (h *answerHistory) run() {
 		h.repairAPiece()
 	}
 	for range mostRounds {
-		_, plan, _ := h.start(h.t.Context(), checkHang)
-		h.t.Log(plan)
+		_, plan, _ := h.Run(h.T.Context(), checkHang)
+		h.T.Log(plan)
 		switch step := h.nextStep(plan); {
 		case step != "":
 			h.execute(step)
@@ -291,10 +293,10 @@ func (h *answerHistory) run() {
 			h.execute(checkHang + " --commit")
 		default:
 			if o := h.observe(); len(o.open)+len(o.lost) > 0 {
-				h.t.Fatalf("the advice ends with %+v", o)
+				h.T.Fatalf("the advice ends with %+v", o)
 			}
 			return
 		}
 	}
-	h.t.Fatal("the advice does not end")
+	h.T.Fatal("the advice does not end")
 }

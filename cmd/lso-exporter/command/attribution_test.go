@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"testing"
@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
@@ -16,15 +17,15 @@ const (
 )
 
 // newTwoServices returns an exporter that has seen the producer of parcels commit. The group warehouse reads parcels.
-func newTwoServices(t *testing.T, flags ...string) (s *site, shipping *kgo.Client) {
-	s = newSite(t, newCluster(t), flags...)
-	s.create("invoices", everywhere(1))
-	s.create("parcels", everywhere(1))
-	s.joinWarehouse(kgo.ConsumeTopics("parcels"))
-	shipping = s.writer(shippingID)
-	s.begin(shipping, "parcels", 0, 1)
+func newTwoServices(t *testing.T, flags ...string) (s *harness.Site, shipping *kgo.Client) {
+	s = harness.NewSite(t, harness.NewCluster(t), flags...)
+	s.Create("invoices", harness.Everywhere(1))
+	s.Create("parcels", harness.Everywhere(1))
+	s.JoinWarehouse(kgo.ConsumeTopics("parcels"))
+	shipping = s.Writer(shippingID)
+	s.Begin(shipping, "parcels", 0, 1)
 	time.Sleep(45 * time.Second)
-	s.end(shipping, kgo.TryCommit)
+	s.End(shipping, kgo.TryCommit)
 	return s, shipping
 }
 
@@ -36,28 +37,28 @@ func repeatFor(total, pause time.Duration, step func()) {
 	}
 }
 
-func (s *site) abortOn(writer *kgo.Client, topic string) {
-	s.begin(writer, topic, 0, 1)
-	s.end(writer, kgo.TryAbort)
+func abortOn(s *harness.Site, writer *kgo.Client, topic string) {
+	s.Begin(writer, topic, 0, 1)
+	s.End(writer, kgo.TryAbort)
 }
 
 func TestAReportOmitsTheFailingProducerOfAnotherTopic(t *testing.T) {
 	const failsFor = 14 * time.Minute
-	aborts := func(s *site) {
-		writer := s.writer(invoicingID)
-		repeatFor(failsFor, 20*time.Second, func() { s.abortOn(writer, "invoices") })
+	aborts := func(s *harness.Site) {
+		writer := s.Writer(invoicingID)
+		repeatFor(failsFor, 20*time.Second, func() { abortOn(s, writer, "invoices") })
 	}
-	timesOut := func(s *site) {
+	timesOut := func(s *harness.Site) {
 		repeatFor(failsFor, 2*time.Minute, func() {
-			s.begin(connect(s.t, s.cluster, kgo.TransactionalID(invoicingID), kgo.TransactionTimeout(time.Minute)), "invoices", 0, 1)
+			s.Begin(harness.Connect(s.T, s.Cluster, kgo.TransactionalID(invoicingID), kgo.TransactionTimeout(time.Minute)), "invoices", 0, 1)
 		})
 	}
-	isFenced := func(s *site) {
-		repeatFor(failsFor, 20*time.Second, func() { s.begin(s.writer(invoicingID), "invoices", 0, 1) })
+	isFenced := func(s *harness.Site) {
+		repeatFor(failsFor, 20*time.Second, func() { s.Begin(s.Writer(invoicingID), "invoices", 0, 1) })
 	}
 	txnlog := []string{"--collector.txnlog"}
 	for name, c := range map[string]struct {
-		fail  func(*site)
+		fail  func(*harness.Site)
 		flags []string
 		alert string
 	}{
@@ -71,21 +72,21 @@ func TestAReportOmitsTheFailingProducerOfAnotherTopic(t *testing.T) {
 				s, shipping := newTwoServices(t, c.flags...)
 				mustBeSilent := func() {
 					for _, selection := range []string{"--group=warehouse", "--topic=parcels"} {
-						d := s.diagnoseExporter(selection)
-						d.mustSay(t, 0)
-						s.mustLack(d.stdout, "ALERTS")
+						d := s.DiagnoseExporter(selection)
+						d.MustSay(t, 0)
+						s.MustLack(d.Stdout, "ALERTS")
 					}
 				}
 				c.fail(s)
-				s.diagnoseExporter("--topic=invoices", "--output=json").mustSay(t, 1, `"not_committing"`, c.alert)
+				s.DiagnoseExporter("--topic=invoices", "--output=json").MustSay(t, 1, `"not_committing"`, c.alert)
 				mustBeSilent()
 
-				s.begin(shipping, "parcels", 0, 1)
+				s.Begin(shipping, "parcels", 0, 1)
 				time.Sleep(3 * time.Minute)
-				d := s.diagnoseExporter("--group=warehouse")
-				d.mustSay(t, 1, `^Ongoing transaction `+shippingID)
-				s.mustLack(d.stdout, "Check the log of")
-				s.end(shipping, kgo.TryCommit)
+				d := s.DiagnoseExporter("--group=warehouse")
+				d.MustSay(t, 1, `^Ongoing transaction `+shippingID)
+				s.MustLack(d.Stdout, "Check the log of")
+				s.End(shipping, kgo.TryCommit)
 
 				// The alerts end, and stay listed for a while.
 				time.Sleep(time.Minute)
@@ -98,16 +99,16 @@ func TestAReportOmitsTheFailingProducerOfAnotherTopic(t *testing.T) {
 func TestAReportKeepsItsOwnFailingProducer(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		s, shipping := newTwoServices(t, "--collector.txnlog")
-		invoicing := s.writer(invoicingID)
-		repeatFor(time.Minute, 20*time.Second, func() { s.abortOn(invoicing, "invoices") })
+		invoicing := s.Writer(invoicingID)
+		repeatFor(time.Minute, 20*time.Second, func() { abortOn(s, invoicing, "invoices") })
 		repeatFor(12*time.Minute, 20*time.Second, func() {
-			s.abortOn(invoicing, "invoices")
-			s.abortOn(shipping, "parcels")
+			abortOn(s, invoicing, "invoices")
+			abortOn(s, shipping, "parcels")
 		})
-		d := s.diagnoseExporter("--group=warehouse")
-		d.mustSay(t, 1, `application tx has a producer that commits none`)
-		s.mustLack(d.stdout, invoicingID)
-		s.diagnoseExporter("--topic=invoices").mustSay(t, 1, invoicingID)
+		d := s.DiagnoseExporter("--group=warehouse")
+		d.MustSay(t, 1, `application tx has a producer that commits none`)
+		s.MustLack(d.Stdout, invoicingID)
+		s.DiagnoseExporter("--topic=invoices").MustSay(t, 1, invoicingID)
 	})
 }
 
@@ -115,30 +116,30 @@ func TestAReportKeepsItsOwnFailingProducer(t *testing.T) {
 func TestAReportKeepsAFailingProducerWithUnknownTopics(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		s, _ := newTwoServices(t, "--collector.txnlog")
-		invoicing := s.writer(invoicingID)
+		invoicing := s.Writer(invoicingID)
 		repeatFor(12*time.Minute, 20*time.Second, func() {
-			s.abortOn(invoicing, "invoices")
-			_, _, err := s.writer(shippingID).ProducerID(t.Context())
-			s.must(err)
+			abortOn(s, invoicing, "invoices")
+			_, _, err := s.Writer(shippingID).ProducerID(t.Context())
+			s.Must(err)
 		})
-		d := s.diagnoseExporter("--group=warehouse")
-		d.mustSay(t, 1, `application tx keeps initializing`)
-		s.mustLack(d.stdout, "commits none")
+		d := s.DiagnoseExporter("--group=warehouse")
+		d.MustSay(t, 1, `application tx keeps initializing`)
+		s.MustLack(d.Stdout, "commits none")
 	})
 }
 
 func TestOneAbortBeforeACommitAttractsNoForeignFailure(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		s, shipping := newTwoServices(t, "--collector.txnlog")
-		invoicing := s.writer(invoicingID)
-		fail := func() { s.abortOn(invoicing, "invoices") }
+		invoicing := s.Writer(invoicingID)
+		fail := func() { abortOn(s, invoicing, "invoices") }
 		repeatFor(pastExporterStart, 20*time.Second, fail)
-		s.abortOn(shipping, "parcels")
-		s.begin(shipping, "parcels", 0, 1)
-		s.end(shipping, kgo.TryCommit)
+		abortOn(s, shipping, "parcels")
+		s.Begin(shipping, "parcels", 0, 1)
+		s.End(shipping, kgo.TryCommit)
 		repeatFor(4*time.Minute, 20*time.Second, fail)
-		s.diagnoseExporter("--group=warehouse").mustSay(t, 0)
-		s.diagnoseExporter("--topic=invoices").mustSay(t, 1, `keeps aborting`)
+		s.DiagnoseExporter("--group=warehouse").MustSay(t, 0)
+		s.DiagnoseExporter("--topic=invoices").MustSay(t, 1, `keeps aborting`)
 	})
 }
 
@@ -146,7 +147,7 @@ func TestOneAbortBeforeACommitAttractsNoForeignFailure(t *testing.T) {
 func TestAReportKeepsAProducerThatFailsBeforeItReachesTheTopic(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		s, shipping := newTwoServices(t, "--collector.txnlog")
-		repeatFor(12*time.Minute, 20*time.Second, func() { s.abortOn(shipping, "invoices") })
-		s.diagnoseExporter("--group=warehouse").mustSay(t, 1, `application tx has a producer that commits none`, shippingID)
+		repeatFor(12*time.Minute, 20*time.Second, func() { abortOn(s, shipping, "invoices") })
+		s.DiagnoseExporter("--group=warehouse").MustSay(t, 1, `application tx has a producer that commits none`, shippingID)
 	})
 }

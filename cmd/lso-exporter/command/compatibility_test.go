@@ -1,9 +1,10 @@
-package command
+package command_test
 
 import (
 	"strings"
 	"testing"
 
+	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
@@ -11,12 +12,12 @@ import (
 // the HWM, even if a transaction is open.
 func TestCompatibilityWithKafkaExporter(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s := newSite(t, newCluster(t), "--compatibility.kafka-exporter", "--topics.exclude=__.*")
-		s.create("orders", []int32{2, 1}, []int32{3, 1})
-		s.produce("orders", 0, 5)
-		s.begin(s.writer("billing"), "orders", 0, 2)
-		s.commit("settlement", "orders", 0, 3)
-		want := page{
+		s := harness.NewSite(t, harness.NewCluster(t), "--compatibility.kafka-exporter", "--topics.exclude=__.*")
+		s.Create("orders", []int32{2, 1}, []int32{3, 1})
+		s.Produce("orders", 0, 5)
+		s.Begin(s.Writer("billing"), "orders", 0, 2)
+		s.Commit("settlement", "orders", 0, 3)
+		want := harness.Samples{
 			`kafka_brokers{}`:                        3,
 			`kafka_topic_partitions{topic="orders"}`: 2,
 			`kafka_topic_partition_current_offset{partition="0",topic="orders"}`:                          7,
@@ -39,20 +40,20 @@ func TestCompatibilityWithKafkaExporter(t *testing.T) {
 			`kafka_consumergroup_lag{consumergroup="settlement",partition="0",topic="orders"}`:            4,
 			`kafka_consumergroup_lag_sum{consumergroup="settlement",topic="orders"}`:                      4,
 		}
-		p := s.await(has(want))
+		p := s.Await(harness.Has(want))
 		for series := range p {
 			if _, wanted := want[series]; !wanted && (strings.HasPrefix(series, "kafka_brokers") || strings.HasPrefix(series, "kafka_topic_partition") || strings.HasPrefix(series, "kafka_consumergroup_")) {
 				t.Errorf("the page also has %s", series)
 			}
 		}
 		// The native metric shows how much of that lag is readable.
-		s.await(has(page{`kafka_group_topic_lso_lag{group="settlement",topic="orders"}`: 2}))
+		s.Await(harness.Has(harness.Samples{`kafka_group_topic_lso_lag{group="settlement",topic="orders"}`: 2}))
 
 		// The leader of partition 0 fails: the other replica takes over.
-		if err := s.cluster.Kill(2); err != nil {
+		if err := s.Cluster.Kill(2); err != nil {
 			t.Fatal(err)
 		}
-		s.await(has(page{
+		s.Await(harness.Has(harness.Samples{
 			`kafka_brokers{}`: 2,
 			`kafka_topic_partition_leader{partition="0",topic="orders"}`:                     1,
 			`kafka_topic_partition_leader_is_preferred{partition="0",topic="orders"}`:        0,

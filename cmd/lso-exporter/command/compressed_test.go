@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"strings"
@@ -8,21 +8,22 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/internal/recordbatch"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 // A running exporter does not decompress such a record, but the commands do.
 func TestAnUndeliveredRecordPagesAlthoughItIsTooLargeToDecode(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newOrders(t)
-		exporter := newSite(t, s.cluster)
-		writer := connect(t, s.cluster, kgo.TransactionalID("app"), kgo.TransactionTimeout(15*time.Minute),
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewOrders(t)
+		exporter := harness.NewSite(t, s.Cluster)
+		writer := harness.Connect(t, s.Cluster, kgo.TransactionalID("app"), kgo.TransactionTimeout(15*time.Minute),
 			kgo.ProducerBatchCompression(kgo.ZstdCompression()), kgo.ProducerBatchMaxBytes(2*recordbatch.SmallBuffer))
 		time.Sleep(time.Second)
-		s.leaveOpen(writer, kgo.TryCommit, keyed("a", strings.Repeat("x", recordbatch.SmallBuffer)))
+		s.LeaveOpen(writer, kgo.TryCommit, harness.Keyed("a", strings.Repeat("x", recordbatch.SmallBuffer)))
 		time.Sleep(time.Minute)
-		s.abortNext(writer)
-		exporter.mustReport("Undelivered: Undelivered records of transactional ID app: 1,")
-		s.command(0, "repair --all --execute --backup saved.jsonl --proof "+exporter.base, "produced again: 1")
-		exporter.mustReport()
+		abortNext(s, writer)
+		mustReport(exporter, "Undelivered: Undelivered records of transactional ID app: 1,")
+		s.Command(0, "repair --all --execute --backup saved.jsonl --proof "+exporter.URL, "produced again: 1")
+		mustReport(exporter)
 	})
 }

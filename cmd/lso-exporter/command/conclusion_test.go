@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"encoding/json"
@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 // These tests cover what a repair claims of the partitions that it does not write to.
@@ -20,18 +22,18 @@ var withOffsets = []string{"orders", offsetsTopic}
 // endIn lets the producer's next transaction end a hang in one part.
 func (n *numbered) endIn(part string, how kgo.TransactionEndTry) {
 	n.writeTo("next", part)
-	n.end(n.producer, how)
+	n.End(n.producer, how)
 	time.Sleep(time.Second)
 }
 
 // mustConclude requires a command's JSON to have exactly some entries, followed by "complete" if it says so.
-func (s *site) mustConclude(status int, line string, want ...string) {
-	s.t.Helper()
+func mustConclude(s *harness.Site, status int, line string, want ...string) {
+	s.T.Helper()
 	var document struct {
 		Complete   bool
 		Partitions []struct{ Topic, State string }
 	}
-	s.must(json.Unmarshal([]byte(s.command(status, line+" --output=json")), &document))
+	s.Must(json.Unmarshal([]byte(s.Command(status, line+" --output=json")), &document))
 	var got []string
 	for _, p := range document.Partitions {
 		got = append(got, p.Topic+" "+p.State)
@@ -40,7 +42,7 @@ func (s *site) mustConclude(status int, line string, want ...string) {
 		got = append(got, "complete")
 	}
 	if !slices.Equal(got, want) {
-		s.t.Fatalf("%s concludes %q, want %q", line, got, want)
+		s.T.Fatalf("%s concludes %q, want %q", line, got, want)
 	}
 }
 
@@ -53,8 +55,8 @@ func TestOffsetCommitsArePartOfTheResult(t *testing.T) {
 		for _, version := range []int{1, 2} {
 			onHangingCommit(t, version, withOffsets, func(n *numbered) {
 				event(n)
-				n.command(0, "repair --topic=orders", mayDuplicate)
-				n.mustConclude(0, n.executing("repair --topic=orders"), "orders delivered", offsetsTopic+" "+state)
+				n.Command(0, "repair --topic=orders", mayDuplicate)
+				mustConclude(n.Site, 0, n.executing("repair --topic=orders"), "orders delivered", offsetsTopic+" "+state)
 			})
 		}
 	}
@@ -67,12 +69,12 @@ func TestCommittedOffsetsNeedNoWarning(t *testing.T) {
 	} {
 		onHangingCommit(t, 2, withOffsets, func(n *numbered) {
 			event(n)
-			n.mustLack(n.command(0, checkHang), "WARNING")
+			n.MustLack(n.Command(0, checkHang), "WARNING")
 			want := []string{"orders delivered", offsetsTopic + " " + state}
 			if state == "delivered" { // the plan has both, in the order of their topics
 				slices.Sort(want)
 			}
-			n.mustConclude(0, repairHang, append(want, "complete")...)
+			mustConclude(n.Site, 0, repairHang, append(want, "complete")...)
 		})
 	}
 }
@@ -82,17 +84,17 @@ func TestAbortedOffsetsAreSettledByADecisionOnTheirOutput(t *testing.T) {
 	for flag, state := range map[string]string{"--commit": "delivered", "--accept-loss": "loss_accepted"} {
 		onHangingCommit(t, 2, withOffsets, func(n *numbered) {
 			n.endIn(offsetsTopic, kgo.TryAbort)
-			n.abortByHand("orders")
-			n.mustConclude(0, n.executing(n.only(n.command(1, checkHang), flag)), "orders "+state, offsetsTopic+" settled", "complete")
+			abortByHand(n.Site, "orders")
+			mustConclude(n.Site, 0, n.executing(only(n.Site, n.Command(1, checkHang), flag)), "orders "+state, offsetsTopic+" settled", "complete")
 		})
 	}
 }
 
 func TestAbortingTheOffsetsOfDeliveredOutputIsNotComplete(t *testing.T) {
 	onHangingCommit(t, 2, withOffsets, func(n *numbered) {
-		n.compactStateLog()
-		n.command(0, n.executing("repair --topic=orders --commit"))
-		n.mustLack(n.command(0, n.executing("repair --all --abort"), "may repeat their output"), isComplete)
+		compactStateLog(n.Site)
+		n.Command(0, n.executing("repair --topic=orders --commit"))
+		n.MustLack(n.Command(0, n.executing("repair --all --abort"), "may repeat their output"), isComplete)
 	})
 }
 
@@ -100,8 +102,8 @@ func TestUnreadableOffsetsBlockNoMarker(t *testing.T) {
 	onHangingCommit(t, 2, withOffsets, func(n *numbered) {
 		n.endIn(offsetsTopic, kgo.TryCommit)
 		n.denyRead(offsetsTopic)
-		output := n.command(0, n.executing("repair --range=orders:0:0"), mayDuplicate, "Delivered: orders-0 at offset 0. Do not restore", "Not checked: __consumer_offsets-0")
-		n.mustLack(output, isComplete)
+		output := n.Command(0, n.executing("repair --range=orders:0:0"), mayDuplicate, "Delivered: orders-0 at offset 0. Do not restore", "Not checked: __consumer_offsets-0")
+		n.MustLack(output, isComplete)
 	})
 }
 
@@ -111,13 +113,13 @@ func TestKnownDamageElsewhereFailsAnExecution(t *testing.T) {
 		kgo.TryAbort:  {"orders aborted", "payments exposed"},
 	} {
 		for selection, status := range map[string]int{"--all": 1, "--topic=orders": 1, "--range=orders:0:0-0": 0} {
-			inDirectory(t, func(t *testing.T) {
-				n := newNumbered(t, 2, fragile, "orders", "payments")
+			harness.InDirectory(t, func(t *testing.T) {
+				n := newNumbered(t, 2, harness.Fragile, "orders", "payments")
 				n.writeTo("hung", n.topics...)
-				n.endOffline(n.producer, how)
+				n.EndOffline(n.producer, how)
 				n.endIn("payments", !how)
-				n.command(0, "repair "+selection)
-				n.mustConclude(status, n.executing("repair "+selection), want...)
+				n.Command(0, "repair "+selection)
+				mustConclude(n.Site, status, n.executing("repair "+selection), want...)
 			})
 		}
 	}
@@ -127,8 +129,8 @@ func TestALaterHangDoesNotHideALossInItsPartition(t *testing.T) {
 	for selection, later := range map[string]string{"--all": "payments delivered", "--topic=orders": "payments hanging"} {
 		onHangingCommit(t, 2, []string{"orders", "payments"}, func(n *numbered) {
 			n.endIn("payments", kgo.TryAbort)
-			n.leaveOpen(n.producer, kgo.TryCommit, record("payments", 0, "later"))
-			n.mustConclude(1, n.executing("repair "+selection), "orders delivered", later, "payments undelivered")
+			n.LeaveOpen(n.producer, kgo.TryCommit, harness.Record("payments", 0, "later"))
+			mustConclude(n.Site, 1, n.executing("repair "+selection), "orders delivered", later, "payments undelivered")
 		})
 	}
 }
@@ -136,39 +138,39 @@ func TestALaterHangDoesNotHideALossInItsPartition(t *testing.T) {
 func TestAHangThatRetentionHasDeletedIsALossIfItsCommitIsProven(t *testing.T) {
 	for selection, status := range map[string]int{"--all": 1, "--topic=payments --proof=saved.jsonl": 1, "--topic=payments": 0} {
 		onHangingCommit(t, 2, []string{"orders", "payments"}, func(n *numbered) {
-			n.command(0, "repair --all --save --backup=saved.jsonl")
-			n.deleteBefore("payments", -1)
-			n.mustLack(n.command(status, n.executing("repair "+selection), "no read_committed consumer has received them"), isComplete)
+			n.Command(0, "repair --all --save --backup=saved.jsonl")
+			deleteBefore(n.Site, "payments", -1)
+			n.MustLack(n.Command(status, n.executing("repair "+selection), "no read_committed consumer has received them"), isComplete)
 		})
 	}
 }
 
 func TestOneDeletionIsALossForEachHangInItsPartition(t *testing.T) {
-	onOrders(t, func(s *site) {
-		first, second := s.writer("first"), s.writer("second")
-		s.begin(first, "orders", 0, 1)
-		s.leaveOpen(second, kgo.TryCommit, keyed("a", "deleted"), keyed("b", "kept"))
-		s.must(first.ProduceSync(s.t.Context(), keyed("c", "kept")).FirstErr())
-		s.endOffline(first, kgo.TryCommit)
-		s.deleteBefore("orders", 2)
-		s.mustConclude(1, repairAll, "orders undelivered", "orders undelivered")
+	onOrders(t, func(s *harness.Site) {
+		first, second := s.Writer("first"), s.Writer("second")
+		s.Begin(first, "orders", 0, 1)
+		s.LeaveOpen(second, kgo.TryCommit, harness.Keyed("a", "deleted"), harness.Keyed("b", "kept"))
+		s.Must(first.ProduceSync(s.T.Context(), harness.Keyed("c", "kept")).FirstErr())
+		s.EndOffline(first, kgo.TryCommit)
+		deleteBefore(s, "orders", 2)
+		mustConclude(s, 1, repairAll, "orders undelivered", "orders undelivered")
 	})
 }
 
 func TestAbortedOffsetsAreExposedUnlessTheNextCommitReplacesThem(t *testing.T) {
 	for _, replaced := range []bool{true, false} {
-		inDirectory(t, func(t *testing.T) {
-			n := newNumbered(t, 2, fragile, "orders", "payments")
+		harness.InDirectory(t, func(t *testing.T) {
+			n := newNumbered(t, 2, harness.Fragile, "orders", "payments")
 			n.writeTo("hung", withOffsets...)
 			if !replaced {
-				n.commitInput(n.producer, "payments", 1)
+				commitInput(n.Site, n.producer, "payments", 1)
 			}
-			n.endOffline(n.producer, kgo.TryAbort)
+			n.EndOffline(n.producer, kgo.TryAbort)
 			n.endIn(offsetsTopic, kgo.TryCommit)
 			if replaced {
-				n.mustConclude(0, repairHang, "orders aborted", offsetsTopic+" settled", "complete")
+				mustConclude(n.Site, 0, repairHang, "orders aborted", offsetsTopic+" settled", "complete")
 			} else {
-				n.mustConclude(1, repairHang, "orders aborted", offsetsTopic+" exposed")
+				mustConclude(n.Site, 1, repairHang, "orders aborted", offsetsTopic+" exposed")
 			}
 		})
 	}
@@ -176,17 +178,17 @@ func TestAbortedOffsetsAreExposedUnlessTheNextCommitReplacesThem(t *testing.T) {
 
 func TestUnreadableOffsetsWarnWithoutTheCoordinatorsLog(t *testing.T) {
 	onHangingCommit(t, 2, withOffsets, func(n *numbered) {
-		n.compactStateLog()
+		compactStateLog(n.Site)
 		n.denyRead(offsetsTopic)
-		n.command(0, "repair --range=orders:0:0 --commit", mayDuplicate)
+		n.Command(0, "repair --range=orders:0:0 --commit", mayDuplicate)
 	})
 }
 
 func TestAPurgedPartitionIsNotComplete(t *testing.T) {
 	onHangingCommit(t, 2, []string{"orders", "payments"}, func(n *numbered) {
 		n.endIn("payments", kgo.TryAbort)
-		n.deleteBefore("payments", -1)
-		n.mustConclude(0, repairHang, "orders delivered", "payments purged")
+		deleteBefore(n.Site, "payments", -1)
+		mustConclude(n.Site, 0, repairHang, "orders delivered", "payments purged")
 	})
 }
 
@@ -200,21 +202,21 @@ func TestAPurgeBeforeAHangLeavesItsRepairComplete(t *testing.T) {
 			return checkHang
 		},
 		"a correction": func(n *numbered) string {
-			n.compactStateLog()
-			n.command(0, n.executing(both+" --abort"))
+			compactStateLog(n.Site)
+			n.Command(0, n.executing(both+" --abort"))
 			return both + " --commit"
 		},
 	} {
 		for _, version := range []int{1, 2} {
 			t.Run(fmt.Sprint(name, ", version ", version), func(t *testing.T) {
-				inDirectory(t, func(t *testing.T) {
-					n := newNumbered(t, version, fragile, "orders", "payments")
+				harness.InDirectory(t, func(t *testing.T) {
+					n := newNumbered(t, version, harness.Fragile, "orders", "payments")
 					n.endIn("payments", kgo.TryCommit)
 					n.writeTo("hung", n.topics...)
-					n.endOffline(n.producer, kgo.TryCommit)
+					n.EndOffline(n.producer, kgo.TryCommit)
 					n.restartProducer()
-					n.deleteBefore("payments", 2)
-					n.mustConclude(0, n.executing(prepare(n)), "orders delivered", "payments delivered", "complete")
+					deleteBefore(n.Site, "payments", 2)
+					mustConclude(n.Site, 0, n.executing(prepare(n)), "orders delivered", "payments delivered", "complete")
 				})
 			})
 		}
@@ -223,50 +225,50 @@ func TestAPurgeBeforeAHangLeavesItsRepairComplete(t *testing.T) {
 
 func TestAHiddenOffsetsTopicIsNotComplete(t *testing.T) {
 	onHangingCommit(t, 2, withOffsets, func(n *numbered) {
-		_, err := n.admin.CreateACLs(n.t.Context(), kadm.NewACLs().Topics("__").
+		_, err := n.Admin.CreateACLs(n.T.Context(), kadm.NewACLs().Topics("__").
 			Operations(kadm.OpRead).Allow("User:other").ResourcePatternType(kadm.ACLPatternPrefixed))
-		n.must(err)
+		n.Must(err)
 		time.Sleep(time.Second)
-		n.mustLack(n.command(0, repairHang+" --commit", "Delivered: orders-0", "Not checked: any offset commits"), isComplete)
+		n.MustLack(n.Command(0, repairHang+" --commit", "Delivered: orders-0", "Not checked: any offset commits"), isComplete)
 	})
 }
 
 func TestARestoreListsWhatItsBackupKnows(t *testing.T) {
 	onHangingCommit(t, 2, withOffsets, func(n *numbered) {
-		n.command(0, "repair --all --save --backup=saved.jsonl")
-		n.abortByHand("orders")
-		n.abortByHand(offsetsTopic)
-		n.command(0, "restore --backup=saved.jsonl", "kafka-consumer-groups.sh --bootstrap-server")
-		n.mustConclude(1, restoreAll, "orders undecided", offsetsTopic+" offsets_aborted")
-		n.mustConclude(0, restoreAll+" --include=reprocessed", "orders delivered", offsetsTopic+" settled")
+		n.Command(0, "repair --all --save --backup=saved.jsonl")
+		abortByHand(n.Site, "orders")
+		abortByHand(n.Site, offsetsTopic)
+		n.Command(0, "restore --backup=saved.jsonl", "kafka-consumer-groups.sh --bootstrap-server")
+		mustConclude(n.Site, 1, restoreAll, "orders undecided", offsetsTopic+" offsets_aborted")
+		mustConclude(n.Site, 0, restoreAll+" --include=reprocessed", "orders delivered", offsetsTopic+" settled")
 	})
 }
 
 func TestARestoreFailsBesideExposedRecords(t *testing.T) {
 	onHangingCommit(t, 2, []string{"orders"}, func(n *numbered) {
-		n.leaveOpen(n.producer, kgo.TryAbort, record("payments", 0, "withdrawn"))
-		n.command(0, "repair --all --save --backup=saved.jsonl")
+		n.LeaveOpen(n.producer, kgo.TryAbort, harness.Record("payments", 0, "withdrawn"))
+		n.Command(0, "repair --all --save --backup=saved.jsonl")
 		n.endIn("orders", kgo.TryAbort)
 		n.endIn("payments", kgo.TryCommit)
-		n.mustConclude(1, restoreAll, "orders delivered", "payments exposed")
+		mustConclude(n.Site, 1, restoreAll, "orders delivered", "payments exposed")
 	})
 }
 
 // Kafka shows the same if consumers have read and purged the records, so the refusal prevents duplicates.
 func TestACommitReceiptOutlastsItsMarker(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		n := newNumbered(t, 2, []int32{2, 3}, "orders")
 		n.writeTo("hung", "orders")
-		n.must(n.cluster.Stop(3))
-		n.during(time.Second, func() { n.end(n.producer, kgo.TryCommit) })
-		n.command(0, repairHang, "Wrote the COMMIT marker")
-		n.during(time.Second, n.electUncleanly)
+		n.Must(n.Cluster.Stop(3))
+		during(n.Site, time.Second, func() { n.End(n.producer, kgo.TryCommit) })
+		n.Command(0, repairHang, "Wrote the COMMIT marker")
+		during(n.Site, time.Second, n.electUncleanly)
 		n.endIn("orders", kgo.TryAbort)
-		n.mustShow("orders", 0)
-		n.purge()
-		n.command(1, restoreAll+" --include=deleted", "already visible")
-		n.create("rescued", fragile)
-		n.command(0, restoreAll+" --topic=rescued")
-		n.mustShow("rescued", 0, "hung")
+		mustShow(n.Site, "orders", 0)
+		purge(n.Site)
+		n.Command(1, restoreAll+" --include=deleted", "already visible")
+		n.Create("rescued", harness.Fragile)
+		n.Command(0, restoreAll+" --topic=rescued")
+		mustShow(n.Site, "rescued", 0, "hung")
 	})
 }

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"testing"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 // These tests cover the requests that write and commit the copies of a restore.
@@ -24,53 +25,53 @@ func TestARestoreFailsIfAWriteIsRefused(t *testing.T) {
 		"the topic rejects a batch as too large":        {atProduce, kmsg.Produce, kafka.ErrMessageTooLarge},
 		"the copies may or may not have been committed": {atCommit(), kmsg.EndTxn, kafka.ErrInvalidProducerIDMapping},
 	} {
-		onOrders(t, func(s *site) {
-			s.lose(keyed("a", "1"))
-			s.commandWith(1, restoreAll, c.before, func() {
-				s.cluster.Install(simbroker.FailRequests{APIs: []kmsg.Key{c.api}, Err: c.err, Times: 1})
+		onOrders(t, func(s *harness.Site) {
+			lose(s, harness.Keyed("a", "1"))
+			commandWith(s, 1, restoreAll, c.before, func() {
+				s.Cluster.Install(simbroker.FailRequests{APIs: []kmsg.Key{c.api}, Err: c.err, Times: 1})
 			}, text)
-			s.mustShow("orders", 0)
-			s.command(0, restoreAll)
-			s.mustShow("orders", 0, "1")
+			mustShow(s, "orders", 0)
+			s.Command(0, restoreAll)
+			mustShow(s, "orders", 0, "1")
 		})
 	}
 }
 
 // The leader applies min.insync.replicas only to a request with acks=all.
 func TestNoCopyIsWrittenToTooFewReplicas(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		n := newNumbered(t, 2, []int32{2, 3}, "orders")
-		n.lose(keyed("a", "1"))
-		n.configure("orders", "min.insync.replicas", "2")
-		n.must(n.cluster.Stop(3))
-		n.command(1, restoreAll, "NOT_ENOUGH_REPLICAS")
+		lose(n.Site, harness.Keyed("a", "1"))
+		n.Configure("orders", "min.insync.replicas", "2")
+		n.Must(n.Cluster.Stop(3))
+		n.Command(1, restoreAll, "NOT_ENOUGH_REPLICAS")
 	})
 }
 
 // The new log has no record at the saved offset, so only the topic ID shows that it is another one.
 func TestNoCopyGoesToARecreatedTopicUnasked(t *testing.T) {
-	onOrders(t, func(s *site) {
-		s.lose(keyed("a", "1"))
-		_, err := s.admin.DeleteTopics(s.t.Context(), "orders")
-		s.must(err)
-		s.create("orders", fragile)
-		s.commitAs("other", keyed("b", "2"))
+	onOrders(t, func(s *harness.Site) {
+		lose(s, harness.Keyed("a", "1"))
+		_, err := s.Admin.DeleteTopics(s.T.Context(), "orders")
+		s.Must(err)
+		s.Create("orders", harness.Fragile)
+		s.CommitAs("other", harness.Keyed("b", "2"))
 		time.Sleep(time.Second)
-		s.purge()
-		s.command(1, restoreAll+" --include=deleted", "re-created or truncated")
-		s.mustShow("orders", 0)
+		purge(s)
+		s.Command(1, restoreAll+" --include=deleted", "re-created or truncated")
+		mustShow(s, "orders", 0)
 	})
 }
 
 func TestARestoreOfAnEarlyBackupDoesNotSettleTheTransaction(t *testing.T) {
-	onOrders(t, func(s *site) {
-		writer := s.writer("app")
-		s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"))
-		s.command(0, "repair --all --save --backup saved.jsonl")
-		s.leaveOpen(writer, kgo.TryCommit, keyed("b", "2"))
-		s.abortByHand("orders")
-		s.command(0, restoreAll, "Records restored: 1")
-		s.purge()
-		s.command(1, checkHang)
+	onOrders(t, func(s *harness.Site) {
+		writer := s.Writer("app")
+		s.LeaveOpen(writer, kgo.TryCommit, harness.Keyed("a", "1"))
+		s.Command(0, "repair --all --save --backup saved.jsonl")
+		s.LeaveOpen(writer, kgo.TryCommit, harness.Keyed("b", "2"))
+		abortByHand(s, "orders")
+		s.Command(0, restoreAll, "Records restored: 1")
+		purge(s)
+		s.Command(1, checkHang)
 	})
 }

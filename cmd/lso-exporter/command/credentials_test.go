@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"fmt"
@@ -9,15 +9,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/tokens"
 )
 
 func runIn(t *testing.T, environment []string, line string) (status int, output string) {
-	r := run(t.Context(), environment, "", strings.Fields(line)...)
-	return r.status, r.stdout + r.stderr
+	r := harness.Run(t.Context(), environment, "", strings.Fields(line)...)
+	return r.Status, r.Stdout + r.Stderr
 }
-
-var podVariables = []string{"POD_NAMESPACE=monitoring", "POD_CONTAINER=lso-exporter", "POD_WORKLOAD=deployment/lso-exporter"}
 
 func TestTheDocumentedTestFailsWithAWrongPassword(t *testing.T) {
 	manual, err := os.ReadFile("../../../docs/reference/client-properties.md")
@@ -25,17 +24,17 @@ func TestTheDocumentedTestFailsWithAWrongPassword(t *testing.T) {
 	if err != nil || len(documented) != 2 {
 		t.Fatalf("want one test for a pod and one for elsewhere, got %q: %v", documented, err)
 	}
-	inDirectory(t, func(t *testing.T) {
-		cluster := newSASLCluster(t)
+	harness.InDirectory(t, func(t *testing.T) {
+		cluster := harness.NewSASLCluster(t)
 		file := fmt.Sprintf("kafka: {brokers: [%q], sasl: {mechanism: PLAIN, username: alice, password: %q}}\nweb: {listen_address: ['127.0.0.1:10308']}\n",
-			cluster.Bootstrap()[0], writeSecret(t, ".", "right"))
+			cluster.Bootstrap()[0], harness.WriteSecret(t, ".", "right"))
 		if err := os.WriteFile("lso-exporter.yml", []byte(file), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		inherited := []string{"LSO_EXPORTER_CONFIG_FILE=lso-exporter.yml"}
-		pod := append(inherited, podVariables...)
-		newSiteWith(t, cluster, pod, atFixedPort).await(has(page{sweepSuccess: 1}))
-		writeSecret(t, ".", "wrong")
+		pod := append(inherited, harness.PodVariables...)
+		harness.NewSiteWith(t, cluster, pod, harness.AtFixedPort).Await(harness.Has(harness.Samples{harness.SweepSuccess: 1}))
+		harness.WriteSecret(t, ".", "wrong")
 		for _, c := range []struct {
 			environment []string
 			line        string
@@ -57,28 +56,28 @@ func TestTheDocumentedTestFailsWithAWrongPassword(t *testing.T) {
 
 func TestPrintedCommandsLackTheValuesOfOAuthFlags(t *testing.T) {
 	const value = "hunter2"
-	inDirectory(t, func(t *testing.T) {
-		s := newFragileWith(t, "", map[string]string{
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewFragileWith(t, "", map[string]string{
 			"listeners":                                       "PLAINTEXT://:0,SASL://:0",
 			"listener.security.protocol.map":                  "PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT",
 			"sasl.enabled.mechanisms":                         "OAUTHBEARER",
 			"listener.name.sasl.oauthbearer.sasl.jaas.config": `org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="broker";`,
 		})
-		s.create("orders", fragile)
-		s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("a", "1"))
+		s.Create("orders", harness.Fragile)
+		s.LeaveOpen(s.Writer("app"), kgo.TryCommit, harness.Keyed("a", "1"))
 		issuer := tokens.NewIssuer(t)
 		issuer.Unsecured, issuer.Clients["exporter"] = true, "right"
 		flags := []string{
-			"--kafka.sasl.mechanism=OAUTHBEARER", "--kafka.sasl.oauth.token-url=http://" + serveHTTP(t, issuer) + "/token?key=" + value,
-			"--kafka.sasl.oauth.client-id=exporter", "--kafka.sasl.oauth.client-secret=" + writeSecret(t, ".", "right"),
+			"--kafka.sasl.mechanism=OAUTHBEARER", "--kafka.sasl.oauth.token-url=http://" + harness.ServeHTTP(t, issuer) + "/token?key=" + value,
+			"--kafka.sasl.oauth.client-id=exporter", "--kafka.sasl.oauth.client-secret=" + harness.WriteSecret(t, ".", "right"),
 			"--kafka.sasl.oauth.extensions=pool=" + value, "--kafka.sasl.oauth.parameters=password=" + value,
 		}
 		var outputs []string
 		for _, command := range []string{"diagnose", "repair --all", "config print"} {
-			_, output := runIn(t, podVariables, fmt.Sprint(command, " --bootstrap-server=", s.cluster.BootstrapOf("SASL")[0], " ", strings.Join(flags, " ")))
+			_, output := runIn(t, harness.PodVariables, fmt.Sprint(command, " --bootstrap-server=", s.Cluster.BootstrapOf("SASL")[0], " ", strings.Join(flags, " ")))
 			outputs = append(outputs, output)
 		}
-		_, served := get(t, newSiteWith(t, newSASLCluster(t), podVariables, flags...).base+"/config")
+		_, served := harness.Get(t, harness.NewSiteWith(t, harness.NewSASLCluster(t), harness.PodVariables, flags...).URL+"/config")
 		for _, output := range append(outputs, served) {
 			if strings.Contains(output, value) || !strings.Contains(output, "pool=<secret>") {
 				t.Errorf("want only the extension's name in\n%s", output)

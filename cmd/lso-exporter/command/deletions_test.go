@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"fmt"
@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 // deletionSeeds returns the first seeds, and some that reach rare states.
@@ -45,26 +46,26 @@ type deletionHistory struct {
 
 func newDeletionHistory(t *testing.T, seed int) *deletionHistory {
 	h := &deletionHistory{random: rand.New(rand.NewPCG(uint64(seed), 1)), received: make(map[string]map[int64]bool)}
-	h.numbered = newNumbered(t, 1+seed%2, fragile, "orders", "payments")
-	h.configure("orders", "cleanup.policy", "compact,delete")
-	h.configure("orders", "min.cleanable.dirty.ratio", "0")
-	h.configure("orders", "segment.ms", "1000")
+	h.numbered = newNumbered(t, 1+seed%2, harness.Fragile, "orders", "payments")
+	h.Configure("orders", "cleanup.policy", "compact,delete")
+	h.Configure("orders", "min.cleanable.dirty.ratio", "0")
+	h.Configure("orders", "segment.ms", "1000")
 	if h.random.IntN(4) == 0 {
 		t.Log("a pod without room for a backup")
 		withoutScratch(t)
 	}
-	h.must(h.producer.BeginTransaction())
+	h.Must(h.producer.BeginTransaction())
 	for n := range 4 {
 		value := fmt.Sprint("hung-", n)
 		h.hung = append(h.hung, &kgo.Record{Topic: h.topics[n%2], Key: []byte(value), Value: []byte(value)})
-		h.must(h.producer.ProduceSync(t.Context(), h.hung[n]).FirstErr())
+		h.Must(h.producer.ProduceSync(t.Context(), h.hung[n]).FirstErr())
 		h.received[value] = make(map[int64]bool)
 	}
-	h.endOffline(h.producer, kgo.TryCommit)
+	h.EndOffline(h.producer, kgo.TryCommit)
 	h.restartProducer()
 	if h.random.IntN(4) == 0 {
 		t.Log("the evidence is compacted")
-		h.compactStateLog()
+		compactStateLog(h.numbered.Site)
 	}
 	h.replaceExporter()
 	time.Sleep(40 * time.Second)
@@ -74,12 +75,12 @@ func newDeletionHistory(t *testing.T, seed int) *deletionHistory {
 // consume lets a read_committed consumer catch up.
 func (h *deletionHistory) consume() {
 	for _, topic := range h.topics {
-		for _, r := range h.visible(topic, 0) {
+		for _, r := range visible(h.numbered.Site, topic, 0) {
 			if offsets := h.received[string(r.Value)]; offsets != nil {
 				offsets[r.Offset] = true
 			}
 			if len(h.received[string(r.Value)]) > 1 || string(r.Value) == "withdrawn" {
-				h.t.Fatalf("%s is duplicated or exposed", r.Value)
+				h.T.Fatalf("%s is duplicated or exposed", r.Value)
 			}
 		}
 	}
@@ -97,45 +98,45 @@ func (h *deletionHistory) meanwhile() {
 	case 2:
 		h.next(topic, "later", kgo.TryCommit)
 	case 3:
-		h.t.Log("the exporter is replaced")
+		h.T.Log("the exporter is replaced")
 		h.replaceExporter()
 	}
 	switch h.random.IntN(8) {
 	case 0, 1, 2:
-		h.t.Log("the consumer purges what it has read of", topic)
-		stable, err := h.admin.ListCommittedOffsets(h.t.Context(), topic)
-		h.must(err)
-		h.deleteBefore(topic, stable[topic][0].Offset)
+		h.T.Log("the consumer purges what it has read of", topic)
+		stable, err := h.Admin.ListCommittedOffsets(h.T.Context(), topic)
+		h.Must(err)
+		deleteBefore(h.numbered.Site, topic, stable[topic][0].Offset)
 	case 3:
 		before := 1 + h.random.Int64N(2)
-		h.t.Log("retention deletes", topic, "before offset", before)
-		h.deleteBefore(topic, before)
+		h.T.Log("retention deletes", topic, "before offset", before)
+		deleteBefore(h.numbered.Site, topic, before)
 	case 4:
-		h.t.Log("orders is compacted")
+		h.T.Log("orders is compacted")
 		for range 2 {
-			h.must(h.client.ProduceSync(h.t.Context(), keyed("roll", "x")).FirstErr())
+			h.Must(h.Client.ProduceSync(h.T.Context(), harness.Keyed("roll", "x")).FirstErr())
 			time.Sleep(20 * time.Second)
 		}
 	}
 }
 
 func (h *deletionHistory) next(topic, value string, how kgo.TransactionEndTry) {
-	h.t.Log("the next transaction in", topic, "commits:", how)
-	h.must(h.producer.BeginTransaction())
-	h.must(h.producer.ProduceSync(h.t.Context(), &kgo.Record{Topic: topic, Key: []byte(value), Value: []byte(value)}).FirstErr())
-	h.end(h.producer, how)
+	h.T.Log("the next transaction in", topic, "commits:", how)
+	h.Must(h.producer.BeginTransaction())
+	h.Must(h.producer.ProduceSync(h.T.Context(), &kgo.Record{Topic: topic, Key: []byte(value), Value: []byte(value)}).FirstErr())
+	h.End(h.producer, how)
 	h.consume()
 }
 
 // step runs a command after some events. text is its output without any backup.
 func (h *deletionHistory) step(line, stdin string) (status int, stdout, text string) {
 	h.meanwhile()
-	status, stdout, text = h.startWith(h.t.Context(), line, stdin)
+	status, stdout, text = h.RunWith(h.T.Context(), line, stdin)
 	if !strings.HasPrefix(stdout, "{") {
 		text = stdout + text
 	}
-	h.t.Logf("$ %s\n%s[status %d]", line, text, status)
-	h.mustBeReadable(text)
+	h.T.Logf("$ %s\n%s[status %d]", line, text, status)
+	mustBeReadable(h.numbered.Site, text)
 	h.transcript += text
 	if strings.Contains(line, "--execute") {
 		h.consume()
@@ -155,7 +156,7 @@ func (h *deletionHistory) checkReassurance(text string) {
 	}
 	for _, r := range h.missing() {
 		if !statesLoss(text, r.Topic) {
-			h.t.Fatalf("reassured although %s of %s is missing", r.Value, r.Topic)
+			h.T.Fatalf("reassured although %s of %s is missing", r.Value, r.Topic)
 		}
 	}
 }
@@ -167,7 +168,7 @@ func (h *deletionHistory) apply(command string) string {
 		return text
 	}
 	h.files = append(h.files, fmt.Sprint(len(h.files), ".jsonl"))
-	h.must(os.WriteFile(h.files[len(h.files)-1], []byte(saved), 0o600))
+	h.Must(os.WriteFile(h.files[len(h.files)-1], []byte(saved), 0o600))
 	_, _, text = h.step(command+" --backup=- --execute", saved)
 	if strings.Contains(text, "on a workstation") {
 		_, _, text = h.step(command+" --execute --backup="+h.files[len(h.files)-1], "")
@@ -188,7 +189,7 @@ func (h *deletionHistory) answers(plan string) []string {
 func (h *deletionHistory) fileWith(r *kgo.Record) string {
 	for _, name := range h.files {
 		file, err := backup.Open(name)
-		h.must(err)
+		h.Must(err)
 		defer file.Close()
 		for _, t := range file.Transactions {
 			for saved := range t.Records {
@@ -216,7 +217,7 @@ func (h *deletionHistory) restore() {
 
 func (h *deletionHistory) run() {
 	const mostRounds = 8 // each event can void one plan
-	check := "repair --transactional-id=app --range=" + h.topics[h.random.IntN(2)] + ":0:0 --proof=" + h.exporter.base
+	check := "repair --transactional-id=app --range=" + h.topics[h.random.IntN(2)] + ":0:0 --proof=" + h.exporter.URL
 	for range mostRounds {
 		_, _, plan := h.step(check, "")
 		h.checkReassurance(plan)
@@ -237,7 +238,7 @@ func (h *deletionHistory) run() {
 	h.checkReassurance(plan)
 	for _, r := range h.missing() {
 		if h.fileWith(r) != "" || !statesLoss(h.transcript, r.Topic) {
-			h.t.Fatalf("the advice ends without %s of %s; received: %v", r.Value, r.Topic, h.received)
+			h.T.Fatalf("the advice ends without %s of %s; received: %v", r.Value, r.Topic, h.received)
 		}
 	}
 }

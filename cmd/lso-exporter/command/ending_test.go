@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"slices"
@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 // The operator stops the producer, runs the page's command and starts the producer again.
@@ -18,24 +19,24 @@ func TestAnIncidentEndsWithItsRepair(t *testing.T) {
 		"KafkaTransactionOwnerless":   " --execute --backup saved.jsonl --producer-stopped --abort",
 		"KafkaTransactionUndelivered": " --execute --backup saved.jsonl",
 	}
-	for _, c := range causes {
-		if _, needsRepair := added[c.alert]; !needsRepair {
+	for _, c := range harness.Causes {
+		if _, needsRepair := added[c.Alert]; !needsRepair {
 			continue
 		}
-		for comeback, id := range map[string]string{"its old ID": shopID, "a new ID": "shop.billing-1"} {
-			t.Run(c.name+", and it returns with "+comeback, func(t *testing.T) {
-				inDirectory(t, func(t *testing.T) {
-					shop := installation{settings: withoutLog + " " + atFixedPort}.start(t)
-					if !shop.pages(c) {
-						t.Fatalf("no %s came", c.alert)
+		for comeback, id := range map[string]string{"its old ID": harness.ShopID, "a new ID": "shop.billing-1"} {
+			t.Run(c.Name+", and it returns with "+comeback, func(t *testing.T) {
+				harness.InDirectory(t, func(t *testing.T) {
+					shop := harness.Installation{Settings: harness.WithoutLog + " " + harness.AtFixedPort}.Start(t)
+					if !shop.Pages(c) {
+						t.Fatalf("no %s came", c.Alert)
 					}
-					shop.command(0, shop.pageCommand(c.alert)+added[c.alert])
-					producer := shop.producer(id, time.Minute)
+					shop.Command(0, pageCommand(shop.Site, c.Alert)+added[c.Alert])
+					producer := shop.Producer(id, time.Minute)
 					for passed := time.Duration(0); passed < aftermath; passed += step {
-						shop.begin(producer, shopOutput, 0, 1)
-						shop.end(producer, kgo.TryCommit)
+						shop.Begin(producer, harness.ShopOutput, 0, 1)
+						shop.End(producer, kgo.TryCommit)
 						time.Sleep(step)
-						alerts := shop.alerts("")
+						alerts := shop.Alerts("")
 						if slices.ContainsFunc(alerts, func(a diagnose.Alert) bool { return a.Due() && a.Severity == "critical" }) {
 							t.Fatalf("%v after the repair, a page is due: %+v", passed+step, alerts)
 						}

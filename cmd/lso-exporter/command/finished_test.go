@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"fmt"
@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 const (
@@ -23,92 +25,83 @@ const (
 		"If they did not, have the application produce them again. Only a backup that was saved before the deletion"
 )
 
-func (s *site) mustLack(output string, texts ...string) {
-	s.t.Helper()
-	for _, text := range texts {
-		if strings.Contains(output, text) {
-			s.t.Fatalf("%q is in\n%s", text, output)
-		}
-	}
-}
-
 func TestSavedRecordsThatWereDeletedAreNotSettled(t *testing.T) {
-	for name, lose := range map[string]func(*site, *kgo.Client){
-		"by the producer": (*site).abortNext,
-		"by hand":         func(s *site, _ *kgo.Client) { s.abortByHand("orders") },
-		"by hand, before the producer's commit": func(s *site, writer *kgo.Client) {
-			s.abortByHand("orders")
-			s.transact(writer, kgo.TryCommit)
+	for name, lose := range map[string]func(*harness.Site, *kgo.Client){
+		"by the producer": abortNext,
+		"by hand":         func(s *harness.Site, _ *kgo.Client) { abortByHand(s, "orders") },
+		"by hand, before the producer's commit": func(s *harness.Site, writer *kgo.Client) {
+			abortByHand(s, "orders")
+			transact(s, writer, kgo.TryCommit)
 			time.Sleep(time.Second)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			onOrders(t, func(s *site) {
-				writer := s.writer("app")
-				s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"))
-				s.command(0, "repair --all --save --backup saved.jsonl")
+			onOrders(t, func(s *harness.Site) {
+				writer := s.Writer("app")
+				s.LeaveOpen(writer, kgo.TryCommit, harness.Keyed("a", "1"))
+				s.Command(0, "repair --all --save --backup saved.jsonl")
 				lose(s, writer)
-				s.purge()
+				purge(s)
 				for _, line := range []string{repairHang, dryRunOf(repairHang), repairAll} {
-					s.mustLack(s.command(1, line, inDoubt), "Nothing to repair")
+					s.MustLack(s.Command(1, line, inDoubt), "Nothing to repair")
 				}
-				s.mustShow("orders", 0)
-				s.command(0, restoreAll+" --include deleted")
-				s.mustShow("orders", 0, "1")
-				s.purge()
-				s.command(0, repairHang, "Nothing to repair")
-				s.command(0, checkHang, "Nothing to repair")
+				mustShow(s, "orders", 0)
+				s.Command(0, restoreAll+" --include deleted")
+				mustShow(s, "orders", 0, "1")
+				purge(s)
+				s.Command(0, repairHang, "Nothing to repair")
+				s.Command(0, checkHang, "Nothing to repair")
 			})
 		})
 	}
 }
 
 func TestSavedRecordsOfARecreatedTopicAreNotSettled(t *testing.T) {
-	onOrders(t, func(s *site) {
-		s.lose(keyed("a", "1"))
-		_, err := s.admin.DeleteTopic(s.t.Context(), "orders")
-		s.must(err)
+	onOrders(t, func(s *harness.Site) {
+		lose(s, harness.Keyed("a", "1"))
+		_, err := s.Admin.DeleteTopic(s.T.Context(), "orders")
+		s.Must(err)
 		time.Sleep(time.Second)
-		s.create("orders", fragile)
-		s.command(1, repairAll, "restore --include recreated")
+		s.Create("orders", harness.Fragile)
+		s.Command(1, repairAll, "restore --include recreated")
 	})
 }
 
 func TestACommitMarkerDeliversNoRecordThatWasDeletedBeforeIt(t *testing.T) {
-	onOrders(t, func(s *site) {
-		s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("a", "1"), keyed("b", "2"))
-		s.command(0, "repair --all --save --backup saved.jsonl")
-		s.deleteBefore("orders", 1)
-		s.mustLack(s.command(1, repairHang, "Wrote the COMMIT marker", "restore --include deleted"), isComplete)
-		s.command(1, checkHang, inDoubtUnsaved)
-		s.command(1, repairAll, inDoubt)
-		s.command(0, restoreAll+" --include deleted")
-		s.mustShow("orders", 0, "2", "1")
-		s.command(0, checkHang)
+	onOrders(t, func(s *harness.Site) {
+		s.LeaveOpen(s.Writer("app"), kgo.TryCommit, harness.Keyed("a", "1"), harness.Keyed("b", "2"))
+		s.Command(0, "repair --all --save --backup saved.jsonl")
+		deleteBefore(s, "orders", 1)
+		s.MustLack(s.Command(1, repairHang, "Wrote the COMMIT marker", "restore --include deleted"), isComplete)
+		s.Command(1, checkHang, inDoubtUnsaved)
+		s.Command(1, repairAll, inDoubt)
+		s.Command(0, restoreAll+" --include deleted")
+		mustShow(s, "orders", 0, "2", "1")
+		s.Command(0, checkHang)
 	})
 }
 
 func TestTheLedgerShowsARepairAfterItsRecordsAreDeleted(t *testing.T) {
-	for name, hang := range map[string]func(*site){
-		"commit":  func(s *site) { s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("roll", "1")) },
-		"abort":   func(s *site) { s.leaveOpen(s.writer("app"), kgo.TryAbort, keyed("roll", "1")) },
-		"rewrite": func(s *site) { s.merge("app", keyed("roll", "1")) },
-		"copies":  func(s *site) { s.lose(keyed("roll", "1")) },
+	for name, hang := range map[string]func(*harness.Site){
+		"commit":  func(s *harness.Site) { s.LeaveOpen(s.Writer("app"), kgo.TryCommit, harness.Keyed("roll", "1")) },
+		"abort":   func(s *harness.Site) { s.LeaveOpen(s.Writer("app"), kgo.TryAbort, harness.Keyed("roll", "1")) },
+		"rewrite": func(s *harness.Site) { merge(s, "app", harness.Keyed("roll", "1")) },
+		"copies":  func(s *harness.Site) { lose(s, harness.Keyed("roll", "1")) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			onOrders(t, func(s *site) {
+			onOrders(t, func(s *harness.Site) {
 				hang(s)
-				s.command(0, repairHang, isComplete)
-				s.abortNext(s.writer("app"))
-				for _, remove := range []func(){s.compact, func() { s.configure("orders", "cleanup.policy", "delete"); time.Sleep(time.Second); s.purge() }} {
+				s.Command(0, repairHang, isComplete)
+				abortNext(s, s.Writer("app"))
+				for _, remove := range []func(){func() { compact(s) }, func() { s.Configure("orders", "cleanup.policy", "delete"); time.Sleep(time.Second); purge(s) }} {
 					remove()
 					for _, line := range []string{checkHang, checkHang + " --proof saved.jsonl", repairHang} {
-						s.mustLack(s.command(0, line, "Nothing to repair"), "restore")
+						s.MustLack(s.Command(0, line, "Nothing to repair"), "restore")
 					}
 				}
-				s.command(1, restoreAll+" --include deleted", "no record qualifies")
-				s.forgetRestores()
-				s.mustLack(s.command(1, checkHang+" --proof saved.jsonl", inDoubtUnsaved), "were aborted")
+				s.Command(1, restoreAll+" --include deleted", "no record qualifies")
+				forgetRestores(s)
+				s.MustLack(s.Command(1, checkHang+" --proof saved.jsonl", inDoubtUnsaved), "were aborted")
 			})
 		})
 	}
@@ -116,167 +109,167 @@ func TestTheLedgerShowsARepairAfterItsRecordsAreDeleted(t *testing.T) {
 
 func TestAnExporterShowsOnlyAMarkerThatItHasRead(t *testing.T) {
 	for _, read := range []bool{true, false} {
-		onOrders(t, func(s *site) {
-			writer := s.writer("app")
-			s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"))
-			e := newSite(s.t, s.cluster)
-			e.await(has(outcomeSeries("committed", "none")))
+		onOrders(t, func(s *harness.Site) {
+			writer := s.Writer("app")
+			s.LeaveOpen(writer, kgo.TryCommit, harness.Keyed("a", "1"))
+			e := harness.NewSite(s.T, s.Cluster)
+			e.Await(harness.Has(outcomeSeries("committed", "none")))
 			if !read {
-				s.abortByHand("orders")
-				s.purge()
+				abortByHand(s, "orders")
+				purge(s)
 			}
-			s.transact(writer, kgo.TryCommit)
-			e.awaitEnding("marker_written")
-			s.purge()
-			s.command(1, checkHang, inDoubtUnsaved)
+			transact(s, writer, kgo.TryCommit)
+			awaitEnding(e, "marker_written")
+			purge(s)
+			s.Command(1, checkHang, inDoubtUnsaved)
 			if read {
-				s.command(0, checkHang+" --proof "+e.base, "Nothing to repair")
+				s.Command(0, checkHang+" --proof "+e.URL, "Nothing to repair")
 			} else {
-				s.command(1, checkHang+" --proof "+e.base, inDoubtUnsaved)
+				s.Command(1, checkHang+" --proof "+e.URL, inDoubtUnsaved)
 			}
 		})
 	}
 }
 
 func TestAPurgeJustAfterARepairRaisesNoAlert(t *testing.T) {
-	onOrders(t, func(s *site) {
-		writer := s.writer("app")
-		s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"))
-		e := newSite(s.t, s.cluster)
-		e.await(has(outcomeSeries("committed", "none")))
-		s.command(0, repairHang)
-		s.purge()
-		s.abortNext(writer)
-		e.mustReport()
+	onOrders(t, func(s *harness.Site) {
+		writer := s.Writer("app")
+		s.LeaveOpen(writer, kgo.TryCommit, harness.Keyed("a", "1"))
+		e := harness.NewSite(s.T, s.Cluster)
+		e.Await(harness.Has(outcomeSeries("committed", "none")))
+		s.Command(0, repairHang)
+		purge(s)
+		abortNext(s, writer)
+		mustReport(e)
 	})
 }
 
 func TestARepairIsNotCompleteWhileAnotherPartitionLacksRecords(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 2, fragile, "orders", "payments")
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, harness.Fragile, "orders", "payments")
 		n.write(1)
-		n.during(time.Second, func() { n.finish(kgo.TryCommit) })
+		during(n.Site, time.Second, func() { n.finish(kgo.TryCommit) })
 		n.abortOnlyIn("payments")
-		n.mustLack(n.command(1, repairAll, "select only --range=payments:0:0"), isComplete)
-		n.purge()
-		n.command(0, n.executing(checkHang), "produced again: 1", isComplete)
-		n.mustShow("payments", 0, "payments-2")
+		n.MustLack(n.Command(1, repairAll, "select only --range=payments:0:0"), isComplete)
+		purge(n.Site)
+		n.Command(0, n.executing(checkHang), "produced again: 1", isComplete)
+		mustShow(n.Site, "payments", 0, "payments-2")
 	})
 }
 
 // hangInDoubt leaves a transaction of unknown outcome in "orders" and __consumer_offsets, beside an exporter.
 func hangInDoubt(t *testing.T, how kgo.TransactionEndTry) *numbered {
-	n := newNumbered(t, 2, fragile, "orders")
-	n.process(n.producer, 1)
-	n.endOffline(n.producer, how)
-	n.compactStateLog()
+	n := newNumbered(t, 2, harness.Fragile, "orders")
+	processInput(n.Site, n.producer, 1)
+	n.EndOffline(n.producer, how)
+	compactStateLog(n.Site)
 	n.replaceExporter()
-	n.exporter.dueAlert("KafkaTransactionHanging", "critical")
+	n.exporter.DueAlert("KafkaTransactionHanging", "critical")
 	return n
 }
 
 func TestAnAnswerOnAnOpenHangIsRemembered(t *testing.T) {
 	for flag, how := range map[string]kgo.TransactionEndTry{"--commit": kgo.TryCommit, "--abort": kgo.TryAbort} {
 		t.Run(flag, func(t *testing.T) {
-			inDirectory(t, func(t *testing.T) {
+			harness.InDirectory(t, func(t *testing.T) {
 				n := hangInDoubt(t, how)
 				answer := n.executing("repair --range=orders:0:0 --range=__consumer_offsets:0:0 " + flag)
 				// A sweep sees the first marker before its receipt.
-				status, output, _ := n.interrupt(answer, func(key kmsg.Key) bool { return key == kmsg.InitProducerID }, func(func()) { time.Sleep(11 * time.Second) })
+				status, output, _ := interrupt(n.Site, answer, func(key kmsg.Key) bool { return key == kmsg.InitProducerID }, func(func()) { time.Sleep(11 * time.Second) })
 				if status != 0 || !strings.Contains(output, isComplete) {
 					t.Fatalf("status %d\n%s", status, output)
 				}
-				n.exporter.mustReport()
-				n.command(0, checkHang, "Nothing to repair")
-				n.command(0, "repair --all --since=1h", "Nothing to repair")
-				n.purge()
-				n.command(0, checkHang, "Nothing to repair")
-				n.command(0, answer, "Nothing to repair")
+				mustReport(n.exporter)
+				n.Command(0, checkHang, "Nothing to repair")
+				n.Command(0, "repair --all --since=1h", "Nothing to repair")
+				purge(n.Site)
+				n.Command(0, checkHang, "Nothing to repair")
+				n.Command(0, answer, "Nothing to repair")
 			})
 		})
 	}
 }
 
 func TestAMissingACLForTheLedgerBlocksNoMarker(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		n := hangInDoubt(t, kgo.TryCommit)
-		_, err := n.admin.CreateACLs(t.Context(), kadm.NewACLs().TransactionalIDs("lso-exporter-restore-").
+		_, err := n.Admin.CreateACLs(t.Context(), kadm.NewACLs().TransactionalIDs("lso-exporter-restore-").
 			Operations(kadm.OpDescribe).Allow("User:ANONYMOUS").ResourcePatternType(kadm.ACLPatternPrefixed))
-		n.must(err)
+		n.Must(err)
 		time.Sleep(time.Second)
-		n.command(0, repairHang+" --commit", "not recorded in Kafka", "--credentials of a principal with the Write ACL", isComplete)
-		n.mustShow("orders", 0, "output-1")
-		n.command(1, checkHang, "your own repair, nothing more is needed")
+		n.Command(0, repairHang+" --commit", "not recorded in Kafka", "--credentials of a principal with the Write ACL", isComplete)
+		mustShow(n.Site, "orders", 0, "output-1")
+		n.Command(1, checkHang, "your own repair, nothing more is needed")
 	})
 }
 
 func TestAWrongAnswerSilencesNoProof(t *testing.T) {
-	onOrders(t, func(s *site) {
-		s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("a", "1"))
-		s.command(0, "repair --all --save --backup saved.jsonl")
-		e := newSite(s.t, s.cluster)
-		e.await(has(outcomeSeries("committed", "none")))
-		s.compactStateLog()
-		s.command(0, checkHang+" --abort --execute --backup wrong.jsonl")
-		e.awaitUndelivered()
-		s.purge()
-		for flags, advice := range map[string]string{" --proof " + e.base: "saved before the deletion", " --backup saved.jsonl": "--include deleted", " --commit": "--include deleted"} {
-			s.command(1, checkHang+flags, advice)
+	onOrders(t, func(s *harness.Site) {
+		s.LeaveOpen(s.Writer("app"), kgo.TryCommit, harness.Keyed("a", "1"))
+		s.Command(0, "repair --all --save --backup saved.jsonl")
+		e := harness.NewSite(s.T, s.Cluster)
+		e.Await(harness.Has(outcomeSeries("committed", "none")))
+		compactStateLog(s)
+		s.Command(0, checkHang+" --abort --execute --backup wrong.jsonl")
+		awaitUndelivered(e)
+		purge(s)
+		for flags, advice := range map[string]string{" --proof " + e.URL: "saved before the deletion", " --backup saved.jsonl": "--include deleted", " --commit": "--include deleted"} {
+			s.Command(1, checkHang+flags, advice)
 		}
-		s.command(0, restoreAll+" --include deleted")
-		s.mustShow("orders", 0, "1")
+		s.Command(0, restoreAll+" --include deleted")
+		mustShow(s, "orders", 0, "1")
 	})
 }
 
 func TestAMarkerThatComesSecondGetsNoReceipt(t *testing.T) {
-	onOrders(t, func(s *site) {
-		s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("a", "1"))
-		s.compactStateLog()
-		status, output, _ := s.interrupt(repairHang+" --commit", func(key kmsg.Key) bool { return key == kmsg.WriteTxnMarkers }, func(func()) { s.abortByHand("orders") })
+	onOrders(t, func(s *harness.Site) {
+		s.LeaveOpen(s.Writer("app"), kgo.TryCommit, harness.Keyed("a", "1"))
+		compactStateLog(s)
+		status, output, _ := interrupt(s, repairHang+" --commit", func(key kmsg.Key) bool { return key == kmsg.WriteTxnMarkers }, func(func()) { abortByHand(s, "orders") })
 		if status != 1 {
 			t.Errorf("status %d\n%s", status, output)
 		}
-		s.purge()
-		s.command(1, checkHang, inDoubtUnsaved)
+		purge(s)
+		s.Command(1, checkHang, inDoubtUnsaved)
 	})
 }
 
 func TestABatchThatIsCutInTheMiddleIsDelivered(t *testing.T) {
-	onOrders(t, func(s *site) {
-		writer := s.writer("app")
-		s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"), keyed("b", "2"))
-		s.abortNext(writer)
-		s.deleteBefore("orders", 1)
-		if _, stdout, _ := s.start(s.t.Context(), "repair --all --since=1h"); !strings.Contains(stdout, "to produce again: 2") {
+	onOrders(t, func(s *harness.Site) {
+		writer := s.Writer("app")
+		s.LeaveOpen(writer, kgo.TryCommit, harness.Keyed("a", "1"), harness.Keyed("b", "2"))
+		abortNext(s, writer)
+		deleteBefore(s, "orders", 1)
+		if _, stdout, _ := s.Run(s.T.Context(), "repair --all --since=1h"); !strings.Contains(stdout, "to produce again: 2") {
 			t.Errorf("the search prints\n%s", stdout)
 		}
-		s.command(0, repairHang)
-		s.mustShow("orders", 0, "1", "2")
+		s.Command(0, repairHang)
+		mustShow(s, "orders", 0, "1", "2")
 	})
 }
 
 func TestOneAnswerDoesNotCoverSeparateDecisions(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 1, fragile, "topic0", "topic1")
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 1, harness.Fragile, "topic0", "topic1")
 		for at, how := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort} {
-			n.leaveOpen(n.producer, how, record(fmt.Sprint("topic", at), 0, "1"))
+			n.LeaveOpen(n.producer, how, harness.Record(fmt.Sprint("topic", at), 0, "1"))
 		}
 		n.restartProducer()
-		n.compactStateLog()
-		n.command(0, "repair --transactional-id=app", "2 separate decisions")
-		n.command(1, "repair --transactional-id=app --commit", "one transaction only")
+		compactStateLog(n.Site)
+		n.Command(0, "repair --transactional-id=app", "2 separate decisions")
+		n.Command(1, "repair --transactional-id=app --commit", "one transaction only")
 	})
 }
 
 func TestAnAnswerOnDeletedRecordsDoesNotPassToTheNextTransaction(t *testing.T) {
-	onOrders(t, func(s *site) {
-		writer := s.writer("app")
-		s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"))
-		s.abortNext(writer)
-		s.compactStateLog()
-		s.deleteBefore("orders", 1)
-		s.command(1, repairHang+" --commit", inDoubtUnsaved)
-		s.mustShow("orders", 0)
+	onOrders(t, func(s *harness.Site) {
+		writer := s.Writer("app")
+		s.LeaveOpen(writer, kgo.TryCommit, harness.Keyed("a", "1"))
+		abortNext(s, writer)
+		compactStateLog(s)
+		deleteBefore(s, "orders", 1)
+		s.Command(1, repairHang+" --commit", inDoubtUnsaved)
+		mustShow(s, "orders", 0)
 	})
 }
 
@@ -288,42 +281,42 @@ func TestARepairIsNotCompleteWhileAnACLHidesAHang(t *testing.T) {
 	}{
 		"no Read": {"repair --topic=orders", func(n *numbered) { n.denyRead(offsets) }},
 		"no Read, and no evidence": {"repair --range=orders:0:0 --commit", func(n *numbered) {
-			n.compactStateLog()
+			compactStateLog(n.Site)
 			n.denyRead(offsets)
 		}},
 		"no Describe": {checkHang, func(n *numbered) {
-			_, err := n.admin.CreateACLs(n.t.Context(), kadm.NewACLs().Topics(offsets).
+			_, err := n.Admin.CreateACLs(n.T.Context(), kadm.NewACLs().Topics(offsets).
 				Operations(kadm.OpRead).Allow("User:other").ResourcePatternType(kadm.ACLPatternLiteral))
-			n.must(err)
+			n.Must(err)
 			time.Sleep(time.Second)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inDirectory(t, func(t *testing.T) {
-				n := newNumbered(t, 2, fragile, "orders")
-				n.process(n.producer, 1)
-				n.endOffline(n.producer, kgo.TryCommit)
+			harness.InDirectory(t, func(t *testing.T) {
+				n := newNumbered(t, 2, harness.Fragile, "orders")
+				processInput(n.Site, n.producer, 1)
+				n.EndOffline(n.producer, kgo.TryCommit)
 				c.hide(n)
-				n.mustLack(n.command(0, n.executing(c.line), "Wrote the COMMIT marker", "may also hang"), isComplete)
+				n.MustLack(n.Command(0, n.executing(c.line), "Wrote the COMMIT marker", "may also hang"), isComplete)
 			})
 		})
 	}
 }
 
 func TestTheAdviceOnDeletedRecordsSparesADeliveredPartition(t *testing.T) {
-	onOrders(t, func(s *site) {
-		s.create("output", fragile)
-		writer := s.writer("app")
-		s.leaveOpen(writer, kgo.TryCommit, record("output", 0, "lost"), keyed("a", "delivered"))
-		s.command(0, "repair --all --save --backup saved.jsonl")
-		s.abortByHand("output")
-		s.deleteBefore("output", 2)
-		s.transact(writer, kgo.TryCommit)
+	onOrders(t, func(s *harness.Site) {
+		s.Create("output", harness.Fragile)
+		writer := s.Writer("app")
+		s.LeaveOpen(writer, kgo.TryCommit, harness.Record("output", 0, "lost"), harness.Keyed("a", "delivered"))
+		s.Command(0, "repair --all --save --backup saved.jsonl")
+		abortByHand(s, "output")
+		deleteBefore(s, "output", 2)
+		transact(s, writer, kgo.TryCommit)
 		time.Sleep(time.Second)
-		s.purge()
-		s.command(1, repairAll, inDoubt, "--source-topic and --source-partition")
-		s.command(0, restoreAll+" --include deleted --source-topic=output --source-partition=0")
-		s.mustShow("output", 0, "lost")
-		s.mustShow("orders", 0)
+		purge(s)
+		s.Command(1, repairAll, inDoubt, "--source-topic and --source-partition")
+		s.Command(0, restoreAll+" --include deleted --source-topic=output --source-partition=0")
+		mustShow(s, "output", 0, "lost")
+		mustShow(s, "orders", 0)
 	})
 }

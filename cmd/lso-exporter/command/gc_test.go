@@ -1,17 +1,16 @@
-package command
+package command_test
 
 import (
 	"os"
-	"runtime/debug"
 	"testing"
+
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/command"
 )
 
-// These tests allocate much and keep little, so the default setting collects too often.
 func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
-		Main()
+		command.Main()
 	}
-	debug.SetGCPercent(800)
 	m.Run()
 }
 

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"cmp"
@@ -13,17 +13,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 var shellWord = regexp.MustCompile(`'[^']*'|[^\s'=]+`)
 
 // printedACLs returns the ACLs that kafka-acls.sh would add for the commands in a text.
 func printedACLs(t *testing.T, text string) (acls []kmsg.CreateACLsRequestCreation) {
-	for _, command := range grantsIn(text) {
+	for _, command := range harness.GrantsIn(text) {
 		command, prefixed := strings.CutSuffix(command, " --resource-pattern-type prefixed")
 		words := shellWord.FindAllString(strings.Replace(command, "--cluster", "--cluster kafka-cluster", 1), -1)
 		for option := range slices.Chunk(words[1:], 2) {
-			created := aclOf(t, words[0]+" "+option[0]+" name")
+			created := harness.ACLOf(t, words[0]+" "+option[0]+" name")
 			created.ResourceName = strings.TrimSpace(strings.Trim(option[1], "'"))
 			if prefixed {
 				created.ResourcePatternType = kmsg.ACLResourcePatternTypePrefixed
@@ -36,14 +37,14 @@ func printedACLs(t *testing.T, text string) (acls []kmsg.CreateACLsRequestCreati
 
 // mustCloseNothing requires that an existing ACL covers every grant in a text. On a cluster that is open
 // by default, any other grant takes a resource from the principals that have no ACL on it.
-func (s secured) mustCloseNothing(where, text string) {
-	s.t.Helper()
+func mustCloseNothing(s harness.Secured, where, text string) {
+	s.T.Helper()
 	resp, err := (&kmsg.DescribeACLsRequest{
 		ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
 		Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
-	}).RequestWith(s.t.Context(), s.client)
-	s.must(err)
-	for _, grant := range printedACLs(s.t, text) {
+	}).RequestWith(s.T.Context(), s.Client)
+	s.Must(err)
+	for _, grant := range printedACLs(s.T, text) {
 		covers := func(r kmsg.DescribeACLsResponseResource) bool {
 			switch {
 			case r.ResourceType != grant.ResourceType:
@@ -55,7 +56,7 @@ func (s secured) mustCloseNothing(where, text string) {
 			return r.ResourceName == "*" || r.ResourceName == grant.ResourceName && r.ResourcePatternType == grant.ResourcePatternType
 		}
 		if !slices.ContainsFunc(resp.Resources, covers) {
-			s.t.Fatalf("%s closes the %v %q to other principals:\n%s", where, grant.ResourceType, grant.ResourceName, text)
+			s.T.Fatalf("%s closes the %v %q to other principals:\n%s", where, grant.ResourceType, grant.ResourceName, text)
 		}
 	}
 }
@@ -83,7 +84,7 @@ func pick[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN
 // randomACL returns an Allow ACL of the exporter or of another principal, or a Deny ACL of another.
 func randomACL(t *testing.T, random *rand.Rand) kmsg.CreateACLsRequestCreation {
 	on := pick(random, "--topic", "--topic", "--topic", "--group", "--group", "--transactional-id", "--transactional-id", "--cluster")
-	created := aclOf(t, pick(random, "All", "Describe", "Read", "Write", "DescribeConfigs")+" "+on)
+	created := harness.ACLOf(t, pick(random, "All", "Describe", "Read", "Write", "DescribeConfigs")+" "+on)
 	switch {
 	case on == "--cluster":
 	case random.IntN(2) == 0:
@@ -108,41 +109,41 @@ func TestPrintedGrantsTakeNothingFromOthers(t *testing.T) {
 	)
 	for seed := range matrix.Choose[uint64](40, 300) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			inDirectory(t, func(t *testing.T) {
+			harness.InDirectory(t, func(t *testing.T) {
 				random := rand.New(rand.NewPCG(seed, 0))
 				open, settings := random.IntN(3) > 0, strings.Fields(pick(random, grantScopes...))
-				s := newSecuredWith(t, "", map[string]string{"allow.everyone.if.no.acl.found": fmt.Sprint(open)})
+				s := harness.NewSecuredWith(t, "", map[string]string{"allow.everyone.if.no.acl.found": fmt.Sprint(open)})
 				for _, name := range usedNames {
 					if name != "shop.orders" {
-						s.create(name, everywhere(1))
+						s.Create(name, harness.Everywhere(1))
 					}
-					s.commit(name, name, 0, 0)
-					s.begin(s.producer(name, 15*time.Minute), name, 0, 1)
+					s.Commit(name, name, 0, 0)
+					s.Begin(s.Producer(name, 15*time.Minute), name, 0, 1)
 				}
 				for range random.IntN(mostACLs + 1) {
-					s.add(randomACL(t, random))
+					s.Add(randomACL(t, random))
 				}
 				exporterDenied := random.IntN(8) == 0
 				if exporterDenied {
 					denial := randomACL(t, random)
 					denial.Principal, denial.PermissionType = pick(random, "User:ANONYMOUS", "User:*"), kmsg.ACLPermissionTypeDeny
-					s.add(denial)
+					s.Add(denial)
 				}
 				t.Logf("open by default: %t; settings: %s", open, settings)
 
 				follow := func(flag string) (output string) {
-					d := s.diagnose(append(settings, flag)...)
+					d := s.Diagnose(append(settings, flag)...)
 					if open { // otherwise an Allow ACL cannot take anything away
-						s.mustCloseNothing("diagnose "+flag, d.stdout)
+						mustCloseNothing(s, "diagnose "+flag, d.Stdout)
 					}
-					s.add(printedACLs(t, d.stdout)...)
-					return cmp.Or(d.stdout, d.stderr)
+					s.Add(printedACLs(t, d.Stdout)...)
+					return cmp.Or(d.Stdout, d.Stderr)
 				}
 				if random.IntN(2) == 0 {
 					follow("--wait=2s")
 				}
 				check := follow("--setup")
-				for round := 0; round < rounds && len(grantsIn(check)) > 0; round++ {
+				for round := 0; round < rounds && len(harness.GrantsIn(check)) > 0; round++ {
 					check = follow("--setup")
 				}
 				if exporterDenied {
@@ -152,7 +153,7 @@ func TestPrintedGrantsTakeNothingFromOthers(t *testing.T) {
 					t.Fatalf("the check has more to grant:\n%s", check)
 				}
 				if settings[0] == grantScopes[0] {
-					s.mustSeeEveryTransaction()
+					mustSeeEveryTransaction(s)
 				}
 			})
 		})
@@ -160,12 +161,12 @@ func TestPrintedGrantsTakeNothingFromOthers(t *testing.T) {
 }
 
 // mustSeeEveryTransaction requires that a report identifies the open transaction of each of usedNames.
-func (s secured) mustSeeEveryTransaction() {
+func mustSeeEveryTransaction(s harness.Secured) {
 	time.Sleep(time.Minute) // a report omits young transactions
-	d := s.diagnose("--output=json")
+	d := s.Diagnose("--output=json")
 	for _, name := range usedNames {
-		if !strings.Contains(d.stdout, fmt.Sprintf(`"transactional_id": %q`, name)) {
-			s.t.Errorf("the transaction %s is still hidden", name)
+		if !strings.Contains(d.Stdout, fmt.Sprintf(`"transactional_id": %q`, name)) {
+			s.T.Errorf("the transaction %s is still hidden", name)
 		}
 	}
 }

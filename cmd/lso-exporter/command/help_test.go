@@ -1,29 +1,31 @@
-package command
+package command_test
 
 import (
 	"strings"
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/command"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 func TestHelp(t *testing.T) {
-	for command, guide := range guides {
-		_, short, _ := execute(t, append(strings.Fields(command), "--help")...)
-		_, long, _ := execute(t, append(strings.Fields(command), "--help-long")...)
-		if lines := strings.Count(short, "\n"); lines > 70 || !strings.Contains(short, "Examples:\n  lso-exporter "+command) {
-			t.Errorf("%q: %d lines:\n%s", command, lines, short)
+	for name, guide := range command.Guides {
+		_, short, _ := harness.Execute(t, append(strings.Fields(name), "--help")...)
+		_, long, _ := harness.Execute(t, append(strings.Fields(name), "--help-long")...)
+		if lines := strings.Count(short, "\n"); lines > 70 || !strings.Contains(short, "Examples:\n  lso-exporter "+name) {
+			t.Errorf("%q: %d lines:\n%s", name, lines, short)
 		}
-		if short != long && !strings.HasSuffix(short, command+" --help-long.\n") {
-			t.Errorf("%q: --help omits flags, but does not end with a pointer to --help-long", command)
+		if short != long && !strings.HasSuffix(short, name+" --help-long.\n") {
+			t.Errorf("%q: --help omits flags, but does not end with a pointer to --help-long", name)
 		}
 		for _, flag := range guide.Settings {
 			if !strings.Contains(short, "--"+flag+"=") || !strings.Contains(long, "--kafka.tls.ca-file=FILE\n") {
-				t.Errorf("%q: --help lacks --%s, or --help-long is incomplete", command, flag)
+				t.Errorf("%q: --help lacks --%s, or --help-long is incomplete", name, flag)
 			}
 		}
 		for _, example := range guide.Examples {
-			if _, err := newApplication(&cli.Process{}).ParseContext(strings.Fields(example)); err != nil {
+			if _, err := command.NewApplication(&cli.Process{}).ParseContext(strings.Fields(example)); err != nil {
 				t.Errorf("%s: %v", example, err)
 			}
 		}
@@ -31,7 +33,7 @@ func TestHelp(t *testing.T) {
 }
 
 func TestServeHelpDescribesTheSizeOfAScrape(t *testing.T) {
-	_, help, _ := execute(t, "serve", "--help")
+	_, help, _ := harness.Execute(t, "serve", "--help")
 	for _, want := range []string{"--granularity=TEXT\n", "--sample-limit=NUMBER\n"} {
 		if !strings.Contains(help, want) {
 			t.Errorf("no %q in\n%s", want, help)
@@ -50,7 +52,7 @@ func TestSwitchesTakeValues(t *testing.T) {
 		"--kafka.tls.require_tls13=yes":        "  require_tls13: true\n",
 		"--cluster=false":                      `cluster: "false"`,
 	} {
-		if _, stdout, stderr := execute(t, strings.Fields("config print "+arguments)...); !strings.Contains(stdout, want) {
+		if _, stdout, stderr := harness.Execute(t, strings.Fields("config print "+arguments)...); !strings.Contains(stdout, want) {
 			t.Errorf("%s: no %q; %s", arguments, want, stderr)
 		}
 	}
@@ -79,7 +81,7 @@ func TestRefusalsNameTheFix(t *testing.T) {
 		"scenario run /dev/null":                             "is an empty scenario",
 		"sim --scenario=/dev/null":                           "is an empty scenario",
 	} {
-		if status, _, stderr := execute(t, strings.Fields(arguments)...); status != cli.ExitUsage || !strings.Contains(stderr, want) || strings.Count(stderr, "\n") != 1 {
+		if status, _, stderr := harness.Execute(t, strings.Fields(arguments)...); status != cli.ExitUsage || !strings.Contains(stderr, want) || strings.Count(stderr, "\n") != 1 {
 			t.Errorf("%s: status %d, %q; want %q", arguments, status, stderr, want)
 		}
 	}

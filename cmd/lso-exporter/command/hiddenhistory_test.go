@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"math/rand/v2"
@@ -46,30 +46,30 @@ func (h *hiddenHistory) oneIn(n int) bool { return h.random.IntN(n) == 0 }
 func (h *hiddenHistory) hangInOrders(how kgo.TransactionEndTry) {
 	switch {
 	case h.wroteHidden, h.oneIn(2):
-		h.t.Log("a hang in orders")
+		h.T.Log("a hang in orders")
 		h.writeTo("hung", "orders")
 	case !h.verifies && h.hidden != offsetsTopic:
-		h.t.Log("a hang in both topics, of which the coordinator knows one")
+		h.T.Log("a hang in both topics, of which the coordinator knows one")
 		h.writeTo("hung", "orders")
 		h.writeWithoutAdding(h.hidden, "hung")
 		h.wroteHidden = true
 	default:
-		h.t.Log("a hang in both topics")
+		h.T.Log("a hang in both topics")
 		h.writeTo("hung", "orders", h.hidden)
 		h.wroteHidden = true
 	}
-	h.endOffline(h.producer, how)
+	h.EndOffline(h.producer, how)
 }
 
 // hangAnother leaves a transaction hanging only in the hidden topic.
 func (h *hiddenHistory) hangAnother() {
 	other := *h.numbered
 	if h.hidden != offsetsTopic && h.oneIn(2) {
-		h.t.Log("the other hang is another application's")
-		other.producer = h.writerOf("other", h.version)
+		h.T.Log("the other hang is another application's")
+		other.producer = writerOf(h.numbered.Site, "other", h.version)
 	}
 	other.writeTo("other", h.hidden)
-	h.endOffline(other.producer, kgo.TryCommit)
+	h.EndOffline(other.producer, kgo.TryCommit)
 }
 
 // play returns the flags that the operator adds to the alert's command.
@@ -85,20 +85,20 @@ func (h *hiddenHistory) play() (flags string) {
 	h.restartProducer()
 	switch h.random.IntN(8) {
 	case 0:
-		h.t.Log("the next transaction aborts the hang in orders")
+		h.T.Log("the next transaction aborts the hang in orders")
 		h.endIn("orders", kgo.TryAbort)
 	case 1:
-		h.t.Log("only kept proof remains")
-		h.command(0, "repair --topic=orders --save --backup=proof.jsonl")
-		h.compactStateLog()
+		h.T.Log("only kept proof remains")
+		h.Command(0, "repair --topic=orders --save --backup=proof.jsonl")
+		compactStateLog(h.numbered.Site)
 		flags = " --proof=proof.jsonl"
 	case 2:
-		h.t.Log("the operator states the outcome")
-		h.compactStateLog()
+		h.T.Log("the operator states the outcome")
+		compactStateLog(h.numbered.Site)
 		flags = map[kgo.TransactionEndTry]string{kgo.TryCommit: " --commit", kgo.TryAbort: " --abort"}[h.outcome]
 	case 3:
-		h.t.Log("retention deletes the first record")
-		h.deleteBefore("orders", 1)
+		h.T.Log("retention deletes the first record")
+		deleteBefore(h.numbered.Site, "orders", 1)
 	default:
 		return ""
 	}
@@ -109,31 +109,31 @@ func (h *hiddenHistory) play() (flags string) {
 // run applies the alert's command twice, as a later ticket suggests.
 func (h *hiddenHistory) run() {
 	line := checkHang + h.play()
-	stable, err := h.admin.ListCommittedOffsets(h.t.Context(), h.hidden)
-	h.must(err)
-	end, err := h.admin.ListEndOffsets(h.t.Context(), h.hidden)
-	h.must(err)
+	stable, err := h.Admin.ListCommittedOffsets(h.T.Context(), h.hidden)
+	h.Must(err)
+	end, err := h.Admin.ListEndOffsets(h.T.Context(), h.hidden)
+	h.Must(err)
 	if stable[h.hidden][0].Offset == end[h.hidden][0].Offset {
-		h.t.Fatalf("nothing hangs in %s", h.hidden)
+		h.T.Fatalf("nothing hangs in %s", h.hidden)
 	}
-	h.describeOnly(h.hidden)
+	describeOnly(h.numbered.Site, h.hidden)
 	if status := h.execute(line); h.plain && !h.wroteHidden && status != 0 {
-		h.t.Fatal("a correct repair has failed, although the log shows that the hidden hang is another transaction")
+		h.T.Fatal("a correct repair has failed, although the log shows that the hidden hang is another transaction")
 	}
 	h.execute(line)
 }
 
 func (h *hiddenHistory) execute(line string) (status int) {
-	status, stdout, stderr := h.start(h.t.Context(), h.executing(line))
-	h.t.Logf("$ %s\n%s%s[status %d]", line, stdout, stderr, status)
-	h.mustBeReadable(stdout + stderr)
+	status, stdout, stderr := h.Run(h.T.Context(), h.executing(line))
+	h.T.Logf("$ %s\n%s%s[status %d]", line, stdout, stderr, status)
+	mustBeReadable(h.numbered.Site, stdout+stderr)
 	switch {
 	case h.wroteHidden && (status == 0 || strings.Contains(stdout, didNotWriteThere)):
-		h.t.Fatalf("reassured, although the transaction hangs in %s", h.hidden)
+		h.T.Fatalf("reassured, although the transaction hangs in %s", h.hidden)
 	case strings.Contains(stdout, isComplete):
-		h.t.Fatalf("complete despite a hang in %s", h.hidden)
+		h.T.Fatalf("complete despite a hang in %s", h.hidden)
 	case status == 0 && !strings.Contains(stdout, h.hidden):
-		h.t.Fatalf("status 0 without a word on %s", h.hidden)
+		h.T.Fatalf("status 0 without a word on %s", h.hidden)
 	}
 	return status
 }

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"html"
@@ -7,41 +7,29 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 // The tests here are about hosted services, which hide the transaction log, authorize outside Kafka's
 // ACLs, or lack an API.
 
-const (
-	external         = "--kafka.authorization=external"
-	deniedErrors     = `lso_exporter_errors_total{kind="unauthorized"}`
-	sweepSuccess     = "lso_exporter_last_sweep_success{}"
-	collectorSuccess = `lso_exporter_collector_success{collector="txnlog"}`
-)
-
-// newHosted returns a cluster that allows everything, and on which a transaction has been committed.
-func newHosted(t *testing.T, vendor string) secured {
-	s := newSecuredWith(t, vendor, map[string]string{"allow.everyone.if.no.acl.found": "true"})
-	s.transact(s.producer("invoicing-0", time.Minute), kgo.TryCommit, time.Second)
-	return s
-}
-
 func TestAHiddenLogMakesAnApplicationUnknown(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newHosted(t, "")
-		hideLog(t, s.cluster)
-		exporter := newSite(t, s.cluster, "--collector.txnlog")
-		s.transact(s.producer("invoicing-0", time.Minute), kgo.TryAbort, 11*time.Minute)
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewHosted(t, "")
+		harness.HideLog(t, s.Cluster)
+		exporter := harness.NewSite(t, s.Cluster, "--collector.txnlog")
+		s.Transact(s.Producer("invoicing-0", time.Minute), kgo.TryAbort, 11*time.Minute)
 
 		const note = `txnlog\s+collector\s+finds\s+no\s+topic\s+__transaction_state`
-		application := exporter.diagnoseExporter("--application=invoicing")
-		application.mustSay(t, 2, `^UNKNOWN: `, note)
-		mustGrant(t, "the report", application.stdout)
-		exporter.diagnoseExporter().mustSay(t, 0, note)
-		if exporter.logged("finds no topic __transaction_state") != 1 {
+		application := exporter.DiagnoseExporter("--application=invoicing")
+		application.MustSay(t, 2, `^UNKNOWN: `, note)
+		harness.MustGrant(t, "the report", application.Stdout)
+		exporter.DiagnoseExporter().MustSay(t, 0, note)
+		if exporter.Logged("finds no topic __transaction_state") != 1 {
 			t.Error("want one warning in the log")
 		}
-		p := exporter.await(has(page{collectorSuccess: 0, sweepSuccess: 1, deniedErrors: 0}))
+		p := exporter.Await(harness.Has(harness.Samples{harness.TxnLogSuccess: 0, harness.SweepSuccess: 1, harness.DeniedErrors: 0}))
 		for series := range p {
 			if strings.HasPrefix(series, "kafka_transactions_completed_total") {
 				t.Errorf("%s has a sample", series)
@@ -51,31 +39,31 @@ func TestAHiddenLogMakesAnApplicationUnknown(t *testing.T) {
 }
 
 func TestANewClusterNeedsNoLog(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newSite(t, newCluster(t), "--collector.txnlog")
-		s.create("orders", everywhere(1))
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewSite(t, harness.NewCluster(t), "--collector.txnlog")
+		s.Create("orders", harness.Everywhere(1))
 		time.Sleep(11 * time.Minute)
-		s.await(has(page{collectorSuccess: 1, sweepSuccess: 1}))
-		d := s.diagnoseExporter("--topic=orders")
-		d.mustSay(t, 0, `^HEALTHY`)
-		s.mustLack(d.stdout, "txnlog")
+		s.Await(harness.Has(harness.Samples{harness.TxnLogSuccess: 1, harness.SweepSuccess: 1}))
+		d := s.DiagnoseExporter("--topic=orders")
+		d.MustSay(t, 0, `^HEALTHY`)
+		s.MustLack(d.Stdout, "txnlog")
 
-		s.commitAs("invoicing-0", record("orders", 0, "v"))
+		s.CommitAs("invoicing-0", harness.Record("orders", 0, "v"))
 		time.Sleep(2 * time.Minute)
-		s.await(has(page{collectorSuccess: 1, `kafka_transactions_completed_total{application="invoicing",result="committed"}`: 1}))
-		s.diagnoseExporter("--application=invoicing").mustSay(t, 0)
+		s.Await(harness.Has(harness.Samples{harness.TxnLogSuccess: 1, `kafka_transactions_completed_total{application="invoicing",result="committed"}`: 1}))
+		s.DiagnoseExporter("--application=invoicing").MustSay(t, 0)
 	})
 }
 
 func TestExternalAuthorizationGetsNoACLCommand(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newSecured(t, allACLsBut(readShop)...)
-		s.begin(s.producer("invoicing-0", 15*time.Minute), "shop.orders", 0, 1)
-		s.serve(external)
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewSecured(t, harness.AllACLsBut(harness.ReadShop)...)
+		s.Begin(s.Producer("invoicing-0", 15*time.Minute), "shop.orders", 0, 1)
+		s.Serve(harness.ExternalAuthorization)
 		time.Sleep(time.Minute)
-		_, statusPage := get(t, s.base+"/")
-		for _, text := range []string{s.diagnoseExporter().stdout, s.diagnose(external).stdout, html.UnescapeString(statusPage)} {
-			s.mustLack(text, "kafka-acls.sh")
+		_, statusPage := harness.Get(t, s.URL+"/")
+		for _, text := range []string{s.DiagnoseExporter().Stdout, s.Diagnose(harness.ExternalAuthorization).Stdout, html.UnescapeString(statusPage)} {
+			s.MustLack(text, "kafka-acls.sh")
 			if !strings.Contains(text, "READ on topic shop.orders") || !strings.Contains(text, "Allow this principal Read in the service that manages access") {
 				t.Errorf("want the permission:\n%s", text)
 			}

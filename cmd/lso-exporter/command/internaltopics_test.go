@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"bytes"
@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 // namingConn counts the Metadata requests that name an internal topic.
@@ -29,29 +31,29 @@ func (c namingConn) Write(request []byte) (int, error) {
 
 // Before Kafka 2.8, such a request creates the topic. This vendor offers the Metadata version of Kafka 2.3.
 func TestAnOldBrokerIsNotAskedForAMissingInternalTopic(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newSecuredWith(t, "redpanda", nil)
-		s.grant("Describe --topic shop.")
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewSecuredWith(t, "redpanda", nil)
+		s.Grant("Describe --topic shop.")
 		var named atomic.Int64
-		t.Cleanup(intercept(func(conn net.Conn, address string) net.Conn {
-			if !slices.Contains(s.cluster.Bootstrap(), address) {
+		t.Cleanup(harness.Intercept(func(conn net.Conn, address string) net.Conn {
+			if !slices.Contains(s.Cluster.Bootstrap(), address) {
 				return conn
 			}
 			return namingConn{conn, &named}
 		}))
-		s.diagnose("--setup", "--collector.txnlog").mustSay(t, 1, `^An application aborts everything +no page: this principal may not read __transaction_state$`)
+		s.Diagnose("--setup", "--collector.txnlog").MustSay(t, 1, `^An application aborts everything +no page: this principal may not read __transaction_state$`)
 
-		s.grant(allACLsBut()...)
-		s.serve("--collector.txnlog")
-		sidecar := newSite(t, s.cluster, "--scope.kind=auto", `--topics.include=shop\.orders`)
+		s.Grant(harness.AllACLsBut()...)
+		s.Serve("--collector.txnlog")
+		sidecar := harness.NewSite(t, s.Cluster, "--scope.kind=auto", `--topics.include=shop\.orders`)
 		time.Sleep(time.Minute)
-		s.diagnose("--setup", declaresAll, "--collector.txnlog").mustSay(t, 2, `^An application aborts everything +unknown: `)
-		sidecar.diagnoseExporter().mustSay(t, 0)
+		s.Diagnose("--setup", harness.DeclaresAll, "--collector.txnlog").MustSay(t, 2, `^An application aborts everything +unknown: `)
+		sidecar.DiagnoseExporter().MustSay(t, 0)
 		if n := named.Load(); n > 0 {
 			t.Errorf("%d Metadata requests named a missing internal topic", n)
 		}
 
-		s.work("shop.orders", shopGroup, shopID)
-		s.diagnose("--setup", declaresAll, "--collector.txnlog").mustSay(t, 0, `^9 of 9 `)
+		s.Work("shop.orders", harness.ShopGroup, harness.ShopID)
+		s.Diagnose("--setup", harness.DeclaresAll, "--collector.txnlog").MustSay(t, 0, `^9 of 9 `)
 	})
 }

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"regexp"
@@ -11,14 +11,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 const undeliveredAlert = "KafkaTransactionUndelivered"
 
 // watching runs a test with an exporter, on topics with a single replica.
 func watching(t *testing.T, version int, topics []string, test func(*numbered)) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, version, fragile, topics...)
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, version, harness.Fragile, topics...)
 		n.replaceExporter()
 		test(n)
 	})
@@ -33,36 +34,36 @@ func TestDoubtfulRecordsKeepThePage(t *testing.T) {
 		ending      string
 	}{
 		"stated": {func(n *numbered, page string) {
-			n.command(0, n.executing("repair --range=orders:0:3-6 --commit"), "produced again: 4", "offsets 7 to 11 got the marker ABORT")
-			n.exporter.mustReport("Undelivered: The records of transactional ID app at offsets 7 to 11")
-			n.command(0, n.executing("repair --range=orders:0:3-11 --commit"), "produced again: 5")
-			n.command(0, page, "Nothing to repair")
+			n.Command(0, n.executing("repair --range=orders:0:3-6 --commit"), "produced again: 4", "offsets 7 to 11 got the marker ABORT")
+			mustReport(n.exporter, "Undelivered: The records of transactional ID app at offsets 7 to 11")
+			n.Command(0, n.executing("repair --range=orders:0:3-11 --commit"), "produced again: 5")
+			n.Command(0, page, "Nothing to repair")
 		}, 0, "records_delivered"},
 		"restored": {func(n *numbered, _ string) {
-			n.command(0, "restore --backup=undelivered.jsonl --include=unknown --execute", "Records restored: 9")
+			n.Command(0, "restore --backup=undelivered.jsonl --include=unknown --execute", "Records restored: 9")
 		}, 0, "records_delivered"},
-		"given up": {func(n *numbered, page string) { n.command(0, page+" --accept-loss") }, 9, "loss_accepted"},
+		"given up": {func(n *numbered, page string) { n.Command(0, page+" --accept-loss") }, 9, "loss_accepted"},
 		"deleted": {func(n *numbered, page string) {
-			n.purge()
-			n.command(1, dryRunOf(page))
+			purge(n.Site)
+			n.Command(1, dryRunOf(page))
 			time.Sleep(11 * time.Minute)
 		}, 0, "marker_unproven"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			watching(t, 1, onlyOrders, func(n *numbered) {
 				n.loseCommit(41*time.Second, 10)
-				n.exporter.mustReport(undeliveredAt2 + " Those at offsets 3 to 11 may be committed too")
-				page := applying(n.exporter.pageCommand(undeliveredAlert))
-				n.command(1, page, "produced again: 1", "Skipped 3: the transaction was aborted", "--range=orders:0:3-11 --commit")
-				n.exporter.mustReport("Undelivered: The records of transactional ID app at offsets 3 to 11")
-				n.exporter.awaitText("/api/v1/incidents", `"ending":"records_undelivered"`)
+				mustReport(n.exporter, undeliveredAt2+" Those at offsets 3 to 11 may be committed too")
+				page := applying(pageCommand(n.exporter, undeliveredAlert))
+				n.Command(1, page, "produced again: 1", "Skipped 3: the transaction was aborted", "--range=orders:0:3-11 --commit")
+				mustReport(n.exporter, "Undelivered: The records of transactional ID app at offsets 3 to 11")
+				n.exporter.AwaitText("/api/v1/incidents", `"ending":"records_undelivered"`)
 				c.decide(n, page)
 				if d := n.damage(); len(d.undelivered) != c.undelivered || len(d.exposed)+len(d.duplicated) > 0 {
-					n.t.Fatalf("%+v", d)
+					n.T.Fatalf("%+v", d)
 				}
-				n.exporter.awaitEnding(c.ending)
+				awaitEnding(n.exporter, c.ending)
 				if c.ending == "records_delivered" {
-					n.exporter.awaitText("/api/v1/incidents", `"first_offset":2,"last_offset":11,"count":10`)
+					n.exporter.AwaitText("/api/v1/incidents", `"first_offset":2,"last_offset":11,"count":10`)
 				}
 			})
 		})
@@ -76,23 +77,23 @@ func TestAPagesCommandNeedsNoExporter(t *testing.T) {
 		text      string
 	}{
 		"replaced":           {func(*numbered) {}, 0, "produced again: 3"},
-		"gone":               {func(n *numbered) { n.exporter.stop() }, 0, "produced again: 3"},
-		"evidence compacted": {(*numbered).compactStateLog, 1, "offsets 2 to 4 got the marker ABORT, and their outcome is unknown (compacted)"},
+		"gone":               {func(n *numbered) { n.exporter.Stop() }, 0, "produced again: 3"},
+		"evidence compacted": {func(n *numbered) { compactStateLog(n.Site) }, 1, "offsets 2 to 4 got the marker ABORT, and their outcome is unknown (compacted)"},
 		"evidence denied":    {func(n *numbered) { n.denyRead("__transaction_state") }, 1, "First pass --credentials"},
-		"records deleted":    {(*numbered).purge, 1, "cannot be judged"},
+		"records deleted":    {func(n *numbered) { purge(n.Site) }, 1, "cannot be judged"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			watching(t, 2, onlyOrders, func(n *numbered) {
 				n.loseCommit(time.Second, 3)
-				page := n.exporter.pageCommand(undeliveredAlert)
-				n.exporter.awaitText("/api/v1/alerts", "does not mean delivered")
+				page := pageCommand(n.exporter, undeliveredAlert)
+				n.exporter.AwaitText("/api/v1/alerts", "does not mean delivered")
 				n.replaceExporter()
 				c.meanwhile(n)
-				n.command(c.status, page)
-				output := n.command(c.status, applying(page), c.text)
+				n.Command(c.status, page)
+				output := n.Command(c.status, applying(page), c.text)
 				n.stateOutcomes(output)
 				if d := n.damage(); strings.Contains(output, "Nothing to repair") || len(d.undelivered)+len(d.exposed) > 0 {
-					n.t.Errorf("%+v after\n%s", d, output)
+					n.T.Errorf("%+v after\n%s", d, output)
 				}
 			})
 		})
@@ -102,29 +103,29 @@ func TestAPagesCommandNeedsNoExporter(t *testing.T) {
 func TestAHangsCommandFollowsItPastItsMarker(t *testing.T) {
 	watching(t, 2, []string{"orders", "payments"}, func(n *numbered) {
 		n.write(2)
-		n.during(15*time.Second, func() { n.finish(kgo.TryCommit) })
-		page := n.executing(n.exporter.pageCommand("KafkaTransactionHanging"))
+		during(n.Site, 15*time.Second, func() { n.finish(kgo.TryCommit) })
+		page := n.executing(pageCommand(n.exporter, "KafkaTransactionHanging"))
 		n.write(1)
-		n.command(1, page, "is still open")
+		n.Command(1, page, "is still open")
 		n.finish(kgo.TryAbort)
 		n.replaceExporter()
-		n.command(0, "repair --all", "Ended transactions were not checked")
-		n.command(0, page)
+		n.Command(0, "repair --all", "Ended transactions were not checked")
+		n.Command(0, page)
 		n.mustBeWhole()
 	})
 }
 
 func TestOneShardsCommandDeliversTheWholeTransaction(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 2, fragile, "orders", "payments", "ledger", "invoices", "audit")
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, harness.Fragile, "orders", "payments", "ledger", "invoices", "audit")
 		n.replaceExporter("--shard.count=2", "--shard.index=0")
-		other := newSite(t, n.cluster, "--shard.count=2", "--shard.index=1")
+		other := harness.NewSite(t, n.Cluster, "--shard.count=2", "--shard.index=1")
 		n.loseCommit(12*time.Second, 2)
-		for _, page := range []string{n.exporter.pageCommand(undeliveredAlert), other.pageCommand(undeliveredAlert)} {
-			n.command(0, n.executing(page))
+		for _, page := range []string{pageCommand(n.exporter, undeliveredAlert), pageCommand(other, undeliveredAlert)} {
+			n.Command(0, n.executing(page))
 			n.mustBeWhole()
 		}
-		other.awaitEnding("records_delivered")
+		awaitEnding(other, "records_delivered")
 	})
 }
 
@@ -132,22 +133,22 @@ func TestATicketLeadsToItsRecords(t *testing.T) {
 	const atStart = "repair --topic=orders --partition=0 --start-offset=2"
 	for name, deliver := range map[string]func(n *numbered, plan string){
 		"the printed steps": (*numbered).stateOutcomes,
-		"the start offset":  func(n *numbered, _ string) { n.command(0, n.executing(atStart+" --commit")) },
+		"the start offset":  func(n *numbered, _ string) { n.Command(0, n.executing(atStart+" --commit")) },
 		"a restore": func(n *numbered, _ string) {
-			n.command(0, atStart+" --save --backup=saved.jsonl")
-			n.command(0, restoreAll+" --include=unknown")
+			n.Command(0, atStart+" --save --backup=saved.jsonl")
+			n.Command(0, restoreAll+" --include=unknown")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			watching(t, 1, onlyOrders, func(n *numbered) {
 				n.loseCommit(time.Second, 3)
-				n.exporter.mustReport("Unchecked: Not checked: orders-0 at offsets 2 to 4 (ambiguous)")
-				ticket := n.exporter.alertCommands()[0]
-				plan := n.command(1, ticket)
-				n.command(0, regexp.MustCompile(`lso-exporter inspect .*`).FindString(plan), "orders-4")
+				mustReport(n.exporter, "Unchecked: Not checked: orders-0 at offsets 2 to 4 (ambiguous)")
+				ticket := alertCommands(n.exporter)[0]
+				plan := n.Command(1, ticket)
+				n.Command(0, regexp.MustCompile(`lso-exporter inspect .*`).FindString(plan), "orders-4")
 				deliver(n, plan)
 				n.mustBeWhole()
-				n.command(0, ticket, "Nothing to repair")
+				n.Command(0, ticket, "Nothing to repair")
 			})
 		})
 	}
@@ -157,7 +158,7 @@ func TestASelectionThatExcludesTheRangeIsNoSuccess(t *testing.T) {
 	watching(t, 1, onlyOrders, func(n *numbered) {
 		n.loseCommit(41*time.Second, 3)
 		for _, flags := range []string{"2 --producer-id=77", "2-4 --producer-id=77", "2 --topic=__transaction_state"} {
-			n.command(1, "repair --range=orders:0:"+flags, "exclude its transaction")
+			n.Command(1, "repair --range=orders:0:"+flags, "exclude its transaction")
 		}
 	})
 }
@@ -173,12 +174,12 @@ func TestAWrongRangeWritesNothing(t *testing.T) {
 			"orders:0:3":             "no transaction starts there",
 			"orders:7:3":             "has no partition 7",
 		} {
-			n.command(1, n.executing("repair --range="+flags), text)
+			n.Command(1, n.executing("repair --range="+flags), text)
 		}
 		for _, flags := range []string{"--range=orders", "--range=orders:0:5-4", "--range=orders:0:1 --all", "--all --since=yesterday", "--all --since=2999-01-01T00:00:00Z", "--all --since=2000-01-01T00:00:00Z --commit"} {
-			n.command(2, "repair "+flags)
+			n.Command(2, "repair "+flags)
 		}
-		n.mustShow("orders", 0, "orders-1")
+		mustShow(n.Site, "orders", 0, "orders-1")
 	})
 }
 
@@ -186,20 +187,20 @@ func TestAStatementAppliesToOneProducer(t *testing.T) {
 	watching(t, 2, onlyOrders, func(n *numbered) {
 		n.denyRead("__transaction_state")
 		n.write(1)
-		other := n.live(keyed("a", "of another producer"))
-		n.must(n.producer.ProduceSync(n.t.Context(), keyed("a", "last")).FirstErr())
-		n.during(15*time.Second, func() {
+		other := liveWriter(n.Site, harness.Keyed("a", "of another producer"))
+		n.Must(n.producer.ProduceSync(n.T.Context(), harness.Keyed("a", "last")).FirstErr())
+		during(n.Site, 15*time.Second, func() {
 			n.finish(kgo.TryCommit)
-			n.end(other, kgo.TryAbort)
+			n.End(other, kgo.TryAbort)
 		})
-		n.abortNext(n.producer)
-		n.abortNext(other)
-		n.command(1, n.executing("repair --range=orders:0:0-2 --commit"), "add --producer-id")
-		n.command(0, n.executing("repair --range=orders:0:0-0 --producer-id=0 --commit"))
-		n.command(0, n.executing("repair --range=orders:0:2-2 --producer-id=0 --commit"))
-		n.command(0, n.executing("repair --range=orders:0:0-2 --transactional-id=live --abort"), "Recorded the stated outcome")
-		n.command(0, "repair --range=orders:0:0-2", "Nothing to repair")
-		n.mustShow("orders", 0, "orders-1", "last")
+		abortNext(n.Site, n.producer)
+		abortNext(n.Site, other)
+		n.Command(1, n.executing("repair --range=orders:0:0-2 --commit"), "add --producer-id")
+		n.Command(0, n.executing("repair --range=orders:0:0-0 --producer-id=0 --commit"))
+		n.Command(0, n.executing("repair --range=orders:0:2-2 --producer-id=0 --commit"))
+		n.Command(0, n.executing("repair --range=orders:0:0-2 --transactional-id=live --abort"), "Recorded the stated outcome")
+		n.Command(0, "repair --range=orders:0:0-2", "Nothing to repair")
+		mustShow(n.Site, "orders", 0, "orders-1", "last")
 	})
 }
 
@@ -207,13 +208,13 @@ func TestATicketOnManyPartitionsChecksThemAll(t *testing.T) {
 	watching(t, 2, strings.Fields("orders payments ledger invoices audit returns stock"), func(n *numbered) {
 		grant := n.denyRead("__transaction_state")
 		n.loseCommit(time.Minute, 2)
-		n.exporter.awaitText("/api/v1/alerts", "is 1 of 7 unchecked partitions")
+		n.exporter.AwaitText("/api/v1/alerts", "is 1 of 7 unchecked partitions")
 		grant()
-		ticket := n.exporter.alertCommands()[0]
+		ticket := alertCommands(n.exporter)[0]
 		if !strings.Contains(ticket, "--since=") {
-			n.t.Errorf("the command lists every range: %s", ticket)
+			n.T.Errorf("the command lists every range: %s", ticket)
 		}
-		n.command(0, n.executing(ticket))
+		n.Command(0, n.executing(ticket))
 		n.mustBeWhole()
 	})
 }
@@ -224,33 +225,33 @@ func TestATransactionBeyondTheReadLimit(t *testing.T) {
 	t.Run("is lost", func(t *testing.T) {
 		watching(t, 2, onlyOrders, func(n *numbered) {
 			n.loseCommit(time.Second, batches)
-			n.command(0, applying(n.exporter.pageCommand(undeliveredAlert)))
+			n.Command(0, applying(pageCommand(n.exporter, undeliveredAlert)))
 			n.mustBeWhole()
-			n.exporter.awaitEnding("records_delivered")
+			awaitEnding(n.exporter, "records_delivered")
 		})
 	})
 	t.Run("hangs", func(t *testing.T) {
 		watching(t, 2, onlyOrders, func(n *numbered) {
 			n.write(batches)
-			n.during(15*time.Second, func() { n.finish(kgo.TryCommit) })
-			page := n.exporter.pageCommand("KafkaTransactionHanging")
-			n.exporter.awaitText("/", "markers waits for an open transaction")
-			n.command(0, n.executing(page))
+			during(n.Site, 15*time.Second, func() { n.finish(kgo.TryCommit) })
+			page := pageCommand(n.exporter, "KafkaTransactionHanging")
+			n.exporter.AwaitText("/", "markers waits for an open transaction")
+			n.Command(0, n.executing(page))
 			n.mustBeWhole()
-			n.exporter.awaitEnding("marker_written")
+			awaitEnding(n.exporter, "marker_written")
 		})
 	})
 	t.Run("survives", func(t *testing.T) {
 		watching(t, 2, onlyOrders, func(n *numbered) {
 			n.write(batches)
-			n.during(15*time.Second, func() {})
-			n.exporter.mustReport()
-			if r := n.exporter.report(); r.Status == diagnose.Healthy {
-				n.t.Errorf("healthy during the check: %s", r.Summary)
+			during(n.Site, 15*time.Second, func() {})
+			mustReport(n.exporter)
+			if r := reportOf(n.exporter); r.Status == diagnose.Healthy {
+				n.T.Errorf("healthy during the check: %s", r.Summary)
 			}
 			n.finish(kgo.TryCommit)
-			n.exporter.mustReport()
-			n.command(0, "diagnose --exporter "+n.exporter.base, "outage: intact")
+			mustReport(n.exporter)
+			n.Command(0, "diagnose --exporter "+n.exporter.URL, "outage: intact")
 		})
 	})
 }
@@ -266,22 +267,22 @@ func TestAnUncleanElectionIsNotIntact(t *testing.T) {
 		"of records that no sweep has seen": {time.Second, 20 * time.Second, "may have lost", "Not checked: orders-0 at offsets 0 to", "unchecked"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inDirectory(t, func(t *testing.T) {
+			harness.InDirectory(t, func(t *testing.T) {
 				n := newNumbered(t, 2, []int32{2, 3}, "orders")
-				n.must(n.cluster.Stop(3))
+				n.Must(n.Cluster.Stop(3))
 				n.replaceExporter()
 				n.write(2)
 				n.finish(kgo.TryCommit)
 				time.Sleep(c.beforeOutage)
-				n.must(n.cluster.Stop(2))
+				n.Must(n.Cluster.Stop(2))
 				time.Sleep(c.outage)
 				n.electUncleanly()
-				n.must(n.cluster.Start(2))
-				n.produce("orders", 0, 10) // the high watermark passes its old value
+				n.Must(n.Cluster.Start(2))
+				n.Produce("orders", 0, 10) // the high watermark passes its old value
 				title := "orders-0 " + c.title + " records in an unclean election"
-				n.exporter.mustReport("Unchecked: " + c.detail)
-				n.exporter.awaitText("/api/v1/incidents", `"exactly_once":{"result":"`+c.result)
-				texts := n.exporter.awaitText("/api/v1/alerts", title) + n.command(1, "diagnose --exporter "+n.exporter.base, title, c.detail)
+				mustReport(n.exporter, "Unchecked: "+c.detail)
+				n.exporter.AwaitText("/api/v1/incidents", `"exactly_once":{"result":"`+c.result)
+				texts := n.exporter.AwaitText("/api/v1/alerts", title) + n.Command(1, "diagnose --exporter "+n.exporter.URL, title, c.detail)
 				if strings.Contains(texts, "lso-exporter inspect") {
 					t.Errorf("a command lists the new records in place of the lost ones:\n%s", texts)
 				}
@@ -291,28 +292,28 @@ func TestAnUncleanElectionIsNotIntact(t *testing.T) {
 }
 
 func TestARollingRestartWithoutTheReadACLStaysHealthy(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		n := newNumbered(t, 2, []int32{2, 3, 1}, "orders")
 		n.denyRead("orders")
 		n.denyRead("__transaction_state")
 		n.replaceExporter("--topics.include=orders")
 		for _, broker := range []kafka.BrokerID{2, 3, 2} {
-			n.must(n.cluster.Stop(broker))
+			n.Must(n.Cluster.Stop(broker))
 			n.write(1)
 			n.finish(kgo.TryCommit)
 			time.Sleep(27 * time.Second)
-			n.must(n.cluster.Start(broker))
+			n.Must(n.Cluster.Start(broker))
 			time.Sleep(3 * time.Second)
 		}
-		n.exporter.mustReport()
-		n.command(0, "diagnose --exporter "+n.exporter.base, "HEALTHY")
+		mustReport(n.exporter)
+		n.Command(0, "diagnose --exporter "+n.exporter.URL, "HEALTHY")
 	})
 }
 
 func TestTheChecksRequestsAreCounted(t *testing.T) {
 	watching(t, 2, onlyOrders, func(n *numbered) {
 		n.loseCommit(time.Second, 1)
-		n.exporter.awaitText("/metrics", `lso_exporter_requests_total{api="Fetch"`)
+		n.exporter.AwaitText("/metrics", `lso_exporter_requests_total{api="Fetch"`)
 	})
 }
 
@@ -320,26 +321,26 @@ func TestAHangWithHiddenEvidenceLetsAnotherExporterPageFirst(t *testing.T) {
 	watching(t, 2, onlyOrders, func(n *numbered) {
 		n.denyRead("__transaction_state")
 		n.write(1)
-		n.during(time.Second, func() { n.finish(kgo.TryCommit) })
-		n.exporter.await(has(outcomeSeries("unknown", "not_authorized")))
+		during(n.Site, time.Second, func() { n.finish(kgo.TryCommit) })
+		n.exporter.Await(harness.Has(outcomeSeries("unknown", "not_authorized")))
 		time.Sleep(30 * time.Second) // a usual scrape interval
-		if due := n.exporter.alertCommands(); len(due) > 0 {
-			n.t.Errorf("already due: %q", due)
+		if due := alertCommands(n.exporter); len(due) > 0 {
+			n.T.Errorf("already due: %q", due)
 		}
-		n.exporter.dueAlert("KafkaTransactionHanging", "critical")
+		n.exporter.DueAlert("KafkaTransactionHanging", "critical")
 	})
 }
 
 func TestARestoreFailsWhileRecordsAreInDoubt(t *testing.T) {
 	watching(t, 1, onlyOrders, func(n *numbered) {
 		n.write(3)
-		n.during(15*time.Second, func() { n.finish(kgo.TryCommit) })
+		during(n.Site, 15*time.Second, func() { n.finish(kgo.TryCommit) })
 		n.write(3)
-		n.command(0, "repair --all --save --backup=saved.jsonl")
+		n.Command(0, "repair --all --save --backup=saved.jsonl")
 		n.finish(kgo.TryAbort)
 		time.Sleep(time.Second)
-		n.command(1, restoreAll, "Records restored: 1", "2 records for orders-0 were skipped as unknown")
-		n.command(0, restoreAll+" --include=unknown", "Records restored: 2")
+		n.Command(1, restoreAll, "Records restored: 1", "2 records for orders-0 were skipped as unknown")
+		n.Command(0, restoreAll+" --include=unknown", "Records restored: 2")
 		n.mustBeWhole()
 	})
 }
@@ -348,17 +349,17 @@ func TestARestoreFailsWhileRecordsAreInDoubt(t *testing.T) {
 func TestAnIntentOnOneBatchProvesNoDelivery(t *testing.T) {
 	for limit, ending := range map[logread.Budget]string{1 << 20: "records_undelivered", 1000: "marker_unproven"} {
 		limitScans(t, limit)
-		inDirectory(t, func(t *testing.T) {
-			n := newNumbered(t, 1, fragile, "orders")
+		harness.InDirectory(t, func(t *testing.T) {
+			n := newNumbered(t, 1, harness.Fragile, "orders")
 			n.loseCommit(41*time.Second, 30)
 			time.Sleep(time.Second)
 			command := n.executing("repair --range=orders:0:2")
-			n.interrupt(command, atCommit(), func(kill func()) { kill() })
+			interrupt(n.Site, command, atCommit(), func(kill func()) { kill() })
 			n.replaceExporter()
-			n.exporter.awaitUndelivered()
-			n.command(1, command, "offsets 3 to 31")
+			awaitUndelivered(n.exporter)
+			n.Command(1, command, "offsets 3 to 31")
 			time.Sleep(2 * time.Minute)
-			n.exporter.awaitText("/api/v1/incidents", `"result":"`+ending+`"`)
+			n.exporter.AwaitText("/api/v1/incidents", `"result":"`+ending+`"`)
 		})
 	}
 }
@@ -369,25 +370,25 @@ func TestLaterEvidenceCompletesAStatement(t *testing.T) {
 		grant := n.denyRead("__transaction_state")
 		n.loseCommit(time.Second, 3)
 		time.Sleep(time.Second)
-		n.command(0, n.executing("repair --range=orders:0:3-3 --commit"))
+		n.Command(0, n.executing("repair --range=orders:0:3-3 --commit"))
 		grant()
-		n.command(0, n.executing("repair --range=orders:0:2"))
+		n.Command(0, n.executing("repair --range=orders:0:2"))
 		n.mustBeWhole()
 	})
 }
 
 func TestAReplacedPodPrintsTheStepsForDoubtfulRecords(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 1, fragile, "orders")
-		e, pod := sidecarOf(n.site)
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 1, harness.Fragile, "orders")
+		e, pod := sidecarOf(n.Site)
 		n.loseCommit(41*time.Second, 3)
-		page := e.pageCommand(undeliveredAlert)
-		e.stop()
+		page := pageCommand(e, undeliveredAlert)
+		e.Stop()
 		apply := func(status int, command string) (output string) {
-			plan, _ := n.exec(status, pod, command, "")
+			plan, _ := execInPod(n.Site, status, pod, command, "")
 			steps := kubectlExec.FindAllString(plan, -1)
-			saved, _ := n.exec(0, pod, steps[0], "")
-			output, _ = n.exec(status, pod, steps[1], saved)
+			saved, _ := execInPod(n.Site, 0, pod, steps[0], "")
+			output, _ = execInPod(n.Site, status, pod, steps[1], saved)
 			return output
 		}
 		apply(0, regexp.MustCompile(`kubectl .* --commit`).FindString(apply(1, page)))

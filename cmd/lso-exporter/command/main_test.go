@@ -1,35 +1,18 @@
-package command
+package command_test
 
 import (
-	"bufio"
 	"bytes"
 	"context"
-	"encoding/json"
-	"io"
 	"net"
-	"net/http"
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/command"
 	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
-
-// run runs a command line to its end.
-func run(stop context.Context, environment []string, stdin string, arguments ...string) commandResult {
-	var stdout, stderr strings.Builder
-	p := &cli.Process{Stop: stop, Environment: environment, Stdin: strings.NewReader(stdin), Stdout: &stdout, Stderr: &stderr}
-	status := Run(p, arguments)
-	return commandResult{status, stdout.String(), stderr.String()}
-}
-
-// execute runs a command line without environment variables or input.
-func execute(t *testing.T, arguments ...string) (status int, stdout, stderr string) {
-	r := run(t.Context(), nil, "", arguments...)
-	return r.status, r.stdout, r.stderr
-}
 
 func TestExitStatus(t *testing.T) {
 	t.Chdir(t.TempDir())
@@ -74,7 +57,7 @@ bad.yml:4: invalid log.level "loud": must be one of trace, debug, info, warn, er
 	}
 	for _, test := range tests {
 		t.Run(test.arguments, func(t *testing.T) {
-			status, stdout, stderr := execute(t, strings.Fields(test.arguments)...)
+			status, stdout, stderr := harness.Execute(t, strings.Fields(test.arguments)...)
 			if status != test.status || stderr != test.stderr {
 				t.Errorf("status %d, %q; want %d, %q", status, stderr, test.status, test.stderr)
 			}
@@ -128,7 +111,7 @@ func TestCommandLineErrors(t *testing.T) {
 		if arguments == "" {
 			words = []string{""}
 		}
-		status, stdout, stderr := execute(t, words...)
+		status, stdout, stderr := harness.Execute(t, words...)
 		if status != cli.ExitUsage || stdout != "" || !strings.HasPrefix(stderr, "command line: "+want) || strings.Count(stderr, "\n") != 1 {
 			t.Errorf("%s: status %d, %q, %q; want command line: %s", arguments, status, stdout, stderr, want)
 		}
@@ -142,7 +125,7 @@ func TestEnvironment(t *testing.T) {
 		Stop: context.Background(), Stdout: &out, Stderr: &errs,
 		Environment: []string{"LSO_EXPORTER_KAFKA_BROKERS=kafka-1:9092", "LSO_EXPORTER_CLUSTER=blue"},
 	}
-	if status := Run(p, []string{"config", "print", "--cluster=green"}); status != cli.ExitOK {
+	if status := command.Run(p, []string{"config", "print", "--cluster=green"}); status != cli.ExitOK {
 		t.Fatalf("status %d: %s", status, &errs)
 	}
 	for _, want := range []string{`brokers: ["kafka-1:9092"]`, `cluster: "green"`, "LSO_EXPORTER_KAFKA_BROKERS; source: environment\n", "LSO_EXPORTER_CLUSTER; source: command line\n"} {
@@ -150,80 +133,6 @@ func TestEnvironment(t *testing.T) {
 			t.Errorf("no %s in\n%s", want, &out)
 		}
 	}
-}
-
-// newJournal decodes JSON log lines as they come.
-func newJournal(r io.Reader) *journal {
-	lines := make(chan map[string]any, 1000)
-	go func() {
-		defer close(lines)
-		for scanner := bufio.NewScanner(r); scanner.Scan(); {
-			line := make(map[string]any)
-			if json.Unmarshal(scanner.Bytes(), &line) != nil {
-				line["message"] = scanner.Text()
-			}
-			lines <- line
-		}
-	}()
-	return &journal{lines: lines}
-}
-
-// A journal holds the log lines so far, in any order.
-type journal struct {
-	lines <-chan map[string]any
-	seen  []map[string]any
-}
-
-// await waits for the first line with the given message and returns it.
-func (j *journal) await(t *testing.T, message string) map[string]any {
-	t.Helper()
-	for _, line := range j.seen {
-		if line["message"] == message {
-			return line
-		}
-	}
-	timeout := time.After(time.Minute) // several sweeps
-	for {
-		select {
-		case line, ok := <-j.lines:
-			if !ok {
-				t.Fatalf("the log ended before %q", message)
-			}
-			j.seen = append(j.seen, line)
-			if line["message"] == message {
-				return line
-			}
-		case <-timeout:
-			t.Fatalf("no log line %q", message)
-		}
-	}
-}
-
-// count returns how many lines have a message, when the log has ended.
-func (j *journal) count(message string) (n int) {
-	for line := range j.lines {
-		j.seen = append(j.seen, line)
-	}
-	for _, line := range j.seen {
-		if line["message"] == message {
-			n++
-		}
-	}
-	return n
-}
-
-func get(t *testing.T, url string) (status int, body string) {
-	t.Helper()
-	response, err := http.Get(url)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	content, err := io.ReadAll(response.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return response.StatusCode, string(content)
 }
 
 func TestRefusalsQuoteNoSecret(t *testing.T) {
@@ -249,7 +158,7 @@ func TestRefusalsQuoteNoSecret(t *testing.T) {
 		"sim|--scenario=e.yml":                                         "e.yml:1: unknown command password;",
 		"scenario|run|cr.txt":                                          "cr.txt:2: unknown command;",
 	} {
-		status, _, stderr := execute(t, strings.Split(arguments, "|")...)
+		status, _, stderr := harness.Execute(t, strings.Split(arguments, "|")...)
 		if status != cli.ExitUsage || !strings.Contains(stderr, want) || strings.Contains(stderr, "SEKRET") || strings.Count(stderr, "\n") != 1 {
 			t.Errorf("%s: status %d, %q; want %q", arguments, status, stderr, want)
 		}

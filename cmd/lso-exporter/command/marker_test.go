@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"encoding/binary"
@@ -11,6 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 // These tests cover how a marker reaches its leader while other brokers fail.
@@ -37,46 +39,46 @@ func (c watchedConn) Write(frame []byte) (int, error) {
 }
 
 func watchRequests(keep func(kmsg.Key) bool) (release func()) {
-	return intercept(func(conn net.Conn, _ string) net.Conn { return watchedConn{conn, keep} })
+	return harness.Intercept(func(conn net.Conn, _ string) net.Conn { return watchedConn{conn, keep} })
 }
 
 func TestARepairWorksWhileABootstrapBrokerIsDown(t *testing.T) {
 	const runs = 8 // a client picks its first bootstrap broker at random
 	for _, failure := range []string{"refuses connections", "does not respond"} {
 		t.Run(failure, func(t *testing.T) {
-			onOrders(t, func(s *site) {
+			onOrders(t, func(s *harness.Site) {
 				var values []string
 				for n := range runs {
 					values = append(values, fmt.Sprint("app-", n))
-					s.leaveOpen(s.writer(values[n]), kgo.TryCommit, keyed("k", values[n]))
+					s.LeaveOpen(s.Writer(values[n]), kgo.TryCommit, harness.Keyed("k", values[n]))
 				}
-				dead := s.cluster.Bootstrap()[2]
-				s.must(s.cluster.Stop(3))
+				dead := s.Cluster.Bootstrap()[2]
+				s.Must(s.Cluster.Stop(3))
 				if failure == "does not respond" {
-					dead = newFragile(s.t, "").cluster.Bootstrap()[0]
+					dead = harness.NewFragile(s.T, "").Cluster.Bootstrap()[0]
 				}
-				defer intercept(func(conn net.Conn, address string) net.Conn {
+				defer harness.Intercept(func(conn net.Conn, address string) net.Conn {
 					if address == dead {
 						return silentConn{conn}
 					}
 					return conn
 				})()
 				for _, id := range values {
-					s.command(0, fmt.Sprintf("repair --kafka.brokers=%s,%s --transactional-id=%s --execute --backup=%[3]s", dead, s.cluster.Bootstrap()[0], id), isComplete)
+					s.Command(0, fmt.Sprintf("repair --kafka.brokers=%s,%s --transactional-id=%s --execute --backup=%[3]s", dead, s.Cluster.Bootstrap()[0], id), isComplete)
 				}
-				s.mustShow("orders", 0, values...)
+				mustShow(s, "orders", 0, values...)
 			})
 		})
 	}
 }
 
 func TestAMarkerWithoutAResponseIsNotSentAgain(t *testing.T) {
-	onOrders(t, func(s *site) {
-		s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("a", "1"))
+	onOrders(t, func(s *harness.Site) {
+		s.LeaveOpen(s.Writer("app"), kgo.TryCommit, harness.Keyed("a", "1"))
 		var markers atomic.Int64
 		defer watchRequests(func(key kmsg.Key) bool { return key != kmsg.WriteTxnMarkers || markers.Add(1) > 1 })()
-		s.mustLack(s.command(1, repairHang, "may or may not have been written"), isComplete)
-		s.command(0, repairHang, "Nothing to repair")
+		s.MustLack(s.Command(1, repairHang, "may or may not have been written"), isComplete)
+		s.Command(0, repairHang, "Nothing to repair")
 		if got := markers.Load(); got != 1 {
 			t.Errorf("%d markers were sent", got)
 		}
@@ -84,10 +86,10 @@ func TestAMarkerWithoutAResponseIsNotSentAgain(t *testing.T) {
 }
 
 func TestAFailingReceiptDoesNotHoldUpTheOtherMarkers(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 2, fragile, "orders", "payments", "refunds")
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, harness.Fragile, "orders", "payments", "refunds")
 		n.write(1)
-		n.during(time.Second, func() { n.finish(kgo.TryCommit) })
+		during(n.Site, time.Second, func() { n.finish(kgo.TryCommit) })
 		sent := make(chan time.Time, len(n.topics))
 		release := watchRequests(func(key kmsg.Key) bool {
 			if key == kmsg.WriteTxnMarkers {
@@ -96,11 +98,11 @@ func TestAFailingReceiptDoesNotHoldUpTheOtherMarkers(t *testing.T) {
 			return key != kmsg.FindCoordinator || len(sent) == cap(sent)
 		})
 		defer release()
-		n.mustLack(n.command(0, repairAll, isComplete), "not recorded")
+		n.MustLack(n.Command(0, repairAll, isComplete), "not recorded")
 		if first, _, last := <-sent, <-sent, <-sent; last.Sub(first) > 2*time.Second {
 			t.Errorf("the markers took %v", last.Sub(first))
 		}
-		n.purge()
-		n.command(0, checkHang, "Nothing to repair")
+		purge(n.Site)
+		n.Command(0, checkHang, "Nothing to repair")
 	})
 }

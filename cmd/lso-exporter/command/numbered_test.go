@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"context"
@@ -12,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 // This file has the oracle for lost markers: an application that numbers its records and logs their
@@ -19,8 +21,8 @@ import (
 
 // numbered is a cluster with that application and an exporter.
 type numbered struct {
-	*site
-	exporter *site
+	*harness.Site
+	exporter *harness.Site
 	version  int
 	producer *kgo.Client
 	topics   []string
@@ -34,40 +36,40 @@ type numbered struct {
 }
 
 func newNumbered(t *testing.T, version int, replicas []int32, topics ...string) *numbered {
-	s := newFragileWith(t, "", map[string]string{
+	s := harness.NewFragileWith(t, "", map[string]string{
 		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found": "true",
 	})
 	for _, topic := range topics {
-		s.create(topic, replicas)
-		s.configure(topic, "min.insync.replicas", "1")
+		s.Create(topic, replicas)
+		s.Configure(topic, "min.insync.replicas", "1")
 	}
-	return &numbered{site: s, version: version, producer: s.writerOf("app", version), topics: topics, committed: make(map[string]bool)}
+	return &numbered{Site: s, version: version, producer: writerOf(s, "app", version), topics: topics, committed: make(map[string]bool)}
 }
 
 // replaceExporter starts an exporter that knows nothing, at the address of the last one.
 func (n *numbered) replaceExporter(flags ...string) {
 	if n.exporter != nil {
-		n.exporter.stop()
+		n.exporter.Stop()
 	}
-	n.exporter = newSite(n.t, n.cluster, append(flags, atFixedPort)...)
+	n.exporter = harness.NewSite(n.T, n.Cluster, append(flags, harness.AtFixedPort)...)
 	time.Sleep(time.Second)
 }
 
 // write begins a transaction with some batches in each topic.
 func (n *numbered) write(batches int) {
-	n.must(n.producer.BeginTransaction())
+	n.Must(n.producer.BeginTransaction())
 	for range batches {
 		for _, topic := range n.topics {
 			n.written++
 			n.open = append(n.open, fmt.Sprint(topic, "-", n.written))
-			n.must(n.producer.ProduceSync(n.t.Context(), record(topic, 0, n.open[len(n.open)-1])).FirstErr())
+			n.Must(n.producer.ProduceSync(n.T.Context(), harness.Record(topic, 0, n.open[len(n.open)-1])).FirstErr())
 		}
 	}
 	n.ownMarker = n.open
 }
 
 func (n *numbered) finish(how kgo.TransactionEndTry) {
-	n.end(n.producer, how)
+	n.End(n.producer, how)
 	for _, value := range n.open {
 		n.committed[value] = bool(how)
 	}
@@ -76,9 +78,9 @@ func (n *numbered) finish(how kgo.TransactionEndTry) {
 
 // restartProducer aborts any live transaction.
 func (n *numbered) restartProducer() {
-	n.producer, n.open = n.writerOf("app", n.version), nil
-	_, _, err := n.producer.ProducerID(n.t.Context())
-	n.must(err)
+	n.producer, n.open = writerOf(n.Site, "app", n.version), nil
+	_, _, err := n.producer.ProducerID(n.T.Context())
+	n.Must(err)
 }
 
 // loseCommit commits some batches in an outage, from offset 2. The next transaction aborts them. After a
@@ -88,7 +90,7 @@ func (n *numbered) loseCommit(pause time.Duration, batches int) {
 	n.finish(kgo.TryCommit)
 	time.Sleep(pause)
 	n.write(batches)
-	n.during(15*time.Second, func() { n.finish(kgo.TryCommit) })
+	during(n.Site, 15*time.Second, func() { n.finish(kgo.TryCommit) })
 	n.write(3)
 	n.finish(kgo.TryAbort)
 }
@@ -96,8 +98,8 @@ func (n *numbered) loseCommit(pause time.Duration, batches int) {
 // denyRead takes the Read ACL on a topic away, until grant is called.
 func (n *numbered) denyRead(topic string) (grant func()) {
 	allow := func(operations ...kadm.ACLOperation) {
-		_, err := n.admin.CreateACLs(n.t.Context(), kadm.NewACLs().Topics(topic).Operations(operations...).Allow("User:ANONYMOUS").ResourcePatternType(kadm.ACLPatternLiteral))
-		n.must(err)
+		_, err := n.Admin.CreateACLs(n.T.Context(), kadm.NewACLs().Topics(topic).Operations(operations...).Allow("User:ANONYMOUS").ResourcePatternType(kadm.ACLPatternLiteral))
+		n.Must(err)
 		time.Sleep(time.Second)
 	}
 	allow(kadm.OpWrite, kadm.OpAlterConfigs)
@@ -106,21 +108,21 @@ func (n *numbered) denyRead(topic string) (grant func()) {
 
 // electUncleanly lets broker 3 lead the topics, although it is not in sync.
 func (n *numbered) electUncleanly() {
-	n.must(n.cluster.Start(3))
+	n.Must(n.Cluster.Start(3))
 	time.Sleep(2 * time.Second)
 	var partitions kadm.TopicsSet
 	for _, topic := range n.topics {
 		partitions.Add(topic, 0)
 	}
-	_, err := n.admin.ElectLeaders(n.t.Context(), kadm.ElectLiveReplica, partitions)
-	n.must(err)
+	_, err := n.Admin.ElectLeaders(n.T.Context(), kadm.ElectLiveReplica, partitions)
+	n.Must(err)
 }
 
 // stored returns every record in a topic's log.
 func (n *numbered) stored(topic string) (records []*kgo.Record) {
-	cl := connect(n.t, n.cluster, kgo.ConsumeTopics(topic))
+	cl := harness.Connect(n.T, n.Cluster, kgo.ConsumeTopics(topic))
 	defer cl.Close()
-	ctx, cancel := context.WithTimeout(n.t.Context(), time.Second)
+	ctx, cancel := context.WithTimeout(n.T.Context(), time.Second)
 	defer cancel()
 	for ctx.Err() == nil {
 		records = append(records, cl.PollFetches(ctx).Records()...)
@@ -141,7 +143,7 @@ func (d damage) none() bool {
 func (n *numbered) damage() (d damage) {
 	received, stored := make(map[string]int), make(map[string]bool)
 	for _, topic := range n.topics {
-		for _, r := range n.visible(topic, 0) {
+		for _, r := range visible(n.Site, topic, 0) {
 			received[string(r.Value)]++
 		}
 		for _, r := range n.stored(topic) {
@@ -169,15 +171,15 @@ func (n *numbered) damage() (d damage) {
 }
 
 func (n *numbered) mustBeWhole() {
-	n.t.Helper()
+	n.T.Helper()
 	if d := n.damage(); !d.none() {
-		n.t.Fatalf("%+v", d)
+		n.T.Fatalf("%+v", d)
 	}
 }
 
 // alertCommands returns the commands of the due alerts on transactions.
-func (s *site) alertCommands() (commands []string) {
-	for _, a := range s.report().Alerts {
+func alertCommands(s *harness.Site) (commands []string) {
+	for _, a := range reportOf(s).Alerts {
 		if a.Due() && strings.HasPrefix(a.Name, "KafkaTransaction") {
 			commands = append(commands, a.Command)
 		}
@@ -203,14 +205,14 @@ func printed(plan, flag string) []string {
 
 // stateOutcomes follows the steps in a command's output. It states each record's outcome separately.
 func (n *numbered) stateOutcomes(output string) {
-	n.t.Helper()
+	n.T.Helper()
 	for _, command := range printed(output, "--commit") {
 		n.stateRanges(strings.TrimSuffix(command, " --commit"), output)
 	}
 }
 
 func (n *numbered) stateRanges(command, output string) {
-	n.t.Helper()
+	n.T.Helper()
 	for _, step := range printedRange.FindAllStringSubmatch(command, -1) {
 		first, _ := strconv.ParseInt(step[2], 10, 64) // the expression has checked both
 		last, _ := strconv.ParseInt(step[3], 10, 64)
@@ -219,13 +221,13 @@ func (n *numbered) stateRanges(command, output string) {
 				continue
 			}
 			if slices.Contains(n.ownMarker, string(r.Value)) {
-				n.t.Fatalf("%s is known to be aborted, but called unknown:\n%s", r.Value, output)
+				n.T.Fatalf("%s is known to be aborted, but called unknown:\n%s", r.Value, output)
 			}
 			outcome := "--abort"
 			if n.committed[string(r.Value)] {
 				outcome = "--commit"
 			}
-			n.command(0, n.executing(fmt.Sprintf("%s --range=%s:0:%d-%d %s", printedRange.ReplaceAllString(command, ""), step[1], r.Offset, r.Offset, outcome)))
+			n.Command(0, n.executing(fmt.Sprintf("%s --range=%s:0:%d-%d %s", printedRange.ReplaceAllString(command, ""), step[1], r.Offset, r.Offset, outcome)))
 		}
 	}
 }

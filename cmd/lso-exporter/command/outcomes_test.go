@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"encoding/binary"
@@ -20,6 +20,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
@@ -42,15 +43,15 @@ func (c tappedConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-func (s *site) tap() *wiretap {
-	w, brokers := &wiretap{sent: make(map[string]int)}, s.cluster.Bootstrap()
-	release := intercept(func(conn net.Conn, address string) net.Conn {
+func tapRequests(s *harness.Site) *wiretap {
+	w, brokers := &wiretap{sent: make(map[string]int)}, s.Cluster.Bootstrap()
+	release := harness.Intercept(func(conn net.Conn, address string) net.Conn {
 		if !slices.Contains(brokers, address) {
 			return conn
 		}
 		return tappedConn{conn, w}
 	})
-	s.t.Cleanup(release)
+	s.T.Cleanup(release)
 	return w
 }
 
@@ -67,12 +68,12 @@ func (w *wiretap) after(wait time.Duration) map[string]int {
 func TestOutcomesCostAHealthyClusterNoRequest(t *testing.T) {
 	sent := make(map[bool]map[string]int)
 	for _, on := range []bool{false, true} {
-		inDirectory(t, func(t *testing.T) {
-			s := newOrders(t)
-			s.commitAs("finished", record("orders", 0, "a"))
-			s.begin(s.writer("slow"), "orders", 0, 1)
-			tap := s.tap()
-			newSite(t, s.cluster, fmt.Sprint("--transactions.outcomes=", on))
+		harness.InDirectory(t, func(t *testing.T) {
+			s := harness.NewOrders(t)
+			s.CommitAs("finished", harness.Record("orders", 0, "a"))
+			s.Begin(s.Writer("slow"), "orders", 0, 1)
+			tap := tapRequests(s)
+			harness.NewSite(t, s.Cluster, fmt.Sprint("--transactions.outcomes=", on))
 			sent[on] = tap.after(3*time.Minute + 5*time.Second) // between two sweeps
 			// These vary by one lookup between runs. Reading an outcome would send Fetch requests.
 			delete(sent[on], "ListTransactions")
@@ -90,25 +91,25 @@ func TestOutcomesCostAHealthyClusterNoRequest(t *testing.T) {
 func TestManyHangsAreReadOnce(t *testing.T) {
 	const producers = 2
 	hangs := matrix.Choose(200, 1000)
-	inDirectory(t, func(t *testing.T) {
-		s := newFragile(t, "")
-		s.create("orders", slices.Repeat([][]int32{fragile}, hangs)...)
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewFragile(t, "")
+		s.Create("orders", slices.Repeat([][]int32{harness.Fragile}, hangs)...)
 		var records [producers][]*kgo.Record
 		for n := range int32(hangs) {
-			records[n%producers] = append(records[n%producers], record("orders", n, "a"))
+			records[n%producers] = append(records[n%producers], harness.Record("orders", n, "a"))
 		}
-		s.leaveOpen(s.writerOf("committer", 1), kgo.TryCommit, records[0]...)
-		s.leaveOpen(s.writerOf("aborter", 2), kgo.TryAbort, records[1]...)
-		tap := s.tap()
-		e := newSite(t, s.cluster, withoutLog)
-		kit.Until(t, time.Minute, time.Second, "every outcome", func() bool { return e.logged("outcome of a hanging transaction") == hangs })
+		s.LeaveOpen(writerOf(s, "committer", 1), kgo.TryCommit, records[0]...)
+		s.LeaveOpen(writerOf(s, "aborter", 2), kgo.TryAbort, records[1]...)
+		tap := tapRequests(s)
+		e := harness.NewSite(t, s.Cluster, harness.WithoutLog)
+		kit.Until(t, time.Minute, time.Second, "every outcome", func() bool { return e.Logged("outcome of a hanging transaction") == hangs })
 		for api := range tap.after(15 * time.Second) {
 			if !regexp.MustCompile(`^(ApiVersions|Metadata|Fetch|FindCoordinator|OffsetFetch|OffsetForLeaderEpoch|List.*|.*Describe.*)$`).MatchString(api) {
 				t.Errorf("monitoring sent %s", api)
 			}
 		}
-		_, metrics := get(t, e.base+"/metrics")
-		_, proofs := get(t, e.base+"/api/v1/proofs")
+		_, metrics := harness.Get(t, e.URL+"/metrics")
+		_, proofs := harness.Get(t, e.URL+"/api/v1/proofs")
 		committed, aborted := strings.Count(metrics, `outcome="committed"`), strings.Count(metrics, `outcome="aborted"`)
 		if kept := strings.Count(proofs, "\n"); committed != hangs/2 || aborted != hangs/2 || kept != hangs {
 			t.Errorf("%d committed, %d aborted and %d proofs", committed, aborted, kept)
@@ -120,62 +121,62 @@ func TestManyHangsAreReadOnce(t *testing.T) {
 }
 
 func TestOutcomeWithoutTheReadACL(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newFragileWith(t, "", map[string]string{
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewFragileWith(t, "", map[string]string{
 			"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found": "true",
 		})
-		s.create("orders", fragile)
-		s.leaveOpen(s.writer("app"), kgo.TryCommit, record("orders", 0, "a"))
+		s.Create("orders", harness.Fragile)
+		s.LeaveOpen(s.Writer("app"), kgo.TryCommit, harness.Record("orders", 0, "a"))
 		allow := func(operations ...kadm.ACLOperation) {
-			_, err := s.admin.CreateACLs(t.Context(), kadm.NewACLs().Topics("__transaction_state").Operations(operations...).
+			_, err := s.Admin.CreateACLs(t.Context(), kadm.NewACLs().Topics("__transaction_state").Operations(operations...).
 				Allow("User:ANONYMOUS").ResourcePatternType(kadm.ACLPatternLiteral))
-			s.must(err)
+			s.Must(err)
 		}
 		allow(kadm.OpDescribe, kadm.OpDescribeConfigs)
-		tap := s.tap()
-		e := newSite(t, s.cluster)
-		e.await(has(outcomeSeries("unknown", "not_authorized")))
+		tap := tapRequests(s)
+		e := harness.NewSite(t, s.Cluster)
+		e.Await(harness.Has(outcomeSeries("unknown", "not_authorized")))
 		tap.after(0)
 		if n := tap.after(5 * time.Minute)["Fetch"]; n > 0 {
 			t.Errorf("%d further Fetch requests", n)
 		}
-		for series, value := range e.scrape() {
+		for series, value := range e.Scrape() {
 			if strings.Contains(series, `"unauthorized"`) && value > 0 {
 				t.Errorf("%s would raise an alert", series)
 			}
 		}
 		allow(kadm.OpRead)
 		time.Sleep(5 * time.Minute)
-		e.await(has(outcomeSeries("committed", "none")))
-		e.awaitText("/api/v1/conditions", "either can lose committed records")
+		e.Await(harness.Has(outcomeSeries("committed", "none")))
+		e.AwaitText("/api/v1/conditions", "either can lose committed records")
 	})
 }
 
 func TestSidecarsReadOutcomes(t *testing.T) {
 	for _, scope := range []string{"--scope.kind=transactional-id --scope.transactional-ids=app", "--sidecar --scope.kind=auto --scope.pod=billing-0 --groups.include=billing"} {
-		inDirectory(t, func(t *testing.T) {
-			s := newOrders(t)
-			s.commit("billing", "orders", 0, 0)
-			writer := s.writer("app")
-			s.begin(writer, "orders", 0, 1)
-			e := newSite(t, s.cluster, strings.Fields(scope)...)
+		harness.InDirectory(t, func(t *testing.T) {
+			s := harness.NewOrders(t)
+			s.Commit("billing", "orders", 0, 0)
+			writer := s.Writer("app")
+			s.Begin(writer, "orders", 0, 1)
+			e := harness.NewSite(t, s.Cluster, strings.Fields(scope)...)
 			time.Sleep(time.Minute)
-			s.endOffline(writer, kgo.TryCommit)
+			s.EndOffline(writer, kgo.TryCommit)
 			time.Sleep(time.Minute)
-			e.await(has(outcomeSeries("committed", "none")))
+			e.Await(harness.Has(outcomeSeries("committed", "none")))
 		})
 	}
 }
 
 func TestForeignAndStaleProofDecideNothing(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newOrders(t)
-		writer := s.writerOf("app", 1)
-		s.leaveOpen(writer, kgo.TryCommit, record("orders", 0, "a"))
-		e := newSite(t, s.cluster)
-		e.await(has(outcomeSeries("committed", "none")))
-		kept := []byte(e.awaitText("/api/v1/proofs", "proof_version"))
-		s.compactStateLog()
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewOrders(t)
+		writer := writerOf(s, "app", 1)
+		s.LeaveOpen(writer, kgo.TryCommit, harness.Record("orders", 0, "a"))
+		e := harness.NewSite(t, s.Cluster)
+		e.Await(harness.Has(outcomeSeries("committed", "none")))
+		kept := []byte(e.AwaitText("/api/v1/proofs", "proof_version"))
+		compactStateLog(s)
 		for reason, change := range map[string]func(*proof.Proof){
 			"from another cluster":               func(p *proof.Proof) { p.ClusterID = "other" },
 			"from an earlier topic of this name": func(p *proof.Proof) { p.TopicID = "other" },
@@ -185,16 +186,16 @@ func TestForeignAndStaleProofDecideNothing(t *testing.T) {
 			"it has no records of epoch 0":       func(p *proof.Proof) { p.Epochs[0].ProducerEpoch++ },
 		} {
 			p, err := proof.Decode(kept)
-			s.must(err)
+			s.Must(err)
 			change(p)
 			changed, err := p.Encode()
-			s.must(err)
-			s.must(os.WriteFile("proof.json", changed, 0o600))
-			s.command(0, "repair --all --proof proof.json", "Outcome: unknown", reason)
+			s.Must(err)
+			s.Must(os.WriteFile("proof.json", changed, 0o600))
+			s.Command(0, "repair --all --proof proof.json", "Outcome: unknown", reason)
 		}
-		s.must(os.WriteFile("proof.json", kept, 0o600))
-		s.leaveOpen(writer, kgo.TryAbort, record("orders", 0, "b"))
-		s.command(0, "repair --all --proof proof.json", "Outcome: unknown", "The producer has written more since")
+		s.Must(os.WriteFile("proof.json", kept, 0o600))
+		s.LeaveOpen(writer, kgo.TryAbort, harness.Record("orders", 0, "b"))
+		s.Command(0, "repair --all --proof proof.json", "Outcome: unknown", "The producer has written more since")
 	})
 }
 
@@ -203,25 +204,25 @@ func TestDiagnoseSaysThatItStoppedEarly(t *testing.T) {
 	defer func(limits evidence.Limits) { evidence.Bounded = limits }(evidence.Bounded)
 	evidence.Bounded.Scan = 10_000
 	for _, version := range []int{1, 2} {
-		inDirectory(t, func(t *testing.T) {
-			s := newOrders(t)
+		harness.InDirectory(t, func(t *testing.T) {
+			s := harness.NewOrders(t)
 			fill := func() {
 				for range 3 {
-					s.must(s.client.ProduceSync(t.Context(), record("orders", 0, randomText(20_000))).FirstErr())
+					s.Must(s.Client.ProduceSync(t.Context(), harness.Record("orders", 0, randomText(20_000))).FirstErr())
 				}
 			}
-			writer := s.writerOf("app", version)
+			writer := writerOf(s, "app", version)
 			for _, how := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit} {
-				s.begin(writer, "orders", 0, 1)
-				s.end(writer, how)
+				s.Begin(writer, "orders", 0, 1)
+				s.End(writer, how)
 				time.Sleep(time.Second)
 			}
 			fill()
-			s.leaveOpen(writer, kgo.TryCommit, record("orders", 0, "a"))
+			s.LeaveOpen(writer, kgo.TryCommit, harness.Record("orders", 0, "a"))
 			fill()
-			s.command(0, "repair --all", "Outcome: committed")
-			s.begin(writer, "orders", 0, 1)
-			s.command(1, "diagnose --wait 5s", "The reads stopped early", "--save")
+			s.Command(0, "repair --all", "Outcome: committed")
+			s.Begin(writer, "orders", 0, 1)
+			s.Command(1, "diagnose --wait 5s", "The reads stopped early", "--save")
 		})
 	}
 }

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"context"
@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/command"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
@@ -29,20 +31,20 @@ func TestProbesNeedNoPassword(t *testing.T) {
 		p := &cli.Process{Stop: stop, Stdout: io.Discard, Stderr: writer}
 		status := make(chan int, 1)
 		go func() {
-			status <- Run(p, []string{
+			status <- command.Run(p, []string{
 				"--kafka.brokers=127.0.0.1:1", "--web.listen-address=127.0.0.1:0", "--web.config.file=" + webConfig,
 				"--web.health-listen-address=127.0.0.1:0", "--log.format=json",
 			})
 			writer.Close()
 		}()
-		log := newJournal(reader)
+		log := harness.NewJournal(reader)
 		locked := 0
 		for range 2 {
-			base := "http://" + log.await(t, "Listening on")["address"].(string)
-			log.seen = nil // the other address is in a line of its own
-			code, _ := get(t, base+"/metrics")
-			health, _ := get(t, base+"/healthz")
-			ready, reason := get(t, base+"/readyz")
+			base := "http://" + log.Await(t, "Listening on")["address"].(string)
+			log.Seen = nil // the other address is in a line of its own
+			code, _ := harness.Get(t, base+"/metrics")
+			health, _ := harness.Get(t, base+"/healthz")
+			ready, reason := harness.Get(t, base+"/readyz")
 			switch code {
 			case http.StatusUnauthorized:
 				locked++
@@ -61,7 +63,7 @@ func TestProbesNeedNoPassword(t *testing.T) {
 			t.Errorf("%d of two addresses ask for a password, want one", locked)
 		}
 		cancel()
-		log.count("")
+		log.Count("")
 		if got := <-status; got != cli.ExitOK {
 			t.Errorf("status %d after a stop", got)
 		}

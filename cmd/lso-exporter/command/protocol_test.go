@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"bytes"
@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 var protocolStride = flag.Int("stride", 0, "check every case of the restore protocol at every Nth step; 0 runs a sample of the cases")
@@ -58,17 +59,17 @@ func (c steppedConn) Write(frame []byte) (int, error) {
 
 // interrupt runs a command, and an event before the first request that before selects. The
 // event can kill the command. reached is false if the command ended first.
-func (s *site) interrupt(line string, before func(kmsg.Key) bool, event func(kill func())) (status int, output string, reached bool) {
+func interrupt(s *harness.Site, line string, before func(kmsg.Key) bool, event func(kill func())) (status int, output string, reached bool) {
 	stop, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	st := &stepper{before: before, paused: make(chan struct{}), resumed: make(chan struct{})}
-	release := intercept(func(conn net.Conn, _ string) net.Conn { return steppedConn{conn, st} })
+	release := harness.Intercept(func(conn net.Conn, _ string) net.Conn { return steppedConn{conn, st} })
 	defer release()
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		var stdout, stderr string
-		status, stdout, stderr = s.start(stop, line+" --kafka.client-id "+steppedClient)
+		status, stdout, stderr = s.Run(stop, line+" --kafka.client-id "+steppedClient)
 		output = stdout + stderr
 	}()
 	select {
@@ -113,9 +114,9 @@ type shape struct {
 
 // trial is one history with its oracle.
 type trial struct {
-	*site
+	*harness.Site
 	shape
-	exporter *site
+	exporter *harness.Site
 	hanging  []*kgo.Client
 	// committed has the applications' committed records, oldest first.
 	committed []*kgo.Record
@@ -128,7 +129,7 @@ func (tr *trial) record(key, value string) *kgo.Record {
 	if tr.equal {
 		key, value = "shared", "equal"
 	}
-	r := keyed(key, value)
+	r := harness.Keyed(key, value)
 	r.Timestamp = tr.began
 	return r
 }
@@ -137,31 +138,31 @@ func (tr *trial) record(key, value string) *kgo.Record {
 // producers' records alternate. An exporter then sees the hangs. For a restore and a delivery, they
 // are aborted afterwards.
 func newTrial(t *testing.T, sh shape) *trial {
-	tr := &trial{site: newFragile(t, ""), shape: sh, began: time.Now()}
-	tr.create("orders", fragile)
+	tr := &trial{Site: harness.NewFragile(t, ""), shape: sh, began: time.Now()}
+	tr.Create("orders", harness.Fragile)
 	if sh.compacted {
-		tr.configure("orders", "cleanup.policy", "compact")
+		tr.Configure("orders", "cleanup.policy", "compact")
 	}
 	for n := range sh.producers {
-		tr.hanging = append(tr.hanging, tr.writer(fmt.Sprint("app-", n)))
+		tr.hanging = append(tr.hanging, tr.Writer(fmt.Sprint("app-", n)))
 	}
 	tr.loseMarkers(kgo.TryCommit, func(n int) *kgo.Record { return tr.record("shared", fmt.Sprint("shared-", n)) },
 		func(n int) *kgo.Record { return tr.record(fmt.Sprint("own-", n), fmt.Sprint("own-", n)) })
 	if sh.job != committing {
-		tr.loseMarkers(kgo.TryAbort, func(int) *kgo.Record { return keyed("shared", "withdrawn") })
+		tr.loseMarkers(kgo.TryAbort, func(int) *kgo.Record { return harness.Keyed("shared", "withdrawn") })
 	}
-	tr.exporter = newSite(t, tr.cluster, "--collector.groups=false", "--collector.audit=false")
-	tr.exporter.awaitText("/api/v1/proofs", fmt.Sprint("app-", sh.producers-1))
+	tr.exporter = harness.NewSite(t, tr.Cluster, "--collector.groups=false", "--collector.audit=false")
+	tr.exporter.AwaitText("/api/v1/proofs", fmt.Sprint("app-", sh.producers-1))
 	if sh.job == restoring {
-		tr.command(0, "repair --all --save --backup saved.jsonl")
+		tr.Command(0, "repair --all --save --backup saved.jsonl")
 	}
 	if sh.job == restoring || sh.job == delivering {
-		tr.abortByHand("orders")
+		abortByHand(tr.Site, "orders")
 	}
 	if sh.streamed {
 		withoutScratch(t)
 		tr.saveToStdin()
-		tr.mustRefuseDamage(tr.line(""), tr.stdin)
+		mustRefuseDamage(tr.Site, tr.line(""), tr.Stdin)
 	}
 	return tr
 }
@@ -170,32 +171,32 @@ func newTrial(t *testing.T, sh shape) *trial {
 func (tr *trial) saveToStdin() {
 	if tr.job == restoring {
 		saved, err := os.ReadFile("saved.jsonl")
-		tr.must(err)
-		tr.stdin = string(saved)
-	} else if status, saved, _ := tr.start(tr.t.Context(), dryRunOf(tr.line(""))); status == 0 {
-		tr.stdin = saved
+		tr.Must(err)
+		tr.Stdin = string(saved)
+	} else if status, saved, _ := tr.Run(tr.T.Context(), dryRunOf(tr.line(""))); status == 0 {
+		tr.Stdin = saved
 	}
 }
 
 func (tr *trial) loseMarkers(how kgo.TransactionEndTry, rounds ...func(producer int) *kgo.Record) {
 	for _, cl := range tr.hanging {
-		tr.must(cl.BeginTransaction())
+		tr.Must(cl.BeginTransaction())
 	}
 	for _, next := range rounds {
 		for n, cl := range tr.hanging {
 			r := next(n)
-			tr.must(cl.ProduceSync(tr.t.Context(), r).FirstErr())
+			tr.Must(cl.ProduceSync(tr.T.Context(), r).FirstErr())
 			if how == kgo.TryCommit {
 				tr.committed = append(tr.committed, r)
 			}
 		}
 	}
-	tr.must(errors.Join(tr.cluster.Stop(2), tr.cluster.Stop(3)))
+	tr.Must(errors.Join(tr.Cluster.Stop(2), tr.Cluster.Stop(3)))
 	for _, cl := range tr.hanging {
-		tr.end(cl, how)
+		tr.End(cl, how)
 	}
 	time.Sleep(2 * time.Second)
-	tr.must(errors.Join(tr.cluster.Start(3), tr.cluster.Start(2)))
+	tr.Must(errors.Join(tr.Cluster.Start(3), tr.Cluster.Start(2)))
 	time.Sleep(10 * time.Second)
 }
 
@@ -205,15 +206,15 @@ func (tr *trial) line(backup string) string {
 		backup, saved = "-", "-"
 	}
 	if tr.job != restoring {
-		return "repair --all --execute --proof " + tr.exporter.base + " --backup=" + backup
+		return "repair --all --execute --proof " + tr.exporter.URL + " --backup=" + backup
 	}
 	return "restore --execute --backup=" + saved
 }
 
 func (tr *trial) commitRecord(cl *kgo.Client, r *kgo.Record) {
-	tr.must(cl.BeginTransaction())
-	tr.must(cl.ProduceSync(tr.t.Context(), r).FirstErr())
-	tr.end(cl, kgo.TryCommit)
+	tr.Must(cl.BeginTransaction())
+	tr.Must(cl.ProduceSync(tr.T.Context(), r).FirstErr())
+	tr.End(cl, kgo.TryCommit)
 	tr.committed = append(tr.committed, r)
 }
 
@@ -225,10 +226,10 @@ func (tr *trial) otherRun(first bool) {
 	}
 	if tr.job != restoring {
 		selection = fmt.Sprint("--transactional-id app-", producer)
-		tr.start(tr.t.Context(), "repair --execute --backup other.jsonl --proof "+tr.exporter.base+" "+selection)
+		tr.Run(tr.T.Context(), "repair --execute --backup other.jsonl --proof "+tr.exporter.URL+" "+selection)
 		return
 	}
-	tr.start(tr.t.Context(), tr.line("")+" "+selection)
+	tr.Run(tr.T.Context(), tr.line("")+" "+selection)
 }
 
 // After killAndCommit, a second run can find nothing to repair. The killed run's transaction then
@@ -242,31 +243,31 @@ const (
 var events = map[string]func(tr *trial, kill func()) string{
 	"plain write": func(tr *trial, _ func()) string {
 		r := tr.record("shared", "new")
-		tr.must(tr.client.ProduceSync(tr.t.Context(), r).FirstErr())
+		tr.Must(tr.Client.ProduceSync(tr.T.Context(), r).FirstErr())
 		tr.committed = append(tr.committed, r)
 		return "saved.jsonl"
 	},
 	"transactional write": func(tr *trial, _ func()) string {
-		tr.commitRecord(tr.writer("other"), tr.record("shared", "new"))
+		tr.commitRecord(tr.Writer("other"), tr.record("shared", "new"))
 		return "saved.jsonl"
 	},
 	"hanging producer commits": func(tr *trial, _ func()) string {
-		tr.commitRecord(tr.hanging[0], keyed("shared", "next"))
+		tr.commitRecord(tr.hanging[0], harness.Keyed("shared", "next"))
 		tr.exposed = tr.job == rewriting
 		return "again.jsonl"
 	},
 	"hanging producer aborts": func(tr *trial, _ func()) string {
-		tr.abortNext(tr.hanging[0])
+		abortNext(tr.Site, tr.hanging[0])
 		return "again.jsonl"
 	},
 	"kill, and hanging producer aborts": func(tr *trial, kill func()) string {
 		kill()
-		tr.abortNext(tr.hanging[0])
+		abortNext(tr.Site, tr.hanging[0])
 		return "again.jsonl"
 	},
 	killAndCommit: func(tr *trial, kill func()) string {
 		kill()
-		tr.commitRecord(tr.hanging[0], keyed("shared", "next"))
+		tr.commitRecord(tr.hanging[0], harness.Keyed("shared", "next"))
 		tr.exposed = tr.job == rewriting
 		return "again.jsonl"
 	},
@@ -276,7 +277,7 @@ var events = map[string]func(tr *trial, kill func()) string{
 	},
 	"kill, write and other run": func(tr *trial, kill func()) string {
 		kill()
-		tr.commitRecord(tr.writer("other"), tr.record("shared", "new"))
+		tr.commitRecord(tr.Writer("other"), tr.record("shared", "new"))
 		tr.otherRun(false)
 		return "again.jsonl"
 	},
@@ -300,7 +301,7 @@ func (tr *trial) judge() error {
 	}
 	var values []string
 	got, last := make(map[string]int), make(map[string]string)
-	for _, r := range tr.visible("orders", 0) {
+	for _, r := range visible(tr.Site, "orders", 0) {
 		values = append(values, string(r.Value))
 		got[string(r.Value)]++
 		last[string(r.Key)] = string(r.Value)
@@ -371,20 +372,20 @@ func TestRestoreProtocol(t *testing.T) {
 				step := position * position % stride
 				for reached := true; reached && !t.Failed(); step += stride {
 					histories++
-					inDirectory(t, func(t *testing.T) {
+					harness.InDirectory(t, func(t *testing.T) {
 						tr, backup := newTrial(t, sh), "saved.jsonl"
 						var status int
 						var output string
-						status, output, reached = tr.interrupt(tr.line(backup), atStep(step), func(kill func()) { backup = events[name](tr, kill) })
+						status, output, reached = interrupt(tr.Site, tr.line(backup), atStep(step), func(kill func()) { backup = events[name](tr, kill) })
 						time.Sleep(reportDelay)
-						if err := tr.account(tr.exporter.report()); err != nil {
+						if err := tr.account(reportOf(tr.exporter)); err != nil {
 							t.Errorf("step %d: %v\n%s", step, err, output)
 						}
 						if status != 0 {
 							if sh.streamed && backup != "saved.jsonl" {
 								tr.saveToStdin()
 							}
-							_, stdout, stderr := tr.start(t.Context(), tr.line(backup))
+							_, stdout, stderr := tr.Run(t.Context(), tr.line(backup))
 							output += "\nThe second run:\n" + stdout + stderr
 						}
 						if name == killAndCommit {

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"encoding/json"
@@ -17,6 +17,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/web/incident"
 )
 
@@ -38,12 +39,12 @@ func (h *outageHistory) oneIn(n int) bool { return h.random.IntN(n) == 0 }
 
 func (h *outageHistory) event(format string, a ...any) {
 	if h.untilRestart == 0 {
-		h.t.Log("the exporter is replaced")
+		h.T.Log("the exporter is replaced")
 		h.replaceExporter()
 		h.forgotten = h.returned
 	}
 	h.untilRestart--
-	h.t.Logf(format, a...)
+	h.T.Logf(format, a...)
 }
 
 // pause lets at least one sweep pass, and sometimes the allowance for clock skew.
@@ -55,7 +56,7 @@ func (h *outageHistory) loseMarker(unclean bool) {
 	h.event("%d batches, commit %v, unclean election %v", batches, how, unclean)
 	h.write(batches)
 	if unclean {
-		h.must(h.cluster.Stop(3))
+		h.Must(h.Cluster.Stop(3))
 		h.finish(how)
 		if h.oneIn(2) {
 			h.event("a commit on the last replica")
@@ -65,7 +66,7 @@ func (h *outageHistory) loseMarker(unclean bool) {
 		h.pause()
 	}
 	h.event("the outage begins")
-	h.must(h.cluster.Stop(2))
+	h.Must(h.Cluster.Stop(2))
 	if !unclean {
 		h.finish(how)
 	}
@@ -74,7 +75,7 @@ func (h *outageHistory) loseMarker(unclean bool) {
 	if unclean {
 		h.electUncleanly()
 	}
-	h.must(h.cluster.Start(2))
+	h.Must(h.Cluster.Start(2))
 	h.returned = true
 	time.Sleep(2 * time.Second)
 	if h.oneIn(3) {
@@ -116,10 +117,10 @@ func (h *outageHistory) play(unclean bool) {
 
 // checkIncidents requires that the incidents admit the damage.
 func (h *outageHistory) checkIncidents(d damage) {
-	h.t.Helper()
+	h.T.Helper()
 	var incidents struct{ Items []incident.Incident }
-	_, body := get(h.t, h.exporter.base+"/api/v1/incidents")
-	h.must(json.Unmarshal([]byte(body), &incidents))
+	_, body := harness.Get(h.T, h.exporter.URL+"/api/v1/incidents")
+	h.Must(json.Unmarshal([]byte(body), &incidents))
 	var results []lag.OutageResult
 	for _, i := range incidents.Items {
 		if i.Outage != nil && i.Outage.ExactlyOnce.Result != "" {
@@ -128,54 +129,54 @@ func (h *outageHistory) checkIncidents(d damage) {
 		for _, r := range i.Records {
 			inTopic := func(value string) bool { return strings.HasPrefix(value, r.Topic) }
 			if r.Result == lag.HangDelivered && slices.ContainsFunc(d.undelivered, inTopic) {
-				h.t.Fatalf("records_delivered despite %+v: %s", d, body)
+				h.T.Fatalf("records_delivered despite %+v: %s", d, body)
 			}
 		}
 	}
 	if slices.Equal(slices.Compact(results), []lag.OutageResult{lag.OutageIntact}) && !d.none() {
-		h.t.Fatalf("intact despite %+v: %s", d, body)
+		h.T.Fatalf("intact despite %+v: %s", d, body)
 	}
 }
 
 // checkStatus allows HEALTHY beside damage only in an exporter that says what it cannot know.
 func (h *outageHistory) checkStatus(damaged bool) {
-	h.t.Helper()
-	r := h.exporter.report()
+	h.T.Helper()
+	r := reportOf(h.exporter)
 	if admitted := h.forgotten && strings.Contains(r.Summary, "before the exporter's start are unknown"); damaged && r.Status == diagnose.Healthy && !admitted {
-		h.t.Fatalf("HEALTHY despite damage: %s", r.Summary)
+		h.T.Fatalf("HEALTHY despite damage: %s", r.Summary)
 	}
 }
 
 // apply executes an alert's command. In a pod, it first offers damaged copies of the backup.
 func (h *outageHistory) apply(command string) (status int, stdout, stderr string) {
-	ctx := h.t.Context()
+	ctx := h.T.Context()
 	if h.streamed {
-		withoutScratch(h.t)
+		withoutScratch(h.T)
 		save := command + " --backup=-"
-		if status, saved, _ := h.start(ctx, save); status == 0 { // otherwise the plan has no records
-			h.mustRefuseDamage(save+" --execute", saved)
-			return h.startWith(ctx, save+" --execute", saved)
+		if status, saved, _ := h.Run(ctx, save); status == 0 { // otherwise the plan has no records
+			mustRefuseDamage(h.numbered.Site, save+" --execute", saved)
+			return h.RunWith(ctx, save+" --execute", saved)
 		}
 	}
-	return h.start(ctx, h.executing(command))
+	return h.Run(ctx, h.executing(command))
 }
 
 // follow runs an alert's command and the steps that it prints.
 func (h *outageHistory) follow(command string, before damage) {
 	h.event("%s", command)
 	status, stdout, stderr := h.apply(command)
-	h.t.Log(stdout, stderr)
+	h.T.Log(stdout, stderr)
 	time.Sleep(40 * time.Second)
 	d := h.damage()
 	if (status == 0 || strings.Contains(stdout, "Nothing to repair")) && len(d.undelivered) > 0 {
-		h.t.Fatalf("success despite %+v", d)
+		h.T.Fatalf("success despite %+v", d)
 	}
 	h.checkIncidents(d)
 	h.checkStatus(len(d.undelivered) > 0)
 	h.event("the operator states outcomes")
 	h.stateOutcomes(stdout)
 	if d = h.damage(); len(d.undelivered)+len(d.duplicated) > 0 || len(d.exposed) > len(before.exposed) {
-		h.t.Fatalf("the steps have turned %+v into %+v", before, d)
+		h.T.Fatalf("the steps have turned %+v into %+v", before, d)
 	}
 }
 
@@ -187,24 +188,24 @@ func TestNoReassuringResultIsFalse(t *testing.T) {
 				t.Log("a low read limit")
 				limitScans(t, logread.Budget(100+h.random.IntN(1000)))
 			}
-			inDirectory(t, func(t *testing.T) { h.run(t, 1+seed%2) })
+			harness.InDirectory(t, func(t *testing.T) { h.run(t, 1+seed%2) })
 		})
 	}
 	for _, seed := range deletionSeeds() {
 		t.Run(fmt.Sprint("deletions ", seed), func(t *testing.T) {
-			inDirectory(t, func(t *testing.T) { newDeletionHistory(t, seed).run() })
+			harness.InDirectory(t, func(t *testing.T) { newDeletionHistory(t, seed).run() })
 		})
 	}
 	const answersPerOutage = 8 // they need no exporter, so they are quick
 	for seed := range answersPerOutage * *outageSeeds {
 		t.Run(fmt.Sprint("answers ", seed), func(t *testing.T) {
-			inDirectory(t, func(t *testing.T) { newAnswerHistory(t, seed).run() })
+			harness.InDirectory(t, func(t *testing.T) { newAnswerHistory(t, seed).run() })
 		})
 	}
 	const hiddenPerOutage = 12 // they need no exporter either
 	for seed := range hiddenPerOutage * *outageSeeds {
 		t.Run(fmt.Sprint("hidden topic ", seed), func(t *testing.T) {
-			inDirectory(t, func(t *testing.T) { newHiddenHistory(t, seed).run() })
+			harness.InDirectory(t, func(t *testing.T) { newHiddenHistory(t, seed).run() })
 		})
 	}
 }
@@ -218,7 +219,7 @@ func limitScans(t *testing.T, limit logread.Budget) {
 
 func (h *outageHistory) run(t *testing.T, version int) {
 	const mostEvents = 14
-	unclean, replicas := h.oneIn(4), fragile
+	unclean, replicas := h.oneIn(4), harness.Fragile
 	if unclean {
 		replicas = []int32{2, 3}
 	}
@@ -238,7 +239,7 @@ func (h *outageHistory) run(t *testing.T, version int) {
 	}
 	h.replaceExporter()
 	h.play(unclean)
-	commands := h.exporter.alertCommands()
+	commands := alertCommands(h.exporter)
 	grant()
 	before := h.damage()
 	h.checkIncidents(before)
@@ -252,7 +253,7 @@ func (h *outageHistory) run(t *testing.T, version int) {
 	if d := h.damage(); len(d.undelivered) > 0 && !h.forgotten {
 		t.Fatalf("%q leave %+v", commands, d)
 	}
-	if left := h.exporter.onRecords(); slices.ContainsFunc(left, func(alert string) bool { return strings.HasPrefix(alert, "Undelivered") }) {
+	if left := onRecords(h.exporter); slices.ContainsFunc(left, func(alert string) bool { return strings.HasPrefix(alert, "Undelivered") }) {
 		t.Fatalf("the steps have not ended the page: %q", left)
 	}
 }

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"bytes"
@@ -8,71 +8,21 @@ import (
 	"net/http"
 	"os"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
-	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
-// reloading is a site whose exporter has a configuration file.
-type reloading struct {
-	*site
-	hangUps chan<- os.Signal
-}
-
-// newReloading starts an exporter with the given configuration. BROKERS is
-// replaced by the cluster's broker addresses.
-func newReloading(t *testing.T, cluster *simbroker.Cluster, content string) *reloading {
-	t.Helper()
-	t.Chdir(t.TempDir())
-	r := &reloading{site: siteOf(t, cluster)}
-	r.write(content)
-	hangUps := make(chan chan<- os.Signal, 1)
-	r.startExporter(&cli.Process{NotifyHangUp: func(c chan<- os.Signal) { hangUps <- c }}, "--config.file=exporter.yml")
-	r.hangUps = <-hangUps
-	return r
-}
-
-// write replaces the configuration file.
-func (r *reloading) write(content string) {
-	r.t.Helper()
-	content = strings.ReplaceAll(content, "BROKERS", "["+strings.Join(r.cluster.Bootstrap(), ", ")+"]")
-	if err := os.WriteFile("next.yml", []byte(content), 0o600); err != nil {
-		r.t.Fatal(err)
-	}
-	if err := os.Rename("next.yml", "exporter.yml"); err != nil {
-		r.t.Fatal(err)
-	}
-}
-
 // The log messages of a reload.
 const (
-	reloaded    = "the configuration was reloaded"
 	unchanged   = "files reloaded; no setting changed"
 	notReloaded = "reload failed; the previous configuration stays in effect"
 )
 
-// next returns the next line of the log with a message.
-func (r *reloading) next(message string) map[string]any {
-	r.t.Helper()
-	r.log.seen = nil
-	return r.log.await(r.t, message)
-}
-
-// reload writes a configuration, sends the reload signal and returns the log
-// line.
-func (r *reloading) reload(content, message string) map[string]any {
-	r.t.Helper()
-	r.write(content)
-	r.hangUps <- syscall.SIGHUP
-	return r.next(message)
-}
-
-// named finds the only series of a metric.
-func (p page) named(t *testing.T, name string) (series string, value float64) {
+// seriesNamed finds the only series of a metric.
+func seriesNamed(p harness.Samples, t *testing.T, name string) (series string, value float64) {
 	t.Helper()
 	for s, v := range p {
 		if strings.HasPrefix(s, name+"{") {
@@ -89,30 +39,28 @@ const (
 	fingerprint      = "lso_exporter_config_info"
 )
 
-const reloadBase = "kafka: {brokers: BROKERS}\nreload: {interval: 0s}\nsweep: {interval: 1s}\n"
-
 // Counters and state survive a reload, and scrapes are served throughout.
 func TestReloadKeepsState(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		r := newReloading(t, newCluster(t), reloadBase)
-		r.create("orders", []int32{1})
-		r.create("internal", []int32{1})
-		r.begin(r.writer("billing"), "orders", 0, 1)
+		r := harness.NewReloading(t, harness.NewCluster(t), harness.ReloadBase)
+		r.Create("orders", []int32{1})
+		r.Create("internal", []int32{1})
+		r.Begin(r.Writer("billing"), "orders", 0, 1)
 		const stalled = `kafka_partition_lso_stalled_seconds{partition="0",topic="orders"}`
-		before := r.await(func(p page) string {
+		before := r.Await(func(p harness.Samples) string {
 			if p[stalled] < 1 || p[`lso_exporter_sweeps_total{result="complete"}`] < 3 {
 				return stalled
 			}
 			return ""
 		})
-		_, started := before.named(t, reloadedAt)
+		_, started := seriesNamed(before, t, reloadedAt)
 
 		// Scrape continuously.
 		scraping, stop := context.WithCancel(t.Context())
 		scraped := make(chan error, 1)
 		go func() {
 			for ; scraping.Err() == nil; time.Sleep(20 * time.Millisecond) {
-				response, err := http.Get(r.base + "/metrics")
+				response, err := http.Get(r.URL + "/metrics")
 				if err != nil {
 					scraped <- err
 					return
@@ -128,11 +76,11 @@ func TestReloadKeepsState(t *testing.T) {
 			scraped <- nil
 		}()
 
-		line := r.reload(reloadBase+"granularity: topic\ntopics: {exclude: internal}\n", reloaded)
+		line := r.Reload(harness.ReloadBase+"granularity: topic\ntopics: {exclude: internal}\n", harness.Reloaded)
 		if got := fmt.Sprint(line["changed"]); got != "[granularity topics.exclude]" {
 			t.Errorf("changed %s", got)
 		}
-		after := r.await(func(p page) string {
+		after := r.Await(func(p harness.Samples) string {
 			if _, there := p[`kafka_partition_high_watermark{partition="0",topic="internal"}`]; there {
 				return "no topic that is excluded"
 			}
@@ -154,19 +102,19 @@ func TestReloadKeepsState(t *testing.T) {
 				t.Errorf("%s fell from %v to %v", name, value, after[name])
 			}
 		}
-		if _, at := after.named(t, reloadedAt); at <= started {
+		if _, at := seriesNamed(after, t, reloadedAt); at <= started {
 			t.Errorf("reloaded at %v, started at %v", at, started)
 		}
 
 		// A different label starts new series. Routes can move.
-		r.reload(reloadBase+"cluster: blue\nweb: {telemetry_path: /m}\n", reloaded)
-		_, body := get(t, r.base+"/m")
+		r.Reload(harness.ReloadBase+"cluster: blue\nweb: {telemetry_path: /m}\n", harness.Reloaded)
+		_, body := harness.Get(t, r.URL+"/m")
 		for _, want := range []string{`lso_exporter_sweeps_total{cluster="blue",result="complete"}`, `kafka_partition_lso_stalled_seconds{cluster="blue",partition="0",topic="orders"}`} {
 			if !strings.Contains(body, want) {
 				t.Errorf("after a reload with another label, no %s", want)
 			}
 		}
-		if _, body := get(t, r.base+"/config"); !strings.Contains(body, `cluster: "blue"`) {
+		if _, body := harness.Get(t, r.URL+"/config"); !strings.Contains(body, `cluster: "blue"`) {
 			t.Error("the page of the configuration shows another one")
 		}
 	})
@@ -176,14 +124,14 @@ func TestReloadKeepsState(t *testing.T) {
 // remains.
 func TestReloadToAnotherCluster(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		first, second := newCluster(t), newCluster(t)
-		r := newReloading(t, first, reloadBase)
-		r.create("orders", []int32{1})
+		first, second := harness.NewCluster(t), harness.NewCluster(t)
+		r := harness.NewReloading(t, first, harness.ReloadBase)
+		r.Create("orders", []int32{1})
 		const watermark = `kafka_partition_high_watermark{partition="0",topic="orders"}`
-		r.await(has(page{watermark: 0}))
-		r.cluster = second
-		r.reload(reloadBase, reloaded)
-		r.await(func(p page) string {
+		r.Await(harness.Has(harness.Samples{watermark: 0}))
+		r.Cluster = second
+		r.Reload(harness.ReloadBase, harness.Reloaded)
+		r.Await(func(p harness.Samples) string {
 			if _, there := p[watermark]; there {
 				t.Fatal("a topic of the cluster before is shown")
 			}
@@ -200,36 +148,36 @@ func TestReloadToAnotherCluster(t *testing.T) {
 // An invalid configuration is rejected as a whole.
 func TestReloadRefuses(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		r := newReloading(t, newCluster(t), reloadBase)
-		before, _ := r.scrape().named(t, fingerprint)
+		r := harness.NewReloading(t, harness.NewCluster(t), harness.ReloadBase)
+		before, _ := seriesNamed(r.Scrape(), t, fingerprint)
 		for _, step := range []struct{ content, reason string }{
-			{reloadBase + "cluster: blue\nlog:\n  level: loud\n  colour: red\n",
+			{harness.ReloadBase + "cluster: blue\nlog:\n  level: loud\n  colour: red\n",
 				`exporter.yml:6: invalid log.level "loud": must be one of trace, debug, info, warn, error; exporter.yml:7: log.colour is an unknown key; remove it`},
-			{reloadBase + "cluster: blue\nsweep: {interval: 1s}\n", `exporter.yml:5: sweep is already set in line 3; remove one of the two`},
-			{reloadBase + "cluster: blue\nweb: {config_file: /dev/null}\n",
+			{harness.ReloadBase + "cluster: blue\nsweep: {interval: 1s}\n", `exporter.yml:5: sweep is already set in line 3; remove one of the two`},
+			{harness.ReloadBase + "cluster: blue\nweb: {config_file: /dev/null}\n",
 				`exporter.yml:5: invalid web.config_file "/dev/null": requires a restart to change (currently ""); revert it, or restart the exporter`},
 			{"cluster: blue\n", `exporter.yml: kafka.brokers is required; pass --bootstrap-server HOST:PORT, or set it in the file or in LSO_EXPORTER_KAFKA_BROKERS`},
 		} {
-			if reason := r.reload(step.content, notReloaded)["reason"]; reason != step.reason {
+			if reason := r.Reload(step.content, notReloaded)["reason"]; reason != step.reason {
 				t.Errorf("refused because %s\nwant %s", reason, step.reason)
 			}
-			p := r.scrape()
-			if _, successful := p.named(t, reloadSuccessful); successful != 0 {
+			p := r.Scrape()
+			if _, successful := seriesNamed(p, t, reloadSuccessful); successful != 0 {
 				t.Error("the metrics do not say that it was refused")
 			}
-			if got, _ := p.named(t, fingerprint); got != before {
+			if got, _ := seriesNamed(p, t, fingerprint); got != before {
 				t.Errorf("in effect is %s, want %s", got, before)
 			}
 		}
-		r.reload(reloadBase+"granularity: group\n", reloaded)
-		p := r.scrape()
-		if _, successful := p.named(t, reloadSuccessful); successful != 1 {
+		r.Reload(harness.ReloadBase+"granularity: group\n", harness.Reloaded)
+		p := r.Scrape()
+		if _, successful := seriesNamed(p, t, reloadSuccessful); successful != 1 {
 			t.Error("the metrics do not say that it was reloaded")
 		}
-		if got, _ := p.named(t, fingerprint); got == before {
+		if got, _ := seriesNamed(p, t, fingerprint); got == before {
 			t.Error("a good configuration is not in effect")
 		}
-		r.reload(reloadBase+"granularity: group\n", unchanged)
+		r.Reload(harness.ReloadBase+"granularity: group\n", unchanged)
 	})
 }
 
@@ -237,15 +185,15 @@ func TestReloadRefuses(t *testing.T) {
 // signal.
 func TestReloadOfChangedFiles(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		base := strings.Replace(reloadBase, "0s", "100ms", 1)
-		r := newReloading(t, newCluster(t), base)
-		r.write(base + "granularity: group\n")
-		if changed := fmt.Sprint(r.next(reloaded)["changed"]); changed != "[granularity]" {
+		base := strings.Replace(harness.ReloadBase, "0s", "100ms", 1)
+		r := harness.NewReloading(t, harness.NewCluster(t), base)
+		r.Write(base + "granularity: group\n")
+		if changed := fmt.Sprint(r.Next(harness.Reloaded)["changed"]); changed != "[granularity]" {
 			t.Errorf("changed %s", changed)
 		}
 		const withPassword = "kafka:\n  brokers: BROKERS\n  sasl: {mechanism: PLAIN, username: alice, password: 'file:password'}\nreload: {interval: 100ms}\n"
-		r.write(withPassword)
-		if reason, _ := r.next(notReloaded)["reason"].(string); !strings.Contains(reason, "cannot be read") {
+		r.Write(withPassword)
+		if reason, _ := r.Next(notReloaded)["reason"].(string); !strings.Contains(reason, "cannot be read") {
 			t.Errorf("refused because %s", reason)
 		}
 		secret := func(content string) {
@@ -254,28 +202,28 @@ func TestReloadOfChangedFiles(t *testing.T) {
 			}
 		}
 		secret("one")
-		r.write(withPassword + "\n")
-		r.next(reloaded)
+		r.Write(withPassword + "\n")
+		r.Next(harness.Reloaded)
 		secret("two")
-		r.next(unchanged) // a setting: the secret stands in the same file
+		r.Next(unchanged) // a setting: the secret stands in the same file
 		secret("")
-		r.next(notReloaded)
+		r.Next(notReloaded)
 	})
 }
 
 func TestWarningAboutACollectorOutsideTheScope(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		const scoped = reloadBase + "scope: {kind: auto}\n"
+		const scoped = harness.ReloadBase + "scope: {kind: auto}\n"
 		const warning = " has no effect with scope.kind auto, because it reads the whole cluster; enable it in a standalone exporter instead"
-		r := newReloading(t, newCluster(t), scoped+"collectors: {txnlog: true}")
-		r.awaitText("/metrics", "lso_exporter_last_sweep_success 1")
-		if r.logged("collectors.txnlog"+warning) != 1 {
-			t.Errorf("no warning at startup: %v", r.log.seen)
+		r := harness.NewReloading(t, harness.NewCluster(t), scoped+"collectors: {txnlog: true}")
+		r.AwaitText("/metrics", "lso_exporter_last_sweep_success 1")
+		if r.Logged("collectors.txnlog"+warning) != 1 {
+			t.Errorf("no warning at startup: %v", r.Log.Seen)
 		}
-		r.reload(scoped+"collectors: {txnlog: true, log_dirs: true}", reloaded)
+		r.Reload(scoped+"collectors: {txnlog: true, log_dirs: true}", harness.Reloaded)
 		for collector, want := range map[string]int{"txnlog": 0, "log_dirs": 1, "replica_offsets": 0, "audit": 0} {
-			if got := r.logged("collectors." + collector + warning); got != want {
-				t.Errorf("%s: %d warnings after the reload, want %d: %v", collector, got, want, r.log.seen)
+			if got := r.Logged("collectors." + collector + warning); got != want {
+				t.Errorf("%s: %d warnings after the reload, want %d: %v", collector, got, want, r.Log.Seen)
 			}
 		}
 	})

@@ -1,9 +1,8 @@
-package command
+package command_test
 
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -23,101 +22,33 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/recovery/repair"
-	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario/simulated"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
-func (s *site) must(err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
-}
-
-// command runs a command line and requires an exit status and some texts in its output.
-func (s *site) command(status int, line string, texts ...string) string {
-	s.t.Helper()
-	got, stdout, stderr := s.start(context.Background(), line)
-	if got != status || slices.ContainsFunc(texts, func(text string) bool {
-		return !strings.Contains(strings.Join(strings.Fields(stdout+stderr), " "), text)
-	}) {
-		s.t.Fatalf("%s: status %d, want %d and %q in\n%s%s", line, got, status, texts, stdout, stderr)
-	}
-	return stdout
-}
-
-func (s *site) start(stop context.Context, line string) (status int, stdout, stderr string) {
-	return s.startWith(stop, line, s.stdin)
-}
-
-func (s *site) startWith(stop context.Context, line, stdin string) (status int, stdout, stderr string) {
-	environment := []string{"LSO_EXPORTER_KAFKA_BROKERS=" + strings.Join(s.cluster.Bootstrap(), ",")}
-	r := run(stop, environment, stdin, strings.Fields(strings.TrimPrefix(line, "lso-exporter "))...)
-	return r.status, r.stdout, r.stderr
-}
-
-// advice returns the report of diagnose and its only command.
-func (s *site) advice() (diagnose.Report, string) {
-	s.t.Helper()
+// adviceOf returns the report of diagnose and its only command.
+func adviceOf(s *harness.Site) (diagnose.Report, string) {
+	s.T.Helper()
 	var r diagnose.Report
-	s.must(json.Unmarshal([]byte(s.command(1, "diagnose --output json")), &r))
+	s.Must(json.Unmarshal([]byte(s.Command(1, "diagnose --output json")), &r))
 	var commands []string
 	for _, t := range r.Transactions {
 		commands = append(commands, t.Commands...)
 	}
 	commands = slices.Compact(commands)
 	if len(commands) != 1 {
-		s.t.Fatalf("want one command, got %q in %+v", commands, r.Transactions)
+		s.T.Fatalf("want one command, got %q in %+v", commands, r.Transactions)
 	}
 	return r, commands[0]
 }
 
-// fragile are replicas that leaveOpen takes offline.
-var fragile = []int32{2}
-
-// newFragile returns a cluster whose transaction coordinator is broker 1.
-func newFragile(t *testing.T, vendor string) *site {
-	return newFragileWith(t, vendor, map[string]string{})
-}
-
-func newFragileWith(t *testing.T, vendor string, properties map[string]string) *site {
-	properties["transaction.state.log.num.partitions"], properties["offsets.topic.num.partitions"] = "1", "1"
-	cluster := startCluster(t, simbroker.Config{Vendor: vendor, Brokers: 3, Properties: properties})
-	s := siteOf(t, cluster)
-	s.create("__transaction_state", []int32{1})
-	s.create("__consumer_offsets", fragile)
-	return s
-}
-
-// leaveOpen runs a transaction whose markers are lost.
-func (s *site) leaveOpen(cl *kgo.Client, how kgo.TransactionEndTry, records ...*kgo.Record) {
-	s.t.Helper()
-	s.must(cl.BeginTransaction())
-	s.must(cl.ProduceSync(s.t.Context(), records...).FirstErr())
-	s.endOffline(cl, how)
-}
-
-// endOffline ends a transaction while brokers 2 and 3 are down.
-func (s *site) endOffline(cl *kgo.Client, how kgo.TransactionEndTry) {
-	s.t.Helper()
-	s.must(errors.Join(s.cluster.Stop(2), s.cluster.Stop(3)))
-	s.end(cl, how)
-	time.Sleep(2 * time.Second)
-	s.must(errors.Join(s.cluster.Start(3), s.cluster.Start(2)))
-	time.Sleep(10 * time.Second)
-}
-
-func record(topic string, partition int32, value string) *kgo.Record {
-	return &kgo.Record{Topic: topic, Partition: partition, Value: []byte(value)}
-}
-
 // visible returns what a read_committed consumer receives from a partition.
-func (s *site) visible(topic string, partition int32) (records []*kgo.Record) {
-	cl := connect(s.t, s.cluster, kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+func visible(s *harness.Site, topic string, partition int32) (records []*kgo.Record) {
+	cl := harness.Connect(s.T, s.Cluster, kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {partition: kgo.NewOffset().AtStart()}}))
 	defer cl.Close()
-	ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Second)
+	ctx, cancel := context.WithTimeout(s.T.Context(), 2*time.Second)
 	defer cancel()
 	for ctx.Err() == nil {
 		records = append(records, cl.PollFetches(ctx).Records()...)
@@ -125,14 +56,14 @@ func (s *site) visible(topic string, partition int32) (records []*kgo.Record) {
 	return records
 }
 
-func (s *site) mustShow(topic string, partition int32, want ...string) {
-	s.t.Helper()
+func mustShow(s *harness.Site, topic string, partition int32, want ...string) {
+	s.T.Helper()
 	var got []string
-	for _, r := range s.visible(topic, partition) {
+	for _, r := range visible(s, topic, partition) {
 		got = append(got, string(r.Value))
 	}
 	if !slices.Equal(got, want) {
-		s.t.Fatalf("%s-%d shows %q, want %q", topic, partition, got, want)
+		s.T.Fatalf("%s-%d shows %q, want %q", topic, partition, got, want)
 	}
 }
 
@@ -145,21 +76,21 @@ func (onWallClock) Wait(_ context.Context, d time.Duration) error { time.Sleep(d
 var scenarios = func() string { dir, _ := os.Getwd(); return dir + "/testdata/" }()
 
 // play runs a scenario and lets a minute pass. Its topic T1 is called NAME-t1.
-func play(t *testing.T, name string) *site {
-	s := &site{t: t}
+func play(t *testing.T, name string) *harness.Site {
+	s := &harness.Site{T: t}
 	text, err := os.ReadFile(scenarios + name + ".txt")
-	s.must(err)
+	s.Must(err)
 	story, err := scenario.Parse(path.Base(name), string(text))
-	s.must(err)
+	s.Must(err)
 	config, err := simulated.Config(story)
-	s.must(err)
+	s.Must(err)
 	config.Brokers = 3
-	s.cluster = startCluster(t, config)
-	result, err := story.Run(t.Context(), onWallClock{simulated.New(s.cluster)}, scenario.Options{Given: config.Properties})
-	s.must(err)
-	s.must(result.Err())
-	s.client = connect(t, s.cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	s.admin = kadm.NewClient(s.client)
+	s.Cluster = harness.StartCluster(t, config)
+	result, err := story.Run(t.Context(), onWallClock{simulated.New(s.Cluster)}, scenario.Options{Given: config.Properties})
+	s.Must(err)
+	s.Must(result.Err())
+	s.Client = harness.Connect(t, s.Cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	s.Admin = kadm.NewClient(s.Client)
 	time.Sleep(time.Minute)
 	return s
 }
@@ -180,9 +111,9 @@ func TestFollowingTheAdvice(t *testing.T) {
 		"live-transaction-without-records": {"committed", "--abort", "", 3},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inDirectory(t, func(t *testing.T) {
+			harness.InDirectory(t, func(t *testing.T) {
 				s := play(t, name)
-				r, command := s.advice()
+				r, command := adviceOf(s)
 				found := r.Transactions[0]
 				outcome := string(found.Outcome)
 				if found.Merged {
@@ -192,12 +123,12 @@ func TestFollowingTheAdvice(t *testing.T) {
 					t.Fatalf("want hanging and %s, got %+v", c.outcome, found)
 				}
 				command += " --execute --backup saved.jsonl "
-				s.command(1, command+c.refused, "refused")
-				if len(s.visible(name+"-t1", 0)) > 0 {
+				s.Command(1, command+c.refused, "refused")
+				if len(visible(s, name+"-t1", 0)) > 0 {
 					t.Fatal("a refused repair exposed records")
 				}
-				s.command(0, command+c.flags)
-				if got := len(s.visible(name+"-t1", 0)); got != c.visible {
+				s.Command(0, command+c.flags)
+				if got := len(visible(s, name+"-t1", 0)); got != c.visible {
 					t.Errorf("%d records are visible, want %d", got, c.visible)
 				}
 			})
@@ -206,53 +137,53 @@ func TestFollowingTheAdvice(t *testing.T) {
 }
 
 func TestOneCommandRepairsAnIncident(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newFragile(t, "")
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewFragile(t, "")
 		for _, topic := range []string{"orders", "payments"} {
-			s.create(topic, slices.Repeat([][]int32{{2}, {3}}, 3)...)
+			s.Create(topic, slices.Repeat([][]int32{{2}, {3}}, 3)...)
 		}
 		for id, how := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort, kgo.TryCommit} {
 			var records []*kgo.Record
 			for p := range int32(6) {
-				records = append(records, record("orders", p, fmt.Sprint(id)), record("payments", p, fmt.Sprint(id)))
+				records = append(records, harness.Record("orders", p, fmt.Sprint(id)), harness.Record("payments", p, fmt.Sprint(id)))
 			}
-			s.leaveOpen(s.writer(fmt.Sprint("app-", id)), how, records...)
+			s.LeaveOpen(s.Writer(fmt.Sprint("app-", id)), how, records...)
 		}
-		live := s.writer("live")
-		s.begin(live, "orders", 0, 1)
+		live := s.Writer("live")
+		s.Begin(live, "orders", 0, 1)
 		time.Sleep(time.Minute)
-		r, command := s.advice()
+		r, command := adviceOf(s)
 		if len(r.Transactions) != 3 || len(r.Transactions[2].Partitions) != 12 || !strings.HasSuffix(command, " --all") || !strings.Contains(r.Summary, "block 12 partitions") {
 			t.Fatalf("%s: %s for %+v", r.Summary, command, r.Transactions)
 		}
-		s.command(0, command, "Ready: 36.", "To apply the plan, add --execute --backup FILE")
-		s.command(1, command+" --abort", "one transaction only")
-		s.command(0, "repair --transactional-id app-1", "Ready: 12.")
-		s.command(0, "repair --topic orders", "Ready: 18.")
+		s.Command(0, command, "Ready: 36.", "To apply the plan, add --execute --backup FILE")
+		s.Command(1, command+" --abort", "one transaction only")
+		s.Command(0, "repair --transactional-id app-1", "Ready: 12.")
+		s.Command(0, "repair --topic orders", "Ready: 18.")
 		var plan repair.Plan
-		s.must(json.Unmarshal([]byte(s.command(0, command+" --execute --backup saved.jsonl --output json")), &plan))
+		s.Must(json.Unmarshal([]byte(s.Command(0, command+" --execute --backup saved.jsonl --output json")), &plan))
 		file, err := backup.Open("saved.jsonl")
-		s.must(err)
+		s.Must(err)
 		defer file.Close()
 		saved := file.Transactions
 		if len(plan.Transactions) != 36 || !plan.Transactions[35].Done || len(saved) != 36 {
 			t.Fatalf("%d repaired and %d saved", len(plan.Transactions), len(saved))
 		}
-		s.mustShow("payments", 5, "0", "2")
-		s.end(live, kgo.TryCommit)
-		s.mustShow("orders", 0, "0", "2", "v")
-		s.command(0, command+" --execute --backup saved.jsonl", "Nothing to repair")
-		s.command(1, "restore --backup saved.jsonl --execute", "already visible", "was aborted")
+		mustShow(s, "payments", 5, "0", "2")
+		s.End(live, kgo.TryCommit)
+		mustShow(s, "orders", 0, "0", "2", "v")
+		s.Command(0, command+" --execute --backup saved.jsonl", "Nothing to repair")
+		s.Command(1, "restore --backup saved.jsonl --execute", "already visible", "was aborted")
 	})
 }
 
 // The repair guide's exercise ends as the guide says.
 func TestRepairExercise(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		s := play(t, "../../../../docs/guides/hanging-commit")
-		s.command(0, "repair --all", "Outcome: committed", "wrote to no other partition", "Ready: 1.")
-		s.command(0, "repair --all --execute --backup saved.jsonl", "Wrote the COMMIT marker")
-		if got := len(s.visible("hanging-commit-t1", 0)); got != 3 {
+		s.Command(0, "repair --all", "Outcome: committed", "wrote to no other partition", "Ready: 1.")
+		s.Command(0, "repair --all --execute --backup saved.jsonl", "Wrote the COMMIT marker")
+		if got := len(visible(s, "hanging-commit-t1", 0)); got != 3 {
 			t.Errorf("%d records are visible, want 3", got)
 		}
 	})
@@ -260,88 +191,88 @@ func TestRepairExercise(t *testing.T) {
 
 // A plan that does nothing gives a reason that matches the request.
 func TestPlansExplainWhyNothingHappens(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newFragile(t, "")
-		s.create("orders", fragile)
-		s.command(0, "repair --all --save --backup saved.jsonl", "Nothing to save: no open transaction")
-		old := connect(t, s.cluster, kgo.TransactionalID("old"), kgo.MaxVersions(kversion.V3_9_0()))
-		s.begin(old, "orders", 0, 1)
-		s.end(old, kgo.TryAbort)
-		s.leaveOpen(old, kgo.TryAbort, record("orders", 0, "withdrawn"))
-		s.command(1, "repair --transactional-id old --transactional-id odl", `no coordinator knows the transactional ID "odl"`)
-		s.command(0, "repair --topic orders --partition 0 --start-offset 0", "no transaction is open at offset 0")
-		s.command(0, "repair --all", "Not ready: the epoch would not fence", "Refused: 0.")
-		s.command(0, "repair --all --save --backup saved.jsonl")
-		s.command(0, "restore --backup saved.jsonl", "the transaction was aborted")
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewFragile(t, "")
+		s.Create("orders", harness.Fragile)
+		s.Command(0, "repair --all --save --backup saved.jsonl", "Nothing to save: no open transaction")
+		old := harness.Connect(t, s.Cluster, kgo.TransactionalID("old"), kgo.MaxVersions(kversion.V3_9_0()))
+		s.Begin(old, "orders", 0, 1)
+		s.End(old, kgo.TryAbort)
+		s.LeaveOpen(old, kgo.TryAbort, harness.Record("orders", 0, "withdrawn"))
+		s.Command(1, "repair --transactional-id old --transactional-id odl", `no coordinator knows the transactional ID "odl"`)
+		s.Command(0, "repair --topic orders --partition 0 --start-offset 0", "no transaction is open at offset 0")
+		s.Command(0, "repair --all", "Not ready: the epoch would not fence", "Refused: 0.")
+		s.Command(0, "repair --all --save --backup saved.jsonl")
+		s.Command(0, "restore --backup saved.jsonl", "the transaction was aborted")
 	})
 }
 
 // A transaction that cannot be repaired does not hold up the others.
 func TestRepairListsWhatItLeaves(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newFragile(t, "")
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewFragile(t, "")
 		const topic = "orders"
-		s.create(topic, fragile)
-		old := connect(t, s.cluster, kgo.TransactionalID("old"), kgo.MaxVersions(kversion.V3_9_0()))
-		s.begin(old, topic, 0, 1)
-		s.end(old, kgo.TryAbort) // under version 1, this one can have written late
-		s.leaveOpen(old, kgo.TryCommit, record(topic, 0, "record"))
-		s.leaveOpen(s.writer("behind"), kgo.TryCommit, record(topic, 0, "v"))
-		s.command(1, "repair --all --execute --backup saved.jsonl", "Refused: the outcome is unknown", "Wrote the COMMIT marker")
-		s.command(1, "repair --all --execute --backup saved.jsonl --commit --producer-stopped", "never overwritten")
-		s.command(0, "repair --all --execute --backup second.jsonl --commit --producer-stopped")
-		s.mustShow(topic, 0, "record", "v")
+		s.Create(topic, harness.Fragile)
+		old := harness.Connect(t, s.Cluster, kgo.TransactionalID("old"), kgo.MaxVersions(kversion.V3_9_0()))
+		s.Begin(old, topic, 0, 1)
+		s.End(old, kgo.TryAbort) // under version 1, this one can have written late
+		s.LeaveOpen(old, kgo.TryCommit, harness.Record(topic, 0, "record"))
+		s.LeaveOpen(s.Writer("behind"), kgo.TryCommit, harness.Record(topic, 0, "v"))
+		s.Command(1, "repair --all --execute --backup saved.jsonl", "Refused: the outcome is unknown", "Wrote the COMMIT marker")
+		s.Command(1, "repair --all --execute --backup saved.jsonl --commit --producer-stopped", "never overwritten")
+		s.Command(0, "repair --all --execute --backup second.jsonl --commit --producer-stopped")
+		mustShow(s, topic, 0, "record", "v")
 	})
 }
 
 // The producer's next transaction has written to the partition and is still open.
 func TestSavedRecordsSurviveALiveAbort(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newFragile(t, "")
-		s.create("orders", fragile)
-		cl := s.writer("app")
-		s.leaveOpen(cl, kgo.TryCommit, record("orders", 0, "paid"))
-		s.begin(cl, "orders", 0, 150)
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewFragile(t, "")
+		s.Create("orders", harness.Fragile)
+		cl := s.Writer("app")
+		s.LeaveOpen(cl, kgo.TryCommit, harness.Record("orders", 0, "paid"))
+		s.Begin(cl, "orders", 0, 150)
 		time.Sleep(2 * time.Minute)
-		_, save := s.advice()
-		s.command(0, save, "open-0-0-0.jsonl: 151")
-		s.command(1, "repair --topic orders --partition 0 --execute --backup x --abort --producer-stopped", "refused")
-		s.command(1, "restore --execute --backup open-0-0-0.jsonl", "has not ended")
-		s.end(cl, kgo.TryAbort)
+		_, save := adviceOf(s)
+		s.Command(0, save, "open-0-0-0.jsonl: 151")
+		s.Command(1, "repair --topic orders --partition 0 --execute --backup x --abort --producer-stopped", "refused")
+		s.Command(1, "restore --execute --backup open-0-0-0.jsonl", "has not ended")
+		s.End(cl, kgo.TryAbort)
 		time.Sleep(time.Second)
-		s.command(0, "restore --execute --backup open-0-0-0.jsonl", "Records restored: 1", "Skipped 150: the transaction was aborted")
-		s.mustShow("orders", 0, "paid")
+		s.Command(0, "restore --execute --backup open-0-0-0.jsonl", "Records restored: 1", "Skipped 150: the transaction was aborted")
+		mustShow(s, "orders", 0, "paid")
 	})
 }
 
 func TestRepairAfterDeletedRecords(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newFragile(t, "")
-		s.create("orders", fragile, fragile)
-		first, second := s.writer("first"), s.writer("second")
-		s.begin(second, "orders", 0, 1)
-		s.leaveOpen(first, kgo.TryCommit, record("orders", 0, "deleted"), record("orders", 0, "a"), record("orders", 1, "deleted"))
-		s.must(second.ProduceSync(t.Context(), record("orders", 0, "b")).FirstErr())
-		s.endOffline(second, kgo.TryCommit)
-		_, err := s.admin.DeleteRecords(t.Context(), kadm.Offsets{"orders": {0: {Topic: "orders", At: 2}, 1: {Topic: "orders", Partition: 1, At: 1}}})
-		s.must(err)
-		s.command(1, "repair --topic orders --partition 0 --execute --backup 1", "Wrote the COMMIT marker", "while they hung")
-		s.command(1, "repair --topic orders --partition 0 --execute --backup 2", "Wrote the COMMIT marker", "while they hung")
-		s.command(0, "repair --topic orders --partition 1 --execute --backup 3", "no marker affects any record", "Wrote the ABORT marker")
-		s.must(s.client.ProduceSync(t.Context(), record("orders", 1, "next")).FirstErr())
-		s.mustShow("orders", 0, "a", "b")
-		s.mustShow("orders", 1, "next")
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewFragile(t, "")
+		s.Create("orders", harness.Fragile, harness.Fragile)
+		first, second := s.Writer("first"), s.Writer("second")
+		s.Begin(second, "orders", 0, 1)
+		s.LeaveOpen(first, kgo.TryCommit, harness.Record("orders", 0, "deleted"), harness.Record("orders", 0, "a"), harness.Record("orders", 1, "deleted"))
+		s.Must(second.ProduceSync(t.Context(), harness.Record("orders", 0, "b")).FirstErr())
+		s.EndOffline(second, kgo.TryCommit)
+		_, err := s.Admin.DeleteRecords(t.Context(), kadm.Offsets{"orders": {0: {Topic: "orders", At: 2}, 1: {Topic: "orders", Partition: 1, At: 1}}})
+		s.Must(err)
+		s.Command(1, "repair --topic orders --partition 0 --execute --backup 1", "Wrote the COMMIT marker", "while they hung")
+		s.Command(1, "repair --topic orders --partition 0 --execute --backup 2", "Wrote the COMMIT marker", "while they hung")
+		s.Command(0, "repair --topic orders --partition 1 --execute --backup 3", "no marker affects any record", "Wrote the ABORT marker")
+		s.Must(s.Client.ProduceSync(t.Context(), harness.Record("orders", 1, "next")).FirstErr())
+		mustShow(s, "orders", 0, "a", "b")
+		mustShow(s, "orders", 1, "next")
 	})
 }
 
 // Kafka 2.8 describes producers, but not transactions.
 func TestAdviceWithoutTransactionAPIs(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newFragile(t, "kafka-2.8")
-		s.create("orders", fragile)
-		s.leaveOpen(s.writer("app"), kgo.TryAbort, record("orders", 0, "v"))
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewFragile(t, "kafka-2.8")
+		s.Create("orders", harness.Fragile)
+		s.LeaveOpen(s.Writer("app"), kgo.TryAbort, harness.Record("orders", 0, "v"))
 		time.Sleep(20 * time.Minute)
-		r, command := s.advice()
+		r, command := adviceOf(s)
 		save, _, abort := splitAbortLine(t, command)
 		advice := strings.Join(r.Transactions[0].Remedy, " ")
 		if !regexp.MustCompile(`^kafka-transactions.sh .* abort --topic orders --partition 0 --producer-id \d+ --producer-epoch 0 --coordinator-epoch 0$`).MatchString(abort) ||
@@ -352,14 +283,14 @@ func TestAdviceWithoutTransactionAPIs(t *testing.T) {
 			t.Errorf("the missing APIs make the verdict unknown, but got %+v", r.NotRead)
 		}
 		_, dryRun, _ := strings.Cut(r.Transactions[0].Remedy[0], "\n")
-		s.command(0, dryRun, "Write the ABORT marker", "Dry run")
-		if text := s.command(1, "diagnose"); !strings.Contains(text, "\n    "+dryRun+"\n  2. ") {
+		s.Command(0, dryRun, "Write the ABORT marker", "Dry run")
+		if text := s.Command(1, "diagnose"); !strings.Contains(text, "\n    "+dryRun+"\n  2. ") {
 			t.Errorf("step 1 lacks its command:\n%s", text)
 		}
-		s.command(0, save, "Records saved to open-e52ffdee-0-0-0.jsonl: 1")
-		s.command(0, "repair --all --execute --backup saved.jsonl --producer-stopped", "Wrote the ABORT marker")
-		s.command(0, "restore --backup saved.jsonl --include aborted --execute")
-		s.mustShow("orders", 0, "v")
+		s.Command(0, save, "Records saved to open-e52ffdee-0-0-0.jsonl: 1")
+		s.Command(0, "repair --all --execute --backup saved.jsonl --producer-stopped", "Wrote the ABORT marker")
+		s.Command(0, "restore --backup saved.jsonl --include aborted --execute")
+		mustShow(s, "orders", 0, "v")
 	})
 }
 
@@ -379,14 +310,14 @@ func (c mortalConn) Write(b []byte) (int, error) {
 }
 
 // killAfter runs a command that can send only some requests, and reports whether it died.
-func (s *site) killAfter(requests int, line string) bool {
+func killAfter(s *harness.Site, requests int, line string) bool {
 	stop, die := context.WithCancel(context.Background())
 	defer die()
 	left := new(atomic.Int64)
 	left.Store(int64(requests))
-	release := intercept(func(conn net.Conn, _ string) net.Conn { return mortalConn{conn, left, die} })
+	release := harness.Intercept(func(conn net.Conn, _ string) net.Conn { return mortalConn{conn, left, die} })
 	defer release()
-	s.start(stop, line)
+	s.Run(stop, line)
 	return left.Load() < 0
 }
 
@@ -403,25 +334,25 @@ func TestKilledCommandsCanRunAgain(t *testing.T) {
 				stride = matrix.Choose(39, 13)
 			}
 			for requests, died := 0, true; died && !t.Failed(); requests += stride {
-				inDirectory(t, func(t *testing.T) {
-					s := newFragile(t, "")
-					s.create("orders", fragile, fragile)
-					cl := s.writer("app")
-					s.leaveOpen(cl, kgo.TryCommit, record("orders", 0, "a"), record("orders", 0, "a"), record("orders", 1, "b"))
-					s.leaveOpen(cl, kgo.TryAbort, record("orders", 0, "x"))
+				harness.InDirectory(t, func(t *testing.T) {
+					s := harness.NewFragile(t, "")
+					s.Create("orders", harness.Fragile, harness.Fragile)
+					cl := s.Writer("app")
+					s.LeaveOpen(cl, kgo.TryCommit, harness.Record("orders", 0, "a"), harness.Record("orders", 0, "a"), harness.Record("orders", 1, "b"))
+					s.LeaveOpen(cl, kgo.TryAbort, harness.Record("orders", 0, "x"))
 					if c.prepare != "" {
-						s.command(0, c.prepare)
-						s.must(cl.BeginTransaction())
-						s.must(cl.ProduceSync(t.Context(), record("orders", 0, "x"), record("orders", 1, "x")).FirstErr())
-						s.end(cl, kgo.TryAbort)
+						s.Command(0, c.prepare)
+						s.Must(cl.BeginTransaction())
+						s.Must(cl.ProduceSync(t.Context(), harness.Record("orders", 0, "x"), harness.Record("orders", 1, "x")).FirstErr())
+						s.End(cl, kgo.TryAbort)
 						time.Sleep(time.Second)
 					}
-					died = s.killAfter(requests, c.killed)
-					if status, stdout, stderr := s.start(t.Context(), c.again); status != 0 && (c.prepare == "" || !strings.Contains(stdout+stderr, "already")) {
+					died = killAfter(s, requests, c.killed)
+					if status, stdout, stderr := s.Run(t.Context(), c.again); status != 0 && (c.prepare == "" || !strings.Contains(stdout+stderr, "already")) {
 						t.Fatalf("killed after %d requests, the second run failed:\n%s%s", requests, stdout, stderr)
 					}
-					s.mustShow("orders", 0, "a", "a")
-					s.mustShow("orders", 1, "b")
+					mustShow(s, "orders", 0, "a", "a")
+					mustShow(s, "orders", 1, "b")
 				})
 				if !died {
 					t.Logf("the command ends within %d requests", requests)

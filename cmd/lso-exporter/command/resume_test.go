@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"encoding/json"
@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 const (
@@ -19,7 +21,7 @@ const (
 // hangIn leaves a transaction of the producer "app" hanging in some topics.
 func (n *numbered) hangIn(end kgo.TransactionEndTry, topics ...string) {
 	n.writeTo("hung", topics...)
-	n.endOffline(n.producer, end)
+	n.EndOffline(n.producer, end)
 }
 
 func TestARepairEndsWithWhatCanResume(t *testing.T) {
@@ -34,11 +36,11 @@ func TestARepairEndsWithWhatCanResume(t *testing.T) {
 		"offset commits": {func(n *numbered) { n.hangIn(kgo.TryCommit, withOffsets...) }, offsetsTopic + "-0, orders-0."},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inDirectory(t, func(t *testing.T) {
+			harness.InDirectory(t, func(t *testing.T) {
 				n := onVendor(t, "", 2, "orders", "payments")
 				c.prepare(n)
-				n.mustLack(n.command(0, checkHang)+n.command(0, checkHang+" --save --backup=early.jsonl"), unblocked, canStart)
-				if output := n.command(0, repairHang, isComplete); !strings.HasSuffix(output, "Unblocked: "+c.partitions+"\nY"+appCanStart+"\n") {
+				n.MustLack(n.Command(0, checkHang)+n.Command(0, checkHang+" --save --backup=early.jsonl"), unblocked, canStart)
+				if output := n.Command(0, repairHang, isComplete); !strings.HasSuffix(output, "Unblocked: "+c.partitions+"\nY"+appCanStart+"\n") {
 					t.Error(output)
 				}
 			})
@@ -49,24 +51,24 @@ func TestARepairEndsWithWhatCanResume(t *testing.T) {
 // Kafka 3.5 does not verify partitions, so nothing proves that the transaction did not write to a hidden topic.
 func TestARepairBesideAHiddenTopicSaysWhatCanResume(t *testing.T) {
 	for format, hidden := range map[string][]string{"text": {"audit", offsetsTopic, "__transaction_state"}, "json": {"audit"}} {
-		inDirectory(t, func(t *testing.T) {
+		harness.InDirectory(t, func(t *testing.T) {
 			n := onVendor(t, "kafka-3.5", 1, "orders", "audit")
 			n.hangIn(kgo.TryCommit, "orders")
-			n.command(0, "repair --all --save --backup=proof.jsonl")
-			n.describeOnly(hidden...)
-			status, stdout, stderr := n.start(t.Context(), repairHang+" --proof=proof.jsonl --producer-stopped --output="+format)
+			n.Command(0, "repair --all --save --backup=proof.jsonl")
+			describeOnly(n.Site, hidden...)
+			status, stdout, stderr := n.Run(t.Context(), repairHang+" --proof=proof.jsonl --producer-stopped --output="+format)
 			for _, want := range []string{"Unblocked: orders-0.", "in a topic that was not searched", "Otherwise y" + appCanStart} {
 				if status != 1 || !strings.Contains(stdout+stderr, want) || json.Valid([]byte(stdout)) != (format == "json") {
 					t.Fatalf("status %d, want 1 and %q in\n%s%s", status, want, stdout, stderr)
 				}
 			}
-			n.mustLack(stdout, isComplete, `"complete"`)
+			n.MustLack(stdout, isComplete, `"complete"`)
 			const nothing = "Nothing to repair in the topics that this principal may read."
-			n.command(0, checkHang+" --proof=proof.jsonl", nothing)
-			n.command(0, "repair --all", nothing, "Ended transactions were not checked")
-			_, saved, _ := n.start(t.Context(), "repair --transactional-id=app --save --backup=late.jsonl")
-			n.mustLack(saved, "Nothing to save")
-			n.mustLack(n.command(1, "repair --range=orders:0:0 --range=audit:0:0"), "Nothing to repair")
+			n.Command(0, checkHang+" --proof=proof.jsonl", nothing)
+			n.Command(0, "repair --all", nothing, "Ended transactions were not checked")
+			_, saved, _ := n.Run(t.Context(), "repair --transactional-id=app --save --backup=late.jsonl")
+			n.MustLack(saved, "Nothing to save")
+			n.MustLack(n.Command(1, "repair --range=orders:0:0 --range=audit:0:0"), "Nothing to repair")
 		})
 	}
 }
@@ -79,31 +81,31 @@ func TestAProducerWithSomethingUnsettledIsNotStarted(t *testing.T) {
 		},
 		"a hidden partition of the transaction": func(n *numbered) string {
 			n.hangIn(kgo.TryCommit, "orders", "payments")
-			n.describeOnly("payments")
+			describeOnly(n.Site, "payments")
 			return checkHang
 		},
 		"a hidden partition of two producers": func(n *numbered) string {
-			n.leaveOpen(n.writer("other"), kgo.TryCommit, record("orders", 0, "a"), record("payments", 0, "b"))
+			n.LeaveOpen(n.Writer("other"), kgo.TryCommit, harness.Record("orders", 0, "a"), harness.Record("payments", 0, "b"))
 			n.hangIn(kgo.TryCommit, "orders", "payments")
-			n.describeOnly("payments")
+			describeOnly(n.Site, "payments")
 			return "repair --all"
 		},
 		"hidden offset commits": func(n *numbered) string {
 			n.hangIn(kgo.TryCommit, withOffsets...)
-			n.describeOnly(offsetsTopic)
+			describeOnly(n.Site, offsetsTopic)
 			return checkHang
 		},
 		"proof of hidden offset commits": func(n *numbered) string {
 			n.hangIn(kgo.TryCommit, withOffsets...)
-			n.command(0, "repair --topic=orders --save --backup=orders.jsonl")
-			n.describeOnly(offsetsTopic, "__transaction_state")
+			n.Command(0, "repair --topic=orders --save --backup=orders.jsonl")
+			describeOnly(n.Site, offsetsTopic, "__transaction_state")
 			return checkHang + " --proof=orders.jsonl"
 		},
 		"proof of an earlier hang in a hidden topic": func(n *numbered) string {
 			n.hangIn(kgo.TryCommit, "payments")
 			n.hangIn(kgo.TryCommit, "orders")
-			n.command(0, "repair --all --save --backup=all.jsonl")
-			n.describeOnly("payments")
+			n.Command(0, "repair --all --save --backup=all.jsonl")
+			describeOnly(n.Site, "payments")
 			return "repair --topic=orders --proof=all.jsonl"
 		},
 		"undelivered records": func(n *numbered) string {
@@ -112,9 +114,9 @@ func TestAProducerWithSomethingUnsettledIsNotStarted(t *testing.T) {
 			return "repair --topic=orders"
 		},
 		"a partition of the transaction without a leader": func(n *numbered) string {
-			n.create("offline", []int32{3})
+			n.Create("offline", []int32{3})
 			n.hangIn(kgo.TryCommit, "orders", "offline")
-			n.must(n.cluster.Stop(3))
+			n.Must(n.Cluster.Stop(3))
 			time.Sleep(10 * time.Second)
 			return checkHang
 		},
@@ -125,9 +127,9 @@ func TestAProducerWithSomethingUnsettledIsNotStarted(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inDirectory(t, func(t *testing.T) {
+			harness.InDirectory(t, func(t *testing.T) {
 				n := onVendor(t, "", 2, "orders", "payments")
-				_, stdout, stderr := n.start(t.Context(), n.executing(prepare(n)))
+				_, stdout, stderr := n.Run(t.Context(), n.executing(prepare(n)))
 				if !strings.Contains(stdout, "Wrote the COMMIT marker") || strings.Contains(stdout, canStart) {
 					t.Errorf("want a marker, and no start:\n%s%s", stdout, stderr)
 				}
@@ -137,41 +139,41 @@ func TestAProducerWithSomethingUnsettledIsNotStarted(t *testing.T) {
 }
 
 func TestARefusedTransactionKeepsItsProducerAndItsPartitions(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		n := onVendor(t, "", 2, "orders", "payments")
-		n.leaveOpen(n.writer("other"), kgo.TryCommit, record("payments", 0, "unknown"))
-		n.compactStateLog()
+		n.LeaveOpen(n.Writer("other"), kgo.TryCommit, harness.Record("payments", 0, "unknown"))
+		compactStateLog(n.Site)
 		n.hangIn(kgo.TryCommit, "orders", "payments")
-		n.command(1, repairAll, "Refused: payments-0", "Unblocked: orders-0. Another transaction is still open in payments-0.",
+		n.Command(1, repairAll, "Refused: payments-0", "Unblocked: orders-0. Another transaction is still open in payments-0.",
 			otherProducers, appCanStart)
 	})
 }
 
 func TestTheLastDeliveryLetsTheProducerStart(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		n := onVendor(t, "", 2, "orders")
 		n.hangIn(kgo.TryCommit, "orders")
 		n.endIn("orders", kgo.TryAbort)
-		n.mustLack(n.command(0, repairHang, canStart), unblocked)
+		n.MustLack(n.Command(0, repairHang, canStart), unblocked)
 	})
 }
 
 func TestARepairBesideAnOfflinePartitionSaysWhatCanResume(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		n := onVendor(t, "", 2, "orders")
 		n.hangIn(kgo.TryCommit, "orders")
-		n.create("offline", []int32{3})
-		n.must(n.cluster.Stop(3))
+		n.Create("offline", []int32{3})
+		n.Must(n.Cluster.Stop(3))
 		time.Sleep(10 * time.Second)
-		n.command(1, n.executing(checkHang), "Unblocked: orders-0.", "in a topic that was not searched", "Otherwise y"+appCanStart)
+		n.Command(1, n.executing(checkHang), "Unblocked: orders-0.", "in a topic that was not searched", "Otherwise y"+appCanStart)
 	})
 }
 
 func TestTheRepairOfOneIDWarnsOfTheOthers(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		n := onVendor(t, "", 2, "orders", "payments")
-		n.leaveOpen(n.writer("app-1"), kgo.TryCommit, record("payments", 0, "of the same application"))
+		n.LeaveOpen(n.Writer("app-1"), kgo.TryCommit, harness.Record("payments", 0, "of the same application"))
 		n.hangIn(kgo.TryCommit, "orders")
-		n.command(0, repairHang, "Unblocked: orders-0. "+otherProducers, appCanStart)
+		n.Command(0, repairHang, "Unblocked: orders-0. "+otherProducers, appCanStart)
 	})
 }

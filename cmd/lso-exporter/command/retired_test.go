@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"slices"
@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
@@ -18,14 +19,14 @@ func TestAGrantOpensNoTicketOnAnAbandonedGroup(t *testing.T) {
 	for waited, want := range map[time.Duration]bool{72 * time.Hour: false, time.Minute: true} {
 		t.Run(waited.String(), func(t *testing.T) {
 			memnet.Test(t, func(t *testing.T) {
-				s := newSecured(t, allACLsBut(describeGroups)...)
-				s.must(s.client.ProduceSync(t.Context(), &kgo.Record{Topic: "shop.orders", Timestamp: time.Now().Add(-waited)}).FirstErr())
-				s.commit("billing", "shop.orders", 0, 0)
-				s.serve("--alerts.group-lag=")
+				s := harness.NewSecured(t, harness.AllACLsBut(harness.DescribeGroups)...)
+				s.Must(s.Client.ProduceSync(t.Context(), &kgo.Record{Topic: "shop.orders", Timestamp: time.Now().Add(-waited)}).FirstErr())
+				s.Commit("billing", "shop.orders", 0, 0)
+				s.Serve("--alerts.group-lag=")
 				time.Sleep(5 * time.Minute)
-				s.grant(describeGroups)
+				s.Grant(harness.DescribeGroups)
 				time.Sleep(2 * time.Hour)
-				if got := s.isDue(stopTicket); got != want {
+				if got := isDue(s.Site, stopTicket); got != want {
 					t.Errorf("the ticket is due: %t, want %t", got, want)
 				}
 			})
@@ -42,24 +43,24 @@ func TestAReloadCanEndTheTicketOnARecreatedTopic(t *testing.T) {
 		t.Run(setting, func(t *testing.T) {
 			memnet.Test(t, func(t *testing.T) {
 				const base = "kafka: {brokers: BROKERS}\nreload: {interval: 0s}\n"
-				r := newReloading(t, newCluster(t), base)
-				r.create("orders", everywhere(1))
+				r := harness.NewReloading(t, harness.NewCluster(t), base)
+				r.Create("orders", harness.Everywhere(1))
 				for offset := range int64(12) {
-					r.produce("orders", 0, 2)
-					r.commit("billing", "orders", 0, offset)
+					r.Produce("orders", 0, 2)
+					r.Commit("billing", "orders", 0, offset)
 					time.Sleep(10 * time.Second)
 				}
 				time.Sleep(10 * time.Minute)
-				_, err := r.admin.DeleteTopic(t.Context(), "orders")
-				r.must(err)
-				r.create("orders", everywhere(1))
+				_, err := r.Admin.DeleteTopic(t.Context(), "orders")
+				r.Must(err)
+				r.Create("orders", harness.Everywhere(1))
 				time.Sleep(time.Hour)
-				if !r.isDue(stopTicket) {
-					t.Fatalf("no ticket is due: %+v", r.alerts(""))
+				if !isDue(r.Site, stopTicket) {
+					t.Fatalf("no ticket is due: %+v", r.Alerts(""))
 				}
-				r.reload(base+setting, reloaded)
+				r.Reload(base+setting, harness.Reloaded)
 				time.Sleep(15 * time.Minute)
-				if got := r.isDue(stopTicket); got != want {
+				if got := isDue(r.Site, stopTicket); got != want {
 					t.Errorf("the ticket is due: %t, want %t", got, want)
 				}
 			})
@@ -67,6 +68,6 @@ func TestAReloadCanEndTheTicketOnARecreatedTopic(t *testing.T) {
 	}
 }
 
-func (s *site) isDue(name string) bool {
-	return slices.ContainsFunc(s.alerts(""), func(a diagnose.Alert) bool { return a.Name == name && a.State == "due" })
+func isDue(s *harness.Site, name string) bool {
+	return slices.ContainsFunc(s.Alerts(""), func(a diagnose.Alert) bool { return a.Name == name && a.State == "due" })
 }

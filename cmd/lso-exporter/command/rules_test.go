@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"os"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 // The default rules match the checked-in files.
@@ -16,7 +17,7 @@ func TestRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, arguments := range []string{"rules", "rules --format=prometheus"} {
-		if status, stdout, stderr := execute(t, strings.Fields(arguments)...); status != cli.ExitOK || stdout != string(want) || stderr != "" {
+		if status, stdout, stderr := harness.Execute(t, strings.Fields(arguments)...); status != cli.ExitOK || stdout != string(want) || stderr != "" {
 			t.Errorf("%s: status %d, %q, and %d bytes of rules, want %d", arguments, status, stderr, len(stdout), len(want))
 		}
 	}
@@ -24,7 +25,7 @@ func TestRules(t *testing.T) {
 
 // Thresholds and the cluster come from the configuration, like everywhere.
 func TestRulesOfAConfiguration(t *testing.T) {
-	status, stdout, stderr := execute(t, "rules", "--format=prometheusrule", "--name=alerts", "--namespace=monitoring", "--label=release=kps",
+	status, stdout, stderr := harness.Execute(t, "rules", "--format=prometheusrule", "--name=alerts", "--namespace=monitoring", "--label=release=kps",
 		"--cluster=payments", "--alerts.stalled=42s", "--alerts.runbooks=https://wiki.example/")
 	if status != cli.ExitOK {
 		t.Fatalf("status %d: %s", status, stderr)
@@ -44,10 +45,10 @@ func TestRulesDoNotIgnoreThresholdsOfACluster(t *testing.T) {
 	if err := os.WriteFile(file, []byte("clusters: [{cluster: test}, {cluster: prod, alerts: {stalled: 42s}}]\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if status, _, stderr := execute(t, "rules", "--config.file", file); status != cli.ExitUsage || !strings.Contains(stderr, `cluster "prod" has its own alert thresholds`) {
+	if status, _, stderr := harness.Execute(t, "rules", "--config.file", file); status != cli.ExitUsage || !strings.Contains(stderr, `cluster "prod" has its own alert thresholds`) {
 		t.Errorf("all clusters: status %d, %q", status, stderr)
 	}
-	if status, stdout, stderr := execute(t, "rules", "--config.file", file, "--cluster=prod"); status != cli.ExitOK || !strings.Contains(stdout, ") > 42 # alerts.stalled\n") {
+	if status, stdout, stderr := harness.Execute(t, "rules", "--config.file", file, "--cluster=prod"); status != cli.ExitOK || !strings.Contains(stdout, ") > 42 # alerts.stalled\n") {
 		t.Errorf("one cluster: status %d, %q", status, stderr)
 	}
 }
@@ -62,7 +63,7 @@ func TestRulesErrors(t *testing.T) {
 		"rules --format=prometheusrule --label=team":        "command line: invalid --label \"team\": must be NAME=VALUE\n",
 		"rules --alerts.stalled=0s":                         "command line: invalid --alerts.stalled \"0s\": must be at least 1s\n",
 	} {
-		if status, stdout, stderr := execute(t, strings.Fields(arguments)...); status != cli.ExitUsage || stdout != "" || stderr != want {
+		if status, stdout, stderr := harness.Execute(t, strings.Fields(arguments)...); status != cli.ExitUsage || stdout != "" || stderr != want {
 			t.Errorf("%s: status %d, %q, %q; want %q", arguments, status, stdout, stderr, want)
 		}
 	}
@@ -81,7 +82,7 @@ func TestWarningAboutAnObjectiveThatNeverApplies(t *testing.T) {
 		"a 5 5m,a|b 1 1m":                false,
 	} {
 		for _, command := range []string{"rules", "config check --kafka.brokers=kafka:9092"} {
-			status, _, stderr := execute(t, append(strings.Fields(command), "--alerts.group-lag="+list)...)
+			status, _, stderr := harness.Execute(t, append(strings.Fields(command), "--alerts.group-lag="+list)...)
 			if status != cli.ExitOK || strings.Contains(stderr, ` 1 1m" never applies`) != dead {
 				t.Errorf("%s with %s: status %d, %q", command, list, status, stderr)
 			}
@@ -92,7 +93,7 @@ func TestWarningAboutAnObjectiveThatNeverApplies(t *testing.T) {
 func TestRulesForOneClusterSaySo(t *testing.T) {
 	const limit = "cover only the cluster production. Other clusters raise no alert"
 	for _, format := range []string{"prometheus", "prometheusrule"} {
-		status, stdout, stderr := execute(t, "rules", "--cluster=production", "--format="+format)
+		status, stdout, stderr := harness.Execute(t, "rules", "--cluster=production", "--format="+format)
 		if status != cli.ExitOK || !strings.HasPrefix(stdout, "# These rules "+limit) || !strings.Contains(stderr, limit) {
 			t.Errorf("%s: status %d, %q and %.200q", format, status, stderr, stdout)
 		}

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"os"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
 	"github.com/lso-exporter/lso-exporter/internal/manual"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 func TestDiagnosePrintsARunbook(t *testing.T) {
@@ -15,11 +16,11 @@ func TestDiagnosePrintsARunbook(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"group-stopped", manual.URL("runbooks/group-stopped.md")} {
-		if status, stdout, stderr := execute(t, "diagnose", "--runbook", name); status != cli.ExitOK || stdout != string(want) {
+		if status, stdout, stderr := harness.Execute(t, "diagnose", "--runbook", name); status != cli.ExitOK || stdout != string(want) {
 			t.Errorf("%s: status %d, %s%s", name, status, stdout, stderr)
 		}
 	}
-	status, stdout, stderr := execute(t, "diagnose", "--runbook", "typo")
+	status, stdout, stderr := harness.Execute(t, "diagnose", "--runbook", "typo")
 	if status != cli.ExitUsage || stdout != "" || !strings.Contains(stderr, ", group-stopped, ") {
 		t.Errorf("a wrong name: status %d, %s%s", status, stdout, stderr)
 	}

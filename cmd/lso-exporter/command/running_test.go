@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"fmt"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 // This file is about committed records that lost their marker, and that a running transaction covers.
@@ -28,28 +29,28 @@ func (n *numbered) coverCommit(outage time.Duration) {
 	n.finish(kgo.TryCommit)
 	time.Sleep(41 * time.Second)
 	n.write(1)
-	n.during(outage, func() { n.finish(kgo.TryCommit) })
+	during(n.Site, outage, func() { n.finish(kgo.TryCommit) })
 	n.write(1)
 }
 
 // reportText returns a report without its line breaks.
-func (s *site) reportText(flags string) string {
-	_, stdout, _ := s.start(s.t.Context(), "diagnose "+flags)
+func reportText(s *harness.Site, flags string) string {
+	_, stdout, _ := s.Run(s.T.Context(), "diagnose "+flags)
 	return strings.Join(strings.Fields(stdout), " ")
 }
 
 // mustNeverOfferAbort follows an exporter's report for a minute. The last one must warn of committed records.
-func (s *site) mustNeverOfferAbort() {
-	s.t.Helper()
+func mustNeverOfferAbort(s *harness.Site) {
+	s.T.Helper()
 	var report string
 	for range 12 {
 		time.Sleep(5 * time.Second)
-		if report = s.reportText("--exporter " + s.base); strings.Contains(report, offersRestart) || strings.Contains(report, offersAbort) {
-			s.t.Fatalf("the report offers to abort committed records: %s", report)
+		if report = reportText(s, "--exporter "+s.URL); strings.Contains(report, offersRestart) || strings.Contains(report, offersAbort) {
+			s.T.Fatalf("the report offers to abort committed records: %s", report)
 		}
 	}
 	if !strings.Contains(report, warnsOfCommitted) {
-		s.t.Fatalf("the report does not warn of committed records: %s", report)
+		s.T.Fatalf("the report does not warn of committed records: %s", report)
 	}
 }
 
@@ -67,16 +68,16 @@ func TestARunningTransactionAboveCommittedRecords(t *testing.T) {
 		for _, version := range []int{1, 2} {
 			for _, how := range matrix.Choose([]kgo.TransactionEndTry{kgo.TryAbort}, []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit}) {
 				t.Run(fmt.Sprintf("%s, version %d, commits %v", name, version, how), func(t *testing.T) {
-					inDirectory(t, func(t *testing.T) {
-						n := newNumbered(t, version, fragile, "orders")
+					harness.InDirectory(t, func(t *testing.T) {
+						n := newNumbered(t, version, harness.Fragile, "orders")
 						prepare(n)
-						n.exporter.mustNeverOfferAbort()
+						mustNeverOfferAbort(n.exporter)
 						n.finish(how)
 						if how == kgo.TryAbort {
-							n.exporter.mustReport(undeliveredAt2)
-							n.command(0, n.executing(n.exporter.pageCommand(undeliveredAlert)))
+							mustReport(n.exporter, undeliveredAt2)
+							n.Command(0, n.executing(pageCommand(n.exporter, undeliveredAlert)))
 						}
-						n.exporter.mustReport()
+						mustReport(n.exporter)
 						n.mustBeWhole()
 					})
 				})
@@ -86,80 +87,80 @@ func TestARunningTransactionAboveCommittedRecords(t *testing.T) {
 }
 
 func TestAnUnnoticedOutageOfSeveralReplicas(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		n := newNumbered(t, 2, []int32{2, 3}, "orders")
 		n.replaceExporter("--sweep.interval=1m")
 		n.write(1)
-		n.endOffline(n.producer, kgo.TryCommit)
+		n.EndOffline(n.producer, kgo.TryCommit)
 		n.write(1)
 		time.Sleep(3 * time.Minute)
-		n.exporter.mustNeverOfferAbort()
+		mustNeverOfferAbort(n.exporter)
 	})
 }
 
 func TestACoveringTransactionThatEndsBeforeItsLookupPages(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 2, fragile, "orders")
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, harness.Fragile, "orders")
 		n.coverCommit(25 * time.Second)
 		n.replaceExporter()
 		n.restartProducer()
-		n.exporter.mustReport(undeliveredAt2)
+		mustReport(n.exporter, undeliveredAt2)
 	})
 }
 
 func TestACoveringTransactionBehindAnotherPages(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 2, fragile, "orders")
-		other := n.writer("other")
-		n.begin(other, "orders", 0, 1)
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, harness.Fragile, "orders")
+		other := n.Writer("other")
+		n.Begin(other, "orders", 0, 1)
 		n.write(1)
-		n.during(25*time.Second, func() { n.finish(kgo.TryCommit) })
+		during(n.Site, 25*time.Second, func() { n.finish(kgo.TryCommit) })
 		n.write(1)
 		n.replaceExporter()
-		n.exporter.mustReport()
+		mustReport(n.exporter)
 		n.finish(kgo.TryAbort)
-		n.exporter.mustReport("Undelivered: Undelivered records of transactional ID app: 1, at offsets 1 to 1.")
+		mustReport(n.exporter, "Undelivered: Undelivered records of transactional ID app: 1, at offsets 1 to 1.")
 	})
 }
 
 func TestACoveredCommitOnKafka28(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		n := onVendor(t, "kafka-2.8", 1, "orders")
 		n.coverCommit(25 * time.Second)
 		time.Sleep(untilTheStallPages)
 		n.replaceExporter()
-		n.mustLack(n.reportText("--exporter "+n.exporter.base), "kafka-transactions.sh")
+		n.MustLack(reportText(n.Site, "--exporter "+n.exporter.URL), "kafka-transactions.sh")
 		time.Sleep(time.Minute)
-		report := n.command(1, "diagnose --exporter "+n.exporter.base, "Do not abort it, and do not restart its producer yet")
-		n.mustLack(report, "kafka-transactions.sh")
+		report := n.Command(1, "diagnose --exporter "+n.exporter.URL, "Do not abort it, and do not restart its producer yet")
+		n.MustLack(report, "kafka-transactions.sh")
 		n.finish(kgo.TryAbort)
-		n.exporter.mustReport(undeliveredAt2)
+		mustReport(n.exporter, undeliveredAt2)
 	})
 }
 
 func TestAnUnprovenHangFromBeforeTheStartKeepsItsTicket(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 2, fragile, "orders")
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, harness.Fragile, "orders")
 		n.write(1)
-		n.during(25*time.Second, func() { n.finish(kgo.TryAbort) })
-		n.compactStateLog()
+		during(n.Site, 25*time.Second, func() { n.finish(kgo.TryAbort) })
+		compactStateLog(n.Site)
 		n.replaceExporter()
-		n.exporter.mustReport()
+		mustReport(n.exporter)
 		n.write(1)
 		n.finish(kgo.TryCommit)
-		n.exporter.mustReport("Unchecked: The records of transactional ID app at offsets 0 to 0 got the marker COMMIT")
+		mustReport(n.exporter, "Unchecked: The records of transactional ID app at offsets 0 to 0 got the marker COMMIT")
 	})
 }
 
 func TestProofOnCoveredRecordsOutlastsCompaction(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 2, fragile, "orders")
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, harness.Fragile, "orders")
 		n.coverCommit(25 * time.Second)
 		n.replaceExporter()
 		time.Sleep(time.Minute)
-		n.compactStateLog()
+		compactStateLog(n.Site)
 		n.finish(kgo.TryAbort)
-		n.exporter.mustReport(undeliveredAt2)
+		mustReport(n.exporter, undeliveredAt2)
 	})
 }
 
@@ -179,8 +180,8 @@ func TestAHealthyTransactionThatSpansAnElection(t *testing.T) {
 		{2, "__transaction_state", kgo.TryAbort, []string{"Unchecked: The check needs the Read ACL"}},
 	} {
 		t.Run(fmt.Sprintf("version %d, commits %v, without Read on %q", c.version, c.how, c.denied), func(t *testing.T) {
-			inDirectory(t, func(t *testing.T) {
-				n := newNumbered(t, c.version, fragile, "orders")
+			harness.InDirectory(t, func(t *testing.T) {
+				n := newNumbered(t, c.version, harness.Fragile, "orders")
 				if c.denied != "" {
 					n.denyRead(c.denied)
 				}
@@ -188,16 +189,16 @@ func TestAHealthyTransactionThatSpansAnElection(t *testing.T) {
 				n.finish(kgo.TryCommit)
 				time.Sleep(41 * time.Second)
 				n.write(1)
-				n.during(5*time.Second, func() {})
+				during(n.Site, 5*time.Second, func() {})
 				n.replaceExporter()
-				n.exporter.mustReport()
-				tap := n.tap()
-				n.command(1, "diagnose --exporter "+n.exporter.base, "Before any abort, save the records", offersRestart, offersAbort)
+				mustReport(n.exporter)
+				tap := tapRequests(n.Site)
+				n.Command(1, "diagnose --exporter "+n.exporter.URL, "Before any abort, save the records", offersRestart, offersAbort)
 				if fetches := tap.after(3 * time.Minute)["Fetch"]; fetches > 0 {
 					t.Errorf("%d further Fetch requests", fetches)
 				}
 				n.finish(c.how)
-				n.exporter.mustReport(c.want...)
+				mustReport(n.exporter, c.want...)
 			})
 		})
 	}
@@ -205,20 +206,20 @@ func TestAHealthyTransactionThatSpansAnElection(t *testing.T) {
 
 func TestASuspicionOfCoveredRecordsOutlastsARestart(t *testing.T) {
 	const keepsProof = "--transactions.proof-directory=proofs"
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 1, fragile, "orders")
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 1, harness.Fragile, "orders")
 		n.write(1)
 		n.finish(kgo.TryCommit)
 		time.Sleep(time.Second) // too short to tell the two commits apart
 		n.write(1)
-		n.during(25*time.Second, func() { n.finish(kgo.TryCommit) })
+		during(n.Site, 25*time.Second, func() { n.finish(kgo.TryCommit) })
 		n.write(1)
 		n.replaceExporter(keepsProof)
-		n.exporter.mustNeverOfferAbort()
-		n.exporter.stop()
+		mustNeverOfferAbort(n.exporter)
+		n.exporter.Stop()
 		n.restartProducer()
 		n.replaceExporter(keepsProof)
-		n.exporter.mustReport("Unchecked: The records of transactional ID app at offsets 2 to")
+		mustReport(n.exporter, "Unchecked: The records of transactional ID app at offsets 2 to")
 	})
 }
 
@@ -230,60 +231,60 @@ func TestTheWarningLastsAsLongAsTheTransaction(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			matrix.SkipUnlessFull(t)
-			inDirectory(t, func(t *testing.T) {
-				s := newFragileWith(t, "", map[string]string{"transaction.max.timeout.ms": fmt.Sprint((72 * time.Hour).Milliseconds())})
-				s.create("orders", fragile)
-				sink := connect(t, s.cluster, kgo.TransactionalID("app"), kgo.TransactionTimeout(72*time.Hour), kgo.RecordPartitioner(kgo.ManualPartitioner()))
-				n := &numbered{site: s, producer: sink, topics: []string{"orders"}, committed: make(map[string]bool)}
+			harness.InDirectory(t, func(t *testing.T) {
+				s := harness.NewFragileWith(t, "", map[string]string{"transaction.max.timeout.ms": fmt.Sprint((72 * time.Hour).Milliseconds())})
+				s.Create("orders", harness.Fragile)
+				sink := harness.Connect(t, s.Cluster, kgo.TransactionalID("app"), kgo.TransactionTimeout(72*time.Hour), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+				n := &numbered{Site: s, producer: sink, topics: []string{"orders"}, committed: make(map[string]bool)}
 				prepare(n)
 				time.Sleep(25 * time.Hour)
-				n.exporter.mustNeverOfferAbort()
+				mustNeverOfferAbort(n.exporter)
 			})
 		})
 	}
 }
 
 func TestAbortsOfUnknownOutcomeShareOneTicket(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 2, fragile, "orders", "payments", "ledger")
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, harness.Fragile, "orders", "payments", "ledger")
 		n.denyRead("__transaction_state")
 		n.write(1)
-		n.during(5*time.Second, func() {})
+		during(n.Site, 5*time.Second, func() {})
 		n.replaceExporter()
-		n.exporter.mustReport()
+		mustReport(n.exporter)
 		n.restartProducer()
-		n.exporter.mustReport("Unchecked: The check needs the Read ACL")
-		n.command(1, "diagnose --exporter "+n.exporter.base, "1 of 3 unchecked partitions", "--range=payments:0:0")
+		mustReport(n.exporter, "Unchecked: The check needs the Read ACL")
+		n.Command(1, "diagnose --exporter "+n.exporter.URL, "1 of 3 unchecked partitions", "--range=payments:0:0")
 	})
 }
 
 func TestAWatchedFailoverBesideAStoppedFollowerIsNoTicket(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		n := newNumbered(t, 2, []int32{2, 3, 1}, "orders")
 		n.denyRead("__transaction_state")
 		n.replaceExporter()
-		n.must(n.cluster.Stop(3))
+		n.Must(n.Cluster.Stop(3))
 		time.Sleep(time.Minute)
 		n.write(1)
-		n.during(20*time.Second, func() {})
+		during(n.Site, 20*time.Second, func() {})
 		n.restartProducer()
-		n.exporter.mustReport()
+		mustReport(n.exporter)
 	})
 }
 
 func TestReadsOfSpanningTransactionsArePaced(t *testing.T) {
 	const partitions, requestsPerSecond, ofASweep = 150, 200, 40
-	inDirectory(t, func(t *testing.T) {
-		s := newFragile(t, "")
-		s.create("orders", slices.Repeat([][]int32{{2, 3, 1}}, partitions)...)
-		sink := s.writer("sink")
-		s.must(sink.BeginTransaction())
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewFragile(t, "")
+		s.Create("orders", slices.Repeat([][]int32{{2, 3, 1}}, partitions)...)
+		sink := s.Writer("sink")
+		s.Must(sink.BeginTransaction())
 		for partition := range int32(partitions) {
-			s.must(sink.ProduceSync(t.Context(), record("orders", partition, "a")).FirstErr())
+			s.Must(sink.ProduceSync(t.Context(), harness.Record("orders", partition, "a")).FirstErr())
 		}
-		s.during(time.Second, func() {})
-		tap := s.tap()
-		newSite(t, s.cluster)
+		during(s, time.Second, func() {})
+		tap := tapRequests(s)
+		harness.NewSite(t, s.Cluster)
 		fetches := 0
 		for range 60 {
 			sent := tap.after(time.Second)
@@ -299,28 +300,28 @@ func TestReadsOfSpanningTransactionsArePaced(t *testing.T) {
 }
 
 func TestAnElectionWithoutTheReadACLIsNoTicket(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 2, fragile, "orders")
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, harness.Fragile, "orders")
 		n.denyRead("orders")
 		n.write(1)
-		n.during(5*time.Second, func() {})
+		during(n.Site, 5*time.Second, func() {})
 		n.replaceExporter()
-		n.exporter.mustReport()
+		mustReport(n.exporter)
 		n.finish(kgo.TryCommit)
-		n.exporter.mustReport()
+		mustReport(n.exporter)
 	})
 }
 
 func TestARollingRestartBesideALongTransactionReadsNoLog(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		n := newNumbered(t, 2, []int32{2, 3, 1}, "orders")
 		n.replaceExporter()
 		n.write(1)
-		tap := n.tap()
+		tap := tapRequests(n.Site)
 		for _, broker := range []kafka.BrokerID{2, 3} {
-			n.must(n.cluster.Stop(broker))
+			n.Must(n.Cluster.Stop(broker))
 			time.Sleep(40 * time.Second)
-			n.must(n.cluster.Start(broker))
+			n.Must(n.Cluster.Start(broker))
 			time.Sleep(40 * time.Second)
 		}
 		n.finish(kgo.TryCommit)
@@ -333,37 +334,37 @@ func TestARollingRestartBesideALongTransactionReadsNoLog(t *testing.T) {
 func TestAStartBesideHealthyTransactionsReadsNoLog(t *testing.T) {
 	const brokers = 3
 	transactions := matrix.Choose(120, 1000)
-	inDirectory(t, func(t *testing.T) {
-		s := newFragile(t, "")
-		s.create("orders", slices.Repeat([][]int32{{1}, {2}, {3}}, transactions/brokers+1)...)
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewFragile(t, "")
+		s.Create("orders", slices.Repeat([][]int32{{1}, {2}, {3}}, transactions/brokers+1)...)
 		for partition := range int32(transactions) {
-			s.must(s.client.ProduceSync(t.Context(), record("orders", partition, "before the election")).FirstErr())
+			s.Must(s.Client.ProduceSync(t.Context(), harness.Record("orders", partition, "before the election")).FirstErr())
 		}
-		s.during(time.Second, func() {})
+		during(s, time.Second, func() {})
 		for partition := range int32(transactions) {
-			s.begin(s.writer(fmt.Sprint("app-", partition)), "orders", partition, 1)
+			s.Begin(s.Writer(fmt.Sprint("app-", partition)), "orders", partition, 1)
 		}
-		tap := s.tap()
-		e := newSite(t, s.cluster, withoutLog)
+		tap := tapRequests(s)
+		e := harness.NewSite(t, s.Cluster, harness.WithoutLog)
 		sent := tap.after(time.Minute)
 		if sent["Fetch"] > 0 || sent["OffsetForLeaderEpoch"] != 1 { // only broker 2 has had elections
 			t.Errorf("the exporter sent %v", sent)
 		}
-		e.mustReport()
+		mustReport(e)
 	})
 }
 
 func TestADirectDiagnosisWarnsOfEveryCoveredCommit(t *testing.T) {
 	const older = 9 // more than are examined for their age alone
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 2, fragile, "orders")
-		n.create("events", slices.Repeat([][]int32{{1}}, older)...)
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, harness.Fragile, "orders")
+		n.Create("events", slices.Repeat([][]int32{{1}}, older)...)
 		for partition := range int32(older) {
-			n.begin(n.writer(fmt.Sprint("slow-", partition)), "events", partition, 1)
+			n.Begin(n.Writer(fmt.Sprint("slow-", partition)), "events", partition, 1)
 		}
 		n.coverCommit(25 * time.Second)
 		time.Sleep(20 * time.Second)
-		if report := n.reportText("--output=json"); !strings.Contains(report, warnsOfCommitted) || strings.Contains(report, "--transactionalId app") {
+		if report := reportText(n.Site, "--output=json"); !strings.Contains(report, warnsOfCommitted) || strings.Contains(report, "--transactionalId app") {
 			t.Errorf("the report does not protect the committed record: %s", report)
 		}
 	})

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"context"
@@ -8,8 +8,10 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/command"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/control"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 const (
@@ -81,7 +83,7 @@ func TestScenarioRun(t *testing.T) {
 			"command line: --tcp is for a simulated cluster; remove it or --kafka.brokers\n"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			status, stdout, stderr := execute(t, append([]string{"scenario", "run"}, strings.Fields(tt.arguments)...)...)
+			status, stdout, stderr := harness.Execute(t, append([]string{"scenario", "run"}, strings.Fields(tt.arguments)...)...)
 			if status != tt.status || !strings.HasSuffix(stdout, tt.ends) || stderr != tt.complaints {
 				t.Errorf("status %d, output %q, errors %q; want %d, …%q, %q", status, stdout, stderr, tt.status, tt.ends, tt.complaints)
 			}
@@ -110,7 +112,7 @@ func TestScenarioRunErrors(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			writeTexts(t, map[string]string{"good.txt": goodText, "text.txt": tt.text})
-			status, stdout, stderr := execute(t, append([]string{"scenario", "run", "good.txt", "text.txt"}, strings.Fields(tt.flags)...)...)
+			status, stdout, stderr := harness.Execute(t, append([]string{"scenario", "run", "good.txt", "text.txt"}, strings.Fields(tt.flags)...)...)
 			if status != cli.ExitUsage || stdout != "" || !strings.HasPrefix(stderr, tt.complaint) {
 				t.Errorf("status %d, output %q, errors %q; want %s…", status, stdout, stderr, tt.complaint)
 			}
@@ -153,7 +155,7 @@ ConsumerGroupHeartbeat G1 M1 join T1 => UNSUPPORTED_VERSION(35)
 		{"--tcp --vendor=event-hubs plain.txt", cli.ExitOK, ""},
 	} {
 		t.Run(tt.arguments, func(t *testing.T) {
-			status, _, stderr := execute(t, append([]string{"scenario", "run"}, strings.Fields(tt.arguments)...)...)
+			status, _, stderr := harness.Execute(t, append([]string{"scenario", "run"}, strings.Fields(tt.arguments)...)...)
 			if status != tt.status || !strings.Contains(stderr, tt.complaint) || tt.complaint == "" && stderr != "" {
 				t.Errorf("status %d, errors %q; want %d, %q", status, stderr, tt.status, tt.complaint)
 			}
@@ -164,7 +166,7 @@ ConsumerGroupHeartbeat G1 M1 join T1 => UNSUPPORTED_VERSION(35)
 // The scenario file is updated with the actual outputs.
 func TestScenarioRunUpdates(t *testing.T) {
 	writeTexts(t, map[string]string{"text.txt": strings.ReplaceAll(wrongText, " => 2/2/2", "")})
-	if status, _, stderr := execute(t, "scenario", "run", "--update", "text.txt"); status != cli.ExitOK {
+	if status, _, stderr := harness.Execute(t, "scenario", "run", "--update", "text.txt"); status != cli.ExitOK {
 		t.Fatalf("status %d, %s", status, stderr)
 	}
 	written, err := os.ReadFile("text.txt")
@@ -188,7 +190,7 @@ func TestScenarioFormat(t *testing.T) {
 		{"no scenario", "none.txt", cli.ExitUsage, "", `none.txt:1: output without a command; output lines must follow a command that ends in => and begin with two spaces, | and one space: "  | output"` + "\n", goodText},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			status, stdout, stderr := execute(t, append([]string{"scenario", "fmt"}, strings.Fields(tt.arguments)...)...)
+			status, stdout, stderr := harness.Execute(t, append([]string{"scenario", "fmt"}, strings.Fields(tt.arguments)...)...)
 			if status != tt.status || stdout != tt.stdout || stderr != tt.stderr {
 				t.Errorf("status %d, output %q, errors %q; want %d, %q, %q", status, stdout, stderr, tt.status, tt.stdout, tt.stderr)
 			}
@@ -205,7 +207,7 @@ func TestScenarioRunStops(t *testing.T) {
 	stopped, stop := context.WithCancel(context.Background())
 	stop()
 	p := &cli.Process{Stop: stopped, Stdout: &strings.Builder{}, Stderr: &strings.Builder{}}
-	if status := Run(p, []string{"scenario", "run", "--tcp", "good.txt"}); status != cli.ExitFailed {
+	if status := command.Run(p, []string{"scenario", "run", "--tcp", "good.txt"}); status != cli.ExitFailed {
 		t.Errorf("status %d", status)
 	}
 }

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"fmt"
@@ -10,51 +10,35 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
-// newSidecar starts the exporter as the sidecar manifests do. Brokers never see its
-// pod's address, as behind NAT.
-func newSidecar(t *testing.T, cluster *simbroker.Cluster, pod string, arguments ...string) *site {
-	t.Helper()
-	return newSiteWith(t, cluster, []string{"POD_IP=10.0.0.1", "POD_NAME=" + pod}, append(arguments, "--sidecar")...)
-}
-
 // newShop returns a standalone exporter of a cluster in which the group billing has read
 // part of the four partitions of orders.
-func newShop(t *testing.T) *site {
-	s := newSite(t, newCluster(t))
-	s.create("orders", everywhere(1), everywhere(2), everywhere(3), everywhere(1))
-	s.create("invoices", everywhere(1), everywhere(2))
+func newShop(t *testing.T) *harness.Site {
+	s := harness.NewSite(t, harness.NewCluster(t))
+	s.Create("orders", harness.Everywhere(1), harness.Everywhere(2), harness.Everywhere(3), harness.Everywhere(1))
+	s.Create("invoices", harness.Everywhere(1), harness.Everywhere(2))
 	for p := range int32(4) {
-		s.produce("orders", p, 10)
-		s.commit("billing", "orders", p, int64(p))
+		s.Produce("orders", p, 10)
+		s.Commit("billing", "orders", p, int64(p))
 	}
 	return s
 }
 
-func (s *site) joinBilling(options ...kgo.Opt) *kgo.Client {
-	return connect(s.t, s.cluster, append(options, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit(), kgo.Balancers(kgo.RangeBalancer()))...)
-}
-
-// holdOpen writes to a partition in a transaction that stays open.
-func (s *site) holdOpen(id, topic string, partition int32) {
-	s.begin(s.writer(id), topic, partition, 1)
-}
-
 // scopeCounts requires the partitions of each reason.
-func scopeCounts(member, group, topic, id float64) func(page) string {
-	want := make(page)
+func scopeCounts(member, group, topic, id float64) func(harness.Samples) string {
+	want := make(harness.Samples)
 	for reason, n := range map[string]float64{"member": member, "group": group, "topic": topic, "transactional_id": id} {
 		want[fmt.Sprintf("lso_exporter_scope_partitions{reason=%q}", reason)] = n
 	}
-	return has(want)
+	return harness.Has(want)
 }
 
 // blockedBy requires a blocking transaction.
-func blockedBy(id, topic string) func(page) string {
-	return func(p page) string {
+func blockedBy(id, topic string) func(harness.Samples) string {
+	return func(p harness.Samples) string {
 		for name := range p {
 			if strings.HasPrefix(name, "kafka_partition_blocking_transaction_info") && strings.Contains(name, `topic="`+topic+`",transactional_id="`+id+`"`) {
 				return ""
@@ -67,15 +51,15 @@ func blockedBy(id, topic string) func(page) string {
 func TestAutoExportsWhatAssignedDoes(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		shop := newShop(t)
-		shop.joinBilling(kgo.ClientID("app-1"))
-		shop.joinBilling(kgo.ClientID("app-10"))
+		shop.JoinBilling(kgo.ClientID("app-1"))
+		shop.JoinBilling(kgo.ClientID("app-10"))
 		time.Sleep(30 * time.Second)
 		names := []string{"--groups.include=billing", "--topics.include=orders|__consumer_offsets"}
-		auto := newSidecar(t, shop.cluster, "app-1", names...)
-		assigned := newSidecar(t, shop.cluster, "app-1", append(names, "--scope.host=", "--scope.client-id=app-1")...)
+		auto := harness.NewSidecar(t, shop.Cluster, "app-1", names...)
+		assigned := harness.NewSidecar(t, shop.Cluster, "app-1", append(names, "--scope.host=", "--scope.client-id=app-1")...)
 		time.Sleep(2 * time.Minute)
-		auto.await(scopeCounts(2, 0, 0, 0))
-		ofKafka := func(p page) page {
+		auto.Await(scopeCounts(2, 0, 0, 0))
+		ofKafka := func(p harness.Samples) harness.Samples {
 			maps.DeleteFunc(p, func(name string, _ float64) bool {
 				return !strings.HasPrefix(name, "kafka_") || strings.Contains(name, "--exporter=") // each has its own address
 			})
@@ -86,7 +70,7 @@ func TestAutoExportsWhatAssignedDoes(t *testing.T) {
 			}
 			return p
 		}
-		if got, want := ofKafka(auto.scrape()), ofKafka(assigned.scrape()); !maps.Equal(got, want) || got[`kafka_group_partition_lso_lag{group="billing",partition="1",topic="orders"}`] != 9 {
+		if got, want := ofKafka(auto.Scrape()), ofKafka(assigned.Scrape()); !maps.Equal(got, want) || got[`kafka_group_partition_lso_lag{group="billing",partition="1",topic="orders"}`] != 9 {
 			t.Errorf("auto:\n%v\nassigned:\n%v", got, want)
 		}
 	})
@@ -96,23 +80,23 @@ func TestAutoExportsWhatAssignedDoes(t *testing.T) {
 func TestSidecarSaysWhatItWatches(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		shop := newShop(t)
-		s := newSidecar(t, shop.cluster, "app-0")
+		s := harness.NewSidecar(t, shop.Cluster, "app-0")
 		time.Sleep(2 * time.Minute)
-		s.await(has(page{`lso_exporter_selection_empty{selection="scope"}`: 1}))
-		consumer := shop.joinBilling(kgo.InstanceID("app-0"))
-		s.await(scopeCounts(4, 0, 0, 0))
+		s.Await(harness.Has(harness.Samples{`lso_exporter_selection_empty{selection="scope"}`: 1}))
+		consumer := shop.JoinBilling(kgo.InstanceID("app-0"))
+		s.Await(scopeCounts(4, 0, 0, 0))
 		const why = `assigned to a member of group "billing", recognized by the pod's name`
-		if _, body := get(t, s.base); !strings.Contains(html.UnescapeString(body), "<dt>orders 0-3</dt><dd>"+why) {
+		if _, body := harness.Get(t, s.URL); !strings.Contains(html.UnescapeString(body), "<dt>orders 0-3</dt><dd>"+why) {
 			t.Errorf("the status page lacks the scope:\n%s", body)
 		}
-		lost := newSidecar(t, shop.cluster, "other-0")
+		lost := harness.NewSidecar(t, shop.Cluster, "other-0")
 		consumer.Close()
 		time.Sleep(6 * time.Minute)
-		if s.logged("orders 0-3: "+why) != 1 || s.logged("orders 0-3: last assigned to a member that has left") != 1 || s.logged("level:warn") != 0 {
-			t.Errorf("log: %v", s.log.seen)
+		if s.Logged("orders 0-3: "+why) != 1 || s.Logged("orders 0-3: last assigned to a member that has left") != 1 || s.Logged("level:warn") != 0 {
+			t.Errorf("log: %v", s.Log.Seen)
 		}
-		if lost.logged("level:warn") != 1 || lost.logged("name the application in groups.include") != 1 {
-			t.Errorf("log of a sidecar that watches nothing: %v", lost.log.seen)
+		if lost.Logged("level:warn") != 1 || lost.Logged("name the application in groups.include") != 1 {
+			t.Errorf("log of a sidecar that watches nothing: %v", lost.Log.Seen)
 		}
 	})
 }
@@ -121,25 +105,25 @@ func TestSidecarSaysWhatItWatches(t *testing.T) {
 func TestSidecarFindsStuckTransactions(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		shop := newShop(t)
-		shop.holdOpen("checkout-1", "orders", 3)
-		shop.holdOpen("billing-1", "invoices", 1)
-		check := func(counts func(page) string, blocker, topic string, names ...string) *site {
-			s := newSidecar(t, shop.cluster, "app-0", names...)
-			s.await(counts)
-			s.await(blockedBy(blocker, topic))
+		shop.HoldOpen("checkout-1", "orders", 3)
+		shop.HoldOpen("billing-1", "invoices", 1)
+		check := func(counts func(harness.Samples) string, blocker, topic string, names ...string) *harness.Site {
+			s := harness.NewSidecar(t, shop.Cluster, "app-0", names...)
+			s.Await(counts)
+			s.Await(blockedBy(blocker, topic))
 			return s
 		}
-		lag := page{`kafka_group_partition_hwm_lag{group="billing",partition="3",topic="orders"}`: 8}
-		check(scopeCounts(0, 4, 0, 0), "checkout-1", "orders", "--groups.include=billing").await(has(lag))
+		lag := harness.Samples{`kafka_group_partition_hwm_lag{group="billing",partition="3",topic="orders"}`: 8}
+		check(scopeCounts(0, 4, 0, 0), "checkout-1", "orders", "--groups.include=billing").Await(harness.Has(lag))
 		check(scopeCounts(0, 0, 2, 0), "billing-1", "invoices", "--topics.include=invoices|__consumer_offsets", "--groups.include=none")
 		check(scopeCounts(0, 0, 0, 1), "billing-1", "invoices", "--scope.transactional-ids=billing-.*")
 
-		shop.joinBilling(kgo.ClientID("shared"))
-		shop.joinBilling(kgo.ClientID("shared"))
+		shop.JoinBilling(kgo.ClientID("shared"))
+		shop.JoinBilling(kgo.ClientID("shared"))
 		time.Sleep(30 * time.Second)
-		check(scopeCounts(0, 4, 0, 0), "checkout-1", "orders", "--groups.include=billing").await(has(lag))
+		check(scopeCounts(0, 4, 0, 0), "checkout-1", "orders", "--groups.include=billing").Await(harness.Has(lag))
 
-		shop.joinBilling(kgo.ClientID("app-0"), kgo.InstanceID("first"))
+		shop.JoinBilling(kgo.ClientID("app-0"), kgo.InstanceID("first"))
 		time.Sleep(30 * time.Second)
 		check(scopeCounts(2, 0, 2, 0), "billing-1", "invoices", "--groups.include=billing", "--topics.include=orders|inv.*", "--scope.transactional-ids=billing-.*")
 	})
@@ -150,14 +134,14 @@ func TestSidecarFindsStuckTransactions(t *testing.T) {
 func TestSidecarInventsNoGroupState(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		shop := newShop(t)
-		shop.joinBilling(kgo.ClientID("app-0"))
-		shop.joinBilling(kgo.ClientID("app-1"))
-		shop.holdOpen("billing-1", "orders", 3)
+		shop.JoinBilling(kgo.ClientID("app-0"))
+		shop.JoinBilling(kgo.ClientID("app-1"))
+		shop.HoldOpen("billing-1", "orders", 3)
 		time.Sleep(30 * time.Second)
-		s := newSidecar(t, shop.cluster, "app-0", "--groups.include=billing", "--scope.transactional-ids=billing-.*")
+		s := harness.NewSidecar(t, shop.Cluster, "app-0", "--groups.include=billing", "--scope.transactional-ids=billing-.*")
 		time.Sleep(2 * time.Minute)
-		s.await(scopeCounts(2, 0, 0, 1))
-		for name := range s.scrape() {
+		s.Await(scopeCounts(2, 0, 0, 1))
+		for name := range s.Scrape() {
 			if strings.HasPrefix(name, "kafka_group_") && strings.Contains(name, `partition="3"`) {
 				t.Errorf("%s is another pod's", name)
 			}
@@ -165,36 +149,30 @@ func TestSidecarInventsNoGroupState(t *testing.T) {
 	})
 }
 
-// diagnoseInPod runs diagnose as kubectl exec does in a sidecar's container.
-func (s *site) diagnoseInPod(settings []string, arguments ...string) commandResult {
-	environment := append([]string{"POD_IP=10.0.0.1", "POD_NAME=app-0", "LSO_EXPORTER_KAFKA_BROKERS=" + strings.Join(s.cluster.Bootstrap(), ",")}, settings...)
-	return run(s.t.Context(), environment, "", append([]string{"diagnose"}, arguments...)...)
-}
-
 // An ID without an open transaction may be idle or may have left one hanging. That raises no
 // alert, but it is not healthy either.
 func TestScopeOfIdleTransactionalIDs(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		shop := newShop(t)
-		producer := shop.writer("billing-1")
-		shop.begin(producer, "invoices", 0, 1)
-		shop.end(producer, kgo.TryCommit)
+		producer := shop.Writer("billing-1")
+		shop.Begin(producer, "invoices", 0, 1)
+		shop.End(producer, kgo.TryCommit)
 		time.Sleep(time.Second)
 		const unknown = `^UNKNOWN: no partition was read.*name their topics`
 		for _, kind := range []string{"auto", "transactional-id"} {
-			shop.diagnoseInPod([]string{"LSO_EXPORTER_SCOPE_TRANSACTIONAL_IDS=billing-1"}, "--scope.kind="+kind).mustSay(t, 2, unknown)
+			shop.DiagnoseInPod([]string{"LSO_EXPORTER_SCOPE_TRANSACTIONAL_IDS=billing-1"}, "--scope.kind="+kind).MustSay(t, 2, unknown)
 		}
-		s := newSidecar(t, shop.cluster, "app-0", "--scope.transactional-ids=billing-1")
+		s := harness.NewSidecar(t, shop.Cluster, "app-0", "--scope.transactional-ids=billing-1")
 		time.Sleep(6 * time.Minute)
-		s.diagnoseExporter().mustSay(t, 2, unknown)
-		if _, alerts := s.scrape()[`lso_exporter_selection_empty{selection="scope"}`]; alerts || s.logged("level:warn") != 0 || s.logged("name their topics") != 1 {
-			t.Errorf("alerts: %v; log: %v", alerts, s.log.seen)
+		s.DiagnoseExporter().MustSay(t, 2, unknown)
+		if _, alerts := s.Scrape()[`lso_exporter_selection_empty{selection="scope"}`]; alerts || s.Logged("level:warn") != 0 || s.Logged("name their topics") != 1 {
+			t.Errorf("alerts: %v; log: %v", alerts, s.Log.Seen)
 		}
-		shop.begin(producer, "invoices", 0, 1)
-		s.await(scopeCounts(0, 0, 0, 1))
-		shop.end(producer, kgo.TryCommit)
+		shop.Begin(producer, "invoices", 0, 1)
+		s.Await(scopeCounts(0, 0, 0, 1))
+		shop.End(producer, kgo.TryCommit)
 		time.Sleep(time.Minute)
-		s.diagnoseExporter().mustSay(t, 0, `^HEALTHY`)
+		s.DiagnoseExporter().MustSay(t, 0, `^HEALTHY`)
 	})
 }
 
@@ -202,14 +180,14 @@ func TestScopeOfIdleTransactionalIDs(t *testing.T) {
 func TestDiagnoseOverridesTheNamesOfASidecar(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		shop := newShop(t)
-		shop.create("refunds", everywhere(1))
-		shop.commit("support", "refunds", 0, 0)
+		shop.Create("refunds", harness.Everywhere(1))
+		shop.Commit("support", "refunds", 0, 0)
 		names := []string{"LSO_EXPORTER_GROUPS_INCLUDE=billing", "LSO_EXPORTER_TOPICS_INCLUDE=invoices"}
 		for _, settings := range [][]string{names, append(names, "LSO_EXPORTER_SCOPE_KIND=auto")} {
-			shop.diagnoseInPod(settings, "--topic=refunds").mustSay(t, 0, `^HEALTHY`)
-			shop.diagnoseInPod(settings, "--group=support").mustSay(t, 0, `^HEALTHY`)
+			shop.DiagnoseInPod(settings, "--topic=refunds").MustSay(t, 0, `^HEALTHY`)
+			shop.DiagnoseInPod(settings, "--group=support").MustSay(t, 0, `^HEALTHY`)
 		}
-		shop.diagnoseInPod(append(names, "LSO_EXPORTER_SCOPE_KIND=all"), "--topic=refunds").mustSay(t, 2, `topics.exclude hides it`)
+		shop.DiagnoseInPod(append(names, "LSO_EXPORTER_SCOPE_KIND=all"), "--topic=refunds").MustSay(t, 2, `topics.exclude hides it`)
 	})
 }
 
@@ -217,10 +195,10 @@ func TestDiagnoseOverridesTheNamesOfASidecar(t *testing.T) {
 func TestAssignedFindsAStaticMemberAtAStaleAddress(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		shop := newShop(t)
-		shop.joinBilling(kgo.InstanceID("app-0"))
-		shop.joinBilling(kgo.InstanceID("app-1"))
+		shop.JoinBilling(kgo.InstanceID("app-0"))
+		shop.JoinBilling(kgo.InstanceID("app-1"))
 		time.Sleep(30 * time.Second)
-		newSidecar(t, shop.cluster, "app-1", "--scope.kind=assigned").await(scopeCounts(2, 0, 0, 0))
+		harness.NewSidecar(t, shop.Cluster, "app-1", "--scope.kind=assigned").Await(scopeCounts(2, 0, 0, 0))
 	})
 }
 
@@ -228,20 +206,20 @@ func TestSidecarIsNotHealthyForWhatItDoesNotWatch(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		shop := newShop(t)
 		for p := range int32(4) {
-			shop.commit("billing", "orders", p, 10)
+			shop.Commit("billing", "orders", p, 10)
 		}
-		shop.joinBilling(kgo.InstanceID("app-0"))
-		shop.joinBilling(kgo.InstanceID("app-1"))
+		shop.JoinBilling(kgo.InstanceID("app-0"))
+		shop.JoinBilling(kgo.InstanceID("app-1"))
 		time.Sleep(30 * time.Second)
-		half := newSidecar(t, shop.cluster, "app-0", "--groups.include=billing", "--topics.include=orders|invoices")
-		whole := newSidecar(t, shop.cluster, "other-0", "--groups.include=billing")
+		half := harness.NewSidecar(t, shop.Cluster, "app-0", "--groups.include=billing", "--topics.include=orders|invoices")
+		whole := harness.NewSidecar(t, shop.Cluster, "other-0", "--groups.include=billing")
 		time.Sleep(11 * time.Minute)
-		half.diagnoseExporter("--group=billing").mustSay(t, 2, `^UNKNOWN: this exporter watches only a part of group billing; .*without --exporter, or ask the sidecar of app-1`)
-		half.diagnoseExporter("--topic=orders").mustSay(t, 2, `^UNKNOWN: this exporter watches only 2 of the 4 partitions of topic orders`)
-		half.diagnoseExporter("--topic=invoices").mustSay(t, 0, `^HEALTHY`)
-		half.diagnoseExporter().mustSay(t, 0, `^HEALTHY.*only the exporter's scope`)
-		whole.diagnoseExporter("--group=billing").mustSay(t, 0, `^HEALTHY`)
-		whole.diagnoseExporter("--topic=orders").mustSay(t, 0, `^HEALTHY`)
-		whole.diagnoseExporter("--transactional-id=checkout-1").mustSay(t, 2, `^UNKNOWN: transactional ID checkout-1 may write to partitions that this exporter does not watch`)
+		half.DiagnoseExporter("--group=billing").MustSay(t, 2, `^UNKNOWN: this exporter watches only a part of group billing; .*without --exporter, or ask the sidecar of app-1`)
+		half.DiagnoseExporter("--topic=orders").MustSay(t, 2, `^UNKNOWN: this exporter watches only 2 of the 4 partitions of topic orders`)
+		half.DiagnoseExporter("--topic=invoices").MustSay(t, 0, `^HEALTHY`)
+		half.DiagnoseExporter().MustSay(t, 0, `^HEALTHY.*only the exporter's scope`)
+		whole.DiagnoseExporter("--group=billing").MustSay(t, 0, `^HEALTHY`)
+		whole.DiagnoseExporter("--topic=orders").MustSay(t, 0, `^HEALTHY`)
+		whole.DiagnoseExporter("--transactional-id=checkout-1").MustSay(t, 2, `^UNKNOWN: transactional ID checkout-1 may write to partitions that this exporter does not watch`)
 	})
 }

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"bufio"
@@ -16,6 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/command"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 const securedProperties = `
@@ -41,7 +43,7 @@ func TestSim(t *testing.T) {
 	p := &cli.Process{Stop: stop, Stdout: stdout, Stderr: io.Discard}
 	status := make(chan int)
 	go func() {
-		status <- Run(p, []string{
+		status <- command.Run(p, []string{
 			"sim", "--brokers=1", "--server.properties=" + file, "--control.listen-address=127.0.0.1:0",
 			"--add-scram=SCRAM-SHA-256=[name=alice,password=secret]",
 		})
@@ -105,7 +107,7 @@ func TestSimHasUniqueIDs(t *testing.T) {
 		p := &cli.Process{Stop: stop, Stdout: stdout, Stderr: io.Discard}
 		status := make(chan int)
 		go func() {
-			status <- Run(p, []string{"sim", "--brokers=1"})
+			status <- command.Run(p, []string{"sim", "--brokers=1"})
 			stdout.Close()
 		}()
 		addresses, err := bufio.NewReader(output).ReadString('\n')
@@ -139,7 +141,7 @@ func TestSimErrors(t *testing.T) {
 		"--property=authorizer.class.name=com.example.Authorizer": "unsupported authorizer",
 		"--control.listen-address=0.0.0.0:0":                      "must be a loopback address",
 	} {
-		status, _, stderr := execute(t, "sim", argument)
+		status, _, stderr := harness.Execute(t, "sim", argument)
 		if status == cli.ExitOK || !strings.Contains(stderr, want) {
 			t.Errorf("%s: status %d, %q, want %s", argument, status, stderr, want)
 		}

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"cmp"
@@ -15,6 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
@@ -36,19 +37,19 @@ func TestStatusPageWithASlowBroker(t *testing.T) {
 				matrix.SkipUnlessFull(t)
 			}
 			memnet.Test(t, func(t *testing.T) {
-				cluster, groups := newCluster(t), []string{"a", "b", "c"} // one per coordinator
-				s := newSite(t, cluster, "--groups.commit-intervals=.* 10s")
-				s.create("orders", everywhere(1))
-				s.produce("orders", 0, 100)
+				cluster, groups := harness.NewCluster(t), []string{"a", "b", "c"} // one per coordinator
+				s := harness.NewSite(t, cluster, "--groups.commit-intervals=.* 10s")
+				s.Create("orders", harness.Everywhere(1))
+				s.Produce("orders", 0, 100)
 				for offset := range int64(12) {
 					for _, group := range groups {
-						s.commit(group, "orders", 0, offset)
+						s.Commit(group, "orders", 0, offset)
 					}
 					time.Sleep(10 * time.Second)
 				}
 				time.Sleep(7 * time.Minute)
 				check := func(when string, rows int) {
-					_, page := get(t, s.base+"/")
+					_, page := harness.Get(t, s.URL+"/")
 					_, page, _ = strings.Cut(page, "<main ")
 					if strings.Contains(page, "HEALTHY") || strings.Contains(page, notice) != (rows < len(groups)) ||
 						strings.Count(page, `data-label="Topic"><a`) != rows || strings.Count(page, "KafkaGroupStopped, critical") != len(groups) {
@@ -83,7 +84,7 @@ var slowRoles = map[string]slowRole{
 
 // busySite is a cluster in which applications commit transactions and offsets on every topic and coordinator.
 type busySite struct {
-	*site
+	*harness.Site
 	role  slowRole
 	ticks int64 // the HWM of the topic "clock", and the offset of a group on a healthy coordinator
 }
@@ -97,19 +98,19 @@ const (
 )
 
 func newBusySite(t *testing.T, role slowRole) *busySite {
-	s := &busySite{site: newUnmonitored(t, nil), role: role}
-	s.create("clock", everywhere(1))
-	s.create("on-1", everywhere(1))
-	s.commit("a", "clock", 0, 0)
+	s := &busySite{Site: harness.NewUnmonitored(t, nil), role: role}
+	s.Create("clock", harness.Everywhere(1))
+	s.Create("on-1", harness.Everywhere(1))
+	s.Commit("a", "clock", 0, 0)
 	s.work("c", "on-1")
 	if role.leads {
-		s.create("on-3", everywhere(3))
+		s.Create("on-3", harness.Everywhere(3))
 		s.work("d", "on-3")
 	}
 	if role.coordinates {
 		s.work("b", "on-1")
 	}
-	found := s.admin.FindGroupCoordinators(t.Context(), "a", "b", "c", "d")
+	found := s.Admin.FindGroupCoordinators(t.Context(), "a", "b", "c", "d")
 	for group, c := range found {
 		if (c.NodeID == 3) != (group == "b") {
 			t.Fatalf("broker %d coordinates the group %s", c.NodeID, group)
@@ -121,9 +122,9 @@ func newBusySite(t *testing.T, role slowRole) *busySite {
 // work runs an application that writes a transaction and commits an offset every five seconds, as far
 // as the brokers' delays allow.
 func (s *busySite) work(name, topic string) {
-	writer := connect(s.t, s.cluster, kgo.TransactionalID(name), kgo.TransactionTimeout(15*time.Minute),
+	writer := harness.Connect(s.T, s.Cluster, kgo.TransactionalID(name), kgo.TransactionTimeout(15*time.Minute),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RequestTimeoutOverhead(time.Minute))
-	ctx := s.t.Context()
+	ctx := s.T.Context()
 	go func() {
 		for ; ctx.Err() == nil; time.Sleep(5 * time.Second) {
 			record := &kgo.Record{Topic: topic, Value: []byte("v")}
@@ -141,40 +142,40 @@ func (s *busySite) work(name, topic string) {
 
 // tick advances the topic "clock" and its group by one offset.
 func (s *busySite) tick() {
-	s.produce("clock", 0, 1)
+	s.Produce("clock", 0, 1)
 	s.ticks++
 	// A client would sometimes ask the slow broker for the coordinator.
 	commit := &kmsg.OffsetCommitRequest{Group: "a", Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{
 		{Topic: "clock", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: s.ticks, LeaderEpoch: -1}}},
 	}}
-	kit.Send(kit.Client{T: s.t, Cluster: s.cluster, ID: "clock"}, 2, commit, 8, func(r *kmsg.OffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+	kit.Send(kit.Client{T: s.T, Cluster: s.Cluster, ID: "clock"}, 2, commit, 8, func(r *kmsg.OffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
 }
 
 func (s *busySite) bootstrap() string {
 	if s.role.bootstraps {
-		return s.cluster.Bootstrap()[2]
+		return s.Cluster.Bootstrap()[2]
 	}
-	return s.cluster.Bootstrap()[0]
+	return s.Cluster.Bootstrap()[0]
 }
 
 func (s *busySite) serve() {
-	s.base = newSiteWith(s.t, s.cluster, nil, "--kafka.brokers="+s.bootstrap()).base
+	s.URL = harness.NewSiteWith(s.T, s.Cluster, nil, "--kafka.brokers="+s.bootstrap()).URL
 }
 
 // watch scrapes every two seconds, and requires recent data of the healthy brokers, readiness, and neither
 // an alert nor a sign of a Kafka fault. It returns the last scrape.
-func (s *busySite) watch(d time.Duration, also func(page) string) (p page) {
-	s.t.Helper()
+func (s *busySite) watch(d time.Duration, also func(harness.Samples) string) (p harness.Samples) {
+	s.T.Helper()
 	s.tick()
 	replaced := map[float64]time.Time{} // when each value of the clock stopped being true
 	for began := time.Now(); time.Since(began) < d; time.Sleep(2 * time.Second) {
 		replaced[float64(s.ticks)] = time.Now()
 		s.tick()
-		p = s.scrape()
+		p = s.Scrape()
 		fail := func(format string, arguments ...any) {
-			s.t.Helper()
-			_, ready := get(s.t, s.base+"/readyz")
-			s.t.Fatalf("after %v: %s\n%s", time.Since(began), fmt.Sprintf(format, arguments...), ready)
+			s.T.Helper()
+			_, ready := harness.Get(s.T, s.URL+"/readyz")
+			s.T.Fatalf("after %v: %s\n%s", time.Since(began), fmt.Sprintf(format, arguments...), ready)
 		}
 		for _, name := range []string{clockHWM, clockOffset} {
 			value, sampled := p[name]
@@ -185,7 +186,7 @@ func (s *busySite) watch(d time.Duration, also func(page) string) (p page) {
 				fail("%s is %v, which is older than a minute", name, value)
 			}
 		}
-		if status, _ := get(s.t, s.base+"/readyz"); status != http.StatusOK {
+		if status, _ := harness.Get(s.T, s.URL+"/readyz"); status != http.StatusOK {
 			fail("/readyz returns %d", status)
 		}
 		for name := range p {
@@ -201,11 +202,11 @@ func (s *busySite) watch(d time.Duration, also func(page) string) (p page) {
 	return p
 }
 
-func anything(page) string { return "" }
+func anything(harness.Samples) string { return "" }
 
 // readInTime requires the slow broker's data that fits into a sweep.
-func (s *busySite) readInTime(delay time.Duration) func(page) string {
-	return func(p page) string {
+func (s *busySite) readInTime(delay time.Duration) func(harness.Samples) string {
+	return func(p harness.Samples) string {
 		_, partition := p[slowLSO]
 		_, group := p[slowOffset]
 		if partition != (s.role.leads && delay <= 9*time.Second) || group != (s.role.coordinates && delay <= 2*time.Second) {
@@ -234,18 +235,18 @@ func TestBrokerBecomesSlowAndRecovers(t *testing.T) {
 		s.serve()
 		time.Sleep(5 * time.Second)
 		s.watch(time.Minute, anything)
-		remove := s.cluster.Install(simbroker.DelayRequests{Broker: 3, Delay: delay})
+		remove := s.Cluster.Install(simbroker.DelayRequests{Broker: 3, Delay: delay})
 		s.watch(2*time.Minute, anything)
 		s.watch(6*time.Minute, s.readInTime(delay))
 		remove()
 		s.watch(90*time.Second, anything)
-		s.watch(time.Minute, has(page{sweepsWork: 1, `lso_exporter_sweep_interval_seconds{}`: 10}))
+		s.watch(time.Minute, harness.Has(harness.Samples{sweepsWork: 1, `lso_exporter_sweep_interval_seconds{}`: 10}))
 	})
 }
 
 func TestBrokerIsSlowFromTheStart(t *testing.T) {
 	forSlowBrokers(t, func(s *busySite, delay time.Duration) {
-		s.cluster.Install(simbroker.DelayRequests{Broker: 3, Delay: delay})
+		s.Cluster.Install(simbroker.DelayRequests{Broker: 3, Delay: delay})
 		s.serve()
 		// Only the bootstrap server can name the other brokers, after two requests on a new connection.
 		first := 50 * time.Second
@@ -253,8 +254,8 @@ func TestBrokerIsSlowFromTheStart(t *testing.T) {
 			first += 3 * delay
 		}
 		for began := time.Now(); time.Since(began) < first; time.Sleep(time.Second) {
-			if _, down := s.scrape()[`kafka_fault_missing_broker_info{broker="3"}`]; down {
-				s.t.Fatalf("after %v: the broker is reported as down", time.Since(began))
+			if _, down := s.Scrape()[`kafka_fault_missing_broker_info{broker="3"}`]; down {
+				s.T.Fatalf("after %v: the broker is reported as down", time.Since(began))
 			}
 		}
 		s.watch(3*time.Minute, anything)
@@ -265,9 +266,9 @@ func TestBrokerIsSlowFromTheStart(t *testing.T) {
 func TestDiagnoseWithASlowBroker(t *testing.T) {
 	forSlowBrokers(t, func(s *busySite, delay time.Duration) {
 		time.Sleep(time.Minute)
-		s.cluster.Install(simbroker.DelayRequests{Broker: 3, Delay: delay})
-		d := diagnoseAt(s.bootstrap())
-		report := strings.Join(strings.Fields(d.stdout), " ")
+		s.Cluster.Install(simbroker.DelayRequests{Broker: 3, Delay: delay})
+		d := harness.DiagnoseAt(s.bootstrap())
+		report := strings.Join(strings.Fields(d.Stdout), " ")
 		var want []string
 		switch {
 		case delay == 2*time.Second:
@@ -280,8 +281,8 @@ func TestDiagnoseWithASlowBroker(t *testing.T) {
 			want = []string{"3 brokers", "UNCONFIRMED OR NOT READ", "broker 3"}
 		}
 		for _, text := range want {
-			if !strings.Contains(report, text) || d.status == cli.ExitOK && delay > 2*time.Second {
-				s.t.Fatalf("status %d, want %q in:\n%s", d.status, text, d.stdout)
+			if !strings.Contains(report, text) || d.Status == cli.ExitOK && delay > 2*time.Second {
+				s.T.Fatalf("status %d, want %q in:\n%s", d.Status, text, d.Stdout)
 			}
 		}
 	})

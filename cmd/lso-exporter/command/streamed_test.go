@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"fmt"
@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/recovery/backup"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 const saveToStream, applyFromStream = "repair --all --backup=-", "repair --all --backup=- --execute"
@@ -26,108 +27,108 @@ func withoutScratch(t *testing.T) {
 }
 
 // mustRefuse requires that a command fails with a text, and writes to no partition.
-func (s *site) mustRefuse(line, stdin, text string) {
-	s.t.Helper()
+func mustRefuse(s *harness.Site, line, stdin, text string) {
+	s.T.Helper()
 	ends := func() kadm.Offsets {
-		listed, err := s.admin.ListEndOffsets(s.t.Context())
-		s.must(err)
+		listed, err := s.Admin.ListEndOffsets(s.T.Context())
+		s.Must(err)
 		return listed.Offsets()
 	}
 	before := ends()
-	status, stdout, stderr := s.startWith(s.t.Context(), line, stdin)
+	status, stdout, stderr := s.RunWith(s.T.Context(), line, stdin)
 	if after := ends(); status != 1 || !strings.Contains(stderr, text) || strings.Contains(stdout, "Nothing to repair") || !reflect.DeepEqual(before, after) {
-		s.t.Fatalf("%s: status %d, offsets from %v to %v, want %q in\n%s%s", line, status, before, after, text, stdout, stderr)
+		s.T.Fatalf("%s: status %d, offsets from %v to %v, want %q in\n%s%s", line, status, before, after, text, stdout, stderr)
 	}
 }
 
 // mustRefuseDamage passes a command copies of a backup that are cut short, or whose last record is altered.
-func (s *site) mustRefuseDamage(line, saved string) {
-	s.t.Helper()
-	s.t.Log("damaged backups on standard input")
+func mustRefuseDamage(s *harness.Site, line, saved string) {
+	s.T.Helper()
+	s.T.Log("damaged backups on standard input")
 	lastLine := strings.LastIndex(saved, `{"type":"end"`)
 	for _, length := range []int{0, lastLine - 10, lastLine} {
-		s.mustRefuse(line, saved[:length], "incomplete")
+		mustRefuse(s, line, saved[:length], "incomplete")
 	}
 	const value = `"value":"`
 	at := strings.LastIndex(saved, value) + len(value)
 	altered := saved[:at] + "AAAA" + saved[at:]
-	s.mustRefuse(line, altered, "checksum does not match")
+	mustRefuse(s, line, altered, "checksum does not match")
 	// Version 3 has no checksums, so only Kafka's records reveal the change.
 	unchecked := regexp.MustCompile(`(?m),"crc32c":"\w+"}$`).ReplaceAllString(strings.ReplaceAll(altered, `"version":4`, `"version":3`), "}")
-	s.mustRefuse(line, unchecked, "the backup differs from")
+	mustRefuse(s, line, unchecked, "the backup differs from")
 }
 
 func TestARewriteOfSeveralBlocksNeedsNoFile(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		withoutScratch(t)
 		backup.SharedMemoryBytes = 200_000 // the copy is given up within a line
-		s := newOrders(t)
+		s := harness.NewOrders(t)
 		var records []*kgo.Record
 		var values []string
 		for n := range 20 {
 			values = append(values, fmt.Sprintf("%090000d", n))
-			records = append(records, keyed("a", values[n]))
+			records = append(records, harness.Keyed("a", values[n]))
 		}
 		records[1].Key, records[2].Key, records[3].Headers = nil, []byte{}, []kgo.RecordHeader{{Key: "\xff"}, {Value: []byte{}}}
-		s.merge("app", records...)
-		s.stdin = s.command(0, saveToStream)
-		s.command(0, "restore --verify --backup=-", "complete")
-		s.mustRefuseDamage(applyFromStream, s.stdin)
-		s.command(0, applyFromStream, "produced again: 20")
-		s.command(0, applyFromStream, "Nothing to repair")
-		s.mustShow("orders", 0, values...)
+		merge(s, "app", records...)
+		s.Stdin = s.Command(0, saveToStream)
+		s.Command(0, "restore --verify --backup=-", "complete")
+		mustRefuseDamage(s, applyFromStream, s.Stdin)
+		s.Command(0, applyFromStream, "produced again: 20")
+		s.Command(0, applyFromStream, "Nothing to repair")
+		mustShow(s, "orders", 0, values...)
 	})
 }
 
 func TestWhatNeedsAFileFailsBeforeItWrites(t *testing.T) {
 	const restore = "restore --execute --backup=-"
-	onOrders(t, func(s *site) {
-		withoutScratch(s.t)
-		s.create("audit", fragile)
-		s.leaveOpen(s.writer("app"), kgo.TryCommit, record("audit", 0, "retained"), keyed("a", "1"))
-		s.stdin = s.command(0, saveToStream)
-		s.abortByHand("audit")
-		s.abortByHand("orders")
-		s.deleteBefore("orders", 1)
-		s.mustRefuse(restore, s.stdin, "standalone exporter's pod")
-		s.command(0, restore+" --source-topic=audit")
-		s.t.Setenv("TMPDIR", ".")
-		s.command(0, restore)
-		s.mustShow("audit", 0, "retained")
-		s.mustShow("orders", 0, "1")
+	onOrders(t, func(s *harness.Site) {
+		withoutScratch(s.T)
+		s.Create("audit", harness.Fragile)
+		s.LeaveOpen(s.Writer("app"), kgo.TryCommit, harness.Record("audit", 0, "retained"), harness.Keyed("a", "1"))
+		s.Stdin = s.Command(0, saveToStream)
+		abortByHand(s, "audit")
+		abortByHand(s, "orders")
+		deleteBefore(s, "orders", 1)
+		mustRefuse(s, restore, s.Stdin, "standalone exporter's pod")
+		s.Command(0, restore+" --source-topic=audit")
+		s.T.Setenv("TMPDIR", ".")
+		s.Command(0, restore)
+		mustShow(s, "audit", 0, "retained")
+		mustShow(s, "orders", 0, "1")
 	})
 }
 
 func TestAChangelogNeedsNoFile(t *testing.T) {
 	const save = "repair --transactional-id=app --range=output:0:0 --backup=-"
-	onOrders(t, func(s *site) {
-		withoutScratch(s.t)
-		s.create("output", fragile)
-		s.configure("orders", "cleanup.policy", "compact")
-		s.leaveOpen(s.writer("app"), kgo.TryCommit, record("output", 0, "result"), keyed("a", "1"))
-		s.abortByHand("output")
-		s.abortByHand("orders")
-		s.stdin = s.command(0, save)
-		s.mustRefuseDamage(save+" --execute", s.stdin)
-		s.command(0, save+" --execute")
-		s.mustShow("output", 0, "result")
-		s.mustShow("orders", 0, "1")
+	onOrders(t, func(s *harness.Site) {
+		withoutScratch(s.T)
+		s.Create("output", harness.Fragile)
+		s.Configure("orders", "cleanup.policy", "compact")
+		s.LeaveOpen(s.Writer("app"), kgo.TryCommit, harness.Record("output", 0, "result"), harness.Keyed("a", "1"))
+		abortByHand(s, "output")
+		abortByHand(s, "orders")
+		s.Stdin = s.Command(0, save)
+		mustRefuseDamage(s, save+" --execute", s.Stdin)
+		s.Command(0, save+" --execute")
+		mustShow(s, "output", 0, "result")
+		mustShow(s, "orders", 0, "1")
 	})
 }
 
 func TestAPurgedOrCompactedPartitionStopsNoOtherMarker(t *testing.T) {
-	for _, remove := range []func(*site){(*site).purge, (*site).compact} {
-		onOrders(t, func(s *site) {
-			withoutScratch(s.t)
-			s.create("output", fragile)
-			writer := s.writer("app")
-			s.leaveOpen(writer, kgo.TryCommit, record("output", 0, "result"), keyed("roll", "1"))
-			s.stdin = s.command(0, saveToStream)
-			s.transact(writer, kgo.TryCommit)
+	for _, remove := range []func(*harness.Site){purge, compact} {
+		onOrders(t, func(s *harness.Site) {
+			withoutScratch(s.T)
+			s.Create("output", harness.Fragile)
+			writer := s.Writer("app")
+			s.LeaveOpen(writer, kgo.TryCommit, harness.Record("output", 0, "result"), harness.Keyed("roll", "1"))
+			s.Stdin = s.Command(0, saveToStream)
+			transact(s, writer, kgo.TryCommit)
 			time.Sleep(time.Second)
 			remove(s)
-			s.mustLack(s.command(0, applyFromStream, "Wrote the COMMIT marker", "deleted the saved records of orders-0"), isComplete)
-			s.mustShow("output", 0, "result")
+			s.MustLack(s.Command(0, applyFromStream, "Wrote the COMMIT marker", "deleted the saved records of orders-0"), isComplete)
+			mustShow(s, "output", 0, "result")
 		})
 	}
 }

@@ -1,8 +1,10 @@
-package command
+package command_test
 
 import (
 	"strings"
 	"testing"
+
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 // An operator finds a misspelled declaration in the log and on the status page, and sees that the correction works.
@@ -12,12 +14,12 @@ func TestAMisspelledDeclarationIsNamedUntilItIsCorrected(t *testing.T) {
 		heading  = "Settings that apply to no group"
 		advice   = " matches no monitored group; unless the group is not deployed yet, correct it: a pattern is a regular expression that must match the whole name"
 	)
-	r := newReloading(t, newCluster(t), settings+`groups: {commit_intervals: ["refund 10s"]}`)
-	r.log.await(t, `groups.commit_intervals: the entry "refund 10s"`+advice)
-	r.create("returns", everywhere(1))
-	r.commit("refunds", "returns", 0, 0)
-	r.awaitText("/api/v1/groups", `"refunds"`)
-	if overview := r.awaitText("/", heading); !strings.Contains(overview, "refund 10s") || !strings.Contains(overview, "<b>HEALTHY:") {
+	r := harness.NewReloading(t, harness.NewCluster(t), settings+`groups: {commit_intervals: ["refund 10s"]}`)
+	r.Log.Await(t, `groups.commit_intervals: the entry "refund 10s"`+advice)
+	r.Create("returns", harness.Everywhere(1))
+	r.Commit("refunds", "returns", 0, 0)
+	r.AwaitText("/api/v1/groups", `"refunds"`)
+	if overview := r.AwaitText("/", heading); !strings.Contains(overview, "refund 10s") || !strings.Contains(overview, "<b>HEALTHY:") {
 		t.Errorf("the overview does not name the entry, or is not healthy:\n%s", overview)
 	}
 	declared := map[string]string{
@@ -26,22 +28,22 @@ func TestAMisspelledDeclarationIsNamedUntilItIsCorrected(t *testing.T) {
 		"/api/report?group=refunds": "Group refunds has a declared commit interval of 10 s.",
 	}
 	for path, text := range declared {
-		if _, body := get(t, r.base+path); strings.Contains(body, text) {
+		if _, body := harness.Get(t, r.URL+path); strings.Contains(body, text) {
 			t.Errorf("%s says %q of an undeclared group", path, text)
 		}
 	}
 
 	corrected := settings + `groups: {commit_intervals: ["refunds 10s"]}` + "\n"
-	r.reload(corrected, reloaded)
+	r.Reload(corrected, harness.Reloaded)
 	for path, text := range declared {
-		r.awaitText(path, text)
+		r.AwaitText(path, text)
 	}
-	if _, overview := get(t, r.base+"/"); strings.Contains(overview, heading) {
+	if _, overview := harness.Get(t, r.URL+"/"); strings.Contains(overview, heading) {
 		t.Errorf("the overview still lists the entry:\n%s", overview)
 	}
 
 	// This reload keeps the connections.
-	r.reload(corrected+`alerts: {group_lag: ["<b> 5 -"]}`, reloaded)
-	r.log.await(t, `alerts.group_lag: the entry "<b> 5 -"`+advice)
-	r.awaitText("/", "&lt;b&gt; 5 -")
+	r.Reload(corrected+`alerts: {group_lag: ["<b> 5 -"]}`, harness.Reloaded)
+	r.Log.Await(t, `alerts.group_lag: the entry "<b> 5 -"`+advice)
+	r.AwaitText("/", "&lt;b&gt; 5 -")
 }

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"encoding/json"
@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -18,33 +17,34 @@ import (
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 )
 
 // abortNext aborts a transaction in "orders", which also ends the producer's hanging one.
-func (s *site) abortNext(cl *kgo.Client) {
-	s.t.Helper()
-	s.must(cl.BeginTransaction())
-	s.must(cl.ProduceSync(s.t.Context(), keyed("a", "withdrawn")).FirstErr())
-	s.end(cl, kgo.TryAbort)
+func abortNext(s *harness.Site, cl *kgo.Client) {
+	s.T.Helper()
+	s.Must(cl.BeginTransaction())
+	s.Must(cl.ProduceSync(s.T.Context(), harness.Keyed("a", "withdrawn")).FirstErr())
+	s.End(cl, kgo.TryAbort)
 	time.Sleep(time.Second)
 }
 
-// report returns what a running exporter reports.
-func (s *site) report() (r diagnose.Report) {
-	s.t.Helper()
-	_, stdout, _ := s.start(s.t.Context(), "diagnose --output json --exporter "+s.base)
+// reportOf returns what a running exporter reports.
+func reportOf(s *harness.Site) (r diagnose.Report) {
+	s.T.Helper()
+	_, stdout, _ := s.Run(s.T.Context(), "diagnose --output json --exporter "+s.URL)
 	if stdout != "" { // there is none before the first sweep
-		s.must(json.Unmarshal([]byte(stdout), &r))
+		s.Must(json.Unmarshal([]byte(stdout), &r))
 	}
 	return r
 }
 
 // awaitUndelivered returns a running exporter's finding on undelivered records.
-func (s *site) awaitUndelivered(texts ...string) (found diagnose.Condition) {
-	s.t.Helper()
-	kit.Until(s.t, 3*time.Minute, 5*time.Second, "undelivered records", func() bool {
-		for _, c := range s.report().Conditions {
+func awaitUndelivered(s *harness.Site, texts ...string) (found diagnose.Condition) {
+	s.T.Helper()
+	kit.Until(s.T, 3*time.Minute, 5*time.Second, "undelivered records", func() bool {
+		for _, c := range reportOf(s).Conditions {
 			if c.Condition == "undelivered" {
 				found = c
 			}
@@ -53,119 +53,104 @@ func (s *site) awaitUndelivered(texts ...string) (found diagnose.Condition) {
 	})
 	for _, text := range texts {
 		if !strings.Contains(strings.Join(found.Meaning, " "), text) {
-			s.t.Fatalf("%q is not in %+v", text, found)
+			s.T.Fatalf("%q is not in %+v", text, found)
 		}
 	}
 	return found
 }
 
-// dueAlert waits until an alert is due, and returns its next step.
-func (s *site) dueAlert(name, severity string) (step string) {
-	s.t.Helper()
-	s.await(func(p page) string {
-		for series := range p {
-			if strings.HasPrefix(series, "kafka_alert_seconds{") && strings.Contains(series, `alertname="`+name+`"`) && strings.Contains(series, `due="true"`) && strings.Contains(series, `severity="`+severity) {
-				step = regexp.MustCompile(`next_step="([^"]*)"`).FindStringSubmatch(series)[1]
-				return ""
-			}
-		}
-		return name
-	})
-	return step
-}
-
 // awaitEnding waits until the incident has an ending, and requires that nothing is undelivered.
-func (s *site) awaitEnding(ending string) {
-	s.t.Helper()
+func awaitEnding(s *harness.Site, ending string) {
+	s.T.Helper()
 	time.Sleep(time.Minute)
-	s.awaitText("/api/v1/incidents", `"ending":"`+ending+`"`)
-	if r := s.report(); r.Status != diagnose.Healthy {
-		s.t.Fatalf("after %s: %s", ending, r.Summary)
+	s.AwaitText("/api/v1/incidents", `"ending":"`+ending+`"`)
+	if r := reportOf(s); r.Status != diagnose.Healthy {
+		s.T.Fatalf("after %s: %s", ending, r.Summary)
 	}
 }
 
 // loseAfterPage lets an exporter prove that two records are committed. Their producer then aborts them.
-func (s *site) loseAfterPage(version int, flags ...string) (exporter *site) {
-	s.t.Helper()
-	writer := s.writerOf("app", version)
-	s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"), keyed("b", "2"))
-	exporter = newSite(s.t, s.cluster, flags...)
-	exporter.await(has(outcomeSeries("committed", "none")))
-	s.abortNext(writer)
+func loseAfterPage(s *harness.Site, version int, flags ...string) (exporter *harness.Site) {
+	s.T.Helper()
+	writer := writerOf(s, "app", version)
+	s.LeaveOpen(writer, kgo.TryCommit, harness.Keyed("a", "1"), harness.Keyed("b", "2"))
+	exporter = harness.NewSite(s.T, s.Cluster, flags...)
+	exporter.Await(harness.Has(outcomeSeries("committed", "none")))
+	abortNext(s, writer)
 	return exporter
 }
 
 func TestThePrintedCommandDeliversAbortedRecords(t *testing.T) {
 	for _, version := range matrix.Choose([]int{2}, []int{1, 2}) {
-		inDirectory(t, func(t *testing.T) {
-			s := newOrders(t)
-			tap := s.tap()
-			e := s.loseAfterPage(version, withoutLog, "--web.listen-address=127.0.0.1:10308") // on the in-memory network
-			found := e.awaitUndelivered("transactional ID app: 2, at offsets 0 to 1", "at least until 2000-01-08 00:00 UTC")
-			e.awaitText("/api/v1/incidents", `"ending":"records_undelivered"`)
-			s.compactStateLog()
-			s.command(1, "diagnose --proof "+e.base, "has committed records that were aborted", "lso-exporter repair")
-			s.command(0, "diagnose --topic __consumer_offsets --proof "+e.base)
-			s.command(0, "repair --all --proof "+e.base, "Deliver the records", "to produce again: 2")
-			s.mustShow("orders", 0)
-			_, command, _ := strings.Cut(e.dueAlert("KafkaTransactionUndelivered", "critical"), " Run: ")
-			s.command(0, applying(command), "produced again: 2")
-			s.command(0, found.Commands[0], "Nothing to repair")
-			s.mustShow("orders", 0, "1", "2")
-			e.awaitEnding("records_delivered")
+		harness.InDirectory(t, func(t *testing.T) {
+			s := harness.NewOrders(t)
+			tap := tapRequests(s)
+			e := loseAfterPage(s, version, harness.WithoutLog, "--web.listen-address=127.0.0.1:10308") // on the in-memory network
+			found := awaitUndelivered(e, "transactional ID app: 2, at offsets 0 to 1", "at least until 2000-01-08 00:00 UTC")
+			e.AwaitText("/api/v1/incidents", `"ending":"records_undelivered"`)
+			compactStateLog(s)
+			s.Command(1, "diagnose --proof "+e.URL, "has committed records that were aborted", "lso-exporter repair")
+			s.Command(0, "diagnose --topic __consumer_offsets --proof "+e.URL)
+			s.Command(0, "repair --all --proof "+e.URL, "Deliver the records", "to produce again: 2")
+			mustShow(s, "orders", 0)
+			_, command, _ := strings.Cut(e.DueAlert("KafkaTransactionUndelivered", "critical"), " Run: ")
+			s.Command(0, applying(command), "produced again: 2")
+			s.Command(0, found.Commands[0], "Nothing to repair")
+			mustShow(s, "orders", 0, "1", "2")
+			awaitEnding(e, "records_delivered")
 			tap.after(0)
-			if n := tap.after(15 * time.Minute)["Fetch"]; n > 0 || e.logged("committed records were aborted") != 1 {
-				t.Errorf("%d Fetch requests after the delivery, and %d log lines", n, e.logged("committed records were aborted"))
+			if n := tap.after(15 * time.Minute)["Fetch"]; n > 0 || e.Logged("committed records were aborted") != 1 {
+				t.Errorf("%d Fetch requests after the delivery, and %d log lines", n, e.Logged("committed records were aborted"))
 			}
 		})
 	}
 }
 
 func TestUndeliveredRecordsOutlastTheExporter(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newOrders(t)
-		s.loseAfterPage(2, "--transactions.proof-directory=proofs")
-		s.must(os.CopyFS("moved", os.DirFS("proofs")))
-		s.command(1, "diagnose --proof moved", "Undelivered records of transactional ID app: 2")
-		second := exporterOf(t, s.cluster, "moved")
-		s.command(0, applying(second.awaitUndelivered().Commands[0]))
-		s.mustShow("orders", 0, "1", "2")
-		second.awaitEnding("records_delivered")
-		s.forgetRestores()
-		s.command(0, "repair --all --proof moved", "Nothing to repair")
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewOrders(t)
+		loseAfterPage(s, 2, "--transactions.proof-directory=proofs")
+		s.Must(os.CopyFS("moved", os.DirFS("proofs")))
+		s.Command(1, "diagnose --proof moved", "Undelivered records of transactional ID app: 2")
+		second := exporterOf(t, s.Cluster, "moved")
+		s.Command(0, applying(awaitUndelivered(second).Commands[0]))
+		mustShow(s, "orders", 0, "1", "2")
+		awaitEnding(second, "records_delivered")
+		forgetRestores(s)
+		s.Command(0, "repair --all --proof moved", "Nothing to repair")
 		if settled, _ := filepath.Glob("moved/*.settled"); len(settled) != 1 {
 			t.Errorf("settled proofs: %q", settled)
 		}
-		third := exporterOf(t, s.cluster, "moved")
+		third := exporterOf(t, s.Cluster, "moved")
 		time.Sleep(time.Minute)
-		if n := third.logged("start_offset"); n > 0 {
+		if n := third.Logged("start_offset"); n > 0 {
 			t.Errorf("a later exporter has %d results on a settled proof", n)
 		}
 	})
 }
 
 func TestEachEndOfUndeliveredRecords(t *testing.T) {
-	for ending, act := range map[string]func(s *site, command string){
-		"loss_accepted": func(s *site, command string) {
-			s.command(0, dryRunOf(command)+" --accept-loss", "Accept the loss", "Dry run")
-			s.command(0, command+" --accept-loss", "Records saved to undelivered.jsonl", "Accepted the loss")
-			s.command(0, command, "Nothing to repair")
-			s.mustShow("orders", 0)
+	for ending, act := range map[string]func(s *harness.Site, command string){
+		"loss_accepted": func(s *harness.Site, command string) {
+			s.Command(0, dryRunOf(command)+" --accept-loss", "Accept the loss", "Dry run")
+			s.Command(0, command+" --accept-loss", "Records saved to undelivered.jsonl", "Accepted the loss")
+			s.Command(0, command, "Nothing to repair")
+			mustShow(s, "orders", 0)
 		},
-		"copies_not_needed": func(s *site, _ string) {
-			s.configure("orders", "cleanup.policy", "compact")
-			s.commitAs("other", keyed("a", "new"), keyed("b", "new"))
+		"copies_not_needed": func(s *harness.Site, _ string) {
+			s.Configure("orders", "cleanup.policy", "compact")
+			s.CommitAs("other", harness.Keyed("a", "new"), harness.Keyed("b", "new"))
 		},
 	} {
 		t.Run(ending, func(t *testing.T) {
-			inDirectory(t, func(t *testing.T) {
-				s := newOrders(t)
-				e := s.loseAfterPage(2)
-				act(s, applying(e.awaitUndelivered().Commands[0]))
-				e.awaitEnding(ending)
+			harness.InDirectory(t, func(t *testing.T) {
+				s := harness.NewOrders(t)
+				e := loseAfterPage(s, 2)
+				act(s, applying(awaitUndelivered(e).Commands[0]))
+				awaitEnding(e, ending)
 				if ending == "loss_accepted" {
-					s.command(0, "restore --execute --backup undelivered.jsonl")
-					s.mustShow("orders", 0, "1", "2")
+					s.Command(0, "restore --execute --backup undelivered.jsonl")
+					mustShow(s, "orders", 0, "1", "2")
 				}
 			})
 		})
@@ -173,112 +158,112 @@ func TestEachEndOfUndeliveredRecords(t *testing.T) {
 }
 
 func TestPartlyDeliveredRecordsStayReported(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newOrders(t)
-		writer := s.live(keyed("a", "1")) // a batch of its own
-		s.must(writer.ProduceSync(t.Context(), keyed("b", "2"), keyed("c", "3")).FirstErr())
-		s.endOffline(writer, kgo.TryCommit)
-		s.command(0, "repair --all --save --backup saved.jsonl")
-		s.abortByHand("orders")
-		s.command(0, restoreAll+" --from 1 --to 1")
-		e := newSite(t, s.cluster)
-		e.awaitUndelivered("live: 2, at offsets 0 to 2")
-		_, err := s.admin.DeleteRecords(t.Context(), kadm.Offsets{"orders": {0: {Topic: "orders", At: 1}}})
-		s.must(err)
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewOrders(t)
+		writer := liveWriter(s, harness.Keyed("a", "1")) // a batch of its own
+		s.Must(writer.ProduceSync(t.Context(), harness.Keyed("b", "2"), harness.Keyed("c", "3")).FirstErr())
+		s.EndOffline(writer, kgo.TryCommit)
+		s.Command(0, "repair --all --save --backup saved.jsonl")
+		abortByHand(s, "orders")
+		s.Command(0, restoreAll+" --from 1 --to 1")
+		e := harness.NewSite(t, s.Cluster)
+		awaitUndelivered(e, "live: 2, at offsets 0 to 2")
+		_, err := s.Admin.DeleteRecords(t.Context(), kadm.Offsets{"orders": {0: {Topic: "orders", At: 1}}})
+		s.Must(err)
 		time.Sleep(time.Minute)
-		s.command(1, applying(e.awaitUndelivered("live: 1, at offsets 2 to 2").Commands[0]), "Kafka has deleted 1 of the 3")
-		s.mustShow("orders", 0, "2", "3")
-		e.awaitLoss("live at offsets 0 to 0")
+		s.Command(1, applying(awaitUndelivered(e, "live: 1, at offsets 2 to 2").Commands[0]), "Kafka has deleted 1 of the 3")
+		mustShow(s, "orders", 0, "2", "3")
+		awaitLoss(e, "live at offsets 0 to 0")
 	})
 }
 
 func TestADeliveryInTwoPartsCountsBoth(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newOrders(t)
-		e := s.loseAfterPage(2)
-		e.awaitUndelivered("app: 2")
-		s.command(0, "repair --range=orders:0:0 --save --backup saved.jsonl", "Verdict: ended")
-		s.command(0, restoreAll+" --to 0")
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewOrders(t)
+		e := loseAfterPage(s, 2)
+		awaitUndelivered(e, "app: 2")
+		s.Command(0, "repair --range=orders:0:0 --save --backup saved.jsonl", "Verdict: ended")
+		s.Command(0, restoreAll+" --to 0")
 		time.Sleep(time.Minute)
-		e.awaitUndelivered("app: 1")
-		s.command(0, restoreAll)
-		e.awaitEnding("records_delivered")
-		e.awaitText("/api/v1/incidents", `"first_offset":0,"last_offset":1,"count":2`)
+		awaitUndelivered(e, "app: 1")
+		s.Command(0, restoreAll)
+		awaitEnding(e, "records_delivered")
+		e.AwaitText("/api/v1/incidents", `"first_offset":0,"last_offset":1,"count":2`)
 	})
 }
 
 func TestAnInterruptedRewriteIsReported(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newOrders(t)
-		s.merge("app", keyed("a", "1"), keyed("b", "2"))
-		s.interrupt(repairAll, atCommit(), func(kill func()) { kill() })
-		s.must(os.Remove("saved.jsonl"))
-		s.command(1, "diagnose --wait 0s", "Undelivered records of transactional ID app: 2", "copies are in an open transaction")
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewOrders(t)
+		merge(s, "app", harness.Keyed("a", "1"), harness.Keyed("b", "2"))
+		interrupt(s, repairAll, atCommit(), func(kill func()) { kill() })
+		s.Must(os.Remove("saved.jsonl"))
+		s.Command(1, "diagnose --wait 0s", "Undelivered records of transactional ID app: 2", "copies are in an open transaction")
 		time.Sleep(11 * time.Minute)
-		s.command(1, "diagnose --transactional-id app", "Undelivered records")
-		sidecar := newSite(t, s.cluster, "--scope.kind=auto", "--scope.transactional-ids=app", "--topics.include=orders")
-		sidecar.awaitUndelivered()
-		e := newSite(t, s.cluster)
-		e.awaitUndelivered("app: 2, at offsets 0 to 1")
-		_, command, _ := strings.Cut(e.dueAlert("KafkaTransactionUndelivered", "critical"), " Run: ")
-		s.command(0, applying(command))
-		s.mustShow("orders", 0, "1", "2")
-		e.awaitEnding("records_delivered")
-		s.command(0, "diagnose")
+		s.Command(1, "diagnose --transactional-id app", "Undelivered records")
+		sidecar := harness.NewSite(t, s.Cluster, "--scope.kind=auto", "--scope.transactional-ids=app", "--topics.include=orders")
+		awaitUndelivered(sidecar)
+		e := harness.NewSite(t, s.Cluster)
+		awaitUndelivered(e, "app: 2, at offsets 0 to 1")
+		_, command, _ := strings.Cut(e.DueAlert("KafkaTransactionUndelivered", "critical"), " Run: ")
+		s.Command(0, applying(command))
+		mustShow(s, "orders", 0, "1", "2")
+		awaitEnding(e, "records_delivered")
+		s.Command(0, "diagnose")
 	})
 }
 
 func TestDeletedOriginalsOfARewriteNeedItsBackup(t *testing.T) {
 	for _, command := range []string{restoreAll + " --include deleted", "repair --all --accept-loss --execute --backup other.jsonl"} {
-		inDirectory(t, func(t *testing.T) {
-			s := newOrders(t)
-			s.merge("app", keyed("a", "1"))
-			s.interrupt(repairAll, atCommit(), func(kill func()) { kill() })
+		harness.InDirectory(t, func(t *testing.T) {
+			s := harness.NewOrders(t)
+			merge(s, "app", harness.Keyed("a", "1"))
+			interrupt(s, repairAll, atCommit(), func(kill func()) { kill() })
 			time.Sleep(10 * time.Minute)
-			s.purge()
-			s.command(1, "repair --all --execute --backup other.jsonl", "Kafka has deleted them since")
-			s.command(0, command)
-			s.command(0, "repair --all", "Nothing to repair")
+			purge(s)
+			s.Command(1, "repair --all --execute --backup other.jsonl", "Kafka has deleted them since")
+			s.Command(0, command)
+			s.Command(0, "repair --all", "Nothing to repair")
 		})
 	}
 }
 
 func TestARightMarkerRaisesNothing(t *testing.T) {
-	for ending, hang := range map[string]func(s *site){
-		"marker_written":    func(s *site) { s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("a", "1")) },
-		"records_delivered": func(s *site) { s.merge("app", keyed("a", "1")) },
+	for ending, hang := range map[string]func(s *harness.Site){
+		"marker_written":    func(s *harness.Site) { s.LeaveOpen(s.Writer("app"), kgo.TryCommit, harness.Keyed("a", "1")) },
+		"records_delivered": func(s *harness.Site) { merge(s, "app", harness.Keyed("a", "1")) },
 	} {
-		inDirectory(t, func(t *testing.T) {
-			s := newOrders(t)
+		harness.InDirectory(t, func(t *testing.T) {
+			s := harness.NewOrders(t)
 			hang(s)
-			s.leaveOpen(s.writer("other"), kgo.TryAbort, keyed("b", "withdrawn"))
-			e := newSite(t, s.cluster)
-			e.awaitText("/api/v1/proofs", `"other"`)
-			s.command(0, repairAll)
-			e.awaitEnding(ending)
-			if _, proofs := get(t, e.base+"/api/v1/proofs"); proofs != "" || e.logged(`"error"`) > 0 || e.logged("a hanging transaction has ended") != 2 {
-				t.Errorf("%s: %d errors, %d ends and the proofs %s", ending, e.logged(`"error"`), e.logged("a hanging transaction has ended"), proofs)
+			s.LeaveOpen(s.Writer("other"), kgo.TryAbort, harness.Keyed("b", "withdrawn"))
+			e := harness.NewSite(t, s.Cluster)
+			e.AwaitText("/api/v1/proofs", `"other"`)
+			s.Command(0, repairAll)
+			awaitEnding(e, ending)
+			if _, proofs := harness.Get(t, e.URL+"/api/v1/proofs"); proofs != "" || e.Logged(`"error"`) > 0 || e.Logged("a hanging transaction has ended") != 2 {
+				t.Errorf("%s: %d errors, %d ends and the proofs %s", ending, e.Logged(`"error"`), e.Logged("a hanging transaction has ended"), proofs)
 			}
 		})
 	}
 }
 
 func TestExposedRecordsAreReportedOnce(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newOrders(t)
-		writer := s.writer("app")
-		s.leaveOpen(writer, kgo.TryAbort, keyed("a", "withdrawn"), keyed("b", "withdrawn"))
-		e := newSite(t, s.cluster)
-		e.await(has(outcomeSeries("aborted", "none")))
-		s.begin(writer, "orders", 0, 1)
-		s.end(writer, kgo.TryCommit)
-		e.awaitText("/api/v1/conditions", "records of transactional ID app at offsets 0 to 1")
-		s.command(0, e.report().Conditions[0].Commands[0], "withdrawn")
-		_, command, _ := strings.Cut(e.dueAlert("KafkaTransactionExposed", "warning"), " Run: ")
-		s.command(0, command, "withdrawn")
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewOrders(t)
+		writer := s.Writer("app")
+		s.LeaveOpen(writer, kgo.TryAbort, harness.Keyed("a", "withdrawn"), harness.Keyed("b", "withdrawn"))
+		e := harness.NewSite(t, s.Cluster)
+		e.Await(harness.Has(outcomeSeries("aborted", "none")))
+		s.Begin(writer, "orders", 0, 1)
+		s.End(writer, kgo.TryCommit)
+		e.AwaitText("/api/v1/conditions", "records of transactional ID app at offsets 0 to 1")
+		s.Command(0, reportOf(e).Conditions[0].Commands[0], "withdrawn")
+		_, command, _ := strings.Cut(e.DueAlert("KafkaTransactionExposed", "warning"), " Run: ")
+		s.Command(0, command, "withdrawn")
 		time.Sleep(10 * time.Minute)
-		e.awaitEnding("aborted_records_exposed")
-		if n := e.logged("aborted records were committed"); n != 1 {
+		awaitEnding(e, "aborted_records_exposed")
+		if n := e.Logged("aborted records were committed"); n != 1 {
 			t.Errorf("%d log lines, want 1", n)
 		}
 	})
@@ -287,64 +272,64 @@ func TestExposedRecordsAreReportedOnce(t *testing.T) {
 func TestAnAbortDuringARepairIsDeliveredByTheNext(t *testing.T) {
 	for _, backup := range []string{"saved.jsonl", "new.jsonl"} {
 		for _, version := range []int{1, 2} {
-			inDirectory(t, func(t *testing.T) {
-				s := newOrders(t)
-				writer := s.writerOf("app", version)
-				s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"))
-				status, output, _ := s.interrupt(repairAll+" --producer-stopped", func(key kmsg.Key) bool { return key == kmsg.WriteTxnMarkers }, func(func()) { s.abortNext(writer) })
+			harness.InDirectory(t, func(t *testing.T) {
+				s := harness.NewOrders(t)
+				writer := writerOf(s, "app", version)
+				s.LeaveOpen(writer, kgo.TryCommit, harness.Keyed("a", "1"))
+				status, output, _ := interrupt(s, repairAll+" --producer-stopped", func(key kmsg.Key) bool { return key == kmsg.WriteTxnMarkers }, func(func()) { abortNext(s, writer) })
 				if status != 1 || !strings.Contains(output, "1 committed records were aborted during the repair") {
 					t.Fatalf("version %d: status %d\n%s", version, status, output)
 				}
-				s.command(1, "diagnose", "Undelivered records")
-				s.command(0, "repair --all --execute --backup "+backup, "produced again: 1")
-				s.mustShow("orders", 0, "1")
+				s.Command(1, "diagnose", "Undelivered records")
+				s.Command(0, "repair --all --execute --backup "+backup, "produced again: 1")
+				mustShow(s, "orders", 0, "1")
 			})
 		}
 	}
 }
 
 func TestAbortedCopiesAreNotDelivered(t *testing.T) {
-	bothWays(t, func(s *site, hang func(...*kgo.Record), command string) {
-		hang(keyed("a", "1"))
-		status, output, _ := s.interrupt(command, atCommit(), func(func()) { s.must(errors.Join(s.cluster.Stop(2), s.cluster.Stop(3))) })
-		s.must(errors.Join(s.cluster.Start(3), s.cluster.Start(2)))
+	bothWays(t, func(s *harness.Site, hang func(...*kgo.Record), command string) {
+		hang(harness.Keyed("a", "1"))
+		status, output, _ := interrupt(s, command, atCommit(), func(func()) { s.Must(errors.Join(s.Cluster.Stop(2), s.Cluster.Stop(3))) })
+		s.Must(errors.Join(s.Cluster.Start(3), s.Cluster.Start(2)))
 		time.Sleep(10 * time.Second)
 		if status != 1 {
-			s.t.Fatalf("status %d without a marker\n%s", status, output)
+			s.T.Fatalf("status %d without a marker\n%s", status, output)
 		}
-		e := newSite(s.t, s.cluster)
-		e.await(has(outcomeSeries("committed", "none")))
-		s.abortByHand("orders")
+		e := harness.NewSite(s.T, s.Cluster)
+		e.Await(harness.Has(outcomeSeries("committed", "none")))
+		abortByHand(s, "orders")
 		time.Sleep(time.Minute)
-		if found := e.awaitUndelivered("app: 1"); len(found.Commands) != 1 {
-			s.t.Fatalf("the copies count as records of their own: %+v", found)
+		if found := awaitUndelivered(e, "app: 1"); len(found.Commands) != 1 {
+			s.T.Fatalf("the copies count as records of their own: %+v", found)
 		}
-		s.command(0, command+" --proof "+e.base)
-		s.mustShow("orders", 0, "1")
-		e.awaitEnding("records_delivered")
+		s.Command(0, command+" --proof "+e.URL)
+		mustShow(s, "orders", 0, "1")
+		awaitEnding(e, "records_delivered")
 	})
 }
 
 func TestAHangBehindAnotherGetsItsProof(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newOrders(t)
-		s.leaveOpen(s.writer("first"), kgo.TryCommit, keyed("a", "1"))
-		live, second := s.live(keyed("b", "2")), s.writer("second")
-		e := newSite(t, s.cluster)
-		e.await(has(outcomeSeries("committed", "none")))
-		s.end(live, kgo.TryCommit)
-		s.must(second.BeginTransaction())
-		s.must(second.ProduceSync(t.Context(), keyed("c", "3")).FirstErr())
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewOrders(t)
+		s.LeaveOpen(s.Writer("first"), kgo.TryCommit, harness.Keyed("a", "1"))
+		live, second := liveWriter(s, harness.Keyed("b", "2")), s.Writer("second")
+		e := harness.NewSite(t, s.Cluster)
+		e.Await(harness.Has(outcomeSeries("committed", "none")))
+		s.End(live, kgo.TryCommit)
+		s.Must(second.BeginTransaction())
+		s.Must(second.ProduceSync(t.Context(), harness.Keyed("c", "3")).FirstErr())
 		time.Sleep(2 * time.Minute) // it is examined while it is live
-		s.endOffline(second, kgo.TryCommit)
+		s.EndOffline(second, kgo.TryCommit)
 		time.Sleep(time.Minute)
-		e.awaitText("/api/v1/proofs", `"transactional_id":"second"`)
-		s.compactStateLog()
-		s.command(1, "diagnose", "Kafka has compacted the evidence", "add --proof")
-		s.abortNext(second)
-		e.awaitUndelivered("transactional ID second: 1")
-		s.command(0, repairAll+" --proof "+e.base)
-		s.mustShow("orders", 0, "1", "2", "3")
+		e.AwaitText("/api/v1/proofs", `"transactional_id":"second"`)
+		compactStateLog(s)
+		s.Command(1, "diagnose", "Kafka has compacted the evidence", "add --proof")
+		abortNext(s, second)
+		awaitUndelivered(e, "transactional ID second: 1")
+		s.Command(0, repairAll+" --proof "+e.URL)
+		mustShow(s, "orders", 0, "1", "2", "3")
 	})
 }
 
@@ -355,34 +340,34 @@ func TestOutputIsSkippedUnlessItsOffsetsAreProvenCommitted(t *testing.T) {
 		for _, earlier := range []int{0, 5} {
 			for _, offsetsHang := range []bool{false, true} {
 				t.Run(fmt.Sprintf("version %d, %d earlier transactions, offsets hang: %t", version, earlier, offsetsHang), func(t *testing.T) {
-					inDirectory(t, func(t *testing.T) {
-						s := newOrders(t)
-						cl := s.writerOf("app", version)
+					harness.InDirectory(t, func(t *testing.T) {
+						s := harness.NewOrders(t)
+						cl := writerOf(s, "app", version)
 						var want []string
 						for n := range earlier {
-							s.process(cl, int64(n))
-							s.end(cl, kgo.TryCommit)
+							processInput(s, cl, int64(n))
+							s.End(cl, kgo.TryCommit)
 							time.Sleep(time.Duration(n*n+1) * time.Second) // equal pauses would hide the skew of the clocks
 							want = append(want, fmt.Sprint("output-", n))
 						}
-						s.process(cl, 10)
-						s.endOffline(cl, kgo.TryCommit)
+						processInput(s, cl, 10)
+						s.EndOffline(cl, kgo.TryCommit)
 						if !offsetsHang {
-							s.command(0, "repair --topic __consumer_offsets --producer-stopped --execute --backup offsets.jsonl")
+							s.Command(0, "repair --topic __consumer_offsets --producer-stopped --execute --backup offsets.jsonl")
 						}
 						inDoubt := offsetsHang || version == 1
 						if !inDoubt {
 							want = append(want, "output-10")
 						}
-						s.process(cl, 11)
-						s.command(0, "repair --topic orders --save --backup saved.jsonl")
-						s.end(cl, kgo.TryAbort)
+						processInput(s, cl, 11)
+						s.Command(0, "repair --topic orders --save --backup saved.jsonl")
+						s.End(cl, kgo.TryAbort)
 						time.Sleep(time.Second)
-						_, stdout, _ := s.start(t.Context(), restoreAll)
+						_, stdout, _ := s.Run(t.Context(), restoreAll)
 						if strings.Contains(stdout, "may have processed that input again") != inDoubt {
 							t.Error(stdout)
 						}
-						s.mustShow("orders", 0, want...)
+						mustShow(s, "orders", 0, want...)
 					})
 				})
 			}
@@ -391,62 +376,62 @@ func TestOutputIsSkippedUnlessItsOffsetsAreProvenCommitted(t *testing.T) {
 }
 
 func TestOutputWaitsForItsOffsets(t *testing.T) {
-	for ending, decide := range map[string]func(s *site, command string){
-		"records_delivered": func(s *site, command string) {
-			s.command(0, command, "Wrote the COMMIT marker")
-			s.mustShow("orders", 0, "output-1")
+	for ending, decide := range map[string]func(s *harness.Site, command string){
+		"records_delivered": func(s *harness.Site, command string) {
+			s.Command(0, command, "Wrote the COMMIT marker")
+			mustShow(s, "orders", 0, "output-1")
 		},
-		"loss_accepted": func(s *site, command string) {
-			s.abortByHand("__consumer_offsets")
-			s.command(1, command, "Decision needed")
-			s.command(0, command+" --accept-loss")
+		"loss_accepted": func(s *harness.Site, command string) {
+			abortByHand(s, "__consumer_offsets")
+			s.Command(1, command, "Decision needed")
+			s.Command(0, command+" --accept-loss")
 		},
 	} {
-		inDirectory(t, func(t *testing.T) {
-			s := newOrders(t)
-			cl := s.writer("app")
-			s.process(cl, 1)
-			s.endOffline(cl, kgo.TryCommit)
-			e := newSite(t, s.cluster)
-			e.awaitText("/api/v1/proofs?topic=orders", `"open_offsets":[`)
-			s.abortNext(cl)
-			command := applying(e.awaitUndelivered().Commands[0])
-			s.command(0, "repair --topic orders --proof "+e.base, "Refused: the transaction's offset commits are still open")
+		harness.InDirectory(t, func(t *testing.T) {
+			s := harness.NewOrders(t)
+			cl := s.Writer("app")
+			processInput(s, cl, 1)
+			s.EndOffline(cl, kgo.TryCommit)
+			e := harness.NewSite(t, s.Cluster)
+			e.AwaitText("/api/v1/proofs?topic=orders", `"open_offsets":[`)
+			abortNext(s, cl)
+			command := applying(awaitUndelivered(e).Commands[0])
+			s.Command(0, "repair --topic orders --proof "+e.URL, "Refused: the transaction's offset commits are still open")
 			decide(s, command)
 			time.Sleep(time.Minute)
-			e.awaitText("/api/v1/incidents", `"result":"`+ending)
+			e.AwaitText("/api/v1/incidents", `"result":"`+ending)
 		})
 	}
 }
 
 func TestThePlanWarnsReadUncommittedTables(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		s := newCompacted(t)
-		s.merge("app", keyed("a", "1"))
-		s.command(0, "repair --all", "can end with the old value of that key")
+		merge(s, "app", harness.Keyed("a", "1"))
+		s.Command(0, "repair --all", "can end with the old value of that key")
 	})
 }
 
 // The producer continues in its epoch after the backup, which the leader would not reject.
 func TestRepairPlansAgainBeforeItsMarker(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newOrders(t)
-		cl := s.writerOf("app", 1)
-		s.leaveOpen(cl, kgo.TryCommit, keyed("a", "1"))
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewOrders(t)
+		cl := writerOf(s, "app", 1)
+		s.LeaveOpen(cl, kgo.TryCommit, harness.Keyed("a", "1"))
 		saved := func(kmsg.Key) bool { _, err := os.Stat("saved.jsonl"); return err == nil }
-		status, output, _ := s.interrupt(repairAll+" --producer-stopped", saved, func(func()) {
+		status, output, _ := interrupt(s, repairAll+" --producer-stopped", saved, func(func()) {
 			id, epoch, err := cl.ProducerID(t.Context())
-			s.must(err)
+			s.Must(err)
 			// The partition does not change, so only the coordinator shows the new transaction.
 			_, err = (&kmsg.AddPartitionsToTxnRequest{TransactionalID: "app", ProducerID: id, ProducerEpoch: epoch,
 				Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "orders", Partitions: []int32{0}}},
 			}).RequestWith(t.Context(), cl)
-			s.must(err)
+			s.Must(err)
 		})
 		if status != 1 || !strings.Contains(output, "no marker was written: the transaction changed") {
 			t.Errorf("status %d\n%s", status, output)
 		}
-		s.mustShow("orders", 0)
+		mustShow(s, "orders", 0)
 	})
 }
 
@@ -455,58 +440,58 @@ func TestLargeLossesAreAuditedInParts(t *testing.T) {
 	matrix.SkipUnlessFull(t)
 	defer func(limits evidence.Limits) { evidence.Bounded = limits }(evidence.Bounded)
 	evidence.Bounded.Scan = 1 << 20
-	inDirectory(t, func(t *testing.T) {
-		s := newOrders(t)
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewOrders(t)
 		var records []*kgo.Record
 		for range 31_000 {
-			records = append(records, record("orders", 0, "v"))
+			records = append(records, harness.Record("orders", 0, "v"))
 		}
-		s.lose(records...)
-		s.command(0, restoreAll+" --to 0")
-		e := newSite(t, s.cluster)
-		e.awaitUndelivered("app: 30999, at offsets 1 to 30999")
-		s.command(0, restoreAll+" --to 30499")
+		lose(s, records...)
+		s.Command(0, restoreAll+" --to 0")
+		e := harness.NewSite(t, s.Cluster)
+		awaitUndelivered(e, "app: 30999, at offsets 1 to 30999")
+		s.Command(0, restoreAll+" --to 30499")
 		time.Sleep(time.Minute)
-		e.awaitUndelivered("app: 500, at offsets 30500 to 30999")
+		awaitUndelivered(e, "app: 500, at offsets 30500 to 30999")
 		for range 4 {
-			s.must(s.client.ProduceSync(t.Context(), record("orders", 0, randomText(900_000))).FirstErr())
+			s.Must(s.Client.ProduceSync(t.Context(), harness.Record("orders", 0, randomText(900_000))).FirstErr())
 		}
-		s.command(0, restoreAll, "Records restored: 500")
-		e.awaitEnding("records_delivered")
+		s.Command(0, restoreAll, "Records restored: 500")
+		awaitEnding(e, "records_delivered")
 	})
 }
 
 func TestUndeliveredRecordsWithFewerACLs(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newFragileWith(t, "", map[string]string{
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewFragileWith(t, "", map[string]string{
 			"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found": "true",
 		})
-		s.create("orders", fragile)
-		e := s.loseAfterPage(2)
+		s.Create("orders", harness.Fragile)
+		e := loseAfterPage(s, 2)
 		allow := func(operations ...kadm.ACLOperation) {
-			_, err := s.admin.CreateACLs(t.Context(), kadm.NewACLs().Topics("orders").Operations(operations...).Allow("User:ANONYMOUS").ResourcePatternType(kadm.ACLPatternLiteral))
-			s.must(err)
+			_, err := s.Admin.CreateACLs(t.Context(), kadm.NewACLs().Topics("orders").Operations(operations...).Allow("User:ANONYMOUS").ResourcePatternType(kadm.ACLPatternLiteral))
+			s.Must(err)
 		}
 		allow(kadm.OpDescribe)
 		time.Sleep(time.Minute)
-		if r := e.report(); r.Status != diagnose.Unknown || !strings.Contains(fmt.Sprint(r.NotRead), "grant the Read ACL") {
+		if r := reportOf(e); r.Status != diagnose.Unknown || !strings.Contains(fmt.Sprint(r.NotRead), "grant the Read ACL") {
 			t.Errorf("an unread marker gives %s and %v", r.Summary, r.NotRead)
 		}
 		time.Sleep(10 * time.Minute)
-		e.dueAlert("KafkaTransactionUnchecked", "warning")
+		e.DueAlert("KafkaTransactionUnchecked", "warning")
 		allow(kadm.OpRead)
 		time.Sleep(10 * time.Minute)
-		e.awaitUndelivered("app: 2", "unknown without the DescribeConfigs ACL")
+		awaitUndelivered(e, "app: 2", "unknown without the DescribeConfigs ACL")
 	})
 }
 
 func TestUndeliveredRecordsConcernAGroupWithoutACommit(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newOrders(t)
-		exporter := s.loseAfterPage(2)
-		s.joinWarehouse(kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
-		exporter.awaitUndelivered()
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewOrders(t)
+		exporter := loseAfterPage(s, 2)
+		s.JoinWarehouse(kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+		awaitUndelivered(exporter)
 		time.Sleep(time.Minute)
-		exporter.diagnoseExporter("--group=warehouse").mustSay(t, 1, `has committed records that were aborted`)
+		exporter.DiagnoseExporter("--group=warehouse").MustSay(t, 1, `has committed records that were aborted`)
 	})
 }

@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
@@ -37,23 +38,23 @@ func TestOtherBrokers(t *testing.T) {
 	} {
 		t.Run(vendor, func(t *testing.T) {
 			memnet.Test(t, func(t *testing.T) {
-				cluster := startCluster(t, simbroker.Config{Vendor: vendor})
-				s := newSite(t, cluster)
-				if _, err := s.admin.CreateTopic(t.Context(), 1, 1, nil, "orders"); err != nil {
+				cluster := harness.StartCluster(t, simbroker.Config{Vendor: vendor})
+				s := harness.NewSite(t, cluster)
+				if _, err := s.Admin.CreateTopic(t.Context(), 1, 1, nil, "orders"); err != nil {
 					t.Fatal(err)
 				}
-				plain := connect(t, cluster, kgo.DisableIdempotentWrite())
+				plain := harness.Connect(t, cluster, kgo.DisableIdempotentWrite())
 				for range 5 {
 					if err := plain.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("v")}).FirstErr(); err != nil {
 						t.Fatal(err)
 					}
 				}
 				for i := range 3 {
-					s.commit([]string{"billing", "settlement", "waiting"}[i], "orders", 0, []int64{2, 0, 5}[i])
+					s.Commit([]string{"billing", "settlement", "waiting"}[i], "orders", 0, []int64{2, 0, 5}[i])
 				}
 				hwm := 5.0
 				if offers.transactions {
-					s.begin(s.writer("tx"), "orders", 0, 2)
+					s.Begin(s.Writer("tx"), "orders", 0, 2)
 					hwm = 7
 				}
 				want := offsetsOf("orders", 0, 0, 5, hwm, hwm)
@@ -67,20 +68,20 @@ func TestOtherBrokers(t *testing.T) {
 				want[fmt.Sprintf(`kafka_group_info{coordinator="1",group="billing",protocol_type="",type=%q}`, offers.groupType)] = 1
 				want["lso_exporter_groups{}"] = 3
 				want["lso_exporter_last_sweep_success{}"] = 1
-				p := s.await(func(p page) string {
+				p := s.Await(func(p harness.Samples) string {
 					if got := holds(p, "orders"); got != offers.blocker {
 						return fmt.Sprintf("%s (last: %s)", offers.blocker, got)
 					}
 					if offers.lacking && p[missing] == 0 {
 						return "an API that is missing"
 					}
-					return has(want)(p)
+					return harness.Has(want)(p)
 				})
 				if !offers.lacking && p[missing] > 0 {
 					t.Errorf("APIs that are missing: counted %v", p[missing])
 				}
-				if d := s.diagnose("--wait=0s", "--group=billing"); strings.Contains(d.stdout, "cannot tell what the groups") || strings.Contains(d.stdout, "has no commits") {
-					t.Errorf("a diagnosis with the status %d:\n%s", d.status, d.stdout)
+				if d := s.Diagnose("--wait=0s", "--group=billing"); strings.Contains(d.Stdout, "cannot tell what the groups") || strings.Contains(d.Stdout, "has no commits") {
+					t.Errorf("a diagnosis with the status %d:\n%s", d.Status, d.Stdout)
 				}
 			})
 		})
@@ -92,7 +93,7 @@ var producerID = regexp.MustCompile(`producer_id="\d+"`)
 
 // holds returns the blocker series of a topic's partition, with P for the
 // producer ID. It returns "" if there is none.
-func holds(p page, topic string) string {
+func holds(p harness.Samples, topic string) string {
 	for name := range p {
 		labels, is := strings.CutPrefix(name, "kafka_partition_blocking_transaction_info")
 		if is && strings.Contains(labels, fmt.Sprintf("topic=%q", topic)) {

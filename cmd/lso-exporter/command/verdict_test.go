@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"os"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 // These tests cover the reads by which repair confirms a hang, from its plan until after its marker.
@@ -41,136 +42,136 @@ func afterBackup(kmsg.Key) bool {
 }
 
 // failProducerRead fails the next DescribeProducers request and its retry.
-func (s *site) failProducerRead() {
-	s.cluster.Install(simbroker.FailRequests{APIs: []kmsg.Key{kmsg.DescribeProducers}, Err: kafka.ErrUnknownServerError, Times: 2})
+func failProducerRead(s *harness.Site) {
+	s.Cluster.Install(simbroker.FailRequests{APIs: []kmsg.Key{kmsg.DescribeProducers}, Err: kafka.ErrUnknownServerError, Times: 2})
 }
 
 // commandWith is like command, with an event before the first request that before selects.
-func (s *site) commandWith(status int, line string, before func(kmsg.Key) bool, event func(), text string) {
-	s.t.Helper()
-	got, output, reached := s.interrupt(line, before, func(func()) { event() })
+func commandWith(s *harness.Site, status int, line string, before func(kmsg.Key) bool, event func(), text string) {
+	s.T.Helper()
+	got, output, reached := interrupt(s, line, before, func(func()) { event() })
 	if !reached || got != status || !strings.Contains(strings.Join(strings.Fields(output), " "), text) {
-		s.t.Fatalf("%s: interrupted %t, status %d, want %d and %q in\n%s", line, reached, got, status, text, output)
+		s.T.Fatalf("%s: interrupted %t, status %d, want %d and %q in\n%s", line, reached, got, status, text, output)
 	}
 }
 
 func TestAProducerThatWritesDuringThePlanDoesNotHang(t *testing.T) {
 	for _, read := range []int{afterCoordinators, afterEvidence} {
-		onOrders(t, func(s *site) {
-			writer := s.writerOf("app", 1)
-			s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"))
-			s.commandWith(0, "repair --all", atProducerRead(read), func() { s.begin(writer, "orders", 0, 1) }, notConfirmed)
+		onOrders(t, func(s *harness.Site) {
+			writer := writerOf(s, "app", 1)
+			s.LeaveOpen(writer, kgo.TryCommit, harness.Keyed("a", "1"))
+			commandWith(s, 0, "repair --all", atProducerRead(read), func() { s.Begin(writer, "orders", 0, 1) }, notConfirmed)
 		})
 	}
 }
 
 func TestAHangThatEndsDuringThePlanNeedsNoRepair(t *testing.T) {
 	for _, read := range []int{afterCoordinators, afterEvidence} {
-		onOrders(t, func(s *site) {
-			writer := s.writer("app")
-			s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"))
-			s.commandWith(0, repairAll, atProducerRead(read), func() {
-				s.transact(writer, kgo.TryCommit)
+		onOrders(t, func(s *harness.Site) {
+			writer := s.Writer("app")
+			s.LeaveOpen(writer, kgo.TryCommit, harness.Keyed("a", "1"))
+			commandWith(s, 0, repairAll, atProducerRead(read), func() {
+				transact(s, writer, kgo.TryCommit)
 				time.Sleep(time.Second)
 			}, "Nothing to repair")
-			s.mustShow("orders", 0, "1", "next")
+			mustShow(s, "orders", 0, "1", "next")
 		})
 	}
 }
 
 // Without a coordinator, only the log shows that the transaction has ended. Its marker may since have arrived.
 func TestTheLogProvesNoHangUnlessThePartitionIsReadAfterIt(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newFragileWith(t, "", map[string]string{"transactional.id.expiration.ms": "60000", "transaction.remove.expired.transaction.cleanup.interval.ms": "10000"})
-		s.create("orders", fragile)
-		s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("a", "1"))
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewFragileWith(t, "", map[string]string{"transactional.id.expiration.ms": "60000", "transaction.remove.expired.transaction.cleanup.interval.ms": "10000"})
+		s.Create("orders", harness.Fragile)
+		s.LeaveOpen(s.Writer("app"), kgo.TryCommit, harness.Keyed("a", "1"))
 		time.Sleep(2 * time.Minute)
-		s.mustLack(s.command(0, "repair --all"), "--producer-stopped")
-		s.commandWith(0, "repair --all", atProducerRead(afterEvidence), s.failProducerRead, "--producer-stopped")
+		s.MustLack(s.Command(0, "repair --all"), "--producer-stopped")
+		commandWith(s, 0, "repair --all", atProducerRead(afterEvidence), func() { failProducerRead(s) }, "--producer-stopped")
 	})
 }
 
 // Broker 2 still acts as the leader, and the marker has reached only its successor.
 func TestAFormerLeaderShowsNoHang(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		n := newNumbered(t, 2, []int32{2, 3}, "orders")
 		n.write(1)
-		n.cluster.Install(simbroker.CutOff{Broker: 2})
+		n.Cluster.Install(simbroker.CutOff{Broker: 2})
 		time.Sleep(30 * time.Second)
 		n.finish(kgo.TryCommit)
 		time.Sleep(time.Second)
-		n.mustRefuse(repairAll+" --kafka.brokers="+n.cluster.Bootstrap()[1], "", notConfirmed)
+		mustRefuse(n.Site, repairAll+" --kafka.brokers="+n.Cluster.Bootstrap()[1], "", notConfirmed)
 	})
 }
 
 // Broker 3 still acts as the coordinator, and only its successor knows the live transaction.
 func TestAFormerCoordinatorShowsNoHang(t *testing.T) {
-	onOrders(t, func(s *site) {
+	onOrders(t, func(s *harness.Site) {
 		var replicas kadm.AlterPartitionAssignmentsReq
 		replicas.Assign("__transaction_state", 0, []int32{3, 1})
-		_, err := s.admin.AlterPartitionAssignments(s.t.Context(), replicas)
-		s.must(err)
-		s.configure("__transaction_state", "min.insync.replicas", "1")
+		_, err := s.Admin.AlterPartitionAssignments(s.T.Context(), replicas)
+		s.Must(err)
+		s.Configure("__transaction_state", "min.insync.replicas", "1")
 		time.Sleep(10 * time.Second)
-		_, err = s.admin.ElectLeaders(s.t.Context(), kadm.ElectPreferredReplica, kadm.TopicsSet{"__transaction_state": {0: {}}})
-		s.must(err)
-		s.commitAs("live", keyed("a", "1"))
-		s.cluster.Install(simbroker.CutOff{Broker: 3})
+		_, err = s.Admin.ElectLeaders(s.T.Context(), kadm.ElectPreferredReplica, kadm.TopicsSet{"__transaction_state": {0: {}}})
+		s.Must(err)
+		s.CommitAs("live", harness.Keyed("a", "1"))
+		s.Cluster.Install(simbroker.CutOff{Broker: 3})
 		time.Sleep(30 * time.Second)
-		writer := connect(s.t, s.cluster, kgo.SeedBrokers(s.cluster.Bootstrap()[0]), kgo.TransactionalID("live"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
-		s.begin(writer, "orders", 0, 1)
-		s.command(1, repairAll+" --abort --producer-stopped --kafka.brokers="+s.cluster.Bootstrap()[2], notConfirmed)
+		writer := harness.Connect(s.T, s.Cluster, kgo.SeedBrokers(s.Cluster.Bootstrap()[0]), kgo.TransactionalID("live"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		s.Begin(writer, "orders", 0, 1)
+		s.Command(1, repairAll+" --abort --producer-stopped --kafka.brokers="+s.Cluster.Bootstrap()[2], notConfirmed)
 	})
 }
 
 // Without the metadata of __transaction_state, any broker can be the coordinator.
 func TestABrokerThatListsNothingMayBeTheCoordinator(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		n := newNumbered(t, 2, fragile, "orders")
-		n.leaveOpen(n.producer, kgo.TryCommit, keyed("a", "1"))
-		_, err := n.admin.CreateACLs(t.Context(), kadm.NewACLs().Topics("__transaction_state").Operations(kadm.OpRead).Allow("User:other").ResourcePatternType(kadm.ACLPatternLiteral))
-		n.must(err)
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, harness.Fragile, "orders")
+		n.LeaveOpen(n.producer, kgo.TryCommit, harness.Keyed("a", "1"))
+		_, err := n.Admin.CreateACLs(t.Context(), kadm.NewACLs().Topics("__transaction_state").Operations(kadm.OpRead).Allow("User:other").ResourcePatternType(kadm.ACLPatternLiteral))
+		n.Must(err)
 		time.Sleep(time.Second)
-		n.mustLack(n.command(0, "repair --all --commit"), notConfirmed)
-		n.cluster.Install(simbroker.FailRequests{Broker: 3, APIs: []kmsg.Key{kmsg.ListTransactions}, Err: kafka.ErrCoordinatorLoadInProgress})
-		n.mustRefuse(repairAll+" --commit", "", notConfirmed)
+		n.MustLack(n.Command(0, "repair --all --commit"), notConfirmed)
+		n.Cluster.Install(simbroker.FailRequests{Broker: 3, APIs: []kmsg.Key{kmsg.ListTransactions}, Err: kafka.ErrCoordinatorLoadInProgress})
+		mustRefuse(n.Site, repairAll+" --commit", "", notConfirmed)
 	})
 }
 
 func TestNoMarkerIsWrittenWithoutASecondPlan(t *testing.T) {
-	onOrders(t, func(s *site) {
-		s.leaveOpen(s.writer("app"), kgo.TryCommit, keyed("a", "1"))
-		s.commandWith(1, repairHang+" --topic=orders", afterBackup, s.failProducerRead, "no marker was written")
-		s.mustShow("orders", 0)
+	onOrders(t, func(s *harness.Site) {
+		s.LeaveOpen(s.Writer("app"), kgo.TryCommit, harness.Keyed("a", "1"))
+		commandWith(s, 1, repairHang+" --topic=orders", afterBackup, func() { failProducerRead(s) }, "no marker was written")
+		mustShow(s, "orders", 0)
 	})
 }
 
 // The open records do not change, but a COMMIT marker would now deliver them a second time.
 func TestARefusalOfTheSecondPlanStopsTheMarker(t *testing.T) {
-	onOrders(t, func(s *site) {
-		s.leaveOpen(s.writerOf("app", 1), kgo.TryCommit, keyed("a", "1"))
-		s.compactStateLog()
-		s.commandWith(1, repairAll+" --commit --producer-stopped", afterBackup, func() {
-			s.command(0, restoreAll+" --include=open --include=unknown", "Records restored: 1")
+	onOrders(t, func(s *harness.Site) {
+		s.LeaveOpen(writerOf(s, "app", 1), kgo.TryCommit, harness.Keyed("a", "1"))
+		compactStateLog(s)
+		commandWith(s, 1, repairAll+" --commit --producer-stopped", afterBackup, func() {
+			s.Command(0, restoreAll+" --include=open --include=unknown", "Records restored: 1")
 		}, "no marker was written")
-		s.mustShow("orders", 0)
+		mustShow(s, "orders", 0)
 	})
 }
 
 // The operator has passed --producer-stopped for a version 1 producer that still runs.
 func TestAWriteBeforeAnyCheckStopsTheMarker(t *testing.T) {
-	for name, alsoDo := range map[string]func(*site){"the check succeeds": func(*site) {}, "the check fails": (*site).failProducerRead} {
+	for name, alsoDo := range map[string]func(*harness.Site){"the check succeeds": func(*harness.Site) {}, "the check fails": failProducerRead} {
 		t.Run(name, func(t *testing.T) {
 			for check, reached := 1, true; reached && !t.Failed(); check++ {
-				onOrders(t, func(s *site) {
-					writer := s.writerOf("app", 1)
-					s.leaveOpen(writer, kgo.TryCommit, keyed("a", "1"))
-					_, _, reached = s.interrupt(repairAll+" --producer-stopped", atProducerRead(check), func(func()) {
-						s.begin(writer, "orders", 0, 1)
+				onOrders(t, func(s *harness.Site) {
+					writer := writerOf(s, "app", 1)
+					s.LeaveOpen(writer, kgo.TryCommit, harness.Keyed("a", "1"))
+					_, _, reached = interrupt(s, repairAll+" --producer-stopped", atProducerRead(check), func(func()) {
+						s.Begin(writer, "orders", 0, 1)
 						alsoDo(s)
 					})
 					if reached {
-						s.mustShow("orders", 0)
+						mustShow(s, "orders", 0)
 					}
 				})
 			}
@@ -180,19 +181,19 @@ func TestAWriteBeforeAnyCheckStopsTheMarker(t *testing.T) {
 
 // The leader acknowledges the marker, and an unclean election then loses it.
 func TestAMarkerThatIsLostAtOnceIsNoSuccess(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
 		n := newNumbered(t, 2, []int32{2, 3}, "orders")
-		n.leaveOpen(n.producer, kgo.TryCommit, keyed("a", "1"))
-		n.must(n.cluster.Stop(3))
+		n.LeaveOpen(n.producer, kgo.TryCommit, harness.Keyed("a", "1"))
+		n.Must(n.Cluster.Stop(3))
 		marked := false
 		afterMarker := func(key kmsg.Key) bool {
 			defer func() { marked = marked || key == kmsg.WriteTxnMarkers }()
 			return marked
 		}
-		n.commandWith(1, repairAll, afterMarker, func() {
-			n.must(n.cluster.Stop(2))
+		commandWith(n.Site, 1, repairAll, afterMarker, func() {
+			n.Must(n.Cluster.Stop(2))
 			n.electUncleanly()
 		}, "the marker was written, but verification failed: the transaction is still open")
-		n.mustShow("orders", 0)
+		mustShow(n.Site, "orders", 0)
 	})
 }

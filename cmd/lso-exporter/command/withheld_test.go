@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"regexp"
@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/test/harness"
 )
 
 // ticketReasons is how the rules of every release find a denied lookup.
@@ -13,58 +15,58 @@ var ticketReasons = regexp.MustCompile(`^kafka_partition_blocking_transaction_in
 
 // raisesTicket reports whether a job with a checkpoint every minute keeps LSOExporterUnauthorized's
 // condition true. Its reader has one marker left, so the exporter fetches too.
-func (s secured) raisesTicket(topic string) bool {
-	before, named := s.scrape()[deniedErrors], false
-	producer := s.producer("sink-0", 15*time.Minute)
-	s.commit("billing", topic, 0, 0)
+func raisesTicket(s harness.Secured, topic string) bool {
+	before, named := s.Scrape()[harness.DeniedErrors], false
+	producer := s.Producer("sink-0", 15*time.Minute)
+	s.Commit("billing", topic, 0, 0)
 	for range 6 {
-		s.begin(producer, topic, 0, 1)
+		s.Begin(producer, topic, 0, 1)
 		time.Sleep(time.Minute)
-		for series := range s.scrape() {
+		for series := range s.Scrape() {
 			named = named || ticketReasons.MatchString(series)
 		}
-		s.end(producer, kgo.TryCommit)
+		s.End(producer, kgo.TryCommit)
 	}
-	return named || s.scrape()[deniedErrors] > before
+	return named || s.Scrape()[harness.DeniedErrors] > before
 }
 
 func TestWithheldReadRaisesNoTicket(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newSecured(t, allACLsBut(readShop)...)
-		s.create("refunds", everywhere(1))
-		s.serve(`--topics.without-read=shop\..*`)
-		if s.raisesTicket("shop.orders") {
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewSecured(t, harness.AllACLsBut(harness.ReadShop)...)
+		s.Create("refunds", harness.Everywhere(1))
+		s.Serve(`--topics.without-read=shop\..*`)
+		if raisesTicket(s, "shop.orders") {
 			t.Error("a withheld topic raises the ticket")
 		}
-		s.await(has(page{sweepSuccess: 1}))
-		mustGrant(t, "the report", s.diagnoseExporter().stdout)
+		s.Await(harness.Has(harness.Samples{harness.SweepSuccess: 1}))
+		harness.MustGrant(t, "the report", s.DiagnoseExporter().Stdout)
 
-		s.begin(s.producer("invoicing-0", 8*time.Minute), "shop.orders", 0, 1)
+		s.Begin(s.Producer("invoicing-0", 8*time.Minute), "shop.orders", 0, 1)
 		time.Sleep(5 * time.Minute)
-		s.dueAlert("KafkaTransactionNearTimeout", "critical")
-		s.diagnoseExporter("--topic=shop.orders").mustSay(t, 1, `topics.without_read`)
-		if !s.raisesTicket("refunds") {
+		s.DueAlert("KafkaTransactionNearTimeout", "critical")
+		s.DiagnoseExporter("--topic=shop.orders").MustSay(t, 1, `topics.without_read`)
+		if !raisesTicket(s, "refunds") {
 			t.Error("another topic raises no ticket")
 		}
 	})
 }
 
 func TestWithoutTheSettingADeniedReadKeepsItsTicket(t *testing.T) {
-	inDirectory(t, func(t *testing.T) {
-		s := newSecured(t, allACLsBut(readShop)...)
-		s.serve()
-		if !s.raisesTicket("shop.orders") {
+	harness.InDirectory(t, func(t *testing.T) {
+		s := harness.NewSecured(t, harness.AllACLsBut(harness.ReadShop)...)
+		s.Serve()
+		if !raisesTicket(s, "shop.orders") {
 			t.Error("no ticket")
 		}
 	})
 }
 
 func TestWithholdingEverythingHidesNoOtherDenialAndLosesNoPage(t *testing.T) {
-	withInstallation(t, installation{acls: allACLsBut(readLog), settings: "--topics.without-read=.*"}, func(s secured) {
-		if s.scrape()[deniedErrors] == 0 {
-			s.t.Error("the denied txnlog collector raises no ticket")
+	harness.WithInstallation(t, harness.Installation{ACLs: harness.AllACLsBut(harness.ReadLog), Settings: "--topics.without-read=.*"}, func(s harness.Secured) {
+		if s.Scrape()[harness.DeniedErrors] == 0 {
+			s.T.Error("the denied txnlog collector raises no ticket")
 		}
-		s.loseMarker()
-		s.dueAlert("KafkaTransactionHanging", "critical")
+		s.LoseMarker()
+		s.DueAlert("KafkaTransactionHanging", "critical")
 	})
 }
