@@ -35,7 +35,7 @@ func TestScenariosOnKafka(t *testing.T) {
 		{"long-commit-merged-with-abort", "produced again: 120"},
 		{"live-transaction-without-records", "Wrote the COMMIT marker"},
 	} {
-		text, err := os.ReadFile("../../../cmd/lso-exporter/command/testdata/" + c.name + ".txt")
+		text, err := os.ReadFile("../../../recovery/testdata/" + c.name + ".txt")
 		l.must(err)
 		story, err := scenario.Parse(c.name, string(text))
 		l.must(err)

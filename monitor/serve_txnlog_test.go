@@ -1,0 +1,225 @@
+package monitor_test
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/harness"
+	"github.com/lso-exporter/lso-exporter/test/memnet"
+)
+
+// The tests here are about an exporter in which collectors.txnlog is not set.
+
+const (
+	abortsPage       = "KafkaProducersNotCommitting"
+	abortsTicket     = "KafkaTransactionsAborting"
+	timeoutTicket    = "KafkaTransactionTimedOut"
+	invoicingCommits = `kafka_transactions_completed_total{application="invoicing",result="committed"}`
+)
+
+// newDefaultLog starts an exporter beside an application that has committed, and withholds some ACLs.
+func newDefaultLog(t *testing.T, withheld []string, flags ...string) (harness.Secured, *harness.Site) {
+	s := harness.NewSecured(t, harness.AllACLsBut(withheld...)...)
+	s.Transact(s.Producer("invoicing-0", time.Minute), kgo.TryCommit, time.Second)
+	exporter := harness.NewSite(t, s.Cluster, flags...)
+	s.URL = exporter.URL
+	time.Sleep(15 * time.Second)
+	return s, exporter
+}
+
+func TestWhoPagesForAProducerThatAbortsEverything(t *testing.T) {
+	for flags, want := range map[string][]string{
+		"":                           {abortsPage, abortsTicket},
+		harness.WithoutLog:           nil,
+		"--topics.include=refunds.*": nil,
+		"--topics.exclude=shop\\..*": nil,
+		"--groups.include=refunds.*": nil,
+		"--groups.exclude=invoicing": nil,
+		"--scope.kind=auto --scope.client-id=refunds":   nil,
+		"--topics.include=refunds.* --collector.txnlog": {abortsPage, abortsTicket},
+	} {
+		t.Run(flags, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				s, _ := newDefaultLog(t, nil, strings.Fields(flags)...)
+				s.Transact(s.Producer("invoicing-0", time.Minute), kgo.TryAbort, 11*time.Minute)
+				mustBeDue(s, "after 11 minutes of aborts", want...)
+			})
+		})
+	}
+}
+
+func TestAReportOnAnIDHasItsOwnFailures(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s, _ := newDefaultLog(t, nil)
+		s.Transact(s.Producer("invoicing-1", time.Minute), kgo.TryAbort, 11*time.Minute)
+		s.DiagnoseExporter("--transactional-id=invoicing-1").MustSay(t, 1, `Transactional ID invoicing-1 keeps failing`, abortsPage)
+		s.DiagnoseExporter("--transactional-id=invoicing-0").MustSay(t, 0, `^HEALTHY`)
+	})
+}
+
+func TestASingleTimeoutNamesItsID(t *testing.T) {
+	const sentence = `Transactional ID invoicing-1 timed out after 1m.`
+	for name, c := range map[string]struct{ withheld, due []string }{
+		"with the log":   {due: []string{timeoutTicket}},
+		"without an ACL": {withheld: []string{harness.ReadLog}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				s, _ := newDefaultLog(t, c.withheld)
+				time.Sleep(11 * time.Minute)
+				timeOut(s, "invoicing-1", time.Minute)
+				time.Sleep(time.Minute)
+				mustBeDue(s, "after the timeout", c.due...)
+				namesID := func(a diagnose.Alert) bool { return a.Name == timeoutTicket && strings.Contains(a.Detail, sentence) }
+				if alerts := s.Alerts(""); slices.ContainsFunc(alerts, namesID) != (c.due != nil) {
+					t.Errorf("want %q only in a ticket that is due: %+v", sentence, alerts)
+				}
+				for _, selection := range []string{"--transactional-id=invoicing-1", "--topic=shop.orders"} {
+					s.DiagnoseExporter(selection).MustSay(t, 1, strings.ReplaceAll(sentence, " ", `\s+`))
+				}
+				s.DiagnoseExporter("--transactional-id=invoicing-0").MustSay(t, 0)
+				time.Sleep(10 * time.Minute)
+				s.DiagnoseExporter("--transactional-id=invoicing-1").MustSay(t, 0)
+			})
+		})
+	}
+}
+
+func TestADeniedDefaultLogIsNoError(t *testing.T) {
+	for name, withheld := range harness.LogDenials {
+		t.Run(name, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				s, exporter := newDefaultLog(t, withheld)
+				time.Sleep(time.Hour)
+				p := s.Await(harness.Has(harness.Samples{harness.TxnLogSuccess: 0, harness.SweepSuccess: 1, harness.DeniedErrors: 0, `lso_exporter_sweeps_total{result="partial"}`: 0}))
+				if _, found := p[invoicingCommits]; found {
+					t.Errorf("%s has a sample", invoicingCommits)
+				}
+				if warned, incomplete := exporter.Logged("lacks the Read ACL on __transaction_state"), exporter.Logged("sweep incomplete"); warned != 1 || incomplete != 0 {
+					t.Errorf("the log has %d warnings and %d incomplete sweeps, want 1 and 0", warned, incomplete)
+				}
+				s.DiagnoseExporter("--application=invoicing").MustSay(t, 2, `^UNKNOWN: `, `lacks\s+the\s+Read\s+ACL`)
+				s.DiagnoseExporter("--topic=shop.orders").MustSay(t, 0)
+				s.DiagnoseExporter("--setup").MustSay(t, 1, `An application aborts everything +no page: this principal may not`, `--operation Read --topic __transaction_state`)
+
+				timeOut(s, "payments-0", 3*time.Second)
+				s.Grant(harness.ReadLog)
+				time.Sleep(11 * time.Minute) // the retry comes in the first sweep after ten minutes
+				mustBeDue(s, "after the grant")
+				s.Transact(s.Producer("invoicing-0", time.Minute), kgo.TryCommit, time.Second)
+				s.Await(harness.Has(harness.Samples{harness.TxnLogSuccess: 1, invoicingCommits: 1}))
+
+				s.Revoke(harness.ReadLog)
+				time.Sleep(time.Minute)
+				if _, found := s.Await(harness.Has(harness.Samples{harness.TxnLogSuccess: 0, harness.DeniedErrors: 0}))[invoicingCommits]; found {
+					t.Errorf("%s keeps its old value", invoicingCommits)
+				}
+			})
+		})
+	}
+}
+
+// Brokers log each denied request. An hour has 360 sweeps.
+func TestARefusedDefaultLogIsRetriedRarely(t *testing.T) {
+	const attempts, brokers = 6, 3
+	for name, c := range map[string]struct {
+		withheld []string
+		hidden   bool
+		api      string
+		want     float64
+	}{
+		"unreadable": {withheld: harness.LogDenials["unreadable"], api: "Fetch", want: attempts * brokers},
+		"unlisted":   {withheld: harness.LogDenials["hidden"], api: "Metadata", want: attempts},
+		"hidden":     {hidden: true, api: "Metadata", want: attempts},
+	} {
+		t.Run(name, func(t *testing.T) {
+			harness.InDirectory(t, func(t *testing.T) {
+				s := harness.NewSecured(t, harness.AllACLsBut(c.withheld...)...)
+				s.Transact(s.Producer("invoicing-0", time.Minute), kgo.TryCommit, time.Second)
+				if c.hidden {
+					harness.HideLog(t, s.Cluster)
+				}
+				byDefault, without := harness.NewSite(t, s.Cluster), harness.NewSite(t, s.Cluster, harness.WithoutLog)
+				time.Sleep(59*time.Minute + 5*time.Second) // between two sweeps
+				sent := func(exporter *harness.Site) (n float64) {
+					for series, value := range exporter.Await(harness.Has(harness.Samples{harness.SweepSuccess: 1})) {
+						if strings.HasPrefix(series, `lso_exporter_requests_total{api="`+c.api) {
+							n += value
+						}
+					}
+					return n
+				}
+				const jitter = 2 // by which the two exporters' numbers of sweeps can differ
+				if further := sent(byDefault) - sent(without); math.Abs(further-c.want) > jitter {
+					t.Errorf("the collector sent %v %s requests, want about %v", further, c.api, c.want)
+				}
+			})
+		})
+	}
+}
+
+// The tickets on an exporter follow from its errors and its incomplete sweeps.
+func TestTheDefaultLogAddsNoErrorOnHostedServices(t *testing.T) {
+	for _, vendor := range simbroker.Vendors() {
+		for log, hidden := range map[string]bool{"visible": false, "hidden": true} {
+			t.Run(vendor+" "+log, func(t *testing.T) {
+				harness.InDirectory(t, func(t *testing.T) {
+					s := harness.NewSecuredWith(t, vendor, map[string]string{"allow.everyone.if.no.acl.found": "true"})
+					if hidden {
+						harness.HideLog(t, s.Cluster)
+					}
+					byDefault, without := harness.NewSite(t, s.Cluster), harness.NewSite(t, s.Cluster, harness.WithoutLog)
+					if vendor != "event-hubs" { // it has no transactions
+						s.Transact(s.Producer("invoicing-0", time.Minute), kgo.TryCommit, time.Minute)
+					}
+					time.Sleep(time.Minute)
+					got := byDefault.Await(harness.Has(harness.Samples{harness.SweepSuccess: 1}))
+					for series, want := range without.Await(harness.Has(harness.Samples{harness.SweepSuccess: 1})) {
+						ofErrors := strings.HasPrefix(series, "lso_exporter_errors_total") || series == `lso_exporter_sweeps_total{result="partial"}`
+						if ofErrors && want == 0 && got[series] != 0 {
+							t.Errorf("%s is %v", series, got[series])
+						}
+					}
+					if alerts := byDefault.Alerts(""); len(alerts) > 0 {
+						t.Errorf("it has the alerts %+v", alerts)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestSetupAdvisesTheLogToAnExporterWithAFilter(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s, _ := newDefaultLog(t, nil, `--topics.include=shop\..*`)
+		s.DiagnoseExporter("--setup").MustSay(t, 1, `An application aborts everything +off: a filter on topics or groups`, `Set\s+collectors.txnlog\s+to\s+true`)
+	})
+}
+
+// A command sees a few seconds of the log, so it must not claim to have checked the producers.
+func TestADiagnosisLeavesTheDefaultLogOff(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s, _ := newDefaultLog(t, nil)
+		s.Diagnose("--topic=shop.orders").MustSay(t, 0, `quick\s+aborts\s+and\s+fencing\s+are\s+not\s+read`)
+	})
+}
+
+func TestAReloadMakesTheLogRequired(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s := harness.NewSecured(t, harness.AllACLsBut(harness.ReadLog)...)
+		s.Transact(s.Producer("invoicing-0", time.Minute), kgo.TryCommit, time.Second)
+		r := harness.NewReloading(t, s.Cluster, harness.ReloadBase)
+		r.Await(harness.Has(harness.Samples{harness.TxnLogSuccess: 0, harness.SweepSuccess: 1}))
+		r.Reload(harness.ReloadBase+"collectors: {txnlog: true}", harness.Reloaded)
+		r.Await(harness.Has(harness.Samples{harness.TxnLogSuccess: 0, harness.SweepSuccess: 0}))
+		r.Reload(harness.ReloadBase, harness.Reloaded)
+		r.Await(harness.Has(harness.Samples{harness.TxnLogSuccess: 0, harness.SweepSuccess: 1}))
+	})
+}
