@@ -46,11 +46,11 @@ var alertSources = []source{
 		Meaning: "Age of the problem behind an alert. The label due is the exporter's verdict, and the labels hold the alert's text. Labels that do not apply are empty. The one series without an alertname is no alert: it is always 0, and shows that this metric reaches the rules.",
 		Sparse:  "while an alert is due or can become due, and without an alertname while lso_exporter_alerts_current is 1",
 	}, func(o *objects, add emit) {
-		if o.decided.Current {
+		if o.Alerts.Current {
 			add(0, canary()...)
 		}
 		var values []string
-		for _, a := range o.alerts {
+		for _, a := range o.shownAlerts {
 			values = append(values[:0], joinedBy(a)...)
 			values = append(values, a.Name, a.Severity(), a.Group, a.Topic, a.Partition, a.Broker, a.Objective, a.Application())
 			values = append(values, strconv.FormatBool(a.State == alert.Due), ifTrue(a.Configured), shardLabel(o.shard))
@@ -66,7 +66,7 @@ var alertSources = []source{
 		Meaning: "Value of kafka_alert_seconds from which this exporter finds the alert due, or +Inf if it never does. With witnessed=true, the rules continue no earlier wait or alert.",
 		Sparse:  "while an alert is due, or can become due",
 	}, func(o *objects, add emit) {
-		for _, a := range o.alerts {
+		for _, a := range o.shownAlerts {
 			dueAfter := math.Inf(1)
 			if a.DueAfter != condition.Never {
 				dueAfter = a.DueAfter.Seconds()
@@ -80,8 +80,8 @@ var alertSources = []source{
 		Meaning: "Value of kafka_alert_due_after_seconds that was learned or declared for a group or application. The rules apply it to the alerts with the same label subject, which only an exporter that has not learned it sets. A limit with the label pause applies to kafka_alert_pause_seconds, and 0 withdraws it.",
 		Sparse:  "for known groups and slow applications",
 	}, func(o *objects, add emit) {
-		for _, key := range slices.Sorted(maps.Keys(o.conditions.Limits)) {
-			l := o.conditions.Limits[key]
+		for _, key := range slices.Sorted(maps.Keys(o.Conditions.Limits)) {
+			l := o.Conditions.Limits[key]
 			var pause, started string
 			if !l.Started.IsZero() {
 				pause, started = key, l.Started.UTC().Format(hourLayout)
@@ -95,7 +95,7 @@ var alertSources = []source{
 		Meaning: "Length of the group's pause behind an alert. The rules do not begin the alert while it is below a remembered kafka_alert_limit_seconds with the same label pause.",
 		Sparse:  "for a waiting group's alerts, in an exporter's first three days",
 	}, func(o *objects, add emit) {
-		for _, a := range o.alerts {
+		for _, a := range o.shownAlerts {
 			if a.Pause.Key != "" {
 				add(a.Pause.For.Seconds(), append(joinedBy(a), ifTrue(a.Witnessed()), a.Pause.Key)...)
 			}
@@ -107,8 +107,8 @@ var alertSources = []source{
 		Meaning: "End of the offsets after a group's committed offset that hold no record, or that got a ticket as possible markers. The rules remember it for the next exporter.",
 		Sparse:  "for two or more such offsets that are deleted, and for up to 1,000 idle partitions",
 	}, func(o *objects, add emit) {
-		for _, key := range slices.Sorted(maps.Keys(o.conditions.Cleared)) {
-			b := o.conditions.Cleared[key]
+		for _, key := range slices.Sorted(maps.Keys(o.Conditions.Cleared)) {
+			b := o.Conditions.Cleared[key]
 			add(float64(b.End), key, b.Group)
 		}
 	}, "subject", "group"),
@@ -118,7 +118,7 @@ var alertSources = []source{
 		Meaning: "End of the deleted offsets behind an alert on loss, for each partition. The rules do not begin the alert if none exceeds the remembered kafka_alert_cleared_offset with the same label subject.",
 		Sparse:  "if the committed offsets are older than the exporter",
 	}, func(o *objects, add emit) {
-		for _, a := range o.alerts {
+		for _, a := range o.shownAlerts {
 			for _, b := range a.Gaps {
 				add(float64(b.End), joinedBy(a)[0], b.Key)
 			}
@@ -130,7 +130,7 @@ var alertSources = []source{
 		Meaning: "1 if the undelivered records of a transaction were delivered, needed no copy, were given up or were deleted. The labels are those of their page in kafka_alert_seconds. The rules raise a ticket if that page ends without this series.",
 		Sparse:  "for 10 minutes after the exporter has seen it",
 	}, func(o *objects, add emit) {
-		for _, a := range settledPages(o.views[0].object) {
+		for _, a := range settledPages(o.View) {
 			joined := joinedBy(&a)
 			add(1, joined[0], joined[1])
 		}
@@ -219,21 +219,20 @@ func shardLabel(s shard.Shard) string {
 // application and group, so that the limit costs nobody a notification.
 const maxAlerts = 10_000
 
-// setAlerts lists the alerts that have series.
-func (o *objects) setAlerts(decided *alert.Set) {
-	o.decided = decided
-	for i := range decided.All {
-		a := &decided.All[i]
+// addAlerts lists the alerts that have series.
+func (o *objects) addAlerts() {
+	for i := range o.Alerts.All {
+		a := &o.Alerts.All[i]
 		if a.Forwarded() && (a.Kind.Level != condition.Partition || o.shard.Owns(a.Topic)) {
-			o.alerts = append(o.alerts, a)
+			o.shownAlerts = append(o.shownAlerts, a)
 		}
 	}
-	if len(o.alerts) <= maxAlerts {
+	if len(o.shownAlerts) <= maxAlerts {
 		return
 	}
 	type notification struct{ name, application, group string }
 	first := make(map[notification]*alert.Alert)
-	for _, a := range o.alerts {
+	for _, a := range o.shownAlerts {
 		n := notification{a.Name, a.Application(), a.Group}
 		first[n] = cmp.Or(first[n], a)
 	}
@@ -243,7 +242,7 @@ func (o *objects) setAlerts(decided *alert.Set) {
 		}
 		return 1
 	}
-	kept := keepFirst(o.alerts, max(maxAlerts, len(first)), func(a, b *alert.Alert) int { return rank(a) - rank(b) })
-	o.noteCut("kafka_alert_seconds", len(o.alerts)-len(kept))
-	o.alerts = kept
+	kept := keepFirst(o.shownAlerts, max(maxAlerts, len(first)), func(a, b *alert.Alert) int { return rank(a) - rank(b) })
+	o.countCut("kafka_alert_seconds", len(o.shownAlerts)-len(kept))
+	o.shownAlerts = kept
 }

@@ -13,12 +13,12 @@ var auditSources = []source{
 		func(c *lag.Check, add emit) { add(1, string(c.Name), string(c.Result), c.Value) }),
 }
 
-// setChecks lists the checks of the view's audit.
-func (o *objects) setChecks(audit *lag.Audit) {
+// addChecks lists the checks of the view's audit.
+func (o *objects) addChecks(audit *lag.Audit) {
 	if audit == nil {
 		return
 	}
 	for i := range audit.Checks {
-		o.checks = append(o.checks, labelled[*lag.Check]{&audit.Checks[i], o.base})
+		o.checks = append(o.checks, labelled[*lag.Check]{&audit.Checks[i], o.commonLabels})
 	}
 }

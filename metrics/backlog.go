@@ -43,7 +43,7 @@ func (o *objects) backlogs(yield func(labelled[backlog]) bool) {
 	of := func(l labelled[groupOnTopic], rows []lag.GroupPartitionView, partition *label) bool {
 		g, t := l.object.group, l.object.topic
 		b := backlog{unread: condition.Unread{Offsets: lag.Known[lag.Count](0), Age: lag.Known[time.Duration](0)}}
-		if !o.conditions.Retired[g.Name] {
+		if !o.Conditions.Retired[g.Name] {
 			b.unread = condition.UnreadOf(t, rows)
 		}
 		// A share group has no totals. The rules ignore a sidecar's total while another has partitions.
@@ -54,7 +54,7 @@ func (o *objects) backlogs(yield func(labelled[backlog]) bool) {
 		sortPairs(labels)
 		return yield(labelled[backlog]{b, labels})
 	}
-	for _, l := range o.backlogged {
+	for _, l := range o.withBacklog {
 		t := l.object.topic
 		whole := o.rollup.hasGroupTotals(l.object.group.Name, t.Topic)
 		if whole && !of(l, t.Partitions, wholeTopic) {

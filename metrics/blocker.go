@@ -20,7 +20,7 @@ const blockingTransactionInfo = "kafka_partition_blocking_transaction_info"
 func ofBlocked(m Metric, samples func(*lag.PartitionView, emit), extra ...string) source {
 	m.Collector = "transactions"
 	m.Sparse = "while the partition has a blocking transaction"
-	return declare(m, partitionLabels, extra, func(o *objects) []labelled[*lag.PartitionView] { return o.blocked }, samples)
+	return declare(m, partitionLabels, extra, func(o *objects) []labelled[*lag.PartitionView] { return o.withBlocker }, samples)
 }
 
 // blockerSources are the metrics of transactions that hold partitions.
@@ -31,7 +31,7 @@ var blockerSources = []source{
 		Sparse:  "while the partition has a blocking transaction that is not ordinary for it",
 	}, partitionLabels,
 		[]string{"transactional_id", "producer_id", "producer_epoch", "coordinator", "verdict", "reason", "age_source"},
-		func(o *objects) []labelled[*lag.PartitionView] { return o.named },
+		func(o *objects) []labelled[*lag.PartitionView] { return o.withNamedBlocker },
 		func(p *lag.PartitionView, add emit) {
 			b := p.Blocker
 			id, epoch, coordinator := "", "", ""
@@ -72,7 +72,7 @@ var blockerSources = []source{
 		Name: "kafka_partition_usual_transaction_seconds", Type: Gauge, Unit: "seconds", Collector: "transactions",
 		Meaning: "Usual transaction duration of the application that last held the partition: learned, or set by transactions.durations.",
 		Sparse:  "for applications whose transactions regularly outlast transactions.look_up_after; with granularity compact, 90s",
-	}, partitionLabels, []string{"application"}, func(o *objects) []labelled[*lag.PartitionView] { return o.cadenced },
+	}, partitionLabels, []string{"application"}, func(o *objects) []labelled[*lag.PartitionView] { return o.withUsualDuration },
 		func(p *lag.PartitionView, add emit) {
 			usual, _ := p.UsualTransaction.Get()
 			add(usual.Seconds(), p.Application)
@@ -90,7 +90,7 @@ func (o *objects) namesBlocker(topic string, p *lag.PartitionView) bool {
 	if o.transactionInTrouble(topic, p) {
 		return true
 	}
-	if stall := o.conditions.Find(condition.Stalled, condition.OfPartition(topic, p.Number)); stall != nil {
+	if stall := o.Conditions.Find(condition.Stalled, condition.OfPartition(topic, p.Number)); stall != nil {
 		return stall.Concern != condition.Ordinary
 	}
 	return !p.UsualTransaction.IsKnown()
@@ -109,24 +109,24 @@ func (o *objects) nameDeniedLookup(t *lag.TopicView) {
 			continue
 		}
 		if !o.showsPartition(t.Name, p) {
-			o.named = append(o.named, o.withLabels(t.Name, p))
+			o.withNamedBlocker = append(o.withNamedBlocker, o.withLabels(t.Name, p))
 		}
 		return
 	}
 }
 
-// setBlocked lists the partitions with a blocker, and applies MaxBlockingTransactions.
-func (o *objects) setBlocked() {
+// addBlockers lists the partitions with a blocker, and applies MaxBlockingTransactions.
+func (o *objects) addBlockers() {
 	for _, l := range o.partitions {
 		if l.object.Blocker != nil {
-			o.blocked = append(o.blocked, l)
+			o.withBlocker = append(o.withBlocker, l)
 		}
 	}
-	o.noteCut(blockingTransactionInfo, len(o.named)-MaxBlockingTransactions)
-	o.named = keepFirst(o.named, MaxBlockingTransactions, func(a, b labelled[*lag.PartitionView]) int {
+	o.countCut(blockingTransactionInfo, len(o.withNamedBlocker)-MaxBlockingTransactions)
+	o.withNamedBlocker = keepFirst(o.withNamedBlocker, MaxBlockingTransactions, func(a, b labelled[*lag.PartitionView]) int {
 		return cmp.Compare(b.object.Blocker.Age, a.object.Blocker.Age)
 	})
-	for _, l := range o.named {
-		o.note("transactional_id", l.object.Blocker.TransactionalID)
+	for _, l := range o.withNamedBlocker {
+		o.countIfAltered("transactional_id", l.object.Blocker.TransactionalID)
 	}
 }

@@ -27,7 +27,7 @@ var clusterSources = []source{
 	declare(Metric{
 		Name: "kafka_topic_info", Type: Gauge,
 		Meaning: "Always 1. The topic ID, if the broker has one, and whether the topic is internal.",
-	}, []string{"topic"}, []string{"topic_id", "internal"}, func(o *objects) []labelled[*lag.TopicView] { return o.topics },
+	}, []string{"topic"}, []string{"topic_id", "internal"}, func(o *objects) []labelled[*lag.TopicView] { return o.topicsWithTotals },
 		func(t *lag.TopicView, add emit) { add(1, topicID(t.ID), strconv.FormatBool(t.Internal)) }),
 }
 

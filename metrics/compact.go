@@ -15,7 +15,7 @@ import (
 // partition is unknown.
 func ofTopicTotal(name, unit, meaning string, fold func(total float64, p *lag.PartitionView) float64) source {
 	m := Metric{Name: name, Type: Gauge, Unit: unit, Meaning: meaning, Collector: "offsets"}
-	return declare(m, []string{"topic"}, nil, func(o *objects) []labelled[*lag.TopicView] { return o.topics },
+	return declare(m, []string{"topic"}, nil, func(o *objects) []labelled[*lag.TopicView] { return o.topicsWithTotals },
 		func(t *lag.TopicView, add emit) {
 			total := 0.0
 			for i := range t.Partitions {
@@ -34,7 +34,7 @@ func ofTopicTotal(name, unit, meaning string, fold func(total float64, p *lag.Pa
 // partition is known.
 func ofTopicTime(name, meaning string, total func(*lag.TopicView) float64) source {
 	m := Metric{Name: name, Type: Counter, Unit: "seconds", Meaning: meaning, Collector: "offsets"}
-	return declare(m, []string{"topic"}, nil, func(o *objects) []labelled[*lag.TopicView] { return o.topics },
+	return declare(m, []string{"topic"}, nil, func(o *objects) []labelled[*lag.TopicView] { return o.topicsWithTotals },
 		func(t *lag.TopicView, add emit) {
 			if slices.ContainsFunc(t.Partitions, func(p lag.PartitionView) bool { return p.LastStable.IsKnown() }) {
 				add(total(t))
@@ -79,10 +79,10 @@ var compactSources = []source{
 
 // detailedRows yields the partitions of groups whose offsets are shown.
 func (o *objects) detailedRows() iter.Seq[labelled[*lag.GroupPartitionView]] {
-	if len(o.troubledRows) == 0 { // the default granularity has too many rows to copy for each metric
+	if len(o.rowsInTrouble) == 0 { // the default granularity has too many rows to copy for each metric
 		return o.partitionsOf(o.fullRows)
 	}
-	return o.partitionsOf(slices.Concat(o.fullRows, o.troubledRows))
+	return o.partitionsOf(slices.Concat(o.fullRows, o.rowsInTrouble))
 }
 
 // countedRows yields the partitions whose readable lag is shown. The compact profile omits a
@@ -94,7 +94,7 @@ func (o *objects) countedRows() iter.Seq[labelled[*lag.GroupPartitionView]] {
 				return
 			}
 		}
-		for p := range o.partitionsOf(o.troubledRows) {
+		for p := range o.partitionsOf(o.rowsInTrouble) {
 			if !p.object.ReadableExpires && !yield(p) {
 				return
 			}
@@ -105,7 +105,7 @@ func (o *objects) countedRows() iter.Seq[labelled[*lag.GroupPartitionView]] {
 // inTrouble reports whether a subject has a condition of some kinds that needs attention.
 func (o *objects) inTrouble(subject condition.Subject, kinds ...*condition.Kind) bool {
 	return slices.ContainsFunc(kinds, func(k *condition.Kind) bool {
-		c := o.conditions.Find(k, subject)
+		c := o.Conditions.Find(k, subject)
 		return c != nil && c.Concern == condition.Trouble
 	})
 }
@@ -147,13 +147,13 @@ func (o *objects) limitCompact() {
 		}
 		return l.object.OpenFor() / time.Minute // the same for the partitions of one transaction
 	}
-	o.noteCut("kafka_partition_leader", len(o.partitions)-maxCompactPartitions)
+	o.countCut("kafka_partition_leader", len(o.partitions)-maxCompactPartitions)
 	o.partitions = keepFirst(o.partitions, maxCompactPartitions, func(a, b labelled[*lag.PartitionView]) int { return cmp.Compare(urgency(b), urgency(a)) })
 
-	o.troubledRows = o.limitRows("kafka_group_partition_lso_lag", o.troubledRows)
-	o.statedRows = o.limitRows("kafka_group_partition_state", o.statedRows)
-	o.noteCut("kafka_group_partition_pending_offset_commit_seconds", len(o.pending)-maxCompactRows)
-	o.pending = keepFirst(o.pending, maxCompactRows, func(a, b labelled[*lag.PendingCommit]) int { return cmp.Compare(b.object.For, a.object.For) })
+	o.rowsInTrouble = o.limitRows("kafka_group_partition_lso_lag", o.rowsInTrouble)
+	o.rowsWithState = o.limitRows("kafka_group_partition_state", o.rowsWithState)
+	o.countCut("kafka_group_partition_pending_offset_commit_seconds", len(o.pendingCommits)-maxCompactRows)
+	o.pendingCommits = keepFirst(o.pendingCommits, maxCompactRows, func(a, b labelled[*lag.PendingCommit]) int { return cmp.Compare(b.object.For, a.object.For) })
 }
 
 // limitRows keeps the first runs that fit, and counts the others for a metric.
@@ -161,7 +161,7 @@ func (o *objects) limitRows(metric string, runs []rowRun) []rowRun {
 	left := maxCompactRows
 	return slices.DeleteFunc(runs, func(run rowRun) bool {
 		if len(run.object) > left {
-			o.noteCut(metric, len(run.object))
+			o.countCut(metric, len(run.object))
 			return true
 		}
 		left -= len(run.object)

@@ -14,7 +14,7 @@ import (
 // the rules remove duplicates.
 func ofConditions(m Metric, samples func(*objects, emit), labels ...string) source {
 	m.Type = Gauge
-	s := declare(m, nil, labels, func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.base}} }, samples)
+	s := declare(m, nil, labels, func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.commonLabels}} }, samples)
 	s.everyScope = true
 	return s
 }
@@ -43,7 +43,7 @@ var conditionSources = []source{
 		Meaning: "How long something has been wrong with a partition, group, application or broker. The label condition says what. Labels that do not apply are empty.",
 		Sparse:  "while the condition holds, for an ordinary transaction only after 90s, and as 0 for five minutes after aborting or fencing",
 	}, func(o *objects, add emit) {
-		for _, c := range o.exported {
+		for _, c := range o.shownConditions {
 			shown, deadline, topicID := *c, "", ""
 			if !o.identifies(c) {
 				shown.Episode, shown.TopicID, shown.Detail = "", lag.TopicID{}, ""
@@ -88,18 +88,18 @@ func (o *objects) identifies(c *condition.Condition) bool {
 	return c.Concern == condition.Trouble || c.Concern == condition.Unfamiliar && !o.rollup.replaces(c.Subject)
 }
 
-// setConditions lists the conditions that have a series.
-func (o *objects) setConditions() {
+// addConditions lists the conditions that have a series.
+func (o *objects) addConditions() {
 	var trouble, others []*condition.Condition
-	for i := range o.conditions.All {
-		switch c := &o.conditions.All[i]; {
+	for i := range o.Conditions.All {
+		switch c := &o.Conditions.All[i]; {
 		case c.Kind.Level == condition.Partition && !o.shard.Owns(c.Topic):
 		case c.Dormant() && (c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds):
 			// The rules compare the backlog themselves. They need these only for its members.
 		case (c.Kind == condition.MayBeStopped || c.Kind == condition.NotCommitting) && !c.Due():
 		case c.Affects != outage.SomePartitions: // every fault has the narrower condition too
 		case !c.Kind.OfTransaction && c.Kind != condition.PendingCommit:
-			o.exported = append(o.exported, c)
+			o.shownConditions = append(o.shownConditions, c)
 		case c.Concern == condition.Trouble:
 			trouble = append(trouble, c)
 		case o.identifies(c), c.For >= condition.Brief:
@@ -107,6 +107,6 @@ func (o *objects) setConditions() {
 		}
 	}
 	limited := slices.Concat(limitConditions(trouble, maxTrouble), limitConditions(others, maxOthers))
-	o.noteCut("kafka_condition_seconds", len(trouble)+len(others)-len(limited))
-	o.exported = append(limited, o.exported...)
+	o.countCut("kafka_condition_seconds", len(trouble)+len(others)-len(limited))
+	o.shownConditions = append(limited, o.shownConditions...)
 }

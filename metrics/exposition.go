@@ -42,7 +42,7 @@ func (e *Exposition) Succeed(options Options) *Exposition {
 	self.forget(options.Without)
 	next := newExposition(options, self)
 	if last := e.page.Load(); last != nil {
-		next.show(last.Result, last)
+		next.show(last.objects.Result, last)
 	}
 	return next
 }
@@ -116,7 +116,7 @@ func (e *Exposition) Series(granularity Granularity) (n int) {
 	}
 	if options := e.options; granularity != options.Granularity {
 		options.Granularity = granularity
-		p = newPage(p.Result, &options, &e.Self.log.applications)
+		p = newPage(p.objects.Result, &options, &e.Self.log.applications)
 	}
 	p = p.with(nil)
 	for i := range sources {
@@ -128,7 +128,7 @@ func (e *Exposition) Series(granularity Granularity) (n int) {
 // current returns the page to serve, or nil if the view is missing or expired.
 func (e *Exposition) current() *page {
 	p := e.page.Load()
-	if p == nil || p.View.Expired(e.options.Now()) {
+	if p == nil || p.objects.View.Expired(e.options.Now()) {
 		return nil
 	}
 	return p
@@ -170,7 +170,7 @@ func (e *Exposition) makeRoom(p *page, own ownSamples) *page {
 
 // gatherLog returns the transaction log metrics, unless there is no current data.
 func (e *Exposition) gatherLog() ([]*dto.MetricFamily, error) {
-	if p := e.current(); p == nil || p.View.Failure != "" {
+	if p := e.current(); p == nil || p.objects.View.Failure != "" {
 		return nil, nil
 	}
 	return e.Self.log.registry.Gather()
@@ -213,18 +213,18 @@ func (c *pageCollector) Collect(samples chan<- prometheus.Metric) {
 	}
 	success := 0.0
 	if last := c.exposition.page.Load(); last != nil {
-		gauge(c.timestamp, float64(last.View.Ended.UnixMilli())/1000)
-		if last.View.Complete() && c.exposition.current() != nil {
+		gauge(c.timestamp, float64(last.objects.View.Ended.UnixMilli())/1000)
+		if last.objects.View.Complete() && c.exposition.current() != nil {
 			success = 1
 		}
 	}
 	gauge(c.success, success)
 	shown := c.exposition.current()
 	if shown == nil {
-		shown = &page{objects: &objects{decided: &alert.Set{}}}
+		shown = &page{objects: &objects{Result: judge.Result{Alerts: &alert.Set{}}}}
 	}
 	current := 0.0
-	if shown.objects.decided.Current {
+	if shown.objects.Alerts.Current {
 		current = 1
 	}
 	gauge(c.current, current, shardLabel(c.exposition.options.Shard), "true")

@@ -12,10 +12,10 @@ import (
 // has it too, for its own partitions.
 func ofForecast(m Metric, samples func(*objects, *forecast.Forecast, emit), extra ...string) source {
 	m.Collector = "groups"
-	s := declare(m, nil, slices.Concat(groupTopicLabels, extra), func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.base}} },
+	s := declare(m, nil, slices.Concat(groupTopicLabels, extra), func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.commonLabels}} },
 		func(o *objects, add emit) {
 			var all []string
-			for _, f := range o.conditions.Forecasts.All {
+			for _, f := range o.Conditions.Forecasts.All {
 				samples(o, f, func(value float64, values ...string) {
 					all = append(all[:0], f.Group, f.Topic)
 					all = append(all, values...)
@@ -29,7 +29,7 @@ func ofForecast(m Metric, samples func(*objects, *forecast.Forecast, emit), extr
 
 // atRisk reports whether a group may soon skip records.
 func (o *objects) atRisk(f *forecast.Forecast) bool {
-	return o.conditions.Holds(condition.RetentionNear, condition.Subject{Group: f.Group, Topic: f.Topic})
+	return o.Conditions.Holds(condition.RetentionNear, condition.Subject{Group: f.Group, Topic: f.Topic})
 }
 
 // forecastSources are the metrics of package forecast.
@@ -70,10 +70,10 @@ var forecastSources = []source{
 	atLevel(perTopic, declare(Metric{
 		Name: "kafka_group_topic_backlog", Type: Gauge, Unit: "offsets", Collector: "groups",
 		Meaning: "Work that more replicas could do, for autoscalers. Records behind an open transaction and known markers count 0. So does a topic that the group has left. At least 1 while a partition has no committed offset. Absent if any partition is unknown.",
-	}, nil, groupTopicLabels, func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.base}} }, func(o *objects, add emit) {
+	}, nil, groupTopicLabels, func(o *objects) []labelled[*objects] { return []labelled[*objects]{{o, o.commonLabels}} }, func(o *objects, add emit) {
 		for _, l := range o.groups {
 			for t := range l.object.AllTopics {
-				if backlog, known := forecast.Backlog(o.views[0].object, l.object, t).Get(); known {
+				if backlog, known := forecast.Backlog(o.View, l.object, t).Get(); known {
 					add(float64(backlog), l.object.Name, t.Topic)
 				}
 			}

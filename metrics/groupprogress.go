@@ -24,7 +24,7 @@ func ofShare(m Metric, samples func(*lag.ShareView, emit)) source {
 // ofPending declares a metric of each pending commit of a group.
 func ofPending(m Metric, samples func(*lag.PendingCommit, emit)) source {
 	m.Collector = "groups"
-	s := declare(m, groupPartitionLabels, nil, func(o *objects) []labelled[*lag.PendingCommit] { return o.pending }, samples)
+	s := declare(m, groupPartitionLabels, nil, func(o *objects) []labelled[*lag.PendingCommit] { return o.pendingCommits }, samples)
 	s.level = perPartition
 	return s
 }

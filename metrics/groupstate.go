@@ -15,7 +15,7 @@ var groupStateSources = []source{
 		Meaning: "Always 1. State of the group on the topic: the first of its partitions' states in the order ahead, lost, blocked, stopped, undetermined, consuming, caught_up, inactive. No sample while a partition is unknown and no other shows a problem.",
 	}, groupTopicLabels, []string{"state"},
 		func(o *objects) []labelled[*lag.GroupTopicView] {
-			return slices.Concat(o.groupTopics, o.statedTopics)
+			return slices.Concat(o.groupTopicsWithTotals, o.topicsWithOnlyAState)
 		},
 		func(t *lag.GroupTopicView, add emit) {
 			if t.State != "" {
@@ -28,7 +28,7 @@ var groupStateSources = []source{
 		Meaning: "Always 1. State of the group on the partition, with the values of kafka_group_topic_state.",
 		Sparse:  "for the state stopped, for an inactive backlog on a blocked topic, or in a sidecar that has no total for the topic",
 	}, groupPartitionLabels, []string{"state"},
-		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] { return o.partitionsOf(o.statedRows) },
+		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] { return o.partitionsOf(o.rowsWithState) },
 		func(p *lag.GroupPartitionView, add emit) { add(1, string(p.State)) })),
 
 	ofGroup(Metric{
@@ -54,8 +54,8 @@ func atLevel(l level, s source) source {
 	return s
 }
 
-// setGroupStates lists the objects of groupStateSources.
-func (o *objects) setGroupStates() {
+// addGroupStates lists the objects of groupStateSources.
+func (o *objects) addGroupStates() {
 	for _, group := range o.groups {
 		g := group.object
 		for i := range g.Topics {
@@ -65,7 +65,7 @@ func (o *objects) setGroupStates() {
 		for i := range g.ShareTopics {
 			t := &g.ShareTopics[i]
 			labels := o.labels(o.pair("group", g.Name), o.topic(t.Topic))
-			o.backlogged = append(o.backlogged, labelled[groupOnTopic]{groupOnTopic{g, t}, labels})
+			o.withBacklog = append(o.withBacklog, labelled[groupOnTopic]{groupOnTopic{g, t}, labels})
 			o.addTopicState(g, t)
 			o.addPartitionStates(g, t, t.Partitions)
 		}
@@ -79,7 +79,7 @@ func (o *objects) setGroupStates() {
 
 func (o *objects) addTopicState(g *lag.GroupView, t *lag.GroupTopicView) {
 	if o.rollup.hasGroupTotals(g.Name, t.Topic) {
-		o.statedTopics = append(o.statedTopics, labelled[*lag.GroupTopicView]{t, o.labels(o.pair("group", g.Name), o.topic(t.Topic))})
+		o.topicsWithOnlyAState = append(o.topicsWithOnlyAState, labelled[*lag.GroupTopicView]{t, o.labels(o.pair("group", g.Name), o.topic(t.Topic))})
 	}
 }
 
@@ -103,9 +103,9 @@ func (o *objects) addPartitionStates(g *lag.GroupView, t *lag.GroupTopicView, ro
 			group, topic = o.pair("group", g.Name), o.topic(t.Topic)
 		}
 		if i != end {
-			o.statedRows = append(o.statedRows, rowRun{rows[i:i], o.labels(group, topic)})
+			o.rowsWithState = append(o.rowsWithState, rowRun{rows[i:i], o.labels(group, topic)})
 		}
-		run := &o.statedRows[len(o.statedRows)-1]
+		run := &o.rowsWithState[len(o.rowsWithState)-1]
 		run.object, end = run.object[:len(run.object)+1], i+1
 		o.partition(row.Partition) // so that concurrent scrapes only read the labels
 	}

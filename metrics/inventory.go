@@ -52,7 +52,7 @@ func inventoryOf(p *page) *inventory {
 		}
 		return known[id]
 	}
-	ranking := rankingOf(p.View, p.objects)
+	ranking := rankingOf(p.objects)
 	for i := range sources {
 		s := &sources[i]
 		var runs []run

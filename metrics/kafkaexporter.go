@@ -78,7 +78,7 @@ var kafkaExporterSources = []source{
 	compatible(declare(Metric{
 		Name: "kafka_topic_partitions", Type: Gauge, Unit: "partitions",
 		Meaning: "Partitions of the topic." + onlyCompatible,
-	}, []string{"topic"}, nil, func(o *objects) []labelled[*lag.TopicView] { return o.topics },
+	}, []string{"topic"}, nil, func(o *objects) []labelled[*lag.TopicView] { return o.topicsWithTotals },
 		func(t *lag.TopicView, add emit) {
 			if !t.Unreadable {
 				add(float64(len(t.Partitions)))
@@ -155,11 +155,11 @@ var kafkaExporterSources = []source{
 		func(g *lag.GroupView, add emit) { known(g.Members, add) })),
 }
 
-// setCompatible lists all partitions, also in the compact profile. kafka_exporter's dashboards and
+// addKafkaExporterObjects lists all partitions, also in the compact profile. kafka_exporter's dashboards and
 // rules sum them, so a subset would give wrong results.
-func (o *objects) setCompatible(view *lag.View) {
+func (o *objects) addKafkaExporterObjects(view *lag.View) {
 	if !o.rollup.compact {
-		o.compatiblePartitions, o.compatibleRows = o.partitions, o.fullRows
+		o.kafkaExporterPartitions, o.kafkaExporterRows = o.partitions, o.fullRows
 		return
 	}
 	for _, t := range view.Topics {
@@ -167,24 +167,24 @@ func (o *objects) setCompatible(view *lag.View) {
 			continue
 		}
 		for i := range t.Partitions {
-			o.compatiblePartitions = append(o.compatiblePartitions, o.withLabels(t.Name, &t.Partitions[i]))
+			o.kafkaExporterPartitions = append(o.kafkaExporterPartitions, o.withLabels(t.Name, &t.Partitions[i]))
 		}
 	}
-	o.compatibleRows = slices.Clone(o.fullRows)
-	for _, t := range o.groupTopics {
-		o.compatibleRows = append(o.compatibleRows, o.rowsOf(t))
+	o.kafkaExporterRows = slices.Clone(o.fullRows)
+	for _, t := range o.groupTopicsWithTotals {
+		o.kafkaExporterRows = append(o.kafkaExporterRows, o.rowsOf(t))
 	}
 }
 
 func ofEveryPartition(m Metric, samples func(*lag.PartitionView, emit)) source {
-	return declare(m, partitionLabels, nil, func(o *objects) []labelled[*lag.PartitionView] { return o.compatiblePartitions }, samples)
+	return declare(m, partitionLabels, nil, func(o *objects) []labelled[*lag.PartitionView] { return o.kafkaExporterPartitions }, samples)
 }
 
 func ofConsumerGroupPartition(m Metric, samples func(*lag.GroupPartitionView, emit)) source {
 	m.Collector = "groups"
 	s := declareSeq(m, []string{"consumergroup", "topic", "partition"}, nil,
 		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] {
-			return o.partitionsOf(asConsumerGroup(o.compatibleRows))
+			return o.partitionsOf(asConsumerGroup(o.kafkaExporterRows))
 		}, samples)
 	s.level = perPartition
 	return s
@@ -193,7 +193,7 @@ func ofConsumerGroupPartition(m Metric, samples func(*lag.GroupPartitionView, em
 func ofConsumerGroupTopic(m Metric, samples func(*lag.GroupTopicView, emit)) source {
 	m.Collector = "groups"
 	s := declare(m, []string{"consumergroup", "topic"}, nil,
-		func(o *objects) []labelled[*lag.GroupTopicView] { return asConsumerGroup(o.groupTopics) }, samples)
+		func(o *objects) []labelled[*lag.GroupTopicView] { return asConsumerGroup(o.groupTopicsWithTotals) }, samples)
 	s.level = perTopic
 	return s
 }

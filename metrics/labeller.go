@@ -5,28 +5,45 @@ import (
 	"strconv"
 )
 
+// A labeller makes the labels of one view's objects, and shares those that repeat.
+type labeller struct {
+	commonLabels   []*label // the cluster, where it is configured
+	topicLabels    map[string]*label
+	rarePartitions map[int32]*label // beyond usualPartitions
+	// altered counts the names that LabelValue alters, by label.
+	altered map[string]int
+}
+
+func newLabeller(options *Options, topics int) labeller {
+	l := labeller{topicLabels: make(map[string]*label, topics), rarePartitions: make(map[int32]*label), altered: make(map[string]int)}
+	if options.Cluster != "" {
+		l.commonLabels = []*label{l.pair(options.ClusterLabel, options.Cluster)}
+	}
+	return l
+}
+
 // labels returns the common labels followed by pairs, which must be sorted by name.
-func (o *objects) labels(pairs ...*label) []*label {
-	all := slices.Concat(o.base, pairs)
+func (l *labeller) labels(pairs ...*label) []*label {
+	all := slices.Concat(l.commonLabels, pairs)
 	sortPairs(all)
 	return all
 }
 
-func (o *objects) pair(name, value string) *label {
+func (l *labeller) pair(name, value string) *label {
 	shown, _ := LabelValue(value)
 	return newLabel(name, shown)
 }
 
-func (o *objects) number(name string, value int32) *label {
-	return o.pair(name, strconv.FormatInt(int64(value), 10))
+func (l *labeller) number(name string, value int32) *label {
+	return l.pair(name, strconv.FormatInt(int64(value), 10))
 }
 
 // topic returns the shared label of a topic. Scrapes are concurrent and must not call it.
-func (o *objects) topic(name string) *label {
-	if o.topicLabels[name] == nil {
-		o.topicLabels[name] = o.pair("topic", name)
+func (l *labeller) topic(name string) *label {
+	if l.topicLabels[name] == nil {
+		l.topicLabels[name] = l.pair("topic", name)
 	}
-	return o.topicLabels[name]
+	return l.topicLabels[name]
 }
 
 // usualPartitions are the labels of the first partition numbers.
@@ -37,22 +54,21 @@ var usualPartitions = func() (labels [256]*label) {
 	return labels
 }()
 
-// partition returns the shared label of a partition number.
-func (o *objects) partition(n int32) *label {
+// partition returns the shared label of a partition number. A scrape may call it only for a
+// number that objectsOf has asked for.
+func (l *labeller) partition(n int32) *label {
 	if n >= 0 && int(n) < len(usualPartitions) {
 		return usualPartitions[n]
 	}
-	l := o.numbers[n]
-	if l == nil {
-		l = o.number("partition", n)
-		o.numbers[n] = l
+	if l.rarePartitions[n] == nil {
+		l.rarePartitions[n] = l.number("partition", n)
 	}
-	return l
+	return l.rarePartitions[n]
 }
 
-// note counts a name that LabelValue alters.
-func (o *objects) note(label, name string) {
+// countIfAltered counts a name that LabelValue alters.
+func (l *labeller) countIfAltered(label, name string) {
 	if _, altered := LabelValue(name); altered {
-		o.altered[label]++
+		l.altered[label]++
 	}
 }

@@ -86,7 +86,7 @@ func (o *objects) addMembers(g *lag.GroupView) {
 	assignment, _ := g.Assignment.Get()
 	for _, t := range assignment {
 		for _, m := range o.memberTotals(g, t) {
-			o.note(clientIDLabel, m.clientID)
+			o.countIfAltered(clientIDLabel, m.clientID)
 			labels := o.labels(group, o.topic(t.Topic), o.pair(clientIDLabel, m.clientID), o.pair("member_host", m.host))
 			o.members = append(o.members, labelled[*memberTotal]{m, labels})
 		}

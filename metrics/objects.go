@@ -10,98 +10,78 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// objects holds the parts of a view that have samples, each with its labels.
+// objects holds the parts of one judged view that have samples, each with its labels. A metric's
+// declaration names the list that it reads. Scrapes are concurrent, so nothing may change after
+// objectsOf has returned.
 type objects struct {
-	views        []labelled[*lag.View]
-	clusters     []labelled[*lag.Cluster]
-	brokers      []labelled[*lag.Broker]
-	checks       []labelled[*lag.Check]
-	idCounts     []labelled[*lag.IDCount]
-	completing   []labelled[*lag.Completion]
-	topics       []labelled[*lag.TopicView] // those with totals
-	partitions   []labelled[*lag.PartitionView]
-	cadenced     []labelled[*lag.PartitionView] // with a usual transaction duration
-	blocked      []labelled[*lag.PartitionView] // held by a transaction
-	named        []labelled[*lag.PartitionView] // those whose blocker is named
-	groups       []labelled[*lag.GroupView]
-	groupTopics  []labelled[*lag.GroupTopicView] // those with totals
-	fullRows     []rowRun                        // the partitions that have every series
-	troubledRows []rowRun                        // those that the compact profile shows beside a total
-	backlogged   []labelled[groupOnTopic]        // with committed offsets, or of a share group
-	pending      []labelled[*lag.PendingCommit]
-	shares       []labelled[*lag.ShareView]
-	members      []labelled[*memberTotal]
+	judge.Result
+	labeller
+	clusterObjects
+	topicObjects
+	groupObjects
 
-	statedTopics []labelled[*lag.GroupTopicView] // with a state, but without committed offsets
-	statedRows   []rowRun                        // the partitions whose state is shown
+	shownConditions []*condition.Condition
+	shownAlerts     []*alert.Alert
 
-	// These are set only for kafka_exporter's metrics.
-	compatiblePartitions []labelled[*lag.PartitionView]
-	compatibleRows       []rowRun
-
-	conditions *condition.Set
-	exported   []*condition.Condition
-	decided    *alert.Set
-	alerts     []*alert.Alert // those that have series
-	rollup     rollup
-	shard      shard.Shard
-
-	// altered counts the altered values by label.
-	altered map[string]int
+	rollup rollup
+	shard  shard.Shard
 	// cut counts the series that a limit omits, by metric.
 	cut map[string]int
+}
 
-	topicLabels    map[string]*label
-	numbers        map[int32]*label // the labels of partitions beyond usualPartitions
-	partitionCount int              // including those that the compact profile omits
-	base           []*label         // cluster, where configured
+// clusterObjects belong to no topic or group.
+type clusterObjects struct {
+	views      []labelled[*lag.View]    // the one view
+	clusters   []labelled[*lag.Cluster] // empty if it is unknown, or belongs to another shard
+	brokers    []labelled[*lag.Broker]
+	checks     []labelled[*lag.Check]
+	idCounts   []labelled[*lag.IDCount]
+	completing []labelled[*lag.Completion]
 }
 
 // objectsOf lists the objects of a view. It panics if the view holds one twice.
 func objectsOf(judged judge.Result, options *Options, applications *applicationLabels) *objects {
 	view := judged.View
-	o := &objects{cut: make(map[string]int), altered: make(map[string]int), topicLabels: make(map[string]*label, len(view.Topics)), numbers: make(map[int32]*label)}
-	if options.Cluster != "" {
-		o.base = []*label{o.pair(options.ClusterLabel, options.Cluster)}
-	}
-	o.conditions = judged.Conditions
-	o.rollup = rollupOf(view, options)
-	o.shard = options.Shard
-	o.views = []labelled[*lag.View]{{view, o.base}}
-	if c, ok := view.Cluster.Get(); ok && options.Shard.OwnsCluster() {
-		o.clusters = append(o.clusters, labelled[*lag.Cluster]{&c, o.base})
-		for i := range c.Brokers {
-			ascending("brokers", c.Brokers, i, func(b *lag.Broker) lag.BrokerID { return b.ID })
-			o.brokers = append(o.brokers, labelled[*lag.Broker]{&c.Brokers[i], o.labels(o.number("broker", int32(c.Brokers[i].ID)))})
-		}
+	o := &objects{
+		Result: judged, labeller: newLabeller(options, len(view.Topics)),
+		rollup: rollupOf(view, options), shard: options.Shard, cut: make(map[string]int),
 	}
 	o.reserve(view)
-	for i := range view.Topics {
-		ascending("topics", view.Topics, i, func(t *lag.TopicView) string { return t.Name })
-		if options.Shard.Owns(view.Topics[i].Name) {
-			o.addTopic(&view.Topics[i])
-		}
-	}
-	for i := range view.Groups {
-		ascending("groups", view.Groups, i, func(g *lag.GroupView) string { return g.Name })
-		o.addGroup(&view.Groups[i])
-		if options.MemberLag {
-			o.addMembers(&view.Groups[i])
-		}
-	}
-	o.setGroupStates()
+
+	// These steps read only the result, so their order does not matter.
+	o.addCluster(view)
+	o.addChecks(view.Audit)
+	o.addTransactions(view, applications)
+	o.addTopics(view.Topics)
+	o.addGroups(view.Groups, options.MemberLag)
+	o.addConditions()
+	o.addAlerts()
+
+	// These steps read the lists of topics and groups. The limit must follow the states, which it
+	// cuts, and precede the blockers, so that no partition has a blocker without its offsets.
+	o.addGroupStates()
 	if o.rollup.compact && !options.Scoped { // a scope keeps all partitions of its members
 		o.limitCompact()
 	}
+	o.addBlockers()
 	if options.KafkaExporter {
-		o.setCompatible(view)
+		o.addKafkaExporterObjects(view)
 	}
-	o.setChecks(view.Audit)
-	o.setTransactions(view, applications)
-	o.setBlocked()
-	o.setConditions()
-	o.setAlerts(judged.Alerts)
 	return o
+}
+
+// addCluster lists the view itself, and the cluster with its brokers.
+func (o *objects) addCluster(view *lag.View) {
+	o.views = []labelled[*lag.View]{{view, o.commonLabels}}
+	c, known := view.Cluster.Get()
+	if !known || !o.shard.OwnsCluster() {
+		return
+	}
+	o.clusters = []labelled[*lag.Cluster]{{&c, o.commonLabels}}
+	for i := range c.Brokers {
+		ascending("brokers", c.Brokers, i, func(b *lag.Broker) lag.BrokerID { return b.ID })
+		o.brokers = append(o.brokers, labelled[*lag.Broker]{&c.Brokers[i], o.labels(o.number("broker", int32(c.Brokers[i].ID)))})
+	}
 }
 
 // reserve sizes the longest lists. Growing them would allocate five times as much.
@@ -110,8 +90,8 @@ func (o *objects) reserve(view *lag.View) {
 	for i := range view.Groups {
 		groupTopics += len(view.Groups[i].Topics)
 	}
-	o.groupTopics = slices.Grow(o.groupTopics, groupTopics)
-	o.backlogged = slices.Grow(o.backlogged, groupTopics)
+	o.groupTopicsWithTotals = slices.Grow(o.groupTopicsWithTotals, groupTopics)
+	o.withBacklog = slices.Grow(o.withBacklog, groupTopics)
 	if o.rollup.compact {
 		return
 	}
@@ -122,8 +102,8 @@ func (o *objects) reserve(view *lag.View) {
 	o.partitions = slices.Grow(o.partitions, partitions)
 }
 
-// noteCut records how many series of a metric exceed its limit, if any do.
-func (o *objects) noteCut(metric string, excess int) {
+// countCut records how many series of a metric exceed its limit, if any do.
+func (o *objects) countCut(metric string, excess int) {
 	if excess > 0 {
 		o.cut[metric] += excess
 	}

@@ -11,7 +11,6 @@ const chunkSize = 32 << 10
 
 // A page holds the samples of one judged view.
 type page struct {
-	judge.Result
 	options *Options
 	objects *objects
 	// selection is nil without a sample limit.
@@ -23,7 +22,7 @@ type page struct {
 
 // newPage panics if the view holds an object twice.
 func newPage(judged judge.Result, options *Options, applications *applicationLabels) *page {
-	p := page{Result: judged, options: options, objects: objectsOf(judged, options, applications)}
+	p := page{options: options, objects: objectsOf(judged, options, applications)}
 	return p.with(nil)
 }
 

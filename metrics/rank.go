@@ -69,7 +69,8 @@ type ranking struct {
 	divided map[subject]bool
 }
 
-func rankingOf(view *lag.View, o *objects) *ranking {
+func rankingOf(o *objects) *ranking {
+	view := o.View
 	r := &ranking{scoped: o.rollup.scoped, troubled: make(map[subject]bool), stalled: make(map[subject]bool), divided: make(map[subject]bool)}
 	for i := range view.Topics {
 		r.addTopic(o, &view.Topics[i])

@@ -5,10 +5,37 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
+// topicObjects are the topics and partitions that have series.
+type topicObjects struct {
+	topicsWithTotals []labelled[*lag.TopicView]
+	// partitions have every series. In the compact profile, only those in trouble do.
+	partitions []labelled[*lag.PartitionView]
+	// withBlocker are those of partitions that a transaction holds.
+	withBlocker []labelled[*lag.PartitionView]
+	// withNamedBlocker and withUsualDuration each have one series. In the compact profile they can
+	// hold partitions that have no other.
+	withNamedBlocker  []labelled[*lag.PartitionView]
+	withUsualDuration []labelled[*lag.PartitionView]
+	// kafkaExporterPartitions are all partitions, if kafka_exporter's metrics are on.
+	kafkaExporterPartitions []labelled[*lag.PartitionView]
+	// partitionCount includes the partitions that have no series.
+	partitionCount int
+}
+
+// addTopics lists the topics of this shard, and their partitions.
+func (o *objects) addTopics(topics []lag.TopicView) {
+	for i := range topics {
+		ascending("topics", topics, i, func(t *lag.TopicView) string { return t.Name })
+		if o.shard.Owns(topics[i].Name) {
+			o.addTopic(&topics[i])
+		}
+	}
+}
+
 func (o *objects) addTopic(t *lag.TopicView) {
-	o.note("topic", t.Name)
+	o.countIfAltered("topic", t.Name)
 	if o.rollup.hasTopicTotals(t.Name) {
-		o.topics = append(o.topics, labelled[*lag.TopicView]{t, o.labels(o.topic(t.Name))})
+		o.topicsWithTotals = append(o.topicsWithTotals, labelled[*lag.TopicView]{t, o.labels(o.topic(t.Name))})
 	}
 	o.partitionCount += len(t.Partitions)
 	for i := range t.Partitions {
@@ -18,7 +45,7 @@ func (o *objects) addTopic(t *lag.TopicView) {
 			o.addPartition(t.Name, p)
 		} else if usual, _ := p.UsualTransaction.Get(); usual > condition.Brief && !o.rollup.scoped {
 			// A long usual duration explains a held LSO, so the compact profile keeps it. A brief one does not.
-			o.cadenced = append(o.cadenced, o.withLabels(t.Name, p))
+			o.withUsualDuration = append(o.withUsualDuration, o.withLabels(t.Name, p))
 		}
 	}
 	if o.rollup.wholeTopics[t.Name] {
@@ -30,10 +57,10 @@ func (o *objects) addPartition(topic string, p *lag.PartitionView) {
 	l := o.withLabels(topic, p)
 	o.partitions = append(o.partitions, l)
 	if p.Blocker != nil && o.namesBlocker(topic, p) {
-		o.named = append(o.named, l)
+		o.withNamedBlocker = append(o.withNamedBlocker, l)
 	}
 	if p.UsualTransaction.IsKnown() {
-		o.cadenced = append(o.cadenced, l)
+		o.withUsualDuration = append(o.withUsualDuration, l)
 	}
 }
 

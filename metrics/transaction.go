@@ -22,20 +22,20 @@ var transactionSources = []source{
 		func(c *lag.Completion, add emit) { add(c.Longest.Seconds()) }),
 }
 
-// setTransactions lists the objects of the last census.
-func (o *objects) setTransactions(view *lag.View, applications *applicationLabels) {
+// addTransactions lists the objects of the last census.
+func (o *objects) addTransactions(view *lag.View, applications *applicationLabels) {
 	counts, _ := view.TransactionalIDs.Get()
 	others := make(map[lag.TransactionState]*lag.IDCount)
 	for i, c := range counts {
 		ascending("counts of transactional ids", counts, i, func(c *lag.IDCount) string { return string(c.State) + "\x00" + c.Application })
 		if applications.of(c.Application, view.Ended) != otherApplication {
-			o.idCounts = append(o.idCounts, labelled[*lag.IDCount]{&counts[i], o.base})
-			o.note("application", c.Application)
+			o.idCounts = append(o.idCounts, labelled[*lag.IDCount]{&counts[i], o.commonLabels})
+			o.countIfAltered("application", c.Application)
 			continue
 		}
 		if others[c.State] == nil {
 			others[c.State] = &lag.IDCount{State: c.State, Application: otherApplication}
-			o.idCounts = append(o.idCounts, labelled[*lag.IDCount]{others[c.State], o.base})
+			o.idCounts = append(o.idCounts, labelled[*lag.IDCount]{others[c.State], o.commonLabels})
 		}
 		others[c.State].Count += c.Count
 	}
