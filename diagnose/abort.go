@@ -59,7 +59,7 @@ const stopIfCommitted = "If the command warns of committed records, stop here, a
 func (r *reporter) explainManualAbort(t *Transaction) {
 	const tryRepair = "Try the repair command. It works here if " + stateTopic + " shows that the transaction has completed."
 	switch {
-	case t.endangered:
+	case t.mayHoldCommitted:
 		t.remedy("%s %s", tryRepair, dryRun)
 		t.Commands = append(t.Commands, r.repairCommand(*t))
 		return

@@ -216,7 +216,7 @@ func (r *reporter) aclForGroup(m lag.Miss) {
 // group during a stall needs it.
 func (r *reporter) aclsForIsolation() {
 	for _, reader := range r.unknownIsolation() {
-		held := func(p lag.PartitionView) bool { return r.held(reader.topic, p.Number) }
+		held := func(p lag.PartitionView) bool { return r.stallConfirmed(reader.topic, p.Number) }
 		if slices.ContainsFunc(r.topics[reader.topic].Partitions, held) {
 			r.addMissing(describeConfigs, r.denial(grant.Groups, reader.group), false,
 				"its share.isolation.level: with read_committed, a transaction blocks it on %s", name(reader.topic))

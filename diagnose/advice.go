@@ -181,7 +181,7 @@ func (r *reporter) deferToKafka() {
 	for i := range r.report.Transactions {
 		t := &r.report.Transactions[i]
 		stall := r.judged.Find(condition.Stalled, condition.OfPartition(t.Partitions[0].Topic, t.Partitions[0].Partition))
-		if stall != nil && stall.AwaitsKafka() && !t.endangered {
+		if stall != nil && stall.AwaitsKafka() && !t.mayHoldCommitted {
 			t.Remedy, t.Commands, t.Runbook = nil, nil, runbookOf(condition.Unavailable)
 			t.remedyIfSinkIsDown() // the timeout keeps running
 			t.Remedy = append(t.Remedy, r.stepsDuringOutage(stall.Service)...)

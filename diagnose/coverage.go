@@ -229,7 +229,7 @@ func (r *reporter) withBlocker(topic string, p *lag.PartitionView) *lag.Partitio
 	commandWithoutLookups := !r.Unending && slices.Contains(r.view.Coverage.Disabled, "transactions")
 	mayBeStalled := r.sweeps == 1 || p.StalledFor > 0 // one sweep cannot show that the LSO moves
 	suspect := commandWithoutLookups && mayBeStalled
-	if !suspect && !r.held(topic, p.Number) {
+	if !suspect && !r.stallConfirmed(topic, p.Number) {
 		return nil
 	}
 	stalled := *p

@@ -60,7 +60,7 @@ func (r *reporter) explain(t *Transaction) {
 		t.Runbook = unknownRunbook
 		r.explainUnknown(t)
 	}
-	if t.endangered && !t.Verdict.NeedsRepair() && t.Verdict != lag.Unknown {
+	if t.mayHoldCommitted && !t.Verdict.NeedsRepair() && t.Verdict != lag.Unknown {
 		r.warnOfCommitted(t)
 	}
 	if slices.ContainsFunc(t.Partitions, func(p HeldPartition) bool { return p.Topic == offsetsTopic }) {
@@ -123,7 +123,7 @@ func (r *reporter) explainOngoing(t *Transaction) {
 	}
 	r.adviseOnOwner(t)
 	t.remedyIfTwoPhase(advice.RestoreFirst)
-	if t.endangered {
+	if t.mayHoldCommitted {
 		return
 	}
 	t.remedy("Before any abort, save the records, so that the restore command can produce them again. If a partition was offline when the stall began, they can include a committed transaction that lost its marker. %s\n%s",
@@ -151,7 +151,7 @@ func (r *reporter) explainOverdue(t *Transaction) {
 		t.meaning("Under-replicated: %s.", enumerate(weak))
 	}
 	t.remedyIfTwoPhase(advice.RestoreTooLate)
-	if !t.endangered { // otherwise warnOfCommitted prints the command
+	if !t.mayHoldCommitted { // otherwise warnOfCommitted prints the command
 		t.remedy("Save the records first. After the abort, restore --include unknown can produce them again:\n%s", r.saveCommand(*t))
 	}
 	t.remedy("%s The coordinator aborts the transaction as soon as it can write.", fix)

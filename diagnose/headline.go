@@ -14,7 +14,7 @@ import (
 func (r *reporter) headline(t *Transaction, p *HeldPartition, b *lag.Blocker) string {
 	var s strings.Builder
 	switch {
-	case b.Verdict == lag.Unknown && !r.held(p.Topic, p.Partition):
+	case b.Verdict == lag.Unknown && !r.stallConfirmed(p.Topic, p.Partition):
 		fmt.Fprintf(&s, "%s may be blocked: ", p.name())
 	case len(p.Groups) == 0:
 		fmt.Fprintf(&s, "%s is blocked: ", p.name())

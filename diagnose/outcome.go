@@ -49,12 +49,12 @@ func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
 		e.Facts = []string{"Not read yet. The exporter reads it unless transactions.outcomes is off, and so do the diagnose and repair commands."}
 	}
 	t.Outcome, t.Merged = e.Outcome(), merged(b, e)
-	t.endangered = t.endangered || advice.SuggestsCommit(&e)
-	t.compacted = t.compacted || e.Reason == lag.OutcomeCompacted
+	t.mayHoldCommitted = t.mayHoldCommitted || advice.SuggestsCommit(&e)
+	t.evidenceCompacted = t.evidenceCompacted || e.Reason == lag.OutcomeCompacted
 	t.topicCompacted = t.topicCompacted || e.TopicCompacted
-	t.tainted = t.tainted || e.Aborted
+	t.holdsAborted = t.holdsAborted || e.Aborted
 	if offset, known := e.Boundary.Get(); known {
-		t.boundaries = append(t.boundaries, offset)
+		t.probableEnds = append(t.probableEnds, offset)
 	}
 	for _, fact := range e.Facts {
 		fact = printable(fact)
@@ -104,13 +104,13 @@ const dryRun = "This dry run prints the plan and the flags that apply it:"
 // committed transaction.
 func (r *reporter) warnOfCommitted(t *Transaction) {
 	t.meaning("The open records appear to begin in an earlier transaction that was committed but has no marker here. They will share the outcome of the current transaction.")
-	if len(t.boundaries) == 1 && len(t.Partitions) == 1 {
-		t.meaning("The committed transaction probably ends at offset %d, after which the leader changed. If the records are aborted, restore them with --include unknown --to %[1]d.", t.boundaries[0])
-	} else if len(t.boundaries) > 0 {
+	if len(t.probableEnds) == 1 && len(t.Partitions) == 1 {
+		t.meaning("The committed transaction probably ends at offset %d, after which the leader changed. If the records are aborted, restore them with --include unknown --to %[1]d.", t.probableEnds[0])
+	} else if len(t.probableEnds) > 0 {
 		t.meaning("The leader changed where the committed transaction probably ends. The backup has that offset for each partition, and the restore command names it for --to.")
 	}
 	r.explainRestore(t)
-	if t.tainted {
+	if t.holdsAborted {
 		t.meaning("They also include aborted records, so neither outcome is right: a commit exposes the aborted records for good, and an abort hides the committed ones until they are restored.")
 		t.remedy("Save the records now. Then keep the transaction from committing: have %s abort it, or restart that application. Finally, run the restore command on the file. "+
 			"A two-phase sink such as Flink also loses its current transaction that way, unless you restore it with --include aborted and --from:", t.owner())
@@ -174,7 +174,7 @@ func (r *reporter) explainOutcome(t *Transaction) {
 	default:
 		t.meaning("The outcome is unknown. If repair cannot prove it either, check the application's log, then pass --commit or --abort.")
 	}
-	if t.compacted && t.Outcome == lag.OutcomeUnknown && !t.Merged {
+	if t.evidenceCompacted && t.Outcome == lag.OutcomeUnknown && !t.Merged {
 		t.meaning("Kafka has compacted the evidence. If an exporter saw the hang, it has kept the proof: add --proof with its HOST:PORT or its proof directory.")
 	}
 	switch {
@@ -190,7 +190,7 @@ func (r *reporter) explainOutcome(t *Transaction) {
 		t.Commands = append(t.Commands, r.saveCommand(*t))
 		return
 	}
-	repair := r.commands().Repair(advice.Locate(t.first)...)
+	repair := r.commands().Repair(advice.Locate(t.firstPart)...)
 	if r.hangs == 1 {
 		t.remedy("%s %s", hang.Step(), dryRun)
 		t.Commands = append(t.Commands, repair)

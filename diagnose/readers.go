@@ -97,7 +97,7 @@ func (r *reporter) mayBeBlocked(f *Group) bool {
 	if !f.view.IsolationAssumed || f.topic.ReadUncommitted {
 		return false
 	}
-	return slices.ContainsFunc(f.Partitions, func(p GroupPartition) bool { return r.held(f.Topic, p.Partition) })
+	return slices.ContainsFunc(f.Partitions, func(p GroupPartition) bool { return r.stallConfirmed(f.Topic, p.Partition) })
 }
 
 // waiting lists the groups that have nothing to read because a partition is held.
@@ -141,7 +141,7 @@ func (r *reporter) indexBlocked(g *lag.GroupView) {
 // blockedBeforeFirstCommit reports whether a group has neither a committed offset nor anything to read on a
 // held partition. No state says so, because the state blocked needs a position.
 func (r *reporter) blockedBeforeFirstCommit(t *lag.GroupTopicView, p *lag.PartitionView) bool {
-	if !p.Below || !r.held(t.Topic, p.Number) {
+	if !p.Below || !r.stallConfirmed(t.Topic, p.Number) {
 		return false
 	}
 	here := func(row lag.GroupPartitionView) bool { return row.Partition == p.Number }

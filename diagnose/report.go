@@ -183,8 +183,8 @@ type reporter struct {
 	lostMarkers map[string]string
 	// alerting holds the selection's alerts that have not ended, most urgent first.
 	alerting []*alert.Alert
-	// open holds all alerts that have not ended, once they were needed.
-	open map[alert.Key]*alert.Alert
+	// unendedAlerts holds all alerts that have not ended, once they were needed.
+	unendedAlerts map[alert.Key]*alert.Alert
 	// hangs counts the transactions that need a repair. repairAll repairs them all, if there are several.
 	hangs     int
 	repairAll string
@@ -268,13 +268,13 @@ func (r *reporter) partition(topic string, number int32) *lag.PartitionView {
 
 // alertOn returns the alert of a kind on a subject, or nil if there is none or it has ended.
 func (r *reporter) alertOn(kind *condition.Kind, subject condition.Subject) *alert.Alert {
-	if r.open == nil {
-		r.open = make(map[alert.Key]*alert.Alert)
+	if r.unendedAlerts == nil {
+		r.unendedAlerts = make(map[alert.Key]*alert.Alert)
 		for i := range r.decided.All {
 			if a := &r.decided.All[i]; a.State != alert.Ended {
-				r.open[a.Key] = a
+				r.unendedAlerts[a.Key] = a
 			}
 		}
 	}
-	return r.open[alert.Key{Name: kind.Alert, Subject: subject}]
+	return r.unendedAlerts[alert.Key{Name: kind.Alert, Subject: subject}]
 }

@@ -415,7 +415,7 @@ func TestEveryValueHasAMessage(t *testing.T) {
 		}
 	}
 	for _, verdict := range lag.Verdicts() {
-		if _, ok := severity[verdict]; !ok {
+		if _, ok := verdictRank[verdict]; !ok {
 			t.Errorf("no place for the verdict %s", verdict)
 		}
 	}

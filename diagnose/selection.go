@@ -14,8 +14,8 @@ import (
 
 // This file lists the conditions, alerts and forecasts that belong to the selection.
 
-// held reports whether a partition has a condition.
-func (r *reporter) held(topic string, partition int32) bool {
+// stallConfirmed reports whether a partition has been blocked for long enough to have a condition.
+func (r *reporter) stallConfirmed(topic string, partition int32) bool {
 	subject := condition.OfPartition(topic, partition)
 	return r.judged.Holds(condition.Stalled, subject) || r.judged.Holds(condition.Completing, subject)
 }

@@ -65,7 +65,7 @@ func (t *Transaction) partitionFacts() []string {
 }
 
 func (t *Transaction) outcomeFact() string {
-	if t.Merged && t.tainted {
+	if t.Merged && t.holdsAborted {
 		return "merged: some records are committed, others aborted"
 	}
 	return string(t.Outcome)

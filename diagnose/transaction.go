@@ -54,20 +54,20 @@ type Transaction struct {
 	Runbook string `json:"runbook"`
 
 	urgency int
-	// first is the part of the transaction in its first partition, from which an alert builds its command.
-	first advice.Transaction
-	// endangered means that committed records are open, or appear to be.
-	endangered bool
+	// firstPart is the part of the transaction in its first partition, from which an alert builds its command.
+	firstPart advice.Transaction
+	// mayHoldCommitted means that committed records are open, or appear to be.
+	mayHoldCommitted bool
 	// sinkStep is the step for a two-phase sink if the transaction is unidentified. It can be empty.
 	sinkStep string
 	// continued means that the producer has begun a later transaction (lag.Blocker.Continued).
 	continued bool
-	// boundaries are the known values of lag.Evidence.Boundary in the partitions.
-	boundaries []lag.Offset
-	// tainted means that aborted records are open, which a commit would expose.
-	tainted bool
-	// compacted means that the coordinator's log no longer has the evidence.
-	compacted bool
+	// probableEnds are the known values of lag.Evidence.Boundary in the partitions.
+	probableEnds []lag.Offset
+	// holdsAborted means that aborted records are open, which a commit would expose.
+	holdsAborted bool
+	// evidenceCompacted means that the coordinator's log no longer has the evidence.
+	evidenceCompacted bool
 	// topicCompacted means that a topic of the transaction is compacted.
 	topicCompacted bool
 }

@@ -25,8 +25,8 @@ func newTransaction(b *lag.Blocker) Transaction {
 	return t
 }
 
-// addHeld adds a partition to the transaction that holds it.
-func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
+// addPartition adds a partition to the transaction that holds it.
+func (r *reporter) addPartition(t *Transaction, topic string, p *lag.PartitionView) {
 	b := p.Blocker
 	held := HeldPartition{
 		Topic: topic, Partition: p.Number, Leader: p.Leader, Replicas: p.Replicas, InSync: p.InSync,
@@ -64,7 +64,7 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 	}
 	held.Headline = r.headline(t, &held, b)
 	if len(t.Partitions) == 0 {
-		t.first = advice.TransactionOf(topic, p.Number, b)
+		t.firstPart = advice.TransactionOf(topic, p.Number, b)
 	}
 	t.Partitions = append(t.Partitions, held)
 	if age := b.Age.Seconds(); age > t.AgeSeconds {
@@ -74,7 +74,7 @@ func (r *reporter) addHeld(t *Transaction, topic string, p *lag.PartitionView) {
 	if usual, known := p.UsualTransaction.Get(); known {
 		t.UsualSeconds = usual.Seconds()
 	}
-	t.HeldBack = t.HeldBack || r.lostMarker(b) || r.held(topic, p.Number)
+	t.HeldBack = t.HeldBack || r.lostMarker(b) || r.stallConfirmed(topic, p.Number)
 }
 
 // urgency orders transactions with the same verdict. Transactions near their timeout come first, then

@@ -10,8 +10,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
 
-// severity orders verdicts, the worst first.
-var severity = map[lag.Verdict]int{
+// verdictRank orders verdicts, the worst first.
+var verdictRank = map[lag.Verdict]int{
 	lag.Hanging: 0, lag.Ownerless: 1, lag.Overdue: 2, lag.Unknown: 3, lag.Completing: 4, lag.OngoingTransaction: 5,
 }
 
@@ -40,7 +40,7 @@ func (r *reporter) transactions() {
 		for j := range topic.Partitions {
 			for _, p := range r.withHangs(r.withBlocker(topic.Name, &topic.Partitions[j])) {
 				r.noteLostMarker(topic.Name, p)
-				if !r.wants(topic.Name, p) {
+				if !r.worthListing(topic.Name, p) {
 					continue
 				}
 				key := keyOf(p.Blocker, r.evidence[p.Blocker])
@@ -50,12 +50,12 @@ func (r *reporter) transactions() {
 					indexes[key] = at
 					list = append(list, newTransaction(p.Blocker))
 				}
-				r.addHeld(&list[at], topic.Name, p)
+				r.addPartition(&list[at], topic.Name, p)
 			}
 		}
 	}
 	slices.SortStableFunc(list, func(a, b Transaction) int {
-		return cmp.Or(cmp.Compare(severity[a.Verdict], severity[b.Verdict]), cmp.Compare(b.urgency, a.urgency),
+		return cmp.Or(cmp.Compare(verdictRank[a.Verdict], verdictRank[b.Verdict]), cmp.Compare(b.urgency, a.urgency),
 			byDeadline(a.Deadline, b.Deadline), cmp.Compare(b.AgeSeconds, a.AgeSeconds))
 	})
 	r.report.Transactions = list
@@ -76,18 +76,18 @@ func (r *reporter) noteLostMarker(topic string, p *lag.PartitionView) {
 	}
 }
 
-// wants reports whether a partition is selected and is, or may be, held for too long.
-func (r *reporter) wants(topic string, p *lag.PartitionView) bool {
-	if !r.about(topic, p) {
+// worthListing reports whether a partition is selected and is, or may be, held for too long.
+func (r *reporter) worthListing(topic string, p *lag.PartitionView) bool {
+	if !r.selectsBlocked(topic, p) {
 		return false
 	}
 	unexamined := r.evidence[p.Blocker].Reason == lag.OutcomeStoppedEarly
 	mayHang := p.Blocker.Verdict == lag.Unknown || unexamined || r.lostMarker(p.Blocker)
-	return mayHang || r.held(topic, p.Number)
+	return mayHang || r.stallConfirmed(topic, p.Number)
 }
 
-// about reports whether a blocked partition is selected.
-func (r *reporter) about(topic string, p *lag.PartitionView) bool {
+// selectsBlocked reports whether a blocked partition is selected.
+func (r *reporter) selectsBlocked(topic string, p *lag.PartitionView) bool {
 	ofProducer := r.namesHolder(p) || r.ofSelectedGroup(p.Blocker.TransactionalID)
 	return r.selected.HasWholeTopic(topic) || ofProducer || r.reads(topic, p.Number) || r.storesSelectedOffsets(topic, p.Number)
 }

@@ -24,13 +24,13 @@ func (r *reporter) explainUnknown(t *Transaction) {
 		t.meaning("This is the oldest ongoing transaction in the partition, and its coordinator aborts it after %s. An older, hanging transaction cannot be ruled out.", clock(*t.Deadline))
 		t.remedyIfTwoPhase(advice.RestoreFirst)
 	}
-	if t.endangered {
+	if t.mayHoldCommitted {
 		t.remedy("Do not abort it, and do not restart its producer yet: records that were acknowledged as committed appear to lack their marker. "+
 			"Save them now, so that the restore command can produce them again:\n%s", r.saveCommand(*t))
 	}
 	t.remedyIfSinkIsDown()
 	switch {
-	case undecidable && !t.endangered && r.awaitsEvidence(t.TransactionalID):
+	case undecidable && !t.mayHoldCommitted && r.awaitsEvidence(t.TransactionalID):
 		t.remedy(doNotEndYet)
 	case undecidable && t.HeldBack && t.Partitions[0].abort != nil:
 		r.explainManualAbort(t)

@@ -207,7 +207,7 @@ func (w *Watch) Pending() []string {
 			if p == nil || !r.unsettled(topic.Name, p) {
 				continue
 			}
-			if mayBlockShares || r.about(topic.Name, p) {
+			if mayBlockShares || r.selectsBlocked(topic.Name, p) {
 				verdicts++
 			}
 		}
@@ -236,12 +236,12 @@ func (r *reporter) unsettled(topic string, p *lag.PartitionView) bool {
 	case lag.OngoingTransaction:
 		// The transaction may be a short checkpoint, so wait for its end.
 		mayBeCheckpoint := !p.UsualTransaction.IsKnown() && b.Age < min(r.StillAfter, 6*r.HeldAfter)
-		return mayBeCheckpoint && r.held(topic, p.Number) && !p.NearTimeout()
+		return mayBeCheckpoint && r.stallConfirmed(topic, p.Number) && !p.NearTimeout()
 	case lag.Completing:
-		return !r.held(topic, p.Number)
+		return !r.stallConfirmed(topic, p.Number)
 	case lag.Unknown:
 		worthRetrying := transientReasons[b.Reason] && r.watched() < r.HeldAfter+time.Minute/2
-		return !r.held(topic, p.Number) || worthRetrying
+		return !r.stallConfirmed(topic, p.Number) || worthRetrying
 	}
 	return false
 }
