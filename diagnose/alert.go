@@ -1,7 +1,6 @@
 package diagnose
 
 import (
-	"cmp"
 	"fmt"
 	"strconv"
 	"time"
@@ -11,7 +10,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
 
 // Alert is an alert as its exporter has decided and written it (docs/reference/alerts.md).
@@ -51,9 +49,10 @@ type Alert struct {
 
 func newAlert(a *alert.Alert) Alert {
 	out := Alert{
-		Name: a.Name, Severity: a.Severity(), State: string(a.State), Group: a.Group, Topic: a.Topic, Application: a.Application(), Affects: string(a.Affects),
-		Since: a.Since, Deadline: a.Deadline, Summary: a.Title, NextStep: a.Step, Command: a.Command, Detail: a.WholeDetail(), Runbook: runbookOf(a.Kind),
-		MayBeFiring: a.MayBeFiring(),
+		Name: a.Name, Severity: a.Severity(), State: string(a.State), MayBeFiring: a.MayBeFiring(),
+		Group: a.Group, Topic: a.Topic, Application: a.Application(), Affects: string(a.Affects),
+		Since: a.Since, Deadline: a.Deadline,
+		Summary: a.Title, NextStep: a.Step, Command: a.Command, Detail: a.WholeDetail(), Runbook: runbookOf(a.Kind),
 	}
 	if n, err := strconv.ParseInt(a.Partition, 10, 32); err == nil {
 		out.Partition = new(int32(n))
@@ -84,11 +83,6 @@ func describeDelay(a *alert.Alert) string {
 			a.Delay.Why, a.Kind.Setting, span(defaults.Thresholds[a.Kind.Setting]))
 	}
 	return a.Delay.Why
-}
-
-// owner returns the name of the application, or else of the group or topic, that an alert is about.
-func (a Alert) owner() string {
-	return cmp.Or(identity.Of(a.Application, a.TransactionalID), a.Group, a.Topic, a.Name)
 }
 
 // Due reports whether the alert fires.

@@ -1,22 +1,32 @@
 package diagnose
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
+
+// This file condenses a list of alerts for display: alerts into notifications, and those into groups.
 
 // FiringNote says once, for a whole list, that some of the alerts may already be firing. It is empty if none may.
 func FiringNote(alerts []Alert) string {
-	if !slices.ContainsFunc(alerts, func(a Alert) bool { return a.MayBeFiring && a.State != string(alert.Ended) }) {
+	if !slices.ContainsFunc(alerts, Alert.mayFireUnexpectedly) {
 		return ""
 	}
 	return "An alert that is not due here may already be firing, because Prometheus remembers earlier exporters and recent alerts. If you got a notification, trust it."
 }
 
+// mayFireUnexpectedly omits an alert that has ended, because its own text says that it still fires.
+func (a Alert) mayFireUnexpectedly() bool {
+	return a.MayBeFiring && a.State != string(alert.Ended)
+}
+
 // Notification is the first of some alerts that reach on-call together, and the number of the others.
 type Notification struct {
+	// Alert is the first one, except that MayBeFiring is set if it is for any of them.
 	Alert
 	More int
 }
@@ -39,6 +49,11 @@ func Notifications(alerts []Alert) (joined []Notification) {
 	return joined
 }
 
+// owner returns the name of the application, or else of the group or topic, that an alert is about.
+func (a Alert) owner() string {
+	return cmp.Or(identity.Of(a.Application, a.TransactionalID), a.Group, a.Topic, a.Name)
+}
+
 // AlertGroup holds the alerts on one application or group, which usually have one cause.
 type AlertGroup struct {
 	// Notification is the most urgent one.
@@ -50,21 +65,23 @@ type AlertGroup struct {
 func GroupAlerts(alerts []Alert) (groups []AlertGroup) {
 	index := make(map[string]int)
 	for _, n := range Notifications(alerts) {
-		switch i, found := index[n.owner()]; {
+		i, found := index[n.owner()]
+		switch {
 		case !found:
 			index[n.owner()] = len(groups)
 			groups = append(groups, AlertGroup{Notification: n})
-		case !groups[i].covers(n):
+		case !groups[i].isRepeatedBy(n):
 			groups[i].Related = append(groups[i].Related, n)
 		}
 	}
 	return groups
 }
 
-// covers reports whether an alert is postponed, and would read as a repetition of the first. The page on
-// unavailable coordinators covers the one on unavailable partitions, which has the same name.
-func (g AlertGroup) covers(other Notification) bool {
-	return other.Delay == delay.MoreSpecific.Name && other.Name == g.Name && !g.AddsSubject(other)
+// isRepeatedBy reports whether a postponed alert would read the same as the first. For example, the page
+// on unavailable coordinators postpones the one on unavailable partitions, which has the same name.
+func (g AlertGroup) isRepeatedBy(other Notification) bool {
+	postponed := other.Delay == delay.MoreSpecific.Name
+	return postponed && other.Name == g.Name && !g.AddsSubject(other)
 }
 
 // AddsSubject reports whether a related alert is about another group or topic than the first, so that
