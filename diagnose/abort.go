@@ -20,18 +20,22 @@ type Abort struct {
 	SaveCommand string `json:"save_command"`
 	// Discards describes the records that read_committed consumers will never see.
 	Discards string `json:"discards"`
-
-	// before saves only the records that the abort discards, and fails if one is proven committed.
-	before string
 }
 
-// abortOf returns nil unless the blocker's producer is known.
-func (r *reporter) abortOf(b *lag.Blocker, p *HeldPartition) *Abort {
+// A guardedAbort is an Abort with the command that must succeed before it.
+type guardedAbort struct {
+	Abort
+	// guard saves only the records that the abort discards, and fails if one is proven committed.
+	guard string
+}
+
+// abortOf returns nil for an ongoing transaction, and if the producer or its start offset is unknown.
+func (r *reporter) abortOf(b *lag.Blocker, p *HeldPartition) *guardedAbort {
 	producer, known := b.Producer.Get()
-	if !known || p.StartOffset == nil {
+	if b.Verdict == lag.OngoingTransaction || !known || p.StartOffset == nil {
 		return nil
 	}
-	abort := r.changingTool("kafka-transactions.sh") + " abort " + p.flags()
+	tool := r.changingTool("kafka-transactions.sh") + " abort " + p.flags()
 	from := max(*p.StartOffset, p.LastStableOffset) // retention may have passed the start
 	discards := fmt.Sprintf("every record of producer %d in %s from offset %d on", producer.ID, p.name(), from)
 	switch e := r.evidence[b]; {
@@ -41,14 +45,14 @@ func (r *reporter) abortOf(b *lag.Blocker, p *HeldPartition) *Abort {
 		discards += ", even if it was acknowledged as committed"
 	}
 	part := advice.TransactionOf(p.Topic, p.Partition, b)
-	return &Abort{
-		Command: fmt.Sprintf("%s --start-offset %d", abort, *p.StartOffset),
+	abort := Abort{
+		Command: fmt.Sprintf("%s --start-offset %d", tool, *p.StartOffset),
 		OlderCommand: fmt.Sprintf("%s --producer-id %d --producer-epoch %d --coordinator-epoch %d",
-			abort, producer.ID, producer.Epoch, max(0, producer.CoordinatorEpoch)),
+			tool, producer.ID, producer.Epoch, max(0, producer.CoordinatorEpoch)),
 		SaveCommand: r.commands().Save(part),
 		Discards:    discards,
-		before:      r.commands().BeforeAbort(part),
 	}
+	return &guardedAbort{Abort: abort, guard: r.commands().BeforeAbort(part)}
 }
 
 // stopIfCommitted belongs to every save that precedes an abort. A report can lack evidence that the save finds.
@@ -56,33 +60,33 @@ const stopIfCommitted = "If the command warns of committed records, stop here, a
 
 // explainManualAbort gives the advice where no verdict is possible, as on Kafka 2.8 and on some hosted
 // services. The operator then confirms the hang.
-func (r *reporter) explainManualAbort(t *Transaction) {
+func (r *reporter) explainManualAbort(t *transactionDraft) {
 	const tryRepair = "Try the repair command. It works here if " + stateTopic + " shows that the transaction has completed."
 	switch {
 	case t.mayHoldCommitted:
 		t.remedy("%s %s", tryRepair, dryRun)
-		t.Commands = append(t.Commands, r.repairCommand(*t))
+		t.Commands = append(t.Commands, r.repairCommand(t.Transaction))
 		return
 	case t.Reason == lag.ReasonNoTransactionState: // only the coordinators' log can replace the verdict
 		t.meaning("The repair command refuses a hang that it cannot prove. The steps below end it with an abort, which can lose committed records.")
 	default:
 		t.remedy("%s If its plan shows the outcome (committed, aborted or merged), stop here and follow that plan. Continue with the next step only if the outcome stays unknown. "+
 			"A missing ACL is no reason to continue: add --credentials with an operator's client properties to this and every later repair command%s. %s\n%s",
-			tryRepair, r.credentialsInPod(), dryRun, r.repairCommand(*t))
+			tryRepair, r.credentialsInPod(), dryRun, r.repairCommand(t.Transaction))
 	}
 	t.remedy("Confirm that it hangs. While %s has its in-sync replicas, Kafka ends every live transaction within transaction.max.timeout.ms (15 minutes by default). "+
 		"It hangs if the LSO is still the same after that time.", stateTopic)
 	t.remedy("If it hangs, stop the producer between two transactions. Stop a two-phase sink only with a savepoint.")
-	t.remedy("Save its records in all partitions, and use this file for any restore. The first abort can destroy the evidence of their outcome. %s\n%s", stopIfCommitted, r.saveCommand(*t))
+	t.remedy("Save its records in all partitions, and use this file for any restore. The first abort can destroy the evidence of their outcome. %s\n%s", stopIfCommitted, r.saveCommand(t.Transaction))
 	t.remedy("Abort it, using kafka-transactions.sh from Kafka 3.0 or later, %s %s Each line first saves that partition again, and stops if that fails or shows committed records. "+
-		"WARNING: the abort permanently discards %s, and likewise in any other partition:", r.abortNeeds(), asAdministrator, t.Partitions[0].abort.Discards)
-	for _, p := range t.Partitions {
+		"WARNING: the abort permanently discards %s, and likewise in any other partition:", r.abortNeeds(), asAdministrator, t.aborts[0].Discards)
+	for _, abort := range t.aborts {
 		switch {
-		case p.abort == nil:
+		case abort == nil:
 		case denial.LacksTransactionAPIs(r.view):
-			t.Commands = append(t.Commands, advice.Chain(p.abort.before, p.abort.OlderCommand))
+			t.Commands = append(t.Commands, advice.Chain(abort.guard, abort.OlderCommand))
 		default:
-			t.Commands = append(t.Commands, advice.Chain(p.abort.before, p.abort.Command))
+			t.Commands = append(t.Commands, advice.Chain(abort.guard, abort.Command))
 		}
 	}
 }

@@ -178,8 +178,7 @@ func (r *reporter) deferToKafka() {
 	if !outages.Recent() && outages.Reported() == nil {
 		return
 	}
-	for i := range r.report.Transactions {
-		t := &r.report.Transactions[i]
+	for _, t := range r.drafts {
 		stall := r.judged.Find(condition.Stalled, condition.OfPartition(t.Partitions[0].Topic, t.Partitions[0].Partition))
 		if stall != nil && stall.AwaitsKafka() && !t.mayHoldCommitted {
 			t.Remedy, t.Commands, t.Runbook = nil, nil, runbookOf(condition.Unavailable)

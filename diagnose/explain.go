@@ -37,7 +37,7 @@ func Runbooks() []string {
 }
 
 // explain fills in a transaction's explanation and advice.
-func (r *reporter) explain(t *Transaction) {
+func (r *reporter) explain(t *transactionDraft) {
 	switch t.Verdict {
 	case lag.OngoingTransaction:
 		t.Runbook = blockedRunbook
@@ -85,12 +85,12 @@ func (t *Transaction) storedGroups() string {
 }
 
 // meaning adds a paragraph of explanation.
-func (t *Transaction) meaning(format string, a ...any) {
+func (t *transactionDraft) meaning(format string, a ...any) {
 	t.Meaning = append(t.Meaning, fmt.Sprintf(format, a...))
 }
 
 // remedy adds a step for the operator.
-func (t *Transaction) remedy(format string, a ...any) {
+func (t *transactionDraft) remedy(format string, a ...any) {
 	t.Remedy = append(t.Remedy, fmt.Sprintf(format, a...))
 }
 
@@ -103,13 +103,13 @@ func (t *Transaction) owner() string {
 }
 
 // remedyIfTwoPhase adds a step that only a two-phase sink needs.
-func (t *Transaction) remedyIfTwoPhase(step string) {
+func (t *transactionDraft) remedyIfTwoPhase(step string) {
 	if advice.MayBeTwoPhase(t.TransactionalID) {
 		t.remedy("%s", step)
 	}
 }
 
-func (r *reporter) explainOngoing(t *Transaction) {
+func (r *reporter) explainOngoing(t *transactionDraft) {
 	const impact = "read_committed consumers cannot read past it until it ends."
 	switch {
 	case t.Deadline == nil:
@@ -127,7 +127,7 @@ func (r *reporter) explainOngoing(t *Transaction) {
 		return
 	}
 	t.remedy("Before any abort, save the records, so that the restore command can produce them again. If a partition was offline when the stall began, they can include a committed transaction that lost its marker. %s\n%s",
-		stopIfCommitted, r.saveCommand(*t))
+		stopIfCommitted, r.saveCommand(t.Transaction))
 	if other := cmp.Or(r.lostMarkers[t.TransactionalID], r.lostMarkers[t.Application]); other != "" {
 		t.Remedy = slices.Insert(t.Remedy, 0, advice.BeforeRestart(other))
 		return
@@ -143,7 +143,7 @@ func (r *reporter) explainOngoing(t *Transaction) {
 	}
 }
 
-func (r *reporter) explainOverdue(t *Transaction) {
+func (r *reporter) explainOverdue(t *transactionDraft) {
 	t.meaning("The transaction is past its deadline, but the coordinator has not aborted it. The coordinator may be stuck, or unable to write to %s.", stateTopic)
 	fix := "Check the coordinator's log."
 	if weak := r.outOfSync(stateTopic); len(weak) > 0 {
@@ -152,7 +152,7 @@ func (r *reporter) explainOverdue(t *Transaction) {
 	}
 	t.remedyIfTwoPhase(advice.RestoreTooLate)
 	if !t.mayHoldCommitted { // otherwise warnOfCommitted prints the command
-		t.remedy("Save the records first. After the abort, restore --include unknown can produce them again:\n%s", r.saveCommand(*t))
+		t.remedy("Save the records first. After the abort, restore --include unknown can produce them again:\n%s", r.saveCommand(t.Transaction))
 	}
 	t.remedy("%s The coordinator aborts the transaction as soon as it can write.", fix)
 	t.remedy("Do not abort it manually. That affects one partition only, so a later commit would expose part of the transaction.")
@@ -174,7 +174,7 @@ func (r *reporter) outOfSync(topic string) []string {
 	return list
 }
 
-func (r *reporter) explainCompleting(t *Transaction) {
+func (r *reporter) explainCompleting(t *transactionDraft) {
 	outcome := "decided"
 	switch t.State {
 	case lag.PrepareCommit:
@@ -217,7 +217,7 @@ func (r *reporter) explainCompleting(t *Transaction) {
 }
 
 // adviseOnOwner adds the first step for an open transaction.
-func (r *reporter) adviseOnOwner(t *Transaction) {
+func (r *reporter) adviseOnOwner(t *transactionDraft) {
 	failing := r.judged.Find(condition.NotCommitting, condition.Subject{Application: t.Application})
 	if failing == nil || !failing.Holds() || !t.mayBeAmong(failing.Failed) {
 		t.remedy("Check %s. If it is meant to take this long, do nothing.", t.owner())

@@ -37,7 +37,7 @@ func (r *reporter) withHangs(p *lag.PartitionView) []*lag.PartitionView {
 }
 
 // addEvidence adds the evidence from one of the transaction's partitions.
-func (r *reporter) addEvidence(t *Transaction, b *lag.Blocker) {
+func (r *reporter) addEvidence(t *transactionDraft, b *lag.Blocker) {
 	e, gathered := r.evidence[b]
 	t.continued = t.continued || b.Continued
 	unexamined := e.Reason == lag.OutcomeStoppedEarly
@@ -102,7 +102,7 @@ const dryRun = "This dry run prints the plan and the flags that apply it:"
 
 // warnOfCommitted gives the advice for a live transaction whose marker will also end the records of a
 // committed transaction.
-func (r *reporter) warnOfCommitted(t *Transaction) {
+func (r *reporter) warnOfCommitted(t *transactionDraft) {
 	t.meaning("The open records appear to begin in an earlier transaction that was committed but has no marker here. They will share the outcome of the current transaction.")
 	if len(t.probableEnds) == 1 && len(t.Partitions) == 1 {
 		t.meaning("The committed transaction probably ends at offset %d, after which the leader changed. If the records are aborted, restore them with --include unknown --to %[1]d.", t.probableEnds[0])
@@ -117,11 +117,11 @@ func (r *reporter) warnOfCommitted(t *Transaction) {
 	} else {
 		t.remedy("Let the transaction commit if you can. %s The restore command can then produce them again:", advice.SaveCommitted)
 	}
-	t.Commands = append(t.Commands, r.saveCommand(*t))
+	t.Commands = append(t.Commands, r.saveCommand(t.Transaction))
 }
 
 // explainRestore says whether committed records need a copy once they are aborted, and when.
-func (r *reporter) explainRestore(t *Transaction) {
+func (r *reporter) explainRestore(t *transactionDraft) {
 	if r.offsetsEndangered(t) {
 		t.meaning("The committed transaction's offset commits lack their marker too. If they are aborted with its output, the application may process that input again, and a copy would duplicate the output. " +
 			"The plans of repair and restore therefore ask you whether it has.")
@@ -138,7 +138,7 @@ func (r *reporter) explainRestore(t *Transaction) {
 
 // offsetsEndangered reports whether the view shows committed offsets of the transaction's
 // producer that lack their marker.
-func (r *reporter) offsetsEndangered(t *Transaction) bool {
+func (r *reporter) offsetsEndangered(t *transactionDraft) bool {
 	topic := r.topics[offsetsTopic]
 	if topic == nil || t.ProducerID == nil {
 		return false
@@ -156,7 +156,7 @@ func (r *reporter) offsetsEndangered(t *Transaction) bool {
 }
 
 // explainOutcome gives the advice for a hanging or ownerless transaction.
-func (r *reporter) explainOutcome(t *Transaction) {
+func (r *reporter) explainOutcome(t *transactionDraft) {
 	if t.continued && t.Merged {
 		r.warnOfCommitted(t)
 		return
@@ -187,7 +187,7 @@ func (r *reporter) explainOutcome(t *Transaction) {
 	}
 	if !hang.Repairable() {
 		t.remedy("%s", hang.Step())
-		t.Commands = append(t.Commands, r.saveCommand(*t))
+		t.Commands = append(t.Commands, r.saveCommand(t.Transaction))
 		return
 	}
 	repair := r.commands().Repair(advice.Locate(t.firstPart)...)

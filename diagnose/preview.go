@@ -37,7 +37,7 @@ func (p *Preview) Next(w *Watch, gather func(*lag.View) map[*lag.Blocker]lag.Evi
 func (p *Preview) unseen(w *Watch) []Transaction {
 	r := w.reporter()
 	r.transactions()
-	proven := slices.DeleteFunc(r.report.Transactions, func(t Transaction) bool {
+	proven := slices.DeleteFunc(r.finishedTransactions(), func(t Transaction) bool {
 		return t.Verdict == lag.Unknown || slices.ContainsFunc(t.Partitions, func(held HeldPartition) bool {
 			return slices.Contains(p.shown, held.name()) || r.unsettled(held.Topic, r.partition(held.Topic, held.Partition))
 		})

@@ -171,6 +171,8 @@ type reporter struct {
 	// acls decides which of the missing ACLs are safe to grant.
 	acls   grant.Evidence
 	topics map[string]*lag.TopicView
+	// drafts are the blocking transactions, worst first. The report gets them once their advice is final.
+	drafts []*transactionDraft
 	// named holds the groups already listed under a transaction.
 	named map[groupOn]bool
 	// blocked holds the blocked groups of each partition, once they were needed.
@@ -183,7 +185,7 @@ type reporter struct {
 	lostMarkers map[string]string
 	// alerting holds the selection's alerts that have not ended, most urgent first.
 	alerting []*alert.Alert
-	// unendedAlerts holds all alerts that have not ended, once they were needed.
+	// unendedAlerts also holds those outside the selection. It is nil until alertOn needs it.
 	unendedAlerts map[alert.Key]*alert.Alert
 	// hangs counts the transactions that need a repair. repairAll repairs them all, if there are several.
 	hangs     int
@@ -205,7 +207,7 @@ func (w *Watch) reporterWith(o Options) *reporter {
 	o.GroupsFiltered = o.GroupsFiltered || hidesGroups
 	r := &reporter{Options: o, Watch: w, view: w.last, selected: o.In(w.last), audited: cmp.Or(w.audit.WithGroups(w.last), w.last.Audit), topics: make(map[string]*lag.TopicView), named: make(map[groupOn]bool), report: &Report{
 		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.started).Seconds(),
-		Conditions: []Condition{}, Transactions: []Transaction{}, Groups: []Group{}, Missing: []Missing{}, NotRead: []NotChecked{},
+		Conditions: []Condition{}, Groups: []Group{}, Missing: []Missing{}, NotRead: []NotChecked{},
 	}}
 	for i := range r.view.Topics {
 		r.topics[r.view.Topics[i].Name] = &r.view.Topics[i]
@@ -228,6 +230,7 @@ func (r *reporter) build() *Report {
 	r.transactions()
 	r.groups()
 	r.deferToKafka()
+	r.report.Transactions = r.finishedTransactions()
 	r.conditions()
 	r.alerts()
 	r.forecasts()

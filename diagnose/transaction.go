@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -43,6 +42,7 @@ type Transaction struct {
 	// HeldBack is false while the transaction may still turn out to be normal.
 	HeldBack bool `json:"held_back"`
 
+	// Partitions is never empty in a report.
 	Partitions []HeldPartition `json:"partitions"`
 
 	// Meaning explains the finding, and Remedy lists the steps to take.
@@ -53,23 +53,9 @@ type Transaction struct {
 	// Runbook is the URL of the runbook.
 	Runbook string `json:"runbook"`
 
-	urgency int
-	// firstPart is the part of the transaction in its first partition, from which an alert builds its command.
-	firstPart advice.Transaction
-	// mayHoldCommitted means that committed records are open, or appear to be.
-	mayHoldCommitted bool
-	// sinkStep is the step for a two-phase sink if the transaction is unidentified. It can be empty.
-	sinkStep string
-	// continued means that the producer has begun a later transaction (lag.Blocker.Continued).
-	continued bool
-	// probableEnds are the known values of lag.Evidence.Boundary in the partitions.
-	probableEnds []lag.Offset
-	// holdsAborted means that aborted records are open, which a commit would expose.
+	// holdsAborted means that aborted records are open, which a commit would expose. The text needs it to
+	// describe a merged outcome. A report that was decoded from JSON lacks it.
 	holdsAborted bool
-	// evidenceCompacted means that the coordinator's log no longer has the evidence.
-	evidenceCompacted bool
-	// topicCompacted means that a topic of the transaction is compacted.
-	topicCompacted bool
 }
 
 // HeldPartition is a partition with a stalled last stable offset.
@@ -98,8 +84,6 @@ type HeldPartition struct {
 
 	// Abort is set for hanging and ownerless transactions.
 	Abort *Abort `json:"abort,omitempty"`
-
-	abort *Abort // also for an unknown verdict
 }
 
 // name returns "topic-partition".

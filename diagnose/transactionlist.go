@@ -10,27 +10,39 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
 
-// verdictRank orders verdicts, the worst first.
-var verdictRank = map[lag.Verdict]int{
-	lag.Hanging: 0, lag.Ownerless: 1, lag.Overdue: 2, lag.Unknown: 3, lag.Completing: 4, lag.OngoingTransaction: 5,
-}
+// This file decides which blocking transactions a report lists, and in which order.
 
-// transactionKey is equal for partitions that the same transaction holds.
-type transactionKey struct {
-	verdict     lag.Verdict
-	reason      lag.Reason
-	id          string
-	producer    lag.ProducerID // −1: not known
-	state       lag.TransactionState
-	coordinator lag.BrokerID
-	outcome     lag.Outcome
-	merged      bool
-}
-
-// transactions fills in the blocking transactions.
+// transactions drafts the blocking transactions, with their advice.
 func (r *reporter) transactions() {
-	indexes := make(map[transactionKey]int)
-	list := r.report.Transactions
+	r.draftTransactions()
+	slices.SortStableFunc(r.drafts, worstFirst)
+	var hangs []Transaction
+	for _, t := range r.drafts {
+		if t.Verdict.NeedsRepair() {
+			hangs = append(hangs, t.Transaction)
+		}
+	}
+	r.hangs = len(hangs)
+	if r.hangs > 1 {
+		r.repairAll = r.repairCommand(hangs...)
+	}
+	for _, t := range r.drafts {
+		r.explain(t)
+	}
+}
+
+// finishedTransactions returns the drafts without their working state. It is never nil, so the JSON has a list.
+func (r *reporter) finishedTransactions() []Transaction {
+	list := make([]Transaction, len(r.drafts))
+	for i, t := range r.drafts {
+		list[i] = t.Transaction
+	}
+	return list
+}
+
+// draftTransactions groups the blocked partitions by transaction.
+func (r *reporter) draftTransactions() {
+	byKey := make(map[transactionKey]*transactionDraft)
 	r.lostMarkers = make(map[string]string)
 	for i := range r.view.Topics {
 		topic := &r.view.Topics[i]
@@ -40,68 +52,85 @@ func (r *reporter) transactions() {
 		for j := range topic.Partitions {
 			for _, p := range r.withHangs(r.withBlocker(topic.Name, &topic.Partitions[j])) {
 				r.noteLostMarker(topic.Name, p)
-				if !r.worthListing(topic.Name, p) {
+				if !r.selectsBlocked(topic.Name, p) || !r.worthListing(topic.Name, p) {
 					continue
 				}
 				key := keyOf(p.Blocker, r.evidence[p.Blocker])
-				at, known := indexes[key]
-				if !known {
-					at = len(list)
-					indexes[key] = at
-					list = append(list, newTransaction(p.Blocker))
+				if byKey[key] == nil {
+					byKey[key] = &transactionDraft{Transaction: newTransaction(p.Blocker)}
+					r.drafts = append(r.drafts, byKey[key])
 				}
-				r.addPartition(&list[at], topic.Name, p)
+				r.addPartition(byKey[key], topic.Name, p)
 			}
 		}
-	}
-	slices.SortStableFunc(list, func(a, b Transaction) int {
-		return cmp.Or(cmp.Compare(verdictRank[a.Verdict], verdictRank[b.Verdict]), cmp.Compare(b.urgency, a.urgency),
-			byDeadline(a.Deadline, b.Deadline), cmp.Compare(b.AgeSeconds, a.AgeSeconds))
-	})
-	r.report.Transactions = list
-	hangs := slices.DeleteFunc(slices.Clone(list), func(t Transaction) bool { return !t.Verdict.NeedsRepair() })
-	if r.hangs = len(hangs); r.hangs > 1 {
-		r.repairAll = r.repairCommand(hangs...)
-	}
-	for i := range list {
-		r.explain(&list[i])
 	}
 }
 
 // noteLostMarker adds a partition's blocker to lostMarkers. A restart endangers it even if it is not selected.
 func (r *reporter) noteLostMarker(topic string, p *lag.PartitionView) {
-	if id := p.Blocker.TransactionalID; id != "" && r.lostMarker(p.Blocker) {
-		transaction := fmt.Sprintf("the transaction %s on %s-%d", name(id), name(topic), p.Number)
-		r.lostMarkers[id], r.lostMarkers[cmp.Or(identity.Of(p.Application, id), id)] = transaction, transaction
+	id := p.Blocker.TransactionalID
+	if id == "" || !r.lostMarker(p.Blocker) {
+		return
 	}
+	transaction := fmt.Sprintf("the transaction %s on %s-%d", name(id), name(topic), p.Number)
+	application := cmp.Or(identity.Of(p.Application, id), id)
+	r.lostMarkers[id] = transaction
+	r.lostMarkers[application] = transaction
 }
 
-// worthListing reports whether a partition is selected and is, or may be, held for too long.
+// selectsBlocked reports whether a blocked partition belongs to the selection: by its topic, by the
+// producer that blocks it, or by a group that needs it.
+func (r *reporter) selectsBlocked(topic string, p *lag.PartitionView) bool {
+	byProducer := r.namesHolder(p) || r.ofSelectedGroup(p.Blocker.TransactionalID)
+	return r.selected.HasWholeTopic(topic) || byProducer || r.reads(topic, p.Number) || r.storesSelectedOffsets(topic, p.Number)
+}
+
+// worthListing reports whether a partition is blocked for too long, or its transaction may hang.
 func (r *reporter) worthListing(topic string, p *lag.PartitionView) bool {
-	if !r.selectsBlocked(topic, p) {
-		return false
-	}
 	unexamined := r.evidence[p.Blocker].Reason == lag.OutcomeStoppedEarly
 	mayHang := p.Blocker.Verdict == lag.Unknown || unexamined || r.lostMarker(p.Blocker)
 	return mayHang || r.stallConfirmed(topic, p.Number)
 }
 
-// selectsBlocked reports whether a blocked partition is selected.
-func (r *reporter) selectsBlocked(topic string, p *lag.PartitionView) bool {
-	ofProducer := r.namesHolder(p) || r.ofSelectedGroup(p.Blocker.TransactionalID)
-	return r.selected.HasWholeTopic(topic) || ofProducer || r.reads(topic, p.Number) || r.storesSelectedOffsets(topic, p.Number)
+// transactionKey is equal for partitions that the same transaction holds.
+type transactionKey struct {
+	verdict     lag.Verdict
+	reason      lag.Reason
+	id          string
+	producer    lag.Optional[lag.ProducerID]
+	state       lag.TransactionState
+	coordinator lag.BrokerID
+	outcome     lag.Outcome
+	merged      bool
 }
 
-// keyOf returns the key that groups partitions by transaction.
 func keyOf(b *lag.Blocker, e lag.Evidence) transactionKey {
-	key := transactionKey{b.Verdict, b.Reason, b.TransactionalID, -1, b.State, b.Coordinator, lag.OutcomeUnknown, merged(b, e)}
-	if b.Verdict.NeedsRepair() || b.Reason == lag.ReasonAPIMissing || e.Committed {
+	key := transactionKey{
+		verdict: b.Verdict, reason: b.Reason, id: b.TransactionalID, state: b.State, coordinator: b.Coordinator,
+		outcome: lag.OutcomeUnknown, merged: merged(b, e),
+	}
+	outcomeMatters := b.Verdict.NeedsRepair() || b.Reason == lag.ReasonAPIMissing || e.Committed
+	if outcomeMatters {
 		key.outcome = e.Outcome()
 	}
 	if p, known := b.Producer.Get(); known {
-		key.producer = p.ID
+		key.producer = lag.Known(p.ID)
 	}
 	return key
+}
+
+// verdictRank orders verdicts, the worst first.
+var verdictRank = map[lag.Verdict]int{
+	lag.Hanging: 0, lag.Ownerless: 1, lag.Overdue: 2, lag.Unknown: 3, lag.Completing: 4, lag.OngoingTransaction: 5,
+}
+
+func worstFirst(a, b *transactionDraft) int {
+	return cmp.Or(
+		cmp.Compare(verdictRank[a.Verdict], verdictRank[b.Verdict]),
+		cmp.Compare(b.urgency, a.urgency),
+		byDeadline(a.Deadline, b.Deadline),
+		cmp.Compare(b.AgeSeconds, a.AgeSeconds),
+	)
 }
 
 // byDeadline orders transactions by their deadlines. A transaction without a deadline comes last.

@@ -10,7 +10,7 @@ import (
 )
 
 // explainUnknown explains why the blocker is unknown and how to identify it.
-func (r *reporter) explainUnknown(t *Transaction) {
+func (r *reporter) explainUnknown(t *transactionDraft) {
 	e, ok := unknownReasons[t.Reason]
 	if !ok {
 		panic(fmt.Sprintf("diagnose: no sentence for the reason %q of an unknown verdict", t.Reason))
@@ -26,13 +26,13 @@ func (r *reporter) explainUnknown(t *Transaction) {
 	}
 	if t.mayHoldCommitted {
 		t.remedy("Do not abort it, and do not restart its producer yet: records that were acknowledged as committed appear to lack their marker. "+
-			"Save them now, so that the restore command can produce them again:\n%s", r.saveCommand(*t))
+			"Save them now, so that the restore command can produce them again:\n%s", r.saveCommand(t.Transaction))
 	}
 	t.remedyIfSinkIsDown()
 	switch {
 	case undecidable && !t.mayHoldCommitted && r.awaitsEvidence(t.TransactionalID):
 		t.remedy(doNotEndYet)
-	case undecidable && t.HeldBack && t.Partitions[0].abort != nil:
+	case undecidable && t.HeldBack && t.aborts[0] != nil:
 		r.explainManualAbort(t)
 	case t.Reason == lag.ReasonNoDescribeOnTransactionalID && r.someIDsDenied():
 		t.remedy("A Deny ACL, or an ACL of another principal, hides some transactional IDs. Follow diagnose --setup, then run diagnose again.")
@@ -59,7 +59,7 @@ func (r *reporter) explainUnknown(t *Transaction) {
 
 // withoutFix explains an unknown verdict that neither an ACL nor a newer broker would decide. Hosted
 // services cause these, and they share their released reasons with other causes.
-func (r *reporter) withoutFix(t *Transaction) (e explanation, applies bool) {
+func (r *reporter) withoutFix(t *transactionDraft) (e explanation, applies bool) {
 	const unlisted = "No coordinator lists the producer, so the transaction may hang. "
 	hasAPIs := t.Reason == lag.ReasonAPIMissing && !denial.LacksTransactionAPIs(r.view)
 	seesAllIDs := r.probes().AllTransactionalIDs == lag.Known(true)
@@ -75,7 +75,7 @@ func (r *reporter) withoutFix(t *Transaction) (e explanation, applies bool) {
 }
 
 // remedyIfSinkIsDown adds the step that precedes any wait for an unidentified transaction, and any abort.
-func (t *Transaction) remedyIfSinkIsDown() {
+func (t *transactionDraft) remedyIfSinkIsDown() {
 	if t.sinkStep != "" {
 		t.remedy("%s %s", t.sinkStep, advice.RestartNoOther)
 	}
