@@ -382,6 +382,13 @@ func TestVerdicts(t *testing.T) {
 		{"a first lookup after a failed fence", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 7.9)}, found: []Transaction{atEpoch(1, transaction("x", 1, Ongoing, 8, 60, 0))}, want: "ongoing x at 2 (1,0) of 1, 12s coordinator, 48s left"},
 		}},
+		{"without a start time, one epoch ahead may be a failed fence", []lookedUp{
+			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{atEpoch(1, transaction("x", 1, Ongoing, none, 60, 0))}, want: "ongoing x at 2 (1,0) of 1, 0s observed"},
+		}},
+		{"two epochs ahead is another transaction, even without a start time", []lookedUp{
+			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{atEpoch(2, transaction("x", 1, Ongoing, none, 60, 0))}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
+			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{atEpoch(2, transaction("x", 1, Ongoing, none, 60, 0))}, want: "hanging x at 2 (1,0) of 1, 10s observed"},
+		}},
 		{"an abort by hand ends it", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 0, 60)}, want: "hanging x at 2 (1,0) of 1, 10s observed"},

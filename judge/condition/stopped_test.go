@@ -44,6 +44,28 @@ func TestWhichPartitionsAreStopped(t *testing.T) {
 	}
 }
 
+func TestAGroupThatNeverCommittedIsStoppedOnlyIfItShouldRun(t *testing.T) {
+	for reason, c := range map[string]struct {
+		members int
+		duty    lag.Duty
+		stopped bool
+	}{
+		"a member":                 {members: 1, duty: lag.DutyTrying, stopped: true},
+		"members that come and go": {duty: lag.DutyTrying, stopped: true},
+		"no member and no duty":    {duty: lag.DutyUnknown},
+	} {
+		waiting := late(lag.StateUndetermined, 5, 0)
+		waiting.Committed, waiting.RecordSeen = lag.Optional[lag.Offset]{}, true
+		view := readerView(waiting)
+		g := &view.Groups[0]
+		g.Members, g.Duty = lag.Known(c.members), c.duty
+		g.Topics, g.UncommittedTopics = nil, []lag.GroupTopicView{{Topic: "t", Uncommitted: []row{waiting}}}
+		if got := NewTracker(Policy{}).Judge(view).Find(Stopped, reader); (got != nil) != c.stopped {
+			t.Errorf("%s: %+v", reason, got)
+		}
+	}
+}
+
 func TestAHangOnItsChangelogIsTheProbableCause(t *testing.T) {
 	for _, c := range []struct {
 		topic   string
