@@ -110,7 +110,7 @@ model: ## Check transaction outcomes in every history up to the full bounds, and
 	GOGC=200 go test -count=1 -timeout $(TIMEOUT) -v -run Histor ./recovery/evidence -full
 
 protocol: ## Interrupt repair and restore between their requests, and account for every record (12 minutes of CPU).
-	GOGC=400 LSO_LONG=1 go test -count=1 -cpu 1 -timeout $(TIMEOUT) -v -run 'TestRestoreProtocol|TestKilledCommands|TestNoReassuring' ./cmd/lso-exporter -stride $(STRIDE) -outage-seeds $(OUTAGE_SEEDS)
+	GOGC=400 LSO_LONG=1 go test -count=1 -cpu 1 -timeout $(TIMEOUT) -v -run 'TestRestoreProtocol|TestKilledCommands|TestNoReassuring' ./recovery -stride $(STRIDE) -outage-seeds $(OUTAGE_SEEDS)
 
 hangs: ## Create hanging transactions on a real Kafka and repair them (35 minutes). Needs: java, librdkafka, prometheus.
 	LSO_KAFKA=$(KAFKA) go test -count=1 -timeout $(TIMEOUT) -v ./test/e2e/hangs -hangs $(HANGS)

@@ -97,7 +97,7 @@ func restarts(name string, page *condition.Kind, newID comeback, setup func(*top
 }
 
 // endings adds to pagingFailures those whose fix is a restart or a marker, and those that near a loss.
-// TestAnIncidentEndsWithItsRepair in cmd/lso-exporter has the stories that run the repair command.
+// TestAnIncidentEndsWithItsRepair in package recovery has the stories that run the repair command.
 var endings = slices.Concat(
 	restarts("a producer times out", condition.NotCommitting, withNewID, func(t *topic, comes comeback) {
 		application{"app", minute, true, repaired, comes}.start(t.world)

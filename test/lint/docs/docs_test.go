@@ -22,7 +22,7 @@ func pages(t *testing.T) map[string]string {
 	found := make(map[string]string)
 	for _, pattern := range []string{
 		"*.md", "docs/*.md", "docs/*/*.md", "alerting/*/*.md", "dashboards/*.md", "deploy/*/*.md", "deploy/*/*/*.md",
-		"internal/*/*.md", "simbroker/*.md", "test/*.md", "test/*/*.md", "test/*/*/*.md",
+		"judge/*.md", "recovery/*.md", "simbroker/*.md", "test/*.md", "test/*/*.md", "test/*/*/*.md",
 	} {
 		names, err := filepath.Glob(filepath.Join(root, pattern))
 		if err != nil {
@@ -106,17 +106,19 @@ var logLine = regexp.MustCompile(`(?m)^\s*(?:ERR|WRN|INF) (.+?)(?: [a-z_]+=.*)?$
 
 // Quoted log lines match the program's log messages.
 func TestLogLines(t *testing.T) {
-	files, err := filepath.Glob(filepath.Join(root, "internal/*/*.go"))
-	if err != nil {
-		t.Fatal(err)
-	}
 	var program strings.Builder
-	for _, file := range files {
-		text, err := os.ReadFile(file)
+	for _, folder := range []string{"cmd/lso-exporter/app", "monitor"} {
+		files, err := filepath.Glob(filepath.Join(root, folder, "*.go"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		program.Write(text)
+		for _, file := range files {
+			text, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			program.Write(text)
+		}
 	}
 	quoted := 0
 	for page, content := range pages(t) {
