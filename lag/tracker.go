@@ -1,14 +1,3 @@
-// Package lag turns samples of a cluster into views: offsets, lags, group states and
-// blockers (docs/concepts/offsets-and-lag.md). It uses no clock, goroutine, I/O, Kafka
-// client or Prometheus library. Package collector reads samples, and packages metrics
-// and web render views.
-//
-// Every view satisfies these invariants:
-//
-//   - Log start offset ≤ LSO ≤ HWM ≤ LEO.
-//   - No lag is negative.
-//   - A sum with an unknown part is unknown.
-//   - A value missing from the sample is unknown, never 0, −1 or the previous value.
 package lag
 
 import (
