@@ -107,7 +107,6 @@ var (
 	ErrPartlyKnown    = &Refusal{"partly_known", "some records are committed, and the outcome of the others is unknown: pass --rewrite to abort all and produce the committed ones again; the others then exist only in the backup"}
 	ErrMergedOffsets  = &Refusal{"merged_offsets", "committed offsets have merged with others, and clients cannot write them again: pass --rewrite to abort all and print the offsets to set; select by --transactional-id, so that the decision includes the output"}
 	ErrNotFenced      = &Refusal{"not_fenced", "the epoch would not fence a concurrent write: stop the producer, then confirm with --producer-stopped, and start it only after the repair"}
-	ErrOriginalsGone  = &Refusal{"originals_gone", originalsDeleted + "if consumers need them, " + produceAgain + ". Otherwise give them up with --accept-loss"}
 	errNoMarkerAPI    = &Refusal{"api_missing", "the brokers do not support WriteTxnMarkers, so no client can end the transaction: an abort would lose its records, so save them with --save, and then ask the service's support to end it"}
 	ErrMarkerACL      = &Refusal{"not_authorized", "not authorized to write the marker: pass the --credentials of a principal with the Alter ACL on the cluster (brokers before Kafka 3.8 need ClusterAction instead)"}
 )
