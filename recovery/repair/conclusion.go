@@ -88,7 +88,7 @@ func (i *Item) state() result.State {
 
 func (r *Refusal) state() result.State {
 	switch {
-	case r == ErrOriginalsGone, r == errSavedOriginalsGone:
+	case r == ErrOriginalsGone, r == errOriginalsGoneWithBackup:
 		return result.Undelivered
 	case r.Code == ErrOriginalsGone.Code: // the marker is deleted too
 		return result.Purged

@@ -16,7 +16,7 @@ import (
 // a repair as after a loss, so only a receipt or an exporter can tell the two apart.
 //
 // A repair does not deliver such records from a backup by itself, because the deleted marker can have
-// been another operator's COMMIT.
+// been another operator's COMMIT. deletedtext.go has the errors.
 
 func (s *search) receiptsIn(tp logread.TopicPartition) ledger.Receipts {
 	return restore.ReceiptsIn(s.cluster, s.ledger, tp)
@@ -52,21 +52,28 @@ func (s *search) unsettled() []Range {
 // saved reports whether the request's backup has the deleted records.
 func (p *Plan) addDeleted(deleted []Range, found []restore.AbortedTransaction, saved func(Range) bool) {
 	for _, r := range deleted {
-		accounted := slices.ContainsFunc(found, func(a restore.AbortedTransaction) bool {
-			replaced := a.Saved && !a.Unjudged && len(a.Doubtful) == 0
-			givenUp := a.Accepted || p.request.AcceptLoss
-			return r.names(a.TopicPartition(), a.StartOffset) && (replaced || givenUp)
-		})
-		if accounted || !p.request.wantsPartition(r.TopicPartition) {
+		if p.accountsFor(r, found) || !p.request.wantsPartition(r.TopicPartition) {
 			continue
 		}
 		if saved(r) {
-			p.unjudged(r.place(), result.Purged, r, errSavedDeleted)
+			p.unjudged(r.place(), result.Purged, r, errDeletedWithBackup)
 		} else {
 			p.unjudged(r.place(), result.Purged, r, errDeleted)
 		}
 		p.warnOfOtherPartitions(r)
 	}
+}
+
+// accountsFor reports whether a range's transaction is given up, or is judged in full from a backup.
+func (p *Plan) accountsFor(r Range, found []restore.AbortedTransaction) bool {
+	for _, a := range found {
+		judgedFromBackup := a.Saved && !a.Unjudged && len(a.Doubtful) == 0
+		givenUp := a.Accepted || p.request.AcceptLoss
+		if r.names(a.TopicPartition(), a.StartOffset) && (judgedFromBackup || givenUp) {
+			return true
+		}
+	}
+	return false
 }
 
 // hasDeletedRecords reports whether a backup has deleted records of a range's transaction. The file may be nil.
@@ -102,8 +109,9 @@ func (p *Plan) warnOfOtherPartitions(r Range) {
 // presumesCommitted lowers a deleted transaction to a warning if its producer has most likely committed
 // it, and if the command is about other partitions, which still hang.
 func (p *Plan) presumesCommitted(a *restore.AbortedTransaction) bool {
-	named := slices.ContainsFunc(p.request.ranges(), func(r Range) bool { return r.names(a.TopicPartition(), a.StartOffset) })
-	if a.Inferred != logread.Commit || named || len(p.Transactions) == 0 {
+	namesIt := func(r Range) bool { return r.names(a.TopicPartition(), a.StartOffset) }
+	aboutOthers := len(p.Transactions) > 0 && !slices.ContainsFunc(p.request.ranges(), namesIt)
+	if a.Inferred != logread.Commit || !aboutOthers {
 		return false
 	}
 	p.note(placeOf(a.Key()), result.Purged, "")
@@ -116,8 +124,9 @@ func (p *Plan) presumesCommitted(a *restore.AbortedTransaction) bool {
 func (i *Item) needsRestore() *Refusal {
 	switch {
 	case i.Restore == nil:
+		return nil
 	case i.Restore.Skipped[restore.Deleted] > 0:
-		return errSavedMarkerGone
+		return errMarkerGoneWithBackup
 	case i.Restore.Skipped[restore.Recreated] > 0:
 		return errRecreated
 	}

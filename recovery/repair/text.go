@@ -102,8 +102,8 @@ func (p *Plan) withoutRepetitions(text string) string {
 			once(i.Refusal.Message, firstStatement(i.Refusal.Message)+" (see above)")
 		}
 	}
-	once(ifSaved, "the advice above on restoring the backup applies here too")
-	once(ifUnsaved, "the advice above on producing them again applies here too")
+	once(restore.AdviceWithBackup, "the advice above on restoring the backup applies here too")
+	once(adviceWithoutBackup, "the advice above on producing them again applies here too")
 	once(produceAgain, "have the application produce them again")
 	return text
 }

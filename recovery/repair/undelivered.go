@@ -78,7 +78,7 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 		i := newAbortedItem(&a, subject.Facts)
 		// A command saves the records before it announces them.
 		if i.Refusal == ErrOriginalsGone && (a.Announced > 0 || saved(i.start())) {
-			i.Refusal = errSavedOriginalsGone
+			i.Refusal = errOriginalsGoneWithBackup
 		}
 		i.trace = subject.Trace()
 		i.corrects = answered.corrects(a.Key())

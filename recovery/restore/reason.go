@@ -66,22 +66,15 @@ func (r Reason) Settlement() Settlement {
 	return Unsettled
 }
 
-// IfRepaired precedes the advice on deleted records that a backup has, and IfLost is that advice. Kafka
-// shows the same after a repair as after a loss.
-const (
-	IfRepaired = "if a repair has delivered these records, or the application aborted them, do not restore them"
-	IfLost     = "Otherwise check whether consumers received them, because a restore would then duplicate them. " +
-		"If they did not, run " + ForDeleted + " with this backup, and add --include unknown if only the application's log shows their commit"
-)
+// AdviceWithBackup is the advice on deleted records that a backup has. Kafka shows the same after a repair
+// as after a loss.
+const AdviceWithBackup = "if a repair has delivered these records, or the application aborted them, do not restore them. " +
+	"Otherwise check whether consumers received them, because a restore would then duplicate them. " +
+	"If they did not, run " + ForDeleted + " with this backup, and add --include unknown if only the application's log shows their commit"
 
-// The commands that deliver deleted records. Without the selection, they would duplicate those of the
-// backup's other partitions that consumers have read and purged.
-const (
-	ForDeleted           = "restore --include deleted" + onlyTheirPartition
-	ForUnknownAndDeleted = "restore --include deleted --include unknown" + onlyTheirPartition
-
-	onlyTheirPartition = " (select only their partition, with --source-topic and --source-partition)"
-)
+// ForDeleted is the command that delivers deleted records. Without the selection, it would duplicate those
+// of the backup's other partitions that consumers have read and purged.
+const ForDeleted = "restore --include deleted (select only their partition, with --source-topic and --source-partition)"
 
 // explanations are in the order of the output. A doubt is a case in which skipping the
 // record can be as wrong as restoring it, so the operator must decide.
@@ -98,7 +91,7 @@ var explanations = []struct {
 	{Unknown, false, "the outcome is unknown; nothing can hide a copy again, so use restore --include unknown only if the application committed them"},
 	{Superseded, false, "the key has a newer value in the compacted topic; restore --include superseded overwrites it"},
 	{Contested, false, "the key has a newer value in an open transaction, which may still abort"},
-	{Deleted, true, "the originals and their marker are deleted, or the originals may have been deleted before their COMMIT marker; " + IfRepaired + ". " + IfLost},
+	{Deleted, true, "the originals and their marker are deleted, or the originals may have been deleted before their COMMIT marker; " + AdviceWithBackup},
 	{Recreated, true, "the topic was re-created or truncated since the backup; consumers of the old log may receive the records twice, but if they belong in the new log, use restore --include recreated"},
 	{Repartitioned, true, "the topic has gained partitions since the backup, or is compacted and the backup has no partition count, so a key can have newer records in another partition; " +
 		"restore --include repartitioned uses the old partition anyway, and restore --topic writes to a topic from which you can forward them by key"},
