@@ -12,6 +12,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
 	"github.com/lso-exporter/lso-exporter/internal/manual"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 )
 
 // Alerts are the thresholds of the alert rules that "lso-exporter rules" prints.
@@ -161,9 +162,9 @@ var alertSettings = []setting{
 		func(c *Config) *time.Duration { return &c.Alerts.ExporterReload }, 0, week),
 	duration("alerts.keep_firing", "alerts.keep-firing", "How long an alert keeps firing after its condition was last seen. This covers gaps and exporter restarts. Use `0s` for Prometheus before 2.42.",
 		func(c *Config) *time.Duration { return &c.Alerts.KeepFiring }, 0, week),
-	namesHost(text("alerts.runbooks", "alerts.runbooks", "Base URL of the runbooks that alerts and the chart's dashboards link to. An exporter serves them under /runbooks/.",
+	namesHost(plainText("alerts.runbooks", "alerts.runbooks", "Base URL of the runbooks that alerts and the chart's dashboards link to. An exporter serves them under /runbooks/.",
 		func(c *Config) *string { return &c.Alerts.Runbooks }, baseURL)),
-	namesHost(text("alerts.grafana_url", "alerts.grafana-url", "Base URL of the Grafana that has the dashboards. If it is set, the rules give each alert a link to its dashboard.",
+	namesHost(plainText("alerts.grafana_url", "alerts.grafana-url", "Base URL of the Grafana that has the dashboards. If it is set, the rules give each alert a link to its dashboard.",
 		func(c *Config) *string { return &c.Alerts.GrafanaURL }, grafanaURL)),
 }
 
@@ -191,7 +192,7 @@ func (c *Config) resolveAlerts(complain func(key, fault string)) {
 		c.Alerts.ExporterStale = 3*c.Sweep.Interval + 2*time.Minute
 	}
 	if least := 3 * c.Sweep.Interval; c.Alerts.ExporterStale < least {
-		complain("alerts.exporter_stale", fmt.Sprintf("is shorter than three times sweep.interval (%s), the age at which views expire; increase it", brief(least)))
+		complain("alerts.exporter_stale", fmt.Sprintf("is shorter than three times sweep.interval (%s), the age at which views expire; increase it", text.Duration(least)))
 	}
 }
 

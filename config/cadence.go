@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/text"
 )
 
 // Cadence is the usual cycle of the groups or applications that a pattern matches.
@@ -17,7 +19,7 @@ type Cadence struct {
 }
 
 // text returns the configured form.
-func (c Cadence) text() string { return bare(c.Names) + " " + brief(c.Cycle) }
+func (c Cadence) text() string { return bare(c.Names) + " " + text.Duration(c.Cycle) }
 
 // Cadences is an ordered list of cadences. A nil pointer is the empty list.
 type Cadences []Cadence

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/input"
 	"github.com/lso-exporter/lso-exporter/internal/input/configtext"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 )
 
 // The constructors in this file declare the settings of each kind.
@@ -36,7 +37,7 @@ func required(s setting, example string) setting {
 	return s
 }
 
-func text(key, flag, help string, field func(*Config) *string, check func(string) error) setting {
+func plainText(key, flag, help string, field func(*Config) *string, check func(string) error) setting {
 	return setting{
 		key: key, flag: flag, help: help, kind: textKind,
 		set: func(c *Config, texts []string) error {
@@ -51,7 +52,7 @@ func text(key, flag, help string, field func(*Config) *string, check func(string
 }
 
 func choice(key, flag, help string, field func(*Config) *string, options ...string) setting {
-	s := text(key, flag, help+" One of "+strings.Join(options, ", ")+".", field, anyText)
+	s := plainText(key, flag, help+" One of "+strings.Join(options, ", ")+".", field, anyText)
 	s.options = options
 	s.set = func(c *Config, texts []string) (err error) {
 		*field(c), err = ParseChoice(texts[0], options...)
@@ -76,7 +77,7 @@ func optionalChoice(key, flag, help string, field func(*Config) *string, options
 
 // filePath declares the path of a file that is watched for changes.
 func filePath(key, flag, help string, field func(*Config) *string) setting {
-	s := text(key, flag, help, field, func(text string) error {
+	s := plainText(key, flag, help, field, func(text string) error {
 		if strings.Contains(text, pemMarker) {
 			return errors.New("is PEM text, not a path; save it in a file, or use kafka.tls.ca_pem, cert_pem or key_pem")
 		}
@@ -152,7 +153,7 @@ func duration(key, flag, help string, field func(*Config) *time.Duration, least,
 			*field(c) = d
 			return nil
 		},
-		get: func(c *Config) []string { return []string{brief(*field(c))} },
+		get: func(c *Config) []string { return []string{text.Duration(*field(c))} },
 	}
 }
 

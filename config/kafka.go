@@ -37,7 +37,7 @@ var kafkaSettings = append([]setting{
 		func(c *Config) *string { return &c.Kafka.CommandConfig }),
 	filePath(jaasFileKey, "kafka.jaas-file", "JAAS file whose KafkaClient section applies if kafka.command_config has no `sasl.jaas.config`. Default: `-Djava.security.auth.login.config` in `KAFKA_OPTS`.",
 		func(c *Config) *string { return &c.Kafka.JAASFile }),
-	text("kafka.client_id", "kafka.client-id", "Client ID, as it appears in the brokers' logs and quotas.",
+	plainText("kafka.client_id", "kafka.client-id", "Client ID, as it appears in the brokers' logs and quotas.",
 		func(c *Config) *string { return &c.Kafka.ClientID }, notEmpty),
 	optionalChoice("kafka.authorization", "kafka.authorization", "What authorizes requests. With external (IAM, RBAC, OPA, Ranger), ACLs cannot prove that all transactional IDs are visible, so no transaction is reported as ownerless. Default: external for cloud identities and known hosted services.",
 		func(c *Config) *string { return &c.Kafka.Authorization }, "acls", "external"),

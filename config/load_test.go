@@ -19,6 +19,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 )
 
 // inFile writes content to a file and changes to its directory, so that errors
@@ -78,7 +79,7 @@ func otherValue(s setting, initial *Config) string {
 	case s.kind == boolKind:
 		return strconv.FormatBool(inline(s.get(initial)) == "false")
 	case s.kind == durationKind:
-		return brief(*s.duration(initial) + time.Second)
+		return text.Duration(*s.duration(initial) + time.Second)
 	case s.kind.secret:
 		return "file:secret"
 	}

@@ -57,7 +57,7 @@ var oauthSettings = []setting{
 		func(c *Config) *string { return &c.Kafka.SASL.OAuth.TokenFile })),
 	endpoint("kafka.sasl.oauth.metadata_url", "kafka.sasl.oauth.metadata-url", "Metadata server for google. Default: the host in `GCE_METADATA_HOST`, else `http://metadata.google.internal`.",
 		func(c *Config) *string { return &c.Kafka.SASL.OAuth.MetadataURL }),
-	text("kafka.sasl.oauth.principal", "kafka.sasl.oauth.principal", "Principal for google. Default: `GOOGLE_MANAGED_KAFKA_AUTH_PRINCIPAL`, else the service account's email address.",
+	plainText("kafka.sasl.oauth.principal", "kafka.sasl.oauth.principal", "Principal for google. Default: `GOOGLE_MANAGED_KAFKA_AUTH_PRINCIPAL`, else the service account's email address.",
 		func(c *Config) *string { return &c.Kafka.SASL.OAuth.Principal }, oneLine),
 }
 

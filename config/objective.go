@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/text"
 )
 
 // LagObjective is the maximum LSO lag of matching groups on a topic before an alert
@@ -32,7 +34,7 @@ func (o LagObjective) String() string {
 		offsets = strconv.FormatInt(o.Offsets, 10)
 	}
 	if o.Age > 0 {
-		age = brief(o.Age)
+		age = text.Duration(o.Age)
 	}
 	return o.Pattern() + " " + offsets + " " + age
 }

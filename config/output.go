@@ -27,7 +27,7 @@ type Compatibility struct {
 }
 
 var generalSettings = []setting{
-	text("cluster", "cluster", "Value of the `cluster` label (see cluster_label) on every metric. If empty, the label is omitted. With `clusters` in the file, it selects that entry.",
+	plainText("cluster", "cluster", "Value of the `cluster` label (see cluster_label) on every metric. If empty, the label is omitted. With `clusters` in the file, it selects that entry.",
 		func(c *Config) *string { return &c.Cluster }, oneLine),
 	choice("granularity", "granularity", "Finest level of consumer group series. `compact` has totals per topic, and group and offset series per partition only where something is wrong.",
 		func(c *Config) *string { return (*string)(&c.Granularity) },
@@ -36,7 +36,7 @@ var generalSettings = []setting{
 
 // scrapeSettings apply to all clusters of a scrape.
 var scrapeSettings = []setting{
-	text("cluster_label", "cluster-label", "Name of the label that holds `cluster`, in metrics, rules and dashboards. Change it if Thanos, Mimir or a managed Prometheus sets a `cluster` label of its own.",
+	plainText("cluster_label", "cluster-label", "Name of the label that holds `cluster`, in metrics, rules and dashboards. Change it if Thanos, Mimir or a managed Prometheus sets a `cluster` label of its own.",
 		func(c *Config) *string { return &c.Alerts.ClusterLabel }, CheckClusterLabel),
 	sampleLimitSetting,
 }

@@ -33,7 +33,7 @@ func pairs(key, flag, help string, field func(*Config) *[]string, check func(str
 
 // endpoint declares the URL of an HTTP service.
 func endpoint(key, flag, help string, field func(*Config) *string) setting {
-	s := namesHost(text(key, flag, help, field, noneOr(func(text string) error {
+	s := namesHost(plainText(key, flag, help, field, noneOr(func(text string) error {
 		u, err := url.Parse(text)
 		switch {
 		case strings.Contains(text, shownSecret):

@@ -44,11 +44,11 @@ type Log struct {
 var processSettings = []setting{
 	fixed(addresses("web.listen_address", "web.listen-address", "Addresses to listen on, as host:port. An empty host means all interfaces.",
 		func(c *Config) *[]string { return &c.Web.ListenAddresses }, parseListener, listener.conflicts)),
-	fixed(namesHost(text("web.health_listen_address", "web.health-listen-address", "Additional host:port that serves only `/healthz` and `/readyz`, without TLS or authentication, for kubelet probes.",
+	fixed(namesHost(plainText("web.health_listen_address", "web.health-listen-address", "Additional host:port that serves only `/healthz` and `/readyz`, without TLS or authentication, for kubelet probes.",
 		func(c *Config) *string { return &c.Web.HealthListenAddress }, noneOr(CheckListenAddress)))),
 	fixed(filePath("web.config_file", "web.config.file", "Prometheus exporter toolkit file that enables TLS and basic authentication.",
 		func(c *Config) *string { return &c.Web.ConfigFile })),
-	text("web.telemetry_path", "web.telemetry-path", "Path under which metrics are served.",
+	plainText("web.telemetry_path", "web.telemetry-path", "Path under which metrics are served.",
 		func(c *Config) *string { return &c.Web.TelemetryPath }, path),
 	boolean("web.pprof", "web.pprof", "Serve Go's CPU and memory profiles under `/debug/pprof/`, with the same authentication as metrics. Profiling costs CPU, so enable it only while you need it.",
 		func(c *Config) *bool { return &c.Web.Pprof }),

@@ -34,13 +34,13 @@ var saslSettings = slices.Concat([]setting{
 	secret("kafka.sasl.password", "kafka.sasl.password", "Password for PLAIN and SCRAM, preferably as `file:/path` or `${NAME}`.",
 		func(c *Config) *Secret { return &c.Kafka.SASL.Password }),
 }, oauthSettings, awsSettings, []setting{
-	text("kafka.sasl.kerberos.principal", "kafka.sasl.kerberos.principal", "Client principal, such as `lso-exporter@EXAMPLE.COM`.",
+	plainText("kafka.sasl.kerberos.principal", "kafka.sasl.kerberos.principal", "Client principal, such as `lso-exporter@EXAMPLE.COM`.",
 		func(c *Config) *string { return &c.Kafka.SASL.Kerberos.Principal }, oneLine),
 	readable(filePath("kafka.sasl.kerberos.keytab_file", "kafka.sasl.kerberos.keytab-file", "Keytab with the keys of the principal.",
 		func(c *Config) *string { return &c.Kafka.SASL.Kerberos.KeytabFile })),
 	readable(filePath("kafka.sasl.kerberos.config_file", "kafka.sasl.kerberos.config-file", "Kerberos configuration that names the KDCs. Default: `KRB5_CONFIG`, else /etc/krb5.conf.",
 		func(c *Config) *string { return &c.Kafka.SASL.Kerberos.ConfigFile })),
-	text("kafka.sasl.kerberos.service_name", "kafka.sasl.kerberos.service-name", "First component of the brokers' principals. Default: kafka.",
+	plainText("kafka.sasl.kerberos.service_name", "kafka.sasl.kerberos.service-name", "First component of the brokers' principals. Default: kafka.",
 		func(c *Config) *string { return &c.Kafka.SASL.Kerberos.ServiceName }, oneLine),
 })
 

@@ -56,11 +56,11 @@ const (
 var scopeSettings = []setting{
 	choice("scope.kind", "scope.kind", "Partitions to report. auto reports those of a pod's own group members and of the named groups, topics and transactional IDs; it is the default with --sidecar in a pod. assigned reports those of the members that match scope.host and scope.client_id. transactional-id reports those that scope.transactional_ids write to.",
 		func(c *Config) *string { return (*string)(&c.Scope.Kind) }, string(ScopeAll), string(ScopeAuto), string(ScopeAssigned), string(ScopeTransactionalID)),
-	namesHost(text("scope.host", "scope.host", "IP address of the group members as brokers see it. In a pod, the variable POD_IP supplies it.",
+	namesHost(plainText("scope.host", "scope.host", "IP address of the group members as brokers see it. In a pod, the variable POD_IP supplies it.",
 		func(c *Config) *string { return &c.Scope.Host }, address)),
 	expression("scope.client_id", "scope.client-id", "Client IDs of the group members. With scope.kind assigned and scope.host, both must match.",
 		func(c *Config) **regexp.Regexp { return &c.Scope.ClientID }, false),
-	text("scope.pod", "scope.pod", "Pod name that scope.kind auto looks for in client IDs and instance IDs. In a pod, the variable POD_NAME supplies it.",
+	plainText("scope.pod", "scope.pod", "Pod name that scope.kind auto looks for in client IDs and instance IDs. In a pod, the variable POD_NAME supplies it.",
 		func(c *Config) *string { return &c.Scope.Pod }, oneLine),
 	expression("scope.transactional_ids", "scope.transactional-ids", "Transactional IDs of the producers. The expression matches whole IDs.",
 		func(c *Config) **regexp.Regexp { return &c.Scope.TransactionalIDs }, false),

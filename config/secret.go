@@ -147,7 +147,7 @@ func secret(key, flag, help string, field func(*Config) *Secret) setting {
 // textOrFile declares a text that validation reads from a file if it has the form
 // file:PATH, so that a user name can come from the same Secret as its password.
 func textOrFile(key, flag, help string, field func(*Config) *string) setting {
-	s := text(key, flag, help, field, anyText)
+	s := plainText(key, flag, help, field, anyText)
 	s.files = func(c *Config) []string {
 		if name, ok := strings.CutPrefix(*field(c), secretFilePrefix); ok && name != "" {
 			return []string{name}

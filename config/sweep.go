@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 )
 
 // Sweep configures how often the cluster is read.
@@ -43,12 +44,12 @@ func (c *Config) resolveTimeouts(complain func(key, fault string)) {
 		c.Sweep.Timeout = defaults.SweepTimeout(c.Sweep.Interval)
 	}
 	if c.Sweep.Timeout > c.Sweep.Interval {
-		complain("sweep.timeout", fmt.Sprintf("must not exceed sweep.interval (%s); shorten it or lengthen the interval", brief(c.Sweep.Interval)))
+		complain("sweep.timeout", fmt.Sprintf("must not exceed sweep.interval (%s); shorten it or lengthen the interval", text.Duration(c.Sweep.Interval)))
 	}
 	if c.Kafka.RequestTimeout == 0 {
 		c.Kafka.RequestTimeout = defaults.RequestTimeout(c.Sweep.Interval, c.Sweep.Timeout)
 	}
 	if c.Kafka.RequestTimeout > c.Sweep.Timeout {
-		complain("kafka.request_timeout", fmt.Sprintf("is longer than sweep.timeout (%s); shorten it or lengthen sweep.timeout", brief(c.Sweep.Timeout)))
+		complain("kafka.request_timeout", fmt.Sprintf("is longer than sweep.timeout (%s); shorten it or lengthen sweep.timeout", text.Duration(c.Sweep.Timeout)))
 	}
 }

@@ -64,7 +64,7 @@ var tlsSettings = []setting{
 		func(c *Config) *Secret { return &c.Kafka.TLS.CertPEM }),
 	secret("kafka.tls.key_pem", "kafka.tls.key-pem", "PEM text to use instead of kafka.tls.key_file.",
 		func(c *Config) *Secret { return &c.Kafka.TLS.KeyPEM }),
-	text("kafka.tls.server_name", "kafka.tls.server-name", "Name expected in broker certificates. It is sent as SNI only to IP addresses and localhost. Default: each broker's host.",
+	plainText("kafka.tls.server_name", "kafka.tls.server-name", "Name expected in broker certificates. It is sent as SNI only to IP addresses and localhost. Default: each broker's host.",
 		func(c *Config) *string { return &c.Kafka.TLS.ServerName }, anyText),
 	boolean("kafka.tls.skip_hostname_verification", "kafka.tls.skip-hostname-verification", "Verify the certificate chain but not the name. Any holder of a certificate from a trusted CA can then pose as a broker.",
 		func(c *Config) *bool { return &c.Kafka.TLS.SkipHostnameVerification }),

@@ -55,7 +55,7 @@ var transactionSettings = []setting{
 
 	boolean("transactions.outcomes", "transactions.outcomes", "Determine whether a hanging transaction was committed or aborted, and keep the proof. This needs the Read ACL on its topic and on `__transaction_state`. No log is read without a hang, an outage or a transaction that spans a leader election.",
 		func(c *Config) *bool { return &c.Transactions.Outcomes }),
-	text(proofDirectoryKey, "transactions.proof-directory", "Directory that receives the proof of each outcome, so that it outlasts the process. If it is empty, the variable STATE_DIRECTORY supplies it, which the systemd unit and the standalone chart set. Without either, the proof is only in memory.",
+	plainText(proofDirectoryKey, "transactions.proof-directory", "Directory that receives the proof of each outcome, so that it outlasts the process. If it is empty, the variable STATE_DIRECTORY supplies it, which the systemd unit and the standalone chart set. Without either, the proof is only in memory.",
 		func(c *Config) *string { return &c.Transactions.ProofDirectory }, anyText),
 }
 

@@ -22,7 +22,7 @@ type Tunnel struct {
 
 var tunnelSettings = []setting{
 	addressMapSetting(),
-	namesHost(text("kafka.socks5_proxy", "kafka.socks5-proxy", "SOCKS5 proxy for connections to brokers, as host:port, such as that of `ssh -D`. The proxy resolves the brokers' names.",
+	namesHost(plainText("kafka.socks5_proxy", "kafka.socks5-proxy", "SOCKS5 proxy for connections to brokers, as host:port, such as that of `ssh -D`. The proxy resolves the brokers' names.",
 		func(c *Config) *string { return &c.Kafka.Tunnel.Proxy }, noneOr(CheckBroker))),
 	textOrFile("kafka.socks5_username", "kafka.socks5-username", "User name for the SOCKS5 proxy, or `file:/path`.",
 		func(c *Config) *string { return &c.Kafka.Tunnel.Username }),

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/prometheus/common/model"
+
+	"github.com/lso-exporter/lso-exporter/internal/text"
 )
 
 // The parsers in this file accept every spelling that has one meaning. Their
@@ -72,35 +74,23 @@ var durationForm = regexp.MustCompile(`^(` + durationSyntax + `)$`)
 
 // ParseDuration parses a duration between least and most, in Go's or Prometheus'
 // syntax.
-func ParseDuration(text string, least, most time.Duration) (time.Duration, error) {
-	text = strings.TrimSpace(text)
-	d, err := time.ParseDuration(text)
+func ParseDuration(value string, least, most time.Duration) (time.Duration, error) {
+	value = strings.TrimSpace(value)
+	d, err := time.ParseDuration(value)
 	if err != nil {
 		var long model.Duration
-		long, err = model.ParseDuration(text)
+		long, err = model.ParseDuration(value)
 		d = time.Duration(long)
 	}
 	switch {
-	case err != nil && !durationForm.MatchString(text):
+	case err != nil && !durationForm.MatchString(value):
 		return 0, errors.New("must be a duration with a unit (ms, s, m, h, d or w), such as 10s or 1m30s")
 	case err != nil || d > most:
-		return 0, fmt.Errorf("must be at most %s", brief(most))
+		return 0, fmt.Errorf("must be at most %s", text.Duration(most))
 	case d < least:
-		return 0, fmt.Errorf("must be at least %s", brief(least))
+		return 0, fmt.Errorf("must be at least %s", text.Duration(least))
 	}
 	return d, nil
-}
-
-// brief formats a duration without trailing zero units: 1h, not 1h0m0s.
-func brief(d time.Duration) string {
-	s := d.String()
-	if strings.HasSuffix(s, "m0s") {
-		s = strings.TrimSuffix(s, "0s")
-	}
-	if strings.HasSuffix(s, "h0m") {
-		s = strings.TrimSuffix(s, "0m")
-	}
-	return s
 }
 
 var globStar = regexp.MustCompile(`\.?\*+`)

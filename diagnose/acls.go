@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/denial"
 	"github.com/lso-exporter/lso-exporter/judge/grant"
@@ -151,7 +152,7 @@ func (r *reporter) aclsForRecentDenials() {
 	for _, request := range r.denials.sorted() {
 		when, deniedOn := "", r.denial
 		if ago := r.view.Ended.Sub(r.denials[request]); ago > 0 {
-			when, deniedOn = " (last denied "+span(ago)+" ago)", r.pastDenial
+			when, deniedOn = " (last denied "+text.Span(ago)+" ago)", r.pastDenial
 		}
 		switch request.api {
 		case lag.APIFetch:

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
@@ -69,7 +70,7 @@ func (r *reporter) adviseOnSkips(out *Condition, c *condition.Condition, skips [
 		if k.Cause == history.Reset {
 			what = "still existed. Its commit passed them so fast that it may have reset to the end"
 		}
-		out.Meaning = append(out.Meaning, fmt.Sprintf("Partition %d: offsets %d to %d (%s) %s.", k.Partition, k.From, k.To-1, number(k.Offsets()), what))
+		out.Meaning = append(out.Meaning, fmt.Sprintf("Partition %d: offsets %d to %d (%s) %s.", k.Partition, k.From, k.To-1, text.Number(k.Offsets()), what))
 	}
 	out.NextStep = advice.UnlessPurged + "increase the retention or make the group faster."
 	if c.Deadline.Backdated > 0 {
@@ -149,7 +150,7 @@ func (r *reporter) adviseOnDeadline(out *Condition, c *condition.Condition) {
 		values = extension(retention, least)
 	}
 	if d.Backdated > 0 {
-		out.NextStep = advice.FixTimestamps + " The next record is dated " + span(d.Backdated) + " ago."
+		out.NextStep = advice.FixTimestamps + " The next record is dated " + text.Span(d.Backdated) + " ago."
 		if d.Backdated >= max(2*d.Of, least) {
 			out.NextStep += " Doubling the retention would not keep it."
 			return

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
@@ -80,7 +81,7 @@ func describeDelay(a *alert.Alert) string {
 		return "The wait is set by " + a.Kind.Setting + "."
 	case a.Delay == delay.FewFailures && a.Kind == condition.NotCommitting:
 		return fmt.Sprintf("%s It pages with the next timeout once the failures have lasted for %s (%s by default). Other aborts must last twice as long.",
-			a.Delay.Why, a.Kind.Setting, span(defaults.Thresholds[a.Kind.Setting]))
+			a.Delay.Why, a.Kind.Setting, text.Span(defaults.Thresholds[a.Kind.Setting]))
 	}
 	return a.Delay.Why
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -95,7 +96,7 @@ var checkTexts = map[lag.CheckName]auditTexts{
 			if err != nil {
 				panic("diagnose: transaction.max.timeout.ms is " + f.Value)
 			}
-			return fmt.Sprintf("transaction.max.timeout.ms=%s allows transactions of %s", f.Value, span(time.Duration(ms)*time.Millisecond))
+			return fmt.Sprintf("transaction.max.timeout.ms=%s allows transactions of %s", f.Value, text.Span(time.Duration(ms)*time.Millisecond))
 		},
 		"A producer that dies during a transaction can block its partitions for that long.",
 		"Keep it above the checkpoint interval plus the longest outage of any two-phase sink such as Flink, which loses records unless it is restored from its checkpoint before the deadline. Otherwise lower it to the largest transaction.timeout.ms in use.",
@@ -132,10 +133,10 @@ func proofLifetime(c lag.Compaction) string {
 	const transactionBytes = 640 // measured with the Java client
 	least := "can be compacted as soon as its segment rolls"
 	if c.MinLag > 0 {
-		least = fmt.Sprintf("lasts for %s, and at least until its segment rolls", span(c.MinLag))
+		least = fmt.Sprintf("lasts for %s, and at least until its segment rolls", text.Span(c.MinLag))
 	}
 	return fmt.Sprintf("The proof of an outcome %s: after %s, or at %s MiB (about %s at ten transactions per second in that partition).",
-		least, span(c.SegmentTime), number(int(c.SegmentBytes>>20)), span(time.Duration(c.SegmentBytes/transactionBytes/10)*time.Second))
+		least, text.Span(c.SegmentTime), text.Number(int(c.SegmentBytes>>20)), text.Span(time.Duration(c.SegmentBytes/transactionBytes/10)*time.Second))
 }
 
 // gapSentences has a sentence for every gap.
@@ -170,7 +171,7 @@ func (r *reporter) tooFewBrokers(f Finding) string {
 		return ""
 	}
 	return fmt.Sprintf(". The cluster lists only %s. If %s has its default of %d, Kafka cannot create the topic, and %s",
-		count(brokers, "broker"), setting.property, defaultReplicas, setting.consequence)
+		text.Count(brokers, "broker"), setting.property, defaultReplicas, setting.consequence)
 }
 
 // addedIn continues the headline on a check that old brokers do not support.
@@ -201,7 +202,7 @@ func (r *reporter) findings() {
 				f.Consequence = proofLifetime(compaction) + " " + f.Consequence
 			}
 			if c.Unchecked > 0 {
-				f.Headline += fmt.Sprintf(" (and %s not checked: %s)", number(c.Unchecked), gapSentences[c.Gap])
+				f.Headline += fmt.Sprintf(" (and %s not checked: %s)", text.Number(c.Unchecked), gapSentences[c.Gap])
 			}
 		case lag.NotChecked:
 			f.Headline = fmt.Sprintf("not checked: %s; %s", texts.subject, gapSentences[c.Gap]) + r.tooFewBrokers(f)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -32,7 +33,7 @@ func (r *reporter) conclude() {
 			out.Summary += " in the selection"
 		}
 		if n := r.inactiveWithLag(); n > 0 {
-			out.Summary += "; " + count(n, "group") + be(n) + "inactive with unread offsets"
+			out.Summary += "; " + text.Count(n, "group") + be(n) + "inactive with unread offsets"
 		}
 	}
 	out.Headline = strings.TrimPrefix(out.Summary, unknownPrefix)
@@ -62,7 +63,7 @@ func (r *reporter) nameMostUrgent() {
 	case fault != nil:
 		out.Headline = fault.Headline
 	case len(problems) > 1:
-		out.Headline = fmt.Sprintf("%s (most urgent of %s)", problems[0][0].headline, count(len(problems), "finding"))
+		out.Headline = fmt.Sprintf("%s (most urgent of %s)", problems[0][0].headline, text.Count(len(problems), "finding"))
 	case len(out.unexplained()) > 0:
 		out.Headline = problems[0][0].headline
 	default:
@@ -86,7 +87,7 @@ func (r *Report) AddDownstream(groups []Downstream, untraced []Untraced) {
 	for _, g := range groups {
 		names[g.Group] = true
 	}
-	switch summary := count(len(names), "group") + be(len(names)) + "downstream of a blocked application"; {
+	switch summary := text.Count(len(names), "group") + be(len(names)) + "downstream of a blocked application"; {
 	case len(names) == 0:
 	case r.Status == HeldBack:
 		r.addNote(summary)
@@ -116,7 +117,7 @@ func (r *reporter) unseenGroups() string {
 	if len(groups) == 0 {
 		return ""
 	}
-	return count(len(groups), "group") + " with recent unread records and no member to read them, which may be stopped"
+	return text.Count(len(groups), "group") + " with recent unread records and no member to read them, which may be stopped"
 }
 
 // inactiveWithLag counts the inactive groups that are behind.
@@ -135,7 +136,7 @@ func (r *reporter) uncertainty() string {
 	var parts []string
 	add := func(n int, noun, what string) {
 		if n > 0 {
-			parts = append(parts, count(n, noun)+" "+what)
+			parts = append(parts, text.Count(n, noun)+" "+what)
 		}
 	}
 	for _, u := range r.report.NotRead {
@@ -203,7 +204,7 @@ func (r *reporter) unconfirmedAlerts() string {
 	case 1:
 		return nameWithSubject(unconfirmed[0]) + " is not confirmed, and may be firing"
 	}
-	return fmt.Sprintf("%s and %s more are not confirmed, and may be firing", unconfirmed[0].Name, number(len(unconfirmed)-1))
+	return fmt.Sprintf("%s and %s more are not confirmed, and may be firing", unconfirmed[0].Name, text.Number(len(unconfirmed)-1))
 }
 
 func nameWithSubject(a *alert.Alert) string {

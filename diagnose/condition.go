@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/lso-exporter/lso-exporter/internal/manual"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -65,9 +66,9 @@ func newCondition(c *condition.Condition, explained bool) Condition {
 	case c.Kind.Level != condition.Partition:
 		subject = "group " + name(c.Group) + " on " + subject
 	}
-	when := "for at least " + span(c.For) // it can have begun before the first sweep
+	when := "for at least " + text.Span(c.For) // it can have begun before the first sweep
 	if c.Kind.Event {
-		when = span(c.For) + " ago"
+		when = text.Span(c.For) + " ago"
 	}
 	out.Headline = fmt.Sprintf("%s %s (%s)", subject, c.Summary(), when)
 	return out

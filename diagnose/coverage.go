@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/denial"
@@ -80,7 +81,7 @@ func (r *reporter) coverage() {
 	r.withoutTransactionLog()
 	if observed := r.judged.Observed; r.Unending && r.Narrowed() && observed < r.historyNeeded() {
 		add("starting", "exporter", fmt.Sprintf("the exporter has run for only %s, so an alert may be firing for an earlier event; try again in %s",
-			span(observed), span(r.historyNeeded()-observed)))
+			text.Span(observed), text.Span(r.historyNeeded()-observed)))
 	}
 	if blocked := r.blockedUpstream(); blocked != "" {
 		add("upstream", "pipeline", fmt.Sprintf("a selected group has nothing to read and no recent commit, and may be downstream of the blocked group %s; "+
@@ -133,7 +134,7 @@ func (r *reporter) withoutTransactionLog() {
 		note.Sentence = onlyInLog + " are not read; " + denial.LogDenied
 	case gap.State == condition.GapClosed && readFor < condition.EventLasts:
 		note.Sentence = fmt.Sprintf("the txnlog collector has had its ACL for only %s, so earlier timeouts, aborts and fencing are unknown; try again in %s",
-			span(readFor), span(condition.EventLasts-readFor))
+			text.Span(readFor), text.Span(condition.EventLasts-readFor))
 	default:
 		return
 	}

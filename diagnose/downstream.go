@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -56,7 +57,7 @@ func (d *Downstream) cause() string {
 	if d.Root.TransactionalID != "" {
 		transaction = "transaction " + name(d.Root.TransactionalID)
 	}
-	return fmt.Sprintf("%s (%s) has blocked %s-%d for %s", transaction, d.Root.Verdict, name(d.Root.Topic), d.Root.Partition, span(time.Duration(d.Root.Seconds*float64(time.Second))))
+	return fmt.Sprintf("%s (%s) has blocked %s-%d for %s", transaction, d.Root.Verdict, name(d.Root.Topic), d.Root.Partition, text.Span(time.Duration(d.Root.Seconds*float64(time.Second))))
 }
 
 func (d *Downstream) path() string {

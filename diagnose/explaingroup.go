@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
@@ -30,9 +31,9 @@ func (f *Group) remedy(format string, a ...any) {
 // lagOf formats a lag that may be unknown.
 func lagOf(lag *lag.Count, noun string) string {
 	if lag == nil {
-		return "an unknown number of " + noun + "s"
+		return "an unknown number of " + text.Plural(noun)
 	}
-	return count(*lag, noun)
+	return text.Count(*lag, noun)
 }
 
 // explainGroup fills in an entry's headline, explanation and advice.
@@ -48,13 +49,13 @@ func (r *reporter) explainGroup(f *Group) {
 	switch f.Kind {
 	case KindAhead:
 		most := f.most(func(p *GroupPartition) *lag.Count { return p.Ahead })
-		f.Headline = fmt.Sprintf("%s on %s is ahead: it has committed up to %s above the end of the log", who, where, count(most, "offset"))
+		f.Headline = fmt.Sprintf("%s on %s is ahead: it has committed up to %s above the end of the log", who, where, text.Count(most, "offset"))
 		f.meaning("Its consumers will start over or skip records, depending on auto.offset.reset.")
 		r.adviseAhead(f)
 		f.Runbook = runbookOf(condition.Ahead)
 	case KindLost:
 		most := f.most(func(p *GroupPartition) *lag.Count { return p.Lost })
-		f.Headline = fmt.Sprintf("%s on %s has lost up to %s: they were removed from the log before it committed them", who, where, count(most, "offset"))
+		f.Headline = fmt.Sprintf("%s on %s has lost up to %s: they were removed from the log before it committed them", who, where, text.Count(most, "offset"))
 		f.meaning("Its committed offset stays below the log start offset. Its consumers will continue according to auto.offset.reset.")
 		if f.cause != nil && f.cause.Deadline.Backdated > 0 {
 			f.meaning("%s", f.cause.Hint)
@@ -101,7 +102,7 @@ func (r *reporter) explainOwnAborts(f *Group) {
 }
 
 func (r *reporter) explainInactive(f *Group, who, where string) {
-	f.Headline = fmt.Sprintf("%s on %s is inactive: no members and no commit for at least %s", who, where, span(f.view.QuietFor))
+	f.Headline = fmt.Sprintf("%s on %s is inactive: no members and no commit for at least %s", who, where, text.Span(f.view.QuietFor))
 	behind := f.readable()
 	beforeTransaction := slices.ContainsFunc(f.Partitions, func(p GroupPartition) bool { return r.partition(f.Topic, p.Partition).Below })
 	if behind != nil && *behind == 0 && !beforeTransaction {
@@ -182,7 +183,7 @@ func (f *Group) idleFor() time.Duration {
 
 func (r *reporter) explainStopped(f *Group, who, where string) {
 	behind, _ := f.unread()
-	f.Headline = fmt.Sprintf("%s on %s is stopped: %s to read and no commit for at least %s", who, where, lagOf(behind, "offset"), span(f.waited()))
+	f.Headline = fmt.Sprintf("%s on %s is stopped: %s to read and no commit for at least %s", who, where, lagOf(behind, "offset"), text.Span(f.waited()))
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
 	step := condition.CheckApplication
@@ -256,12 +257,12 @@ func (r *reporter) explainUnassigned(f *Group, who, where string) {
 	}
 	switch {
 	case f.topic.UsualPause > r.StillAfter:
-		f.meaning("Its listener seems to run on a schedule, and usually pauses for %s.", span(f.topic.UsualPause))
+		f.meaning("Its listener seems to run on a schedule, and usually pauses for %s.", text.Span(f.topic.UsualPause))
 	case f.waited() >= r.StillAfter:
-		f.meaning("Records have waited for at least %s. %s", span(f.waited()), r.describeLimit(f))
+		f.meaning("Records have waited for at least %s. %s", text.Span(f.waited()), r.describeLimit(f))
 	}
 	if most := f.most(func(p *GroupPartition) *lag.Count { return p.Lost }); most > 1 { // one may be a marker
-		f.meaning("Kafka has already deleted up to %s per partition that the group had not committed.", count(most, "offset"))
+		f.meaning("Kafka has already deleted up to %s per partition that the group had not committed.", text.Count(most, "offset"))
 	}
 	f.remedy("Check whether the application should still read %s. If so, look in its log for a listener that has stopped. If not, see the runbook.", name(f.Topic))
 }
@@ -273,14 +274,14 @@ func (r *reporter) lateAfter(f *Group) time.Duration {
 
 // describeLimit says when an entry's commit is late, and where that time comes from.
 func (r *reporter) describeLimit(f *Group) string {
-	late := "A commit is late after " + span(r.lateAfter(f))
+	late := "A commit is late after " + text.Span(r.lateAfter(f))
 	switch e := f.topic.Expectation; {
 	case e.LateAfter <= r.StillAfter:
 		return late + ", by groups.still_after."
 	case e.Basis == lag.BasisConfigured:
 		return late + ", by groups.commit_intervals."
 	case e.Usual > 0:
-		return late + ", because the group's usual wait is " + span(e.Usual) + "."
+		return late + ", because the group's usual wait is " + text.Span(e.Usual) + "."
 	}
 	return late + "."
 }
@@ -298,17 +299,17 @@ func (r *reporter) explainUncommitted(f *Group, who, where string) {
 	f.Runbook = stoppedRunbook
 	switch {
 	case f.Kind == KindStopped && f.Partitions[0].Owner == nil:
-		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited at least %s, and no member is assigned there", who, where, span(f.waited()))
+		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited at least %s, and no member is assigned there", who, where, text.Span(f.waited()))
 		f.meaning("The group reads other partitions of the topic. " + advice.Undiscovered + " They look for them every metadata.max.age.ms.")
 		f.remedy(advice.KeepUncommitted)
 		r.offerEarliest(f)
 	case f.Kind == KindStopped:
-		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited at least %s for its first commit", who, where, span(f.waited()))
+		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited at least %s for its first commit", who, where, text.Span(f.waited()))
 		f.meaning("The group commits on other partitions. Its member may be stuck on the first record here.")
 		f.remedy("Check the member's log first. " + advice.KeepUncommitted)
 		r.offerEarliest(f)
 	case f.waited() > 0:
-		f.Headline = fmt.Sprintf("%s on %s may be stopped: new offsets have waited at least %s for its first commit", who, where, span(f.waited()))
+		f.Headline = fmt.Sprintf("%s on %s may be stopped: new offsets have waited at least %s for its first commit", who, where, text.Span(f.waited()))
 		f.meaning("%s", r.describeLimit(f))
 		f.remedy("Check the member's log. If the group stores its offsets outside Kafka" + advice.MakeEphemeral)
 	default:
@@ -365,13 +366,13 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 	}
 	if f.overtaken {
 		most := f.most(func(p *GroupPartition) *lag.Count { return p.Lost })
-		f.Headline = fmt.Sprintf("%s on %s may have lost up to %s: its committed offset is below the log start offset", who, where, count(most, "offset"))
+		f.Headline = fmt.Sprintf("%s on %s may have lost up to %s: its committed offset is below the log start offset", who, where, text.Count(most, "offset"))
 		f.meaning("Its consumers may have fetched these records before they were deleted. The next commit will show that.")
 		f.remedy("%s", r.watchLonger())
 		return
 	}
 	behind, _ := f.unread()
-	f.Headline = fmt.Sprintf("%s on %s may be stopped: %s behind and no commit for at least %s", who, where, lagOf(behind, "offset"), span(f.waited()))
+	f.Headline = fmt.Sprintf("%s on %s may be stopped: %s behind and no commit for at least %s", who, where, lagOf(behind, "offset"), text.Span(f.waited()))
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
 	if r.explainCommitInside(f) == len(f.Partitions) {

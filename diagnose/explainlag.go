@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/denial"
 )
@@ -16,16 +17,16 @@ func (r *reporter) explainConsuming(f *Group, who, where string) {
 	unread, end := f.unread()
 	behind := lagOf(unread, "offset") + " behind " + end
 	if f.LagSeconds != nil {
-		behind += fmt.Sprintf(", its next record %s old", span(time.Duration(*f.LagSeconds*float64(time.Second))))
+		behind += fmt.Sprintf(", its next record %s old", text.Span(time.Duration(*f.LagSeconds*float64(time.Second))))
 	}
 	idle := f.part(func(p GroupPartition) bool { return p.idleFor >= r.StillAfter })
 	switch {
 	case idle != nil && len(idle.Partitions) == len(f.Partitions):
-		f.Headline = fmt.Sprintf("%s on %s has not committed for at least %s: %s", who, where, span(f.idleFor()), behind)
+		f.Headline = fmt.Sprintf("%s on %s has not committed for at least %s: %s", who, where, text.Span(f.idleFor()), behind)
 		f.meaning("It does not count as stopped yet. %s", r.describeLimit(f))
 	case idle != nil:
 		f.Headline = fmt.Sprintf("%s on %s is %s: %s", who, where, f.Kind, behind)
-		f.meaning("Records have waited for at least %s on %s. That does not count as a stop yet. %s", span(idle.idleFor()), idle.names(), r.describeLimit(f))
+		f.meaning("Records have waited for at least %s on %s. That does not count as a stop yet. %s", text.Span(idle.idleFor()), idle.names(), r.describeLimit(f))
 	case f.Kind == KindSlow:
 		f.Headline = fmt.Sprintf("%s on %s is slow: %s", who, where, behind)
 		f.meaning("The group commits, and no transaction blocks these records.")
@@ -36,9 +37,9 @@ func (r *reporter) explainConsuming(f *Group, who, where string) {
 		return
 	}
 	if f.pace >= 1 && r.watched() > 0 {
-		pace := fmt.Sprintf("It consumes %s per second", count(int64(f.pace), "offset"))
+		pace := fmt.Sprintf("It consumes %s per second", text.Count(int64(f.pace), "offset"))
 		if unread != nil {
-			pace += fmt.Sprintf(". Without new records it would catch up in %s", span(time.Duration(float64(*unread)/f.pace*float64(time.Second))))
+			pace += fmt.Sprintf(". Without new records it would catch up in %s", text.Span(time.Duration(float64(*unread)/f.pace*float64(time.Second))))
 		}
 		f.meaning("%s.", pace)
 	}

@@ -3,6 +3,7 @@ package diagnose
 import (
 	"fmt"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/denial"
@@ -15,7 +16,7 @@ func (r *reporter) explainPending(f *Group) {
 	since := f.longest(func(p *GroupPartition) float64 { return p.PendingSeconds })
 	f.Headline = fmt.Sprintf("group %s waits for a transaction: its commits on %s are in one that is still open", name(f.Group), f.names())
 	if since > 0 {
-		f.Headline += ", seen for " + span(since)
+		f.Headline += ", seen for " + text.Span(since)
 	}
 	f.meaning("Consumers that require stable offsets (every exactly-once application) do not start on these partitions until it ends, though they may have lag to read.")
 	partition, transaction := r.offsetsBlocker(f.Group)

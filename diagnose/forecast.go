@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -61,7 +62,7 @@ func newForecast(f *forecast.Forecast, retention lag.Retention) Forecast {
 		case !known:
 			return
 		case d > 0:
-			now = fmt.Sprintf(soon, span(d))
+			now = fmt.Sprintf(soon, text.Span(d))
 		}
 		*into, out.Sentence = new(d.Seconds()), out.Sentence+" "+now
 	}

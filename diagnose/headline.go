@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -65,11 +66,11 @@ func (t *Transaction) subject(p *HeldPartition) string {
 func ageClause(b *lag.Blocker) string {
 	switch b.AgeSource {
 	case lag.AgeByProducer:
-		return fmt.Sprintf(", whose last record is %s old by its producer's clock,", span(b.Age))
+		return fmt.Sprintf(", whose last record is %s old by its producer's clock,", text.Span(b.Age))
 	case lag.AgeByObservation:
-		return " seen for " + span(b.Age)
+		return " seen for " + text.Span(b.Age)
 	}
-	return " open for " + span(b.Age)
+	return " open for " + text.Span(b.Age)
 }
 
 // verdictClause ends a headline.
@@ -88,14 +89,14 @@ func (r *reporter) verdictClause(t *Transaction, p *HeldPartition, b *lag.Blocke
 		case !dated:
 			return state
 		case left > 0:
-			return fmt.Sprintf("%s, will be aborted in %s", state, span(left))
+			return fmt.Sprintf("%s, will be aborted in %s", state, text.Span(left))
 		}
 		return state + ", will be aborted at any moment"
 	case lag.Overdue:
 		if !dated {
 			return state + ", should have been aborted already"
 		}
-		return fmt.Sprintf("%s, should have been aborted %s ago", state, span(r.view.Ended.Sub(deadline)))
+		return fmt.Sprintf("%s, should have been aborted %s ago", state, text.Span(r.view.Ended.Sub(deadline)))
 	case lag.Completing:
 		if p.StartOffset != nil {
 			return state + ", and its marker is not written here"

@@ -3,7 +3,8 @@ package diagnose
 import (
 	"fmt"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/lso-exporter/lso-exporter/internal/text"
 )
 
 // width is the column at which prose wraps. Headlines and commands never wrap.
@@ -19,42 +20,34 @@ const (
 	reset  = "\x1b[0m"
 )
 
-// text builds the text form of a report.
-type text struct {
+// A printer builds the text form of a report.
+type printer struct {
 	strings.Builder
 	colours bool
 	// indent precedes prose and commands, in addition to their usual margin.
 	indent string
 }
 
-func (t *text) paint(colour, s string) string {
+func (t *printer) paint(colour, s string) string {
 	if !t.colours {
 		return s
 	}
 	return colour + s + reset
 }
 
-func (t *text) section(colour, title string) { fmt.Fprintf(t, "\n%s\n", t.paint(colour, title)) }
+func (t *printer) section(colour, title string) { fmt.Fprintf(t, "\n%s\n", t.paint(colour, title)) }
 
-func (t *text) headline(s string) { t.section(bold, s) }
+func (t *printer) headline(s string) { t.section(bold, s) }
 
-func (t *text) command(s string) { fmt.Fprintf(t, "%s    %s\n", t.indent, s) }
+func (t *printer) command(s string) { fmt.Fprintf(t, "%s    %s\n", t.indent, s) }
 
 // prose writes a wrapped paragraph. Its lines align after the prefix.
-func (t *text) prose(prefix, s string) {
-	line, separator := t.indent+"  "+prefix, ""
-	for word := range strings.SplitSeq(s, " ") {
-		if separator != "" && utf8.RuneCountInString(line+separator+word) > width {
-			t.WriteString(line + "\n")
-			line, separator = t.indent+strings.Repeat(" ", 2+len(prefix)), ""
-		}
-		line, separator = line+separator+word, " "
-	}
-	t.WriteString(line + "\n")
+func (t *printer) prose(prefix, s string) {
+	t.WriteString(text.Wrap(t.indent+"  "+prefix, s, width))
 }
 
 // fact writes values in a column, with a label before the first.
-func (t *text) fact(label string, values ...string) {
+func (t *printer) fact(label string, values ...string) {
 	label += ":"
 	for _, v := range values {
 		if v != "" {
@@ -65,7 +58,7 @@ func (t *text) fact(label string, values ...string) {
 }
 
 // steps writes numbered steps. The commands belong to the last step.
-func (t *text) steps(steps, commands []string) {
+func (t *printer) steps(steps, commands []string) {
 	if len(steps) > 0 {
 		t.prose("", "What to do:")
 	}

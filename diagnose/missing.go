@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/grant"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -136,9 +137,9 @@ func (t target) describe(safe bool) string {
 	case t.on == grant.Cluster:
 		return t.on.Plural
 	case first == grant.All && safe:
-		return plural(noun) + " *"
+		return text.Plural(noun) + " *"
 	case first == grant.All:
-		return "some " + plural(noun)
+		return "some " + text.Plural(noun)
 	case len(t.names) == 1:
 		return noun + " " + name(first.Text)
 	}
@@ -146,7 +147,7 @@ func (t target) describe(safe bool) string {
 	for _, n := range t.names {
 		texts = append(texts, name(n.Text))
 	}
-	return plural(nouns[t.on]) + " " + enumerate(texts)
+	return text.Plural(nouns[t.on]) + " " + enumerate(texts)
 }
 
 // maxSingleTopics is how many topics without an ACL get an entry each. More would scroll the report away.

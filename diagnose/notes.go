@@ -3,6 +3,8 @@ package diagnose
 import (
 	"fmt"
 	"slices"
+
+	"github.com/lso-exporter/lso-exporter/internal/text"
 )
 
 // notePairs says which groups the report covers only in part, because their other topics may have a problem.
@@ -22,7 +24,7 @@ func (r *reporter) noteDeclarations() {
 	for i := range r.view.Groups {
 		g := &r.view.Groups[i]
 		if interval, known := g.CommitInterval.Get(); known && g.Rhythm.Declared && slices.Contains(r.Groups, g.Name) {
-			r.report.Notes = append(r.report.Notes, fmt.Sprintf("Group %s has a declared commit interval of %s.", name(g.Name), span(interval)))
+			r.report.Notes = append(r.report.Notes, fmt.Sprintf("Group %s has a declared commit interval of %s.", name(g.Name), text.Span(interval)))
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
@@ -63,7 +64,7 @@ func (r *reporter) describeOutage() {
 		out.Summary += "; " + result
 		meaning := checkResults[last.Result()]
 		if last.Result() == lag.OutageChecking && last.Open > 0 {
-			waits := "waits for an open transaction to end in " + count(last.Open, "partition")
+			waits := "waits for an open transaction to end in " + text.Count(last.Open, "partition")
 			out.Summary += ", which " + waits
 			meaning = "The check for lost transaction markers " + waits + "."
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -197,7 +198,7 @@ func (r *reporter) explainOutcome(t *transactionDraft) {
 		return
 	}
 	t.remedy("%s %s\n%s", hang.Step(), dryRun, repair)
-	t.remedy("To plan the repair of all %s at once, run this instead:", count(r.hangs, "transaction"))
+	t.remedy("To plan the repair of all %s at once, run this instead:", text.Count(r.hangs, "transaction"))
 	t.Commands = append(t.Commands, r.repairAll)
 }
 

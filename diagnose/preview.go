@@ -23,7 +23,7 @@ func (p *Preview) Next(w *Watch, gather func(*lag.View) map[*lag.Blocker]lag.Evi
 		return ""
 	}
 	w.Investigate(gather)
-	t := &text{colours: p.Colours}
+	t := &printer{colours: p.Colours}
 	if len(p.shown) == 0 {
 		t.WriteString(t.paint(red, "PROVEN SO FAR") + " (the full report follows; press Ctrl-C to get it now)\n")
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge"
 	"github.com/lso-exporter/lso-exporter/judge/grant"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -585,13 +586,13 @@ func TestColours(t *testing.T) {
 // Only a blocker of roughly ordinary age is described as possibly normal.
 func TestUnconfirmedAges(t *testing.T) {
 	for age, moment := range map[time.Duration]bool{2 * time.Second: true, 15 * time.Second: true, 20 * time.Second: false, 40 * time.Minute: false} {
-		text := once(func(v *lag.View) {
+		report := once(func(v *lag.View) {
 			b := blocker(lag.Unknown, "", age)
 			b.AgeSource, b.Reason = lag.AgeByProducer, lag.ReasonNotYetConfirmed
 			held(v, "orders", 3, b)
 		}).report()
-		if strings.Contains(text, "a normal, short transaction") != moment || strings.Contains(text, "It has been open for "+span(age)) == moment {
-			t.Errorf("of one that is %v old:\n%s", age, text)
+		if strings.Contains(report, "a normal, short transaction") != moment || strings.Contains(report, "It has been open for "+text.Span(age)) == moment {
+			t.Errorf("of one that is %v old:\n%s", age, report)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -20,9 +21,9 @@ func (r *reporter) heldSummary() string {
 	case len(others) == 1:
 		parts = append(parts, others[0].Headline)
 	case len(others) > 1 && len(parts) > 0:
-		parts = append(parts, count(len(others), "more finding"))
+		parts = append(parts, text.Count(len(others), "more finding"))
 	case len(others) > 1:
-		parts = append(parts, others[0].Headline, count(len(others)-1, "more finding"))
+		parts = append(parts, others[0].Headline, text.Count(len(others)-1, "more finding"))
 	}
 	return strings.Join(parts, "; ")
 }
@@ -51,7 +52,7 @@ func (r *reporter) heldCounts() (parts []string) {
 		parts = append(parts, summaryOf(held))
 	}
 	if unknown > 0 {
-		parts = append(parts, count(unknown, "partition")+be(unknown)+"stalled by an unknown transaction")
+		parts = append(parts, text.Count(unknown, "partition")+be(unknown)+"stalled by an unknown transaction")
 	}
 	byKind := make(map[Kind]map[groupOn]bool)
 	for _, g := range r.report.Groups {
@@ -87,11 +88,11 @@ func groupsAre(pairs map[groupOn]bool, state string) string {
 	for pair := range pairs {
 		groups[pair.group] = true
 	}
-	text := count(len(groups), "group") + be(len(groups)) + state
+	phrase := text.Count(len(groups), "group") + be(len(groups)) + state
 	if len(pairs) > len(groups) {
-		text += " (" + count(len(pairs), "group-topic pair") + ")"
+		phrase += " (" + text.Count(len(pairs), "group-topic pair") + ")"
 	}
-	return text
+	return phrase
 }
 
 // be returns " is " or " are " for n things.
@@ -117,12 +118,12 @@ func summaryOf(held []Transaction) string {
 			}
 		}
 		if n > 0 {
-			verdicts = append(verdicts, number(n)+" "+string(verdict))
+			verdicts = append(verdicts, text.Number(n)+" "+string(verdict))
 		}
 	}
 	partitions := len(names)
 	if len(held) == 1 {
-		return fmt.Sprintf("%s transaction blocks %s", verdicts[0], count(partitions, "partition"))
+		return fmt.Sprintf("%s transaction blocks %s", verdicts[0], text.Count(partitions, "partition"))
 	}
-	return fmt.Sprintf("%s (%s) block %s", count(len(held), "transaction"), strings.Join(verdicts, ", "), count(partitions, "partition"))
+	return fmt.Sprintf("%s (%s) block %s", text.Count(len(held), "transaction"), strings.Join(verdicts, ", "), text.Count(partitions, "partition"))
 }

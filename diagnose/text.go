@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -35,7 +36,7 @@ func (r *Report) JSON(w io.Writer) error {
 
 // Text writes the report as text, optionally with terminal colours. The error is w's.
 func (r *Report) Text(w io.Writer, colours bool) error {
-	t := &text{colours: colours}
+	t := &printer{colours: colours}
 	t.status(r)
 	if fault := r.fault(); fault != nil {
 		t.section(red, "KAFKA")
@@ -53,10 +54,10 @@ func (r *Report) Text(w io.Writer, colours bool) error {
 	return err
 }
 
-func omitted(n int) string { return fmt.Sprintf("and %s more (--output=json has all)", number(n)) }
+func omitted(n int) string { return fmt.Sprintf("and %s more (--output=json has all)", text.Number(n)) }
 
 // status writes the result and the size of the cluster.
-func (t *text) status(r *Report) {
+func (t *printer) status(r *Report) {
 	colour, word := green, "HEALTHY"
 	switch r.Status {
 	case HeldBack:
@@ -74,18 +75,18 @@ func (t *text) status(r *Report) {
 	}
 	watched := "1 sweep"
 	if r.Sweeps > 1 {
-		watched = fmt.Sprintf("%s in %s, the last", count(r.Sweeps, "sweep"), spanOfSeconds(r.WatchedSeconds))
+		watched = fmt.Sprintf("%s in %s, the last", text.Count(r.Sweeps, "sweep"), spanOfSeconds(r.WatchedSeconds))
 	}
 	id := ""
 	if c.ID != "" {
 		id = " " + c.ID
 	}
-	t.WriteString(t.paint(faint, fmt.Sprintf("cluster%s: %s, %s, %s, %s; %s at %s", id, count(c.Brokers, "broker"), count(c.Topics, "topic"),
-		count(c.Partitions, "partition"), count(c.Groups, "group"), watched, clock(r.At))) + "\n")
+	t.WriteString(t.paint(faint, fmt.Sprintf("cluster%s: %s, %s, %s, %s; %s at %s", id, text.Count(c.Brokers, "broker"), text.Count(c.Topics, "topic"),
+		text.Count(c.Partitions, "partition"), text.Count(c.Groups, "group"), watched, clock(r.At))) + "\n")
 }
 
 // alerts writes what on-call is told, or will be, with one item for each application or group.
-func (t *text) alerts(r *Report) {
+func (t *printer) alerts(r *Report) {
 	list := GroupAlerts(r.Alerts)
 	if len(list) == 0 {
 		return
@@ -114,7 +115,7 @@ func (t *text) alerts(r *Report) {
 func (n Notification) line(summary string) string {
 	line := n.Name + ", " + n.When() + summary
 	if n.More > 0 {
-		line += fmt.Sprintf(" (and %s more)", number(n.More))
+		line += fmt.Sprintf(" (and %s more)", text.Number(n.More))
 	}
 	if n.DelayReason != "" {
 		line += ". " + n.DelayReason
@@ -124,7 +125,7 @@ func (n Notification) line(summary string) string {
 
 // entries writes a section's first entries in full and the rest briefly. It points out
 // any commands that it omits.
-func (t *text) entries(n int, full, brief func(i int), hasCommands func(i int) bool) {
+func (t *printer) entries(n int, full, brief func(i int), hasCommands func(i int) bool) {
 	hidden := 0
 	for i := range n {
 		switch {
@@ -142,12 +143,12 @@ func (t *text) entries(n int, full, brief func(i int), hasCommands func(i int) b
 	}
 	if hidden > 0 {
 		t.WriteString("\n")
-		t.prose("", fmt.Sprintf("For the commands of %s more of these, use --output=json, or narrow the report with --topic, --group or --transactional-id.", number(hidden)))
+		t.prose("", fmt.Sprintf("For the commands of %s more of these, use --output=json, or narrow the report with --topic, --group or --transactional-id.", text.Number(hidden)))
 	}
 }
 
 // held writes the confirmed findings.
-func (t *text) held(r *Report) {
+func (t *printer) held(r *Report) {
 	if list := r.problems(); len(list) > 0 {
 		t.section(red, "FINDINGS")
 		t.problems(list, r.At)
@@ -166,7 +167,7 @@ func (r *Report) otherGroups(wanted func(*Group) bool) (list []problem) {
 }
 
 // downstream writes the starved groups, and where a pipeline could not be followed.
-func (t *text) downstream(r *Report) {
+func (t *printer) downstream(r *Report) {
 	if len(r.Downstream)+len(r.Untraced) == 0 {
 		return
 	}
@@ -195,7 +196,7 @@ func (t *text) downstream(r *Report) {
 }
 
 // forecasts writes the most urgent forecasts.
-func (t *text) forecasts(r *Report) {
+func (t *printer) forecasts(r *Report) {
 	list := slices.DeleteFunc(slices.Clone(r.Forecasts), func(f Forecast) bool { return f.news() == "" })
 	if len(list) == 0 {
 		return
@@ -211,7 +212,7 @@ func (t *text) forecasts(r *Report) {
 }
 
 // unconfirmed writes pending verdicts and collection errors other than missing ACLs.
-func (t *text) unconfirmed(r *Report) {
+func (t *printer) unconfirmed(r *Report) {
 	var transactions []problem
 	for i := range r.Transactions {
 		if x := &r.Transactions[i]; !x.HeldBack {
@@ -232,7 +233,7 @@ func (t *text) unconfirmed(r *Report) {
 	for _, u := range misses {
 		sentence := u.Sentence
 		if u.Count > 1 {
-			sentence += fmt.Sprintf(", %s times", number(u.Count))
+			sentence += fmt.Sprintf(", %s times", text.Number(u.Count))
 		}
 		if u.Harmless {
 			sentence += "; this does not affect the result"
@@ -242,7 +243,7 @@ func (t *text) unconfirmed(r *Report) {
 }
 
 // missingACLs writes each missing ACL with the command that grants it.
-func (t *text) missingACLs(r *Report) {
+func (t *printer) missingACLs(r *Report) {
 	if len(r.Missing) == 0 {
 		return
 	}
@@ -268,7 +269,7 @@ func (t *text) missingACLs(r *Report) {
 }
 
 // remarks writes the entries on groups that do not affect the status.
-func (t *text) remarks(r *Report) {
+func (t *printer) remarks(r *Report) {
 	groups := r.otherGroups(func(g *Group) bool { return g.Kind != KindUndetermined })
 	if len(groups) == 0 {
 		return
@@ -278,7 +279,7 @@ func (t *text) remarks(r *Report) {
 }
 
 // audit writes the failed and skipped checks.
-func (t *text) audit(r *Report) {
+func (t *printer) audit(r *Report) {
 	a := &r.Audit
 	if a.Failure != "" {
 		t.section(bold, "CLUSTER AUDIT")
@@ -298,7 +299,7 @@ func (t *text) audit(r *Report) {
 		return
 	}
 	t.section(bold, fmt.Sprintf("CLUSTER AUDIT: risks to exactly-once (%s of %s passed)",
-		number(len(a.Checks)-len(weak)-len(notChecked)), count(len(a.Checks), "check")))
+		text.Number(len(a.Checks)-len(weak)-len(notChecked)), text.Count(len(a.Checks), "check")))
 	for _, f := range weak {
 		t.headline(f.Headline)
 		t.fact("Risk", f.Consequence)

@@ -6,7 +6,7 @@ import (
 )
 
 // problems writes the findings of a section.
-func (t *text) problems(list []problem, now time.Time) {
+func (t *printer) problems(list []problem, now time.Time) {
 	hasCommands := func(i int) bool {
 		return slices.ContainsFunc(list[i], func(e entry) bool { return len(e.commands) > 0 })
 	}
@@ -14,7 +14,7 @@ func (t *text) problems(list []problem, now time.Time) {
 }
 
 // problem writes a problem's first entry in full, and below it what each further entry adds.
-func (t *text) problem(p problem, now time.Time) {
+func (t *printer) problem(p problem, now time.Time) {
 	t.headline(Title(p[0].headline))
 	t.body(p[0], now)
 	shown := min(len(p), fullEntries)
@@ -28,7 +28,7 @@ func (t *text) problem(p problem, now time.Time) {
 }
 
 // briefProblem writes a problem without its explanations and advice.
-func (t *text) briefProblem(p problem, now time.Time) {
+func (t *printer) briefProblem(p problem, now time.Time) {
 	t.headline(Title(p[0].headline))
 	if x := p[0].transaction; x != nil {
 		t.fact("Groups", x.groupsFact())
@@ -38,7 +38,7 @@ func (t *text) briefProblem(p problem, now time.Time) {
 }
 
 // body writes an entry's labelled facts and numbered steps.
-func (t *text) body(e entry, now time.Time) {
+func (t *printer) body(e entry, now time.Time) {
 	if e.transaction != nil {
 		t.transactionFacts(e.transaction, now)
 	}
@@ -47,9 +47,11 @@ func (t *text) body(e entry, now time.Time) {
 	t.fact("Runbook", e.runbook)
 }
 
-func (t *text) also(headline string) { t.WriteString("  " + t.paint(bold, "Also: "+headline) + "\n") }
+func (t *printer) also(headline string) {
+	t.WriteString("  " + t.paint(bold, "Also: "+headline) + "\n")
+}
 
-func (t *text) alsoBriefly(entries []entry) {
+func (t *printer) alsoBriefly(entries []entry) {
 	for _, e := range entries[:min(len(entries), maxPartitions)] {
 		t.also(e.headline)
 	}

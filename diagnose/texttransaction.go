@@ -6,11 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // transactionFacts writes what Kafka reports about a transaction.
-func (t *text) transactionFacts(x *Transaction, now time.Time) {
+func (t *printer) transactionFacts(x *Transaction, now time.Time) {
 	t.fact("Partitions", x.partitionFacts()...)
 	t.fact("Groups", x.groupsFact())
 	if x.ProducerID != nil {
@@ -34,7 +35,7 @@ func (t *Transaction) title() string {
 	}
 	object := t.Partitions[0].name()
 	if others := len(t.Partitions) - 1; others > 0 {
-		object += " and " + count(others, "other partition")
+		object += " and " + text.Count(others, "other partition")
 	}
 	if !t.HeldBack {
 		return subject + " may block " + object
@@ -116,9 +117,9 @@ func (t *Transaction) deadlineFact(now time.Time) string {
 	case t.Deadline == nil:
 		return ""
 	case t.Deadline.After(now):
-		return fmt.Sprintf("%s (in %s)", clock(*t.Deadline), span(t.Deadline.Sub(now)))
+		return fmt.Sprintf("%s (in %s)", clock(*t.Deadline), text.Span(t.Deadline.Sub(now)))
 	}
-	return fmt.Sprintf("%s (%s ago)", clock(*t.Deadline), span(now.Sub(*t.Deadline)))
+	return fmt.Sprintf("%s (%s ago)", clock(*t.Deadline), text.Span(now.Sub(*t.Deadline)))
 }
 
-func spanOfSeconds(s float64) string { return span(time.Duration(s * float64(time.Second))) }
+func spanOfSeconds(s float64) string { return text.Span(time.Duration(s * float64(time.Second))) }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -51,7 +52,7 @@ func (r *reporter) explainUnknown(t *transactionDraft) {
 	if t.AgeSource == lag.AgeByProducer {
 		whose = " by the producer's timestamps, which a backfill can distort"
 	}
-	t.meaning("It has been open for %s%s. The stall was observed for %s, and confirming it takes %s.", span(age), whose, span(t.stalled()), span(r.HeldAfter))
+	t.meaning("It has been open for %s%s. The stall was observed for %s, and confirming it takes %s.", text.Span(age), whose, text.Span(t.stalled()), text.Span(r.HeldAfter))
 	if e.remedy != waitLonger {
 		t.remedy(waitLonger)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
@@ -213,7 +214,7 @@ func (w *Watch) Pending() []string {
 		}
 	}
 	if verdicts > 0 {
-		pending = append(pending, "the blocker of "+count(verdicts, "partition"))
+		pending = append(pending, "the blocker of "+text.Count(verdicts, "partition"))
 	}
 	groups := make(map[string]bool)
 	for _, g := range r.report.Groups {
@@ -222,7 +223,7 @@ func (w *Watch) Pending() []string {
 		}
 	}
 	if len(groups) > 0 {
-		pending = append(pending, "the next commit of "+count(len(groups), "group"))
+		pending = append(pending, "the next commit of "+text.Count(len(groups), "group"))
 	}
 	if !w.failingSince.IsZero() && w.last.Ended.Sub(w.failingSince) < retryFor {
 		pending = append(pending, "a retry of failed requests")

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
@@ -231,18 +232,14 @@ func (s *AuditSample) fragilePartitions() Check {
 
 // fragility describes why n partitions of the topic are fragile.
 func (t *AuditedTopic) fragility(n int) string {
-	unit := "partitions"
-	if n == 1 {
-		unit = "partition"
-	}
-	text := fmt.Sprintf("%s: %d %s", t.Name, n, unit)
+	subject := fmt.Sprintf("%s: %d %s", t.Name, n, text.Noun(n, "partition"))
 	if !slices.ContainsFunc(t.Partitions, func(p AuditedPartition) bool { return p.Replicas > 1 }) {
-		return text + " with a single replica"
+		return subject + " with a single replica"
 	}
 	if least, known := t.MinInSync.Get(); known {
-		return fmt.Sprintf("%s with min.insync.replicas=%d", text, least)
+		return fmt.Sprintf("%s with min.insync.replicas=%d", subject, least)
 	}
-	return text
+	return subject
 }
 
 // uncleanElection finds topics that allow an out-of-sync replica to become leader.

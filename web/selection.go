@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -52,9 +53,9 @@ func describeRest(cluster, selection *diagnose.Report) string {
 	}
 	switch {
 	case firing > 0:
-		return diagnose.Count(firing, "alert") + " firing"
+		return text.Count(firing, "alert") + " firing"
 	case len(groups) > 0:
-		return diagnose.Count(len(groups), "alert") + " not due"
+		return text.Count(len(groups), "alert") + " not due"
 	case cluster.Status == diagnose.Unknown:
 		return "no alerts, but its state is unknown"
 	}

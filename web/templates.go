@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/web/api"
 )
@@ -31,9 +32,9 @@ var (
 		"members": known[int],
 		"offset":  known[lag.Offset],
 		"lag":     known[lag.Count],
-		"seconds": func(s float64) string { return diagnose.Span(time.Duration(s * float64(time.Second))) },
-		"count":   diagnose.Count,
-		"span":    diagnose.Span,
+		"seconds": func(s float64) string { return text.Span(time.Duration(s * float64(time.Second))) },
+		"count":   text.Count[int],
+		"span":    text.Span,
 		"name":    diagnose.Name,
 		"clock":   func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") },
 		"served":  servedAddress,
@@ -61,7 +62,7 @@ func known[T ~int | ~int64](n *T) string {
 	if n == nil {
 		return "–"
 	}
-	return diagnose.Number(int64(*n))
+	return text.Number(int64(*n))
 }
 
 // segment is a part of a partition's bar, in percent of its width.

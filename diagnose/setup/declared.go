@@ -3,7 +3,7 @@ package setup
 import (
 	"fmt"
 
-	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 )
 
 // someDeclared is needed because only a declared group is sure to page. The others depend on what the
@@ -27,5 +27,5 @@ func (f *Facts) declaredGroups() (n int) {
 }
 
 func shareDeclared(f *Facts) string {
-	return fmt.Sprintf("%d of %s declared", f.declaredGroups(), diagnose.Count(len(f.View.Groups), "group"))
+	return fmt.Sprintf("%d of %s declared", f.declaredGroups(), text.Count(len(f.View.Groups), "group"))
 }

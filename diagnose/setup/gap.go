@@ -3,7 +3,7 @@ package setup
 import (
 	"slices"
 
-	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 )
 
 // Result says whether an incident pages.
@@ -114,7 +114,7 @@ func (a Answer) deniedPart(p permission, what string) string {
 	case p.operation == "Describe": // what is hidden cannot be counted
 		return "all " + p.on.Plural
 	}
-	return diagnose.Count(len(a.Denied), "topic")
+	return text.Count(len(a.Denied), "topic")
 }
 
 // absent reports whether Kafka has said that a topic does not exist.

@@ -9,7 +9,7 @@ package setup
 import (
 	"fmt"
 
-	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
@@ -42,7 +42,7 @@ var incidents = []incident{{
 }, {
 	id: "hang", title: "A transaction hangs", alert: condition.Hanging,
 	limit: func(f *Facts) string {
-		return "after " + diagnose.Span(f.Config.Transactions.LookUpAfter+2*f.Config.Sweep.Interval)
+		return "after " + text.Span(f.Config.Transactions.LookUpAfter+2*f.Config.Sweep.Interval)
 	},
 	needs: []*need{describeTopics, lookups, promptLookups},
 	lesser: []lesser{
@@ -52,18 +52,18 @@ var incidents = []incident{{
 	},
 }, {
 	id: "deadline", title: "A transaction nears its timeout", alert: condition.NearTimeout,
-	limit: func(*Facts) string { return "if that timeout is at least " + diagnose.Span(2*cadence.TimeToAct) },
+	limit: func(*Facts) string { return "if that timeout is at least " + text.Span(2*cadence.TimeToAct) },
 	needs: []*need{describeTopics, lookups, promptLookups, transactionAPIs, describeIDs},
 }, {
 	id: "timeouts", title: "Transactions keep timing out", alert: condition.NotCommitting,
 	limit: func(f *Facts) string {
-		return fmt.Sprintf("once %d timeouts span %s", condition.RepeatedAborts, diagnose.Span(f.Config.Alerts.ProducersFailing))
+		return fmt.Sprintf("once %d timeouts span %s", condition.RepeatedAborts, text.Span(f.Config.Alerts.ProducersFailing))
 	},
 	needs:  []*need{describeTopics, lookups, promptLookups, transactionAPIs, describeIDs, readTopics, readableLag},
 	enough: []*need{readLog, logCollector},
 }, {
 	id: "aborts", title: "An application aborts everything", alert: condition.NotCommitting,
-	limit: func(f *Facts) string { return "after " + diagnose.Span(2*f.Config.Alerts.ProducersFailing) },
+	limit: func(f *Facts) string { return "after " + text.Span(2*f.Config.Alerts.ProducersFailing) },
 	needs: []*need{logCollector, readLog},
 }, {
 	id: "offset_commit", title: "An offset commit stays open", alert: condition.Stalled, limit: afterStall,
@@ -100,9 +100,9 @@ var incidents = []incident{{
 }}
 
 func afterStall(f *Facts) string {
-	return "after " + diagnose.Span(max(f.Config.Alerts.Stalled, f.Config.Transactions.LookUpAfter))
+	return "after " + text.Span(max(f.Config.Alerts.Stalled, f.Config.Transactions.LookUpAfter))
 }
 
 func afterLateCommit(f *Facts) string {
-	return diagnose.Span(f.Config.Alerts.GroupStopped) + " after its commit is late"
+	return text.Span(f.Config.Alerts.GroupStopped) + " after its commit is late"
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/grant"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -52,7 +52,7 @@ func (f *Facts) readsOffsets() gap {
 	case len(f.WatchedTopics()) == 0:
 		return lack(Unknown, "no topic is watched yet", "Check topics.include and the scope, or run the check again once a topic is in use.")
 	case unread > 0 && (everyPartition.check(f).result == Page || !f.View.Complete()):
-		return lack(Unknown, "the last sweep could not read "+diagnose.Count(unread, "partition"), findErrors)
+		return lack(Unknown, "the last sweep could not read "+text.Count(unread, "partition"), findErrors)
 	}
 	return met
 }
@@ -128,7 +128,7 @@ func (f *Facts) readable(a Answer, what string) gap {
 	}
 	others := slices.DeleteFunc(slices.Clone(a.Denied), func(n grant.Name) bool { return withheld != nil && withheld.MatchString(n.Text) })
 	if len(others) == 0 {
-		return lack(g.result, "Read is withheld on "+diagnose.Count(len(a.Denied), "topic"),
+		return lack(g.result, "Read is withheld on "+text.Count(len(a.Denied), "topic"),
 			"The topics in topics.without_read lack Read on purpose. Grant it if they need these pages.")
 	}
 	g.grants[0].names = others

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/config"
-	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -49,7 +49,7 @@ var promptLookups = &need{"", func(f *Facts) gap {
 	if wait <= defaultTimeout {
 		return met
 	}
-	return lack(Partly, fmt.Sprintf("late or never, because %s is %s", key, diagnose.Span(wait)), "Set "+key+" to at most 1m.")
+	return lack(Partly, fmt.Sprintf("late or never, because %s is %s", key, text.Span(wait)), "Set "+key+" to at most 1m.")
 }}
 
 var lastingGroups = &need{"", func(f *Facts) gap {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
@@ -135,19 +135,6 @@ func listNames(heading string, names []string) string {
 	return heading + ": " + listUpTo(names, maxWaiting) + "."
 }
 
-// listUpTo joins some items, of which there is at least one. It does not count the rest, because each
-// text is a series.
-func listUpTo(items []string, limit int) string {
-	last := len(items) - 1
-	switch {
-	case last == 0:
-		return items[0]
-	case last >= limit:
-		return strings.Join(items[:limit], ", ") + " and more"
-	}
-	return strings.Join(items[:last], ", ") + " and " + items[last]
-}
-
 // StepDuringOutage returns the advice for a group or a transaction whose clock has stopped.
 func StepDuringOutage(service outage.Service, outages *outage.Set) string {
 	if service == outage.Recovering && !onlySuspected(outages) {
@@ -210,3 +197,6 @@ func (w *writer) nameKafka(t *Text, a *Alert, c *condition.Condition) {
 		t.Detail = sentences("Kafka had a fault meanwhile, and has recovered.", t.Detail)
 	}
 }
+
+// listUpTo joins the first items. It does not count the rest, because each text is a series.
+func listUpTo(items []string, limit int) string { return text.Enumerate(items, limit, "more") }

@@ -46,14 +46,6 @@ func TestAFaultNamesItsBrokersAndPartitions(t *testing.T) {
 	}
 }
 
-func TestAListEndsAtItsLimit(t *testing.T) {
-	for items, want := range map[string]string{"a": "a", "ab": "a and b", "abc": "a, b and c", "abcd": "a, b, c and more"} {
-		if got := listUpTo(strings.Split(items, ""), 3); got != want {
-			t.Errorf("%s: %q, want %q", items, got, want)
-		}
-	}
-}
-
 func TestTheStepOfAWaitingClientFollowsTheOutage(t *testing.T) {
 	outages := faultOf([]int32{1, 2}, leaderless("orders", 0, 3))
 	for service, want := range map[outage.Service]string{

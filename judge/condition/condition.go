@@ -221,7 +221,7 @@ func (c Cause) Name() string {
 	if c.Verdict == "" {
 		return ""
 	}
-	return text(c.TransactionalID)
+	return labelText(c.TransactionalID)
 }
 
 // Set is the judgement of one view. It is immutable.
@@ -270,8 +270,8 @@ func (s *Set) Holds(kind *Kind, subject Subject) bool {
 	return c != nil && c.Holds()
 }
 
-// text returns a name from Kafka for a sentence, quoted if it has non-printing characters.
-func text(name string) string {
+// labelText returns a name from Kafka for a sentence, quoted if it has non-printing characters.
+func labelText(name string) string {
 	if strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return strconv.Quote(name)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -23,6 +24,9 @@ const (
 	maxTopics     = 3
 )
 
+// more ends a list that is cut. It does not count the rest, because each detail is a series.
+const more = "more"
+
 // owners names a group's affected partitions and the members that they are assigned to.
 func owners(g *lag.GroupView, affected []*lag.GroupPartitionView) string {
 	var numbers, members, sentences []string
@@ -39,22 +43,22 @@ func owners(g *lag.GroupView, affected []*lag.GroupPartitionView) string {
 		previous = row.Owner
 	}
 	if len(numbers) > 0 {
-		sentences = append(sentences, "It concerns "+plural(len(numbers), "partition")+" "+enumerate(numbers, maxPartitions)+".")
+		sentences = append(sentences, "It concerns "+text.Noun(len(numbers), "partition")+" "+text.List(numbers, maxPartitions, more)+".")
 	}
 	if len(members) > 0 {
-		sentences = append(sentences, "Assigned to "+enumerate(members, maxMembers)+".")
+		sentences = append(sentences, "Assigned to "+text.List(members, maxMembers, more)+".")
 	}
 	if n, known := g.Members.Get(); known {
-		sentences = append(sentences, "The group has "+strconv.Itoa(n)+" "+plural(n, "member")+".")
+		sentences = append(sentences, "The group has "+strconv.Itoa(n)+" "+text.Noun(n, "member")+".")
 	}
 	return strings.Join(sentences, " ")
 }
 
 func nameMember(m *lag.Member) string {
 	if m.InstanceID != "" { // Kafka keeps a static member's first address
-		return text(m.ClientID) + " (instance " + text(m.InstanceID) + ")"
+		return labelText(m.ClientID) + " (instance " + labelText(m.InstanceID) + ")"
 	}
-	return text(m.ClientID) + " at " + text(strings.TrimPrefix(m.Host, "/"))
+	return labelText(m.ClientID) + " at " + labelText(strings.TrimPrefix(m.Host, "/"))
 }
 
 // NameMembers names some members for a sentence, whatever their order. It returns "" for none.
@@ -64,27 +68,8 @@ func NameMembers(members []lag.Member) string {
 		names[i] = nameMember(&members[i])
 	}
 	slices.Sort(names)
-	return enumerate(slices.Compact(names), maxMembers)
-}
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return noun
-	}
-	return noun + "s"
-}
-
-func enumerate(items []string, limit int) string {
-	if len(items) > limit {
-		return strings.Join(items[:limit], ", ") + " and more"
-	}
-	return strings.Join(items, ", ")
+	return text.List(slices.Compact(names), maxMembers, more)
 }
 
 // roughly formats a duration in whole minutes, so that a detail does not change in every sweep.
-func roughly(d time.Duration) string { return exactly(d.Round(time.Minute)) }
-
-// exactly formats a duration as the configuration file does: 45s, 1m30s, 1h.
-func exactly(d time.Duration) string { return withoutZeroUnits.Replace(d.String()) }
-
-var withoutZeroUnits = strings.NewReplacer("h0m0s", "h", "m0s", "m")
+func roughly(d time.Duration) string { return text.Duration(d.Round(time.Minute)) }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/identity"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
@@ -66,7 +67,7 @@ func (c *Condition) describeTopics() string {
 	for _, f := range failed {
 		for _, topic := range f.topics {
 			if topic != outage.OffsetsTopic { // it identifies no service
-				topics = append(topics, text(topic))
+				topics = append(topics, labelText(topic))
 			}
 		}
 	}
@@ -75,5 +76,5 @@ func (c *Condition) describeTopics() string {
 	}
 	slices.Sort(topics)
 	topics = slices.Compact(topics)
-	return "The application's aborted transactions wrote to " + plural(len(topics), "topic") + " " + enumerate(topics, maxTopics) + "."
+	return "The application's aborted transactions wrote to " + text.Noun(len(topics), "topic") + " " + text.List(topics, maxTopics, more) + "."
 }

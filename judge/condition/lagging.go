@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -94,10 +95,7 @@ func (o Objective) sentence() string {
 }
 
 func quantity[N int64 | float64](n N, unit string) string {
-	if n != 1 {
-		unit += "s"
-	}
-	return fmt.Sprint(n, " ", unit)
+	return fmt.Sprint(n, " ", text.Noun(n, unit))
 }
 
 // roundUp returns the next of 15m, 30m, 1h, 2h and so on, because each detail is a series.

@@ -141,7 +141,7 @@ func (s *evaluation) doubt(h *history.Subject, waiting []*lag.GroupPartitionView
 	case longestWait(waiting) > longestIdle(waiting):
 		return "The topic had lost its member, and has had no commit since. Its listener may be failing to start."
 	case g.Duty == lag.DutyReplaced:
-		return "It left when group " + text(g.Successor) + " began to read the same topics. That group may have replaced it, so it does not page. " +
+		return "It left when group " + labelText(g.Successor) + " began to read the same topics. That group may have replaced it, so it does not page. " +
 			"This ticket ends by itself."
 	case !shouldRun(g) && g.Ephemeral:
 		return "Its name looks like that of a temporary group, so it does not page. If it should, add its exact name to groups.commit_intervals."

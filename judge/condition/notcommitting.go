@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/identity"
@@ -167,10 +168,10 @@ func (a *series) condition(now time.Time, threshold time.Duration) Condition {
 	}
 	var causes []string
 	if a.id != "" {
-		causes = append(causes, "Transactional ID "+text(a.id)+" keeps failing.")
+		causes = append(causes, "Transactional ID "+labelText(a.id)+" keeps failing.")
 	}
 	if a.timeouts > 0 {
-		causes = append(causes, "Its transactions take longer than their transaction.timeout.ms of "+exactly(a.timeout)+". Make them shorter, or increase it.")
+		causes = append(causes, "Its transactions take longer than their transaction.timeout.ms of "+text.Duration(a.timeout)+". Make them shorter, or increase it.")
 	}
 	c.hint(strings.Join(causes, " "))
 	return c
@@ -277,7 +278,7 @@ func (s *evaluation) nameAborts(wait *Condition) {
 
 // describeOwn says what is wrong with a group's own application. more may be empty.
 func describeOwn(failure *Condition, wrong, more string) string {
-	return strings.TrimSpace("The application " + text(failure.Application) + " " + wrong + ". By its name, the group may belong to it. " + more)
+	return strings.TrimSpace("The application " + labelText(failure.Application) + " " + wrong + ". By its name, the group may belong to it. " + more)
 }
 
 // ownFailure returns the NotCommitting of a stopped group's application, if that is among some applications.

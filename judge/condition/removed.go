@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 )
 
@@ -28,7 +29,7 @@ var OffsetsRemoved = &Kind{
 			for _, c := range r.Offsets[:min(len(r.Offsets), maxPartitions+1)] {
 				last = append(last, offset(c.Offset)+" on partition "+strconv.Itoa(int(c.Partition)))
 			}
-			s.put(Condition{Subject: subject, For: ago, Detail: "It had committed " + enumerate(last, maxPartitions) + "."})
+			s.put(Condition{Subject: subject, For: ago, Detail: "It had committed " + text.List(last, maxPartitions, more) + "."})
 		}
 	}),
 }

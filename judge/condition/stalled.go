@@ -214,7 +214,7 @@ func causeOf(b *lag.Blocker, application string) Cause {
 
 // describe returns a sentence about a blocking transaction.
 func describe(b *lag.Blocker) string {
-	sentence := fmt.Sprintf("Transactional ID: %s, verdict %s", text(b.TransactionalID), b.Verdict)
+	sentence := fmt.Sprintf("Transactional ID: %s, verdict %s", labelText(b.TransactionalID), b.Verdict)
 	if b.Reason != lag.ReasonNone {
 		sentence += ", reason " + string(b.Reason)
 	}

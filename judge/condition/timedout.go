@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -78,7 +79,7 @@ func (m lastTimeouts) find(s *evaluation) {
 			c.delay(delay.FewFailures, Never)
 		}
 		if id := m[name].transactionalID; id != "" {
-			c.Detail = "Transactional ID " + text(id) + " timed out after " + exactly(m[name].timeout) + "."
+			c.Detail = "Transactional ID " + labelText(id) + " timed out after " + text.Duration(m[name].timeout) + "."
 		}
 		if advice.MayBeTwoPhase(m[name].transactionalID) {
 			c.hint(checkOutput)

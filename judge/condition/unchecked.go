@@ -25,7 +25,7 @@ var Unchecked = &Kind{
 			if e := ends[0]; s.Ended.Sub(e.Since) >= uncheckedFor {
 				detail := fmt.Sprintf("It began at offset %d.", e.Start)
 				if e.Failure != "" {
-					detail += " The last error: " + text(e.Failure) + "."
+					detail += " The last error: " + labelText(e.Failure) + "."
 				}
 				s.put(Condition{Subject: subject, For: s.Ended.Sub(e.Since), Detail: detail})
 			}
@@ -137,9 +137,9 @@ func describeDoubts(doubts []lag.Doubt) string {
 	var removed, unchecked, sentences []string
 	for _, d := range doubts[:min(len(doubts), most)] {
 		if d.Removed {
-			removed = append(removed, fmt.Sprintf("offsets %d to %d of %s-%d", d.First, d.Last, text(d.Topic), d.Partition))
+			removed = append(removed, fmt.Sprintf("offsets %d to %d of %s-%d", d.First, d.Last, labelText(d.Topic), d.Partition))
 		} else {
-			unchecked = append(unchecked, fmt.Sprintf("%s-%d at offsets %d to %d (%s)", text(d.Topic), d.Partition, d.First, d.Last, d.Reason))
+			unchecked = append(unchecked, fmt.Sprintf("%s-%d at offsets %d to %d (%s)", labelText(d.Topic), d.Partition, d.First, d.Last, d.Reason))
 		}
 	}
 	if len(removed) > 0 {

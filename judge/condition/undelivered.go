@@ -132,7 +132,7 @@ func producerOf(e lag.EndedHang) string {
 	if e.TransactionalID == "" {
 		return fmt.Sprint("producer ", e.ProducerID)
 	}
-	return "transactional ID " + text(e.TransactionalID)
+	return "transactional ID " + labelText(e.TransactionalID)
 }
 
 func recordsOf(e lag.EndedHang) string {

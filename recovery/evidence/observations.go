@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
@@ -65,12 +66,9 @@ type partitionList []logread.TopicPartition
 
 func (list partitionList) String() string {
 	const most = 5
-	text := list[0].String()
-	for _, tp := range list[1:min(len(list), most)] {
-		text += ", " + tp.String()
+	var names []string
+	for _, tp := range list {
+		names = append(names, tp.String())
 	}
-	if len(list) > most {
-		text += fmt.Sprintf(" and %d more", len(list)-most)
-	}
-	return text
+	return text.List(names, most, fmt.Sprintf("%d more", len(names)-most))
 }

@@ -3,8 +3,8 @@ package result
 import (
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 )
 
@@ -36,12 +36,9 @@ func describeDenied(topics []string) string {
 		return logread.DeniedError{Topic: topics[0]}.Error()
 	}
 	var names []string
-	for _, topic := range topics[:min(len(topics), mostNames)] {
+	for _, topic := range topics {
 		names = append(names, fmt.Sprintf("%q", topic))
 	}
-	list := strings.Join(names, ", ")
-	if more := len(topics) - len(names); more > 0 {
-		list += fmt.Sprintf(" and %d more", more)
-	}
+	list := text.List(names, mostNames, fmt.Sprintf("%d more", len(names)-mostNames))
 	return fmt.Sprintf("cannot access %d topics (%s): not authorized; grant the Read ACL on them", len(topics), list)
 }

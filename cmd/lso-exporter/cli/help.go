@@ -8,6 +8,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 )
 
 // A Guide is the opening of a command's help.
@@ -21,7 +22,7 @@ type Guide struct {
 // Help returns the help that the arguments request, if any. guides is keyed by
 // full command name, with "" for the program itself. --help describes the
 // command's own flags and its common settings; --help-long describes all flags.
-func Help(app *kingpin.ApplicationModel, guides map[string]Guide, arguments []string) (text string, requested bool) {
+func Help(app *kingpin.ApplicationModel, guides map[string]Guide, arguments []string) (help string, requested bool) {
 	long := slices.Contains(arguments, "--help-long")
 	command, known := commandOf(app, arguments)
 	if !known || !long && !slices.Contains(arguments, "--help") && !slices.Contains(arguments, "-h") {
@@ -29,7 +30,7 @@ func Help(app *kingpin.ApplicationModel, guides map[string]Guide, arguments []st
 	}
 	var b strings.Builder
 	guide, name := guides[command.FullCommand], strings.TrimSpace(app.Name+" "+command.FullCommand)
-	fmt.Fprintf(&b, "usage: %s %s\n\n%s", name, synopsis(command), wrap("", command.Help))
+	fmt.Fprintf(&b, "usage: %s %s\n\n%s", name, synopsis(command), text.Wrap("", command.Help, helpWidth))
 	if len(guide.Examples) > 0 {
 		b.WriteString("\nExamples:\n")
 	}
@@ -42,7 +43,7 @@ func Help(app *kingpin.ApplicationModel, guides map[string]Guide, arguments []st
 		b.WriteString("\nCommands:\n")
 	}
 	for _, sub := range command.FlattenedCommands() {
-		b.WriteString(wrap(fmt.Sprintf("  %-15s", sub.FullCommand), sub.Help))
+		b.WriteString(text.Wrap(fmt.Sprintf("  %-15s", sub.FullCommand), sub.Help, helpWidth))
 	}
 	switch {
 	case long:
@@ -111,23 +112,8 @@ func describeFlags(b *strings.Builder, title string, flags []*kingpin.FlagModel)
 		if flag.IsBoolFlag() {
 			form = "[no-]" + flag.Name
 		}
-		fmt.Fprintf(b, "  --%s\n%s", form, wrap("      ", strings.ReplaceAll(flag.Help, "`", "")))
+		fmt.Fprintf(b, "  --%s\n%s", form, text.Wrap("      ", strings.ReplaceAll(flag.Help, "`", ""), helpWidth))
 	}
 }
 
 const helpWidth = 80
-
-// wrap breaks text into lines. The first starts with prefix; the others are
-// indented to match.
-func wrap(prefix, text string) string {
-	var b strings.Builder
-	line := prefix
-	for word := range strings.FieldsSeq(text) {
-		if len(line) > len(prefix) && len(line)+len(word) > helpWidth {
-			b.WriteString(strings.TrimRight(line, " ") + "\n")
-			line = strings.Repeat(" ", len(prefix))
-		}
-		line += word + " "
-	}
-	return b.String() + strings.TrimRight(line, " ") + "\n"
-}

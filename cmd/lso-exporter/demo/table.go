@@ -10,6 +10,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -160,11 +161,7 @@ func groupState(g lag.GroupView) string {
 	if !ok {
 		return g.State
 	}
-	noun := "members"
-	if members == 1 {
-		noun = "member"
-	}
-	return fmt.Sprintf("%s, %d %s", g.State, members, noun)
+	return fmt.Sprintf("%s, %d %s", g.State, members, text.Noun(members, "member"))
 }
 
 // age formats a time lag, in whole seconds.
