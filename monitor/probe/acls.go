@@ -25,7 +25,7 @@ func (p *Prober) listACLs(ctx context.Context, a *setup.Answers) {
 		ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
 		Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
 	}
-	resp, ok := send[*kmsg.DescribeACLsResponse](ctx, p, p.brokers[0], req, &a.ACLs)
+	resp, ok := send[*kmsg.DescribeACLsResponse](ctx, p, p.anyBroker(), req, &a.ACLs)
 	if !ok {
 		return
 	}

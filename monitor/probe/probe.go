@@ -27,7 +27,7 @@ import (
 type Prober struct {
 	client  collector.Client
 	view    *lag.View
-	brokers []int32 // those that the sweep had no error from
+	brokers []int32 // those that the sweep had no error from; never empty
 	timeout time.Duration
 }
 
@@ -46,6 +46,10 @@ func New(client collector.Client, view *lag.View, timeout time.Duration) *Prober
 	}
 	return p
 }
+
+// anyBroker returns the broker for a probe that every broker answers alike. A failed probe is not repeated
+// on another one. It counts as missing evidence, never as a permission, and the check can be run again.
+func (p *Prober) anyBroker() int32 { return p.brokers[0] }
 
 // Answers runs every probe for the selection and the watched topics of f.
 func (p *Prober) Answers(ctx context.Context, f *setup.Facts) (a setup.Answers) {

@@ -31,7 +31,7 @@ func (p *Prober) metadata(ctx context.Context, a *setup.Answer, topics ...string
 	if len(topics) == 0 {
 		return req, nil
 	}
-	if resp, ok := send[*kmsg.MetadataResponse](ctx, p, p.brokers[0], req, a); ok {
+	if resp, ok := send[*kmsg.MetadataResponse](ctx, p, p.anyBroker(), req, a); ok {
 		results = slices.DeleteFunc(resp.Topics, func(t kmsg.MetadataResponseTopic) bool { return t.Topic == nil })
 	}
 	return req, results
@@ -61,7 +61,7 @@ func (p *Prober) describeGroups(ctx context.Context, names standIns) (a setup.An
 		return a
 	}
 	req := &kmsg.DescribeGroupsRequest{Groups: names.sorted()}
-	if resp, ok := send[*kmsg.DescribeGroupsResponse](ctx, p, p.brokers[0], req, &a); ok {
+	if resp, ok := send[*kmsg.DescribeGroupsResponse](ctx, p, p.anyBroker(), req, &a); ok {
 		for _, g := range resp.Groups {
 			record(&a, req, names[g.Group], g.ErrorCode, notHere...)
 		}
@@ -70,7 +70,7 @@ func (p *Prober) describeGroups(ctx context.Context, names standIns) (a setup.An
 }
 
 func (p *Prober) describeIDs(ctx context.Context, names standIns) setup.Answer {
-	return p.describeIDsAt(ctx, p.brokers[0], names, notHere...)
+	return p.describeIDsAt(ctx, p.anyBroker(), names, notHere...)
 }
 
 func (p *Prober) describeIDsAt(ctx context.Context, broker int32, names standIns, expected ...*kerr.Error) (a setup.Answer) {
@@ -113,7 +113,7 @@ func (p *Prober) Read(ctx context.Context, topics []string) setup.Answer {
 	for _, topic := range topics {
 		partitions = append(partitions, kmsg.DescribeProducersRequestTopic{Topic: topic, Partitions: []int32{noPartition}})
 	}
-	return p.producers(ctx, p.brokers[0], partitions, kerr.UnknownTopicOrPartition, kerr.NotLeaderForPartition)
+	return p.producers(ctx, p.anyBroker(), partitions, kerr.UnknownTopicOrPartition, kerr.NotLeaderForPartition)
 }
 
 func (p *Prober) producers(ctx context.Context, broker int32, topics []kmsg.DescribeProducersRequestTopic, expected ...*kerr.Error) (a setup.Answer) {
@@ -139,7 +139,7 @@ func (p *Prober) fetch(ctx context.Context, topics []string) (a setup.Answer) {
 		partition.Partition = noPartition
 		req.Topics = append(req.Topics, kmsg.FetchRequestTopic{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{partition}})
 	}
-	if resp, ok := send[*kmsg.FetchResponse](ctx, p, p.brokers[0], req, &a); ok {
+	if resp, ok := send[*kmsg.FetchResponse](ctx, p, p.anyBroker(), req, &a); ok {
 		for _, t := range resp.Topics {
 			for _, result := range t.Partitions {
 				record(&a, req, grant.Name{Text: t.Topic}, result.ErrorCode, kerr.UnknownTopicOrPartition, kerr.NotLeaderForPartition)
@@ -169,7 +169,7 @@ func (p *Prober) retention(ctx context.Context, topics []string) (a setup.Answer
 				ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic, ConfigNames: []string{property},
 			})
 		}
-		resp, ok := send[*kmsg.DescribeConfigsResponse](ctx, p, p.brokers[0], req, &a)
+		resp, ok := send[*kmsg.DescribeConfigsResponse](ctx, p, p.anyBroker(), req, &a)
 		if !ok {
 			break
 		}
@@ -188,9 +188,9 @@ func (p *Prober) retention(ctx context.Context, topics []string) (a setup.Answer
 func (p *Prober) offsetRetention(ctx context.Context) (a setup.Answer) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.Resources = []kmsg.DescribeConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(p.brokers[0])), ConfigNames: []string{"offsets.retention.minutes"},
+		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(p.anyBroker())), ConfigNames: []string{"offsets.retention.minutes"},
 	}}
-	if resp, ok := send[*kmsg.DescribeConfigsResponse](ctx, p, p.brokers[0], req, &a); ok {
+	if resp, ok := send[*kmsg.DescribeConfigsResponse](ctx, p, p.anyBroker(), req, &a); ok {
 		for _, r := range resp.Resources {
 			record(&a, req, grant.ClusterName, r.ErrorCode)
 		}
@@ -202,7 +202,7 @@ func (p *Prober) offsetRetention(ctx context.Context) (a setup.Answer) {
 func (p *Prober) LogDirsDenied(ctx context.Context) bool {
 	req := kmsg.NewPtrDescribeLogDirsRequest()
 	req.Topics = []kmsg.DescribeLogDirsRequestTopic{}
-	resp, ok := send[*kmsg.DescribeLogDirsResponse](ctx, p, p.brokers[0], req, &setup.Answer{})
+	resp, ok := send[*kmsg.DescribeLogDirsResponse](ctx, p, p.anyBroker(), req, &setup.Answer{})
 	if !ok {
 		return false
 	}
