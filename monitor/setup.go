@@ -66,17 +66,31 @@ func worthRepeating(view *lag.View) bool {
 // would cost every sidecar traffic, fill the brokers' logs with denials, and show a grant late.
 func (m *Monitor) setupCheck() func(context.Context) *setup.Report {
 	kafka, c, view := m.kafka, m.config, m.pipeline.View
+	return sharedCheck(func(ctx context.Context) *setup.Report { return checkSetup(ctx, kafka, c, view()) })
+}
+
+// sharedCheck runs one check at a time, and repeats its result for setupReuse. A check that has begun
+// outlives its request, because others may wait for it. A request that ends while it waits gets a report
+// in which everything is unknown.
+func sharedCheck(check func(context.Context) *setup.Report) func(context.Context) *setup.Report {
 	type result struct {
 		report *setup.Report
 		at     time.Time
 	}
-	latest := make(chan result, 1) // empty during a check
+	// Whoever takes the result out of the channel has the turn. With a mutex, a request could not stop waiting.
+	latest := make(chan result, 1)
 	latest <- result{}
 	return func(ctx context.Context) *setup.Report {
-		last := <-latest
+		var last result
+		select {
+		case last = <-latest:
+		case <-ctx.Done():
+			facts := setup.Facts{View: &lag.View{Ended: time.Now(), Failure: "the request ended before its check began"}}
+			return facts.Report()
+		}
 		defer func() { latest <- last }()
 		if time.Since(last.at) >= setupReuse {
-			last.report = checkSetup(context.WithoutCancel(ctx), kafka, c, view())
+			last.report = check(context.WithoutCancel(ctx))
 			last.at = time.Now()
 		}
 		return last.report
