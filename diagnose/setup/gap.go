@@ -25,6 +25,12 @@ func (r Result) worseThan(other Result) bool {
 	return slices.Index(bestFirst, r) > slices.Index(bestFirst, other)
 }
 
+// knownToLack reports whether the page is known to be lost, at least in part.
+func (r Result) knownToLack() bool { return r.worseThan(Unknown) }
+
+// mayWork reports whether the page can still come, at least in part.
+func (r Result) mayWork() bool { return r != None && r != Off }
+
 // A gap is what one or more needs lack.
 type gap struct {
 	result Result
@@ -40,7 +46,7 @@ func lack(result Result, reason, step string) gap {
 }
 
 // worst returns the first gap with the worst result. It also has the other gaps' fixes, so that one round
-// of changes is enough. That excludes a page that is turned off, and steps that only gather evidence.
+// of changes is enough.
 func worst(gaps ...gap) gap {
 	found := met
 	for _, g := range gaps {
@@ -50,12 +56,22 @@ func worst(gaps ...gap) gap {
 	}
 	var all fix
 	for _, g := range gaps {
-		if g.result == found.result || found.result != Off && g.result != Unknown {
+		if g.worthFixing(found.result) {
 			all.add(g.fix)
 		}
 	}
 	found.fix = all
 	return found
+}
+
+// worthFixing reports whether a gap's fix belongs in the advice on a page with some overall result.
+func (g gap) worthFixing(overall Result) bool {
+	if g.result == overall {
+		return true
+	}
+	pageIsOff := overall == Off
+	onlyGathersEvidence := g.result == Unknown
+	return !pageIsOff && !onlyGathersEvidence
 }
 
 // check returns the worst gap of some needs.
@@ -75,7 +91,7 @@ func (f *Facts) judge(i *incident) gap {
 	gaps := []gap{f.check(i.needs)}
 	for _, l := range i.lesser {
 		g := f.check(l.needs)
-		if g.result.worseThan(Unknown) && None.worseThan(f.check(l.provided).result) {
+		if g.result.knownToLack() && f.check(l.provided).result.mayWork() {
 			g.result, g.reason = Partly, l.outcome+"; "+g.reason
 		}
 		gaps = append(gaps, g)

@@ -105,7 +105,8 @@ func (f *Facts) groupsInSweep() Answer {
 var readTopics = &need{"Read on topics", func(f *Facts) gap {
 	// Read shows records, so it is not asked for on more topics than the settings select.
 	c := &f.Config
-	if exact := c.Topics.All() || c.Topics.Exclude == nil && !slices.Contains(f.TopicNames, grant.All); exact && c.TopicsWithoutRead == nil {
+	namesFitFilter := c.Topics.Exclude == nil && !slices.Contains(f.TopicNames, grant.All)
+	if exact := c.Topics.All() || namesFitFilter; exact && c.TopicsWithoutRead == nil {
 		return f.widened(f.readable(f.Read, "topics"))
 	}
 	answer := f.Read
