@@ -130,7 +130,7 @@ func (a Answer) deniedPart(p permission, what string) string {
 	case p.operation == "Describe": // what is hidden cannot be counted
 		return "all " + p.on.Plural
 	}
-	return text.Count(len(a.Denied), "topic")
+	return text.Count(len(a.Denied), p.on.Singular)
 }
 
 // absent reports whether Kafka has said that a topic does not exist.

@@ -123,7 +123,8 @@ var readOffsets = &need{"Read on `" + outage.OffsetsTopic + "`", func(f *Facts) 
 
 // readable judges an answer on Read, and asks for no grant that is withheld on purpose.
 func (f *Facts) readable(a Answer, what string) gap {
-	g, withheld := a.gap(permission{"Read", grant.Topics}, what), f.Config.TopicsWithoutRead
+	read := permission{"Read", grant.Topics}
+	g, withheld := a.gap(read, what), f.Config.TopicsWithoutRead
 	if len(g.grants) == 0 {
 		return g
 	}
@@ -132,8 +133,10 @@ func (f *Facts) readable(a Answer, what string) gap {
 		return lack(g.result, "Read is withheld on "+text.Count(len(a.Denied), "topic"),
 			"The topics in topics.without_read lack Read on purpose. Grant it if they need these pages.")
 	}
-	g.grants[0].names = others
-	g.steps = []string{"Read also lets this principal fetch records. If you withhold it on purpose, set topics.without_read."}
+	g.fix = fix{
+		steps:  []string{"Read also lets this principal fetch records. If you withhold it on purpose, set topics.without_read."},
+		grants: []allowance{{read, others}},
+	}
 	return g
 }
 
@@ -155,11 +158,13 @@ const manyTopics = 10
 // widened also asks for the selected names that are safe to grant on, if all or many of today's topics
 // are denied. That covers tomorrow's topics too.
 func (f *Facts) widened(g gap) gap {
-	if len(g.grants) == 0 || g.result != None && len(g.grants[0].names) <= manyTopics {
-		return g
+	risky := func(n grant.Name) bool { return !f.evidence.Safe(grant.Topics, n) }
+	for i, denied := range g.grants {
+		if g.result == None || len(denied.names) > manyTopics {
+			safe := slices.DeleteFunc(slices.Clone(f.TopicNames), risky)
+			g.grants[i].names = slices.Concat(safe, denied.names)
+		}
 	}
-	safe := slices.DeleteFunc(slices.Clone(f.TopicNames), func(n grant.Name) bool { return !f.evidence.Safe(grant.Topics, n) })
-	g.grants[0].names = slices.Concat(safe, g.grants[0].names)
 	return g
 }
 

@@ -2,16 +2,16 @@ package grant
 
 // A Resource is a type of resource in ACLs.
 type Resource struct {
-	// Plural names the type in a sentence, and Flag in kafka-acls.sh.
-	Plural, Flag string
+	// Singular and Plural name the type in a sentence, and Flag in kafka-acls.sh.
+	Singular, Plural, Flag string
 }
 
 // The types of resource.
 var (
-	Topics  = Resource{"topics", "--topic"}
-	Groups  = Resource{"groups", "--group"}
-	IDs     = Resource{"transactional IDs", "--transactional-id"}
-	Cluster = Resource{"the cluster", "--cluster"}
+	Topics  = Resource{"topic", "topics", "--topic"}
+	Groups  = Resource{"group", "groups", "--group"}
+	IDs     = Resource{"transactional ID", "transactional IDs", "--transactional-id"}
+	Cluster = Resource{"cluster", "the cluster", "--cluster"}
 )
 
 // A Name is the name of a resource in an ACL, or a prefix of names.
