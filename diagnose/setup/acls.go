@@ -11,7 +11,7 @@ import (
 func (f *Facts) gatherEvidence() grant.Evidence {
 	e := grant.Evidence{Listed: f.Patterns}
 	for on, answers := range map[grant.Resource][]Answer{
-		grant.Topics:  {f.Unused.Topics, f.topicsInSweep(), f.Read, f.Configs, f.Producers, f.OffsetsTopic, f.LogTopic, f.ReadOffsets, f.ReadLog},
+		grant.Topics:  {f.Unused.Topics, f.topicsInSweep(), f.Read, f.Configs, f.Producers, f.OffsetsTopic.Answer, f.LogTopic.Answer, f.ReadOffsets, f.ReadLog},
 		grant.Groups:  {f.Unused.Groups, f.groupsInSweep()},
 		grant.IDs:     {f.Unused.IDs, f.IDs, f.AllIDs},
 		grant.Cluster: {f.ACLs, f.BrokerConfigs},

@@ -45,8 +45,8 @@ type Answers struct {
 	Listed Answer
 	// AllIDs and ACLs are for what proves that no transactional ID is hidden.
 	AllIDs, ACLs Answer
-	// OffsetsTopic and LogTopic are allowed if that internal topic exists.
-	OffsetsTopic, LogTopic Answer
+	// OffsetsTopic and LogTopic are for Describe on those internal topics.
+	OffsetsTopic, LogTopic TopicAnswer
 	// ReadOffsets and ReadLog are for Read on them.
 	ReadOffsets, ReadLog Answer
 
@@ -75,6 +75,13 @@ type Answer struct {
 	Denied  []grant.Name
 	// Unsupported is an API that a broker lacks, and Failure any other error.
 	Unsupported, Failure string
+}
+
+// A TopicAnswer is the answer on one topic, which is allowed only if the topic exists.
+type TopicAnswer struct {
+	Answer
+	// Absent means that a broker has responded, and shows no such topic. Answer is then zero.
+	Absent bool
 }
 
 // WatchedTopics returns the names of the view's topics, without Kafka's own.

@@ -132,8 +132,3 @@ func (a Answer) deniedPart(p permission, what string) string {
 	}
 	return text.Count(len(a.Denied), p.on.Singular)
 }
-
-// absent reports whether Kafka has said that a topic does not exist.
-func (a Answer) absent() bool {
-	return a.Allowed == 0 && len(a.Denied) == 0 && a.Unsupported == "" && a.Failure == ""
-}

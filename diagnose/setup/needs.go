@@ -207,7 +207,7 @@ var ownerlessProof = &need{"Describe on the cluster, on all transactional IDs an
 // hasLog requires that the transaction log is visible. If it is denied, the fix is a permission.
 func (f *Facts) hasLog(p permission) gap {
 	switch {
-	case !f.LogTopic.absent():
+	case !f.LogTopic.Absent:
 		return f.LogTopic.gap(p, outage.TransactionTopic)
 	case f.Coordinators.Unsupported != "": // nothing shows whether the cluster has had a transaction
 		return lack(Unknown, "Kafka shows no "+outage.TransactionTopic, "If a transactional producer has run, this service hides "+outage.TransactionTopic+". Otherwise run one, and check again.")
@@ -239,7 +239,7 @@ var logCollector = &need{"`collectors.txnlog` in a standalone exporter", func(f 
 		return lack(Off, "only shard 0 reads the transaction log", askOtherShards)
 	case f.Config.TransactionLog() != config.LogOff:
 		return met
-	case f.LogTopic.absent() && f.Listed.Allowed > 0:
+	case f.LogTopic.Absent && f.Listed.Allowed > 0:
 		return f.hasLog(permission{}) // the setting would not help
 	case !f.Config.Collectors.TransactionLogSet:
 		return lack(Off, "a filter on topics or groups turns collectors.txnlog off",
@@ -266,7 +266,7 @@ var offsetsTopic = &need{"a standalone exporter that watches `" + outage.Offsets
 		return lack(Off, "the topic filter omits "+name, "Let topics.include and topics.exclude select "+name+".")
 	case f.OffsetsTopic.Allowed > 0: // a scope has only the partitions that its IDs have written to
 		return lack(Unknown, "no watched producer has committed offsets yet", "Run the check again once a producer has committed offsets in a transaction.")
-	case !f.OffsetsTopic.absent():
+	case !f.OffsetsTopic.Absent:
 		return f.OffsetsTopic.gap(permission{"Describe", grant.Topics}, name)
 	case len(f.View.Groups) == 0:
 		return lack(Unknown, "no group has committed offsets yet", "Run a consumer, and then this check again.")

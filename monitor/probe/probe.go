@@ -65,7 +65,7 @@ func (p *Prober) Answers(ctx context.Context, f *setup.Facts) (a setup.Answers) 
 	if !slices.Contains(f.IDNames, grant.All) {
 		a.AllIDs = p.describeIDs(ctx, withPatterns([]grant.Name{grant.All}, a.Patterns[grant.IDs], config.Filter{}))
 	}
-	a.OffsetsTopic, a.LogTopic = p.exists(ctx, outage.OffsetsTopic), p.exists(ctx, outage.TransactionTopic)
+	a.OffsetsTopic, a.LogTopic = p.findTopic(ctx, outage.OffsetsTopic), p.findTopic(ctx, outage.TransactionTopic)
 
 	watched, read := f.WatchedTopics(), p.Read
 	a.Read = read(ctx, watched)

@@ -45,15 +45,18 @@ func (p *Prober) describeTopics(ctx context.Context, names standIns) (a setup.An
 	return a
 }
 
-// exists returns the zero value for a topic that does not exist.
-func (p *Prober) exists(ctx context.Context, topic string) (a setup.Answer) {
+// findTopic asks whether a topic exists.
+func (p *Prober) findTopic(ctx context.Context, topic string) setup.TopicAnswer {
+	var a setup.Answer
 	req, results := p.metadata(ctx, &a, topic)
+	responded := a.Unsupported == "" && a.Failure == ""
+	results = slices.DeleteFunc(results, func(t kmsg.MetadataResponseTopic) bool {
+		return t.ErrorCode == kerr.UnknownTopicOrPartition.Code
+	})
 	for _, t := range results {
-		if t.ErrorCode != kerr.UnknownTopicOrPartition.Code {
-			record(&a, req, grant.Name{Text: topic}, t.ErrorCode)
-		}
+		record(&a, req, grant.Name{Text: topic}, t.ErrorCode)
 	}
-	return a
+	return setup.TopicAnswer{Answer: a, Absent: responded && len(results) == 0}
 }
 
 func (p *Prober) describeGroups(ctx context.Context, names standIns) (a setup.Answer) {
