@@ -200,13 +200,12 @@ func (r *reporter) aclForLogDirs() {
 // aclForGroup adds the ACL of a denied group request: on the group, or on a topic that
 // it consumes.
 func (r *reporter) aclForGroup(m lag.Miss) {
-	const topicAuthorizationFailed = 29
 	group := m.Resource.Name
 	harmless := r.selected.elsewhere(m.Resource)
 	switch {
 	case m.Topic != "":
 		r.addMissing(describe, r.denial(grant.Topics, m.Topic), harmless, "the committed offsets of group %s on it", name(group))
-	case m.Code == topicAuthorizationFailed:
+	case m.TopicDenied():
 		r.addMissing(describe, every(grant.Topics), harmless, "the members of group %s: Kafka denies the request if one assigned topic lacks the ACL", name(group))
 	default:
 		r.addMissing(describe, r.denial(grant.Groups, group), harmless, "its members and committed offsets")

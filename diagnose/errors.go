@@ -182,7 +182,7 @@ func (r *reporter) groupsWithoutCommits() {
 		if g.Type == lag.ShareGroup {
 			continue // it never has committed offsets
 		}
-		if offsetsRead := g.Orphans.IsKnown(); !offsetsRead || r.hasGroupError(g.Name) {
+		if !g.OffsetsRead() || r.hasGroupError(g.Name) {
 			continue
 		}
 		r.report.NotRead = append(r.report.NotRead, NotChecked{

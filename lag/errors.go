@@ -157,6 +157,18 @@ const (
 // Silent reports whether the broker did not respond.
 func (m *Miss) Silent() bool { return m.Kind.silent() && m.Kind != MissDeadline }
 
+// Kafka's error codes for a missing ACL.
+const (
+	topicAuthorizationFailed = 29
+	groupAuthorizationFailed = 30
+)
+
+// TopicDenied reports whether Kafka has refused the request for lack of an ACL on a topic.
+func (m *Miss) TopicDenied() bool { return m.Code == topicAuthorizationFailed }
+
+// GroupDenied reports whether Kafka has refused the request for lack of an ACL on a group.
+func (m *Miss) GroupDenied() bool { return m.Code == groupAuthorizationFailed }
+
 // hiddenLog reports whether the principal may not describe __transaction_state.
 func (m *Miss) hiddenLog() bool {
 	return m.Kind == MissUnauthorized && m.API == APIMetadata && m.Resource == TopicResource(outage.TransactionTopic)

@@ -79,6 +79,9 @@ type GroupView struct {
 	Shares []ShareView
 }
 
+// OffsetsRead reports whether the sweep has read the group's committed offsets, even if it has none.
+func (g *GroupView) OffsetsRead() bool { return g.Orphans.IsKnown() }
+
 // Empty reports whether the group is judged as having no members. If its description fails, its state in
 // ListGroups decides. If that fails too, an empty group stays so until it commits: otherwise one bad sweep
 // would turn every abandoned group into a stopped one. A member that joins meanwhile and never commits is

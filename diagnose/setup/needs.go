@@ -78,14 +78,11 @@ var describeGroups = &need{"Describe on groups", func(f *Facts) gap {
 
 // groupsInSweep adds what the sweep has read of the groups to the probes' answer.
 func (f *Facts) groupsInSweep() Answer {
-	const (
-		unread                   = "the last sweep could not read every group"
-		groupAuthorizationFailed = 30
-	)
+	const unread = "the last sweep could not read every group"
 	answer := f.Groups
 	answer.Denied = slices.Clone(answer.Denied)
 	for i := range f.View.Groups {
-		if g := &f.View.Groups[i]; g.Orphans.IsKnown() { // its committed offsets were read
+		if g := &f.View.Groups[i]; g.OffsetsRead() {
 			answer.Allowed++
 		} else if g.Type != lag.ShareGroup {
 			answer.Failure = unread
@@ -93,7 +90,7 @@ func (f *Facts) groupsInSweep() Answer {
 	}
 	for _, m := range f.View.Missed {
 		switch {
-		case m.Code == groupAuthorizationFailed && m.Resource.Type == lag.ResourceGroup && m.API != lag.APIDescribeConfigs:
+		case m.GroupDenied() && m.Resource.Type == lag.ResourceGroup && m.API != lag.APIDescribeConfigs:
 			answer.Denied = append(answer.Denied, grant.Name{Text: m.Resource.Name})
 		case m.API == lag.APIListGroups, m.Silent():
 			answer.Failure = unread

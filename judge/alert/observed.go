@@ -66,7 +66,7 @@ func observesPartition(view *lag.View, a *Alert) bool {
 func observesGroup(view *lag.View, a *Alert) bool {
 	g := groupOf(view, a.Group)
 	if g != nil && a.Kind.Level == condition.GroupPartition {
-		return g.Orphans.IsKnown() // the group's offsets were read
+		return g.OffsetsRead()
 	}
 	t := groupTopicOf(g, a.Topic)
 	if t == nil {
