@@ -87,7 +87,7 @@ func (f *clientFile) provide(p provider, path, key string) (string, error) {
 			return "", errors.New("refers to a file outside its directory; write ${dir:DIRECTORY:FILE}")
 		}
 		content, err := f.readFor(p, path, key)
-		return string(input.Decode(content)), err
+		return input.Decode(content), err
 	case kafkaProviders + "FileConfigProvider":
 		content, err := f.readFor(p, path, "")
 		if err != nil {

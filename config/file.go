@@ -36,20 +36,16 @@ func readFile(ctx context.Context, name string, environment map[string]string, o
 	if content, err := input.ReadContext(ctx, name); err != nil {
 		f.complainAt(0, Unreadable(err))
 	} else {
-		f.read(input.Text(content))
+		f.read(content)
 	}
 	return f
 }
 
 func (f *file) read(content []byte) {
-	f.text = strings.Split(string(content), "\n")
-	if line, fault := notText(content); fault != "" {
-		f.complainAt(line, fault)
-		return
-	}
+	f.text = strings.Split(input.Text(content), "\n")
 	documents, err := parse(content)
 	if err != nil {
-		f.complainAt(syntaxFault(err, content))
+		f.complainAt(syntaxFault(err, f.text))
 		return
 	}
 	documents = slices.DeleteFunc(documents, func(d *yaml.Node) bool { return isNull(d.Content[0]) })

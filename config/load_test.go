@@ -546,7 +546,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "not YAML",
 			file: brokers + "cluster: a\n  level: b\n",
-			want: []string{`exporter.yml:3: invalid YAML (mapping values are not allowed in this context); check the indentation and quotes in this line and the one before`},
+			want: []string{`exporter.yml:3: invalid YAML (mapping values are not allowed in this context); check the indentation and quotes near this line and below it`},
 		},
 		{
 			name: "tab",
@@ -593,62 +593,67 @@ func TestProblems(t *testing.T) {
 		{
 			name: "a NUL byte",
 			file: brokers + "cluster: a\x00b\n",
-			want: []string{`exporter.yml:2: has a NUL byte; save the file as UTF-8 text`},
+			want: []string{`exporter.yml: is not plain text (control characters are not allowed); save the file as UTF-8, without control characters`},
 		},
 		{
 			name: "not UTF-8",
 			file: brokers + "\n# caf\xe9\n",
-			want: []string{`exporter.yml:3: has the byte 0xe9, which is not UTF-8; save the file as UTF-8`},
+			want: []string{`exporter.yml: is not plain text (incomplete UTF-8 octet sequence); save the file as UTF-8, without control characters`},
 		},
 		{
 			name: "half a rune at the end",
 			file: brokers + "cluster: caf\xc3",
-			want: []string{`exporter.yml:2: has the byte 0xc3, which is not UTF-8; save the file as UTF-8`},
+			want: []string{`exporter.yml: is not plain text (incomplete UTF-8 octet sequence); save the file as UTF-8, without control characters`},
 		},
 		{
 			name: "UTF-16 without a mark",
 			file: "k\x00a\x00",
-			want: []string{`exporter.yml:1: has a NUL byte; save the file as UTF-8 text`},
+			want: []string{`exporter.yml: is not plain text (control characters are not allowed); save the file as UTF-8, without control characters`},
+		},
+		{
+			name: "UTF-16 that is cut off",
+			file: "\xff\xfek\x00a",
+			want: []string{`exporter.yml: is not plain text (incomplete UTF-16 character); save the file as UTF-8, without control characters`},
 		},
 		{
 			name: "a control character",
 			file: brokers + "cluster: a\x1b[31mb\n",
-			want: []string{`exporter.yml:2: has the control character U+001B; remove it, or escape it in a double-quoted string`},
+			want: []string{`exporter.yml: is not plain text (control characters are not allowed); save the file as UTF-8, without control characters`},
 		},
 		{
 			name: "a program",
 			file: "\x7fELF\x02\x01",
-			want: []string{`exporter.yml:1: has the control character U+007F; remove it, or escape it in a double-quoted string`},
+			want: []string{`exporter.yml: is not plain text (control characters are not allowed); save the file as UTF-8, without control characters`},
 		},
 		{
 			name: "a tab in a deeper line",
 			file: brokers + "sweep:\n  interval: 10s\n\ttimeout: 5s\n",
-			want: []string{`exporter.yml:4: the line is indented with a tab; use spaces`},
+			want: []string{`exporter.yml:3: invalid YAML (found a tab character that violates indentation); check the indentation and quotes near this line and below it`},
 		},
 		{
 			name: "a quote that is not closed",
 			file: brokers + "cluster: \"blue\nlog:\n  level: warn\n",
-			want: []string{`exporter.yml:2: invalid YAML (found unexpected end of stream); check the indentation and quotes in this line and the one before`},
+			want: []string{`exporter.yml:2: invalid YAML (found unexpected end of stream); check the indentation and quotes near this line and below it`},
 		},
 		{
 			name: "a bracket that is not closed",
 			file: "kafka:\n  brokers: [a:1\ncluster: blue\n",
-			want: []string{`exporter.yml:2: invalid YAML (did not find expected ',' or ']'); check the indentation and quotes in this line and the one before`},
+			want: []string{`exporter.yml:1: invalid YAML (did not find expected ',' or ']'); check the indentation and quotes near this line and below it`},
 		},
 		{
 			name: "inconsistent indentation, far below the start of the section",
 			file: brokers + "sweep:\n  interval: 10s\n\n\n # a comment\n timeout: 5s\n",
-			want: []string{`exporter.yml:7: invalid YAML (did not find expected key); check the indentation and quotes in this line and the one before`},
+			want: []string{`exporter.yml:6: invalid YAML (did not find expected key); check the indentation and quotes near this line and below it`},
 		},
 		{
 			name: "a key without a colon",
 			file: brokers + "cluster\nlog: {level: warn}\n",
-			want: []string{`exporter.yml:2: invalid YAML (could not find expected ':'); check the indentation and quotes in this line and the one before`},
+			want: []string{`exporter.yml:2: invalid YAML (could not find expected ':'); check the indentation and quotes near this line and below it`},
 		},
 		{
 			name: "no space after the colon",
 			file: brokers + "cluster:blue\n",
-			want: []string{`exporter.yml:2: invalid YAML (could not find expected ':'); check the indentation and quotes in this line and the one before`},
+			want: []string{`exporter.yml:2: invalid YAML (could not find expected ':'); check the indentation and quotes near this line and below it`},
 		},
 		{
 			name: "an unexpanded template",
@@ -703,7 +708,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "an alias without an anchor",
 			file: brokers + "topics:\n  include: *all\n",
-			want: []string{`exporter.yml:3: YAML aliases are not supported; use the value itself, or quote a value that starts with * (a regular expression needs .*)`},
+			want: []string{`exporter.yml: YAML aliases are not supported; use the value itself, or quote a value that starts with * (a regular expression needs .*)`},
 		},
 		{
 			name: "a glob",
@@ -761,7 +766,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "an unknown YAML version",
 			file: "%YAML 9.9\n---\n" + brokers,
-			want: []string{`exporter.yml:1: invalid YAML (found incompatible YAML document); check the indentation and quotes in this line and the one before`},
+			want: []string{`exporter.yml:1: invalid YAML (found incompatible YAML document); check the indentation and quotes near this line and below it`},
 		},
 		// Values of the wrong type.
 		{

@@ -55,7 +55,7 @@ func (s Secret) Value() (string, error) {
 	if err != nil {
 		return "", input.Explained(err)
 	}
-	text := strings.TrimRight(string(input.Decode(content)), "\r\n")
+	text := strings.TrimRight(input.Decode(content), "\r\n")
 	if text == "" {
 		return "", errors.New("is an empty file; store the value in it")
 	}

@@ -7,16 +7,14 @@ import (
 	"io"
 	"regexp"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"gopkg.in/yaml.v3"
 )
 
-// parse returns the documents of a file; an empty file has none.
+// parse returns the documents of a file; an empty file has none. The parser reads UTF-16 and
+// all line ends itself.
 func parse(content []byte) (documents []*yaml.Node, err error) {
 	decoder := yaml.NewDecoder(bytes.NewReader(content))
 	for {
@@ -29,26 +27,6 @@ func parse(content []byte) (documents []*yaml.Node, err error) {
 		}
 		documents = append(documents, &document)
 	}
-}
-
-// notText locates the first byte that is not UTF-8 text.
-func notText(content []byte) (line int, fault string) {
-	line = 1
-	for rest := content; len(rest) > 0; {
-		r, size := utf8.DecodeRune(rest)
-		switch {
-		case r == '\n':
-			line++
-		case r == 0:
-			return line, "has a NUL byte; save the file as UTF-8 text"
-		case r == utf8.RuneError && size == 1:
-			return line, fmt.Sprintf("has the byte 0x%02x, which is not UTF-8; save the file as UTF-8", rest[0])
-		case unicode.IsControl(r) && r != '\t' && r != '\r' && r != '\u0085':
-			return line, fmt.Sprintf("has the control character %U; remove it, or escape it in a double-quoted string", r)
-		}
-		rest = rest[size:]
-	}
-	return 0, ""
 }
 
 // maxDepth is the nesting limit of a YAML file.
@@ -69,9 +47,10 @@ func tooDeep(node *yaml.Node, depth int) *yaml.Node {
 
 var (
 	yamlErrorForm = regexp.MustCompile(`^yaml: (?:line (\d+): )?(.*)$`)
+	encodingError = regexp.MustCompile(`UTF-|surrogate|^invalid Unicode|^control characters`)
 	tabIndent     = regexp.MustCompile(`^ *\t`)
 	// propertyLine recognizes a client properties file.
-	propertyLine = regexp.MustCompile(`(?m)^(?:bootstrap|security|ssl|sasl)\.[a-z.]+ *=`)
+	propertyLine = regexp.MustCompile(`^(?:bootstrap|security|ssl|sasl)\.[a-z.]+ *=`)
 )
 
 const (
@@ -79,39 +58,31 @@ const (
 	notKeysFault = "must be a YAML mapping, with lines such as cluster: blue; pass a properties file with --command-config"
 )
 
-func splitYAMLError(err error) (line int, message string) {
+// syntaxFault explains a parser error without quoting the file. The parser names the line of
+// the error, or the start of the block around it, and none for a bad byte or an unknown alias.
+func syntaxFault(err error, lines []string) (line int, fault string) {
 	match := yamlErrorForm.FindStringSubmatch(err.Error())
 	if match == nil {
-		return 1, "syntax error"
+		return 0, "invalid YAML; check the indentation and quotes"
 	}
 	line, _ = strconv.Atoi(match[1])
-	return max(line, 1), match[2]
-}
-
-// maxSearchedSize limits the files that are parsed repeatedly to locate an error.
-const maxSearchedSize = 64 << 10
-
-// syntaxFault explains a parser error without quoting the file.
-func syntaxFault(err error, content []byte) (line int, fault string) {
-	line, message := splitYAMLError(err)
-	lines := bytes.SplitAfter(content, []byte("\n"))
-	if len(content) <= maxSearchedSize {
-		// The parser reports where the enclosing block starts. Find the shortest
-		// prefix of the file that has the same error.
-		line = 1 + sort.Search(len(lines)-1, func(i int) bool {
-			_, err := parse(bytes.Join(lines[:i+1], nil))
-			return err != nil && strings.HasSuffix(err.Error(), message)
-		})
-	}
+	message := match[2]
 	switch {
-	case propertyLine.Match(content):
+	case encodingError.MatchString(message):
+		return 0, fmt.Sprintf("is not plain text (%s); save the file as UTF-8, without control characters", message)
+	case strings.Contains(message, "unknown anchor"):
+		return 0, aliasFault
+	}
+	line = max(line, 1) // the parser omits line 1
+	switch {
+	case slices.ContainsFunc(lines, propertyLine.MatchString):
 		return line, notKeysFault
-	case line <= len(lines) && tabIndent.Match(lines[line-1]):
+	case line <= len(lines) && tabIndent.MatchString(lines[line-1]):
 		return line, "the line is indented with a tab; use spaces"
-	case strings.Contains(message, "anchor") || strings.Contains(message, "alphabetic or numeric"):
+	case strings.Contains(message, "alphabetic or numeric"):
 		return line, aliasFault
 	}
-	return line, fmt.Sprintf("invalid YAML (%s); check the indentation and quotes in this line and the one before", message)
+	return line, fmt.Sprintf("invalid YAML (%s); check the indentation and quotes near this line and below it", message)
 }
 
 // plainTags are the tags that YAML would infer anyway.

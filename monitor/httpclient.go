@@ -81,7 +81,7 @@ func (r *inliner) text(file, value *string) {
 
 func (r *inliner) read(file string) string {
 	content, err := input.Read(file)
-	text := strings.TrimSpace(string(input.Decode(content)))
+	text := strings.TrimSpace(input.Text(content))
 	if err != nil {
 		r.err = fmt.Errorf("%s %w", file, input.Explained(err))
 	} else if text == "" { // an empty CA would mean the system's

@@ -112,7 +112,7 @@ func readToken(name string) (string, error) {
 	if err != nil {
 		return "", authError(err, "the token file %s cannot be read (%v)", name, err)
 	}
-	token := strings.TrimPrefix(strings.TrimSpace(string(input.Text(content))), "Bearer ")
+	token := strings.TrimPrefix(strings.TrimSpace(input.Decode(content)), "Bearer ")
 	if token == "" || strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return "", authError(nil, "the token file %s must contain exactly one token", name)
 	}

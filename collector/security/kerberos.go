@@ -170,7 +170,7 @@ func (s Kerberos) newClient() (*client.Client, error) {
 	}
 	var config *krbconfig.Config
 	err := parseKerberosFile("krb5.conf", s.ConfigFile, func(content []byte) (err error) {
-		config, err = parseKrb5(string(input.Text(content)))
+		config, err = parseKrb5(input.Text(content))
 		return err
 	})
 	if err != nil {

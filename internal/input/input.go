@@ -3,19 +3,18 @@
 package input
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
-	"unicode/utf16"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // MaxSize is the size limit of a file, in bytes.
@@ -83,32 +82,16 @@ func WithoutPath(err error) error {
 	return err
 }
 
-// Text is Decode for a file of lines. If they all end in a lone CR, it becomes LF.
-func Text(content []byte) []byte {
-	content = Decode(content)
-	if bytes.ContainsRune(content, '\n') {
-		return content
-	}
-	return bytes.ReplaceAll(content, []byte("\r"), []byte("\n"))
+// Decode removes a byte order mark, and converts UTF-16 that has one to UTF-8.
+func Decode(content []byte) string {
+	decoded, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), content) // broken UTF-16 becomes U+FFFD, not an error
+	return string(decoded)
 }
 
-// Decode removes a byte order mark, and converts UTF-16 that has one to UTF-8.
-func Decode(content []byte) []byte {
-	var order binary.ByteOrder
-	switch {
-	case len(content)%2 == 0 && bytes.HasPrefix(content, []byte{0xff, 0xfe}):
-		order = binary.LittleEndian
-	case len(content)%2 == 0 && bytes.HasPrefix(content, []byte{0xfe, 0xff}):
-		order = binary.BigEndian
-	default:
-		return bytes.TrimPrefix(content, []byte("\uFEFF"))
-	}
-	units := make([]uint16, 0, len(content)/2)
-	for unit := range slices.Chunk(content[2:], 2) {
-		units = append(units, order.Uint16(unit))
-	}
-	return []byte(string(utf16.Decode(units)))
-}
+// Text is Decode for a file of lines. They end in LF, whether they did in LF, CRLF or CR.
+func Text(content []byte) string { return lineEnds.Replace(Decode(content)) }
+
+var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // MaxFiles is the limit on the number of entries in a directory.
 const MaxFiles = 1000

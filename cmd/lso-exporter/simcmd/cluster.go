@@ -1,7 +1,6 @@
 package simcmd
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -94,7 +93,7 @@ func (f *clusterFlags) settings(defaults map[string]string) (clusterSettings, er
 		if err != nil {
 			return s, cli.Usage(config.OnCommandLine("--scenario", f.scenario, config.Unreadable(err)))
 		}
-		if s.scenario, err = parseScenario(f.scenario, string(input.Text(text))); err != nil {
+		if s.scenario, err = parseScenario(f.scenario, input.Text(text)); err != nil {
 			return s, err
 		}
 		if cluster, err = simulated.Config(s.scenario); err != nil {
@@ -133,7 +132,7 @@ func (f *clusterFlags) ownProperties() (property.Values, error) {
 		if err != nil {
 			return nil, config.OnCommandLine("--server.properties", f.file, config.Unreadable(err))
 		}
-		if settings, err = property.Parse(f.file, bytes.NewReader(input.Text(content))); err != nil {
+		if settings, err = property.Parse(f.file, strings.NewReader(input.Text(content))); err != nil {
 			return nil, err
 		}
 	}

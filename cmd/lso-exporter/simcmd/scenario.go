@@ -190,7 +190,7 @@ func readText(file string) (string, error) {
 	if err != nil {
 		return "", cli.Usage(fmt.Errorf("%s: %s", file, config.Unreadable(err)))
 	}
-	return string(input.Text(content)), nil
+	return input.Text(content), nil
 }
 
 // inFile adds the file's full path to a scenario error.

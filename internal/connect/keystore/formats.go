@@ -32,8 +32,8 @@ func decode(content []byte, password, keyPassword string) (contents, error) {
 		return decodeJKS(content, password, keyPassword)
 	case bytes.HasPrefix(content, []byte{0xce, 0xce, 0xce, 0xce}):
 		return contents{}, errors.New("is a JCEKS store, which is not supported; convert it with keytool -importkeystore -deststoretype PKCS12")
-	case bytes.Contains(text, []byte("-----BEGIN ")):
-		return decodePEM(string(text), keyPassword), nil
+	case strings.Contains(text, "-----BEGIN "):
+		return decodePEM(text, keyPassword), nil
 	case !bytes.HasPrefix(content, []byte{0x30}): // an ASN.1 sequence
 		return contents{}, nil
 	}
@@ -123,7 +123,7 @@ var pemBoundary = regexp.MustCompile(`\s*(-----(?:BEGIN|END) [A-Z0-9 ]+-----)\s*
 // decodePEM also accepts indented PEM, and PEM on one line as properties files
 // have it.
 func decodePEM(text, password string) contents {
-	text = strings.NewReplacer(`\n`, "\n", "\r\n", "\n", "\r", "\n").Replace(text)
+	text = strings.ReplaceAll(text, `\n`, "\n")
 	var c contents
 	for block, rest := pem.Decode([]byte(pemBoundary.ReplaceAllString(text, "\n$1\n"))); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type == "CERTIFICATE" {

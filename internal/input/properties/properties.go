@@ -11,6 +11,8 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
+	"golang.org/x/text/encoding/charmap"
+
 	"github.com/lso-exporter/lso-exporter/internal/input"
 )
 
@@ -91,17 +93,14 @@ func trim(text string) string {
 	return strings.TrimFunc(text, func(r rune) bool { return r <= ' ' })
 }
 
-// decode returns UTF-8 with LF line ends. Invalid UTF-8 is read as ISO 8859-1.
+// decode returns UTF-8 with LF line ends. Java defines the file as ISO 8859-1 and
+// librdkafka takes its bytes, so either fixed choice would change some password.
 func decode(content []byte) string {
-	content = input.Text(content)
-	if !utf8.Valid(content) {
-		var converted []byte
-		for _, b := range content {
-			converted = utf8.AppendRune(converted, rune(b))
-		}
-		content = converted
+	text := input.Text(content)
+	if !utf8.ValidString(text) {
+		text, _ = charmap.ISO8859_1.NewDecoder().String(text) // every byte is a character
 	}
-	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(content))
+	return text
 }
 
 // logicalLine joins lines[first] with its continuation lines.
