@@ -187,11 +187,8 @@ func (t *printer) downstream(r *Report) {
 		byReason[u.Reason] = append(byReason[u.Reason], name(u.Group))
 	}
 	for _, reason := range slices.Sorted(keys(byReason)) {
-		noun := "group "
-		if len(byReason[reason]) > 1 {
-			noun = "groups "
-		}
-		t.prose("- ", "The output of "+noun+enumerate(byReason[reason])+" is not followed: "+printable(reason)+".")
+		noun := text.Noun(len(byReason[reason]), "group")
+		t.prose("- ", "The output of "+noun+" "+enumerate(byReason[reason])+" is not followed: "+printable(reason)+".")
 	}
 }
 
