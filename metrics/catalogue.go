@@ -12,7 +12,7 @@
 //   - A response has no duplicate series and always parses, whatever the names in the
 //     cluster (see [LabelValue]).
 //   - A scrape never waits for a sweep. Each view is compressed once per encoding, when
-//     it is published or first requested.
+//     it is first requested.
 //   - The exporter's own metrics are served even if the view is missing or expired.
 package metrics
 

@@ -22,7 +22,6 @@ type Exposition struct {
 	options Options
 	page    atomic.Pointer[page]
 	own     prometheus.Gatherers
-	scrapes [encodings]schedule // of compressed scrapes
 }
 
 // NewExposition returns an exposition that has no view yet.
@@ -66,8 +65,7 @@ func newExposition(options Options, self *Self) *Exposition {
 func (e *Exposition) Withdraw() { e.page.Store(nil) }
 
 // Publish replaces the result that is served. Results must be published in order. It
-// compresses the view before it returns, in the formats of the scrapes that it expects
-// before the next view. It panics if the view holds an object twice.
+// panics if the view holds an object twice.
 func (e *Exposition) Publish(judged judge.Result) {
 	view := judged.View
 	for metric, n := range e.show(judged, e.page.Load()) {
@@ -85,11 +83,6 @@ func (e *Exposition) show(judged judge.Result, previous *page) (cut map[string]i
 		own, _ := e.own.Gather() // a scrape counts them again
 		next = next.with(inventoryOf(next).fit(limit, countOwn(own), previous.omitted()))
 		next.selection.addOmitted(next.objects.cut, own)
-	}
-	for format := range encodings {
-		if e.scrapes[format].expects(e.options.Now(), judged.View.Period) {
-			next.compressed[format]()
-		}
 	}
 	e.page.Store(next)
 	return next.objects.cut

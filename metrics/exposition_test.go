@@ -477,20 +477,6 @@ func TestDuplicatesInAView(t *testing.T) {
 	}
 }
 
-// Views are compressed ahead of a scrape, also if only some of them are scraped.
-func TestViewsAreCompressedAhead(t *testing.T) {
-	e := at(0, Options{})
-	for _, ahead := range []bool{false, true} {
-		view := aView()
-		e.Publish(judged(aView()))
-		e.Publish(judged(view))
-		view.Groups[0].Members = lag.Known(4711) // shows only if the scrape encodes the view
-		if late := bytes.Contains(gunzip(t, scrape(t, e, "/", "text/plain", "gzip").Body.Bytes()), []byte("} 4711\n")); late == ahead {
-			t.Errorf("compressed ahead: %t, want %t", !late, ahead)
-		}
-	}
-}
-
 func TestExpiredViewIsNotASuccess(t *testing.T) {
 	for age, want := range map[time.Duration]string{0: "1", time.Hour: "0"} {
 		e, view := at(age, Options{}), aView()

@@ -95,9 +95,6 @@ func (c combined) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		write(own)
 		return
 	}
-	for _, exposition := range c {
-		exposition.scrapes[e].record(exposition.options.Now())
-	}
 	w.Header().Set("Content-Encoding", "gzip")
 	writeGzip(write, append(segmentsOf(pages, e), compressBytes(own)))
 }
