@@ -73,8 +73,7 @@ func BenchmarkScrape(b *testing.B) {
 	}
 }
 
-// Measures publishing a large view and encoding it in one format, the cost of
-// every sweep.
+// Measures publishing a large view and scraping it once.
 func BenchmarkPublish(b *testing.B) {
 	large := judged(aLargeView())
 	for _, limit := range []int{0, 120_000, 1_000_000} { // none, exceeded, and not reached

@@ -11,8 +11,7 @@
 //   - An unknown value has no sample. It is never 0, −1, NaN or the previous value.
 //   - A response has no duplicate series and always parses, whatever the names in the
 //     cluster (see [LabelValue]).
-//   - A scrape never waits for a sweep. Each view is compressed once per encoding, when
-//     it is first requested.
+//   - A scrape never waits for a sweep. It encodes the last view while it sends it.
 //   - The exporter's own metrics are served even if the view is missing or expired.
 package metrics
 

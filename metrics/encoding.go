@@ -22,7 +22,6 @@ const (
 	plainText encoding = iota
 	openMetrics
 	protobuf
-	encodings // their number
 )
 
 // encodingOf returns the encoding of a negotiated format, if there is one.
@@ -136,7 +135,8 @@ const (
 	sampleValue                             = 1
 )
 
-// appendMessage appends a sample as one element of MetricFamily.metric.
+// appendMessage appends a sample as one element of MetricFamily.metric. Prometheus asks for this
+// format if native histograms are on. test/bench/README.md has the cost of leaving it to promhttp.
 func appendMessage(b []byte, t Type, labels []*label, value float64) []byte {
 	const valueSize = 1 + 8
 	fieldSize := func(content int) int { return 1 + protowire.SizeBytes(content) }

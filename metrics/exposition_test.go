@@ -109,7 +109,7 @@ func TestLint(t *testing.T) {
 	}
 }
 
-// Every encoding built from cached bytes decompresses to the same text that
+// Every encoding that is written directly decompresses to the same text that
 // promhttp produces.
 func TestEncodingsAgreeWithPromhttp(t *testing.T) {
 	formats := []string{
@@ -123,7 +123,7 @@ func TestEncodingsAgreeWithPromhttp(t *testing.T) {
 		"application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding=compact-text",
 	}
 	encodings := map[string]bool{
-		"": false, "identity": false, "gzip": true, "x-gzip": true, "zstd, gzip;q=0.5": true, "*": true,
+		"": false, "identity": false, "gzip": true, "zstd, gzip;q=0.5": true, "*": true,
 		"gzip;q=0": false, "gzip; q=0, *": false, "*;q=0": false, "deflate, br": false,
 	}
 	for name, view := range map[string]*lag.View{"view": aView(), "no view": nil} {

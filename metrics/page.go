@@ -1,10 +1,6 @@
 package metrics
 
-import (
-	"sync"
-
-	"github.com/lso-exporter/lso-exporter/judge"
-)
+import "github.com/lso-exporter/lso-exporter/judge"
 
 // chunkSize is how much of an uncompressed page is held in memory.
 const chunkSize = 32 << 10
@@ -15,29 +11,16 @@ type page struct {
 	objects *objects
 	// selection is nil without a sample limit.
 	selection *selection
-
-	// compressed returns one segment for each of sources. It compresses only once.
-	compressed [encodings]func() []segment
 }
 
 // newPage panics if the view holds an object twice.
 func newPage(judged judge.Result, options *Options, applications *applicationLabels) *page {
-	p := page{options: options, objects: objectsOf(judged, options, applications)}
-	return p.with(nil)
+	return &page{options: options, objects: objectsOf(judged, options, applications)}
 }
 
 // with returns a page of the same view with another selection.
 func (p page) with(s *selection) *page {
 	p.selection = s
-	for e := range encodings {
-		p.compressed[e] = sync.OnceValue(func() []segment {
-			segments, buffer := make([]segment, len(sources)), make([]byte, 2*chunkSize)
-			for i := range sources {
-				segments[i] = compress(func(yield func([]byte)) { p.encode(&sources[i], e, buffer, yield) })
-			}
-			return segments
-		})
-	}
 	return &p
 }
 

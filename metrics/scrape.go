@@ -5,9 +5,9 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strconv"
-	"strings"
 
+	"github.com/klauspost/compress/gzhttp"
+	"github.com/klauspost/compress/gzip"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
@@ -72,31 +72,38 @@ func (c selected) Gather() ([]*dto.MetricFamily, func(), error) {
 // accepted are the formats of promhttp with OpenMetrics enabled.
 var accepted = expfmt.DefaultOpenMetricsAcceptedFormats()
 
-// ServeHTTP serves a scrape. It leaves name[] parameters and rare formats to promhttp.
+// compressed wraps a handler so that it responds with gzip if the client accepts that. The fastest
+// level is enough, because the lines of a scrape differ little.
+var compressed = func() func(http.Handler) http.HandlerFunc {
+	wrap, err := gzhttp.NewWrapper(
+		gzhttp.CompressionLevel(gzip.BestSpeed), gzhttp.AcceptWildcards(true),
+		gzhttp.EnableZstd(false), gzhttp.AllowCompressedRequests(false),
+	)
+	must(err)
+	return wrap
+}()
+
+// ServeHTTP serves a scrape.
 func (c combined) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	w.Header().Add("Vary", "Accept")
+	compressed(http.HandlerFunc(c.serveUncompressed)).ServeHTTP(w, r)
+}
+
+// serveUncompressed leaves name[] parameters and rare formats to promhttp.
+func (c combined) serveUncompressed(w http.ResponseWriter, r *http.Request) {
 	format := expfmt.NegotiateAccept(r.Header, accepted...)
 	e, direct := encodingOf(format)
 	if names := r.URL.Query()["name[]"]; !direct || names != nil {
-		if acceptsGzip(r.Header) { // promhttp does not know all its spellings
-			r = r.Clone(r.Context())
-			r.Header.Set("Accept-Encoding", "gzip")
-		}
-		promhttp.HandlerForTransactional(selected{c, names}, promhttp.HandlerOpts{EnableOpenMetrics: true}).ServeHTTP(w, r)
+		options := promhttp.HandlerOpts{EnableOpenMetrics: true, DisableCompression: true}
+		promhttp.HandlerForTransactional(selected{c, names}, options).ServeHTTP(w, r)
 		return
 	}
 	// Only the process collectors can fail, and that costs only their families.
-	pages, families, _ := c.gather()
-	own := encodeOwn(families, format)
+	pages, own, _ := c.gather()
 	w.Header().Set("Content-Type", string(format))
-	w.Header()["Vary"] = []string{"Accept", "Accept-Encoding"}
 	write := func(b []byte) { _, _ = w.Write(b) } // fails only if the client has gone
-	if !acceptsGzip(r.Header) {
-		stream(write, pages, e)
-		write(own)
-		return
-	}
-	w.Header().Set("Content-Encoding", "gzip")
-	writeGzip(write, append(segmentsOf(pages, e), compressBytes(own)))
+	stream(write, pages, e)
+	write(encodeOwn(own, format))
 }
 
 // encodeOwn encodes the families that end a response.
@@ -110,7 +117,7 @@ func encodeOwn(families []*dto.MetricFamily, format expfmt.Format) []byte {
 	return b.Bytes()
 }
 
-// stream writes pages uncompressed, family by family.
+// stream writes pages, family by family.
 func stream(write func([]byte), pages []*page, e encoding) {
 	buffer := make([]byte, 2*chunkSize)
 	for i := range sources {
@@ -131,40 +138,4 @@ func stream(write func([]byte), pages []*page, e encoding) {
 			write(chunk)
 		})
 	}
-}
-
-// segmentsOf returns the compressed pages, family by family.
-func segmentsOf(pages []*page, e encoding) []segment {
-	var all []segment
-	for i := range sources {
-		var samples []segment
-		size := 0
-		for _, p := range pages {
-			s := p.compressed[e]()[i]
-			samples, size = append(samples, s), size+s.size
-		}
-		if size > 0 {
-			all = append(append(all, compressBytes(e.header(&sources[i], size))), samples...)
-		}
-	}
-	return all
-}
-
-// acceptsGzip reports whether the client accepts a gzip response (RFC 9110, 12.5.3).
-func acceptsGzip(header http.Header) bool {
-	wildcard := false
-	for part := range strings.SplitSeq(strings.Join(header.Values("Accept-Encoding"), ","), ",") {
-		coding, parameters, _ := strings.Cut(part, ";")
-		weight := 1.0
-		if q, ok := strings.CutPrefix(strings.TrimSpace(parameters), "q="); ok {
-			weight, _ = strconv.ParseFloat(q, 64) // an invalid weight counts as 0
-		}
-		switch strings.ToLower(strings.TrimSpace(coding)) {
-		case "gzip", "x-gzip":
-			return weight > 0
-		case "*":
-			wildcard = weight > 0
-		}
-	}
-	return wildcard
 }
