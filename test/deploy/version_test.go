@@ -32,14 +32,20 @@ func TestOneVersion(t *testing.T) {
 	}
 }
 
-func TestDifferentContentsGetDifferentTags(t *testing.T) {
+const commitAll = "git add . && git -c user.name=test -c user.email=test@example.org commit --quiet --message change"
+
+// repositoryWith returns a new folder with the version 1.2.3, the script that prints it, and some
+// further executable files.
+func repositoryWith(t *testing.T, files map[string][]byte) string {
+	t.Helper()
 	for _, tool := range []string{"bash", "git"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skip("not run: ", err)
 		}
 	}
 	dir := t.TempDir()
-	for name, content := range map[string][]byte{versionFile: []byte("1.2.3\n"), "deploy/release/version": read(t, "../../deploy/release/version")} {
+	files[versionFile], files["deploy/release/version"] = []byte("1.2.3\n"), read(t, "../../deploy/release/version")
+	for name, content := range files {
 		if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(name)), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -47,20 +53,24 @@ func TestDifferentContentsGetDifferentTags(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	const commit = "git add . && git -c user.name=test -c user.email=test@example.org commit --quiet --message change"
+	return dir
+}
+
+func TestDifferentContentsGetDifferentTags(t *testing.T) {
+	dir := repositoryWith(t, map[string][]byte{})
 	const ofCommit, ofChanges = `^1\.2\.3-g[0-9a-f]{12}$`, `^1\.2\.3-g[0-9a-f]{12}-m[0-9a-f]{8}$`
 	seen := make(map[string]bool)
 	for _, step := range []struct{ change, want string }{
-		{"git init --quiet && " + commit, ofCommit},
+		{"git init --quiet && " + commitAll, ofCommit},
 		{"echo a > new.go", ofChanges},
 		{"echo b > new.go", ofChanges},
-		{commit, ofCommit},
+		{commitAll, ofCommit},
 		{"git -c user.name=test -c user.email=test@example.org tag --message candidate v1.2.3-rc1", `^1\.2\.3-rc1$`},
 		{"git tag v1.2.3", `^1\.2\.3$`},
 		{"git tag v1.2.3-rc2; export RELEASE_TAG=v1.2.3-rc2", `^1\.2\.3-rc2$`},
 		{"export RELEASE_TAG=v1.2.3-rc3", `^the checkout is not exactly the tag v1.2.3-rc3; .*\nrefused$`},
 		{"echo c > new.go", ofChanges},
-		{commit + " && git tag v1.3.0", `^the tag v1.3.0 is not the version 1.2.3 .*\nrefused$`},
+		{commitAll + " && git tag v1.3.0", `^the tag v1.3.0 is not the version 1.2.3 .*\nrefused$`},
 	} {
 		command := exec.Command("bash", "-ec", step.change+"; deploy/release/version || echo refused")
 		command.Dir, command.Env = dir, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir}
