@@ -1,8 +1,10 @@
 // Package compat checks that the documented names of the last release still exist.
 //
 // The listings in testdata are a snapshot of that release. Never edit them to make a test pass. To
-// remove a name on purpose, add a line to the unreleased section of CHANGELOG.md that has the word
-// "removed" and the name in backticks. deploy/release/README.md says how a release renews the snapshot.
+// remove a name on purpose, add a line to the unreleased section of CHANGELOG.md that begins with
+// "- Removed" and has the name in backticks. That also excuses the name's parts, such as the labels of a
+// metric, so put nothing else in backticks there. deploy/release/README.md says how a release renews
+// the snapshot.
 package compat
 
 import (
@@ -37,19 +39,19 @@ func keeps(t *testing.T, listing string, current []string) {
 	for line := range strings.Lines(string(read(t, path))) {
 		entry := strings.TrimSpace(line)
 		if !slices.Contains(current, entry) && !slices.ContainsFunc(strings.Fields(entry), isRemoved) {
-			t.Errorf("%q is gone, but no unreleased line of CHANGELOG.md has its `name` and the word \"removed\"", entry)
+			t.Errorf("%q is gone, but no unreleased line of CHANGELOG.md begins with \"- Removed\" and has its `name`", entry)
 		}
 	}
 }
 
 var quoted = regexp.MustCompile("`([^`]+)`")
 
-// removedNames returns the names in backticks on those lines of the unreleased section that say "removed".
+// removedNames returns the names in backticks on those lines of the unreleased section that announce a removal.
 func removedNames(changelog string) (names []string) {
 	_, unreleased, _ := strings.Cut(changelog, "\n## Unreleased")
 	unreleased, _, _ = strings.Cut(unreleased, "\n## ")
 	for line := range strings.Lines(unreleased) {
-		if strings.Contains(strings.ToLower(line), "removed") {
+		if strings.HasPrefix(line, "- Removed") {
 			for _, m := range quoted.FindAllStringSubmatch(line, -1) {
 				names = append(names, m[1])
 			}
@@ -59,7 +61,7 @@ func removedNames(changelog string) (names []string) {
 }
 
 func TestOnlyAnUnreleasedRemovalExcusesAName(t *testing.T) {
-	const changelog = "# Changelog\n\n## Unreleased (2.0.0)\n\n- `a` is faster.\n- Removed: `b` and `c`.\n\n## 1.0.0\n\n- `d` is removed.\n"
+	const changelog = "# Changelog\n\n## Unreleased (2.0.0)\n\n- `a` replaces what was removed.\n- Removed `b` and `c`.\n\n## 1.0.0\n\n- Removed `d`.\n"
 	if got, want := removedNames(changelog), []string{"b", "c"}; !slices.Equal(got, want) {
 		t.Errorf("removed names: %q, want %q", got, want)
 	}
