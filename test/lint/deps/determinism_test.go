@@ -41,7 +41,12 @@ func TestSimulatorIsDeterministic(t *testing.T) {
 	}
 }
 
-// impure are packages that lag and judge must not import, because a result depends only on samples.
+// pure are the folders that only compute, because a result must depend only on samples. They are all
+// that lag and judge may import beyond the standard library. The types of a Kafka client, for example,
+// carry sentinels such as -1.
+var pure = []string{"lag", "judge", "internal/defaults", "internal/quote", "internal/text"}
+
+// impure are the packages of the standard library that lag and judge must not import.
 var impure = []string{"context", "io", "math/rand", "math/rand/v2", "net", "net/http", "os", "sync", "sync/atomic"}
 
 // wallClock are the functions of package time that read or wait for the real clock.
@@ -53,9 +58,9 @@ func TestLagAndJudgeArePure(t *testing.T) {
 			continue
 		}
 		for _, imported := range s.imports {
-			// Other libraries are out too: the types of a Kafka client carry sentinels such as -1.
-			isLibrary := !isStandard(imported) && !within(imported, module)
-			if isLibrary || slices.Contains(impure, imported) {
+			isPureOwn := slices.ContainsFunc(pure, func(folder string) bool { return within(imported, module+"/"+folder) })
+			isPureStandard := isStandard(imported) && !slices.Contains(impure, imported)
+			if !isPureOwn && !isPureStandard {
 				t.Errorf("%s imports %s: lag and judge only compute", s.path, imported)
 			}
 		}
