@@ -628,7 +628,7 @@ func TestProblems(t *testing.T) {
 		{
 			name: "a tab in a deeper line",
 			file: brokers + "sweep:\n  interval: 10s\n\ttimeout: 5s\n",
-			want: []string{`exporter.yml:3: invalid YAML (found a tab character that violates indentation); check the indentation and quotes near this line and below it`},
+			want: []string{`exporter.yml:4: the line is indented with a tab; use spaces`},
 		},
 		{
 			name: "a quote that is not closed",

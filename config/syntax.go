@@ -73,7 +73,10 @@ func syntaxFault(err error, lines []string) (line int, fault string) {
 	case strings.Contains(message, "unknown anchor"):
 		return 0, aliasFault
 	}
-	line = max(line, 1) // the parser omits line 1
+	line = max(line, 1)                             // the parser omits line 1
+	if strings.Contains(message, "tab character") { // the parser names the value that the tab would continue
+		line += max(0, slices.IndexFunc(lines[min(line-1, len(lines)):], tabIndent.MatchString))
+	}
 	switch {
 	case slices.ContainsFunc(lines, propertyLine.MatchString):
 		return line, notKeysFault
