@@ -85,7 +85,6 @@ var compressed = func() func(http.Handler) http.HandlerFunc {
 
 // ServeHTTP serves a scrape.
 func (c combined) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	w.Header().Add("Vary", "Accept")
 	compressed(http.HandlerFunc(c.serveUncompressed)).ServeHTTP(w, r)
 }
 
@@ -101,6 +100,7 @@ func (c combined) serveUncompressed(w http.ResponseWriter, r *http.Request) {
 	// Only the process collectors can fail, and that costs only their families.
 	pages, own, _ := c.gather()
 	w.Header().Set("Content-Type", string(format))
+	w.Header().Add("Vary", "Accept")
 	write := func(b []byte) { _, _ = w.Write(b) } // fails only if the client has gone
 	stream(write, pages, e)
 	write(encodeOwn(own, format))
