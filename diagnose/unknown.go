@@ -59,7 +59,7 @@ func (r *reporter) explainUnknown(t *transactionDraft) {
 }
 
 // withoutFix explains an unknown verdict that neither an ACL nor a newer broker would decide. Hosted
-// services cause these, and they share their released reasons with other causes.
+// services cause these, and they share their reasons with other causes.
 func (r *reporter) withoutFix(t *transactionDraft) (e explanation, applies bool) {
 	const unlisted = "No coordinator lists the producer, so the transaction may hang. "
 	hasAPIs := t.Reason == lag.ReasonAPIMissing && !denial.LacksTransactionAPIs(r.view)

@@ -33,9 +33,7 @@ func shareRow() row {
 	observed := func(prefix string) string { return sumBy(byTopic, rangeIncrease(of(prefix+"_observed_seconds_total"))) }
 	// A compact sidecar has the totals of its input only until its member joins.
 	brief := observed("kafka_topic") + " < " + observed("kafka_partition")
-	// An older compact exporter has no counters per topic.
-	onlyIncidents := fmt.Sprintf("%s unless on (%s) %s", rangePeak(of(compactStall)), byTopic, rangePeak(of("kafka_topic_observed_seconds_total")))
-	ofSidecars := fmt.Sprintf("avg by (%[1]s) (%[2]s) unless on (%[1]s) (%[3]s)", byTopic, ofPartitions(rangeIncrease), onlyIncidents)
+	ofSidecars := fmt.Sprintf("avg by (%s) (%s)", byTopic, ofPartitions(rangeIncrease))
 	ofTopics := firstOf(byTopic, totals+" unless "+brief, ofSidecars)
 	return row{title: "Time with LSO below HWM", panels: []cog.Builder[dashboard.Panel]{
 		graph("Time with LSO below HWM, by partition", "concepts/offsets-and-lag.md",
