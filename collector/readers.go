@@ -32,7 +32,19 @@ type readers struct {
 	availability availability.Reader
 }
 
-func newReaders(o *Options, clusterID string) *readers {
+// A logPosition is how far the transaction log of a cluster has been read.
+type logPosition struct {
+	clusterID string
+	records.Position
+}
+
+func (r *readers) logPosition() logPosition { return logPosition{r.clusterID, r.tail.Position.Clone()} }
+
+// newReaders returns readers without state, except that the tail continues from a position in the same cluster.
+func newReaders(o *Options, clusterID string, from logPosition) *readers {
+	if from.clusterID != clusterID {
+		from = logPosition{}
+	}
 	ids := txn.NewScope(o.TransactionalIDs)
 	var members *groups.Scope
 	switch {
@@ -49,6 +61,6 @@ func newReaders(o *Options, clusterID string) *readers {
 		ids:       ids,
 		counter:   &txn.Counter{Interval: o.CensusPeriod, Application: o.Application, Scope: ids, ProbePrefix: o.ACLProbeID},
 		records:   &records.Reader{},
-		tail:      records.NewTail(records.TailOptions{Application: o.Application, Optional: o.OptionalTransactionLog}),
+		tail:      records.NewTail(records.TailOptions{Application: o.Application, Optional: o.OptionalTransactionLog}, from.Position),
 	}
 }

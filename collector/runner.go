@@ -71,6 +71,10 @@ func (r *Runner) Succeed(client Client, options Options) *Runner {
 	next.sweeper.follow(r.tracker)
 	next.view.Store(r.view.Load())
 	next.sweeper.waiting = r.sweeper.waiting // so that the first sweep has retention deadlines
+	// A position that is kept while the collector is off would later make old records count as new events.
+	if next.sweeper.options.enabled(TransactionLog) {
+		next.sweeper.logRead = r.sweeper.logRead
+	}
 	if next.sweeper.options.enabled(Audits) {
 		next.audit.Store(r.audit.Load())
 	}
@@ -199,6 +203,7 @@ func (r *Runner) Sweep(ctx context.Context) {
 	}
 	if cluster, known := sample.Cluster.Get(); known {
 		r.cluster.Store(&cluster)
+		r.sweeper.logRead = r.sweeper.readers.logPosition()
 		sample.Audit = r.currentAudit(previous, r.sweeper.metadata.Last())
 	}
 	r.tracker.SetPeriod(r.sweeper.brokers.Interval())

@@ -223,3 +223,43 @@ func TestAReloadMakesTheLogRequired(t *testing.T) {
 		r.Await(harness.Has(harness.Samples{harness.TxnLogSuccess: 0, harness.SweepSuccess: 1}))
 	})
 }
+
+func TestAReloadLosesNoneOfTheLog(t *testing.T) {
+	const off = "collectors: {txnlog: false}"
+	for name, c := range map[string]struct {
+		before, after []string // the reloads before and after three commits, which no sweep sees in between
+		want          float64
+	}{
+		"an objective": {after: []string{"alerts: {group_lag: [billing - 30s]}"}, want: 3},
+		"two reloads":  {after: []string{"groups: {still_after: 2m}", "groups: {still_after: 3m}"}, want: 3},
+		// Records from the time without the collector may be days old.
+		"but none is read late": {before: []string{off}, after: []string{""}, want: 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				const settings = "kafka: {brokers: BROKERS}\nreload: {interval: 0s}\n"
+				r := harness.NewReloading(t, harness.NewCluster(t), settings)
+				r.Create("orders", harness.Everywhere(1))
+				producer := r.Writer("invoicing-0")
+				commit := func() { r.Begin(producer, "orders", 0, 1); r.End(producer, kgo.TryCommit) }
+				commit()
+				time.Sleep(time.Minute + betweenSweeps)
+				earlier := r.Scrape()[invoicingCommits]
+				for _, change := range c.before {
+					r.Reload(settings+change, harness.Reloaded)
+				}
+				for range 3 {
+					commit()
+				}
+				time.Sleep(time.Second) // the coordinator completes the last one
+				for _, change := range c.after {
+					r.Reload(settings+change, harness.Reloaded)
+				}
+				time.Sleep(time.Minute)
+				if got := r.Scrape()[invoicingCommits] - earlier; got != c.want {
+					t.Errorf("got %v commits, want %v", got, c.want)
+				}
+			})
+		})
+	}
+}

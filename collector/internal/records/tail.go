@@ -43,14 +43,26 @@ type TailOptions struct {
 // A Tail reads the records that are appended to __transaction_state.
 type Tail struct {
 	TailOptions
+	Position
+
+	access  lag.LogAccess // in the current sweep
+	refusal refusal       // the last one of an optional tail
+}
+
+// A Position is how far a tail has read. Its zero value is the current end of the log.
+type Position struct {
 	next map[int32]int64 // the first unread offset of each partition
 	seen bool            // Metadata has listed the topic, or denied it
 	// absentAt is when the topic was last missing before it was first seen. It is then
 	// read from the start. Older records show that it was only hidden, and are skipped.
 	absentAt time.Time
+}
 
-	access  lag.LogAccess // in the current sweep
-	refusal refusal       // the last one of an optional tail
+// Clone returns a position that does not move with p.
+func (p Position) Clone() Position {
+	next := make(map[int32]int64, len(p.next))
+	maps.Copy(next, p.next)
+	return Position{next, p.seen, p.absentAt}
 }
 
 // A refusal is a sweep in which Kafka denied the whole topic, or said that it does not exist.
@@ -66,9 +78,9 @@ func (r refusal) holds(listed bool, now time.Time) bool {
 	return r.access != lag.LogNotRefused && r.listed == listed && now.Sub(r.at) < refusalLasts
 }
 
-// NewTail returns a tail that starts at the current end of the log.
-func NewTail(options TailOptions) *Tail {
-	return &Tail{TailOptions: options, next: make(map[int32]int64)}
+// NewTail returns a tail that starts at a position.
+func NewTail(options TailOptions, from Position) *Tail {
+	return &Tail{TailOptions: options, Position: from.Clone()}
 }
 
 // Read returns the records appended since the last call. It catches up after an outage. After a denial it

@@ -27,7 +27,7 @@ func TestTailReadsACompressedBatchInBoundedParts(t *testing.T) {
 	binary.BigEndian.PutUint32(raw[lengthAt:], uint32(len(raw)-lengthEnd))
 	binary.BigEndian.PutUint32(raw[checksumAt:], crc32.Checksum(raw[checksumEnd:], crc32.MakeTable(crc32.Castagnoli)))
 
-	tail, passes := NewTail(TailOptions{}), make([]string, 3)
+	tail, passes := NewTail(TailOptions{}, Position{}), make([]string, 3)
 	for pass := range passes {
 		for r, err := range tail.advance(&kmsg.FetchResponseTopicPartition{RecordBatches: raw}, tail.next[0]) {
 			if err != nil {
