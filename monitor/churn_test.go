@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strconv"
@@ -108,6 +109,10 @@ func TestStateStopsGrowingUnderChurn(t *testing.T) {
 		c.run(m, warmUp/2)
 		after := footprintOf(m)
 		delete(after, "bufio.Reader.buf") // thousands of bytes for each connection that happens to be open
+		// Ended incidents take months to reach their limits, which package incident tests.
+		maps.DeleteFunc(after, func(field string, _ int) bool {
+			return field == "incident.History.ended" || strings.HasPrefix(field, "incident.Incident.") || strings.HasPrefix(field, "incident.Alert.")
+		})
 		for field, size := range after {
 			// A leak grows by half. Other sizes vary with the jitter of sweeps and with Kafka's expiry of IDs.
 			if tolerance := before[field]/5 + 20; size > before[field]+tolerance {

@@ -166,17 +166,22 @@ func (r *watchedReader) Read(p []byte) (int, error) {
 // fetchSettled returns the hangs whose right result an exporter has verified. It returns none after an
 // error, which leaves deleted records in doubt.
 func fetchSettled(ctx context.Context, client *http.Client, root string) (hangs []proof.Settled) {
-	var incidents struct {
-		Items []struct {
-			ID      int             `json:"id"` // so that no item is empty
-			Settled []proof.Settled `json:"settled"`
-		} `json:"items"`
-	}
-	if _, err := get(ctx, client, root+"/api/v1/incidents?limit=1000", intoJSON(&incidents)); err != nil {
-		return nil
-	}
-	for _, i := range incidents.Items {
-		hangs = append(hangs, i.Settled...)
+	const maxPages = 20 // far beyond the history's limits
+	for page, pages := 1, 1; page <= min(pages, maxPages); page++ {
+		var incidents struct {
+			Pages int `json:"pages"`
+			Items []struct {
+				ID      int             `json:"id"` // so that no item is empty
+				Settled []proof.Settled `json:"settled"`
+			} `json:"items"`
+		}
+		if _, err := get(ctx, client, fmt.Sprintf("%s/api/v1/incidents?limit=1000&page=%d", root, page), intoJSON(&incidents)); err != nil {
+			return nil
+		}
+		pages = incidents.Pages
+		for _, i := range incidents.Items {
+			hangs = append(hangs, i.Settled...)
+		}
 	}
 	return hangs
 }

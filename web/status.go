@@ -21,7 +21,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/web/recent"
 )
 
-// Incident is an abnormal stall or a skip in the status page's history.
+// Incident is an entry of the status page's history.
 type Incident = incident.Incident
 
 // Status holds the sources of the status page and its API.
@@ -43,6 +43,8 @@ type Status struct {
 	UnappliedPatterns func() []string
 	// Incidents returns the recent incidents. It may be nil.
 	Incidents func() []Incident
+	// DroppedIncidents counts those with an alert that Incidents no longer returns. It may be nil.
+	DroppedIncidents func() int
 	// Proofs returns the encoded proofs on the hangs of a topic and a partition. An empty topic
 	// and a negative partition select all. It may be nil.
 	Proofs func(topic string, partition int32) iter.Seq[[]byte]
@@ -140,6 +142,9 @@ func (s *Status) snapshotOf(query url.Values) api.Snapshot {
 	snapshot := api.Snapshot{Selection: selection, NotReady: oneLine(NotReady(view, now))}
 	if s.Incidents != nil {
 		snapshot.History = s.Incidents()
+	}
+	if s.DroppedIncidents != nil {
+		snapshot.DroppedIncidents = s.DroppedIncidents()
 	}
 	if view != nil && report != nil && !view.Expired(now) {
 		snapshot.Alerts = report.Alerts

@@ -199,7 +199,7 @@ func harm(page string) (faults []string) {
 					fault("the page leads to %s", a[2])
 				}
 			case "class", "lang", "charset", "name", "content", "rel", "role", "type", "value", "placeholder", "id", "hidden",
-				"aria-label", "aria-sort", "aria-current", "aria-hidden", "data-refresh", "data-current-ms", "data-key", "data-label", "x", "width", "height":
+				"aria-label", "aria-sort", "aria-current", "aria-hidden", "data-refresh", "data-current-ms", "data-key", "data-label", "colspan", "x", "width", "height":
 			default:
 				fault("the page has the attribute %s", a[0])
 			}

@@ -13,6 +13,7 @@ var endings = map[incident.Ending]string{
 	incident.BeforeDeadline:            "ended before its timeout",
 	incident.AtDeadline:                "probably timed out",
 	incident.KafkaRecovered:            "Kafka recovered",
+	incident.AlertEnded:                "alert ended, recovery not confirmed",
 	incident.Unknown:                   "cause unknown",
 	incident.Ending(lag.HangUnchecked): "marker not checked yet",
 	incident.Ending(lag.HangUnproven):  "its marker may be wrong",

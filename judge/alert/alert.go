@@ -72,6 +72,9 @@ type Alert struct {
 	MissedDeadline bool
 	// Failed comes from the condition. Reports select by it, also after the condition has ended.
 	Failed condition.FailedIDs
+	// Recovered means that the alert has ended because its group works again. An alert also ends if its subject
+	// is deleted or retired, or by a reload.
+	Recovered bool
 
 	Text
 	// Transaction is the cause of the alert. It is nil unless Kind.OfTransaction is set.
@@ -99,6 +102,8 @@ type Alert struct {
 	leavesTime bool
 	// standing is decided when the alert appears.
 	standing standing
+	// reconfigured means that the settings have changed since a view last had the alert's condition.
+	reconfigured bool
 	// newerThanExporter means that the alert cannot have been due before this exporter started.
 	newerThanExporter bool
 }

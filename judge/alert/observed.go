@@ -3,7 +3,6 @@ package alert
 import (
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
@@ -64,7 +63,7 @@ func observesPartition(view *lag.View, a *Alert) bool {
 }
 
 func observesGroup(view *lag.View, a *Alert) bool {
-	g := groupOf(view, a.Group)
+	g := history.Group(view, a.Group)
 	if g != nil && a.Kind.Level == condition.GroupPartition {
 		return g.OffsetsRead()
 	}
@@ -73,12 +72,36 @@ func observesGroup(view *lag.View, a *Alert) bool {
 		return Deleted(view, a.seen) && !view.Outages.Clock(outage.Group(a.Group)).Paused()
 	}
 	for row := range t.AllPartitions {
-		concerned := len(a.partitions) == 0 || slices.Contains(a.partitions, row.Partition)
-		if concerned && row.State == "" {
+		mayBeAhead := a.Kind == condition.Ahead && row.Committed.IsKnown() && !row.Ahead.IsKnown()
+		if a.concerns(row) && (row.State == "" || mayBeAhead) {
 			return false
 		}
 	}
 	return true
+}
+
+// groupWorks reports whether a view shows that an alert's group reads each partition that the alert concerned,
+// or has read all that it can.
+func groupWorks(view *lag.View, a *Alert) (works bool) {
+	t := groupTopicOf(history.Group(view, a.Group), a.Topic)
+	if t == nil {
+		return false
+	}
+	for row := range t.AllPartitions {
+		if !a.concerns(row) {
+			continue
+		}
+		if row.State != lag.StateConsuming && row.State != lag.StateCaughtUp {
+			return false
+		}
+		works = true
+	}
+	return works
+}
+
+// concerns reports whether an alert on a group is about one of its partitions.
+func (a *Alert) concerns(row *lag.GroupPartitionView) bool {
+	return len(a.partitions) == 0 || slices.Contains(a.partitions, row.Partition)
 }
 
 // partitionOf returns the partition of a subject, or nil.
@@ -89,15 +112,6 @@ func partitionOf(view *lag.View, s condition.Subject) *lag.PartitionView {
 		return nil
 	}
 	return history.Partition(t, int32(number))
-}
-
-// groupOf returns a group of a view, or nil.
-func groupOf(view *lag.View, name string) *lag.GroupView {
-	i, found := slices.BinarySearchFunc(view.Groups, name, func(g lag.GroupView, name string) int { return strings.Compare(g.Name, name) })
-	if !found {
-		return nil
-	}
-	return &view.Groups[i]
 }
 
 // groupTopicOf returns a topic of a group, or nil. The group may be nil.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag/identity"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
@@ -60,11 +61,11 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 	case condition.MayBeStopped:
 		w.writeDoubt(&t, c)
 	case condition.PendingCommit:
-		t.relate(w.holderOfOffsets(groupOf(w.view, c.Group), c))
+		t.relate(w.holderOfOffsets(history.Group(w.view, c.Group), c))
 	case condition.Lost:
 		w.writeLoss(&t, c)
 	case condition.Ahead, condition.Skipped: // a reset of their offsets needs a restart
-		w.warnOfRestart(&t, groupOf(w.view, c.Group))
+		w.warnOfRestart(&t, history.Group(w.view, c.Group))
 	case condition.RetentionNear, condition.RetentionImminent:
 		w.writeRetention(&t, c)
 	}

@@ -240,6 +240,7 @@ func (t *Tracker) carryOverMissing(present map[Key]int, view *lag.View) (kept []
 		return nil
 	}
 	for _, a := range t.set.All {
+		a.reconfigured = a.reconfigured || t.reconfigured
 		switch _, found := present[a.Key]; {
 		case found:
 			continue
@@ -249,6 +250,7 @@ func (t *Tracker) carryOverMissing(present map[Key]int, view *lag.View) (kept []
 		case a.State == Due:
 			a.State = Ended
 			a.ended = view.Ended
+			a.Recovered = !a.reconfigured && groupWorks(view, &a)
 		case a.State != Ended, view.Ended.Sub(a.ended) > t.options.KeepFiring+resolving:
 			continue
 		}

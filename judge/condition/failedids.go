@@ -37,6 +37,9 @@ func (m FailedIDs) HasAny(ids []string) bool {
 	return slices.ContainsFunc(ids, func(id string) bool { _, failed := m[id]; return failed })
 }
 
+// TopicsOf returns the topics on which a transactional ID is known to have failed. Callers must not modify them.
+func (m FailedIDs) TopicsOf(id string) []string { return m[id].topics }
+
 // Only returns the failures of one transactional ID. Their topics are unknown if m lacks it.
 func (m FailedIDs) Only(id string) FailedIDs { return FailedIDs{id: m[id]} }
 

@@ -55,7 +55,7 @@ func (s *Store) recordRecreations(view *lag.View) {
 			continue
 		}
 		if exists && log.ID != r.topic {
-			r.observe(view, group(view, key.Group), log)
+			r.observe(view, Group(view, key.Group), log)
 		} else if showsAllGroups(view) {
 			r.since = time.Time{}
 		}

@@ -77,13 +77,13 @@ func (s *Store) recordRemovals(view *lag.View) {
 
 // absent reports whether a view would have shown the subject's committed offsets if they existed.
 func (s *Subject) absent(view *lag.View) bool {
-	g := group(view, s.Group)
+	g := Group(view, s.Group)
 	offsetsRead := g != nil && g.Uncommitted.IsKnown()
 	return offsetsRead || showsAllGroups(view)
 }
 
-// group returns a group of a view, or nil.
-func group(view *lag.View, name string) *lag.GroupView {
+// Group returns a group of a view, or nil.
+func Group(view *lag.View, name string) *lag.GroupView {
 	i, found := slices.BinarySearchFunc(view.Groups, name, func(g lag.GroupView, name string) int { return strings.Compare(g.Name, name) })
 	if !found {
 		return nil

@@ -82,6 +82,8 @@ type Page[T any] struct {
 	Pages int `json:"pages"`
 	// NotFound tells a wrong name in the selection from one without items.
 	NotFound []string `json:"not_found,omitempty"`
+	// Dropped counts the incidents with an alert that the history had no room for, whatever the selection.
+	Dropped int `json:"dropped,omitempty"`
 }
 
 // orders holds the comparison for each sortable field.

@@ -45,13 +45,17 @@ func (s Snapshot) selectedPartitions(readers map[incident.Partition]reader) func
 // selectedIncidents returns whether an incident involves a selected topic, group or producer.
 func (s Snapshot) selectedIncidents() func(*incident.Incident) bool {
 	selected := s.selected()
+	selectsAlert := func(a incident.Alert) bool {
+		return selected.HasGroupOn(a.Group, a.Topic) || s.namesProducer(a.TransactionalID, a.Application)
+	}
 	return func(i *incident.Incident) bool {
 		onTopic := func(topic string) bool {
 			return selected.HasWholeTopic(topic) || slices.ContainsFunc(groupsOf(i), func(group string) bool { return selected.HasGroupOn(group, topic) })
 		}
 		const noTopic = "" // a Kafka fault can involve groups alone
 		return onTopic(noTopic) || slices.ContainsFunc(i.Partitions, func(p incident.Partition) bool { return onTopic(p.Topic) }) ||
-			s.namesProducer(i.TransactionalID, i.Applications()...)
+			s.namesProducer(i.TransactionalID, i.Applications()...) || slices.ContainsFunc(i.Alerts, selectsAlert) ||
+			slices.ContainsFunc(i.FailedTopics, onTopic) || slices.ContainsFunc(i.FailedIDs, func(id string) bool { return s.namesProducer(id) })
 	}
 }
 

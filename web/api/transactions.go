@@ -64,26 +64,35 @@ func (s Snapshot) Transactions(q Query) (*Page[Transaction], error) {
 	})
 }
 
-// Incidents lists the recent abnormal stalls, skips and removed offsets. It needs no view.
+// Incidents lists the history. It needs no view.
 func (s Snapshot) Incidents(q Query) (*Page[incident.Incident], error) {
 	var items []incident.Incident
 	selected := s.selectedIncidents()
 	for _, i := range s.History {
-		names := []string{i.TransactionalID, string(i.Verdict)}
-		for _, p := range i.Partitions {
-			names = append(names, partitionName(p.Topic, &p.Partition))
-		}
-		if selected(&i) && (q.finds(names...) || q.finds(groupsOf(&i)...)) {
+		if selected(&i) && q.findsIncident(&i) {
 			items = append(items, i)
 		}
 	}
-	return paged(items, q, orders[incident.Incident]{
+	page, err := paged(items, q, orders[incident.Incident]{
 		"start":            by(func(i incident.Incident) int64 { return i.Start.UnixMilli() }),
 		"transactional_id": by(func(i incident.Incident) string { return i.TransactionalID }),
 	})
+	if err == nil {
+		page.Dropped = s.DroppedIncidents
+	}
+	return page, err
 }
 
-// groupsOf returns the groups that an incident involves.
+func (q Query) findsIncident(i *incident.Incident) bool {
+	findsPartition := func(p incident.Partition) bool { return q.finds(partitionName(p.Topic, &p.Partition)) }
+	findsAlert := func(a incident.Alert) bool {
+		return q.finds(a.Name, a.Severity, a.Group, partitionName(a.Topic, a.Partition), a.Application, a.TransactionalID)
+	}
+	return q.finds(i.TransactionalID, string(i.Verdict)) || q.finds(groupsOf(i)...) || q.finds(i.FailedIDs...) || q.finds(i.FailedTopics...) ||
+		slices.ContainsFunc(i.Partitions, findsPartition) || slices.ContainsFunc(i.Alerts, findsAlert)
+}
+
+// groupsOf returns the groups that an incident involves, apart from those of its alerts.
 func groupsOf(i *incident.Incident) []string {
 	switch {
 	case i.Removed != nil:

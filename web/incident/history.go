@@ -1,5 +1,6 @@
-// Package incident keeps a bounded, in-memory history of abnormal stalls, Kafka faults, skipped records and
-// removed committed offsets.
+// Package incident keeps a bounded, in-memory history of abnormal stalls, Kafka faults, skipped records,
+// removed committed offsets, and every alert that was due. An alert joins the incident of its cause. Alerts
+// whose cause is no incident form incidents of their own.
 package incident
 
 import (
@@ -8,18 +9,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
-)
-
-// The limits of a History.
-const (
-	maxEnded = 200  // ended incidents
-	maxOpen  = 1000 // open incidents; further ones start when there is space
-	maxNames = 100  // partitions, and groups, listed per incident
-	maxSkips = 1000 // ranges per incident
 )
 
 // Ending is how an incident ended.
@@ -41,6 +35,10 @@ const (
 	RecordsSkipped Ending = "records_skipped"
 	// OffsetsRemoved: the incident is no stall, but committed offsets that expired or were deleted.
 	OffsetsRemoved Ending = "offsets_removed"
+	// GroupRecovered: the incident consists of alerts, and the last ended because its group works again.
+	GroupRecovered Ending = "group_recovered"
+	// AlertEnded: the incident consists of alerts, and nothing shows that the last ended by a recovery.
+	AlertEnded Ending = "alert_ended"
 )
 
 // Partition names a partition.
@@ -49,8 +47,8 @@ type Partition struct {
 	Partition int32  `json:"partition"`
 }
 
-// Incident is one transaction that held partitions for abnormally long, a Kafka fault, or what one group
-// skipped or lost on a topic.
+// Incident is one transaction that held partitions for abnormally long, a Kafka fault, what one group
+// skipped or lost on a topic, or the alerts on some other problem.
 type Incident struct {
 	ID              int         `json:"id"`
 	Start           time.Time   `json:"start"`
@@ -68,9 +66,20 @@ type Incident struct {
 	Records    []Records          `json:"records,omitempty"`
 	Settled    []proof.Settled    `json:"settled,omitempty"`
 	Outage     *Outage            `json:"outage,omitempty"`
-	// Alert and Summary are the name and the title of the last alert that was due for it.
+	// Alert and Summary are the name and the title of the last alert that was due for it. No ticket replaces a page.
 	Alert   string `json:"alert,omitempty"`
 	Summary string `json:"summary,omitempty"`
+	// Alerts are in the order in which they became due. They can outlast the incident of their cause.
+	// OmittedAlerts counts those beyond the limits.
+	Alerts        []Alert `json:"alerts,omitempty"`
+	OmittedAlerts int     `json:"omitted_alerts,omitempty"`
+	// FailedIDs are the transactional IDs behind its alerts on an application, and FailedTopics their known topics.
+	FailedIDs    []string `json:"failed_transactional_ids,omitempty"`
+	FailedTopics []string `json:"failed_topics,omitempty"`
+
+	own     *own    // nil unless it consists of alerts
+	due     int     // how many of its alerts are still due
+	urgency urgency // of its most urgent alert
 
 	application string
 	hangs       map[hangKey]bool
@@ -91,6 +100,11 @@ func (i *Incident) Applications() []string {
 	return []string{i.application}
 }
 
+// lastedUntil reports whether an incident, which may be nil, had not ended before a time.
+func (i *Incident) lastedUntil(t time.Time) bool {
+	return i != nil && (i.End.IsZero() || !i.End.Before(t))
+}
+
 // hold is a partition of an open incident, as it was last read.
 type hold struct {
 	*Incident
@@ -105,9 +119,12 @@ type hold struct {
 type History struct {
 	mu          sync.Mutex
 	held        map[Partition]*hold
-	open, ended []*Incident // oldest first
+	open, ended []*Incident // oldest first; open has only stalls
 	fault       *Incident   // the open Kafka fault, or nil
+	ofAlerts    []*Incident // the open incidents that consist of alerts
+	due         map[alert.Key]*dueAlert
 	count       int
+	dropped     int
 	results     results
 }
 
@@ -168,13 +185,26 @@ func (before *hold) continues(now *hold, p *lag.PartitionView) *Incident {
 	return nil
 }
 
-// start adds a partition to an incident if its stall is one. It returns that incident, or nil.
-func (h *History) start(at Partition, p *lag.PartitionView, judged *condition.Set, now time.Time, threshold time.Duration) *Incident {
-	stall := judged.Find(condition.Stalled, condition.OfPartition(at.Topic, at.Partition))
+// abnormalStall returns the condition by which a held partition is an incident, or nil. due is the kind of
+// an alert that is due on the partition, or nil.
+func abnormalStall(at Partition, p *lag.PartitionView, judged *condition.Set, due *condition.Kind, threshold time.Duration) *condition.Condition {
+	subject := condition.OfPartition(at.Topic, at.Partition)
+	stall := judged.Find(condition.Stalled, subject)
+	if due != nil {
+		return cmp.Or(stall, judged.Find(due, subject))
+	}
 	if stall == nil || !stall.Holds() || stall.AwaitsKafka() { // a Kafka fault is one incident
 		return nil
 	}
 	if verdict := stall.Cause.Verdict; stall.For < threshold && !verdict.NeedsRepair() && verdict != lag.Overdue && !p.NearTimeout() {
+		return nil
+	}
+	return stall
+}
+
+// start adds a partition to the incident of its stall, which may be nil. It returns that incident, or nil.
+func (h *History) start(at Partition, stall *condition.Condition, now time.Time) *Incident {
+	if stall == nil {
 		return nil
 	}
 	i := h.incidentOf(stall, now)
@@ -291,9 +321,13 @@ func (i *Incident) ending(view *lag.View) Ending {
 }
 
 // wasCheckpoint reports whether an ended incident turned out to be an application's
-// normal cycle, before that cycle was learned.
-func (i *Incident) wasCheckpoint(usual time.Duration) bool {
-	return (i.Ending == BeforeDeadline || i.Ending == Ending(lag.Committed)) && i.seen.Sub(i.Start) <= usual+usual/10
+// normal cycle, before that cycle was learned. One that has alerted stays, because on-call may look for it.
+func (i *Incident) wasCheckpoint(usual map[string]time.Duration) bool {
+	if i.urgency != silent || i.Ending != BeforeDeadline && i.Ending != Ending(lag.Committed) {
+		return false
+	}
+	cycle := usual[i.application]
+	return i.seen.Sub(i.Start) <= cycle+cycle/10
 }
 
 // List returns the open incidents and then the ended ones, each newest first.
@@ -301,11 +335,18 @@ func (h *History) List() []Incident {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var list []Incident
-	if h.fault != nil {
-		list = append(list, *h.fault)
-	}
-	for _, i := range slices.Backward(slices.Concat(h.ended, h.open)) {
+	for _, i := range slices.Backward(h.all()) {
 		list = append(list, *i)
 	}
 	return list
+}
+
+// all returns the ended incidents and then the open ones, each oldest first. A Kafka fault is the last.
+func (h *History) all() []*Incident {
+	open := slices.Concat(h.open, h.ofAlerts)
+	slices.SortFunc(open, func(a, b *Incident) int { return a.ID - b.ID })
+	if h.fault != nil {
+		open = append(open, h.fault)
+	}
+	return slices.Concat(h.ended, open)
 }

@@ -29,7 +29,7 @@ func view(minutes time.Duration, verdict lag.Verdict) *lag.View {
 
 // observe applies a view with the conditions that a new process would find in it.
 func (h *History) observe(v *lag.View) []Incident {
-	return h.Observe(judge.New(judge.Options{}).Next(v), time.Minute)
+	return h.Observe(judge.New(judge.Options{}).Next(v), time.Minute).Incidents
 }
 
 func TestEndings(t *testing.T) {
@@ -72,11 +72,11 @@ func TestCheckpointsAreNoIncidents(t *testing.T) {
 
 func TestHistoryIsBounded(t *testing.T) {
 	var h History
-	for range 2 * maxEnded {
+	for range 2 * maxEnded[paged] {
 		h.observe(view(1, lag.Hanging))
 		h.observe(view(2, ""))
 	}
-	if list := h.List(); len(list) != maxEnded || list[0].ID != 2*maxEnded {
+	if list := h.List(); len(list) != maxEnded[paged] || list[0].ID != 2*maxEnded[paged] {
 		t.Errorf("%d incidents, the first with ID %d", len(list), list[0].ID)
 	}
 }

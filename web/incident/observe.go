@@ -6,15 +6,61 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/judge"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
 )
 
-// Observe applies the next result and returns the incidents that started or ended with
-// it. A stall is an incident once its condition has held for threshold, or at once if the
-// transaction is in trouble.
-func (h *History) Observe(result judge.Result, threshold time.Duration) (changed []Incident) {
+// Changes are the news of one view.
+type Changes struct {
+	// Incidents have started or ended, or have a new result.
+	Incidents []Incident
+	// Alerts have become due or ended.
+	Alerts []AlertChange
+}
+
+// AlertChange is an alert with the ID of its incident.
+type AlertChange struct {
+	Incident int
+	Alert
+}
+
+// Observe applies the next result. A stall or a Kafka fault is an incident once it has lasted for threshold,
+// or at once if its transaction is in trouble or its alert is due.
+func (h *History) Observe(result judge.Result, threshold time.Duration) Changes {
 	view, judged := result.View, result.Conditions
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	changed := h.observeStalls(result, threshold)
+	faultIsDue := slices.ContainsFunc(dueIn(result.Alerts), func(a alert.Alert) bool { return a.Kind == condition.Unavailable })
+	if faultIsDue {
+		threshold = 0
+	}
+	changed = append(changed, h.observeFault(view, threshold)...)
+	if view.Failure == "" {
+		changed = append(changed, h.addResults(view.EndedHangs, view.Ended)...)
+	}
+	changed = append(changed, h.addChecks(view)...)
+	changed = append(changed, h.addSkips(judged.Forecasts.Skips)...)
+	changed = append(changed, h.addRemovals(judged.Removals, view.Ended)...)
+	changes := Changes{Incidents: changed}
+	h.observeAlerts(result, &changes)
+	h.evict()
+	return changes
+}
+
+// dueOnHeldPartitions returns the kind of some due alert on each partition that a transaction holds.
+func dueOnHeldPartitions(alerts *alert.Set) map[Partition]*condition.Kind {
+	kinds, due := make(map[Partition]*condition.Kind), dueIn(alerts)
+	for n := range due {
+		if a := &due[n]; ofHeldPartition(a) {
+			kinds[partitionOf(a)] = a.Kind
+		}
+	}
+	return kinds
+}
+
+// observeStalls returns the incidents of stalls that start or end with a result.
+func (h *History) observeStalls(result judge.Result, threshold time.Duration) (changed []Incident) {
+	view, due := result.View, dueOnHeldPartitions(result.Alerts)
 	known, unseen := h.count, h.held
 	h.held = make(map[Partition]*hold, len(unseen))
 	usual := make(map[string]time.Duration)
@@ -41,7 +87,7 @@ func (h *History) Observe(result judge.Result, threshold time.Duration) (changed
 			now := hold{cluster: cluster.ID, topic: topic.ID, lso: lso, existed: view.Ended}
 			now.Incident = unseen[at].continues(&now, p)
 			if now.Incident == nil {
-				now.Incident = h.start(at, p, judged, view.Ended, threshold)
+				now.Incident = h.start(at, abnormalStall(at, p, result.Conditions, due[at], threshold), view.Ended)
 			}
 			delete(unseen, at)
 			if now.Incident != nil {
@@ -70,15 +116,6 @@ func (h *History) Observe(result judge.Result, threshold time.Duration) (changed
 		}
 	}
 	h.open = slices.DeleteFunc(h.open, func(i *Incident) bool { return i.holding == 0 })
-	h.ended = slices.DeleteFunc(h.ended, func(i *Incident) bool { return i.wasCheckpoint(usual[i.application]) })
-	changed = append(changed, h.observeFault(view, threshold)...)
-	if view.Failure == "" {
-		changed = append(changed, h.addResults(view.EndedHangs, view.Ended)...)
-	}
-	changed = append(changed, h.addChecks(view)...)
-	changed = append(changed, h.addSkips(judged.Forecasts.Skips)...)
-	changed = append(changed, h.addRemovals(judged.Removals, view.Ended)...)
-	h.ended = slices.Delete(h.ended, 0, max(0, len(h.ended)-maxEnded))
-	h.noteAlerts(result.Alerts)
+	h.ended = slices.DeleteFunc(h.ended, func(i *Incident) bool { return i.wasCheckpoint(usual) })
 	return changed
 }

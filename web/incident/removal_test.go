@@ -19,7 +19,7 @@ func TestRemovedOffsetsOutlastTheirCondition(t *testing.T) {
 			row := lag.GroupPartitionView{Partition: 1, Committed: lag.Known[lag.Offset](7), HWMLag: lag.Known[lag.Count](2), State: lag.StateConsuming}
 			v.Groups = []lag.GroupView{{Name: "billing", Duty: lag.DutyExpected, Topics: []lag.GroupTopicView{{Topic: "orders", Partitions: []lag.GroupPartitionView{row}}}}}
 		}
-		changes += len(h.Observe(j.Next(v), time.Minute))
+		changes += len(h.Observe(j.Next(v), time.Minute).Incidents)
 	}
 	const want = `"removed":{"group":"billing","topic":"orders","at":"2026-01-01T00:02:00Z","offsets":[{"partition":1,"offset":7}]}`
 	if listed, err := json.Marshal(h.List()); err != nil || changes != 1 || !strings.Contains(string(listed), want) {

@@ -21,9 +21,10 @@ import (
 type exporter struct {
 	*history
 	*monitor.Pipeline
-	target  string
-	reports *diagnose.Watch // of a standalone exporter
-	failing kmsg.Key        // the API that fails in this sweep; Produce for none
+	target   string
+	reports  *diagnose.Watch // of a standalone exporter
+	recorded recorded
+	failing  kmsg.Key // the API that fails in this sweep; Produce for none
 }
 
 // newExporter starts the sidecar of a pod, or a standalone exporter for "".
@@ -73,6 +74,7 @@ func (e *exporter) sweep() {
 		e.failing = apis[e.random.IntN(len(apis))]
 	}
 	e.Runner.Sweep(e.t.Context())
+	e.recorded.check(e.t, e.Last(), e.config.GroupStates.StillAfter)
 	e.sweeps++
 	if !e.Runner.View().Complete() {
 		e.incomplete++

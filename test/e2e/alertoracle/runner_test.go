@@ -47,6 +47,7 @@ func (s *story) run(t *testing.T, scrapes ...*database) (due map[string]dueAlert
 			if w.every(interval) {
 				e.Runner.Sweep(t.Context())
 				w.swept(e.Pipeline)
+				e.recorded.check(t, e.Last(), c.GroupStates.StillAfter)
 				notePages(due, e.Pipeline, w.now)
 			}
 			for _, db := range scrapes {
@@ -77,14 +78,15 @@ func (s *story) run(t *testing.T, scrapes ...*database) (due map[string]dueAlert
 // target is a running exporter and the labels of its scrapes.
 type target struct {
 	*monitor.Pipeline
-	labels string
+	labels   string
+	recorded *recorded
 }
 
 // startExporters starts a standalone exporter as a new pod, and sidecars as new containers of their pods.
 func (s *story) startExporters(w *world) (started []target) {
 	start := func(labels string, further ...string) {
 		c := settings(w.t, slices.Concat(s.settings, further)...)
-		started = append(started, target{monitor.NewSerialPipeline(w, c, w.sim.Now), labels})
+		started = append(started, target{monitor.NewSerialPipeline(w, c, w.sim.Now), labels, new(recorded)})
 	}
 	if s.exporters == nil {
 		start(fmt.Sprintf(`job="exporter",instance="%.0f"`, w.now.Seconds()))

@@ -1,0 +1,93 @@
+package incident
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/judge/alert"
+)
+
+// own is the state of an incident that consists of alerts, because their cause is no incident. It lasts
+// from the start of their earliest problem until the last of them ends.
+type own struct {
+	traits []trait
+	// end and ending are those of the alert that has ended last so far.
+	end    time.Time
+	ending Ending
+}
+
+// OfAlerts reports whether an incident consists of its alerts. The first of them then has its subject.
+func (i Incident) OfAlerts() bool { return i.own != nil }
+
+// traitsOf returns what an alert shares with the other alerts on its problem.
+//
+// For example, billing lags on orders, and then stops there and on refunds. The stop on orders joins the
+// lag by its topic, and the stop on refunds joins by its name. A ticket of another name on a third topic is
+// another problem.
+func traitsOf(a *alert.Alert) (traits []trait) {
+	if a.Group != "" {
+		traits = []trait{{sort: groupOnTopic, name: a.Group, topic: a.Topic}, {sort: groupWithAlert, name: a.Group, alert: a.Name}}
+	}
+	if application := a.Application(); application != "" {
+		traits = append(traits, trait{sort: ofApplication, name: application})
+	}
+	if traits == nil {
+		return []trait{{sort: ofPlace, name: a.Broker, topic: a.Topic}}
+	}
+	return traits
+}
+
+// ownIncident returns the incident of an alert whose cause is none. That can be an ended one, which then
+// resumes: the ticket on a backlog is due only some time after the page on its stop has ended.
+func (s *homes) ownIncident(a *alert.Alert) *Incident {
+	traits := traitsOf(a)
+	var i *Incident
+	if at := slices.IndexFunc(traits, func(t trait) bool { return s.newest[t].lastedUntil(a.Since) }); at >= 0 {
+		i = s.newest[traits[at]]
+	} else {
+		s.count++
+		i = &Incident{ID: s.count, Start: a.Since, Partitions: []Partition{}, Groups: []string{}, own: &own{}}
+		s.begun = append(s.begun, i)
+	}
+	if !i.End.IsZero() {
+		i.End, i.Ending = time.Time{}, ""
+		s.begun = append(s.begun, i)
+	}
+	if a.Since.Before(i.Start) {
+		i.Start = a.Since
+	}
+	if a.Partition != "" {
+		i.Partitions = appendNew(i.Partitions, partitionOf(a))
+	}
+	for _, t := range traits {
+		s.newest[t] = i
+		i.own.traits = appendNew(i.own.traits, t)
+	}
+	return i
+}
+
+// noteEnd applies the end of an alert. Of alerts that end together, all must show a recovery.
+func (i *Incident) noteEnd(at time.Time, ending Ending) {
+	if o := i.own; o != nil && (at.After(o.end) || at.Equal(o.end) && ending != GroupRecovered) {
+		o.end, o.ending = at, ending
+	}
+}
+
+// settleOwn opens the incidents that have begun with a view, and ends those without a due alert.
+func (h *History) settleOwn(begun []*Incident, changes *Changes) {
+	for _, i := range begun {
+		changes.Incidents = append(changes.Incidents, *i)
+	}
+	if len(begun) > 0 {
+		h.ended = slices.DeleteFunc(h.ended, func(i *Incident) bool { return i.End.IsZero() }) // they have resumed
+	}
+	h.ofAlerts = append(h.ofAlerts, begun...)
+	for _, i := range h.ofAlerts {
+		if i.due == 0 {
+			i.End, i.Ending = i.own.end, i.own.ending
+			h.ended = append(h.ended, i)
+			changes.Incidents = append(changes.Incidents, *i)
+		}
+	}
+	h.ofAlerts = slices.DeleteFunc(h.ofAlerts, func(i *Incident) bool { return i.due == 0 })
+}
