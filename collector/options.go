@@ -121,6 +121,10 @@ type Options struct {
 	// Assigned and TransactionalIDs.
 	Auto *AutoScope
 
+	// OnlyGroupTopics limits sweeps to the topics on which the selected groups have had an offset or
+	// an assignment. Unlike a scope, it reads every partition of those topics. It excludes the scopes.
+	OnlyGroupTopics bool
+
 	// Shard limits sweeps to the topics and groups of shard Index of Count. Samples also
 	// hold the other topics that these groups consume. Only shard 0 audits, counts
 	// transactional IDs, and reads the transaction log and the log directories.
@@ -182,6 +186,8 @@ func (o Options) Validate() error {
 		return errors.New("a member scope cannot be combined with a transactional ID scope")
 	case o.Auto != nil && (o.Assigned != nil || o.TransactionalIDs != nil):
 		return errors.New("an automatic scope cannot be combined with another scope")
+	case o.OnlyGroupTopics && o.scoped():
+		return errors.New("a scope cannot be limited to the topics of groups")
 	}
 	return nil
 }
@@ -272,5 +278,5 @@ func (o *Options) scoped() bool {
 
 // narrow reports whether groups or IDs determine which partitions are read.
 func (o *Options) narrow() bool {
-	return o.scoped() || o.enabled(Groups) && !o.enabled(Offsets) && !o.enabled(Transactions)
+	return o.scoped() || o.OnlyGroupTopics || o.enabled(Groups) && !o.enabled(Offsets) && !o.enabled(Transactions)
 }

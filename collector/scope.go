@@ -26,7 +26,7 @@ type scopeReader struct {
 
 func newScopeReader(o *Options, source *metadata.Reader) scopeReader {
 	s := scopeReader{options: o, metadata: source, topics: o.TopicNames}
-	if o.scoped() && s.topics == nil {
+	if (o.scoped() || o.OnlyGroupTopics) && s.topics == nil {
 		s.topics = []string{}
 		if o.Auto != nil && o.Auto.NamedTopics {
 			s.search = &topicSearch{}
@@ -82,6 +82,11 @@ func (s *scopeReader) read(ctx context.Context, round *broker.Round, committed *
 	sample.Scope = lag.Known(watches)
 }
 
+// followGroups adds the groups' topics to those that sweeps request. A topic stays when its group leaves it.
+func (s *scopeReader) followGroups(committed *groups.Result) {
+	s.topics = topicsOf(nil, s.topics, committed.Topics())
+}
+
 // missingNames returns a watch without partitions for each literal name that does not exist.
 func (o *Options) missingNames(topo *topology.Topology, committed *groups.Result) (watches []lag.Watch) {
 	const format = "%s %q is named, but does not exist or is hidden by ACLs"
@@ -114,9 +119,13 @@ func unmatchedAuto(round *broker.Round, watches []lag.Watch, parts []lag.Unmatch
 
 // selectPartitions returns the partitions that a sample shows and those whose offsets
 // it needs.
-func (o *Options) selectPartitions(topo *topology.Topology, committed *groups.Result, sample *lag.Sample) (shown, needed topology.Selection) {
+func (s *scopeReader) selectPartitions(topo *topology.Topology, committed *groups.Result, sample *lag.Sample) (shown, needed topology.Selection) {
+	o := s.options
 	if !o.narrow() {
 		return nil, nil
+	}
+	if o.OnlyGroupTopics {
+		return nil, topo.SelectTopics(s.topics) // the topology has only those and the internal ones
 	}
 	var keys []topology.Key
 	if watches, scoped := sample.Scope.Get(); scoped {

@@ -111,7 +111,7 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 	committed := s.readClients(ctx, round, topo, sample)
 	first := topo
 	topo = s.metadata.Last() // it now includes the topics of the scope, or of a shard's groups
-	shown, needed := o.selectPartitions(topo, committed, sample)
+	shown, needed := s.scope.selectPartitions(topo, committed, sample)
 	sample.Cluster, sample.Groups = lag.Known(topo.Cluster), committed.Groups
 	watch.lap(Groups)
 
@@ -137,7 +137,7 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 		if s.advisor != nil && !o.NoReadableLag {
 			records.ReadEndings(ctx, round, topo, s.advisor.WantEndings(soFar()))
 		}
-		if followsProducers := !o.scoped() || s.readers.ids != nil; followsProducers && sample.Availability.Troubled() {
+		if followsProducers := !o.narrow() || s.readers.ids != nil; followsProducers && sample.Availability.Troubled() {
 			sample.Unfinished = s.readers.ids.Unfinished(ctx, round, topo)
 			sample.RecentWriters = s.readers.ids.RecentWriters(ctx, round, topo)
 		}
@@ -178,6 +178,11 @@ func (s *Sweeper) readClients(ctx context.Context, round *broker.Round, topo *to
 	if o.scoped() {
 		s.scope.read(ctx, round, committed, s.readers.ids, sample)
 	}
+	if o.OnlyGroupTopics {
+		s.scope.followGroups(committed)
+		s.metadata.Extend(ctx, round, s.scope.topics)
+		sample.SeesAllTopics = s.metadata.SeesAll(ctx, round)
+	}
 	if o.Shard.Partial() {
 		s.metadata.Reindex(s.shard.follow(committed))
 	}
@@ -192,6 +197,9 @@ func (s *Sweeper) readClients(ctx context.Context, round *broker.Round, topo *to
 // readGroupDetails makes the lookups that no offset or offset lag depends on.
 func (s *Sweeper) readGroupDetails(ctx context.Context, round *broker.Round, topo *topology.Topology, committed *groups.Result, soFar func() *lag.Sample) {
 	committed.ReadShares(ctx, round, topo)
+	if s.options.OnlyGroupTopics {
+		s.scope.followGroups(committed) // only now are the topics of a share group without members known
+	}
 	s.readers.groups.ReadIsolation(ctx, round, committed)
 	committed.ReadPending(ctx, round, topo, !s.options.NoPendingCommits)
 	if s.advisor != nil && !s.options.NoReadableLag {

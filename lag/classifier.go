@@ -52,6 +52,7 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	v.CommitsLastRecord, v.ReadUncommitted = c.tracked.shift > 0, c.readUncommitted
 	v.IsolationAssumed = g.ShareIsolationDenied && !t.settings.ReadUncommitted(g.Name)
 	v.seemsEmpty = c.tracked.seemsEmpty
+	v.ReadsPartially = v.Empty() && policy.ReadsPartially != nil && policy.ReadsPartially(g.Name)
 	c.expect(v)
 	c.findSuccessor()
 	m, late := c.tracked, c.overall.LateAfter
@@ -168,6 +169,7 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	}
 	row.State, row.Waits, row.RecordSeen = s.state(), s.waitsForTransaction(), s.recordSeen()
 	row.discountMarker(&s, m.arrivals, c.tracker.settings.Period)
+	row.MayBeAborted = m.mayBeAborted(row, &s)
 	row.OnlyAborted = s.found.all > 0 && !row.RecordSeen
 	row.Checking = m.fetches != nil && m.fetches.amongAborted(&s) && c.tracker.sweeps >= m.fetches.retry
 	if m.fetches != nil {

@@ -103,6 +103,16 @@ func (m *commitTracker) impliesRecord(s *stateInputs, p *PartitionView) bool {
 	return m.arrivals.observe(g) && s.found == found{}
 }
 
+// mayBeAborted is GroupPartitionView.MayBeAborted. A group that has just committed, or whose last commit left
+// more than a marker, is taken to work on records. A busy group would otherwise always be in doubt, because one
+// that commits in every sweep gets no Fetch.
+func (m *commitTracker) mayBeAborted(row *GroupPartitionView, s *stateInputs) bool {
+	const marker = 1
+	atWork := row.State == StateConsuming && (m.watched == 0 || m.endAtCommit-s.position() > marker)
+	grewSteadily := s.recordImplied && m.arrivals.grew == steadyInput
+	return !row.RecordSeen && !m.arrivals.endsInRecord && !atWork && !grewSteadily
+}
+
 // setUnread records whether there is something to commit.
 func (m *commitTracker) setUnread(unread bool) {
 	m.unread = unread

@@ -154,6 +154,15 @@ const (
 	MissOther MissKind = "other"
 )
 
+// String returns the error for a person: "broker 2: timeout (no response within 1s)".
+func (m *Miss) String() string {
+	text := m.Subject + ": " + string(m.Kind)
+	if m.Detail != "" {
+		text += " (" + m.Detail + ")"
+	}
+	return text
+}
+
 // Silent reports whether the broker did not respond.
 func (m *Miss) Silent() bool { return m.Kind.silent() && m.Kind != MissDeadline }
 

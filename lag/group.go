@@ -117,14 +117,14 @@ func (r *GroupPartitionView) setLags(committed Offset, p *PartitionView) {
 }
 
 // markAhead sets Ahead if two consecutive sweeps saw the committed offset above the
-// HWM. A single sweep can see that during a leader change.
+// HWM. A single sweep can see that during a leader change, and leaves it unknown.
 func (t *Tracker) markAhead(r *GroupPartitionView, key groupPartition, committed Offset, highWatermark Optional[Offset]) {
 	hwm, known := highWatermark.Get()
 	if !known {
 		return
 	}
-	r.Ahead = Known(Count(0))
 	if committed <= hwm {
+		r.Ahead = Known(Count(0))
 		return
 	}
 	t.aboveNow[key] = struct{}{}

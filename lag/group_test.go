@@ -129,11 +129,11 @@ func TestAhead(t *testing.T) {
 		reason  string
 		glances []glance
 	}{
-		{"a race in one sweep is ignored, and lag is never negative", []glance{{990, 1005, "0"}, {1010, 1010, "0"}}},
-		{"from the second consecutive sweep on", []glance{{20, 100, "0"}, {20, 100, "80"}, {30, 100, "70"}, {100, 100, "0"}}},
-		{"not consecutive", []glance{{20, 100, "0"}, {100, 100, "0"}, {50, 100, "0"}, {50, 100, "50"}}},
-		{"a sweep that did not read it breaks the row", []glance{{20, 100, "0"}, {20, none, ""}, {20, 100, "0"}, {20, 100, "80"}}},
-		{"a sweep that did not read the high watermark breaks it too", []glance{{20, 100, "0"}, {none, 100, "-"}, {20, 100, "0"}}},
+		{"a race in one sweep is ignored, and lag is never negative", []glance{{990, 1005, "-"}, {1010, 1010, "0"}}},
+		{"from the second consecutive sweep on", []glance{{20, 100, "-"}, {20, 100, "80"}, {30, 100, "70"}, {100, 100, "0"}}},
+		{"not consecutive", []glance{{20, 100, "-"}, {100, 100, "0"}, {50, 100, "-"}, {50, 100, "50"}}},
+		{"a sweep that did not read it breaks the row", []glance{{20, 100, "-"}, {20, none, ""}, {20, 100, "-"}, {20, 100, "80"}}},
+		{"a sweep that did not read the high watermark breaks it too", []glance{{20, 100, "-"}, {none, 100, "-"}, {20, 100, "-"}}},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			tracker := NewTracker(10 * time.Second)

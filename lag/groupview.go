@@ -64,6 +64,8 @@ type GroupView struct {
 	CommitsLastRecord bool
 	// CommitsNextOffset means that the group was seen with no record left, which rules that out.
 	CommitsNextOffset bool
+	// ReadsPartially means that the group has no members, and by configuration omits some partitions on purpose.
+	ReadsPartially bool
 	// ReadUncommitted means that the group is configured as read_uncommitted, in the exporter or
 	// as a share group in Kafka.
 	ReadUncommitted bool
@@ -175,7 +177,7 @@ type GroupPartitionView struct {
 	Lost Optional[Count]
 
 	// Ahead is Committed − HighWatermark if that was positive in two consecutive sweeps,
-	// and 0 otherwise.
+	// unknown in the first of them, and 0 if it is not positive.
 	Ahead Optional[Count]
 
 	// LSOLagFor and HWMLagFor are the age of the next unread record below the LSO and the
@@ -220,6 +222,10 @@ type GroupPartitionView struct {
 	// RecordSeen means that a Fetch has found a record for the group to read. Without a committed
 	// offset, steady input is enough.
 	RecordSeen bool
+	// MayBeAborted means that one aborted transaction could explain any lag, even if State is StateStopped.
+	MayBeAborted bool
+	// OneRecord means that the only unread offset arrived alone, and so is no transaction marker.
+	OneRecord bool
 	// Checking means that the lag begins with aborted records, whose end the exporter is still looking
 	// for. The number and the age of the unread records are unknown until then.
 	Checking bool

@@ -78,7 +78,7 @@ func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, 
 // positionShift returns how many offsets after its committed offset a group has processed.
 func (t *Tracker) positionShift(group string) Offset {
 	m := t.groups[group]
-	learned := m != nil && m.style == styleLastRecord
+	learned := m != nil && m.style == styleLastRecord && !t.settings.Policy.ReadsWholeLog
 	if learned || t.settings.Policy.CommitsLastRecord(group) {
 		return 1
 	}

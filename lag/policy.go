@@ -51,9 +51,15 @@ type Policy struct {
 	// transaction blocks groups. It lets a short run start its lookups earlier.
 	HeldAfter time.Duration
 
-	// FetchEarly looks for records as soon as a committed offset is unchanged in
-	// two sweeps, instead of after Settings.StillAfter.
-	FetchEarly bool
+	// FetchEarly reports whether to look for a group's records as soon as its committed offset is unchanged
+	// in two sweeps, instead of after Settings.StillAfter. Default: for none. It does not apply to a topic whose
+	// last Fetch was denied: healthy groups would otherwise cause a denial in almost every sweep.
+	FetchEarly func(group string) bool
+
+	// ReadsWholeLog expects a group to commit every record of its topics. By default, a partition without a
+	// committed offset counts only with its new records, and only if the group evidently should read it. And a
+	// group that seems to commit the offset of its last record is excused that record.
+	ReadsWholeLog bool
 }
 
 func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
@@ -75,6 +81,9 @@ func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
 	}
 	if p.CommitsLastRecord == nil {
 		p.CommitsLastRecord = func(string) bool { return false }
+	}
+	if p.FetchEarly == nil {
+		p.FetchEarly = func(string) bool { return false }
 	}
 	p.GroupSeen = cmp.Or(p.GroupSeen, defaults.GroupSeen)
 	p.GroupStopped = cmp.Or(p.GroupStopped, Known(defaults.Thresholds["alerts.group_stopped"]))

@@ -8,9 +8,9 @@ import (
 // A broker that rejects the exporter's credentials is running, and may well serve the applications. Such a
 // sweep is therefore no outage, and its time counts against a group whose record has waited through it.
 
-// rejected reports whether a sweep read nothing, and a broker refused its authentication or TLS handshake.
-func (s *Sample) rejected() bool {
-	return !s.Cluster.known && slices.ContainsFunc(s.Missed, func(m Miss) bool { return m.Rejected })
+// Rejected reports whether the sweep read nothing, and a broker refused its authentication or TLS handshake.
+func (v *View) Rejected() bool {
+	return !v.Cluster.known && slices.ContainsFunc(v.Missed, func(m Miss) bool { return m.Rejected })
 }
 
 // observeRejection adds the time since the previous sweep, if there was one, to the unobserved time of every

@@ -67,6 +67,10 @@ type Sample struct {
 	// Coverage is what the sweep was meant to read.
 	Coverage Coverage
 
+	// SeesAllTopics says whether the principal may describe a topic that has no ACL of its own. It is read only
+	// for sweeps of some groups' topics.
+	SeesAllTopics Optional[bool]
+
 	// Missed lists the collection errors.
 	Missed []Miss
 

@@ -44,6 +44,7 @@ func (r *GroupPartitionView) discountMarker(s *stateInputs, a arrivals, period t
 	const accuracyPeriods = 2
 	single := s.lastStable-s.position() == 1
 	fetched := s.found.whole || s.found.all > 0 || s.recordAhead
+	r.OneRecord = single && a.endsInRecord && r.HasUnread
 	if fetched || a.endsInRecord {
 		return // it is known what the last offset holds
 	}

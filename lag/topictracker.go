@@ -13,6 +13,8 @@ type topicTracker struct {
 	seen       uint64             // the last sweep that listed it
 	partitions []partitionTracker // by number
 	leftover   bool               // see TopicView.Leftover
+	// readDenied means that the last Fetch was denied. The Read ACL covers all partitions.
+	readDenied bool
 
 	belowSeconds, observedSeconds float64 // see TopicView
 }
@@ -32,6 +34,7 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 		tracked := t.trackTopic(topic)
 		first := len(backing)
 		for j := range topic.Partitions {
+			tracked.observeFetches(topic.Partitions[j].Fetches)
 			before := tracked.partitions[j].lastRead()
 			end, readAt := tracked.partitions[j].highWatermark, tracked.partitions[j].readAt
 			p, ok := tracked.partitions[j].observe(&topic.Partitions[j], s.Ended, t.settings.Period)
@@ -97,10 +100,25 @@ func (t *Tracker) trackTopic(topic *Topic) *topicTracker {
 	return tracked
 }
 
+// observeFetches applies what the fetches of one partition show about the Read ACL.
+func (m *topicTracker) observeFetches(fetches []Fetch) {
+	for i := range fetches {
+		switch fetches[i].Failed {
+		case MissUnauthorized:
+			m.readDenied = true
+		case "":
+			m.readDenied = false
+		}
+	}
+}
+
 // recreated reports whether two IDs of one topic name differ. A zero ID matches any.
 func recreated(before, now TopicID) bool {
 	return before != now && before != (TopicID{}) && now != (TopicID{})
 }
+
+// deniesRead reports whether the topic's last Fetch was denied. m may be nil.
+func (m *topicTracker) deniesRead() bool { return m != nil && m.readDenied }
 
 // addUpTimes adds what the partitions have observed since the last call. A plain sum would fall if
 // a stale Metadata response omitted a partition.

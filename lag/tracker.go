@@ -145,9 +145,10 @@ func (t *Tracker) Observe(s Sample) *View {
 	view := &View{
 		Started: s.Started, Ended: s.Ended, Period: t.settings.Period,
 		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,
-		Unmatched: s.Unmatched, Scope: s.Scope, Coverage: s.Coverage, Storage: s.Storage, Retention: s.Retention,
+		Unmatched: s.Unmatched, Scope: s.Scope, Coverage: s.Coverage, SeesAllTopics: s.SeesAllTopics,
+		Storage: s.Storage, Retention: s.Retention,
 	}
-	if s.rejected() {
+	if view.Rejected() {
 		t.observeTopics(view, s)
 		t.observeRejection(previous, s.Ended)
 		return view

@@ -16,7 +16,7 @@ const baselineRetention = 20 * time.Minute
 // Such a partition has no lag: with auto.offset.reset=latest the member skips the
 // records that were there before it. Records that arrive later must be consumed
 // under any reset policy. The high watermark at first sight therefore takes the
-// place of the committed offset.
+// place of the committed offset. With Policy.ReadsWholeLog, the log start offset does.
 //
 // Without new records, the partition is caught up if the group commits elsewhere.
 func (c *classifier) classifyUncommitted(v *GroupView) {
@@ -104,7 +104,7 @@ func (c *classifier) addHiddenBacklogs(v *GroupView) {
 				t.Uncommitted = append(t.Uncommitted, GroupPartitionView{Partition: p.Number})
 			}
 			if rebalances := c.group.Members.known; rebalances && p.HighWatermark.known {
-				c.baseline(topicPartition{t.Topic, p.Number}, p.HighWatermark.value) // the wait goes on
+				c.baseline(topicPartition{t.Topic, p.Number}, &p) // the wait goes on
 			}
 		}
 		t.State = firstState(slices.Concat(t.Partitions, t.Uncommitted))
@@ -148,7 +148,8 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 		row := GroupPartitionView{Partition: p.Number, Paused: c.paused(t.Topic, p.Number)}
 		row.setOwner(assigned, c.group.MemberList)
 		failedHere := len(c.result.Topics) == 0 && c.tracked.uncommitted[key] != nil
-		if !failedHere && !c.shouldRead(t, &row) {
+		alwaysListed := failedHere || c.tracker.settings.Policy.ReadsWholeLog
+		if !alwaysListed && !c.shouldRead(t, &row) {
 			continue
 		}
 		if !p.LogStart.known || !p.LastStable.known {
@@ -157,7 +158,7 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 			}
 			continue
 		}
-		m := c.baseline(key, p.HighWatermark.value)
+		m := c.baseline(key, p)
 		if p.LastStable == p.LogStart {
 			continue
 		}
@@ -168,7 +169,7 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 		if t.Left {
 			m.waitWithoutMember()
 		}
-		if !m.unread && !failedHere && !c.hasReader(t) {
+		if !m.unread && !alwaysListed && !c.hasReader(t) {
 			continue // the partition has not grown, and says nothing about a group that does not run
 		}
 		row.UnassignedFor = m.unassigned
@@ -195,7 +196,6 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 // shouldRead reports whether the group is expected to read a partition on which it has no
 // committed offset. A scoped exporter has only the offsets of its own members' partitions.
 func (c *classifier) shouldRead(t *GroupTopicView, row *GroupPartitionView) bool {
-	partial := c.tracker.settings.Policy.ReadsPartially
 	switch {
 	case row.Owner != nil:
 		return c.tracker.settings.Assigned(*row.Owner)
@@ -206,10 +206,7 @@ func (c *classifier) shouldRead(t *GroupTopicView, row *GroupPartitionView) bool
 	}
 	awaited := c.result.Duty.Awaited() || c.result.Duty == DutyReplaced
 	commits := len(c.result.Topics) > 0 || c.selfAssigned()
-	if !awaited || !commits {
-		return false
-	}
-	return partial == nil || !partial(c.group.Name)
+	return awaited && commits && !c.result.ReadsPartially
 }
 
 // hasReader reports whether a member, or a job without members, may be reading a topic now.
@@ -222,10 +219,14 @@ func (c *classifier) hasReader(t *GroupTopicView) bool {
 
 // baseline returns the state of a partition without a committed offset, updated for
 // this sweep.
-func (c *classifier) baseline(key topicPartition, highWatermark Offset) *commitTracker {
+func (c *classifier) baseline(key topicPartition, p *PartitionView) *commitTracker {
+	start := p.HighWatermark.value
+	if c.tracker.settings.Policy.ReadsWholeLog {
+		start = p.LogStart.value
+	}
 	m := c.tracked.uncommitted[key]
-	if m == nil || m.committed > highWatermark {
-		m = &commitTracker{committed: highWatermark}
+	if m == nil || m.committed > start {
+		m = &commitTracker{committed: start}
 		if c.tracked.uncommitted == nil {
 			c.tracked.uncommitted = make(map[topicPartition]*commitTracker)
 		}

@@ -14,6 +14,7 @@ type unread struct {
 	readership          Readership
 	readUncommitted     bool
 	live                bool // the group has members or was recently active
+	fetchEarly          bool // see Policy.FetchEarly
 }
 
 // locate sets the offsets and reports whether they are known and something is unread.
@@ -36,11 +37,11 @@ type topicReader struct {
 	shift   Offset               // see Tracker.positionShift
 	pending Offset               // the part of shift that is not applied to before yet
 
-	live, readUncommitted bool
+	live, readUncommitted, fetchEarly bool
 }
 
 // readers returns the groups that read each topic, as far as they pass a test.
-func (t *Tracker) readers(s *Sample, test func(topic string, before *topicCommitsTracker) bool) map[string][]topicReader {
+func (t *Tracker) readers(s *Sample, test func(topic string, r topicReader) bool) map[string][]topicReader {
 	readers := make(map[string][]topicReader)
 	for i := range s.Groups {
 		g, _ := t.positions(&s.Groups[i], s)
@@ -49,13 +50,14 @@ func (t *Tracker) readers(s *Sample, test func(topic string, before *topicCommit
 		}
 		tracked := t.groups[g.Name]
 		r := topicReader{shift: t.positionShift(g.Name), live: t.live(g, s.Ended), readUncommitted: t.readsUncommitted(g)}
+		r.fetchEarly = t.settings.Policy.FetchEarly(g.Name)
 		if tracked != nil {
 			r.pending = r.shift - tracked.shift
 		}
 		for _, c := range g.Commits {
 			r.commits = c.Partitions
 			r.before = tracked.commitsOn(c.Topic)
-			if test(c.Topic, r.before) {
+			if test(c.Topic, r) {
 				readers[c.Topic] = append(readers[c.Topic], r)
 			}
 		}
@@ -111,7 +113,7 @@ func (t *Tracker) eachUnreadOn(s *Sample, topic *Topic, r topicReader, u *unread
 				u.commit = new(*u.commit)
 				u.commit.shiftBy(r.pending)
 			}
-			u.readership = before.readership
+			u.readership, u.fetchEarly = before.readership, r.fetchEarly && !topicTracker.deniesRead()
 			u.readUncommitted = readUncommitted || committed > u.view.LastStable.value
 			f(u)
 		}

@@ -20,7 +20,7 @@ type WantedDate struct {
 // offsets are visited only once, and the tracker does not change.
 func (t *Tracker) SearchDates(s *Sample) func(*Sample) []WantedDate {
 	search := &dateSearch{period: t.settings.Period}
-	all := t.readers(s, func(string, *topicCommitsTracker) bool { return true })
+	all := t.readers(s, func(string, topicReader) bool { return true })
 	t.eachUnread(s, all, func(u *unread) {
 		if !u.settledBefore(search.period) {
 			search.open = append(search.open, undated{u.topic, u.partition.Number, u.position, u.tracked})

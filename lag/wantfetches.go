@@ -49,7 +49,7 @@ func (t *Tracker) WantFetches(s *Sample) []WantedFetch {
 		}
 	}
 	stalled := t.stalledTopics(s)
-	waiting := t.readers(s, func(topic string, before *topicCommitsTracker) bool { return stalled[topic] || t.mayWait(before) })
+	waiting := t.readers(s, func(topic string, r topicReader) bool { return stalled[topic] || r.fetchEarly || t.mayWait(r.before) })
 	t.eachUnread(s, waiting, consider)
 	t.eachUncommitted(s, consider)
 	slices.SortFunc(candidates, func(a, b fetchCandidate) int {
@@ -104,7 +104,7 @@ func (t *Tracker) mayWait(m *topicCommitsTracker) bool {
 			return true
 		}
 	}
-	return t.settings.Policy.FetchEarly
+	return false
 }
 
 // fetchFor returns the fetch that a group needs on one partition, if any.
@@ -148,7 +148,7 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 // hasReasonToFetch reports whether a group's lag on a partition is worth a Fetch. The lag of a group that
 // commits regularly is usually not, unless the partition is stalled.
 func (t *Tracker) hasReasonToFetch(u *unread, m *commitTracker) bool {
-	early := t.settings.Policy.FetchEarly && m.waited > 0
+	early := u.fetchEarly && m.waited+m.excused > 0
 	late := u.waitForFetch(m) >= t.settings.StillAfter
 	// If the fetches so far found no record, every sweep fetches what was appended since. The producer
 	// may be aborting all its transactions.
@@ -186,6 +186,7 @@ func (t *Tracker) eachUncommitted(s *Sample, f func(*unread)) {
 				continue
 			}
 			u := unread{topic: key.topic, live: true, commit: m, tracked: t.topics[key.topic].partition(key.partition)}
+			u.fetchEarly = t.settings.Policy.FetchEarly(s.Groups[i].Name) && !t.topics[key.topic].deniesRead()
 			if u.locate(partitionOf(topic, key.partition), m.committed) {
 				f(&u)
 			}

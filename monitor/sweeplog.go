@@ -1,7 +1,6 @@
 package monitor
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -44,11 +43,7 @@ func (l *sweepLog) observe(view *lag.View) {
 	case !view.Complete(), denial.Any(view): // a hidden transaction log leaves a view complete
 		missed := make([]string, 0, maxLoggedErrors)
 		for _, m := range view.Missed[:min(len(view.Missed), maxLoggedErrors)] {
-			text := fmt.Sprintf("%s: %s", m.Subject, m.Kind)
-			if m.Detail != "" {
-				text += " (" + m.Detail + ")"
-			}
-			missed = append(missed, text)
+			missed = append(missed, m.String())
 		}
 		l.logger.Warn().Strs("missed", missed).Int("misses", len(view.Missed)).Msg("sweep incomplete")
 	default:

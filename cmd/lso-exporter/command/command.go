@@ -27,6 +27,7 @@ import (
 var subcommands = []subcommand{
 	serveCommand,
 	diagnoseCommand,
+	waitCommand,
 	inspectCommand,
 	repairCommand,
 	restoreCommand,

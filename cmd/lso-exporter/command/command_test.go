@@ -74,8 +74,8 @@ func TestCommandLineErrors(t *testing.T) {
 	for arguments, want := range map[string]string{
 		"":                                  `" " is an empty argument; remove it, or set the shell variable in it; see lso-exporter serve --help`,
 		"servee":                            `"servee" is not a command; did you mean serve?`,
-		"help me":                           `"me" is not a command; use one of serve, diagnose, inspect, repair, restore, demo, sim, `,
-		"frobnicate":                        `"frobnicate" is not a command; use one of serve, diagnose, inspect, repair, restore, demo, sim, `,
+		"help me":                           `"me" is not a command; use one of serve, diagnose, wait, inspect, repair, restore, demo, sim, `,
+		"frobnicate":                        `"frobnicate" is not a command; use one of serve, diagnose, wait, inspect, repair, restore, demo, sim, `,
 		"config":                            `"config" requires a subcommand: one of check, schema, print`,
 		"config chekc":                      `"chekc" is not a command; did you mean check?`,
 		"serve now":                         `"now" is an unexpected argument; remove it, or pass it as --FLAG=VALUE; see lso-exporter serve --help`,

@@ -26,6 +26,10 @@ var guides = map[string]cli.Guide{
 		"diagnose" + exampleCluster + " --group billing --output json",
 		"diagnose --exporter localhost:10308 --group billing",
 	}},
+	"wait": {Settings: append([]string{"groups.commits-last-record", "groups.read-uncommitted"}, clusterFlags...), Examples: []string{
+		"wait" + exampleCluster + " --group billing --max-lag 30s --timeout 10m",
+		"wait" + exampleCluster + " --group billing --topic orders --output json",
+	}},
 	"inspect": {Settings: clusterFlags, Examples: []string{"inspect" + exampleCluster + " --topic ledger --partition 0"}},
 	"repair":  {Settings: clusterFlags, Examples: []string{"repair" + exampleCluster + " --all"}},
 	"restore": {Settings: clusterFlags, Examples: []string{"restore" + exampleCluster + " --backup incident.jsonl"}},

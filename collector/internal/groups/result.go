@@ -60,6 +60,10 @@ func topicsOf(g *lag.Group) (names []string) {
 	for _, t := range assignment {
 		names = append(names, t.Topic)
 	}
+	shares, _ := g.Shares.Get()
+	for _, t := range shares {
+		names = append(names, t.Topic)
+	}
 	slices.Sort(names)
 	return slices.Compact(names)
 }

@@ -38,7 +38,8 @@ type Reader struct {
 	seedsChecked time.Time
 	seedsMoved   atomic.Bool
 
-	hidden map[string]bool // see Hidden
+	hidden  map[string]bool    // see Hidden
+	seesAll lag.Optional[bool] // see SeesAll
 }
 
 // NewReader returns a reader of the topics that filter accepts.

@@ -63,6 +63,16 @@ func (r *Reader) ReportErrors(ctx context.Context, round *broker.Round, probe st
 	}
 }
 
+// SeesAll reports whether the principal may describe a topic that has no ACL of its own. It keeps the
+// first answer, because a broker logs each denial.
+func (r *Reader) SeesAll(ctx context.Context, round *broker.Round) lag.Optional[bool] {
+	if !r.seesAll.IsKnown() {
+		c := round.Caller(broker.Required, broker.Groups).Budgeted(true)
+		r.seesAll = MayDescribeTopic(ctx, c, round.Any(r.source), kafka.UnusedTopic)
+	}
+	return r.seesAll
+}
+
 // Hidden returns which of some sorted, unlisted topics the principal may not
 // describe. It remembers each result for as long as the topic is passed again.
 func (r *Reader) Hidden(ctx context.Context, c broker.Caller, topics []string) map[string]bool {

@@ -23,6 +23,19 @@ func (t *Topology) Select(keys []Key) Selection {
 	return s
 }
 
+// SelectTopics returns the selection of all partitions of those topics that exist. It is never nil.
+func (t *Topology) SelectTopics(names []string) Selection {
+	s := make(Selection)
+	for _, name := range names {
+		if topic := t.Topic(name); topic != nil {
+			for i := topic.First; i < topic.End; i++ {
+				s[i] = true
+			}
+		}
+	}
+	return s
+}
+
 // Sample returns the selected partitions as the topics of a sample. With a nil
 // selection they share Partitions; otherwise they are copies.
 func (t *Topology) Sample(s Selection) []lag.Topic {

@@ -106,10 +106,20 @@ var bareFlag = regexp.MustCompile(`^(.*) (--[a-z.-]+)$`)
 // someText matches the name of a scenario's file.
 var someText = regexp.MustCompile(`\b[\w-]+\.txt\b`)
 
+// someTimeout matches that flag of wait.
+var someTimeout = regexp.MustCompile(` --timeout[ =]\S+`)
+
+func waitsForGroup(text string) bool {
+	return strings.Contains(text, "lso-exporter wait") && !judgesNothing.MatchString(text)
+}
+
 // translate replaces the documentation's example values with the workstation's.
 func (d workstation) translate(text string) string {
 	if strings.Contains(text, " scenario ") {
 		text = someText.ReplaceAllString(text, "scenario.txt")
+	}
+	if waitsForGroup(text) {
+		text = someTimeout.ReplaceAllString(text, "") + " --timeout=1s"
 	}
 	return strings.NewReplacer(
 		"go run ./cmd/lso-exporter demo", "lso-exporter demo --web.listen-address=127.0.0.1:0",
@@ -147,7 +157,7 @@ func (d workstation) folder(t *testing.T) string {
 
 var ipAddress = regexp.MustCompile(`\b\d+\.\d+\.\d+\.\d+:\d+`)
 
-// judgesNothing matches the flags with which diagnose does not read the cluster.
+// judgesNothing matches the flags with which a command does not read the cluster.
 var judgesNothing = regexp.MustCompile(` --(help|runbook)\b`)
 
 // check runs a command and verifies its exit status.
@@ -167,6 +177,9 @@ func (d workstation) check(t *testing.T, folder, text string) {
 	want := 0
 	if strings.Contains(text, "lso-exporter diagnose") && !judgesNothing.MatchString(text) {
 		want = 1 // the workstation's cluster has a blocked partition, and --setup finds no declared group
+	}
+	if waitsForGroup(text) {
+		want = 1 // the workstation's group is blocked
 	}
 	if strings.Contains(text, "--execute") && (strings.Contains(text, "lso-exporter restore") || strings.Contains(text, "--partition")) {
 		want = 1 // the transaction is live, so repair and restore must refuse

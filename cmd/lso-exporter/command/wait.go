@@ -1,0 +1,127 @@
+package command
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/alecthomas/kingpin/v2"
+	"github.com/rs/zerolog"
+
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/app"
+	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
+	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/judge/catchup"
+	"github.com/lso-exporter/lso-exporter/monitor"
+)
+
+// longestWait limits --timeout and --max-lag. A migration can take days.
+const longestWait = 7 * 24 * time.Hour
+
+// waitFlags are the flags of wait other than settings.
+type waitFlags struct {
+	goal    catchup.Goal
+	timeout time.Duration
+	output  string
+	cluster intendedCluster
+}
+
+// waitCommand adds the command that waits until groups have caught up.
+func waitCommand(app *kingpin.Application, p *cli.Process) {
+	command := app.Command("wait", "Wait until groups have caught up. Exits with 0 if they have, 1 if one is slow, stopped or blocked at the timeout, 2 if unknown.")
+	flags := &waitFlags{goal: catchup.Goal{MaxLag: time.Minute}, timeout: 10 * time.Minute, output: "text"}
+	namesFlag(command, "group", "Wait for this group. Required. May be repeated.", &flags.goal.Groups)
+	namesFlag(command, "topic", "Limit the groups that read this topic to the named topics. One of them must read it. May be repeated. Default: all their topics.", &flags.goal.Topics)
+	cli.DurationFlag(command, "max-lag", "Also wait for records that are written after the start, once they have been readable for this long. With 0s, wait until nothing is left to read. Default: 1m.",
+		&flags.goal.MaxLag, 0, longestWait)
+	cli.DurationFlag(command, "timeout", "Give up after this long. Default: 10m.", &flags.timeout, time.Second, longestWait)
+	cli.ChoiceFlag(command, "output", "Output format: text or json (docs/guides/wait.md). Default: text.", &flags.output, "text", "json")
+	flags.cluster.add(command)
+	settings := config.AddFlags(command)
+	command.Action(func(*kingpin.ParseContext) error {
+		if len(flags.goal.Groups) == 0 {
+			return cli.Usage(errors.New("command line: wait needs a group; add --group=NAME"))
+		}
+		c, err := validConfig(p, settings)
+		if err != nil {
+			return err
+		}
+		if err := flags.cluster.checkName(p, c); err != nil {
+			return err
+		}
+		return runWait(p, c, flags)
+	})
+}
+
+// namesFlag adds a repeatable flag for a name.
+func namesFlag(command *kingpin.CmdClause, flag, help string, names *[]string) {
+	command.Flag(flag, help).PlaceHolder("NAME").SetValue(cli.Checked{Flag: flag, Repeatable: true, Parse: func(name string) error {
+		if name == "" { // as from an unset variable
+			return errors.New("must not be empty: pass the " + flag + "'s name")
+		}
+		*names = append(*names, name)
+		return nil
+	}})
+}
+
+// runWait waits, and prints the result.
+func runWait(p *cli.Process, c config.Config, flags *waitFlags) error {
+	// Kafka may be down at first, so only a mismatch ends the command here.
+	if wrong, mismatch := errors.AsType[*cli.UsageError](flags.cluster.checkKafka(p, c)); mismatch {
+		return wrong
+	}
+	progress := waitProgress{out: p.Stderr}
+	report, err := monitor.Wait{
+		Goal: flags.goal, Timeout: flags.timeout, Progress: progress.show, Warn: warnTo(p),
+		Logger: slog.New(zerolog.NewSlogHandler(app.NewLogger(p.Stderr, c.Log))),
+	}.Run(p.Stop, c)
+	if err != nil {
+		return exitUnknown(p, err)
+	}
+	if reached := report.ClusterID != "" || report.Status == catchup.CaughtUp; reached {
+		if err := flags.cluster.checkID(report.ClusterID); err != nil {
+			return err
+		}
+	}
+	if err := printWait(p.Stdout, report, flags.output); err != nil {
+		return exitUnknown(p, fmt.Errorf("write the result: %w", err))
+	}
+	switch report.Status {
+	case catchup.CaughtUp:
+		return nil
+	case catchup.Unknown:
+		return cli.ExitStatus(diagnose.Unknown.ExitCode())
+	}
+	return cli.ExitStatus(cli.ExitFailed)
+}
+
+func printWait(out io.Writer, report *catchup.Report, output string) error {
+	if output == "json" {
+		encoder := json.NewEncoder(out)
+		encoder.SetIndent("", "  ")
+		return encoder.Encode(report)
+	}
+	_, err := fmt.Fprintln(out, strings.Join(report.Lines(), "\n"))
+	return err
+}
+
+// progressSeconds is the time between two reports of progress. They are whole lines, for a pipeline's log.
+const progressSeconds = 10
+
+// waitProgress prints the first report, and then one every progressSeconds.
+type waitProgress struct {
+	out io.Writer
+	due float64 // in Report.WaitedSeconds
+}
+
+func (w *waitProgress) show(report *catchup.Report) {
+	if report.WaitedSeconds >= w.due {
+		w.due = report.WaitedSeconds + progressSeconds
+		fmt.Fprintln(w.out, strings.Join(report.Progress(), "\n"))
+	}
+}

@@ -1,0 +1,114 @@
+// Package catchup decides whether groups have caught up, for the command wait.
+//
+// Suppose that orders-0 ends at offset 100 when the wait begins, and that the greatest lag allowed is one
+// minute. The group must commit the records below 100. Two minutes later, the LSO is 160, and one minute
+// earlier it was 130. The group must then commit the records below 130. Package lag says which offsets
+// hold no record for the group, and so need no commit.
+//
+// The views must come from a tracker with [lag.Policy.FetchEarly] and [lag.Policy.ReadsWholeLog].
+package catchup
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// A Goal says what to wait for.
+type Goal struct {
+	Groups []string
+	// Topics limit each group that reads some of them. Each must be read by one of the groups.
+	Topics []string
+	// MaxLag is how long a record may have been readable without a commit, if it was written during the wait.
+	MaxLag time.Duration
+}
+
+// A Watch follows the groups of a goal through consecutive views. It is not safe for concurrent use.
+type Watch struct {
+	goal  Goal
+	began time.Time
+
+	groups     []*group
+	partitions map[topicPartition]*ends
+	// topicIDs has the first ID of each topic. A re-created topic has another, and has lost its records.
+	topicIDs map[string]lag.TopicID
+	// unfetchable holds the topics without the Read ACL. Few sweeps repeat a denied Fetch.
+	unfetchable map[string]bool
+}
+
+type topicPartition struct {
+	topic  string
+	number int32
+}
+
+// NewWatch returns a watch that has seen no view. began is the start of the wait.
+func NewWatch(goal Goal, began time.Time) *Watch {
+	w := &Watch{
+		goal: goal, began: began,
+		partitions: make(map[topicPartition]*ends), topicIDs: make(map[string]lag.TopicID), unfetchable: make(map[string]bool),
+	}
+	for _, name := range distinct(goal.Groups) {
+		w.groups = append(w.groups, newGroup(name))
+	}
+	return w
+}
+
+// Next applies the view of the next sweep.
+func (w *Watch) Next(view *lag.View) *Report {
+	w.observe(view)
+	cluster, _ := view.Cluster.Get()
+	report := &Report{
+		Format: format, Status: CaughtUp, ClusterID: cluster.ID,
+		WaitedSeconds: view.Ended.Sub(w.began).Seconds(), MaxLagSeconds: w.goal.MaxLag.Seconds(),
+	}
+	unread := distinct(w.goal.Topics)
+	read := make(map[string]bool)
+	for _, g := range w.groups {
+		found := w.judgeGroup(g, view)
+		report.Groups = append(report.Groups, found)
+		report.Status = min(report.Status, found.Status)
+		maps.Copy(read, g.topics)
+	}
+	report.UnreadTopics = slices.DeleteFunc(unread, func(topic string) bool { return read[topic] })
+	if len(report.UnreadTopics) > 0 {
+		report.Status = min(report.Status, Unknown)
+		report.readTopics = slices.Sorted(maps.Keys(read))
+	}
+	return report
+}
+
+// observe records the ends of a view's partitions, and its denials.
+func (w *Watch) observe(view *lag.View) {
+	for i := range view.Topics {
+		topic := &view.Topics[i]
+		w.topicIDs[topic.Name] = cmp.Or(w.topicIDs[topic.Name], topic.ID)
+		for j := range topic.Partitions {
+			p := &topic.Partitions[j]
+			if !wasRead(p) {
+				continue
+			}
+			key := topicPartition{topic.Name, p.Number}
+			if w.partitions[key] == nil {
+				w.partitions[key] = newEnds(p)
+			}
+			w.partitions[key].observe(p, view, w.goal.MaxLag)
+		}
+	}
+	for _, m := range view.Missed {
+		if m.API == lag.APIFetch && m.Kind == lag.MissUnauthorized {
+			w.unfetchable[m.Resource.Name] = true
+		}
+	}
+}
+
+func wasRead(p *lag.PartitionView) bool { return p.LogStart.IsKnown() && p.LastStable.IsKnown() }
+
+func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+func value[T any](o lag.Optional[T]) T {
+	v, _ := o.Get()
+	return v
+}

@@ -1,0 +1,65 @@
+package catchup
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// pointsPerMaxLag limits the memory of a partition. A record may have to be committed that fraction of
+// Goal.MaxLag too early, but never too late.
+const pointsPerMaxLag = 60
+
+// ends is what sweeps have seen of the end of one partition.
+type ends struct {
+	// first is the end of the log in the first sweep that read it. It includes open transactions.
+	first lag.Offset
+	// firstStart is the log start offset in that sweep.
+	firstStart lag.Offset
+	// recent spans the last Goal.MaxLag, oldest first. It always has the latest sweep.
+	recent []point
+}
+
+// A point has every record that was readable when its sweep started.
+type point struct {
+	started                   time.Time
+	lastStable, highWatermark lag.Offset
+}
+
+// logEnd includes the records that a producer with acks=1 has written, but that are not replicated yet.
+func logEnd(p *lag.PartitionView) lag.Offset { return max(value(p.HighWatermark), value(p.LogEnd)) }
+
+func newEnds(p *lag.PartitionView) *ends {
+	return &ends{first: logEnd(p), firstStart: value(p.LogStart)}
+}
+
+// observe applies a partition whose log start offset and LSO are known.
+func (e *ends) observe(p *lag.PartitionView, view *lag.View, maxLag time.Duration) {
+	if p.LogEnd.IsKnown() {
+		e.first = min(e.first, logEnd(p)) // a new leader may lack some records
+	}
+	oldest := view.Ended.Add(-maxLag)
+	e.recent = slices.DeleteFunc(e.recent, func(p point) bool { return p.started.Before(oldest) })
+	if n := len(e.recent); n > 1 && e.recent[n-1].started.Sub(e.recent[n-2].started) < maxLag/pointsPerMaxLag {
+		e.recent = e.recent[:n-1]
+	}
+	e.recent = append(e.recent, point{view.Started, value(p.LastStable), value(p.HighWatermark)})
+}
+
+// required returns the offset below which a group must have committed every record.
+//
+// A record became readable at some time between two sweeps. The first sweep after the time in question
+// therefore decides, so that a gap between sweeps excuses no record.
+func (e *ends) required(readUncommitted bool) lag.Offset {
+	then, now := e.recent[0], e.recent[len(e.recent)-1]
+	return max(e.first, min(then.readable(readUncommitted), now.readable(readUncommitted)))
+}
+
+// readable returns the end of what a group could read.
+func (p point) readable(readUncommitted bool) lag.Offset {
+	if readUncommitted {
+		return p.highWatermark
+	}
+	return p.lastStable
+}

@@ -1,0 +1,181 @@
+package catchup
+
+import (
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// A cause says why a group has not caught up. A report leads with the first that applies.
+type cause uint8
+
+const (
+	none cause = iota
+
+	deleted     // Kafka has deleted records that the group had not committed, and none that it must commit is left
+	unassigned  // a record waits on a topic that no member is assigned
+	stopped     // a record waits, and the group does not commit
+	uncommitted // the same, on a partition without a committed offset
+	blocked     // the group has read everything up to an open transaction
+	slow        // the group commits, but has not reached the records of the start
+	lagging     // it has passed those, but is more than Goal.MaxLag behind
+
+	groupMissing    // no broker knows the group, or an ACL hides it
+	groupUnread     // a request for the group has failed
+	noTopics        // the group has neither a committed offset nor an assignment
+	topicMissing    // the view lacks one of its topics
+	recreated       // the topic was deleted during the wait, with any unread records
+	partitionUnread // a request for an offset has failed
+	ahead           // the committed offset is or was above the HWM, so it says nothing about this log
+	notStarted      // the partition is not empty, and the group has no offset there and no member that could read it now
+	unverified      // the group does not commit, but its lag may hold no record
+	gap             // like deleted, but the offsets may have held no record
+	unreplicated    // the group has read everything, but the HWM is below the log end of the start
+	topicsUncertain // the group may have further topics
+	topicsHidden    // the same, because only its offsets show them, and Kafka omits those that the principal may not describe
+)
+
+func (c cause) status() Status {
+	switch c {
+	case deleted, unassigned, stopped, uncommitted:
+		return Stopped
+	case blocked:
+		return Blocked
+	case slow, lagging:
+		return Slow
+	}
+	return Unknown
+}
+
+// A finding is one reason why a group has not caught up. It has a partition unless it is on a whole topic or group.
+type finding struct {
+	cause     cause
+	topic     string
+	partition *lag.PartitionView
+	row       *lag.GroupPartitionView
+	required  lag.Optional[lag.Offset]
+	// behind counts the readable offsets after the group's position.
+	behind lag.Count
+}
+
+// A reader is a group on one topic of a view.
+type reader struct {
+	group   *lag.GroupView
+	topic   *lag.GroupTopicView
+	tracked *group
+}
+
+// judge returns the finding on one partition. row is empty if the view has none.
+func (r reader) judge(p *lag.PartitionView, row *lag.GroupPartitionView, e *ends) finding {
+	f := finding{topic: r.topic.Topic, partition: p, row: row}
+	offsetUnread := r.hasOffset(p.Number) && !row.Committed.IsKnown()
+	if offsetUnread || !wasRead(p) {
+		f.cause = partitionUnread
+		return f
+	}
+	readUncommitted := r.readsUncommitted()
+	readable := point{lastStable: value(p.LastStable), highWatermark: value(p.HighWatermark)}.readable(readUncommitted)
+	required, next := e.required(readUncommitted), r.next(p, row, readable)
+	f.required, f.behind = lag.Known(required), lag.Count(max(0, readable-next))
+	if most, known := row.HWMLag.Get(); known {
+		f.behind = min(f.behind, most) // a share group's start offset omits its last acknowledgement
+	}
+
+	switch {
+	case value(row.Committed) > value(p.HighWatermark), r.tracked.ahead[topicPartition{f.topic, p.Number}]:
+		f.cause = ahead
+	case next >= required:
+		f.cause = r.loss(p, row, e)
+	case next >= readable && p.Below:
+		f.cause = blocked
+	case next >= readable:
+		f.cause = unreplicated
+	case !row.Committed.IsKnown() && row.State == "":
+		f.cause = notStarted
+	case r.works(row) && next >= e.first:
+		f.cause = lagging
+	case r.works(row):
+		f.cause = slow
+	case !history.HasRecord(row) || row.Checking:
+		f.cause = unverified
+	case r.topic.Left:
+		f.cause = unassigned
+	case !row.Committed.IsKnown():
+		f.cause = uncommitted
+	default:
+		f.cause = stopped
+	}
+	return f
+}
+
+func (r reader) readsUncommitted() bool { return r.group.ReadUncommitted || r.topic.ReadUncommitted }
+
+// hasOffset reports whether the group has a committed offset on a partition, even if that could not be read.
+func (r reader) hasOffset(partition int32) bool {
+	_, found := slices.BinarySearchFunc(r.topic.Partitions, partition, func(row lag.GroupPartitionView, n int32) int { return int(row.Partition - n) })
+	return found
+}
+
+// next returns the first offset that may hold a record which the group has not committed.
+//
+// Without a committed offset, that is the log start offset. The group may skip those records because of
+// auto.offset.reset, but Kafka does not show that setting.
+func (r reader) next(p *lag.PartitionView, row *lag.GroupPartitionView, readable lag.Offset) lag.Offset {
+	position := max(value(row.Committed), value(p.LogStart))
+	nothingToRead := row.State != "" && !row.HasUnread
+	switch {
+	case nothingToRead && row.Committed.IsKnown():
+		return max(position+lag.Offset(row.Empty), readable)
+	case nothingToRead && !r.readsUncommitted(): // lag judges a row without a commit as read_committed
+		return value(p.LastStable)
+	case r.group.Type == lag.ShareGroup:
+		return max(r.shareStart(p.Number), value(p.LogStart))
+	}
+	return position + lag.Offset(row.Empty)
+}
+
+// shareStart returns a share group's start offset. Its position in a view can be higher, because members
+// acknowledge records in any order.
+func (r reader) shareStart(partition int32) lag.Offset {
+	for _, share := range r.group.Shares {
+		if share.Topic == r.topic.Topic && share.Partition == partition {
+			return value(share.Start)
+		}
+	}
+	return 0
+}
+
+// loss returns the cause, if any, for offsets that were deleted before the group committed them. Most clients
+// leave the last marker uncommitted, and retention deletes it from an idle partition. So one such offset
+// does not hold up a group that is running.
+func (r reader) loss(p *lag.PartitionView, row *lag.GroupPartitionView, e *ends) cause {
+	lost := value(row.Lost)
+	switch {
+	case !row.Committed.IsKnown():
+		lost = lag.Count(value(p.LogStart) - e.firstStart)
+	case r.group.CommitsLastRecord:
+		lost--
+	}
+	switch {
+	case lost <= 0, row.LostNoRecords:
+		return none
+	case lost == 1 && !row.LostRecord && r.group.Running:
+		return none
+	case row.LostRecord:
+		return deleted
+	}
+	return gap
+}
+
+// works reports whether a group that has something to read on a partition is on its way.
+func (r reader) works(row *lag.GroupPartitionView) bool {
+	g := r.group
+	usesMembers := g.ProtocolType != ""
+	membersLeft := usesMembers && g.Empty() && g.QuietFor >= g.EmptyFor
+	late := row.IdleFor() >= r.topic.Expectation.LateAfter
+	if membersLeft || late || r.topic.Left {
+		return false
+	}
+	return r.tracked.hasCommitted || g.Rhythm.Declared
+}

@@ -1,0 +1,80 @@
+package monitor
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/config"
+	"github.com/lso-exporter/lso-exporter/judge/catchup"
+)
+
+// A Wait sweeps some groups until they have caught up.
+type Wait struct {
+	catchup.Goal
+	Timeout time.Duration
+	// Logger receives debug output. It may be nil.
+	Logger *slog.Logger
+	// Progress receives the report of each sweep but the last.
+	Progress func(*catchup.Report)
+	// Warn receives connection warnings.
+	Warn func(text string)
+}
+
+// The pause between sweeps is a part of Goal.MaxLag, because a sweep dates a record only to within one pause.
+// It is the same part of the time so far, so that a short wait ends promptly.
+const (
+	pausesPerSpan = 4
+	shortestPause = 250 * time.Millisecond
+)
+
+// Run returns the report with which the wait ends. A sweep that has begun before the timeout finishes.
+func (w Wait) Run(ctx context.Context, c config.Config) (*catchup.Report, error) {
+	began := time.Now()
+	c = c.WithoutScope()
+	kafka, err := NewKafka(c, w.Warn)
+	if err != nil {
+		return nil, err
+	}
+	defer kafka.Close()
+	runner, watch := collector.NewRunner(kafka, w.options(c)), catchup.NewWatch(w.Goal, began)
+	for reached := false; ; {
+		runner.Sweep(ctx)
+		if ctx.Err() != nil {
+			return nil, errors.New("interrupted before the groups had caught up")
+		}
+		view := runner.View()
+		if view.Rejected() && !reached { // waiting does not correct a password
+			return nil, errors.New(view.FailureLine())
+		}
+		reached = reached || view.Cluster.IsKnown()
+		report, waited := watch.Next(view), view.Ended.Sub(began)
+		if report.Status == catchup.CaughtUp || waited >= w.Timeout {
+			return report, nil
+		}
+		w.Progress(report)
+		pause := max(shortestPause, min(waited, w.MaxLag)/pausesPerSpan)
+		select {
+		case <-ctx.Done():
+		case <-time.After(min(pause, diagnosePause, w.Timeout-waited)):
+		}
+	}
+}
+
+// options returns the collector options for the named groups. The settings on connections and groups apply.
+// Filters, scopes and collectors do not, because a topic that they hide would count as read.
+func (w Wait) options(c config.Config) collector.Options {
+	options := Diagnosis{Logger: w.Logger}.Options(c)
+	options.GroupNames = slices.Compact(slices.Sorted(slices.Values(w.Groups)))
+	options.Groups, options.ACLProbeGroup = among(w.Groups, nil), w.Groups[0]
+	options.Topics, options.TopicNames, options.OnlyGroupTopics = nil, nil, true
+	options.Disabled, options.CensusPeriod, options.TransactionLog = nil, 0, false
+	options.NoTimeIndex, options.NoPendingCommits = true, true
+	options.ReadWithheld = nil
+	options.Policy.Ephemeral, options.Policy.PerhapsEphemeral = nil, nil // a test may well wait for such a group
+	options.Policy.ReadsWholeLog = true
+	return options
+}
