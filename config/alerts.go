@@ -140,7 +140,7 @@ var alertSettings = []setting{
 		func(c *Config) *time.Duration { return &c.Alerts.GroupBlocked }, time.Second, week),
 	duration("alerts.group_stopped", "alerts.group-stopped", "How long a group may be in the state stopped.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupStopped }, 0, week),
-	objectives("alerts.group_lag", "alerts.group-lag", "Lag objectives per topic. Each entry has a regular expression for group names, the maximum LSO lag in offsets and the maximum age of an unread record, separated by spaces. `-` means no limit. The first matching entry applies. A group that matches no entry has the default one, unless the list is empty. `.* - -` turns that off. Cadence extends only the default entry.",
+	objectives("alerts.group_lag", "alerts.group-lag", "Lag objectives per topic. Each entry has a regular expression for group names, the maximum LSO lag in offsets and the maximum age of an unread record, separated by spaces. `-` means no limit. The first matching entry applies. A group that matches no entry has the default one, unless the list is empty. `.* - -` turns that off. Cadence extends only the default entry. Any other entry with a limit is measured by kafka_group_objective_seconds_total.",
 		func(c *Config) *[]LagObjective { return &c.Alerts.GroupLag }),
 	duration("alerts.group_lag_for", "alerts.group-lag-for", "How long a group may exceed its lag objective.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupLagFor }, 0, week),

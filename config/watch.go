@@ -40,7 +40,7 @@ func (c Config) Changes(other Config) []string {
 
 // alertsOfSweeps are the keys of the section alerts on which group states depend too. A test of package
 // monitor fails if the collector gets a key that is missing here.
-var alertsOfSweeps = []string{"alerts.group_stopped", "alerts.group_seen", "alerts.ephemeral_groups"}
+var alertsOfSweeps = []string{"alerts.group_stopped", "alerts.group_seen", "alerts.group_lag", "alerts.ephemeral_groups"}
 
 // SweepsLike reports whether other reads the same cluster in the same way, under
 // the same label.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/shard"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
+	"github.com/lso-exporter/lso-exporter/judge/objective"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
@@ -87,7 +88,9 @@ func TestCatalogueMatchesScrapes(t *testing.T) {
 	e.Self.Collector("offsets", true, time.Millisecond)
 	e.Self.Throttle(1, time.Second)
 	view := viewWithRareValues()
-	e.Publish(judged(view))
+	measured := judged(view)
+	measured.Objectives = []objective.Account{{Group: "billing"}}
+	e.Publish(measured)
 	sidecar := at(0, Options{Cluster: "blue", Scoped: true})
 	sidecar.Publish(judged(view))
 	shown := familiesOf(t, text(t, sidecar))

@@ -7,6 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/judge"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/objective"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -22,6 +23,7 @@ type objects struct {
 
 	shownConditions []*condition.Condition
 	shownAlerts     []*alert.Alert
+	accounts        []labelled[*objective.Account]
 
 	rollup rollup
 	shard  shard.Shard
@@ -56,6 +58,7 @@ func objectsOf(judged judge.Result, options *Options, applications *applicationL
 	o.addGroups(view.Groups, options.MemberLag)
 	o.addConditions()
 	o.addAlerts()
+	o.addAccounts()
 
 	// These steps read the lists of topics and groups. The limit must follow the states, which it
 	// cuts, and precede the blockers, so that no partition has a blocker without its offsets.

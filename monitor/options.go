@@ -11,6 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/judge"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/objective"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
@@ -52,6 +53,9 @@ func collectorOptions(c config.Config) collector.Options {
 		DeclaredTogether: c.GroupStates.CommitIntervals.SameEntry,
 	}
 	options.Policy.Ephemeral, options.Policy.PerhapsEphemeral = c.EphemeralGroups()
+	if objectiveOf := measuredObjectives(c); objectiveOf != nil { // their time is counted at once, and not after a delay
+		options.Policy.FetchEarly = func(group string) bool { _, measured := objectiveOf(group); return measured }
+	}
 	if re := c.GroupStates.CommitsLastRecord; re != nil {
 		options.Policy.CommitsLastRecord = re.MatchString
 	}
@@ -117,9 +121,42 @@ func matcher(f config.Filter) func(string) bool {
 	return f.Match
 }
 
-// judgeOptions maps the configuration to the settings of conditions and alerts.
+// judgeOptions maps the configuration to the settings of conditions, alerts and objectives.
 func judgeOptions(c config.Config) judge.Options {
-	return judge.Options{Conditions: Policy(c), Alerts: alertOptions(c)}
+	return judge.Options{Conditions: Policy(c), Alerts: alertOptions(c), Objectives: measuredObjectives(c)}
+}
+
+// measuredObjectives selects the objectives that the operator wrote. An entry without limits only turns
+// the tickets off, so there is nothing to measure.
+func measuredObjectives(c config.Config) objective.Policy {
+	measured := make(map[string]bool)
+	for _, o := range c.Alerts.GroupLag {
+		if o.Absolute() && (o.Offsets > 0 || o.Age > 0) {
+			measured[o.String()] = true
+		}
+	}
+	if len(measured) == 0 {
+		return nil
+	}
+	objectiveOf := objectives(c)
+	ephemeral, _ := c.EphemeralGroups()
+	return func(group string) (condition.Objective, bool) {
+		o := objectiveOf(group)
+		return o, measured[o.Name] && c.Groups.Match(group) && c.Shard.Owns(group) && (ephemeral == nil || !ephemeral(group))
+	}
+}
+
+// objectives returns the function that finds a group's entry in alerts.group_lag.
+func objectives(c config.Config) func(group string) condition.Objective {
+	entries := c.Alerts.LagObjectives()
+	return func(group string) condition.Objective {
+		for _, o := range entries {
+			if o.Groups.MatchString(group) {
+				return condition.Objective{Offsets: o.Offsets, Age: o.Age, Name: o.String(), Configured: o.Absolute()}
+			}
+		}
+		return condition.Objective{}
+	}
 }
 
 // Policy maps the configuration to the policy of conditions.
@@ -133,15 +170,7 @@ func Policy(c config.Config) condition.Policy {
 	policy.Exempt = func(group string) bool {
 		return !c.Groups.Match(group) || ephemeral != nil && ephemeral(group) && !inDoubt(group)
 	}
-	objectives := c.Alerts.LagObjectives()
-	policy.Objective = func(group string) condition.Objective {
-		for _, o := range objectives {
-			if o.Groups.MatchString(group) {
-				return condition.Objective{Offsets: o.Offsets, Age: o.Age, Name: o.String(), Configured: o.Absolute()}
-			}
-		}
-		return condition.Objective{}
-	}
+	policy.Objective = objectives(c)
 	return policy
 }
 

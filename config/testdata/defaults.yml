@@ -499,7 +499,8 @@ alerts:
   # maximum LSO lag in offsets and the maximum age of an unread record, separated by
   # spaces. `-` means no limit. The first matching entry applies. A group that matches no
   # entry has the default one, unless the list is empty. `.* - -` turns that off. Cadence
-  # extends only the default entry.
+  # extends only the default entry. Any other entry with a limit is measured by
+  # kafka_group_objective_seconds_total.
   # --alerts.group-lag, LSO_EXPORTER_ALERTS_GROUP_LAG; source: default
   group_lag: [".* 100000 10m"]
 

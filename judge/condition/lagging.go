@@ -17,11 +17,9 @@ import (
 // The conditions serve the reports and name the members.
 var (
 	LagOffsets = lagKind("lag_offsets", "KafkaGroupLSOLagOffsets", "is more offsets behind than its objective allows",
-		"A group's LSO lag exceeds its objective.",
-		func(b Unread, o Objective) bool { return o.Offsets > 0 && int64(value(b.Offsets)) > o.Offsets })
+		"A group's LSO lag exceeds its objective.", Unread.tooMany)
 	LagSeconds = lagKind("lag_seconds", "KafkaGroupLSOLagSeconds", "has an older unread record than its objective allows",
-		"A group's oldest unread record is older than its objective.",
-		func(b Unread, o Objective) bool { return o.Age > 0 && value(b.Age) > o.Age })
+		"A group's oldest unread record is older than its objective.", Unread.tooOld)
 )
 
 // lagKind declares one limit of an objective.
@@ -123,6 +121,15 @@ type Unread struct {
 	// Age is the age of the oldest unread record.
 	Age lag.Optional[time.Duration]
 }
+
+// Exceeds reports whether a backlog is known to exceed either limit of an objective.
+func (b Unread) Exceeds(o Objective) bool { return b.tooMany(o) || b.tooOld(o) }
+
+func (b Unread) tooMany(o Objective) bool {
+	return o.Offsets > 0 && int64(value(b.Offsets)) > o.Offsets
+}
+
+func (b Unread) tooOld(o Objective) bool { return o.Age > 0 && value(b.Age) > o.Age }
 
 // UnreadOf returns a group's backlog on some partitions of a topic. If one of them is
 // unknown, the others give a lower bound, so that one offline partition hides no alert. A

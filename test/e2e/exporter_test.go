@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/version"
 	"github.com/lso-exporter/lso-exporter/judge"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
@@ -31,17 +32,20 @@ import (
 
 // exporter is the pipeline of the serve command on a test's clock. It sweeps on demand.
 type exporter struct {
-	t       testing.TB
-	name    string
-	period  time.Duration
-	now     func() time.Time
-	client  collector.Client
-	runner  *collector.Runner
-	routes  http.Handler
-	mu      sync.Mutex
-	sweeps  map[int64]sweepTime // by the millisecond of their end
-	scrapes []oracle.Scrape
-	judged  bool // whether the oracle verifies the scrapes
+	t      testing.TB
+	name   string
+	period time.Duration
+	now    func() time.Time
+	client collector.Client
+	runner *collector.Runner
+	// configure reloads the settings of the judge, and objective is that of every group.
+	configure func(config.Config)
+	objective oracle.Objective
+	routes    http.Handler
+	mu        sync.Mutex
+	sweeps    map[int64]sweepTime // by the millisecond of their end
+	scrapes   []oracle.Scrape
+	judged    bool // whether the oracle verifies the scrapes
 	// startsStale exempts the first scrape from that.
 	startsStale bool
 }
@@ -61,8 +65,10 @@ func newExporter(t testing.TB, name string, client collector.Client, now func() 
 	page.Fingerprint = "fingerprint"
 	page.Build = version.Build{Version: "v0", Revision: "r", GoVersion: "go"}
 	policy := condition.Policy{HeldAfter: options.LookUpAfter, StillAfter: options.StillAfter, CommitsLastRecord: options.Policy.CommitsLastRecord}
+	e := &exporter{t: t, name: name, period: options.Period, now: now, client: client, judged: true, sweeps: map[int64]sweepTime{}}
+	options.Policy.FetchEarly = func(string) bool { return e.objective != oracle.Objective{} } // as a reload arranges
 	pipeline := monitor.NewPipeline(client, options, judge.Options{Conditions: policy}, page)
-	e := &exporter{t: t, name: name, period: options.Period, now: now, client: client, runner: pipeline.Runner, judged: true, sweeps: map[int64]sweepTime{}}
+	e.runner, e.configure = pipeline.Runner, pipeline.Configure
 	e.runner.Subscribe(func(v *lag.View) {
 		e.mu.Lock()
 		defer e.mu.Unlock()
@@ -86,7 +92,7 @@ func (e *exporter) scrape() string {
 	if status != http.StatusOK {
 		e.t.Errorf("GET /metrics: status %d: %s", status, text)
 	}
-	sc := oracle.Scrape{Exporter: e.name, At: e.now(), Period: e.period, Text: withoutHelp(text)}
+	sc := oracle.Scrape{Exporter: e.name, At: e.now(), Period: e.period, Text: withoutHelp(text), Objective: e.objective}
 	if m := lastSweep.FindStringSubmatch(text); m != nil {
 		ended, err := strconv.ParseFloat(m[1], 64)
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
+	"github.com/lso-exporter/lso-exporter/test/oracle"
 )
 
 // member is a scenario's member of a group.
@@ -35,6 +36,7 @@ func (s *stage) groupVerbs() []scenario.Verb {
 	}
 	return []scenario.Verb{
 		verb("exporter", 1, 8, s.newExporter),
+		verb("objective", 2, 2, s.setObjective),
 		verb("commit", 3, 3, s.commitAsMember),
 		verb("joinConsumer", 2, 2, s.joinConsumer),
 		verb("joinConnect", 1, 1, s.joinConnect),
@@ -129,6 +131,21 @@ func (s *stage) newExporter(_ context.Context, p *scenario.Play, words []string)
 		s.exporter = s.restart()
 		s.exporter.judged = !s.pages.Scoped && s.pages.Granularity == "" && !s.options.ReplicaOffsets && !s.options.LogDirs // the oracle expects the whole cluster and has no model of storage
 	}
+	return "", nil
+}
+
+// setObjective reloads the exporter with one objective for all groups.
+func (s *stage) setObjective(_ context.Context, _ *scenario.Play, limits []string) (string, error) {
+	loaded, err := config.Load(config.Sources{Environment: []string{"LSO_EXPORTER_ALERTS_GROUP_LAG=.* " + strings.Join(limits, " ")}, Offline: true})
+	if err != nil {
+		return "", err
+	}
+	c, err := loaded.ValidatedOffline()
+	if err != nil {
+		return "", err
+	}
+	s.exporter.configure(c)
+	s.exporter.objective = oracle.Objective{Offsets: c.Alerts.GroupLag[0].Offsets, Age: c.Alerts.GroupLag[0].Age}
 	return "", nil
 }
 

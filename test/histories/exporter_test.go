@@ -40,15 +40,22 @@ type exporter struct {
 // sweepPeriod is the average interval between sweeps.
 const sweepPeriod = 5 * time.Second
 
+// objective is that of every group. It is short, so that histories miss it.
+var objective = oracle.Objective{Offsets: 200, Age: 15 * time.Second}
+
 // newExporter starts the exporter.
 func (a *actor) newExporter(n int, scrapes *[]oracle.Scrape) *exporter {
 	now := a.sim.Now
 	e := &exporter{actor: a, life: fmt.Sprintf("%s-%d", a.name, n), scrapes: scrapes, muted: map[int32]time.Time{}}
 	policy := condition.Policy{HeldAfter: 2 * time.Second, StillAfter: 20 * time.Second}
+	measured := func(string) (condition.Objective, bool) {
+		return condition.Objective{Offsets: objective.Offsets, Age: objective.Age}, true
+	}
 	pipeline := monitor.NewPipeline(e, collector.Options{
 		Period: sweepPeriod, LookUpAfter: policy.HeldAfter, StillAfter: policy.StillAfter, Serial: true, Now: now,
 		CensusPeriod: 15 * time.Second, AuditPeriod: time.Minute, Random: a.random.Float64,
-	}, judge.Options{Conditions: policy}, metrics.Options{Now: now, MemberLag: true, Fingerprint: "fingerprint", Build: version.Build{Version: "v0", Revision: "r", GoVersion: "go"}})
+		Policy: lag.Policy{FetchEarly: func(string) bool { return n%2 == 1 }}, // with and without an objective of the operator
+	}, judge.Options{Conditions: policy, Objectives: measured}, metrics.Options{Now: now, MemberLag: true, Fingerprint: "fingerprint", Build: version.Build{Version: "v0", Revision: "r", GoVersion: "go"}})
 	e.runner, e.page = pipeline.Runner, pipeline.Exposition()
 	e.runner.Subscribe(func(v *lag.View) { e.began, e.ended = v.Started, v.Ended })
 	return e
@@ -121,7 +128,7 @@ func (e *exporter) scrape() {
 	if e.ended.IsZero() {
 		return
 	}
-	*e.scrapes = append(*e.scrapes, oracle.Scrape{Exporter: e.life, Start: e.began, End: e.ended, At: e.sim.Now(), Period: e.runner.View().Period, Lost: e.lost, Text: text})
+	*e.scrapes = append(*e.scrapes, oracle.Scrape{Exporter: e.life, Start: e.began, End: e.ended, At: e.sim.Now(), Period: e.runner.View().Period, Lost: e.lost, Text: text, Objective: objective})
 }
 
 // withoutHelp removes help texts and buckets, which are most of a scrape response.

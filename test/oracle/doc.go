@@ -15,9 +15,9 @@
 // The package shares no code with the simulator or the exporter. It imports only the
 // standard library and an exposition parser, and knows metrics by name. It checks the
 // four offsets, committed offsets, lags, sums, states and counters against the record,
-// and the below, observed and stalled seconds against bounds. It checks other metrics
-// by type: no sample is negative or NaN, no counter decreases, and no state has two
-// values.
+// and the below, observed and stalled seconds and an objective's results against bounds.
+// It checks other metrics by type: no sample is negative or NaN, no counter decreases,
+// and no state has two values.
 //
 // The model omits the content of internal topics (it checks only the order of their
 // four offsets), records lost in unclean elections, and expired offsets. A scenario

@@ -29,6 +29,7 @@ type exporterHistory struct {
 	blocked    map[ref]blockage
 	unreadable map[ref]float64 // the committed offset at which readable lag was last 0
 	watched    map[ref]*watched
+	blocks     map[ref]block
 }
 
 // counterSample is a counter's latest value, from the sweep that began at s.
@@ -63,7 +64,7 @@ func NewJudge(truth *Truth) *Judge {
 func (j *Judge) Judge(sc Scrape) []Violation {
 	l := j.histories[sc.Exporter]
 	if l == nil {
-		l = &exporterHistory{counters: map[string]counterSample{}, seen: map[ref]*observation{}, unreadable: map[ref]float64{}, blocked: map[ref]blockage{}, watched: map[ref]*watched{}}
+		l = &exporterHistory{counters: map[string]counterSample{}, seen: map[ref]*observation{}, unreadable: map[ref]float64{}, blocked: map[ref]blockage{}, watched: map[ref]*watched{}, blocks: map[ref]block{}}
 		j.histories[sc.Exporter] = l
 	}
 	v := &verifier{judge: j, history: l, scrape: sc, s: momentOf(sc.Start), e: momentOf(sc.End)}

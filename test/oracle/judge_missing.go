@@ -80,8 +80,17 @@ func (v *verifier) missingCommits(group, topic, rule string) {
 	if whole {
 		v.require(topicHWMLag, ref{group: group, topic: topic}, rule)
 		v.require(topicLSOLag, ref{group: group, topic: topic}, rule)
+	}
+	if whole && !v.mayHideBacklog(group, topic, len(parts)) {
 		v.requireState(group, topic, rule)
 	}
+}
+
+// mayHideBacklog reports whether a rebalance hides who should read a partition without a committed offset. The
+// group's state on that topic is then unknown.
+func (v *verifier) mayHideBacklog(group, topic string, committed int) bool {
+	known := v.truth().certainTopic(topic, v.s, v.e)
+	return !v.assignmentKnown(group) && known != nil && committed < len(known.partitions)
 }
 
 // hasOffsets reports whether the scrape has the partition offsets that a lag needs.

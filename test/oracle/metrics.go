@@ -56,6 +56,8 @@ var rules = map[string]func(*verifier, sample){
 	shareStart:    (*verifier).share,
 	shareLag:      (*verifier).share,
 
+	objectiveTotal: (*verifier).objectiveSeconds,
+
 	"kafka_broker_info":  (*verifier).brokerInfo,
 	"kafka_cluster_info": (*verifier).requireValueOne,
 	// The record omits the cluster's configuration, so scenarios assert the findings.
@@ -118,6 +120,8 @@ const (
 	members     = "kafka_group_members"
 	uncommitted = "kafka_group_uncommitted_partitions"
 	orphans     = "kafka_group_orphan_commits"
+
+	objectiveTotal = "kafka_group_objective_seconds_total"
 )
 
 // checkSample applies the rule of the sample's metric.

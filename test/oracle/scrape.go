@@ -31,6 +31,8 @@ type Scrape struct {
 	Text []byte
 	// Lost says which responses of the sweep a test withheld.
 	Lost Lost
+	// Objective is the one by which the exporter has judged the sweep, if it measures any.
+	Objective Objective
 }
 
 // Lost names the samples that a scrape may lack because responses were withheld. Samples

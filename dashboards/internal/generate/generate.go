@@ -76,9 +76,9 @@ func overviewRows() []row {
 
 // groupRows returns the rows of the dashboard on groups.
 func groupRows() []row {
-	const memberGraphID = 100
+	const memberGraphID, objectiveID = 100, 101
 	groups := groupRow(topicsOfGroups, halfWidth)
-	groups.panels = append(groups.panels, numbered{memberGraph(), memberGraphID})
+	groups.panels = append(groups.panels, numbered{memberGraph(), memberGraphID}, numbered{objectiveBars(), objectiveID})
 	return []row{groups, groupDetailRow(), partitionRow(worstOfGroups())}
 }
 

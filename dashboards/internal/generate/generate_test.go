@@ -21,6 +21,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/objective"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
@@ -103,7 +104,7 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 		"verdict":   textsOf(lag.Verdicts()),
 		"state":     textsOf(lag.GroupStates()),
 		"kind":      {string(lag.MissUnauthorized)},
-		"result":    {"committed", "timed_out", "complete", "good", "weak"},
+		"result":    {"committed", "timed_out", "complete", "good", "weak", objective.Met.String(), objective.Unknown.String()},
 		"condition": {condition.Stopped.Name, condition.Lost.Name, condition.Ahead.Name, condition.TimedOut.Name, condition.Blocked.Name, condition.Stalled.Name, condition.Completing.Name},
 		"alertname": kafkaAlerts,
 		"metric":    slices.Collect(maps.Keys(catalogue)),

@@ -165,11 +165,14 @@ func stacked(b *timeseries.PanelBuilder) *timeseries.PanelBuilder {
 // coloured sets the colours of series by name.
 func coloured(b *timeseries.PanelBuilder, colours map[string]string) *timeseries.PanelBuilder {
 	for _, name := range slices.Sorted(maps.Keys(colours)) {
-		b.OverrideByRegexp(name, []dashboard.DynamicConfigValue{
-			{Id: "color", Value: map[string]string{"mode": "fixed", "fixedColor": colours[name]}},
-		})
+		b.OverrideByRegexp(name, fixedColour(colours[name]))
 	}
 	return b
+}
+
+// fixedColour gives a series one colour, whatever its value.
+func fixedColour(colour string) []dashboard.DynamicConfigValue {
+	return []dashboard.DynamicConfigValue{{Id: "color", Value: map[string]string{"mode": "fixed", "fixedColor": colour}}}
 }
 
 // A column is a table column: a label, or the value of a query.

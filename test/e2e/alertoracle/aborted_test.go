@@ -35,13 +35,29 @@ func TestAbortedRecordsDelayNoPage(t *testing.T) {
 
 func TestAbortedRecordsAreNoWorkForAWorkingConsumer(t *testing.T) {
 	t.Parallel()
-	const aborted, checked = 5 * minute, 6 * minute
+	t.Run("by default", func(t *testing.T) {
+		if saidChecking := searchAbortedRecords(t, minute, withoutLog); !saidChecking {
+			t.Error("no alert says that the exporter is still checking")
+		}
+	})
+	t.Run("with an objective, whose search ends before the commit is late", func(t *testing.T) {
+		if saidChecking := searchAbortedRecords(t, sweepInterval, withoutLog, "ALERTS_GROUP_LAG=.* 100 1m"); saidChecking {
+			t.Error("an alert waits for the search")
+		}
+	})
+}
+
+// searchAbortedRecords aborts more records than one sweep can read. From the first Fetch on, which
+// comes after fetchAfter, they must count as no backlog.
+func searchAbortedRecords(t *testing.T, fetchAfter time.Duration, settings ...string) (saidChecking bool) {
+	const aborted = 5 * minute
+	checked := aborted + fetchAfter
 	// A sweep has its usual Fetch, one for the end of each partition, and 64 MiB in responses of 4 MiB.
 	const mostFetches = 1 + partitions + 16
 	var reports reporter
 	var backlog lag.Optional[lag.Count]
-	fetches, saidChecking := make(map[time.Duration]int), false
-	(&story{length: 12 * minute, settings: []string{"ALERTS_GROUP_LAG=.* 100 1m", withoutLog}, setup: func(w *world) {
+	fetches := make(map[time.Duration]int)
+	(&story{length: 12 * minute, settings: settings, setup: func(w *world) {
 		trips := w.topic("trips", partitions).fed(w.trickle(aborted-minute, never, never))
 		trips.consumer("loader", at(plenty))
 		w.once(aborted, func() { trips.aborts(36 << 20) })
@@ -66,9 +82,10 @@ func TestAbortedRecordsAreNoWorkForAWorkingConsumer(t *testing.T) {
 			}
 		}
 	}}).run(t)
-	if report := reports.watch.Report(); !backlog.IsKnown() || !saidChecking || report.Status != diagnose.Healthy {
-		t.Errorf("backlog %v, said checking %t, fetches %v: %s", backlog, saidChecking, fetches, report.Summary)
+	if report := reports.watch.Report(); !backlog.IsKnown() || report.Status != diagnose.Healthy {
+		t.Errorf("backlog %v, fetches %v: %s", backlog, fetches, report.Summary)
 	}
+	return saidChecking
 }
 
 func TestASidecarPausesItsSearchWhileItsGroupIsStopped(t *testing.T) {

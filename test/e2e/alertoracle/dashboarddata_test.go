@@ -26,6 +26,8 @@ type scrapeJob struct {
 	interval time.Duration
 	// native keeps a histogram's native buckets, if it has any, instead of its classic series.
 	native bool
+	// only lists the metrics to keep; nil for all.
+	only []string
 
 	series map[string]*promapi.Series
 }
@@ -34,7 +36,7 @@ type scrapeJob struct {
 func scrapeJobs() (jobs []*scrapeJob) {
 	for _, interval := range []time.Duration{15 * time.Second, minute} {
 		for _, native := range []bool{false, true} {
-			jobs = append(jobs, &scrapeJob{interval, native, make(map[string]*promapi.Series)})
+			jobs = append(jobs, &scrapeJob{interval: interval, native: native, series: make(map[string]*promapi.Series)})
 		}
 	}
 	return jobs
@@ -53,6 +55,9 @@ func (j *scrapeJob) scrape(t *testing.T, instance string, e *metrics.Exposition,
 	}
 	defer done()
 	for _, family := range families {
+		if j.only != nil && !slices.Contains(j.only, family.GetName()) {
+			continue
+		}
 		for _, m := range family.Metric {
 			labels := map[string]string{"job": "lso-exporter", "instance": instance}
 			for _, l := range m.Label {
@@ -109,6 +114,11 @@ func (j *scrapeJob) serve(t *testing.T) (address string) {
 	for _, s := range j.series {
 		all = append(all, *s)
 	}
+	// Prometheus rejects samples that are an hour older than the first one that it gets.
+	begin := func(s promapi.Series) int {
+		return slices.IndexFunc(s.Values, func(v float64) bool { return !math.IsNaN(v) })
+	}
+	slices.SortFunc(all, func(a, b promapi.Series) int { return begin(a) - begin(b) })
 	promapi.Write(t, address, epoch.Add(offset), j.interval, all)
 	return address
 }
@@ -150,7 +160,7 @@ func TestEveryPanelHasData(t *testing.T) {
 	const troubleStarts, steadyFrom, end = 5 * minute, 20 * minute, 30 * minute
 	jobs, w := scrapeJobs(), newWorld(t, layout{}, 15*time.Second)
 	everyProblem(w, troubleStarts)
-	exporter := monitor.NewSerialPipeline(w, settings(t, "CLUSTER=shop", "SWEEP_INTERVAL=15s", "GROUPS_MEMBER_LAG=true"), w.sim.Now)
+	exporter := monitor.NewSerialPipeline(w, settings(t, "CLUSTER=shop", "SWEEP_INTERVAL=15s", "GROUPS_MEMBER_LAG=true", "ALERTS_GROUP_LAG=billing - 1m"), w.sim.Now)
 	w.requested = func(int16) { w.sim.Advance(time.Millisecond) } // a sweep takes time
 	exporter.Runner.Audit(t.Context())
 	for now := range w.ticks(end) {

@@ -237,6 +237,9 @@ func (b board) checkPanels(t *testing.T, cluster string, query func(string, bool
 			if isDemo := cluster == "demo" || cluster == ""; isDemo && strings.Contains(target.Expr, "kafka_group_member_") {
 				excuse = "groups.member_lag"
 			}
+			if strings.Contains(target.Expr, "kafka_group_objective_seconds_total") {
+				excuse = "alerts.group_lag" // no deployment has an entry of its own
+			}
 			reply := query(target.Expr, target.Instant)
 			// The demo takes minutes to show a recovering group, and a producer that commits nothing.
 			late := strings.Contains(target.Expr, "catch_up_seconds") || strings.Contains(target.Expr, "NotCommitting")
