@@ -30,17 +30,28 @@ type WantedFetch struct {
 // fetchCandidate is a wanted fetch with its priority.
 type fetchCandidate struct {
 	WantedFetch
-	urgent    bool   // a live group's state is unknown until this fetch returns
+	priority  fetchPriority
 	requested uint64 // the sweep that last fetched for this committed offset; 0: none
 }
+
+// A fetchPriority orders the fetches of a sweep. The lowest goes first.
+type fetchPriority uint8
+
+const (
+	urgentFetch fetchPriority = iota // a live group's state is unknown until it returns
+	ordinaryFetch
+	// Only Policy.FetchEarly wants an early fetch. Healthy groups cause many, which must delay no other group's page.
+	urgentEarlyFetch
+	earlyFetch
+)
 
 // fairSweeps keeps urgent fetches from starving the others, because a sweep may not have time for all.
 // In one of this many sweeps, only a committed offset's first fetch can be urgent.
 const fairSweeps = 4
 
-// WantFetches returns the fetches that show whether a waiting group has records to read. The fetches for
-// live groups of unknown state come first, and then those that were requested longest ago. WantFetches
-// does not modify the tracker.
+// WantFetches returns the fetches that show whether a waiting group has records to read. They are in the order
+// of their priority, and then those that were requested longest ago come first. WantFetches does not modify
+// the tracker.
 func (t *Tracker) WantFetches(s *Sample) []WantedFetch {
 	var candidates []fetchCandidate
 	consider := func(u *unread) {
@@ -53,15 +64,9 @@ func (t *Tracker) WantFetches(s *Sample) []WantedFetch {
 	t.eachUnread(s, waiting, consider)
 	t.eachUncommitted(s, consider)
 	slices.SortFunc(candidates, func(a, b fetchCandidate) int {
-		switch {
-		case a.urgent && !b.urgent:
-			return -1
-		case b.urgent && !a.urgent:
-			return 1
-		}
 		// The highest offset goes first: a record there is also unread by every group at a lower offset.
-		return cmp.Or(cmp.Compare(a.requested, b.requested), strings.Compare(a.Topic, b.Topic),
-			cmp.Compare(a.Partition, b.Partition), cmp.Compare(b.From, a.From))
+		return cmp.Or(cmp.Compare(a.priority, b.priority), cmp.Compare(a.requested, b.requested),
+			strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(b.From, a.From))
 	})
 	wants := make([]WantedFetch, len(candidates))
 	for i, c := range candidates {
@@ -114,7 +119,8 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 		m = *u.commit
 		m.observe(u.committed, &sample.Ended, t.settings.Period)
 	}
-	if !t.hasReasonToFetch(u, &m) {
+	early := !t.hasReasonToFetch(u, &m)
+	if wantedEarly := u.fetchEarly && m.waited+m.excused > 0; early && !wantedEarly {
 		return c, false
 	}
 	fetched := m.fetched()
@@ -141,20 +147,28 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 	c.AnyRecord = anyRecordSuffices
 	decidesState := u.live && !s.recordSeen()
 	yieldsToOthers := fetched.requested != 0 && t.sweeps%fairSweeps == 0
-	c.urgent = decidesState && !yieldsToOthers
+	switch urgent := decidesState && !yieldsToOthers; {
+	case early && urgent:
+		c.priority = urgentEarlyFetch
+	case early:
+		c.priority = earlyFetch
+	case urgent:
+		c.priority = urgentFetch
+	default:
+		c.priority = ordinaryFetch
+	}
 	return c, true
 }
 
 // hasReasonToFetch reports whether a group's lag on a partition is worth a Fetch. The lag of a group that
 // commits regularly is usually not, unless the partition is stalled.
 func (t *Tracker) hasReasonToFetch(u *unread, m *commitTracker) bool {
-	early := u.fetchEarly && m.waited+m.excused > 0
 	late := u.waitForFetch(m) >= t.settings.StillAfter
 	// If the fetches so far found no record, every sweep fetches what was appended since. The producer
 	// may be aborting all its transactions.
 	fetched := m.fetched()
 	foundNoRecords := fetched.emptyUntil > u.position && fetched.emptyUntil == fetched.until
-	return early || late || foundNoRecords || u.tracked.stalledFor(u) >= t.settings.StalledAfter
+	return late || foundNoRecords || u.tracked.stalledFor(u) >= t.settings.StalledAfter
 }
 
 // waitForFetch returns how long a group has waited on a partition, for the decision to fetch.
