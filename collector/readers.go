@@ -32,18 +32,22 @@ type readers struct {
 	availability availability.Reader
 }
 
-// A logPosition is how far the transaction log of a cluster has been read.
-type logPosition struct {
+// A handover is the state of readers that must outlast a reload, because Kafka cannot tell it again.
+type handover struct {
 	clusterID string
-	records.Position
+	log       records.Position
+	claims    groups.Claims
+	writers   txn.Writers
 }
 
-func (r *readers) logPosition() logPosition { return logPosition{r.clusterID, r.tail.Position.Clone()} }
+func (r *readers) handover() handover {
+	return handover{r.clusterID, r.tail.Position.Clone(), r.groups.Claims(), r.ids.Writers()}
+}
 
-// newReaders returns readers without state, except that the tail continues from a position in the same cluster.
-func newReaders(o *Options, clusterID string, from logPosition) *readers {
+// newReaders returns readers that have only the state of a handover, and only if that is of the same cluster.
+func newReaders(o *Options, clusterID string, from handover) *readers {
 	if from.clusterID != clusterID {
-		from = logPosition{}
+		from = handover{}
 	}
 	ids := txn.NewScope(o.TransactionalIDs)
 	var members *groups.Scope
@@ -53,7 +57,7 @@ func newReaders(o *Options, clusterID string, from logPosition) *readers {
 	case o.Assigned != nil:
 		members = o.assignedMembers()
 	}
-	return &readers{
+	r := &readers{
 		clusterID: clusterID,
 		offsets:   offsets.NewReader(offsets.Options{LogEnd: o.enabled(Offsets), OnReadGap: o.Observer.ReadGap}),
 		groups:    groups.NewReader(groups.Options{Filter: o.Groups, Shard: o.Shard, Names: o.GroupNames, Scope: members, Probe: o.ACLProbeGroup}),
@@ -61,6 +65,9 @@ func newReaders(o *Options, clusterID string, from logPosition) *readers {
 		ids:       ids,
 		counter:   &txn.Counter{Interval: o.CensusPeriod, Application: o.Application, Scope: ids, ProbePrefix: o.ACLProbeID},
 		records:   &records.Reader{},
-		tail:      records.NewTail(records.TailOptions{Application: o.Application, Optional: o.OptionalTransactionLog}, from.Position),
+		tail:      records.NewTail(records.TailOptions{Application: o.Application, Optional: o.OptionalTransactionLog}, from.log),
 	}
+	r.groups.Inherit(from.claims)
+	r.ids.Inherit(from.writers)
+	return r
 }

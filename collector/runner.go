@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/collector/internal/records"
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
 	"github.com/lso-exporter/lso-exporter/internal/garbage"
@@ -71,9 +72,11 @@ func (r *Runner) Succeed(client Client, options Options) *Runner {
 	next.sweeper.follow(r.tracker)
 	next.view.Store(r.view.Load())
 	next.sweeper.waiting = r.sweeper.waiting // so that the first sweep has retention deadlines
+	next.sweeper.scope.inherit(&r.sweeper.scope)
+	next.sweeper.handover = r.sweeper.handover
 	// A position that is kept while the collector is off would later make old records count as new events.
-	if next.sweeper.options.enabled(TransactionLog) {
-		next.sweeper.logRead = r.sweeper.logRead
+	if !next.sweeper.options.enabled(TransactionLog) {
+		next.sweeper.handover.log = records.Position{}
 	}
 	if next.sweeper.options.enabled(Audits) {
 		next.audit.Store(r.audit.Load())
@@ -203,7 +206,7 @@ func (r *Runner) Sweep(ctx context.Context) {
 	}
 	if cluster, known := sample.Cluster.Get(); known {
 		r.cluster.Store(&cluster)
-		r.sweeper.logRead = r.sweeper.readers.logPosition()
+		r.sweeper.handover = r.sweeper.readers.handover()
 		sample.Audit = r.currentAudit(previous, r.sweeper.metadata.Last())
 	}
 	r.tracker.SetPeriod(r.sweeper.brokers.Interval())

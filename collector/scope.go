@@ -35,6 +35,13 @@ func newScopeReader(o *Options, source *metadata.Reader) scopeReader {
 	return s
 }
 
+// inherit requests the topics of the scope before a reload, so that the first sweep finds its partitions.
+func (s *scopeReader) inherit(previous *scopeReader) {
+	if s.options.scoped() && s.options.TopicNames == nil {
+		s.topics = topicsOf(nil, previous.topics)
+	}
+}
+
 // request returns the topics of a round's first Metadata request, or nil for all.
 func (s *scopeReader) request(round int) []string {
 	if s.search != nil && s.search.Due(round) {

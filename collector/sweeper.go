@@ -46,7 +46,7 @@ type Sweeper struct {
 	readers  *readers
 	advisor  advisor         // nil disables the lookups that it selects
 	waiting  []forecast.Wait // in the last view
-	logRead  logPosition     // in the last view; a cancelled sweep may have read further
+	handover handover        // in the last view; a cancelled sweep may have read further
 	scope    scopeReader
 	shard    shardTopics
 
@@ -163,7 +163,7 @@ func (s *Sweeper) readTopology(ctx context.Context, round *broker.Round) (*topol
 		topo = s.metadata.Extend(ctx, round, nil) // to report which topics exist instead
 	}
 	if s.readers == nil || s.readers.clusterID != topo.Cluster.ID {
-		s.readers = newReaders(&s.options, topo.Cluster.ID, s.logRead)
+		s.readers = newReaders(&s.options, topo.Cluster.ID, s.handover)
 	}
 	return topo, nil
 }

@@ -237,7 +237,7 @@ func TestAReloadLosesNoneOfTheLog(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			memnet.Test(t, func(t *testing.T) {
-				const settings = "kafka: {brokers: BROKERS}\nreload: {interval: 0s}\n"
+				const settings = reloadedOnSignal
 				r := harness.NewReloading(t, harness.NewCluster(t), settings)
 				r.Create("orders", harness.Everywhere(1))
 				producer := r.Writer("invoicing-0")

@@ -56,6 +56,29 @@ func NewScope(pattern *regexp.Regexp) *Scope {
 // Contains reports whether an ID is in the scope.
 func (s *Scope) Contains(id string) bool { return s == nil || s.pattern.MatchString(id) }
 
+// Writers has the ID that last wrote to each partition. Its coordinator tells that only during the transaction.
+type Writers map[topology.Key]string
+
+// Writers returns what a scope, which may be nil, passes on in a reload.
+func (s *Scope) Writers() Writers {
+	writers := make(Writers)
+	if s != nil {
+		for key, w := range s.writers {
+			writers[key] = w.id
+		}
+	}
+	return writers
+}
+
+// Inherit gives a new scope, which may be nil, the partitions of those writers that it contains.
+func (s *Scope) Inherit(writers Writers) {
+	for key, id := range writers {
+		if s != nil && s.Contains(id) {
+			s.writers[key] = &writer{id: id}
+		}
+	}
+}
+
 // listRequest lists the scope's IDs and the intents. Brokers before Kafka 4.1 (KIP-1152) list all IDs.
 func (s *Scope) listRequest() *kmsg.ListTransactionsRequest {
 	req := kmsg.NewPtrListTransactionsRequest()
