@@ -51,10 +51,10 @@ type Policy struct {
 	// transaction blocks groups. It lets a short run start its lookups earlier.
 	HeldAfter time.Duration
 
-	// FetchEarly reports whether to look for a group's records as soon as its committed offset is unchanged
-	// in two sweeps, instead of after Settings.StillAfter. Default: for none. It does not apply to a topic whose
-	// last Fetch was denied: healthy groups would otherwise cause a denial in almost every sweep.
-	FetchEarly func(group string) bool
+	// FetchEarly returns the limits at which to look for a group's records as soon as its committed offset is
+	// unchanged in two sweeps, instead of after Settings.StillAfter. Default: none. It does not apply to a topic
+	// whose last Fetch was denied, because brokers log each denial.
+	FetchEarly func(group string) Limits
 
 	// ReadsWholeLog expects a group to commit every record of its topics. By default, a partition without a
 	// committed offset counts only with its new records, and only if the group evidently should read it. And a
@@ -83,7 +83,7 @@ func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
 		p.CommitsLastRecord = func(string) bool { return false }
 	}
 	if p.FetchEarly == nil {
-		p.FetchEarly = func(string) bool { return false }
+		p.FetchEarly = func(string) Limits { return Limits{} }
 	}
 	p.GroupSeen = cmp.Or(p.GroupSeen, defaults.GroupSeen)
 	p.GroupStopped = cmp.Or(p.GroupStopped, Known(defaults.Thresholds["alerts.group_stopped"]))

@@ -13,8 +13,8 @@ type unread struct {
 	committed, position Offset
 	readership          Readership
 	readUncommitted     bool
-	live                bool // the group has members or was recently active
-	fetchEarly          bool // see Policy.FetchEarly
+	live                bool   // the group has members or was recently active
+	limits              Limits // for an early Fetch
 }
 
 // locate sets the offsets and reports whether they are known and something is unread.
@@ -36,8 +36,9 @@ type topicReader struct {
 	before  *topicCommitsTracker // nil if the group is new there
 	shift   Offset               // see Tracker.positionShift
 	pending Offset               // the part of shift that is not applied to before yet
+	limits  Limits               // see Policy.FetchEarly
 
-	live, readUncommitted, fetchEarly bool
+	live, readUncommitted bool
 }
 
 // readers returns the groups that read each topic, as far as they pass a test.
@@ -50,7 +51,7 @@ func (t *Tracker) readers(s *Sample, test func(topic string, r topicReader) bool
 		}
 		tracked := t.groups[g.Name]
 		r := topicReader{shift: t.positionShift(g.Name), live: t.live(g, s.Ended), readUncommitted: t.readsUncommitted(g)}
-		r.fetchEarly = t.settings.Policy.FetchEarly(g.Name)
+		r.limits = t.settings.Policy.FetchEarly(g.Name)
 		if tracked != nil {
 			r.pending = r.shift - tracked.shift
 		}
@@ -106,6 +107,10 @@ func (t *Tracker) eachUnreadOn(s *Sample, topic *Topic, r topicReader, u *unread
 		before = r.before
 	}
 	readUncommitted := r.readUncommitted || s.Ended.Sub(before.uncommitted) < readUncommittedRetention
+	var limits Limits
+	if !topicTracker.deniesRead() {
+		limits = r.earlyLimits(topic)
+	}
 	for _, c := range r.commits {
 		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed+r.shift) {
 			u.topic, u.tracked, u.commit = topic.Name, topicTracker.partition(c.Partition), before.commit(c.Partition)
@@ -113,7 +118,7 @@ func (t *Tracker) eachUnreadOn(s *Sample, topic *Topic, r topicReader, u *unread
 				u.commit = new(*u.commit)
 				u.commit.shiftBy(r.pending)
 			}
-			u.readership, u.fetchEarly = before.readership, r.fetchEarly && !topicTracker.deniesRead()
+			u.readership, u.limits = before.readership, limits
 			u.readUncommitted = readUncommitted || committed > u.view.LastStable.value
 			f(u)
 		}

@@ -40,7 +40,7 @@ type fetchPriority uint8
 const (
 	urgentFetch fetchPriority = iota // a live group's state is unknown until it returns
 	ordinaryFetch
-	// Only Policy.FetchEarly wants an early fetch. Healthy groups cause many, which must delay no other group's page.
+	// Only Policy.FetchEarly wants an early fetch. A large group can cause thousands, which must delay no other group's page.
 	urgentEarlyFetch
 	earlyFetch
 )
@@ -60,7 +60,9 @@ func (t *Tracker) WantFetches(s *Sample) []WantedFetch {
 		}
 	}
 	stalled := t.stalledTopics(s)
-	waiting := t.readers(s, func(topic string, r topicReader) bool { return stalled[topic] || r.fetchEarly || t.mayWait(r.before) })
+	waiting := t.readers(s, func(topic string, r topicReader) bool {
+		return stalled[topic] || r.limits != Limits{} || t.mayWait(r.before)
+	})
 	t.eachUnread(s, waiting, consider)
 	t.eachUncommitted(s, consider)
 	slices.SortFunc(candidates, func(a, b fetchCandidate) int {
@@ -120,7 +122,7 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 		m.observe(u.committed, &sample.Ended, t.settings.Period)
 	}
 	early := !t.hasReasonToFetch(u, &m)
-	if wantedEarly := u.fetchEarly && m.waited+m.excused > 0; early && !wantedEarly {
+	if early && (m.waited+m.excused == 0 || !u.reachesLimits(t.settings.Period)) {
 		return c, false
 	}
 	fetched := m.fetched()
@@ -200,7 +202,9 @@ func (t *Tracker) eachUncommitted(s *Sample, f func(*unread)) {
 				continue
 			}
 			u := unread{topic: key.topic, live: true, commit: m, tracked: t.topics[key.topic].partition(key.partition)}
-			u.fetchEarly = t.settings.Policy.FetchEarly(s.Groups[i].Name) && !t.topics[key.topic].deniesRead()
+			if t.settings.Policy.FetchEarly(s.Groups[i].Name) != (Limits{}) && !t.topics[key.topic].deniesRead() {
+				u.limits = Limits{Offsets: 1} // such a partition has no lag to compare with the limits
+			}
 			if u.locate(partitionOf(topic, key.partition), m.committed) {
 				f(&u)
 			}

@@ -15,7 +15,8 @@ func TestAnEarlyFetchDelaysNoOther(t *testing.T) {
 		"a fetch that continues the first": {{From: 5, Until: 6}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			tracker := Settings{Period: period * time.Second, Policy: Policy{FetchEarly: func(group string) bool { return group == "healthy" }}}.NewTracker()
+			limits := map[string]Limits{"healthy": {Offsets: 1}}
+			tracker := Settings{Period: period * time.Second, Policy: Policy{FetchEarly: func(group string) Limits { return limits[group] }}}.NewTracker()
 			reader := func(name, topic string, offset Offset) Group {
 				g := groupOf(TopicCommits{Topic: topic, Partitions: commits(offset)})
 				g.Name, g.Members = name, Known(1)

@@ -176,7 +176,7 @@ func auditOnce(ctx context.Context, kafka *collector.Kafka, options collector.Op
 // includes __consumer_offsets, where pending offset commits show.
 func (d Diagnosis) Options(c config.Config) collector.Options {
 	options := collectorOptions(c)
-	options.Policy.HeldAfter, options.Policy.FetchEarly = options.LookUpAfter, func(string) bool { return true }
+	options.Policy.HeldAfter, options.Policy.FetchEarly = options.LookUpAfter, lag.AnyLag
 	options.LookUpAfter = atOnce
 	options.CensusPeriod = c.Transactions.CensusInterval // it finds interrupted rewrites, also in a sidecar's pod
 	options.Shard = config.Shard{}                       // in a shard's pod too, the command examines the whole cluster

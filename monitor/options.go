@@ -54,7 +54,12 @@ func collectorOptions(c config.Config) collector.Options {
 	}
 	options.Policy.Ephemeral, options.Policy.PerhapsEphemeral = c.EphemeralGroups()
 	if objectiveOf := measuredObjectives(c); objectiveOf != nil { // their time is counted at once, and not after a delay
-		options.Policy.FetchEarly = func(group string) bool { _, measured := objectiveOf(group); return measured }
+		options.Policy.FetchEarly = func(group string) lag.Limits {
+			if o, measured := objectiveOf(group); measured {
+				return lag.Limits{Offsets: lag.Count(o.Offsets), Age: o.Age}
+			}
+			return lag.Limits{}
+		}
 	}
 	if re := c.GroupStates.CommitsLastRecord; re != nil {
 		options.Policy.CommitsLastRecord = re.MatchString

@@ -183,7 +183,7 @@ func TestSteadyInputNeedsNoFetch(t *testing.T) {
 	}
 }
 
-// Between two commits, a healthy group has a lag on a few partitions at a time.
+// The group reaches its objective on one partition after the other.
 func TestAnObjectiveDoesNotRepeatADeniedFetch(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		const partitions = 20
@@ -192,7 +192,7 @@ func TestAnObjectiveDoesNotRepeatADeniedFetch(t *testing.T) {
 		for p := range int32(partitions) {
 			s.Commit("billing", "shop.refunds", p, 0)
 		}
-		s.Serve("--alerts.group_lag=billing - 2m", "--topics.include=shop.refunds")
+		s.Serve("--alerts.group_lag=billing - 10s", "--topics.include=shop.refunds")
 		time.Sleep(betweenSweeps)
 		const denials = `lso_exporter_errors_total{kind="unauthorized"}`
 		before := s.Scrape()[denials]
@@ -205,4 +205,31 @@ func TestAnObjectiveDoesNotRepeatADeniedFetch(t *testing.T) {
 			t.Errorf("got %v denials, want 1", got)
 		}
 	})
+}
+
+// A healthy group that commits every 30 seconds has unread records in most sweeps.
+func TestAGroupWithinItsObjectiveCausesNoFetch(t *testing.T) {
+	for objective, wantDenials := range map[string]float64{"- 2m": 0, "100 -": 0, "- 15s": 1, "5 -": 1} {
+		t.Run(objective, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				s := measureBilling(t, "Describe", objective)
+				const denials = `lso_exporter_errors_total{kind="unauthorized"}`
+				before := s.Scrape()
+				for sweep := range int64(18) {
+					s.Produce("shop.orders", 0, 4)
+					if sweep%3 == 0 {
+						s.Commit("billing", "shop.orders", 0, 4*(sweep+1))
+					}
+					time.Sleep(10 * time.Second)
+				}
+				after := s.Scrape()
+				if got := after[denials] - before[denials]; got != wantDenials {
+					t.Errorf("got %v denied Fetches, want %v", got, wantDenials)
+				}
+				if wantDenials == 0 {
+					spentBetween(before, after).mustBe(t, spent{met: 180})
+				}
+			})
+		})
+	}
 }

@@ -45,7 +45,7 @@ func (s *stage) lookAround(ctx context.Context, o diagnose.Options) (*diagnose.R
 	o.HeldAfter, o.StillAfter = diagnoseHeldAfter, cmp.Or(s.patience, diagnoseStillAfter)
 	options := collector.Options{
 		Period: period, LookUpAfter: time.Nanosecond, StillAfter: o.StillAfter, Now: s.exporter.now, Serial: s.sim != nil,
-		Policy: lag.Policy{HeldAfter: o.HeldAfter, FetchEarly: func(string) bool { return true }},
+		Policy: lag.Policy{HeldAfter: o.HeldAfter, FetchEarly: lag.AnyLag},
 	}
 	client := s.exporter.client
 	if s.hamper != nil {

@@ -66,7 +66,9 @@ func newExporter(t testing.TB, name string, client collector.Client, now func() 
 	page.Build = version.Build{Version: "v0", Revision: "r", GoVersion: "go"}
 	policy := condition.Policy{HeldAfter: options.LookUpAfter, StillAfter: options.StillAfter, CommitsLastRecord: options.Policy.CommitsLastRecord}
 	e := &exporter{t: t, name: name, period: options.Period, now: now, client: client, judged: true, sweeps: map[int64]sweepTime{}}
-	options.Policy.FetchEarly = func(string) bool { return e.objective != oracle.Objective{} } // as a reload arranges
+	options.Policy.FetchEarly = func(string) lag.Limits { // as a reload arranges
+		return lag.Limits{Offsets: lag.Count(e.objective.Offsets), Age: e.objective.Age}
+	}
 	pipeline := monitor.NewPipeline(client, options, judge.Options{Conditions: policy}, page)
 	e.runner, e.configure = pipeline.Runner, pipeline.Configure
 	e.runner.Subscribe(func(v *lag.View) {

@@ -51,10 +51,14 @@ func (a *actor) newExporter(n int, scrapes *[]oracle.Scrape) *exporter {
 	measured := func(string) (condition.Objective, bool) {
 		return condition.Objective{Offsets: objective.Offsets, Age: objective.Age}, true
 	}
+	var limits lag.Limits
+	if n%2 == 1 { // the others fetch as by default
+		limits = lag.Limits{Offsets: lag.Count(objective.Offsets), Age: objective.Age}
+	}
 	pipeline := monitor.NewPipeline(e, collector.Options{
 		Period: sweepPeriod, LookUpAfter: policy.HeldAfter, StillAfter: policy.StillAfter, Serial: true, Now: now,
 		CensusPeriod: 15 * time.Second, AuditPeriod: time.Minute, Random: a.random.Float64,
-		Policy: lag.Policy{FetchEarly: func(string) bool { return n%2 == 1 }}, // with and without an objective of the operator
+		Policy: lag.Policy{FetchEarly: func(string) lag.Limits { return limits }},
 	}, judge.Options{Conditions: policy, Objectives: measured}, metrics.Options{Now: now, MemberLag: true, Fingerprint: "fingerprint", Build: version.Build{Version: "v0", Revision: "r", GoVersion: "go"}})
 	e.runner, e.page = pipeline.Runner, pipeline.Exposition()
 	e.runner.Subscribe(func(v *lag.View) { e.began, e.ended = v.Started, v.Ended })
