@@ -124,13 +124,13 @@ func (r reader) hasOffset(partition int32) bool {
 func (r reader) next(p *lag.PartitionView, row *lag.GroupPartitionView, readable lag.Offset) lag.Offset {
 	position := max(value(row.Committed), value(p.LogStart))
 	nothingToRead := row.State != "" && !row.HasUnread
-	switch {
+	switch start := max(r.shareStart(p.Number), value(p.LogStart)); {
+	case r.group.Type == lag.ShareGroup && start < position && position < readable:
+		return start // what lies at the position says nothing about the records below it
 	case nothingToRead && row.Committed.IsKnown():
 		return max(position+lag.Offset(row.Empty), readable)
 	case nothingToRead && !r.readsUncommitted(): // lag judges a row without a commit as read_committed
 		return value(p.LastStable)
-	case r.group.Type == lag.ShareGroup:
-		return max(r.shareStart(p.Number), value(p.LogStart))
 	}
 	return position + lag.Offset(row.Empty)
 }

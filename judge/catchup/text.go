@@ -186,10 +186,13 @@ func (s summary) fetchDenied(found []finding) bool {
 	return slices.ContainsFunc(found, func(f finding) bool { return s.watch.unfetchable[f.topic] })
 }
 
-// whyUnverified says why no Fetch has shown what a lag holds.
+// whyUnverified says how to find out what a lag holds.
 func (s summary) whyUnverified(found []finding) string {
 	if s.fetchDenied(found) {
 		return " Checking that needs the Read ACL on the topic."
+	}
+	if s.group.Type == lag.ShareGroup { // Kafka does not say which offsets its lag consists of
+		return " Let a member of the share group read there."
 	}
 	return " No Fetch has checked that, which needs groups.readable_lag." + s.errors()
 }

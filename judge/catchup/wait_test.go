@@ -356,6 +356,32 @@ func TestShareGroup(t *testing.T) {
 		s.Produce("orders", 0, 1)
 		s.wait("--timeout 20s").exits(behind, 20*time.Second, "it has stopped")
 	})
+	// Kafka then reports a lag of 1, as it does for a group that has not fetched the marker.
+	run(t, "releases one record of a transaction", func(s *site) {
+		const released, last = 2, 5
+		member := harness.Connect(s.T, s.Cluster, kgo.ShareGroup("billing"), kgo.ConsumeTopics("orders"))
+		s.after(20*time.Second, func() { s.Produce("orders", 0, 1) }) // the member has its assignment
+		member.PollFetches(s.T.Context())
+		s.transact(last, kgo.TryCommit)
+		for offset := int64(0); offset < last; {
+			for _, r := range member.PollFetches(s.T.Context()).Records() {
+				if offset = r.Offset; offset == released {
+					r.Ack(kgo.AckRelease)
+				} else {
+					r.Ack(kgo.AckAccept)
+				}
+			}
+		}
+		s.Must(member.FlushAcks(s.T.Context()))
+		member.Close()
+		s.wait("--timeout 1m").exits(unknown, time.Minute, "1 offset behind on orders-0", "Let a member of the share group read there.")
+
+		member = harness.Connect(s.T, s.Cluster, kgo.ShareGroup("billing"), kgo.ConsumeTopics("orders"))
+		s.every(time.Second, func(int) { member.PollFetches(s.T.Context()) })
+		if o := s.wait("--max-lag 0s"); o.Status != caughtUp {
+			s.T.Errorf("%+v", o.Result)
+		}
+	})
 }
 
 func TestNames(t *testing.T) {
