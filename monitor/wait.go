@@ -18,8 +18,8 @@ type Wait struct {
 	Timeout time.Duration
 	// Logger receives debug output. It may be nil.
 	Logger *slog.Logger
-	// Progress receives the report of each sweep but the last.
-	Progress func(*catchup.Report)
+	// Progress receives the report of each sweep but the last. An error ends the wait.
+	Progress func(*catchup.Report) error
 	// Warn receives connection warnings.
 	Warn func(text string)
 }
@@ -31,7 +31,11 @@ const (
 	shortestPause = 250 * time.Millisecond
 )
 
-// Run returns the report with which the wait ends. A sweep that has begun before the timeout finishes.
+// lastSweepTime is how long a sweep may outlast the timeout. Brokers that do not respond could stretch it to
+// half a minute, by when a pipeline may have killed the command.
+const lastSweepTime = 4 * time.Second
+
+// Run returns the report with which the wait ends, which is that of its last complete sweep.
 func (w Wait) Run(ctx context.Context, c config.Config) (*catchup.Report, error) {
 	began := time.Now()
 	c = c.WithoutScope()
@@ -41,21 +45,32 @@ func (w Wait) Run(ctx context.Context, c config.Config) (*catchup.Report, error)
 	}
 	defer kafka.Close()
 	runner, watch := collector.NewRunner(kafka, w.options(c)), catchup.NewWatch(w.Goal, began)
+	inTime, cancel := context.WithDeadline(ctx, began.Add(w.Timeout+lastSweepTime))
+	defer cancel()
+	var report *catchup.Report
 	for reached := false; ; {
-		runner.Sweep(ctx)
-		if ctx.Err() != nil {
+		runner.Sweep(inTime)
+		switch {
+		case ctx.Err() != nil:
 			return nil, errors.New("interrupted before the groups had caught up")
+		case inTime.Err() != nil && report == nil:
+			return nil, errors.New("the brokers have not responded in time; check them, or increase --timeout")
+		case inTime.Err() != nil:
+			return report, nil
 		}
 		view := runner.View()
 		if view.Rejected() && !reached { // waiting does not correct a password
 			return nil, errors.New(view.FailureLine())
 		}
 		reached = reached || view.Cluster.IsKnown()
-		report, waited := watch.Next(view), view.Ended.Sub(began)
+		report = watch.Next(view)
+		waited := view.Ended.Sub(began)
 		if report.Status == catchup.CaughtUp || waited >= w.Timeout {
 			return report, nil
 		}
-		w.Progress(report)
+		if err := w.Progress(report); err != nil {
+			return nil, err
+		}
 		pause := max(shortestPause, min(waited, w.MaxLag)/pausesPerSpan)
 		select {
 		case <-ctx.Done():

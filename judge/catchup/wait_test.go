@@ -488,6 +488,19 @@ func TestDisruptions(t *testing.T) {
 			s.T.Errorf("after %v: %+v", o.took, o.Result)
 		}
 	})
+	run(t, "the brokers do not respond", func(s *site) {
+		s.Produce("orders", 0, 5)
+		s.Commit("billing", "orders", 0, 1)
+		s.after(15*time.Second, func() { s.Must(errors.Join(s.Cluster.Pause(1), s.Cluster.Pause(2), s.Cluster.Pause(3))) })
+		for _, flags := range []string{"", "--cluster-id other"} {
+			if o := s.wait("--timeout 20s " + flags); o.Status == caughtUp || o.took > 20*time.Second+slack || !strings.Contains(o.Stdout, "billing") {
+				s.T.Errorf("%q, after %v: %+v", flags, o.took, o.Result)
+			}
+		}
+		if o := s.wait("--timeout 1s"); o.Status != unknown || o.took > time.Second+slack {
+			s.T.Errorf("after %v: %+v", o.took, o.Result)
+		}
+	})
 	run(t, "a partition is offline", func(s *site) {
 		s.Create("ledger", []int32{1}, []int32{2})
 		s.Commit("billing", "ledger", 0, 0)

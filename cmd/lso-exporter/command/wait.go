@@ -71,22 +71,29 @@ func namesFlag(command *kingpin.CmdClause, flag, help string, names *[]string) {
 
 // runWait waits, and prints the result.
 func runWait(p *cli.Process, c config.Config, flags *waitFlags) error {
-	// Kafka may be down at first, so only a mismatch ends the command here.
-	if wrong, mismatch := errors.AsType[*cli.UsageError](flags.cluster.checkKafka(p, c)); mismatch {
-		return wrong
+	checkCluster := func(report *catchup.Report) error {
+		if reached := report.ClusterID != "" || report.Status == catchup.CaughtUp; reached {
+			return flags.cluster.checkID(report.ClusterID)
+		}
+		return nil
 	}
 	progress := waitProgress{out: p.Stderr}
 	report, err := monitor.Wait{
-		Goal: flags.goal, Timeout: flags.timeout, Progress: progress.show, Warn: warnTo(p),
+		Goal: flags.goal, Timeout: flags.timeout, Warn: warnTo(p),
+		Progress: func(report *catchup.Report) error {
+			err := checkCluster(report)
+			if err == nil {
+				progress.show(report)
+			}
+			return err
+		},
 		Logger: slog.New(zerolog.NewSlogHandler(app.NewLogger(p.Stderr, c.Log))),
 	}.Run(p.Stop, c)
+	if err == nil {
+		err = checkCluster(report)
+	}
 	if err != nil {
 		return exitUnknown(p, err)
-	}
-	if reached := report.ClusterID != "" || report.Status == catchup.CaughtUp; reached {
-		if err := flags.cluster.checkID(report.ClusterID); err != nil {
-			return err
-		}
 	}
 	if err := printWait(p.Stdout, report, flags.output); err != nil {
 		return exitUnknown(p, fmt.Errorf("write the result: %w", err))
