@@ -28,7 +28,7 @@ VARIATIONS ?= 100
 STORY_HISTORIES ?= 14
 PAIRS ?= 1
 
-# KAFKA is the version of the real Kafka for tests (needs Java 17 and Maven).
+# KAFKA is the version of the real Kafka for tests (needs Java 25 and Maven).
 KAFKA ?= 4.3.1
 # ON_KAFKA selects the tests that start a real Kafka. They have "Kafka" in their names.
 ON_KAFKA = -run Kafka ./test/conformance/... $(addprefix ./test/,e2e e2e/clients e2e/outcomes e2e/secured lint/docs litmus rights)
@@ -40,7 +40,7 @@ MODULES = . deploy/image test/conformance/suites test/deploy/chart
 GOFMT = "$$(go env GOROOT)/bin/gofmt"
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 ACTIONLINT = github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
-GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.9.0
+GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.11.0
 
 # analyze runs go vet and staticcheck on a list of modules.
 analyze = status=0; for module in $(1); do \

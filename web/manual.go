@@ -11,10 +11,11 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/renderer/html"
+	"github.com/yuin/goldmark/v2/text"
 
 	"github.com/lso-exporter/lso-exporter/docs"
 	"github.com/lso-exporter/lso-exporter/internal/manual"
@@ -79,22 +80,20 @@ func servedAddress(link string) string { return "./" + strings.TrimPrefix(link, 
 
 // manualHTML converts a page. The result is safe, because goldmark omits raw HTML.
 func manualHTML(file string, source []byte) (template.HTML, error) {
-	// The content security policy forbids the style attributes that align cells by default.
-	tables := extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
-	markdown := goldmark.New(goldmark.WithExtensions(tables))
-	document := markdown.Parser().Parse(text.NewReader(source))
+	document := parser.New(parser.WithExtensions(extension.NewTableParser())).Parse(source)
 	err := ast.Walk(document, func(node ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering {
 			return ast.WalkContinue, nil
 		}
 		switch n := node.(type) {
 		case *ast.Heading:
-			n.SetAttributeString("id", []byte(anchor(string(n.Lines().Value(source)))))
+			heading := text.NewLinesFromSegments(n.Source()).Str(source)
+			n.SetAttribute("id", text.NewMultiLineValue(anchor(heading), text.IdentityDecoder))
 		case *ast.Link:
-			n.Destination = []byte(resolveLink(file, string(n.Destination)))
+			n.Destination = text.NewSingleLineValue(resolveLink(file, n.Destination.Value(source)), text.IdentityDecoder)
 		case *ast.RawHTML:
-			if string(n.Segments.Value(source)) == "<br>" { // a table cell has no other way to break a line
-				n.Parent().InsertBefore(n.Parent(), n, lineBreak())
+			if n.Value.Value(source) == "<br>" { // a table cell has no other way to break a line
+				n.Parent().InsertBefore(n, lineBreak())
 			}
 		}
 		return ast.WalkContinue, nil
@@ -102,13 +101,15 @@ func manualHTML(file string, source []byte) (template.HTML, error) {
 	if err != nil {
 		return "", err
 	}
+	// The content security policy forbids the style attributes that align cells by default.
+	tables := extension.NewTableHTMLRenderer(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
 	var body strings.Builder
-	err = markdown.Renderer().Render(&body, source, document)
+	err = html.New(html.WithExtensions(tables)).Render(&body, source, document)
 	return template.HTML(body.String()), err
 }
 
 func lineBreak() ast.Node {
-	empty := ast.NewText()
+	empty := ast.NewText(text.NewSingleLineValue("", text.IdentityDecoder))
 	empty.SetHardLineBreak(true)
 	return empty
 }

@@ -19,7 +19,7 @@ jobs:
       fail-fast: false
       matrix:
         part: [tests, rules, lint, race, alerts, kafka, scenarios]
-    runs-on: ubuntu-24.04 # includes Maven, JDK 17 and gcc
+    runs-on: ubuntu-24.04 # includes Maven and gcc
     timeout-minutes: 45
     env:
       PART: ${{ matrix.part }}
@@ -30,12 +30,14 @@ jobs:
       - run: mkdir dist && echo "$PART" > dist/part
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache-dependency-path: |
             **/go.sum
             Makefile
             dist/part
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: "25"}
       # .ci/run installs what is missing, but only as root.
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends prometheus prometheus-alertmanager
       - run: .ci/run "$PART"

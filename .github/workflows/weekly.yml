@@ -57,7 +57,11 @@ jobs:
         with: {fetch-depth: 0, persist-credentials: false}
       - run: git config --system safe.directory '*' # the checkout belongs to the runner's user
       - uses: actions/setup-go@v6
-        with: {go-version: "1.26", check-latest: true, cache: false}
+        with: {go-version: "1.27", check-latest: true, cache: false}
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: "25"}
+      - uses: actions/setup-node@v6
+        with: {node-version: "26"}
       - if: matrix.check == 'kubernetes'
         uses: mamba-org/setup-micromamba@v2
       - env:

@@ -8,7 +8,7 @@ services:
     build:
       context: ../..
       dockerfile_inline: |
-        FROM golang:1.26 AS build
+        FROM golang:1.27 AS build
         WORKDIR /src
         COPY . .
         RUN CGO_ENABLED=0 go build -buildvcs=false -o /lso-exporter ./cmd/lso-exporter

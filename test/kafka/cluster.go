@@ -85,7 +85,7 @@ const (
 func Start(ctx context.Context, config Config) (*Cluster, error) {
 	c := &Cluster{config: config, zooKeeper: usesZooKeeper(config.Version)}
 	var err error
-	if c.java, err = java(ctx); err != nil {
+	if c.java, err = java(); err != nil {
 		return nil, err
 	}
 	if c.jars, err = Jars(ctx, config.Version); err != nil {

@@ -18,7 +18,7 @@ func Version(t testing.TB) string {
 	t.Helper()
 	version := os.Getenv(VersionVariable)
 	if version == "" {
-		t.Skipf("not run: set %s=4.3.1 to test against a real Kafka (needs Java 17 and Maven)", VersionVariable)
+		t.Skipf("not run: set %s=4.3.1 to test against a real Kafka (needs Java 25 and Maven)", VersionVariable)
 	}
 	return version
 }

@@ -8,8 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"strconv"
 )
 
 //go:embed pom.xml
@@ -18,27 +16,11 @@ var pom []byte
 // ErrNotRun is wrapped by errors that name a missing prerequisite.
 var ErrNotRun = errors.New("not run")
 
-// javaMinimum is the oldest Java that Kafka's brokers run on.
-const javaMinimum = 17
-
-var javaVersion = regexp.MustCompile(`version "(\d+)`)
-
-// java is the path of a Java that is new enough.
-func java(ctx context.Context) (string, error) {
+// java returns the path of Java.
+func java() (string, error) {
 	path, err := exec.LookPath("java")
 	if err != nil {
 		return "", fmt.Errorf("%w: Java is missing", ErrNotRun)
-	}
-	out, err := exec.CommandContext(ctx, path, "-version").CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("%w: java -version: %w", ErrNotRun, err)
-	}
-	m := javaVersion.FindSubmatch(out)
-	if m == nil {
-		return "", fmt.Errorf("%w: cannot parse the output of java -version", ErrNotRun)
-	}
-	if v, err := strconv.Atoi(string(m[1])); err != nil || v < javaMinimum {
-		return "", fmt.Errorf("%w: Java is %s, Kafka needs %d", ErrNotRun, m[1], javaMinimum)
 	}
 	return path, nil
 }

@@ -25,7 +25,7 @@ func (c *Cluster) Tool(ctx context.Context, class string, args ...string) (strin
 // org.apache.kafka.tools.consumer.ConsoleConsumer, on the cluster that its arguments name. The
 // error wraps ErrNotRun if a prerequisite is missing.
 func Command(ctx context.Context, version, class string, args ...string) (*exec.Cmd, error) {
-	path, err := java(ctx)
+	path, err := java()
 	if err != nil {
 		return nil, err
 	}

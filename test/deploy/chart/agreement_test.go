@@ -36,7 +36,7 @@ func TestThresholdsRenderAsTheExporterPrintsThem(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, want)
 		}
-		got := only(t, mustRender(t, standalone, "1.37.2", rulesOnly, "config: "+config), "PrometheusRule").at("spec", "groups")
+		got := only(t, mustRender(t, standalone, "1.37.3", rulesOnly, "config: "+config), "PrometheusRule").at("spec", "groups")
 		if !reflect.DeepEqual(got, parseYAML(t, string(want)).at("groups")) {
 			t.Errorf("%s: the chart's rules differ from lso-exporter rules", config)
 		}
@@ -82,7 +82,7 @@ func TestHelmRefusesWhatTheExporterRefuses(t *testing.T) {
 		if output, err := runExporter(t, "config check", config); (err == nil) != (key == "") || !strings.Contains(string(output), key) {
 			t.Errorf("%s: the exporter says %s", config, output)
 		}
-		_, err := render(t, application, "1.37.2", library+`: {config: {scope: {kind: all, host: ""}}}`, library+": {config: "+config+"}")
+		_, err := render(t, application, "1.37.3", library+`: {config: {scope: {kind: all, host: ""}}}`, library+": {config: "+config+"}")
 		if (err == nil) != (key == "") || !strings.Contains(fmt.Sprint(err), key) {
 			t.Errorf("%s: Helm says %v", config, err)
 		}

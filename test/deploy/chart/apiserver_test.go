@@ -21,7 +21,7 @@ import (
 const apiserverVariable = "LSO_APISERVER"
 
 // The server's version must match apiserver/go.mod.
-const apiserverVersion = "1.37.2"
+const apiserverVersion = "1.37.3"
 
 // strimziVariable names a file with the definition (CRD) of Strimzi's KafkaUser.
 const strimziVariable = "LSO_STRIMZI_CRD"

@@ -21,7 +21,7 @@ var versions = []struct {
 }{
 	{"1.28.15", "kubernetes-1.28.mod"},
 	{"1.29.15", "kubernetes-1.29.mod"},
-	{"1.37.2", "go.mod"},
+	{"1.37.3", "go.mod"},
 }
 
 // A verdict is the validation result of a set of manifests.

@@ -13,18 +13,18 @@ import (
 
 func TestWithoutAnExporter(t *testing.T) {
 	const extras = `{dashboard: {enabled: true}, monitor: {kind: ServiceMonitor}, rules: {alertLabels: {team: streams}}}`
-	text := manifests(mustRender(t, standalone, "1.37.2", rulesOnly, extras))
+	text := manifests(mustRender(t, standalone, "1.37.3", rulesOnly, extras))
 	if got := strings.ReplaceAll(fmt.Sprint(slices.Sorted(maps.Keys(objects(t, text)))), "/kafka-watch-lso-exporter", ""); got != "[ConfigMap-dashboard ConfigMap-dashboard-groups ConfigMap-dashboard-health ConfigMap-dashboard-transactions PrometheusRule]" {
 		t.Errorf("rules and dashboard only: %s", got)
 	}
 	if alerts, labeled := strings.Count(text, "- alert: "), strings.Count(text, "team: streams"); alerts == 0 || labeled != alerts {
 		t.Errorf("%d labels on %d alerts", labeled, alerts)
 	}
-	if files := mustRender(t, standalone, "1.37.2", extras, `{enabled: false, rules: {enabled: true}}`); len(files) > 0 {
+	if files := mustRender(t, standalone, "1.37.3", extras, `{enabled: false, rules: {enabled: true}}`); len(files) > 0 {
 		t.Errorf("disabled: %v", files)
 	}
 	for _, values := range []string{`replicas: 0`, `instances: {a: {replicas: 0}}`} {
-		if got := only(t, mustRender(t, standalone, "1.37.2", minimal, values), "Deployment").at("spec", "replicas"); got != 0.0 {
+		if got := only(t, mustRender(t, standalone, "1.37.3", minimal, values), "Deployment").at("spec", "replicas"); got != 0.0 {
 			t.Errorf("%s: %v replicas", values, got)
 		}
 	}
@@ -39,7 +39,7 @@ func TestMemoryLimitReachesGo(t *testing.T) {
 		`env: [{name: GOMEMLIMIT, value: 1GiB}]`:    "map[name:GOMEMLIMIT value:1GiB] ",
 		`resources: null`:                           "",
 	} {
-		d := only(t, mustRender(t, standalone, "1.37.2", minimal, values), "Deployment")
+		d := only(t, mustRender(t, standalone, "1.37.3", minimal, values), "Deployment")
 		if got := fmt.Sprint(d.at("spec", "template", "spec", "containers", 0, "env")); got != "["+want+commonVariables+" map[name:POD_WORKLOAD value:deployment/"+d.text("metadata", "name")+"] "+stateVariable+"]" {
 			t.Errorf("%s: %s", values, got)
 		}
@@ -47,7 +47,7 @@ func TestMemoryLimitReachesGo(t *testing.T) {
 }
 
 func TestSidecarCredentialsFromASecret(t *testing.T) {
-	d := only(t, mustRender(t, application, "1.37.2", minimalSidecar, library+`:
+	d := only(t, mustRender(t, application, "1.37.3", minimalSidecar, library+`:
   env: [{name: USER, valueFrom: {secretKeyRef: {name: s, key: username}}}, {name: PW, valueFrom: {secretKeyRef: {name: s, key: password}}}]
   config: {kafka: {sasl: {mechanism: PLAIN, username: "${USER}", password: "${PW}"}}}`), "Deployment")
 	if d.at("spec", "template", "spec", "initContainers", 0, "env", 1, "valueFrom", "secretKeyRef", "optional") != true {
@@ -60,7 +60,7 @@ func TestUmbrella(t *testing.T) {
 	dir := t.TempDir()
 	stage(t, consumer, filepath.Join(dir, "charts/consumer"))
 	writeFile(t, filepath.Join(dir, "Chart.yaml"), "{apiVersion: v2, name: shop, version: 1.0.0, dependencies: [{name: consumer, version: '*', alias: a}, {name: consumer, version: '*', alias: b}]}")
-	text, err := runHelm(t, "template --kube-version=1.37.2", dir, "a: {"+library+": {config: {cluster: a}}}", "b: {"+library+": {config: {cluster: b}}}")
+	text, err := runHelm(t, "template --kube-version=1.37.3", dir, "a: {"+library+": {config: {cluster: a}}}", "b: {"+library+": {config: {cluster: b}}}")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -155,7 +155,7 @@ func TestKustomizeKindsAndOrder(t *testing.T) {
 }
 
 func TestShards(t *testing.T) {
-	files := mustRender(t, standalone, "1.37.2", minimal, `{shards: 3, service: {enabled: false}, resources: null}`)
+	files := mustRender(t, standalone, "1.37.3", minimal, `{shards: 3, service: {enabled: false}, resources: null}`)
 	set := only(t, files, "StatefulSet")
 	if set.at("spec", "replicas") != 3.0 || set.at("spec", "strategy") != nil || set.text("spec", "serviceName") != only(t, files, "Service").text("metadata", "name") {
 		t.Errorf("%v", set)
@@ -175,7 +175,7 @@ const commonVariables = "map[name:LSO_EXPORTER_CONFIG_FILE value:/etc/lso-export
 const stateVariable = "map[name:STATE_DIRECTORY value:/tmp/lso-exporter-proof]"
 
 func TestAnAlertKeepsItsOwnApplication(t *testing.T) {
-	text := manifests(mustRender(t, standalone, "1.37.2", rulesOnly, `rules: {alertLabels: {application: shop}}`))
+	text := manifests(mustRender(t, standalone, "1.37.3", rulesOnly, `rules: {alertLabels: {application: shop}}`))
 	const label = `{{if $labels.application}}{{$labels.application}}{{else}}shop{{end}}`
 	if alerts, labeled := strings.Count(text, "- alert: "), strings.Count(text, label); alerts == 0 || labeled != alerts {
 		t.Errorf("%d of %d alerts prefer their own label", labeled, alerts)
@@ -188,7 +188,7 @@ func TestRulesOfOneClusterLimitTheRoutes(t *testing.T) {
 		"lso-exporter-exporter":            "[]",
 		"lso-exporter-exporter-staging.eu": `[map[matchType:=~ name:cluster value:staging\.eu|]]`,
 	} {
-		files := mustRender(t, standalone, "1.37.2", minimal, routes, fmt.Sprintf(`rules: {enabled: true, file: "groups: [{name: %s, rules: []}]"}`, group))
+		files := mustRender(t, standalone, "1.37.3", minimal, routes, fmt.Sprintf(`rules: {enabled: true, file: "groups: [{name: %s, rules: []}]"}`, group))
 		matchers := only(t, files, "AlertmanagerConfig").at("spec", "route", "matchers").([]any)
 		if got := fmt.Sprint(matchers[1:]); got != want {
 			t.Errorf("the group %s adds the matchers %s, want %s", group, got, want)

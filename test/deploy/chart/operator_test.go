@@ -23,7 +23,7 @@ var operatorKinds = map[string]func() any{
 func TestOperatorAcceptsEveryCase(t *testing.T) {
 	seen := make(map[string]bool)
 	for _, c := range cases(t) {
-		all := objects(t, manifests(mustRender(t, c.chart, "1.37.2", c.values...)))
+		all := objects(t, manifests(mustRender(t, c.chart, "1.37.3", c.values...)))
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			kind := all[name].text("kind")
 			if operatorKinds[kind] == nil {

@@ -32,7 +32,7 @@ func TestARestartedContainerFindsItsProof(t *testing.T) {
 		ownTmp:                 "own",
 		`scratchVolume: false`: "",
 	} {
-		files := mustRender(t, standalone, "1.37.2", minimal, values)
+		files := mustRender(t, standalone, "1.37.3", minimal, values)
 		directory, volume := proofVolume(only(t, files, "Deployment"))
 		if volume != want || (directory == "") != (want == "") || strings.Contains(manifests(files), "kind: PersistentVolumeClaim") {
 			t.Errorf("%s: the directory %q is on the volume %q, want %q and no claim", values, directory, volume, want)
@@ -42,7 +42,7 @@ func TestARestartedContainerFindsItsProof(t *testing.T) {
 
 func TestEachExporterHasItsOwnClaim(t *testing.T) {
 	const onlyEnabled = `persistence: {enabled: true, size: null, storageClass: null}` // as with --reuse-values
-	all := objects(t, manifests(mustRender(t, standalone, "1.37.2", minimal, onlyEnabled, `{instances: {a: {}, b: {replicas: 0}}, scratchVolume: false}`)))
+	all := objects(t, manifests(mustRender(t, standalone, "1.37.3", minimal, onlyEnabled, `{instances: {a: {}, b: {replicas: 0}}, scratchVolume: false}`)))
 	for _, name := range []string{"kafka-watch-lso-exporter-a", "kafka-watch-lso-exporter-b"} {
 		d := all["Deployment/"+name]
 		_, volume := proofVolume(d)
@@ -60,7 +60,7 @@ func TestEachExporterHasItsOwnClaim(t *testing.T) {
 }
 
 func TestEachShardHasItsOwnClaim(t *testing.T) {
-	files := mustRender(t, standalone, "1.37.2", minimal, persistence, `{shards: 3, commonLabels: {team: streams}}`)
+	files := mustRender(t, standalone, "1.37.3", minimal, persistence, `{shards: 3, commonLabels: {team: streams}}`)
 	set := only(t, files, "StatefulSet")
 	_, volume := proofVolume(set)
 	want := "[map[metadata:map[name:" + volume + "] spec:map[accessModes:[ReadWriteOnce] resources:map[requests:map[storage:2Gi]] storageClassName:standard]]]"
@@ -68,7 +68,7 @@ func TestEachShardHasItsOwnClaim(t *testing.T) {
 		t.Errorf("the claims are %s, want only %s", got, want)
 	}
 	name := set.text("metadata", "name")
-	if name == only(t, mustRender(t, standalone, "1.37.2", minimal, `shards: 3`), "StatefulSet").text("metadata", "name") {
+	if name == only(t, mustRender(t, standalone, "1.37.3", minimal, `shards: 3`), "StatefulSet").text("metadata", "name") {
 		t.Error("an upgrade would add claims to an existing StatefulSet, which Kubernetes refuses")
 	}
 	if notes := renderNotes(t, minimal, persistence, `shards: 3`); !strings.Contains(notes, "statefulset/"+name+" ") {

@@ -88,7 +88,7 @@ func TestWrongResourcesAreRefused(t *testing.T) {
 		refused(t, "sidecar: "+resources, application, []string{minimalSidecar, library + ": {resources: " + resources + "}"}, []string{says})
 	}
 	refused(t, "instance", standalone, []string{minimal, `instances: {a: {resources: {limits: {memory: 16Mi}}}}`}, []string{"instances.a.resources.limits.memory is 16Mi, below the request of 64Mi"})
-	mustRender(t, standalone, "1.37.2", minimal, `resources: {requests: {cpu: 700m, memory: 1073741824}, limits: {cpu: 0.7, memory: 1Gi}}`)
+	mustRender(t, standalone, "1.37.3", minimal, `resources: {requests: {cpu: 700m, memory: 1073741824}, limits: {cpu: 0.7, memory: 1Gi}}`)
 }
 
 // longestMessage limits an error to a readable length.
@@ -96,7 +96,7 @@ const longestMessage = 600
 
 func refused(t *testing.T, name, chart string, values, says []string) {
 	t.Helper()
-	_, err := render(t, chart, "1.37.2", values...)
+	_, err := render(t, chart, "1.37.3", values...)
 	if err == nil {
 		t.Errorf("%s: not refused", name)
 		return
@@ -117,7 +117,7 @@ func refused(t *testing.T, name, chart string, values, says []string) {
 
 // The charts' default values pass their schemas once the required values are set.
 func TestDefaultsAreValid(t *testing.T) {
-	for _, version := range []string{"1.28.15", "1.29.15", "1.37.2"} {
+	for _, version := range []string{"1.28.15", "1.29.15", "1.37.3"} {
 		mustRender(t, standalone, version, minimal)
 		mustRender(t, application, version, minimalSidecar)
 	}

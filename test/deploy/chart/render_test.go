@@ -115,7 +115,7 @@ func renderNotes(t *testing.T, values ...string) string {
 	t.Helper()
 	dir := stage(t, standalone, t.TempDir())
 	writeFile(t, filepath.Join(dir, "templates/notes.yaml"), `notes: {{ include (print .Template.BasePath "/NOTES.txt") . | toJson }}`)
-	output, err := runHelm(t, "template --kube-version=1.37.2 --show-only=templates/notes.yaml", dir, values...)
+	output, err := runHelm(t, "template --kube-version=1.37.3 --show-only=templates/notes.yaml", dir, values...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,9 +43,9 @@ func TestSidecarByVersion(t *testing.T) {
 	for _, c := range []struct {
 		version, native, want string
 	}{
-		{"1.28.15", "auto", "plain"}, {"1.29.0", "auto", "native"}, {"1.37.2", "auto", "native"},
+		{"1.28.15", "auto", "plain"}, {"1.29.0", "auto", "native"}, {"1.37.3", "auto", "native"},
 		{"v1.29.3-eks-a5565ad", "auto", "native"}, {"v1.28.9-gke.1000000", "auto", "plain"},
-		{"1.28.15", "always", "native"}, {"1.37.2", "never", "plain"},
+		{"1.28.15", "always", "native"}, {"1.37.3", "never", "plain"},
 	} {
 		d := only(t, mustRender(t, application, c.version, minimalSidecar, "lso-exporter-sidecar: {native: "+c.native+"}"), "Deployment")
 		spec := []any{"spec", "template", "spec"}
@@ -70,7 +70,7 @@ func TestSidecarByVersion(t *testing.T) {
 
 // The sidecar cannot delay the application or remove it from its Services.
 func TestSidecarCannotBlockTheApplication(t *testing.T) {
-	for _, version := range []string{"1.28.15", "1.37.2"} {
+	for _, version := range []string{"1.28.15", "1.37.3"} {
 		d := only(t, mustRender(t, application, version, minimalSidecar, "lso-exporter-sidecar: {secrets: {user: {existingSecret: u}}}"), "Deployment")
 		sidecar := d.at("spec", "template", "spec", "initContainers", 0)
 		if version < "1.29" {
@@ -96,7 +96,7 @@ func TestSidecarCannotBlockTheApplication(t *testing.T) {
 
 // A disabled sidecar renders nothing.
 func TestSidecarOff(t *testing.T) {
-	text := manifests(mustRender(t, application, "1.37.2", minimalSidecar, "lso-exporter-sidecar: {enabled: false}"))
+	text := manifests(mustRender(t, application, "1.37.3", minimalSidecar, "lso-exporter-sidecar: {enabled: false}"))
 	if strings.Contains(text, "lso-exporter") {
 		t.Errorf("something is left:\n%s", text)
 	}
@@ -105,7 +105,7 @@ func TestSidecarOff(t *testing.T) {
 // The standalone exporter's liveness does not depend on Kafka, and its readiness requires a view.
 // Its Service includes it even while it is not ready.
 func TestStandaloneProbes(t *testing.T) {
-	files := mustRender(t, standalone, "1.37.2", minimal)
+	files := mustRender(t, standalone, "1.37.3", minimal)
 	container := object(only(t, files, "Deployment").at("spec", "template", "spec", "containers", 0).(map[string]any))
 	if path := container.text("livenessProbe", "httpGet", "path"); path != "/healthz" {
 		t.Errorf("alive by %q", path)
@@ -124,7 +124,7 @@ func TestStandaloneProbes(t *testing.T) {
 // If the web configuration can require a password, the probes use a separate port without
 // authentication.
 func TestProbesWithoutPassword(t *testing.T) {
-	files := mustRender(t, standalone, "1.37.2", minimal, `web: {existingSecret: web, https: true}`)
+	files := mustRender(t, standalone, "1.37.3", minimal, `web: {existingSecret: web, https: true}`)
 	container := object(only(t, files, "Deployment").at("spec", "template", "spec", "containers", 0).(map[string]any))
 	for _, probe := range []string{"livenessProbe", "readinessProbe"} {
 		if port, scheme := container.text(probe, "httpGet", "port"), container.at(probe, "httpGet", "scheme"); port != "health" || scheme != nil {
@@ -141,7 +141,7 @@ func TestProbesWithoutPassword(t *testing.T) {
 
 // No pod mounts a service account token.
 func TestNoToken(t *testing.T) {
-	files := mustRender(t, standalone, "1.37.2", minimal)
+	files := mustRender(t, standalone, "1.37.3", minimal)
 	if got := only(t, files, "Deployment").at("spec", "template", "spec", "automountServiceAccountToken"); got != false {
 		t.Errorf("the pod's automountServiceAccountToken is %v", got)
 	}
@@ -152,8 +152,8 @@ func TestNoToken(t *testing.T) {
 
 // If the chart sets no user, the platform or the pod chooses one. It still must not be root.
 func TestPlatformAssignedUserIsNotRoot(t *testing.T) {
-	pod := only(t, mustRender(t, standalone, "1.37.2", minimal, `user: null`), "Deployment").at("spec", "template", "spec", "securityContext")
-	sidecar := only(t, mustRender(t, application, "1.37.2", minimalSidecar, `lso-exporter-sidecar: {user: null}`), "Deployment").at("spec", "template", "spec", "initContainers", 0, "securityContext")
+	pod := only(t, mustRender(t, standalone, "1.37.3", minimal, `user: null`), "Deployment").at("spec", "template", "spec", "securityContext")
+	sidecar := only(t, mustRender(t, application, "1.37.3", minimalSidecar, `lso-exporter-sidecar: {user: null}`), "Deployment").at("spec", "template", "spec", "initContainers", 0, "securityContext")
 	for name, context := range map[string]any{"the pod": pod, "the sidecar": sidecar} {
 		c := object(context.(map[string]any))
 		for _, key := range []string{"runAsUser", "runAsGroup", "fsGroup"} {
@@ -170,7 +170,7 @@ func TestPlatformAssignedUserIsNotRoot(t *testing.T) {
 // A changed configuration or generated Secret restarts the pods only if that option is enabled.
 func TestRestartOnChange(t *testing.T) {
 	pods := func(values ...string) any {
-		return only(t, mustRender(t, standalone, "1.37.2", append([]string{minimal}, values...)...), "Deployment").at("spec", "template")
+		return only(t, mustRender(t, standalone, "1.37.3", append([]string{minimal}, values...)...), "Deployment").at("spec", "template")
 	}
 	const change = `config: {cluster: other}`
 	if !reflect.DeepEqual(pods(), pods(change)) {
@@ -187,7 +187,7 @@ func TestRestartOnChange(t *testing.T) {
 
 // The rendered rules and dashboard match the exporter's output, byte for byte.
 func TestRulesAndDashboardAsGenerated(t *testing.T) {
-	files := mustRender(t, standalone, "1.37.2", minimal, `{rules: {enabled: true}, dashboard: {enabled: true}, service: {enabled: false}}`)
+	files := mustRender(t, standalone, "1.37.3", minimal, `{rules: {enabled: true}, dashboard: {enabled: true}, service: {enabled: false}}`)
 	want, err := os.ReadFile("../../../dashboards/lso-exporter.json")
 	if err != nil {
 		t.Fatal(err)
@@ -212,7 +212,7 @@ func TestRulesAndDashboardAsGenerated(t *testing.T) {
 
 // An instance's values override the release's shared values.
 func TestInstances(t *testing.T) {
-	all := objects(t, manifests(mustRender(t, standalone, "1.37.2", minimal, `
+	all := objects(t, manifests(mustRender(t, standalone, "1.37.3", minimal, `
 config: {cluster: main, topics: {include: "all", exclude: "__.*"}}
 instances:
   a: {config: {topics: {include: "a-.*"}}, replicas: 2}
@@ -263,7 +263,7 @@ func TestNotes(t *testing.T) {
 func TestRenderedConfigurationsAreValid(t *testing.T) {
 	checked := 0
 	for _, c := range cases(t) {
-		for name, o := range objects(t, manifests(mustRender(t, c.chart, "1.37.2", c.values...))) {
+		for name, o := range objects(t, manifests(mustRender(t, c.chart, "1.37.3", c.values...))) {
 			text := o.text("data", "lso-exporter.yml")
 			if text == "" {
 				continue

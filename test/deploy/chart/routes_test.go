@@ -86,7 +86,7 @@ func TestExceptionsToTheRoutes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return only(t, mustRender(t, standalone, "1.37.2", append(values, string(ownRules))...), "AlertmanagerConfig")
+		return only(t, mustRender(t, standalone, "1.37.3", append(values, string(ownRules))...), "AlertmanagerConfig")
 	}
 	team := guideFile(t, "alerting.md", "team-payments.yaml")
 	if err := yaml.UnmarshalStrict([]byte(team), operatorKinds["AlertmanagerConfig"]()); err != nil {
@@ -116,7 +116,7 @@ func TestExceptionsToTheRoutes(t *testing.T) {
 // The sidecar's declaration of the alerting guide reaches its configuration.
 func TestSidecarDeclaresItsGroups(t *testing.T) {
 	values := guideFile(t, "alerting.md", "my-application/values.yaml")
-	if rendered := manifests(mustRender(t, consumer, "1.37.2", values)); !strings.Contains(rendered, "billing 10s") {
+	if rendered := manifests(mustRender(t, consumer, "1.37.3", values)); !strings.Contains(rendered, "billing 10s") {
 		t.Errorf("no declaration in:\n%s", rendered)
 	}
 }

@@ -27,7 +27,7 @@ func TestSidecarScope(t *testing.T) {
 		`{kind: null, host: null}`:                         "kind=all",
 		`{kind: transactional-id, transactional_ids: a.*}`: "kind=transactional-id transactional_ids=a.*",
 	} {
-		config := only(t, mustRender(t, application, "1.37.2", minimalSidecar, library+": {config: {scope: "+scope+"}}"), "ConfigMap").text("data", "lso-exporter.yml")
+		config := only(t, mustRender(t, application, "1.37.3", minimalSidecar, library+": {config: {scope: "+scope+"}}"), "ConfigMap").text("data", "lso-exporter.yml")
 		command := exec.Command(exporterBinary(), "config", "print", "--config.file", writeFile(t, filepath.Join(t.TempDir(), "config.yml"), config))
 		command.Env = []string{"POD_IP=10.0.0.1", "POD_NAME=app-0"}
 		output, err := command.CombinedOutput()
@@ -45,7 +45,7 @@ func TestSidecarScope(t *testing.T) {
 // The library chart and the plain container, which test/deploy compares with the kustomize
 // component, differ only in how they receive settings.
 func TestSidecarFormsAreEqual(t *testing.T) {
-	deployment := only(t, mustRender(t, application, "1.37.2", library+`: {bootstrapServer: "a:1"}`), "Deployment")
+	deployment := only(t, mustRender(t, application, "1.37.3", library+`: {bootstrapServer: "a:1"}`), "Deployment")
 	chart := object(deployment.at("spec", "template", "spec", "initContainers", 0).(map[string]any))
 	plain := parseYAML(t, "containers:\n"+read(t, "../../../deploy/sidecar/container.yaml"))
 	for _, path := range [][]any{{"name"}, {"image"}, {"args", 0}, {"args", 1}, {"ports"}, {"resources"}, {"securityContext"}} {
@@ -62,7 +62,7 @@ func TestSidecarFormsAreEqual(t *testing.T) {
 
 func TestNullRemovesAnOptionalValue(t *testing.T) {
 	for _, key := range []string{"secrets", "commandConfig", "config", "env", "podMonitor", "resources", "volumeMounts"} {
-		if _, err := render(t, application, "1.37.2", library+`: {bootstrapServer: "a:1", `+key+": null}"); err != nil {
+		if _, err := render(t, application, "1.37.3", library+`: {bootstrapServer: "a:1", `+key+": null}"); err != nil {
 			t.Errorf("%s: %v", key, err)
 		}
 	}
@@ -72,7 +72,7 @@ func TestNullRemovesAnOptionalValue(t *testing.T) {
 func injected(t *testing.T, template string, values ...string) (string, error) {
 	dir := stage(t, application, t.TempDir())
 	writeFile(t, filepath.Join(dir, "templates/deployment.yaml"), template)
-	return runHelm(t, "template --kube-version=1.37.2", dir, append([]string{minimalSidecar}, values...)...)
+	return runHelm(t, "template --kube-version=1.37.3", dir, append([]string{minimalSidecar}, values...)...)
 }
 
 func TestInject(t *testing.T) {
@@ -140,8 +140,8 @@ func TestScratchVolume(t *testing.T) {
 		`{scratchVolume: true, volumeMounts: [{name: own, mountPath: /tmp}]}`: {1, 0},
 	} {
 		for _, files := range []map[string]string{
-			mustRender(t, standalone, "1.37.2", minimal, "volumes: [{name: own, configMap: {name: own}}]", values),
-			mustRender(t, application, "1.37.2", minimalSidecar, library+": "+values),
+			mustRender(t, standalone, "1.37.3", minimal, "volumes: [{name: own, configMap: {name: own}}]", values),
+			mustRender(t, application, "1.37.3", minimalSidecar, library+": "+values),
 		} {
 			text := manifests(files)
 			evictable := strings.Count(text, "safe-to-evict-local-volumes: scratch-lso-exporter")
@@ -153,8 +153,8 @@ func TestScratchVolume(t *testing.T) {
 }
 
 func TestOnlyTheStandaloneChartHasAScratchVolumeByDefault(t *testing.T) {
-	alone := manifests(mustRender(t, standalone, "1.37.2", minimal))
-	beside := manifests(mustRender(t, application, "1.37.2", minimalSidecar))
+	alone := manifests(mustRender(t, standalone, "1.37.3", minimal))
+	beside := manifests(mustRender(t, application, "1.37.3", minimalSidecar))
 	for _, text := range []string{"emptyDir", "safe-to-evict"} {
 		if !strings.Contains(alone, text) || strings.Contains(beside, text) {
 			t.Errorf("want %s only in the first of\n%s\n%s", text, alone, beside)
@@ -170,7 +170,7 @@ func TestGlobalPullSecretsFollowThePodsOwn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	alone := only(t, mustRender(t, standalone, "1.37.2", minimal, global, `image: {pullSecrets: [own]}`), "Deployment")
+	alone := only(t, mustRender(t, standalone, "1.37.3", minimal, global, `image: {pullSecrets: [own]}`), "Deployment")
 	for _, deployment := range []object{alone, objects(t, text)["Deployment/a"]} {
 		if got := fmt.Sprint(deployment.at("spec", "template", "spec", "imagePullSecrets")); got != "[map[name:own] map[name:plain] map[name:named]]" {
 			t.Errorf("%s has %s", deployment.text("metadata", "name"), got)

@@ -1,6 +1,6 @@
 module github.com/lso-exporter/lso-exporter/test/deploy/chart/judge
 
-go 1.26.0
+go 1.27.0
 
 require (
 	k8s.io/api v0.29.15
