@@ -69,7 +69,7 @@ func audited(t *testing.T) *simbroker.Cluster {
 	} {
 		config := make(map[string]*string)
 		for name, value := range topic.config {
-			config[name] = kadm.StringPtr(value)
+			config[name] = new(value)
 		}
 		created, err := admin.CreateTopics(ctx, 2, topic.replicas, config, topic.name)
 		if err == nil {

@@ -125,8 +125,7 @@ func CheckTopicProperty(name, value string) error {
 		return fmt.Errorf("unknown topic property %s; expected a Kafka topic property such as retention.ms", name)
 	}
 	err := property.CheckValue(property.Topic, name, value)
-	var bad *property.ValueError
-	if errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*property.ValueError](err); ok {
 		return fmt.Errorf("%w; expected %s", err, bad.Remedy)
 	}
 	return err

@@ -167,7 +167,7 @@ func (h *history) leader() kafka.BrokerID {
 		}
 		req := kmsg.NewPtrMetadataRequest()
 		topic := kmsg.NewMetadataRequestTopic()
-		topic.Topic = kmsg.StringPtr("t")
+		topic.Topic = new("t")
 		req.Topics = append(req.Topics, topic)
 		if resp, err := send[*kmsg.MetadataResponse](h, id, req, 12); err == nil && len(resp.Topics[0].Partitions) == 1 {
 			if leader := resp.Topics[0].Partitions[0].Leader; leader > 0 {

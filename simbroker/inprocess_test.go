@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -428,9 +429,7 @@ func TestNextTransactionFollowsAtOnce(t *testing.T) {
 // transaction (rule G18).
 func TestCoordinatorFailsOver(t *testing.T) {
 	properties := map[string]string{}
-	for name, value := range small {
-		properties[name] = value
-	}
+	maps.Copy(properties, small)
 	properties["transaction.state.log.replication.factor"] = "3"
 	s := simulated(t, properties)
 	p := s.begin("x", time.Minute)

@@ -2,6 +2,7 @@ package simbroker
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/clock"
@@ -129,13 +130,11 @@ func (c *Cluster) act(what string, id kafka.BrokerID, do func(*broker), states .
 			err = fmt.Errorf("%s broker %d: %w", what, id, ErrUnknownBroker)
 			return
 		}
-		for _, s := range states {
-			if b.State == s {
-				do(b)
-				c.cfg.logf("broker %d: %s", id, what)
-				err = nil
-				return
-			}
+		if slices.Contains(states, b.State) {
+			do(b)
+			c.cfg.logf("broker %d: %s", id, what)
+			err = nil
+			return
 		}
 		err = fmt.Errorf("%s broker %d: broker is %s: %w", what, id, b.State, ErrState)
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -41,9 +42,7 @@ var secured = with(small, map[string]string{
 func with(properties ...map[string]string) map[string]string {
 	all := make(map[string]string)
 	for _, p := range properties {
-		for name, value := range p {
-			all[name] = value
-		}
+		maps.Copy(all, p)
 	}
 	return all
 }

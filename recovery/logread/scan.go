@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -101,8 +102,8 @@ func (p *Partition) backward(ctx context.Context, offset int64, budget *Budget, 
 				window = append(window, keep(b))
 				from = min(from, b.FirstOffset)
 			}
-			for i := len(window) - 1; i >= 0; i-- {
-				if window[i].LastOffset() < to && !yield(window[i], nil) {
+			for _, batch := range slices.Backward(window) {
+				if batch.LastOffset() < to && !yield(batch, nil) {
 					return
 				}
 			}

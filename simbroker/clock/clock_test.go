@@ -144,14 +144,12 @@ func TestConcurrentPostAndDo(t *testing.T) {
 	n := 0
 	var all sync.WaitGroup
 	for range 8 {
-		all.Add(1)
-		go func() {
-			defer all.Done()
+		all.Go(func() {
 			for range 100 {
 				l.Post(func() { n++ })
 				l.Do(func() { n++ })
 			}
-		}()
+		})
 	}
 	all.Wait()
 	l.Do(func() {

@@ -81,14 +81,14 @@ func classicProtocol(d *Definition, text string) *ValueError {
 func connectionOverrides(d *Definition, text string) *ValueError {
 	const remedy = "a comma-separated list of HOST:CONNECTIONS"
 	for _, e := range elementsOf(text) {
-		i := strings.LastIndexByte(e, ':')
+		_, connections, found := strings.CutLast(e, ":")
 		switch {
 		case e == "":
-		case i < 0:
+		case !found:
 			return d.refuse(text, fmt.Sprintf("Error parsing configuration property '%s': begin 0, end -1, length %d", d.Name, len(e)), remedy)
 		default:
-			if _, err := strconv.ParseInt(strings.TrimSpace(e[i+1:]), 10, 32); err != nil {
-				return d.refuse(text, fmt.Sprintf("For input string: %q", strings.TrimSpace(e[i+1:])), remedy)
+			if _, err := strconv.ParseInt(strings.TrimSpace(connections), 10, 32); err != nil {
+				return d.refuse(text, fmt.Sprintf("For input string: %q", strings.TrimSpace(connections)), remedy)
 			}
 		}
 	}

@@ -118,7 +118,7 @@ func blockOf(block, tried []string) []kafkaResult {
 		switch {
 		case !single:
 			v := kafkaResult{resource: resource, says: text}
-			for _, pair := range strings.Fields(values) {
+			for pair := range strings.FieldsSeq(values) {
 				name, value, _ := strings.Cut(pair, "=")
 				v.settings = append(v.settings, Setting{Name: name, Value: value})
 			}

@@ -97,7 +97,7 @@ func ParseNewUser(text string) (NewUser, error) {
 		return fail("%s has no user in brackets", name)
 	}
 	u := NewUser{Mechanism: Mechanism(name), Iterations: defaultIterations}
-	for _, assignment := range strings.Split(rest, ",") {
+	for assignment := range strings.SplitSeq(rest, ",") {
 		key, value, _ := strings.Cut(assignment, "=")
 		value = strings.Trim(value, `"`)
 		switch key {

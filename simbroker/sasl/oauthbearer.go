@@ -72,7 +72,7 @@ func parseClientResponse(message string) (authorizationID, token string, err err
 		return refuse("invalid client first message")
 	}
 	auth := ""
-	for _, pair := range strings.Split(m[2], "\x01") {
+	for pair := range strings.SplitSeq(m[2], "\x01") {
 		if name, value, _ := strings.Cut(pair, "="); name == "auth" {
 			auth = value
 		}

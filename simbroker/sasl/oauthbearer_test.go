@@ -44,9 +44,7 @@ func TestUnsecuredTokens(t *testing.T) {
 	good := object{"sub": "alice", "exp": at(60), "iat": at(0)}
 	with := func(name string, value any) object {
 		c := object{}
-		for k, v := range good {
-			c[k] = v
-		}
+		maps.Copy(c, good)
 		c[name] = value
 		return c
 	}

@@ -89,7 +89,7 @@ func (p *Play) alterConfig(ctx context.Context, kind kmsg.ConfigResourceType, na
 		c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
 		c.Name, c.Op = property.Name, op
 		if op == kmsg.IncrementalAlterConfigOpSet {
-			c.Value = kmsg.StringPtr(property.Value)
+			c.Value = new(property.Value)
 		}
 		resource.Configs = append(resource.Configs, c)
 	}

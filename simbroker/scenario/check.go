@@ -44,7 +44,7 @@ func (s *Scenario) checkStep(step Step, before []Step) error {
 		return nil // another package's verb, which validates its own words
 	}
 	for _, word := range step.words {
-		for _, part := range strings.Split(word, ",") {
+		for part := range strings.SplitSeq(word, ",") {
 			// A capital letter alone is always a broker.
 			if !brokerLetter.MatchString(part) {
 				continue

@@ -241,7 +241,7 @@ func parseStreamsHeartbeat(words []string) (Action, error) {
 			req.StandbyTasks, req.WarmupTasks = []kmsg.TaskIDs{}, []kmsg.TaskIDs{}
 		}
 		if b.epoch == 0 {
-			req.RebalanceTimeoutMillis, req.ProcessID = 30000, kmsg.StringPtr("process-"+req.MemberID)
+			req.RebalanceTimeoutMillis, req.ProcessID = 30000, new("process-"+req.MemberID)
 			sub := kmsg.NewStreamsGroupHeartbeatRequestTopologySubtopology()
 			sub.SubtopologyID, sub.SourceTopics = "0", p.topicNames(b.topics)
 			topology := kmsg.NewStreamsGroupHeartbeatRequestTopology()

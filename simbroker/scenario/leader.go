@@ -51,7 +51,7 @@ func (p *Play) metadata(ctx context.Context, broker int32, topics ...string) (*k
 	req.Topics = []kmsg.MetadataRequestTopic{}
 	for _, topic := range topics {
 		t := kmsg.NewMetadataRequestTopic()
-		t.Topic = kmsg.StringPtr(topic)
+		t.Topic = new(topic)
 		req.Topics = append(req.Topics, t)
 	}
 	resp, err := p.lookUp(ctx, broker, req)

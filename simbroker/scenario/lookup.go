@@ -57,7 +57,7 @@ func parseMetadata(words []string) (Action, error) {
 				break
 			}
 			t := kmsg.NewMetadataRequestTopic()
-			t.Topic = kmsg.StringPtr(p.topicName(word))
+			t.Topic = new(p.topicName(word))
 			req.Topics = append(req.Topics, t)
 		}
 		resp, err := p.send(ctx, broker, req)

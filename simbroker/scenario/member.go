@@ -213,7 +213,7 @@ func parseSyncGroup(words []string) (Action, error) {
 		member := p.members[m.member]
 		req := kmsg.NewPtrSyncGroupRequest()
 		req.Version, req.MemberID, req.Generation = p.version(req.Key(), -1), member.id, member.generation
-		req.ProtocolType, req.Protocol = &member.kind, kmsg.StringPtr(onlyProtocol)
+		req.ProtocolType, req.Protocol = &member.kind, new(onlyProtocol)
 		var given []topicPartition
 		for _, ref := range refs {
 			log, err := p.locate(ctx, ref)

@@ -133,7 +133,7 @@ func (p *performance) createTopics(ctx context.Context) error {
 		}
 		for _, config := range topic.Configs {
 			c := kmsg.NewCreateTopicsRequestTopicConfig()
-			c.Name, c.Value = config.Name, kmsg.StringPtr(config.Value)
+			c.Name, c.Value = config.Name, new(config.Value)
 			t.Configs = append(t.Configs, c)
 		}
 		req.Topics = append(req.Topics, t)

@@ -136,7 +136,7 @@ func parseBatches(word string) ([]batchRef, error) {
 		return nil, nil
 	}
 	var refs []batchRef
-	for _, part := range strings.Split(word, "+") {
+	for part := range strings.SplitSeq(word, "+") {
 		m := batchForm.FindStringSubmatch(part)
 		if m == nil {
 			return nil, fmt.Errorf("invalid batch %s", part)
@@ -196,7 +196,7 @@ func (r *batchRef) parseFields(braces string) error {
 	if braces == "" {
 		return nil
 	}
-	for _, field := range strings.Split(braces, ",") {
+	for field := range strings.SplitSeq(braces, ",") {
 		name, value, _ := strings.Cut(field, "=")
 		if name == "crc" && value == "bad" {
 			r.corrupt = true
@@ -312,7 +312,7 @@ func (p *Play) producingID(ctx context.Context, named, owner string) (*string, e
 			return nil, nil
 		}
 		if owner == nobody {
-			return kmsg.StringPtr(p.prefix + "nobody"), nil
+			return new(p.prefix + "nobody"), nil
 		}
 		named = owner
 	}

@@ -121,7 +121,7 @@ func parseShareFetch(words []string) (Action, error) {
 			return "", err
 		}
 		req := kmsg.NewPtrShareFetchRequest()
-		req.Version, req.GroupID, req.MemberID = p.version(req.Key(), -1), &group, kmsg.StringPtr(memberName(s.member))
+		req.Version, req.GroupID, req.MemberID = p.version(req.Key(), -1), &group, new(memberName(s.member))
 		req.ShareSessionEpoch, req.MaxRecords, req.BatchSize = s.epoch, int32(most), 500
 		req.MaxWaitMillis, req.MinBytes, req.MaxBytes = 500, 1, 1<<20
 		topic, part := kmsg.NewShareFetchRequestTopic(), kmsg.NewShareFetchRequestTopicPartition()
@@ -186,7 +186,7 @@ func parseShareAcknowledge(words []string) (Action, error) {
 			return "", err
 		}
 		req := kmsg.NewPtrShareAcknowledgeRequest()
-		req.Version, req.GroupID, req.MemberID, req.ShareSessionEpoch = p.version(req.Key(), -1), &group, kmsg.StringPtr(memberName(s.member)), s.epoch
+		req.Version, req.GroupID, req.MemberID, req.ShareSessionEpoch = p.version(req.Key(), -1), &group, new(memberName(s.member)), s.epoch
 		if len(part.AcknowledgementBatches) > 0 {
 			topic, named := kmsg.NewShareAcknowledgeRequestTopic(), part
 			named.Partition = log.partition

@@ -31,9 +31,7 @@ func newCluster(t *testing.T, properties map[string]string) *cluster {
 		"transaction.state.log.num.partitions": "3", "transaction.state.log.replication.factor": "1",
 		"group.initial.rebalance.delay.ms": "0",
 	}
-	for name, value := range properties {
-		all[name] = value
-	}
+	maps.Copy(all, properties)
 	started, err := simbroker.Start(simbroker.Config{
 		Brokers: 3, Properties: all, Clock: simbroker.Simulated(time.UnixMilli(1_700_000_000_000)),
 	})

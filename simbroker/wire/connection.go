@@ -135,8 +135,7 @@ func (c *connection) secure() bool {
 	}
 	secured := c.socket.(*tls.Conn)
 	if err := secured.HandshakeContext(context.Background()); err != nil {
-		var clear tls.RecordHeaderError
-		if errors.As(err, &clear) {
+		if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
 			c.raw.Write(notTLS) // a client that has gone does not matter
 		}
 		c.close(false)

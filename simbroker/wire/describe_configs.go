@@ -56,7 +56,7 @@ func (c *call) describeConfigs(req *kmsg.DescribeConfigsRequest) {
 		for _, e := range entries {
 			config := describedConfig(e, req.IncludeSynonyms)
 			if d, ok := property.Lookup(resourceTypes[r.ResourceType], e.Name); ok && req.IncludeDocumentation {
-				config.Documentation = kmsg.StringPtr(d.Documentation())
+				config.Documentation = new(d.Documentation())
 			}
 			received.Configs = append(received.Configs, config)
 		}

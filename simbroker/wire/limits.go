@@ -24,12 +24,12 @@ type Limits struct {
 func PerIP(all int, overrides []string) func(address string) int {
 	own := make(map[string]int)
 	for _, o := range overrides {
-		i := strings.LastIndexByte(o, ':')
-		if i < 0 {
+		address, connections, found := strings.CutLast(o, ":")
+		if !found {
 			continue // the property's validation rules this out
 		}
-		n, _ := strconv.Atoi(strings.TrimSpace(o[i+1:]))
-		host := strings.Trim(strings.TrimSpace(o[:i]), "[]")
+		n, _ := strconv.Atoi(strings.TrimSpace(connections))
+		host := strings.Trim(strings.TrimSpace(address), "[]")
 		if host == "localhost" {
 			own["127.0.0.1"], own["::1"] = n, n
 			continue

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
@@ -100,9 +101,9 @@ func distinguishedName(der []byte) (string, error) {
 		return "", fmt.Errorf("name of a certificate: %w", err)
 	}
 	var written []string
-	for i := len(parts) - 1; i >= 0; i-- {
+	for _, part := range slices.Backward(parts) {
 		var attributes []string
-		for _, a := range parts[i] {
+		for _, a := range part {
 			var text string
 			_, err := asn1.Unmarshal(a.Value.FullBytes, &text)
 			if name := attributeNames[a.Type.String()]; name != "" && err == nil {

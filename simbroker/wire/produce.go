@@ -161,8 +161,7 @@ func (a *produceReply) partition(at place) *kmsg.ProduceResponseTopicPartition {
 func (a *produceReply) fail(at place, err error) {
 	p := a.partition(at)
 	p.ErrorCode, p.ErrorMessage = codeOf(err), messageOf(err)
-	var refused *commitlog.RecordErrors
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*commitlog.RecordErrors](err); ok {
 		for _, r := range refused.Records {
 			p.ErrorRecords = append(p.ErrorRecords, kmsg.ProduceResponseTopicPartitionErrorRecord{RelativeOffset: r.Index, ErrorMessage: &r.Message})
 		}

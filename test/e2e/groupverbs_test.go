@@ -364,7 +364,7 @@ func (s *stage) acquire(ctx context.Context, p *scenario.Play, words []string) (
 		s.sessions[group], s.topicIDs[topic] = session, id
 	}
 	req := kmsg.NewPtrShareFetchRequest()
-	req.Version, req.GroupID, req.MemberID, req.ShareSessionEpoch = 1, &group, kmsg.StringPtr(memberID), session.epoch
+	req.Version, req.GroupID, req.MemberID, req.ShareSessionEpoch = 1, &group, new(memberID), session.epoch
 	req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.MaxRecords, req.BatchSize = 200, 1, 1<<20, 100, 100
 	t := kmsg.NewShareFetchRequestTopic()
 	t.TopicID = s.topicIDs[topic]
@@ -411,7 +411,7 @@ func (s *stage) acknowledge(ctx context.Context, p *scenario.Play, words []strin
 	}
 	batch.AcknowledgeTypes = []int8{1} // accept
 	req := kmsg.NewPtrShareAcknowledgeRequest()
-	req.Version, req.GroupID, req.MemberID, req.ShareSessionEpoch = 1, &group, kmsg.StringPtr(memberID), session.epoch
+	req.Version, req.GroupID, req.MemberID, req.ShareSessionEpoch = 1, &group, new(memberID), session.epoch
 	t := kmsg.NewShareAcknowledgeRequestTopic()
 	t.TopicID = s.topicIDs[topic]
 	part := kmsg.NewShareAcknowledgeRequestTopicPartition()
@@ -463,7 +463,7 @@ func (s *stage) joinStreams(ctx context.Context, p *scenario.Play, words []strin
 		return req
 	}
 	first := beat(0).(*kmsg.StreamsGroupHeartbeatRequest)
-	first.RebalanceTimeoutMillis, first.ProcessID = 30_000, kmsg.StringPtr("p")
+	first.RebalanceTimeoutMillis, first.ProcessID = 30_000, new("p")
 	first.ActiveTasks, first.StandbyTasks, first.WarmupTasks = []kmsg.TaskIDs{}, []kmsg.TaskIDs{}, []kmsg.TaskIDs{}
 	first.ClientTags = []kmsg.StreamsGroupHeartbeatRequestClientTag{}
 	sub := kmsg.NewStreamsGroupHeartbeatRequestTopologySubtopology()

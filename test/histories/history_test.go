@@ -433,10 +433,8 @@ func (h *history) readLog(c *client, at partition) bool {
 
 // judgePipeline compares the pipeline's input and output topics.
 func (h *history) judgePipeline(c *client) {
-	for _, at := range all(inputTopic, outputTopic) {
-		if h.ledger.Loose(at) {
-			return
-		}
+	if slices.ContainsFunc(all(inputTopic, outputTopic), h.ledger.Loose) {
+		return
 	}
 	var committed map[partition]int64
 	c.until("reads the pipeline's commits", func() bool {

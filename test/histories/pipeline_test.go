@@ -153,7 +153,7 @@ func (p *pipeline) joinGroup() error {
 func (p *pipeline) sync(joined *kmsg.JoinGroupResponse) error {
 	req := kmsg.NewPtrSyncGroupRequest()
 	req.Group, req.MemberID, req.Generation = pipelineGroup, p.member, p.generation
-	req.ProtocolType, req.Protocol = kmsg.StringPtr("consumer"), kmsg.StringPtr("range")
+	req.ProtocolType, req.Protocol = new("consumer"), new("range")
 	if joined.LeaderID == p.member {
 		members := slices.Clone(joined.Members)
 		slices.SortFunc(members, func(a, b kmsg.JoinGroupResponseMember) int { return cmp.Compare(a.MemberID, b.MemberID) })

@@ -114,7 +114,7 @@ func (s *story) feed(workloads []workload) {
 	admin := kadm.NewClient(client)
 	var inputs []string
 	for _, w := range workloads {
-		for _, topic := range strings.Fields(w.input + " " + w.output) {
+		for topic := range strings.FieldsSeq(w.input + " " + w.output) {
 			if _, err := admin.CreateTopic(ctx, partitions, 1, nil, topic); err != nil {
 				s.t.Fatal(err)
 			}

@@ -43,7 +43,7 @@ func Scenarios() ([]*scenario.Scenario, error) {
 // Properties returns the broker properties for the litmus tests.
 func Properties() map[string]string {
 	properties := map[string]string{}
-	for _, line := range strings.Split(serverProperties, "\n") {
+	for line := range strings.SplitSeq(serverProperties, "\n") {
 		line = strings.TrimSpace(line)
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue

@@ -75,8 +75,8 @@ func (l *ledger) open(a Act) *transaction {
 }
 
 func (l *ledger) complete(id string, number int, at moment) {
-	for i := len(l.all) - 1; i >= 0; i-- {
-		if t := l.all[i]; t.id == id && t.number == number && !t.markerOnly {
+	for _, t := range slices.Backward(l.all) {
+		if t.id == id && t.number == number && !t.markerOnly {
 			t.end.late = min(t.end.late, at)
 			return
 		}

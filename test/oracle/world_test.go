@@ -3,6 +3,7 @@ package oracle
 import (
 	"container/heap"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -363,9 +364,7 @@ func (r *reader) sweep(at time.Duration, change func(map[int]*reading)) Scrape {
 		for index, x := range now {
 			c := *x
 			c.commits = map[string]int64{}
-			for g, v := range x.commits {
-				c.commits[g] = v
-			}
+			maps.Copy(c.commits, x.commits)
 			shown[index] = &c
 		}
 		change(shown)

@@ -10,7 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/simbroker/commitlog"
 )
 
-var mine = kmsg.StringPtr("mine")
+var mine = new("mine")
 
 // nobodyReads is an ACL for a user that does not exist.
 var nobodyReads = kmsg.CreateACLsRequestCreation{
@@ -182,7 +182,7 @@ var table = []row{
 		send: func(*world) kmsg.Request {
 			req := kmsg.NewPtrSyncGroupRequest()
 			req.Group, req.MemberID, req.Generation = "g", "nobody", 1
-			req.ProtocolType, req.Protocol = kmsg.StringPtr("consumer"), kmsg.StringPtr("range")
+			req.ProtocolType, req.Protocol = new("consumer"), new("range")
 			return req
 		},
 		want: []response{{"", "30"}, {"READ group g", "25"}},
@@ -275,7 +275,7 @@ var table = []row{
 		name: "of a transactional id",
 		send: func(*world) kmsg.Request {
 			req := kmsg.NewPtrInitProducerIDRequest()
-			req.TransactionalID, req.TransactionTimeoutMillis = kmsg.StringPtr("new"), 60000
+			req.TransactionalID, req.TransactionTimeoutMillis = new("new"), 60000
 			return req
 		},
 		want: []response{{"", "53"}, {"DESCRIBE id new", "53"}, {"WRITE id new", "0"}},
@@ -441,8 +441,8 @@ var table = []row{
 		send: func(*world) kmsg.Request {
 			req := kmsg.NewPtrDeleteACLsRequest()
 			f := kmsg.DeleteACLsRequestFilter{
-				ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: kmsg.StringPtr("new"), ResourcePatternType: kmsg.ACLResourcePatternTypeMatch,
-				Principal: kmsg.StringPtr("User:twice"), Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
+				ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: new("new"), ResourcePatternType: kmsg.ACLResourcePatternTypeMatch,
+				Principal: new("User:twice"), Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
 			}
 			unknown := f
 			unknown.Operation = 99
@@ -463,7 +463,7 @@ var table = []row{
 			req := kmsg.NewPtrDeleteACLsRequest()
 			req.Filters = []kmsg.DeleteACLsRequestFilter{{
 				ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
-				Principal: kmsg.StringPtr("User:absent"), Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
+				Principal: new("User:absent"), Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
 			}}
 			return req
 		},
@@ -918,7 +918,7 @@ var table = []row{
 	{
 		send: func(w *world) kmsg.Request {
 			req := kmsg.NewPtrShareFetchRequest()
-			req.GroupID, req.MemberID = kmsg.StringPtr("shared"), kmsg.StringPtr("AAAAAAAAAAAAAAAAAAAAAA")
+			req.GroupID, req.MemberID = new("shared"), new("AAAAAAAAAAAAAAAAAAAAAA")
 			req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.MaxRecords = 100, 1, 1000, 1
 			req.Topics = []kmsg.ShareFetchRequestTopic{{TopicID: w.ids["orders"], Partitions: []kmsg.ShareFetchRequestTopicPartition{{}}}}
 			return req
@@ -929,7 +929,7 @@ var table = []row{
 		name: "without a session",
 		send: func(*world) kmsg.Request {
 			req := kmsg.NewPtrShareAcknowledgeRequest()
-			req.GroupID, req.MemberID = kmsg.StringPtr("shared"), kmsg.StringPtr("BBBBBBBBBBBBBBBBBBBBBB")
+			req.GroupID, req.MemberID = new("shared"), new("BBBBBBBBBBBBBBBBBBBBBB")
 			return req
 		},
 		want: []response{{"", "30"}, {"READ group shared", "123"}},
@@ -937,7 +937,7 @@ var table = []row{
 	{
 		send: func(*world) kmsg.Request {
 			req := kmsg.NewPtrStreamsGroupHeartbeatRequest()
-			req.Group, req.MemberID, req.RebalanceTimeoutMillis, req.ProcessID = "streaming", "AAAAAAAAAAAAAAAAAAAAAA", 10000, kmsg.StringPtr("p")
+			req.Group, req.MemberID, req.RebalanceTimeoutMillis, req.ProcessID = "streaming", "AAAAAAAAAAAAAAAAAAAAAA", 10000, new("p")
 			req.ActiveTasks, req.StandbyTasks, req.WarmupTasks = []kmsg.TaskIDs{}, []kmsg.TaskIDs{}, []kmsg.TaskIDs{}
 			req.Topology = &kmsg.StreamsGroupHeartbeatRequestTopology{
 				Subtopologies: []kmsg.StreamsGroupHeartbeatRequestTopologySubtopology{{SubtopologyID: "0", SourceTopics: []string{"orders"}}},

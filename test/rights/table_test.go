@@ -82,7 +82,7 @@ func play(t *testing.T, w *world) {
 			}
 			for _, a := range r.want {
 				if a.acl != "" {
-					for _, acl := range strings.Split(a.acl, ", ") {
+					for acl := range strings.SplitSeq(a.acl, ", ") {
 						w.grant(userOf(i), acl)
 					}
 				}
@@ -166,7 +166,7 @@ func metadata(names ...string) *kmsg.MetadataRequest {
 	}
 	req.Topics = []kmsg.MetadataRequestTopic{}
 	for _, name := range names {
-		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: kmsg.StringPtr(name)})
+		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: new(name)})
 	}
 	return req
 }

@@ -9,6 +9,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
+	"maps"
 	"math/big"
 	"net/http"
 	"net/url"
@@ -153,9 +154,7 @@ func (i *Issuer) fill(claims map[string]any) map[string]any {
 	now := time.Now()
 	all := map[string]any{"iat": now.Unix(), "exp": now.Add(i.Lifetime).Unix()}
 	for _, part := range []map[string]any{claims, i.Claims} {
-		for name, value := range part {
-			all[name] = value
-		}
+		maps.Copy(all, part)
 	}
 	return all
 }

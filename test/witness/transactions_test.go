@@ -22,7 +22,7 @@ func TestAbortOfUnacknowledgedTransaction(t *testing.T) {
 	exchange := func(second int, req kmsg.Request, resp kmsg.Response) step {
 		return func(w *witness.Witness) { w.Exchange(at(second), at(second).Add(time.Millisecond), req, resp) }
 	}
-	initRequest := &kmsg.InitProducerIDRequest{TransactionalID: kmsg.StringPtr("id"), TransactionTimeoutMillis: 600_000}
+	initRequest := &kmsg.InitProducerIDRequest{TransactionalID: new("id"), TransactionTimeoutMillis: 600_000}
 	initialized := &kmsg.InitProducerIDResponse{ProducerID: 7}
 	addRequest := &kmsg.AddPartitionsToTxnRequest{Version: 3, ProducerID: 7,
 		Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "t", Partitions: []int32{0}}}}

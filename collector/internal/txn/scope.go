@@ -83,7 +83,7 @@ func (s *Scope) Inherit(writers Writers) {
 func (s *Scope) listRequest() *kmsg.ListTransactionsRequest {
 	req := kmsg.NewPtrListTransactionsRequest()
 	if s != nil && !s.patternRejected.Load() {
-		req.TransactionalIDPattern = kmsg.StringPtr(s.pattern.String() + "|" + lag.IntentPrefix + ".*")
+		req.TransactionalIDPattern = new(s.pattern.String() + "|" + lag.IntentPrefix + ".*")
 	}
 	return req
 }

@@ -90,8 +90,8 @@ func auditResults() string {
 // yesOrNo shows 1 and 0 as words.
 var yesOrNo = []dashboard.DynamicConfigValue{
 	{Id: "mappings", Value: []dashboard.ValueMap{{Type: dashboard.MappingTypeValueToText, Options: map[string]dashboard.ValueMappingResult{
-		"1": {Text: cog.ToPtr("yes"), Color: cog.ToPtr(good), Index: cog.ToPtr(int32(0))},
-		"0": {Text: cog.ToPtr("no"), Color: cog.ToPtr(bad), Index: cog.ToPtr(int32(1))},
+		"1": {Text: new("yes"), Color: new(good), Index: new(int32(0))},
+		"0": {Text: new("no"), Color: new(bad), Index: new(int32(1))},
 	}}}},
 	{Id: "custom.cellOptions", Value: map[string]string{"type": "color-text"}},
 }

@@ -201,7 +201,7 @@ func (l layout) encode() ([]byte, error) {
 }
 
 // source is the data source that the variable selects.
-var source = common.DataSourceRef{Type: cog.ToPtr("prometheus"), Uid: cog.ToPtr("${datasource}")}
+var source = common.DataSourceRef{Type: new("prometheus"), Uid: new("${datasource}")}
 
 // variables returns the selectors above the panels. Each depends only on earlier
 // ones. All is ".*", which also matches series without the label and stays short.
@@ -213,12 +213,12 @@ func variables() []cog.Builder[dashboard.VariableModel] {
 		}
 		return dashboard.NewQueryVariableBuilder(name).Regex(pattern).Label(label).Description(description).
 			Datasource(source).
-			Query(dashboard.StringOrMap{String: cog.ToPtr(values)}).
+			Query(dashboard.StringOrMap{String: new(values)}).
 			Refresh(dashboard.VariableRefreshOnTimeRangeChanged).
 			Sort(dashboard.VariableSortNaturalAsc).
 			Multi(true).IncludeAll(true).AllValue(".*").
 			Current(dashboard.VariableOption{
-				Selected: cog.ToPtr(true),
+				Selected: new(true),
 				Text:     dashboard.StringOrArrayOfString{ArrayOfString: []string{"All"}},
 				Value:    dashboard.StringOrArrayOfString{ArrayOfString: []string{"$__all"}},
 			})

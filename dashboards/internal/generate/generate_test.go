@@ -143,7 +143,7 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 					}
 					continue
 				}
-				for _, alternative := range strings.Split(value, "|") {
+				for alternative := range strings.SplitSeq(value, "|") {
 					if alternative != "" && !slices.Contains(values[label], alternative) {
 						t.Errorf("%s selects %s=%q, which is not among %v", q.panel, label, alternative, values[label])
 					}

@@ -239,7 +239,7 @@ func columns(title, page, description string, width, height uint32, sortBy strin
 func inColours(colours map[string]string) []dashboard.DynamicConfigValue {
 	options := make(map[string]dashboard.ValueMappingResult)
 	for i, word := range slices.Sorted(maps.Keys(colours)) {
-		options[word] = dashboard.ValueMappingResult{Color: cog.ToPtr(colours[word]), Index: cog.ToPtr(int32(i))}
+		options[word] = dashboard.ValueMappingResult{Color: new(colours[word]), Index: new(int32(i))}
 	}
 	return []dashboard.DynamicConfigValue{
 		{Id: "mappings", Value: []dashboard.ValueMap{{Type: dashboard.MappingTypeValueToText, Options: options}}},
@@ -250,7 +250,7 @@ func inColours(colours map[string]string) []dashboard.DynamicConfigValue {
 // instead displays one cell value as another.
 func instead(word, shown string) []dashboard.DynamicConfigValue {
 	return []dashboard.DynamicConfigValue{{Id: "mappings", Value: []dashboard.ValueMap{{
-		Type: dashboard.MappingTypeValueToText, Options: map[string]dashboard.ValueMappingResult{word: {Text: &shown, Index: cog.ToPtr(int32(0))}},
+		Type: dashboard.MappingTypeValueToText, Options: map[string]dashboard.ValueMappingResult{word: {Text: &shown, Index: new(int32(0))}},
 	}}}}
 }
 

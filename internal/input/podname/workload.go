@@ -18,8 +18,8 @@ func Workload(pod, templateHash, templateGeneration string) string {
 	}
 	// The cut can have removed the end of the hash.
 	prefix = strings.TrimSuffix(prefix, "-")
-	if at := strings.LastIndex(prefix, "-"); at > 0 && templateHash != "" && strings.HasPrefix(templateHash, prefix[at+1:]) {
-		return "deployment/" + prefix[:at]
+	if name, hash, found := strings.CutLast(prefix, "-"); found && name != "" && templateHash != "" && strings.HasPrefix(templateHash, hash) {
+		return "deployment/" + name
 	}
 	return pod
 }

@@ -1,6 +1,9 @@
 package acl
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Config holds a broker's authorizer properties.
 type Config struct {
@@ -70,12 +73,7 @@ func (a *Authorizer) Allows(c Client, op Operation, kind ResourceType, name stri
 }
 
 func (a *Authorizer) isSuper(principal string) bool {
-	for _, super := range a.cfg.SuperUsers {
-		if super == principal {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(a.cfg.SuperUsers, principal)
 }
 
 // about yields the bindings whose patterns match a resource.
@@ -187,7 +185,7 @@ func (a *Authorizer) Operations(c Client, kind ResourceType, name string) []Oper
 // The error names the invalid principal.
 func ParseSuperUsers(value string) ([]string, error) {
 	var users []string
-	for _, user := range strings.Split(value, ";") {
+	for user := range strings.SplitSeq(value, ";") {
 		user = strings.TrimSpace(user)
 		if user == "" {
 			continue

@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"slices"
+
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/acl"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/simbroker/property"
@@ -22,11 +24,9 @@ func (m *metadata) Image() *Image { return m.image }
 
 // Subscribe sends a broker a snapshot, and from then on every update.
 func (m *metadata) Subscribe(id kafka.BrokerID) {
-	for _, known := range m.receives {
-		if known == id {
-			m.publish(id, m.image.snapshot())
-			return
-		}
+	if slices.Contains(m.receives, id) {
+		m.publish(id, m.image.snapshot())
+		return
 	}
 	m.receives = append(m.receives, id)
 	m.publish(id, m.image.snapshot())

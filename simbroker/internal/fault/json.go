@@ -125,8 +125,7 @@ func Parse(data []byte) (Fault, error) {
 
 // syntaxPosition describes a JSON syntax error. It returns "" for any other error.
 func syntaxPosition(err error) string {
-	var syntax *json.SyntaxError
-	if errors.As(err, &syntax) {
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return fmt.Sprintf(" (%v, at byte %d)", syntax, syntax.Offset)
 	}
 	return ""

@@ -41,7 +41,7 @@ func (l *Listener) parseSecurity(config *property.Config) error {
 	}
 	l.saslMaxBytes = int32(n)
 	l.sessions = make(map[sasl.Mechanism]time.Duration)
-	for _, text := range strings.Split(scope.text("sasl.enabled.mechanisms"), ",") {
+	for text := range strings.SplitSeq(scope.text("sasl.enabled.mechanisms"), ",") {
 		m := sasl.Mechanism(strings.TrimSpace(text))
 		if !m.Known() {
 			return fmt.Errorf("sasl.enabled.mechanisms: listener %s: unsupported mechanism %s; expected one or more of %v", l.Name, m, sasl.Mechanisms())
@@ -132,7 +132,7 @@ func tokenValidator(scope scope, prefix string, options map[string]string) (sasl
 		Keys: keys, SubjectClaim: text("sasl.oauthbearer.sub.claim.name"),
 		Issuer: text("sasl.oauthbearer.expected.issuer"), Skew: time.Duration(skew) * time.Second,
 	}
-	for _, audience := range strings.Split(text("sasl.oauthbearer.expected.audience"), ",") {
+	for audience := range strings.SplitSeq(text("sasl.oauthbearer.expected.audience"), ",") {
 		audience = strings.TrimSpace(audience)
 		if audience != "" {
 			validator.Audience = append(validator.Audience, audience)

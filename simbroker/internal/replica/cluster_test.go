@@ -290,8 +290,7 @@ func (c *cluster) send(r ProduceRequest) string {
 	c.await("an answer to Produce", func() bool { return got != nil })
 	var s []string
 	for _, p := range got.Partitions {
-		var name kafka.Error
-		if errors.As(p.Err, &name) { // some errors have their own message
+		if name, ok := errors.AsType[kafka.Error](p.Err); ok { // some errors have their own message
 			p.Err = name
 		}
 		switch {

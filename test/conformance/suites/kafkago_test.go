@@ -94,8 +94,7 @@ func said(err error) string {
 	if err == nil {
 		return "ok"
 	}
-	var coded kafkago.Error
-	if errors.As(err, &coded) {
+	if coded, ok := errors.AsType[kafkago.Error](err); ok {
 		return coded.Title()
 	}
 	return err.Error()

@@ -307,7 +307,7 @@ func commandsOfTheExamples(t *testing.T, d *workstation) {
 		for _, c := range commands {
 			d.must(t, folder, c[1], own)
 		}
-		for _, deployment := range strings.Fields(d.must(t, ".", "kubectl get deployments --output name", own)) {
+		for deployment := range strings.FieldsSeq(d.must(t, ".", "kubectl get deployments --output name", own)) {
 			d.pod(t, namespace, strings.TrimPrefix(deployment, "deployment.apps/"))
 		}
 	}

@@ -156,7 +156,7 @@ type object map[string]any
 func objects(t *testing.T, text string) map[string]object {
 	t.Helper()
 	all := make(map[string]object)
-	for _, document := range strings.Split("\n"+text, "\n---\n") {
+	for document := range strings.SplitSeq("\n"+text, "\n---\n") {
 		var o object
 		if err := yaml.UnmarshalStrict([]byte(document), &o); err != nil {
 			t.Fatalf("%v\n%s", err, document)

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509/pkix"
 	"fmt"
+	"maps"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -189,9 +190,7 @@ func (w *world) simulate(t *testing.T, config simbroker.Config) *simbroker.Clust
 	t.Helper()
 	keys := certificates.WriteFile(t, w.dir, "keys.json", w.issuer.Keys())
 	properties := w.simulatedProperties("file://" + keys)
-	for name, value := range config.Properties {
-		properties[name] = value
-	}
+	maps.Copy(properties, config.Properties)
 	config.Properties, config.ListenAddress = properties, "127.0.0.1:0"
 	for _, m := range []simsasl.Mechanism{simsasl.ScramSHA256, simsasl.ScramSHA512} {
 		config.Users = append(config.Users, simsasl.NewUser{Mechanism: m, Name: scramUser, Password: w.secrets["scram"], Iterations: 4096})

@@ -78,7 +78,7 @@ func TestTargetsDeclareTheirNeeds(t *testing.T) {
 			t.Errorf(`%s: write its first line as "%[1]s: ## Description. Needs: a, b."`, target.name)
 		}
 		_, needs, _ := strings.Cut(target.help, " Needs: ")
-		for _, need := range strings.Fields(needs) {
+		for need := range strings.FieldsSeq(needs) {
 			need = strings.TrimRight(need, ",.")
 			if !strings.Contains(known, "\nneed_"+need+"()") {
 				t.Errorf("%s needs %s, which .ci/needs does not define", target.name, need)

@@ -29,7 +29,7 @@ var assignment = regexp.MustCompile(`^[A-Z_]+=\S+$`)
 
 // program returns the program that text runs, if text is a command line.
 func program(text string) string {
-	for _, word := range strings.Fields(text) {
+	for word := range strings.FieldsSeq(text) {
 		if !assignment.MatchString(word) {
 			return path.Base(word)
 		}

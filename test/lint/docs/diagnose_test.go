@@ -51,8 +51,7 @@ func TestReportFieldsAreDocumented(t *testing.T) {
 		}
 		seen[title] = true
 		var fields []string
-		for i := range of.NumField() {
-			field := of.Field(i)
+		for field := range of.Fields() {
 			if !field.IsExported() {
 				continue
 			}

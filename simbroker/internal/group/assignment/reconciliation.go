@@ -1,6 +1,8 @@
 package assignment
 
 import (
+	"maps"
+
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/group"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
@@ -74,9 +76,7 @@ func (r Reconciliation[P]) holds(things map[P]int32) bool {
 // without waiting for a new target.
 func (r Reconciliation[P]) unsubscribe() Holding[P] {
 	keeps, revoking := make(map[P]int32), make(map[P]int32)
-	for p, since := range r.Has.Revoking {
-		revoking[p] = since
-	}
+	maps.Copy(revoking, r.Has.Revoking)
 	for p, since := range r.Has.Assigned {
 		if r.Subscribed(p) {
 			keeps[p] = since

@@ -58,7 +58,7 @@ func TestAssignmentWithoutMembers(t *testing.T) {
 func tasksOf(t *testing.T, list string) map[task]bool {
 	t.Helper()
 	tasks := make(map[task]bool)
-	for _, word := range strings.Fields(list) {
+	for word := range strings.FieldsSeq(list) {
 		if word == "-" {
 			continue
 		}
