@@ -122,28 +122,18 @@ func (r reader) hasOffset(partition int32) bool {
 // Without a committed offset, that is the log start offset. The group may skip those records because of
 // auto.offset.reset, but Kafka does not show that setting.
 func (r reader) next(p *lag.PartitionView, row *lag.GroupPartitionView, readable lag.Offset) lag.Offset {
+	if start, possible := r.group.UnacknowledgedFrom(r.topic, row, p); possible {
+		return start
+	}
 	position := max(value(row.Committed), value(p.LogStart))
 	nothingToRead := row.State != "" && !row.HasUnread
-	switch start := max(r.shareStart(p.Number), value(p.LogStart)); {
-	case r.group.Type == lag.ShareGroup && start < position && position < readable:
-		return start // what lies at the position says nothing about the records below it
+	switch {
 	case nothingToRead && row.Committed.IsKnown():
 		return max(position+lag.Offset(row.Empty), readable)
 	case nothingToRead && !r.readsUncommitted(): // lag judges a row without a commit as read_committed
 		return value(p.LastStable)
 	}
 	return position + lag.Offset(row.Empty)
-}
-
-// shareStart returns a share group's start offset. Its position in a view can be higher, because members
-// acknowledge records in any order.
-func (r reader) shareStart(partition int32) lag.Offset {
-	for _, share := range r.group.Shares {
-		if share.Topic == r.topic.Topic && share.Partition == partition {
-			return value(share.Start)
-		}
-	}
-	return 0
 }
 
 // loss returns the cause, if any, for offsets that were deleted before the group committed them. Most clients

@@ -160,8 +160,20 @@ func (d decision) ofPartition(t *lag.GroupTopicView, row *lag.GroupPartitionView
 		return Unknown
 	case held == Met && mayBeLate:
 		return Unknown
+	case value(unread.Offsets) == 0 && d.mayHaveReleased(t, row, p):
+		return Unknown
 	}
 	return held
+}
+
+// mayHaveReleased reports whether a share group may have left a record below its position for longer than the
+// objective's age. A working member soon acknowledges a marker, which leaves no lag and so no doubt.
+func (d decision) mayHaveReleased(t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView) bool {
+	if d.objective.Age == 0 || d.group.Running && row.UnchangedFor <= d.objective.Age {
+		return false
+	}
+	_, possible := d.group.UnacknowledgedFrom(t, row, p)
+	return possible
 }
 
 // ofOpenTransaction judges the records behind a partition's open transaction, if it has one.
