@@ -129,9 +129,10 @@ func TestAnAutoscalerWaitsForNoPage(t *testing.T) {
 	}
 }
 
+// On a reused connection, net/http reads up to 8 KiB beyond the limit.
 func TestOversizedRequestIsRefused(t *testing.T) {
 	address, _ := serve(t, http.NotFoundHandler(), "")
-	for size, want := range map[int]int{60 << 10: http.StatusNotFound, 70 << 10: http.StatusRequestHeaderFieldsTooLarge} {
+	for size, want := range map[int]int{60 << 10: http.StatusNotFound, 80 << 10: http.StatusRequestHeaderFieldsTooLarge} {
 		response, err := http.Get("http://" + address + "/?q=" + strings.Repeat("a", size))
 		if err != nil {
 			t.Fatal(err)

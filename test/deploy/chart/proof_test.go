@@ -85,7 +85,7 @@ func TestASharedOrUnusedClaimIsRefused(t *testing.T) {
 		inEntry: "transactions.proof_directory would keep the proof outside",
 		`env: [{name: LSO_EXPORTER_TRANSACTIONS_PROOF_DIRECTORY, value: /own}]`: "remove it from env",
 		`volumeMounts: [{name: own, mountPath: /var/lib/lso-exporter/}]`:        "remove that path from volumeMounts",
-		`persistence: {size: 100m}`:                                             "at '/persistence/size'",
+		`persistence: {size: 100m}`: "at '/persistence/size'",
 	} {
 		refused(t, values, standalone, []string{minimal, persistence, values}, []string{says})
 	}
