@@ -1,8 +1,11 @@
 package lag
 
-// sharePosition is the start offset that Kafka reports for a share group, and the offset that the group
-// reads next.
-type sharePosition struct{ start, next Offset }
+// sharePosition is the start offset and the lag that Kafka reports for a share group, and the offset that
+// the group reads next.
+type sharePosition struct {
+	start, next Offset
+	lag         Count
+}
 
 // advance returns the position after a sweep. m is the previous position, if known.
 //
@@ -10,11 +13,15 @@ type sharePosition struct{ start, next Offset }
 // minus the lag is therefore the better position. The lag is read after the high watermark, so that
 // difference varies while records arrive. The difference counts only when the group is known to have moved.
 func (m sharePosition) advance(known bool, p SharePartition, highWatermark Optional[Offset]) sharePosition {
-	now := sharePosition{p.Start.value, p.Start.value}
-	if known && now.start >= m.start { // otherwise the group was reset
+	now := sharePosition{p.Start.value, p.Start.value, p.Lag.value}
+	end, read := highWatermark.Get()
+	// A reset can leave the start offset as it was. The previous lag was read before this high watermark, so
+	// their difference is the highest position that the group can have had then.
+	wasReset := now.start < m.start || read && m.next > end-Offset(m.lag)
+	known = known && !wasReset
+	if known {
 		now.next = max(now.next, m.next)
 	}
-	end, read := highWatermark.Get()
 	if !read {
 		return now
 	}

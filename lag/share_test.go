@@ -19,6 +19,8 @@ func TestSharePosition(t *testing.T) {
 		"it moves on":                                 {[]sweep{{0, 10, 9}, {4, 10, 3}}, 7},
 		"it never moves back":                         {[]sweep{{0, 10, 0}, {4, 12, 5}}, 10},
 		"unless it is reset":                          {[]sweep{{8, 10, 0}, {2, 10, 8}}, 2},
+		"also to its old start offset":                {[]sweep{{0, 10, 0}, {0, 10, 10}, {0, 10, 10}}, 0},
+		"a record arrives between the two reads":      {[]sweep{{0, 10, 0}, {0, 10, 1}, {0, 11, 1}}, 10},
 		"the start offset is read after the end":      {[]sweep{{12, 10, 0}}, 10},
 	} {
 		var m sharePosition
