@@ -39,6 +39,7 @@ type decision struct {
 	objective condition.Objective
 	holds     holds
 	leftovers leftovers
+	shares    shares
 }
 
 // ofGroup returns the group's result. hasPartitions is false if the view shows that the group reads nothing.
@@ -90,6 +91,9 @@ func (d decision) ofTopic(t *lag.GroupTopicView) Result {
 		}
 		unread, mayBeLate := d.withoutLeftover(t, row, p, d.unreadOf(t, i))
 		result = max(result, d.ofPartition(t, row, p, unread, mayBeLate))
+		if d.group.Type == lag.ShareGroup {
+			doubtful = doubtful.plus(d.belowPosition(t, row, p, unread))
+		}
 		switch {
 		case row.Paused:
 			doubtful.add(unread)
@@ -160,20 +164,8 @@ func (d decision) ofPartition(t *lag.GroupTopicView, row *lag.GroupPartitionView
 		return Unknown
 	case held == Met && mayBeLate:
 		return Unknown
-	case value(unread.Offsets) == 0 && d.mayHaveReleased(t, row, p):
-		return Unknown
 	}
 	return held
-}
-
-// mayHaveReleased reports whether a share group may have left a record below its position for longer than the
-// objective's age. A working member soon acknowledges a marker, which leaves no lag and so no doubt.
-func (d decision) mayHaveReleased(t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView) bool {
-	if d.objective.Age == 0 || d.group.Running && row.UnchangedFor <= d.objective.Age {
-		return false
-	}
-	_, possible := d.group.UnacknowledgedFrom(t, row, p)
-	return possible
 }
 
 // ofOpenTransaction judges the records behind a partition's open transaction, if it has one.

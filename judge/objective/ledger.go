@@ -47,6 +47,7 @@ type followed struct {
 	missingFor  time.Duration
 	opened      time.Time
 	leftovers   leftovers
+	shares      shares
 }
 
 // NewLedger returns a ledger without accounts.
@@ -97,7 +98,10 @@ func (l *Ledger) follow(view *lag.View) {
 		if f := l.followed[g.Name]; f != nil {
 			f.group, f.missingFor = g, 0
 		} else if o, measured := l.policy(g.Name); measured {
-			l.followed[g.Name] = &followed{Account: Account{Group: g.Name}, objective: o, group: g, opened: view.Ended, leftovers: make(leftovers)}
+			l.followed[g.Name] = &followed{
+				Account: Account{Group: g.Name}, objective: o, group: g, opened: view.Ended,
+				leftovers: make(leftovers), shares: make(shares),
+			}
 		}
 	}
 	for i := range view.Missed {
@@ -120,7 +124,8 @@ func (l *Ledger) count(view *lag.View, f *followed) (inScope bool) {
 		f.missingFor += min(elapsed, view.Lifetime())
 	}
 	f.leftovers.expire(view.Ended.Add(-f.objective.Age))
-	result, hasPartitions := decision{view, f.group, f.objective, l.holds, f.leftovers}.ofGroup()
+	f.shares.expire(view.Ended.Add(-f.objective.Age))
+	result, hasPartitions := decision{view, f.group, f.objective, l.holds, f.leftovers, f.shares}.ofGroup()
 	if !hasPartitions && view.Coverage.Scoped {
 		return false
 	}
