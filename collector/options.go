@@ -121,6 +121,10 @@ type Options struct {
 	// Assigned and TransactionalIDs.
 	Auto *AutoScope
 
+	// ScopeIdentity differs between options whose Assigned or Auto recognize other members. A reload keeps
+	// the partitions of a member that has left only if it stays the same.
+	ScopeIdentity string
+
 	// OnlyGroupTopics limits sweeps to the topics on which the selected groups have had an offset or
 	// an assignment. Unlike a scope, it reads every partition of those topics. It excludes the scopes.
 	OnlyGroupTopics bool

@@ -74,6 +74,9 @@ func (r *Runner) Succeed(client Client, options Options) *Runner {
 	next.sweeper.waiting = r.sweeper.waiting // so that the first sweep has retention deadlines
 	next.sweeper.scope.inherit(&r.sweeper.scope)
 	next.sweeper.handover = r.sweeper.handover
+	if options.ScopeIdentity != r.sweeper.options.ScopeIdentity {
+		next.sweeper.handover.claims = nil
+	}
 	// A position that is kept while the collector is off would later make old records count as new events.
 	if !next.sweeper.options.enabled(TransactionLog) {
 		next.sweeper.handover.log = records.Position{}

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"fmt"
 	"net"
 	"strings"
 
@@ -88,6 +89,7 @@ func collectorOptions(c config.Config) collector.Options {
 		options.TransactionalIDs = c.Scope.TransactionalIDs
 		options.ACLProbeID = config.Filter{Include: c.Scope.TransactionalIDs}.Example()
 	}
+	options.ScopeIdentity = fmt.Sprintf("%v %q %q %q %v", c.Scope.Kind, c.Scope.Host, c.Scope.Pod, c.Scope.PodAtHost, c.Scope.ClientID)
 	return options
 }
 

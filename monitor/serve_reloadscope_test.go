@@ -18,12 +18,13 @@ const reloadedOnSignal = "kafka: {brokers: BROKERS}\nreload: {interval: 0s}\n"
 func TestAReloadKeepsASidecarsPageOnItsDeadConsumer(t *testing.T) {
 	const sidecar = reloadedOnSignal + "scope: {kind: assigned, client_id: pod-a}\n"
 	for name, c := range map[string]struct {
-		change string
-		pages  bool
+		reloaded string
+		pages    bool
 	}{
-		"an objective":          {"alerts: {group_lag: [billing - 15m]}", true},
-		"a setting of sweeps":   {"sweep: {interval: 15s}", true},
-		"the group is left out": {"groups: {exclude: billing}", false},
+		"an objective":          {sidecar + "alerts: {group_lag: [billing - 15m]}", true},
+		"a setting of sweeps":   {sidecar + "sweep: {interval: 15s}", true},
+		"the group is left out": {sidecar + "groups: {exclude: billing}", false},
+		"the pod was another":   {reloadedOnSignal + "scope: {kind: assigned, client_id: pod-b}", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			memnet.Test(t, func(t *testing.T) {
@@ -41,7 +42,7 @@ func TestAReloadKeepsASidecarsPageOnItsDeadConsumer(t *testing.T) {
 				work(15*time.Minute, func() {})
 				r.DueAlert("KafkaGroupStopped", "critical")
 
-				r.Reload(sidecar+c.change, harness.Reloaded)
+				r.Reload(c.reloaded, harness.Reloaded)
 				work(time.Minute, func() {})
 				alerts := r.Alerts("")
 				if got := slices.ContainsFunc(alerts, func(a diagnose.Alert) bool { return a.Name == "KafkaGroupStopped" && a.State == "due" }); got != c.pages {
