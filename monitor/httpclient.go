@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"crypto/x509"
 	"fmt"
 	"net/http"
 	"path/filepath"
@@ -66,7 +67,11 @@ func inlineFiles(settings *promconfig.HTTPClientConfig) error {
 type inliner struct{ err error }
 
 func (r *inliner) tls(c *promconfig.TLSConfig) {
+	caFile := c.CAFile
 	r.text(&c.CAFile, &c.CA)
+	if caFile != "" && r.err == nil && !x509.NewCertPool().AppendCertsFromPEM([]byte(c.CA)) {
+		r.err = fmt.Errorf("%s has no certificate; store the CA's certificate in it as PEM", caFile)
+	}
 	r.text(&c.CertFile, &c.Cert)
 	r.secret(&c.KeyFile, &c.Key)
 }

@@ -73,9 +73,11 @@ func TestHTTPClientUsesTheFilesBesideItsOwn(t *testing.T) {
 	}
 }
 
-func TestHTTPClientRefusesAnEmptyCA(t *testing.T) {
-	inFolder(t, map[string]string{"http.yml": "tls_config: {ca_file: ca}", "ca": "\n"})
-	if _, err := HTTPClient("client/http.yml"); !strings.Contains(fmt.Sprint(err), "is an empty file") {
-		t.Errorf("got %v", err)
+func TestHTTPClientNamesABadCA(t *testing.T) {
+	for content, want := range map[string]string{"\n": "ca is an empty file", "hunter2": "ca has no certificate"} {
+		inFolder(t, map[string]string{"http.yml": "tls_config: {ca_file: ca}", "ca": content})
+		if _, err := HTTPClient("client/http.yml"); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
 	}
 }
