@@ -10,6 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/judge/catchup"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // A Wait sweeps some groups until they have caught up.
@@ -35,7 +36,7 @@ const (
 // half a minute, by when a pipeline may have killed the command.
 const lastSweepTime = 4 * time.Second
 
-// Run returns the report with which the wait ends, which is that of its last complete sweep.
+// Run returns the report with which the wait ends.
 func (w Wait) Run(ctx context.Context, c config.Config) (*catchup.Report, error) {
 	began := time.Now()
 	c = c.WithoutScope()
@@ -47,24 +48,24 @@ func (w Wait) Run(ctx context.Context, c config.Config) (*catchup.Report, error)
 	runner, watch := collector.NewRunner(kafka, w.options(c)), catchup.NewWatch(w.Goal, began)
 	inTime, cancel := context.WithDeadline(ctx, began.Add(w.Timeout+lastSweepTime))
 	defer cancel()
-	var report *catchup.Report
+	var report *catchup.Report // of the last complete sweep
+	var waited time.Duration   // until its end
 	for reached := false; ; {
 		runner.Sweep(inTime)
 		switch {
 		case ctx.Err() != nil:
 			return nil, errors.New("interrupted before the groups had caught up")
-		case inTime.Err() != nil && report == nil:
-			return nil, errors.New("the brokers have not responded in time; check them, or increase --timeout")
+		case inTime.Err() != nil && report != nil && w.Timeout-waited <= diagnosePause:
+			return report, nil // only the sweep at the timeout is missing
 		case inTime.Err() != nil:
-			return report, nil
+			return watch.Next(&lag.View{Ended: time.Now(), Failure: "the brokers have not responded in time; check them, or increase --timeout"}), nil
 		}
 		view := runner.View()
 		if view.Rejected() && !reached { // waiting does not correct a password
 			return nil, errors.New(view.FailureLine())
 		}
 		reached = reached || view.Cluster.IsKnown()
-		report = watch.Next(view)
-		waited := view.Ended.Sub(began)
+		report, waited = watch.Next(view), view.Ended.Sub(began)
 		if report.Status == catchup.CaughtUp || waited >= w.Timeout {
 			return report, nil
 		}

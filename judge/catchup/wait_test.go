@@ -352,7 +352,9 @@ func TestShareGroup(t *testing.T) {
 			s.T.Errorf("%+v", o.Result)
 		}
 		member.Close()
-		s.wait("").exits(caughtUp, 0)
+		if o := s.wait(""); o.Status != caughtUp || o.Stderr != "" {
+			s.T.Errorf("%+v", o.Result)
+		}
 		s.Produce("orders", 0, 1)
 		s.wait("--timeout 20s").exits(behind, 20*time.Second, "it has stopped")
 	})
@@ -493,11 +495,11 @@ func TestDisruptions(t *testing.T) {
 		s.Commit("billing", "orders", 0, 1)
 		s.after(15*time.Second, func() { s.Must(errors.Join(s.Cluster.Pause(1), s.Cluster.Pause(2), s.Cluster.Pause(3))) })
 		for _, flags := range []string{"", "--cluster-id other"} {
-			if o := s.wait("--timeout 20s " + flags); o.Status == caughtUp || o.took > 20*time.Second+slack || !strings.Contains(o.Stdout, "billing") {
+			if o := s.wait("--timeout 20s " + flags); o.Status != unknown || o.took > 20*time.Second+slack || !strings.Contains(o.Stdout, "whether billing") {
 				s.T.Errorf("%q, after %v: %+v", flags, o.took, o.Result)
 			}
 		}
-		if o := s.wait("--timeout 1s"); o.Status != unknown || o.took > time.Second+slack {
+		if o := s.wait("--timeout 1s --output json"); o.Status != unknown || o.took > time.Second+slack || !strings.Contains(o.Stdout, `"status": "unknown"`) {
 			s.T.Errorf("after %v: %+v", o.took, o.Result)
 		}
 	})

@@ -120,14 +120,17 @@ func printWait(out io.Writer, report *catchup.Report, output string) error {
 // progressSeconds is the time between two reports of progress. They are whole lines, for a pipeline's log.
 const progressSeconds = 10
 
-// waitProgress prints the first report, and then one every progressSeconds.
+// waitProgress prints the second report, and then one every progressSeconds. The first sweep only finds the
+// topics of a share group without members, so its report would say that they cannot be read.
 type waitProgress struct {
-	out io.Writer
-	due float64 // in Report.WaitedSeconds
+	out     io.Writer
+	reports int
+	due     float64 // in Report.WaitedSeconds
 }
 
 func (w *waitProgress) show(report *catchup.Report) {
-	if report.WaitedSeconds >= w.due {
+	w.reports++
+	if w.reports > 1 && report.WaitedSeconds >= w.due {
 		w.due = report.WaitedSeconds + progressSeconds
 		fmt.Fprintln(w.out, strings.Join(report.Progress(), "\n"))
 	}
