@@ -100,7 +100,7 @@ kafka-newest: ## Repeat them on the newest tested version (an hour). Needs: java
 	LSO_LONG=1 LSO_KAFKA=4.4.0 go test -count=1 -p 1 -timeout $(TIMEOUT) -v $(ON_KAFKA)
 	LSO_KAFKA=4.4.0 go test -count=1 -timeout $(TIMEOUT) -v ./test/e2e/hangs
 
-kafka-zookeeper: ## Follow the printed advice on Kafka 2.8.2 and 3.5.2 with ZooKeeper (11 minutes). Needs: java.
+kafka-zookeeper: ## Follow the printed advice on Kafka 2.8.2 and 3.5.2 with ZooKeeper (11 minutes). Needs: java17.
 	go test -count=1 -timeout $(TIMEOUT) -v ./test/e2e/oldbrokers -stalled $(STALLED) $(ARGS)
 
 histories: ## Verify every scrape of random histories (18 minutes of CPU).
