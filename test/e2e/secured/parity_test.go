@@ -148,7 +148,7 @@ var hostCertificates = map[string]struct {
 	"PARTIAL_WILDCARD":    {certificates.Request{Names: []string{"kafka-*.test.invalid"}}, both},
 	"SHORT_WILDCARD":      {certificates.Request{Names: []string{"*.invalid"}}, neither},
 	"SHA1":                {certificates.Request{Names: []string{brokerHost}, Signature: x509.ECDSAWithSHA1}, javaOnly},
-	"INNER_WILDCARD":      {certificates.Request{Names: []string{"kafka-1.*.invalid"}}, javaOnly},
+	"INNER_WILDCARD":      {certificates.Request{Names: []string{"kafka-1.*.invalid"}}, neither}, // Java 17 accepts it
 }
 
 // connects runs the exporter with a case, and searches its output for secrets.
