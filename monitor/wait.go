@@ -36,7 +36,8 @@ const (
 // half a minute, by when a pipeline may have killed the command.
 const lastSweepTime = 4 * time.Second
 
-// Run returns the report with which the wait ends.
+// Run returns the report with which the wait ends, also at the timeout. It fails if the connection settings are
+// invalid, if the brokers reject the first connection, if ctx ends, or if Progress fails.
 func (w Wait) Run(ctx context.Context, c config.Config) (*catchup.Report, error) {
 	began := time.Now()
 	c = c.WithoutScope()

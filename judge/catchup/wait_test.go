@@ -503,6 +503,14 @@ func TestDisruptions(t *testing.T) {
 			s.T.Errorf("after %v: %+v", o.took, o.Result)
 		}
 	})
+	run(t, "the brokers miss only the sweep at the timeout", func(s *site) {
+		s.Produce("orders", 0, 5)
+		s.Commit("billing", "orders", 0, 1)
+		s.after(19900*time.Millisecond, func() { s.Must(errors.Join(s.Cluster.Pause(1), s.Cluster.Pause(2), s.Cluster.Pause(3))) })
+		if o := s.wait("--timeout 20s"); o.Status != behind || o.took > 20*time.Second+slack || !strings.Contains(o.Stdout, "it has stopped") {
+			s.T.Errorf("after %v: %+v", o.took, o.Result)
+		}
+	})
 	run(t, "a partition is offline", func(s *site) {
 		s.Create("ledger", []int32{1}, []int32{2})
 		s.Commit("billing", "ledger", 0, 0)
