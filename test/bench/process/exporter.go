@@ -39,7 +39,6 @@ type exporter struct {
 
 	cpu, kafka   float64 // seconds and bytes per minute
 	rss          float64 // peak, in MiB
-	rssAtRestart float64 // peak until then, together with its Prometheus
 	series       int
 	skipped      []int         // sweeps, by process
 	slowest      time.Duration // of the scrapes after the first
@@ -72,11 +71,7 @@ func (e *exporter) restart(ctx context.Context, brokers string) error {
 	if err != nil {
 		return err
 	}
-	storage, err := e.prometheus.usage()
-	if err != nil {
-		return err
-	}
-	e.rss, e.rssAtRestart = last.rss, last.rss+storage.rss
+	e.rss = last.rss
 	if err := errors.Join(e.scrape(), e.cmd.Process.Kill()); err != nil {
 		return err
 	}

@@ -53,12 +53,27 @@ func build(path, name string, every time.Duration, flags ...string) *exporter {
 	}}
 }
 
-func peerKminion(name string, every time.Duration) *exporter {
+// kminionByTopic is kminion's reduced granularity, the counterpart of compact.
+var kminionByTopic = []string{"MINION_TOPICS_GRANULARITY=topic", "MINION_CONSUMERGROUPS_GRANULARITY=topic"}
+
+// peerKminion returns kminion with its defaults, except for the settings in some variables.
+func peerKminion(name string, every time.Duration, variables ...string) *exporter {
 	return &exporter{name: name, every: every, command: func(ctx context.Context, brokers, port string) *exec.Cmd {
 		cmd := exec.CommandContext(ctx, *kminion)
-		cmd.Env = []string{"KAFKA_BROKERS=" + brokers, "EXPORTER_HOST=127.0.0.1", "EXPORTER_PORT=" + port}
+		cmd.Env = append([]string{"KAFKA_BROKERS=" + brokers, "EXPORTER_HOST=127.0.0.1", "EXPORTER_PORT=" + port}, variables...)
 		return cmd
 	}}
+}
+
+// kminionSystems returns kminion at both granularities, each with a Prometheus. It returns none without -kminion.
+func kminionSystems() []*exporter {
+	if *kminion == "" {
+		return nil
+	}
+	return []*exporter{
+		peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}),
+		peerKminion("kminion-topic+no-rules", 0, kminionByTopic...).scrapedBy(prometheus{}),
+	}
 }
 
 // lineUp returns the exporters for the three clusters.
@@ -83,7 +98,7 @@ func lineUp() (a, b, c []*exporter) {
 	}
 	if *kminion != "" {
 		a = append(a, peerKminion("kminion", scrapeInterval))
-		b = append(b, peerKminion("kminion", scrapeInterval), peerKminion("kminion-60s", time.Minute))
+		b = append(b, peerKminion("kminion", scrapeInterval), peerKminion("kminion-60s", time.Minute), peerKminion("kminion-topic", scrapeInterval, kminionByTopic...))
 	}
 	if *kafkaExporter != "" {
 		a = append(a, &exporter{name: "kafka_exporter", every: scrapeInterval, command: func(ctx context.Context, brokers, port string) *exec.Cmd {
@@ -104,9 +119,7 @@ func rounds() [][]*exporter {
 		ours("compact+rules", 0, compact...).scrapedBy(prometheus{rules: *binary}), ours("compact+no-rules", 0, compact...).scrapedBy(prometheus{}),
 		ours("compact+day", 0, compact...).scrapedBy(prometheus{rules: *binary, day: true}),
 	}
-	if *kminion != "" {
-		small = append(small, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
-	}
+	small = append(small, kminionSystems()...)
 	if *baseline != "" {
 		small = append(small,
 			build(*baseline, "baseline+rules", 0, compact...).scrapedBy(prometheus{rules: *baseline}),
@@ -181,17 +194,13 @@ func compareGranularities(ctx context.Context) error {
 		ours("default+rules", 0).scrapedBy(prometheus{rules: *binary}),
 		ours("compact+rules", 0, "--granularity=compact").scrapedBy(prometheus{rules: *binary}),
 	}
-	if *kminion != "" {
-		round = append(round, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
-	}
-	if round = chosen(round); *granularities == 0 || len(round) == 0 {
+	if round = chosen(append(round, kminionSystems()...)); *granularities == 0 || len(round) == 0 {
 		return nil
 	}
 	if err := measure(ctx, laggingOf(size{100, 100}), *granularities, round); err != nil {
 		return fmt.Errorf("cluster A with Prometheus: %w", err)
 	}
 	printSystems("A", round)
-	targets.addCost("A", round)
 	return nil
 }
 
@@ -206,7 +215,6 @@ func compareSystems(ctx context.Context) error {
 			return fmt.Errorf("cluster B with Prometheus: %w", err)
 		}
 		printSystems("B", round)
-		targets.addCost("B", round)
 	}
 	return nil
 }
@@ -314,7 +322,7 @@ func drive(ctx context.Context, w workload, exporters []*exporter, length time.D
 func printRatios(results map[string]*exporter) {
 	fmt.Println("\n| ratio | CPU | peak RSS | series | slowest scrape | Kafka bytes |\n|---|--:|--:|--:|--:|--:|")
 	for _, pair := range [][2]string{
-		{"B default", "B kminion"}, {"B default-60s", "B kminion-60s"}, {"B compact", "B kminion"},
+		{"B default", "B kminion"}, {"B default-60s", "B kminion-60s"}, {"B compact", "B kminion-topic"},
 		{"B default", "B baseline"}, {"B compact", "B baseline-compact"},
 		{"C shard-0", "C default"}, {"C shard-1", "C default"}, {"C shard-2", "C default"}, {"C shard-3", "C default"},
 		{"C sidecar-named", "A sidecar-named"}, {"C auto-named", "A auto-named"}, {"C auto-topic", "A auto-topic"}, {"B sidecar", "B sidecar-named"},

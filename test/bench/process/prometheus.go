@@ -188,15 +188,25 @@ func printSystems(cluster string, exporters []*exporter) {
 		byName[e.name] = e
 		fmt.Printf("| %s | %d | %.0f | %.2f | %.2f | %.0f | %.0f | %.2f s | %.0f | %.0f | %.0f | %d |\n", e.name, e.series, p.held, e.cpu, p.cpu, e.rss, p.rss, p.slowestGroup, p.missed, p.stopped, p.firing, e.skippedSweeps())
 	}
-	fmt.Println("\n| ratio | Prometheus CPU | total CPU | total memory | exporter CPU |\n|---|--:|--:|--:|--:|")
-	for _, pair := range [][2]string{
-		{"default+rules", "default+no-rules"}, {"compact+rules", "compact+no-rules"}, {"compact+day", "compact+rules"},
-		{"compact+rules", "kminion+no-rules"}, {"baseline+rules", "kminion+no-rules"}, {"compact+rules", "baseline+rules"},
-		{"compact+day", "baseline+day"},
-	} {
+	fmt.Println("\n| ratio | total CPU | total memory | exporter CPU | exporter memory | Prometheus CPU |\n|---|--:|--:|--:|--:|--:|")
+	for _, pair := range compared {
 		if x, y := byName[pair[0]], byName[pair[1]]; x != nil && y != nil {
 			p, q := x.prometheus, y.prometheus
-			fmt.Printf("| %s / %s | %.2f | %.2f | %.2f | %.2f |\n", pair[0], pair[1], p.cpu/q.cpu, (x.cpu+p.cpu)/(y.cpu+q.cpu), (x.rss+p.rss)/(y.rss+q.rss), x.cpu/y.cpu)
+			fmt.Printf("| %s / %s | %.2f | %.2f | %.2f | %.2f | %.2f |\n", pair[0], pair[1],
+				(x.cpu+p.cpu)/(y.cpu+q.cpu), (x.rss+p.rss)/(y.rss+q.rss), x.cpu/y.cpu, x.rss/y.rss, p.cpu/q.cpu)
 		}
 	}
+}
+
+// compared are the pairs of systems that get a ratio. kminion is compared only at the same granularity.
+var compared = [][2]string{
+	{"default+rules", "kminion+no-rules"},
+	{"compact+rules", "kminion-topic+no-rules"},
+	{"no-txnlog+rules", "kminion-topic+no-rules"},
+	{"baseline+rules", "kminion-topic+no-rules"},
+	{"default+rules", "default+no-rules"},
+	{"compact+rules", "compact+no-rules"},
+	{"compact+day", "compact+rules"},
+	{"compact+rules", "baseline+rules"},
+	{"compact+day", "baseline+day"},
 }

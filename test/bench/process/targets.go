@@ -17,21 +17,45 @@ const (
 // samplesPerApplication sets the sample limit: over twice a healthy scrape, but too low for many stuck applications.
 const samplesPerApplication = 120
 
-// guideSettings are those that the Kubernetes guide recommends. The README gives their cost.
-var guideSettings = []string{"--granularity=compact"}
+// A variant is cluster D with some checkpoint interval and some stuck applications.
+type variant struct {
+	name        string
+	length      time.Duration
+	checkpoints time.Duration
+	stuck       int
+	sampleLimit int // of a second system; 0 for none
+}
 
-// withoutLog shows what the txnlog collector costs.
-const withoutLog = "--no-collector.txnlog"
+// systems returns what runs side by side on a variant. compact has otherwise default settings, and always
+// runs, because the targets are its own. limited is nil without a sample limit.
+func (v variant) systems() (compact, limited *exporter, all []*exporter) {
+	system := func(path, name string, sampleLimit int, flags ...string) *exporter {
+		e := build(path, name, 0, flags...).scrapedBy(prometheus{rules: path, sampleLimit: sampleLimit})
+		e.health = &health{}
+		return e
+	}
+	const reduced = "--granularity=compact"
+	compact = system(*binary, "compact+rules", 0, reduced)
+	compact.health.expected = v.stuck == 0
+	all = []*exporter{compact}
+	if v.sampleLimit > 0 {
+		limited = system(*binary, "limited+rules", v.sampleLimit, reduced, fmt.Sprint("--sample-limit=", v.sampleLimit))
+		all = append(all, limited)
+	}
+	others := []*exporter{system(*binary, "default+rules", 0), system(*binary, "no-txnlog+rules", 0, reduced, "--no-collector.txnlog")}
+	if *baseline != "" {
+		others = append(others, system(*baseline, "baseline+rules", 0, reduced))
+	}
+	all = append(all, chosen(append(others, kminionSystems()...))...)
+	for _, e := range all {
+		e.restarts = true // all, because a restart doubles the series that Prometheus holds
+	}
+	return compact, limited, all
+}
 
-// compareOnTransactions measures the compact system on cluster D and its variants.
+// compareOnTransactions measures the systems on cluster D and its variants.
 func compareOnTransactions(ctx context.Context) error {
-	for _, run := range []struct {
-		name        string
-		length      time.Duration
-		checkpoints time.Duration
-		stuck       int
-		sampleLimit int // of a second system; 0 for none
-	}{
+	for _, run := range []variant{
 		{"D", *onD, time.Minute, 0, 0},
 		{"D with five-minute checkpoints", *onSlowD, 5 * time.Minute, 0, 0},
 		{"D with stuck applications", *onStuckD, time.Minute, *applications * someStuck / 1000, 0},
@@ -40,31 +64,7 @@ func compareOnTransactions(ctx context.Context) error {
 		if run.length == 0 {
 			continue
 		}
-		compact := ours("compact+rules", 0, "--granularity=compact", withoutLog).scrapedBy(prometheus{rules: *binary})
-		compact.health = &health{expected: run.stuck == 0}
-		round := []*exporter{compact}
-		limited := ours("limited+rules", 0, "--granularity=compact", fmt.Sprint("--sample-limit=", run.sampleLimit)).
-			scrapedBy(prometheus{rules: *binary, sampleLimit: run.sampleLimit})
-		limited.health = &health{}
-		if run.sampleLimit > 0 {
-			round = append(round, limited)
-		}
-		if run.stuck == 0 {
-			guide := ours("guide+rules", 0, guideSettings...).scrapedBy(prometheus{rules: *binary})
-			guide.health = &health{expected: true}
-			round = append(round, guide)
-		}
-		if *kminion != "" {
-			round = append(round, peerKminion("kminion+no-rules", 0).scrapedBy(prometheus{}))
-		}
-		if *baseline != "" {
-			earlier := build(*baseline, "baseline+rules", 0, "--granularity=compact", withoutLog).scrapedBy(prometheus{rules: *baseline})
-			earlier.health = &health{} // its reports cost the same
-			round = append(round, earlier)
-		}
-		for _, e := range round {
-			e.restarts = true // all, because a restart doubles the series that Prometheus holds
-		}
+		compact, limited, round := run.systems()
 		err := measure(ctx, func(c client) workload {
 			return &transactional{client: c, count: *applications, checkpoints: run.checkpoints, stuck: run.stuck}
 		}, run.length, round)
@@ -80,13 +80,11 @@ func compareOnTransactions(ctx context.Context) error {
 		}
 		switch {
 		case run.stuck > 0:
-			targets.addCost(run.name, round)
 			targets.add(run.name+": pages with their transactional ID", fmt.Sprint(run.stuck), "%.0f", p.pages)
 		case run.checkpoints > time.Minute:
 			targets.add(run.name+": last report that was not HEALTHY, after the restart", "", "%v", h.unhealthyAt.Round(time.Second))
 			targets.add(run.name+": firing alerts", "0", "%.0f", p.firing)
 		default:
-			targets.addCost(run.name, round)
 			targets.add(run.name+": slowest rule group", "≤ 1 s", "%.2f s", p.slowestGroup)
 			targets.add(run.name+": HEALTHY after the first minute", "all", "%d of %d", h.healthy, h.checks)
 			targets.add(run.name+": series in Prometheus per exporter process, relative to one scrape", "≤ 1.3", "%.2f", p.held/float64(compact.processes*compact.series))
@@ -141,29 +139,6 @@ func (t *table) add(name, target, format string, values ...any) {
 	*t = append(*t, fmt.Sprintf("| %s | %s | %s |", name, fmt.Sprintf(format, values...), target))
 }
 
-// addCost adds the cost of the compact system relative to the baseline and to kminion, if a round has them.
-func (t *table) addCost(cluster string, round []*exporter) {
-	systems := make(map[string]*exporter)
-	for _, e := range round {
-		systems[e.name] = e
-	}
-	compact, earlier, peer := systems["compact+rules"], systems["baseline+rules"], systems["kminion+no-rules"]
-	if compact != nil && earlier != nil {
-		t.add(cluster+": CPU, memory, relative to the baseline", "≤ 1.15", "%s", relativeCost(compact, earlier))
-		t.add(cluster+": the same for the exporter alone", "≤ 1.1", "%.2f, %.2f", compact.cpu/earlier.cpu, compact.rss/earlier.rss)
-	}
-	if guide := systems["guide+rules"]; guide != nil && peer != nil {
-		t.add(cluster+": CPU, memory with the guide's settings, relative to kminion", "", "%s", relativeCost(guide, peer))
-	}
-	if compact == nil || peer == nil {
-		return
-	}
-	t.add(cluster+": CPU, memory, relative to kminion", "", "%s", relativeCost(compact, peer))
-	if compact.restarts {
-		t.add(cluster+": memory before the restart, relative to kminion", "", "%.2f (%.0f and %.0f MiB)", compact.rssAtRestart/peer.rssAtRestart, compact.rssAtRestart, peer.rssAtRestart)
-	}
-}
-
 // addLimit compares a system that has a sample limit with one that has none.
 func (t *table) addLimit(cluster string, limited, free *exporter) {
 	p := limited.prometheus
@@ -172,11 +147,6 @@ func (t *table) addLimit(cluster string, limited, free *exporter) {
 	t.add(name+"skipped sweeps", "0", "%d", limited.skippedSweeps())
 	t.add(name+"pages with their transactional ID", fmt.Sprint(free.prometheus.pages), "%.0f", p.pages)
 	t.add(name+"the same pages", "true", "%t (%d and %d)", maps.Equal(p.paging, free.prometheus.paging), len(p.paging), len(free.prometheus.paging))
-}
-
-// relativeCost returns the CPU time and the memory of one system, relative to another's.
-func relativeCost(x, y *exporter) string {
-	return fmt.Sprintf("%.2f, %.2f", (x.cpu+x.prometheus.cpu)/(y.cpu+y.prometheus.cpu), (x.rss+x.prometheus.rss)/(y.rss+y.prometheus.rss))
 }
 
 func (t table) print() {
