@@ -52,7 +52,7 @@ func TestLookupsAvoidRemoteStorage(t *testing.T) {
 				t.Errorf("up to %d partitions per request, want %d; looked back %v", largest, want, age)
 			}
 			for _, p := range r.View().Groups[0].Topics[0].Partitions {
-				if p.HWMLagFor != lag.Known(10*time.Minute+80*time.Second) {
+				if p.HWMLagFor != lag.KnownInt(10*time.Minute+80*time.Second) {
 					t.Fatalf("partition %d: time lag %v", p.Partition, p.HWMLagFor)
 				}
 			}

@@ -437,7 +437,7 @@ func TestGroupBatchSizeFollowsThePreviousSweep(t *testing.T) {
 			t.Errorf("requests %v, want %v", got, want)
 		}
 		for i := range sample.Groups {
-			if g := &sample.Groups[i]; !g.CommitsRead || g.Members != lag.Known(15_000) {
+			if g := &sample.Groups[i]; !g.CommitsRead || g.Members != lag.KnownInt(15_000) {
 				t.Errorf("group %s was not read whole", g.Name)
 			}
 		}

@@ -29,7 +29,7 @@ func TestOrphansAreRequestedOnce(t *testing.T) {
 				t.Errorf("sweep %d: %d Metadata requests, want %d", i, got, want)
 			}
 			view := lag.NewTracker(s.options.Period).Observe(sample)
-			if got := view.Groups[0].Orphans; got != lag.Known(lag.Count(2)) {
+			if got := view.Groups[0].Orphans; got != lag.KnownInt(lag.Count(2)) {
 				t.Errorf("sweep %d: orphans %v, want 2", i, got)
 			}
 		}
@@ -61,7 +61,7 @@ func TestOffsetOnATopicCreatedMidSweepIsNotAnOrphan(t *testing.T) {
 				t.Errorf("sweep %d: got %s, want %s", i, got, want)
 			}
 			view := lag.NewTracker(s.options.Period).Observe(sample)
-			if got := view.Groups[0].Orphans; got != lag.Known(lag.Count(0)) {
+			if got := view.Groups[0].Orphans; got != lag.KnownInt(lag.Count(0)) {
 				t.Errorf("sweep %d: orphans %v, want 0", i, got)
 			}
 		}

@@ -119,7 +119,7 @@ func TestAnUndecodableBatchCostsOnlyTheCount(t *testing.T) {
 	g := sim.group("g", 1).commit("orders", 0, 2)
 	remove := edit(sim, func(r *kmsg.FetchResponse) { r.Topics[0].Partitions[0].RecordBatches = messageV1(3, kgo.CodecGzip) })
 	runner := NewRunner(sim, Options{Serial: true, Period: 30 * time.Second, Now: stepping(), NoTimeIndex: true, Disabled: noLookUps})
-	require := func(readable lag.Optional[lag.Count]) {
+	require := func(readable lag.OptionalInt[lag.Count]) {
 		t.Helper()
 		for range 10 {
 			runner.Sweep(t.Context())
@@ -129,10 +129,10 @@ func TestAnUndecodableBatchCostsOnlyTheCount(t *testing.T) {
 			t.Errorf("after %d fetches: %+v", fetches, row)
 		}
 	}
-	require(lag.Optional[lag.Count]{})
+	require(lag.OptionalInt[lag.Count]{})
 	remove()
 	g.commit("orders", 0, 4)
-	require(lag.Known[lag.Count](2))
+	require(lag.KnownInt[lag.Count](2))
 }
 
 // showFetch renders a Fetch result.
@@ -275,7 +275,7 @@ func TestIdleGroupsAtStartup(t *testing.T) {
 			t.Fatalf("sweep %d: %d rows, missed %v", sweep, len(rows), view.Missed)
 		}
 		for _, row := range rows {
-			if row.LSOLag != lag.Known(lag.Count(0)) || row.LSOLagFor.IsKnown() {
+			if row.LSOLag != lag.KnownInt(lag.Count(0)) || row.LSOLagFor.IsKnown() {
 				t.Fatalf("sweep %d, partition %d: LSO lag %v, age %v", sweep, row.Partition, row.LSOLag, row.LSOLagFor)
 			}
 			if row.Partition < 300 && row.HWMLagFor.IsKnown() {

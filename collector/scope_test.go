@@ -180,7 +180,7 @@ func TestScopeLooksUpItsOwnBlockers(t *testing.T) {
 		if slices.Contains(requested, "orders[1]") || !slices.Contains(requested, "orders[0]") {
 			t.Errorf("described the producers of %v", requested)
 		}
-		if rows := view.Groups[0].Topics[0].Partitions; len(rows) != 1 || rows[0].LSOLag != lag.Known(lag.Count(2)) {
+		if rows := view.Groups[0].Topics[0].Partitions; len(rows) != 1 || rows[0].LSOLag != lag.KnownInt(lag.Count(2)) {
 			t.Errorf("rows %+v", rows)
 		}
 	})

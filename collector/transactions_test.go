@@ -411,7 +411,7 @@ func TestBackOff(t *testing.T) {
 		if got := showMisses(v.Missed); got != want {
 			t.Errorf("sweep %d: missed %s, want %s", n, got, want)
 		}
-		if v.Complete() || v.Topics[1].Partitions[0].HighWatermark != lag.Known(lag.Offset(7)) {
+		if v.Complete() || v.Topics[1].Partitions[0].HighWatermark != lag.KnownInt(lag.Offset(7)) {
 			t.Errorf("sweep %d: missed %v, and the offsets of the broker are not there", n, v.Missed)
 		}
 	}

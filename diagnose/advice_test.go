@@ -13,10 +13,10 @@ import (
 // timestamp. The topic keeps records for an hour.
 func backdated(by time.Duration) scene {
 	return stood(func(v *lag.View) {
-		group(v, "billing", "orders", 3, 9123, lag.StateStopped).LSOLagFor = lag.Known(2 * time.Minute)
+		group(v, "billing", "orders", 3, 9123, lag.StateStopped).LSOLagFor = lag.KnownInt(2 * time.Minute)
 		v.Retention = map[string]lag.Retention{"orders": {
-			Read: true, Deletes: true, Time: lag.Known(time.Hour),
-			Stamps: map[int32][]lag.Stamp{3: {{Offset: 9123, Timestamp: lag.Known(noon.Add(-by).UnixMilli())}}},
+			Read: true, Deletes: true, Time: lag.KnownInt(time.Hour),
+			Stamps: map[int32][]lag.Stamp{3: {{Offset: 9123, Timestamp: lag.KnownInt(noon.Add(-by).UnixMilli())}}},
 		}}
 	})
 }
@@ -68,9 +68,9 @@ func TestAdviceSuitsTheCause(t *testing.T) {
 				group(v, "billing", "orders", 3, 9123, lag.StateStopped)
 				g := &v.Groups[0]
 				g.Type, g.ProtocolType, g.Duty = lag.StreamsGroup, "streams", lag.DutyExpected
-				g.Members, g.EmptyFor = lag.Known(0), 55*time.Minute
+				g.Members, g.EmptyFor = lag.KnownInt(0), 55*time.Minute
 				g.Topics[0].Partitions[0].UnchangedFor = g.EmptyFor
-				v.Retention = map[string]lag.Retention{"orders": {Read: true, Offsets: lag.Known(time.Hour)}}
+				v.Retention = map[string]lag.Retention{"orders": {Read: true, Offsets: lag.KnownInt(time.Hour)}}
 			}),
 			says:   []string{"kafka-streams-groups.sh", "--describe --group billing --offsets"},
 			avoids: []string{"kafka-consumer-groups.sh"},
@@ -120,7 +120,7 @@ func TestALagOfAbortedRecordsNeedsNoMoreMembers(t *testing.T) {
 	for transactional, advised := range map[bool]bool{false: true, true: false} {
 		f := stood(func(v *lag.View) {
 			group(v, "billing", "orders", 3, 9000, lag.StateConsuming)
-			v.Groups[0].Topics[0].Partitions[0].LSOLagFor = lag.Known(2 * time.Minute)
+			v.Groups[0].Topics[0].Partitions[0].LSOLagFor = lag.KnownInt(2 * time.Minute)
 			for i := range v.Topics {
 				for k := range v.Topics[i].Partitions {
 					if transactional {

@@ -56,7 +56,7 @@ func (f Forecast) news() string {
 
 func newForecast(f *forecast.Forecast, retention lag.Retention) Forecast {
 	out := Forecast{Group: f.Group, Topic: f.Topic, NoHeadroom: string(f.NoHeadroom)}
-	say := func(into **float64, value lag.Optional[time.Duration], soon, now string) {
+	say := func(into **float64, value lag.OptionalInt[time.Duration], soon, now string) {
 		d, known := value.Get()
 		switch {
 		case !known:

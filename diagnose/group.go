@@ -83,7 +83,7 @@ type Owner struct {
 }
 
 // pointer returns a pointer to a known value, or nil.
-func pointer[T any](o lag.Optional[T]) *T {
+func pointer[T lag.Int](o lag.OptionalInt[T]) *T {
 	if v, known := o.Get(); known {
 		return new(v)
 	}

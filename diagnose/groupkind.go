@@ -91,7 +91,7 @@ func beyond(row *lag.GroupPartitionView, p *lag.PartitionView) bool {
 }
 
 // lagFor returns the time lag at the group's isolation level.
-func (r *reporter) lagFor(group string, t *lag.GroupTopicView, row *lag.GroupPartitionView) lag.Optional[time.Duration] {
+func (r *reporter) lagFor(group string, t *lag.GroupTopicView, row *lag.GroupPartitionView) lag.OptionalInt[time.Duration] {
 	if r.readsUncommitted(group, t) {
 		return row.HWMLagFor
 	}

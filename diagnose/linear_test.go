@@ -18,10 +18,10 @@ import (
 
 // wideIncident returns a view with one group per topic. All groups are stopped, or all are blocked.
 func wideIncident(groups int, state lag.GroupState, verdict lag.Verdict) *lag.View {
-	offset, count := lag.Known[lag.Offset], lag.Known[lag.Count]
+	offset, count := lag.KnownInt[lag.Offset], lag.KnownInt[lag.Count]
 	p := lag.PartitionView{LogStart: offset(0), LastStable: offset(100), HighWatermark: offset(100)}
 	row := lag.GroupPartitionView{
-		Committed: offset(1), LSOLag: count(99), HWMLag: count(99), LSOLagFor: lag.Known(time.Hour),
+		Committed: offset(1), LSOLag: count(99), HWMLag: count(99), LSOLagFor: lag.KnownInt(time.Hour),
 		State: state, HasUnread: true, RecordSeen: true, WaitingFor: time.Hour,
 	}
 	if state == lag.StateBlocked {
@@ -36,7 +36,7 @@ func wideIncident(groups int, state lag.GroupState, verdict lag.Verdict) *lag.Vi
 		}
 		topic := lag.GroupTopicView{Topic: name, State: state, LSOLag: row.LSOLag, HWMLag: row.HWMLag, Partitions: []lag.GroupPartitionView{row}}
 		v.Topics = append(v.Topics, lag.TopicView{Name: name, Partitions: []lag.PartitionView{p}})
-		v.Groups = append(v.Groups, lag.GroupView{Name: name, Members: lag.Known(1), Topics: []lag.GroupTopicView{topic}})
+		v.Groups = append(v.Groups, lag.GroupView{Name: name, Members: lag.KnownInt(1), Topics: []lag.GroupTopicView{topic}})
 	}
 	return v
 }

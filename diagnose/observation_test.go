@@ -84,7 +84,7 @@ func besideBlocked(committed lag.Offset, state lag.GroupState) scene {
 	return over(20*time.Minute, func(v *lag.View) {
 		group(v, "billing", "orders", 3, committed, state)
 		held(v, "payments", 1, blocker(lag.Hanging, lag.CompleteCommit, time.Hour))
-		group(v, "shipping", "payments", 1, 9123, lag.StateBlocked).BlockedFor = lag.Known(time.Hour)
+		group(v, "shipping", "payments", 1, 9123, lag.StateBlocked).BlockedFor = lag.KnownInt(time.Hour)
 	}).about(ofExporter).about(ofBilling)
 }
 

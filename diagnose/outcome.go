@@ -31,7 +31,7 @@ func (r *reporter) withHangs(p *lag.PartitionView) []*lag.PartitionView {
 	all := []*lag.PartitionView{p}
 	for _, h := range r.evidence[p.Blocker].Behind {
 		behind := *p
-		behind.Blocker, behind.Application, behind.UsualTransaction = h.Blocker, "", lag.Optional[time.Duration]{}
+		behind.Blocker, behind.Application, behind.UsualTransaction = h.Blocker, "", lag.OptionalInt[time.Duration]{}
 		all = append(all, &behind)
 	}
 	return all
@@ -230,7 +230,7 @@ func partsOf(list ...Transaction) (parts []advice.Transaction) {
 		for _, p := range t.Partitions {
 			part := advice.Transaction{TransactionalID: t.TransactionalID, Topic: p.Topic, Partition: p.Partition, Start: p.LastStableOffset}
 			if t.ProducerID != nil {
-				part.ProducerID = lag.Known(int64(*t.ProducerID))
+				part.ProducerID = lag.KnownInt(int64(*t.ProducerID))
 			}
 			parts = append(parts, part)
 		}

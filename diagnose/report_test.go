@@ -80,7 +80,7 @@ var verdicts = map[string]scene{
 	"hanging-never-registered": once(func(v *lag.View) {
 		b := blocker(lag.Hanging, lag.Empty, 40*time.Second)
 		b.AgeSource = lag.AgeByObservation
-		b.Producer = lag.Known(lag.Producer{ID: 4012, Epoch: 3, CoordinatorEpoch: -1, Start: lag.Known[lag.Offset](9123)})
+		b.Producer = lag.Known(lag.Producer{ID: 4012, Epoch: 3, CoordinatorEpoch: -1, Start: lag.KnownInt[lag.Offset](9123)})
 		held(v, "orders", 3, b)
 	}),
 	"hanging-elsewhere": once(func(v *lag.View) {
@@ -93,8 +93,8 @@ var verdicts = map[string]scene{
 	// transaction.
 	"hanging-below-log-start": once(func(v *lag.View) {
 		b := blocker(lag.Hanging, lag.CompleteAbort, 2*time.Hour)
-		b.Producer = lag.Known(lag.Producer{ID: 4012, Epoch: 3, CoordinatorEpoch: 5, Start: lag.Known[lag.Offset](7000)})
-		held(v, "orders", 3, b).LogStart = lag.Known[lag.Offset](9123)
+		b.Producer = lag.Known(lag.Producer{ID: 4012, Epoch: 3, CoordinatorEpoch: 5, Start: lag.KnownInt[lag.Offset](7000)})
+		held(v, "orders", 3, b).LogStart = lag.KnownInt[lag.Offset](9123)
 	}),
 	"hanging-odd-names": once(func(v *lag.View) {
 		b := blocker(lag.Hanging, lag.CompleteAbort, 2*time.Hour)
@@ -158,14 +158,14 @@ func stood(change func(v *lag.View)) scene { return over(time.Minute, change) }
 var states = map[string]scene{
 	"ahead": over(2*time.Second, func(v *lag.View) { group(v, "billing", "orders", 3, 10600, lag.StateAhead) }),
 	"ahead-at-first": once(func(v *lag.View) {
-		group(v, "billing", "orders", 3, 10600, lag.StateCaughtUp).Ahead = lag.Known[lag.Count](0)
+		group(v, "billing", "orders", 3, 10600, lag.StateCaughtUp).Ahead = lag.KnownInt[lag.Count](0)
 	}),
 	"lost": stood(func(v *lag.View) {
-		partition(v, "orders", 3).LogStart = lag.Known[lag.Offset](5000)
+		partition(v, "orders", 3).LogStart = lag.KnownInt[lag.Offset](5000)
 		group(v, "billing", "orders", 3, 880, lag.StateLost)
 	}),
 	"lost-not-yet": over(2*time.Second, func(v *lag.View) {
-		partition(v, "orders", 3).LogStart = lag.Known[lag.Offset](5000)
+		partition(v, "orders", 3).LogStart = lag.KnownInt[lag.Offset](5000)
 		group(v, "billing", "orders", 3, 880, lag.StateUndetermined)
 	}),
 	// The partition's blocker was not looked up.
@@ -178,7 +178,7 @@ var states = map[string]scene{
 	// records.
 	"blocked-behind-a-marker": over(2*time.Second, func(v *lag.View) {
 		held(v, "orders", 3, ongoing(12*time.Minute))
-		group(v, "billing", "orders", 3, 9122, lag.StateBlocked).Readable = lag.Known[lag.Count](0)
+		group(v, "billing", "orders", 3, 9122, lag.StateBlocked).Readable = lag.KnownInt[lag.Count](0)
 	}),
 	"blocked-asked-about": once(func(v *lag.View) {
 		held(v, "orders", 3, ongoing(12*time.Minute))
@@ -198,11 +198,11 @@ var states = map[string]scene{
 	}),
 	"reads-uncommitted-slow": (scene{sweeps: []time.Duration{10 * time.Second, 0}, change: func(v *lag.View, n int) {
 		held(v, "orders", 3, ongoing(12*time.Minute))
-		group(v, "billing", "orders", 3, []lag.Offset{9500, 10000}[n], lag.StateConsuming).HWMLagFor = lag.Known(5 * time.Minute)
+		group(v, "billing", "orders", 3, []lag.Offset{9500, 10000}[n], lag.StateConsuming).HWMLagFor = lag.KnownInt(5 * time.Minute)
 	}}).about(func(o *Options) { o.Groups, o.ReadUncommitted = []string{"billing"}, func(string) bool { return true } }),
 	"stopped": stood(func(v *lag.View) {
 		group(v, "billing", "orders", 2, 10000, lag.StateStopped)
-		group(v, "billing", "orders", 3, 9123, lag.StateStopped).Readable = lag.Known[lag.Count](1400)
+		group(v, "billing", "orders", 3, 9123, lag.StateStopped).Readable = lag.KnownInt[lag.Count](1400)
 	}),
 	"stopped-not-yet": over(2*time.Second, func(v *lag.View) { group(v, "billing", "orders", 3, 9123, lag.StateStopped) }),
 	"at-first":        once(func(v *lag.View) { group(v, "billing", "orders", 3, 9123, lag.StateUndetermined) }),
@@ -214,13 +214,13 @@ var states = map[string]scene{
 		v.Missed = []lag.Miss{{Kind: lag.MissUnauthorized, Subject: "topic orders", Resource: lag.TopicResource("orders"), Count: 1, API: lag.APIFetch, Detail: "Fetch: TOPIC_AUTHORIZATION_FAILED"}}
 	}),
 	"slow": {sweeps: []time.Duration{10 * time.Second, 0}, change: func(v *lag.View, n int) {
-		group(v, "billing", "orders", 3, []lag.Offset{8000, 9123}[n], lag.StateConsuming).LSOLagFor = lag.Known(5 * time.Minute)
+		group(v, "billing", "orders", 3, []lag.Offset{8000, 9123}[n], lag.StateConsuming).LSOLagFor = lag.KnownInt(5 * time.Minute)
 	}},
 	"consuming": {sweeps: []time.Duration{10 * time.Second, 0}, change: func(v *lag.View, n int) {
-		group(v, "billing", "orders", 3, []lag.Offset{8000, 10500}[n], lag.StateConsuming).LSOLagFor = lag.Known(2 * time.Second)
+		group(v, "billing", "orders", 3, []lag.Offset{8000, 10500}[n], lag.StateConsuming).LSOLagFor = lag.KnownInt(2 * time.Second)
 	}},
 	"consuming-asked-about": (scene{sweeps: []time.Duration{10 * time.Second, 0}, change: func(v *lag.View, n int) {
-		group(v, "billing", "orders", 3, []lag.Offset{8000, 10500}[n], lag.StateConsuming).LSOLagFor = lag.Known(2 * time.Second)
+		group(v, "billing", "orders", 3, []lag.Offset{8000, 10500}[n], lag.StateConsuming).LSOLagFor = lag.KnownInt(2 * time.Second)
 		group(v, "billing", "payments", 0, 10586, lag.StateCaughtUp)
 	}}).about(func(o *Options) { o.Groups = []string{"billing"} }),
 	"unassigned": stood(func(v *lag.View) {
@@ -233,36 +233,36 @@ var states = map[string]scene{
 	}),
 	"inactive": over(2*time.Second, func(v *lag.View) {
 		group(v, "billing", "orders", 3, 9123, lag.StateInactive).Owner = nil
-		v.Groups[0].Members, v.Groups[0].State = lag.Known(0), "Empty"
+		v.Groups[0].Members, v.Groups[0].State = lag.KnownInt(0), "Empty"
 	}),
 	// The group waits for a transaction, but its consumers are not running.
 	"inactive-behind-a-transaction": stood(func(v *lag.View) {
 		held(v, "orders", 3, ongoing(12*time.Minute))
 		group(v, "billing", "orders", 3, 9123, lag.StateInactive).Owner = nil
-		v.Groups[0].Members, v.Groups[0].State = lag.Known(0), "Empty"
+		v.Groups[0].Members, v.Groups[0].State = lag.KnownInt(0), "Empty"
 	}),
 	"lost-without-members": over(2*time.Second, func(v *lag.View) {
-		partition(v, "orders", 3).LogStart = lag.Known[lag.Offset](5000)
+		partition(v, "orders", 3).LogStart = lag.KnownInt[lag.Offset](5000)
 		group(v, "billing", "orders", 3, 880, lag.StateLost).Owner = nil
 		v.Groups[0].Abandoned = true
-		v.Groups[0].Members, v.Groups[0].State = lag.Known(0), "Empty"
+		v.Groups[0].Members, v.Groups[0].State = lag.KnownInt(0), "Empty"
 	}),
 	"lost-and-caught-up": stood(func(v *lag.View) {
-		partition(v, "orders", 3).LogStart = lag.Known[lag.Offset](10586)
+		partition(v, "orders", 3).LogStart = lag.KnownInt[lag.Offset](10586)
 		group(v, "billing", "orders", 3, 880, lag.StateLost)
 	}),
 	"share": once(func(v *lag.View) {
-		v.Groups = []lag.GroupView{{Name: "queue", Type: lag.ShareGroup, ReadUncommitted: true, State: "Stable", Members: lag.Known(2), Shares: []lag.ShareView{
-			{Topic: "orders", SharePartition: lag.SharePartition{Partition: 0, Lag: lag.Known[lag.Count](3)}},
+		v.Groups = []lag.GroupView{{Name: "queue", Type: lag.ShareGroup, ReadUncommitted: true, State: "Stable", Members: lag.KnownInt(2), Shares: []lag.ShareView{
+			{Topic: "orders", SharePartition: lag.SharePartition{Partition: 0, Lag: lag.KnownInt[lag.Count](3)}},
 			{Topic: "orders", SharePartition: lag.SharePartition{Partition: 1}},
 		}}}
 	}).about(func(o *Options) { o.Groups = []string{"queue"} }),
 	"without-commits": once(func(v *lag.View) {
-		v.Groups = []lag.GroupView{{Name: "billing", Type: lag.Classic, State: "Stable", Members: lag.Known(2), Orphans: lag.Known[lag.Count](0)}}
+		v.Groups = []lag.GroupView{{Name: "billing", Type: lag.Classic, State: "Stable", Members: lag.KnownInt(2), Orphans: lag.KnownInt[lag.Count](0)}}
 	}).about(func(o *Options) { o.Groups = []string{"billing"} }),
 	"end-markers": over(2*time.Second, func(v *lag.View) {
 		for n := range 4 {
-			group(v, "billing", "orders", n, 10585, lag.StateCaughtUp).Readable = lag.Known[lag.Count](0)
+			group(v, "billing", "orders", n, 10585, lag.StateCaughtUp).Readable = lag.KnownInt[lag.Count](0)
 		}
 	}),
 	"pending-offset-commit": once(func(v *lag.View) {
@@ -497,9 +497,9 @@ func TestAPIsThatAreMissing(t *testing.T) {
 func TestCommitsThatWereNotRead(t *testing.T) {
 	for _, read := range []bool{true, false} {
 		r := once(func(v *lag.View) {
-			g := lag.GroupView{Name: "billing", Type: lag.Classic, State: "Stable", Members: lag.Known(2)}
+			g := lag.GroupView{Name: "billing", Type: lag.Classic, State: "Stable", Members: lag.KnownInt(2)}
 			if read {
-				g.Orphans = lag.Known[lag.Count](0)
+				g.Orphans = lag.KnownInt[lag.Count](0)
 			}
 			v.Groups = []lag.GroupView{g}
 		}).about(func(o *Options) { o.Groups = []string{"billing"} }).watch().Report()
@@ -512,7 +512,7 @@ func TestCommitsThatWereNotRead(t *testing.T) {
 func TestFilterThatCanHideTheSubjectIsNotHealthy(t *testing.T) {
 	for _, subject := range []Selection{{Groups: []string{"billing"}}, {TransactionalIDs: []string{"billing-7"}}} {
 		r := once(func(v *lag.View) {
-			v.Groups = []lag.GroupView{{Name: "billing", Type: lag.Classic, State: "Stable", Members: lag.Known(2), Orphans: lag.Known[lag.Count](0)}}
+			v.Groups = []lag.GroupView{{Name: "billing", Type: lag.Classic, State: "Stable", Members: lag.KnownInt(2), Orphans: lag.KnownInt[lag.Count](0)}}
 		}).about(func(o *Options) {
 			o.Selection, o.TopicsFiltered = subject, true
 		}).watch().Report()
@@ -691,7 +691,7 @@ func TestUnconfirmedLossIsReported(t *testing.T) {
 	for _, state := range []lag.GroupState{lag.StateConsuming, lag.StateCaughtUp, lag.StateUndetermined} {
 		r := once(func(v *lag.View) {
 			row := group(v, "billing", "orders", 3, 9000, state)
-			row.Lost, row.LSOLagFor = lag.Known[lag.Count](265), lag.Known(5*time.Minute)
+			row.Lost, row.LSOLagFor = lag.KnownInt[lag.Count](265), lag.KnownInt(5*time.Minute)
 		}).watch().Report()
 		if r.Status != Unknown || len(r.Groups) != 1 || !strings.Contains(r.Groups[0].Headline, "may have lost up to 265 offsets") {
 			t.Errorf("%s: %s, %+v", state, r.Status, r.Groups)
@@ -720,9 +720,9 @@ func TestOrderOfOngoingTransactions(t *testing.T) {
 	r := once(func(v *lag.View) {
 		held(v, "orders", 0, ongoing(6*time.Minute))
 		dead := ongoing(4 * time.Minute)
-		dead.TransactionalID, dead.Timeout = "dead", lag.Known(5*time.Minute)
+		dead.TransactionalID, dead.Timeout = "dead", lag.KnownInt(5*time.Minute)
 		held(v, "orders", 1, dead)
-		held(v, "orders", 2, ongoing(7*time.Minute)).UsualTransaction = lag.Known(8 * time.Minute)
+		held(v, "orders", 2, ongoing(7*time.Minute)).UsualTransaction = lag.KnownInt(8 * time.Minute)
 	}).watch().Report()
 	if len(r.Transactions) != 2 || r.Transactions[0].TransactionalID != "dead" || len(r.Transactions[1].Partitions) != 1 {
 		t.Errorf("%+v", r.Transactions)
@@ -786,10 +786,10 @@ func everythingAtOnce() scene {
 		held(v, "__consumer_offsets", int(lag.CoordinatorPartition("billing", 4)), late)
 		group(v, "billing", "orders", 3, 9123, lag.StateBlocked)
 		row := group(v, "copy", "orders", 2, 9000, lag.StateStopped)
-		row.Readable, row.LSOLagFor = lag.Known[lag.Count](100), lag.Known(90*time.Second)
+		row.Readable, row.LSOLagFor = lag.KnownInt[lag.Count](100), lag.KnownInt(90*time.Second)
 		row.Owner.InstanceID = "static-1"
 		group(v, "gone", "orders", 1, 10600, lag.StateAhead)
-		partition(v, "payments", 0).LogStart = lag.Known[lag.Offset](5000)
+		partition(v, "payments", 0).LogStart = lag.KnownInt[lag.Offset](5000)
 		group(v, "late", "payments", 0, 880, lag.StateLost)
 		v.Groups[0].Pending = []lag.PendingCommit{{Topic: "orders", Partition: 1, For: 20 * time.Second}}
 		v.Missed = []lag.Miss{

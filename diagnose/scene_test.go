@@ -111,8 +111,8 @@ func aView(at time.Time) *lag.View {
 		for n := range int32(4) {
 			t.Partitions = append(t.Partitions, lag.PartitionView{
 				Number: n, Leader: lag.BrokerID(n%3 + 1), Replicas: 3, InSync: 3,
-				LogStart: lag.Known[lag.Offset](0), LastStable: lag.Known[lag.Offset](10586),
-				HighWatermark: lag.Known[lag.Offset](10586), LogEnd: lag.Known[lag.Offset](10586),
+				LogStart: lag.KnownInt[lag.Offset](0), LastStable: lag.KnownInt[lag.Offset](10586),
+				HighWatermark: lag.KnownInt[lag.Offset](10586), LogEnd: lag.KnownInt[lag.Offset](10586),
 			})
 		}
 		v.Topics = append(v.Topics, t)
@@ -129,7 +129,7 @@ func partition(v *lag.View, topic string, number int) *lag.PartitionView {
 // held blocks a partition with a transaction at offset 9123.
 func held(v *lag.View, topic string, number int, b lag.Blocker) *lag.PartitionView {
 	p := partition(v, topic, number)
-	p.LastStable, p.Below, p.StalledFor = lag.Known[lag.Offset](9123), true, 2*time.Second
+	p.LastStable, p.Below, p.StalledFor = lag.KnownInt[lag.Offset](9123), true, 2*time.Second
 	p.Blocker = &b
 	return p
 }
@@ -138,7 +138,7 @@ func held(v *lag.View, topic string, number int, b lag.Blocker) *lag.PartitionVi
 func blocker(verdict lag.Verdict, state lag.TransactionState, age time.Duration) lag.Blocker {
 	return lag.Blocker{
 		Verdict: verdict, Reason: lag.ReasonNone, TransactionalID: "billing-7", State: state, Coordinator: 1,
-		Producer: lag.Known(lag.Producer{ID: 4012, Epoch: 3, CoordinatorEpoch: 5, Start: lag.Known[lag.Offset](9123)}),
+		Producer: lag.Known(lag.Producer{ID: 4012, Epoch: 3, CoordinatorEpoch: 5, Start: lag.KnownInt[lag.Offset](9123)}),
 		Age:      age, AgeSource: lag.AgeByCoordinator,
 	}
 }
@@ -152,16 +152,16 @@ func group(v *lag.View, name, topic string, number int, committed lag.Offset, st
 	start, _ := p.LogStart.Get()
 	position := max(start, committed)
 	row := lag.GroupPartitionView{
-		Partition: int32(number), Committed: lag.Known(committed), State: state,
-		LSOLag: lag.Known(lag.Count(max(0, lso-position))), HWMLag: lag.Known(lag.Count(max(0, hwm-position))),
-		Lost: lag.Known(lag.Count(max(0, start-committed))), Ahead: lag.Known(lag.Count(max(0, committed-hwm))),
+		Partition: int32(number), Committed: lag.KnownInt(committed), State: state,
+		LSOLag: lag.KnownInt(lag.Count(max(0, lso-position))), HWMLag: lag.KnownInt(lag.Count(max(0, hwm-position))),
+		Lost: lag.KnownInt(lag.Count(max(0, start-committed))), Ahead: lag.KnownInt(lag.Count(max(0, committed-hwm))),
 		Owner: &lag.Member{ID: "m-1", ClientID: "worker-1", Host: "/10.0.0.5"},
 	}
 	at := slices.IndexFunc(v.Groups, func(g lag.GroupView) bool { return g.Name == name })
 	if at < 0 {
 		at = len(v.Groups)
 		v.Groups = append(v.Groups, lag.GroupView{
-			Name: name, Type: lag.Classic, ProtocolType: "consumer", State: "Stable", Members: lag.Known(1), Coordinator: 2,
+			Name: name, Type: lag.Classic, ProtocolType: "consumer", State: "Stable", Members: lag.KnownInt(1), Coordinator: 2,
 		})
 	}
 	g := &v.Groups[at]

@@ -97,7 +97,7 @@ type transactionKey struct {
 	verdict     lag.Verdict
 	reason      lag.Reason
 	id          string
-	producer    lag.Optional[lag.ProducerID]
+	producer    lag.OptionalInt[lag.ProducerID]
 	state       lag.TransactionState
 	coordinator lag.BrokerID
 	outcome     lag.Outcome
@@ -114,7 +114,7 @@ func keyOf(b *lag.Blocker, e lag.Evidence) transactionKey {
 		key.outcome = e.Outcome()
 	}
 	if p, known := b.Producer.Get(); known {
-		key.producer = lag.Known(p.ID)
+		key.producer = lag.KnownInt(p.ID)
 	}
 	return key
 }

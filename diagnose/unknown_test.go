@@ -119,7 +119,7 @@ func TestNoReportListsTransactionsOnABrokerThatCannot(t *testing.T) {
 		},
 		"aborted records": func(v *lag.View) {
 			row := group(v, "billing", "orders", 3, 9123, lag.StateCaughtUp)
-			row.Readable, row.OnlyAborted = lag.Known[lag.Count](0), true
+			row.Readable, row.OnlyAborted = lag.KnownInt[lag.Count](0), true
 		},
 	} {
 		const list = "kafka-transactions.sh --bootstrap-server kafka-1:9092,kafka-2:9092 list"

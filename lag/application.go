@@ -62,7 +62,7 @@ func (p *PartitionView) HolderID() string { return p.holderID }
 // observeHolder updates the cadence of the application that holds a partition, and
 // fills in the view's Application and UsualTransaction.
 func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
-	if !p.LastStable.known {
+	if !p.LastStable.IsKnown() {
 		return
 	}
 	if h := m.holder; h != nil && h.open && p.releasedFrom(h.lso) {
@@ -122,8 +122,8 @@ func (t *Tracker) hold(m *partitionTracker, b *Blocker) {
 		m.holder.open = false
 	case b.Verdict == OngoingTransaction, b.Deadline.known:
 		*m.holder = holder{
-			application: application, id: b.TransactionalID, lso: m.lastStable.value, open: true,
-			age: b.Age, seen: m.readAt, deadline: b.Deadline.value, timeout: b.Timeout.value,
+			application: application, id: b.TransactionalID, lso: m.lastStable.OrZero(), open: true,
+			age: b.Age, seen: m.readAt, deadline: b.Deadline.value, timeout: b.Timeout.OrZero(),
 		}
 	}
 }

@@ -19,7 +19,7 @@ func runTransactions(tracker *Tracker, m *partitionTracker, application string, 
 	for _, length := range lengths {
 		deadline := m.readAt.Add(time.Hour)
 		for age := time.Duration(0); age <= length; age += tick {
-			p = PartitionView{LastStable: Known[Offset](1), Below: true, StalledFor: age}
+			p = PartitionView{LastStable: KnownInt[Offset](1), Below: true, StalledFor: age}
 			if age > 0 {
 				p.Blocker = &Blocker{Verdict: OngoingTransaction, TransactionalID: application, Age: age, Deadline: Known(deadline)}
 			}
@@ -52,8 +52,8 @@ func TestEveryApplicationHasItsOwnCadence(t *testing.T) {
 	tracker := NewTracker(tick)
 	for n := range matrix.Choose(250, 1000) {
 		name, usual := fmt.Sprint("sink", n), time.Duration(1+n%5)*time.Minute
-		if p := afterTransactions(tracker, name, usual, usual); p.Application != name || p.UsualTransaction != Known(usual) {
-			t.Fatalf("%s is %s with %v, want %v", name, p.Application, p.UsualTransaction.value, usual)
+		if p := afterTransactions(tracker, name, usual, usual); p.Application != name || p.UsualTransaction != KnownInt(usual) {
+			t.Fatalf("%s is %s with %v, want %v", name, p.Application, p.UsualTransaction.OrZero(), usual)
 		}
 	}
 }
@@ -64,7 +64,7 @@ func TestOneSlowTransactionIsNotUsual(t *testing.T) {
 		tracker := NewTracker(tick)
 		m := &partitionTracker{readAt: start, flowed: fast}
 		if p := runTransactions(tracker, m, "app", 12*minute, minute); p.UsualTransaction != positive(want) || p.Tentative != (want > 0) {
-			t.Errorf("after %v of short transactions: %v, tentative %t, want %v", fast, p.UsualTransaction.value, p.Tentative, want)
+			t.Errorf("after %v of short transactions: %v, tentative %t, want %v", fast, p.UsualTransaction.OrZero(), p.Tentative, want)
 		}
 	}
 }
@@ -84,8 +84,8 @@ func TestAScheduledTransactionIsLearned(t *testing.T) {
 	tracker, m := NewTracker(tick), &partitionTracker{readAt: start}
 	runTransactions(tracker, m, "job", 12*minute, 0)
 	m.readAt = start.Add(24 * hour)
-	if p := runTransactions(tracker, m, "job", 12*minute); p.UsualTransaction != Known(12*minute) || p.Held(tick) {
-		t.Errorf("in the second run: usual %v, held %t", p.UsualTransaction.value, p.Held(tick))
+	if p := runTransactions(tracker, m, "job", 12*minute); p.UsualTransaction != KnownInt(12*minute) || p.Held(tick) {
+		t.Errorf("in the second run: usual %v, held %t", p.UsualTransaction.OrZero(), p.Held(tick))
 	}
 }
 
@@ -127,7 +127,7 @@ func TestAnAbortedTransactionIsNotLearned(t *testing.T) {
 
 func TestNearTimeout(t *testing.T) {
 	for age, want := range map[time.Duration]bool{9 * minute: false, 9*minute + 1: true} {
-		if p := (PartitionView{Blocker: &Blocker{Age: age, Timeout: Known(15 * minute)}}); p.NearTimeout() != want {
+		if p := (PartitionView{Blocker: &Blocker{Age: age, Timeout: KnownInt(15 * minute)}}); p.NearTimeout() != want {
 			t.Errorf("after %v of 15m: %t", age, !want)
 		}
 	}
@@ -161,7 +161,7 @@ func TestWhichAgeCounts(t *testing.T) {
 func TestAHangNamesItsOwnApplication(t *testing.T) {
 	tracker, partition := NewTracker(10*time.Second), &partitionTracker{}
 	for _, b := range []Blocker{{TransactionalID: "billing", Verdict: OngoingTransaction}, {TransactionalID: "ledger", Verdict: Hanging}} {
-		p := PartitionView{LastStable: Known[Offset](5), StalledFor: time.Minute, Blocker: &b}
+		p := PartitionView{LastStable: KnownInt[Offset](5), StalledFor: time.Minute, Blocker: &b}
 		tracker.observeHolder(partition, &p)
 		if p.Application != b.TransactionalID {
 			t.Errorf("%s holds the partition, whose application is %s", b.TransactionalID, p.Application)

@@ -34,7 +34,7 @@ type AuditedBroker struct {
 	ID BrokerID
 
 	// MaxTransactionTimeout is transaction.max.timeout.ms.
-	MaxTransactionTimeout Optional[time.Duration]
+	MaxTransactionTimeout OptionalInt[time.Duration]
 	// Verification is transaction.partition.verification.enable (KIP-890, Kafka 3.6 and
 	// later). If it is set, the broker checks with the coordinator before it accepts a
 	// transaction's first record in a partition from an older client.
@@ -56,7 +56,7 @@ type AuditedTopic struct {
 
 	// MinInSync and Unclean are the effective min.insync.replicas and
 	// unclean.leader.election.enable. ConfigGap is set if they are unknown.
-	MinInSync Optional[int]
+	MinInSync OptionalInt[int]
 	Unclean   Optional[bool]
 	ConfigGap Gap
 

@@ -14,14 +14,14 @@ func soundSample() *AuditSample {
 	s := &AuditSample{
 		Features: Known(map[string]int16{"transaction.version": 2, "group.version": 1}),
 		Topics: []AuditedTopic{
-			{Name: "__consumer_offsets", Internal: true, MinInSync: Known(2), Unclean: Known(false)},
-			{Name: "__transaction_state", Internal: true, Compaction: Known(Compaction{MinLag: 72 * time.Hour}), MinInSync: Known(2), Unclean: Known(false)},
-			{Name: "orders", MinInSync: Known(2), Unclean: Known(false)},
+			{Name: "__consumer_offsets", Internal: true, MinInSync: KnownInt(2), Unclean: Known(false)},
+			{Name: "__transaction_state", Internal: true, Compaction: Known(Compaction{MinLag: 72 * time.Hour}), MinInSync: KnownInt(2), Unclean: Known(false)},
+			{Name: "orders", MinInSync: KnownInt(2), Unclean: Known(false)},
 		},
 	}
 	for id := range BrokerID(3) {
 		s.Brokers = append(s.Brokers, AuditedBroker{
-			ID: id + 1, MaxTransactionTimeout: Known(15 * time.Minute), Verification: Known(true),
+			ID: id + 1, MaxTransactionTimeout: KnownInt(15 * time.Minute), Verification: Known(true),
 		})
 	}
 	for i := range s.Topics {
@@ -61,16 +61,16 @@ func TestAudit(t *testing.T) {
 				s.Topics[offsets].Partitions[i].Replicas = 1
 			}
 		}, []string{`consumer_offsets_replication_factor: weak "1"`}},
-		{"one replica acknowledges a transaction's state", func(s *AuditSample) { s.Topics[state].MinInSync = Known(1) },
+		{"one replica acknowledges a transaction's state", func(s *AuditSample) { s.Topics[state].MinInSync = KnownInt(1) },
 			[]string{`transaction_state_min_insync_replicas: weak "1"`}},
-		{"one replica acknowledges a commit", func(s *AuditSample) { s.Topics[offsets].MinInSync = Known(1) },
+		{"one replica acknowledges a commit", func(s *AuditSample) { s.Topics[offsets].MinInSync = KnownInt(1) },
 			[]string{`consumer_offsets_min_insync_replicas: weak "1"`}},
 		{"a coordinator's partition has no leader", func(s *AuditSample) {
 			s.Topics[state].Partitions[1].Leader = NoBroker
 			s.Topics[offsets].Partitions[0].Leader = NoBroker
 		}, []string{`coordinators_without_leader: weak "2" ["__transaction_state-1" "__consumer_offsets-0"]`}},
 		{"a topic of transactions needs one replica only", func(s *AuditSample) {
-			s.Topics[orders].MinInSync = Known(1)
+			s.Topics[orders].MinInSync = KnownInt(1)
 			s.Topics[orders].Partitions[0].Transactional = Known(true)
 			s.Topics[orders].Partitions[1].Transactional = Known(false)
 		}, []string{`fragile_transactional_partitions: weak "1" ["orders: 1 partition with min.insync.replicas=1"]`}},
@@ -93,7 +93,7 @@ func TestAudit(t *testing.T) {
 			}
 		}, []string{`fragile_transactional_partitions: not_checked "" (2 unchecked: no_read_on_topic)`}},
 		{"weak takes precedence over unknown", func(s *AuditSample) {
-			s.Topics[orders].MinInSync = Known(1)
+			s.Topics[orders].MinInSync = KnownInt(1)
 			s.Topics[orders].Partitions[0].Transactional = Known(true)
 			s.Topics[orders].Partitions[1].Gap = GapNoLeader
 		}, []string{`fragile_transactional_partitions: weak "1" ["orders: 1 partition with min.insync.replicas=1"] (1 unchecked: no_leader)`}},
@@ -103,7 +103,7 @@ func TestAudit(t *testing.T) {
 			[]string{`transaction_proof_retention: weak "86400000"`}},
 		{"no compaction settings", func(s *AuditSample) { s.Topics[state].Compaction = Optional[Compaction]{} },
 			[]string{`transaction_proof_retention: not_checked "" (1 unchecked: api_missing)`}},
-		{"one broker allows long timeouts", func(s *AuditSample) { s.Brokers[1].MaxTransactionTimeout = Known(time.Hour) },
+		{"one broker allows long timeouts", func(s *AuditSample) { s.Brokers[1].MaxTransactionTimeout = KnownInt(time.Hour) },
 			[]string{`transaction_max_timeout: weak "3600000"`}},
 		{"one broker does not verify", func(s *AuditSample) { s.Brokers[2].Verification = Known(false) },
 			[]string{`transaction_partition_verification: weak "1" ["broker 3"]`}},
@@ -127,7 +127,7 @@ func TestAudit(t *testing.T) {
 			}
 			for i := range s.Topics {
 				t := &s.Topics[i]
-				t.MinInSync, t.Unclean, t.ConfigGap = Optional[int]{}, Optional[bool]{}, GapNoDescribeConfigsOnTopic
+				t.MinInSync, t.Unclean, t.ConfigGap = OptionalInt[int]{}, Optional[bool]{}, GapNoDescribeConfigsOnTopic
 			}
 		}, []string{
 			`transaction_state_min_insync_replicas: not_checked "" (1 unchecked: no_describe_configs_on_topic)`,

@@ -27,7 +27,7 @@ type Blocker struct {
 
 	// OpenTransactions counts the producers with an open transaction in the partition. It is
 	// known only in the sweeps that describe the partition's producers.
-	OpenTransactions Optional[Count]
+	OpenTransactions OptionalInt[Count]
 	// OpenStarts are their start offsets, ascending. It is nil if OpenTransactions is unknown.
 	OpenStarts []Offset
 
@@ -42,7 +42,7 @@ type Blocker struct {
 	// clock is ahead.
 	Deadline Optional[time.Time]
 	// Timeout is the producer's transaction.timeout.ms. It is known with Deadline.
-	Timeout Optional[time.Duration]
+	Timeout OptionalInt[time.Duration]
 
 	// Groups are the groups that wait for the transaction at the LSO, sorted. For a
 	// partition of __consumer_offsets they are the groups stored in it, which wait if
@@ -71,7 +71,7 @@ type Evidence struct {
 	// here. It justifies a warning, but proves nothing.
 	Suspect bool
 	// Boundary is the probable last offset of that transaction, if later records follow.
-	Boundary Optional[Offset]
+	Boundary OptionalInt[Offset]
 	// Behind lists the partition's other hanging transactions, oldest first.
 	Behind []Hang
 	// TopicCompacted means that compaction can delete the records as soon as they are aborted.

@@ -14,7 +14,7 @@ import (
 // open returns a producer with an open transaction and the client timestamp of
 // its last record, or none.
 func open(id ProducerID, epoch ProducerEpoch, start Offset, dated float64) Producer {
-	p := Producer{ID: id, Epoch: epoch, CoordinatorEpoch: -1, Start: Known(start)}
+	p := Producer{ID: id, Epoch: epoch, CoordinatorEpoch: -1, Start: KnownInt(start)}
 	if dated != none {
 		p.LastTimestamp = at(dated).Answered
 	}
@@ -535,7 +535,7 @@ func TestVerdicts(t *testing.T) {
 
 // scanning gives a transaction's coordinator a scan period.
 func scanning(t Transaction, period float64) Transaction {
-	t.ScanPeriod = Known(seconds(period))
+	t.ScanPeriod = KnownInt(seconds(period))
 	return t
 }
 
@@ -655,7 +655,7 @@ func TestBlockerHoldsTheGroupsThatWaitForIt(t *testing.T) {
 	l := lookedUp{at: 20, lso: 200, hwm: 1663, producers: []Producer{open(1, 0, 200, none)}, found: []Transaction{transaction("x", 1, Ongoing, 8, 60, 0)}}
 	group := func(name string, offset Offset) Group {
 		g := committed(offset)
-		g.Name, g.Members = name, Known(1)
+		g.Name, g.Members = name, KnownInt(1)
 		return g
 	}
 	for _, c := range []struct {
@@ -689,7 +689,7 @@ func TestBlockerHoldsByState(t *testing.T) {
 		members int
 	}{{"crashed", 5, 0}, {"declared", 5, 1}, {"markers", 4, 1}, {"slow", 3, 1}, {"waits", 5, 1}} {
 		group := committed(g.offset)
-		group.Name, group.Members = g.name, Known(g.members)
+		group.Name, group.Members = g.name, KnownInt(g.members)
 		s.Groups = append(s.Groups, group)
 	}
 	tracker := Settings{Period: tick, ReadUncommitted: func(group string) bool { return group == "declared" }}.NewTracker()
@@ -725,7 +725,7 @@ func TestBlockerHoldsGroupsBelowTheLogStart(t *testing.T) {
 	l := lookedUp{at: 20, start: 5, lso: 5, hwm: 8, producers: []Producer{open(1, 0, 0, none)}, found: []Transaction{transaction("x", 1, Ongoing, 8, 60, 0)}}
 	s := l.sample()
 	s.Groups = []Group{committed(2)}
-	s.Groups[0].Members = Known(1)
+	s.Groups[0].Members = KnownInt(1)
 	if b := NewTracker(10 * time.Second).Observe(s).Topics[0].Partitions[0].Blocker; !slices.Equal(b.Groups, []string{"g"}) {
 		t.Errorf("holds %v, want g", b.Groups)
 	}

@@ -34,7 +34,7 @@ type blockerTracker struct {
 
 // classifyBlocker sets the view's Blocker.
 func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
-	if !v.LastStable.known {
+	if !v.LastStable.IsKnown() {
 		return // not read: keep the state
 	}
 	if !v.Below {
@@ -47,7 +47,7 @@ func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
 	if e.partition.Lookup == nil {
 		return
 	}
-	e.lso, e.logStart, e.at = v.LastStable.value, v.LogStart, e.partition.LastStable.Within.Answered
+	e.lso, e.logStart, e.at = v.LastStable.OrZero(), v.LogStart, e.partition.LastStable.Within.Answered
 	e.tracked, e.stalled = m.blocker, v.StalledFor
 	f := e.find()
 	if f.verdict == "" {
@@ -61,14 +61,14 @@ func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
 // releasedFrom reports whether the transaction that held the LSO at an offset has ended. A move of the LSO
 // alone does not show that, because retention can move it while the stall continues.
 func (p *PartitionView) releasedFrom(lso Offset) bool {
-	return p.LastStable.value != lso && p.StalledFor == 0
+	return p.LastStable.OrZero() != lso && p.StalledFor == 0
 }
 
 // trackBlocker applies a finding and returns the state of its transaction. The state is
 // reset when a different transaction holds the partition.
 func (m *partitionTracker) trackBlocker(f finding, e evidence) *blockerTracker {
 	b, holder := m.blocker, f.producer
-	if holder != nil && !holder.Start.known {
+	if holder != nil && !holder.Start.IsKnown() {
 		holder = nil // the producer's transaction has ended
 	}
 	switch {
@@ -83,7 +83,7 @@ func (m *partitionTracker) trackBlocker(f finding, e evidence) *blockerTracker {
 		// may find the same transaction there.
 		return fresh
 	case b == nil || !b.isOf(*holder):
-		b = &blockerTracker{producer: holder.ID, start: holder.Start.value, epoch: holder.Epoch, since: e.at, coordinator: NoBroker}
+		b = &blockerTracker{producer: holder.ID, start: holder.Start.OrZero(), epoch: holder.Epoch, since: e.at, coordinator: NoBroker}
 		m.blocker = b
 	}
 	b.lso = e.lso
@@ -105,7 +105,7 @@ func (b *blockerTracker) seemsToHang() bool { return b.proven == Hanging || b.su
 
 // isOf reports whether b tracks the producer's open transaction.
 func (b *blockerTracker) isOf(p Producer) bool {
-	return p.ID == b.producer && p.Start == Known(b.start)
+	return p.ID == b.producer && p.Start == KnownInt(b.start)
 }
 
 // recordStart records the start time of the finding's transaction.
@@ -210,7 +210,7 @@ func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) 
 	}
 	if l := e.partition.Lookup; l.ProducersFailed == ReasonNone && !l.Remembered {
 		v.OpenStarts = l.openStarts()
-		v.OpenTransactions = Known(Count(len(v.OpenStarts)))
+		v.OpenTransactions = KnownInt(Count(len(v.OpenStarts)))
 	}
 	if t := f.transaction; f.startValid && t.hasDeadline() {
 		start, _ := b.startedBy()
@@ -246,7 +246,7 @@ func (b *blockerTracker) age(f finding, e evidence) (time.Duration, AgeSource) {
 		start, source := b.startedBy()
 		return e.at.Sub(start), source
 	}
-	if producer := b.producerOf(f); producer != nil && producer.Start.known && !producer.LastTimestamp.IsZero() {
+	if producer := b.producerOf(f); producer != nil && producer.Start.IsKnown() && !producer.LastTimestamp.IsZero() {
 		if age := e.at.Sub(producer.LastTimestamp); age > 0 && age < plausibleAge {
 			return age, AgeByProducer
 		}

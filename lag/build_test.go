@@ -56,7 +56,7 @@ func committed(offsets ...Offset) Group {
 func groupOf(topics ...TopicCommits) Group {
 	return Group{
 		Name: "g", Type: Classic, ProtocolType: "consumer", State: "Empty",
-		Members: Known(0), Assignment: Known[[]TopicAssignment](nil), CommitsRead: true, Commits: topics,
+		Members: KnownInt(0), Assignment: Known[[]TopicAssignment](nil), CommitsRead: true, Commits: topics,
 	}
 }
 
@@ -66,7 +66,7 @@ func commits(offsets ...Offset) []Commit {
 	var list []Commit
 	for i, o := range offsets {
 		if o != none {
-			list = append(list, Commit{Partition: int32(i), Offset: Known(o)})
+			list = append(list, Commit{Partition: int32(i), Offset: KnownInt(o)})
 		}
 	}
 	return list

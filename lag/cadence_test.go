@@ -43,7 +43,7 @@ func TestCommitIntervalIsLearned(t *testing.T) {
 			}
 		}
 		if got := view.Groups[0].CommitInterval; got != positive(c.want) {
-			t.Errorf("%s: %v, want %v", c.reason, got.value, c.want)
+			t.Errorf("%s: %v, want %v", c.reason, got.OrZero(), c.want)
 		}
 	}
 }
@@ -65,7 +65,7 @@ func TestTransactionDurationIsLearned(t *testing.T) {
 			m.flowed = c.fast
 			deadline := m.readAt.Add(timeout)
 			for age := time.Duration(0); age < c.open+2*tick; age += tick {
-				p = PartitionView{LastStable: Known[Offset](1)}
+				p = PartitionView{LastStable: KnownInt[Offset](1)}
 				if age > 0 && age <= c.open {
 					p.StalledFor, p.Blocker = age, &Blocker{Verdict: OngoingTransaction, TransactionalID: "sink", Age: age, Deadline: Known(deadline)}
 				}
@@ -75,7 +75,7 @@ func TestTransactionDurationIsLearned(t *testing.T) {
 			}
 		}
 		if p.UsualTransaction != positive(c.want) {
-			t.Errorf("%s: %v, want %v", c.reason, p.UsualTransaction.value, c.want)
+			t.Errorf("%s: %v, want %v", c.reason, p.UsualTransaction.OrZero(), c.want)
 		}
 	}
 }
@@ -106,9 +106,9 @@ func TestOtherGroupsDoNotDelayALiveOne(t *testing.T) {
 		groups := make([]Group, 301)
 		for i := range groups {
 			groups[i] = committed(Offset(i + 1))
-			groups[i].Name, groups[i].Members = fmt.Sprintf("g%03d", i), Known(othersHaveMembers)
+			groups[i].Name, groups[i].Members = fmt.Sprintf("g%03d", i), KnownInt(othersHaveMembers)
 		}
-		groups[150].Members = Known(1)
+		groups[150].Members = KnownInt(1)
 		tracker := NewTracker(tick)
 		var view *View
 		for now := 0.0; now <= 60; now += 10 {

@@ -106,7 +106,7 @@ func (c *classifier) classifyTopic(v *GroupTopicView) {
 	for i := range v.Partitions {
 		row := &v.Partitions[i]
 		row.Paused = c.paused(v.Topic, row.Partition)
-		if p := topic.partition(row.Partition); row.Committed.known && p.readableRangeKnown() {
+		if p := topic.partition(row.Partition); row.Committed.IsKnown() && p.readableRangeKnown() {
 			c.classifyRow(v, row, p, tracked.commit(row.Partition))
 		}
 	}
@@ -117,11 +117,11 @@ func (c *classifier) classifyTopic(v *GroupTopicView) {
 // classifyRow fills in one row whose offsets are all known.
 func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView, p *PartitionView, m *commitTracker) {
 	s := c.inputs(topic, p, m, c.readUncommitted || topic.ReadUncommitted)
-	s.ahead = row.Ahead.value > 0
+	s.ahead = row.Ahead.OrZero() > 0
 	s.recordImplied = m.impliesRecord(&s, p)
 	position := s.position()
 	if s.found.whole && position < s.lastStable {
-		row.Readable = Known(s.found.committed)
+		row.Readable = KnownInt(s.found.committed)
 		lsoMoved := m.end != 0 && m.end != s.lastStable
 		grows := lsoMoved || m.arrivals.steady()
 		row.ReadableExpires = s.found.all > maxFollowed && s.recordSeen() && grows
@@ -139,14 +139,14 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 		if noneAborted || !s.readUncommitted {
 			next = readableFrom
 		}
-		if age, known := tracked.history.age(readableFrom, tracked.readAt, c.tracker.settings.Period); known && row.LSOLagFor.known {
-			row.LSOLagFor = Known(min(age, row.LSOLagFor.value))
+		if age, known := tracked.history.age(readableFrom, tracked.readAt, c.tracker.settings.Period); known && row.LSOLagFor.IsKnown() {
+			row.LSOLagFor = KnownInt(min(age, row.LSOLagFor.OrZero()))
 			if noneAborted {
 				row.HWMLagFor = row.LSOLagFor
 			}
 		}
 	}
-	row.Empty = uint32(min(max(0, next-max(row.Committed.value, s.logStart)), math.MaxUint32))
+	row.Empty = uint32(min(max(0, next-max(row.Committed.OrZero(), s.logStart)), math.MaxUint32))
 	row.HasUnread = !s.nothingReadable()
 	m.setUnread(row.HasUnread || m.awaitsCommitOfGap(&s))
 	if topic.Left {
@@ -286,12 +286,12 @@ func (r *GroupPartitionView) setBlocked(m *commitTracker, at time.Time, stalledF
 	if m.blocked == nil || m.blocked.Before(at.Add(-stalledFor)) {
 		m.blocked = new(at)
 	}
-	r.BlockedFor = Known(at.Sub(*m.blocked))
+	r.BlockedFor = KnownInt(at.Sub(*m.blocked))
 }
 
 // trackerOf returns the state behind a row, or nil.
 func (c *classifier) trackerOf(topic string, row *GroupPartitionView) *commitTracker {
-	if !row.Committed.known {
+	if !row.Committed.IsKnown() {
 		return c.tracked.uncommitted[topicPartition{topic, row.Partition}]
 	}
 	return c.tracked.commitsOn(topic).commit(row.Partition)

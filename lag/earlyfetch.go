@@ -21,7 +21,7 @@ func (r *topicReader) earlyLimits(topic *Topic) Limits {
 	var sum Count
 	for _, c := range r.commits {
 		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed+r.shift) {
-			sum += Count(u.view.HighWatermark.value - u.position)
+			sum += Count(u.view.HighWatermark.OrZero() - u.position)
 		}
 	}
 	if sum >= r.limits.Offsets {
@@ -33,7 +33,7 @@ func (r *topicReader) earlyLimits(topic *Topic) Limits {
 // reachesLimits reports whether a partition's lag may reach its limits by the next sweep.
 func (u *unread) reachesLimits(period time.Duration) bool {
 	switch {
-	case u.limits.Offsets > 0 && Count(u.view.HighWatermark.value-u.position) >= u.limits.Offsets:
+	case u.limits.Offsets > 0 && Count(u.view.HighWatermark.OrZero()-u.position) >= u.limits.Offsets:
 		return true
 	case u.limits.Age == 0:
 		return false

@@ -12,7 +12,7 @@ type WantedEnding struct {
 	// From is below the LSO, and not above the marker of the transaction that began at Held.
 	From Offset
 	// Held is the previous LSO, if a transaction was open there.
-	Held Optional[Offset]
+	Held OptionalInt[Offset]
 }
 
 const (
@@ -48,7 +48,7 @@ func (e *endingTracker) followed() bool { return len(e.failing) > 0 }
 
 // lastRead is a partition as the previous sweep read it.
 type lastRead struct {
-	lso, hwm Optional[Offset]
+	lso, hwm OptionalInt[Offset]
 	below    bool
 }
 
@@ -72,7 +72,7 @@ func (m *partitionTracker) heldBy(before lastRead) *holder {
 	if h == nil || h.deadline.IsZero() {
 		return nil
 	}
-	if before.below && h.lso == before.lso.value {
+	if before.below && h.lso == before.lso.OrZero() {
 		return h
 	}
 	return nil
@@ -92,7 +92,7 @@ func (m *partitionTracker) signOf(before lastRead, lso Offset, at time.Time, per
 		return noSign // the lookup found no deadline, so an abort would name nobody
 	case recent != nil && recent.timeout > intervalPeriods*period && at.Sub(recent.seen) < clearedFor:
 		return healthySign // a transaction of that producer would be looked up before it times out
-	case m.ending.rested, lso == before.hwm.value+1:
+	case m.ending.rested, lso == before.hwm.OrZero()+1:
 		// Transactions that are shorter than a sweep move the LSO in every sweep, and by more than a marker.
 		return shortTimeout
 	}
@@ -102,7 +102,7 @@ func (m *partitionTracker) signOf(before lastRead, lso Offset, at time.Time, per
 // wantsEnding reports whether a move of the LSO is worth a Fetch.
 func (m *partitionTracker) wantsEnding(lso Offset, at time.Time, period time.Duration) bool {
 	before, e := m.lastRead(), &m.ending
-	advanced := before.lso.known && lso > before.lso.value
+	advanced := before.lso.IsKnown() && lso > before.lso.OrZero()
 	inBackoff := e.cleared != nil && at.Before(*e.cleared)
 	if !advanced || inBackoff {
 		return false
@@ -129,17 +129,17 @@ func (t *Tracker) WantEndings(s *Sample) (wants []WantedEnding) {
 				continue // no transaction was open, and no producer is failing
 			}
 			lso, logStart, _, known := p.Pinned()
-			if !known || lso == logStart.value {
+			if !known || lso == logStart.OrZero() {
 				continue // there is no marker below the LSO to fetch
 			}
 			if !m.wantsEnding(lso, p.LastStable.Within.Answered, t.settings.Period) {
 				continue
 			}
-			want := WantedEnding{Topic: topic.Name, Partition: p.Number, From: m.lastStable.value}
+			want := WantedEnding{Topic: topic.Name, Partition: p.Number, From: m.lastStable.OrZero()}
 			if m.below {
-				want.From, want.Held = min(m.highWatermark.value, lso-1), m.lastStable
+				want.From, want.Held = min(m.highWatermark.OrZero(), lso-1), m.lastStable
 			}
-			want.From = max(want.From, logStart.value)
+			want.From = max(want.From, logStart.OrZero())
 			wants = append(wants, want)
 		}
 	}
@@ -155,9 +155,9 @@ func (t *Tracker) WantBlocker(topic string, partition int32) bool {
 
 // observeEnding applies a sweep. It must precede the blocker and the holder of that sweep.
 func (t *Tracker) observeEnding(view *View, topic string, m *partitionTracker, before lastRead, result *Ending) {
-	e, moved := &m.ending, before.lso.known && m.lastStable.value > before.lso.value
+	e, moved := &m.ending, before.lso.IsKnown() && m.lastStable.OrZero() > before.lso.OrZero()
 	if moved {
-		switch m.signOf(before, m.lastStable.value, m.readAt, t.settings.Period) {
+		switch m.signOf(before, m.lastStable.OrZero(), m.readAt, t.settings.Period) {
 		case healthySign:
 			e.suspected = false
 		case shortTimeout:
@@ -222,7 +222,7 @@ func (e *endingTracker) follow(producer ProducerID) *failingProducer {
 // aborted returns the transaction after its abort. Without the marker's time, the sweep's is the
 // best that is known.
 func (h *holder) aborted(topic string, marked Optional[time.Time], seen time.Time) EndedTransaction {
-	e := EndedTransaction{ID: h.id, Application: h.application, Result: Aborted, Timeout: h.timeout, Duration: Known(h.age), AbortedOn: []string{topic}}
+	e := EndedTransaction{ID: h.id, Application: h.application, Result: Aborted, Timeout: h.timeout, Duration: KnownInt(h.age), AbortedOn: []string{topic}}
 	if marked.known {
 		seen = marked.value
 	}

@@ -23,7 +23,7 @@ func follow(sweeps ...ends) (events []string) {
 		p := &s.Topics[0].Partitions[0]
 		if e.timeout > 0 {
 			p.Lookup = &Lookup{
-				Producers: []Producer{{ID: 7, Start: Known(e.lso)}}, LastStable: p.LastStable, ProducersFailed: ReasonNone, LastStableFailed: ReasonNone,
+				Producers: []Producer{{ID: 7, Start: KnownInt(e.lso)}}, LastStable: p.LastStable, ProducersFailed: ReasonNone, LastStableFailed: ReasonNone,
 			}
 			s.Transactions = &Transactions{Uncovered: ReasonNone, Unseen: ReasonNone, Found: []Transaction{{
 				ID: "app", Producer: 7, Described: 7, Undescribed: ReasonNone, State: Ongoing, Timeout: e.timeout,
@@ -45,7 +45,7 @@ func follow(sweeps ...ends) (events []string) {
 
 func TestWhichEndsAreFetched(t *testing.T) {
 	const second = time.Second
-	aborted, commits := &Ending{Aborted: Known[ProducerID](7)}, &Ending{Committers: []ProducerID{7}}
+	aborted, commits := &Ending{Aborted: KnownInt[ProducerID](7)}, &Ending{Committers: []ProducerID{7}}
 	idle := func(at Offset, n int) []ends { return slices.Repeat([]ends{{lso: at, hwm: at}}, n) }
 	closes := func(lso Offset, age time.Duration, result *Ending) []ends {
 		return []ends{{lso, lso + 3, age, minute, nil}, {lso: lso + 5, hwm: lso + 5, result: result}}

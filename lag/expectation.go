@@ -10,7 +10,7 @@ type Rhythm struct {
 	// WithMembers and WithoutMembers are the usual waits. Each is known if it extends Settings.StillAfter
 	// and rests on more than one wait. In a learned rhythm, one wait of that length is enough, even an
 	// unusual wait.
-	WithMembers, WithoutMembers Optional[time.Duration]
+	WithMembers, WithoutMembers OptionalInt[time.Duration]
 }
 
 // Expectation is how long records may wait for a group's commit on one topic.

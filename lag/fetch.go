@@ -21,7 +21,7 @@ type fetchTracker struct {
 	unstable       bool // the range was above the last stable offset
 	search         abortedSearch
 	// uncountable is where a Fetch proved a record, but could not count. Another would fail in the same way.
-	uncountable Optional[Offset]
+	uncountable OptionalInt[Offset]
 }
 
 // abortedSearch has what decides whether a sidecar reads through aborted records.
@@ -86,7 +86,7 @@ func (m *fetchTracker) record(f *Fetch, s *stateInputs, sweep uint64) bool {
 		m.committed += f.Committed
 		m.all += f.All
 	case f.Committed > 0:
-		m.uncountable = Known(f.From)
+		m.uncountable = KnownInt(f.From)
 	case f.Failed == MissUnauthorized, f.Failed == MissOther:
 		m.retry = sweep + fetchRetry
 	}
@@ -137,7 +137,7 @@ func (m *fetchTracker) wanted(s *stateInputs, sweep uint64) bool {
 		return false
 	case !s.recordSeen():
 		return true
-	case m.uncountable == Known(m.next(s)):
+	case m.uncountable == KnownInt(m.next(s)):
 		return false // the same Fetch would fail again
 	case !m.covers(s), m.amongAborted(s):
 		return true // the next record has not been located

@@ -26,7 +26,7 @@ type Ending struct {
 	// Failed means that the broker refused the Fetch.
 	Failed bool
 	// Aborted is the producer of the transaction at WantedEnding.Held, if it was aborted.
-	Aborted Optional[ProducerID]
+	Aborted OptionalInt[ProducerID]
 	// Marked is the timestamp of that abort's marker, if the response reached it.
 	Marked Optional[time.Time]
 	// Committers are the producers of the committed transactional records in the response.

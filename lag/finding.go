@@ -33,7 +33,7 @@ type evidence struct {
 	transactions *transactionIndex // nil if no coordinator was queried
 	brokers      []Broker          // of the cluster
 	lso          Offset            // as reported
-	logStart     Optional[Offset]
+	logStart     OptionalInt[Offset]
 	at           time.Time     // of the offsets
 	stalled      time.Duration // the partition's StalledFor
 	sweep        uint64
@@ -239,8 +239,8 @@ func (e *evidence) predates(holder *Producer, t *Transaction) bool {
 
 // scanPeriod returns how often the coordinator checks for timed-out transactions.
 func (t *Transaction) scanPeriod() time.Duration {
-	if t.ScanPeriod.known {
-		return t.ScanPeriod.value
+	if t.ScanPeriod.IsKnown() {
+		return t.ScanPeriod.OrZero()
 	}
 	return defaultScanPeriod
 }

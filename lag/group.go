@@ -52,14 +52,14 @@ func (t *Tracker) observeGroup(view *View, s *Sample, g *Group, memory *blocks[G
 	v.addOrphans(0)
 	t.addAssigned(&tally, view, g)
 	if tally.certain {
-		v.Uncommitted = Known(tally.uncommitted)
+		v.Uncommitted = KnownInt(tally.uncommitted)
 	}
 	t.classify(view, s, g, &v)
 	if g.Shares.known { // nothing that describes committed offsets applies
 		v.ShareTopics, v.Topics = v.Topics, nil
 		t.groups[g.Name].shares = shares
 		v.setShareLags()
-		v.Uncommitted, v.Orphans = Optional[Count]{}, Optional[Count]{}
+		v.Uncommitted, v.Orphans = OptionalInt[Count]{}, OptionalInt[Count]{}
 		return v
 	}
 	t.observePending(view, s, g, &v)
@@ -77,7 +77,7 @@ func (t *Tracker) topic(view *View, name string) *TopicView {
 
 // addOrphans counts n committed offsets on partitions that do not exist.
 func (g *GroupView) addOrphans(n int) {
-	g.Orphans = Known(g.Orphans.value + Count(n))
+	g.Orphans = KnownInt(g.Orphans.OrZero() + Count(n))
 }
 
 // observeCommits appends one row per committed offset on a topic. Offsets on partitions
@@ -108,35 +108,35 @@ func (r *GroupPartitionView) setLags(committed Offset, p *PartitionView) {
 	}
 	position := max(committed, start)
 	if lso, ok := p.LastStable.Get(); ok {
-		r.LSOLag = Known(Count(max(0, lso-position)))
+		r.LSOLag = KnownInt(Count(max(0, lso-position)))
 	}
 	if hwm, ok := p.HighWatermark.Get(); ok {
-		r.HWMLag = Known(Count(max(0, hwm-position)))
+		r.HWMLag = KnownInt(Count(max(0, hwm-position)))
 	}
-	r.Lost = Known(Count(max(0, start-committed)))
+	r.Lost = KnownInt(Count(max(0, start-committed)))
 }
 
 // markAhead sets Ahead if two consecutive sweeps saw the committed offset above the
 // HWM. A single sweep can see that during a leader change, and leaves it unknown.
-func (t *Tracker) markAhead(r *GroupPartitionView, key groupPartition, committed Offset, highWatermark Optional[Offset]) {
+func (t *Tracker) markAhead(r *GroupPartitionView, key groupPartition, committed Offset, highWatermark OptionalInt[Offset]) {
 	hwm, known := highWatermark.Get()
 	if !known {
 		return
 	}
 	if committed <= hwm {
-		r.Ahead = Known(Count(0))
+		r.Ahead = KnownInt(Count(0))
 		return
 	}
 	t.aboveNow[key] = struct{}{}
 	if _, before := t.above[key]; before {
-		r.Ahead = Known(Count(committed - hwm))
+		r.Ahead = KnownInt(Count(committed - hwm))
 	}
 }
 
 // topicSums returns a topic's view with the sums of its rows. A sum with an unknown
 // part is unknown, because a partial sum would look like a drop in lag.
 func topicSums(topic string, rows []GroupPartitionView) GroupTopicView {
-	v := GroupTopicView{Topic: topic, Partitions: rows, LSOLag: Known(Count(0)), HWMLag: Known(Count(0))}
+	v := GroupTopicView{Topic: topic, Partitions: rows, LSOLag: KnownInt(Count(0)), HWMLag: KnownInt(Count(0))}
 	for i := range rows {
 		v.LSOLag = plus(v.LSOLag, rows[i].LSOLag)
 		v.HWMLag = plus(v.HWMLag, rows[i].HWMLag)
@@ -145,11 +145,11 @@ func topicSums(topic string, rows []GroupPartitionView) GroupTopicView {
 }
 
 // plus returns a + b if both are known.
-func plus(a, b Optional[Count]) Optional[Count] {
-	if !a.known || !b.known {
-		return Optional[Count]{}
+func plus(a, b OptionalInt[Count]) OptionalInt[Count] {
+	if !a.IsKnown() || !b.IsKnown() {
+		return OptionalInt[Count]{}
 	}
-	return Known(a.value + b.value)
+	return KnownInt(a.OrZero() + b.OrZero())
 }
 
 // commitTally counts a group's partitions without a committed offset.

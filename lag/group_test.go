@@ -68,7 +68,7 @@ func TestLagIsASumOfParts(t *testing.T) {
 				"5@4627 lso 5 hwm 5 lost 0 ahead 0", "6@21561733 lso 0 hwm 0 lost 0 ahead 0")},
 		{"a committed offset for a nonexistent partition is an orphan",
 			topic(1, four(0, 0, 0, 9, 9, 9), four(0, 1, 0, 9, 9, 9)),
-			groupOf(TopicCommits{Topic: "t", Partitions: []Commit{{0, Known(Offset(9))}, {1, Known(Offset(8))}, {72, Known(Offset(500))}}}),
+			groupOf(TopicCommits{Topic: "t", Partitions: []Commit{{0, KnownInt(Offset(9))}, {1, KnownInt(Offset(8))}, {72, KnownInt(Offset(500))}}}),
 			lines("uncommitted 0 orphans 1", "t lso 1 hwm 1", "0@9 lso 0 hwm 0 lost 0 ahead 0", "1@8 lso 1 hwm 1 lost 0 ahead 0")},
 		{"commits for a topic that does not exist are orphans",
 			topic(1, four(0, 0, 0, 9, 9, 9)),
@@ -157,15 +157,15 @@ func TestAhead(t *testing.T) {
 func TestGroupsComeAndGo(t *testing.T) {
 	tracker := NewTracker(10 * time.Second)
 	live := committed(100)
-	live.State, live.Members = "Stable", Known(2)
+	live.State, live.Members = "Stable", KnownInt(2)
 	view := tracker.Observe(sampled(0, topic(1, four(0, 0, 0, 100, 100, 100)), live))
-	if got := view.Groups[0]; got.State != "Stable" || got.Members != Known(2) {
+	if got := view.Groups[0]; got.State != "Stable" || got.Members != KnownInt(2) {
 		t.Errorf("got state %s, members %v", got.State, got.Members)
 	}
 	t.Run("all members stop", func(t *testing.T) {
 		view := tracker.Observe(sampled(10, topic(1, four(10, 0, 0, 600, 600, 600)), committed(100)))
 		g := view.Groups[0]
-		if g.Members != Known(0) || g.Topics[0].LSOLag != Known(Count(500)) || g.Topics[0].HWMLag != Known(Count(500)) {
+		if g.Members != KnownInt(0) || g.Topics[0].LSOLag != KnownInt(Count(500)) || g.Topics[0].HWMLag != KnownInt(Count(500)) {
 			t.Errorf("got members %v, lags %v and %v; want 0, 500 and 500", g.Members, g.Topics[0].LSOLag, g.Topics[0].HWMLag)
 		}
 	})

@@ -34,7 +34,7 @@ type stateInputs struct {
 // inputsAt returns inputs with only the offsets set. The partition's offsets must be
 // known.
 func inputsAt(committed Offset, p *PartitionView) stateInputs {
-	return stateInputs{committed: committed, logStart: p.LogStart.value, lastStable: p.LastStable.value, highWatermark: p.HighWatermark.value}
+	return stateInputs{committed: committed, logStart: p.LogStart.OrZero(), lastStable: p.LastStable.OrZero(), highWatermark: p.HighWatermark.OrZero()}
 }
 
 // position is the next offset that the group would read.

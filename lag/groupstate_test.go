@@ -157,7 +157,7 @@ func play(t *testing.T, tracker *Tracker, readings []groupReading) {
 		if s.committed == none {
 			g.Commits = []TopicCommits{{Topic: "t", Partitions: []Commit{{Partition: 0}}}}
 		}
-		g.Members = Known(s.members)
+		g.Members = KnownInt(s.members)
 		groups := []Group{g}
 		if s.unread {
 			groups = nil
@@ -318,13 +318,13 @@ func TestRecreatedTopicHasNoState(t *testing.T) {
 		p := four(float64(30*i), 0, 0, 9, 9, 9)
 		p.Fetches = []Fetch{{From: 5, Until: 9, Committed: 4, All: 4}}
 		g := committed(5)
-		g.Members = Known(1)
+		g.Members = KnownInt(1)
 		if got := tracker.Observe(sampled(float64(30*i), topic(1, p), g)).showState(); i == 2 && got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
 	g := committed(5)
-	g.Members = Known(1)
+	g.Members = KnownInt(1)
 	if got := tracker.Observe(sampled(90, topic(2, four(90, 0, 0, 9, 9, 9)), g)).showState(); got != "undetermined" {
 		t.Errorf("re-created: %s, want undetermined", got)
 	}

@@ -9,21 +9,21 @@ import (
 // unknown.
 func TestGroupSums(t *testing.T) {
 	row := func(lso, hwm Count, age time.Duration) GroupPartitionView {
-		return GroupPartitionView{LSOLag: Known(lso), HWMLag: Known(hwm), LSOLagFor: Known(age), HWMLagFor: Known(2 * age)}
+		return GroupPartitionView{LSOLag: KnownInt(lso), HWMLag: KnownInt(hwm), LSOLagFor: KnownInt(age), HWMLagFor: KnownInt(2 * age)}
 	}
 	orders := topicSums("orders", []GroupPartitionView{row(3, 4, time.Second), row(1, 1, 3*time.Second)})
-	read := topicSums("read", []GroupPartitionView{{LSOLag: Known(Count(0)), HWMLag: Known(Count(0))}})
-	unread := topicSums("unread", []GroupPartitionView{row(5, 5, time.Second), {Committed: Known(Offset(1))}})
+	read := topicSums("read", []GroupPartitionView{{LSOLag: KnownInt(Count(0)), HWMLag: KnownInt(Count(0))}})
+	unread := topicSums("unread", []GroupPartitionView{row(5, 5, time.Second), {Committed: KnownInt(Offset(1))}})
 	for _, c := range []struct {
 		reason         string
 		topics         []GroupTopicView
-		lso, hwm       Optional[Count]
-		lsoFor, hwmFor Optional[time.Duration]
+		lso, hwm       OptionalInt[Count]
+		lsoFor, hwmFor OptionalInt[time.Duration]
 	}{
 		{reason: "no commit"},
-		{"one topic", []GroupTopicView{orders}, Known(Count(4)), Known(Count(5)), Known(3 * time.Second), Known(6 * time.Second)},
-		{"a topic on which nothing is readable", []GroupTopicView{orders, read}, Known(Count(4)), Known(Count(5)), Known(3 * time.Second), Known(6 * time.Second)},
-		{"a partition that was not read", []GroupTopicView{orders, unread}, Optional[Count]{}, Optional[Count]{}, Optional[time.Duration]{}, Optional[time.Duration]{}},
+		{"one topic", []GroupTopicView{orders}, KnownInt(Count(4)), KnownInt(Count(5)), KnownInt(3 * time.Second), KnownInt(6 * time.Second)},
+		{"a topic on which nothing is readable", []GroupTopicView{orders, read}, KnownInt(Count(4)), KnownInt(Count(5)), KnownInt(3 * time.Second), KnownInt(6 * time.Second)},
+		{"a partition that was not read", []GroupTopicView{orders, unread}, OptionalInt[Count]{}, OptionalInt[Count]{}, OptionalInt[time.Duration]{}, OptionalInt[time.Duration]{}},
 	} {
 		g := GroupView{Topics: c.topics}
 		if g.LSOLag() != c.lso || g.HWMLag() != c.hwm || g.LSOLagFor() != c.lsoFor || g.HWMLagFor() != c.hwmFor {

@@ -231,8 +231,8 @@ func (m *groupTracker) endSweep(moved, complete bool, at time.Time, period time.
 // are any.
 func (g *Group) leastMembers() (members int, known bool) {
 	switch {
-	case g.Members.known:
-		return g.Members.value, true
+	case g.Members.IsKnown():
+		return g.Members.OrZero(), true
 	case g.State == "Empty", g.State == "Dead":
 		return 0, true
 	case g.State != "":

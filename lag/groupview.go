@@ -9,7 +9,7 @@ type GroupView struct {
 	ProtocolType string
 	Coordinator  BrokerID // NoBroker: not known
 	State        string   // Kafka's group state; empty if unknown
-	Members      Optional[int]
+	Members      OptionalInt[int]
 	MemberList   []Member // as in the sample
 	seemsEmpty   bool     // see Empty
 
@@ -19,11 +19,11 @@ type GroupView struct {
 	// Uncommitted counts the partitions without a committed offset, in the topics that
 	// the group commits on or is assigned. It is known if both offsets and assignment
 	// are.
-	Uncommitted Optional[Count]
+	Uncommitted OptionalInt[Count]
 
 	// Orphans counts the committed offsets on partitions that do not exist. It is known
 	// if the offsets were read.
-	Orphans Optional[Count]
+	Orphans OptionalInt[Count]
 
 	// Topics holds the topics with committed offsets, sorted by name.
 	Topics []GroupTopicView
@@ -39,7 +39,7 @@ type GroupView struct {
 
 	// CommitInterval is the configured time between two commits, or the group's longest usual wait for a
 	// commit.
-	CommitInterval Optional[time.Duration]
+	CommitInterval OptionalInt[time.Duration]
 	Rhythm         Rhythm
 	// QuietFor is how long all committed offsets have been observed unchanged.
 	QuietFor time.Duration
@@ -121,12 +121,12 @@ type GroupTopicView struct {
 
 	// LSOLag and HWMLag are the sums over Partitions. Each is known only when
 	// all its parts are.
-	LSOLag, HWMLag Optional[Count]
+	LSOLag, HWMLag OptionalInt[Count]
 
 	// LSOLagFor and HWMLagFor are the maxima over the Partitions that have something to read or are caught
 	// up. Each is unknown if any of its parts is. The parts of LSOLagFor are the values of
 	// GroupPartitionView.LSOTimeLag.
-	LSOLagFor, HWMLagFor Optional[time.Duration]
+	LSOLagFor, HWMLagFor OptionalInt[time.Duration]
 
 	// State is the partition state with the highest precedence. It is empty if an unknown
 	// partition might take precedence.
@@ -166,33 +166,33 @@ type GroupPartitionView struct {
 	Empty uint32
 
 	// Committed is unknown if the broker returned an error for this partition.
-	Committed Optional[Offset]
+	Committed OptionalInt[Offset]
 
 	// LSOLag is the lag of a read_committed consumer, and HWMLag the lag of a read_uncommitted consumer.
 	// Both start at max(Committed, LogStart) and are never negative (docs/concepts/offsets-and-lag.md).
-	LSOLag, HWMLag Optional[Count]
+	LSOLag, HWMLag OptionalInt[Count]
 
 	// Lost counts the offsets deleted before the group committed them: max(0, LogStart −
 	// Committed). It is not part of the lag.
-	Lost Optional[Count]
+	Lost OptionalInt[Count]
 
 	// Ahead is Committed − HighWatermark if that was positive in two consecutive sweeps,
 	// unknown in the first of them, and 0 if it is not positive.
-	Ahead Optional[Count]
+	Ahead OptionalInt[Count]
 
 	// LSOLagFor and HWMLagFor are the age of the next unread record below the LSO and the
 	// HWM. Both are 0 if the group has reached the HWM. Otherwise each is unknown if its
 	// range has no readable record.
-	LSOLagFor, HWMLagFor Optional[time.Duration]
+	LSOLagFor, HWMLagFor OptionalInt[time.Duration]
 
 	// Readable is LSOLag without markers, aborted records and gaps: the records that a
 	// read_committed consumer would get. It is known only if the range was fetched.
-	Readable Optional[Count]
+	Readable OptionalInt[Count]
 
 	// State is empty if unknown. BlockedFor is the time in StateBlocked, and is known
 	// only in that state.
 	State      GroupState
-	BlockedFor Optional[time.Duration]
+	BlockedFor OptionalInt[time.Duration]
 
 	// WaitingFor is how long the group has had something to read without committing.
 	WaitingFor time.Duration

@@ -14,7 +14,7 @@ func (p *PartitionView) OpenFor() time.Duration {
 	case b == nil:
 	case b.Verdict == Completing:
 		// A marker takes a moment. That does not make a normal transaction long.
-	case b.AgeSource == AgeByCoordinator, b.Timeout.known:
+	case b.AgeSource == AgeByCoordinator, b.Timeout.IsKnown():
 		return max(p.StalledFor, b.Age)
 	case b.Verdict.NeedsRepair():
 		// Only here do a producer's timestamps count. They may come from a backfill, and so they must never be
@@ -39,9 +39,9 @@ func (p *PartitionView) HeldAt(age, threshold time.Duration) bool {
 		if b.Verdict.NeedsRepair() || b.Verdict == Overdue {
 			return true
 		}
-		timeout = b.Timeout.value
+		timeout = b.Timeout.OrZero()
 	}
-	usual := p.UsualTransaction.value
+	usual := p.UsualTransaction.OrZero()
 	if p.Tentative {
 		usual = max(usual, commonCheckpoint)
 	}
@@ -56,9 +56,9 @@ const commonCheckpoint = time.Minute
 // of being aborted by its timeout.
 func (p *PartitionView) NearTimeout() bool {
 	b := p.Blocker
-	if b == nil || !b.Timeout.known {
+	if b == nil || !b.Timeout.IsKnown() {
 		return false
 	}
-	from, _ := cadence.AtRisk(b.Timeout.value, p.UsualTransaction.value)
+	from, _ := cadence.AtRisk(b.Timeout.OrZero(), p.UsualTransaction.OrZero())
 	return b.Age > from
 }

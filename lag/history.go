@@ -291,7 +291,7 @@ func (h *history) endsAbove(offset Offset) bool {
 // means an unclean election, which can affect any point.
 func (h *history) trackTruncation(p *Partition, end Offset, leoFell bool, now int64) {
 	hwm := offsetOf(p.HighWatermark)
-	hwmFell := hwm.known && hwm.value < h.durable
+	hwmFell := hwm.IsKnown() && hwm.OrZero() < h.durable
 	switch {
 	case hwmFell || end < h.durable:
 		h.truncate(0, end, now)
@@ -300,8 +300,8 @@ func (h *history) trackTruncation(p *Partition, end Offset, leoFell bool, now in
 		h.truncate(h.durable, end, now)
 	}
 	h.epoch = p.LeaderEpoch
-	if hwm.known {
-		h.durable = hwm.value
+	if hwm.IsKnown() {
+		h.durable = hwm.OrZero()
 	}
 }
 
@@ -310,10 +310,10 @@ func (h *history) trackTruncation(p *Partition, end Offset, leoFell bool, now in
 func (p *Partition) end() (end Offset, within *Window, least bool) {
 	hwm, leo := offsetOf(p.HighWatermark), offsetOf(p.LogEnd)
 	switch {
-	case leo.known:
-		return max(leo.value, hwm.value), p.LogEnd.Within, false
-	case hwm.known:
-		return hwm.value, p.HighWatermark.Within, true
+	case leo.IsKnown():
+		return max(leo.OrZero(), hwm.OrZero()), p.LogEnd.Within, false
+	case hwm.IsKnown():
+		return hwm.OrZero(), p.HighWatermark.Within, true
 	default:
 		return 0, nil, false
 	}

@@ -36,7 +36,7 @@ func (l *trueLog) find(timestamp time.Time) Dating {
 	d := Dating{Asked: timestamp}
 	for o := l.first; o < l.end(); o++ {
 		if !l.dated[o].Before(timestamp) {
-			d.Offset, d.Dated = Known(o), l.dated[o]
+			d.Offset, d.Dated = KnownInt(o), l.dated[o]
 			break
 		}
 	}
@@ -251,7 +251,7 @@ func TestHistory(t *testing.T) {
 		{"so does another leader where the record lies at the high watermark", func(h *history, l *trueLog) time.Time {
 			h.record(looked(1, 5, 5, second(990)))
 			h.record(looked(1, 5, 9, second(1000)))
-			h.recordLookup(Dating{Asked: second(994), Offset: Known(Offset(5)), Dated: second(995)})
+			h.recordLookup(Dating{Asked: second(994), Offset: KnownInt(Offset(5)), Dated: second(995)})
 			h.record(looked(2, 9, 9, second(1010)))
 			return second(1010)
 		}, 5, "13.125s"},

@@ -27,7 +27,7 @@ const minReach = 5 * time.Second
 type Dating struct {
 	Asked time.Time
 	// Offset is unknown if every record below the HWM is older than Asked.
-	Offset Optional[Offset]
+	Offset OptionalInt[Offset]
 	Dated  time.Time // the record's timestamp; only where Offset is known
 }
 

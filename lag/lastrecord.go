@@ -47,28 +47,28 @@ const (
 // be a record that fails. But a member that goes on when more records arrive, and again stays exactly
 // one behind, has processed that record.
 func (c *classifier) learnLastRecord(row *GroupPartitionView, p *PartitionView, m *commitTracker) {
-	oneRecordWaits := row.Readable == Known(Count(1)) && m.waited >= c.tracker.settings.StillAfter
+	oneRecordWaits := row.Readable == KnownInt(Count(1)) && m.waited >= c.tracker.settings.StillAfter
 	// Retention or compaction can also leave one record, but that is a later one.
-	atCommittedOffset := row.Committed.value >= p.LogStart.value && row.Empty == 0
-	if oneRecordWaits && atCommittedOffset && c.group.Members.value > 0 {
+	atCommittedOffset := row.Committed.OrZero() >= p.LogStart.OrZero() && row.Empty == 0
+	if oneRecordWaits && atCommittedOffset && c.group.Members.OrZero() > 0 {
 		m.oneLeft = true
 	}
-	hasConsumed := row.Committed.value > p.LogStart.value
-	caughtUpWithoutSkip := m.committed == row.Committed.value && !row.HasUnread
+	hasConsumed := row.Committed.OrZero() > p.LogStart.OrZero()
+	caughtUpWithoutSkip := m.committed == row.Committed.OrZero() && !row.HasUnread
 	if hasConsumed && caughtUpWithoutSkip {
 		c.tracked.nextOffset = true
 	}
-	switch committed := row.Committed.value; {
-	case committed < p.LogStart.value, committed > p.HighWatermark.value:
+	switch committed := row.Committed.OrZero(); {
+	case committed < p.LogStart.OrZero(), committed > p.HighWatermark.OrZero():
 		m.place = outsideLog
-	case committed > 0 && committed == p.HighWatermark.value, hasConsumed && caughtUpWithoutSkip:
+	case committed > 0 && committed == p.HighWatermark.OrZero(), hasConsumed && caughtUpWithoutSkip:
 		m.place = atLogEnd
 	}
 	switch style := &c.tracked.style; {
 	case *style == styleNextOffset:
 	case m.place == atLogEnd && m.progressed:
 		*style = styleNextOffset
-	case row.Committed.value > 0 && row.Committed.value >= p.HighWatermark.value:
+	case row.Committed.OrZero() > 0 && row.Committed.OrZero() >= p.HighWatermark.OrZero():
 		*style = styleUnknown // it was reset, or its client was fixed
 	case m.oneLeft && m.oneLeftAgain:
 		*style = styleLastRecord

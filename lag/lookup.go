@@ -75,16 +75,16 @@ type Producer struct {
 	LastTimestamp time.Time
 
 	// Start is the first offset of the producer's open transaction; unknown if no transaction is open.
-	Start Optional[Offset]
+	Start OptionalInt[Offset]
 }
 
 // Pinned returns the LSO and log start offset as a view reports them, and whether LSO <
 // HWM. known is false if the offsets are missing or inconsistent.
-func (p *Partition) Pinned() (lso Offset, logStart Optional[Offset], below, known bool) {
+func (p *Partition) Pinned() (lso Offset, logStart OptionalInt[Offset], below, known bool) {
 	var v PartitionView
 	v.setOffsets(p)
 	lso, known = v.LastStable.Get()
-	return lso, v.LogStart, known && lso < v.HighWatermark.value, known
+	return lso, v.LogStart, known && lso < v.HighWatermark.OrZero(), known
 }
 
 // WantedProducers returns the producer IDs to look up at the coordinators. If a producer holds the
@@ -101,7 +101,7 @@ func (p *Partition) WantedProducers() (ids []ProducerID, holder bool) {
 		return []ProducerID{first.ID}, true
 	case heldByMarker:
 		for i := range p.Lookup.Producers {
-			if q := &p.Lookup.Producers[i]; !q.Start.known {
+			if q := &p.Lookup.Producers[i]; !q.Start.IsKnown() {
 				ids = append(ids, q.ID)
 			}
 		}
@@ -125,21 +125,21 @@ const (
 // holder returns the producer with the lowest open start offset, or nil, and the cause
 // of the stall. A start offset below the LSO is valid only if retention or
 // DeleteRecords moved the LSO to the log start offset.
-func (l *Lookup) holder(lso Offset, logStart Optional[Offset]) (*Producer, holdKind) {
+func (l *Lookup) holder(lso Offset, logStart OptionalInt[Offset]) (*Producer, holdKind) {
 	var first *Producer
 	for i := range l.Producers {
 		p := &l.Producers[i]
-		if !p.Start.known {
+		if !p.Start.IsKnown() {
 			continue // no open transaction
 		}
-		if first == nil || p.Start.value < first.Start.value {
+		if first == nil || p.Start.OrZero() < first.Start.OrZero() {
 			first = p
 		}
 	}
 	switch {
-	case first == nil || first.Start.value > lso:
+	case first == nil || first.Start.OrZero() > lso:
 		return first, heldByMarker
-	case first.Start.value == lso || logStart == Known(lso):
+	case first.Start.OrZero() == lso || logStart == KnownInt(lso):
 		return first, heldByProducer
 	default:
 		return first, holdStale

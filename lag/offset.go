@@ -23,22 +23,6 @@ type LeaderEpoch int32
 // brokers without topic IDs (before KIP-516).
 type TopicID [16]byte
 
-// Optional is a value that may be unknown. Renderers omit an unknown value instead of
-// showing 0 or −1.
-type Optional[T any] struct {
-	value T
-	known bool
-}
-
-// Known returns the Optional that holds v.
-func Known[T any](v T) Optional[T] { return Optional[T]{value: v, known: true} }
-
-// Get returns the value and whether it is known.
-func (o Optional[T]) Get() (T, bool) { return o.value, o.known }
-
-// IsKnown reports whether there is a value.
-func (o Optional[T]) IsKnown() bool { return o.known }
-
 // Window is the time from a request to its response. The response was true at some instant in the
 // window.
 type Window struct {

@@ -210,7 +210,7 @@ func (t *Tracker) waitIfLate(g *GroupView, m *groupTracker) {
 			if topic.Left || !row.HasUnread {
 				continue
 			}
-			mayBeMarker := row.LSOLag.value <= 1 && !row.RecordSeen
+			mayBeMarker := row.LSOLag.OrZero() <= 1 && !row.RecordSeen
 			if mayBeMarker || row.UnchangedFor < topic.Expectation.LateAfter {
 				continue
 			}

@@ -7,7 +7,7 @@ type partitionTracker struct {
 	number int32
 
 	// The offsets as last published, for regressions.
-	logStart, lastStable, highWatermark, logEnd Optional[Offset]
+	logStart, lastStable, highWatermark, logEnd OptionalInt[Offset]
 	regressions                                 Regressions
 
 	// read is when the previous sweep read the LSO, or zero if it did not. below applies
@@ -31,7 +31,7 @@ type partitionTracker struct {
 	ordinary bool
 
 	// recordFrom is the highest offset from which a Fetch found a committed record.
-	recordFrom Optional[Offset]
+	recordFrom OptionalInt[Offset]
 
 	// history is nil until a group has a committed offset here. readAt is when the
 	// current sweep read the LSO, and ages refer to it. needed is the lowest group
@@ -69,26 +69,26 @@ func (m *partitionTracker) observe(p *Partition, ended time.Time, period time.Du
 
 // recordFetches keeps what one group's Fetch proves for all groups further behind.
 func (m *partitionTracker) recordFetches(fetches []Fetch, lso Offset) {
-	if m.recordFrom.value >= lso {
-		m.recordFrom = Optional[Offset]{} // the log was truncated
+	if m.recordFrom.OrZero() >= lso {
+		m.recordFrom = OptionalInt[Offset]{} // the log was truncated
 	}
 	for _, f := range fetches {
 		if f.Committed > 0 && f.From < lso {
-			m.recordFrom = Known(max(m.recordFrom.value, f.From))
+			m.recordFrom = KnownInt(max(m.recordFrom.OrZero(), f.From))
 		}
 	}
 }
 
 // hasRecordFrom reports whether a committed record was seen at or after an offset.
 func (m *partitionTracker) hasRecordFrom(offset Offset) bool {
-	return m != nil && m.recordFrom.known && offset <= m.recordFrom.value
+	return m != nil && m.recordFrom.IsKnown() && offset <= m.recordFrom.OrZero()
 }
 
 // countRegressions counts the offsets that decreased and stores the new values.
 func (m *partitionTracker) countRegressions(v *PartitionView) {
 	for _, o := range []struct {
-		last  *Optional[Offset]
-		now   Optional[Offset]
+		last  *OptionalInt[Offset]
+		now   OptionalInt[Offset]
 		count *uint64
 	}{
 		{&m.logStart, v.LogStart, &m.regressions.LogStart},
@@ -96,10 +96,10 @@ func (m *partitionTracker) countRegressions(v *PartitionView) {
 		{&m.highWatermark, v.HighWatermark, &m.regressions.HighWatermark},
 		{&m.logEnd, v.LogEnd, &m.regressions.LogEnd},
 	} {
-		if !o.now.known {
+		if !o.now.IsKnown() {
 			continue
 		}
-		if o.last.known && o.now.value < o.last.value {
+		if o.last.IsKnown() && o.now.OrZero() < o.last.OrZero() {
 			*o.count++
 		}
 		*o.last = o.now

@@ -9,14 +9,14 @@ import (
 // show renders a partition's offsets, - for unknown ones.
 func (p *PartitionView) show() string {
 	text := ""
-	for _, o := range []Optional[Offset]{p.LogStart, p.LastStable, p.HighWatermark, p.LogEnd} {
+	for _, o := range []OptionalInt[Offset]{p.LogStart, p.LastStable, p.HighWatermark, p.LogEnd} {
 		text += showOptional(o) + " "
 	}
 	return text + "unstable " + showOptional(p.Unstable()) + " unreplicated " + showOptional(p.Unreplicated())
 }
 
 // showOptional renders a value, - for an unknown one.
-func showOptional[T any](o Optional[T]) string {
+func showOptional[T Int](o OptionalInt[T]) string {
 	if v, ok := o.Get(); ok {
 		return fmt.Sprint(v)
 	}

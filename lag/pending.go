@@ -13,20 +13,20 @@ type pendingTracker struct {
 	since time.Time
 	// until is the HWM of the group's coordinator partition when the commit was first
 	// seen. Once the LSO reaches it, any pending commit belongs to a new transaction.
-	until Optional[Offset]
+	until OptionalInt[Offset]
 	// committed is the stable offset at that time. Where __consumer_offsets is hidden,
 	// a change of it is the only sign of a new transaction.
-	committed Optional[Offset]
+	committed OptionalInt[Offset]
 	seen      uint64 // the last sweep that saw it
 }
 
 // ended reports whether the transaction has ended, given the group's partition of
 // __consumer_offsets, which may be nil, and its stable offset.
-func (p pendingTracker) ended(log *PartitionView, committed Optional[Offset]) bool {
-	if log == nil || !p.until.known {
+func (p pendingTracker) ended(log *PartitionView, committed OptionalInt[Offset]) bool {
+	if log == nil || !p.until.IsKnown() {
 		return committed != p.committed
 	}
-	return log.LastStable.known && log.LastStable.value >= p.until.value
+	return log.LastStable.IsKnown() && log.LastStable.OrZero() >= p.until.OrZero()
 }
 
 // observePending fills in the group's pending offset commits and their ages.
@@ -45,7 +45,7 @@ func (t *Tracker) observePending(view *View, s *Sample, g *Group, v *GroupView) 
 			if !before || p.ended(log, committed) {
 				p = pendingTracker{since: s.Ended, committed: committed}
 			}
-			if log != nil && !p.until.known {
+			if log != nil && !p.until.IsKnown() {
 				p.until = log.HighWatermark
 			}
 			p.seen = t.sweeps
@@ -68,7 +68,7 @@ func (t *Tracker) observePending(view *View, s *Sample, g *Group, v *GroupView) 
 }
 
 // committed returns the group's committed offset on a partition.
-func (g *Group) committed(key topicPartition) Optional[Offset] {
+func (g *Group) committed(key topicPartition) OptionalInt[Offset] {
 	for _, t := range g.Commits {
 		if t.Topic != key.topic {
 			continue
@@ -77,7 +77,7 @@ func (g *Group) committed(key topicPartition) Optional[Offset] {
 			return t.Partitions[i].Offset
 		}
 	}
-	return Optional[Offset]{}
+	return OptionalInt[Offset]{}
 }
 
 // offsetsPartition returns the group's partition of __consumer_offsets, or nil if it is

@@ -45,7 +45,7 @@ type Policy struct {
 
 	// GroupStopped is how long a group may be stopped before it pages. No other group can replace it after
 	// that. Default: 5 minutes.
-	GroupStopped Optional[time.Duration]
+	GroupStopped OptionalInt[time.Duration]
 
 	// HeldAfter replaces Settings.StalledAfter as the time after which a
 	// transaction blocks groups. It lets a short run start its lookups earlier.
@@ -86,12 +86,15 @@ func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
 		p.FetchEarly = func(string) Limits { return Limits{} }
 	}
 	p.GroupSeen = cmp.Or(p.GroupSeen, defaults.GroupSeen)
-	p.GroupStopped = cmp.Or(p.GroupStopped, Known(defaults.Thresholds["alerts.group_stopped"]))
+	p.GroupStopped = cmp.Or(p.GroupStopped, KnownInt(defaults.Thresholds["alerts.group_stopped"]))
 	p.HeldAfter = cmp.Or(p.HeldAfter, stalledAfter)
 	return p
 }
 
 // positive returns d, or unknown if d is 0.
-func positive(d time.Duration) Optional[time.Duration] {
-	return Optional[time.Duration]{value: d, known: d > 0}
+func positive(d time.Duration) (unknown OptionalInt[time.Duration]) {
+	if d <= 0 {
+		return unknown
+	}
+	return KnownInt(d)
 }

@@ -57,7 +57,7 @@ func (c *classifier) followAbsence(topic *topicCommitsTracker) {
 		waited = max(waited, p.waited+p.suspended)
 		besideOthers = max(besideOthers, p.unassigned-p.suspended)
 	}
-	threshold := c.tracker.settings.Policy.GroupStopped.value
+	threshold := c.tracker.settings.Policy.GroupStopped.OrZero()
 	pagesAfter := c.overall.LateAfter + threshold
 	ticketCameFirst := waited < pagesAfter && besideOthers >= cadence.ListenerTicketAfter(c.overall.LateAfter, topic.usualPause, threshold)
 	lostJustBefore := wasAssigned && m.emptied.Sub(topic.assignedUntil) < startingUp

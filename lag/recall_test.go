@@ -18,7 +18,7 @@ func TestARecalledTopicCountsEachPartOfItsWaitOnce(t *testing.T) {
 		}
 		g := committed(position)
 		if now < empty {
-			g.Members, g.MemberList = Known(1), []Member{{ID: "m"}}
+			g.Members, g.MemberList = KnownInt(1), []Member{{ID: "m"}}
 			g.Assignment = assignedTo(0, "refunds", "t")
 		}
 		if now >= dropped && now < empty {

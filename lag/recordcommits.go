@@ -17,7 +17,7 @@ func (c *classifier) recordCommits() {
 	for i := range c.group.Commits {
 		commits := &c.group.Commits[i]
 		moved = c.recordTopic(commits, m.topics[i]) || moved
-		unreadable = unreadable || slices.ContainsFunc(commits.Partitions, func(c Commit) bool { return !c.Offset.known })
+		unreadable = unreadable || slices.ContainsFunc(commits.Partitions, func(c Commit) bool { return !c.Offset.IsKnown() })
 		waiting = max(waiting, m.topics[i].longestWait)
 	}
 	members, known := c.group.leastMembers()
@@ -86,5 +86,5 @@ func (c *classifier) firstCommit(topic string, partition int32) bool {
 	if c.tracked.uncommitted[topicPartition{topic, partition}] != nil {
 		return true // an earlier sweep saw the partition without a committed offset
 	}
-	return recently && c.group.Members.value == 0
+	return recently && c.group.Members.OrZero() == 0
 }

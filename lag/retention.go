@@ -13,15 +13,15 @@ type Retention struct {
 	// or redpanda.remote.write.
 	Deletes, Tiered bool
 	// Time is retention.ms, and Bytes is retention.bytes. Each is unknown without a limit.
-	Time  Optional[time.Duration]
-	Bytes Optional[int64]
+	Time  OptionalInt[time.Duration]
+	Bytes OptionalInt[int64]
 	// Tombstones is delete.retention.ms. It is known if cleanup.policy includes "compact".
-	Tombstones Optional[time.Duration]
+	Tombstones OptionalInt[time.Duration]
 	// CompactionLag is min.compaction.lag.ms: the cleaner leaves younger records alone.
 	CompactionLag time.Duration
 	// Offsets is the broker's offsets.retention.minutes. It is unknown without the
 	// DescribeConfigs ACL on the cluster.
-	Offsets Optional[time.Duration]
+	Offsets OptionalInt[time.Duration]
 
 	// Stamps holds timestamp lookups around the groups' next records, by partition.
 	Stamps map[int32][]Stamp
@@ -33,5 +33,5 @@ type Stamp struct {
 	Asked  int64
 	Offset Offset
 	// Timestamp belongs to the record at Offset. It is unknown if the log ended there.
-	Timestamp Optional[int64]
+	Timestamp OptionalInt[int64]
 }

@@ -45,15 +45,15 @@ func (c *classifier) expect(v *GroupView) {
 
 func (c *classifier) learned() (r Rhythm) {
 	threshold := c.tracker.settings.StillAfter
-	usual := func(p cadence.Presence) Optional[time.Duration] {
+	usual := func(p cadence.Presence) OptionalInt[time.Duration] {
 		habit := c.rhythm.Habit(p)
 		repeated := habit.Count > 1 && !habit.Prompt(threshold)
 		tooFewWaits := c.result.Familiarity == Learning && !repeated
 		allShort := cadence.LateAfter(threshold, habit.Longest) == threshold
 		if tooFewWaits || allShort {
-			return Optional[time.Duration]{}
+			return OptionalInt[time.Duration]{}
 		}
-		return Known(habit.Usual)
+		return KnownInt(habit.Usual)
 	}
 	r.WithMembers, r.WithoutMembers = usual(cadence.WithMembers), usual(cadence.WithoutMembers)
 	return r

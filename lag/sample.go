@@ -152,7 +152,7 @@ type Group struct {
 	State        string // Kafka's group state; empty if unknown
 
 	// Members is known if the group was described. MemberList is in response order.
-	Members    Optional[int]
+	Members    OptionalInt[int]
 	MemberList []Member
 
 	// Assignment holds the assigned partitions, sorted by topic. It is known if the group
@@ -228,10 +228,10 @@ type TopicShares struct {
 type SharePartition struct {
 	Partition int32
 	// Start is the share-partition start offset. All records below it are processed.
-	Start Optional[Offset]
+	Start OptionalInt[Offset]
 	// Lag is computed by the broker. It is HWM − Start, less the records processed above
 	// Start.
-	Lag Optional[Count]
+	Lag OptionalInt[Count]
 }
 
 // GroupType is Kafka's name for a group's protocol.
@@ -256,7 +256,7 @@ type TopicCommits struct {
 // partition without a committed offset has no Commit.
 type Commit struct {
 	Partition int32
-	Offset    Optional[Offset]
+	Offset    OptionalInt[Offset]
 }
 
 // topic returns a topic of the sample, or nil.

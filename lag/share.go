@@ -12,8 +12,8 @@ type sharePosition struct {
 // Kafka's start offset omits the last acknowledgement, but Kafka's lag includes it. The high watermark
 // minus the lag is therefore the better position. The lag is read after the high watermark, so that
 // difference varies while records arrive. The difference counts only when the group is known to have moved.
-func (m sharePosition) advance(known bool, p SharePartition, highWatermark Optional[Offset]) sharePosition {
-	now := sharePosition{p.Start.value, p.Start.value, p.Lag.value}
+func (m sharePosition) advance(known bool, p SharePartition, highWatermark OptionalInt[Offset]) sharePosition {
+	now := sharePosition{p.Start.OrZero(), p.Start.OrZero(), p.Lag.OrZero()}
 	end, read := highWatermark.Get()
 	// A reset can leave the start offset as it was. The previous lag was read before this high watermark, so
 	// their difference is the highest position that the group can have had then.
@@ -26,9 +26,9 @@ func (m sharePosition) advance(known bool, p SharePartition, highWatermark Optio
 		return now
 	}
 	sameStart := known && now.start == m.start
-	mayBeStopped := sameStart && p.Lag.value != 0
-	if p.Lag.known && !mayBeStopped {
-		now.next = max(now.next, end-Offset(p.Lag.value))
+	mayBeStopped := sameStart && p.Lag.OrZero() != 0
+	if p.Lag.IsKnown() && !mayBeStopped {
+		now.next = max(now.next, end-Offset(p.Lag.OrZero()))
 	}
 	now.next = min(now.next, end)
 	return now
@@ -50,17 +50,17 @@ func (t *Tracker) positions(g *Group, s *Sample) (with *Group, next map[topicPar
 	for _, share := range shares {
 		commits, topic := TopicCommits{Topic: share.Topic}, s.topic(share.Topic)
 		for _, p := range share.Partitions {
-			if !p.Start.known || topic == nil {
+			if !p.Start.IsKnown() || topic == nil {
 				continue
 			}
-			var end Optional[Offset]
+			var end OptionalInt[Offset]
 			if read := partitionOf(topic, p.Partition); read != nil {
 				end = offsetOf(read.HighWatermark)
 			}
 			key := topicPartition{share.Topic, p.Partition}
 			position, tracked := before[key]
 			next[key] = position.advance(tracked, p, end)
-			commits.Partitions = append(commits.Partitions, Commit{p.Partition, Known(next[key].next)})
+			commits.Partitions = append(commits.Partitions, Commit{p.Partition, KnownInt(next[key].next)})
 		}
 		copied.Commits = append(copied.Commits, commits)
 	}
@@ -77,7 +77,7 @@ func (t *Tracker) readsUncommitted(g *Group) bool {
 // setShareLags makes each lag the backlog at the group's isolation level. It is at most the
 // coordinator's figure, which omits the acknowledged records above the position.
 func (g *GroupView) setShareLags() {
-	reported := make(map[topicPartition]Optional[Count], len(g.Shares))
+	reported := make(map[topicPartition]OptionalInt[Count], len(g.Shares))
 	for _, share := range g.Shares {
 		reported[topicPartition{share.Topic, share.Partition}] = share.Lag
 	}
@@ -91,8 +91,12 @@ func (g *GroupView) setShareLags() {
 			if g.ReadUncommitted {
 				row.LSOLag, row.LSOLagFor = row.HWMLag, row.HWMLagFor
 			}
-			if most, known := reported[topicPartition{t.Topic, row.Partition}].Get(); known {
-				row.LSOLag.value, row.HWMLag.value = min(row.LSOLag.value, most), min(row.HWMLag.value, most)
+			most := reported[topicPartition{t.Topic, row.Partition}]
+			if knownBelow(most, row.LSOLag) {
+				row.LSOLag = most
+			}
+			if knownBelow(most, row.HWMLag) {
+				row.HWMLag = most
 			}
 		}
 	}
@@ -115,16 +119,16 @@ func (g *GroupView) setShares(of *Group) {
 // position at the trailing marker. Members acknowledge records in any order, so what lies at the position
 // says nothing about the records below it.
 func (g *GroupView) UnacknowledgedFrom(t *GroupTopicView, row *GroupPartitionView, p *PartitionView) (start Offset, possible bool) {
-	position, readable := max(row.Committed.value, p.LogStart.value), p.LastStable.value
+	position, readable := max(row.Committed.OrZero(), p.LogStart.OrZero()), p.LastStable.OrZero()
 	if g.ReadUncommitted || t.ReadUncommitted {
-		readable = p.HighWatermark.value
+		readable = p.HighWatermark.OrZero()
 	}
 	if position >= readable {
 		return 0, false
 	}
 	for _, share := range g.Shares {
 		if share.Partition == p.Number && share.Topic == t.Topic {
-			start = max(share.Start.value, p.LogStart.value)
+			start = max(share.Start.OrZero(), p.LogStart.OrZero())
 			return start, start < position
 		}
 	}

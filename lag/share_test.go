@@ -25,7 +25,7 @@ func TestSharePosition(t *testing.T) {
 	} {
 		var m sharePosition
 		for i, s := range c.sweeps {
-			m = m.advance(i > 0, SharePartition{Start: Known(s.start), Lag: Known(s.lag)}, Known(s.end))
+			m = m.advance(i > 0, SharePartition{Start: KnownInt(s.start), Lag: KnownInt(s.lag)}, KnownInt(s.end))
 		}
 		if m.next != c.want {
 			t.Errorf("%s: position %d, want %d", reason, m.next, c.want)
@@ -39,8 +39,8 @@ func TestAShareGroupHasItsOwnIsolationLevel(t *testing.T) {
 		state   GroupState
 		backlog Count
 	}{false: {StateStopped, 500}, true: {StateBlocked, 0}} {
-		g := Group{Name: "queue", Type: ShareGroup, Members: Known(1), ShareReadCommitted: readCommitted, Shares: Known([]TopicShares{{
-			Topic: "t", Partitions: []SharePartition{{Start: Known[Offset](0), Lag: Known[Count](500)}},
+		g := Group{Name: "queue", Type: ShareGroup, Members: KnownInt(1), ShareReadCommitted: readCommitted, Shares: Known([]TopicShares{{
+			Topic: "t", Partitions: []SharePartition{{Start: KnownInt[Offset](0), Lag: KnownInt[Count](500)}},
 		}})}
 		tracker := NewTracker(tick)
 		var row GroupPartitionView
@@ -51,8 +51,8 @@ func TestAShareGroupHasItsOwnIsolationLevel(t *testing.T) {
 			}
 			row = tracker.Observe(s).Groups[0].ShareTopics[0].Partitions[0]
 		}
-		if row.State != want.state || row.LSOLag != Known(want.backlog) {
-			t.Errorf("read_committed %t: %s with a backlog of %d, want %+v", readCommitted, row.State, row.LSOLag.value, want)
+		if row.State != want.state || row.LSOLag != KnownInt(want.backlog) {
+			t.Errorf("read_committed %t: %s with a backlog of %d, want %+v", readCommitted, row.State, row.LSOLag.OrZero(), want)
 		}
 	}
 }

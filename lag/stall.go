@@ -12,8 +12,8 @@ type Stall struct {
 // Observe records the LSO read at a time and reports whether a new stall begins. below
 // means LSO < HWM. A move to the log start offset continues the stall, because
 // retention and DeleteRecords advance the LSO while the same transaction stays open.
-func (s *Stall) Observe(lso Offset, logStart Optional[Offset], below bool, at time.Time) (begins bool) {
-	pushedByDeletion := lso > s.at && logStart == Known(lso)
+func (s *Stall) Observe(lso Offset, logStart OptionalInt[Offset], below bool, at time.Time) (begins bool) {
+	pushedByDeletion := lso > s.at && logStart == KnownInt(lso)
 	sameTransaction := lso == s.at || pushedByDeletion
 	switch {
 	case !below:

@@ -79,7 +79,7 @@ func (c groupScenario) timeline(property func(*GroupView) string) string {
 			g := committed(offsets[name])
 			g.Name = name
 			if does == hangs || does == works {
-				g.Members = Known(1)
+				g.Members = KnownInt(1)
 			}
 			if does != absent {
 				groups = append(groups, g)
@@ -113,7 +113,7 @@ func (c groupScenario) beside(name string, l life) groupScenario {
 }
 
 func TestDuty(t *testing.T) {
-	patient := Policy{GroupStopped: Known(hour)}
+	patient := Policy{GroupStopped: KnownInt(hour)}
 	names := []string{"unknown", "none", "replaced", "lapsed", "unproven", "likely", "trying", "expected"}
 	day := Policy{GroupSeen: 20 * minute} // a short one
 	visits := func(until time.Duration) life { return from(absent, change{5 * minute, works}, change{until, away}) }
@@ -156,7 +156,7 @@ func TestDuty(t *testing.T) {
 		"a sibling that has left":    {alone(20*minute, leaves).beside("g2", from(absent, change{10 * minute, works}, change{12 * minute, away})), "0s expected"},
 	} {
 		got := c.timeline(func(g *GroupView) string {
-			hasMembers := g.Members.value > 0
+			hasMembers := g.Members.OrZero() > 0
 			if (hasMembers && g.Duty < DutyTrying) || (g.Duty == DutyReplaced) != (g.Successor != "") {
 				t.Errorf("%s: an invariant is broken: %+v", reason, g)
 			}
@@ -217,7 +217,7 @@ func TestWhenTheUsualWaitIsKnown(t *testing.T) {
 			if e.LateAfter > minute {
 				state += fmt.Sprint(" late after ", e.LateAfter)
 			}
-			if g.Rhythm.WithoutMembers.known {
+			if g.Rhythm.WithoutMembers.IsKnown() {
 				state += " exported"
 			}
 			return state

@@ -14,7 +14,7 @@ type Replica struct {
 	Broker    BrokerID
 	LogEnd    Offset
 	// Lag is the distance to the leader's log end offset, if that was read.
-	Lag Optional[Count]
+	Lag OptionalInt[Count]
 }
 
 // LogDir is one log directory of a broker.
@@ -25,5 +25,5 @@ type LogDir struct {
 	Bytes      int64
 	TopicBytes map[string]int64
 	// The total and usable size of the directory's volume, from Kafka 3.3 on.
-	VolumeBytes, UsableBytes Optional[int64]
+	VolumeBytes, UsableBytes OptionalInt[int64]
 }

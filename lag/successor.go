@@ -151,7 +151,7 @@ func (c *classifier) passOnLimit(to *inheritance) {
 
 // longestAbsence returns how long a successor may stay away. It may restart, and pause as the old group did.
 func (c *classifier) longestAbsence(lateAfter time.Duration) time.Duration {
-	return max(longestBackoff, lateAfter+c.tracker.settings.Policy.GroupStopped.value)
+	return max(longestBackoff, lateAfter+c.tracker.settings.Policy.GroupStopped.OrZero())
 }
 
 // reviewSuccessor gives up a successor that has left for good, and ran no longer than a test does.
@@ -213,7 +213,7 @@ func (c *classifier) deferToRelease() {
 func (c *classifier) hasWaitingRecord(t GroupTopicView) bool {
 	commitsNextOffset := c.tracked.nextOffset || c.tracked.inherited.nextOffset
 	for row := range t.AllPartitions {
-		moreThanOne := row.LSOLag.value > 1 && row.Readable != Known(Count(1))
+		moreThanOne := row.LSOLag.OrZero() > 1 && row.Readable != KnownInt(Count(1))
 		hasRecord := moreThanOne || row.RecordSeen && commitsNextOffset
 		if row.HasUnread && hasRecord && !row.Paused {
 			return !t.Left
@@ -266,7 +266,7 @@ func (m *groupTracker) commitsOnTopicsOf(other *groupTracker) bool {
 // itself can be later, as for a group whose usual wait is still being learned.
 func (c *classifier) stoppedTooLong() bool {
 	stops := c.tracked.stops
-	return c.sample.Ended.Sub(stops.last) < betweenStops && stops.length() >= c.tracker.settings.Policy.GroupStopped.value
+	return c.sample.Ended.Sub(stops.last) < betweenStops && stops.length() >= c.tracker.settings.Policy.GroupStopped.OrZero()
 }
 
 // noteStops extends the group's series of stops, begins a new series, or ends it once the group has caught up.

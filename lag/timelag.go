@@ -13,7 +13,7 @@ func (r *GroupPartitionView) setAges(s *stateInputs, h *history, at time.Time, p
 	position := s.position()
 	switch {
 	case s.committed >= s.highWatermark:
-		r.HWMLagFor, r.LSOLagFor = Known(time.Duration(0)), Known(time.Duration(0))
+		r.HWMLagFor, r.LSOLagFor = KnownInt(time.Duration(0)), KnownInt(time.Duration(0))
 		return
 	case position >= s.highWatermark || h == nil:
 		return
@@ -23,15 +23,15 @@ func (r *GroupPartitionView) setAges(s *stateInputs, h *history, at time.Time, p
 		return
 	}
 	if !r.recordless {
-		r.HWMLagFor = Known(age)
+		r.HWMLagFor = KnownInt(age)
 	}
 	if s.found.onlyMarkers() && s.beforeOpenTransaction() {
 		if next, known := h.age(s.lastStable, at, period); known { // the open transaction has the next record
-			r.HWMLagFor = Known(next)
+			r.HWMLagFor = KnownInt(next)
 		}
 	}
-	if position < s.lastStable && r.Readable != Known(Count(0)) {
-		r.LSOLagFor = Known(age)
+	if position < s.lastStable && r.Readable != KnownInt(Count(0)) {
+		r.LSOLagFor = KnownInt(age)
 	}
 }
 
@@ -48,21 +48,21 @@ func (r *GroupPartitionView) discountMarker(s *stateInputs, a arrivals, period t
 	if fetched || a.endsInRecord {
 		return // it is known what the last offset holds
 	}
-	if single && r.HWMLagFor.value > accuracyPeriods*period {
-		r.LSOLagFor = Optional[time.Duration]{}
-		r.HWMLagFor = Optional[time.Duration]{}
+	if single && r.HWMLagFor.OrZero() > accuracyPeriods*period {
+		r.LSOLagFor = OptionalInt[time.Duration]{}
+		r.HWMLagFor = OptionalInt[time.Duration]{}
 		r.mayBeMarker = true
 	}
 }
 
 // rowAge returns one time lag of a row, and whether the row has nothing to read.
-type rowAge func(*GroupPartitionView) (age Optional[time.Duration], nothing bool)
+type rowAge func(*GroupPartitionView) (age OptionalInt[time.Duration], nothing bool)
 
 // oldest accumulates the maximum time lag of rows, ignoring rows with nothing to read. The result is
 // unknown if any time lag is unknown or no row has a time lag. A row that may have only a marker hides no
 // other row's time lag, but prevents a maximum of 0.
 type oldest struct {
-	greatest    Optional[time.Duration]
+	greatest    OptionalInt[time.Duration]
 	unknown     bool
 	mayBeMarker bool
 }
@@ -72,7 +72,7 @@ func (o *oldest) add(rows []GroupPartitionView, age rowAge) {
 	for i := range rows {
 		a, nothing := age(&rows[i])
 		if v, ok := a.Get(); ok {
-			o.greatest = Known(max(o.greatest.value, v))
+			o.greatest = KnownInt(max(o.greatest.OrZero(), v))
 		} else if rows[i].mayBeMarker {
 			o.mayBeMarker = true
 		} else if !nothing {
@@ -82,16 +82,16 @@ func (o *oldest) add(rows []GroupPartitionView, age rowAge) {
 }
 
 // age returns the maximum.
-func (o *oldest) age() Optional[time.Duration] {
-	unprovenZero := o.mayBeMarker && o.greatest.value == 0
+func (o *oldest) age() OptionalInt[time.Duration] {
+	unprovenZero := o.mayBeMarker && o.greatest.OrZero() == 0
 	if o.unknown || unprovenZero {
-		return Optional[time.Duration]{}
+		return OptionalInt[time.Duration]{}
 	}
 	return o.greatest
 }
 
 // maxAge returns the maximum time lag of a topic's partitions.
-func maxAge(rows []GroupPartitionView, age rowAge) Optional[time.Duration] {
+func maxAge(rows []GroupPartitionView, age rowAge) OptionalInt[time.Duration] {
 	var o oldest
 	o.add(rows, age)
 	return o.age()
@@ -99,19 +99,19 @@ func maxAge(rows []GroupPartitionView, age rowAge) Optional[time.Duration] {
 
 // LSOTimeLag is LSOLagFor, or 0 for a group that is caught up. Such a group may wait for an ordinary
 // transaction. A blocked group has no time lag, because 0 would make the group look healthy.
-func (r *GroupPartitionView) LSOTimeLag() Optional[time.Duration] {
+func (r *GroupPartitionView) LSOTimeLag() OptionalInt[time.Duration] {
 	if r.State == StateCaughtUp {
-		return Known(time.Duration(0))
+		return KnownInt(time.Duration(0))
 	}
 	return r.LSOLagFor
 }
 
 // lsoAge is the rowAge up to the LSO.
-func lsoAge(r *GroupPartitionView) (age Optional[time.Duration], nothing bool) {
-	return r.LSOTimeLag(), r.LSOLag == Known(Count(0)) || r.Readable == Known(Count(0))
+func lsoAge(r *GroupPartitionView) (age OptionalInt[time.Duration], nothing bool) {
+	return r.LSOTimeLag(), r.LSOLag == KnownInt(Count(0)) || r.Readable == KnownInt(Count(0))
 }
 
 // hwmAge is the rowAge up to the HWM.
-func hwmAge(r *GroupPartitionView) (age Optional[time.Duration], nothing bool) {
-	return r.HWMLagFor, r.HWMLag == Known(Count(0)) || r.recordless
+func hwmAge(r *GroupPartitionView) (age OptionalInt[time.Duration], nothing bool) {
+	return r.HWMLagFor, r.HWMLag == KnownInt(Count(0)) || r.recordless
 }

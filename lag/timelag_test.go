@@ -81,13 +81,13 @@ func (s *story) play(t *testing.T) {
 
 		position := max(committed, l.first)
 		if committed >= l.end() {
-			if row.HWMLagFor != Known(time.Duration(0)) || row.LSOLagFor != Known(time.Duration(0)) {
+			if row.HWMLagFor != KnownInt(time.Duration(0)) || row.LSOLagFor != KnownInt(time.Duration(0)) {
 				t.Fatalf("step %d: everything is read, ages %v and %v", i, row.LSOLagFor, row.HWMLagFor)
 			}
 			continue
 		}
-		if position >= lso && row.LSOLagFor.known {
-			t.Fatalf("step %d: nothing is readable below %d, age %v", i, lso, row.LSOLagFor.value)
+		if position >= lso && row.LSOLagFor.IsKnown() {
+			t.Fatalf("step %d: nothing is readable below %d, age %v", i, lso, row.LSOLagFor.OrZero())
 		}
 		truth := now.Sub(l.appended[position])
 		due++
@@ -154,19 +154,19 @@ func TestHealthyGroupsNeedNoLookups(t *testing.T) {
 }
 
 func TestMaxAge(t *testing.T) {
-	second, nothing := Known(time.Second), Optional[time.Duration]{}
-	row := func(lag Count, age Optional[time.Duration]) GroupPartitionView {
-		return GroupPartitionView{LSOLag: Known(lag), LSOLagFor: age}
+	second, nothing := KnownInt(time.Second), OptionalInt[time.Duration]{}
+	row := func(lag Count, age OptionalInt[time.Duration]) GroupPartitionView {
+		return GroupPartitionView{LSOLag: KnownInt(lag), LSOLagFor: age}
 	}
 	behindMarker := row(1, nothing)
-	behindMarker.Readable = Known(Count(0))
+	behindMarker.Readable = KnownInt(Count(0))
 	for _, c := range []struct {
 		reason string
 		rows   []GroupPartitionView
-		want   Optional[time.Duration]
+		want   OptionalInt[time.Duration]
 	}{
-		{"the greatest", []GroupPartitionView{row(3, second), row(5, Known(time.Minute))}, Known(time.Minute)},
-		{"one that has read everything counts as 0", []GroupPartitionView{row(0, Known(time.Duration(0)))}, Known(time.Duration(0))},
+		{"the greatest", []GroupPartitionView{row(3, second), row(5, KnownInt(time.Minute))}, KnownInt(time.Minute)},
+		{"one that has read everything counts as 0", []GroupPartitionView{row(0, KnownInt(time.Duration(0)))}, KnownInt(time.Duration(0))},
 		{"one that waits for a transaction does not count", []GroupPartitionView{row(0, nothing), row(3, second)}, second},
 		{"one behind a marker does not count", []GroupPartitionView{behindMarker, row(3, second)}, second},
 		{"an unknown age makes the maximum unknown", []GroupPartitionView{row(3, nothing), row(3, second)}, nothing},
@@ -184,7 +184,7 @@ func TestMaxAge(t *testing.T) {
 func TestWantFetches(t *testing.T) {
 	group := func(name string, offsets ...Offset) Group {
 		g := committed(offsets...)
-		g.Name, g.Members = name, Known(1)
+		g.Name, g.Members = name, KnownInt(1)
 		return g
 	}
 	for _, c := range []struct {

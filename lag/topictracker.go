@@ -38,10 +38,10 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 			before := tracked.partitions[j].lastRead()
 			end, readAt := tracked.partitions[j].highWatermark, tracked.partitions[j].readAt
 			p, ok := tracked.partitions[j].observe(&topic.Partitions[j], s.Ended, t.settings.Period)
-			if end.known && p.HighWatermark.value > end.value {
+			if end.IsKnown() && p.HighWatermark.OrZero() > end.OrZero() {
 				t.outages.Written(outage.Key{Topic: topic.Name, Partition: p.Number}, readAt)
 			}
-			if p.LastStable.known {
+			if p.LastStable.IsKnown() {
 				t.observeEnding(view, topic.Name, &tracked.partitions[j], before, topic.Partitions[j].Ending)
 			}
 			if !ok {
@@ -57,7 +57,7 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 				p.Blocker = nil
 			}
 			t.observeHolder(&tracked.partitions[j], &p)
-			tracked.partitions[j].ordinary = ongoing && p.UsualTransaction.known && !p.Held(t.settings.Policy.HeldAfter)
+			tracked.partitions[j].ordinary = ongoing && p.UsualTransaction.IsKnown() && !p.Held(t.settings.Policy.HeldAfter)
 			backing = append(backing, p)
 		}
 		tracked.addUpTimes()

@@ -46,7 +46,7 @@ type PartitionView struct {
 	LeaderEpoch LeaderEpoch
 
 	// The four offsets; LastStable is known only with HighWatermark.
-	LogStart, LastStable, HighWatermark, LogEnd Optional[Offset]
+	LogStart, LastStable, HighWatermark, LogEnd OptionalInt[Offset]
 
 	// Below, BelowFor, ObservedFor and StalledFor are valid only if LastStable is known.
 	// docs/concepts/sweeps.md says which intervals count as observed.
@@ -67,7 +67,7 @@ type PartitionView struct {
 	// Application is the application whose transaction last held the partition, and
 	// UsualTransaction its configured or learned transaction duration.
 	Application      string
-	UsualTransaction Optional[time.Duration]
+	UsualTransaction OptionalInt[time.Duration]
 	// holderID is the transactional ID behind Application.
 	holderID string
 	// DurationDeclared means that UsualTransaction is configured.
@@ -94,59 +94,54 @@ func (p *PartitionView) setOffsets(read *Partition) bool {
 	lso := offsetOf(read.LastStable)
 	end := offsetOf(read.LogEnd)
 
-	if hwm.known && end.known {
-		end.value = max(end.value, hwm.value)
+	if knownBelow(end, hwm) {
+		end = hwm
 	}
 	if knownBelow(hwm, start) || knownBelow(end, start) {
 		return false
 	}
-	if start.known && lso.known {
-		lso.value = max(lso.value, start.value)
+	if knownBelow(lso, start) {
+		lso = start
 	}
-	if hwm.known {
-		lso.value = min(lso.value, hwm.value)
-	} else {
-		lso = Optional[Offset]{} // the LSO cannot be clamped without the HWM
+	if knownBelow(hwm, lso) || !hwm.IsKnown() { // without the HWM, the LSO cannot be clamped, and is unknown too
+		lso = hwm
 	}
 	p.LogStart, p.LastStable, p.HighWatermark, p.LogEnd = start, lso, hwm, end
 	return true
 }
 
-// knownBelow reports whether two offsets are known, and the first is the lower one.
-func knownBelow(a, b Optional[Offset]) bool { return a.known && b.known && a.value < b.value }
-
 // readableRangeKnown reports whether the log start offset and the LSO were read. p may be nil.
 func (p *PartitionView) readableRangeKnown() bool {
-	return p != nil && p.LogStart.known && p.LastStable.known
+	return p != nil && p.LogStart.IsKnown() && p.LastStable.IsKnown()
 }
 
 // beyondLastStable reports whether an offset is known to lie where only a read_uncommitted consumer gets.
 // p may be nil.
-func (p *PartitionView) beyondLastStable(committed Optional[Offset]) bool {
-	return p != nil && knownBelow(p.LastStable, committed) && committed.value <= p.HighWatermark.value
+func (p *PartitionView) beyondLastStable(committed OptionalInt[Offset]) bool {
+	return p != nil && knownBelow(p.LastStable, committed) && committed.OrZero() <= p.HighWatermark.OrZero()
 }
 
 // offsetOf returns a reading's offset. A negative offset is unknown.
-func offsetOf(r Reading) Optional[Offset] {
+func offsetOf(r Reading) OptionalInt[Offset] {
 	if !r.OK() || r.Offset < 0 {
-		return Optional[Offset]{}
+		return OptionalInt[Offset]{}
 	}
-	return Known(r.Offset)
+	return KnownInt(r.Offset)
 }
 
 // Unstable returns HighWatermark − LastStable: the replicated offsets that
 // read_committed consumers cannot read until a transaction ends.
-func (p *PartitionView) Unstable() Optional[Count] { return distance(p.LastStable, p.HighWatermark) }
+func (p *PartitionView) Unstable() OptionalInt[Count] { return distance(p.LastStable, p.HighWatermark) }
 
 // Unreplicated returns LogEnd − HighWatermark.
-func (p *PartitionView) Unreplicated() Optional[Count] { return distance(p.HighWatermark, p.LogEnd) }
+func (p *PartitionView) Unreplicated() OptionalInt[Count] { return distance(p.HighWatermark, p.LogEnd) }
 
 // distance returns to − from if both are known.
-func distance(from, to Optional[Offset]) Optional[Count] {
-	if !from.known || !to.known {
-		return Optional[Count]{}
+func distance(from, to OptionalInt[Offset]) OptionalInt[Count] {
+	if !from.IsKnown() || !to.IsKnown() {
+		return OptionalInt[Count]{}
 	}
-	return Known(Count(to.value - from.value))
+	return KnownInt(Count(to.OrZero() - from.OrZero()))
 }
 
 // Regressions counts how often each offset decreased.

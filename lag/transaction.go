@@ -64,7 +64,7 @@ type Transaction struct {
 	Topics []TopicPartitions
 	// ScanPeriod is how often the coordinator checks for timed-out transactions. It is
 	// unknown if the broker configuration cannot be read.
-	ScanPeriod Optional[time.Duration]
+	ScanPeriod OptionalInt[time.Duration]
 }
 
 // TopicPartitions names partitions of one topic.

@@ -54,10 +54,10 @@ type EndedTransaction struct {
 	// Duration is the time from start to completion. Completion is the time from the
 	// decision to completion. Each is unknown if clock skew between two coordinators
 	// makes it negative.
-	Duration, Completion Optional[time.Duration]
+	Duration, Completion OptionalInt[time.Duration]
 	// Partitions is the number of partitions written. It is unknown if the Prepare*
 	// record was not read.
-	Partitions Optional[int]
+	Partitions OptionalInt[int]
 	// AbortedOn has topics in which the transaction was aborted. It is nil after a commit, or if none is known.
 	AbortedOn []string
 }
@@ -118,7 +118,7 @@ func (m logTracker) record(r *TransactionRecord, log *TransactionLog) {
 			Duration: since(r.Start, r.Appended), Completion: since(r.LastUpdate, r.Appended),
 		}
 		if prepared {
-			e.Partitions, e.AbortedOn = Known(p.partitions), p.abortedOn
+			e.Partitions, e.AbortedOn = KnownInt(p.partitions), p.abortedOn
 		}
 		log.Ended = append(log.Ended, e)
 	}
@@ -142,7 +142,7 @@ func (r *TransactionRecord) result() TransactionResult {
 	switch decided := since(r.Start, r.LastUpdate); {
 	case r.State == CompleteCommit:
 		return Committed
-	case decided.known && r.Timeout > 0 && decided.value >= r.Timeout:
+	case decided.IsKnown() && r.Timeout > 0 && decided.OrZero() >= r.Timeout:
 		return TimedOut
 	}
 	return Aborted
@@ -150,11 +150,11 @@ func (r *TransactionRecord) result() TransactionResult {
 
 // since returns to − from. It is unknown if a time is zero or the difference is
 // negative.
-func since(from, to time.Time) Optional[time.Duration] {
+func since(from, to time.Time) OptionalInt[time.Duration] {
 	if from.IsZero() || to.IsZero() || to.Before(from) {
-		return Optional[time.Duration]{}
+		return OptionalInt[time.Duration]{}
 	}
-	return Known(to.Sub(from))
+	return KnownInt(to.Sub(from))
 }
 
 // observeLog fills in the view's TransactionLog.

@@ -79,7 +79,7 @@ func (c *classifier) addWork(t *GroupTopicView, work map[*Member]*memberWork) {
 		}
 		age := c.ageAtCommit(t.Topic, row)
 		// A record is as old as its transaction when it becomes readable, so that time is no backlog.
-		leftBacklog := age >= stillAfter+topic.partition(row.Partition).UsualTransaction.value
+		leftBacklog := age >= stillAfter+topic.partition(row.Partition).UsualTransaction.OrZero()
 		justAdvanced := c.trackerOf(t.Topic, row).advanced && row.UnchangedFor < stillAfter
 		switch {
 		case justAdvanced && leftBacklog:
@@ -96,7 +96,7 @@ func (c *classifier) ageAtCommit(topic string, row *GroupPartitionView) time.Dur
 	age, known := cmp.Or(row.LSOLagFor, row.HWMLagFor).Get()
 	if !known {
 		_, partition := c.partition(topic, row.Partition)
-		next := row.Committed.value + Offset(row.Lost.value) + Offset(row.Empty)
+		next := row.Committed.OrZero() + Offset(row.Lost.OrZero()) + Offset(row.Empty)
 		age = partition.history.leastAge(next, partition.readAt)
 	}
 	return age - row.WaitingFor

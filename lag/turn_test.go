@@ -26,7 +26,7 @@ func TestWorkOnABacklogRestartsAWait(t *testing.T) {
 		for sweep := range Offset(last + 1) {
 			now, end := float64(10*sweep), 1000+10*sweep
 			g := committed(1000 + 10*min(sweep, warmUp))
-			g.Members, g.MemberList, g.Assignment = Known(2), make([]Member, 2), assignedTo(0, "t")
+			g.Members, g.MemberList, g.Assignment = KnownInt(2), make([]Member, 2), assignedTo(0, "t")
 			partitions := []Partition{four(now, 0, 0, end, end, end)}
 			for p := range int32(c.others) {
 				owner := 0
@@ -34,7 +34,7 @@ func TestWorkOnABacklogRestartsAWait(t *testing.T) {
 					owner = 1
 				}
 				partitions = append(partitions, four(now, p+1, 0, end, end, end))
-				g.Commits[0].Partitions = append(g.Commits[0].Partitions, Commit{p + 1, Known(1000 + 10*min(sweep, last-10) - c.behind)})
+				g.Commits[0].Partitions = append(g.Commits[0].Partitions, Commit{p + 1, KnownInt(1000 + 10*min(sweep, last-10) - c.behind)})
 				g.Assignment.value[0].Partitions = append(g.Assignment.value[0].Partitions, AssignedPartition{p + 1, owner})
 			}
 			view = tracker.Observe(sampled(now, topic(1, partitions...), g))
@@ -63,7 +63,7 @@ func TestAnUnknownAgeProvesNoBacklog(t *testing.T) {
 		topic: &Topic{Name: "t"}, topicTracker: &topicTracker{partitions: []partitionTracker{{history: h, readAt: now}}},
 	}
 	for committed, want := range map[Offset]time.Duration{50: 11 * time.Minute, 150: time.Minute, 250: 0} {
-		if got := c.ageAtCommit("t", &GroupPartitionView{Committed: Known(committed)}); got != want {
+		if got := c.ageAtCommit("t", &GroupPartitionView{Committed: KnownInt(committed)}); got != want {
 			t.Errorf("offset %d is %v old, want %v", committed, got, want)
 		}
 	}

@@ -21,7 +21,7 @@ const baselineRetention = 20 * time.Minute
 // Without new records, the partition is caught up if the group commits elsewhere.
 func (c *classifier) classifyUncommitted(v *GroupView) {
 	assignment, known := c.group.Assignment.Get()
-	otherProtocol := c.group.Members.value > 0 && !c.group.assigns()
+	otherProtocol := c.group.Members.OrZero() > 0 && !c.group.assigns()
 	if c.ephemeral || otherProtocol {
 		return
 	}
@@ -100,10 +100,10 @@ func (c *classifier) addHiddenBacklogs(v *GroupView) {
 			if m == nil || commits.commit(p.Number) != nil {
 				continue
 			}
-			if hasGrown := p.LastStable.value > max(m.committed, m.end); m.unread || hasGrown {
+			if hasGrown := p.LastStable.OrZero() > max(m.committed, m.end); m.unread || hasGrown {
 				t.Uncommitted = append(t.Uncommitted, GroupPartitionView{Partition: p.Number})
 			}
-			if rebalances := c.group.Members.known; rebalances && p.HighWatermark.known {
+			if rebalances := c.group.Members.IsKnown(); rebalances && p.HighWatermark.IsKnown() {
 				c.baseline(topicPartition{t.Topic, p.Number}, &p) // the wait goes on
 			}
 		}
@@ -152,7 +152,7 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 		if !alwaysListed && !c.shouldRead(t, &row) {
 			continue
 		}
-		if !p.LogStart.known || !p.LastStable.known {
+		if !p.LogStart.IsKnown() || !p.LastStable.IsKnown() {
 			if m := c.tracked.uncommitted[key]; m != nil && m.unread {
 				rows = append(rows, row) // a known backlog that this sweep did not read
 			}
@@ -176,7 +176,7 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 		row.HasUnread, row.WaitingFor = m.unread, m.waited
 		s.recordImplied = implied && s.waitedTooLong
 		row.RecordSeen = s.hasRecord()
-		memberIsLate := c.group.Members.value > 0 && s.waitedTooLong
+		memberIsLate := c.group.Members.OrZero() > 0 && s.waitedTooLong
 		c.hasLongWait = c.hasLongWait || m.waited >= c.tracker.settings.StillAfter
 		switch commitsElsewhere := len(c.result.Topics) > 0; {
 		case t.Left:
@@ -201,7 +201,7 @@ func (c *classifier) shouldRead(t *GroupTopicView, row *GroupPartitionView) bool
 		return c.tracker.settings.Assigned(*row.Owner)
 	case t.Left && t.Readership != ReadershipDropped, c.view.Coverage.Scoped, c.group.Type == ShareGroup:
 		return false
-	case c.group.Members.value > 0:
+	case c.group.Members.OrZero() > 0:
 		return row.Unassigned
 	}
 	awaited := c.result.Duty.Awaited() || c.result.Duty == DutyReplaced
@@ -214,15 +214,15 @@ func (c *classifier) hasReader(t *GroupTopicView) bool {
 	if t.Left {
 		return false
 	}
-	return c.group.Members.value > 0 || c.selfAssigned()
+	return c.group.Members.OrZero() > 0 || c.selfAssigned()
 }
 
 // baseline returns the state of a partition without a committed offset, updated for
 // this sweep.
 func (c *classifier) baseline(key topicPartition, p *PartitionView) *commitTracker {
-	start := p.HighWatermark.value
+	start := p.HighWatermark.OrZero()
 	if c.tracker.settings.Policy.ReadsWholeLog {
-		start = p.LogStart.value
+		start = p.LogStart.OrZero()
 	}
 	m := c.tracked.uncommitted[key]
 	if m == nil || m.committed > start {

@@ -8,14 +8,14 @@ import (
 // withoutDescription returns a group whose description failed. Its state is empty if its listing failed too.
 func withoutDescription(state string, offsets ...Offset) Group {
 	g := committed(offsets...)
-	g.State, g.Members, g.Assignment = state, Optional[int]{}, Optional[[]TopicAssignment]{}
+	g.State, g.Members, g.Assignment = state, OptionalInt[int]{}, Optional[[]TopicAssignment]{}
 	return g
 }
 
 // withOneMember returns a group whose member is assigned partition 0.
 func withOneMember(offsets ...Offset) Group {
 	g := committed(offsets...)
-	g.State, g.Members, g.MemberList, g.Assignment = "Stable", Known(1), []Member{{ID: "m"}}, assignedTo(0, "t")
+	g.State, g.Members, g.MemberList, g.Assignment = "Stable", KnownInt(1), []Member{{ID: "m"}}, assignedTo(0, "t")
 	return g
 }
 
@@ -44,7 +44,7 @@ func TestEmptyWithoutADescription(t *testing.T) {
 		{"it has committed since", []Group{committed(5), withoutDescription("", 6), withoutDescription("", 6)}, false},
 		{"it always commits without members", []Group{committed(5), committed(6), withoutDescription("", 7)}, true},
 	} {
-		if g := afterSweeps(Policy{}, c.sweeps...); g.Empty() != c.want || g.Members.known {
+		if g := afterSweeps(Policy{}, c.sweeps...); g.Empty() != c.want || g.Members.IsKnown() {
 			t.Errorf("%s: empty is %t with members %v, want %t with unknown members", c.reason, g.Empty(), g.Members, c.want)
 		}
 	}

@@ -22,8 +22,8 @@ func (u *unread) locate(p *Partition, committed Offset) bool {
 	if p == nil || !u.view.setOffsets(p) || !u.view.readableRangeKnown() {
 		return false
 	}
-	u.partition, u.committed, u.position = p, committed, max(committed, u.view.LogStart.value)
-	return u.position < u.view.HighWatermark.value
+	u.partition, u.committed, u.position = p, committed, max(committed, u.view.LogStart.OrZero())
+	return u.position < u.view.HighWatermark.OrZero()
 }
 
 // at is the time to which ages refer.
@@ -86,7 +86,7 @@ func (t *Tracker) eachUnread(s *Sample, readers map[string][]topicReader, f func
 
 // live reports whether a group has members or was recently active.
 func (t *Tracker) live(g *Group, now time.Time) bool {
-	if g.Members.value > 0 {
+	if g.Members.OrZero() > 0 {
 		return true
 	}
 	m := t.groups[g.Name]
@@ -119,7 +119,7 @@ func (t *Tracker) eachUnreadOn(s *Sample, topic *Topic, r topicReader, u *unread
 				u.commit.shiftBy(r.pending)
 			}
 			u.readership, u.limits = before.readership, limits
-			u.readUncommitted = readUncommitted || committed > u.view.LastStable.value
+			u.readUncommitted = readUncommitted || committed > u.view.LastStable.OrZero()
 			f(u)
 		}
 	}
@@ -131,8 +131,8 @@ func (m *partitionTracker) stalledFor(u *unread) time.Duration {
 		return 0
 	}
 	stall := m.stall
-	lso := u.view.LastStable.value
-	stall.Observe(lso, u.view.LogStart, lso < u.view.HighWatermark.value, u.at())
+	lso := u.view.LastStable.OrZero()
+	stall.Observe(lso, u.view.LogStart, lso < u.view.HighWatermark.OrZero(), u.at())
 	return stall.Lasted(u.at())
 }
 

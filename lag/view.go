@@ -114,7 +114,7 @@ func (v *View) PartitionsRead() int {
 	n := 0
 	for i := range v.Topics {
 		for j := range v.Topics[i].Partitions {
-			if v.Topics[i].Partitions[j].LastStable.known {
+			if v.Topics[i].Partitions[j].LastStable.IsKnown() {
 				n++
 			}
 		}

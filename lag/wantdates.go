@@ -115,7 +115,7 @@ func (u *unread) settledBefore(period time.Duration) bool {
 	}
 	last := h.points[n-1]
 	switch {
-	case last.offset > u.view.HighWatermark.value:
+	case last.offset > u.view.HighWatermark.OrZero():
 		return false
 	case u.position < last.offset:
 		return h.settled(u.position, u.at(), period)

@@ -50,9 +50,9 @@ func (l timeline) sweep(tracker *Tracker, now, disorder int) Sample {
 	for range 4 {
 		for _, want := range next(&s) {
 			d := Dating{Asked: want.Timestamp}
-			for second := max(0, int(d.Asked.Sub(start).Seconds())); second < now && !d.Offset.known; second++ {
+			for second := max(0, int(d.Asked.Sub(start).Seconds())); second < now && !d.Offset.IsKnown(); second++ {
 				if dated := at(float64(second - second*7919%(disorder+1))).Sent; l[second+1] > l[second] && !dated.Before(d.Asked) {
-					d.Offset, d.Dated = Known(l[second]), dated
+					d.Offset, d.Dated = KnownInt(l[second]), dated
 				}
 			}
 			p.Datings = append(p.Datings, d)
@@ -76,14 +76,14 @@ func TestTimeLagsAreCompleteSoonAndStay(t *testing.T) {
 					sweeps, lookups = sweeps+1, lookups+len(s.Topics[0].Partitions[0].Datings)
 					for _, g := range tracker.Observe(s).Groups {
 						row := g.Topics[0].Partitions[0]
-						truth := max(0, time.Duration(float64(now)-log.second(row.Committed.value))*time.Second)
+						truth := max(0, time.Duration(float64(now)-log.second(row.Committed.OrZero()))*time.Second)
 						age, known := row.HWMLagFor.Get()
 						if known && (age-truth).Abs() > max(2*tick, truth/7) {
 							t.Errorf("seed %d, second %d, %s: time lag %v, want %v", seed, now, g.Name, age, truth)
 						}
 						rows++
 						// Without a Fetch, the last offset may be a marker if it precedes the tracker.
-						position := row.Committed.value
+						position := row.Committed.OrZero()
 						doubtful := position+1 == log[now] && position < log[pastSeconds]
 						if !known && !doubtful && now >= pastSeconds+180 {
 							unknown++

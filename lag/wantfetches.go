@@ -179,7 +179,7 @@ func (t *Tracker) hasReasonToFetch(u *unread, m *commitTracker) bool {
 // group has abandoned, or that it was never seen to use, because healthy clusters have many of those.
 // Unused offsets with a lag so small that it may be only markers do get their Fetch.
 func (u *unread) waitForFetch(m *commitTracker) time.Duration {
-	moreThanMarkers := u.view.LastStable.value-u.position > MostMarkers
+	moreThanMarkers := u.view.LastStable.OrZero()-u.position > MostMarkers
 	oldBacklog := u.readership == ReadershipUnwitnessed && moreThanMarkers
 	if oldBacklog || u.readership == ReadershipAbandoned {
 		return m.waited

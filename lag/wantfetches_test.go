@@ -19,7 +19,7 @@ func TestAnEarlyFetchDelaysNoOther(t *testing.T) {
 			tracker := Settings{Period: period * time.Second, Policy: Policy{FetchEarly: func(group string) Limits { return limits[group] }}}.NewTracker()
 			reader := func(name, topic string, offset Offset) Group {
 				g := groupOf(TopicCommits{Topic: topic, Partitions: commits(offset)})
-				g.Name, g.Members = name, Known(1)
+				g.Name, g.Members = name, KnownInt(1)
 				return g
 			}
 			sampleAt := func(sweep int) Sample {

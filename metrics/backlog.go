@@ -15,7 +15,7 @@ type backlog struct{ unread, total condition.Unread }
 // ofBacklog declares one measure of each group's backlog on a topic. It has no sample where
 // the total says the same, because two more series per group and topic would be a tenth of
 // all in the compact profile. The rules then read the total.
-func ofBacklog[T comparable](m Metric, measure func(condition.Unread) lag.Optional[T], sample func(lag.Optional[T], emit)) source {
+func ofBacklog[T lag.Int](m Metric, measure func(condition.Unread) lag.OptionalInt[T], sample func(lag.OptionalInt[T], emit)) source {
 	m.Type, m.Collector = Gauge, "groups"
 	s := declareSeq(m, groupPartitionLabels, nil, func(o *objects) iter.Seq[labelled[backlog]] { return o.backlogs },
 		func(b backlog, add emit) {
@@ -42,7 +42,7 @@ func (o *objects) backlogs(yield func(labelled[backlog]) bool) {
 	// of yields the backlog on some partitions.
 	of := func(l labelled[groupOnTopic], rows []lag.GroupPartitionView, partition *label) bool {
 		g, t := l.object.group, l.object.topic
-		b := backlog{unread: condition.Unread{Offsets: lag.Known[lag.Count](0), Age: lag.Known[time.Duration](0)}}
+		b := backlog{unread: condition.Unread{Offsets: lag.KnownInt[lag.Count](0), Age: lag.KnownInt[time.Duration](0)}}
 		if !o.Conditions.Retired[g.Name] {
 			b.unread = condition.UnreadOf(t, rows)
 		}

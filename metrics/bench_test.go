@@ -29,7 +29,7 @@ func aLargeView() *lag.View {
 	for i := range 5000 {
 		g := lag.GroupView{
 			Name: fmt.Sprintf("group-%05d", i), Type: lag.Classic, ProtocolType: "consumer", Coordinator: 1, State: "Stable",
-			Members: lag.Known(2), Uncommitted: count(0), Orphans: count(0),
+			Members: lag.KnownInt(2), Uncommitted: count(0), Orphans: count(0),
 		}
 		t := lag.GroupTopicView{Topic: fmt.Sprintf("topic-%03d", i%100), LSOLag: count(40), HWMLag: count(356)}
 		for j := range int32(4) {

@@ -49,8 +49,8 @@ func TestReferencePage(t *testing.T) {
 func viewWithRareValues() *lag.View {
 	v := aView()
 	v.Storage = lag.Storage{
-		Replicas: []lag.Replica{{Topic: "orders", Lag: lag.Known[lag.Count](1)}},
-		LogDirs:  []lag.LogDir{{Path: "/data", TopicBytes: map[string]int64{"orders": 1}, VolumeBytes: lag.Known[int64](3), UsableBytes: lag.Known[int64](2)}},
+		Replicas: []lag.Replica{{Topic: "orders", Lag: lag.KnownInt[lag.Count](1)}},
+		LogDirs:  []lag.LogDir{{Path: "/data", TopicBytes: map[string]int64{"orders": 1}, VolumeBytes: lag.KnownInt[int64](3), UsableBytes: lag.KnownInt[int64](2)}},
 	}
 	v.EndedHangs = []lag.EndedHang{{Topic: "orders", Result: lag.HangDelivered}}
 	v.Unmatched = []lag.Unmatched{{Selection: lag.SelectGroups}}
@@ -59,10 +59,10 @@ func viewWithRareValues() *lag.View {
 	v.Groups[0].Assignment = lag.Known([]lag.TopicAssignment{{Topic: "orders", Partitions: []lag.AssignedPartition{{}}}})
 	v.TransactionLog.TakenOver = []string{"billing"}
 	p := &v.Topics[0].Partitions[0]
-	p.UsualTransaction, p.Blocker = lag.Known(time.Minute), &lag.Blocker{Timeout: lag.Known(time.Hour)}
-	v.Groups = append(v.Groups, lag.GroupView{Name: "\U0010FFFF", Running: true, CommitInterval: lag.Known(time.Hour), Familiarity: lag.Learned, Topics: []lag.GroupTopicView{{
+	p.UsualTransaction, p.Blocker = lag.KnownInt(time.Minute), &lag.Blocker{Timeout: lag.KnownInt(time.Hour)}
+	v.Groups = append(v.Groups, lag.GroupView{Name: "\U0010FFFF", Running: true, CommitInterval: lag.KnownInt(time.Hour), Familiarity: lag.Learned, Topics: []lag.GroupTopicView{{
 		Topic: "orders", Expectation: lag.Expectation{Usual: time.Hour},
-		Partitions: []lag.GroupPartitionView{{State: lag.StateCaughtUp, HWMLag: lag.Known[lag.Count](0), Lost: lag.Known[lag.Count](2), LostNoRecords: true}},
+		Partitions: []lag.GroupPartitionView{{State: lag.StateCaughtUp, HWMLag: lag.KnownInt[lag.Count](0), Lost: lag.KnownInt[lag.Count](2), LostNoRecords: true}},
 	}}})
 	v.Groups = append(v.Groups, lag.GroupView{Name: "\U0010FFFFnew", Running: true, Topics: []lag.GroupTopicView{{
 		Topic: "orders", Expectation: lag.Expectation{Provisional: true},

@@ -73,7 +73,7 @@ var compactSources = []source{
 		Name: "kafka_group_topic_committed_offsets", Type: Gauge, Unit: "offsets",
 		Meaning: "Sum of the group's committed offsets on the topic. Its rate is the consume rate.",
 	}, func(t *lag.GroupTopicView, add emit) {
-		known(sum(t, func(p *lag.GroupPartitionView) lag.Optional[lag.Offset] { return p.Committed }), add)
+		known(sum(t, func(p *lag.GroupPartitionView) lag.OptionalInt[lag.Offset] { return p.Committed }), add)
 	}),
 }
 

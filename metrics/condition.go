@@ -64,13 +64,13 @@ var conditionSources = []source{
 		Name: "kafka_group_unread_offsets", Unit: "offsets",
 		Meaning: "LSO lag that counts against the group's objective: without lone transaction markers and topics that it has left, and 0 for an ephemeral group without members. A lower bound if a partition is unknown. Only a sidecar without a total for the topic sets the label partition.",
 		Sparse:  "where kafka_group_topic_lso_lag is different or absent, and in sidecars",
-	}, func(b condition.Unread) lag.Optional[lag.Count] { return b.Offsets }, known),
+	}, func(b condition.Unread) lag.OptionalInt[lag.Count] { return b.Offsets }, known),
 
 	ofBacklog(Metric{
 		Name: "kafka_group_unread_seconds", Unit: "seconds, as of the sweep",
 		Meaning: "Age of the oldest record that counts against the group's objective, or 0 if there is none.",
 		Sparse:  "where kafka_group_topic_max_lso_lag_seconds is different or absent, and in sidecars",
-	}, func(b condition.Unread) lag.Optional[time.Duration] { return b.Age }, seconds),
+	}, func(b condition.Unread) lag.OptionalInt[time.Duration] { return b.Age }, seconds),
 
 	ofGroupsThat(Metric{
 		Name:    "kafka_group_running",

@@ -21,7 +21,7 @@ func randomView(random *rand.Rand) *lag.View {
 	v.Groups = nil
 	for n := range random.IntN(150) {
 		g := lag.GroupView{Name: fmt.Sprintf("%03d", n), Topics: []lag.GroupTopicView{{Topic: "orders", Partitions: []lag.GroupPartitionView{{
-			Committed: lag.Known(lag.Offset(number())), HWMLag: lag.Known(lag.Count(999_998 + n)), LSOLagFor: lag.Known(time.Duration(number())),
+			Committed: lag.KnownInt(lag.Offset(number())), HWMLag: lag.KnownInt(lag.Count(999_998 + n)), LSOLagFor: lag.KnownInt(time.Duration(number())),
 		}}}}}
 		for range random.IntN(30) {
 			g.Name += pieces[random.IntN(len(pieces))]

@@ -399,7 +399,7 @@ func TestAlteredNames(t *testing.T) {
 func viewOfGroups(names []string) *lag.View {
 	view := &lag.View{Ended: sweepEnd, Period: time.Second}
 	for _, name := range names {
-		view.Groups = append(view.Groups, lag.GroupView{Name: name, Coordinator: lag.NoBroker, Members: lag.Known(1)})
+		view.Groups = append(view.Groups, lag.GroupView{Name: name, Coordinator: lag.NoBroker, Members: lag.KnownInt(1)})
 	}
 	return view
 }

@@ -16,18 +16,18 @@ func forecasting(o Options, amend func(*lag.View)) *Exposition {
 	for sweep := range int64(19) {
 		now := sweepEnd.Add(time.Duration(sweep-18) * 10 * time.Second)
 		committed, end := lag.Offset(100*min(sweep, 1)+110*sweep), lag.Offset(10_000+10*sweep)
-		behind, age := lag.Known(lag.Count(end-max(committed, 100))), lag.Known(10*time.Minute)
+		behind, age := lag.KnownInt(lag.Count(end-max(committed, 100))), lag.KnownInt(10*time.Minute)
 		view := &lag.View{
 			Ended: now, Period: 10 * time.Second,
-			Topics: []lag.TopicView{{Name: "orders", Partitions: []lag.PartitionView{{Replicas: 1, LogStart: offset(100), LastStable: lag.Known(end), HighWatermark: lag.Known(end)}}}},
+			Topics: []lag.TopicView{{Name: "orders", Partitions: []lag.PartitionView{{Replicas: 1, LogStart: offset(100), LastStable: lag.KnownInt(end), HighWatermark: lag.KnownInt(end)}}}},
 			Groups: []lag.GroupView{{Name: "billing", Topics: []lag.GroupTopicView{{Topic: "orders", Partitions: []lag.GroupPartitionView{{
-				Committed: lag.Known(committed), Lost: lag.Known(lag.Count(max(0, 100-committed))), LSOLag: behind, HWMLag: behind,
+				Committed: lag.KnownInt(committed), Lost: lag.KnownInt(lag.Count(max(0, 100-committed))), LSOLag: behind, HWMLag: behind,
 				LSOLagFor: age, State: lag.StateConsuming, HasUnread: true,
 			}}}}}},
 			Storage: lag.Storage{LogDirs: []lag.LogDir{{TopicBytes: map[string]int64{"orders": 100 * int64(end-100)}}}},
 			Retention: map[string]lag.Retention{"orders": {
-				Read: true, Deletes: true, Time: lag.Known(time.Hour), Bytes: lag.Known[int64](1_000_000),
-				Stamps: map[int32][]lag.Stamp{0: {{Asked: 1, Offset: committed, Timestamp: lag.Known(now.Add(-10 * time.Minute).UnixMilli())}}},
+				Read: true, Deletes: true, Time: lag.KnownInt(time.Hour), Bytes: lag.KnownInt[int64](1_000_000),
+				Stamps: map[int32][]lag.Stamp{0: {{Asked: 1, Offset: committed, Timestamp: lag.KnownInt(now.Add(-10 * time.Minute).UnixMilli())}}},
 			}},
 		}
 		if sweep == 18 {

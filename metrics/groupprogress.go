@@ -7,7 +7,7 @@ import (
 )
 
 // seconds emits a duration that may be unknown.
-func seconds(value lag.Optional[time.Duration], add emit) {
+func seconds(value lag.OptionalInt[time.Duration], add emit) {
 	if v, ok := value.Get(); ok {
 		add(v.Seconds())
 	}

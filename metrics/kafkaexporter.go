@@ -37,26 +37,26 @@ func asConsumerGroup[T any](objects []labelled[T]) []labelled[T] {
 
 // lagWithLost returns kafka_exporter's lag: HWM minus committed offset. It includes
 // offsets below the log start offset.
-func lagWithLost(p *lag.GroupPartitionView) lag.Optional[lag.Count] {
+func lagWithLost(p *lag.GroupPartitionView) lag.OptionalInt[lag.Count] {
 	behind, ok := p.HWMLag.Get()
 	lost, known := p.Lost.Get()
 	if !ok || !known {
-		return lag.Optional[lag.Count]{}
+		return lag.OptionalInt[lag.Count]{}
 	}
-	return lag.Known(behind + lost)
+	return lag.KnownInt(behind + lost)
 }
 
 // sum adds a value over a topic's partitions. It is unknown if any part is.
-func sum[T ~int64](t *lag.GroupTopicView, of func(*lag.GroupPartitionView) lag.Optional[T]) lag.Optional[T] {
+func sum[T ~int64](t *lag.GroupTopicView, of func(*lag.GroupPartitionView) lag.OptionalInt[T]) lag.OptionalInt[T] {
 	var total T
 	for i := range t.Partitions {
 		v, ok := of(&t.Partitions[i]).Get()
 		if !ok {
-			return lag.Optional[T]{}
+			return lag.OptionalInt[T]{}
 		}
 		total += v
 	}
-	return lag.Known(total)
+	return lag.KnownInt(total)
 }
 
 // oneIf is 1 for true and 0 for false.
@@ -140,7 +140,7 @@ var kafkaExporterSources = []source{
 		Name: "kafka_consumergroup_current_offset_sum", Type: Gauge, Unit: "offsets",
 		Meaning: "Sum of kafka_consumergroup_current_offset over the topic's partitions with a committed offset. Absent if one is unknown." + onlyCompatible,
 	}, func(t *lag.GroupTopicView, add emit) {
-		known(sum(t, func(p *lag.GroupPartitionView) lag.Optional[lag.Offset] { return p.Committed }), add)
+		known(sum(t, func(p *lag.GroupPartitionView) lag.OptionalInt[lag.Offset] { return p.Committed }), add)
 	})),
 
 	compatible(ofConsumerGroupTopic(Metric{

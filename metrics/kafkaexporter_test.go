@@ -37,7 +37,7 @@ func aViewForKafkaExporter() *lag.View {
 			{Name: "secret", Unreadable: true},
 		},
 		Groups: []lag.GroupView{{
-			Name: "billing", State: "Stable", Members: lag.Known(2), Uncommitted: count(1), Orphans: count(0),
+			Name: "billing", State: "Stable", Members: lag.KnownInt(2), Uncommitted: count(1), Orphans: count(0),
 			Topics: []lag.GroupTopicView{{Topic: "orders", Partitions: []lag.GroupPartitionView{
 				{Partition: 0, Committed: offset(3), LSOLag: count(3), HWMLag: count(5), Lost: count(2), Ahead: count(0)},
 				{Partition: 1, Committed: offset(6), HWMLag: count(1), Lost: count(0), Ahead: count(0)},

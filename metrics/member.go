@@ -27,14 +27,14 @@ var memberSources = []source{
 		Name: "kafka_group_member_lso_lag", Unit: "offsets",
 		Meaning: "Sum of kafka_group_partition_lso_lag over the partitions of the members with this client ID and host. Absent if a partition could not be read, or if none has a committed offset.",
 	}, func(m *memberTotal, add emit) {
-		m.emitSum(func(p *lag.GroupPartitionView) lag.Optional[lag.Count] { return p.LSOLag }, add)
+		m.emitSum(func(p *lag.GroupPartitionView) lag.OptionalInt[lag.Count] { return p.LSOLag }, add)
 	}),
 
 	ofMember(Metric{
 		Name: "kafka_group_member_hwm_lag", Unit: "offsets",
 		Meaning: "Sum of kafka_group_partition_hwm_lag over the partitions of the members with this client ID and host. Absent if a partition could not be read, or if none has a committed offset.",
 	}, func(m *memberTotal, add emit) {
-		m.emitSum(func(p *lag.GroupPartitionView) lag.Optional[lag.Count] { return p.HWMLag }, add)
+		m.emitSum(func(p *lag.GroupPartitionView) lag.OptionalInt[lag.Count] { return p.HWMLag }, add)
 	}),
 
 	ofMember(Metric{
@@ -63,7 +63,7 @@ func (m *memberTotal) add(partition int32, committed []lag.GroupPartitionView) {
 }
 
 // emitSum emits the sum of one lag, unless a part is unknown. A partial sum would look like a drop in lag.
-func (m *memberTotal) emitSum(of func(*lag.GroupPartitionView) lag.Optional[lag.Count], add emit) {
+func (m *memberTotal) emitSum(of func(*lag.GroupPartitionView) lag.OptionalInt[lag.Count], add emit) {
 	var total lag.Count
 	for _, row := range m.rows {
 		part, isKnown := of(row).Get()

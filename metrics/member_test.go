@@ -62,7 +62,7 @@ func TestMemberLag(t *testing.T) {
 		"without the collector":               {Options{MemberLag: true, Without: []string{"groups"}}, unchanged, ""},
 		"hosts that differ only in the slash": {on, func(g *lag.GroupView) { g.MemberList[1].Host = "10.0.0.1" }, all},
 		"an unknown partition costs only its own sum": {
-			on, func(g *lag.GroupView) { g.Topics[0].Partitions[1].LSOLag = lag.Optional[lag.Count]{} },
+			on, func(g *lag.GroupView) { g.Topics[0].Partitions[1].LSOLag = lag.OptionalInt[lag.Count]{} },
 			"hwm_lag@1=300 hwm_lag@2=400 lso_lag@2=4 partitions@1=2 partitions@2=1",
 		},
 		"partitions without a committed offset have no lag": {

@@ -12,14 +12,14 @@ func ofPartition(m Metric, samples func(*lag.PartitionView, emit), extra ...stri
 }
 
 // known emits a value that may be unknown.
-func known[T ~int64 | ~int](value lag.Optional[T], add emit) {
+func known[T lag.Int](value lag.OptionalInt[T], add emit) {
 	if v, ok := value.Get(); ok {
 		add(float64(v))
 	}
 }
 
 // nonZero emits an amount that may be unknown, unless it is zero.
-func nonZero[T ~int64](value lag.Optional[T], add emit) {
+func nonZero[T ~int64](value lag.OptionalInt[T], add emit) {
 	if v, ok := value.Get(); ok && v != 0 {
 		add(float64(v))
 	}

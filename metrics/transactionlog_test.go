@@ -13,8 +13,8 @@ func TestTransactionHistograms(t *testing.T) {
 	e := NewExposition(Options{Now: func() time.Time { return sweepEnd }})
 	v := aView()
 	v.TransactionLog = &lag.TransactionLog{Ended: []lag.EndedTransaction{
-		{Application: "billing", Result: lag.Committed, Duration: lag.Known(3 * time.Second), Completion: lag.Known(100 * time.Millisecond), Partitions: lag.Known(5)},
-		{Application: "billing", Result: lag.Committed, Duration: lag.Known(time.Second)},
+		{Application: "billing", Result: lag.Committed, Duration: lag.KnownInt(3 * time.Second), Completion: lag.KnownInt(100 * time.Millisecond), Partitions: lag.KnownInt(5)},
+		{Application: "billing", Result: lag.Committed, Duration: lag.KnownInt(time.Second)},
 	}}
 	e.Publish(judged(v))
 	next := aView()

@@ -9,11 +9,11 @@ import (
 // sweepEnd is when the sweeps of the tests ended.
 var sweepEnd = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 
-func offset(n lag.Offset) lag.Optional[lag.Offset] { return lag.Known(n) }
-func count(n lag.Count) lag.Optional[lag.Count]    { return lag.Known(n) }
+func offset(n lag.Offset) lag.OptionalInt[lag.Offset] { return lag.KnownInt(n) }
+func count(n lag.Count) lag.OptionalInt[lag.Count]    { return lag.KnownInt(n) }
 
-func duration(seconds float64) lag.Optional[time.Duration] {
-	return lag.Known(time.Duration(seconds * float64(time.Second)))
+func duration(seconds float64) lag.OptionalInt[time.Duration] {
+	return lag.KnownInt(time.Duration(seconds * float64(time.Second)))
 }
 
 // aView has a healthy partition, a blocked and under-replicated partition, a
@@ -59,7 +59,7 @@ func aView() *lag.View {
 		},
 		Groups: []lag.GroupView{
 			{
-				Name: "billing", Type: lag.Classic, ProtocolType: "consumer", Coordinator: 2, State: "Stable", Members: lag.Known(3),
+				Name: "billing", Type: lag.Classic, ProtocolType: "consumer", Coordinator: 2, State: "Stable", Members: lag.KnownInt(3),
 				Uncommitted: count(1), Orphans: count(0),
 				Topics: []lag.GroupTopicView{{
 					Topic: "orders", State: lag.StateBlocked,
@@ -74,7 +74,7 @@ func aView() *lag.View {
 				Pending: []lag.PendingCommit{{Topic: "orders", Partition: 0, For: 0}, {Topic: "orders", Partition: 1, For: 20 * time.Second}},
 			},
 			{
-				Name: "late", Type: lag.ConsumerGroup, Coordinator: 1, State: "Empty", Members: lag.Known(0),
+				Name: "late", Type: lag.ConsumerGroup, Coordinator: 1, State: "Empty", Members: lag.KnownInt(0),
 				Uncommitted: count(0), Orphans: count(4),
 				Topics: []lag.GroupTopicView{{
 					Topic: "orders", LSOLag: count(105), HWMLag: count(255),
@@ -93,7 +93,7 @@ func aView() *lag.View {
 			},
 			{Name: "refused", Coordinator: lag.NoBroker},
 			{
-				Name: "workers", Type: lag.ShareGroup, ProtocolType: "share", Coordinator: 1, State: "Stable", Members: lag.Known(2),
+				Name: "workers", Type: lag.ShareGroup, ProtocolType: "share", Coordinator: 1, State: "Stable", Members: lag.KnownInt(2),
 				Shares: []lag.ShareView{
 					{Topic: "orders", SharePartition: lag.SharePartition{Partition: 0, Start: offset(5), Lag: count(6)}},
 					{Topic: "orders", SharePartition: lag.SharePartition{Partition: 2}},
@@ -106,7 +106,7 @@ func aView() *lag.View {
 		}),
 		TransactionLog: &lag.TransactionLog{
 			Ended: []lag.EndedTransaction{
-				{Application: "billing", Result: lag.Committed, Duration: duration(0.4), Completion: duration(0.02), Partitions: lag.Known(3)},
+				{Application: "billing", Result: lag.Committed, Duration: duration(0.4), Completion: duration(0.02), Partitions: lag.KnownInt(3)},
 				{Application: "billing", Result: lag.TimedOut, Duration: duration(60.5)},
 			},
 			Initialized: []string{"billing"},

@@ -50,7 +50,7 @@ func collectorOptions(c config.Config) collector.Options {
 	}
 	options.Policy = lag.Policy{
 		CommitInterval: c.GroupStates.CommitIntervals.Of, DurationOfID: c.Transactions.DurationOf, GroupSeen: c.Alerts.GroupSeen,
-		FixedStillAfter: c.GroupStates.Fixed, GroupStopped: lag.Known(c.Alerts.GroupStopped),
+		FixedStillAfter: c.GroupStates.Fixed, GroupStopped: lag.KnownInt(c.Alerts.GroupStopped),
 		DeclaredTogether: c.GroupStates.CommitIntervals.SameEntry,
 	}
 	options.Policy.Ephemeral, options.Policy.PerhapsEphemeral = c.EphemeralGroups()

@@ -21,7 +21,7 @@ func TestSeriesCostIsLoggedOnce(t *testing.T) {
 		e := metrics.NewExposition(metrics.Options{})
 		topic := lag.TopicView{Name: "orders"}
 		for n := range partitions {
-			topic.Partitions = append(topic.Partitions, lag.PartitionView{Number: n, LastStable: lag.Known[lag.Offset](1), HighWatermark: lag.Known[lag.Offset](1)})
+			topic.Partitions = append(topic.Partitions, lag.PartitionView{Number: n, LastStable: lag.KnownInt[lag.Offset](1), HighWatermark: lag.KnownInt[lag.Offset](1)})
 		}
 		for hour := range time.Duration(2) {
 			view := &lag.View{Ended: time.Now().Add(hour * time.Hour), Period: time.Hour, Topics: []lag.TopicView{topic}}

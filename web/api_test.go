@@ -24,9 +24,9 @@ func largeView() *lag.View {
 		topic := lag.TopicView{Name: fmt.Sprintf("shop.orders.%03d", n)}
 		for number := range int32(20) {
 			p := template
-			p.Number, p.LogEnd = number, lag.Known(lag.Offset(20500+number%3*150))
+			p.Number, p.LogEnd = number, lag.KnownInt(lag.Offset(20500+number%3*150))
 			if age := time.Duration(n+3) * 20 * time.Second; n < 40 && number < 6 {
-				p.LastStable, p.Below, p.StalledFor = lag.Known[lag.Offset](19000), true, age
+				p.LastStable, p.Below, p.StalledFor = lag.KnownInt[lag.Offset](19000), true, age
 				p.Blocker = &lag.Blocker{
 					Verdict: lag.OngoingTransaction, Reason: lag.ReasonNone, TransactionalID: fmt.Sprint("checkout-sink-", n), State: lag.Ongoing, Coordinator: 1,
 					Producer: lag.Known(lag.Producer{ID: lag.ProducerID(n), Start: p.LastStable}),

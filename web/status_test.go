@@ -62,8 +62,8 @@ func statusOf(view *lag.View) Status {
 func aView() *lag.View {
 	partition := func(n int32) lag.PartitionView {
 		return lag.PartitionView{
-			Number: n, Leader: 1, Replicas: 3, InSync: 3, LogStart: lag.Known[lag.Offset](0), LastStable: lag.Known[lag.Offset](20500),
-			HighWatermark: lag.Known[lag.Offset](20500), LogEnd: lag.Known[lag.Offset](20500),
+			Number: n, Leader: 1, Replicas: 3, InSync: 3, LogStart: lag.KnownInt[lag.Offset](0), LastStable: lag.KnownInt[lag.Offset](20500),
+			HighWatermark: lag.KnownInt[lag.Offset](20500), LogEnd: lag.KnownInt[lag.Offset](20500),
 		}
 	}
 	return &lag.View{
@@ -82,12 +82,12 @@ func aView() *lag.View {
 // of a topic.
 func groupOn(group, topic string, state lag.GroupState, lso, hwm lag.Count) lag.GroupView {
 	return lag.GroupView{
-		Name: group, Type: lag.Classic, ProtocolType: "consumer", State: "Stable", Members: lag.Known(1), Coordinator: 2,
+		Name: group, Type: lag.Classic, ProtocolType: "consumer", State: "Stable", Members: lag.KnownInt(1), Coordinator: 2,
 		Topics: []lag.GroupTopicView{{
-			Topic: topic, State: state, LSOLag: lag.Known(lso), HWMLag: lag.Known(hwm), HWMLagFor: lag.Known(95 * time.Second),
+			Topic: topic, State: state, LSOLag: lag.KnownInt(lso), HWMLag: lag.KnownInt(hwm), HWMLagFor: lag.KnownInt(95 * time.Second),
 			Partitions: []lag.GroupPartitionView{{
 				HasUnread: lso > 0, WaitingFor: time.Minute,
-				Partition: 0, Committed: lag.Known(lag.Offset(20500 - hwm)), LSOLag: lag.Known(lso), HWMLag: lag.Known(hwm), State: state,
+				Partition: 0, Committed: lag.KnownInt(lag.Offset(20500 - hwm)), LSOLag: lag.KnownInt(lso), HWMLag: lag.KnownInt(hwm), State: state,
 				Owner: &lag.Member{ID: "m-1", ClientID: "worker-1", Host: "/10.0.0.5"},
 			}},
 		}},
@@ -98,10 +98,10 @@ func groupOn(group, topic string, state lag.GroupState, lso, hwm lag.Count) lag.
 // transaction.
 func hold(v *lag.View, id string) {
 	p := &v.Topics[2].Partitions[0]
-	p.LastStable, p.Below, p.StalledFor = lag.Known[lag.Offset](9123), true, 2*time.Hour
+	p.LastStable, p.Below, p.StalledFor = lag.KnownInt[lag.Offset](9123), true, 2*time.Hour
 	p.Blocker = &lag.Blocker{
 		Verdict: lag.Hanging, Reason: lag.ReasonNone, TransactionalID: id, State: lag.CompleteAbort, Coordinator: 1,
-		Producer: lag.Known(lag.Producer{ID: 4012, Epoch: 3, CoordinatorEpoch: 5, Start: lag.Known[lag.Offset](9123)}),
+		Producer: lag.Known(lag.Producer{ID: 4012, Epoch: 3, CoordinatorEpoch: 5, Start: lag.KnownInt[lag.Offset](9123)}),
 		Age:      2 * time.Hour, AgeSource: lag.AgeByCoordinator,
 	}
 }
@@ -115,7 +115,7 @@ func heldView() *lag.View {
 		groupOn("billing", "orders", lag.StateBlocked, 0, 11377),
 		groupOn("reports", "orders", lag.StateStopped, 9000, 20377),
 	}
-	v.Groups[0].Topics[0].HWMLag = lag.Optional[lag.Count]{}
+	v.Groups[0].Topics[0].HWMLag = lag.OptionalInt[lag.Count]{}
 	v.Missed = []lag.Miss{
 		{Kind: lag.MissTimeout, Subject: "broker 2", Count: 3},
 		{Kind: lag.MissUnauthorized, Subject: "group secret", Count: 1},

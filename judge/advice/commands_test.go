@@ -9,7 +9,7 @@ import (
 
 func TestSelect(t *testing.T) {
 	of := func(id string, producer int64) Transaction {
-		return Transaction{TransactionalID: id, ProducerID: lag.Known(producer), Topic: "orders"}
+		return Transaction{TransactionalID: id, ProducerID: lag.KnownInt(producer), Topic: "orders"}
 	}
 	var many []Transaction
 	for producer := range int64(20) {

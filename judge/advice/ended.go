@@ -42,7 +42,7 @@ func (c Commands) CheckHangs(ends []lag.EndedHang) string {
 
 func partsOf(ends []lag.EndedHang) (parts []Transaction) {
 	for _, e := range ends {
-		parts = append(parts, Transaction{e.TransactionalID, lag.Known(e.ProducerID), e.Topic, e.Partition, e.Start})
+		parts = append(parts, Transaction{e.TransactionalID, lag.KnownInt(e.ProducerID), e.Topic, e.Partition, e.Start})
 	}
 	return parts
 }

@@ -15,7 +15,7 @@ type Flag struct{ Name, Value string }
 // Transaction identifies a transaction's records in one partition, as far as they are known.
 type Transaction struct {
 	TransactionalID string
-	ProducerID      lag.Optional[int64]
+	ProducerID      lag.OptionalInt[int64]
 	Topic           string
 	Partition       int32
 	Start           lag.Offset
@@ -25,7 +25,7 @@ type Transaction struct {
 func TransactionOf(topic string, partition int32, b *lag.Blocker) Transaction {
 	t := Transaction{TransactionalID: b.TransactionalID, Topic: topic, Partition: partition}
 	if producer, known := b.Producer.Get(); known {
-		t.ProducerID = lag.Known(int64(producer.ID))
+		t.ProducerID = lag.KnownInt(int64(producer.ID))
 		t.Start, _ = producer.Start.Get()
 	}
 	return t

@@ -102,7 +102,7 @@ func TestAStopNamesTheFirstDeadlineOfItsTransactions(t *testing.T) {
 		held := sessions(v).Partitions[0]
 		held.Blocker = new(*held.Blocker)
 		held.Blocker.TransactionalID = "billing-1-27"
-		held.Blocker.Timeout, held.Blocker.Deadline = lag.Known(20*time.Minute), lag.Known(early)
+		held.Blocker.Timeout, held.Blocker.Deadline = lag.KnownInt(20*time.Minute), lag.Known(early)
 		v.Topics = slices.Insert(v.Topics, 0, lag.TopicView{Name: outage.OffsetsTopic, Partitions: []lag.PartitionView{held}})
 	}
 	s.run(7 * time.Minute)

@@ -87,10 +87,10 @@ func (s *scene) open(application string, verdict lag.Verdict, timeout time.Durat
 	s.application, s.began = application, s.now
 	s.blocker = &lag.Blocker{
 		Verdict: verdict, Reason: lag.ReasonNone, TransactionalID: application + "-0-27", Coordinator: 1, AgeSource: lag.AgeByCoordinator,
-		Producer: lag.Known(lag.Producer{ID: 13, Epoch: 2, Start: lag.Known[lag.Offset](7)}),
+		Producer: lag.Known(lag.Producer{ID: 13, Epoch: 2, Start: lag.KnownInt[lag.Offset](7)}),
 	}
 	if timeout > 0 {
-		s.blocker.Timeout, s.blocker.Deadline = lag.Known(timeout), lag.Known(origin.Add(s.now+timeout))
+		s.blocker.Timeout, s.blocker.Deadline = lag.KnownInt(timeout), lag.Known(origin.Add(s.now+timeout))
 	}
 }
 
@@ -100,14 +100,14 @@ func (s *scene) view() *lag.View {
 		return &lag.View{Started: at, Ended: at, Period: sweepInterval, Failure: "no broker reachable"}
 	}
 	view := s.views.Observe(s.sample(at))
-	held := lag.PartitionView{LastStable: lag.Known[lag.Offset](9), HighWatermark: lag.Known[lag.Offset](9)}
+	held := lag.PartitionView{LastStable: lag.KnownInt[lag.Offset](9), HighWatermark: lag.KnownInt[lag.Offset](9)}
 	switch {
 	case s.sessionsOffline:
 		held = lag.PartitionView{}
 	case s.blocker != nil:
 		blocker := *s.blocker
 		blocker.Age = s.now - s.began
-		held.LastStable, held.Below, held.StalledFor, held.Blocker, held.Application = lag.Known[lag.Offset](7), true, blocker.Age, &blocker, s.application
+		held.LastStable, held.Below, held.StalledFor, held.Blocker, held.Application = lag.KnownInt[lag.Offset](7), true, blocker.Age, &blocker, s.application
 	}
 	view.Topics = append(view.Topics, lag.TopicView{Name: "sessions", Partitions: []lag.PartitionView{held}})
 	if s.incomplete || s.ordersOffline || s.sessionsOffline {
@@ -121,7 +121,7 @@ func (s *scene) sample(at time.Time) lag.Sample {
 		return lag.Reading{Offset: o, Within: &lag.Window{Sent: at, Answered: at}}
 	}
 	topic, commits, assigned := lag.Topic{Name: "orders", ID: lag.TopicID{1}}, lag.TopicCommits{Topic: "orders"}, lag.TopicAssignment{Topic: "orders"}
-	retention := lag.Retention{Read: s.retention > 0, Deletes: true, Time: lag.Known(s.retention), Stamps: make(map[int32][]lag.Stamp)}
+	retention := lag.Retention{Read: s.retention > 0, Deletes: true, Time: lag.KnownInt(s.retention), Stamps: make(map[int32][]lag.Stamp)}
 	for n := range int32(len(s.end)) {
 		end, next := read(s.end[n]), s.committed[n]
 		p := lag.Partition{Number: n, LogStart: read(0), HighWatermark: end, LastStable: end, LogEnd: end}
@@ -129,13 +129,13 @@ func (s *scene) sample(at time.Time) lag.Sample {
 			p = lag.Partition{Number: n, Leader: lag.NoBroker}
 		}
 		topic.Partitions = append(topic.Partitions, p)
-		commits.Partitions = append(commits.Partitions, lag.Commit{Partition: n, Offset: lag.Known(next)})
+		commits.Partitions = append(commits.Partitions, lag.Commit{Partition: n, Offset: lag.KnownInt(next)})
 		assigned.Partitions = append(assigned.Partitions, lag.AssignedPartition{Partition: n})
 		if next < s.end[n] {
-			retention.Stamps[n] = []lag.Stamp{{Offset: next, Timestamp: lag.Known(origin.Add(s.arrivals[next/10]).UnixMilli())}}
+			retention.Stamps[n] = []lag.Stamp{{Offset: next, Timestamp: lag.KnownInt(origin.Add(s.arrivals[next/10]).UnixMilli())}}
 		}
 	}
-	g := lag.Group{Name: "billing", ProtocolType: s.protocol, Members: lag.Known(s.members), CommitsRead: true, Commits: []lag.TopicCommits{commits}}
+	g := lag.Group{Name: "billing", ProtocolType: s.protocol, Members: lag.KnownInt(s.members), CommitsRead: true, Commits: []lag.TopicCommits{commits}}
 	g.Assignment = lag.Known([]lag.TopicAssignment{})
 	if s.members > 0 {
 		g.MemberList, g.Assignment = []lag.Member{{ID: "m", ClientID: "worker", Host: "/10.0.0.9"}}, lag.Known([]lag.TopicAssignment{assigned})

@@ -84,7 +84,7 @@ func (w *writer) writeHeld(t *Text, g *lag.GroupView, stop *condition.Condition,
 	if holder != nil {
 		t.Step = fmt.Sprintf("Check the producer of that transaction, which is probably %s. It may be frozen or gone.", holder.Cause.Name())
 	}
-	if g.Members == lag.Known(0) {
+	if g.Members == lag.KnownInt(0) {
 		t.Step += " The group has no members either."
 	} else {
 		t.Step += " A member that has taken over can only wait until the transaction ends."

@@ -38,7 +38,7 @@ func TestWhatASidecarKnowsOfATransaction(t *testing.T) {
 
 func TestTheNextTransactionWaitsAgain(t *testing.T) {
 	for name, change := range map[string]func(*lag.View){
-		"at another offset":     func(v *lag.View) { sessions(v).Partitions[0].LastStable = lag.Known[lag.Offset](8) },
+		"at another offset":     func(v *lag.View) { sessions(v).Partitions[0].LastStable = lag.KnownInt[lag.Offset](8) },
 		"in a re-created topic": func(v *lag.View) { sessions(v).ID = lag.TopicID{3} },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -70,7 +70,7 @@ func TestAHangEndsWithItsOffsetOrTopic(t *testing.T) {
 	for name, change := range map[string]func(*lag.View){
 		"another transaction holds the partition": func(v *lag.View) {
 			p := &sessions(v).Partitions[0]
-			p.LastStable, p.Blocker = lag.Known[lag.Offset](8), nil
+			p.LastStable, p.Blocker = lag.KnownInt[lag.Offset](8), nil
 		},
 		"its topic is deleted": func(v *lag.View) { v.Topics = v.Topics[:1] },
 	} {

@@ -23,12 +23,12 @@ func (s stuck) viewAt(now time.Duration) lag.TopicView {
 	const timeout = 15 * time.Minute
 	topic := lag.TopicView{Name: s.topic}
 	for n := range int32(s.partitions) {
-		p := lag.PartitionView{Number: n, LastStable: lag.Known[lag.Offset](9), HighWatermark: lag.Known[lag.Offset](9)}
+		p := lag.PartitionView{Number: n, LastStable: lag.KnownInt[lag.Offset](9), HighWatermark: lag.KnownInt[lag.Offset](9)}
 		if s.from <= now && now < s.to {
-			p.LastStable, p.Below, p.StalledFor, p.Application = lag.Known[lag.Offset](7), true, now-s.from, s.topic
+			p.LastStable, p.Below, p.StalledFor, p.Application = lag.KnownInt[lag.Offset](7), true, now-s.from, s.topic
 			p.Blocker = &lag.Blocker{Verdict: s.verdict, TransactionalID: s.topic + "-0", Age: now - s.from, AgeSource: lag.AgeByCoordinator}
 			if s.verdict == lag.OngoingTransaction {
-				p.Blocker.Timeout, p.Blocker.Deadline = lag.Known(timeout), lag.Known(origin.Add(s.from+timeout))
+				p.Blocker.Timeout, p.Blocker.Deadline = lag.KnownInt(timeout), lag.Known(origin.Add(s.from+timeout))
 			}
 		}
 		topic.Partitions = append(topic.Partitions, p)

@@ -107,8 +107,3 @@ func (w *Watch) observe(view *lag.View) {
 func wasRead(p *lag.PartitionView) bool { return p.LogStart.IsKnown() && p.LastStable.IsKnown() }
 
 func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
-
-func value[T any](o lag.Optional[T]) T {
-	v, _ := o.Get()
-	return v
-}

@@ -28,10 +28,10 @@ type point struct {
 }
 
 // logEnd includes the records that a producer with acks=1 has written, but that are not replicated yet.
-func logEnd(p *lag.PartitionView) lag.Offset { return max(value(p.HighWatermark), value(p.LogEnd)) }
+func logEnd(p *lag.PartitionView) lag.Offset { return max(p.HighWatermark.OrZero(), p.LogEnd.OrZero()) }
 
 func newEnds(p *lag.PartitionView) *ends {
-	return &ends{first: logEnd(p), firstStart: value(p.LogStart)}
+	return &ends{first: logEnd(p), firstStart: p.LogStart.OrZero()}
 }
 
 // observe applies a partition whose log start offset and LSO are known.
@@ -44,7 +44,7 @@ func (e *ends) observe(p *lag.PartitionView, view *lag.View, maxLag time.Duratio
 	if n := len(e.recent); n > 1 && e.recent[n-1].started.Sub(e.recent[n-2].started) < maxLag/pointsPerMaxLag {
 		e.recent = e.recent[:n-1]
 	}
-	e.recent = append(e.recent, point{view.Started, value(p.LastStable), value(p.HighWatermark)})
+	e.recent = append(e.recent, point{view.Started, p.LastStable.OrZero(), p.HighWatermark.OrZero()})
 }
 
 // required returns the offset below which a group must have committed every record.

@@ -44,7 +44,7 @@ func (g *group) observe(v *lag.GroupView) (committed bool) {
 				before, had := g.offsets[key]
 				committed = committed || had && offset != before
 				g.offsets[key] = offset
-				if value(row.Ahead) > 0 {
+				if row.Ahead.OrZero() > 0 {
 					g.ahead[key] = true
 				} else if offset != before {
 					delete(g.ahead, key)
@@ -52,7 +52,7 @@ func (g *group) observe(v *lag.GroupView) (committed bool) {
 			}
 		}
 	}
-	for _, assigned := range value(v.Assignment) {
+	for _, assigned := range v.Assignment.OrZero() {
 		g.topics[assigned.Topic], g.wasAssigned = true, true
 	}
 	for _, share := range v.Shares {
@@ -96,7 +96,7 @@ func (w *Watch) judgeGroup(g *group, view *lag.View) Group {
 			found = append(found, finding{cause: topicsUncertain})
 		case len(topics) == 0:
 			found = append(found, finding{cause: noTopics})
-		case !narrowed && !g.wasAssigned && !value(view.SeesAllTopics):
+		case !narrowed && !g.wasAssigned && !view.SeesAllTopics.OrZero():
 			found = append(found, finding{cause: topicsHidden})
 		}
 	}

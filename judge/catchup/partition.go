@@ -54,7 +54,7 @@ type finding struct {
 	topic     string
 	partition *lag.PartitionView
 	row       *lag.GroupPartitionView
-	required  lag.Optional[lag.Offset]
+	required  lag.OptionalInt[lag.Offset]
 	// behind counts the readable offsets after the group's position.
 	behind lag.Count
 }
@@ -75,15 +75,15 @@ func (r reader) judge(p *lag.PartitionView, row *lag.GroupPartitionView, e *ends
 		return f
 	}
 	readUncommitted := r.readsUncommitted()
-	readable := point{lastStable: value(p.LastStable), highWatermark: value(p.HighWatermark)}.readable(readUncommitted)
+	readable := point{lastStable: p.LastStable.OrZero(), highWatermark: p.HighWatermark.OrZero()}.readable(readUncommitted)
 	required, next := e.required(readUncommitted), r.next(p, row, readable)
-	f.required, f.behind = lag.Known(required), lag.Count(max(0, readable-next))
+	f.required, f.behind = lag.KnownInt(required), lag.Count(max(0, readable-next))
 	if most, known := row.HWMLag.Get(); known {
 		f.behind = min(f.behind, most) // a share group's start offset omits its last acknowledgement
 	}
 
 	switch {
-	case value(row.Committed) > value(p.HighWatermark), r.tracked.ahead[topicPartition{f.topic, p.Number}]:
+	case row.Committed.OrZero() > p.HighWatermark.OrZero(), r.tracked.ahead[topicPartition{f.topic, p.Number}]:
 		f.cause = ahead
 	case next >= required:
 		f.cause = r.loss(p, row, e)
@@ -125,13 +125,13 @@ func (r reader) next(p *lag.PartitionView, row *lag.GroupPartitionView, readable
 	if start, possible := r.group.UnacknowledgedFrom(r.topic, row, p); possible {
 		return start
 	}
-	position := max(value(row.Committed), value(p.LogStart))
+	position := max(row.Committed.OrZero(), p.LogStart.OrZero())
 	nothingToRead := row.State != "" && !row.HasUnread
 	switch {
 	case nothingToRead && row.Committed.IsKnown():
 		return max(position+lag.Offset(row.Empty), readable)
 	case nothingToRead && !r.readsUncommitted(): // lag judges a row without a commit as read_committed
-		return value(p.LastStable)
+		return p.LastStable.OrZero()
 	}
 	return position + lag.Offset(row.Empty)
 }
@@ -140,10 +140,10 @@ func (r reader) next(p *lag.PartitionView, row *lag.GroupPartitionView, readable
 // leave the last marker uncommitted, and retention deletes it from an idle partition. So one such offset
 // does not hold up a group that is running.
 func (r reader) loss(p *lag.PartitionView, row *lag.GroupPartitionView, e *ends) cause {
-	lost := value(row.Lost)
+	lost := row.Lost.OrZero()
 	switch {
 	case !row.Committed.IsKnown():
-		lost = lag.Count(value(p.LogStart) - e.firstStart)
+		lost = lag.Count(p.LogStart.OrZero() - e.firstStart)
 	case r.group.CommitsLastRecord:
 		lost--
 	}

@@ -105,7 +105,7 @@ func (f finding) report() Partition {
 	return p
 }
 
-func ifKnown(o lag.Optional[lag.Offset]) *lag.Offset {
+func ifKnown(o lag.OptionalInt[lag.Offset]) *lag.Offset {
 	if offset, known := o.Get(); known {
 		return &offset
 	}

@@ -136,7 +136,7 @@ func (s summary) sinceCommit(found []finding) string {
 
 // hintOnStop names what else can look like a stop.
 func (s summary) hintOnStop(found []finding) string {
-	notAtLastRecord := func(f finding) bool { return f.row.Readable != lag.Known[lag.Count](1) || f.row.Empty > 0 }
+	notAtLastRecord := func(f finding) bool { return f.row.Readable != lag.KnownInt[lag.Count](1) || f.row.Empty > 0 }
 	switch {
 	case s.group.Empty() && s.group.ProtocolType != "":
 		return " It has no members."

@@ -48,7 +48,7 @@ func (s *evaluation) clearEmptyRanges() {
 		for i := range h.TopicView.Partitions {
 			switch row := &h.TopicView.Partitions[i]; {
 			case h.KnownEmpty(row) <= 1:
-			case value(row.Lost) > 0:
+			case row.Lost.OrZero() > 0:
 				deleted = append(deleted, emptyRange{h, row})
 			case row.UnchangedFor >= clearedAfter:
 				idle = append(idle, emptyRange{h, row})
@@ -57,7 +57,7 @@ func (s *evaluation) clearEmptyRanges() {
 	}
 	slices.SortStableFunc(idle, func(a, b emptyRange) int { return cmp.Compare(b.row.UnchangedFor, a.row.UnchangedFor) })
 	for _, r := range slices.Concat(deleted, idle[:min(len(idle), mostCleared)]) {
-		s.clear(boundaryOf(r.h, r.row.Partition, value(r.row.Committed)+r.h.KnownEmpty(r.row)))
+		s.clear(boundaryOf(r.h, r.row.Partition, r.row.Committed.OrZero()+r.h.KnownEmpty(r.row)))
 	}
 }
 

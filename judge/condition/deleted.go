@@ -53,7 +53,7 @@ func (s *evaluation) reportDeletion(h *history.Subject) {
 // countDeleted makes a condition report the deleted offsets of its partitions.
 func (c *Condition) countDeleted() {
 	for _, row := range c.Rows {
-		c.Deleted += value(row.Lost)
+		c.Deleted += row.Lost.OrZero()
 	}
 	c.Detail = fmt.Sprintf("Up to %d offsets were deleted before it committed them. %s", c.Deleted, c.Detail)
 }

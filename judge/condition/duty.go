@@ -65,12 +65,12 @@ func seenWorking(h *history.Subject) bool {
 // mayBeExpected reports whether an earlier exporter can still await a group that this exporter does
 // not know.
 func (s *evaluation) mayBeExpected(h *history.Subject) bool {
-	return h.GroupView.Duty == lag.DutyUnknown && value(UnreadOf(h.TopicView, h.TopicView.Partitions).Age) <= s.policy.GroupSeen+longestPause
+	return h.GroupView.Duty == lag.DutyUnknown && UnreadOf(h.TopicView, h.TopicView.Partitions).Age.OrZero() <= s.policy.GroupSeen+longestPause
 }
 
 // waitKey returns the key of the limit for a group's wait, in its present state.
 func waitKey(h *history.Subject) string {
-	if value(h.GroupView.Members) > 0 && h.TopicView.Expectation.Basis != lag.BasisWithoutMembers {
+	if h.GroupView.Members.OrZero() > 0 && h.TopicView.Expectation.Basis != lag.BasisWithoutMembers {
 		return withMembers + h.Group
 	}
 	return withoutMembers + h.Group
@@ -131,7 +131,7 @@ func (s *evaluation) limitGroups() {
 
 // ticketDueAfter returns the DueAfter of the ticket on a group without members.
 func (s *evaluation) ticketDueAfter(g *lag.GroupView) time.Duration {
-	return max(s.stopDueAfter(g, lag.Known(usualPause(g))), cadence.DoubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter)
+	return max(s.stopDueAfter(g, lag.KnownInt(usualPause(g))), cadence.DoubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter)
 }
 
 // mayBeRareJob reports whether a group has long pauses, or is new and may yet have them.
@@ -146,11 +146,11 @@ func usualPause(g *lag.GroupView) (longest time.Duration) {
 }
 
 // stopDueAfter returns the DueAfter of a known group's stop, for one of its usual waits.
-func (s *evaluation) stopDueAfter(g *lag.GroupView, usual lag.Optional[time.Duration]) time.Duration {
+func (s *evaluation) stopDueAfter(g *lag.GroupView, usual lag.OptionalInt[time.Duration]) time.Duration {
 	if g.Rhythm.Declared {
 		usual = g.CommitInterval
 	}
-	return s.dueAfterUsual(value(usual))
+	return s.dueAfterUsual(usual.OrZero())
 }
 
 // dueAfterUsual returns the DueAfter of a stop that follows from a usual wait.

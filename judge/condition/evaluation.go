@@ -135,9 +135,3 @@ func (s *evaluation) groupTopics() iter.Seq2[*lag.GroupView, *lag.GroupTopicView
 }
 
 func offset(o lag.Offset) string { return strconv.FormatInt(int64(o), 10) }
-
-// value returns a value that may be unknown, or its zero value.
-func value[T any](o lag.Optional[T]) T {
-	v, _ := o.Get()
-	return v
-}

@@ -35,7 +35,7 @@ func (s *evaluation) ticketWait(waiting ...*lag.GroupPartitionView) time.Duratio
 	for _, row := range waiting {
 		sinceStart := s.set.Observed-row.IdleFor() <= longestGap
 		if sinceStart && row.IdleFor() >= datedAfter {
-			wait = max(wait, value(row.LSOLagFor))
+			wait = max(wait, row.LSOLagFor.OrZero())
 		}
 	}
 	return wait

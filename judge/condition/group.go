@@ -21,7 +21,7 @@ func ofEachSubject(find func(*evaluation, *history.Subject)) func() func(*evalua
 // unread reports whether a partition has a record for the group. A transaction marker takes
 // an offset, so a lag of 1 counts only if the record was seen.
 func unread(row *lag.GroupPartitionView) bool {
-	moreThanMarker := value(row.LSOLag) > 1 || history.HasRecord(row)
+	moreThanMarker := row.LSOLag.OrZero() > 1 || history.HasRecord(row)
 	return row.HasUnread && moreThanMarker
 }
 

@@ -45,7 +45,7 @@ func with(setup, behave func(*consumer)) func(*consumer) {
 // retained gives the topic a retention.ms, and deletes records exactly by it.
 func retained(limit, backdated time.Duration) func(*consumer) {
 	return func(c *consumer) {
-		c.retention, c.backdated = lag.Retention{Read: true, Deletes: true, Time: lag.Known(limit)}, backdated
+		c.retention, c.backdated = lag.Retention{Read: true, Deletes: true, Time: lag.KnownInt(limit)}, backdated
 		for int(c.start) < len(c.arrivals) && c.now-c.arrivals[c.start]+backdated > limit {
 			c.start++
 		}
@@ -150,11 +150,11 @@ func TestWhenEachAlertIsDue(t *testing.T) {
 			}
 		}}, alerts{}},
 
-		"tombstones expire": {run{behave: with(limited(lag.Retention{Tombstones: lag.Known(hour)}), service(1, 1, freezes))},
+		"tombstones expire": {run{behave: with(limited(lag.Retention{Tombstones: lag.KnownInt(hour)}), service(1, 1, freezes))},
 			alerts{"stopped": {{36, 90}}, "retention_near": {{60, 90}}, "retention_imminent": {{70, 90}}}},
-		"offsets expire": {run{behave: with(limited(lag.Retention{Offsets: lag.Known(hour)}), service(1, 1, leaves))},
+		"offsets expire": {run{behave: with(limited(lag.Retention{Offsets: lag.KnownInt(hour)}), service(1, 1, leaves))},
 			alerts{"stopped": {{36, 90}}, "retention_near": {{60, 90}}, "retention_imminent": {{70, 90}}}},
-		"a member keeps the offsets": {run{behave: with(limited(lag.Retention{Offsets: lag.Known(hour)}), service(1, 1, freezes))}, alerts{"stopped": {{36, 90}}}},
+		"a member keeps the offsets": {run{behave: with(limited(lag.Retention{Offsets: lag.KnownInt(hour)}), service(1, 1, freezes))}, alerts{"stopped": {{36, 90}}}},
 		"is deleted":                 {run{behave: service(1, 1, func(c *consumer) { c.deleted = true })}, alerts{"offsets_removed": {{30, 40}}}},
 		"commits beyond the end":     {run{behave: service(1, 1, func(c *consumer) { c.committed = 1 << 20 })}, alerts{"ahead": {{35, 90}}}},
 	} {
@@ -224,8 +224,8 @@ func TestDetails(t *testing.T) {
 		{Ahead, run{behave: service(1, 1, func(c *consumer) { c.committed, c.topicID = 1<<20, 1 })}, "The topic was deleted and created again. " + first, "0@1048576"},
 		{Lost, run{behave: service(1, 1, func(c *consumer) { c.start = 3630 })}, first, "0@3620"},
 		{Lost, run{behave: with(retained(10*hour, 10*hour-5*minute), service(1, 1, freezes))}, "The records have timestamps that are much older*", "0@3620"},
-		{RetentionNear, run{behave: with(limited(lag.Retention{Tombstones: lag.Known(20 * minute)}), service(1, 1, freezes))}, "The limit is delete.retention.ms*", ""},
-		{RetentionNear, run{behave: with(limited(lag.Retention{Offsets: lag.Known(20 * minute), Tombstones: lag.Known(30 * minute)}), service(1, 1, leaves))}, "The limit is offsets.retention.minutes*", ""},
+		{RetentionNear, run{behave: with(limited(lag.Retention{Tombstones: lag.KnownInt(20 * minute)}), service(1, 1, freezes))}, "The limit is delete.retention.ms*", ""},
+		{RetentionNear, run{behave: with(limited(lag.Retention{Offsets: lag.KnownInt(20 * minute), Tombstones: lag.KnownInt(30 * minute)}), service(1, 1, leaves))}, "The limit is offsets.retention.minutes*", ""},
 		{LagOffsets, run{behave: service(2, 2, reads(19)), objective: Objective{Offsets: 100}},
 			"Its objective is a lag of at most 100 offsets. It concerns partition 1. Assigned to pod-1 at 10.0.0.1. The group has 2 members.", ""},
 		{Skipped, run{behave: service(2, 2, resets(4000, 1<<20))}, "Up to 380 offsets were deleted before it read them. It concerns partition 0. " +

@@ -47,13 +47,13 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 		return
 	}
 	backlog := UnreadOf(t, t.Partitions)
-	withinUsualLag := backlog.Age.IsKnown() && value(backlog.Age) <= usualLag(h)
+	withinUsualLag := backlog.Age.IsKnown() && backlog.Age.OrZero() <= usualLag(h)
 	explained := withinUsualLag && !objective.Configured
 	if !exceeds(backlog, objective) || explained {
 		return
 	}
 	c := ofRows(h, rows(t, func(row *lag.GroupPartitionView) bool {
-		return unread(row) && value(row.LSOLag) >= value(backlog.Offsets)/lag.Count(farBehindShare*len(t.Partitions))
+		return unread(row) && row.LSOLag.OrZero() >= backlog.Offsets.OrZero()/lag.Count(farBehindShare*len(t.Partitions))
 	}))
 	c.Objective, c.OwnObjective = objective.Name, objective.Configured
 	if !objective.Configured {
@@ -68,7 +68,7 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 	}
 	c.delayWhile(mayHaveEnded(h.GroupView) && !objective.Configured, delay.NeedNotRun)
 	if f := s.set.Forecasts.Of(h.Group, h.Topic); f != nil && f.CatchUp.IsKnown() {
-		c.Detail = "At this rate, it catches up within " + roughly(roundUp(value(f.CatchUp))) + ". " + c.Detail
+		c.Detail = "At this rate, it catches up within " + roughly(roundUp(f.CatchUp.OrZero())) + ". " + c.Detail
 	}
 	c.Detail = objective.sentence() + " " + c.Detail
 	s.addTimed(c)
@@ -117,19 +117,19 @@ func (s *evaluation) objectiveOf(group string) Objective {
 // Unread is the lag that counts against an objective. It excludes leading markers and aborted
 // records, records behind an open transaction, and topics that the group has left.
 type Unread struct {
-	Offsets lag.Optional[lag.Count]
+	Offsets lag.OptionalInt[lag.Count]
 	// Age is the age of the oldest unread record.
-	Age lag.Optional[time.Duration]
+	Age lag.OptionalInt[time.Duration]
 }
 
 // Exceeds reports whether a backlog is known to exceed either limit of an objective.
 func (b Unread) Exceeds(o Objective) bool { return b.tooMany(o) || b.tooOld(o) }
 
 func (b Unread) tooMany(o Objective) bool {
-	return o.Offsets > 0 && int64(value(b.Offsets)) > o.Offsets
+	return o.Offsets > 0 && int64(b.Offsets.OrZero()) > o.Offsets
 }
 
-func (b Unread) tooOld(o Objective) bool { return o.Age > 0 && value(b.Age) > o.Age }
+func (b Unread) tooOld(o Objective) bool { return o.Age > 0 && b.Age.OrZero() > o.Age }
 
 // UnreadOf returns a group's backlog on some partitions of a topic. If one of them is
 // unknown, the others give a lower bound, so that one offline partition hides no alert. A
@@ -143,19 +143,19 @@ func UnreadOf(t *lag.GroupTopicView, partitions []lag.GroupPartitionView) (b Unr
 		case row.State == "", row.Checking:
 			counted, dated = false, false
 		case unread(row) && !t.Left:
-			offsets += value(row.LSOLag)
+			offsets += row.LSOLag.OrZero()
 			if row.Empty > 1 { // a single marker is not worth a series beside the lag
 				offsets -= lag.Count(row.Empty)
 			}
-			age = max(age, value(row.LSOLagFor))
+			age = max(age, row.LSOLagFor.OrZero())
 			dated = dated && row.LSOLagFor.IsKnown()
 		}
 	}
 	if counted || offsets > 0 {
-		b.Offsets = lag.Known(offsets)
+		b.Offsets = lag.KnownInt(offsets)
 	}
 	if dated || age > 0 {
-		b.Age = lag.Known(age)
+		b.Age = lag.KnownInt(age)
 	}
 	return b
 }

@@ -13,9 +13,9 @@ type row = lag.GroupPartitionView
 
 // behind returns a partition with unread offsets. An age of 0 is unknown.
 func behind(offsets lag.Count, age time.Duration) row {
-	r := row{State: lag.StateConsuming, Committed: lag.Known[lag.Offset](7), LSOLag: lag.Known(offsets), HWMLag: lag.Known(offsets), HasUnread: offsets > 0}
+	r := row{State: lag.StateConsuming, Committed: lag.KnownInt[lag.Offset](7), LSOLag: lag.KnownInt(offsets), HWMLag: lag.KnownInt(offsets), HasUnread: offsets > 0}
 	if age > 0 {
-		r.LSOLagFor = lag.Known(age)
+		r.LSOLagFor = lag.KnownInt(age)
 	}
 	return r
 }
@@ -28,13 +28,15 @@ func readerView(rows ...row) *lag.View {
 		log.Partitions = append(log.Partitions, lag.PartitionView{Number: int32(i)})
 	}
 	return &lag.View{Ended: origin, Period: sweepInterval, Topics: []lag.TopicView{log},
-		Groups: []lag.GroupView{{Name: "g", Members: lag.Known(1), Topics: []lag.GroupTopicView{{Topic: "t", Partitions: rows}}}}}
+		Groups: []lag.GroupView{{Name: "g", Members: lag.KnownInt(1), Topics: []lag.GroupTopicView{{Topic: "t", Partitions: rows}}}}}
 }
 
 func TestLagThatCountsAgainstAnObjective(t *testing.T) {
 	seen, stopped, aborted := behind(1, minute), behind(1, minute), behind(50, hour)
 	seen.RecordSeen, stopped.State, aborted.HasUnread = true, lag.StateStopped, false
-	known := func(offsets lag.Count, age time.Duration) Unread { return Unread{lag.Known(offsets), lag.Known(age)} }
+	known := func(offsets lag.Count, age time.Duration) Unread {
+		return Unread{lag.KnownInt(offsets), lag.KnownInt(age)}
+	}
 	for reason, c := range map[string]struct {
 		rows []row
 		want Unread
@@ -43,7 +45,7 @@ func TestLagThatCountsAgainstAnObjective(t *testing.T) {
 		"perhaps a marker":           {[]row{behind(1, hour)}, known(0, 0)},
 		"single records":             {[]row{seen, stopped}, known(2, minute)},
 		"aborted records":            {[]row{aborted}, known(0, 0)},
-		"an unknown age":             {[]row{behind(2, 0)}, Unread{Offsets: lag.Known[lag.Count](2)}},
+		"an unknown age":             {[]row{behind(2, 0)}, Unread{Offsets: lag.KnownInt[lag.Count](2)}},
 		"a lower bound":              {[]row{{}, behind(2, minute)}, known(2, minute)},
 		"a lower bound of 0 is none": {[]row{{}, behind(0, 0)}, Unread{}},
 	} {
@@ -72,7 +74,7 @@ func TestCadenceExtendsTheDefaultObjective(t *testing.T) {
 			view := readerView(behind(lag.Count(100+excess), max(objective.Age, c.excused)+time.Duration(excess)))
 			view.Groups[0].Topics[0].Expectation = lag.Expectation{Usual: c.usual, Basis: c.basis}
 			view.Groups[0].Topics[0].Slowed = c.slowed
-			view.Topics[0].Partitions[0].UsualTransaction = lag.Known(c.transaction)
+			view.Topics[0].Partitions[0].UsualTransaction = lag.KnownInt(c.transaction)
 			set := NewTracker(Policy{Objective: func(string) Objective { return objective }}).Judge(view)
 			if exceeded := excess > 0; set.Holds(LagSeconds, reader) != exceeded || set.Holds(LagOffsets, reader) != exceeded {
 				t.Errorf("%s, exceeded by %d: conditions %+v", reason, excess, set.All)

@@ -99,11 +99,11 @@ func TestASidecarPassesOnAPauseOnlyAfterItsFirstDay(t *testing.T) {
 
 // sinkView returns a view in which the application sink has held a partition for four minutes.
 func sinkView(at time.Duration, lso lag.Offset, usual, timeout time.Duration) *lag.View {
-	view := stalledView(at, 1, lso, 4*minute, &lag.Blocker{Verdict: lag.OngoingTransaction, Age: 4 * minute, Timeout: lag.Known(timeout)})
+	view := stalledView(at, 1, lso, 4*minute, &lag.Blocker{Verdict: lag.OngoingTransaction, Age: 4 * minute, Timeout: lag.KnownInt(timeout)})
 	p := &view.Topics[0].Partitions[0]
 	p.Application = "sink"
 	if usual > 0 {
-		p.UsualTransaction = lag.Known(usual)
+		p.UsualTransaction = lag.KnownInt(usual)
 	}
 	return view
 }

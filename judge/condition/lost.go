@@ -57,7 +57,7 @@ func (s *evaluation) ofLostRows(h *history.Subject, lost []*lag.GroupPartitionVi
 	c.Gaps = inheritedGaps(h, gapsOf(h, lost))
 	c.delayWhile(dormantNotLapsed(h.GroupView), delay.Dormant)
 	c.delayWhile(needNotRead(h), delay.NeedNotRun)
-	if needNotRead(h) && slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return value(row.Lost) > 1 }) {
+	if needNotRead(h) && slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return row.Lost.OrZero() > 1 }) {
 		c.Unlearned = ofLoss + h.Group // more than a marker is gone, so what matters is whether the group should run
 	}
 	c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))
@@ -80,7 +80,7 @@ func (s *evaluation) bridgeLoss(h *history.Subject) {
 func lossKey(h *history.Subject, lost []*lag.GroupPartitionView) string {
 	var deleted lag.Count
 	for _, row := range lost {
-		deleted += value(row.Lost)
+		deleted += row.Lost.OrZero()
 	}
 	return fmt.Sprintf("lost/%s/%s/%s+%d", h.Group, h.Topic, episodeOf(lost[0]), deleted)
 }

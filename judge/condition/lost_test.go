@@ -10,7 +10,7 @@ import (
 func TestAGroupLosesNoRecordsOfATopicThatItHasLeft(t *testing.T) {
 	for _, left := range []bool{false, true} {
 		overtaken := late(lag.StateLost, 5, 0)
-		overtaken.Lost = lag.Known[lag.Count](100)
+		overtaken.Lost = lag.KnownInt[lag.Count](100)
 		view := readerView(overtaken)
 		view.Groups[0].Topics[0].Left = left
 		if got := NewTracker(Policy{}).Judge(view).Find(Lost, reader); (got == nil) != left {

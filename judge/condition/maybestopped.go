@@ -110,7 +110,7 @@ func (s *evaluation) mayWait(h *history.Subject, row *lag.GroupPartitionView) bo
 		return false // a scheduled listener is starting, and its pause does not count
 	}
 	if g := h.GroupView; !row.Committed.IsKnown() {
-		return value(g.Members) > 0 || neverCommitted(g) || !committedSince(g, row) // PartitionsUnread has the others
+		return g.Members.OrZero() > 0 || neverCommitted(g) || !committedSince(g, row) // PartitionsUnread has the others
 	}
 	return lagMayHoldRecord(row)
 }

@@ -35,6 +35,6 @@ func deadlineIsNear(p *lag.PartitionView) bool {
 	if !p.NearTimeout() {
 		return false
 	}
-	_, inTime := cadence.AtRisk(value(p.Blocker.Timeout), value(p.UsualTransaction))
+	_, inTime := cadence.AtRisk(p.Blocker.Timeout.OrZero(), p.UsualTransaction.OrZero())
 	return inTime
 }

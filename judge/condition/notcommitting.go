@@ -217,7 +217,7 @@ func (a *series) add(e lag.EndedTransaction, at time.Time) {
 	}
 	a.failed.forgetBefore(a.last.Add(-a.lasted - restartPause))
 	a.last = at
-	a.lasted = value(e.Duration)
+	a.lasted = e.Duration.OrZero()
 	a.aborts++
 	if e.Result == lag.TimedOut {
 		a.timeouts++

@@ -18,7 +18,7 @@ func ending(application, minutes string) *Set {
 		row := late(lag.StateStopped, 5, 0)
 		row.WaitingFor = time.Duration(1+i) * minute
 		view := readerView(row)
-		view.Groups[0].Members, view.Groups[0].Topics[0].Expectation.Provisional = lag.Known(1), true
+		view.Groups[0].Members, view.Groups[0].Topics[0].Expectation.Provisional = lag.KnownInt(1), true
 		view.Ended = origin.Add(time.Duration(i) * minute)
 		if result, ended := results[r]; ended {
 			e := lag.EndedTransaction{Application: application, Result: result, Timeout: minute}

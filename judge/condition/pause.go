@@ -100,7 +100,7 @@ func (s *evaluation) pauseBeforeDeadline(c *Condition) Pause {
 	waited := pause.For + s.policy.StillAfter
 	if d.Left <= tooLittleToWatch {
 		for _, row := range c.Rows {
-			waited = max(waited, value(row.LSOLagFor))
+			waited = max(waited, row.LSOLagFor.OrZero())
 		}
 	}
 	longestMissed := waited - d.Left/safetyFactor // a job with a longer usual pause has not missed its run yet
@@ -114,7 +114,7 @@ func (s *evaluation) mayHaveReadAll(h *history.Subject, stopped []*lag.GroupPart
 	if g := h.GroupView; g.CommitsLastRecord || g.CommitsNextOffset {
 		return false
 	}
-	all, one := true, lag.Known[lag.Count](1)
+	all, one := true, lag.KnownInt[lag.Count](1)
 	for _, row := range stopped {
 		k := key{s.kind, OfPartition(h.Topic, row.Partition)}
 		k.Group = h.Group

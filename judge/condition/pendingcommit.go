@@ -49,8 +49,8 @@ func pendingKey(group string) string { return "pending/" + group }
 type pendingLimit struct{ declared, learned time.Duration }
 
 func pendingLimitOf(g *lag.GroupView, log *lag.PartitionView) (limit pendingLimit) {
-	add := func(usual lag.Optional[time.Duration], declared bool) {
-		if allowed := cadence.LateAfter(0, value(usual)); declared {
+	add := func(usual lag.OptionalInt[time.Duration], declared bool) {
+		if allowed := cadence.LateAfter(0, usual.OrZero()); declared {
 			limit.declared = max(limit.declared, allowed)
 		} else {
 			limit.learned = max(limit.learned, allowed)

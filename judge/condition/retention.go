@@ -107,7 +107,7 @@ func (s *evaluation) dangerTo(h *history.Subject, worst forecast.Heading, m marg
 				found.undecided = append(found.undecided, p.Row)
 			}
 			// A group that works off a burst loses ground, but may finish in half the time left.
-			inTime := p.CatchUp.IsKnown() && value(p.CatchUp) <= d.Left/safetyFactor
+			inTime := p.CatchUp.IsKnown() && p.CatchUp.OrZero() <= d.Left/safetyFactor
 			tooSlow := p.Heading >= worst && !inTime
 			switch {
 			case s.missedRun(h, p.Row, d):

@@ -44,7 +44,7 @@ func TestWhichGroupsNearADeadlineAreStuck(t *testing.T) {
 			first.WaitingFor = minute
 		}
 		view := readerView(first, late(lag.StateBlocked, 1, 0))
-		view.Retention = map[string]lag.Retention{"t": {Read: true, Tombstones: lag.Known(hour)}}
+		view.Retention = map[string]lag.Retention{"t": {Read: true, Tombstones: lag.KnownInt(hour)}}
 		for i := range view.Topics[0].Partitions {
 			p := &view.Topics[0].Partitions[i]
 			p.Below, p.StalledFor = true, hour

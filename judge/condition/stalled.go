@@ -97,7 +97,7 @@ func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionVi
 	}
 	learnsDuration := p.Application != "" && !configured
 	if !outlivesTimeout(c.Cause.Verdict) {
-		c.delay(delay.UsualTransaction, cadence.Allowance(value(p.UsualTransaction), st.timeout()))
+		c.delay(delay.UsualTransaction, cadence.Allowance(p.UsualTransaction.OrZero(), st.timeout()))
 		if began := s.set.Observed - age; learnsDuration && !p.ApplicationLearned && began < applicationBridge {
 			c.Unlearned = ofStall + p.HolderName()
 		}
@@ -110,13 +110,13 @@ func (st *stall) continues(s *evaluation, t *lag.TopicView, p *lag.PartitionView
 	if st == nil {
 		return false
 	}
-	sameLSO := st.topic == t.ID && st.lso == value(p.LastStable)
+	sameLSO := st.topic == t.ID && st.lso == p.LastStable.OrZero()
 	return sameLSO && s.Ended.Sub(st.seen) <= memory
 }
 
 // next returns the stall that follows st, which may be nil.
 func (st *stall) next(s *evaluation, t *lag.TopicView, p *lag.PartitionView) *stall {
-	next := &stall{topic: t.ID, lso: value(p.LastStable), since: s.Ended}
+	next := &stall{topic: t.ID, lso: p.LastStable.OrZero(), since: s.Ended}
 	if st == nil || st.topic != t.ID {
 		return next
 	}
@@ -165,7 +165,7 @@ func (st *stall) timeout() time.Duration {
 	if st.blocker == nil {
 		return 0
 	}
-	return value(st.blocker.Timeout)
+	return st.blocker.Timeout.OrZero()
 }
 
 func (st *stall) verdict() lag.Verdict { return causeOf(st.blocker, "").Verdict }
@@ -205,7 +205,7 @@ func causeOf(b *lag.Blocker, application string) Cause {
 	if b == nil {
 		return Cause{Verdict: lag.Unknown}
 	}
-	cause := Cause{TransactionalID: b.TransactionalID, Verdict: b.Verdict, Deadline: value(b.Deadline)}
+	cause := Cause{TransactionalID: b.TransactionalID, Verdict: b.Verdict, Deadline: b.Deadline.OrZero()}
 	if b.TransactionalID != "" {
 		cause.Application = application
 	}
@@ -240,9 +240,9 @@ func (m *stallTracker) limitApplications(s *evaluation) {
 			if m.learned[p.HolderName()] == nil || p.DurationDeclared {
 				continue
 			}
-			usual[p.HolderName()] = value(p.UsualTransaction)
+			usual[p.HolderName()] = p.UsualTransaction.OrZero()
 			if b := p.Blocker; b != nil && b.Timeout.IsKnown() {
-				m.learned[p.HolderName()].timeout = value(b.Timeout)
+				m.learned[p.HolderName()].timeout = b.Timeout.OrZero()
 			}
 		}
 	}
@@ -270,7 +270,7 @@ func ofVerdict(verdict lag.Verdict) func() func(*evaluation) {
 				continue
 			}
 			c := s.add(Condition{
-				Subject: subject, Episode: offset(value(p.LastStable)), TopicID: s.topic(subject.Topic).ID,
+				Subject: subject, Episode: offset(p.LastStable.OrZero()), TopicID: s.topic(subject.Topic).ID,
 				Cause: causeOf(p.Blocker, p.Application), Detail: describe(p.Blocker),
 			})
 			// A checkpoint's marker takes a moment, but not longer. Until then the stall decides.

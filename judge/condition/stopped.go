@@ -131,7 +131,7 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 		c.hint("There is a hanging transaction on " + suspect.Topic + "-" + suspect.Partition + ". The application may be waiting for it, to restore that changelog.")
 	case neverCommitted(h.GroupView):
 		c.hint(neverCommittedHint)
-	case value(h.GroupView.Members) > 0 && AllUnassigned(stopped):
+	case h.GroupView.Members.OrZero() > 0 && AllUnassigned(stopped):
 		c.hint("No member is assigned these partitions. Its subscription may match nothing, or its metadata may be outdated.")
 	case OneRecordBehind(h.GroupView, h.TopicView):
 		c.hint("It is exactly one record behind on every partition. If it commits the offset of its last record instead of the next one, fix the client or add it to groups.commits_last_record.")
@@ -193,9 +193,9 @@ func waitOf(h *history.Subject, stopped []*lag.GroupPartitionView) string {
 	const ageError = 5 // two processes' ages of one record differ by up to a fifth
 	var oldest time.Duration
 	for _, row := range stopped {
-		oldest = max(oldest, value(row.LSOLagFor))
+		oldest = max(oldest, row.LSOLagFor.OrZero())
 	}
-	row := stopped[slices.IndexFunc(stopped, func(row *lag.GroupPartitionView) bool { return value(row.LSOLagFor) >= oldest-oldest/ageError })]
+	row := stopped[slices.IndexFunc(stopped, func(row *lag.GroupPartitionView) bool { return row.LSOLagFor.OrZero() >= oldest-oldest/ageError })]
 	if row.IdleFor() < row.WaitingFor {
 		return "" // the member has worked since, so the offset does not identify this stop
 	}
@@ -210,12 +210,12 @@ func waitOf(h *history.Subject, stopped []*lag.GroupPartitionView) string {
 // each partition of a topic. A client that commits its last record's offset looks like that.
 func OneRecordBehind(g *lag.GroupView, t *lag.GroupTopicView) bool {
 	commitStyleKnown := g.CommitsLastRecord || g.CommitsNextOffset
-	if value(g.Members) == 0 || commitStyleKnown {
+	if g.Members.OrZero() == 0 || commitStyleKnown {
 		return false
 	}
 	for _, row := range t.Partitions {
-		empty := row.Committed == lag.Known[lag.Offset](0) && row.HWMLag == lag.Known[lag.Count](0)
-		if !empty && row.Readable != lag.Known[lag.Count](1) {
+		empty := row.Committed == lag.KnownInt[lag.Offset](0) && row.HWMLag == lag.KnownInt[lag.Count](0)
+		if !empty && row.Readable != lag.KnownInt[lag.Count](1) {
 			return false
 		}
 	}

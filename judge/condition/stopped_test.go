@@ -18,7 +18,7 @@ func late(state lag.GroupState, offsets lag.Count, age time.Duration) row {
 
 func TestWhichPartitionsAreStopped(t *testing.T) {
 	seen, uncommitted := late(lag.StateInactive, 5, 0), late(lag.StateUndetermined, 5, 0)
-	seen.RecordSeen, uncommitted.Committed = true, lag.Optional[lag.Offset]{}
+	seen.RecordSeen, uncommitted.Committed = true, lag.OptionalInt[lag.Offset]{}
 	for reason, c := range map[string]struct {
 		rows    []row
 		members int
@@ -36,7 +36,7 @@ func TestWhichPartitionsAreStopped(t *testing.T) {
 		"the second has waited for long": {rows: []row{late(lag.StateStopped, 5, 7*minute), late(lag.StateStopped, 5, 10*minute)}, episode: "1@7"},
 	} {
 		view := readerView(c.rows...)
-		view.Groups[0].Members = lag.Known(c.members)
+		view.Groups[0].Members = lag.KnownInt(c.members)
 		got := NewTracker(Policy{}).Judge(view).Find(Stopped, reader)
 		if (got == nil) != (c.episode == "") || (got != nil && (got.Episode != c.episode || got.Dormant() != c.dormant || got.Hint != "")) {
 			t.Errorf("%s: %+v", reason, got)
@@ -55,10 +55,10 @@ func TestAGroupThatNeverCommittedIsStoppedOnlyIfItShouldRun(t *testing.T) {
 		"no member and no duty":    {duty: lag.DutyUnknown},
 	} {
 		waiting := late(lag.StateUndetermined, 5, 0)
-		waiting.Committed, waiting.RecordSeen = lag.Optional[lag.Offset]{}, true
+		waiting.Committed, waiting.RecordSeen = lag.OptionalInt[lag.Offset]{}, true
 		view := readerView(waiting)
 		g := &view.Groups[0]
-		g.Members, g.Duty = lag.Known(c.members), c.duty
+		g.Members, g.Duty = lag.KnownInt(c.members), c.duty
 		g.Topics, g.UncommittedTopics = nil, []lag.GroupTopicView{{Topic: "t", Uncommitted: []row{waiting}}}
 		if got := NewTracker(Policy{}).Judge(view).Find(Stopped, reader); (got != nil) != c.stopped {
 			t.Errorf("%s: %+v", reason, got)
@@ -86,7 +86,7 @@ func TestAHangOnItsChangelogIsTheProbableCause(t *testing.T) {
 
 func TestOneRecordBehind(t *testing.T) {
 	one, empty, unstarted := behind(1, 0), behind(0, 0), behind(5, 0)
-	one.Readable, empty.Committed, unstarted.Committed = lag.Known[lag.Count](1), lag.Known[lag.Offset](0), lag.Known[lag.Offset](0)
+	one.Readable, empty.Committed, unstarted.Committed = lag.KnownInt[lag.Count](1), lag.KnownInt[lag.Offset](0), lag.KnownInt[lag.Offset](0)
 	for reason, c := range map[string]struct {
 		rows    []row
 		members int
@@ -98,7 +98,7 @@ func TestOneRecordBehind(t *testing.T) {
 		"without members":           {[]row{one}, 0, false},
 		"without partitions":        {nil, 1, false},
 	} {
-		if got := OneRecordBehind(&lag.GroupView{Members: lag.Known(c.members)}, &lag.GroupTopicView{Partitions: c.rows}); got != c.want {
+		if got := OneRecordBehind(&lag.GroupView{Members: lag.KnownInt(c.members)}, &lag.GroupTopicView{Partitions: c.rows}); got != c.want {
 			t.Errorf("%s: %t", reason, got)
 		}
 	}
@@ -150,7 +150,7 @@ func TestAWaitThatMayHaveBegunEarlierIsExcused(t *testing.T) {
 		"seen working":          {state: lag.StateConsuming, waited: 10 * minute, lost: 1},
 	} {
 		r := late(c.state, 5, 0)
-		r.WaitingFor, r.Lost, r.RecordSeen = c.waited, lag.Known(c.lost), true
+		r.WaitingFor, r.Lost, r.RecordSeen = c.waited, lag.KnownInt(c.lost), true
 		view := readerView(r)
 		view.Groups[0].Topics[0].Expectation = lag.Expectation{Usual: 20 * minute, LateAfter: 30 * minute, Basis: lag.BasisConfigured}
 		var got []*Kind

@@ -10,7 +10,7 @@ import (
 
 // stalledView returns a view whose only partition has been stalled at an offset for some time.
 func stalledView(now time.Duration, topic byte, lso lag.Offset, stalled time.Duration, b *lag.Blocker) *lag.View {
-	p := lag.PartitionView{LastStable: lag.Known(lso), HighWatermark: lag.Known(lso + 1), Below: true, StalledFor: stalled, Blocker: b}
+	p := lag.PartitionView{LastStable: lag.KnownInt(lso), HighWatermark: lag.KnownInt(lso + 1), Below: true, StalledFor: stalled, Blocker: b}
 	return &lag.View{
 		Ended: time.Unix(1_800_000_000, 0).Add(now), Period: 10 * time.Second,
 		Topics: []lag.TopicView{{Name: "out", ID: lag.TopicID{topic}, Partitions: []lag.PartitionView{p}}},
@@ -53,7 +53,7 @@ func TestRecurringTimeoutIsNeverOrdinary(t *testing.T) {
 		tracker := NewTracker(Policy{})
 		var got Concern
 		for i := range 3 {
-			b := &lag.Blocker{Verdict: lag.OngoingTransaction, Age: age, Timeout: lag.Known(timeout)}
+			b := &lag.Blocker{Verdict: lag.OngoingTransaction, Age: age, Timeout: lag.KnownInt(timeout)}
 			got = tracker.Judge(stalledView(time.Duration(i)*hour, 1, lag.Offset(i), age, b)).Find(Stalled, out).Concern
 		}
 		if got != want {
@@ -66,7 +66,7 @@ func TestDeclaredDurationCoversAPendingCommit(t *testing.T) {
 	const declared = 10 * time.Minute
 	for pending, want := range map[time.Duration]bool{8 * time.Minute: false, 16 * time.Minute: true} {
 		set := NewTracker(Policy{}).Judge(&lag.View{
-			Topics: []lag.TopicView{{Name: "__consumer_offsets", Partitions: []lag.PartitionView{{Application: "app", UsualTransaction: lag.Known(declared), DurationDeclared: true}}}},
+			Topics: []lag.TopicView{{Name: "__consumer_offsets", Partitions: []lag.PartitionView{{Application: "app", UsualTransaction: lag.KnownInt(declared), DurationDeclared: true}}}},
 			Groups: []lag.GroupView{{Name: "g", Pending: []lag.PendingCommit{{Topic: "in", For: pending}}}},
 		})
 		if got := set.Find(PendingCommit, Subject{Group: "g", Topic: "in", Partition: "0"}) != nil; got != want {
@@ -94,13 +94,13 @@ func TestAbortingWaitsAfterTheLastCommit(t *testing.T) {
 func open(age, timeout, usual time.Duration, verdict lag.Verdict) *lag.View {
 	b := &lag.Blocker{Verdict: verdict, Reason: lag.ReasonNone, TransactionalID: "app-1", Coordinator: lag.NoBroker, Age: age, AgeSource: lag.AgeByCoordinator}
 	if timeout > 0 {
-		b.Timeout = lag.Known(timeout)
+		b.Timeout = lag.KnownInt(timeout)
 	}
 	view := stalledView(age, 1, 5, age, b)
 	p := &view.Topics[0].Partitions[0]
 	p.Application = "app"
 	if usual > 0 {
-		p.UsualTransaction = lag.Known(usual)
+		p.UsualTransaction = lag.KnownInt(usual)
 	}
 	return view
 }
@@ -290,7 +290,7 @@ func TestPendingCommits(t *testing.T) {
 	} {
 		view := open(c.stalled, 0, 0, lag.OngoingTransaction)
 		view.Topics[0].Name = "__consumer_offsets"
-		view.Groups = []lag.GroupView{{Name: "g", CommitInterval: lag.Known(c.usual), Pending: []lag.PendingCommit{{Topic: "in", For: c.pending}}}}
+		view.Groups = []lag.GroupView{{Name: "g", CommitInterval: lag.KnownInt(c.usual), Pending: []lag.PendingCommit{{Topic: "in", For: c.pending}}}}
 		set := started(Policy{}).Judge(view)
 		if got := rating(set.Find(PendingCommit, Subject{Group: "g", Topic: "in", Partition: "0"})); got != c.want || set.Limits["pending/g"].DueAfter != c.usual*3/2 {
 			t.Errorf("%+v: %s, limits %v", c, got, set.Limits)

@@ -52,7 +52,7 @@ func (s *evaluation) unassignedWaits(h *history.Subject) []*lag.GroupPartitionVi
 	})
 	for _, row := range waiting {
 		// A new exporter has not seen the whole wait, so the age of the records stands in for it.
-		if t.Readership == lag.ReadershipUnwitnessed && value(row.LSOLagFor) > s.policy.GroupSeen+s.lateAfter(h) {
+		if t.Readership == lag.ReadershipUnwitnessed && row.LSOLagFor.OrZero() > s.policy.GroupSeen+s.lateAfter(h) {
 			return nil
 		}
 	}

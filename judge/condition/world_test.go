@@ -89,7 +89,7 @@ func (c *consumer) sample(tracker *lag.Tracker) lag.Sample {
 		}
 		topic.Partitions = append(topic.Partitions, sampled)
 		if next := max(p.start, p.committed); next < p.end {
-			retention.Stamps[int32(i)] = []lag.Stamp{{Offset: next, Timestamp: lag.Known(origin.Add(p.arrivals[next] - c.backdated).UnixMilli())}}
+			retention.Stamps[int32(i)] = []lag.Stamp{{Offset: next, Timestamp: lag.KnownInt(origin.Add(p.arrivals[next] - c.backdated).UnixMilli())}}
 		}
 	}
 	s := lag.Sample{Started: at, Ended: at, Cluster: lag.Known(lag.Cluster{}), Topics: []lag.Topic{topic}, Retention: map[string]lag.Retention{"t": retention}}
@@ -115,21 +115,21 @@ func (c *consumer) sample(tracker *lag.Tracker) lag.Sample {
 func (p *partition) date(asked time.Time) lag.Dating {
 	i, _ := slices.BinarySearch(p.arrivals, asked.Sub(origin))
 	if i = max(i, int(p.start)); i < int(p.end) {
-		return lag.Dating{Asked: asked, Offset: lag.Known(lag.Offset(i)), Dated: origin.Add(p.arrivals[i])}
+		return lag.Dating{Asked: asked, Offset: lag.KnownInt(lag.Offset(i)), Dated: origin.Add(p.arrivals[i])}
 	}
 	return lag.Dating{Asked: asked}
 }
 
 func (c *consumer) group() lag.Group {
-	g := lag.Group{Name: "g", Type: c.kind, ProtocolType: "consumer", Members: lag.Known(c.members)}
+	g := lag.Group{Name: "g", Type: c.kind, ProtocolType: "consumer", Members: lag.KnownInt(c.members)}
 	for i := range c.members {
 		g.MemberList = append(g.MemberList, lag.Member{ClientID: fmt.Sprint("pod-", i), Host: fmt.Sprint("/10.0.0.", i)})
 	}
 	commits, shares, assigned := lag.TopicCommits{Topic: "t"}, lag.TopicShares{Topic: "t"}, lag.TopicAssignment{Topic: "t"}
 	for i, p := range c.partitions {
 		if !p.noCommit {
-			commits.Partitions = append(commits.Partitions, lag.Commit{Partition: int32(i), Offset: lag.Known(p.committed)})
-			shares.Partitions = append(shares.Partitions, lag.SharePartition{Partition: int32(i), Start: lag.Known(p.committed)})
+			commits.Partitions = append(commits.Partitions, lag.Commit{Partition: int32(i), Offset: lag.KnownInt(p.committed)})
+			shares.Partitions = append(shares.Partitions, lag.SharePartition{Partition: int32(i), Start: lag.KnownInt(p.committed)})
 		}
 		if p.owner != nobody && p.owner < c.members {
 			assigned.Partitions = append(assigned.Partitions, lag.AssignedPartition{Partition: int32(i), Member: p.owner})

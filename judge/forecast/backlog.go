@@ -8,13 +8,13 @@ import (
 // Backlog returns the work that more replicas of a group could do on a topic. It is unknown
 // if any partition is, because an autoscaler would take a partial sum for less work.
 // A sidecar has none, because it vanishes with the pods that it would scale.
-func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown lag.Optional[lag.Count]) {
+func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown lag.OptionalInt[lag.Count]) {
 	topic := history.Topic(view, t.Topic)
 	if topic == nil || topic.Unreadable || view.Coverage.Scoped {
 		return unknown
 	}
 	if t.Left {
-		return lag.Known[lag.Count](0)
+		return lag.KnownInt[lag.Count](0)
 	}
 	var total, floor lag.Count
 	rows, readUncommitted := t.Partitions, g.ReadUncommitted || t.ReadUncommitted
@@ -34,13 +34,13 @@ func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown l
 			return unknown
 		case !row.HasUnread:
 		case readUncommitted:
-			total += value(row.HWMLag) - lag.Count(row.Empty)
+			total += row.HWMLag.OrZero() - lag.Count(row.Empty)
 		case row.Readable.IsKnown():
-			total += value(row.Readable)
+			total += row.Readable.OrZero()
 		default:
-			total += max(0, value(row.LSOLag)-lag.Count(row.Empty))
+			total += max(0, row.LSOLag.OrZero()-lag.Count(row.Empty))
 		}
 		rows = rows[1:]
 	}
-	return lag.Known(max(total, floor))
+	return lag.KnownInt(max(total, floor))
 }

@@ -16,10 +16,10 @@ func TestBacklog(t *testing.T) {
 	}{
 		"the lag":          {func(*lag.View, *lag.GroupTopicView, *row) {}, 130},
 		"known markers":    {func(_ *lag.View, _ *lag.GroupTopicView, r *row) { r.Empty = 4 }, 126},
-		"counted records":  {func(_ *lag.View, _ *lag.GroupTopicView, r *row) { r.Readable = lag.Known[lag.Count](7) }, 107},
+		"counted records":  {func(_ *lag.View, _ *lag.GroupTopicView, r *row) { r.Readable = lag.KnownInt[lag.Count](7) }, 107},
 		"nothing readable": {func(_ *lag.View, _ *lag.GroupTopicView, r *row) { r.HasUnread = false }, 100},
 		"read_uncommitted": {func(_ *lag.View, t *lag.GroupTopicView, r *row) {
-			t.ReadUncommitted, r.HWMLag, r.Empty = true, lag.Known[lag.Count](50), 2
+			t.ReadUncommitted, r.HWMLag, r.Empty = true, lag.KnownInt[lag.Count](50), 2
 		}, 148},
 		"no commit on the last":  {func(_ *lag.View, t *lag.GroupTopicView, _ *row) { t.Partitions = t.Partitions[:1] }, 100},
 		"no commit on the first": {func(_ *lag.View, t *lag.GroupTopicView, _ *row) { t.Partitions = t.Partitions[1:] }, 30},
@@ -27,7 +27,7 @@ func TestBacklog(t *testing.T) {
 		"it has left":            {func(_ *lag.View, t *lag.GroupTopicView, _ *row) { t.Left = true }, 0},
 		"an unread commit":       {func(_ *lag.View, _ *lag.GroupTopicView, r *row) { r.State = "" }, unknown},
 		"an unread partition": {func(v *lag.View, _ *lag.GroupTopicView, _ *row) {
-			v.Topics[0].Partitions[1].LastStable = lag.Optional[lag.Offset]{}
+			v.Topics[0].Partitions[1].LastStable = lag.OptionalInt[lag.Offset]{}
 		}, unknown},
 		"an unread topic": {func(v *lag.View, _ *lag.GroupTopicView, _ *row) { v.Topics[0].Unreadable = true }, unknown},
 		"a sidecar":       {func(v *lag.View, _ *lag.GroupTopicView, _ *row) { v.Coverage.Scoped = true }, unknown},

@@ -87,7 +87,7 @@ func (l *limits) deadlines(row *lag.GroupPartitionView) (list []Deadline, why Re
 		// A client can set any timestamp, so the time used may be far outside the limit.
 		list = append(list, Deadline{Limit: limit, Left: (of - max(-of, min(of, used))).Truncate(time.Second), Of: of})
 	}
-	waited := max(value(history.Age(row)), row.WaitingFor)
+	waited := max(history.Age(row).OrZero(), row.WaitingFor)
 	if of, limited := r.Time.Get(); limited && r.Deletes {
 		why = NoTimestamp
 		if timestamp, found := waitOf(l.view, "", row).timestamp(r.Stamps[row.Partition], of, l.view.Ended.UnixMilli()); found {
@@ -100,7 +100,7 @@ func (l *limits) deadlines(row *lag.GroupPartitionView) (list []Deadline, why Re
 		}
 	}
 	// The cleaner never passes the last stable offset, and starts the clock only when it first sees a tombstone.
-	atLSO := row.LSOLag == lag.Known[lag.Count](0) || row.State == lag.StateBlocked
+	atLSO := row.LSOLag == lag.KnownInt[lag.Count](0) || row.State == lag.StateBlocked
 	if of, limited := r.Tombstones.Get(); limited && !atLSO {
 		add(Tombstones, r.CompactionLag+of, waited)
 	}
@@ -134,7 +134,7 @@ func (l *limits) unused(row *lag.GroupPartitionView) time.Duration {
 		used = g.EmptyFor
 	}
 	if g.Duty == lag.DutyUnknown || l.subject.TopicView.Left {
-		return max(used, value(history.Age(row)))
+		return max(used, history.Age(row).OrZero())
 	}
 	return used
 }
@@ -149,14 +149,14 @@ func (l *limits) bySize(row *lag.GroupPartitionView) []Deadline {
 	const windows = 2 // enough to even out batches, and recent enough to follow the traffic
 	from, now := &readings[max(0, len(readings)-windows*history.ReadingsPerWindow)], &readings[len(readings)-1]
 	_, arrived := now.Of(row.Partition).Since(from.Of(row.Partition))
-	rate, kept := float64(arrived)/float64(now.At-from.At), float64(value(l.retention.Bytes))/l.bytesPerOffset
+	rate, kept := float64(arrived)/float64(now.At-from.At), float64(l.retention.Bytes.OrZero())/l.bytesPerOffset
 	of, known := seconds(kept / rate).Get()
 	rateMeasured := arrived > 0 && (now.At-from.At).Duration() >= history.BehindAfter
 	if !known || !rateMeasured {
 		return nil
 	}
-	left := seconds((kept - float64(value(row.HWMLag)-lag.Count(row.Empty))) / rate)
-	return []Deadline{{Limit: RetentionBytes, Left: value(left), Of: of}}
+	left := seconds((kept - float64(row.HWMLag.OrZero()-lag.Count(row.Empty))) / rate)
+	return []Deadline{{Limit: RetentionBytes, Left: left.OrZero(), Of: of}}
 }
 
 // bytesPerOffset returns the average size of a topic's offsets on disk, or 0 if the view
@@ -176,9 +176,9 @@ func bytesPerOffset(view *lag.View, topic *lag.TopicView) float64 {
 		if !p.LogStart.IsKnown() || !p.HighWatermark.IsKnown() {
 			return 0
 		}
-		offsets += float64(p.Replicas) * float64(value(p.HighWatermark)-value(p.LogStart))
+		offsets += float64(p.Replicas) * float64(p.HighWatermark.OrZero()-p.LogStart.OrZero())
 	}
-	lacksBroker := len(brokers) < len(value(view.Cluster).Brokers)
+	lacksBroker := len(brokers) < len(view.Cluster.OrZero().Brokers)
 	if view.Coverage.Scoped || lacksBroker || offsets == 0 {
 		return 0
 	}

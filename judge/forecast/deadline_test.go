@@ -17,7 +17,7 @@ func outlook(amend func(*lag.View, *lag.Retention, *lag.GroupView)) *Forecast {
 	var set *Set
 	for sweep := range 61 {
 		view := viewOf(sweep, "orders", 1, log{committed: 400, end: lag.Offset(1000 + 10*sweep)})
-		view.Groups[0].Members, view.Groups[0].Duty, view.Topics[0].Partitions[0].Replicas = lag.Known(1), lag.DutyExpected, 2
+		view.Groups[0].Members, view.Groups[0].Duty, view.Topics[0].Partitions[0].Replicas = lag.KnownInt(1), lag.DutyExpected, 2
 		view.Groups[0].Topics[0].Partitions[0].UnchangedFor = time.Duration(sweep) * 10 * time.Second
 		retention := lag.Retention{Read: true}
 		amend(view, &retention, &view.Groups[0])
@@ -31,13 +31,13 @@ func TestHeadroom(t *testing.T) {
 	type amend = func(*lag.View, *lag.Retention, *lag.GroupView)
 	dated := func(age time.Duration) amend {
 		return func(v *lag.View, r *lag.Retention, _ *lag.GroupView) {
-			r.Deletes, r.Time = true, lag.Known(10*hour)
-			r.Stamps = map[int32][]lag.Stamp{0: {{Offset: 400, Timestamp: lag.Known(v.Ended.Add(-age).UnixMilli())}}}
+			r.Deletes, r.Time = true, lag.KnownInt(10*hour)
+			r.Stamps = map[int32][]lag.Stamp{0: {{Offset: 400, Timestamp: lag.KnownInt(v.Ended.Add(-age).UnixMilli())}}}
 		}
 	}
 	empty := func(kind lag.GroupType, protocol string, seen bool) amend {
 		return func(_ *lag.View, r *lag.Retention, g *lag.GroupView) {
-			r.Offsets, g.Members, g.EmptyFor = lag.Known(hour), lag.Known(0), 2*minute
+			r.Offsets, g.Members, g.EmptyFor = lag.KnownInt(hour), lag.KnownInt(0), 2*minute
 			g.Type, g.ProtocolType = kind, protocol
 			if !seen {
 				g.Duty = lag.DutyUnknown
@@ -51,7 +51,7 @@ func TestHeadroom(t *testing.T) {
 		}
 	}
 	retention := func(to lag.Retention) amend { return func(_ *lag.View, r *lag.Retention, _ *lag.GroupView) { *r = to } }
-	compacted := retention(lag.Retention{Read: true, Time: lag.Known(minute), Tombstones: lag.Known(hour)})
+	compacted := retention(lag.Retention{Read: true, Time: lag.KnownInt(minute), Tombstones: lag.KnownInt(hour)})
 	for reason, c := range map[string]struct {
 		amend
 		want Deadline
@@ -72,16 +72,16 @@ func TestHeadroom(t *testing.T) {
 		"it was gone before the history began":          {amend: both(dated(0), empty(lag.Classic, "consumer", false)), want: Deadline{OffsetExpiry, 40 * minute, hour, 0}},
 		"a share group does not expire":                 {amend: empty(lag.ShareGroup, "share", true), why: Unlimited},
 
-		"a member keeps the offsets": {amend: retention(lag.Retention{Read: true, Offsets: lag.Known(hour)}), why: Unlimited},
-		"min.compaction.lag.ms":      {amend: retention(lag.Retention{Read: true, Tombstones: lag.Known(hour), CompactionLag: hour}), want: Deadline{Tombstones, 100 * minute, 2 * hour, 0}},
+		"a member keeps the offsets": {amend: retention(lag.Retention{Read: true, Offsets: lag.KnownInt(hour)}), why: Unlimited},
+		"min.compaction.lag.ms":      {amend: retention(lag.Retention{Read: true, Tombstones: lag.KnownInt(hour), CompactionLag: hour}), want: Deadline{Tombstones, 100 * minute, 2 * hour, 0}},
 		"tombstones at the LSO": {amend: both(compacted, func(_ *lag.View, _ *lag.Retention, g *lag.GroupView) {
-			g.Topics[0].Partitions[0].LSOLag = lag.Known[lag.Count](0)
+			g.Topics[0].Partitions[0].LSOLag = lag.KnownInt[lag.Count](0)
 		}), why: Unlimited},
-		"half of the limit": {amend: retention(lag.Retention{Read: true, Tombstones: lag.Known(40 * minute)}), want: Deadline{Tombstones, 20 * minute, 40 * minute, 0}},
+		"half of the limit": {amend: retention(lag.Retention{Read: true, Tombstones: lag.KnownInt(40 * minute)}), want: Deadline{Tombstones, 20 * minute, 40 * minute, 0}},
 
 		"denied":       {amend: retention(lag.Retention{Denied: true}), why: Denied},
 		"not read":     {amend: retention(lag.Retention{}), why: NotRead},
-		"no timestamp": {amend: retention(lag.Retention{Read: true, Deletes: true, Time: lag.Known(hour)}), why: NoTimestamp},
+		"no timestamp": {amend: retention(lag.Retention{Read: true, Deletes: true, Time: lag.KnownInt(hour)}), why: NoTimestamp},
 		"an offline partition": {amend: both(compacted, func(_ *lag.View, _ *lag.Retention, g *lag.GroupView) {
 			g.Topics[0].Partitions = append(g.Topics[0].Partitions, lag.GroupPartitionView{Partition: 1})
 		}), why: Incomplete},
@@ -112,13 +112,15 @@ func TestSizeHeadroom(t *testing.T) {
 		"a broker is missing": {func(v *lag.View, _ *lag.Retention) {
 			v.Cluster = lag.Known(lag.Cluster{Brokers: make([]lag.Broker, 2)})
 		}, false},
-		"an offline partition": {func(v *lag.View, _ *lag.Retention) { v.Topics[0].Partitions[0].LogStart = lag.Optional[lag.Offset]{} }, false},
+		"an offline partition": {func(v *lag.View, _ *lag.Retention) {
+			v.Topics[0].Partitions[0].LogStart = lag.OptionalInt[lag.Offset]{}
+		}, false},
 	} {
 		f := outlook(func(v *lag.View, r *lag.Retention, _ *lag.GroupView) {
 			p := &v.Topics[0].Partitions[0]
-			p.LogStart = lag.Known[lag.Offset](100)
-			r.Deletes, r.Bytes, v.Cluster = true, lag.Known[int64](300_000), lag.Known(lag.Cluster{Brokers: make([]lag.Broker, 1)})
-			v.Storage.LogDirs = []lag.LogDir{{TopicBytes: map[string]int64{"orders": 2 * 100 * int64(value(p.HighWatermark)-100)}}}
+			p.LogStart = lag.KnownInt[lag.Offset](100)
+			r.Deletes, r.Bytes, v.Cluster = true, lag.KnownInt[int64](300_000), lag.Known(lag.Cluster{Brokers: make([]lag.Broker, 1)})
+			v.Storage.LogDirs = []lag.LogDir{{TopicBytes: map[string]int64{"orders": 2 * 100 * int64(p.HighWatermark.OrZero()-100)}}}
 			c.amend(v, r)
 		})
 		if left, known := f.SizeHeadroom.Get(); known != c.known || (known && left != 30*minute) {
@@ -144,7 +146,7 @@ func TestSizeHeadroomIsThatOfTheWorstPartition(t *testing.T) {
 			view := viewOf(sweep, "orders", 1, log{end: 2000 + n}, log{end: 2000 + 2*n})
 			view.Topics[0].Partitions[0].Replicas, view.Topics[0].Partitions[1].Replicas = 1, 1
 			view.Groups[0].Topics[0].Partitions[0].Empty = 10
-			view.Retention = map[string]lag.Retention{"orders": {Read: true, Deletes: true, Bytes: lag.Known[int64](3000)}}
+			view.Retention = map[string]lag.Retention{"orders": {Read: true, Deletes: true, Bytes: lag.KnownInt[int64](3000)}}
 			view.Storage.LogDirs = []lag.LogDir{{TopicBytes: map[string]int64{"orders": int64(4000 + 3*n)}}}
 			f = tracker.Observe(view).Of("app", "orders")
 		}
@@ -152,7 +154,7 @@ func TestSizeHeadroomIsThatOfTheWorstPartition(t *testing.T) {
 		for _, p := range f.Notable {
 			got = append(got, p.Deadlines...)
 		}
-		if !slices.Equal(got, c.want) || f.SizeHeadroom.IsKnown() != (c.want != nil) || (c.want != nil && value(f.SizeHeadroom) != c.want[1].Left) {
+		if !slices.Equal(got, c.want) || f.SizeHeadroom.IsKnown() != (c.want != nil) || (c.want != nil && f.SizeHeadroom.OrZero() != c.want[1].Left) {
 			t.Errorf("%+v: deadlines %+v, headroom %v", c, got, f.SizeHeadroom)
 		}
 	}

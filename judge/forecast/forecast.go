@@ -48,14 +48,14 @@ type Forecast struct {
 
 	// Headroom is a lower bound of the time until a time limit costs an unread record, and
 	// Nearest is that deadline. NoHeadroom says why they are unknown, if the group is behind.
-	Headroom   lag.Optional[time.Duration]
+	Headroom   lag.OptionalInt[time.Duration]
 	Nearest    Deadline
 	NoHeadroom Reason
 	// SizeHeadroom estimates the same for retention.bytes.
-	SizeHeadroom lag.Optional[time.Duration]
+	SizeHeadroom lag.OptionalInt[time.Duration]
 	// CatchUp is the time until the slowest member has caught up. It is unknown unless every
 	// member that is behind is on its way.
-	CatchUp lag.Optional[time.Duration]
+	CatchUp lag.OptionalInt[time.Duration]
 
 	// Deleted, Reset and Skips come from the history.
 	Deleted, Reset lag.Count
@@ -69,7 +69,7 @@ type Partition struct {
 	Deadlines []Deadline
 	Heading   Heading
 	// CatchUp is the time for the partition's member.
-	CatchUp lag.Optional[time.Duration]
+	CatchUp lag.OptionalInt[time.Duration]
 	// FallingFor is how long the lag has grown, once the lag has grown for several windows. It is 0
 	// otherwise.
 	FallingFor time.Duration
@@ -95,7 +95,7 @@ func From(view *lag.View, store *history.Store) *Set {
 // hasOutlook reports whether a partition gets a forecast. On a topic that the group has left, only the first
 // deletion matters. Abandoned offsets would otherwise cost timestamp lookups until they expire.
 func hasOutlook(t *lag.GroupTopicView, row *lag.GroupPartitionView) bool {
-	moreThanMarkerDeleted := value(row.Lost) > 1 && !row.LostNoRecords
+	moreThanMarkerDeleted := row.Lost.OrZero() > 1 && !row.LostNoRecords
 	if t.Left && moreThanMarkerDeleted {
 		return false
 	}
@@ -120,14 +120,14 @@ func (f *Forecast) estimate(view *lag.View, s *history.Subject) {
 		p := trends.of(row)
 		f.addDeadlines(&p, &limits)
 		f.Waiting = f.Waiting || history.StoppedOrBlocked(row)
-		f.CatchUp = lag.Known(max(value(f.CatchUp), value(p.CatchUp)))
+		f.CatchUp = lag.KnownInt(max(f.CatchUp.OrZero(), p.CatchUp.OrZero()))
 		recovering = recovering && p.CatchUp.IsKnown() && p.FallingFor == 0
 		if p.FallingFor > 0 || len(p.Deadlines) > 0 {
 			f.Notable = append(f.Notable, p)
 		}
 	}
 	// A value that lacks a partition would be too optimistic.
-	var unknown lag.Optional[time.Duration]
+	var unknown lag.OptionalInt[time.Duration]
 	if f.Behind && !complete {
 		f.NoHeadroom, f.SizeHeadroom = Incomplete, unknown
 	}
@@ -151,9 +151,9 @@ func (f *Forecast) addDeadlines(p *Partition, l *limits) {
 	for _, d := range deadlines {
 		switch {
 		case d.Limit == RetentionBytes && d.shortens(f.SizeHeadroom):
-			f.SizeHeadroom = lag.Known(d.Left)
+			f.SizeHeadroom = lag.KnownInt(d.Left)
 		case d.Limit != RetentionBytes && d.shortens(f.Headroom):
-			f.Headroom, f.Nearest = lag.Known(d.Left), d
+			f.Headroom, f.Nearest = lag.KnownInt(d.Left), d
 		}
 		if d.Left <= d.Of/notableShare {
 			p.Deadlines = append(p.Deadlines, d)
@@ -162,6 +162,6 @@ func (f *Forecast) addDeadlines(p *Partition, l *limits) {
 }
 
 // shortens reports whether a deadline is the nearest so far. The headroom is unknown before the first.
-func (d Deadline) shortens(headroom lag.Optional[time.Duration]) bool {
-	return !headroom.IsKnown() || d.Left < value(headroom)
+func (d Deadline) shortens(headroom lag.OptionalInt[time.Duration]) bool {
+	return !headroom.IsKnown() || d.Left < headroom.OrZero()
 }

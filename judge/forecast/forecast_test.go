@@ -29,10 +29,10 @@ func viewOf(sweep int, topic string, id byte, logs ...log) *lag.View {
 	t, g := lag.TopicView{Name: topic, ID: lag.TopicID{id}}, lag.GroupTopicView{Topic: topic}
 	for i, l := range logs {
 		behind := lag.Count(l.end - max(l.start, l.committed))
-		t.Partitions = append(t.Partitions, lag.PartitionView{Number: int32(i), LogStart: lag.Known(l.start), LastStable: lag.Known(l.end), HighWatermark: lag.Known(l.end)})
+		t.Partitions = append(t.Partitions, lag.PartitionView{Number: int32(i), LogStart: lag.KnownInt(l.start), LastStable: lag.KnownInt(l.end), HighWatermark: lag.KnownInt(l.end)})
 		g.Partitions = append(g.Partitions, lag.GroupPartitionView{
-			Partition: int32(i), Committed: lag.Known(l.committed), LSOLag: lag.Known(behind), HWMLag: lag.Known(behind), Lost: lag.Known(lag.Count(max(0, l.start-l.committed))),
-			LSOLagFor: lag.Known(time.Duration(behind) * time.Second), State: lag.StateConsuming, HasUnread: behind > 0,
+			Partition: int32(i), Committed: lag.KnownInt(l.committed), LSOLag: lag.KnownInt(behind), HWMLag: lag.KnownInt(behind), Lost: lag.KnownInt(lag.Count(max(0, l.start-l.committed))),
+			LSOLagFor: lag.KnownInt(time.Duration(behind) * time.Second), State: lag.StateConsuming, HasUnread: behind > 0,
 		})
 	}
 	return &lag.View{

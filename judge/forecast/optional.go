@@ -6,18 +6,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// value returns a value that may be unknown, or its zero value.
-func value[T any](o lag.Optional[T]) T {
-	v, _ := o.Get()
-	return v
-}
-
 // seconds returns a duration in whole seconds. It is unknown beyond a century, which no longer
 // fits into calculations.
-func seconds(s float64) (unknown lag.Optional[time.Duration]) {
+func seconds(s float64) (unknown lag.OptionalInt[time.Duration]) {
 	const century = 100 * 365 * 24 * 3600
 	if !(s <= century) { // also if s is not a number
 		return unknown
 	}
-	return lag.Known(time.Duration(max(0, s)+0.5) * time.Second)
+	return lag.KnownInt(time.Duration(max(0, s)+0.5) * time.Second)
 }

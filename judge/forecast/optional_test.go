@@ -10,8 +10,8 @@ import (
 
 func TestAnEstimateBeyondACenturyIsUnknown(t *testing.T) {
 	const century = 100 * 365 * 24 * time.Hour
-	for s, want := range map[float64]lag.Optional[time.Duration]{
-		-5: lag.Known[time.Duration](0), 1.5: lag.Known(2 * time.Second), century.Seconds(): lag.Known(century),
+	for s, want := range map[float64]lag.OptionalInt[time.Duration]{
+		-5: lag.KnownInt[time.Duration](0), 1.5: lag.KnownInt(2 * time.Second), century.Seconds(): lag.KnownInt(century),
 		century.Seconds() + 1: {}, math.Inf(1): {}, math.NaN(): {},
 	} {
 		if got := seconds(s); got != want {

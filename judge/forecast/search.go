@@ -38,8 +38,8 @@ func Waits(view *lag.View, previous []Wait) []Wait {
 }
 
 func waitOf(view *lag.View, topic string, row *lag.GroupPartitionView) Wait {
-	next := value(row.Committed) + lag.Offset(value(row.Lost)) + lag.Offset(row.Empty)
-	return Wait{topic, row.Partition, next, view.Ended.Add(-max(value(history.Age(row)), row.WaitingFor)).UnixMilli()}
+	next := row.Committed.OrZero() + lag.Offset(row.Lost.OrZero()) + lag.Offset(row.Empty)
+	return Wait{topic, row.Partition, next, view.Ended.Add(-max(history.Age(row).OrZero(), row.WaitingFor)).UnixMilli()}
 }
 
 // Search finds out how early retention can delete the records that groups wait for in one partition.
@@ -121,7 +121,7 @@ func (w Wait) timestamp(stamps []lag.Stamp, retention time.Duration, now int64) 
 	if b.low == nil {
 		return 0, false
 	}
-	low, likely := value(b.low.Timestamp), w.appended
+	low, likely := b.low.Timestamp.OrZero(), w.appended
 	if b.high != nil {
 		likely = min(likely, b.high.Asked)
 	}
@@ -161,7 +161,7 @@ func (s *Search) Trim(logStart, highWatermark lag.Offset) {
 func (s *Search) Add(d lag.Dating, highWatermark lag.Offset) {
 	stamp := lag.Stamp{Asked: d.Asked.UnixMilli(), Offset: highWatermark}
 	if offset, found := d.Offset.Get(); found {
-		stamp.Offset, stamp.Timestamp = offset, lag.Known(d.Dated.UnixMilli())
+		stamp.Offset, stamp.Timestamp = offset, lag.KnownInt(d.Dated.UnixMilli())
 	}
 	s.Stamps = append(slices.Clip(s.Stamps), stamp)
 }
@@ -190,7 +190,7 @@ func (s *Search) probe(w Wait, now int64) (timestamp int64, wanted bool) {
 	case b.low == nil:
 		return w.probeBefore(b.high.Asked, now), b.high.Asked > 0 // no record is older than 0
 	}
-	low := value(b.low.Timestamp)
+	low := b.low.Timestamp.OrZero()
 	tolerance := tolerance(low, s.Retention, now)
 	if b.high == nil {
 		latestAppend := w.appended + (now-w.appended)/lagError
@@ -220,7 +220,7 @@ func (w Wait) probeAfter(low, now int64) int64 {
 
 // interpolate estimates the timestamp at an offset between low and high, for a constant write rate.
 func (b bracket) interpolate(offset lag.Offset) int64 {
-	low, high := value(b.low.Timestamp), b.high.Asked
+	low, high := b.low.Timestamp.OrZero(), b.high.Asked
 	share := float64(offset-b.low.Offset) / float64(b.high.Offset-b.low.Offset)
 	if !b.high.Timestamp.IsKnown() {
 		share = 0.5 // the log ended at some time before that lookup

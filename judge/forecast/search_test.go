@@ -36,7 +36,7 @@ func TestSearch(t *testing.T) {
 			for asked, wanted := s.Next(now); wanted && lookups < 50; asked, wanted = s.Next(now) {
 				d := lag.Dating{Asked: asked}
 				if first := sort.Search(records, func(o int) bool { return !c.timestamp(o).Before(asked) }); first < records {
-					d.Offset, d.Dated = lag.Known(lag.Offset(first)), c.timestamp(first)
+					d.Offset, d.Dated = lag.KnownInt(lag.Offset(first)), c.timestamp(first)
 				}
 				s.Add(d, records)
 				s.Trim(0, records)
@@ -60,7 +60,7 @@ func TestAStampFarBeforeTheRecordIsNoBound(t *testing.T) {
 	const now, retention = int64(1e12), hour
 	w := Wait{offset: 500, appended: now - minute.Milliseconds()}
 	for early, want := range map[time.Duration]bool{minute: true, 2 * minute: false} {
-		stamps := []lag.Stamp{{Asked: 1, Offset: 499, Timestamp: lag.Known(w.appended - early.Milliseconds())}}
+		stamps := []lag.Stamp{{Asked: 1, Offset: 499, Timestamp: lag.KnownInt(w.appended - early.Milliseconds())}}
 		if _, found := w.timestamp(stamps, retention, now); found != want {
 			t.Errorf("%v early: found %t", early, found)
 		}
@@ -69,7 +69,7 @@ func TestAStampFarBeforeTheRecordIsNoBound(t *testing.T) {
 
 func TestTrimFollowsTheLog(t *testing.T) {
 	stamp := func(offset lag.Offset) lag.Stamp {
-		return lag.Stamp{Asked: int64(offset), Offset: offset, Timestamp: lag.Known(int64(offset))}
+		return lag.Stamp{Asked: int64(offset), Offset: offset, Timestamp: lag.KnownInt(int64(offset))}
 	}
 	s := Search{Waits: []Wait{{offset: 5}, {offset: 25}, {offset: 40}}, Stamps: []lag.Stamp{stamp(4), stamp(10), stamp(20), stamp(22), stamp(40), stamp(41)}}
 	s.Trim(10, 40)
@@ -97,7 +97,7 @@ func TestASearchEndsAtTheFirstRecordThatCompactionLeft(t *testing.T) {
 	now := time.UnixMilli(1e9)
 	s := Search{Waits: []Wait{{offset: 5, appended: now.UnixMilli()}}, Retention: hour}
 	for asked, wanted := s.Next(now); wanted; asked, wanted = s.Next(now) {
-		s.Add(lag.Dating{Asked: asked, Offset: lag.Known[lag.Offset](70), Dated: now}, 100)
+		s.Add(lag.Dating{Asked: asked, Offset: lag.KnownInt[lag.Offset](70), Dated: now}, 100)
 	}
 	if bound, found := s.Waits[0].timestamp(s.Stamps, hour, now.UnixMilli()); !found || bound != now.UnixMilli() {
 		t.Errorf("bound %d, found %t, after the lookups %+v", bound, found, s.Stamps)
@@ -108,7 +108,7 @@ func TestASearchEndsAtTheFirstRecordThatCompactionLeft(t *testing.T) {
 func TestNextLookup(t *testing.T) {
 	const now, appended = 10_000_000, 9_200_000
 	found := func(offset lag.Offset, timestamp int64) lag.Stamp {
-		return lag.Stamp{Asked: timestamp, Offset: offset, Timestamp: lag.Known(timestamp)}
+		return lag.Stamp{Asked: timestamp, Offset: offset, Timestamp: lag.KnownInt(timestamp)}
 	}
 	for reason, c := range map[string]struct {
 		stamps []lag.Stamp

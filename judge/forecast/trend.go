@@ -29,14 +29,14 @@ type trends struct {
 	readings []history.Reading
 	period   history.Seconds // the sampling error: a commit can be this old when a sweep reads it
 	ordinary history.Seconds // the age that the group's rhythm explains
-	catchUp  map[*lag.Member]lag.Optional[time.Duration]
+	catchUp  map[*lag.Member]lag.OptionalInt[time.Duration]
 }
 
 func trendsOf(view *lag.View, s *history.Subject) *trends {
 	t := &trends{
 		readings: s.Readings, period: history.Seconds(max(1, view.Period/time.Second)),
 		ordinary: history.Seconds(cadence.LateAfter(history.BehindAfter, s.Cycle()) / time.Second),
-		catchUp:  make(map[*lag.Member]lag.Optional[time.Duration]),
+		catchUp:  make(map[*lag.Member]lag.OptionalInt[time.Duration]),
 	}
 	if len(s.Readings) > 1 {
 		// A member's partitions share its capacity, and a client may work on one partition at a time.
@@ -58,7 +58,7 @@ func (t *trends) of(row *lag.GroupPartitionView) Partition {
 
 // timeToCatchUp divides a member's backlog by its rate of decrease. It measures over the last
 // window, or from further back until the decrease is significant, but never across a stop.
-func (t *trends) timeToCatchUp(rows []*lag.GroupPartitionView, late time.Duration) (left lag.Optional[time.Duration]) {
+func (t *trends) timeToCatchUp(rows []*lag.GroupPartitionView, late time.Duration) (left lag.OptionalInt[time.Duration]) {
 	last := len(t.readings) - 1
 	now := &t.readings[last]
 	backlog, idle := totals(rows, now)

@@ -20,7 +20,7 @@ func follow(sweeps int, speed func(sweep int) lag.Offset) *Forecast {
 		}
 		view := viewOf(sweep, "orders", 1, l)
 		view.Groups[0].Topics[0].Partitions[0].WaitingFor = waited
-		view.Retention = map[string]lag.Retention{"orders": {Read: true, Tombstones: lag.Known(time.Minute)}}
+		view.Retention = map[string]lag.Retention{"orders": {Read: true, Tombstones: lag.KnownInt(time.Minute)}}
 		set = tracker.Observe(view)
 	}
 	return set.Of("app", "orders")
@@ -61,8 +61,8 @@ func TestTrends(t *testing.T) {
 		"stopped is not slow":            {200, until(160, steady(5), steady(0)), Losing, 0, 0},
 	} {
 		f := follow(c.sweeps, c.speed)
-		if p := f.Notable[0]; p.Heading != c.heading || value(f.CatchUp) != c.catchUp || p.FallingFor != c.falling {
-			t.Errorf("%s: heading %d, catches up in %v, falling for %v; want %d, %v, %v", reason, p.Heading, value(f.CatchUp), p.FallingFor, c.heading, c.catchUp, c.falling)
+		if p := f.Notable[0]; p.Heading != c.heading || f.CatchUp.OrZero() != c.catchUp || p.FallingFor != c.falling {
+			t.Errorf("%s: heading %d, catches up in %v, falling for %v; want %d, %v, %v", reason, p.Heading, f.CatchUp.OrZero(), p.FallingFor, c.heading, c.catchUp, c.falling)
 		}
 	}
 }
@@ -87,7 +87,7 @@ func TestFallingBehindNeedsBothToRise(t *testing.T) {
 		var f *Forecast
 		for sweep := range 201 {
 			view := viewOf(sweep, "orders", 1, log{committed: lag.Offset(sweep), end: lag.Offset(sweep + c.backlog(sweep))})
-			view.Groups[0].Topics[0].Partitions[0].LSOLagFor = lag.Known(time.Duration(c.age(sweep)) * time.Second)
+			view.Groups[0].Topics[0].Partitions[0].LSOLagFor = lag.KnownInt(time.Duration(c.age(sweep)) * time.Second)
 			f = tracker.Observe(view).Of("app", "orders")
 		}
 		if got := len(f.Notable) > 0; got != c.want {
@@ -110,7 +110,7 @@ func TestTimeToCatchUpIsThatOfTheMember(t *testing.T) {
 			rows[0].WaitingFor, rows[2].WaitingFor = c.waited, time.Hour
 			f = tracker.Observe(view).Of("app", "orders")
 		}
-		if got := value(f.CatchUp); got != c.want {
+		if got := f.CatchUp.OrZero(); got != c.want {
 			t.Errorf("after a wait of %v: %v, want %v", c.waited, got, c.want)
 		}
 	}

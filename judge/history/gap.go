@@ -51,8 +51,8 @@ func (s *Subject) GapOf(row *lag.GroupPartitionView) Gap {
 	if !MayHaveLost(row) {
 		return Gap{Partition: row.Partition}
 	}
-	committed := value(row.Committed)
-	return s.gap(row.Partition, committed, committed+lag.Offset(value(row.Lost)))
+	committed := row.Committed.OrZero()
+	return s.gap(row.Partition, committed, committed+lag.Offset(row.Lost.OrZero()))
 }
 
 // gap decides for every alert whether the deleted offsets after a committed offset held records.
@@ -75,7 +75,7 @@ func (s *Subject) gap(partition int32, committed, end lag.Offset) Gap {
 // MayHaveLost reports whether a committed offset is below the log start, and the offsets between them are
 // not known to be without records. Unlike GapOf, it uses no history.
 func MayHaveLost(row *lag.GroupPartitionView) bool {
-	return value(row.Lost) > 0 && !row.LostNoRecords
+	return row.Lost.OrZero() > 0 && !row.LostNoRecords
 }
 
 // KnownEmpty returns how many offsets after a committed offset are known to hold no record, whether or not

@@ -86,11 +86,11 @@ func (s *Subject) noteCommit() {
 
 // BeyondLastPause returns by how much the time since the last commit exceeds the previous pause between two
 // runs. It is unknown until a commit was seen.
-func (s *Subject) BeyondLastPause() (unknown lag.Optional[time.Duration]) {
+func (s *Subject) BeyondLastPause() (unknown lag.OptionalInt[time.Duration]) {
 	if s.committedAt == 0 {
 		return unknown
 	}
-	return lag.Known((s.now - s.committedAt - s.lastPause).Duration())
+	return lag.KnownInt((s.now - s.committedAt - s.lastPause).Duration())
 }
 
 // Topic returns a topic of a view, or nil.
@@ -123,7 +123,7 @@ func Partition(topic *lag.TopicView, number int32) *lag.PartitionView {
 func usualTransaction(log *lag.TopicView, previous time.Duration) (longest time.Duration) {
 	for i := range log.Partitions {
 		p := &log.Partitions[i]
-		longest = max(longest, value(p.UsualTransaction))
+		longest = max(longest, p.UsualTransaction.OrZero())
 		if p.Blocker != nil && p.Blocker.Verdict != lag.OngoingTransaction {
 			longest = max(longest, previous)
 		}

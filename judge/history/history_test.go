@@ -13,12 +13,12 @@ const period = 10 * time.Second
 // viewAt returns a view of a group that has committed 100 and is an hour behind.
 func viewAt(sweep int) *lag.View {
 	row := lag.GroupPartitionView{
-		Committed: lag.Known[lag.Offset](100), LSOLag: lag.Known[lag.Count](500), HWMLag: lag.Known[lag.Count](500),
-		LSOLagFor: lag.Known(time.Hour), State: lag.StateConsuming, HasUnread: true,
+		Committed: lag.KnownInt[lag.Offset](100), LSOLag: lag.KnownInt[lag.Count](500), HWMLag: lag.KnownInt[lag.Count](500),
+		LSOLagFor: lag.KnownInt(time.Hour), State: lag.StateConsuming, HasUnread: true,
 	}
 	return &lag.View{
 		Ended: time.Unix(1e9, 0).Add(time.Duration(sweep) * period), Period: period,
-		Topics: []lag.TopicView{{Name: "orders", ID: lag.TopicID{1}, Partitions: []lag.PartitionView{{LogStart: lag.Known[lag.Offset](0)}}}},
+		Topics: []lag.TopicView{{Name: "orders", ID: lag.TopicID{1}, Partitions: []lag.PartitionView{{LogStart: lag.KnownInt[lag.Offset](0)}}}},
 		Groups: []lag.GroupView{{Name: "app", Duty: lag.DutyExpected, Topics: []lag.GroupTopicView{{Topic: "orders", Partitions: []lag.GroupPartitionView{row}}}}},
 	}
 }

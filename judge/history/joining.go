@@ -21,7 +21,7 @@ func (s *Subject) noteOwner(row *lag.GroupPartitionView) {
 
 // noteCommitter applies a view in which an offset has advanced.
 func (s *Subject) noteCommitter() {
-	if s.joining == joiningUnknown && s.GroupView.Members == lag.Known(0) {
+	if s.joining == joiningUnknown && s.GroupView.Members == lag.KnownInt(0) {
 		s.joining = commitsFromOutside
 	}
 }

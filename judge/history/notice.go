@@ -29,14 +29,14 @@ func (s Skip) Notice() Notice { return s.notice }
 // commit, because a gap grows until somebody acts. It does not cover a partition that joins the open page,
 // because that sends no notification.
 func (s *Subject) NotePage(lost []*lag.GroupPartitionView) {
-	if slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return s.hasPaged(row.Partition, value(row.Committed)) }) {
+	if slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return s.hasPaged(row.Partition, row.Committed.OrZero()) }) {
 		return
 	}
 	if s.paged == nil {
 		s.paged = make(map[int32]lag.Offset)
 	}
 	for _, row := range lost {
-		s.paged[row.Partition] = value(row.Committed)
+		s.paged[row.Partition] = row.Committed.OrZero()
 	}
 }
 
@@ -63,7 +63,7 @@ func (s *Subject) noticeOf(row *lag.GroupPartitionView, last lastKnown, logStart
 // the log start does so only if a member is working off the backlog. Without members it may be a reset, and at
 // the end of the log it may follow auto.offset.reset=latest.
 func (s *Subject) continuedAt(row *lag.GroupPartitionView, logStart lag.Offset) bool {
-	beyond := value(row.Committed) - logStart
+	beyond := row.Committed.OrZero() - logStart
 	switch {
 	case beyond < 0:
 		return false

@@ -44,7 +44,7 @@ func rowOf(rows []lag.GroupPartitionView, partition int32) *lag.GroupPartitionVi
 // offset returns a committed offset as it was last known before the present view.
 func (v *previousView) offset(partition int32) (last lastKnown, known bool) {
 	if row := rowOf(v.rows, partition); measured(row) {
-		return lastKnown{value(row.Committed), value(row.Lost), v.ended}, true
+		return lastKnown{row.Committed.OrZero(), row.Lost.OrZero(), v.ended}, true
 	}
 	last, known = v.missing[partition]
 	return last, known
@@ -53,7 +53,7 @@ func (v *previousView) offset(partition int32) (last lastKnown, known bool) {
 // rewound reports whether a committed offset has decreased in the present view.
 func (v *previousView) rewound(row *lag.GroupPartitionView) bool {
 	last, known := v.offset(row.Partition)
-	return known && measured(row) && value(row.Committed) < last.committed
+	return known && measured(row) && row.Committed.OrZero() < last.committed
 }
 
 // replace makes the rows of the present view the previous rows, and copies the offsets that they lack.
@@ -78,10 +78,4 @@ func (v *previousView) replace(rows []lag.GroupPartitionView, now time.Time) {
 		v.missing = nil // a map keeps its size, and one failed sweep fills the maps of all subjects
 	}
 	v.rows, v.ended = rows, now
-}
-
-// value returns a value that may be unknown, or its zero value.
-func value[T any](o lag.Optional[T]) T {
-	v, _ := o.Get()
-	return v
 }

@@ -139,16 +139,16 @@ func (s *Subject) followed() bool {
 }
 
 func cellOf(row *lag.GroupPartitionView) Cell {
-	age := value(Age(row))
+	age := Age(row).OrZero()
 	return Cell{
-		committed: uint32(value(row.Committed)), Backlog: saturated(value(row.HWMLag) + value(row.Lost)),
+		committed: uint32(row.Committed.OrZero()), Backlog: saturated(row.HWMLag.OrZero() + row.Lost.OrZero()),
 		age: secondsOf(age), waited: uint16(min(secondsOf(row.WaitingFor), math.MaxUint16)),
 		Known: row.State != "",
 	}
 }
 
 // Age returns the age of a group's next record, if such a record exists.
-func Age(row *lag.GroupPartitionView) lag.Optional[time.Duration] {
+func Age(row *lag.GroupPartitionView) lag.OptionalInt[time.Duration] {
 	if row.LSOLagFor.IsKnown() {
 		return row.LSOLagFor
 	}
@@ -163,16 +163,16 @@ func HasRecord(row *lag.GroupPartitionView) bool {
 // Behind reports whether a group has had a record to read for some time. A record behind an
 // open transaction counts too.
 func Behind(row *lag.GroupPartitionView) bool {
-	unread := value(row.HWMLag) - lag.Count(row.Empty)
+	unread := row.HWMLag.OrZero() - lag.Count(row.Empty)
 	switch {
 	case unread <= 0:
 		return false
 	case StoppedOrBlocked(row):
 		return true
-	case value(Age(row)) < BehindAfter || row.State == lag.StateCaughtUp:
+	case Age(row).OrZero() < BehindAfter || row.State == lag.StateCaughtUp:
 		return false
 	default:
-		behindOpenTransaction := value(row.HWMLag) > value(row.LSOLag)
+		behindOpenTransaction := row.HWMLag.OrZero() > row.LSOLag.OrZero()
 		return row.RecordSeen || unread > fewOffsets || behindOpenTransaction
 	}
 }

@@ -11,7 +11,7 @@ import (
 func TestBehind(t *testing.T) {
 	type row = lag.GroupPartitionView
 	lagging := func(offsets lag.Count, age time.Duration, r row) row {
-		r.HWMLag, r.HWMLagFor = lag.Known(offsets), lag.Known(age)
+		r.HWMLag, r.HWMLagFor = lag.KnownInt(offsets), lag.KnownInt(age)
 		if !r.LSOLag.IsKnown() {
 			r.LSOLag = r.HWMLag
 		}
@@ -25,7 +25,7 @@ func TestBehind(t *testing.T) {
 		"a young one":                {lagging(1000, time.Minute-1, row{}), false},
 		"perhaps only markers":       {lagging(10, time.Hour, row{}), false},
 		"one record that was seen":   {lagging(1, time.Hour, row{RecordSeen: true}), true},
-		"behind an open transaction": {lagging(1, time.Hour, row{LSOLag: lag.Known[lag.Count](0)}), true},
+		"behind an open transaction": {lagging(1, time.Hour, row{LSOLag: lag.KnownInt[lag.Count](0)}), true},
 		"only aborted records":       {lagging(50, time.Hour, row{Empty: 50, State: lag.StateStopped}), false},
 		"caught up":                  {lagging(50, time.Hour, row{State: lag.StateCaughtUp}), false},
 		"stopped":                    {lagging(1, 0, row{State: lag.StateStopped}), true},
@@ -74,7 +74,7 @@ func TestTimesOfReadings(t *testing.T) {
 	}{
 		"a third of a window apart": {trailingAt, []Seconds{1, 101, 201, 241}},
 		"or one cycle": {amended(func(_ int, v *lag.View) {
-			firstTopic(v).Expectation.Usual, v.Topics[0].Partitions[1].UsualTransaction = 2*time.Minute, lag.Known(time.Minute)
+			firstTopic(v).Expectation.Usual, v.Topics[0].Partitions[1].UsualTransaction = 2*time.Minute, lag.KnownInt(time.Minute)
 		}), []Seconds{1, 181, 241}},
 		"catching up ends them":     {inSweep(21, func(v *lag.View) { firstTopic(v).Partitions = nil }), []Seconds{221, 241}},
 		"an offline partition not":  {inSweep(21, func(v *lag.View) { firstTopic(v).Partitions = make([]lag.GroupPartitionView, 1) }), []Seconds{1, 101, 201, 241}},
@@ -97,7 +97,7 @@ func TestTimesOfReadings(t *testing.T) {
 func TestProgressBetweenReadings(t *testing.T) {
 	s := observe(11, amended(func(sweep int, v *lag.View) {
 		if row := &firstTopic(v).Partitions[1]; sweep == 10 {
-			row.HWMLag, row.Lost = lag.Known[lag.Count](1000), lag.Known[lag.Count](50)
+			row.HWMLag, row.Lost = lag.KnownInt[lag.Count](1000), lag.KnownInt[lag.Count](50)
 		}
 	}))
 	rows := s.ByMember(func(*lag.GroupPartitionView) bool { return true })[0]
@@ -124,7 +124,7 @@ func TestStops(t *testing.T) {
 		"the state stopped":        {map[int]func(*row){15: func(r *row) { r.WaitingFor, r.State = time.Minute, lag.StateStopped }}, 91, 151},
 		"a short wait":             {amend: map[int]func(*row){15: func(r *row) { r.WaitingFor, r.RecordSeen = time.Minute-1, true }}},
 		"perhaps nothing to read":  {amend: map[int]func(*row){15: func(r *row) { r.WaitingFor = time.Minute }}},
-		"a rewind":                 {map[int]func(*row){15: func(r *row) { r.Committed = lag.Known[lag.Offset](69) }}, 141, 151},
+		"a rewind":                 {map[int]func(*row){15: func(r *row) { r.Committed = lag.KnownInt[lag.Offset](69) }}, 141, 151},
 		"a short run between two":  {map[int]func(*row){15: waits, 50: waits}, 91, 501},
 		"a long run between two":   {map[int]func(*row){15: waits, 51: waits}, 451, 511},
 		"catching up ends them":    {amend: map[int]func(*row){15: waits, 20: func(r *row) { r.State = lag.StateCaughtUp }}},

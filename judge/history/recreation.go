@@ -94,7 +94,7 @@ func (r *awaitedReader) observe(view *lag.View, g *lag.GroupView, log *lag.Topic
 	r.recreated = true
 	deleted := g == nil && showsAllGroups(view) && !view.Coverage.Scoped
 	switch {
-	case g != nil && value(g.Members) > 0:
+	case g != nil && g.Members.OrZero() > 0:
 		r.since, r.waited = time.Time{}, 0
 	case !r.since.IsZero(), !deleted && (g == nil || !g.Empty()):
 	case r.waited >= r.lateAfter, slices.ContainsFunc(log.Partitions, hasOffsets):
@@ -102,4 +102,4 @@ func (r *awaitedReader) observe(view *lag.View, g *lag.GroupView, log *lag.Topic
 	}
 }
 
-func hasOffsets(p lag.PartitionView) bool { return value(p.HighWatermark) > value(p.LogStart) }
+func hasOffsets(p lag.PartitionView) bool { return p.HighWatermark.OrZero() > p.LogStart.OrZero() }

@@ -94,17 +94,17 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 		p, atStart := &s.readers[row.Partition], row.Committed == log.LogStart
 		logStartReachedCommit := atStart && !p.atStart
 		switch last, known := s.previous.offset(row.Partition); {
-		case !known && value(row.Lost) > 0:
+		case !known && row.Lost.OrZero() > 0:
 			*p = reader{since: now, origin: foundBelowLog}
 		case !known:
 			*p = reader{since: now, origin: foundInLog}
-		case value(row.Committed) > last.committed:
-			skips = append(skips, s.advance(view, row, last, value(log.LogStart))...)
+		case row.Committed.OrZero() > last.committed:
+			skips = append(skips, s.advance(view, row, last, log.LogStart.OrZero())...)
 			s.noteCommit()
 			s.noteCommitter()
 			delete(s.paged, row.Partition)
 			p.restart(now)
-		case value(row.Committed) < last.committed:
+		case row.Committed.OrZero() < last.committed:
 			delete(s.paged, row.Partition)
 			p.restart(now)
 		case logStartReachedCommit && row.UnchangedFor < purgeDelay:
@@ -135,7 +135,7 @@ func (p *reader) restart(now Seconds) { *p = reader{since: now, rate: p.rate} }
 // observe applies a row whose offsets are known. ordinary is the age that the group's rhythm explains.
 func (p *reader) observe(t *lag.GroupTopicView, row *lag.GroupPartitionView, now Seconds, ordinary time.Duration) {
 	stoppedOrBlocked := StoppedOrBlocked(row)
-	lost := saturated(value(row.Lost))
+	lost := saturated(row.Lost.OrZero())
 	nothingToRead := !row.HasUnread && row.State != lag.StateBlocked
 	if nothingToRead && lost == 0 {
 		p.since = now
@@ -157,7 +157,7 @@ func (p *reader) observe(t *lag.GroupTopicView, row *lag.GroupPartitionView, now
 		p.pace = absent
 	case stoppedOrBlocked, row.State == lag.StateLost && overdue:
 		p.pace = max(p.pace, stuck)
-	case value(Age(row)) >= ordinary:
+	case Age(row).OrZero() >= ordinary:
 		p.pace = max(p.pace, trailing)
 	}
 }
@@ -170,7 +170,7 @@ func LostWaitingRecord(row *lag.GroupPartitionView) bool {
 // deletedAfter reports whether a row has deleted offsets, and their commit has been awaited for some time.
 // Retention continues during an outage of Kafka, so that time counts here.
 func deletedAfter(row *lag.GroupPartitionView, wait time.Duration) bool {
-	switch lost := value(row.Lost); {
+	switch lost := row.Lost.OrZero(); {
 	case lost == 0, row.LostNoRecords:
 		return false
 	case lost == 1:
@@ -186,10 +186,10 @@ func deletedAfter(row *lag.GroupPartitionView, wait time.Duration) bool {
 // only if the group was absent or stuck, or trailed and then jumped or was passed by more than one
 // ordinary commit.
 func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last lastKnown, logStart lag.Offset) (skips []Skip) {
-	p, committed := &s.readers[row.Partition], value(row.Committed)
+	p, committed := &s.readers[row.Partition], row.Committed.OrZero()
 	took := max(1, s.now-p.since).Duration()
 	ordinary := lag.Offset(float64(p.rate) * min(took, cadence.LateAfter(sampledSweeps*view.Period, s.expected.Usual)).Seconds())
-	wasOvertaken, isOvertaken := last.lost > 0, value(row.Lost) > 0
+	wasOvertaken, isOvertaken := last.lost > 0, row.Lost.OrZero() > 0
 	if isOvertaken {
 		logStart = last.committed + lag.Offset(last.lost) // the later deletion belongs to the next commit
 	}
@@ -249,7 +249,7 @@ func (s *Subject) jumpedToEnd(row *lag.GroupPartitionView, jump, ordinary lag.Of
 
 // endsAtEnd reports whether a commit that advanced by some offsets has reached the end of the log.
 func endsAtEnd(row *lag.GroupPartitionView, advance lag.Offset) bool {
-	return float64(value(row.LSOLag)) <= atEndShare*float64(advance)
+	return float64(row.LSOLag.OrZero()) <= atEndShare*float64(advance)
 }
 
 // mayBeFirstCycle reports whether a group whose usual wait is unknown may have read some deleted offsets,

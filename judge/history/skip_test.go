@@ -25,10 +25,10 @@ func viewOf(sweep int, topic string, logs ...log) *lag.View {
 		if l.state == "" {
 			l.state = lag.StateConsuming
 		}
-		t.Partitions = append(t.Partitions, lag.PartitionView{Number: int32(i), LogStart: lag.Known(l.start), LastStable: lag.Known(l.end), HighWatermark: lag.Known(l.end)})
+		t.Partitions = append(t.Partitions, lag.PartitionView{Number: int32(i), LogStart: lag.KnownInt(l.start), LastStable: lag.KnownInt(l.end), HighWatermark: lag.KnownInt(l.end)})
 		g.Partitions = append(g.Partitions, lag.GroupPartitionView{
-			Partition: int32(i), Committed: lag.Known(l.committed), LSOLag: lag.Known(behind), HWMLag: lag.Known(behind), Lost: lag.Known(lag.Count(max(0, l.start-l.committed))),
-			LSOLagFor: lag.Known(time.Duration(behind) * time.Second), State: l.state, HasUnread: behind > 0, RecordSeen: l.record, WaitingFor: l.waited,
+			Partition: int32(i), Committed: lag.KnownInt(l.committed), LSOLag: lag.KnownInt(behind), HWMLag: lag.KnownInt(behind), Lost: lag.KnownInt(lag.Count(max(0, l.start-l.committed))),
+			LSOLagFor: lag.KnownInt(time.Duration(behind) * time.Second), State: l.state, HasUnread: behind > 0, RecordSeen: l.record, WaitingFor: l.waited,
 			LostRecord: l.start > l.committed+1,
 		})
 	}

@@ -67,7 +67,7 @@ func (d decision) ofGroup() (result Result, hasPartitions bool) {
 // may have died, and a new exporter cannot know.
 func ofLeftTopic(t *lag.GroupTopicView) Result {
 	mayHaveRecord := func(row lag.GroupPartitionView) bool {
-		return row.HasUnread && (value(row.LSOLag) > 1 || history.HasRecord(&row))
+		return row.HasUnread && (row.LSOLag.OrZero() > 1 || history.HasRecord(&row))
 	}
 	if slices.ContainsFunc(t.Partitions, mayHaveRecord) {
 		return Unknown
@@ -139,13 +139,13 @@ func (d decision) unreadOf(t *lag.GroupTopicView, i int) condition.Unread {
 // catchesUp reports whether the unread records of a partition were blocked until less than the objective's
 // age ago.
 func (d decision) catchesUp(t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView, unread condition.Unread) bool {
-	if value(unread.Offsets) == 0 || !d.canBeBlocked(t) {
+	if unread.Offsets.OrZero() == 0 || !d.canBeBlocked(t) {
 		return false
 	}
-	next := max(value(row.Committed), value(p.LogStart)) + lag.Offset(row.Empty)
-	last, wasHeld := d.holds.lastOf(holdKey{t.Topic, p.Number, d.objective.Age}, next, value(p.LastStable), d.view.Ended)
+	next := max(row.Committed.OrZero(), p.LogStart.OrZero()) + lag.Offset(row.Empty)
+	last, wasHeld := d.holds.lastOf(holdKey{t.Topic, p.Number, d.objective.Age}, next, p.LastStable.OrZero(), d.view.Ended)
 	// If transactions overlap, the LSO keeps moving, and only the record's age shows how long it was held.
-	heldFor := value(unread.Age) - d.view.Ended.Sub(last.seen)
+	heldFor := unread.Age.OrZero() - d.view.Ended.Sub(last.seen)
 	return wasHeld && (last.blocked || heldFor > d.objective.Age)
 }
 
@@ -153,12 +153,12 @@ func (d decision) catchesUp(t *lag.GroupTopicView, row *lag.GroupPartitionView, 
 func (d decision) ofPartition(t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView, unread condition.Unread, mayBeLate bool) Result {
 	held := d.ofOpenTransaction(t, row, p)
 	if p.Below && d.canBeBlocked(t) {
-		d.holds.note(holdKey{t.Topic, p.Number, d.objective.Age}, hold{value(p.LastStable), d.view.Ended, held == Blocked})
+		d.holds.note(holdKey{t.Topic, p.Number, d.objective.Age}, hold{p.LastStable.OrZero(), d.view.Ended, held == Blocked})
 	}
 	undated := d.objective.Age > 0 && !unread.Age.IsKnown()
 	// Deleted records are no part of a lag, and a commit beyond the log says nothing about what was read.
 	mayStillCommit := row.State != lag.StateLost && d.group.Running
-	lost := !mayStillCommit && (row.LostRecord || value(row.Lost) > 1 && !row.LostNoRecords)
+	lost := !mayStillCommit && (row.LostRecord || row.Lost.OrZero() > 1 && !row.LostNoRecords)
 	switch {
 	case !unread.Offsets.IsKnown(), undated, lost, row.State == lag.StateAhead:
 		return Unknown
@@ -175,7 +175,7 @@ func (d decision) ofOpenTransaction(t *lag.GroupTopicView, row *lag.GroupPartiti
 	}
 	// No held record is older than the group's next offset. At the LSO, that is the first held record.
 	oldest, dated := row.HWMLagFor.Get()
-	atLSO := value(row.LSOLag) == 0
+	atLSO := row.LSOLag.OrZero() == 0
 	switch sawBegin := p.ObservedFor > p.StalledFor; {
 	case dated && oldest <= d.objective.Age:
 		return Met
@@ -223,7 +223,7 @@ type backlog struct {
 }
 
 func (b *backlog) add(unread condition.Unread) {
-	*b = b.plus(backlog{value(unread.Offsets), value(unread.Age)})
+	*b = b.plus(backlog{unread.Offsets.OrZero(), unread.Age.OrZero()})
 }
 
 func (b backlog) plus(other backlog) backlog {
@@ -231,11 +231,5 @@ func (b backlog) plus(other backlog) backlog {
 }
 
 func (b backlog) exceeds(o condition.Objective) bool {
-	return condition.Unread{Offsets: lag.Known(b.offsets), Age: lag.Known(b.age)}.Exceeds(o)
-}
-
-// value returns a value that may be unknown, or its zero value.
-func value[T any](o lag.Optional[T]) T {
-	v, _ := o.Get()
-	return v
+	return condition.Unread{Offsets: lag.KnownInt(b.offsets), Age: lag.KnownInt(b.age)}.Exceeds(o)
 }

@@ -21,7 +21,7 @@ func oneMinute(string) (condition.Objective, bool) {
 func healthy(groups, partitions int) *lag.View {
 	topic := lag.TopicView{Name: "orders"}
 	for n := range int32(partitions) {
-		topic.Partitions = append(topic.Partitions, lag.PartitionView{Number: n, LastStable: lag.Known[lag.Offset](0)})
+		topic.Partitions = append(topic.Partitions, lag.PartitionView{Number: n, LastStable: lag.KnownInt[lag.Offset](0)})
 	}
 	view := &lag.View{Period: period, Topics: []lag.TopicView{topic}}
 	for i := range groups {
@@ -29,7 +29,7 @@ func healthy(groups, partitions int) *lag.View {
 		for n := range int32(partitions) {
 			t.Partitions = append(t.Partitions, lag.GroupPartitionView{Partition: n, State: lag.StateCaughtUp})
 		}
-		view.Groups = append(view.Groups, lag.GroupView{Name: fmt.Sprintf("group-%04d", i), Orphans: lag.Known[lag.Count](0), Topics: []lag.GroupTopicView{t}})
+		view.Groups = append(view.Groups, lag.GroupView{Name: fmt.Sprintf("group-%04d", i), Orphans: lag.KnownInt[lag.Count](0), Topics: []lag.GroupTopicView{t}})
 	}
 	return view
 }
@@ -106,10 +106,10 @@ func TestASidecarWithoutPartitionsCountsNothing(t *testing.T) {
 
 func TestResults(t *testing.T) {
 	late := lag.GroupPartitionView{
-		State: lag.StateStopped, HasUnread: true, LSOLag: lag.Known[lag.Count](5), LSOLagFor: lag.Known(time.Hour),
+		State: lag.StateStopped, HasUnread: true, LSOLag: lag.KnownInt[lag.Count](5), LSOLagFor: lag.KnownInt(time.Hour),
 	}
 	undated, paused := late, late
-	undated.LSOLagFor, paused.Paused = lag.Optional[time.Duration]{}, true
+	undated.LSOLagFor, paused.Paused = lag.OptionalInt[time.Duration]{}, true
 	blocked := func(v *lag.View, _ *lag.GroupTopicView) {
 		v.Topics[0].Partitions[0].Below, v.Topics[0].Partitions[0].StalledFor = true, time.Hour
 	}
@@ -132,13 +132,13 @@ func TestResults(t *testing.T) {
 		"unread beside late":             {changes{unread, first(late)}, Behind},
 		"undated records":                {changes{first(undated)}, Unknown},
 		"Kafka does not serve the group": {changes{first(paused)}, Unknown},
-		"deleted records":                {changes{first(lag.GroupPartitionView{State: lag.StateLost, Lost: lag.Known[lag.Count](2)})}, Unknown},
-		"deleted before the start":       {changes{first(lag.GroupPartitionView{State: lag.StateCaughtUp, Lost: lag.Known[lag.Count](2)})}, Unknown},
-		"a deleted marker":               {changes{first(lag.GroupPartitionView{State: lag.StateLost, Lost: lag.Known[lag.Count](1)})}, Met},
+		"deleted records":                {changes{first(lag.GroupPartitionView{State: lag.StateLost, Lost: lag.KnownInt[lag.Count](2)})}, Unknown},
+		"deleted before the start":       {changes{first(lag.GroupPartitionView{State: lag.StateCaughtUp, Lost: lag.KnownInt[lag.Count](2)})}, Unknown},
+		"a deleted marker":               {changes{first(lag.GroupPartitionView{State: lag.StateLost, Lost: lag.KnownInt[lag.Count](1)})}, Met},
 		"a commit beyond the log":        {changes{first(lag.GroupPartitionView{State: lag.StateAhead})}, Unknown},
 		"a listener may have died":       {changes{left(lag.ReadershipDropped)}, Unknown},
 		"or has died before the start":   {changes{left(lag.ReadershipUnwitnessed)}, Unknown},
-		"unread commits":                 {changes{func(v *lag.View, _ *lag.GroupTopicView) { v.Groups[0].Orphans = lag.Optional[lag.Count]{} }}, Unknown},
+		"unread commits":                 {changes{func(v *lag.View, _ *lag.GroupTopicView) { v.Groups[0].Orphans = lag.OptionalInt[lag.Count]{} }}, Unknown},
 		"no topic":                       {changes{func(v *lag.View, _ *lag.GroupTopicView) { v.Groups[0].Topics = nil }}, Unknown},
 		"an undated older transaction":   {changes{func(v *lag.View, _ *lag.GroupTopicView) { v.Topics[0].Partitions[0].Below = true }}, Unknown},
 	} {

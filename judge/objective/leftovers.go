@@ -22,7 +22,7 @@ type topicPartition struct {
 }
 
 type leftover struct {
-	committed lag.Optional[lag.Offset]
+	committed lag.OptionalInt[lag.Offset]
 	seen      time.Time // the last view in which no record followed it
 	mayBeLate bool      // it may be a record that exceeds the objective's age
 }
@@ -39,7 +39,7 @@ func (d decision) withoutLeftover(t *lag.GroupTopicView, row *lag.GroupPartition
 		return unread, false
 	}
 	key, now := topicPartition{t.Topic, row.Partition}, d.view.Ended
-	if unread.Offsets == lag.Known[lag.Count](0) {
+	if unread.Offsets == lag.KnownInt[lag.Count](0) {
 		mayBeLate = mayBeOlder(row, d.objective.Age)
 		if !p.Below { // otherwise the next records exist already
 			d.leftovers[key] = leftover{row.Committed, now, mayBeLate}
@@ -47,12 +47,12 @@ func (d decision) withoutLeftover(t *lag.GroupTopicView, row *lag.GroupPartition
 		return unread, mayBeLate
 	}
 	left, found := d.leftovers[key]
-	fetchedAsRecord := value(row.Readable) > 0 && row.Empty == 0
+	fetchedAsRecord := row.Readable.OrZero() > 0 && row.Empty == 0
 	if !found || left.committed != row.Committed || fetchedAsRecord {
 		return unread, false
 	}
 	if age, known := unread.Age.Get(); known {
-		unread.Age = lag.Known(min(age, now.Sub(left.seen)))
+		unread.Age = lag.KnownInt(min(age, now.Sub(left.seen)))
 	}
 	return unread, left.mayBeLate
 }

@@ -60,21 +60,21 @@ func (s share) after(now end, acknowledged lag.Offset, age time.Duration) share 
 
 // belowPosition returns the backlog that a share group may have in addition to its unread records.
 func (d decision) belowPosition(t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView, unread condition.Unread) backlog {
-	now := end{value(p.LastStable), d.view.Ended}
+	now := end{p.LastStable.OrZero(), d.view.Ended}
 	if d.readsUncommitted(t) {
-		now.offset = value(p.HighWatermark)
+		now.offset = p.HighWatermark.OrZero()
 	}
 	if !row.Committed.IsKnown() || !p.LastStable.IsKnown() || !p.HighWatermark.IsKnown() {
 		return backlog{} // the partition is unknown anyway
 	}
 	acknowledged, possible := d.group.UnacknowledgedFrom(t, row, p)
 	if !possible {
-		acknowledged = value(row.Committed)
+		acknowledged = row.Committed.OrZero()
 	}
 	key := topicPartition{t.Topic, p.Number}
 	d.shares[key] = d.shares[key].after(now, acknowledged, d.objective.Age)
 	if !possible {
 		return backlog{}
 	}
-	return backlog{max(0, value(row.LSOLag)-value(unread.Offsets)), now.at.Sub(d.shares[key].complete)}
+	return backlog{max(0, row.LSOLag.OrZero()-unread.Offsets.OrZero()), now.at.Sub(d.shares[key].complete)}
 }

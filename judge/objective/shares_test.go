@@ -14,13 +14,13 @@ var someDay = time.Date(2027, time.January, 1, 0, 0, 0, 0, time.UTC)
 func sharing(start, end lag.Offset, behind lag.Count, records bool) *lag.View {
 	view := healthy(1, 1)
 	p, g := &view.Topics[0].Partitions[0], &view.Groups[0]
-	p.LastStable, p.HighWatermark = lag.Known(end), lag.Known(end)
+	p.LastStable, p.HighWatermark = lag.KnownInt(end), lag.KnownInt(end)
 	g.Type, g.Running, g.ShareTopics, g.Topics = lag.ShareGroup, true, g.Topics, nil
-	g.Shares = []lag.ShareView{{Topic: "orders", SharePartition: lag.SharePartition{Start: lag.Known(start), Lag: lag.Known(behind)}}}
+	g.Shares = []lag.ShareView{{Topic: "orders", SharePartition: lag.SharePartition{Start: lag.KnownInt(start), Lag: lag.KnownInt(behind)}}}
 	row := &g.ShareTopics[0].Partitions[0]
-	row.Committed, row.LSOLag = lag.Known(end-lag.Offset(behind)), lag.Known(behind)
+	row.Committed, row.LSOLag = lag.KnownInt(end-lag.Offset(behind)), lag.KnownInt(behind)
 	if records {
-		row.State, row.HasUnread, row.RecordSeen, row.LSOLagFor = lag.StateConsuming, true, true, lag.Known(time.Second)
+		row.State, row.HasUnread, row.RecordSeen, row.LSOLagFor = lag.StateConsuming, true, true, lag.KnownInt(time.Second)
 	}
 	return view
 }

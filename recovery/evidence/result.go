@@ -207,7 +207,7 @@ func (r *Result) add(records proof.Records, fresh, best finding) {
 	}
 	if suspect && len(records.Runs) > 1 && !r.Boundary.IsKnown() {
 		end := records.Runs[0].LastOffset
-		r.Boundary = lag.Known(lag.Offset(end))
+		r.Boundary = lag.KnownInt(lag.Offset(end))
 		if end > c.through {
 			r.note("Not proof: the leader changed after offset %d, which is probably where the committed transaction ends.", end)
 		}

@@ -262,7 +262,7 @@ func (o *Open) blocker(now time.Time) *lag.Blocker {
 		Continued: o.Continued(), AgeSource: lag.AgeByObservation,
 		Producer: lag.Known(lag.Producer{
 			ID: lag.ProducerID(o.Producer.ProducerID), Epoch: lag.ProducerEpoch(o.Producer.ProducerEpoch), LastTimestamp: last,
-			CoordinatorEpoch: lag.CoordinatorEpoch(o.Producer.CoordinatorEpoch), Start: lag.Known(lag.Offset(o.Producer.CurrentTxnStartOffset)),
+			CoordinatorEpoch: lag.CoordinatorEpoch(o.Producer.CoordinatorEpoch), Start: lag.KnownInt(lag.Offset(o.Producer.CurrentTxnStartOffset)),
 		}),
 	}
 	if o.Producer.LastTimestamp > 0 && last.Before(now) {

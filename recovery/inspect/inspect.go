@@ -22,12 +22,12 @@ const (
 type Query struct {
 	// From and To are inclusive offsets. From defaults to shortly before the LSO
 	// or To, whichever is lower. To defaults to the end of the log.
-	From, To   lag.Optional[int64]
+	From, To   lag.OptionalInt[int64]
 	MaxBatches int
 	// Records includes keys, values and headers.
 	Records bool
 	// Producer restricts the listing to one producer ID.
-	Producer lag.Optional[int64]
+	Producer lag.OptionalInt[int64]
 	// Fold lists consecutive non-transactional batches as one.
 	//
 	// That row counts once toward the limit. The command does not fold with --records or --producer-id.

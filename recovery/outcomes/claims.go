@@ -29,7 +29,7 @@ type claim struct {
 
 	// The last audit, the partition's offsets before it, and the time until the next.
 	at      time.Time
-	offsets [2]lag.Optional[lag.Offset]
+	offsets [2]lag.OptionalInt[lag.Offset]
 	pause   time.Duration
 }
 
@@ -165,7 +165,7 @@ func (c *claim) observe(p *lag.PartitionView, now time.Time) {
 	if c.queued || now.Sub(c.at) < c.pause {
 		return
 	}
-	offsets := [2]lag.Optional[lag.Offset]{p.LogStart, p.HighWatermark}
+	offsets := [2]lag.OptionalInt[lag.Offset]{p.LogStart, p.HighWatermark}
 	switch {
 	case c.end.Result == "" && endedIn(p, lag.Offset(c.StartOffset)):
 		c.end = c.named(lag.EndedHang{Result: lag.HangUnchecked, Since: now})
@@ -184,7 +184,7 @@ func endedIn(p *lag.PartitionView, start lag.Offset) bool {
 		return !slices.Contains(b.OpenStarts, start)
 	}
 	if b := p.Blocker; b != nil { // retention moves the LSO past an open transaction
-		if producer, _ := b.Producer.Get(); producer.Start == lag.Known(start) {
+		if producer, _ := b.Producer.Get(); producer.Start == lag.KnownInt(start) {
 			return false
 		}
 	}

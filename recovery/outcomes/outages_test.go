@@ -21,7 +21,7 @@ func viewAt(seconds int, partitions ...lag.PartitionView) *lag.View {
 }
 
 func readable(epoch lag.LeaderEpoch, end lag.Offset) lag.PartitionView {
-	return lag.PartitionView{Leader: 1, Replicas: 3, InSync: 3, LeaderEpoch: epoch, LastStable: lag.Known(end), HighWatermark: lag.Known(end)}
+	return lag.PartitionView{Leader: 1, Replicas: 3, InSync: 3, LeaderEpoch: epoch, LastStable: lag.KnownInt(end), HighWatermark: lag.KnownInt(end)}
 }
 
 var offline = lag.PartitionView{Leader: lag.NoBroker, Replicas: 3}
@@ -70,7 +70,7 @@ func TestAnOutageSaysWhatItLeftOut(t *testing.T) {
 func TestIntactNeedsEveryPartitionBackAndWhole(t *testing.T) {
 	before, after := readable(1, 5), readable(3, 5)
 	open := readable(1, 9)
-	open.LastStable = lag.Known[lag.Offset](5)
+	open.LastStable = lag.KnownInt[lag.Offset](5)
 	unread := lag.PartitionView{Leader: 1, Replicas: 3, InSync: 3}
 	for name, c := range map[string]struct {
 		views [][]lag.PartitionView

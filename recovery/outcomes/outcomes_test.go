@@ -14,8 +14,8 @@ import (
 func viewOf(verdict lag.Verdict, at time.Time) *lag.View {
 	topic := lag.TopicView{Name: "orders"}
 	for n := range int32(1000) {
-		topic.Partitions = append(topic.Partitions, lag.PartitionView{Number: n, LastStable: lag.Known[lag.Offset](5), Blocker: &lag.Blocker{
-			Verdict: verdict, Producer: lag.Known(lag.Producer{ID: 7, Start: lag.Known[lag.Offset](5)}),
+		topic.Partitions = append(topic.Partitions, lag.PartitionView{Number: n, LastStable: lag.KnownInt[lag.Offset](5), Blocker: &lag.Blocker{
+			Verdict: verdict, Producer: lag.Known(lag.Producer{ID: 7, Start: lag.KnownInt[lag.Offset](5)}),
 		}})
 	}
 	return &lag.View{Ended: at, Topics: []lag.TopicView{topic}}

@@ -81,7 +81,7 @@ func (set runningSet) examine(c *check, p *lag.PartitionView, now time.Time) {
 
 func newRunning(at place, p *lag.PartitionView) *running {
 	alone := *p.Blocker
-	alone.OpenTransactions = lag.Known[lag.Count](1) // those behind it are read once they block the partition
+	alone.OpenTransactions = lag.KnownInt[lag.Count](1) // those behind it are read once they block the partition
 	return &running{place: at, blocker: evidence.Blocked{Partition: at.TopicPartition, Blocker: &alone}, leaderEpoch: p.LeaderEpoch, queued: true}
 }
 

@@ -55,7 +55,7 @@ func TestDoubtRefusesAMarker(t *testing.T) {
 		"a choice":                      {Request{Marker: logread.Abort}, func(*evidence.Open) {}, nil},
 		"a choice after a failed read":  {Request{Marker: logread.Abort}, func(o *evidence.Open) { o.Err = failure }, ErrUnread},
 		"a choice without its proof":    {Request{Marker: logread.Abort, Unreachable: failure}, func(*evidence.Open) {}, ErrProofUnread},
-		"a choice for another offset":   {Request{Marker: logread.Abort, StartOffset: lag.Known[int64](11)}, func(*evidence.Open) {}, ErrOtherStart},
+		"a choice for another offset":   {Request{Marker: logread.Abort, StartOffset: lag.KnownInt[int64](11)}, func(*evidence.Open) {}, ErrOtherStart},
 		"an abort of committed records": {Request{Marker: logread.Abort}, func(o *evidence.Open) { o.Committed = true }, ErrContradiction},
 		"a commit of aborted records":   {Request{Marker: logread.Commit}, func(o *evidence.Open) { o.Aborted = true }, ErrContradiction},
 		"only some records are proven":  {Request{}, func(o *evidence.Open) { o.Committed = true }, ErrPartlyKnown},
@@ -184,7 +184,7 @@ func TestOffsetCommitsAreRewrittenBeforeTheirOutput(t *testing.T) {
 }
 
 func TestOnlyItsOwnVerdictMakesATransactionOwnerless(t *testing.T) {
-	blocker := &lag.Blocker{Verdict: lag.Ownerless, Producer: lag.Known(lag.Producer{ID: 7, Start: lag.Known[lag.Offset](10)})}
+	blocker := &lag.Blocker{Verdict: lag.Ownerless, Producer: lag.Known(lag.Producer{ID: 7, Start: lag.KnownInt[lag.Offset](10)})}
 	view := &lag.View{Topics: []lag.TopicView{{Name: "orders", Partitions: []lag.PartitionView{{Blocker: blocker}}}}}
 	for difference, change := range map[string]func(*Item){
 		"none":      func(*Item) {},

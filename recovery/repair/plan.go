@@ -26,7 +26,7 @@ type Request struct {
 	// Partition selects a single transaction in the only topic: the one that starts at
 	// StartOffset, or else the oldest.
 	Partition   lag.Optional[int32]
-	StartOffset lag.Optional[int64]
+	StartOffset lag.OptionalInt[int64]
 	// Ranges and Since say where to look for a lost marker among transactions that have ended.
 	Ranges []Range
 	Since  time.Time

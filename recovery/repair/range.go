@@ -18,7 +18,7 @@ type Range struct {
 	logread.TopicPartition
 	First int64
 	// Last is inclusive. Without it, the range is the transaction that starts at First.
-	Last lag.Optional[int64]
+	Last lag.OptionalInt[int64]
 }
 
 // rangeSyntax allows 18 digits, so that arithmetic on an offset cannot overflow.
@@ -41,7 +41,7 @@ func ParseRange(text string) (Range, error) {
 	if number(parts[4]) < r.First {
 		return Range{}, errors.New("the last offset must not be below the first")
 	}
-	r.Last = lag.Known(number(parts[4]))
+	r.Last = lag.KnownInt(number(parts[4]))
 	return r, nil
 }
 

@@ -255,7 +255,7 @@ func (i *Item) adopt(view *lag.View) (settled bool) {
 			b := p.Blocker
 			producer, _ := b.Producer.Get()
 			switch {
-			case int64(producer.ID) != i.ProducerID || producer.Start != lag.Known(lag.Offset(i.StartOffset)):
+			case int64(producer.ID) != i.ProducerID || producer.Start != lag.KnownInt(lag.Offset(i.StartOffset)):
 			case b.Verdict == lag.Ownerless:
 				i.Verdict, i.Reason = b.Verdict, ""
 			case b.Verdict == lag.Unknown && i.Verdict == lag.Unknown:

@@ -24,7 +24,7 @@ var ErrMemory = errors.New("not enough memory to produce the records again")
 // memoryBudget limits the records that a run indexes. A nil budget has no limit.
 type memoryBudget struct{ limit, records, keys int64 }
 
-func newMemoryBudget(memory lag.Optional[int64]) *memoryBudget {
+func newMemoryBudget(memory lag.OptionalInt[int64]) *memoryBudget {
 	limit, limited := memory.Get()
 	if !limited {
 		return nil

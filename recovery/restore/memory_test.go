@@ -19,9 +19,9 @@ func TestTheBudgetCoversTheSizeOfARecord(t *testing.T) {
 
 func TestLoadingStopsAtTheMemoryLimit(t *testing.T) {
 	const count = auditWindow + 1000
-	enough := lag.Known[int64](baseBytes + count*recordBytes)
+	enough := lag.KnownInt[int64](baseBytes + count*recordBytes)
 	for name, c := range map[string]struct {
-		memory    lag.Optional[int64]
+		memory    lag.OptionalInt[int64]
 		records   int64
 		compacted bool
 		want      error
@@ -30,7 +30,7 @@ func TestLoadingStopsAtTheMemoryLimit(t *testing.T) {
 		"at the limit":                    {memory: enough, records: count},
 		"above the limit":                 {memory: enough, records: count + 1, want: ErrMemory},
 		"keys count too":                  {memory: enough, records: count, compacted: true, want: ErrMemory},
-		"few records in a full container": {memory: lag.Known[int64](0), records: 100},
+		"few records in a full container": {memory: lag.KnownInt[int64](0), records: 100},
 	} {
 		d := &destination{memory: newMemoryBudget(c.memory), keys: make(map[fingerprint]int32), config: logread.TopicConfig{Compacted: c.compacted}}
 		s := &saved{Item: &Item{}, backup: &backup.Transaction{Records: func(yield func(backup.Record, error) bool) {

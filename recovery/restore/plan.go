@@ -23,8 +23,8 @@ type Request struct {
 	// offsets are inclusive.
 	SourceTopic     string
 	SourcePartition lag.Optional[int32]
-	ProducerID      lag.Optional[int64]
-	From, To        lag.Optional[int64]
+	ProducerID      lag.OptionalInt[int64]
+	From, To        lag.OptionalInt[int64]
 	// Kept is proof from earlier, or nil. It decides on records that were saved as unknown.
 	Kept *proof.Set
 	// Include lists the reasons to override.

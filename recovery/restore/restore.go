@@ -22,7 +22,7 @@ type Restorer struct {
 	// Writer sends the requests of a producer.
 	Writer produce.Client
 	// Memory is the number of bytes that the process may use, if it is limited.
-	Memory lag.Optional[int64]
+	Memory lag.OptionalInt[int64]
 }
 
 // Plan compares a backup with the cluster. It writes nothing.

@@ -100,7 +100,7 @@ func TestStorageCollectorsOnKafka(t *testing.T) {
 		dir := storage.LogDirs[i]
 		segment, err := os.Stat(filepath.Join(dir.Path, "t-0", "00000000000000000000.log"))
 		k.must(err)
-		if records := 1 + segment.Size()/600_000; int64(r.LogEnd) != records || r.Lag != lag.Known(lag.Count(30-records)) || (records < 30) != (r.Broker == follower) {
+		if records := 1 + segment.Size()/600_000; int64(r.LogEnd) != records || r.Lag != lag.KnownInt(lag.Count(30-records)) || (records < 30) != (r.Broker == follower) {
 			t.Errorf("replica %+v has %d records on disk", r, records)
 		}
 		if usable, _ := dir.UsableBytes.Get(); dir.TopicBytes["t"] != segment.Size() || dir.Bytes != segment.Size() || usable <= 0 {

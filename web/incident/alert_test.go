@@ -125,7 +125,7 @@ func TestAStallKeepsEachOfItsAlerts(t *testing.T) {
 	h.see(view(2, lag.OngoingTransaction), deadline, blocked)
 	h.see(view(3, lag.OngoingTransaction), blocked)
 	learned := view(4, "")
-	learned.Topics[0].Partitions[0].UsualTransaction = lag.Known(3 * time.Minute)
+	learned.Topics[0].Partitions[0].UsualTransaction = lag.KnownInt(3 * time.Minute)
 	h.see(learned)
 	want := "0-4 before_deadline: LSOStalled(orders 0-2) TransactionNearTimeout(orders 0-3) GroupBlockedByTransaction(orders 0-4)"
 	if got := h.told(); got != want || h.List()[0].Alert != deadline.Name {

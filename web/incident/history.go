@@ -176,7 +176,7 @@ func (before *hold) continues(now *hold, p *lag.PartitionView) *Incident {
 		return nil
 	}
 	sameLog := now.cluster == before.cluster && now.topic == before.topic && now.lso >= before.lso
-	deleted := p.LogStart == lag.Known(now.lso)
+	deleted := p.LogStart == lag.KnownInt(now.lso)
 	if sameLog && p.Below && (now.lso == before.lso || deleted) {
 		return before.Incident
 	}

@@ -17,9 +17,9 @@ func view(minutes time.Duration, verdict lag.Verdict) *lag.View {
 	age := minutes * time.Minute
 	v := &lag.View{Ended: start.Add(age), Period: time.Minute, Cluster: lag.Known(lag.Cluster{ID: "a"}), Topics: []lag.TopicView{{Name: "orders"}}}
 	for n := range int32(2) {
-		p := lag.PartitionView{Number: n, LogStart: lag.Known[lag.Offset](0), LastStable: lag.Known[lag.Offset](9), Application: "sink"}
+		p := lag.PartitionView{Number: n, LogStart: lag.KnownInt[lag.Offset](0), LastStable: lag.KnownInt[lag.Offset](9), Application: "sink"}
 		if verdict != "" {
-			p.Below, p.StalledFor, p.LastStable = true, age, lag.Known[lag.Offset](5)
+			p.Below, p.StalledFor, p.LastStable = true, age, lag.KnownInt[lag.Offset](5)
 			p.Blocker = &lag.Blocker{Verdict: verdict, TransactionalID: "sink-0-7", Age: age, Groups: []string{"billing"}, Deadline: lag.Known(start.Add(15 * time.Minute))}
 		}
 		v.Topics[0].Partitions = append(v.Topics[0].Partitions, p)
@@ -34,7 +34,7 @@ func (h *History) observe(v *lag.View) []Incident {
 
 func TestEndings(t *testing.T) {
 	logged := view(16, "")
-	logged.TransactionLog = &lag.TransactionLog{Ended: []lag.EndedTransaction{{ID: "sink-0-7", Result: lag.TimedOut, Duration: lag.Known(15 * time.Minute)}}}
+	logged.TransactionLog = &lag.TransactionLog{Ended: []lag.EndedTransaction{{ID: "sink-0-7", Result: lag.TimedOut, Duration: lag.KnownInt(15 * time.Minute)}}}
 	for want, views := range map[Ending][2]*lag.View{
 		BeforeDeadline: {view(3, lag.OngoingTransaction), view(4, "")},
 		AtDeadline:     {view(15, lag.OngoingTransaction), view(16, "")},
@@ -62,7 +62,7 @@ func TestCheckpointsAreNoIncidents(t *testing.T) {
 	h.observe(view(4, ""))
 	learned := view(4, lag.OngoingTransaction)
 	for n := range learned.Topics[0].Partitions {
-		learned.Topics[0].Partitions[n].UsualTransaction = lag.Known(3 * time.Minute)
+		learned.Topics[0].Partitions[n].UsualTransaction = lag.KnownInt(3 * time.Minute)
 	}
 	h.observe(learned)
 	if len(h.List()) > 0 {
@@ -90,11 +90,11 @@ func TestRepairNeedsEvidence(t *testing.T) {
 	}{
 		"a new tracker after a reload": {view(4, lag.Unknown), func(_ *lag.View, p *lag.PartitionView) { p.StalledFor, p.Blocker = 0, nil }, ""},
 		"retention inside the transaction": {view(4, lag.Hanging), func(_ *lag.View, p *lag.PartitionView) {
-			p.LogStart, p.LastStable = lag.Known[lag.Offset](7), lag.Known[lag.Offset](7)
+			p.LogStart, p.LastStable = lag.KnownInt[lag.Offset](7), lag.KnownInt[lag.Offset](7)
 		}, ""},
 		"retention deletes everything": {view(4, ""), func(_ *lag.View, p *lag.PartitionView) { p.LogStart = p.LastStable }, Unknown},
 		"a re-created topic":           {view(4, ""), func(v *lag.View, _ *lag.PartitionView) { v.Topics[0].ID[0] = 1 }, Unknown},
-		"a truncated log":              {view(4, ""), func(_ *lag.View, p *lag.PartitionView) { p.LastStable = lag.Known[lag.Offset](3) }, Unknown},
+		"a truncated log":              {view(4, ""), func(_ *lag.View, p *lag.PartitionView) { p.LastStable = lag.KnownInt[lag.Offset](3) }, Unknown},
 		"another cluster":              {view(4, ""), func(v *lag.View, _ *lag.PartitionView) { v.Cluster = lag.Known(lag.Cluster{ID: "b"}) }, Unknown},
 	} {
 		var h History

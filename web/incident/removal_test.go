@@ -16,7 +16,7 @@ func TestRemovedOffsetsOutlastTheirCondition(t *testing.T) {
 	for minute := range time.Duration(120) {
 		v := view(minute, "")
 		if minute == 0 {
-			row := lag.GroupPartitionView{Partition: 1, Committed: lag.Known[lag.Offset](7), HWMLag: lag.Known[lag.Count](2), State: lag.StateConsuming}
+			row := lag.GroupPartitionView{Partition: 1, Committed: lag.KnownInt[lag.Offset](7), HWMLag: lag.KnownInt[lag.Count](2), State: lag.StateConsuming}
 			v.Groups = []lag.GroupView{{Name: "billing", Duty: lag.DutyExpected, Topics: []lag.GroupTopicView{{Topic: "orders", Partitions: []lag.GroupPartitionView{row}}}}}
 		}
 		changes += len(h.Observe(j.Next(v), time.Minute).Incidents)

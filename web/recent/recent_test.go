@@ -12,7 +12,7 @@ func TestHistoryIsBoundedAndKeepsGaps(t *testing.T) {
 	observe := func(sweep int, present bool) {
 		view := &lag.View{Ended: time.Unix(int64(10*sweep), 0), Period: 10 * time.Second}
 		if present {
-			view.Groups = []lag.GroupView{{Name: "billing", Topics: []lag.GroupTopicView{{Topic: "orders", LSOLag: lag.Known[lag.Count](0), HWMLag: lag.Known(lag.Count(sweep))}}}}
+			view.Groups = []lag.GroupView{{Name: "billing", Topics: []lag.GroupTopicView{{Topic: "orders", LSOLag: lag.KnownInt[lag.Count](0), HWMLag: lag.KnownInt(lag.Count(sweep))}}}}
 		}
 		h.Observe(view)
 	}

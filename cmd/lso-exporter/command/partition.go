@@ -36,10 +36,10 @@ func partitionFlag(command *kingpin.CmdClause, flag, help string, value *lag.Opt
 }
 
 // int64Flag adds a flag for an optional offset or producer ID.
-func int64Flag(command *kingpin.CmdClause, flag, placeholder, help string, value *lag.Optional[int64]) {
+func int64Flag(command *kingpin.CmdClause, flag, placeholder, help string, value *lag.OptionalInt[int64]) {
 	command.Flag(flag, help).PlaceHolder(placeholder).SetValue(cli.Checked{Flag: flag, Parse: func(text string) error {
 		n, err := parseNonNegative(text)
-		*value = lag.Known(n)
+		*value = lag.KnownInt(n)
 		return err
 	}})
 }
@@ -52,7 +52,7 @@ func parseNonNegative(text string) (int64, error) {
 	return n, nil
 }
 
-func checkRange(from, to lag.Optional[int64]) error {
+func checkRange(from, to lag.OptionalInt[int64]) error {
 	first, _ := from.Get()
 	if last, given := to.Get(); given && last < first {
 		return cli.Usage(fmt.Errorf("invalid range: --to %d must not be below --from %d", last, first))
@@ -103,7 +103,7 @@ func openRestorer(p *cli.Process, c config.Config) (restore.Restorer, func(), er
 	restorer := restore.Restorer{Source: source, Writer: produce.Over(writer)}
 	if c.Pod != nil {
 		if free, limited := garbage.ShareContainer(); limited {
-			restorer.Memory = lag.Known(free)
+			restorer.Memory = lag.KnownInt(free)
 		}
 	}
 	return restorer, func() { closeWriter(); closeSource() }, nil

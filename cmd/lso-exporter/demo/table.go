@@ -165,21 +165,21 @@ func groupState(g lag.GroupView) string {
 }
 
 // age formats a time lag, in whole seconds.
-func age(d lag.Optional[time.Duration]) string {
+func age(d lag.OptionalInt[time.Duration]) string {
 	if v, ok := d.Get(); ok {
 		return v.Round(time.Second).String()
 	}
 	return ""
 }
 
-func offset(o lag.Optional[lag.Offset]) string {
+func offset(o lag.OptionalInt[lag.Offset]) string {
 	if v, ok := o.Get(); ok {
 		return fmt.Sprint(int64(v))
 	}
 	return ""
 }
 
-func count(c lag.Optional[lag.Count]) string {
+func count(c lag.OptionalInt[lag.Count]) string {
 	if v, ok := c.Get(); ok {
 		return fmt.Sprint(int64(v))
 	}

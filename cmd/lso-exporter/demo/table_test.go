@@ -19,17 +19,17 @@ func pinned(stalled time.Duration, hwm lag.Offset) *lag.View {
 			{Name: "orders", Partitions: []lag.PartitionView{
 				{
 					Number: 0, Leader: 1, Below: true, StalledFor: stalled,
-					LogStart: lag.Known[lag.Offset](0), LastStable: lag.Known[lag.Offset](7),
-					HighWatermark: lag.Known(hwm), LogEnd: lag.Known(hwm),
+					LogStart: lag.KnownInt[lag.Offset](0), LastStable: lag.KnownInt[lag.Offset](7),
+					HighWatermark: lag.KnownInt(hwm), LogEnd: lag.KnownInt(hwm),
 				},
 				{Number: 1, Leader: lag.NoBroker},
 			}},
 		},
 		Groups: []lag.GroupView{{
-			Name: "billing", State: "Stable", Members: lag.Known(1),
+			Name: "billing", State: "Stable", Members: lag.KnownInt(1),
 			Topics: []lag.GroupTopicView{{
-				Topic: "orders", LSOLag: lag.Known[lag.Count](0), HWMLag: lag.Known(lag.Count(hwm - 7)),
-				HWMLagFor: lag.Known(11600 * time.Millisecond), State: lag.StateBlocked,
+				Topic: "orders", LSOLag: lag.KnownInt[lag.Count](0), HWMLag: lag.KnownInt(lag.Count(hwm - 7)),
+				HWMLagFor: lag.KnownInt(11600 * time.Millisecond), State: lag.StateBlocked,
 			}},
 		}},
 	}
@@ -85,8 +85,8 @@ func crowded() *lag.View {
 	healthy := lag.TopicView{Name: "payments"}
 	for i := range int32(30) {
 		healthy.Partitions = append(healthy.Partitions, lag.PartitionView{
-			Number: i, Leader: 1, LogStart: lag.Known[lag.Offset](0), LastStable: lag.Known[lag.Offset](1234567),
-			HighWatermark: lag.Known[lag.Offset](1234567), LogEnd: lag.Known[lag.Offset](1234567),
+			Number: i, Leader: 1, LogStart: lag.KnownInt[lag.Offset](0), LastStable: lag.KnownInt[lag.Offset](1234567),
+			HighWatermark: lag.KnownInt[lag.Offset](1234567), LogEnd: lag.KnownInt[lag.Offset](1234567),
 		})
 	}
 	v.Topics = append(v.Topics, healthy)
@@ -159,7 +159,7 @@ func TestTableInAPipePrintsIncidents(t *testing.T) {
 		return v
 	}
 	unreplicated := pinned(0, 9)
-	unreplicated.Topics[1].Partitions[0].LogEnd = lag.Known[lag.Offset](10)
+	unreplicated.Topics[1].Partitions[0].LogEnd = lag.KnownInt[lag.Offset](10)
 	held := pinned(6*time.Second, 10)
 	held.Topics[1].Partitions[0].Blocker = &lag.Blocker{
 		Verdict: lag.Hanging, Reason: lag.ReasonNone, TransactionalID: "import", Age: 6 * time.Second,

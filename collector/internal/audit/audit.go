@@ -100,7 +100,7 @@ func readBroker(ctx context.Context, c broker.Caller, id int32) lag.AuditedBroke
 	for _, config := range described.Configs {
 		switch config.Key {
 		case maxTimeoutProperty:
-			b.MaxTransactionTimeout = parsed(time.ParseDuration(config.MaybeValue() + "ms"))
+			b.MaxTransactionTimeout = parsedInt(time.ParseDuration(config.MaybeValue() + "ms"))
 		case verificationProperty:
 			b.Verification = parsed(strconv.ParseBool(config.MaybeValue()))
 		}
@@ -114,6 +114,14 @@ func parsed[T any](value T, err error) lag.Optional[T] {
 		return lag.Optional[T]{}
 	}
 	return lag.Known(value)
+}
+
+// parsedInt is parsed for a number or a duration.
+func parsedInt[T lag.Int](value T, err error) (unknown lag.OptionalInt[T]) {
+	if err != nil {
+		return unknown
+	}
+	return lag.KnownInt(value)
 }
 
 func readFeatures(ctx context.Context, c broker.Caller) (unknown lag.Optional[map[string]int16], gap lag.Gap) {
@@ -151,7 +159,7 @@ func readTopicConfigs(ctx context.Context, c broker.Caller, topics []lag.Audited
 				continue
 			}
 			delete(unread, t.Name)
-			t.MinInSync = parsed(strconv.Atoi(kafka.Config(resource, minInSyncProperty)))
+			t.MinInSync = parsedInt(strconv.Atoi(kafka.Config(resource, minInSyncProperty)))
 			t.Unclean = parsed(strconv.ParseBool(kafka.Config(resource, uncleanProperty)))
 			if t.Name == kafka.TransactionStateTopic {
 				t.Compaction = compactionOf(resource)

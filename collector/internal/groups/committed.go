@@ -86,7 +86,7 @@ func (s *session) commitsOf(g kmsg.OffsetFetchResponseGroup) []lag.TopicCommits 
 				s.caller.Report(partitionError(g.Group, name, lag.APIOffsetFetch, p.ErrorCode))
 				commits = append(commits, lag.Commit{Partition: p.Partition})
 			} else if p.Offset >= 0 {
-				commits = append(commits, lag.Commit{Partition: p.Partition, Offset: lag.Known(lag.Offset(p.Offset))})
+				commits = append(commits, lag.Commit{Partition: p.Partition, Offset: lag.KnownInt(lag.Offset(p.Offset))})
 			}
 		}
 		if len(commits) > 0 {

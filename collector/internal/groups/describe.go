@@ -51,7 +51,7 @@ func describeType[R kmsg.Response](ctx context.Context, s *session, budgeted boo
 }
 
 func (e *entry) setDescription(state string, members int) {
-	e.State, e.Members, e.MemberList = state, lag.Known(members), make([]lag.Member, members)
+	e.State, e.Members, e.MemberList = state, lag.KnownInt(members), make([]lag.Member, members)
 }
 
 func (s *session) applyClassic(resp *kmsg.DescribeGroupsResponse, _ broker.Origin) {

@@ -65,11 +65,11 @@ func String(s *string) string {
 }
 
 // NonNegative converts a protocol value for which -1 means unknown.
-func NonNegative[T ~int64](value int64) lag.Optional[T] {
+func NonNegative[T ~int64](value int64) lag.OptionalInt[T] {
 	if value < 0 {
-		return lag.Optional[T]{}
+		return lag.OptionalInt[T]{}
 	}
-	return lag.Known(T(value))
+	return lag.KnownInt(T(value))
 }
 
 // Time converts a timestamp in milliseconds. It returns the zero time for -1.

@@ -59,8 +59,8 @@ func endingOf(result *kmsg.FetchResponseTopicPartition, want lag.WantedEnding) *
 	}
 	ending, read := &lag.Ending{}, false
 	for _, aborted := range result.AbortedTransactions {
-		if want.Held == lag.Known(lag.Offset(aborted.FirstOffset)) {
-			ending.Aborted = lag.Known(lag.ProducerID(aborted.ProducerID))
+		if want.Held == lag.KnownInt(lag.Offset(aborted.FirstOffset)) {
+			ending.Aborted = lag.KnownInt(lag.ProducerID(aborted.ProducerID))
 		}
 	}
 	for b, err := range batchesOf(result, want.From) {
@@ -70,7 +70,7 @@ func endingOf(result *kmsg.FetchResponseTopicPartition, want lag.WantedEnding) *
 		read = true
 		switch producer := lag.ProducerID(b.ProducerID); {
 		case b.Control():
-			if b.NumRecords > 0 && ending.Aborted == lag.Known(producer) && !ending.Marked.IsKnown() {
+			if b.NumRecords > 0 && ending.Aborted == lag.KnownInt(producer) && !ending.Marked.IsKnown() {
 				ending.Marked = lag.Known(time.UnixMilli(b.MaxTimestamp))
 			}
 		case b.committed() && b.Transactional() && !slices.Contains(ending.Committers, producer):

@@ -61,24 +61,24 @@ func (t *retention) apply(resource kmsg.DescribeConfigsResponseResource, now tim
 		var finite bool
 		t.CompactionLag, finite = limit(ms).Get()
 		if !finite {
-			t.Tombstones = lag.Optional[time.Duration]{}
+			t.Tombstones = lag.OptionalInt[time.Duration]{}
 		}
 	}
 	if bytes, err := strconv.ParseInt(kafka.Config(resource, bytesProperty), 10, 64); err == nil && bytes >= 0 {
-		t.Bytes = lag.Known(bytes)
+		t.Bytes = lag.KnownInt(bytes)
 	}
 }
 
 // limit converts a property in milliseconds. -1 and Long.MAX_VALUE both mean "forever".
-func limit(ms int64) (none lag.Optional[time.Duration]) {
+func limit(ms int64) (none lag.OptionalInt[time.Duration]) {
 	if ms < 0 || ms >= math.MaxInt64/int64(4*time.Millisecond) {
 		return none
 	}
-	return lag.Known(time.Duration(ms) * time.Millisecond)
+	return lag.KnownInt(time.Duration(ms) * time.Millisecond)
 }
 
 // offsetRetention returns a broker's offsets.retention.minutes.
-func offsetRetention(resource kmsg.DescribeConfigsResponseResource) (unknown lag.Optional[time.Duration]) {
+func offsetRetention(resource kmsg.DescribeConfigsResponseResource) (unknown lag.OptionalInt[time.Duration]) {
 	minutes, err := strconv.ParseInt(kafka.Config(resource, offsetsProperty), 10, 32)
 	if err != nil {
 		return unknown

@@ -42,7 +42,7 @@ type Reader struct {
 	retention map[string]*retention // of the topics on which a group is behind
 	searches  []search              // of the last sweep, whose memory the next one reuses
 
-	offsets     lag.Optional[time.Duration] // offsets.retention.minutes
+	offsets     lag.OptionalInt[time.Duration] // offsets.retention.minutes
 	offsetsSent time.Time
 }
 

@@ -79,7 +79,7 @@ func applyTimestamps(c broker.Caller, topo *topology.Topology, leader int32, res
 		default:
 			d := lag.Dating{Asked: sent}
 			if result.Offset >= 0 {
-				d.Offset, d.Dated = lag.Known(lag.Offset(result.Offset)), time.UnixMilli(result.Timestamp)
+				d.Offset, d.Dated = lag.KnownInt(lag.Offset(result.Offset)), time.UnixMilli(result.Timestamp)
 			}
 			found(i, d)
 			delete(open, i)

@@ -35,7 +35,7 @@ func Read(ctx context.Context, c broker.Caller, topo *topology.Topology, owned f
 		p := &topo.Partitions[key.index]
 		r := lag.Replica{Topic: topo.TopicAt(key.index).Name, Partition: p.Number, Broker: lag.BrokerID(key.broker), LogEnd: ends[key]}
 		if end, ok := ends[replica{key.index, int32(p.Leader)}]; ok {
-			r.Lag = lag.Known(lag.Count(max(end-r.LogEnd, 0)))
+			r.Lag = lag.KnownInt(lag.Count(max(end-r.LogEnd, 0)))
 		}
 		replicas = append(replicas, r)
 	}

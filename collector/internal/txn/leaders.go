@@ -120,7 +120,7 @@ func (l leaders) applyProducers(leader int32, topic string, result kmsg.Describe
 		p.Lookup.ProducersFailed = leaderReason(l.caller.ReportCode(lag.TopicResource(topic), lag.APIDescribeProducers, result.ErrorCode))
 		return
 	}
-	stall.rows = lag.Known(len(result.ActiveProducers))
+	stall.rows = lag.KnownInt(len(result.ActiveProducers))
 	p.Lookup.ProducersFailed, p.Lookup.Producers = lag.ReasonNone, producersOf(result.ActiveProducers, true)
 	// Redpanda truncates start offsets to 32 bits and omits those below the local log.
 	p.Lookup.StartsUnreliable = l.topo.IsRedpanda()

@@ -21,7 +21,7 @@ const (
 )
 
 type scanPeriod struct {
-	period lag.Optional[time.Duration]
+	period lag.OptionalInt[time.Duration]
 	read   time.Time
 }
 
@@ -45,7 +45,7 @@ func (s scanPeriods) fill(ctx context.Context, c broker.Caller, found []lag.Tran
 		s[from.Broker] = scanPeriod{read: now}
 		for _, resource := range resp.Resources {
 			if ms, err := strconv.Atoi(kafka.Config(resource, scanPeriodProperty)); err == nil && ms > 0 {
-				s[from.Broker] = scanPeriod{lag.Known(time.Duration(ms) * time.Millisecond), now}
+				s[from.Broker] = scanPeriod{lag.KnownInt(time.Duration(ms) * time.Millisecond), now}
 			}
 		}
 	})

@@ -20,7 +20,7 @@ type stall struct {
 	topic     lag.TopicID
 	kept      int               // the last update in which it was stalled or unread
 	lookedUp  bool              // since its LSO last moved
-	rows      lag.Optional[int] // producers in the last DescribeProducers response
+	rows      lag.OptionalInt[int] // producers in the last DescribeProducers response
 	described int               // the round of that response
 
 	// holder is the producer whose transaction starts at heldAt, or nil. A leader never changes

@@ -55,7 +55,7 @@ func lastStable(view *lag.View, topic string, partition int32) string {
 	return "unknown"
 }
 
-func show[T any](o lag.Optional[T]) string {
+func show[T lag.Int](o lag.OptionalInt[T]) string {
 	if value, known := o.Get(); known {
 		return fmt.Sprint(value)
 	}

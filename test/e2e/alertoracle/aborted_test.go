@@ -55,7 +55,7 @@ func searchAbortedRecords(t *testing.T, fetchAfter time.Duration, settings ...st
 	// A sweep has its usual Fetch, one for the end of each partition, and 64 MiB in responses of 4 MiB.
 	const mostFetches = 1 + partitions + 16
 	var reports reporter
-	var backlog lag.Optional[lag.Count]
+	var backlog lag.OptionalInt[lag.Count]
 	fetches := make(map[time.Duration]int)
 	(&story{length: 12 * minute, settings: settings, setup: func(w *world) {
 		trips := w.topic("trips", partitions).fed(w.trickle(aborted-minute, never, never))

@@ -144,7 +144,7 @@ var unassignedStories = []*story{{
 				return
 			}
 			g, alerts := &p.View().Groups[0], p.Last().Alerts.All
-			if backlog := forecast.Backlog(p.View(), g, &g.Topics[1]); backlog != lag.Known[lag.Count](0) {
+			if backlog := forecast.Backlog(p.View(), g, &g.Topics[1]); backlog != lag.KnownInt[lag.Count](0) {
 				w.t.Errorf("the backlog is %v", backlog)
 			}
 			if len(alerts) != 1 || !strings.Contains(alerts[0].Detail, "listener may have died, or the group's subscription may have changed") {

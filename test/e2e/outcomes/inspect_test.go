@@ -92,7 +92,7 @@ func TestInspectCountsCompactedOffsets(t *testing.T) {
 		w.write(target)
 		w.commit()
 	}
-	listing, err := inspect.Read(t.Context(), w.partition(stateTopic), inspect.Query{From: lag.Known[int64](0), MaxBatches: 100, Records: true})
+	listing, err := inspect.Read(t.Context(), w.partition(stateTopic), inspect.Query{From: lag.KnownInt[int64](0), MaxBatches: 100, Records: true})
 	w.must(err)
 	var left int64
 	for _, b := range listing.Batches {

@@ -92,7 +92,7 @@ func TestInspectSurvivesRetention(t *testing.T) {
 	p := w.partition(target)
 	w.send(w.leader(target), &kmsg.DeleteRecordsRequest{Version: 1, TimeoutMillis: 10_000, Topics: []kmsg.DeleteRecordsRequestTopic{
 		{Topic: target, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: 3}}}}})
-	l, err := inspect.Read(t.Context(), p, inspect.Query{From: lag.Known[int64](0), MaxBatches: 10})
+	l, err := inspect.Read(t.Context(), p, inspect.Query{From: lag.KnownInt[int64](0), MaxBatches: 10})
 	if err != nil || len(l.Batches) != 1 || l.LogStart != 3 || l.From != 3 || l.Summary.Compacted != 0 {
 		t.Errorf("%+v, %v", l, err)
 	}
@@ -104,12 +104,12 @@ func TestInspectFoldsAndFilters(t *testing.T) {
 	w.plain(150, 1)
 	w.commit()
 	w.plain(1, 1)
-	folded, err := inspect.Read(t.Context(), w.partition(target), inspect.Query{From: lag.Known[int64](0), MaxBatches: 4, Fold: true})
+	folded, err := inspect.Read(t.Context(), w.partition(target), inspect.Query{From: lag.KnownInt[int64](0), MaxBatches: 4, Fold: true})
 	w.must(err)
 	if text := strings.Join(strings.Fields(folded.Text()), " "); folded.Truncated || !strings.Contains(text, " 1-150 150 batches 150 ") || folded.Summary.Readable != 152 {
 		t.Error(folded.Text())
 	}
-	own, err := inspect.Read(t.Context(), w.partition(target), inspect.Query{MaxBatches: 4, Producer: lag.Known(w.ID)})
+	own, err := inspect.Read(t.Context(), w.partition(target), inspect.Query{MaxBatches: 4, Producer: lag.KnownInt(w.ID)})
 	w.must(err)
 	if s := own.Summary; own.Truncated || len(own.Batches) != 2 || own.Batches[0].Status != inspect.Committed || s.Filtered != 151 || s.Compacted != 0 {
 		t.Error(own.Text())

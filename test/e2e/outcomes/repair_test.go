@@ -168,7 +168,7 @@ func TestRepairRefusals(t *testing.T) {
 		"merged":               {func(w *world) { w.hang(w.commit); w.hang(w.abort) }, repair.Request{Marker: logread.Commit}, repair.ErrMerged},
 		"abort of committed":   {committed, repair.Request{Marker: logread.Abort}, repair.ErrContradiction},
 		"commit of aborted":    {func(w *world) { w.hang(w.abort) }, repair.Request{Marker: logread.Commit}, repair.ErrContradiction},
-		"other start offset":   {committed, repair.Request{StartOffset: lag.Known[int64](7)}, repair.ErrOtherStart},
+		"other start offset":   {committed, repair.Request{StartOffset: lag.KnownInt[int64](7)}, repair.ErrOtherStart},
 		"unknown":              {unknown, repair.Request{}, repair.ErrOutcomeACL},
 		"unknown, chosen":      {unknown, repair.Request{Marker: logread.Commit}, nil},
 		"version 1":            {version1, repair.Request{}, repair.ErrNotFenced},
