@@ -7,25 +7,25 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Kind is a group's state on a topic (docs/concepts/group-states.md), or a remark that refines
-// it.
+// Kind is the name of a group's state on a topic (docs/concepts/group-states.md), or a remark that
+// refines the state.
 type Kind string
 
 // The kinds, worst first. The kinds before KindUndetermined make a report HeldBack, and
 // KindUndetermined makes a report Unknown. KindUnassigned does either if its topic has a condition on a stop.
 const (
-	KindAhead        = Kind(lag.StateAhead)
-	KindLost         = Kind(lag.StateLost)
-	KindBlocked      = Kind(lag.StateBlocked)
+	KindAhead        = Kind("ahead")
+	KindLost         = Kind("lost")
+	KindBlocked      = Kind("blocked")
 	KindPending      = Kind("pending_offset_commit") // an offset commit is in an open transaction
-	KindStopped      = Kind(lag.StateStopped)
-	KindUndetermined = Kind(lag.StateUndetermined)
+	KindStopped      = Kind("stopped")
+	KindUndetermined = Kind("undetermined")
 	KindSlow         = Kind("slow")       // consuming, and far behind
 	KindUnassigned   = Kind("unassigned") // no longer assigned to a member
-	KindInactive     = Kind(lag.StateInactive)
+	KindInactive     = Kind("inactive")
 	KindEndMarkers   = Kind("end_markers") // caught up; the lag is only markers or aborted records
-	KindConsuming    = Kind(lag.StateConsuming)
-	KindCaughtUp     = Kind(lag.StateCaughtUp)
+	KindConsuming    = Kind("consuming")
+	KindCaughtUp     = Kind("caught_up")
 	KindShare        = Kind("share") // a share group, which has no committed offsets
 )
 
@@ -42,7 +42,7 @@ func (k Kind) healthy() bool { return k == KindConsuming || k == KindCaughtUp }
 
 // kindOf returns a row's state, or a remark that refines it; empty if unknown.
 func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView) Kind {
-	if row.State == "" || p == nil {
+	if row.State == lag.StateUnknown || p == nil {
 		return ""
 	}
 	behind, _ := row.LSOLag.Get()
@@ -51,7 +51,7 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 	case t.Left && row.HasUnread, t.Left && state == lag.StateInactive:
 		return KindUnassigned
 	case state == lag.StateAhead, state == lag.StateLost, state == lag.StateBlocked:
-	case beyond(row, p), Kind(state).healthy() && history.MayHaveLost(row):
+	case beyond(row, p), Kind(state.String()).healthy() && history.MayHaveLost(row):
 		return KindUndetermined // the classifier has yet to confirm the state
 	case state == lag.StateStopped && row.WaitingFor < r.StillAfter:
 		// Only a tracker with a shorter StillAfter than the report's gets here.
@@ -66,7 +66,7 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 	case state == lag.StateCaughtUp && behind > 0 && !lagHasOtherCause:
 		return KindEndMarkers
 	}
-	return Kind(row.State)
+	return Kind(row.State.String())
 }
 
 // isSlow reports whether a group's next record is older than its usual delay explains.

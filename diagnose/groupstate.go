@@ -23,7 +23,7 @@ func (r *Report) GroupState(group, topic string, worst lag.GroupState, catchingU
 	case worst == lag.StateStopped && catchingUp && !slices.ContainsFunc(r.Alerts, pages):
 		return lag.StateUndetermined, "partly stopped, catching up"
 	case worst != lag.StateStopped && slices.ContainsFunc(r.Groups, counted):
-		return worst, string(worst) + ", stopped"
+		return worst, worst.String() + ", stopped"
 	}
-	return worst, string(worst)
+	return worst, worst.String()
 }

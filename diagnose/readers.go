@@ -147,7 +147,7 @@ func (r *reporter) blockedBeforeFirstCommit(t *lag.GroupTopicView, p *lag.Partit
 	here := func(row lag.GroupPartitionView) bool { return row.Partition == p.Number }
 	if i := slices.IndexFunc(t.Uncommitted, here); i >= 0 {
 		row := &t.Uncommitted[i]
-		return row.Owner != nil && row.State != "" && !row.HasUnread
+		return row.Owner != nil && row.State != lag.StateUnknown && !row.HasUnread
 	}
 	heldFromStart := p.LastStable == p.LogStart
 	return heldFromStart && !slices.ContainsFunc(t.Partitions, here)

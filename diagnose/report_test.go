@@ -426,7 +426,7 @@ func TestEveryValueHasAMessage(t *testing.T) {
 		}
 	}
 	for _, state := range lag.GroupStates() {
-		if !slices.Contains(Kinds(), Kind(state)) {
+		if !slices.Contains(Kinds(), Kind(state.String())) {
 			t.Errorf("no kind for the group state %s", state)
 		}
 	}
@@ -679,7 +679,7 @@ func TestReportsAgreeWithTheClassifier(t *testing.T) {
 		for _, unending := range []bool{false, true} {
 			r := stood(func(v *lag.View) { group(v, "billing", "orders", 3, 10586, state) }).
 				about(func(o *Options) { o.Groups, o.Unending = []string{"billing"}, unending }).watch().Report()
-			if len(r.Groups) != 1 || r.Groups[0].Kind != Kind(state) {
+			if len(r.Groups) != 1 || r.Groups[0].Kind != Kind(state.String()) {
 				t.Errorf("%s, unending %t: %+v", state, unending, r.Groups)
 			}
 		}

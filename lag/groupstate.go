@@ -1,7 +1,5 @@
 package lag
 
-import "slices"
-
 // stateInputs holds the inputs of a group's state on one partition.
 type stateInputs struct {
 	committed                           Offset
@@ -126,26 +124,25 @@ func (s *stateInputs) state() GroupState {
 }
 
 // firstState returns the state of a topic: the first of its partitions' states, and
-// inactive only if all are. It is empty if a partition is unknown and no other
+// inactive only if all are. It is unknown if a partition is unknown and no other
 // shows a problem.
 func firstState(rows []GroupPartitionView) GroupState {
-	first, unknown, inactive := len(groupStateOrder), false, false
+	first, unknown, inactive := StateUnknown, false, false
 	for i := range rows {
-		switch at := slices.Index(groupStateOrder, rows[i].State); {
-		case at < 0:
+		switch state := rows[i].State; {
+		case state == StateUnknown:
 			unknown = true
-		case rows[i].State == StateInactive:
+		case state == StateInactive:
 			inactive = true
-		case at < first:
-			first = at
+		case first == StateUnknown || state < first:
+			first = state
 		}
 	}
-	if inactive && first == len(groupStateOrder) && !unknown {
+	switch {
+	case first == StateUnknown && inactive && !unknown:
 		return StateInactive
+	case unknown && first >= StateUndetermined: // the unknown partition may be worse
+		return StateUnknown
 	}
-	unknownMayBeWorse := unknown && first >= slices.Index(groupStateOrder, StateUndetermined)
-	if first == len(groupStateOrder) || unknownMayBeWorse {
-		return ""
-	}
-	return groupStateOrder[first]
+	return first
 }

@@ -91,11 +91,11 @@ func TestStateOfTopic(t *testing.T) {
 		{"the first of the order", []GroupState{StateCaughtUp, StateStopped, StateConsuming}, StateStopped},
 		{"ahead before all", []GroupState{StateLost, StateAhead}, StateAhead},
 		{"one", []GroupState{StateCaughtUp}, StateCaughtUp},
-		{"none", nil, ""},
-		{"an unknown one might be trouble", []GroupState{StateCaughtUp, ""}, ""},
-		{"an unknown one might be trouble, not merely undetermined", []GroupState{StateUndetermined, ""}, ""},
-		{"trouble is trouble beside an unknown one", []GroupState{"", StateBlocked}, StateBlocked},
-		{"all unknown", []GroupState{"", ""}, ""},
+		{"none", nil, StateUnknown},
+		{"an unknown one might be trouble", []GroupState{StateCaughtUp, StateUnknown}, StateUnknown},
+		{"an unknown one might be trouble, not merely undetermined", []GroupState{StateUndetermined, StateUnknown}, StateUnknown},
+		{"trouble is trouble beside an unknown one", []GroupState{StateUnknown, StateBlocked}, StateBlocked},
+		{"all unknown", []GroupState{StateUnknown, StateUnknown}, StateUnknown},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			var rows []GroupPartitionView
@@ -128,12 +128,12 @@ func (v *View) showState() string {
 	}
 	topic := &v.Groups[0].Topics[0]
 	row := &topic.Partitions[0]
-	text := string(row.State)
+	text := row.State.String()
 	if text == "" {
 		text = "unknown"
 	}
 	if row.State != topic.State {
-		text += " of topic " + string(topic.State)
+		text += " of topic " + topic.State.String()
 	}
 	if n, ok := row.Readable.Get(); ok {
 		text += fmt.Sprint(" readable ", n)

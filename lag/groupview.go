@@ -128,7 +128,7 @@ type GroupTopicView struct {
 	// GroupPartitionView.LSOTimeLag.
 	LSOLagFor, HWMLagFor OptionalInt[time.Duration]
 
-	// State is the partition state with the highest precedence. It is empty if an unknown
+	// State is the partition state with the highest precedence. It is unknown if an unknown
 	// partition might take precedence.
 	State GroupState
 
@@ -189,9 +189,7 @@ type GroupPartitionView struct {
 	// read_committed consumer would get. It is known only if the range was fetched.
 	Readable OptionalInt[Count]
 
-	// State is empty if unknown. BlockedFor is the time in StateBlocked, and is known
-	// only in that state.
-	State      GroupState
+	// BlockedFor is the time in StateBlocked, and is known only in that state.
 	BlockedFor OptionalInt[time.Duration]
 
 	// WaitingFor is how long the group has had something to read without committing.
@@ -209,6 +207,8 @@ type GroupPartitionView struct {
 	// members but no member is a current or target owner.
 	Owner      *Member
 	Unassigned bool
+
+	State GroupState
 
 	// Paused means that Kafka cannot serve the group here, or has only just recovered. WaitingFor does not
 	// grow meanwhile.

@@ -79,10 +79,10 @@ func TestEmptyForWithoutADescription(t *testing.T) {
 
 func TestAFailedDescriptionHidesNoBacklog(t *testing.T) {
 	stuck, hidden := withOneMember(none, 9), withoutDescription("", none, 9)
-	if got := afterSweeps(Policy{}, stuck, stuck, hidden).Topics[0].State; got != "" {
+	if got := afterSweeps(Policy{}, stuck, stuck, hidden).Topics[0].State; got != StateUnknown {
 		t.Errorf("with a backlog on a partition without a committed offset, the state is %q, want unknown", got)
 	}
-	if got := afterSweeps(Policy{}, stuck, hidden).Topics[0].State; got != "" {
+	if got := afterSweeps(Policy{}, stuck, hidden).Topics[0].State; got != StateUnknown {
 		t.Errorf("with a backlog that begins during the failure, the state is %q, want unknown", got)
 	}
 	if got := afterSweeps(Policy{}, withOneMember(10), withOneMember(20), withoutDescription("", 30)).Topics[0].State; got != StateCaughtUp {
@@ -93,7 +93,7 @@ func TestAFailedDescriptionHidesNoBacklog(t *testing.T) {
 func TestARebalanceHidesNoBacklog(t *testing.T) {
 	stuck, rebalancing := withOneMember(none, 9), withOneMember(none, 9)
 	rebalancing.Assignment = Optional[[]TopicAssignment]{}
-	if got := afterSweeps(Policy{}, stuck, stuck, rebalancing).Topics[0].State; got != "" {
+	if got := afterSweeps(Policy{}, stuck, stuck, rebalancing).Topics[0].State; got != StateUnknown {
 		t.Errorf("the state is %q, want unknown", got)
 	}
 	g := afterSweeps(Policy{}, stuck, stuck, rebalancing, rebalancing, rebalancing, rebalancing, stuck)

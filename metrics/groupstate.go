@@ -18,8 +18,8 @@ var groupStateSources = []source{
 			return slices.Concat(o.groupTopicsWithTotals, o.topicsWithOnlyAState)
 		},
 		func(t *lag.GroupTopicView, add emit) {
-			if t.State != "" {
-				add(1, string(t.State))
+			if t.State != lag.StateUnknown {
+				add(1, t.State.String())
 			}
 		})),
 
@@ -29,7 +29,7 @@ var groupStateSources = []source{
 		Sparse:  "for the state stopped, for an inactive backlog on a blocked topic, or in a sidecar that has no total for the topic",
 	}, groupPartitionLabels, []string{"state"},
 		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] { return o.partitionsOf(o.rowsWithState) },
-		func(p *lag.GroupPartitionView, add emit) { add(1, string(p.State)) })),
+		func(p *lag.GroupPartitionView, add emit) { add(1, p.State.String()) })),
 
 	ofGroup(Metric{
 		Name: "kafka_group_commit_interval_seconds", Type: Gauge, Unit: "seconds",
@@ -96,7 +96,7 @@ func (o *objects) addPartitionStates(g *lag.GroupView, t *lag.GroupTopicView, ro
 	for i := range rows {
 		row := &rows[i]
 		hidden := row.State == lag.StateInactive && row.HasUnread && t.State == lag.StateBlocked
-		if row.State == "" || hasTotal && !hidden && row.State != lag.StateStopped {
+		if row.State == lag.StateUnknown || hasTotal && !hidden && row.State != lag.StateStopped {
 			continue
 		}
 		if group == nil {

@@ -15,7 +15,7 @@ type stateCell struct{ Class, Text string }
 // stateOf returns the state of a row.
 func stateOf(report *diagnose.Report, g api.Group) stateCell {
 	state, description := report.GroupState(g.Group, g.Topic, g.State, g.CatchUp != nil)
-	return stateCell{string(state), cmp.Or(description, "–")}
+	return stateCell{state.String(), cmp.Or(description, "–")}
 }
 
 // groupsNotice says that a view, which may be nil, lacks groups. It is empty if none is missing.

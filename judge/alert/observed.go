@@ -73,7 +73,7 @@ func observesGroup(view *lag.View, a *Alert) bool {
 	}
 	for row := range t.AllPartitions {
 		mayBeAhead := a.Kind == condition.Ahead && row.Committed.IsKnown() && !row.Ahead.IsKnown()
-		if a.concerns(row) && (row.State == "" || mayBeAhead) {
+		if a.concerns(row) && (row.State == lag.StateUnknown || mayBeAhead) {
 			return false
 		}
 	}

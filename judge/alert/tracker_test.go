@@ -319,7 +319,7 @@ func TestAnOfflinePartitionProlongsOnlyItsOwnStop(t *testing.T) {
 	for offline, want := range []State{Ended, Due} {
 		s := working()
 		s.run(7*time.Minute, func() { s.committed[0] = s.end[0] })
-		s.amend = func(v *lag.View) { v.Groups[0].Topics[0].Partitions[offline].State = "" }
+		s.amend = func(v *lag.View) { v.Groups[0].Topics[0].Partitions[offline].State = lag.StateUnknown }
 		s.run(sweepInterval, s.catchUp)
 		if got := s.find(condition.Stopped).State; got != want {
 			t.Errorf("with partition %d offline, the stop on partition 1 is %s", offline, got)

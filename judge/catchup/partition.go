@@ -91,7 +91,7 @@ func (r reader) judge(p *lag.PartitionView, row *lag.GroupPartitionView, e *ends
 		f.cause = blocked
 	case next >= readable:
 		f.cause = unreplicated
-	case !row.Committed.IsKnown() && row.State == "":
+	case !row.Committed.IsKnown() && row.State == lag.StateUnknown:
 		f.cause = notStarted
 	case r.works(row) && next >= e.first:
 		f.cause = lagging
@@ -126,7 +126,7 @@ func (r reader) next(p *lag.PartitionView, row *lag.GroupPartitionView, readable
 		return start
 	}
 	position := max(row.Committed.OrZero(), p.LogStart.OrZero())
-	nothingToRead := row.State != "" && !row.HasUnread
+	nothingToRead := row.State != lag.StateUnknown && !row.HasUnread
 	switch {
 	case nothingToRead && row.Committed.IsKnown():
 		return max(position+lag.Offset(row.Empty), readable)

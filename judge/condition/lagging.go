@@ -140,7 +140,7 @@ func UnreadOf(t *lag.GroupTopicView, partitions []lag.GroupPartitionView) (b Unr
 	counted, dated := true, true
 	for i := range partitions {
 		switch row := &partitions[i]; {
-		case row.State == "", row.Checking:
+		case row.State == lag.StateUnknown, row.Checking:
 			counted, dated = false, false
 		case unread(row) && !t.Left:
 			offsets += row.LSOLag.OrZero()

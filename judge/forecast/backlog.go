@@ -30,7 +30,7 @@ func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown l
 			continue
 		}
 		switch row := &rows[0]; {
-		case row.State == "", row.Checking:
+		case row.State == lag.StateUnknown, row.Checking:
 			return unknown
 		case !row.HasUnread:
 		case readUncommitted:

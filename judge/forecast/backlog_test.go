@@ -25,7 +25,7 @@ func TestBacklog(t *testing.T) {
 		"no commit on the first": {func(_ *lag.View, t *lag.GroupTopicView, _ *row) { t.Partitions = t.Partitions[1:] }, 30},
 		"no commit at all":       {func(_ *lag.View, t *lag.GroupTopicView, _ *row) { t.Partitions = nil }, 1},
 		"it has left":            {func(_ *lag.View, t *lag.GroupTopicView, _ *row) { t.Left = true }, 0},
-		"an unread commit":       {func(_ *lag.View, _ *lag.GroupTopicView, r *row) { r.State = "" }, unknown},
+		"an unread commit":       {func(_ *lag.View, _ *lag.GroupTopicView, r *row) { r.State = lag.StateUnknown }, unknown},
 		"an unread partition": {func(v *lag.View, _ *lag.GroupTopicView, _ *row) {
 			v.Topics[0].Partitions[1].LastStable = lag.OptionalInt[lag.Offset]{}
 		}, unknown},

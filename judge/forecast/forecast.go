@@ -109,7 +109,7 @@ func (f *Forecast) estimate(view *lag.View, s *history.Subject) {
 	complete, recovering := true, true
 	for i := range s.TopicView.Partitions {
 		row := &s.TopicView.Partitions[i]
-		complete = complete && row.State != ""
+		complete = complete && row.State != lag.StateUnknown
 		if !hasOutlook(s.TopicView, row) {
 			continue
 		}

@@ -26,7 +26,7 @@ type lastKnown struct {
 
 // measured reports whether a row, which may be nil, has all its offsets.
 func measured(row *lag.GroupPartitionView) bool {
-	return row != nil && row.State != "" && row.HWMLag.IsKnown()
+	return row != nil && row.State != lag.StateUnknown && row.HWMLag.IsKnown()
 }
 
 // rowOf returns the row of a partition, or nil.

@@ -130,7 +130,7 @@ func (s *Subject) followed() bool {
 	rows := s.TopicView.Partitions
 	for i := range rows {
 		behind := Behind(&rows[i]) && !s.GroupView.Abandoned
-		mayStillBeBehind := rows[i].State == "" && len(s.Readings) > 0
+		mayStillBeBehind := rows[i].State == lag.StateUnknown && len(s.Readings) > 0
 		if behind || mayStillBeBehind {
 			return !s.TopicView.Left
 		}
@@ -143,7 +143,7 @@ func cellOf(row *lag.GroupPartitionView) Cell {
 	return Cell{
 		committed: uint32(row.Committed.OrZero()), Backlog: saturated(row.HWMLag.OrZero() + row.Lost.OrZero()),
 		age: secondsOf(age), waited: uint16(min(secondsOf(row.WaitingFor), math.MaxUint16)),
-		Known: row.State != "",
+		Known: row.State != lag.StateUnknown,
 	}
 }
 

@@ -22,7 +22,7 @@ func viewOf(sweep int, topic string, logs ...log) *lag.View {
 	t, g := lag.TopicView{Name: topic, ID: lag.TopicID{1}}, lag.GroupTopicView{Topic: topic}
 	for i, l := range logs {
 		behind := lag.Count(l.end - max(l.start, l.committed))
-		if l.state == "" {
+		if l.state == lag.StateUnknown {
 			l.state = lag.StateConsuming
 		}
 		t.Partitions = append(t.Partitions, lag.PartitionView{Number: int32(i), LogStart: lag.KnownInt(l.start), LastStable: lag.KnownInt(l.end), HighWatermark: lag.KnownInt(l.end)})

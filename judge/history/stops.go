@@ -20,7 +20,7 @@ func (s *Subject) HadLongWait() bool { return len(s.stops) > 0 }
 func (s *Subject) recordStop(row *lag.GroupPartitionView, stillAfter time.Duration) {
 	rewinds := s.previous.rewound(row)
 	if row.WaitingFor+row.UnassignedFor < stillAfter && !rewinds {
-		if len(s.stops) > 0 && row.State != "" && !Behind(row) {
+		if len(s.stops) > 0 && row.State != lag.StateUnknown && !Behind(row) {
 			delete(s.stops, row.Partition)
 		}
 		return

@@ -116,7 +116,7 @@ func TestResults(t *testing.T) {
 	first := func(row lag.GroupPartitionView) func(*lag.View, *lag.GroupTopicView) {
 		return func(_ *lag.View, t *lag.GroupTopicView) { t.Partitions[0] = row }
 	}
-	unread := func(_ *lag.View, t *lag.GroupTopicView) { t.Partitions[1].State = "" }
+	unread := func(_ *lag.View, t *lag.GroupTopicView) { t.Partitions[1].State = lag.StateUnknown }
 	left := func(how lag.Readership) func(*lag.View, *lag.GroupTopicView) {
 		return func(v *lag.View, _ *lag.GroupTopicView) {
 			v.Groups[0].Topics = append(v.Groups[0].Topics, lag.GroupTopicView{Topic: "refunds", Left: true, Readership: how, Partitions: []lag.GroupPartitionView{late}})

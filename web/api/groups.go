@@ -78,7 +78,7 @@ func (s Snapshot) groups(q Query, selected func(group, topic string) bool) (*Pag
 		}
 		for _, t := range topics {
 			f := forecasts[forecast.Subject{Group: g.Name, Topic: t.Topic}]
-			if selected(g.Name, t.Topic) && (q.finds(g.Name, t.Topic, string(t.State)) || q.finds(s.printedState(g.Name, &t, f))) {
+			if selected(g.Name, t.Topic) && (q.finds(g.Name, t.Topic, t.State.String()) || q.finds(s.printedState(g.Name, &t, f))) {
 				items = append(items, Group{
 					Group: g.Name, Topic: t.Topic, State: t.State, Members: pointer(g.Members), LSOLag: pointer(t.LSOLag), HWMLag: pointer(t.HWMLag),
 					LSOLagSeconds: seconds(t.LSOLagFor), HWMLagSeconds: seconds(t.HWMLagFor), CommitInterval: seconds(g.CommitInterval), Declared: g.Rhythm.Declared,

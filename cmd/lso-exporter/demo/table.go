@@ -139,7 +139,7 @@ func groupRows(v *lag.View) []row {
 				name: g.Name + " on " + topic.Topic, incident: notableState(topic.State),
 				cells: []cell{
 					{"LSO LAG", count(topic.LSOLag), false}, {"HWM LAG", count(topic.HWMLag), false}, {"WAITING", age(topic.HWMLagFor), false},
-					{"STATE", string(topic.State), false}, {"GROUP", groupState(g), true},
+					{"STATE", topic.State.String(), false}, {"GROUP", groupState(g), true},
 				},
 			})
 		}
@@ -153,7 +153,7 @@ func notableState(state lag.GroupState) string {
 	case lag.StateCaughtUp, lag.StateConsuming, lag.StateUndetermined:
 		return ""
 	}
-	return string(state)
+	return state.String()
 }
 
 func groupState(g lag.GroupView) string {

@@ -237,7 +237,7 @@ func TestEveryVerdictAndStateHasAColour(t *testing.T) {
 		}
 	}
 	for _, state := range lag.GroupStates() {
-		if stateColours[string(state)] == "" || !slices.Contains(statePrecedence, state) {
+		if stateColours[state.String()] == "" || !slices.Contains(statePrecedence, state) {
 			t.Errorf("the state %s has no colour or precedence", state)
 		}
 	}

@@ -17,9 +17,9 @@ var verdictColours = map[string]string{
 
 // stateColours maps group states to colours.
 var stateColours = map[string]string{
-	string(lag.StateAhead): bad, string(lag.StateLost): bad, string(lag.StateStopped): bad, string(lag.StateBlocked): worrying,
-	string(lag.StateUndetermined): unknown, string(lag.StateInactive): quiet,
-	string(lag.StateConsuming): neutral, string(lag.StateCaughtUp): good,
+	lag.StateAhead.String(): bad, lag.StateLost.String(): bad, lag.StateStopped.String(): bad, lag.StateBlocked.String(): worrying,
+	lag.StateUndetermined.String(): unknown, lag.StateInactive.String(): quiet,
+	lag.StateConsuming.String(): neutral, lag.StateCaughtUp.String(): good,
 }
 
 // heldRow shows what is wrong at the end of the time range, and the incidents within the range.

@@ -79,7 +79,7 @@ var (
 // pagedAs gives a state to each group and topic for which an alert fires.
 func pagedAs(state lag.GroupState, alert string) measure {
 	pages := firing(byGroupTopic, alertNamed(alert))
-	return func(read reading) string { return labelled(maxBy(byGroupTopic, read(pages)), "state", string(state)) }
+	return func(read reading) string { return labelled(maxBy(byGroupTopic, read(pages)), "state", state.String()) }
 }
 
 // pagedStates has both states for a group with both pages.

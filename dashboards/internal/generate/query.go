@@ -119,7 +119,7 @@ func joinLabels(query, to, separator string, from ...string) string {
 }
 
 // oneOf matches a label against some words.
-func oneOf[S ~string](label string, words ...S) string {
+func oneOf[S any](label string, words ...S) string {
 	return fmt.Sprintf("%s=~%q", label, strings.Join(textsOf(words), "|"))
 }
 
@@ -167,11 +167,11 @@ func valuesInAny(label string, names ...string) string {
 	return fmt.Sprintf("query_result(%[1]s or max_over_time((%[1]s)[$__range:5m]))", now)
 }
 
-// textsOf converts named strings to strings.
-func textsOf[S ~string](words []S) []string {
+// textsOf returns the names of some states or verdicts.
+func textsOf[S any](words []S) []string {
 	texts := make([]string, len(words))
 	for i, w := range words {
-		texts[i] = string(w)
+		texts[i] = fmt.Sprint(w)
 	}
 	return texts
 }

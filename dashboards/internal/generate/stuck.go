@@ -52,7 +52,7 @@ func stuckColumns() []column {
 	fromStall := func(labels, query string) string {
 		return firstOf(byGroupPartition, fmt.Sprintf("%s * on (%s) group_left (%s) %s", each(waits), byPartition, labels, query), waits)
 	}
-	partitions := labelled(fromStall("transactional_id", blocker(present)), "state", string(lag.StateBlocked))
+	partitions := labelled(fromStall("transactional_id", blocker(present)), "state", lag.StateBlocked.String())
 
 	var states []string
 	for _, state := range failedStates {
