@@ -1,8 +1,8 @@
 package records
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"maps"
@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
@@ -47,6 +46,11 @@ type Tail struct {
 
 	access  lag.LogAccess // in the current sweep
 	refusal refusal       // the last one of an optional tail
+
+	// matched has the application of each transactional ID in the current read, and matchedBefore those of
+	// the previous read. Most IDs write several records in every sweep, and their patterns are slow.
+	matched, matchedBefore map[string]string
+	lastCount              int // of the records in the previous read
 }
 
 // A Position is how far a tail has read. Its zero value is the current end of the log.
@@ -115,6 +119,8 @@ func (t *Tail) fetch(ctx context.Context, c broker.Caller, leaders topology.Coor
 		}
 	}
 	t.seen = true
+	t.matched, t.matchedBefore = make(map[string]string, len(t.matched)), t.matched
+	records = slices.Grow(records, t.lastCount)
 	t.findEnds(ctx, c.As(lag.APITransactionLogEnds), leaders)
 	behind := slices.Sorted(maps.Keys(t.next))
 	codes := make(map[int32]int16) // the last error code of each partition with a response
@@ -129,7 +135,7 @@ func (t *Tail) fetch(ctx context.Context, c broker.Caller, leaders topology.Coor
 			for _, topic := range resp.Topics {
 				for _, result := range topic.Partitions {
 					codes[result.Partition] = result.ErrorCode
-					records = append(records, t.apply(c, &result)...)
+					records = t.appendRecords(records, c, &result)
 					if next, ok := t.next[result.Partition]; ok && result.ErrorCode == 0 && next < result.HighWatermark {
 						behind = append(behind, result.Partition)
 					}
@@ -140,6 +146,7 @@ func (t *Tail) fetch(ctx context.Context, c broker.Caller, leaders topology.Coor
 	if t.access == lag.LogDenied {
 		t.forgetUnserved(codes)
 	}
+	t.lastCount = len(records)
 	return records
 }
 
@@ -214,19 +221,19 @@ func (t *Tail) requests(leaders topology.Coordinators, partitions []int32) broke
 	return requests
 }
 
-// apply decodes one partition and advances its position. After a truncation or a
+// appendRecords decodes one partition and advances its position. After a truncation or a
 // corrupt batch, the partition starts again at its end.
-func (t *Tail) apply(c broker.Caller, result *kmsg.FetchResponseTopicPartition) (records []lag.TransactionRecord) {
+func (t *Tail) appendRecords(records []lag.TransactionRecord, c broker.Caller, result *kmsg.FetchResponseTopicPartition) []lag.TransactionRecord {
 	from, requested := t.next[result.Partition]
 	if !requested {
-		return nil
+		return records
 	}
 	if result.ErrorCode != 0 {
 		if result.ErrorCode == kerr.OffsetOutOfRange.Code {
 			delete(t.next, result.Partition)
 		}
 		t.reportCode(c, stateTopic, lag.APITransactionLog, result.ErrorCode)
-		return nil
+		return records
 	}
 	report := func(err error) {
 		c.Report(lag.Miss{Kind: lag.MissOther, Resource: stateTopic, API: lag.APITransactionLog, Detail: fmt.Sprintf("%s: %v", lag.APITransactionLog, err)})
@@ -239,28 +246,37 @@ func (t *Tail) apply(c broker.Caller, result *kmsg.FetchResponseTopicPartition) 
 		}
 		if record, err := parseRecord(r); err != nil {
 			report(err)
-		} else if record.ID != "" && r.Timestamp.After(t.absentAt.Add(-clockTolerance)) {
-			record.Application = t.Application(record.ID)
+		} else if record.ID != "" && r.appended.After(t.absentAt.Add(-clockTolerance)) {
+			record.Application = t.applicationOf(record.ID)
 			records = append(records, record)
 		}
 	}
 	return records
 }
 
+func (t *Tail) applicationOf(id string) string {
+	name := cmp.Or(t.matched[id], t.matchedBefore[id])
+	if name == "" {
+		name = t.Application(id)
+	}
+	t.matched[id] = name
+	return name
+}
+
 // advance yields a response's records from an offset on, and moves the partition's position past them.
 // It stops after tailFetchBytes of decompressed records, so that a compressed response takes no more
 // memory than a plain one. An error is the last element.
-func (t *Tail) advance(result *kmsg.FetchResponseTopicPartition, from int64) iter.Seq2[*kgo.Record, error] {
-	return func(yield func(*kgo.Record, error) bool) {
+func (t *Tail) advance(result *kmsg.FetchResponseTopicPartition, from int64) iter.Seq2[logRecord, error] {
+	return func(yield func(logRecord, error) bool) {
 		left := tailFetchBytes
 		for b, err := range batchesOf(result, lag.Offset(from)) {
 			if err != nil {
-				yield(nil, err)
+				yield(logRecord{}, err)
 				return
 			}
 			for r, err := range b.Decoded(recordbatch.SmallBuffer) {
 				if err != nil {
-					yield(nil, err)
+					yield(logRecord{}, err)
 					return
 				}
 				offset := b.FirstOffset + int64(r.OffsetDelta)
@@ -269,7 +285,7 @@ func (t *Tail) advance(result *kmsg.FetchResponseTopicPartition, from int64) ite
 				}
 				t.next[result.Partition] = offset + 1
 				left -= int(r.Length)
-				if !yield(&kgo.Record{Key: r.Key, Value: r.Value, Timestamp: time.UnixMilli(b.TimestampMs(&r))}, nil) || left <= 0 {
+				if !yield(logRecord{r.Key, r.Value, time.UnixMilli(b.TimestampMs(&r))}, nil) || left <= 0 {
 					return
 				}
 			}
@@ -280,39 +296,3 @@ func (t *Tail) advance(result *kmsg.FetchResponseTopicPartition, from int64) ite
 
 // clockTolerance allows for the duration of a sweep and for a broker's clock.
 const clockTolerance = time.Minute
-
-// parseRecord decodes a record. The ID is empty for a record of another type.
-func parseRecord(r *kgo.Record) (record lag.TransactionRecord, err error) {
-	var key kmsg.TxnMetadataKey
-	if key.ReadFrom(r.Key) != nil || key.Version != 0 {
-		return record, nil
-	}
-	record = lag.TransactionRecord{ID: key.TransactionalID, Appended: r.Timestamp}
-	if r.Value == nil {
-		return record, nil
-	}
-	var value kmsg.TxnMetadataValue
-	if value.ReadFrom(r.Value) != nil || value.Version > 1 { // kmsg accepts future versions
-		return record, errors.New("unknown record format")
-	}
-	record.State, record.Timeout = logStates[value.State], time.Duration(value.TimeoutMillis)*time.Millisecond
-	record.Start, record.LastUpdate = kafka.Time(value.StartTimestamp), kafka.Time(value.LastUpdateTimestamp)
-	for _, topic := range value.Topics {
-		record.Partitions += len(topic.Partitions)
-	}
-	if record.State == lag.PrepareAbort {
-		names := make([]string, len(value.Topics))
-		for i, topic := range value.Topics {
-			names[i] = topic.Topic
-		}
-		record.AbortedOn = names
-	}
-	return record, nil
-}
-
-var logStates = map[kmsg.TransactionState]lag.TransactionState{
-	kmsg.TransactionStateEmpty: lag.Empty, kmsg.TransactionStateOngoing: lag.Ongoing,
-	kmsg.TransactionStatePrepareCommit: lag.PrepareCommit, kmsg.TransactionStatePrepareAbort: lag.PrepareAbort,
-	kmsg.TransactionStateCompleteCommit: lag.CompleteCommit, kmsg.TransactionStateCompleteAbort: lag.CompleteAbort,
-	kmsg.TransactionStateDead: "Dead", kmsg.TransactionStatePrepareEpochFence: "PrepareEpochFence",
-}

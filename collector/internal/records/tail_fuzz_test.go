@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -16,7 +15,7 @@ func FuzzTransactionRecord(f *testing.F) {
 		f.Add(key, value.AppendTo(nil))
 	}
 	f.Fuzz(func(t *testing.T, key, value []byte) {
-		record, err := parseRecord(&kgo.Record{Key: key, Value: value})
+		record, err := parseRecord(logRecord{key: key, value: value})
 		if !bytes.Contains(key, []byte(record.ID)) || 4*record.Partitions > len(value) || err != nil && record.State != "" {
 			t.Errorf("%+v, %v", record, err)
 		}

@@ -33,7 +33,7 @@ func TestTailReadsACompressedBatchInBoundedParts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			passes[pass] += string(r.Key)
+			passes[pass] += string(r.key)
 		}
 	}
 	if want := []string{"ab", "c", ""}; !slices.Equal(passes, want) {
