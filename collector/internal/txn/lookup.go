@@ -44,7 +44,7 @@ type Reader struct {
 
 // NewReader returns a reader.
 func NewReader(options Options) *Reader {
-	none := stalls{byPartition: make(map[topology.Key]*stall), leadersSeen: make(map[lag.BrokerID]bool)}
+	none := stalls{leadersSeen: make(map[lag.BrokerID]bool)}
 	return &Reader{options: options, stalls: none, scanPeriods: make(scanPeriods)}
 }
 

@@ -17,11 +17,10 @@ const MaxLookups = 1000
 // stall is the state of a partition whose LSO is below its HWM.
 type stall struct {
 	lag.Stall
-	topic     lag.TopicID
-	kept      int               // the last update in which it was stalled or unread
-	lookedUp  bool              // since its LSO last moved
+	partition int32
+	lookedUp  bool                 // since its LSO last moved
 	rows      lag.OptionalInt[int] // producers in the last DescribeProducers response
-	described int               // the round of that response
+	described int                  // the round of that response
 
 	// holder is the producer whose transaction starts at heldAt, or nil. A leader never changes
 	// the record at an offset, so the holder stays the same while heldAt does. Only its
@@ -51,9 +50,16 @@ func byIndex(a, b target) int { return a.index - b.index }
 
 // stalls tracks the stalled partitions across sweeps.
 type stalls struct {
-	byPartition map[topology.Key]*stall
+	// byTopic has the topics with a stall, each with the states of its partitions, in order. In a busy cluster
+	// most partitions have an open transaction, and a map of them would cost much more.
+	byTopic     map[topicKey][]stall
 	leadersSeen map[lag.BrokerID]bool
-	updates     int
+}
+
+// A topicKey differs for a re-created topic.
+type topicKey struct {
+	name string
+	id   lag.TopicID
 }
 
 // update returns the partitions to look up, by leader and in index order: those whose LSO has
@@ -61,40 +67,63 @@ type stalls struct {
 // with LSO < HWM. A partition stays selected until its LSO moves,
 // so that its verdict does not come and go.
 func (s *stalls) update(topo *topology.Topology, after time.Duration, atOnce func(topic string, partition int32) bool) map[int32][]target {
-	s.updates++
 	seen, targets := maps.Clone(s.leadersSeen), make(map[int32][]target)
-	for i, topic := range topo.All() {
-		p := &topo.Partitions[i]
-		key := topology.Key{Topic: topic.Name, Partition: p.Number}
-		lso, logStart, below, read := p.Pinned()
-		if read {
-			s.leadersSeen[p.Leader] = true
-		} else if state := s.byPartition[key]; state != nil {
-			state.kept = s.updates
-		}
-		if !below {
+	before := s.byTopic
+	s.byTopic = make(map[topicKey][]stall, len(before))
+	for _, topic := range topo.Topics {
+		key, partitions := topicKey{topic.Name, topic.ID}, topo.Partitions[topic.First:topic.End]
+		states := s.observe(before[key], partitions)
+		if states == nil {
 			continue
 		}
-		state := s.byPartition[key]
-		if state == nil || state.topic != topic.ID {
-			state = &stall{topic: topic.ID}
-			s.byPartition[key] = state
-		}
-		state.kept = s.updates
-		at := p.LastStable.Within.Answered
-		if state.Observe(lso, logStart, true, at) {
-			state.lookedUp = false
-		}
-		if state.heldAt != positionOf(p) {
-			state.holder = nil
-		}
-		if state.Lasted(at) >= after || state.lookedUp || !seen[p.Leader] || atOnce(topic.Name, p.Number) {
-			state.lookedUp = true
-			targets[int32(p.Leader)] = append(targets[int32(p.Leader)], target{i, state})
+		s.byTopic[key] = states
+		for i := range partitions {
+			p := &partitions[i]
+			if _, _, below, _ := p.Pinned(); !below {
+				continue
+			}
+			state := &states[i]
+			if state.lookedUp || state.Lasted(p.LastStable.Within.Answered) >= after || !seen[p.Leader] || atOnce(topic.Name, p.Number) {
+				state.lookedUp = true
+				targets[int32(p.Leader)] = append(targets[int32(p.Leader)], target{topic.First + i, state})
+			}
 		}
 	}
-	maps.DeleteFunc(s.byPartition, func(_ topology.Key, state *stall) bool { return state.kept != s.updates })
 	return targets
+}
+
+// observe applies the partitions of one topic to their states. It returns nil if none can be stalled.
+// A partition that was not read keeps its state.
+func (s *stalls) observe(states []stall, partitions []lag.Partition) []stall {
+	mayBeStalled := false
+	for i := range partitions {
+		p := &partitions[i]
+		lso, logStart, below, read := p.Pinned()
+		mayBeStalled = mayBeStalled || below || !read && states != nil
+		if read && !s.leadersSeen[p.Leader] {
+			s.leadersSeen[p.Leader] = true
+		}
+		if below && len(states) < len(partitions) {
+			states = append(states, make([]stall, len(partitions)-len(states))...)
+		}
+		if !read || i >= len(states) {
+			continue
+		}
+		state := &states[i]
+		if !below || state.partition != p.Number {
+			*state = stall{partition: p.Number}
+		}
+		if state.Observe(lso, logStart, below, p.LastStable.Within.Answered) {
+			state.lookedUp = false
+		}
+		if state.heldAt != (position{topology.TermOf(p), lso}) {
+			state.holder = nil
+		}
+	}
+	if !mayBeStalled {
+		return nil
+	}
+	return states
 }
 
 // plan gives each of a leader's targets a Lookup, and returns those that need DescribeProducers:
