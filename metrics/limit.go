@@ -94,7 +94,9 @@ func (a *applicationLabels) of(name string, now time.Time) string {
 	if _, known := a.used[name]; !known && len(a.used) >= maxApplications {
 		return otherApplication
 	}
-	a.used[strings.Clone(name)] = now
+	if !a.used[name].Equal(now) {
+		a.used[strings.Clone(name)] = now
+	}
 	return name
 }
 

@@ -1,8 +1,9 @@
 package metrics
 
 import (
-	"bytes"
+	"bufio"
 	"errors"
+	"io"
 	"net/http"
 	"slices"
 
@@ -101,20 +102,20 @@ func (c combined) serveUncompressed(w http.ResponseWriter, r *http.Request) {
 	pages, own, _ := c.gather()
 	w.Header().Set("Content-Type", string(format))
 	w.Header().Add("Vary", "Accept")
-	write := func(b []byte) { _, _ = w.Write(b) } // fails only if the client has gone
-	stream(write, pages, e)
-	write(encodeOwn(own, format))
+	stream(func(b []byte) { _, _ = w.Write(b) }, pages, e) // a write fails only if the client has gone
+	streamOwn(w, own, format)
 }
 
-// encodeOwn encodes the families that end a response.
-func encodeOwn(families []*dto.MetricFamily, format expfmt.Format) []byte {
-	var b bytes.Buffer
-	encoder := expfmt.NewEncoder(&b, format)
+// streamOwn writes the families that end a response.
+func streamOwn(w io.Writer, families []*dto.MetricFamily, format expfmt.Format) {
+	// Each write fails only if the client has gone.
+	buffered := bufio.NewWriterSize(w, chunkSize)
+	encoder := expfmt.NewEncoder(buffered, format)
 	for _, f := range families {
-		must(encoder.Encode(f))
+		_ = encoder.Encode(f)
 	}
-	must(encoder.(expfmt.Closer).Close())
-	return b.Bytes()
+	_ = encoder.(expfmt.Closer).Close()
+	_ = buffered.Flush()
 }
 
 // stream writes pages, family by family.

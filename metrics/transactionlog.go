@@ -93,7 +93,11 @@ func (s *logSums) announce(view *lag.View) {
 	defer s.mu.Unlock()
 	start := func(application string) {
 		name := s.label(application, view)
+		_, started := s.seen[name]
 		s.seen[name] = view.Ended
+		if started {
+			return
+		}
 		s.initialized.WithLabelValues(name)
 		s.takenOver.WithLabelValues(name)
 		for _, result := range lag.TransactionResults() {
