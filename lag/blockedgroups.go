@@ -38,11 +38,10 @@ func (v *View) setBlockedGroups() {
 func (t *GroupTopicView) addBlockedGroup(group string, topic *TopicView) {
 	for i := range t.Partitions {
 		row := &t.Partitions[i]
-		p := topic.partition(row.Partition)
-		if p == nil || p.Blocker == nil {
+		if !row.Waits {
 			continue
 		}
-		if row.Waits {
+		if p := topic.partition(row.Partition); p != nil && p.Blocker != nil {
 			p.Blocker.Groups = append(p.Blocker.Groups, group)
 		}
 	}

@@ -28,7 +28,7 @@ type classifier struct {
 	expectedFor     time.Duration // how long records may wait before an undeclared group counts as abandoned
 
 	// The topic of the last call to partition.
-	topic        *Topic
+	topic        string
 	topicTracker *topicTracker
 }
 
@@ -130,8 +130,8 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 			m.fetches.readableFrom = m.fetches.emptyUntil
 		}
 	}
-	read, tracked := c.partition(topic.Topic, row.Partition)
-	row.setAges(&s, c.history(tracked, read, position), tracked.readAt, c.tracker.settings.Period)
+	tracked := c.partition(topic.Topic, row.Partition)
+	row.setAges(&s, c.history(topic.Topic, tracked, position), tracked.readAt, c.tracker.settings.Period)
 	next := position
 	if readableFrom := m.fetched().readableFrom; readableFrom > position {
 		// The oldest readable record lies after the markers, aborted records and gaps.
@@ -220,12 +220,16 @@ func (c *classifier) inputs(topic *GroupTopicView, p *PartitionView, m *commitTr
 	s.left = topic.Left
 	s.idle, s.awaited, s.empty = c.idle, c.result.Duty.Awaited(), c.result.Empty()
 	s.selfAssigned = c.selfAssigned()
-	s.stalled, s.readUncommitted = p.Held(c.tracker.settings.Policy.HeldAfter), readUncommitted
+	tracked := c.partition(topic.Topic, p.Number)
+	s.stalled, s.readUncommitted = tracked.held, readUncommitted
 
-	read, tracked := c.partition(topic.Topic, p.Number)
+	var fetches []Fetch
+	if tracked.fetched {
+		fetches = c.sampled(topic.Topic, p.Number).Fetches
+	}
 	fetched := m.fetched()
-	for i := range read.Fetches {
-		f, none := &read.Fetches[i], fetched.found(&s).committed == 0
+	for i := range fetches {
+		f, none := &fetches[i], fetched.found(&s).committed == 0
 		if !fetched.record(f, &s, c.tracker.sweeps) {
 			continue
 		}
@@ -253,21 +257,25 @@ func (c *classifier) selfAssigned() bool {
 	return neverHadMembers || c.tracked.selfAssigned
 }
 
-// partition returns a partition of the sample and its state.
-func (c *classifier) partition(topic string, number int32) (*Partition, *partitionTracker) {
-	if c.topic == nil || c.topic.Name != topic {
-		c.topic = &c.sample.Topics[c.tracker.index[topic]] // the view has the topics of the sample
-		c.topicTracker = c.tracker.topics[topic]
+// partition returns the state of a partition of the view.
+func (c *classifier) partition(topic string, number int32) *partitionTracker {
+	if c.topicTracker == nil || c.topic != topic {
+		c.topic, c.topicTracker = topic, c.tracker.topics[topic]
 	}
-	return partitionOf(c.topic, number), c.topicTracker.partition(number)
+	return c.topicTracker.partition(number)
+}
+
+// sampled returns a partition of the view as the sample has it.
+func (c *classifier) sampled(topic string, number int32) *Partition {
+	return partitionOf(&c.sample.Topics[c.tracker.index[topic]], number) // the view has the topics of the sample
 }
 
 // history returns a partition's history and records the lowest position that needs it.
 // The history starts when a group first has a committed offset on the partition.
-func (c *classifier) history(m *partitionTracker, read *Partition, position Offset) *history {
+func (c *classifier) history(topic string, m *partitionTracker, position Offset) *history {
 	if m.history == nil {
 		m.history = &history{}
-		c.view.Skewed += m.history.record(read)
+		c.view.Skewed += m.history.record(c.sampled(topic, m.number))
 	}
 	if m.neededIn <= c.tracker.trimmedIn {
 		m.needed = position

@@ -45,6 +45,30 @@ func (h *history) settled(offset Offset, at time.Time, period time.Duration) boo
 	return s.accurate(age, period)
 }
 
+// settlesNewRecords reports whether the records that were appended between the last point and a sample need
+// no lookup. The history must have a point, and the sample an offset.
+func (h *history) settlesNewRecords(p *Partition, period time.Duration) bool {
+	last := h.points[len(h.points)-1]
+	_, within, _ := p.end()
+	return !last.exact() && span{from: last.after(), to: within.Answered.UnixMilli()}.accurate(0, period)
+}
+
+// observedFrom returns the offset from which consecutive sweeps have seen every record arrive, up to a
+// sample. All those offsets are settled, whatever their age.
+func (h *history) observedFrom(p *Partition, period time.Duration) (unknown OptionalInt[Offset]) {
+	if !h.settlesNewRecords(p, period) {
+		return unknown
+	}
+	i := len(h.points) - 1
+	for ; i > 0; i-- {
+		low, high := &h.points[i-1], &h.points[i]
+		if low.origin() != observed || !(span{from: low.after(), to: high.before}).accurate(0, period) {
+			break
+		}
+	}
+	return KnownInt(h.points[i].offset)
+}
+
 // probe returns the timestamp of the next lookup for an offset. ok is false if no
 // lookup can help or no tokens are left.
 //

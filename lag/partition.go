@@ -4,7 +4,22 @@ import "time"
 
 // partitionTracker is the state of one partition.
 type partitionTracker struct {
+	// The fields up to neededIn are read for every group on the partition, so they lie together.
+
 	number int32
+	// held is PartitionView.Held in the current sweep, and fetched says that this sweep has a Fetch.
+	held, fetched bool
+
+	// recordFrom is the highest offset from which a Fetch found a committed record.
+	recordFrom OptionalInt[Offset]
+
+	// history is nil until a group has a committed offset here. readAt is when the
+	// current sweep read the LSO, and ages refer to it. needed is the lowest group
+	// position since the last cleanup, and neededIn the last sweep with a group.
+	history  *history
+	readAt   time.Time
+	needed   Offset
+	neededIn uint64
 
 	// The offsets as last published, for regressions.
 	logStart, lastStable, highWatermark, logEnd OptionalInt[Offset]
@@ -29,17 +44,6 @@ type partitionTracker struct {
 	flowed time.Duration
 	// ordinary means that the last view had an ongoing transaction here, within its usual duration.
 	ordinary bool
-
-	// recordFrom is the highest offset from which a Fetch found a committed record.
-	recordFrom OptionalInt[Offset]
-
-	// history is nil until a group has a committed offset here. readAt is when the
-	// current sweep read the LSO, and ages refer to it. needed is the lowest group
-	// position since the last cleanup, and neededIn the last sweep with a group.
-	history  *history
-	readAt   time.Time
-	needed   Offset
-	neededIn uint64
 }
 
 // observe applies one partition of a sample and returns its view. If the offsets are
@@ -55,7 +59,7 @@ func (m *partitionTracker) observe(p *Partition, ended time.Time, period time.Du
 		return view, consistent
 	}
 	at := p.LastStable.Within.Answered
-	m.readAt = at
+	m.readAt, m.fetched = at, len(p.Fetches) > 0
 	m.recordFetches(p.Fetches, lso)
 	m.closeInterval(at, period)
 	hwm, _ := view.HighWatermark.Get()

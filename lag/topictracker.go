@@ -57,7 +57,8 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 				p.Blocker = nil
 			}
 			t.observeHolder(&tracked.partitions[j], &p)
-			tracked.partitions[j].ordinary = ongoing && p.UsualTransaction.IsKnown() && !p.Held(t.settings.Policy.HeldAfter)
+			tracked.partitions[j].held = p.Held(t.settings.Policy.HeldAfter)
+			tracked.partitions[j].ordinary = ongoing && p.UsualTransaction.IsKnown() && !tracked.partitions[j].held
 			backing = append(backing, p)
 		}
 		tracked.addUpTimes()

@@ -95,7 +95,7 @@ func (c *classifier) addWork(t *GroupTopicView, work map[*Member]*memberWork) {
 func (c *classifier) ageAtCommit(topic string, row *GroupPartitionView) time.Duration {
 	age, known := cmp.Or(row.LSOLagFor, row.HWMLagFor).Get()
 	if !known {
-		_, partition := c.partition(topic, row.Partition)
+		partition := c.partition(topic, row.Partition)
 		next := row.Committed.OrZero() + Offset(row.Lost.OrZero()) + Offset(row.Empty)
 		age = partition.history.leastAge(next, partition.readAt)
 	}

@@ -60,7 +60,7 @@ func TestAnUnknownAgeProvesNoBacklog(t *testing.T) {
 	now := start.Add(11 * time.Minute)
 	c := classifier{
 		sample: &Sample{Ended: now}, tracked: &groupTracker{first: start},
-		topic: &Topic{Name: "t"}, topicTracker: &topicTracker{partitions: []partitionTracker{{history: h, readAt: now}}},
+		topic: "t", topicTracker: &topicTracker{partitions: []partitionTracker{{history: h, readAt: now}}},
 	}
 	for committed, want := range map[Offset]time.Duration{50: 11 * time.Minute, 150: time.Minute, 250: 0} {
 		if got := c.ageAtCommit("t", &GroupPartitionView{Committed: KnownInt(committed)}); got != want {

@@ -16,12 +16,13 @@ type WantedDate struct {
 }
 
 // SearchDates returns a function that lists the timestamp lookups that time lags need, at most one
-// per partition. Call it before each pass over a sweep, with the Datings so far. The committed
-// offsets are visited only once, and the tracker does not change.
+// per partition. Call it before each pass over a sweep, with the Datings so far. Each call overwrites
+// the previous list. The committed offsets are visited only once, and the tracker does not change.
 func (t *Tracker) SearchDates(s *Sample) func(*Sample) []WantedDate {
-	search := &dateSearch{period: t.settings.Period}
-	all := t.readers(s, func(string, topicReader) bool { return true })
-	t.eachUnread(s, all, func(u *unread) {
+	search := &dateSearch{period: t.settings.Period, chosen: make(map[*Partition]int)}
+	observed := t.observedOffsets(s)
+	behind := t.readers(s, func(topic string, r topicReader) bool { return !r.reaches(observed[topic]) })
+	t.eachUnread(s, behind, func(u *unread) {
 		if !u.settledBefore(search.period) {
 			search.open = append(search.open, undated{u.topic, u.partition.Number, u.position, u.tracked})
 		}
@@ -35,11 +36,49 @@ func (t *Tracker) SearchDates(s *Sample) func(*Sample) []WantedDate {
 	return search.next
 }
 
+// observedOffsets returns, by topic and partition number, from which offset on no lookup is needed. Most
+// groups are beyond that, and their state need not be loaded from memory.
+func (t *Tracker) observedOffsets(s *Sample) map[string][]OptionalInt[Offset] {
+	observed := make(map[string][]OptionalInt[Offset], len(s.Topics))
+	for i := range s.Topics {
+		topic, tracked := &s.Topics[i], t.topics[s.Topics[i].Name]
+		if tracked == nil || recreated(tracked.id, topic.ID) {
+			continue
+		}
+		from := make([]OptionalInt[Offset], len(topic.Partitions))
+		for j := range topic.Partitions {
+			p := &topic.Partitions[j]
+			if h := tracked.partition(p.Number).continuedBy(p); h != nil && int(p.Number) == j {
+				from[j] = h.observedFrom(p, t.settings.Period)
+			}
+		}
+		observed[topic.Name] = from
+	}
+	return observed
+}
+
+// reaches reports whether each committed offset is at or above a known offset of its partition.
+func (r *topicReader) reaches(byPartition []OptionalInt[Offset]) bool {
+	for _, c := range r.commits {
+		if c.Partition < 0 || int(c.Partition) >= len(byPartition) {
+			return false
+		}
+		if from, known := byPartition[c.Partition].Get(); !known || c.Offset.OrZero() < from {
+			return false
+		}
+	}
+	return true
+}
+
 // A dateSearch holds the positions that may need timestamp lookups in one sweep.
 type dateSearch struct {
 	period  time.Duration
 	open    []undated
 	scratch history
+
+	// The passes share these buffers. After a start, they have an entry for nearly every partition.
+	unknown, refining []WantedDate
+	chosen            map[*Partition]int // index in refining, or -1
 }
 
 type undated struct {
@@ -51,8 +90,8 @@ type undated struct {
 
 // next returns the lookups for unknown time lags, then the lookups that only refine a time lag.
 func (d *dateSearch) next(s *Sample) []WantedDate {
-	var unknown, refining []WantedDate
-	chosen := make(map[*Partition]int) // index in refining, or -1
+	unknown, refining, chosen := d.unknown[:0], d.refining[:0], d.chosen
+	clear(chosen)
 	topic := &Topic{}
 	d.open = slices.DeleteFunc(d.open, func(u undated) (done bool) {
 		if topic.Name != u.topic {
@@ -82,7 +121,9 @@ func (d *dateSearch) next(s *Sample) []WantedDate {
 		}
 		return false
 	})
-	return append(unknown, slices.DeleteFunc(refining, func(w WantedDate) bool { return w.Topic == "" })...)
+	d.refining = slices.DeleteFunc(refining, func(w WantedDate) bool { return w.Topic == "" })
+	d.unknown = append(unknown, d.refining...)
+	return d.unknown
 }
 
 // preview returns a partition's history as it will be with the sample. It is valid until
@@ -99,28 +140,33 @@ func (d *dateSearch) preview(m *partitionTracker, p *Partition) *history {
 	return h
 }
 
-// settledBefore reports whether the sweeps alone settle the position's age, and the sample
-// cannot undo that by a truncation. It saves a copy of the history in the usual case.
+// continuedBy returns the partition's history if a sample can only extend it, and otherwise nil. That
+// saves a copy of the history in the usual case. m may be nil.
+func (m *partitionTracker) continuedBy(p *Partition) *history {
+	if m == nil || m.history == nil {
+		return nil
+	}
+	h := m.history
+	if !h.hasLEO || h.epoch != p.LeaderEpoch {
+		return nil // a first LEO or a new leader invalidates points
+	}
+	if n := len(h.points); n == 0 || n >= maxPoints {
+		return nil // an empty history settles nothing, and a full one is about to drop a point
+	}
+	if hwm, known := offsetOf(p.HighWatermark).Get(); !known || h.endsAbove(hwm) {
+		return nil // the log may have been truncated
+	}
+	return h
+}
+
+// settledBefore reports whether the sweeps alone settle the position's age.
 func (u *unread) settledBefore(period time.Duration) bool {
-	if u.tracked == nil || u.tracked.history == nil {
+	switch h := u.tracked.continuedBy(u.partition); {
+	case h == nil:
 		return false
-	}
-	h := u.tracked.history
-	if !h.hasLEO || h.epoch != u.partition.LeaderEpoch {
-		return false // a first LEO or a new leader invalidates points
-	}
-	n := len(h.points)
-	if n == 0 || n >= maxPoints {
-		return false // an empty history settles nothing, and a full one is about to drop a point
-	}
-	last := h.points[n-1]
-	switch {
-	case last.offset > u.view.HighWatermark.OrZero():
-		return false
-	case u.position < last.offset:
+	case h.endsAbove(u.position):
 		return h.settled(u.position, u.at(), period)
+	default:
+		return h.settlesNewRecords(u.partition, period)
 	}
-	// The record was appended between the last sweep and this sweep.
-	_, within, _ := u.partition.end()
-	return !last.exact() && span{from: last.after(), to: within.Answered.UnixMilli()}.accurate(0, period)
 }

@@ -61,6 +61,34 @@ func (l timeline) sweep(tracker *Tracker, now, disorder int) Sample {
 	return s
 }
 
+// SearchDates does not visit a group that is beyond observedOffsets, so no such offset may need a lookup.
+func TestObservedOffsetsNeedNoLookup(t *testing.T) {
+	for name, shape := range logShapes {
+		random, log := rand.New(rand.NewPCG(1, 1)), timeline{0}
+		for second := range pastSeconds + watchedSeconds {
+			log = append(log, log[second]+Offset(shape(random, second)))
+		}
+		tracker, skipped := NewTracker(tick), 0
+		for now := pastSeconds; now < len(log); now += 10 + random.IntN(20)/19*60 { // a few sweeps are missed
+			s := log.sweep(tracker, now, 0)
+			p := &s.Topics[0].Partitions[0]
+			for _, partitions := range tracker.observedOffsets(&s) {
+				u := unread{tracked: tracker.topics[s.Topics[0].Name].partition(0)}
+				for offset, known := partitions[0].Get(); known && offset < log[now]; offset++ {
+					skipped++
+					if u.locate(p, offset) && !u.settledBefore(tick) {
+						t.Fatalf("%s, second %d: offset %d needs a lookup", name, now, offset)
+					}
+				}
+			}
+			tracker.Observe(s)
+		}
+		if skipped == 0 {
+			t.Errorf("%s: no offset counted as observed", name)
+		}
+	}
+}
+
 func TestTimeLagsAreCompleteSoonAndStay(t *testing.T) {
 	for name, shape := range logShapes {
 		t.Run(name, func(t *testing.T) {

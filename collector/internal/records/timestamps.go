@@ -24,10 +24,12 @@ const (
 // ListOffsets maps a time to an offset (KIP-79), so the time of an offset takes a search.
 func (r *Reader) ReadTimestamps(ctx context.Context, round *broker.Round, topo *topology.Topology, wants func() []lag.WantedDate) {
 	open := make(map[int]time.Time) // requested and not answered, so not requested again
+	wanted := make(map[int]*lag.WantedDate)
 	for pass := 0; pass < maxPasses && (pass == 0 || round.Unhurried()); pass++ {
 		var indexes []int
-		wanted, perLeader := make(map[int]lag.WantedDate), make(map[lag.BrokerID]int)
-		for _, want := range wants() {
+		all, perLeader := wants(), make(map[lag.BrokerID]int)
+		for k := range all {
+			want := &all[k]
 			i, ok := topo.Index(want.Topic, want.Partition)
 			if _, failed := open[i]; ok && !failed && perLeader[topo.Partitions[i].Leader] < maxTimestamps {
 				perLeader[topo.Partitions[i].Leader]++
@@ -62,7 +64,7 @@ func (r *Reader) lookUp(ctx context.Context, round *broker.Round, topo *topology
 
 // timestamp returns the time to look up. On a topic that is or may be tiered, a search
 // moves back from the present instead of starting in the oldest, coldest segment.
-func (r *Reader) timestamp(want lag.WantedDate) time.Time {
+func (r *Reader) timestamp(want *lag.WantedDate) time.Time {
 	if tiered, checked := r.tiered[want.Topic]; checked && tiered != lag.Known(false) && !want.Recent.IsZero() {
 		return want.Recent
 	}
