@@ -15,7 +15,7 @@ var Ahead = &Kind{
 	Meaning:  "A committed offset is above the high watermark.",
 	Runbook:  "commits-ahead",
 	finder: ofEachSubject(func(s *evaluation, h *history.Subject) {
-		ahead := rows(h.TopicView, inState(lag.StateAhead))
+		ahead := h.InState(lag.StateAhead)
 		if len(ahead) == 0 {
 			return
 		}

@@ -45,6 +45,9 @@ func (s *evaluation) clearEmptyRanges() {
 	}
 	var deleted, idle []emptyRange
 	for _, h := range s.history.Subjects {
+		if h.MostKnownEmpty() <= 1 {
+			continue
+		}
 		for i := range h.TopicView.Partitions {
 			switch row := &h.TopicView.Partitions[i]; {
 			case h.KnownEmpty(row) <= 1:

@@ -62,7 +62,7 @@ func (c *Condition) countDeleted() {
 // reports whether the subject has such gaps.
 func (s *evaluation) doubtLoss(h *history.Subject) bool {
 	const hint = "The topic has transactions and no record was seen there, so the deleted offsets may have been only transaction markers."
-	lost := rows(h.TopicView, inState(lag.StateLost))
+	lost := h.InState(lag.StateLost)
 	present := gapsOf(h, lost)
 	switch skips, passed := s.recentSkips(h, history.Paged); {
 	case worstOf(passed) == history.PerhapsMarkers:

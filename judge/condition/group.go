@@ -35,11 +35,6 @@ func rows(t *lag.GroupTopicView, test func(*lag.GroupPartitionView) bool) (passe
 	return passed
 }
 
-// inState returns a test for rows.
-func inState(state lag.GroupState) func(*lag.GroupPartitionView) bool {
-	return func(row *lag.GroupPartitionView) bool { return row.State == state }
-}
-
 // ofRows returns a condition of some partitions of a subject.
 func ofRows(h *history.Subject, affected []*lag.GroupPartitionView) Condition {
 	return Condition{

@@ -29,7 +29,7 @@ func findLost(s *evaluation) {
 		if h.TopicView.Left {
 			continue
 		}
-		lost := rows(h.TopicView, inState(lag.StateLost))
+		lost := h.InState(lag.StateLost)
 		switch worstOf(gapsOf(h, lost)) {
 		case history.Records:
 			s.addTimed(s.ofLostRows(h, lost))

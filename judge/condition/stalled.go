@@ -234,15 +234,18 @@ func (m *stallTracker) limitApplications(s *evaluation) {
 	for i := range s.Topics {
 		for j := range s.Topics[i].Partitions {
 			p := &s.Topics[i].Partitions[j]
-			if p.UsualTransaction.IsKnown() && m.learned[p.HolderName()] == nil {
-				m.learned[p.HolderName()] = &learnedApplication{extended: make(map[string]bool)}
+			name := p.HolderName()
+			application := m.learned[name]
+			if application == nil && p.UsualTransaction.IsKnown() {
+				application = &learnedApplication{extended: make(map[string]bool)}
+				m.learned[name] = application
 			}
-			if m.learned[p.HolderName()] == nil || p.DurationDeclared {
+			if application == nil || p.DurationDeclared {
 				continue
 			}
-			usual[p.HolderName()] = p.UsualTransaction.OrZero()
+			usual[name] = p.UsualTransaction.OrZero()
 			if b := p.Blocker; b != nil && b.Timeout.IsKnown() {
-				m.learned[p.HolderName()].timeout = b.Timeout.OrZero()
+				application.timeout = b.Timeout.OrZero()
 			}
 		}
 	}

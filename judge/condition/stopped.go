@@ -116,7 +116,8 @@ func stillChecking(row *lag.GroupPartitionView) bool { return row.Checking && !r
 func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionView, suspect *Condition) Condition {
 	c := s.ofWait(h, stopped, longestIdle(stopped))
 	c.Episode = waitOf(h, stopped)
-	c.delayWhile(Dormant(h.GroupView) && !slices.ContainsFunc(stopped, inState(lag.StateStopped)), delay.Dormant)
+	hasStateStopped := slices.ContainsFunc(stopped, func(row *lag.GroupPartitionView) bool { return row.State == lag.StateStopped })
+	c.delayWhile(Dormant(h.GroupView) && !hasStateStopped, delay.Dormant)
 	if s.mayHaveReadAll(h, stopped) {
 		c.Pause = s.pauseOf(h, oneRecord, c.For)
 	}

@@ -87,6 +87,14 @@ func (s *Subject) KnownEmpty(row *lag.GroupPartitionView) lag.Offset {
 	return lag.Offset(s.readers[row.Partition].empty)
 }
 
+// MostKnownEmpty returns an upper bound of KnownEmpty for all partitions, without reading a row.
+func (s *Subject) MostKnownEmpty() (most lag.Offset) {
+	for i := range s.readers {
+		most = max(most, lag.Offset(s.readers[i].empty))
+	}
+	return most
+}
+
 // showsTransactions reports whether a view has a sign that producers write to the subject's topic in transactions.
 //
 // The signs are an LSO below the HWM, a fetched marker, and a group that repeatedly commits all new input

@@ -47,8 +47,9 @@ type Subject struct {
 	Recreated bool
 
 	id      lag.TopicID
-	now     Seconds // of the last view that had the subject
-	running bool    // the group was more than a test, which outlasts the view
+	now     Seconds  // of the last view that had the subject
+	running bool     // the group was more than a test, which outlasts the view
+	states  stateSet // of the rows of TopicView
 	// transactional means that some view had a sign of transactions on the topic.
 	transactional bool
 	// expected comes from the previous view, because the wait that a commit ends must not excuse that
@@ -118,15 +119,20 @@ func Partition(topic *lag.TopicView, number int32) *lag.PartitionView {
 	return &all[i]
 }
 
-// usualTransaction returns the longest usual transaction duration on a topic, or 0. The previous
-// result stands while a blocker is not known to be ongoing, because a hang hides the usual producer.
-func usualTransaction(log *lag.TopicView, previous time.Duration) (longest time.Duration) {
-	for i := range log.Partitions {
-		p := &log.Partitions[i]
-		longest = max(longest, p.UsualTransaction.OrZero())
-		if p.Blocker != nil && p.Blocker.Verdict != lag.OngoingTransaction {
-			longest = max(longest, previous)
+// InState returns the subject's partitions that have a state, with or without a committed offset.
+func (s *Subject) InState(state lag.GroupState) (rows []*lag.GroupPartitionView) {
+	if s.states&setOf(state) == 0 {
+		return nil // the usual case, which reads no row
+	}
+	for row := range s.TopicView.AllPartitions {
+		if row.State == state {
+			rows = append(rows, row)
 		}
 	}
-	return longest
+	return rows
 }
+
+// A stateSet has one bit for each lag.GroupState.
+type stateSet uint16
+
+func setOf(state lag.GroupState) stateSet { return 1 << state }

@@ -25,6 +25,9 @@ func (s *Subject) recordStop(row *lag.GroupPartitionView, stillAfter time.Durati
 		}
 		return
 	}
+	if s.stops == nil {
+		s.stops = make(map[int32]Stops)
+	}
 	stops := s.stops[row.Partition]
 	s.stops[row.Partition] = stops // HadLongWait needs the entry, even if the wait is no stop
 	idle := row.IdleFor()

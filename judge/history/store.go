@@ -44,15 +44,18 @@ func (s *Store) Observe(view *lag.View, stillAfter time.Duration) {
 	}
 	s.Subjects, s.Skips = s.Subjects[:0], nil
 	now := max(1, Seconds(view.Ended.Sub(s.first)/time.Second)+1)
+	logs := logsOf(view)
 	for i := range view.Groups {
 		g := &view.Groups[i]
 		for t := range g.AllTopics {
-			subject := s.subject(view, g, t)
+			subject := s.subject(g, t, logs[t.Topic])
 			subject.now = now
 			skips := subject.recordSkips(view)
 			subject.recordDeletion(view)
 			subject.recordReading(len(skips) > 0)
+			subject.states = 0
 			for row := range t.AllPartitions {
+				subject.states |= setOf(row.State)
 				subject.recordStop(row, stillAfter)
 			}
 			subject.previous.replace(t.Partitions, view.Ended)
@@ -72,8 +75,8 @@ func (s *Store) Observe(view *lag.View, stillAfter time.Duration) {
 }
 
 // subject returns the history of a group on a topic. A re-created topic keeps only the counters.
-func (s *Store) subject(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) *Subject {
-	key, log := Key{g.Name, t.Topic}, Topic(view, t.Topic)
+func (s *Store) subject(g *lag.GroupView, t *lag.GroupTopicView, topic topicLog) *Subject {
+	key, log := Key{g.Name, t.Topic}, topic.view
 	if log == nil {
 		log = &lag.TopicView{Name: t.Topic, Unreadable: true}
 	}
@@ -85,11 +88,8 @@ func (s *Store) subject(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView)
 	if log.ID != (lag.TopicID{}) && log.ID != subject.id {
 		*subject = Subject{Key: key, Deleted: subject.Deleted, Reset: subject.Reset, Recreated: subject.id != lag.TopicID{}, id: log.ID}
 	}
-	if subject.stops == nil {
-		subject.stops = make(map[int32]Stops)
-	}
 	subject.GroupView, subject.TopicView, subject.Log = g, t, log
-	subject.UsualTransaction = usualTransaction(log, subject.UsualTransaction)
+	subject.UsualTransaction = topic.usualTransaction(subject.UsualTransaction)
 	moreThanTest := g.Duty >= lag.DutyLikely || g.Duty == lag.DutyLapsed
 	lostItsMember := t.Left || t.Readership == lag.ReadershipStuck
 	subject.running = moreThanTest && !lostItsMember && g.Type != lag.ShareGroup
