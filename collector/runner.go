@@ -213,7 +213,7 @@ func (r *Runner) Sweep(ctx context.Context) {
 		sample.Audit = r.currentAudit(previous, r.sweeper.metadata.Last())
 	}
 	r.tracker.SetPeriod(r.sweeper.brokers.Interval())
-	garbage.Collect() // the view reuses the memory of the responses
+	garbage.AfterResponses()
 	view := r.tracker.Observe(sample)
 	view.Audit = view.Audit.WithGroups(view)
 	r.sweeper.waiting = forecast.Waits(view, r.sweeper.waiting)
@@ -222,7 +222,7 @@ func (r *Runner) Sweep(ctx context.Context) {
 	for _, f := range r.subscribers {
 		f(view)
 	}
-	garbage.Collect() // the next responses reuse the memory of the sample and the previous view
+	garbage.AfterSweep()
 }
 
 func (r *Runner) report(view *lag.View) {

@@ -2,31 +2,79 @@ package garbage
 
 import (
 	"runtime"
+	"runtime/debug"
 	"testing"
 )
 
 var sink []byte
 
-// collectsAfter reports whether Collect runs the collector after an allocation.
-func collectsAfter(bytes int) bool {
+// forcedIn returns how many collections are forced in a sweep whose two halves each allocate some bytes.
+func forcedIn(half int) uint32 {
 	var before, after runtime.MemStats
-	sink = make([]byte, bytes)
 	runtime.ReadMemStats(&before)
-	Collect()
+	for _, step := range []func(){AfterResponses, AfterSweep} {
+		sink = make([]byte, half)
+		sink = nil
+		step()
+	}
 	runtime.ReadMemStats(&after)
-	return after.NumForcedGC > before.NumForcedGC
+	return after.NumForcedGC - before.NumForcedGC
 }
 
-func TestCollect(t *testing.T) {
-	if collectsAfter(minBytes) {
-		t.Error("a program that imports the collector had a forced collection")
-	}
+func gcPercent() int {
+	percent := debug.SetGCPercent(100)
+	debug.SetGCPercent(percent)
+	return percent
+}
+
+// manage calls Manage for the length of a test, with a value of GOGC.
+func manage(t *testing.T, gogc string) {
+	t.Setenv("GOGC", gogc)
+	before := gcPercent()
+	t.Cleanup(func() {
+		managed.Store(false)
+		current = frequent
+		debug.SetGCPercent(before)
+	})
 	Manage()
-	defer managed.Store(false)
-	if !collectsAfter(minBytes) {
-		t.Error("a large sweep had no collection")
+}
+
+func TestALibraryForcesNoCollection(t *testing.T) {
+	if n := forcedIn(minBytes); n != 0 {
+		t.Errorf("a program that imports the collector had %d forced collections", n)
 	}
-	if collectsAfter(minBytes / 8) {
-		t.Error("a small sweep had a collection")
+}
+
+func TestCollectionsOfASweep(t *testing.T) {
+	manage(t, "")
+	live := make([]byte, 3*minBytes)
+	for _, c := range []struct {
+		name   string
+		half   int
+		forced uint32
+		gogc   int
+	}{
+		{"more than stays live", 2 * minBytes, 2, 60},
+		{"less than stays live", minBytes, 1, 100},
+		{"more than stays live, again", 2 * minBytes, 2, 60},
+		{"little", minBytes / 16, 0, 60},
+	} {
+		forcedIn(c.half) // sets the pace
+		if forced := forcedIn(c.half); forced != c.forced || gcPercent() != c.gogc {
+			t.Errorf("a sweep that allocates %s: %d collections with GOGC %d, want %d with %d", c.name, forced, gcPercent(), c.forced, c.gogc)
+		}
 	}
+	runtime.KeepAlive(live)
+}
+
+func TestTheUsersGOGCStays(t *testing.T) {
+	before := gcPercent()
+	manage(t, "100")
+	live := make([]byte, 3*minBytes)
+	forcedIn(minBytes)
+	forcedIn(minBytes)
+	if gcPercent() != before {
+		t.Errorf("GOGC changed from %d to %d", before, gcPercent())
+	}
+	runtime.KeepAlive(live)
 }
