@@ -1,28 +1,41 @@
 package diagnose
 
 import (
-	"slices"
-
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// GroupState returns a group's state on a topic and a description, both consistent with the
-// report. worst is the worst state of the group's partitions. A partly stopped group that
-// is catching up is undetermined until its page is due, because a member may work on one
-// partition at a time. If the report counts the group as stopped but a partition has a
-// worse state, the description names both states.
-func (r *Report) GroupState(group, topic string, worst lag.GroupState, catchingUp bool) (state lag.GroupState, description string) {
-	counted := func(f Group) bool {
-		return f.HeldBack && f.Kind == KindStopped && f.Group == group && f.Topic == topic
+// GroupStates words the states of groups so that they are consistent with a report.
+type GroupStates struct {
+	// counted has what the report counts as stopped, and paging what has a due page for that.
+	counted, paging map[groupOn]bool
+}
+
+// GroupStates indexes the report's stopped groups, because a search words the state of every group.
+func (r *Report) GroupStates() GroupStates {
+	s := GroupStates{counted: make(map[groupOn]bool), paging: make(map[groupOn]bool)}
+	for i := range r.Groups {
+		if f := &r.Groups[i]; f.HeldBack && f.Kind == KindStopped {
+			s.counted[groupOn{f.Group, f.Topic}] = true
+		}
 	}
-	pages := func(a Alert) bool {
-		return a.Due() && a.Name == condition.Stopped.Alert && a.Group == group && a.Topic == topic
+	for i := range r.Alerts {
+		if a := &r.Alerts[i]; a.Due() && a.Name == condition.Stopped.Alert {
+			s.paging[groupOn{a.Group, a.Topic}] = true
+		}
 	}
-	switch {
-	case worst == lag.StateStopped && catchingUp && !slices.ContainsFunc(r.Alerts, pages):
+	return s
+}
+
+// Of returns a group's state on a topic and a description. worst is the worst state of the group's
+// partitions. A partly stopped group that is catching up is undetermined until its page is due, because
+// a member may work on one partition at a time. If the report counts the group as stopped but a partition
+// has a worse state, the description names both states.
+func (s GroupStates) Of(group, topic string, worst lag.GroupState, catchingUp bool) (state lag.GroupState, description string) {
+	switch key := (groupOn{group, topic}); {
+	case worst == lag.StateStopped && catchingUp && !s.paging[key]:
 		return lag.StateUndetermined, "partly stopped, catching up"
-	case worst != lag.StateStopped && slices.ContainsFunc(r.Groups, counted):
+	case worst != lag.StateStopped && s.counted[key]:
 		return worst, worst.String() + ", stopped"
 	}
 	return worst, worst.String()

@@ -13,8 +13,8 @@ import (
 type stateCell struct{ Class, Text string }
 
 // stateOf returns the state of a row.
-func stateOf(report *diagnose.Report, g api.Group) stateCell {
-	state, description := report.GroupState(g.Group, g.Topic, g.State, g.CatchUp != nil)
+func stateOf(states diagnose.GroupStates, g api.Group) stateCell {
+	state, description := states.Of(g.Group, g.Topic, g.State, g.CatchUp != nil)
 	return stateCell{state.String(), cmp.Or(description, "–")}
 }
 

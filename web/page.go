@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
@@ -61,6 +62,8 @@ type page struct {
 	Partitions   *table[api.Partition]
 	Incidents    *table[Incident]
 
+	groupStates func() diagnose.GroupStates // of Report
+
 	links
 }
 
@@ -72,6 +75,7 @@ func (s *Status) newPage(values url.Values) (*page, error) {
 	fresh := freshnessOf(s.View(), s.Now()) // first, so that the data cannot be older
 	data := s.snapshotOf(values)
 	p := &page{Exporter: s, Activity: s.Activity.summary(), Status: data.Status(), Report: data.Report, Freshness: fresh, Query: q, View: values.Get("view"), links: links{values}}
+	p.groupStates = sync.OnceValue(p.Report.GroupStates)
 	if p.View != "" && !slices.Contains(views, p.View) {
 		return nil, errors.New("invalid view: must be one of " + strings.Join(views, ", "))
 	}
@@ -258,4 +262,4 @@ func (t *table[T]) Step(pages int) string {
 }
 
 // StateOf returns the state in a row of the groups table.
-func (p *page) StateOf(g api.Group) stateCell { return stateOf(p.Report, g) }
+func (p *page) StateOf(g api.Group) stateCell { return stateOf(p.groupStates(), g) }

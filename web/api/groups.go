@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
@@ -70,7 +71,7 @@ func (s Snapshot) groupsOrPair(q Query) (*Page[Group], error) {
 
 func (s Snapshot) groups(q Query, selected func(group, topic string) bool) (*Page[Group], error) {
 	var items []Group
-	forecasts := s.forecasts()
+	forecasts, states := s.forecasts(), sync.OnceValue(s.Report.GroupStates)
 	for _, g := range s.View.Groups {
 		topics := slices.Concat(g.Topics, g.ShareTopics, g.UncommittedTopics)
 		if len(topics) == 0 {
@@ -78,7 +79,7 @@ func (s Snapshot) groups(q Query, selected func(group, topic string) bool) (*Pag
 		}
 		for _, t := range topics {
 			f := forecasts[forecast.Subject{Group: g.Name, Topic: t.Topic}]
-			if selected(g.Name, t.Topic) && (q.finds(g.Name, t.Topic, t.State.String()) || q.finds(s.printedState(g.Name, &t, f))) {
+			if selected(g.Name, t.Topic) && (q.finds(g.Name, t.Topic, t.State.String()) || q.finds(printedState(states(), g.Name, &t, f))) {
 				items = append(items, Group{
 					Group: g.Name, Topic: t.Topic, State: t.State, Members: pointer(g.Members), LSOLag: pointer(t.LSOLag), HWMLag: pointer(t.HWMLag),
 					LSOLagSeconds: seconds(t.LSOLagFor), HWMLagSeconds: seconds(t.HWMLagFor), CommitInterval: seconds(g.CommitInterval), Declared: g.Rhythm.Declared,
@@ -93,8 +94,8 @@ func (s Snapshot) groups(q Query, selected func(group, topic string) bool) (*Pag
 }
 
 // printedState returns a group's state on a topic in the words of the status page.
-func (s Snapshot) printedState(group string, t *lag.GroupTopicView, f diagnose.Forecast) string {
-	_, description := s.Report.GroupState(group, t.Topic, t.State, f.CatchUpSeconds != nil)
+func printedState(states diagnose.GroupStates, group string, t *lag.GroupTopicView, f diagnose.Forecast) string {
+	_, description := states.Of(group, t.Topic, t.State, f.CatchUpSeconds != nil)
 	return Words(description)
 }
 
