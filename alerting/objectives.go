@@ -18,7 +18,8 @@ const (
 
 // hasOwnObjectives reports whether the rules must compare backlogs themselves.
 func (s scope) hasOwnObjectives() bool {
-	return !s.OnlyTransactions && (len(s.GroupLag) != 1 || s.GroupLag[0].Absolute())
+	entries := s.GroupLag.Entries()
+	return !s.OnlyTransactions && (len(entries) != 1 || entries[0].Absolute())
 }
 
 // objectives returns the objectives in effect.

@@ -34,7 +34,7 @@ type Alerts struct {
 	GroupBlocked, GroupStopped time.Duration
 	// GroupLag holds the lag objectives as configured; see LagObjectives. GroupLagFor is how long
 	// a group may exceed its objective.
-	GroupLag    []LagObjective
+	GroupLag    Declarations[LagObjective]
 	GroupLagFor time.Duration
 	// Commits is how long a committed offset may be above the HWM or below the log start
 	// offset.
@@ -109,10 +109,11 @@ func (o LagObjective) Absolute() bool {
 // GroupLag turns them all off. The chart's _rules.tpl repeats this.
 func (a Alerts) LagObjectives() []LagObjective {
 	forAllGroups := func(o LagObjective) bool { return o.Pattern() == defaultObjective.Pattern() }
-	if len(a.GroupLag) == 0 || slices.ContainsFunc(a.GroupLag, forAllGroups) {
-		return a.GroupLag
+	own := a.GroupLag.entries
+	if len(own) == 0 || slices.ContainsFunc(own, forAllGroups) {
+		return own
 	}
-	return append(slices.Clip(a.GroupLag), defaultObjective)
+	return append(slices.Clip(own), defaultObjective)
 }
 
 // DefaultLagObjective returns the objective that applies to the groups that no entry of alerts.group_lag matches.
@@ -141,7 +142,7 @@ var alertSettings = []setting{
 	duration("alerts.group_stopped", "alerts.group-stopped", "How long a group may be in the state stopped.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupStopped }, 0, week),
 	objectives("alerts.group_lag", "alerts.group-lag", "Lag objectives per topic. Each entry has a regular expression for group names, the maximum LSO lag in offsets and the maximum age of an unread record, separated by spaces. `-` means no limit. The first matching entry applies. A group that matches no entry has the default one, unless the list is empty. `.* - -` turns that off. Cadence extends only the default entry. Any other entry with a limit is measured by kafka_group_objective_seconds_total.",
-		func(c *Config) *[]LagObjective { return &c.Alerts.GroupLag }),
+		func(c *Config) *Declarations[LagObjective] { return &c.Alerts.GroupLag }),
 	duration("alerts.group_lag_for", "alerts.group-lag-for", "How long a group may exceed its lag objective.",
 		func(c *Config) *time.Duration { return &c.Alerts.GroupLagFor }, 0, week),
 	duration("alerts.commits", "alerts.commits", "How long a committed offset may be above the high watermark or below the log start offset.",
@@ -170,7 +171,7 @@ var alertSettings = []setting{
 
 func defaultAlerts() Alerts {
 	c := Config{Alerts: Alerts{
-		GroupLag:           []LagObjective{defaultObjective},
+		GroupLag:           Declare(defaultObjective),
 		GroupSeen:          defaults.GroupSeen,
 		EphemeralGroups:    regexp.MustCompile("^(?s:" + strings.Join(defaultEphemeralPatterns, "|") + ")$"),
 		ExporterDown:       5 * time.Minute,

@@ -81,7 +81,7 @@ func TestADeclaredDurationAppliesUnderEveryReleasedName(t *testing.T) {
 		{"billing-3fa9c07be41d", "other 1m,billing 8m", 8 * time.Minute},
 		{"s3-export", "other 8m", 8 * time.Minute},
 	} {
-		var entries Cadences
+		var entries []Cadence
 		for text := range strings.SplitSeq(c.entries, ",") {
 			entry, err := parseCadence(text)
 			if err != nil {
@@ -89,7 +89,7 @@ func TestADeclaredDurationAppliesUnderEveryReleasedName(t *testing.T) {
 			}
 			entries = append(entries, entry)
 		}
-		if got := (Transactions{Applications: defaultApplications(), Durations: &entries}).DurationOf(c.id); got != c.want {
+		if got := (Transactions{Applications: defaultApplications(), Durations: Cadences{Declare(entries...)}}).DurationOf(c.id); got != c.want {
 			t.Errorf("%s with %q: %v, want %v", c.id, c.entries, got, c.want)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -21,33 +20,23 @@ type Cadence struct {
 // text returns the configured form.
 func (c Cadence) text() string { return bare(c.Names) + " " + text.Duration(c.Cycle) }
 
-// Cadences is an ordered list of cadences. A nil pointer is the empty list.
-type Cadences []Cadence
+func (c Cadence) pattern() *regexp.Regexp { return c.Names }
 
-func (list *Cadences) entries() []Cadence {
-	if list == nil {
-		return nil
-	}
-	return *list
-}
+// Cadences is an ordered list of cadences. The zero value is the empty list.
+type Cadences struct{ Declarations[Cadence] }
 
 // Of returns the cycle of the first entry that matches name, or 0.
-func (list *Cadences) Of(name string) time.Duration {
-	if i := list.index(name); i >= 0 {
-		return (*list)[i].Cycle
+func (list Cadences) Of(name string) time.Duration {
+	if i := list.Index(name); i >= 0 {
+		return list.entries[i].Cycle
 	}
 	return 0
 }
 
 // SameEntry reports whether one entry applies to both names.
-func (list *Cadences) SameEntry(a, b string) bool {
-	i := list.index(a)
-	return i >= 0 && i == list.index(b)
-}
-
-// index returns the position of the first entry that matches name, or -1.
-func (list *Cadences) index(name string) int {
-	return slices.IndexFunc(list.entries(), func(c Cadence) bool { return c.Names.MatchString(name) })
+func (list Cadences) SameEntry(a, b string) bool {
+	i := list.Index(a)
+	return i >= 0 && i == list.Index(b)
 }
 
 // parseCadence parses "PATTERN DURATION". The pattern may contain spaces.
@@ -67,11 +56,11 @@ func parseCadence(text string) (c Cadence, err error) {
 }
 
 // cadences declares a list of cadences, which may be empty.
-func cadences(key, flag, help string, field func(*Config) **Cadences) setting {
+func cadences(key, flag, help string, field func(*Config) *Cadences) setting {
 	return setting{
 		key: key, flag: flag, help: help, kind: patternList,
 		set: func(c *Config, texts []string) error {
-			var parsed Cadences
+			var parsed []Cadence
 			for _, text := range texts {
 				entry, err := parseCadence(text)
 				if err != nil {
@@ -79,15 +68,12 @@ func cadences(key, flag, help string, field func(*Config) **Cadences) setting {
 				}
 				parsed = append(parsed, entry)
 			}
-			*field(c) = nil
-			if parsed != nil {
-				*field(c) = &parsed
-			}
+			*field(c) = Cadences{Declare(parsed...)}
 			return nil
 		},
 		get: func(c *Config) []string {
 			texts := []string{}
-			for _, entry := range (*field(c)).entries() {
+			for _, entry := range field(c).entries {
 				texts = append(texts, entry.text())
 			}
 			return texts

@@ -7,14 +7,15 @@ import (
 )
 
 func TestFirstMatchingCadenceApplies(t *testing.T) {
-	var list Cadences
+	var entries []Cadence
 	for _, text := range []string{"flink-slow 10m", " flink-.*\t30s ", "Sink: orders  5m"} {
 		c, err := parseCadence(text)
 		if err != nil {
 			t.Fatal(err)
 		}
-		list = append(list, c)
+		entries = append(entries, c)
 	}
+	list := Cadences{Declare(entries...)}
 	for name, want := range map[string]time.Duration{
 		"flink-slow": 10 * time.Minute, "flink-slower": 30 * time.Second, "Sink: orders": 5 * time.Minute, "my-flink-slow": 0,
 	} {

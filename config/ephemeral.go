@@ -43,10 +43,8 @@ func withoutDefaultPatterns(all *regexp.Regexp) *regexp.Regexp {
 }
 
 // spellsOut reports whether some entry has a name itself, and not only a wildcard for it.
-func (list *Cadences) spellsOut(name string) bool {
-	return slices.ContainsFunc(list.entries(), func(c Cadence) bool {
-		return c.Names.MatchString(name) && matchesWithoutWildcards(c.Names, name)
-	})
+func (list Cadences) spellsOut(name string) bool {
+	return slices.ContainsFunc(list.matching(name), func(i int) bool { return matchesWithoutWildcards(list.entries[i].Names, name) })
 }
 
 // matchesWithoutWildcards reports whether a pattern matches a name without its repetitions. A dot then

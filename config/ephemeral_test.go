@@ -28,7 +28,7 @@ func TestOnlyTheOperatorsOwnPatternsOverruleADeclaration(t *testing.T) {
 		{"shop.*", "blue|" + defaultEphemeralPatterns[1], "ticket"},
 		{"shop.*", "blue", "page"},
 	} {
-		var entries Cadences
+		var entries []Cadence
 		for pattern := range strings.FieldsSeq(c.declared) {
 			entry, err := parseCadence(pattern + " 10s")
 			if err != nil {
@@ -40,7 +40,7 @@ func TestOnlyTheOperatorsOwnPatternsOverruleADeclaration(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ephemeral, inDoubt := Config{Alerts: Alerts{EphemeralGroups: all}, GroupStates: GroupStates{CommitIntervals: &entries}}.EphemeralGroups()
+		ephemeral, inDoubt := Config{Alerts: Alerts{EphemeralGroups: all}, GroupStates: GroupStates{CommitIntervals: Cadences{Declare(entries...)}}}.EphemeralGroups()
 		got := "nothing"
 		if !ephemeral(group) {
 			got = "page"

@@ -13,7 +13,7 @@ type GroupStates struct {
 	// it is stopped.
 	StillAfter time.Duration
 	// CommitIntervals replaces the learned commit interval of matching groups.
-	CommitIntervals *Cadences
+	CommitIntervals Cadences
 	// ReadUncommitted matches the groups that use read_uncommitted; nil for none.
 	ReadUncommitted *regexp.Regexp
 	// CommitsLastRecord matches the groups that commit the offset of their last processed
@@ -70,7 +70,7 @@ var groupSettings = []setting{
 	duration("groups.still_after", "groups.still-after", "How long a group may have records to read without committing before it is stopped. Learned cadence extends it, unless it is below the default.",
 		func(c *Config) *time.Duration { return &c.GroupStates.StillAfter }, time.Second, 24*time.Hour),
 	cadences("groups.commit_intervals", "groups.commit-intervals", "Commit intervals that replace the learned ones. Each entry is a regular expression for group names and a duration, such as `flink-.* 10m`. The first matching entry applies. The group is stopped after 1.5 times that duration.",
-		func(c *Config) **Cadences { return &c.GroupStates.CommitIntervals }),
+		func(c *Config) *Cadences { return &c.GroupStates.CommitIntervals }),
 	groupAlternatives("groups.read_uncommitted", "groups.read-uncommitted", "Groups known to use read_uncommitted. They are measured against the high watermark and are never blocked. Others are detected when they commit above the last stable offset.",
 		func(g *GroupStates) (**regexp.Regexp, *patterns) {
 			return &g.ReadUncommitted, &g.written.readUncommitted

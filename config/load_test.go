@@ -1174,7 +1174,7 @@ func TestValidatedOffline(t *testing.T) {
 		t.Fatal(err)
 	}
 	c, err := loaded.ValidatedOffline()
-	if err != nil || len(c.Alerts.GroupLag) != 0 || c.Alerts.ExporterStale != 150*time.Second {
+	if err != nil || len(c.Alerts.GroupLag.Entries()) != 0 || c.Alerts.ExporterStale != 150*time.Second {
 		t.Errorf("%+v, %v", c.Alerts, err)
 	}
 	if _, err := loaded.Validated(); err == nil {

@@ -23,6 +23,8 @@ type LagObjective struct {
 	Age time.Duration
 }
 
+func (o LagObjective) pattern() *regexp.Regexp { return o.Groups }
+
 // Pattern is the expression for group names as it was written, without anchors.
 func (o LagObjective) Pattern() string { return bare(o.Groups) }
 
@@ -71,7 +73,7 @@ func parseObjective(text string) (LagObjective, error) {
 }
 
 // objectives declares a list of objectives, which may be empty.
-func objectives(key, flag, help string, field func(*Config) *[]LagObjective) setting {
+func objectives(key, flag, help string, field func(*Config) *Declarations[LagObjective]) setting {
 	return setting{
 		key: key, flag: flag, help: help, kind: objectiveList,
 		set: func(c *Config, texts []string) error {
@@ -86,12 +88,12 @@ func objectives(key, flag, help string, field func(*Config) *[]LagObjective) set
 				}
 				parsed, seen[o.Pattern()] = append(parsed, o), true
 			}
-			*field(c) = parsed
+			*field(c) = Declare(parsed...)
 			return nil
 		},
 		get: func(c *Config) []string {
 			texts := []string{}
-			for _, o := range *field(c) {
+			for _, o := range field(c).entries {
 				texts = append(texts, o.String())
 			}
 			return texts

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -17,7 +16,7 @@ type Transactions struct {
 	// Applications maps transactional IDs to applications; never nil.
 	Applications *Applications
 	// Durations replaces the learned transaction duration of matching applications.
-	Durations *Cadences
+	Durations Cadences
 	// Outcomes enables the reads that determine the outcome of a hanging transaction.
 	Outcomes bool
 	// ProofDirectory receives the proof of those outcomes, unless it is empty.
@@ -28,12 +27,12 @@ type Transactions struct {
 // the name of the ID's application, and to the name that release 0.5.0 derived. An entry that matches
 // only the present name takes precedence.
 func (t Transactions) DurationOf(id string) time.Duration {
-	entries := t.Durations.entries()
+	entries := t.Durations.entries
 	if len(entries) == 0 {
 		return 0 // the names are slow to derive
 	}
 	name, former := t.Applications.Of(id), t.Applications.formerName(id)
-	at := slices.IndexFunc(entries, func(c Cadence) bool { return c.Names.MatchString(name) })
+	at := t.Durations.Index(name)
 	if at >= 0 && !entries[at].Names.MatchString(former) {
 		return entries[at].Cycle
 	}
@@ -51,7 +50,7 @@ var transactionSettings = []setting{
 	applications("transactions.applications", "transactions.applications", "Patterns that derive the `application` label from a transactional ID. The first match applies. An entry is a regular expression with one capture group, or one of `streams`, `flink`, `connect`, `spring`, `kubernetes` (pod names) and `plain` (IDs without digits). Unmatched IDs become `other`. So do names beyond 200 within two days, in ID counts and transaction log metrics.",
 		func(c *Config) **Applications { return &c.Transactions.Applications }),
 	cadences("transactions.durations", "transactions.durations", "Transaction durations that replace the learned ones. Each entry is a regular expression for the `application` label and a duration, such as `sessions 10m`. The first matching entry applies. A transaction may take 1.5 times that duration.",
-		func(c *Config) **Cadences { return &c.Transactions.Durations }),
+		func(c *Config) *Cadences { return &c.Transactions.Durations }),
 
 	boolean("transactions.outcomes", "transactions.outcomes", "Determine whether a hanging transaction was committed or aborted, and keep the proof. This needs the Read ACL on its topic and on `__transaction_state`. No log is read without a hang, an outage or a transaction that spans a leader election.",
 		func(c *Config) *bool { return &c.Transactions.Outcomes }),

@@ -137,7 +137,7 @@ func judgeOptions(c config.Config) judge.Options {
 // the tickets off, so there is nothing to measure.
 func measuredObjectives(c config.Config) objective.Policy {
 	measured := make(map[string]bool)
-	for _, o := range c.Alerts.GroupLag {
+	for _, o := range c.Alerts.GroupLag.Entries() {
 		if o.Absolute() && (o.Offsets > 0 || o.Age > 0) {
 			measured[o.String()] = true
 		}
@@ -155,14 +155,19 @@ func measuredObjectives(c config.Config) objective.Policy {
 
 // objectives returns the function that finds a group's entry in alerts.group_lag.
 func objectives(c config.Config) func(group string) condition.Objective {
-	entries := c.Alerts.LagObjectives()
+	var all []condition.Objective
+	for _, o := range c.Alerts.LagObjectives() {
+		all = append(all, condition.Objective{Offsets: o.Offsets, Age: o.Age, Name: o.String(), Configured: o.Absolute()})
+	}
+	var ofOthers condition.Objective // the default objective, if it follows the configured ones
+	if own := len(c.Alerts.GroupLag.Entries()); len(all) > own {
+		ofOthers = all[own]
+	}
 	return func(group string) condition.Objective {
-		for _, o := range entries {
-			if o.Groups.MatchString(group) {
-				return condition.Objective{Offsets: o.Offsets, Age: o.Age, Name: o.String(), Configured: o.Absolute()}
-			}
+		if i := c.Alerts.GroupLag.Index(group); i >= 0 {
+			return all[i]
 		}
-		return condition.Objective{}
+		return ofOthers
 	}
 }
 

@@ -219,7 +219,7 @@ func (w *optionWalk) record(path string, v reflect.Value) {
 			w.record(fmt.Sprint(path, ".", i), v.Index(i))
 		}
 	case reflect.Struct:
-		if isOwn(v.Type()) {
+		if isOwn(v.Type()) && v.Type().Name() != "matchCache" { // it depends on the names that were asked for
 			fields(path, v, w.record)
 		}
 	default:

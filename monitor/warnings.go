@@ -13,7 +13,7 @@ import (
 // Warnings describes the settings that are valid but have no effect, or not the intended one.
 func Warnings(c config.Config) []string {
 	warnings := c.PastedCharacters()
-	for _, o := range shadowed(c.Alerts.GroupLag) {
+	for _, o := range shadowed(c.Alerts.GroupLag.Entries()) {
 		warnings = append(warnings, fmt.Sprintf("alerts.group_lag: the entry %q never applies, because earlier entries match all its groups; move it before them", o))
 	}
 	for _, r := range registrations(c, &collector.Options{}) {

@@ -9,7 +9,7 @@ import (
 // someDeclared is needed because only a declared group is sure to page. The others depend on what the
 // exporter has learned. An entry that matches none of the groups declares nothing.
 var someDeclared = &need{"an entry in `groups.commit_intervals`", func(f *Facts) gap {
-	notDeployedYet := len(f.View.Groups) == 0 && f.Config.GroupStates.CommitIntervals != nil
+	notDeployedYet := len(f.View.Groups) == 0 && len(f.Config.GroupStates.CommitIntervals.Entries()) > 0
 	if f.declaredGroups() > 0 || notDeployedYet {
 		return met
 	}

@@ -109,7 +109,7 @@ func fieldsOf(alerts *config.Alerts) map[string]*time.Duration {
 
 // withPlaceholders returns settings that add no line to the rules.
 func withPlaceholders() config.Alerts {
-	alerts := config.Alerts{Runbooks: "__runbooks__", GrafanaURL: "__grafana__", ClusterLabel: "__cluster__", GroupLag: []config.LagObjective{config.DefaultLagObjective()}}
+	alerts := config.Alerts{Runbooks: "__runbooks__", GrafanaURL: "__grafana__", ClusterLabel: "__cluster__", GroupLag: config.Declare(config.DefaultLagObjective())}
 	for key, d := range fieldsOf(&alerts) {
 		*d = cmp.Or(condition.DefaultThresholds[key], probe)
 	}
@@ -200,13 +200,13 @@ func overridesFrom(t *testing.T, raised, lowered time.Duration) overrides {
 	}
 
 	alerts := withPlaceholders()
-	alerts.GroupLag = []config.LagObjective{{Groups: regexp.MustCompile("__groups__"), Offsets: math.MaxInt64, Age: raised}}
+	alerts.GroupLag = config.Declare(config.LagObjective{Groups: regexp.MustCompile("__groups__"), Offsets: math.MaxInt64, Age: raised})
 	alerts.GroupLagFor = lowered // adds a line between the two of the objectives
 	added, o := addedLines(t, alerts), &file.Objectives
 	add := strings.ReplaceAll(added[2], lowered.String(), "__duration/alerts.group_lag_for/100/1000/0__")
 	o.override = override{config.DefaultLagObjective().String(), added[0], add}
 	o.Backlog.Record, o.Backlog.Expr = "lso_exporter:backlog", recordOf(t, alerts, "lso_exporter:backlog")+"\n"
-	names := strings.NewReplacer(alerts.GroupLag[0].String(), "__objective__", fmt.Sprint(alerts.GroupLag[0].Offsets), "__offsets__", fmt.Sprint(raised.Seconds()), "__age__")
+	names := strings.NewReplacer(alerts.GroupLag.Entries()[0].String(), "__objective__", fmt.Sprint(alerts.GroupLag.Entries()[0].Offsets), "__offsets__", fmt.Sprint(raised.Seconds()), "__age__")
 	compared := strings.Split(names.Replace(recordOf(t, alerts, "lso_exporter:objective")), "\n")
 	o.First, o.Comparison, o.Last = compared[0]+"\n", compared[1], compared[len(compared)-1]+"\n" // the chart adds the default objective itself
 	return file

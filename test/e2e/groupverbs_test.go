@@ -145,7 +145,7 @@ func (s *stage) setObjective(_ context.Context, _ *scenario.Play, limits []strin
 		return "", err
 	}
 	s.exporter.configure(c)
-	s.exporter.objective = oracle.Objective{Offsets: c.Alerts.GroupLag[0].Offsets, Age: c.Alerts.GroupLag[0].Age}
+	s.exporter.objective = oracle.Objective{Offsets: c.Alerts.GroupLag.Entries()[0].Offsets, Age: c.Alerts.GroupLag.Entries()[0].Age}
 	return "", nil
 }
 
