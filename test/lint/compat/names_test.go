@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"encoding"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -147,6 +148,10 @@ func TestRoutesBeforeTheFirstSweep(t *testing.T) {
 
 func jsonFields(path string, t reflect.Type) (fields []string) {
 	switch t.Kind() {
+	case reflect.Int8:
+		if t.Implements(reflect.TypeFor[encoding.TextMarshaler]()) { // a named state
+			return []string{path + " string"}
+		}
 	case reflect.Pointer:
 		return jsonFields(path, t.Elem())
 	case reflect.Slice:
