@@ -35,6 +35,9 @@ const (
 	// fitPercent is the most that a sweep may allocate with one collection, relative to the live heap. It
 	// is below that pace, because Go starts a collection before its limit.
 	fitPercent = 85
+	// fadePercent is how much of a large sweep's allocation still counts one sweep later. Large sweeps come in
+	// series, as after a start, and one that follows a small sweep would otherwise double the heap twice.
+	fadePercent = 90
 )
 
 // These are shared by all clusters, as the heap is.
@@ -45,6 +48,8 @@ var (
 	current = frequent
 	// The bytes that the process had allocated at the last forced collection, and at the end of the last sweep.
 	allocatedAtCollection, allocatedAtSweep uint64
+	// expected is what the next sweep may allocate.
+	expected uint64
 )
 
 // Manage enables this package, and sets GOGC unless the user has. Only a main function may call it,
@@ -81,12 +86,13 @@ func AfterSweep() {
 	defer mu.Unlock()
 	collect()
 	allocated, live := heap()
-	setPace(paceAfter(allocated-allocatedAtSweep, live))
+	expected = max(allocated-allocatedAtSweep, expected*fadePercent/100)
 	allocatedAtSweep = allocated
+	setPace(paceFor(expected, live))
 }
 
-// paceAfter returns the pace for sweeps that allocate some bytes, while others stay live.
-func paceAfter(allocated, live uint64) pace {
+// paceFor returns the pace for sweeps that allocate some bytes, while others stay live.
+func paceFor(allocated, live uint64) pace {
 	if worthCollecting(allocated, live) && allocated <= live*fitPercent/100 {
 		return oncePerSweep
 	}

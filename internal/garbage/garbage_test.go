@@ -33,7 +33,7 @@ func manage(t *testing.T, gogc string) {
 	before := gcPercent()
 	t.Cleanup(func() {
 		managed.Store(false)
-		current = frequent
+		current, expected = frequent, 0
 		debug.SetGCPercent(before)
 	})
 	Manage()
@@ -51,15 +51,19 @@ func TestCollectionsOfASweep(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		half   int
+		after  int // sweeps of that size
 		forced uint32
 		gogc   int
 	}{
-		{"more than stays live", 2 * minBytes, 2, 60},
-		{"less than stays live", minBytes, 1, 100},
-		{"more than stays live, again", 2 * minBytes, 2, 60},
-		{"little", minBytes / 16, 0, 60},
+		{"more than stays live", 2 * minBytes, 1, 2, 60},
+		{"less than stays live, soon after that", minBytes, 1, 2, 60},
+		{"less than stays live", minBytes, 10, 1, 100},
+		{"more than stays live, again", 2 * minBytes, 1, 2, 60},
+		{"little", minBytes / 128, 20, 0, 60},
 	} {
-		forcedIn(c.half) // sets the pace
+		for range c.after {
+			forcedIn(c.half)
+		}
 		if forced := forcedIn(c.half); forced != c.forced || gcPercent() != c.gogc {
 			t.Errorf("a sweep that allocates %s: %d collections with GOGC %d, want %d with %d", c.name, forced, gcPercent(), c.forced, c.gogc)
 		}
@@ -71,8 +75,9 @@ func TestTheUsersGOGCStays(t *testing.T) {
 	before := gcPercent()
 	manage(t, "100")
 	live := make([]byte, 3*minBytes)
-	forcedIn(minBytes)
-	forcedIn(minBytes)
+	for range 20 {
+		forcedIn(minBytes)
+	}
 	if gcPercent() != before {
 		t.Errorf("GOGC changed from %d to %d", before, gcPercent())
 	}
