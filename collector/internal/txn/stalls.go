@@ -14,7 +14,7 @@ import (
 // leader whose known holder one sweep describes again.
 const MaxLookups = 1000
 
-// stall is the state of a partition whose LSO is below its HWM.
+// stall is the state of a partition. It is empty unless the LSO was below the HWM when it was last read.
 type stall struct {
 	lag.Stall
 	partition int32
@@ -72,17 +72,17 @@ func (s *stalls) update(topo *topology.Topology, after time.Duration, atOnce fun
 	s.byTopic = make(map[topicKey][]stall, len(before))
 	for _, topic := range topo.Topics {
 		key, partitions := topicKey{topic.Name, topic.ID}, topo.Partitions[topic.First:topic.End]
-		states := s.observe(before[key], partitions)
-		if states == nil {
+		below, unread := s.survey(partitions)
+		if !below && (!unread || before[key] == nil) {
 			continue
 		}
+		states := align(before[key], partitions)
 		s.byTopic[key] = states
 		for i := range partitions {
-			p := &partitions[i]
-			if _, _, below, _ := p.Pinned(); !below {
+			p, state := &partitions[i], &states[i]
+			if !state.observe(p) {
 				continue
 			}
-			state := &states[i]
 			if state.lookedUp || state.Lasted(p.LastStable.Within.Answered) >= after || !seen[p.Leader] || atOnce(topic.Name, p.Number) {
 				state.lookedUp = true
 				targets[int32(p.Leader)] = append(targets[int32(p.Leader)], target{topic.First + i, state})
@@ -92,38 +92,51 @@ func (s *stalls) update(topo *topology.Topology, after time.Duration, atOnce fun
 	return targets
 }
 
-// observe applies the partitions of one topic to their states. It returns nil if none can be stalled.
-// A partition that was not read keeps its state.
-func (s *stalls) observe(states []stall, partitions []lag.Partition) []stall {
-	mayBeStalled := false
+// survey reports whether some of a topic's partitions have their LSO below the HWM, and whether some were
+// not read. It records the leaders of the others.
+func (s *stalls) survey(partitions []lag.Partition) (anyBelow, anyUnread bool) {
 	for i := range partitions {
-		p := &partitions[i]
-		lso, logStart, below, read := p.Pinned()
-		mayBeStalled = mayBeStalled || below || !read && states != nil
-		if read && !s.leadersSeen[p.Leader] {
-			s.leadersSeen[p.Leader] = true
-		}
-		if below && len(states) < len(partitions) {
-			states = append(states, make([]stall, len(partitions)-len(states))...)
-		}
-		if !read || i >= len(states) {
-			continue
-		}
-		state := &states[i]
-		if !below || state.partition != p.Number {
-			*state = stall{partition: p.Number}
-		}
-		if state.Observe(lso, logStart, below, p.LastStable.Within.Answered) {
-			state.lookedUp = false
-		}
-		if state.heldAt != (position{topology.TermOf(p), lso}) {
-			state.holder = nil
+		_, _, below, read := partitions[i].Pinned()
+		anyBelow, anyUnread = anyBelow || below, anyUnread || !read
+		if read {
+			s.leadersSeen[partitions[i].Leader] = true
 		}
 	}
-	if !mayBeStalled {
-		return nil
+	return anyBelow, anyUnread
+}
+
+// align returns one state for each partition, and keeps the existing ones.
+func align(states []stall, partitions []lag.Partition) []stall {
+	if slices.EqualFunc(states, partitions, func(s stall, p lag.Partition) bool { return s.partition == p.Number }) {
+		return states
 	}
-	return states
+	aligned := make([]stall, len(partitions))
+	for i := range partitions {
+		aligned[i].partition = partitions[i].Number
+		if j, found := slices.BinarySearchFunc(states, partitions[i].Number, func(s stall, n int32) int { return cmp.Compare(s.partition, n) }); found {
+			aligned[i] = states[j]
+		}
+	}
+	return aligned
+}
+
+// observe applies a sweep, and reports whether it found the LSO below the HWM. A partition that was not
+// read keeps its state.
+func (s *stall) observe(p *lag.Partition) bool {
+	lso, logStart, below, read := p.Pinned()
+	if !below {
+		if read {
+			*s = stall{partition: p.Number}
+		}
+		return false
+	}
+	if s.Observe(lso, logStart, true, p.LastStable.Within.Answered) {
+		s.lookedUp = false
+	}
+	if s.holder != nil && s.heldAt != positionOf(p) {
+		s.holder = nil
+	}
+	return true
 }
 
 // plan gives each of a leader's targets a Lookup, and returns those that need DescribeProducers:
