@@ -44,6 +44,7 @@ const (
 var (
 	managed atomic.Bool
 
+	// mu is held during a collection. A sweep that finds it locked goes on, and does not wait for another cluster.
 	mu      sync.Mutex
 	current = frequent
 	// The bytes that the process had allocated at the last forced collection, and at the end of the last sweep.
@@ -70,19 +71,20 @@ func setPace(p pace) {
 
 // AfterResponses frees a sweep's responses, unless the collection at the end of the sweep is enough.
 func AfterResponses() {
-	mu.Lock()
+	if !managed.Load() || !mu.TryLock() {
+		return
+	}
 	defer mu.Unlock()
-	if managed.Load() && current == frequent {
+	if current == frequent {
 		collect()
 	}
 }
 
 // AfterSweep frees a sweep's sample and the previous view, and sets the pace of the next sweep.
 func AfterSweep() {
-	if !managed.Load() {
+	if !managed.Load() || !mu.TryLock() {
 		return
 	}
-	mu.Lock()
 	defer mu.Unlock()
 	collect()
 	allocated, live := heap()

@@ -72,14 +72,16 @@ func TestCollectionsOfASweep(t *testing.T) {
 }
 
 func TestTheUsersGOGCStays(t *testing.T) {
-	before := gcPercent()
-	manage(t, "100")
+	const own = 37
+	before := debug.SetGCPercent(own) // as the runtime does at its start
+	t.Cleanup(func() { debug.SetGCPercent(before) })
+	manage(t, "37")
 	live := make([]byte, 3*minBytes)
 	for range 20 {
 		forcedIn(minBytes)
 	}
-	if gcPercent() != before {
-		t.Errorf("GOGC changed from %d to %d", before, gcPercent())
+	if forced := forcedIn(minBytes); forced != 2 || gcPercent() != own {
+		t.Errorf("%d collections with GOGC %d, want 2 with %d", forced, gcPercent(), own)
 	}
 	runtime.KeepAlive(live)
 }
