@@ -56,11 +56,15 @@ func (d Declarations[E]) matching(name string) []int {
 	})
 }
 
-// matchRetention is how long a name that nobody asks about is kept, at least. It is many sweeps, and
-// keeps the names of deleted groups from piling up.
-const matchRetention = 10 * time.Minute
+// A matchCache begins a new period at the first of these limits, so that the names of deleted groups do not pile up.
+const (
+	// matchRetention is many sweeps.
+	matchRetention = 10 * time.Minute
+	// maxMatched is five times the groups of a large cluster.
+	maxMatched = 100_000
+)
 
-// A matchCache holds the names of the present period of matchRetention, and those of the previous one.
+// A matchCache holds the names that were asked for in the present period, and those of the previous one.
 type matchCache struct {
 	mu                sync.Mutex
 	began             time.Time
@@ -71,7 +75,7 @@ type matchCache struct {
 func (c *matchCache) get(name string, match func() []int) []int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.began) >= matchRetention {
+	if time.Since(c.began) >= matchRetention || len(c.present) >= maxMatched {
 		c.began, c.present, c.previous = time.Now(), make(map[string][]int), c.present
 	}
 	if positions, found := c.present[name]; found {

@@ -42,6 +42,16 @@ func TestANameIsMatchedOnceWhileItIsInUse(t *testing.T) {
 	})
 }
 
+func TestAFloodOfNamesIsNotKept(t *testing.T) {
+	list := Declare(Cadence{Names: regexp.MustCompile(`^a`)})
+	for n := range 3 * maxMatched {
+		list.Index(fmt.Sprint(n))
+	}
+	if kept := len(list.matches.present) + len(list.matches.previous); kept > 2*maxMatched {
+		t.Errorf("%d names are kept", kept)
+	}
+}
+
 func TestAnEmptyListAppliesToNoName(t *testing.T) {
 	if got := (Declarations[Cadence]{}).Index("a"); got != -1 {
 		t.Errorf("entry %d applies", got)

@@ -24,8 +24,10 @@ func unappliedEntries[E declaration](key string, list Declarations[E], textOf fu
 	takenBy := make(map[int]int) // the entry that applies to the first group that an entry matches
 	for _, group := range groups {
 		matching := list.matching(group)
-		for _, i := range matching {
+		if len(matching) > 0 {
 			applied[matching[0]] = true
+		}
+		for _, i := range matching {
 			if _, matched := takenBy[i]; !matched {
 				takenBy[i] = matching[0]
 			}
