@@ -102,20 +102,31 @@ func (c combined) serveUncompressed(w http.ResponseWriter, r *http.Request) {
 	pages, own, _ := c.gather()
 	w.Header().Set("Content-Type", string(format))
 	w.Header().Add("Vary", "Accept")
-	stream(func(b []byte) { _, _ = w.Write(b) }, pages, e) // a write fails only if the client has gone
-	streamOwn(w, own, format)
+	client := scraper{w}
+	stream(client.send, pages, e)
+	streamOwn(client, own, format)
+}
+
+// A scraper is the response to a scrape. A write fails only if the client has gone, so that is no error.
+type scraper struct{ response io.Writer }
+
+func (s scraper) send(b []byte) { _, _ = s.response.Write(b) }
+
+// Write implements io.Writer.
+func (s scraper) Write(b []byte) (int, error) {
+	s.send(b)
+	return len(b), nil
 }
 
 // streamOwn writes the families that end a response.
-func streamOwn(w io.Writer, families []*dto.MetricFamily, format expfmt.Format) {
-	// Each write fails only if the client has gone.
-	buffered := bufio.NewWriterSize(w, chunkSize)
+func streamOwn(client scraper, families []*dto.MetricFamily, format expfmt.Format) {
+	buffered := bufio.NewWriterSize(client, chunkSize)
 	encoder := expfmt.NewEncoder(buffered, format)
 	for _, f := range families {
-		_ = encoder.Encode(f)
+		must(encoder.Encode(f))
 	}
-	_ = encoder.(expfmt.Closer).Close()
-	_ = buffered.Flush()
+	must(encoder.(expfmt.Closer).Close())
+	must(buffered.Flush())
 }
 
 // stream writes pages, family by family.
