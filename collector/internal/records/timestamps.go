@@ -23,8 +23,8 @@ const (
 // ReadTimestamps adds Datings to the partitions of topo, calling wants before each pass.
 // ListOffsets maps a time to an offset (KIP-79), so the time of an offset takes a search.
 func (r *Reader) ReadTimestamps(ctx context.Context, round *broker.Round, topo *topology.Topology, wants func() []lag.WantedDate) {
-	open := make(map[int]time.Time) // requested and not answered, so not requested again
-	wanted := make(map[int]*lag.WantedDate)
+	open := make(map[int]time.Time)         // requested and not answered, so not requested again
+	wanted := make(map[int]*lag.WantedDate) // valid only for the indexes of the current pass
 	for pass := 0; pass < maxPasses && (pass == 0 || round.Unhurried()); pass++ {
 		var indexes []int
 		all, perLeader := wants(), make(map[lag.BrokerID]int)

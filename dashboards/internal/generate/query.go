@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
@@ -119,7 +120,7 @@ func joinLabels(query, to, separator string, from ...string) string {
 }
 
 // oneOf matches a label against some words.
-func oneOf[S any](label string, words ...S) string {
+func oneOf[S word](label string, words ...S) string {
 	return fmt.Sprintf("%s=~%q", label, strings.Join(textsOf(words), "|"))
 }
 
@@ -167,8 +168,11 @@ func valuesInAny(label string, names ...string) string {
 	return fmt.Sprintf("query_result(%[1]s or max_over_time((%[1]s)[$__range:5m]))", now)
 }
 
-// textsOf returns the names of some states or verdicts.
-func textsOf[S any](words []S) []string {
+// A word is a label value.
+type word interface{ ~string | lag.GroupState }
+
+// textsOf returns the texts of some words.
+func textsOf[S word](words []S) []string {
 	texts := make([]string, len(words))
 	for i, w := range words {
 		texts[i] = fmt.Sprint(w)

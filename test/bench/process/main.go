@@ -38,7 +38,7 @@ var (
 	realKafka      = flag.String("kafka", "", "address of an empty real cluster with the brokers 1 to 3; measures only the load on it")
 	brokerPIDs     = flag.String("kafka-pids", "", "comma-separated process IDs of those brokers")
 	onKafka        = flag.Duration("kafka-round", time.Minute, "time of each round on the real cluster")
-	only           = flag.String("only", "", "comma-separated names of the exporters to run; default all")
+	only           = flag.String("only", "", "comma-separated names of the exporters to run, besides those that have targets on cluster D; default all")
 )
 
 const scrapeInterval = 15 * time.Second
