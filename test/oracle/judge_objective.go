@@ -97,7 +97,8 @@ func (v *verifier) standingOf(group string) (st standing) {
 	limit := v.scrape.Objective.Offsets
 	without, counted := v.parsed.get(uncommitted, ref{group: group})
 	st.mayBeBehind = st.mayBeBehind || !found || limit > 0 && st.unread > limit
-	st.mayBeBlocked = st.mayBeBlocked || !counted || without > 0
+	// A group that loses its members before its first commit has no uncommitted partition, but can still be blocked.
+	st.mayBeBlocked = st.mayBeBlocked || !found || !counted || without > 0
 	return st
 }
 

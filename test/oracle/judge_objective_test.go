@@ -49,3 +49,24 @@ func TestObjectiveResults(t *testing.T) {
 		}
 	}
 }
+
+// The record does not show which topics a group reads before its first commit, so it cannot rule out a block.
+func TestAGroupWithoutCommitsMayBeBlocked(t *testing.T) {
+	truth, err := Learn(resting())
+	if err != nil {
+		t.Fatal(err)
+	}
+	judge := NewJudge(truth)
+	for sweep := range 2 {
+		scrape := fmt.Sprintf("%slso_exporter_sweeps_total %d\n%s{group=\"new\"} 0\n", restingScrape, sweep, uncommitted)
+		for result, seconds := range map[string]int{"met": 0, "behind": 0, "blocked": 5 * sweep, "unknown": 0} {
+			scrape += fmt.Sprintf("%s{group=\"new\",result=%q} %d\n", objectiveTotal, result, seconds)
+		}
+		now := at(float64(5 * sweep))
+		for _, v := range judge.Judge(Scrape{Exporter: "e", Start: now, End: now, At: now, Period: 5 * time.Second, Text: []byte(scrape), Objective: Objective{Age: time.Minute}}) {
+			if strings.HasPrefix(v.Series, objectiveTotal) {
+				t.Error(v)
+			}
+		}
+	}
+}
