@@ -175,6 +175,7 @@ var transient = []lag.MissKind{
 
 // retryFor limits retries after transient errors. It spans several sweeps, because a
 // broker that timed out is in backoff for the next two.
+// A slow broker whose first response comes after the retries is reported as if it did not respond.
 const retryFor = 10 * time.Second
 
 // hasTransientError reports whether a view has a relevant transient error. A cluster

@@ -24,6 +24,10 @@ const clearlyFast = 2 * time.Minute
 //
 // Only transactions that stall a partition are looked up. Time in which its partitions advance
 // without a stall counts as fast transactions, so an outage of a fast producer does not become usual.
+//
+// That time counts whoever wrote in it. After faster producers, a slow one can thus need three long transactions in
+// a row instead of one, and beside a busy producer it may never be learned. A producer that writes rarely has no
+// such time, so one stuck transaction that commits can become usual. A declared duration avoids both errors.
 type applicationTracker struct {
 	durations cadence.Waits
 	habit     cadence.Habit // of durations

@@ -8,6 +8,8 @@ const (
 	// styleLastRecord: the offset of that record. This is a guess, which excuses one unread record.
 	styleLastRecord
 	// styleNextOffset: a member has committed a partition's end. This is final.
+	// A client that commits its last record's offset can do that once, as in a rebalance. It then pages whenever its
+	// topic is quiet, unless Policy.CommitsLastRecord names it.
 	styleNextOffset
 )
 

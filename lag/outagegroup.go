@@ -14,6 +14,11 @@ import (
 // producer depends on. An input partition without a leader explains a stop only on that partition. The
 // group waits if it runs, and has unread records or committed within idleInput before the fault. If the
 // fault is only suspected, its commit must also be late.
+//
+// A silent broker therefore pages after about six minutes, and only if groups were committing and all have
+// stopped. Otherwise each stopped group gets its own page, which names the broker.
+//
+// A group pages despite a fault of its output if it has no transactions, or if neededOutputs finds no producer.
 
 const (
 	// idleInput is how long before an outage a caught-up group must have had no input. Nothing then
@@ -72,6 +77,7 @@ func (t *Tracker) neededOutputs(name string, m *groupTracker, coordinator outage
 }
 
 // paused reports whether the present time does not count against the group on a partition.
+// The wait does not grow meanwhile, so there may be no condition yet, and then no report names a delay.
 func (c *classifier) paused(topic string, partition int32) bool {
 	outages := &c.tracker.outages
 	if !outages.Recent() {

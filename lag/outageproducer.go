@@ -15,6 +15,9 @@ import (
 // A producer depends on its partition of __transaction_state, and on every partition of the topics that it
 // has written to in the last five minutes. It waits if its transaction includes the partition, stalls or
 // aborts.
+//
+// A producer pages despite a fault if its need is not seen. Its recent writes show only with the Read ACL, and a
+// consumer's sidecar sees no fault of a topic that it does not watch.
 
 // deliveryTimeout is the default of delivery.timeout.ms. A producer that cannot reach a partition
 // does not give up its transaction sooner, unless the transaction times out.

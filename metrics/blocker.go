@@ -86,6 +86,9 @@ var blockerSources = []source{
 
 // namesBlocker reports whether a partition's blocker gets a series with its identity. That would
 // be a new series for every transaction, so ordinary ones have none.
+//
+// A transaction is ordinary within its application's usual duration, or for five minutes if two earlier ones on
+// the partition took as long. A new exporter knows neither, so it names the first transactions that it sees.
 func (o *objects) namesBlocker(topic string, p *lag.PartitionView) bool {
 	if o.transactionInTrouble(topic, p) {
 		return true

@@ -26,6 +26,7 @@ const (
 	maxOthers  = 2000
 
 	// maxApplications limits the applications that have counters and histograms of their own.
+	// It affects only these statistics. Every application keeps its own alerts and its usual duration.
 	maxApplications = 200
 	// otherApplication stands for the rest, as it does for IDs that match no pattern.
 	otherApplication = "other"

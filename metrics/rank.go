@@ -17,12 +17,17 @@ const (
 	// An incident adds such series, so a scrape can exceed the limit.
 	essential rank = iota
 	// ruleInput is the detail on trouble that plain rules, or rules with their own thresholds, read.
+	// The dashboards' tables of stalls read it too.
 	ruleInput
 	// partOfTotal is what a sidecar exports in place of a healthy group's totals.
+	// Without it, a sum over sidecars is too low, and the lag alerts that only rules compute cannot fire.
 	partOfTotal
 	// statistics are the histograms of the transaction log.
 	statistics
+	// troubledDetail is the offsets and lags of the partitions that have a problem.
 	troubledDetail
+	// healthyDetail is the series of all other partitions, also those of share groups and under kafka_exporter's
+	// names. Most have a total for each topic that stays, but the lag of a share group has none.
 	healthyDetail
 	// memberDetail is the lag of consumer instances, which no rule reads.
 	memberDetail

@@ -2,6 +2,9 @@
 //
 // A response of 1 MiB can decompress to hundreds of megabytes, which would kill a sidecar. So [Split]
 // reads only the headers, which answer most questions, and records are decompressed one at a time.
+//
+// A running exporter decompresses only compacted batches, those of internal topics, and those in which it checks
+// whether aborted records were written again.
 package recordbatch
 
 import (

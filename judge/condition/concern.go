@@ -25,6 +25,7 @@ const (
 
 // Brief is the age below which a transaction is no Trouble, unless it is known to outlive its timeout.
 // The age covers checkpoints of one minute, which are common.
+// A new exporter cannot date a transaction whose ID is unknown, so its alert can be later by as much.
 const Brief = 90 * time.Second
 
 // Remembered is how long the exporter keeps a transaction duration, and so must the rules.

@@ -16,6 +16,9 @@ import (
 //   - RetentionNear says so as a ticket, if it may be retired or may have read them, or if they may have
 //     been markers. That is this file.
 //   - Skipped pages once it commits after the gap, unless Lost has paged for the same offsets.
+//
+// Together they notify somebody if Kafka deletes records that have waited for over a minute, once the group was
+// seen working on the topic for half an hour. The exception is a loss that history.Subject takes for healthy reading.
 
 // lossIsTicket reports whether a subject has deleted records, and the evidence is too weak for a page.
 func lossIsTicket(h *history.Subject) bool {

@@ -92,6 +92,7 @@ func (s *evaluation) deadlineCannotWait(c *Condition) bool {
 
 // withoutExcusedFailures returns a view without the aborts and restarts of producers that Kafka does
 // not serve. A long timeout stays, because that timeout can have cost a sink its records.
+// The others give no condition, so a report has no delay for them. The page on the fault lists their producers.
 func withoutExcusedFailures(view *lag.View) *lag.View {
 	if !view.Outages.Recent() {
 		return view

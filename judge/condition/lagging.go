@@ -116,6 +116,7 @@ func (s *evaluation) objectiveOf(group string) Objective {
 
 // Unread is the lag that counts against an objective. It excludes leading markers and aborted
 // records, records behind an open transaction, and topics that the group has left.
+// Aborted records after an unread committed one still count, until the group has read up to them.
 type Unread struct {
 	Offsets lag.OptionalInt[lag.Count]
 	// Age is the age of the oldest unread record.
@@ -134,6 +135,9 @@ func (b Unread) tooOld(o Objective) bool { return o.Age > 0 && b.Age.OrZero() > 
 // UnreadOf returns a group's backlog on some partitions of a topic. If one of them is
 // unknown, the others give a lower bound, so that one offline partition hides no alert. A
 // lower bound of 0 says nothing and is unknown.
+//
+// A partition is also unknown until the end of its leading aborted records is found, so a very large aborted
+// transaction delays the ticket on lag.
 func UnreadOf(t *lag.GroupTopicView, partitions []lag.GroupPartitionView) (b Unread) {
 	var offsets lag.Count
 	var age time.Duration

@@ -17,6 +17,8 @@ import (
 // NotCommitting holds while the transactions of an application, or of one of its transactional IDs,
 // end in aborts and none commits. Unlike Aborting it needs no transaction log, if they time out. Its
 // duration is the time since the first abort.
+//
+// All unnamed producers share one condition. A second one that fails has no page of its own, and no delay says so.
 var NotCommitting = &Kind{
 	Name: "not_committing", Alert: "KafkaProducersNotCommitting", Level: Application, Critical: true,
 	Setting:  "alerts.producers_failing",
@@ -38,6 +40,9 @@ const (
 	sameOnset = 3 * time.Minute
 	// restartPause is the longest time between an abort and the next transaction of one series. It
 	// is Kubernetes' longest backoff, and two minutes to start.
+	//
+	// An ID that a restart has replaced never commits, so only this pause ends its series. With the default
+	// alerts.keep_firing, its page resolves 12 minutes plus its timeout after the last abort.
 	restartPause = 7 * time.Minute
 )
 

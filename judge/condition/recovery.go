@@ -12,6 +12,9 @@ import (
 // restarted can come back with another ID, and the series of the old one then lasts for minutes. If the
 // application's group had stopped too, the end of that stop shows the recovery. The old series then begins
 // a page only if its producer is seen to fail again.
+//
+// Without such a group, or with alerts.only_transactions, the last timeout of the old ID can still begin the page.
+// A transaction that the old ID has left open pages as a stall in any case, because the new ID does not end it.
 
 // abortDelay is how long after its deadline a transaction is aborted. Coordinators look for timeouts every
 // ten seconds by default, and the markers take a moment.
@@ -60,6 +63,7 @@ func (s *evaluation) withholdOutdatedPages() {
 
 // mayStillFail reports whether a series has seen no recovery, or has gone on since. The replaced instance
 // can leave a transaction open, which times out after the recovery, so only a later transaction counts.
+// So does one that is still open delay.Settle after the recovery.
 func (s *evaluation) mayStillFail(a *series) bool {
 	if a.stopped.IsZero() || a.stopped.Equal(s.Ended) {
 		return true

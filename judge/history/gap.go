@@ -56,6 +56,9 @@ func (s *Subject) GapOf(row *lag.GroupPartitionView) Gap {
 }
 
 // gap decides for every alert whether the deleted offsets after a committed offset held records.
+//
+// Without evidence of a record, 2 to lag.MostMarkers offsets may be markers if the topic has shown signs of
+// transactions. An idle, empty topic shows none, so markers that expired before any exporter saw them can page.
 func (s *Subject) gap(partition int32, committed, end lag.Offset) Gap {
 	p := &s.readers[partition]
 	g := Gap{Partition: partition, End: end, Inherited: p.origin != commitSeen && p.evidence != recordSeen}

@@ -76,6 +76,8 @@ func ofLeftTopic(t *lag.GroupTopicView) Result {
 }
 
 // ofTopic judges one topic, to which the objective's limits apply as a whole.
+//
+// Aborted records can count as Behind in the sweep that sees a commit, and for longer without the Read ACL.
 func (d decision) ofTopic(t *lag.GroupTopicView) Result {
 	log := history.Topic(d.view, t.Topic)
 	if log == nil {

@@ -27,6 +27,7 @@ type Account struct {
 
 // groupRetention is how long a group is followed after it has disappeared, as a missing ACL can make it do.
 // The time of a Kafka outage does not count.
+// A deleted group is therefore Unknown for that long, and then loses its series.
 const groupRetention = time.Hour
 
 // A Ledger keeps the accounts of one cluster's groups. It is not safe for concurrent use.
@@ -43,6 +44,7 @@ type followed struct {
 	objective condition.Objective
 	group     *lag.GroupView // in the view that is being counted; nil if that lacks the group
 	// topicDenied means that this view lacks one of the group's topics, because of an ACL.
+	// Only an assignment shows such a topic. One that no member is assigned goes unnoticed.
 	topicDenied bool
 	missingFor  time.Duration
 	opened      time.Time

@@ -17,6 +17,7 @@ const TimeToAct = 3 * time.Minute
 // AtRisk returns the age from which a transaction is at risk of timing out. usual is 0 if
 // unknown. inTime reports whether that age leaves TimeToAct. It is false if so early an age
 // would be normal: below half the timeout, or close to the usual duration.
+// So it needs a timeout of at least 6 minutes, which is also 3 minutes 30 seconds longer than usual.
 func AtRisk(timeout, usual time.Duration) (age time.Duration, inTime bool) {
 	share := func(s float64) time.Duration { return time.Duration(s * float64(timeout)) }
 	age = share(riskShare)

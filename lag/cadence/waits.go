@@ -59,7 +59,8 @@ func (w Wait) short() bool { return w.Length > 0 && w.Length <= max(ShortWait, w
 // transactions. The zero value is empty.
 //
 // A long wait becomes usual if such waits fill a third of all time, if it is a first pause that fills
-// half of it, or if three in a row form a streak. An outage of a service does none of these.
+// half of it, or if three in a row form a streak. One outage of a service does none of these once the service
+// has worked for LongRun. An earlier outage can, and so can repeated ones. They then delay the next page.
 //
 // Here is a job that runs for 2 minutes in every 20, on a topic with steady input:
 //

@@ -3,6 +3,10 @@
 // Such an application writes its output and its offset commits under one producer ID. That
 // links its group to its output topics, and committed offsets link those to the next groups.
 // The reads are bounded and serve one-off commands only.
+//
+// A group's output is not found if it commits outside transactions, as Flink and plain consumers do, or if its
+// producer has been idle for producer.id.expiration.ms. The search also needs the Read ACL on __consumer_offsets
+// and on the output. Each such group is a [Gap].
 package downstream
 
 import (

@@ -101,6 +101,8 @@ func (r *Result) readPendingFrom(ctx context.Context, c broker.Caller, topo *top
 
 // consumedPartitions returns every partition of the group's topics. They must be named,
 // because a request for all topics omits a partition whose only offset is pending.
+// A first commit is therefore missed on a topic where the group has neither an offset nor an assignment. It
+// shows only as a stall of __consumer_offsets.
 func (r *Result) consumedPartitions(topo *topology.Topology, g *lag.Group) (topics []lag.TopicPartitions, count int) {
 	for _, name := range topicsOf(g) {
 		topic := topo.Topic(name)

@@ -22,6 +22,7 @@ import (
 )
 
 // seedCheckInterval is how often the cluster ID of the seeds is checked.
+// If they lead to another cluster, as after a DNS change, the reader follows them.
 const seedCheckInterval = time.Minute
 
 // A Reader reads the topology in each sweep.
@@ -109,6 +110,9 @@ func (r *Reader) read(ctx context.Context, round *broker.Round) (*topology.Topol
 // secondOpinion lets the next broker decide when the set of topics has changed.
 // Leader epochs do not reveal a broker that has missed the creation or deletion of a
 // topic, and the topic would come and go with that broker's turns.
+//
+// A new topic can thus appear one sweep late. The check copes with one stale broker. With several, a topic can
+// still come and go, or stay absent. The first sweep has nothing to compare with, and trusts any broker.
 func (r *Reader) secondOpinion(ctx context.Context, c broker.Caller, first *topology.Topology) *topology.Topology {
 	order, source := r.order(c.Round), r.source
 	if len(order) == 0 || order[0] < 0 || order[0] == source || c.Pool.Suspended(order[0]) {

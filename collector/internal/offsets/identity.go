@@ -28,6 +28,9 @@ type leadership struct {
 // as behind one port-forward or load balancer. No response names its sender, and the
 // wrong broker answers ListGroups and ListTransactions without an error, so groups and
 // transactions would be missing silently.
+//
+// The check needs a visible partition that the broker leads. With the Describe ACL on __consumer_offsets, nearly
+// every broker has one. It does not run in a sweep that reads no offsets.
 func (p *Pass) rejectImpostors(ctx context.Context) {
 	suspects := p.unidentified()
 	if len(suspects) == 0 {

@@ -78,6 +78,7 @@ func (r *Reader) learnTiering(ctx context.Context, round *broker.Round, topo *to
 }
 
 // mayBeTiered reports whether a read of a partition can reach tiered storage.
+// Without the DescribeConfigs ACL, every topic counts as tiered, which delays the time lags of a large cluster.
 func (r *Reader) mayBeTiered(topo *topology.Topology, i int) bool {
 	return r.tiered[topo.TopicAt(i).Name] != lag.Known(false)
 }

@@ -24,6 +24,9 @@ var stateColours = map[string]string{
 
 // heldRow shows what is wrong at the end of the time range, and the incidents within the range.
 // Each tile counts what one of the tables lists.
+//
+// The tiles lack the memory of the rules. They can count a group that does not page: one within a pause that only
+// an earlier exporter has learned, or one whose deleted offsets were only transaction markers.
 func heldRow() row {
 	const (
 		tileWidth = fullWidth / 6

@@ -56,6 +56,9 @@ func firingByID() string {
 }
 
 // pageRows returns the pages on Kafka. ALERTS has no annotations, so the summary is the name and the subject.
+//
+// A row shows only if no exporter reports its page. That is so during alerts.keep_firing, but also while the problem
+// lasts, for KafkaGroupMassStop and for the page of a sidecar whose pod is gone.
 func pageRows() string {
 	pages := among("alertname, severity", firingByID(), firing(byCluster, `severity="critical"`, alertNamed(kafkaAlerts...)))
 	// The plain rules omit the partition of a stall and the extent of a fault, so their id differs.
