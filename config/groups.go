@@ -83,7 +83,7 @@ var groupSettings = []setting{
 		func(g *GroupStates) (**regexp.Regexp, *patterns) {
 			return &g.ReadsPartially, &g.written.readsPartially
 		}),
-	boolean("groups.readable_lag", "groups.readable-lag", "Fetch records to check whether a waiting group has anything to read. Needs the Read ACL on the topics. Without it, a stopped group is undetermined.",
+	boolean("groups.readable_lag", "groups.readable-lag", "Fetch records to check whether a waiting group has anything to read. Needs the Read ACL on the topics. Without it, a stopped group pages only if its lag grows, and otherwise gets at most a ticket.",
 		func(c *Config) *bool { return &c.GroupStates.ReadableLag }),
 	boolean("groups.time_index", "groups.time-index", "Look up the timestamps of records written before the exporter started. Without it, time lag is absent until a group has read past those records.",
 		func(c *Config) *bool { return &c.GroupStates.TimeIndex }),

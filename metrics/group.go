@@ -71,12 +71,12 @@ var groupSources = []source{
 
 	ofGroupTopic(Metric{
 		Name: "kafka_group_topic_hwm_lag", Type: Gauge, Unit: "offsets",
-		Meaning: "Sum of kafka_group_partition_hwm_lag over the topic. Absent if a partition could not be read.",
+		Meaning: "Offsets between the group's position and the high watermark, summed over the topic's partitions: the lag of a read_uncommitted consumer, which most other tools report. It includes offsets behind an open transaction. Absent if a partition could not be read.",
 	}, func(t *lag.GroupTopicView, add emit) { known(t.HWMLag, add) }),
 
 	ofGroupTopic(Metric{
 		Name: "kafka_group_topic_lso_lag", Type: Gauge, Unit: "offsets",
-		Meaning: "Sum of kafka_group_partition_lso_lag over the topic. Absent if a partition could not be read.",
+		Meaning: "Offsets between the group's position and the last stable offset, summed over the topic's partitions: what a read_committed consumer could read now. It excludes offsets behind an open transaction, so it is 0 for a group that only waits. Absent if a partition could not be read.",
 	}, func(t *lag.GroupTopicView, add emit) { known(t.LSOLag, add) }),
 
 	ofGroup(Metric{

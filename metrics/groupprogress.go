@@ -68,7 +68,7 @@ var groupProgressSources = []source{
 
 	ofFullRow(Metric{
 		Name: "kafka_group_partition_hwm_lag_seconds", Type: Gauge, Unit: "seconds, as of the sweep",
-		Meaning: "Age of the oldest unread record below the high watermark. 0 if the group is at the high watermark. Absent if only markers are left, or if the age cannot be determined precisely enough.",
+		Meaning: "Age of the oldest unread record below the high watermark. 0 if the group is at the high watermark. If only a transaction marker is left, it is that marker's age for up to two sweep intervals, and then absent. Also absent if the age cannot be determined precisely enough.",
 	}, func(p *lag.GroupPartitionView, add emit) { seconds(p.HWMLagFor, add) }),
 
 	atLevel(perPartition, declareSeq(Metric{

@@ -614,7 +614,8 @@ groups:
   reads_partially: ""
 
   # Fetch records to check whether a waiting group has anything to read. Needs the Read
-  # ACL on the topics. Without it, a stopped group is undetermined.
+  # ACL on the topics. Without it, a stopped group pages only if its lag grows, and
+  # otherwise gets at most a ticket.
   # --groups.readable-lag, LSO_EXPORTER_GROUPS_READABLE_LAG; source: default
   readable_lag: true
 
