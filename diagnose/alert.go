@@ -35,7 +35,7 @@ type Alert struct {
 	// Since is when the problem began. DueInSeconds is the time until a pending alert is due.
 	Since        time.Time `json:"since"`
 	DueInSeconds *float64  `json:"due_in_seconds,omitempty"`
-	// Delay names why the alert is not due (docs/concepts/conditions.md), and DelayReason says so in a sentence.
+	// Delay names why the alert is not due (docs/concepts/paging.md), and DelayReason says so in a sentence.
 	Delay       string `json:"delay,omitempty"`
 	DelayReason string `json:"delay_reason,omitempty"`
 	// Deadline is when records can be lost, if that is near.

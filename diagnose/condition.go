@@ -15,7 +15,7 @@ var runbooks = manual.URL("runbooks/")
 // runbookOf returns the URL of the runbook of a kind's alert.
 func runbookOf(k *condition.Kind) string { return runbooks + k.Runbook + ".md" }
 
-// Condition is one thing that is wrong with one subject (docs/concepts/conditions.md). Its alert fires
+// Condition is one thing that is wrong with one subject (docs/concepts/paging.md). Its alert fires
 // once the condition has held for that alert's threshold.
 type Condition struct {
 	Condition string `json:"condition"`

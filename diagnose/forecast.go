@@ -10,7 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Forecast is the outlook of a group that is behind on a topic (docs/concepts/conditions.md).
+// Forecast is the outlook of a group that is behind on a topic (docs/concepts/paging.md).
 type Forecast struct {
 	Group string `json:"group"`
 	Topic string `json:"topic"`

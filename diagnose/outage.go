@@ -10,7 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
-// KafkaFault is an outage of Kafka for which applications wait (docs/concepts/conditions.md).
+// KafkaFault is an outage of Kafka for which applications wait (docs/concepts/paging.md).
 type KafkaFault struct {
 	// MissingBrokers have a replica, and are down.
 	MissingBrokers []int32                `json:"missing_brokers,omitempty"`

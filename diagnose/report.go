@@ -93,7 +93,7 @@ func (s Status) ExitCode() int {
 // meaning, but not when a field is added.
 const Format = 1
 
-// Report is the result of a diagnosis. docs/reference/report.md documents its JSON form.
+// Report is the result of a diagnosis. docs/reference/formats.md documents its JSON form.
 type Report struct {
 	Format int    `json:"format"`
 	Status Status `json:"status"`

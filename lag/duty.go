@@ -1,7 +1,7 @@
 package lag
 
 // Familiarity says whether a tracker knows how long a group's records usually wait
-// (docs/concepts/conditions.md). Only a change of the configuration, or eight days without a commit,
+// (docs/concepts/paging.md). Only a change of the configuration, or eight days without a commit,
 // lead back to Learning.
 type Familiarity uint8
 
@@ -16,7 +16,7 @@ const (
 	Declared
 )
 
-// Duty is the evidence that a group should be running (docs/concepts/conditions.md).
+// Duty is the evidence that a group should be running (docs/concepts/paging.md).
 //
 // A group with members has DutyTrying or DutyExpected. Every other duty implies that the group has no
 // members. From DutyUnproven on, the tracker has seen the group run or appear with committed offsets, or the

@@ -3,7 +3,7 @@ package lag
 import "time"
 
 // Rhythm is what a tracker has learned about how long a group's records wait for a commit
-// (docs/concepts/conditions.md).
+// (docs/concepts/paging.md).
 type Rhythm struct {
 	// Declared means that the operator has set the commit interval, so nothing is learned.
 	Declared bool

@@ -49,7 +49,7 @@ type PartitionView struct {
 	LogStart, LastStable, HighWatermark, LogEnd OptionalInt[Offset]
 
 	// Below, BelowFor, ObservedFor and StalledFor are valid only if LastStable is known.
-	// docs/concepts/sweeps.md says which intervals count as observed.
+	// The interval after a failed read, and one of more than three sweep intervals, is not observed.
 	//
 	// Below reports whether LastStable < HighWatermark.
 	Below bool

@@ -20,7 +20,7 @@ type View struct {
 	Topics []TopicView // by name
 	Groups []GroupView // by name
 
-	// Outages says which groups and transactions Kafka cannot serve (docs/concepts/conditions.md).
+	// Outages says which groups and transactions Kafka cannot serve (docs/concepts/paging.md).
 	Outages outage.Set
 
 	// Audit is the latest audit, or nil. It has its own timestamp.

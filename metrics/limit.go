@@ -11,7 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 )
 
-// The limits on series that only transactions or failures create. docs/guides/scaling.md
+// The limits on series that only transactions or failures create. docs/reference/metrics.md
 // states them.
 const (
 	// maxCompactPartitions and maxCompactRows limit the partitions, and the partitions of groups,

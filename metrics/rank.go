@@ -9,7 +9,6 @@ import (
 )
 
 // A rank says how much a series matters. A sample limit omits the last rank first.
-// docs/guides/scaling.md states this order.
 type rank int
 
 const (

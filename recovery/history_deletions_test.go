@@ -231,7 +231,7 @@ func (h *deletionHistory) run() {
 			break
 		}
 	}
-	if strings.Contains(h.transcript, "restore") || strings.Contains(h.transcript, "repair.md#deleted-records") {
+	if strings.Contains(h.transcript, "restore") || strings.Contains(h.transcript, "repair-cases.md#deleted-records") {
 		h.restore()
 	}
 	_, _, plan := h.step(check, "")

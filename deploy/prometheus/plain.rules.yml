@@ -1,5 +1,5 @@
 # Plain alerts on the ordinary metrics, to use instead of lso-exporter.rules.yml. They work with the
-# default granularity and with compact, also in sidecars. docs/guides/recipes.md says what they give up.
+# default granularity and with compact, also in sidecars. docs/guides/other-monitoring.md says what they give up.
 groups:
   - name: lso-exporter-plain
     rules:

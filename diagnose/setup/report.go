@@ -10,7 +10,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/quote"
 )
 
-// Report says which incidents page. docs/reference/report.md documents its JSON form.
+// Report says which incidents page. docs/reference/formats.md documents its JSON form.
 type Report struct {
 	Format    int       `json:"format"`
 	Summary   string    `json:"summary"`

@@ -5,7 +5,7 @@
 // alert. A condition starts early and says how long it has held. Its alert is due when the last of
 // its delays has ended; see package delay.
 //
-// The package is pure: it has no clock, goroutine or I/O. docs/concepts/conditions.md explains
+// The package is pure: it has no clock, goroutine or I/O. docs/concepts/paging.md explains
 // conditions to operators.
 package condition
 

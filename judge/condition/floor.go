@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
-// The floor is "The promise" in docs/concepts/conditions.md. A group that was seen working on a
+// The floor is "The promise" in docs/concepts/paging.md. A group that was seen working on a
 // topic for half an hour gets a notification within half an hour of being late there. Most such groups
 // page or get their ticket much sooner. This file has the time at which the last guesses stop counting.
 

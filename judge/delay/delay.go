@@ -1,7 +1,7 @@
 // Package delay decides when an alert is due. Other packages only list an alert's delays, each with a
 // [Reason] that says what ends it. [List.Decide] combines them.
 //
-// docs/concepts/conditions.md has the table of reasons, which a test generates from [Reasons].
+// Reports print the reason of a delay. docs/concepts/paging.md lists those that can last for ever.
 package delay
 
 import (

@@ -40,19 +40,19 @@ func TestOnlyAGroupThatNeedNotRunWaitsWithoutEnd(t *testing.T) {
 	}
 }
 
-func TestTheManualListsEveryReason(t *testing.T) {
-	const page = "../../docs/concepts/conditions.md"
+func TestTheManualListsTheReasonsThatNeverEnd(t *testing.T) {
+	const page = "../../docs/concepts/paging.md"
 	content, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := string(content)
 	for _, r := range Reasons {
-		row := regexp.MustCompile("(?m)^\\| `" + r.Name + "` .*")
-		if !row.MatchString(want) {
-			t.Errorf("add a row for `%s` to one of the tables in %s, and run make generate", r.Name, page)
+		row := regexp.MustCompile("(?m)^\\| `" + r.Name + "` \\|[^|]*\\|")
+		if endless := r.End == None || r == OnlyTransactions; row.MatchString(want) != endless {
+			t.Errorf("%s must have a row for `%s` if and only if that delay can last for ever", page, r.Name)
 		}
-		want = row.ReplaceAllLiteralString(want, fmt.Sprintf("| `%s` | %s | %s |", r.Name, r.Why, r.Ends))
+		want = row.ReplaceAllLiteralString(want, fmt.Sprintf("| `%s` | %s |", r.Name, r.Why))
 	}
 	golden.Check(t, page, want)
 }

@@ -20,100 +20,106 @@ type Reason struct {
 	// Name is the value of the JSON field "delay".
 	Name string
 	End  End
-	// Why is a sentence for reports. Ends continues "The delay ends" in the manual.
-	Why, Ends string
+	// Why is a sentence for reports.
+	Why string
 }
 
 // Reasons lists all reasons in the order of their declaration. It must not be modified.
 var Reasons []*Reason
 
-func declare(name string, end End, why, ends string) *Reason {
-	r := &Reason{name, end, why, ends}
+func declare(name string, end End, why string) *Reason {
+	r := &Reason{name, end, why}
 	Reasons = append(Reasons, r)
 	return r
 }
 
 // The reasons.
 var (
-	Threshold = declare("threshold", Time,
-		"It has not lasted for its threshold.",
-		"at the alert's [threshold](../reference/alerts.md#all-alerts)")
-	Configured = declare("configured", Setting,
-		"It has not lasted for the configured time.",
-		"at your threshold")
-	Lowered = declare("lowered", Setting,
-		"It has not lasted for the lowered threshold.",
-		"at your threshold, whatever was learned")
-	OnlyTransactions = declare("only_transactions", Setting,
-		"alerts.only_transactions turns off the alerts on consumers.",
-		"when you remove [that setting](../guides/recipes.md#page-only-for-stuck-transactions)")
-	UsualWait = declare("usual_wait", Time,
-		"The group commits rarely, by its history or by groups.commit_intervals.",
-		"after 1.5 times the [usual wait](#what-the-exporter-learns), plus 5 minutes")
-	Learning = declare("learning", Time,
-		"The group's usual wait is not known yet, and it may be an hourly job.",
-		"after 95 minutes, unless an earlier exporter knew the group or you declare it")
-	UsualTransaction = declare("usual_transaction", Time,
-		"The application's transactions usually take long.",
-		"after 1.5 times the [usual duration](#long-transactions), or when the timeout is near")
-	NotLate = declare("not_late", Time,
-		"It is not known to be later than usual.",
-		"when it has lasted longer than usual")
-	Checking = declare("checking", Time,
-		"The exporter is still checking whether its lag has more than aborted records.",
-		"with the first committed record that the [search](#what-counts-as-a-stop) finds. A ticket comes after 15 minutes.")
-	Doubt = declare("doubt", Time,
-		"The evidence for a stop is weak.",
-		"after 15 minutes, which is three times `alerts.group_stopped`. The alert is a ticket.")
-	TimeLeft = declare("time_left", Time,
-		"The group may only be pausing, and time to act remains.",
-		"when the group would page as stopped, or sooner if retention would otherwise leave you no time to act")
-	FewFailures = declare("few_failures", Time,
-		"A restart of the producer can explain its failures so far.",
-		"once [three aborts span 5 minutes](#short-timeouts) without a commit, or 10 minutes if they were not timeouts")
-	BrokerRestart = declare("broker_restart", Time,
-		"A broker may only be restarting.",
-		"after 5 minutes, or `alerts.group_stopped` if that is shorter. Faults less than 5 minutes apart add up.")
-	MayBeIdle = declare("may_be_idle", None,
-		"The fault is older than this exporter, and its groups may be idle.",
-		"when one of those groups has members during a proven fault, or commits on the topic. It does not apply if an earlier exporter saw a group wait.")
-	Repair = declare("repair", Time,
-		"A repair is delivering the records.",
-		"after a minute")
-	Outcome = declare("outcome", Time,
-		"This or another exporter may still read the outcome of the hang.",
-		"after at most a minute")
-	PageImminent = declare("page_imminent", Time,
-		"The page on the group's stop is about to fire.",
-		"after at most 2 minutes")
-	Settling = declare("settling", Time,
-		"The alert that stood for it has just ended.",
-		"after 5 minutes, in which the application can catch up")
-	KafkaFault = declare("kafka_fault", OtherAlert,
-		"Kafka cannot serve it, or has only just recovered.",
-		"up to 3 minutes after [Kafka has recovered](#time-that-does-not-count)")
-	MoreSpecific = declare("more_specific", OtherAlert,
-		"A more specific alert on the same subject fires.",
-		"when [that alert](../reference/alerts.md#one-problem-one-notification) ends")
-	SameApplication = declare("same_application", OtherAlert,
-		"The application's group and producer have both failed, and share one page.",
-		"when that page ends. A transaction that hangs or is about to time out still has its own page.")
-	KeepsTimingOut = declare("keeps_timing_out", OtherAlert,
-		"A page already says that the producer's transactions time out.",
-		"when `KafkaProducersNotCommitting` ends")
-	SameTransaction = declare("same_transaction", OtherAlert,
-		"Over 100 partitions alert, and another one has the alert on this transaction.",
-		"when that alert ends")
-	SameLoss = declare("same_loss", OtherAlert,
-		"`KafkaGroupCommitsLost` has reported the offsets that the group skipped.",
-		"when the group loses further records")
-	PerhapsMarkers = declare("perhaps_markers", OtherAlert,
-		"The deleted offsets may have been transaction markers, which is only a ticket.",
-		"when there is [evidence of a record](#deleted-transaction-markers) among them")
-	NeedNotRun = declare("need_not_run", None,
-		"The exporter cannot tell whether the group should still read this topic.",
-		"only with [evidence](#whether-a-group-should-run), or an entry in `groups.commit_intervals`")
-	Dormant = declare("dormant", None,
-		"The group has no members, and is not expected to run.",
-		"when the group runs or is declared. It does not apply if an earlier exporter expected the group to run.")
+	// Threshold ends at the alert's threshold.
+	Threshold = declare("threshold", Time, "It has not lasted for its threshold.")
+
+	// Configured ends at the operator's threshold.
+	Configured = declare("configured", Setting, "It has not lasted for the configured time.")
+
+	// Lowered ends at the operator's threshold, whatever was learned.
+	Lowered = declare("lowered", Setting, "It has not lasted for the lowered threshold.")
+
+	// OnlyTransactions ends when that setting is removed.
+	OnlyTransactions = declare("only_transactions", Setting, "alerts.only_transactions turns off the alerts on consumers.")
+
+	// UsualWait ends after 1.5 times the usual wait, plus 5 minutes.
+	UsualWait = declare("usual_wait", Time, "The group commits rarely, by its history or by groups.commit_intervals.")
+
+	// Learning ends after 95 minutes, unless an earlier exporter knew the group or it is declared.
+	Learning = declare("learning", Time, "The group's usual wait is not known yet, and it may be an hourly job.")
+
+	// UsualTransaction ends after 1.5 times the usual duration, or when the timeout is near.
+	UsualTransaction = declare("usual_transaction", Time, "The application's transactions usually take long.")
+
+	// NotLate ends when it has lasted longer than usual.
+	NotLate = declare("not_late", Time, "It is not known to be later than usual.")
+
+	// Checking ends with the first committed record that the search finds. A ticket comes after 15
+	// minutes.
+	Checking = declare("checking", Time, "The exporter is still checking whether its lag has more than aborted records.")
+
+	// Doubt ends after 15 minutes, which is three times alerts.group_stopped. The alert is a ticket.
+	Doubt = declare("doubt", Time, "The evidence for a stop is weak.")
+
+	// TimeLeft ends when the group would page as stopped, or sooner if retention would otherwise leave no
+	// time to act.
+	TimeLeft = declare("time_left", Time, "The group may only be pausing, and time to act remains.")
+
+	// FewFailures ends once three aborts span 5 minutes without a commit, or 10 minutes if they were not
+	// timeouts.
+	FewFailures = declare("few_failures", Time, "A restart of the producer can explain its failures so far.")
+
+	// BrokerRestart ends after 5 minutes, or alerts.group_stopped if that is shorter. Faults less than 5
+	// minutes apart add up.
+	BrokerRestart = declare("broker_restart", Time, "A broker may only be restarting.")
+
+	// MayBeIdle ends when one of those groups has members during a proven fault, or commits on the topic.
+	// It does not apply if an earlier exporter saw a group wait.
+	MayBeIdle = declare("may_be_idle", None, "The fault is older than this exporter, and its groups may be idle.")
+
+	// Repair ends after a minute.
+	Repair = declare("repair", Time, "A repair is delivering the records.")
+
+	// Outcome ends after at most a minute.
+	Outcome = declare("outcome", Time, "This or another exporter may still read the outcome of the hang.")
+
+	// PageImminent ends after at most 2 minutes.
+	PageImminent = declare("page_imminent", Time, "The page on the group's stop is about to fire.")
+
+	// Settling ends after 5 minutes, in which the application can catch up.
+	Settling = declare("settling", Time, "The alert that stood for it has just ended.")
+
+	// KafkaFault ends up to 3 minutes after Kafka has recovered.
+	KafkaFault = declare("kafka_fault", OtherAlert, "Kafka cannot serve it, or has only just recovered.")
+
+	// MoreSpecific ends when that alert ends.
+	MoreSpecific = declare("more_specific", OtherAlert, "A more specific alert on the same subject fires.")
+
+	// SameApplication ends when that page ends. A transaction that hangs or is about to time out still has
+	// its own page.
+	SameApplication = declare("same_application", OtherAlert, "The application's group and producer have both failed, and share one page.")
+
+	// KeepsTimingOut ends when KafkaProducersNotCommitting ends.
+	KeepsTimingOut = declare("keeps_timing_out", OtherAlert, "A page already says that the producer's transactions time out.")
+
+	// SameTransaction ends when that alert ends.
+	SameTransaction = declare("same_transaction", OtherAlert, "Over 100 partitions alert, and another one has the alert on this transaction.")
+
+	// SameLoss ends when the group loses further records.
+	SameLoss = declare("same_loss", OtherAlert, "`KafkaGroupCommitsLost` has reported the offsets that the group skipped.")
+
+	// PerhapsMarkers ends when there is evidence of a record among them.
+	PerhapsMarkers = declare("perhaps_markers", OtherAlert, "The deleted offsets may have been transaction markers, which is only a ticket.")
+
+	// NeedNotRun ends only with evidence, or an entry in groups.commit_intervals.
+	NeedNotRun = declare("need_not_run", None, "The exporter cannot tell whether the group should still read this topic.")
+
+	// Dormant ends when the group runs or is declared. It does not apply if an earlier exporter expected
+	// the group to run.
+	Dormant = declare("dormant", None, "The group has no members, and is not expected to run.")
 )

@@ -2,7 +2,7 @@
 // deletes some, and the time to catch up. Every estimate is a function of a subject's history.
 // Package condition decides which of that is a problem.
 //
-// docs/concepts/conditions.md explains the estimates to operators.
+// docs/concepts/paging.md explains the estimates to operators.
 package forecast
 
 import (

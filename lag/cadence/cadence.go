@@ -2,7 +2,7 @@
 // application's transactions usually stay open. Both are waits, and [Waits] learns both. The
 // package is pure: callers pass the time in.
 //
-// docs/concepts/conditions.md explains the effects to operators.
+// docs/concepts/paging.md explains the effects to operators.
 package cadence
 
 import "time"

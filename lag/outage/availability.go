@@ -1,7 +1,7 @@
 // Package outage decides whether Kafka can serve a group or a transaction, and keeps the times in
 // which it could not. Those times do not count against an application, and are never learned.
 //
-// The package is pure: it has no clock, goroutine or I/O. docs/concepts/conditions.md explains
+// The package is pure: it has no clock, goroutine or I/O. docs/concepts/paging.md explains
 // the rules to operators.
 package outage
 

@@ -1,7 +1,7 @@
 // Package backup writes and reads the files in which repair saves open records.
 //
 // A backup is JSON Lines. Each transaction in it has a header, one line per record and
-// a trailer. docs/reference/recovery.md documents the fields.
+// a trailer. docs/reference/formats.md documents the fields.
 package backup
 
 import (

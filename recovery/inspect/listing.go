@@ -14,7 +14,7 @@ const (
 	Unknown          Status = "unknown" // the marker is compacted or beyond the read limit
 )
 
-// Listing is the result of Read. docs/reference/recovery.md documents its JSON fields.
+// Listing is the result of Read. docs/reference/formats.md documents its JSON fields.
 type Listing struct {
 	Format        int      `json:"format"`
 	Topic         string   `json:"topic"`

@@ -3,7 +3,7 @@
 //
 // A proof holds observations and no conclusion: package evidence decides from it as it does
 // from the logs. It holds no key, value or header of an application's record.
-// docs/reference/recovery.md documents the format.
+// docs/reference/formats.md documents the format.
 package proof
 
 import (

@@ -121,7 +121,7 @@ func (i *Item) onlyStatesAbort() bool {
 	return stated && i.Restore.Records+i.Restore.Skipped[restore.Superseded] == 0
 }
 
-// Document is the JSON form of a plan and its conclusion. docs/reference/recovery.md documents its fields.
+// Document is the JSON form of a plan and its conclusion. docs/reference/formats.md documents its fields.
 type Document struct {
 	*Plan
 	Partitions []result.Entry `json:"partitions,omitempty"`

@@ -10,7 +10,7 @@ import (
 // for. Those without a backup name no restore command, because a repair after the deletion has saved a
 // file that lacks the records.
 
-var deletedRecordsGuide = manual.URL("guides/repair.md#deleted-records")
+var deletedRecordsGuide = manual.URL("reference/repair-cases.md#deleted-records")
 
 // Nothing shows how the records ended.
 var (

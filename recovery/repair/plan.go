@@ -133,7 +133,7 @@ var errChanged = errors.New("the transaction changed during the repair: run repa
 // ErrSeveral rejects a choice that would apply to more than one transaction.
 var ErrSeveral = errors.New("--commit, --abort and --rewrite apply to one transaction only: select it with --topic, --partition and --start-offset, or use the commands that the plan prints without these flags")
 
-// Plan is the state found in the cluster, with what to do. docs/reference/recovery.md
+// Plan is the state found in the cluster, with what to do. docs/reference/formats.md
 // documents its JSON fields.
 type Plan struct {
 	Format       int      `json:"format"`

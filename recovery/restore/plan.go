@@ -48,7 +48,7 @@ type Producer struct {
 	ID        int64
 }
 
-// Plan is what a restore would do, or did. docs/reference/recovery.md documents its JSON fields.
+// Plan is what a restore would do, or did. docs/reference/formats.md documents its JSON fields.
 type Plan struct {
 	Format       int      `json:"format"`
 	Executed     bool     `json:"executed"`

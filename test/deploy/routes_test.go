@@ -63,8 +63,8 @@ const (
 // The guide's exceptions route as its commands say, and leave other alerts alone.
 func TestExceptionsToTheRoutes(t *testing.T) {
 	folder := withRoutes(t,
-		snippet(t, "alerting.md", "yaml\n# alertmanager.yml: the first child routes of our route", childIndent),
-		snippet(t, "alerting.md", "yaml\n# alertmanager.yml: a further receiver", "  "))
+		snippet(t, "routing.md", "yaml\n# alertmanager.yml: the first child routes of our route", childIndent),
+		snippet(t, "routing.md", "yaml\n# alertmanager.yml: a further receiver", "  "))
 	receivers := map[string]string{
 		routesTest + "alertname=KafkaGroupStopped severity=critical cluster=staging group=billing":       "kafka-tickets",
 		routesTest + "alertname=LSOExporterDown severity=critical cluster=staging":                       "kafka-tickets",
@@ -73,7 +73,7 @@ func TestExceptionsToTheRoutes(t *testing.T) {
 		routesTest + "alertname=KafkaGroupLSOLagSeconds severity=warning group=billing":                  "kafka-tickets",
 		routesTest + "alertname=SomebodyElsesAlert severity=critical cluster=staging group=billing-pods": "nobody",
 	}
-	documented := regexp.MustCompile(`\$ amtool (.+)\n(.+)`).FindAllStringSubmatch(snippet(t, "alerting.md", "console", ""), -1)
+	documented := regexp.MustCompile(`\$ amtool (.+)\n(.+)`).FindAllStringSubmatch(snippet(t, "routing.md", "console", ""), -1)
 	if len(documented) < 4 {
 		t.Fatalf("the guide has only %d commands", len(documented))
 	}
@@ -90,8 +90,8 @@ func TestExceptionsToTheRoutes(t *testing.T) {
 // amtool ignores mute intervals when it routes, so this shows only that the recipe loads and still pages.
 func TestRouteForTheWeekend(t *testing.T) {
 	folder := withRoutes(t,
-		snippet(t, "recipes.md", "yaml\n# alertmanager.yml: the route for the weekend", childIndent),
-		snippet(t, "recipes.md", "yaml\n# alertmanager.yml: the weekend", ""))
+		snippet(t, "planned-work.md", "yaml\n# alertmanager.yml: the route for the weekend", childIndent),
+		snippet(t, "planned-work.md", "yaml\n# alertmanager.yml: the weekend", ""))
 	if got := amtool(t, folder, routesTest+"alertname=KafkaGroupStopped severity=critical group=billing"); got != "kafka-pager" {
 		t.Errorf("the page goes to %s", got)
 	}

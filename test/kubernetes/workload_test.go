@@ -100,7 +100,7 @@ spec:
 func (w workload) fromGuide(t *testing.T, begin string) string {
 	t.Helper()
 	var guide string
-	for _, page := range []string{"guides/kubernetes.md", "guides/sidecars.md", "guides/scopes.md", "reference/kubernetes.md"} {
+	for _, page := range []string{"guides/kubernetes.md", "sidecars/install.md", "sidecars/metrics.md", "reference/kubernetes.md"} {
 		guide += readFile(t, repository+"/docs/"+page)
 	}
 	match := regexp.MustCompile("(?s)```\\w*\n( *)(" + regexp.QuoteMeta(begin) + ".*?)\n *```").FindStringSubmatch(guide)

@@ -19,8 +19,8 @@ func runIn(t *testing.T, environment []string, line string) (status int, output 
 }
 
 func TestTheDocumentedTestFailsWithAWrongPassword(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/reference/client-properties.md")
-	documented := regexp.MustCompile(`(?m)^(kubectl .* -- )?lso-exporter (diagnose.*)$`).FindAllStringSubmatch(string(manual), -1)
+	manual, err := os.ReadFile("../../../docs/guides/planned-work.md")
+	documented := regexp.MustCompile(`(?m)^(kubectl .* -- )?lso-exporter (diagnose --(?:config.file|wait).*)$`).FindAllStringSubmatch(string(manual), -1)
 	if err != nil || len(documented) != 2 {
 		t.Fatalf("want one test for a pod and one for elsewhere, got %q: %v", documented, err)
 	}

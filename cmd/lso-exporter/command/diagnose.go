@@ -51,7 +51,7 @@ func (f *diagnoseFlags) selection() diagnose.Selection {
 func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 	command := app.Command("diagnose", "Report blocked partitions and groups, the cause and the fix. Exits with 0 if healthy, 1 on findings, 2 if unknown.")
 	flags := &diagnoseFlags{output: "text"}
-	cli.ChoiceFlag(command, "output", "Output format: text or json (docs/guides/diagnose.md). Default: text.", &flags.output, "text", "json")
+	cli.ChoiceFlag(command, "output", "Output format: text or json (docs/reference/formats.md). Default: text.", &flags.output, "text", "json")
 	command.Flag("setup", "List which kinds of incident page with these brokers, ACLs and settings, instead of looking for incidents. Exits with 1 if a page is lost, 2 if that is unknown.").
 		BoolVar(&flags.setup)
 	command.Flag("group", "Report on this group. A --topic that it reads limits it to that topic. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.groups)

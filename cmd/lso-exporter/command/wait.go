@@ -40,7 +40,7 @@ func waitCommand(app *kingpin.Application, p *cli.Process) {
 	cli.DurationFlag(command, "max-lag", "Also wait for records that are written after the start, once they have been readable for this long. With 0s, wait until nothing is left to read. Default: 1m.",
 		&flags.goal.MaxLag, 0, longestWait)
 	cli.DurationFlag(command, "timeout", "Give up after this long. Default: 10m.", &flags.timeout, time.Second, longestWait)
-	cli.ChoiceFlag(command, "output", "Output format: text or json (docs/guides/wait.md). Default: text.", &flags.output, "text", "json")
+	cli.ChoiceFlag(command, "output", "Output format: text or json (docs/reference/formats.md). Default: text.", &flags.output, "text", "json")
 	flags.cluster.add(command)
 	settings := config.AddFlags(command)
 	command.Action(func(*kingpin.ParseContext) error {

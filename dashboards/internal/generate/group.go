@@ -80,7 +80,7 @@ func groupRow(topics topicFilter, lagWidth uint32) row {
 // memberGraph shows which consumer instances are behind.
 func memberGraph() cog.Builder[dashboard.Panel] {
 	const legend = "{{client_id}} at {{member_host}}: {{group}} on {{topic}} {{cluster}}"
-	return graph("LSO lag by consumer instance", "guides/recipes.md#find-the-instance-that-is-behind",
+	return graph("LSO lag by consumer instance", "guides/queries.md#find-the-instance-that-is-behind",
 		"Readable offsets that the members with one client ID and host have not committed. Top 10. Empty unless the setting groups.member_lag is on.",
 		fullWidth, unitOffsets, over(worst(graphSeries, byMember, gauge(byMember, "kafka_group_member_lso_lag")), legend))
 }

@@ -39,7 +39,7 @@ func objectiveShares(selector func(name string, matchers ...string) string, peri
 
 // objectiveBars shows who is responsible for the time in which groups have missed their objectives.
 func objectiveBars() cog.Builder[dashboard.Panel] {
-	b := bars("Objective", "guides/recipes.md#a-monthly-report-on-objectives",
+	b := bars("Objective", "guides/queries.md#a-monthly-report-on-objectives",
 		"Share of the time range by result, as the mean of the selected groups. The consumer is responsible for behind, and a producer for blocked. "+
 			"What is missing from 100% is time in which no exporter measured the group. Empty unless the group has an entry of your own in alerts.group_lag.",
 		fullWidth, unitShare, "avg by (result) ("+objectiveShares(of, "$__range")+")", "{{result}}").Height(statHeight + 1).Decimals(2)

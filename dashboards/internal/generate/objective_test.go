@@ -8,7 +8,7 @@ import (
 
 // The tests with Prometheus run the manual's text.
 func TestTheManualHasTheQueryOfThePanelOnObjectives(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/guides/recipes.md")
+	page, err := os.ReadFile("../../../docs/guides/queries.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -16,6 +16,6 @@ func TestTheManualHasTheQueryOfThePanelOnObjectives(t *testing.T) {
 		return of(name, append(matchers, without("cluster"), without("group"))...)
 	}
 	if want := "```promql\n" + objectiveShares(withoutVariables, "30d") + "\n```"; !strings.Contains(string(page), want) {
-		t.Errorf("recipes.md lacks this block:\n%s", want)
+		t.Errorf("queries.md lacks this block:\n%s", want)
 	}
 }

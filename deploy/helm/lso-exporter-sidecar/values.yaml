@@ -34,7 +34,7 @@ config:
     # Required, unless bootstrapServer or commandConfig supplies them.
     brokers: []
   # Name the application in groups.include, topics.include or scope.transactional_ids
-  # (docs/guides/sidecars.md).
+  # (docs/sidecars/install.md).
   scope:
     # ${DEFAULT} leaves a setting to the sidecar. The kind is then auto, or assigned if
     # you set host or client_id. The host is the pod's address, for the kinds that use one.

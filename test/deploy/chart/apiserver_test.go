@@ -234,7 +234,7 @@ var fromClone = strings.NewReplacer(
 // commandsOfThePages runs apiserver/commands.txt. test/lint/docs checks that file against the
 // manual.
 func commandsOfThePages(t *testing.T, d *workstation) {
-	page := read(t, "../../../docs/guides/kubernetes.md") + read(t, "../../../docs/guides/sidecars.md")
+	page := read(t, "../../../docs/guides/kubernetes.md") + read(t, "../../../docs/sidecars/install.md")
 	d.write(t, "lso-exporter.yml", "kafka: {brokers: [kafka-1.example:9092, kafka-2.example:9092]}\ncluster: main\nalerts: {stalled: 15m}\n")
 	d.must(t, ".", "lso-exporter rules --config.file=lso-exporter.yml > rules.yml")
 	d.write(t, "values.yaml", block(t, strings.ReplaceAll(page, "\n   ", "\n"), "# values.yaml\n"))

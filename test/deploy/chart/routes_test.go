@@ -15,7 +15,7 @@ import (
 // guideFile returns the YAML block of a guide that has a file's name as its first line.
 func guideFile(t *testing.T, page, file string) string {
 	t.Helper()
-	content, err := os.ReadFile("../../../docs/guides/" + page)
+	content, err := os.ReadFile("../../../docs/" + page)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,13 +88,13 @@ func TestExceptionsToTheRoutes(t *testing.T) {
 		}
 		return only(t, mustRender(t, standalone, "1.37.3", append(values, string(ownRules))...), "AlertmanagerConfig")
 	}
-	team := guideFile(t, "alerting.md", "team-payments.yaml")
+	team := guideFile(t, "guides/routing.md", "team-payments.yaml")
 	if err := yaml.UnmarshalStrict([]byte(team), operatorKinds["AlertmanagerConfig"]()); err != nil {
 		t.Error(err)
 	}
 	file := writeFile(t, filepath.Join(t.TempDir(), "alertmanager.yml"), operatorRoutes(t, map[string]object{
-		"production": release("production", guideFile(t, "kubernetes.md", "values.yaml")),
-		"staging":    release("staging", minimal, guideFile(t, "alerting.md", "values-staging.yaml")),
+		"production": release("production", guideFile(t, "guides/kubernetes.md", "values.yaml")),
+		"staging":    release("staging", minimal, guideFile(t, "guides/routing.md", "values-staging.yaml")),
 		"team":       parseYAML(t, team),
 	}))
 	const pager, staging = "production/kafka-pager/pagerdutyConfigs", "staging/kafka-pager/slackConfigs"
@@ -115,7 +115,7 @@ func TestExceptionsToTheRoutes(t *testing.T) {
 
 // The sidecar's declaration of the alerting guide reaches its configuration.
 func TestSidecarDeclaresItsGroups(t *testing.T) {
-	values := guideFile(t, "alerting.md", "my-application/values.yaml")
+	values := guideFile(t, "sidecars/alerts.md", "my-application/values.yaml")
 	if rendered := manifests(mustRender(t, consumer, "1.37.3", values)); !strings.Contains(rendered, "billing 10s") {
 		t.Errorf("no declaration in:\n%s", rendered)
 	}

@@ -11,7 +11,7 @@ import (
 	decision "github.com/lso-exporter/lso-exporter/judge/alert"
 )
 
-// Every story and history checks the floor: the promise of docs/concepts/conditions.md.
+// Every story and history checks the floor: the promise of docs/concepts/paging.md.
 // The times at which it applies follow only from the workload's records and commits, and from the settings.
 
 // halfAnHour is both how long an exporter must have seen a group work, and how late the group may then be.

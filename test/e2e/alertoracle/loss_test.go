@@ -8,7 +8,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/config"
 )
 
-// Every story checks the promise on lost records of docs/concepts/conditions.md, on partition 0 of each topic.
+// Every story checks the promise on lost records of docs/concepts/paging.md, on partition 0 of each topic.
 // A loss follows only from the workload's records, members and commits, and from the log start offset.
 
 const (

@@ -12,7 +12,7 @@ const tenOClock = 40 * minute
 
 // firesAfter wants an alert to begin at the time that the manual gives, counted from 10:00.
 func firesAfter(name string, stated time.Duration) wanted {
-	const allowance = 150 * time.Second // for sweeps, scrapes and rules, as docs/concepts/conditions.md says
+	const allowance = 150 * time.Second // for sweeps, scrapes and rules, as docs/concepts/paging.md says
 	at := tenOClock + stated
 	return wanted{fmt.Sprintf("%s to begin at %v", name, at), func(s seen) bool {
 		return slices.ContainsFunc(s.alerts, func(a *alert) bool {

@@ -204,7 +204,7 @@ func TestASecondEventHidesNoPage(t *testing.T) {
 					seeds = max(1, seeds)
 				}
 				if f.subject == "cluster" && strings.HasPrefix(e.name, "an offline partition") {
-					continue // both are one fault, as docs/concepts/conditions.md says
+					continue // both are one fault, as docs/concepts/paging.md says
 				}
 				for seed := range seeds {
 					t.Run(fmt.Sprint(e.name, ", seed ", seed), func(t *testing.T) {

@@ -2,7 +2,6 @@ package alertoracle
 
 import (
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,18 +13,24 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/monitor"
-	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
-// These stories take their configuration from the text of this page.
-const recipes = "../../../docs/guides/recipes.md"
+// recipes returns the guides from whose text these stories take their configuration.
+func recipes(t *testing.T) string {
+	t.Helper()
+	var guides strings.Builder
+	for _, name := range []string{"tuning.md", "planned-work.md", "queries.md"} {
+		page, err := os.ReadFile("../../../docs/guides/" + name)
+		must(t, err)
+		guides.Write(page)
+	}
+	return guides.String()
+}
 
 // recipe returns the code block under a heading that begins with a text.
 func recipe(t *testing.T, heading, start string) string {
 	t.Helper()
-	page, err := os.ReadFile(recipes)
-	must(t, err)
-	_, section, _ := strings.Cut(string(page), "## "+heading+"\n")
+	_, section, _ := strings.Cut(recipes(t), "## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n##")
 	for _, indent := range []string{"", "   "} { // a block in a numbered list is indented
 		if _, block, found := strings.Cut(strings.ReplaceAll(section, "\n"+indent, "\n"), "\n```"+start); found {
@@ -194,37 +199,6 @@ func TestRecipeAShorterLimitForOneTopic(t *testing.T) {
 	}
 }
 
-func TestRecipeTheShareOfTime(t *testing.T) {
-	promtool.Require(t)
-	t.Parallel()
-	query := recipe(t, "The share of time with the LSO below the HWM", "promql\n")
-	s := &story{
-		length: 20 * minute, scrape: minute,
-		// The story stores only the metrics that a rule reads.
-		ownRules: fmt.Sprintf("groups:\n  - {name: report, interval: 1h, rules: [{record: share, expr: %q}]}\n", query),
-		setup: func(w *world) {
-			w.busy("plain", 1)
-			ledger := w.topic("ledger", partitions)
-			w.once(10*minute, func() { ledger.hang("importer") })
-			w.topic("checkpointed", 1).writesEverywhere("flink-0", minute)
-			w.replacedAt(5 * minute)
-		},
-		wanted: map[string]wanted{"importer|ledger": pageOf("KafkaTransactionHanging", 14*minute), "flink|checkpointed|plain": nothing},
-	}
-	db := play(t, s)
-	s.compare(t, db.alerts(t))
-	shares := make(map[string]float64)
-	for _, sample := range db.evaluate(t, "groups: []", query) {
-		shares[sample.Labels["topic"]] = sample.Value
-	}
-	const tolerance = 0.05 // Prometheus extrapolates each exporter's first and last sample
-	for topic, want := range map[string]float64{"plain": 0, "ledger": 0.5, "checkpointed": 1} {
-		if got, has := shares[topic]; !has || math.Abs(got-want) > tolerance {
-			t.Errorf("%s has the share %v, want %v; all: %v", topic, got, want, shares)
-		}
-	}
-}
-
 func TestRecipeBlueAndGreen(t *testing.T) {
 	const (
 		heading       = "Blue and green groups"
@@ -316,45 +290,35 @@ func TestRecipeWeekend(t *testing.T) {
 		slack   = 4 * step
 	)
 	pagesOnFriday := pageOf(stopped, friday+6*minute+slack)
-	for heading, want := range map[string]map[string]wanted{
-		"Declare the weekend as the commit interval": {
-			"billing-starts": nothing,
-			"billing-fails":  onePage(monday+95*minute, monday+95*minute+slack),
-			"undeclared":     allOf(pagesOnFriday, quietFrom(friday+25*hour)),
+	file := filepath.Join(t.TempDir(), "lso-exporter.yml")
+	forBoth := strings.Replace(recipe(t, "Consumers that stop every weekend", "yaml\n# lso-exporter.yml\n"), `"billing `, `"billing-.* `, 1)
+	must(t, os.WriteFile(file, []byte(forBoth), 0o600))
+	s := &story{
+		length: monday + 2*hour, scrape: step, settings: []string{"CONFIG_FILE=" + file, "SWEEP_INTERVAL=" + step.String()},
+		setup: func(w *world) {
+			orders := w.busy("orders", 1)
+			orders.groupNamed("billing-starts").serves(plenty, w.except(friday, monday))
+			orders.groupNamed("billing-fails").serves(plenty, w.except(friday, never))
+			orders.groupNamed("undeclared").serves(plenty, w.except(friday, never))
+			w.replacedAt(friday + 40*hour) // on Sunday
 		},
-		"Mute the page during the weekend": {
+		wanted: map[string]wanted{
 			"billing-starts": quietFrom(unmuted),
 			"billing-fails":  allOf(pagesOnFriday, firesFrom(stopped, unmuted)),
+			"undeclared":     allOf(pagesOnFriday, quietFrom(friday+25*hour)),
 		},
-	} {
-		file := filepath.Join(t.TempDir(), "lso-exporter.yml")
-		forBoth := strings.Replace(recipe(t, heading, "yaml\n# lso-exporter.yml\n"), `"billing `, `"billing-.* `, 1)
-		must(t, os.WriteFile(file, []byte(forBoth), 0o600))
-		s := &story{
-			length: monday + 2*hour, scrape: step, settings: []string{"CONFIG_FILE=" + file, "SWEEP_INTERVAL=" + step.String()},
-			setup: func(w *world) {
-				orders := w.busy("orders", 1)
-				orders.groupNamed("billing-starts").serves(plenty, w.except(friday, monday))
-				orders.groupNamed("billing-fails").serves(plenty, w.except(friday, never))
-				orders.groupNamed("undeclared").serves(plenty, w.except(friday, never))
-				w.replacedAt(friday + 40*hour) // on Sunday
-			},
-			wanted: want,
-		}
-		t.Run(heading, s.check)
 	}
+	s.check(t)
 }
 
 // minutesInRecipes returns the number of minutes that a pattern finds in the recipes.
 func minutesInRecipes(t *testing.T, pattern string) time.Duration {
 	t.Helper()
-	page, err := os.ReadFile(recipes)
-	must(t, err)
-	found := regexp.MustCompile(pattern).FindSubmatch(page)
+	found := regexp.MustCompile(pattern).FindStringSubmatch(recipes(t))
 	if found == nil {
 		t.Fatalf("no recipe says %q", pattern)
 	}
-	minutes, err := strconv.Atoi(string(found[1]))
+	minutes, err := strconv.Atoi(found[1])
 	must(t, err)
 	return time.Duration(minutes) * minute
 }

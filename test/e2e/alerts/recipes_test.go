@@ -14,10 +14,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
-// recipe returns the YAML block of the recipes or the alerting guide that has a file's name as its first line.
+// recipe returns the YAML block of the guides to tuning and routing that has a file's name as its first line.
 func recipe(t *testing.T, file string) string {
 	t.Helper()
-	_, rest, found := strings.Cut(read(t, "docs/guides/recipes.md")+read(t, "docs/guides/alerting.md"), "```yaml\n# "+file+"\n")
+	_, rest, found := strings.Cut(read(t, "docs/guides/tuning.md")+read(t, "docs/guides/routing.md"), "```yaml\n# "+file+"\n")
 	if !found {
 		t.Fatalf("no recipe for %s", file)
 	}

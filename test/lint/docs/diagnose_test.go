@@ -16,12 +16,13 @@ var quoted = regexp.MustCompile("`([a-z_]+)`")
 // The report reference has a table for each JSON object, with
 // exactly its fields.
 func TestReportFieldsAreDocumented(t *testing.T) {
-	form, found := pages(t)["docs/reference/report.md"]
+	_, form, found := strings.Cut(pages(t)["docs/reference/formats.md"], "\n## The report of diagnose\n")
 	if !found {
 		t.Fatal("the report reference is missing")
 	}
+	form, _, _ = strings.Cut(form, "\n## ")
 	documented := make(map[string][]string)
-	for section := range strings.SplitSeq(form, "\n## ") {
+	for section := range strings.SplitSeq(form, "\n### ") {
 		name, table, _ := strings.Cut(section, "\n")
 		for line := range strings.Lines(table) {
 			if cells := strings.Split(line, "|"); len(cells) > 2 {

@@ -72,6 +72,19 @@ func TestIndexListsEveryPage(t *testing.T) {
 	}
 }
 
+// A new operator reads these pages, and should not have to learn about rare situations there.
+func TestTheSetupLinksToNoLimit(t *testing.T) {
+	all := pages(t)
+	for _, name := range []string{
+		"quickstart.md", "guides/kubernetes.md", "guides/systemd.md", "guides/security.md",
+		"guides/hosted-kafka.md", "guides/alerting.md", "guides/check-your-setup.md",
+	} {
+		if page, found := all["docs/"+name]; !found || strings.Contains(page, "limits.md") {
+			t.Errorf("docs/%s is missing, or links to the known limits", name)
+		}
+	}
+}
+
 // Rules, dashboards and charts name pages of the manual. So do the rules of the last release, which
 // keep running during an upgrade.
 func TestLinksOfDeployedFiles(t *testing.T) {

@@ -90,45 +90,49 @@ func metricsRead(t *testing.T, folder fs.FS, files ...string) map[string]bool {
 	return read
 }
 
-// continued returns alternatives as lines of a double-quoted YAML string. Each backslash joins two lines.
-func continued(patterns map[string]bool) string {
-	var lines strings.Builder
-	for _, pattern := range slices.Sorted(maps.Keys(patterns)) {
-		lines.WriteString("      |" + pattern + "\\\n")
-	}
-	return lines.String()
+// keepFile returns a part of a scrape job that keeps the metrics which match one of the patterns.
+func keepFile(readers string, patterns map[string]bool) string {
+	return "# Keeps only the metrics that " + readers + " read. Add it to the exporter's scrape job.\n" +
+		"# Dropping a metric can silence an alert, so read docs/guides/scaling.md first.\n" +
+		"# The backslashes join the lines into one regular expression. make generate writes this file.\n" +
+		"metric_relabel_configs:\n  - action: keep\n    source_labels: [__name__]\n    regex: \"\\\n      " +
+		strings.Join(slices.Sorted(maps.Keys(patterns)), "\\\n      |") + "\\\n      \"\n"
 }
 
-// The guide's relabeling keeps what the rules read, and with its further lines what the dashboards read.
+// One shipped relabeling keeps what the rules read, and the other also what the dashboards read.
 func TestMetricsToKeep(t *testing.T) {
-	const end = "<!-- end of metrics -->\n"
-	page := filepath.Join(root, "docs/guides/scaling.md")
-	ofRules := metricsRead(t, os.DirFS(filepath.Join(root, "deploy/prometheus")), "lso-exporter.rules.yml", "test.rules.yml")
+	folder := filepath.Join(root, "deploy/prometheus")
+	ofRules := metricsRead(t, os.DirFS(folder), "lso-exporter.rules.yml", "test.rules.yml")
 	files, err := fs.Glob(dashboards.Files, "*.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	ofDashboards := metricsRead(t, dashboards.Files, files...)
-	further := maps.Clone(ofDashboards)
-	maps.DeleteFunc(further, func(pattern string, _ bool) bool { return ofRules[pattern] })
+	ofBoth := metricsRead(t, dashboards.Files, files...)
+	maps.Copy(ofBoth, ofRules)
 
-	head := "metric_relabel_configs:\n  - action: keep\n    source_labels: [__name__]\n    regex: \"\\\n" + strings.Replace(continued(ofRules), "|", "", 1)
-	const tail = "      \"\n"
-	golden.CheckSection(t, page, "<!-- metrics of the rules: made by go test ./test/lint/docs -update -->\n", end, "```yaml\n"+head+tail+"```\n")
-	golden.CheckSection(t, page, "<!-- metrics of the dashboards: made by go test ./test/lint/docs -update -->\n", end, "```text\n"+continued(further)+"```\n")
+	for _, c := range []struct {
+		file, readers string
+		read          map[string]bool
+	}{
+		{"keep-alerts.yml", "the alert rules", ofRules},
+		{"keep-dashboards.yml", "the alert rules and the dashboards", ofBoth},
+	} {
+		content := keepFile(c.readers, c.read)
+		golden.Check(t, filepath.Join(folder, c.file), content)
 
-	var job map[string][]struct{ Regex string }
-	if err := yaml.Unmarshal([]byte(head+continued(further)+tail), &job); err != nil {
-		t.Fatal(err)
-	}
-	keeps := regexp.MustCompile("^(?:" + job["metric_relabel_configs"][0].Regex + ")$")
-	for _, m := range metrics.Catalogue() {
-		name, pattern := m.Name, m.Name
-		if m.Type == metrics.Histogram {
-			name, pattern = name+"_bucket", pattern+"(_bucket|_sum|_count)?"
+		var job map[string][]struct{ Regex string }
+		if err := yaml.Unmarshal([]byte(content), &job); err != nil {
+			t.Fatal(err)
 		}
-		if want := ofRules[pattern] || ofDashboards[pattern]; keeps.MatchString(name) != want {
-			t.Errorf("%s: kept %t, want %t", name, !want, want)
+		keeps := regexp.MustCompile("^(?:" + job["metric_relabel_configs"][0].Regex + ")$")
+		for _, m := range metrics.Catalogue() {
+			name, pattern := m.Name, m.Name
+			if m.Type == metrics.Histogram {
+				name, pattern = name+"_bucket", pattern+"(_bucket|_sum|_count)?"
+			}
+			if want := c.read[pattern]; keeps.MatchString(name) != want {
+				t.Errorf("%s: %s is kept: %t, want %t", c.file, name, !want, want)
+			}
 		}
 	}
 }
