@@ -26,6 +26,7 @@ const (
 	tailFetchBytes = 1 << 20 // per partition
 	// refusalLasts is the time between an optional tail's attempts while Kafka refuses the topic. Brokers
 	// log each denial. It is the default interval of the audit, whose probes they log too.
+	// Once the topic is allowed, the tail does not go back, so the transactions in between are never counted.
 	refusalLasts = 10 * time.Minute
 )
 

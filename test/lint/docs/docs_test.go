@@ -52,6 +52,9 @@ func TestMetricsExist(t *testing.T) {
 	known := []string{"kafka_exporter", "kafka_cluster", "kafka_fault", "kafka_recovered"} // a program, an example label and names in JSON
 	for _, m := range metrics.Catalogue() {
 		known = append(known, m.Name)
+		if m.Type == metrics.Histogram {
+			known = append(known, m.Name+"_bucket", m.Name+"_sum", m.Name+"_count")
+		}
 	}
 	for page, content := range pages(t) {
 		switch page {

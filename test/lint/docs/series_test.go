@@ -100,9 +100,9 @@ func keepFile(readers string, patterns map[string]bool) string {
 }
 
 // One shipped relabeling keeps what the rules read, and the other also what the dashboards read.
+// Both are in the manual, so that every exporter serves the lists of its own version.
 func TestMetricsToKeep(t *testing.T) {
-	folder := filepath.Join(root, "deploy/prometheus")
-	ofRules := metricsRead(t, os.DirFS(folder), "lso-exporter.rules.yml", "test.rules.yml")
+	ofRules := metricsRead(t, os.DirFS(filepath.Join(root, "deploy/prometheus")), "lso-exporter.rules.yml", "test.rules.yml")
 	files, err := fs.Glob(dashboards.Files, "*.json")
 	if err != nil {
 		t.Fatal(err)
@@ -118,7 +118,7 @@ func TestMetricsToKeep(t *testing.T) {
 		{"keep-dashboards.yml", "the alert rules and the dashboards", ofBoth},
 	} {
 		content := keepFile(c.readers, c.read)
-		golden.Check(t, filepath.Join(folder, c.file), content)
+		golden.Check(t, filepath.Join(root, "docs", c.file), content)
 
 		var job map[string][]struct{ Regex string }
 		if err := yaml.Unmarshal([]byte(content), &job); err != nil {
