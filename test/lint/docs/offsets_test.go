@@ -17,7 +17,9 @@ import (
 var (
 	changesOffsets  = regexp.MustCompile(`^kafka-\w+-groups\.sh .*--(reset-offsets|delete)`)
 	namesPartitions = regexp.MustCompile(`--(input-)?topic \S+:\d`)
-	statesRisk      = regexp.MustCompile(`\b(loses|skips|repeats|twice|duplicates)\b`)
+	// copiesOffsets matches the two commands that copy all offsets of billing to the new group billing-v2.
+	copiesOffsets = regexp.MustCompile(`--dry-run --export|--group billing-v2 --reset-offsets --from-file`)
+	statesRisk    = regexp.MustCompile(`\b(loses|skips|repeats|twice|duplicates)\b`)
 )
 
 // offsetCommands returns the documented commands that reset or delete committed offsets.
@@ -34,8 +36,11 @@ func TestOffsetCommandsNameTheirPartitionsAndTheirRisk(t *testing.T) {
 	const linesBefore = 3 // a code block follows its paragraph after an empty line and a fence
 	content := pages(t)
 	for _, c := range offsetCommands(t) {
-		if strings.Contains(c.text, "--reset-offsets") && !namesPartitions.MatchString(c.text) {
+		if strings.Contains(c.text, "--reset-offsets") && !namesPartitions.MatchString(c.text) && !copiesOffsets.MatchString(c.text) {
 			t.Errorf("%s\nresets healthy partitions too: write --topic orders:3", c)
+		}
+		if strings.Contains(c.text, "--dry-run") {
+			continue
 		}
 		lines := strings.Split(content[c.page], "\n")[max(0, c.line-1-linesBefore):c.line]
 		if before, _, _ := strings.Cut(strings.Join(lines, "\n"), c.text); !statesRisk.MatchString(before) {
@@ -88,13 +93,20 @@ func TestKafkaToolsLeaveHealthyPartitionsAlone(t *testing.T) {
 		}
 		t.Log(c)
 	}
+	copied, err := admin.FetchOffsets(t.Context(), "billing-v2")
+	must(t, err)
+	for _, p := range positions {
+		if offset, found := copied.Lookup(p.topic, p.partition); p.group == "billing" && (!found || offset.At != committed) {
+			t.Errorf("billing-v2 has no copy of %+v", p)
+		}
+	}
 }
 
 // affectedBy reports whether a command is meant to change a position. In the manual's examples, billing has a
 // problem on orders-3, has dropped refunds, or is retired.
 func (p position) affectedBy(c command) bool {
 	switch {
-	case p.group != "billing":
+	case p.group != "billing" || copiesOffsets.MatchString(c.text):
 		return false
 	case strings.Contains(c.text, "--reset-offsets"):
 		return p.topic == "orders" && p.partition == 3
