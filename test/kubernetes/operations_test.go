@@ -165,8 +165,8 @@ func (s *story) storeCredentials() {
 func (s *story) deploy(tag string) {
 	t := s.t
 	values, _, _ := strings.Cut(standalone.fromGuide(t, "# values.yaml"), "alertmanager:")
-	values = strings.Replace(values, "config: {", fmt.Sprintf(
-		"config: {topics: {exclude: %s}, alerts: {stalled: 1m, group_stopped: 30s, exporter_down: 1m, keep_firing: %s}, ", books.input, outlast), 1)
+	values += fmt.Sprintf(
+		"config: {topics: {exclude: %s}, alerts: {stalled: 1m, group_stopped: 30s, exporter_down: 1m, keep_firing: %s}}\n", books.input, outlast)
 	writeFile(t, filepath.Join(s.dir, "values.yaml"), values+"commandConfig: {existingSecret: lso-exporter-files}")
 	commands := standalone.fromGuide(t, installStandalone) + writer.prepare(t, s.dir)
 	if tag != os.Getenv("TAG") {
