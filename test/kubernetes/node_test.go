@@ -36,7 +36,7 @@ const (
 	appImage      = "registry.example/app:1"
 	repository    = "../.."
 	// previousRelease is the commit of the last release, from which the tests upgrade.
-	previousRelease = "49f562c2"
+	previousRelease = "09083266"
 )
 
 // shell runs a script in a directory, with the installed tools first on its path.

@@ -61,12 +61,7 @@ groups:
           # The alerts that fire, with the id that exporters give them.
           group by(cluster,id,group,application,namespace,mass_stop) (
             label_join(
-              group without(id) (
-                ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}
-                # For ten minutes after an upgrade, the alerts of the earlier rules count too.
-                or on(cluster,alertname,group,topic,partition) last_over_time(ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}[10m])
-                  unless on() lso_exporter:job_current offset 10m
-              ),
+              group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}),
               "id", "/", "alertname", "group", "topic", "partition", "broker", "objective"
             )
             or label_join(label_join(
@@ -101,7 +96,10 @@ groups:
               )
             or lso_exporter:due_by_memory
             or lso_exporter:continued
+            or kafka_alert_due_after_seconds{subject="repeat"}
           )
+          # A skip that repeats a loss pages only if that loss has not. The skip is reported for ten minutes.
+          unless (kafka_alert_seconds{subject="repeat"} and on(cluster,group,topic) last_over_time(lso_exporter:alert{alertname="KafkaGroupCommitsLost"}[15m]))
           # No alert on loss begins if earlier exporters have cleared all its gaps.
           unless on(cluster,id,job,instance) (kafka_alert_gap_end_offset unless on(cluster,id,job,instance) (kafka_alert_gap_end_offset unless kafka_alert_gap_end_offset <= on(cluster,subject) group_left() max by(cluster,subject) (last_over_time(lso_exporter:limit{subject=~"cleared/.*"}[2h]))) unless on(cluster,id) lso_exporter:firing)
       - record: lso_exporter:job_current
@@ -142,7 +140,7 @@ groups:
           # The stops of groups that become due within 150 s, or did so in the last 150 s. That covers a
           # rolling deployment, and leaves a later, unrelated stop its own page.
           group by(cluster,id,group,application,job) (
-            kafka_alert_seconds{alertname="KafkaGroupStopped",group!=""}
+            kafka_alert_seconds{alertname="KafkaGroupStopped"}
             and on(cluster,id) lso_exporter:overdue > -150
             unless on(cluster,group,topic) ALERTS{alertname="KafkaGroupStopped"} offset 150s
           )
@@ -280,7 +278,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaGroupStopped
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped", topic!=""}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -407,7 +405,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
-          description: Its committed offset is below the log start offset. Retention or DeleteRecords may have been faster than the group.
+          description: Its committed offset is below the log start offset. Retention or DeleteRecords may have been faster than the group. Only the source can restore the deleted records.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-lost.md
@@ -441,14 +439,20 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/retention-deadline.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: LSOExporterAlertsDropped
-        expr: count by(cluster) (kafka_alert_due_after_seconds unless on(cluster,id) kafka_alert_seconds)
+        expr: |
+          count by(cluster) (
+            lso_exporter_alerts_current{lso_canary="true"} == 1
+            unless on(cluster,instance) kafka_alert_seconds{id="KafkaGroupStopped//////canary"}
+            or kafka_alert_seconds{id=""}
+            or kafka_alert_due_after_seconds unless on(cluster,id) kafka_alert_seconds
+          )
         for: 2m
         keep_firing_for: 5m
         labels:
           severity: critical
         annotations:
-          description: An exporter has due or pending alerts that cannot fire. A limit on labels is the usual cause.
-          next_step: Read the alerts on the exporter's status page, and handle those first. Then raise the label limit for kafka_alert_seconds.
+          description: Incidents can go without a notification. Relabeling renames or drops kafka_alert_seconds, or a limit on labels discards it.
+          next_step: Read the alerts on the exporter's status page, and handle those first. Then make the scrape job keep kafka_alert_seconds unchanged, or raise the label limit.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-alerts-dropped.md
           summary: Alerts on {{with $labels.cluster}}cluster {{.}}{{else}}the cluster{{end}} are dropped before they reach the rules
   - name: lso-exporter-tickets
@@ -657,6 +661,23 @@ groups:
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/falling-behind.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
+      - alert: KafkaTransactionDeliveryUnconfirmed
+        expr: |
+          topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,namespace,next_step,episode) (
+            last_over_time(lso_exporter:alert{alertname="KafkaTransactionUndelivered", episode!=""}[12h])
+            unless on(cluster,id,episode) last_over_time(kafka_alert_settled_info[1d])
+            unless on(cluster,id) lso_exporter:alert{alertname="KafkaTransactionUndelivered"}
+          ))
+        for: 5m
+        labels:
+          episode: ""
+          next_step: ""
+          severity: warning
+        annotations:
+          description: Their page resolves because no exporter reports them any more, as happens when a pod is replaced. Consumers may still lack them. This ticket lasts up to 12h, whether or not somebody has checked or delivered them.
+          next_step: 'Check whether they still need delivering. Run: {{if match " Run: .*lso-exporter repair " $labels.next_step}}{{reReplaceAll "^.*? Run: " "" $labels.next_step}}{{else}}lso-exporter repair --range={{$labels.topic}}:{{$labels.partition}}:{{$labels.episode}}{{end}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/undelivered-records.md
+          summary: No exporter has reported a delivery of the committed records that were aborted in {{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}}
   - name: lso-exporter-lag
     interval: 2m
     rules:
@@ -937,18 +958,25 @@ groups:
           label_replace(
             topk by(cluster,job,instance) (
               1,
-              max by(cluster,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0
+              (max by(cluster,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0)
+              # The broker with the most failed requests.
+              * on(cluster,job,instance) group_left(broker) topk by(cluster,job,instance) (
+                1, sum by(cluster,job,instance,broker) (
+                  increase(lso_exporter_requests_total{error!~"none|api_missing", broker!="seed"}[10m])) > 0
+              )
+              or on(cluster,job,instance) max by(cluster,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) == 0
             ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: 15m
         labels:
+          broker: ""
           pod: ""
           severity: warning
         annotations:
           description: The affected partitions and groups cannot alert.
           next_step: Find the error in the exporter's log. lso_exporter_errors_total counts them by kind.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-incomplete.md
-          summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} has incomplete data{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}
+          summary: 'Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} has incomplete data{{with $labels.broker}}: requests to broker {{.}} are too slow or fail{{end}}{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}'
       - alert: LSOExporterAuthenticationFailed
         expr: |
           label_replace(
@@ -1042,7 +1070,7 @@ groups:
           severity: warning
         annotations:
           description: It exports no alerts, so its partitions and groups cannot alert.
-          next_step: Upgrade it, or load the rules that its own version prints.
+          next_step: Upgrade it, or load the rules that its own version prints. If it is current, make the scrape job keep lso_exporter_alerts_current.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-outdated.md
           summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} is too old for these rules{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}
   - name: lso-exporter-history
