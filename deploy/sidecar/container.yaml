@@ -1,7 +1,7 @@
 # The sidecar as a plain container. Paste it into a third-party chart's
 # extraContainers or sidecars value. As an init container, add restartPolicy: Always.
 - name: lso-exporter
-  image: ghcr.io/lso-exporter/lso-exporter:0.13.0
+  image: ghcr.io/lso-exporter/lso-exporter:0.14.0
   args: [serve, --sidecar]
   # Put LSO_EXPORTER_KAFKA_BROKERS and other settings into these two, or into env.
   envFrom:

@@ -3,8 +3,8 @@ name: lso-exporter
 description: Monitors the last stable offsets, high watermarks and consumer groups of Kafka clusters that use transactions
 type: application
 # `make generate` copies both versions from internal/version/VERSION.
-version: 0.13.0
-appVersion: 0.13.0
+version: 0.14.0
+appVersion: 0.14.0
 kubeVersion: ">=1.28.0-0"
 home: https://github.com/lso-exporter/lso-exporter
 sources:

@@ -13,7 +13,7 @@ spec:
           secret: {secretName: lso-exporter-files, optional: true}
       initContainers:
         - name: lso-exporter
-          image: ghcr.io/lso-exporter/lso-exporter:0.13.0
+          image: ghcr.io/lso-exporter/lso-exporter:0.14.0
           args: [serve, --sidecar]
           # Put LSO_EXPORTER_KAFKA_BROKERS and other settings into these two, or into env.
           envFrom:
