@@ -295,12 +295,11 @@ func (s scope) exporterOutdated() Alert {
 func (s scope) exporterAlertsDropped() Alert {
 	const partialWrites = 2 * time.Minute // remote write can deliver the series of one scrape apart
 	// The match omits the job, because one complete scrape of an exporter is enough.
-	withoutCanary := s.series(alertsCurrent, `lso_canary="true"`) + " == 1" + s.on("unless", "instance", s.series("kafka_alert_seconds", "id="+quote(alert.CanaryID)))
-	withoutLabels := s.series("kafka_alert_seconds", `id=""`) // a list of labels to keep drops lso_canary too
+	withoutCanary := s.series(alertsCurrent) + " == 1" + s.on("unless", "instance", s.series("kafka_alert_seconds", "id="+quote(alert.CanaryID)))
 	withoutText := s.expand(`kafka_alert_due_after_seconds{} unless on($cluster,id) kafka_alert_seconds{}`)
 	return Alert{
 		Name: "LSOExporterAlertsDropped", Severity: Critical, Subject: s.subject(""), For: partialWrites, KeepFiring: s.KeepFiring,
-		Expr:        fmt.Sprintf("count by(%s) %s", s.by(""), block(withoutCanary+"\nor "+withoutLabels+"\nor "+withoutText)),
+		Expr:        fmt.Sprintf("count by(%s) %s", s.by(""), block(withoutCanary+"\nor "+withoutText)),
 		Summary:     "Alerts on " + s.toCluster() + " are dropped before they reach the rules",
 		Description: "Incidents can go without a notification. Relabeling renames or drops kafka_alert_seconds, or a limit on labels discards it.",
 		NextStep:    "Read the alerts on the exporter's status page, and handle those first. Then make the scrape job keep kafka_alert_seconds unchanged, or raise the label limit.",

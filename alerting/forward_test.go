@@ -139,7 +139,7 @@ var forwardStories = []story{
 	},
 	{
 		name: "a label limit drops the series with the text", minutes: 14,
-		exporters: []*exporter{watched(having(hang(2, 8))).with(func(e *exporter) { e.without, e.beforeCanary = []string{"kafka_alert_seconds"}, true })},
+		exporters: []*exporter{watched(having(hang(2, 8))).with(func(e *exporter) { e.labelLimit = true })},
 		firing:    []firing{{"LSOExporterAlertsDropped", of(), 4, 12}},
 	},
 	{
@@ -151,10 +151,6 @@ var forwardStories = []story{
 		name: "another exporter does not hide that a sidecar loses its alerts", minutes: 4,
 		exporters: []*exporter{watched(readable(blue)), {of: readable(blue), instance: "billing-0", workload: "shop/billing", without: []string{"kafka_"}}},
 		firing:    []firing{{"LSOExporterAlertsDropped", of(), 2, 4}},
-	},
-	{
-		name: "an exporter without a canary loses no alert", minutes: 4,
-		exporters: []*exporter{watched(readable(blue)).with(func(e *exporter) { e.beforeCanary = true })},
 	},
 
 	// A loss pages once.

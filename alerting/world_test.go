@@ -113,8 +113,8 @@ type exporter struct {
 	starts []float64
 	// without lists the prefixes of metrics that it does not export.
 	without []string
-	// beforeCanary means that it is of 0.12.0.
-	beforeCanary bool
+	// labelLimit means that its scrape job drops the series that have an alert's text.
+	labelLimit bool
 	// incomplete is when its sweeps have collection errors of the given kind.
 	incomplete present
 	kind       string
@@ -246,18 +246,14 @@ func (e *exporter) scrape(m float64) map[string]float64 {
 	}
 	add(e.errors, "lso_exporter_errors_total", "kind", kind)
 	add(boolean(e.misread == nil || !e.misread(m)), reloadSuccessful)
-	canary := "true"
-	if e.beforeCanary {
-		canary = ""
-	}
-	add(boolean(!e.sweepless && (complete || e.of.partitions > 0)), alertsCurrent, "shard", e.shardIndex(), "lso_canary", canary)
+	add(boolean(!e.sweepless && (complete || e.of.partitions > 0)), alertsCurrent, "shard", e.shardIndex(), "lso_canary", "true")
 	for _, family := range e.gather(m) {
 		for _, sample := range family.Metric {
 			var pairs []string
 			for _, l := range sample.Label {
 				pairs = append(pairs, l.GetName(), l.GetValue())
 			}
-			if e.beforeCanary && slices.Contains(pairs, alert.CanaryID) {
+			if e.labelLimit && family.GetName() == "kafka_alert_seconds" && !slices.Contains(pairs, alert.CanaryID) {
 				continue
 			}
 			if family.GetName() == "kafka_alert_seconds" {

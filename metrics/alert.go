@@ -155,8 +155,8 @@ func settledPages(view *lag.View) (pages []alert.Alert) {
 }
 
 // alertsCurrent tells the rules whether they may end an alert that this exporter lacks. An exporter
-// has it from its start, so the rules also notice a scrape job that drops it. The label lso_canary is on
-// this metric, because every scrape job that works with the rules keeps it. Pods often have a label canary.
+// has it from its start, so the rules also notice a scrape job that drops it. The manual of 0.13.0 shows the
+// label lso_canary, and the rule file of that release selects by it.
 var alertsCurrent = Metric{
 	Name: "lso_exporter_alerts_current", Type: Gauge, Cluster: true, Labels: []string{"shard", "lso_canary"},
 	Meaning: "1 if an alert that this exporter lacks has ended. 0 while it reads nothing, and after its start until a sweep is complete, for at most 10 minutes. An exporter that starts during a fault of the coordinators has 0 until it sees a commit or the recovery. The label lso_canary is always true: with the value 1, kafka_alert_seconds has its series without an alertname.",

@@ -441,9 +441,8 @@ groups:
       - alert: LSOExporterAlertsDropped
         expr: |
           count by(cluster) (
-            lso_exporter_alerts_current{lso_canary="true"} == 1
+            lso_exporter_alerts_current == 1
             unless on(cluster,instance) kafka_alert_seconds{id="KafkaGroupStopped//////canary"}
-            or kafka_alert_seconds{id=""}
             or kafka_alert_due_after_seconds unless on(cluster,id) kafka_alert_seconds
           )
         for: 2m

@@ -113,13 +113,11 @@ func TestTheTestPageNoticesDroppedAlerts(t *testing.T) {
 		dropped bool
 	}{
 		"a complete scrape":               {[]string{up, alive, current, canary}, false},
-		"an exporter of 0.12.0":           {[]string{up, alive, "lso_exporter_alerts_current{" + target + "}"}, false},
 		"a second job that keeps less":    {[]string{up, alive, current, canary, strings.Replace(current, `job="lso-exporter"`, `job="pods"`, 1)}, false},
 		"a prefix before kafka_":          {[]string{up, alive, current, "acme_" + canary}, true},
 		"a prefix before every name":      {[]string{up, "acme_" + alive, "acme_" + current, "acme_" + canary}, true},
 		"a list with only the last sweep": {[]string{up, alive}, true},
 		"a list of labels to keep":        {[]string{up, alive, "lso_exporter_alerts_current{" + target + "}", "kafka_alert_seconds{" + target + "}"}, true},
-		"0.12.0 in a canary pod":          {[]string{up, alive, `lso_exporter_alerts_current{canary="true",` + target + "}"}, false},
 		"a job that drops the label id":   {[]string{up, alive, current, "kafka_alert_seconds{" + target + "}"}, true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -455,9 +455,8 @@ groups:
       - alert: LSOExporterAlertsDropped
         expr: |
           count by(__cluster__) (
-            lso_exporter_alerts_current{lso_canary="true"} == 1
+            lso_exporter_alerts_current == 1
             unless on(__cluster__,instance) kafka_alert_seconds{id="KafkaGroupStopped//////canary"}
-            or kafka_alert_seconds{id=""}
             or kafka_alert_due_after_seconds unless on(__cluster__,id) kafka_alert_seconds
           )
         for: 2m

@@ -7,7 +7,7 @@ groups:
         alert: LSOExporterTestPage
         # The generated rules record lso_exporter:reading or :stale for each exporter and cluster that they cover.
         # 2: they have not recorded one that reads Kafka. The label for clusters can have any name, so this counts.
-        # 3: an exporter responds, but a series that it always has does not arrive. Exporters up to 0.12.0 have no canary.
+        # 3: an exporter responds, but a series that it always has does not arrive.
         # 0: an exporter reads nothing and no other is known to read its cluster, one is stale, or none has read everything.
         # 1: all is well.
         expr: |
@@ -19,8 +19,7 @@ groups:
             )
           )
           or on () 3 * group(
-            lso_exporter_alerts_current{lso_canary="true"} == 1 unless on (instance) kafka_alert_seconds{id="KafkaGroupStopped//////canary"}
-            or kafka_alert_seconds{id=""}
+            lso_exporter_alerts_current == 1 unless on (instance) kafka_alert_seconds{id="KafkaGroupStopped//////canary"}
             or lso_exporter_last_sweep_success unless on (instance) lso_exporter_alerts_current
             or up{job=~".*lso-exporter"} == 1 unless on (instance) (lso_exporter_last_sweep_success or lso_exporter_config_last_reload_successful == 0)
           )
