@@ -26,8 +26,8 @@ const clearlyFast = 2 * time.Minute
 // without a stall counts as fast transactions, so an outage of a fast producer does not become usual.
 //
 // That time counts whoever wrote in it. After faster producers, a slow one can thus need three long transactions in
-// a row instead of one, and beside a busy producer it may never be learned. A producer that writes rarely has no
-// such time, so one stuck transaction that commits can become usual. A declared duration avoids both errors.
+// a row instead of two, and beside a busy producer it may never be learned. A producer that writes rarely has no
+// such time, so two stuck transactions that commit can become usual. A declared duration avoids both errors.
 type applicationTracker struct {
 	durations cadence.Waits
 	habit     cadence.Habit // of durations
@@ -100,7 +100,7 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	p.DurationDeclared = declared > 0
 	learnedFromOne := learned > 0 && a.habit.Count == 1
 	p.Tentative = learnedFromOne && !p.DurationDeclared
-	p.ApplicationLearned = a.habit.Count > 1 || a.fast >= clearlyFast
+	p.ApplicationLearned = a.habit.Measured() || a.fast >= clearlyFast
 }
 
 // hold records the transaction that holds a partition in this sweep.
@@ -166,7 +166,7 @@ func (a *applicationTracker) learn(now time.Time) {
 }
 
 func (a *applicationTracker) hasOnlyOneBriefTransaction() bool {
-	return a.habit.Count == 1 && a.habit.Usual < briefTransaction
+	return a.habit.Count == 1 && a.habit.Longest < briefTransaction
 }
 
 // settleApplications ends a sweep. It learns the durations of the transactions that have ended,

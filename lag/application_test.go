@@ -52,7 +52,7 @@ func TestEveryApplicationHasItsOwnCadence(t *testing.T) {
 	tracker := NewTracker(tick)
 	for n := range matrix.Choose(250, 1000) {
 		name, usual := fmt.Sprint("sink", n), time.Duration(1+n%5)*time.Minute
-		if p := afterTransactions(tracker, name, usual, usual); p.Application != name || p.UsualTransaction != KnownInt(usual) {
+		if p := afterTransactions(tracker, name, usual, usual, usual); p.Application != name || p.UsualTransaction != KnownInt(usual) {
 			t.Fatalf("%s is %s with %v, want %v", name, p.Application, p.UsualTransaction.OrZero(), usual)
 		}
 	}
@@ -60,11 +60,11 @@ func TestEveryApplicationHasItsOwnCadence(t *testing.T) {
 
 // The producer is fast for some time. Then one transaction takes twelve minutes, and the next begins.
 func TestOneSlowTransactionIsNotUsual(t *testing.T) {
-	for fast, want := range map[time.Duration]time.Duration{0: 12 * minute, 12 * minute: 12 * minute, 12*minute + tick: 0} {
+	for _, fast := range []time.Duration{0, 12 * minute, hour} {
 		tracker := NewTracker(tick)
 		m := &partitionTracker{readAt: start, flowed: fast}
-		if p := runTransactions(tracker, m, "app", 12*minute, minute); p.UsualTransaction != positive(want) || p.Tentative != (want > 0) {
-			t.Errorf("after %v of short transactions: %v, tentative %t, want %v", fast, p.UsualTransaction.OrZero(), p.Tentative, want)
+		if p := runTransactions(tracker, m, "app", 12*minute, minute); p.UsualTransaction.IsKnown() {
+			t.Errorf("after %v of short transactions, %v is usual", fast, p.UsualTransaction.OrZero())
 		}
 	}
 }
@@ -82,19 +82,22 @@ func TestOnlyTimeWithoutAStallIsHealthy(t *testing.T) {
 
 func TestAScheduledTransactionIsLearned(t *testing.T) {
 	tracker, m := NewTracker(tick), &partitionTracker{readAt: start}
-	runTransactions(tracker, m, "job", 12*minute, 0)
-	m.readAt = start.Add(24 * hour)
+	for range 2 {
+		runTransactions(tracker, m, "job", 12*minute, 0)
+		m.readAt = m.readAt.Add(24 * hour)
+		tracker.settleApplications(&View{Ended: m.readAt})
+	}
 	if p := runTransactions(tracker, m, "job", 12*minute); p.UsualTransaction != KnownInt(12*minute) || p.Held(tick) {
-		t.Errorf("in the second run: usual %v, held %t", p.UsualTransaction.OrZero(), p.Held(tick))
+		t.Errorf("in the third run: usual %v, held %t", p.UsualTransaction.OrZero(), p.Held(tick))
 	}
 }
 
 func TestApplicationsAreForgotten(t *testing.T) {
 	var (
 		unlearned = cadence.Habit{}
-		oneBrief  = cadence.Habit{Count: 1, Usual: briefTransaction - 1}
-		twoBrief  = cadence.Habit{Count: 2, Usual: briefTransaction - 1}
-		oneLong   = cadence.Habit{Count: 1, Usual: briefTransaction}
+		oneBrief  = cadence.Habit{Count: 1, Longest: briefTransaction - 1}
+		twoBrief  = cadence.Habit{Count: 2, Longest: briefTransaction - 1}
+		oneLong   = cadence.Habit{Count: 1, Longest: briefTransaction}
 	)
 	for _, c := range []struct {
 		habit cadence.Habit

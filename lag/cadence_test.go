@@ -17,7 +17,8 @@ func TestCommitIntervalIsLearned(t *testing.T) {
 		want   time.Duration
 	}{
 		{reason: "nothing before a whole cycle"},
-		{reason: "one cycle", cycles: []int{600}, want: 10 * time.Minute},
+		{reason: "one cycle may be an outage", cycles: []int{600}},
+		{reason: "two cycles", cycles: []int{600, 600}, want: 10 * time.Minute},
 		{reason: "an outage", cycles: append(slices.Repeat([]int{30}, 80), 900), want: 30 * time.Second},
 		{reason: "a new rhythm after a day of the old one", cycles: append(slices.Repeat([]int{30}, 2880), 900, 900, 900), want: 15 * time.Minute},
 		{reason: "two outages, long ago", cycles: append([]int{900, 900}, slices.Repeat([]int{30}, 600)...), want: 30 * time.Second},

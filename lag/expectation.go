@@ -21,6 +21,8 @@ type Expectation struct {
 	// Provisional means that the group has not been seen working for long enough to call a
 	// longer wait abnormal.
 	Provisional bool
+	// Unmeasured refines Provisional: the group has not even shown twice how soon it commits.
+	Unmeasured bool
 }
 
 // Basis is where an Expectation comes from.
@@ -37,15 +39,8 @@ const (
 // Waits holds what a tracker has learned about a group's waits on one topic. An Expectation has only the
 // usual wait that applies now.
 type Waits struct {
-	WithMembers, WithoutMembers UsualWait
+	// WithMembers and WithoutMembers are the usual waits, or 0.
+	WithMembers, WithoutMembers time.Duration
 	// HadMembers means that WithMembers applies, because the group has had members throughout its present wait.
 	HadMembers bool
-}
-
-// UsualWait is how long records usually wait for a commit.
-type UsualWait struct {
-	// Length is 0 if no wait was seen.
-	Length time.Duration
-	// Recurs means that it is a long wait that was seen more than once.
-	Recurs bool
 }

@@ -1,6 +1,7 @@
 package lag
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
@@ -47,7 +48,7 @@ func (c *classifier) learned() (r Rhythm) {
 	threshold := c.tracker.settings.StillAfter
 	usual := func(p cadence.Presence) OptionalInt[time.Duration] {
 		habit := c.rhythm.Habit(p)
-		repeated := habit.Count > 1 && !habit.Prompt(threshold)
+		repeated := habit.Measured() && !habit.Prompt(threshold)
 		tooFewWaits := c.result.Familiarity == Learning && !repeated
 		allShort := cadence.LateAfter(threshold, habit.Longest) == threshold
 		if tooFewWaits || allShort {
@@ -71,24 +72,25 @@ func (c *classifier) expectOn(v *GroupTopicView, topic *topicCommitsTracker) {
 	presence := c.tracked.presence(c.sample.Ended.Add(-topic.longestWait - startingUp))
 	usual, basis := c.usualWait(topic, presence)
 	v.Expectation = Expectation{
-		Usual: usual.Length, LateAfter: cadence.LateAfter(c.tracker.settings.StillAfter, usual.Length), Basis: basis,
+		Usual: usual, LateAfter: cadence.LateAfter(c.tracker.settings.StillAfter, usual), Basis: basis,
 		Provisional: c.provisional(presence) && !c.tracked.inherited.exceededBy(topic.longestWait),
 	}
+	v.Expectation.Unmeasured = v.Expectation.Provisional && !slices.ContainsFunc(c.rhythm.Habits[:], cadence.Habit.Measured)
 	v.Waits.HadMembers = presence == cadence.WithMembers
 	v.Waits.WithMembers, _ = c.usualWait(topic, cadence.WithMembers)
 	v.Waits.WithoutMembers, _ = c.usualWait(topic, cadence.WithoutMembers)
 }
 
 // usualWait returns the group's usual wait, or the topic's own if only that is short.
-func (c *classifier) usualWait(topic *topicCommitsTracker, presence cadence.Presence) (UsualWait, Basis) {
+func (c *classifier) usualWait(topic *topicCommitsTracker, presence cadence.Presence) (time.Duration, Basis) {
 	threshold := c.tracker.settings.StillAfter
 	switch habit, own := c.rhythm.Habit(presence), topic.rhythm.Habit(presence); {
 	case own.Prompt(threshold) && !habit.Prompt(threshold):
-		return UsualWait{own.Usual, own.Recurs}, BasisTopic
+		return own.Usual, BasisTopic
 	case presence == cadence.WithMembers:
-		return UsualWait{habit.Usual, habit.Recurs}, BasisWithMembers
+		return habit.Usual, BasisWithMembers
 	default:
-		return UsualWait{habit.Usual, habit.Recurs}, BasisWithoutMembers
+		return habit.Usual, BasisWithoutMembers
 	}
 }
 

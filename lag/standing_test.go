@@ -113,7 +113,6 @@ func (c groupScenario) beside(name string, l life) groupScenario {
 }
 
 func TestDuty(t *testing.T) {
-	patient := Policy{GroupStopped: KnownInt(hour)}
 	names := []string{"unknown", "none", "replaced", "lapsed", "unproven", "likely", "trying", "expected"}
 	day := Policy{GroupSeen: 20 * minute} // a short one
 	visits := func(until time.Duration) life { return from(absent, change{5 * minute, works}, change{until, away}) }
@@ -143,17 +142,15 @@ func TestDuty(t *testing.T) {
 		"ephemeral": {alone(20*minute, leaves).with(Policy{Ephemeral: func(string) bool { return true }}), "0s trying, 15m0s none"},
 		"declared":  {alone(10*minute, visits(6*minute)).with(Policy{CommitInterval: func(string) time.Duration { return minute }}), "5m0s expected"},
 
-		"replaced":                   {alone(40*minute, leaves).with(day).beside("g2", joins(14*minute)), "0s expected, 15m0s replaced, 34m50s none"},
-		"replaced, and back":         {alone(30*minute, from(works, change{15 * minute, away}, change{20 * minute, works}, change{26 * minute, away})).beside("g2", joins(14*minute)), "0s expected, 15m0s replaced, 20m0s expected"},
-		"replaced after a while":     {alone(30*minute, leaves).beside("g2", joins(20*minute)), "0s expected, 20m20s replaced"},
-		"its page is due":            {alone(30*minute, leaves).beside("g2", joins(21*minute)), "0s expected"},
-		"its page comes later":       {alone(30*minute, leaves).with(patient).beside("g2", joins(25*minute-tick)), "0s expected, 25m10s replaced"},
-		"a successor comes too late": {alone(30*minute, leaves).with(patient).beside("g2", joins(25*minute)), "0s expected"},
-		"another name":               {alone(30*minute, leaves).beside("h2", joins(14*minute)), "0s expected"},
-		"a successor that hangs":     {alone(30*minute, leaves).beside("g2", from(absent, change{14 * minute, hangs})), "0s expected"},
-		"a sibling from the start":   {alone(10*minute, from(works, change{5 * minute, away})).beside("g2", joins(minute)), "0s expected"},
-		"a sibling of the same age":  {alone(10*minute, visits(7*minute)).beside("g2", joins(5*minute)), "5m0s trying, 7m0s unproven"},
-		"a sibling that has left":    {alone(20*minute, leaves).beside("g2", from(absent, change{10 * minute, works}, change{12 * minute, away})), "0s expected"},
+		"replaced":                  {alone(40*minute, leaves).with(day).beside("g2", joins(14*minute)), "0s expected, 15m0s replaced, 34m50s none"},
+		"replaced, and back":        {alone(30*minute, from(works, change{15 * minute, away}, change{20 * minute, works}, change{26 * minute, away})).beside("g2", joins(14*minute)), "0s expected, 15m0s replaced, 20m0s expected"},
+		"replaced after a moment":   {alone(30*minute, leaves).beside("g2", joins(16*minute-tick)), "0s expected, 16m10s replaced"},
+		"somebody investigates":     {alone(30*minute, leaves).beside("g2", joins(16*minute)), "0s expected"},
+		"another name":              {alone(30*minute, leaves).beside("h2", joins(14*minute)), "0s expected"},
+		"a successor that hangs":    {alone(30*minute, leaves).beside("g2", from(absent, change{14 * minute, hangs})), "0s expected"},
+		"a sibling from the start":  {alone(10*minute, from(works, change{5 * minute, away})).beside("g2", joins(minute)), "0s expected"},
+		"a sibling of the same age": {alone(10*minute, visits(7*minute)).beside("g2", joins(5*minute)), "5m0s trying, 7m0s unproven"},
+		"a sibling that has left":   {alone(20*minute, leaves).beside("g2", from(absent, change{10 * minute, works}, change{12 * minute, away})), "0s expected"},
 	} {
 		got := c.timeline(func(g *GroupView) string {
 			hasMembers := g.Members.OrZero() > 0
@@ -200,8 +197,8 @@ func TestWhenTheUsualWaitIsKnown(t *testing.T) {
 			beside("g0", from(works, change{15 * minute, away}, change{16 * minute, absent})), "15m0s provisional, 15m30s early, 17m0s provisional, 26m50s early"},
 		"its next member hangs":         {alone(15*minute, appears(change{7 * minute, away}, change{8 * minute, hangs})), "5m0s provisional, 5m30s early, 7m0s provisional, 13m0s early"},
 		"its members keep crashing":     {alone(15*minute, periodic(appears(change{7 * minute, away}), 8*minute, 2*minute, tick, hangs)), "5m0s provisional, 5m30s early, 7m0s provisional, 10m0s early"},
-		"checkpoints":                   {alone(45*minute, periodic(nil, 0, 10*minute, tick, checkpoint)), "0s provisional, 20m0s provisional late after 15m0s, 30m0s learned late after 15m0s exported"},
-		"a job":                         {alone(45*minute, periodic(nil, 0, 15*minute, 3*minute, works)), "0s provisional, 30s early, 3m0s provisional, 15m0s provisional late after 18m15s, 30m0s learned late after 18m15s exported"},
+		"checkpoints":                   {alone(45*minute, periodic(nil, 0, 10*minute, tick, checkpoint)), "0s provisional, 30m0s learned late after 15m0s exported"},
+		"a job":                         {alone(45*minute, periodic(nil, 0, 15*minute, 3*minute, works)), "0s provisional, 30s early, 3m0s provisional, 30m0s learned late after 18m15s exported"},
 		"declared":                      {alone(minute, from(hangs)).with(Policy{CommitInterval: func(string) time.Duration { return hour }}), "0s declared late after 1h30m0s"},
 		"a lowered threshold is enough": {alone(minute, from(hangs)).with(Policy{FixedStillAfter: func(string) bool { return true }}), "0s declared"},
 	} {

@@ -150,10 +150,18 @@ func TestWhenGroupStoppedIsDue(t *testing.T) {
 			}
 		}), want: spans{{36, 44}, {106, 300}}},
 
-		"a job every 15 minutes":                    {behave: batch(15*time.Minute, never)},
-		"an hourly job":                             {behave: batch(time.Hour, never)},
-		"an hourly job that dies":                   {behave: batch(time.Hour, 150*time.Minute), want: spans{{214, 300}}},
-		"a rarer job is learned in its first pause": {behave: batch(2*time.Hour, never), want: spans{{97, 119}}},
+		"an early outage does not delay the next page": {behave: degrades(func(c *consumer) {
+			c.members = 0
+			if c.now >= 90*time.Minute && c.now <= 110*time.Minute {
+				c.members = 1
+				c.catchUp()
+			}
+		}), want: spans{{36, 89}, {116, 300}}},
+
+		"a job every 15 minutes":               {behave: batch(15*time.Minute, never)},
+		"an hourly job":                        {behave: batch(time.Hour, never)},
+		"an hourly job that dies":              {behave: batch(time.Hour, 150*time.Minute), want: spans{{214, 300}}},
+		"a rarer job is learned in two pauses": {behave: batch(100*time.Minute, never), want: spans{{97, 99}, {197, 199}}},
 		"scale to zero, waking at a lag of 10": {behave: func(c *consumer) {
 			if c.every(4 * time.Minute) {
 				c.end++
@@ -193,8 +201,8 @@ func TestNightlyJob(t *testing.T) {
 	}
 }
 
-// A job without members that commits every 15 minutes meets the default objective, but not one
-// that the operator wrote.
+// A job without members that commits every 15 minutes meets the default objective once it is learned, but not
+// one that the operator wrote.
 func TestCadenceExtendsOnlyTheDefaultObjective(t *testing.T) {
 	slow := func(c *consumer) {
 		c.end, c.members = c.end+20, 0
@@ -202,7 +210,7 @@ func TestCadenceExtendsOnlyTheDefaultObjective(t *testing.T) {
 			c.catchUp()
 		}
 	}
-	for written, want := range map[bool]int{false: 0, true: 7} {
+	for written, want := range map[bool]int{false: 1, true: 7} {
 		if _, lagging := watch(119*time.Minute+50*time.Second, lag.Policy{}, Objective{Age: 10 * time.Minute, Configured: written}, slow); len(lagging) != want {
 			t.Errorf("written %t: exceeded in the minutes %v, want %d times", written, lagging, want)
 		}

@@ -115,9 +115,9 @@ const (
 )
 
 // applicationBridge is the time after an exporter's start in which a transaction must begin to get a
-// remembered limit. An hourly job has run once by then. A longer bridge would let an outdated limit
-// hide a deadline for longer.
-const applicationBridge = time.Hour
+// remembered limit. An hourly job has run twice by then, and is learned. A longer bridge would let an
+// outdated limit hide a deadline for longer.
+const applicationBridge = 2 * time.Hour
 
 // limitApplication sets the limits of an application, where its usual duration extends them. Most
 // applications have no limit, because their transactions are short. A limit that was once extended

@@ -131,9 +131,9 @@ func TestLimitsOfApplications(t *testing.T) {
 }
 
 func TestOnlyANewExporterAsksForTheLimitOfAnApplication(t *testing.T) {
-	for learnedAt, want := range map[time.Duration]time.Duration{Never: hour, 10 * minute: 5 * minute} {
+	for learnedAt, want := range map[time.Duration]time.Duration{Never: 2 * hour, 10 * minute: 5 * minute} {
 		tracker, lastAsked := NewTracker(Policy{}), time.Duration(0)
-		for at := time.Duration(0); at < 2*hour; at += 5 * minute {
+		for at := time.Duration(0); at < 3*hour; at += 5 * minute {
 			view := sinkView(at, lag.Offset(at/minute), 0, hour)
 			view.Topics[0].Partitions[0].ApplicationLearned = at >= learnedAt
 			if tracker.Judge(view).Find(Stalled, out).Unlearned == "stalled/sink" {

@@ -33,7 +33,7 @@ type Habit struct {
 	// Usual is the longest wait that is no exception, or 0.
 	Usual, Longest time.Duration
 	Count          int
-	// Recurs means that Usual is a long wait that was seen more than once.
+	// Recurs means that Usual is a long wait. Such a wait was seen more than once.
 	Recurs bool
 }
 
@@ -41,10 +41,16 @@ func (h Habit) merge(o Habit) Habit {
 	return Habit{Usual: max(h.Usual, o.Usual), Longest: max(h.Longest, o.Longest), Count: max(h.Count, o.Count), Recurs: h.Recurs || o.Recurs}
 }
 
+// Measured reports whether Usual rests on more than one wait.
+func (h Habit) Measured() bool {
+	shortAndLong := h.Count < sampleSize && !h.Recurs && h.Longest > ShortWait // either may be the exception
+	return h.Count > 1 && h.Usual > 0 && !shortAndLong
+}
+
 // Prompt reports whether the group repeatedly committed so soon that a threshold needs no
 // extension.
 func (h Habit) Prompt(threshold time.Duration) bool {
-	return h.Count > 1 && LateAfter(threshold, h.Usual) == threshold
+	return h.Measured() && LateAfter(threshold, h.Usual) == threshold
 }
 
 // Merge returns the rhythm of a group from the rhythms of its topics. The slowest topic counts,
@@ -74,10 +80,11 @@ func (r Rhythm) Habit(p Presence) Habit {
 // time.
 func (r Rhythm) Established(threshold, served time.Duration) bool {
 	members := r.Habits[WithMembers]
-	prompt := members.Count > 0 && LateAfter(threshold, members.Usual) == threshold
+	promptOnce := members.Count == 1 && LateAfter(threshold, members.Longest) == threshold
 	evidence := r.Evidence
-	if prompt || members.Count >= sampleSize {
+	if promptOnce || members.Prompt(threshold) || members.Count >= sampleSize {
 		evidence = max(evidence, served)
 	}
-	return evidence >= enoughEvidence
+	hasUsualWait := r.Habit(WithoutMembers).Usual > 0
+	return hasUsualWait && evidence >= enoughEvidence
 }

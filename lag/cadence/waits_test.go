@@ -70,12 +70,12 @@ func TestUsualWaitWithoutMembers(t *testing.T) {
 		want   time.Duration
 		recurs bool
 	}{
-		"a job's first pause":          {newWaitSequence().works(10 * m).withoutMembers(20 * m).works(10 * m), 20 * m, false},
-		"its first pause, a bit later": {newWaitSequence().works(10 * m).withoutMembers(20 * m).works(11 * m), prompt, false},
-		"a nightly job":                {newWaitSequence().works(90 * m).withoutMembers(22 * h).works(90 * m), 22 * h, false},
-		"a job that runs for long":     {newWaitSequence().repeat(3, cycle(40*m, 20*m)), 20 * m, true},
-		"one that runs for longer":     {newWaitSequence().repeat(3, cycle(41*m, 20*m)), prompt, false},
-		"office hours":                 {newWaitSequence().repeat(2, cycle(8*h, 16*h)), 16 * h, true},
+		"an early outage":             {newWaitSequence().works(3 * m).withoutMembers(8 * m).works(m), prompt, false},
+		"a nightly job's first pause": {newWaitSequence().works(90 * m).withoutMembers(22 * h).works(90 * m), prompt, false},
+		"its second pause":            {newWaitSequence().repeat(2, cycle(90*m, 22*h)), 22 * h, true},
+		"a job that runs for long":    {newWaitSequence().repeat(3, cycle(40*m, 20*m)), 20 * m, true},
+		"one that runs for longer":    {newWaitSequence().repeat(3, cycle(41*m, 20*m)), prompt, false},
+		"office hours":                {newWaitSequence().repeat(2, cycle(8*h, 16*h)), 16 * h, true},
 
 		"an outage of days after a long run":   {newWaitSequence().works(LongRun).withoutMembers(3 * day), prompt, false},
 		"a small outage after a great one":     {newWaitSequence().works(4 * h).withoutMembers(10 * h).works(h).withoutMembers(30 * m), prompt, false},
@@ -169,14 +169,17 @@ func TestEstablished(t *testing.T) {
 		served time.Duration
 		want   bool
 	}{
-		"a short run":                {newWaitSequence().works(8 * m), 8 * m, false},
-		"ten minutes of work":        {newWaitSequence().works(10 * m), 0, true},
-		"one long pause":             {newWaitSequence().withoutMembers(58 * m), 2 * m, false},
-		"a job that is too rare":     {newWaitSequence().works(2 * m).withoutMembers(120 * m).works(2 * m), 2 * m, false},
-		"two long pauses":            {newWaitSequence().withoutMembers(58 * m).withoutMembers(58 * m), 0, true},
-		"a service with rare input":  {newWaitSequence().works(m), 10 * m, true},
-		"members that never commit":  {newWaitSequence(), 10 * m, false},
-		"rare input without members": {newWaitSequence().withoutMembers(m / 2).idles(5 * m).withoutMembers(2 * m).idles(5 * m).withoutMembers(m / 2), 0, true},
+		"a short run":                   {newWaitSequence().works(8 * m), 8 * m, false},
+		"ten minutes of work":           {newWaitSequence().works(10 * m), 0, true},
+		"one long pause":                {newWaitSequence().withoutMembers(58 * m), 2 * m, false},
+		"a job that is too rare":        {newWaitSequence().works(2 * m).withoutMembers(120 * m).works(2 * m), 2 * m, false},
+		"two long pauses":               {newWaitSequence().withoutMembers(58 * m).withoutMembers(58 * m), 0, true},
+		"a service with rare input":     {newWaitSequence().works(m), 10 * m, true},
+		"a first checkpoint":            {newWaitSequence().spend(8*m, 8*m, WithMembers), 10 * m, false},
+		"a short wait and a long one":   {newWaitSequence().works(m/2).spend(15*m, 15*m, WithMembers), 16 * m, false},
+		"long waits that differ widely": {newWaitSequence().withoutMembers(90 * m).withoutMembers(10 * m), 0, false},
+		"members that never commit":     {newWaitSequence(), 10 * m, false},
+		"rare input without members":    {newWaitSequence().withoutMembers(m / 2).idles(5 * m).withoutMembers(2 * m).idles(5 * m).withoutMembers(m / 2), 0, true},
 	} {
 		if got := c.Rhythm().Established(m, c.served); got != c.want {
 			t.Errorf("%s: %t, want %t", reason, got, c.want)
@@ -210,9 +213,9 @@ func TestBoundsOfTheHistory(t *testing.T) {
 		*waitSequence
 		want Habit
 	}{
-		"the longest wait":       {newWaitSequence().withoutMembers(Remembered), Habit{Remembered, Remembered, 1, false}},
+		"the longest wait":       {newWaitSequence().withoutMembers(Remembered), Habit{0, Remembered, 1, false}},
 		"a longer one":           {newWaitSequence().withoutMembers(Remembered + 1), Habit{}},
-		"the last day":           {newWaitSequence().withoutMembers(time.Hour).idles(keptDays * day), Habit{time.Hour, time.Hour, 1, false}},
+		"the last day":           {newWaitSequence().withoutMembers(time.Hour).idles(keptDays * day), Habit{0, time.Hour, 1, false}},
 		"the day after":          {newWaitSequence().withoutMembers(time.Hour).idles((keptDays + 1) * day), Habit{}},
 		"waits of similar sizes": {newWaitSequence().withoutMembers(10 * time.Minute).withoutMembers(601 * time.Second), Habit{601 * time.Second, 601 * time.Second, 2, true}},
 	} {
