@@ -14,7 +14,7 @@ func (s scope) exporterAlerts() []Alert {
 	alerts := []Alert{
 		s.exporterDown(), s.exporterAbsent(), s.exporterTargetDown(), s.exporterBlind(), s.exporterTargetBlind(),
 		s.exporterSelectsNothing(), s.exporterShardMissing(), s.exporterClusterConflict(),
-		s.exporterStale(), s.exporterIncomplete(), s.exporterAuthenticationFailed(), s.exporterUnauthorized(),
+		s.exporterStale(), s.exporterRestarting(), s.exporterIncomplete(), s.exporterAuthenticationFailed(), s.exporterUnauthorized(),
 		s.exporterReloadFailed(), s.exporterConfigRejected(), s.exporterOutdated(),
 	}
 	for i := range alerts {

@@ -141,6 +141,9 @@ func (s scope) routingOf(k *condition.Kind) (labels []string) {
 	if k == condition.TimedOut {
 		labels = append(labels, "missed_deadline")
 	}
+	if k.Alert == condition.MayBeStopped.Alert {
+		labels = append(labels, "never_seen")
+	}
 	if isLag(k) {
 		labels = append(labels, "objective")
 	}

@@ -15,6 +15,8 @@ const (
 	clusterInfo      = "lso_exporter_cluster_info"
 	partitionsRead   = "lso_exporter_partitions_read"
 	selectionEmpty   = "lso_exporter_selection_empty"
+	sweepsTotal      = "lso_exporter_sweeps_total"
+	processStart     = "process_start_time_seconds"
 	errorsTotal      = "lso_exporter_errors_total"
 	reloadSuccessful = "lso_exporter_config_last_reload_successful"
 )

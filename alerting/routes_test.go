@@ -116,3 +116,10 @@ func TestGeneratedGroupsShareATicketOnRetention(t *testing.T) {
 		}
 	}
 }
+
+func TestGroupsThatStoppedBeforeTheInstallationShareATicket(t *testing.T) {
+	labels := map[string]string{"alertname": "KafkaGroupMayBeStopped", "severity": "warning", "never_seen": "true"}
+	if got, want := exampleRoute(t).of(t, labels).GroupBy, []string{"cluster", "alertname"}; !slices.Equal(got, want) {
+		t.Errorf("they are grouped by %q, want %q", got, want)
+	}
+}

@@ -44,4 +44,4 @@ func objectiveOf(l map[string]string, text string) map[string]string {
 	return l
 }
 
-var stories = slices.Concat(forwardStories, memoryStories, overrideStories, massStopStories, exporterStories, sidecarStories, unconfirmedStories)
+var stories = slices.Concat(forwardStories, memoryStories, overrideStories, massStopStories, exporterStories, restartStories, sidecarStories, unconfirmedStories)

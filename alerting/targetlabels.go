@@ -17,7 +17,7 @@ const replacedFor = 15 * time.Minute
 // these metrics. The limits repeat two labels of the alerts, because they exist before an incident.
 var ownLabels = []struct{ metric, labels string }{
 	{"kafka_alert_seconds", "id episode subject alertname severity group topic partition broker objective application " +
-		"affects missed_deadline due configured partial writes"},
+		"affects missed_deadline never_seen due configured partial writes"},
 	{"kafka_alert_due_after_seconds", "witnessed"},
 	{"kafka_alert_limit_seconds", "group application pause started declared mature"},
 	{shardInfo, "shard shards"},

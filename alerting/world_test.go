@@ -111,6 +111,8 @@ type exporter struct {
 	listed present
 	// starts are the minutes at which it restarts and loses its state.
 	starts []float64
+	// sweeps and startTime mean that it exports the counter of its sweeps, and the start time of its process.
+	sweeps, startTime bool
 	// without lists the prefixes of metrics that it does not export.
 	without []string
 	// labelLimit means that its scrape job drops the series that have an alert's text.
@@ -212,7 +214,7 @@ func (e *exporter) scrape(m float64) map[string]float64 {
 			}
 		}
 		l := e.target()
-		if e.of.name != "" && name != reloadSuccessful { // that is of the process
+		if e.of.name != "" && name != reloadSuccessful && name != processStart { // those are of the process
 			l["cluster"] = e.of.name
 		}
 		for i := 0; i < len(pairs); i += 2 {
@@ -225,6 +227,12 @@ func (e *exporter) scrape(m float64) map[string]float64 {
 		e.errors++
 	}
 	add(boolean(complete), "lso_exporter_last_sweep_success")
+	if e.sweeps {
+		add(1+(m-e.started)/usualScrape.Minutes(), sweepsTotal, "result", "complete")
+	}
+	if e.startTime {
+		add(e.started*60, processStart)
+	}
 	if e.sharded != nil && e.sharded(m) {
 		add(1, shardInfo, e.shard...)
 	}
@@ -352,7 +360,7 @@ func (w *world) check(t *testing.T) {
 	strangers := make(map[string]bool)
 	for series := range w.series {
 		name, rest, _ := strings.Cut(series, "{")
-		if name == "up" {
+		if name == "up" || name == processStart {
 			continue
 		}
 		want, ok := declared[name]

@@ -36,6 +36,9 @@ route:
         - matchers: [alertname =~ "KafkaTransactionTimedOut|KafkaTransactionsAborting|KafkaGroupOffsetCommitPending", missed_deadline != "true"]
           group_by: [cluster, application, group]
           group_wait: 9m
+        # An installation can find many groups that have already stopped.
+        - matchers: [alertname = "KafkaGroupMayBeStopped", never_seen = "true"]
+          group_by: [cluster, alertname]
         # One deployment can replace many groups of a topic.
         - matchers: [alertname = "KafkaGroupMayBeStopped"]
           group_by: [cluster, topic]

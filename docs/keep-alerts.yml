@@ -33,4 +33,5 @@ metric_relabel_configs:
       |lso_exporter_shard_info\
       |lso_exporter_sweep_interval_seconds\
       |lso_exporter_sweeps_total\
+      |process_start_time_seconds\
       "

@@ -97,4 +97,5 @@ metric_relabel_configs:
       |lso_exporter_sweep_duration_seconds(_bucket|_sum|_count)?\
       |lso_exporter_sweep_interval_seconds\
       |lso_exporter_sweeps_total\
+      |process_start_time_seconds\
       "

@@ -24,7 +24,7 @@ var (
 	textLabels        = []string{"summary", "next_step", "detail"}
 	transactionLabels = []string{"transactional_id", "verdict", "deadline", "last_stable_offset", "blocked_groups", "partial", "writes"}
 
-	alertLabels = slices.Concat(joinLabels, subjectLabels, verdictLabels, textLabels, transactionLabels, []string{"missed_deadline", "affects"})
+	alertLabels = slices.Concat(joinLabels, subjectLabels, verdictLabels, textLabels, transactionLabels, []string{"missed_deadline", "never_seen", "affects"})
 )
 
 // canary returns the labels of the series of kafka_alert_seconds that every current view has. A scrape job that
@@ -56,7 +56,7 @@ var alertSources = []source{
 			values = append(values, strconv.FormatBool(a.State == alert.Due), ifTrue(a.Configured), shardLabel(o.shard))
 			values = append(values, a.Title, a.NextStep(), a.Detail)
 			values = append(values, transactionOf(a)...)
-			values = append(values, ifTrue(a.MissedDeadline), string(a.Affects))
+			values = append(values, ifTrue(a.MissedDeadline), ifTrue(a.NeverSeen), string(a.Affects))
 			add(a.For.Seconds(), values...)
 		}
 	}, alertLabels...),

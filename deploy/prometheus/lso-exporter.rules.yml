@@ -59,7 +59,7 @@ groups:
       - record: lso_exporter:firing
         expr: |
           # The alerts that fire, with the id that exporters give them.
-          group by(cluster,id,group,application,namespace,mass_stop) (
+          group by(cluster,id,group,application,namespace,mass_stop,never_seen) (
             label_join(
               group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}),
               "id", "/", "alertname", "group", "topic", "partition", "broker", "objective"
@@ -155,8 +155,8 @@ groups:
         expr: |
           # The labels with which an alert would begin. The first matching line gives them, and a sidecar's
           # job gives the namespace.
-          topk by(cluster,id) (1, group by(cluster,id,group,application,namespace,mass_stop) (label_replace(
-            group by(cluster,id,group,application,job,mass_stop) (
+          topk by(cluster,id) (1, group by(cluster,id,group,application,namespace,mass_stop,never_seen) (label_replace(
+            group by(cluster,id,group,application,job,mass_stop,never_seen) (
               lso_exporter:mass_stop_member
               or on(cluster,id) kafka_alert_seconds{writes="true"} # the producer's sidecar
               or on(cluster,id) kafka_alert_seconds{partial="",job=~"(.+)/.+-lso-exporter"}
@@ -181,7 +181,7 @@ groups:
           # The best report of each alert, with the alert's labels. The value is when it was last reported.
           # A firing alert keeps its labels, or it would page again.
           time() * topk by(cluster,id) (1, lso_exporter:firing or on(cluster,id) lso_exporter:first_labels)
-          + on(cluster,id) group_right(application,namespace,mass_stop) 0 * topk by(cluster,id) (1,
+          + on(cluster,id) group_right(application,namespace,mass_stop,never_seen) 0 * topk by(cluster,id) (1,
             (lso_exporter:report_with_groups and on(cluster,id) lso_exporter:reported{last_stable_offset!=""})
             or on(cluster,id) lso_exporter:reported{partial=""}
             or on(cluster,id) lso_exporter:reported{partial="true"}
@@ -563,7 +563,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/coordinator-completing.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupMayBeStopped
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupMayBeStopped"}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,never_seen,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupMayBeStopped"}))
         keep_firing_for: 3m
         labels:
           detail: ""
@@ -907,6 +907,7 @@ groups:
             or label_replace(last_over_time(kafka_alert_seconds{exported_application!=""}[15m]), "target_label", "application", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_affects!=""}[15m]), "target_label", "affects", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_missed_deadline!=""}[15m]), "target_label", "missed_deadline", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_never_seen!=""}[15m]), "target_label", "never_seen", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_due!=""}[15m]), "target_label", "due", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_configured!=""}[15m]), "target_label", "configured", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_partial!=""}[15m]), "target_label", "partial", "", "")
@@ -952,6 +953,30 @@ groups:
           next_step: Compare the clocks of Prometheus and the exporter. Then check its log and CPU usage.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-stale.md
           summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} has stale data{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}
+      - alert: LSOExporterRestarting
+        expr: |
+          label_replace(
+            max by(cluster,job) (
+              max by(cluster,job,instance,pod) ((lso_exporter_last_sweep_success or last_over_time(lso_exporter_last_sweep_success[2m30s]))) and on(job,instance) (
+                resets(lso_exporter_sweeps_total[40m]) >= 4 and resets(lso_exporter_sweeps_total[10m]) > 0
+                or changes(process_start_time_seconds{job=~".*lso-exporter"}[40m]) >= 4 and changes(process_start_time_seconds{job=~".*lso-exporter"}[10m]) > 0
+              )
+            )
+            # Or new targets keep replacing it. Sidecars come and go with their application.
+            or max by(cluster,job) (
+              count by(cluster,job,shard) (last_over_time(lso_exporter_alerts_current{job!~"(.+)/.+-lso-exporter"}[40m]) unless lso_exporter_alerts_current{job!~"(.+)/.+-lso-exporter"})
+                >= 4 * count by(cluster,job,shard) (lso_exporter_alerts_current{job!~"(.+)/.+-lso-exporter"})
+              unless count by(cluster,job,shard) (lso_exporter_alerts_current{job!~"(.+)/.+-lso-exporter"} and lso_exporter_alerts_current{job!~"(.+)/.+-lso-exporter"} offset 10m)
+            ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
+          )
+        keep_firing_for: 5m
+        labels:
+          severity: critical
+        annotations:
+          description: It does not run for long enough to find every problem, so pages can be missed.
+          next_step: Find out why its process ends. If it is killed for its memory, raise the limit.
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-restarting.md
+          summary: An exporter of job {{$labels.job}}{{with $labels.cluster}} in {{.}}{{end}} keeps restarting
       - alert: LSOExporterIncomplete
         expr: |
           label_replace(

@@ -70,6 +70,8 @@ type Alert struct {
 	Interrupted bool
 	// MissedDeadline comes from the condition. No page stands for such a timeout.
 	MissedDeadline bool
+	// NeverSeen comes from the condition.
+	NeverSeen bool
 	// Failed comes from the condition. Reports select by it, also after the condition has ended.
 	Failed condition.FailedIDs
 	// Recovered means that the alert has ended because its group works again. An alert also ends if its subject

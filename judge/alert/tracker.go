@@ -129,7 +129,7 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 		Episode: episodeOf(c), Unlearned: c.Unlearned, Objective: c.Objective, Configured: c.Configured(),
 		Transaction: w.transaction(c), seen: w.view.Ended, partitions: make([]int32, len(c.Rows)),
 		newerThanExporter: newerThanExporter(w, c), standing: t.start.standing(keyOf(c)),
-		producer: w.producerOf(c), MissedDeadline: c.MissedDeadline, Failed: c.Failed,
+		producer: w.producerOf(c), MissedDeadline: c.MissedDeadline, NeverSeen: c.NeverSeen, Failed: c.Failed,
 		Pause: c.Pause, Gaps: c.Gaps, ownObjective: c.OwnObjective, leavesTime: c.LeavesTime(),
 	}
 	for i, row := range c.Rows {

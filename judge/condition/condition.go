@@ -140,6 +140,9 @@ type Condition struct {
 	// For example, a Flink sink keeps each transaction open for 8 minutes. After 3 minutes, its partition
 	// has an excused Stalled. The excuse ends after 12 minutes, or sooner if the timeout is near.
 	Excused bool
+	// ExcusedUntil is set for a stop that is Excused because its group's usual wait was never measured. It is the
+	// wait from which reports count the stop.
+	ExcusedUntil time.Duration
 	// Ended marks a condition that no longer holds. It is exported as 0 for a while, where
 	// the rules could not otherwise tell its end from a missed scrape.
 	Ended bool
@@ -169,6 +172,9 @@ type Condition struct {
 	LockedOutBy string
 	// MissedDeadline marks a timeout that was long enough for a page on its deadline.
 	MissedDeadline bool
+	// NeverSeen marks the ticket on a consumer that this exporter has never seen reading the topic. An
+	// installation finds many at once, so they share a notification.
+	NeverSeen bool
 	// Hint names the likely cause, if a cause is known. Detail includes the hint.
 	Hint string
 	// Deadline is the nearest one behind a condition on retention.

@@ -81,7 +81,13 @@ func TestDoubtGivesATicket(t *testing.T) {
 		"died just before the start":          {run{behave: diedAt(50 * minute)}, alerts{ticket: {{90, 120}}}, "This exporter has not seen it work"},
 		"declared, and died before the start": {run{behave: diedAt(2 * hour), settings: declared}, alerts{page: {{6, 120}}}, ""},
 		"declared, and died days ago":         {run{behave: diedAt(48 * hour), settings: declared}, alerts{page: {{6, 120}}}, ""},
-		"died long before":                    {run{behave: diedAt(2 * hour)}, alerts{}, ""},
+		"died hours before":                   {run{behave: diedAt(2 * hour)}, alerts{ticket: {{90, 120}}}, "This exporter has not seen it work"},
+		"died days before":                    {run{behave: diedAt(63 * hour)}, alerts{}, ""},
+		"died before, on a quiet topic": {run{behave: with(leaves, func(c *consumer) {
+			if c.now == 20*minute {
+				c.end += 2
+			}
+		})}, alerts{ticket: {{110, 120}}}, "This exporter has not seen it work"},
 
 		"freezes, without Read":                 {run{behave: with(withoutRead, service(1, 1, freezes))}, alerts{page: {{36, 120}}}, ""},
 		"freezes on transactions, without Read": {run{behave: with(withoutRead, inTransactions(minute, fault))}, alerts{page: {{35, 120}}}, ""},
@@ -130,7 +136,7 @@ func TestLimitsPassedToTheNextExporter(t *testing.T) {
 		"a test has ended":      {run{length: 70 * minute, behave: visits(15*minute, leaves)}, "doubt/g 14m"},
 		"its ticket has ended":  {run{length: 70 * minute, behave: visits(15*minute, leaves), settings: lag.Policy{GroupSeen: 30 * minute}}, "doubt/g never"},
 		"a new service is gone": {run{length: 70 * minute, behave: visits(hour, leaves)}, "doubt/g 14m, members/g 5m, retention/t/g 5m"},
-		"a nightly job":         {run{length: 3 * hour, behave: nightly}, "doubt/g 33h4m, pending/g 33h, retention/t/g 5m"},
+		"one long pause":        {run{length: 3 * hour, behave: nightly}, "retention/t/g 5m"},
 		"declared": {run{length: minute, behave: service(1, 1, freezes), settings: lag.Policy{CommitInterval: func(string) time.Duration { return hour }}},
 			"doubt/g 1h44m, group/g 1h34m, members/g 1h34m"},
 	} {

@@ -8,12 +8,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
-const (
-	// longestPause is when a daily job is late, with some jitter of its scheduler.
-	longestPause = 38 * time.Hour
-	// recentStop is how long before an exporter's start a group may have stopped and still get a ticket.
-	recentStop = time.Hour
-)
+// longestPause is when a daily job is late, with some jitter of its scheduler.
+const longestPause = 38 * time.Hour
 
 // Dormant reports whether a group has no members and this process has no evidence that it
 // should run. The rules may know better, because Prometheus has a longer memory.
@@ -137,7 +133,7 @@ func (s *evaluation) ticketDueAfter(g *lag.GroupView) time.Duration {
 // mayBeRareJob reports whether a group has long pauses, or is new and may yet have them.
 func mayBeRareJob(g *lag.GroupView) bool { return g.Appeared || usualPause(g) > cadence.LongRun }
 
-// usualPause returns a group's longest usual wait in its present state, even if that rests on one wait.
+// usualPause returns a group's longest usual wait in its present state.
 func usualPause(g *lag.GroupView) (longest time.Duration) {
 	for t := range g.AllTopics {
 		longest = max(longest, t.Expectation.Usual)

@@ -84,7 +84,7 @@ func TestWhenEachAlertIsDue(t *testing.T) {
 		"freezes":        {run{behave: service(1, 1, freezes)}, alerts{"stopped": {{36, 90}}}},
 		"leaves":         {run{behave: service(1, 1, leaves)}, alerts{"stopped": {{36, 90}}}},
 		"is ephemeral":   {run{behave: service(1, 1, leaves), settings: lag.Policy{Ephemeral: func(string) bool { return true }}}, alerts{}},
-		"was never seen": {run{behave: with(leaves, func(c *consumer) { c.end += 20 })}, alerts{}},
+		"was never seen": {run{behave: with(leaves, func(c *consumer) { c.end += 20 })}, alerts{"may_be_stopped": {{90, 90}}}},
 
 		"a share group freezes": {run{behave: with(func(c *consumer) { c.kind = lag.ShareGroup }, service(1, 1, freezes))}, alerts{"stopped": {{36, 90}}}},
 		"a share group is slow": {run{behave: with(func(c *consumer) { c.kind = lag.ShareGroup }, service(1, 1, reads(10)))}, alerts{"falling_behind": {{50, 90}}}},

@@ -105,6 +105,14 @@ route:
         - matchType: =
           name: alertname
           value: KafkaGroupMayBeStopped
+        - matchType: =
+          name: never_seen
+          value: "true"
+      groupBy: [__cluster__, alertname]
+    - matchers:
+        - matchType: =
+          name: alertname
+          value: KafkaGroupMayBeStopped
       groupBy: [__cluster__, topic]
     - matchers:
         - matchType: =
