@@ -84,7 +84,7 @@ func TestAfterARestartTheWaitIsALowerBound(t *testing.T) {
 		time.Sleep(7 * time.Minute)
 		s := harness.NewSite(t, before.Cluster)
 		time.Sleep(3 * time.Minute)
-		s.DiagnoseExporter("--group=billing").MustSay(t, 1, `to read and no commit for at least [23] m`)
+		s.DiagnoseExporter("--group=billing").MustSay(t, 2, `behind and no commit for at least [23] m`)
 	})
 }
 

@@ -28,9 +28,11 @@ func TestExporterReportsADeadConsumer(t *testing.T) {
 		time.Sleep(9 * time.Minute) // a skip that its predecessor saw may still alert
 		s.DiagnoseExporter("--group=bill'ing").MustSay(t, 2, `^UNKNOWN: the exporter has run for only`)
 		time.Sleep(time.Minute)
-		s.Produce("orders", 0, 5)
-		s.Commit("bill'ing", "orders", 0, 15)
-		time.Sleep(15 * time.Second)
+		for committed := int64(11); committed <= 12; committed++ {
+			s.Produce("orders", 0, 1)
+			s.Commit("bill'ing", "orders", 0, committed)
+			time.Sleep(15 * time.Second)
+		}
 		s.DiagnoseExporter("--group=bill'ing").MustSay(t, 0, `^HEALTHY: nothing is blocked in the selection$`)
 		s.Produce("orders", 0, 5)
 		time.Sleep(7 * time.Minute)

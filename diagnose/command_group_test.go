@@ -225,7 +225,7 @@ func TestAHiddenIsolationLevelRulesOutNoTransaction(t *testing.T) {
 		allow(s, "User:ANONYMOUS", kmsg.ACLResourceTypeGroup, kmsg.ACLOperationRead)
 		s.HoldOpen("snapshot-0", "view", 0)
 		time.Sleep(2 * time.Minute)
-		d := s.Diagnose("--group=warehouse")
+		d := s.Diagnose("--group=warehouse", "--groups.commit-intervals=warehouse 10s")
 		d.MustSay(t, 1, `A transaction may block these records`, `DESCRIBE_CONFIGS on group warehouse hides`)
 		s.MustLack(d.Stdout, "No transaction blocks")
 		s.MustLack(d.Stdout, "It reads uncommitted records")

@@ -384,6 +384,10 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 		r.explainAborted(f)
 		return
 	}
+	if until := r.excusedUntil(f.Group, f.Topic); until > 0 {
+		r.explainUnmeasured(f, until)
+		return
+	}
 	f.meaning("%s", r.describeLimit(f))
 	if f.waited() < r.lateAfter(f) {
 		f.remedy("%s", r.watchLonger())
@@ -398,6 +402,17 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 	default:
 		f.remedy("Check that groups.readable_lag is enabled, that the topic is not in topics.without_read, and that Fetch requests succeed (--log.level=debug).")
 	}
+}
+
+// explainUnmeasured says what it takes to judge a group whose usual wait was never measured.
+func (r *reporter) explainUnmeasured(f *Group, until time.Duration) {
+	f.meaning("Its usual wait is not known, and a healthy job that commits rarely looks the same. It counts as stopped once a record has waited for %s.", text.Span(until))
+	watch := r.watchLonger()
+	if !r.Unending {
+		// The added minute is for the first sweeps.
+		watch = fmt.Sprintf("Run again with --wait=%.0fm, which ends early if the group commits.", until.Minutes()+1)
+	}
+	f.remedy("If you know how often it commits, add it to groups.commit_intervals. Otherwise: %s", watch)
 }
 
 // watchLonger returns the advice for a state that more sweeps will settle.

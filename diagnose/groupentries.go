@@ -166,7 +166,7 @@ func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartiti
 			observed = r.watched()
 		}
 		f.doubtful = f.doubtful || !idle || observed < r.StillAfter
-		f.waiting = f.waiting || observed < r.StillAfter
+		f.waiting = f.waiting || observed < r.StillAfter || r.excusedUntil(f.Group, t.Topic) > 0
 	case KindUnassigned:
 		for _, kind := range []*condition.Kind{condition.Stopped, condition.MayBeStopped} {
 			f.doubtful = f.doubtful || r.judged.Find(kind, f.subject()) != nil

@@ -3,6 +3,7 @@ package diagnose
 import (
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -59,6 +60,8 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 			return KindConsuming
 		}
 		return KindUndetermined
+	case state == lag.StateStopped && r.excusedUntil(g.Name, t.Topic) > 0:
+		return KindUndetermined
 	case state == lag.StateConsuming && r.isSlow(g, t, row, p):
 		return KindSlow
 	case state == lag.StateCaughtUp && row.OnlyAborted:
@@ -67,6 +70,14 @@ func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.Grou
 		return KindEndMarkers
 	}
 	return Kind(row.State.String())
+}
+
+// excusedUntil returns how long a group's records may wait on a topic because its usual wait was never measured, or 0.
+func (r *reporter) excusedUntil(group, topic string) time.Duration {
+	if stop := r.judged.Find(condition.Stopped, condition.Subject{Group: group, Topic: topic}); stop != nil {
+		return stop.ExcusedUntil
+	}
+	return 0
 }
 
 // isSlow reports whether a group's next record is older than its usual delay explains.

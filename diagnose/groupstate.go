@@ -7,16 +7,20 @@ import (
 
 // GroupStates words the states of groups so that they are consistent with a report.
 type GroupStates struct {
-	// counted has what the report counts as stopped, and paging what has a due page for that.
-	counted, paging map[groupOn]bool
+	// counted has what the report counts as stopped, paging what has a due page for that, and doubted what
+	// may be stopped.
+	counted, paging, doubted map[groupOn]bool
 }
 
 // GroupStates indexes the report's stopped groups, because a search words the state of every group.
 func (r *Report) GroupStates() GroupStates {
-	s := GroupStates{counted: make(map[groupOn]bool), paging: make(map[groupOn]bool)}
+	s := GroupStates{counted: make(map[groupOn]bool), paging: make(map[groupOn]bool), doubted: make(map[groupOn]bool)}
 	for i := range r.Groups {
-		if f := &r.Groups[i]; f.HeldBack && f.Kind == KindStopped {
+		switch f := &r.Groups[i]; {
+		case f.HeldBack && f.Kind == KindStopped:
 			s.counted[groupOn{f.Group, f.Topic}] = true
+		case f.Kind == KindUndetermined:
+			s.doubted[groupOn{f.Group, f.Topic}] = true
 		}
 	}
 	for i := range r.Alerts {
@@ -35,6 +39,8 @@ func (s GroupStates) Of(group, topic string, worst lag.GroupState, catchingUp bo
 	switch key := (groupOn{group, topic}); {
 	case worst == lag.StateStopped && catchingUp && !s.paging[key]:
 		return lag.StateUndetermined, "partly stopped, catching up"
+	case worst == lag.StateStopped && s.doubted[key] && !s.counted[key]:
+		return lag.StateUndetermined, "may be stopped"
 	case worst != lag.StateStopped && s.counted[key]:
 		return worst, worst.String() + ", stopped"
 	}

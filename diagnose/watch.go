@@ -194,7 +194,7 @@ func (w *Watch) hasTransientError(view *lag.View) bool {
 // Pending describes the verdicts that another sweep could settle.
 //
 // A hang takes two sweeps to confirm. An open transaction is watched until it ends or is a minute old,
-// and a group until it commits or for groups.still_after.
+// and a group until it commits or counts as stopped.
 func (w *Watch) Pending() []string {
 	r := w.reporter()
 	r.transactions()

@@ -28,7 +28,7 @@ func (s *evaluation) noteStops() {
 	}
 	for i := range s.set.All {
 		stop := &s.set.All[i]
-		if stop.Kind.Alert != Stopped.Alert || !stop.Holds() {
+		if commitIsLate := stop.Holds() || stop.ExcusedUntil > 0; stop.Kind.Alert != Stopped.Alert || !commitIsLate {
 			continue
 		}
 		for _, a := range s.failing.Related(stop.Group) {

@@ -56,7 +56,9 @@ func findStopped(s *evaluation) {
 			c := s.ofStop(h, stopped, suspects[h.Group])
 			// Until the ticket, a report does not accuse a group that may store its offsets elsewhere.
 			c.Excused = neverCommitted(h.GroupView) && !c.Due() && c.For < s.ticketAfter(h)-s.policy.StillAfter
-			s.joinProducer(s.put(c), h.GroupView)
+			stop := s.put(c)
+			s.joinProducer(stop, h.GroupView)
+			s.excuseUnmeasured(h, stop)
 			continue
 		}
 		if waiting := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.mayBeLate(h, row) }); len(waiting) > 0 {
@@ -68,6 +70,22 @@ func findStopped(s *evaluation) {
 			}
 			s.put(c)
 		}
+	}
+}
+
+// excuseUnmeasured keeps reports from accusing a group that may just commit rarely, until its wait is as long as
+// that of a ticket. The age of its next record counts too, so that a brief diagnosis finds an old stop.
+func (s *evaluation) excuseUnmeasured(h *history.Subject, stop *Condition) {
+	hasCause := stop.Producer != "" || stop.Aborts != "" || h.GroupView.Members.OrZero() > 0 && AllUnassigned(stop.Rows)
+	if !h.TopicView.Expectation.Unmeasured || hasCause || stop.Excused || stop.Due() {
+		return
+	}
+	wait := longestIdle(stop.Rows)
+	for _, row := range stop.Rows {
+		wait = max(wait, row.LSOLagFor.OrZero())
+	}
+	if limit := s.ticketAfter(h); wait < limit {
+		stop.Excused, stop.ExcusedUntil = true, limit
 	}
 }
 

@@ -45,7 +45,8 @@ func (s *stage) lookAround(ctx context.Context, o diagnose.Options) (*diagnose.R
 	o.HeldAfter, o.StillAfter = diagnoseHeldAfter, cmp.Or(s.patience, diagnoseStillAfter)
 	options := collector.Options{
 		Period: period, LookUpAfter: time.Nanosecond, StillAfter: o.StillAfter, Now: s.exporter.now, Serial: s.sim != nil,
-		Policy: lag.Policy{HeldAfter: o.HeldAfter, FetchEarly: lag.AnyLag},
+		// As in the configuration, a lowered groups.still_after is fixed.
+		Policy: lag.Policy{HeldAfter: o.HeldAfter, FetchEarly: lag.AnyLag, FixedStillAfter: func(string) bool { return o.StillAfter < time.Minute }},
 	}
 	client := s.exporter.client
 	if s.hamper != nil {
