@@ -81,6 +81,14 @@ func TestAnAccountOutlastsAnOutageButNotItsGroup(t *testing.T) {
 	expect(t, w.see(healthy(0, 2), groupRetention+time.Minute), "")
 }
 
+func TestTheTimeWithoutSweepsIsUnknown(t *testing.T) {
+	w := watching(t)
+	w.now = w.now.Add(time.Hour - period)
+	expect(t, w.see(healthy(1, 2), period), "group-0000 unknown=1h0m0s")
+	w.now = w.now.Add(2 * period) // the last view has not expired yet
+	expect(t, w.see(healthy(1, 2), period), "group-0000 met=30s unknown=1h0m0s")
+}
+
 func TestAReloadDropsOnlyTheGroupsThatAreNoLongerMeasured(t *testing.T) {
 	w := watching(t)
 	w.see(healthy(2, 2), time.Minute)
