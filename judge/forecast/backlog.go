@@ -29,12 +29,19 @@ func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown l
 			floor = 1
 			continue
 		}
-		switch row := &rows[0]; {
+		row := &rows[0]
+		_, mayBeReleased := g.UnacknowledgedFrom(t, row, p)
+		if g.Type == lag.ShareGroup && row.HasUnread {
+			floor = 1 // Kafka's lag may already omit the markers that are subtracted below
+		}
+		switch {
 		case row.State == lag.StateUnknown, row.Checking:
 			return unknown
+		case mayBeReleased: // only a member's next fetch shows whether Kafka's lag is a record or a marker
+			total += row.LSOLag.OrZero()
 		case !row.HasUnread:
 		case readUncommitted:
-			total += row.HWMLag.OrZero() - lag.Count(row.Empty)
+			total += max(0, row.HWMLag.OrZero()-lag.Count(row.Empty))
 		case row.Readable.IsKnown():
 			total += row.Readable.OrZero()
 		default:

@@ -44,3 +44,31 @@ func TestBacklog(t *testing.T) {
 		}
 	}
 }
+
+func TestAShareGroupsBacklog(t *testing.T) {
+	// The log ends at 100, and a Fetch has found a marker at the group's position.
+	for reason, c := range map[string]struct {
+		start, position lag.Offset
+		reported        lag.Count
+		hasUnread       bool
+		want            lag.Count
+	}{
+		"a released record may lie before the marker":      {start: 90, position: 99, reported: 1, want: 1},
+		"one released record may lie after the marker":     {start: 90, position: 90, reported: 1, hasUnread: true, want: 1},
+		"everything before the marker is acknowledged":     {start: 99, position: 99, reported: 1, want: 0},
+		"the start offset trails the last acknowledgement": {start: 90, position: 100, want: 0},
+	} {
+		for _, readUncommitted := range []bool{false, true} {
+			view := viewOf(0, "orders", 1, log{end: 100})
+			g, reported := &view.Groups[0], lag.KnownInt(c.reported)
+			g.Type, g.ReadUncommitted = lag.ShareGroup, readUncommitted
+			g.Shares = []lag.ShareView{{Topic: "orders", SharePartition: lag.SharePartition{Start: lag.KnownInt(c.start), Lag: reported}}}
+			row := &g.Topics[0].Partitions[0]
+			row.Committed, row.LSOLag, row.HWMLag = lag.KnownInt(c.position), reported, reported
+			row.Empty, row.HasUnread = uint32(c.reported), c.hasUnread
+			if got := Backlog(view, g, &g.Topics[0]); got != lag.KnownInt(c.want) {
+				t.Errorf("%s, read_uncommitted %t: %v, want %d", reason, readUncommitted, got, c.want)
+			}
+		}
+	}
+}
