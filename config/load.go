@@ -136,7 +136,11 @@ func load(ctx context.Context, sources Sources) (*Loaded, Problems) {
 		assignments, loaded.sidecar = append(assignments, sources.Flags.assignments...), sources.Flags.Sidecar
 	}
 	unresolved := expandSecrets(assignments[len(f.assignments):], environment, sources.Offline)
-	problems := slices.Concat(f.problems, unresolved, unknownVariables(environment), loaded.apply(ctx, assignments, sources.Offline))
+	oversized := checkPatternSizes(assignments, f.clusters)
+	if oversized != nil {
+		assignments = slices.DeleteFunc(assignments, assignment.hasPatterns)
+	}
+	problems := slices.Concat(f.problems, unresolved, oversized, unknownVariables(environment), loaded.apply(ctx, assignments, sources.Offline))
 	if len(problems) == 0 && f.clusters != nil {
 		loaded, problems = loaded.loadClusters(ctx, assignments, f.clusters, sources.Offline)
 	}

@@ -98,6 +98,9 @@ var globStar = regexp.MustCompile(`\.?\*+`)
 // wholeName compiles an expression that matches whole names. A name may contain
 // line breaks, which a dot must match too.
 func wholeName(text string) (*regexp.Regexp, error) {
+	if patternSize(text) > maxPatternSize {
+		return nil, errPatternSize
+	}
 	// Compile without anchors first, so that they cannot balance a stray
 	// parenthesis and the message shows what the user wrote.
 	if _, err := regexp.Compile(text); err != nil {

@@ -127,8 +127,17 @@ var canonicalization = regexp.MustCompile(`(?m)^\s*dns_canonicalize_hostname\b.*
 
 var kdcLookup = regexp.MustCompile(`(?m)^\s*dns_lookup_kdc\s*=`)
 
+// maxKrb5Lines keeps the parse within half a second, because gokrb5 compiles several expressions for each line.
+// It has room for more than 1,000 realms.
+const maxKrb5Lines = 10_000
+
+var errKrb5Lines = errors.New("has more than 10,000 lines; remove the realms and comments that the exporter does not need")
+
 // parseKrb5 reads krb5.conf as Java does, which looks KDCs up in DNS by default.
 func parseKrb5(text string) (*krbconfig.Config, error) {
+	if strings.Count(text, "\n") > maxKrb5Lines {
+		return nil, errKrb5Lines
+	}
 	config, err := krbconfig.NewFromString(withoutSubsections(canonicalization.ReplaceAllString(text, "")))
 	if _, skipped := errors.AsType[krbconfig.UnsupportedDirective](err); err != nil && !skipped {
 		return nil, err
@@ -195,7 +204,10 @@ func parseKerberosFile(format, name string, parse func([]byte) error) (err error
 		return authError(err, "the %s %s cannot be read (%v)", format, name, err)
 	}
 	defer func() {
-		if recover() != nil || err != nil {
+		switch panicked := recover() != nil; {
+		case errors.Is(err, errKrb5Lines):
+			err = authError(nil, "the %s %s %v", format, name, err)
+		case panicked, err != nil:
 			err = authError(nil, "%s is not a valid %s; test it with kinit", name, format)
 		}
 	}()
