@@ -128,6 +128,9 @@ type Options struct {
 	// OnlyGroupTopics limits sweeps to the topics on which the selected groups have had an offset or
 	// an assignment. Unlike a scope, it reads every partition of those topics. It excludes the scopes.
 	OnlyGroupTopics bool
+	// Conclusive adds the requests that let a single sweep prove that the groups of GroupNames have caught up.
+	// They rule out stale metadata, records that an election has replaced, and an ACL that hides a group.
+	Conclusive bool
 
 	// Shard limits sweeps to the topics and groups of shard Index of Count. Samples also
 	// hold the other topics that these groups consume. Only shard 0 audits, counts

@@ -2,6 +2,7 @@ package collector
 
 import (
 	"github.com/lso-exporter/lso-exporter/collector/internal/availability"
+	"github.com/lso-exporter/lso-exporter/collector/internal/epochs"
 	"github.com/lso-exporter/lso-exporter/collector/internal/groups"
 	"github.com/lso-exporter/lso-exporter/collector/internal/offsets"
 	"github.com/lso-exporter/lso-exporter/collector/internal/records"
@@ -30,6 +31,7 @@ type readers struct {
 	tail     *records.Tail
 
 	availability availability.Reader
+	epochs       epochs.Reader
 }
 
 // A handover is the state of readers that must outlast a reload, because Kafka cannot tell it again.

@@ -58,6 +58,7 @@ func NewSweeper(client Client, options Options) *Sweeper {
 	o, policy := options.resolve()
 	s := &Sweeper{options: o, coverage: coverageOf(options), brokers: broker.NewPool(client, policy), metadata: metadata.NewReader(o.Topics)}
 	s.wanted = txn.Wanted{Producers: func(string, int32) bool { return true }, AtOnce: func(string, int32) bool { return false }}
+	s.metadata.Polls = o.Conclusive
 	s.scope = newScopeReader(&s.options, s.metadata)
 	if o.enabled(TransactionLog) && !o.OptionalTransactionLog {
 		s.metadata.Tail(kafka.TransactionStateTopic)
@@ -121,6 +122,9 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 			topo.CopyLogStarts(first) // those precede the committed offsets
 		}
 		sample.Offsetless = pass.ReadEnds(ctx, func() *topology.Topology { return s.metadata.Refresh(ctx, round) })
+		if o.Conclusive {
+			sample.Elections = s.readers.epochs.Read(ctx, round.Caller(broker.Required, broker.Offsets), topo)
+		}
 		watch.lap(Offsets)
 	}
 	sample.Availability = s.readers.availability.Read(ctx, round, topo)
@@ -182,6 +186,9 @@ func (s *Sweeper) readClients(ctx context.Context, round *broker.Round, topo *to
 		s.scope.followGroups(committed)
 		s.metadata.Extend(ctx, round, s.scope.topics)
 		sample.SeesAllTopics = s.metadata.SeesAll(ctx, round)
+	}
+	if o.Conclusive {
+		committed.ReportDenied(ctx, round.Caller(broker.Required, broker.Groups), round.Any(s.metadata.Source()), o.GroupNames)
 	}
 	if o.Shard.Partial() {
 		s.metadata.Reindex(s.shard.follow(committed))

@@ -83,6 +83,7 @@ const (
 	APIVersions                  API = "ApiVersions"
 	APIMetadata                  API = "Metadata"
 	APIListOffsets               API = "ListOffsets"
+	APIOffsetForLeaderEpoch      API = "OffsetForLeaderEpoch"
 	APIListGroups                API = "ListGroups"
 	APIDescribeGroups            API = "DescribeGroups"
 	APIConsumerGroupDescribe     API = "ConsumerGroupDescribe"

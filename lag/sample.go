@@ -71,6 +71,10 @@ type Sample struct {
 	// for sweeps of some groups' topics.
 	SeesAllTopics Optional[bool]
 
+	// Elections has the partitions whose leader epoch has risen since their offsets were last read. Only
+	// conclusive sweeps read them.
+	Elections []Election
+
 	// Missed lists the collection errors.
 	Missed []Miss
 
@@ -92,6 +96,14 @@ type Cluster struct {
 	ID         string
 	Controller BrokerID // NoBroker where unknown
 	Brokers    []Broker // by id
+}
+
+// An Election says how much of a partition's log a new leader has kept.
+type Election struct {
+	Topic     string
+	Partition int32
+	// Kept is the offset at which the records of the earlier leader end. Those from there on were written later.
+	Kept Offset
 }
 
 // Broker is one broker of the cluster.

@@ -60,8 +60,9 @@ type View struct {
 	// Coverage is what the sweep was meant to read.
 	Coverage Coverage
 
-	// SeesAllTopics is that of the sample.
+	// SeesAllTopics and Elections are those of the sample.
 	SeesAllTopics Optional[bool]
+	Elections     []Election
 
 	// Missed lists the collection errors. A complete sweep has only those that Complete ignores.
 	Missed []Miss

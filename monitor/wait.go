@@ -88,6 +88,7 @@ func (w Wait) options(c config.Config) collector.Options {
 	options.GroupNames = slices.Compact(slices.Sorted(slices.Values(w.Groups)))
 	options.Groups, options.ACLProbeGroup = among(w.Groups, nil), w.Groups[0]
 	options.Topics, options.TopicNames, options.OnlyGroupTopics = nil, nil, true
+	options.Conclusive = true
 	options.Disabled, options.CensusPeriod, options.TransactionLog = nil, 0, false
 	options.NoTimeIndex, options.NoPendingCommits = true, true
 	options.ReadWithheld = nil

@@ -5,7 +5,8 @@
 // earlier it was 130. The group must then commit the records below 130. Package lag says which offsets
 // hold no record for the group, and so need no commit.
 //
-// The views must come from a tracker with [lag.Policy.FetchEarly] and [lag.Policy.ReadsWholeLog].
+// The views must come from conclusive sweeps, and from a tracker with [lag.Policy.FetchEarly] and
+// [lag.Policy.ReadsWholeLog]. Each must have read its end offsets after its committed offsets.
 package catchup
 
 import (
@@ -24,6 +25,8 @@ type Goal struct {
 	Topics []string
 	// MaxLag is how long a record may have been readable without a commit, if it was written during the wait.
 	MaxLag time.Duration
+	// MinMembers is how many members each group must have.
+	MinMembers int
 }
 
 // A Watch follows the groups of a goal through consecutive views. It is not safe for concurrent use.
@@ -56,13 +59,17 @@ func NewWatch(goal Goal, began time.Time) *Watch {
 	return w
 }
 
+// drains reports whether the groups must have read everything at the same moment. One may write what another
+// reads, so a group that has nothing to read now can get more for as long as any other has not finished.
+func (w *Watch) drains() bool { return w.goal.MaxLag == 0 && len(w.groups) > 1 }
+
 // Next applies the view of the next sweep.
 func (w *Watch) Next(view *lag.View) *Report {
 	w.observe(view)
 	cluster, _ := view.Cluster.Get()
 	report := &Report{
 		Format: format, Status: CaughtUp, ClusterID: cluster.ID,
-		WaitedSeconds: view.Ended.Sub(w.began).Seconds(), MaxLagSeconds: w.goal.MaxLag.Seconds(),
+		WaitedSeconds: view.Ended.Sub(w.began).Seconds(), MaxLagSeconds: w.goal.MaxLag.Seconds(), MinMembers: w.goal.MinMembers,
 	}
 	unread := distinct(w.goal.Topics)
 	read := make(map[string]bool)
@@ -82,6 +89,9 @@ func (w *Watch) Next(view *lag.View) *Report {
 
 // observe records the ends of a view's partitions, and its denials.
 func (w *Watch) observe(view *lag.View) {
+	for _, e := range view.Elections {
+		w.checkTruncation(topicPartition{e.Topic, e.Partition}, e.Kept)
+	}
 	for i := range view.Topics {
 		topic := &view.Topics[i]
 		w.topicIDs[topic.Name] = cmp.Or(w.topicIDs[topic.Name], topic.ID)
@@ -91,6 +101,7 @@ func (w *Watch) observe(view *lag.View) {
 				continue
 			}
 			key := topicPartition{topic.Name, p.Number}
+			w.checkTruncation(key, logEnd(p))
 			if w.partitions[key] == nil {
 				w.partitions[key] = newEnds(p)
 			}
@@ -100,6 +111,22 @@ func (w *Watch) observe(view *lag.View) {
 	for _, m := range view.Missed {
 		if m.API == lag.APIFetch && m.Kind == lag.MissUnauthorized {
 			w.unfetchable[m.Resource.Name] = true
+		}
+	}
+}
+
+// checkTruncation applies the news that a partition has none of its earlier records from an offset on.
+//
+// A clean election removes only records above the HWM. No consumer could read those, and a producer with
+// acks=all sends them again.
+func (w *Watch) checkTruncation(key topicPartition, kept lag.Offset) {
+	e := w.partitions[key]
+	if e == nil || kept >= e.latest().highWatermark {
+		return
+	}
+	for _, g := range w.groups {
+		if g.reached[key] < e.latest().highWatermark {
+			g.truncated[key] = true
 		}
 	}
 }

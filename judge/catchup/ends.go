@@ -17,6 +17,8 @@ type ends struct {
 	first lag.Offset
 	// firstStart is the log start offset in that sweep.
 	firstStart lag.Offset
+	// last is the end of the log in the latest sweep that read it.
+	last lag.Offset
 	// recent spans the last Goal.MaxLag, oldest first. It always has the latest sweep.
 	recent []point
 }
@@ -39,6 +41,7 @@ func (e *ends) observe(p *lag.PartitionView, view *lag.View, maxLag time.Duratio
 	if p.LogEnd.IsKnown() {
 		e.first = min(e.first, logEnd(p)) // a new leader may lack some records
 	}
+	e.last = logEnd(p)
 	oldest := view.Ended.Add(-maxLag)
 	e.recent = slices.DeleteFunc(e.recent, func(p point) bool { return p.started.Before(oldest) })
 	if n := len(e.recent); n > 1 && e.recent[n-1].started.Sub(e.recent[n-2].started) < maxLag/pointsPerMaxLag {
@@ -47,12 +50,14 @@ func (e *ends) observe(p *lag.PartitionView, view *lag.View, maxLag time.Duratio
 	e.recent = append(e.recent, point{view.Started, p.LastStable.OrZero(), p.HighWatermark.OrZero()})
 }
 
-// required returns the offset below which a group must have committed every record.
+func (e *ends) latest() point { return e.recent[len(e.recent)-1] }
+
+// due returns the offset below which every record is from before the start, or has been readable for Goal.MaxLag.
 //
 // A record became readable at some time between two sweeps. The first sweep after the time in question
 // therefore decides, so that a gap between sweeps excuses no record.
-func (e *ends) required(readUncommitted bool) lag.Offset {
-	then, now := e.recent[0], e.recent[len(e.recent)-1]
+func (e *ends) due(readUncommitted bool) lag.Offset {
+	then, now := e.recent[0], e.latest()
 	return max(e.first, min(then.readable(readUncommitted), now.readable(readUncommitted)))
 }
 

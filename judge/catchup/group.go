@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -25,13 +26,28 @@ type group struct {
 	// hasCommitted means that one of them was seen to change.
 	hasCommitted bool
 	pace         pace
-	// done is the result with which the group caught up, or nil. Groups that commit every five minutes may
-	// never be within Goal.MaxLag together, so each needs to get there only once.
-	done *Group
+	// reached has the first offset that may hold an uncommitted record, as of the last view that showed it.
+	reached map[topicPartition]lag.Offset
+	// truncated has the partitions that have lost readable offsets beyond that.
+	truncated map[topicPartition]bool
+	// arrival is nil until the group has caught up.
+	arrival *arrival
+}
+
+// An arrival is the moment at which a group caught up on some topics. Groups that commit every five minutes
+// may never be within Goal.MaxLag together, so each needs to get there only once. Every later view must still
+// show that it has committed the records from before the start.
+type arrival struct {
+	topics []string
+	after  time.Duration
 }
 
 func newGroup(name string) *group {
-	return &group{name: name, topics: make(map[string]bool), offsets: make(map[topicPartition]lag.Offset), ahead: make(map[topicPartition]bool)}
+	return &group{
+		name: name, topics: make(map[string]bool),
+		offsets: make(map[topicPartition]lag.Offset), ahead: make(map[topicPartition]bool),
+		reached: make(map[topicPartition]lag.Offset), truncated: make(map[topicPartition]bool),
+	}
 }
 
 // observe applies a view in which the group's offsets were read, and reports whether it shows a commit.
@@ -77,17 +93,13 @@ func (w *Watch) judgeGroup(g *group, view *lag.View) Group {
 	read := v != nil && (v.OffsetsRead() || len(v.Shares) > 0)
 	committed := read && g.observe(v)
 	topics, narrowed := g.selected(w.goal.Topics)
-	if g.done != nil && slices.Equal(g.done.Topics, topics) {
-		return *g.done
+	if g.arrival != nil && (w.drains() || !slices.Equal(g.arrival.topics, topics)) {
+		g.arrival = nil
 	}
 
 	var found []finding
 	switch {
-	case v == nil && !requestFailed(view):
-		found = append(found, finding{cause: groupMissing})
-	case !read:
-		found = append(found, finding{cause: groupUnread})
-	default:
+	case read:
 		for _, topic := range topics {
 			found = append(found, w.judgeTopic(g, v, view, topic)...)
 		}
@@ -99,17 +111,70 @@ func (w *Watch) judgeGroup(g *group, view *lag.View) Group {
 		case !narrowed && !g.wasAssigned && !view.SeesAllTopics.OrZero():
 			found = append(found, finding{cause: topicsHidden})
 		}
+		found = append(found, w.judgeMembers(v)...)
+	case v != nil || requestFailed(view):
+		found = append(found, finding{cause: groupUnread})
+	case len(g.topics) == 0 || denied(view, g.name):
+		found = append(found, finding{cause: groupMissing})
+	default:
+		found = g.judgeRemoved(view, topics)
 	}
 	if committed {
 		g.pace.afterCommit(backlog{view.Ended, behind(found)})
 	}
+	g.noteArrival(found, arrival{topics, view.Ended.Sub(w.began)})
 	s := summary{watch: w, view: view, name: g.name, group: v, topics: topics, timeToGo: g.pace.timeToGo(view.Ended)}
-	outcome := s.of(found)
-	g.done = nil
-	if outcome.Status == CaughtUp {
-		g.done = &outcome
+	if len(found) == 0 {
+		return s.caughtUp(g.arrival.after)
 	}
-	return outcome
+	return s.of(found)
+}
+
+// noteArrival records that a group has caught up. Only a known reason takes that back, and no failed request.
+func (g *group) noteArrival(found []finding, now arrival) {
+	switch {
+	case len(found) == 0 && g.arrival == nil:
+		g.arrival = &now
+	case slices.ContainsFunc(found, func(f finding) bool { return f.cause.status() != Unknown }):
+		g.arrival = nil
+	}
+}
+
+// judgeMembers returns a finding unless a group is known to have enough members.
+func (w *Watch) judgeMembers(v *lag.GroupView) []finding {
+	switch members, known := v.Members.Get(); {
+	case members >= w.goal.MinMembers:
+		return nil
+	case !known:
+		return []finding{{cause: membersUnread}}
+	}
+	return []finding{{cause: fewMembers}}
+}
+
+// judgeRemoved returns the findings on a group that Kafka no longer has. It has stopped where it was last seen.
+func (g *group) judgeRemoved(view *lag.View, topics []string) (found []finding) {
+	for _, name := range topics {
+		log := history.Topic(view, name)
+		if log == nil {
+			continue
+		}
+		for i := range log.Partitions {
+			p := &log.Partitions[i]
+			reached, seen := g.reached[topicPartition{name, p.Number}]
+			if unread := lag.Count(p.LastStable.OrZero() - reached); seen && unread > 0 {
+				found = append(found, finding{cause: abandoned, topic: name, partition: p, row: &lag.GroupPartitionView{}, behind: unread})
+			}
+		}
+	}
+	if len(found) == 0 {
+		return []finding{{cause: groupRemoved}}
+	}
+	return found
+}
+
+// denied reports whether an ACL hides a group.
+func denied(view *lag.View, name string) bool {
+	return slices.ContainsFunc(view.Missed, func(m lag.Miss) bool { return m.Kind == lag.MissUnauthorized && m.Resource == lag.GroupResource(name) })
 }
 
 // requestFailed reports whether a view has an error that another sweep may not have.
@@ -133,7 +198,7 @@ func (w *Watch) judgeTopic(g *group, v *lag.GroupView, view *lag.View, name stri
 	if log.ID != w.topicIDs[name] {
 		return []finding{{cause: recreated, topic: name}}
 	}
-	r := reader{group: v, topic: &lag.GroupTopicView{Topic: name}, tracked: g}
+	r := reader{group: v, topic: &lag.GroupTopicView{Topic: name}, tracked: g, drains: w.drains()}
 	for t := range v.AllTopics {
 		if t.Topic == name {
 			r.topic = t

@@ -14,31 +14,37 @@ const (
 	none cause = iota
 
 	deleted     // Kafka has deleted records that the group had not committed, and none that it must commit is left
+	abandoned   // a record waits, and Kafka has removed the group
 	unassigned  // a record waits on a topic that no member is assigned
 	stopped     // a record waits, and the group does not commit
 	uncommitted // the same, on a partition without a committed offset
+	fewMembers  // the group has fewer than Goal.MinMembers
 	blocked     // the group has read everything up to an open transaction
 	slow        // the group commits, but has not reached the records of the start
 	lagging     // it has passed those, but is more than Goal.MaxLag behind
 
 	groupMissing    // no broker knows the group, or an ACL hides it
+	groupRemoved    // Kafka has removed the group, which had nothing to read
 	groupUnread     // a request for the group has failed
 	noTopics        // the group has neither a committed offset nor an assignment
 	topicMissing    // the view lacks one of its topics
 	recreated       // the topic was deleted during the wait, with any unread records
+	truncated       // the end of the log was removed, and the group had not been seen to commit it
 	partitionUnread // a request for an offset has failed
 	ahead           // the committed offset is or was above the HWM, so it says nothing about this log
 	notStarted      // the partition is not empty, and the group has no offset there and no member that could read it now
 	unverified      // the group does not commit, but its lag may hold no record
 	gap             // like deleted, but the offsets may have held no record
-	unreplicated    // the group has read everything, but the HWM is below the log end of the start
+	unreplicated    // the group has read everything, but the HWM is below the log end that it must reach
+	unconfirmed     // a share group has acknowledged everything, but perhaps after the end offsets were read
+	membersUnread   // members are required, and the request for them has failed
 	topicsUncertain // the group may have further topics
 	topicsHidden    // the same, because only its offsets show them, and Kafka omits those that the principal may not describe
 )
 
 func (c cause) status() Status {
 	switch c {
-	case deleted, unassigned, stopped, uncommitted:
+	case deleted, abandoned, unassigned, stopped, uncommitted, fewMembers:
 		return Stopped
 	case blocked:
 		return Blocked
@@ -64,6 +70,7 @@ type reader struct {
 	group   *lag.GroupView
 	topic   *lag.GroupTopicView
 	tracked *group
+	drains  bool // see Watch.drains
 }
 
 // judge returns the finding on one partition. row is empty if the view has none.
@@ -76,15 +83,22 @@ func (r reader) judge(p *lag.PartitionView, row *lag.GroupPartitionView, e *ends
 	}
 	readUncommitted := r.readsUncommitted()
 	readable := point{lastStable: p.LastStable.OrZero(), highWatermark: p.HighWatermark.OrZero()}.readable(readUncommitted)
-	required, next := e.required(readUncommitted), r.next(p, row, readable)
+	required, next := r.required(e), r.next(p, row, readable)
+	key := topicPartition{f.topic, p.Number}
+	reachedBefore := r.tracked.reached[key]
+	r.tracked.reached[key] = next
 	f.required, f.behind = lag.KnownInt(required), lag.Count(max(0, readable-next))
 	if most, known := row.HWMLag.Get(); known {
 		f.behind = min(f.behind, most) // a share group's start offset omits its last acknowledgement
 	}
 
 	switch {
-	case row.Committed.OrZero() > p.HighWatermark.OrZero(), r.tracked.ahead[topicPartition{f.topic, p.Number}]:
+	case r.tracked.truncated[key]:
+		f.cause = truncated
+	case row.Committed.OrZero() > p.HighWatermark.OrZero(), r.tracked.ahead[key]:
 		f.cause = ahead
+	case next >= required && reachedBefore < required && r.drains && r.group.Type == lag.ShareGroup:
+		f.cause = unconfirmed // a sweep reads a share group's offsets last
 	case next >= required:
 		f.cause = r.loss(p, row, e)
 	case next >= readable && p.Below:
@@ -107,6 +121,17 @@ func (r reader) judge(p *lag.PartitionView, row *lag.GroupPartitionView, e *ends
 		f.cause = stopped
 	}
 	return f
+}
+
+// required returns the offset below which the group must have committed every record.
+func (r reader) required(e *ends) lag.Offset {
+	switch {
+	case r.drains: // a stage's commit can show before its output has a marker, or is replicated
+		return e.last
+	case r.tracked.arrival != nil:
+		return e.first
+	}
+	return e.due(r.readsUncommitted())
 }
 
 func (r reader) readsUncommitted() bool { return r.group.ReadUncommitted || r.topic.ReadUncommitted }

@@ -34,6 +34,7 @@ type Report struct {
 	ClusterID     string  `json:"cluster_id,omitempty"`
 	WaitedSeconds float64 `json:"waited_seconds"`
 	MaxLagSeconds float64 `json:"max_lag_seconds"`
+	MinMembers    int     `json:"min_members,omitempty"`
 	Groups        []Group `json:"groups"`
 	// UnreadTopics are the named topics that none of the groups was seen to read.
 	UnreadTopics []string `json:"unread_topics,omitempty"`
@@ -50,10 +51,14 @@ type Group struct {
 	Reasons []string `json:"reasons,omitempty"`
 	// Topics are those on which the group has to catch up.
 	Topics []string `json:"topics"`
+	// Members is nil if unknown.
+	Members *int `json:"members,omitempty"`
 	// CaughtUpAfterSeconds is set with CaughtUp.
 	CaughtUpAfterSeconds *float64 `json:"caught_up_after_seconds,omitempty"`
 	// Partitions are those on which it has not caught up.
 	Partitions []Partition `json:"partitions,omitempty"`
+
+	cause cause // of the first reason
 }
 
 // Partition is a partition on which a group has not caught up. Unknown offsets are absent.
@@ -105,9 +110,9 @@ func (f finding) report() Partition {
 	return p
 }
 
-func ifKnown(o lag.OptionalInt[lag.Offset]) *lag.Offset {
-	if offset, known := o.Get(); known {
-		return &offset
+func ifKnown[T lag.Int](o lag.OptionalInt[T]) *T {
+	if value, known := o.Get(); known {
+		return &value
 	}
 	return nil
 }

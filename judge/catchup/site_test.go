@@ -21,10 +21,13 @@ type site struct {
 }
 
 // run runs a test with its own site.
-func run(t *testing.T, name string, test func(*site)) {
+func run(t *testing.T, name string, test func(*site)) { runWith(t, name, nil, test) }
+
+// runWith is run with further properties of the brokers.
+func runWith(t *testing.T, name string, properties map[string]string, test func(*site)) {
 	t.Run(name, func(t *testing.T) {
 		memnet.Test(t, func(t *testing.T) {
-			s := &site{Site: harness.NewUnmonitored(t, nil)}
+			s := &site{Site: harness.NewUnmonitored(t, properties)}
 			t.Cleanup(s.background.Wait)
 			s.Create("orders", harness.Everywhere(1), harness.Everywhere(2))
 			test(s)
@@ -63,6 +66,14 @@ func (s *site) transact(n int, how kgo.TransactionEndTry) {
 	s.Begin(writer, "orders", 0, n)
 	s.End(writer, how)
 	time.Sleep(time.Second)
+}
+
+// produceToLeader writes n records to partition 0 of a topic, without waiting for its followers.
+func (s *site) produceToLeader(topic string, n int) {
+	producer := harness.Connect(s.T, s.Cluster, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite(), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	for range n {
+		s.Must(producer.ProduceSync(s.T.Context(), harness.Record(topic, 0, "v")).FirstErr())
+	}
 }
 
 // join adds a member to billing that reads nothing, and waits for its assignment.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -26,13 +27,31 @@ type summary struct {
 	timeToGo time.Duration
 }
 
-func (s summary) of(found []finding) Group {
-	g := Group{Group: s.name, Status: CaughtUp, Topics: append([]string{}, s.topics...)}
-	if len(found) == 0 {
-		waited := s.view.Ended.Sub(s.watch.began)
-		g.Summary, g.CaughtUpAfterSeconds = quote.Name(s.name)+" has caught up after "+text.Span(waited), new(waited.Seconds())
-		return g
+// describe returns the part of the result that no finding affects.
+func (s summary) describe() Group {
+	g := Group{Group: s.name, Topics: append([]string{}, s.topics...)}
+	if s.group != nil {
+		g.Members = ifKnown(s.group.Members)
 	}
+	return g
+}
+
+func (s summary) hasNoMembers() bool { return s.group != nil && s.group.Members == lag.KnownInt(0) }
+
+// caughtUp returns the result without findings.
+func (s summary) caughtUp(after time.Duration) Group {
+	g := s.describe()
+	g.Status, g.CaughtUpAfterSeconds = CaughtUp, new(after.Seconds())
+	g.Summary = quote.Name(s.name) + " has caught up after " + text.Span(after)
+	if s.hasNoMembers() {
+		g.Summary += ", but has no members"
+	}
+	return g
+}
+
+// of returns the result with at least one finding.
+func (s summary) of(found []finding) Group {
+	g := s.describe()
 	byCause := make(map[cause][]finding)
 	var causes []cause
 	for _, f := range found {
@@ -45,7 +64,11 @@ func (s summary) of(found []finding) Group {
 	for _, c := range slices.Compact(causes) {
 		g.Reasons = append(g.Reasons, s.reason(c, byCause[c]))
 	}
-	g.Status, g.Summary = causes[0].status(), s.progress(found, causes[0], g.Reasons[0])
+	if s.hasNoMembers() && byCause[fewMembers] == nil {
+		g.Reasons = append(g.Reasons, "It has no members.")
+	}
+	g.cause = causes[0]
+	g.Status, g.Summary = g.cause.status(), s.progress(found, g.cause, g.Reasons[0])
 	return g
 }
 
@@ -84,12 +107,16 @@ func (s summary) reason(c cause, found []finding) string {
 	switch c {
 	case deleted:
 		return "Records that it had not committed were deleted from " + where + "."
+	case abandoned:
+		return "Kafka has removed the group during the wait, and it is " + offsets + " behind on " + where + ". " + whyRemoved
 	case unassigned:
 		return "No member is assigned " + where + ", where it is " + offsets + " behind. If it no longer reads there, name its topics with --topic."
 	case stopped:
 		return "It is " + offsets + " behind on " + where + ", and " + s.sinceCommit(found) + "." + s.hintOnStop(found)
 	case uncommitted:
 		return "It has no committed offset on " + where + ", and records are there. With auto.offset.reset=latest, it never reads them."
+	case fewMembers:
+		return "It has " + s.members() + ", and --min-members is " + strconv.Itoa(s.watch.goal.MinMembers) + "."
 	case blocked:
 		return s.blockers(found)
 	case slow:
@@ -99,6 +126,8 @@ func (s summary) reason(c cause, found []finding) string {
 			". If it commits less often than that, increase --max-lag."
 	case groupMissing:
 		return "The group does not exist, or the Describe ACL on it is missing."
+	case groupRemoved:
+		return "Kafka has removed the group during the wait. " + whyRemoved
 	case groupUnread:
 		return "Its committed offsets could not be read." + s.errors()
 	case noTopics:
@@ -107,6 +136,8 @@ func (s summary) reason(c cause, found []finding) string {
 		return "Its topic " + where + " could not be read. It may have been deleted, or the Describe ACL on it may be missing." + s.errors()
 	case recreated:
 		return "Its topic " + where + " was deleted and created again during the wait, so any unread records are lost."
+	case truncated:
+		return "Offsets that it was not seen to commit were removed from the end of " + where + " during the wait, as by an unclean leader election. Any records there are lost."
 	case gap:
 		return "Offsets that it had not committed were deleted from " + where + ". They may have been records, or only transaction markers and aborted records. " +
 			"If you accept that, stop its consumers and reset it there with --reset-offsets --to-earliest."
@@ -120,12 +151,25 @@ func (s summary) reason(c cause, found []finding) string {
 		return "It is " + offsets + " behind on " + where + ", which may be only transaction markers and aborted records." + s.whyUnverified(found)
 	case unreplicated:
 		return "The last records of " + where + " are not replicated yet, so no consumer can read them."
+	case unconfirmed:
+		return "It has only just acknowledged everything on " + where + ", so what it wrote may not show yet."
+	case membersUnread:
+		return "Its members could not be read." + s.errors()
 	case topicsHidden:
 		return "Its topics are not known: it has no assignment, and the Describe ACL does not cover all topics. " +
 			"Name all its topics with --topic (seen: " + names(s.topics) + ")."
 	default: // topicsUncertain
 		return "Its topics are not known: it is rebalancing, or a request has failed. With --topic, it needs no assignment." + s.errors()
 	}
+}
+
+const whyRemoved = "That happens to a group without members if it has no offsets, or if it is deleted."
+
+func (s summary) members() string {
+	if s.hasNoMembers() {
+		return "no members"
+	}
+	return text.Count(s.group.Members.OrZero(), "member")
 }
 
 // sinceCommit says for how long some stopped partitions have had no commit.
@@ -139,7 +183,7 @@ func (s summary) hintOnStop(found []finding) string {
 	notAtLastRecord := func(f finding) bool { return f.row.Readable != lag.KnownInt[lag.Count](1) || f.row.Empty > 0 }
 	switch {
 	case s.group.Empty() && s.group.ProtocolType != "":
-		return " It has no members."
+		return "" // its members have left, which the result says anyway
 	case !s.group.CommitsLastRecord && !slices.ContainsFunc(found, notAtLastRecord):
 		return " If it commits the offset of its last record instead of the next one, add it to groups.commits_last_record."
 	case !s.group.Rhythm.Declared:
@@ -220,6 +264,9 @@ func (g *Group) verdict(waitedSeconds float64) string {
 		return "cannot tell after " + waited + " whether " + name + " has caught up"
 	}
 	why := map[Status]string{Stopped: "has stopped", Blocked: "is blocked by a transaction", Slow: "is slow"}[g.Status]
+	if g.cause == fewMembers {
+		why = "has too few members"
+	}
 	return name + " has not caught up after " + waited + ": it " + why
 }
 

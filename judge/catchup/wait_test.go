@@ -11,6 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
@@ -511,6 +513,15 @@ func TestDisruptions(t *testing.T) {
 			s.T.Errorf("after %v: %+v", o.took, o.Result)
 		}
 	})
+	for name, slow := range map[string]kafka.BrokerID{"one broker is slow": 3, "all brokers are slow": 0} {
+		run(t, name, func(s *site) {
+			s.Commit("billing", "orders", 0, 0)
+			s.Cluster.Install(simbroker.DelayRequests{Broker: slow, Delay: 3 * time.Second})
+			if o := s.wait("--timeout 3m"); o.Status != caughtUp {
+				s.T.Errorf("after %v: %+v", o.took, o.Result)
+			}
+		})
+	}
 	run(t, "a partition is offline", func(s *site) {
 		s.Create("ledger", []int32{1}, []int32{2})
 		s.Commit("billing", "ledger", 0, 0)
@@ -631,9 +642,9 @@ func TestJSON(t *testing.T) {
 		var got, want map[string]any
 		s.Must(json.Unmarshal([]byte(o.Stdout), &got))
 		s.Must(json.Unmarshal([]byte(`{"format": 1, "status": "blocked", "waited_seconds": 60, "max_lag_seconds": 30, "groups": [
-			{"group": "audit", "status": "caught_up", "summary": "audit has caught up after 0 s", "topics": ["orders"], "caught_up_after_seconds": 0},
+			{"group": "audit", "status": "caught_up", "summary": "audit has caught up after 0 s, but has no members", "topics": ["orders"], "members": 0, "caught_up_after_seconds": 0},
 			{"group": "billing", "status": "blocked", "summary": "billing: it waits for the open transaction invoicing-0 on orders-0.",
-			 "reasons": ["It waits for the open transaction invoicing-0 on orders-0."], "topics": ["orders"], "partitions": [
+			 "reasons": ["It waits for the open transaction invoicing-0 on orders-0.", "It has no members."], "topics": ["orders"], "members": 0, "partitions": [
 				{"topic": "orders", "partition": 0, "status": "blocked", "committed_offset": 2, "required_offset": 3, "transactional_id": "invoicing-0", "verdict": "ongoing"}]}]}`), &want))
 		cluster, err := s.Admin.BrokerMetadata(s.T.Context())
 		s.Must(err)

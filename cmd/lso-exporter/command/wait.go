@@ -23,6 +23,9 @@ import (
 // longestWait limits --timeout and --max-lag. A migration can take days.
 const longestWait = 7 * 24 * time.Hour
 
+// mostMembers limits --min-members, far above the size of any group.
+const mostMembers = 1_000_000
+
 // waitFlags are the flags of wait other than settings.
 type waitFlags struct {
 	goal    catchup.Goal
@@ -33,12 +36,13 @@ type waitFlags struct {
 
 // waitCommand adds the command that waits until groups have caught up.
 func waitCommand(app *kingpin.Application, p *cli.Process) {
-	command := app.Command("wait", "Wait until groups have caught up. Exits with 0 if they have, 1 if one is slow, stopped or blocked at the timeout, 2 if unknown.")
+	command := app.Command("wait", "Wait until groups have caught up. Exits with 0 if they have, 1 if one is slow, stopped, blocked or short of members at the timeout, 2 if unknown.")
 	flags := &waitFlags{goal: catchup.Goal{MaxLag: time.Minute}, timeout: 10 * time.Minute, output: "text"}
 	namesFlag(command, "group", "Wait for this group. Required. May be repeated.", &flags.goal.Groups)
 	namesFlag(command, "topic", "Limit the groups that read this topic to the named topics. One of them must read it. May be repeated. Default: all their topics.", &flags.goal.Topics)
-	cli.DurationFlag(command, "max-lag", "Also wait for records that are written after the start, once they have been readable for this long. With 0s, wait until nothing is left to read. Default: 1m.",
+	cli.DurationFlag(command, "max-lag", "Also wait for records that are written after the start, once they have been readable for this long. With 0s, wait until nothing is left to read, for all groups at once. Default: 1m.",
 		&flags.goal.MaxLag, 0, longestWait)
+	cli.NumberFlag(command, "min-members", "Also wait until each group has at least this many members. Default: 0.", &flags.goal.MinMembers, 0, mostMembers)
 	cli.DurationFlag(command, "timeout", "Give up after this long. Default: 10m.", &flags.timeout, time.Second, longestWait)
 	cli.ChoiceFlag(command, "output", "Output format: text or json (docs/reference/formats.md). Default: text.", &flags.output, "text", "json")
 	flags.cluster.add(command)

@@ -19,6 +19,16 @@ func (r *Reader) CheckTopics(ctx context.Context, round *broker.Round, source *m
 	reportHiddenTopics(ctx, round.Caller(broker.Required, broker.Groups).Budgeted(true).Half(), source, result)
 }
 
+// ReportDenied counts those of some named groups that are missing because of an ACL. Kafka omits such a group
+// from its listing, as it does one that has been removed. id is any broker.
+func (r *Result) ReportDenied(ctx context.Context, c broker.Caller, id int32, names []string) {
+	for _, name := range names {
+		if !r.Saw(name) && metadata.MayDescribeGroup(ctx, c, id, name) == lag.Known(false) {
+			c.ReportCode(lag.GroupResource(name), lag.APIDescribeGroups, kerr.GroupAuthorizationFailed.Code)
+		}
+	}
+}
+
 // dropNewPartitions drops offsets on partitions that were created after the sweep's
 // Metadata response. They would look like orphans: offsets on deleted partitions. It
 // calls refresh only for orphans that the previous sweep did not have.

@@ -29,6 +29,9 @@ const seedCheckInterval = time.Minute
 type Reader struct {
 	// Needed, unless nil, selects the topics to index. Reindex must then follow each Read.
 	Needed func(topic string) bool
+	// Polls makes Read ask every broker when one broker's response may be stale. That is for a command which
+	// a single sweep can end. Without it, the next sweep corrects such a response.
+	Polls  bool
 	filter func(topic string) bool
 
 	last   *topology.Topology
@@ -76,6 +79,9 @@ func (r *Reader) Read(ctx context.Context, round *broker.Round, names []string) 
 		round.ForgetCluster()
 		r.last = nil
 		topo, err = r.read(ctx, round)
+	}
+	if err == nil && r.Polls && r.doubts(topo) {
+		topo, err = r.poll(ctx, round, topo)
 	}
 	if err != nil {
 		return nil, err

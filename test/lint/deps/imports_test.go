@@ -23,7 +23,7 @@ var (
 	}
 	// collectorLayers are below collector/internal. No reader depends on another.
 	collectorLayers = order{
-		{"offsets", "groups", "txn", "records", "audit", "replicas", "logdirs", "availability"},
+		{"offsets", "groups", "txn", "records", "audit", "replicas", "logdirs", "availability", "epochs"},
 		{"metadata", "admin"},
 		{"topology", "broker"},
 		{"kafka"},
