@@ -167,6 +167,24 @@ func TestARecordAboveTheHighWatermark(t *testing.T) {
 		s.after(20*time.Second, func() { s.Commit("billing", "orders", 0, 1) })
 		s.wait("").exits(caughtUp, 20*time.Second)
 	})
+	runWith(t, "is not missed when a slow leader has no time for the log end offset", map[string]string{"replica.lag.time.max.ms": "3600000"}, func(s *site) {
+		s.Create("ledger", harness.Everywhere(3))
+		s.Commit("billing", "ledger", 0, 0)
+		s.Cluster.Install(simbroker.HoldFetches{Topic: "ledger"})
+		s.produceToLeader("ledger", 1)
+		s.Cluster.Install(simbroker.DelayRequests{Broker: 3, Delay: 5 * time.Second})
+		s.wait("--timeout 3m").exits(unknown, 3*time.Minute)
+	})
+	t.Run("cannot be seen on a broker that has no log end offset", func(t *testing.T) {
+		memnet.Test(t, func(t *testing.T) {
+			s := harness.NewFragile(t, "redpanda")
+			s.Create("orders", harness.Everywhere(1))
+			s.Produce("orders", 0, 1)
+			s.Commit("billing", "orders", 0, 1)
+			s.Commit("audit", "orders", 0, 1)
+			wait(s, "--group billing --group audit --max-lag 0s").exits(caughtUp, 0)
+		})
+	})
 }
 
 func TestStages(t *testing.T) {

@@ -97,6 +97,8 @@ func (r reader) judge(p *lag.PartitionView, row *lag.GroupPartitionView, e *ends
 		f.cause = truncated
 	case row.Committed.OrZero() > p.HighWatermark.OrZero(), r.tracked.ahead[key]:
 		f.cause = ahead
+	case next >= required && (e.first.provisional || r.drains && e.last.provisional):
+		f.cause = partitionUnread
 	case next >= required && reachedBefore < required && r.drains && r.group.Type == lag.ShareGroup:
 		f.cause = unconfirmed // a sweep reads a share group's offsets last
 	case next >= required:
@@ -107,7 +109,7 @@ func (r reader) judge(p *lag.PartitionView, row *lag.GroupPartitionView, e *ends
 		f.cause = unreplicated
 	case !row.Committed.IsKnown() && row.State == lag.StateUnknown:
 		f.cause = notStarted
-	case r.works(row) && next >= e.first:
+	case r.works(row) && next >= e.first.offset:
 		f.cause = lagging
 	case r.works(row):
 		f.cause = slow
@@ -127,9 +129,9 @@ func (r reader) judge(p *lag.PartitionView, row *lag.GroupPartitionView, e *ends
 func (r reader) required(e *ends) lag.Offset {
 	switch {
 	case r.drains: // a stage's commit can show before its output has a marker, or is replicated
-		return e.last
+		return e.last.offset
 	case r.tracked.arrival != nil:
-		return e.first
+		return e.first.offset
 	}
 	return e.due(r.readsUncommitted())
 }
