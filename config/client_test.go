@@ -137,6 +137,10 @@ func TestCloudDefaults(t *testing.T) {
 		{iam + "--kafka.brokers=a:1 --kafka.authorization=acls", "kafka.sasl.aws.session_name", "lso-exporter", false},
 		{"--kafka.brokers=pkc-1.confluent.cloud:9092", "kafka.sasl.aws.region", "", true},
 		{"--kafka.brokers=a:1", "kafka.sasl.aws.region", "", false},
+		// Google's IAM checks only the connection. Kafka's ACLs decide the rest.
+		{"--kafka.brokers=bootstrap.c.europe-west1.managedkafka.p.cloud.goog:9092", "kafka.sasl.aws.region", "", false},
+		{"--kafka.brokers=a:1 --kafka.sasl.mechanism=OAUTHBEARER --kafka.sasl.oauth.source=google", "kafka.sasl.aws.region", "", false},
+		{"--kafka.brokers=pkc-1.confluent.cloud:9092 --kafka.sasl.mechanism=OAUTHBEARER --kafka.sasl.oauth.source=google", "kafka.sasl.aws.region", "", true},
 	} {
 		c, err := loadAndValidate(Sources{Flags: parsed(t, strings.Fields(test.args)...), Environment: []string{"AWS_REGION=cn-north-1"}})
 		if err != nil || valueOf(c, test.key) != test.want || c.Kafka.ExternalAuthorization() != test.external {

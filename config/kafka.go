@@ -39,12 +39,13 @@ var kafkaSettings = append([]setting{
 		func(c *Config) *string { return &c.Kafka.JAASFile }),
 	plainText("kafka.client_id", "kafka.client-id", "Client ID, as it appears in the brokers' logs and quotas.",
 		func(c *Config) *string { return &c.Kafka.ClientID }, notEmpty),
-	optionalChoice("kafka.authorization", "kafka.authorization", "What authorizes requests. With external (IAM, RBAC, OPA, Ranger), ACLs cannot prove that all transactional IDs are visible, so no transaction is reported as ownerless. Default: external for cloud identities and known hosted services.",
+	optionalChoice("kafka.authorization", "kafka.authorization", "What authorizes requests. With external (IAM, RBAC, OPA, Ranger), ACLs cannot prove that all transactional IDs are visible, so no transaction is reported as ownerless. Default: external for AWS and Azure identities, Confluent Cloud and Event Hubs.",
 		func(c *Config) *string { return &c.Kafka.Authorization }, "acls", "external"),
 }, tunnelSettings...)
 
-// hostedService matches services that have their own authorization.
-var hostedService = regexp.MustCompile(`(?i)\.(?:confluent\.cloud|servicebus\.windows\.net|cloud\.goog)\.?:`)
+// hostedService matches services that have their own authorization. Google's managed Kafka is none of them:
+// its IAM checks only the connection, and Kafka's ACLs decide the rest.
+var hostedService = regexp.MustCompile(`(?i)\.(?:confluent\.cloud|servicebus\.windows\.net)\.?:`)
 
 // ExternalAuthorization reports whether something other than Kafka ACLs may hide
 // resources from the exporter.
@@ -52,8 +53,7 @@ func (k Kafka) ExternalAuthorization() bool {
 	if k.Authorization != "" {
 		return k.Authorization == "external"
 	}
-	source := k.SASL.OAuth.Source
-	return k.SASL.Mechanism == awsMechanism || source == sourceAzure || source == sourceGoogle || slices.ContainsFunc(k.Brokers, hostedService.MatchString)
+	return k.SASL.Mechanism == awsMechanism || k.SASL.OAuth.Source == sourceAzure || slices.ContainsFunc(k.Brokers, hostedService.MatchString)
 }
 
 // protocolPrefix matches the security protocol in front of a listener's address.

@@ -45,8 +45,8 @@ kafka:
 
   # What authorizes requests. With external (IAM, RBAC, OPA, Ranger), ACLs cannot prove
   # that all transactional IDs are visible, so no transaction is reported as ownerless.
-  # Default: external for cloud identities and known hosted services. One of acls,
-  # external.
+  # Default: external for AWS and Azure identities, Confluent Cloud and Event Hubs. One of
+  # acls, external.
   # --kafka.authorization, LSO_EXPORTER_KAFKA_AUTHORIZATION; source: default
   authorization: ""
 
