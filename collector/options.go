@@ -148,7 +148,7 @@ type Options struct {
 	// called like the methods of Observer.
 	OnThrottle func(broker int32, throttle time.Duration)
 
-	// Logger receives connections and requests at debug level, and failed audits as
+	// Logger receives connections and requests at debug level, and failed audits and logins as
 	// warnings. Default: none.
 	Logger *slog.Logger
 
@@ -249,7 +249,7 @@ func (o Options) resolve() (Options, broker.Options) {
 		RequestTimeout: broker.Limit{Base: full.BrokerTimeout, Adaptive: o.BrokerTimeout == 0},
 		ConnectTimeout: broker.Limit{Base: full.ConnectTimeout, Adaptive: o.ConnectTimeout == 0},
 		Serial:         o.Serial, Now: full.Now, Logger: full.Logger,
-		OnRequest: full.Observer.Request, OnThrottle: func(int32, time.Duration) {},
+		OnRequest: full.Observer.Request, OnErrors: full.Observer.Errors, OnThrottle: func(int32, time.Duration) {},
 		ReadWithheld: o.ReadWithheld,
 	}
 	if o.OnThrottle != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
+	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 	"github.com/lso-exporter/lso-exporter/test/tokens"
@@ -45,6 +46,44 @@ func TestFailedAuthenticationBacksOff(t *testing.T) {
 		if s.Scrape()[harness.SweepSuccess] != 1 {
 			t.Error("the next sweep did not use the corrected password")
 		}
+	})
+}
+
+// Open connections stay authenticated, so only the check of the bootstrap addresses tries a new password.
+func TestAWrongPasswordBesideOpenConnectionsIsLoggedAndBacksOff(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		cluster, dir := harness.StartCluster(t, simbroker.Config{Brokers: 3, Properties: map[string]string{
+			"listeners": "SASL://:0", "listener.security.protocol.map": "SASL:SASL_PLAINTEXT", "inter.broker.listener.name": "SASL",
+			"sasl.enabled.mechanisms":                   "PLAIN",
+			"listener.name.sasl.plain.sasl.jaas.config": `org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="right";`,
+		}}), t.TempDir()
+		s := harness.NewSite(t, cluster, "--reload.interval=0s", "--no-collector.audit",
+			"--kafka.sasl.mechanism=PLAIN", "--kafka.sasl.username=alice", "--kafka.sasl.password="+harness.WriteSecret(t, dir, "right"))
+		mustHaveFailed := func(logins int) {
+			t.Helper()
+			if lacks := harness.Has(harness.Samples{
+				`lso_exporter_requests_total{api="Metadata",broker="seed",error="authentication"}`: float64(logins),
+				`lso_exporter_errors_total{kind="authentication"}`:                                 float64(logins),
+				harness.SweepSuccess: 1,
+			})(s.Scrape()); lacks != "" {
+				t.Errorf("want %s", lacks)
+			}
+			if n := s.Logged("SASL authentication failed"); n != logins || s.Logged("mistyped") > 0 {
+				t.Errorf("%d failures were logged, want %d, and not the password", n, logins)
+			}
+		}
+		time.Sleep(25 * time.Second)
+		harness.WriteSecret(t, dir, "mistyped")
+		time.Sleep(time.Minute)
+		mustHaveFailed(1)
+		time.Sleep(20 * time.Minute)
+		mustHaveFailed(4) // after 2, 4 and 8 more checks
+
+		harness.WriteSecret(t, dir, "right")
+		time.Sleep(20 * time.Minute)
+		harness.WriteSecret(t, dir, "mistyped")
+		time.Sleep(4 * time.Minute)
+		mustHaveFailed(6) // the success has ended the backoff
 	})
 }
 

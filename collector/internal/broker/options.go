@@ -30,6 +30,8 @@ type Options struct {
 	Logger *slog.Logger
 	// OnRequest is called for each request that was sent.
 	OnRequest func(api string, broker int32, took time.Duration, failure lag.MissKind)
+	// OnErrors is called for the errors that belong to no round.
+	OnErrors func(kind lag.MissKind, n int)
 	// OnThrottle is called for each response with a throttle time.
 	OnThrottle func(broker int32, throttle time.Duration)
 }

@@ -23,6 +23,9 @@ type Pool struct {
 	setup    time.Duration // duration of the last connection setup, unless that broker was slow
 	duration peak          // of rounds
 	leaders  []int32       // see Round.SetLeaders
+
+	seedChecks int     // see Round.CheckSeeds
+	logins     Backoff // in seedChecks
 }
 
 // health is the state of one broker.

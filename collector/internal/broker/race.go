@@ -129,7 +129,14 @@ func (c Caller) overtake(e entrant) {
 
 // CheckSeeds connects to the seeds again, in the background, and calls moved if they
 // lead to another cluster and none of them leads to the round's.
+//
+// Open connections stay authenticated, so this can be the only login with new credentials. A rejection ends
+// the check, and the next checks back off, because each failed login brings an account nearer to its lock.
 func (r *Round) CheckSeeds(moved func()) {
+	check, due := r.Pool.nextSeedCheck()
+	if !due {
+		return
+	}
 	detached := &Round{Pool: r.Pool, lifetime: r.lifetime, clusterID: r.clusterID, contacts: make(map[int32]*contact)}
 	c := detached.Caller(Optional)
 	c.routing.Fresh = true
@@ -141,7 +148,8 @@ func (r *Round) CheckSeeds(moved func()) {
 			}
 			detached.began = time.Now()
 			_, err := c.newExchange(id, kafka.Metadata()).run(r.lifetime)
-			if err == nil {
+			if err == nil || kafka.Rejected(err) {
+				r.Pool.recordLogin(check, err)
 				return
 			}
 			foreign = foreign || kafka.KindOfError(err) == lag.MissWrongCluster
@@ -150,6 +158,29 @@ func (r *Round) CheckSeeds(moved func()) {
 			moved()
 		}
 	})
+}
+
+// nextSeedCheck counts a check of the seeds, and reports whether it is outside a backoff.
+func (p *Pool) nextSeedCheck() (check int, due bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.seedChecks++
+	return p.seedChecks, !p.logins.Active(p.seedChecks)
+}
+
+// recordLogin applies the result of a check's login. No sweep has its error, so it is logged and counted here.
+func (p *Pool) recordLogin(check int, err error) {
+	if err != nil {
+		p.options.Logger.Warn("a new connection was rejected; sweeps continue only while their connections stay open", "reason", err.Error())
+		p.options.OnErrors(kafka.KindOfError(err), 1)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err == nil {
+		p.logins = Backoff{}
+	} else {
+		p.logins.Fail(check)
+	}
 }
 
 // spawn runs f in the background, or at once if the pool is serial.
