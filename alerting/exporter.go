@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/alert"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // absentAfter is how long rules may exist without any exporter. It leaves time to install one.
@@ -235,16 +236,19 @@ func (s scope) exporterAuthenticationFailed() Alert {
 }
 
 func (s scope) exporterUnauthorized() Alert {
+	unidentified := s.latest("kafka_partition_blocking_transaction_info", `reason=~"no_read_on_topic|no_describe_on_.*"`)
 	return Alert{
 		Name: "LSOExporterUnauthorized", Severity: Warning, Subject: s.subject(ofTarget), For: s.ExporterDown,
-		Expr: s.errors(`kind="unauthorized"`) + "\nor " +
-			s.latest("kafka_partition_blocking_transaction_info", `reason=~"no_read_on_topic|no_describe_on_.*"`),
-		Summary:     "Exporter " + s.ofExporter() + " is missing a Kafka ACL",
-		Description: "Some incidents may page later, or not at all. Alerts that do not need this ACL still work.",
-		NextStep:    "Run lso-exporter diagnose with the exporter's configuration, which names the ACL. With --setup, it says which pages are lost.",
-		Runbook:     "exporter-unauthorized",
-		Meaning:     "The exporter's principal is missing an ACL.",
-		Thresholds:  []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
+		Expr: s.maxBy(ofTarget+", pod, topic", s.series(hiddenTopic)) +
+			s.on("or", ofTarget, s.errors(`kind="unauthorized"`)) + s.on("or", ofTarget, unidentified),
+		Labels:  map[string]string{"topic": ""}, // another topic is no new alert
+		Summary: "Exporter " + s.ofExporter() + " is missing a Kafka ACL{{with $labels.topic}}: topic {{.}} is hidden from it{{end}}",
+		Description: "Some incidents may page later, or not at all. Alerts that do not need this ACL still work. " +
+			"If an ACL hides topics that the exporter was watching, their alerts stay open. " + lag.HiddenLasts + ".",
+		NextStep:   "Run lso-exporter diagnose with the exporter's configuration, which names the ACL. With --setup, it says which pages are lost.",
+		Runbook:    "exporter-unauthorized",
+		Meaning:    "The exporter's principal is missing an ACL, or an ACL hides a topic that the exporter was watching.",
+		Thresholds: []Threshold{{"alerts.exporter_down", duration(s.ExporterDown)}},
 	}
 }
 

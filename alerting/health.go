@@ -17,6 +17,7 @@ const (
 	selectionEmpty   = "lso_exporter_selection_empty"
 	sweepsTotal      = "lso_exporter_sweeps_total"
 	processStart     = "process_start_time_seconds"
+	hiddenTopic      = "lso_exporter_hidden_topic_info"
 	errorsTotal      = "lso_exporter_errors_total"
 	reloadSuccessful = "lso_exporter_config_last_reload_successful"
 )

@@ -4,6 +4,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector/internal/availability"
 	"github.com/lso-exporter/lso-exporter/collector/internal/epochs"
 	"github.com/lso-exporter/lso-exporter/collector/internal/groups"
+	"github.com/lso-exporter/lso-exporter/collector/internal/metadata"
 	"github.com/lso-exporter/lso-exporter/collector/internal/offsets"
 	"github.com/lso-exporter/lso-exporter/collector/internal/records"
 	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
@@ -30,6 +31,7 @@ type readers struct {
 	records  *records.Reader
 	tail     *records.Tail
 
+	watchlist    *metadata.Watchlist
 	availability availability.Reader
 	epochs       epochs.Reader
 }
@@ -40,10 +42,11 @@ type handover struct {
 	log       records.Position
 	claims    groups.Claims
 	writers   txn.Writers
+	watchlist metadata.Watchlist
 }
 
 func (r *readers) handover() handover {
-	return handover{r.clusterID, r.tail.Position.Clone(), r.groups.Claims(), r.ids.Writers()}
+	return handover{r.clusterID, r.tail.Position.Clone(), r.groups.Claims(), r.ids.Writers(), *r.watchlist}
 }
 
 // newReaders returns readers that have only the state of a handover, and only if that is of the same cluster.
@@ -59,10 +62,12 @@ func newReaders(o *Options, clusterID string, from handover) *readers {
 	case o.Assigned != nil:
 		members = o.assignedMembers()
 	}
+	watchlist := &from.watchlist
 	r := &readers{
 		clusterID: clusterID,
+		watchlist: watchlist,
 		offsets:   offsets.NewReader(offsets.Options{LogEnd: o.enabled(Offsets), OnReadGap: o.Observer.ReadGap}),
-		groups:    groups.NewReader(groups.Options{Filter: o.Groups, Shard: o.Shard, Names: o.GroupNames, Scope: members, Probe: o.ACLProbeGroup}),
+		groups:    groups.NewReader(groups.Options{Filter: o.Groups, Shard: o.Shard, Names: o.GroupNames, Scope: members, Probe: o.ACLProbeGroup, Watched: watchlist.Has}),
 		blockers:  txn.NewReader(txn.Options{LookUpAfter: o.LookUpAfter, ExternalAuthorization: o.ExternalAuthorization}),
 		ids:       ids,
 		counter:   &txn.Counter{Interval: o.CensusPeriod, Application: o.Application, Scope: ids, ProbePrefix: o.ACLProbeID},

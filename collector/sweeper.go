@@ -21,6 +21,7 @@ package collector
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
@@ -114,6 +115,7 @@ func (s *Sweeper) read(ctx context.Context, round *broker.Round, watch *stopwatc
 	topo = s.metadata.Last() // it now includes the topics of the scope, or of a shard's groups
 	shown, needed := s.scope.selectPartitions(topo, committed, sample)
 	sample.Cluster, sample.Groups = lag.Known(topo.Cluster), committed.Groups
+	s.findHiddenTopics(ctx, round, topo.Names(shown), sample)
 	watch.lap(Groups)
 
 	if o.readsOffsets() {
@@ -180,6 +182,7 @@ func (s *Sweeper) readClients(ctx context.Context, round *broker.Round, topo *to
 		sample.Unmatched = committed.Unmatched
 	}
 	if o.scoped() {
+		s.readers.ids.DropTopics(func(topic string) bool { return topo.Topic(topic) == nil && !s.readers.watchlist.Has(topic) })
 		s.scope.read(ctx, round, committed, s.readers.ids, sample)
 	}
 	if o.OnlyGroupTopics {
@@ -199,6 +202,15 @@ func (s *Sweeper) readClients(ctx context.Context, round *broker.Round, topo *to
 	s.readers.groups.CheckTopics(ctx, round, s.metadata, committed)
 	s.metadata.ReportErrors(ctx, round, o.ACLProbeTopic)
 	return committed
+}
+
+// findHiddenTopics adds to a sample the topics that it lacks because of an ACL.
+func (s *Sweeper) findHiddenTopics(ctx context.Context, round *broker.Round, shown []string, sample *lag.Sample) {
+	c := round.Caller(broker.Required, broker.Offsets).Half()
+	sample.Hidden = s.readers.watchlist.Update(ctx, c, s.metadata.Source(), shown, s.options.Topics)
+	if len(sample.Hidden) > 0 { // the settings do select a topic
+		sample.Unmatched = slices.DeleteFunc(sample.Unmatched, func(u lag.Unmatched) bool { return u.Selection != lag.SelectGroups })
+	}
 }
 
 // readGroupDetails makes the lookups that no offset or offset lag depends on.

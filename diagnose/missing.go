@@ -133,6 +133,10 @@ func (r *reporter) listMissing(op operation, t target, harmless bool, hides stri
 
 // describe names a target. It names the wildcard only if that is safe to grant.
 func (t target) describe(safe bool) string {
+	var texts []string
+	for _, n := range t.names {
+		texts = append(texts, name(n.Text))
+	}
 	switch noun, first := nouns[t.on], t.names[0]; {
 	case t.on == grant.Cluster:
 		return t.on.Plural
@@ -140,14 +144,11 @@ func (t target) describe(safe bool) string {
 		return text.Plural(noun) + " *"
 	case first == grant.All:
 		return "some " + text.Plural(noun)
-	case len(t.names) == 1:
-		return noun + " " + name(first.Text)
+	case first.Prefix:
+		return text.Plural(noun) + " with the prefix " + enumerate(texts)
+	default:
+		return text.Noun(len(texts), noun) + " " + enumerate(texts)
 	}
-	var texts []string
-	for _, n := range t.names {
-		texts = append(texts, name(n.Text))
-	}
-	return text.Plural(nouns[t.on]) + " " + enumerate(texts)
 }
 
 // maxSingleTopics is how many topics without an ACL get an entry each. More would scroll the report away.

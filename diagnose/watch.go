@@ -27,6 +27,7 @@ type Watch struct {
 	decided *alert.Set     // of last
 	sweeps  int
 	audit   *lag.Audit
+	denied  DeniedTopics
 
 	evidence map[*lag.Blocker]lag.Evidence // on blockers of the last view
 
@@ -98,7 +99,7 @@ func (w *Watch) See(result judge.Result) {
 	}
 	w.denials.observe(view)
 	for _, m := range view.Missed {
-		if topic := m.Resource.Name; m.Resource.Type == lag.ResourceTopic && m.Kind == lag.MissUnauthorized {
+		if topic := m.Resource.Name; m.Resource.Type == lag.ResourceTopic && m.Kind == lag.MissUnauthorized && !view.Hides(topic) {
 			w.unreadable[topic] = true
 		}
 	}

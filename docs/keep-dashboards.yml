@@ -83,6 +83,7 @@ metric_relabel_configs:
       |lso_exporter_config_last_reload_successful\
       |lso_exporter_errors_total\
       |lso_exporter_groups\
+      |lso_exporter_hidden_topic_info\
       |lso_exporter_last_sweep_success\
       |lso_exporter_last_sweep_timestamp_seconds\
       |lso_exporter_partitions\

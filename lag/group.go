@@ -34,6 +34,7 @@ func (t *Tracker) observeGroup(view *View, s *Sample, g *Group, memory *blocks[G
 	if !g.CommitsRead {
 		return v
 	}
+	g = t.withOmittedCommits(g)
 	tally := commitTally{certain: true}
 	for i := range g.Commits {
 		commits := &g.Commits[i]

@@ -17,7 +17,8 @@ func (c *classifier) recordCommits() {
 	for i := range c.group.Commits {
 		commits := &c.group.Commits[i]
 		moved = c.recordTopic(commits, m.topics[i]) || moved
-		unreadable = unreadable || slices.ContainsFunc(commits.Partitions, func(c Commit) bool { return !c.Offset.IsKnown() })
+		hidden := c.view.Hides(commits.Topic) // for up to a day, in which the group's other topics must be judged
+		unreadable = unreadable || !hidden && slices.ContainsFunc(commits.Partitions, func(c Commit) bool { return !c.Offset.IsKnown() })
 		waiting = max(waiting, m.topics[i].longestWait)
 	}
 	members, known := c.group.leastMembers()

@@ -22,6 +22,10 @@ type Sample struct {
 	// Topics holds every topic that Metadata listed, sorted by name.
 	Topics []Topic
 
+	// Hidden holds the topics that earlier samples had, and that the principal may no longer describe.
+	// It is sorted. Each has an error in Missed, and stays for at most HiddenAtMost.
+	Hidden []string
+
 	// Groups holds every listed group, sorted by name. It omits groups whose coordinator
 	// did not respond.
 	Groups []Group

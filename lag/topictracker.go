@@ -174,11 +174,10 @@ func (t *Tracker) handleMissingTopics(s Sample) {
 			delete(t.topics, name)
 			continue
 		}
-		hiddenByACL := omitted && !slices.ContainsFunc(s.Missed, func(m Miss) bool { return m.Kind != MissUnauthorized && m.Kind != MissAPIMissing })
 		for i := range tracked.partitions {
 			m := &tracked.partitions[i]
 			m.closeInterval(s.Ended, t.settings.Period)
-			if hiddenByACL && m.holder != nil {
+			if t.undescribed[name] && m.holder != nil {
 				m.holder.deadline = time.Time{} // a timeout in the meantime would be dated at the grant
 			}
 		}

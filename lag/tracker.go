@@ -33,6 +33,7 @@ type Tracker struct {
 	writers      map[string]*writer          // by application
 	writerIndex  writerIndex                 // of the last sweep that read the metadata
 	above        map[groupPartition]struct{} // committed offsets above the HWM in the previous sweep
+	undescribed  map[string]bool             // the topics that this sweep may not describe
 
 	// Buffers that Observe reuses.
 	newcomers []newcomer
@@ -146,8 +147,9 @@ func (t *Tracker) Observe(s Sample) *View {
 		Started: s.Started, Ended: s.Ended, Period: t.settings.Period,
 		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,
 		Unmatched: s.Unmatched, Scope: s.Scope, Coverage: s.Coverage, SeesAllTopics: s.SeesAllTopics, Elections: s.Elections,
-		Storage: s.Storage, Retention: s.Retention,
+		Storage: s.Storage, Retention: s.Retention, Hidden: s.Hidden,
 	}
+	s.Topics, t.undescribed = s.withHiddenTopics(), s.undescribed()
 	if view.Rejected() {
 		t.observeTopics(view, s)
 		t.observeRejection(previous, s.Ended)
@@ -170,7 +172,7 @@ func (t *Tracker) Observe(s Sample) *View {
 	t.forgetGroups(s.Ended)
 	t.settleApplications(view)
 	view.setBlockedGroups()
-	if view.Complete() {
+	if view.CompleteBesideHidden() {
 		t.complete = view.Ended
 	}
 	return view

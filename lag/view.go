@@ -20,6 +20,10 @@ type View struct {
 	Topics []TopicView // by name
 	Groups []GroupView // by name
 
+	// Hidden is that of the sample. Topics has these topics as unreadable, and the offsets of groups
+	// on them are unknown.
+	Hidden []string
+
 	// Outages says which groups and transactions Kafka cannot serve (docs/concepts/paging.md).
 	Outages outage.Set
 
@@ -96,9 +100,12 @@ func (v *View) Lifetime() time.Duration { return intervalPeriods * v.Period }
 
 // Complete reports whether the sweep had no collection errors other than unsupported
 // APIs and a hidden transaction log. A hosted service can make both permanent.
-func (v *View) Complete() bool {
+func (v *View) Complete() bool { return len(v.Hidden) == 0 && v.CompleteBesideHidden() }
+
+// CompleteBesideHidden is Complete for everything but the hidden topics.
+func (v *View) CompleteBesideHidden() bool {
 	for i := range v.Missed {
-		if m := &v.Missed[i]; m.Kind != MissAPIMissing && !m.hiddenLog() {
+		if m := &v.Missed[i]; m.Kind != MissAPIMissing && !m.hiddenLog() && !v.OfHiddenTopic(m) {
 			return false
 		}
 	}

@@ -37,6 +37,16 @@ var coverageSources = []source{
 	}, "selection"),
 
 	ofView(Metric{
+		Name: "lso_exporter_hidden_topic_info", Type: Gauge,
+		Meaning: "Always 1. An ACL hides a topic that this exporter was watching, or the topic was deleted with its ACL. Its alerts stay open.",
+		Sparse:  "in that case, for at most a day",
+	}, func(v *lag.View, add emit) {
+		for _, topic := range v.Hidden {
+			add(1, topic)
+		}
+	}, "topic"),
+
+	ofView(Metric{
 		Name: "lso_exporter_scope_partitions", Type: Gauge, Unit: "partitions",
 		Meaning: "Partitions that the scope selects, by reason: member (assigned to the pod's own member), group (of a named group without a recognized member), topic (of a named topic) or transactional_id (written by a named ID). A partition counts under the first reason that applies.",
 		Sparse:  "with a scope",

@@ -43,7 +43,7 @@ func topicsToRead(view *lag.View, o collector.Options) (topics []string) {
 	for i := range view.Topics {
 		t := &view.Topics[i]
 		canStall := !t.Internal || t.Name == outage.OffsetsTopic
-		if canStall && (o.ReadWithheld == nil || !o.ReadWithheld(t.Name)) {
+		if canStall && !t.Unreadable && (o.ReadWithheld == nil || !o.ReadWithheld(t.Name)) {
 			topics = append(topics, t.Name)
 		}
 	}

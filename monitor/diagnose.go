@@ -77,6 +77,7 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 	// The view has been judged, so these errors reach only the report.
 	last := seen.last.View
 	last.Missed = slices.Concat(last.Missed, probeACLs(ctx, kafka, c, last))
+	watch.Probed(d.findHiddenTopics(ctx, kafka, c, last))
 	// An interrupt ends the wait for verdicts, but the report still needs outcomes.
 	watch.Investigate(d.gatherEvidence(context.WithoutCancel(ctx), kafka))
 	report := watch.Report()

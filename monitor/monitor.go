@@ -42,6 +42,7 @@ type Monitor struct {
 	cost      seriesCost
 	overflow  overflowLog
 	unapplied unapplied
+	hidden    hiddenTopics
 
 	sweeps     sync.WaitGroup
 	stopSweeps context.CancelFunc
@@ -92,10 +93,15 @@ func (m *Monitor) warn(message string) { m.logger.Warn().Msg(message) }
 func (m *Monitor) subscribe() {
 	p, threshold := m.pipeline, m.config.GroupStates.StillAfter
 	m.reports = newReports(m.config, m.kafka)
-	if last := p.Last(); last.View != nil {
-		m.reports.see(last)
+	reports := m.reports
+	report := func(judged judge.Result) {
+		reports.watch.Probed(m.hidden.denied())
+		reports.see(judged)
 	}
-	p.subscribers = append(p.subscribers, m.reports.see, func(judged judge.Result) {
+	if last := p.Last(); last.View != nil {
+		report(last)
+	}
+	p.subscribers = append(p.subscribers, report, func(judged judge.Result) {
 		view := judged.View
 		m.recent.Observe(view)
 		m.sweepLog.observe(view)
@@ -125,8 +131,9 @@ func (m *Monitor) Config() config.Config { return m.config }
 func (m *Monitor) Start(ctx context.Context) {
 	ctx, m.stopSweeps = context.WithCancel(ctx)
 	m.pipeline.Outcomes.Start(ctx, m.outcomeOptions())
-	runner := m.pipeline.Runner
+	runner, kafka, c, inherited := m.pipeline.Runner, m.kafka, m.config, m.pipeline.View()
 	m.sweeps.Go(func() { runner.Run(ctx) })
+	m.sweeps.Go(func() { m.hidden.follow(ctx, kafka, c, inherited, m.pipeline.View) })
 }
 
 // Stop ends the sweeps and closes the connections.
@@ -159,6 +166,7 @@ func (m *Monitor) Reconfigure(ctx context.Context, c config.Config) error {
 	if !slices.ContainsFunc(c.Kafka.Brokers, func(address string) bool { return slices.Contains(m.config.Kafka.Brokers, address) }) {
 		newRunner = collector.NewRunner
 		m.pipeline.forget()
+		m.hidden.forget()
 	}
 	m.pipeline.Configure(c)
 	m.unapplied.configure(c)

@@ -209,7 +209,6 @@ func TestADeniedGroupIsNotReportedAsRemoved(t *testing.T) {
 
 func TestALateGrantOnATopicReportsNoOldTimeout(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		// The denied log keeps the sweeps incomplete, so the hidden topic does not count as deleted.
 		s := harness.NewSecured(t, append(harness.AllACLsBut(harness.DescribeTopics, harness.ReadLog), "Describe --topic __transaction_state")...)
 		s.Serve("--collector.txnlog")
 		s.Begin(s.Producer("payments-0", 6*time.Minute), "shop.orders", 0, 1)

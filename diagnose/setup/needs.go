@@ -32,6 +32,9 @@ func (f *Facts) topicsInSweep() Answer {
 	answer := f.Topics
 	answer.Allowed += len(f.WatchedTopics())
 	answer.Denied = slices.Clone(answer.Denied)
+	for _, topic := range f.View.Hidden {
+		answer.Denied = append(answer.Denied, grant.Name{Text: topic})
+	}
 	for _, m := range f.View.Missed {
 		if m.Kind == lag.MissUnauthorized && m.Topic != "" { // a group's topic
 			answer.Denied = append(answer.Denied, grant.Name{Text: m.Topic})

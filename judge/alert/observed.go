@@ -20,10 +20,10 @@ func observes(view *lag.View, a *Alert) bool {
 	switch {
 	case a.Kind.Event && a.For >= condition.EventLasts:
 		return true
-	case view.Failure != "":
+	case view.Failure != "", view.Hides(a.Topic):
 		return false
 	case a.Kind.Level == condition.Application && !a.Kind.Event:
-		return !view.Outages.Clock(outage.Application(a.Application())).Paused() // the application's failures are ignored meanwhile
+		return observesApplication(view, a)
 	case a.Kind.Event, a.Topic == "":
 		return true
 	case a.Group == "":
@@ -33,9 +33,17 @@ func observes(view *lag.View, a *Alert) bool {
 }
 
 // Deleted reports whether a topic, partition or group that a view lacks no longer exists. seen is
-// when a view last had it.
+// when a view last had it. It does not apply to a hidden topic.
 func Deleted(view *lag.View, seen time.Time) bool {
-	return view.Complete() || view.Ended.Sub(seen) > missingFor
+	return view.CompleteBesideHidden() || view.Ended.Sub(seen) > missingFor
+}
+
+func observesApplication(view *lag.View, a *Alert) bool {
+	hasLog := view.Coverage.TransactionLog && view.LogAccess == lag.LogNotRefused
+	if !hasLog && a.Failed.OnAny(view.Hides) {
+		return false // only that topic has shown the failures
+	}
+	return !view.Outages.Clock(outage.Application(a.Application())).Paused() // the application's failures are ignored meanwhile
 }
 
 func observesPartition(view *lag.View, a *Alert) bool {

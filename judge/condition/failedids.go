@@ -32,6 +32,16 @@ func (m FailedIDs) OnlyElsewhere(topic, writer string) bool {
 	return len(m) > 0
 }
 
+// OnAny reports whether some transactional ID is known to have failed on a topic that matches.
+func (m FailedIDs) OnAny(matches func(topic string) bool) bool {
+	for _, f := range m {
+		if slices.ContainsFunc(f.topics, matches) {
+			return true
+		}
+	}
+	return false
+}
+
 // HasAny reports whether one of some transactional IDs has failed.
 func (m FailedIDs) HasAny(ids []string) bool {
 	return slices.ContainsFunc(ids, func(id string) bool { _, failed := m[id]; return failed })

@@ -94,7 +94,7 @@ func Group(view *lag.View, name string) *lag.GroupView {
 // showsAllGroups reports whether a view is complete, apart from missing APIs and denials that hide no group.
 func showsAllGroups(view *lag.View) bool {
 	for _, m := range view.Missed {
-		harmlessDenial := m.Kind == lag.MissUnauthorized && !denial.MayHideGroups(m)
+		harmlessDenial := m.Kind == lag.MissUnauthorized && (!denial.MayHideGroups(m) || view.OfHiddenTopic(&m))
 		if m.Kind != lag.MissAPIMissing && !harmlessDenial {
 			return false
 		}

@@ -18,11 +18,11 @@ var resources = map[kmsg.ACLResourceType]grant.Resource{
 	kmsg.ACLResourceTypeTransactionalId: grant.IDs, kmsg.ACLResourceTypeCluster: grant.Cluster,
 }
 
-// listACLs reads the patterns of all ACLs. A Deny ACL hides a name, and on a cluster that is open by
-// default, so does any ACL of another principal.
-func (p *Prober) listACLs(ctx context.Context, a *setup.Answers) {
+// listACLs reads the patterns of the ACLs on a type of resource. A Deny ACL hides a name, and on a cluster
+// that is open by default, so does any ACL of another principal.
+func (p *Prober) listACLs(ctx context.Context, on kmsg.ACLResourceType, a *setup.Answers) {
 	req := &kmsg.DescribeACLsRequest{
-		ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
+		ResourceType: on, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
 		Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
 	}
 	resp, ok := send[*kmsg.DescribeACLsResponse](ctx, p, p.anyBroker(), req, &a.ACLs)

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -53,12 +54,9 @@ func (p *Prober) anyBroker() int32 { return p.brokers[0] }
 
 // Answers runs every probe for the selection and the watched topics of f.
 func (p *Prober) Answers(ctx context.Context, f *setup.Facts) (a setup.Answers) {
-	p.listACLs(ctx, &a)
+	p.listACLs(ctx, kmsg.ACLResourceTypeAny, &a)
 	a.Unused = p.probeUnused(ctx)
-	topics := withPatterns(f.TopicNames, a.Patterns[grant.Topics], f.Config.Topics)
-	delete(topics, outage.OffsetsTopic) // these two have needs of their own
-	delete(topics, outage.TransactionTopic)
-	a.Topics = p.describeTopics(ctx, topics)
+	a.Topics = p.describeTopics(ctx, topicsToTry(f.TopicNames, a.Patterns[grant.Topics], f.Config.Topics))
 	a.Groups = p.describeGroups(ctx, withPatterns(f.GroupNames, a.Patterns[grant.Groups], f.Config.Groups))
 	a.IDs = p.describeIDs(ctx, withPatterns(f.IDNames, a.Patterns[grant.IDs], config.Filter{}))
 	a.AllIDs = a.IDs
@@ -88,6 +86,34 @@ func (p *Prober) Answers(ctx context.Context, f *setup.Facts) (a setup.Answers) 
 	p.askEachBroker(ctx, &a, slices.DeleteFunc(watched, func(topic string) bool { return unreadable[grant.Name{Text: topic}] }))
 	a.Listed = p.anyTransaction(ctx)
 	return a
+}
+
+// HiddenTopics returns the selected names and prefixes that Answers finds denied, or why it cannot tell.
+// It omits the wildcard, whose denial shows no particular topic and is the audit's subject.
+func (p *Prober) HiddenTopics(ctx context.Context, selected []grant.Name, c config.Config) (hidden []grant.Name, failure string) {
+	if len(selected) == 0 {
+		return nil, ""
+	}
+	var a setup.Answers
+	p.listACLs(ctx, kmsg.ACLResourceTypeTopic, &a)
+	if a.NoAuthorizer {
+		return nil, ""
+	}
+	topics := topicsToTry(selected, a.Patterns[grant.Topics], c.Topics)
+	maps.DeleteFunc(topics, func(_ string, n grant.Name) bool { return n == grant.All })
+	answer := p.describeTopics(ctx, topics)
+	if c.Kafka.ExternalAuthorization() { // such a service need not list ACLs
+		return answer.Denied, answer.Failure
+	}
+	return answer.Denied, cmp.Or(a.ACLs.Failure, answer.Failure)
+}
+
+// topicsToTry returns the names that show whether an ACL hides a selected topic.
+func topicsToTry(selected []grant.Name, patterns grant.Names, filter config.Filter) standIns {
+	topics := withPatterns(selected, patterns, filter)
+	delete(topics, outage.OffsetsTopic) // these two have needs of their own
+	delete(topics, outage.TransactionTopic)
+	return topics
 }
 
 // toBeWatched returns the hidden topics whose other ACLs are checked at once, which saves a round of grants.

@@ -62,7 +62,7 @@ func (s *session) applyCommitted(resp *kmsg.OffsetFetchResponse, from broker.Ori
 		}
 		if e := s.accept(g.Group, lag.APIOffsetFetch, g.ErrorCode); e != nil {
 			e.CommitsRead, e.Commits = true, s.commitsOf(g)
-			e.finishSearch()
+			e.finishSearch(s.mayBeHidden)
 		}
 	}
 }

@@ -26,6 +26,8 @@ type Options struct {
 	Scope *Scope
 	// Probe is a group name for the ACL probe.
 	Probe string
+	// Watched reports whether an earlier sweep had a topic that is not known to be gone. Only a Scope needs it.
+	Watched func(topic string) bool
 }
 
 // knownGroup is what the reader remembers of a group between sweeps.
@@ -66,10 +68,11 @@ func (e *entry) exists() bool {
 // A session reads the groups of one broker. It runs on its own goroutine and does
 // not modify known.
 type session struct {
-	caller broker.Caller
-	broker int32
-	topo   *topology.Topology
-	known  map[string]knownGroup
+	caller  broker.Caller
+	broker  int32
+	topo    *topology.Topology
+	known   map[string]knownGroup
+	watched func(topic string) bool // see Options
 
 	entries  map[string]*entry
 	failed   bool // the broker may coordinate groups that it did not list

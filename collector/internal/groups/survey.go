@@ -23,7 +23,7 @@ type survey struct {
 }
 
 func (v *survey) newSession(id int32) *session {
-	return &session{caller: v.caller, broker: id, topo: v.topo, known: v.known, entries: make(map[string]*entry)}
+	return &session{caller: v.caller, broker: id, topo: v.topo, known: v.known, watched: v.options.Watched, entries: make(map[string]*entry)}
 }
 
 // readBrokers reads the groups that each broker lists, or without list those that it

@@ -46,8 +46,13 @@ func (c claim) requested() []lag.TopicPartitions {
 // hasMember reports whether any member of the group is assigned a topic.
 func (c claim) hasMember(topic string) bool { return slices.Contains(c.topics, topic) }
 
+// mayBeHidden reports whether an ACL may be the reason why a topic, and the offsets on it, are missing.
+func (s *session) mayBeHidden(topic string) bool {
+	return s.topo.Topic(topic) == nil && s.watched(topic)
+}
+
 // finishSearch applies all of a group's committed offsets to its claim, and drops those outside the claim.
-func (e *entry) finishSearch() {
+func (e *entry) finishSearch(mayBeHidden func(topic string) bool) {
 	c := &e.claim
 	if c.search == noSearch {
 		return
@@ -59,6 +64,11 @@ func (e *entry) finishSearch() {
 			t.Partitions = partitionsOn(before, t.Topic)
 		}
 		if len(t.Partitions) > 0 {
+			c.owned = append(c.owned, t)
+		}
+	}
+	for _, t := range before {
+		if mayBeHidden(t.Topic) && partitionsOn(c.owned, t.Topic) == nil {
 			c.owned = append(c.owned, t)
 		}
 	}

@@ -76,16 +76,14 @@ func (r *Reader) SeesAll(ctx context.Context, round *broker.Round) lag.Optional[
 // Hidden returns which of some sorted, unlisted topics the principal may not
 // describe. It remembers each result for as long as the topic is passed again.
 func (r *Reader) Hidden(ctx context.Context, c broker.Caller, topics []string) map[string]bool {
-	maps.DeleteFunc(r.hidden, func(name string, _ bool) bool { _, found := slices.BinarySearch(topics, name); return !found })
+	maps.DeleteFunc(r.hidden, func(name string, _ bool) bool { return !contains(topics, name) })
 	unknown := slices.DeleteFunc(slices.Clone(topics), func(name string) bool { _, known := r.hidden[name]; return known })
 	if len(unknown) > 0 {
-		broker.Send(ctx, c, c.Any(r.source), kafka.Metadata(unknown...), func(resp *kmsg.MetadataResponse, _ broker.Origin) {
-			for _, t := range resp.Topics {
-				if t.ErrorCode != 0 {
-					r.hidden[kafka.String(t.Topic)] = kafka.Denied(t.ErrorCode)
-				}
+		for name, code := range errorCodes(ctx, c, c.Any(r.source), unknown) {
+			if code != 0 {
+				r.hidden[name] = kafka.Denied(code)
 			}
-		})
+		}
 	}
 	return r.hidden
 }

@@ -36,6 +36,22 @@ func (t *Topology) SelectTopics(names []string) Selection {
 	return s
 }
 
+// Names returns the topics that Sample does.
+func (t *Topology) Names(s Selection) []string {
+	var names []string
+	for i := range s {
+		names = append(names, t.TopicAt(i).Name)
+	}
+	if s == nil {
+		names = make([]string, len(t.Topics))
+		for i := range t.Topics {
+			names[i] = t.Topics[i].Name
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // Sample returns the selected partitions as the topics of a sample. With a nil
 // selection they share Partitions; otherwise they are copies.
 func (t *Topology) Sample(s Selection) []lag.Topic {

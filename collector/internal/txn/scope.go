@@ -79,6 +79,13 @@ func (s *Scope) Inherit(writers Writers) {
 	}
 }
 
+// DropTopics removes the partitions of the topics that are gone from a scope, which may be nil.
+func (s *Scope) DropTopics(gone func(topic string) bool) {
+	if s != nil {
+		maps.DeleteFunc(s.writers, func(key topology.Key, _ *writer) bool { return gone(key.Topic) })
+	}
+}
+
 // listRequest lists the scope's IDs and the intents. Brokers before Kafka 4.1 (KIP-1152) list all IDs.
 func (s *Scope) listRequest() *kmsg.ListTransactionsRequest {
 	req := kmsg.NewPtrListTransactionsRequest()
@@ -92,7 +99,6 @@ func (s *Scope) listRequest() *kmsg.ListTransactionsRequest {
 // budgeted says whether its requests count against the round's budget.
 func (s *Scope) Read(ctx context.Context, round *broker.Round, topo *topology.Topology, budgeted bool) ([]lag.Watch, []lag.Unmatched) {
 	c := round.Caller(broker.Required, broker.Transactions).Budgeted(budgeted).Half()
-	maps.DeleteFunc(s.writers, func(key topology.Key, _ *writer) bool { return topo.Topic(key.Topic) == nil })
 	listed, responded := make(map[string]bool), make(map[int32]bool)
 	var rejected topology.Examples
 	s.intents = nil

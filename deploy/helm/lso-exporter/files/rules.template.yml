@@ -1071,23 +1071,25 @@ groups:
           label_replace(
             topk by(__cluster__,job,instance) (
               1,
-              max by(__cluster__,job,instance,pod) (
+              max by(__cluster__,job,instance,pod,topic) (lso_exporter_hidden_topic_info)
+              or on(__cluster__,job,instance) max by(__cluster__,job,instance,pod) (
                 increase(lso_exporter_errors_total{kind="unauthorized"}[5m]) > 0
                   or lso_exporter_errors_total{kind="unauthorized"} > lso_exporter_errors_total{kind="unauthorized"} offset 4m30s
               )
-              or max by(__cluster__,job,instance,pod) ((kafka_partition_blocking_transaction_info{reason=~"no_read_on_topic|no_describe_on_.*"} or last_over_time(kafka_partition_blocking_transaction_info{reason=~"no_read_on_topic|no_describe_on_.*"}[2m30s])))
+              or on(__cluster__,job,instance) max by(__cluster__,job,instance,pod) ((kafka_partition_blocking_transaction_info{reason=~"no_read_on_topic|no_describe_on_.*"} or last_over_time(kafka_partition_blocking_transaction_info{reason=~"no_read_on_topic|no_describe_on_.*"}[2m30s])))
             ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         for: __duration/alerts.exporter_down/100/0/0__
         labels:
           pod: ""
           severity: warning
+          topic: ""
         annotations:
           dashboard_url: __grafana__/d/lso-exporter-health?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
-          description: Some incidents may page later, or not at all. Alerts that do not need this ACL still work.
+          description: Some incidents may page later, or not at all. Alerts that do not need this ACL still work. If an ACL hides topics that the exporter was watching, their alerts stay open. A topic that was deleted with its ACL looks the same, so this lasts for at most a day, or until topics.exclude names it.
           next_step: Run lso-exporter diagnose with the exporter's configuration, which names the ACL. With --setup, it says which pages are lost.
           runbook_url: __runbooks__exporter-unauthorized.md
-          summary: Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} is missing a Kafka ACL{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}
+          summary: 'Exporter {{$labels.instance}}{{with $labels.__cluster__}} in {{.}}{{end}} is missing a Kafka ACL{{with $labels.topic}}: topic {{.}} is hidden from it{{end}}{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}'
       - alert: LSOExporterReloadFailed
         expr: |
           label_replace(
