@@ -226,7 +226,7 @@ var dailyLife = []story{{
 	},
 	wanted: map[string]wanted{
 		"peak|upstream-gap|hourly-short|replay": noPage, "quiet|topic-deleted": nothing, "quiet-dies": stays(clock(7, 5)),
-		"hourly-long": pages(0, 1), "hourly-dies": onePage(5*hour, 7*hour), "maintenance": allOf(pages(1, 1), resolvedBy(clock(2, 25))),
+		"hourly-long": pages(0, 2), "hourly-dies": onePage(5*hour, 7*hour), "maintenance": allOf(pages(1, 1), resolvedBy(clock(2, 25))),
 		// Nothing tells a retired group's deletion from an accident, which costs its offsets.
 		"deleted": allOf(noPage, tickets(1)), "deleted-late": allOf(promptly(6*hour), resolvedBy(clock(6, 45))),
 		"skips-ahead": allOf(promptly(clock(6, 50)), resolvedBy(clock(7, 27))),

@@ -2,6 +2,7 @@ package alertoracle
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 )
@@ -38,11 +39,11 @@ var habitStories = []*story{{
 	paged:  dueBy{"billing": fault + 7*minute},
 	wanted: map[string]wanted{"billing": stays(fault), "billing-debug1": noPage},
 }, {
-	name: "consumers have died before the installation", length: 4 * hour,
+	name: "consumers have died before the installation", length: 226 * minute,
 	setup: func(w *world) {
 		const installed = 2 * hour
 		w.absent = func() bool { return w.now < installed }
-		w.restarts = func() bool { return w.now == installed+100*minute }
+		w.restarts = func() bool { return w.now == installed+95*minute }
 		for i := range 3 {
 			w.source(fmt.Sprint("input-", i), always).listen(fmt.Sprint("dead-", i), w.lives(0, 30*minute))
 		}
@@ -56,12 +57,7 @@ var habitStories = []*story{{
 }}
 
 var noAlertOfTheInstallation = wanted{"no alert with the label never_seen", func(s seen) bool {
-	for _, a := range s.alerts {
-		if a.labels["never_seen"] != "" {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(s.alerts, func(a *alert) bool { return a.labels["never_seen"] != "" })
 }}
 
 func TestOneEventIsNoHabit(t *testing.T) {

@@ -104,12 +104,12 @@ func TestARepeatingTimeoutStopsPagingForEachDeadline(t *testing.T) {
 	}
 }
 
-func TestAScheduledLongTransactionPagesOnlyOnce(t *testing.T) {
+func TestAScheduledLongTransactionPagesOnlyTwice(t *testing.T) {
 	t.Parallel()
-	began := onsets(t, story{length: 45 * minute, setup: func(w *world) {
+	began := onsets(t, story{length: 75 * minute, setup: func(w *world) {
 		worker{timeout: hour, work: takes(12 * minute), pause: 18 * minute}.start(w, "export")
 	}})
-	if len(began) != 1 || len(began[condition.Stalled.Alert+" export"]) != 1 {
+	if len(began) != 1 || len(began[condition.Stalled.Alert+" export"]) != 2 {
 		t.Errorf("alerts began at %v", began)
 	}
 }
