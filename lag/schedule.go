@@ -6,9 +6,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
-// A schedule learns the pauses of a listener that its application starts only at certain times, by the
-// rules for a job's pauses. They are kept apart from the topic's waits, which set the limits of the whole
-// group.
+// A schedule learns the pauses of a listener that its application starts only at certain times. They are
+// kept apart from the topic's waits, which set the limits of the whole group.
 //
 // A pause lasts from one run to the next, whenever its first record arrives. A listener that replays a few
 // dead letters each day is thus learned as soon as a busy one.
@@ -60,6 +59,6 @@ func (m *topicCommitsTracker) noteWork(at time.Time) {
 func (m *topicCommitsTracker) learnPauses(at time.Time) {
 	if s := m.schedule; s != nil {
 		s.pauses.Advance(at, m.readUntil)
-		m.usualPause = s.pauses.Rhythm().Habits[cadence.WithoutMembers].Usual
+		m.usualPause = s.pauses.UsualPause()
 	}
 }

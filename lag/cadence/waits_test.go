@@ -114,6 +114,20 @@ func TestAJobsIdlePausesAreNotHealthy(t *testing.T) {
 	}
 }
 
+func TestAListenersFirstPauseCountsOnlyBetweenBriefRuns(t *testing.T) {
+	const m = time.Minute
+	for _, c := range []struct{ before, pause, after, want time.Duration }{
+		{5 * m, 55 * m, 5 * m, 55 * m}, {5 * m, 55 * m, 15 * m, 0}, {3 * m, 8 * m, m, 0}, {30 * m, 60 * m, 20 * m, 0}, {LongRun, day, m, 0},
+	} {
+		d := newWaitSequence()
+		d.Idled(d.now, c.before)
+		d.withoutMembers(c.pause).Idled(d.now, c.after)
+		if got := d.UsualPause(); got != c.want {
+			t.Errorf("%+v: %v", c, got)
+		}
+	}
+}
+
 func TestUsualShortWait(t *testing.T) {
 	for slow, want := range map[time.Duration]time.Duration{4 * time.Minute: 30 * time.Second, 5 * time.Minute: time.Minute} {
 		if got := newWaitSequence().works(10*time.Minute).spend(slow, time.Minute, WithMembers).Rhythm().Habits[WithMembers].Usual; got != want {

@@ -54,30 +54,29 @@ var guessStories = []*story{{
 	},
 	paged: dueBy{"after": 15 * minute}, wanted: map[string]wanted{"before": nothing},
 }, {
-	name: "listeners run on a schedule", length: 125 * minute, scrape: minute, cluster: promptCluster, settings: []string{"SWEEP_INTERVAL=30s"},
+	name: "listeners run on a schedule", length: 95 * minute, scrape: minute, cluster: promptCluster, settings: []string{"SWEEP_INTERVAL=30s"},
 	setup: func(w *world) {
 		exports, scheduled := w.retained("exports", 45*minute), w.during(30*minute, 0, 3*minute, plenty)
 		exports.beside("punctual", scheduled)
-		exports.beside("starts-slowly", w.unless(scheduled, at(frozen), 90*minute, 92*minute))
-		exports.beside("freezes", w.unless(scheduled, at(frozen), 90*minute, never))
-		w.busy("reports", 1).beside("dies", w.unless(scheduled, at(gone), 90*minute, never))
+		exports.beside("starts-slowly", w.unless(scheduled, at(frozen), hour, hour+2*minute))
+		exports.beside("freezes", w.unless(scheduled, at(frozen), hour, never))
+		w.busy("reports", 1).beside("dies", w.unless(scheduled, at(gone), hour, never))
 		exports.listen("all-leave", w.unless(scheduled, at(gone), 40*minute, never))
 		w.topics["orders"].listen("all-leave", w.lives(0, 40*minute))
 	},
-	paged: dueBy{"freezes": 97 * minute, "all-leave": 47 * minute},
+	paged: dueBy{"freezes": 67 * minute, "all-leave": 47 * minute},
 	wanted: map[string]wanted{
-		"punctual|starts-slowly": silentFrom(66 * minute), "dies": firesBetween("KafkaGroupMayBeStopped", 107*minute, 111*minute),
+		"punctual|starts-slowly": silentFrom(35 * minute), "dies": firesBetween("KafkaGroupMayBeStopped", 77*minute, 81*minute),
 	},
 }, {
-	name: "the exporter is replaced in a listener's pause", length: 120 * minute, scrape: minute, cluster: promptCluster, settings: []string{"SWEEP_INTERVAL=30s"},
+	name: "the exporter is replaced in a listener's pause", length: 90 * minute, scrape: minute, cluster: promptCluster, settings: []string{"SWEEP_INTERVAL=30s"},
 	setup: func(w *world) {
 		scheduled := w.during(30*minute, 0, 3*minute, plenty)
 		w.busy("exports", 1).beside("punctual", scheduled)
-		w.busy("reports", 1).beside("dies", w.unless(scheduled, at(gone), 90*minute, never))
-		w.restarts = func() bool { return w.now == 67*minute }
+		w.busy("reports", 1).beside("dies", w.unless(scheduled, at(gone), hour, never))
+		w.restarts = func() bool { return w.now == 37*minute }
 	},
-	// The rules remember the pause in which the exporter is replaced. It then learns the schedule again.
-	wanted: map[string]wanted{"punctual": tickets(3), "dies": firesBetween("KafkaGroupMayBeStopped", 107*minute, 115*minute)},
+	wanted: map[string]wanted{"punctual": silentFrom(35 * minute), "dies": firesBetween("KafkaGroupMayBeStopped", 77*minute, 85*minute)},
 }}
 
 func TestAGuessExcusesNoStop(t *testing.T) {
