@@ -208,7 +208,7 @@ func TestAReportDoubtsTheStopOfAGroupThatItDoesNotKnow(t *testing.T) {
 		logs.groupNamed("sink").until(w.tick, commitsEvery(5*minute))
 		logs.groupNamed("declared").until(w.tick, commitsEvery(5*minute))
 	}}.checkReports(t, 170*time.Second, map[string][]string{
-		"sink":     {"HELD BACK", "commits rarely looks the same", "groups.commit_intervals", "restart it", "!but may already be firing"},
+		"sink":     {"UNKNOWN", "commits rarely looks the same", "groups.commit_intervals", "!restart it", "!but may already be firing"},
 		"declared": {"restart it", "!looks the same"},
 	})
 }

@@ -137,7 +137,7 @@ func TestADeadlinePagesWithOnlyDescribeACLs(t *testing.T) {
 		worker{timeout: 15 * minute, work: takes(10 * minute)}.start(w, "learned")
 	}})
 	stuck, learned := began[condition.NearTimeout.Alert+" stuck"], began[condition.NearTimeout.Alert+" learned"]
-	if len(began) != 2 || len(learned) != 1 || len(stuck) != 1 || stuck[0] != 3*minute+10*time.Second {
+	if len(began) != 2 || len(learned) != 2 || len(stuck) != 1 || stuck[0] != 3*minute+10*time.Second {
 		t.Errorf("alerts began at %v", began)
 	}
 }
