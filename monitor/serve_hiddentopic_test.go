@@ -179,9 +179,12 @@ func TestAGroupThatIsAssignedAHiddenTopicCostsNoOtherReport(t *testing.T) {
 		s := newPayments(t)
 		s.Connect(kgo.ConsumerGroup("fraud"), kgo.ConsumeTopics("payments"))
 		reserve(s, "payments")
-		time.Sleep(20 * time.Second)
-		s.Diagnose("--group=fraud").MustSay(t, 2, `DESCRIBE on topic payments hides `)
-		s.Diagnose("--topic=shop.orders").MustSay(t, 0)
+		s.Serve()
+		time.Sleep(warmUp)
+		for _, diagnose := range []func(...string) harness.Result{s.Diagnose, s.DiagnoseExporter} {
+			diagnose("--group=fraud").MustSay(t, 2, `DESCRIBE on topic payments hides `)
+			diagnose("--topic=shop.orders").MustSay(t, 0)
+		}
 	})
 }
 

@@ -25,7 +25,7 @@ func proven(t *testing.T) map[string]bool {
 	all := map[string]bool{"lso_exporter_altered_label_values": true, "lso_exporter_series_cut_total": true, "lso_exporter_shard_info": true}
 	// This one needs a repair. See TestARestartedServiceKeepsThePageAndTheProof in package recovery.
 	all["kafka_alert_settled_info"] = true
-	for _, folder := range []string{"both", "long", "simulated"} {
+	for _, folder := range []string{"both", "long", "rights", "simulated"} {
 		for name, text := range texts(t, folder) {
 			story, err := scenario.Parse(name, text, newStage().verbs()...)
 			if err != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 func TestAHiddenTopicResolvesNoPage(t *testing.T) {
-	const dies, hidden, length = 5 * minute, 20 * minute, 55 * minute
+	const dies, hidden, length = 5 * minute, 20 * minute, 65 * minute
 	releasedRules, err := os.ReadFile(released)
 	must(t, err)
 	for name, rules := range map[string][]byte{"with these rules": nil, "with the released rules": releasedRules} {
@@ -17,7 +17,7 @@ func TestAHiddenTopicResolvesNoPage(t *testing.T) {
 			setup: func(w *world) {
 				w.describeOnly()
 				w.addACL(kmsg.ACLPermissionTypeAllow, kmsg.ACLOperationAll, kmsg.ACLResourceTypeTopic, "*")
-				w.busy("orders", partitions).consumer("billing", w.unless(at(plenty), at(frozen), dies, never))
+				w.busy("orders", partitions).consumer("billing", w.lives(0, dies))
 				w.busy("clicks", partitions).consumer("ok-analytics", at(plenty))
 				w.once(hidden, func() {
 					w.addACL(kmsg.ACLPermissionTypeDeny, kmsg.ACLOperationAll, kmsg.ACLResourceTypeTopic, "orders")
