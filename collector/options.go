@@ -58,6 +58,9 @@ type Options struct {
 	// OptionalTransactionLog means that a denial of that ACL is no collection error, and is retried rarely.
 	OptionalTransactionLog bool
 
+	// LogTopics, unless nil, limits that collector to the applications that write to the topics that it selects.
+	LogTopics func(topic string) bool
+
 	// ReplicaOffsets and LogDirs enable the collectors of those names. The first needs
 	// the Offsets collector, the second the Describe ACL on the cluster.
 	ReplicaOffsets, LogDirs bool

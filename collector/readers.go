@@ -72,7 +72,7 @@ func newReaders(o *Options, clusterID string, from handover) *readers {
 		ids:       ids,
 		counter:   &txn.Counter{Interval: o.CensusPeriod, Application: o.Application, Scope: ids, ProbePrefix: o.ACLProbeID},
 		records:   &records.Reader{},
-		tail:      records.NewTail(records.TailOptions{Application: o.Application, Optional: o.OptionalTransactionLog}, from.log),
+		tail:      records.NewTail(records.TailOptions{Application: o.Application, Optional: o.OptionalTransactionLog, Topics: o.LogTopics}, from.log),
 	}
 	r.groups.Inherit(from.claims)
 	r.ids.Inherit(from.writers)

@@ -241,7 +241,7 @@ func (r *Runner) report(view *lag.View) {
 	switch {
 	case view.Failure != "":
 		result = Failed
-	case view.Complete():
+	case view.Complete() && !view.LogBehind():
 		result = Complete
 	}
 	observer.Sweep(result, view.Ended.Sub(view.Started))

@@ -240,7 +240,7 @@ func (s *Sweeper) readExtras(ctx context.Context, round *broker.Round, topo *top
 		}
 	}
 	run(TransactionLog, func(c broker.Caller) {
-		sample.TransactionRecords, sample.LogAccess = s.readers.tail.Read(ctx, c, topo.TransactionState)
+		sample.TransactionRecords, sample.LogAccess, sample.LogCoverage = s.readers.tail.Read(ctx, c, topo.TransactionState)
 		// Without the topic, a count is known only if it found IDs. No error is counted for a hidden topic,
 		// because nothing that an operator does could end its ticket.
 		hidden := sample.LogAccess == lag.LogAbsent && sample.Census != nil && sample.Census.IDs.IsKnown()

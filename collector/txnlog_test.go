@@ -39,7 +39,9 @@ type narrow struct {
 func (c *narrow) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	if r, ok := req.(*kmsg.FetchRequest); ok {
 		c.fetches++
-		r.Topics[0].Partitions[0].PartitionMaxBytes = 1
+		for i := range r.Topics[0].Partitions {
+			r.Topics[0].Partitions[i].PartitionMaxBytes = 1
+		}
 	}
 	return c.inProcess.Request(ctx, broker, req)
 }
@@ -55,7 +57,7 @@ func TestTransactionLogIsReadWhole(t *testing.T) {
 			client.fetches = 0
 			sample := s.Sweep(t.Context())
 			c.Advance(10 * time.Second)
-			if len(sample.Missed) > 0 {
+			if behind := len(sample.TransactionRecords) == 8; (len(sample.Missed) > 0) != behind {
 				t.Errorf("missed %v", sample.Missed)
 			}
 			return sample.TransactionRecords

@@ -135,6 +135,9 @@ func (r *reporter) withoutTransactionLog() {
 	case gap.State == condition.GapClosed && readFor < condition.EventLasts:
 		note.Sentence = fmt.Sprintf("the txnlog collector has had its ACL for only %s, so earlier timeouts, aborts and fencing are unknown; try again in %s",
 			text.Span(readFor), text.Span(condition.EventLasts-readFor))
+	case slices.ContainsFunc(r.Applications, r.view.LogCoverage.Omits):
+		note.Kind = "filtered"
+		note.Sentence = onlyInLog + " are read only for the applications that this exporter has seen write to its topics; set collectors.txnlog to true to cover all"
 	default:
 		return
 	}

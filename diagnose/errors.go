@@ -95,6 +95,10 @@ func (r *reporter) collectionErrors() {
 		if m.Kind == lag.MissUnauthorized {
 			continue // reported by missingACLs
 		}
+		if m.LogBehind() {
+			r.logBehind(m)
+			continue
+		}
 		form, ok := errorSentences[m.Kind]
 		if !ok {
 			panic(fmt.Sprintf("diagnose: no sentence for the error kind %q", m.Kind))
@@ -127,6 +131,14 @@ func (r *reporter) collectionErrors() {
 			r.report.NotRead = append(r.report.NotRead, r.notListed("topic", t, r.TopicsFiltered))
 		}
 	}
+}
+
+// logBehind reports a backlog in the transaction log, which matters unless only groups are selected.
+func (r *reporter) logBehind(m lag.Miss) {
+	r.report.NotRead = append(r.report.NotRead, NotChecked{
+		Kind: string(m.Kind), Subject: "collector txnlog", Count: m.Count, Detail: m.Detail, Harmless: r.Narrowed() && !r.showsProducers(),
+		Sentence: "the txnlog collector is behind, so recent timeouts, aborts and fencing are unknown (" + m.Detail + ")",
+	})
 }
 
 // subject names the resource of a collection error, quoted for a terminal.

@@ -179,6 +179,12 @@ func (m *Miss) TopicDenied() bool { return m.Code == topicAuthorizationFailed }
 // GroupDenied reports whether Kafka has refused the request for lack of an ACL on a group.
 func (m *Miss) GroupDenied() bool { return m.Code == groupAuthorizationFailed }
 
+// LogBehind reports whether the error is a backlog in the transaction log, or a quota on reading it.
+func (m *Miss) LogBehind() bool {
+	limited := m.Kind == MissDeadline || m.Kind == MissThrottled
+	return limited && m.API == APITransactionLog && m.Resource.Type == ResourceTopic
+}
+
 // hiddenLog reports whether the principal may not describe __transaction_state.
 func (m *Miss) hiddenLog() bool {
 	return m.Kind == MissUnauthorized && m.API == APIMetadata && m.Resource == TopicResource(outage.TransactionTopic)

@@ -44,10 +44,12 @@ type Sample struct {
 	RecentWriters []Transaction
 
 	// TransactionRecords are the records appended to __transaction_state since the
-	// previous sweep. They are in log order for each transactional ID.
+	// previous sweep. They are in log order for each transactional ID. Ongoing records may be missing.
 	TransactionRecords []TransactionRecord
 	// LogAccess says whether Kafka lets the txnlog collector read that topic.
 	LogAccess LogAccess
+	// LogCoverage says whose records are among TransactionRecords.
+	LogCoverage LogCoverage
 
 	// Census is the latest listing of transactional IDs, or nil if no listing exists or the listing has
 	// expired.

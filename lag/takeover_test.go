@@ -1,6 +1,7 @@
 package lag
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -45,5 +46,20 @@ func TestTakeovers(t *testing.T) {
 				t.Errorf("%s, %d records per sweep: %d takeovers, want %d", c.reason, perSweep, got, c.want)
 			}
 		}
+	}
+}
+
+// A search that compares each commit with each initialization would not end within the time limit of the tests.
+func TestASweepWithAnIDForEachTransaction(t *testing.T) {
+	const transactions = 200_000
+	s := Sample{Ended: start.Add(transactions * time.Second)}
+	for n := range transactions {
+		id, at := "sink-"+strconv.Itoa(n), start.Add(time.Duration(n)*time.Second)
+		s.TransactionRecords = append(s.TransactionRecords,
+			TransactionRecord{ID: id, Application: "sink", State: Empty, Appended: at},
+			TransactionRecord{ID: id, Application: "sink", State: CompleteCommit, Start: at, Appended: at.Add(time.Millisecond)})
+	}
+	if log := NewTracker(tick).Observe(s).TransactionLog; len(log.Ended) != transactions || len(log.TakenOver) != 0 {
+		t.Errorf("%d transactions and %d takeovers, want %d and none", len(log.Ended), len(log.TakenOver), transactions)
 	}
 }

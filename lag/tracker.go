@@ -160,7 +160,7 @@ func (t *Tracker) Observe(s Sample) *View {
 	t.observeTopics(view, s)
 	t.observeCensus(view, s.Census)
 	view.Intents, view.ListedIDs = slices.Clone(s.Intents), s.ListedIDs
-	view.LogAccess = s.LogAccess
+	view.LogAccess, view.LogCoverage = s.LogAccess, s.LogCoverage
 	t.observeLog(view, s.TransactionRecords)
 	t.observeGroups(view, &s)
 	t.markLeftovers(view)

@@ -1,6 +1,7 @@
 package lag
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -50,6 +51,8 @@ type View struct {
 	TransactionLog *TransactionLog
 	// LogAccess says whether Kafka lets the txnlog collector read that topic.
 	LogAccess LogAccess
+	// LogCoverage is that of the sample.
+	LogCoverage LogCoverage
 
 	// Fetched holds the ends of transactions that a Fetch has shown in this sweep. It covers only
 	// producers whose transactions seem to fail. Durations are lower bounds.
@@ -99,17 +102,23 @@ func (v *View) Expired(now time.Time) bool { return now.Sub(v.Ended) > v.Lifetim
 func (v *View) Lifetime() time.Duration { return intervalPeriods * v.Period }
 
 // Complete reports whether the sweep had no collection errors other than unsupported
-// APIs and a hidden transaction log. A hosted service can make both permanent.
+// APIs and a hidden transaction log. A hosted service can make both permanent. It ignores LogBehind too,
+// because no other data depends on that log.
 func (v *View) Complete() bool { return len(v.Hidden) == 0 && v.CompleteBesideHidden() }
 
 // CompleteBesideHidden is Complete for everything but the hidden topics.
 func (v *View) CompleteBesideHidden() bool {
 	for i := range v.Missed {
-		if m := &v.Missed[i]; m.Kind != MissAPIMissing && !m.hiddenLog() && !v.OfHiddenTopic(m) {
+		if m := &v.Missed[i]; m.Kind != MissAPIMissing && !m.hiddenLog() && !m.LogBehind() && !v.OfHiddenTopic(m) {
 			return false
 		}
 	}
 	return v.Failure == ""
+}
+
+// LogBehind reports whether a backlog or a quota has kept the sweep from the end of the transaction log.
+func (v *View) LogBehind() bool {
+	return slices.ContainsFunc(v.Missed, func(m Miss) bool { return m.LogBehind() })
 }
 
 // HidesTransactionLog reports whether the txnlog collector finds no topic although transactional IDs exist.

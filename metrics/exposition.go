@@ -207,7 +207,7 @@ func (c *pageCollector) Collect(samples chan<- prometheus.Metric) {
 	success := 0.0
 	if last := c.exposition.page.Load(); last != nil {
 		gauge(c.timestamp, float64(last.objects.View.Ended.UnixMilli())/1000)
-		if last.objects.View.Complete() && c.exposition.current() != nil {
+		if view := last.objects.View; view.Complete() && !view.LogBehind() && c.exposition.current() != nil {
 			success = 1
 		}
 	}

@@ -106,7 +106,9 @@ func (s *logSums) announce(view *lag.View) {
 	}
 	if counts, _ := view.TransactionalIDs.Get(); s.readable.Load() {
 		for _, c := range counts {
-			start(c.Application)
+			if !view.LogCoverage.Omits(c.Application) {
+				start(c.Application)
+			}
 		}
 	}
 	if log := view.TransactionLog; log != nil {

@@ -46,3 +46,14 @@ func registerCollectors(c config.Config, o *collector.Options) (off []string) {
 	}
 	return off
 }
+
+// whyLogIsOff names the setting that turns the txnlog collector off as a side effect, or returns "".
+func whyLogIsOff(c config.Config) string {
+	switch {
+	case c.Collectors.TransactionLogSet || c.TransactionLog() != config.LogOff:
+		return ""
+	case c.Scope.Kind != config.ScopeAll:
+		return "a scope leaves that log to a standalone exporter"
+	}
+	return "groups.include does not tell which producers are yours; set collectors.txnlog to true to cover all"
+}

@@ -69,6 +69,7 @@ func New(c config.Config, logger zerolog.Logger, onView func(*lag.View)) (*Monit
 	m.unapplied.configure(c)
 	m.subscribe()
 	m.warnAbout(c, nil)
+	m.noteUnreadLog(c, "")
 	return m, nil
 }
 
@@ -78,6 +79,13 @@ func (m *Monitor) warnAbout(c config.Config, known []string) {
 		if !slices.Contains(known, warning) {
 			m.warn(warning)
 		}
+	}
+}
+
+// noteUnreadLog logs why a configuration leaves the transaction log off, unless that is already known.
+func (m *Monitor) noteUnreadLog(c config.Config, known string) {
+	if reason := whyLogIsOff(c); reason != "" && reason != known {
+		m.logger.Info().Msg("the transaction log is not read, so an application that aborts everything does not page here: " + reason)
 	}
 }
 
@@ -149,6 +157,7 @@ func (m *Monitor) Stop() {
 // error nothing has changed. After success, call Status and Exposition again.
 func (m *Monitor) Reconfigure(ctx context.Context, c config.Config) error {
 	m.warnAbout(c, Warnings(m.config))
+	m.noteUnreadLog(c, whyLogIsOff(m.config))
 	if m.config.SweepsLike(c) {
 		m.config = c
 		m.pipeline.reconfigure(expositionOptions(c))

@@ -1,16 +1,20 @@
 package monitor_test
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
@@ -36,12 +40,15 @@ func newDefaultLog(t *testing.T, withheld []string, flags ...string) (harness.Se
 
 func TestWhoPagesForAProducerThatAbortsEverything(t *testing.T) {
 	for flags, want := range map[string][]string{
-		"":                           {abortsPage, abortsTicket},
-		harness.WithoutLog:           nil,
-		"--topics.include=refunds.*": nil,
-		"--topics.exclude=shop\\..*": nil,
-		"--groups.include=refunds.*": nil,
-		"--groups.exclude=invoicing": nil,
+		"":                                              {abortsPage, abortsTicket},
+		harness.WithoutLog:                              nil,
+		"--topics.include=shop\\..*":                    {abortsPage, abortsTicket},
+		"--topics.include=shop\\.orders":                {abortsPage, abortsTicket},
+		"--topics.exclude=test-.*":                      {abortsPage, abortsTicket},
+		"--topics.include=refunds.*":                    nil,
+		"--topics.exclude=shop\\..*":                    nil,
+		"--groups.include=refunds.*":                    nil,
+		"--groups.exclude=invoicing":                    {abortsPage, abortsTicket},
 		"--scope.kind=auto --scope.client-id=refunds":   nil,
 		"--topics.include=refunds.* --collector.txnlog": {abortsPage, abortsTicket},
 	} {
@@ -196,11 +203,103 @@ func TestTheDefaultLogAddsNoErrorOnHostedServices(t *testing.T) {
 	}
 }
 
-func TestSetupAdvisesTheLogToAnExporterWithAFilter(t *testing.T) {
+func TestAnExporterOfSomeGroupsSaysOnceThatTheLogIsOff(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		s, _ := newDefaultLog(t, nil, `--topics.include=shop\..*`)
-		s.DiagnoseExporter("--setup").MustSay(t, 1, `An application aborts everything +off: a filter on topics or groups`, `Set\s+collectors.txnlog\s+to\s+true`)
+		s, exporter := newDefaultLog(t, nil, "--groups.include=billing")
+		time.Sleep(5 * time.Minute)
+		s.DiagnoseExporter("--setup").MustSay(t, 1, `An application aborts everything +off: groups.include`, `Set\s+collectors.txnlog\s+to\s+true`)
+		if n := exporter.Logged("the transaction log is not read"); n != 1 {
+			t.Errorf("the log says so %d times, want once", n)
+		}
 	})
+}
+
+// Both applications abort everything and write to __consumer_offsets, which the filter selects too.
+func TestATopicFilterLimitsTheLogToItsWriters(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		const filter = reloadedOnSignal + "topics: {include: '%s|__consumer_offsets'}"
+		r := harness.NewReloading(t, harness.NewCluster(t), fmt.Sprintf(filter, "invoices"))
+		r.Create("invoices", harness.Everywhere(1))
+		r.Create("refunds", harness.Everywhere(2))
+		r.Commit("billing", "invoices", 0, 0)
+		ours, theirs := r.Writer("invoicing-0"), r.Writer("refunding-0")
+		abortFor := func(d time.Duration) {
+			for range d / (20 * time.Second) {
+				for id, topic := range map[*kgo.Client]string{ours: "invoices", theirs: "refunds"} {
+					r.Begin(id, topic, 0, 1)
+					addOffsets(r.Site, id)
+					r.End(id, kgo.TryAbort)
+				}
+				time.Sleep(20 * time.Second)
+			}
+		}
+		mustPageFor := func(application string) {
+			t.Helper()
+			var paged []string
+			for _, a := range r.Alerts("") {
+				if a.Name == abortsPage && a.Due() {
+					paged = append(paged, a.Application)
+				}
+			}
+			if !slices.Equal(paged, []string{application}) {
+				t.Errorf("it pages for %q, want only %s", paged, application)
+			}
+		}
+		abortFor(12 * time.Minute)
+		mustPageFor("invoicing")
+		for series := range r.Scrape() {
+			if strings.HasPrefix(series, "kafka_transactions_completed_total") && strings.Contains(series, "refunding") {
+				t.Errorf("it exports %s", series)
+			}
+		}
+		r.DiagnoseExporter("--application=refunding").MustSay(t, 2, `only\s+for\s+the\s+applications`)
+
+		r.Reload(fmt.Sprintf(filter, "refunds"), harness.Reloaded)
+		abortFor(12 * time.Minute)
+		mustPageFor("refunding")
+	})
+}
+
+// addOffsets adds a partition of __consumer_offsets to a producer's open transaction.
+func addOffsets(s *harness.Site, producer *kgo.Client) {
+	id, epoch, err := producer.ProducerID(s.T.Context())
+	s.Must(err)
+	req := &kmsg.AddOffsetsToTxnRequest{TransactionalID: producer.OptValue(kgo.TransactionalID).(string), ProducerID: id, ProducerEpoch: epoch, Group: "billing"}
+	resp, err := req.RequestWith(s.T.Context(), producer)
+	s.Must(err)
+	s.Must(kerr.ErrorForCode(resp.ErrorCode))
+}
+
+func TestAnUnreadLogResolvesNoAlert(t *testing.T) {
+	for name, hide := range map[string]func(harness.Secured) (show func()){
+		"failing": func(s harness.Secured) func() {
+			return s.Cluster.Install(simbroker.FailRequests{APIs: []kmsg.Key{kmsg.Fetch}, Err: kafka.ErrNotLeaderOrFollower})
+		},
+		"denied": func(s harness.Secured) func() {
+			s.Revoke(harness.ReadLog)
+			return func() { s.Grant(harness.ReadLog) }
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				s, _ := newDefaultLog(t, nil, "--collector.txnlog")
+				producer := s.Producer("invoicing-0", time.Minute)
+				s.Transact(producer, kgo.TryAbort, 11*time.Minute)
+				show := hide(s)
+				s.Transact(producer, kgo.TryAbort, 30*time.Minute)
+				mustBeDue(s, "while the log is unread", abortsPage, abortsTicket)
+				show()
+				for range 6 {
+					s.Transact(producer, kgo.TryAbort, 10*time.Second)
+					if !slices.ContainsFunc(s.Alerts(""), func(a diagnose.Alert) bool { return a.Name == abortsPage && a.Due() }) {
+						t.Fatal("the page ends when the log is read again")
+					}
+				}
+				s.Transact(producer, kgo.TryCommit, time.Minute)
+				mustBeDue(s, "after a commit")
+			})
+		})
+	}
 }
 
 // A command sees a few seconds of the log, so it must not claim to have checked the producers.

@@ -40,7 +40,7 @@ func (l *sweepLog) observe(view *lag.View) {
 	switch {
 	case view.Failure != "":
 		l.logger.Error().Str("reason", view.FailureLine()).Msg(view.FailureTitle())
-	case !view.Complete(), denial.Any(view): // a hidden transaction log leaves a view complete
+	case !view.Complete(), denial.Any(view), view.LogBehind(): // the transaction log leaves a view complete
 		missed := make([]string, 0, maxLoggedErrors)
 		for _, m := range view.Missed[:min(len(view.Missed), maxLoggedErrors)] {
 			missed = append(missed, m.String())

@@ -227,6 +227,9 @@ var readLog = &need{"Read on `" + outage.TransactionTopic + "`", func(f *Facts) 
 		if m.API == lag.APITransactionLog || m.API == lag.APITransactionLogEnds {
 			answer.Failure = "the last sweep could not read " + outage.TransactionTopic
 		}
+		if m.LogBehind() {
+			return lack(Unknown, "the txnlog collector is behind", "Check again in a few minutes. The last sweep said: "+m.Detail+".")
+		}
 	}
 	return answer.gap(read, outage.TransactionTopic)
 }}
@@ -242,7 +245,7 @@ var logCollector = &need{"`collectors.txnlog` in a standalone exporter", func(f 
 	case f.LogTopic.Absent && f.Listed.Allowed > 0:
 		return f.hasLog(permission{}) // the setting would not help
 	case !f.Config.Collectors.TransactionLogSet:
-		return lack(Off, "a filter on topics or groups turns collectors.txnlog off",
+		return lack(Off, "groups.include turns collectors.txnlog off",
 			"Set collectors.txnlog to true, unless another exporter reads the log. It alerts on every application in the cluster, whatever the filter.")
 	}
 	return turnedOff("collectors.txnlog")

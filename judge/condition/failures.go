@@ -31,6 +31,7 @@ type failing struct {
 	recent []failure // within failureWindow, oldest first
 	id     string    // the transactional ID of the last failure, if that is known
 	last   time.Time // of any failure
+	read   time.Time // until when its failures are known
 	since  time.Time // of the condition; zero if it does not hold
 	found  time.Time // when the condition was first reported
 	held   time.Time // when the condition last held
@@ -52,18 +53,24 @@ func (m failures) record(application string, at time.Time) {
 	}
 	if !f.last.Equal(at) {
 		f.recent, f.last = append(f.recent, failure{at: at}), at
+		f.read = at
 	}
 	f.recent[len(f.recent)-1].count++
 }
 
 // report adds a condition for each application whose failures outlast a burst and pass a
-// test.
+// test. While its part of the transaction log is unread, its condition neither grows older nor ends.
 func (m failures) report(s *evaluation, test func(application string, count int) bool) {
-	maps.DeleteFunc(m, func(_ string, f *failing) bool { return s.Ended.Sub(f.last) > EventLasts })
+	for _, f := range m {
+		if !s.awaitsLog(f.failed, f.last) {
+			f.read = s.Ended
+		}
+	}
+	maps.DeleteFunc(m, func(_ string, f *failing) bool { return f.read.Sub(f.last) > EventLasts })
 	for _, name := range slices.Sorted(maps.Keys(m)) {
 		f, count := m[name], 0
-		f.recent = slices.DeleteFunc(f.recent, func(e failure) bool { return s.Ended.Sub(e.at) > failureWindow })
-		f.failed.forgetBefore(s.Ended.Add(-failureWindow))
+		f.recent = slices.DeleteFunc(f.recent, func(e failure) bool { return f.read.Sub(e.at) > failureWindow })
+		f.failed.forgetBefore(f.read.Add(-failureWindow))
 		for _, e := range f.recent {
 			count += e.count
 		}
@@ -75,12 +82,12 @@ func (m failures) report(s *evaluation, test func(application string, count int)
 			}
 			continue
 		}
-		f.held = s.Ended
+		f.held = f.read
 		if f.since.IsZero() {
 			f.since = f.recent[0].at
-			f.found = s.Ended
+			f.found = f.read
 		}
-		c := Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(f.since), Cause: Cause{TransactionalID: f.id}, Failed: maps.Clone(f.failed)}
+		c := Condition{Subject: Subject{Application: name}, For: f.read.Sub(f.since), Cause: Cause{TransactionalID: f.id}, Failed: maps.Clone(f.failed)}
 		c.delay(delay.Threshold, f.found.Sub(f.since)+s.threshold(s.kind))
 		s.add(c)
 	}

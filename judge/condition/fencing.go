@@ -36,6 +36,6 @@ func (m failures) findTakeovers(s *evaluation) {
 		}
 	}
 	m.report(s, func(application string, count int) bool {
-		return count > usualTakeovers && s.Ended.Sub(m[application].last) <= failureWindow/2
+		return count > usualTakeovers && m[application].read.Sub(m[application].last) <= failureWindow/2
 	})
 }

@@ -40,3 +40,22 @@ func (g *LogGap) observe(view *lag.View) {
 func (s *evaluation) followsLogGap() bool {
 	return s.set.LogGap.State == GapClosed && s.set.LogGap.Ended.Equal(s.Ended)
 }
+
+// unreadLogHolds is how long an unread transaction log keeps an application's failures from expiring. An ACL
+// that is removed for good must not keep its alerts for good.
+const unreadLogHolds = 24 * time.Hour
+
+// awaitsLog reports whether the transaction log may have further failures of some IDs that no sweep has read.
+// The lack of new failures then shows nothing. last is the time of the last known one. The records of a LogGap
+// are never read, so the time after it must show that the failures have ended.
+func (s *evaluation) awaitsLog(failed FailedIDs, last time.Time) bool {
+	if gapEnded := s.set.LogGap.Ended; last.Before(gapEnded) && s.Ended.Sub(gapEnded) < EventLasts {
+		return true
+	}
+	for id := range failed {
+		if s.LogCoverage.Lacks(id) {
+			return s.Ended.Sub(last) <= unreadLogHolds
+		}
+	}
+	return false
+}

@@ -16,33 +16,31 @@ type logRecord struct {
 	appended   time.Time
 }
 
-// parseRecord decodes a record. The ID is empty for a record of another type.
-func parseRecord(r logRecord) (record lag.TransactionRecord, err error) {
+// parseRecord decodes a record, and the topics of its transaction. The ID is empty for a record of another type.
+func parseRecord(r logRecord) (record lag.TransactionRecord, topics []string, err error) {
 	var key kmsg.TxnMetadataKey
 	if key.ReadFrom(r.key) != nil || key.Version != 0 {
-		return record, nil
+		return record, nil, nil
 	}
 	record = lag.TransactionRecord{ID: key.TransactionalID, Appended: r.appended}
 	if r.value == nil {
-		return record, nil
+		return record, nil, nil
 	}
 	var value kmsg.TxnMetadataValue
 	if value.ReadFrom(r.value) != nil || value.Version > 1 { // kmsg accepts future versions
-		return record, errors.New("unknown record format")
+		return record, nil, errors.New("unknown record format")
 	}
 	record.State, record.Timeout = logStates[value.State], time.Duration(value.TimeoutMillis)*time.Millisecond
 	record.Start, record.LastUpdate = kafka.Time(value.StartTimestamp), kafka.Time(value.LastUpdateTimestamp)
-	for _, topic := range value.Topics {
+	topics = make([]string, len(value.Topics))
+	for i, topic := range value.Topics {
+		topics[i] = topic.Topic
 		record.Partitions += len(topic.Partitions)
 	}
 	if record.State == lag.PrepareAbort {
-		names := make([]string, len(value.Topics))
-		for i, topic := range value.Topics {
-			names[i] = topic.Topic
-		}
-		record.AbortedOn = names
+		record.AbortedOn = topics
 	}
-	return record, nil
+	return record, topics, nil
 }
 
 var logStates = map[kmsg.TransactionState]lag.TransactionState{

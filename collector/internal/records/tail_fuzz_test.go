@@ -15,7 +15,7 @@ func FuzzTransactionRecord(f *testing.F) {
 		f.Add(key, value.AppendTo(nil))
 	}
 	f.Fuzz(func(t *testing.T, key, value []byte) {
-		record, err := parseRecord(logRecord{key: key, value: value})
+		record, _, err := parseRecord(logRecord{key: key, value: value})
 		if !bytes.Contains(key, []byte(record.ID)) || 4*record.Partitions > len(value) || err != nil && record.State != "" {
 			t.Errorf("%+v, %v", record, err)
 		}
