@@ -81,7 +81,7 @@ var overrideStories = []story{
 	},
 }
 
-// kubectl apply stores a resource in an annotation of at most 256 KiB.
+// kubectl apply stores a resource in an annotation of at most 256 KiB. A quarter of that is left for JSON's escapes.
 func TestAnObjectiveAddsOneLine(t *testing.T) {
 	rules := func(objectives int) string {
 		var list []string
@@ -91,7 +91,7 @@ func TestAnObjectiveAddsOneLine(t *testing.T) {
 		return string(PrometheusRules(All("", (&story{settings: []string{"ALERTS_GROUP_LAG=" + strings.Join(list, ",")}}).config(t).Alerts)))
 	}
 	one, many := rules(1), rules(201)
-	if added := strings.Count(many, "\n") - strings.Count(one, "\n"); added != 200 || len(many) > 128<<10 {
+	if added := strings.Count(many, "\n") - strings.Count(one, "\n"); added != 200 || len(many) > 192<<10 {
 		t.Errorf("200 objectives add %d lines, and the file has %d bytes", added, len(many))
 	}
 }

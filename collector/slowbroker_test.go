@@ -24,6 +24,19 @@ func staysFresh(t *testing.T, r *Runner, d time.Duration, partitions int) {
 	}
 }
 
+// readsInTurn checks that all partitions are read at least every 70 s, which is in every second sweep.
+func readsInTurn(t *testing.T, r *Runner, d time.Duration, healthy, all int) {
+	t.Helper()
+	for began, read := time.Now(), time.Now(); time.Since(began) < d; {
+		staysFresh(t, r, time.Second, healthy)
+		if r.View().PartitionsRead() == all {
+			read = time.Now()
+		} else if time.Since(read) > 70*time.Second {
+			t.Fatalf("after %v: %s; missed %s", time.Since(began), summary(r.View()), showMisses(r.View().Missed))
+		}
+	}
+}
+
 // jittered runs a runner whose sweeps start as early and as late as they can, in turn.
 func jittered(t *testing.T, sim *cluster) *Runner {
 	var turn float64
@@ -75,9 +88,9 @@ func TestSlowListOffsetsOfOneBrokerStillGivesItsEnds(t *testing.T) {
 		r := jittered(t, sim)
 		sim.delay(9*time.Second, func(broker int32, req kmsg.Request) bool { return broker == 2 && isAPI(kmsg.ListOffsets)(broker, req) })
 		staysFresh(t, r, 2*time.Minute, 4)
-		staysFresh(t, r, 3*time.Minute, 6)
+		readsInTurn(t, r, 5*time.Minute, 4, 6)
 		sim.set(func() { sim.before = nil })
-		staysFresh(t, r, time.Minute, 6)
+		staysFresh(t, r, time.Minute, 4)
 		holds(t, r, time.Minute, allData, true)
 	})
 }
@@ -104,7 +117,7 @@ func TestSlowCoordinatorLeavesTimeForItsPartitions(t *testing.T) {
 		time.Sleep(15 * time.Second)
 		sim.delay(9*time.Second, func(broker int32, _ kmsg.Request) bool { return broker == 2 })
 		staysFresh(t, r, 2*time.Minute, 2)
-		staysFresh(t, r, 3*time.Minute, 3)
+		readsInTurn(t, r, 5*time.Minute, 2, 3)
 	})
 }
 

@@ -84,7 +84,7 @@ func (s *Sweeper) Sweep(ctx context.Context) lag.Sample {
 	if err := s.read(ctx, round, watch, &sample); err != nil {
 		sample.Failure = err.Error()
 	}
-	sample.Ended, sample.Missed = round.Now(), round.Errors.List()
+	sample.Ended, sample.Missed, sample.SlowBrokers = round.Now(), round.Errors.List(), round.SlowBrokers()
 	for _, c := range sweepCollectors {
 		if s.options.enabled(c) {
 			s.options.Observer.Collector(c, sample.Failure == "" && !round.Errors.Failed(broker.Collector(c)), watch.took[c])

@@ -22,8 +22,8 @@ type blockerTracker struct {
 	// when the tracker first saw that start, which bounds it if that clock is ahead.
 	startedAt, startSeenAt time.Time
 
-	// suspected is the verdict that sweep suspectedIn supported, if any. For Ownerless,
-	// suspectedTerms are the coordinators' leader epochs in that sweep.
+	// suspected is the verdict that the last lookup up to sweep suspectedIn supported, if any. For Ownerless,
+	// suspectedTerms are the coordinators' leader epochs in that lookup.
 	suspected      Verdict
 	suspectedIn    uint64
 	suspectedTerms []Term
@@ -127,7 +127,8 @@ func (b *blockerTracker) startedBy() (time.Time, AgeSource) {
 	return b.startedAt, AgeByCoordinator
 }
 
-// updateProof tracks the two consecutive sweeps that prove Hanging or Ownerless.
+// updateProof tracks the two consecutive lookups that prove Hanging or Ownerless. A lookup for which a sweep
+// had no time does not count, because only some sweeps have time for a slow coordinator.
 //
 // Ownerless requires the same leader epochs for all coordinators in both lookups. Each
 // coordinator had loaded its partition by the end of the first lookup, so the second
@@ -143,6 +144,10 @@ func (b *blockerTracker) startedBy() (time.Time, AgeSource) {
 func (b *blockerTracker) updateProof(f finding, e evidence) {
 	if b.proven == Ownerless && e.contradictsOwnerless(f) {
 		b.proven = ""
+	}
+	if f.suspect == "" && f.verdict == Unknown && f.reason == ReasonBudget && b.suspectedIn+1 == e.sweep {
+		b.suspectedIn = e.sweep
+		return
 	}
 	if f.suspect == "" {
 		b.suspected = ""
@@ -166,7 +171,7 @@ func (b *blockerTracker) completes(f finding, e evidence) bool {
 	case f.suspect == "" || f.suspect == b.proven:
 		return false // there is nothing new to prove
 	case b.suspected != f.suspect || b.suspectedIn+1 != e.sweep:
-		return false // the previous sweep did not find the same
+		return false // the previous lookup did not find the same
 	case f.suspect == Ownerless:
 		return b.proven == "" && slices.Equal(b.suspectedTerms, e.transactions.Terms)
 	}

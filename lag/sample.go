@@ -51,6 +51,9 @@ type Sample struct {
 	// LogCoverage says whose records are among TransactionRecords.
 	LogCoverage LogCoverage
 
+	// SlowBrokers are the brokers for which the sweep had too little time, in the order of their IDs.
+	SlowBrokers []SlowBroker
+
 	// Census is the latest listing of transactional IDs, or nil if no listing exists or the listing has
 	// expired.
 	Census *Census
@@ -139,9 +142,11 @@ type Partition struct {
 	Number      int32
 	Leader      BrokerID // NoBroker: no leader
 	LeaderEpoch LeaderEpoch
-	Replicas    int
-	InSync      int
-	Preferred   BrokerID // the first of the replicas; NoBroker: there are none
+	// StartRecalled means that LogStart is from an earlier sweep, because the leader is slow.
+	StartRecalled bool
+	Replicas      int
+	InSync        int
+	Preferred     BrokerID // the first of the replicas; NoBroker: there are none
 
 	// The offsets are read in this order (package collector says why): log start offset and
 	// committed offsets, HWM, LSO, LEO. They come from one leader in one leader epoch,

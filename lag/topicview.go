@@ -47,6 +47,8 @@ type PartitionView struct {
 
 	// The four offsets; LastStable is known only with HighWatermark.
 	LogStart, LastStable, HighWatermark, LogEnd OptionalInt[Offset]
+	// StartRecalled means that LogStart is from an earlier sweep. The true one may be higher.
+	StartRecalled bool
 
 	// Below, BelowFor, ObservedFor and StalledFor are valid only if LastStable is known.
 	// The interval after a failed read, and one of more than three sweep intervals, is not observed.
@@ -107,7 +109,16 @@ func (p *PartitionView) setOffsets(read *Partition) bool {
 		lso = hwm
 	}
 	p.LogStart, p.LastStable, p.HighWatermark, p.LogEnd = start, lso, hwm, end
+	p.StartRecalled = read.StartRecalled
 	return true
+}
+
+// CurrentLogStart returns the log start offset, if this sweep has read it.
+func (p *PartitionView) CurrentLogStart() OptionalInt[Offset] {
+	if p.StartRecalled {
+		return OptionalInt[Offset]{}
+	}
+	return p.LogStart
 }
 
 // readableRangeKnown reports whether the log start offset and the LSO were read. p may be nil.

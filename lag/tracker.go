@@ -147,7 +147,7 @@ func (t *Tracker) Observe(s Sample) *View {
 		Started: s.Started, Ended: s.Ended, Period: t.settings.Period,
 		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,
 		Unmatched: s.Unmatched, Scope: s.Scope, Coverage: s.Coverage, SeesAllTopics: s.SeesAllTopics, Elections: s.Elections,
-		Storage: s.Storage, Retention: s.Retention, Hidden: s.Hidden,
+		Storage: s.Storage, Retention: s.Retention, Hidden: s.Hidden, SlowBrokers: s.SlowBrokers,
 	}
 	s.Topics, t.undescribed = s.withHiddenTopics(), s.undescribed()
 	if view.Rejected() {

@@ -74,6 +74,9 @@ type View struct {
 	// Missed lists the collection errors. A complete sweep has only those that Complete ignores.
 	Missed []Miss
 
+	// SlowBrokers are those of the sample.
+	SlowBrokers []SlowBroker
+
 	// Failure is set if the sweep read nothing.
 	Failure string
 

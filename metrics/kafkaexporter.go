@@ -93,7 +93,7 @@ var kafkaExporterSources = []source{
 	compatible(ofEveryPartition(Metric{
 		Name: "kafka_topic_partition_oldest_offset", Type: Gauge, Unit: "offsets", Collector: "offsets",
 		Meaning: "First offset that is still in the log." + onlyCompatible,
-	}, func(p *lag.PartitionView, add emit) { known(p.LogStart, add) })),
+	}, func(p *lag.PartitionView, add emit) { known(p.CurrentLogStart(), add) })),
 
 	compatible(ofEveryPartition(Metric{
 		Name: "kafka_topic_partition_leader", Type: Gauge, Unit: "broker ID", Collector: "replicas",

@@ -30,7 +30,7 @@ var partitionSources = []source{
 	ofPartition(Metric{
 		Name: "kafka_partition_log_start_offset", Type: Gauge, Unit: "offsets", Collector: "offsets",
 		Meaning: "First offset that is still in the log.",
-	}, func(p *lag.PartitionView, add emit) { known(p.LogStart, add) }),
+	}, func(p *lag.PartitionView, add emit) { known(p.CurrentLogStart(), add) }),
 
 	ofPartition(Metric{
 		Name: "kafka_partition_last_stable_offset", Type: Gauge, Unit: "offsets", Collector: "offsets",

@@ -163,7 +163,7 @@ func (s *busySite) serve() {
 }
 
 // watch scrapes every two seconds, and requires recent data of the healthy brokers, readiness, and neither
-// an alert nor a sign of a Kafka fault. It returns the last scrape.
+// an alert on an application nor a sign of a Kafka fault. It returns the last scrape.
 func (s *busySite) watch(d time.Duration, also func(harness.Samples) string) (p harness.Samples) {
 	s.T.Helper()
 	s.tick()
@@ -191,7 +191,7 @@ func (s *busySite) watch(d time.Duration, also func(harness.Samples) string) (p 
 		}
 		for name := range p {
 			fault := strings.HasPrefix(name, "kafka_fault_") && !strings.HasPrefix(name, "kafka_fault_unseen_info") // that one follows failed first sweeps
-			if fault || strings.HasPrefix(name, "kafka_alert_seconds") && strings.Contains(name, `due="true"`) {
+			if fault || strings.HasPrefix(name, "kafka_alert_seconds") && strings.Contains(name, `due="true"`) && !strings.Contains(name, slowPage) {
 				fail("exports %s", name)
 			}
 		}
@@ -204,13 +204,17 @@ func (s *busySite) watch(d time.Duration, also func(harness.Samples) string) (p 
 
 func anything(harness.Samples) string { return "" }
 
-// readInTime requires the slow broker's data that fits into a sweep.
+// readInTime requires the slow broker's data that fits into a sweep, at least in every second sweep.
 func (s *busySite) readInTime(delay time.Duration) func(harness.Samples) string {
+	fits := map[string]bool{slowLSO: s.role.leads && delay <= 9*time.Second, slowOffset: s.role.coordinates && delay <= 2*time.Second}
+	read := map[string]time.Time{slowLSO: time.Now(), slowOffset: time.Now()}
 	return func(p harness.Samples) string {
-		_, partition := p[slowLSO]
-		_, group := p[slowOffset]
-		if partition != (s.role.leads && delay <= 9*time.Second) || group != (s.role.coordinates && delay <= 2*time.Second) {
-			return fmt.Sprintf("the slow broker's partition is read: %v, and its group: %v", partition, group)
+		for name, wanted := range fits {
+			if _, sampled := p[name]; sampled {
+				read[name] = time.Now()
+			} else if wanted && time.Since(read[name]) > 70*time.Second {
+				return "no sample of " + name
+			}
 		}
 		return ""
 	}

@@ -306,6 +306,20 @@ groups:
   - name: lso-exporter-other-pages
     interval: 1m
     rules:
+      - alert: KafkaCoordinatorOrLeaderSlow
+        expr: topk by(cluster,broker) (1, max by(cluster,broker,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaCoordinatorOrLeaderSlow"}))
+        keep_firing_for: 5m
+        labels:
+          detail: ""
+          next_step: ""
+          severity: critical
+          summary: ""
+        annotations:
+          description: Some of its partitions, groups or transactions cannot page.
+          detail: '{{$labels.detail}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/broker-too-slow.md
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionOwnerless
         expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionOwnerless"}))
         keep_firing_for: 5m

@@ -131,6 +131,8 @@ func (w *Watch) checkTruncation(key topicPartition, kept lag.Offset) {
 	}
 }
 
-func wasRead(p *lag.PartitionView) bool { return p.LogStart.IsKnown() && p.LastStable.IsKnown() }
+func wasRead(p *lag.PartitionView) bool {
+	return p.CurrentLogStart().IsKnown() && p.LastStable.IsKnown()
+}
 
 func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }

@@ -13,7 +13,7 @@ import (
 // Kinds lists every kind in the order of evaluation. A kind may build on earlier kinds.
 func Kinds() []*Kind {
 	return []*Kind{
-		Unavailable,
+		Unavailable, TooSlow,
 		Stalled, NearTimeout, Hanging, Ownerless, Overdue, Completing, Blocked,
 		Undelivered, Deleted, Exposed, Unchecked, Unproven, OutageUnchecked,
 		NotCommitting, TimedOut, Aborting, Fencing, CoordinatorCompleting,

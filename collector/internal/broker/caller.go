@@ -18,6 +18,7 @@ type Caller struct {
 	collectors []Collector
 	api        lag.API
 	budgeted   bool
+	incidental bool
 	halved     bool
 	halfFrom   time.Duration // on the round's clock, when its half of the remaining time began
 	routing    kafka.Routing
@@ -39,6 +40,14 @@ func (c Caller) Budgeted(budgeted bool) Caller {
 	c.budgeted = budgeted
 	return c
 }
+
+// Incidental ranks the caller's requests to a slow broker below those of the same APIs on which a page depends.
+func (c Caller) Incidental() Caller {
+	c.incidental = true
+	return c
+}
+
+func (c Caller) needOf(api lag.API) need { return need{api, c.incidental} }
 
 // Half limits the caller to half of the time that the round has left, so that later
 // phases still run.

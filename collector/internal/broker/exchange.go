@@ -57,7 +57,6 @@ func (c Caller) newExchange(id int32, req kmsg.Request) *exchange {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	x.timeout, x.allowance = p.requestTimeout(id, x.api), p.setupAllowance(id)
-	x.reserve = c.reserve(id)
 	x.throttle = min(max(p.health(id).throttledUntil.Sub(x.window.Sent), 0), maxRequestTimeout)
 	return x
 }
@@ -142,7 +141,10 @@ func (x *exchange) timeLeft() (own, round time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if _, slow := x.slow(); slow {
-		x.excused, round = true, x.caller.patienceLeft()-x.reserve
+		if !x.excused { // only once, because the request's own response must not shorten the wait
+			x.excused, x.reserve = true, x.caller.reserve(x.caller.needOf(x.api))
+		}
+		round = x.caller.patienceLeft() - x.reserve
 		if p.options.RequestTimeout.Adaptive {
 			own = round
 		}

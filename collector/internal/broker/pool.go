@@ -23,6 +23,8 @@ type Pool struct {
 	setup    time.Duration // duration of the last connection setup, unless that broker was slow
 	duration peak          // of rounds
 	leaders  []int32       // see Round.SetLeaders
+	gaveUp   bool          // the last round has dropped a request to a slow broker
+	waiting  []need        // all that rounds have had, from the longest wait to the shortest
 
 	seedChecks int     // see Round.CheckSeeds
 	logins     Backoff // in seedChecks
@@ -43,7 +45,8 @@ type health struct {
 	throttledUntil time.Time
 	throttledRound int // the last round with a throttled response; 0 for none
 
-	apis map[lag.API]*apiHealth
+	apis   map[lag.API]*apiHealth
+	wanted map[need]want
 }
 
 // apiHealth is the state of one API on one broker.
@@ -96,7 +99,7 @@ func (p *Pool) Suspended(id int32) bool {
 // health returns a broker's state. The caller holds mu.
 func (p *Pool) health(id int32) *health {
 	if p.brokers[id] == nil {
-		p.brokers[id] = &health{apis: make(map[lag.API]*apiHealth)}
+		p.brokers[id] = &health{apis: make(map[lag.API]*apiHealth), wanted: make(map[need]want)}
 	}
 	return p.brokers[id]
 }

@@ -36,7 +36,6 @@ type Round struct {
 	began        time.Time     // when both started
 	excused      time.Duration // how long the round has waited for slow brokers
 	excusedUntil time.Time     // the end of the last such wait
-	released     bool          // see ReleaseReserve
 	gaveUp       bool          // a slow broker needed more patience
 }
 
@@ -49,6 +48,7 @@ type contact struct {
 	newlyDown bool
 	skipped   map[lag.API]lag.MissKind // APIs that are not sent again
 	outOfTime []Collector              // see firstOutOfTime
+	outcomes  map[need]outcome
 }
 
 // Begin starts a round. Its requests are canceled when ctx is done.
@@ -76,6 +76,8 @@ func (r *Round) End() {
 		took = max(took, time.Duration(float64(r.Pool.fullPatience())/patienceBeforeExpiry))
 	}
 	r.Pool.duration.observe(took)
+	r.requeue()
+	r.Pool.gaveUp = r.gaveUp
 }
 
 // Now returns the time on the clock of samples.
@@ -170,7 +172,7 @@ func (r *Round) Reject(id, reached int32) {
 // contact returns a broker's state in this round. The caller holds Pool.mu.
 func (r *Round) contact(id int32) *contact {
 	if r.contacts[id] == nil {
-		r.contacts[id] = &contact{skipped: make(map[lag.API]lag.MissKind)}
+		r.contacts[id] = &contact{skipped: make(map[lag.API]lag.MissKind), outcomes: make(map[need]outcome)}
 	}
 	return r.contacts[id]
 }

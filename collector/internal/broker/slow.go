@@ -19,6 +19,7 @@ import (
 // A round waits for slow brokers only during its patience, and sends them no request whose response
 // would come later. That wait does not count against the round's timeout, so the other brokers keep
 // all their time. A slow broker is not down: it is pinged instead, which also shows its recovery.
+// turns.go decides which of its requests are sent.
 
 const (
 	// A value is shown until the next sweep ends. At the default interval, sweeps that wait for 2.4
@@ -29,8 +30,6 @@ const (
 	// A view expires after three effective intervals. One of them passes before the next sweep starts,
 	// and the rest is for jitter and the other brokers.
 	patienceBeforeExpiry = 1.4
-	// essentialOffsets counts the HWM and the LSO, which come first if a slow leader has time for only a few requests.
-	essentialOffsets = 2
 )
 
 var errSlow = errors.New("the broker is slow")
@@ -47,25 +46,22 @@ func (p *Pool) Slow(id int32) bool {
 	return p.slow(id, p.health(id).delay)
 }
 
-// SetLeaders names the brokers whose offsets are read, in this round and until the next call. If one of
-// them is slow, a round keeps the time for its HWM and LSO until ReleaseReserve.
+// SetLeaders names the brokers whose offsets are read, in this round and until the next call.
 func (r *Round) SetLeaders(leaders []int32) {
 	r.Pool.mu.Lock()
 	defer r.Pool.mu.Unlock()
 	r.Pool.leaders = leaders
-}
-
-// ReleaseReserve lets the following requests use the time that the round has kept for slow leaders.
-func (r *Round) ReleaseReserve() {
-	r.Pool.mu.Lock()
-	defer r.Pool.mu.Unlock()
-	r.released = true
+	for _, id := range leaders {
+		r.expect(id, need{api: lag.APIHighWatermark})
+		r.expect(id, need{api: lag.APILastStable})
+	}
 }
 
 // checkSlow returns an error if a broker would respond after the round's patience has ended.
 func (c Caller) checkSlow(ctx context.Context, id int32, api lag.API) error {
 	p := c.Pool
 	p.mu.Lock()
+	c.record(id, c.needOf(api), asked)
 	late, pinging := c.wouldBeLate(id, api), p.api(id, lag.APIVersions).inFlight > 0
 	p.mu.Unlock()
 	if !late {
@@ -82,7 +78,7 @@ func (c Caller) checkSlow(ctx context.Context, id int32, api lag.API) error {
 	if !c.wouldBeLate(id, api) {
 		return nil
 	}
-	return c.giveUp(c.expectedDelay(id, api))
+	return c.giveUp(id, api, c.expectedDelay(id, api))
 }
 
 // recordHandshake notes a late response on a connection that is still being opened. That takes up to
@@ -105,7 +101,7 @@ func (x *exchange) tooSlow(cutShort bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if expected, slow := x.slow(); slow && (cutShort || p.options.RequestTimeout.Adaptive) {
-		return x.caller.giveUp(expected)
+		return x.caller.giveUp(x.broker, x.api, expected)
 	}
 	if x.broker < 0 && x.handshake > 0 && p.options.RoundTimeout.Adaptive && p.options.RequestTimeout.Adaptive {
 		return slowError(x.handshake) // a seed cannot be compared with other brokers yet
@@ -168,34 +164,25 @@ func (r *Round) patienceLeft() time.Duration {
 	return patience - time.Since(r.began)
 }
 
-// reserve returns the part of the patience that a broker needs for later requests.
-func (r *Round) reserve(id int32) time.Duration {
-	if !r.reserves(id) {
-		return 0
-	}
-	return essentialOffsets * r.expectedDelay(id, lag.APIListOffsets)
-}
-
-func (r *Round) reserves(id int32) bool { return !r.released && slices.Contains(r.Pool.leaders, id) }
-
-// expectedDelay returns how late a broker would respond. A slow ListOffsets counts only for the reserve,
-// so that the request for the HWM shows its recovery.
+// expectedDelay returns how late a broker would respond. A slow ListOffsets counts only for the log start
+// offset, so that the request for the HWM shows its recovery.
 func (r *Round) expectedDelay(id int32, api lag.API) time.Duration {
 	delay := r.Pool.health(id).delay
-	if family(api) == lag.APIListOffsets && r.reserves(id) {
+	if api == lag.APILogStart {
 		return max(delay, r.Pool.api(id, api).last)
 	}
 	return delay
 }
 
-func (r *Round) wouldBeLate(id int32, api lag.API) bool {
-	delay := r.expectedDelay(id, api)
-	return r.Pool.slow(id, delay) && delay > r.patienceLeft()-r.reserve(id)
+func (c Caller) wouldBeLate(id int32, api lag.API) bool {
+	delay := c.expectedDelay(id, api)
+	return c.Pool.slow(id, delay) && delay > c.patienceLeft()-c.reserve(c.needOf(api))
 }
 
 // giveUp returns the error of a request for which the patience is too short.
-func (r *Round) giveUp(latency time.Duration) error {
-	r.gaveUp = true
+func (c Caller) giveUp(id int32, api lag.API, latency time.Duration) error {
+	c.gaveUp = true
+	c.record(id, c.needOf(api), dropped)
 	return slowError(latency)
 }
 

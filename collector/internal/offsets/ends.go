@@ -25,7 +25,6 @@ func (p *Pass) ReadEnds(ctx context.Context, refresh func() *topology.Topology) 
 			noLogEnd[leader] = true
 		}
 	}
-	p.caller.ReleaseReserve()
 	p.read(ctx, p.caller, p.plan, p.ends)
 	p.retryMoved(ctx, refresh)
 	p.rejectImpostors(ctx)

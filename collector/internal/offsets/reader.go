@@ -27,6 +27,7 @@ type Reader struct {
 	options Options
 	planned *topology.Topology // the topology that plan is valid for; nil for none
 	plan    plan
+	last    *topology.Topology // of the last pass; nil for none
 	// noLogEnd holds the brokers that ignore the debugging replica ID. Redpanda does, and any other
 	// such broker is detected at its first open transaction.
 	noLogEnd map[int32]bool
@@ -65,6 +66,8 @@ func (r *Reader) ReadStarts(ctx context.Context, round *broker.Round, topo *topo
 	}
 	round.SetLeaders(broker.IDs(p.plan))
 	p.read(ctx, p.caller.Half(), p.plan, func(int32) []lag.API { return []lag.API{lag.APILogStart} })
+	p.recallStarts(r.last)
+	r.last = topo
 	return p
 }
 

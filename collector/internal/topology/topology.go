@@ -196,7 +196,7 @@ func (t *Topology) Empty() bool { return len(t.Topics)+len(t.skipped) == 0 }
 func (t *Topology) CopyLogStarts(from *Topology) {
 	for i, topic := range from.All() {
 		if j, ok := t.Index(topic.Name, from.Partitions[i].Number); ok && from.Partitions[i].LogStart.OK() {
-			t.Partitions[j].LogStart = from.Partitions[i].LogStart
+			t.Partitions[j].LogStart, t.Partitions[j].StartRecalled = from.Partitions[i].LogStart, from.Partitions[i].StartRecalled
 		}
 	}
 }

@@ -68,7 +68,7 @@ func (n *Counter) Read(ctx context.Context, round *broker.Round, topo *topology.
 	if n.Interval <= 0 {
 		return nil
 	}
-	c := round.Caller(broker.Lookup, broker.Transactions)
+	c := round.Caller(broker.Lookup, broker.Transactions).Incidental()
 	now, affordable := round.Now(), round.Unhurried() || round.Number%hurriedEvery == 0
 	if affordable && (n.last == nil || now.Sub(n.last.Taken) >= n.Interval) {
 		n.last = &lag.Census{Taken: now}

@@ -194,14 +194,15 @@ func (c *coverage) conclude(result *lag.Transactions) {
 }
 
 // readInTerm reports whether the leader already had its epoch when the sweep read the
-// partition's offsets. It is true if the topic filter excludes __transaction_state.
+// partition's offsets. It is true if the topic filter excludes __transaction_state, or if the
+// leader is slow and had no time for them. The epoch check and the second lookup suffice then.
 func (c *coverage) readInTerm(partition int, term lag.Term) bool {
 	i, ok := c.topo.Index(kafka.TransactionStateTopic, int32(partition))
 	if !ok {
 		return true
 	}
 	_, _, _, read := c.topo.Partitions[i].Pinned()
-	return read && topology.TermOf(&c.topo.Partitions[i]) == term
+	return (read || c.caller.Pool.Slow(int32(term.Leader))) && topology.TermOf(&c.topo.Partitions[i]) == term
 }
 
 // unusedIDs returns an unused ID for each of n partitions. It varies the last two

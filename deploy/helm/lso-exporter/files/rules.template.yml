@@ -312,6 +312,21 @@ groups:
   - name: lso-exporter-other-pages
     interval: 1m
     rules:
+      - alert: KafkaCoordinatorOrLeaderSlow
+        expr: topk by(__cluster__,broker) (1, max by(__cluster__,broker,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaCoordinatorOrLeaderSlow"}))
+        keep_firing_for: __duration/alerts.keep_firing/100/0/0__
+        labels:
+          detail: ""
+          next_step: ""
+          severity: critical
+          summary: ""
+        annotations:
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
+          description: Some of its partitions, groups or transactions cannot page.
+          detail: '{{$labels.detail}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: __runbooks__broker-too-slow.md
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaTransactionOwnerless
         expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionOwnerless"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__

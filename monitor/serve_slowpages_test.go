@@ -1,0 +1,187 @@
+package monitor_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
+	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/test/harness"
+	"github.com/lso-exporter/lso-exporter/test/memnet"
+)
+
+const slowPage = "KafkaCoordinatorOrLeaderSlow"
+
+// A slowIncident happens while broker 3 is slow.
+type slowIncident struct {
+	page      string
+	within    time.Duration
+	unwatched string // in the page on the broker
+	// prepare runs before the broker is slow, and returns the start of the incident.
+	prepare func(s *busySite) (begin func())
+}
+
+// idOn returns a transactional ID of an application that a broker coordinates.
+func (s *busySite) idOn(application string, broker int32) string {
+	for n := 0; ; n++ {
+		if id := fmt.Sprint(application, "-", n); s.Admin.FindTxnCoordinators(s.T.Context(), id)[id].NodeID == broker {
+			return id
+		}
+	}
+}
+
+// patientWriter returns a producer that tolerates a slow broker.
+func (s *busySite) patientWriter(id string) *kgo.Client {
+	return harness.Connect(s.T, s.Cluster, kgo.TransactionalID(id), kgo.TransactionTimeout(15*time.Minute),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RequestTimeoutOverhead(time.Minute))
+}
+
+// stoppedGroup is a declared group that dies.
+func stoppedGroup(coordinator int32, topic string) func(*busySite) func() {
+	return func(s *busySite) func() {
+		group := "billing-"
+		for s.Admin.FindGroupCoordinators(s.T.Context(), group)[group].NodeID != coordinator {
+			group += "x"
+		}
+		for offset := range int64(6) {
+			s.Produce(topic, 0, 100)
+			s.Commit(group, topic, 0, offset)
+			time.Sleep(10 * time.Second)
+		}
+		return func() {}
+	}
+}
+
+func stalledOn(topic string, also func(s *busySite, id string)) func(*busySite) func() {
+	return func(s *busySite) func() {
+		id := s.idOn("billing", 1)
+		writer := s.patientWriter(id)
+		s.Begin(writer, topic, 0, 1)
+		s.End(writer, kgo.TryCommit)
+		return func() {
+			s.Begin(writer, topic, 0, 1)
+			also(s, id)
+		}
+	}
+}
+
+var slowIncidents = map[string]slowIncident{
+	"an aborting application that it coordinates": {abortsPage, 15 * time.Minute, "the aborts of the producers", func(s *busySite) func() {
+		writer, ctx := s.patientWriter(s.idOn("billing", 3)), s.T.Context()
+		return func() {
+			go func() {
+				for writer.BeginTransaction() == nil && writer.ProduceSync(ctx, harness.Record("on-1", 0, "v")).FirstErr() == nil && writer.EndTransaction(ctx, kgo.TryAbort) == nil {
+					time.Sleep(3 * time.Second)
+				}
+			}()
+		}
+	}},
+	"a stopped group that it coordinates": {"KafkaGroupStopped", 8 * time.Minute, "the groups that it coordinates", stoppedGroup(3, "on-1")},
+	"a stopped group on its partition":    {"KafkaGroupStopped", 8 * time.Minute, "the partitions that it leads", stoppedGroup(1, "on-3")},
+	"its own group on its partition":      {"KafkaGroupStopped", 8 * time.Minute, "the groups that it coordinates", stoppedGroup(3, "on-3")},
+	"a stall on its partition":            {"KafkaLSOStalled|KafkaTransactionNearTimeout", 12 * time.Minute, "the partitions that it leads", stalledOn("on-3", func(*busySite, string) {})},
+	"an ownerless transaction elsewhere": {"KafkaTransactionOwnerless", 6 * time.Minute, "hangs of open transactions", stalledOn("on-1", func(s *busySite, id string) {
+		s.Cluster.Install(simbroker.ForgetTransactionalID{ID: id})
+	})},
+}
+
+// pages returns the due alerts that page.
+func (s *busySite) pages() []diagnose.Alert {
+	return slices.DeleteFunc(s.Alerts(""), func(a diagnose.Alert) bool { return !a.Due() || a.Severity != "critical" })
+}
+
+// awaitPage returns the first page of some names.
+func (s *busySite) awaitPage(names string, within time.Duration) diagnose.Alert {
+	s.T.Helper()
+	for began := time.Now(); time.Since(began) < within; time.Sleep(10 * time.Second) {
+		for _, a := range s.pages() {
+			if slices.Contains(strings.Split(names, "|"), a.Name) {
+				return a
+			}
+		}
+	}
+	s.T.Fatalf("no %s within %v: %+v", names, within, s.Alerts(""))
+	return diagnose.Alert{}
+}
+
+// newSlowSite returns a monitored cluster in which broker 3 has every role.
+func newSlowSite(t *testing.T) *busySite {
+	s := newBusySite(t, slowRoles["everything"])
+	s.URL = harness.NewSite(t, s.Cluster, "--groups.commit-intervals=billing-.* 10s").URL
+	time.Sleep(time.Minute)
+	return s
+}
+
+func TestASlowBrokerLosesNoPage(t *testing.T) {
+	for _, delay := range []time.Duration{3 * time.Second, 5 * time.Second, 15 * time.Second} {
+		for name, incident := range slowIncidents {
+			t.Run(fmt.Sprint(name, " ", delay), func(t *testing.T) {
+				if delay == 3*time.Second {
+					matrix.SkipUnlessFull(t)
+				}
+				memnet.Test(t, func(t *testing.T) {
+					s := newSlowSite(t)
+					begin := incident.prepare(s)
+					s.Cluster.Install(simbroker.DelayRequests{Broker: 3, Delay: delay})
+					time.Sleep(time.Minute)
+					begin()
+					if delay == 15*time.Second {
+						page := s.awaitPage(slowPage, 6*time.Minute)
+						if *page.Broker != 3 {
+							t.Errorf("the page names broker %d", *page.Broker)
+						}
+						if !strings.Contains(page.Detail, incident.unwatched) {
+							s.awaitPage(incident.page, incident.within)
+						}
+						return
+					}
+					s.awaitPage(incident.page, incident.within)
+					time.Sleep(3 * time.Minute)
+					s.awaitPage(incident.page, time.Second)
+					if slices.ContainsFunc(s.pages(), func(a diagnose.Alert) bool { return a.Name == slowPage }) {
+						t.Errorf("the pages are %+v", s.pages())
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestWhenASlowBrokerPages(t *testing.T) {
+	const short, long = 4*time.Minute + 50*time.Second, 30 * time.Minute
+	for _, c := range []struct {
+		delay, lasts time.Duration
+		pages        bool
+	}{
+		{3 * time.Second, long, false}, {5 * time.Second, long, false}, {7 * time.Second, long, true}, {15 * time.Second, long, true},
+		{15 * time.Second, short, false}, {25 * time.Second, short, false},
+	} {
+		t.Run(fmt.Sprint(c.delay, " for ", c.lasts), func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				s := newSlowSite(t)
+				time.AfterFunc(c.lasts, s.Cluster.Install(simbroker.DelayRequests{Broker: 3, Delay: c.delay}))
+				var changes []string
+				for began := time.Now(); time.Since(began) < c.lasts+2*time.Minute; time.Sleep(10 * time.Second) {
+					var names []string
+					for _, a := range s.pages() {
+						names = append(names, a.Name)
+					}
+					changes = append(changes, strings.Join(names, " "))
+				}
+				want := []string{""}
+				if c.pages {
+					want = []string{"", slowPage, ""}
+				}
+				if changes = slices.Compact(changes); !slices.Equal(changes, want) {
+					t.Errorf("the pages were %q, want %q", changes, want)
+				}
+			})
+		})
+	}
+}
