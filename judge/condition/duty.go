@@ -113,8 +113,8 @@ func (s *evaluation) limitGroups() {
 		case g.Duty == lag.DutyLapsed:
 			limit(withoutMembers, Always)
 			limit(ticketLimitPrefix, Always)
-		case (g.Duty == lag.DutyLikely || g.Duty == lag.DutyUnproven) && mayBeRareJob(g):
-			// One exporter rarely sees the second pause of a nightly job.
+		case (g.Duty == lag.DutyLikely || g.Duty == lag.DutyUnproven) && g.Appeared:
+			// The next exporter cannot tell that the group is new, and would wait longer for its ticket.
 			limit(ticketLimitPrefix, s.ticketDueAfter(g))
 		case g.Duty == lag.DutyNone && g.Appeared && !g.Ephemeral:
 			limit(ticketLimitPrefix, Always) // its ticket has ended, and the next exporter must not repeat it
@@ -129,9 +129,6 @@ func (s *evaluation) limitGroups() {
 func (s *evaluation) ticketDueAfter(g *lag.GroupView) time.Duration {
 	return max(s.stopDueAfter(g, lag.KnownInt(usualPause(g))), cadence.DoubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter)
 }
-
-// mayBeRareJob reports whether a group has long pauses, or is new and may yet have them.
-func mayBeRareJob(g *lag.GroupView) bool { return g.Appeared || usualPause(g) > cadence.LongRun }
 
 // usualPause returns a group's longest usual wait in its present state.
 func usualPause(g *lag.GroupView) (longest time.Duration) {
