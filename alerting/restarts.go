@@ -30,7 +30,7 @@ func (s scope) exporterRestarting() Alert {
 		Description: "It does not run for long enough to find every problem, so pages can be missed.",
 		NextStep:    "Find out why its process ends. If it is killed for its memory, raise the limit.",
 		Runbook:     "exporter-restarting",
-		Meaning: fmt.Sprintf("An exporter has restarted %d times within %s, and once within %s. New pods count as restarts, except for sidecars.",
+		Meaning: fmt.Sprintf("An exporter has restarted %d times within %s, and once within %s. New pods count as restarts in a job whose name ends in `lso-exporter`, except for sidecars.",
 			loopRestarts, duration(loopWindow), duration(settledAfter)),
 	}
 }
@@ -43,7 +43,7 @@ func restartsIn(count func(window time.Duration) string) string {
 // replacedTargets selects the jobs and shards whose standalone exporters have each been replaced as often as in a
 // crash loop. A rolling deployment replaces each once, however many there are.
 func (s scope) replacedTargets() string {
-	standalone := "job!~" + sidecarJob
+	standalone := ownJobs + ", job!~" + sidecarJob // a job with another name may have sidecars
 	running := s.series(alertsCurrent, standalone)
 	count := func(query string) string { return fmt.Sprintf("count by(%s) (%s)", s.by("job, shard"), query) }
 	gone := s.last(alertsCurrent, loopWindow, standalone) + " unless " + running

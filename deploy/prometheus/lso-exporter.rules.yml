@@ -978,9 +978,9 @@ groups:
             )
             # Or new targets keep replacing it. Sidecars come and go with their application.
             or max by(cluster,job) (
-              count by(cluster,job,shard) (last_over_time(lso_exporter_alerts_current{job!~"(.+)/.+-lso-exporter"}[40m]) unless lso_exporter_alerts_current{job!~"(.+)/.+-lso-exporter"})
-                >= 4 * count by(cluster,job,shard) (lso_exporter_alerts_current{job!~"(.+)/.+-lso-exporter"})
-              unless count by(cluster,job,shard) (lso_exporter_alerts_current{job!~"(.+)/.+-lso-exporter"} and lso_exporter_alerts_current{job!~"(.+)/.+-lso-exporter"} offset 10m)
+              count by(cluster,job,shard) (last_over_time(lso_exporter_alerts_current{job=~".*lso-exporter", job!~"(.+)/.+-lso-exporter"}[40m]) unless lso_exporter_alerts_current{job=~".*lso-exporter", job!~"(.+)/.+-lso-exporter"})
+                >= 4 * count by(cluster,job,shard) (lso_exporter_alerts_current{job=~".*lso-exporter", job!~"(.+)/.+-lso-exporter"})
+              unless count by(cluster,job,shard) (lso_exporter_alerts_current{job=~".*lso-exporter", job!~"(.+)/.+-lso-exporter"} and lso_exporter_alerts_current{job=~".*lso-exporter", job!~"(.+)/.+-lso-exporter"} offset 10m)
             ), "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )
         keep_firing_for: 5m
