@@ -336,10 +336,8 @@ var dailyLife = []story{{
 	},
 	wanted: map[string]wanted{
 		"leftover|nightly-short|billing-v.": noPage, "nightly-long": pages(0, 1),
-		"nightly-dies": {"an alert after the missed run, and no page before", func(s seen) bool {
-			missed := func(n notification) bool { return n.at >= 74*hour }
-			return slices.ContainsFunc(slices.Concat(s.pages, s.tickets), missed) && (len(s.pages) == 0 || missed(s.pages[0]))
-		}},
+		// No exporter sees two pauses, so each gives a ticket. The last one stays.
+		"nightly-dies": allOf(noPage, firesFrom("KafkaGroupMayBeStopped", 74*hour)),
 	},
 }, {
 	name: "one slow transaction", length: 80 * minute, scrape: minute,
