@@ -11,8 +11,10 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
+	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/test/harness"
+	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
 )
 
@@ -29,11 +31,12 @@ type slowIncident struct {
 
 // idOn returns a transactional ID of an application that a broker coordinates.
 func (s *busySite) idOn(application string, broker int32) string {
-	for n := 0; ; n++ {
-		if id := fmt.Sprint(application, "-", n); s.Admin.FindTxnCoordinators(s.T.Context(), id)[id].NodeID == broker {
-			return id
-		}
-	}
+	id, n := "", 0
+	kit.Until(s.T, time.Minute, time.Second, "an ID on the broker", func() bool {
+		id, n = fmt.Sprint(application, "-", n), n+1
+		return s.Admin.FindTxnCoordinators(s.T.Context(), id)[id].NodeID == broker
+	})
+	return id
 }
 
 // patientWriter returns a producer that tolerates a slow broker.
@@ -150,6 +153,30 @@ func TestASlowBrokerLosesNoPage(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// No earlier lookup has made the sweeps keep time for one, and idle groups need a Fetch in each.
+func TestAnOwnerlessTransactionPagesInAnyTurn(t *testing.T) {
+	for turn := range time.Duration(lag.SlowCycle) {
+		t.Run(fmt.Sprint(int(turn)), func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				s := &busySite{Site: harness.NewUnmonitored(t, nil)}
+				s.Create("on-1", harness.Everywhere(1))
+				s.Create("on-3", harness.Everywhere(3))
+				s.Produce("on-3", 0, 10)
+				for _, group := range []string{"a", "b", "c"} { // one per coordinator
+					s.Commit(group, "on-3", 0, 0)
+				}
+				begin := slowIncidents["an ownerless transaction elsewhere"].prepare(s)
+				s.serve()
+				time.Sleep(15 * time.Second)
+				s.Cluster.Install(simbroker.DelayRequests{Broker: 3, Delay: 3 * time.Second})
+				time.Sleep((turn + 1) * 30 * time.Second)
+				begin()
+				s.awaitPage("KafkaTransactionOwnerless", 4*time.Minute)
+			})
+		})
 	}
 }
 

@@ -33,6 +33,8 @@ var (
 	forLog          = []tier{{lag.APITransactionLogEnds}, {lag.APITransactionLog}}
 	// forDeletions is needed only once in a cycle, because package offsets recalls the log start offsets.
 	forDeletions = []tier{{lag.APILogStart}}
+	// forDetails finds new groups, and the age of the records that retention may delete.
+	forDetails = []tier{{lag.APIListGroups, lag.APITimestamps}}
 )
 
 // A turn ranks the requests of a round. Those that it does not list form its last tier.
@@ -46,8 +48,8 @@ type turn struct {
 var (
 	consumersTurn    = &turn{own: slices.Concat(forPartitions, forGroups), next: slices.Concat(forCoordinators, forLog, forDeletions)}
 	coordinatorsTurn = &turn{own: slices.Concat(forCoordinators, forLog), next: slices.Concat(forPartitions, forGroups)}
-	stallsTurn       = &turn{own: slices.Concat(forPartitions, forStalls), next: forDeletions}
-	detailsTurn      = &turn{own: slices.Concat(forPartitions, forDeletions), next: []tier{{lag.APIListGroups, lag.APITimestamps}}}
+	stallsTurn       = &turn{own: slices.Concat(forPartitions, forStalls), next: slices.Concat(forDeletions, forCoordinators)}
+	detailsTurn      = &turn{own: slices.Concat(forPartitions, forDeletions), next: slices.Concat(forDetails, forCoordinators)}
 	calmTurn         = &turn{own: forPartitions}
 )
 
