@@ -136,7 +136,7 @@ func (r *reporter) collectionErrors() {
 // logBehind reports a backlog in the transaction log, which matters unless only groups are selected.
 func (r *reporter) logBehind(m lag.Miss) {
 	r.report.NotRead = append(r.report.NotRead, NotChecked{
-		Kind: string(m.Kind), Subject: "collector txnlog", Count: m.Count, Detail: m.Detail, Harmless: r.Narrowed() && !r.showsProducers(),
+		Kind: string(m.Kind), Subject: "collector txnlog", Count: 1, Detail: m.Detail, Harmless: r.Narrowed() && !r.showsProducers(),
 		Sentence: "the txnlog collector is behind, so recent timeouts, aborts and fencing are unknown (" + m.Detail + ")",
 	})
 }

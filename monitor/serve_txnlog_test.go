@@ -270,6 +270,20 @@ func addOffsets(s *harness.Site, producer *kgo.Client) {
 	s.Must(kerr.ErrorForCode(resp.ErrorCode))
 }
 
+func TestAThrottledLogIsIncomplete(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
+		s, _ := newDefaultLog(t, nil)
+		lift := harness.ThrottleFetches(t)
+		exporter := harness.NewSite(t, s.Cluster)
+		time.Sleep(time.Minute)
+		exporter.Await(harness.Has(harness.Samples{harness.TxnLogSuccess: 0, harness.SweepSuccess: 0}))
+		exporter.DiagnoseExporter().MustSay(t, 2, `^UNKNOWN: the txnlog collector is behind`, `throttles\s+Fetch`)
+		exporter.DiagnoseExporter("--setup").MustSay(t, 1, `An application aborts everything +unknown: the txnlog collector is behind`)
+		lift()
+		exporter.Await(harness.Has(harness.Samples{harness.TxnLogSuccess: 1, harness.SweepSuccess: 1}))
+	})
+}
+
 func TestAnUnreadLogResolvesNoAlert(t *testing.T) {
 	for name, hide := range map[string]func(harness.Secured) (show func()){
 		"failing": func(s harness.Secured) func() {

@@ -103,15 +103,22 @@ func (c *renamingConn) Write(request []byte) (int, error) {
 
 func (c *renamingConn) Read(p []byte) (int, error) {
 	if c.frame.Len() == 0 {
-		size := make([]byte, 4)
-		if _, err := io.ReadFull(c.Conn, size); err != nil {
+		frame, err := readFrame(c.Conn)
+		if err != nil {
 			return 0, err
 		}
-		body := make([]byte, binary.BigEndian.Uint32(size))
-		if _, err := io.ReadFull(c.Conn, body); err != nil {
-			return 0, err
-		}
-		c.frame.WriteString(string(size) + inResponses.Replace(string(body)))
+		c.frame.WriteString(inResponses.Replace(string(frame)))
 	}
 	return c.frame.Read(p)
+}
+
+// readFrame reads one response, with its size.
+func readFrame(conn net.Conn) ([]byte, error) {
+	size := make([]byte, 4)
+	if _, err := io.ReadFull(conn, size); err != nil {
+		return nil, err
+	}
+	body := make([]byte, binary.BigEndian.Uint32(size))
+	_, err := io.ReadFull(conn, body)
+	return append(size, body...), err
 }

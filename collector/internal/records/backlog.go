@@ -23,7 +23,7 @@ const (
 	tailFetchBytes = 1 << 20 // per partition
 	// passBytes limits the responses of all leaders to one pass.
 	passBytes = 3 * MaxFetchBytes
-	// maxTailRecords is 75,000 transactions, which take about 50 MiB until the sweep has been judged. It
+	// maxTailRecords is 75,000 transactions, which take about 100 MiB until the sweep has been judged. It
 	// exceeds what one pass can bring, so every leader gets a share.
 	maxTailRecords = 150_000
 )

@@ -4,7 +4,7 @@ import "time"
 
 // The bytes that a tail requests from a broker that has throttled it. Kafka does not tell the quota, and other
 // clients may share it. So each throttled response halves the allowance, and the allowance then grows slowly.
-// A tail with a backlog thus takes about two thirds of what the others leave.
+// Two sweeps fall into one of Kafka's windows, so a tail with a backlog takes about a quarter of the quota.
 const (
 	// firstAllowance follows the first throttled response. It is 50 kB/s at the default interval.
 	firstAllowance = 512 << 10
