@@ -51,6 +51,9 @@ type EndedTransaction struct {
 	// Timeout is the producer's transaction.timeout.ms, or 0 if it is unknown.
 	Timeout time.Duration
 
+	// Logged is when the transaction log recorded the end, by the coordinator's clock. It is zero if a Fetch found it.
+	Logged time.Time
+
 	// Duration is the time from start to completion. Completion is the time from the
 	// decision to completion. Each is unknown if clock skew between two coordinators
 	// makes it negative.
@@ -114,7 +117,7 @@ func (m logTracker) record(r *TransactionRecord, log *TransactionLog) {
 			return
 		}
 		e := EndedTransaction{
-			ID: r.ID, Application: r.Application, Result: r.result(), Timeout: r.Timeout,
+			ID: r.ID, Application: r.Application, Result: r.result(), Timeout: r.Timeout, Logged: r.Appended,
 			Duration: since(r.Start, r.Appended), Completion: since(r.LastUpdate, r.Appended),
 		}
 		if prepared {

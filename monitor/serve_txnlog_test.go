@@ -284,6 +284,35 @@ func TestAThrottledLogIsIncomplete(t *testing.T) {
 	})
 }
 
+func TestAnUnreadLogAccusesNobody(t *testing.T) {
+	for name, whileUnread := range map[string]func(abort func()){
+		"a last abort, and a pause": func(abort func()) { abort(); time.Sleep(12 * time.Minute) },
+		"a pause, and one abort":    func(abort func()) { time.Sleep(12 * time.Minute); abort() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				s, _ := newDefaultLog(t, nil)
+				job, mixed := s.Producer("job-0", time.Minute), s.Producer("mixed-0", time.Minute)
+				abort := func() { s.Transact(job, kgo.TryAbort, time.Second) }
+				for range 3 {
+					s.Transact(mixed, kgo.TryCommit, time.Second)
+					s.Transact(mixed, kgo.TryAbort, time.Second)
+				}
+				abort()
+				abort()
+				show := s.Cluster.Install(simbroker.FailRequests{APIs: []kmsg.Key{kmsg.Fetch}, Err: kafka.ErrNotLeaderOrFollower})
+				whileUnread(abort)
+				s.DiagnoseExporter("--application=mixed").MustSay(t, 2, `^UNKNOWN`)
+				show()
+				for range 12 {
+					time.Sleep(10 * time.Second)
+					mustBeDue(s, "after the log was read")
+				}
+			})
+		})
+	}
+}
+
 func TestAnUnreadLogResolvesNoAlert(t *testing.T) {
 	for name, hide := range map[string]func(harness.Secured) (show func()){
 		"failing": func(s harness.Secured) func() {

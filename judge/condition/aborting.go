@@ -26,14 +26,14 @@ const withoutCommit = 150 * time.Second
 // aborts tracks the applications that abort, and the recent commits of all.
 type aborts struct {
 	failures  failures
-	committed map[string]time.Time // by identity.Of, within withoutCommit
+	committed map[string]time.Time // by identity.Of
 }
 
 func (m aborts) find(s *evaluation) {
 	if s.followsLogGap() {
 		maps.DeleteFunc(m.failures, func(_ string, f *failing) bool { return !f.wasDue(s.threshold(s.kind)) })
 	}
-	maps.DeleteFunc(m.committed, func(_ string, at time.Time) bool { return s.Ended.Sub(at) > withoutCommit })
+	m.forgetCommits(s.Ended)
 	for _, e := range s.log().Ended {
 		if e.Result == lag.Committed {
 			m.committed[identity.Of(e.Application, e.ID)] = s.Ended
@@ -48,6 +48,16 @@ func (m aborts) find(s *evaluation) {
 		}
 	}
 	m.failures.report(s, func(application string, _ int) bool {
-		return m.committed[identity.Of(application, m.failures[application].id)].IsZero()
+		f := m.failures[application]
+		return f.read.Sub(m.committed[identity.Of(application, f.id)]) > withoutCommit
 	})
+}
+
+// forgetCommits drops the old commits. Those of a producer with failures stay, because its log may be unread since.
+func (m aborts) forgetCommits(now time.Time) {
+	failing := make(map[string]bool, len(m.failures))
+	for application, f := range m.failures {
+		failing[identity.Of(application, f.id)] = true
+	}
+	maps.DeleteFunc(m.committed, func(name string, at time.Time) bool { return now.Sub(at) > withoutCommit && !failing[name] })
 }
