@@ -522,6 +522,14 @@ func TestDisruptions(t *testing.T) {
 			}
 		})
 	}
+	run(t, "a leader has time for only four requests", func(s *site) {
+		s.Create("ledger", harness.Everywhere(3))
+		s.Commit("billing", "ledger", 0, 0)
+		s.Cluster.Install(simbroker.DelayRequests{Broker: 3, Delay: 5 * time.Second})
+		if o := s.wait("--timeout 90s"); o.Status != caughtUp {
+			s.T.Errorf("after %v: %+v", o.took, o.Result)
+		}
+	})
 	run(t, "a partition is offline", func(s *site) {
 		s.Create("ledger", []int32{1}, []int32{2})
 		s.Commit("billing", "ledger", 0, 0)

@@ -13,7 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Options configures a Pool. Every field but ReadWithheld must be set.
+// Options configures a Pool. Every function but ReadWithheld must be set.
 type Options struct {
 	// Interval is the configured time between rounds.
 	Interval time.Duration
@@ -23,6 +23,8 @@ type Options struct {
 	ConnectTimeout Limit
 	// Serial sends every request on the calling goroutine, in the order of broker IDs.
 	Serial bool
+	// Conclusive means that only a round with all offsets is of use, so a slow broker's requests take no turns.
+	Conclusive bool
 	// ReadWithheld reports whether the Read ACL on a topic is withheld on purpose.
 	ReadWithheld func(topic string) bool
 

@@ -51,6 +51,7 @@ var (
 	stallsTurn       = &turn{own: slices.Concat(forPartitions, forStalls), next: slices.Concat(forDeletions, forCoordinators)}
 	detailsTurn      = &turn{own: slices.Concat(forPartitions, forDeletions), next: slices.Concat(forDetails, forCoordinators)}
 	calmTurn         = &turn{own: forPartitions}
+	conclusiveTurn   = &turn{own: slices.Concat(forPartitions, forDeletions, []tier{{lag.APILogEnd}}, forGroups)}
 )
 
 // turns repeat every four minutes at the default interval. Package lag counts the time between two readings of
@@ -124,7 +125,10 @@ func (r *Round) SlowBrokers() (slow []lag.SlowBroker) {
 
 // turn returns the round's turn. While everything fits, time is kept only for the partitions.
 func (r *Round) turn() *turn {
-	if !r.Pool.gaveUp {
+	switch {
+	case r.Pool.options.Conclusive:
+		return conclusiveTurn
+	case !r.Pool.gaveUp:
 		return calmTurn
 	}
 	return turns[r.Number%len(turns)]
