@@ -391,8 +391,8 @@ collectors:
   # Read `__transaction_state` for transaction outcomes, durations and producer
   # initializations. Unless you set it, it covers only the applications that write to the
   # selected topics, it is off with `groups.include`, and a missing Read ACL on that topic
-  # raises no ticket. It is always off in a scope. Costs one to eight Fetch requests per
-  # broker per sweep.
+  # raises no ticket. It is always off in a scope. Costs one Fetch request per broker per
+  # sweep, and more with a backlog.
   # --collector.txnlog, LSO_EXPORTER_COLLECTORS_TXNLOG; source: default
   # txnlog: true
 

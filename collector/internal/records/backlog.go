@@ -18,11 +18,12 @@ import (
 // These limits bound the memory of a sweep, whatever the backlog and the number of brokers. The following sweeps
 // read the rest.
 const (
-	// maxTailPasses limits the Fetch requests per leader and sweep.
+	// maxTailPasses limits the Fetch requests of the full size per leader and sweep. Smaller ones can be more.
 	maxTailPasses  = 8
 	tailFetchBytes = 1 << 20 // per partition
 	// passBytes limits the responses of all leaders to one pass.
-	passBytes = 3 * MaxFetchBytes
+	passBytes     = fullResponses * MaxFetchBytes
+	fullResponses = 3
 	// maxTailRecords is 75,000 transactions, which take about 100 MiB until the sweep has been judged. It
 	// exceeds what one pass can bring, so every leader gets a share.
 	maxTailRecords = 150_000
@@ -44,7 +45,8 @@ func (t *Tail) catchUp(ctx context.Context, c broker.Caller, leaders topology.Co
 	maps.DeleteFunc(t.quotas, func(_ int32, q quota) bool { return !q.limits(c.Now()) })
 	wanted := t.byLeader(leaders, c.Number)
 	maps.DeleteFunc(wanted, func(leader int32, _ []int32) bool { return t.quotas[leader].pauses(c.Now()) })
-	for pass := 0; pass < maxTailPasses && len(wanted) > 0 && !r.full(); pass++ {
+	passes := maxTailPasses * max(len(wanted), fullResponses) / fullResponses
+	for pass := 0; pass < passes && len(wanted) > 0 && !r.full(); pass++ {
 		requests := t.requests(leaders, wanted)
 		clear(wanted)
 		broker.SendAll(ctx, c.As(lag.APITransactionLog), requests, func(resp *kmsg.FetchResponse, from broker.Origin) {

@@ -20,6 +20,9 @@ const (
 	unnamedWriterLasts = 15 * time.Minute
 )
 
+// maxWriters take about 5 MiB. Only producers with an ID for each transaction are more.
+const maxWriters = 20_000
+
 // writers are the producers that write to the selected topics, by identity.Of.
 type writers map[string]writer
 
@@ -44,13 +47,19 @@ func (w writers) note(r *lag.TransactionRecord, topics []string, selected func(t
 	}
 }
 
-func (w writers) expire(now time.Time) {
+// expire drops the writers that have not written for a while. While there are too many, it also drops those that
+// the previous read has not seen, the unnamed ones first. The end of a transaction follows its decision at once.
+func (w writers) expire(previousRead, now time.Time) {
+	crowded := len(w) > maxWriters
 	maps.DeleteFunc(w, func(_ string, p writer) bool {
 		if p.application == identity.Unnamed {
-			return now.Sub(p.seen) > unnamedWriterLasts
+			return now.Sub(p.seen) > unnamedWriterLasts || crowded && p.seen.Before(previousRead)
 		}
 		return now.Sub(p.seen) > namedWriterLasts
 	})
+	if len(w) > maxWriters+maxTailRecords {
+		maps.DeleteFunc(w, func(_ string, p writer) bool { return p.seen.Before(previousRead) })
+	}
 }
 
 // keepOwn drops the records of other producers.
