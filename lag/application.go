@@ -98,9 +98,10 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	}
 	p.UsualTransaction = positive(cmp.Or(declared, learned))
 	p.DurationDeclared = declared > 0
-	learnedFromOne := learned > 0 && a.habit.Count == 1
-	p.Tentative = learnedFromOne && !p.DurationDeclared
 	p.ApplicationLearned = a.habit.Measured() || a.fast >= clearlyFast
+	learnedFromOne := learned > 0 && a.habit.Count == 1
+	awaitsRecurrence := a.habit.Longest > cadence.ShortWait && !p.ApplicationLearned
+	p.Tentative = (learnedFromOne || awaitsRecurrence) && !p.DurationDeclared
 }
 
 // hold records the transaction that holds a partition in this sweep.

@@ -74,7 +74,8 @@ type PartitionView struct {
 	holderID string
 	// DurationDeclared means that UsualTransaction is configured.
 	DurationDeclared bool
-	// Tentative means that UsualTransaction was learned from one transaction, which may have been short.
+	// Tentative means that UsualTransaction was learned from one transaction, which may have been short, or
+	// that a long one has yet to recur.
 	Tentative bool
 	// ApplicationLearned means that the tracker has seen several of the application's transactions,
 	// whether they were long or fast.
