@@ -85,9 +85,9 @@ var slowIncidents = map[string]slowIncident{
 			}()
 		}
 	}},
-	"a stopped group that it coordinates": {"KafkaGroupStopped", 8 * time.Minute, "the groups that it coordinates", stoppedGroup(3, "on-1")},
+	"a stopped group that it coordinates": {"KafkaGroupStopped", 10 * time.Minute, "the groups that it coordinates", stoppedGroup(3, "on-1")},
 	"a stopped group on its partition":    {"KafkaGroupStopped", 8 * time.Minute, "the partitions that it leads", stoppedGroup(1, "on-3")},
-	"its own group on its partition":      {"KafkaGroupStopped", 8 * time.Minute, "the groups that it coordinates", stoppedGroup(3, "on-3")},
+	"its own group on its partition":      {"KafkaGroupStopped", 10 * time.Minute, "the groups that it coordinates", stoppedGroup(3, "on-3")},
 	"a stall on its partition":            {"KafkaLSOStalled|KafkaTransactionNearTimeout", 12 * time.Minute, "the partitions that it leads", stalledOn("on-3", func(*busySite, string) {})},
 	"an ownerless transaction elsewhere": {"KafkaTransactionOwnerless", 6 * time.Minute, "hangs of open transactions", stalledOn("on-1", func(s *busySite, id string) {
 		s.Cluster.Install(simbroker.ForgetTransactionalID{ID: id})

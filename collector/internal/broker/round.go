@@ -67,13 +67,14 @@ func (p *Pool) Begin(ctx context.Context) *Round {
 }
 
 // End records the duration of the round for Pool.Interval. If a slow broker needed more
-// patience, the interval grows enough to give the next round all of it.
+// patience, the round counts with all of it. The next round then gets all of it, and two turns stay
+// within the three intervals that package lag counts as observed.
 func (r *Round) End() {
 	r.Pool.mu.Lock()
 	defer r.Pool.mu.Unlock()
 	took := time.Since(r.opened)
 	if r.gaveUp {
-		took = max(took, time.Duration(float64(r.Pool.fullPatience())/patienceBeforeExpiry))
+		took = max(took, r.Pool.fullPatience())
 	}
 	r.Pool.duration.observe(took)
 	r.requeue()

@@ -47,7 +47,7 @@ type turn struct {
 
 var (
 	consumersTurn    = &turn{own: slices.Concat(forPartitions, forGroups), next: slices.Concat(forCoordinators, forLog, forDeletions)}
-	coordinatorsTurn = &turn{own: slices.Concat(forCoordinators, forLog), next: slices.Concat(forPartitions, forGroups)}
+	coordinatorsTurn = &turn{own: slices.Concat(forLog, forCoordinators), next: slices.Concat(forPartitions, forGroups)}
 	stallsTurn       = &turn{own: slices.Concat(forPartitions, forStalls), next: slices.Concat(forDeletions, forCoordinators)}
 	detailsTurn      = &turn{own: slices.Concat(forPartitions, forDeletions), next: slices.Concat(forDetails, forCoordinators)}
 	calmTurn         = &turn{own: forPartitions}

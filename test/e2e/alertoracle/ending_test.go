@@ -171,7 +171,8 @@ func TestStoriesPastTheFix(t *testing.T) {
 }
 
 func TestEveryPageHasAStoryPastItsFix(t *testing.T) {
-	elsewhere := []string{condition.Unavailable.Alert, condition.Undelivered.Alert} // in pagingFailures, and with the repair command
+	// These are in pagingFailures, with the repair command, and in package monitor, where a broker can be slow.
+	elsewhere := []string{condition.Unavailable.Alert, condition.Undelivered.Alert, condition.TooSlow.Alert}
 	for _, kind := range condition.Kinds() {
 		told := slices.ContainsFunc(endings, func(e ending) bool { return e.page.Alert == kind.Alert })
 		if kind.Critical && !told && !slices.Contains(elsewhere, kind.Alert) {
