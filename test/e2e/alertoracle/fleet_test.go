@@ -231,7 +231,7 @@ func TestStoriesOfNightlyLosses(t *testing.T) {
 		wanted: map[string]wanted{
 			"late-24h":   firesBetween("KafkaGroupRetentionImminent", missed, missed+20*minute),
 			"late-30h":   firesBetween("KafkaGroupRetentionImminent", missed+2*hour, missed+150*minute),
-			"punctual":   allOf(noPage, noAlertBeginsFrom(2*day)),
+			"punctual":   allOf(noPage, noAlertBeginsFrom(3*day)), // after its second pause
 			"downscaled": firesBetween("KafkaGroupCommitsLost", 3*day+17*hour, 3*day+18*hour),
 		},
 	}

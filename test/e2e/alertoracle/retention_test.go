@@ -206,7 +206,10 @@ func (r *reader) judge(set *condition.Set) {
 	}
 	for _, kind := range []*condition.Kind{condition.Skipped, condition.RetentionNear, condition.RetentionImminent, condition.FallingBehind} {
 		skipWithoutLoss := kind == condition.Skipped && r.missed.deleted == 0
-		if holds(kind) && (r.name == "healthy" || r.now < r.from || skipWithoutLoss) {
+		// A replay begins near the deadline, and only a second wait shows that its commits are merely rare.
+		unmeasured := r.conduct == replays && r.within(r.from+r.commits.cycle, r.from+2*r.commits.cycle)
+		ofDeadline := kind == condition.RetentionNear || kind == condition.RetentionImminent
+		if holds(kind) && !(unmeasured && ofDeadline) && (r.name == "healthy" || r.now < r.from || skipWithoutLoss) {
 			r.t.Fatalf("%v: %s at %v", r, kind.Name, r.now)
 		}
 	}

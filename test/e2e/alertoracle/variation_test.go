@@ -64,18 +64,25 @@ func pageOrMassStop(from, to time.Duration) wanted {
 	}}
 }
 
-// looksLikeAService reports whether a job runs when the first exporter starts, and works for four more
-// minutes. Nothing tells its first pause from a consumer that was killed to test the installation.
-func (c *consumer) looksLikeAService() bool {
+// looksLikeAService returns the number of a job's early pauses that nothing tells from a failure. The first is one if
+// the job runs when the first exporter starts, and works for four more minutes: a consumer may have been killed to
+// test the installation. The second follows any run of that length, because one pause is no habit.
+func (c *consumer) looksLikeAService() (pauses int) {
 	const startWindow, earlyRun = 2 * minute, 4 * minute
 	startsSoon := c.period-c.phase <= startWindow
-	return c.run-c.phase >= earlyRun || startsSoon && c.run >= earlyRun
+	switch {
+	case c.run < earlyRun:
+		return 0
+	case c.run-c.phase >= earlyRun || startsSoon:
+		return 2
+	}
+	return 1
 }
 
-// afterOnePage tolerates a first page that has resolved by a time.
-func afterOnePage(resolvedBy time.Duration, then wanted) wanted {
-	return wanted{then.text + ", after at most one early page", func(s seen) bool {
-		if len(s.resolutions) > 0 && s.resolutions[0].at <= resolvedBy {
+// afterEarlyPages tolerates some first pages that have resolved by a time.
+func afterEarlyPages(most int, resolvedBy time.Duration, then wanted) wanted {
+	return wanted{fmt.Sprintf("%s, after at most %d early pages", then.text, most), func(s seen) bool {
+		for n := 0; n < most && len(s.resolutions) > 0 && s.resolutions[0].at <= resolvedBy; n++ {
 			s.pages, s.resolutions = s.pages[1:], s.resolutions[1:]
 		}
 		return then.holds(s)
@@ -109,7 +116,7 @@ func (c *consumer) add(w *world, random *rand.Rand, restart time.Duration, dies 
 		}
 		want = pageOrMassStop(at-c.period+pending, latest+latency)
 	case random.IntN(4) == 0:
-		later.period, want = between(random, 10*minute, 40*minute).Truncate(minute), pages(0, 2)
+		later.period, want = between(random, 10*minute, 40*minute).Truncate(minute), pages(0, 3)
 	}
 	fail := failures[random.IntN(len(failures))]
 	w.each(func() {
@@ -122,14 +129,11 @@ func (c *consumer) add(w *world, random *rand.Rand, restart time.Duration, dies 
 			fail(c, g)
 		}
 	})
-	if c.looksLikeAService() {
-		const resolving = 15 * minute // keep_firing_for, group_interval and latency
-		return afterOnePage(c.period+resolving, want)
-	}
-	return want
+	const resolving = 15 * minute // keep_firing_for, group_interval and latency
+	return afterEarlyPages(c.looksLikeAService(), 2*c.period+resolving, want)
 }
 
-// Steady rhythms never page once they are known, a new rhythm pages at most twice, and a failure pages in time.
+// Steady rhythms never page once they are known, a new rhythm pages at most three times, and a failure pages in time.
 func TestVariations(t *testing.T) {
 	if *variations == 0 {
 		t.Skip("not run: use make stories")
