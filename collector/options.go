@@ -253,7 +253,7 @@ func (o Options) resolve() (Options, broker.Options) {
 		ConnectTimeout: broker.Limit{Base: full.ConnectTimeout, Adaptive: o.ConnectTimeout == 0},
 		Serial:         o.Serial, Now: full.Now, Logger: full.Logger,
 		OnRequest: full.Observer.Request, OnErrors: full.Observer.Errors, OnThrottle: func(int32, time.Duration) {},
-		ReadWithheld: o.ReadWithheld, Conclusive: o.Conclusive,
+		ReadWithheld: o.ReadWithheld, GroupsSelect: o.narrow(), Conclusive: o.Conclusive,
 	}
 	if o.OnThrottle != nil {
 		policy.OnThrottle = o.OnThrottle

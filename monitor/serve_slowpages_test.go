@@ -212,3 +212,32 @@ func TestWhenASlowBrokerPages(t *testing.T) {
 		})
 	}
 }
+
+func TestAScopeOrAShardLosesNoPageToASlowBroker(t *testing.T) {
+	for name, flags := range map[string][][]string{
+		"a scope": {{"--scope.kind=auto", "--groups.include=billing-.*"}},
+		"shards":  {{"--shard.count=2", "--shard.index=0"}, {"--shard.count=2", "--shard.index=1"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				s := newBusySite(t, slowRoles["everything"])
+				var exporters []*busySite
+				for _, own := range flags {
+					exporters = append(exporters, &busySite{Site: harness.NewSite(t, s.Cluster, append(own, "--groups.commit-intervals=billing-.* 10s")...)})
+				}
+				stoppedGroup(3, "on-3")(s)
+				s.Cluster.Install(simbroker.DelayRequests{Broker: 3, Delay: 5 * time.Second})
+				time.Sleep(12 * time.Minute)
+				var pages []string
+				for _, exporter := range exporters {
+					for _, a := range exporter.pages() {
+						pages = append(pages, a.Name)
+					}
+				}
+				if !slices.Equal(pages, []string{"KafkaGroupStopped"}) {
+					t.Errorf("the pages are %q", pages)
+				}
+			})
+		})
+	}
+}

@@ -23,6 +23,8 @@ type Options struct {
 	ConnectTimeout Limit
 	// Serial sends every request on the calling goroutine, in the order of broker IDs.
 	Serial bool
+	// GroupsSelect means that a round learns from the groups which partitions to read, as in a scope.
+	GroupsSelect bool
 	// Conclusive means that only a round with all offsets is of use, so a slow broker's requests take no turns.
 	Conclusive bool
 	// ReadWithheld reports whether the Read ACL on a topic is withheld on purpose.

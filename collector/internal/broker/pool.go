@@ -12,6 +12,7 @@ import (
 type Pool struct {
 	client     kafka.Client
 	options    Options
+	cycle      cycle
 	background sync.WaitGroup // requests that outlive their round
 
 	// mu guards the fields below and the mutable state of the pool's rounds.
@@ -72,7 +73,7 @@ func (p *peak) observe(d time.Duration) { p.Duration = max(d, p.Duration*3/4) }
 
 // NewPool returns a pool that sends requests through client.
 func NewPool(client kafka.Client, options Options) *Pool {
-	return &Pool{client: client, options: options, brokers: make(map[int32]*health)}
+	return &Pool{client: client, options: options, cycle: newCycle(options), brokers: make(map[int32]*health)}
 }
 
 // Wait returns when no request is in flight. The contexts of all rounds must be done.

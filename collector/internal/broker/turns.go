@@ -33,8 +33,8 @@ var (
 	forLog          = []tier{{lag.APITransactionLogEnds}, {lag.APITransactionLog}}
 	// forDeletions is needed only once in a cycle, because package offsets recalls the log start offsets.
 	forDeletions = []tier{{lag.APILogStart}}
-	// forDetails finds new groups, and the age of the records that retention may delete.
-	forDetails = []tier{{lag.APIListGroups, lag.APITimestamps}}
+	// forDetails finds new groups, and the records that retention has deleted or may delete.
+	forDetails = []tier{{lag.APIListGroups, lag.APILogStart, lag.APITimestamps}}
 )
 
 // A turn ranks the requests of a round. Those that it does not list form its last tier.
@@ -46,17 +46,26 @@ type turn struct {
 }
 
 var (
-	consumersTurn    = &turn{own: slices.Concat(forPartitions, forGroups), next: slices.Concat(forCoordinators, forLog, forDeletions)}
-	coordinatorsTurn = &turn{own: slices.Concat(forLog, forCoordinators), next: slices.Concat(forPartitions, forGroups)}
-	stallsTurn       = &turn{own: slices.Concat(forPartitions, forStalls), next: slices.Concat(forDeletions, forCoordinators)}
-	detailsTurn      = &turn{own: slices.Concat(forPartitions, forDeletions), next: slices.Concat(forDetails, forCoordinators)}
-	calmTurn         = &turn{own: forPartitions}
-	conclusiveTurn   = &turn{own: slices.Concat(forPartitions, forDeletions, []tier{{lag.APILogEnd}}, forGroups)}
+	calmTurn       = &turn{own: forPartitions}
+	conclusiveTurn = &turn{own: slices.Concat(forPartitions, forDeletions, []tier{{lag.APILogEnd}}, forGroups)}
 )
 
-// turns repeat every four minutes at the default interval. Package lag counts the time between two readings of
-// an offset only up to three intervals, so the consumers have every second turn.
-var turns = [lag.SlowCycle]*turn{consumersTurn, coordinatorsTurn, consumersTurn, stallsTurn, consumersTurn, coordinatorsTurn, consumersTurn, detailsTurn}
+// A cycle of turns takes four minutes at the default interval. Its last turn is for the details.
+type cycle [lag.SlowCycle]*turn
+
+// newCycle returns the turns of a pool. Package lag counts the time between two readings of an offset only up to
+// three intervals, so the consumers have every second turn.
+func newCycle(options Options) cycle {
+	var forScope []tier
+	if options.GroupsSelect {
+		forScope = []tier{{lag.APIOffsetFetch}}
+	}
+	consumers := &turn{own: slices.Concat(forPartitions, forGroups), next: slices.Concat(forCoordinators, forLog, forDeletions)}
+	coordinators := &turn{own: slices.Concat(forScope, forLog, forCoordinators), next: slices.Concat(forPartitions, forGroups)}
+	stalls := &turn{own: slices.Concat(forPartitions, forScope, forStalls), next: slices.Concat(forDetails, forCoordinators)}
+	details := &turn{own: slices.Concat(forPartitions, forScope, forDeletions), next: slices.Concat(forDetails, forCoordinators)}
+	return cycle{consumers, coordinators, consumers, stalls, consumers, coordinators, consumers, details}
+}
 
 // wantedFor is for how many rounds a request is expected again. Some follow only from a response that only
 // the coordinators' turn gets.
@@ -131,7 +140,7 @@ func (r *Round) turn() *turn {
 	case !r.Pool.gaveUp:
 		return calmTurn
 	}
-	return turns[r.Number%len(turns)]
+	return r.Pool.cycle[r.Number%lag.SlowCycle]
 }
 
 // expect makes this round and the next ones keep time for a need.
@@ -200,7 +209,7 @@ func (r *Round) requeue() {
 		for _, c := range r.contacts {
 			worst = max(worst, c.outcomes[n])
 		}
-		if worst == asked || worst == unasked && r.turn() == detailsTurn {
+		if worst == asked || worst == unasked && r.turn() == r.Pool.cycle[lag.SlowCycle-1] {
 			served = append(served, n)
 		} else {
 			waits = append(waits, n)
