@@ -1,6 +1,7 @@
 package monitor_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -156,7 +157,7 @@ func TestASlowBrokerLosesNoPage(t *testing.T) {
 	}
 }
 
-// No earlier lookup has made the sweeps keep time for one, and idle groups need a Fetch in each.
+// No earlier lookup has made the sweeps keep time for one, and idle groups need further requests in each.
 func TestAnOwnerlessTransactionPagesInAnyTurn(t *testing.T) {
 	for turn := range time.Duration(lag.SlowCycle) {
 		t.Run(fmt.Sprint(int(turn)), func(t *testing.T) {
@@ -168,6 +169,11 @@ func TestAnOwnerlessTransactionPagesInAnyTurn(t *testing.T) {
 				for _, group := range []string{"a", "b", "c"} { // one per coordinator
 					s.Commit(group, "on-3", 0, 0)
 				}
+				go func(ctx context.Context) {
+					for ; ctx.Err() == nil; time.Sleep(2 * time.Second) {
+						s.Client.ProduceSync(ctx, harness.Record("on-3", 0, "v"))
+					}
+				}(t.Context())
 				begin := slowIncidents["an ownerless transaction elsewhere"].prepare(s)
 				s.serve()
 				time.Sleep(15 * time.Second)

@@ -38,7 +38,7 @@ const (
 var unwatchedTexts = [...]string{
 	itsPartitions: "the partitions that it leads",
 	itsGroups:     "the groups that it coordinates",
-	itsReaders:    "stopped groups on its partitions",
+	itsReaders:    "the groups that read its partitions",
 	itsBlockers:   "the deadlines and hangs of open transactions",
 	itsProducers:  "the aborts of the producers that it coordinates",
 }

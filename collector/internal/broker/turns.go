@@ -22,10 +22,12 @@ type tier []lag.API
 // and is of little use alone.
 var (
 	forPartitions = []tier{{lag.APILastStable}, {lag.APIHighWatermark}}
-	forGroups     = []tier{{lag.APIOffsetFetch}, {
+	forCommits    = []tier{{lag.APIOffsetFetch}}
+	forMembers    = []tier{{
 		lag.APIDescribeGroups, lag.APIConsumerGroupDescribe, lag.APIStreamsGroupDescribe, lag.APIShareGroupDescribe, lag.APIDescribeShareGroupOffsets,
-		lag.APIFetch, // it shows that a stopped group has a record to read, and needs the committed offset of its sweep
 	}}
+	// forRecords shows that a stopped group has a record to read, and needs the committed offset of its sweep.
+	forRecords = []tier{{lag.APIFetch}}
 	// forCoordinators identifies the transactions that block other brokers' partitions, and forStalls those that
 	// block the slow broker's own.
 	forCoordinators = []tier{{lag.APIListTransactions}, {lag.APIDescribeTransactions}, {lag.APILastStableAgain}}
@@ -33,8 +35,8 @@ var (
 	forLog          = []tier{{lag.APITransactionLogEnds}, {lag.APITransactionLog}}
 	// forDeletions is needed only once in a cycle, because package offsets recalls the log start offsets.
 	forDeletions = []tier{{lag.APILogStart}}
-	// forDetails finds new groups, and the records that retention has deleted or may delete.
-	forDetails = []tier{{lag.APIListGroups, lag.APILogStart, lag.APITimestamps}}
+	forNewGroups = []tier{{lag.APIListGroups}}
+	forAges      = []tier{{lag.APITimestamps}}
 )
 
 // A turn ranks the requests of a round. Those that it does not list form its last tier.
@@ -47,24 +49,31 @@ type turn struct {
 
 var (
 	calmTurn       = &turn{own: forPartitions}
-	conclusiveTurn = &turn{own: slices.Concat(forPartitions, forDeletions, []tier{{lag.APILogEnd}}, forGroups)}
+	conclusiveTurn = &turn{own: slices.Concat(forPartitions, forDeletions, []tier{{lag.APILogEnd}}, forCommits, forMembers, forRecords)}
 )
 
 // A cycle of turns takes four minutes at the default interval. Its last turn is for the details.
 type cycle [lag.SlowCycle]*turn
 
 // newCycle returns the turns of a pool. Package lag counts the time between two readings of an offset only up to
-// three intervals, so the consumers have every second turn.
+// three intervals, so every second turn has the partitions and the committed offsets.
 func newCycle(options Options) cycle {
 	var forScope []tier
 	if options.GroupsSelect {
-		forScope = []tier{{lag.APIOffsetFetch}}
+		forScope = forCommits
 	}
-	consumers := &turn{own: slices.Concat(forPartitions, forGroups), next: slices.Concat(forCoordinators, forLog, forDeletions)}
-	coordinators := &turn{own: slices.Concat(forScope, forLog, forCoordinators), next: slices.Concat(forPartitions, forGroups)}
-	stalls := &turn{own: slices.Concat(forPartitions, forScope, forStalls), next: slices.Concat(forDetails, forCoordinators)}
-	details := &turn{own: slices.Concat(forPartitions, forScope, forDeletions), next: slices.Concat(forDetails, forCoordinators)}
-	return cycle{consumers, coordinators, consumers, stalls, consumers, coordinators, consumers, details}
+	members := &turn{
+		own:  slices.Concat(forPartitions, forCommits, forMembers),
+		next: slices.Concat(forCoordinators, forRecords, forLog, forDeletions),
+	}
+	records := &turn{
+		own:  slices.Concat(forPartitions, forCommits, forRecords),
+		next: slices.Concat(forMembers, forCoordinators, forLog, forDeletions),
+	}
+	coordinators := &turn{own: slices.Concat(forScope, forLog, forCoordinators), next: slices.Concat(forPartitions, forCommits, forMembers)}
+	stalls := &turn{own: slices.Concat(forPartitions, forScope, forStalls), next: slices.Concat(forAges, forCoordinators, forDeletions)}
+	details := &turn{own: slices.Concat(forPartitions, forScope, forDeletions), next: slices.Concat(forNewGroups, forCoordinators)}
+	return cycle{members, coordinators, records, stalls, members, coordinators, records, details}
 }
 
 // wantedFor is for how many rounds a request is expected again. Some follow only from a response that only
@@ -105,6 +114,14 @@ func (t *turn) tierOf(n need) int {
 		return len(t.own) + i
 	}
 	return len(t.own) + len(t.next)
+}
+
+// Expect makes the next rounds keep time for a request that follows from those of this round, even if a slow broker
+// has no time for them now.
+func (r *Round) Expect(id int32, api lag.API) {
+	r.Pool.mu.Lock()
+	defer r.Pool.mu.Unlock()
+	r.expect(id, need{api: api})
 }
 
 // SlowBrokers returns the brokers for which the round has dropped a request so far.

@@ -80,6 +80,9 @@ func (r *Reader) Lookup(ctx context.Context, round *broker.Round, topo *topology
 	hasUnlistedBlocker := slices.Contains(slices.Collect(maps.Values(producers)), true)
 	if hasUnlistedBlocker {
 		r.addProbes(ctx, coverage, ids)
+		for id := range ids {
+			round.Expect(id, lag.APILastStableAgain) // it checks the coordinator's epochs
+		}
 		describeTransactions(ctx, coverage, ids, found)
 		stalled.readAgain(ctx, coverage)
 		coverage.conclude(result)
