@@ -80,6 +80,7 @@ func TestTheTestPageSucceedsOnlyWithRulesForEveryCluster(t *testing.T) {
 				for _, labels := range exporters {
 					series[`lso_exporter_last_sweep_success{job="lso-exporter",`+labels+`}`] = samples
 					series[`lso_exporter_alerts_current{job="lso-exporter",`+labels+`}`] = samples
+					series[`kafka_alert_seconds{job="lso-exporter",id="`+decision.CanaryID+`",`+labels+`}`] = "0x5"
 					series[`lso_exporter_partitions_read{job="lso-exporter",`+labels+`}`] = samples
 				}
 			}
