@@ -178,19 +178,36 @@ func (c *coverage) complete() bool {
 // conclude records whether an unlisted producer could still have a coordinator.
 func (c *coverage) conclude(result *lag.Transactions) {
 	result.Unseen = c.unseenReason()
+	// A failure comes first, because it leaves the epochs of the other coordinators unchecked too.
+	if result.Uncovered == lag.ReasonNone {
+		result.Uncovered = c.failedReason()
+	}
+	if result.Unseen != lag.ReasonNone || result.Uncovered != lag.ReasonNone {
+		return
+	}
 	for n, term := range c.topo.TransactionState {
-		p := c.partitions[n]
-		switch failure := cmp.Or(p.failure, c.silent[int32(term.Leader)]); {
-		case result.Uncovered != lag.ReasonNone:
-		case failure != "":
-			result.Uncovered = failure
-		case result.Unseen == lag.ReasonNone && !(p.loaded && p.inEpoch && c.readInTerm(n, term)):
+		if p := c.partitions[n]; !p.loaded || !p.inEpoch || !c.readInTerm(n, term) {
 			result.Uncovered = lag.ReasonCoordinatorUnavailable
+			return
 		}
 	}
-	if result.Unseen == lag.ReasonNone && result.Uncovered == lag.ReasonNone {
-		result.Terms = c.topo.TransactionState
+	result.Terms = c.topo.TransactionState
+}
+
+// failedReason returns why a request after the listing has failed. A lack of time comes last, because it
+// contradicts no earlier lookup.
+func (c *coverage) failedReason() lag.Reason {
+	reason := lag.ReasonNone
+	for n, term := range c.topo.TransactionState {
+		switch failure := cmp.Or(c.partitions[n].failure, c.silent[int32(term.Leader)]); failure {
+		case "":
+		case lag.ReasonBudget:
+			reason = failure
+		default:
+			return failure
+		}
 	}
+	return reason
 }
 
 // readInTerm reports whether the leader already had its epoch when the sweep read the
