@@ -129,7 +129,10 @@ var evidenceStories = []*story{{
 		w.down(breaks, never, 3)
 		w.restarts = func() bool { return w.now > breaks && w.every(2*minute) }
 	},
-	wanted: map[string]wanted{"cluster": onePage(breaks, breaks+8*minute)},
+	wanted: map[string]wanted{"cluster": {"a page on the fault and one on the crash loop, which both stay", func(s seen) bool {
+		return len(s.pages) == 2 && len(s.resolutions) == 0 &&
+			firesFrom("KafkaCoordinatorOrPartitionDown", breaks+7*minute).holds(s) && firesFrom("LSOExporterRestarting", breaks+10*minute).holds(s)
+	}}},
 }, {
 	name: "the exporter restarts before a fault has paged", cluster: spareBrokers, length: 42 * minute, exporters: [][]string{nil},
 	setup: func(w *world) {
