@@ -37,9 +37,9 @@ type Blocker struct {
 	AgeSource AgeSource
 
 	// Deadline is when the coordinator may abort the transaction. It is known for the
-	// verdicts OngoingTransaction and Overdue, and for Unknown without DescribeProducers. It is at
-	// most Timeout after the first sweep that found the transaction, even if the coordinator's
-	// clock is ahead.
+	// verdicts OngoingTransaction and Overdue, and for Unknown without DescribeProducers. A sweep that
+	// has no time for the lookup keeps it. It is at most Timeout after the first sweep that found the
+	// transaction, even if the coordinator's clock is ahead.
 	Deadline Optional[time.Time]
 	// Timeout is the producer's transaction.timeout.ms. It is known with Deadline.
 	Timeout OptionalInt[time.Duration]

@@ -73,6 +73,7 @@ type lookedUp struct {
 	not         bool          // nothing was looked up
 	brokers     []Broker      // of the cluster; nil for all
 	unread      bool          // the partition was not read
+	recalled    bool          // the same, but the lookup continues from lso
 
 	want string // see showBlocker
 }
@@ -90,11 +91,14 @@ func orNone(r Reason) Reason {
 // sample is the sweep's sample.
 func (l lookedUp) sample() Sample {
 	p := four(l.at, 0, l.start, l.lso, l.hwm, l.hwm)
-	if l.unread {
+	if l.unread || l.recalled {
 		p = four(l.at, 0, none, none, none, none)
 	}
 	if !l.not && !l.unread {
 		p.Lookup = &Lookup{ProducersFailed: orNone(l.leader), LastStableFailed: orNone(l.reread), Confirmed: orNone(l.confirmed)}
+		if l.recalled {
+			p.Lookup.Remembered, p.Lookup.HeldAt = true, KnownInt(l.lso)
+		}
 		if l.confirmed == unrequested {
 			p.Lookup.Confirmed = ""
 		}
@@ -511,6 +515,28 @@ func TestVerdicts(t *testing.T) {
 			{at: 40, lso: 5, hwm: 7, producers: []Producer{open(1, 0, 5, none)}, uncovered: ReasonCoordinatorLoading, want: "unknown coordinator_loading (1,0) of 1, 0s observed"},
 		}},
 
+		// A slow leader has time for its offsets or for a lookup.
+		{"lookups without offsets prove a verdict", []lookedUp{
+			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown budget of 1, 0s observed"},
+			{at: 30, lso: 3, recalled: true, producers: []Producer{p1}, want: "-"},
+			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown budget (1,0) of 1, 20s observed"},
+			{at: 50, lso: 3, recalled: true, producers: []Producer{p1}, reread: ReasonBudget, want: "-"},
+			{at: 60, lso: 3, recalled: true, producers: []Producer{p1}, want: "-"},
+			{at: 70, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "ownerless (1,0) of 1, 50s observed"},
+		}},
+		{"unless the LSO has moved meanwhile", []lookedUp{
+			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
+			{at: 30, lso: 3, again: 5, recalled: true, producers: []Producer{p1}, want: "-"},
+			{at: 40, lso: 5, hwm: 7, producers: []Producer{open(1, 0, 5, none)}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
+		}},
+		{"a deadline lasts while there is no time, and no longer", []lookedUp{
+			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown budget of 1, 0s observed"},
+			{at: 30, lso: 3, recalled: true, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, 8, 60, 0)}, want: "-"},
+			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown budget x at 2 (1,0) of 1, 32s coordinator, 28s left"},
+			{at: 50, lso: 3, recalled: true, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 8, 60)}, want: "-"},
+			{at: 60, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown budget x at 2 (1,0) of 1, 40s observed"},
+		}},
+
 		// Ages by the producer's clock.
 		{"a timestamp in the future gives no age", []lookedUp{{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 21)}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"}}},
 		{"nor is one of this very moment", []lookedUp{{at: 20, lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, 20)}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"}}},
@@ -765,8 +791,8 @@ func TestWantConfirmations(t *testing.T) {
 	ongoing.found = []Transaction{transaction("x", 1, Ongoing, 0, 60, 0)}
 	another.producers = []Producer{open(2, 0, 3, none)}
 	another.found = []Transaction{transaction("x", 2, CompleteCommit, 0, 60)}
-	proven := hangs
-	proven.confirmed = ""
+	proven, recalled := hangs, hangs
+	proven.confirmed, recalled.recalled = "", true
 	for _, c := range []struct {
 		reason string
 		sweeps []lookedUp
@@ -774,6 +800,7 @@ func TestWantConfirmations(t *testing.T) {
 	}{
 		{"the first sweep", []lookedUp{hangs}, nil},
 		{"the second", []lookedUp{hangs, hangs}, []WantedConfirmation{{"t", 0, "x"}}},
+		{"the second, without offsets", []lookedUp{hangs, recalled}, []WantedConfirmation{{"t", 0, "x"}}},
 		{"the second, of an unknown producer", []lookedUp{unowned, unowned}, []WantedConfirmation{{"t", 0, ""}}},
 		{"the third, as the second was not confirmed", []lookedUp{hangs, hangs, hangs}, []WantedConfirmation{{"t", 0, "x"}}},
 		{"it is proven", []lookedUp{hangs, proven, hangs}, nil},

@@ -21,6 +21,8 @@ type blockerTracker struct {
 	// startedAt is the transaction's start by the coordinator's clock. startSeenAt is
 	// when the tracker first saw that start, which bounds it if that clock is ahead.
 	startedAt, startSeenAt time.Time
+	// timeout is known if the last finished lookup found a transaction that its coordinator will abort.
+	timeout OptionalInt[time.Duration]
 
 	// suspected is the verdict that the last lookup up to sweep suspectedIn supported, if any. For Ownerless,
 	// suspectedTerms are the coordinators' leader epochs in that lookup.
@@ -35,7 +37,8 @@ type blockerTracker struct {
 // classifyBlocker sets the view's Blocker.
 func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
 	if !v.LastStable.IsKnown() {
-		return // not read: keep the state
+		m.continueLookup(e)
+		return
 	}
 	if !v.Below {
 		m.blocker = nil
@@ -56,6 +59,23 @@ func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
 	b := m.trackBlocker(f, e)
 	b.recordStart(f, e)
 	v.Blocker = b.conclude(f, e, v.StalledFor)
+}
+
+// continueLookup applies the lookup of a partition whose offsets were not read, if there is one. The next
+// view with offsets shows its result.
+func (m *partitionTracker) continueLookup(e evidence) {
+	l := e.partition.Lookup
+	if l == nil || m.blocker == nil || l.HeldAt != KnownInt(m.blocker.lso) {
+		return
+	}
+	e.lso, e.logStart, _ = e.partition.lookedUpAt()
+	e.tracked = m.blocker
+	if l.LastStableFailed == ReasonNone {
+		e.at = l.LastStable.Within.Answered
+	}
+	if f := e.find(); f.verdict != "" {
+		m.trackBlocker(f, e).recordStart(f, e)
+	}
 }
 
 // releasedFrom reports whether the transaction that held the LSO at an offset has ended. A move of the LSO
@@ -108,10 +128,16 @@ func (b *blockerTracker) isOf(p Producer) bool {
 	return p.ID == b.producer && p.Start == KnownInt(b.start)
 }
 
-// recordStart records the start time of the finding's transaction.
+// recordStart records the start time and the timeout of the finding's transaction.
 func (b *blockerTracker) recordStart(f finding, e evidence) {
+	if !f.outOfTime() {
+		b.timeout = OptionalInt[time.Duration]{}
+	}
 	if !f.startValid || !f.transaction.Start.known {
 		return
+	}
+	if f.transaction.hasDeadline() {
+		b.timeout = KnownInt(f.transaction.Timeout)
 	}
 	if start := f.transaction.Start.value; !start.Equal(b.startedAt) {
 		b.startedAt, b.startSeenAt = start, e.at
@@ -145,7 +171,7 @@ func (b *blockerTracker) updateProof(f finding, e evidence) {
 	if b.proven == Ownerless && e.contradictsOwnerless(f) {
 		b.proven = ""
 	}
-	if f.suspect == "" && f.verdict == Unknown && f.reason == ReasonBudget && b.suspectedIn+1 == e.sweep {
+	if f.suspect == "" && f.outOfTime() && b.suspectedIn+1 == e.sweep {
 		b.suspectedIn = e.sweep
 		return
 	}
@@ -217,11 +243,11 @@ func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) 
 		v.OpenStarts = l.openStarts()
 		v.OpenTransactions = KnownInt(Count(len(v.OpenStarts)))
 	}
-	if t := f.transaction; f.startValid && t.hasDeadline() {
+	if timeout, known := b.timeout.Get(); known {
 		start, _ := b.startedBy()
-		deadline := start.Add(t.Timeout)
-		v.Deadline, v.Timeout = Known(deadline), positive(t.Timeout)
-		if v.Verdict == OngoingTransaction && e.at.After(deadline.Add(t.scanPeriod()+overdueGrace)) {
+		deadline := start.Add(timeout)
+		v.Deadline, v.Timeout = Known(deadline), positive(timeout)
+		if v.Verdict == OngoingTransaction && e.at.After(deadline.Add(f.transaction.scanPeriod()+overdueGrace)) {
 			v.Verdict = Overdue
 		}
 	}
@@ -247,7 +273,7 @@ func (b *blockerTracker) producerOf(f finding) *Producer {
 // time if that belongs to another transaction: a completed transaction, or an ongoing transaction that
 // does not list this partition or has a later epoch.
 func (b *blockerTracker) age(f finding, e evidence) (time.Duration, AgeSource) {
-	if f.startValid && f.transaction.Start.known {
+	if b.timeout.IsKnown() || f.startValid && f.transaction.Start.known {
 		start, source := b.startedBy()
 		return e.at.Sub(start), source
 	}

@@ -54,6 +54,9 @@ type finding struct {
 // unknown returns a finding with the verdict Unknown.
 func unknown(reason Reason) finding { return finding{verdict: Unknown, reason: reason} }
 
+// outOfTime reports whether the sweep had no time to finish the lookup, which then contradicts no earlier one.
+func (f finding) outOfTime() bool { return f.verdict == Unknown && f.reason == ReasonBudget }
+
 // find returns the verdict that one sweep supports. The blocker is the producer whose open transaction
 // starts at the lowest offset. The first matching row applies:
 //

@@ -29,6 +29,9 @@ type Lookup struct {
 	// Remembered means that Producers has only the holder of the LSO, as an earlier sweep
 	// described it at the same LSO and leader epoch.
 	Remembered bool
+	// HeldAt is that LSO, if this sweep had no time for the partition's offsets. A slow leader may have no
+	// time for both those and a lookup. The second read of the LSO then shows whether the stall continues.
+	HeldAt OptionalInt[Offset]
 
 	// StartsUnreliable reports that the broker may omit or truncate the start offset of
 	// an open transaction.
@@ -87,6 +90,15 @@ func (p *Partition) Pinned() (lso Offset, logStart OptionalInt[Offset], below, k
 	return lso, v.LogStart, known && lso < v.HighWatermark.OrZero(), known
 }
 
+// lookedUpAt returns the LSO and log start offset that the partition's Lookup refers to, and whether LSO < HWM.
+func (p *Partition) lookedUpAt() (lso Offset, logStart OptionalInt[Offset], below bool) {
+	if held, recalled := p.Lookup.HeldAt.Get(); recalled {
+		return held, p.Lookup.HeldAt, true // the holder can start below this LSO, if that was the log start offset
+	}
+	lso, logStart, below, _ = p.Pinned()
+	return lso, logStart, below
+}
+
 // WantedProducers returns the producer IDs to look up at the coordinators. If a producer holds the
 // LSO, it returns that ID and true. If an unreplicated marker holds the LSO, it returns the producers
 // without an open transaction and false.
@@ -94,7 +106,7 @@ func (p *Partition) WantedProducers() (ids []ProducerID, holder bool) {
 	if p.Lookup == nil || p.Lookup.ProducersFailed != ReasonNone {
 		return nil, false
 	}
-	lso, logStart, _, _ := p.Pinned()
+	lso, logStart, _ := p.lookedUpAt()
 	first, hold := p.Lookup.holder(lso, logStart)
 	switch hold {
 	case heldByProducer:

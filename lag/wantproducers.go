@@ -40,7 +40,7 @@ func (t *Tracker) WantConfirmations(s *Sample) []WantedConfirmation {
 			}
 			e := evidence{topic: topic.Name, partition: p, transactions: transactions, brokers: s.Cluster.value.Brokers, sweep: t.sweeps + 1}
 			var below bool
-			e.lso, e.logStart, below, _ = p.Pinned()
+			e.lso, e.logStart, below = p.lookedUpAt()
 			if !below {
 				continue
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/simbroker"
+	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/test/harness"
 	"github.com/lso-exporter/lso-exporter/test/kit"
 	"github.com/lso-exporter/lso-exporter/test/memnet"
@@ -21,11 +22,16 @@ import (
 
 const slowPage = "KafkaCoordinatorOrLeaderSlow"
 
+// slowDelay is the most by which a broker that takes 5 s delays a page. A hang on its own partition needs one turn
+// that finds the producer, which comes once in a cycle of four minutes, and then two of the coordinators' turns.
+// The rest allows for a turn that is missed, because the sweeps have a random jitter.
+const slowDelay = 10 * time.Minute
+
 // A slowIncident happens while broker 3 is slow.
 type slowIncident struct {
 	page      string
-	within    time.Duration
-	unwatched string // in the page on the broker
+	usual     time.Duration // the time until the page without a slow broker
+	unwatched string        // in the page on the broker
 	// prepare runs before the broker is slow, and returns the start of the incident.
 	prepare func(s *busySite) (begin func())
 }
@@ -75,8 +81,18 @@ func stalledOn(topic string, also func(s *busySite, id string)) func(*busySite) 
 	}
 }
 
+func ownerlessOn(topic string) func(*busySite) func() {
+	return stalledOn(topic, func(s *busySite, id string) { s.Cluster.Install(simbroker.ForgetTransactionalID{ID: id}) })
+}
+
+// lateOnItsOwn is a transaction that has broker 3 as its coordinator and as its leader.
+func lateOnItsOwn(s *busySite) func() {
+	writer := s.patientWriter(s.idOn("billing", 3))
+	return func() { s.Begin(writer, "on-3", 0, 1) }
+}
+
 var slowIncidents = map[string]slowIncident{
-	"an aborting application that it coordinates": {abortsPage, 15 * time.Minute, "the aborts of the producers", func(s *busySite) func() {
+	"an aborting application that it coordinates": {abortsPage, 11 * time.Minute, "the aborts of the producers", func(s *busySite) func() {
 		writer, ctx := s.patientWriter(s.idOn("billing", 3)), s.T.Context()
 		return func() {
 			go func() {
@@ -86,13 +102,13 @@ var slowIncidents = map[string]slowIncident{
 			}()
 		}
 	}},
-	"a stopped group that it coordinates": {"KafkaGroupStopped", 10 * time.Minute, "the groups that it coordinates", stoppedGroup(3, "on-1")},
-	"a stopped group on its partition":    {"KafkaGroupStopped", 8 * time.Minute, "the partitions that it leads", stoppedGroup(1, "on-3")},
-	"its own group on its partition":      {"KafkaGroupStopped", 10 * time.Minute, "the groups that it coordinates", stoppedGroup(3, "on-3")},
-	"a stall on its partition":            {"KafkaLSOStalled|KafkaTransactionNearTimeout", 12 * time.Minute, "the partitions that it leads", stalledOn("on-3", func(*busySite, string) {})},
-	"an ownerless transaction elsewhere": {"KafkaTransactionOwnerless", 6 * time.Minute, "hangs of open transactions", stalledOn("on-1", func(s *busySite, id string) {
-		s.Cluster.Install(simbroker.ForgetTransactionalID{ID: id})
-	})},
+	"a stopped group that it coordinates":       {"KafkaGroupStopped", 6 * time.Minute, "the groups that it coordinates", stoppedGroup(3, "on-1")},
+	"a stopped group on its partition":          {"KafkaGroupStopped", 6 * time.Minute, "the partitions that it leads", stoppedGroup(1, "on-3")},
+	"its own group on its partition":            {"KafkaGroupStopped", 6 * time.Minute, "the groups that it coordinates", stoppedGroup(3, "on-3")},
+	"a stall on its partition":                  {"KafkaLSOStalled|KafkaTransactionNearTimeout", 9 * time.Minute, "the partitions that it leads", stalledOn("on-3", func(*busySite, string) {})},
+	"its own late transaction":                  {"KafkaTransactionNearTimeout", 9 * time.Minute, "hangs of open transactions", lateOnItsOwn},
+	"an ownerless transaction on its partition": {"KafkaTransactionOwnerless", time.Minute, "hangs of open transactions", ownerlessOn("on-3")},
+	"an ownerless transaction elsewhere":        {"KafkaTransactionOwnerless", time.Minute, "hangs of open transactions", ownerlessOn("on-1")},
 }
 
 // pages returns the due alerts that page.
@@ -141,15 +157,35 @@ func TestASlowBrokerLosesNoPage(t *testing.T) {
 							t.Errorf("the page names broker %d", *page.Broker)
 						}
 						if !strings.Contains(page.Detail, incident.unwatched) {
-							s.awaitPage(incident.page, incident.within)
+							s.awaitPage(incident.page, incident.usual+slowDelay)
 						}
 						return
 					}
-					s.awaitPage(incident.page, incident.within)
+					s.awaitPage(incident.page, incident.usual+slowDelay)
 					time.Sleep(3 * time.Minute)
 					s.awaitPage(incident.page, time.Second)
 					if slices.ContainsFunc(s.pages(), func(a diagnose.Alert) bool { return a.Name == slowPage }) {
 						t.Errorf("the pages are %+v", s.pages())
+					}
+				})
+			})
+		}
+	}
+}
+
+// Broker 1 has the input and both coordinators, and broker 2 the output.
+func TestEachCausePagesDespiteASlowBroker(t *testing.T) {
+	for _, slow := range []kafka.BrokerID{1, 2} {
+		for _, cause := range matrix.Sample(harness.Causes, 3) {
+			if cause.ID == "undelivered" {
+				continue // no sweep makes the requests of that check
+			}
+			t.Run(fmt.Sprint(cause.Name, " with broker ", slow), func(t *testing.T) {
+				harness.WithInstallation(t, harness.Installation{}, func(s harness.Secured) {
+					s.Cluster.Install(simbroker.DelayRequests{Broker: slow, Delay: 5 * time.Second})
+					time.Sleep(time.Minute)
+					if !s.Pages(cause.Later(slowDelay)) {
+						t.Errorf("no %s: %+v", cause.Alert, s.Alerts(""))
 					}
 				})
 			})

@@ -199,3 +199,9 @@ func (s Secured) Pages(c Cause) bool {
 	}
 	return false
 }
+
+// Later returns the cause with more time for its page.
+func (c Cause) Later(by time.Duration) Cause {
+	c.within += by
+	return c
+}

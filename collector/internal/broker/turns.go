@@ -28,10 +28,10 @@ var (
 	}}
 	// forRecords shows that a stopped group has a record to read, and needs the committed offset of its sweep.
 	forRecords = []tier{{lag.APIFetch}}
-	// forCoordinators identifies the transactions that block other brokers' partitions, and forStalls those that
-	// block the slow broker's own.
+	// forStalls finds the producers that block the slow broker's own partitions, and needs the offsets of its sweep.
+	// forCoordinators finds the transactions of all blocking producers, and does not.
+	forStalls       = []tier{{lag.APIDescribeProducers}}
 	forCoordinators = []tier{{lag.APIListTransactions}, {lag.APIDescribeTransactions}, {lag.APILastStableAgain}}
-	forStalls       = []tier{{lag.APIDescribeProducers}, {lag.APILastStableAgain}}
 	forLog          = []tier{{lag.APITransactionLogEnds}, {lag.APITransactionLog}}
 	// forDeletions is needed only once in a cycle, because package offsets recalls the log start offsets.
 	forDeletions = []tier{{lag.APILogStart}}

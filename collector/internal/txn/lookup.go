@@ -60,7 +60,7 @@ func NewReader(options Options) *Reader {
 //	ListOffsets           on the leaders, for the LSO again
 func (r *Reader) Lookup(ctx context.Context, round *broker.Round, topo *topology.Topology, wanted Wanted) *lag.Transactions {
 	c := round.Caller(broker.Lookup, broker.Transactions)
-	stalled := leaders{c, topo, r.stalls.update(topo, r.options.LookUpAfter, wanted.AtOnce)}
+	stalled := leaders{c, topo, r.stalls.update(topo, r.options.LookUpAfter, wanted.AtOnce, round.Pool.Slow)}
 	stalled.describeProducers(ctx, wanted.Producers)
 	producers, allOngoing := stalled.wantedProducers(), stalled.refused()
 	if len(producers) == 0 && !allOngoing {

@@ -65,8 +65,9 @@ type topicKey struct {
 // update returns the partitions to look up, by leader and in index order: those whose LSO has
 // not moved for the given time, those that atOnce selects, and on a leader's first response all
 // with LSO < HWM. A partition stays selected until its LSO moves,
-// so that its verdict does not come and go.
-func (s *stalls) update(topo *topology.Topology, after time.Duration, atOnce func(topic string, partition int32) bool) map[int32][]target {
+// so that its verdict does not come and go. One with a known holder stays selected while its slow leader has no
+// time for its offsets.
+func (s *stalls) update(topo *topology.Topology, after time.Duration, atOnce func(topic string, partition int32) bool, slow func(leader int32) bool) map[int32][]target {
 	seen, targets := maps.Clone(s.leadersSeen), make(map[int32][]target)
 	before := s.byTopic
 	s.byTopic = make(map[topicKey][]stall, len(before))
@@ -80,10 +81,13 @@ func (s *stalls) update(topo *topology.Topology, after time.Duration, atOnce fun
 		s.byTopic[key] = states
 		for i := range partitions {
 			p, state := &partitions[i], &states[i]
-			if !state.observe(p) {
-				continue
+			var selected bool
+			if state.observe(p) {
+				selected = state.lookedUp || state.Lasted(p.LastStable.Within.Answered) >= after || !seen[p.Leader] || atOnce(topic.Name, p.Number)
+			} else {
+				selected = state.unread(p) && slow(int32(p.Leader))
 			}
-			if state.lookedUp || state.Lasted(p.LastStable.Within.Answered) >= after || !seen[p.Leader] || atOnce(topic.Name, p.Number) {
+			if selected {
 				state.lookedUp = true
 				targets[int32(p.Leader)] = append(targets[int32(p.Leader)], target{topic.First + i, state})
 			}
@@ -139,6 +143,11 @@ func (s *stall) observe(p *lag.Partition) bool {
 	return true
 }
 
+// unread reports whether the stall has a known holder, and its leader has not returned the offsets in this sweep.
+func (s *stall) unread(p *lag.Partition) bool {
+	return s.holder != nil && !p.LastStable.OK() && s.heldAt.term == topology.TermOf(p)
+}
+
 // plan gives each of a leader's targets a Lookup, and returns those that need DescribeProducers:
 // all without a known holder, and then up to MaxLookups in trouble. Each part starts with the
 // partitions that have waited longest, so that a lack of time never skips the same ones.
@@ -152,7 +161,9 @@ func plan(topo *topology.Topology, targets []target, inTrouble func(topic string
 			continue
 		}
 		lookup.Producers, lookup.ProducersFailed, lookup.Remembered = t.stall.holder, lag.ReasonNone, true
-		if key := topo.KeyAt(t.index); inTrouble(key.Topic, key.Partition) {
+		if t.stall.unread(&topo.Partitions[t.index]) {
+			lookup.HeldAt = lag.KnownInt(t.stall.heldAt.lso)
+		} else if key := topo.KeyAt(t.index); inTrouble(key.Topic, key.Partition) {
 			again = append(again, t)
 		}
 	}

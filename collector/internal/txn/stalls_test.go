@@ -56,7 +56,7 @@ func TestAStallIsLookedUpUntilItEnds(t *testing.T) {
 		var lookups []int
 		for n, next := range []sweep{{}, c.second, {}, {}, {}} {
 			topo := next.topology(time.Unix(1, 0).Add(time.Duration(n) * interval))
-			lookups = append(lookups, len(s.update(topo, after, func(string, int32) bool { return false })[1]))
+			lookups = append(lookups, len(s.update(topo, after, func(string, int32) bool { return false }, func(int32) bool { return false })[1]))
 		}
 		if !slices.Equal(lookups, c.lookups) {
 			t.Errorf("%s: %v lookups, want %v", name, lookups, c.lookups)
