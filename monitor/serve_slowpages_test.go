@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
@@ -219,6 +220,35 @@ func TestAnOwnerlessTransactionPagesInAnyTurn(t *testing.T) {
 				s.awaitPage("KafkaTransactionOwnerless", 4*time.Minute)
 			})
 		})
+	}
+}
+
+// Both transactions start below the log start offset, so the LSO stays when the first one ends.
+func TestACommitBelowTheLogStartIsNoHangOnASlowBroker(t *testing.T) {
+	for _, delay := range []time.Duration{3 * time.Second, 5 * time.Second} {
+		for _, minutes := range matrix.Sample([]time.Duration{1, 2, 3, 4}, 4) { // a cycle of turns
+			t.Run(fmt.Sprint(delay, " after ", minutes*time.Minute), func(t *testing.T) {
+				memnet.Test(t, func(t *testing.T) {
+					s := newSlowSite(t)
+					s.Create("purged", harness.Everywhere(3))
+					first, second := s.patientWriter(s.idOn("first", 1)), s.patientWriter(s.idOn("second", 1))
+					s.Begin(first, "purged", 0, 1)
+					s.Begin(second, "purged", 0, 1)
+					s.Produce("purged", 0, 5)
+					_, err := s.Admin.DeleteRecords(t.Context(), kadm.OffsetsList{{Topic: "purged", At: 4}}.Offsets())
+					s.Must(err)
+					time.Sleep(40 * time.Second)
+					s.Cluster.Install(simbroker.DelayRequests{Broker: 3, Delay: delay})
+					time.Sleep(minutes * time.Minute)
+					s.End(first, kgo.TryCommit)
+					for began := time.Now(); time.Since(began) < 8*time.Minute; time.Sleep(10 * time.Second) {
+						if slices.ContainsFunc(s.Alerts(""), func(a diagnose.Alert) bool { return a.Name == "KafkaTransactionHanging" }) {
+							t.Fatalf("the alerts are %+v", s.Alerts(""))
+						}
+					}
+				})
+			})
+		}
 	}
 }
 

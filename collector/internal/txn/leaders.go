@@ -124,13 +124,16 @@ func (l leaders) applyProducers(leader int32, topic string, result kmsg.Describe
 	p.Lookup.ProducersFailed, p.Lookup.Producers = lag.ReasonNone, producersOf(result.ActiveProducers, true)
 	// Redpanda truncates start offsets to 32 bits and omits those below the local log.
 	p.Lookup.StartsUnreliable = l.topo.IsRedpanda()
-	ids, held := p.WantedProducers()
-	if !held {
+	if _, held := p.WantedProducers(); !held {
 		p.Lookup.Producers = append(p.Lookup.Producers, producersOf(result.ActiveProducers, false)...)
 		return
 	}
-	at := slices.IndexFunc(p.Lookup.Producers, func(q lag.Producer) bool { return q.ID == ids[0] })
-	stall.holder, stall.heldAt = []lag.Producer{p.Lookup.Producers[at]}, positionOf(p)
+	// Several transactions can start below the log start offset. The LSO then stays when the first one ends.
+	at := positionOf(p)
+	holders := slices.DeleteFunc(slices.Clone(p.Lookup.Producers), func(q lag.Producer) bool { return q.Start.OrZero() > at.lso })
+	if len(holders) == 1 {
+		stall.holder, stall.heldAt = []lag.Producer{holders[0]}, at
+	}
 }
 
 // wantedProducers returns the producers to find transactions for. The value is true for a

@@ -22,8 +22,8 @@ type stall struct {
 	rows      lag.OptionalInt[int] // producers in the last DescribeProducers response
 	described int                  // the round of that response
 
-	// holder is the producer whose transaction starts at heldAt, or nil. A leader never changes
-	// the record at an offset, so the holder stays the same while heldAt does. Only its
+	// holder is the only producer whose transaction starts at or below heldAt, or nil. A leader never
+	// changes the record at an offset, so the holder stays the same while heldAt does. Only its
 	// coordinator needs to be asked again.
 	holder []lag.Producer
 	heldAt position
