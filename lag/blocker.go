@@ -12,7 +12,8 @@ type Blocker struct {
 	// for the same producer ID and start offset. Without DescribeProducers, it has the ID of
 	// the oldest ongoing transaction in the partition, although an older hang may hold the LSO.
 	TransactionalID string
-	// State is the state that the coordinator returned in this sweep, if any.
+	// State is the state that the coordinator returned in this sweep, if any. If a slow leader had time
+	// only for a lookup in the previous sweep, and only for offsets in this one, it is from that lookup.
 	State TransactionState
 	// Coordinator is the broker that listed the transactional ID, or NoBroker. An Unknown
 	// verdict keeps the previous coordinator while it is in the cluster.
@@ -37,9 +38,9 @@ type Blocker struct {
 	AgeSource AgeSource
 
 	// Deadline is when the coordinator may abort the transaction. It is known for the
-	// verdicts OngoingTransaction and Overdue, and for Unknown without DescribeProducers. A sweep that
-	// has no time for the lookup keeps it. It is at most Timeout after the first sweep that found the
-	// transaction, even if the coordinator's clock is ahead.
+	// verdicts OngoingTransaction and Overdue, and for Unknown without DescribeProducers. It is at
+	// most Timeout after the first sweep that found the transaction, even if the coordinator's
+	// clock is ahead.
 	Deadline Optional[time.Time]
 	// Timeout is the producer's transaction.timeout.ms. It is known with Deadline.
 	Timeout OptionalInt[time.Duration]

@@ -519,7 +519,7 @@ func TestVerdicts(t *testing.T) {
 		{"lookups without offsets prove a verdict", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown budget of 1, 0s observed"},
 			{at: 30, lso: 3, recalled: true, producers: []Producer{p1}, want: "-"},
-			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown budget (1,0) of 1, 20s observed"},
+			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown not_yet_confirmed (1,0) of 1, 20s observed"},
 			{at: 50, lso: 3, recalled: true, producers: []Producer{p1}, reread: ReasonBudget, want: "-"},
 			{at: 60, lso: 3, recalled: true, producers: []Producer{p1}, want: "-"},
 			{at: 70, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "ownerless (1,0) of 1, 50s observed"},
@@ -529,12 +529,23 @@ func TestVerdicts(t *testing.T) {
 			{at: 30, lso: 3, again: 5, recalled: true, producers: []Producer{p1}, want: "-"},
 			{at: 40, lso: 5, hwm: 7, producers: []Producer{open(1, 0, 5, none)}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
 		}},
-		{"a deadline lasts while there is no time, and no longer", []lookedUp{
+		{"only the next view shows what a lookup without offsets found", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown budget of 1, 0s observed"},
 			{at: 30, lso: 3, recalled: true, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, 8, 60, 0)}, want: "-"},
-			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown budget x at 2 (1,0) of 1, 32s coordinator, 28s left"},
-			{at: 50, lso: 3, recalled: true, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, CompleteCommit, 8, 60)}, want: "-"},
-			{at: 60, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown budget x at 2 (1,0) of 1, 40s observed"},
+			{at: 40, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "ongoing x at 2 (1,0) of 1, 32s coordinator, 28s left"},
+			{at: 50, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown budget x at 2 (1,0) of 1, 30s observed"},
+			{at: 60, lso: 3, recalled: true, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, PrepareCommit, 8, 60, 0)}, want: "-"},
+			{at: 70, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "completing x at 2 (1,0) of 1, 1m2s coordinator"},
+			{at: 80, lso: 3, recalled: true, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, PrepareCommit, 8, 60, 0)}, want: "-"},
+			{at: 90, unread: true, want: "-"},
+			{at: 100, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown budget x at 2 (1,0) of 1, 1m20s observed"},
+		}},
+		{"such a lookup must itself be late for the verdict overdue", []lookedUp{
+			{at: 60, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown budget of 1, 0s observed"},
+			{at: 70, lso: 3, recalled: true, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, 8, 60, 0)}, want: "-"},
+			{at: 90, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "ongoing x at 2 (1,0) of 1, 1m22s coordinator, -22s left"},
+			{at: 100, lso: 3, recalled: true, producers: []Producer{p1}, found: []Transaction{transaction("x", 1, Ongoing, 8, 60, 0)}, want: "-"},
+			{at: 110, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "overdue x at 2 (1,0) of 1, 1m42s coordinator, -42s left"},
 		}},
 
 		// Ages by the producer's clock.

@@ -21,8 +21,6 @@ type blockerTracker struct {
 	// startedAt is the transaction's start by the coordinator's clock. startSeenAt is
 	// when the tracker first saw that start, which bounds it if that clock is ahead.
 	startedAt, startSeenAt time.Time
-	// timeout is known if the last finished lookup found a transaction that its coordinator will abort.
-	timeout OptionalInt[time.Duration]
 
 	// suspected is the verdict that the last lookup up to sweep suspectedIn supported, if any. For Ownerless,
 	// suspectedTerms are the coordinators' leader epochs in that lookup.
@@ -32,6 +30,10 @@ type blockerTracker struct {
 
 	// proven is Hanging, Ownerless or empty.
 	proven Verdict
+
+	// unshown is the finding of sweep unshownIn, which had no offsets and so no blocker in its view.
+	unshown   finding
+	unshownIn uint64
 }
 
 // classifyBlocker sets the view's Blocker.
@@ -57,12 +59,16 @@ func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
 		return
 	}
 	b := m.trackBlocker(f, e)
+	if f.outOfTime() && b.unshown.verdict != "" && b.unshownIn+1 == e.sweep {
+		f = b.unshown
+	}
+	b.unshown = finding{} // it refers to its sample
 	b.recordStart(f, e)
 	v.Blocker = b.conclude(f, e, v.StalledFor)
 }
 
 // continueLookup applies the lookup of a partition whose offsets were not read, if there is one. The next
-// view with offsets shows its result.
+// view shows its finding, unless that sweep has time for a lookup of its own.
 func (m *partitionTracker) continueLookup(e evidence) {
 	l := e.partition.Lookup
 	if l == nil || m.blocker == nil || l.HeldAt != KnownInt(m.blocker.lso) {
@@ -74,7 +80,8 @@ func (m *partitionTracker) continueLookup(e evidence) {
 		e.at = l.LastStable.Within.Answered
 	}
 	if f := e.find(); f.verdict != "" {
-		m.trackBlocker(f, e).recordStart(f, e)
+		b := m.trackBlocker(f, e)
+		b.unshown, b.unshownIn = f, e.sweep
 	}
 }
 
@@ -128,16 +135,10 @@ func (b *blockerTracker) isOf(p Producer) bool {
 	return p.ID == b.producer && p.Start == KnownInt(b.start)
 }
 
-// recordStart records the start time and the timeout of the finding's transaction.
+// recordStart records the start time of the finding's transaction.
 func (b *blockerTracker) recordStart(f finding, e evidence) {
-	if !f.outOfTime() {
-		b.timeout = OptionalInt[time.Duration]{}
-	}
 	if !f.startValid || !f.transaction.Start.known {
 		return
-	}
-	if f.transaction.hasDeadline() {
-		b.timeout = KnownInt(f.transaction.Timeout)
 	}
 	if start := f.transaction.Start.value; !start.Equal(b.startedAt) {
 		b.startedAt, b.startSeenAt = start, e.at
@@ -243,11 +244,11 @@ func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) 
 		v.OpenStarts = l.openStarts()
 		v.OpenTransactions = KnownInt(Count(len(v.OpenStarts)))
 	}
-	if timeout, known := b.timeout.Get(); known {
+	if t := f.transaction; f.startValid && t.hasDeadline() {
 		start, _ := b.startedBy()
-		deadline := start.Add(timeout)
-		v.Deadline, v.Timeout = Known(deadline), positive(timeout)
-		if v.Verdict == OngoingTransaction && e.at.After(deadline.Add(f.transaction.scanPeriod()+overdueGrace)) {
+		deadline := start.Add(t.Timeout)
+		v.Deadline, v.Timeout = Known(deadline), positive(t.Timeout)
+		if v.Verdict == OngoingTransaction && f.ongoingAt.After(deadline.Add(t.scanPeriod()+overdueGrace)) {
 			v.Verdict = Overdue
 		}
 	}
@@ -273,7 +274,7 @@ func (b *blockerTracker) producerOf(f finding) *Producer {
 // time if that belongs to another transaction: a completed transaction, or an ongoing transaction that
 // does not list this partition or has a later epoch.
 func (b *blockerTracker) age(f finding, e evidence) (time.Duration, AgeSource) {
-	if b.timeout.IsKnown() || f.startValid && f.transaction.Start.known {
+	if f.startValid && f.transaction.Start.known {
 		start, source := b.startedBy()
 		return e.at.Sub(start), source
 	}

@@ -44,11 +44,12 @@ type evidence struct {
 type finding struct {
 	verdict     Verdict // empty if the partition is no longer stalled
 	reason      Reason
-	suspect     Verdict // proven if two consecutive sweeps agree
+	suspect     Verdict // proven if two consecutive lookups agree
 	producer    *Producer
 	transaction *Transaction
-	startValid  bool // the coordinator's start time belongs to this transaction
-	continued   bool // see Blocker.Continued
+	startValid  bool      // the coordinator's start time belongs to this transaction
+	continued   bool      // see Blocker.Continued
+	ongoingAt   time.Time // of the lookup that found the verdict OngoingTransaction
 }
 
 // unknown returns a finding with the verdict Unknown.
@@ -198,7 +199,7 @@ func (e *evidence) findState(t *Transaction, holder *Producer) finding {
 	case t.Described != t.Producer:
 		f.reason = ReasonNotYetConfirmed // the transactional ID just got a new producer ID
 	case openHere && !f.continued:
-		f.verdict, f.reason, f.startValid = OngoingTransaction, ReasonNone, true
+		f.verdict, f.reason, f.startValid, f.ongoingAt = OngoingTransaction, ReasonNone, true, e.at
 	case t.State.preparing() && tracks:
 		f.verdict, f.reason, f.startValid = Completing, ReasonNone, !t.empty()
 	case !unfinished && !t.State.ended():

@@ -52,7 +52,7 @@ var blockerSources = []source{
 
 	ofBlocked(Metric{
 		Name: "kafka_partition_blocking_transaction_deadline_timestamp_seconds", Type: Gauge, Unit: "seconds since the epoch",
-		Meaning: "Time at which the blocking transaction times out. Only for the verdicts ongoing and overdue, and for unknown if DescribeProducers is refused or the sweep had no time to check again.",
+		Meaning: "Time at which the blocking transaction times out. Only for the verdicts ongoing and overdue, or without DescribeProducers.",
 	}, func(p *lag.PartitionView, add emit) {
 		if at, ok := p.Blocker.Deadline.Get(); ok {
 			add(float64(at.UnixMilli()) / 1000)
@@ -61,7 +61,7 @@ var blockerSources = []source{
 
 	ofBlocked(Metric{
 		Name: "kafka_partition_blocking_transaction_timeout_seconds", Type: Gauge, Unit: "seconds",
-		Meaning: "Timeout of the transaction that holds the last stable offset, with its application. Only for the verdicts ongoing and overdue, and for unknown if DescribeProducers is refused or the sweep had no time to check again.",
+		Meaning: "Timeout of the transaction that holds the last stable offset, with its application. Only for the verdicts ongoing and overdue, or without DescribeProducers.",
 	}, func(p *lag.PartitionView, add emit) {
 		if timeout, ok := p.Blocker.Timeout.Get(); ok {
 			add(timeout.Seconds(), p.Application)
