@@ -527,7 +527,9 @@ func TestVerdicts(t *testing.T) {
 		{"unless the LSO has moved meanwhile", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, again: 5, recalled: true, producers: []Producer{p1}, want: "-"},
-			{at: 40, lso: 5, hwm: 7, producers: []Producer{open(1, 0, 5, none)}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
+			// The LSO moves to the log start offset, so the same transaction may still hold it.
+			{at: 40, start: 5, lso: 5, hwm: 7, producers: []Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 20s observed"},
+			{at: 50, lso: 6, hwm: 7, producers: []Producer{open(1, 0, 6, none)}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
 		}},
 		{"only the next view shows what a lookup without offsets found", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []Producer{p1}, reread: ReasonBudget, want: "unknown budget of 1, 0s observed"},
@@ -804,6 +806,8 @@ func TestWantConfirmations(t *testing.T) {
 	another.found = []Transaction{transaction("x", 2, CompleteCommit, 0, 60)}
 	proven, recalled := hangs, hangs
 	proven.confirmed, recalled.recalled = "", true
+	released := recalled
+	released.again = 5
 	for _, c := range []struct {
 		reason string
 		sweeps []lookedUp
@@ -812,6 +816,7 @@ func TestWantConfirmations(t *testing.T) {
 		{"the first sweep", []lookedUp{hangs}, nil},
 		{"the second", []lookedUp{hangs, hangs}, []WantedConfirmation{{"t", 0, "x"}}},
 		{"the second, without offsets", []lookedUp{hangs, recalled}, []WantedConfirmation{{"t", 0, "x"}}},
+		{"the second, without offsets, in which the LSO has moved", []lookedUp{hangs, released}, nil},
 		{"the second, of an unknown producer", []lookedUp{unowned, unowned}, []WantedConfirmation{{"t", 0, ""}}},
 		{"the third, as the second was not confirmed", []lookedUp{hangs, hangs, hangs}, []WantedConfirmation{{"t", 0, "x"}}},
 		{"it is proven", []lookedUp{hangs, proven, hangs}, nil},
