@@ -23,16 +23,16 @@ import (
 
 const slowPage = "KafkaCoordinatorOrLeaderSlow"
 
-// slowDelay is the most by which a broker that takes 5 s delays a page. A hang on its own partition needs one turn
-// that finds the producer, which comes once in a cycle of four minutes, and then two of the coordinators' turns.
+// slowDelay is how much later a page may come beside a broker that takes 5 s. A hang on its own partition needs one
+// turn that finds the producer, which comes once in a cycle of four minutes, and then two of the coordinators' turns.
 // The rest allows for a turn that is missed, because the sweeps have a random jitter.
 const slowDelay = 10 * time.Minute
 
 // A slowIncident happens while broker 3 is slow.
 type slowIncident struct {
 	page      string
-	usual     time.Duration // the time until the page without a slow broker
-	unwatched string        // in the page on the broker
+	within    time.Duration
+	unwatched string // in the page on the broker
 	// prepare runs before the broker is slow, and returns the start of the incident.
 	prepare func(s *busySite) (begin func())
 }
@@ -93,7 +93,7 @@ func lateOnItsOwn(s *busySite) func() {
 }
 
 var slowIncidents = map[string]slowIncident{
-	"an aborting application that it coordinates": {abortsPage, 11 * time.Minute, "the aborts of the producers", func(s *busySite) func() {
+	"an aborting application that it coordinates": {abortsPage, 18 * time.Minute, "the aborts of the producers", func(s *busySite) func() {
 		writer, ctx := s.patientWriter(s.idOn("billing", 3)), s.T.Context()
 		return func() {
 			go func() {
@@ -103,13 +103,13 @@ var slowIncidents = map[string]slowIncident{
 			}()
 		}
 	}},
-	"a stopped group that it coordinates":       {"KafkaGroupStopped", 6 * time.Minute, "the groups that it coordinates", stoppedGroup(3, "on-1")},
-	"a stopped group on its partition":          {"KafkaGroupStopped", 6 * time.Minute, "the partitions that it leads", stoppedGroup(1, "on-3")},
-	"its own group on its partition":            {"KafkaGroupStopped", 6 * time.Minute, "the groups that it coordinates", stoppedGroup(3, "on-3")},
-	"a stall on its partition":                  {"KafkaLSOStalled|KafkaTransactionNearTimeout", 9 * time.Minute, "the partitions that it leads", stalledOn("on-3", func(*busySite, string) {})},
-	"its own late transaction":                  {"KafkaTransactionNearTimeout", 9 * time.Minute, "hangs of open transactions", lateOnItsOwn},
-	"an ownerless transaction on its partition": {"KafkaTransactionOwnerless", time.Minute, "hangs of open transactions", ownerlessOn("on-3")},
-	"an ownerless transaction elsewhere":        {"KafkaTransactionOwnerless", time.Minute, "hangs of open transactions", ownerlessOn("on-1")},
+	"a stopped group that it coordinates":       {"KafkaGroupStopped", 10 * time.Minute, "the groups that it coordinates", stoppedGroup(3, "on-1")},
+	"a stopped group on its partition":          {"KafkaGroupStopped", 8 * time.Minute, "the partitions that it leads", stoppedGroup(1, "on-3")},
+	"its own group on its partition":            {"KafkaGroupStopped", 10 * time.Minute, "the groups that it coordinates", stoppedGroup(3, "on-3")},
+	"a stall on its partition":                  {"KafkaLSOStalled|KafkaTransactionNearTimeout", 12 * time.Minute, "the partitions that it leads", stalledOn("on-3", func(*busySite, string) {})},
+	"its own late transaction":                  {"KafkaTransactionNearTimeout", 14 * time.Minute, "hangs of open transactions", lateOnItsOwn},
+	"an ownerless transaction on its partition": {"KafkaTransactionOwnerless", time.Minute + slowDelay, "hangs of open transactions", ownerlessOn("on-3")},
+	"an ownerless transaction elsewhere":        {"KafkaTransactionOwnerless", slowDelay, "hangs of open transactions", ownerlessOn("on-1")},
 }
 
 // pages returns the due alerts that page.
@@ -158,11 +158,11 @@ func TestASlowBrokerLosesNoPage(t *testing.T) {
 							t.Errorf("the page names broker %d", *page.Broker)
 						}
 						if !strings.Contains(page.Detail, incident.unwatched) {
-							s.awaitPage(incident.page, incident.usual+slowDelay)
+							s.awaitPage(incident.page, incident.within)
 						}
 						return
 					}
-					s.awaitPage(incident.page, incident.usual+slowDelay)
+					s.awaitPage(incident.page, incident.within)
 					time.Sleep(3 * time.Minute)
 					s.awaitPage(incident.page, time.Second)
 					if slices.ContainsFunc(s.pages(), func(a diagnose.Alert) bool { return a.Name == slowPage }) {
