@@ -133,7 +133,11 @@ const longestTransaction = 15 * time.Minute
 // ended with a leader epoch. Only markers date the log, because their timestamps are a broker's.
 // After an error, the result is as far as the search got.
 func StartBefore(ctx context.Context, log *logread.Partition, leaderEpoch int32) (int64, error) {
-	from := log.HighWatermark
+	return startBefore(ctx, log, log.HighWatermark, leaderEpoch, longestTransaction)
+}
+
+// startBefore is StartBefore for transactions up to some duration. It searches backward from an offset.
+func startBefore(ctx context.Context, log *logread.Partition, from int64, leaderEpoch int32, longest time.Duration) (int64, error) {
 	var lastMarkerMs int64
 	for b, err := range log.HeadersBefore(ctx, from, Bounded.Budget()) {
 		if err != nil {
@@ -144,7 +148,7 @@ func StartBefore(ctx context.Context, log *logread.Partition, leaderEpoch int32)
 			continue
 		}
 		lastMarkerMs = cmp.Or(lastMarkerMs, b.MaxTimestamp)
-		if lastMarkerMs-b.MaxTimestamp > longestTransaction.Milliseconds() {
+		if lastMarkerMs-b.MaxTimestamp > longest.Milliseconds() {
 			break
 		}
 	}

@@ -33,6 +33,8 @@ type Source struct {
 	Progress func(text string)
 	// DecodeBuffer limits the bytes that are decompressed at once. The default is that of a whole batch.
 	DecodeBuffer int
+	// Only limits the metadata to some topics, unless it is empty.
+	Only []string
 }
 
 // Frugal returns a source for a running exporter, whose memory must not depend on the records.
@@ -120,9 +122,13 @@ func (c *Cluster) refresh(ctx context.Context) error {
 }
 
 func (c *Cluster) readMetadata(ctx context.Context, brokers []int32) error {
+	var topics []kmsg.MetadataRequestTopic // nil requests all
+	for _, topic := range c.Only {
+		topics = append(topics, kmsg.MetadataRequestTopic{Topic: &topic})
+	}
 	var failures []error
 	for _, broker := range brokers {
-		resp, err := request[*kmsg.MetadataResponse](ctx, c.Source, broker, &kmsg.MetadataRequest{Version: 12})
+		resp, err := request[*kmsg.MetadataResponse](ctx, c.Source, broker, &kmsg.MetadataRequest{Version: 12, Topics: topics})
 		if err != nil {
 			failures = append(failures, err)
 			continue

@@ -14,7 +14,9 @@ import (
 // EpochEnd is the offset after a leader epoch's last record, or the reason why it is unknown.
 type EpochEnd struct {
 	Offset int64
-	Err    error
+	// Epoch is the requested epoch, or the last one before it that the leader's log has.
+	Epoch int32
+	Err   error
 }
 
 // EpochEnds returns where a leader epoch of each partition ends in the current leader's log. It sends
@@ -58,19 +60,25 @@ func (c *Cluster) LastElections(ctx context.Context, partitions []TopicPartition
 
 // EpochStart returns the offset at which a leader epoch began, or -1 if the leader does not say. The
 // leader forgets the epochs of deleted records, so the log start offset means "there or earlier".
-func (p *Partition) EpochStart(ctx context.Context, epoch int32) (offset int64, err error) {
+func (p *Partition) EpochStart(ctx context.Context, epoch int32) (int64, error) {
+	end := p.EpochBefore(ctx, epoch)
+	return end.Offset, end.Err
+}
+
+// EpochBefore is like EpochStart, and also names the epoch that ended at that offset.
+func (p *Partition) EpochBefore(ctx context.Context, epoch int32) (end EpochEnd) {
 	if epoch == 0 {
-		return 0, nil
+		return end
 	}
-	err = p.cluster.Retry(ctx, func() error {
-		end := p.cluster.EpochEnds(ctx, map[TopicPartition]int32{p.TopicPartition: epoch - 1})[p.TopicPartition]
+	err := p.cluster.Retry(ctx, func() error {
+		end = p.cluster.EpochEnds(ctx, map[TopicPartition]int32{p.TopicPartition: epoch - 1})[p.TopicPartition]
 		if errors.Is(end.Err, collector.ErrAPIMissing) {
 			end = EpochEnd{Offset: -1}
 		}
-		offset = end.Offset
 		return end.Err
 	})
-	return offset, err
+	end.Err = err
+	return end
 }
 
 func (c *Cluster) epochRequest(partitions []TopicPartition, epochs map[TopicPartition]int32) *kmsg.OffsetForLeaderEpochRequest {
@@ -96,7 +104,7 @@ func epochEndOf(tp TopicPartition, resp *kmsg.OffsetForLeaderEpochResponse, fail
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			if t.Topic == tp.Topic && p.Partition == tp.Number {
-				return EpochEnd{p.EndOffset, readError(tp, kerr.ErrorForCode(p.ErrorCode))}
+				return EpochEnd{p.EndOffset, p.LeaderEpoch, readError(tp, kerr.ErrorForCode(p.ErrorCode))}
 			}
 		}
 	}
