@@ -32,6 +32,8 @@ func (r *reporter) advise(out *Condition, c *condition.Condition) {
 		out.Commands = []string{r.commands().CheckHangs(r.endedBehind(c))}
 	case condition.Exposed:
 		r.adviseOnRecords(out, c)
+	case condition.ProofUnreadable:
+		r.adviseOnUnreadable(out, c)
 	case condition.OutageUnchecked:
 		r.adviseOnDoubts(out, c)
 	case condition.Stopped, condition.NotRecovered, condition.MayBeStopped:

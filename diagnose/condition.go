@@ -61,6 +61,8 @@ func newCondition(c *condition.Condition, explained bool) Condition {
 	switch n, err := strconv.ParseInt(c.Broker, 10, 32); {
 	case err == nil:
 		out.Broker, subject = new(lag.BrokerID(n)), "broker "+c.Broker
+	case c.Kind.OfProof():
+		subject = "the exporter"
 	case c.Kind.Level == condition.Application:
 		subject = "application " + name(c.Application)
 	case c.Kind.Level != condition.Partition:

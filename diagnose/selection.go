@@ -74,6 +74,8 @@ func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
 	switch {
 	case c.Kind == condition.OutageUnchecked:
 		return len(r.doubtsBehind(c)) > 0
+	case c.Kind.OfProof():
+		return r.dependsOnProof(c.Kind)
 	case c.Kind.OfEndedHangs():
 		return len(r.endedBehind(c)) > 0
 	case c.Kind == condition.Unavailable:
@@ -111,6 +113,8 @@ func (r *reporter) selects(a *alert.Alert) bool {
 	switch {
 	case !r.Narrowed():
 		return true
+	case a.Kind.OfProof():
+		return r.dependsOnProof(a.Kind)
 	case a.Kind == condition.Unavailable:
 		return r.report.KafkaFault != nil
 	case r.namesFailing(a.Application(), a.Failed), a.Transaction != nil && slices.Contains(r.TransactionalIDs, a.Transaction.TransactionalID):

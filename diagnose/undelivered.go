@@ -86,3 +86,32 @@ func (r *reporter) uncheckedHangs() {
 		r.report.NotRead = append(r.report.NotRead, NotChecked{Kind: "ended_hang", Subject: subject, Count: 1, Detail: e.Failure, Sentence: sentence})
 	}
 }
+
+// unreadableProof returns the unreadable sources that can have proof on the selection.
+func (r *reporter) unreadableProof() []lag.UnreadableProof {
+	return slices.DeleteFunc(slices.Clone(r.view.Proof.Unreadable), func(u lag.UnreadableProof) bool {
+		return u.Hang.Topic != "" && !r.selectsEnded(u.Hang)
+	})
+}
+
+// dependsOnProof reports whether a kind of problem with proof belongs to the selection. Unsaved proof
+// hides nothing, because the exporter still has it.
+func (r *reporter) dependsOnProof(kind *condition.Kind) bool {
+	return !r.Narrowed() || kind == condition.ProofUnreadable && len(r.unreadableProof()) > 0
+}
+
+func (r *reporter) adviseOnUnreadable(out *Condition, c *condition.Condition) {
+	const most = 20 // a damaged volume can have thousands
+	sources := r.unreadableProof()
+	listed := sources[:min(len(sources), most)]
+	out.Meaning = []string{c.Kind.Impact}
+	for i := range listed {
+		out.Meaning = append(out.Meaning, condition.DescribeUnreadable(listed[i:i+1]))
+	}
+	if len(sources) > most {
+		out.Meaning = append(out.Meaning, fmt.Sprintf("Further files: %d.", len(sources)-most))
+	}
+	for hang := range slices.Chunk(condition.NamedHangs(listed), 1) {
+		out.Commands = append(out.Commands, r.commands().CheckHangs(hang))
+	}
+}

@@ -45,6 +45,8 @@ type View struct {
 	EndedHangs []EndedHang
 	// OutageChecks are the checks of recent outages, oldest first. The exporter sets them too.
 	OutageChecks []OutageCheck
+	// Proof is what is wrong with the proof that the exporter keeps. The exporter sets it too.
+	Proof ProofFaults
 
 	// TransactionLog summarizes the new records of __transaction_state, or is nil if
 	// there are none. Each record appears in exactly one view.

@@ -17,6 +17,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 	"github.com/lso-exporter/lso-exporter/monitor/probe"
+	"github.com/lso-exporter/lso-exporter/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/web"
 )
 
@@ -107,6 +108,9 @@ func checkSetup(ctx context.Context, kafka *collector.Kafka, c config.Config, vi
 	facts := &setup.Facts{
 		Config: c, View: view, Selection: selectionOf(c),
 		Exporter: grant.Grantee{Tool: aclTool(c.Kafka), Principal: kafka.Principal()}, Authorization: authorization(c.Kafka),
+	}
+	if directory := proof.Directory(c.Transactions.ProofDirectory); directory != "" {
+		facts.UnwritableProof = directory.Probe()
 	}
 	switch prober := probe.New(kafka, view, setupProbeTimeout); {
 	case view.Failure != "":

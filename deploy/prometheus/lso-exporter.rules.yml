@@ -520,6 +520,34 @@ groups:
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/undelivered-records.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
+      - alert: KafkaTransactionProofUnreadable
+        expr: topk by(cluster) (1, max by(cluster,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionProofUnreadable"}))
+        keep_firing_for: 5m
+        labels:
+          detail: ""
+          next_step: ""
+          severity: warning
+          summary: ""
+        annotations:
+          description: Committed records may have been aborted, and no other alert would say so.
+          detail: '{{$labels.detail}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/proof-files.md
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
+      - alert: KafkaTransactionProofUnsaved
+        expr: topk by(cluster) (1, max by(cluster,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionProofUnsaved"}))
+        keep_firing_for: 5m
+        labels:
+          detail: ""
+          next_step: ""
+          severity: warning
+          summary: ""
+        annotations:
+          description: A restart of the exporter would lose that proof, and any page on undelivered records that rests on it.
+          detail: '{{$labels.detail}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/proof-files.md
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionTimedOut
         expr: topk by(cluster,application) (1, max by(cluster,application,namespace,missed_deadline,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
         keep_firing_for: 3m

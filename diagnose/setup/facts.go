@@ -17,6 +17,8 @@ type Facts struct {
 	View *lag.View
 	Selection
 	Answers
+	// UnwritableProof is why the proof directory cannot be written, or nil.
+	UnwritableProof error
 
 	// Exporter is who the printed grants are for.
 	Exporter      grant.Grantee

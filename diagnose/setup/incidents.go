@@ -79,6 +79,7 @@ var incidents = []incident{{
 		// The check after an outage reads the logs, whether or not a sweep has found the hang.
 		{outcome: "only after a broker outage", needs: []*need{lookups, promptLookups, transactionAPIs, producerAPI, describeIDs}},
 		{outcome: "mostly a ticket", needs: []*need{readLog}},
+		{outcome: "not after a restart", needs: []*need{writableProof}},
 	},
 }, {
 	id: "group_stopped", title: "A consumer group stops", alert: condition.Stopped, limit: afterLateCommit, remark: shareDeclared,

@@ -52,6 +52,14 @@ var promptLookups = &need{"", func(f *Facts) gap {
 	return lack(Partly, fmt.Sprintf("late or never, because %s is %s", key, text.Span(wait)), "Set "+key+" to at most 1m.")
 }}
 
+var writableProof = &need{"", func(f *Facts) gap {
+	if f.UnwritableProof == nil {
+		return met
+	}
+	return lack(Partly, fmt.Sprintf("the proof directory %q is not writable: %v", f.Config.Transactions.ProofDirectory, f.UnwritableProof),
+		"Let the exporter's user write to the proof directory, free space there, or set transactions.proof_directory to another one.")
+}}
+
 var lastingGroups = &need{"", func(f *Facts) gap {
 	if len(f.View.Groups) > 0 && !slices.ContainsFunc(f.View.Groups, func(g lag.GroupView) bool { return !g.Ephemeral }) {
 		return lack(Off, "alerts.ephemeral_groups matches every group", "Limit alerts.ephemeral_groups to groups that may leave for good.")

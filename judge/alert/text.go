@@ -54,6 +54,8 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		w.writeUnchecked(&t, c)
 	case condition.OutageUnchecked:
 		w.writeOutageUnchecked(&t, c)
+	case condition.ProofUnreadable, condition.ProofUnsaved:
+		w.writeProofFault(&t, c)
 	case condition.Blocked:
 		w.writeBlocked(&t, c)
 	case condition.Stopped, condition.NotRecovered:

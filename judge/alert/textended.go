@@ -71,3 +71,10 @@ func (w *writer) writeExposed(t *Text, c *condition.Condition) {
 	t.Title = "Aborted records in " + place(c.Subject) + " were committed"
 	t.Command = w.commands().Inspect(e)
 }
+
+func (w *writer) writeProofFault(t *Text, c *condition.Condition) {
+	t.Title = "The exporter " + c.Summary()
+	if hangs := condition.NamedHangs(w.view.Proof.Unreadable); c.Kind == condition.ProofUnreadable && len(hangs) > 0 {
+		t.Command = w.commands().CheckHangs(hangs[:1]) // the report has a command for each
+	}
+}

@@ -15,7 +15,7 @@ func Kinds() []*Kind {
 	return []*Kind{
 		Unavailable, TooSlow,
 		Stalled, NearTimeout, Hanging, Ownerless, Overdue, Completing, Blocked,
-		Undelivered, Deleted, Exposed, Unchecked, Unproven, OutageUnchecked,
+		Undelivered, Deleted, Exposed, Unchecked, Unproven, OutageUnchecked, ProofUnreadable, ProofUnsaved,
 		NotCommitting, TimedOut, Aborting, Fencing, CoordinatorCompleting,
 		Stopped, NotRecovered, MayBeStopped, PendingCommit, Ahead, Lost, LagOffsets, LagSeconds,
 		PartitionsUnread, OffsetsRemoved, Skipped, RetentionNear, RetentionImminent, FallingBehind,

@@ -21,7 +21,7 @@ func NewChecker(client logread.Client, kept *proof.Set) *Checker {
 	return &Checker{client: client, kept: kept}
 }
 
-// Attach sets the ended hangs of a view. Unlike a Finder, it waits for the reads, and it leaves
+// Attach sets the ended hangs and the unreadable proof of a view. Unlike a Finder, it waits for the reads, and it leaves
 // out final results other than a loss: old proof would repeat them in every diagnosis.
 func (c *Checker) Attach(ctx context.Context, view *lag.View) {
 	if c.claims.cluster == "" {
@@ -31,6 +31,7 @@ func (c *Checker) Attach(ctx context.Context, view *lag.View) {
 			}
 		}
 	}
+	view.Proof.Unreadable = c.kept.Unreadable()
 	c.claims.observe(view)
 	if audits := c.claims.queued(); len(audits) > 0 {
 		runAudits(ctx, c.client, audits, func(place, proof.Key) *proof.Set { return c.kept })

@@ -16,6 +16,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -47,14 +48,15 @@ type Finder struct {
 	running runningSet
 	now     time.Time // of the last view
 	proofs  store
+	shelf   shelf
 	claims  claims
 	outages outages
 
 	ctx     context.Context
 	stop    context.CancelFunc
 	working bool
-	worker  sync.WaitGroup
-	warned  string // the last warning
+	worker  sync.WaitGroup // also has the upkeep of the directory
+	warned  atomic.Value   // the last warning
 }
 
 // hang is the hanging transaction that holds a partition.
@@ -91,32 +93,26 @@ const (
 
 // Start applies options, and allows reads until ctx is done or Stop is called.
 func (f *Finder) Start(ctx context.Context, o Options) {
+	f.useDirectory(o)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.ctx, f.stop = context.WithCancel(ctx)
 	f.options = o
-	if o.Directory != f.proofs.directory {
-		if err := o.Directory.Probe(); err != nil {
-			f.warn(o, unsavedWarning(o.Directory, err))
-		}
-		for p := range o.Directory.Unsettled() { // an earlier exporter has not seen their end
-			f.claims.add(placeOf(p), p.Key, f.now)
-		}
-	}
-	f.proofs.moveTo(o.Directory)
 	for _, h := range f.hangs {
 		h.pause = 0 // the new settings may be the remedy
 	}
 }
 
-// Stop ends the reads. The results stay.
+// Stop ends the reads, and makes a last attempt to save proof. The results stay.
 func (f *Finder) Stop() {
 	f.mu.Lock()
 	if f.stop != nil {
 		f.stop()
 	}
+	o := f.options
 	f.mu.Unlock()
 	f.worker.Wait()
+	f.save(o)
 }
 
 // Attach sets the evidence of a new view's blockers and its ended hangs, and starts the reads
@@ -128,7 +124,8 @@ func (f *Finder) Attach(view *lag.View) {
 		return
 	}
 	f.now = view.Ended
-	due := f.proofs.unsavedSince(f.now.Add(-longestPause))
+	f.attachDirectory(view)
+	due := false
 	eachPartition(view, func(at place, p *lag.PartitionView) {
 		if p.Blocker != nil || len(f.hangs) > 0 {
 			due = f.observe(at, p) || due

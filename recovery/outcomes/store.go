@@ -2,12 +2,9 @@ package outcomes
 
 import (
 	"cmp"
-	"errors"
-	"io/fs"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/klauspost/compress/s2"
 
@@ -32,7 +29,7 @@ func pack(p *proof.Proof) (*kept, error) {
 		return nil, err
 	}
 	//lint:ignore SA1019 the blocks never leave memory, and another format would change how many fit into maxKeptBytes.
-	return &kept{key: p.Key, file: proof.FileName(p.ClusterID, p.TopicID, p.Key), compressed: slices.Clone(s2.EncodeBetter(nil, encoded))}, nil
+	return &kept{key: p.Key, file: p.FileName(), compressed: slices.Clone(s2.EncodeBetter(nil, encoded))}, nil
 }
 
 func (k *kept) encoded() []byte {
@@ -41,19 +38,7 @@ func (k *kept) encoded() []byte {
 }
 
 // store holds the proofs on the hangs of each partition.
-type store struct {
-	byPlace   map[place][]*kept
-	directory proof.Directory
-	triedAt   time.Time // the last attempt to write to it
-}
-
-// moveTo selects the directory that must have every proof.
-func (s *store) moveTo(directory proof.Directory) {
-	for _, k := range s.all() {
-		k.saved = k.saved && directory == s.directory
-	}
-	s.directory, s.triedAt = directory, time.Time{}
-}
+type store struct{ byPlace map[place][]*kept }
 
 func (s *store) all() []*kept { return slices.Concat(slices.Collect(maps.Values(s.byPlace))...) }
 
@@ -96,11 +81,8 @@ func (s *store) list(selected func(proof.Key) bool) []*kept {
 }
 
 func (s *store) unsaved() []*kept {
-	return slices.DeleteFunc(s.all(), func(k *kept) bool { return k.saved || s.directory == "" })
+	return slices.DeleteFunc(s.all(), func(k *kept) bool { return k.saved })
 }
-
-// unsavedSince reports whether the directory lacks a proof and has not been tried since a time.
-func (s *store) unsavedSince(t time.Time) bool { return s.triedAt.Before(t) && len(s.unsaved()) > 0 }
 
 func (s *store) files() map[string]bool {
 	names := make(map[string]bool)
@@ -110,27 +92,22 @@ func (s *store) files() map[string]bool {
 	return names
 }
 
-// shrink drops the largest proofs until the others fit, and reports whether it dropped any.
-func (s *store) shrink() (dropped bool) {
+// shrink drops proofs until the others fit: first the saved ones, and the largest of each sort. It reports
+// whether it dropped one that was not saved.
+func (s *store) shrink() (lost bool) {
 	all := s.all()
 	slices.SortFunc(all, func(a, b *kept) int { return cmp.Compare(len(a.compressed), len(b.compressed)) })
+	saved := slices.DeleteFunc(slices.Clone(all), func(k *kept) bool { return !k.saved })
+	all = append(slices.DeleteFunc(all, func(k *kept) bool { return k.saved }), saved...)
 	excess, total := make(map[*kept]bool), 0
 	for _, k := range all {
 		total += len(k.compressed)
 		if total > maxKeptBytes && !k.undelivered {
-			excess[k] = true
+			excess[k], lost = true, lost || !k.saved
 		}
 	}
 	for at, list := range s.byPlace {
 		s.byPlace[at] = slices.DeleteFunc(list, func(k *kept) bool { return excess[k] })
 	}
-	return len(excess) > 0
-}
-
-// unsavedWarning leaves out the name of the file that failed, so that the warning repeats less.
-func unsavedWarning(directory proof.Directory, failure error) string {
-	if cause, ofFile := errors.AsType[*fs.PathError](failure); ofFile {
-		return "proof is kept only in memory: write to " + string(directory) + ": " + cause.Err.Error() + "; check transactions.proof_directory"
-	}
-	return "proof is kept only in memory: " + failure.Error()
+	return lost
 }

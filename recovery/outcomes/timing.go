@@ -15,6 +15,9 @@ func nextPause(last time.Duration) time.Duration { return min(max(2*last, firstP
 // behindPause is the time between two reads of the transactions that stay open behind a hang.
 const behindPause = 30 * time.Second
 
+// upkeepPause is the time between two looks at the proof directory, and between two attempts to save a proof.
+const upkeepPause = 15 * time.Second
+
 // forgetAfter is how long a hang or an open claim is remembered while no view has its partition.
 const forgetAfter = 24 * time.Hour
 

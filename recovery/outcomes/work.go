@@ -3,9 +3,6 @@ package outcomes
 import (
 	"cmp"
 	"context"
-	"errors"
-	"io/fs"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -77,10 +74,11 @@ func (f *Finder) work(ctx context.Context, o Options) {
 			return
 		}
 		hanging, live := t.blockers()
-		if findings := f.read(ctx, batchTimeout, client, o.Directory, hanging, t.now); ctx.Err() == nil {
+		if findings := f.read(ctx, batchTimeout, client, hanging, t.now); ctx.Err() == nil {
 			f.record(o, t.hangs, findings)
+			f.save(o) // the other reads can take minutes
 		}
-		if findings := f.read(ctx, runningTimeout, paced, o.Directory, live, t.now); ctx.Err() == nil {
+		if findings := f.read(ctx, runningTimeout, paced, live, t.now); ctx.Err() == nil {
 			f.recordRunning(o, t.running, findings)
 		}
 		if runScreenings(ctx, paced, t.screenings); ctx.Err() == nil {
@@ -92,7 +90,7 @@ func (f *Finder) work(ctx context.Context, o Options) {
 		if len(t.audits) > 0 {
 			f.refresh(t.audits)
 			limited, cancel := context.WithTimeout(ctx, batchTimeout)
-			runAudits(limited, client, t.audits, func(at place, key proof.Key) *proof.Set { return f.kept(o.Directory, at, key) })
+			runAudits(limited, client, t.audits, f.kept)
 			cancel()
 		}
 		if ctx.Err() == nil {
@@ -154,7 +152,7 @@ func (f *Finder) nextHangs() (batch []job) {
 }
 
 // read returns a finding for each blocker. Proof from memory and from the directory counts too.
-func (f *Finder) read(ctx context.Context, timeout time.Duration, client logread.Client, directory proof.Directory, blockers []evidence.Blocked, now time.Time) []evidence.Finding {
+func (f *Finder) read(ctx context.Context, timeout time.Duration, client logread.Client, blockers []evidence.Blocked, now time.Time) []evidence.Finding {
 	if len(blockers) == 0 {
 		return nil
 	}
@@ -165,29 +163,8 @@ func (f *Finder) read(ctx context.Context, timeout time.Duration, client logread
 		return slices.Repeat([]evidence.Finding{{Evidence: evidence.Failure(err), Provisional: true}}, len(blockers))
 	}
 	return evidence.ForHangs(ctx, cluster, blockers, now, func(key proof.Key) *proof.Set {
-		return f.kept(directory, place{cluster.ID, cluster.TopicID(key.Topic), logread.TopicPartition{Topic: key.Topic, Number: key.Partition}}, key)
+		return f.kept(place{cluster.ID, cluster.TopicID(key.Topic), logread.TopicPartition{Topic: key.Topic, Number: key.Partition}}, key)
 	})
-}
-
-// kept returns the proof on a transaction from memory and from the directory, or nil.
-func (f *Finder) kept(directory proof.Directory, at place, key proof.Key) *proof.Set {
-	var found proof.Set
-	f.mu.Lock()
-	k := f.proofs.find(at, key)
-	f.mu.Unlock()
-	if k != nil {
-		found.AddEncoded("memory", k.encoded())
-	}
-	if directory != "" {
-		path := filepath.Join(string(directory), proof.FileName(at.cluster, at.topicID, key))
-		if err := found.ReadPath(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			found.Reject(path, err)
-		}
-	}
-	if len(found.Of(key))+len(found.Rejected) == 0 {
-		return nil
-	}
-	return &found
 }
 
 // record applies the findings of a batch.
@@ -308,8 +285,8 @@ func (f *Finder) recordAudits(o Options, audits []*audit) {
 	for _, a := range audits {
 		c, key := a.of, a.copy.Key
 		var needed *kept
-		if proofs := f.kept(o.Directory, c.place, key).Of(key); a.end.Result == lag.HangUndelivered && len(proofs) > 0 {
-			needed, _ = pack(proofs[0]) // it was encoded before
+		if a.end.Result == lag.HangUndelivered {
+			needed = f.recall(c.place, key)
 		}
 		f.mu.Lock()
 		a.awaitReceipt()
@@ -324,47 +301,11 @@ func (f *Finder) recordAudits(o Options, audits []*audit) {
 			f.proofs.put(c.place, []*kept{needed})
 		}
 		f.mu.Unlock()
-		if end.Result.Final() && o.Directory != "" {
-			_ = o.Directory.Settle(proof.FileName(c.place.cluster, c.place.topicID, key)) // otherwise the next exporter checks it again
+		if end.Result.Final() {
+			f.settle(c.place, key)
 		}
 		if changed && end.Result != "" && o.Ended != nil {
 			o.Ended(end)
 		}
-	}
-}
-
-// save writes the proofs that the directory lacks.
-func (f *Finder) save(o Options) {
-	f.mu.Lock()
-	unsaved, now := f.proofs.unsaved(), f.now
-	f.mu.Unlock()
-	var failure error
-	for _, k := range unsaved {
-		err := o.Directory.Write(k.file, k.encoded())
-		failure = cmp.Or(failure, err)
-		f.mu.Lock()
-		k.saved = err == nil
-		f.mu.Unlock()
-	}
-	f.mu.Lock()
-	f.proofs.triedAt = now
-	dropped, needed := f.proofs.shrink(), f.proofs.files()
-	f.mu.Unlock()
-	if len(unsaved) > 0 {
-		failure = cmp.Or(failure, o.Directory.Prune(func(name string) bool { return needed[name] }))
-	}
-	switch {
-	case failure != nil:
-		f.warn(o, unsavedWarning(o.Directory, failure))
-	case dropped && o.Directory == "":
-		f.warn(o, "not all proof fits into memory: set transactions.proof_directory, or repair soon")
-	}
-}
-
-// warn passes on a message unless it is the last one. It must not run beside the worker.
-func (f *Finder) warn(o Options, message string) {
-	if message != f.warned {
-		f.warned = message
-		o.Warn(message)
 	}
 }

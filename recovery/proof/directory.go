@@ -1,16 +1,18 @@
 package proof
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
-	"iter"
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"syscall"
+
+	"github.com/lso-exporter/lso-exporter/internal/input"
 )
 
 // Directory is the path of a directory with one file per proof. Several exporters can share it.
@@ -24,8 +26,10 @@ const suffix = ".proof.json"
 // The proof stays after a repair. A new exporter checks the markers of all proofs without this file.
 const settledSuffix = ".settled"
 
-// maxDirectoryBytes is the size above which Prune deletes files. It holds about 5,000 proofs.
-const maxDirectoryBytes = 64 << 20
+// temporaryPrefix and a random number name a file until it is complete.
+const temporaryPrefix = ".incomplete-"
+
+var temporaryName = regexp.MustCompile(`^` + regexp.QuoteMeta(temporaryPrefix) + `[0-9]+$`)
 
 // FileName returns the name of a proof's file. The IDs keep those of different clusters and
 // topics apart.
@@ -36,140 +40,174 @@ func FileName(clusterID, topicID string, key Key) string {
 	return fmt.Sprintf("%s-%d-%d-%d-%s%s", topic[:min(len(topic), topicLength)], key.Partition, key.StartOffset, key.ProducerID, digest[:digestLength], suffix)
 }
 
-func (d Directory) createTemp() (*os.File, error) {
-	if err := os.MkdirAll(string(d), 0o755); err != nil {
-		return nil, err
+// FileName returns the name under which a directory keeps the proof.
+func (p *Proof) FileName() string { return FileName(p.ClusterID, p.TopicID, p.Key) }
+
+// keyInName matches the result of FileName, unless it has shortened the topic.
+var keyInName = regexp.MustCompile(`^([\w.-]{1,99})-([0-9]+-[0-9]+-[0-9]+)-[0-9a-f]{12}\.`)
+
+// keyOf returns the key that a file's name shows, or the zero value.
+func keyOf(path string) (key Key) {
+	if parts := keyInName.FindStringSubmatch(filepath.Base(path)); parts != nil {
+		if _, err := fmt.Sscanf(parts[2], "%d-%d-%d", &key.Partition, &key.StartOffset, &key.ProducerID); err == nil {
+			key.Topic = parts[1]
+			return key
+		}
 	}
-	return os.CreateTemp(string(d), ".incomplete-*")
+	return Key{}
 }
 
-// Probe returns an error if a configured directory is not writable.
+func (d Directory) path(name string) string { return filepath.Join(string(d), name) }
+
+// Probe returns an error if an exporter with this process's permissions could not save proof. It does not
+// create the directory, because the exporter may run as another user.
 func (d Directory) Probe() error {
-	if d == "" {
-		return nil
+	existing := string(d)
+	for filepath.Dir(existing) != existing {
+		if _, err := os.Lstat(existing); !errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+		existing = filepath.Dir(existing)
 	}
-	file, err := d.createTemp()
+	path, err := writeTemporary(existing, nil)
 	if err != nil {
 		return err
 	}
-	return errors.Join(file.Close(), os.Remove(file.Name()))
+	return input.WithoutPath(os.Remove(path))
 }
 
-// Write stores an encoded proof. After a failure, an earlier file of that name is unchanged.
-func (d Directory) Write(name string, encoded []byte) error {
-	file, err := d.createTemp()
+// writeTemporary writes a line to a new file. Its error leaves out the file's random name.
+func writeTemporary(directory string, line []byte) (path string, err error) {
+	file, err := os.CreateTemp(directory, temporaryPrefix+"*")
 	if err != nil {
-		return err
+		return "", input.WithoutPath(err)
 	}
-	_, err = file.Write(append(slices.Clip(encoded), '\n'))
+	_, err = file.Write(append(slices.Clip(line), '\n'))
 	// The operator who repairs is often another user than the exporter.
-	err = errors.Join(err, file.Chmod(0o644), file.Sync(), file.Close())
-	if err == nil {
-		err = os.Rename(file.Name(), filepath.Join(string(d), name))
-	}
-	if err != nil {
+	if err = errors.Join(err, file.Chmod(0o644), file.Sync(), file.Close()); err != nil {
 		_ = os.Remove(file.Name()) // the first error says more
 	}
-	return err
+	return file.Name(), input.WithoutPath(err)
 }
 
-// Settle marks a proof, if the directory has it, so that nobody checks its marker again.
-func (d Directory) Settle(name string) error {
-	path := filepath.Join(string(d), name)
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+// listing has the names in a directory, in alphabetical order.
+type listing struct{ unsettled, settled, temporary []string }
+
+// list returns no error for a directory that does not exist, because that has no proof.
+func (d Directory) list() (l listing, err error) {
+	if info, err := os.Stat(string(d)); absent(err) || err == nil && !info.IsDir() {
+		return l, nil
+	}
+	entries, err := os.ReadDir(string(d))
+	names := make(map[string]bool, len(entries))
+	for _, entry := range entries {
+		names[entry.Name()] = true
+	}
+	for _, entry := range entries {
+		switch name := entry.Name(); {
+		case temporaryName.MatchString(name):
+			l.temporary = append(l.temporary, name)
+		case !strings.HasSuffix(name, suffix), strings.HasPrefix(name, appleDoublePrefix):
+		case names[name+settledSuffix]:
+			l.settled = append(l.settled, name)
+		default:
+			l.unsettled = append(l.unsettled, name)
+		}
+	}
+	return l, unopened(err)
+}
+
+// appleDoublePrefix begins the file of attributes that macOS adds to each file in an archive or on a share.
+const appleDoublePrefix = "._"
+
+// absent reports whether an error means that a path does not exist.
+func absent(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) }
+
+// unopened explains an error of the file system, which may be nil.
+func unopened(err error) error {
+	if err == nil {
 		return nil
 	}
-	return os.WriteFile(path+settledSuffix, nil, 0o644)
+	return fmt.Errorf("it cannot be opened (%w): check its permissions and its volume", input.WithoutPath(err))
 }
 
-func (d Directory) settled(name string) bool {
-	_, err := os.Stat(filepath.Join(string(d), name+settledSuffix))
-	return err == nil
-}
+var (
+	errNotRegular = errors.New("it is not a regular file: move it out of the directory")
+	errEmpty      = errors.New("it is empty: use a complete copy")
+)
 
-// Unsettled yields the valid proofs that are not marked as settled.
-func (d Directory) Unsettled() iter.Seq[*Proof] {
-	return func(yield func(*Proof) bool) {
-		files, _ := d.files() // the first write reports an unusable directory
-		for _, file := range files {
-			var one Set
-			if d.settled(file.Name()) || one.readFile(filepath.Join(string(d), file.Name())) != nil {
-				continue
-			}
-			for _, proofs := range one.byKey {
-				if !yield(proofs[0]) {
-					return
-				}
-			}
-		}
+// read returns the proofs of a file. The error says why it may have others. A file that does not exist has
+// neither, because another exporter can delete it at any time.
+func (d Directory) read(name string) ([]*Proof, error) {
+	path := d.path(name)
+	if _, err := os.Lstat(path); absent(err) {
+		return nil, nil
 	}
-}
-
-// files returns the directory's proof files, newest first.
-func (d Directory) files() ([]fs.FileInfo, error) {
-	entries, err := os.ReadDir(string(d))
-	var files []fs.FileInfo
-	for _, entry := range entries {
-		if info, err := entry.Info(); err == nil && !entry.IsDir() && strings.HasSuffix(entry.Name(), suffix) {
-			files = append(files, info)
-		}
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return nil, errNotRegular // opening a FIFO would block
 	}
-	slices.SortFunc(files, func(a, b fs.FileInfo) int {
-		return cmp.Or(b.ModTime().Compare(a.ModTime()), strings.Compare(a.Name(), b.Name()))
-	})
-	return files, err
-}
-
-// Prune deletes the oldest proof files beyond the size limit, except those that are needed. Settled
-// proofs go first, because the caller does not know what other clusters and exporters need.
-func (d Directory) Prune(needed func(name string) bool) error {
-	files, err := d.files()
-	var unsettled, settled []fs.FileInfo
-	for _, file := range files {
-		if d.settled(file.Name()) {
-			settled = append(settled, file)
-		} else {
-			unsettled = append(unsettled, file)
-		}
+	var content Set
+	if err := content.readFile(path); err != nil {
+		return nil, unopened(err)
 	}
-	var total int64
-	for _, file := range slices.Concat(unsettled, settled) {
-		total += file.Size()
-		if total > maxDirectoryBytes && !needed(file.Name()) {
-			path := filepath.Join(string(d), file.Name())
-			err = cmp.Or(err, os.Remove(path), os.RemoveAll(path+settledSuffix))
-		}
+	var proofs []*Proof
+	for _, list := range content.byKey {
+		proofs = append(proofs, list...)
 	}
-	return err
+	switch {
+	case len(content.Rejected) > 0:
+		return proofs, errors.Unwrap(content.Rejected[0])
+	case len(proofs) == 0:
+		return nil, errEmpty
+	}
+	return proofs, nil
 }
 
 // ReadPath adds the proofs of a file, or of a Directory. The error means that the path cannot
 // be opened. Damaged content is only rejected.
 func (s *Set) ReadPath(path string) error {
 	info, err := os.Stat(path)
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
-	}
-	if !info.IsDir() {
+	case !info.IsDir():
 		return s.readFile(path)
 	}
-	files, err := Directory(path).files()
-	var total int64
-	for _, file := range files {
-		total += file.Size()
-		if total > MaxTotalBytes {
-			s.Reject(path, errTooMany)
-			break
+	s.ReadDirectory(Directory(path))
+	return nil
+}
+
+// ReadDirectory adds the proofs of a directory, if it exists, and rejects what it cannot read.
+func (s *Set) ReadDirectory(d Directory) {
+	files, err := d.list()
+	if err != nil {
+		s.Reject(string(d), err)
+	}
+	left := int64(MaxTotalBytes)
+	s.readFiles(d, files.unsettled, &left)
+	unsettled, unreadable := s.unsettled, s.unreadable
+	s.readFiles(d, files.settled, &left)
+	s.unsettled, s.unreadable = unsettled, unreadable // no result depends on a settled file
+}
+
+// readFiles adds the proofs of some files, until they exceed a number of bytes.
+func (s *Set) readFiles(d Directory, names []string, left *int64) {
+	for _, name := range names {
+		proofs, err := d.read(name)
+		if err != nil {
+			s.Reject(d.path(name), err)
 		}
-		name, unsettled := filepath.Join(path, file.Name()), s.unsettled
-		if err := s.readFile(name); err != nil {
-			s.Reject(name, err)
+		if info, err := os.Stat(d.path(name)); err == nil && len(proofs) > 0 {
+			*left -= info.Size()
 		}
-		if Directory(path).settled(file.Name()) {
-			s.unsettled = unsettled
+		if *left < 0 {
+			s.Reject(string(d), errTooMany)
+			return
+		}
+		for _, p := range proofs {
+			s.Add(p)
 		}
 	}
-	return err
 }
 
 func (s *Set) readFile(path string) error {

@@ -14,6 +14,8 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 )
 
@@ -113,6 +115,8 @@ type Set struct {
 	settled []Settled
 	// Rejected has an error for each source or proof that could not be used. Reject limits their number.
 	Rejected []error
+	// unreadable has each rejected source once.
+	unreadable []lag.UnreadableProof
 }
 
 // Add adds a proof.
@@ -146,10 +150,28 @@ func (s *Set) AddEncoded(source string, encoded []byte) (valid bool) {
 // Reject records why a source could not be used.
 func (s *Set) Reject(source string, reason error) {
 	const most = 20 // any other JSON Lines file has a reason in every line
-	err := fmt.Errorf("%s: %w", source, reason)
+	err := fmt.Errorf("%s: %w", quote.Printable(source), reason)
+	if !slices.ContainsFunc(s.unreadable, func(u lag.UnreadableProof) bool { return u.Source == source }) {
+		s.unreadable = append(s.unreadable, unreadableAt(source, reason))
+	}
 	if len(s.Rejected) < most && !slices.ContainsFunc(s.Rejected, func(known error) bool { return known.Error() == err.Error() }) {
 		s.Rejected = append(s.Rejected, err)
 	}
+}
+
+// Unreadable returns the rejected sources whose proof may still be needed.
+func (s *Set) Unreadable() []lag.UnreadableProof {
+	if s == nil {
+		return nil
+	}
+	return s.unreadable
+}
+
+func unreadableAt(source string, reason error) lag.UnreadableProof {
+	key := keyOf(source)
+	return lag.UnreadableProof{Source: source, Reason: reason.Error(), Hang: lag.EndedHang{
+		Topic: key.Topic, Partition: key.Partition, ProducerID: key.ProducerID, Start: lag.Offset(key.StartOffset),
+	}}
 }
 
 // Of returns the proofs on a transaction.

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -313,7 +314,7 @@ func oneProducer(items []*Item) bool {
 func (p *Plan) ProofErr() error {
 	provesNothing := len(p.Transactions) == 0 && !p.request.checksEnded()
 	if provesNothing || slices.ContainsFunc(p.Transactions, func(i *Item) bool { return i.Refusal == ErrProofUnread }) {
-		return p.request.Unreachable
+		return cmp.Or(p.request.Unreachable, p.unreadableProofErr())
 	}
-	return nil
+	return p.unreadableProofErr()
 }

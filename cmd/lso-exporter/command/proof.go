@@ -1,9 +1,7 @@
 package command
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"os"
 	"strings"
@@ -51,10 +49,7 @@ func (f *proofFlags) load(p *cli.Process, c config.Config) (*proof.Set, error) {
 	}
 	kept := &proof.Set{}
 	if directory := c.Transactions.ProofDirectory; directory != "" {
-		// The configuration may be that of an exporter on another host.
-		if err := kept.ReadPath(directory); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			kept.Reject(directory, err)
-		}
+		kept.ReadDirectory(proof.Directory(directory)) // it is missing if the configuration is that of another host
 	}
 	for _, source := range f.sources {
 		if err := f.read(p, c, kept, source); err != nil {

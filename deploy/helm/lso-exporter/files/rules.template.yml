@@ -539,6 +539,36 @@ groups:
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__undelivered-records.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
+      - alert: KafkaTransactionProofUnreadable
+        expr: topk by(__cluster__) (1, max by(__cluster__,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionProofUnreadable"}))
+        keep_firing_for: __duration/alerts.keep_firing/100/0/0__
+        labels:
+          detail: ""
+          next_step: ""
+          severity: warning
+          summary: ""
+        annotations:
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
+          description: Committed records may have been aborted, and no other alert would say so.
+          detail: '{{$labels.detail}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: __runbooks__proof-files.md
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
+      - alert: KafkaTransactionProofUnsaved
+        expr: topk by(__cluster__) (1, max by(__cluster__,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionProofUnsaved"}))
+        keep_firing_for: __duration/alerts.keep_firing/100/0/0__
+        labels:
+          detail: ""
+          next_step: ""
+          severity: warning
+          summary: ""
+        annotations:
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
+          description: A restart of the exporter would lose that proof, and any page on undelivered records that rests on it.
+          detail: '{{$labels.detail}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: __runbooks__proof-files.md
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaTransactionTimedOut
         expr: topk by(__cluster__,application) (1, max by(__cluster__,application,namespace,missed_deadline,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
