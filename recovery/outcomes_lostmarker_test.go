@@ -109,7 +109,7 @@ func TestAHangsCommandFollowsItPastItsMarker(t *testing.T) {
 		n.Command(1, page, "is still open")
 		n.finish(kgo.TryAbort)
 		n.replaceExporter()
-		n.Command(0, "repair --all", "Ended transactions were not checked")
+		n.Command(0, "repair --topic=orders", "Ended transactions were not checked")
 		n.Command(0, page)
 		n.mustBeWhole()
 	})

@@ -118,7 +118,7 @@ func TestKnownDamageElsewhereFailsAnExecution(t *testing.T) {
 				n.writeTo("hung", n.topics...)
 				n.EndOffline(n.producer, how)
 				n.endIn("payments", !how)
-				n.Command(0, "repair "+selection)
+				n.Command(map[string]int{"--all": 1}[selection], "repair "+selection) // only --all looks back
 				mustConclude(n.Site, status, n.executing("repair "+selection), want...)
 			})
 		}

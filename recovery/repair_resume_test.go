@@ -65,7 +65,7 @@ func TestARepairBesideAHiddenTopicSaysWhatCanResume(t *testing.T) {
 			n.MustLack(stdout, isComplete, `"complete"`)
 			const nothing = "Nothing to repair in the topics that this principal may read."
 			n.Command(0, checkHang+" --proof=proof.jsonl", nothing)
-			n.Command(0, "repair --all", nothing, "Ended transactions were not checked")
+			n.Command(0, "repair --all", nothing, coversPastHour)
 			_, saved, _ := n.Run(t.Context(), "repair --transactional-id=app --save --backup=late.jsonl")
 			n.MustLack(saved, "Nothing to save")
 			n.MustLack(n.Command(1, "repair --range=orders:0:0 --range=audit:0:0"), "Nothing to repair")

@@ -88,7 +88,7 @@ func (c Commands) Repair(flags ...Flag) string {
 
 // Save returns the command that saves every open record of a transaction, or fails.
 func (c Commands) Save(parts ...Transaction) string {
-	return c.save(Select(parts...), parts[0].backupName("open"))
+	return c.SaveSelection(Select(parts...), "", parts[0].backupName("open"))
 }
 
 // BeforeAbort returns the commands that precede an abort in one partition. They save its records, and fail
@@ -99,19 +99,21 @@ func (c Commands) BeforeAbort(t Transaction) string {
 		selection = append(selection, Flag{"--producer-id", fmt.Sprint(id)})
 	}
 	file := t.partitionBackupName()
-	return Chain(c.save(selection, file), fmt.Sprintf(hasNoCommittedRecord, file))
+	return Chain(c.SaveSelection(selection, "", file), fmt.Sprintf(hasNoCommittedRecord, file))
 }
 
 // hasNoCommittedRecord checks a backup file. Unlike "! grep", it also fails if the file cannot be read.
 const hasNoCommittedRecord = `test "$(grep -c '"transaction_outcome":"committed"' %s)" = 0`
 
-func (c Commands) save(selection []Flag, file string) string {
+// SaveSelection returns the command that saves the selected open records in a file. redirect supplies its standard
+// input, or is empty.
+func (c Commands) SaveSelection(selection []Flag, redirect, file string) string {
 	flags := append(selection, Flag{Name: "--save"})
 	if c.Container != nil {
 		verify := Commands{Container: c.Container}.Line("restore", Flag{Name: "--verify"}, Flag{"--backup", "-"})
-		return IntoNewFile(c.Repair(append(flags, Flag{"--backup", "-"})...), verify+" < $t", file)
+		return IntoNewFile(c.Repair(append(flags, Flag{"--backup", "-"})...)+redirect, verify+" < $t", file)
 	}
-	return c.Repair(append(flags, Flag{"--backup", file})...)
+	return c.Repair(append(flags, Flag{"--backup", file})...) + redirect
 }
 
 // HasEndLine is a check for IntoNewFile that detects a truncated backup without a second transfer.

@@ -111,7 +111,7 @@ func (set runningSet) queued() []*running {
 func (f *Finder) recordRunning(o Options, batch []*running, findings []evidence.Finding) {
 	for i, r := range batch {
 		found := findings[i]
-		covers := coversHang(found.Evidence)
+		covers := evidence.CoversHang(found.Evidence)
 		var packed []*kept
 		if covers {
 			packed = f.packAll(o, r.blocker.Partition, found.Proofs)
@@ -127,12 +127,6 @@ func (f *Finder) recordRunning(o Options, batch []*running, findings []evidence.
 			o.Found(r.blocker.Key(), found.Evidence)
 		}
 	}
-}
-
-// coversHang reports whether the open records of a live transaction are, or appear to be, in part an
-// earlier transaction's. A read that has stopped early suspects every transaction that spans an election.
-func coversHang(e lag.Evidence) bool {
-	return e.Committed || e.Aborted || e.Suspect && e.Reason != lag.OutcomeStoppedEarly
 }
 
 // apply records a read, and when to repeat it.

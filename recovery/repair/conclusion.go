@@ -152,8 +152,13 @@ func (p *Plan) Document(c result.Conclusion) *Document {
 }
 
 // ConclusionText presents the plan's conclusion, with the selections that lead to what remains.
-func (p *Plan) ConclusionText(c result.Conclusion) string {
+func (p *Plan) ConclusionText(c result.Conclusion, commands Commands) string {
 	var out strings.Builder
+	p.writeAtRisk(&out, commands)
+	if p.foundNothing() && p.ProofErr() == nil {
+		out.WriteString(p.nothingFound())
+	}
+	out.WriteString(p.periodText())
 	if p.hasWritten() {
 		out.WriteString(c.Text())
 	}
@@ -170,7 +175,7 @@ func (p *Plan) ConclusionText(c result.Conclusion) string {
 		default:
 			fmt.Fprintf(&out, "Also open outside the selection: %s.\n", f.Place)
 		}
-		if f.needsPlan {
+		if f.needsPlan && !f.AtRisk {
 			ranges = appendNew(ranges, rangeFlag(f.Place))
 		}
 	}

@@ -8,9 +8,10 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
+	"github.com/lso-exporter/lso-exporter/recovery/result"
 )
 
-// Commands writes the command lines of a plan's decisions.
+// Commands writes the command lines that follow from a plan.
 type Commands interface {
 	// List returns the commands that list the records.
 	List(Decision) []string
@@ -18,6 +19,10 @@ type Commands interface {
 	Choose(d Decision, flag string) string
 	// Ranges returns the flags that select the records.
 	Ranges(Decision) string
+	// Plan returns the dry run for the transactions that start at some places.
+	Plan([]result.Place) string
+	// Save returns the command that saves the open records of some producers.
+	Save(producers []int64) string
 }
 
 // A choice is one answer to a question.

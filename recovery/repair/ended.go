@@ -44,9 +44,11 @@ type search struct {
 
 func (r *Repairer) newSearch(ctx context.Context, cluster *logread.Cluster, p *Plan, kept *proof.Set) *search {
 	s := &search{cluster: cluster, restorer: &r.Restorer, plan: p, kept: kept}
-	s.ledger, s.unlisted = ledger.Read(ctx, cluster)
+	s.readLedger(ctx)
 	return s
 }
+
+func (s *search) readLedger(ctx context.Context) { s.ledger, s.unlisted = ledger.Read(ctx, s.cluster) }
 
 // scanSelection runs after the open transactions are in the plan.
 func (s *search) scanSelection(ctx context.Context, partitions []logread.TopicPartition) {
@@ -169,8 +171,15 @@ func (s *search) scan(ctx context.Context, tp logread.TopicPartition, locate fun
 		return scanResult{}, err
 	}
 	w, err := locate(ctx, log)
-	if err != nil || w.Empty() {
+	if err != nil {
 		return scanResult{}, err
+	}
+	return s.scanWindow(ctx, log, w, selected)
+}
+
+func (s *search) scanWindow(ctx context.Context, log *logread.Partition, w evidence.Window, selected func(*evidence.Stretch) bool) (scanResult, error) {
+	if w.Empty() {
+		return scanResult{}, nil
 	}
 	found, scanErr := w.Scan(ctx, log)
 	startDeleted, startErr := found.RecoverStarts(ctx, log)

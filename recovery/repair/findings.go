@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/result"
 )
@@ -20,6 +21,8 @@ type finding struct {
 	reason, subject string
 	// needsPlan means that only a command which selects the records says what to do.
 	needsPlan bool
+	// covering is the live transaction whose marker will end the records, or nil.
+	covering *evidence.Open
 }
 
 // add drops a repeated Detail, so each Detail must name its own records.
@@ -93,7 +96,9 @@ func (f finding) lacksAccess() bool {
 // foundNothing reports whether a plan has no action, question, failed check or known damage. It says
 // nothing of hidden topics.
 func (p *Plan) foundNothing() bool {
-	matters := func(f finding) bool { return (f.Required && !f.hidden()) || f.records != nil || f.State.IsDamage() }
+	matters := func(f finding) bool {
+		return (f.Required && !f.hidden()) || f.AtRisk || f.records != nil || f.State.IsDamage()
+	}
 	return len(p.Transactions) == 0 && !slices.ContainsFunc(p.findings, matters)
 }
 

@@ -142,13 +142,15 @@ type Plan struct {
 	Backup       string   `json:"backup,omitempty"`
 	Transactions []*Item  `json:"transactions"`
 	Warnings     []string `json:"warnings,omitempty"`
+	// CheckedSince begins the period in which ended transactions are checked, or is zero.
+	CheckedSince time.Time `json:"checked_since,omitzero"`
 
 	// findings has the entries of the result other than Transactions.
 	findings []finding
 	duty     result.Duty
 
 	request Request
-	live    int // selected open transactions that were not examined
+	live    []*evidence.Open // selected open transactions that no action can end
 	// markerAccess is unreported if another principal will apply the plan.
 	markerAccess logread.MarkerAccess
 

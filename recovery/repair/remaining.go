@@ -12,9 +12,17 @@ import (
 	"github.com/lso-exporter/lso-exporter/recovery/result"
 )
 
-// FindRemaining adds to a plan what its selection leaves of its transactions. After an execution, that
-// includes the partitions in which they have ended.
+// FindRemaining adds to a plan what its actions leave: the rest of its transactions, and other records at risk.
 func (r *Repairer) FindRemaining(ctx context.Context, plan *Plan) {
+	r.findRest(ctx, plan)
+	if err := r.findAtRisk(ctx, plan); err != nil {
+		plan.add(finding{Entry: result.Entry{State: result.Unchecked, Detail: "search for records at risk: " + err.Error(), Required: true, AtRisk: true}})
+	}
+}
+
+// findRest adds what a plan's selection leaves of its transactions. After an execution, that includes the
+// partitions in which they have ended.
+func (r *Repairer) findRest(ctx context.Context, plan *Plan) {
 	selectsTopics := len(plan.request.Topics) > 0
 	if len(plan.Transactions) == 0 || !(selectsTopics || plan.hasWritten()) {
 		return
@@ -98,7 +106,7 @@ func (p *Plan) actsOn(place result.Place) bool {
 
 // findEnded checks the repaired transactions in their other partitions, where the producer's next
 // transaction can have ended them with the wrong marker.
-func (r *Repairer) findEnded(ctx context.Context, cluster *logread.Cluster, plan, rest *Plan) (err error) {
+func (r *Repairer) findEnded(ctx context.Context, cluster *logread.Cluster, plan, rest *Plan) error {
 	done := slices.DeleteFunc(slices.Clone(plan.Transactions), func(i *Item) bool { return !i.Done })
 	s := r.newSearch(ctx, cluster, rest, plan.request.Kept)
 	s.planned = plan.Transactions
@@ -106,7 +114,14 @@ func (r *Repairer) findEnded(ctx context.Context, cluster *logread.Cluster, plan
 	origins := s.originsOf(done)
 	s.scanRelated(ctx, origins)
 	s.checkOffsetCommits(ctx, origins)
-	if rest.Transactions, err = rest.abortedIn(ctx, s, evidence.AllPartitions(cluster), nil); err != nil {
+	return r.planRest(ctx, s, evidence.AllPartitions(cluster), plan)
+}
+
+// planRest decides on the suspects of a search whose plan is never executed. It leaves out the items of the
+// command's own plan.
+func (r *Repairer) planRest(ctx context.Context, s *search, partitions []logread.TopicPartition, plan *Plan) (err error) {
+	rest, cluster := s.plan, s.cluster
+	if rest.Transactions, err = rest.abortedIn(ctx, s, partitions, nil); err != nil {
 		return err
 	}
 	isPlanned := func(i *Item) bool { return plan.actsOn(i.place()) }

@@ -53,7 +53,7 @@ func (r *Repairer) plan(ctx context.Context, cluster *logread.Cluster, req Reque
 	if err != nil {
 		return nil, err
 	}
-	plan := &Plan{Format: 1, Transactions: []*Item{}, request: req}
+	plan := &Plan{Format: 1, Transactions: []*Item{}, CheckedSince: req.periodStart(time.Now()), request: req}
 	plan.unread(survey.Unread...)
 	if len(survey.Unread) == len(partitions) && len(partitions) > 0 {
 		if _, others := splitHidden(survey.Unread); len(others) > 0 {
@@ -70,7 +70,7 @@ func (r *Repairer) plan(ctx context.Context, cluster *logread.Cluster, req Reque
 	selected := slices.DeleteFunc(survey.Open, func(o *evidence.Open) bool { return !req.maySelect(o) })
 	open := req.narrow(selected)
 	if !req.Partition.IsKnown() && !req.AcceptLoss && !req.statesRange() {
-		plan.live = len(selected) - len(open)
+		plan.live = slices.DeleteFunc(slices.Clone(selected), func(o *evidence.Open) bool { return slices.Contains(open, o) })
 	}
 	earlier, release, _ := req.openBackup()
 	defer release() // Execute opens it again

@@ -63,7 +63,7 @@ func mismatch(items []*Item, supplied *backup.File) error {
 // concerns the whole backup. [Plan.Conclude] reports a transaction that could not be saved.
 func (r *Repairer) Export(ctx context.Context, plan *Plan, stream io.Writer) error {
 	items := plan.feasible()
-	plan.duty = result.Planning // the next step applies what the backup has, and fails for the rest
+	plan.duty = result.Exporting // the next step applies what the backup has, and fails for the rest
 	if len(items) == 0 {
 		plan.duty = result.SettlingSelection
 		return cmp.Or(plan.Conclude().Err, errors.New("the plan has no records to save"))

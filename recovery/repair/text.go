@@ -81,12 +81,6 @@ func (p *Plan) Text() string {
 		fmt.Fprintf(&out, "To examine them, %s.\n", otherPrincipal)
 	}
 	writeList(&out, "WARNING: %s\n", p.Warnings)
-	if p.live > 0 {
-		fmt.Fprintf(&out, "Left alone because they are live: %d. Run diagnose to see whether one continues the records of a hanging transaction.\n", p.live)
-	}
-	if p.foundNothing() && p.ProofErr() == nil {
-		out.WriteString(p.nothingFound())
-	}
 	return p.withoutRepetitions(out.String())
 }
 
@@ -129,14 +123,14 @@ func (p *Plan) nothingFound() string {
 		return "Nothing to save: no open transaction was found in the selection, and no undelivered record.\n"
 	case len(p.Warnings) > 0:
 		return "Nothing to repair among the records that were checked. The warnings above say what was not checked.\n"
-	case topicsHidden && req.checksEnded():
+	case topicsHidden && (req.checksEnded() || req.looksBack()):
 		return inReadable
 	case topicsHidden:
 		return inReadable + onlyOpen
 	case req.StartOffset.IsKnown():
 		start, _ := req.StartOffset.Get()
 		return fmt.Sprintf("Nothing to repair: no transaction is open at offset %d, and none of its records there awaits delivery. Remove --start-offset to look for later ones.\n", start)
-	case req.checksEnded():
+	case req.checksEnded(), req.looksBack():
 		return "Nothing to repair: no selected transaction hangs, and none of the checked records awaits delivery.\n"
 	}
 	return "Nothing to repair among the open transactions of the selection.\n" + onlyOpen

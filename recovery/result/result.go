@@ -79,6 +79,8 @@ type Entry struct {
 	Detail string `json:"detail,omitempty"`
 	// Required means that the command was asked to settle or to check these records.
 	Required bool `json:"-"`
+	// AtRisk means that the command has found damage or a doubt of its own accord, and has no action for it.
+	AtRisk bool `json:"at_risk,omitempty"`
 	// HiddenTopic is set if a search has failed because an ACL denies reading that topic. Texts give
 	// all such entries one line.
 	HiddenTopic string `json:"-"`
@@ -110,8 +112,10 @@ type Duty int
 
 // The duties. Each includes the previous ones.
 const (
-	// Planning: a plan could be made. It can have refusals.
-	Planning Duty = iota
+	// Exporting: a backup has the records that the plan needs.
+	Exporting Duty = iota - 1
+	// Planning: a plan could be made, and it leaves out no records at risk. It can have refusals.
+	Planning
 	// Checking: the required records that have ended are right, or the plan puts them right.
 	Checking
 	// SettlingSelection: nothing required is left. It is the duty of a save, and of a command on exact offsets.
@@ -127,6 +131,8 @@ func (e Entry) fails(duty Duty) bool {
 		return false
 	case e.State == Failed:
 		return true
+	case e.AtRisk:
+		return duty >= Planning
 	case !e.Required:
 		return e.State.IsDamage() && duty == SettlingTransactions
 	case e.State == Refused, e.State == Unread:

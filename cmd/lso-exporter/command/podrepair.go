@@ -31,11 +31,16 @@ func planFlags(parsed *kingpin.ParseContext) (flags []advice.Flag) {
 	return flags
 }
 
+// timedFile names a new backup.
+func timedFile(prefix string) string {
+	return prefix + "-" + time.Now().UTC().Format("20060102-150405") + ".jsonl"
+}
+
 // applyInPod returns the text of the two commands that apply a plan through kubectl. The second
 // command reads the backup back, which proves that a complete copy exists outside the pod.
 func applyInPod(c config.Config, flags []advice.Flag, unfenced bool) string {
 	commands := advice.Commands{Container: monitor.Container(c)}.AtProof()
-	file := "repair-" + time.Now().UTC().Format("20060102-150405") + ".jsonl"
+	file := timedFile("repair")
 	text, redirect, inputs := "To apply the plan, run these two commands in a POSIX shell.", "", file
 	if c.Kafka.Authenticates() {
 		const credentials = "admin.properties"

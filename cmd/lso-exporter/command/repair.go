@@ -30,7 +30,7 @@ type repairFlags struct {
 func repairCommand(app *kingpin.Application, p *cli.Process) {
 	command := app.Command("repair", "End hanging transactions, and deliver committed records that were aborted.")
 	f := &repairFlags{}
-	command.Flag("all", "Repair every hanging transaction in the cluster.").BoolVar(&f.all)
+	command.Flag("all", "Repair every hanging transaction, and report the past hour's lost records.").BoolVar(&f.all)
 	command.Flag("transactional-id", "Repair this transactional ID. May be repeated.").PlaceHolder("ID").StringsVar(&f.TransactionalIDs)
 	command.Flag("producer-id", "Repair this producer ID. May be repeated.").PlaceHolder("ID").
 		SetValue(cli.Checked{Flag: "producer-id", Repeatable: true, Parse: func(text string) error {
@@ -158,7 +158,8 @@ func runRepair(p *cli.Process, c config.Config, f *repairFlags) (err error) {
 	if f.output == "json" {
 		err = errors.Join(err, writeJSON(out, plan.Document(conclusion)))
 	} else {
-		fmt.Fprint(out, plan.ConclusionText(conclusion), plan.DecisionsText(f.decisionCommands(c)))
+		commands := f.decisionCommands(c)
+		fmt.Fprint(out, plan.ConclusionText(conclusion, commands), plan.DecisionsText(commands))
 	}
 	for _, line := range plan.Resumption(conclusion) {
 		repairer.Log(line)

@@ -15,6 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/monitor"
 	"github.com/lso-exporter/lso-exporter/recovery/repair"
+	"github.com/lso-exporter/lso-exporter/recovery/result"
 )
 
 // addLocations adds the flags that say where to look among ended transactions.
@@ -91,6 +92,24 @@ func (decisionCommands) Ranges(d repair.Decision) string {
 		words = append(words, f.Name+"="+quote.Shell(f.Value))
 	}
 	return strings.Join(words, " ")
+}
+
+// Plan implements repair.Commands.
+func (w decisionCommands) Plan(places []result.Place) string {
+	var ranges []advice.Flag
+	for _, p := range places {
+		ranges = append(ranges, advice.Transaction{Topic: p.Topic, Partition: *p.Partition, Start: lag.Offset(*p.StartOffset)}.Range())
+	}
+	return w.line("repair", w.common, ranges)
+}
+
+// Save implements repair.Commands.
+func (w decisionCommands) Save(producers []int64) string {
+	flags := slices.Clone(w.common)
+	for _, id := range producers {
+		flags = append(flags, advice.Flag{Name: "--producer-id", Value: fmt.Sprint(id)})
+	}
+	return w.commands.SaveSelection(flags, w.redirect, timedFile("open"))
 }
 
 // producerFlag is empty for an open transaction, because it would select the producer's others too.
