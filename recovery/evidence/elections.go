@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
@@ -48,7 +49,7 @@ func (a Aborts) Elections(ctx context.Context, log *logread.Partition) (found []
 		}
 		if inPeriod && !e.Handover {
 			start, err := startBefore(ctx, log, previous.Offset, epoch, a.Longest+maxSkewMs*time.Millisecond)
-			if err != nil {
+			if err != nil && !errors.Is(err, logread.ErrBudget) { // the window still has every aborted transaction
 				return nil, err
 			}
 			e.From = min(e.From, start)
