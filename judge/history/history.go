@@ -64,6 +64,8 @@ type Subject struct {
 	// paged holds, by partition, the committed offset for whose gap a page was due; see NotePage.
 	paged   map[int32]lag.Offset
 	joining joining
+	// postponed holds, by partition, the skips that may have been ordinary commits.
+	postponed map[int32]postponedLoss
 	// suspended holds the Readings while the topic has no member; see suspendReadings.
 	suspended []Reading
 }

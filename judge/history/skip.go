@@ -113,6 +113,7 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 		p.atStart = atStart
 		p.observe(s.TopicView, row, now, ordinary)
 	}
+	skips = append(skips, s.settlePostponed(view)...)
 	s.expected = s.TopicView.Expectation
 	if len(skips) == 0 || s.deletesOnPurpose(view) {
 		return nil
@@ -153,7 +154,7 @@ func (p *reader) observe(t *lag.GroupTopicView, row *lag.GroupPartitionView, now
 	}
 	overdue := p.origin == foundBelowLog || deletedAfter(row, t.Expectation.LateAfter)
 	switch {
-	case t.Attendance == lag.Unattended && LostWaitingRecord(row):
+	case t.Attendance == lag.Unattended && (LostWaitingRecord(row) || row.LostRecord && p.waitedBeforeHistory(row)):
 		p.pace = absent
 	case stoppedOrBlocked, row.State == lag.StateLost && overdue:
 		p.pace = max(p.pace, stuck)
@@ -162,13 +163,23 @@ func (p *reader) observe(t *lag.GroupTopicView, row *lag.GroupPartitionView, now
 	}
 }
 
+// waitedBeforeHistory reports whether the wait for a commit began at an unknown time before the first view.
+func (p *reader) waitedBeforeHistory(row *lag.GroupPartitionView) bool {
+	return p.origin == foundBelowLog || p.origin == foundInLog && wholeWait(row) >= row.UnchangedFor
+}
+
+// wholeWait returns for how long a commit has been awaited. Retention continues during an outage of Kafka, and
+// while a topic has no member, so those times count.
+func wholeWait(row *lag.GroupPartitionView) time.Duration {
+	return row.WaitingFor + row.PausedFor + row.UnassignedFor
+}
+
 // LostWaitingRecord reports whether Kafka has deleted a record that had waited for BehindAfter.
 func LostWaitingRecord(row *lag.GroupPartitionView) bool {
 	return row.LostRecord && deletedAfter(row, BehindAfter)
 }
 
 // deletedAfter reports whether a row has deleted offsets, and their commit has been awaited for some time.
-// Retention continues during an outage of Kafka, so that time counts here.
 func deletedAfter(row *lag.GroupPartitionView, wait time.Duration) bool {
 	switch lost := row.Lost.OrZero(); {
 	case lost == 0, row.LostNoRecords:
@@ -176,7 +187,7 @@ func deletedAfter(row *lag.GroupPartitionView, wait time.Duration) bool {
 	case lost == 1:
 		return true // no wait is measured for a single deleted offset
 	}
-	return row.WaitingFor+row.PausedFor+row.UnassignedFor >= wait
+	return wholeWait(row) >= wait
 }
 
 // advance returns the skips of a commit, and learns from a commit without a skip.
@@ -184,11 +195,11 @@ func deletedAfter(row *lag.GroupPartitionView, wait time.Duration) bool {
 // Deletion close to the end of the log, or an application that deletes what it has read, can
 // pass a committed offset although every record was read. A commit therefore skipped records
 // only if the group was absent or stuck, or trailed and then jumped or was passed by more than one
-// ordinary commit.
+// ordinary commit. If the history is too short to show that, the decision is postponed.
 func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last lastKnown, logStart lag.Offset) (skips []Skip) {
 	p, committed := &s.readers[row.Partition], row.Committed.OrZero()
 	took := max(1, s.now-p.since).Duration()
-	ordinary := lag.Offset(float64(p.rate) * min(took, cadence.LateAfter(sampledSweeps*view.Period, s.expected.Usual)).Seconds())
+	ordinary := lag.Offset(float64(p.rate) * min(took, longestCycle(view, s.expected)).Seconds())
 	wasOvertaken, isOvertaken := last.lost > 0, row.Lost.OrZero() > 0
 	if isOvertaken {
 		logStart = last.committed + lag.Offset(last.lost) // the later deletion belongs to the next commit
@@ -200,12 +211,27 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last last
 		return append(skips, Skip{view.Ended, s.Group, s.Topic, row.Partition, cause, from, to, deleted, notice})
 	}
 	jumpedToEnd := s.jumpedToEnd(row, committed-logStart, ordinary)
+	loss := func() []Skip {
+		skips = skip(Deleted, from, logStart)
+		if !jumpedToEnd {
+			return skips
+		}
+		if p.pace == trailing { // it was at work on a backlog, and has lost that too
+			deleted = s.gap(row.Partition, last.committed, committed)
+		}
+		return skip(Reset, logStart, committed)
+	}
 	endsAtCommit := !wasOvertaken && committed == logStart
 	unknownSpeed := p.rate == 0 && p.pace == trailing
 	crossedGap := gap > 0 && committed >= logStart
+	mayBeFirstCycle := s.expected.Provisional && p.mayBeFirstCycle(gap, took)
+	paceUnknown := mayBeFirstCycle || p.pace == keepingUp && p.origin == foundBelowLog
+	passedLostRecords := wasOvertaken && crossedGap && p.evidence != noEvidence && deleted.Contents == Records
 	switch {
-	case p.pace == keepingUp:
-	case s.expected.Provisional && p.mayBeFirstCycle(gap, took):
+	case paceUnknown && passedLostRecords && s.predatesHistory():
+		s.postpone(row.Partition, postponedLoss{loss(), lag.Count(gap), took})
+		return nil
+	case p.pace == keepingUp, mayBeFirstCycle:
 	case unknownSpeed && !wasOvertaken:
 	case isOvertaken && !crossedGap:
 		// A consumer that resets to the log start can be overtaken before every commit. Only its speed
@@ -217,14 +243,7 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last last
 	case deleted.Contents <= LastMarker:
 	case endsAtCommit && s.mayPurge(p): // a purge leaves the same offsets as a reset
 	case p.pace >= stuck, jumpedToEnd, float64(gap) > cadence.Tolerance*float64(ordinary):
-		skips = skip(Deleted, from, logStart)
-		if jumpedToEnd {
-			if p.pace == trailing { // it was at work on a backlog, and has lost that too
-				deleted = s.gap(row.Partition, last.committed, committed)
-			}
-			skips = skip(Reset, logStart, committed)
-		}
-		return skips
+		return loss()
 	}
 	if gap > 0 {
 		s.purgedAt = s.now
@@ -236,6 +255,11 @@ func (s *Subject) advance(view *lag.View, row *lag.GroupPartitionView, last last
 		p.rate = max(rateDecay*p.rate, float32(float64(committed-last.committed)/took.Seconds()))
 	}
 	return nil
+}
+
+// longestCycle returns the time of reading that one ordinary commit can hold.
+func longestCycle(view *lag.View, e lag.Expectation) time.Duration {
+	return cadence.LateAfter(sampledSweeps*view.Period, e.Usual)
 }
 
 // jumpedToEnd reports whether a commit went from the log start to the end of the log, faster than the
@@ -256,12 +280,12 @@ func endsAtEnd(row *lag.GroupPartitionView, advance lag.Offset) bool {
 // and then made an ordinary commit.
 func (p *reader) mayBeFirstCycle(offsets lag.Offset, took time.Duration) bool {
 	switch {
-	case took >= firstCycle:
+	case p.pace == absent, took >= firstCycle:
 		return false
 	case p.rate == 0:
 		return true // it may also be a replay from the log start
 	}
-	return p.pace != absent && float64(offsets) <= cadence.Tolerance*float64(p.rate)*took.Seconds()
+	return float64(offsets) <= cadence.Tolerance*float64(p.rate)*took.Seconds()
 }
 
 // firstCycle is how long a commit of a group that is not known may take and still be ordinary.
