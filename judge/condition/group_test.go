@@ -108,7 +108,7 @@ func TestWhenEachAlertIsDue(t *testing.T) {
 		"stops before retention": {run{behave: with(retained(40*minute, 0), service(1, 1, freezes))},
 			alerts{"stopped": {{36, 90}}, "retention_near": {{50, 90}}, "retention_imminent": {{56, 90}}, "lost": {{75, 90}}}},
 		"stops with little retention": {run{behave: with(retained(6*minute, 0), service(1, 1, freezes))},
-			alerts{"stopped": {{36, 90}}, "retention_near": {{33, 90}}, "retention_imminent": {{34, 90}}, "lost": {{41, 90}}}},
+			alerts{"stopped": {{36, 90}}, "retention_near": {{33, 90}}, "retention_imminent": {{33, 90}}, "lost": {{41, 90}}}},
 		"pauses in a backfill": {run{behave: with(retained(10*hour, 9*hour), service(1, 1, func(c *consumer) {
 			if c.now > fault+4*minute {
 				c.catchUp()

@@ -40,7 +40,7 @@ var RetentionImminent = &Kind{
 // A margin is how long before a deadline a condition begins. The margin is limit/share, so
 // that one rule suits every topic. A short margin is raised to least, which leaves a person
 // time to act, but never above limit/mostShare. Ordinary lag would otherwise alert on a
-// topic with a short retention.
+// topic with a short retention. See leastMargin for a group that is stuck.
 type margin struct{ share, least, mostShare time.Duration }
 
 var (
@@ -100,7 +100,7 @@ func (s *evaluation) dangerTo(h *history.Subject, worst forecast.Heading, m marg
 	for _, p := range s.notable(h) {
 		lasted, stuck := s.trouble(h, p.Row)
 		for _, d := range p.Deadlines {
-			if d.Left > m.of(d.Of) || s.ignores(h, d.Limit) {
+			if d.Left > max(m.of(d.Of), s.leastMargin(h, p.Row)) || s.ignores(h, d.Limit) {
 				continue
 			}
 			if s.mayBeLate(h, p.Row) {
@@ -124,6 +124,20 @@ func (s *evaluation) dangerTo(h *history.Subject, worst forecast.Heading, m marg
 		}
 	}
 	return found
+}
+
+// leastMargin returns the margin that a partition has however short its limit is. A group that is known to be
+// stopped or blocked has no ordinary lag, so its alert must come early enough to reach somebody. A group or an
+// application that is still being learned may only be between two commits.
+func (s *evaluation) leastMargin(h *history.Subject, row *lag.GroupPartitionView) time.Duration {
+	subject := Subject{Group: h.Group, Topic: h.Topic}
+	stop, block := s.set.Find(Stopped, subject), s.set.Find(Blocked, subject)
+	stopped := stop != nil && stop.Holds() && row.IdleFor() >= s.lateAfter(h) && !h.TopicView.Expectation.Provisional
+	blocked := block != nil && block.Holds() && row.State == lag.StateBlocked && block.Unlearned == ""
+	if stopped || blocked {
+		return cadence.TimeToAct
+	}
+	return 0
 }
 
 // ignores reports whether a limit is not worth the ticket on a consumer that has probably been retired.

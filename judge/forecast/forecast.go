@@ -10,6 +10,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // Subject is a group on a topic.
@@ -65,7 +66,7 @@ type Forecast struct {
 // Partition is the outlook on a partition on which a group is behind.
 type Partition struct {
 	Row *lag.GroupPartitionView
-	// Deadlines holds the limits of which half is used.
+	// Deadlines holds the limits that are near enough for an alert.
 	Deadlines []Deadline
 	Heading   Heading
 	// CatchUp is the time for the partition's member.
@@ -139,7 +140,8 @@ func (f *Forecast) estimate(view *lag.View, s *history.Subject) {
 	}
 }
 
-// notableShare divides a limit into the time left from which any alert can begin.
+// notableShare divides a limit into the time left from which any alert can begin. With a very short limit,
+// the alert on a stuck group begins sooner, at cadence.TimeToAct.
 const notableShare = 2
 
 // addDeadlines includes a partition's deadlines in the headrooms.
@@ -155,7 +157,7 @@ func (f *Forecast) addDeadlines(p *Partition, l *limits) {
 		case d.Limit != RetentionBytes && d.shortens(f.Headroom):
 			f.Headroom, f.Nearest = lag.KnownInt(d.Left), d
 		}
-		if d.Left <= d.Of/notableShare {
+		if d.Left <= max(d.Of/notableShare, cadence.TimeToAct) {
 			p.Deadlines = append(p.Deadlines, d)
 		}
 	}
