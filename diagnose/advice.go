@@ -47,7 +47,12 @@ func (r *reporter) advise(out *Condition, c *condition.Condition) {
 	case condition.FallingBehind:
 		out.NextStep = cmp.Or(c.Hint, out.NextStep)
 	case condition.Skipped:
-		r.adviseOnSkips(out, c, f.Skips)
+		r.adviseOnSkips(out, c, slices.DeleteFunc(slices.Clone(f.Skips), isMove))
+	case condition.OffsetsMoved:
+		out.Commands = r.rewindCommands(slices.DeleteFunc(slices.Clone(f.Skips), func(k history.Skip) bool {
+			return !isMove(k) || r.view.Ended.Sub(k.At) >= condition.EventLasts
+		}))
+		out.NextStep += " Stop its consumers first." + r.whoseFile()
 	case condition.OffsetsRemoved:
 		for _, removal := range r.judged.Removals {
 			if removal.Key == (history.Key{Group: c.Group, Topic: c.Topic}) {
@@ -79,20 +84,28 @@ func (r *reporter) adviseOnSkips(out *Condition, c *condition.Condition, skips [
 		out.NextStep = advice.FixTimestamps
 	}
 	out.NextStep += " Only the source can restore the deleted records."
+	out.Commands = append(out.Commands, r.rewindCommands(skips)...)
+	if len(out.Commands) > 0 {
+		out.NextStep += " If the consumers' log confirms a reset to the end, stop them and rewind. The group then also processes every later record again." + r.whoseFile()
+	}
+}
+
+func isMove(k history.Skip) bool { return k.Cause == history.Moved }
+
+// rewindCommands returns the command for each partition on which skipped records still exist.
+func (r *reporter) rewindCommands(skips []history.Skip) (commands []string) {
 	var rewound []int32
 	for _, k := range skips {
 		p := r.partition(k.Topic, k.Partition)
-		if k.Cause != history.Reset || p == nil || slices.Contains(rewound, k.Partition) {
+		if k.Cause == history.Deleted || p == nil || slices.Contains(rewound, k.Partition) {
 			continue
 		}
 		if start, _ := p.LogStart.Get(); start < k.To { // some of the records still exist
 			rewound = append(rewound, k.Partition)
-			out.Commands = append(out.Commands, r.resetCommand(k.Group, k.Topic, k.Partition, max(k.From, start)))
+			commands = append(commands, r.resetCommand(k.Group, k.Topic, k.Partition, max(k.From, start)))
 		}
 	}
-	if len(out.Commands) > 0 {
-		out.NextStep += " If the consumers' log confirms a reset to the end, stop them and rewind. The group then also processes every later record again." + r.whoseFile()
-	}
+	return commands
 }
 
 // restoreCommands returns the commands that commit removed offsets again.

@@ -36,12 +36,15 @@ func (o *objects) atRisk(f *forecast.Forecast) bool {
 var forecastSources = []source{
 	ofForecast(Metric{
 		Name: "kafka_group_skipped_offsets_total", Type: Counter, Unit: "offsets",
-		Meaning: "Offsets that the group passed without reading them. The reason deleted is an upper bound. The reason reset counts records that still existed when the group may have jumped to the end.",
+		Meaning: "Offsets that the group passed without reading them. The reason deleted is an upper bound. The reason reset counts records that still existed when the group may have jumped to the end. The reason moved counts those that a stopped service was moved past, and has a series only after a move.",
 		Sparse:  "after a skip, and as 0 while retention is near",
 	}, func(o *objects, f *forecast.Forecast, add emit) {
 		if f.Deleted > 0 || o.atRisk(f) {
 			add(float64(f.Deleted), string(history.Deleted))
 			add(float64(f.Reset), string(history.Reset))
+		}
+		if f.Moved > 0 {
+			add(float64(f.Moved), string(history.Moved))
 		}
 	}, "reason"),
 

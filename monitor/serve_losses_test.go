@@ -2,8 +2,10 @@ package monitor_test
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -127,4 +129,50 @@ func TestAStopOnAShortRetentionPagesInTime(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestAStoppedServiceThatIsMovedForwardGetsATicket(t *testing.T) {
+	for name, start := range billingExporters {
+		t.Run(name, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				b := newBillingService(t)
+				b.start()
+				exporter := start(b, declaresBilling)
+				b.run(time.Minute)
+				b.stop()
+				committed, err := b.Admin.FetchOffsets(t.Context(), "billing")
+				b.Must(err)
+				from := committed["orders"][0].At
+				b.write(5000)
+				b.run(90 * time.Second)
+				b.Commit("billing", "orders", 0, b.end)
+				skipped := fmt.Sprintf("%d to %d on partition 0", from, b.end-1)
+				b.run(35 * time.Second)
+				b.start()
+				b.run(45 * time.Second)
+				ticket := dueAlert(exporter, "KafkaGroupOffsetsMoved")
+				if ticket == nil || ticket.Severity != "warning" || !strings.Contains(ticket.Detail, skipped) || dueAlert(exporter, "KafkaGroupSkippedRecords") != nil {
+					t.Fatalf("want a ticket on %s, got %+v", skipped, exporter.Alerts(""))
+				}
+				exporter.DiagnoseExporter("--group=billing").MustSay(t, 1, skipped, fmt.Sprintf(`--topic orders:0 --to-offset %d --execute$`, from))
+				exporter.MustServe("/api/v1/incidents?group=billing", fmt.Sprintf(`"reason":"moved","from":%d`, from), "KafkaGroupOffsetsMoved")
+				exporter.MustServe("/metrics", `kafka_group_skipped_offsets_total{group="billing",reason="moved",topic="orders"} 50`)
+			})
+		})
+	}
+}
+
+// A Flink job or a mirrored group is late, and then commits once.
+func TestAGroupThatNeverHadMembersIsNotMoved(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		b := newBillingService(t)
+		b.Commit("billing", "orders", 0, 0)
+		exporter := harness.NewSite(t, b.Cluster, declaresBilling)
+		b.run(3 * time.Minute)
+		b.Commit("billing", "orders", 0, b.end)
+		b.run(5 * time.Minute)
+		if ticket := dueAlert(exporter, "KafkaGroupOffsetsMoved"); ticket != nil {
+			t.Errorf("got %+v", ticket)
+		}
+	})
 }

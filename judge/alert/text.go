@@ -66,7 +66,7 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 		t.relate(w.holderOfOffsets(history.Group(w.view, c.Group), c))
 	case condition.Lost:
 		w.writeLoss(&t, c)
-	case condition.Ahead, condition.Skipped: // a reset of their offsets needs a restart
+	case condition.Ahead, condition.Skipped, condition.OffsetsMoved: // a reset of their offsets needs a restart
 		w.warnOfRestart(&t, history.Group(w.view, c.Group))
 	case condition.RetentionNear, condition.RetentionImminent:
 		w.writeRetention(&t, c)

@@ -43,10 +43,10 @@ func findSkipped(s *evaluation, h *history.Subject) {
 	}
 }
 
-// recentSkips returns the skips whose event still lasts and that have at most some notice, and the gap of each.
+// recentSkips returns the skips after a deletion whose event still lasts and that have at most some notice, and the gap of each.
 func (s *evaluation) recentSkips(h *history.Subject, most history.Notice) (skips []history.Skip, gaps []history.Gap) {
 	for _, k := range h.Skips {
-		if s.Ended.Sub(k.At) < EventLasts && k.Notice() <= most {
+		if k.Cause != history.Moved && s.Ended.Sub(k.At) < EventLasts && k.Notice() <= most {
 			skips = append(skips, k)
 			gaps = append(gaps, k.Gap())
 		}
@@ -54,16 +54,22 @@ func (s *evaluation) recentSkips(h *history.Subject, most history.Notice) (skips
 	return skips, gaps
 }
 
-// ofSkips returns the condition of at least one skip.
+// ofEvents returns a condition with the partitions of at least one skip, and the age of the last.
+func (s *evaluation) ofEvents(h *history.Subject, skips []history.Skip) Condition {
+	c := ofRows(h, rows(h.TopicView, func(row *lag.GroupPartitionView) bool {
+		return slices.ContainsFunc(skips, func(k history.Skip) bool { return k.Partition == row.Partition })
+	}))
+	c.For = s.Ended.Sub(skips[len(skips)-1].At)
+	return c
+}
+
+// ofSkips returns the condition of at least one skip after a deletion.
 func (s *evaluation) ofSkips(h *history.Subject, skips []history.Skip, gaps []history.Gap) Condition {
 	offsets := make(map[history.Cause]lag.Count)
-	var partitions []int32
 	for _, k := range skips {
 		offsets[k.Cause] += k.Offsets()
-		partitions = append(partitions, k.Partition)
 	}
-	c := ofRows(h, rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return slices.Contains(partitions, row.Partition) }))
-	c.For = s.Ended.Sub(skips[len(skips)-1].At)
+	c := s.ofEvents(h, skips)
 	c.Gaps = inheritedGaps(h, gaps)
 	c.Detail = fmt.Sprintf("Up to %d offsets were deleted before it read them. %s", offsets[history.Deleted], c.Detail)
 	if jump := offsets[history.Reset]; jump > 0 {

@@ -18,7 +18,7 @@ func Kinds() []*Kind {
 		Undelivered, Deleted, Exposed, Unchecked, Unproven, OutageUnchecked, ProofUnreadable, ProofUnsaved,
 		NotCommitting, TimedOut, Aborting, Fencing, CoordinatorCompleting,
 		Stopped, NotRecovered, MayBeStopped, PendingCommit, Ahead, Lost, LagOffsets, LagSeconds,
-		PartitionsUnread, OffsetsRemoved, Skipped, RetentionNear, RetentionImminent, FallingBehind,
+		PartitionsUnread, OffsetsRemoved, OffsetsMoved, Skipped, RetentionNear, RetentionImminent, FallingBehind,
 	}
 }
 

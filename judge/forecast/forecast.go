@@ -58,9 +58,9 @@ type Forecast struct {
 	// member that is behind is on its way.
 	CatchUp lag.OptionalInt[time.Duration]
 
-	// Deleted, Reset and Skips come from the history.
-	Deleted, Reset lag.Count
-	Skips          []Skip
+	// Deleted, Reset, Moved and Skips come from the history.
+	Deleted, Reset, Moved lag.Count
+	Skips                 []Skip
 }
 
 // Partition is the outlook on a partition on which a group is behind.
@@ -80,7 +80,7 @@ type Partition struct {
 func From(view *lag.View, store *history.Store) *Set {
 	set := &Set{Skips: store.Skips, index: make(map[Subject]*Forecast)}
 	for _, s := range store.Subjects {
-		f := Forecast{Subject: s.Key, Deleted: s.Deleted, Reset: s.Reset, Skips: s.Skips}
+		f := Forecast{Subject: s.Key, Deleted: s.Deleted, Reset: s.Reset, Moved: s.Moved, Skips: s.Skips}
 		getsNoReadings := s.GroupView.Abandoned || s.TopicView.Left
 		if len(s.Readings) > 0 || getsNoReadings {
 			f.estimate(view, s)

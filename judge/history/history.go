@@ -36,10 +36,10 @@ type Subject struct {
 	// Readings are the group's progress since the group fell behind, oldest first. The last reading is the
 	// present.
 	Readings []Reading
-	// Skips holds the most recent skips, oldest first. It is only appended to. Deleted and Reset
+	// Skips holds the most recent skips, oldest first. It is only appended to. Deleted, Reset and Moved
 	// count the offsets of all.
-	Skips          []Skip
-	Deleted, Reset lag.Count
+	Skips                 []Skip
+	Deleted, Reset, Moved lag.Count
 	// Deletion lasts until the group commits after the deleted records, which is then a skip.
 	Deletion  Deletion
 	deletedAt Seconds
@@ -62,8 +62,9 @@ type Subject struct {
 	// committedAt is when an offset last advanced, or 0. lastPause is the latest time between two runs.
 	committedAt, lastPause Seconds
 	// paged holds, by partition, the committed offset for whose gap a page was due; see NotePage.
-	paged   map[int32]lag.Offset
-	joining joining
+	paged      map[int32]lag.Offset
+	joining    joining
+	membership membership
 	// postponed holds, by partition, the skips that may have been ordinary commits.
 	postponed map[int32]postponedLoss
 	// suspended holds the Readings while the topic has no member; see suspendReadings.

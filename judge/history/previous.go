@@ -21,6 +21,7 @@ type previousView struct {
 type lastKnown struct {
 	committed lag.Offset
 	lost      lag.Count // offsets between committed and the log start
+	measured  time.Time // the end of that view
 	listed    time.Time // when a view last showed that the committed offset exists
 }
 
@@ -44,7 +45,7 @@ func rowOf(rows []lag.GroupPartitionView, partition int32) *lag.GroupPartitionVi
 // offset returns a committed offset as it was last known before the present view.
 func (v *previousView) offset(partition int32) (last lastKnown, known bool) {
 	if row := rowOf(v.rows, partition); measured(row) {
-		return lastKnown{row.Committed.OrZero(), row.Lost.OrZero(), v.ended}, true
+		return lastKnown{row.Committed.OrZero(), row.Lost.OrZero(), v.ended, v.ended}, true
 	}
 	last, known = v.missing[partition]
 	return last, known

@@ -18,6 +18,8 @@ const (
 	// Reset: the group then reached the end of the log so fast that it may have jumped there, as
 	// auto.offset.reset=latest does. These records still existed.
 	Reset Cause = "reset"
+	// Moved: the offset of a stopped service advanced while its group had no members. These records still existed.
+	Moved Cause = "moved"
 )
 
 // Skip is a range of offsets that a group passed without reading them.
@@ -84,6 +86,7 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 		s.readers = grown(s.readers, int(rows[len(rows)-1].Partition)+1)
 	}
 	ordinary := cadence.LateAfter(BehindAfter, s.Cycle())
+	s.followMembers(view)
 	for i := range rows {
 		row, log := &rows[i], s.Partition(rows[i].Partition)
 		if log == nil || !measured(row) {
@@ -99,12 +102,17 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 		case !known:
 			*p = reader{since: now, origin: foundInLog}
 		case row.Committed.OrZero() > last.committed:
-			skips = append(skips, s.advance(view, row, last, log.LogStart.OrZero())...)
+			lost := s.advance(view, row, last, log.LogStart.OrZero())
+			if len(lost) == 0 {
+				s.noteMove(view, row, last, log.LogStart.OrZero())
+			}
+			skips = append(skips, lost...)
 			s.noteCommit()
 			s.noteCommitter()
 			delete(s.paged, row.Partition)
 			p.restart(now)
 		case row.Committed.OrZero() < last.committed:
+			s.noteRewind(row)
 			delete(s.paged, row.Partition)
 			p.restart(now)
 		case logStartReachedCommit && row.UnchangedFor < purgeDelay:
@@ -115,14 +123,18 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 	}
 	skips = append(skips, s.settlePostponed(view)...)
 	s.expected = s.TopicView.Expectation
-	if len(skips) == 0 || s.deletesOnPurpose(view) {
-		return nil
+	if len(skips) > 0 && s.deletesOnPurpose(view) {
+		skips = nil
 	}
+	skips = append(skips, s.settleMoves(view)...)
 	for _, k := range skips {
-		if k.Cause == Deleted {
+		switch k.Cause {
+		case Deleted:
 			s.Deleted += k.Offsets()
-		} else {
+		case Reset:
 			s.Reset += k.Offsets()
+		case Moved:
+			s.Moved += k.Offsets()
 		}
 	}
 	s.Skips = append(s.Skips, skips...)

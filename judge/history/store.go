@@ -86,7 +86,7 @@ func (s *Store) subject(g *lag.GroupView, t *lag.GroupTopicView, topic topicLog)
 		s.all[key] = subject
 	}
 	if log.ID != (lag.TopicID{}) && log.ID != subject.id {
-		*subject = Subject{Key: key, Deleted: subject.Deleted, Reset: subject.Reset, Recreated: subject.id != lag.TopicID{}, id: log.ID}
+		*subject = Subject{Key: key, Deleted: subject.Deleted, Reset: subject.Reset, Moved: subject.Moved, Recreated: subject.id != lag.TopicID{}, id: log.ID}
 	}
 	subject.GroupView, subject.TopicView, subject.Log = g, t, log
 	subject.UsualTransaction = topic.usualTransaction(subject.UsualTransaction)

@@ -94,7 +94,7 @@ func (s *homes) cause(a *alert.Alert) *Incident {
 		}
 	case a.Kind == condition.TimedOut:
 		return s.stallThatTimedOut(a)
-	case a.Kind == condition.Skipped:
+	case a.Kind == condition.Skipped, a.Kind == condition.OffsetsMoved:
 		return s.newest[trait{sort: ofSkip, name: a.Group, topic: a.Topic}]
 	case a.Kind == condition.OffsetsRemoved:
 		return s.newest[trait{sort: ofRemoval, name: a.Group, topic: a.Topic}]

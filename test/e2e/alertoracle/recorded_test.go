@@ -98,7 +98,8 @@ func (d dueSince) isRecordedAs(a incidentlog.Alert) bool {
 
 // hasCause reports whether the cause of a kind is an incident already, which its alert must join.
 func hasCause(k *condition.Kind) bool {
-	return k.OfTransaction || k.Level == condition.Partition || k == condition.Unavailable || k == condition.Skipped || k == condition.OffsetsRemoved
+	ofOffsets := k == condition.Skipped || k == condition.OffsetsMoved || k == condition.OffsetsRemoved
+	return k.OfTransaction || k.Level == condition.Partition || k == condition.Unavailable || ofOffsets
 }
 
 // spansItsAlerts reports whether an incident that consists of alerts lasts exactly as long as they do.
