@@ -674,6 +674,20 @@ groups:
           next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/offsets-removed.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
+      - alert: KafkaGroupOffsetsMoved
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetsMoved"}))
+        keep_firing_for: 5m
+        labels:
+          detail: ""
+          next_step: ""
+          severity: warning
+          summary: ""
+        annotations:
+          description: Its committed offsets advanced while it had no members, as in a reset. Its consumers will not read those records.
+          detail: '{{$labels.detail}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/offsets-moved.md
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupRetentionNear
         expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupRetentionNear"}))
         keep_firing_for: 5m

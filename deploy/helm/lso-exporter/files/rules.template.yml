@@ -704,6 +704,21 @@ groups:
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__offsets-removed.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
+      - alert: KafkaGroupOffsetsMoved
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetsMoved"}))
+        keep_firing_for: __duration/alerts.keep_firing/100/0/0__
+        labels:
+          detail: ""
+          next_step: ""
+          severity: warning
+          summary: ""
+        annotations:
+          dashboard_url: __grafana__/d/lso-exporter-groups?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.group}}&var-group={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
+          description: Its committed offsets advanced while it had no members, as in a reset. Its consumers will not read those records.
+          detail: '{{$labels.detail}}'
+          next_step: '{{$labels.next_step}}'
+          runbook_url: __runbooks__offsets-moved.md
+          summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupRetentionNear
         expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupRetentionNear"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
