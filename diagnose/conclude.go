@@ -8,7 +8,6 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
-	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -47,9 +46,7 @@ func (r *reporter) conclude() {
 		out.Summary += only
 		out.Headline += only
 	}
-	if out.Status == Healthy && r.Unending && r.judged.Observed < condition.EventLasts {
-		out.addNote("lost markers, skips, timeouts and removed offsets before the exporter's start are unknown")
-	}
+	r.describePast()
 }
 
 // unknownPrefix begins the summary of a report whose status is Unknown.

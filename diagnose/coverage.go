@@ -198,7 +198,7 @@ func (r *reporter) awaitsTransaction() bool {
 // healthy. The alerts continue what its predecessor saw.
 func (r *reporter) historyNeeded() time.Duration {
 	if len(r.Groups) > 0 || len(r.Applications) > 0 {
-		return condition.EventLasts // a skip or a timeout leaves no trace in Kafka
+		return condition.EventLasts // a new exporter knows of no earlier skip, series of aborts or fencing
 	}
 	return r.StillAfter
 }

@@ -58,16 +58,20 @@ func (r *reporter) adviseOnDoubts(out *Condition, c *condition.Condition) {
 	out.Meaning = []string{impact, c.Detail}
 }
 
-// unfinishedCheck returns why the check after an outage keeps the selection from being healthy, or "".
+// unfinishedCheck returns why the check after an outage or a start keeps the selection from being healthy, or "".
 // An outage lists only its first doubts, so the others can be in any selection.
 func (r *reporter) unfinishedCheck() string {
 	selects := func(topic string) bool {
 		return r.selectsEnded(lag.EndedHang{Topic: topic, Partition: outage.AnyPartition})
 	}
-	for _, check := range r.view.OutageChecks {
-		if check.Unlisted || slices.ContainsFunc(check.PendingTopics, selects) {
-			return "the check for lost transaction markers has not finished"
-		}
+	pending := func(check lag.OutageCheck) bool {
+		return check.Unlisted || slices.ContainsFunc(check.PendingTopics, selects)
+	}
+	switch past := r.view.PastLog; {
+	case slices.ContainsFunc(r.view.OutageChecks, pending), slices.ContainsFunc(past.PendingTopics, selects):
+		return "the check for lost transaction markers has not finished"
+	case past.State == lag.PastLogReading:
+		return "the exporter is still reading the transaction log of the hour before its start"
 	}
 	return ""
 }

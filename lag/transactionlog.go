@@ -117,7 +117,7 @@ func (m logTracker) record(r *TransactionRecord, log *TransactionLog) {
 			return
 		}
 		e := EndedTransaction{
-			ID: r.ID, Application: r.Application, Result: r.result(), Timeout: r.Timeout, Logged: r.Appended,
+			ID: r.ID, Application: r.Application, Result: r.Result(), Timeout: r.Timeout, Logged: r.Appended,
 			Duration: since(r.Start, r.Appended), Completion: since(r.LastUpdate, r.Appended),
 		}
 		if prepared {
@@ -140,8 +140,8 @@ func (r *TransactionRecord) isEmptyAbort(partitions int, prepared bool) bool {
 	return r.Start.Equal(r.LastUpdate)
 }
 
-// result returns the result of a Complete* record.
-func (r *TransactionRecord) result() TransactionResult {
+// Result returns the result of a Complete* record.
+func (r *TransactionRecord) Result() TransactionResult {
 	switch decided := since(r.Start, r.LastUpdate); {
 	case r.State == CompleteCommit:
 		return Committed

@@ -55,6 +55,8 @@ type View struct {
 	LogAccess LogAccess
 	// LogCoverage is that of the sample.
 	LogCoverage LogCoverage
+	// PastLog covers the hour before the first view. A sweep leaves it empty, and the exporter sets it.
+	PastLog PastLog
 
 	// Fetched holds the ends of transactions that a Fetch has shown in this sweep. It covers only
 	// producers whose transactions seem to fail. Durations are lower bounds.

@@ -138,6 +138,7 @@ func (m *Monitor) Config() config.Config { return m.config }
 // Start sweeps in the background until ctx is done or Stop is called.
 func (m *Monitor) Start(ctx context.Context) {
 	ctx, m.stopSweeps = context.WithCancel(ctx)
+	m.pipeline.PastLog.Start(ctx, m.pastLogOptions())
 	m.pipeline.Outcomes.Start(ctx, m.outcomeOptions())
 	runner, kafka, c, inherited := m.pipeline.Runner, m.kafka, m.config, m.pipeline.View()
 	m.sweeps.Go(func() { runner.Run(ctx) })
@@ -148,6 +149,7 @@ func (m *Monitor) Start(ctx context.Context) {
 func (m *Monitor) Stop() {
 	m.stopSweeps()
 	m.sweeps.Wait()
+	m.pipeline.PastLog.Stop()
 	m.pipeline.Outcomes.Stop()
 	m.kafka.Close()
 }

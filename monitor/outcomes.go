@@ -6,14 +6,14 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/outcomes"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
 )
 
-// outcomeOptions returns how the outcomes of hanging transactions are read. The client is a
-// second one that cannot write, so a long read delays no sweep.
+// outcomeOptions returns how the outcomes of hanging transactions are read.
 func (m *Monitor) outcomeOptions() outcomes.Options {
 	c := m.config
 	if !c.Transactions.Outcomes {
@@ -21,13 +21,19 @@ func (m *Monitor) outcomeOptions() outcomes.Options {
 	}
 	return outcomes.Options{
 		Directory: proof.Directory(c.Transactions.ProofDirectory), Warn: m.warn, Found: m.logOutcome, Ended: m.logEnd,
-		Connect: func() (logread.Client, func(), error) {
-			kafka, err := NewKafka(c, func(string) {}) // the sweeps' client has logged the warnings
-			if err != nil {
-				return nil, nil, err
-			}
-			return collector.Observed(kafka, m.pipeline.Exposition().Self.Request), kafka.Close, nil
-		},
+		Connect: m.secondClient(c),
+	}
+}
+
+// secondClient returns a function that creates a client beside that of the sweeps, so that a long read delays
+// no sweep. That client cannot write either.
+func (m *Monitor) secondClient(c config.Config) func() (logread.Client, func(), error) {
+	return func() (logread.Client, func(), error) {
+		kafka, err := NewKafka(c, func(string) {}) // the sweeps' client has logged the warnings
+		if err != nil {
+			return nil, nil, err
+		}
+		return collector.Observed(kafka, m.pipeline.Exposition().Self.Request), kafka.Close, nil
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 	"github.com/lso-exporter/lso-exporter/recovery/outcomes"
+	"github.com/lso-exporter/lso-exporter/recovery/pastlog"
 	"github.com/lso-exporter/lso-exporter/web"
 )
 
@@ -21,6 +22,8 @@ import (
 type Pipeline struct {
 	Runner   *collector.Runner
 	Activity *web.Activity
+	// PastLog adds what happened before the first view, once it is started.
+	PastLog pastlog.Reader
 	// Outcomes adds evidence to the hangs of each view, once it is started.
 	Outcomes outcomes.Finder
 	// readsOutcomes means that Outcomes will be started.
@@ -108,6 +111,7 @@ func (p *Pipeline) connect(newRunner func(collector.Client, collector.Options) *
 // publish serves a view and counts its sweep. A view that the judge or the metrics reject is a
 // failed sweep everywhere, so that one cluster's invalid responses do not end the process.
 func (p *Pipeline) publish(view *lag.View) {
+	p.Outcomes.Examine(p.PastLog.Attach(view), view.Ended)
 	p.Outcomes.Attach(view)
 	judged, failure := p.expose(view)
 	if failure != "" {

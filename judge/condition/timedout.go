@@ -48,6 +48,12 @@ const (
 )
 
 func (m lastTimeouts) find(s *evaluation) {
+	// A timeout from before the exporter's start keeps its age, so that a restart does not prolong its ticket.
+	for _, e := range s.PastLog.TimedOut {
+		if age := max(s.Ended.Sub(e.Logged), 0); age < EventLasts && m[e.Application].notice == inReports {
+			m.record(e, s.Ended.Add(-age), byTicket)
+		}
+	}
 	for _, e := range s.log().Ended {
 		if e.Result == lag.TimedOut {
 			m.record(e, s.Ended, byTicket)

@@ -25,6 +25,8 @@ type absence struct {
 	before, after lag.Optional[position]
 	// inSync has the last in-sync replicas before the return, or is empty if no view showed them.
 	inSync []int32
+	// aborted means that the transaction log has shown an abort in the partition's topic meanwhile.
+	aborted bool
 }
 
 // absenceCause is how likely it is that a partition had no leader.
@@ -61,7 +63,8 @@ func positionOf(p *lag.PartitionView) lag.Optional[position] {
 // The check reads from the last LSO before the outage. It covers a partition that had no leader, and
 // one whose leader epoch rose while it had one in-sync replica, while no broker responded, or while it
 // was unreadable for failoverTime. Any other election with an incomplete ISR is checked for truncation.
-// If no view shows what happened around an election, the transactions that are still open are checked.
+// If no view shows what happened around an election, the transactions that are still open are checked, and
+// also the ended ones if the transaction log shows an abort.
 type absences struct {
 	previous *lag.View
 	current  map[place]*absence
@@ -76,12 +79,13 @@ func (as *absences) observe(view *lag.View) (returned []*absence) {
 	if as.previous != nil {
 		as.addMissing(view)
 	}
-	as.addUnwatched(view)
+	aborted := abortedTopics(view)
+	as.addUnwatched(view, aborted)
 	as.previous = view
 	complete := view.Complete()
 	for at, a := range as.current {
 		p := partitionAt(view, at)
-		a.after = positionOf(p)
+		a.after, a.aborted = positionOf(p), a.aborted || aborted[at.Topic]
 		unwatched := p == nil && (complete || view.Ended.Sub(a.since) > forgetAfter)
 		if !a.after.IsKnown() && !unwatched {
 			a.cause = max(a.cause, a.causeIn(view, p))
@@ -89,7 +93,7 @@ func (as *absences) observe(view *lag.View) (returned []*absence) {
 			continue
 		}
 		delete(as.current, at)
-		if a.mayHaveLostMarker() || a.mayBeTruncated() || a.mayCoverLostMarker() {
+		if a.mayHaveLostMarker() || a.mayBeTruncated() || a.mayCoverLostMarker() || a.mayHaveAbortedHang() {
 			returned = append(returned, a)
 		}
 	}
@@ -130,9 +134,22 @@ func (as *absences) addMissing(view *lag.View) {
 	}
 }
 
-// addUnwatched adds an absence for each partition with an open transaction whose leader epoch the previous
-// view did not show. That includes every such partition of the first view, and of a scope that has grown.
-func (as *absences) addUnwatched(view *lag.View) {
+// abortedTopics returns the topics of the aborts that a view's sweep has read from the transaction log.
+func abortedTopics(view *lag.View) map[string]bool {
+	topics := make(map[string]bool)
+	if view.TransactionLog != nil {
+		for _, e := range view.TransactionLog.Ended {
+			for _, topic := range e.AbortedOn {
+				topics[topic] = true
+			}
+		}
+	}
+	return topics
+}
+
+// addUnwatched adds an absence for each partition with an open transaction or an abort whose leader epoch the
+// previous view did not show. That includes every such partition of the first view, and of a scope that has grown.
+func (as *absences) addUnwatched(view *lag.View, aborted map[string]bool) {
 	for i := range view.Topics {
 		topic := &view.Topics[i]
 		var was *lag.TopicView
@@ -141,7 +158,7 @@ func (as *absences) addUnwatched(view *lag.View) {
 		}
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
-			if !p.Below {
+			if !p.Below && !aborted[topic.Name] {
 				continue
 			}
 			before := positionOf(partitionIn(was, p.Number))
@@ -197,14 +214,27 @@ func (a *absence) mayHaveLostMarker() bool {
 	return a.cause == leaderless || (a.cause == unexplained && read && after.leaderEpoch != before.leaderEpoch)
 }
 
-// mayCoverLostMarker reports that a transaction is open after an election that can have lost a marker
-// unnoticed. Losing and regaining a leader raises the leader epoch twice, so a single election in which
-// an in-sync replica could take over, as in a rolling restart, has lost none.
+// mayCoverLostMarker reports that a transaction is open after an election that can have lost a marker.
 func (a *absence) mayCoverLostMarker() bool {
+	after, _ := a.after.Get()
+	return after.lastStable < after.highWatermark && a.mayHideOutage()
+}
+
+// mayHaveAbortedHang reports that an abort has followed such an election before any view could show the hang.
+func (a *absence) mayHaveAbortedHang() bool {
+	before, known := a.before.Get()
+	after, _ := a.after.Get()
+	return known && a.aborted && after.highWatermark > before.highWatermark && a.mayHideOutage()
+}
+
+// mayHideOutage reports an election that can have lost a marker unnoticed. Losing and regaining a leader raises
+// the leader epoch twice, so a single election in which an in-sync replica could take over, as in a rolling
+// restart, has lost none.
+func (a *absence) mayHideOutage() bool {
 	before, known := a.before.Get()
 	after, _ := a.after.Get()
 	handedOver := known && after.leaderEpoch == before.leaderEpoch+1 && before.inSync > 1
-	return after.lastStable < after.highWatermark && after.leaderEpoch > before.leaderEpoch && !handedOver
+	return after.leaderEpoch > before.leaderEpoch && !handedOver
 }
 
 // mayBeTruncated reports an election in which a replica without all records can have won.

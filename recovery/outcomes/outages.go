@@ -58,6 +58,12 @@ const (
 	// ofSpanning covers only those transactions. Most are healthy, so it becomes part of an outage only
 	// if one of unknown outcome is aborted.
 	ofSpanning
+	// ofPastOutage covers the ended transactions around an election that no view has shown, and before which
+	// the partition can have had no leader. An aborted one of unknown outcome gets a claim, so that an operator's
+	// answer settles it for the next exporter too.
+	ofPastOutage
+	// ofPastHandover is like ofPastOutage for an election as in a rolling restart. It reports only proof.
+	ofPastHandover
 )
 
 type checkState int
@@ -78,7 +84,7 @@ type outages struct {
 	count    int
 	// failovers become outages if their log turns out to be truncated.
 	failovers []*check
-	// elections are the unfinished checks of the kinds ofElection and ofSpanning.
+	// elections are the unfinished checks of all other kinds.
 	elections []*check
 }
 
@@ -96,9 +102,13 @@ func (all *outages) observe(view *lag.View, known *claims) (results []lag.Outage
 		if a.mayCoverLostMarker() {
 			all.elections = append(all.elections, &check{absence: *a, kind: ofElection, dueSince: now})
 		}
+		if a.mayHaveAbortedHang() {
+			all.elections = append(all.elections, &check{absence: *a, kind: ofPastOutage, dueSince: now})
+		}
 	}
 	all.advanceFailovers(view, known)
 	all.advanceElections(view, known)
+	all.notePast(&view.PastLog)
 	all.list = slices.DeleteFunc(all.list, func(o *outage) bool {
 		finished, expired := o.Pending == 0 && now.Sub(o.pendingAt) > resultLasts, now.Sub(o.Returned) > forgetAfter
 		if expired {

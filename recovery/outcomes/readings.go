@@ -81,6 +81,9 @@ func newReading(c *check, now time.Time) *reading {
 		r.stable = read && after.lastStable == after.highWatermark
 	}
 	r.window.Limits = evidence.Bounded
+	if c.kind.ofPast() {
+		r.writers = transactional
+	}
 	if r.overdue && c.readAt.Before(c.dueSince) {
 		r.err = logread.ErrBudget // its turn has not come in time
 	}
@@ -137,7 +140,7 @@ func (r *reading) dropIfDeleted(ctx context.Context, cluster *logread.Cluster) b
 // transactions, because some brokers hide it.
 func findWriters(ctx context.Context, cluster *logread.Cluster, batch []*reading) {
 	batch = slices.DeleteFunc(slices.Clone(batch), func(r *reading) bool {
-		return r.err != nil || r.of.kind == ofFailover || r.of.place.Topic == evidence.StateTopic
+		return r.err != nil || r.writers == transactional || r.of.kind == ofFailover || r.of.place.Topic == evidence.StateTopic
 	})
 	var partitions []logread.TopicPartition
 	for _, r := range batch {
@@ -225,6 +228,10 @@ func (r *reading) apply(known *claims, now time.Time) (claimed []*evidence.Stret
 		return nil
 	case ofOutage:
 		r.doubtUnread(unread, now)
+	case ofPastOutage:
+		if r.err != nil {
+			c.undecided = append(c.undecided, lag.Doubt{First: lag.Offset(r.window.Start()), Last: lag.Offset(r.window.Until - 1), Reason: unread})
+		}
 	}
 	if c.rest == nil {
 		c.open = nil
@@ -253,6 +260,9 @@ func (r *reading) doubtUnread(reason lag.OutcomeReason, now time.Time) {
 
 func (r *reading) applyStretches(known *claims, now time.Time) (claimed []*evidence.Stretch) {
 	c := r.of
+	if c.kind.ofPast() {
+		r.Open = nil // the views show those, so they have a check of their own
+	}
 	for _, s := range r.Open {
 		c.state = checkAwaitsMarker
 		c.open = append(c.open, s.Key().StartOffset)
@@ -265,14 +275,15 @@ func (r *reading) applyStretches(known *claims, now time.Time) (claimed []*evide
 		}
 		// The claim on a hang or on aborted records reports an unknown outcome itself.
 		hung, aborted := known.find(c.place, s.Key()) != nil, s.Marker.Type == logread.Abort
-		switch lost := aborted && s.Contradicted(); {
-		case !s.Incomplete, hung, lost:
+		followed := hung || aborted && (s.Contradicted() || s.Incomplete && c.kind == ofPastOutage)
+		switch {
+		case !s.Incomplete, followed, c.kind == ofPastHandover:
 		case c.kind == ofOutage:
 			c.doubt(s.Key().StartOffset, s.LastOffset(), s.Reason, now)
 		case aborted: // without a known outage, a COMMIT marker justifies no ticket, because it loses no record
 			c.undecided = append(c.undecided, lag.Doubt{First: lag.Offset(s.Key().StartOffset), Last: lag.Offset(s.LastOffset()), Reason: s.Reason})
 		}
-		if hung || s.Contradicted() {
+		if followed || s.Contradicted() {
 			claimed = append(claimed, s)
 		}
 	}

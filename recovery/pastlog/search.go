@@ -1,0 +1,192 @@
+package pastlog
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/text"
+	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/recovery/evidence"
+	"github.com/lso-exporter/lso-exporter/recovery/logread"
+)
+
+const (
+	// period outlasts a restart, a rescheduled pod and a short outage of the exporter's node.
+	period = time.Hour
+	// logBudget is the bytes of records that are read from all partitions of the transaction log together. It
+	// is about half a million small transactions.
+	logBudget = 256 << 20
+	// retryPause is the time between two attempts at a partition, and giveUpAfter ends them. A broker that
+	// restarts is back by then.
+	retryPause  = 30 * time.Second
+	giveUpAfter = 15 * time.Minute
+)
+
+// A search is the progress in one cluster.
+type search struct {
+	cluster    string
+	began, now time.Time
+
+	// logs has an attempt for each partition of the transaction log that remains to be read. It is nil while
+	// the sweeps have no position there, because the records in between would be read by neither.
+	logs   map[int32]*attempt
+	budget logread.Budget
+	// complete is the time from which every partition that was read lacks no record, and cut says why that is
+	// not the start of the period.
+	complete time.Time
+	cut      error
+
+	// aborted has the partitions whose elections remain to be found.
+	aborted map[logread.TopicPartition]*aborted
+	// unexamined has the cause for each partition that was given up.
+	unexamined map[logread.TopicPartition]error
+
+	// The next view gets these.
+	timedOut  map[string]lag.EndedTransaction // by application
+	elections []Election
+}
+
+// An attempt schedules a read that can fail. The zero value is due.
+type attempt struct{ firstFailure, next time.Time }
+
+func (a *attempt) due(now time.Time) bool { return !now.Before(a.next) }
+
+// retries records a failure, and reports whether another attempt follows.
+func (a *attempt) retries(now time.Time) bool {
+	a.firstFailure, a.next = cmp.Or(a.firstFailure, now), now.Add(retryPause)
+	return now.Sub(a.firstFailure) < giveUpAfter
+}
+
+type aborted struct {
+	evidence.Aborts
+	attempt
+}
+
+func newSearch(cluster string, partitions int, now time.Time) *search {
+	s := &search{
+		cluster: cluster, began: now, budget: logBudget, complete: now.Add(-period), logs: make(map[int32]*attempt),
+		aborted: make(map[logread.TopicPartition]*aborted), unexamined: make(map[logread.TopicPartition]error),
+		timedOut: make(map[string]lag.EndedTransaction),
+	}
+	for n := range partitions {
+		s.logs[int32(n)] = nil
+	}
+	return s
+}
+
+// since returns the start of the period.
+func (s *search) since() time.Time { return s.began.Add(-period) }
+
+// observe schedules the partitions of the transaction log that a view's sweep has read to their end.
+func (s *search) observe(view *lag.View) {
+	s.now = view.Ended
+	for n, unread := range view.LogCoverage.Unread {
+		if a, remains := s.logs[int32(n)]; remains && a == nil && !unread {
+			s.logs[int32(n)] = &attempt{}
+		}
+	}
+}
+
+func (s *search) hasWork() bool { return len(s.dueLogs())+len(s.dueAborts()) > 0 }
+
+func (s *search) dueLogs() []int32 {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.logs)), func(n int32) bool { return s.logs[n] == nil || !s.logs[n].due(s.now) })
+}
+
+func (s *search) dueAborts() map[logread.TopicPartition]evidence.Aborts {
+	due := make(map[logread.TopicPartition]evidence.Aborts)
+	for tp, a := range s.aborted {
+		if a.due(s.now) {
+			due[tp] = a.Aborts
+		}
+	}
+	return due
+}
+
+// share returns the budget for the next partition of the transaction log. What it leaves goes to the others.
+func (s *search) share() logread.Budget { return s.budget / logread.Budget(len(s.logs)) }
+
+// addLog applies a read of one partition of the transaction log. What a failed read has found counts too.
+func (s *search) addLog(partition int32, f *findings) {
+	s.budget -= f.bytes
+	for _, e := range f.timedOut {
+		if e.Logged.After(s.timedOut[e.Application].Logged) {
+			s.timedOut[e.Application] = e
+		}
+	}
+	for tp, found := range f.aborts() {
+		a := cmp.Or(s.aborted[tp], &aborted{Aborts: found})
+		a.Longest, a.MayEndOlderHang = max(a.Longest, found.Longest), a.MayEndOlderHang || found.MayEndOlderHang
+		s.aborted[tp] = a
+	}
+	if f.err != nil && !lasts(f.err) && s.logs[partition].retries(s.now) {
+		return
+	}
+	delete(s.logs, partition)
+	if oldest := cmp.Or(f.oldest, s.began); f.err != nil && oldest.After(s.complete) {
+		s.complete, s.cut = oldest, f.err
+	}
+}
+
+// addElections applies a search for the elections of one partition.
+func (s *search) addElections(tp logread.TopicPartition, found []Election, err error) {
+	if err != nil && !lasts(err) && s.aborted[tp].retries(s.now) {
+		return
+	}
+	delete(s.aborted, tp)
+	s.elections = append(s.elections, found...)
+	if err != nil {
+		s.unexamined[tp] = err
+	}
+}
+
+// report returns the state, and what is new since the last call.
+func (s *search) report(o Options) (past lag.PastLog, elections []Election) {
+	switch {
+	case slices.ContainsFunc(slices.Collect(maps.Values(s.logs)), func(a *attempt) bool { return a != nil }):
+		past.State = lag.PastLogReading
+	case len(s.logs) > 0:
+		past.State = lag.PastLogUnread
+	case o.OnlyTimeouts:
+		past.State = lag.PastLogRead
+	default:
+		past.State = lag.PastLogExamined
+	}
+	topics := make(map[string]bool)
+	for tp := range s.aborted {
+		topics[tp.Topic] = true
+	}
+	past.PendingTopics = slices.Sorted(maps.Keys(topics))
+	for _, application := range slices.Sorted(maps.Keys(s.timedOut)) {
+		past.TimedOut = append(past.TimedOut, s.timedOut[application])
+	}
+	if past.State != lag.PastLogReading && s.now.Sub(s.began) < period {
+		past.Shortfall = s.shortfall()
+	}
+	clear(s.timedOut)
+	elections, s.elections = s.elections, nil
+	return past, elections
+}
+
+// shortfall says what is missing of the period, or returns "".
+func (s *search) shortfall() string {
+	var parts []string
+	if s.cut != nil {
+		parts = append(parts, fmt.Sprintf("of the hour before its start, the exporter has read the transaction log for only the last %s (%v)",
+			text.Span(max(s.began.Sub(s.complete), 0)), s.cut))
+	}
+	if len(s.unexamined) > 0 && len(s.aborted) == 0 {
+		first := slices.MinFunc(slices.Collect(maps.Keys(s.unexamined)), comparePartitions)
+		parts = append(parts, fmt.Sprintf("the exporter could not check whether the aborts before its start have lost committed records in %s (%v)",
+			text.Count(len(s.unexamined), "partition"), s.unexamined[first]))
+	}
+	return strings.Join(parts, "; ")
+}
+
+func comparePartitions(a, b logread.TopicPartition) int {
+	return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Number, b.Number))
+}
