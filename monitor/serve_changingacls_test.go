@@ -51,6 +51,9 @@ func TestALateGrantReportsNoOldTimeout(t *testing.T) {
 					}
 					timeOut(s, "payments-0", 3*time.Second)
 					time.Sleep(20 * time.Second)
+					if !revoked {
+						time.Sleep(10 * time.Minute) // the first read covers the past hour, and reports a recent timeout
+					}
 					s.Grant(harness.ReadLog)
 					time.Sleep(20 * time.Second)
 					mustBeDue(s, "after the grant")

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -23,6 +24,8 @@ const (
 	// throttledBudget is what remains of the budget once a broker has throttled a Fetch. The sweeps and other
 	// clients share that quota, and need it more.
 	throttledBudget = 4 << 20
+	// stepTimeout ends a step that a slow or throttling broker prolongs. What remains has then failed once.
+	stepTimeout = 5 * time.Minute
 )
 
 var (
@@ -72,9 +75,15 @@ func (w *worker) run(ctx context.Context) {
 		defer closeClient()
 	}
 	w.client = &quotaWatch{Client: &logread.Paced{Client: client, RequestsPerSecond: requestsPerSecond, BytesPerSecond: bytesPerSecond}}
-	w.readLogs(ctx)
-	w.findElections(ctx)
+	for _, step := range []func(context.Context){w.readLogs, w.findElections} {
+		limited, cancel := context.WithTimeout(ctx, stepTimeout)
+		step(limited)
+		cancel()
+	}
 }
+
+// stopped reports whether the reader was stopped. The next one repeats the read, so its failure does not count.
+func stopped(ctx context.Context) bool { return errors.Is(ctx.Err(), context.Canceled) }
 
 // connect reads the metadata of some topics.
 func (w *worker) connect(ctx context.Context, topics ...string) (*logread.Cluster, error) {
@@ -114,7 +123,7 @@ func (w *worker) readLogs(ctx context.Context) {
 	slices.SortStableFunc(partitions, func(a, b logPartition) int { return cmp.Compare(a.offsets, b.offsets) })
 	for _, p := range partitions {
 		found := w.readLog(ctx, p)
-		if ctx.Err() != nil {
+		if stopped(ctx) {
 			return
 		}
 		w.locked(func(s *search) { s.addLog(p.number, found) })
@@ -189,7 +198,7 @@ func (w *worker) findElections(ctx context.Context) {
 		case err == nil && last[tp].Offset > 0:
 			found, err = electionsOf(ctx, cluster, tp, due[tp])
 		}
-		if ctx.Err() != nil {
+		if stopped(ctx) {
 			return
 		}
 		w.locked(func(s *search) { s.addElections(tp, found, err) })

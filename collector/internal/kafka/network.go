@@ -109,7 +109,7 @@ func (n *Network) Request(ctx context.Context, broker int32, req kmsg.Request) (
 	}
 	n.served.LoadOrStore(e.address, true)
 	e.unreached.Store(false)
-	if m, ok := req.(*kmsg.MetadataRequest); ok && (m.Topics == nil || trace.Discover) {
+	if m, ok := req.(*kmsg.MetadataRequest); ok && (m.Topics == nil || trace.Discover || n.hasOnlySeeds()) {
 		n.setBrokers(resp.(*kmsg.MetadataResponse).Brokers)
 	}
 	return resp, nil
@@ -137,6 +137,12 @@ func (n *Network) explainFailure(err error, address string, trace *Trace) error 
 func (n *Network) hasServed(address string) bool {
 	_, served := n.served.Load(address)
 	return served
+}
+
+func (n *Network) hasOnlySeeds() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return len(n.endpoints) == len(n.seeds)
 }
 
 // setBrokers updates the endpoints from a Metadata response.
