@@ -94,10 +94,10 @@ func TestRestores(t *testing.T) {
 	}
 }
 
-func (r *run) createOn(broker int32, name, policy string) {
+func (r *run) createOn(broker int32, name, policy string, followers ...int32) {
 	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: -1, ReplicationFactor: -1,
 		Configs:           []kmsg.CreateTopicsRequestTopicConfig{{Name: "cleanup.policy", Value: &policy}},
-		ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{broker}}}}
+		ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: append([]int32{broker}, followers...)}}}
 	resp, err := (&kmsg.CreateTopicsRequest{TimeoutMillis: 60_000, Topics: []kmsg.CreateTopicsRequestTopic{topic}}).RequestWith(r.t.Context(), r.client)
 	r.must(err)
 	r.must(kerr.ErrorForCode(resp.Topics[0].ErrorCode))
