@@ -161,16 +161,16 @@ func (w *worker) readLog(ctx context.Context, p logPartition) *findings {
 			break
 		}
 		if w.client.throttled && !throttledBefore {
-			found.err = logread.ErrBudget
+			found.err = errThrottled
 			break
 		}
 	}
 	found.bytes = share - left
-	if errors.Is(found.err, logread.ErrBudget) {
+	switch {
+	case found.err != nil && w.client.throttled:
+		found.err = errThrottled
+	case errors.Is(found.err, logread.ErrBudget):
 		found.err = errLimit
-		if w.client.throttled {
-			found.err = errThrottled
-		}
 	}
 	return found
 }
