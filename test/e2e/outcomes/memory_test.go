@@ -44,11 +44,16 @@ func BenchmarkSidecar(b *testing.B) {
 	if n := strings.Count(sidecar.Get("/api/v1/proofs"), "\n"); n != hangs {
 		b.Errorf("%d proofs, want %d", n, hangs)
 	}
+	reportPeak(b, cmd, sidecarMiB)
+}
+
+// reportPeak reports the most memory that a running process has had, and fails above a limit.
+func reportPeak(b *testing.B, cmd *exec.Cmd, limitMiB float64) {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", cmd.Process.Pid))
 	_, peak, _ := strings.Cut(string(status), "VmHWM:")
 	var kib float64
-	if _, scanErr := fmt.Sscan(peak, &kib); scanErr != nil || kib/1024 > sidecarMiB {
-		b.Errorf("the peak is %.0f MiB, want at most %d: %v", kib/1024, sidecarMiB, errors.Join(err, scanErr))
+	if _, scanErr := fmt.Sscan(peak, &kib); scanErr != nil || kib/1024 > limitMiB {
+		b.Errorf("the peak is %.0f MiB, want at most %.0f: %v", kib/1024, limitMiB, errors.Join(err, scanErr))
 	}
 	b.ReportMetric(kib/1024, "peak-MiB")
 }
