@@ -4,7 +4,8 @@
 //
 // A running producer ends a hang before a sweep can confirm it. A partition that returns from an
 // outage is therefore checked for hangs that have already ended. The producer's next transaction
-// can also cover a hang, so open transactions that span a leader election are checked too.
+// can also cover a hang, so open transactions that span a leader election are checked too, and so are the
+// aborted ones that no sweep has seen.
 //
 // The reads run beside the sweeps, on connections of their own. No log is read without a hang, an
 // outage or a transaction that spans an election.
