@@ -87,7 +87,7 @@ func TestAPagesCommandNeedsNoExporter(t *testing.T) {
 				n.loseCommit(time.Second, 3)
 				page := pageCommand(n.exporter, undeliveredAlert)
 				n.exporter.AwaitText("/api/v1/alerts", "does not mean delivered")
-				n.replaceExporter()
+				n.replaceExporter(harness.WithoutLog) // otherwise it finds the proof again
 				c.meanwhile(n)
 				n.Command(c.status, page)
 				output := n.Command(c.status, applying(page), c.text)

@@ -121,6 +121,7 @@ func TestUndeliveredRecordsOutlastTheExporter(t *testing.T) {
 		if settled, _ := filepath.Glob("moved/*.settled"); len(settled) != 1 {
 			t.Errorf("settled proofs: %q", settled)
 		}
+		time.Sleep(time.Hour) // until then, a start examines the abort again
 		third := exporterOf(t, s.Cluster, "moved")
 		time.Sleep(time.Minute)
 		if n := third.Logged("start_offset"); n > 0 {
@@ -199,7 +200,7 @@ func TestAnInterruptedRewriteIsReported(t *testing.T) {
 		interrupt(s, repairAll, atCommit(), func(kill func()) { kill() })
 		s.Must(os.Remove("saved.jsonl"))
 		s.Command(1, "diagnose --wait 0s", "Undelivered records of transactional ID app: 2", "copies are in an open transaction")
-		time.Sleep(11 * time.Minute)
+		time.Sleep(16 * time.Minute) // the copies' transaction has timed out, and that ticket is over
 		s.Command(1, "diagnose --transactional-id app", "Undelivered records")
 		sidecar := harness.NewSite(t, s.Cluster, "--scope.kind=auto", "--scope.transactional-ids=app", "--topics.include=orders")
 		awaitUndelivered(sidecar)
