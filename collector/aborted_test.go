@@ -14,12 +14,10 @@ import (
 func TestSearchThroughAbortedRecords(t *testing.T) {
 	for name, c := range map[string]struct {
 		partitions, failFrom int
-		anyRecord            bool
 		fetches              int
 		want                 string // the first partition's Fetch
 	}{
 		"it ends at the next committed batch":   {partitions: 1, fetches: 3, want: "0/4 5"},
-		"the last record can suffice":           {partitions: 1, anyRecord: true, fetches: 2, want: "0/4 4"},
 		"a failed request keeps what was found": {partitions: 1, failFrom: 3, fetches: 3, want: "0/4 4"},
 		// Three requests name all partitions, and each has one for its last record.
 		"tiered storage gets 16 requests for runs": {partitions: 20, fetches: 3 + 20 + 16, want: "0/4 5"},
@@ -44,7 +42,7 @@ func TestSearchThroughAbortedRecords(t *testing.T) {
 			}
 			var advisor fixed
 			for _, n := range topic.orAll(nil) {
-				advisor.fetches = append(advisor.fetches, lag.WantedFetch{Topic: "orders", Partition: n, PassAborted: true, AnyRecord: c.anyRecord})
+				advisor.fetches = append(advisor.fetches, lag.WantedFetch{Topic: "orders", Partition: n, PassAborted: true})
 			}
 			s := NewSweeper(sim, Options{Serial: true})
 			s.advisor = advisor

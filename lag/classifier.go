@@ -172,9 +172,6 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 	row.MayBeAborted = m.mayBeAborted(row, &s)
 	row.OnlyAborted = s.found.all > 0 && !row.RecordSeen
 	row.Checking = m.fetches != nil && m.fetches.amongAborted(&s) && c.tracker.sweeps >= m.fetches.retry
-	if m.fetches != nil {
-		m.fetches.observeState(row.State, &s)
-	}
 	row.ReachesEnd, row.StopsShort = m.arrivals.reachesEnd, m.arrivals.stopsShort()
 	row.LostNoRecords = s.committed < s.logStart && s.gapWasEmpty
 	row.LostRecord = s.gapHeldRecord && !s.gapWasEmpty

@@ -19,16 +19,8 @@ type fetchTracker struct {
 	large          bool
 	short          bool // the last response did not reach the end of the range
 	unstable       bool // the range was above the last stable offset
-	search         abortedSearch
 	// uncountable is where a Fetch proved a record, but could not count. Another would fail in the same way.
 	uncountable OptionalInt[Offset]
-}
-
-// abortedSearch has what decides whether a sidecar reads through aborted records.
-type abortedSearch struct {
-	consuming bool // the group's state in the last sweep
-	// pausedAt and pausedBelow are the position and the LSO at which the search last paused.
-	pausedAt, pausedBelow Offset
 }
 
 // found is what fetches found between a group's position and the end of fetchEnd.
@@ -80,7 +72,7 @@ func (m *fetchTracker) record(f *Fetch, s *stateInputs, sweep uint64) bool {
 	switch {
 	case f.Failed == "":
 		if f.From == s.position() {
-			*m = fetchTracker{from: f.From, unstable: unstable, search: m.search}
+			*m = fetchTracker{from: f.From, unstable: unstable}
 		}
 		m.until, m.short, m.large = min(f.Until, end), f.Until < end, f.Large
 		m.committed += f.Committed
@@ -110,22 +102,6 @@ func (m *fetchTracker) amongAborted(s *stateInputs) bool {
 		return false
 	}
 	return f.all > 0 && f.committed == 0
-}
-
-// progresses reports whether the group works on its backlog: it is consuming, or it has committed a part
-// of the backlog before which the search paused.
-func (m *fetchTracker) progresses(s *stateInputs) bool {
-	consuming := m.search.consuming && m.covers(s)
-	committedSincePause := m.search.pausedAt < s.position() && s.position() < m.search.pausedBelow
-	return consuming || committedSincePause
-}
-
-// observeState applies the group's state in a sweep.
-func (m *fetchTracker) observeState(state GroupState, s *stateInputs) {
-	m.search.consuming = state == StateConsuming
-	if m.amongAborted(s) && !m.progresses(s) {
-		m.search.pausedAt, m.search.pausedBelow = s.position(), s.lastStable
-	}
 }
 
 // wanted reports whether another Fetch would add anything. A large backlog is not

@@ -196,16 +196,16 @@ func TestWantFetches(t *testing.T) {
 		want    string
 	}{
 		{"nothing is stalled in the first sweep", 0, nil, 9, []Group{group("g", 5)}, "[]"},
-		{"still", 2, nil, 9, []Group{group("g", 5)}, "[{t 0 5 false false true false}]"},
+		{"still", 2, nil, 9, []Group{group("g", 5)}, "[{t 0 5 false false true}]"},
 		{"caught up", 2, nil, 9, []Group{group("g", 9)}, "[]"},
 		{"committed below the log start, which is the high watermark", 2, nil, 2, []Group{group("g", 1)}, "[]"},
-		{"two groups at one position are one fetch, the highest first", 2, nil, 9, []Group{group("g", 5), group("h", 3), group("i", 5)}, "[{t 0 5 false false true false} {t 0 3 false false true false}]"},
+		{"two groups at one position are one fetch, the highest first", 2, nil, 9, []Group{group("g", 5), group("h", 3), group("i", 5)}, "[{t 0 5 false false true} {t 0 3 false false true}]"},
 		{"known data is not requested again", 2, []Fetch{{From: 5, Until: 9, Committed: 4, All: 4}}, 9, []Group{group("g", 5)}, "[]"},
 		{"a record was seen, and the rest exceeds one response", 2, []Fetch{{From: 5, Until: 6, Committed: 1, All: 1}}, 9, []Group{group("g", 5)}, "[]"},
-		{"a part was seen without a record", 2, []Fetch{{From: 5, Until: 6}}, 9, []Group{group("g", 5)}, "[{t 0 6 false false true false}]"},
-		{"the batch was larger than the response", 2, []Fetch{{From: 5, Until: 5, Large: true}}, 9, []Group{group("g", 5)}, "[{t 0 5 true false true false}]"},
+		{"a part was seen without a record", 2, []Fetch{{From: 5, Until: 6}}, 9, []Group{group("g", 5)}, "[{t 0 6 false false true}]"},
+		{"the batch was larger than the response", 2, []Fetch{{From: 5, Until: 5, Large: true}}, 9, []Group{group("g", 5)}, "[{t 0 5 true false true}]"},
 		{"refused", 2, []Fetch{{From: 5, Until: 5, Failed: MissUnauthorized}}, 9, []Group{group("g", 5)}, "[]"},
-		{"the leader did not respond", 2, []Fetch{{From: 5, Until: 5, Failed: MissTimeout}}, 9, []Group{group("g", 5)}, "[{t 0 5 false false true false}]"},
+		{"the leader did not respond", 2, []Fetch{{From: 5, Until: 5, Failed: MissTimeout}}, 9, []Group{group("g", 5)}, "[{t 0 5 false false true}]"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			tracker := NewTracker(30 * time.Second)
@@ -227,7 +227,7 @@ func TestWantFetches(t *testing.T) {
 
 	t.Run("a group that moves on a partition that is stalled", func(t *testing.T) {
 		tracker := NewTracker(tick)
-		for i, want := range []string{"[]", "[{t 0 6 false false true false}]", "[{t 0 7 false false true false}]"} {
+		for i, want := range []string{"[]", "[{t 0 6 false false true}]", "[{t 0 7 false false true}]"} {
 			s := sampled(float64(10*i), topic(1, four(float64(10*i), 0, 0, 9, 20, 20)), group("g", Offset(5+i)))
 			if got := fmt.Sprint(tracker.WantFetches(&s)); got != want {
 				t.Errorf("sweep %d: %s, want %s", i, got, want)

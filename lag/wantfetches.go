@@ -23,8 +23,6 @@ type WantedFetch struct {
 	Uncommitted bool
 	// PassAborted asks for further requests if the response has only aborted records.
 	PassAborted bool
-	// AnyRecord ends those requests once any committed record is found, even if it is not the next one.
-	AnyRecord bool
 }
 
 // fetchCandidate is a wanted fetch with its priority.
@@ -129,15 +127,7 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 	s := inputsAt(u.committed, &u.view)
 	s.readUncommitted = u.readUncommitted
 	s.found, s.recordAhead = fetched.found(&s), u.tracked.hasRecordFrom(u.position)
-
-	// A standalone exporter reads through a run of aborted records, to find the group's next record.
-	// If sidecars did that, each pod of the group would download the same records. So a sidecar does
-	// it only for a group that makes progress, whose lag depends on where the run ends. For a group
-	// that does not, any committed record after the run proves that it has something to read.
-	anyRecordSuffices := sample.Coverage.Scoped && !fetched.progresses(&s)
-	searchPaused := anyRecordSuffices && s.recordSeen()
-	onlyContinuesSearch := searchPaused && fetched.amongAborted(&s)
-	if onlyContinuesSearch || !fetched.wanted(&s, t.sweeps+1) {
+	if !fetched.wanted(&s, t.sweeps+1) {
 		return c, false
 	}
 
@@ -145,8 +135,7 @@ func (t *Tracker) fetchFor(sample *Sample, u *unread) (c fetchCandidate, wanted 
 		Topic: u.topic, Partition: u.partition.Number, From: fetched.next(&s), Large: fetched.large && fetched.from == u.position,
 	}}
 	_, c.Uncommitted = s.fetchEnd()
-	c.PassAborted = !u.readUncommitted && !searchPaused
-	c.AnyRecord = anyRecordSuffices
+	c.PassAborted = !u.readUncommitted
 	decidesState := u.live && !s.recordSeen()
 	yieldsToOthers := fetched.requested != 0 && t.sweeps%fairSweeps == 0
 	switch urgent := decidesState && !yieldsToOthers; {

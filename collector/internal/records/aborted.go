@@ -50,31 +50,26 @@ func (r *Reader) passAborted(ctx context.Context, c broker.Caller, topo *topolog
 	}
 	slices.SortFunc(runs, func(a, b abortedRun) int { return cmp.Or(cmp.Compare(a.left, b.left), a.partition-b.partition) })
 	s := &abortedSearch{caller: c, topo: topo, budget: AbortedBytes, remote: make(map[lag.BrokerID]int)}
-	var unfinished []abortedRun
 	for _, run := range runs {
-		if hasWork := s.readLastRecord(ctx, run); !hasWork || !wanted[run.partition].AnyRecord {
-			unfinished = append(unfinished, run)
-		}
+		s.readLastRecord(ctx, run)
 	}
-	for _, run := range unfinished {
+	for _, run := range runs {
 		s.readRun(ctx, run, r.mayBeTiered(topo, run.partition))
 	}
 }
 
 // readLastRecord adds a Fetch of the end of a partition's stable records, if that has a committed record.
-func (s *abortedSearch) readLastRecord(ctx context.Context, run abortedRun) (committed bool) {
+func (s *abortedSearch) readLastRecord(ctx context.Context, run abortedRun) {
 	const recordAndMarker = 2
 	p, from := &s.topo.Partitions[run.partition], run.lso-recordAndMarker
 	if run.left <= recordAndMarker {
-		return false
+		return
 	}
 	if result := s.fetch(ctx, run.partition, from, fetchBytes); result != nil {
 		if f := count(result, lag.WantedFetch{From: from}, p); f.Committed > 0 {
 			p.Fetches = append(p.Fetches, f)
-			return true
 		}
 	}
-	return false
 }
 
 // readRun extends a Fetch to the next committed batch, which the next sweep counts.
