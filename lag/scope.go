@@ -15,7 +15,7 @@ const (
 	// WatchMember: the partition is assigned to a member of the scope.
 	WatchMember WatchReason = "member"
 	// WatchGroup: a named group, of which no member is recognized, consumes it. Or the scope's group has
-	// committed offsets there, and no member is assigned the topic.
+	// committed offsets there, and no member is assigned the topic. Or it has vacated the partition.
 	WatchGroup WatchReason = "group"
 	// WatchTopic: the partition's topic is named.
 	WatchTopic WatchReason = "topic"
@@ -36,6 +36,9 @@ type Watch struct {
 	// WholeGroup names the group, if Partitions are all on which it has an offset or an assignment,
 	// and none is assigned to a member of the scope.
 	WholeGroup string
+	// VacatedBy names a group that has recently lost its offsets and its members on Partitions, although they
+	// have not left the scope.
+	VacatedBy string
 }
 
 // What names the partitions, as in "orders 0-2,5".

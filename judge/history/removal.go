@@ -37,9 +37,8 @@ func (s *Store) Rescope() {
 	maps.DeleteFunc(s.awaited, func(_ Key, r *awaitedReader) bool { return !r.recreated })
 }
 
-// recordRemovals forgets the committed offsets that a view has shown to be gone. They left the scope
-// if the exporter has a scope, and were removed otherwise. Those of a re-created topic must not be restored, so
-// recordRecreations has them instead.
+// recordRemovals forgets the committed offsets that a view has shown to be gone. They were removed, unless they
+// have left the scope. Those of a re-created topic must not be restored, so recordRecreations has them instead.
 func (s *Store) recordRemovals(view *lag.View) {
 	s.Removals = slices.DeleteFunc(s.Removals, func(r Removal) bool { return view.Ended.Sub(r.At) > subjectRetention })
 	// A removal takes two sweeps. Deleting a topic deletes its offsets, and one sweep may see only that.
@@ -51,14 +50,17 @@ func (s *Store) recordRemovals(view *lag.View) {
 			if view.Ended.Sub(last.listed) <= oneSweep || !subject.absent(view) {
 				continue
 			}
+			delete(subject.previous.missing, partition)
+			delete(subject.stops, partition)
+			if subject.leftScope(view, partition) {
+				continue
+			}
 			gone = append(gone, Offset{partition, last.committed})
 			if last.listed.After(listed) {
 				listed = last.listed
 			}
-			delete(subject.previous.missing, partition)
-			delete(subject.stops, partition)
 		}
-		if len(gone) == 0 || view.Coverage.Scoped || !subject.running {
+		if len(gone) == 0 || !subject.running {
 			continue
 		}
 		if log := Topic(view, subject.Topic); log != nil && log.ID == subject.id {
@@ -80,6 +82,13 @@ func (s *Subject) absent(view *lag.View) bool {
 	g := Group(view, s.Group)
 	offsetsRead := g != nil && g.Uncommitted.IsKnown()
 	return offsetsRead || showsAllGroups(view)
+}
+
+// leftScope reports whether a committed offset that a view lacks may belong to another sidecar now.
+func (s *Subject) leftScope(view *lag.View, partition int32) bool {
+	return view.Coverage.Scoped && !slices.ContainsFunc(view.Scope.OrZero(), func(w lag.Watch) bool {
+		return w.VacatedBy == s.Group && w.Topic == s.Topic && slices.Contains(w.Partitions, partition)
+	})
 }
 
 // Group returns a group of a view, or nil.

@@ -23,6 +23,7 @@ type Reader struct {
 	known     map[string]knownGroup
 	discovery metadata.Discovery
 	orphans   map[topology.Key]bool // see dropNewPartitions
+	slots     slots                 // empty without a scope
 
 	isolations map[string]isolation // of share groups
 }
@@ -30,7 +31,7 @@ type Reader struct {
 // NewReader returns a reader.
 func NewReader(options Options) *Reader {
 	options.Names = slices.DeleteFunc(slices.Clone(options.Names), func(name string) bool { return !options.Shard.Owns(name) })
-	return &Reader{options: options, known: make(map[string]knownGroup), isolations: make(map[string]isolation)}
+	return &Reader{options: options, known: make(map[string]knownGroup), slots: make(slots), isolations: make(map[string]isolation)}
 }
 
 // Read returns the groups with their members and committed offsets. It takes at most
@@ -45,6 +46,7 @@ func (r *Reader) Read(ctx context.Context, round *broker.Round, topo *topology.T
 	v.resolve(ctx, source)
 	if r.options.Scope != nil {
 		r.options.Scope.dropForeign(v.groups)
+		r.slots.update(v)
 	}
 	r.remember(v)
 	r.schedule(v, before)
@@ -57,7 +59,9 @@ func (r *Reader) Read(ctx context.Context, round *broker.Round, topo *topology.T
 			Detail: "not authorized to list groups: diagnose --setup says what to grant",
 		})
 	}
-	return v.result()
+	result := v.result()
+	result.Watches = append(result.Watches, r.slots.watches()...)
+	return result
 }
 
 func (r *Reader) remember(v *survey) {
