@@ -2,6 +2,7 @@ package collector
 
 import (
 	"context"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -31,6 +32,13 @@ type Client interface {
 // ErrAPIMissing matches a Client's error if the broker supports no usable version of
 // the request's API.
 var ErrAPIMissing = kafka.ErrAPIMissing
+
+// WithPatience returns the context for one request, in which Kafka gives up once its broker has been silent for
+// some time. A new connection takes several responses, so one deadline would either fail a slow broker or wait
+// long for a dead one.
+func WithPatience(ctx context.Context, patience time.Duration) context.Context {
+	return kafka.WithTrace(ctx, &kafka.Trace{Patience: patience})
+}
 
 // Kafka is a Client that connects with franz-go. It checks the cluster ID of each new
 // connection, and repeats a request once if its connection was closed while idle.

@@ -6,6 +6,10 @@ import "time"
 // that committed records need a copy.
 const IntentPrefix = "lso-exporter-restore-rewrite-"
 
+// LongestCheck limits one comparison of a marker with its proof. That takes about 40 requests, and a slow
+// broker that still counts as monitored takes 5 seconds for each.
+const LongestCheck = 5 * time.Minute
+
 // HangResult is what became of the records of a hanging transaction once it had a marker.
 type HangResult string
 

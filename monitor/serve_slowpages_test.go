@@ -178,9 +178,6 @@ func TestASlowBrokerLosesNoPage(t *testing.T) {
 func TestEachCausePagesDespiteASlowBroker(t *testing.T) {
 	for _, slow := range []kafka.BrokerID{1, 2} {
 		for _, cause := range matrix.Sample(harness.Causes, 3) {
-			if cause.ID == "undelivered" {
-				continue // no sweep makes the requests of that check
-			}
 			t.Run(fmt.Sprint(cause.Name, " with broker ", slow), func(t *testing.T) {
 				harness.WithInstallation(t, harness.Installation{}, func(s harness.Secured) {
 					s.Cluster.Install(simbroker.DelayRequests{Broker: slow, Delay: 5 * time.Second})

@@ -475,10 +475,9 @@ func TestUndeliveredRecordsWithFewerACLs(t *testing.T) {
 		}
 		allow(kadm.OpDescribe)
 		time.Sleep(time.Minute)
-		if r := reportOf(e); r.Status != diagnose.Unknown || !strings.Contains(fmt.Sprint(r.NotRead), "grant the Read ACL") {
+		if r := reportOf(e); r.Status != diagnose.HeldBack || !strings.Contains(fmt.Sprint(r.NotRead), "grant the Read ACL") {
 			t.Errorf("an unread marker gives %s and %v", r.Summary, r.NotRead)
 		}
-		time.Sleep(10 * time.Minute)
 		e.DueAlert("KafkaTransactionUnchecked", "warning")
 		allow(kadm.OpRead)
 		time.Sleep(10 * time.Minute)

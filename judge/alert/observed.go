@@ -60,7 +60,7 @@ func observesPartition(view *lag.View, a *Alert) bool {
 	}
 	stalledAtSameOffset := p.Below && strconv.FormatInt(int64(lso), 10) == a.Transaction.LastStable
 	if !stalledAtSameOffset {
-		return true
+		return !a.Kind.OfHang() || !condition.AwaitsCheck(view, a.Subject)
 	}
 	// The same transaction still holds the partition. A hang continues when its producer begins another
 	// transaction.

@@ -9,8 +9,23 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// uncheckedFor is how long the marker of a hang may stay unread. It spans several retries.
-const uncheckedFor = 10 * time.Minute
+// retriedAfter is the time in which a check that has failed at once is repeated.
+const retriedAfter = 30 * time.Second
+
+// checkOverdue reports whether the check of an unchecked hang has failed, or has had all its time.
+func checkOverdue(e lag.EndedHang, now time.Time) bool {
+	if e.Failure != "" {
+		return now.Sub(e.Since) >= retriedAfter
+	}
+	return now.Sub(e.Since) >= lag.LongestCheck
+}
+
+// AwaitsCheck reports whether a partition's hang has ended, and neither a result nor Unchecked says how yet.
+// The page on the hang lasts that long, so that a loss is never without an alert.
+func AwaitsCheck(view *lag.View, subject Subject) bool {
+	ends := endedIn(view, subject, lag.HangUnchecked)
+	return len(ends) > 0 && !slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return checkOverdue(e, view.Ended) })
+}
 
 // Unchecked holds while the exporter fails to compare the marker of a hang with its proof.
 var Unchecked = &Kind{
@@ -22,7 +37,8 @@ var Unchecked = &Kind{
 	Runbook:  Undelivered.Runbook,
 	finder: stateless(func(s *evaluation) {
 		for subject, ends := range s.endedWith(lag.HangUnchecked) {
-			if e := ends[0]; s.Ended.Sub(e.Since) >= uncheckedFor {
+			if i := slices.IndexFunc(ends, func(e lag.EndedHang) bool { return checkOverdue(e, s.Ended) }); i >= 0 {
+				e := ends[i]
 				detail := fmt.Sprintf("It began at offset %d.", e.Start)
 				if e.Failure != "" {
 					detail += " The last error: " + labelText(e.Failure) + "."

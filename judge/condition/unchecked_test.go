@@ -34,6 +34,22 @@ func TestConditionsOfAnEndedHang(t *testing.T) {
 	}
 }
 
+func TestAnUncheckedHangIsAwaitedOrHasItsTicket(t *testing.T) {
+	for _, c := range []struct {
+		failure string
+		age     time.Duration
+		ticket  bool
+	}{
+		{"refused", 29 * time.Second, false}, {"refused", 30 * time.Second, true}, {"", 4 * minute, false}, {"", 5 * minute, true},
+	} {
+		view := &lag.View{Ended: origin.Add(c.age), EndedHangs: []lag.EndedHang{{Topic: "out", Result: lag.HangUnchecked, Since: origin, Failure: c.failure}}}
+		ticket, awaited := NewTracker(Policy{}).Judge(view).Holds(Unchecked, OfPartition("out", 0)), AwaitsCheck(view, OfPartition("out", 0))
+		if ticket != c.ticket || awaited == c.ticket {
+			t.Errorf("%+v: the ticket is %t, and awaited is %t", c, ticket, awaited)
+		}
+	}
+}
+
 func TestAnOutageHasOneConditionForItsUncheckedRanges(t *testing.T) {
 	check := func(ago time.Duration, reason lag.OutcomeReason, topics ...string) lag.OutageCheck {
 		c := lag.OutageCheck{DoubtedAt: origin.Add(-ago)}

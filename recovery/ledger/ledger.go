@@ -8,6 +8,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,7 +59,11 @@ type Ledger struct {
 	// Receipts has the receipts by partition.
 	Receipts map[Digest]Receipts
 
-	cluster *logread.Cluster
+	// Unread is the error of a broker that a ledger from ReadAvailable has had to leave out, or nil.
+	Unread error
+
+	cluster  *logread.Cluster
+	tolerant bool
 }
 
 // Read lists the transactional IDs of all brokers.
@@ -67,27 +72,50 @@ func Read(ctx context.Context, cluster *logread.Cluster) (*Ledger, error) {
 	return l, l.Update(ctx)
 }
 
+// ReadAvailable lists the transactional IDs of the brokers that respond. Any broker can coordinate a
+// restore, so nothing may be written on the evidence of such a ledger.
+func ReadAvailable(ctx context.Context, cluster *logread.Cluster) *Ledger {
+	l := &Ledger{Producers: make(map[int64]Entry), cluster: cluster, tolerant: true}
+	l.Unread = l.list(ctx)
+	return l
+}
+
 // Update lists the IDs again. It keeps the producers that are no longer listed.
 func (l *Ledger) Update(ctx context.Context) error {
-	return l.cluster.Retry(ctx, func() error {
-		l.Intents, l.Receipts = nil, make(map[Digest]Receipts)
-		for _, broker := range l.cluster.Brokers() {
-			resp, err := logread.Request[*kmsg.ListTransactionsResponse](ctx, l.cluster.Source, broker, kmsg.NewPtrListTransactionsRequest())
-			if errors.Is(err, collector.ErrAPIMissing) {
-				continue
-			}
-			if err == nil {
-				err = kerr.ErrorForCode(resp.ErrorCode)
-			}
-			if err != nil {
-				return fmt.Errorf("list the transactions of broker %d: %w", broker, err)
-			}
-			for _, t := range resp.TransactionStates {
-				l.add(t.ProducerID, Entry{ID: t.TransactionalID, state: t.TransactionState})
-			}
-		}
+	if l.tolerant {
+		l.Unread = cmp.Or(l.Unread, l.list(ctx))
 		return nil
-	})
+	}
+	return l.cluster.Retry(ctx, func() error { return l.list(ctx) })
+}
+
+// list asks each broker once, and returns the first error.
+func (l *Ledger) list(ctx context.Context) (failure error) {
+	l.Intents, l.Receipts = nil, make(map[Digest]Receipts)
+	for _, broker := range l.cluster.Brokers() {
+		failure = cmp.Or(failure, l.listBroker(ctx, broker))
+		if failure != nil && !l.tolerant {
+			break
+		}
+	}
+	return failure
+}
+
+func (l *Ledger) listBroker(ctx context.Context, broker int32) error {
+	resp, err := logread.Request[*kmsg.ListTransactionsResponse](ctx, l.cluster.Source, broker, kmsg.NewPtrListTransactionsRequest())
+	if errors.Is(err, collector.ErrAPIMissing) {
+		return nil
+	}
+	if err == nil {
+		err = kerr.ErrorForCode(resp.ErrorCode)
+	}
+	if err != nil {
+		return fmt.Errorf("list the transactions of broker %d: %w", broker, err)
+	}
+	for _, t := range resp.TransactionStates {
+		l.add(t.ProducerID, Entry{ID: t.TransactionalID, state: t.TransactionState})
+	}
+	return nil
 }
 
 // Add records a transaction of this process, which brokers before Kafka 3.0 never list.

@@ -9,12 +9,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/internal/recordbatch"
 )
 
@@ -33,6 +35,10 @@ type Source struct {
 	Progress func(text string)
 	// DecodeBuffer limits the bytes that are decompressed at once. The default is that of a whole batch.
 	DecodeBuffer int
+
+	// silent, unless nil, has the error of each broker that has timed out. Such a broker is asked again only
+	// as the leader of a partition that is read, so that it costs the others' data one timeout.
+	silent map[int32]error
 	// Only limits the metadata to some topics, unless it is empty.
 	Only []string
 }
@@ -42,10 +48,15 @@ type Source struct {
 // It cannot read the keys of a batch that needs a larger buffer. The page on undelivered records can then fire for
 // a record whose key has a newer value. The commands have only the limit on a whole batch.
 func Frugal(client Client) Source {
-	return Source{Client: client, DecodeBuffer: recordbatch.SmallBuffer}
+	return Source{Client: client, DecodeBuffer: recordbatch.SmallBuffer, silent: make(map[int32]error)}
 }
 
-const requestTimeout = 10 * time.Second
+const (
+	// responseTimeout limits the wait for each response of a broker.
+	responseTimeout = 10 * time.Second
+	// requestTimeout also covers a new connection: ApiVersions, three steps of SCRAM and the cluster check.
+	requestTimeout = 6 * responseTimeout
+)
 
 // ErrNoAccess marks a topic that does not exist or that an ACL protects. Kafka
 // does not always distinguish the two.
@@ -184,10 +195,11 @@ func (c *Cluster) TopicID(topic string) string {
 
 // Absent reports whether a topic does not exist, as opposed to being hidden by an ACL.
 func (c *Cluster) Absent(ctx context.Context, topic string) bool {
-	if c.topics[topic] != nil || len(c.brokers) == 0 {
+	at := slices.IndexFunc(c.brokers, func(broker int32) bool { return c.silent[broker] == nil })
+	if c.topics[topic] != nil || at < 0 {
 		return false
 	}
-	resp, err := request[*kmsg.MetadataResponse](ctx, c.Source, c.brokers[0], &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}})
+	resp, err := request[*kmsg.MetadataResponse](ctx, c.Source, c.brokers[at], &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}})
 	return err == nil && len(resp.Topics) == 1 && resp.Topics[0].ErrorCode == kerr.UnknownTopicOrPartition.Code
 }
 
@@ -281,9 +293,15 @@ func (s Source) Report(format string, a ...any) { s.report(format, a...) }
 // request sends a request, then waits for the throttle time of the response. Waiting
 // here keeps that time out of the next request's timeout.
 func request[R kmsg.Response](ctx context.Context, s Source, broker int32, req kmsg.Request) (R, error) {
+	if err := s.silent[broker]; err != nil {
+		return *new(R), err
+	}
 	limited, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	resp, err := s.Client.Request(limited, broker, req)
+	resp, err := s.Client.Request(collector.WithPatience(limited, responseTimeout), broker, req)
+	if s.silent != nil && ctx.Err() == nil && timedOut(err) {
+		s.silent[broker] = err
+	}
 	if throttled, ok := resp.(kmsg.ThrottleResponse); ok && err == nil {
 		if ms, _ := throttled.Throttle(); ms > 0 {
 			pause := time.Duration(ms) * time.Millisecond
@@ -293,4 +311,9 @@ func request[R kmsg.Response](ctx context.Context, s Source, broker int32, req k
 	}
 	typed, _ := resp.(R)
 	return typed, explainMissing(kmsg.Key(req.Key()), err)
+}
+
+func timedOut(err error) bool {
+	timeout, ofNetwork := errors.AsType[net.Error](err)
+	return errors.Is(err, context.DeadlineExceeded) || ofNetwork && timeout.Timeout()
 }

@@ -153,6 +153,7 @@ func (p *Partition) atLeader(ctx context.Context, read func(leadership) error) e
 			return err
 		}
 		p.Leader = l.leader
+		delete(p.cluster.silent, l.leader)
 		return read(l)
 	}))
 }

@@ -34,8 +34,7 @@ func (c *Checker) Attach(ctx context.Context, view *lag.View) {
 	view.Proof.Unreadable = c.kept.Unreadable()
 	c.claims.observe(view)
 	if audits := c.claims.queued(); len(audits) > 0 {
-		runAudits(ctx, c.client, audits, func(place, proof.Key) *proof.Set { return c.kept })
-		for _, a := range audits {
+		for _, a := range runAudits(ctx, c.client, audits, func(place, proof.Key) *proof.Set { return c.kept }) {
 			a.apply(view.Ended)
 		}
 	}

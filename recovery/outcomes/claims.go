@@ -229,21 +229,30 @@ func (cs *claims) queued() (due []*audit) {
 	return due
 }
 
-// runAudits sets the result or the error of each audit.
-func runAudits(ctx context.Context, client logread.Client, audits []*audit, kept func(place, proof.Key) *proof.Set) {
-	var auditor *restore.Auditor
+// runAudits sets the result or the error of the audits that it can begin within batchTimeout, and returns
+// those. The others stay queued.
+func runAudits(ctx context.Context, client logread.Client, audits []*audit, kept func(place, proof.Key) *proof.Set) []*audit {
 	cluster, err := logread.Frugal(client).Connect(ctx)
-	if err == nil {
-		auditor, err = restore.NewAuditor(ctx, cluster)
-	}
-	for _, a := range audits {
-		a.err = cmp.Or(err, ctx.Err())
-		if a.err == nil {
-			began := time.Now()
-			a.end, a.err = auditor.Audit(ctx, &a.copy, kept(a.of.place, a.copy.Key))
-			a.took = time.Since(began)
+	if err != nil {
+		for _, a := range audits {
+			a.err = err
 		}
+		return audits
 	}
+	auditor, first := restore.NewAuditor(ctx, cluster), time.Now()
+	for i, a := range audits {
+		began := time.Now()
+		if began.Sub(first) > batchTimeout {
+			return audits[:i]
+		}
+		limited, cancel := context.WithTimeout(ctx, lag.LongestCheck)
+		if a.err = limited.Err(); a.err == nil {
+			a.end, a.err = auditor.Audit(limited, &a.copy, kept(a.of.place, a.copy.Key))
+		}
+		cancel()
+		a.took = time.Since(began)
+	}
+	return audits
 }
 
 // awaitReceipt holds back a claim's first unproven result until the next audit. repair records the
@@ -257,6 +266,7 @@ func (a *audit) awaitReceipt() {
 		c.awaitedReceipt = true
 		a.copy.Reopen()
 		a.end = c.end
+		a.end.Failure = ""
 	}
 }
 

@@ -89,9 +89,7 @@ func (f *Finder) work(ctx context.Context, o Options) {
 		}
 		if len(t.audits) > 0 {
 			f.refresh(t.audits)
-			limited, cancel := context.WithTimeout(ctx, batchTimeout)
-			runAudits(limited, client, t.audits, f.kept)
-			cancel()
+			t.audits = runAudits(ctx, client, t.audits, f.kept)
 		}
 		if ctx.Err() == nil {
 			f.recordAudits(o, t.audits)

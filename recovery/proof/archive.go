@@ -153,7 +153,7 @@ func (a *Archive) Write(proof string, encoded []byte) error {
 		name = strings.TrimSuffix(name, suffix) + besideSuffix
 	}
 	if err := os.Rename(temporary, a.path(name)); err != nil {
-		_ = os.Remove(temporary) // the first error says more
+		_ = os.Remove(temporary)  // the first error says more
 		return errors.Unwrap(err) // without the random name
 	}
 	a.known[name] = knownFile{proofs: []string{proof}}

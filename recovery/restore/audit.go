@@ -28,14 +28,32 @@ type Auditor struct {
 }
 
 // NewAuditor lists the transactional IDs, which the audits share.
-func NewAuditor(ctx context.Context, cluster *logread.Cluster) (*Auditor, error) {
-	l, err := ledger.Read(ctx, cluster)
-	return &Auditor{cluster, l}, err
+func NewAuditor(ctx context.Context, cluster *logread.Cluster) *Auditor {
+	return &Auditor{cluster, ledger.ReadAvailable(ctx, cluster)}
 }
 
 // Audit returns the result of a claim, which is empty while its transaction is open. It narrows
 // the claim to the undelivered records, so that the next audit reads only what is new.
+//
+// While a broker does not list its transactional IDs, only the results that the partition and the proof
+// show are possible. The claim then keeps nothing that the missing IDs could change.
 func (a *Auditor) Audit(ctx context.Context, c *Claim, kept *proof.Set) (lag.EndedHang, error) {
+	before := *c
+	end, err := a.audit(ctx, c, kept)
+	if err != nil || a.ledger.Unread == nil {
+		return end, err
+	}
+	judged, logStart := c.Judged, c.OpenLogStart
+	*c = before
+	c.Judged, c.OpenLogStart = judged, logStart
+	switch end.Result {
+	case "", lag.HangUndelivered, lag.HangMarked, lag.HangExposed, lag.HangOffsetsAborted:
+		return end, nil
+	}
+	return lag.EndedHang{}, a.ledger.Unread
+}
+
+func (a *Auditor) audit(ctx context.Context, c *Claim, kept *proof.Set) (lag.EndedHang, error) {
 	from := c.sources(a.cluster, a.ledger, kept, evidence.Bounded)
 	if len(c.doubtful) > 0 && c.entries != from.entries() { // the operator may have stated their outcome
 		c.Reopen()

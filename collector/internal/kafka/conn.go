@@ -30,6 +30,7 @@ type conn struct {
 	metadata    metadataGuard
 
 	opener  atomic.Pointer[Trace] // of the request that opens the connection
+	waiting atomic.Pointer[Trace] // of the latest request, until it returns
 	dialing atomic.Pointer[setup] // finishes with the next socket
 	fetched atomic.Bool           // franz-go has opened its second socket, for Fetch
 	broken  atomic.Bool
@@ -53,6 +54,9 @@ func (c *conn) OnBrokerRead(_ kgo.BrokerMetadata, _ int16, _ int, _, took time.D
 	if t := c.opener.Load(); t != nil && t.OnHandshake != nil && err == nil && !c.established() {
 		t.OnHandshake(took)
 	}
+	if t := c.waiting.Load(); t != nil && err == nil {
+		t.heard()
+	}
 }
 
 // OnBrokerDisconnect implements kgo.HookBrokerDisconnect. franz-go would reconnect
@@ -71,6 +75,8 @@ func (c *conn) request(ctx context.Context, trace *Trace, req kmsg.Request) (res
 	if !c.established() {
 		trace.setup.Store(&c.opening)
 	}
+	c.waiting.Store(trace)
+	defer c.waiting.CompareAndSwap(trace, nil)
 	peer := c.client.SeedBrokers()[0]
 	c.identify.Do(func() {
 		c.opener.Store(trace)

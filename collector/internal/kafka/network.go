@@ -103,7 +103,12 @@ func (n *Network) Request(ctx context.Context, broker int32, req kmsg.Request) (
 	}
 	trace := traceOf(ctx)
 	trace.unreached.Store(e.unreached.Load())
+	ctx, release := trace.limitSilence(ctx)
+	defer release()
 	resp, err := e.request(ctx, trace, req)
+	if errors.Is(err, context.Canceled) && context.Cause(ctx) == context.DeadlineExceeded {
+		err = context.DeadlineExceeded
+	}
 	if err != nil {
 		return nil, n.explainFailure(err, e.address, trace)
 	}

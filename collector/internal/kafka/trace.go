@@ -25,6 +25,10 @@ type Trace struct {
 	Routing
 	// OnHandshake, unless nil, receives the latency of each response while a connection is opened.
 	OnHandshake func(time.Duration)
+	// Patience, unless 0, limits the wait for each response, including those that open a connection.
+	Patience time.Duration
+
+	silence *time.Timer // ends the request after Patience
 
 	setup     atomic.Pointer[setup]
 	unreached atomic.Bool // the address comes from Metadata and has never responded
@@ -59,6 +63,27 @@ func (t *Trace) Setup() (took time.Duration, connecting bool) {
 		return time.Duration(took), false
 	}
 	return time.Since(s.began), true
+}
+
+// limitSilence returns a context that ends once the broker has exhausted the trace's Patience. Its cause is
+// then context.DeadlineExceeded.
+func (t *Trace) limitSilence(ctx context.Context) (context.Context, context.CancelFunc) {
+	if t.Patience == 0 {
+		return ctx, func() {}
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	t.silence = time.AfterFunc(t.Patience, func() { cancel(context.DeadlineExceeded) })
+	return ctx, func() {
+		t.silence.Stop()
+		cancel(nil)
+	}
+}
+
+// heard restarts the wait of limitSilence.
+func (t *Trace) heard() {
+	if t.silence != nil {
+		t.silence.Reset(t.Patience)
+	}
 }
 
 type traceKey struct{}
