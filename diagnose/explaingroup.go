@@ -14,6 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
 
 func keys[K comparable, V any](m map[K]V) iter.Seq[K] { return maps.Keys(m) }
@@ -226,13 +227,28 @@ const mayCommitRarely = "The group's usual wait is not known yet, and a healthy 
 // stop long before the alert is due, and a single diagnosis reads outcomes after its alerts are written.
 func (r *reporter) stepForStop(a *alert.Alert) string {
 	step := a.WholeStep()
-	if transaction := r.lostMarkers[a.RelatedID]; transaction != "" && !r.Unending {
+	transaction := r.endangeredBy(a)
+	if transaction != "" && !r.Unending {
 		step = advice.BeforeRestart(transaction) + " " + condition.CheckApplication
 	}
-	if r.stillLearning(a) && r.lostMarkers[a.RelatedID] == "" {
+	if r.stillLearning(a) && transaction == "" {
 		step = mayCommitRarely + " " + step
 	}
 	return step
+}
+
+// endangeredBy names a transaction that has lost a marker, and that a restart of an alert's group may end. It
+// returns "" if there is none. The alert of a single diagnosis knows only the transactions that block a partition.
+func (r *reporter) endangeredBy(a *alert.Alert) string {
+	if transaction := r.lostMarkers[a.RelatedID]; transaction != "" {
+		return transaction
+	}
+	for _, id := range slices.Sorted(maps.Keys(r.lostMarkers)) {
+		if identity.Compare(a.Group, "", id) != identity.Unrelated {
+			return r.lostMarkers[id]
+		}
+	}
+	return ""
 }
 
 // stillLearning reports whether an alert on a stop waits, because the group's usual wait is unknown.

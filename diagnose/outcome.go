@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -22,8 +23,8 @@ func (w *Watch) Investigate(gather func(*lag.View) map[*lag.Blocker]lag.Evidence
 	}
 }
 
-// withHangs returns a partition once for its blocker, and once for each transaction that hangs behind
-// the blocker.
+// withHangs returns a partition once for its blocker, and once for each transaction that has lost a
+// marker behind the blocker.
 func (r *reporter) withHangs(p *lag.PartitionView) []*lag.PartitionView {
 	if p == nil {
 		return nil
@@ -41,16 +42,22 @@ func (r *reporter) withHangs(p *lag.PartitionView) []*lag.PartitionView {
 func (r *reporter) addEvidence(t *transactionDraft, b *lag.Blocker) {
 	e, gathered := r.evidence[b]
 	t.continued = t.continued || b.Continued
+	t.mayHoldCommitted = t.mayHoldCommitted || advice.EndsCommitted(&e)
+	for _, c := range e.Elsewhere {
+		if !slices.Contains(t.elsewhere, c) {
+			t.elsewhere = append(t.elsewhere, c)
+		}
+	}
 	unexamined := e.Reason == lag.OutcomeStoppedEarly
 	replacesVerdict := gathered && b.Reason == lag.ReasonAPIMissing
-	if relevant := r.lostMarker(b) || unexamined || replacesVerdict; !relevant {
+	if relevant := b.Verdict.NeedsRepair() || advice.SuggestsCommit(&e) || unexamined || replacesVerdict; !relevant {
 		return
 	}
 	if !gathered {
 		e.Facts = []string{"Not read yet. The exporter reads it unless transactions.outcomes is off, and so do the diagnose and repair commands."}
 	}
 	t.Outcome, t.Merged = e.Outcome(), merged(b, e)
-	t.mayHoldCommitted = t.mayHoldCommitted || advice.SuggestsCommit(&e)
+	t.coversHere = t.coversHere || advice.SuggestsCommit(&e)
 	t.evidenceCompacted = t.evidenceCompacted || e.Reason == lag.OutcomeCompacted
 	t.topicCompacted = t.topicCompacted || e.TopicCompacted
 	t.holdsAborted = t.holdsAborted || e.Aborted
@@ -65,11 +72,11 @@ func (r *reporter) addEvidence(t *transactionDraft, b *lag.Blocker) {
 	}
 }
 
-// lostMarker reports whether open records have missed their marker, or appear to. Such a stall
-// is a finding however young the live transaction above them is.
+// lostMarker reports whether open records of a transaction have missed their marker in any partition, or
+// appear to. Such a stall is a finding however young the live transaction above them is.
 func (r *reporter) lostMarker(b *lag.Blocker) bool {
 	e := r.evidence[b]
-	return b.Verdict.NeedsRepair() || advice.SuggestsCommit(&e)
+	return b.Verdict.NeedsRepair() || advice.EndsCommitted(&e)
 }
 
 // doNotEndYet replaces the steps that end a transaction while awaitsEvidence holds.
@@ -78,10 +85,11 @@ const doNotEndYet = "Do not abort the transaction or restart its application yet
 
 // awaitsEvidence reports whether the open records of a transactional ID are still being checked for a lost
 // marker. A restart ends them in every partition, including those that are not selected. Unidentified
-// transactions all have the empty ID, because any of them can be the same.
+// transactions all have the empty ID, because any of them can be the same. Any ID can be behind a blocker.
 func (r *reporter) awaitsEvidence(transactionalID string) bool {
 	for b, e := range r.evidence {
-		if b.TransactionalID == transactionalID && e.Pending() {
+		alone := b.OpenTransactions == lag.KnownInt[lag.Count](1)
+		if e.Pending() && (b.TransactionalID == transactionalID || !alone) {
 			return true
 		}
 	}
@@ -104,7 +112,10 @@ const dryRun = "This dry run prints the plan and the flags that apply it:"
 // warnOfCommitted gives the advice for a live transaction whose marker will also end the records of a
 // committed transaction.
 func (r *reporter) warnOfCommitted(t *transactionDraft) {
-	t.meaning("The open records appear to begin in an earlier transaction that was committed but has no marker here. They will share the outcome of the current transaction.")
+	if t.coversHere {
+		t.meaning("The open records appear to begin in an earlier transaction that was committed but has no marker here. They will share the outcome of the current transaction.")
+	}
+	t.nameCoveredElsewhere()
 	if len(t.probableEnds) == 1 && len(t.Partitions) == 1 {
 		t.meaning("The committed transaction probably ends at offset %d, after which the leader changed. If the records are aborted, restore them with --include unknown --to %[1]d.", t.probableEnds[0])
 	} else if len(t.probableEnds) > 0 {
@@ -119,6 +130,19 @@ func (r *reporter) warnOfCommitted(t *transactionDraft) {
 		t.remedy("Let the transaction commit if you can. %s The restore command can then produce them again:", advice.SaveCommitted)
 	}
 	t.Commands = append(t.Commands, r.saveCommand(t.Transaction))
+}
+
+// nameCoveredElsewhere names the committed records that the transaction covers outside its listed partitions.
+func (t *transactionDraft) nameCoveredElsewhere() {
+	var places []string
+	for _, c := range t.elsewhere {
+		if !slices.ContainsFunc(t.Partitions, func(p HeldPartition) bool { return p.Topic == c.Topic && p.Partition == c.Partition }) {
+			places = append(places, fmt.Sprintf("%s-%d from offset %d", name(c.Topic), c.Partition, c.Start))
+		}
+	}
+	if len(places) > 0 {
+		t.meaning("The transaction also covers records that appear to be committed, but have no marker: %s. They will share its outcome.", enumerate(places))
+	}
 }
 
 // explainRestore says whether committed records need a copy once they are aborted, and when.

@@ -22,8 +22,10 @@ type transactionDraft struct {
 	// sinkStep is the step for a two-phase sink if the transaction is unidentified. It can be empty.
 	sinkStep string
 
-	// mayHoldCommitted means that committed records are open, or appear to be.
-	mayHoldCommitted bool
+	// mayHoldCommitted means that committed records are open, or appear to be. coversHere means that they are
+	// in one of Partitions, and elsewhere has those that another partition's evidence shows.
+	mayHoldCommitted, coversHere bool
+	elsewhere                    []lag.Covered
 	// probableEnds are the offsets at which those records probably end, in the partitions that show one.
 	probableEnds []lag.Offset
 	// continued means that the producer has begun a later transaction (lag.Blocker.Continued).

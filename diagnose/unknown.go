@@ -26,6 +26,7 @@ func (r *reporter) explainUnknown(t *transactionDraft) {
 		t.remedyIfTwoPhase(advice.RestoreFirst)
 	}
 	if t.mayHoldCommitted {
+		t.nameCoveredElsewhere()
 		t.remedy("Do not abort it, and do not restart its producer yet: records that were acknowledged as committed appear to lack their marker. "+
 			"Save them now, so that the restore command can produce them again:\n%s", r.saveCommand(t.Transaction))
 	}

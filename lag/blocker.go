@@ -19,6 +19,9 @@ type Blocker struct {
 	// verdict keeps the previous coordinator while it is in the cluster.
 	Coordinator BrokerID
 
+	// Topics are the partitions that the coordinator listed with State.
+	Topics []TopicPartitions
+
 	// Continued reports that the ID's live transaction includes the partition, although the oldest open
 	// records belong to an earlier transaction. The live transaction's marker will end those records too.
 	Continued bool
@@ -73,13 +76,24 @@ type Evidence struct {
 	Suspect bool
 	// Boundary is the probable last offset of that transaction, if later records follow.
 	Boundary OptionalInt[Offset]
-	// Behind lists the partition's other hanging transactions, oldest first.
+	// Behind lists the partition's other transactions that have lost a marker, oldest first.
 	Behind []Hang
+	// Elsewhere lists the committed records that the same live transaction covers in other partitions.
+	Elsewhere []Covered
 	// TopicCompacted means that compaction can delete the records as soon as they are aborted.
 	TopicCompacted bool
 }
 
-// Hang is a hanging transaction that will hold the LSO once the earlier transactions have ended.
+// Covered is the open records of a live transaction that begin, or appear to begin, in a committed one.
+type Covered struct {
+	Topic     string
+	Partition int32
+	Producer  ProducerID
+	Start     Offset
+}
+
+// Hang is a transaction that will hold the LSO once the earlier transactions have ended. It hangs, or it is
+// live and covers committed records.
 type Hang struct {
 	Blocker  *Blocker
 	Evidence Evidence

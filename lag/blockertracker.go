@@ -233,7 +233,7 @@ func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) 
 	switch {
 	case f.transaction != nil:
 		v.TransactionalID, v.Coordinator = f.transaction.ID, f.transaction.Coordinator
-		v.State = f.transaction.State
+		v.State, v.Topics = f.transaction.State, f.transaction.Topics
 	case f.verdict == Unknown:
 		v.TransactionalID = b.transactionalID
 		if slices.ContainsFunc(e.brokers, func(broker Broker) bool { return broker.ID == b.coordinator }) {

@@ -41,6 +41,12 @@ func SuggestsCommit(e *lag.Evidence) bool {
 	return e.Committed || e.Suspect
 }
 
+// EndsCommitted is like SuggestsCommit, but includes the other partitions of a live transaction. An abort, a
+// restart and the timeout end it in all of them.
+func EndsCommitted(e *lag.Evidence) bool {
+	return SuggestsCommit(e) || e != nil && len(e.Elsewhere) > 0
+}
+
 // Step returns the first thing to do.
 func (h Hang) Step() string {
 	var step string

@@ -53,6 +53,8 @@ type relations struct {
 	byName      identity.Index[int]
 	onOffsetsOf map[string]int
 	found       map[string][]relatedStall // by group
+	// behind has a stall for each transaction that has lost a marker behind a blocker.
+	behind []*condition.Condition
 }
 
 // relatedTo returns a group's related stalls, in the order of the conditions. The group may be nil.
@@ -85,6 +87,7 @@ func (w *writer) indexStalls() *relations {
 		if c.Kind != condition.Stalled {
 			continue
 		}
+		r.addBehind(c, w.blocker(c.Subject))
 		if c.Cause.Deadline.IsZero() && !beyondProducer(c.Cause.Verdict) {
 			continue
 		}
@@ -105,6 +108,18 @@ func (r *relations) add(stall *condition.Condition) {
 	r.byName.Add(stall.Cause.Application, len(r.stalls))
 	r.byName.Add(stall.Cause.TransactionalID, len(r.stalls))
 	r.stalls = append(r.stalls, stall)
+}
+
+// addBehind adds the transactions behind the blocker of a stall, which may be nil.
+func (r *relations) addBehind(stall *condition.Condition, b *lag.Blocker) {
+	if b == nil || b.Evidence == nil {
+		return
+	}
+	for _, h := range b.Evidence.Behind {
+		own := *stall
+		own.Cause = condition.Cause{Verdict: h.Blocker.Verdict, Application: identity.Unnamed, TransactionalID: h.Blocker.TransactionalID}
+		r.behind = append(r.behind, &own)
+	}
 }
 
 // addOnOffsets adds a stall of __consumer_offsets. Its blocker may be nil.
@@ -182,6 +197,14 @@ func (w *writer) endangeredByRestart(g *lag.GroupView) *condition.Condition {
 	for _, stall := range w.relatedTo(g) {
 		if w.lostMarker(stall.Condition) {
 			return stall.Condition
+		}
+	}
+	if g == nil {
+		return nil
+	}
+	for _, stall := range w.relations.behind {
+		if stall.Cause.Likeness(g.Name) != identity.Unrelated {
+			return stall
 		}
 	}
 	return nil

@@ -150,7 +150,7 @@ func (w *writer) writeOverdue(t *Text, c *condition.Condition) {
 // transaction.
 func (w *writer) endsCommitted(s condition.Subject) bool {
 	b := w.blocker(s)
-	return b != nil && advice.SuggestsCommit(b.Evidence)
+	return b != nil && advice.EndsCommitted(b.Evidence)
 }
 
 // warnOfCommitted replaces the step for such a live transaction.

@@ -26,7 +26,7 @@ func describeOutcome(b *lag.Blocker) string {
 	switch {
 	case b.Verdict.NeedsRepair():
 		return advice.Outcome(b.Outcome()) + " " + advice.HangOf(b).Step() + " "
-	case advice.SuggestsCommit(b.Evidence):
+	case advice.EndsCommitted(b.Evidence):
 		return advice.SaveCommitted + " "
 	}
 	return ""

@@ -74,8 +74,8 @@ func Spanning(ctx context.Context, cluster *logread.Cluster, live []*Open) []*Op
 	return spanning
 }
 
-// Covers reports whether an examined, live transaction can end earlier records with the wrong marker.
-func (o *Open) Covers() bool {
+// Endangers reports whether an examined, live transaction can end earlier records with the wrong marker.
+func (o *Open) Endangers() bool {
 	switch {
 	case o.Closed:
 		return false

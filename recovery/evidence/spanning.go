@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
@@ -38,4 +39,19 @@ func forSpanning(ctx context.Context, cluster *logread.Cluster, blockers []Block
 		}
 	}
 	return found
+}
+
+// examineSpanning gathers the evidence on those live transactions that began before their partition's last election.
+func examineSpanning(ctx context.Context, cluster *logread.Cluster, live []*Open, kept func(proof.Key) *proof.Set) {
+	for batch := range slices.Chunk(Spanning(ctx, cluster, live), spanningBatch) {
+		for _, o := range batch {
+			o.Kept, o.Limits = kept(o.Key()), Bounded
+		}
+		examine(ctx, cluster, batch)
+	}
+}
+
+// coversCommitted reports whether an examined transaction is live, and an abort would lose earlier records.
+func (o *Open) coversCommitted() bool {
+	return !o.Closed && o.Verdict() == lag.OngoingTransaction && advice.SuggestsCommit(&o.Evidence)
 }

@@ -141,6 +141,9 @@ func findOwners(ctx context.Context, cluster *logread.Cluster, producers []int64
 	owners := make(map[int64]*lag.Transaction)
 	for _, d := range found {
 		t := &lag.Transaction{ID: d.TransactionalID, Coordinator: lag.BrokerID(d.Coordinator), State: lag.TransactionState(d.State), Epoch: lag.ProducerEpoch(d.ProducerEpoch)}
+		if d.StartTimestamp > 0 {
+			t.Start, t.Timeout = lag.Known(time.UnixMilli(d.StartTimestamp)), time.Duration(d.TimeoutMillis)*time.Millisecond
+		}
 		for _, topic := range d.Topics {
 			t.Topics = append(t.Topics, lag.TopicPartitions{Topic: topic.Topic, Partitions: topic.Partitions})
 		}

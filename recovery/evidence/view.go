@@ -22,6 +22,8 @@ type Blocked struct {
 	// Examined has the start offsets of the partition's transactions that ForHangs need not read
 	// again. It can include the blocker's.
 	Examined []int64
+	// Unwatched has the other partitions of a live blocker that must be examined, because the view lacks them.
+	Unwatched []logread.TopicPartition
 }
 
 // Key identifies the blocker's proof.
@@ -46,13 +48,13 @@ func (b Blocked) MayRun() bool {
 // crowded reports whether other transactions are open behind the blocker.
 func (b Blocked) crowded() bool {
 	open, _ := b.OpenTransactions.Get()
-	return open > 1 && b.Verdict != lag.Unknown
+	return open > 1 || open == 1 && !b.Located()
 }
 
 // ForView returns the evidence on the blockers of a view that hang or may hang. The open records of an
 // ongoing one can begin in an earlier transaction, so it also examines the oldest of those, and then as
-// many as time allows of those that span a leader election. It includes the transactions that hang behind
-// a blocker. kept may be nil.
+// many as time allows of those that span a leader election. It includes the transactions behind a
+// blocker, and the partitions of a live one that the view lacks. kept may be nil.
 func ForView(ctx context.Context, source logread.Source, view *lag.View, kept *proof.Set) map[*lag.Blocker]lag.Evidence {
 	examined, younger, crowded := candidates(view)
 	if len(examined)+len(crowded) == 0 {
@@ -66,7 +68,8 @@ func ForView(ctx context.Context, source logread.Source, view *lag.View, kept *p
 		}
 		return found
 	}
-	open, behind := locate(ctx, cluster, examined), findBehind(ctx, cluster, crowded)
+	open := locate(ctx, cluster, examined)
+	behind, live, _ := findBehind(ctx, cluster, crowded) // the report has the errors of the same requests
 	all := pending(open, behind)
 	for _, o := range all {
 		o.Kept, o.Limits = kept, Bounded
@@ -77,10 +80,23 @@ func ForView(ctx context.Context, source logread.Source, view *lag.View, kept *p
 		found[b.Blocker] = open[i].report()
 	}
 	maps.Copy(found, forSpanning(ctx, cluster, younger, kept))
+	blockers := slices.Concat(examined, younger)
+	unwatched := findUnwatched(ctx, cluster, blockers)
+	examineSpanning(ctx, cluster, slices.Concat(live, unwatched), func(proof.Key) *proof.Set { return kept })
+	var covered Covers
+	covered.addOpen(unwatched)
 	for _, b := range crowded {
 		e := found[b.Blocker]
-		e.Behind = hangsIn(b.Partition, behind, view.Ended)
+		e.Behind = hangsIn(b.Partition, slices.Concat(behind, live), view.Ended)
 		found[b.Blocker] = e
+	}
+	for _, b := range slices.Concat(blockers, crowded) {
+		covered.Add(b, found[b.Blocker])
+	}
+	for _, b := range blockers {
+		if e := found[b.Blocker]; covered.AddTo(b, &e) {
+			found[b.Blocker] = e
+		}
 	}
 	return found
 }
@@ -88,12 +104,14 @@ func ForView(ctx context.Context, source logread.Source, view *lag.View, kept *p
 // Finding is the evidence on one blocker, with what can be kept of it.
 type Finding struct {
 	lag.Evidence
-	// Proofs are on the blocker and on the transactions that hang behind it.
+	// Proofs are on the blocker and on the transactions that have lost a marker behind it.
 	Proofs []*proof.Proof
 	// Examined has the start offsets of the transactions behind it that need no further read.
 	Examined []int64
 	// Provisional reports that another attempt may find more.
 	Provisional bool
+	// OthersUnread reports the same for the live transactions behind it, and for its unwatched partitions.
+	OthersUnread bool
 }
 
 // ForHangs returns the findings on some hanging blockers, in their order. Unlike ForView, it
@@ -104,7 +122,7 @@ func ForHangs(ctx context.Context, cluster *logread.Cluster, hangs []Blocked, no
 	for _, b := range hangs {
 		examined[b.Partition] = b.Examined
 	}
-	behind := findBehind(ctx, cluster, slices.DeleteFunc(slices.Clone(hangs), func(b Blocked) bool { return !b.crowded() }))
+	behind, live, unread := findBehind(ctx, cluster, slices.DeleteFunc(slices.Clone(hangs), func(b Blocked) bool { return !b.crowded() }))
 	known := func(o *Open) bool { return slices.Contains(examined[o.Partition], o.Producer.CurrentTxnStartOffset) }
 	behind = slices.DeleteFunc(behind, known)
 	all := slices.DeleteFunc(pending(open, behind), known)
@@ -112,12 +130,26 @@ func ForHangs(ctx context.Context, cluster *logread.Cluster, hangs []Blocked, no
 		o.Kept, o.Limits = kept(o.Key()), Bounded
 	}
 	examine(ctx, cluster, all)
+	unwatched := findUnwatched(ctx, cluster, hangs)
+	examineSpanning(ctx, cluster, slices.Concat(live, unwatched), kept)
+	for _, o := range live {
+		unread[o.Partition] = unread[o.Partition] || o.Err != nil
+		if o.coversCommitted() {
+			behind, all = append(behind, o), append(all, o)
+		}
+	}
+	var covered Covers
+	covered.addOpen(unwatched)
 	noteCompaction(ctx, cluster, all)
 	AddOffsets(ctx, cluster, slices.DeleteFunc(slices.Clone(all), func(o *Open) bool { return !o.Committed }))
 	findings := make([]Finding, len(hangs))
 	for i, o := range open {
 		f := Finding{Evidence: o.report(), Provisional: o.Err != nil || o.Closed || o.Reason == lag.OutcomeUnfinished}
 		f.Behind = hangsIn(o.Partition, behind, now)
+		f.OthersUnread = unread[o.Partition] || slices.ContainsFunc(unwatched, func(other *Open) bool {
+			return other.Err != nil && other.Producer.ProducerID == hangs[i].Key().ProducerID
+		})
+		covered.AddTo(hangs[i], &f.Evidence)
 		for _, other := range all {
 			if other.Partition != o.Partition {
 				continue
@@ -199,13 +231,16 @@ func (o *Open) report() lag.Evidence {
 	return o.Evidence
 }
 
-// hangsIn returns those of some examined transactions that hang in a partition.
+// hangsIn returns those of some examined transactions that hang in a partition, or cover committed records there.
 func hangsIn(tp logread.TopicPartition, examined []*Open, now time.Time) (hangs []lag.Hang) {
 	for _, o := range examined {
-		if o.Partition == tp && o.Verdict() == lag.Hanging {
+		if o.Partition == tp && (o.Verdict() == lag.Hanging || o.coversCommitted()) {
 			hangs = append(hangs, lag.Hang{Blocker: o.blocker(now), Evidence: o.Evidence})
 		}
 	}
+	slices.SortFunc(hangs, func(a, b lag.Hang) int {
+		return cmp.Compare(Blocked{Blocker: a.Blocker}.Key().StartOffset, Blocked{Blocker: b.Blocker}.Key().StartOffset)
+	})
 	return hangs
 }
 
@@ -221,13 +256,11 @@ func candidates(view *lag.View) (examined, younger, crowded []Blocked) {
 			}
 			switch {
 			case !b.Located():
-				continue
 			case b.Verdict.NeedsRepair():
 				examined = append(examined, b)
 			case b.MayRun():
+				b.Unwatched = Unwatched(view, b.Blocker)
 				ongoing = append(ongoing, b)
-			default:
-				continue
 			}
 			if b.crowded() {
 				crowded = append(crowded, b)
@@ -239,26 +272,39 @@ func candidates(view *lag.View) (examined, younger, crowded []Blocked) {
 	return append(examined, ongoing[:oldest]...), ongoing[oldest:], crowded
 }
 
-// findBehind returns the transactions that may hang behind blockers.
-func findBehind(ctx context.Context, cluster *logread.Cluster, blockers []Blocked) []*Open {
+// findBehind returns the transactions behind blockers: those that may hang, and the live ones. What leaves a
+// blocker without a verdict applies to a hang behind it too. unread has the partitions that may have others.
+func findBehind(ctx context.Context, cluster *logread.Cluster, blockers []Blocked) (mayHang, live []*Open, unread map[logread.TopicPartition]bool) {
 	var partitions []logread.TopicPartition
-	holders := make(map[logread.TopicPartition]int64)
+	holders := make(map[logread.TopicPartition]Blocked)
 	for _, b := range blockers {
-		p, _ := b.Producer.Get()
-		partitions, holders[b.Partition] = append(partitions, b.Partition), int64(p.ID)
+		partitions, holders[b.Partition] = append(partitions, b.Partition), b
 	}
 	survey, err := Find(ctx, cluster, partitions)
-	if err != nil {
-		return nil // the context has ended, which the blockers' evidence reports
+	unread = make(map[logread.TopicPartition]bool)
+	for _, tp := range partitions {
+		unread[tp] = err != nil || len(survey.Unread) > 0 || survey.Unlisted != nil
 	}
-	return slices.DeleteFunc(survey.Open, func(o *Open) bool { return !o.MayHang() || o.Producer.ProducerID == holders[o.Partition] })
+	if err != nil {
+		return nil, nil, unread
+	}
+	for _, o := range survey.Open {
+		switch holder := holders[o.Partition]; {
+		case holder.Located() && o.Producer.ProducerID == holder.Key().ProducerID:
+		case o.tracked() && (!o.MayHang() || holder.Verdict == lag.Unknown):
+			live = append(live, o)
+		case holder.Verdict != lag.Unknown:
+			mayHang = append(mayHang, o)
+		}
+	}
+	return mayHang, live, unread
 }
 
-// blocker describes a hanging transaction as a sweep would once it holds the LSO.
+// blocker describes a hanging or live transaction as a sweep would once it holds the LSO.
 func (o *Open) blocker(now time.Time) *lag.Blocker {
 	last := time.UnixMilli(o.Producer.LastTimestamp)
 	b := &lag.Blocker{
-		Verdict: lag.Hanging, Reason: lag.ReasonNone, TransactionalID: o.TransactionalID, Coordinator: lag.NoBroker,
+		Verdict: o.Verdict(), Reason: lag.ReasonNone, TransactionalID: o.TransactionalID, Coordinator: lag.NoBroker,
 		Continued: o.Continued(), AgeSource: lag.AgeByObservation,
 		Producer: lag.Known(lag.Producer{
 			ID: lag.ProducerID(o.Producer.ProducerID), Epoch: lag.ProducerEpoch(o.Producer.ProducerEpoch), LastTimestamp: last,
@@ -270,6 +316,12 @@ func (o *Open) blocker(now time.Time) *lag.Blocker {
 	}
 	if o.Owner != nil {
 		b.State, b.Coordinator = o.Owner.State, o.Owner.Coordinator
+	}
+	if b.Verdict == lag.OngoingTransaction {
+		if start, known := o.Owner.Start.Get(); known {
+			b.Deadline, b.Timeout = lag.Known(start.Add(o.Owner.Timeout)), lag.KnownInt(o.Owner.Timeout)
+			b.Age, b.AgeSource = max(0, now.Sub(start)), lag.AgeByCoordinator
+		}
 	}
 	return b
 }

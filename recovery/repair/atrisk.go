@@ -63,7 +63,7 @@ func (p *Plan) examineLive(ctx context.Context, cluster *logread.Cluster) {
 	for _, o := range spanning {
 		f := finding{Entry: result.Entry{Place: placeOf(o.Key()), State: result.Open, AtRisk: true}, covering: o}
 		switch {
-		case o.Covers():
+		case o.Endangers():
 			f.Detail = fmt.Sprintf("%s has open records that %s, and its live transaction will end them with its own outcome", describeLive(o), earlierOutcome(o))
 		case !o.Closed && o.LacksEvidence() && o.MayFollowOutage(ctx, cluster):
 			f.Detail = fmt.Sprintf("%s has open records from before an outage, which can be committed; their outcome is unknown (%s)", describeLive(o), o.Reason)
