@@ -42,10 +42,10 @@ func TestEachPartitionListsItsOwnUndeliveredRecords(t *testing.T) {
 func TestAnUncheckedMarkerAlertsAfterItsRetries(t *testing.T) {
 	hangs := []lag.EndedHang{{Topic: "out", Start: 7, Result: lag.HangUnchecked, Since: origin, Failure: "timeout"}}
 	tracker := NewTracker(Policy{})
-	if c := tracker.Judge(&lag.View{Ended: origin.Add(lag.LongestCheck - 1), EndedHangs: hangs}).Find(Unchecked, out); c != nil {
+	if c := tracker.Judge(&lag.View{Ended: origin.Add(retriedAfter - 1), EndedHangs: hangs}).Find(Unchecked, out); c != nil {
 		t.Errorf("too early: %+v", c)
 	}
-	c := tracker.Judge(&lag.View{Ended: origin.Add(lag.LongestCheck), EndedHangs: hangs}).Find(Unchecked, out)
+	c := tracker.Judge(&lag.View{Ended: origin.Add(retriedAfter), EndedHangs: hangs}).Find(Unchecked, out)
 	if c == nil || !c.Due() || c.Detail != "It began at offset 7. The last error: timeout." {
 		t.Errorf("got %+v", c)
 	}
