@@ -45,8 +45,8 @@ type Source struct {
 
 // Frugal returns a source for a running exporter, whose memory must not depend on the records.
 //
-// It cannot read the keys of a batch that needs a larger buffer. The page on undelivered records can then fire for
-// a record whose key has a newer value. The commands have only the limit on a whole batch.
+// It cannot read the keys of a batch that needs a larger buffer. Undelivered records of a compacted topic then
+// stay unchecked. The commands have only the limit on a whole batch.
 func Frugal(client Client) Source {
 	return Source{Client: client, DecodeBuffer: recordbatch.SmallBuffer, silent: make(map[int32]error)}
 }

@@ -188,7 +188,7 @@ func (a *Auditor) compare(ctx context.Context, c *Claim, copied bool) (lag.Ended
 }
 
 // auditHeaders replaces compare if a batch is too large to decode. The headers still count the aborted
-// records. Only their content could show that they have a copy, or need none.
+// records. Only their content could show that they have a copy, or need none because their key has a newer value.
 func (a *Auditor) auditHeaders(ctx context.Context, c *Claim, copied bool) (lag.EndedHang, error) {
 	end, oldestMs := c.report(lag.HangUndelivered, c.committed, 0), int64(math.MaxInt64)
 	for b, err := range batchesOf(ctx, a.cluster, c.partition(), c.ProducerID, int64(end.First)) {
@@ -209,7 +209,7 @@ func (a *Auditor) auditHeaders(ctx context.Context, c *Claim, copied bool) (lag.
 	if config, err := a.cluster.TopicConfig(ctx, c.partition()); err == nil && end.Records > 0 {
 		end.Remains = lag.Known(remainsOf(config, oldestMs))
 	}
-	if copied {
+	if remains, _ := end.Remains.Get(); copied || remains.Compacted {
 		end.Result = lag.HangUnchecked
 	}
 	return end, nil
