@@ -230,11 +230,36 @@ func TestTwoTransactionsUnderOneMarkerAreTwoDecisions(t *testing.T) {
 		loseOutputAndOffsets(s, writer)
 		const check = "repair --range=orders:0:0"
 		plan := s.Command(1, check)
-		s.Command(0, printed(plan, "--accept-loss")[0], "gives up all of them")
+		s.Command(1, printed(plan, "--accept-loss")[0]+" --execute --backup=wider.jsonl", "would give up too", "by adding --range=orders:0:1-1")
 		s.Command(0, printed(plan, "--commit")[1]+" --execute --backup=second.jsonl")
 		s.Command(0, only(s, s.Command(1, check), "--accept-loss")+" --execute --backup=first.jsonl")
 		mustShow(s, "orders", 0, "output-1")
 		s.Command(0, check, "Nothing to repair")
+	})
+}
+
+func TestAnAcceptedLossStaysWithinItsRange(t *testing.T) {
+	watching(t, 2, onlyOrders, func(n *numbered) {
+		n.loseCommit(41*time.Second, 3)
+		const accept = "repair --accept-loss --range=orders:0:2-2"
+		n.Command(1, n.executing(accept), "by adding --range=orders:0:3-4")
+		mustReport(n.exporter, "Undelivered: Undelivered records of transactional ID app: 3,")
+		n.Command(0, n.executing(accept+" --range=orders:0:3-4"))
+		mustReport(n.exporter)
+	})
+}
+
+func TestTheLossOfForgottenRecordsCanBeAccepted(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, harness.Fragile, "orders")
+		n.loseCommit(41*time.Second, 2)
+		deleteBefore(n.Site, "orders", -1)
+		const check = "repair --range=orders:0:2"
+		n.Command(1, n.executing(check+" --accept-loss"), "add their --producer-id or --transactional-id")
+		n.Command(1, check+" --transactional-id=app", "cannot be judged")
+		n.Command(0, n.executing(check+" --transactional-id=app --accept-loss"), "Outcome: unknown", "Accepted the loss")
+		n.Command(0, check+" --transactional-id=app", nothingToRepair)
+		n.Command(0, check, nothingToRepair)
 	})
 }
 

@@ -196,6 +196,8 @@ type Item struct {
 	aborted *restore.AbortedTransaction
 	// notReprocessed has the records that --commit delivers although their offset commits are in doubt.
 	notReprocessed ledger.Spans
+	// widerLoss refuses an --accept-loss that would give up more than its ranges, or is nil.
+	widerLoss *Refusal
 	// corrects means that --commit reverses an earlier --abort of the records.
 	corrects bool
 	// oldBroker means that a broker lacks an API on which the verdict depends.

@@ -69,6 +69,9 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 	case err != nil:
 		scanned.undeliveredUnknown(result.Unread, err)
 	}
+	if err == nil && req.AcceptLoss {
+		found = append(found, scanned.forgotten(ctx, found)...)
+	}
 	saved := func(r Range) bool { return scanned.hasDeletedRecords(ctx, earlier, r) }
 	for _, a := range found {
 		if onlyReopened := len(a.Doubtful) > 0 && len(a.Doubtful.Without(search.Reopened[a.Key()])) == 0; onlyReopened {
@@ -87,6 +90,9 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 		}
 		if req.Marker == logread.Commit && req.statesRange() {
 			i.notReprocessed = search.Statement.Records[a.Key()]
+		}
+		if req.AcceptLoss && req.decidesOnRange() {
+			i.widerLoss = scanned.checkAcceptedRange(&a)
 		}
 		if p.presumesCommitted(&a) {
 			continue
@@ -182,7 +188,7 @@ func newAbortedItem(a *restore.AbortedTransaction, facts []string) *Item {
 		Verdict: ended, Outcome: lag.OutcomeCommitted, Evidence: facts, Action: Finish,
 		open: &evidence.Open{Subject: evidence.Subject{Partition: a.TopicPartition(), Offsets: a.Offsets}}, aborted: a,
 	}
-	if len(a.Doubtful)+len(a.Stated) > 0 {
+	if len(a.Doubtful)+len(a.Stated) > 0 || a.Gone && a.Outcome == lag.OutcomeUnknown {
 		i.Outcome, i.OutcomeReason = lag.OutcomeUnknown, a.Reason
 	}
 	switch {
@@ -212,8 +218,7 @@ func (p *Plan) decideOnAborted() {
 		case p.request.Save && !i.aborted.Gone:
 			i.Action, i.Refusal = Save, nil
 		case p.request.AcceptLoss:
-			i.Action, i.Refusal = Accept, nil // no obstacle to a copy matters
-			p.warnOfWiderLoss(i)
+			i.Action, i.Refusal = Accept, i.widerLoss // no obstacle to a copy matters
 		case i.needsRestore() != nil:
 			i.Action, i.Refusal = None, i.needsRestore()
 		case i.Restore != nil && !i.aborted.Saved && int64(i.Restore.Committed) < i.aborted.Announced:
@@ -252,14 +257,6 @@ func (i *Item) losesNothing() bool {
 	}
 	_, settlement := i.Restore.LeastSettled()
 	return settlement == restore.Settled && i.Restore.Skipped[restore.Visible] > 0
-}
-
-// warnOfWiderLoss says so if a range names only some of the records that one marker has aborted. Kafka
-// records an accepted loss for all of them.
-func (p *Plan) warnOfWiderLoss(i *Item) {
-	if p.request.decidesOnRange() && len(i.aborted.Parts) > 1 && !i.losesNothing() {
-		p.warn("One marker has aborted several transactions from %s on, and --accept-loss gives up all of them. First deliver those that consumers need.", i)
-	}
 }
 
 // settled reports whether an item is an aborted transaction with nothing left to do. An

@@ -59,6 +59,14 @@ func (a *AbortedTransaction) Key() proof.Key {
 	return proof.Key{Topic: a.Topic, Partition: a.Partition, ProducerID: a.ProducerID, StartOffset: a.StartOffset}
 }
 
+// Forgotten returns a transaction of unknown outcome whose records and marker Kafka has deleted.
+func Forgotten(ctx context.Context, cluster *logread.Cluster, key proof.Key, transactionalID string) AbortedTransaction {
+	c := &Claim{Key: key, TopicID: cluster.TopicID(key.Topic), transactionalID: transactionalID}
+	a := AbortedTransaction{Transaction: c.transaction(ctx, cluster), Gone: true, StartDeleted: true, Reason: lag.OutcomeDeleted}
+	a.Records = func(func(backup.Record, error) bool) {}
+	return a
+}
+
 // A Statement is the operator's word on the outcome of some records that nothing proves.
 type Statement struct {
 	Outcome lag.Outcome
