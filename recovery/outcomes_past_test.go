@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/test/harness"
 )
@@ -270,5 +271,51 @@ func TestAStartBesideHealthyApplicationsReadsNoDataPartition(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// Two elections without a write between them leave the leader epochs of an outage. Under version 1, the
+// outcome is then unknown either way, and only the times of the markers tell the two apart.
+func TestTheMarkersTellAnOutageFromARollingRestart(t *testing.T) {
+	roll := func(n *numbered) {
+		for _, broker := range []kafka.BrokerID{2, 3} {
+			n.Must(n.Cluster.Stop(broker))
+			n.Must(n.Cluster.Start(broker))
+			time.Sleep(10 * time.Second)
+		}
+		n.finish(kgo.TryAbort)
+	}
+	lose := func(n *numbered) {
+		n.EndOffline(n.producer, kgo.TryCommit)
+		n.write(1)
+		n.finish(kgo.TryAbort)
+	}
+	for _, earlier := range matrix.Choose([]string{"", "cac"}, []string{"", "c", "a", "cc", "ca", "cac", "cacacaca", "ccacccac"}) {
+		for _, pause := range []time.Duration{0, time.Second} {
+			for lost, damage := range map[bool]func(*numbered){false: roll, true: lose} {
+				t.Run(fmt.Sprintf("after %q every %v, lost %t", earlier, pause, lost), func(t *testing.T) {
+					harness.InDirectory(t, func(t *testing.T) {
+						n := newNumbered(t, 1, []int32{2, 3}, "orders")
+						play := func(endings string) {
+							for _, ending := range endings {
+								n.write(1)
+								n.finish(ending == 'c')
+								time.Sleep(pause)
+							}
+						}
+						play(earlier)
+						n.write(2)
+						damage(n)
+						play("ca")
+						n.replaceExporter()
+						time.Sleep(time.Minute)
+						status, output, _ := n.Run(t.Context(), "repair --all")
+						if alerts := onRecords(n.exporter); lost != (len(alerts) > 0) || lost != (status != 0) {
+							t.Errorf("the alerts are %q, and repair exits with %d:\n%s", alerts, status, output)
+						}
+					})
+				})
+			}
+		}
 	}
 }

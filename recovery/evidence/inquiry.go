@@ -152,6 +152,7 @@ func (q *inquiry) conclude(ctx context.Context, found *search) {
 	for i := range h {
 		h[i].Added = slices.Contains(h[i].Partitions, q.Partition)
 	}
+	whole := h
 	if q.ending != nil {
 		end := len(h.through(*q.ending))
 		q.later = h[end:].transactions()
@@ -192,6 +193,9 @@ func (q *inquiry) conclude(ctx context.Context, found *search) {
 		for _, e := range q.keep {
 			q.Proof.Epochs = append(q.Proof.Epochs, trimmed(e))
 		}
+	}
+	if previous, _ := q.previous.Get(); q.ending != nil {
+		q.markedInTurn = whole.markedInTurn(q.records, previous, *q.ending)
 	}
 	q.trace = q.traceIn(h)
 	q.reach = q.readReach()

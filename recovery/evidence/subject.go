@@ -38,6 +38,7 @@ type Subject struct {
 
 	trace        Trace
 	reach        Reach
+	markedInTurn bool
 	presumedLive bool // a sweep did not find it hanging
 }
 

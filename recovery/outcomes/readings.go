@@ -275,12 +275,14 @@ func (r *reading) applyStretches(known *claims, now time.Time) (claimed []*evide
 		}
 		// The claim on a hang or on aborted records reports an unknown outcome itself.
 		hung, aborted := known.find(c.place, s.Key()) != nil, s.Marker.Type == logread.Abort
-		followed := hung || aborted && (s.Contradicted() || s.Incomplete && c.kind == ofPastOutage)
+		// Without a known outage, a COMMIT marker justifies no ticket, because it loses no record.
+		unexplained := s.Incomplete && aborted && c.kind != ofPastHandover && !s.MarkedInTurn()
+		followed := hung || aborted && s.Contradicted() || unexplained && c.kind == ofPastOutage
 		switch {
-		case !s.Incomplete, followed, c.kind == ofPastHandover:
-		case c.kind == ofOutage:
+		case followed:
+		case s.Incomplete && c.kind == ofOutage:
 			c.doubt(s.Key().StartOffset, s.LastOffset(), s.Reason, now)
-		case aborted: // without a known outage, a COMMIT marker justifies no ticket, because it loses no record
+		case unexplained:
 			c.undecided = append(c.undecided, lag.Doubt{First: lag.Offset(s.Key().StartOffset), Last: lag.Offset(s.LastOffset()), Reason: s.Reason})
 		}
 		if followed || s.Contradicted() {
