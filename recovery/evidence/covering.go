@@ -49,11 +49,11 @@ func (s *Stretch) SuggestsWrongMarker(outage bool) bool {
 	switch {
 	case s.Contradicted():
 		return true
-	case !s.Incomplete, s.Marker.Type == logread.Commit:
+	case !s.Incomplete, s.Marker.Type == logread.Commit, s.markedInTurn:
 		return false
 	}
 	spansProducerEpochs := len(s.batches.epochs) > 1
-	return s.Suspect || spansProducerEpochs || outage && s.LacksEvidence()
+	return outage || spansProducerEpochs
 }
 
 // Spanning returns those of some live transactions that began before their partition's last election, or may

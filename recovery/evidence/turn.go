@@ -12,15 +12,12 @@ import (
 // The coordinator needs longer only if it retries, as when a leader has died.
 const promptMs = 1000
 
-// MarkedInTurn reports that a suspect's marker and the one before it belong to consecutive transactions, so
-// that none between them can have lost its marker. It is valid after Decide.
+// markedInTurn reports that the markers before and after some records belong to consecutive transactions, so
+// that none between them can have lost its marker. previous is the zero value if it was not read.
 //
 // Each marker must have been written between the Prepare and the Complete record of its transaction, which
 // are milliseconds apart. That holds only if the brokers' clocks agree, or by coincidence. So it shows that
 // an election was no outage for this producer, but is not enough to decide what repair writes.
-func (s *Stretch) MarkedInTurn() bool { return s.markedInTurn }
-
-// markedInTurn is MarkedInTurn for some records between two markers. previous is the zero value if it was not read.
 func (h history) markedInTurn(records []proof.Records, previous proof.Markers, ending proof.Marker) bool {
 	added := slices.DeleteFunc(h.transactions(), func(t transaction) bool { return !t.Added })
 	own := slices.IndexFunc(added, func(t transaction) bool { return t.wasMarking(ending) })

@@ -62,7 +62,7 @@ const (
 	// the partition can have had no leader. An aborted one of unknown outcome gets a claim, so that an operator's
 	// answer settles it for the next exporter too.
 	ofPastOutage
-	// ofPastHandover is like ofPastOutage for an election as in a rolling restart. It reports only proof.
+	// ofPastHandover is like ofPastOutage for an election as in a rolling restart, which is no reason for doubt.
 	ofPastHandover
 )
 

@@ -275,14 +275,13 @@ func (r *reading) applyStretches(known *claims, now time.Time) (claimed []*evide
 		}
 		// The claim on a hang or on aborted records reports an unknown outcome itself.
 		hung, aborted := known.find(c.place, s.Key()) != nil, s.Marker.Type == logread.Abort
-		// Without a known outage, a COMMIT marker justifies no ticket, because it loses no record.
-		unexplained := s.Incomplete && aborted && c.kind != ofPastHandover && !s.MarkedInTurn()
-		followed := hung || aborted && s.Contradicted() || unexplained && c.kind == ofPastOutage
+		suspicious := s.SuggestsWrongMarker(c.kind != ofPastHandover)
+		followed := hung || aborted && s.Contradicted() || suspicious && c.kind.ofPast()
 		switch {
 		case followed:
 		case s.Incomplete && c.kind == ofOutage:
 			c.doubt(s.Key().StartOffset, s.LastOffset(), s.Reason, now)
-		case unexplained:
+		case suspicious && aborted:
 			c.undecided = append(c.undecided, lag.Doubt{First: lag.Offset(s.Key().StartOffset), Last: lag.Offset(s.LastOffset()), Reason: s.Reason})
 		}
 		if followed || s.Contradicted() {
