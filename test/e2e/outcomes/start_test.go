@@ -32,7 +32,7 @@ const (
 var cpuSeconds = regexp.MustCompile(`(?m)^process_cpu_seconds_total (.*)$`)
 
 // BenchmarkStart measures an exporter with default settings until it has read the past hour of the transaction
-// log. It may not read the applications' topics, so its report would show any attempt. It takes about five minutes.
+// log. It may not read the applications' topics, so its report would show any attempt. It takes about two minutes.
 func BenchmarkStart(b *testing.B) {
 	if runtime.GOOS != "linux" {
 		b.Skip("not run: the peak memory needs Linux")
