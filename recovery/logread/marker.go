@@ -42,11 +42,11 @@ func (p *Partition) MarkerOf(ctx context.Context, batch *Batch, budget *Budget) 
 	retained := max(batch.FirstOffset, p.LogStart) // DeleteRecords can cut a batch in the middle
 	stable := retained < p.LastStable
 	if stable {
-		result, err := p.fetchAs(ctx, retained, readCommitted)
+		aborted, err := p.abortedAt(ctx, retained)
 		if err != nil {
 			return "", err
 		}
-		if !slices.ContainsFunc(result.AbortedTransactions, func(t kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
+		if !slices.ContainsFunc(aborted, func(t kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
 			return t.ProducerID == batch.ProducerID && t.FirstOffset <= batch.FirstOffset
 		}) {
 			return Commit, nil
@@ -72,8 +72,8 @@ func (p *Partition) AbortedFrom(ctx context.Context, offset int64) (int64, error
 	if from <= p.LogStart {
 		return from, nil
 	}
-	result, err := p.fetchAs(ctx, min(from, p.LastStable-1), readCommitted)
-	for _, t := range result.AbortedTransactions {
+	aborted, err := p.abortedAt(ctx, min(from, p.LastStable-1))
+	for _, t := range aborted {
 		from = min(from, t.FirstOffset)
 	}
 	return max(from, p.LogStart), err
@@ -86,9 +86,9 @@ func (p *Partition) AbortedStarts(ctx context.Context, offset int64) (map[int64]
 	if offset >= p.LastStable {
 		return nil, nil
 	}
-	result, err := p.fetchAs(ctx, offset, readCommitted)
+	aborted, err := p.abortedAt(ctx, offset)
 	starts := make(map[int64]int64)
-	for _, t := range result.AbortedTransactions {
+	for _, t := range aborted {
 		if t.FirstOffset <= offset {
 			starts[t.ProducerID] = t.FirstOffset
 		}

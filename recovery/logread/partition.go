@@ -19,6 +19,10 @@ const (
 // fetchBytes is small for a sidecar's sake: parsed, small batches take three times their size.
 const fetchBytes = 512 << 10
 
+// probeBytes is for a Fetch that only asks which aborted transactions span an offset. The leader returns the first
+// batch whatever its size.
+const probeBytes = 4 << 10
+
 // Retries of a failed read. The pauses add up to more than a broker's default
 // session timeout, after which its partitions have new leaders.
 const (
@@ -109,17 +113,23 @@ func (p *Partition) listOffset(ctx context.Context, timestamp int64, isolation i
 
 // fetch returns record data that starts at or before an offset.
 func (p *Partition) fetch(ctx context.Context, offset int64) ([]byte, error) {
-	result, err := p.fetchAs(ctx, offset, readUncommitted)
+	result, err := p.fetchAs(ctx, offset, readUncommitted, fetchBytes)
 	return result.RecordBatches, err
 }
 
-func (p *Partition) fetchAs(ctx context.Context, offset int64, isolation int8) (result kmsg.FetchResponseTopicPartition, err error) {
+// abortedAt returns the aborted transactions that span an offset below the LSO, and perhaps some later ones.
+func (p *Partition) abortedAt(ctx context.Context, offset int64) ([]kmsg.FetchResponseTopicPartitionAbortedTransaction, error) {
+	result, err := p.fetchAs(ctx, offset, readCommitted, probeBytes)
+	return result.AbortedTransactions, err
+}
+
+func (p *Partition) fetchAs(ctx context.Context, offset int64, isolation int8, maxBytes int32) (result kmsg.FetchResponseTopicPartition, err error) {
 	err = p.atLeader(ctx, func(l leadership) error {
 		wanted := kmsg.NewFetchRequestTopicPartition()
 		wanted.Partition, wanted.CurrentLeaderEpoch = p.Number, l.epoch
-		wanted.FetchOffset, wanted.PartitionMaxBytes = offset, fetchBytes
+		wanted.FetchOffset, wanted.PartitionMaxBytes = offset, maxBytes
 		req := kmsg.NewPtrFetchRequest()
-		req.Version, req.MaxBytes, req.IsolationLevel = 12, fetchBytes, isolation
+		req.Version, req.MaxBytes, req.IsolationLevel = 12, maxBytes, isolation
 		req.MinBytes, req.MaxWaitMillis = 1, 2000 // time for a read from tiered storage
 		req.Topics = []kmsg.FetchRequestTopic{{Topic: p.Topic, Partitions: []kmsg.FetchRequestTopicPartition{wanted}}}
 		for {
