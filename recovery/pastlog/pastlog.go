@@ -60,6 +60,9 @@ func (r *Reader) Start(ctx context.Context, o Options) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.ctx, r.stop = context.WithCancel(ctx)
+	if r.options.OnlyTimeouts && !o.OnlyTimeouts {
+		r.search = nil // it has kept no aborts
+	}
 	r.options = o
 }
 

@@ -104,6 +104,20 @@ func TestAReloadContinuesTheRead(t *testing.T) {
 	})
 }
 
+func TestAReloadThatTurnsOutcomesOnReadsAgain(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
+		s := newStart(t, unchanged)
+		onlyTimeouts := s.options
+		onlyTimeouts.OnlyTimeouts = true
+		for _, options := range []pastlog.Options{onlyTimeouts, s.options} {
+			s.reader.Stop()
+			s.reader.Start(t.Context(), options)
+			s.sweep(time.Minute)
+		}
+		s.mustHave([]string{"new", "old", "new", "old"})
+	})
+}
+
 func TestTheBudgetGoesToTheNewestRecords(t *testing.T) {
 	harness.InDirectory(t, func(t *testing.T) {
 		s := newStart(t, unchanged)
