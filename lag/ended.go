@@ -58,7 +58,8 @@ type EndedHang struct {
 	// Result has been known since Since.
 	Result HangResult
 	Since  time.Time
-	// Failure is the error of the last check, or empty. The other fields are from the check before.
+	// Failure is the error of the last check, or empty. The other fields are then from the check before, or
+	// from the brokers that have responded.
 	Failure string
 
 	// First and Last enclose the records that the result is about. Records is their number,

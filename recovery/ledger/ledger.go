@@ -76,7 +76,12 @@ func Read(ctx context.Context, cluster *logread.Cluster) (*Ledger, error) {
 // restore, so nothing may be written on the evidence of such a ledger.
 func ReadAvailable(ctx context.Context, cluster *logread.Cluster) *Ledger {
 	l := &Ledger{Producers: make(map[int64]Entry), cluster: cluster, tolerant: true}
-	l.Unread = l.list(ctx)
+	_ = cluster.Retry(ctx, func() error {
+		if l.Unread = l.list(ctx); errors.Is(l.Unread, kerr.CoordinatorLoadInProgress) {
+			return l.Unread // that follows each election of a coordinator, and takes seconds
+		}
+		return nil
+	})
 	return l
 }
 

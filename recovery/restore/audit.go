@@ -47,7 +47,10 @@ func (a *Auditor) Audit(ctx context.Context, c *Claim, kept *proof.Set) (lag.End
 	*c = before
 	c.Judged, c.OpenLogStart = judged, logStart
 	switch end.Result {
-	case "", lag.HangUndelivered, lag.HangMarked, lag.HangExposed, lag.HangOffsetsAborted:
+	case lag.HangUndelivered: // the missing IDs can show that the loss was accepted, so the audit is repeated
+		end.Failure = a.ledger.Unread.Error()
+		return end, nil
+	case "", lag.HangMarked, lag.HangExposed, lag.HangOffsetsAborted:
 		return end, nil
 	}
 	return lag.EndedHang{}, a.ledger.Unread
