@@ -229,7 +229,7 @@ func (r *reading) apply(known *claims, now time.Time) (claimed []*evidence.Stret
 	case ofOutage:
 		r.doubtUnread(unread, now)
 	case ofPastOutage:
-		if r.err != nil {
+		if r.err != nil && !errors.Is(r.err, logread.ErrNoAccess) { // otherwise nothing shows that an abort spans the election
 			c.undecided = append(c.undecided, lag.Doubt{First: lag.Offset(r.window.Start()), Last: lag.Offset(r.window.Until - 1), Reason: unread})
 		}
 	}
