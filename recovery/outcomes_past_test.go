@@ -16,6 +16,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
+	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/test/harness"
 )
@@ -159,6 +160,73 @@ func TestAnUnreadablePartitionOfThePastIsNamed(t *testing.T) {
 		if r := reportOf(n.exporter); !strings.Contains(r.Summary, shortfall) || n.exporter.Logged("could not check whether the aborts") != 1 {
 			n.T.Errorf("the report says %q", r.Summary)
 		}
+	})
+}
+
+func TestALossBeforeTheStartIsFoundAfterALongFailure(t *testing.T) {
+	unwatched(t, 2, func(n *numbered) {
+		n.loseCommit(time.Second, 3)
+		time.Sleep(5 * time.Second)
+		heal := n.Cluster.Install(simbroker.FailRequests{Broker: 2, APIs: []kmsg.Key{kmsg.Fetch}, Err: kafka.ErrUnknownServerError})
+		n.replaceExporter()
+		time.Sleep(30 * time.Minute)
+		n.Command(2, "diagnose --exporter "+n.exporter.URL, "the check for lost transaction markers has not finished")
+		heal()
+		time.Sleep(4 * time.Minute)
+		mustReport(n.exporter, undeliveredAt(2, 4))
+	})
+}
+
+func TestDeletedRecordsOfThePastHourAreNotCalledChecked(t *testing.T) {
+	unwatched(t, 2, func(n *numbered) {
+		n.loseCommit(time.Second, 3)
+		time.Sleep(time.Second)
+		purge(n.Site)
+		n.Command(0, "repair --all", "Kafka has deleted records in orders-0, so those were not checked")
+		n.replaceExporter()
+		mustReport(n.exporter)
+		if r := reportOf(n.exporter); !strings.Contains(r.Summary, "orders-0: retention has deleted the records from before a leader election") {
+			n.T.Errorf("the report says %q", r.Summary)
+		}
+	})
+}
+
+// Only a transactional ID records that a loss was accepted, and a coordinator that loads its log lists none.
+func TestAnAcceptedLossStaysSettledBesideALoadingCoordinator(t *testing.T) {
+	for loading, pages := range map[time.Duration]bool{20 * time.Second: false, 2 * time.Minute: true} {
+		unwatched(t, 2, func(n *numbered) {
+			n.loseCommit(time.Second, 3)
+			time.Sleep(time.Second)
+			n.Command(0, n.executing("repair --range orders:0:2 --accept-loss"))
+			n.replaceExporter()
+			time.Sleep(time.Second)
+			heal := n.Cluster.Install(simbroker.FailRequests{Broker: 1, APIs: []kmsg.Key{kmsg.ListTransactions}, Err: kafka.ErrCoordinatorLoadInProgress})
+			time.Sleep(loading)
+			heal()
+			mustReport(n.exporter)
+			if paged := n.exporter.Logged("committed records were aborted") > 0; paged != pages {
+				n.T.Errorf("after loading for %v: paged is %t", loading, paged)
+			}
+		})
+	}
+}
+
+func TestAnAbortAfterTwoElectionsOfAnUnreadableTopicRaisesNothing(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
+		n := newNumbered(t, 2, []int32{2, 3}, "orders")
+		n.denyRead("orders")
+		n.write(1)
+		n.finish(kgo.TryCommit)
+		n.replaceExporter("--sweep.interval=1m")
+		for _, broker := range []kafka.BrokerID{2, 3} {
+			n.Must(n.Cluster.Stop(broker))
+			n.Must(n.Cluster.Start(broker))
+			time.Sleep(10 * time.Second)
+		}
+		n.write(1)
+		n.finish(kgo.TryAbort)
+		time.Sleep(3 * time.Minute)
+		mustReport(n.exporter)
 	})
 }
 

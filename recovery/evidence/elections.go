@@ -3,6 +3,7 @@ package evidence
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
@@ -26,8 +27,12 @@ type Election struct {
 	Handover bool
 }
 
+// ErrElectionDeleted means that Kafka has deleted the records around an election that can lie in the period.
+var ErrElectionDeleted = errors.New("retention has deleted the records from before a leader election")
+
 // Elections returns the elections of a partition that its aborted transactions can span, newest first. It
-// fetches no record unless an election lies in the period, or MayEndOlderHang is set.
+// fetches no record unless an election lies in the period, or MayEndOlderHang is set. The list is valid with
+// ErrElectionDeleted too.
 //
 // The leader's index shows the transactions whose ABORT marker follows an election. It lacks one that has lost
 // its ABORT marker, so the window of an outage also reaches back by the longest aborted transaction.
@@ -40,8 +45,14 @@ func (a Aborts) Elections(ctx context.Context, log *logread.Partition) (found []
 	for epoch := log.LeaderEpoch(); epoch > 0; {
 		previous := log.EpochBefore(ctx, epoch)
 		inPeriod := previous.Offset > first
-		if previous.Err != nil || previous.Offset <= log.LogStart || !inPeriod && !a.MayEndOlderHang {
+		retained, periodCut := previous.Offset > log.LogStart, log.LogStart > 0 && first <= log.LogStart
+		switch {
+		case previous.Err != nil:
 			return found, previous.Err
+		case !retained && periodCut && !IsRepartitionTopic(log.Topic): // Kafka Streams deletes only what it has read
+			return found, fmt.Errorf("%s: %w", log, ErrElectionDeleted)
+		case !retained, !inPeriod && !a.MayEndOlderHang:
+			return found, nil
 		}
 		e := Election{Handover: previous.Epoch == epoch-1}
 		if e.Window, err = WindowOver(ctx, log, max(previous.Offset, first), previous.Offset-1); err != nil {

@@ -2,6 +2,9 @@ package evidence
 
 import (
 	"context"
+	"regexp"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
@@ -71,6 +74,14 @@ func (s *Stretch) StartRetained(ctx context.Context) bool {
 	indexed, listed := starts[producer]
 	return listed && indexed == start
 }
+
+// IsRepartitionTopic goes by the names that Kafka Streams gives the topics which it purges. Those of a
+// foreign-key join have other suffixes than -repartition.
+func IsRepartitionTopic(name string) bool {
+	return slices.Contains(strings.Split(name, "-"), "repartition") || foreignKeyTopic.MatchString(name)
+}
+
+var foreignKeyTopic = regexp.MustCompile(`(?i)-subscription-(registration|response)-(\d+-)?topic$`)
 
 // PartitionsInTransactions returns the partitions that the coordinators' log has named since a time.
 // Compaction can have removed some.

@@ -166,7 +166,7 @@ func TestAPartitionThatKeepsFailingIsGivenUp(t *testing.T) {
 		if s.sweep(14 * time.Minute); s.last.State != lag.PastLogReading {
 			t.Errorf("while it is retried: %+v", s.last)
 		}
-		s.sweep(2 * time.Minute)
+		s.sweep(4 * time.Minute)
 		s.mustHave(nil, "for only the last 0 s", "__transaction_state-0 has no leader")
 	})
 }

@@ -20,16 +20,20 @@ const (
 	// logBudget is the bytes of records that are read from all partitions of the transaction log together. It
 	// is about half a million small transactions.
 	logBudget = 256 << 20
-	// retryPause is the time between two attempts at a partition, and giveUpAfter ends them. A broker that
-	// restarts is back by then.
-	retryPause  = 30 * time.Second
-	giveUpAfter = 15 * time.Minute
+	// retryPause is the least time between two attempts at a partition. Once it has failed for longer than
+	// retryShare such pauses, they grow with that time.
+	retryPause, retryShare = 30 * time.Second, 10
+	// logAttemptsLast is how long a partition of the transaction log is tried. The sweeps have read it, so it has a
+	// leader. abortAttemptsLast is for a partition with an abort, whose leader can be gone for hours.
+	logAttemptsLast, abortAttemptsLast = 15 * time.Minute, 24 * time.Hour
 )
 
 // A search is the progress in one cluster.
 type search struct {
 	cluster    string
 	began, now time.Time
+	// finished is the last time at which a partition was finished or given up.
+	finished time.Time
 
 	// logs has an attempt for each partition of the transaction log that remains to be read. It is nil while
 	// the sweeps have no position there, because the records in between would be read by neither.
@@ -56,9 +60,11 @@ type attempt struct{ firstFailure, next time.Time }
 func (a *attempt) due(now time.Time) bool { return !now.Before(a.next) }
 
 // retries records a failure, and reports whether another attempt follows.
-func (a *attempt) retries(now time.Time) bool {
-	a.firstFailure, a.next = cmp.Or(a.firstFailure, now), now.Add(retryPause)
-	return now.Sub(a.firstFailure) < giveUpAfter
+func (a *attempt) retries(now time.Time, lasting time.Duration) bool {
+	a.firstFailure = cmp.Or(a.firstFailure, now)
+	failing := now.Sub(a.firstFailure)
+	a.next = now.Add(max(retryPause, failing/retryShare))
+	return failing < lasting
 }
 
 type aborted struct {
@@ -123,10 +129,11 @@ func (s *search) addLog(partition int32, f *findings) {
 		a.Longest, a.MayEndOlderHang = max(a.Longest, found.Longest), a.MayEndOlderHang || found.MayEndOlderHang
 		s.aborted[tp] = a
 	}
-	if f.err != nil && !lasts(f.err) && s.logs[partition].retries(s.now) {
+	if f.err != nil && !lasts(f.err) && s.logs[partition].retries(s.now, logAttemptsLast) {
 		return
 	}
 	delete(s.logs, partition)
+	s.finished = s.now
 	if oldest := cmp.Or(f.oldest, s.began); f.err != nil && oldest.After(s.complete) {
 		s.complete, s.cut = oldest, f.err
 	}
@@ -134,10 +141,11 @@ func (s *search) addLog(partition int32, f *findings) {
 
 // addElections applies a search for the elections of one partition.
 func (s *search) addElections(tp logread.TopicPartition, found []Election, err error) {
-	if err != nil && !lasts(err) && s.aborted[tp].retries(s.now) {
+	if err != nil && !lasts(err) && s.aborted[tp].retries(s.now, abortAttemptsLast) {
 		return
 	}
 	delete(s.aborted, tp)
+	s.finished = s.now
 	s.elections = append(s.elections, found...)
 	if err != nil {
 		s.unexamined[tp] = err
@@ -164,7 +172,7 @@ func (s *search) report(o Options) (past lag.PastLog, elections []Election) {
 	for _, application := range slices.Sorted(maps.Keys(s.timedOut)) {
 		past.TimedOut = append(past.TimedOut, s.timedOut[application])
 	}
-	if past.State != lag.PastLogReading && s.now.Sub(s.began) < period {
+	if past.State != lag.PastLogReading && s.now.Sub(s.finished) < period {
 		past.Shortfall = s.shortfall()
 	}
 	clear(s.timedOut)

@@ -35,7 +35,7 @@ var (
 
 // lasts reports whether another attempt would end in the same way.
 func lasts(err error) bool {
-	causes := []error{errLimit, errThrottled, logread.ErrBudget, logread.ErrNoAccess, collector.ErrAPIMissing}
+	causes := []error{errLimit, errThrottled, logread.ErrBudget, logread.ErrNoAccess, collector.ErrAPIMissing, evidence.ErrElectionDeleted}
 	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
@@ -116,8 +117,8 @@ func (r *Repairer) lookBack(ctx context.Context, cluster *logread.Cluster, plan 
 		f.AtRisk = f.Required || f.State.IsDamage()
 		plan.add(f)
 	}
-	for _, text := range recent.Warnings {
-		r.warn(plan, text)
+	for _, warning := range recent.Warnings {
+		r.warn(plan, warning)
 	}
 	return nil
 }
@@ -131,6 +132,7 @@ func (s *search) scanElections(ctx context.Context, since time.Time) (suspected 
 	producers := s.cluster.Producers(ctx, partitions...)
 	partitions = slices.DeleteFunc(partitions, func(tp logread.TopicPartition) bool { return !producers[tp].Transactional() })
 	spanOutage := make(map[proof.Key]bool)
+	var cut []string
 	for tp := range s.withProgress(partitions) {
 		locate := electionsSince
 		if errors.Is(last[tp].Err, collector.ErrAPIMissing) {
@@ -142,11 +144,20 @@ func (s *search) scanElections(ctx context.Context, since time.Time) (suspected 
 			elections, err = locate(ctx, log, since)
 		}
 		for _, e := range elections {
-			err = cmp.Or(err, s.scanElection(ctx, log, e, spanOutage))
+			gap, scanErr := s.scanElection(ctx, log, e, spanOutage)
+			if scanErr != nil || gap && err == nil {
+				err = cmp.Or(scanErr, evidence.ErrElectionDeleted)
+			}
 		}
-		if err != nil {
+		if errors.Is(err, evidence.ErrElectionDeleted) {
+			cut = append(cut, tp.String())
+		} else if err != nil {
 			s.plan.unjudged(result.In(tp), result.Unchecked, tp, err)
 		}
+	}
+	if len(cut) > 0 {
+		const most = 10 // every topic with a short retention can be among them
+		s.plan.warn("%s", gapWarning(text.List(cut, most, fmt.Sprint(len(cut)-most, " more")), "If a partition was without a leader in the past hour, compare its topic with the application's log."))
 	}
 	evidence.Decide(ctx, s.cluster, s.named)
 	s.named = slices.DeleteFunc(s.named, func(x *evidence.Stretch) bool { return !x.SuggestsWrongMarker(spanOutage[x.Key()]) })
@@ -171,14 +182,12 @@ func wholePeriod(ctx context.Context, log *logread.Partition, since time.Time) (
 }
 
 // scanElection adds the ended transactions that span an election. After a handover, only aborts get a decision.
-func (s *search) scanElection(ctx context.Context, log *logread.Partition, e evidence.Election, spanOutage map[proof.Key]bool) error {
+// gap reports that Kafka has deleted records around an outage.
+func (s *search) scanElection(ctx context.Context, log *logread.Partition, e evidence.Election, spanOutage map[proof.Key]bool) (gap bool, err error) {
 	found, err := s.scanWindow(ctx, log, e.Window, func(x *evidence.Stretch) bool {
 		spanOutage[x.Key()] = spanOutage[x.Key()] || !e.Handover
 		return x.Marker != nil && (!e.Handover || x.Marker.Type == logread.Abort)
 	})
 	s.named = append(s.named, found.suspects...)
-	if !e.Handover && found.gap == gapAtElection && !isRepartitionTopic(log.Topic) {
-		s.plan.warn("%s", gapWarning(log.String(), "If it was without a leader, compare the topic with the application's log."))
-	}
-	return err
+	return !e.Handover && found.gap == gapAtElection && !evidence.IsRepartitionTopic(log.Topic), err
 }

@@ -6,9 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -48,7 +46,7 @@ func (s *search) scanSince(ctx context.Context, partitions []logread.TopicPartit
 		case found.gap == noGap:
 		case found.gap == gapWithinEpoch:
 			s.plan.partlyChecked(result.In(tp), "Losing a marker takes a leader election, and none fell among those records.")
-		case isRepartitionTopic(tp.Topic):
+		case evidence.IsRepartitionTopic(tp.Topic):
 			s.plan.partlyChecked(result.In(tp), "Kafka Streams deletes the records of a repartition topic as soon as it has read past them.")
 		case !found.transactional && hasNoProducer(tp) && unknownToCoordinators(tp):
 			s.plan.partlyChecked(result.In(tp), "Kafka has no sign of a transaction there.")
@@ -74,14 +72,6 @@ func (s *search) leadersRemember(ctx context.Context, since time.Time) bool {
 	}
 	return true
 }
-
-// isRepartitionTopic goes by the names that Kafka Streams gives the topics which it purges. Those of a
-// foreign-key join have other suffixes than -repartition.
-func isRepartitionTopic(name string) bool {
-	return slices.Contains(strings.Split(name, "-"), "repartition") || foreignKeyTopic.MatchString(name)
-}
-
-var foreignKeyTopic = regexp.MustCompile(`(?i)-subscription-(registration|response)-(\d+-)?topic$`)
 
 // withProgress yields the partitions, and adds the position among them to each progress report.
 func (s *search) withProgress(partitions []logread.TopicPartition) iter.Seq[logread.TopicPartition] {
