@@ -162,6 +162,86 @@ func TestAStoppedServiceThatIsMovedForwardGetsATicket(t *testing.T) {
 	}
 }
 
+// moveToEnd commits the end of the log without a member, and returns the range as a ticket names it.
+func (b *billingService) moveToEnd() string {
+	committed, err := b.Admin.FetchOffsets(b.T.Context(), "billing")
+	b.Must(err)
+	b.Commit("billing", "orders", 0, b.end)
+	return fmt.Sprintf("%d to %d on partition 0", committed["orders"][0].At, b.end-1)
+}
+
+func mustReportMove(t *testing.T, exporter *harness.Site, skipped string) {
+	t.Helper()
+	if ticket := dueAlert(exporter, "KafkaGroupOffsetsMoved"); ticket == nil || !strings.Contains(ticket.Detail, skipped) {
+		t.Fatalf("want a ticket on %s, got %+v", skipped, exporter.Alerts(""))
+	}
+}
+
+func TestAMoveOutlastsACrashOfTheReturningService(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		b := newBillingService(t)
+		b.start()
+		exporter := harness.NewSite(t, b.Cluster, declaresBilling)
+		b.run(time.Minute)
+		b.stop()
+		b.run(2 * time.Minute)
+		skipped := b.moveToEnd()
+		b.run(30 * time.Second)
+		b.start()
+		b.run(15 * time.Second)
+		b.stop()
+		b.run(30 * time.Second)
+		b.start()
+		b.run(time.Minute)
+		mustReportMove(t, exporter, skipped)
+	})
+}
+
+func TestASecondMoveOfAStoppedServiceIsReported(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		b := newBillingService(t)
+		b.start()
+		exporter := harness.NewSite(t, b.Cluster, declaresBilling)
+		b.run(time.Minute)
+		b.stop()
+		b.run(2 * time.Minute)
+		for range 2 {
+			skipped := b.moveToEnd()
+			b.run(4 * time.Minute)
+			mustReportMove(t, exporter, skipped)
+		}
+	})
+}
+
+// The group's first run is as long as a service's. No sweep sees who commits after it.
+func TestCommitsAfterOneLongRunAreNoMoves(t *testing.T) {
+	for name, commit := range map[string]func(b *billingService){
+		"a brief job": func(b *billingService) {
+			b.start()
+			b.Must(b.member.CommitRecords(b.T.Context(), b.member.PollFetches(b.T.Context()).Records()...))
+			b.stop()
+		},
+		"Flink or a mirror": func(b *billingService) { b.moveToEnd() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			memnet.Test(t, func(t *testing.T) {
+				b := newBillingService(t)
+				b.start()
+				exporter := harness.NewSite(t, b.Cluster)
+				b.run(5 * time.Minute)
+				b.stop()
+				for range 4 {
+					b.run(5 * time.Minute)
+					if ticket := dueAlert(exporter, "KafkaGroupOffsetsMoved"); ticket != nil {
+						t.Fatalf("got %+v", ticket)
+					}
+					commit(b)
+				}
+			})
+		})
+	}
+}
+
 // A Flink job or a mirrored group is late, and then commits once.
 func TestAGroupThatNeverHadMembersIsNotMoved(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {

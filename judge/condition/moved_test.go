@@ -53,6 +53,14 @@ func TestWhichMovesGetATicket(t *testing.T) {
 			c.committed = 20 * lag.Offset(stops/sweepInterval)
 		}
 	}
+	// A service returns for two sweeps, and crashes.
+	crashes := func(c *consumer) {
+		at(reset)(c)
+		if c.now >= reset+minute && c.now < reset+minute+2*sweepInterval {
+			c.members = 1
+			c.catchUp()
+		}
+	}
 	const end = 3 * hour
 	for name, tc := range map[string]struct {
 		behave   func(*consumer)
@@ -60,18 +68,26 @@ func TestWhichMovesGetATicket(t *testing.T) {
 		want     spans
 	}{
 		"a declared service":               {behave: away(stops, returns, at(reset)), declared: sweepInterval, want: spans{{33, 42}}},
-		"an undeclared service":            {behave: away(stops, returns, at(reset)), want: spans{{33, 42}}},
-		"a service that commits rarely":    {behave: away(stops, returns, at(reset)), declared: 5 * minute, want: spans{{33, 42}}},
-		"it returns at once":               {behave: away(stops, reset+sweepInterval, at(reset)), want: spans{{30, 40}}},
-		"it never returns":                 {behave: away(stops, end, at(reset)), want: spans{{33, 42}}},
-		"it is moved twice":                {behave: away(stops, returns, at(reset, reset+minute)), want: spans{{34, 43}}},
+		"an undeclared service":            {behave: away(stops, returns, at(reset)), want: spans{{44, 53}}},
+		"a service that commits rarely":    {behave: away(stops, returns, at(reset)), declared: 5 * minute, want: spans{{45, 54}}},
+		"it was stopped for an hour":       {behave: away(stops, 81*minute, at(80*minute)), want: spans{{85, 94}}},
+		"it returns and crashes":           {behave: away(stops, reset+2*minute, crashes), declared: sweepInterval, want: spans{{32, 42}}},
+		"it is moved again after a ticket": {behave: away(stops, end, at(reset, 50*minute)), declared: sweepInterval, want: spans{{33, 42}, {53, 62}}},
+		"it returns at once":               {behave: away(stops, reset+sweepInterval, at(reset)), want: spans{{34, 44}}},
+		"it never returns":                 {behave: away(stops, end, at(reset)), declared: sweepInterval, want: spans{{33, 42}}},
+		"it is moved twice":                {behave: away(stops, returns, at(reset, reset+minute)), declared: sweepInterval, want: spans{{34, 43}}},
 		"a new exporter of a declared one": {behave: away(0, returns, at(reset)), declared: sweepInterval, want: spans{{40, 50}}},
 		"a new exporter of another":        {behave: away(0, returns, at(reset)), want: spans{{44, 53}}},
 
-		"the move is undone":            {behave: away(stops, returns, undone)},
-		"a service that returns":        {behave: away(stops, returns, at())},
-		"a last commit as it leaves":    {behave: away(stops, returns, at(stops))},
-		"a deployment with a brief pod": {behave: away(stops, stops+minute, at(stops+30*time.Second)), declared: sweepInterval},
+		"the move is undone":             {behave: away(stops, returns, undone)},
+		"an undeclared one stays away":   {behave: away(stops, end, at(reset))},
+		"Flink with rare checkpoints":    {behave: away(stops, end, every(5*minute))},
+		"a job after a long first run":   {behave: away(5*minute, end, every(10*minute))},
+		"a visible job after a long run": {behave: away(5*minute, end, job(10*minute, 2*minute))},
+		"a late job after a long run":    {behave: away(6*minute, end, every(20*minute)), declared: 5 * minute},
+		"a service that returns":         {behave: away(stops, returns, at())},
+		"a last commit as it leaves":     {behave: away(stops, returns, at(stops))},
+		"a deployment with a brief pod":  {behave: away(stops, stops+minute, at(stops+30*time.Second)), declared: sweepInterval},
 		"a mirror after a failover": {behave: away(stops, end, func(c *consumer) {
 			if c.now >= reset {
 				every(minute)(c)

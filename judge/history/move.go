@@ -11,7 +11,8 @@ import (
 
 // A move is an advance of a committed offset while the group has no members. Kafka shows the same for an
 // operator's reset, a Flink checkpoint, MirrorMaker's offset sync, and a job that runs between two sweeps. So a
-// move is a skip only if the group is a service, whose members stay for as long as it reads.
+// move is a skip only once members have returned and stayed, as those of a service do. An earlier run does not
+// show that, because a job's first run can be long, and Flink can take over the group of a service.
 
 // role is who commits a group's offsets on a topic.
 type role uint8
@@ -29,8 +30,8 @@ const (
 	serviceRun = 4 * time.Minute
 	// mostResets is how often an operator may move one offset. Whatever moves it more often is a program.
 	mostResets = 2
-	// programPause is how long further moves are awaited if no member returns. It spans three of
-	// MirrorMaker's default sync intervals.
+	// programPause is how long further moves of a declared service are awaited if no member returns. It spans
+	// three of MirrorMaker's default sync intervals.
 	programPause = 3 * time.Minute
 )
 
@@ -43,9 +44,9 @@ type membership struct {
 	moves *moves // nil without any
 }
 
-// moves are those of one time without members.
+// moves are those since members last stayed.
 type moves struct {
-	of   map[int32]*move // by partition
+	of   map[int32][]move // by partition
 	last time.Time
 	// ofBacklog means that the group was stopped or behind before some move. Records that have just arrived may
 	// have been read by a member that no sweep saw, as in a deployment.
@@ -53,17 +54,14 @@ type moves struct {
 }
 
 // move is the range that one committed offset has passed and that is not reported yet.
-type move struct {
-	from, to lag.Offset
-	count    int
-}
+type move struct{ from, to lag.Offset }
 
 // followMembers applies a view. It must precede the view's moves.
 func (s *Subject) followMembers(view *lag.View) {
 	m, g := &s.membership, s.GroupView
 	if g.Members.IsKnown() || g.State != "" {
-		if g.Empty() && !m.empty {
-			m.moves = nil // the members that came after them did not stay
+		if g.Empty() && !m.empty && m.role != service {
+			m.moves = nil // a brief run is a job's, unless the group is known as a service, which can crash
 		}
 		if g.Empty() != m.empty || view.Ended.Sub(m.seen) > cadence.LateAfter(0, sampledSweeps*view.Period) {
 			m.since = view.Ended
@@ -73,17 +71,26 @@ func (s *Subject) followMembers(view *lag.View) {
 	switch {
 	case g.Duty == lag.DutyNone, g.Duty == lag.DutyReplaced, g.Type == lag.ShareGroup:
 		m.role, m.moves = noService, nil
-	case !m.empty && m.seen.Sub(m.since) >= s.leastRunOfService(view):
+	case s.membersStayed(view):
 		m.role = service
 	}
 }
 
+// membersStayed reports whether the present members have run for longer than those of a job do.
+func (s *Subject) membersStayed(view *lag.View) bool {
+	m := &s.membership
+	return !m.empty && m.seen.Sub(m.since) >= s.leastRunOfService(view)
+}
+
 // leastRunOfService returns how long members must stay. A job's run is shorter than its pause.
 func (s *Subject) leastRunOfService(view *lag.View) time.Duration {
-	if !s.GroupView.Rhythm.Declared {
-		return max(serviceRun, s.TopicView.Waits.WithoutMembers)
+	switch {
+	case s.GroupView.Rhythm.Declared:
+		return max(sampledSweeps*view.Period, s.TopicView.Expectation.Usual)
+	case s.membership.role == service:
+		return serviceRun // its learned pause can be the stop that the move has ended
 	}
-	return max(sampledSweeps*view.Period, s.TopicView.Expectation.Usual)
+	return max(serviceRun, s.TopicView.Waits.WithoutMembers)
 }
 
 // noteMove applies an advance that passed no lost records. It must precede reader.restart.
@@ -94,50 +101,54 @@ func (s *Subject) noteMove(view *lag.View, row *lag.GroupPartitionView, last las
 		return
 	}
 	if m.moves == nil {
-		m.moves = &moves{of: make(map[int32]*move)}
+		m.moves = &moves{of: make(map[int32][]move)}
 	}
-	k := m.moves.of[row.Partition]
-	if k == nil {
-		k = &move{from: max(last.committed+lag.Offset(p.empty), logStart)}
-		m.moves.of[row.Partition] = k
-	}
-	k.to = row.Committed.OrZero()
-	k.count++
+	k := move{from: max(last.committed+lag.Offset(p.empty), logStart), to: row.Committed.OrZero()}
+	m.moves.of[row.Partition] = append(m.moves.of[row.Partition], k)
 	m.moves.last = view.Ended
 	m.moves.ofBacklog = m.moves.ofBacklog || p.pace != keepingUp
-	if neverHadMembers := s.GroupView.ProtocolType == ""; neverHadMembers || k.count > mostResets {
+	if neverHadMembers := s.GroupView.ProtocolType == ""; neverHadMembers || len(m.moves.of[row.Partition]) > mostResets {
 		m.role, m.moves = noService, nil
 	}
 }
 
 // noteRewind applies a committed offset that has decreased, which can undo a move.
 func (s *Subject) noteRewind(row *lag.GroupPartitionView) {
-	if m := s.membership.moves; m != nil && m.of[row.Partition] != nil {
-		k := m.of[row.Partition]
-		k.to = min(k.to, row.Committed.OrZero())
-		k.from = min(k.from, k.to)
+	if m := s.membership.moves; m != nil {
+		for i, k := range m.of[row.Partition] {
+			m.of[row.Partition][i].to = min(k.to, row.Committed.OrZero())
+		}
 	}
 }
 
-// settleMoves returns the moves of a service as skips, once a member has returned or no further move has come.
-// The moves of a group that may be a service wait until its next run shows that.
+// settleMoves returns the moves as skips, once members have returned and stayed, or the service is overdue.
 func (s *Subject) settleMoves(view *lag.View) (skips []Skip) {
 	m := &s.membership
-	if m.moves == nil || m.role != service {
+	if m.moves == nil {
 		return nil
 	}
-	returned := !m.empty && m.seen.After(m.since) // one sweep can also see a brief job
-	if ended := m.empty && view.Ended.Sub(m.moves.last) >= programPause; !returned && !ended {
+	returned := s.membersStayed(view)
+	if !returned && !s.overdueAfterMove(view) {
 		return nil
 	}
 	for _, partition := range slices.Sorted(maps.Keys(m.moves.of)) {
-		if k := m.moves.of[partition]; m.moves.ofBacklog && k.to > k.from {
-			skips = append(skips, Skip{At: view.Ended, Group: s.Group, Topic: s.Topic, Partition: partition, Cause: Moved, From: k.from, To: k.to})
-			k.from, k.count = k.to, mostResets // a program that commits rarely is reported only once
+		for i, k := range m.moves.of[partition] {
+			if m.moves.ofBacklog && k.to > k.from {
+				skips = append(skips, Skip{At: view.Ended, Group: s.Group, Topic: s.Topic, Partition: partition, Cause: Moved, From: k.from, To: k.to})
+				m.moves.of[partition][i].from = k.to // it still counts towards mostResets
+			}
 		}
 	}
 	if returned {
 		m.moves = nil
 	}
 	return skips
+}
+
+// overdueAfterMove reports whether a service is still away, although a job or Flink that kept its declared
+// interval would have committed again. Without a declaration, any pause can be ordinary.
+func (s *Subject) overdueAfterMove(view *lag.View) bool {
+	m := &s.membership
+	declaredFrequent := s.GroupView.Rhythm.Declared && s.TopicView.Expectation.Usual < programPause
+	return m.role == service && m.empty && declaredFrequent && view.Ended.Sub(m.moves.last) >= programPause
 }
