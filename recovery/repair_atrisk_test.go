@@ -128,6 +128,37 @@ func TestThePastHourDoubtsAnOutageWithoutEvidence(t *testing.T) {
 	})
 }
 
+func TestThePastHourReportsOnlyOffsetCommitsThatSkipInput(t *testing.T) {
+	for name, c := range map[string]struct {
+		next      kgo.TransactionEndTry
+		nextInput string
+		compacted bool
+		status    int
+		want      string
+	}{
+		"exposed":               {kgo.TryCommit, "elsewhere", false, 1, "are aborted, but got a COMMIT marker"},
+		"exposed and replaced":  {kgo.TryCommit, "orders", false, 0, coversPastHour},
+		"aborted without proof": {kgo.TryAbort, "orders", true, 0, coversPastHour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			harness.InDirectory(t, func(t *testing.T) {
+				n := newNumbered(t, 2, harness.Fragile, "orders")
+				n.writeTo("hung", offsetsTopic)
+				n.EndOffline(n.producer, kgo.TryAbort)
+				n.restartProducer()
+				n.write(1)
+				commitInput(n.Site, n.producer, c.nextInput, 2)
+				n.finish(c.next)
+				time.Sleep(time.Second)
+				if c.compacted {
+					compactStateLog(n.Site)
+				}
+				n.Command(c.status, "repair --all", c.want)
+			})
+		})
+	}
+}
+
 // roll restarts each broker during a transaction, and aborts two of the three.
 func (n *numbered) roll() {
 	for _, broker := range []kafka.BrokerID{2, 3, 2} {

@@ -110,8 +110,7 @@ func (r *Repairer) lookBack(ctx context.Context, cluster *logread.Cluster, plan 
 		recent.add(i.leftOut())
 	}
 	for _, f := range recent.findings {
-		// No command settles aborted offset commits, and their output has findings of its own.
-		if f.State.IsSettled() || f.State == result.OffsetsAborted || plan.knows(f) {
+		if f.State.IsSettled() || plan.knows(f) {
 			continue
 		}
 		f.AtRisk = f.Required || f.State.IsDamage()
@@ -160,11 +159,19 @@ func (s *search) scanElections(ctx context.Context, since time.Time) (suspected 
 		s.plan.warn("%s", gapWarning(text.List(cut, most, fmt.Sprint(len(cut)-most, " more")), "If a partition was without a leader in the past hour, compare its topic with the application's log."))
 	}
 	evidence.Decide(ctx, s.cluster, s.named)
-	s.named = slices.DeleteFunc(s.named, func(x *evidence.Stretch) bool { return !x.SuggestsWrongMarker(spanOutage[x.Key()]) })
+	s.named = slices.DeleteFunc(s.named, func(x *evidence.Stretch) bool {
+		return !x.SuggestsWrongMarker(spanOutage[x.Key()]) || isHarmlessOffsetCommit(ctx, x)
+	})
 	for _, x := range s.named {
 		suspected = appendNew(suspected, x.Partition)
 	}
 	return suspected
+}
+
+// isHarmlessOffsetCommit reports whether a suspect has offset commits that cannot make a group skip input. No
+// command settles aborted ones, and their output has findings of its own.
+func isHarmlessOffsetCommit(ctx context.Context, x *evidence.Stretch) bool {
+	return x.Partition.Topic == offsetsTopic && (x.Marker.Type == logread.Abort || x.Overwritten(ctx))
 }
 
 // usualTimeout is the clients' default for transaction.timeout.ms. A search looks that far before an outage for
