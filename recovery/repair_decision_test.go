@@ -263,6 +263,69 @@ func TestTheLossOfForgottenRecordsCanBeAccepted(t *testing.T) {
 	})
 }
 
+func TestOnlyAnEndedAndDeletedTransactionIsForgotten(t *testing.T) {
+	const accept = "repair --accept-loss --range=orders:0:"
+	hang := func(n *numbered, deletedBefore int64) {
+		n.write(5)
+		during(n.Site, 15*time.Second, func() { n.finish(kgo.TryCommit) })
+		deleteBefore(n.Site, "orders", deletedBefore)
+	}
+	endNext := func(n *numbered, how kgo.TransactionEndTry) {
+		n.write(1)
+		n.finish(how)
+		time.Sleep(time.Second)
+	}
+	for name, test := range map[string]func(*numbered){
+		"open": func(n *numbered) {
+			hang(n, 2)
+			n.mustWriteNothing(accept+"0 --transactional-id=app", "is still open")
+			n.mustWriteNothing(accept+"1 --transactional-id=app", "is still open")
+			n.Begin(n.Writer("other"), "orders", 0, 1)
+			n.mustWriteNothing(accept+"0 --transactional-id=other", "is still open")
+			endNext(n, kgo.TryAbort)
+			n.Command(1, "repair --range=orders:0:0", "Deliver the records")
+		},
+		"open without records": func(n *numbered) {
+			hang(n, -1)
+			n.Command(1, n.executing(accept+"0 --transactional-id=app"), "is still open")
+		},
+		"producers unread": func(n *numbered) {
+			hang(n, -1)
+			var outputs string
+			for read, reached := 1, true; reached; read++ {
+				var output string
+				_, output, reached = interrupt(n.Site, n.executing(accept+"0 --transactional-id=app"), atProducerRead(read), func(func()) { failProducerRead(n.Site) })
+				outputs += strings.Join(strings.Fields(output), " ")
+			}
+			if strings.Contains(outputs, "Accepted the loss") || !strings.Contains(outputs, "may still be open") {
+				n.T.Fatal(outputs)
+			}
+		},
+		"aborted records remain": func(n *numbered) {
+			hang(n, 2)
+			endNext(n, kgo.TryAbort)
+			n.mustWriteNothing(accept+"1 --transactional-id=app", "check them with --range=orders:0:2-2")
+		},
+		"committed records remain": func(n *numbered) {
+			hang(n, 2)
+			endNext(n, kgo.TryCommit)
+			n.mustWriteNothing(accept+"0 --transactional-id=app", "still has records at offset 2")
+		},
+		"only the marker remains": func(n *numbered) {
+			hang(n, 2)
+			endNext(n, kgo.TryCommit)
+			endNext(n, kgo.TryCommit)
+			deleteBefore(n.Site, "orders", 6)
+			n.mustWriteNothing(accept+"3 --producer-id=777", "neither a coordinator nor the partition knows")
+			n.Command(0, n.executing(accept+"0 --transactional-id=app"), "Accepted the loss")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			harness.InDirectory(t, func(t *testing.T) { test(newNumbered(t, 2, harness.Fragile, "orders")) })
+		})
+	}
+}
+
 func TestOffsetsThatWereAbortedDuringTheHangAreNoticed(t *testing.T) {
 	onOrders(t, func(s *harness.Site) {
 		writer := s.Writer("app")
