@@ -18,7 +18,7 @@ import (
 type role uint8
 
 const (
-	roleUnknown role = iota
+	_ role = iota // not known yet
 	// service: members that stay.
 	service
 	// noService: something that no sweep sees, or a tool that manages the offsets of a retired group.
