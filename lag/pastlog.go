@@ -19,6 +19,7 @@ type PastLogState int
 const (
 	// PastLogUnread: the exporter does not read the transaction log, or has not been able to yet.
 	PastLogUnread PastLogState = iota
+	// PastLogReading: a partition of the transaction log is being read, or will be tried again.
 	PastLogReading
 	// PastLogRead: the timeouts are known. The aborts are not examined, because transactions.outcomes is off.
 	PastLogRead
