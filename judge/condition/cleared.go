@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -23,48 +22,10 @@ type Boundary struct {
 	End lag.Offset
 }
 
-const (
-	// clearedAfter is how long a group must stay before markers until they are cleared. It exceeds the usual
-	// checkpoint intervals, so that a busy topic costs no series.
-	clearedAfter = 15 * time.Minute
-	// mostCleared limits the series for markers that still exist. They are needed only if the markers
-	// expire just while no exporter runs.
-	mostCleared = 1000
-)
-
 func boundaryOf(h *history.Subject, partition int32, end lag.Offset) Boundary {
 	prefix := fmt.Sprintf("cleared/%s/%d/", base64.RawURLEncoding.EncodeToString(h.Log.ID[:]), partition)
 	return Boundary{Key: topicKey(prefix, h), Group: h.Group, End: end}
 }
-
-// clearEmptyRanges clears the offsets that are known to hold no record. A single offset begins no alert anyway.
-func (s *evaluation) clearEmptyRanges() {
-	type emptyRange struct {
-		h   *history.Subject
-		row *lag.GroupPartitionView
-	}
-	var deleted, idle []emptyRange
-	for _, h := range s.history.Subjects {
-		if h.MostKnownEmpty() <= 1 {
-			continue
-		}
-		for i := range h.TopicView.Partitions {
-			switch row := &h.TopicView.Partitions[i]; {
-			case h.KnownEmpty(row) <= 1:
-			case row.Lost.OrZero() > 0:
-				deleted = append(deleted, emptyRange{h, row})
-			case row.UnchangedFor >= clearedAfter:
-				idle = append(idle, emptyRange{h, row})
-			}
-		}
-	}
-	slices.SortStableFunc(idle, func(a, b emptyRange) int { return cmp.Compare(b.row.UnchangedFor, a.row.UnchangedFor) })
-	for _, r := range slices.Concat(deleted, idle[:min(len(idle), mostCleared)]) {
-		s.clear(boundaryOf(r.h, r.row.Partition, r.row.Committed.OrZero()+r.h.KnownEmpty(r.row)))
-	}
-}
-
-func (s *evaluation) clear(b Boundary) { s.set.Cleared[b.Key] = b }
 
 // inheritedGaps returns Condition.Gaps for the gaps behind an alert.
 func inheritedGaps(h *history.Subject, gaps []history.Gap) (ends []Boundary) {

@@ -88,19 +88,6 @@ func (s *evaluation) doubtLoss(h *history.Subject) bool {
 	return true
 }
 
-// clearReported clears the gaps whose ticket is due. The next exporter may see no sign of transactions on
-// an idle topic, and would page for them. An inherited gap stays, or it would withhold its own ticket.
-func (s *evaluation) clearReported(h *history.Subject, gaps []history.Gap) {
-	if ticket := s.set.Find(s.kind, Subject{Group: h.Group, Topic: h.Topic}); ticket == nil || !ticket.Due() {
-		return
-	}
-	for _, g := range gaps {
-		if !g.Inherited {
-			s.clear(boundaryOf(h, g.Partition, g.End))
-		}
-	}
-}
-
 // The texts of RetentionNear once Condition.Deleted is set.
 const (
 	deletedSummary = "may have lost records: they were deleted before it committed them"

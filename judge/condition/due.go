@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/delay"
-	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // Never is the DueAfter of a condition for which this exporter begins no alert.
@@ -118,32 +117,6 @@ const (
 // remembered limit. An hourly job has run twice by then, and is learned. A longer bridge would let an
 // outdated limit hide a deadline for longer.
 const applicationBridge = 2 * time.Hour
-
-// limitApplication sets the limits of an application, where its usual duration extends them. Most
-// applications have no limit, because their transactions are short. A limit that was once extended
-// stays exported, so that its new value replaces the remembered value. extended holds the prefixes of
-// those limits. timeout is 0 if unknown.
-func (s *evaluation) limitApplication(name string, usual, timeout time.Duration, extended map[string]bool) {
-	extend := func(prefix string, unlearned, learned time.Duration) {
-		if learned > unlearned || extended[prefix] {
-			extended[prefix] = true
-			s.set.Limits[prefix+name] = Limit{DueAfter: max(learned, unlearned), Application: name}
-		}
-	}
-	extend(ofStall, s.policy.Thresholds["alerts.stalled"], cadence.Allowance(usual, timeout))
-	extend(ofBlocked, s.policy.Thresholds["alerts.group_blocked"], cadence.Allowance(usual, timeout))
-	if timeout > 0 {
-		extend(ofDeadline, deadlineDueAfter(timeout, 0), deadlineDueAfter(timeout, usual))
-	}
-}
-
-// deadlineDueAfter returns the age from which a transaction is near its timeout.
-func deadlineDueAfter(timeout, usual time.Duration) time.Duration {
-	if age, inTime := cadence.AtRisk(timeout, usual); inTime {
-		return age
-	}
-	return Always
-}
 
 // rekey returns the key of another limit of the application that a stall's key names, if any.
 func rekey(stall *Condition, prefix string) string {

@@ -40,12 +40,3 @@ func (s *evaluation) ticketWait(waiting ...*lag.GroupPartitionView) time.Duratio
 	}
 	return wait
 }
-
-// ticketLimit returns the limit on the ticket of a group whose page the next exporter gets after some time.
-// Only a slow group needs that ticket, because any other pages above the floor even if its wait starts again.
-func ticketLimit(pageDueAfter time.Duration) time.Duration {
-	if pageDueAfter <= cadence.FloorMargin {
-		return Always
-	}
-	return pageDueAfter + cadence.FloorMargin/2 // a page that the rules continue comes first
-}

@@ -190,16 +190,6 @@ func (s *evaluation) requireEvidence(c *Condition, h *history.Subject) {
 	}
 }
 
-// limitRetention tells the next exporter that a group has worked on a topic which nobody may be reading now.
-func (s *evaluation) limitRetention(h *history.Subject) {
-	g := h.GroupView
-	paused := g.Empty() && g.QuietFor >= s.policy.StillAfter
-	away := paused || h.TopicView.Attendance == lag.Unattended
-	if away && seenWorking(h) {
-		s.set.Limits[topicKey(ofRetention, h)] = Limit{DueAfter: s.policy.Thresholds["alerts.commits"], Group: h.Group}
-	}
-}
-
 // missedRun reports whether a job is so overdue that a deadline cannot wait until its commit is late.
 //
 // For example, a job pauses for 24 hours and its topic keeps 30. It is late after 36 hours, which is after

@@ -32,12 +32,6 @@ type stallTracker struct {
 	learned    map[string]*learnedApplication
 }
 
-// learnedApplication is an application that has, or once had, a usual duration.
-type learnedApplication struct {
-	timeout  time.Duration   // 0 if unknown
-	extended map[string]bool // see limitApplication
-}
-
 // stall is the current or last stall of a partition.
 type stall struct {
 	topic       lag.TopicID
@@ -225,39 +219,6 @@ func describe(b *lag.Blocker) string {
 		sentence += fmt.Sprintf(", coordinator broker %d", b.Coordinator)
 	}
 	return describeOutcome(b) + sentence + "." // first, because a long ID is cut off
-}
-
-// limitApplications sets the limits of each application with a learned duration: the age up to which
-// its transactions are neither late nor at risk of timing out.
-func (m *stallTracker) limitApplications(s *evaluation) {
-	usual := make(map[string]time.Duration)
-	for i := range s.Topics {
-		for j := range s.Topics[i].Partitions {
-			p := &s.Topics[i].Partitions[j]
-			name := p.HolderName()
-			application := m.learned[name]
-			if application == nil && p.UsualTransaction.IsKnown() {
-				application = &learnedApplication{extended: make(map[string]bool)}
-				m.learned[name] = application
-			}
-			if application == nil || p.DurationDeclared {
-				continue
-			}
-			usual[name] = p.UsualTransaction.OrZero()
-			if b := p.Blocker; b != nil && b.Timeout.IsKnown() {
-				application.timeout = b.Timeout.OrZero()
-			}
-		}
-	}
-	for name, application := range m.learned {
-		duration, present := usual[name]
-		switch {
-		case present:
-			s.limitApplication(name, duration, application.timeout, application.extended)
-		case s.Complete():
-			delete(m.learned, name)
-		}
-	}
 }
 
 // ofVerdict returns a finder for the stalls whose transaction has a verdict. Their

@@ -31,16 +31,6 @@ func (s *evaluation) listenerTicketAfter(h *history.Subject) time.Duration {
 // topicKey returns the key of a limit of a group on one topic. A topic's name has no slash.
 func topicKey(prefix string, h *history.Subject) string { return prefix + h.Topic + "/" + h.Group }
 
-// limitListener passes the limit of a left topic to the next exporter, which has not seen it being read.
-func (s *evaluation) limitListener(h *history.Subject) {
-	switch readership := h.TopicView.Readership; {
-	case readership == lag.ReadershipDropped:
-		s.set.Limits[topicKey(ofListener, h)] = Limit{DueAfter: s.listenerTicketAfter(h) - s.policy.StillAfter, Group: h.Group}
-	case readership == lag.ReadershipAbandoned && !h.GroupView.Ephemeral:
-		s.set.Limits[topicKey(ofListener, h)] = Limit{DueAfter: Always, Group: h.Group}
-	}
-}
-
 // unassignedWaits returns the partitions of a left topic on which a record has waited for longer than usual.
 func (s *evaluation) unassignedWaits(h *history.Subject) []*lag.GroupPartitionView {
 	t := h.TopicView

@@ -1,0 +1,258 @@
+package condition
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/judge/history"
+	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
+)
+
+// limitGroups sets the limits of the groups that this exporter knows. The rules pass them to the next exporter.
+//
+// The value Always has two meanings. Under withMembers and withoutMembers, it withdraws the remembered
+// limit, so the next exporter decides by itself. Under any other prefix, it keeps the next exporter from
+// raising that alert until it has learned the group.
+func (s *evaluation) limitGroups() {
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		limit := func(prefix string, dueAfter time.Duration) {
+			s.set.Limits[prefix+g.Name] = Limit{DueAfter: dueAfter, Group: g.Name, Declared: g.Rhythm.Declared, Mature: s.mature(g)}
+		}
+		known := g.Familiarity != lag.Learning
+		expected := g.Duty == lag.DutyExpected && known
+		usesMembership := g.ProtocolType != "" // otherwise the group only commits
+		switch {
+		case s.learnedLastRecord(g):
+			limit(withMembers, Always)
+			limit(ofOneRecord, Always)
+		case known && usesMembership && !retired(g):
+			limit(withMembers, s.stopDueAfter(g, g.Rhythm.WithMembers))
+		}
+		switch {
+		case expected:
+			limit(withoutMembers, s.stopDueAfter(g, g.Rhythm.WithoutMembers))
+			limit(ticketLimitPrefix, ticketLimit(s.stopDueAfter(g, g.Rhythm.WithoutMembers)))
+		case g.Duty == lag.DutyReplaced:
+			limit(withoutMembers, Always)
+			limit(ofLoss, Always)
+			limit(ticketLimitPrefix, s.ticketDueAfter(g))
+		case g.Duty == lag.DutyLapsed:
+			limit(withoutMembers, Always)
+			limit(ticketLimitPrefix, Always)
+		case (g.Duty == lag.DutyLikely || g.Duty == lag.DutyUnproven) && g.Appeared:
+			// The next exporter cannot tell that the group is new, and would wait longer for its ticket.
+			limit(ticketLimitPrefix, s.ticketDueAfter(g))
+		case g.Duty == lag.DutyNone && g.Appeared && !g.Ephemeral:
+			limit(ticketLimitPrefix, Always) // its ticket has ended, and the next exporter must not repeat it
+		}
+		if lossPages := expected || g.Duty == lag.DutyLapsed; lossPages && g.Empty() {
+			limit(ofLoss, s.policy.Thresholds["alerts.commits"])
+		}
+	}
+}
+
+// ticketLimit returns the limit on the ticket of a group whose page the next exporter gets after some time.
+// Only a slow group needs that ticket, because any other pages above the floor even if its wait starts again.
+func ticketLimit(pageDueAfter time.Duration) time.Duration {
+	if pageDueAfter <= cadence.FloorMargin {
+		return Always
+	}
+	return pageDueAfter + cadence.FloorMargin/2 // a page that the rules continue comes first
+}
+
+// ticketDueAfter returns the DueAfter of the ticket on a group without members.
+func (s *evaluation) ticketDueAfter(g *lag.GroupView) time.Duration {
+	return max(s.stopDueAfter(g, lag.KnownInt(usualPause(g))), cadence.DoubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter)
+}
+
+// usualPause returns a group's longest usual wait in its present state.
+func usualPause(g *lag.GroupView) (longest time.Duration) {
+	for t := range g.AllTopics {
+		longest = max(longest, t.Expectation.Usual)
+	}
+	return longest
+}
+
+// stopDueAfter returns the DueAfter of a known group's stop, for one of its usual waits.
+func (s *evaluation) stopDueAfter(g *lag.GroupView, usual lag.OptionalInt[time.Duration]) time.Duration {
+	if g.Rhythm.Declared {
+		usual = g.CommitInterval
+	}
+	return s.dueAfterUsual(usual.OrZero())
+}
+
+// limitListener passes the limit of a left topic to the next exporter, which has not seen it being read.
+func (s *evaluation) limitListener(h *history.Subject) {
+	switch readership := h.TopicView.Readership; {
+	case readership == lag.ReadershipDropped:
+		s.set.Limits[topicKey(ofListener, h)] = Limit{DueAfter: s.listenerTicketAfter(h) - s.policy.StillAfter, Group: h.Group}
+	case readership == lag.ReadershipAbandoned && !h.GroupView.Ephemeral:
+		s.set.Limits[topicKey(ofListener, h)] = Limit{DueAfter: Always, Group: h.Group}
+	}
+}
+
+// limitRetention tells the next exporter that a group has worked on a topic which nobody may be reading now.
+func (s *evaluation) limitRetention(h *history.Subject) {
+	g := h.GroupView
+	paused := g.Empty() && g.QuietFor >= s.policy.StillAfter
+	away := paused || h.TopicView.Attendance == lag.Unattended
+	if away && seenWorking(h) {
+		s.set.Limits[topicKey(ofRetention, h)] = Limit{DueAfter: s.policy.Thresholds["alerts.commits"], Group: h.Group}
+	}
+}
+
+// pauseLimits holds when each subject last had a limit on a pause, by the start of the limit's key.
+type pauseLimits map[pauseID]time.Time
+
+type pauseID struct {
+	history.Key
+	prefix, waiting string
+}
+
+// limitPauses sets the limits of the subjects that have pauses. A limit that has ended is 0 for a while,
+// because the rules remember its last value.
+func (s *evaluation) limitPauses(had pauseLimits) {
+	started := s.Ended.Add(-s.set.Observed)
+	for _, h := range s.history.Subjects {
+		set := func(prefix, waiting string, dueAfter time.Duration) {
+			id := pauseID{h.Key, prefix, waiting}
+			if dueAfter > 0 {
+				had[id] = s.Ended
+			}
+			if _, exported := had[id]; exported {
+				s.set.Limits[topicKey(prefix+waiting, h)] = Limit{DueAfter: dueAfter, Group: h.Group, Started: started}
+			}
+		}
+		limit := func(prefix string, dueAfter time.Duration) {
+			set(prefix, anyRecords, dueAfter)
+			if s.learnedLastRecord(h.GroupView) {
+				dueAfter = Always
+			}
+			set(prefix, oneRecord, dueAfter)
+		}
+		withMembers, withoutMembers := s.usualPauses(h)
+		limit(pauseWithMembers, s.pauseDueAfter(withMembers))
+		limit(pauseWithoutMembers, s.pauseDueAfter(withoutMembers))
+	}
+	maps.DeleteFunc(had, func(_ pauseID, last time.Time) bool { return s.Ended.Sub(last) > memory })
+}
+
+// learnedApplication is an application that has, or once had, a usual duration.
+type learnedApplication struct {
+	timeout  time.Duration   // 0 if unknown
+	extended map[string]bool // see limitApplication
+}
+
+// limitApplications sets the limits of each application with a learned duration: the age up to which
+// its transactions are neither late nor at risk of timing out.
+func (m *stallTracker) limitApplications(s *evaluation) {
+	usual := make(map[string]time.Duration)
+	for i := range s.Topics {
+		for j := range s.Topics[i].Partitions {
+			p := &s.Topics[i].Partitions[j]
+			name := p.HolderName()
+			application := m.learned[name]
+			if application == nil && p.UsualTransaction.IsKnown() {
+				application = &learnedApplication{extended: make(map[string]bool)}
+				m.learned[name] = application
+			}
+			if application == nil || p.DurationDeclared {
+				continue
+			}
+			usual[name] = p.UsualTransaction.OrZero()
+			if b := p.Blocker; b != nil && b.Timeout.IsKnown() {
+				application.timeout = b.Timeout.OrZero()
+			}
+		}
+	}
+	for name, application := range m.learned {
+		duration, present := usual[name]
+		switch {
+		case present:
+			s.limitApplication(name, duration, application.timeout, application.extended)
+		case s.Complete():
+			delete(m.learned, name)
+		}
+	}
+}
+
+// limitApplication sets the limits of an application, where its usual duration extends them. Most
+// applications have no limit, because their transactions are short. A limit that was once extended
+// stays exported, so that its new value replaces the remembered value. extended holds the prefixes of
+// those limits. timeout is 0 if unknown.
+func (s *evaluation) limitApplication(name string, usual, timeout time.Duration, extended map[string]bool) {
+	extend := func(prefix string, unlearned, learned time.Duration) {
+		if learned > unlearned || extended[prefix] {
+			extended[prefix] = true
+			s.set.Limits[prefix+name] = Limit{DueAfter: max(learned, unlearned), Application: name}
+		}
+	}
+	extend(ofStall, s.policy.Thresholds["alerts.stalled"], cadence.Allowance(usual, timeout))
+	extend(ofBlocked, s.policy.Thresholds["alerts.group_blocked"], cadence.Allowance(usual, timeout))
+	if timeout > 0 {
+		extend(ofDeadline, deadlineDueAfter(timeout, 0), deadlineDueAfter(timeout, usual))
+	}
+}
+
+// deadlineDueAfter returns the age from which a transaction is near its timeout.
+func deadlineDueAfter(timeout, usual time.Duration) time.Duration {
+	if age, inTime := cadence.AtRisk(timeout, usual); inTime {
+		return age
+	}
+	return Always
+}
+
+const (
+	// clearedAfter is how long a group must stay before markers until they are cleared. It exceeds the usual
+	// checkpoint intervals, so that a busy topic costs no series.
+	clearedAfter = 15 * time.Minute
+	// mostCleared limits the series for markers that still exist. They are needed only if the markers
+	// expire just while no exporter runs.
+	mostCleared = 1000
+)
+
+// clearEmptyRanges clears the offsets that are known to hold no record. A single offset begins no alert anyway.
+func (s *evaluation) clearEmptyRanges() {
+	type emptyRange struct {
+		h   *history.Subject
+		row *lag.GroupPartitionView
+	}
+	var deleted, idle []emptyRange
+	for _, h := range s.history.Subjects {
+		if h.MostKnownEmpty() <= 1 {
+			continue
+		}
+		for i := range h.TopicView.Partitions {
+			switch row := &h.TopicView.Partitions[i]; {
+			case h.KnownEmpty(row) <= 1:
+			case row.Lost.OrZero() > 0:
+				deleted = append(deleted, emptyRange{h, row})
+			case row.UnchangedFor >= clearedAfter:
+				idle = append(idle, emptyRange{h, row})
+			}
+		}
+	}
+	slices.SortStableFunc(idle, func(a, b emptyRange) int { return cmp.Compare(b.row.UnchangedFor, a.row.UnchangedFor) })
+	for _, r := range slices.Concat(deleted, idle[:min(len(idle), mostCleared)]) {
+		s.clear(boundaryOf(r.h, r.row.Partition, r.row.Committed.OrZero()+r.h.KnownEmpty(r.row)))
+	}
+}
+
+// clearReported clears the gaps whose ticket is due. The next exporter may see no sign of transactions on
+// an idle topic, and would page for them. An inherited gap stays, or it would withhold its own ticket.
+func (s *evaluation) clearReported(h *history.Subject, gaps []history.Gap) {
+	if ticket := s.set.Find(s.kind, Subject{Group: h.Group, Topic: h.Topic}); ticket == nil || !ticket.Due() {
+		return
+	}
+	for _, g := range gaps {
+		if !g.Inherited {
+			s.clear(boundaryOf(h, g.Partition, g.End))
+		}
+	}
+}
+
+func (s *evaluation) clear(b Boundary) { s.set.Cleared[b.Key] = b }
