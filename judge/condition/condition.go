@@ -186,6 +186,8 @@ type Condition struct {
 	lead time.Duration
 	// outdated means that a failing producer has not failed since its application's group has recovered.
 	outdated bool
+	// clears are the gaps that a ticket on possible markers reports; see clearReported.
+	clears []Boundary
 }
 
 // Summary returns the words that follow the subject in a sentence.

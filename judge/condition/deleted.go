@@ -80,8 +80,12 @@ func (s *evaluation) doubtLoss(h *history.Subject) bool {
 		c.countDeleted()
 		c.hint(hint)
 		c.delay(delay.Threshold, s.threshold(Lost))
+		for _, g := range present {
+			if !g.Inherited { // clearing an inherited gap would withhold its own ticket
+				c.clears = append(c.clears, boundaryOf(h, g.Partition, g.End))
+			}
+		}
 		s.addTimed(c)
-		s.clearReported(h, present)
 	default:
 		return false
 	}

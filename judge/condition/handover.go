@@ -11,47 +11,63 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
-// limitGroups sets the limits of the groups that this exporter knows. The rules pass them to the next exporter.
+// handOver sets all that the next exporter gets from a view, except for what clearReported adds. It runs
+// before the finders, because a condition asks only for a limit that this exporter lacks.
+func (t *Tracker) handOver(s *evaluation) {
+	for i := range s.Groups {
+		s.limitGroup(&s.Groups[i])
+	}
+	for _, h := range s.history.Subjects {
+		s.limitListener(h)
+		s.limitRetention(h)
+		s.limitPauses(h, t.pauses)
+	}
+	maps.DeleteFunc(t.pauses, func(_ pauseID, last time.Time) bool { return s.Ended.Sub(last) > memory })
+	s.limitApplications(t.applications)
+	s.clearEmptyRanges()
+}
+
+// limitGroup sets the limits of a group, as far as this exporter knows it.
 //
 // The value Always has two meanings. Under withMembers and withoutMembers, it withdraws the remembered
 // limit, so the next exporter decides by itself. Under any other prefix, it keeps the next exporter from
 // raising that alert until it has learned the group.
-func (s *evaluation) limitGroups() {
-	for i := range s.Groups {
-		g := &s.Groups[i]
-		limit := func(prefix string, dueAfter time.Duration) {
-			s.set.Limits[prefix+g.Name] = Limit{DueAfter: dueAfter, Group: g.Name, Declared: g.Rhythm.Declared, Mature: s.mature(g)}
-		}
-		known := g.Familiarity != lag.Learning
-		expected := g.Duty == lag.DutyExpected && known
-		usesMembership := g.ProtocolType != "" // otherwise the group only commits
-		switch {
-		case s.learnedLastRecord(g):
-			limit(withMembers, Always)
-			limit(ofOneRecord, Always)
-		case known && usesMembership && !retired(g):
-			limit(withMembers, s.stopDueAfter(g, g.Rhythm.WithMembers))
-		}
-		switch {
-		case expected:
-			limit(withoutMembers, s.stopDueAfter(g, g.Rhythm.WithoutMembers))
-			limit(ticketLimitPrefix, ticketLimit(s.stopDueAfter(g, g.Rhythm.WithoutMembers)))
-		case g.Duty == lag.DutyReplaced:
-			limit(withoutMembers, Always)
-			limit(ofLoss, Always)
-			limit(ticketLimitPrefix, s.ticketDueAfter(g))
-		case g.Duty == lag.DutyLapsed:
-			limit(withoutMembers, Always)
-			limit(ticketLimitPrefix, Always)
-		case (g.Duty == lag.DutyLikely || g.Duty == lag.DutyUnproven) && g.Appeared:
-			// The next exporter cannot tell that the group is new, and would wait longer for its ticket.
-			limit(ticketLimitPrefix, s.ticketDueAfter(g))
-		case g.Duty == lag.DutyNone && g.Appeared && !g.Ephemeral:
-			limit(ticketLimitPrefix, Always) // its ticket has ended, and the next exporter must not repeat it
-		}
-		if lossPages := expected || g.Duty == lag.DutyLapsed; lossPages && g.Empty() {
-			limit(ofLoss, s.policy.Thresholds["alerts.commits"])
-		}
+func (s *evaluation) limitGroup(g *lag.GroupView) {
+	limit := func(prefix string, dueAfter time.Duration) {
+		s.set.Limits[prefix+g.Name] = Limit{DueAfter: dueAfter, Group: g.Name, Declared: g.Rhythm.Declared, Mature: s.mature(g)}
+	}
+	known := g.Familiarity != lag.Learning
+	expected := g.Duty == lag.DutyExpected && known
+	usesMembership := g.ProtocolType != "" // otherwise the group only commits
+	switch {
+	case s.learnedLastRecord(g):
+		limit(withMembers, Always)
+		limit(ofOneRecord, Always)
+	case known && usesMembership && !retired(g):
+		limit(withMembers, s.stopDueAfter(g, g.Rhythm.WithMembers))
+	}
+	switch {
+	case expected:
+		limit(withoutMembers, s.stopDueAfter(g, g.Rhythm.WithoutMembers))
+		limit(ticketLimitPrefix, ticketLimit(s.stopDueAfter(g, g.Rhythm.WithoutMembers)))
+	case g.Duty == lag.DutyReplaced:
+		limit(withoutMembers, Always)
+		limit(ofLoss, Always)
+		limit(ticketLimitPrefix, s.ticketDueAfter(g))
+	case g.Duty == lag.DutyLapsed:
+		limit(withoutMembers, Always)
+		limit(ticketLimitPrefix, Always)
+	case (g.Duty == lag.DutyLikely || g.Duty == lag.DutyUnproven) && g.Appeared:
+		// The next exporter cannot tell that the group is new, and would wait longer for its ticket.
+		limit(ticketLimitPrefix, s.ticketDueAfter(g))
+	case g.Duty == lag.DutyNone && g.Appeared && !g.Ephemeral:
+		limit(ticketLimitPrefix, Always) // its ticket has ended, and the next exporter must not repeat it
+	}
+	if lossPages := expected || g.Duty == lag.DutyLapsed; lossPages && g.Empty() {
+		limit(ofLoss, s.policy.Thresholds["alerts.commits"])
+	}
+	if pending, _ := s.pendingLimitOf(g); pending.learned > s.threshold(PendingCommit) {
+		s.set.Limits[pendingKey(g.Name)] = Limit{DueAfter: pending.learned, Group: g.Name}
 	}
 }
 
@@ -105,40 +121,34 @@ func (s *evaluation) limitRetention(h *history.Subject) {
 	}
 }
 
-// pauseLimits holds when each subject last had a limit on a pause, by the start of the limit's key.
-type pauseLimits map[pauseID]time.Time
-
+// pauseID identifies a limit on a pause without the cost of building its key.
 type pauseID struct {
 	history.Key
 	prefix, waiting string
 }
 
-// limitPauses sets the limits of the subjects that have pauses. A limit that has ended is 0 for a while,
+// limitPauses sets the limits of a subject that has pauses. A limit that has ended is 0 for a while,
 // because the rules remember its last value.
-func (s *evaluation) limitPauses(had pauseLimits) {
-	started := s.Ended.Add(-s.set.Observed)
-	for _, h := range s.history.Subjects {
-		set := func(prefix, waiting string, dueAfter time.Duration) {
-			id := pauseID{h.Key, prefix, waiting}
-			if dueAfter > 0 {
-				had[id] = s.Ended
-			}
-			if _, exported := had[id]; exported {
-				s.set.Limits[topicKey(prefix+waiting, h)] = Limit{DueAfter: dueAfter, Group: h.Group, Started: started}
-			}
+func (s *evaluation) limitPauses(h *history.Subject, had map[pauseID]time.Time) {
+	set := func(prefix, waiting string, dueAfter time.Duration) {
+		id := pauseID{h.Key, prefix, waiting}
+		if dueAfter > 0 {
+			had[id] = s.Ended
 		}
-		limit := func(prefix string, dueAfter time.Duration) {
-			set(prefix, anyRecords, dueAfter)
-			if s.learnedLastRecord(h.GroupView) {
-				dueAfter = Always
-			}
-			set(prefix, oneRecord, dueAfter)
+		if _, exported := had[id]; exported {
+			s.set.Limits[topicKey(prefix+waiting, h)] = Limit{DueAfter: dueAfter, Group: h.Group, Started: s.Ended.Add(-s.set.Observed)}
 		}
-		withMembers, withoutMembers := s.usualPauses(h)
-		limit(pauseWithMembers, s.pauseDueAfter(withMembers))
-		limit(pauseWithoutMembers, s.pauseDueAfter(withoutMembers))
 	}
-	maps.DeleteFunc(had, func(_ pauseID, last time.Time) bool { return s.Ended.Sub(last) > memory })
+	limit := func(prefix string, dueAfter time.Duration) {
+		set(prefix, anyRecords, dueAfter)
+		if s.learnedLastRecord(h.GroupView) {
+			dueAfter = Always
+		}
+		set(prefix, oneRecord, dueAfter)
+	}
+	withMembers, withoutMembers := s.usualPauses(h)
+	limit(pauseWithMembers, s.pauseDueAfter(withMembers))
+	limit(pauseWithoutMembers, s.pauseDueAfter(withoutMembers))
 }
 
 // learnedApplication is an application that has, or once had, a usual duration.
@@ -149,16 +159,16 @@ type learnedApplication struct {
 
 // limitApplications sets the limits of each application with a learned duration: the age up to which
 // its transactions are neither late nor at risk of timing out.
-func (m *stallTracker) limitApplications(s *evaluation) {
+func (s *evaluation) limitApplications(learned map[string]*learnedApplication) {
 	usual := make(map[string]time.Duration)
 	for i := range s.Topics {
 		for j := range s.Topics[i].Partitions {
 			p := &s.Topics[i].Partitions[j]
 			name := p.HolderName()
-			application := m.learned[name]
+			application := learned[name]
 			if application == nil && p.UsualTransaction.IsKnown() {
 				application = &learnedApplication{extended: make(map[string]bool)}
-				m.learned[name] = application
+				learned[name] = application
 			}
 			if application == nil || p.DurationDeclared {
 				continue
@@ -169,13 +179,13 @@ func (m *stallTracker) limitApplications(s *evaluation) {
 			}
 		}
 	}
-	for name, application := range m.learned {
+	for name, application := range learned {
 		duration, present := usual[name]
 		switch {
 		case present:
 			s.limitApplication(name, duration, application.timeout, application.extended)
 		case s.Complete():
-			delete(m.learned, name)
+			delete(learned, name)
 		}
 	}
 }
@@ -242,17 +252,18 @@ func (s *evaluation) clearEmptyRanges() {
 	}
 }
 
-// clearReported clears the gaps whose ticket is due. The next exporter may see no sign of transactions on
-// an idle topic, and would page for them. An inherited gap stays, or it would withhold its own ticket.
-func (s *evaluation) clearReported(h *history.Subject, gaps []history.Gap) {
-	if ticket := s.set.Find(s.kind, Subject{Group: h.Group, Topic: h.Topic}); ticket == nil || !ticket.Due() {
-		return
-	}
-	for _, g := range gaps {
-		if !g.Inherited {
-			s.clear(boundaryOf(h, g.Partition, g.End))
+// clearReported completes handOver after the finders. It clears the gaps whose ticket is due. The next
+// exporter may see no sign of transactions on an idle topic, and would page for them.
+func (s *evaluation) clearReported() {
+	for i := range s.set.All {
+		if ticket := &s.set.All[i]; len(ticket.clears) > 0 && ticket.Due() {
+			s.clear(ticket.clears...)
 		}
 	}
 }
 
-func (s *evaluation) clear(b Boundary) { s.set.Cleared[b.Key] = b }
+func (s *evaluation) clear(ends ...Boundary) {
+	for _, b := range ends {
+		s.set.Cleared[b.Key] = b
+	}
+}

@@ -24,7 +24,6 @@ var Lost = &Kind{
 }
 
 func findLost(s *evaluation) {
-	s.clearEmptyRanges()
 	for _, h := range s.history.Subjects {
 		if h.TopicView.Left {
 			continue

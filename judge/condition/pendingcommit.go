@@ -23,19 +23,9 @@ var PendingCommit = &Kind{
 }
 
 func findPendingCommits(s *evaluation) {
-	offsets := s.topic(outage.OffsetsTopic)
 	for i := range s.Groups {
-		g := &s.Groups[i]
-		log := &lag.PartitionView{}
-		if offsets != nil && len(offsets.Partitions) > 0 {
-			log = &offsets.Partitions[lag.CoordinatorPartition(g.Name, len(offsets.Partitions))]
-		}
-		limit := pendingLimitOf(g, log)
-		if limit.learned > s.threshold(s.kind) {
-			s.set.Limits[pendingKey(g.Name)] = Limit{DueAfter: limit.learned, Group: g.Name}
-		}
-		if len(g.Pending) > 0 {
-			addPendingCommits(s, g, limit, s.set.Find(Stalled, OfPartition(outage.OffsetsTopic, log.Number)))
+		if g := &s.Groups[i]; len(g.Pending) > 0 {
+			addPendingCommits(s, g)
 		}
 	}
 }
@@ -48,7 +38,12 @@ func pendingKey(group string) string { return "pending/" + group }
 // once.
 type pendingLimit struct{ declared, learned time.Duration }
 
-func pendingLimitOf(g *lag.GroupView, log *lag.PartitionView) (limit pendingLimit) {
+// pendingLimitOf returns a group's limit, and the number of its partition of __consumer_offsets.
+func (s *evaluation) pendingLimitOf(g *lag.GroupView) (limit pendingLimit, partition int32) {
+	log := &lag.PartitionView{}
+	if offsets := s.topic(outage.OffsetsTopic); offsets != nil && len(offsets.Partitions) > 0 {
+		log = &offsets.Partitions[lag.CoordinatorPartition(g.Name, len(offsets.Partitions))]
+	}
 	add := func(usual lag.OptionalInt[time.Duration], declared bool) {
 		if allowed := cadence.LateAfter(0, usual.OrZero()); declared {
 			limit.declared = max(limit.declared, allowed)
@@ -58,12 +53,14 @@ func pendingLimitOf(g *lag.GroupView, log *lag.PartitionView) (limit pendingLimi
 	}
 	add(g.CommitInterval, g.Rhythm.Declared)
 	add(log.UsualTransaction, log.DurationDeclared)
-	return limit
+	return limit, log.Number
 }
 
-// addPendingCommits adds a group's conditions. stall is the stall of the group's partition of
-// __consumer_offsets, or nil. If the stall holds, the transaction is known to be abnormal.
-func addPendingCommits(s *evaluation, g *lag.GroupView, limit pendingLimit, stall *Condition) {
+// addPendingCommits adds a group's conditions. If a stall holds on the group's partition of
+// __consumer_offsets, the transaction is known to be abnormal.
+func addPendingCommits(s *evaluation, g *lag.GroupView) {
+	limit, partition := s.pendingLimitOf(g)
+	stall := s.set.Find(Stalled, OfPartition(outage.OffsetsTopic, partition))
 	abnormal := stall != nil && stall.Holds()
 	for _, commit := range g.Pending {
 		c := Condition{Subject: Subject{Group: g.Name, Topic: commit.Topic, Partition: strconv.Itoa(int(commit.Partition))}, For: commit.For}

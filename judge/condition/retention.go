@@ -64,7 +64,6 @@ var consequences = map[forecast.Limit]string{
 
 func findRetentionNear(s *evaluation) {
 	for _, h := range s.history.Subjects {
-		s.limitRetention(h)
 		if h.TopicView.Left && h.GroupView.Ephemeral {
 			continue
 		}

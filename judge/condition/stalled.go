@@ -22,14 +22,13 @@ var Stalled = &Kind{
 	Meaning:  "The last stable offset stays below the high watermark and does not move. The transaction need not be known.",
 	Runbook:  "lso-stalled",
 	finder: func() func(*evaluation) {
-		return (&stallTracker{partitions: make(map[Subject]*stall), learned: make(map[string]*learnedApplication)}).find
+		return (&stallTracker{partitions: make(map[Subject]*stall)}).find
 	},
 }
 
 // stallTracker remembers what lookups found, because the next lookup may fail.
 type stallTracker struct {
 	partitions map[Subject]*stall
-	learned    map[string]*learnedApplication
 }
 
 // stall is the current or last stall of a partition.
@@ -48,7 +47,6 @@ func (m *stallTracker) find(s *evaluation) {
 		topicGone := idle > memory && s.topic(at.Topic) == nil
 		return idle > cadence.Remembered || topicGone
 	})
-	m.limitApplications(s)
 	for i := range s.Topics {
 		t := &s.Topics[i]
 		for j := range t.Partitions {

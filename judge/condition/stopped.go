@@ -32,17 +32,10 @@ var Stopped = &Kind{
 		"If it is idle by design, add it to groups.commit_intervals. If it is retired or a mirrored copy" + advice.MakeEphemeral,
 	Meaning: "A group that should be running has records to read, and reads next to nothing.",
 	Runbook: "group-stopped",
-	finder: func() func(*evaluation) {
-		pauses := make(pauseLimits)
-		return func(s *evaluation) {
-			s.limitPauses(pauses)
-			findStopped(s)
-		}
-	},
+	finder:  stateless(findStopped),
 }
 
 func findStopped(s *evaluation) {
-	s.limitGroups()
 	suspects := s.hangingChangelogs()
 	for _, h := range s.history.Subjects {
 		if !h.HadLongWait() {

@@ -31,11 +31,15 @@ type Tracker struct {
 	history  history.Store
 	logGap   LogGap
 	previous *Set // of the last view; nil before the first
+
+	pauses       map[pauseID]time.Time          // when each limit on a pause was last above 0
+	applications map[string]*learnedApplication // by name
 }
 
 // NewTracker returns a tracker that has seen no view.
 func NewTracker(policy Policy) *Tracker {
 	t := &Tracker{policy: policy.withDefaults(), episodes: make(map[key]*episode)}
+	t.pauses, t.applications = make(map[pauseID]time.Time), make(map[string]*learnedApplication)
 	for _, kind := range Kinds() {
 		t.finders = append(t.finders, kind.finder())
 	}
@@ -70,11 +74,13 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 			s.set.Retired[g.Name] = true
 		}
 	}
-	for i, kind := range Kinds() {
-		s.kind = kind
-		if view.Failure == "" { // a failed sweep knows nothing, and the state waits for the next
+	if view.Failure == "" { // a failed sweep knows nothing, and the state waits for the next
+		t.handOver(s)
+		for i, kind := range Kinds() {
+			s.kind = kind
 			t.finders[i](s)
 		}
+		s.clearReported()
 	}
 	s.noteStops()
 	s.withholdOutdatedPages()
