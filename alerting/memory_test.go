@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/test/promtool"
 )
 
@@ -20,7 +21,7 @@ func replacedAt(minute float64, before, after *cluster) []*exporter {
 // knowing returns a cluster whose exporter has a limit for the group billing.
 func knowing(limit float64, declared bool) *cluster {
 	c := having()
-	c.limits = []knownLimit{{"members/billing", condition.Limit{DueAfter: minutes(limit), Group: "billing", Declared: declared}}}
+	c.limits = []knownLimit{{"members/billing", handover.Limit{DueAfter: minutes(limit), Group: "billing", Declared: declared}}}
 	return c
 }
 
@@ -40,7 +41,7 @@ const billingPause = "pause/members/orders/billing"
 // knowingPause returns a cluster whose exporter started in some hour, and has a limit on the pause of billing.
 func knowingPause(limit float64, hour int64) *cluster {
 	c := knowing(5, false)
-	c.limits = append(c.limits, knownLimit{billingPause, condition.Limit{DueAfter: minutes(limit), Group: "billing", Started: time.Unix(hour*3600, 0)}})
+	c.limits = append(c.limits, knownLimit{billingPause, handover.Limit{DueAfter: minutes(limit), Group: "billing", Started: time.Unix(hour*3600, 0)}})
 	return c
 }
 
@@ -147,7 +148,7 @@ var memoryStories = []story{
 		name: "a new exporter finds a slow application's transaction due at once", minutes: 16,
 		exporters: func() []*exporter {
 			before := having()
-			before.limits = []knownLimit{{"stalled/billing", condition.Limit{DueAfter: 15 * time.Minute, Application: "billing"}}}
+			before.limits = []knownLimit{{"stalled/billing", handover.Limit{DueAfter: 15 * time.Minute, Application: "billing"}}}
 			return replacedAt(11, before, having(stall(0, forever).with(func(r *report) { r.unlearned = "stalled/billing" })))
 		}(),
 		firing: []firing{{"KafkaLSOStalled", stalledPartitionLabels(), 15, 16}},
@@ -184,9 +185,9 @@ func TestWhatIsRememberedExpires(t *testing.T) {
 	const step = 4 * time.Minute
 	before := having(hang(0, forever))
 	for _, group := range []string{"deleted", "dormant"} {
-		before.limits = append(before.limits, knownLimit{"group/" + group, condition.Limit{DueAfter: time.Minute, Group: group}})
+		before.limits = append(before.limits, knownLimit{"group/" + group, handover.Limit{DueAfter: time.Minute, Group: group}})
 	}
-	before.limits = append(before.limits, knownLimit{"stalled/billing", condition.Limit{DueAfter: time.Hour, Application: "billing"}})
+	before.limits = append(before.limits, knownLimit{"stalled/billing", handover.Limit{DueAfter: time.Hour, Application: "billing"}})
 	after := &cluster{name: blue, extra: []extra{{metric: "kafka_group_dormant", labels: []string{"group", "dormant"}, value: 1}}}
 	s := story{minutes: 50 * 60, scrape: step, exporters: []*exporter{
 		{of: before, instance: "a:10308", up: between(0, 8), removed: true},

@@ -20,6 +20,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
@@ -79,7 +80,7 @@ const undecided = -1
 // knownLimit is a limit that an exporter has learned, or was given.
 type knownLimit struct {
 	key string
-	condition.Limit
+	handover.Limit
 }
 
 // endedHang is a result that an exporter has for ten minutes.
@@ -282,7 +283,7 @@ func (e *exporter) shardIndex() string {
 
 // gather returns the metrics of the exporter's alerts and limits.
 func (e *exporter) gather(m float64) []*dto.MetricFamily {
-	conditions, alerts := &condition.Set{Limits: make(map[string]condition.Limit), Forecasts: &forecast.Set{}}, &alert.Set{Current: true}
+	conditions, alerts := &condition.Set{Limits: make(map[string]handover.Limit), Forecasts: &forecast.Set{}}, &alert.Set{Current: true}
 	for _, l := range e.of.limits {
 		conditions.Limits[l.key] = l.Limit
 	}
@@ -325,7 +326,7 @@ func (r report) alert(m, started float64) alert.Alert {
 	if !r.dated && started > r.from {
 		a.For = minutes(m - started)
 	}
-	a.Pause = condition.Pause{Key: r.pause, For: a.For}
+	a.Pause = handover.Pause{Key: r.pause, For: a.For}
 	switch {
 	case r.dueAfter == undecided:
 		a.State, a.DueAfter = alert.Undecided, condition.Never

@@ -14,6 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 )
 
 // State is how far an alert has come.
@@ -63,8 +64,8 @@ type Alert struct {
 	// what earlier exporters knew.
 	Episode, Unlearned, Objective string
 	Configured                    bool
-	Pause                         condition.Pause
-	Gaps                          []condition.Boundary
+	Pause                         handover.Pause
+	Gaps                          []handover.Boundary
 
 	// Interrupted means that For leaves out an outage, so the rules must not continue the episode.
 	Interrupted bool
@@ -237,7 +238,7 @@ func (a *Alert) yield(r *delay.Reason) {
 // withhold delays an alert while another alert stands for it, so that the rules cannot begin it either.
 func (a *Alert) withhold(r *delay.Reason) {
 	a.Unlearned = ""
-	a.Pause = condition.Pause{}
+	a.Pause = handover.Pause{}
 	a.delay(r, delay.Open)
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
@@ -61,7 +62,7 @@ func joinSymptoms(alerts []Alert, was func(Key, State) bool) {
 			case stopPages && !producerHasPaged:
 				producer.yield(delay.SameApplication)
 				if producer.For >= producer.threshold {
-					stop.Pause = condition.Pause{} // the producer would page now, so the stop must
+					stop.Pause = handover.Pause{} // the producer would page now, so the stop must
 				}
 			}
 		}

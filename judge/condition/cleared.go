@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -14,21 +15,13 @@ import (
 // exporter can find out that they were no records. The exporter that saw them therefore clears their
 // offsets, and the rules remember that.
 
-// A Boundary is the end of some offsets that follow a group's committed offset on a partition.
-type Boundary struct {
-	// Key names the group and the partition. It differs for a re-created topic, whose offsets recur.
-	Key, Group string
-	// End is the first offset after them.
-	End lag.Offset
-}
-
-func boundaryOf(h *history.Subject, partition int32, end lag.Offset) Boundary {
+func boundaryOf(h *history.Subject, partition int32, end lag.Offset) handover.Boundary {
 	prefix := fmt.Sprintf("cleared/%s/%d/", base64.RawURLEncoding.EncodeToString(h.Log.ID[:]), partition)
-	return Boundary{Key: topicKey(prefix, h), Group: h.Group, End: end}
+	return handover.Boundary{Key: topicKey(prefix, h), Group: h.Group, End: end}
 }
 
 // inheritedGaps returns Condition.Gaps for the gaps behind an alert.
-func inheritedGaps(h *history.Subject, gaps []history.Gap) (ends []Boundary) {
+func inheritedGaps(h *history.Subject, gaps []history.Gap) (ends []handover.Boundary) {
 	for _, g := range gaps {
 		if !g.Inherited {
 			return nil
@@ -36,8 +29,8 @@ func inheritedGaps(h *history.Subject, gaps []history.Gap) (ends []Boundary) {
 		ends = append(ends, boundaryOf(h, g.Partition, g.End))
 	}
 	// A partition that returns to a sidecar's scope can have two gaps. The later one covers both.
-	slices.SortFunc(ends, func(a, b Boundary) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(b.End, a.End)) })
-	return slices.CompactFunc(ends, func(a, b Boundary) bool { return a.Key == b.Key })
+	slices.SortFunc(ends, func(a, b handover.Boundary) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(b.End, a.End)) })
+	return slices.CompactFunc(ends, func(a, b handover.Boundary) bool { return a.Key == b.Key })
 }
 
 // gapsOf returns the gaps of some partitions that can begin an alert.

@@ -18,6 +18,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/judge/delay"
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/identity"
@@ -121,10 +122,10 @@ type Condition struct {
 	// the rules page then.
 	Unlearned string
 	// Pause lets the rules delay the alert even after this exporter has learned the group.
-	Pause Pause
+	Pause handover.Pause
 	// Gaps are the deleted offsets behind an alert on loss, if an earlier exporter may have seen them all. The
 	// rules do not begin the alert if each was in some Set.Cleared.
-	Gaps []Boundary
+	Gaps []handover.Boundary
 
 	// Episode distinguishes this occurrence from others of the same subject, by a value in Kafka such as
 	// the stalled offset. Every exporter derives the same episode, which lets the rules continue the
@@ -187,7 +188,7 @@ type Condition struct {
 	// outdated means that a failing producer has not failed since its application's group has recovered.
 	outdated bool
 	// clears are the gaps that a ticket on possible markers reports; see clearReported.
-	clears []Boundary
+	clears []handover.Boundary
 }
 
 // Summary returns the words that follow the subject in a sentence.
@@ -237,9 +238,9 @@ type Set struct {
 	// All holds the conditions in the order of Kinds, and of the view within a kind.
 	All []Condition
 	// Limits holds what this exporter has learned, by the keys that Condition.Unlearned and Condition.Pause can have.
-	Limits map[string]Limit
+	Limits map[string]handover.Limit
 	// Cleared holds the offsets whose deletion needs no alert from a later exporter, by Boundary.Key.
-	Cleared map[string]Boundary
+	Cleared map[string]handover.Boundary
 	// Retired holds the groups that have ended on purpose. No memory of the rules can make them
 	// alert, because they have no dormant conditions, and a backlog of 0. This exporter can still give
 	// a replaced group its tickets.

@@ -14,23 +14,6 @@ const Never = delay.Open
 // its value; see alerting/records/README.md.
 const Always = 365 * 24 * time.Hour
 
-// A Limit is a DueAfter that this exporter has learned, or that was declared. The rules remember the
-// limit for an exporter that has not learned the subject yet.
-type Limit struct {
-	DueAfter time.Duration
-	// Group or Application is the subject of the limit.
-	Group, Application string
-	// Declared means that the limit follows from a declared interval. The rules then forget the limit with
-	// its exporter.
-	Declared bool
-	// Mature means that this exporter needs no pauses that others have learned for the group. The rules
-	// then forget them.
-	Mature bool
-	// Started is set only for a limit on a Pause. It is this exporter's start, by which the rules keep the
-	// limit apart from those of later exporters.
-	Started time.Time
-}
-
 // AsksForLimit reports whether a value of Condition.Unlearned lets the rules replace this exporter's verdict
 // by a remembered limit, or for a loss by cleared offsets. The other keys have neither.
 func AsksForLimit(unlearned string) bool {

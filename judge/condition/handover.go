@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
@@ -34,7 +35,7 @@ func (t *Tracker) handOver(s *evaluation) {
 // raising that alert until it has learned the group.
 func (s *evaluation) limitGroup(g *lag.GroupView) {
 	limit := func(prefix string, dueAfter time.Duration) {
-		s.set.Limits[prefix+g.Name] = Limit{DueAfter: dueAfter, Group: g.Name, Declared: g.Rhythm.Declared, Mature: s.mature(g)}
+		s.set.Limits[prefix+g.Name] = handover.Limit{DueAfter: dueAfter, Group: g.Name, Declared: g.Rhythm.Declared, Mature: s.mature(g)}
 	}
 	known := g.Familiarity != lag.Learning
 	expected := g.Duty == lag.DutyExpected && known
@@ -67,7 +68,7 @@ func (s *evaluation) limitGroup(g *lag.GroupView) {
 		limit(ofLoss, s.policy.Thresholds["alerts.commits"])
 	}
 	if pending, _ := s.pendingLimitOf(g); pending.learned > s.threshold(PendingCommit) {
-		s.set.Limits[pendingKey(g.Name)] = Limit{DueAfter: pending.learned, Group: g.Name}
+		s.set.Limits[pendingKey(g.Name)] = handover.Limit{DueAfter: pending.learned, Group: g.Name}
 	}
 }
 
@@ -105,9 +106,9 @@ func (s *evaluation) stopDueAfter(g *lag.GroupView, usual lag.OptionalInt[time.D
 func (s *evaluation) limitListener(h *history.Subject) {
 	switch readership := h.TopicView.Readership; {
 	case readership == lag.ReadershipDropped:
-		s.set.Limits[topicKey(ofListener, h)] = Limit{DueAfter: s.listenerTicketAfter(h) - s.policy.StillAfter, Group: h.Group}
+		s.set.Limits[topicKey(ofListener, h)] = handover.Limit{DueAfter: s.listenerTicketAfter(h) - s.policy.StillAfter, Group: h.Group}
 	case readership == lag.ReadershipAbandoned && !h.GroupView.Ephemeral:
-		s.set.Limits[topicKey(ofListener, h)] = Limit{DueAfter: Always, Group: h.Group}
+		s.set.Limits[topicKey(ofListener, h)] = handover.Limit{DueAfter: Always, Group: h.Group}
 	}
 }
 
@@ -117,7 +118,7 @@ func (s *evaluation) limitRetention(h *history.Subject) {
 	paused := g.Empty() && g.QuietFor >= s.policy.StillAfter
 	away := paused || h.TopicView.Attendance == lag.Unattended
 	if away && seenWorking(h) {
-		s.set.Limits[topicKey(ofRetention, h)] = Limit{DueAfter: s.policy.Thresholds["alerts.commits"], Group: h.Group}
+		s.set.Limits[topicKey(ofRetention, h)] = handover.Limit{DueAfter: s.policy.Thresholds["alerts.commits"], Group: h.Group}
 	}
 }
 
@@ -136,7 +137,7 @@ func (s *evaluation) limitPauses(h *history.Subject, had map[pauseID]time.Time) 
 			had[id] = s.Ended
 		}
 		if _, exported := had[id]; exported {
-			s.set.Limits[topicKey(prefix+waiting, h)] = Limit{DueAfter: dueAfter, Group: h.Group, Started: s.Ended.Add(-s.set.Observed)}
+			s.set.Limits[topicKey(prefix+waiting, h)] = handover.Limit{DueAfter: dueAfter, Group: h.Group, Started: s.Ended.Add(-s.set.Observed)}
 		}
 	}
 	limit := func(prefix string, dueAfter time.Duration) {
@@ -198,7 +199,7 @@ func (s *evaluation) limitApplication(name string, usual, timeout time.Duration,
 	extend := func(prefix string, unlearned, learned time.Duration) {
 		if learned > unlearned || extended[prefix] {
 			extended[prefix] = true
-			s.set.Limits[prefix+name] = Limit{DueAfter: max(learned, unlearned), Application: name}
+			s.set.Limits[prefix+name] = handover.Limit{DueAfter: max(learned, unlearned), Application: name}
 		}
 	}
 	extend(ofStall, s.policy.Thresholds["alerts.stalled"], cadence.Allowance(usual, timeout))
@@ -262,7 +263,7 @@ func (s *evaluation) clearReported() {
 	}
 }
 
-func (s *evaluation) clear(ends ...Boundary) {
+func (s *evaluation) clear(ends ...handover.Boundary) {
 	for _, b := range ends {
 		s.set.Cleared[b.Key] = b
 	}

@@ -8,6 +8,7 @@ import (
 
 	judged "github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 	"github.com/lso-exporter/lso-exporter/monitor"
 )
@@ -119,7 +120,7 @@ func (v *decisions) excusedByAnother(a *judged.Alert, asking *monitor.Pipeline) 
 		if p == asking || known == nil {
 			continue
 		}
-		uncleared := func(gap condition.Boundary) bool { return gap.End > known.Cleared[gap.Key].End }
+		uncleared := func(gap handover.Boundary) bool { return gap.End > known.Cleared[gap.Key].End }
 		cleared := len(a.Gaps) > 0 && !slices.ContainsFunc(a.Gaps, uncleared)
 		if cleared || a.Pause.For < known.Limits[a.Pause.Key].DueAfter {
 			return true
