@@ -155,7 +155,7 @@ var memoryStories = []story{
 	},
 	{
 		name: "a withdrawn limit leaves the verdict to the new exporter", minutes: 14,
-		exporters: replacedAt(3, knowing(condition.Always.Minutes(), false), having(unlearnedStop(6, 5))),
+		exporters: replacedAt(3, knowing(handover.Withdrawn.Minutes(), false), having(unlearnedStop(6, 5))),
 		firing:    []firing{{"KafkaGroupStopped", billing(), 11, 14}},
 	},
 	{
@@ -185,7 +185,7 @@ func TestWhatIsRememberedExpires(t *testing.T) {
 	const step = 4 * time.Minute
 	before := having(hang(0, forever))
 	for _, group := range []string{"deleted", "dormant"} {
-		before.limits = append(before.limits, knownLimit{"group/" + group, handover.Limit{DueAfter: time.Minute, Group: group}})
+		before.limits = append(before.limits, knownLimit{handover.WithoutMembers.Of(group), handover.Limit{DueAfter: time.Minute, Group: group}})
 	}
 	before.limits = append(before.limits, knownLimit{"stalled/billing", handover.Limit{DueAfter: time.Hour, Application: "billing"}})
 	after := &cluster{name: blue, extra: []extra{{metric: "kafka_group_dormant", labels: []string{"group", "dormant"}, value: 1}}}

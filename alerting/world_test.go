@@ -60,10 +60,11 @@ type report struct {
 	// from and to are the minutes in which the problem lasts.
 	from, to float64
 	// dueAfter is in minutes, or undecided.
-	dueAfter           float64
-	episode, unlearned string
+	dueAfter  float64
+	episode   string
+	unlearned handover.Key
 	// pause is the key of the limit on its group's pause.
-	pause string
+	pause handover.Key
 	// dated means that Kafka gives the problem's age. Otherwise each exporter counts from its start.
 	dated bool
 	// cause is the transaction behind it. Its title changes in each minute if it is ticking.
@@ -79,7 +80,7 @@ const undecided = -1
 
 // knownLimit is a limit that an exporter has learned, or was given.
 type knownLimit struct {
-	key string
+	key handover.Key
 	handover.Limit
 }
 
@@ -283,9 +284,9 @@ func (e *exporter) shardIndex() string {
 
 // gather returns the metrics of the exporter's alerts and limits.
 func (e *exporter) gather(m float64) []*dto.MetricFamily {
-	conditions, alerts := &condition.Set{Limits: make(map[string]handover.Limit), Forecasts: &forecast.Set{}}, &alert.Set{Current: true}
+	conditions, alerts := &condition.Set{Handover: handover.Memory{Limits: make(map[handover.Key]handover.Limit)}, Forecasts: &forecast.Set{}}, &alert.Set{Current: true}
 	for _, l := range e.of.limits {
-		conditions.Limits[l.key] = l.Limit
+		conditions.Handover.Limits[l.key] = l.Limit
 	}
 	for _, r := range e.of.reports {
 		if m >= r.from && m < r.to {
@@ -298,7 +299,7 @@ func (e *exporter) gather(m float64) []*dto.MetricFamily {
 			view.EndedHangs = append(view.EndedHangs, h.EndedHang)
 		}
 	}
-	if len(alerts.All)+len(conditions.Limits)+len(view.EndedHangs) == 0 {
+	if len(alerts.All)+len(conditions.Handover.Limits)+len(view.EndedHangs) == 0 {
 		return withoutAlerts()
 	}
 	return alertFamilies(view, conditions, alerts)
@@ -320,13 +321,13 @@ func alertFamilies(view *lag.View, conditions *condition.Set, alerts *alert.Set)
 func (r report) alert(m, started float64) alert.Alert {
 	a := alert.Alert{
 		Key: alert.Key{Name: r.kind.Alert, Subject: r.Subject}, Kind: r.kind, State: alert.Pending,
-		For: minutes(m - r.from), DueAfter: minutes(r.dueAfter), Episode: r.episode, Unlearned: r.unlearned,
+		For: minutes(m - r.from), DueAfter: minutes(r.dueAfter), Episode: r.episode,
 		Text: alert.Text{Title: "The title", Step: "The step.", Command: cmp.Or(r.command, "the command"), Detail: "The detail."},
 	}
 	if !r.dated && started > r.from {
 		a.For = minutes(m - started)
 	}
-	a.Pause = handover.Pause{Key: r.pause, For: a.For}
+	a.Handover = handover.Request{Unlearned: r.unlearned, Pause: handover.Pause{Key: r.pause, For: a.For}}
 	switch {
 	case r.dueAfter == undecided:
 		a.State, a.DueAfter = alert.Undecided, condition.Never

@@ -80,13 +80,13 @@ var alertSources = []source{
 		Meaning: "Value of kafka_alert_due_after_seconds that was learned or declared for a group or application. The rules apply it to the alerts with the same label subject, which only an exporter that has not learned it sets. A limit with the label pause applies to kafka_alert_pause_seconds, and 0 withdraws it.",
 		Sparse:  "for known groups and slow applications",
 	}, func(o *objects, add emit) {
-		for _, key := range slices.Sorted(maps.Keys(o.Conditions.Limits)) {
-			l := o.Conditions.Limits[key]
+		for _, key := range slices.Sorted(maps.Keys(o.Conditions.Handover.Limits)) {
+			l := o.Conditions.Handover.Limits[key]
 			var pause, started string
 			if !l.Started.IsZero() {
-				pause, started = key, l.Started.UTC().Format(hourLayout)
+				pause, started = string(key), l.Started.UTC().Format(hourLayout)
 			}
-			add(l.DueAfter.Seconds(), key, l.Group, l.Application, ifTrue(l.Declared), ifTrue(l.Mature), pause, started)
+			add(l.DueAfter.Seconds(), string(key), l.Group, l.Application, ifTrue(l.Declared), ifTrue(l.Mature), pause, started)
 		}
 	}, "subject", "group", "application", "declared", "mature", "pause", "started"),
 
@@ -96,8 +96,8 @@ var alertSources = []source{
 		Sparse:  "for a waiting group's alerts, in an exporter's first three days",
 	}, func(o *objects, add emit) {
 		for _, a := range o.shownAlerts {
-			if a.Pause.Key != "" {
-				add(a.Pause.For.Seconds(), append(joinedBy(a), ifTrue(a.Witnessed()), a.Pause.Key)...)
+			if pause := a.Handover.Pause; pause.Key != "" {
+				add(pause.For.Seconds(), append(joinedBy(a), ifTrue(a.Witnessed()), string(pause.Key))...)
 			}
 		}
 	}, append(slices.Clone(joinLabels), "witnessed", "pause")...),
@@ -107,9 +107,9 @@ var alertSources = []source{
 		Meaning: "End of the offsets after a group's committed offset that hold no record, or that got a ticket as possible markers. The rules remember it for the next exporter.",
 		Sparse:  "for two or more such offsets that are deleted, and for up to 1,000 idle partitions",
 	}, func(o *objects, add emit) {
-		for _, key := range slices.Sorted(maps.Keys(o.Conditions.Cleared)) {
-			b := o.Conditions.Cleared[key]
-			add(float64(b.End), key, b.Group)
+		for _, key := range slices.Sorted(maps.Keys(o.Conditions.Handover.Cleared)) {
+			b := o.Conditions.Handover.Cleared[key]
+			add(float64(b.End), string(key), b.Group)
 		}
 	}, "subject", "group"),
 
@@ -119,8 +119,8 @@ var alertSources = []source{
 		Sparse:  "if the committed offsets are older than the exporter",
 	}, func(o *objects, add emit) {
 		for _, a := range o.shownAlerts {
-			for _, b := range a.Gaps {
-				add(float64(b.End), joinedBy(a)[0], b.Key)
+			for _, b := range a.Handover.Gaps {
+				add(float64(b.End), joinedBy(a)[0], string(b.Key))
 			}
 		}
 	}, "id", "subject"),
@@ -177,7 +177,7 @@ func joinedBy(a *alert.Alert) []string {
 	if a.Interrupted {
 		episode = ""
 	}
-	return []string{strings.Join(parts, "/") + string(a.Affects), episode, a.Unlearned}
+	return []string{strings.Join(parts, "/") + string(a.Affects), episode, string(a.Handover.Unlearned)}
 }
 
 // maxBlockedGroups limits the names in the label blocked_groups.

@@ -60,12 +60,11 @@ type Alert struct {
 	For, DueAfter time.Duration
 	// Delay is why the alert is not due. It is nil for an alert that is due or has ended.
 	Delay *delay.Reason
-	// Episode, Unlearned, Objective, Configured, Pause and Gaps come from the condition. The rules use them to add
+	// Episode, Objective, Configured and Handover come from the condition. The rules use them to add
 	// what earlier exporters knew.
-	Episode, Unlearned, Objective string
-	Configured                    bool
-	Pause                         handover.Pause
-	Gaps                          []handover.Boundary
+	Episode, Objective string
+	Configured         bool
+	Handover           handover.Request
 
 	// Interrupted means that For leaves out an outage, so the rules must not continue the episode.
 	Interrupted bool
@@ -237,8 +236,8 @@ func (a *Alert) yield(r *delay.Reason) {
 
 // withhold delays an alert while another alert stands for it, so that the rules cannot begin it either.
 func (a *Alert) withhold(r *delay.Reason) {
-	a.Unlearned = ""
-	a.Pause = handover.Pause{}
+	a.Handover.Unlearned = ""
+	a.Handover.Pause = handover.Pause{}
 	a.delay(r, delay.Open)
 }
 

@@ -2,8 +2,6 @@ package alert
 
 import (
 	"time"
-
-	"github.com/lso-exporter/lso-exporter/judge/condition"
 )
 
 // MayBeFiring reports whether Prometheus can be firing an alert that this exporter does not find due.
@@ -16,8 +14,8 @@ func (a *Alert) MayBeFiring() bool {
 	if !a.lastDue.IsZero() {
 		return true // the rules may still keep it firing
 	}
-	leftToRules := a.Unlearned != "" && a.State == Undecided
-	takesThreshold := condition.AsksForLimit(a.Unlearned) || leftToRules
+	leftToRules := a.Handover.Unlearned != "" && a.State == Undecided
+	takesThreshold := a.Handover.AsksForLimit() || leftToRules
 	remembered := !a.Witnessed() || takesThreshold
 	return remembered && a.Forwarded()
 }

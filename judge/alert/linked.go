@@ -54,7 +54,7 @@ func joinSymptoms(alerts []Alert, was func(Key, State) bool) {
 		}
 		for _, producer := range ofProducers[stop.producer] {
 			producerHasPaged := producer.State == Due && was(producer.Key, Due)
-			stopPages := stop.State == Due && !condition.AsksForLimit(stop.Unlearned) // otherwise the rules may delay the stop
+			stopPages := stop.State == Due && !stop.Handover.AsksForLimit() // otherwise the rules may delay the stop
 			stalledTogether := producer.Kind == condition.Stalled && producer.For-stop.For <= sameOnset
 			switch {
 			case producerHasPaged && stalledTogether && !was(stop.Key, Due):
@@ -62,7 +62,7 @@ func joinSymptoms(alerts []Alert, was func(Key, State) bool) {
 			case stopPages && !producerHasPaged:
 				producer.yield(delay.SameApplication)
 				if producer.For >= producer.threshold {
-					stop.Pause = handover.Pause{} // the producer would page now, so the stop must
+					stop.Handover.Pause = handover.Pause{} // the producer would page now, so the stop must
 				}
 			}
 		}

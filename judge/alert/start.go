@@ -23,7 +23,7 @@ const (
 )
 
 // Witnessed reports whether this exporter knows when the problem began. The rules then continue no
-// earlier wait and no earlier alert. A remembered limit can still apply, through Unlearned.
+// earlier wait and no earlier alert. A remembered limit can still apply, through Handover.
 func (a *Alert) Witnessed() bool { return a.standing != foundAtStart }
 
 // start measures how long an exporter has been reading its present partitions.

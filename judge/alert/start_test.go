@@ -63,8 +63,8 @@ func TestALaterWaitOfAnUnlearnedGroupIsWitnessed(t *testing.T) {
 	s.run(20 * time.Minute)
 	s.run(sweepInterval, s.catchUp)
 	s.run(40 * time.Minute)
-	if a := s.find(condition.MayBeStopped); a.Unlearned == "" || !a.Witnessed() {
-		t.Errorf("the ticket is %q, asks for the limit %q and has witnessed %t", a.State, a.Unlearned, a.Witnessed())
+	if a := s.find(condition.MayBeStopped); a.Handover.Unlearned == "" || !a.Witnessed() {
+		t.Errorf("the ticket is %q, asks for the limit %q and has witnessed %t", a.State, a.Handover.Unlearned, a.Witnessed())
 	}
 }
 

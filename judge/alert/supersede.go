@@ -57,8 +57,8 @@ func (t *Tracker) supersede(alerts []Alert) {
 		specific := due[Key{others[at].Alert, a.Subject}]
 		a.Step, a.longStep, a.Command = specific.Step, specific.longStep, specific.Command
 		// The rules can withhold a page by a remembered limit. If they send it, Alertmanager inhibits the ticket.
-		pageMayBeWithheld := condition.AsksForLimit(specific.Unlearned)
-		ticketIsCertain := a.Kind == condition.MayBeStopped && a.Unlearned == ""
+		pageMayBeWithheld := specific.Handover.AsksForLimit()
+		ticketIsCertain := a.Kind == condition.MayBeStopped && a.Handover.Unlearned == ""
 		lastResort := ticketIsCertain && pageMayBeWithheld
 		if !t.was(a.Key, Due) && !lastResort {
 			a.yield(delay.MoreSpecific)
@@ -76,9 +76,9 @@ func (a *Alert) standsFor(other *Alert) bool {
 	switch {
 	case a == nil:
 		return false
-	case len(a.Gaps) > 0: // they may be cleared, while other records can still be saved
+	case len(a.Handover.Gaps) > 0: // they may be cleared, while other records can still be saved
 		return !other.leavesTime
-	case a.Pause.Key != "":
+	case a.Handover.Pause.Key != "":
 		return !other.ownObjective
 	}
 	return true

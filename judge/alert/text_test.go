@@ -235,7 +235,7 @@ func TestALastingAlertKeepsItsText(t *testing.T) {
 	s.run(6*time.Hour, func() {
 		for _, k := range []*condition.Kind{condition.Hanging, condition.Stalled, condition.Stopped, condition.LagSeconds} {
 			a := s.find(k)
-			texts[fmt.Sprint(a.Name, a.State, a.Episode, a.Unlearned, a.Title, a.NextStep(), a.Detail)] = true
+			texts[fmt.Sprint(a.Name, a.State, a.Episode, a.Handover.Unlearned, a.Title, a.NextStep(), a.Detail)] = true
 		}
 	})
 	if len(texts) != 4 {

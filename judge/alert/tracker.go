@@ -7,6 +7,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
@@ -113,7 +114,7 @@ func keyOf(c *condition.Condition) Key { return Key{c.Kind.Alert, c.Subject} }
 // transactions are open all the time, and must cost nothing.
 func canAlert(c *condition.Condition) bool {
 	switch {
-	case c.Ended, c.Dormant() && c.Unlearned == "":
+	case c.Ended, c.Dormant() && c.Handover.Unlearned == "":
 		return false
 	case c.Due():
 		return true
@@ -126,11 +127,11 @@ func canAlert(c *condition.Condition) bool {
 func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 	a := Alert{
 		Key: keyOf(c), Kind: c.Kind, Since: w.view.Ended.Add(-c.For), For: c.Counted(), Interrupted: c.Interrupted,
-		Episode: episodeOf(c), Unlearned: c.Unlearned, Objective: c.Objective, Configured: c.Configured(),
+		Episode: episodeOf(c), Handover: c.Handover, Objective: c.Objective, Configured: c.Configured(),
 		Transaction: w.transaction(c), seen: w.view.Ended, partitions: make([]int32, len(c.Rows)),
 		newerThanExporter: newerThanExporter(w, c), standing: t.start.standing(keyOf(c)),
 		producer: w.producerOf(c), MissedDeadline: c.MissedDeadline, NeverSeen: c.NeverSeen, Failed: c.Failed,
-		Pause: c.Pause, Gaps: c.Gaps, ownObjective: c.OwnObjective, leavesTime: c.LeavesTime(),
+		ownObjective: c.OwnObjective, leavesTime: c.LeavesTime(),
 	}
 	for i, row := range c.Rows {
 		a.partitions[i] = row.Partition
@@ -185,7 +186,7 @@ func episodeOf(c *condition.Condition) string {
 // continuesAs reports whether an alert of the next view is about the same problem. A group's episode
 // changes with every commit of a crash loop, so only the episode of a transaction counts.
 func (a *Alert) continuesAs(next *Alert) bool {
-	lapses := a.Unlearned != condition.LapsedKey && next.Unlearned == condition.LapsedKey
+	lapses := a.Handover.Unlearned != handover.Lapsed && next.Handover.Unlearned == handover.Lapsed
 	if a.State == Ended || lapses {
 		return false
 	}
@@ -201,7 +202,7 @@ func (t *Tracker) resume(before, a *Alert) {
 	if before.notBefore > 0 && a.For >= before.For {
 		a.notBefore = before.notBefore
 		a.delay(delay.Settling, a.notBefore)
-		a.Unlearned = ""
+		a.Handover.Unlearned = ""
 	}
 	a.standing = before.standing
 	a.printedLoss = before.printedLoss
@@ -210,7 +211,7 @@ func (t *Tracker) resume(before, a *Alert) {
 		a.standing = postponed
 	}
 	if a.standing == postponed {
-		a.Unlearned = ""
+		a.Handover.Unlearned = ""
 	}
 	if before.State == Due && !raised {
 		a.decide(a.delays.EndingBy(a.For))

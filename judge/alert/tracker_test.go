@@ -8,6 +8,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
@@ -167,7 +168,7 @@ func TestAStallPagesOnlyIfNothingMoreSpecificHas(t *testing.T) {
 	s.open("sink", lag.OngoingTransaction, 15*time.Minute)
 	s.run(14*time.Minute, s.catchUp)
 	s.expect(t, "TransactionNearTimeout due, LSOStalled superseded")
-	if a := s.find(condition.Stalled); a.DueAfter != condition.Never || a.Unlearned != "" {
+	if a := s.find(condition.Stalled); a.DueAfter != condition.Never || a.Handover.Unlearned != "" {
 		t.Errorf("the rules can make the stall due: %+v", a)
 	}
 
@@ -342,12 +343,12 @@ func TestAnEventEndsOnTimeWithoutABroker(t *testing.T) {
 
 // The rules replace the wait of such a group with what an earlier exporter has learned.
 func TestAStopAtTheStartNamesItsUnlearnedLimit(t *testing.T) {
-	for members, want := range []string{"group/billing", "members/billing"} {
+	for members, want := range []handover.Key{"group/billing", "members/billing"} {
 		s := newScene()
 		s.members = members
 		s.run(7 * time.Minute)
-		if a := s.find(condition.Stopped); a.Unlearned != want || a.State == Due {
-			t.Errorf("with %d members, the stop is %q with the limit %q", members, a.State, a.Unlearned)
+		if a := s.find(condition.Stopped); a.Handover.Unlearned != want || a.State == Due {
+			t.Errorf("with %d members, the stop is %q with the limit %q", members, a.State, a.Handover.Unlearned)
 		}
 	}
 }

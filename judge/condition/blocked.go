@@ -2,6 +2,7 @@ package condition
 
 import (
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -47,7 +48,7 @@ func findBlocked(s *evaluation) {
 		c := *oldest
 		c.Subject, c.Episode = Subject{Group: g.Name, Topic: t.Topic}, oldest.Partition+"@"+oldest.Episode
 		c.Delays = oldest.Delays.Only(delay.UsualTransaction)
-		c.Unlearned = rekey(oldest, ofBlocked)
+		c.Handover.Unlearned = handover.Blocked.OfStall(oldest.Handover.Unlearned)
 		c.Rows = blocked
 		if len(blocked) > 0 {
 			c.Detail = owners(g, blocked) + " " + oldest.Detail

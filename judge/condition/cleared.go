@@ -2,8 +2,6 @@ package condition
 
 import (
 	"cmp"
-	"encoding/base64"
-	"fmt"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/judge/handover"
@@ -15,18 +13,13 @@ import (
 // exporter can find out that they were no records. The exporter that saw them therefore clears their
 // offsets, and the rules remember that.
 
-func boundaryOf(h *history.Subject, partition int32, end lag.Offset) handover.Boundary {
-	prefix := fmt.Sprintf("cleared/%s/%d/", base64.RawURLEncoding.EncodeToString(h.Log.ID[:]), partition)
-	return handover.Boundary{Key: topicKey(prefix, h), Group: h.Group, End: end}
-}
-
-// inheritedGaps returns Condition.Gaps for the gaps behind an alert.
+// inheritedGaps returns handover.Request.Gaps for the gaps behind an alert.
 func inheritedGaps(h *history.Subject, gaps []history.Gap) (ends []handover.Boundary) {
 	for _, g := range gaps {
 		if !g.Inherited {
 			return nil
 		}
-		ends = append(ends, boundaryOf(h, g.Partition, g.End))
+		ends = append(ends, handover.BoundaryOf(h, g.Partition, g.End))
 	}
 	// A partition that returns to a sidecar's scope can have two gaps. The later one covers both.
 	slices.SortFunc(ends, func(a, b handover.Boundary) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(b.End, a.End)) })

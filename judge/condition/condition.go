@@ -112,20 +112,8 @@ type Condition struct {
 	Interrupted bool
 	// Delays keep its alert from beginning. They refer to Counted.
 	Delays delay.List
-	// Unlearned is the key under which the rules may know a better DueAfter than this exporter. It is
-	// empty once this exporter has learned the group or application, so it is never a key of Set.Limits.
-	// While it is set, the rules can fire the alert earlier or later than this exporter would, and a report
-	// must not claim that the alert has not fired. See AsksForLimit for the keys that have no limit.
-	//
-	// For example, a new exporter finds billing frozen. It would page after 95 minutes, because billing may
-	// be an hourly job. It sets "members/billing". Its predecessor exported 5 minutes under that key, so
-	// the rules page then.
-	Unlearned string
-	// Pause lets the rules delay the alert even after this exporter has learned the group.
-	Pause handover.Pause
-	// Gaps are the deleted offsets behind an alert on loss, if an earlier exporter may have seen them all. The
-	// rules do not begin the alert if each was in some Set.Cleared.
-	Gaps []handover.Boundary
+	// Handover names what the rules may remember about its alert from earlier exporters.
+	Handover handover.Request
 
 	// Episode distinguishes this occurrence from others of the same subject, by a value in Kafka such as
 	// the stalled offset. Every exporter derives the same episode, which lets the rules continue the
@@ -237,10 +225,8 @@ func (c Cause) Name() string {
 type Set struct {
 	// All holds the conditions in the order of Kinds, and of the view within a kind.
 	All []Condition
-	// Limits holds what this exporter has learned, by the keys that Condition.Unlearned and Condition.Pause can have.
-	Limits map[string]handover.Limit
-	// Cleared holds the offsets whose deletion needs no alert from a later exporter, by Boundary.Key.
-	Cleared map[string]handover.Boundary
+	// Handover is what this exporter leaves for the next one; see Tracker.handOver.
+	Handover handover.Memory
 	// Retired holds the groups that have ended on purpose. No memory of the rules can make them
 	// alert, because they have no dormant conditions, and a backlog of 0. This exporter can still give
 	// a replaced group its tickets.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -39,7 +40,7 @@ func (s *evaluation) reportDeletion(h *history.Subject) {
 		return
 	}
 	c := ofRows(h, lost)
-	c.Gaps = inheritedGaps(h, gapsOf(h, lost))
+	c.Handover.Gaps = inheritedGaps(h, gapsOf(h, lost))
 	c.countDeleted()
 	if h.TopicView.Attendance == lag.PerhapsAttended {
 		c.hint("It commits without members. If it runs all the time, it may have read them.")
@@ -82,7 +83,7 @@ func (s *evaluation) doubtLoss(h *history.Subject) bool {
 		c.delay(delay.Threshold, s.threshold(Lost))
 		for _, g := range present {
 			if !g.Inherited { // clearing an inherited gap would withhold its own ticket
-				c.clears = append(c.clears, boundaryOf(h, g.Partition, g.End))
+				c.clears = append(c.clears, handover.BoundaryOf(h, g.Partition, g.End))
 			}
 		}
 		s.addTimed(c)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -141,9 +142,9 @@ func TestLimitsPassedToTheNextExporter(t *testing.T) {
 			"doubt/g 1h44m, group/g 1h34m, members/g 1h34m"},
 	} {
 		var got []string
-		limits := c.last().Limits
+		limits := c.last().Handover.Limits
 		for _, key := range slices.Sorted(maps.Keys(limits)) {
-			got = append(got, key+" "+strings.Replace(roughly(limits[key].DueAfter), roughly(Always), "never", 1))
+			got = append(got, string(key)+" "+strings.Replace(roughly(limits[key].DueAfter), roughly(handover.NeverDue), "never", 1))
 		}
 		if strings.Join(got, ", ") != c.want {
 			t.Errorf("%s: %q, want %q", name, strings.Join(got, ", "), c.want)

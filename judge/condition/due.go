@@ -10,16 +10,6 @@ import (
 // Never is the DueAfter of a condition for which this exporter begins no alert.
 const Never = delay.Open
 
-// Always is a wait that is never reached. As a Limit it has two meanings, and the rules repeat
-// its value; see alerting/records/README.md.
-const Always = 365 * 24 * time.Hour
-
-// AsksForLimit reports whether a value of Condition.Unlearned lets the rules replace this exporter's verdict
-// by a remembered limit, or for a loss by cleared offsets. The other keys have neither.
-func AsksForLimit(unlearned string) bool {
-	return !slices.Contains([]string{"", faultKey, unassignedKey, LapsedKey, repeatKey}, unlearned)
-}
-
 // DueAfter returns the value of Counted from which the alert is due if Kafka serves its subject, or Never.
 func (c *Condition) DueAfter() time.Duration {
 	return c.Delays.Without(delay.KafkaFault).Decide().Until
@@ -33,7 +23,7 @@ func (c *Condition) AwaitsKafka() bool { return c.Delays.Has(delay.KafkaFault) }
 
 // Dormant reports whether the group has no members, and this exporter has no evidence that it should run.
 // A dormant condition has a delay without an end, so it is never Due, and reports do not count it. It
-// becomes an alert only if it is Unlearned too. Unlike an excuse, dormancy does not end as the wait grows:
+// becomes an alert only if it has an unlearned key too. Unlike an excuse, dormancy does not end as the wait grows:
 // it takes a member, a commit or a declared interval.
 //
 // For example, a new exporter finds the group reports without members and with records of the last three
@@ -70,7 +60,7 @@ func (s *evaluation) addCommonDelays(c *Condition) {
 	switch _, lowered := s.policy.Lowered[c.Kind.Setting]; {
 	case lowered && c.Kind.Relaxed:
 		threshold.Reason = delay.Lowered
-		c.Unlearned = ""
+		c.Handover.Unlearned = ""
 	case threshold.Until != DefaultThresholds[c.Kind.Setting]:
 		threshold.Reason = delay.Configured
 	}
@@ -78,33 +68,7 @@ func (s *evaluation) addCommonDelays(c *Condition) {
 	c.delayWhile(c.Excused && c.Due(), delay.NotLate)
 }
 
-// The prefixes of a group's limits. alerting/records/README.md lists all keys.
-const (
-	withoutMembers    = "group/"
-	withMembers       = "members/"
-	ofOneRecord       = "one-record/" // Always if the group commits its last record's offset
-	ticketLimitPrefix = "doubt/"      // the wait after which the group gets a ticket
-	ofListener        = "listener/"   // the same for a topic that has lost its member
-	ofLoss            = "loss/"       // the group has run, so a loss of its records pages
-	ofRetention       = "retention/"  // the group has worked on a topic, so a loss there gets at least a ticket
-)
-
-// The prefixes of an application's limits.
-const (
-	ofStall    = "stalled/"
-	ofBlocked  = "blocked/"
-	ofDeadline = "deadline/"
-)
-
 // applicationBridge is the time after an exporter's start in which a transaction must begin to get a
 // remembered limit. An hourly job has run twice by then, and is learned. A longer bridge would let an
 // outdated limit hide a deadline for longer.
 const applicationBridge = 2 * time.Hour
-
-// rekey returns the key of another limit of the application that a stall's key names, if any.
-func rekey(stall *Condition, prefix string) string {
-	if stall.Unlearned == "" {
-		return ""
-	}
-	return prefix + stall.Unlearned[len(ofStall):]
-}

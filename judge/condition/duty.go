@@ -3,6 +3,7 @@ package condition
 import (
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
@@ -65,17 +66,17 @@ func (s *evaluation) mayBeExpected(h *history.Subject) bool {
 }
 
 // waitKey returns the key of the limit for a group's wait, in its present state.
-func waitKey(h *history.Subject) string {
+func waitKey(h *history.Subject) handover.Key {
 	if h.GroupView.Members.OrZero() > 0 && h.TopicView.Expectation.Basis != lag.BasisWithoutMembers {
-		return withMembers + h.Group
+		return handover.WithMembers.Of(h.Group)
 	}
-	return withoutMembers + h.Group
+	return handover.WithoutMembers.Of(h.Group)
 }
 
-// unlearned returns a key for Condition.Unlearned. It is empty if this exporter has that limit
+// unlearned returns a key for handover.Request.Unlearned. It is empty if this exporter has that limit
 // itself, or has watched the group's whole life.
-func (s *evaluation) unlearned(g *lag.GroupView, key string) string {
-	if _, learned := s.set.Limits[key]; learned || g.Appeared {
+func (s *evaluation) unlearned(g *lag.GroupView, key handover.Key) handover.Key {
+	if _, learned := s.set.Handover.Limits[key]; learned || g.Appeared {
 		return ""
 	}
 	return key

@@ -15,12 +15,12 @@ import (
 // handOver sets all that the next exporter gets from a view, except for what clearReported adds. It runs
 // before the finders, because a condition asks only for a limit that this exporter lacks.
 func (t *Tracker) handOver(s *evaluation) {
+	s.set.Handover = handover.Memory{Limits: make(map[handover.Key]handover.Limit), Cleared: make(map[handover.Key]handover.Boundary)}
 	for i := range s.Groups {
 		s.limitGroup(&s.Groups[i])
 	}
 	for _, h := range s.history.Subjects {
-		s.limitListener(h)
-		s.limitRetention(h)
+		s.limitTopic(h)
 		s.limitPauses(h, t.pauses)
 	}
 	maps.DeleteFunc(t.pauses, func(_ pauseID, last time.Time) bool { return s.Ended.Sub(last) > memory })
@@ -29,46 +29,42 @@ func (t *Tracker) handOver(s *evaluation) {
 }
 
 // limitGroup sets the limits of a group, as far as this exporter knows it.
-//
-// The value Always has two meanings. Under withMembers and withoutMembers, it withdraws the remembered
-// limit, so the next exporter decides by itself. Under any other prefix, it keeps the next exporter from
-// raising that alert until it has learned the group.
 func (s *evaluation) limitGroup(g *lag.GroupView) {
-	limit := func(prefix string, dueAfter time.Duration) {
-		s.set.Limits[prefix+g.Name] = handover.Limit{DueAfter: dueAfter, Group: g.Name, Declared: g.Rhythm.Declared, Mature: s.mature(g)}
+	limit := func(prefix handover.Prefix, dueAfter time.Duration) {
+		s.set.Handover.Limits[prefix.Of(g.Name)] = handover.Limit{DueAfter: dueAfter, Group: g.Name, Declared: g.Rhythm.Declared, Mature: s.mature(g)}
 	}
 	known := g.Familiarity != lag.Learning
 	expected := g.Duty == lag.DutyExpected && known
 	usesMembership := g.ProtocolType != "" // otherwise the group only commits
 	switch {
 	case s.learnedLastRecord(g):
-		limit(withMembers, Always)
-		limit(ofOneRecord, Always)
+		limit(handover.WithMembers, handover.Withdrawn)
+		limit(handover.OneRecord, handover.NeverDue)
 	case known && usesMembership && !retired(g):
-		limit(withMembers, s.stopDueAfter(g, g.Rhythm.WithMembers))
+		limit(handover.WithMembers, s.stopDueAfter(g, g.Rhythm.WithMembers))
 	}
 	switch {
 	case expected:
-		limit(withoutMembers, s.stopDueAfter(g, g.Rhythm.WithoutMembers))
-		limit(ticketLimitPrefix, ticketLimit(s.stopDueAfter(g, g.Rhythm.WithoutMembers)))
+		limit(handover.WithoutMembers, s.stopDueAfter(g, g.Rhythm.WithoutMembers))
+		limit(handover.Doubt, ticketLimit(s.stopDueAfter(g, g.Rhythm.WithoutMembers)))
 	case g.Duty == lag.DutyReplaced:
-		limit(withoutMembers, Always)
-		limit(ofLoss, Always)
-		limit(ticketLimitPrefix, s.ticketDueAfter(g))
+		limit(handover.WithoutMembers, handover.Withdrawn)
+		limit(handover.Loss, handover.NeverDue)
+		limit(handover.Doubt, s.ticketDueAfter(g))
 	case g.Duty == lag.DutyLapsed:
-		limit(withoutMembers, Always)
-		limit(ticketLimitPrefix, Always)
+		limit(handover.WithoutMembers, handover.Withdrawn)
+		limit(handover.Doubt, handover.NeverDue)
 	case (g.Duty == lag.DutyLikely || g.Duty == lag.DutyUnproven) && g.Appeared:
 		// The next exporter cannot tell that the group is new, and would wait longer for its ticket.
-		limit(ticketLimitPrefix, s.ticketDueAfter(g))
+		limit(handover.Doubt, s.ticketDueAfter(g))
 	case g.Duty == lag.DutyNone && g.Appeared && !g.Ephemeral:
-		limit(ticketLimitPrefix, Always) // its ticket has ended, and the next exporter must not repeat it
+		limit(handover.Doubt, handover.NeverDue) // its ticket has ended, and the next exporter must not repeat it
 	}
 	if lossPages := expected || g.Duty == lag.DutyLapsed; lossPages && g.Empty() {
-		limit(ofLoss, s.policy.Thresholds["alerts.commits"])
+		limit(handover.Loss, s.policy.Thresholds["alerts.commits"])
 	}
 	if pending, _ := s.pendingLimitOf(g); pending.learned > s.threshold(PendingCommit) {
-		s.set.Limits[pendingKey(g.Name)] = handover.Limit{DueAfter: pending.learned, Group: g.Name}
+		s.set.Handover.Limits[handover.PendingCommit.Of(g.Name)] = handover.Limit{DueAfter: pending.learned, Group: g.Name}
 	}
 }
 
@@ -76,7 +72,7 @@ func (s *evaluation) limitGroup(g *lag.GroupView) {
 // Only a slow group needs that ticket, because any other pages above the floor even if its wait starts again.
 func ticketLimit(pageDueAfter time.Duration) time.Duration {
 	if pageDueAfter <= cadence.FloorMargin {
-		return Always
+		return handover.NeverDue
 	}
 	return pageDueAfter + cadence.FloorMargin/2 // a page that the rules continue comes first
 }
@@ -102,60 +98,56 @@ func (s *evaluation) stopDueAfter(g *lag.GroupView, usual lag.OptionalInt[time.D
 	return s.dueAfterUsual(usual.OrZero())
 }
 
-// limitListener passes the limit of a left topic to the next exporter, which has not seen it being read.
-func (s *evaluation) limitListener(h *history.Subject) {
-	switch readership := h.TopicView.Readership; {
-	case readership == lag.ReadershipDropped:
-		s.set.Limits[topicKey(ofListener, h)] = handover.Limit{DueAfter: s.listenerTicketAfter(h) - s.policy.StillAfter, Group: h.Group}
-	case readership == lag.ReadershipAbandoned && !h.GroupView.Ephemeral:
-		s.set.Limits[topicKey(ofListener, h)] = handover.Limit{DueAfter: Always, Group: h.Group}
+// limitTopic sets the limits of a topic that nobody may be reading now. The next exporter has not seen it being read.
+func (s *evaluation) limitTopic(h *history.Subject) {
+	g, t := h.GroupView, h.TopicView
+	limit := func(prefix handover.TopicPrefix, dueAfter time.Duration) {
+		s.set.Handover.Limits[prefix.Of(h)] = handover.Limit{DueAfter: dueAfter, Group: h.Group}
 	}
-}
-
-// limitRetention tells the next exporter that a group has worked on a topic which nobody may be reading now.
-func (s *evaluation) limitRetention(h *history.Subject) {
-	g := h.GroupView
+	switch {
+	case t.Readership == lag.ReadershipDropped:
+		limit(handover.Listener, s.listenerTicketAfter(h)-s.policy.StillAfter)
+	case t.Readership == lag.ReadershipAbandoned && !g.Ephemeral:
+		limit(handover.Listener, handover.NeverDue)
+	}
 	paused := g.Empty() && g.QuietFor >= s.policy.StillAfter
-	away := paused || h.TopicView.Attendance == lag.Unattended
-	if away && seenWorking(h) {
-		s.set.Limits[topicKey(ofRetention, h)] = handover.Limit{DueAfter: s.policy.Thresholds["alerts.commits"], Group: h.Group}
+	if away := paused || t.Attendance == lag.Unattended; away && seenWorking(h) {
+		limit(handover.Retention, s.policy.Thresholds["alerts.commits"])
 	}
 }
 
 // pauseID identifies a limit on a pause without the cost of building its key.
 type pauseID struct {
 	history.Key
-	prefix, waiting string
+	prefix handover.TopicPrefix
 }
 
 // limitPauses sets the limits of a subject that has pauses. A limit that has ended is 0 for a while,
 // because the rules remember its last value.
 func (s *evaluation) limitPauses(h *history.Subject, had map[pauseID]time.Time) {
-	set := func(prefix, waiting string, dueAfter time.Duration) {
-		id := pauseID{h.Key, prefix, waiting}
+	set := func(prefix handover.TopicPrefix, dueAfter time.Duration) {
+		id := pauseID{h.Key, prefix}
 		if dueAfter > 0 {
 			had[id] = s.Ended
 		}
 		if _, exported := had[id]; exported {
-			s.set.Limits[topicKey(prefix+waiting, h)] = handover.Limit{DueAfter: dueAfter, Group: h.Group, Started: s.Ended.Add(-s.set.Observed)}
+			s.set.Handover.Limits[prefix.Of(h)] = handover.Limit{DueAfter: dueAfter, Group: h.Group, Started: s.Ended.Add(-s.set.Observed)}
 		}
 	}
-	limit := func(prefix string, dueAfter time.Duration) {
-		set(prefix, anyRecords, dueAfter)
-		if s.learnedLastRecord(h.GroupView) {
-			dueAfter = Always
-		}
-		set(prefix, oneRecord, dueAfter)
+	withMembers, withoutMembers := s.pauseLimits(h)
+	set(handover.PauseWithMembers, withMembers)
+	set(handover.PauseWithoutMembers, withoutMembers)
+	if s.learnedLastRecord(h.GroupView) {
+		withMembers, withoutMembers = handover.NeverDue, handover.NeverDue
 	}
-	withMembers, withoutMembers := s.usualPauses(h)
-	limit(pauseWithMembers, s.pauseDueAfter(withMembers))
-	limit(pauseWithoutMembers, s.pauseDueAfter(withoutMembers))
+	set(handover.OneRecordPauseWithMembers, withMembers)
+	set(handover.OneRecordPauseWithoutMembers, withoutMembers)
 }
 
 // learnedApplication is an application that has, or once had, a usual duration.
 type learnedApplication struct {
-	timeout  time.Duration   // 0 if unknown
-	extended map[string]bool // see limitApplication
+	timeout  time.Duration            // 0 if unknown
+	extended map[handover.Prefix]bool // see limitApplication
 }
 
 // limitApplications sets the limits of each application with a learned duration: the age up to which
@@ -168,7 +160,7 @@ func (s *evaluation) limitApplications(learned map[string]*learnedApplication) {
 			name := p.HolderName()
 			application := learned[name]
 			if application == nil && p.UsualTransaction.IsKnown() {
-				application = &learnedApplication{extended: make(map[string]bool)}
+				application = &learnedApplication{extended: make(map[handover.Prefix]bool)}
 				learned[name] = application
 			}
 			if application == nil || p.DurationDeclared {
@@ -195,17 +187,17 @@ func (s *evaluation) limitApplications(learned map[string]*learnedApplication) {
 // applications have no limit, because their transactions are short. A limit that was once extended
 // stays exported, so that its new value replaces the remembered value. extended holds the prefixes of
 // those limits. timeout is 0 if unknown.
-func (s *evaluation) limitApplication(name string, usual, timeout time.Duration, extended map[string]bool) {
-	extend := func(prefix string, unlearned, learned time.Duration) {
+func (s *evaluation) limitApplication(name string, usual, timeout time.Duration, extended map[handover.Prefix]bool) {
+	extend := func(prefix handover.Prefix, unlearned, learned time.Duration) {
 		if learned > unlearned || extended[prefix] {
 			extended[prefix] = true
-			s.set.Limits[prefix+name] = handover.Limit{DueAfter: max(learned, unlearned), Application: name}
+			s.set.Handover.Limits[prefix.Of(name)] = handover.Limit{DueAfter: max(learned, unlearned), Application: name}
 		}
 	}
-	extend(ofStall, s.policy.Thresholds["alerts.stalled"], cadence.Allowance(usual, timeout))
-	extend(ofBlocked, s.policy.Thresholds["alerts.group_blocked"], cadence.Allowance(usual, timeout))
+	extend(handover.Stalled, s.policy.Thresholds["alerts.stalled"], cadence.Allowance(usual, timeout))
+	extend(handover.Blocked, s.policy.Thresholds["alerts.group_blocked"], cadence.Allowance(usual, timeout))
 	if timeout > 0 {
-		extend(ofDeadline, deadlineDueAfter(timeout, 0), deadlineDueAfter(timeout, usual))
+		extend(handover.Deadline, deadlineDueAfter(timeout, 0), deadlineDueAfter(timeout, usual))
 	}
 }
 
@@ -214,7 +206,7 @@ func deadlineDueAfter(timeout, usual time.Duration) time.Duration {
 	if age, inTime := cadence.AtRisk(timeout, usual); inTime {
 		return age
 	}
-	return Always
+	return handover.NeverDue
 }
 
 const (
@@ -249,7 +241,8 @@ func (s *evaluation) clearEmptyRanges() {
 	}
 	slices.SortStableFunc(idle, func(a, b emptyRange) int { return cmp.Compare(b.row.UnchangedFor, a.row.UnchangedFor) })
 	for _, r := range slices.Concat(deleted, idle[:min(len(idle), mostCleared)]) {
-		s.clear(boundaryOf(r.h, r.row.Partition, r.row.Committed.OrZero()+r.h.KnownEmpty(r.row)))
+		b := handover.BoundaryOf(r.h, r.row.Partition, r.row.Committed.OrZero()+r.h.KnownEmpty(r.row))
+		s.set.Handover.Cleared[b.Key] = b
 	}
 }
 
@@ -257,14 +250,10 @@ func (s *evaluation) clearEmptyRanges() {
 // exporter may see no sign of transactions on an idle topic, and would page for them.
 func (s *evaluation) clearReported() {
 	for i := range s.set.All {
-		if ticket := &s.set.All[i]; len(ticket.clears) > 0 && ticket.Due() {
-			s.clear(ticket.clears...)
+		for _, b := range s.set.All[i].clears {
+			if s.set.All[i].Due() {
+				s.set.Handover.Cleared[b.Key] = b
+			}
 		}
-	}
-}
-
-func (s *evaluation) clear(ends ...handover.Boundary) {
-	for _, b := range ends {
-		s.set.Cleared[b.Key] = b
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
@@ -57,14 +58,14 @@ func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objecti
 	}))
 	c.Objective, c.OwnObjective = objective.Name, objective.Configured
 	if !objective.Configured {
-		c.Pause = s.pauseBehind(&c)
+		c.Handover.Pause = s.pauseBehind(&c)
 	}
 	c.delayWhile(Dormant(h.GroupView), delay.Dormant)
 	g := h.GroupView
 	mayBeJob := t.Expectation.Provisional && g.Empty()
 	pauseMayExcuse := mayBeJob && !c.Dormant() && !objective.Configured
 	if pauseMayExcuse || s.mayBeExpected(h) {
-		c.Unlearned = s.unlearned(g, withoutMembers+g.Name)
+		c.Handover.Unlearned = s.unlearned(g, handover.WithoutMembers.Of(g.Name))
 	}
 	c.delayWhile(mayHaveEnded(h.GroupView) && !objective.Configured, delay.NeedNotRun)
 	if f := s.set.Forecasts.Of(h.Group, h.Topic); f != nil && f.CatchUp.IsKnown() {

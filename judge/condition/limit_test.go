@@ -5,12 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // The rules may apply an earlier exporter's limit only where this one knows less.
 func TestWhichRememberedLimitsApply(t *testing.T) {
-	type keys = map[string]string // by kind
+	type keys = map[string]handover.Key // by kind
 	stuck := func(c *consumer) { c.end += 20 }
 	for name, c := range map[string]struct {
 		run
@@ -33,8 +34,8 @@ func TestWhichRememberedLimitsApply(t *testing.T) {
 		c.objective = Objective{Age: 10 * minute}
 		got := keys{}
 		for _, found := range c.last().All {
-			if found.Unlearned != "" {
-				got[found.Kind.Name] = found.Unlearned
+			if found.Handover.Unlearned != "" {
+				got[found.Kind.Name] = found.Handover.Unlearned
 			}
 		}
 		if !maps.Equal(got, c.want) {
@@ -47,7 +48,7 @@ func TestWhichRememberedLimitsApply(t *testing.T) {
 func TestOnlyADeclaredLimitEndsWithItsExporter(t *testing.T) {
 	for interval, declared := range map[time.Duration]bool{0: false, hour: true} {
 		settings := lag.Policy{CommitInterval: func(string) time.Duration { return interval }, FixedStillAfter: func(string) bool { return true }}
-		limit, found := run{length: fault, behave: service(1, 1, freezes), settings: settings}.last().Limits["group/g"]
+		limit, found := run{length: fault, behave: service(1, 1, freezes), settings: settings}.last().Handover.Limits["group/g"]
 		if !found || limit.Declared != declared {
 			t.Errorf("with an interval of %v: %+v", interval, limit)
 		}
@@ -66,7 +67,7 @@ func TestARememberedPauseAppliesUntilTheExporterIsMature(t *testing.T) {
 	} {
 		c.behave = service(1, 1, freezes)
 		set := c.last()
-		asks, endsMemory := set.Find(Stopped, reader).Pause.Key != "", set.Limits["group/g"].Mature
+		asks, endsMemory := set.Find(Stopped, reader).Handover.Pause.Key != "", set.Handover.Limits["group/g"].Mature
 		if asks == c.mature || endsMemory != c.mature {
 			t.Errorf("%s: asks for a pause: %t, ends their memory: %t", name, asks, endsMemory)
 		}
@@ -90,7 +91,7 @@ func TestASidecarPassesOnAPauseOnlyAfterItsFirstDay(t *testing.T) {
 		"a sidecar after its day":  {run{length: 24*hour + minute, coverage: sidecar}, true},
 	} {
 		c.behave = hourly
-		limit := c.last().Limits[pauseWithMembers+anyRecords+reader.Topic+"/"+reader.Group]
+		limit := c.last().Handover.Limits["pause/members/t/g"]
 		if passesOn := limit.DueAfter > hour; passesOn != c.passesOn {
 			t.Errorf("%s: the limit on the pause is %v", name, limit.DueAfter)
 		}
@@ -109,7 +110,7 @@ func sinkView(at time.Duration, lso lag.Offset, usual, timeout time.Duration) *l
 }
 
 func TestLimitsOfApplications(t *testing.T) {
-	type limits = map[string]time.Duration
+	type limits = map[handover.Key]time.Duration
 	for name, c := range map[string]struct {
 		usualBefore, usual, timeout time.Duration
 		want                        limits
@@ -121,7 +122,7 @@ func TestLimitsOfApplications(t *testing.T) {
 	} {
 		tracker, got := NewTracker(Policy{}), limits{}
 		tracker.Judge(sinkView(0, 5, c.usualBefore, c.timeout))
-		for key, limit := range tracker.Judge(sinkView(5*minute, 6, c.usual, c.timeout)).Limits {
+		for key, limit := range tracker.Judge(sinkView(5*minute, 6, c.usual, c.timeout)).Handover.Limits {
 			got[key] = limit.DueAfter
 		}
 		if !maps.Equal(got, c.want) {
@@ -136,7 +137,7 @@ func TestOnlyANewExporterAsksForTheLimitOfAnApplication(t *testing.T) {
 		for at := time.Duration(0); at < 3*hour; at += 5 * minute {
 			view := sinkView(at, lag.Offset(at/minute), 0, hour)
 			view.Topics[0].Partitions[0].ApplicationLearned = at >= learnedAt
-			if tracker.Judge(view).Find(Stalled, out).Unlearned == "stalled/sink" {
+			if tracker.Judge(view).Find(Stalled, out).Handover.Unlearned == "stalled/sink" {
 				lastAsked = at
 			}
 		}

@@ -1,11 +1,11 @@
 package condition
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -38,7 +38,7 @@ func findLost(s *evaluation) {
 		case history.PerhapsMarkers:
 			// RetentionNear has the ticket. This only continues the page of an earlier exporter that saw a record.
 			c := s.ofLostRows(h, lost)
-			c.Unlearned = lossKey(h, lost)
+			c.Handover.Unlearned = handover.Lost(h, c.Episode, lost)
 			c.Excused = true
 			c.delay(delay.PerhapsMarkers, delay.Open)
 			s.addTimed(c)
@@ -52,12 +52,12 @@ func findLost(s *evaluation) {
 func (s *evaluation) ofLostRows(h *history.Subject, lost []*lag.GroupPartitionView) Condition {
 	c := ofRows(h, lost)
 	c.Episode = episodeOf(lost[0])
-	c.Unlearned = lossKey(h, lost)
-	c.Gaps = inheritedGaps(h, gapsOf(h, lost))
+	c.Handover.Unlearned = handover.Lost(h, c.Episode, lost)
+	c.Handover.Gaps = inheritedGaps(h, gapsOf(h, lost))
 	c.delayWhile(dormantNotLapsed(h.GroupView), delay.Dormant)
 	c.delayWhile(needNotRead(h), delay.NeedNotRun)
 	if needNotRead(h) && slices.ContainsFunc(lost, func(row *lag.GroupPartitionView) bool { return row.Lost.OrZero() > 1 }) {
-		c.Unlearned = ofLoss + h.Group // more than a marker is gone, so what matters is whether the group should run
+		c.Handover.Unlearned = handover.Loss.Of(h.Group) // more than a marker is gone, so what matters is whether the group should run
 	}
 	c.nameTimestamps(s.set.Forecasts.Of(h.Group, h.Topic))
 	return c
@@ -72,14 +72,4 @@ func (s *evaluation) bridgeLoss(h *history.Subject) {
 	if h.HadLongWait() {
 		s.continueAlert(h, rows(h.TopicView, overtaken))
 	}
-}
-
-// lossKey identifies the deleted offsets of a group on a topic. No limit has this key. It passes a pending
-// page's threshold to a next exporter that cannot tell whether those offsets held a record.
-func lossKey(h *history.Subject, lost []*lag.GroupPartitionView) string {
-	var deleted lag.Count
-	for _, row := range lost {
-		deleted += row.Lost.OrZero()
-	}
-	return fmt.Sprintf("lost/%s/%s/%s+%d", h.Group, h.Topic, episodeOf(lost[0]), deleted)
 }

@@ -2,6 +2,7 @@ package condition
 
 import (
 	"github.com/lso-exporter/lso-exporter/judge/advice"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
@@ -23,7 +24,7 @@ var NearTimeout = &Kind{
 			if stall := s.set.Find(Stalled, subject); stall != nil {
 				c := *stall
 				c.Delays = nil
-				c.Unlearned = rekey(stall, ofDeadline)
+				c.Handover.Unlearned = handover.Deadline.OfStall(stall.Handover.Unlearned)
 				s.add(c)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
@@ -29,8 +30,6 @@ func findPendingCommits(s *evaluation) {
 		}
 	}
 }
-
-func pendingKey(group string) string { return "pending/" + group }
 
 // pendingLimit is how long a group's offset commit is normally pending. The commit lasts as long as
 // its transaction, which is the group's commit cycle, or the cycle of the application on the group's
@@ -66,13 +65,13 @@ func addPendingCommits(s *evaluation, g *lag.GroupView) {
 		c := Condition{Subject: Subject{Group: g.Name, Topic: commit.Topic, Partition: strconv.Itoa(int(commit.Partition))}, For: commit.For}
 		c.delay(delay.UsualTransaction, max(limit.declared, limit.learned))
 		if limit == (pendingLimit{}) {
-			c.Unlearned = pendingKey(g.Name)
+			c.Handover.Unlearned = handover.PendingCommit.Of(g.Name)
 		}
 		switch {
 		case abnormal:
 			c.Concern = stall.Concern
 			c.Delays = stall.Delays.Only(delay.UsualTransaction)
-			c.Unlearned = rekey(stall, ofBlocked)
+			c.Handover.Unlearned = handover.Blocked.OfStall(stall.Handover.Unlearned)
 		case commit.For < max(s.policy.HeldAfter, limit.declared):
 			continue
 		case commit.For < limit.learned:

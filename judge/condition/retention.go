@@ -7,6 +7,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/judge/delay"
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
@@ -132,7 +133,7 @@ func (s *evaluation) leastMargin(h *history.Subject, row *lag.GroupPartitionView
 	subject := Subject{Group: h.Group, Topic: h.Topic}
 	stop, block := s.set.Find(Stopped, subject), s.set.Find(Blocked, subject)
 	stopped := stop != nil && stop.Holds() && row.IdleFor() >= s.lateAfter(h) && !h.TopicView.Expectation.Provisional
-	blocked := block != nil && block.Holds() && row.State == lag.StateBlocked && block.Unlearned == ""
+	blocked := block != nil && block.Holds() && row.State == lag.StateBlocked && block.Handover.Unlearned == ""
 	if stopped || blocked {
 		return cadence.TimeToAct
 	}
@@ -157,7 +158,7 @@ func (s *evaluation) warnOfDeadline(h *history.Subject, d danger) {
 	}
 	c := ofRows(h, slices.Compact(d.affected))
 	c.Deadline = d.nearest
-	c.Pause = s.pauseBeforeDeadline(&c)
+	c.Handover.Pause = s.pauseBeforeDeadline(&c)
 	if needNotRead(h) {
 		s.requireEvidence(&c, h)
 	} else {
@@ -166,7 +167,7 @@ func (s *evaluation) warnOfDeadline(h *history.Subject, d danger) {
 	if !d.urgent {
 		c.tooEarly()
 		if h.TopicView.Expectation.Provisional && s.set.Find(Stopped, c.Subject) != nil {
-			c.Unlearned = cmp.Or(c.Unlearned, s.unlearned(h.GroupView, waitKey(h)))
+			c.Handover.Unlearned = cmp.Or(c.Handover.Unlearned, s.unlearned(h.GroupView, waitKey(h)))
 		}
 	}
 	c.hint(consequences[d.nearest.Limit])
@@ -183,9 +184,9 @@ func (s *evaluation) requireEvidence(c *Condition, h *history.Subject) {
 	c.delayWhile(dormantNotLapsed(h.GroupView), delay.Dormant)
 	c.delay(delay.NeedNotRun, delay.Open)
 	c.Excused = h.TopicView.Left // abandoned offsets are common in a healthy cluster
-	c.Unlearned = topicKey(ofRetention, h)
+	c.Handover.Unlearned = handover.Retention.Of(h)
 	if s.kind.Critical || c.Deadline.Limit == forecast.Tombstones {
-		c.Unlearned = ofLoss + h.Group
+		c.Handover.Unlearned = handover.Loss.Of(h.Group)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -21,11 +22,6 @@ var Skipped = &Kind{
 	finder:   ofEachSubject(findSkipped),
 }
 
-// repeatKey is the Unlearned of skips that Lost may have reported. No limit has this key. Only the rules know
-// whether that page was sent: it can be an earlier exporter's, or too brief for them. They begin this page
-// unless it was.
-const repeatKey = "repeat"
-
 // findSkipped judges the skips with the least notice, so that a further loss pages whatever came before it.
 func findSkipped(s *evaluation, h *history.Subject) {
 	for _, notice := range []history.Notice{history.Unreported, history.PerhapsPaged, history.Paged} {
@@ -35,7 +31,7 @@ func findSkipped(s *evaluation, h *history.Subject) {
 		}
 		c := s.ofSkips(h, skips, gaps)
 		if notice != history.Unreported {
-			c.Unlearned = repeatKey
+			c.Handover.Unlearned = handover.Repeat
 		}
 		c.delayWhile(notice == history.Paged, delay.SameLoss)
 		s.put(c)
@@ -70,7 +66,7 @@ func (s *evaluation) ofSkips(h *history.Subject, skips []history.Skip, gaps []hi
 		offsets[k.Cause] += k.Offsets()
 	}
 	c := s.ofEvents(h, skips)
-	c.Gaps = inheritedGaps(h, gaps)
+	c.Handover.Gaps = inheritedGaps(h, gaps)
 	c.Detail = fmt.Sprintf("Up to %d offsets were deleted before it read them. %s", offsets[history.Deleted], c.Detail)
 	if jump := offsets[history.Reset]; jump > 0 {
 		c.Detail += fmt.Sprintf(" It may also have jumped over %d to the end of the log.", jump)

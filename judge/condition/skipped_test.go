@@ -74,7 +74,7 @@ func TestOnlyAFurtherLossPagesAgain(t *testing.T) {
 		if skip == nil || !skip.Holds() {
 			t.Fatalf("%s: reports lack the skip", name)
 		}
-		if mayWithhold := skip.Unlearned != ""; mayWithhold == tc.pages {
+		if mayWithhold := skip.Handover.Unlearned != ""; mayWithhold == tc.pages {
 			t.Errorf("%s: the rules may withhold the page: %t", name, mayWithhold)
 		}
 	}

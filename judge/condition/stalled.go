@@ -7,6 +7,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
@@ -91,7 +92,7 @@ func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionVi
 	if !outlivesTimeout(c.Cause.Verdict) {
 		c.delay(delay.UsualTransaction, cadence.Allowance(p.UsualTransaction.OrZero(), st.timeout()))
 		if began := s.set.Observed - age; learnsDuration && !p.ApplicationLearned && began < applicationBridge {
-			c.Unlearned = ofStall + p.HolderName()
+			c.Handover.Unlearned = handover.Stalled.Of(p.HolderName())
 		}
 	}
 	s.add(c)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -59,7 +60,7 @@ func findStopped(s *evaluation) {
 			c.Excused = true
 			if !slices.ContainsFunc(waiting, func(row *lag.GroupPartitionView) bool { return row.RecordSeen }) {
 				c.delay(delay.Checking, delay.Open)
-				c.Unlearned = "" // no remembered limit may begin the page
+				c.Handover.Unlearned = "" // no remembered limit may begin the page
 			}
 			s.put(c)
 		}
@@ -130,15 +131,15 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 	hasStateStopped := slices.ContainsFunc(stopped, func(row *lag.GroupPartitionView) bool { return row.State == lag.StateStopped })
 	c.delayWhile(Dormant(h.GroupView) && !hasStateStopped, delay.Dormant)
 	if s.mayHaveReadAll(h, stopped) {
-		c.Pause = s.pauseOf(h, oneRecord, c.For)
+		c.Handover.Pause = s.pauseOf(h, c.For, handover.OneRecordPauseWithMembers, handover.OneRecordPauseWithoutMembers)
 	}
 	if h.GroupView.Duty == lag.DutyLapsed && !s.mature(h.GroupView) {
-		c.Unlearned = LapsedKey
+		c.Handover.Unlearned = handover.Lapsed
 	}
 	switch {
 	case h.TopicView.Readership == lag.ReadershipStuck:
 		c.hint("It had stopped before the topic lost its member. Kafka may have removed a listener that exceeded max.poll.interval.ms.")
-		c.Unlearned = cmp.Or(c.Unlearned, unassignedKey)
+		c.Handover.Unlearned = cmp.Or(c.Handover.Unlearned, handover.Unassigned)
 	case suspect != nil:
 		c.hint("There is a hanging transaction on " + suspect.Topic + "-" + suspect.Partition + ". The application may be waiting for it, to restore that changelog.")
 	case neverCommitted(h.GroupView):
@@ -148,7 +149,7 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 	case OneRecordBehind(h.GroupView, h.TopicView):
 		c.hint("It is exactly one record behind on every partition. If it commits the offset of its last record instead of the next one, fix the client or add it to groups.commits_last_record.")
 		if h.GroupView.Familiarity == lag.Learned || c.Due() {
-			c.Unlearned = ofOneRecord + h.Group
+			c.Handover.Unlearned = handover.OneRecord.Of(h.Group)
 		}
 	}
 	return c

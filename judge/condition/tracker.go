@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
-	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -62,8 +61,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 	t.logGap.observe(view)
 	s := &evaluation{View: withoutExcusedFailures(view), policy: &t.policy, history: &t.history, episodes: t.episodes, previous: t.previous, set: &Set{
 		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: forecast.From(view, &t.history),
-		Limits: make(map[string]handover.Limit), Retired: make(map[string]bool), Removals: slices.Clone(t.history.Removals),
-		Cleared: make(map[string]handover.Boundary), LogGap: t.logGap,
+		Retired: make(map[string]bool), Removals: slices.Clone(t.history.Removals), LogGap: t.logGap,
 	}}
 	if t.previous != nil {
 		const growth = 8 // most conditions continue, and an eighth more need no copy of the list

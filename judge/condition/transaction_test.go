@@ -200,7 +200,7 @@ func TestAnApplicationsLimitRemembersTheTimeout(t *testing.T) {
 		{0, 16 * minute, 24 * minute}, {30 * minute, 16 * minute, 18 * minute}, {0, 16 * minute, 18 * minute},
 		{0, 0, DefaultThresholds["alerts.stalled"]}, {0, 16 * minute, 18 * minute},
 	} {
-		if got := tracker.Judge(open(minute, step.timeout, step.usual, lag.OngoingTransaction)).Limits["stalled/app"].DueAfter; got != step.want {
+		if got := tracker.Judge(open(minute, step.timeout, step.usual, lag.OngoingTransaction)).Handover.Limits["stalled/app"].DueAfter; got != step.want {
 			t.Errorf("%+v: limit %v", step, got)
 		}
 	}
@@ -292,8 +292,8 @@ func TestPendingCommits(t *testing.T) {
 		view.Topics[0].Name = "__consumer_offsets"
 		view.Groups = []lag.GroupView{{Name: "g", CommitInterval: lag.KnownInt(c.usual), Pending: []lag.PendingCommit{{Topic: "in", For: c.pending}}}}
 		set := started(Policy{}).Judge(view)
-		if got := rating(set.Find(PendingCommit, Subject{Group: "g", Topic: "in", Partition: "0"})); got != c.want || set.Limits["pending/g"].DueAfter != c.usual*3/2 {
-			t.Errorf("%+v: %s, limits %v", c, got, set.Limits)
+		if got := rating(set.Find(PendingCommit, Subject{Group: "g", Topic: "in", Partition: "0"})); got != c.want || set.Handover.Limits["pending/g"].DueAfter != c.usual*3/2 {
+			t.Errorf("%+v: %s, limits %v", c, got, set.Handover.Limits)
 		}
 	}
 }

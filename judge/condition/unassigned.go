@@ -5,16 +5,13 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
 // This file has what Stopped and MayBeStopped share for a topic that has lost its member.
-
-// unassignedKey is the Unlearned of such a topic's page. No exporter has a limit with this key. It only lets the
-// rules pass the threshold of a pending alert to a new exporter, which has not seen the topic being read.
-const unassignedKey = "unassigned"
 
 const unassignedHint = "No member is assigned this topic. Its listener may have died, or the group's subscription may have changed."
 
@@ -27,9 +24,6 @@ func (s *evaluation) listenerLateAfter(h *history.Subject) time.Duration {
 func (s *evaluation) listenerTicketAfter(h *history.Subject) time.Duration {
 	return cadence.ListenerTicketAfter(s.lateAfter(h), h.TopicView.UsualPause, s.policy.StoppedAlertsAfter)
 }
-
-// topicKey returns the key of a limit of a group on one topic. A topic's name has no slash.
-func topicKey(prefix string, h *history.Subject) string { return prefix + h.Topic + "/" + h.Group }
 
 // unassignedWaits returns the partitions of a left topic on which a record has waited for longer than usual.
 func (s *evaluation) unassignedWaits(h *history.Subject) []*lag.GroupPartitionView {
@@ -59,7 +53,7 @@ func (s *evaluation) continueStop(h *history.Subject) {
 	c := ofRows(h, waiting)
 	c.For = longestWait(waiting) - s.policy.StillAfter
 	c.Episode = unassignedEpisode(h, waiting)
-	c.Unlearned = unassignedKey
+	c.Handover.Unlearned = handover.Unassigned
 	c.Excused = true
 	c.delay(delay.NeedNotRun, delay.Open)
 	s.put(c)

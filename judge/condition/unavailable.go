@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
@@ -28,11 +29,6 @@ const brokerRestart = 5 * time.Minute
 
 // sameStep is how far apart the coordinators and other partitions may fail or recover, and be one event.
 const sameStep = 2 * time.Minute
-
-// faultKey is the Unlearned of every fault. With it, the rules give an exporter that only presumes a fault
-// the start and the threshold that its predecessor had. The missing brokers are the Episode, so that the
-// steps of a rolling restart do not continue each other.
-const faultKey = "fault"
 
 // StartPeriod is how long a new exporter may need to find a problem that is older than the exporter.
 // It spans two restarts of a pod in a crash loop, and a usual checkpoint interval.
@@ -60,9 +56,10 @@ type downtime struct {
 	counted     time.Duration // the time with a fault between them
 }
 
-// condition applies a view with some fault, and returns the condition of an extent.
+// condition applies a view with some fault, and returns the condition of an extent. The missing brokers are
+// its Episode, so that the steps of a rolling restart do not continue each other.
 func (d *downtime) condition(s *evaluation, extent outage.Extent) (c Condition, holds bool) {
-	c = Condition{Subject: Subject{Affects: extent}, Episode: fmt.Sprint(s.Outages.MissingBrokers()), Unlearned: faultKey}
+	c = Condition{Subject: Subject{Affects: extent}, Episode: fmt.Sprint(s.Outages.MissingBrokers()), Handover: handover.Request{Unlearned: handover.Fault}}
 	c.delay(delay.BrokerRestart, min(brokerRestart, s.policy.StoppedAlertsAfter))
 	switch {
 	case s.Outages.Fault.Affects(extent):

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/delay"
+	"github.com/lso-exporter/lso-exporter/judge/handover"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
@@ -35,9 +36,9 @@ func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionVi
 	c.delayWhile(!shouldRun(h.GroupView), delay.NeedNotRun)
 	groupLimitApplies := !Dormant(h.GroupView) && e.Basis != lag.BasisTopic
 	if groupLimitApplies || s.mayBeExpected(h) {
-		c.Unlearned = s.unlearned(h.GroupView, waitKey(h))
+		c.Handover.Unlearned = s.unlearned(h.GroupView, waitKey(h))
 	}
-	c.Pause = s.pauseOf(h, anyRecords, c.For)
+	c.Handover.Pause = s.pauseOf(h, c.For, handover.PauseWithMembers, handover.PauseWithoutMembers)
 	s.nameAborts(&c)
 	switch {
 	case e.Provisional:

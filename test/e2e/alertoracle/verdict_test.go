@@ -50,7 +50,7 @@ type process struct {
 	partitions       int  // that it read in its last sweep
 	tookOver         bool // it is a sidecar that has gained a partition, which counts as a start
 	foundAtStart     map[judged.Key]bool
-	conditions       *condition.Set // at its last scrape
+	memory           handover.Memory // at its last scrape
 }
 
 func newDecisions() decisions {
@@ -83,7 +83,7 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 		exporter.watched = 0
 	}
 	exporter.partitions = read
-	exporter.conditions = p.Last().Conditions
+	exporter.memory = p.Last().Conditions.Handover
 	othersCurrent, hasOthers := v.current[now]
 	v.current[now] = set.Current && (othersCurrent || !hasOthers)
 	foundAtStart := make(map[judged.Key]bool)
@@ -94,7 +94,7 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 		v.applications[a.Key] = a.Application()
 		foundAtStart[a.Key] = exporter.foundAtStart[a.Key] || exporter.watched <= startPeriod
 		hasPredecessor := exporter.started > 0 || exporter.tookOver
-		unlearned := a.Unlearned != "" && (a.Transaction == nil || now-a.For <= exporter.started+applicationBridge)
+		unlearned := a.Handover.Unlearned != "" && (a.Transaction == nil || now-a.For <= exporter.started+applicationBridge)
 		switch {
 		case hasPredecessor && unlearned, v.excusedByAnother(&a, p):
 			v.add(a.Key, now, undecided)
@@ -116,13 +116,13 @@ func (v *decisions) record(p *monitor.Pipeline, now, step time.Duration) {
 // excusedByAnother reports whether another exporter's last scrape covers an alert's pause, or all its gaps.
 func (v *decisions) excusedByAnother(a *judged.Alert, asking *monitor.Pipeline) bool {
 	for p, other := range v.processes {
-		known := other.conditions
-		if p == asking || known == nil {
+		known := other.memory
+		if p == asking {
 			continue
 		}
 		uncleared := func(gap handover.Boundary) bool { return gap.End > known.Cleared[gap.Key].End }
-		cleared := len(a.Gaps) > 0 && !slices.ContainsFunc(a.Gaps, uncleared)
-		if cleared || a.Pause.For < known.Limits[a.Pause.Key].DueAfter {
+		cleared := len(a.Handover.Gaps) > 0 && !slices.ContainsFunc(a.Handover.Gaps, uncleared)
+		if cleared || a.Handover.Pause.For < known.Limits[a.Handover.Pause.Key].DueAfter {
 			return true
 		}
 	}
