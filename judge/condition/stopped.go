@@ -159,12 +159,7 @@ const neverCommittedHint = "It has never committed, and may be stuck on its firs
 
 // AllUnassigned reports whether a group's assignment lacks each of some partitions.
 func AllUnassigned(partitions []*lag.GroupPartitionView) bool {
-	for _, row := range partitions {
-		if !row.Unassigned {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(partitions, func(row *lag.GroupPartitionView) bool { return !row.Unassigned })
 }
 
 // neverCommitted reports whether a group has no committed offset at all.

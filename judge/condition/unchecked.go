@@ -140,12 +140,7 @@ func DescribeOutage(view *lag.View, subject Subject) (summary, impact string) {
 }
 
 func allTruncated(doubts []lag.Doubt) bool {
-	for _, d := range doubts {
-		if d.Reason != lag.OutcomeTruncated {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(doubts, func(d lag.Doubt) bool { return d.Reason != lag.OutcomeTruncated })
 }
 
 func describeDoubts(doubts []lag.Doubt) string {

@@ -45,12 +45,7 @@ func EpisodeOf(e lag.EndedHang) string { return offset(e.Start) }
 
 // allAnnounced reports whether a coordinator lists the records of every hang, as it does during a repair.
 func allAnnounced(ends []lag.EndedHang) bool {
-	for _, e := range ends {
-		if !e.Announced {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return !e.Announced })
 }
 
 // Exposed holds after aborted records of a hanging transaction got a COMMIT marker.
