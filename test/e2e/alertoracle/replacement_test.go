@@ -88,6 +88,21 @@ var replacementStories = []*story{{
 	},
 	wanted: map[string]wanted{"forgotten": pagesSince(hour, 96*minute), "recent": pagesSince(hour, 96*minute)},
 }, {
+	// The new sidecar never sees these groups work. Only its predecessor's limits tell them from jobs and leftovers.
+	name: "a release breaks its undeclared consumer and replaces its sidecar", length: fault + 15*minute,
+	exporters: [][]string{{"SCOPE_KIND=auto", "SCOPE_POD=" + pod(0), "GROUPS_INCLUDE=hangs|crashes|works"}},
+	setup: func(w *world) {
+		w.replacedAt(fault)
+		orders := w.busy("orders", 1)
+		released := func(then int64) pace {
+			return w.unless(w.unless(at(plenty), at(then), fault, never), at(gone), fault, fault+startup)
+		}
+		orders.listen("hangs", released(frozen))
+		orders.listen("crashes", released(gone))
+		orders.listen("works", released(plenty))
+	},
+	wanted: map[string]wanted{"hangs": pagedAtFault, "crashes": pagedAtFault, "works": nothing},
+}, {
 	name: "a rollback ends the sidecars that took a bad release's outages for pauses", length: 165 * minute,
 	exporters: [][]string{{"SCOPE_KIND=auto", "SCOPE_POD=" + pod(0), "GROUPS_INCLUDE=hangs|killed"}},
 	setup: func(w *world) {
