@@ -13,7 +13,6 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/diagnose/setup"
-	"github.com/lso-exporter/lso-exporter/internal/input/jsonstream"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
 )
 
@@ -41,7 +40,7 @@ func AskExporter(ctx context.Context, client *http.Client, base *url.URL, cluste
 	defer cancel()
 	query := url.Values{"group": s.Groups, "topic": s.Topics, "transaction": s.TransactionalIDs, "application": s.Applications, "cluster": {cluster}}.Encode()
 	var report diagnose.Report
-	switch err := getReport(ctx, client, base, cluster, "/api/report?"+query, intoJSON(&report), warn); {
+	switch err := getReport(ctx, client, base, cluster, "/api/report?"+query, intoJSON(&report, largestResponse), warn); {
 	case err != nil:
 		return nil, err
 	case report.Format != diagnose.Format || !wellFormed(&report):
@@ -55,7 +54,7 @@ func AskForSetup(ctx context.Context, client *http.Client, base *url.URL, cluste
 	ctx, cancel := withRemoteTimeout(ctx)
 	defer cancel()
 	var report setup.Report
-	switch err := getReport(ctx, client, base, cluster, "/api/setup?cluster="+url.QueryEscape(cluster), intoJSON(&report), func(string) {}); {
+	switch err := getReport(ctx, client, base, cluster, "/api/setup?cluster="+url.QueryEscape(cluster), intoJSON(&report, largestResponse), func(string) {}); {
 	case err != nil:
 		return nil, err
 	case report.Format != diagnose.Format || len(report.Incidents) == 0:
@@ -68,6 +67,8 @@ func AskForSetup(ctx context.Context, client *http.Client, base *url.URL, cluste
 // conditions, even if there are none, so other JSON cannot pass for a healthy one.
 func wellFormed(report *diagnose.Report) bool {
 	return report.Conditions != nil &&
+		!slices.ContainsFunc(report.Alerts, func(a diagnose.Alert) bool { return a.Name == "" }) &&
+		!slices.ContainsFunc(report.Groups, func(g diagnose.Group) bool { return g.Kind == "" }) &&
 		!slices.ContainsFunc(report.Transactions, func(t diagnose.Transaction) bool { return len(t.Partitions) == 0 })
 }
 
@@ -89,7 +90,7 @@ func getReport(ctx context.Context, client *http.Client, base *url.URL, cluster,
 		r, err = get(ctx, client, root+"/clusters/"+url.PathEscape(cluster)+route, read)
 	}
 	switch {
-	case errors.Is(err, jsonstream.ErrInvalid):
+	case errors.Is(err, errInvalidJSON):
 		return noReport(base)
 	case err != nil:
 		return fmt.Errorf("request the report of the exporter at %s: %w", base, err)
@@ -171,11 +172,10 @@ func fetchSettled(ctx context.Context, client *http.Client, root string) (hangs 
 		var incidents struct {
 			Pages int `json:"pages"`
 			Items []struct {
-				ID      int             `json:"id"` // so that no item is empty
 				Settled []proof.Settled `json:"settled"`
 			} `json:"items"`
 		}
-		if _, err := get(ctx, client, fmt.Sprintf("%s/api/v1/incidents?limit=1000&page=%d", root, page), intoJSON(&incidents)); err != nil {
+		if _, err := get(ctx, client, fmt.Sprintf("%s/api/v1/incidents?limit=1000&page=%d", root, page), intoJSON(&incidents, largestResponse)); err != nil {
 			return nil
 		}
 		pages = incidents.Pages

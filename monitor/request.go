@@ -2,6 +2,8 @@ package monitor
 
 import (
 	"context"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -9,17 +11,15 @@ import (
 	"net/url"
 	"strings"
 	"time"
-
-	"github.com/lso-exporter/lso-exporter/internal/input/jsonstream"
 )
 
 // Limits of a request to a running exporter.
 const (
 	remoteTimeout = 30 * time.Second
-	// largestReport applies to a response that states its length, as an exporter's does. Any other may
-	// be endless, so largestStream keeps it within the memory of a sidecar.
-	largestReport = 256 << 20
-	largestStream = 64 << 20
+	// largestResponse ends an endless response. A report takes about 3 kB for each transaction or group in
+	// trouble, and 300 bytes for each partition of such a group. So one on 20,000 transactions that block
+	// 5,000 groups in 100,000 partitions needs less than half of this.
+	largestResponse = 256 << 20
 	// largestRefusal holds the names of all clusters of an exporter.
 	largestRefusal = 128 << 10
 
@@ -50,21 +50,30 @@ func (r reply) needsCluster() bool {
 // A bodyReader consumes a response with the status 200.
 type bodyReader func(*http.Response) error
 
-// intoJSON returns a bodyReader that decodes into a struct.
-func intoJSON(target any) bodyReader {
+// errInvalidJSON replaces the decoder's errors, which quote the response.
+var errInvalidJSON = errors.New("the response has another format")
+
+// intoJSON returns a bodyReader that decodes the first JSON value of a response into a struct.
+func intoJSON(target any, limit int64) bodyReader {
+	tooLarge := fmt.Errorf("the response is too large for the limit of %d MiB; check the address, or select a part with --group or --topic", limit>>20)
 	return func(response *http.Response) error {
-		limit := int64(largestReport)
-		if response.ContentLength < 0 {
-			limit = largestStream
+		if response.ContentLength > limit {
+			return tooLarge
 		}
-		err := jsonstream.ErrTooLarge
-		if response.ContentLength <= limit {
-			err = jsonstream.Decode(response.Body, target, limit)
+		limited := io.LimitedReader{R: response.Body, N: limit}
+		body := watchedReader{Reader: &limited}
+		// One odd name must not cost the whole report.
+		decoder := jsontext.NewDecoder(&body, jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true))
+		switch {
+		case json.UnmarshalDecode(decoder, target) == nil:
+			return nil
+		case body.failure != nil:
+			return body.failure
+		case limited.N == 0:
+			return tooLarge
+		default:
+			return errInvalidJSON
 		}
-		if errors.Is(err, jsonstream.ErrTooLarge) {
-			return fmt.Errorf("%w for the limit of %d MiB; check the address, or select a part with --group or --topic", err, limit>>20)
-		}
-		return err
 	}
 }
 

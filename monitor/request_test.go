@@ -59,32 +59,74 @@ func askForReport(t *testing.T, client *http.Client) (*diagnose.Report, error) {
 }
 
 func TestEndlessResponseIsRefusedEarly(t *testing.T) {
-	const noReport, tooLarge, list = "is no report of lso-exporter", "too large", `{"format":1,"conditions":[`
-	for name, c := range map[string]struct {
-		start, repeated, want string
-		mostMiB               int
-	}{
-		"a log":         {"", "INFO a line\n", noReport, 1},
-		"a JSON log":    {"", `{"level":"info"}` + "\n", noReport, 1},
-		"nulls":         {list, "null,", noReport, 1},
-		"empty entries": {list, "{},", noReport, 1},
-		"small entries": {list, `{"group":"a"},`, tooLarge, 4},
-		"large entries": {list, `{"group":"` + strings.Repeat("a", 100_000) + `"},`, tooLarge, 64},
-		"invalid text":  {list, `{"group":"` + strings.Repeat("\xff", 100_000) + `"},`, tooLarge, 17},
-		"one string":    {`{"summary":"`, "aaaaaaaa", tooLarge, 5},
-		"blanks":        {"", strings.Repeat(" ", 32<<10), tooLarge, 5},
+	const limit = 1 << 20
+	const noReport, tooLarge, list = "is no report of lso-exporter", "too large for the limit of 1 MiB", `{"format":1,"conditions":[`
+	for name, c := range map[string]struct{ start, repeated, want string }{
+		"a log":         {"", "INFO a line\n", noReport},
+		"small entries": {list, `{"group":"a"},`, tooLarge},
+		"large entries": {list, `{"group":"` + strings.Repeat("a", 100_000) + `"},`, tooLarge},
+		"invalid text":  {list, `{"group":"` + strings.Repeat("\xff", 100_000) + `"},`, tooLarge},
+		"one string":    {`{"summary":"`, "aaaaaaaa", tooLarge},
+		"blanks":        {"", strings.Repeat(" ", 32<<10), tooLarge},
 	} {
 		body := endless{text: c.repeated}
-		_, err := askForReport(t, clientOf(streamed(io.MultiReader(strings.NewReader(c.start), &body))))
-		if !strings.Contains(fmt.Sprint(err), c.want) || body.sent > c.mostMiB<<20 {
+		client := clientOf(streamed(io.MultiReader(strings.NewReader(c.start), &body)))
+		err := getReport(t.Context(), client, someExporter, "", "/api/report", intoJSON(new(diagnose.Report), limit), nil)
+		if !strings.Contains(fmt.Sprint(err), c.want) || body.sent > limit {
 			t.Errorf("%s: %v after %d bytes", name, err, body.sent)
 		}
 	}
 }
 
-func TestEndlessSetupAndProofAreRefusedEarly(t *testing.T) {
+func TestResponseMayFillTheLimit(t *testing.T) {
+	const document = `{"format":1}`
+	for limit, fits := range map[int64]bool{int64(len(document)): true, int64(len(document)) - 1: false} {
+		for _, stated := range []int64{-1, int64(len(document))} {
+			response := streamed(strings.NewReader(document))
+			response.ContentLength = stated
+			if err := intoJSON(new(diagnose.Report), limit)(&response); (err == nil) != fits || !fits && !strings.Contains(err.Error(), "too large") {
+				t.Errorf("limit %d, stated length %d: got %v", limit, stated, err)
+			}
+		}
+	}
+}
+
+func TestOddButValidReportIsRead(t *testing.T) {
+	for members, want := range map[string]string{
+		`"summary":"a` + "\xff" + `"}`:  "a\ufffd",
+		`"summary":"a","summary":"b"}`:  "b",
+		`"summary":"a","SUMMARY":"b"}`:  "a",
+		`"summary":"a"} and other text`: "a",
+	} {
+		report, err := askForReport(t, clientOf(streamed(strings.NewReader(`{"format":1,"conditions":[],`+members))))
+		if err != nil || report.Summary != want {
+			t.Errorf("%s: got %+v and %v", members, report, err)
+		}
+	}
+}
+
+func TestErrorDoesNotQuoteTheResponse(t *testing.T) {
+	for _, body := range []string{"", "secret", `{"secret":`, `{"format":"secret"}`, `{"at":"secret"}`, `["secret"]`} {
+		if _, err := askForReport(t, clientOf(streamed(strings.NewReader(body)))); fmt.Sprint(err) != noReport(someExporter).Error() {
+			t.Errorf("%s: got %v", body, err)
+		}
+	}
+}
+
+func TestBrokenConnectionIsNotCalledAWrongAddress(t *testing.T) {
+	body := io.MultiReader(strings.NewReader(`{"format":1,`), iotest.ErrReader(io.ErrUnexpectedEOF))
+	if _, err := askForReport(t, clientOf(streamed(body))); !errors.Is(err, io.ErrUnexpectedEOF) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestEndlessLogIsRefusedEarly(t *testing.T) {
 	for _, line := range []string{"INFO a line\n", `{"level":"info"}` + "\n"} {
 		body, kept := endless{text: line}, proof.Set{}
+		if _, err := askForReport(t, clientOf(streamed(&body))); !strings.Contains(fmt.Sprint(err), "is no report of lso-exporter") || body.sent > 1<<20 {
+			t.Fatalf("report: %v after %d bytes of %q", err, body.sent, line)
+		}
+		body.sent = 0
 		if _, err := AskForSetup(t.Context(), clientOf(streamed(&body)), someExporter, ""); err == nil || body.sent > 1<<20 {
 			t.Fatalf("setup: %v after %d bytes of %q", err, body.sent, line)
 		}
@@ -122,13 +164,12 @@ func TestReportIsReadCompletely(t *testing.T) {
 	}
 }
 
-func TestReportThatStatesItsLengthMayBeLarger(t *testing.T) {
+func TestLargeReportIsRead(t *testing.T) {
 	const entries = 70
 	entry := `{"group":"` + strings.Repeat("a", 1<<20) + `"},`
 	const start, end = `{"format":1,"conditions":[`, `{"group":"last"}]}`
 	size := int64(entries * len(entry))
 	response := streamed(io.MultiReader(strings.NewReader(start), io.LimitReader(&endless{text: entry}, size), strings.NewReader(end)))
-	response.ContentLength = size + int64(len(start)+len(end))
 	if report, err := askForReport(t, clientOf(response)); err != nil || len(report.Conditions) != entries+1 {
 		t.Errorf("got %v", err)
 	}
@@ -137,7 +178,7 @@ func TestReportThatStatesItsLengthMayBeLarger(t *testing.T) {
 func TestResponseThatStatesTooGreatALengthIsNotRead(t *testing.T) {
 	body := endless{text: " "}
 	response := streamed(&body)
-	response.ContentLength = largestReport + 1
+	response.ContentLength = largestResponse + 1
 	if _, err := askForReport(t, clientOf(response)); !strings.Contains(fmt.Sprint(err), "too large") || body.sent > 0 {
 		t.Errorf("%v after %d bytes", err, body.sent)
 	}
