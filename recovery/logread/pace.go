@@ -7,12 +7,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// The pace of an exporter's reads after its start or an outage. Several exporters can start at once, and
+// a broker that has just returned is busy catching up.
+const (
+	requestsPerSecond = 200
+	bytesPerSecond    = 8 << 20
+)
+
 // Paced is a Client that keeps to a rate of requests and of response bytes. It is not safe for
 // concurrent use.
 type Paced struct {
 	Client
-	RequestsPerSecond, BytesPerSecond int
-
 	next time.Time // of the next request
 }
 
@@ -23,9 +28,9 @@ func (p *Paced) Request(ctx context.Context, broker int32, req kmsg.Request) (km
 	}
 	sent := time.Now()
 	resp, err := p.Client.Request(ctx, broker, req)
-	cost := time.Second / time.Duration(p.RequestsPerSecond)
+	cost := time.Second / requestsPerSecond
 	if err == nil {
-		cost = max(cost, time.Duration(len(resp.AppendTo(nil)))*time.Second/time.Duration(p.BytesPerSecond))
+		cost = max(cost, time.Duration(len(resp.AppendTo(nil)))*time.Second/bytesPerSecond)
 	}
 	p.next = sent.Add(cost)
 	return resp, err

@@ -16,10 +16,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 )
 
-// Limits of the checks after an outage. The brokers have just returned, and are busy catching up.
+// Limits of the checks after an outage.
 const (
-	checkRequestsPerSecond = 200
-	checkBytesPerSecond    = 8 << 20
 	// checkLimit is how long a check may stay due or fail before its partition is left out.
 	checkLimit = 15 * time.Minute
 	// checkTurn is the time after which a batch begins no further scan, so that a new hang gets its

@@ -66,7 +66,7 @@ func (f *Finder) work(ctx context.Context, o Options) {
 		client, closeClient = unconnected{err}, func() {}
 	}
 	defer closeClient()
-	paced := &logread.Paced{Client: client, RequestsPerSecond: checkRequestsPerSecond, BytesPerSecond: checkBytesPerSecond}
+	paced := &logread.Paced{Client: client}
 	for {
 		f.save(o)
 		t := f.next(ctx)

@@ -17,10 +17,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 )
 
-// Limits of the reads. Several exporters can start at once, and a broker may have just returned.
+// Limits of the reads.
 const (
-	requestsPerSecond = 200
-	bytesPerSecond    = 8 << 20
 	// throttledBudget is what remains of the budget once a broker has throttled a Fetch. The sweeps and other
 	// clients share that quota, and need it more.
 	throttledBudget = 4 << 20
@@ -74,7 +72,7 @@ func (w *worker) run(ctx context.Context) {
 	if w.unconnected = err; err == nil {
 		defer closeClient()
 	}
-	w.client = &quotaWatch{Client: &logread.Paced{Client: client, RequestsPerSecond: requestsPerSecond, BytesPerSecond: bytesPerSecond}}
+	w.client = &quotaWatch{Client: &logread.Paced{Client: client}}
 	for _, step := range []func(context.Context){w.readLogs, w.findElections} {
 		limited, cancel := context.WithTimeout(ctx, stepTimeout)
 		step(limited)
