@@ -112,16 +112,11 @@ func addNamedPartitions(ctx context.Context, log *logread.Partition, since time.
 		if err != nil {
 			return err
 		}
-		records, err := b.Decode()
-		if err != nil {
-			return err
-		}
-		for _, r := range records {
-			_, state, err := parseState(r)
+		for t, err := range transitionsOf(b, slices.All) {
 			if err != nil {
 				return err
 			}
-			for _, tp := range partitionsOf(state.Topics) {
+			for _, tp := range t.Partitions() {
 				named[tp] = true
 			}
 		}

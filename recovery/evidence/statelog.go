@@ -139,29 +139,21 @@ func (c *stateScan) run(ctx context.Context, log *logread.Partition, limits Limi
 }
 
 func (c *stateScan) collect(b *logread.Batch) error {
-	records, err := b.Decode()
-	if err != nil {
-		return err
-	}
-	for _, r := range slices.Backward(records) {
-		id, v, err := parseState(r)
+	for t, err := range transitionsOf(b, slices.Backward) {
 		if err != nil {
 			return err
 		}
-		if id == "" {
-			continue
-		}
-		for _, producer := range slices.Compact([]int64{v.ProducerID, v.PreviousProducerID}) {
+		for _, producer := range slices.Compact([]int64{t.ProducerID, t.PreviousProducerID}) {
 			s := c.left[producer]
-			if s == nil || !s.accepts(id) {
+			if s == nil || !s.accepts(t.TransactionalID) {
 				continue
 			}
-			s.id = id
+			s.id = t.TransactionalID
 			before := len(s.history)
 			more := s.add(proof.State{
-				Offset: r.Offset, CoordinatorEpoch: b.PartitionLeaderEpoch, ProducerEpoch: v.ProducerEpoch, State: v.State,
-				UpdatedMs: v.LastUpdateTimestamp, AppendedMs: r.TimestampMs,
-				Version2: v.ClientTransactionVersion >= 2, Rotated: producer != v.ProducerID, Partitions: s.partitions(v.Topics),
+				Offset: t.offset, CoordinatorEpoch: b.PartitionLeaderEpoch, ProducerEpoch: t.ProducerEpoch, State: t.State,
+				UpdatedMs: t.LastUpdateTimestamp, AppendedMs: t.Appended.UnixMilli(),
+				Version2: t.ClientTransactionVersion >= 2, Rotated: producer != t.ProducerID, Partitions: s.partitions(t),
 			})
 			c.states += len(s.history) - before
 			if !more {
@@ -172,34 +164,10 @@ func (c *stateScan) collect(b *logread.Batch) error {
 	return nil
 }
 
-// parseState decodes a record of the coordinators' log. The ID is empty for a tombstone, and for a
-// record of another type.
-func parseState(r logread.Record) (transactionalID string, v kmsg.TxnMetadataValue, err error) {
-	var key kmsg.TxnMetadataKey
-	if key.ReadFrom(r.Key) != nil || key.Version != 0 || r.Value == nil {
-		return "", v, nil
-	}
-	v = kmsg.NewTxnMetadataValue()
-	if v.ReadFrom(r.Value) != nil || v.Version < 0 || v.Version > 1 {
-		return "", v, fmt.Errorf("the record at offset %d has an unsupported format", r.Offset)
-	}
-	return key.TransactionalID, v, nil
-}
-
-func partitionsOf(topics []kmsg.TxnMetadataValueTopic) []logread.TopicPartition {
-	var list []logread.TopicPartition
-	for _, t := range topics {
-		for _, number := range t.Partitions {
-			list = append(list, logread.TopicPartition{Topic: t.Topic, Number: number})
-		}
-	}
-	return list
-}
-
 // partitions returns a record's partitions. A producer's transactions mostly have the same
 // ones, so its recent records share their list.
-func (s *search) partitions(topics []kmsg.TxnMetadataValueTopic) []logread.TopicPartition {
-	list := partitionsOf(topics)
+func (s *search) partitions(t Transition) []logread.TopicPartition {
+	list := t.Partitions()
 	const recent = 8 // records: about two transactions
 	for _, r := range s.history[max(0, len(s.history)-recent):] {
 		if slices.Equal(r.Partitions, list) {

@@ -1,12 +1,12 @@
 package records
 
 import (
-	"errors"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/internal/txnlog"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -18,17 +18,11 @@ type logRecord struct {
 
 // parseRecord decodes a record, and the topics of its transaction. The ID is empty for a record of another type.
 func parseRecord(r logRecord) (record lag.TransactionRecord, topics []string, err error) {
-	var key kmsg.TxnMetadataKey
-	if key.ReadFrom(r.key) != nil || key.Version != 0 {
-		return record, nil, nil
-	}
-	record = lag.TransactionRecord{ID: key.TransactionalID, Appended: r.appended}
-	if r.value == nil {
-		return record, nil, nil
-	}
-	var value kmsg.TxnMetadataValue
-	if value.ReadFrom(r.value) != nil || value.Version > 1 { // kmsg accepts future versions
-		return record, nil, errors.New("unknown record format")
+	var value txnlog.Record
+	err = value.Decode(r.key, r.value)
+	record = lag.TransactionRecord{ID: value.TransactionalID, Appended: r.appended}
+	if !value.HasState {
+		return record, nil, err
 	}
 	record.State, record.Timeout = logStates[value.State], time.Duration(value.TimeoutMillis)*time.Millisecond
 	record.Start, record.LastUpdate = kafka.Time(value.StartTimestamp), kafka.Time(value.LastUpdateTimestamp)
