@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"regexp"
 	"slices"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
@@ -153,7 +154,7 @@ type Options struct {
 
 	// Logger receives connections and requests at debug level, and failed audits and logins as
 	// warnings. Default: none.
-	Logger *slog.Logger
+	Logger zerolog.Logger
 
 	// Now is the clock of samples. Default: time.Now.
 	Now func() time.Time
@@ -213,7 +214,6 @@ func (o Options) withDefaults() Options {
 	o.ACLProbeTopic = cmp.Or(o.ACLProbeTopic, kafka.UnusedTopic)
 	o.ACLProbeGroup = cmp.Or(o.ACLProbeGroup, kafka.UnusedGroup)
 	o.ACLProbeID = cmp.Or(o.ACLProbeID, kafka.UnusedID)
-	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	if !o.Shard.OwnsCluster() {
 		o.CensusPeriod, o.TransactionLog, o.LogDirs = 0, false, false
 	}

@@ -161,7 +161,7 @@ func (r *Runner) Audit(ctx context.Context) {
 	}
 	// Until a sweep succeeds, the failure is logged as that of the sweeps.
 	if previous := r.audit.Swap(sample.Judge()); sample.Failure != "" && cluster.Brokers != nil && (previous == nil || previous.Failure == "") {
-		r.sweeper.options.Logger.Warn("audit failed", "reason", sample.Failure)
+		r.sweeper.options.Logger.Warn().Str("reason", sample.Failure).Msg("audit failed")
 	}
 }
 
@@ -180,7 +180,7 @@ func (r *Runner) requestAudit() bool {
 // audit's broker may learn of that topic late, so the request is repeated a few times.
 func (r *Runner) currentAudit(previous, topo *topology.Topology) *lag.Audit {
 	if previous != nil && previous.Cluster.ID != topo.Cluster.ID {
-		r.sweeper.options.Logger.Warn("the bootstrap addresses lead to another cluster", "previous", previous.Cluster.ID, "cluster_id", topo.Cluster.ID)
+		r.sweeper.options.Logger.Warn().Str("previous", previous.Cluster.ID).Str("cluster_id", topo.Cluster.ID).Msg("the bootstrap addresses lead to another cluster")
 		r.audit.Store(nil)
 		r.requestAudit()
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -12,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -303,11 +303,11 @@ func TestDebugLog(t *testing.T) {
 		sim := troubled(t)
 		sim.latency = 5 * time.Millisecond
 		var out bytes.Buffer
-		logger := slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelDebug}))
+		logger := zerolog.New(zerolog.SyncWriter(&out))
 		NewSweeper(new(wired).client(t, sim), Options{Logger: logger}).Sweep(t.Context())
 		for _, want := range []string{
-			"msg=connected broker=2 address=broker-2:9092 took=10ms",
-			`msg="request completed" broker=2 address=broker-2:9092 api=OffsetFetch took=5ms timeout=1s version=9`,
+			`{"level":"debug","broker":"2","address":"broker-2:9092","took":"10ms","message":"connected"}`,
+			`"broker":"2","address":"broker-2:9092","api":"OffsetFetch","took":"5ms","timeout":"1s","version":9,"throttle":"0s","message":"request completed"}`,
 		} {
 			if !strings.Contains(out.String(), want) {
 				t.Errorf("the log lacks %s:\n%s", want, &out)

@@ -5,10 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
@@ -33,8 +34,8 @@ type Diagnosis struct {
 	Wait time.Duration
 	// MinSweeps is how many sweeps a pending verdict gets, even beyond Wait.
 	MinSweeps int
-	// Logger receives debug output. It may be nil.
-	Logger *slog.Logger
+	// Logger receives debug output. The zero value discards it.
+	Logger zerolog.Logger
 	// Progress receives a description of each step, and Warn connection warnings.
 	Progress, Warn func(text string)
 	// Proven, if set, receives the text of transactions that are proven while other

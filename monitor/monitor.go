@@ -5,7 +5,6 @@ package monitor
 import (
 	"context"
 	"io"
-	"log/slog"
 	"net"
 	"slices"
 	"sync"
@@ -91,7 +90,7 @@ func (m *Monitor) noteUnreadLog(c config.Config, known string) {
 
 func (m *Monitor) collectorOptions() collector.Options {
 	options := collectorOptions(m.config)
-	options.Logger = slog.New(zerolog.NewSlogHandler(m.logger))
+	options.Logger = m.logger
 	return options
 }
 

@@ -3,10 +3,11 @@ package monitor
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
@@ -35,7 +36,7 @@ const (
 )
 
 // CheckSetup sweeps the cluster as an exporter with this configuration would, and says which incidents page.
-func CheckSetup(ctx context.Context, c config.Config, logger *slog.Logger, warn func(string)) (*setup.Report, error) {
+func CheckSetup(ctx context.Context, c config.Config, logger zerolog.Logger, warn func(string)) (*setup.Report, error) {
 	kafka, err := NewKafka(c, warn)
 	if err != nil {
 		return nil, err

@@ -3,9 +3,10 @@ package monitor
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
@@ -17,8 +18,8 @@ import (
 type Wait struct {
 	catchup.Goal
 	Timeout time.Duration
-	// Logger receives debug output. It may be nil.
-	Logger *slog.Logger
+	// Logger receives debug output. The zero value discards it.
+	Logger zerolog.Logger
 	// Progress receives the report of each sweep but the last. An error ends the wait.
 	Progress func(*catchup.Report) error
 	// Warn receives connection warnings.

@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/http"
-	"strings"
 	"time"
 
 	toolkit "github.com/prometheus/exporter-toolkit/web"
+	"github.com/rs/zerolog"
 
 	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
 )
@@ -42,8 +41,8 @@ const stopTimeout = 5 * time.Second
 // seconds for active requests and returns nil. It returns an error if serving fails
 // earlier. configFile is a web configuration file of Prometheus' exporter toolkit, or
 // empty for plain HTTP.
-func Serve(ctx context.Context, listeners []net.Listener, handler http.Handler, configFile string, logger *slog.Logger) error {
-	toolkitLogger := slog.New(ofHTTP{logger.Handler()})
+func Serve(ctx context.Context, listeners []net.Listener, handler http.Handler, configFile string, logger zerolog.Logger) error {
+	toolkitLogger, errorLog := libraryLoggers(logger)
 	// Each listener needs its own server, because the toolkit modifies it.
 	servers := make([]*http.Server, len(listeners))
 	failed := make(chan error, len(listeners))
@@ -54,7 +53,7 @@ func Serve(ctx context.Context, listeners []net.Listener, handler http.Handler, 
 			ReadTimeout:    10 * time.Second,
 			WriteTimeout:   time.Minute,
 			IdleTimeout:    2 * time.Minute,
-			ErrorLog:       slog.NewLogLogger(logger.Handler(), slog.LevelWarn),
+			ErrorLog:       errorLog,
 		}
 		go func() {
 			err := toolkit.Serve(l, servers[i], &toolkit.FlagConfig{WebConfigFile: &configFile}, toolkitLogger)
@@ -83,14 +82,4 @@ func Serve(ctx context.Context, listeners []net.Listener, handler http.Handler, 
 		err = errors.Join(err, <-failed)
 	}
 	return err
-}
-
-// ofHTTP rewords the toolkit's "TLS is disabled.", which readers take to be about Kafka.
-type ofHTTP struct{ slog.Handler }
-
-func (h ofHTTP) Handle(ctx context.Context, r slog.Record) error {
-	if state, ok := strings.CutPrefix(r.Message, "TLS is "); ok {
-		r.Message = "HTTPS is " + strings.TrimSuffix(state, ".") + " on the exporter's own port"
-	}
-	return h.Handler.Handle(ctx, r)
 }

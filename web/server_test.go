@@ -9,7 +9,6 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"io"
-	"log/slog"
 	"math/big"
 	"net"
 	"net/http"
@@ -18,9 +17,11 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/rs/zerolog"
 )
 
-var quiet = slog.New(slog.DiscardHandler)
+var quiet = zerolog.Nop()
 
 // serve starts a server on loopback. stop shuts it down and returns the result
 // of Serve.
@@ -199,8 +200,9 @@ func writeCertificate(t *testing.T, dir string) *x509.CertPool {
 
 func TestLogSaysWhichPortHasNoTLS(t *testing.T) {
 	var log strings.Builder
-	slog.New(ofHTTP{slog.NewTextHandler(&log, nil)}).Info("TLS is disabled.", "http2", false)
-	if !strings.Contains(log.String(), `msg="HTTPS is disabled on the exporter's own port" http2=false`) {
+	forToolkit, _ := libraryLoggers(zerolog.New(&log))
+	forToolkit.Info("TLS is disabled.", "http2", false)
+	if !strings.Contains(log.String(), `"http2":false,`) || !strings.Contains(log.String(), `"message":"HTTPS is disabled on the exporter's own port"`) {
 		t.Error(log.String())
 	}
 }

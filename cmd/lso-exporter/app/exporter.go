@@ -5,7 +5,6 @@ package app
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"net"
 	"net/http"
 	"sync"
@@ -63,17 +62,16 @@ func (e *Exporter) Run(ctx context.Context, listeners []net.Listener, reload fun
 	if reload != nil {
 		reloads.Go(func() { reload(ctx) })
 	}
-	logger := slog.New(zerolog.NewSlogHandler(e.logger))
 	probed := make(chan error, 1)
 	go func() {
 		var err error
 		if len(e.probes) > 0 {
-			err = web.Serve(ctx, e.probes, web.HealthOnly(e), "", logger)
+			err = web.Serve(ctx, e.probes, web.HealthOnly(e), "", e.logger)
 			cancel()
 		}
 		probed <- err
 	}()
-	err := web.Serve(ctx, listeners, e, webConfigFile, logger)
+	err := web.Serve(ctx, listeners, e, webConfigFile, e.logger)
 	cancel()
 	err = errors.Join(err, <-probed)
 	reloads.Wait()

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/http"
 	"os"
@@ -67,7 +66,7 @@ func (s Sidecar) Run() {
 			logged = reason
 		}
 		if waiting == nil {
-			waiting = startStandby(c, slog.New(zerolog.NewSlogHandler(logger)))
+			waiting = startStandby(c, logger)
 		}
 		select {
 		case <-s.Process.Stop.Done():
@@ -86,7 +85,7 @@ type standby struct {
 
 // startStandby returns nil if an address is in use. Prometheus then reports the
 // target as down.
-func startStandby(c config.Config, logger *slog.Logger) *standby {
+func startStandby(c config.Config, logger zerolog.Logger) *standby {
 	listeners, probes, err := listen(c.Web)
 	if err != nil {
 		return nil
@@ -103,7 +102,7 @@ func startStandby(c config.Config, logger *slog.Logger) *standby {
 	s := &standby{cancel: cancel}
 	serve := func(on []net.Listener, handler http.Handler, configFile string) {
 		if err := web.Serve(ctx, on, handler, configFile, logger); err != nil {
-			logger.Error("HTTP server failed", "reason", err)
+			logger.Error().AnErr("reason", err).Msg("HTTP server failed")
 		}
 	}
 	s.servers.Go(func() { serve(listeners, routes, c.Web.ConfigFile) })

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"net/url"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
-	"github.com/rs/zerolog"
 
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/app"
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
@@ -144,7 +142,7 @@ func runDiagnose(p *cli.Process, c config.Config, flags *diagnoseFlags) error {
 	progress := newProgress(p.Stderr)
 	d := monitor.Diagnosis{
 		Selection: flags.selection(), Kept: kept, Wait: flags.wait, MinSweeps: flags.minSweeps, Connection: flags.connection,
-		Logger:   slog.New(zerolog.NewSlogHandler(app.NewLogger(p.Stderr, c.Log))),
+		Logger:   app.NewLogger(p.Stderr, c.Log),
 		Progress: progress.show,
 		Warn:     warnTo(p),
 	}

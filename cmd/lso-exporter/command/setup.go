@@ -5,12 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"slices"
 
 	"github.com/alecthomas/kingpin/v2"
-	"github.com/rs/zerolog"
 
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/app"
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
@@ -44,8 +42,7 @@ func checkSetup(p *cli.Process, parsed *kingpin.ParseContext, settings *config.F
 			return printSetup(p, flags, report, err)
 		}
 	}
-	logger := slog.New(zerolog.NewSlogHandler(app.NewLogger(p.Stderr, c.Log)))
-	report, err := monitor.CheckSetup(p.Stop, c, logger, warnTo(p))
+	report, err := monitor.CheckSetup(p.Stop, c, app.NewLogger(p.Stderr, c.Log), warnTo(p))
 	return printSetup(p, flags, report, err)
 }
 

@@ -5,12 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"strings"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
-	"github.com/rs/zerolog"
 
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/app"
 	"github.com/lso-exporter/lso-exporter/cmd/lso-exporter/cli"
@@ -91,7 +89,7 @@ func runWait(p *cli.Process, c config.Config, flags *waitFlags) error {
 			}
 			return err
 		},
-		Logger: slog.New(zerolog.NewSlogHandler(app.NewLogger(p.Stderr, c.Log))),
+		Logger: app.NewLogger(p.Stderr, c.Log),
 	}.Run(p.Stop, c)
 	if err == nil {
 		err = checkCluster(report)

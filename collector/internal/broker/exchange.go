@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"log/slog"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -222,7 +221,7 @@ func (x *exchange) transmit(lifetime time.Duration) result {
 		}
 	}
 	x.record(r, throttle)
-	x.log(ctx, r, throttle)
+	x.log(r, throttle)
 	return r
 }
 
@@ -289,19 +288,20 @@ func (x *exchange) record(r result, throttle time.Duration) {
 	}
 }
 
-func (x *exchange) log(ctx context.Context, r result, throttle time.Duration) {
+func (x *exchange) log(r result, throttle time.Duration) {
 	p := x.caller.Pool
-	if !p.options.Logger.Enabled(ctx, slog.LevelDebug) || errors.Is(r.err, security.ErrHeld) {
+	line := p.options.Logger.Debug()
+	if !line.Enabled() || errors.Is(r.err, security.ErrHeld) {
 		return
 	}
-	logger := p.options.Logger.With("broker", cmp.Or(lag.BrokerResource(x.broker).Name, "seed"), "address", p.Address(x.broker))
+	broker, address := cmp.Or(lag.BrokerResource(x.broker).Name, "seed"), p.Address(x.broker)
 	if setup, connecting := x.trace.Setup(); setup > 0 && !connecting {
-		logger.Debug("connected", "took", setup.String())
+		p.options.Logger.Debug().Str("broker", broker).Str("address", address).Stringer("took", setup).Msg("connected")
 	}
-	logger = logger.With("api", string(x.api), "took", x.latency(r.replied).String(), "timeout", x.timeout.String())
+	line.Str("broker", broker).Str("address", address).Str("api", string(x.api)).Stringer("took", x.latency(r.replied)).Stringer("timeout", x.timeout)
 	if r.err != nil {
-		logger.Debug("request failed", "reason", r.err.Error())
+		line.Str("reason", r.err.Error()).Msg("request failed")
 		return
 	}
-	logger.Debug("request completed", "version", r.resp.GetVersion(), "throttle", throttle.String())
+	line.Int16("version", r.resp.GetVersion()).Stringer("throttle", throttle).Msg("request completed")
 }

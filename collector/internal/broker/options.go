@@ -7,8 +7,9 @@
 package broker
 
 import (
-	"log/slog"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -31,7 +32,7 @@ type Options struct {
 	ReadWithheld func(topic string) bool
 
 	Now    func() time.Time
-	Logger *slog.Logger
+	Logger zerolog.Logger
 	// OnRequest is called for each request that was sent.
 	OnRequest func(api string, broker int32, took time.Duration, failure lag.MissKind)
 	// OnErrors is called for the errors that belong to no round.

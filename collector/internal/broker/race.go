@@ -171,7 +171,7 @@ func (p *Pool) nextSeedCheck() (check int, due bool) {
 // recordLogin applies the result of a check's login. No sweep has its error, so it is logged and counted here.
 func (p *Pool) recordLogin(check int, err error) {
 	if err != nil {
-		p.options.Logger.Warn("a new connection was rejected; sweeps continue only while their connections stay open", "reason", err.Error())
+		p.options.Logger.Warn().Str("reason", err.Error()).Msg("a new connection was rejected; sweeps continue only while their connections stay open")
 		p.options.OnErrors(kafka.KindOfError(err), 1)
 	}
 	p.mu.Lock()

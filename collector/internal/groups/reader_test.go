@@ -3,7 +3,6 @@ package groups
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"testing"
 	"time"
 
@@ -33,7 +32,7 @@ func TestDeletedShareGroupsAreForgotten(t *testing.T) {
 	client, limit := &shareBroker{}, broker.Limit{Base: time.Minute}
 	pool := broker.NewPool(client, broker.Options{
 		Interval: time.Minute, RoundTimeout: limit, RequestTimeout: limit, ConnectTimeout: limit,
-		Now: time.Now, Logger: slog.New(slog.DiscardHandler), OnRequest: func(string, int32, time.Duration, lag.MissKind) {},
+		Now: time.Now, OnRequest: func(string, int32, time.Duration, lag.MissKind) {},
 	})
 	r := NewReader(Options{Filter: func(string) bool { return true }})
 	for i := range 50 {
