@@ -66,10 +66,6 @@ func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan 
 	return err
 }
 
-func (s *saved) has(o outcome) bool {
-	return slices.ContainsFunc(s.records, func(r *record) bool { return r.outcome == o })
-}
-
 // judge scans the original partition. The result is nil unless the transaction can have lost its marker.
 func (s *saved) judge(ctx context.Context, cluster *logread.Cluster, kept *proof.Set) (*evidence.Judgement, error) {
 	log, err := cluster.Partition(ctx, s.backup.TopicPartition())

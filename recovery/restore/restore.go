@@ -62,30 +62,3 @@ func (r *Restorer) Execute(ctx context.Context, req Request) (*Plan, error) {
 	}
 	return run.plan, nil
 }
-
-// start returns a run that has made its plan.
-func (r *Restorer) start(ctx context.Context, req Request) (*run, error) {
-	cluster, err := r.Source.Connect(ctx)
-	if err != nil {
-		return nil, err
-	}
-	run := &run{
-		Request: req, cluster: cluster, writer: produce.NewWriter(cluster, r.Writer), plan: &Plan{Format: 1},
-		byPartition: make(map[logread.TopicPartition]*destination), abortDue: req.Abort != nil, own: noProducer,
-		memory: newMemoryBudget(r.Memory),
-	}
-	if err := run.prepare(ctx); err != nil {
-		return nil, err
-	}
-	for producer, marker := range req.Planned {
-		if d := run.byPartition[producer.Partition]; d != nil {
-			d.end(producer.ID, marker)
-		}
-	}
-	run.plan.refuse(run.checkAnswers())
-	if err := run.settle(ctx); err != nil {
-		return nil, err
-	}
-	run.count()
-	return run, run.check(ctx)
-}

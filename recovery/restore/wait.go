@@ -1,0 +1,70 @@
+package restore
+
+import (
+	"context"
+	"time"
+)
+
+// Waiting for other transactions.
+const (
+	// planPatience covers the transactions of a running application such as Kafka Streams.
+	planPatience = 10 * time.Second
+	// A poll starts short, because markers usually arrive within milliseconds.
+	firstPoll, longestPoll = 10 * time.Millisecond, 500 * time.Millisecond
+)
+
+// pause waits before the next poll, given the time already waited, and returns the new total.
+func (r *run) pause(ctx context.Context, waited time.Duration) (time.Duration, error) {
+	d := min(max(waited, firstPoll), longestPoll)
+	return waited + d, r.cluster.Wait(ctx, d)
+}
+
+// settle waits for the application transactions that are open now and decide on a record.
+// One that outlasts the wait is an obstacle. Later ones are not, or a busy topic would
+// always have one.
+func (r *run) settle(ctx context.Context) error {
+	waited := time.Duration(0)
+	for _, d := range r.destinations {
+		for horizon := d.next; ; {
+			reason := r.blockedBefore(d, horizon)
+			if reason == "" {
+				break
+			}
+			if waited >= planPatience {
+				r.plan.refuse(errorOf(reason))
+				return nil
+			}
+			r.cluster.Report("waiting for an open transaction in %s", d)
+			var err error
+			waited, err = r.pause(ctx, waited)
+			if err == nil {
+				err = d.catchUp(ctx, r.ledger)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (r *run) blockedBefore(d *destination, horizon int64) Reason {
+	for _, rec := range d.records {
+		reason, t := r.blocker(d, rec)
+		if t == nil || !rec.selected {
+			continue
+		}
+		earlierApplication := t.firstOffset < horizon && !t.isRestore()
+		if earlierApplication && waits(r.reason(d, rec)) {
+			return reason
+		}
+	}
+	return ""
+}
+
+func errorOf(reason Reason) error {
+	if reason == Contested {
+		return ErrContested
+	}
+	return ErrPending
+}
