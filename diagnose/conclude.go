@@ -52,6 +52,24 @@ func (r *reporter) conclude() {
 // unknownPrefix begins the summary of a report whose status is Unknown.
 const unknownPrefix = "status unknown: "
 
+// limits names the parts of the cluster that the report is limited to, other than by its
+// selection.
+func (r *reporter) limits() (parts []string) {
+	if r.view.Coverage.Shard != "" {
+		parts = append(parts, r.view.Coverage.Shard)
+	}
+	if r.view.Coverage.Scoped {
+		return append(parts, "the exporter's scope")
+	}
+	if r.TopicsFiltered && len(r.selected.NeededTopics()) == 0 {
+		parts = append(parts, "what the topic filter selects")
+	}
+	if r.GroupsFiltered && len(r.selected.NeededGroups()) == 0 {
+		parts = append(parts, "what the group filter selects")
+	}
+	return parts
+}
+
 // nameMostUrgent shortens the headline to the most urgent problem, and moves the counts to a note. The
 // counts stay if they describe a single problem.
 func (r *reporter) nameMostUrgent() {

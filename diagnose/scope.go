@@ -41,6 +41,13 @@ func (r *reporter) outsideScope() {
 	}
 }
 
+// awaitsTransaction reports whether the scope has no partition until one of its
+// transactional IDs opens a transaction.
+func (r *reporter) awaitsTransaction() bool {
+	watches, _ := r.view.Scope.Get()
+	return r.report.Cluster.Partitions == 0 && slices.ContainsFunc(watches, func(w lag.Watch) bool { return w.Reason == lag.WatchTransactionalID })
+}
+
 // idOutsideScope reports whether the exporter has a scope that does not follow a transactional ID.
 func (r *reporter) idOutsideScope(id string) bool {
 	return r.view.Scope.IsKnown() && (r.ScopeIDs == nil || !r.ScopeIDs.MatchString(id))

@@ -66,6 +66,28 @@ func (r *reporter) draftTransactions() {
 	}
 }
 
+// withBlocker returns a partition for the list of transactions, or nil if nothing
+// holds it. A stall without a lookup gets an unknown blocker.
+func (r *reporter) withBlocker(topic string, p *lag.PartitionView) *lag.PartitionView {
+	if !p.Below {
+		return nil
+	}
+	if p.Blocker != nil {
+		return p
+	}
+	commandWithoutLookups := !r.Unending && slices.Contains(r.view.Coverage.Disabled, "transactions")
+	mayBeStalled := r.sweeps == 1 || p.StalledFor > 0 // one sweep cannot show that the LSO moves
+	suspect := commandWithoutLookups && mayBeStalled
+	if !suspect && !r.stallConfirmed(topic, p.Number) {
+		return nil
+	}
+	stalled := *p
+	stalled.Blocker = &lag.Blocker{
+		Verdict: lag.Unknown, Reason: lag.ReasonNone, Coordinator: lag.NoBroker, Age: p.StalledFor, AgeSource: lag.AgeByObservation,
+	}
+	return &stalled
+}
+
 // noteLostMarker adds a partition's blocker to lostMarkers. A restart endangers it even if it is not selected.
 func (r *reporter) noteLostMarker(topic string, p *lag.PartitionView) {
 	id := p.Blocker.TransactionalID

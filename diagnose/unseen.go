@@ -1,0 +1,67 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// IDNotFound records that a transactional ID of the report could not be described.
+// The report is then not healthy.
+func (w *Watch) IDNotFound(id string, cause error) {
+	w.missingIDs = append(w.missingIDs, NotChecked{
+		Kind: "not_listed", Subject: "transactional ID " + id, Count: 1, Detail: cause.Error(),
+		Sentence: fmt.Sprintf("transactional ID %s not found: %s", name(id), printable(cause.Error())),
+	})
+}
+
+// ReportOnSeen is ReportOn for a caller that knows which applications exist. The report is not healthy
+// if the selection has an application that seen rejects.
+func (w *Watch) ReportOnSeen(s Selection, seen func(application string) bool) *Report {
+	own := *w
+	own.missingIDs = slices.Clone(w.missingIDs)
+	for _, application := range s.Applications {
+		if !seen(application) {
+			own.missingIDs = append(own.missingIDs, NotChecked{
+				Kind: "not_listed", Subject: "application " + application, Count: 1,
+				Sentence: fmt.Sprintf("the exporter has not seen the application %s; use the value of the application label, or --transactional-id for an ID", name(application)),
+			})
+		}
+	}
+	return own.ReportOn(s)
+}
+
+// NotFound returns a sentence on each selected name that Kafka or the exporter does not list.
+func (r *Report) NotFound() (sentences []string) {
+	for _, u := range r.NotRead {
+		if u.Kind == "not_listed" {
+			sentences = append(sentences, u.Sentence)
+		}
+	}
+	return sentences
+}
+
+// unseenIDs lists the named transactional IDs for whose existence a running exporter has no evidence. A
+// single diagnosis asks Kafka instead, and calls IDNotFound.
+func (r *reporter) unseenIDs() {
+	for _, id := range r.TransactionalIDs {
+		if r.Unending && !r.idOutsideScope(id) && !r.seesID(id) {
+			r.report.NotRead = append(r.report.NotRead, NotChecked{
+				Kind: "not_listed", Subject: "transactional ID " + id, Count: 1,
+				Sentence: fmt.Sprintf("the exporter has not seen the transactional ID %s; check its spelling, "+
+					"or run the command without --exporter if the ID is new or this exporter cannot list it", name(id)),
+			})
+		}
+	}
+}
+
+// seesID reports whether Kafka has listed a transactional ID, or a partition shows it. The listing can be as
+// old as transactions.census_interval. Only shard 0 has one, and a sidecar only for the IDs of its scope.
+func (r *reporter) seesID(id string) bool {
+	shows := func(p lag.PartitionView) bool {
+		return p.HolderID() == id || p.Blocker != nil && p.Blocker.TransactionalID == id
+	}
+	onPartition := func(t lag.TopicView) bool { return slices.ContainsFunc(t.Partitions, shows) }
+	return r.view.ListedIDs.Has(id) || id != "" && slices.ContainsFunc(r.view.Topics, onPartition)
+}
