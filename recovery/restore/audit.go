@@ -241,7 +241,7 @@ func (a *Auditor) read(ctx context.Context, c *Claim) (*window, error) {
 	}
 	t := c.transaction(ctx, a.cluster)
 	t.Records = w.fill(c.records(ctx, a.cluster, c.committed[0].First, c.committed[len(c.committed)-1].Last))
-	w.saved = &saved{backup: t, source: d.digest, local: true, fate: markedAbort, Item: &Item{SourceTopic: c.Topic, Topic: c.Topic, ProducerID: c.ProducerID}}
+	w.saved = &saved{backup: t, source: d.digest, lineage: sameLog, fate: markedAbort, Item: &Item{SourceTopic: c.Topic, Topic: c.Topic, ProducerID: c.ProducerID}}
 	if err := d.load(ctx, a.cluster.Source, nil, w.saved, Request{}); err != nil || w.committed == 0 {
 		return w, err
 	}

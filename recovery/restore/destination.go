@@ -181,7 +181,7 @@ func (d *destination) keepsMarkerOf(s *saved) bool {
 	tooRecentForCompaction := time.Now().UnixMilli()-s.backup.SavedMs < d.config.DeleteRetentionMs
 	sparedByCompaction := d.lastGap <= s.lastOffset() || tooRecentForCompaction
 	sparedByRetention := d.LogStart <= s.lastOffset()+1
-	return s.retained || (sparedByRetention && sparedByCompaction)
+	return s.traces.original || (sparedByRetention && sparedByCompaction)
 }
 
 // end applies a marker to a producer's open transaction.
@@ -237,8 +237,8 @@ func (d *destination) deliver(r *record) {
 
 func (d *destination) readBatch(b *logread.Batch, writer ledger.Entry) error {
 	if s := d.originalsOf(b); s != nil && b.NumRecords > 0 {
-		s.retained = s.retained || b.FirstOffset <= s.lastOffset()
-		s.continued = b.FirstOffset > s.lastOffset()
+		s.traces.original = s.traces.original || b.FirstOffset <= s.lastOffset()
+		s.traces.later = b.FirstOffset > s.lastOffset()
 	}
 	if !b.Transactional() {
 		writer = ledger.Entry{Kind: ledger.Application}

@@ -29,7 +29,7 @@ type fixture struct {
 const otherProducer = 8
 
 func newFixture() fixture {
-	s := &saved{Item: &Item{Topic: "orders", ProducerID: 7, StartOffset: 10}, backup: &backup.Transaction{}, local: true, fate: markedAbort}
+	s := &saved{Item: &Item{Topic: "orders", ProducerID: 7, StartOffset: 10}, backup: &backup.Transaction{}, lineage: sameLog, fate: markedAbort}
 	s.records = []*record{{of: s, offset: 10, selected: true}, {of: s, offset: 11, selected: true, epoch: 1}}
 	d := &destination{
 		Partition: &logread.Partition{}, saved: []*saved{s}, lastGap: -1,
@@ -48,7 +48,7 @@ func TestOnlyItsOwnMarkerEndsASavedTransaction(t *testing.T) {
 		"its marker":              {func(fixture, *logread.Batch) {}, markedAbort},
 		"another producer's":      {func(_ fixture, b *logread.Batch) { b.ProducerID++ }, stillOpen},
 		"an earlier one":          {func(_ fixture, b *logread.Batch) { b.FirstOffset = 9 }, stillOpen},
-		"in another topic":        {func(f fixture, _ *logread.Batch) { f.s.local = false }, stillOpen},
+		"in another topic":        {func(f fixture, _ *logread.Batch) { f.s.lineage = unrelatedLog }, stillOpen},
 		"emptied by the cleaner":  {func(_ fixture, b *logread.Batch) { b.Marker = "" }, markerLost},
 		"after retention":         {func(f fixture, _ *logread.Batch) { f.d.LogStart = 13 }, markerLost},
 		"after compaction":        {func(f fixture, _ *logread.Batch) { f.d.lastGap = 12 }, markerLost},
@@ -76,8 +76,8 @@ func TestOnlyAnOriginalCountsAsRetained(t *testing.T) {
 		f := newFixture()
 		f.s.fate = stillOpen
 		b := &logread.Batch{Batch: recordbatch.Batch{RecordBatch: kmsg.RecordBatch{Attributes: transactional, ProducerID: 7, FirstOffset: c.offset, NumRecords: c.records}}}
-		if err := f.d.readBatch(b, ledger.Entry{}); err != nil || f.s.retained != c.want {
-			t.Errorf("%+v: retained is %t, %v", c, f.s.retained, err)
+		if err := f.d.readBatch(b, ledger.Entry{}); err != nil || f.s.traces.original != c.want {
+			t.Errorf("%+v: retained is %t, %v", c, f.s.traces.original, err)
 		}
 	}
 }

@@ -65,7 +65,7 @@ func (r *run) announce(ctx context.Context) error {
 			if _, err := r.writer.Init(ctx, r.intent(s).Encode()); err != nil {
 				return err
 			}
-			s.announced = true
+			r.announced[s] = true
 		}
 	}
 	return nil
@@ -73,7 +73,7 @@ func (r *run) announce(ctx context.Context) error {
 
 // needsIntent reports whether a transaction has undelivered records that no intent lists yet.
 func (r *run) needsIntent(d *destination, s *saved) bool {
-	if !s.local || s.announced {
+	if s.lineage != sameLog || r.announced[s] {
 		return false
 	}
 	intent := r.intent(s)
@@ -98,7 +98,7 @@ func (r *run) finishIntents(ctx context.Context) error {
 					skippedAsUnknown := rec.outcome == undecided && rec.delivery == undelivered
 					return i.Committed.Contains(rec.offset) && (d.owes(rec) || skippedAsUnknown)
 				})
-				if i.Finished || !s.local || owed {
+				if i.Finished || s.lineage != sameLog || owed {
 					continue
 				}
 				if err := finish(ctx, r.writer, i.ID, d.TopicPartition); err != nil && !produce.Fenced(err) { // another run finishes it

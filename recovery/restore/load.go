@@ -93,7 +93,7 @@ func (d *destination) start() {
 		slices.SortStableFunc(d.records, func(a, b *record) int { return cmp.Compare(a.offset, b.offset) })
 	}
 	d.source = d.saved[0].source
-	d.local = !slices.ContainsFunc(d.saved, func(s *saved) bool { return !s.local })
+	d.local = !slices.ContainsFunc(d.saved, func(s *saved) bool { return s.lineage != sameLog })
 	if d.local && len(d.records) > 0 {
 		d.next = d.records[0].offset
 	}

@@ -17,17 +17,26 @@ func (r *run) objections(d *destination, rec *record) [14]objection {
 		{internal(s.Topic), Internal},
 		{rec.visible(), Visible},
 		{rec.outcome == withdrawn, Aborted},
-		{open && rec.outcome == committed && s.local, Unrepaired},
+		{open && rec.outcome == committed && s.lineage == sameLog, Unrepaired},
 		{open, Open},
 		{rec.outcome == undecided, Unknown},
-		{s.recreated, Recreated},
+		{s.lineage == successor, Recreated},
 		{d.superseded(rec), Superseded},
 		{d.equal.unverified(rec), Unverified},
 		{s.fate == markerLost || s.fate == markedCommit, Deleted},
-		{s.repartitioned, Repartitioned},
+		{d.repartitioned(s), Repartitioned},
 		{rec.mayBeReprocessed(), Reprocessed},
 		{rec.awaitsOffsets(), OffsetsOpen},
 	}
+}
+
+// repartitioned reports whether the keys of a saved transaction may now belong to other partitions.
+func (d *destination) repartitioned(s *saved) bool {
+	changed := s.backup.PartitionCount != s.partitions
+	if s.backup.PartitionCount == 0 { // before version 3, a backup has no count
+		changed = d.config.Compacted && s.partitions > 1
+	}
+	return changed && s.lineage != unrelatedLog
 }
 
 // reason returns the most important reason against copying a record now, or "". Planning

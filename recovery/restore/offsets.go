@@ -55,7 +55,7 @@ func (s *saved) completeOffsets(ctx context.Context, cluster *logread.Cluster, l
 		return listed, nil
 	case cluster.Absent(ctx, offsetsTopic):
 		return proof.Offsets{OpenOffsets: listed.OpenOffsets}, nil
-	case !s.local:
+	case s.lineage != sameLog:
 		return listed, nil
 	}
 	judged, err := s.judge(ctx, cluster, kept)

@@ -11,7 +11,7 @@ import (
 )
 
 // checkOrigin compares a saved transaction with the partition that it was saved from.
-func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan *Plan, config logread.TopicConfig, kept *proof.Set) error {
+func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan *Plan, kept *proof.Set) error {
 	t, tp := s.backup, s.backup.TopicPartition()
 	if t.Version == 1 { // its outcome can be wrong, and only checkOutcome confirms it
 		s.forgetOutcomes()
@@ -36,10 +36,9 @@ func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan 
 		return err
 	}
 	if s.Topic == t.Topic {
-		s.recreated, s.local = replaced, !replaced
-		s.repartitioned = t.PartitionCount != len(partitions)
-		if t.PartitionCount == 0 { // before version 3, a backup has no count
-			s.repartitioned = config.Compacted && len(partitions) > 1
+		s.lineage, s.partitions = sameLog, len(partitions)
+		if replaced {
+			s.lineage = successor
 		}
 	}
 	if replaced {
@@ -50,8 +49,8 @@ func (s *saved) checkOrigin(ctx context.Context, cluster *logread.Cluster, plan 
 	if err != nil {
 		return err
 	}
-	if open || s.local { // the scan of the destination finds the marker
-		s.fate, s.retained = stillOpen, open
+	if open || s.lineage == sameLog { // the scan of the destination finds the marker
+		s.fate, s.traces.original = stillOpen, open
 	}
 	if t.Version == 1 && len(s.records) > 0 {
 		err = s.checkOutcome(ctx, cluster)

@@ -6,12 +6,35 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/recovery/ledger"
+	"github.com/lso-exporter/lso-exporter/recovery/logread"
 )
 
-// recall applies the restores that the coordinators remember as committed, because their
+// recallMarker decides on a transaction whose marker may be deleted, and determines which originals
+// consumers could read. A COMMIT marker in the log does not show that for deleted ones, because
+// retention also deletes records while they hang. Only a receipt does.
+func (r *run) recallMarker(d *destination, s *saved) {
+	s.readableFrom = d.LogStart
+	if s.lineage != sameLog {
+		return
+	}
+	if s.fate == stillOpen && !d.keepsMarkerOf(s) {
+		s.fate = markerLost
+	}
+	if receipt, found := r.ledger.Receipts[d.digest].Of(s.ProducerID).At(s.StartOffset); found && receipt.Marker == logread.Commit {
+		s.readableFrom = receipt.Records.First
+		if s.fate == markerLost {
+			s.fate = markedCommit
+		}
+	}
+	if s.fate == markerLost && s.has(undecided) {
+		s.note("Records that are both deleted and of unknown outcome need both --include deleted and --include unknown.")
+	}
+}
+
+// recallCopies applies the restores that the coordinators remember as committed, because their
 // copies may be deleted by now. The log takes precedence: a commit can lose its marker, and
 // somebody can then abort the copies.
-func (r *run) recall(d *destination) {
+func (r *run) recallCopies(d *destination) {
 	earlierID := r.earlierID()
 	for producer, entry := range r.ledger.Producers {
 		if !entry.Committed() || d.open[producer] != nil || d.producers.of(producer).abortedRestore {

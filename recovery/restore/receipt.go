@@ -71,7 +71,7 @@ func (r *run) writeReceipts(ctx context.Context) {
 // start are settled, including those that are not selected.
 func (r *run) completes(d *destination, s *saved) bool {
 	fromStart := len(s.records) > 0 && s.records[0].offset == s.StartOffset
-	if !fromStart || !s.local || s.fate == stillOpen {
+	if !fromStart || s.lineage != sameLog || s.fate == stillOpen {
 		return false
 	}
 	copied := slices.ContainsFunc(s.records, func(rec *record) bool { return rec.delivery != undelivered })
@@ -88,25 +88,11 @@ func (r *run) completes(d *destination, s *saved) bool {
 
 // hasLastRecord reports whether the records that the producer has added since the backup need no copy.
 func (r *run) hasLastRecord(ctx context.Context, d *destination, s *saved) bool {
-	if !s.continued || s.fate != markedAbort {
+	if !s.traces.later || s.fate != markedAbort {
 		return true
 	}
 	judged, _ := evidence.Judge(ctx, r.cluster, d.Partition, evidence.WindowAt(s.StartOffset), r.Kept) // an error only costs the receipt
 	return judged != nil && !slices.ContainsFunc(judged.Ranges, func(p evidence.Proven) bool {
 		return p.Last > s.lastOffset() && p.Outcome != lag.OutcomeAborted
 	})
-}
-
-// applyReceipts determines which originals consumers could read. A COMMIT marker in the log does not
-// show that for deleted ones, because retention also deletes records while they hang.
-func (r *run) applyReceipts(d *destination, s *saved) {
-	s.readableFrom = d.LogStart
-	receipt, found := r.ledger.Receipts[d.digest].Of(s.ProducerID).At(s.StartOffset)
-	if !found || !s.local || receipt.Marker != logread.Commit {
-		return
-	}
-	s.readableFrom = receipt.Records.First
-	if s.fate == markerLost {
-		s.fate = markedCommit
-	}
 }

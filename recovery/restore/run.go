@@ -22,6 +22,8 @@ type run struct {
 	byPartition  map[logread.TopicPartition]*destination
 	// abortDue reports that Request.Abort has yet to be called.
 	abortDue bool
+	// announced has the transactions whose intent this run has recorded.
+	announced map[*saved]bool
 	// own is the producer ID of the run's open transaction, or noProducer.
 	own int64
 }
@@ -35,20 +37,24 @@ func (r *Restorer) start(ctx context.Context, req Request) (*run, error) {
 	run := &run{
 		Request: req, cluster: cluster, writer: produce.NewWriter(cluster, r.Writer), plan: &Plan{Format: 1},
 		byPartition: make(map[logread.TopicPartition]*destination), abortDue: req.Abort != nil, own: noProducer,
-		memory: newMemoryBudget(r.Memory),
+		memory: newMemoryBudget(r.Memory), announced: make(map[*saved]bool),
 	}
-	if err := run.prepare(ctx); err != nil {
-		return nil, err
+	return run, run.makePlan(ctx)
+}
+
+// makePlan is step 1 of the protocol. It writes nothing. An obstacle goes into the plan, and is no error.
+func (r *run) makePlan(ctx context.Context) error {
+	if err := r.loadBackup(ctx); err != nil {
+		return err
 	}
-	for producer, marker := range req.Planned {
-		if d := run.byPartition[producer.Partition]; d != nil {
-			d.end(producer.ID, marker)
-		}
+	if err := r.readDestinations(ctx); err != nil {
+		return err
 	}
-	run.plan.refuse(run.checkAnswers())
-	if err := run.settle(ctx); err != nil {
-		return nil, err
+	r.assumePlannedMarkers()
+	r.plan.refuse(r.checkAnswers())
+	if err := r.awaitBlockers(ctx); err != nil {
+		return err
 	}
-	run.count()
-	return run, run.check(ctx)
+	r.count()
+	return r.check(ctx)
 }

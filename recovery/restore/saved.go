@@ -9,20 +9,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/recovery/result"
 )
 
-// fate is how a saved transaction ended in its partition. All its records share it,
-// because they were open together.
-type fate int
-
-const (
-	stillOpen fate = iota
-	markedCommit
-	markedAbort
-	// markerLost: the marker may be deleted.
-	markerLost
-	// elsewhere: the transaction has ended or is out of reach, and not in the destination.
-	elsewhere
-)
-
 // saved is a saved transaction with what the cluster shows of it.
 type saved struct {
 	*Item
@@ -30,17 +16,15 @@ type saved struct {
 	records []*record
 
 	// source identifies the log that the offsets refer to.
-	source ledger.Digest
-	// local reports that the destination is that log.
-	local                    bool
-	recreated, repartitioned bool
-	fate                     fate
-	// retained reports that the log has an original. Its marker cannot be deleted before it.
-	retained bool
-	// continued reports that the producer has written further records before the marker.
-	continued bool
+	source  ledger.Digest
+	lineage lineage
+	// partitions counts those of the original topic, unless the destination is unrelated.
+	partitions int
+	fate       fate
+	traces     traces
 	// readableFrom is the first offset that a COMMIT marker is known to have delivered.
 	readableFrom int64
+
 	// reprocessedFrom is the first producer epoch whose offset commits are aborted or may be, and
 	// awaitsOffsetsFrom the first whose offset commits are still open.
 	reprocessedFrom, awaitsOffsetsFrom lag.Optional[int16]
@@ -48,8 +32,33 @@ type saved struct {
 	offsetCommits []result.Entry
 	// notReprocessed has the records that the operator wants delivered despite reprocessedFrom.
 	notReprocessed ledger.Spans
-	// announced reports that this run has recorded its intent.
-	announced bool
+}
+
+// lineage is how the destination relates to the log that the records were saved from.
+type lineage uint8
+
+const (
+	unrelatedLog lineage = iota // it is in another topic or cluster
+	sameLog                     // it is that log, so the saved offsets refer to it
+	successor                   // it has replaced that log, after a re-creation or a truncation
+)
+
+// fate is how a saved transaction ended in its partition. All its records share it,
+// because they were open together.
+type fate int
+
+const (
+	stillOpen    fate = iota // no marker was read, or this principal may not read the partition
+	markedCommit             // the log or a receipt has its COMMIT marker
+	markedAbort              // the log has its ABORT marker
+	markerLost               // the marker may be deleted
+	elsewhere                // it has ended or is out of reach, and is not in the destination
+)
+
+// traces is what the log has of a transaction before its marker. Neither kind implies the other.
+type traces struct {
+	original bool // a saved record, so the marker cannot be deleted yet
+	later    bool // a record that the producer has written since the backup
 }
 
 func (s *saved) lastOffset() int64 {
@@ -61,7 +70,7 @@ func (s *saved) lastOffset() int64 {
 
 // awaitsMarkerOf reports whether a producer's next marker in the destination ends the transaction.
 func (s *saved) awaitsMarkerOf(producer int64) bool {
-	return s.local && s.fate == stillOpen && s.ProducerID == producer
+	return s.lineage == sameLog && s.fate == stillOpen && s.ProducerID == producer
 }
 
 func (s *saved) has(o outcome) bool {

@@ -19,10 +19,10 @@ func (r *run) pause(ctx context.Context, waited time.Duration) (time.Duration, e
 	return waited + d, r.cluster.Wait(ctx, d)
 }
 
-// settle waits for the application transactions that are open now and decide on a record.
+// awaitBlockers waits for the application transactions that are open now and decide on a record.
 // One that outlasts the wait is an obstacle. Later ones are not, or a busy topic would
 // always have one.
-func (r *run) settle(ctx context.Context) error {
+func (r *run) awaitBlockers(ctx context.Context) error {
 	waited := time.Duration(0)
 	for _, d := range r.destinations {
 		for horizon := d.next; ; {
@@ -48,6 +48,8 @@ func (r *run) settle(ctx context.Context) error {
 	return nil
 }
 
+// blockedBefore returns why a selected record waits for an application transaction that began before
+// an offset, or "".
 func (r *run) blockedBefore(d *destination, horizon int64) Reason {
 	for _, rec := range d.records {
 		reason, t := r.blocker(d, rec)
