@@ -101,9 +101,7 @@ func (r *run) nextChunk(ctx context.Context, limit int64) (*chunk, error) {
 			return nil, errorOf(blocked)
 		}
 		r.cluster.Report("waiting for open transactions that write the same keys")
-		var err error
-		waited, err = r.pause(ctx, waited)
-		if err != nil {
+		if err := r.pause(ctx, &waited); err != nil {
 			return nil, err
 		}
 	}
@@ -168,9 +166,7 @@ func (r *run) exclude(ctx context.Context, d *destination) error {
 			}
 		}
 		r.cluster.Report("waiting for an open restore in %s", d)
-		var err error
-		idle, err = r.pause(ctx, idle)
-		if err != nil {
+		if err := r.pause(ctx, &idle); err != nil {
 			return err
 		}
 	}

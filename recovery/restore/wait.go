@@ -13,10 +13,11 @@ const (
 	firstPoll, longestPoll = 10 * time.Millisecond, 500 * time.Millisecond
 )
 
-// pause waits before the next poll, given the time already waited, and returns the new total.
-func (r *run) pause(ctx context.Context, waited time.Duration) (time.Duration, error) {
-	d := min(max(waited, firstPoll), longestPoll)
-	return waited + d, r.cluster.Wait(ctx, d)
+// pause waits before the next poll, and adds that to the time already waited.
+func (r *run) pause(ctx context.Context, waited *time.Duration) error {
+	d := min(max(*waited, firstPoll), longestPoll)
+	*waited += d
+	return r.cluster.Wait(ctx, d)
 }
 
 // awaitBlockers waits for the application transactions that are open now and decide on a record.
@@ -35,12 +36,10 @@ func (r *run) awaitBlockers(ctx context.Context) error {
 				return nil
 			}
 			r.cluster.Report("waiting for an open transaction in %s", d)
-			var err error
-			waited, err = r.pause(ctx, waited)
-			if err == nil {
-				err = d.catchUp(ctx, r.ledger)
+			if err := r.pause(ctx, &waited); err != nil {
+				return err
 			}
-			if err != nil {
+			if err := d.catchUp(ctx, r.ledger); err != nil {
 				return err
 			}
 		}
