@@ -174,27 +174,20 @@ func (r *reporter) notListed(kind, object string, filtered bool) NotChecked {
 // hasGroupError reports whether a collection error already explains a group's absence.
 // Any group may belong to a coordinator whose address leads to another broker.
 func (r *reporter) hasGroupError(group string) bool {
-	for _, m := range r.view.Missed {
-		if m.Resource == lag.GroupResource(group) || m.Kind == lag.MissWrongBroker {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.view.Missed, func(m lag.Miss) bool {
+		return m.Resource == lag.GroupResource(group) || m.Kind == lag.MissWrongBroker
+	})
 }
 
 // groupsWithoutCommits reports the selected groups that have no visible committed
 // offset. Such a group may fail on its first record, or Kafka may omit its offsets because the
 // principal may not describe their topics.
 func (r *reporter) groupsWithoutCommits() {
-	for i := range r.view.Groups {
-		g := &r.view.Groups[i]
-		if !slices.Contains(r.Groups, g.Name) || len(g.Topics) > 0 {
-			continue
-		}
+	for _, g := range r.selected.groups {
 		if g.Type == lag.ShareGroup {
 			continue // it never has committed offsets
 		}
-		if !g.OffsetsRead() || r.hasGroupError(g.Name) {
+		if len(g.Topics) > 0 || !g.OffsetsRead() || r.hasGroupError(g.Name) {
 			continue
 		}
 		r.report.NotRead = append(r.report.NotRead, NotChecked{

@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -199,7 +200,7 @@ func (r *reporter) sharesOf(g *lag.GroupView) {
 		*f.HWMLag += lagging
 		f.Partitions = append(f.Partitions, GroupPartition{Partition: s.Partition, HWMLag: &lagging})
 	}
-	for _, topic := range slices.Sorted(keys(byTopic)) {
+	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
 		if f := byTopic[topic]; r.worthReporting(f) {
 			r.explainGroup(f)
 			r.report.Groups = append(r.report.Groups, *f)

@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
@@ -22,7 +23,7 @@ func (r *reporter) pendingOf(g *lag.GroupView) {
 		}
 		f.Partitions = append(f.Partitions, GroupPartition{Partition: c.Partition, PendingSeconds: c.For.Seconds()})
 	}
-	for _, topic := range slices.Sorted(keys(byTopic)) {
+	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
 		f := byTopic[topic]
 		r.explainPending(f)
 		r.report.Groups = append(r.report.Groups, *f)

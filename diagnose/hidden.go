@@ -91,10 +91,9 @@ func (r *reporter) covers(hidden grant.Name) bool {
 	if slices.ContainsFunc(r.Topics, matches) {
 		return true
 	}
-	for i := range r.view.Groups {
-		g := &r.view.Groups[i]
+	for _, g := range r.selected.groups {
 		read := func(topic string) bool { return matches(topic) && r.selected.namesGroupOn(g.Name, topic) }
-		if slices.Contains(r.Groups, g.Name) && slices.ContainsFunc(inputsOf(g), read) {
+		if slices.ContainsFunc(inputsOf(g), read) {
 			return true
 		}
 	}

@@ -9,8 +9,7 @@ import (
 
 // notePairs says which groups the report covers only in part, because their other topics may have a problem.
 func (r *reporter) notePairs() {
-	for i := range r.view.Groups {
-		g := &r.view.Groups[i]
+	for _, g := range r.selected.groups {
 		omitted := func(topic string) bool { return !r.selected.namesGroupOn(g.Name, topic) }
 		if r.selected.pairs[g.Name] != nil && slices.ContainsFunc(inputsOf(g), omitted) {
 			r.report.Notes = append(r.report.Notes, fmt.Sprintf("Group %s also reads other topics, which were not examined.", name(g.Name)))
@@ -21,9 +20,8 @@ func (r *reporter) notePairs() {
 // noteDeclarations gives the declared interval of each selected group, so that the operator can see which
 // entry applies.
 func (r *reporter) noteDeclarations() {
-	for i := range r.view.Groups {
-		g := &r.view.Groups[i]
-		if interval, known := g.CommitInterval.Get(); known && g.Rhythm.Declared && slices.Contains(r.Groups, g.Name) {
+	for _, g := range r.selected.groups {
+		if interval, known := g.CommitInterval.Get(); known && g.Rhythm.Declared {
 			r.report.Notes = append(r.report.Notes, fmt.Sprintf("Group %s has a declared commit interval of %s.", name(g.Name), text.Span(interval)))
 		}
 	}

@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
@@ -18,10 +19,8 @@ import (
 func (r *reporter) reads(topic string, partition int32) bool {
 	if r.consumed == nil {
 		r.consumed = make(map[condition.Subject]bool)
-		for i := range r.view.Groups {
-			if g := &r.view.Groups[i]; slices.Contains(r.Groups, g.Name) {
-				r.indexConsumed(g)
-			}
+		for _, g := range r.selected.groups {
+			r.indexConsumed(g)
 		}
 	}
 	return r.consumed[condition.OfPartition(topic, partition)]
@@ -71,9 +70,8 @@ func (r *reporter) missingOffsets(g *lag.GroupView) (topics []*lag.GroupTopicVie
 // unknownIsolation returns the selected share groups whose isolation level is hidden, with each topic
 // on which they were not seen to read past an open transaction.
 func (r *reporter) unknownIsolation() (readers []groupOn) {
-	for i := range r.view.Groups {
-		g := &r.view.Groups[i]
-		if !g.IsolationAssumed || !slices.Contains(r.Groups, g.Name) {
+	for _, g := range r.selected.groups {
+		if !g.IsolationAssumed {
 			continue
 		}
 		readPast := make(map[string]bool)
@@ -83,7 +81,7 @@ func (r *reporter) unknownIsolation() (readers []groupOn) {
 		for t := range g.AllTopics {
 			readPast[t.Topic] = t.ReadUncommitted
 		}
-		for _, topic := range slices.Sorted(keys(readPast)) {
+		for _, topic := range slices.Sorted(maps.Keys(readPast)) {
 			if !readPast[topic] && r.selected.namesGroupOn(g.Name, topic) {
 				readers = append(readers, groupOn{g.Name, topic})
 			}

@@ -94,11 +94,7 @@ func (t *Transaction) mayBeAmong(failed condition.FailedIDs) bool {
 
 // topicsOfGroups returns the selected topics that the named groups read.
 func (r *reporter) topicsOfGroups() (topics []string) {
-	for i := range r.view.Groups {
-		g := &r.view.Groups[i]
-		if !slices.Contains(r.Groups, g.Name) {
-			continue
-		}
+	for _, g := range r.selected.groups {
 		for t := range g.AllTopics {
 			if !t.Left && r.selected.namesGroupOn(g.Name, t.Topic) {
 				topics = append(topics, t.Topic)

@@ -3,6 +3,7 @@ package diagnose
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -449,7 +450,7 @@ func TestReasons(t *testing.T) {
 // a healthy result.
 func TestCollectionErrors(t *testing.T) {
 	s := once(func(v *lag.View) {
-		for i, kind := range slices.Sorted(keys(errorSentences)) {
+		for i, kind := range slices.Sorted(maps.Keys(errorSentences)) {
 			subject := "topic orders"
 			switch kind {
 			case lag.MissInconsistent:

@@ -24,6 +24,8 @@ func (s Selection) ofProducers() bool { return len(s.TransactionalIDs)+len(s.App
 // So every name adds its subject. The one exception is a group that is named with topics that it reads.
 type Selected struct {
 	named Selection
+	// groups are the named groups that the view has.
+	groups []*lag.GroupView
 	// pairs holds the named topics of each named group that reads some.
 	pairs map[string][]string
 	// wholeTopics are the named topics that no named group reads.
@@ -32,10 +34,12 @@ type Selected struct {
 
 // In returns the meaning of a selection in a view.
 func (s Selection) In(view *lag.View) Selected {
+	var groups []*lag.GroupView
 	pairs := make(map[string][]string)
 	paired := make(map[string]bool)
 	for i := range view.Groups {
 		if g := &view.Groups[i]; slices.Contains(s.Groups, g.Name) {
+			groups = append(groups, g)
 			for _, topic := range inputsOf(g) {
 				if slices.Contains(s.Topics, topic) {
 					pairs[g.Name], paired[topic] = append(pairs[g.Name], topic), true
@@ -44,7 +48,7 @@ func (s Selection) In(view *lag.View) Selected {
 		}
 	}
 	whole := slices.DeleteFunc(slices.Clone(s.Topics), func(topic string) bool { return paired[topic] })
-	return Selected{named: s, pairs: pairs, wholeTopics: whole}
+	return Selected{named: s, groups: groups, pairs: pairs, wholeTopics: whole}
 }
 
 // inputsOf returns the topics that a group reads. Old offsets on a topic that it has left do not count.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -186,7 +187,7 @@ func (t *printer) downstream(r *Report) {
 	for _, u := range r.Untraced {
 		byReason[u.Reason] = append(byReason[u.Reason], name(u.Group))
 	}
-	for _, reason := range slices.Sorted(keys(byReason)) {
+	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
 		noun := text.Noun(len(byReason[reason]), "group")
 		t.prose("- ", "The output of "+noun+" "+enumerate(byReason[reason])+" is not followed: "+printable(reason)+".")
 	}
