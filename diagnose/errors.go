@@ -85,7 +85,7 @@ func (r *reporter) collectionErrors() {
 		if slices.ContainsFunc(r.view.Missed, func(m lag.Miss) bool { return m.Rejected }) {
 			seen = "no broker accepted the authentication or the TLS handshake: "
 		}
-		r.report.NotRead = append(r.report.NotRead, NotChecked{
+		r.omit(NotChecked{
 			Kind: "failure", Subject: "the cluster", Count: 1, Detail: r.view.FailureLine(),
 			Sentence: seen + printable(r.view.FailureLine()),
 		})
@@ -115,27 +115,27 @@ func (r *reporter) collectionErrors() {
 			sentence += "; it came with Kafka " + version
 		}
 		apiNotNeeded := gap.harmless && !r.hidesVerdict(m.API)
-		r.report.NotRead = append(r.report.NotRead, NotChecked{
+		r.omit(NotChecked{
 			Kind: string(m.Kind), Subject: m.Subject, Count: m.Count, Detail: m.Detail, Sentence: sentence,
 			Harmless: apiNotNeeded || r.selected.elsewhere(m.Resource),
 		})
 	}
 	for _, g := range r.Groups {
 		if !r.seesGroup(g) && !r.hasGroupError(g) {
-			r.report.NotRead = append(r.report.NotRead, r.notListed("group", g, r.GroupsFiltered))
+			r.omit(r.notListed("group", g, r.GroupsFiltered))
 		}
 	}
 	r.groupsWithoutCommits()
 	for _, t := range r.Topics {
 		if r.topics[t] == nil {
-			r.report.NotRead = append(r.report.NotRead, r.notListed("topic", t, r.TopicsFiltered))
+			r.omit(r.notListed("topic", t, r.TopicsFiltered))
 		}
 	}
 }
 
 // logBehind reports a backlog in the transaction log, which matters unless only groups are selected.
 func (r *reporter) logBehind(m lag.Miss) {
-	r.report.NotRead = append(r.report.NotRead, NotChecked{
+	r.omit(NotChecked{
 		Kind: string(m.Kind), Subject: "collector txnlog", Count: 1, Detail: m.Detail, Harmless: r.Narrowed() && !r.showsProducers(),
 		Sentence: "the txnlog collector is behind, so recent timeouts, aborts and fencing are unknown (" + m.Detail + ")",
 	})
@@ -179,6 +179,8 @@ func (r *reporter) hasGroupError(group string) bool {
 	})
 }
 
+var noCommits = omission{"no_commits", "group %s has no committed offsets on visible topics"}
+
 // groupsWithoutCommits reports the selected groups that have no visible committed
 // offset. Such a group may fail on its first record, or Kafka may omit its offsets because the
 // principal may not describe their topics.
@@ -190,9 +192,6 @@ func (r *reporter) groupsWithoutCommits() {
 		if len(g.Topics) > 0 || !g.OffsetsRead() || r.hasGroupError(g.Name) {
 			continue
 		}
-		r.report.NotRead = append(r.report.NotRead, NotChecked{
-			Kind: "no_commits", Subject: "group " + g.Name, Count: 1,
-			Sentence: fmt.Sprintf("group %s has no committed offsets on visible topics", name(g.Name)),
-		})
+		r.omit(noCommits.of("group "+g.Name, name(g.Name)))
 	}
 }

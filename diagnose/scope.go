@@ -2,50 +2,51 @@ package diagnose
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// membersNamed is how many other members a sentence lists.
-const membersNamed = 3
+var (
+	scopeAwaitsTransaction = omission{"nothing_selected", "no partition was read, because the scope's transactional IDs have had no open transaction; " +
+		"to find one that already hangs, name their topics with --topic, or in the topics.include of a sidecar"}
+	groupBeyondScope = omission{"filtered", "this exporter watches only a part of group %s; run the command without --exporter%s"}
+	topicBeyondScope = omission{"filtered", "this exporter watches only %d of the %d partitions of topic %s; run the command without --exporter"}
+	idBeyondScope    = omission{"filtered", "transactional ID %s may write to partitions that this exporter does not watch; run the command without --exporter"}
+)
 
-// outsideScope lists the selected groups, topics and transactional IDs of which a scoped
+// checkScopeHasPartitions reports a scope that has no partition until one of its transactional IDs
+// opens a transaction.
+func (r *reporter) checkScopeHasPartitions() {
+	watches, _ := r.view.Scope.Get()
+	if r.report.Cluster.Partitions == 0 && slices.ContainsFunc(watches, func(w lag.Watch) bool { return w.Reason == lag.WatchTransactionalID }) {
+		r.omit(scopeAwaitsTransaction.of(string(lag.SelectScope)))
+	}
+}
+
+// checkScopeCoversSelection reports the selected groups, topics and transactional IDs of which a scoped
 // exporter watches only a part. A report on them is never healthy.
-func (r *reporter) outsideScope() {
+func (r *reporter) checkScopeCoversSelection() {
 	watches, scoped := r.view.Scope.Get()
 	if !scoped {
 		return
 	}
-	add := func(subject, fact, others string) {
-		r.report.NotRead = append(r.report.NotRead, NotChecked{
-			Kind: "filtered", Subject: subject, Count: 1, Sentence: fact + "; run the command without --exporter" + others,
-		})
-	}
-	for i := range r.view.Groups {
-		if g := &r.view.Groups[i]; slices.Contains(r.Groups, g.Name) && partlyWatched(g, watches) {
-			add("group "+g.Name, "this exporter watches only a part of group "+name(g.Name), otherSidecars(g))
+	for _, g := range r.selected.groups {
+		if partlyWatched(g, watches) {
+			r.omit(groupBeyondScope.of("group "+g.Name, name(g.Name), otherSidecars(g)))
 		}
 	}
 	for _, topic := range r.Topics {
 		if watched, of := watchedPartitions(watches, topic); watched < of {
-			add("topic "+topic, fmt.Sprintf("this exporter watches only %d of the %d partitions of topic %s", watched, of, name(topic)), "")
+			r.omit(topicBeyondScope.of("topic "+topic, watched, of, name(topic)))
 		}
 	}
 	for _, id := range r.TransactionalIDs {
 		if r.idOutsideScope(id) {
-			add("transactional ID "+id, fmt.Sprintf("transactional ID %s may write to partitions that this exporter does not watch", name(id)), "")
+			r.omit(idBeyondScope.of("transactional ID "+id, name(id)))
 		}
 	}
-}
-
-// awaitsTransaction reports whether the scope has no partition until one of its
-// transactional IDs opens a transaction.
-func (r *reporter) awaitsTransaction() bool {
-	watches, _ := r.view.Scope.Get()
-	return r.report.Cluster.Partitions == 0 && slices.ContainsFunc(watches, func(w lag.Watch) bool { return w.Reason == lag.WatchTransactionalID })
 }
 
 // idOutsideScope reports whether the exporter has a scope that does not follow a transactional ID.
@@ -67,6 +68,7 @@ func partlyWatched(g *lag.GroupView, watches []lag.Watch) bool {
 
 // otherSidecars continues a sentence with the members whose sidecars watch the rest of a group.
 func otherSidecars(g *lag.GroupView) string {
+	const membersNamed = 3
 	var members []string
 	for _, m := range g.MemberList {
 		member := name(cmp.Or(m.InstanceID, strings.TrimPrefix(m.Host, "/")))

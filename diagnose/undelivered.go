@@ -87,7 +87,7 @@ func (r *reporter) uncheckedHangs() {
 		if e.Failure != "" {
 			sentence += ": " + printable(e.Failure)
 		}
-		r.report.NotRead = append(r.report.NotRead, NotChecked{Kind: "ended_hang", Subject: subject, Count: 1, Detail: e.Failure, Sentence: sentence})
+		r.omit(NotChecked{Kind: "ended_hang", Subject: subject, Count: 1, Detail: e.Failure, Sentence: sentence})
 	}
 }
 

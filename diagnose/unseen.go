@@ -1,32 +1,33 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
+var (
+	idNotFound        = omission{"not_listed", "transactional ID %s not found: %s"}
+	idUnseen          = omission{"not_listed", "the exporter has not seen the transactional ID %s; check its spelling, or run the command without --exporter if the ID is new or this exporter cannot list it"}
+	applicationUnseen = omission{"not_listed", "the exporter has not seen the application %s; use the value of the application label, or --transactional-id for an ID"}
+)
+
 // IDNotFound records that a transactional ID of the report could not be described.
 // The report is then not healthy.
 func (w *Watch) IDNotFound(id string, cause error) {
-	w.missingIDs = append(w.missingIDs, NotChecked{
-		Kind: "not_listed", Subject: "transactional ID " + id, Count: 1, Detail: cause.Error(),
-		Sentence: fmt.Sprintf("transactional ID %s not found: %s", name(id), printable(cause.Error())),
-	})
+	entry := idNotFound.of("transactional ID "+id, name(id), printable(cause.Error()))
+	entry.Detail = cause.Error()
+	w.notFound = append(w.notFound, entry)
 }
 
 // ReportOnSeen is ReportOn for a caller that knows which applications exist. The report is not healthy
 // if the selection has an application that seen rejects.
 func (w *Watch) ReportOnSeen(s Selection, seen func(application string) bool) *Report {
 	own := *w
-	own.missingIDs = slices.Clone(w.missingIDs)
+	own.notFound = slices.Clone(w.notFound)
 	for _, application := range s.Applications {
 		if !seen(application) {
-			own.missingIDs = append(own.missingIDs, NotChecked{
-				Kind: "not_listed", Subject: "application " + application, Count: 1,
-				Sentence: fmt.Sprintf("the exporter has not seen the application %s; use the value of the application label, or --transactional-id for an ID", name(application)),
-			})
+			own.notFound = append(own.notFound, applicationUnseen.of("application "+application, name(application)))
 		}
 	}
 	return own.ReportOn(s)
@@ -42,16 +43,12 @@ func (r *Report) NotFound() (sentences []string) {
 	return sentences
 }
 
-// unseenIDs lists the named transactional IDs for whose existence a running exporter has no evidence. A
+// checkIDsSeen reports the named transactional IDs for whose existence a running exporter has no evidence. A
 // single diagnosis asks Kafka instead, and calls IDNotFound.
-func (r *reporter) unseenIDs() {
+func (r *reporter) checkIDsSeen() {
 	for _, id := range r.TransactionalIDs {
 		if r.Unending && !r.idOutsideScope(id) && !r.seesID(id) {
-			r.report.NotRead = append(r.report.NotRead, NotChecked{
-				Kind: "not_listed", Subject: "transactional ID " + id, Count: 1,
-				Sentence: fmt.Sprintf("the exporter has not seen the transactional ID %s; check its spelling, "+
-					"or run the command without --exporter if the ID is new or this exporter cannot list it", name(id)),
-			})
+			r.omit(idUnseen.of("transactional ID "+id, name(id)))
 		}
 	}
 }

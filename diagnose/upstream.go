@@ -8,17 +8,19 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
+var mayBeDownstream = omission{"upstream", "a selected group has nothing to read and no recent commit, and may be downstream of the blocked group %s; " +
+	"run the command with --bootstrap-server instead of --exporter to follow the pipeline"}
+
+func (r *reporter) checkUpstream() {
+	if blocked := r.blockedUpstream(); blocked != "" {
+		r.omit(mayBeDownstream.of("pipeline", name(blocked)))
+	}
+}
+
 // blockedUpstream returns a blocked group whose output a selected group may lack, or "". A running
 // exporter reads no records to find out.
 func (r *reporter) blockedUpstream() string {
-	idle := func(g lag.GroupView) bool {
-		if !slices.Contains(r.Groups, g.Name) || g.QuietFor < r.StillAfter || hasUnread(&g) {
-			return false
-		}
-		// The group's own alert already says why the group does not commit.
-		return !slices.ContainsFunc(r.decided.All, func(a alert.Alert) bool { return a.Group == g.Name })
-	}
-	if !r.Unending || len(r.Groups) == 0 || !slices.ContainsFunc(r.view.Groups, idle) {
+	if !r.Unending || !slices.ContainsFunc(r.selected.groups, r.mayStarve) {
 		return ""
 	}
 	for i := range r.decided.All {
@@ -27,6 +29,12 @@ func (r *reporter) blockedUpstream() string {
 		}
 	}
 	return ""
+}
+
+// mayStarve reports whether a group has nothing to read and no recent commit, and no alert of its own says why.
+func (r *reporter) mayStarve(g *lag.GroupView) bool {
+	own := func(a alert.Alert) bool { return a.Group == g.Name }
+	return g.QuietFor >= r.StillAfter && !hasUnread(g) && !slices.ContainsFunc(r.decided.All, own)
 }
 
 // hasUnread reports whether a group may have something to read on any partition.

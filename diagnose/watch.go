@@ -38,8 +38,9 @@ type Watch struct {
 	failingSince time.Time
 
 	// first holds the first observation of each committed offset, for consume rates.
-	first      map[commitKey]observation
-	missingIDs []NotChecked
+	first map[commitKey]observation
+	// notFound has the selected producers that the caller could not find.
+	notFound []NotChecked
 	// unreadable holds the topics without the Read ACL. It is kept across sweeps because
 	// a denied Fetch is not repeated in every sweep.
 	unreadable map[string]bool
@@ -114,7 +115,7 @@ func (w *Watch) See(result judge.Result) {
 // concurrently with each other, and while w sees further views.
 func (w *Watch) Snapshot() *Watch {
 	own := *w
-	own.first, own.unreadable, own.missingIDs = maps.Clone(w.first), maps.Clone(w.unreadable), slices.Clone(w.missingIDs)
+	own.first, own.unreadable, own.notFound = maps.Clone(w.first), maps.Clone(w.unreadable), slices.Clone(w.notFound)
 	own.denials = maps.Clone(w.denials)
 	return &own
 }
