@@ -174,11 +174,12 @@ func (s Search) examine(ctx context.Context, c *Claim, from sources) (*AbortedTr
 	if err != nil || state == unmarked || internal(c.Topic) {
 		return nil, err
 	}
-	deleted, err := c.startDeleted(ctx, log)
-	if err != nil || c.needsNoPlan(from, saved, deleted) {
+	first, err := log.FirstRetained(ctx, c.ProducerID, c.StartOffset, c.StartOffset)
+	startDeleted := first == nil
+	if err != nil || c.needsNoPlan(from, saved, startDeleted) {
 		return nil, err
 	}
-	a := &AbortedTransaction{Reason: c.reason(), StartDeleted: deleted}
+	a := &AbortedTransaction{Reason: c.reason(), StartDeleted: startDeleted}
 	if c.marker != logread.Commit {
 		a.Stated = c.apply(s.Statement)
 	}
@@ -219,12 +220,6 @@ func (s Search) examine(ctx context.Context, c *Claim, from sources) (*AbortedTr
 		a.Closed = true
 	}
 	return a, nil
-}
-
-// startDeleted reports whether the log lacks the transaction's first record.
-func (c *Claim) startDeleted(ctx context.Context, log *logread.Partition) (bool, error) {
-	first, err := log.FirstRetained(ctx, c.ProducerID, c.StartOffset, c.StartOffset)
-	return first == nil, err
 }
 
 // needsNoPlan reports whether a resolved claim is known to have no record that a copy could deliver.

@@ -340,8 +340,9 @@ func (d *destination) keyOf(key []byte) (int32, bool) {
 
 // between returns the records in a range of offsets, including both ends.
 func (d *destination) between(first, last int64) []*record {
-	from, _ := search(d.records, first)
-	to, _ := search(d.records, last+1)
+	byOffset := func(r *record, offset int64) int { return cmp.Compare(r.offset, offset) }
+	from, _ := slices.BinarySearchFunc(d.records, first, byOffset)
+	to, _ := slices.BinarySearchFunc(d.records, last+1, byOffset)
 	return d.records[from:to]
 }
 
@@ -356,10 +357,6 @@ func (d *destination) within(spans ledger.Spans) iter.Seq[*record] {
 			}
 		}
 	}
-}
-
-func search(records []*record, offset int64) (int, bool) {
-	return slices.BinarySearchFunc(records, offset, func(r *record, offset int64) int { return cmp.Compare(r.offset, offset) })
 }
 
 func (d *destination) superseded(r *record) bool {

@@ -1,6 +1,8 @@
 package restore
 
 import (
+	"slices"
+
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/backup"
 )
@@ -39,11 +41,8 @@ const (
 var outcomes = [...]lag.Outcome{committed: lag.OutcomeCommitted, undecided: lag.OutcomeUnknown, withdrawn: lag.OutcomeAborted}
 
 func outcomeOf(o lag.Outcome) outcome {
-	switch o {
-	case lag.OutcomeCommitted:
-		return committed
-	case lag.OutcomeAborted:
-		return withdrawn
+	if i := slices.Index(outcomes[:], o); i >= 0 {
+		return outcome(i)
 	}
 	return undecided
 }

@@ -52,11 +52,8 @@ func (r *run) awaitBlockers(ctx context.Context) error {
 func (r *run) blockedBefore(d *destination, horizon int64) Reason {
 	for _, rec := range d.records {
 		reason, t := r.blocker(d, rec)
-		if t == nil || !rec.selected {
-			continue
-		}
-		earlierApplication := t.firstOffset < horizon && !t.isRestore()
-		if earlierApplication && waits(r.reason(d, rec)) {
+		earlierApplication := t != nil && t.firstOffset < horizon && !t.isRestore()
+		if rec.selected && earlierApplication && waits(r.reason(d, rec)) {
 			return reason
 		}
 	}
