@@ -31,7 +31,7 @@ func (r *reporter) conclude() {
 		if r.Narrowed() {
 			out.Summary += " in the selection"
 		}
-		if n := r.inactiveWithLag(); n > 0 {
+		if n := r.countGroups(func(g *Group) bool { return g.Kind == KindInactive && g.hasReadable() }); n > 0 {
 			out.Summary += "; " + text.Count(n, "group") + be(n) + "inactive with unread offsets"
 		}
 	}
@@ -119,31 +119,17 @@ func (r *reporter) unseenGroups() string {
 	if r.judged.Observed > 2*r.StillAfter {
 		return ""
 	}
-	groups := make(map[string]bool)
-	for _, g := range r.report.Groups {
+	n := r.countGroups(func(g *Group) bool {
 		recent := g.LagSeconds == nil || *g.LagSeconds <= r.AbandonedAfter.Seconds()
 		unseenGroup := g.Kind == KindInactive && g.view.Duty == lag.DutyUnknown
 		unseenListener := g.Kind == KindUnassigned && g.topic.Readership != lag.ReadershipAbandoned
 		unseen := unseenGroup || unseenListener
-		if unseen && recent && g.hasReadable() {
-			groups[g.Group] = true
-		}
-	}
-	if len(groups) == 0 {
+		return unseen && recent && g.hasReadable()
+	})
+	if n == 0 {
 		return ""
 	}
-	return text.Count(len(groups), "group") + " with recent unread records and no member to read them, which may be stopped"
-}
-
-// inactiveWithLag counts the inactive groups that are behind.
-func (r *reporter) inactiveWithLag() int {
-	groups := make(map[string]bool)
-	for _, g := range r.report.Groups {
-		if g.Kind == KindInactive && g.hasReadable() {
-			groups[g.Group] = true
-		}
-	}
-	return len(groups)
+	return text.Count(n, "group") + " with recent unread records and no member to read them, which may be stopped"
 }
 
 // uncertainty returns the reason why the status cannot be Healthy, or "".
@@ -154,9 +140,13 @@ func (r *reporter) uncertainty() string {
 			parts = append(parts, text.Count(n, noun)+" "+what)
 		}
 	}
+	var unread []string
 	for _, u := range r.report.NotRead {
 		if u.Kind == "failure" {
 			return u.Sentence
+		}
+		if !u.Harmless {
+			unread = append(unread, u.Sentence)
 		}
 	}
 	partitions := 0
@@ -164,26 +154,12 @@ func (r *reporter) uncertainty() string {
 		partitions += len(t.Partitions)
 	}
 	add(partitions, "partition", "with a last stable offset that may be stalled")
-	groups, outside := make(map[string]bool), make(map[string]bool)
-	for _, g := range r.report.Groups {
-		if g.doubtful && g.mayBeOutOfRange() {
-			outside[g.Group] = true
-		} else if g.doubtful {
-			groups[g.Group] = true
-		}
-	}
-	add(len(groups), "group", "that may be stopped")
-	add(len(outside), "group", "with a committed offset outside the log")
+	add(r.countGroups(func(g *Group) bool { return g.doubtful && !g.mayBeOutOfRange() }), "group", "that may be stopped")
+	add(r.countGroups(func(g *Group) bool { return g.doubtful && g.mayBeOutOfRange() }), "group", "with a committed offset outside the log")
 	missing := 0
-	var unread []string
 	for _, m := range r.report.Missing {
 		if !m.Harmless {
 			missing++
-		}
-	}
-	for _, u := range r.report.NotRead {
-		if !u.Harmless {
-			unread = append(unread, u.Sentence)
 		}
 	}
 	add(missing, "ACL", "missing")

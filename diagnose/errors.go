@@ -61,14 +61,6 @@ var apiGaps = map[lag.API]apiGap{
 	lag.APITransactionLogEnds:        {"the end of its transaction log", true},
 }
 
-// gapOf returns the data that an unsupported API hides.
-func gapOf(m *lag.Miss) (gap apiGap, known bool) {
-	if m.Kind == lag.MissAPIMissing {
-		gap, known = apiGaps[m.API]
-	}
-	return gap, known
-}
-
 // cannotListTransactions replaces the command kafka-transactions.sh list where that would fail.
 const cannotListTransactions = "The brokers cannot list transactions, which needs Kafka 3.0 or later."
 
@@ -104,7 +96,8 @@ func (r *reporter) collectionErrors() {
 			panic(fmt.Sprintf("diagnose: no sentence for the error kind %q", m.Kind))
 		}
 		sentence := fmt.Sprintf(form, subject(m))
-		gap, known := gapOf(&m)
+		gap, known := apiGaps[m.API]
+		known = known && m.Kind == lag.MissAPIMissing
 		if known {
 			sentence = fmt.Sprintf("%s cannot report %s: the API is not supported", subject(m), gap.hides)
 		}
@@ -114,7 +107,7 @@ func (r *reporter) collectionErrors() {
 		if version := denial.TransactionAPIs[m.API]; known && version != "" {
 			sentence += "; it came with Kafka " + version
 		}
-		apiNotNeeded := gap.harmless && !r.hidesVerdict(m.API)
+		apiNotNeeded := known && gap.harmless && !r.hidesVerdict(m.API)
 		r.omit(NotChecked{
 			Kind: string(m.Kind), Subject: m.Subject, Count: m.Count, Detail: m.Detail, Sentence: sentence,
 			Harmless: apiNotNeeded || r.selected.elsewhere(m.Resource),
@@ -186,12 +179,9 @@ var noCommits = omission{"no_commits", "group %s has no committed offsets on vis
 // principal may not describe their topics.
 func (r *reporter) groupsWithoutCommits() {
 	for _, g := range r.selected.groups {
-		if g.Type == lag.ShareGroup {
-			continue // it never has committed offsets
+		commits := g.Type != lag.ShareGroup // a share group never has committed offsets
+		if commits && len(g.Topics) == 0 && g.OffsetsRead() && !r.hasGroupError(g.Name) {
+			r.omit(noCommits.of("group "+g.Name, name(g.Name)))
 		}
-		if len(g.Topics) > 0 || !g.OffsetsRead() || r.hasGroupError(g.Name) {
-			continue
-		}
-		r.omit(noCommits.of("group "+g.Name, name(g.Name)))
 	}
 }

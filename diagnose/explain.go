@@ -71,16 +71,10 @@ func (r *reporter) explain(t *transactionDraft) {
 // storedGroups is a clause that names the groups whose offsets the blocked partitions of
 // __consumer_offsets store. It is empty if no group is known.
 func (t *Transaction) storedGroups() string {
-	var groups []string
-	for _, p := range t.Partitions {
-		for _, group := range p.Keeps {
-			groups = append(groups, name(group))
-		}
-	}
+	groups := t.groupNames(func(p HeldPartition) []string { return p.Keeps })
 	if len(groups) == 0 {
 		return ""
 	}
-	slices.Sort(groups)
 	return ", which stores the offsets of " + enumerate(groups)
 }
 

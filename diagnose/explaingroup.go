@@ -46,13 +46,13 @@ func (r *reporter) explainGroup(f *Group) {
 	}
 	switch f.Kind {
 	case KindAhead:
-		most := f.most(func(p *GroupPartition) *lag.Count { return p.Ahead })
+		most := greatest(f.Partitions, (*GroupPartition).ahead)
 		f.Headline = fmt.Sprintf("%s on %s is ahead: it has committed up to %s above the end of the log", who, where, text.Count(most, "offset"))
 		f.meaning("Its consumers will start over or skip records, depending on auto.offset.reset.")
 		r.adviseAhead(f)
 		f.Runbook = runbookOf(condition.Ahead)
 	case KindLost:
-		most := f.most(func(p *GroupPartition) *lag.Count { return p.Lost })
+		most := greatest(f.Partitions, (*GroupPartition).lost)
 		f.Headline = fmt.Sprintf("%s on %s has lost up to %s: they were removed from the log before it committed them", who, where, text.Count(most, "offset"))
 		f.meaning("Its committed offset stays below the log start offset. Its consumers will continue according to auto.offset.reset.")
 		if f.cause != nil && f.cause.Deadline.Backdated > 0 {
@@ -171,12 +171,12 @@ func scriptFor(kind lag.GroupType) string {
 // waited is the longest time that the group has had something to read without committing. It is a lower
 // bound, because the wait can have begun before the first sweep.
 func (f *Group) waited() time.Duration {
-	return f.longest(func(p *GroupPartition) float64 { return p.UnmovedSeconds })
+	return longest(f.Partitions, func(p *GroupPartition) float64 { return p.UnmovedSeconds })
 }
 
 // idleFor is waited without the time in which the member worked off a backlog on another partition.
 func (f *Group) idleFor() time.Duration {
-	return f.longest(func(p *GroupPartition) float64 { return p.idleFor.Seconds() })
+	return longest(f.Partitions, func(p *GroupPartition) float64 { return p.idleFor.Seconds() })
 }
 
 func (r *reporter) explainStopped(f *Group, who, where string) {
@@ -274,7 +274,7 @@ func (r *reporter) explainUnassigned(f *Group, who, where string) {
 	case f.waited() >= r.StillAfter:
 		f.meaning("Records have waited for at least %s. %s", text.Span(f.waited()), r.describeLimit(f))
 	}
-	if most := f.most(func(p *GroupPartition) *lag.Count { return p.Lost }); most > 1 { // one may be a marker
+	if most := greatest(f.Partitions, (*GroupPartition).lost); most > 1 { // one may be a marker
 		f.meaning("Kafka has already deleted up to %s per partition that the group had not committed.", text.Count(most, "offset"))
 	}
 	f.remedy("Check whether the application should still read %s. If so, look in its log for a listener that has stopped. If not, see the runbook.", name(f.Topic))
@@ -332,17 +332,6 @@ func (r *reporter) explainUncommitted(f *Group, who, where string) {
 	}
 }
 
-// most returns the maximum of a count over the entry's partitions.
-func (f *Group) most(of func(*GroupPartition) *lag.Count) lag.Count {
-	greatest := lag.Count(0)
-	for i := range f.Partitions {
-		if n := of(&f.Partitions[i]); n != nil {
-			greatest = max(greatest, *n)
-		}
-	}
-	return greatest
-}
-
 // explainOwners names the assigned members, and a rebalance in progress.
 func (r *reporter) explainOwners(f *Group) {
 	var owners []string
@@ -378,7 +367,7 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 		return
 	}
 	if f.overtaken {
-		most := f.most(func(p *GroupPartition) *lag.Count { return p.Lost })
+		most := greatest(f.Partitions, (*GroupPartition).lost)
 		f.Headline = fmt.Sprintf("%s on %s may have lost up to %s: its committed offset is below the log start offset", who, where, text.Count(most, "offset"))
 		f.meaning("Its consumers may have fetched these records before they were deleted. The next commit will show that.")
 		f.remedy("%s", r.watchLonger())

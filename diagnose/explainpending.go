@@ -13,7 +13,7 @@ import (
 
 // explainPending describes offset commits in an open transaction.
 func (r *reporter) explainPending(f *Group) {
-	since := f.longest(func(p *GroupPartition) float64 { return p.PendingSeconds })
+	since := longest(f.Partitions, func(p *GroupPartition) float64 { return p.PendingSeconds })
 	f.Headline = fmt.Sprintf("group %s waits for a transaction: its commits on %s are in one that is still open", name(f.Group), f.names())
 	if since > 0 {
 		f.Headline += ", seen for " + text.Span(since)

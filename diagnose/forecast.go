@@ -76,8 +76,6 @@ func newForecast(f *forecast.Forecast, retention lag.Retention) Forecast {
 		out.Sentence += " " + sizeNotChecked
 	}
 	say(&out.CatchUpSeconds, f.CatchUp, catchesUp, "The group has almost caught up.")
-	if out.Sentence != "" {
-		out.Sentence = out.Sentence[1:]
-	}
+	out.Sentence = strings.TrimPrefix(out.Sentence, " ")
 	return out
 }

@@ -74,6 +74,9 @@ type GroupPartition struct {
 	onlyAborted bool
 }
 
+func (p *GroupPartition) lost() lag.Count  { return *cmp.Or(p.Lost, new(lag.Count)) }
+func (p *GroupPartition) ahead() lag.Count { return *cmp.Or(p.Ahead, new(lag.Count)) }
+
 // Owner is a member of a group.
 type Owner struct {
 	MemberID   string `json:"member_id"`
@@ -103,17 +106,20 @@ func sum(a, b *lag.Count) *lag.Count {
 	if a == nil || b == nil {
 		return nil
 	}
-	s := *a + *b
-	return &s
+	return new(*a + *b)
 }
 
-// longest returns the maximum of a value in seconds over the entry's partitions.
-func (f *Group) longest(of func(*GroupPartition) float64) time.Duration {
-	greatest := 0.0
-	for i := range f.Partitions {
-		greatest = max(greatest, of(&f.Partitions[i]))
+// greatest returns the maximum of a value over some partitions, or 0.
+func greatest[P any, N ~int64 | ~float64](partitions []P, of func(*P) N) (most N) {
+	for i := range partitions {
+		most = max(most, of(&partitions[i]))
 	}
-	return time.Duration(greatest * float64(time.Second))
+	return most
+}
+
+// longest is greatest for a value in seconds.
+func longest[P any](partitions []P, seconds func(*P) float64) time.Duration {
+	return time.Duration(greatest(partitions, seconds) * float64(time.Second))
 }
 
 // unread returns the lag at the group's isolation level and names its upper offset.

@@ -31,6 +31,17 @@ func (r *reporter) groups() {
 	})
 }
 
+// countGroups counts the groups that have a wanted entry.
+func (r *reporter) countGroups(wanted func(*Group) bool) int {
+	groups := make(map[string]bool)
+	for i := range r.report.Groups {
+		if g := &r.report.Groups[i]; wanted(g) {
+			groups[g.Group] = true
+		}
+	}
+	return len(groups)
+}
+
 // addEntries adds one entry for each kind among the rows of a group on a topic.
 func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []lag.GroupPartitionView) {
 	log := r.topics[t.Topic]

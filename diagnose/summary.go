@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/text"
@@ -63,9 +64,7 @@ func (r *reporter) heldCounts() (parts []string) {
 			byKind[g.Kind][groupOn{g.Group, g.Topic}] = true
 		}
 	}
-	for g := range byKind[KindBlocked] {
-		blocked[g] = true
-	}
+	maps.Copy(blocked, byKind[KindBlocked])
 	for _, each := range []struct {
 		groups map[groupOn]bool
 		what   string
@@ -121,9 +120,9 @@ func summaryOf(held []Transaction) string {
 			verdicts = append(verdicts, text.Number(n)+" "+string(verdict))
 		}
 	}
-	partitions := len(names)
+	partitions := text.Count(len(names), "partition")
 	if len(held) == 1 {
-		return fmt.Sprintf("%s transaction blocks %s", verdicts[0], text.Count(partitions, "partition"))
+		return fmt.Sprintf("%s transaction blocks %s", verdicts[0], partitions)
 	}
-	return fmt.Sprintf("%s (%s) block %s", text.Count(len(held), "transaction"), strings.Join(verdicts, ", "), text.Count(partitions, "partition"))
+	return fmt.Sprintf("%s (%s) block %s", text.Count(len(held), "transaction"), strings.Join(verdicts, ", "), partitions)
 }

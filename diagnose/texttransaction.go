@@ -73,17 +73,10 @@ func (t *Transaction) outcomeFact() string {
 }
 
 func (t *Transaction) groupsFact() string {
-	var groups []string
-	for _, p := range t.Partitions {
-		for _, g := range p.Groups {
-			groups = append(groups, name(g))
-		}
-	}
+	groups := slices.Compact(t.groupNames(func(p HeldPartition) []string { return p.Groups }))
 	if len(groups) == 0 {
 		return ""
 	}
-	slices.Sort(groups)
-	groups = slices.Compact(groups)
 	return enumerate(groups) + be(len(groups)) + "blocked"
 }
 

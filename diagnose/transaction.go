@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -56,6 +57,17 @@ type Transaction struct {
 	// holdsAborted means that aborted records are open, which a commit would expose. The text needs it to
 	// describe a merged outcome. A report that was decoded from JSON lacks it.
 	holdsAborted bool
+}
+
+// groupNames returns some groups of each partition, quoted and sorted.
+func (t *Transaction) groupNames(of func(HeldPartition) []string) (names []string) {
+	for _, p := range t.Partitions {
+		for _, group := range of(p) {
+			names = append(names, name(group))
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // HeldPartition is a partition with a stalled last stable offset.

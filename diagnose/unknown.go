@@ -53,7 +53,8 @@ func (r *reporter) explainUnknown(t *transactionDraft) {
 	if t.AgeSource == lag.AgeByProducer {
 		whose = " by the producer's timestamps, which a backfill can distort"
 	}
-	t.meaning("It has been open for %s%s. The stall was observed for %s, and confirming it takes %s.", text.Span(age), whose, text.Span(t.stalled()), text.Span(r.HeldAfter))
+	stalled := longest(t.Partitions, func(p *HeldPartition) float64 { return p.StalledSeconds })
+	t.meaning("It has been open for %s%s. The stall was observed for %s, and confirming it takes %s.", text.Span(age), whose, text.Span(stalled), text.Span(r.HeldAfter))
 	if e.remedy != waitLonger {
 		t.remedy(waitLonger)
 	}
@@ -85,15 +86,6 @@ func (t *transactionDraft) remedyIfSinkIsDown() {
 
 // normalAgeFactor is the multiple of HeldAfter up to which an age is unremarkable.
 const normalAgeFactor = 2
-
-// stalled returns the longest observed stall among the transaction's partitions.
-func (t *Transaction) stalled() time.Duration {
-	seconds := 0.0
-	for i := range t.Partitions {
-		seconds = max(seconds, t.Partitions[i].StalledSeconds)
-	}
-	return time.Duration(seconds * float64(time.Second))
-}
 
 // explanation is the meaning of a reason and the advice for it.
 type explanation struct{ meaning, remedy string }

@@ -219,14 +219,8 @@ func (w *Watch) Pending() []string {
 	if verdicts > 0 {
 		pending = append(pending, "the blocker of "+text.Count(verdicts, "partition"))
 	}
-	groups := make(map[string]bool)
-	for _, g := range r.report.Groups {
-		if g.waiting {
-			groups[g.Group] = true
-		}
-	}
-	if len(groups) > 0 {
-		pending = append(pending, "the next commit of "+text.Count(len(groups), "group"))
+	if groups := r.countGroups(func(g *Group) bool { return g.waiting }); groups > 0 {
+		pending = append(pending, "the next commit of "+text.Count(groups, "group"))
 	}
 	if !w.failingSince.IsZero() && w.last.Ended.Sub(w.failingSince) < retryFor {
 		pending = append(pending, "a retry of failed requests")
