@@ -60,7 +60,7 @@ func large(t testing.TB) *replay {
 // building requests, decoding responses and building the view.
 func BenchmarkSweep(b *testing.B) {
 	s := NewSweeper(large(b), Options{})
-	tracker := lag.NewTracker(10 * time.Second)
+	tracker := lag.NewTracker(lag.Settings{Period: 10 * time.Second})
 	tracker.Observe(s.Sweep(b.Context()))
 	for b.Loop() {
 		if view := tracker.Observe(s.Sweep(b.Context())); !view.Complete() {

@@ -23,7 +23,7 @@ func TestBrokersPartitionedTogether(t *testing.T) {
 		sim := newCluster(t, 5)
 		stale(sim, 2)
 		s := NewSweeper(sim, Options{Serial: true, LookUpAfter: time.Nanosecond})
-		tracker := lag.NewTracker(10 * time.Second)
+		tracker := lag.NewTracker(lag.Settings{Period: 10 * time.Second})
 		s.advisor = tracker
 		for n := range 6 {
 			sample := s.Sweep(t.Context())

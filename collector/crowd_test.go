@@ -36,7 +36,7 @@ func crowded(t *testing.T, partitions int, usual time.Duration) (*watch, *produc
 	w := newWatch(t, 1, Options{})
 	counter := &producerCounter{cluster: w.cluster}
 	w.sweeper = NewSweeper(counter, Options{Serial: true, Now: func() time.Time { return w.now }})
-	w.tracker = lag.Settings{Period: 10 * time.Second, Policy: lag.Policy{DurationOfID: func(string) time.Duration { return usual }}}.NewTracker()
+	w.tracker = lag.NewTracker(lag.Settings{Period: 10 * time.Second, Policy: lag.Policy{DurationOfID: func(string) time.Duration { return usual }}})
 	w.sweeper.follow(w.tracker)
 	if partitions == 0 {
 		return w, counter

@@ -42,7 +42,7 @@ func TestNetworkPartitionedBroker(t *testing.T) {
 			sim.oneAddress = oneAddress
 			stale(sim)
 			s := NewSweeper(sim, Options{Serial: true, LookUpAfter: time.Nanosecond})
-			tracker := lag.NewTracker(10 * time.Second)
+			tracker := lag.NewTracker(lag.Settings{Period: 10 * time.Second})
 			for n := range 9 {
 				sample := s.Sweep(t.Context())
 				v := tracker.Observe(sample)

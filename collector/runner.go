@@ -39,7 +39,7 @@ type Runner struct {
 // NewRunner returns a runner without a view. It panics if the options are invalid.
 func NewRunner(client Client, options Options) *Runner {
 	r := &Runner{sweeper: NewSweeper(client, options), auditor: NewAuditor(client, options), auditNow: make(chan struct{}, 1)}
-	r.tracker = r.trackerSettings().NewTracker()
+	r.tracker = lag.NewTracker(r.trackerSettings())
 	r.sweeper.follow(r.tracker)
 	return r
 }

@@ -70,7 +70,7 @@ func (r *reporter) failsOnSelectedTopic(kind *condition.Kind, application string
 		}
 		topic := r.topics[name]
 		return topic != nil && slices.ContainsFunc(topic.Partitions, func(p lag.PartitionView) bool {
-			return lastHeld(p) && !failed.OnlyElsewhere(name, p.HolderID())
+			return lastHeld(p) && !failed.OnlyElsewhere(name, p.HolderID)
 		})
 	})
 }

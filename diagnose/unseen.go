@@ -57,7 +57,7 @@ func (r *reporter) checkIDsSeen() {
 // old as transactions.census_interval. Only shard 0 has one, and a sidecar only for the IDs of its scope.
 func (r *reporter) seesID(id string) bool {
 	shows := func(p lag.PartitionView) bool {
-		return p.HolderID() == id || p.Blocker != nil && p.Blocker.TransactionalID == id
+		return p.HolderID == id || p.Blocker != nil && p.Blocker.TransactionalID == id
 	}
 	onPartition := func(t lag.TopicView) bool { return slices.ContainsFunc(t.Partitions, shows) }
 	return r.view.ListedIDs.Has(id) || id != "" && slices.ContainsFunc(r.view.Topics, onPartition)

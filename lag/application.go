@@ -58,10 +58,7 @@ type holder struct {
 func (h *holder) name() string { return identity.Of(h.application, h.id) }
 
 // HolderName returns Application, or the transactional ID if the application has no name.
-func (p *PartitionView) HolderName() string { return identity.Of(p.Application, p.holderID) }
-
-// HolderID returns the transactional ID behind Application, or "".
-func (p *PartitionView) HolderID() string { return p.holderID }
+func (p *PartitionView) HolderName() string { return identity.Of(p.Application, p.HolderID) }
 
 // observeHolder updates the cadence of the application that holds a partition, and
 // fills in the view's Application and UsualTransaction.
@@ -69,7 +66,7 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	if !p.LastStable.IsKnown() {
 		return
 	}
-	if h := m.holder; h != nil && h.open && p.releasedFrom(h.lso) {
+	if h := m.holder; h != nil && h.open && p.ReleasedFrom(h.lso) {
 		h.open = false
 		interrupted := t.outages.Clock(outage.Application(h.name())).PausedWithin(m.readAt.Sub(h.seen)+h.age) > 0
 		endedNormally := m.readAt.Before(h.deadline) && !interrupted
@@ -90,13 +87,13 @@ func (t *Tracker) observeHolder(m *partitionTracker, p *PartitionView) {
 	}
 	a.remembered = m.readAt
 	p.Application = m.holder.application
-	p.holderID = m.holder.id
+	p.HolderID = m.holder.id
 	declared := t.declaredDuration(m.holder)
 	learned := a.habit.Usual
 	if a.hasOnlyOneBriefTransaction() {
 		learned = 0
 	}
-	p.UsualTransaction = positive(cmp.Or(declared, learned))
+	p.UsualTransaction = Positive(cmp.Or(declared, learned))
 	p.DurationDeclared = declared > 0
 	p.ApplicationLearned = a.habit.Measured() || a.fast >= clearlyFast
 	learnedFromOne := learned > 0 && a.habit.Count == 1
@@ -125,10 +122,10 @@ func (t *Tracker) hold(m *partitionTracker, b *Blocker) {
 	switch {
 	case b.Verdict == Overdue, b.Verdict.NeedsRepair():
 		m.holder.open = false
-	case b.Verdict == OngoingTransaction, b.Deadline.known:
+	case b.Verdict == OngoingTransaction, b.Deadline.IsKnown():
 		*m.holder = holder{
 			application: application, id: b.TransactionalID, lso: m.lastStable.OrZero(), open: true,
-			age: b.Age, seen: m.readAt, deadline: b.Deadline.value, timeout: b.Timeout.OrZero(),
+			age: b.Age, seen: m.readAt, deadline: b.Deadline.OrZero(), timeout: b.Timeout.OrZero(),
 		}
 	}
 }

@@ -42,14 +42,14 @@ func TestOneShortTransactionDoesNotMakeTheNextLate(t *testing.T) {
 		{[]time.Duration{short, 90 * time.Second}, true},
 		{[]time.Duration{short, short, 30 * time.Second}, true},
 	} {
-		if p := afterTransactions(NewTracker(tick), "sink", c.lengths...); p.Held(tick) != c.held {
+		if p := afterTransactions(NewTracker(Settings{Period: tick}), "sink", c.lengths...); p.Held(tick) != c.held {
 			t.Errorf("%v: held %t, want %t", c.lengths, !c.held, c.held)
 		}
 	}
 }
 
 func TestEveryApplicationHasItsOwnCadence(t *testing.T) {
-	tracker := NewTracker(tick)
+	tracker := NewTracker(Settings{Period: tick})
 	for n := range matrix.Choose(250, 1000) {
 		name, usual := fmt.Sprint("sink", n), time.Duration(1+n%5)*time.Minute
 		if p := afterTransactions(tracker, name, usual, usual, usual); p.Application != name || p.UsualTransaction != KnownInt(usual) {
@@ -61,7 +61,7 @@ func TestEveryApplicationHasItsOwnCadence(t *testing.T) {
 // The producer is fast for some time. Then one transaction takes twelve minutes, and the next begins.
 func TestOneSlowTransactionIsNotUsual(t *testing.T) {
 	for _, fast := range []time.Duration{0, 12 * minute, hour} {
-		tracker := NewTracker(tick)
+		tracker := NewTracker(Settings{Period: tick})
 		m := &partitionTracker{readAt: start, flowed: fast}
 		if p := runTransactions(tracker, m, "app", 12*minute, minute); p.UsualTransaction.IsKnown() {
 			t.Errorf("after %v of short transactions, %v is usual", fast, p.UsualTransaction.OrZero())
@@ -70,7 +70,7 @@ func TestOneSlowTransactionIsNotUsual(t *testing.T) {
 }
 
 func TestOnlyTimeWithoutAStallIsHealthy(t *testing.T) {
-	tracker := NewTracker(tick)
+	tracker := NewTracker(Settings{Period: tick})
 	for i, e := range [][2]Offset{{1, 1}, {5, 5}, {9, 12}, {15, 18}, {15, 20}, {21, 21}, {21, 21}} {
 		now := float64(10 * i)
 		tracker.Observe(sampled(now, topic(1, four(now, 0, 0, e[0], e[1], e[1]))))
@@ -81,7 +81,7 @@ func TestOnlyTimeWithoutAStallIsHealthy(t *testing.T) {
 }
 
 func TestAScheduledTransactionIsLearned(t *testing.T) {
-	tracker, m := NewTracker(tick), &partitionTracker{readAt: start}
+	tracker, m := NewTracker(Settings{Period: tick}), &partitionTracker{readAt: start}
 	for range 2 {
 		runTransactions(tracker, m, "job", 12*minute, 0)
 		m.readAt = m.readAt.Add(24 * hour)
@@ -107,7 +107,7 @@ func TestApplicationsAreForgotten(t *testing.T) {
 		{unlearned, hour, true}, {unlearned, hour + 1, false}, {oneBrief, hour + 1, false}, {twoBrief, hour + 1, true},
 		{oneLong, cadence.Remembered, true}, {oneLong, cadence.Remembered + 1, false},
 	} {
-		tracker := NewTracker(tick)
+		tracker := NewTracker(Settings{Period: tick})
 		tracker.applications["app"] = &applicationTracker{seen: start, habit: c.habit}
 		if tracker.settleApplications(&View{Ended: start.Add(c.idle)}); (tracker.applications["app"] != nil) != c.kept {
 			t.Errorf("%+v", c)
@@ -119,7 +119,7 @@ func TestAnAbortedTransactionIsNotLearned(t *testing.T) {
 	for result, want := range map[TransactionResult]time.Duration{Committed: minute, Aborted: 0, TimedOut: 0} {
 		ended := []EndedTransaction{{Application: "app", Result: result}}
 		for _, view := range []*View{{Ended: start, Fetched: ended}, {Ended: start, TransactionLog: &TransactionLog{Ended: ended}}} {
-			tracker := NewTracker(tick)
+			tracker := NewTracker(Settings{Period: tick})
 			tracker.applications["app"] = &applicationTracker{seen: start, candidate: minute, ended: start}
 			if tracker.settleApplications(view); tracker.applications["app"].habit.Usual != want {
 				t.Errorf("%s: the usual duration is %v, want %v", result, tracker.applications["app"].habit.Usual, want)
@@ -162,7 +162,7 @@ func TestWhichAgeCounts(t *testing.T) {
 
 // A hang has no deadline, so nothing else replaces the holder that its partition had before.
 func TestAHangNamesItsOwnApplication(t *testing.T) {
-	tracker, partition := NewTracker(10*time.Second), &partitionTracker{}
+	tracker, partition := NewTracker(Settings{Period: 10 * time.Second}), &partitionTracker{}
 	for _, b := range []Blocker{{TransactionalID: "billing", Verdict: OngoingTransaction}, {TransactionalID: "ledger", Verdict: Hanging}} {
 		p := PartitionView{LastStable: KnownInt[Offset](5), StalledFor: time.Minute, Blocker: &b}
 		tracker.observeHolder(partition, &p)

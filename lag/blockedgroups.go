@@ -7,7 +7,7 @@ import (
 )
 
 // setBlockedGroups sets Blocker.Groups. See GroupPartitionView.Waits.
-func (v *View) setBlockedGroups() {
+func setBlockedGroups(v *View) {
 	held := make(map[string]*TopicView)
 	for i := range v.Topics {
 		topic := &v.Topics[i]
@@ -21,27 +21,27 @@ func (v *View) setBlockedGroups() {
 	for i := range v.Groups {
 		g := &v.Groups[i]
 		if topic := held[outage.OffsetsTopic]; topic != nil {
-			if p := topic.partition(CoordinatorPartition(g.Name, len(topic.Partitions))); p != nil && p.Blocker != nil {
+			if p := topic.Partition(CoordinatorPartition(g.Name, len(topic.Partitions))); p != nil && p.Blocker != nil {
 				p.Blocker.Groups = append(p.Blocker.Groups, g.Name)
 			}
 		}
 		for j := range g.Topics {
 			t := &g.Topics[j]
 			if topic := held[t.Topic]; topic != nil && t.Topic != outage.OffsetsTopic {
-				t.addBlockedGroup(g.Name, topic)
+				addBlockedGroup(t, g.Name, topic)
 			}
 		}
 	}
 }
 
 // addBlockedGroup adds a group to the topic's blockers that it waits for.
-func (t *GroupTopicView) addBlockedGroup(group string, topic *TopicView) {
+func addBlockedGroup(t *GroupTopicView, group string, topic *TopicView) {
 	for i := range t.Partitions {
 		row := &t.Partitions[i]
 		if !row.Waits {
 			continue
 		}
-		if p := topic.partition(row.Partition); p != nil && p.Blocker != nil {
+		if p := topic.Partition(row.Partition); p != nil && p.Blocker != nil {
 			p.Blocker.Groups = append(p.Blocker.Groups, group)
 		}
 	}

@@ -561,7 +561,7 @@ func TestVerdicts(t *testing.T) {
 		}},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			tracker := NewTracker(10 * time.Second)
+			tracker := NewTracker(Settings{Period: 10 * time.Second})
 			for i, l := range c.sweeps {
 				view := tracker.Observe(l.sample())
 				if got := showBlocker(view.Topics[0].Partitions[0].Blocker, at(l.at).Answered); got != l.want {
@@ -587,7 +587,7 @@ func rotated(t Transaction, producer ProducerID) Transaction {
 
 // The age is never less than the stall duration, for any verdict and source.
 func TestAgeIsNeverBelowStalled(t *testing.T) {
-	tracker := NewTracker(10 * time.Second)
+	tracker := NewTracker(Settings{Period: 10 * time.Second})
 	tracker.Observe(lookedUp{lso: 3, hwm: 7, not: true}.sample())
 	for i, l := range []lookedUp{
 		{producers: []Producer{open(1, 0, 3, none)}, found: []Transaction{transaction("x", 1, Ongoing, 99, 60, 0)}},
@@ -607,7 +607,7 @@ func TestAgeIsNeverBelowStalled(t *testing.T) {
 
 // A recreated topic has a new blocker and needs new evidence.
 func TestBlockerStateFollowsTheTopic(t *testing.T) {
-	tracker := NewTracker(10 * time.Second)
+	tracker := NewTracker(Settings{Period: 10 * time.Second})
 	l := lookedUp{lso: 3, hwm: 7, producers: []Producer{open(1, 0, 3, none)}, found: []Transaction{transaction("x", 1, Empty, none, 60)}}
 	observe := func(seconds float64, id byte) string {
 		l.at = seconds
@@ -636,7 +636,7 @@ func TestBlockersAreForgotten(t *testing.T) {
 		{"it was not read", lookedUp{at: 10, unread: true}, true},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			tracker := NewTracker(10 * time.Second)
+			tracker := NewTracker(Settings{Period: 10 * time.Second})
 			tracker.Observe(held.sample())
 			tracker.Observe(c.then.sample())
 			if kept := tracker.topics["t"].partitions[0].blocker != nil; kept != c.kept {
@@ -671,7 +671,7 @@ func TestOnlyTheHeldPartitionHasABlocker(t *testing.T) {
 		Found:     []Transaction{stream, transaction("x", 2000, Ongoing, 8, 60, 7)},
 		Uncovered: ReasonNone, Unseen: ReasonNone,
 	}
-	view := NewTracker(10 * time.Second).Observe(s)
+	view := NewTracker(Settings{Period: 10 * time.Second}).Observe(s)
 	for _, topic := range view.Topics {
 		for _, p := range topic.Partitions {
 			want := "-"
@@ -709,7 +709,7 @@ func TestBlockerHoldsTheGroupsThatWaitForIt(t *testing.T) {
 		t.Run(c.reason, func(t *testing.T) {
 			s := l.sample()
 			s.Groups = c.groups
-			b := NewTracker(10 * time.Second).Observe(s).Topics[0].Partitions[0].Blocker
+			b := NewTracker(Settings{Period: 10 * time.Second}).Observe(s).Topics[0].Partitions[0].Blocker
 			if !slices.Equal(b.Groups, c.want) {
 				t.Errorf("holds %v, want %v", b.Groups, c.want)
 			}
@@ -731,7 +731,7 @@ func TestBlockerHoldsByState(t *testing.T) {
 		group.Name, group.Members = g.name, KnownInt(g.members)
 		s.Groups = append(s.Groups, group)
 	}
-	tracker := Settings{Period: tick, ReadUncommitted: func(group string) bool { return group == "declared" }}.NewTracker()
+	tracker := NewTracker(Settings{Period: tick, ReadUncommitted: func(group string) bool { return group == "declared" }})
 	if got, want := tracker.Observe(s).Topics[0].Partitions[0].Blocker.Groups, []string{"markers", "waits"}; !slices.Equal(got, want) {
 		t.Errorf("holds %v, want %v", got, want)
 	}
@@ -749,7 +749,7 @@ func TestBlockerBlocksTheGroupsOfItsCoordinatorPartition(t *testing.T) {
 		Topics: []TopicView{{Name: "__consumer_offsets", Partitions: partitions}},
 		Groups: []GroupView{{Name: "a"}, {Name: "billing"}, {Name: "zzzzzz", Type: ShareGroup}},
 	}
-	v.setBlockedGroups()
+	setBlockedGroups(&v)
 	if got, want := partitions[9].Blocker.Groups, []string{"billing"}; !slices.Equal(got, want) {
 		t.Errorf("9 holds %v, want %v", got, want)
 	}
@@ -765,7 +765,7 @@ func TestBlockerHoldsGroupsBelowTheLogStart(t *testing.T) {
 	s := l.sample()
 	s.Groups = []Group{committed(2)}
 	s.Groups[0].Members = KnownInt(1)
-	if b := NewTracker(10 * time.Second).Observe(s).Topics[0].Partitions[0].Blocker; !slices.Equal(b.Groups, []string{"g"}) {
+	if b := NewTracker(Settings{Period: 10 * time.Second}).Observe(s).Topics[0].Partitions[0].Blocker; !slices.Equal(b.Groups, []string{"g"}) {
 		t.Errorf("holds %v, want g", b.Groups)
 	}
 }
@@ -827,7 +827,7 @@ func TestWantConfirmations(t *testing.T) {
 		{"nothing was looked up between", []lookedUp{hangs, {lso: 3, hwm: 7, not: true}, hangs}, nil},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			tracker := NewTracker(10 * time.Second)
+			tracker := NewTracker(Settings{Period: 10 * time.Second})
 			last := len(c.sweeps) - 1
 			for i, l := range c.sweeps[:last] {
 				l.at = float64(10 * i)

@@ -46,7 +46,7 @@ func (m *partitionTracker) classifyBlocker(v *PartitionView, e evidence) {
 		m.blocker = nil
 		return
 	}
-	if m.blocker != nil && v.releasedFrom(m.blocker.lso) {
+	if m.blocker != nil && v.ReleasedFrom(m.blocker.lso) {
 		m.blocker = nil // the transaction ended
 	}
 	if e.partition.Lookup == nil {
@@ -74,7 +74,7 @@ func (m *partitionTracker) continueLookup(e evidence) {
 	if l == nil || m.blocker == nil || l.HeldAt != KnownInt(m.blocker.lso) {
 		return
 	}
-	e.lso, e.logStart, _ = e.partition.lookedUpAt()
+	e.lso, e.logStart, _ = e.partition.LookedUpAt()
 	e.tracked = m.blocker
 	if l.LastStableFailed == ReasonNone {
 		e.at = l.LastStable.Within.Answered
@@ -85,9 +85,9 @@ func (m *partitionTracker) continueLookup(e evidence) {
 	}
 }
 
-// releasedFrom reports whether the transaction that held the LSO at an offset has ended. A move of the LSO
+// ReleasedFrom reports whether the transaction that held the LSO at an offset has ended. A move of the LSO
 // alone does not show that, because retention can move it while the stall continues.
-func (p *PartitionView) releasedFrom(lso Offset) bool {
+func (p *PartitionView) ReleasedFrom(lso Offset) bool {
 	return p.LastStable.OrZero() != lso && p.StalledFor == 0
 }
 
@@ -137,10 +137,10 @@ func (b *blockerTracker) isOf(p Producer) bool {
 
 // recordStart records the start time of the finding's transaction.
 func (b *blockerTracker) recordStart(f finding, e evidence) {
-	if !f.startValid || !f.transaction.Start.known {
+	if !f.startValid || !f.transaction.Start.IsKnown() {
 		return
 	}
-	if start := f.transaction.Start.value; !start.Equal(b.startedAt) {
+	if start := f.transaction.Start.OrZero(); !start.Equal(b.startedAt) {
 		b.startedAt, b.startSeenAt = start, e.at
 	}
 }
@@ -241,14 +241,14 @@ func (b *blockerTracker) conclude(f finding, e evidence, stalled time.Duration) 
 		}
 	}
 	if l := e.partition.Lookup; l.ProducersFailed == ReasonNone && !l.Remembered {
-		v.OpenStarts = l.openStarts()
+		v.OpenStarts = l.OpenStarts()
 		v.OpenTransactions = KnownInt(Count(len(v.OpenStarts)))
 	}
-	if t := f.transaction; f.startValid && t.hasDeadline() {
+	if t := f.transaction; f.startValid && t.HasDeadline() {
 		start, _ := b.startedBy()
 		deadline := start.Add(t.Timeout)
-		v.Deadline, v.Timeout = Known(deadline), positive(t.Timeout)
-		if v.Verdict == OngoingTransaction && f.ongoingAt.After(deadline.Add(t.scanPeriod()+overdueGrace)) {
+		v.Deadline, v.Timeout = Known(deadline), Positive(t.Timeout)
+		if v.Verdict == OngoingTransaction && f.ongoingAt.After(deadline.Add(scanPeriod(t)+overdueGrace)) {
 			v.Verdict = Overdue
 		}
 	}
@@ -274,12 +274,12 @@ func (b *blockerTracker) producerOf(f finding) *Producer {
 // time if that belongs to another transaction: a completed transaction, or an ongoing transaction that
 // does not list this partition or has a later epoch.
 func (b *blockerTracker) age(f finding, e evidence) (time.Duration, AgeSource) {
-	if f.startValid && f.transaction.Start.known {
+	if f.startValid && f.transaction.Start.IsKnown() {
 		start, source := b.startedBy()
 		return e.at.Sub(start), source
 	}
 	if producer := b.producerOf(f); producer != nil && producer.Start.IsKnown() && !producer.LastTimestamp.IsZero() {
-		if age := e.at.Sub(producer.LastTimestamp); age > 0 && age < plausibleAge {
+		if age := e.at.Sub(producer.LastTimestamp); age > 0 && age < PlausibleAge {
 			return age, AgeByProducer
 		}
 	}

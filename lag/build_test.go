@@ -1,8 +1,6 @@
 package lag
 
-import (
-	"time"
-)
+import "time"
 
 // start is when the histories of the tests begin.
 var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)

@@ -29,7 +29,7 @@ func TestCommitIntervalIsLearned(t *testing.T) {
 		{reason: "a prompt consumer of rare records", cycles: []int{600, 600}, idle: true, want: tick},
 		{reason: "a slow consumer whose first record came late", cycles: []int{480, 480, 480}, wait: 30, want: 8 * time.Minute},
 	} {
-		tracker, now := NewTracker(tick), 0
+		tracker, now := NewTracker(Settings{Period: tick}), 0
 		var view *View
 		for offset, cycle := range slices.Concat([]int{10}, c.cycles, []int{10}) {
 			for until := now + cycle; now < until; now += 10 {
@@ -43,7 +43,7 @@ func TestCommitIntervalIsLearned(t *testing.T) {
 				view = tracker.Observe(sampled(float64(now), topic(1, four(float64(now), 0, 0, end, end, end)), committed(Offset(offset))))
 			}
 		}
-		if got := view.Groups[0].CommitInterval; got != positive(c.want) {
+		if got := view.Groups[0].CommitInterval; got != Positive(c.want) {
 			t.Errorf("%s: %v, want %v", c.reason, got.OrZero(), c.want)
 		}
 	}
@@ -59,7 +59,7 @@ func TestTransactionDurationIsLearned(t *testing.T) {
 		{"a loop of timeouts", timeout, 0, 0},
 		{"outages of a fast application", 8 * time.Minute, 30 * time.Minute, 0},
 	} {
-		tracker, m := NewTracker(tick), &partitionTracker{readAt: start}
+		tracker, m := NewTracker(Settings{Period: tick}), &partitionTracker{readAt: start}
 		var p PartitionView
 		for range 4 {
 			m.readAt = m.readAt.Add(c.fast)
@@ -75,7 +75,7 @@ func TestTransactionDurationIsLearned(t *testing.T) {
 				m.readAt = m.readAt.Add(tick)
 			}
 		}
-		if p.UsualTransaction != positive(c.want) {
+		if p.UsualTransaction != Positive(c.want) {
 			t.Errorf("%s: %v, want %v", c.reason, p.UsualTransaction.OrZero(), c.want)
 		}
 	}
@@ -92,7 +92,7 @@ func TestPolicyForGroups(t *testing.T) {
 		"an hourly job":      {Policy{CommitInterval: func(string) time.Duration { return time.Hour }}, "consuming"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			play(t, Settings{Period: time.Minute, Policy: c.policy}.NewTracker(), []groupReading{
+			play(t, NewTracker(Settings{Period: time.Minute, Policy: c.policy}), []groupReading{
 				{seconds: 0, committed: 5, lso: 5, hwm: 5, members: 1, want: "caught_up"},
 				{seconds: 10, committed: 5, lso: 9, hwm: 9, want: "consuming"},
 				{seconds: 70, committed: 5, lso: 9, hwm: 9, fetched: record, want: c.want},
@@ -110,7 +110,7 @@ func TestOtherGroupsDoNotDelayALiveOne(t *testing.T) {
 			groups[i].Name, groups[i].Members = fmt.Sprintf("g%03d", i), KnownInt(othersHaveMembers)
 		}
 		groups[150].Members = KnownInt(1)
-		tracker := NewTracker(tick)
+		tracker := NewTracker(Settings{Period: tick})
 		var view *View
 		for now := 0.0; now <= 60; now += 10 {
 			s := sampled(now, topic(1, four(now, 0, 0, 500, 500, 500)), groups...)
@@ -129,7 +129,7 @@ func TestOtherGroupsDoNotDelayALiveOne(t *testing.T) {
 }
 
 func TestReadableLagResumes(t *testing.T) {
-	play(t, NewTracker(time.Minute), []groupReading{
+	play(t, NewTracker(Settings{Period: time.Minute}), []groupReading{
 		{seconds: 0, committed: 5, lso: 90, hwm: 90, members: 1, fetched: []Fetch{{From: 5, Until: 50, All: 45}}, want: "undetermined"},
 		{seconds: 60, committed: 5, lso: 90, hwm: 90, members: 1, fetched: []Fetch{{From: 50, Until: 90, Committed: 2, All: 39}}, want: "stopped readable 2"},
 		{seconds: 70, committed: 5, lso: 93, hwm: 93, members: 1, fetched: []Fetch{{From: 90, Until: 93, Committed: 3, All: 3}}, want: "stopped readable 5"},

@@ -80,7 +80,7 @@ func (m *censusTracker) record(census *Census) {
 		since[key] = decidingTracker{began: tracked.began}
 		longest[d.Coordinator] = max(longest[d.Coordinator], census.Taken.Sub(tracked.began))
 	}
-	if !census.IDs.known {
+	if !census.IDs.IsKnown() {
 		for key, tracked := range m.since {
 			if _, seen := since[key]; !seen && tracked.missed < maxMissedCensuses {
 				since[key] = decidingTracker{tracked.began, tracked.missed + 1}

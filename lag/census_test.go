@@ -11,7 +11,7 @@ func TestCompleting(t *testing.T) {
 	deciding := func(id string, start float64, broker BrokerID) DecidingTransaction {
 		return DecidingTransaction{ID: id, Start: at(start).Answered, Coordinator: broker}
 	}
-	tracker := NewTracker(seconds(10))
+	tracker := NewTracker(Settings{Period: seconds(10)})
 	for i, step := range []struct {
 		at, taken float64 // the times of the sweep and of its ID count; 0 for none
 		deciding  []DecidingTransaction

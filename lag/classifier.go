@@ -47,11 +47,11 @@ func (t *Tracker) classify(view *View, s *Sample, g *Group, v *GroupView) {
 	}
 	t.matchLifespan(g.Name, c.tracked)
 	c.ephemeral = c.tracked.lifespan != lasting
-	elapsed := observedTime(c.tracked.read, s.Ended, t.settings.Period)
+	elapsed := ObservedTime(c.tracked.read, s.Ended, t.settings.Period)
 	c.recordCommits()
 	v.CommitsLastRecord, v.ReadUncommitted = c.tracked.shift > 0, c.readUncommitted
 	v.IsolationAssumed = g.ShareIsolationDenied && !t.settings.ReadUncommitted(g.Name)
-	v.seemsEmpty = c.tracked.seemsEmpty
+	v.SeemsEmpty = c.tracked.seemsEmpty
 	v.ReadsPartially = v.Empty() && policy.ReadsPartially != nil && policy.ReadsPartially(g.Name)
 	c.expect(v)
 	c.findSuccessor()
@@ -98,7 +98,7 @@ func (c *classifier) classifyTopic(v *GroupTopicView) {
 	at := c.sample.Ended
 	for i := range v.Partitions {
 		row := &v.Partitions[i]
-		if topic.partition(row.Partition).beyondLastStable(row.Committed) {
+		if topic.Partition(row.Partition).BeyondLastStable(row.Committed) {
 			tracked.uncommitted = at
 		}
 	}
@@ -106,12 +106,12 @@ func (c *classifier) classifyTopic(v *GroupTopicView) {
 	for i := range v.Partitions {
 		row := &v.Partitions[i]
 		row.Paused = c.paused(v.Topic, row.Partition)
-		if p := topic.partition(row.Partition); row.Committed.IsKnown() && p.readableRangeKnown() {
+		if p := topic.Partition(row.Partition); row.Committed.IsKnown() && p.ReadableRangeKnown() {
 			c.classifyRow(v, row, p, tracked.commit(row.Partition))
 		}
 	}
 	v.State = firstState(v.Partitions)
-	v.LSOLagFor, v.HWMLagFor = maxAge(v.Partitions, lsoAge), maxAge(v.Partitions, hwmAge)
+	v.SetTimeLags()
 }
 
 // classifyRow fills in one row whose offsets are all known.
@@ -125,13 +125,13 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 		lsoMoved := m.end != 0 && m.end != s.lastStable
 		grows := lsoMoved || m.arrivals.steady()
 		row.ReadableExpires = s.found.all > maxFollowed && s.recordSeen() && grows
-		row.recordless = s.found.all == 0 && s.lastStable == s.highWatermark
+		row.Recordless = s.found.all == 0 && s.lastStable == s.highWatermark
 		if s.found.committed == 0 {
 			m.fetches.readableFrom = m.fetches.emptyUntil
 		}
 	}
 	tracked := c.partition(topic.Topic, row.Partition)
-	row.setAges(&s, c.history(topic.Topic, tracked, position), tracked.readAt, c.tracker.settings.Period)
+	setAges(row, &s, c.history(topic.Topic, tracked, position), tracked.readAt, c.tracker.settings.Period)
 	next := position
 	if readableFrom := m.fetched().readableFrom; readableFrom > position {
 		// The oldest readable record lies after the markers, aborted records and gaps.
@@ -168,14 +168,14 @@ func (c *classifier) classifyRow(topic *GroupTopicView, row *GroupPartitionView,
 		c.applyDeclaration(row, &s)
 	}
 	row.State, row.Waits, row.RecordSeen = s.state(), s.waitsForTransaction(), s.recordSeen()
-	row.discountMarker(&s, m.arrivals, c.tracker.settings.Period)
+	discountMarker(row, &s, m.arrivals, c.tracker.settings.Period)
 	row.MayBeAborted = m.mayBeAborted(row, &s)
 	row.OnlyAborted = s.found.all > 0 && !row.RecordSeen
 	row.Checking = m.fetches != nil && m.fetches.amongAborted(&s) && c.tracker.sweeps >= m.fetches.retry
 	row.ReachesEnd, row.StopsShort = m.arrivals.reachesEnd, m.arrivals.stopsShort()
 	row.LostNoRecords = s.committed < s.logStart && s.gapWasEmpty
 	row.LostRecord = s.gapHeldRecord && !s.gapWasEmpty
-	row.setBlocked(m, c.sample.Ended, p.StalledFor)
+	setBlocked(row, m, c.sample.Ended, p.StalledFor)
 	if m.end == 0 {
 		m.endAtCommit = s.lastStable
 	}
@@ -264,7 +264,7 @@ func (c *classifier) partition(topic string, number int32) *partitionTracker {
 
 // sampled returns a partition of the view as the sample has it.
 func (c *classifier) sampled(topic string, number int32) *Partition {
-	return partitionOf(&c.sample.Topics[c.tracker.index[topic]], number) // the view has the topics of the sample
+	return c.sample.Topics[c.tracker.index[topic]].Partition(number) // the view has the topics of the sample
 }
 
 // history returns a partition's history and records the lowest position that needs it.
@@ -283,7 +283,7 @@ func (c *classifier) history(topic string, m *partitionTracker, position Offset)
 
 // setBlocked sets BlockedFor. The timer restarts if it predates the stall, because the
 // group may have advanced between sweeps.
-func (r *GroupPartitionView) setBlocked(m *commitTracker, at time.Time, stalledFor time.Duration) {
+func setBlocked(r *GroupPartitionView, m *commitTracker, at time.Time, stalledFor time.Duration) {
 	if r.State != StateBlocked {
 		m.blocked = nil
 		return
@@ -297,7 +297,7 @@ func (r *GroupPartitionView) setBlocked(m *commitTracker, at time.Time, stalledF
 // trackerOf returns the state behind a row, or nil.
 func (c *classifier) trackerOf(topic string, row *GroupPartitionView) *commitTracker {
 	if !row.Committed.IsKnown() {
-		return c.tracked.uncommitted[topicPartition{topic, row.Partition}]
+		return c.tracked.uncommitted[TopicPartition{Topic: topic, Partition: row.Partition}]
 	}
 	return c.tracked.commitsOn(topic).commit(row.Partition)
 }

@@ -69,14 +69,14 @@ func (m *commitTracker) observe(committed Offset, at *time.Time, period time.Dur
 		m.place = withinLog
 		m.watched = 0
 		m.endWait()
-		if observedTime(*m.read, *at, period) > 0 { // otherwise the commit may be from the start of the gap
+		if ObservedTime(*m.read, *at, period) > 0 { // otherwise the commit may be from the start of the gap
 			m.unobserved = 0
 		}
 		m.endAtCommit = m.end
 		m.arrivals = m.arrivals.afterCommit()
 		m.forgetEmptyRange()
 	default:
-		elapsed := observedTime(*m.read, *at, period)
+		elapsed := ObservedTime(*m.read, *at, period)
 		m.watched += elapsed
 		if m.unread && m.paused {
 			m.excused += elapsed

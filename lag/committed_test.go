@@ -16,7 +16,7 @@ func TestACommitKeepsOnlyTheFetchedRange(t *testing.T) {
 }
 
 func TestWhoCommitsItsLastRecord(t *testing.T) {
-	tracker := Settings{Period: tick, Policy: Policy{CommitsLastRecord: func(group string) bool { return group == "declared" }}}.NewTracker()
+	tracker := NewTracker(Settings{Period: tick, Policy: Policy{CommitsLastRecord: func(group string) bool { return group == "declared" }}})
 	tracker.groups["learned"], tracker.groups["ordinary"] = &groupTracker{style: styleLastRecord}, &groupTracker{}
 	for group, want := range map[string]Offset{"declared": 1, "learned": 1, "ordinary": 0, "new": 0} {
 		if got := tracker.positionShift(group); got != want {
@@ -56,7 +56,7 @@ func TestWhatMembersShow(t *testing.T) {
 
 func TestGroupsAreForgotten(t *testing.T) {
 	for unread, want := range map[time.Duration]int{groupRetention: 1, groupRetention + 1: 0} {
-		tracker := NewTracker(tick)
+		tracker := NewTracker(Settings{Period: tick})
 		tracker.groups["g"] = &groupTracker{read: start}
 		if tracker.forgetGroups(start.Add(unread)); len(tracker.groups) != want {
 			t.Errorf("after %v: %d groups", unread, len(tracker.groups))

@@ -20,7 +20,7 @@ func (r *topicReader) earlyLimits(topic *Topic) Limits {
 	var u unread
 	var sum Count
 	for _, c := range r.commits {
-		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed+r.shift) {
+		if committed, known := c.Offset.Get(); known && u.locate(topic.Partition(c.Partition), committed+r.shift) {
 			sum += Count(u.view.HighWatermark.OrZero() - u.position)
 		}
 	}

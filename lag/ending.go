@@ -90,7 +90,7 @@ func (m *partitionTracker) signOf(before lastRead, lso Offset, at time.Time, per
 		return healthySign
 	case m.blocker != nil:
 		return noSign // the lookup found no deadline, so an abort would name nobody
-	case recent != nil && recent.timeout > intervalPeriods*period && at.Sub(recent.seen) < clearedFor:
+	case recent != nil && recent.timeout > IntervalPeriods*period && at.Sub(recent.seen) < clearedFor:
 		return healthySign // a transaction of that producer would be looked up before it times out
 	case m.ending.rested, lso == before.hwm.OrZero()+1:
 		// Transactions that are shorter than a sweep move the LSO in every sweep, and by more than a marker.
@@ -116,7 +116,7 @@ func (m *partitionTracker) wantsEnding(lso Offset, at time.Time, period time.Dur
 func (t *Tracker) WantEndings(s *Sample) (wants []WantedEnding) {
 	for i := range s.Topics {
 		topic, tracked := &s.Topics[i], t.topics[s.Topics[i].Name]
-		if tracked == nil || topic.Internal || recreated(tracked.id, topic.ID) {
+		if tracked == nil || topic.Internal || Recreated(tracked.id, topic.ID) {
 			continue
 		}
 		for j := range topic.Partitions {
@@ -223,8 +223,8 @@ func (e *endingTracker) follow(producer ProducerID) *failingProducer {
 // best that is known.
 func (h *holder) aborted(topic string, marked Optional[time.Time], seen time.Time) EndedTransaction {
 	e := EndedTransaction{ID: h.id, Application: h.application, Result: Aborted, Timeout: h.timeout, Duration: KnownInt(h.age), AbortedOn: []string{topic}}
-	if marked.known {
-		seen = marked.value
+	if marked.IsKnown() {
+		seen = marked.OrZero()
 	}
 	if !seen.Before(h.deadline) {
 		e.Result = TimedOut

@@ -16,7 +16,7 @@ type ends struct {
 
 // follow returns the wanted fetches and the ended transactions of some sweeps.
 func follow(sweeps ...ends) (events []string) {
-	tracker := NewTracker(tick)
+	tracker := NewTracker(Settings{Period: tick})
 	for i, e := range sweeps {
 		now := float64(10 * i)
 		s := sampled(now, topic(1, four(now, 0, 0, e.lso, e.hwm, e.hwm)))

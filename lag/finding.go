@@ -6,8 +6,8 @@ import (
 )
 
 const (
-	// twoPhaseTimeout marks a transaction that its coordinator never aborts (KIP-939).
-	twoPhaseTimeout = math.MaxInt32 * time.Millisecond
+	// TwoPhaseTimeout marks a transaction that its coordinator never aborts (KIP-939).
+	TwoPhaseTimeout = math.MaxInt32 * time.Millisecond
 
 	// defaultScanPeriod is Kafka's default of
 	// transaction.abort.timed.out.transaction.cleanup.interval.ms.
@@ -87,19 +87,19 @@ func (e *evidence) find() finding {
 	if l.LastStableFailed != ReasonNone {
 		return unknown(l.LastStableFailed) // a single read does not prove a stall
 	}
-	first, hold := l.holder(e.lso, e.logStart)
+	first, hold := l.Holder(e.lso, e.logStart)
 	switch hold {
-	case heldByMarker:
+	case HeldByMarker:
 		if f := e.findCompleted(); f.transaction != nil || !l.StartsUnreliable {
 			return f
 		}
 		return unknown(ReasonAPIMissing) // the transaction may be open
-	case holdStale:
+	case HoldStale:
 		return unknown(ReasonStaleAnswer)
 	}
 	f := e.findOwner(first)
 	f.producer = first
-	if f.suspect != "" && l.leadersDisputed() {
+	if f.suspect != "" && l.LeadersDisputed() {
 		f.reason, f.suspect = l.Confirmed, "" // the responding broker may no longer be the leader
 	}
 	return f
@@ -121,11 +121,11 @@ func (e *evidence) findByPartition() finding {
 	if e.transactions == nil {
 		return f
 	}
-	t := e.transactions.oldestOngoing(topicPartition{e.topic, e.partition.Number})
-	if t == nil || t.Start.value.After(e.at.Add(startSkew-e.stalled)) {
+	t := e.transactions.oldestOngoing(TopicPartition{Topic: e.topic, Partition: e.partition.Number})
+	if t == nil || t.Start.OrZero().After(e.at.Add(startSkew-e.stalled)) {
 		return f // a transaction that began during the stall has not caused it
 	}
-	if b := e.tracked; b.identified() && !b.startedAt.Equal(t.Start.value) {
+	if b := e.tracked; b.identified() && !b.startedAt.Equal(t.Start.OrZero()) {
 		return f // an earlier sweep has identified another blocker
 	}
 	f.transaction, f.startValid = t, true
@@ -140,14 +140,14 @@ func (e *evidence) findCompleted() finding {
 		return f
 	}
 	several := false
-	for _, t := range e.transactions.decided[topicPartition{e.topic, e.partition.Number}] {
+	for _, t := range e.transactions.decided[TopicPartition{Topic: e.topic, Partition: e.partition.Number}] {
 		switch {
 		case f.transaction == nil:
 			f.transaction = t
 		case t.ID == f.transaction.ID:
 		default:
 			several = true
-			if t.startedBefore(f.transaction) {
+			if t.StartedBefore(f.transaction) {
 				f.transaction = t
 			}
 		}
@@ -160,7 +160,7 @@ func (e *evidence) findCompleted() finding {
 	}
 	if f.transaction != nil {
 		f.startValid = true
-		f.producer = e.partition.Lookup.producer(f.transaction.Described)
+		f.producer = e.partition.Lookup.Producer(f.transaction.Described)
 	}
 	return f
 }
@@ -193,16 +193,16 @@ func (e *evidence) findState(t *Transaction, holder *Producer) finding {
 	}
 	tracks := t.Tracks(e.topic, e.partition.Number)
 	openHere := t.State == Ongoing && tracks
-	unfinished := t.State == Ongoing || t.State.preparing()
+	unfinished := t.State == Ongoing || t.State.Preparing()
 	f.continued = openHere && e.predates(holder, t)
 	switch {
 	case t.Described != t.Producer:
 		f.reason = ReasonNotYetConfirmed // the transactional ID just got a new producer ID
 	case openHere && !f.continued:
 		f.verdict, f.reason, f.startValid, f.ongoingAt = OngoingTransaction, ReasonNone, true, e.at
-	case t.State.preparing() && tracks:
-		f.verdict, f.reason, f.startValid = Completing, ReasonNone, !t.empty()
-	case !unfinished && !t.State.ended():
+	case t.State.Preparing() && tracks:
+		f.verdict, f.reason, f.startValid = Completing, ReasonNone, !t.Empty()
+	case !unfinished && !t.State.Ended():
 		f.reason = ReasonUnexpectedState
 	case t.Displaced:
 		f.reason = ReasonCoordinatorUnavailable // a former coordinator's state proves nothing
@@ -242,7 +242,7 @@ func (e *evidence) predates(holder *Producer, t *Transaction) bool {
 }
 
 // scanPeriod returns how often the coordinator checks for timed-out transactions.
-func (t *Transaction) scanPeriod() time.Duration {
+func scanPeriod(t *Transaction) time.Duration {
 	if t.ScanPeriod.IsKnown() {
 		return t.ScanPeriod.OrZero()
 	}

@@ -29,7 +29,7 @@ func (t *Tracker) observeGroup(view *View, s *Sample, g *Group, memory *blocks[G
 		Name: g.Name, Type: g.Type, ProtocolType: g.ProtocolType,
 		Coordinator: g.Coordinator, State: g.State, Members: g.Members, MemberList: g.MemberList, Assignment: g.Assignment,
 	}
-	v.setShares(g)
+	setShares(&v, g)
 	g, shares := t.positions(g, s)
 	if !g.CommitsRead {
 		return v
@@ -40,26 +40,26 @@ func (t *Tracker) observeGroup(view *View, s *Sample, g *Group, memory *blocks[G
 		commits := &g.Commits[i]
 		topic := t.topic(view, commits.Topic)
 		if topic == nil {
-			v.addOrphans(len(commits.Partitions))
+			addOrphans(&v, len(commits.Partitions))
 			continue
 		}
-		v.addOrphans(0)
+		addOrphans(&v, 0)
 		rows := t.observeCommits(&v, topic, commits, memory.take(len(commits.Partitions)))
 		tally.add(topic, rows)
 		if len(rows) > 0 {
-			v.Topics = append(slices.Grow(v.Topics, len(g.Commits)-i), topicSums(commits.Topic, rows))
+			v.Topics = append(slices.Grow(v.Topics, len(g.Commits)-i), TopicSums(commits.Topic, rows))
 		}
 	}
-	v.addOrphans(0)
+	addOrphans(&v, 0)
 	t.addAssigned(&tally, view, g)
 	if tally.certain {
 		v.Uncommitted = KnownInt(tally.uncommitted)
 	}
 	t.classify(view, s, g, &v)
-	if g.Shares.known { // nothing that describes committed offsets applies
+	if g.Shares.IsKnown() { // nothing that describes committed offsets applies
 		v.ShareTopics, v.Topics = v.Topics, nil
 		t.groups[g.Name].shares = shares
-		v.setShareLags()
+		setShareLags(&v)
 		v.Uncommitted, v.Orphans = OptionalInt[Count]{}, OptionalInt[Count]{}
 		return v
 	}
@@ -77,7 +77,7 @@ func (t *Tracker) topic(view *View, name string) *TopicView {
 }
 
 // addOrphans counts n committed offsets on partitions that do not exist.
-func (g *GroupView) addOrphans(n int) {
+func addOrphans(g *GroupView, n int) {
 	g.Orphans = KnownInt(g.Orphans.OrZero() + Count(n))
 }
 
@@ -85,14 +85,14 @@ func (g *GroupView) addOrphans(n int) {
 // that do not exist count as orphans instead, unless the topic is Unreadable.
 func (t *Tracker) observeCommits(g *GroupView, topic *TopicView, commits *TopicCommits, rows []GroupPartitionView) []GroupPartitionView {
 	for _, c := range commits.Partitions {
-		p := topic.partition(c.Partition)
+		p := topic.Partition(c.Partition)
 		if p == nil && !topic.Unreadable {
-			g.addOrphans(1)
+			addOrphans(g, 1)
 			continue
 		}
 		row := GroupPartitionView{Partition: c.Partition, Committed: c.Offset}
 		if committed, ok := c.Offset.Get(); ok && p != nil {
-			row.setLags(committed, p)
+			setLags(&row, committed, p)
 			t.markAhead(&row, groupPartition{g.Name, topic.Name, c.Partition}, committed, p.HighWatermark)
 		}
 		rows = append(rows, row)
@@ -102,7 +102,7 @@ func (t *Tracker) observeCommits(g *GroupView, topic *TopicView, commits *TopicC
 
 // setLags computes the lags (docs/concepts/offsets-and-lag.md). They are unknown
 // without the log start offset, which the position depends on.
-func (r *GroupPartitionView) setLags(committed Offset, p *PartitionView) {
+func setLags(r *GroupPartitionView, committed Offset, p *PartitionView) {
 	start, known := p.LogStart.Get()
 	if !known {
 		return
@@ -134,9 +134,9 @@ func (t *Tracker) markAhead(r *GroupPartitionView, key groupPartition, committed
 	}
 }
 
-// topicSums returns a topic's view with the sums of its rows. A sum with an unknown
+// TopicSums returns a topic's view with the sums of its rows. A sum with an unknown
 // part is unknown, because a partial sum would look like a drop in lag.
-func topicSums(topic string, rows []GroupPartitionView) GroupTopicView {
+func TopicSums(topic string, rows []GroupPartitionView) GroupTopicView {
 	v := GroupTopicView{Topic: topic, Partitions: rows, LSOLag: KnownInt(Count(0)), HWMLag: KnownInt(Count(0))}
 	for i := range rows {
 		v.LSOLag = plus(v.LSOLag, rows[i].LSOLag)

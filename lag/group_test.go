@@ -112,7 +112,7 @@ func TestLagIsASumOfParts(t *testing.T) {
 			lines("uncommitted 0 orphans 0")},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			view := NewTracker(10 * time.Second).Observe(sampled(0, c.topics, c.group))
+			view := NewTracker(Settings{Period: 10 * time.Second}).Observe(sampled(0, c.topics, c.group))
 			if got := view.Groups[0].show(); got != c.want {
 				t.Errorf("got\n%swant\n%s", got, c.want)
 			}
@@ -136,7 +136,7 @@ func TestAhead(t *testing.T) {
 		{"a sweep that did not read the high watermark breaks it too", []glance{{20, 100, "-"}, {none, 100, "-"}, {20, 100, "-"}}},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			tracker := NewTracker(10 * time.Second)
+			tracker := NewTracker(Settings{Period: 10 * time.Second})
 			for i, g := range c.glances {
 				view := tracker.Observe(sampled(float64(10*i), topic(1, four(float64(10*i), 0, 0, g.hwm, g.hwm, g.hwm)), committed(g.commit)))
 				if g.commit == none {
@@ -155,7 +155,7 @@ func TestAhead(t *testing.T) {
 }
 
 func TestGroupsComeAndGo(t *testing.T) {
-	tracker := NewTracker(10 * time.Second)
+	tracker := NewTracker(Settings{Period: 10 * time.Second})
 	live := committed(100)
 	live.State, live.Members = "Stable", KnownInt(2)
 	view := tracker.Observe(sampled(0, topic(1, four(0, 0, 0, 100, 100, 100)), live))
@@ -178,7 +178,7 @@ func TestGroupsComeAndGo(t *testing.T) {
 
 // TestViewsAreImmutable holds a view while the next sweeps are observed.
 func TestViewsAreImmutable(t *testing.T) {
-	tracker := NewTracker(10 * time.Second)
+	tracker := NewTracker(Settings{Period: 10 * time.Second})
 	first := tracker.Observe(sampled(0, topic(1, four(0, 0, 0, 5, 9, 9)), committed(3)))
 	before := first.Topics[0].Partitions[0].show() + first.Groups[0].show()
 	for i := 1; i < 4; i++ {

@@ -273,12 +273,12 @@ func TestStateOverTime(t *testing.T) {
 			{seconds: 10, committed: 20, lso: 9, hwm: 12, members: 1, want: "ahead"},
 		}},
 	} {
-		t.Run(c.reason, func(t *testing.T) { play(t, NewTracker(10*time.Second), c.readings) })
+		t.Run(c.reason, func(t *testing.T) { play(t, NewTracker(Settings{Period: 10 * time.Second}), c.readings) })
 	}
 }
 
 func TestConfiguredReadUncommitted(t *testing.T) {
-	tracker := Settings{Period: tick, ReadUncommitted: func(group string) bool { return group == "g" }}.NewTracker()
+	tracker := NewTracker(Settings{Period: tick, ReadUncommitted: func(group string) bool { return group == "g" }})
 	play(t, tracker, []groupReading{
 		{seconds: 0, committed: 9, lso: 9, hwm: 12, members: 1, want: "undetermined"},
 		{seconds: 20, committed: 9, lso: 9, hwm: 12, members: 1, want: "undetermined"},
@@ -289,7 +289,7 @@ func TestConfiguredReadUncommitted(t *testing.T) {
 // moves, on any topic. A new committed offset counts as movement.
 func TestCommitsKeepAGroupActive(t *testing.T) {
 	topics := []Topic{named("a", 1, four(0, 0, 0, 9, 9, 9)), named("b", 2, four(0, 0, 0, 99, 99, 99), four(0, 1, 0, 99, 99, 99))}
-	tracker := Settings{Period: 30 * time.Second, Policy: Policy{GroupSeen: time.Minute}}.NewTracker()
+	tracker := NewTracker(Settings{Period: 30 * time.Second, Policy: Policy{GroupSeen: time.Minute}})
 	for i, b := range []struct {
 		commits []Commit
 		want    GroupState
@@ -313,7 +313,7 @@ func TestCommitsKeepAGroupActive(t *testing.T) {
 
 // A recreated topic inherits no state from the old topic of the same name.
 func TestRecreatedTopicHasNoState(t *testing.T) {
-	tracker := NewTracker(30 * time.Second)
+	tracker := NewTracker(Settings{Period: 30 * time.Second})
 	for i, want := range []string{"undetermined", "undetermined", "stopped readable 4"} {
 		p := four(float64(30*i), 0, 0, 9, 9, 9)
 		p.Fetches = []Fetch{{From: 5, Until: 9, Committed: 4, All: 4}}

@@ -11,9 +11,9 @@ func TestGroupSums(t *testing.T) {
 	row := func(lso, hwm Count, age time.Duration) GroupPartitionView {
 		return GroupPartitionView{LSOLag: KnownInt(lso), HWMLag: KnownInt(hwm), LSOLagFor: KnownInt(age), HWMLagFor: KnownInt(2 * age)}
 	}
-	orders := topicSums("orders", []GroupPartitionView{row(3, 4, time.Second), row(1, 1, 3*time.Second)})
-	read := topicSums("read", []GroupPartitionView{{LSOLag: KnownInt(Count(0)), HWMLag: KnownInt(Count(0))}})
-	unread := topicSums("unread", []GroupPartitionView{row(5, 5, time.Second), {Committed: KnownInt(Offset(1))}})
+	orders := TopicSums("orders", []GroupPartitionView{row(3, 4, time.Second), row(1, 1, 3*time.Second)})
+	read := TopicSums("read", []GroupPartitionView{{LSOLag: KnownInt(Count(0)), HWMLag: KnownInt(Count(0))}})
+	unread := TopicSums("unread", []GroupPartitionView{row(5, 5, time.Second), {Committed: KnownInt(Offset(1))}})
 	for _, c := range []struct {
 		reason         string
 		topics         []GroupTopicView

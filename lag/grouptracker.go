@@ -60,10 +60,10 @@ type groupTracker struct {
 	// assignedTopics has the sorted topics of the last known assignment, which is empty without members.
 	assignedTopics []string
 
-	shares      map[topicPartition]sharePosition  // of a share group
+	shares      map[TopicPartition]sharePosition  // of a share group
 	assigned    []TopicAssignment                 // the last assignment, while the group has no committed offset
-	pending     map[topicPartition]pendingTracker // nil without a pending commit
-	uncommitted map[topicPartition]*commitTracker // partitions without a committed offset
+	pending     map[TopicPartition]pendingTracker // nil without a pending commit
+	uncommitted map[TopicPartition]*commitTracker // partitions without a committed offset
 }
 
 // topicCommitsTracker is the state of a group's committed offsets on one topic.
@@ -110,9 +110,9 @@ func (t *Tracker) matchLifespan(name string, m *groupTracker) {
 	m.generation = t.generation
 }
 
-// observedTime returns the time between two sweeps, or 0 if it exceeds intervalPeriods.
-func observedTime(from, to time.Time, period time.Duration) time.Duration {
-	if d := to.Sub(from); d > 0 && d <= intervalPeriods*period {
+// ObservedTime returns the time between two sweeps, or 0 if it exceeds IntervalPeriods.
+func ObservedTime(from, to time.Time, period time.Duration) time.Duration {
+	if d := to.Sub(from); d > 0 && d <= IntervalPeriods*period {
 		return d
 	}
 	return 0
@@ -135,7 +135,7 @@ func (t *Tracker) trackGroup(view *View, s *Sample, g *Group) *groupTracker {
 			now = &topicCommitsTracker{topic: c.Topic}
 		}
 		if topic := t.topics[c.Topic]; topic != nil {
-			if recreated(now.id, topic.id) {
+			if Recreated(now.id, topic.id) {
 				now = &topicCommitsTracker{topic: c.Topic}
 			}
 			if topic.id != (TopicID{}) {
@@ -171,7 +171,7 @@ func (m *groupTracker) partitionsOf(topic *topicCommitsTracker) iter.Seq[*commit
 			}
 		}
 		for key, baseline := range m.uncommitted {
-			if key.topic == topic.topic && !yield(baseline) {
+			if key.Topic == topic.topic && !yield(baseline) {
 				return
 			}
 		}
@@ -222,14 +222,14 @@ func (m *groupTracker) endSweep(moved, complete bool, at time.Time, period time.
 		m.quiet, m.starts = 0, 0
 		m.commits++
 	case complete && !m.read.IsZero():
-		m.quiet += observedTime(m.read, at, period)
+		m.quiet += ObservedTime(m.read, at, period)
 	}
 	m.read = at
 }
 
-// leastMembers returns the number of members. Without a description, the listing shows only whether there
+// LeastMembers returns the number of members. Without a description, the listing shows only whether there
 // are any.
-func (g *Group) leastMembers() (members int, known bool) {
+func (g *Group) LeastMembers() (members int, known bool) {
 	switch {
 	case g.Members.IsKnown():
 		return g.Members.OrZero(), true

@@ -11,7 +11,7 @@ type GroupView struct {
 	State        string   // Kafka's group state; empty if unknown
 	Members      OptionalInt[int]
 	MemberList   []Member // as in the sample
-	seemsEmpty   bool     // see Empty
+	SeemsEmpty   bool     // see Empty
 
 	// Assignment is that of the sample. It refers to MemberList.
 	Assignment Optional[[]TopicAssignment]
@@ -92,7 +92,7 @@ func (g *GroupView) Empty() bool {
 	if members, known := g.Members.Get(); known {
 		return members == 0
 	}
-	return g.seemsEmpty
+	return g.SeemsEmpty
 }
 
 // PendingCommit is an offset commit in an open transaction. Consumers that require
@@ -245,10 +245,10 @@ type GroupPartitionView struct {
 	// LostRecord means that there is evidence of a record among them. Without either, they may be markers.
 	LostRecord bool
 
-	// recordless means that only markers lie between the position and the HWM.
-	recordless bool
-	// mayBeMarker means that the time lags are withheld, because the only unread offset can be a marker.
-	mayBeMarker bool
+	// Recordless means that only markers lie between the position and the HWM.
+	Recordless bool
+	// MayBeMarker means that the time lags are withheld, because the only unread offset can be a marker.
+	MayBeMarker bool
 }
 
 // IdleFor returns how long the partition has waited while its member did not work off a backlog.

@@ -25,8 +25,8 @@ func (v *View) OfHiddenTopic(m *Miss) bool {
 	return m.TopicDenied() && (ofTopic || v.Hides(m.Topic))
 }
 
-// withHiddenTopics returns the topics of a sample, and its hidden topics as unreadable ones.
-func (s *Sample) withHiddenTopics() []Topic {
+// WithHiddenTopics returns the topics of a sample, and its hidden topics as unreadable ones.
+func (s *Sample) WithHiddenTopics() []Topic {
 	if len(s.Hidden) == 0 {
 		return s.Topics
 	}
@@ -38,9 +38,9 @@ func (s *Sample) withHiddenTopics() []Topic {
 	return topics
 }
 
-// undescribed returns the topics that the principal could not describe during a sweep. Beside the hidden
+// Undescribed returns the topics that the principal could not describe during a sweep. Beside the hidden
 // ones, those are the topics whose ACL has changed after the sweep's Metadata response.
-func (s *Sample) undescribed() map[string]bool {
+func (s *Sample) Undescribed() map[string]bool {
 	topics := make(map[string]bool)
 	for _, name := range s.Hidden {
 		topics[name] = true

@@ -15,8 +15,8 @@ const maxPoints = 128
 // few points cover days.
 const accuracyDivisor = 8
 
-// plausibleAge is the maximum age accepted from a client-supplied timestamp.
-const plausibleAge = 10 * 365 * 24 * time.Hour
+// PlausibleAge is the maximum age accepted from a client-supplied timestamp.
+const PlausibleAge = 10 * 365 * 24 * time.Hour
 
 // history bounds the time at which each offset of a partition was appended. Its inputs
 // are the log end offsets that sweeps read and the results of timestamp lookups.
@@ -54,7 +54,7 @@ type history struct {
 }
 
 // observe records that the log ended at end at some time within the window. With least,
-// end is only a lower bound. end must not be below the last point.
+// logEnd is only a lower bound. end must not be below the last point.
 func (h *history) observe(end Offset, within *Window, least bool) {
 	sent, responded := within.Sent.UnixMilli(), within.Answered.UnixMilli()
 	n := len(h.points)
@@ -225,7 +225,7 @@ func (h *history) floor(offset Offset) int {
 }
 
 // age returns the time from an offset's append until at. ok is false unless the age is
-// accurate to two periods or to an eighth. It is also false from plausibleAge on,
+// accurate to two periods or to an eighth. It is also false from PlausibleAge on,
 // because clients can set arbitrary timestamps.
 func (h *history) age(offset Offset, at time.Time, period time.Duration) (age time.Duration, ok bool) {
 	s, bounded := h.appended(offset)
@@ -247,7 +247,7 @@ func (h *history) leastAge(offset Offset, at time.Time) time.Duration {
 }
 
 func (s span) accurate(age, period time.Duration) bool {
-	return s.width() <= max(2*period, age/accuracyDivisor) && age < plausibleAge
+	return s.width() <= max(2*period, age/accuracyDivisor) && age < PlausibleAge
 }
 
 // age returns the time since the best estimate, at least 0. It is in whole
@@ -260,7 +260,7 @@ func (s span) age(at time.Time) time.Duration {
 
 // record applies one partition of a sample and returns the number of skewed timestamps.
 func (h *history) record(p *Partition) (skewed int) {
-	end, within, least := p.end()
+	end, within, least := logEnd(p)
 	if within == nil {
 		return 0
 	}
@@ -290,7 +290,7 @@ func (h *history) endsAbove(offset Offset) bool {
 // change or a drop of the LEO, those are the points above the HWM. A drop of the HWM
 // means an unclean election, which can affect any point.
 func (h *history) trackTruncation(p *Partition, end Offset, leoFell bool, now int64) {
-	hwm := offsetOf(p.HighWatermark)
+	hwm := p.HighWatermark.Value()
 	hwmFell := hwm.IsKnown() && hwm.OrZero() < h.durable
 	switch {
 	case hwmFell || end < h.durable:
@@ -305,10 +305,10 @@ func (h *history) trackTruncation(p *Partition, end Offset, leoFell bool, now in
 	}
 }
 
-// end returns the LEO and when it was read. Without a LEO it returns the HWM and sets
+// logEnd returns the LEO and when it was read. Without a LEO it returns the HWM and sets
 // least. Without either, within is nil.
-func (p *Partition) end() (end Offset, within *Window, least bool) {
-	hwm, leo := offsetOf(p.HighWatermark), offsetOf(p.LogEnd)
+func logEnd(p *Partition) (end Offset, within *Window, least bool) {
+	hwm, leo := p.HighWatermark.Value(), p.LogEnd.Value()
 	switch {
 	case leo.IsKnown():
 		return max(leo.OrZero(), hwm.OrZero()), p.LogEnd.Within, false

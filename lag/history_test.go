@@ -447,7 +447,7 @@ func TestHistoryDropsUnneededEntries(t *testing.T) {
 
 // A lasting collection error delays the cleanup of histories, but does not stop it.
 func TestLastingErrorStopsNoCleanup(t *testing.T) {
-	tracker := NewTracker(tick)
+	tracker := NewTracker(Settings{Period: tick})
 	for n := range 2000 {
 		now, end := float64(10*n), Offset(n*n)
 		s := sampled(now, topic(1, four(now, 0, 0, end, end, end)), committed(end))

@@ -49,7 +49,7 @@ func (h *history) settled(offset Offset, at time.Time, period time.Duration) boo
 // no lookup. The history must have a point, and the sample an offset.
 func (h *history) settlesNewRecords(p *Partition, period time.Duration) bool {
 	last := h.points[len(h.points)-1]
-	_, within, _ := p.end()
+	_, within, _ := logEnd(p)
 	return !last.exact() && span{from: last.after(), to: within.Answered.UnixMilli()}.accurate(0, period)
 }
 

@@ -19,13 +19,13 @@ const (
 // A reset by auto.offset.reset is no progress either. But any commit of the member's position looks like
 // reading, for example during a rebalance or after seekToEnd.
 func (c *classifier) isProgress(m *commitTracker, position Offset) bool {
-	members, _ := c.group.leastMembers()
+	members, _ := c.group.LeastMembers()
 	if members == 0 || position < m.committed {
 		return false
 	}
 	// A tool can reset an empty group just before its members return. A worker that scales up from zero
 	// looks the same, but it was at the end before.
-	hadMembers := !c.tracked.joined.IsZero() && observedTime(*m.read, c.sample.Ended, c.tracker.settings.Period) > 0
+	hadMembers := !c.tracked.joined.IsZero() && ObservedTime(*m.read, c.sample.Ended, c.tracker.settings.Period) > 0
 	switch m.place {
 	case outsideLog:
 		return false // auto.offset.reset has chosen the new offset

@@ -40,7 +40,7 @@ func TestLearningWhoCommitsItsLastRecord(t *testing.T) {
 		"retention leaves it one record":  {quietLog{start: 9, firstRecord: 9, end: 10}, false},
 		"compaction leaves it one record": {quietLog{start: -9, firstRecord: 9, end: 10}, false},
 	} {
-		tracker := withCommitStyle(false).NewTracker()
+		tracker := NewTracker(withCommitStyle(false))
 		var g GroupView
 		for now := interval; now < 3*interval; now += 10 {
 			committed := Offset(now - now%interval)
@@ -59,7 +59,7 @@ func TestLearningWhoCommitsItsLastRecord(t *testing.T) {
 // A reload adds a stopped group to groups.commits_last_record, or removes it.
 func TestANewCommitStyleIsNoCommit(t *testing.T) {
 	for _, added := range []bool{false, true} {
-		tracker, log := withCommitStyle(!added).NewTracker(), quietLog{end: 12}
+		tracker, log := NewTracker(withCommitStyle(!added)), quietLog{end: 12}
 		for now := 0; now < 100; now += 10 {
 			log.sweep(tracker, now, 5)
 		}
@@ -75,7 +75,7 @@ func TestANewCommitStyleIsNoCommit(t *testing.T) {
 
 // Deleted offsets cannot be fetched again, so the tracker must remember that they held no record.
 func TestANewCommitStyleIsNoLoss(t *testing.T) {
-	tracker, log := withCommitStyle(false).NewTracker(), quietLog{firstRecord: 500, end: 500}
+	tracker, log := NewTracker(withCommitStyle(false)), quietLog{firstRecord: 500, end: 500}
 	for now := 0; now < 100; now += 10 {
 		log.sweep(tracker, now, 5)
 	}
@@ -109,7 +109,7 @@ func TestReadingToTheEndRulesOutALastRecordClient(t *testing.T) {
 		"its offset was deleted":             {[]step{{purged, 9, 1}, {purged, 20, 1}}, true},
 		"its offset was truncated":           {[]step{{ten, 15, 1}, {twenty, 20, 1}}, true},
 	} {
-		tracker, now := withCommitStyle(false).NewTracker(), 0
+		tracker, now := NewTracker(withCommitStyle(false)), 0
 		var g GroupView
 		for _, s := range append(c.steps, step{quietLog{end: 22}, 21, 1}, step{quietLog{end: 23}, 22, 1}) {
 			group := withOneMember(s.committed)

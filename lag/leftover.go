@@ -6,7 +6,7 @@ package lag
 // listener may just have died. But another team's transaction there must not page billing's team.
 func (t *Tracker) markLeftovers(view *View) {
 	used := make(map[string]bool)
-	for _, w := range view.Scope.value {
+	for _, w := range view.Scope.OrZero() {
 		used[w.Topic] = used[w.Topic] || w.Reason != WatchGroup
 	}
 	for i := range view.Topics {
@@ -28,7 +28,7 @@ func (t *Tracker) leftBeforeStart(view *View, topic string) (left bool) {
 		if commits == nil {
 			continue
 		}
-		if commits.witnessed() || !commits.readership.left() {
+		if commits.witnessed() || !commits.readership.Left() {
 			return false
 		}
 		left = true

@@ -58,8 +58,8 @@ func (l *Lookup) ProducersRefused() bool {
 	return l.ProducersFailed == ReasonNoReadOnTopic || l.ProducersFailed == ReasonReadWithheld || l.ProducersFailed == ReasonAPIMissing
 }
 
-// leadersDisputed reports whether a broker knows a newer leader of the partition or of its coordinator.
-func (l *Lookup) leadersDisputed() bool {
+// LeadersDisputed reports whether a broker knows a newer leader of the partition or of its coordinator.
+func (l *Lookup) LeadersDisputed() bool {
 	switch l.Confirmed {
 	case "", ReasonNone, ReasonNotYetConfirmed:
 		return false
@@ -85,13 +85,13 @@ type Producer struct {
 // HWM. known is false if the offsets are missing or inconsistent.
 func (p *Partition) Pinned() (lso Offset, logStart OptionalInt[Offset], below, known bool) {
 	var v PartitionView
-	v.setOffsets(p)
+	v.SetOffsets(p)
 	lso, known = v.LastStable.Get()
 	return lso, v.LogStart, known && lso < v.HighWatermark.OrZero(), known
 }
 
-// lookedUpAt returns the LSO and log start offset that the partition's Lookup refers to, and whether LSO < HWM.
-func (p *Partition) lookedUpAt() (lso Offset, logStart OptionalInt[Offset], below bool) {
+// LookedUpAt returns the LSO and log start offset that the partition's Lookup refers to, and whether LSO < HWM.
+func (p *Partition) LookedUpAt() (lso Offset, logStart OptionalInt[Offset], below bool) {
 	if held, recalled := p.Lookup.HeldAt.Get(); recalled {
 		return held, p.Lookup.HeldAt, true // the holder can start below this LSO, if that was the log start offset
 	}
@@ -106,12 +106,12 @@ func (p *Partition) WantedProducers() (ids []ProducerID, holder bool) {
 	if p.Lookup == nil || p.Lookup.ProducersFailed != ReasonNone {
 		return nil, false
 	}
-	lso, logStart, _ := p.lookedUpAt()
-	first, hold := p.Lookup.holder(lso, logStart)
+	lso, logStart, _ := p.LookedUpAt()
+	first, hold := p.Lookup.Holder(lso, logStart)
 	switch hold {
-	case heldByProducer:
+	case HeldByProducer:
 		return []ProducerID{first.ID}, true
-	case heldByMarker:
+	case HeldByMarker:
 		for i := range p.Lookup.Producers {
 			if q := &p.Lookup.Producers[i]; !q.Start.IsKnown() {
 				ids = append(ids, q.ID)
@@ -121,23 +121,23 @@ func (p *Partition) WantedProducers() (ids []ProducerID, holder bool) {
 	return ids, false
 }
 
-// holdKind is the cause of a stalled LSO according to DescribeProducers.
-type holdKind int
+// HoldKind is the cause of a stalled LSO according to DescribeProducers.
+type HoldKind int
 
 const (
-	// heldByMarker: no transaction is open at the LSO, so it waits for a marker to
+	// HeldByMarker: no transaction is open at the LSO, so it waits for a marker to
 	// replicate.
-	heldByMarker holdKind = iota
-	// heldByProducer: the open transaction with the lowest start offset holds the LSO.
-	heldByProducer
-	// holdStale: the response does not match the offsets.
-	holdStale
+	HeldByMarker HoldKind = iota
+	// HeldByProducer: the open transaction with the lowest start offset holds the LSO.
+	HeldByProducer
+	// HoldStale: the response does not match the offsets.
+	HoldStale
 )
 
-// holder returns the producer with the lowest open start offset, or nil, and the cause
+// Holder returns the producer with the lowest open start offset, or nil, and the cause
 // of the stall. A start offset below the LSO is valid only if retention or
 // DeleteRecords moved the LSO to the log start offset.
-func (l *Lookup) holder(lso Offset, logStart OptionalInt[Offset]) (*Producer, holdKind) {
+func (l *Lookup) Holder(lso Offset, logStart OptionalInt[Offset]) (*Producer, HoldKind) {
 	var first *Producer
 	for i := range l.Producers {
 		p := &l.Producers[i]
@@ -150,16 +150,16 @@ func (l *Lookup) holder(lso Offset, logStart OptionalInt[Offset]) (*Producer, ho
 	}
 	switch {
 	case first == nil || first.Start.OrZero() > lso:
-		return first, heldByMarker
+		return first, HeldByMarker
 	case first.Start.OrZero() == lso || logStart == KnownInt(lso):
-		return first, heldByProducer
+		return first, HeldByProducer
 	default:
-		return first, holdStale
+		return first, HoldStale
 	}
 }
 
-// producer returns a producer by ID, or nil.
-func (l *Lookup) producer(id ProducerID) *Producer {
+// Producer returns a producer by ID, or nil.
+func (l *Lookup) Producer(id ProducerID) *Producer {
 	for i := range l.Producers {
 		if l.Producers[i].ID == id {
 			return &l.Producers[i]
@@ -168,8 +168,8 @@ func (l *Lookup) producer(id ProducerID) *Producer {
 	return nil
 }
 
-// openStarts returns the start offsets of the open transactions, ascending. It is not nil.
-func (l *Lookup) openStarts() []Offset {
+// OpenStarts returns the start offsets of the open transactions, ascending. It is not nil.
+func (l *Lookup) OpenStarts() []Offset {
 	starts := make([]Offset, 0, 1)
 	for i := range l.Producers {
 		if start, open := l.Producers[i].Start.Get(); open {

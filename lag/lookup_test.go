@@ -24,7 +24,7 @@ func TestTheProbableBlockerWithoutDescribeProducers(t *testing.T) {
 		"behind an older hang":  {ReasonNoReadOnTopic, []Transaction{ongoing("a", 1, 0, minute)}, ""},
 		"after a passing error": {ReasonLeaderChanged, []Transaction{ongoing("a", 1, 0, -tick)}, ""},
 	} {
-		tracker := NewTracker(tick)
+		tracker := NewTracker(Settings{Period: tick})
 		var b *Blocker
 		for now := 0.0; now <= 120; now += 10 {
 			s := sampled(now, topic(1, four(now, 0, 0, 1, 5, 5)))
@@ -33,7 +33,7 @@ func TestTheProbableBlockerWithoutDescribeProducers(t *testing.T) {
 			s.Transactions = &Transactions{Found: c.found, Uncovered: ReasonNone}
 			b = tracker.Observe(s).Topics[0].Partitions[0].Blocker
 		}
-		if b.Verdict != Unknown || b.Reason != c.failed || b.TransactionalID != c.want || b.Deadline.known != (c.want != "") {
+		if b.Verdict != Unknown || b.Reason != c.failed || b.TransactionalID != c.want || b.Deadline.IsKnown() != (c.want != "") {
 			t.Errorf("%s: %+v, want the ID %q", reason, b, c.want)
 		}
 	}

@@ -54,5 +54,5 @@ func (o OptionalInt[T]) OrZero() T {
 	return T(o.rank - rankOfZero)
 }
 
-// knownBelow reports whether two values are known, and the first is the lower one.
-func knownBelow[T Int](a, b OptionalInt[T]) bool { return a.IsKnown() && a.rank < b.rank }
+// KnownBelow reports whether two values are known, and the first is the lower one.
+func KnownBelow[T Int](a, b OptionalInt[T]) bool { return a.IsKnown() && a.rank < b.rank }

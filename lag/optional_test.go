@@ -23,10 +23,10 @@ func TestOptionalIntKeepsItsValue(t *testing.T) {
 func TestKnownBelow(t *testing.T) {
 	var unknown OptionalInt[Count]
 	low, high := KnownInt(Count(-1)), KnownInt(Count(1))
-	if !knownBelow(low, high) || knownBelow(high, low) || knownBelow(low, low) {
+	if !KnownBelow(low, high) || KnownBelow(high, low) || KnownBelow(low, low) {
 		t.Error("known values are in the wrong order")
 	}
-	if knownBelow(unknown, high) || knownBelow(low, unknown) || knownBelow(unknown, unknown) {
+	if KnownBelow(unknown, high) || KnownBelow(low, unknown) || KnownBelow(unknown, unknown) {
 		t.Error("an unknown value has an order")
 	}
 }

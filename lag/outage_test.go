@@ -53,7 +53,7 @@ func TestWhichGroupsAFaultExcuses(t *testing.T) {
 		"a similar name alone":                      {fault: offlineOutput, transactions: writing("g-sink", "out", 1), commits: 15},
 		"another application's producer":            {fault: offlineOutput, transactions: writing("sink", "out", 1), commits: begins},
 	} {
-		tracker := NewTracker(tick)
+		tracker := NewTracker(Settings{Period: tick})
 		var got outage.Set
 		var end, position Offset
 		for seconds := 0.0; seconds <= ends*60; seconds += tick.Seconds() {
@@ -93,7 +93,7 @@ func TestWhichTransactionsShowThatAProducerIsServed(t *testing.T) {
 		"transaction timeouts":      {Ongoing, time.Minute, time.Minute, true},
 		"delivery timeouts":         {Ongoing, deliveryTimeout, time.Hour, true},
 	} {
-		tracker := NewTracker(tick)
+		tracker := NewTracker(Settings{Period: tick})
 		var got outage.Set
 		for now := time.Duration(0); now < 5*time.Minute; now += tick {
 			s := sampled(now.Seconds(), nil)
@@ -111,7 +111,7 @@ func TestWhichTransactionsShowThatAProducerIsServed(t *testing.T) {
 // Every hour, a job with a new name has one transaction.
 func TestWritersAreForgotten(t *testing.T) {
 	for topic, want := range map[string]int{"healthy": 1, offlineOutput.Topic: 25} {
-		tracker := NewTracker(time.Hour)
+		tracker := NewTracker(Settings{Period: time.Hour})
 		for hour := range 72 {
 			s := sampled(float64(hour)*time.Hour.Seconds(), nil)
 			s.Availability, s.Unfinished = degraded(offlineOutput), writing(fmt.Sprint("job", hour), topic, 0)

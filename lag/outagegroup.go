@@ -44,7 +44,7 @@ func (t *Tracker) stopGroup(s *Sample, name string, m *groupTracker) {
 	if len(t.outages.Impaired()) == 0 {
 		return
 	}
-	coordinator := s.coordinatorOf(outage.OffsetsTopic, name)
+	coordinator := coordinatorOf(s, outage.OffsetsTopic, name)
 	needs := t.neededOutputs(name, m, coordinator)
 	for _, cause := range t.outages.Causes(coordinator) {
 		needs = append(needs, outage.Need{Impairment: cause})
@@ -93,7 +93,7 @@ func (t *Tracker) findWaitingGroups(view *View, s *Sample) {
 		return
 	}
 	for name, m := range t.groups {
-		t.outages.Committed(s.coordinatorOf(outage.OffsetsTopic, name), m.committedAfter)
+		t.outages.Committed(coordinatorOf(s, outage.OffsetsTopic, name), m.committedAfter)
 	}
 	for name, m := range t.groups {
 		t.waitIfBusy(s, name, m)
@@ -123,7 +123,7 @@ func (t *Tracker) hiddenSince(coordinator outage.Key) (since time.Time, hidden b
 // waitIfBusy lets a group wait for the impairments of its input and its coordinator. A fault also stops
 // the input, so input before the fault is the only sign of work.
 func (t *Tracker) waitIfBusy(s *Sample, name string, m *groupTracker) {
-	coordinator := s.coordinatorOf(outage.OffsetsTopic, name)
+	coordinator := coordinatorOf(s, outage.OffsetsTopic, name)
 	since, hidden := t.hiddenSince(coordinator)
 	missing := m.read.Before(s.Ended)
 	vanishedWithOutage := hidden && since.Sub(m.read) <= failover
@@ -136,7 +136,7 @@ func (t *Tracker) waitIfBusy(s *Sample, name string, m *groupTracker) {
 	suspicionCounts := t.stopIsHidden(s, m)
 	nothingServesIt := t.outages.Unreachable() && m.duty.Awaited()
 	for _, topic := range m.topics {
-		for i := 0; i < len(topic.partitions) && !topic.readership.left(); i++ {
+		for i := 0; i < len(topic.partitions) && !topic.readership.Left(); i++ {
 			commit := &topic.partitions[i]
 			if nothingServesIt && commit.busyAt(since) {
 				t.outages.Wait(outage.Group(name))

@@ -47,7 +47,7 @@ type writer struct {
 // beginOutages applies the availability of a sample, and stops the clocks of the applications that
 // need an impaired partition. It precedes the topics, because their trackers learn.
 func (t *Tracker) beginOutages(s *Sample) {
-	if !s.Cluster.known {
+	if !s.Cluster.IsKnown() {
 		t.outages.BeginUnreachable(s.Ended)
 		t.noteHolders(s)
 		return
@@ -125,7 +125,7 @@ func later(a, b time.Time) time.Time {
 }
 
 // coordinatorOf returns the partition of an internal topic that stores a group or a transactional ID.
-func (s *Sample) coordinatorOf(topic, name string) outage.Key {
+func coordinatorOf(s *Sample, topic, name string) outage.Key {
 	if partitions := s.Availability.Coordinators[topic]; partitions > 0 {
 		return outage.Key{Topic: topic, Partition: CoordinatorPartition(name, partitions)}
 	}
@@ -160,8 +160,8 @@ func (t *Tracker) noteTransactions(s *Sample, described []Transaction) {
 			for _, number := range topic.Partitions {
 				w := t.noteWrite(s, d.ID, outage.Key{Topic: topic.Topic, Partition: number}, s.Ended)
 				w.noteCommit(d)
-				if d.State == Ongoing && d.Start.known {
-					w.setDeadline(d.ID, d.Start.value.Add(d.Timeout), d.Timeout)
+				if d.State == Ongoing && d.Start.IsKnown() {
+					w.setDeadline(d.ID, d.Start.OrZero().Add(d.Timeout), d.Timeout)
 				}
 			}
 		}
@@ -200,7 +200,7 @@ func (t *Tracker) noteWrite(s *Sample, id string, partition outage.Key, at time.
 		t.outages.Wait(outage.Application(application))
 		return w
 	}
-	use(s.coordinatorOf(outage.TransactionTopic, id))
+	use(coordinatorOf(s, outage.TransactionTopic, id))
 	if t.outages.Impairment(partition) != nil {
 		use(partition)
 	}
@@ -216,7 +216,7 @@ func neededFor(partition outage.Key) outage.Key {
 }
 
 func (w *writer) setDeadline(id string, deadline time.Time, timeout time.Duration) {
-	if deadline.IsZero() || timeout == twoPhaseTimeout {
+	if deadline.IsZero() || timeout == TwoPhaseTimeout {
 		return // no timeout is known to end the transaction
 	}
 	if _, timeToAct := cadence.AtRisk(timeout, 0); timeToAct {
@@ -265,7 +265,7 @@ func (t *Tracker) observeStalledProducer(topic string, p *PartitionView) {
 	if p.Blocker != nil && p.Blocker.Verdict.NeedsRepair() {
 		return // no broker's return ends a hang
 	}
-	producer := p.producer(topic)
+	producer := producerOf(p, topic)
 	if w := t.writers[p.HolderName()]; w != nil && producer == outage.Application(p.HolderName()) {
 		if len(w.causes) > 0 && p.Held(unusualAge) {
 			w.failed = true
@@ -282,8 +282,8 @@ func (t *Tracker) observeStalledProducer(topic string, p *PartitionView) {
 	}
 }
 
-// producer returns the subject whose clock applies to the transaction that holds a partition of a topic.
-func (p *PartitionView) producer(topic string) outage.Subject {
+// producerOf returns the subject whose clock applies to the transaction that holds a partition of a topic.
+func producerOf(p *PartitionView, topic string) outage.Subject {
 	if p.Blocker == nil || p.Blocker.TransactionalID == "" {
 		return outage.Unidentified(topic)
 	}

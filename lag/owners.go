@@ -10,12 +10,12 @@ func (c *classifier) setOwners(g *GroupView) {
 	assignment, known := c.assignment()
 	for i := range g.Topics {
 		t, tracked := &g.Topics[i], c.tracked.commitsOn(g.Topics[i].Topic)
-		t.Readership, t.Left = tracked.readership, tracked.readership.left()
+		t.Readership, t.Left = tracked.readership, tracked.readership.Left()
 		t.WorkedFor, t.UsualPause = tracked.work.length(), tracked.usualPause
 		t.Attendance = c.attendance(t)
 		assigned := assignedOn(assignment, t.Topic)
 		for k := 0; known && k < len(t.Partitions); k++ {
-			t.Partitions[k].setOwner(assigned, g.MemberList)
+			setOwner(&t.Partitions[k], assigned, g.MemberList)
 		}
 	}
 }
@@ -30,7 +30,7 @@ func assignedOn(assignment []TopicAssignment, topic string) []AssignedPartition 
 }
 
 // setOwner sets Owner or Unassigned. A partition that moves between members has neither.
-func (r *GroupPartitionView) setOwner(assigned []AssignedPartition, members []Member) {
+func setOwner(r *GroupPartitionView, assigned []AssignedPartition, members []Member) {
 	at, found := int(r.Partition), true
 	if at < 0 || at >= len(assigned) || assigned[at].Partition != r.Partition { // usually, all are assigned
 		at, found = slices.BinarySearchFunc(assigned, r.Partition, func(a AssignedPartition, number int32) int { return int(a.Partition) - int(number) })
@@ -43,8 +43,8 @@ func (r *GroupPartitionView) setOwner(assigned []AssignedPartition, members []Me
 	}
 }
 
-// assigns reports whether the group's protocol assigns partitions to members.
-func (g *Group) assigns() bool {
+// Assigns reports whether the group's protocol assigns partitions to members.
+func (g *Group) Assigns() bool {
 	switch g.Type {
 	case ConsumerGroup, StreamsGroup:
 		return true

@@ -50,7 +50,7 @@ type partitionTracker struct {
 // inconsistent, it returns false and a view without offsets.
 func (m *partitionTracker) observe(p *Partition, ended time.Time, period time.Duration) (PartitionView, bool) {
 	view := PartitionView{Number: p.Number, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, Replicas: p.Replicas, InSync: p.InSync, Preferred: p.Preferred}
-	consistent := view.setOffsets(p)
+	consistent := view.SetOffsets(p)
 	m.countRegressions(&view)
 
 	lso, read := view.LastStable.Get()
@@ -115,7 +115,7 @@ func (m *partitionTracker) countRegressions(v *PartitionView) {
 // longer than three periods counts as unobserved.
 func (m *partitionTracker) closeInterval(at time.Time, period time.Duration) {
 	if !m.read.IsZero() {
-		if d := at.Sub(m.read); d > 0 && d <= intervalPeriods*period {
+		if d := at.Sub(m.read); d > 0 && d <= IntervalPeriods*period {
 			m.observedFor += d
 			if m.below {
 				m.belowFor += d

@@ -45,7 +45,7 @@ func TestReportedOffsetsAreInOrder(t *testing.T) {
 		{"the log starts above the log end", four(0, 0, 50, none, none, 3), "- - - - unstable - unreplicated -"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			view := NewTracker(10 * time.Second).Observe(sampled(0, topic(1, c.read)))
+			view := NewTracker(Settings{Period: 10 * time.Second}).Observe(sampled(0, topic(1, c.read)))
 			if got := view.Topics[0].Partitions[0].show(); got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
@@ -57,7 +57,7 @@ func TestNegativeOffsetsAreUnknown(t *testing.T) {
 	for _, o := range []Offset{-1, -2, -1001} {
 		p := four(0, 0, 0, 5, 7, 9)
 		p.HighWatermark.Offset = o
-		view := NewTracker(10 * time.Second).Observe(sampled(0, topic(1, p)))
+		view := NewTracker(Settings{Period: 10 * time.Second}).Observe(sampled(0, topic(1, p)))
 		if got, want := view.Topics[0].Partitions[0].show(), "0 - - 9 unstable - unreplicated -"; got != want {
 			t.Errorf("high watermark %d: got %s, want %s", o, got, want)
 		}
@@ -67,7 +67,7 @@ func TestNegativeOffsetsAreUnknown(t *testing.T) {
 func TestInconsistentPartitionsAreErrors(t *testing.T) {
 	sample := sampled(0, topic(1, four(0, 0, 50, 3, 3, 3), four(0, 1, 0, 1, 1, 1), four(0, 2, 9, 1, 1, 1)))
 	sample.Missed = []Miss{{Kind: MissTimeout, Subject: "broker 2", Count: 1}}
-	view := NewTracker(10 * time.Second).Observe(sample)
+	view := NewTracker(Settings{Period: 10 * time.Second}).Observe(sample)
 	var missed []string
 	for _, m := range view.Missed {
 		missed = append(missed, fmt.Sprint(m.Kind, " ", m.Subject, " ", m.Count))
@@ -194,7 +194,7 @@ func TestBelowObservedAndStalled(t *testing.T) {
 		}},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			tracker := NewTracker(period)
+			tracker := NewTracker(Settings{Period: period})
 			for i, l := range c.looks {
 				sample := sampled(l.at, topic(topicByte(l.id), four(l.at, 0, l.start, l.lso, l.hwm, l.hwm)))
 				if l.failed {
@@ -240,7 +240,7 @@ func topicByte(id byte) byte {
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
 func TestIntervalsUseEachPartitionsResponseTimes(t *testing.T) {
-	tracker := NewTracker(10 * time.Second)
+	tracker := NewTracker(Settings{Period: 10 * time.Second})
 	late := func(ended, responded float64) Sample {
 		return sampled(ended, topic(1, four(responded, 0, 0, 5, 9, 9)))
 	}
@@ -253,7 +253,7 @@ func TestIntervalsUseEachPartitionsResponseTimes(t *testing.T) {
 }
 
 func TestStateFollowsPartitions(t *testing.T) {
-	tracker := NewTracker(10 * time.Second)
+	tracker := NewTracker(Settings{Period: 10 * time.Second})
 	tracker.Observe(sampled(0, topic(1, four(0, 0, 0, 5, 9, 9), four(0, 1, 0, 6, 9, 9))))
 
 	t.Run("a partition is added", func(t *testing.T) {
@@ -290,7 +290,7 @@ func TestStateFollowsPartitions(t *testing.T) {
 
 func TestLeaderlessPartitionKeepsItsMetadata(t *testing.T) {
 	p := Partition{Number: 1, Leader: NoBroker, Replicas: 3, InSync: 1}
-	view := NewTracker(10 * time.Second).Observe(sampled(0, topic(1, four(0, 0, 0, 5, 5, 5), p, four(0, 2, 0, 5, 5, 5))))
+	view := NewTracker(Settings{Period: 10 * time.Second}).Observe(sampled(0, topic(1, four(0, 0, 0, 5, 5, 5), p, four(0, 2, 0, 5, 5, 5))))
 	got := view.Topics[0].Partitions[1]
 	if got.Leader != NoBroker || got.Replicas != 3 || got.InSync != 1 {
 		t.Errorf("got leader %d, replicas %d, in sync %d", got.Leader, got.Replicas, got.InSync)
@@ -301,7 +301,7 @@ func TestLeaderlessPartitionKeepsItsMetadata(t *testing.T) {
 }
 
 func TestViewExpiresAfterThreePeriods(t *testing.T) {
-	view := NewTracker(10 * time.Second).Observe(sampled(5, nil))
+	view := NewTracker(Settings{Period: 10 * time.Second}).Observe(sampled(5, nil))
 	for _, c := range []struct {
 		now  float64
 		want bool
@@ -323,7 +323,7 @@ func TestViewIsComplete(t *testing.T) {
 		{"a partition has no leader", Sample{Missed: []Miss{{Kind: MissAPIMissing, Count: 1}, {Kind: MissNoLeader, Count: 1}}}, false},
 		{"no broker responded", Sample{Failure: "no broker responded"}, false},
 	} {
-		if got := NewTracker(time.Second).Observe(c.sample).Complete(); got != c.want {
+		if got := NewTracker(Settings{Period: time.Second}).Observe(c.sample).Complete(); got != c.want {
 			t.Errorf("%s: complete %v, want %v", c.reason, got, c.want)
 		}
 	}

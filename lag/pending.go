@@ -14,7 +14,7 @@ type pendingTracker struct {
 	// until is the HWM of the group's coordinator partition when the commit was first
 	// seen. Once the LSO reaches it, any pending commit belongs to a new transaction.
 	until OptionalInt[Offset]
-	// committed is the stable offset at that time. Where __consumer_offsets is hidden,
+	// committedOffset is the stable offset at that time. Where __consumer_offsets is hidden,
 	// a change of it is the only sign of a new transaction.
 	committed OptionalInt[Offset]
 	seen      uint64 // the last sweep that saw it
@@ -39,9 +39,9 @@ func (t *Tracker) observePending(view *View, s *Sample, g *Group, v *GroupView) 
 	log := t.offsetsPartition(view, g)
 	for i := range pending {
 		for _, number := range pending[i].Partitions {
-			key := topicPartition{pending[i].Topic, number}
+			key := TopicPartition{Topic: pending[i].Topic, Partition: number}
 			p, before := m.pending[key]
-			committed := g.committed(key)
+			committed := committedOffset(g, key)
 			if !before || p.ended(log, committed) {
 				p = pendingTracker{since: s.Ended, committed: committed}
 			}
@@ -51,10 +51,10 @@ func (t *Tracker) observePending(view *View, s *Sample, g *Group, v *GroupView) 
 			p.seen = t.sweeps
 			m.transactional = true
 			if m.pending == nil {
-				m.pending = make(map[topicPartition]pendingTracker)
+				m.pending = make(map[TopicPartition]pendingTracker)
 			}
 			m.pending[key] = p
-			v.Pending = append(v.Pending, PendingCommit{key.topic, key.partition, s.Ended.Sub(p.since)})
+			v.Pending = append(v.Pending, PendingCommit{key.Topic, key.Partition, s.Ended.Sub(p.since)})
 		}
 	}
 	for key, p := range m.pending {
@@ -67,13 +67,13 @@ func (t *Tracker) observePending(view *View, s *Sample, g *Group, v *GroupView) 
 	}
 }
 
-// committed returns the group's committed offset on a partition.
-func (g *Group) committed(key topicPartition) OptionalInt[Offset] {
+// committedOffset returns the group's committed offset on a partition.
+func committedOffset(g *Group, key TopicPartition) OptionalInt[Offset] {
 	for _, t := range g.Commits {
-		if t.Topic != key.topic {
+		if t.Topic != key.Topic {
 			continue
 		}
-		if i, ok := slices.BinarySearchFunc(t.Partitions, key.partition, func(c Commit, n int32) int { return cmp.Compare(c.Partition, n) }); ok {
+		if i, ok := slices.BinarySearchFunc(t.Partitions, key.Partition, func(c Commit, n int32) int { return cmp.Compare(c.Partition, n) }); ok {
 			return t.Partitions[i].Offset
 		}
 	}
@@ -85,7 +85,7 @@ func (g *Group) committed(key topicPartition) OptionalInt[Offset] {
 func (t *Tracker) offsetsPartition(view *View, g *Group) *PartitionView {
 	if g.OffsetsLog != nil {
 		log := &PartitionView{}
-		log.setOffsets(g.OffsetsLog)
+		log.SetOffsets(g.OffsetsLog)
 		return log
 	}
 	number, known := g.OffsetsPartition.Get()
@@ -93,5 +93,5 @@ func (t *Tracker) offsetsPartition(view *View, g *Group) *PartitionView {
 	if !known || topic == nil {
 		return nil
 	}
-	return topic.partition(number)
+	return topic.Partition(number)
 }

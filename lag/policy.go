@@ -91,8 +91,8 @@ func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
 	return p
 }
 
-// positive returns d, or unknown if d is 0.
-func positive(d time.Duration) (unknown OptionalInt[time.Duration]) {
+// Positive returns d, or unknown if d is 0.
+func Positive(d time.Duration) (unknown OptionalInt[time.Duration]) {
 	if d <= 0 {
 		return unknown
 	}

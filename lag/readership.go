@@ -36,8 +36,8 @@ const (
 	ReadershipAbandoned
 )
 
-// left is the value of GroupTopicView.Left.
-func (r Readership) left() bool { return r != ReadershipAssigned && r != ReadershipStuck }
+// Left is the value of GroupTopicView.Left.
+func (r Readership) Left() bool { return r != ReadershipAssigned && r != ReadershipStuck }
 
 // followAssignment updates the readership of the group's topics, and the time for which each was seen working.
 func (c *classifier) followAssignment() {
@@ -66,7 +66,7 @@ func (c *classifier) followAssignment() {
 	}
 	for _, topic := range m.topics {
 		switch {
-		case topic.readership.left():
+		case topic.readership.Left():
 			topic.notePause(c.sample.Ended)
 		case topic.longestWait == 0 && m.hasMemberOn(topic.topic):
 			topic.noteWork(c.sample.Ended)
@@ -78,7 +78,7 @@ func (c *classifier) followAssignment() {
 // classic protocol, and for a protocol that assigns no partitions.
 func (c *classifier) assignment() (assignment []TopicAssignment, known bool) {
 	assignment, known = c.group.Assignment.Get()
-	return assignment, known && c.group.assigns()
+	return assignment, known && c.group.Assigns()
 }
 
 // hasMemberOn reports whether the last known assignment includes a topic.
@@ -95,7 +95,7 @@ func (c *classifier) followWithoutMember(topic *topicCommitsTracker) {
 	case topic.readership != ReadershipDropped, !c.result.Rhythm.Declared:
 	case c.result.Empty():
 		c.followAbsence(topic)
-	case !before.left():
+	case !before.Left():
 		c.suspendWaits(topic)
 	}
 }

@@ -8,7 +8,7 @@ import (
 // The listener of t hangs, and then loses its member. The group's other listener ends 20 seconds later.
 func TestARecalledTopicCountsEachPartOfItsWaitOnce(t *testing.T) {
 	const hangs, dropped, empty, length = 10 * minute, 11 * minute, 11*minute + 2*tick, 13 * minute
-	tracker := Settings{Period: tick, Policy: Policy{CommitInterval: func(string) time.Duration { return minute }}}.NewTracker()
+	tracker := NewTracker(Settings{Period: tick, Policy: Policy{CommitInterval: func(string) time.Duration { return minute }}})
 	var position Offset
 	var row GroupPartitionView
 	for now := time.Duration(0); now <= length; now += tick {

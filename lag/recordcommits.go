@@ -21,7 +21,7 @@ func (c *classifier) recordCommits() {
 		unreadable = unreadable || !hidden && slices.ContainsFunc(commits.Partitions, func(c Commit) bool { return !c.Offset.IsKnown() })
 		waiting = max(waiting, m.topics[i].longestWait)
 	}
-	members, known := c.group.leastMembers()
+	members, known := c.group.LeastMembers()
 	if moved || members > 0 {
 		m.active = at
 	}
@@ -83,8 +83,8 @@ func (c *classifier) recordTopic(commits *TopicCommits, topic *topicCommitsTrack
 // firstCommit reports whether a committed offset that is new to the tracker was made
 // within the last sweeps. It may also have been unreadable, or out of scope.
 func (c *classifier) firstCommit(topic string, partition int32) bool {
-	recently := c.sample.Ended.Sub(c.tracker.complete) <= 2*intervalPeriods*c.tracker.settings.Period
-	if c.tracked.uncommitted[topicPartition{topic, partition}] != nil {
+	recently := c.sample.Ended.Sub(c.tracker.complete) <= 2*IntervalPeriods*c.tracker.settings.Period
+	if c.tracked.uncommitted[TopicPartition{Topic: topic, Partition: partition}] != nil {
 		return true // an earlier sweep saw the partition without a committed offset
 	}
 	return recently && c.group.Members.OrZero() == 0

@@ -35,7 +35,7 @@ func (c *classifier) expect(v *GroupView) {
 		v.Rhythm = c.learned()
 	}
 	if v.Rhythm.Declared || m.commits > 1 { // a first wait may be a small part of a cycle
-		v.CommitInterval = positive(usual)
+		v.CommitInterval = Positive(usual)
 	}
 	for i := range v.Topics {
 		topic := m.commitsOn(v.Topics[i].Topic)
@@ -147,7 +147,7 @@ func (m *commitTracker) wait(at time.Time, period time.Duration) cadence.Wait {
 		length = m.watched // records arrived before the first sweep of the cycle could see them
 	}
 	return cadence.Wait{
-		Ended: at, Length: length + observedTime(*m.read, at, period), Resolution: 2 * period,
+		Ended: at, Length: length + ObservedTime(*m.read, at, period), Resolution: 2 * period,
 		Partition: m.partition, Until: int64(m.backlogEnd()),
 	}
 }

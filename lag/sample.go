@@ -282,8 +282,8 @@ type Commit struct {
 	Offset    OptionalInt[Offset]
 }
 
-// topic returns a topic of the sample, or nil.
-func (s *Sample) topic(name string) *Topic {
+// Topic returns a topic of the sample, or nil.
+func (s *Sample) Topic(name string) *Topic {
 	i, found := sort.Find(len(s.Topics), func(i int) int { return strings.Compare(name, s.Topics[i].Name) })
 	if !found {
 		return nil
@@ -291,15 +291,15 @@ func (s *Sample) topic(name string) *Topic {
 	return &s.Topics[i]
 }
 
-// partitionOf returns a partition of a topic, or nil.
-func partitionOf(topic *Topic, number int32) *Partition {
-	if i := int(number); i >= 0 && i < len(topic.Partitions) && topic.Partitions[i].Number == number {
-		return &topic.Partitions[i]
+// Partition returns a partition of the topic, or nil.
+func (t *Topic) Partition(number int32) *Partition {
+	if i := int(number); i >= 0 && i < len(t.Partitions) && t.Partitions[i].Number == number {
+		return &t.Partitions[i]
 	}
-	i, found := slices.BinarySearchFunc(topic.Partitions, number,
+	i, found := slices.BinarySearchFunc(t.Partitions, number,
 		func(p Partition, number int32) int { return int(p.Number) - int(number) })
 	if !found {
 		return nil
 	}
-	return &topic.Partitions[i]
+	return &t.Partitions[i]
 }

@@ -36,28 +36,28 @@ func (m sharePosition) advance(known bool, p SharePartition, highWatermark Optio
 
 // positions returns the group with its positions as Commits. A share group commits nothing, but every
 // record below its position is processed. next is the group's state after the sample.
-func (t *Tracker) positions(g *Group, s *Sample) (with *Group, next map[topicPartition]sharePosition) {
+func (t *Tracker) positions(g *Group, s *Sample) (with *Group, next map[TopicPartition]sharePosition) {
 	shares, known := g.Shares.Get()
 	if !known {
 		return g, nil
 	}
-	var before map[topicPartition]sharePosition
+	var before map[TopicPartition]sharePosition
 	if m := t.groups[g.Name]; m != nil {
 		before = m.shares
 	}
-	copied, next := *g, make(map[topicPartition]sharePosition)
+	copied, next := *g, make(map[TopicPartition]sharePosition)
 	copied.CommitsRead, copied.Commits = true, nil
 	for _, share := range shares {
-		commits, topic := TopicCommits{Topic: share.Topic}, s.topic(share.Topic)
+		commits, topic := TopicCommits{Topic: share.Topic}, s.Topic(share.Topic)
 		for _, p := range share.Partitions {
 			if !p.Start.IsKnown() || topic == nil {
 				continue
 			}
 			var end OptionalInt[Offset]
-			if read := partitionOf(topic, p.Partition); read != nil {
-				end = offsetOf(read.HighWatermark)
+			if read := topic.Partition(p.Partition); read != nil {
+				end = read.HighWatermark.Value()
 			}
-			key := topicPartition{share.Topic, p.Partition}
+			key := TopicPartition{Topic: share.Topic, Partition: p.Partition}
 			position, tracked := before[key]
 			next[key] = position.advance(tracked, p, end)
 			commits.Partitions = append(commits.Partitions, Commit{p.Partition, KnownInt(next[key].next)})
@@ -76,10 +76,10 @@ func (t *Tracker) readsUncommitted(g *Group) bool {
 
 // setShareLags makes each lag the backlog at the group's isolation level. It is at most the
 // coordinator's figure, which omits the acknowledged records above the position.
-func (g *GroupView) setShareLags() {
-	reported := make(map[topicPartition]OptionalInt[Count], len(g.Shares))
+func setShareLags(g *GroupView) {
+	reported := make(map[TopicPartition]OptionalInt[Count], len(g.Shares))
 	for _, share := range g.Shares {
-		reported[topicPartition{share.Topic, share.Partition}] = share.Lag
+		reported[TopicPartition{Topic: share.Topic, Partition: share.Partition}] = share.Lag
 	}
 	for i := range g.ShareTopics {
 		t := &g.ShareTopics[i]
@@ -91,11 +91,11 @@ func (g *GroupView) setShareLags() {
 			if g.ReadUncommitted {
 				row.LSOLag, row.LSOLagFor = row.HWMLag, row.HWMLagFor
 			}
-			most := reported[topicPartition{t.Topic, row.Partition}]
-			if knownBelow(most, row.LSOLag) {
+			most := reported[TopicPartition{Topic: t.Topic, Partition: row.Partition}]
+			if KnownBelow(most, row.LSOLag) {
 				row.LSOLag = most
 			}
-			if knownBelow(most, row.HWMLag) {
+			if KnownBelow(most, row.HWMLag) {
 				row.HWMLag = most
 			}
 		}
@@ -103,7 +103,7 @@ func (g *GroupView) setShareLags() {
 }
 
 // setShares copies a share group's offsets.
-func (g *GroupView) setShares(of *Group) {
+func setShares(g *GroupView, of *Group) {
 	shares, _ := of.Shares.Get()
 	for i := range shares {
 		for _, p := range shares[i].Partitions {

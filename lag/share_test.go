@@ -42,7 +42,7 @@ func TestAShareGroupHasItsOwnIsolationLevel(t *testing.T) {
 		g := Group{Name: "queue", Type: ShareGroup, Members: KnownInt(1), ShareReadCommitted: readCommitted, Shares: Known([]TopicShares{{
 			Topic: "t", Partitions: []SharePartition{{Start: KnownInt[Offset](0), Lag: KnownInt[Count](500)}},
 		}})}
-		tracker := NewTracker(tick)
+		tracker := NewTracker(Settings{Period: tick})
 		var row GroupPartitionView
 		for now := 0.0; now <= 70; now += 10 {
 			s := sampled(now, topic(1, four(now, 0, 0, 5, 505, 505)), g)

@@ -32,11 +32,11 @@ const (
 
 // observeListing starts the watch again after a gap in which groups may have been hidden.
 func (t *Tracker) observeListing(s *Sample) {
-	if s.Ended.Sub(t.listed) > max(startWindow, intervalPeriods*t.settings.Period) {
+	if s.Ended.Sub(t.listed) > max(startWindow, IntervalPeriods*t.settings.Period) {
 		t.began = s.Ended
 	}
 	hides := func(m Miss) bool { return m.Silent() || m.API == APIListGroups }
-	if s.Cluster.known && !slices.ContainsFunc(s.Missed, hides) {
+	if s.Cluster.IsKnown() && !slices.ContainsFunc(s.Missed, hides) {
 		t.listed = s.Ended
 	}
 }

@@ -65,7 +65,7 @@ type groupScenario struct {
 
 // timeline returns each change of a property of g1, with its time.
 func (c groupScenario) timeline(property func(*GroupView) string) string {
-	tracker, offsets := Settings{Period: tick, Policy: c.policy}.NewTracker(), make(map[string]Offset)
+	tracker, offsets := NewTracker(Settings{Period: tick, Policy: c.policy}), make(map[string]Offset)
 	var changes []string
 	var last string
 	for now := time.Duration(0); now <= c.length; now += tick {
@@ -238,7 +238,7 @@ func TestFamily(t *testing.T) {
 
 func TestGroupsThatAReloadRevealsAreNotNew(t *testing.T) {
 	for reloads, want := range map[bool]Duty{false: DutyUnproven, true: DutyUnknown} {
-		tracker := NewTracker(tick)
+		tracker := NewTracker(Settings{Period: tick})
 		for now := 0.0; now < 300; now += 10 {
 			tracker.Observe(sampled(now, nil))
 		}
@@ -253,7 +253,7 @@ func TestGroupsThatAReloadRevealsAreNotNew(t *testing.T) {
 
 func TestGroupsBehindASilentCoordinatorAreNotNew(t *testing.T) {
 	for kind, want := range map[MissKind]Duty{MissNoLeader: DutyUnproven, MissUnreachable: DutyUnknown} {
-		tracker := NewTracker(tick)
+		tracker := NewTracker(Settings{Period: tick})
 		for now := 0.0; now < 300; now += 10 {
 			s := sampled(now, nil)
 			s.Missed = []Miss{{Kind: kind}}

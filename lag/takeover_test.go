@@ -23,7 +23,7 @@ func TestTakeovers(t *testing.T) {
 		{"an idle pooling sink", "init f-0-0, init f-0-0, init f-0-0", 0},
 	} {
 		for _, perSweep := range []int{1, 100} {
-			tracker, got, began := NewTracker(tick), 0, map[string]time.Time{}
+			tracker, got, began := NewTracker(Settings{Period: tick}), 0, map[string]time.Time{}
 			var s Sample
 			events := strings.Split(c.log, ", ")
 			for i, event := range events {
@@ -59,7 +59,7 @@ func TestASweepWithAnIDForEachTransaction(t *testing.T) {
 			TransactionRecord{ID: id, Application: "sink", State: Empty, Appended: at},
 			TransactionRecord{ID: id, Application: "sink", State: CompleteCommit, Start: at, Appended: at.Add(time.Millisecond)})
 	}
-	if log := NewTracker(tick).Observe(s).TransactionLog; len(log.Ended) != transactions || len(log.TakenOver) != 0 {
+	if log := NewTracker(Settings{Period: tick}).Observe(s).TransactionLog; len(log.Ended) != transactions || len(log.TakenOver) != 0 {
 		t.Errorf("%d transactions and %d takeovers, want %d and none", len(log.Ended), len(log.TakenOver), transactions)
 	}
 }

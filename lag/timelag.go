@@ -9,7 +9,7 @@ import "time"
 // earlier record, or one in a gap of over two intervals, the source is the broker's time index. That is
 // accurate to a second or a sixteenth of the age, if timestamps are in order. An age that is rougher than
 // both two intervals and an eighth is unknown, because it could cross a lag objective that the group meets.
-func (r *GroupPartitionView) setAges(s *stateInputs, h *history, at time.Time, period time.Duration) {
+func setAges(r *GroupPartitionView, s *stateInputs, h *history, at time.Time, period time.Duration) {
 	position := s.position()
 	switch {
 	case s.committed >= s.highWatermark:
@@ -22,7 +22,7 @@ func (r *GroupPartitionView) setAges(s *stateInputs, h *history, at time.Time, p
 	if !known {
 		return
 	}
-	if !r.recordless {
+	if !r.Recordless {
 		r.HWMLagFor = KnownInt(age)
 	}
 	if s.found.onlyMarkers() && s.beforeOpenTransaction() {
@@ -40,7 +40,7 @@ func (r *GroupPartitionView) setAges(s *stateInputs, h *history, at time.Time, p
 // An age within the accuracy of a time lag stays, so that a busy group's series has no gaps.
 //
 // An offset is known to be a record if it arrived alone, or if a Fetch has shown that.
-func (r *GroupPartitionView) discountMarker(s *stateInputs, a arrivals, period time.Duration) {
+func discountMarker(r *GroupPartitionView, s *stateInputs, a arrivals, period time.Duration) {
 	const accuracyPeriods = 2
 	single := s.lastStable-s.position() == 1
 	fetched := s.found.whole || s.found.all > 0 || s.recordAhead
@@ -51,7 +51,7 @@ func (r *GroupPartitionView) discountMarker(s *stateInputs, a arrivals, period t
 	if single && r.HWMLagFor.OrZero() > accuracyPeriods*period {
 		r.LSOLagFor = OptionalInt[time.Duration]{}
 		r.HWMLagFor = OptionalInt[time.Duration]{}
-		r.mayBeMarker = true
+		r.MayBeMarker = true
 	}
 }
 
@@ -73,7 +73,7 @@ func (o *oldest) add(rows []GroupPartitionView, age rowAge) {
 		a, nothing := age(&rows[i])
 		if v, ok := a.Get(); ok {
 			o.greatest = KnownInt(max(o.greatest.OrZero(), v))
-		} else if rows[i].mayBeMarker {
+		} else if rows[i].MayBeMarker {
 			o.mayBeMarker = true
 		} else if !nothing {
 			o.unknown = true
@@ -113,5 +113,10 @@ func lsoAge(r *GroupPartitionView) (age OptionalInt[time.Duration], nothing bool
 
 // hwmAge is the rowAge up to the HWM.
 func hwmAge(r *GroupPartitionView) (age OptionalInt[time.Duration], nothing bool) {
-	return r.HWMLagFor, r.HWMLag == KnownInt(Count(0)) || r.recordless
+	return r.HWMLagFor, r.HWMLag == KnownInt(Count(0)) || r.Recordless
+}
+
+// SetTimeLags sets LSOLagFor and HWMLagFor from those of the partitions.
+func (t *GroupTopicView) SetTimeLags() {
+	t.LSOLagFor, t.HWMLagFor = maxAge(t.Partitions, lsoAge), maxAge(t.Partitions, hwmAge)
 }

@@ -53,7 +53,7 @@ func TestTimeLag(t *testing.T) {
 // play runs the scenario and checks every age.
 func (s *story) play(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, uint64(len(s.reason))))
-	tracker := NewTracker(tick)
+	tracker := NewTracker(Settings{Period: tick})
 	l := &trueLog{}
 	committed := Offset(0)
 	known, due, questions := 0, 0, 0
@@ -73,7 +73,7 @@ func (s *story) play(t *testing.T) {
 		l.first = s.start(i, l.end())
 		sinceStart++
 		if s.restarts(i) {
-			tracker, sinceStart = NewTracker(tick), 1
+			tracker, sinceStart = NewTracker(Settings{Period: tick}), 1
 		}
 		lso := s.held(i, l.end())
 		row, requested := s.sweep(tracker, l, committed, lso, now)
@@ -138,7 +138,7 @@ func (s *story) sweep(tracker *Tracker, l *trueLog, committed, lso Offset, now t
 // enough.
 func TestHealthyGroupsNeedNoLookups(t *testing.T) {
 	s := &story{}
-	tracker := NewTracker(tick)
+	tracker := NewTracker(Settings{Period: tick})
 	l := &trueLog{}
 	for i := range 100 {
 		now := start.Add(time.Duration(i) * tick)
@@ -208,7 +208,7 @@ func TestWantFetches(t *testing.T) {
 		{"the leader did not respond", 2, []Fetch{{From: 5, Until: 5, Failed: MissTimeout}}, 9, []Group{group("g", 5)}, "[{t 0 5 false false true}]"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			tracker := NewTracker(30 * time.Second)
+			tracker := NewTracker(Settings{Period: 30 * time.Second})
 			sampleAt := func(i int) Sample {
 				p := four(float64(30*i), 0, 2, c.lso, c.lso, c.lso)
 				return sampled(float64(30*i), topic(1, p), c.groups...)
@@ -226,7 +226,7 @@ func TestWantFetches(t *testing.T) {
 	}
 
 	t.Run("a group that moves on a partition that is stalled", func(t *testing.T) {
-		tracker := NewTracker(tick)
+		tracker := NewTracker(Settings{Period: tick})
 		for i, want := range []string{"[]", "[{t 0 6 false false true}]", "[{t 0 7 false false true}]"} {
 			s := sampled(float64(10*i), topic(1, four(float64(10*i), 0, 0, 9, 20, 20)), group("g", Offset(5+i)))
 			if got := fmt.Sprint(tracker.WantFetches(&s)); got != want {

@@ -50,7 +50,7 @@ func (t *Tracker) observeTopics(view *View, s Sample) {
 				view.Skewed += h.record(&topic.Partitions[j])
 			}
 			tracked.partitions[j].classifyBlocker(&p, evidence{
-				topic: topic.Name, partition: &topic.Partitions[j], transactions: transactions, brokers: s.Cluster.value.Brokers, sweep: t.sweeps,
+				topic: topic.Name, partition: &topic.Partitions[j], transactions: transactions, brokers: s.Cluster.OrZero().Brokers, sweep: t.sweeps,
 			})
 			ongoing := p.Blocker != nil && p.Blocker.Verdict == OngoingTransaction
 			if tracked.leftover || t.filtersOut(p.Blocker) {
@@ -87,7 +87,7 @@ func (t *Tracker) filtersOut(b *Blocker) bool {
 // topic gets new state.
 func (t *Tracker) trackTopic(topic *Topic) *topicTracker {
 	tracked := t.topics[topic.Name]
-	if tracked == nil || recreated(tracked.id, topic.ID) {
+	if tracked == nil || Recreated(tracked.id, topic.ID) {
 		tracked = &topicTracker{}
 		t.topics[topic.Name] = tracked
 	}
@@ -113,8 +113,8 @@ func (m *topicTracker) observeFetches(fetches []Fetch) {
 	}
 }
 
-// recreated reports whether two IDs of one topic name differ. A zero ID matches any.
-func recreated(before, now TopicID) bool {
+// Recreated reports whether two IDs of one topic name differ. A zero ID matches any.
+func Recreated(before, now TopicID) bool {
 	return before != now && before != (TopicID{}) && now != (TopicID{})
 }
 

@@ -21,8 +21,8 @@ type TopicView struct {
 	BelowSeconds, ObservedSeconds float64
 }
 
-// partition returns a partition of the topic, or nil.
-func (v *TopicView) partition(number int32) *PartitionView {
+// Partition returns a partition of the topic, or nil.
+func (v *TopicView) Partition(number int32) *PartitionView {
 	if i := int(number); i >= 0 && i < len(v.Partitions) && v.Partitions[i].Number == number {
 		return &v.Partitions[i]
 	}
@@ -70,8 +70,8 @@ type PartitionView struct {
 	// UsualTransaction its configured or learned transaction duration.
 	Application      string
 	UsualTransaction OptionalInt[time.Duration]
-	// holderID is the transactional ID behind Application.
-	holderID string
+	// HolderID is the transactional ID behind Application, or "".
+	HolderID string
 	// DurationDeclared means that UsualTransaction is configured.
 	DurationDeclared bool
 	// Tentative means that UsualTransaction was learned from one transaction, which may have been short, or
@@ -86,27 +86,27 @@ type PartitionView struct {
 	Regressions Regressions
 }
 
-// setOffsets clamps the offsets so that log start ≤ LSO ≤ HWM ≤ LEO. DeleteRecords inside a batch can
+// SetOffsets clamps the offsets so that log start ≤ LSO ≤ HWM ≤ LEO. DeleteRecords inside a batch can
 // leave the LSO below the log start offset, and an LSO read after the HWM can exceed it.
 //
 // It returns false and sets nothing if the log start offset exceeds the HWM or the LEO.
 // The log was then truncated or replaced between the reads.
-func (p *PartitionView) setOffsets(read *Partition) bool {
-	start := offsetOf(read.LogStart)
-	hwm := offsetOf(read.HighWatermark)
-	lso := offsetOf(read.LastStable)
-	end := offsetOf(read.LogEnd)
+func (p *PartitionView) SetOffsets(read *Partition) bool {
+	start := read.LogStart.Value()
+	hwm := read.HighWatermark.Value()
+	lso := read.LastStable.Value()
+	end := read.LogEnd.Value()
 
-	if knownBelow(end, hwm) {
+	if KnownBelow(end, hwm) {
 		end = hwm
 	}
-	if knownBelow(hwm, start) || knownBelow(end, start) {
+	if KnownBelow(hwm, start) || KnownBelow(end, start) {
 		return false
 	}
-	if knownBelow(lso, start) {
+	if KnownBelow(lso, start) {
 		lso = start
 	}
-	if knownBelow(hwm, lso) || !hwm.IsKnown() { // without the HWM, the LSO cannot be clamped, and is unknown too
+	if KnownBelow(hwm, lso) || !hwm.IsKnown() { // without the HWM, the LSO cannot be clamped, and is unknown too
 		lso = hwm
 	}
 	p.LogStart, p.LastStable, p.HighWatermark, p.LogEnd = start, lso, hwm, end
@@ -122,19 +122,19 @@ func (p *PartitionView) CurrentLogStart() OptionalInt[Offset] {
 	return p.LogStart
 }
 
-// readableRangeKnown reports whether the log start offset and the LSO were read. p may be nil.
-func (p *PartitionView) readableRangeKnown() bool {
+// ReadableRangeKnown reports whether the log start offset and the LSO were read. p may be nil.
+func (p *PartitionView) ReadableRangeKnown() bool {
 	return p != nil && p.LogStart.IsKnown() && p.LastStable.IsKnown()
 }
 
-// beyondLastStable reports whether an offset is known to lie where only a read_uncommitted consumer gets.
+// BeyondLastStable reports whether an offset is known to lie where only a read_uncommitted consumer gets.
 // p may be nil.
-func (p *PartitionView) beyondLastStable(committed OptionalInt[Offset]) bool {
-	return p != nil && knownBelow(p.LastStable, committed) && committed.OrZero() <= p.HighWatermark.OrZero()
+func (p *PartitionView) BeyondLastStable(committed OptionalInt[Offset]) bool {
+	return p != nil && KnownBelow(p.LastStable, committed) && committed.OrZero() <= p.HighWatermark.OrZero()
 }
 
-// offsetOf returns a reading's offset. A negative offset is unknown.
-func offsetOf(r Reading) OptionalInt[Offset] {
+// Value returns the offset. A negative offset is unknown.
+func (r Reading) Value() OptionalInt[Offset] {
 	if !r.OK() || r.Offset < 0 {
 		return OptionalInt[Offset]{}
 	}

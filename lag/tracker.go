@@ -82,12 +82,78 @@ type Settings struct {
 	Policy Policy
 }
 
-// NewTracker returns a tracker with default settings. It panics if period is not
-// positive.
-func NewTracker(period time.Duration) *Tracker { return Settings{Period: period}.NewTracker() }
-
 // NewTracker returns a tracker without state. It panics if the settings are invalid.
-func (s Settings) NewTracker() *Tracker {
+func NewTracker(s Settings) *Tracker {
+	return &Tracker{
+		settings:     s.WithDefaults(),
+		generation:   1,
+		writers:      make(map[string]*writer),
+		applications: make(map[string]*applicationTracker),
+		takeovers:    takeoverTracker{inUse: make(map[string]time.Time), initialized: make(map[string]time.Time)},
+		log:          make(logTracker),
+		topics:       make(map[string]*topicTracker),
+		groups:       make(map[string]*groupTracker),
+		above:        make(map[groupPartition]struct{}),
+		aboveNow:     make(map[groupPartition]struct{}),
+		matched:      make(map[string]string),
+		declared:     make(map[string]time.Duration),
+		index:        make(map[string]int),
+	}
+}
+
+// Reconfigure replaces the settings and keeps the state. It panics if the settings are
+// invalid.
+func (t *Tracker) Reconfigure(s Settings) {
+	t.settings = s.WithDefaults()
+	t.generation++
+	t.listed = time.Time{} // other groups may come into view
+}
+
+// SetPeriod replaces Settings.Period, which grows while a cluster is slow. It must be positive.
+func (t *Tracker) SetPeriod(period time.Duration) { t.settings.Period = period }
+
+// Observe applies the next sample and returns the resulting view. The tracker keeps no
+// reference to the sample, but the view shares its strings, Cluster, Audit and Missed.
+func (t *Tracker) Observe(s Sample) *View {
+	previous := t.ended
+	t.sweeps, t.ended = t.sweeps+1, new(s.Ended)
+	view := &View{
+		Started: s.Started, Ended: s.Ended, Period: t.settings.Period,
+		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,
+		Unmatched: s.Unmatched, Scope: s.Scope, Coverage: s.Coverage, SeesAllTopics: s.SeesAllTopics, Elections: s.Elections,
+		Storage: s.Storage, Retention: s.Retention, Hidden: s.Hidden, SlowBrokers: s.SlowBrokers,
+	}
+	s.Topics, t.undescribed = s.WithHiddenTopics(), s.Undescribed()
+	if view.Rejected() {
+		t.observeTopics(view, s)
+		t.observeRejection(previous, s.Ended)
+		return view
+	}
+	t.beginOutages(&s)
+	t.stopGroups(&s)
+	t.observeTopics(view, s)
+	t.observeCensus(view, s.Census)
+	view.Intents, view.ListedIDs = slices.Clone(s.Intents), s.ListedIDs
+	view.LogAccess, view.LogCoverage = s.LogAccess, s.LogCoverage
+	t.observeLog(view, s.TransactionRecords)
+	t.observeGroups(view, &s)
+	t.markLeftovers(view)
+	t.findWaitingProducers(view)
+	t.findWaitingGroups(view, &s)
+	t.findUnseenGroups(view)
+	view.Outages = t.outages.End()
+	t.dropHistories(view)
+	t.forgetGroups(s.Ended)
+	t.settleApplications(view)
+	setBlockedGroups(view)
+	if view.CompleteBesideHidden() {
+		t.complete = view.Ended
+	}
+	return view
+}
+
+// WithDefaults returns the settings with a default in each unset field. It panics if they are invalid.
+func (s Settings) WithDefaults() Settings {
 	if s.StillAfter == 0 {
 		s.StillAfter = defaults.StillAfter
 	}
@@ -110,70 +176,5 @@ func (s Settings) NewTracker() *Tracker {
 	if s.Period <= 0 || s.StillAfter < 0 || s.StalledAfter < 0 {
 		panic(fmt.Sprintf("lag: period %v, still after %v, stalled after %v: want them above 0", s.Period, s.StillAfter, s.StalledAfter))
 	}
-	return &Tracker{
-		settings:     s,
-		generation:   1,
-		writers:      make(map[string]*writer),
-		applications: make(map[string]*applicationTracker),
-		takeovers:    takeoverTracker{inUse: make(map[string]time.Time), initialized: make(map[string]time.Time)},
-		log:          make(logTracker),
-		topics:       make(map[string]*topicTracker),
-		groups:       make(map[string]*groupTracker),
-		above:        make(map[groupPartition]struct{}),
-		aboveNow:     make(map[groupPartition]struct{}),
-		matched:      make(map[string]string),
-		declared:     make(map[string]time.Duration),
-		index:        make(map[string]int),
-	}
-}
-
-// Reconfigure replaces the settings and keeps the state. It panics if the settings are
-// invalid.
-func (t *Tracker) Reconfigure(s Settings) {
-	t.settings = s.NewTracker().settings
-	t.generation++
-	t.listed = time.Time{} // other groups may come into view
-}
-
-// SetPeriod replaces Settings.Period, which grows while a cluster is slow. It must be positive.
-func (t *Tracker) SetPeriod(period time.Duration) { t.settings.Period = period }
-
-// Observe applies the next sample and returns the resulting view. The tracker keeps no
-// reference to the sample, but the view shares its strings, Cluster, Audit and Missed.
-func (t *Tracker) Observe(s Sample) *View {
-	previous := t.ended
-	t.sweeps, t.ended = t.sweeps+1, new(s.Ended)
-	view := &View{
-		Started: s.Started, Ended: s.Ended, Period: t.settings.Period,
-		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,
-		Unmatched: s.Unmatched, Scope: s.Scope, Coverage: s.Coverage, SeesAllTopics: s.SeesAllTopics, Elections: s.Elections,
-		Storage: s.Storage, Retention: s.Retention, Hidden: s.Hidden, SlowBrokers: s.SlowBrokers,
-	}
-	s.Topics, t.undescribed = s.withHiddenTopics(), s.undescribed()
-	if view.Rejected() {
-		t.observeTopics(view, s)
-		t.observeRejection(previous, s.Ended)
-		return view
-	}
-	t.beginOutages(&s)
-	t.stopGroups(&s)
-	t.observeTopics(view, s)
-	t.observeCensus(view, s.Census)
-	view.Intents, view.ListedIDs = slices.Clone(s.Intents), s.ListedIDs
-	view.LogAccess, view.LogCoverage = s.LogAccess, s.LogCoverage
-	t.observeLog(view, s.TransactionRecords)
-	t.observeGroups(view, &s)
-	t.markLeftovers(view)
-	t.findWaitingProducers(view)
-	t.findWaitingGroups(view, &s)
-	t.findUnseenGroups(view)
-	view.Outages = t.outages.End()
-	t.dropHistories(view)
-	t.forgetGroups(s.Ended)
-	t.settleApplications(view)
-	view.setBlockedGroups()
-	if view.CompleteBesideHidden() {
-		t.complete = view.Ended
-	}
-	return view
+	return s
 }

@@ -73,11 +73,11 @@ type TopicPartitions struct {
 	Partitions []int32
 }
 
-// partitions yields the partitions that the transaction includes.
-func (t *Transaction) partitions(yield func(topicPartition) bool) {
+// Partitions yields the partitions that the transaction includes.
+func (t *Transaction) Partitions(yield func(TopicPartition) bool) {
 	for _, topic := range t.Topics {
 		for _, number := range topic.Partitions {
-			if !yield(topicPartition{topic.Topic, number}) {
+			if !yield(TopicPartition{Topic: topic.Topic, Partition: number}) {
 				return
 			}
 		}
@@ -95,24 +95,24 @@ func (t *Transaction) lists(topic string, partition int32) bool {
 // may just have done so.
 func (t *Transaction) Tracks(topic string, partition int32) bool {
 	listed := t.lists(topic, partition)
-	if t.State.preparing() {
-		return listed || t.empty() // the coordinator removes each partition once it has its marker
+	if t.State.Preparing() {
+		return listed || t.Empty() // the coordinator removes each partition once it has its marker
 	}
 	return t.State == Ongoing && listed
 }
 
-// hasDeadline reports whether the coordinator will abort the transaction at a known time.
-func (t *Transaction) hasDeadline() bool {
-	return t.State == Ongoing && t.Start.known && t.Timeout != twoPhaseTimeout
+// HasDeadline reports whether the coordinator will abort the transaction at a known time.
+func (t *Transaction) HasDeadline() bool {
+	return t.State == Ongoing && t.Start.known && t.Timeout != TwoPhaseTimeout
 }
 
-// empty reports whether the transaction includes no partition.
-func (t *Transaction) empty() bool {
+// Empty reports whether the transaction includes no partition.
+func (t *Transaction) Empty() bool {
 	return !slices.ContainsFunc(t.Topics, func(l TopicPartitions) bool { return len(l.Partitions) > 0 })
 }
 
-// startedBefore orders transactions by start time, then by ID.
-func (t *Transaction) startedBefore(other *Transaction) bool {
+// StartedBefore orders transactions by start time, then by ID.
+func (t *Transaction) StartedBefore(other *Transaction) bool {
 	a, b := t.Start, other.Start
 	switch {
 	case a.known && b.known && !a.value.Equal(b.value):
@@ -123,8 +123,8 @@ func (t *Transaction) startedBefore(other *Transaction) bool {
 	return t.ID < other.ID
 }
 
-// topicPartition names a partition.
-type topicPartition struct {
-	topic     string
-	partition int32
+// TopicPartition names a partition.
+type TopicPartition struct {
+	Topic     string
+	Partition int32
 }

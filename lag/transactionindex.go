@@ -4,8 +4,8 @@ package lag
 type transactionIndex struct {
 	*Transactions
 	byProducer map[ProducerID]*Transaction
-	decided    map[topicPartition][]*Transaction // by the partitions that lack their marker
-	oldest     map[topicPartition]*Transaction   // nil until oldestOngoing needs the index
+	decided    map[TopicPartition][]*Transaction // by the partitions that lack their marker
+	oldest     map[TopicPartition]*Transaction   // nil until oldestOngoing needs the index
 }
 
 // indexOf returns the index of some transactions, or nil for nil.
@@ -16,17 +16,17 @@ func indexOf(all *Transactions) *transactionIndex {
 	index := &transactionIndex{
 		Transactions: all,
 		byProducer:   make(map[ProducerID]*Transaction, len(all.Found)),
-		decided:      make(map[topicPartition][]*Transaction),
+		decided:      make(map[TopicPartition][]*Transaction),
 	}
 	for i := range all.Found {
 		t := &all.Found[i]
-		if t.authority() > index.byProducer[t.Producer].authority() {
+		if authority(t) > authority(index.byProducer[t.Producer]) {
 			index.byProducer[t.Producer] = t
 		}
-		if t.Undescribed != ReasonNone || !t.State.preparing() {
+		if t.Undescribed != ReasonNone || !t.State.Preparing() {
 			continue
 		}
-		for key := range t.partitions {
+		for key := range t.Partitions {
 			index.decided[key] = append(index.decided[key], t)
 		}
 	}
@@ -34,17 +34,17 @@ func indexOf(all *Transactions) *transactionIndex {
 }
 
 // oldestOngoing returns the oldest ongoing transaction that includes a partition, or nil.
-func (index *transactionIndex) oldestOngoing(partition topicPartition) *Transaction {
+func (index *transactionIndex) oldestOngoing(partition TopicPartition) *Transaction {
 	if index.oldest != nil {
 		return index.oldest[partition]
 	}
-	index.oldest = make(map[topicPartition]*Transaction)
+	index.oldest = make(map[TopicPartition]*Transaction)
 	for _, t := range index.byProducer {
-		if t.State != Ongoing || !t.Start.known {
+		if t.State != Ongoing || !t.Start.IsKnown() {
 			continue
 		}
-		for key := range t.partitions {
-			if other := index.oldest[key]; other == nil || t.startedBefore(other) {
+		for key := range t.Partitions {
+			if other := index.oldest[key]; other == nil || t.StartedBefore(other) {
 				index.oldest[key] = t
 			}
 		}
@@ -55,7 +55,7 @@ func (index *transactionIndex) oldestOngoing(partition topicPartition) *Transact
 // authority ranks the listings of one producer ID. A former coordinator may still list the ID, so a
 // described transaction takes precedence, and among described transactions the listing from the
 // current coordinator.
-func (t *Transaction) authority() int {
+func authority(t *Transaction) int {
 	switch {
 	case t == nil:
 		return 0

@@ -104,7 +104,7 @@ type preparation struct {
 // record applies one record.
 func (m logTracker) record(r *TransactionRecord, log *TransactionLog) {
 	p, prepared := m[r.ID]
-	if r.State.preparing() {
+	if r.State.Preparing() {
 		m[r.ID] = preparation{r.Partitions, r.AbortedOn}
 		return
 	}
@@ -113,7 +113,7 @@ func (m logTracker) record(r *TransactionRecord, log *TransactionLog) {
 	case Empty:
 		log.Initialized = append(log.Initialized, r.Application)
 	case CompleteCommit, CompleteAbort:
-		if r.isEmptyAbort(p.partitions, prepared) {
+		if isEmptyAbort(r, p.partitions, prepared) {
 			return
 		}
 		e := EndedTransaction{
@@ -130,7 +130,7 @@ func (m logTracker) record(r *TransactionRecord, log *TransactionLog) {
 // isEmptyAbort reports whether a producer aborted without an open transaction. With
 // transaction protocol 2 this writes records too, with no partition and a decision time
 // equal to the start time.
-func (r *TransactionRecord) isEmptyAbort(partitions int, prepared bool) bool {
+func isEmptyAbort(r *TransactionRecord, partitions int, prepared bool) bool {
 	if r.State != CompleteAbort {
 		return false
 	}
@@ -142,10 +142,10 @@ func (r *TransactionRecord) isEmptyAbort(partitions int, prepared bool) bool {
 
 // Result returns the result of a Complete* record.
 func (r *TransactionRecord) Result() TransactionResult {
-	switch decided := since(r.Start, r.LastUpdate); {
+	switch hasDeadline := !r.Start.IsZero() && r.Timeout > 0; {
 	case r.State == CompleteCommit:
 		return Committed
-	case decided.IsKnown() && r.Timeout > 0 && decided.OrZero() >= r.Timeout:
+	case hasDeadline && r.LastUpdate.Sub(r.Start) >= r.Timeout:
 		return TimedOut
 	}
 	return Aborted
@@ -167,7 +167,7 @@ func (t *Tracker) observeLog(view *View, records []TransactionRecord) {
 	}
 	view.TransactionLog = &TransactionLog{}
 	for _, r := range t.takeovers.observe(records, view.Ended) {
-		view.TransactionLog.addTakeover(r)
+		addTakeover(view.TransactionLog, r)
 	}
 	applications := make(map[string]bool)
 	for i := range records {
@@ -177,7 +177,7 @@ func (t *Tracker) observeLog(view *View, records []TransactionRecord) {
 	view.TransactionLog.Applications = slices.Sorted(maps.Keys(applications))
 }
 
-func (l *TransactionLog) addTakeover(r *TransactionRecord) {
+func addTakeover(l *TransactionLog, r *TransactionRecord) {
 	if l.TakenOverIDs == nil {
 		l.TakenOverIDs = make(map[string]string)
 	}

@@ -79,7 +79,7 @@ func TestTransactionLog(t *testing.T) {
 		{"nothing", nil, "-"},
 	} {
 		// Run with all records in one sweep, and with one record per sweep.
-		tracker := NewTracker(seconds(10))
+		tracker := NewTracker(Settings{Period: seconds(10)})
 		s := sampled(1, nil)
 		s.TransactionRecords = c.records
 		if got := showLog(tracker.Observe(s).TransactionLog); got != c.want {

@@ -13,10 +13,10 @@ const (
 	CompleteAbort  TransactionState = "CompleteAbort"
 )
 
-// preparing reports whether the outcome is decided and markers are being written.
-func (s TransactionState) preparing() bool { return s == PrepareCommit || s == PrepareAbort }
+// Preparing reports whether the outcome is decided and markers are being written.
+func (s TransactionState) Preparing() bool { return s == PrepareCommit || s == PrepareAbort }
 
-// ended reports whether the coordinator has no open transaction.
-func (s TransactionState) ended() bool {
+// Ended reports whether the coordinator has no open transaction.
+func (s TransactionState) Ended() bool {
 	return s == Empty || s == CompleteCommit || s == CompleteAbort
 }

@@ -79,7 +79,7 @@ func (c *classifier) addWork(t *GroupTopicView, work map[*Member]*memberWork) {
 		}
 		age := c.ageAtCommit(t.Topic, row)
 		// A record is as old as its transaction when it becomes readable, so that time is no backlog.
-		leftBacklog := age >= stillAfter+topic.partition(row.Partition).UsualTransaction.OrZero()
+		leftBacklog := age >= stillAfter+topic.Partition(row.Partition).UsualTransaction.OrZero()
 		justAdvanced := c.trackerOf(t.Topic, row).advanced && row.UnchangedFor < stillAfter
 		switch {
 		case justAdvanced && leftBacklog:

@@ -21,7 +21,7 @@ func TestWorkOnABacklogRestartsAWait(t *testing.T) {
 		"another member's":      {behind: 300, others: 1, anotherMember: true, want: 10*minute - tick},
 		"it omits a single one": {behind: 300, others: 2, want: 10*minute - tick},
 	} {
-		tracker := NewTracker(tick)
+		tracker := NewTracker(Settings{Period: tick})
 		var view *View
 		for sweep := range Offset(last + 1) {
 			now, end := float64(10*sweep), 1000+10*sweep
@@ -35,7 +35,7 @@ func TestWorkOnABacklogRestartsAWait(t *testing.T) {
 				}
 				partitions = append(partitions, four(now, p+1, 0, end, end, end))
 				g.Commits[0].Partitions = append(g.Commits[0].Partitions, Commit{p + 1, KnownInt(1000 + 10*min(sweep, last-10) - c.behind)})
-				g.Assignment.value[0].Partitions = append(g.Assignment.value[0].Partitions, AssignedPartition{p + 1, owner})
+				g.Assignment.OrZero()[0].Partitions = append(g.Assignment.OrZero()[0].Partitions, AssignedPartition{p + 1, owner})
 			}
 			view = tracker.Observe(sampled(now, topic(1, partitions...), g))
 			row := view.Groups[0].Topics[0].Partitions[0]

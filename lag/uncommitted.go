@@ -21,7 +21,7 @@ const baselineRetention = 20 * time.Minute
 // Without new records, the partition is caught up if the group commits elsewhere.
 func (c *classifier) classifyUncommitted(v *GroupView) {
 	assignment, known := c.group.Assignment.Get()
-	otherProtocol := c.group.Members.OrZero() > 0 && !c.group.assigns()
+	otherProtocol := c.group.Members.OrZero() > 0 && !c.group.Assigns()
 	if c.ephemeral || otherProtocol {
 		return
 	}
@@ -52,7 +52,7 @@ func (c *classifier) classifyUncommitted(v *GroupView) {
 		t.State = firstState(t.Uncommitted)
 		v.UncommittedTopics = append(v.UncommittedTopics, t)
 	}
-	maps.DeleteFunc(c.tracked.uncommitted, func(_ topicPartition, m *commitTracker) bool {
+	maps.DeleteFunc(c.tracked.uncommitted, func(_ TopicPartition, m *commitTracker) bool {
 		return c.sample.Ended.Sub(*m.read) > baselineRetention
 	})
 }
@@ -96,7 +96,7 @@ func (c *classifier) addHiddenBacklogs(v *GroupView) {
 		t := &v.Topics[i]
 		commits := c.tracked.commitsOn(t.Topic)
 		for _, p := range c.tracker.topic(c.view, t.Topic).Partitions {
-			m := c.tracked.uncommitted[topicPartition{t.Topic, p.Number}]
+			m := c.tracked.uncommitted[TopicPartition{Topic: t.Topic, Partition: p.Number}]
 			if m == nil || commits.commit(p.Number) != nil {
 				continue
 			}
@@ -104,7 +104,7 @@ func (c *classifier) addHiddenBacklogs(v *GroupView) {
 				t.Uncommitted = append(t.Uncommitted, GroupPartitionView{Partition: p.Number})
 			}
 			if rebalances := c.group.Members.IsKnown(); rebalances && p.HighWatermark.IsKnown() {
-				c.baseline(topicPartition{t.Topic, p.Number}, &p) // the wait goes on
+				c.baseline(TopicPartition{Topic: t.Topic, Partition: p.Number}, &p) // the wait goes on
 			}
 		}
 		t.State = firstState(slices.Concat(t.Partitions, t.Uncommitted))
@@ -140,13 +140,13 @@ func (c *classifier) uncommittedRows(t *GroupTopicView, assigned []AssignedParti
 	}
 	for i := range topic.Partitions {
 		p := &topic.Partitions[i]
-		key := topicPartition{t.Topic, p.Number}
+		key := TopicPartition{Topic: t.Topic, Partition: p.Number}
 		if commits != nil && commits.commit(p.Number) != nil {
 			delete(c.tracked.uncommitted, key)
 			continue
 		}
 		row := GroupPartitionView{Partition: p.Number, Paused: c.paused(t.Topic, p.Number)}
-		row.setOwner(assigned, c.group.MemberList)
+		setOwner(&row, assigned, c.group.MemberList)
 		failedHere := len(c.result.Topics) == 0 && c.tracked.uncommitted[key] != nil
 		alwaysListed := failedHere || c.tracker.settings.Policy.ReadsWholeLog
 		if !alwaysListed && !c.shouldRead(t, &row) {
@@ -219,7 +219,7 @@ func (c *classifier) hasReader(t *GroupTopicView) bool {
 
 // baseline returns the state of a partition without a committed offset, updated for
 // this sweep.
-func (c *classifier) baseline(key topicPartition, p *PartitionView) *commitTracker {
+func (c *classifier) baseline(key TopicPartition, p *PartitionView) *commitTracker {
 	start := p.HighWatermark.OrZero()
 	if c.tracker.settings.Policy.ReadsWholeLog {
 		start = p.LogStart.OrZero()
@@ -228,11 +228,11 @@ func (c *classifier) baseline(key topicPartition, p *PartitionView) *commitTrack
 	if m == nil || m.committed > start {
 		m = &commitTracker{committed: start}
 		if c.tracked.uncommitted == nil {
-			c.tracked.uncommitted = make(map[topicPartition]*commitTracker)
+			c.tracked.uncommitted = make(map[TopicPartition]*commitTracker)
 		}
 		c.tracked.uncommitted[key] = m
 	}
-	m.paused = c.paused(key.topic, key.partition)
+	m.paused = c.paused(key.Topic, key.Partition)
 	m.observe(m.committed, c.tracker.ended, c.tracker.settings.Period)
 	return m
 }

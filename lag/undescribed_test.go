@@ -21,7 +21,7 @@ func withOneMember(offsets ...Offset) Group {
 
 // afterSweeps returns a group after some sweeps, in which partition 0 grows and partition 1 stays at offset 9.
 func afterSweeps(policy Policy, sweeps ...Group) (last GroupView) {
-	tracker := Settings{Period: 10 * time.Second, Policy: policy}.NewTracker()
+	tracker := NewTracker(Settings{Period: 10 * time.Second, Policy: policy})
 	for i, g := range sweeps {
 		seconds, end := float64(10*i), Offset(10*(i+1))
 		topics := topic(1, four(seconds, 0, 0, end, end, end), four(seconds, 1, 0, 9, 9, 9))
@@ -111,7 +111,7 @@ func TestAGuessedMemberRestartsNoClock(t *testing.T) {
 
 func TestASuccessorNeedsNoDescription(t *testing.T) {
 	const renamed = 900 // seconds
-	tracker := NewTracker(10 * time.Second)
+	tracker := NewTracker(Settings{Period: 10 * time.Second})
 	var old GroupView
 	for now := Offset(0); now < 2*renamed; now += 10 {
 		groups := []Group{withoutDescription("Stable", now)}

@@ -19,7 +19,7 @@ type unread struct {
 
 // locate sets the offsets and reports whether they are known and something is unread.
 func (u *unread) locate(p *Partition, committed Offset) bool {
-	if p == nil || !u.view.setOffsets(p) || !u.view.readableRangeKnown() {
+	if p == nil || !u.view.SetOffsets(p) || !u.view.ReadableRangeKnown() {
 		return false
 	}
 	u.partition, u.committed, u.position = p, committed, max(committed, u.view.LogStart.OrZero())
@@ -99,11 +99,11 @@ func (t *Tracker) live(g *Group, now time.Time) bool {
 // eachUnreadOn is eachUnread for one group on one topic.
 func (t *Tracker) eachUnreadOn(s *Sample, topic *Topic, r topicReader, u *unread, f func(*unread)) {
 	topicTracker := t.topics[topic.Name]
-	if topicTracker != nil && recreated(topicTracker.id, topic.ID) {
+	if topicTracker != nil && Recreated(topicTracker.id, topic.ID) {
 		topicTracker = nil
 	}
 	before := &topicCommitsTracker{}
-	if r.before != nil && !recreated(r.before.id, topic.ID) {
+	if r.before != nil && !Recreated(r.before.id, topic.ID) {
 		before = r.before
 	}
 	readUncommitted := r.readUncommitted || s.Ended.Sub(before.uncommitted) < readUncommittedRetention
@@ -112,7 +112,7 @@ func (t *Tracker) eachUnreadOn(s *Sample, topic *Topic, r topicReader, u *unread
 		limits = r.earlyLimits(topic)
 	}
 	for _, c := range r.commits {
-		if committed, known := c.Offset.Get(); known && u.locate(partitionOf(topic, c.Partition), committed+r.shift) {
+		if committed, known := c.Offset.Get(); known && u.locate(topic.Partition(c.Partition), committed+r.shift) {
 			u.topic, u.tracked, u.commit = topic.Name, topicTracker.partition(c.Partition), before.commit(c.Partition)
 			if u.commit != nil && r.pending != 0 {
 				u.commit = new(*u.commit)

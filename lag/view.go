@@ -98,15 +98,15 @@ type View struct {
 	Skewed int
 }
 
-// intervalPeriods is the longest interval between sweeps, in periods, that counts as
+// IntervalPeriods is the longest interval between sweeps, in periods, that counts as
 // observed. A view older than this has expired.
-const intervalPeriods = 3
+const IntervalPeriods = 3
 
 // Expired reports whether the view is too old to show: it ended more than three periods ago.
 func (v *View) Expired(now time.Time) bool { return now.Sub(v.Ended) > v.Lifetime() }
 
 // Lifetime is the age at which the view expires.
-func (v *View) Lifetime() time.Duration { return intervalPeriods * v.Period }
+func (v *View) Lifetime() time.Duration { return IntervalPeriods * v.Period }
 
 // Complete reports whether the sweep had no collection errors other than unsupported
 // APIs and a hidden transaction log. A hosted service can make both permanent. It ignores LogBehind too,

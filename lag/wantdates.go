@@ -42,7 +42,7 @@ func (t *Tracker) observedOffsets(s *Sample) map[string][]OptionalInt[Offset] {
 	observed := make(map[string][]OptionalInt[Offset], len(s.Topics))
 	for i := range s.Topics {
 		topic, tracked := &s.Topics[i], t.topics[s.Topics[i].Name]
-		if tracked == nil || recreated(tracked.id, topic.ID) {
+		if tracked == nil || Recreated(tracked.id, topic.ID) {
 			continue
 		}
 		from := make([]OptionalInt[Offset], len(topic.Partitions))
@@ -95,9 +95,9 @@ func (d *dateSearch) next(s *Sample) []WantedDate {
 	topic := &Topic{}
 	d.open = slices.DeleteFunc(d.open, func(u undated) (done bool) {
 		if topic.Name != u.topic {
-			topic = s.topic(u.topic)
+			topic = s.Topic(u.topic)
 		}
-		p := partitionOf(topic, u.partition)
+		p := topic.Partition(u.partition)
 		earlier, taken := chosen[p]
 		if earlier < 0 {
 			return false
@@ -153,7 +153,7 @@ func (m *partitionTracker) continuedBy(p *Partition) *history {
 	if n := len(h.points); n == 0 || n >= maxPoints {
 		return nil // an empty history settles nothing, and a full one is about to drop a point
 	}
-	if hwm, known := offsetOf(p.HighWatermark).Get(); !known || h.endsAbove(hwm) {
+	if hwm, known := p.HighWatermark.Value().Get(); !known || h.endsAbove(hwm) {
 		return nil // the log may have been truncated
 	}
 	return h

@@ -68,7 +68,7 @@ func TestObservedOffsetsNeedNoLookup(t *testing.T) {
 		for second := range pastSeconds + watchedSeconds {
 			log = append(log, log[second]+Offset(shape(random, second)))
 		}
-		tracker, skipped := NewTracker(tick), 0
+		tracker, skipped := NewTracker(Settings{Period: tick}), 0
 		for now := pastSeconds; now < len(log); now += 10 + random.IntN(20)/19*60 { // a few sweeps are missed
 			s := log.sweep(tracker, now, 0)
 			p := &s.Topics[0].Partitions[0]
@@ -98,7 +98,7 @@ func TestTimeLagsAreCompleteSoonAndStay(t *testing.T) {
 				for second := range pastSeconds + watchedSeconds {
 					log = append(log, log[second]+Offset(shape(random, second+41*seed)))
 				}
-				tracker := NewTracker(tick)
+				tracker := NewTracker(Settings{Period: tick})
 				for now := pastSeconds; now < len(log); now += 10 {
 					s := log.sweep(tracker, now, seed%2*5)
 					sweeps, lookups = sweeps+1, lookups+len(s.Topics[0].Partitions[0].Datings)

@@ -100,8 +100,8 @@ func (t *Tracker) mayWait(m *topicCommitsTracker) bool {
 	if m == nil {
 		return false
 	}
-	// m is from before the sample, which can add up to intervalPeriods to a wait.
-	nearlyLate := t.settings.StillAfter - intervalPeriods*t.settings.Period
+	// m is from before the sample, which can add up to IntervalPeriods to a wait.
+	nearlyLate := t.settings.StillAfter - IntervalPeriods*t.settings.Period
 	for i := range m.partitions {
 		p := &m.partitions[i]
 		foundNoRecords := p.fetches != nil && p.fetches.emptyUntil > 0
@@ -185,16 +185,16 @@ func (t *Tracker) eachUncommitted(s *Sample, f func(*unread)) {
 			continue
 		}
 		for key, m := range tracked.uncommitted {
-			topic := s.topic(key.topic)
+			topic := s.Topic(key.Topic)
 			unreadInLastSweep := m.unread && m.read.Equal(tracked.read)
 			if topic == nil || !unreadInLastSweep {
 				continue
 			}
-			u := unread{topic: key.topic, live: true, commit: m, tracked: t.topics[key.topic].partition(key.partition)}
-			if t.settings.Policy.FetchEarly(s.Groups[i].Name) != (Limits{}) && !t.topics[key.topic].deniesRead() {
+			u := unread{topic: key.Topic, live: true, commit: m, tracked: t.topics[key.Topic].partition(key.Partition)}
+			if t.settings.Policy.FetchEarly(s.Groups[i].Name) != (Limits{}) && !t.topics[key.Topic].deniesRead() {
 				u.limits = Limits{Offsets: 1} // such a partition has no lag to compare with the limits
 			}
-			if u.locate(partitionOf(topic, key.partition), m.committed) {
+			if u.locate(topic.Partition(key.Partition), m.committed) {
 				f(&u)
 			}
 		}

@@ -16,7 +16,7 @@ func TestAnEarlyFetchDelaysNoOther(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			limits := map[string]Limits{"healthy": {Offsets: 1}}
-			tracker := Settings{Period: period * time.Second, Policy: Policy{FetchEarly: func(group string) Limits { return limits[group] }}}.NewTracker()
+			tracker := NewTracker(Settings{Period: period * time.Second, Policy: Policy{FetchEarly: func(group string) Limits { return limits[group] }}})
 			reader := func(name, topic string, offset Offset) Group {
 				g := groupOf(TopicCommits{Topic: topic, Partitions: commits(offset)})
 				g.Name, g.Members = name, KnownInt(1)

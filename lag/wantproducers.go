@@ -26,7 +26,7 @@ func (t *Tracker) WantConfirmations(s *Sample) []WantedConfirmation {
 	for i := range s.Topics {
 		topic := &s.Topics[i]
 		tracked := t.topics[topic.Name]
-		if tracked == nil || recreated(tracked.id, topic.ID) {
+		if tracked == nil || Recreated(tracked.id, topic.ID) {
 			continue
 		}
 		for j := range topic.Partitions {
@@ -38,9 +38,9 @@ func (t *Tracker) WantConfirmations(s *Sample) []WantedConfirmation {
 			if m == nil || m.blocker == nil {
 				continue
 			}
-			e := evidence{topic: topic.Name, partition: p, transactions: transactions, brokers: s.Cluster.value.Brokers, sweep: t.sweeps + 1}
+			e := evidence{topic: topic.Name, partition: p, transactions: transactions, brokers: s.Cluster.OrZero().Brokers, sweep: t.sweeps + 1}
 			var below bool
-			e.lso, e.logStart, below = p.lookedUpAt()
+			e.lso, e.logStart, below = p.LookedUpAt()
 			if !below {
 				continue
 			}

@@ -48,7 +48,7 @@ var options = Options{
 }
 
 func newScene() *scene {
-	s := &scene{members: 1, protocol: "consumer", views: lag.Settings{Period: sweepInterval}.NewTracker(), alerts: NewTracker(options)}
+	s := &scene{members: 1, protocol: "consumer", views: lag.NewTracker(lag.Settings{Period: sweepInterval}), alerts: NewTracker(options)}
 	s.policy.Objective = func(string) condition.Objective {
 		return condition.Objective{Offsets: 100_000, Age: 10 * time.Minute, Name: "the objective"}
 	}

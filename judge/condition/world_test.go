@@ -156,7 +156,7 @@ type run struct {
 
 // each passes the judgement of each sweep to a function, and returns the last one.
 func (r run) each(see func(now time.Duration, set *Set)) (set *Set) {
-	views := lag.Settings{Period: sweepInterval, Policy: r.settings}.NewTracker()
+	views := lag.NewTracker(lag.Settings{Period: sweepInterval, Policy: r.settings})
 	conditions := NewTracker(Policy{StoppedAlertsAfter: alertAfter, CommitsLastRecord: r.settings.CommitsLastRecord,
 		GroupSeen: 24 * hour, Objective: func(string) Objective { return r.objective }})
 	c := &consumer{members: 1}
