@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // replay is a Client that decodes responses from bytes, like a connection. It
@@ -60,7 +61,7 @@ func large(t testing.TB) *replay {
 // building requests, decoding responses and building the view.
 func BenchmarkSweep(b *testing.B) {
 	s := NewSweeper(large(b), Options{})
-	tracker := lag.NewTracker(lag.Settings{Period: 10 * time.Second})
+	tracker := tracker.New(lag.Settings{Period: 10 * time.Second})
 	tracker.Observe(s.Sweep(b.Context()))
 	for b.Loop() {
 		if view := tracker.Observe(s.Sweep(b.Context())); !view.Complete() {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
@@ -23,7 +24,7 @@ func TestBrokersPartitionedTogether(t *testing.T) {
 		sim := newCluster(t, 5)
 		stale(sim, 2)
 		s := NewSweeper(sim, Options{Serial: true, LookUpAfter: time.Nanosecond})
-		tracker := lag.NewTracker(lag.Settings{Period: 10 * time.Second})
+		tracker := tracker.New(lag.Settings{Period: 10 * time.Second})
 		s.advisor = tracker
 		for n := range 6 {
 			sample := s.Sweep(t.Context())

@@ -12,6 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // producerCounter counts the partitions in DescribeProducers requests.
@@ -36,7 +37,7 @@ func crowded(t *testing.T, partitions int, usual time.Duration) (*watch, *produc
 	w := newWatch(t, 1, Options{})
 	counter := &producerCounter{cluster: w.cluster}
 	w.sweeper = NewSweeper(counter, Options{Serial: true, Now: func() time.Time { return w.now }})
-	w.tracker = lag.NewTracker(lag.Settings{Period: 10 * time.Second, Policy: lag.Policy{DurationOfID: func(string) time.Duration { return usual }}})
+	w.tracker = tracker.New(lag.Settings{Period: 10 * time.Second, Policy: lag.Policy{DurationOfID: func(string) time.Duration { return usual }}})
 	w.sweeper.follow(w.tracker)
 	if partitions == 0 {
 		return w, counter

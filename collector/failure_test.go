@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // deafPeer listens and passes each connection to the given handler.
@@ -55,7 +56,7 @@ func TestEachAddressHasItsFailure(t *testing.T) {
 	if rest, ok := strings.CutPrefix(sample.Failure, want); !ok || !strings.Contains(rest, "closed the connection") || strings.Contains(rest, "-2147") {
 		t.Errorf("failure\n%s\nwant\n%s", sample.Failure, want)
 	}
-	if view := lag.NewTracker(lag.Settings{Period: time.Second}).Observe(sample); strings.Contains(view.FailureLine(), "\n") {
+	if view := tracker.New(lag.Settings{Period: time.Second}).Observe(sample); strings.Contains(view.FailureLine(), "\n") {
 		t.Errorf("not one line: %q", view.FailureLine())
 	}
 	if _, err := k.Request(t.Context(), 7, kmsg.NewPtrMetadataRequest()); err == nil || err.Error() != "broker 7: not listed in any Metadata response" {

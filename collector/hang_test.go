@@ -12,6 +12,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
 
@@ -336,7 +337,7 @@ func TestSilentBrokerAtAShortPeriod(t *testing.T) {
 					}
 					const period = 500 * time.Millisecond
 					s := NewSweeper(sim, Options{Period: period, BrokerTimeout: timeout})
-					tracker := lag.NewTracker(lag.Settings{Period: period})
+					tracker := tracker.New(lag.Settings{Period: period})
 					for n := range 6 {
 						if n == 1 {
 							sim.set(func() { sim.hung[silent] = true })
@@ -420,7 +421,7 @@ func TestErrorResponsesDoNotMeanUnreachable(t *testing.T) {
 		t.Errorf("offsetless %q, want %q", got, want)
 	}
 	sim.fail(0, simkafka.ErrUnknownServerError, kmsg.Metadata)
-	v := lag.NewTracker(lag.Settings{Period: s.options.Period}).Observe(s.Sweep(t.Context()))
+	v := tracker.New(lag.Settings{Period: s.options.Period}).Observe(s.Sweep(t.Context()))
 	if got, want := v.Failure, "broker 1: Metadata: "+text+"\nbroker 2: Metadata: "+text+"\nbootstrap broker: Metadata: "+text; got != want {
 		t.Errorf("failure %q, want %q", got, want)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
@@ -42,7 +43,7 @@ func TestNetworkPartitionedBroker(t *testing.T) {
 			sim.oneAddress = oneAddress
 			stale(sim)
 			s := NewSweeper(sim, Options{Serial: true, LookUpAfter: time.Nanosecond})
-			tracker := lag.NewTracker(lag.Settings{Period: 10 * time.Second})
+			tracker := tracker.New(lag.Settings{Period: 10 * time.Second})
 			for n := range 9 {
 				sample := s.Sweep(t.Context())
 				v := tracker.Observe(sample)

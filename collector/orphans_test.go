@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // keepPartitionZero turns committed offsets on a topic's other partitions into orphans.
@@ -28,7 +29,7 @@ func TestOrphansAreRequestedOnce(t *testing.T) {
 			if got := count(sim.take())["Metadata"]; got != want {
 				t.Errorf("sweep %d: %d Metadata requests, want %d", i, got, want)
 			}
-			view := lag.NewTracker(lag.Settings{Period: s.options.Period}).Observe(sample)
+			view := tracker.New(lag.Settings{Period: s.options.Period}).Observe(sample)
 			if got := view.Groups[0].Orphans; got != lag.KnownInt(lag.Count(2)) {
 				t.Errorf("sweep %d: orphans %v, want 2", i, got)
 			}
@@ -60,7 +61,7 @@ func TestOffsetOnATopicCreatedMidSweepIsNotAnOrphan(t *testing.T) {
 			if got := showGroup(groupNamed(sample, "g")); got != want {
 				t.Errorf("sweep %d: got %s, want %s", i, got, want)
 			}
-			view := lag.NewTracker(lag.Settings{Period: s.options.Period}).Observe(sample)
+			view := tracker.New(lag.Settings{Period: s.options.Period}).Observe(sample)
 			if got := view.Groups[0].Orphans; got != lag.KnownInt(lag.Count(0)) {
 				t.Errorf("sweep %d: orphans %v, want 0", i, got)
 			}

@@ -11,7 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// advisor selects the lookups of a sweep. *lag.Tracker implements it.
+// advisor selects the lookups of a sweep. *tracker.Tracker implements it.
 type advisor interface {
 	SearchDates(*lag.Sample) func(*lag.Sample) []lag.WantedDate
 	WantFetches(*lag.Sample) []lag.WantedFetch

@@ -15,6 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/garbage"
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // maxEarlyAudits limits the extra audits for one new internal topic.
@@ -24,7 +25,7 @@ const maxEarlyAudits = 5
 // never waits for a sweep.
 type Runner struct {
 	sweeper     *Sweeper
-	tracker     *lag.Tracker
+	tracker     *tracker.Tracker
 	view        atomic.Pointer[lag.View]
 	subscribers []func(*lag.View)
 
@@ -39,7 +40,7 @@ type Runner struct {
 // NewRunner returns a runner without a view. It panics if the options are invalid.
 func NewRunner(client Client, options Options) *Runner {
 	r := &Runner{sweeper: NewSweeper(client, options), auditor: NewAuditor(client, options), auditNow: make(chan struct{}, 1)}
-	r.tracker = lag.NewTracker(r.trackerSettings())
+	r.tracker = tracker.New(r.trackerSettings())
 	r.sweeper.follow(r.tracker)
 	return r
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/internal/connect/socket"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	"github.com/lso-exporter/lso-exporter/simbroker/kafka"
 	"github.com/lso-exporter/lso-exporter/test/kit"
@@ -197,7 +198,7 @@ func TestSweepInProcess(t *testing.T) {
 		createTopic(t, c, "orders", 4)
 		commit(t, c, "g", "orders", 3)
 		s := collector.NewSweeper(inProcess{c}, collector.Options{Serial: true, Now: c.Now})
-		tracker := lag.NewTracker(lag.Settings{Period: 10 * time.Second})
+		tracker := tracker.New(lag.Settings{Period: 10 * time.Second})
 		text := ""
 		for range 3 {
 			view := tracker.Observe(s.Sweep(t.Context()))
@@ -325,7 +326,7 @@ func BenchmarkSweepOverTCP(b *testing.B) {
 		commit(b, c, fmt.Sprint("g", i), "large", 0)
 	}
 	s := collector.NewSweeper(dial(b, c), collector.Options{})
-	tracker := lag.NewTracker(lag.Settings{Period: 10 * time.Second})
+	tracker := tracker.New(lag.Settings{Period: 10 * time.Second})
 	for b.Loop() {
 		if view := tracker.Observe(s.Sweep(b.Context())); !view.Complete() {
 			b.Fatal(view.Missed, view.Failure)

@@ -36,6 +36,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // Sweeper reads samples of one cluster. It is not safe for concurrent use.
@@ -71,7 +72,7 @@ func NewSweeper(client Client, options Options) *Sweeper {
 }
 
 // follow lets a tracker select the lookups.
-func (s *Sweeper) follow(t *lag.Tracker) {
+func (s *Sweeper) follow(t *tracker.Tracker) {
 	s.advisor, s.wanted = t, txn.Wanted{Producers: t.WantProducers, AtOnce: t.WantBlocker}
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 	simkafka "github.com/lso-exporter/lso-exporter/simbroker/kafka"
 )
@@ -27,7 +28,7 @@ import (
 type watch struct {
 	*cluster
 	sweeper *Sweeper
-	tracker *lag.Tracker
+	tracker *tracker.Tracker
 	now     time.Time
 }
 
@@ -40,7 +41,7 @@ func newWatch(t *testing.T, brokers int, options Options) *watch {
 	options.Serial = true
 	options.Now = func() time.Time { return w.now }
 	w.sweeper = NewSweeper(w.cluster, options)
-	w.tracker = lag.NewTracker(lag.Settings{Period: 10 * time.Second})
+	w.tracker = tracker.New(lag.Settings{Period: 10 * time.Second})
 	w.sweeper.follow(w.tracker)
 	return w
 }
@@ -775,7 +776,7 @@ func TestLookUpStepsNeverOverlap(t *testing.T) {
 			ended[name] = time.Now()
 			return nil, nil
 		}
-		v := lag.NewTracker(lag.Settings{Period: 10 * time.Second}).Observe(NewSweeper(sim, Options{}).Sweep(t.Context()))
+		v := tracker.New(lag.Settings{Period: 10 * time.Second}).Observe(NewSweeper(sim, Options{}).Sweep(t.Context()))
 		for i := 1; i < len(steps); i++ {
 			if begun[steps[i]].Before(ended[steps[i-1]]) {
 				t.Errorf("%s began %v before %s ended", steps[i], ended[steps[i-1]].Sub(begun[steps[i]]), steps[i-1])
@@ -802,7 +803,7 @@ func TestBrokerHangsInALookUp(t *testing.T) {
 		sim.transaction("y", orders, 0)
 		sim.transaction("x1", orders, 1) // broker 3 coordinates both
 		s := NewSweeper(sim, Options{})
-		tracker := lag.NewTracker(lag.Settings{Period: 10 * time.Second})
+		tracker := tracker.New(lag.Settings{Period: 10 * time.Second})
 		sim.before = func(broker int32, req kmsg.Request) (kmsg.Response, error) {
 			if broker == 1 && callName(req) == logEnd.String() {
 				sim.set(func() { sim.hung[1] = true }) // from the next request on

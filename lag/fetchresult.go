@@ -32,3 +32,12 @@ type Ending struct {
 	// Committers are the producers of the committed transactional records in the response.
 	Committers []ProducerID
 }
+
+// Dating is the result of a timestamp lookup: ListOffsets returns the first record
+// whose timestamp is at least Asked.
+type Dating struct {
+	Asked time.Time
+	// Offset is unknown if every record below the HWM is older than Asked.
+	Offset OptionalInt[Offset]
+	Dated  time.Time // the record's timestamp; only where Offset is known
+}

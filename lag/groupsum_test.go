@@ -1,6 +1,7 @@
 package lag
 
 import (
+	"fmt"
 	"testing"
 	"time"
 )
@@ -28,6 +29,32 @@ func TestGroupSums(t *testing.T) {
 		g := GroupView{Topics: c.topics}
 		if g.LSOLag() != c.lso || g.HWMLag() != c.hwm || g.LSOLagFor() != c.lsoFor || g.HWMLagFor() != c.hwmFor {
 			t.Errorf("%s: %v %v %v %v", c.reason, g.LSOLag(), g.HWMLag(), g.LSOLagFor(), g.HWMLagFor())
+		}
+	}
+}
+
+func TestMaxAge(t *testing.T) {
+	second, nothing := KnownInt(time.Second), OptionalInt[time.Duration]{}
+	row := func(lag Count, age OptionalInt[time.Duration]) GroupPartitionView {
+		return GroupPartitionView{LSOLag: KnownInt(lag), LSOLagFor: age}
+	}
+	behindMarker := row(1, nothing)
+	behindMarker.Readable = KnownInt(Count(0))
+	for _, c := range []struct {
+		reason string
+		rows   []GroupPartitionView
+		want   OptionalInt[time.Duration]
+	}{
+		{"the greatest", []GroupPartitionView{row(3, second), row(5, KnownInt(time.Minute))}, KnownInt(time.Minute)},
+		{"one that has read everything counts as 0", []GroupPartitionView{row(0, KnownInt(time.Duration(0)))}, KnownInt(time.Duration(0))},
+		{"one that waits for a transaction does not count", []GroupPartitionView{row(0, nothing), row(3, second)}, second},
+		{"one behind a marker does not count", []GroupPartitionView{behindMarker, row(3, second)}, second},
+		{"an unknown age makes the maximum unknown", []GroupPartitionView{row(3, nothing), row(3, second)}, nothing},
+		{"one whose lag is unknown withholds the greatest", []GroupPartitionView{{}, row(3, second)}, nothing},
+		{"no partition has an age", []GroupPartitionView{row(0, nothing)}, nothing},
+	} {
+		if got := maxAge(c.rows, lsoAge); got != c.want {
+			t.Errorf("%s: %v, want %v", c.reason, fmt.Sprint(got), fmt.Sprint(c.want))
 		}
 	}
 }

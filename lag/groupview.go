@@ -275,3 +275,26 @@ func (t *GroupTopicView) AllPartitions(yield func(*GroupPartitionView) bool) {
 		}
 	}
 }
+
+// UnacknowledgedFrom returns a share group's start offset on a partition, if records between it and the
+// row's position may be unacknowledged.
+//
+// Suppose that a member releases one record of a transaction. Kafka then reports a lag of 1, which puts the
+// position at the trailing marker. Members acknowledge records in any order, so what lies at the position
+// says nothing about the records below it.
+func (g *GroupView) UnacknowledgedFrom(t *GroupTopicView, row *GroupPartitionView, p *PartitionView) (start Offset, possible bool) {
+	position, readable := max(row.Committed.OrZero(), p.LogStart.OrZero()), p.LastStable.OrZero()
+	if g.ReadUncommitted || t.ReadUncommitted {
+		readable = p.HighWatermark.OrZero()
+	}
+	if position >= readable {
+		return 0, false
+	}
+	for _, share := range g.Shares {
+		if share.Partition == p.Number && share.Topic == t.Topic {
+			start = max(share.Start.OrZero(), p.LogStart.OrZero())
+			return start, start < position
+		}
+	}
+	return 0, false
+}

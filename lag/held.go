@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
 
 // This file decides whether an open transaction is older than is normal for its application.
@@ -61,4 +62,13 @@ func (p *PartitionView) NearTimeout() bool {
 	}
 	from, _ := cadence.AtRisk(b.Timeout.OrZero(), p.UsualTransaction.OrZero())
 	return b.Age > from
+}
+
+// HolderName returns Application, or the transactional ID if the application has no name.
+func (p *PartitionView) HolderName() string { return identity.Of(p.Application, p.HolderID) }
+
+// ReleasedFrom reports whether the transaction that held the LSO at an offset has ended. A move of the LSO
+// alone does not show that, because retention can move it while the stall continues.
+func (p *PartitionView) ReleasedFrom(lso Offset) bool {
+	return p.LastStable.OrZero() != lso && p.StalledFor == 0
 }

@@ -52,26 +52,3 @@ func (s *Sample) Undescribed() map[string]bool {
 	}
 	return topics
 }
-
-// withOmittedCommits returns a group with an unknown offset for each that it had on a topic that may not be
-// described. OffsetFetch omits those without an error, as if the group had left the topic.
-func (t *Tracker) withOmittedCommits(g *Group) *Group {
-	tracked := t.groups[g.Name]
-	if tracked == nil || len(t.undescribed) == 0 {
-		return g
-	}
-	copied := *g
-	for _, topic := range tracked.topics {
-		at, found := slices.BinarySearchFunc(copied.Commits, topic.topic,
-			func(c TopicCommits, name string) int { return strings.Compare(c.Topic, name) })
-		if found || !t.undescribed[topic.topic] {
-			continue
-		}
-		unknown := TopicCommits{Topic: topic.topic}
-		for i := range topic.partitions {
-			unknown.Partitions = append(unknown.Partitions, Commit{Partition: topic.partitions[i].partition})
-		}
-		copied.Commits = slices.Insert(slices.Clip(copied.Commits), at, unknown)
-	}
-	return &copied
-}

@@ -1,6 +1,9 @@
 package lag
 
-import "math"
+import (
+	"math"
+	"time"
+)
 
 // Optional is a value that may be unknown. Renderers omit an unknown value instead of
 // showing 0 or −1.
@@ -56,3 +59,11 @@ func (o OptionalInt[T]) OrZero() T {
 
 // KnownBelow reports whether two values are known, and the first is the lower one.
 func KnownBelow[T Int](a, b OptionalInt[T]) bool { return a.IsKnown() && a.rank < b.rank }
+
+// Positive returns d, or unknown if d is 0.
+func Positive(d time.Duration) (unknown OptionalInt[time.Duration]) {
+	if d <= 0 {
+		return unknown
+	}
+	return KnownInt(d)
+}

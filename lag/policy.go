@@ -91,10 +91,12 @@ func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
 	return p
 }
 
-// Positive returns d, or unknown if d is 0.
-func Positive(d time.Duration) (unknown OptionalInt[time.Duration]) {
-	if d <= 0 {
-		return unknown
-	}
-	return KnownInt(d)
+// Limits are the sizes at which a group's lag on a topic gets an early Fetch. Below them, it does not matter
+// yet what the lag holds, and fetching it would download most records of a healthy group. 0 means no limit.
+type Limits struct {
+	Offsets Count         // of all partitions together
+	Age     time.Duration // of a partition's first unread offset
 }
+
+// AnyLag is a Policy.FetchEarly for commands, which have little time.
+func AnyLag(string) Limits { return Limits{Offsets: 1} }

@@ -303,3 +303,29 @@ func (t *Topic) Partition(number int32) *Partition {
 	}
 	return &t.Partitions[i]
 }
+
+// Assigns reports whether the group's protocol assigns partitions to members.
+func (g *Group) Assigns() bool {
+	switch g.Type {
+	case ConsumerGroup, StreamsGroup:
+		return true
+	case ShareGroup:
+		return false
+	default:
+		return g.ProtocolType == "consumer"
+	}
+}
+
+// LeastMembers returns the number of members. Without a description, the listing shows only whether there
+// are any.
+func (g *Group) LeastMembers() (members int, known bool) {
+	switch {
+	case g.Members.IsKnown():
+		return g.Members.OrZero(), true
+	case g.State == "Empty", g.State == "Dead":
+		return 0, true
+	case g.State != "":
+		return 1, true
+	}
+	return 0, false
+}

@@ -1,6 +1,7 @@
 package lag
 
 import (
+	"math"
 	"slices"
 	"time"
 )
@@ -128,3 +129,6 @@ type TopicPartition struct {
 	Topic     string
 	Partition int32
 }
+
+// TwoPhaseTimeout marks a transaction that its coordinator never aborts (KIP-939).
+const TwoPhaseTimeout = math.MaxInt32 * time.Millisecond

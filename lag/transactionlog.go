@@ -1,10 +1,6 @@
 package lag
 
-import (
-	"maps"
-	"slices"
-	"time"
-)
+import "time"
 
 // TransactionRecord is one record of __transaction_state: a state change of a
 // transactional ID.
@@ -92,54 +88,6 @@ type TransactionLog struct {
 	Applications []string
 }
 
-// logTracker holds each transaction in Prepare*, by ID.
-type logTracker map[string]preparation
-
-// preparation is what a Prepare* record has, and its Complete* record lacks.
-type preparation struct {
-	partitions int
-	abortedOn  []string
-}
-
-// record applies one record.
-func (m logTracker) record(r *TransactionRecord, log *TransactionLog) {
-	p, prepared := m[r.ID]
-	if r.State.Preparing() {
-		m[r.ID] = preparation{r.Partitions, r.AbortedOn}
-		return
-	}
-	delete(m, r.ID)
-	switch r.State {
-	case Empty:
-		log.Initialized = append(log.Initialized, r.Application)
-	case CompleteCommit, CompleteAbort:
-		if isEmptyAbort(r, p.partitions, prepared) {
-			return
-		}
-		e := EndedTransaction{
-			ID: r.ID, Application: r.Application, Result: r.Result(), Timeout: r.Timeout, Logged: r.Appended,
-			Duration: since(r.Start, r.Appended), Completion: since(r.LastUpdate, r.Appended),
-		}
-		if prepared {
-			e.Partitions, e.AbortedOn = KnownInt(p.partitions), p.abortedOn
-		}
-		log.Ended = append(log.Ended, e)
-	}
-}
-
-// isEmptyAbort reports whether a producer aborted without an open transaction. With
-// transaction protocol 2 this writes records too, with no partition and a decision time
-// equal to the start time.
-func isEmptyAbort(r *TransactionRecord, partitions int, prepared bool) bool {
-	if r.State != CompleteAbort {
-		return false
-	}
-	if prepared {
-		return partitions == 0
-	}
-	return r.Start.Equal(r.LastUpdate)
-}
-
 // Result returns the result of a Complete* record.
 func (r *TransactionRecord) Result() TransactionResult {
 	switch hasDeadline := !r.Start.IsZero() && r.Timeout > 0; {
@@ -149,37 +97,4 @@ func (r *TransactionRecord) Result() TransactionResult {
 		return TimedOut
 	}
 	return Aborted
-}
-
-// since returns to − from. It is unknown if a time is zero or the difference is
-// negative.
-func since(from, to time.Time) OptionalInt[time.Duration] {
-	if from.IsZero() || to.IsZero() || to.Before(from) {
-		return OptionalInt[time.Duration]{}
-	}
-	return KnownInt(to.Sub(from))
-}
-
-// observeLog fills in the view's TransactionLog.
-func (t *Tracker) observeLog(view *View, records []TransactionRecord) {
-	if len(records) == 0 {
-		return
-	}
-	view.TransactionLog = &TransactionLog{}
-	for _, r := range t.takeovers.observe(records, view.Ended) {
-		addTakeover(view.TransactionLog, r)
-	}
-	applications := make(map[string]bool)
-	for i := range records {
-		t.log.record(&records[i], view.TransactionLog)
-		applications[records[i].Application] = true
-	}
-	view.TransactionLog.Applications = slices.Sorted(maps.Keys(applications))
-}
-
-func addTakeover(l *TransactionLog, r *TransactionRecord) {
-	if l.TakenOverIDs == nil {
-		l.TakenOverIDs = make(map[string]string)
-	}
-	l.TakenOver, l.TakenOverIDs[r.ID] = append(l.TakenOver, r.Application), r.Application
 }

@@ -174,3 +174,16 @@ func (v *View) EndedTransactions(yield func(*EndedTransaction) bool) {
 		}
 	}
 }
+
+// Rejected reports whether the sweep read nothing, and a broker refused its authentication or TLS handshake.
+func (v *View) Rejected() bool {
+	return !v.Cluster.known && slices.ContainsFunc(v.Missed, func(m Miss) bool { return m.Rejected })
+}
+
+// ObservedTime returns the time between two sweeps, or 0 if it exceeds IntervalPeriods.
+func ObservedTime(from, to time.Time, period time.Duration) time.Duration {
+	if d := to.Sub(from); d > 0 && d <= IntervalPeriods*period {
+		return d
+	}
+	return 0
+}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 const sweepInterval = 10 * time.Second
@@ -36,7 +37,7 @@ type scene struct {
 	amend func(*lag.View)
 
 	policy     condition.Policy
-	views      *lag.Tracker
+	views      *tracker.Tracker
 	conditions *condition.Tracker
 	alerts     *Tracker
 	set        *Set
@@ -48,7 +49,7 @@ var options = Options{
 }
 
 func newScene() *scene {
-	s := &scene{members: 1, protocol: "consumer", views: lag.NewTracker(lag.Settings{Period: sweepInterval}), alerts: NewTracker(options)}
+	s := &scene{members: 1, protocol: "consumer", views: tracker.New(lag.Settings{Period: sweepInterval}), alerts: NewTracker(options)}
 	s.policy.Objective = func(string) condition.Objective {
 		return condition.Objective{Offsets: 100_000, Age: 10 * time.Minute, Name: "the objective"}
 	}

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // A group that a new filter excludes leaves the view just as a deleted one does.
 func TestAGroupThatAReloadExcludesIsNotDeleted(t *testing.T) {
 	for _, reloads := range []bool{false, true} {
-		views, conditions := lag.NewTracker(lag.Settings{Period: sweepInterval}), NewTracker(Policy{})
+		views, conditions := tracker.New(lag.Settings{Period: sweepInterval}), NewTracker(Policy{})
 		behave := service(1, 1, func(c *consumer) { c.deleted = true })
 		c := &consumer{members: 1}
 		c.partition = c.on(0)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 const (
@@ -72,7 +73,7 @@ func (c *consumer) runs(period time.Duration) {
 }
 
 // sample returns what a sweep reads.
-func (c *consumer) sample(tracker *lag.Tracker) lag.Sample {
+func (c *consumer) sample(tracker *tracker.Tracker) lag.Sample {
 	at := origin.Add(c.now)
 	read := func(o lag.Offset) lag.Reading {
 		return lag.Reading{Offset: o, Within: &lag.Window{Sent: at, Answered: at}}
@@ -156,7 +157,7 @@ type run struct {
 
 // each passes the judgement of each sweep to a function, and returns the last one.
 func (r run) each(see func(now time.Duration, set *Set)) (set *Set) {
-	views := lag.NewTracker(lag.Settings{Period: sweepInterval, Policy: r.settings})
+	views := tracker.New(lag.Settings{Period: sweepInterval, Policy: r.settings})
 	conditions := NewTracker(Policy{StoppedAlertsAfter: alertAfter, CommitsLastRecord: r.settings.CommitsLastRecord,
 		GroupSeen: 24 * hour, Objective: func(string) Objective { return r.objective }})
 	c := &consumer{members: 1}

@@ -1,0 +1,136 @@
+package tracker
+
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// commitTracker is the state of one committed offset. A cluster can have millions, so what
+// only a few of them need is behind a pointer.
+type commitTracker struct {
+	committed    lag.Offset
+	read         *time.Time    // the end of the sweep that last read the offset; nil: never
+	beforeCommit *time.Time    // the last such read before the offset changed; nil: it was not seen to change
+	watched      time.Duration // how long the offset was observed unchanged
+	waited       time.Duration // the last part of watched in which there was something to read
+	excused      time.Duration // what waited leaves out, because Kafka did not serve the group
+	busy         time.Duration // the first part of waited, in which its member worked elsewhere
+	unassigned   time.Duration // what waited leaves out, because the group had left the topic
+	suspended    time.Duration // the part of unassigned that can count toward a page; see recall.go
+	unobserved   time.Duration // what waited leaves out so far, because the brokers rejected the exporter
+	blocked      *time.Time    // since when the group is blocked here; nil if it is not
+	fetches      *fetched      // nil before the first Fetch
+	// end is the LSO of the previous sweep, and endAtCommit the LSO before the last commit.
+	end, endAtCommit  lag.Offset
+	leftBehind        lag.Offset // the LSO when a consumer last committed, or was seen within the log
+	partition         int32
+	unread            bool // the previous sweep saw something to commit
+	paused            bool // Kafka cannot serve the group here, or has only just recovered
+	cycled            bool // the start of the current cycle was seen
+	advanced          bool // the offset's last change was no rewind
+	progressed        bool // that change was the work of a member; see classifier.isProgress
+	works             bool // the offset was seen to move, or with nothing to read
+	oneLeft           bool // the group is stopped with exactly one record to read
+	oneLeftAgain      bool // oneLeft held before an earlier commit, and the group has not caught up since
+	stoppedWithMember bool // in the present wait, the partition was stopped while its topic had a member
+	gapHeldRecord     bool // see GroupPartitionView.LostRecord
+	place             place
+	arrivals          arrivals
+}
+
+// fetched is what fetches have found after a committed offset.
+type fetched struct {
+	fetchTracker
+	// emptyUntil is the end of a range after the offset that is known to hold no record.
+	emptyUntil lag.Offset
+	// readableFrom is the first offset that may hold a committed record, or 0.
+	readableFrom lag.Offset
+}
+
+// dependsOnPosition reports whether something was found that holds only until the next commit.
+func (f *fetched) dependsOnPosition() bool { return f.emptyUntil != 0 || f.readableFrom != 0 }
+
+// fetched returns a copy of what fetches have found.
+func (m *commitTracker) fetched() fetched {
+	if m.fetches == nil {
+		return fetched{}
+	}
+	return *m.fetches
+}
+
+// observe applies the committed offset that a sweep read. Only observed time counts: a
+// gap of more than three periods does not. It modifies nothing that a copy of m shares.
+func (m *commitTracker) observe(committed lag.Offset, at *time.Time, period time.Duration) {
+	switch {
+	case m.read == nil:
+	case committed != m.committed:
+		m.beforeCommit = m.read
+		m.oneLeftAgain = m.oneLeftAgain || m.oneLeft
+		m.oneLeft = false
+		m.works, m.cycled = true, true
+		m.advanced = committed > m.committed
+		m.place = withinLog
+		m.watched = 0
+		m.endWait()
+		if lag.ObservedTime(*m.read, *at, period) > 0 { // otherwise the commit may be from the start of the gap
+			m.unobserved = 0
+		}
+		m.endAtCommit = m.end
+		m.arrivals = m.arrivals.afterCommit()
+		m.forgetEmptyRange()
+	default:
+		elapsed := lag.ObservedTime(*m.read, *at, period)
+		m.watched += elapsed
+		if m.unread && m.paused {
+			m.excused += elapsed
+		} else if m.unread {
+			m.waited += elapsed
+		}
+	}
+	m.cycled = m.cycled && !m.paused // a wait that includes an outage is never learned
+	m.busy = min(m.busy, m.waited)
+	m.committed, m.read = committed, at
+}
+
+// forgetEmptyRange forgets which offsets just after the group's position hold no record.
+func (m *commitTracker) forgetEmptyRange() {
+	if f := m.fetches; f != nil && f.dependsOnPosition() {
+		m.fetches = &fetched{fetchTracker: f.fetchTracker}
+	}
+}
+
+// impliesRecord applies a sweep's offsets, and reports whether they must stand in for a Fetch and
+// show a record.
+func (m *commitTracker) impliesRecord(s *stateInputs, p *lag.PartitionView) bool {
+	g := growth{position: s.position(), highWatermark: s.highWatermark, before: m.end, lastStable: s.lastStable, stalled: p.StalledFor > 0}
+	return m.arrivals.observe(g) && s.found == found{}
+}
+
+// mayBeAborted is GroupPartitionView.MayBeAborted. A group that has just committed, or whose last commit left
+// more than a marker, is taken to work on records. A busy group would otherwise always be in doubt, because one
+// that commits in every sweep gets no Fetch.
+func (m *commitTracker) mayBeAborted(row *lag.GroupPartitionView, s *stateInputs) bool {
+	const marker = 1
+	atWork := row.State == lag.StateConsuming && (m.watched == 0 || m.endAtCommit-s.position() > marker)
+	grewSteadily := s.recordImplied && m.arrivals.grew == steadyInput
+	return !row.RecordSeen && !m.arrivals.endsInRecord && !atWork && !grewSteadily
+}
+
+// setUnread records whether there is something to commit.
+func (m *commitTracker) setUnread(unread bool) {
+	m.unread = unread
+	if !unread {
+		m.works, m.cycled = true, !m.paused
+		m.endWait()
+		m.unobserved = 0
+		m.oneLeftAgain = false
+	}
+}
+
+// endWait applies a commit, or a sweep with nothing to read.
+func (m *commitTracker) endWait() {
+	m.waited, m.excused = 0, 0
+	m.unassigned, m.suspended = 0, 0
+	m.stoppedWithMember = false
+}

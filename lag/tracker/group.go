@@ -1,0 +1,173 @@
+package tracker
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// observeGroups fills in the view's groups. It must run after observeTopics.
+func (t *Tracker) observeGroups(view *lag.View, s *lag.Sample) {
+	t.observeListing(s)
+	t.findNewcomers(s)
+	clear(t.aboveNow)
+	view.Groups = make([]lag.GroupView, 0, len(s.Groups))
+	var memory blocks[lag.GroupPartitionView] // rows are the largest part of a view
+	for i := range s.Groups {
+		for _, commits := range s.Groups[i].Commits {
+			memory.pending += len(commits.Partitions)
+		}
+	}
+	for i := range s.Groups {
+		view.Groups = append(view.Groups, t.observeGroup(view, s, &s.Groups[i], &memory))
+	}
+	t.above, t.aboveNow = t.aboveNow, t.above
+}
+
+// observeGroup returns one group's view.
+func (t *Tracker) observeGroup(view *lag.View, s *lag.Sample, g *lag.Group, memory *blocks[lag.GroupPartitionView]) lag.GroupView {
+	v := lag.GroupView{
+		Name: g.Name, Type: g.Type, ProtocolType: g.ProtocolType,
+		Coordinator: g.Coordinator, State: g.State, Members: g.Members, MemberList: g.MemberList, Assignment: g.Assignment,
+	}
+	setShares(&v, g)
+	g, shares := t.positions(g, s)
+	if !g.CommitsRead {
+		return v
+	}
+	g = t.withOmittedCommits(g)
+	tally := commitTally{certain: true}
+	for i := range g.Commits {
+		commits := &g.Commits[i]
+		topic := t.topic(view, commits.Topic)
+		if topic == nil {
+			addOrphans(&v, len(commits.Partitions))
+			continue
+		}
+		addOrphans(&v, 0)
+		rows := t.observeCommits(&v, topic, commits, memory.take(len(commits.Partitions)))
+		tally.add(topic, rows)
+		if len(rows) > 0 {
+			v.Topics = append(slices.Grow(v.Topics, len(g.Commits)-i), lag.TopicSums(commits.Topic, rows))
+		}
+	}
+	addOrphans(&v, 0)
+	t.addAssigned(&tally, view, g)
+	if tally.certain {
+		v.Uncommitted = lag.KnownInt(tally.uncommitted)
+	}
+	t.classify(view, s, g, &v)
+	if g.Shares.IsKnown() { // nothing that describes committed offsets applies
+		v.ShareTopics, v.Topics = v.Topics, nil
+		t.groups[g.Name].shares = shares
+		setShareLags(&v)
+		v.Uncommitted, v.Orphans = lag.OptionalInt[lag.Count]{}, lag.OptionalInt[lag.Count]{}
+		return v
+	}
+	t.observePending(view, s, g, &v)
+	return v
+}
+
+// topic returns a topic of the view being built, or nil.
+func (t *Tracker) topic(view *lag.View, name string) *lag.TopicView {
+	i, ok := t.index[name]
+	if !ok {
+		return nil
+	}
+	return &view.Topics[i]
+}
+
+// addOrphans counts n committed offsets on partitions that do not exist.
+func addOrphans(g *lag.GroupView, n int) {
+	g.Orphans = lag.KnownInt(g.Orphans.OrZero() + lag.Count(n))
+}
+
+// observeCommits appends one row per committed offset on a topic. Offsets on partitions
+// that do not exist count as orphans instead, unless the topic is Unreadable.
+func (t *Tracker) observeCommits(g *lag.GroupView, topic *lag.TopicView, commits *lag.TopicCommits, rows []lag.GroupPartitionView) []lag.GroupPartitionView {
+	for _, c := range commits.Partitions {
+		p := topic.Partition(c.Partition)
+		if p == nil && !topic.Unreadable {
+			addOrphans(g, 1)
+			continue
+		}
+		row := lag.GroupPartitionView{Partition: c.Partition, Committed: c.Offset}
+		if committed, ok := c.Offset.Get(); ok && p != nil {
+			setLags(&row, committed, p)
+			t.markAhead(&row, groupPartition{g.Name, topic.Name, c.Partition}, committed, p.HighWatermark)
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// setLags computes the lags (docs/concepts/offsets-and-lag.md). They are unknown
+// without the log start offset, which the position depends on.
+func setLags(r *lag.GroupPartitionView, committed lag.Offset, p *lag.PartitionView) {
+	start, known := p.LogStart.Get()
+	if !known {
+		return
+	}
+	position := max(committed, start)
+	if lso, ok := p.LastStable.Get(); ok {
+		r.LSOLag = lag.KnownInt(lag.Count(max(0, lso-position)))
+	}
+	if hwm, ok := p.HighWatermark.Get(); ok {
+		r.HWMLag = lag.KnownInt(lag.Count(max(0, hwm-position)))
+	}
+	r.Lost = lag.KnownInt(lag.Count(max(0, start-committed)))
+}
+
+// markAhead sets Ahead if two consecutive sweeps saw the committed offset above the
+// HWM. A single sweep can see that during a leader change, and leaves it unknown.
+func (t *Tracker) markAhead(r *lag.GroupPartitionView, key groupPartition, committed lag.Offset, highWatermark lag.OptionalInt[lag.Offset]) {
+	hwm, known := highWatermark.Get()
+	if !known {
+		return
+	}
+	if committed <= hwm {
+		r.Ahead = lag.KnownInt(lag.Count(0))
+		return
+	}
+	t.aboveNow[key] = struct{}{}
+	if _, before := t.above[key]; before {
+		r.Ahead = lag.KnownInt(lag.Count(committed - hwm))
+	}
+}
+
+// commitTally counts a group's partitions without a committed offset.
+type commitTally struct {
+	uncommitted lag.Count
+	certain     bool // no part of the count is unknown
+}
+
+// add counts the topic's partitions that have no row. An unreadable committed offset
+// makes the count uncertain, because it may not exist.
+func (c *commitTally) add(topic *lag.TopicView, rows []lag.GroupPartitionView) {
+	if topic.Unreadable {
+		c.certain = false
+		return
+	}
+	for i := range rows {
+		c.certain = c.certain && rows[i].Committed.IsKnown()
+	}
+	c.uncommitted += lag.Count(len(topic.Partitions) - len(rows))
+}
+
+// addAssigned counts the partitions of assigned topics without any committed offset.
+func (t *Tracker) addAssigned(tally *commitTally, view *lag.View, g *lag.Group) {
+	assignment, known := g.Assignment.Get()
+	if !known {
+		tally.certain = false
+		return
+	}
+	for i := range assignment {
+		name := assignment[i].Topic
+		_, committed := slices.BinarySearchFunc(g.Commits, name,
+			func(c lag.TopicCommits, name string) int { return strings.Compare(c.Topic, name) })
+		if topic := t.topic(view, name); topic != nil && !committed {
+			tally.add(topic, nil)
+		}
+	}
+}

@@ -1,0 +1,214 @@
+package tracker
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// story simulates a partition and its consumer in ten-second steps.
+type story struct {
+	reason   string
+	steps    int
+	produced func(step int) int // records in that step
+	consumed func(step int, committed, end lag.Offset) lag.Offset
+	start    func(step int, end lag.Offset) lag.Offset // log start
+	held     func(step int, end lag.Offset) lag.Offset // last stable offset
+	ahead    time.Duration                             // by how much the producers' clock is ahead
+	restarts func(step int) bool                       // of the exporter
+	noIndex  bool                                      // the time index does not respond
+}
+
+// TestTimeLag compares the tracker's ages with the true append times.
+func TestTimeLag(t *testing.T) {
+	never := func(int) bool { return false }
+	even := func(int) int { return 10 }
+	whole := func(_ int, end lag.Offset) lag.Offset { return end }
+	kept := func(int, lag.Offset) lag.Offset { return 0 }
+	half := func(_ int, c, end lag.Offset) lag.Offset { return min(end, c+5) } // falls behind for ever
+	for _, s := range []story{
+		{reason: "a consumer that falls behind", steps: 2000, produced: even, consumed: half, start: kept, held: whole, restarts: never},
+		{reason: "the same, and no time index", steps: 2000, produced: even, consumed: half, start: kept, held: whole, restarts: never, noIndex: true},
+		{reason: "the exporter restarts", steps: 600, produced: even, consumed: half, start: kept, held: whole,
+			restarts: func(i int) bool { return i%150 == 149 }},
+		{reason: "bursts", steps: 600, produced: func(i int) int { return (i % 37) / 36 * 2000 }, start: kept, held: whole, restarts: func(i int) bool { return i == 300 },
+			consumed: func(_ int, c, end lag.Offset) lag.Offset { return min(end, c+30) }},
+		{reason: "producer and consumer pause in turn", steps: 600, start: kept, held: whole, restarts: func(i int) bool { return i == 320 },
+			produced: func(i int) int { return 20 * (i / 50 % 2) },
+			consumed: func(i int, c, end lag.Offset) lag.Offset { return min(end, c+25*lag.Offset(i/70%2)) }},
+		{reason: "retention overtakes a consumer that is dead", steps: 600, produced: even, held: whole, restarts: func(i int) bool { return i == 400 },
+			consumed: func(i int, c, end lag.Offset) lag.Offset { return c },
+			start:    func(i int, end lag.Offset) lag.Offset { return max(0, end-1000) / 100 * 100 }},
+		{reason: "a transaction blocks the LSO", steps: 300, produced: even, start: kept, restarts: func(i int) bool { return i == 200 },
+			consumed: func(i int, c, end lag.Offset) lag.Offset { return min(end, c+9, 1000) },
+			held:     func(i int, end lag.Offset) lag.Offset { return min(end, 1000) }},
+		{reason: "the producers' clock is a minute ahead", steps: 300, produced: even, consumed: half, start: kept, held: whole, ahead: time.Minute, restarts: never},
+	} {
+		t.Run(s.reason, func(t *testing.T) { s.play(t) })
+	}
+}
+
+// play runs the scenario and checks every age.
+func (s *story) play(t *testing.T) {
+	rnd := rand.New(rand.NewPCG(1, uint64(len(s.reason))))
+	tracker := New(lag.Settings{Period: tick})
+	l := &trueLog{}
+	committed := lag.Offset(0)
+	known, due, questions := 0, 0, 0
+	sinceStart := 0
+	for i := range s.steps {
+		now := start.Add(time.Duration(i) * tick)
+		moments := make([]time.Duration, s.produced(i))
+		for k := range moments {
+			moments[k] = time.Duration(rnd.Int64N(int64(tick)))
+		}
+		slices.Sort(moments)
+		for _, d := range moments {
+			l.append(now.Add(d), 1, s.ahead)
+		}
+		now = now.Add(tick)
+		committed = s.consumed(i, committed, l.end())
+		l.first = s.start(i, l.end())
+		sinceStart++
+		if s.restarts(i) {
+			tracker, sinceStart = New(lag.Settings{Period: tick}), 1
+		}
+		lso := s.held(i, l.end())
+		row, requested := s.sweep(tracker, l, committed, lso, now)
+		questions += requested
+
+		position := max(committed, l.first)
+		if committed >= l.end() {
+			if row.HWMLagFor != lag.KnownInt(time.Duration(0)) || row.LSOLagFor != lag.KnownInt(time.Duration(0)) {
+				t.Fatalf("step %d: everything is read, ages %v and %v", i, row.LSOLagFor, row.HWMLagFor)
+			}
+			continue
+		}
+		if position >= lso && row.LSOLagFor.IsKnown() {
+			t.Fatalf("step %d: nothing is readable below %d, age %v", i, lso, row.LSOLagFor.OrZero())
+		}
+		truth := now.Sub(l.appended[position])
+		due++
+		age, ok := row.HWMLagFor.Get()
+		if !ok {
+			continue
+		}
+		known++
+		if lsoAge, ok := row.LSOLagFor.Get(); ok && lsoAge != age {
+			t.Fatalf("step %d: ages %v and %v of the same record", i, lsoAge, age)
+		}
+		// Records appended before the exporter started use producer timestamps,
+		// capped at the time they were first seen.
+		allowed := max(2*tick, truth/7) + s.ahead
+		if off := (age - truth).Abs(); off > allowed || age < 0 {
+			t.Fatalf("step %d, %d since the exporter began: offset %d of %d: age %v, in truth %v", i, sinceStart, position, l.end(), age, truth)
+		}
+	}
+	t.Logf("known %d of %d times, %d lookups", known, due, questions)
+	if known < due*9/10 && !s.noIndex {
+		t.Errorf("the age is known in %d of %d sweeps", known, due)
+	}
+}
+
+// sweep feeds the log to a tracker, with four rounds of timestamp lookups, and
+// returns the group's row.
+func (s *story) sweep(tracker *Tracker, l *trueLog, committed, lso lag.Offset, now time.Time) (row lag.GroupPartitionView, requested int) {
+	w := instant(now)
+	p := lag.Partition{
+		Leader: 1, LogStart: lag.Reading{Offset: l.first, Within: w}, LastStable: lag.Reading{Offset: lso, Within: w}, HighWatermark: lag.Reading{Offset: l.end(), Within: w}, LogEnd: lag.Reading{Offset: l.end(), Within: w},
+	}
+	g := groupOf(lag.TopicCommits{Topic: "t", Partitions: commits(committed)})
+	sample := lag.Sample{Started: now, Ended: now, Cluster: lag.Known(lag.Cluster{}), Topics: topic(1, p), Groups: []lag.Group{g}}
+	for range 4 {
+		wants := tracker.SearchDates(&sample)(&sample)
+		if len(wants) == 0 || s.noIndex {
+			break
+		}
+		requested += len(wants)
+		read := &sample.Topics[0].Partitions[0]
+		read.Datings = append(read.Datings, l.find(wants[0].Timestamp))
+	}
+	v := tracker.Observe(sample)
+	return v.Groups[0].Topics[0].Partitions[0], requested
+}
+
+// A consumer that keeps up needs no timestamp lookups. The tracker's history is
+// enough.
+func TestHealthyGroupsNeedNoLookups(t *testing.T) {
+	s := &story{}
+	tracker := New(lag.Settings{Period: tick})
+	l := &trueLog{}
+	for i := range 100 {
+		now := start.Add(time.Duration(i) * tick)
+		committed := l.end()
+		if _, requested := s.sweep(tracker, l, committed, l.end(), now); requested > 0 {
+			t.Fatalf("sweep %d: %d lookups", i, requested)
+		}
+		l.append(now.Add(time.Second), 10, 0)
+	}
+	if n := len(tracker.topics["t"].partitions[0].history.points); n > 3 {
+		t.Errorf("%d points are kept for a group that keeps up", n)
+	}
+}
+
+// Fetch is used only for stopped groups and stalled partitions, only below the
+// LSO, and never twice for the same range.
+func TestWantFetches(t *testing.T) {
+	group := func(name string, offsets ...lag.Offset) lag.Group {
+		g := committed(offsets...)
+		g.Name, g.Members = name, lag.KnownInt(1)
+		return g
+	}
+	for _, c := range []struct {
+		reason  string
+		sweeps  int // before, thirty seconds apart
+		fetched []lag.Fetch
+		lso     lag.Offset
+		groups  []lag.Group
+		want    string
+	}{
+		{"nothing is stalled in the first sweep", 0, nil, 9, []lag.Group{group("g", 5)}, "[]"},
+		{"still", 2, nil, 9, []lag.Group{group("g", 5)}, "[{t 0 5 false false true}]"},
+		{"caught up", 2, nil, 9, []lag.Group{group("g", 9)}, "[]"},
+		{"committed below the log start, which is the high watermark", 2, nil, 2, []lag.Group{group("g", 1)}, "[]"},
+		{"two groups at one position are one fetch, the highest first", 2, nil, 9, []lag.Group{group("g", 5), group("h", 3), group("i", 5)}, "[{t 0 5 false false true} {t 0 3 false false true}]"},
+		{"known data is not requested again", 2, []lag.Fetch{{From: 5, Until: 9, Committed: 4, All: 4}}, 9, []lag.Group{group("g", 5)}, "[]"},
+		{"a record was seen, and the rest exceeds one response", 2, []lag.Fetch{{From: 5, Until: 6, Committed: 1, All: 1}}, 9, []lag.Group{group("g", 5)}, "[]"},
+		{"a part was seen without a record", 2, []lag.Fetch{{From: 5, Until: 6}}, 9, []lag.Group{group("g", 5)}, "[{t 0 6 false false true}]"},
+		{"the batch was larger than the response", 2, []lag.Fetch{{From: 5, Until: 5, Large: true}}, 9, []lag.Group{group("g", 5)}, "[{t 0 5 true false true}]"},
+		{"refused", 2, []lag.Fetch{{From: 5, Until: 5, Failed: lag.MissUnauthorized}}, 9, []lag.Group{group("g", 5)}, "[]"},
+		{"the leader did not respond", 2, []lag.Fetch{{From: 5, Until: 5, Failed: lag.MissTimeout}}, 9, []lag.Group{group("g", 5)}, "[{t 0 5 false false true}]"},
+	} {
+		t.Run(c.reason, func(t *testing.T) {
+			tracker := New(lag.Settings{Period: 30 * time.Second})
+			sampleAt := func(i int) lag.Sample {
+				p := four(float64(30*i), 0, 2, c.lso, c.lso, c.lso)
+				return sampled(float64(30*i), topic(1, p), c.groups...)
+			}
+			for i := range c.sweeps {
+				s := sampleAt(i)
+				s.Topics[0].Partitions[0].Fetches = c.fetched
+				tracker.Observe(s)
+			}
+			s := sampleAt(c.sweeps)
+			if got := fmt.Sprint(tracker.WantFetches(&s)); got != c.want {
+				t.Errorf("%s, want %s", got, c.want)
+			}
+		})
+	}
+
+	t.Run("a group that moves on a partition that is stalled", func(t *testing.T) {
+		tracker := New(lag.Settings{Period: tick})
+		for i, want := range []string{"[]", "[{t 0 6 false false true}]", "[{t 0 7 false false true}]"} {
+			s := sampled(float64(10*i), topic(1, four(float64(10*i), 0, 0, 9, 20, 20)), group("g", lag.Offset(5+i)))
+			if got := fmt.Sprint(tracker.WantFetches(&s)); got != want {
+				t.Errorf("sweep %d: %s, want %s", i, got, want)
+			}
+			tracker.Observe(s)
+		}
+	})
+}
