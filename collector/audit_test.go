@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/judge/auditcheck"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/simbroker"
 )
@@ -242,7 +243,7 @@ func TestAudit(t *testing.T) {
 			for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); {
 				count.audits, count.requests = 0, 0
 				sample := a.Audit(t.Context())
-				got = auditLines(sample.Judge().WithGroups(&lag.View{}))
+				got = auditLines(auditcheck.WithGroups(auditcheck.Judge(&sample), &lag.View{}))
 				if slices.Equal(got, step.want) {
 					break
 				}
@@ -329,7 +330,7 @@ func TestAuditWithoutKafka(t *testing.T) {
 	}
 	defer k.Close()
 	sample := collector.NewAuditor(k, collector.Options{}).Audit(t.Context())
-	if !strings.Contains(sample.Failure, "refused") || len(sample.Judge().Checks) > 0 {
+	if !strings.Contains(sample.Failure, "refused") || len(auditcheck.Judge(&sample).Checks) > 0 {
 		t.Errorf("failure %q", sample.Failure)
 	}
 }
@@ -341,7 +342,7 @@ func TestAuditProbesInTwoRequests(t *testing.T) {
 	var count counter
 	a := collector.NewAuditor(inProcess{c}, collector.Options{Observer: &count, Now: c.Now, Serial: true})
 	sample := a.Audit(t.Context())
-	for _, check := range sample.Judge().Checks {
+	for _, check := range auditcheck.Judge(&sample).Checks {
 		// Of about 1,333 partitions per broker, 1,000 are queried.
 		if check.Name == lag.FragilePartitions && (check.Result != lag.NotChecked || check.Unchecked != 1000 || check.Gap != lag.GapBudget) {
 			t.Errorf("got %+v", check)

@@ -13,6 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/collector/internal/txn"
 	"github.com/lso-exporter/lso-exporter/internal/garbage"
+	"github.com/lso-exporter/lso-exporter/judge/auditcheck"
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/tracker"
@@ -161,7 +162,7 @@ func (r *Runner) Audit(ctx context.Context) {
 		return
 	}
 	// Until a sweep succeeds, the failure is logged as that of the sweeps.
-	if previous := r.audit.Swap(sample.Judge()); sample.Failure != "" && cluster.Brokers != nil && (previous == nil || previous.Failure == "") {
+	if previous := r.audit.Swap(auditcheck.Judge(&sample)); sample.Failure != "" && cluster.Brokers != nil && (previous == nil || previous.Failure == "") {
 		r.sweeper.options.Logger.Warn().Str("reason", sample.Failure).Msg("audit failed")
 	}
 }
@@ -216,7 +217,7 @@ func (r *Runner) Sweep(ctx context.Context) {
 	r.tracker.SetPeriod(r.sweeper.brokers.Interval())
 	garbage.AfterResponses()
 	view := r.tracker.Observe(sample)
-	view.Audit = view.Audit.WithGroups(view)
+	view.Audit = auditcheck.WithGroups(view.Audit, view)
 	r.sweeper.waiting = forecast.Waits(view, r.sweeper.waiting)
 	r.view.Store(view)
 	r.report(view)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
+	"github.com/lso-exporter/lso-exporter/judge/auditcheck"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/grant"
 	"github.com/lso-exporter/lso-exporter/judge/history"
@@ -205,7 +206,7 @@ func (w *Watch) reporterWith(o Options) *reporter {
 	hidesGroups := covered.GroupsFiltered && len(w.options.Groups) == 0
 	o.TopicsFiltered = o.TopicsFiltered || hidesTopics
 	o.GroupsFiltered = o.GroupsFiltered || hidesGroups
-	r := &reporter{Options: o, Watch: w, view: w.last, selected: o.In(w.last), audited: cmp.Or(w.audit.WithGroups(w.last), w.last.Audit), topics: make(map[string]*lag.TopicView), named: make(map[groupOn]bool), report: &Report{
+	r := &reporter{Options: o, Watch: w, view: w.last, selected: o.In(w.last), audited: cmp.Or(auditcheck.WithGroups(w.audit, w.last), w.last.Audit), topics: make(map[string]*lag.TopicView), named: make(map[groupOn]bool), report: &Report{
 		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.started).Seconds(),
 		Conditions: []Condition{}, Groups: []Group{}, Missing: []Missing{}, NotRead: []NotChecked{},
 	}}

@@ -1,7 +1,6 @@
 package lag
 
 import (
-	"cmp"
 	"slices"
 	"time"
 )
@@ -44,9 +43,6 @@ type AuditedBroker struct {
 	// them.
 	Gap Gap
 }
-
-// gap returns why a broker property is unknown.
-func (b *AuditedBroker) gap() Gap { return cmp.Or(b.Gap, GapAPIMissing) }
 
 // AuditedTopic is a topic as Metadata and its configuration describe it.
 type AuditedTopic struct {
@@ -145,34 +141,12 @@ type Sight struct {
 	AllTransactionalIDs Optional[bool]
 }
 
-// Audit lists the cluster settings that can weaken exactly-once guarantees.
-type Audit struct {
-	// At is when the settings were read.
-	At time.Time
-	// Failure is the error if nothing could be read.
-	Failure string
-	// Checks holds every check, in the order of CheckNames.
-	Checks []Check
-	Sight  Sight
-	// DeniedUnused is that of the AuditSample.
-	DeniedUnused []Resource
-	// DeniedConfigs and DeniedRead have the topics on which Kafka has denied DescribeConfigs and Read.
-	DeniedConfigs, DeniedRead []string
-	// StateCompaction is the compaction of __transaction_state.
-	StateCompaction Optional[Compaction]
-}
-
-// Coordinating returns how many of __transaction_state and __consumer_offsets the audit
-// could see.
-func (a *Audit) Coordinating() int {
-	n := 0
-	for i := range a.Checks {
-		switch c := &a.Checks[i]; c.Name {
-		case TransactionStateReplication, ConsumerOffsetsReplication:
-			if c.Gap != GapNotListed {
-				n++
-			}
-		}
-	}
-	return n
+// Compaction holds the settings that decide when a compacted topic loses a key's older records.
+type Compaction struct {
+	// MinLag is min.compaction.lag.ms, the age below which no record is removed.
+	MinLag time.Duration
+	// The active segment is never compacted. It rolls at SegmentBytes, or after SegmentTime: the
+	// lesser of segment.ms and max.compaction.lag.ms.
+	SegmentBytes int64
+	SegmentTime  time.Duration
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/judge/auditcheck"
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
@@ -171,7 +172,7 @@ func auditOnce(ctx context.Context, kafka *collector.Kafka, options collector.Op
 	if ctx.Err() != nil {
 		return nil
 	}
-	return sample.Judge()
+	return auditcheck.Judge(&sample)
 }
 
 // Options returns the collector options for the selected names. A topic selection also

@@ -14,6 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector"
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/judge"
+	"github.com/lso-exporter/lso-exporter/judge/auditcheck"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/simbroker/scenario"
@@ -56,7 +57,7 @@ func (s *stage) lookAround(ctx context.Context, o diagnose.Options) (*diagnose.R
 	watch := diagnose.NewWatch(o)
 	j := judge.New(judge.Options{Conditions: condition.Policy{HeldAfter: o.HeldAfter, StillAfter: o.StillAfter}})
 	audit := collector.NewAuditor(s.exporter.client, options).Audit(ctx)
-	watch.Audited(audit.Judge())
+	watch.Audited(auditcheck.Judge(&audit))
 	for range 40 {
 		runner.Sweep(ctx)
 		watch.See(j.Next(runner.View()))

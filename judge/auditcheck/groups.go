@@ -1,18 +1,20 @@
-package lag
+package auditcheck
 
 import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // WithGroups returns the audit with its check of a view's groups. Kafka does not report a group's
 // isolation level, so only sweeps can show the level. A nil audit stays nil.
-func (a *Audit) WithGroups(view *View) *Audit {
+func WithGroups(a *lag.Audit, view *lag.View) *lag.Audit {
 	if a == nil {
 		return nil
 	}
-	at := slices.IndexFunc(a.Checks, func(c Check) bool { return c.Name == UndeclaredReadUncommitted })
+	at := slices.IndexFunc(a.Checks, func(c lag.Check) bool { return c.Name == lag.UndeclaredReadUncommitted })
 	if at < 0 {
 		return a
 	}
@@ -24,13 +26,13 @@ func (a *Audit) WithGroups(view *View) *Audit {
 
 // undeclaredReadUncommitted finds the groups that have committed an offset inside an open
 // transaction, and are not configured as read_uncommitted.
-func undeclaredReadUncommitted(view *View, sight Sight) Check {
-	c := Check{Name: UndeclaredReadUncommitted}
+func undeclaredReadUncommitted(view *lag.View, sight lag.Sight) lag.Check {
+	c := lag.Check{Name: lag.UndeclaredReadUncommitted}
 	covered := view.Coverage
-	seesOnlySome := sight.AllGroups == Known(false) || covered.Shard != ""
+	seesOnlySome := sight.AllGroups == lag.Known(false) || covered.Shard != ""
 	readsNone := slices.Contains(covered.Disabled, "groups") || slices.Contains(covered.Disabled, "offsets")
 	if seesOnlySome || readsNone {
-		c.addUnchecked(1, GapGroupsNotRead)
+		addUnchecked(&c, 1, lag.GapGroupsNotRead)
 	}
 	for i := range view.Groups {
 		g := &view.Groups[i]
@@ -45,5 +47,5 @@ func undeclaredReadUncommitted(view *View, sight Sight) Check {
 		}
 	}
 	c.Value = strconv.Itoa(len(c.Subjects))
-	return c.decide(len(c.Subjects) > 0)
+	return decide(c, len(c.Subjects) > 0)
 }
