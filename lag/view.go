@@ -2,6 +2,7 @@ package lag
 
 import (
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -98,6 +99,40 @@ type View struct {
 	Skewed int
 }
 
+// NewView returns what a sample shows by itself: its topics with their offsets, and the data that passes
+// through unchanged. The parts of the tracker add what needs earlier samples.
+func NewView(s *Sample, period time.Duration) *View {
+	view := &View{
+		Started: s.Started, Ended: s.Ended, Period: period,
+		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,
+		Unmatched: s.Unmatched, Scope: s.Scope, Coverage: s.Coverage, SeesAllTopics: s.SeesAllTopics, Elections: s.Elections,
+		Storage: s.Storage, Retention: s.Retention, Hidden: s.Hidden, SlowBrokers: s.SlowBrokers,
+		Topics: make([]TopicView, len(s.Topics)),
+	}
+	total, inconsistent := 0, 0
+	for i := range s.Topics {
+		total += len(s.Topics[i].Partitions)
+	}
+	free := make([]PartitionView, total) // one array wastes less memory than one for each topic
+	for i, topic := range s.Topics {
+		n := len(topic.Partitions)
+		view.Topics[i] = TopicView{Name: topic.Name, ID: topic.ID, Internal: topic.Internal, Unreadable: topic.Unreadable, Partitions: free[:n:n]}
+		for j := range topic.Partitions {
+			p := &topic.Partitions[j]
+			free[j] = PartitionView{Number: p.Number, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, Replicas: p.Replicas, InSync: p.InSync, Preferred: p.Preferred}
+			if !free[j].SetOffsets(p) {
+				inconsistent++
+			}
+		}
+		free = free[n:]
+	}
+	if inconsistent > 0 {
+		view.Missed = append(slices.Clip(view.Missed),
+			Miss{Kind: MissInconsistent, Subject: string(ResourcePartitions), Resource: Resource{Type: ResourcePartitions}, Count: inconsistent})
+	}
+	return view
+}
+
 // IntervalPeriods is the longest interval between sweeps, in periods, that counts as
 // observed. A view older than this has expired.
 const IntervalPeriods = 3
@@ -186,4 +221,13 @@ func ObservedTime(from, to time.Time, period time.Duration) time.Duration {
 		return d
 	}
 	return 0
+}
+
+// Topic returns a topic of the view, or nil.
+func (v *View) Topic(name string) *TopicView {
+	i, found := sort.Find(len(v.Topics), func(i int) int { return strings.Compare(name, v.Topics[i].Name) })
+	if !found {
+		return nil
+	}
+	return &v.Topics[i]
 }

@@ -103,7 +103,7 @@ func TestStateStopsGrowingUnderChurn(t *testing.T) {
 
 		c.run(m, warmUp)
 		before, services := footprintOf(m), c.services
-		if seen := before["tracker.Tracker.applications"]; seen < services/2 {
+		if seen := before["producer.Tracker.applications"]; seen < services/2 {
 			t.Fatalf("the state has %d applications after %d services", seen, services)
 		}
 		c.run(m, warmUp/2)

@@ -1,4 +1,4 @@
-package tracker
+package tracker_test
 
 import (
 	"fmt"
@@ -7,21 +7,23 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // open returns a producer with an open transaction and the client timestamp of
 // its last record, or none.
 func open(id lag.ProducerID, epoch lag.ProducerEpoch, start lag.Offset, dated float64) lag.Producer {
 	p := lag.Producer{ID: id, Epoch: epoch, CoordinatorEpoch: -1, Start: lag.KnownInt(start)}
-	if dated != none {
-		p.LastTimestamp = at(dated).Answered
+	if dated != lagtest.None {
+		p.LastTimestamp = lagtest.At(dated).Answered
 	}
 	return p
 }
 
 // finished is a producer without an open transaction.
 func finished(id lag.ProducerID, epoch lag.ProducerEpoch) lag.Producer {
-	return lag.Producer{ID: id, Epoch: epoch, LastTimestamp: at(1).Answered}
+	return lag.Producer{ID: id, Epoch: epoch, LastTimestamp: lagtest.At(1).Answered}
 }
 
 // transaction returns broker 2's description of a transactional ID: state,
@@ -29,10 +31,10 @@ func finished(id lag.ProducerID, epoch lag.ProducerEpoch) lag.Producer {
 func transaction(id string, producer lag.ProducerID, state lag.TransactionState, start, timeout float64, partitions ...int32) lag.Transaction {
 	t := lag.Transaction{
 		ID: id, Producer: producer, Coordinator: 2, Undescribed: lag.ReasonNone,
-		State: state, Described: producer, Timeout: seconds(timeout),
+		State: state, Described: producer, Timeout: lagtest.Seconds(timeout),
 	}
-	if start != none {
-		t.Start = lag.Known(at(start).Answered)
+	if start != lagtest.None {
+		t.Start = lag.Known(lagtest.At(start).Answered)
 	}
 	if len(partitions) > 0 {
 		t.Topics = []lag.TopicPartitions{{Topic: "s", Partitions: []int32{0}}, {Topic: "t", Partitions: partitions}}
@@ -88,9 +90,9 @@ func orNone(r lag.Reason) lag.Reason {
 
 // sample is the sweep's sample.
 func (l lookedUp) sample() lag.Sample {
-	p := four(l.at, 0, l.start, l.lso, l.hwm, l.hwm)
+	p := lagtest.Read(l.at, 0, l.start, l.lso, l.hwm, l.hwm)
 	if l.unread || l.recalled {
-		p = four(l.at, 0, none, none, none, none)
+		p = lagtest.Read(l.at, 0, lagtest.None, lagtest.None, lagtest.None, lagtest.None)
 	}
 	if !l.not && !l.unread {
 		p.Lookup = &lag.Lookup{ProducersFailed: orNone(l.leader), LastStableFailed: orNone(l.reread), Confirmed: orNone(l.confirmed)}
@@ -104,13 +106,13 @@ func (l lookedUp) sample() lag.Sample {
 			p.Lookup.Producers = l.producers
 		}
 		if l.reread == "" {
-			p.Lookup.LastStable = lag.Reading{Offset: l.lso, Within: at(l.at + 0.1)}
+			p.Lookup.LastStable = lag.Reading{Offset: l.lso, Within: lagtest.At(l.at + 0.1)}
 			if l.again != 0 {
 				p.Lookup.LastStable.Offset = l.again
 			}
 		}
 	}
-	s := sampled(l.at, topic(1, p))
+	s := lagtest.Sample(l.at, lagtest.Topic(1, p))
 	if l.brokers != nil {
 		s.Cluster = lag.Known(lag.Cluster{ID: "c", Brokers: l.brokers})
 	}
@@ -140,7 +142,7 @@ func showBlocker(b *lag.Blocker, now time.Time) string {
 	if p, ok := b.Producer.Get(); ok {
 		text += fmt.Sprintf(" (%d,%d)", p.ID, p.Epoch)
 	}
-	text += fmt.Sprintf(" of %s, %v %s", showOptional(b.OpenTransactions), b.Age, b.AgeSource)
+	text += fmt.Sprintf(" of %s, %v %s", lagtest.Show(b.OpenTransactions), b.Age, b.AgeSource)
 	if deadline, ok := b.Deadline.Get(); ok {
 		text += fmt.Sprintf(", %v left", deadline.Sub(now))
 	}
@@ -148,7 +150,7 @@ func showBlocker(b *lag.Blocker, now time.Time) string {
 }
 
 func TestVerdicts(t *testing.T) {
-	p1 := open(1, 0, 3, none)
+	p1 := open(1, 0, 3, lagtest.None)
 	for _, c := range []struct {
 		reason string
 		sweeps []lookedUp
@@ -177,9 +179,9 @@ func TestVerdicts(t *testing.T) {
 				want: "ongoing x at 2 (1,0) of 1, 20m10s coordinator, 39m50s left"},
 		}},
 		{"the transaction with the lowest start offset blocks, then the next", []lookedUp{
-			{at: 20, lso: 344, hwm: 2449, producers: []lag.Producer{open(173101, 14, 1000, none), open(171100, 1, 344, none)},
+			{at: 20, lso: 344, hwm: 2449, producers: []lag.Producer{open(173101, 14, 1000, lagtest.None), open(171100, 1, 344, lagtest.None)},
 				found: []lag.Transaction{transaction("a", 171100, lag.Ongoing, 0, 60, 0)}, want: "ongoing a at 2 (171100,1) of 2, 20s coordinator, 40s left"},
-			{at: 30, lso: 1000, hwm: 2450, producers: []lag.Producer{open(173101, 14, 1000, none), finished(171100, 2)},
+			{at: 30, lso: 1000, hwm: 2450, producers: []lag.Producer{open(173101, 14, 1000, lagtest.None), finished(171100, 2)},
 				found: []lag.Transaction{transaction("b", 173101, lag.Ongoing, 5, 60, 0)}, want: "ongoing b at 2 (173101,14) of 1, 25s coordinator, 35s left"},
 		}},
 		{"overdue only after the deadline, scan period and grace period", []lookedUp{
@@ -193,7 +195,7 @@ func TestVerdicts(t *testing.T) {
 		}},
 		{"the ID's next transaction absorbs a hanging one and is at least as old as the stall", []lookedUp{
 			{at: 0, lso: 3, hwm: 7, not: true, want: "-"},
-			{at: 20, lso: 3, hwm: 8, producers: []lag.Producer{open(1, 1, 3, none)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, 19, 60, 0)},
+			{at: 20, lso: 3, hwm: 8, producers: []lag.Producer{open(1, 1, 3, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, 19, 60, 0)},
 				want: "ongoing x at 2 (1,1) of 1, 20s observed, 59s left"},
 		}},
 		{"a coordinator's clock that is ahead gives no negative age, and no more time than the timeout", []lookedUp{
@@ -211,31 +213,31 @@ func TestVerdicts(t *testing.T) {
 				want: "ongoing x at 2 (1,0) of 1, 40s observed, 1m0s left"},
 		}},
 		{"ongoing without a start has no deadline", []lookedUp{
-			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, none, 60, 0)}, want: "ongoing x at 2 (1,0) of 1, 0s observed"},
+			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, lagtest.None, 60, 0)}, want: "ongoing x at 2 (1,0) of 1, 0s observed"},
 		}},
 		{"the blocker stays the same while retention deletes its records", []lookedUp{
-			{at: 0, start: 0, lso: 0, hwm: 8, producers: []lag.Producer{open(1, 0, 0, none)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, -10, 60, 0)},
+			{at: 0, start: 0, lso: 0, hwm: 8, producers: []lag.Producer{open(1, 0, 0, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, -10, 60, 0)},
 				want: "ongoing x at 2 (1,0) of 1, 10s coordinator, 50s left"},
-			{at: 10, start: 3, lso: 3, hwm: 8, producers: []lag.Producer{open(1, 0, 0, none)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, -10, 60, 0)},
+			{at: 10, start: 3, lso: 3, hwm: 8, producers: []lag.Producer{open(1, 0, 0, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, -10, 60, 0)},
 				want: "ongoing x at 2 (1,0) of 1, 20s coordinator, 40s left"},
-			{at: 20, start: 5, lso: 5, hwm: 8, producers: []lag.Producer{open(1, 0, 0, none)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, -10, 60, 0)},
+			{at: 20, start: 5, lso: 5, hwm: 8, producers: []lag.Producer{open(1, 0, 0, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, -10, 60, 0)},
 				want: "ongoing x at 2 (1,0) of 1, 30s coordinator, 30s left"},
 		}},
 		{"DeleteRecords inside the batch: the broker's offset is below the log start", []lookedUp{
-			{at: 0, start: 4, lso: 2, hwm: 8, producers: []lag.Producer{open(1, 0, 2, none)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, -10, 60, 0)},
+			{at: 0, start: 4, lso: 2, hwm: 8, producers: []lag.Producer{open(1, 0, 2, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, -10, 60, 0)},
 				want: "ongoing x at 2 (1,0) of 1, 10s coordinator, 50s left"},
 		}},
 
 		// Completing.
 		{"between EndTxn and the marker, an epoch difference is not a conflict", []lookedUp{
-			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, none)}, found: []lag.Transaction{transaction("x", 1, lag.PrepareCommit, 18, 60, 0)},
+			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.PrepareCommit, 18, 60, 0)},
 				want: "completing x at 2 (1,0) of 1, 2s coordinator"},
-			{at: 21, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, none)}, found: []lag.Transaction{transaction("x", 1, lag.PrepareCommit, 18, 60)},
+			{at: 21, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.PrepareCommit, 18, 60)},
 				want: "completing x at 2 (1,0) of 1, 1s observed"},
 		}},
 		{"the marker is rejected for a long time after a timeout or fencing", []lookedUp{
-			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, none)}, found: []lag.Transaction{transaction("x", 1, lag.PrepareAbort, 0, 60, 0)}, want: "completing x at 2 (1,0) of 1, 20s coordinator"},
-			{at: 900, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, none)}, found: []lag.Transaction{transaction("x", 1, lag.PrepareAbort, 0, 60, 0)}, want: "completing x at 2 (1,0) of 1, 15m0s coordinator"},
+			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.PrepareAbort, 0, 60, 0)}, want: "completing x at 2 (1,0) of 1, 20s coordinator"},
+			{at: 900, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.PrepareAbort, 0, 60, 0)}, want: "completing x at 2 (1,0) of 1, 15m0s coordinator"},
 		}},
 		{"the marker above the HWM does not belong to the first open transaction", []lookedUp{
 			{at: 20, lso: 0, hwm: 4, producers: []lag.Producer{finished(1, 1), open(2, 0, 2, 3)},
@@ -289,12 +291,12 @@ func TestVerdicts(t *testing.T) {
 				want: "unknown coordinator_unavailable x at -1 (1,0) of 1, 20s observed"},
 		}},
 		{"a lagging follower describes a transaction that is over", []lookedUp{
-			{at: 20, lso: 5, hwm: 9, producers: []lag.Producer{open(1, 0, 3, none), open(2, 0, 5, none)},
+			{at: 20, lso: 5, hwm: 9, producers: []lag.Producer{open(1, 0, 3, lagtest.None), open(2, 0, 5, lagtest.None)},
 				found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "unknown stale_answer of 2, 0s observed"},
-			{at: 30, lso: 5, hwm: 9, producers: []lag.Producer{open(1, 0, 3, none)}, want: "unknown stale_answer of 1, 10s observed"},
+			{at: 30, lso: 5, hwm: 9, producers: []lag.Producer{open(1, 0, 3, lagtest.None)}, want: "unknown stale_answer of 1, 10s observed"},
 		}},
 		{"without a log start, the two cases cannot be distinguished", []lookedUp{
-			{at: 20, start: none, lso: 5, hwm: 9, producers: []lag.Producer{open(1, 0, 3, none)}, want: "unknown stale_answer of 1, 0s observed"},
+			{at: 20, start: lagtest.None, lso: 5, hwm: 9, producers: []lag.Producer{open(1, 0, 3, lagtest.None)}, want: "unknown stale_answer of 1, 0s observed"},
 		}},
 		{"one observation proves nothing", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, 8, 60, 0)}, reread: lag.ReasonLeaderChanged, want: "unknown leader_changed of 1, 0s observed"},
@@ -324,13 +326,13 @@ func TestVerdicts(t *testing.T) {
 			{at: 30, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.PrepareCommit, 19, 60, 1)}, want: "hanging x at 2 (1,0) of 1, 10s observed"},
 		}},
 		{"the partition was never added to the transaction", []lookedUp{
-			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.Empty, none, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
-			{at: 30, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.Empty, none, 60)}, want: "hanging x at 2 (1,0) of 1, 10s observed"},
+			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.Empty, lagtest.None, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
+			{at: 30, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.Empty, lagtest.None, 60)}, want: "hanging x at 2 (1,0) of 1, 10s observed"},
 		}},
 		{"a busy topic: contradicted twice, by two transactions", []lookedUp{
-			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, none)}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
-			{at: 30, lso: 9, hwm: 12, producers: []lag.Producer{open(1, 1, 9, none)}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,1) of 1, 0s observed"},
-			{at: 40, lso: 9, hwm: 12, producers: []lag.Producer{open(2, 0, 9, none)}, found: []lag.Transaction{transaction("y", 2, lag.CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed y at 2 (2,0) of 1, 10s observed"},
+			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
+			{at: 30, lso: 9, hwm: 12, producers: []lag.Producer{open(1, 1, 9, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,1) of 1, 0s observed"},
+			{at: 40, lso: 9, hwm: 12, producers: []lag.Producer{open(2, 0, 9, lagtest.None)}, found: []lag.Transaction{transaction("y", 2, lag.CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed y at 2 (2,0) of 1, 10s observed"},
 		}},
 		{"the two sweeps are consecutive", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
@@ -341,8 +343,8 @@ func TestVerdicts(t *testing.T) {
 			{at: 70, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "hanging x at 2 (1,0) of 1, 50s observed"},
 		}},
 		{"a raised epoch is no contradiction, and does not end a proof", []lookedUp{
-			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, none)}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
-			{at: 30, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 2, 3, none)}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "hanging x at 2 (1,2) of 1, 10s observed"},
+			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
+			{at: 30, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 2, 3, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "hanging x at 2 (1,2) of 1, 10s observed"},
 		}},
 		{"a confirmed verdict survives an offline coordinator, an expired ID and an unresponsive leader", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
@@ -351,7 +353,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 50, lso: 3, hwm: 7, producers: []lag.Producer{p1}, want: "hanging x at 2 (1,0) of 1, 30s observed"},
 			{at: 60, lso: 3, hwm: 7, producers: []lag.Producer{p1}, want: "hanging x at 2 (1,0) of 1, 40s observed"},
 			{at: 70, lso: 3, hwm: 9, leader: lag.ReasonLeaderUnreachable, reread: lag.ReasonLeaderUnreachable, want: "hanging x at 2 (1,0) of -, 50s observed"},
-			{at: 80, lso: 3, hwm: 9, producers: []lag.Producer{open(9, 0, 1, none)}, want: "hanging x at 2 (1,0) of 1, 1m0s observed"},
+			{at: 80, lso: 3, hwm: 9, producers: []lag.Producer{open(9, 0, 1, lagtest.None)}, want: "hanging x at 2 (1,0) of 1, 1m0s observed"},
 			{at: 90, unread: true, want: "-"},
 			{at: 100, lso: 3, hwm: 9, producers: []lag.Producer{p1}, want: "hanging x at 2 (1,0) of 1, 1m20s observed"},
 		}},
@@ -385,18 +387,18 @@ func TestVerdicts(t *testing.T) {
 			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, 7.9)}, found: []lag.Transaction{atEpoch(1, transaction("x", 1, lag.Ongoing, 8, 60, 0))}, want: "ongoing x at 2 (1,0) of 1, 12s coordinator, 48s left"},
 		}},
 		{"without a start time, one epoch ahead may be a failed fence", []lookedUp{
-			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{atEpoch(1, transaction("x", 1, lag.Ongoing, none, 60, 0))}, want: "ongoing x at 2 (1,0) of 1, 0s observed"},
+			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{atEpoch(1, transaction("x", 1, lag.Ongoing, lagtest.None, 60, 0))}, want: "ongoing x at 2 (1,0) of 1, 0s observed"},
 		}},
 		{"two epochs ahead is another transaction, even without a start time", []lookedUp{
-			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{atEpoch(2, transaction("x", 1, lag.Ongoing, none, 60, 0))}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
-			{at: 30, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{atEpoch(2, transaction("x", 1, lag.Ongoing, none, 60, 0))}, want: "hanging x at 2 (1,0) of 1, 10s observed"},
+			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{atEpoch(2, transaction("x", 1, lag.Ongoing, lagtest.None, 60, 0))}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
+			{at: 30, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{atEpoch(2, transaction("x", 1, lag.Ongoing, lagtest.None, 60, 0))}, want: "hanging x at 2 (1,0) of 1, 10s observed"},
 		}},
 		{"an abort by hand ends it", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "hanging x at 2 (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, producers: []lag.Producer{finished(1, 0)}, want: "completing of 0, 20s observed"},
 			{at: 50, lso: 8, hwm: 8, want: "-"},
-			{at: 60, lso: 8, hwm: 9, producers: []lag.Producer{open(1, 1, 8, none)}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,1) of 1, 0s observed"},
+			{at: 60, lso: 8, hwm: 9, producers: []lag.Producer{open(1, 1, 8, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,1) of 1, 0s observed"},
 		}},
 		{"the brokers know of a newer leader: it needs two more sweeps", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 0s observed"},
@@ -447,7 +449,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 40, lso: 3, hwm: 7, producers: []lag.Producer{p1}, uncovered: lag.ReasonCoordinatorLoading, want: "unknown coordinator_loading (1,0) of 1, 20s observed"},
 			{at: 50, lso: 3, hwm: 7, producers: []lag.Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 30s observed"},
 			{at: 60, lso: 3, hwm: 7, producers: []lag.Producer{p1}, want: "ownerless (1,0) of 1, 40s observed"},
-			{at: 70, lso: 3, hwm: 7, producers: []lag.Producer{open(9, 0, 1, none)}, uncovered: lag.ReasonCoordinatorUnreachable, want: "unknown stale_answer (1,0) of 1, 50s observed"},
+			{at: 70, lso: 3, hwm: 7, producers: []lag.Producer{open(9, 0, 1, lagtest.None)}, uncovered: lag.ReasonCoordinatorUnreachable, want: "unknown stale_answer (1,0) of 1, 50s observed"},
 			{at: 80, lso: 3, hwm: 7, producers: []lag.Producer{p1}, uncovered: lag.ReasonCoordinatorUnavailable, unseen: lag.ReasonBudget, want: "unknown budget (1,0) of 1, 1m0s observed"},
 		}},
 		{"ownerless stays while the leader is unresponsive or the budget is exhausted", []lookedUp{
@@ -471,21 +473,21 @@ func TestVerdicts(t *testing.T) {
 		}},
 		{"one empty coordinator response between two that indicate hanging", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
-			{at: 30, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.Empty, none, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 10s observed"},
+			{at: 30, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.Empty, lagtest.None, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 10s observed"},
 			{at: 40, lso: 3, hwm: 7, producers: []lag.Producer{p1}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 20s observed"},
 		}},
 		{"a coordinator that knows the ID ends ownerless, and ownerless does not replace hanging", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
 			{at: 30, lso: 3, hwm: 7, producers: []lag.Producer{p1}, want: "ownerless (1,0) of 1, 10s observed"},
-			{at: 40, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.Empty, none, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 20s observed"},
-			{at: 50, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.Empty, none, 60)}, want: "hanging x at 2 (1,0) of 1, 30s observed"},
+			{at: 40, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.Empty, lagtest.None, 60)}, want: "unknown not_yet_confirmed x at 2 (1,0) of 1, 20s observed"},
+			{at: 50, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.Empty, lagtest.None, 60)}, want: "hanging x at 2 (1,0) of 1, 30s observed"},
 			{at: 60, lso: 3, hwm: 7, producers: []lag.Producer{p1}, want: "hanging x at 2 (1,0) of 1, 40s observed"},
 			{at: 70, lso: 3, hwm: 7, producers: []lag.Producer{p1}, want: "hanging x at 2 (1,0) of 1, 50s observed"},
 		}},
 		{"completing while the ID gets a new producer ID", []lookedUp{
-			{at: 20, lso: 0, hwm: 1, producers: []lag.Producer{open(1, 32766, 0, none)}, found: []lag.Transaction{transaction("x", 1, lag.PrepareCommit, 0, 60, 0)}, want: "completing x at 2 (1,32766) of 1, 20s coordinator"},
-			{at: 30, lso: 0, hwm: 1, producers: []lag.Producer{open(1, 32766, 0, none)}, found: []lag.Transaction{rotated(transaction("x", 1, lag.CompleteCommit, 0, 60), 2)}, want: "unknown not_yet_confirmed x at 2 (1,32766) of 1, 10s observed"},
-			{at: 40, lso: 0, hwm: 1, producers: []lag.Producer{open(1, 32766, 0, none)}, found: []lag.Transaction{rotated(transaction("x", 1, lag.CompleteCommit, 0, 60), 2)}, want: "unknown not_yet_confirmed x at 2 (1,32766) of 1, 20s observed"},
+			{at: 20, lso: 0, hwm: 1, producers: []lag.Producer{open(1, 32766, 0, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.PrepareCommit, 0, 60, 0)}, want: "completing x at 2 (1,32766) of 1, 20s coordinator"},
+			{at: 30, lso: 0, hwm: 1, producers: []lag.Producer{open(1, 32766, 0, lagtest.None)}, found: []lag.Transaction{rotated(transaction("x", 1, lag.CompleteCommit, 0, 60), 2)}, want: "unknown not_yet_confirmed x at 2 (1,32766) of 1, 10s observed"},
+			{at: 40, lso: 0, hwm: 1, producers: []lag.Producer{open(1, 32766, 0, lagtest.None)}, found: []lag.Transaction{rotated(transaction("x", 1, lag.CompleteCommit, 0, 60), 2)}, want: "unknown not_yet_confirmed x at 2 (1,32766) of 1, 20s observed"},
 		}},
 
 		// Missing data.
@@ -510,7 +512,7 @@ func TestVerdicts(t *testing.T) {
 		{"an unknown keeps the id of the same transaction, and of no other", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, 8, 60, 0)}, want: "ongoing x at 2 (1,0) of 1, 12s coordinator, 48s left"},
 			{at: 30, lso: 3, hwm: 7, producers: []lag.Producer{p1}, uncovered: lag.ReasonCoordinatorLoading, want: "unknown coordinator_loading x at 2 (1,0) of 1, 10s observed"},
-			{at: 40, lso: 5, hwm: 7, producers: []lag.Producer{open(1, 0, 5, none)}, uncovered: lag.ReasonCoordinatorLoading, want: "unknown coordinator_loading (1,0) of 1, 0s observed"},
+			{at: 40, lso: 5, hwm: 7, producers: []lag.Producer{open(1, 0, 5, lagtest.None)}, uncovered: lag.ReasonCoordinatorLoading, want: "unknown coordinator_loading (1,0) of 1, 0s observed"},
 		}},
 
 		// A slow leader has time for its offsets or for a lookup.
@@ -527,7 +529,7 @@ func TestVerdicts(t *testing.T) {
 			{at: 30, lso: 3, again: 5, recalled: true, producers: []lag.Producer{p1}, want: "-"},
 			// The LSO moves to the log start offset, so the same transaction may still hold it.
 			{at: 40, start: 5, lso: 5, hwm: 7, producers: []lag.Producer{p1}, want: "unknown not_yet_confirmed (1,0) of 1, 20s observed"},
-			{at: 50, lso: 6, hwm: 7, producers: []lag.Producer{open(1, 0, 6, none)}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
+			{at: 50, lso: 6, hwm: 7, producers: []lag.Producer{open(1, 0, 6, lagtest.None)}, want: "unknown not_yet_confirmed (1,0) of 1, 0s observed"},
 		}},
 		{"only the next view shows what a lookup without offsets found", []lookedUp{
 			{at: 20, lso: 3, hwm: 7, producers: []lag.Producer{p1}, reread: lag.ReasonBudget, want: "unknown budget of 1, 0s observed"},
@@ -559,10 +561,10 @@ func TestVerdicts(t *testing.T) {
 		}},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			tracker := New(lag.Settings{Period: 10 * time.Second})
+			views := tracker.New(lag.Settings{Period: 10 * time.Second})
 			for i, l := range c.sweeps {
-				view := tracker.Observe(l.sample())
-				if got := showBlocker(view.Topics[0].Partitions[0].Blocker, at(l.at).Answered); got != l.want {
+				view := views.Observe(l.sample())
+				if got := showBlocker(view.Topics[0].Partitions[0].Blocker, lagtest.At(l.at).Answered); got != l.want {
 					t.Errorf("sweep %d:\ngot  %s\nwant %s", i+1, got, l.want)
 				}
 			}
@@ -572,7 +574,7 @@ func TestVerdicts(t *testing.T) {
 
 // scanning gives a transaction's coordinator a scan period.
 func scanning(t lag.Transaction, period float64) lag.Transaction {
-	t.ScanPeriod = lag.KnownInt(seconds(period))
+	t.ScanPeriod = lag.KnownInt(lagtest.Seconds(period))
 	return t
 }
 
@@ -585,33 +587,33 @@ func rotated(t lag.Transaction, producer lag.ProducerID) lag.Transaction {
 
 // The age is never less than the stall duration, for any verdict and source.
 func TestAgeIsNeverBelowStalled(t *testing.T) {
-	tracker := New(lag.Settings{Period: 10 * time.Second})
-	tracker.Observe(lookedUp{lso: 3, hwm: 7, not: true}.sample())
+	views := tracker.New(lag.Settings{Period: 10 * time.Second})
+	views.Observe(lookedUp{lso: 3, hwm: 7, not: true}.sample())
 	for i, l := range []lookedUp{
-		{producers: []lag.Producer{open(1, 0, 3, none)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, 99, 60, 0)}},
+		{producers: []lag.Producer{open(1, 0, 3, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, 99, 60, 0)}},
 		{producers: []lag.Producer{open(1, 0, 3, 99)}, found: []lag.Transaction{transaction("x", 1, lag.PrepareAbort, 99, 60)}},
-		{producers: []lag.Producer{open(1, 0, 3, 99)}, found: []lag.Transaction{transaction("x", 1, lag.Empty, none, 60)}},
-		{producers: []lag.Producer{open(1, 0, 3, none)}},
+		{producers: []lag.Producer{open(1, 0, 3, 99)}, found: []lag.Transaction{transaction("x", 1, lag.Empty, lagtest.None, 60)}},
+		{producers: []lag.Producer{open(1, 0, 3, lagtest.None)}},
 		{producers: []lag.Producer{finished(1, 0)}},
 		{leader: lag.ReasonError},
 	} {
 		l.at, l.lso, l.hwm = 100+float64(i), 3, 7
-		p := tracker.Observe(l.sample()).Topics[0].Partitions[0]
-		if want := seconds(l.at); p.StalledFor != want || p.Blocker.Age != want {
-			t.Errorf("sweep at %v: age %v, stalled %v, want %v: %s", l.at, p.Blocker.Age, p.StalledFor, want, showBlocker(p.Blocker, at(l.at).Answered))
+		p := views.Observe(l.sample()).Topics[0].Partitions[0]
+		if want := lagtest.Seconds(l.at); p.StalledFor != want || p.Blocker.Age != want {
+			t.Errorf("sweep at %v: age %v, stalled %v, want %v: %s", l.at, p.Blocker.Age, p.StalledFor, want, showBlocker(p.Blocker, lagtest.At(l.at).Answered))
 		}
 	}
 }
 
 // A recreated topic has a new blocker and needs new evidence.
 func TestBlockerStateFollowsTheTopic(t *testing.T) {
-	tracker := New(lag.Settings{Period: 10 * time.Second})
-	l := lookedUp{lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, none)}, found: []lag.Transaction{transaction("x", 1, lag.Empty, none, 60)}}
+	views := tracker.New(lag.Settings{Period: 10 * time.Second})
+	l := lookedUp{lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.Empty, lagtest.None, 60)}}
 	observe := func(seconds float64, id byte) string {
 		l.at = seconds
 		s := l.sample()
 		s.Topics[0].ID[15] = id
-		return string(tracker.Observe(s).Topics[0].Partitions[0].Blocker.Verdict)
+		return string(views.Observe(s).Topics[0].Partitions[0].Blocker.Verdict)
 	}
 	got := []string{observe(0, 1), observe(10, 1), observe(20, 2), observe(30, 2)}
 	if want := []string{"unknown", "hanging", "unknown", "hanging"}; !slices.Equal(got, want) {
@@ -621,7 +623,7 @@ func TestBlockerStateFollowsTheTopic(t *testing.T) {
 
 // A blocker is forgotten once the partition is released, even without a lookup.
 func TestBlockersAreForgotten(t *testing.T) {
-	held := lookedUp{lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, none)}, found: []lag.Transaction{transaction("x", 1, lag.Empty, none, 60)}}
+	held := lookedUp{lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.Empty, lagtest.None, 60)}}
 	for _, c := range []struct {
 		reason string
 		then   lookedUp
@@ -634,10 +636,14 @@ func TestBlockersAreForgotten(t *testing.T) {
 		{"it was not read", lookedUp{at: 10, unread: true}, true},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			tracker := New(lag.Settings{Period: 10 * time.Second})
-			tracker.Observe(held.sample())
-			tracker.Observe(c.then.sample())
-			if kept := tracker.topics["t"].partitions[0].blocker != nil; kept != c.kept {
+			var stalls tracker.StallTracker
+			var verdicts tracker.VerdictTracker
+			for _, s := range []lag.Sample{held.sample(), c.then.sample()} {
+				view := lag.NewView(&s, lagtest.Tick)
+				stalls.Observe(view, &s)
+				verdicts.Observe(view, &s)
+			}
+			if kept := verdicts.LookedUp("t", 0); kept != c.kept {
 				t.Errorf("remembered: %t, want %t", kept, c.kept)
 			}
 		})
@@ -649,19 +655,19 @@ func TestBlockersAreForgotten(t *testing.T) {
 func TestOnlyTheHeldPartitionHasABlocker(t *testing.T) {
 	var partitions []lag.Partition
 	for i := range int32(15) {
-		partitions = append(partitions, four(20, i, 0, 200, 200, 200))
+		partitions = append(partitions, lagtest.Read(20, i, 0, 200, 200, 200))
 	}
 	held := func(number int32, lso, hwm lag.Offset, p lag.Producer) lag.Partition {
-		part := four(20, number, 0, lso, hwm, hwm)
+		part := lagtest.Read(20, number, 0, lso, hwm, hwm)
 		part.Lookup = &lag.Lookup{
 			Producers: []lag.Producer{p}, ProducersFailed: lag.ReasonNone,
-			LastStable: lag.Reading{Offset: lso, Within: at(20.1)}, LastStableFailed: lag.ReasonNone,
+			LastStable: lag.Reading{Offset: lso, Within: lagtest.At(20.1)}, LastStableFailed: lag.ReasonNone,
 		}
 		return part
 	}
-	partitions[7] = held(7, 144, 200, open(2000, 0, 144, none))
-	s := sampled(20, []lag.Topic{
-		named("__consumer_offsets", 2, held(12, 700, 900, open(3000, 1, 700, none))), named("t", 1, partitions...),
+	partitions[7] = held(7, 144, 200, open(2000, 0, 144, lagtest.None))
+	s := lagtest.Sample(20, []lag.Topic{
+		lagtest.Named("__consumer_offsets", 2, held(12, 700, 900, open(3000, 1, 700, lagtest.None))), lagtest.Named("t", 1, partitions...),
 	})
 	stream := transaction("stream", 3000, lag.Ongoing, 5, 60)
 	stream.Topics = []lag.TopicPartitions{{Topic: "__consumer_offsets", Partitions: []int32{12}}}
@@ -669,7 +675,7 @@ func TestOnlyTheHeldPartitionHasABlocker(t *testing.T) {
 		Found:     []lag.Transaction{stream, transaction("x", 2000, lag.Ongoing, 8, 60, 7)},
 		Uncovered: lag.ReasonNone, Unseen: lag.ReasonNone,
 	}
-	view := New(lag.Settings{Period: 10 * time.Second}).Observe(s)
+	view := tracker.New(lag.Settings{Period: 10 * time.Second}).Observe(s)
 	for _, topic := range view.Topics {
 		for _, p := range topic.Partitions {
 			want := "-"
@@ -679,7 +685,7 @@ func TestOnlyTheHeldPartitionHasABlocker(t *testing.T) {
 			case p.Number == 7:
 				want = "ongoing x at 2 (2000,0) of 1, 12s coordinator, 48s left"
 			}
-			if got := showBlocker(p.Blocker, at(20).Answered); got != want {
+			if got := showBlocker(p.Blocker, lagtest.At(20).Answered); got != want {
 				t.Errorf("%s-%d: %s, want %s", topic.Name, p.Number, got, want)
 			}
 		}
@@ -689,9 +695,9 @@ func TestOnlyTheHeldPartitionHasABlocker(t *testing.T) {
 // Group A waits for the transaction, B has read past it, and C has records to read
 // before it.
 func TestBlockerHoldsTheGroupsThatWaitForIt(t *testing.T) {
-	l := lookedUp{at: 20, lso: 200, hwm: 1663, producers: []lag.Producer{open(1, 0, 200, none)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, 8, 60, 0)}}
+	l := lookedUp{at: 20, lso: 200, hwm: 1663, producers: []lag.Producer{open(1, 0, 200, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, 8, 60, 0)}}
 	group := func(name string, offset lag.Offset) lag.Group {
-		g := committed(offset)
+		g := lagtest.Committed(offset)
 		g.Name, g.Members = name, lag.KnownInt(1)
 		return g
 	}
@@ -701,13 +707,13 @@ func TestBlockerHoldsTheGroupsThatWaitForIt(t *testing.T) {
 		want   []string
 	}{
 		{"at the offset, beyond it, before it, without a commit",
-			[]lag.Group{group("a", 200), group("b", 1500), group("c", 199), group("d", none), group("e", 200)}, []string{"a", "e"}},
+			[]lag.Group{group("a", 200), group("b", 1500), group("c", 199), group("d", lagtest.None), group("e", 200)}, []string{"a", "e"}},
 		{"nobody", []lag.Group{group("b", 1500)}, nil},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			s := l.sample()
 			s.Groups = c.groups
-			b := New(lag.Settings{Period: 10 * time.Second}).Observe(s).Topics[0].Partitions[0].Blocker
+			b := tracker.New(lag.Settings{Period: 10 * time.Second}).Observe(s).Topics[0].Partitions[0].Blocker
 			if !slices.Equal(b.Groups, c.want) {
 				t.Errorf("holds %v, want %v", b.Groups, c.want)
 			}
@@ -718,52 +724,31 @@ func TestBlockerHoldsTheGroupsThatWaitForIt(t *testing.T) {
 // A group waits if only markers are left before the LSO. It does not wait if it uses
 // read_uncommitted, or if its members have left.
 func TestBlockerHoldsByState(t *testing.T) {
-	s := lookedUp{at: 20, lso: 5, hwm: 9, producers: []lag.Producer{open(1, 0, 5, none)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, 8, 60, 0)}}.sample()
+	s := lookedUp{at: 20, lso: 5, hwm: 9, producers: []lag.Producer{open(1, 0, 5, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, 8, 60, 0)}}.sample()
 	s.Topics[0].Partitions[0].Fetches = []lag.Fetch{{From: 4, Until: 5}}
 	for _, g := range []struct {
 		name    string
 		offset  lag.Offset
 		members int
 	}{{"crashed", 5, 0}, {"declared", 5, 1}, {"markers", 4, 1}, {"slow", 3, 1}, {"waits", 5, 1}} {
-		group := committed(g.offset)
+		group := lagtest.Committed(g.offset)
 		group.Name, group.Members = g.name, lag.KnownInt(g.members)
 		s.Groups = append(s.Groups, group)
 	}
-	tracker := New(lag.Settings{Period: tick, ReadUncommitted: func(group string) bool { return group == "declared" }})
-	if got, want := tracker.Observe(s).Topics[0].Partitions[0].Blocker.Groups, []string{"markers", "waits"}; !slices.Equal(got, want) {
+	views := tracker.New(lag.Settings{Period: lagtest.Tick, ReadUncommitted: func(group string) bool { return group == "declared" }})
+	if got, want := views.Observe(s).Topics[0].Partitions[0].Blocker.Groups, []string{"markers", "waits"}; !slices.Equal(got, want) {
 		t.Errorf("holds %v, want %v", got, want)
-	}
-}
-
-// A blocked __consumer_offsets partition blocks the groups that it stores,
-// whatever topics they read.
-func TestBlockerBlocksTheGroupsOfItsCoordinatorPartition(t *testing.T) {
-	partitions := make([]lag.PartitionView, 50)
-	for i := range partitions {
-		partitions[i] = lag.PartitionView{Number: int32(i)}
-	}
-	partitions[9].Blocker, partitions[14].Blocker = &lag.Blocker{}, &lag.Blocker{}
-	v := lag.View{
-		Topics: []lag.TopicView{{Name: "__consumer_offsets", Partitions: partitions}},
-		Groups: []lag.GroupView{{Name: "a"}, {Name: "billing"}, {Name: "zzzzzz", Type: lag.ShareGroup}},
-	}
-	setBlockedGroups(&v)
-	if got, want := partitions[9].Blocker.Groups, []string{"billing"}; !slices.Equal(got, want) {
-		t.Errorf("9 holds %v, want %v", got, want)
-	}
-	if got, want := partitions[14].Blocker.Groups, []string{"zzzzzz"}; !slices.Equal(got, want) {
-		t.Errorf("14 holds %v, want %v", got, want)
 	}
 }
 
 // If the log starts at the LSO, a group with a lower committed offset is
 // blocked too.
 func TestBlockerHoldsGroupsBelowTheLogStart(t *testing.T) {
-	l := lookedUp{at: 20, start: 5, lso: 5, hwm: 8, producers: []lag.Producer{open(1, 0, 0, none)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, 8, 60, 0)}}
+	l := lookedUp{at: 20, start: 5, lso: 5, hwm: 8, producers: []lag.Producer{open(1, 0, 0, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.Ongoing, 8, 60, 0)}}
 	s := l.sample()
-	s.Groups = []lag.Group{committed(2)}
+	s.Groups = []lag.Group{lagtest.Committed(2)}
 	s.Groups[0].Members = lag.KnownInt(1)
-	if b := New(lag.Settings{Period: 10 * time.Second}).Observe(s).Topics[0].Partitions[0].Blocker; !slices.Equal(b.Groups, []string{"g"}) {
+	if b := tracker.New(lag.Settings{Period: 10 * time.Second}).Observe(s).Topics[0].Partitions[0].Blocker; !slices.Equal(b.Groups, []string{"g"}) {
 		t.Errorf("holds %v, want g", b.Groups)
 	}
 }
@@ -777,12 +762,12 @@ func TestWantedProducers(t *testing.T) {
 		want      []lag.ProducerID
 		holder    bool
 	}{
-		{"the first open", four(0, 0, 0, 3, 7, 7), []lag.Producer{open(2, 0, 5, none), open(1, 0, 3, none), finished(4, 0)}, lag.ReasonNone, []lag.ProducerID{1}, true},
-		{"the finished, if all open start above", four(0, 0, 0, 3, 7, 7), []lag.Producer{open(2, 0, 5, none), finished(4, 0), finished(5, 0)}, lag.ReasonNone, []lag.ProducerID{4, 5}, false},
-		{"the finished, if none is open", four(0, 0, 0, 3, 7, 7), []lag.Producer{finished(4, 0)}, lag.ReasonNone, []lag.ProducerID{4}, false},
-		{"none if the response is stale", four(0, 0, 0, 3, 7, 7), []lag.Producer{open(2, 0, 1, none), finished(4, 0)}, lag.ReasonNone, nil, false},
-		{"one that starts below, at the log start", four(0, 0, 3, 3, 7, 7), []lag.Producer{open(2, 0, 1, none)}, lag.ReasonNone, []lag.ProducerID{2}, true},
-		{"none without a response", four(0, 0, 0, 3, 7, 7), nil, lag.ReasonNoReadOnTopic, nil, false},
+		{"the first open", lagtest.Read(0, 0, 0, 3, 7, 7), []lag.Producer{open(2, 0, 5, lagtest.None), open(1, 0, 3, lagtest.None), finished(4, 0)}, lag.ReasonNone, []lag.ProducerID{1}, true},
+		{"the finished, if all open start above", lagtest.Read(0, 0, 0, 3, 7, 7), []lag.Producer{open(2, 0, 5, lagtest.None), finished(4, 0), finished(5, 0)}, lag.ReasonNone, []lag.ProducerID{4, 5}, false},
+		{"the finished, if none is open", lagtest.Read(0, 0, 0, 3, 7, 7), []lag.Producer{finished(4, 0)}, lag.ReasonNone, []lag.ProducerID{4}, false},
+		{"none if the response is stale", lagtest.Read(0, 0, 0, 3, 7, 7), []lag.Producer{open(2, 0, 1, lagtest.None), finished(4, 0)}, lag.ReasonNone, nil, false},
+		{"one that starts below, at the log start", lagtest.Read(0, 0, 3, 3, 7, 7), []lag.Producer{open(2, 0, 1, lagtest.None)}, lag.ReasonNone, []lag.ProducerID{2}, true},
+		{"none without a response", lagtest.Read(0, 0, 0, 3, 7, 7), nil, lag.ReasonNoReadOnTopic, nil, false},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			c.partition.Lookup = &lag.Lookup{Producers: c.producers, ProducersFailed: c.failed}
@@ -796,11 +781,11 @@ func TestWantedProducers(t *testing.T) {
 
 // A sweep confirms the leader only when it is about to give a new verdict.
 func TestWantConfirmations(t *testing.T) {
-	hangs := lookedUp{lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, none)}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, confirmed: unrequested}
+	hangs := lookedUp{lso: 3, hwm: 7, producers: []lag.Producer{open(1, 0, 3, lagtest.None)}, found: []lag.Transaction{transaction("x", 1, lag.CompleteCommit, 0, 60)}, confirmed: unrequested}
 	unowned, ongoing, another := hangs, hangs, hangs
 	unowned.found = nil
 	ongoing.found = []lag.Transaction{transaction("x", 1, lag.Ongoing, 0, 60, 0)}
-	another.producers = []lag.Producer{open(2, 0, 3, none)}
+	another.producers = []lag.Producer{open(2, 0, 3, lagtest.None)}
 	another.found = []lag.Transaction{transaction("x", 2, lag.CompleteCommit, 0, 60)}
 	proven, recalled := hangs, hangs
 	proven.confirmed, recalled.recalled = "", true
@@ -825,15 +810,15 @@ func TestWantConfirmations(t *testing.T) {
 		{"nothing was looked up between", []lookedUp{hangs, {lso: 3, hwm: 7, not: true}, hangs}, nil},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			tracker := New(lag.Settings{Period: 10 * time.Second})
+			views := tracker.New(lag.Settings{Period: 10 * time.Second})
 			last := len(c.sweeps) - 1
 			for i, l := range c.sweeps[:last] {
 				l.at = float64(10 * i)
-				tracker.Observe(l.sample())
+				views.Observe(l.sample())
 			}
 			c.sweeps[last].at = float64(10 * last)
 			s := c.sweeps[last].sample()
-			if got := tracker.WantConfirmations(&s); !slices.Equal(got, c.want) {
+			if got := views.WantConfirmations(&s); !slices.Equal(got, c.want) {
 				t.Errorf("wants %v, want %v", got, c.want)
 			}
 		})

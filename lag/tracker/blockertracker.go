@@ -39,7 +39,7 @@ type blockerTracker struct {
 }
 
 // classifyBlocker sets the view's Blocker.
-func (m *partitionTracker) classifyBlocker(v *lag.PartitionView, e evidence) {
+func (m *verdictPartition) classifyBlocker(v *lag.PartitionView, e evidence) {
 	if !v.LastStable.IsKnown() {
 		m.continueLookup(e)
 		return
@@ -71,7 +71,7 @@ func (m *partitionTracker) classifyBlocker(v *lag.PartitionView, e evidence) {
 
 // continueLookup applies the lookup of a partition whose offsets were not read, if there is one. The next
 // view shows its finding, unless that sweep has time for a lookup of its own.
-func (m *partitionTracker) continueLookup(e evidence) {
+func (m *verdictPartition) continueLookup(e evidence) {
 	l := e.partition.Lookup
 	if l == nil || m.blocker == nil || l.HeldAt != lag.KnownInt(m.blocker.lso) {
 		return
@@ -89,7 +89,7 @@ func (m *partitionTracker) continueLookup(e evidence) {
 
 // trackBlocker applies a finding and returns the state of its transaction. The state is
 // reset when a different transaction holds the partition.
-func (m *partitionTracker) trackBlocker(f finding, e evidence) *blockerTracker {
+func (m *verdictPartition) trackBlocker(f finding, e evidence) *blockerTracker {
 	b, holder := m.blocker, f.producer
 	if holder != nil && !holder.Start.IsKnown() {
 		holder = nil // the producer's transaction has ended

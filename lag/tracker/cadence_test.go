@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 )
 
 func TestCommitIntervalIsLearned(t *testing.T) {
@@ -27,11 +28,11 @@ func TestCommitIntervalIsLearned(t *testing.T) {
 		{reason: "a crash loop", cycles: []int{600, 600, 600}, crawls: true},
 		{reason: "cycles of over an hour", cycles: []int{4200, 4200, 4200}, want: 70 * time.Minute},
 		{reason: "an extra commit at a savepoint", cycles: []int{600, 600, 100}, want: 10 * time.Minute},
-		{reason: "one commit after a long idle time", cycles: []int{1800}, idle: true, want: tick},
-		{reason: "a prompt consumer of rare records", cycles: []int{600, 600}, idle: true, want: tick},
+		{reason: "one commit after a long idle time", cycles: []int{1800}, idle: true, want: lagtest.Tick},
+		{reason: "a prompt consumer of rare records", cycles: []int{600, 600}, idle: true, want: lagtest.Tick},
 		{reason: "a slow consumer whose first record came late", cycles: []int{480, 480, 480}, wait: 30, want: 8 * time.Minute},
 	} {
-		tracker, now := New(lag.Settings{Period: tick}), 0
+		tracker, now := New(lag.Settings{Period: lagtest.Tick}), 0
 		var view *lag.View
 		for offset, cycle := range slices.Concat([]int{10}, c.cycles, []int{10}) {
 			for until := now + cycle; now < until; now += 10 {
@@ -42,43 +43,11 @@ func TestCommitIntervalIsLearned(t *testing.T) {
 				if c.idle || (c.wait > 0 && offset <= 1 && (offset == 0 || until-now > c.wait)) {
 					end = lag.Offset(offset)
 				}
-				view = tracker.Observe(sampled(float64(now), topic(1, four(float64(now), 0, 0, end, end, end)), committed(lag.Offset(offset))))
+				view = tracker.Observe(lagtest.Sample(float64(now), lagtest.Topic(1, lagtest.Read(float64(now), 0, 0, end, end, end)), lagtest.Committed(lag.Offset(offset))))
 			}
 		}
 		if got := view.Groups[0].CommitInterval; got != lag.Positive(c.want) {
 			t.Errorf("%s: %v, want %v", c.reason, got.OrZero(), c.want)
-		}
-	}
-}
-
-func TestTransactionDurationIsLearned(t *testing.T) {
-	const timeout = 15 * time.Minute
-	for _, c := range []struct {
-		reason           string
-		open, fast, want time.Duration
-	}{
-		{"checkpoints", 8 * time.Minute, 0, 8 * time.Minute},
-		{"a loop of timeouts", timeout, 0, 0},
-		{"outages of a fast application", 8 * time.Minute, 30 * time.Minute, 0},
-	} {
-		tracker, m := New(lag.Settings{Period: tick}), &partitionTracker{readAt: start}
-		var p lag.PartitionView
-		for range 4 {
-			m.readAt = m.readAt.Add(c.fast)
-			m.flowed = c.fast
-			deadline := m.readAt.Add(timeout)
-			for age := time.Duration(0); age < c.open+2*tick; age += tick {
-				p = lag.PartitionView{LastStable: lag.KnownInt[lag.Offset](1)}
-				if age > 0 && age <= c.open {
-					p.StalledFor, p.Blocker = age, &lag.Blocker{Verdict: lag.OngoingTransaction, TransactionalID: "sink", Age: age, Deadline: lag.Known(deadline)}
-				}
-				tracker.observeHolder(m, &p)
-				tracker.settleApplications(&lag.View{Ended: m.readAt})
-				m.readAt = m.readAt.Add(tick)
-			}
-		}
-		if p.UsualTransaction != lag.Positive(c.want) {
-			t.Errorf("%s: %v, want %v", c.reason, p.UsualTransaction.OrZero(), c.want)
 		}
 	}
 }
@@ -108,14 +77,14 @@ func TestOtherGroupsDoNotDelayALiveOne(t *testing.T) {
 	for _, othersHaveMembers := range []int{0, 1} {
 		groups := make([]lag.Group, 301)
 		for i := range groups {
-			groups[i] = committed(lag.Offset(i + 1))
+			groups[i] = lagtest.Committed(lag.Offset(i + 1))
 			groups[i].Name, groups[i].Members = fmt.Sprintf("g%03d", i), lag.KnownInt(othersHaveMembers)
 		}
 		groups[150].Members = lag.KnownInt(1)
-		tracker := New(lag.Settings{Period: tick})
+		tracker := New(lag.Settings{Period: lagtest.Tick})
 		var view *lag.View
 		for now := 0.0; now <= 60; now += 10 {
-			s := sampled(now, topic(1, four(now, 0, 0, 500, 500, 500)), groups...)
+			s := lagtest.Sample(now, lagtest.Topic(1, lagtest.Read(now, 0, 0, 500, 500, 500)), groups...)
 			if wants := tracker.WantFetches(&s); len(wants) > 0 {
 				if from := wants[0].From; othersHaveMembers == 0 && from != 151 {
 					t.Errorf("first fetch from %d, want the live group's position", from)

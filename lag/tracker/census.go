@@ -62,7 +62,7 @@ func (m *censusTracker) record(census *lag.Census) {
 // observeCensus copies the latest census into the view. No API returns how long a
 // transaction has been completing, so it is measured from the first census that saw the
 // transaction to the latest.
-func (t *Tracker) observeCensus(view *lag.View, census *lag.Census) {
+func (t *CoordinatorTracker) observeCensus(view *lag.View, census *lag.Census) {
 	if census == nil {
 		return
 	}

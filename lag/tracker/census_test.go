@@ -5,15 +5,16 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 )
 
 // The completing duration is derived from the ID counts that saw the same ID
 // with the same start time.
 func TestCompleting(t *testing.T) {
 	deciding := func(id string, start float64, broker lag.BrokerID) lag.DecidingTransaction {
-		return lag.DecidingTransaction{ID: id, Start: at(start).Answered, Coordinator: broker}
+		return lag.DecidingTransaction{ID: id, Start: lagtest.At(start).Answered, Coordinator: broker}
 	}
-	tracker := New(lag.Settings{Period: seconds(10)})
+	tracker := NewCoordinator()
 	for i, step := range []struct {
 		at, taken float64 // the times of the sweep and of its ID count; 0 for none
 		deciding  []lag.DecidingTransaction
@@ -32,14 +33,14 @@ func TestCompleting(t *testing.T) {
 		{440, 440, []lag.DecidingTransaction{deciding("x", 139, 3)}, "[{3 2m0s}]", false}, // one coordinator did not answer in between
 		{500, 0, nil, "[]", false},
 	} {
-		s := sampled(step.at, nil)
+		s := lagtest.Sample(step.at, nil)
 		if step.taken > 0 {
-			s.Census = &lag.Census{Taken: at(step.taken).Answered, Deciding: step.deciding}
+			s.Census = &lag.Census{Taken: lagtest.At(step.taken).Answered, Deciding: step.deciding}
 			if !step.partial {
 				s.Census.IDs = lag.Known([]lag.IDCount{})
 			}
 		}
-		if got := fmt.Sprint(tracker.Observe(s).Completing); got != step.want {
+		if got := fmt.Sprint(coordinatorObserve(tracker, s).Completing); got != step.want {
 			t.Errorf("sweep %d: %s, want %s", i+1, got, step.want)
 		}
 	}

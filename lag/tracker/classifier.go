@@ -1,7 +1,6 @@
 package tracker
 
 import (
-	"math"
 	"slices"
 	"time"
 
@@ -27,10 +26,6 @@ type classifier struct {
 	ephemeral       bool          // by configuration, at least perhaps
 	readUncommitted bool          // by configuration
 	expectedFor     time.Duration // how long records may wait before an undeclared group counts as abandoned
-
-	// The topic of the last call to partition.
-	topic        string
-	topicTracker *topicTracker
 }
 
 // runningAtLeast keeps a group running for long enough that a scrape sees a single commit.
@@ -95,8 +90,8 @@ func (c *classifier) declaredJob() bool {
 
 // classifyTopic fills in the rows of one topic and their aggregates.
 func (c *classifier) classifyTopic(v *lag.GroupTopicView) {
-	topic, tracked := c.tracker.topic(c.view, v.Topic), c.tracked.commitsOn(v.Topic)
-	at := c.sample.Ended
+	topic, tracked := c.view.Topic(v.Topic), c.tracked.commitsOn(v.Topic)
+	at, records := c.sample.Ended, c.recordsOf(v.Topic)
 	for i := range v.Partitions {
 		row := &v.Partitions[i]
 		if topic.Partition(row.Partition).BeyondLastStable(row.Committed) {
@@ -108,47 +103,25 @@ func (c *classifier) classifyTopic(v *lag.GroupTopicView) {
 		row := &v.Partitions[i]
 		row.Paused = c.paused(v.Topic, row.Partition)
 		if p := topic.Partition(row.Partition); row.Committed.IsKnown() && p.ReadableRangeKnown() {
-			c.classifyRow(v, row, p, tracked.commit(row.Partition))
+			c.classifyRow(v, row, p, tracked.commit(row.Partition), &records)
 		}
 	}
 	v.State = firstState(v.Partitions)
 	v.SetTimeLags()
 }
 
+// recordsOf returns what is known about the records of a topic of the view.
+func (c *classifier) recordsOf(topic string) ReadableTopic {
+	return c.tracker.records.Topic(c.view, c.sample.Topic(topic))
+}
+
 // classifyRow fills in one row whose offsets are all known.
-func (c *classifier) classifyRow(topic *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView, m *commitTracker) {
+func (c *classifier) classifyRow(topic *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView, m *commitTracker, records *ReadableTopic) {
 	s := c.inputs(topic, p, m, c.readUncommitted || topic.ReadUncommitted)
+	m.records.ApplyFetches(&s.Range, records, p.Number)
 	s.ahead = row.Ahead.OrZero() > 0
-	s.recordImplied = m.impliesRecord(&s, p)
-	position := s.position()
-	if s.found.whole && position < s.lastStable {
-		row.Readable = lag.KnownInt(s.found.committed)
-		lsoMoved := m.end != 0 && m.end != s.lastStable
-		grows := lsoMoved || m.arrivals.steady()
-		row.ReadableExpires = s.found.all > maxFollowed && s.recordSeen() && grows
-		row.Recordless = s.found.all == 0 && s.lastStable == s.highWatermark
-		if s.found.committed == 0 {
-			m.fetches.readableFrom = m.fetches.emptyUntil
-		}
-	}
-	tracked := c.partition(topic.Topic, row.Partition)
-	setAges(row, &s, c.history(topic.Topic, tracked, position), tracked.readAt, c.tracker.settings.Period)
-	next := position
-	if readableFrom := m.fetched().readableFrom; readableFrom > position {
-		// The oldest readable record lies after the markers, aborted records and gaps.
-		noneAborted := s.found.all == s.found.committed && s.found.committed > 0
-		if noneAborted || !s.readUncommitted {
-			next = readableFrom
-		}
-		if age, known := tracked.history.age(readableFrom, tracked.readAt, c.tracker.settings.Period); known && row.LSOLagFor.IsKnown() {
-			row.LSOLagFor = lag.KnownInt(min(age, row.LSOLagFor.OrZero()))
-			if noneAborted {
-				row.HWMLagFor = row.LSOLagFor
-			}
-		}
-	}
-	row.Empty = uint32(min(max(0, next-max(row.Committed.OrZero(), s.logStart)), math.MaxUint32))
-	row.HasUnread = !s.nothingReadable()
+	s.RecordImplied = m.records.ImpliesRecord(&s.Range, p)
+	m.records.Describe(row, &s.Range, records)
 	m.setUnread(row.HasUnread || m.awaitsCommitOfGap(&s))
 	if topic.Left {
 		m.waitWithoutMember()
@@ -159,7 +132,7 @@ func (c *classifier) classifyRow(topic *lag.GroupTopicView, row *lag.GroupPartit
 			c.tracked.oldestUnread = max(c.tracked.oldestUnread, age)
 		}
 	}
-	if age, known := row.LSOLagFor.Get(); known && s.hasRecord() {
+	if age, known := row.LSOLagFor.Get(); known && s.HasRecord() {
 		m.countUnobserved(age, topic.Expectation.LateAfter)
 	}
 	row.WaitingFor, row.UnchangedFor = m.waited, m.watched
@@ -168,19 +141,17 @@ func (c *classifier) classifyRow(topic *lag.GroupTopicView, row *lag.GroupPartit
 	if c.result.Rhythm.Declared {
 		c.applyDeclaration(row, &s)
 	}
-	row.State, row.Waits, row.RecordSeen = s.state(), s.waitsForTransaction(), s.recordSeen()
-	discountMarker(row, &s, m.arrivals, c.tracker.settings.Period)
-	row.MayBeAborted = m.mayBeAborted(row, &s)
-	row.OnlyAborted = s.found.all > 0 && !row.RecordSeen
-	row.Checking = m.fetches != nil && m.fetches.amongAborted(&s) && c.tracker.sweeps >= m.fetches.retry
-	row.ReachesEnd, row.StopsShort = m.arrivals.reachesEnd, m.arrivals.stopsShort()
-	row.LostNoRecords = s.committed < s.logStart && s.gapWasEmpty
-	row.LostRecord = s.gapHeldRecord && !s.gapWasEmpty
+	row.State, row.Waits = s.state(), s.waitsForTransaction()
+	m.records.DiscountMarker(row, &s.Range, c.view.Period)
+	atWork := row.State == lag.StateConsuming && m.atWork(s.Position())
+	row.MayBeAborted = !atWork && m.records.MayBeAborted(&s.Range)
+	row.LostNoRecords = s.Committed < s.LogStart && s.GapWasEmpty
+	row.LostRecord = s.gapHeldRecord && !s.GapWasEmpty
 	setBlocked(row, m, c.sample.Ended, p.StalledFor)
 	if m.end == 0 {
-		m.endAtCommit = s.lastStable
+		m.endAtCommit = s.LastStable
 	}
-	m.end = s.lastStable
+	m.end = s.LastStable
 	c.learnLastRecord(row, p, m)
 }
 
@@ -204,9 +175,10 @@ func (c *classifier) applyDeclaration(row *lag.GroupPartitionView, s *stateInput
 	c.result.Duty, c.result.Abandoned = c.declaredDuty(), false
 }
 
-// inputs applies the sweep's fetches and returns the inputs of a group's state.
+// inputs returns the inputs of a group's state, before the sweep's fetches.
 func (c *classifier) inputs(topic *lag.GroupTopicView, p *lag.PartitionView, m *commitTracker, readUncommitted bool) stateInputs {
-	s := inputsAt(m.committed, p)
+	s := stateInputs{Range: RangeAt(m.committed, p)}
+	s.Before, s.ReadUncommitted = m.end, readUncommitted
 	s.unchangedTooLong = m.watched >= topic.Expectation.LateAfter
 	s.waitedTooLong = m.waited >= topic.Expectation.LateAfter
 	s.unattended = topic.Attendance == lag.Unattended && m.watched >= c.tracker.settings.StillAfter
@@ -218,31 +190,7 @@ func (c *classifier) inputs(topic *lag.GroupTopicView, p *lag.PartitionView, m *
 	s.left = topic.Left
 	s.idle, s.awaited, s.empty = c.idle, c.result.Duty.Awaited(), c.result.Empty()
 	s.selfAssigned = c.selfAssigned()
-	tracked := c.partition(topic.Topic, p.Number)
-	s.stalled, s.readUncommitted = tracked.held, readUncommitted
-
-	var fetches []lag.Fetch
-	if tracked.fetched {
-		fetches = c.sampled(topic.Topic, p.Number).Fetches
-	}
-	fetched := m.fetched()
-	for i := range fetches {
-		f, none := &fetches[i], fetched.found(&s).committed == 0
-		if !fetched.record(f, &s, c.tracker.sweeps) {
-			continue
-		}
-		if none && f.Committed > 0 {
-			fetched.readableFrom = f.From + lag.Offset(f.Empty)
-		}
-		m.fetches = new(fetched)
-	}
-	s.found, s.recordAhead = fetched.found(&s), tracked.hasRecordFrom(s.position())
-	noRecordInRange := !s.recordSeen() || fetched.amongAborted(&s)
-	followsEmptyRange := fetched.covers(&s) && fetched.from <= max(m.committed, fetched.emptyUntil)
-	if noRecordInRange && followsEmptyRange {
-		m.fetches.emptyUntil = fetched.until
-	}
-	s.gapWasEmpty = m.fetched().emptyUntil >= s.logStart
+	s.stalled = p.Held(c.tracker.settings.Policy.HeldAfter)
 	return s
 }
 
@@ -253,33 +201,6 @@ func (c *classifier) selfAssigned() bool {
 	}
 	neverHadMembers := c.group.ProtocolType == ""
 	return neverHadMembers || c.tracked.selfAssigned
-}
-
-// partition returns the state of a partition of the view.
-func (c *classifier) partition(topic string, number int32) *partitionTracker {
-	if c.topicTracker == nil || c.topic != topic {
-		c.topic, c.topicTracker = topic, c.tracker.topics[topic]
-	}
-	return c.topicTracker.partition(number)
-}
-
-// sampled returns a partition of the view as the sample has it.
-func (c *classifier) sampled(topic string, number int32) *lag.Partition {
-	return c.sample.Topics[c.tracker.index[topic]].Partition(number) // the view has the topics of the sample
-}
-
-// history returns a partition's history and records the lowest position that needs it.
-// The history starts when a group first has a committed offset on the partition.
-func (c *classifier) history(topic string, m *partitionTracker, position lag.Offset) *history {
-	if m.history == nil {
-		m.history = &history{}
-		c.view.Skewed += m.history.record(c.sampled(topic, m.number))
-	}
-	if m.neededIn <= c.tracker.trimmedIn {
-		m.needed = position
-	}
-	m.neededIn, m.needed = c.tracker.sweeps, min(m.needed, position)
-	return m.history
 }
 
 // setBlocked sets BlockedFor. The timer restarts if it predates the stall, because the

@@ -20,7 +20,7 @@ type commitTracker struct {
 	suspended    time.Duration // the part of unassigned that can count toward a page; see recall.go
 	unobserved   time.Duration // what waited leaves out so far, because the brokers rejected the exporter
 	blocked      *time.Time    // since when the group is blocked here; nil if it is not
-	fetches      *fetched      // nil before the first Fetch
+	records      Lag
 	// end is the LSO of the previous sweep, and endAtCommit the LSO before the last commit.
 	end, endAtCommit  lag.Offset
 	leftBehind        lag.Offset // the LSO when a consumer last committed, or was seen within the log
@@ -36,27 +36,6 @@ type commitTracker struct {
 	stoppedWithMember bool // in the present wait, the partition was stopped while its topic had a member
 	gapHeldRecord     bool // see GroupPartitionView.LostRecord
 	place             place
-	arrivals          arrivals
-}
-
-// fetched is what fetches have found after a committed offset.
-type fetched struct {
-	fetchTracker
-	// emptyUntil is the end of a range after the offset that is known to hold no record.
-	emptyUntil lag.Offset
-	// readableFrom is the first offset that may hold a committed record, or 0.
-	readableFrom lag.Offset
-}
-
-// dependsOnPosition reports whether something was found that holds only until the next commit.
-func (f *fetched) dependsOnPosition() bool { return f.emptyUntil != 0 || f.readableFrom != 0 }
-
-// fetched returns a copy of what fetches have found.
-func (m *commitTracker) fetched() fetched {
-	if m.fetches == nil {
-		return fetched{}
-	}
-	return *m.fetches
 }
 
 // observe applies the committed offset that a sweep read. Only observed time counts: a
@@ -77,8 +56,7 @@ func (m *commitTracker) observe(committed lag.Offset, at *time.Time, period time
 			m.unobserved = 0
 		}
 		m.endAtCommit = m.end
-		m.arrivals = m.arrivals.afterCommit()
-		m.forgetEmptyRange()
+		m.records.AfterCommit()
 	default:
 		elapsed := lag.ObservedTime(*m.read, *at, period)
 		m.watched += elapsed
@@ -91,30 +69,6 @@ func (m *commitTracker) observe(committed lag.Offset, at *time.Time, period time
 	m.cycled = m.cycled && !m.paused // a wait that includes an outage is never learned
 	m.busy = min(m.busy, m.waited)
 	m.committed, m.read = committed, at
-}
-
-// forgetEmptyRange forgets which offsets just after the group's position hold no record.
-func (m *commitTracker) forgetEmptyRange() {
-	if f := m.fetches; f != nil && f.dependsOnPosition() {
-		m.fetches = &fetched{fetchTracker: f.fetchTracker}
-	}
-}
-
-// impliesRecord applies a sweep's offsets, and reports whether they must stand in for a Fetch and
-// show a record.
-func (m *commitTracker) impliesRecord(s *stateInputs, p *lag.PartitionView) bool {
-	g := growth{position: s.position(), highWatermark: s.highWatermark, before: m.end, lastStable: s.lastStable, stalled: p.StalledFor > 0}
-	return m.arrivals.observe(g) && s.found == found{}
-}
-
-// mayBeAborted is GroupPartitionView.MayBeAborted. A group that has just committed, or whose last commit left
-// more than a marker, is taken to work on records. A busy group would otherwise always be in doubt, because one
-// that commits in every sweep gets no Fetch.
-func (m *commitTracker) mayBeAborted(row *lag.GroupPartitionView, s *stateInputs) bool {
-	const marker = 1
-	atWork := row.State == lag.StateConsuming && (m.watched == 0 || m.endAtCommit-s.position() > marker)
-	grewSteadily := s.recordImplied && m.arrivals.grew == steadyInput
-	return !row.RecordSeen && !m.arrivals.endsInRecord && !atWork && !grewSteadily
 }
 
 // setUnread records whether there is something to commit.
@@ -133,4 +87,12 @@ func (m *commitTracker) endWait() {
 	m.waited, m.excused = 0, 0
 	m.unassigned, m.suspended = 0, 0
 	m.stoppedWithMember = false
+}
+
+// atWork reports whether a consuming group is taken to work on records, and not on aborted ones. That is so if it
+// has just committed, or if its last commit left more than a marker. A busy group would otherwise always be in
+// doubt, because one that commits in every sweep gets no Fetch.
+func (m *commitTracker) atWork(position lag.Offset) bool {
+	const marker = 1
+	return m.watched == 0 || m.endAtCommit-position > marker
 }

@@ -10,22 +10,20 @@ import "github.com/lso-exporter/lso-exporter/lag"
 // A gap counts as holding a record if one was seen there, or if it exceeds MostMarkers. So does one with
 // offsets that arrived after the consumer had left, or after the first deletion.
 func (m *commitTracker) observeDeletion(s *stateInputs, attendance lag.Attendance) {
-	mayBeReading := attendance == lag.Attended && s.logStart <= s.committed
+	mayBeReading := attendance == lag.Attended && s.LogStart <= s.Committed
 	if m.watched == 0 || mayBeReading {
-		m.leftBehind = s.lastStable
+		m.leftBehind = s.LastStable
 	}
-	if s.logStart <= s.committed {
+	if s.LogStart <= s.Committed {
 		m.gapHeldRecord = false
 		return
 	}
-	f := m.fetched()
-	recordFound := f.committed > 0 && f.from >= s.committed
 	switch {
-	case recordFound && f.readableFrom < s.logStart:
+	case m.records.SawDeletedRecord(&s.Range):
 		m.gapHeldRecord = true
-	case s.logStart > m.leftBehind: // these offsets arrived after the consumer had left, or after the first deletion
+	case s.LogStart > m.leftBehind: // these offsets arrived after the consumer had left, or after the first deletion
 		m.gapHeldRecord = true
-	case s.logStart-s.committed > lag.MostMarkers:
+	case s.LogStart-s.Committed > lag.MostMarkers:
 		m.gapHeldRecord = true
 	}
 }
@@ -33,6 +31,6 @@ func (m *commitTracker) observeDeletion(s *stateInputs, attendance lag.Attendanc
 // awaitsCommitOfGap reports whether deleted offsets count as a wait. Those that were gone before the
 // tracker's first sweep do not. They may be markers, and the next record would then seem to be late at once.
 func (m *commitTracker) awaitsCommitOfGap(s *stateInputs) bool {
-	justArrived := m.end > 0 && s.lastStable > m.end
+	justArrived := m.end > 0 && s.LastStable > m.end
 	return s.gapAwaitsCommit() && (m.unread || justArrived)
 }

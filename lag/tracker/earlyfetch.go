@@ -1,10 +1,6 @@
 package tracker
 
-import (
-	"time"
-
-	"github.com/lso-exporter/lso-exporter/lag"
-)
+import "github.com/lso-exporter/lso-exporter/lag"
 
 // earlyLimits returns a reader's limits for each partition of a topic.
 func (r *topicReader) earlyLimits(topic *lag.Topic) lag.Limits {
@@ -25,15 +21,14 @@ func (r *topicReader) earlyLimits(topic *lag.Topic) lag.Limits {
 }
 
 // reachesLimits reports whether a partition's lag may reach its limits by the next sweep.
-func (u *unread) reachesLimits(period time.Duration) bool {
+func (t *Tracker) reachesLimits(u *unread) bool {
 	switch {
 	case u.limits.Offsets > 0 && lag.Count(u.view.HighWatermark.OrZero()-u.position) >= u.limits.Offsets:
 		return true
 	case u.limits.Age == 0:
 		return false
-	case u.tracked == nil || u.tracked.history == nil:
-		return true
 	}
-	age, known := u.tracked.history.age(u.position, u.at(), period)
+	period := t.settings.Period
+	age, known := t.times.LastAge(u.topic, u.partition, u.position, period)
 	return !known || age+period >= u.limits.Age
 }

@@ -10,8 +10,8 @@ import (
 const (
 	// followFor is how long a partition is followed after an abort. It spans a restart backoff.
 	followFor = 10 * time.Minute
-	// unusualAge is the age from which a transaction is suspect, unless it is usual for its application.
-	unusualAge = 2 * time.Minute
+	// UnusualAge is the age from which a transaction is suspect, unless it is usual for its application.
+	UnusualAge = 2 * time.Minute
 	// clearedFor is how long a commit spares a partition further requests. The page on a producer
 	// that begins to time out just then is later by as much.
 	clearedFor = 2 * time.Minute
@@ -38,14 +38,11 @@ type failingProducer struct {
 
 func (e *endingTracker) followed() bool { return len(e.failing) > 0 }
 
-// lastRead is a partition as the previous sweep read it.
+// lastRead is a partition as the sweeps so far have read it.
 type lastRead struct {
 	lso, hwm lag.OptionalInt[lag.Offset]
 	below    bool
-}
-
-func (m *partitionTracker) lastRead() lastRead {
-	return lastRead{m.lastStable, m.highWatermark, m.below}
+	lookedUp bool // the transaction that holds the LSO was looked up
 }
 
 // sign is what the offsets suggest about the transactions that have moved an LSO.
@@ -58,33 +55,33 @@ const (
 	lateEnd           // a transaction ended at about its deadline, or after an unusual time, as when a restart aborts the transaction
 )
 
-// heldBy returns the transaction that held an LSO, or nil if it was not identified.
-func (m *partitionTracker) heldBy(before lastRead) *holder {
+// heldBy returns the transaction that held the last LSO, or nil if it was not identified.
+func (m *producerPartition) heldBy() *holder {
 	h := m.holder
 	if h == nil || h.deadline.IsZero() {
 		return nil
 	}
-	if before.below && h.lso == before.lso.OrZero() {
+	if m.last.below && h.lso == m.last.lso.OrZero() {
 		return h
 	}
 	return nil
 }
 
 // signOf rates the move of the LSO to an offset.
-func (m *partitionTracker) signOf(before lastRead, lso lag.Offset, at time.Time, period time.Duration) sign {
-	held, recent := m.heldBy(before), m.holder
+func (m *producerPartition) signOf(lso lag.Offset, at time.Time, period time.Duration) sign {
+	held, recent := m.heldBy(), m.holder
 	switch {
 	case held != nil && !at.Before(held.deadline):
 		return lateEnd
-	case held != nil && !m.ordinary && held.age >= unusualAge:
+	case held != nil && !m.ordinary && held.age >= UnusualAge:
 		return lateEnd
-	case held != nil, !before.below:
+	case held != nil, !m.last.below:
 		return healthySign
-	case m.blocker != nil:
+	case m.last.lookedUp:
 		return noSign // the lookup found no deadline, so an abort would name nobody
 	case recent != nil && recent.timeout > lag.IntervalPeriods*period && at.Sub(recent.seen) < clearedFor:
 		return healthySign // a transaction of that producer would be looked up before it times out
-	case m.ending.rested, lso == before.hwm.OrZero()+1:
+	case m.ending.rested, lso == m.last.hwm.OrZero()+1:
 		// Transactions that are shorter than a sweep move the LSO in every sweep, and by more than a marker.
 		return shortTimeout
 	}
@@ -92,32 +89,32 @@ func (m *partitionTracker) signOf(before lastRead, lso lag.Offset, at time.Time,
 }
 
 // wantsEnding reports whether a move of the LSO is worth a Fetch.
-func (m *partitionTracker) wantsEnding(lso lag.Offset, at time.Time, period time.Duration) bool {
-	before, e := m.lastRead(), &m.ending
-	advanced := before.lso.IsKnown() && lso > before.lso.OrZero()
+func (m *producerPartition) wantsEnding(lso lag.Offset, at time.Time, period time.Duration) bool {
+	e := &m.ending
+	advanced := lag.KnownBelow(m.last.lso, lag.KnownInt(lso))
 	inBackoff := e.cleared != nil && at.Before(*e.cleared)
 	if !advanced || inBackoff {
 		return false
 	}
-	sign := m.signOf(before, lso, at, period)
+	sign := m.signOf(lso, at, period)
 	secondShortTimeout := sign == shortTimeout && e.suspected
 	return e.followed() || sign == lateEnd || secondShortTimeout
 }
 
 // WantEndings returns the fetches that show whether transactions have timed out. It changes nothing.
-func (t *Tracker) WantEndings(s *lag.Sample) (wants []lag.WantedEnding) {
+func (t *ProducerTracker) WantEndings(s *lag.Sample) (wants []lag.WantedEnding) {
 	for i := range s.Topics {
-		topic, tracked := &s.Topics[i], t.topics[s.Topics[i].Name]
-		if tracked == nil || topic.Internal || lag.Recreated(tracked.id, topic.ID) {
+		topic, tracked := &s.Topics[i], t.topics.Continued(&s.Topics[i])
+		if tracked == nil || topic.Internal {
 			continue
 		}
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
-			m := tracked.partition(p.Number)
+			m := tracked.Partition(p.Number)
 			if m == nil {
 				continue
 			}
-			if !m.below && !m.ending.followed() {
+			if !m.last.below && !m.ending.followed() {
 				continue // no transaction was open, and no producer is failing
 			}
 			lso, logStart, _, known := p.Pinned()
@@ -127,9 +124,9 @@ func (t *Tracker) WantEndings(s *lag.Sample) (wants []lag.WantedEnding) {
 			if !m.wantsEnding(lso, p.LastStable.Within.Answered, t.settings.Period) {
 				continue
 			}
-			want := lag.WantedEnding{Topic: topic.Name, Partition: p.Number, From: m.lastStable.OrZero()}
-			if m.below {
-				want.From, want.Held = min(m.highWatermark.OrZero(), lso-1), m.lastStable
+			want := lag.WantedEnding{Topic: topic.Name, Partition: p.Number, From: m.last.lso.OrZero()}
+			if m.last.below {
+				want.From, want.Held = min(m.last.hwm.OrZero(), lso-1), m.last.lso
 			}
 			want.From = max(want.From, logStart.OrZero())
 			wants = append(wants, want)
@@ -140,32 +137,35 @@ func (t *Tracker) WantEndings(s *lag.Sample) (wants []lag.WantedEnding) {
 
 // WantBlocker reports whether a partition's open transaction should be looked up at once. A
 // transaction that times out after ten seconds may be gone by the next sweep.
-func (t *Tracker) WantBlocker(topic string, partition int32) bool {
-	m := t.topics[topic].partition(partition)
+func (t *ProducerTracker) WantBlocker(topic string, number int32) bool {
+	m := t.topics.Topic(topic).Partition(number)
 	return m != nil && m.ending.followed()
 }
 
-// observeEnding applies a sweep. It must precede the blocker and the holder of that sweep.
-func (t *Tracker) observeEnding(view *lag.View, topic string, m *partitionTracker, before lastRead, result *lag.Ending) {
-	e, moved := &m.ending, before.lso.IsKnown() && m.lastStable.OrZero() > before.lso.OrZero()
+// observeEnding applies a sweep that has read the LSO, before the rest of the state does. It returns the
+// transactions whose end a Fetch has shown.
+func (m *producerPartition) observeEnding(topic string, sampled *lag.Partition, lso lag.Offset, period time.Duration) []lag.EndedTransaction {
+	e, at := &m.ending, sampled.LastStable.Within.Answered
+	moved := lag.KnownBelow(m.last.lso, lag.KnownInt(lso))
 	if moved {
-		switch m.signOf(before, m.lastStable.OrZero(), m.readAt, t.settings.Period) {
+		switch m.signOf(lso, at, period) {
 		case healthySign:
 			e.suspected = false
 		case shortTimeout:
 			e.suspected = true
 		}
 	}
-	outlastedSweep := e.rested || m.blocker != nil
-	stalled := before.below && outlastedSweep
+	outlastedSweep := e.rested || m.last.lookedUp
+	stalled := m.last.below && outlastedSweep
 	if moved && !stalled {
-		m.flowed += t.settings.Period
+		m.flowed += period
 	}
 	e.rested = !moved
-	e.failing = slices.DeleteFunc(e.failing, func(f failingProducer) bool { return m.readAt.Sub(f.aborted) > followFor })
-	if result != nil {
-		view.Fetched = append(view.Fetched, e.apply(topic, result, m.heldBy(before), m.readAt)...)
+	e.failing = slices.DeleteFunc(e.failing, func(f failingProducer) bool { return at.Sub(f.aborted) > followFor })
+	if sampled.Ending == nil {
+		return nil
 	}
+	return e.apply(topic, sampled.Ending, m.heldBy(), at)
 }
 
 // apply returns the ended transactions that a Fetch proves. held may be nil.

@@ -25,55 +25,55 @@ type fetchTracker struct {
 	uncountable lag.OptionalInt[lag.Offset]
 }
 
-// found is what fetches found between a group's position and the end of fetchEnd.
-type found struct {
-	// committed counts the records that a read_committed consumer gets. all includes the records of
+// Found is what fetches found between a group's position and the end of fetchEnd.
+type Found struct {
+	// Committed counts the records that a read_committed consumer gets. All includes the records of
 	// aborted and open transactions.
-	committed, all lag.Count
-	// whole means that the entire range was read.
-	whole bool
+	Committed, All lag.Count
+	// Whole means that the entire range was read.
+	Whole bool
 }
 
 // onlyMarkers reports whether the range is known to hold no record at all.
-func (f found) onlyMarkers() bool { return f.whole && f.all == 0 }
+func (f Found) onlyMarkers() bool { return f.Whole && f.All == 0 }
 
 // fetchEnd returns the end of the range to fetch. Only a read_uncommitted group
 // can have something to read at or above the last stable offset.
-func (s *stateInputs) fetchEnd() (end lag.Offset, unstable bool) {
-	if s.readUncommitted && s.position() >= s.lastStable {
-		return s.highWatermark, true
+func (s *Range) fetchEnd() (end lag.Offset, unstable bool) {
+	if s.ReadUncommitted && s.Position() >= s.LastStable {
+		return s.HighWatermark, true
 	}
-	return s.lastStable, false
+	return s.LastStable, false
 }
 
 // covers reports whether the remembered range still applies to the group.
-func (m *fetchTracker) covers(s *stateInputs) bool {
+func (m *fetchTracker) covers(s *Range) bool {
 	end, unstable := s.fetchEnd()
-	if m.from != s.position() || m.unstable != unstable {
+	if m.from != s.Position() || m.unstable != unstable {
 		return false // the group or the last stable offset has moved
 	}
 	return m.from < m.until && m.until <= end
 }
 
 // next returns the offset at which the next Fetch starts.
-func (m *fetchTracker) next(s *stateInputs) lag.Offset {
+func (m *fetchTracker) next(s *Range) lag.Offset {
 	if m.covers(s) {
 		return m.until
 	}
-	return s.position()
+	return s.Position()
 }
 
 // record applies a Fetch if the Fetch starts at the group's position or continues the remembered
 // range. It reports whether the Fetch was applied.
-func (m *fetchTracker) record(f *lag.Fetch, s *stateInputs, sweep uint64) bool {
+func (m *fetchTracker) record(f *lag.Fetch, s *Range, sweep uint64) bool {
 	end, unstable := s.fetchEnd()
-	contiguous := f.From == s.position() || f.From == m.next(s)
+	contiguous := f.From == s.Position() || f.From == m.next(s)
 	if !contiguous || f.From >= end {
 		return false
 	}
 	switch {
 	case f.Failed == "":
-		if f.From == s.position() {
+		if f.From == s.Position() {
 			*m = fetchTracker{from: f.From, unstable: unstable}
 		}
 		m.until, m.short, m.large = min(f.Until, end), f.Until < end, f.Large
@@ -89,31 +89,31 @@ func (m *fetchTracker) record(f *lag.Fetch, s *stateInputs, sweep uint64) bool {
 }
 
 // found returns what is known for the group's current position.
-func (m *fetchTracker) found(s *stateInputs) found {
+func (m *fetchTracker) found(s *Range) Found {
 	if !m.covers(s) {
-		return found{}
+		return Found{}
 	}
 	end, _ := s.fetchEnd()
-	return found{committed: m.committed, all: m.all, whole: m.until == end}
+	return Found{Committed: m.committed, All: m.all, Whole: m.until == end}
 }
 
 // amongAborted reports whether fetches have found only aborted records, and have not reached their end.
-func (m *fetchTracker) amongAborted(s *stateInputs) bool {
+func (m *fetchTracker) amongAborted(s *Range) bool {
 	f := m.found(s)
-	if s.readUncommitted || f.whole {
+	if s.ReadUncommitted || f.Whole {
 		return false
 	}
-	return f.all > 0 && f.committed == 0
+	return f.All > 0 && f.Committed == 0
 }
 
 // wanted reports whether another Fetch would add anything. A large backlog is not
 // counted: one record proves that there is something to read.
-func (m *fetchTracker) wanted(s *stateInputs, sweep uint64) bool {
+func (m *fetchTracker) wanted(s *Range, sweep uint64) bool {
 	end, unstable := s.fetchEnd()
 	switch {
 	case m.next(s) >= end, sweep < m.retry:
 		return false
-	case !s.recordSeen():
+	case !s.RecordSeen():
 		return true
 	case m.uncountable == lag.KnownInt(m.next(s)):
 		return false // the same Fetch would fail again
@@ -123,3 +123,15 @@ func (m *fetchTracker) wanted(s *stateInputs, sweep uint64) bool {
 	largeBacklog := m.short || m.all > maxFollowed
 	return !largeBacklog && !unstable
 }
+
+// fetched is what fetches have found after a committed offset.
+type fetched struct {
+	fetchTracker
+	// emptyUntil is the end of a range after the offset that is known to hold no record.
+	emptyUntil lag.Offset
+	// readableFrom is the first offset that may hold a committed record, or 0.
+	readableFrom lag.Offset
+}
+
+// dependsOnPosition reports whether something was found that holds only until the next commit.
+func (f *fetched) dependsOnPosition() bool { return f.emptyUntil != 0 || f.readableFrom != 0 }

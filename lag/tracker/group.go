@@ -40,7 +40,7 @@ func (t *Tracker) observeGroup(view *lag.View, s *lag.Sample, g *lag.Group, memo
 	tally := commitTally{certain: true}
 	for i := range g.Commits {
 		commits := &g.Commits[i]
-		topic := t.topic(view, commits.Topic)
+		topic := view.Topic(commits.Topic)
 		if topic == nil {
 			addOrphans(&v, len(commits.Partitions))
 			continue
@@ -67,15 +67,6 @@ func (t *Tracker) observeGroup(view *lag.View, s *lag.Sample, g *lag.Group, memo
 	}
 	t.observePending(view, s, g, &v)
 	return v
-}
-
-// topic returns a topic of the view being built, or nil.
-func (t *Tracker) topic(view *lag.View, name string) *lag.TopicView {
-	i, ok := t.index[name]
-	if !ok {
-		return nil
-	}
-	return &view.Topics[i]
 }
 
 // addOrphans counts n committed offsets on partitions that do not exist.
@@ -166,7 +157,7 @@ func (t *Tracker) addAssigned(tally *commitTally, view *lag.View, g *lag.Group) 
 		name := assignment[i].Topic
 		_, committed := slices.BinarySearchFunc(g.Commits, name,
 			func(c lag.TopicCommits, name string) int { return strings.Compare(c.Topic, name) })
-		if topic := t.topic(view, name); topic != nil && !committed {
+		if topic := view.Topic(name); topic != nil && !committed {
 			tally.add(topic, nil)
 		}
 	}

@@ -4,8 +4,7 @@ import "github.com/lso-exporter/lso-exporter/lag"
 
 // stateInputs holds the inputs of a group's state on one partition.
 type stateInputs struct {
-	committed                           lag.Offset
-	logStart, lastStable, highWatermark lag.Offset
+	Range
 
 	ahead            bool // committed above the high watermark in two sweeps
 	unchangedTooLong bool // the committed offset is unchanged for longer than the group may take
@@ -13,52 +12,26 @@ type stateInputs struct {
 	works            bool // the committed offset was seen to move, or with nothing to read
 	stalled          bool // a transaction holds the partition for longer than normal
 
-	empty           bool // the group has no members
-	left            bool // the group has left the topic
-	unattended      bool // nobody reads the topic, and the last commit was Settings.StillAfter ago
-	idle            bool // the group has no members and does not commit
-	awaited         bool // see Duty.Awaited; a page needs more evidence
-	selfAssigned    bool // the group runs without members, as Flink does
-	readUncommitted bool // the group reads up to the high watermark
+	empty        bool // the group has no members
+	left         bool // the group has left the topic
+	unattended   bool // nobody reads the topic, and the last commit was Settings.StillAfter ago
+	idle         bool // the group has no members and does not commit
+	awaited      bool // see Duty.Awaited; a page needs more evidence
+	selfAssigned bool // the group runs without members, as Flink does
 
-	found         found
-	recordImplied bool // no Fetch has read the lag, but markers cannot explain it
-	recordAhead   bool // some Fetch found a committed record after the position
-
-	// The gap is the deleted offsets from the committed offset up to the log start. Without evidence of
-	// what it held, neither field is set.
-	gapWasEmpty   bool // it held no record
-	gapHeldRecord bool // it probably held one; see observeDeletion
-}
-
-// inputsAt returns inputs with only the offsets set. The partition's offsets must be
-// known.
-func inputsAt(committed lag.Offset, p *lag.PartitionView) stateInputs {
-	return stateInputs{committed: committed, logStart: p.LogStart.OrZero(), lastStable: p.LastStable.OrZero(), highWatermark: p.HighWatermark.OrZero()}
-}
-
-// position is the next offset that the group would read.
-func (s *stateInputs) position() lag.Offset { return max(s.committed, s.logStart) }
-
-// nothingReadable reports whether it is certain that the group has nothing to read.
-func (s *stateInputs) nothingReadable() bool {
-	if s.readUncommitted {
-		end, _ := s.fetchEnd()
-		onlyMarkers := s.found.onlyMarkers() && end == s.highWatermark
-		return s.position() >= s.highWatermark || onlyMarkers
-	}
-	noneCommitted := s.found.whole && s.found.committed == 0
-	return s.position() >= s.lastStable || noneCommitted
+	// gapHeldRecord means that the deleted offsets from the committed offset up to the log start probably
+	// held a record; see observeDeletion.
+	gapHeldRecord bool
 }
 
 // gapAwaitsCommit reports whether deletion has passed more than a marker that the group has not
 // committed. The group may have read those records, so they still wait for its commit.
-func (s *stateInputs) gapAwaitsCommit() bool { return s.logStart-s.committed > 1 && !s.gapWasEmpty }
+func (s *stateInputs) gapAwaitsCommit() bool { return s.LogStart-s.Committed > 1 && !s.GapWasEmpty }
 
 // lost reports whether deletion has passed records that the group cannot be about to commit. A running
 // consumer may have read them, so it has until its commit is late.
 func (s *stateInputs) lost() bool {
-	if s.committed >= s.logStart || s.gapWasEmpty {
+	if s.Committed >= s.LogStart || s.GapWasEmpty {
 		return false
 	}
 	if s.unchangedTooLong {
@@ -67,40 +40,23 @@ func (s *stateInputs) lost() bool {
 	return s.unattended && s.gapHeldRecord
 }
 
-// recordSeen reports whether it is certain that the group has a record to read.
-func (s *stateInputs) recordSeen() bool {
-	if s.readUncommitted {
-		// An open transaction has its first record at the last stable offset.
-		return s.recordAhead || s.found.all > 0 || s.beforeOpenTransaction()
-	}
-	return s.recordAhead || s.found.committed > 0
-}
-
-// beforeOpenTransaction reports whether the group has yet to reach a transaction that holds the last stable offset.
-func (s *stateInputs) beforeOpenTransaction() bool {
-	return s.position() < s.lastStable && s.lastStable < s.highWatermark
-}
-
-// hasRecord reports whether a Fetch, or else the offsets, show that the lag is more than markers and aborted records.
-func (s *stateInputs) hasRecord() bool { return s.recordSeen() || s.recordImplied }
-
 // waitsForTransaction reports whether a running read_committed group has read everything up to an open
 // transaction. A group whose members have left does not wait, however long ago they left,
 // so the result does not depend on the age of this process.
 func (s *stateInputs) waitsForTransaction() bool {
 	withoutMembers := s.empty || s.idle
 	switch {
-	case s.left, s.readUncommitted, withoutMembers && !s.selfAssigned:
+	case s.left, s.ReadUncommitted, withoutMembers && !s.selfAssigned:
 		return false
 	default:
-		return s.lastStable < s.highWatermark && s.nothingReadable()
+		return s.LastStable < s.HighWatermark && s.NothingReadable()
 	}
 }
 
 // state returns the first state that applies.
 func (s *stateInputs) state() lag.GroupState {
-	nothingToRead := s.nothingReadable()
-	outsideLog := s.ahead || s.committed < s.logStart
+	nothingToRead := s.NothingReadable()
+	outsideLog := s.ahead || s.Committed < s.LogStart
 	drained := nothingToRead && !outsideLog && !s.stalled
 	membersLeft := s.idle && !s.selfAssigned
 	switch {
@@ -116,7 +72,7 @@ func (s *stateInputs) state() lag.GroupState {
 		return lag.StateInactive
 	case nothingToRead:
 		return lag.StateCaughtUp
-	case s.waitedTooLong && s.hasRecord():
+	case s.waitedTooLong && s.HasRecord():
 		return lag.StateStopped
 	case s.waitedTooLong, !s.works, membersLeft:
 		return lag.StateUndetermined

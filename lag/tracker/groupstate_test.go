@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 )
 
 // TestStateOfPartition covers every state, each with a counterexample. The log
 // starts at offset 10.
 func TestStateOfPartition(t *testing.T) {
-	none, one := found{whole: true}, found{committed: 1, all: 1}
+	none, one := Found{Whole: true}, Found{Committed: 1, All: 1}
 	for _, c := range []struct {
 		reason        string
 		committed     lag.Offset
@@ -19,7 +20,7 @@ func TestStateOfPartition(t *testing.T) {
 		still, moved  bool // still: with something to read all the time
 		stalled, idle bool // idle: the group is inactive
 		ahead, ru     bool
-		found         found
+		found         Found
 		want          lag.GroupState
 	}{
 		{reason: "ahead", committed: 60, lso: 50, hwm: 50, ahead: true, want: lag.StateAhead},
@@ -40,21 +41,21 @@ func TestStateOfPartition(t *testing.T) {
 		{reason: "blocked", committed: 50, lso: 50, hwm: 90, still: true, stalled: true, want: lag.StateBlocked},
 		{reason: "blocked on first observation: only the LSO must be stalled", committed: 50, lso: 50, hwm: 90, stalled: true, want: lag.StateBlocked},
 		{reason: "blocked behind a marker", committed: 49, lso: 50, hwm: 90, still: true, stalled: true, found: none, want: lag.StateBlocked},
-		{reason: "blocked behind aborted records", committed: 20, lso: 50, hwm: 90, stalled: true, found: found{all: 29, whole: true}, want: lag.StateBlocked},
+		{reason: "blocked behind aborted records", committed: 20, lso: 50, hwm: 90, stalled: true, found: Found{All: 29, Whole: true}, want: lag.StateBlocked},
 		{reason: "blocked at the log start", committed: 5, lso: 10, hwm: 90, moved: true, stalled: true, want: lag.StateBlocked},
 		{reason: "waits for a transaction that is not stalled", committed: 50, lso: 50, hwm: 90, still: true, want: lag.StateCaughtUp},
 		{reason: "has something to read before the transaction", committed: 49, lso: 50, hwm: 90, still: true, stalled: true, found: one, want: lag.StateStopped},
 		{reason: "reads on before the transaction", committed: 49, lso: 50, hwm: 90, moved: true, stalled: true, found: one, want: lag.StateConsuming},
 		{reason: "may have something to read before the transaction", committed: 49, lso: 50, hwm: 90, still: true, stalled: true, want: lag.StateUndetermined},
-		{reason: "nothing seen in a part of the range proves nothing", committed: 20, lso: 50, hwm: 90, still: true, stalled: true, found: found{all: 5}, want: lag.StateUndetermined},
+		{reason: "nothing seen in a part of the range proves nothing", committed: 20, lso: 50, hwm: 90, still: true, stalled: true, found: Found{All: 5}, want: lag.StateUndetermined},
 		{reason: "a read_uncommitted group is never blocked", committed: 50, lso: 50, hwm: 90, still: true, stalled: true, ru: true, want: lag.StateUndetermined},
 
 		{reason: "stopped", committed: 20, lso: 50, hwm: 50, still: true, found: one, want: lag.StateStopped},
 		{reason: "stopped though the range was not seen whole", committed: 20, lso: 500_000, hwm: 500_000, still: true, moved: true, found: one, want: lag.StateStopped},
 		{reason: "a record is there, and the commit moves", committed: 20, lso: 50, hwm: 50, moved: true, found: one, want: lag.StateConsuming},
 		{reason: "only a marker is there: it is as far as it can be", committed: 49, lso: 50, hwm: 50, still: true, found: none, want: lag.StateCaughtUp},
-		{reason: "aborted records are not readable under read_committed", committed: 20, lso: 50, hwm: 50, still: true, found: found{all: 29, whole: true}, want: lag.StateCaughtUp},
-		{reason: "aborted records are records to read_uncommitted", committed: 20, lso: 50, hwm: 50, still: true, ru: true, found: found{all: 29, whole: true}, want: lag.StateStopped},
+		{reason: "aborted records are not readable under read_committed", committed: 20, lso: 50, hwm: 50, still: true, found: Found{All: 29, Whole: true}, want: lag.StateCaughtUp},
+		{reason: "aborted records are records to read_uncommitted", committed: 20, lso: 50, hwm: 50, still: true, ru: true, found: Found{All: 29, Whole: true}, want: lag.StateStopped},
 		{reason: "a read_uncommitted group before a marker, and nothing behind it", committed: 49, lso: 50, hwm: 50, still: true, ru: true, found: none, want: lag.StateCaughtUp},
 		{reason: "a read_uncommitted group before a marker, and something behind it", committed: 49, lso: 50, hwm: 90, still: true, ru: true, found: none, want: lag.StateStopped},
 
@@ -73,9 +74,9 @@ func TestStateOfPartition(t *testing.T) {
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			s := stateInputs{
-				committed: c.committed, logStart: 10, lastStable: c.lso, highWatermark: c.hwm,
+				Committed: c.committed, LogStart: 10, LastStable: c.lso, HighWatermark: c.hwm,
 				ahead: c.ahead, unchangedTooLong: c.still, waitedTooLong: c.still, works: c.moved, idle: c.idle, stalled: c.stalled,
-				readUncommitted: c.ru, found: c.found,
+				ReadUncommitted: c.ru, Found: c.found,
 			}
 			if got := s.state(); got != c.want {
 				t.Errorf("%s, want %s", got, c.want)
@@ -153,10 +154,10 @@ func showState(v *lag.View) string {
 func play(t *testing.T, tracker *Tracker, readings []groupReading) {
 	t.Helper()
 	for _, s := range readings {
-		p := four(s.seconds, 0, s.start, s.lso, s.hwm, s.hwm)
+		p := lagtest.Read(s.seconds, 0, s.start, s.lso, s.hwm, s.hwm)
 		p.Fetches = s.fetched
-		g := committed(s.committed)
-		if s.committed == none {
+		g := lagtest.Committed(s.committed)
+		if s.committed == lagtest.None {
 			g.Commits = []lag.TopicCommits{{Topic: "t", Partitions: []lag.Commit{{Partition: 0}}}}
 		}
 		g.Members = lag.KnownInt(s.members)
@@ -164,7 +165,7 @@ func play(t *testing.T, tracker *Tracker, readings []groupReading) {
 		if s.unread {
 			groups = nil
 		}
-		if got := showState(tracker.Observe(sampled(s.seconds, topic(1, p), groups...))); got != s.want {
+		if got := showState(tracker.Observe(lagtest.Sample(s.seconds, lagtest.Topic(1, p), groups...))); got != s.want {
 			t.Errorf("after %v s: %s, want %s", s.seconds, got, s.want)
 		}
 	}
@@ -216,11 +217,11 @@ func TestStateOverTime(t *testing.T) {
 			{seconds: 120, committed: 5, lso: 9, hwm: 9, members: 1, want: "stopped readable 4"},
 		}},
 		{"a commit that could not be read has no state", []groupReading{
-			{seconds: 0, committed: none, lso: 9, hwm: 9, members: 1, want: "unknown"},
+			{seconds: 0, committed: lagtest.None, lso: 9, hwm: 9, members: 1, want: "unknown"},
 			{seconds: 30, committed: 5, lso: 9, hwm: 9, members: 1, want: "undetermined"},
 		}},
 		{"offsets that could not be read give no state", []groupReading{
-			{seconds: 0, committed: 5, lso: none, hwm: none, members: 1, want: "unknown"},
+			{seconds: 0, committed: 5, lso: lagtest.None, hwm: lagtest.None, members: 1, want: "unknown"},
 		}},
 		{"committed below the log start with nothing to read: lost, without a lookup", []groupReading{
 			{seconds: 0, committed: 5, start: 9, lso: 9, hwm: 9, members: 1, want: "caught_up"},
@@ -280,7 +281,7 @@ func TestStateOverTime(t *testing.T) {
 }
 
 func TestConfiguredReadUncommitted(t *testing.T) {
-	tracker := New(lag.Settings{Period: tick, ReadUncommitted: func(group string) bool { return group == "g" }})
+	tracker := New(lag.Settings{Period: lagtest.Tick, ReadUncommitted: func(group string) bool { return group == "g" }})
 	play(t, tracker, []groupReading{
 		{seconds: 0, committed: 9, lso: 9, hwm: 12, members: 1, want: "undetermined"},
 		{seconds: 20, committed: 9, lso: 9, hwm: 12, members: 1, want: "undetermined"},
@@ -290,23 +291,23 @@ func TestConfiguredReadUncommitted(t *testing.T) {
 // A group without members is inactive only if none of its committed offsets
 // moves, on any topic. A new committed offset counts as movement.
 func TestCommitsKeepAGroupActive(t *testing.T) {
-	topics := []lag.Topic{named("a", 1, four(0, 0, 0, 9, 9, 9)), named("b", 2, four(0, 0, 0, 99, 99, 99), four(0, 1, 0, 99, 99, 99))}
+	topics := []lag.Topic{lagtest.Named("a", 1, lagtest.Read(0, 0, 0, 9, 9, 9)), lagtest.Named("b", 2, lagtest.Read(0, 0, 0, 99, 99, 99), lagtest.Read(0, 1, 0, 99, 99, 99))}
 	tracker := New(lag.Settings{Period: 30 * time.Second, Policy: lag.Policy{GroupSeen: time.Minute}})
 	for i, b := range []struct {
 		commits []lag.Commit
 		want    lag.GroupState
 	}{
-		{commits(10), lag.StateUndetermined},
-		{commits(20), lag.StateUndetermined},
-		{commits(30), lag.StateUndetermined},
-		{commits(30), lag.StateUndetermined},
-		{commits(30), lag.StateInactive},
-		{commits(30, 1), lag.StateUndetermined},
-		{commits(30, 1), lag.StateUndetermined},
-		{commits(30, 1), lag.StateInactive},
+		{lagtest.Commits(10), lag.StateUndetermined},
+		{lagtest.Commits(20), lag.StateUndetermined},
+		{lagtest.Commits(30), lag.StateUndetermined},
+		{lagtest.Commits(30), lag.StateUndetermined},
+		{lagtest.Commits(30), lag.StateInactive},
+		{lagtest.Commits(30, 1), lag.StateUndetermined},
+		{lagtest.Commits(30, 1), lag.StateUndetermined},
+		{lagtest.Commits(30, 1), lag.StateInactive},
 	} {
-		g := groupOf(lag.TopicCommits{Topic: "a", Partitions: commits(5)}, lag.TopicCommits{Topic: "b", Partitions: b.commits})
-		v := tracker.Observe(sampled(float64(30*i), topics, g))
+		g := lagtest.GroupOf(lag.TopicCommits{Topic: "a", Partitions: lagtest.Commits(5)}, lag.TopicCommits{Topic: "b", Partitions: b.commits})
+		v := tracker.Observe(lagtest.Sample(float64(30*i), topics, g))
 		if got := v.Groups[0].Topics[0].State; got != b.want {
 			t.Errorf("sweep %d: %s, want %s", i, got, b.want)
 		}
@@ -317,17 +318,17 @@ func TestCommitsKeepAGroupActive(t *testing.T) {
 func TestRecreatedTopicHasNoState(t *testing.T) {
 	tracker := New(lag.Settings{Period: 30 * time.Second})
 	for i, want := range []string{"undetermined", "undetermined", "stopped readable 4"} {
-		p := four(float64(30*i), 0, 0, 9, 9, 9)
+		p := lagtest.Read(float64(30*i), 0, 0, 9, 9, 9)
 		p.Fetches = []lag.Fetch{{From: 5, Until: 9, Committed: 4, All: 4}}
-		g := committed(5)
+		g := lagtest.Committed(5)
 		g.Members = lag.KnownInt(1)
-		if got := showState(tracker.Observe(sampled(float64(30*i), topic(1, p), g))); i == 2 && got != want {
+		if got := showState(tracker.Observe(lagtest.Sample(float64(30*i), lagtest.Topic(1, p), g))); i == 2 && got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
-	g := committed(5)
+	g := lagtest.Committed(5)
 	g.Members = lag.KnownInt(1)
-	if got := showState(tracker.Observe(sampled(90, topic(2, four(90, 0, 0, 9, 9, 9)), g))); got != "undetermined" {
+	if got := showState(tracker.Observe(lagtest.Sample(90, lagtest.Topic(2, lagtest.Read(90, 0, 0, 9, 9, 9)), g))); got != "undetermined" {
 		t.Errorf("re-created: %s, want undetermined", got)
 	}
 }

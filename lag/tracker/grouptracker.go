@@ -1,6 +1,7 @@
 package tracker
 
 import (
+	"cmp"
 	"iter"
 	"math"
 	"slices"
@@ -124,17 +125,11 @@ func (t *Tracker) trackGroup(view *lag.View, s *lag.Sample, g *lag.Group) *group
 	for i := range g.Commits {
 		c := &g.Commits[i]
 		now := m.commitsOn(c.Topic)
-		if now == nil {
+		id := t.records.TopicID(c.Topic)
+		if now == nil || lag.Recreated(now.id, id) {
 			now = &topicCommitsTracker{topic: c.Topic}
 		}
-		if topic := t.topics[c.Topic]; topic != nil {
-			if lag.Recreated(now.id, topic.id) {
-				now = &topicCommitsTracker{topic: c.Topic}
-			}
-			if topic.id != (lag.TopicID{}) {
-				now.id = topic.id
-			}
-		}
+		now.id = cmp.Or(id, now.id)
 		now.align(c.Partitions)
 		topics = append(topics, now)
 	}

@@ -9,44 +9,12 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 )
-
-// trueLog is the ground truth for one partition: each offset's append time and
-// record timestamp.
-type trueLog struct {
-	first    lag.Offset // the log start
-	appended []time.Time
-	dated    []time.Time
-}
-
-// append appends n records at the given time, with timestamps from a clock that
-// runs ahead.
-func (l *trueLog) append(at time.Time, n int, ahead time.Duration) {
-	for range n {
-		l.appended = append(l.appended, at)
-		l.dated = append(l.dated, at.Add(ahead).Truncate(time.Millisecond))
-	}
-}
-
-// end is the log end offset.
-func (l *trueLog) end() lag.Offset { return lag.Offset(len(l.appended)) }
-
-// find behaves like ListOffsets by timestamp (rule E8). It returns the first
-// offset whose record is not older than the timestamp.
-func (l *trueLog) find(timestamp time.Time) lag.Dating {
-	d := lag.Dating{Asked: timestamp}
-	for o := l.first; o < l.end(); o++ {
-		if !l.dated[o].Before(timestamp) {
-			d.Offset, d.Dated = lag.KnownInt(o), l.dated[o]
-			break
-		}
-	}
-	return d
-}
 
 // learn runs the timestamp lookups that the history requests for an offset, and
 // returns their number.
-func (h *history) learn(l *trueLog, offset lag.Offset, at time.Time, period time.Duration) (requested, skewed int) {
+func (h *history) learn(l *lagtest.TrueLog, offset lag.Offset, at time.Time, period time.Duration) (requested, skewed int) {
 	h.refill(at)
 	for {
 		if h.settled(offset, at, period) {
@@ -57,13 +25,11 @@ func (h *history) learn(l *trueLog, offset lag.Offset, at time.Time, period time
 			return requested, skewed
 		}
 		requested++
-		if !h.recordLookup(l.find(timestamp)) {
+		if !h.recordLookup(l.Find(timestamp)) {
 			skewed++
 		}
 	}
 }
-
-const tick = 10 * time.Second
 
 // look records a poll of a fully replicated log.
 func (h *history) observeEnd(end lag.Offset, at time.Time) { h.record(looked(0, end, end, at)) }
@@ -80,51 +46,51 @@ func instant(t time.Time) *lag.Window { return &lag.Window{Sent: t, Answered: t}
 // number of timestamp lookups, for any log shape.
 func TestHistoryFindsTheAgeAtStart(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(7, 1))
-	logs := map[string]func(l *trueLog, from, to time.Time){
-		"even": func(l *trueLog, from, to time.Time) {
+	logs := map[string]func(l *lagtest.TrueLog, from, to time.Time){
+		"even": func(l *lagtest.TrueLog, from, to time.Time) {
 			for at := from; at.Before(to); at = at.Add(to.Sub(from) / 5000) {
-				l.append(at, 1, 0)
+				l.Append(at, 1, 0)
 			}
 		},
-		"bursts": func(l *trueLog, from, to time.Time) {
+		"bursts": func(l *lagtest.TrueLog, from, to time.Time) {
 			for at := from; at.Before(to); at = at.Add(time.Duration(1 + rnd.Int64N(int64(to.Sub(from)/20)))) {
-				l.append(at, 1+rnd.IntN(400), 0)
+				l.Append(at, 1+rnd.IntN(400), 0)
 			}
 		},
-		"a pause in the middle": func(l *trueLog, from, to time.Time) {
+		"a pause in the middle": func(l *lagtest.TrueLog, from, to time.Time) {
 			for i := range 1000 {
-				l.append(from.Add(time.Duration(i)*time.Millisecond), 1, 0)
+				l.Append(from.Add(time.Duration(i)*time.Millisecond), 1, 0)
 			}
 			for i := range 1000 {
-				l.append(to.Add(time.Duration(i-1000)*time.Millisecond), 1, 0)
+				l.Append(to.Add(time.Duration(i-1000)*time.Millisecond), 1, 0)
 			}
 		},
-		"ever busier": func(l *trueLog, from, to time.Time) {
+		"ever busier": func(l *lagtest.TrueLog, from, to time.Time) {
 			for age := to.Sub(from); age > 0; age = age * 999 / 1000 {
-				l.append(to.Add(-age), 1, 0)
+				l.Append(to.Add(-age), 1, 0)
 			}
 		},
-		"one record": func(l *trueLog, from, to time.Time) { l.append(from, 1, 0) },
+		"one record": func(l *lagtest.TrueLog, from, to time.Time) { l.Append(from, 1, 0) },
 	}
 	for name, fill := range logs {
 		for _, span := range []time.Duration{time.Minute, 24 * time.Hour, 365 * 24 * time.Hour} {
 			t.Run(fmt.Sprint(name, " over ", span), func(t *testing.T) {
-				l := &trueLog{}
-				fill(l, start, start.Add(span))
-				now := start.Add(span + time.Second)
+				l := &lagtest.TrueLog{}
+				fill(l, lagtest.Start, lagtest.Start.Add(span))
+				now := lagtest.Start.Add(span + time.Second)
 				worst := 0
 				for range 100 {
-					offset := lag.Offset(rnd.Int64N(int64(l.end())))
+					offset := lag.Offset(rnd.Int64N(int64(l.End())))
 					var h history
-					h.observeEnd(l.end(), now)
-					requested, _ := h.learn(l, offset, now, tick)
+					h.observeEnd(l.End(), now)
+					requested, _ := h.learn(l, offset, now, lagtest.Tick)
 					worst = max(worst, requested)
-					age, ok := h.age(offset, now, tick)
-					truth := now.Sub(l.appended[offset])
+					age, ok := h.age(offset, now, lagtest.Tick)
+					truth := now.Sub(l.Appended[offset])
 					if !ok {
-						t.Fatalf("offset %d of %d: not known after %d lookups: %+v", offset, l.end(), requested, h.points)
+						t.Fatalf("offset %d of %d: not known after %d lookups: %+v", offset, l.End(), requested, h.points)
 					}
-					if off := (age - truth).Abs(); off > max(2*tick, truth/7) {
+					if off := (age - truth).Abs(); off > max(2*lagtest.Tick, truth/7) {
 						t.Errorf("offset %d: age %v, in truth %v", offset, age, truth)
 					}
 				}
@@ -148,16 +114,16 @@ func TestHistoryWithoutLookups(t *testing.T) {
 		"a long idle period": func(i int) int { return map[bool]int{true: 0, false: 5}[i > 3000 && i < 6000] },
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := &trueLog{}
+			l := &lagtest.TrueLog{}
 			var h history
 			const sweeps = 10_000 // more than a day
-			now := start
+			now := lagtest.Start
 			for i := range sweeps {
 				if n := step(i); n > 0 {
-					l.append(now.Add(time.Duration(rnd.Int64N(int64(tick)))), n, 0)
+					l.Append(now.Add(time.Duration(rnd.Int64N(int64(lagtest.Tick)))), n, 0)
 				}
-				now = now.Add(tick)
-				h.observeEnd(l.end(), now)
+				now = now.Add(lagtest.Tick)
+				h.observeEnd(l.End(), now)
 				if len(h.points) > maxPoints {
 					t.Fatalf("%d points", len(h.points))
 				}
@@ -165,18 +131,18 @@ func TestHistoryWithoutLookups(t *testing.T) {
 			unknown, worst := 0, 0.0
 			first := h.points[0].offset
 			for range 2000 {
-				offset := first + lag.Offset(rnd.Int64N(int64(l.end()-first)))
-				age, ok := h.age(offset, now, tick)
-				truth := now.Sub(l.appended[offset])
+				offset := first + lag.Offset(rnd.Int64N(int64(l.End()-first)))
+				age, ok := h.age(offset, now, lagtest.Tick)
+				truth := now.Sub(l.Appended[offset])
 				if !ok {
 					unknown++
 					continue
 				}
 				off := (age - truth).Abs()
-				if off > max(2*tick, truth/7) {
+				if off > max(2*lagtest.Tick, truth/7) {
 					t.Errorf("offset %d: age %v, in truth %v", offset, age, truth)
 				}
-				if truth > 16*tick {
+				if truth > 16*lagtest.Tick {
 					worst = max(worst, off.Seconds()/truth.Seconds())
 				}
 			}
@@ -189,100 +155,100 @@ func TestHistoryWithoutLookups(t *testing.T) {
 }
 
 func TestHistory(t *testing.T) {
-	second := func(n int) time.Time { return start.Add(time.Duration(n) * time.Second) }
+	second := func(n int) time.Time { return lagtest.Start.Add(time.Duration(n) * time.Second) }
 	for _, c := range []struct {
 		reason string
-		do     func(h *history, l *trueLog) time.Time // returns now
+		do     func(h *history, l *lagtest.TrueLog) time.Time // returns now
 		offset lag.Offset
 		want   string
 	}{
-		{"records from before the first poll have no age", func(h *history, l *trueLog) time.Time {
-			l.append(start, 10, 0)
+		{"records from before the first poll have no age", func(h *history, l *lagtest.TrueLog) time.Time {
+			l.Append(lagtest.Start, 10, 0)
 			h.observeEnd(10, second(100))
 			return second(100)
 		}, 5, "unknown"},
-		{"one record between two polls: the midpoint", func(h *history, l *trueLog) time.Time {
+		{"one record between two polls: the midpoint", func(h *history, l *lagtest.TrueLog) time.Time {
 			h.observeEnd(10, second(0))
 			h.observeEnd(11, second(10))
 			return second(20)
 		}, 10, "15s"},
-		{"four records between two polls: the last of them", func(h *history, l *trueLog) time.Time {
+		{"four records between two polls: the last of them", func(h *history, l *lagtest.TrueLog) time.Time {
 			h.observeEnd(10, second(0))
 			h.observeEnd(14, second(8))
 			return second(8)
 		}, 13, "1s"},
-		{"an idle period before a record bounds its age", func(h *history, l *trueLog) time.Time {
+		{"an idle period before a record bounds its age", func(h *history, l *lagtest.TrueLog) time.Time {
 			h.observeEnd(10, second(0))
 			h.observeEnd(10, second(1000))
 			h.observeEnd(11, second(1010))
 			return second(1010)
 		}, 10, "5s"},
-		{"a log that was not looked at for long is not known well enough", func(h *history, l *trueLog) time.Time {
+		{"a log that was not looked at for long is not known well enough", func(h *history, l *lagtest.TrueLog) time.Time {
 			h.observeEnd(10, second(0))
 			h.observeEnd(11, second(1000))
 			return second(1010)
 		}, 10, "unknown"},
-		{"an offset that is not appended yet has no age", func(h *history, l *trueLog) time.Time {
+		{"an offset that is not appended yet has no age", func(h *history, l *lagtest.TrueLog) time.Time {
 			h.observeEnd(10, second(0))
 			h.observeEnd(11, second(10))
 			return second(20)
 		}, 11, "unknown"},
-		{"truncated records are forgotten", func(h *history, l *trueLog) time.Time {
+		{"truncated records are forgotten", func(h *history, l *lagtest.TrueLog) time.Time {
 			h.observeEnd(10, second(0))
 			h.observeEnd(20, second(10))
 			h.observeEnd(15, second(20))
 			h.observeEnd(16, second(30))
 			return second(30)
 		}, 15, "5s"},
-		{"a timestamp lookup is accurate to the millisecond", func(h *history, l *trueLog) time.Time {
-			l.append(second(7), 1, 0)
-			l.append(second(400), 9, 0)
+		{"a timestamp lookup is accurate to the millisecond", func(h *history, l *lagtest.TrueLog) time.Time {
+			l.Append(second(7), 1, 0)
+			l.Append(second(400), 9, 0)
 			h.observeEnd(10, second(1000))
-			h.learn(l, 0, second(1000), tick)
+			h.learn(l, 0, second(1000), lagtest.Tick)
 			return second(1000)
 		}, 0, "16m33s"},
-		{"an unclean election of a log that starts at 0 replaces a record with a known timestamp", func(h *history, l *trueLog) time.Time {
-			l.append(second(995), 1, 0)
-			l.append(second(1000), 9, 0)
+		{"an unclean election of a log that starts at 0 replaces a record with a known timestamp", func(h *history, l *lagtest.TrueLog) time.Time {
+			l.Append(second(995), 1, 0)
+			l.Append(second(1000), 9, 0)
 			h.observeEnd(10, second(1000))
-			h.learn(l, 0, second(1000), tick)
+			h.learn(l, 0, second(1000), lagtest.Tick)
 			h.observeEnd(4, second(1010))
 			return second(1010)
 		}, 0, "13.125s"}, // the middle of the first of four records from second 995 to 1010
-		{"so does another leader where the record lies at the high watermark", func(h *history, l *trueLog) time.Time {
+		{"so does another leader where the record lies at the high watermark", func(h *history, l *lagtest.TrueLog) time.Time {
 			h.record(looked(1, 5, 5, second(990)))
 			h.record(looked(1, 5, 9, second(1000)))
 			h.recordLookup(lag.Dating{Asked: second(994), Offset: lag.KnownInt(lag.Offset(5)), Dated: second(995)})
 			h.record(looked(2, 9, 9, second(1010)))
 			return second(1010)
 		}, 5, "13.125s"},
-		{"a timestamp 90 s in the future gives age 0", func(h *history, l *trueLog) time.Time {
-			l.append(second(-10), 5, 0)
-			l.append(second(0), 5, 90*time.Second)
+		{"a timestamp 90 s in the future gives age 0", func(h *history, l *lagtest.TrueLog) time.Time {
+			l.Append(second(-10), 5, 0)
+			l.Append(second(0), 5, 90*time.Second)
 			h.observeEnd(10, second(0))
-			h.learn(l, 5, second(0), tick)
+			h.learn(l, 5, second(0), lagtest.Tick)
 			return second(0)
 		}, 5, "0s"},
-		{"a timestamp in the future gives age 0 when earlier records have one too", func(h *history, l *trueLog) time.Time {
-			l.append(second(0), 10, 90*time.Second)
+		{"a timestamp in the future gives age 0 when earlier records have one too", func(h *history, l *lagtest.TrueLog) time.Time {
+			l.Append(second(0), 10, 90*time.Second)
 			h.observeEnd(10, second(0))
-			h.learn(l, 5, second(0), tick)
+			h.learn(l, 5, second(0), lagtest.Tick)
 			return second(0)
 		}, 5, "0s"},
-		{"a future timestamp limits the age of later records to the exporter's uptime", func(h *history, l *trueLog) time.Time {
-			l.append(second(-5000), 1, 2*time.Hour)
-			l.append(second(-400), 9, 0)
+		{"a future timestamp limits the age of later records to the exporter's uptime", func(h *history, l *lagtest.TrueLog) time.Time {
+			l.Append(second(-5000), 1, 2*time.Hour)
+			l.Append(second(-400), 9, 0)
 			h.observeEnd(10, second(0))
-			h.learn(l, 8, second(0), tick)
+			h.learn(l, 8, second(0), lagtest.Tick)
 			return second(30)
 		}, 8, "30s"},
-		{"a record backdated by years is no older than observed", func(h *history, l *trueLog) time.Time {
+		{"a record backdated by years is no older than observed", func(h *history, l *lagtest.TrueLog) time.Time {
 			h.observeEnd(0, second(0))
-			l.append(second(5), 9, -20*365*24*time.Hour)
+			l.Append(second(5), 9, -20*365*24*time.Hour)
 			h.observeEnd(9, second(10))
 			return second(100)
 		}, 4, "1m35s"},
-		{"the clock of the exporter is set back", func(h *history, l *trueLog) time.Time {
+		{"the clock of the exporter is set back", func(h *history, l *lagtest.TrueLog) time.Time {
 			h.observeEnd(10, second(100))
 			h.observeEnd(12, second(50))
 			h.observeEnd(14, second(110))
@@ -290,10 +256,10 @@ func TestHistory(t *testing.T) {
 		}, 11, "10s"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			h, l := &history{}, &trueLog{}
+			h, l := &history{}, &lagtest.TrueLog{}
 			now := c.do(h, l)
 			got := "unknown"
-			if age, ok := h.age(c.offset, now, tick); ok {
+			if age, ok := h.age(c.offset, now, lagtest.Tick); ok {
 				got = age.String()
 			}
 			if got != c.want {
@@ -355,18 +321,18 @@ func TestHistoryOfATruncatedLog(t *testing.T) {
 		t.Run(c.reason, func(t *testing.T) {
 			var h history
 			for i, v := range c.looks {
-				p := looked(v.epoch, v.hwm, v.end, start.Add(time.Duration(v.second)*time.Second))
+				p := looked(v.epoch, v.hwm, v.end, lagtest.Start.Add(time.Duration(v.second)*time.Second))
 				if v.end < 0 {
 					p.LogEnd = lag.Reading{}
 				}
 				if c.dating > 0 && i == len(c.looks)-1 {
-					p.Datings = []lag.Dating{{Asked: start.Add(time.Duration(c.dating) * time.Second)}}
+					p.Datings = []lag.Dating{{Asked: lagtest.Start.Add(time.Duration(c.dating) * time.Second)}}
 				}
 				h.record(p)
 			}
 			got := "unknown"
 			if s, ok := h.appended(c.offset); ok {
-				got = fmt.Sprintf("%d to %d", (s.from-start.UnixMilli())/1000, (s.to-start.UnixMilli())/1000)
+				got = fmt.Sprintf("%d to %d", (s.from-lagtest.Start.UnixMilli())/1000, (s.to-lagtest.Start.UnixMilli())/1000)
 			}
 			if got != c.want {
 				t.Errorf("offset %d was appended at second %s, want %s: %+v", c.offset, got, c.want, h.points)
@@ -381,31 +347,31 @@ func TestHistoryOfALogWhoseLeadersFail(t *testing.T) {
 	for seed := range uint64(200) {
 		rnd := rand.New(rand.NewPCG(7, seed))
 		var h history
-		l := &trueLog{}
+		l := &lagtest.TrueLog{}
 		var hwm lag.Offset
 		var epoch lag.LeaderEpoch
 		for step := range 120 {
-			now := start.Add(time.Duration(step) * time.Second)
+			now := lagtest.Start.Add(time.Duration(step) * time.Second)
 			switch rnd.IntN(6) {
 			case 0, 1:
-				l.append(now, 1+rnd.IntN(5), 0)
+				l.Append(now, 1+rnd.IntN(5), 0)
 			case 2:
-				hwm += lag.Offset(rnd.Int64N(int64(l.end()-hwm) + 1))
+				hwm += lag.Offset(rnd.Int64N(int64(l.End()-hwm) + 1))
 			case 3:
 				if rnd.IntN(3) == 0 {
 					epoch++
-					left := hwm + lag.Offset(rnd.Int64N(int64(l.end()-hwm)+1))
-					l.appended, l.dated = l.appended[:left], l.dated[:left]
+					left := hwm + lag.Offset(rnd.Int64N(int64(l.End()-hwm)+1))
+					l.Appended, l.Dated = l.Appended[:left], l.Dated[:left]
 				}
 			default:
-				p := looked(epoch, hwm, l.end(), now)
+				p := looked(epoch, hwm, l.End(), now)
 				if h.hasLEO && rnd.IntN(4) == 0 {
 					p.LogEnd = lag.Reading{}
 				}
 				h.record(p)
 				for o := range hwm {
-					if s, ok := h.appended(o); ok && (s.from > l.appended[o].UnixMilli() || s.to < l.appended[o].UnixMilli()) {
-						t.Fatalf("seed %d, step %d, offset %d: appended at %d, reported [%d, %d]: %+v", seed, step, o, l.appended[o].UnixMilli(), s.from, s.to, h.points)
+					if s, ok := h.appended(o); ok && (s.from > l.Appended[o].UnixMilli() || s.to < l.Appended[o].UnixMilli()) {
+						t.Fatalf("seed %d, step %d, offset %d: appended at %d, reported [%d, %d]: %+v", seed, step, o, l.Appended[o].UnixMilli(), s.from, s.to, h.points)
 					}
 				}
 			}
@@ -416,13 +382,13 @@ func TestHistoryOfALogWhoseLeadersFail(t *testing.T) {
 // If timestamp lookups yield nothing, they are tried a bounded number of times
 // and then once a minute.
 func TestHistoryGivesUp(t *testing.T) {
-	l := &trueLog{first: 100}
-	l.append(start, 100, 0) // the log start offset has passed the wanted offset
+	l := &lagtest.TrueLog{First: 100}
+	l.Append(lagtest.Start, 100, 0) // the log start offset has passed the wanted offset
 	var h history
-	h.observeEnd(100, start)
+	h.observeEnd(100, lagtest.Start)
 	requested := 0
 	for sweep := range 60 {
-		n, _ := h.learn(l, 5, start.Add(time.Duration(sweep)*tick), tick)
+		n, _ := h.learn(l, 5, lagtest.Start.Add(time.Duration(sweep)*lagtest.Tick), lagtest.Tick)
 		requested += n
 	}
 	if requested < maxTokens || requested > maxTokens+10 {
@@ -434,7 +400,7 @@ func TestHistoryGivesUp(t *testing.T) {
 func TestHistoryDropsUnneededEntries(t *testing.T) {
 	var h history
 	for i := range 100 {
-		h.observeEnd(lag.Offset(i), start.Add(time.Duration(i)*tick))
+		h.observeEnd(lag.Offset(i), lagtest.Start.Add(time.Duration(i)*lagtest.Tick))
 	}
 	h.forgetBelow(97)
 	if len(h.points) != 3 || h.points[0].offset != 97 {
@@ -446,30 +412,16 @@ func TestHistoryDropsUnneededEntries(t *testing.T) {
 	}
 }
 
-// A lasting collection error delays the cleanup of histories, but does not stop it.
-func TestLastingErrorStopsNoCleanup(t *testing.T) {
-	tracker := New(lag.Settings{Period: tick})
-	for n := range 2000 {
-		now, end := float64(10*n), lag.Offset(n*n)
-		s := sampled(now, topic(1, four(now, 0, 0, end, end, end)), committed(end))
-		s.Missed = []lag.Miss{{Kind: lag.MissUnauthorized, Count: 1}}
-		tracker.Observe(s)
-	}
-	if points := len(tracker.topics["t"].partitions[0].history.points); points > 2*historyGrace+2 {
-		t.Errorf("the history of a group that is caught up has %d points", points)
-	}
-}
-
 // An offset that compaction removed has the age of the first record that survived.
 func TestHistoryOfACompactedLog(t *testing.T) {
-	l := &trueLog{first: 123}
+	l := &lagtest.TrueLog{First: 123}
 	for i := range 144 {
-		l.append(start.Add(time.Duration(i-144)*30*time.Minute), 1, 0)
+		l.Append(lagtest.Start.Add(time.Duration(i-144)*30*time.Minute), 1, 0)
 	}
 	var h history
-	h.observeEnd(144, start)
-	h.learn(l, 48, start, tick)
-	if age, known := h.age(48, start, tick); !known || age != 630*time.Minute {
+	h.observeEnd(144, lagtest.Start)
+	h.learn(l, 48, lagtest.Start, lagtest.Tick)
+	if age, known := h.age(48, lagtest.Start, lagtest.Tick); !known || age != 630*time.Minute {
 		t.Errorf("age %v (known: %t), want 10h30m", age, known)
 	}
 }

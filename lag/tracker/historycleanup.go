@@ -2,22 +2,22 @@ package tracker
 
 import "github.com/lso-exporter/lso-exporter/lag"
 
-// dropHistories drops the history that no group needs. An incomplete sweep may lack
+// Trim drops the history that no group needs. An incomplete sweep may lack
 // groups, so it keeps what any group needed in the last sweeps. A lasting error then
 // delays the cleanup but does not stop it.
-func (t *Tracker) dropHistories(view *lag.View) {
-	postponed := !view.Complete() && t.sweeps-t.trimmedIn < historyGrace
+func (t *LogtimeTracker) Trim(view *lag.View) {
+	postponed := !view.Complete() && t.topics.Sweep()-t.trimmedIn < historyGrace
 	if postponed || !view.Cluster.IsKnown() {
 		return
 	}
-	defer func() { t.trimmedIn = t.sweeps }()
-	for _, topic := range t.topics {
-		for i := range topic.partitions {
-			switch m := &topic.partitions[i]; {
+	defer func() { t.trimmedIn = t.topics.Sweep() }()
+	for _, topic := range t.topics.All() {
+		for i := range topic.Partitions {
+			switch m := &topic.Partitions[i]; {
 			case m.history == nil:
 			case m.neededIn > t.trimmedIn:
 				m.history.forgetBelow(m.needed)
-			case t.sweeps-m.neededIn > historyRetentionSweeps:
+			case t.topics.Sweep()-m.neededIn > historyRetentionSweeps:
 				m.history = nil
 			}
 		}

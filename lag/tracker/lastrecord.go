@@ -108,6 +108,6 @@ func (m *commitTracker) shiftBy(offsets lag.Offset) {
 	m.committed += offsets
 	m.oneLeft = false
 	if offsets < 0 { // no Fetch has read the new position
-		m.forgetEmptyRange()
+		m.records.ForgetEmptyRange()
 	}
 }

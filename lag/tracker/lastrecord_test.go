@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 )
 
 // quietLog is a partition with a committed record at each offset from firstRecord on.
@@ -12,12 +13,12 @@ type quietLog struct{ start, firstRecord, end lag.Offset }
 
 // sweep responds to the fetches that a tracker wants, and returns a group with a member.
 func (l quietLog) sweep(tracker *Tracker, seconds int, committed lag.Offset) lag.GroupView {
-	return l.sweepGroup(tracker, seconds, withOneMember(committed))
+	return l.sweepGroup(tracker, seconds, lagtest.WithOneMember(committed))
 }
 
 func (l quietLog) sweepGroup(tracker *Tracker, seconds int, g lag.Group) lag.GroupView {
 	now := float64(seconds)
-	s := sampled(now, topic(1, four(now, 0, l.start, l.end, l.end, l.end)), g)
+	s := lagtest.Sample(now, lagtest.Topic(1, lagtest.Read(now, 0, l.start, l.end, l.end, l.end)), g)
 	for _, wanted := range tracker.WantFetches(&s) {
 		next := max(wanted.From, l.firstRecord)
 		records := lag.Count(l.end - next)
@@ -114,9 +115,9 @@ func TestReadingToTheEndRulesOutALastRecordClient(t *testing.T) {
 		tracker, now := New(withCommitStyle(false)), 0
 		var g lag.GroupView
 		for _, s := range append(c.steps, step{quietLog{end: 22}, 21, 1}, step{quietLog{end: 23}, 22, 1}) {
-			group := withOneMember(s.committed)
+			group := lagtest.WithOneMember(s.committed)
 			if s.members == 0 {
-				group = committed(s.committed)
+				group = lagtest.Committed(s.committed)
 			}
 			for until := now + 120; now < until; now += 10 {
 				g = s.log.sweepGroup(tracker, now, group)

@@ -15,7 +15,6 @@ func (t *Tracker) markLeftovers(view *lag.View) {
 		topic := &view.Topics[i]
 		inUse, watched := used[topic.Name]
 		topic.Leftover = watched && !inUse && t.leftBeforeStart(view, topic.Name)
-		t.topics[topic.Name].leftover = topic.Leftover
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
@@ -54,10 +55,10 @@ func TestWhichGroupsAFaultExcuses(t *testing.T) {
 		"a similar name alone":                      {fault: offlineOutput, transactions: writing("g-sink", "out", 1), commits: 15},
 		"another application's producer":            {fault: offlineOutput, transactions: writing("sink", "out", 1), commits: begins},
 	} {
-		tracker := New(lag.Settings{Period: tick})
+		tracker := New(lag.Settings{Period: lagtest.Tick})
 		var got outage.Set
 		var end, position lag.Offset
-		for seconds := 0.0; seconds <= ends*60; seconds += tick.Seconds() {
+		for seconds := 0.0; seconds <= ends*60; seconds += lagtest.Tick.Seconds() {
 			until := func(minute float64) bool { return minute == 0 || seconds <= minute*60 }
 			if until(c.input) {
 				end += 5
@@ -65,9 +66,9 @@ func TestWhichGroupsAFaultExcuses(t *testing.T) {
 			if until(c.commits) {
 				position = end
 			}
-			s := sampled(seconds, topic(1, four(seconds, 0, 0, end, end, end)))
+			s := lagtest.Sample(seconds, lagtest.Topic(1, lagtest.Read(seconds, 0, 0, end, end, end)))
 			if until(c.listed) {
-				s.Groups = []lag.Group{committed(position)}
+				s.Groups = []lag.Group{lagtest.Committed(position)}
 			}
 			if !until(begins) {
 				s.Availability, s.Unfinished = degraded(c.fault), c.transactions
@@ -94,13 +95,13 @@ func TestWhichTransactionsShowThatAProducerIsServed(t *testing.T) {
 		"transaction timeouts":      {lag.Ongoing, time.Minute, time.Minute, true},
 		"delivery timeouts":         {lag.Ongoing, deliveryTimeout, time.Hour, true},
 	} {
-		tracker := New(lag.Settings{Period: tick})
+		tracker := New(lag.Settings{Period: lagtest.Tick})
 		var got outage.Set
-		for now := time.Duration(0); now < 5*time.Minute; now += tick {
-			s := sampled(now.Seconds(), nil)
+		for now := time.Duration(0); now < 5*time.Minute; now += lagtest.Tick {
+			s := lagtest.Sample(now.Seconds(), nil)
 			s.Availability, s.RecentWriters = degraded(offlineOutput), writing("sink", "out", 0)
 			d := &s.RecentWriters[0]
-			d.State, d.Timeout, d.Start = c.state, c.timeout, lag.Known(start.Add(now.Truncate(c.cycle)))
+			d.State, d.Timeout, d.Start = c.state, c.timeout, lag.Known(lagtest.Start.Add(now.Truncate(c.cycle)))
 			got = tracker.Observe(s).Outages
 		}
 		if paused := got.Clock(outage.Application("sink")).Paused(); paused != c.paused {
@@ -114,7 +115,7 @@ func TestWritersAreForgotten(t *testing.T) {
 	for topic, want := range map[string]int{"healthy": 1, offlineOutput.Topic: 25} {
 		tracker := New(lag.Settings{Period: time.Hour})
 		for hour := range 72 {
-			s := sampled(float64(hour)*time.Hour.Seconds(), nil)
+			s := lagtest.Sample(float64(hour)*time.Hour.Seconds(), nil)
 			s.Availability, s.Unfinished = degraded(offlineOutput), writing(fmt.Sprint("job", hour), topic, 0)
 			tracker.Observe(s)
 		}

@@ -140,13 +140,8 @@ func anyPartitionOf(topic string) outage.Key {
 // noteHolders notes the transactions that were open when their partitions were last read. Their
 // leaders or coordinators may no longer respond.
 func (t *Tracker) noteHolders(s *lag.Sample) {
-	for name, topic := range t.topics {
-		for i := range topic.partitions {
-			p := &topic.partitions[i]
-			if h := p.holder; h != nil && h.open {
-				t.noteWrite(s, h.id, outage.Key{Topic: name, Partition: p.number}, h.seen).setDeadline(h.id, h.deadline, h.timeout)
-			}
-		}
+	for open := range t.producers.OpenTransactions {
+		t.noteWrite(s, open.ID, open.Partition, open.Seen).setDeadline(open.ID, open.Deadline, open.Timeout)
 	}
 }
 
@@ -188,7 +183,7 @@ func (w *writer) noteCommit(d *lag.Transaction) {
 // noteWrite notes that a producer wrote to a partition at some time, and returns its application. Its
 // transactions cannot end well without that partition and their coordinator.
 func (t *Tracker) noteWrite(s *lag.Sample, id string, partition outage.Key, at time.Time) *writer {
-	application := identity.Of(t.applicationOf(id), id)
+	application := identity.Of(t.producers.ApplicationOf(id), id)
 	w := t.writers[application]
 	if w == nil {
 		w = &writer{uses: make(map[outage.Key]time.Time), deadlines: make(map[string]time.Time), starts: make(map[string]time.Time)}
@@ -266,9 +261,9 @@ func (t *Tracker) observeStalledProducer(topic string, p *lag.PartitionView) {
 	if p.Blocker != nil && p.Blocker.Verdict.NeedsRepair() {
 		return // no broker's return ends a hang
 	}
-	producer := producerOf(p, topic)
-	if w := t.writers[p.HolderName()]; w != nil && producer == outage.Application(p.HolderName()) {
-		if len(w.causes) > 0 && p.Held(unusualAge) {
+	subject := producerOf(p, topic)
+	if w := t.writers[p.HolderName()]; w != nil && subject == outage.Application(p.HolderName()) {
+		if len(w.causes) > 0 && p.Held(UnusualAge) {
 			w.failed = true
 		}
 		return
@@ -277,9 +272,9 @@ func (t *Tracker) observeStalledProducer(topic string, p *lag.PartitionView) {
 	for _, cause := range t.outages.Causes(neededFor(outage.Key{Topic: topic, Partition: p.Number}), anyPartitionOf(outage.TransactionTopic)) {
 		needs = append(needs, outage.Need{Impairment: cause, Guessed: true})
 	}
-	causes := t.outages.Depend(producer, needs, time.Time{})
-	if p.Held(unusualAge) {
-		t.outages.Wait(producer, causes...)
+	causes := t.outages.Depend(subject, needs, time.Time{})
+	if p.Held(UnusualAge) {
+		t.outages.Wait(subject, causes...)
 	}
 }
 
@@ -289,4 +284,18 @@ func producerOf(p *lag.PartitionView, topic string) outage.Subject {
 		return outage.Unidentified(topic)
 	}
 	return outage.Application(p.HolderName())
+}
+
+// noteGrowth notes the partitions that accept writes although their broker is silent.
+func (t *Tracker) noteGrowth(view *lag.View, s *lag.Sample) {
+	if !t.outages.Outdated() {
+		return
+	}
+	for i, topic := range view.Topics {
+		for j := range topic.Partitions {
+			if after, grew := t.stalls.GrewAfter(&s.Topics[i], &topic.Partitions[j]); grew {
+				t.outages.Written(outage.Key{Topic: topic.Name, Partition: topic.Partitions[j].Number}, after)
+			}
+		}
+	}
 }

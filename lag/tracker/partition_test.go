@@ -1,87 +1,12 @@
 package tracker
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 )
-
-// showPartition renders a partition's offsets, - for unknown ones.
-func showPartition(p lag.PartitionView) string {
-	text := ""
-	for _, o := range []lag.OptionalInt[lag.Offset]{p.LogStart, p.LastStable, p.HighWatermark, p.LogEnd} {
-		text += showOptional(o) + " "
-	}
-	return text + "unstable " + showOptional(p.Unstable()) + " unreplicated " + showOptional(p.Unreplicated())
-}
-
-// showOptional renders a value, - for an unknown one.
-func showOptional[T lag.Int](o lag.OptionalInt[T]) string {
-	if v, ok := o.Get(); ok {
-		return fmt.Sprint(v)
-	}
-	return "-"
-}
-
-func TestReportedOffsetsAreInOrder(t *testing.T) {
-	for _, c := range []struct {
-		reason string
-		read   lag.Partition
-		want   string
-	}{
-		{"as read", four(0, 0, 1, 5, 7, 9), "1 5 7 9 unstable 2 unreplicated 2"},
-		{"empty", four(0, 0, 0, 0, 0, 0), "0 0 0 0 unstable 0 unreplicated 0"},
-		{"last stable read after the high watermark lies above it", four(0, 0, 0, 9, 7, 9), "0 7 7 9 unstable 0 unreplicated 2"},
-		{"DeleteRecords inside a batch leaves last stable below the log start", four(0, 0, 5, 3, 8, 8), "5 5 8 8 unstable 3 unreplicated 0"},
-		{"last stable below a log start at the high watermark", four(0, 0, 8, 3, 8, 8), "8 8 8 8 unstable 0 unreplicated 0"},
-		{"log end below the high watermark", four(0, 0, 0, 7, 7, 5), "0 7 7 7 unstable 0 unreplicated 0"},
-		{"no log end, as from brokers without replica -2", four(0, 0, 0, 5, 7, none), "0 5 7 - unstable 2 unreplicated -"},
-		{"a new leader does not know its high watermark yet", four(0, 0, 2, none, none, 9), "2 - - 9 unstable - unreplicated -"},
-		{"the LSO alone does not show whether LSO < HWM", four(0, 0, 2, 4, none, 9), "2 - - 9 unstable - unreplicated -"},
-		{"high watermark without last stable", four(0, 0, 2, none, 7, 9), "2 - 7 9 unstable - unreplicated 2"},
-		{"no log start", four(0, 0, none, 5, 7, 9), "- 5 7 9 unstable 2 unreplicated 2"},
-		{"nothing read", four(0, 0, none, none, none, none), "- - - - unstable - unreplicated -"},
-		{"the log starts above the high watermark: re-created between the reads", four(0, 0, 50, 3, 3, 3), "- - - - unstable - unreplicated -"},
-		{"the log starts above the log end", four(0, 0, 50, none, none, 3), "- - - - unstable - unreplicated -"},
-	} {
-		t.Run(c.reason, func(t *testing.T) {
-			view := New(lag.Settings{Period: 10 * time.Second}).Observe(sampled(0, topic(1, c.read)))
-			if got := showPartition(view.Topics[0].Partitions[0]); got != c.want {
-				t.Errorf("got %s, want %s", got, c.want)
-			}
-		})
-	}
-}
-
-func TestNegativeOffsetsAreUnknown(t *testing.T) {
-	for _, o := range []lag.Offset{-1, -2, -1001} {
-		p := four(0, 0, 0, 5, 7, 9)
-		p.HighWatermark.Offset = o
-		view := New(lag.Settings{Period: 10 * time.Second}).Observe(sampled(0, topic(1, p)))
-		if got, want := showPartition(view.Topics[0].Partitions[0]), "0 - - 9 unstable - unreplicated -"; got != want {
-			t.Errorf("high watermark %d: got %s, want %s", o, got, want)
-		}
-	}
-}
-
-func TestInconsistentPartitionsAreErrors(t *testing.T) {
-	sample := sampled(0, topic(1, four(0, 0, 50, 3, 3, 3), four(0, 1, 0, 1, 1, 1), four(0, 2, 9, 1, 1, 1)))
-	sample.Missed = []lag.Miss{{Kind: lag.MissTimeout, Subject: "broker 2", Count: 1}}
-	view := New(lag.Settings{Period: 10 * time.Second}).Observe(sample)
-	var missed []string
-	for _, m := range view.Missed {
-		missed = append(missed, fmt.Sprint(m.Kind, " ", m.Subject, " ", m.Count))
-	}
-	want := "[timeout broker 2 1 inconsistent partitions 2]"
-	if got := fmt.Sprint(missed); got != want {
-		t.Errorf("missed %s, want %s", got, want)
-	}
-	if len(sample.Missed) != 1 {
-		t.Errorf("the sample was changed: missed %v", sample.Missed)
-	}
-}
 
 // partitionReading is one sweep's observation of a partition.
 type partitionReading struct {
@@ -98,8 +23,7 @@ type partitionReading struct {
 }
 
 func TestBelowObservedAndStalled(t *testing.T) {
-	const period = 15 * time.Second
-	gone := partitionReading{lso: none, hwm: none, start: none, notInThisView: true}
+	gone := partitionReading{lso: lagtest.None, hwm: lagtest.None, start: lagtest.None, notInThisView: true}
 	unread := func(at float64) partitionReading { l := gone; l.at = at; return l }
 	for _, c := range []struct {
 		reason string
@@ -196,15 +120,15 @@ func TestBelowObservedAndStalled(t *testing.T) {
 		}},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			tracker := New(lag.Settings{Period: period})
+			tracker := &StallTracker{}
 			for i, l := range c.looks {
-				sample := sampled(l.at, topic(topicByte(l.id), four(l.at, 0, l.start, l.lso, l.hwm, l.hwm)))
+				sample := lagtest.Sample(l.at, lagtest.Topic(topicByte(l.id), lagtest.Read(l.at, 0, l.start, l.lso, l.hwm, l.hwm)))
 				if l.failed {
-					sample = lag.Sample{Started: at(l.at).Sent, Ended: at(l.at).Sent, Failure: "no broker responded"}
+					sample = lag.Sample{Started: lagtest.At(l.at).Sent, Ended: lagtest.At(l.at).Sent, Failure: "no broker responded"}
 				} else if topicByte(l.id) == 255 {
 					sample.Topics[0].ID = lag.TopicID{}
 				}
-				view := tracker.Observe(sample)
+				view := stallObserve(tracker, sample)
 				if l.failed {
 					continue
 				}
@@ -216,8 +140,8 @@ func TestBelowObservedAndStalled(t *testing.T) {
 					continue
 				}
 				want := lag.PartitionView{
-					Below: l.lso < l.hwm, BelowFor: seconds(l.below), ObservedFor: seconds(l.observed),
-					StalledFor: seconds(l.stalled), Regressions: l.regressions,
+					Below: l.lso < l.hwm, BelowFor: lagtest.Seconds(l.below), ObservedFor: lagtest.Seconds(l.observed),
+					StalledFor: lagtest.Seconds(l.stalled), Regressions: l.regressions,
 				}
 				if got.Below != want.Below || got.BelowFor != want.BelowFor || got.ObservedFor != want.ObservedFor ||
 					got.StalledFor != want.StalledFor || got.Regressions != want.Regressions {
@@ -238,95 +162,59 @@ func topicByte(id byte) byte {
 	return id
 }
 
-// seconds returns a duration.
-func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
-
 func TestIntervalsUseEachPartitionsResponseTimes(t *testing.T) {
-	tracker := New(lag.Settings{Period: 10 * time.Second})
+	tracker := &StallTracker{}
 	late := func(ended, responded float64) lag.Sample {
-		return sampled(ended, topic(1, four(responded, 0, 0, 5, 9, 9)))
+		return lagtest.Sample(ended, lagtest.Topic(1, lagtest.Read(responded, 0, 0, 5, 9, 9)))
 	}
-	tracker.Observe(late(1, 0.5))
-	view := tracker.Observe(late(12, 10.25))
+	stallObserve(tracker, late(1, 0.5))
+	view := stallObserve(tracker, late(12, 10.25))
 	p := view.Topics[0].Partitions[0]
-	if p.ObservedFor != seconds(9.75) || p.StalledFor != seconds(9.75) {
+	if p.ObservedFor != lagtest.Seconds(9.75) || p.StalledFor != lagtest.Seconds(9.75) {
 		t.Errorf("observed %v, stalled %v; want 9.75s between the two responses", p.ObservedFor, p.StalledFor)
 	}
 }
 
 func TestStateFollowsPartitions(t *testing.T) {
-	tracker := New(lag.Settings{Period: 10 * time.Second})
-	tracker.Observe(sampled(0, topic(1, four(0, 0, 0, 5, 9, 9), four(0, 1, 0, 6, 9, 9))))
+	tracker := &StallTracker{}
+	stallObserve(tracker, lagtest.Sample(0, lagtest.Topic(1, lagtest.Read(0, 0, 0, 5, 9, 9), lagtest.Read(0, 1, 0, 6, 9, 9))))
 
 	t.Run("a partition is added", func(t *testing.T) {
-		view := tracker.Observe(sampled(10, topic(1, four(10, 0, 0, 5, 9, 9), four(10, 1, 0, 6, 9, 9), four(10, 2, 0, 1, 2, 2))))
+		view := stallObserve(tracker, lagtest.Sample(10, lagtest.Topic(1, lagtest.Read(10, 0, 0, 5, 9, 9), lagtest.Read(10, 1, 0, 6, 9, 9), lagtest.Read(10, 2, 0, 1, 2, 2))))
 		for i, want := range []float64{10, 10, 0} {
-			if got := view.Topics[0].Partitions[i].StalledFor; got != seconds(want) {
+			if got := view.Topics[0].Partitions[i].StalledFor; got != lagtest.Seconds(want) {
 				t.Errorf("partition %d stalled for %v, want %v s", i, got, want)
 			}
 		}
 	})
 	t.Run("Metadata returns an error for the topic", func(t *testing.T) {
-		view := tracker.Observe(sampled(20, []lag.Topic{{Name: "t", ID: lag.TopicID{15: 1}, Unreadable: true}}))
+		view := stallObserve(tracker, lagtest.Sample(20, []lag.Topic{{Name: "t", ID: lag.TopicID{15: 1}, Unreadable: true}}))
 		if len(view.Topics[0].Partitions) != 0 || !view.Topics[0].Unreadable {
 			t.Errorf("got %+v, want an unreadable topic", view.Topics[0])
 		}
-		view = tracker.Observe(sampled(30, topic(1, four(30, 0, 0, 5, 9, 9))))
-		if got := view.Topics[0].Partitions[0]; got.StalledFor != seconds(30) || got.ObservedFor != seconds(20) {
+		view = stallObserve(tracker, lagtest.Sample(30, lagtest.Topic(1, lagtest.Read(30, 0, 0, 5, 9, 9))))
+		if got := view.Topics[0].Partitions[0]; got.StalledFor != lagtest.Seconds(30) || got.ObservedFor != lagtest.Seconds(20) {
 			t.Errorf("stalled %v, observed %v; want 30s and 20s", got.StalledFor, got.ObservedFor)
 		}
 	})
 	t.Run("a deleted topic disappears at once and loses its state", func(t *testing.T) {
-		if view := tracker.Observe(sampled(40, nil)); len(view.Topics) != 0 {
+		if view := stallObserve(tracker, lagtest.Sample(40, nil)); len(view.Topics) != 0 {
 			t.Errorf("got %+v, want no topic", view.Topics)
 		}
-		if len(tracker.topics) != 0 {
-			t.Errorf("%d topics are remembered", len(tracker.topics))
+		if tracker.topics.Topic("t") != nil {
+			t.Error("the topic is remembered")
 		}
-		view := tracker.Observe(sampled(50, topic(1, four(50, 0, 0, 5, 9, 9))))
+		view := stallObserve(tracker, lagtest.Sample(50, lagtest.Topic(1, lagtest.Read(50, 0, 0, 5, 9, 9))))
 		if got := view.Topics[0].Partitions[0]; got.StalledFor != 0 || got.ObservedFor != 0 {
 			t.Errorf("stalled %v, observed %v; want 0", got.StalledFor, got.ObservedFor)
 		}
 	})
 }
 
-func TestLeaderlessPartitionKeepsItsMetadata(t *testing.T) {
-	p := lag.Partition{Number: 1, Leader: lag.NoBroker, Replicas: 3, InSync: 1}
-	view := New(lag.Settings{Period: 10 * time.Second}).Observe(sampled(0, topic(1, four(0, 0, 0, 5, 5, 5), p, four(0, 2, 0, 5, 5, 5))))
-	got := view.Topics[0].Partitions[1]
-	if got.Leader != lag.NoBroker || got.Replicas != 3 || got.InSync != 1 {
-		t.Errorf("got leader %d, replicas %d, in sync %d", got.Leader, got.Replicas, got.InSync)
-	}
-	if text, want := showPartition(got), "- - - - unstable - unreplicated -"; text != want {
-		t.Errorf("got %s, want %s", text, want)
-	}
-}
+const period = 15 * time.Second
 
-func TestViewExpiresAfterThreePeriods(t *testing.T) {
-	view := New(lag.Settings{Period: 10 * time.Second}).Observe(sampled(5, nil))
-	for _, c := range []struct {
-		now  float64
-		want bool
-	}{{5, false}, {35, false}, {35.001, true}} {
-		if got := view.Expired(at(c.now).Answered); got != c.want {
-			t.Errorf("expired %v at %v s, want %v", got, c.now, c.want)
-		}
-	}
-}
-
-func TestViewIsComplete(t *testing.T) {
-	for _, c := range []struct {
-		reason string
-		sample lag.Sample
-		want   bool
-	}{
-		{"nothing is missing", sampled(0, nil), true},
-		{"a broker lacks an API", lag.Sample{Missed: []lag.Miss{{Kind: lag.MissAPIMissing, Count: 1}}}, true},
-		{"a partition has no leader", lag.Sample{Missed: []lag.Miss{{Kind: lag.MissAPIMissing, Count: 1}, {Kind: lag.MissNoLeader, Count: 1}}}, false},
-		{"no broker responded", lag.Sample{Failure: "no broker responded"}, false},
-	} {
-		if got := New(lag.Settings{Period: time.Second}).Observe(c.sample).Complete(); got != c.want {
-			t.Errorf("%s: complete %v, want %v", c.reason, got, c.want)
-		}
-	}
+func stallObserve(tracker *StallTracker, s lag.Sample) *lag.View {
+	view := lag.NewView(&s, period)
+	tracker.Observe(view, &s)
+	return view
 }

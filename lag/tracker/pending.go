@@ -90,7 +90,7 @@ func (t *Tracker) offsetsPartition(view *lag.View, g *lag.Group) *lag.PartitionV
 		return log
 	}
 	number, known := g.OffsetsPartition.Get()
-	topic := t.topic(view, outage.OffsetsTopic)
+	topic := view.Topic(outage.OffsetsTopic)
 	if !known || topic == nil {
 		return nil
 	}

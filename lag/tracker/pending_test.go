@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
@@ -55,18 +56,18 @@ func TestPendingCommits(t *testing.T) {
 			{20, 700, 702, pending(0), "[{t 0 20s}]"},
 		}},
 		{"__consumer_offsets is unread in the first sweep", []pendingReading{
-			{0, none, none, pending(0), "[{t 0 0s}]"},
+			{0, lagtest.None, lagtest.None, pending(0), "[{t 0 0s}]"},
 			{10, 700, 702, pending(0), "[{t 0 10s}]"},
 			{20, 710, 712, pending(0), "[{t 0 0s}]"},
 		}},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			tracker := New(lag.Settings{Period: tick})
+			tracker := New(lag.Settings{Period: lagtest.Tick})
 			for _, s := range c.readings {
-				g := committed(5)
+				g := lagtest.Committed(5)
 				g.OffsetsPartition, g.Pending = lag.Known(int32(3)), s.pending
-				topics := []lag.Topic{named(outage.OffsetsTopic, 1, four(s.seconds, 3, 0, s.lso, s.hwm, s.hwm)), named("t", 2, four(s.seconds, 0, 0, 9, 9, 9))}
-				if got := fmt.Sprint(tracker.Observe(sampled(s.seconds, topics, g)).Groups[0].Pending); got != s.want {
+				topics := []lag.Topic{lagtest.Named(outage.OffsetsTopic, 1, lagtest.Read(s.seconds, 3, 0, s.lso, s.hwm, s.hwm)), lagtest.Named("t", 2, lagtest.Read(s.seconds, 0, 0, 9, 9, 9))}
+				if got := fmt.Sprint(tracker.Observe(lagtest.Sample(s.seconds, topics, g)).Groups[0].Pending); got != s.want {
 					t.Errorf("after %v s: %s, want %s", s.seconds, got, s.want)
 				}
 			}
@@ -95,7 +96,7 @@ func TestOwners(t *testing.T) {
 	}{
 		{"assigned", lag.Classic, "consumer", members, at(1, 0, 1), "b b"},
 		{"a partition that is no longer assigned", lag.Classic, "consumer", members, at(0, 1), "unassigned a"},
-		{"a topic that is no longer assigned", lag.ConsumerGroup, "consumer", members, assignedTo(0, "new"), "unassigned unassigned"},
+		{"a topic that is no longer assigned", lag.ConsumerGroup, "consumer", members, lagtest.AssignedTo(0, "new"), "unassigned unassigned"},
 		{"a group without members reports no partition as unassigned", lag.Classic, "consumer", nil, lag.Known[[]lag.TopicAssignment](nil), "- -"},
 		{"a partition that is being reassigned", lag.ConsumerGroup, "consumer", members, at(-1, 0, 1), "- -"},
 		{"a classic group in a rebalance", lag.Classic, "consumer", members, lag.Optional[[]lag.TopicAssignment]{}, "- -"},
@@ -104,9 +105,9 @@ func TestOwners(t *testing.T) {
 		{"streams", lag.StreamsGroup, "streams", members, at(0, 0), "a unassigned"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			g := committed(5, 5)
+			g := lagtest.Committed(5, 5)
 			g.Type, g.ProtocolType, g.MemberList, g.Members, g.Assignment = c.kind, c.protocol, c.members, lag.KnownInt(len(c.members)), c.assignment
-			v := New(lag.Settings{Period: tick}).Observe(sampled(0, topic(1, four(0, 0, 0, 9, 9, 9), four(0, 1, 0, 9, 9, 9)), g))
+			v := New(lag.Settings{Period: lagtest.Tick}).Observe(lagtest.Sample(0, lagtest.Topic(1, lagtest.Read(0, 0, 0, 9, 9, 9), lagtest.Read(0, 1, 0, 9, 9, 9)), g))
 			got := ""
 			for i, row := range v.Groups[0].Topics[0].Partitions {
 				if i > 0 {
@@ -132,7 +133,7 @@ func TestShareGroupsUseTheBrokersFigures(t *testing.T) {
 	g := lag.Group{Name: "g", Type: lag.ShareGroup, ProtocolType: "share", Shares: lag.Known([]lag.TopicShares{{Topic: "t", Partitions: []lag.SharePartition{
 		{Partition: 0}, {Partition: 1, Start: lag.KnownInt(lag.Offset(5)), Lag: lag.KnownInt(lag.Count(6))},
 	}}})}
-	v := New(lag.Settings{Period: tick}).Observe(sampled(0, topic(1, four(0, 0, 0, 9, 9, 9), four(0, 1, 0, 9, 9, 9)), g)).Groups[0]
+	v := New(lag.Settings{Period: lagtest.Tick}).Observe(lagtest.Sample(0, lagtest.Topic(1, lagtest.Read(0, 0, 0, 9, 9, 9), lagtest.Read(0, 1, 0, 9, 9, 9)), g)).Groups[0]
 	if len(v.Shares) != 2 || v.Shares[0].Start.IsKnown() || v.Shares[1].Start != lag.KnownInt(lag.Offset(5)) || v.Shares[1].Lag != lag.KnownInt(lag.Count(6)) {
 		t.Errorf("shares %+v", v.Shares)
 	}

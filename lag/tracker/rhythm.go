@@ -14,7 +14,7 @@ const startingUp = 5 * time.Minute
 
 // expect sets the group's rhythm and its expectation on each topic.
 func (c *classifier) expect(v *lag.GroupView) {
-	settings, m := &c.tracker.settings, c.tracked
+	settings, m := c.tracker.settings, c.tracked
 	for i := range m.topics {
 		c.rhythm = c.rhythm.Merge(m.topics[i].rhythm)
 	}

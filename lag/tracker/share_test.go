@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 )
 
 func TestSharePosition(t *testing.T) {
@@ -46,10 +47,10 @@ func TestAShareGroupHasItsOwnIsolationLevel(t *testing.T) {
 		g := lag.Group{Name: "queue", Type: lag.ShareGroup, Members: lag.KnownInt(1), ShareReadCommitted: readCommitted, Shares: lag.Known([]lag.TopicShares{{
 			Topic: "t", Partitions: []lag.SharePartition{{Start: lag.KnownInt[lag.Offset](0), Lag: lag.KnownInt[lag.Count](500)}},
 		}})}
-		tracker := New(lag.Settings{Period: tick})
+		tracker := New(lag.Settings{Period: lagtest.Tick})
 		var row lag.GroupPartitionView
 		for now := 0.0; now <= 70; now += 10 {
-			s := sampled(now, topic(1, four(now, 0, 0, 5, 505, 505)), g)
+			s := lagtest.Sample(now, lagtest.Topic(1, lagtest.Read(now, 0, 0, 5, 505, 505)), g)
 			for _, f := range tracker.WantFetches(&s) {
 				s.Topics[0].Partitions[0].Fetches = []lag.Fetch{{From: f.From, Until: 505, All: 500}}
 			}

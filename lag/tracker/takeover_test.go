@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 )
 
 func TestTakeovers(t *testing.T) {
@@ -25,12 +26,12 @@ func TestTakeovers(t *testing.T) {
 		{"an idle pooling sink", "init f-0-0, init f-0-0, init f-0-0", 0},
 	} {
 		for _, perSweep := range []int{1, 100} {
-			tracker, got, began := New(lag.Settings{Period: tick}), 0, map[string]time.Time{}
+			tracker, got, began := NewCoordinator(), 0, map[string]time.Time{}
 			var s lag.Sample
 			events := strings.Split(c.log, ", ")
 			for i, event := range events {
 				verb, id, _ := strings.Cut(event, " ")
-				s.Ended = start.Add(time.Duration(i) * time.Second)
+				s.Ended = lagtest.Start.Add(time.Duration(i) * time.Second)
 				if verb == "begin" {
 					began[id] = s.Ended
 				}
@@ -40,7 +41,7 @@ func TestTakeovers(t *testing.T) {
 				}
 				s.TransactionRecords = append(s.TransactionRecords, r)
 				if len(s.TransactionRecords) == perSweep || i == len(events)-1 {
-					got += len(tracker.Observe(s).TransactionLog.TakenOver)
+					got += len(coordinatorObserve(tracker, s).TransactionLog.TakenOver)
 					s = lag.Sample{}
 				}
 			}
@@ -54,14 +55,14 @@ func TestTakeovers(t *testing.T) {
 // A search that compares each commit with each initialization would not end within the time limit of the tests.
 func TestASweepWithAnIDForEachTransaction(t *testing.T) {
 	const transactions = 200_000
-	s := lag.Sample{Ended: start.Add(transactions * time.Second)}
+	s := lag.Sample{Ended: lagtest.Start.Add(transactions * time.Second)}
 	for n := range transactions {
-		id, at := "sink-"+strconv.Itoa(n), start.Add(time.Duration(n)*time.Second)
+		id, at := "sink-"+strconv.Itoa(n), lagtest.Start.Add(time.Duration(n)*time.Second)
 		s.TransactionRecords = append(s.TransactionRecords,
 			lag.TransactionRecord{ID: id, Application: "sink", State: lag.Empty, Appended: at},
 			lag.TransactionRecord{ID: id, Application: "sink", State: lag.CompleteCommit, Start: at, Appended: at.Add(time.Millisecond)})
 	}
-	if log := New(lag.Settings{Period: tick}).Observe(s).TransactionLog; len(log.Ended) != transactions || len(log.TakenOver) != 0 {
+	if log := coordinatorObserve(NewCoordinator(), s).TransactionLog; len(log.Ended) != transactions || len(log.TakenOver) != 0 {
 		t.Errorf("%d transactions and %d takeovers, want %d and none", len(log.Ended), len(log.TakenOver), transactions)
 	}
 }

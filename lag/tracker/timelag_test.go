@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 )
 
 // story simulates a partition and its consumer in ten-second steps.
@@ -55,34 +56,34 @@ func TestTimeLag(t *testing.T) {
 // play runs the scenario and checks every age.
 func (s *story) play(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, uint64(len(s.reason))))
-	tracker := New(lag.Settings{Period: tick})
-	l := &trueLog{}
+	tracker := New(lag.Settings{Period: lagtest.Tick})
+	l := &lagtest.TrueLog{}
 	committed := lag.Offset(0)
 	known, due, questions := 0, 0, 0
 	sinceStart := 0
 	for i := range s.steps {
-		now := start.Add(time.Duration(i) * tick)
+		now := lagtest.Start.Add(time.Duration(i) * lagtest.Tick)
 		moments := make([]time.Duration, s.produced(i))
 		for k := range moments {
-			moments[k] = time.Duration(rnd.Int64N(int64(tick)))
+			moments[k] = time.Duration(rnd.Int64N(int64(lagtest.Tick)))
 		}
 		slices.Sort(moments)
 		for _, d := range moments {
-			l.append(now.Add(d), 1, s.ahead)
+			l.Append(now.Add(d), 1, s.ahead)
 		}
-		now = now.Add(tick)
-		committed = s.consumed(i, committed, l.end())
-		l.first = s.start(i, l.end())
+		now = now.Add(lagtest.Tick)
+		committed = s.consumed(i, committed, l.End())
+		l.First = s.start(i, l.End())
 		sinceStart++
 		if s.restarts(i) {
-			tracker, sinceStart = New(lag.Settings{Period: tick}), 1
+			tracker, sinceStart = New(lag.Settings{Period: lagtest.Tick}), 1
 		}
-		lso := s.held(i, l.end())
+		lso := s.held(i, l.End())
 		row, requested := s.sweep(tracker, l, committed, lso, now)
 		questions += requested
 
-		position := max(committed, l.first)
-		if committed >= l.end() {
+		position := max(committed, l.First)
+		if committed >= l.End() {
 			if row.HWMLagFor != lag.KnownInt(time.Duration(0)) || row.LSOLagFor != lag.KnownInt(time.Duration(0)) {
 				t.Fatalf("step %d: everything is read, ages %v and %v", i, row.LSOLagFor, row.HWMLagFor)
 			}
@@ -91,7 +92,7 @@ func (s *story) play(t *testing.T) {
 		if position >= lso && row.LSOLagFor.IsKnown() {
 			t.Fatalf("step %d: nothing is readable below %d, age %v", i, lso, row.LSOLagFor.OrZero())
 		}
-		truth := now.Sub(l.appended[position])
+		truth := now.Sub(l.Appended[position])
 		due++
 		age, ok := row.HWMLagFor.Get()
 		if !ok {
@@ -103,9 +104,9 @@ func (s *story) play(t *testing.T) {
 		}
 		// Records appended before the exporter started use producer timestamps,
 		// capped at the time they were first seen.
-		allowed := max(2*tick, truth/7) + s.ahead
+		allowed := max(2*lagtest.Tick, truth/7) + s.ahead
 		if off := (age - truth).Abs(); off > allowed || age < 0 {
-			t.Fatalf("step %d, %d since the exporter began: offset %d of %d: age %v, in truth %v", i, sinceStart, position, l.end(), age, truth)
+			t.Fatalf("step %d, %d since the exporter began: offset %d of %d: age %v, in truth %v", i, sinceStart, position, l.End(), age, truth)
 		}
 	}
 	t.Logf("known %d of %d times, %d lookups", known, due, questions)
@@ -116,13 +117,13 @@ func (s *story) play(t *testing.T) {
 
 // sweep feeds the log to a tracker, with four rounds of timestamp lookups, and
 // returns the group's row.
-func (s *story) sweep(tracker *Tracker, l *trueLog, committed, lso lag.Offset, now time.Time) (row lag.GroupPartitionView, requested int) {
-	w := instant(now)
+func (s *story) sweep(tracker *Tracker, l *lagtest.TrueLog, committed, lso lag.Offset, now time.Time) (row lag.GroupPartitionView, requested int) {
+	w := &lag.Window{Sent: now, Answered: now}
 	p := lag.Partition{
-		Leader: 1, LogStart: lag.Reading{Offset: l.first, Within: w}, LastStable: lag.Reading{Offset: lso, Within: w}, HighWatermark: lag.Reading{Offset: l.end(), Within: w}, LogEnd: lag.Reading{Offset: l.end(), Within: w},
+		Leader: 1, LogStart: lag.Reading{Offset: l.First, Within: w}, LastStable: lag.Reading{Offset: lso, Within: w}, HighWatermark: lag.Reading{Offset: l.End(), Within: w}, LogEnd: lag.Reading{Offset: l.End(), Within: w},
 	}
-	g := groupOf(lag.TopicCommits{Topic: "t", Partitions: commits(committed)})
-	sample := lag.Sample{Started: now, Ended: now, Cluster: lag.Known(lag.Cluster{}), Topics: topic(1, p), Groups: []lag.Group{g}}
+	g := lagtest.GroupOf(lag.TopicCommits{Topic: "t", Partitions: lagtest.Commits(committed)})
+	sample := lag.Sample{Started: now, Ended: now, Cluster: lag.Known(lag.Cluster{}), Topics: lagtest.Topic(1, p), Groups: []lag.Group{g}}
 	for range 4 {
 		wants := tracker.SearchDates(&sample)(&sample)
 		if len(wants) == 0 || s.noIndex {
@@ -130,7 +131,7 @@ func (s *story) sweep(tracker *Tracker, l *trueLog, committed, lso lag.Offset, n
 		}
 		requested += len(wants)
 		read := &sample.Topics[0].Partitions[0]
-		read.Datings = append(read.Datings, l.find(wants[0].Timestamp))
+		read.Datings = append(read.Datings, l.Find(wants[0].Timestamp))
 	}
 	v := tracker.Observe(sample)
 	return v.Groups[0].Topics[0].Partitions[0], requested
@@ -140,18 +141,15 @@ func (s *story) sweep(tracker *Tracker, l *trueLog, committed, lso lag.Offset, n
 // enough.
 func TestHealthyGroupsNeedNoLookups(t *testing.T) {
 	s := &story{}
-	tracker := New(lag.Settings{Period: tick})
-	l := &trueLog{}
+	tracker := New(lag.Settings{Period: lagtest.Tick})
+	l := &lagtest.TrueLog{}
 	for i := range 100 {
-		now := start.Add(time.Duration(i) * tick)
-		committed := l.end()
-		if _, requested := s.sweep(tracker, l, committed, l.end(), now); requested > 0 {
+		now := lagtest.Start.Add(time.Duration(i) * lagtest.Tick)
+		committed := l.End()
+		if _, requested := s.sweep(tracker, l, committed, l.End(), now); requested > 0 {
 			t.Fatalf("sweep %d: %d lookups", i, requested)
 		}
-		l.append(now.Add(time.Second), 10, 0)
-	}
-	if n := len(tracker.topics["t"].partitions[0].history.points); n > 3 {
-		t.Errorf("%d points are kept for a group that keeps up", n)
+		l.Append(now.Add(time.Second), 10, 0)
 	}
 }
 
@@ -159,7 +157,7 @@ func TestHealthyGroupsNeedNoLookups(t *testing.T) {
 // LSO, and never twice for the same range.
 func TestWantFetches(t *testing.T) {
 	group := func(name string, offsets ...lag.Offset) lag.Group {
-		g := committed(offsets...)
+		g := lagtest.Committed(offsets...)
 		g.Name, g.Members = name, lag.KnownInt(1)
 		return g
 	}
@@ -186,8 +184,8 @@ func TestWantFetches(t *testing.T) {
 		t.Run(c.reason, func(t *testing.T) {
 			tracker := New(lag.Settings{Period: 30 * time.Second})
 			sampleAt := func(i int) lag.Sample {
-				p := four(float64(30*i), 0, 2, c.lso, c.lso, c.lso)
-				return sampled(float64(30*i), topic(1, p), c.groups...)
+				p := lagtest.Read(float64(30*i), 0, 2, c.lso, c.lso, c.lso)
+				return lagtest.Sample(float64(30*i), lagtest.Topic(1, p), c.groups...)
 			}
 			for i := range c.sweeps {
 				s := sampleAt(i)
@@ -202,9 +200,9 @@ func TestWantFetches(t *testing.T) {
 	}
 
 	t.Run("a group that moves on a partition that is stalled", func(t *testing.T) {
-		tracker := New(lag.Settings{Period: tick})
+		tracker := New(lag.Settings{Period: lagtest.Tick})
 		for i, want := range []string{"[]", "[{t 0 6 false false true}]", "[{t 0 7 false false true}]"} {
-			s := sampled(float64(10*i), topic(1, four(float64(10*i), 0, 0, 9, 20, 20)), group("g", lag.Offset(5+i)))
+			s := lagtest.Sample(float64(10*i), lagtest.Topic(1, lagtest.Read(float64(10*i), 0, 0, 9, 20, 20)), group("g", lag.Offset(5+i)))
 			if got := fmt.Sprint(tracker.WantFetches(&s)); got != want {
 				t.Errorf("sweep %d: %s, want %s", i, got, want)
 			}

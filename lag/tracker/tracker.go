@@ -1,7 +1,6 @@
 package tracker
 
 import (
-	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -11,35 +10,32 @@ import (
 // Tracker turns consecutive samples of one cluster into views and keeps the state between them. Create
 // a tracker with New. It is not safe for concurrent use.
 type Tracker struct {
-	settings   lag.Settings
+	settings   *lag.Settings
 	generation int        // of settings, from 1
 	sweeps     uint64     // number of samples observed
 	ended      *time.Time // the end of the last sweep, which its committed offsets share
 
-	trimmedIn uint64    // the sweep in which histories were last cleaned up
-	complete  time.Time // the end of the last sweep that read everything
+	complete time.Time // the end of the last sweep that read everything
 	// began is since when the tracker has watched the same groups without a gap, and listed when it
 	// last did.
 	began, listed time.Time
 
-	topics       map[string]*topicTracker
-	groups       map[string]*groupTracker
-	census       censusTracker
-	log          logTracker
-	takeovers    takeoverTracker
-	applications map[string]*applicationTracker
-	outages      outage.Tracker
-	writers      map[string]*writer          // by application
-	writerIndex  writerIndex                 // of the last sweep that read the metadata
-	above        map[groupPartition]struct{} // committed offsets above the HWM in the previous sweep
-	undescribed  map[string]bool             // the topics that this sweep may not describe
+	stalls      *StallTracker
+	times       *LogtimeTracker
+	records     *ReadableTracker
+	verdicts    *VerdictTracker
+	producers   *ProducerTracker
+	log         *CoordinatorTracker
+	groups      map[string]*groupTracker
+	outages     outage.Tracker
+	writers     map[string]*writer          // by application
+	writerIndex writerIndex                 // of the last sweep that read the metadata
+	above       map[groupPartition]struct{} // committed offsets above the HWM in the previous sweep
+	undescribed map[string]bool             // the topics that this sweep may not describe
 
 	// Buffers that Observe reuses.
 	newcomers []newcomer
 	aboveNow  map[groupPartition]struct{}
-	matched   map[string]string        // transactional ID → application, in this sweep
-	declared  map[string]time.Duration // transactional ID → configured duration, in this sweep
-	index     map[string]int           // topic name → index in the view being built
 }
 
 // groupPartition identifies a committed offset.
@@ -50,27 +46,23 @@ type groupPartition struct {
 
 // New returns a tracker without state. It panics if the settings are invalid.
 func New(s lag.Settings) *Tracker {
+	settings, times, verdicts := new(s.WithDefaults()), &LogtimeTracker{}, &VerdictTracker{}
 	return &Tracker{
-		settings:     s.WithDefaults(),
-		generation:   1,
-		writers:      make(map[string]*writer),
-		applications: make(map[string]*applicationTracker),
-		takeovers:    takeoverTracker{inUse: make(map[string]time.Time), initialized: make(map[string]time.Time)},
-		log:          make(logTracker),
-		topics:       make(map[string]*topicTracker),
-		groups:       make(map[string]*groupTracker),
-		above:        make(map[groupPartition]struct{}),
-		aboveNow:     make(map[groupPartition]struct{}),
-		matched:      make(map[string]string),
-		declared:     make(map[string]time.Duration),
-		index:        make(map[string]int),
+		stalls: &StallTracker{}, times: times, records: NewReadable(times), verdicts: verdicts,
+		producers: NewProducer(settings, verdicts), log: NewCoordinator(),
+		settings:   settings,
+		generation: 1,
+		writers:    make(map[string]*writer),
+		groups:     make(map[string]*groupTracker),
+		above:      make(map[groupPartition]struct{}),
+		aboveNow:   make(map[groupPartition]struct{}),
 	}
 }
 
 // Reconfigure replaces the settings and keeps the state. It panics if the settings are
 // invalid.
 func (t *Tracker) Reconfigure(s lag.Settings) {
-	t.settings = s.WithDefaults()
+	*t.settings = s.WithDefaults()
 	t.generation++
 	t.listed = time.Time{} // other groups may come into view
 }
@@ -83,37 +75,57 @@ func (t *Tracker) SetPeriod(period time.Duration) { t.settings.Period = period }
 func (t *Tracker) Observe(s lag.Sample) *lag.View {
 	previous := t.ended
 	t.sweeps, t.ended = t.sweeps+1, new(s.Ended)
-	view := &lag.View{
-		Started: s.Started, Ended: s.Ended, Period: t.settings.Period,
-		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,
-		Unmatched: s.Unmatched, Scope: s.Scope, Coverage: s.Coverage, SeesAllTopics: s.SeesAllTopics, Elections: s.Elections,
-		Storage: s.Storage, Retention: s.Retention, Hidden: s.Hidden, SlowBrokers: s.SlowBrokers,
-	}
 	s.Topics, t.undescribed = s.WithHiddenTopics(), s.Undescribed()
+	view := lag.NewView(&s, t.settings.Period)
 	if view.Rejected() {
-		t.observeTopics(view, s)
+		t.observeTopics(view, &s)
 		t.observeRejection(previous, s.Ended)
 		return view
 	}
 	t.beginOutages(&s)
 	t.stopGroups(&s)
-	t.observeTopics(view, s)
-	t.observeCensus(view, s.Census)
-	view.Intents, view.ListedIDs = slices.Clone(s.Intents), s.ListedIDs
-	view.LogAccess, view.LogCoverage = s.LogAccess, s.LogCoverage
-	t.observeLog(view, s.TransactionRecords)
+	t.noteGrowth(view, &s)
+	view.Outages = t.outages.Set
+	t.observeTopics(view, &s)
+	t.log.Observe(view, &s)
 	t.observeGroups(view, &s)
 	t.markLeftovers(view)
 	t.findWaitingProducers(view)
 	t.findWaitingGroups(view, &s)
 	t.findUnseenGroups(view)
 	view.Outages = t.outages.End()
-	t.dropHistories(view)
+	t.times.Trim(view)
 	t.forgetGroups(s.Ended)
-	t.settleApplications(view)
+	t.producers.Settle(view)
 	setBlockedGroups(view)
 	if view.CompleteBesideHidden() {
 		t.complete = view.Ended
 	}
 	return view
+}
+
+func (t *Tracker) observeTopics(view *lag.View, s *lag.Sample) {
+	t.stalls.Observe(view, s)
+	t.times.Observe(view, s)
+	t.records.Observe(view, s)
+	t.verdicts.Observe(view, s)
+	t.producers.Observe(view, s)
+}
+
+// WantEndings returns the fetches that show whether transactions have timed out.
+func (t *Tracker) WantEndings(s *lag.Sample) []lag.WantedEnding { return t.producers.WantEndings(s) }
+
+// WantConfirmations returns the leader checks that complete the proof of a verdict.
+func (t *Tracker) WantConfirmations(s *lag.Sample) []lag.WantedConfirmation {
+	return t.verdicts.WantConfirmations(s)
+}
+
+// WantProducers reports whether the producers of a stalled partition should be described again.
+func (t *Tracker) WantProducers(topic string, partition int32) bool {
+	return t.producers.WantProducers(topic, partition)
+}
+
+// WantBlocker reports whether a partition's open transaction should be looked up at once.
+func (t *Tracker) WantBlocker(topic string, partition int32) bool {
+	return t.producers.WantBlocker(topic, partition)
 }

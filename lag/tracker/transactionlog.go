@@ -66,7 +66,7 @@ func since(from, to time.Time) lag.OptionalInt[time.Duration] {
 }
 
 // observeLog fills in the view's TransactionLog.
-func (t *Tracker) observeLog(view *lag.View, records []lag.TransactionRecord) {
+func (t *CoordinatorTracker) observeLog(view *lag.View, records []lag.TransactionRecord) {
 	if len(records) == 0 {
 		return
 	}
@@ -76,7 +76,7 @@ func (t *Tracker) observeLog(view *lag.View, records []lag.TransactionRecord) {
 	}
 	applications := make(map[string]bool)
 	for i := range records {
-		t.log.record(&records[i], view.TransactionLog)
+		t.prepared.record(&records[i], view.TransactionLog)
 		applications[records[i].Application] = true
 	}
 	view.TransactionLog.Applications = slices.Sorted(maps.Keys(applications))

@@ -70,7 +70,7 @@ func (c *classifier) excuseTurns(v *lag.GroupView) {
 // addWork counts, for each member, the partitions of a topic on which it works off a backlog, and those
 // on which records wait for it.
 func (c *classifier) addWork(t *lag.GroupTopicView, work map[*lag.Member]*memberWork) {
-	stillAfter, topic := c.tracker.settings.StillAfter, c.tracker.topic(c.view, t.Topic)
+	stillAfter, topic := c.tracker.settings.StillAfter, c.view.Topic(t.Topic)
 	for i := range t.Partitions {
 		row := &t.Partitions[i]
 		if !row.HasUnread {
@@ -97,9 +97,8 @@ func (c *classifier) addWork(t *lag.GroupTopicView, work map[*lag.Member]*member
 func (c *classifier) ageAtCommit(topic string, row *lag.GroupPartitionView) time.Duration {
 	age, known := cmp.Or(row.LSOLagFor, row.HWMLagFor).Get()
 	if !known {
-		partition := c.partition(topic, row.Partition)
 		next := row.Committed.OrZero() + lag.Offset(row.Lost.OrZero()) + lag.Offset(row.Empty)
-		age = partition.history.leastAge(next, partition.readAt)
+		age = c.recordsOf(topic).Times.LeastAge(row.Partition, next)
 	}
 	return age - row.WaitingFor
 }

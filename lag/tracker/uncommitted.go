@@ -45,7 +45,7 @@ func (c *classifier) classifyUncommitted(v *lag.GroupView) {
 	}
 	for _, assigned := range assignment {
 		committed := slices.ContainsFunc(v.Topics, func(t lag.GroupTopicView) bool { return t.Topic == assigned.Topic })
-		if committed || c.tracker.topic(c.view, assigned.Topic) == nil {
+		if committed || c.view.Topic(assigned.Topic) == nil {
 			continue
 		}
 		t := lag.GroupTopicView{Topic: assigned.Topic}
@@ -62,7 +62,7 @@ func (c *classifier) classifyUncommitted(v *lag.GroupView) {
 // missingOffsets returns GroupView.MissingOffsets.
 func (c *classifier) missingOffsets(v *lag.GroupView) (topics []string) {
 	add := func(name string) {
-		topic, commits := c.tracker.topic(c.view, name), c.tracked.commitsOn(name)
+		topic, commits := c.view.Topic(name), c.tracked.commitsOn(name)
 		if topic == nil {
 			return
 		}
@@ -97,7 +97,7 @@ func (c *classifier) addHiddenBacklogs(v *lag.GroupView) {
 	for i := range v.Topics {
 		t := &v.Topics[i]
 		commits := c.tracked.commitsOn(t.Topic)
-		for _, p := range c.tracker.topic(c.view, t.Topic).Partitions {
+		for _, p := range c.view.Topic(t.Topic).Partitions {
 			m := c.tracked.uncommitted[lag.TopicPartition{Topic: t.Topic, Partition: p.Number}]
 			if m == nil || commits.commit(p.Number) != nil {
 				continue
@@ -136,10 +136,11 @@ func withoutOwners(assignment []lag.TopicAssignment) []lag.TopicAssignment {
 
 // uncommittedRows returns the rows of one topic.
 func (c *classifier) uncommittedRows(t *lag.GroupTopicView, assigned []lag.AssignedPartition) (rows []lag.GroupPartitionView) {
-	topic, commits := c.tracker.topic(c.view, t.Topic), c.tracked.commitsOn(t.Topic)
+	topic, commits := c.view.Topic(t.Topic), c.tracked.commitsOn(t.Topic)
 	if len(t.Partitions) == len(topic.Partitions) && len(c.tracked.uncommitted) == 0 {
 		return nil
 	}
+	records := c.recordsOf(t.Topic)
 	for i := range topic.Partitions {
 		p := &topic.Partitions[i]
 		key := lag.TopicPartition{Topic: t.Topic, Partition: p.Number}
@@ -165,9 +166,11 @@ func (c *classifier) uncommittedRows(t *lag.GroupTopicView, assigned []lag.Assig
 			continue
 		}
 		s := c.inputs(t, p, m, false)
-		implied := m.impliesRecord(&s, p)
-		m.end, m.arrivals.wasAtEnd = s.lastStable, false // starting at the HWM does not show that the group read up to the HWM
-		m.setUnread(!s.nothingReadable())
+		m.records.ApplyFetches(&s.Range, &records, p.Number)
+		implied := m.records.ImpliesRecord(&s.Range, p)
+		m.records.ForgetEnd()
+		m.end = s.LastStable
+		m.setUnread(!s.NothingReadable())
 		if t.Left {
 			m.waitWithoutMember()
 		}
@@ -176,8 +179,8 @@ func (c *classifier) uncommittedRows(t *lag.GroupTopicView, assigned []lag.Assig
 		}
 		row.UnassignedFor = m.unassigned
 		row.HasUnread, row.WaitingFor = m.unread, m.waited
-		s.recordImplied = implied && s.waitedTooLong
-		row.RecordSeen = s.hasRecord()
+		s.RecordImplied = implied && s.waitedTooLong
+		row.RecordSeen = s.HasRecord()
 		memberIsLate := c.group.Members.OrZero() > 0 && s.waitedTooLong
 		c.hasLongWait = c.hasLongWait || m.waited >= c.tracker.settings.StillAfter
 		switch commitsElsewhere := len(c.result.Topics) > 0; {

@@ -5,19 +5,13 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 )
 
 // withoutDescription returns a group whose description failed. Its state is empty if its listing failed too.
 func withoutDescription(state string, offsets ...lag.Offset) lag.Group {
-	g := committed(offsets...)
+	g := lagtest.Committed(offsets...)
 	g.State, g.Members, g.Assignment = state, lag.OptionalInt[int]{}, lag.Optional[[]lag.TopicAssignment]{}
-	return g
-}
-
-// withOneMember returns a group whose member is assigned partition 0.
-func withOneMember(offsets ...lag.Offset) lag.Group {
-	g := committed(offsets...)
-	g.State, g.Members, g.MemberList, g.Assignment = "Stable", lag.KnownInt(1), []lag.Member{{ID: "m"}}, assignedTo(0, "t")
 	return g
 }
 
@@ -26,8 +20,8 @@ func afterSweeps(policy lag.Policy, sweeps ...lag.Group) (last lag.GroupView) {
 	tracker := New(lag.Settings{Period: 10 * time.Second, Policy: policy})
 	for i, g := range sweeps {
 		seconds, end := float64(10*i), lag.Offset(10*(i+1))
-		topics := topic(1, four(seconds, 0, 0, end, end, end), four(seconds, 1, 0, 9, 9, 9))
-		last = tracker.Observe(sampled(seconds, topics, g)).Groups[0]
+		topics := lagtest.Topic(1, lagtest.Read(seconds, 0, 0, end, end, end), lagtest.Read(seconds, 1, 0, 9, 9, 9))
+		last = tracker.Observe(lagtest.Sample(seconds, topics, g)).Groups[0]
 	}
 	return last
 }
@@ -40,11 +34,11 @@ func TestEmptyWithoutADescription(t *testing.T) {
 	}{
 		{"nothing is known", []lag.Group{withoutDescription("", 5)}, false},
 		{"it is listed as empty", []lag.Group{withoutDescription("Empty", 5)}, true},
-		{"it was empty", []lag.Group{committed(5), withoutDescription("", 5)}, true},
-		{"it had a member", []lag.Group{withOneMember(5), withoutDescription("", 5)}, false},
-		{"it was listed with members since", []lag.Group{committed(5), withoutDescription("Stable", 5), withoutDescription("", 5)}, false},
-		{"it has committed since", []lag.Group{committed(5), withoutDescription("", 6), withoutDescription("", 6)}, false},
-		{"it always commits without members", []lag.Group{committed(5), committed(6), withoutDescription("", 7)}, true},
+		{"it was empty", []lag.Group{lagtest.Committed(5), withoutDescription("", 5)}, true},
+		{"it had a member", []lag.Group{lagtest.WithOneMember(5), withoutDescription("", 5)}, false},
+		{"it was listed with members since", []lag.Group{lagtest.Committed(5), withoutDescription("Stable", 5), withoutDescription("", 5)}, false},
+		{"it has committed since", []lag.Group{lagtest.Committed(5), withoutDescription("", 6), withoutDescription("", 6)}, false},
+		{"it always commits without members", []lag.Group{lagtest.Committed(5), lagtest.Committed(6), withoutDescription("", 7)}, true},
 	} {
 		if g := afterSweeps(lag.Policy{}, c.sweeps...); g.Empty() != c.want || g.Members.IsKnown() {
 			t.Errorf("%s: empty is %t with members %v, want %t with unknown members", c.reason, g.Empty(), g.Members, c.want)
@@ -55,8 +49,8 @@ func TestEmptyWithoutADescription(t *testing.T) {
 func TestAFailedDescriptionRetiresNoGroup(t *testing.T) {
 	ephemeral := lag.Policy{Ephemeral: func(string) bool { return true }}
 	for reason, sweeps := range map[string][]lag.Group{
-		"it had a member":           {withOneMember(5), withoutDescription("", 5)},
-		"it is listed with members": {committed(5), withoutDescription("Stable", 5)},
+		"it had a member":           {lagtest.WithOneMember(5), withoutDescription("", 5)},
+		"it is listed with members": {lagtest.Committed(5), withoutDescription("Stable", 5)},
 	} {
 		if g := afterSweeps(ephemeral, sweeps...); g.Duty != lag.DutyTrying {
 			t.Errorf("%s: the duty is %d, want DutyTrying", reason, g.Duty)
@@ -69,9 +63,9 @@ func TestEmptyForWithoutADescription(t *testing.T) {
 	listed := withoutDescription("Empty", 5)
 	for reason, sweeps := range map[string][]lag.Group{
 		"it was never described": {listed, listed},
-		"its member has left":    {withOneMember(5), listed, listed},
-		"it was empty before":    {committed(5), withoutDescription("Stable", 5), listed, committed(5)},
-		"its listing fails too":  {withOneMember(5), listed, withoutDescription("", 5)},
+		"its member has left":    {lagtest.WithOneMember(5), listed, listed},
+		"it was empty before":    {lagtest.Committed(5), withoutDescription("Stable", 5), listed, lagtest.Committed(5)},
+		"its listing fails too":  {lagtest.WithOneMember(5), listed, withoutDescription("", 5)},
 	} {
 		if got := afterSweeps(lag.Policy{}, sweeps...).EmptyFor; got != 10*time.Second {
 			t.Errorf("%s: empty for %v, want 10s", reason, got)
@@ -80,20 +74,20 @@ func TestEmptyForWithoutADescription(t *testing.T) {
 }
 
 func TestAFailedDescriptionHidesNoBacklog(t *testing.T) {
-	stuck, hidden := withOneMember(none, 9), withoutDescription("", none, 9)
+	stuck, hidden := lagtest.WithOneMember(lagtest.None, 9), withoutDescription("", lagtest.None, 9)
 	if got := afterSweeps(lag.Policy{}, stuck, stuck, hidden).Topics[0].State; got != lag.StateUnknown {
 		t.Errorf("with a backlog on a partition without a committed offset, the state is %q, want unknown", got)
 	}
 	if got := afterSweeps(lag.Policy{}, stuck, hidden).Topics[0].State; got != lag.StateUnknown {
 		t.Errorf("with a backlog that begins during the failure, the state is %q, want unknown", got)
 	}
-	if got := afterSweeps(lag.Policy{}, withOneMember(10), withOneMember(20), withoutDescription("", 30)).Topics[0].State; got != lag.StateCaughtUp {
+	if got := afterSweeps(lag.Policy{}, lagtest.WithOneMember(10), lagtest.WithOneMember(20), withoutDescription("", 30)).Topics[0].State; got != lag.StateCaughtUp {
 		t.Errorf("without a backlog, the state is %q, want %q", got, lag.StateCaughtUp)
 	}
 }
 
 func TestARebalanceHidesNoBacklog(t *testing.T) {
-	stuck, rebalancing := withOneMember(none, 9), withOneMember(none, 9)
+	stuck, rebalancing := lagtest.WithOneMember(lagtest.None, 9), lagtest.WithOneMember(lagtest.None, 9)
 	rebalancing.Assignment = lag.Optional[[]lag.TopicAssignment]{}
 	if got := afterSweeps(lag.Policy{}, stuck, stuck, rebalancing).Topics[0].State; got != lag.StateUnknown {
 		t.Errorf("the state is %q, want unknown", got)
@@ -106,7 +100,7 @@ func TestARebalanceHidesNoBacklog(t *testing.T) {
 
 // A commit during a failed sweep may be an operator's reset, which does not delay the expiry of the offsets.
 func TestAGuessedMemberRestartsNoClock(t *testing.T) {
-	if got := afterSweeps(lag.Policy{}, committed(5), withoutDescription("", 2), committed(2)).EmptyFor; got != 20*time.Second {
+	if got := afterSweeps(lag.Policy{}, lagtest.Committed(5), withoutDescription("", 2), lagtest.Committed(2)).EmptyFor; got != 20*time.Second {
 		t.Errorf("empty for %v, want 20s", got)
 	}
 }
@@ -122,7 +116,7 @@ func TestASuccessorNeedsNoDescription(t *testing.T) {
 			groups = []lag.Group{withoutDescription("Empty", renamed), groups[0]}
 		}
 		seconds := float64(now)
-		old = tracker.Observe(sampled(seconds, topic(1, four(seconds, 0, 0, now, now, now)), groups...)).Groups[0]
+		old = tracker.Observe(lagtest.Sample(seconds, lagtest.Topic(1, lagtest.Read(seconds, 0, 0, now, now, now)), groups...)).Groups[0]
 	}
 	if old.Duty != lag.DutyReplaced {
 		t.Errorf("the duty is %d, want DutyReplaced", old.Duty)

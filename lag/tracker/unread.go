@@ -8,9 +8,8 @@ import (
 
 // unread is a group's position below the high watermark of a sample.
 type unread struct {
-	topic     string
+	topic     *lag.Topic
 	partition *lag.Partition
-	tracked   *partitionTracker // nil if the partition is new
 	commit    *commitTracker    // before the sample; nil if the committed offset is new
 	view      lag.PartitionView // the partition's offsets only
 
@@ -29,9 +28,6 @@ func (u *unread) locate(p *lag.Partition, committed lag.Offset) bool {
 	u.partition, u.committed, u.position = p, committed, max(committed, u.view.LogStart.OrZero())
 	return u.position < u.view.HighWatermark.OrZero()
 }
-
-// at is the time to which ages refer.
-func (u *unread) at() time.Time { return u.partition.LastStable.Within.Answered }
 
 // A topicReader is a group's committed offsets on one topic of a sample, with the state before that
 // sample.
@@ -102,22 +98,18 @@ func (t *Tracker) live(g *lag.Group, now time.Time) bool {
 
 // eachUnreadOn is eachUnread for one group on one topic.
 func (t *Tracker) eachUnreadOn(s *lag.Sample, topic *lag.Topic, r topicReader, u *unread, f func(*unread)) {
-	topicTracker := t.topics[topic.Name]
-	if topicTracker != nil && lag.Recreated(topicTracker.id, topic.ID) {
-		topicTracker = nil
-	}
 	before := &topicCommitsTracker{}
 	if r.before != nil && !lag.Recreated(r.before.id, topic.ID) {
 		before = r.before
 	}
 	readUncommitted := r.readUncommitted || s.Ended.Sub(before.uncommitted) < readUncommittedRetention
 	var limits lag.Limits
-	if !topicTracker.deniesRead() {
+	if !t.records.DeniesRead(topic) {
 		limits = r.earlyLimits(topic)
 	}
 	for _, c := range r.commits {
 		if committed, known := c.Offset.Get(); known && u.locate(topic.Partition(c.Partition), committed+r.shift) {
-			u.topic, u.tracked, u.commit = topic.Name, topicTracker.partition(c.Partition), before.commit(c.Partition)
+			u.topic, u.commit = topic, before.commit(c.Partition)
 			if u.commit != nil && r.pending != 0 {
 				u.commit = new(*u.commit)
 				u.commit.shiftBy(r.pending)
@@ -127,28 +119,4 @@ func (t *Tracker) eachUnreadOn(s *lag.Sample, topic *lag.Topic, r topicReader, u
 			f(u)
 		}
 	}
-}
-
-// stalledFor returns the stall duration that the tracker will report after the sample.
-func (m *partitionTracker) stalledFor(u *unread) time.Duration {
-	if m == nil {
-		return 0
-	}
-	stall := m.stall
-	lso := u.view.LastStable.OrZero()
-	stall.Observe(lso, u.view.LogStart, lso < u.view.HighWatermark.OrZero(), u.at())
-	return stall.Lasted(u.at())
-}
-
-// nextRecord returns the first offset after the markers and aborted records at the position, if a Fetch has
-// found a committed record there. Otherwise it returns the position.
-func (u *unread) nextRecord() lag.Offset {
-	m := u.commit
-	if m == nil || m.committed != u.committed {
-		return u.position // nothing was fetched for this committed offset
-	}
-	if m.fetched().committed > 0 {
-		return max(u.position, m.fetches.readableFrom)
-	}
-	return u.position
 }

@@ -1,4 +1,4 @@
-package tracker
+package tracker_test
 
 import (
 	"fmt"
@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // logShapes return the number of records in one second of a log.
@@ -40,20 +42,20 @@ func (l timeline) second(offset lag.Offset) float64 {
 
 // sweep returns the sample of a sweep with four passes of timestamp lookups. Timestamps
 // are up to disorder seconds older than the append.
-func (l timeline) sweep(tracker *Tracker, now, disorder int) lag.Sample {
-	s := sampled(float64(now), topic(1, four(float64(now), 0, 0, l[now], l[now], l[now])))
+func (l timeline) sweep(search func(*lag.Sample) func(*lag.Sample) []lag.WantedDate, now, disorder int) lag.Sample {
+	s := lagtest.Sample(float64(now), lagtest.Topic(1, lagtest.Read(float64(now), 0, 0, l[now], l[now], l[now])))
 	for i, g := range laggards {
-		group := committed(l[min(now, int(pastSeconds-g.behind+g.speed*float64(now-pastSeconds)))])
+		group := lagtest.Committed(l[min(now, int(pastSeconds-g.behind+g.speed*float64(now-pastSeconds)))])
 		group.Name = fmt.Sprint("g", i)
 		s.Groups = append(s.Groups, group)
 	}
 	p := &s.Topics[0].Partitions[0]
-	next := tracker.SearchDates(&s)
+	next := search(&s)
 	for range 4 {
 		for _, want := range next(&s) {
 			d := lag.Dating{Asked: want.Timestamp}
-			for second := max(0, int(d.Asked.Sub(start).Seconds())); second < now && !d.Offset.IsKnown(); second++ {
-				if dated := at(float64(second - second*7919%(disorder+1))).Sent; l[second+1] > l[second] && !dated.Before(d.Asked) {
+			for second := max(0, int(d.Asked.Sub(lagtest.Start).Seconds())); second < now && !d.Offset.IsKnown(); second++ {
+				if dated := lagtest.At(float64(second - second*7919%(disorder+1))).Sent; l[second+1] > l[second] && !dated.Before(d.Asked) {
 					d.Offset, d.Dated = lag.KnownInt(l[second]), dated
 				}
 			}
@@ -63,27 +65,34 @@ func (l timeline) sweep(tracker *Tracker, now, disorder int) lag.Sample {
 	return s
 }
 
-// SearchDates does not visit a group that is beyond observedOffsets, so no such offset may need a lookup.
+// SearchDates does not visit a group for which Observed holds, so none of its offsets may need a lookup.
 func TestObservedOffsetsNeedNoLookup(t *testing.T) {
 	for name, shape := range logShapes {
 		random, log := rand.New(rand.NewPCG(1, 1)), timeline{0}
 		for second := range pastSeconds + watchedSeconds {
 			log = append(log, log[second]+lag.Offset(shape(random, second)))
 		}
-		tracker, skipped := New(lag.Settings{Period: tick}), 0
+		var times tracker.LogtimeTracker
+		skipped := 0
 		for now := pastSeconds; now < len(log); now += 10 + random.IntN(20)/19*60 { // a few sweeps are missed
-			s := log.sweep(tracker, now, 0)
-			p := &s.Topics[0].Partitions[0]
-			for _, partitions := range tracker.observedOffsets(&s) {
-				u := unread{tracked: tracker.topics[s.Topics[0].Name].partition(0)}
-				for offset, known := partitions[0].Get(); known && offset < log[now]; offset++ {
-					skipped++
-					if u.locate(p, offset) && !u.settledBefore(tick) {
-						t.Fatalf("%s, second %d: offset %d needs a lookup", name, now, offset)
-					}
+			s := log.sweep(func(s *lag.Sample) func(*lag.Sample) []lag.WantedDate {
+				search := times.Search(s, lagtest.Tick)
+				for _, g := range s.Groups {
+					search.Add(&s.Topics[0], &s.Topics[0].Partitions[0], g.Commits[0].Partitions[0].Offset.OrZero())
 				}
+				return search.Next
+			}, now, 0)
+			search := times.Search(&s, lagtest.Tick)
+			for offset := log[now] - 1; search.Observed("t", lagtest.Commits(offset)) && offset >= 0; offset-- {
+				skipped++
+				search.Add(&s.Topics[0], &s.Topics[0].Partitions[0], offset)
 			}
-			tracker.Observe(s)
+			if wants := search.Next(&s); len(wants) > 0 {
+				t.Fatalf("%s, second %d: an observed offset needs the lookup %v", name, now, wants[0])
+			}
+			view := lag.NewView(&s, lagtest.Tick)
+			times.Observe(view, &s)
+			times.Topic(view, &s.Topics[0]).Keep(0, 0)
 		}
 		if skipped == 0 {
 			t.Errorf("%s: no offset counted as observed", name)
@@ -100,15 +109,15 @@ func TestTimeLagsAreCompleteSoonAndStay(t *testing.T) {
 				for second := range pastSeconds + watchedSeconds {
 					log = append(log, log[second]+lag.Offset(shape(random, second+41*seed)))
 				}
-				tracker := New(lag.Settings{Period: tick})
+				views := tracker.New(lag.Settings{Period: lagtest.Tick})
 				for now := pastSeconds; now < len(log); now += 10 {
-					s := log.sweep(tracker, now, seed%2*5)
+					s := log.sweep(views.SearchDates, now, seed%2*5)
 					sweeps, lookups = sweeps+1, lookups+len(s.Topics[0].Partitions[0].Datings)
-					for _, g := range tracker.Observe(s).Groups {
+					for _, g := range views.Observe(s).Groups {
 						row := g.Topics[0].Partitions[0]
 						truth := max(0, time.Duration(float64(now)-log.second(row.Committed.OrZero()))*time.Second)
 						age, known := row.HWMLagFor.Get()
-						if known && (age-truth).Abs() > max(2*tick, truth/7) {
+						if known && (age-truth).Abs() > max(2*lagtest.Tick, truth/7) {
 							t.Errorf("seed %d, second %d, %s: time lag %v, want %v", seed, now, g.Name, age, truth)
 						}
 						rows++

@@ -9,14 +9,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// Offsets alone do not show whether a group has anything to read, because its lag can consist of
-// transaction markers and aborted records. This file decides where the next sweep fetches records to find out.
-
 // fetchCandidate is a wanted fetch with its priority.
 type fetchCandidate struct {
-	lag.WantedFetch
-	priority  fetchPriority
-	requested uint64 // the sweep that last fetched for this committed offset; 0: none
+	NextFetch
+	priority fetchPriority
 }
 
 // A fetchPriority orders the fetches of a sweep. The lowest goes first.
@@ -52,7 +48,7 @@ func (t *Tracker) WantFetches(s *lag.Sample) []lag.WantedFetch {
 	t.eachUncommitted(s, consider)
 	slices.SortFunc(candidates, func(a, b fetchCandidate) int {
 		// The highest offset goes first: a record there is also unread by every group at a lower offset.
-		return cmp.Or(cmp.Compare(a.priority, b.priority), cmp.Compare(a.requested, b.requested),
+		return cmp.Or(cmp.Compare(a.priority, b.priority), cmp.Compare(a.Requested, b.Requested),
 			strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(b.From, a.From))
 	})
 	wants := make([]lag.WantedFetch, len(candidates))
@@ -68,11 +64,10 @@ func (t *Tracker) stalledTopics(s *lag.Sample) map[string]bool {
 	var u unread
 	for i := range s.Topics {
 		topic := &s.Topics[i]
-		tracked := t.topics[topic.Name]
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
 			lsoBelowHWM := u.locate(p, 0) && u.view.LastStable != u.view.HighWatermark
-			if lsoBelowHWM && tracked.partition(p.Number).stalledFor(&u) >= t.settings.StalledAfter {
+			if lsoBelowHWM && t.stalls.StalledFor(topic, p, &u.view) >= t.settings.StalledAfter {
 				stalled[topic.Name] = true
 				break
 			}
@@ -91,8 +86,7 @@ func (t *Tracker) mayWait(m *topicCommitsTracker) bool {
 	nearlyLate := t.settings.StillAfter - lag.IntervalPeriods*t.settings.Period
 	for i := range m.partitions {
 		p := &m.partitions[i]
-		foundNoRecords := p.fetches != nil && p.fetches.emptyUntil > 0
-		if foundNoRecords || p.waited+p.unassigned >= nearlyLate {
+		if p.records.BeginsEmpty() || p.waited+p.unassigned >= nearlyLate {
 			return true
 		}
 	}
@@ -107,24 +101,16 @@ func (t *Tracker) fetchFor(sample *lag.Sample, u *unread) (c fetchCandidate, wan
 		m.observe(u.committed, &sample.Ended, t.settings.Period)
 	}
 	early := !t.hasReasonToFetch(u, &m)
-	if early && (m.waited+m.excused == 0 || !u.reachesLimits(t.settings.Period)) {
+	if early && (m.waited+m.excused == 0 || !t.reachesLimits(u)) {
 		return c, false
 	}
-	fetched := m.fetched()
-	s := inputsAt(u.committed, &u.view)
-	s.readUncommitted = u.readUncommitted
-	s.found, s.recordAhead = fetched.found(&s), u.tracked.hasRecordFrom(u.position)
-	if !fetched.wanted(&s, t.sweeps+1) {
+	s := RangeAt(u.committed, &u.view)
+	s.ReadUncommitted = u.readUncommitted
+	if c.NextFetch, wanted = t.records.NextFetch(&m.records, s, u.topic, u.partition.Number); !wanted {
 		return c, false
 	}
-
-	c = fetchCandidate{requested: fetched.requested, WantedFetch: lag.WantedFetch{
-		Topic: u.topic, Partition: u.partition.Number, From: fetched.next(&s), Large: fetched.large && fetched.from == u.position,
-	}}
-	_, c.Uncommitted = s.fetchEnd()
-	c.PassAborted = !u.readUncommitted
-	decidesState := u.live && !s.recordSeen()
-	yieldsToOthers := fetched.requested != 0 && t.sweeps%fairSweeps == 0
+	decidesState := u.live && !c.RecordSeen
+	yieldsToOthers := c.Requested != 0 && t.records.Sweep()%fairSweeps == 0
 	switch urgent := decidesState && !yieldsToOthers; {
 	case early && urgent:
 		c.priority = urgentEarlyFetch
@@ -144,9 +130,8 @@ func (t *Tracker) hasReasonToFetch(u *unread, m *commitTracker) bool {
 	late := u.waitForFetch(m) >= t.settings.StillAfter
 	// If the fetches so far found no record, every sweep fetches what was appended since. The producer
 	// may be aborting all its transactions.
-	fetched := m.fetched()
-	foundNoRecords := fetched.emptyUntil > u.position && fetched.emptyUntil == fetched.until
-	return late || foundNoRecords || u.tracked.stalledFor(u) >= t.settings.StalledAfter
+	foundNoRecords := m.records.FoundNoRecords(u.position)
+	return late || foundNoRecords || t.stalls.StalledFor(u.topic, u.partition, &u.view) >= t.settings.StalledAfter
 }
 
 // waitForFetch returns how long a group has waited on a partition, for the decision to fetch.
@@ -177,8 +162,8 @@ func (t *Tracker) eachUncommitted(s *lag.Sample, f func(*unread)) {
 			if topic == nil || !unreadInLastSweep {
 				continue
 			}
-			u := unread{topic: key.Topic, live: true, commit: m, tracked: t.topics[key.Topic].partition(key.Partition)}
-			if t.settings.Policy.FetchEarly(s.Groups[i].Name) != (lag.Limits{}) && !t.topics[key.Topic].deniesRead() {
+			u := unread{topic: topic, live: true, commit: m}
+			if t.settings.Policy.FetchEarly(s.Groups[i].Name) != (lag.Limits{}) && !t.records.DeniesRead(topic) {
 				u.limits = lag.Limits{Offsets: 1} // such a partition has no lag to compare with the limits
 			}
 			if u.locate(topic.Partition(key.Partition), m.committed) {

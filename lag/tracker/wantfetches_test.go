@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 )
 
 // A sweep has room for only so many fetches. A healthy group that is fetched early, and that commits every
@@ -20,14 +21,14 @@ func TestAnEarlyFetchDelaysNoOther(t *testing.T) {
 			limits := map[string]lag.Limits{"healthy": {Offsets: 1}}
 			tracker := New(lag.Settings{Period: period * time.Second, Policy: lag.Policy{FetchEarly: func(group string) lag.Limits { return limits[group] }}})
 			reader := func(name, topic string, offset lag.Offset) lag.Group {
-				g := groupOf(lag.TopicCommits{Topic: topic, Partitions: commits(offset)})
+				g := lagtest.GroupOf(lag.TopicCommits{Topic: topic, Partitions: lagtest.Commits(offset)})
 				g.Name, g.Members = name, lag.KnownInt(1)
 				return g
 			}
 			sampleAt := func(sweep int) lag.Sample {
 				at := float64(period * sweep)
-				topics := []lag.Topic{named("clicks", 1, four(at, 0, 0, 90, 90, 90)), named("orders", 2, four(at, 0, 0, 9, 9, 9))}
-				return sampled(at, topics, reader("healthy", "clicks", lag.Offset(sweep/2)), reader("late", "orders", 5))
+				topics := []lag.Topic{lagtest.Named("clicks", 1, lagtest.Read(at, 0, 0, 90, 90, 90)), lagtest.Named("orders", 2, lagtest.Read(at, 0, 0, 9, 9, 9))}
+				return lagtest.Sample(at, topics, reader("healthy", "clicks", lag.Offset(sweep/2)), reader("late", "orders", 5))
 			}
 			const sweeps = 9
 			for sweep := range sweeps {

@@ -26,7 +26,7 @@ type leaders struct {
 }
 
 // target returns the selected partition that a leader's result refers to, or nil.
-func (l leaders) target(leader int32, topic string, number int32) (*lag.Partition, *stall) {
+func (l leaders) target(leader int32, topic string, number int32) (*lag.Partition, *stalled) {
 	index, ok := l.topo.Index(topic, number)
 	i, found := slices.BinarySearchFunc(l.targets[leader], index, func(t target, index int) int { return t.index - index })
 	if !ok || !found {

@@ -8,15 +8,16 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // MaxLookups limits the partitions in one DescribeProducers request, and the partitions per
 // leader whose known holder one sweep describes again.
 const MaxLookups = 1000
 
-// stall is the state of a partition. It is empty unless the LSO was below the HWM when it was last read.
-type stall struct {
-	lag.Stall
+// stalled is the state of a partition. It is empty unless the LSO was below the HWM when it was last read.
+type stalled struct {
+	tracker.Timer
 	partition int32
 	lookedUp  bool                 // since its LSO last moved
 	rows      lag.OptionalInt[int] // producers in the last DescribeProducers response
@@ -43,7 +44,7 @@ func positionOf(p *lag.Partition) position {
 // A target is a partition to look up.
 type target struct {
 	index int
-	stall *stall
+	stall *stalled
 }
 
 func byIndex(a, b target) int { return a.index - b.index }
@@ -52,7 +53,7 @@ func byIndex(a, b target) int { return a.index - b.index }
 type stalls struct {
 	// byTopic has the topics with a stall, each with the states of its partitions, in order. In a busy cluster
 	// most partitions have an open transaction, and a map of them would cost much more.
-	byTopic     map[topicKey][]stall
+	byTopic     map[topicKey][]stalled
 	leadersSeen map[lag.BrokerID]bool
 }
 
@@ -70,7 +71,7 @@ type topicKey struct {
 func (s *stalls) update(topo *topology.Topology, after time.Duration, atOnce func(topic string, partition int32) bool, slow func(leader int32) bool) map[int32][]target {
 	seen, targets := maps.Clone(s.leadersSeen), make(map[int32][]target)
 	before := s.byTopic
-	s.byTopic = make(map[topicKey][]stall, len(before))
+	s.byTopic = make(map[topicKey][]stalled, len(before))
 	for _, topic := range topo.Topics {
 		key, partitions := topicKey{topic.Name, topic.ID}, topo.Partitions[topic.First:topic.End]
 		below, unread := s.survey(partitions)
@@ -110,14 +111,14 @@ func (s *stalls) survey(partitions []lag.Partition) (anyBelow, anyUnread bool) {
 }
 
 // align returns one state for each partition, and keeps the existing ones.
-func align(states []stall, partitions []lag.Partition) []stall {
-	if slices.EqualFunc(states, partitions, func(s stall, p lag.Partition) bool { return s.partition == p.Number }) {
+func align(states []stalled, partitions []lag.Partition) []stalled {
+	if slices.EqualFunc(states, partitions, func(s stalled, p lag.Partition) bool { return s.partition == p.Number }) {
 		return states
 	}
-	aligned := make([]stall, len(partitions))
+	aligned := make([]stalled, len(partitions))
 	for i := range partitions {
 		aligned[i].partition = partitions[i].Number
-		if j, found := slices.BinarySearchFunc(states, partitions[i].Number, func(s stall, n int32) int { return cmp.Compare(s.partition, n) }); found {
+		if j, found := slices.BinarySearchFunc(states, partitions[i].Number, func(s stalled, n int32) int { return cmp.Compare(s.partition, n) }); found {
 			aligned[i] = states[j]
 		}
 	}
@@ -126,11 +127,11 @@ func align(states []stall, partitions []lag.Partition) []stall {
 
 // observe applies a sweep, and reports whether it found the LSO below the HWM. A partition that was not
 // read keeps its state.
-func (s *stall) observe(p *lag.Partition) bool {
+func (s *stalled) observe(p *lag.Partition) bool {
 	lso, logStart, below, read := p.Pinned()
 	if !below {
 		if read {
-			*s = stall{partition: p.Number}
+			*s = stalled{partition: p.Number}
 		}
 		return false
 	}
@@ -144,7 +145,7 @@ func (s *stall) observe(p *lag.Partition) bool {
 }
 
 // unread reports whether the stall has a known holder, and its leader has not returned the offsets in this sweep.
-func (s *stall) unread(p *lag.Partition) bool {
+func (s *stalled) unread(p *lag.Partition) bool {
 	return s.holder != nil && !p.LastStable.OK() && s.heldAt.term == topology.TermOf(p)
 }
 

@@ -1,0 +1,34 @@
+package tracker
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Tracker follows the coordinators of one cluster.
+type CoordinatorTracker struct {
+	census    censusTracker
+	prepared  logTracker
+	takeovers takeoverTracker
+}
+
+// New returns a tracker without state.
+func NewCoordinator() *CoordinatorTracker {
+	return &CoordinatorTracker{
+		prepared:  make(logTracker),
+		takeovers: takeoverTracker{inUse: make(map[string]time.Time), initialized: make(map[string]time.Time)},
+	}
+}
+
+// Observe fills in the view's transactional IDs and its transaction log.
+func (t *CoordinatorTracker) Observe(view *lag.View, s *lag.Sample) {
+	t.observeCensus(view, s.Census)
+	view.Intents, view.ListedIDs = slices.Clone(s.Intents), s.ListedIDs
+	view.LogAccess, view.LogCoverage = s.LogAccess, s.LogCoverage
+	t.observeLog(view, s.TransactionRecords)
+}
+
+// This part follows what the coordinators say about all transactional IDs: the records of
+// __transaction_state, and the listings of a census.
