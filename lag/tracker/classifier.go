@@ -6,6 +6,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
+	"github.com/lso-exporter/lso-exporter/lag/readable"
 )
 
 // classifier determines the state of one group on each of its partitions. Metrics,
@@ -111,12 +112,12 @@ func (c *classifier) classifyTopic(v *lag.GroupTopicView) {
 }
 
 // recordsOf returns what is known about the records of a topic of the view.
-func (c *classifier) recordsOf(topic string) ReadableTopic {
+func (c *classifier) recordsOf(topic string) readable.Topic {
 	return c.tracker.records.Topic(c.view, c.sample.Topic(topic))
 }
 
 // classifyRow fills in one row whose offsets are all known.
-func (c *classifier) classifyRow(topic *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView, m *commitTracker, records *ReadableTopic) {
+func (c *classifier) classifyRow(topic *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView, m *commitTracker, records *readable.Topic) {
 	s := c.inputs(topic, p, m, c.readUncommitted || topic.ReadUncommitted)
 	m.records.ApplyFetches(&s.Range, records, p.Number)
 	s.ahead = row.Ahead.OrZero() > 0
@@ -177,7 +178,7 @@ func (c *classifier) applyDeclaration(row *lag.GroupPartitionView, s *stateInput
 
 // inputs returns the inputs of a group's state, before the sweep's fetches.
 func (c *classifier) inputs(topic *lag.GroupTopicView, p *lag.PartitionView, m *commitTracker, readUncommitted bool) stateInputs {
-	s := stateInputs{Range: RangeAt(m.committed, p)}
+	s := stateInputs{Range: readable.RangeAt(m.committed, p)}
 	s.Before, s.ReadUncommitted = m.end, readUncommitted
 	s.unchangedTooLong = m.watched >= topic.Expectation.LateAfter
 	s.waitedTooLong = m.waited >= topic.Expectation.LateAfter

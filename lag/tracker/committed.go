@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/readable"
 )
 
 // commitTracker is the state of one committed offset. A cluster can have millions, so what
@@ -20,7 +21,7 @@ type commitTracker struct {
 	suspended    time.Duration // the part of unassigned that can count toward a page; see recall.go
 	unobserved   time.Duration // what waited leaves out so far, because the brokers rejected the exporter
 	blocked      *time.Time    // since when the group is blocked here; nil if it is not
-	records      Lag
+	records      readable.Lag
 	// end is the LSO of the previous sweep, and endAtCommit the LSO before the last commit.
 	end, endAtCommit  lag.Offset
 	leftBehind        lag.Offset // the LSO when a consumer last committed, or was seen within the log

@@ -1,10 +1,13 @@
 package tracker
 
-import "github.com/lso-exporter/lso-exporter/lag"
+import (
+	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/readable"
+)
 
 // stateInputs holds the inputs of a group's state on one partition.
 type stateInputs struct {
-	Range
+	readable.Range
 
 	ahead            bool // committed above the high watermark in two sweeps
 	unchangedTooLong bool // the committed offset is unchanged for longer than the group may take

@@ -7,12 +7,13 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/lag/readable"
 )
 
 // TestStateOfPartition covers every state, each with a counterexample. The log
 // starts at offset 10.
 func TestStateOfPartition(t *testing.T) {
-	none, one := Found{Whole: true}, Found{Committed: 1, All: 1}
+	none, one := readable.Found{Whole: true}, readable.Found{Committed: 1, All: 1}
 	for _, c := range []struct {
 		reason        string
 		committed     lag.Offset
@@ -20,7 +21,7 @@ func TestStateOfPartition(t *testing.T) {
 		still, moved  bool // still: with something to read all the time
 		stalled, idle bool // idle: the group is inactive
 		ahead, ru     bool
-		found         Found
+		found         readable.Found
 		want          lag.GroupState
 	}{
 		{reason: "ahead", committed: 60, lso: 50, hwm: 50, ahead: true, want: lag.StateAhead},
@@ -41,21 +42,21 @@ func TestStateOfPartition(t *testing.T) {
 		{reason: "blocked", committed: 50, lso: 50, hwm: 90, still: true, stalled: true, want: lag.StateBlocked},
 		{reason: "blocked on first observation: only the LSO must be stalled", committed: 50, lso: 50, hwm: 90, stalled: true, want: lag.StateBlocked},
 		{reason: "blocked behind a marker", committed: 49, lso: 50, hwm: 90, still: true, stalled: true, found: none, want: lag.StateBlocked},
-		{reason: "blocked behind aborted records", committed: 20, lso: 50, hwm: 90, stalled: true, found: Found{All: 29, Whole: true}, want: lag.StateBlocked},
+		{reason: "blocked behind aborted records", committed: 20, lso: 50, hwm: 90, stalled: true, found: readable.Found{All: 29, Whole: true}, want: lag.StateBlocked},
 		{reason: "blocked at the log start", committed: 5, lso: 10, hwm: 90, moved: true, stalled: true, want: lag.StateBlocked},
 		{reason: "waits for a transaction that is not stalled", committed: 50, lso: 50, hwm: 90, still: true, want: lag.StateCaughtUp},
 		{reason: "has something to read before the transaction", committed: 49, lso: 50, hwm: 90, still: true, stalled: true, found: one, want: lag.StateStopped},
 		{reason: "reads on before the transaction", committed: 49, lso: 50, hwm: 90, moved: true, stalled: true, found: one, want: lag.StateConsuming},
 		{reason: "may have something to read before the transaction", committed: 49, lso: 50, hwm: 90, still: true, stalled: true, want: lag.StateUndetermined},
-		{reason: "nothing seen in a part of the range proves nothing", committed: 20, lso: 50, hwm: 90, still: true, stalled: true, found: Found{All: 5}, want: lag.StateUndetermined},
+		{reason: "nothing seen in a part of the range proves nothing", committed: 20, lso: 50, hwm: 90, still: true, stalled: true, found: readable.Found{All: 5}, want: lag.StateUndetermined},
 		{reason: "a read_uncommitted group is never blocked", committed: 50, lso: 50, hwm: 90, still: true, stalled: true, ru: true, want: lag.StateUndetermined},
 
 		{reason: "stopped", committed: 20, lso: 50, hwm: 50, still: true, found: one, want: lag.StateStopped},
 		{reason: "stopped though the range was not seen whole", committed: 20, lso: 500_000, hwm: 500_000, still: true, moved: true, found: one, want: lag.StateStopped},
 		{reason: "a record is there, and the commit moves", committed: 20, lso: 50, hwm: 50, moved: true, found: one, want: lag.StateConsuming},
 		{reason: "only a marker is there: it is as far as it can be", committed: 49, lso: 50, hwm: 50, still: true, found: none, want: lag.StateCaughtUp},
-		{reason: "aborted records are not readable under read_committed", committed: 20, lso: 50, hwm: 50, still: true, found: Found{All: 29, Whole: true}, want: lag.StateCaughtUp},
-		{reason: "aborted records are records to read_uncommitted", committed: 20, lso: 50, hwm: 50, still: true, ru: true, found: Found{All: 29, Whole: true}, want: lag.StateStopped},
+		{reason: "aborted records are not readable under read_committed", committed: 20, lso: 50, hwm: 50, still: true, found: readable.Found{All: 29, Whole: true}, want: lag.StateCaughtUp},
+		{reason: "aborted records are records to read_uncommitted", committed: 20, lso: 50, hwm: 50, still: true, ru: true, found: readable.Found{All: 29, Whole: true}, want: lag.StateStopped},
 		{reason: "a read_uncommitted group before a marker, and nothing behind it", committed: 49, lso: 50, hwm: 50, still: true, ru: true, found: none, want: lag.StateCaughtUp},
 		{reason: "a read_uncommitted group before a marker, and something behind it", committed: 49, lso: 50, hwm: 90, still: true, ru: true, found: none, want: lag.StateStopped},
 

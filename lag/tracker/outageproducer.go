@@ -9,6 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag/identity"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/producer"
 )
 
 // This file finds the producers that Kafka cannot serve. Package outage keeps their clocks.
@@ -263,7 +264,7 @@ func (t *Tracker) observeStalledProducer(topic string, p *lag.PartitionView) {
 	}
 	subject := producerOf(p, topic)
 	if w := t.writers[p.HolderName()]; w != nil && subject == outage.Application(p.HolderName()) {
-		if len(w.causes) > 0 && p.Held(UnusualAge) {
+		if len(w.causes) > 0 && p.Held(producer.UnusualAge) {
 			w.failed = true
 		}
 		return
@@ -273,7 +274,7 @@ func (t *Tracker) observeStalledProducer(topic string, p *lag.PartitionView) {
 		needs = append(needs, outage.Need{Impairment: cause, Guessed: true})
 	}
 	causes := t.outages.Depend(subject, needs, time.Time{})
-	if p.Held(UnusualAge) {
+	if p.Held(producer.UnusualAge) {
 		t.outages.Wait(subject, causes...)
 	}
 }

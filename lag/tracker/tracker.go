@@ -4,7 +4,13 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/coordinator"
+	"github.com/lso-exporter/lso-exporter/lag/logtime"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/producer"
+	"github.com/lso-exporter/lso-exporter/lag/readable"
+	"github.com/lso-exporter/lso-exporter/lag/stall"
+	"github.com/lso-exporter/lso-exporter/lag/verdict"
 )
 
 // Tracker turns consecutive samples of one cluster into views and keeps the state between them. Create
@@ -20,12 +26,12 @@ type Tracker struct {
 	// last did.
 	began, listed time.Time
 
-	stalls      *StallTracker
-	times       *LogtimeTracker
-	records     *ReadableTracker
-	verdicts    *VerdictTracker
-	producers   *ProducerTracker
-	log         *CoordinatorTracker
+	stalls      *stall.Tracker
+	times       *logtime.Tracker
+	records     *readable.Tracker
+	verdicts    *verdict.Tracker
+	producers   *producer.Tracker
+	log         *coordinator.Tracker
 	groups      map[string]*groupTracker
 	outages     outage.Tracker
 	writers     map[string]*writer          // by application
@@ -46,10 +52,10 @@ type groupPartition struct {
 
 // New returns a tracker without state. It panics if the settings are invalid.
 func New(s lag.Settings) *Tracker {
-	settings, times, verdicts := new(s.WithDefaults()), &LogtimeTracker{}, &VerdictTracker{}
+	settings, times, verdicts := new(s.WithDefaults()), &logtime.Tracker{}, &verdict.Tracker{}
 	return &Tracker{
-		stalls: &StallTracker{}, times: times, records: NewReadable(times), verdicts: verdicts,
-		producers: NewProducer(settings, verdicts), log: NewCoordinator(),
+		stalls: &stall.Tracker{}, times: times, records: readable.New(times), verdicts: verdicts,
+		producers: producer.New(settings, verdicts), log: coordinator.New(),
 		settings:   settings,
 		generation: 1,
 		writers:    make(map[string]*writer),

@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/readable"
 )
 
 // fetchCandidate is a wanted fetch with its priority.
 type fetchCandidate struct {
-	NextFetch
+	readable.NextFetch
 	priority fetchPriority
 }
 
@@ -104,7 +105,7 @@ func (t *Tracker) fetchFor(sample *lag.Sample, u *unread) (c fetchCandidate, wan
 	if early && (m.waited+m.excused == 0 || !t.reachesLimits(u)) {
 		return c, false
 	}
-	s := RangeAt(u.committed, &u.view)
+	s := readable.RangeAt(u.committed, &u.view)
 	s.ReadUncommitted = u.readUncommitted
 	if c.NextFetch, wanted = t.records.NextFetch(&m.records, s, u.topic, u.partition.Number); !wanted {
 		return c, false

@@ -8,7 +8,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/tracker"
+	"github.com/lso-exporter/lso-exporter/lag/stall"
 )
 
 // MaxLookups limits the partitions in one DescribeProducers request, and the partitions per
@@ -17,7 +17,7 @@ const MaxLookups = 1000
 
 // stalled is the state of a partition. It is empty unless the LSO was below the HWM when it was last read.
 type stalled struct {
-	tracker.Timer
+	stall.Timer
 	partition int32
 	lookedUp  bool                 // since its LSO last moved
 	rows      lag.OptionalInt[int] // producers in the last DescribeProducers response

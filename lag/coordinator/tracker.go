@@ -1,0 +1,33 @@
+// Package coordinator follows what the coordinators say about all transactional IDs: the records of
+// __transaction_state, and the listings of a census.
+package coordinator
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Tracker follows the coordinators of one cluster.
+type Tracker struct {
+	census    censusTracker
+	prepared  logTracker
+	takeovers takeoverTracker
+}
+
+// New returns a tracker without state.
+func New() *Tracker {
+	return &Tracker{
+		prepared:  make(logTracker),
+		takeovers: takeoverTracker{inUse: make(map[string]time.Time), initialized: make(map[string]time.Time)},
+	}
+}
+
+// Observe fills in the view's transactional IDs and its transaction log.
+func (t *Tracker) Observe(view *lag.View, s *lag.Sample) {
+	t.observeCensus(view, s.Census)
+	view.Intents, view.ListedIDs = slices.Clone(s.Intents), s.ListedIDs
+	view.LogAccess, view.LogCoverage = s.LogAccess, s.LogCoverage
+	t.observeLog(view, s.TransactionRecords)
+}
