@@ -318,14 +318,12 @@ func (g *Group) Assigns() bool {
 
 // LeastMembers returns the number of members. Without a description, the listing shows only whether there
 // are any.
-func (g *Group) LeastMembers() (members int, known bool) {
+func (g *Group) LeastMembers() OptionalInt[int] {
 	switch {
-	case g.Members.IsKnown():
-		return g.Members.OrZero(), true
+	case g.Members.IsKnown(), g.State == "":
+		return g.Members
 	case g.State == "Empty", g.State == "Dead":
-		return 0, true
-	case g.State != "":
-		return 1, true
+		return KnownInt(0)
 	}
-	return 0, false
+	return KnownInt(1)
 }

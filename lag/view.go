@@ -231,3 +231,11 @@ func (v *View) Topic(name string) *TopicView {
 	}
 	return &v.Topics[i]
 }
+
+// Later returns the later of two times.
+func Later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

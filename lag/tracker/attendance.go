@@ -5,19 +5,25 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
-// attendance returns the attendance of a topic whose readership and expectation are set.
-func (c *classifier) attendance(t *lag.GroupTopicView) lag.Attendance {
-	neverHadMembers := c.group.ProtocolType == ""
+// SelfAssigned reports whether the group runs without members, as Flink does.
+func (g *Guesser) SelfAssigned() bool {
+	neverHadMembers := g.result.ProtocolType == ""
+	return !g.result.Ephemeral && (neverHadMembers || g.tracked.seen.CommitsWithoutMembers)
+}
+
+// Attendance returns the attendance of a topic whose readership and expectation are set.
+func (g *Guesser) Attendance(t *lag.GroupTopicView) lag.Attendance {
+	neverHadMembers := g.result.ProtocolType == ""
 	switch usual := t.Expectation.Usual; {
-	case c.ephemeral:
+	case g.result.Ephemeral:
 		return lag.Attended
 	case t.Readership != lag.ReadershipAssigned:
 		return lag.Unattended
-	case !c.result.Empty():
+	case !g.result.Empty():
 		return lag.Attended
-	case !c.selfAssigned():
+	case !g.SelfAssigned():
 		return lag.Unattended
-	case usual <= cadence.ShortWait, neverHadMembers && usual <= rareJob:
+	case usual <= cadence.ShortWait, neverHadMembers && usual <= RareJob:
 		return lag.Attended
 	}
 	return lag.PerhapsAttended

@@ -19,7 +19,7 @@ func TestBlockerBlocksTheGroupsOfItsCoordinatorPartition(t *testing.T) {
 		Topics: []lag.TopicView{{Name: "__consumer_offsets", Partitions: partitions}},
 		Groups: []lag.GroupView{{Name: "a"}, {Name: "billing"}, {Name: "zzzzzz", Type: lag.ShareGroup}},
 	}
-	setBlockedGroups(&v)
+	SetBlockedGroups(&v)
 	if got, want := partitions[9].Blocker.Groups, []string{"billing"}; !slices.Equal(got, want) {
 		t.Errorf("9 holds %v, want %v", got, want)
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
-// setBlockedGroups sets Blocker.Groups. See GroupPartitionView.Waits.
-func setBlockedGroups(v *lag.View) {
+// SetBlockedGroups sets Blocker.Groups. See GroupPartitionView.Waits.
+func SetBlockedGroups(v *lag.View) {
 	held := make(map[string]*lag.TopicView)
 	for i := range v.Topics {
 		topic := &v.Topics[i]

@@ -5,67 +5,56 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag/readable"
 )
 
 // classifier determines the state of one group on each of its partitions. Metrics,
 // reports and the status page all show its result.
 type classifier struct {
-	tracker *Tracker
+	tracker *GroupstateTracker
 	view    *lag.View
 	sample  *lag.Sample
 	group   *lag.Group
 	result  *lag.GroupView
 	tracked *groupTracker
 
-	rhythm  cadence.Rhythm  // of all the group's topics
+	guesser Guesser
 	overall lag.Expectation // the most patient expectation
 
-	idle            bool          // no members, and no commit for overall.LateAfter
-	hasLongWait     bool          // some partition has waited for Settings.StillAfter
-	ephemeral       bool          // by configuration, at least perhaps
-	readUncommitted bool          // by configuration
-	expectedFor     time.Duration // how long records may wait before an undeclared group counts as abandoned
+	idle         bool          // no members, and no commit for overall.LateAfter
+	hasLongWait  bool          // some partition has waited for Settings.StillAfter
+	selfAssigned bool          // the group runs without members, as Flink does
+	expectedFor  time.Duration // how long records may wait before an undeclared group counts as abandoned
 }
 
 // runningAtLeast keeps a group running for long enough that a scrape sees a single commit.
 const runningAtLeast = 2 * time.Minute
 
-// rareJob is the commit interval above which a job may not have run since the tracker started.
-const rareJob = 20 * time.Minute
-
 // classify records the group's committed offsets and fills in its states.
-func (t *Tracker) classify(view *lag.View, s *lag.Sample, g *lag.Group, v *lag.GroupView) {
-	policy := &t.settings.Policy
-	c := &classifier{
-		tracker: t, view: view, sample: s, group: g, result: v, tracked: t.trackGroup(view, s, g),
-		readUncommitted: t.readsUncommitted(g),
-	}
-	t.matchLifespan(g.Name, c.tracked)
-	c.ephemeral = c.tracked.lifespan != lasting
-	elapsed := lag.ObservedTime(c.tracked.read, s.Ended, t.settings.Period)
-	c.recordCommits()
-	v.CommitsLastRecord, v.ReadUncommitted = c.tracked.shift > 0, c.readUncommitted
+func (t *GroupstateTracker) classify(view *lag.View, s *lag.Sample, g *lag.Group, v *lag.GroupView) {
+	m, policy := t.trackGroup(view, g), &t.settings.Policy
+	c := &classifier{tracker: t, view: view, sample: s, group: g, result: v, tracked: m}
+	t.matchLifespan(g.Name, m)
+	elapsed := lag.ObservedTime(m.seen.Read, s.Ended, view.Period)
+	c.recordCommits(elapsed)
+	v.Ephemeral, v.SeemsEmpty, v.QuietFor = m.lifespan != lasting, m.seen.SeemsEmpty, m.seen.Quiet
+	v.CommitsLastRecord, v.ReadUncommitted = m.shift > 0, t.readsUncommitted(g)
 	v.IsolationAssumed = g.ShareIsolationDenied && !t.settings.ReadUncommitted(g.Name)
-	v.SeemsEmpty = c.tracked.seemsEmpty
 	v.ReadsPartially = v.Empty() && policy.ReadsPartially != nil && policy.ReadsPartially(g.Name)
-	c.expect(v)
-	c.findSuccessor()
-	m, late := c.tracked, c.overall.LateAfter
-	c.expectedFor = policy.GroupSeen + late - t.settings.StillAfter
-	c.idle = v.Empty() && m.quiet >= late
-	c.followAssignment()
-	v.Ephemeral = c.ephemeral
-	v.Duty, v.Appeared, v.QuietFor = c.duty(), m.firstSeen == appeared, m.quiet
-	if v.Duty == lag.DutyReplaced {
-		v.Successor = m.successor.name
-	}
-	v.Running = s.Ended.Sub(m.active) < max(late, runningAtLeast)
-	v.Abandoned = c.idle && !v.Duty.Awaited() && !c.declaredJob()
 	if v.Empty() {
-		v.EmptyFor = s.Ended.Sub(m.emptied)
+		v.EmptyFor = s.Ended.Sub(m.seen.Emptied)
 	}
+
+	c.expect(v)
+	late := c.overall.LateAfter
+	c.guesser.FindSuccessor(late)
+	c.expectedFor = policy.GroupSeen + late - t.settings.StillAfter
+	c.idle, c.selfAssigned = v.Empty() && m.seen.Quiet >= late, c.guesser.SelfAssigned()
+	c.followAssignment()
+	v.Duty = c.duty()
+	v.Running = s.Ended.Sub(m.seen.Active) < max(late, runningAtLeast)
+	v.Abandoned = c.idle && !v.Duty.Awaited() && !c.declaredJob()
+
 	c.setOwners(v)
 	for i := range v.Topics {
 		c.classifyTopic(&v.Topics[i])
@@ -76,17 +65,16 @@ func (t *Tracker) classify(view *lag.View, s *lag.Sample, g *lag.Group, v *lag.G
 		c.excuseTurns(v)
 		c.noteStopsWithMember(v)
 	}
-	c.noteStops(v)
-	c.countAbsence(v, elapsed)
-	v.CommitsNextOffset = m.nextOffset
+	c.guesser.Conclude(elapsed, c.hasLongWait)
 	m.duty = v.Duty
 	m.stopped = slices.ContainsFunc(v.Topics, func(t lag.GroupTopicView) bool { return t.State == lag.StateStopped })
 }
 
-// declaredJob reports whether the group runs rarely by configuration, and has not run yet. The age of
-// its next record then counts as its wait at once, without the time that backdate needs.
-func (c *classifier) declaredJob() bool {
-	return c.declared() && c.tracked.active.IsZero() && c.overall.Usual > rareJob
+// readsUncommitted reports whether a group reads up to the high watermark by its configuration, or by
+// the operator's. That is Kafka's default for share groups.
+func (t *GroupstateTracker) readsUncommitted(g *lag.Group) bool {
+	byGroupConfig := g.Type == lag.ShareGroup && !g.ShareReadCommitted
+	return byGroupConfig || t.settings.ReadUncommitted(g.Name)
 }
 
 // classifyTopic fills in the rows of one topic and their aggregates.
@@ -118,7 +106,7 @@ func (c *classifier) recordsOf(topic string) readable.Topic {
 
 // classifyRow fills in one row whose offsets are all known.
 func (c *classifier) classifyRow(topic *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView, m *commitTracker, records *readable.Topic) {
-	s := c.inputs(topic, p, m, c.readUncommitted || topic.ReadUncommitted)
+	s := c.inputs(topic, p, m, c.result.ReadUncommitted || topic.ReadUncommitted)
 	m.records.ApplyFetches(&s.Range, records, p.Number)
 	s.ahead = row.Ahead.OrZero() > 0
 	s.RecordImplied = m.records.ImpliesRecord(&s.Range, p)
@@ -129,9 +117,7 @@ func (c *classifier) classifyRow(topic *lag.GroupTopicView, row *lag.GroupPartit
 	}
 	if age, known := row.LSOLagFor.Get(); known && c.result.Empty() {
 		m.backdate(age)
-		if c.tracked.active.IsZero() {
-			c.tracked.oldestUnread = max(c.tracked.oldestUnread, age)
-		}
+		c.guesser.ObserveUnread(age)
 	}
 	if age, known := row.LSOLagFor.Get(); known && s.HasRecord() {
 		m.countUnobserved(age, topic.Expectation.LateAfter)
@@ -153,27 +139,7 @@ func (c *classifier) classifyRow(topic *lag.GroupTopicView, row *lag.GroupPartit
 		m.endAtCommit = s.LastStable
 	}
 	m.end = s.LastStable
-	c.learnLastRecord(row, p, m)
-}
-
-// applyDeclaration judges a row of a group with a declared interval. Until the tracker has seen the
-// group run, the age of its next record shows when the group last ran.
-func (c *classifier) applyDeclaration(row *lag.GroupPartitionView, s *stateInputs) {
-	age, dated := row.LSOLagFor.Get()
-	s.works = s.works || dated && age < c.overall.LateAfter // no commit was seen yet, but no commit is due
-	if seenRunning := !c.tracked.active.IsZero(); seenRunning || !c.declared() {
-		return
-	}
-	if row.WaitingFor < c.tracker.settings.StillAfter {
-		return // a running group may not have had the time to commit
-	}
-	if c.declaredJob() { // the job's period may be longer than this process has run
-		row.WaitingFor = max(age, row.WaitingFor)
-		s.waitedTooLong = row.WaitingFor >= c.overall.LateAfter
-		s.idle = false
-	}
-	s.awaited = true
-	c.result.Duty, c.result.Abandoned = c.declaredDuty(), false
+	c.guesser.LearnLastRecord(row, p, &m.style, m.waited)
 }
 
 // inputs returns the inputs of a group's state, before the sweep's fetches.
@@ -190,18 +156,9 @@ func (c *classifier) inputs(topic *lag.GroupTopicView, p *lag.PartitionView, m *
 	s.works = seenWorking && !waitsForKafka
 	s.left = topic.Left
 	s.idle, s.awaited, s.empty = c.idle, c.result.Duty.Awaited(), c.result.Empty()
-	s.selfAssigned = c.selfAssigned()
+	s.selfAssigned = c.selfAssigned
 	s.stalled = p.Held(c.tracker.settings.Policy.HeldAfter)
 	return s
-}
-
-// selfAssigned reports whether the group runs without members, as Flink does.
-func (c *classifier) selfAssigned() bool {
-	if c.ephemeral {
-		return false
-	}
-	neverHadMembers := c.group.ProtocolType == ""
-	return neverHadMembers || c.tracked.selfAssigned
 }
 
 // setBlocked sets BlockedFor. The timer restarts if it predates the stall, because the

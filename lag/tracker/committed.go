@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag/readable"
 )
 
@@ -30,13 +31,10 @@ type commitTracker struct {
 	paused            bool // Kafka cannot serve the group here, or has only just recovered
 	cycled            bool // the start of the current cycle was seen
 	advanced          bool // the offset's last change was no rewind
-	progressed        bool // that change was the work of a member; see classifier.isProgress
 	works             bool // the offset was seen to move, or with nothing to read
-	oneLeft           bool // the group is stopped with exactly one record to read
-	oneLeftAgain      bool // oneLeft held before an earlier commit, and the group has not caught up since
 	stoppedWithMember bool // in the present wait, the partition was stopped while its topic had a member
 	gapHeldRecord     bool // see GroupPartitionView.LostRecord
-	place             place
+	style             Offset
 }
 
 // observe applies the committed offset that a sweep read. Only observed time counts: a
@@ -46,11 +44,8 @@ func (m *commitTracker) observe(committed lag.Offset, at *time.Time, period time
 	case m.read == nil:
 	case committed != m.committed:
 		m.beforeCommit = m.read
-		m.oneLeftAgain = m.oneLeftAgain || m.oneLeft
-		m.oneLeft = false
 		m.works, m.cycled = true, true
 		m.advanced = committed > m.committed
-		m.place = withinLog
 		m.watched = 0
 		m.endWait()
 		if lag.ObservedTime(*m.read, *at, period) > 0 { // otherwise the commit may be from the start of the gap
@@ -79,7 +74,7 @@ func (m *commitTracker) setUnread(unread bool) {
 		m.works, m.cycled = true, !m.paused
 		m.endWait()
 		m.unobserved = 0
-		m.oneLeftAgain = false
+		m.style.CaughtUp()
 	}
 }
 
@@ -96,4 +91,40 @@ func (m *commitTracker) endWait() {
 func (m *commitTracker) atWork(position lag.Offset) bool {
 	const marker = 1
 	return m.watched == 0 || m.endAtCommit-position > marker
+}
+
+// leastRead is how many offsets a group must read after a wait, if that many were waiting.
+// It keeps a crash loop on an idle topic from passing for a rhythm.
+const leastRead = 100
+
+// wait returns the wait that a commit in this sweep ends. Its length is 0 if its start was not
+// observed. m is the state before the commit.
+func (m *commitTracker) wait(at time.Time, period time.Duration) cadence.Wait {
+	if !m.cycled || m.paused {
+		return cadence.Wait{}
+	}
+	length := m.waited
+	if m.watched-m.waited < 2*period {
+		length = m.watched // records arrived before the first sweep of the cycle could see them
+	}
+	return cadence.Wait{
+		Ended: at, Length: length + lag.ObservedTime(*m.read, at, period), Resolution: 2 * period,
+		Partition: m.partition, Until: int64(m.backlogEnd()),
+	}
+}
+
+// backlogEnd returns the offset that the group must reach to have read what was waiting. A group that
+// replays an older backlog works if it reads as much as has arrived.
+func (m *commitTracker) backlogEnd() lag.Offset {
+	return min(m.end, m.committed+max(m.end-m.endAtCommit, leastRead))
+}
+
+// backdate applies the age of the next record to a wait that began before the tracker, as the pause of
+// a nightly job does. Timestamps can come from a backfill, so they count only once the observed part
+// of the wait is longer than any checkpoint or hourly pause.
+func (m *commitTracker) backdate(age time.Duration) {
+	if !m.cycled && m.waited >= cadence.LateAfter(0, cadence.ProvisionalWait) {
+		m.waited = max(m.waited, age)
+		m.watched, m.cycled = m.waited, true
+	}
 }

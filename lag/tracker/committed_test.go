@@ -8,50 +8,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 )
 
-func TestWhoCommitsItsLastRecord(t *testing.T) {
-	tracker := New(lag.Settings{Period: lagtest.Tick, Policy: lag.Policy{CommitsLastRecord: func(group string) bool { return group == "declared" }}})
-	tracker.groups["learned"], tracker.groups["ordinary"] = &groupTracker{style: styleLastRecord}, &groupTracker{}
-	for group, want := range map[string]lag.Offset{"declared": 1, "learned": 1, "ordinary": 0, "new": 0} {
-		if got := tracker.positionShift(group); got != want {
-			t.Errorf("%s: %d, want %d", group, got, want)
-		}
-	}
-}
-
-func TestWhatMembersShow(t *testing.T) {
-	type sweep struct {
-		members int
-		moved   bool
-		waiting time.Duration
-	}
-	for reason, c := range map[string]struct {
-		sweeps       []sweep
-		selfAssigned bool
-		starts       int
-		served       time.Duration
-	}{
-		"it commits without members":      {sweeps: []sweep{{}, {moved: true}, {}}, selfAssigned: true},
-		"it does not commit":              {sweeps: []sweep{{}, {}}},
-		"the last commit of a member":     {sweeps: []sweep{{}, {members: 1}, {moved: true}}},
-		"a member joins such a group":     {sweeps: []sweep{{}, {moved: true}, {members: 1, moved: true}}},
-		"a member joins for waiting work": {sweeps: []sweep{{}, {members: 1, waiting: lagtest.Tick}}, starts: 1},
-		"a wait is no service":            {sweeps: []sweep{{members: 1}, {members: 1}, {members: 1}, {members: 1, waiting: 3 * lagtest.Tick}}, served: 2 * lagtest.Tick},
-	} {
-		var m groupTracker
-		for i, s := range c.sweeps {
-			m.observeMembers(s.members, s.moved, s.waiting, lagtest.Start.Add(time.Duration(i)*lagtest.Tick))
-		}
-		if m.selfAssigned != c.selfAssigned || m.starts != c.starts || m.served != c.served {
-			t.Errorf("%s: self-assigned %t, %d starts, served %v", reason, m.selfAssigned, m.starts, m.served)
-		}
-	}
-}
-
 func TestGroupsAreForgotten(t *testing.T) {
 	for unread, want := range map[time.Duration]int{groupRetention: 1, groupRetention + 1: 0} {
-		tracker := New(lag.Settings{Period: lagtest.Tick})
-		tracker.groups["g"] = &groupTracker{read: lagtest.Start}
-		if tracker.forgetGroups(lagtest.Start.Add(unread)); len(tracker.groups) != want {
+		tracker := NewGroupstate(&lag.Settings{}, nil)
+		tracker.groups["g"] = &groupTracker{seen: Record{Read: lagtest.Start}}
+		if tracker.Expire(&lag.View{Ended: lagtest.Start.Add(unread)}); len(tracker.groups) != want {
 			t.Errorf("after %v: %d groups", unread, len(tracker.groups))
 		}
 	}
@@ -72,6 +33,30 @@ func TestTheWaitThatACommitEnds(t *testing.T) {
 		c.read = &lagtest.Start
 		if w := c.wait(lagtest.Start.Add(lagtest.Tick), lagtest.Tick); w.Length != c.length || w.Until != c.until || (w.Length > 0 && w.Resolution != 2*lagtest.Tick) {
 			t.Errorf("%s: %+v", reason, w)
+		}
+	}
+}
+
+func TestTheOldestRecordDatesAWaitThatBeganEarlier(t *testing.T) {
+	for reason, c := range map[string]struct {
+		commitTracker
+		want time.Duration
+	}{
+		"a nightly pause":       {commitTracker{waited: 90 * time.Minute}, 20 * time.Hour},
+		"perhaps a backfill":    {commitTracker{waited: 90*time.Minute - 1}, 90*time.Minute - 1},
+		"its start was watched": {commitTracker{waited: 2 * time.Hour, cycled: true}, 2 * time.Hour},
+	} {
+		if c.backdate(20 * time.Hour); c.waited != c.want {
+			t.Errorf("%s: %v, want %v", reason, c.waited, c.want)
+		}
+	}
+}
+
+func TestARewindIsNoAdvance(t *testing.T) {
+	for offset, want := range map[lag.Offset]bool{6: true, 4: false} {
+		m := commitTracker{committed: 5, read: &lagtest.Start}
+		if m.observe(offset, new(lagtest.Start.Add(lagtest.Tick)), lagtest.Tick); m.advanced != want {
+			t.Errorf("from 5 to %d: advanced is %t", offset, m.advanced)
 		}
 	}
 }

@@ -3,14 +3,14 @@ package tracker
 import "github.com/lso-exporter/lso-exporter/lag"
 
 // earlyLimits returns a reader's limits for each partition of a topic.
-func (r *topicReader) earlyLimits(topic *lag.Topic) lag.Limits {
+func (r *reader) earlyLimits(topic *lag.Topic) lag.Limits {
 	if r.limits.Offsets == 0 {
 		return r.limits
 	}
 	var u unread
 	var sum lag.Count
-	for _, c := range r.commits {
-		if committed, known := c.Offset.Get(); known && u.locate(topic.Partition(c.Partition), committed+r.shift) {
+	for _, c := range r.Commits {
+		if committed, known := c.Offset.Get(); known && u.locate(topic.Partition(c.Partition), committed+r.Shift) {
 			sum += lag.Count(u.view.HighWatermark.OrZero() - u.position)
 		}
 	}
@@ -21,14 +21,14 @@ func (r *topicReader) earlyLimits(topic *lag.Topic) lag.Limits {
 }
 
 // reachesLimits reports whether a partition's lag may reach its limits by the next sweep.
-func (t *Tracker) reachesLimits(u *unread) bool {
+func (p *Planner) reachesLimits(u *unread) bool {
 	switch {
 	case u.limits.Offsets > 0 && lag.Count(u.view.HighWatermark.OrZero()-u.position) >= u.limits.Offsets:
 		return true
 	case u.limits.Age == 0:
 		return false
 	}
-	period := t.settings.Period
-	age, known := t.times.LastAge(u.topic, u.partition, u.position, period)
+	period := p.settings.Period
+	age, known := p.times.LastAge(u.topic, u.partition, u.position, period)
 	return !known || age+period >= u.limits.Age
 }

@@ -7,10 +7,31 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
-// observeGroups fills in the view's groups. It must run after observeTopics.
-func (t *Tracker) observeGroups(view *lag.View, s *lag.Sample) {
-	t.observeListing(s)
-	t.findNewcomers(s)
+// Tracker computes the lags of all groups. Only Ahead and Pending need earlier sweeps.
+type GrouplagTracker struct {
+	sweeps uint64
+	// above and aboveNow have the committed offsets above the HWM, in the previous sweep and in this one.
+	above, aboveNow map[groupPartition]struct{}
+	// pending has an entry for each group that was seen to commit offsets in a transaction.
+	pending map[string]pendingCommits
+}
+
+// groupPartition identifies a committed offset.
+type groupPartition struct {
+	group, topic string
+	partition    int32
+}
+
+// New returns a tracker without state.
+func NewGrouplag() *GrouplagTracker {
+	return &GrouplagTracker{
+		above: make(map[groupPartition]struct{}), aboveNow: make(map[groupPartition]struct{}), pending: make(map[string]pendingCommits),
+	}
+}
+
+// Observe adds the sample's groups to the view, in the same order, with their lags and pending commits.
+func (t *GrouplagTracker) Observe(view *lag.View, s *lag.Sample) {
+	t.sweeps++
 	clear(t.aboveNow)
 	view.Groups = make([]lag.GroupView, 0, len(s.Groups))
 	var memory blocks[lag.GroupPartitionView] // rows are the largest part of a view
@@ -20,23 +41,20 @@ func (t *Tracker) observeGroups(view *lag.View, s *lag.Sample) {
 		}
 	}
 	for i := range s.Groups {
-		view.Groups = append(view.Groups, t.observeGroup(view, s, &s.Groups[i], &memory))
+		view.Groups = append(view.Groups, t.observeGroup(view, &s.Groups[i], &memory))
 	}
 	t.above, t.aboveNow = t.aboveNow, t.above
 }
 
 // observeGroup returns one group's view.
-func (t *Tracker) observeGroup(view *lag.View, s *lag.Sample, g *lag.Group, memory *blocks[lag.GroupPartitionView]) lag.GroupView {
+func (t *GrouplagTracker) observeGroup(view *lag.View, g *lag.Group, memory *blocks[lag.GroupPartitionView]) lag.GroupView {
 	v := lag.GroupView{
 		Name: g.Name, Type: g.Type, ProtocolType: g.ProtocolType,
 		Coordinator: g.Coordinator, State: g.State, Members: g.Members, MemberList: g.MemberList, Assignment: g.Assignment,
 	}
-	setShares(&v, g)
-	g, shares := t.positions(g, s)
 	if !g.CommitsRead {
 		return v
 	}
-	g = t.withOmittedCommits(g)
 	tally := commitTally{certain: true}
 	for i := range g.Commits {
 		commits := &g.Commits[i]
@@ -45,7 +63,6 @@ func (t *Tracker) observeGroup(view *lag.View, s *lag.Sample, g *lag.Group, memo
 			addOrphans(&v, len(commits.Partitions))
 			continue
 		}
-		addOrphans(&v, 0)
 		rows := t.observeCommits(&v, topic, commits, memory.take(len(commits.Partitions)))
 		tally.add(topic, rows)
 		if len(rows) > 0 {
@@ -53,19 +70,11 @@ func (t *Tracker) observeGroup(view *lag.View, s *lag.Sample, g *lag.Group, memo
 		}
 	}
 	addOrphans(&v, 0)
-	t.addAssigned(&tally, view, g)
+	tally.addAssigned(view, g)
 	if tally.certain {
 		v.Uncommitted = lag.KnownInt(tally.uncommitted)
 	}
-	t.classify(view, s, g, &v)
-	if g.Shares.IsKnown() { // nothing that describes committed offsets applies
-		v.ShareTopics, v.Topics = v.Topics, nil
-		t.groups[g.Name].shares = shares
-		setShareLags(&v)
-		v.Uncommitted, v.Orphans = lag.OptionalInt[lag.Count]{}, lag.OptionalInt[lag.Count]{}
-		return v
-	}
-	t.observePending(view, s, g, &v)
+	t.observePending(view, g, &v)
 	return v
 }
 
@@ -76,7 +85,7 @@ func addOrphans(g *lag.GroupView, n int) {
 
 // observeCommits appends one row per committed offset on a topic. Offsets on partitions
 // that do not exist count as orphans instead, unless the topic is Unreadable.
-func (t *Tracker) observeCommits(g *lag.GroupView, topic *lag.TopicView, commits *lag.TopicCommits, rows []lag.GroupPartitionView) []lag.GroupPartitionView {
+func (t *GrouplagTracker) observeCommits(g *lag.GroupView, topic *lag.TopicView, commits *lag.TopicCommits, rows []lag.GroupPartitionView) []lag.GroupPartitionView {
 	for _, c := range commits.Partitions {
 		p := topic.Partition(c.Partition)
 		if p == nil && !topic.Unreadable {
@@ -85,7 +94,7 @@ func (t *Tracker) observeCommits(g *lag.GroupView, topic *lag.TopicView, commits
 		}
 		row := lag.GroupPartitionView{Partition: c.Partition, Committed: c.Offset}
 		if committed, ok := c.Offset.Get(); ok && p != nil {
-			setLags(&row, committed, p)
+			grouplagSetLags(&row, committed, p)
 			t.markAhead(&row, groupPartition{g.Name, topic.Name, c.Partition}, committed, p.HighWatermark)
 		}
 		rows = append(rows, row)
@@ -95,7 +104,7 @@ func (t *Tracker) observeCommits(g *lag.GroupView, topic *lag.TopicView, commits
 
 // setLags computes the lags (docs/concepts/offsets-and-lag.md). They are unknown
 // without the log start offset, which the position depends on.
-func setLags(r *lag.GroupPartitionView, committed lag.Offset, p *lag.PartitionView) {
+func grouplagSetLags(r *lag.GroupPartitionView, committed lag.Offset, p *lag.PartitionView) {
 	start, known := p.LogStart.Get()
 	if !known {
 		return
@@ -112,7 +121,7 @@ func setLags(r *lag.GroupPartitionView, committed lag.Offset, p *lag.PartitionVi
 
 // markAhead sets Ahead if two consecutive sweeps saw the committed offset above the
 // HWM. A single sweep can see that during a leader change, and leaves it unknown.
-func (t *Tracker) markAhead(r *lag.GroupPartitionView, key groupPartition, committed lag.Offset, highWatermark lag.OptionalInt[lag.Offset]) {
+func (t *GrouplagTracker) markAhead(r *lag.GroupPartitionView, key groupPartition, committed lag.Offset, highWatermark lag.OptionalInt[lag.Offset]) {
 	hwm, known := highWatermark.Get()
 	if !known {
 		return
@@ -147,10 +156,10 @@ func (c *commitTally) add(topic *lag.TopicView, rows []lag.GroupPartitionView) {
 }
 
 // addAssigned counts the partitions of assigned topics without any committed offset.
-func (t *Tracker) addAssigned(tally *commitTally, view *lag.View, g *lag.Group) {
+func (c *commitTally) addAssigned(view *lag.View, g *lag.Group) {
 	assignment, known := g.Assignment.Get()
 	if !known {
-		tally.certain = false
+		c.certain = false
 		return
 	}
 	for i := range assignment {
@@ -158,7 +167,11 @@ func (t *Tracker) addAssigned(tally *commitTally, view *lag.View, g *lag.Group) 
 		_, committed := slices.BinarySearchFunc(g.Commits, name,
 			func(c lag.TopicCommits, name string) int { return strings.Compare(c.Topic, name) })
 		if topic := view.Topic(name); topic != nil && !committed {
-			tally.add(topic, nil)
+			c.add(topic, nil)
 		}
 	}
 }
+
+// This part computes each group's lag in offsets: up to the last stable offset (LSO), and up to the high
+// watermark (HWM). setLags has the formulas. The package also finds committed offsets that lie beyond the HWM,
+// or in an open transaction.

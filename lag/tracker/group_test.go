@@ -4,11 +4,16 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 )
+
+func observe(tracker *GrouplagTracker, s lag.Sample) *lag.View {
+	view := lag.NewView(&s, lagtest.Tick)
+	tracker.Observe(view, &s)
+	return view
+}
 
 // showGroup renders a group: uncommitted partitions and orphans, then per topic the
 // sums and per partition commit, both lags, lost and ahead.
@@ -115,7 +120,7 @@ func TestLagIsASumOfParts(t *testing.T) {
 			lines("uncommitted 0 orphans 0")},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			view := New(lag.Settings{Period: 10 * time.Second}).Observe(lagtest.Sample(0, c.topics, c.group))
+			view := observe(NewGrouplag(), lagtest.Sample(0, c.topics, c.group))
 			if got := showGroup(view.Groups[0]); got != c.want {
 				t.Errorf("got\n%swant\n%s", got, c.want)
 			}
@@ -139,9 +144,9 @@ func TestAhead(t *testing.T) {
 		{"a sweep that did not read the high watermark breaks it too", []glance{{20, 100, "-"}, {lagtest.None, 100, "-"}, {20, 100, "-"}}},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			tracker := New(lag.Settings{Period: 10 * time.Second})
+			tracker := NewGrouplag()
 			for i, g := range c.glances {
-				view := tracker.Observe(lagtest.Sample(float64(10*i), lagtest.Topic(1, lagtest.Read(float64(10*i), 0, 0, g.hwm, g.hwm, g.hwm)), lagtest.Committed(g.commit)))
+				view := observe(tracker, lagtest.Sample(float64(10*i), lagtest.Topic(1, lagtest.Read(float64(10*i), 0, 0, g.hwm, g.hwm, g.hwm)), lagtest.Committed(g.commit)))
 				if g.commit == lagtest.None {
 					continue
 				}
@@ -158,37 +163,23 @@ func TestAhead(t *testing.T) {
 }
 
 func TestGroupsComeAndGo(t *testing.T) {
-	tracker := New(lag.Settings{Period: 10 * time.Second})
+	tracker := NewGrouplag()
 	live := lagtest.Committed(100)
 	live.State, live.Members = "Stable", lag.KnownInt(2)
-	view := tracker.Observe(lagtest.Sample(0, lagtest.Topic(1, lagtest.Read(0, 0, 0, 100, 100, 100)), live))
+	view := observe(tracker, lagtest.Sample(0, lagtest.Topic(1, lagtest.Read(0, 0, 0, 100, 100, 100)), live))
 	if got := view.Groups[0]; got.State != "Stable" || got.Members != lag.KnownInt(2) {
 		t.Errorf("got state %s, members %v", got.State, got.Members)
 	}
 	t.Run("all members stop", func(t *testing.T) {
-		view := tracker.Observe(lagtest.Sample(10, lagtest.Topic(1, lagtest.Read(10, 0, 0, 600, 600, 600)), lagtest.Committed(100)))
+		view := observe(tracker, lagtest.Sample(10, lagtest.Topic(1, lagtest.Read(10, 0, 0, 600, 600, 600)), lagtest.Committed(100)))
 		g := view.Groups[0]
 		if g.Members != lag.KnownInt(0) || g.Topics[0].LSOLag != lag.KnownInt(lag.Count(500)) || g.Topics[0].HWMLag != lag.KnownInt(lag.Count(500)) {
 			t.Errorf("got members %v, lags %v and %v; want 0, 500 and 500", g.Members, g.Topics[0].LSOLag, g.Topics[0].HWMLag)
 		}
 	})
 	t.Run("the group is deleted", func(t *testing.T) {
-		if view := tracker.Observe(lagtest.Sample(20, lagtest.Topic(1, lagtest.Read(20, 0, 0, 600, 600, 600)))); len(view.Groups) != 0 {
+		if view := observe(tracker, lagtest.Sample(20, lagtest.Topic(1, lagtest.Read(20, 0, 0, 600, 600, 600)))); len(view.Groups) != 0 {
 			t.Errorf("got %v, want no group", view.Groups)
 		}
 	})
-}
-
-// TestViewsAreImmutable holds a view while the next sweeps are observed.
-func TestViewsAreImmutable(t *testing.T) {
-	tracker := New(lag.Settings{Period: 10 * time.Second})
-	first := tracker.Observe(lagtest.Sample(0, lagtest.Topic(1, lagtest.Read(0, 0, 0, 5, 9, 9)), lagtest.Committed(3)))
-	before := lagtest.ShowOffsets(first.Topics[0].Partitions[0]) + showGroup(first.Groups[0])
-	for i := 1; i < 4; i++ {
-		s := float64(10 * i)
-		tracker.Observe(lagtest.Sample(s, lagtest.Topic(1, lagtest.Read(s, 0, 1, 7, 20, 20)), lagtest.Committed(lag.Offset(i))))
-	}
-	if after := lagtest.ShowOffsets(first.Topics[0].Partitions[0]) + showGroup(first.Groups[0]); after != before {
-		t.Errorf("the view was\n%s\nand became\n%s", before, after)
-	}
 }

@@ -1,4 +1,4 @@
-package tracker
+package tracker_test
 
 import (
 	"fmt"
@@ -7,111 +7,8 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
-	"github.com/lso-exporter/lso-exporter/lag/readable"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
-
-// TestStateOfPartition covers every state, each with a counterexample. The log
-// starts at offset 10.
-func TestStateOfPartition(t *testing.T) {
-	none, one := readable.Found{Whole: true}, readable.Found{Committed: 1, All: 1}
-	for _, c := range []struct {
-		reason        string
-		committed     lag.Offset
-		lso, hwm      lag.Offset
-		still, moved  bool // still: with something to read all the time
-		stalled, idle bool // idle: the group is inactive
-		ahead, ru     bool
-		found         readable.Found
-		want          lag.GroupState
-	}{
-		{reason: "ahead", committed: 60, lso: 50, hwm: 50, ahead: true, want: lag.StateAhead},
-		{reason: "ahead comes before inactive", committed: 60, lso: 50, hwm: 50, ahead: true, idle: true, still: true, want: lag.StateAhead},
-		{reason: "above the high watermark at first sight only", committed: 60, lso: 50, hwm: 50, want: lag.StateCaughtUp},
-
-		{reason: "lost", committed: 5, lso: 50, hwm: 50, still: true, want: lag.StateLost},
-		{reason: "lost comes before inactive", committed: 5, lso: 50, hwm: 50, still: true, idle: true, want: lag.StateLost},
-		{reason: "lost comes before blocked", committed: 5, lso: 10, hwm: 50, still: true, stalled: true, want: lag.StateLost},
-		{reason: "below the log start, and it moves: it reads on from there", committed: 5, lso: 50, hwm: 50, moved: true, want: lag.StateConsuming},
-		{reason: "below the log start, not watched for long enough", committed: 5, lso: 50, hwm: 50, want: lag.StateUndetermined},
-		{reason: "at the log start nothing is lost", committed: 10, lso: 50, hwm: 50, still: true, found: one, want: lag.StateStopped},
-
-		{reason: "inactive, whatever its lag", committed: 20, lso: 50, hwm: 50, still: true, idle: true, want: lag.StateInactive},
-		{reason: "inactive without lag", committed: 50, lso: 50, hwm: 50, still: true, idle: true, want: lag.StateInactive},
-		{reason: "inactive comes before blocked", committed: 50, lso: 50, hwm: 90, still: true, idle: true, stalled: true, want: lag.StateInactive},
-
-		{reason: "blocked", committed: 50, lso: 50, hwm: 90, still: true, stalled: true, want: lag.StateBlocked},
-		{reason: "blocked on first observation: only the LSO must be stalled", committed: 50, lso: 50, hwm: 90, stalled: true, want: lag.StateBlocked},
-		{reason: "blocked behind a marker", committed: 49, lso: 50, hwm: 90, still: true, stalled: true, found: none, want: lag.StateBlocked},
-		{reason: "blocked behind aborted records", committed: 20, lso: 50, hwm: 90, stalled: true, found: readable.Found{All: 29, Whole: true}, want: lag.StateBlocked},
-		{reason: "blocked at the log start", committed: 5, lso: 10, hwm: 90, moved: true, stalled: true, want: lag.StateBlocked},
-		{reason: "waits for a transaction that is not stalled", committed: 50, lso: 50, hwm: 90, still: true, want: lag.StateCaughtUp},
-		{reason: "has something to read before the transaction", committed: 49, lso: 50, hwm: 90, still: true, stalled: true, found: one, want: lag.StateStopped},
-		{reason: "reads on before the transaction", committed: 49, lso: 50, hwm: 90, moved: true, stalled: true, found: one, want: lag.StateConsuming},
-		{reason: "may have something to read before the transaction", committed: 49, lso: 50, hwm: 90, still: true, stalled: true, want: lag.StateUndetermined},
-		{reason: "nothing seen in a part of the range proves nothing", committed: 20, lso: 50, hwm: 90, still: true, stalled: true, found: readable.Found{All: 5}, want: lag.StateUndetermined},
-		{reason: "a read_uncommitted group is never blocked", committed: 50, lso: 50, hwm: 90, still: true, stalled: true, ru: true, want: lag.StateUndetermined},
-
-		{reason: "stopped", committed: 20, lso: 50, hwm: 50, still: true, found: one, want: lag.StateStopped},
-		{reason: "stopped though the range was not seen whole", committed: 20, lso: 500_000, hwm: 500_000, still: true, moved: true, found: one, want: lag.StateStopped},
-		{reason: "a record is there, and the commit moves", committed: 20, lso: 50, hwm: 50, moved: true, found: one, want: lag.StateConsuming},
-		{reason: "only a marker is there: it is as far as it can be", committed: 49, lso: 50, hwm: 50, still: true, found: none, want: lag.StateCaughtUp},
-		{reason: "aborted records are not readable under read_committed", committed: 20, lso: 50, hwm: 50, still: true, found: readable.Found{All: 29, Whole: true}, want: lag.StateCaughtUp},
-		{reason: "aborted records are records to read_uncommitted", committed: 20, lso: 50, hwm: 50, still: true, ru: true, found: readable.Found{All: 29, Whole: true}, want: lag.StateStopped},
-		{reason: "a read_uncommitted group before a marker, and nothing behind it", committed: 49, lso: 50, hwm: 50, still: true, ru: true, found: none, want: lag.StateCaughtUp},
-		{reason: "a read_uncommitted group before a marker, and something behind it", committed: 49, lso: 50, hwm: 90, still: true, ru: true, found: none, want: lag.StateStopped},
-
-		{reason: "nobody could look", committed: 20, lso: 50, hwm: 50, still: true, want: lag.StateUndetermined},
-		{reason: "not watched for long enough", committed: 20, lso: 50, hwm: 50, want: lag.StateUndetermined},
-		{reason: "not watched for long enough, and a record is there", committed: 20, lso: 50, hwm: 50, found: one, want: lag.StateUndetermined},
-		{reason: "a read_uncommitted group above the last stable offset", committed: 70, lso: 50, hwm: 90, still: true, ru: true, want: lag.StateUndetermined},
-
-		{reason: "consuming", committed: 20, lso: 50, hwm: 50, moved: true, want: lag.StateConsuming},
-		{reason: "a read_uncommitted group above the last stable offset moves", committed: 70, lso: 50, hwm: 90, moved: true, stalled: true, ru: true, want: lag.StateConsuming},
-
-		{reason: "caught up", committed: 50, lso: 50, hwm: 50, still: true, want: lag.StateCaughtUp},
-		{reason: "caught up at first sight", committed: 50, lso: 50, hwm: 50, want: lag.StateCaughtUp},
-		{reason: "a read_uncommitted group at the high watermark", committed: 90, lso: 50, hwm: 90, still: true, stalled: true, ru: true, want: lag.StateCaughtUp},
-		{reason: "an empty log that lost everything, and the group moved on", committed: 5, lso: 10, hwm: 10, moved: true, want: lag.StateCaughtUp},
-	} {
-		t.Run(c.reason, func(t *testing.T) {
-			s := stateInputs{
-				Committed: c.committed, LogStart: 10, LastStable: c.lso, HighWatermark: c.hwm,
-				ahead: c.ahead, unchangedTooLong: c.still, waitedTooLong: c.still, works: c.moved, idle: c.idle, stalled: c.stalled,
-				ReadUncommitted: c.ru, Found: c.found,
-			}
-			if got := s.state(); got != c.want {
-				t.Errorf("%s, want %s", got, c.want)
-			}
-		})
-	}
-}
-
-func TestStateOfTopic(t *testing.T) {
-	for _, c := range []struct {
-		reason string
-		rows   []lag.GroupState // "" is unknown
-		want   lag.GroupState
-	}{
-		{"the first of the order", []lag.GroupState{lag.StateCaughtUp, lag.StateStopped, lag.StateConsuming}, lag.StateStopped},
-		{"ahead before all", []lag.GroupState{lag.StateLost, lag.StateAhead}, lag.StateAhead},
-		{"one", []lag.GroupState{lag.StateCaughtUp}, lag.StateCaughtUp},
-		{"none", nil, lag.StateUnknown},
-		{"an unknown one might be trouble", []lag.GroupState{lag.StateCaughtUp, lag.StateUnknown}, lag.StateUnknown},
-		{"an unknown one might be trouble, not merely undetermined", []lag.GroupState{lag.StateUndetermined, lag.StateUnknown}, lag.StateUnknown},
-		{"trouble is trouble beside an unknown one", []lag.GroupState{lag.StateUnknown, lag.StateBlocked}, lag.StateBlocked},
-		{"all unknown", []lag.GroupState{lag.StateUnknown, lag.StateUnknown}, lag.StateUnknown},
-	} {
-		t.Run(c.reason, func(t *testing.T) {
-			var rows []lag.GroupPartitionView
-			for _, s := range c.rows {
-				rows = append(rows, lag.GroupPartitionView{State: s})
-			}
-			if got := firstState(rows); got != c.want {
-				t.Errorf("%q, want %q", got, c.want)
-			}
-		})
-	}
-}
 
 // groupReading is one sweep's observation of group g on t-0.
 type groupReading struct {
@@ -152,7 +49,7 @@ func showState(v *lag.View) string {
 }
 
 // play feeds observations to a tracker and compares the results.
-func play(t *testing.T, tracker *Tracker, readings []groupReading) {
+func play(t *testing.T, views *tracker.Tracker, readings []groupReading) {
 	t.Helper()
 	for _, s := range readings {
 		p := lagtest.Read(s.seconds, 0, s.start, s.lso, s.hwm, s.hwm)
@@ -166,7 +63,7 @@ func play(t *testing.T, tracker *Tracker, readings []groupReading) {
 		if s.unread {
 			groups = nil
 		}
-		if got := showState(tracker.Observe(lagtest.Sample(s.seconds, lagtest.Topic(1, p), groups...))); got != s.want {
+		if got := showState(views.Observe(lagtest.Sample(s.seconds, lagtest.Topic(1, p), groups...))); got != s.want {
 			t.Errorf("after %v s: %s, want %s", s.seconds, got, s.want)
 		}
 	}
@@ -277,13 +174,13 @@ func TestStateOverTime(t *testing.T) {
 			{seconds: 10, committed: 20, lso: 9, hwm: 12, members: 1, want: "ahead"},
 		}},
 	} {
-		t.Run(c.reason, func(t *testing.T) { play(t, New(lag.Settings{Period: 10 * time.Second}), c.readings) })
+		t.Run(c.reason, func(t *testing.T) { play(t, tracker.New(lag.Settings{Period: 10 * time.Second}), c.readings) })
 	}
 }
 
 func TestConfiguredReadUncommitted(t *testing.T) {
-	tracker := New(lag.Settings{Period: lagtest.Tick, ReadUncommitted: func(group string) bool { return group == "g" }})
-	play(t, tracker, []groupReading{
+	views := tracker.New(lag.Settings{Period: lagtest.Tick, ReadUncommitted: func(group string) bool { return group == "g" }})
+	play(t, views, []groupReading{
 		{seconds: 0, committed: 9, lso: 9, hwm: 12, members: 1, want: "undetermined"},
 		{seconds: 20, committed: 9, lso: 9, hwm: 12, members: 1, want: "undetermined"},
 	})
@@ -293,7 +190,7 @@ func TestConfiguredReadUncommitted(t *testing.T) {
 // moves, on any topic. A new committed offset counts as movement.
 func TestCommitsKeepAGroupActive(t *testing.T) {
 	topics := []lag.Topic{lagtest.Named("a", 1, lagtest.Read(0, 0, 0, 9, 9, 9)), lagtest.Named("b", 2, lagtest.Read(0, 0, 0, 99, 99, 99), lagtest.Read(0, 1, 0, 99, 99, 99))}
-	tracker := New(lag.Settings{Period: 30 * time.Second, Policy: lag.Policy{GroupSeen: time.Minute}})
+	views := tracker.New(lag.Settings{Period: 30 * time.Second, Policy: lag.Policy{GroupSeen: time.Minute}})
 	for i, b := range []struct {
 		commits []lag.Commit
 		want    lag.GroupState
@@ -308,7 +205,7 @@ func TestCommitsKeepAGroupActive(t *testing.T) {
 		{lagtest.Commits(30, 1), lag.StateInactive},
 	} {
 		g := lagtest.GroupOf(lag.TopicCommits{Topic: "a", Partitions: lagtest.Commits(5)}, lag.TopicCommits{Topic: "b", Partitions: b.commits})
-		v := tracker.Observe(lagtest.Sample(float64(30*i), topics, g))
+		v := views.Observe(lagtest.Sample(float64(30*i), topics, g))
 		if got := v.Groups[0].Topics[0].State; got != b.want {
 			t.Errorf("sweep %d: %s, want %s", i, got, b.want)
 		}
@@ -317,19 +214,47 @@ func TestCommitsKeepAGroupActive(t *testing.T) {
 
 // A recreated topic inherits no state from the old topic of the same name.
 func TestRecreatedTopicHasNoState(t *testing.T) {
-	tracker := New(lag.Settings{Period: 30 * time.Second})
+	views := tracker.New(lag.Settings{Period: 30 * time.Second})
 	for i, want := range []string{"undetermined", "undetermined", "stopped readable 4"} {
 		p := lagtest.Read(float64(30*i), 0, 0, 9, 9, 9)
 		p.Fetches = []lag.Fetch{{From: 5, Until: 9, Committed: 4, All: 4}}
 		g := lagtest.Committed(5)
 		g.Members = lag.KnownInt(1)
-		if got := showState(tracker.Observe(lagtest.Sample(float64(30*i), lagtest.Topic(1, p), g))); i == 2 && got != want {
+		if got := showState(views.Observe(lagtest.Sample(float64(30*i), lagtest.Topic(1, p), g))); i == 2 && got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
 	g := lagtest.Committed(5)
 	g.Members = lag.KnownInt(1)
-	if got := showState(tracker.Observe(lagtest.Sample(90, lagtest.Topic(2, lagtest.Read(90, 0, 0, 9, 9, 9)), g))); got != "undetermined" {
+	if got := showState(views.Observe(lagtest.Sample(90, lagtest.Topic(2, lagtest.Read(90, 0, 0, 9, 9, 9)), g))); got != "undetermined" {
 		t.Errorf("re-created: %s, want undetermined", got)
 	}
+}
+
+func TestPolicyForGroups(t *testing.T) {
+	record := []lag.Fetch{{From: 5, Until: 6, Committed: 1, All: 1}}
+	for name, c := range map[string]struct {
+		policy lag.Policy
+		want   string
+	}{
+		"its member left":    {lag.Policy{}, "stopped"},
+		"a console consumer": {lag.Policy{Ephemeral: func(string) bool { return true }}, "inactive"},
+		"an hourly job":      {lag.Policy{CommitInterval: func(string) time.Duration { return time.Hour }}, "consuming"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			play(t, tracker.New(lag.Settings{Period: time.Minute, Policy: c.policy}), []groupReading{
+				{seconds: 0, committed: 5, lso: 5, hwm: 5, members: 1, want: "caught_up"},
+				{seconds: 10, committed: 5, lso: 9, hwm: 9, want: "consuming"},
+				{seconds: 70, committed: 5, lso: 9, hwm: 9, fetched: record, want: c.want},
+			})
+		})
+	}
+}
+
+func TestReadableLagResumes(t *testing.T) {
+	play(t, tracker.New(lag.Settings{Period: time.Minute}), []groupReading{
+		{seconds: 0, committed: 5, lso: 90, hwm: 90, members: 1, fetched: []lag.Fetch{{From: 5, Until: 50, All: 45}}, want: "undetermined"},
+		{seconds: 60, committed: 5, lso: 90, hwm: 90, members: 1, fetched: []lag.Fetch{{From: 50, Until: 90, Committed: 2, All: 39}}, want: "stopped readable 2"},
+		{seconds: 70, committed: 5, lso: 93, hwm: 93, members: 1, fetched: []lag.Fetch{{From: 90, Until: 93, Committed: 3, All: 3}}, want: "stopped readable 5"},
+	})
 }

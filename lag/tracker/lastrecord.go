@@ -1,6 +1,10 @@
 package tracker
 
-import "github.com/lso-exporter/lso-exporter/lag"
+import (
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
 
 // commitStyle is which offset a group commits after it has processed a record.
 type commitStyle uint8
@@ -15,29 +19,6 @@ const (
 	styleNextOffset
 )
 
-// isProgress reports whether a member has reached a new committed offset by reading, and not by a reset.
-// m is the state before that commit.
-//
-// A reset by auto.offset.reset is no progress either. But any commit of the member's position looks like
-// reading, for example during a rebalance or after seekToEnd.
-func (c *classifier) isProgress(m *commitTracker, position lag.Offset) bool {
-	members, _ := c.group.LeastMembers()
-	if members == 0 || position < m.committed {
-		return false
-	}
-	// A tool can reset an empty group just before its members return. A worker that scales up from zero
-	// looks the same, but it was at the end before.
-	hadMembers := !c.tracked.joined.IsZero() && lag.ObservedTime(*m.read, c.sample.Ended, c.tracker.settings.Period) > 0
-	switch m.place {
-	case outsideLog:
-		return false // auto.offset.reset has chosen the new offset
-	case atLogEnd:
-		return true
-	default:
-		return hadMembers
-	}
-}
-
 // place is where a committed offset was seen in its log. It stays atLogEnd when more records arrive.
 type place uint8
 
@@ -47,20 +28,54 @@ const (
 	outsideLog
 )
 
-// learnLastRecord recognizes a group that commits the offset of its last record. One unread record may
-// be a record that fails. But a member that goes on when more records arrive, and again stays exactly
-// one behind, has processed that record.
-func (c *classifier) learnLastRecord(row *lag.GroupPartitionView, p *lag.PartitionView, m *commitTracker) {
-	oneRecordWaits := row.Readable == lag.KnownInt(lag.Count(1)) && m.waited >= c.tracker.settings.StillAfter
+// Offset is what one committed offset shows about the group's commitStyle.
+type Offset struct {
+	place        place
+	progressed   bool // the offset's last change was the work of a member
+	oneLeft      bool // the group is stopped with exactly one record to read
+	oneLeftAgain bool // oneLeft held before an earlier commit, and the group has not caught up since
+}
+
+// Commit applies a change of the offset. byMember means that it has advanced in a group with members, and
+// hadMembers that the previous sweep saw members too.
+//
+// A member has made progress if it has reached the offset by reading, and not by a reset. But any commit of
+// the member's position looks like reading, for example during a rebalance or after seekToEnd.
+func (m *Offset) Commit(byMember, hadMembers bool) {
+	switch m.place {
+	case outsideLog:
+		m.progressed = false // auto.offset.reset has chosen the new offset
+	case atLogEnd:
+		m.progressed = byMember // a worker that scales up from zero was at the end before
+	default:
+		m.progressed = byMember && hadMembers // a tool can reset an empty group just before its members return
+	}
+	m.place, m.oneLeft, m.oneLeftAgain = withinLog, false, m.oneLeftAgain || m.oneLeft
+}
+
+// CaughtUp applies a sweep in which the group has nothing to commit.
+func (m *Offset) CaughtUp() { m.oneLeftAgain = false }
+
+// Shift applies a move of the group's position that is no commit.
+func (m *Offset) Shift() { m.oneLeft = false }
+
+// CommitsLastRecord reports whether the group seems to commit the offset of its last record.
+func (m *Group) CommitsLastRecord() bool { return m.style == styleLastRecord }
+
+// LearnLastRecord recognizes such a group from a finished row, whose records have waited for some time. One
+// unread record may be a record that fails. But a member that goes on when more records arrive, and again
+// stays exactly one behind, has processed that record.
+func (g *Guesser) LearnLastRecord(row *lag.GroupPartitionView, p *lag.PartitionView, m *Offset, waited time.Duration) {
+	oneRecordWaits := row.Readable == lag.KnownInt(lag.Count(1)) && waited >= g.settings.StillAfter
 	// Retention or compaction can also leave one record, but that is a later one.
 	atCommittedOffset := row.Committed.OrZero() >= p.LogStart.OrZero() && row.Empty == 0
-	if oneRecordWaits && atCommittedOffset && c.group.Members.OrZero() > 0 {
+	if oneRecordWaits && atCommittedOffset && g.result.Members.OrZero() > 0 {
 		m.oneLeft = true
 	}
 	hasConsumed := row.Committed.OrZero() > p.LogStart.OrZero()
-	caughtUpWithoutSkip := m.committed == row.Committed.OrZero() && !row.HasUnread
+	caughtUpWithoutSkip := !g.result.CommitsLastRecord && !row.HasUnread
 	if hasConsumed && caughtUpWithoutSkip {
-		c.tracked.nextOffset = true
+		g.tracked.nextOffset = true
 	}
 	switch committed := row.Committed.OrZero(); {
 	case committed < p.LogStart.OrZero(), committed > p.HighWatermark.OrZero():
@@ -68,7 +83,7 @@ func (c *classifier) learnLastRecord(row *lag.GroupPartitionView, p *lag.Partiti
 	case committed > 0 && committed == p.HighWatermark.OrZero(), hasConsumed && caughtUpWithoutSkip:
 		m.place = atLogEnd
 	}
-	switch style := &c.tracked.style; {
+	switch style := &g.tracked.style; {
 	case *style == styleNextOffset:
 	case m.place == atLogEnd && m.progressed:
 		*style = styleNextOffset
@@ -76,38 +91,5 @@ func (c *classifier) learnLastRecord(row *lag.GroupPartitionView, p *lag.Partiti
 		*style = styleUnknown // it was reset, or its client was fixed
 	case m.oneLeft && m.oneLeftAgain:
 		*style = styleLastRecord
-	}
-}
-
-// positionShift returns how many offsets after its committed offset a group has processed.
-func (t *Tracker) positionShift(group string) lag.Offset {
-	m := t.groups[group]
-	learned := m != nil && m.style == styleLastRecord && !t.settings.Policy.ReadsWholeLog
-	if learned || t.settings.Policy.CommitsLastRecord(group) {
-		return 1
-	}
-	return 0
-}
-
-// setPositionShift applies the result of Tracker.positionShift. A new result moves the group's positions, but is no
-// commit. It must neither end the wait of a stopped group, nor teach a shorter commit interval.
-func (m *groupTracker) setPositionShift(shift lag.Offset) {
-	if shift == m.shift {
-		return
-	}
-	for _, topic := range m.topics {
-		for i := range topic.partitions {
-			topic.partitions[i].shiftBy(shift - m.shift)
-		}
-	}
-	m.shift = shift
-}
-
-// shiftBy moves the position without a commit. It modifies nothing that a copy of m shares.
-func (m *commitTracker) shiftBy(offsets lag.Offset) {
-	m.committed += offsets
-	m.oneLeft = false
-	if offsets < 0 { // no Fetch has read the new position
-		m.records.ForgetEmptyRange()
 	}
 }

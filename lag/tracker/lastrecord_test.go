@@ -1,4 +1,4 @@
-package tracker
+package tracker_test
 
 import (
 	"testing"
@@ -6,25 +6,26 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // quietLog is a partition with a committed record at each offset from firstRecord on.
 type quietLog struct{ start, firstRecord, end lag.Offset }
 
 // sweep responds to the fetches that a tracker wants, and returns a group with a member.
-func (l quietLog) sweep(tracker *Tracker, seconds int, committed lag.Offset) lag.GroupView {
-	return l.sweepGroup(tracker, seconds, lagtest.WithOneMember(committed))
+func (l quietLog) sweep(views *tracker.Tracker, seconds int, committed lag.Offset) lag.GroupView {
+	return l.sweepGroup(views, seconds, lagtest.WithOneMember(committed))
 }
 
-func (l quietLog) sweepGroup(tracker *Tracker, seconds int, g lag.Group) lag.GroupView {
+func (l quietLog) sweepGroup(views *tracker.Tracker, seconds int, g lag.Group) lag.GroupView {
 	now := float64(seconds)
 	s := lagtest.Sample(now, lagtest.Topic(1, lagtest.Read(now, 0, l.start, l.end, l.end, l.end)), g)
-	for _, wanted := range tracker.WantFetches(&s) {
+	for _, wanted := range views.WantFetches(&s) {
 		next := max(wanted.From, l.firstRecord)
 		records := lag.Count(l.end - next)
 		s.Topics[0].Partitions[0].Fetches = []lag.Fetch{{From: wanted.From, Until: l.end, Committed: records, All: records, Empty: lag.Count(next - wanted.From)}}
 	}
-	return tracker.Observe(s).Groups[0]
+	return views.Observe(s).Groups[0]
 }
 
 // withCommitStyle returns settings with all groups in groups.commits_last_record, or none.
@@ -43,12 +44,12 @@ func TestLearningWhoCommitsItsLastRecord(t *testing.T) {
 		"retention leaves it one record":  {quietLog{start: 9, firstRecord: 9, end: 10}, false},
 		"compaction leaves it one record": {quietLog{start: -9, firstRecord: 9, end: 10}, false},
 	} {
-		tracker := New(withCommitStyle(false))
+		views := tracker.New(withCommitStyle(false))
 		var g lag.GroupView
 		for now := interval; now < 3*interval; now += 10 {
 			committed := lag.Offset(now - now%interval)
 			log := quietLog{committed + c.after.start, committed + c.after.firstRecord, committed + c.after.end}
-			g = log.sweep(tracker, now, committed)
+			g = log.sweep(views, now, committed)
 		}
 		if g.CommitsLastRecord != c.want {
 			t.Errorf("%s: CommitsLastRecord is %t", reason, g.CommitsLastRecord)
@@ -62,13 +63,13 @@ func TestLearningWhoCommitsItsLastRecord(t *testing.T) {
 // A reload adds a stopped group to groups.commits_last_record, or removes it.
 func TestANewCommitStyleIsNoCommit(t *testing.T) {
 	for _, added := range []bool{false, true} {
-		tracker, log := New(withCommitStyle(!added)), quietLog{end: 12}
+		views, log := tracker.New(withCommitStyle(!added)), quietLog{end: 12}
 		for now := 0; now < 100; now += 10 {
-			log.sweep(tracker, now, 5)
+			log.sweep(views, now, 5)
 		}
-		tracker.Reconfigure(withCommitStyle(added))
+		views.Reconfigure(withCommitStyle(added))
 		for now := 100; now < 130; now += 10 {
-			row := log.sweep(tracker, now, 5).Topics[0].Partitions[0]
+			row := log.sweep(views, now, 5).Topics[0].Partitions[0]
 			if row.State != lag.StateStopped || row.WaitingFor != time.Duration(now)*time.Second {
 				t.Errorf("added %t, at %d s: %s after a wait of %v", added, now, row.State, row.WaitingFor)
 			}
@@ -78,13 +79,13 @@ func TestANewCommitStyleIsNoCommit(t *testing.T) {
 
 // Deleted offsets cannot be fetched again, so the tracker must remember that they held no record.
 func TestANewCommitStyleIsNoLoss(t *testing.T) {
-	tracker, log := New(withCommitStyle(false)), quietLog{firstRecord: 500, end: 500}
+	views, log := tracker.New(withCommitStyle(false)), quietLog{firstRecord: 500, end: 500}
 	for now := 0; now < 100; now += 10 {
-		log.sweep(tracker, now, 5)
+		log.sweep(views, now, 5)
 	}
 	log.start = log.end
-	tracker.Reconfigure(withCommitStyle(true))
-	if got := log.sweep(tracker, 100, 5).Topics[0].State; got != lag.StateCaughtUp {
+	views.Reconfigure(withCommitStyle(true))
+	if got := log.sweep(views, 100, 5).Topics[0].State; got != lag.StateCaughtUp {
 		t.Errorf("the state is %q, want %q", got, lag.StateCaughtUp)
 	}
 }
@@ -112,7 +113,7 @@ func TestReadingToTheEndRulesOutALastRecordClient(t *testing.T) {
 		"its offset was deleted":             {[]step{{purged, 9, 1}, {purged, 20, 1}}, true},
 		"its offset was truncated":           {[]step{{ten, 15, 1}, {twenty, 20, 1}}, true},
 	} {
-		tracker, now := New(withCommitStyle(false)), 0
+		views, now := tracker.New(withCommitStyle(false)), 0
 		var g lag.GroupView
 		for _, s := range append(c.steps, step{quietLog{end: 22}, 21, 1}, step{quietLog{end: 23}, 22, 1}) {
 			group := lagtest.WithOneMember(s.committed)
@@ -120,11 +121,31 @@ func TestReadingToTheEndRulesOutALastRecordClient(t *testing.T) {
 				group = lagtest.Committed(s.committed)
 			}
 			for until := now + 120; now < until; now += 10 {
-				g = s.log.sweepGroup(tracker, now, group)
+				g = s.log.sweepGroup(views, now, group)
 			}
 		}
 		if g.CommitsLastRecord != c.wantLearned {
 			t.Errorf("%s: CommitsLastRecord is %t", reason, g.CommitsLastRecord)
+		}
+	}
+}
+
+func TestWhoCommitsItsLastRecord(t *testing.T) {
+	policy := lag.Policy{CommitsLastRecord: func(group string) bool { return group == "declared" }}
+	for _, c := range []struct {
+		name   string
+		behind lag.Offset
+		want   bool
+	}{{"declared", 5, true}, {"learned", 1, true}, {"ordinary", 5, false}} {
+		views := tracker.New(lag.Settings{Period: lagtest.Tick, Policy: policy})
+		for now := 120; now < 360; now += 10 {
+			offset := lag.Offset(now - now%120)
+			g := lagtest.WithOneMember(offset)
+			g.Name = c.name
+			got := quietLog{end: offset + c.behind}.sweepGroup(views, now, g).CommitsLastRecord
+			if first, last := now == 120, now == 350; first && got != (c.name == "declared") || last && got != c.want {
+				t.Errorf("%s, at %d s: %t", c.name, now, got)
+			}
 		}
 	}
 }

@@ -2,11 +2,11 @@ package tracker
 
 import "github.com/lso-exporter/lso-exporter/lag"
 
-// markLeftovers sets TopicView.Leftover. It must run after observeGroups.
+// markLeftovers sets TopicView.Leftover.
 //
 // For example, billing stopped reading refunds last week. Its sidecar watches that topic, because the
 // listener may just have died. But another team's transaction there must not page billing's team.
-func (t *Tracker) markLeftovers(view *lag.View) {
+func (t *GroupstateTracker) markLeftovers(view *lag.View) {
 	used := make(map[string]bool)
 	for _, w := range view.Scope.OrZero() {
 		used[w.Topic] = used[w.Topic] || w.Reason != lag.WatchGroup
@@ -19,7 +19,7 @@ func (t *Tracker) markLeftovers(view *lag.View) {
 }
 
 // leftBeforeStart reports whether some group of a view has left a topic, and none was seen reading it.
-func (t *Tracker) leftBeforeStart(view *lag.View, topic string) (left bool) {
+func (t *GroupstateTracker) leftBeforeStart(view *lag.View, topic string) (left bool) {
 	for i := range view.Groups {
 		m := t.groups[view.Groups[i].Name]
 		if m != nil && m.hasMemberOn(topic) {

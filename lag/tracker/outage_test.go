@@ -1,4 +1,4 @@
-package tracker
+package tracker_test
 
 import (
 	"fmt"
@@ -8,6 +8,9 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
+	"github.com/lso-exporter/lso-exporter/lag/producer"
+	"github.com/lso-exporter/lso-exporter/lag/stall"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 var (
@@ -55,7 +58,7 @@ func TestWhichGroupsAFaultExcuses(t *testing.T) {
 		"a similar name alone":                      {fault: offlineOutput, transactions: writing("g-sink", "out", 1), commits: 15},
 		"another application's producer":            {fault: offlineOutput, transactions: writing("sink", "out", 1), commits: begins},
 	} {
-		tracker := New(lag.Settings{Period: lagtest.Tick})
+		views := tracker.New(lag.Settings{Period: lagtest.Tick})
 		var got outage.Set
 		var end, position lag.Offset
 		for seconds := 0.0; seconds <= ends*60; seconds += lagtest.Tick.Seconds() {
@@ -73,7 +76,7 @@ func TestWhichGroupsAFaultExcuses(t *testing.T) {
 			if !until(begins) {
 				s.Availability, s.Unfinished = degraded(c.fault), c.transactions
 			}
-			got = tracker.Observe(s).Outages
+			got = views.Observe(s).Outages
 		}
 		paused, waits := got.Clock(outage.Group("g")).Paused(), got.Fault != nil && len(got.Fault.Groups) > 0
 		if paused != c.paused || waits != c.waits {
@@ -93,16 +96,16 @@ func TestWhichTransactionsShowThatAProducerIsServed(t *testing.T) {
 		"a commit before the fault": {lag.CompleteCommit, time.Hour, time.Minute, true},
 		"checkpoints":               {lag.Ongoing, time.Minute, time.Hour, false},
 		"transaction timeouts":      {lag.Ongoing, time.Minute, time.Minute, true},
-		"delivery timeouts":         {lag.Ongoing, deliveryTimeout, time.Hour, true},
+		"delivery timeouts":         {lag.Ongoing, tracker.DeliveryTimeout, time.Hour, true},
 	} {
-		tracker := New(lag.Settings{Period: lagtest.Tick})
+		views := tracker.New(lag.Settings{Period: lagtest.Tick})
 		var got outage.Set
 		for now := time.Duration(0); now < 5*time.Minute; now += lagtest.Tick {
 			s := lagtest.Sample(now.Seconds(), nil)
 			s.Availability, s.RecentWriters = degraded(offlineOutput), writing("sink", "out", 0)
 			d := &s.RecentWriters[0]
 			d.State, d.Timeout, d.Start = c.state, c.timeout, lag.Known(lagtest.Start.Add(now.Truncate(c.cycle)))
-			got = tracker.Observe(s).Outages
+			got = views.Observe(s).Outages
 		}
 		if paused := got.Clock(outage.Application("sink")).Paused(); paused != c.paused {
 			t.Errorf("%s: paused %t", name, paused)
@@ -113,14 +116,17 @@ func TestWhichTransactionsShowThatAProducerIsServed(t *testing.T) {
 // Every hour, a job with a new name has one transaction.
 func TestWritersAreForgotten(t *testing.T) {
 	for topic, want := range map[string]int{"healthy": 1, offlineOutput.Topic: 25} {
-		tracker := New(lag.Settings{Period: time.Hour})
+		settings := new(lag.Settings{Period: time.Hour}.WithDefaults())
+		outages := tracker.NewAffected(settings, &stall.Tracker{}, producer.New(settings, nil), tracker.NewGrouplag(), tracker.NewGroupstate(settings, nil))
 		for hour := range 72 {
 			s := lagtest.Sample(float64(hour)*time.Hour.Seconds(), nil)
 			s.Availability, s.Unfinished = degraded(offlineOutput), writing(fmt.Sprint("job", hour), topic, 0)
-			tracker.Observe(s)
+			view := lag.NewView(&s, settings.Period)
+			outages.Begin(view, &s)
+			outages.End(view, &s)
 		}
-		if len(tracker.writers) != want {
-			t.Errorf("%d writers of %s remain, want %d", len(tracker.writers), topic, want)
+		if writers := outages.Writers(); writers != want {
+			t.Errorf("%d writers of %s remain, want %d", writers, topic, want)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
-// This file finds the groups that Kafka cannot serve. Package outage keeps their clocks.
+// This file finds the groups that Kafka cannot serve.
 //
 // A group depends on its partition of __consumer_offsets, its input partitions, and whatever its own
 // producer depends on. An input partition without a leader explains a stop only on that partition. The
@@ -32,44 +32,33 @@ const (
 	failover = 2 * time.Minute
 )
 
-// stopGroups stops the clocks of the groups that cannot commit. A group whose coordinator has no leader
-// is missing from the sample, so the tracked groups count too.
-func (t *Tracker) stopGroups(s *lag.Sample) {
-	for name, m := range t.groups {
-		t.stopGroup(s, name, m)
-	}
-}
-
-func (t *Tracker) stopGroup(s *lag.Sample, name string, m *groupTracker) {
-	m.causes = nil
-	if len(t.outages.Impaired()) == 0 {
-		return
-	}
+// stopGroup stops the clock of a group that cannot commit.
+func (t *AffectedTracker) stopGroup(s *lag.Sample, name string, m *Status) {
 	coordinator := coordinatorOf(s, outage.OffsetsTopic, name)
 	needs := t.neededOutputs(name, m, coordinator)
 	for _, cause := range t.outages.Causes(coordinator) {
 		needs = append(needs, outage.Need{Impairment: cause})
 	}
-	m.causes = t.outages.Depend(outage.Group(name), needs, m.committedAfter)
+	t.causes[name] = t.outages.Depend(outage.Group(name), needs, m.CommittedAfter)
 }
 
 // neededOutputs returns the needs of the producer of a group's own application. Kafka does not link
 // the two, so a producer counts if it has the group's name. One with a similar name, or one that commits offsets
 // to the group's coordinator, counts only if both stopped together. A group that had stopped before the
 // fault takes only the needs that are certain.
-func (t *Tracker) neededOutputs(name string, m *groupTracker, coordinator outage.Key) (needs []outage.Need) {
+func (t *AffectedTracker) neededOutputs(name string, m *Status, coordinator outage.Key) (needs []outage.Need) {
 	related := t.writerIndex.byName.Related(name)
-	if m.transactional {
+	if t.lags.Transactional(name) {
 		related = append(related, t.writerIndex.byCoordinator[coordinator]...)
 	}
 	slices.Sort(related)
 	for _, application := range slices.Compact(related) {
-		stoppedTogether := m.committedAfter.Sub(t.outages.Clock(outage.Application(application)).Began()) <= stopsWithin
+		stoppedTogether := m.CommittedAfter.Sub(t.outages.Clock(outage.Application(application)).Began()) <= stopsWithin
 		if !stoppedTogether && identity.Compare(name, application, "") != identity.Equal {
 			continue
 		}
 		for _, n := range t.writers[application].needs {
-			if n.Certain() || !m.stopped {
+			if n.Certain() || !m.Stopped {
 				needs = append(needs, n)
 			}
 		}
@@ -77,39 +66,29 @@ func (t *Tracker) neededOutputs(name string, m *groupTracker, coordinator outage
 	return needs
 }
 
-// paused reports whether the present time does not count against the group on a partition.
-// The wait does not grow meanwhile, so there may be no condition yet, and then no report names a delay.
-func (c *classifier) paused(topic string, partition int32) bool {
-	outages := &c.tracker.outages
-	if !outages.Recent() {
-		return false
-	}
-	return outages.Clock(outage.Group(c.group.Name)).Paused() || outages.Clock(outage.Readers(outage.Key{Topic: topic, Partition: partition})).Paused()
-}
-
 // findWaitingGroups finds the running groups that have work for an impaired partition. Every sweep finds
 // them again, so a wait ends with its group.
-func (t *Tracker) findWaitingGroups(view *lag.View, s *lag.Sample) {
+func (t *AffectedTracker) findWaitingGroups(view *lag.View, s *lag.Sample) {
 	if len(t.outages.Impaired()) == 0 && !t.outages.Unreachable() {
 		return
 	}
-	for name, m := range t.groups {
-		t.outages.Committed(coordinatorOf(s, outage.OffsetsTopic, name), m.committedAfter)
+	for name, m := range t.groups.All {
+		t.outages.Committed(coordinatorOf(s, outage.OffsetsTopic, name), m.CommittedAfter)
 	}
-	for name, m := range t.groups {
-		t.waitIfBusy(s, name, m)
+	for name, m := range t.groups.All {
+		t.waitIfBusy(s, name, &m)
 	}
 	for i := range view.Groups {
 		g := &view.Groups[i]
-		if m := t.groups[g.Name]; m != nil && m.duty.Awaited() {
-			t.waitIfLate(g, m)
+		if m, _ := t.groups.Status(g.Name); m.Duty.Awaited() {
+			t.waitIfLate(g)
 		}
 	}
 	t.waitForUnseenGroups()
 }
 
 // hiddenSince returns since when an outage keeps the groups of a coordinator from being read.
-func (t *Tracker) hiddenSince(coordinator outage.Key) (since time.Time, hidden bool) {
+func (t *AffectedTracker) hiddenSince(coordinator outage.Key) (since time.Time, hidden bool) {
 	if t.outages.Unreachable() {
 		return t.outages.Clock(outage.Everybody).Began(), true
 	}
@@ -123,44 +102,40 @@ func (t *Tracker) hiddenSince(coordinator outage.Key) (since time.Time, hidden b
 
 // waitIfBusy lets a group wait for the impairments of its input and its coordinator. A fault also stops
 // the input, so input before the fault is the only sign of work.
-func (t *Tracker) waitIfBusy(s *lag.Sample, name string, m *groupTracker) {
+func (t *AffectedTracker) waitIfBusy(s *lag.Sample, name string, m *Status) {
 	coordinator := coordinatorOf(s, outage.OffsetsTopic, name)
 	since, hidden := t.hiddenSince(coordinator)
-	missing := m.read.Before(s.Ended)
-	vanishedWithOutage := hidden && since.Sub(m.read) <= failover
+	missing := m.Read.Before(s.Ended)
+	vanishedWithOutage := hidden && since.Sub(m.Read) <= failover
 	if missing && !vanishedWithOutage {
 		return // the group was deleted
 	}
-	if !m.duty.Awaited() && m.duty != lag.DutyUnknown {
+	if !m.Duty.Awaited() && m.Duty != lag.DutyUnknown {
 		return // the group is not meant to run
 	}
 	suspicionCounts := t.stopIsHidden(s, m)
-	nothingServesIt := t.outages.Unreachable() && m.duty.Awaited()
-	for _, topic := range m.topics {
-		for i := 0; i < len(topic.partitions) && !topic.readership.Left(); i++ {
-			commit := &topic.partitions[i]
-			if nothingServesIt && commit.busyAt(since) {
-				t.outages.Wait(outage.Group(name))
-			}
-			causes := t.outages.Causes(coordinator, outage.Key{Topic: topic.topic, Partition: commit.partition})
-			causes = slices.DeleteFunc(causes, func(cause *outage.Impairment) bool {
-				if !cause.Availability.Proven() && !suspicionCounts {
-					return true
-				}
-				return cause.Availability != outage.NoLeader && t.outages.Serves(outage.Need{Impairment: cause}, commit.committedAfter())
-			})
-			t.waitOnPartition(name, m, topic, commit, causes)
+	nothingServesIt := t.outages.Unreachable() && m.Duty.Awaited()
+	for in := range m.Inputs {
+		if nothingServesIt && busyAt(in, since) {
+			t.outages.Wait(outage.Group(name))
 		}
+		causes := slices.DeleteFunc(t.outages.Causes(coordinator, in.Key), func(cause *outage.Impairment) bool {
+			if !cause.Availability.Proven() && !suspicionCounts {
+				return true
+			}
+			return cause.Availability != outage.NoLeader && t.outages.Serves(outage.Need{Impairment: cause}, in.CommittedAfter)
+		})
+		t.waitOnPartition(name, m, in, causes)
 	}
 }
 
 // stopIsHidden reports whether a group may have stopped where waitIfLate cannot see its records. Only
 // such a group waits for a fault that is merely suspected.
-func (t *Tracker) stopIsHidden(s *lag.Sample, m *groupTracker) bool {
-	if s.Ended.Sub(m.committedAfter) < t.settings.StillAfter {
+func (t *AffectedTracker) stopIsHidden(s *lag.Sample, m *Status) bool {
+	if s.Ended.Sub(m.CommittedAfter) < t.settings.StillAfter {
 		return false // it has just committed
 	}
-	missing, brokerIsSilent := m.read.Before(s.Ended), t.outages.Outdated()
+	missing, brokerIsSilent := m.Read.Before(s.Ended), t.outages.Outdated()
 	if missing && brokerIsSilent {
 		// A group behind a silent coordinator is not seen to stop, so the writes must be. A sidecar that cannot
 		// read its group has no topics. It sees neither, and has the alerts of a blind exporter.
@@ -170,9 +145,9 @@ func (t *Tracker) stopIsHidden(s *lag.Sample, m *groupTracker) bool {
 }
 
 // waitOnPartition lets a group wait for the causes on one partition, if it was busy there.
-func (t *Tracker) waitOnPartition(name string, m *groupTracker, topic *topicCommitsTracker, commit *commitTracker, causes []*outage.Impairment) {
+func (t *AffectedTracker) waitOnPartition(name string, m *Status, in Input, causes []*outage.Impairment) {
 	busy := slices.ContainsFunc(causes, func(cause *outage.Impairment) bool {
-		if commit.busyAt(cause.Since) {
+		if busyAt(in, cause.Since) {
 			return true
 		}
 		if !cause.Inherited || !cause.Availability.Proven() {
@@ -180,11 +155,10 @@ func (t *Tracker) waitOnPartition(name string, m *groupTracker, topic *topicComm
 		}
 		// The tracker has not seen the time before an inherited fault. A group that runs may be idle, but a
 		// needless page is better than none.
-		hasMembers := !m.joined.IsZero()
-		readsOtherPartitions := cause.Availability == outage.NoLeader && topic.moved
-		return hasMembers || readsOtherPartitions
+		readsOtherPartitions := cause.Availability == outage.NoLeader && in.TopicMoved
+		return m.HasMembers || readsOtherPartitions
 	})
-	if busy && m.duty.Awaited() {
+	if busy && m.Duty.Awaited() {
 		t.outages.Wait(outage.Group(name), causes...)
 		return
 	}
@@ -195,23 +169,13 @@ func (t *Tracker) waitOnPartition(name string, m *groupTracker, topic *topicComm
 
 // busyAt reports whether the group was seen to commit shortly before a time or later, or has more than a
 // marker to read.
-func (m *commitTracker) busyAt(at time.Time) bool {
-	committedRecently := at.Sub(m.committedAfter()) < idleInput
-	moreThanMarker := m.unread && m.end-m.committed > 1
-	return committedRecently || moreThanMarker
-}
-
-// committedAfter returns a time just before the last observed commit, or the zero time.
-func (m *commitTracker) committedAfter() time.Time {
-	if m.beforeCommit == nil {
-		return time.Time{}
-	}
-	return *m.beforeCommit
+func busyAt(in Input, at time.Time) bool {
+	return at.Sub(in.CommittedAfter) < idleInput || in.HasBacklog
 }
 
 // waitIfLate lets a group wait whose commit is late while it depends on an impaired partition. Such a
 // group would otherwise page, so a likely fault is enough.
-func (t *Tracker) waitIfLate(g *lag.GroupView, m *groupTracker) {
+func (t *AffectedTracker) waitIfLate(g *lag.GroupView) {
 	for topic := range g.AllTopics {
 		for row := range topic.AllPartitions {
 			if topic.Left || !row.HasUnread {
@@ -222,8 +186,8 @@ func (t *Tracker) waitIfLate(g *lag.GroupView, m *groupTracker) {
 				continue
 			}
 			input := t.outages.Causes(outage.Key{Topic: topic.Topic, Partition: row.Partition})
-			if len(m.causes) > 0 || slices.ContainsFunc(input, t.outages.Unreadable) {
-				t.outages.Wait(outage.Group(g.Name), append(input, m.causes...)...)
+			if len(t.causes[g.Name]) > 0 || slices.ContainsFunc(input, t.outages.Unreadable) {
+				t.outages.Wait(outage.Group(g.Name), append(input, t.causes[g.Name]...)...)
 			}
 		}
 	}
@@ -231,7 +195,7 @@ func (t *Tracker) waitIfLate(g *lag.GroupView, m *groupTracker) {
 
 // waitForUnseenGroups assumes that groups wait for each coordinator that was already unavailable at the
 // tracker's start. The tracker cannot list the groups there, or cannot see them commit.
-func (t *Tracker) waitForUnseenGroups() {
+func (t *AffectedTracker) waitForUnseenGroups() {
 	for _, i := range t.outages.Impaired() {
 		switch unseen := outage.Unidentified(outage.OffsetsTopic); {
 		case i.Topic != outage.OffsetsTopic || !i.Inherited:
@@ -243,25 +207,16 @@ func (t *Tracker) waitForUnseenGroups() {
 	}
 }
 
-// findUnseenGroups lists the groups that have neither committed nor had the time to be found stopped,
-// because an outage has stopped their clocks since the tracker first saw them.
-func (t *Tracker) findUnseenGroups(view *lag.View) {
+// findUnseenGroups lists the groups that an outage has kept from being judged.
+func (t *AffectedTracker) findUnseenGroups(view *lag.View) {
 	if !t.outages.Recent() {
 		return
-	}
-	foundWithin := 2 * t.settings.StillAfter // the wait, and as much again for a Fetch
-	unjudged := func(c commitTracker) bool {
-		if c.works {
-			return false
-		}
-		clockWasStopped := c.paused || c.excused > 0
-		return clockWasStopped && c.waited < foundWithin
 	}
 	for i := range view.Groups {
 		g := &view.Groups[i]
 		for j := range g.Topics {
-			if topic := t.groups[g.Name].commitsOn(g.Topics[j].Topic); !topic.moved && slices.ContainsFunc(topic.partitions, unjudged) {
-				t.outages.Unseen = append(t.outages.Unseen, outage.GroupTopic{Group: g.Name, Topic: topic.topic})
+			if topic := g.Topics[j].Topic; t.groups.Unjudged(g.Name, topic) {
+				t.outages.Unseen = append(t.outages.Unseen, outage.GroupTopic{Group: g.Name, Topic: topic})
 			}
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/producer"
 )
 
-// This file finds the producers that Kafka cannot serve. Package outage keeps their clocks.
+// This file finds the producers that Kafka cannot serve.
 //
 // A producer depends on its partition of __transaction_state, and on every partition of the topics that it
 // has written to in the last five minutes. It waits if its transaction includes the partition, stalls or
@@ -46,9 +46,9 @@ type writer struct {
 	causes []*outage.Impairment
 }
 
-// beginOutages applies the availability of a sample, and stops the clocks of the applications that
-// need an impaired partition. It precedes the topics, because their trackers learn.
-func (t *Tracker) beginOutages(s *lag.Sample) {
+// stopWriters applies the availability of a sample, and stops the clocks of the applications that
+// need an impaired partition.
+func (t *AffectedTracker) stopWriters(s *lag.Sample) {
 	if !s.Cluster.IsKnown() {
 		t.outages.BeginUnreachable(s.Ended)
 		t.noteHolders(s)
@@ -95,9 +95,9 @@ func indexWriters(writers map[string]*writer) writerIndex {
 
 // stopWriter applies an application's needs to its clock, or forgets the application. It is kept through
 // a failover, and during a fault for as long as a group without members is awaited.
-func (t *Tracker) stopWriter(application string, w *writer, now time.Time) {
-	if own := t.groups[application]; own != nil {
-		w.committedAfter = later(w.committedAfter, own.committedAfter)
+func (t *AffectedTracker) stopWriter(application string, w *writer, now time.Time) {
+	if own, known := t.groups.Status(application); known {
+		w.committedAfter = lag.Later(w.committedAfter, own.CommittedAfter)
 	}
 	maps.DeleteFunc(w.starts, func(_ string, start time.Time) bool { return now.Sub(start) > deliveryTimeout })
 	w.needs = nil
@@ -119,13 +119,6 @@ func (t *Tracker) stopWriter(application string, w *writer, now time.Time) {
 	w.failed = w.failed && len(w.causes) > 0
 }
 
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
-}
-
 // coordinatorOf returns the partition of an internal topic that stores a group or a transactional ID.
 func coordinatorOf(s *lag.Sample, topic, name string) outage.Key {
 	if partitions := s.Availability.Coordinators[topic]; partitions > 0 {
@@ -140,14 +133,14 @@ func anyPartitionOf(topic string) outage.Key {
 
 // noteHolders notes the transactions that were open when their partitions were last read. Their
 // leaders or coordinators may no longer respond.
-func (t *Tracker) noteHolders(s *lag.Sample) {
+func (t *AffectedTracker) noteHolders(s *lag.Sample) {
 	for open := range t.producers.OpenTransactions {
 		t.noteWrite(s, open.ID, open.Partition, open.Seen).setDeadline(open.ID, open.Deadline, open.Timeout)
 	}
 }
 
 // noteTransactions notes the partitions of described transactions.
-func (t *Tracker) noteTransactions(s *lag.Sample, described []lag.Transaction) {
+func (t *AffectedTracker) noteTransactions(s *lag.Sample, described []lag.Transaction) {
 	for i := range described {
 		d := &described[i]
 		if !t.settings.TellsTransaction(d.ID) {
@@ -172,18 +165,18 @@ func (w *writer) noteCommit(d *lag.Transaction) {
 	switch previous := w.starts[d.ID]; {
 	case !known:
 	case d.State == lag.CompleteCommit:
-		w.committedAfter = later(w.committedAfter, start)
+		w.committedAfter = lag.Later(w.committedAfter, start)
 	case d.State == lag.Ongoing && start.After(previous):
 		w.starts[d.ID] = start
 		if start.Sub(previous) < min(d.Timeout, deliveryTimeout) {
-			w.committedAfter = later(w.committedAfter, previous)
+			w.committedAfter = lag.Later(w.committedAfter, previous)
 		}
 	}
 }
 
 // noteWrite notes that a producer wrote to a partition at some time, and returns its application. Its
 // transactions cannot end well without that partition and their coordinator.
-func (t *Tracker) noteWrite(s *lag.Sample, id string, partition outage.Key, at time.Time) *writer {
+func (t *AffectedTracker) noteWrite(s *lag.Sample, id string, partition outage.Key, at time.Time) *writer {
 	application := identity.Of(t.producers.ApplicationOf(id), id)
 	w := t.writers[application]
 	if w == nil {
@@ -191,7 +184,7 @@ func (t *Tracker) noteWrite(s *lag.Sample, id string, partition outage.Key, at t
 		t.writers[application] = w
 	}
 	w.seen = s.Ended
-	use := func(key outage.Key) { w.uses[key] = later(w.uses[key], at) }
+	use := func(key outage.Key) { w.uses[key] = lag.Later(w.uses[key], at) }
 	use(neededFor(partition))
 	if t.outages.Unreachable() {
 		t.outages.Wait(outage.Application(application))
@@ -223,7 +216,7 @@ func (w *writer) setDeadline(id string, deadline time.Time, timeout time.Duratio
 
 // findWaitingProducers finds the producers that certainly need an impaired partition, or whose
 // transactions stall or fail. Other producers may simply avoid the impaired partitions of their topics.
-func (t *Tracker) findWaitingProducers(view *lag.View) {
+func (t *AffectedTracker) findWaitingProducers(view *lag.View) {
 	if len(t.outages.Impaired()) > 0 {
 		for i := range view.Topics {
 			for j := range view.Topics[i].Partitions {
@@ -235,7 +228,7 @@ func (t *Tracker) findWaitingProducers(view *lag.View) {
 		switch w := t.writers[identity.Of(e.Application, e.ID)]; {
 		case w == nil:
 		case e.Result == lag.Committed:
-			w.committedAfter = later(w.committedAfter, view.Started.Add(-view.Period))
+			w.committedAfter = lag.Later(w.committedAfter, view.Started.Add(-view.Period))
 		case len(w.causes) > 0:
 			w.failed = true
 		}
@@ -255,7 +248,7 @@ func (t *Tracker) findWaitingProducers(view *lag.View) {
 }
 
 // observeStalledProducer applies the transaction that holds a partition, if any.
-func (t *Tracker) observeStalledProducer(topic string, p *lag.PartitionView) {
+func (t *AffectedTracker) observeStalledProducer(topic string, p *lag.PartitionView) {
 	if p.StalledFor == 0 {
 		return
 	}
@@ -285,18 +278,4 @@ func producerOf(p *lag.PartitionView, topic string) outage.Subject {
 		return outage.Unidentified(topic)
 	}
 	return outage.Application(p.HolderName())
-}
-
-// noteGrowth notes the partitions that accept writes although their broker is silent.
-func (t *Tracker) noteGrowth(view *lag.View, s *lag.Sample) {
-	if !t.outages.Outdated() {
-		return
-	}
-	for i, topic := range view.Topics {
-		for j := range topic.Partitions {
-			if after, grew := t.stalls.GrewAfter(&s.Topics[i], &topic.Partitions[j]); grew {
-				t.outages.Written(outage.Key{Topic: topic.Name, Partition: topic.Partitions[j].Number}, after)
-			}
-		}
-	}
 }

@@ -13,8 +13,8 @@ func (c *classifier) setOwners(g *lag.GroupView) {
 	for i := range g.Topics {
 		t, tracked := &g.Topics[i], c.tracked.commitsOn(g.Topics[i].Topic)
 		t.Readership, t.Left = tracked.readership, tracked.readership.Left()
-		t.WorkedFor, t.UsualPause = tracked.work.length(), tracked.usualPause
-		t.Attendance = c.attendance(t)
+		tracked.guesses.Describe(t)
+		t.Attendance = c.guesser.Attendance(t)
 		assigned := assignedOn(assignment, t.Topic)
 		for k := 0; known && k < len(t.Partitions); k++ {
 			setOwner(&t.Partitions[k], assigned, g.MemberList)

@@ -2,6 +2,7 @@ package tracker
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -30,43 +31,50 @@ func (p pendingTracker) ended(log *lag.PartitionView, committed lag.OptionalInt[
 	return log.LastStable.IsKnown() && log.LastStable.OrZero() >= p.until.OrZero()
 }
 
+// pendingCommits are those of one group.
+type pendingCommits map[lag.TopicPartition]pendingTracker
+
 // observePending fills in the group's pending offset commits and their ages.
-func (t *Tracker) observePending(view *lag.View, s *lag.Sample, g *lag.Group, v *lag.GroupView) {
-	m := t.groups[g.Name]
+func (t *GrouplagTracker) observePending(view *lag.View, g *lag.Group, v *lag.GroupView) {
 	pending, known := g.Pending.Get()
-	if !known || m == nil {
+	if !known || g.Shares.IsKnown() {
 		return // keep the state
 	}
-	log := t.offsetsPartition(view, g)
+	log, tracked := offsetsPartition(view, g), t.pending[g.Name]
 	for i := range pending {
 		for _, number := range pending[i].Partitions {
 			key := lag.TopicPartition{Topic: pending[i].Topic, Partition: number}
-			p, before := m.pending[key]
+			p, before := tracked[key]
 			committed := committedOffset(g, key)
 			if !before || p.ended(log, committed) {
-				p = pendingTracker{since: s.Ended, committed: committed}
+				p = pendingTracker{since: view.Ended, committed: committed}
 			}
 			if log != nil && !p.until.IsKnown() {
 				p.until = log.HighWatermark
 			}
 			p.seen = t.sweeps
-			m.transactional = true
-			if m.pending == nil {
-				m.pending = make(map[lag.TopicPartition]pendingTracker)
+			if tracked == nil {
+				tracked = make(pendingCommits)
+				t.pending[g.Name] = tracked
 			}
-			m.pending[key] = p
-			v.Pending = append(v.Pending, lag.PendingCommit{Topic: key.Topic, Partition: key.Partition, For: s.Ended.Sub(p.since)})
+			tracked[key] = p
+			v.Pending = append(v.Pending, lag.PendingCommit{Topic: key.Topic, Partition: key.Partition, For: view.Ended.Sub(p.since)})
 		}
 	}
-	for key, p := range m.pending {
-		if p.seen != t.sweeps {
-			delete(m.pending, key)
-		}
-	}
-	if len(m.pending) == 0 {
-		m.pending = nil
+	maps.DeleteFunc(tracked, func(_ lag.TopicPartition, p pendingTracker) bool { return p.seen != t.sweeps })
+	if tracked != nil && len(tracked) == 0 {
+		t.pending[g.Name] = nil // a map keeps its memory
 	}
 }
+
+// Transactional reports whether a group was seen to commit offsets in a transaction.
+func (t *GrouplagTracker) Transactional(group string) bool {
+	_, seen := t.pending[group]
+	return seen
+}
+
+// Forget drops a group's state.
+func (t *GrouplagTracker) Forget(group string) { delete(t.pending, group) }
 
 // committedOffset returns the group's committed offset on a partition.
 func committedOffset(g *lag.Group, key lag.TopicPartition) lag.OptionalInt[lag.Offset] {
@@ -83,7 +91,7 @@ func committedOffset(g *lag.Group, key lag.TopicPartition) lag.OptionalInt[lag.O
 
 // offsetsPartition returns the group's partition of __consumer_offsets, or nil if it is
 // unknown.
-func (t *Tracker) offsetsPartition(view *lag.View, g *lag.Group) *lag.PartitionView {
+func offsetsPartition(view *lag.View, g *lag.Group) *lag.PartitionView {
 	if g.OffsetsLog != nil {
 		log := &lag.PartitionView{}
 		log.SetOffsets(g.OffsetsLog)

@@ -34,11 +34,10 @@ func (c *classifier) followAssignment() {
 		}
 	}
 	for _, topic := range m.topics {
-		switch {
-		case topic.readership.Left():
-			topic.notePause(c.sample.Ended)
-		case topic.longestWait == 0 && m.hasMemberOn(topic.topic):
-			topic.noteWork(c.sample.Ended)
+		if topic.readership.Left() {
+			topic.guesses.ObserveLeft(c.sample.Ended, topic.largestBacklog())
+		} else {
+			topic.guesses.ObserveKept(c.sample.Ended, m.hasMemberOn(topic.topic))
 		}
 	}
 }
@@ -79,7 +78,7 @@ func (c *classifier) readershipWithoutMember(topic *topicCommitsTracker) lag.Rea
 	switch {
 	case topic.readership == lag.ReadershipStuck && c.declared() && c.result.Empty():
 		return lag.ReadershipStuck // the whole group is dead, so its page lasts
-	case c.tracked.lifespan == ephemeral, waited >= c.expectedFor+cadence.LateAfter(0, topic.usualPause):
+	case c.tracked.lifespan == ephemeral, waited >= c.expectedFor+cadence.LateAfter(0, topic.guesses.UsualPause()):
 		return lag.ReadershipAbandoned
 	case stuck:
 		return lag.ReadershipStuck
@@ -127,15 +126,3 @@ func (m *commitTracker) waitWithoutMember() {
 	m.waited, m.excused, m.busy = 0, 0, 0
 	m.cycled = false
 }
-
-// timeRange is the time from the first to the last occurrence of something.
-type timeRange struct{ first, last time.Time }
-
-func (s *timeRange) extend(to time.Time) {
-	if s.first.IsZero() {
-		s.first = to
-	}
-	s.last = to
-}
-
-func (s timeRange) length() time.Duration { return s.last.Sub(s.first) }

@@ -19,18 +19,11 @@ import (
 //   - Unless the topic lost its member just before the group did, it is recalled only when its page is due.
 //     Its old records would otherwise raise the alerts on lag and retention during each restart.
 
-// A run is a time in which a group had members.
-type run struct {
-	began  time.Time
-	length time.Duration
-	cycle  time.Duration // from the end of the previous run to the end of this one
-}
-
 // countBriefRuns applies the sweep in which a group has lost its last member. A job's runs are brief too,
 // but they follow each other within its declared interval.
 func (c *classifier) countBriefRuns() {
 	m := c.tracked
-	if m.lastRun.length < startingUp && m.lastRun.cycle > cadence.LateAfter(0, c.overall.Usual) {
+	if m.seen.LastRun.Length < StartingUp && m.seen.LastRun.Cycle > cadence.LateAfter(0, c.overall.Usual) {
 		m.briefRuns++
 	} else {
 		m.briefRuns = 0
@@ -38,16 +31,16 @@ func (c *classifier) countBriefRuns() {
 }
 
 // hasJustLeft reports whether this sweep is the first without members.
-func (c *classifier) hasJustLeft() bool { return c.tracked.emptied.Equal(c.sample.Ended) }
+func (c *classifier) hasJustLeft() bool { return c.tracked.seen.Emptied.Equal(c.sample.Ended) }
 
 // followAbsence applies a sweep in which a declared group has no members, to a topic that it has dropped.
 //
-// The rounds of a crash loop add up if each run is shorter than startingUp. If the listener fails before
+// The rounds of a crash loop add up if each run is shorter than activity.StartingUp. If the listener fails before
 // it gets its partitions, the page comes no sooner than the third crash. A topic whose ticket was already
 // due keeps only that ticket.
 func (c *classifier) followAbsence(topic *topicCommitsTracker) {
 	m := c.tracked
-	wasAssigned := topic.assignedUntil.After(m.lastRun.began)
+	wasAssigned := topic.assignedUntil.After(m.seen.LastRun.Began)
 	if workedWithout := !wasAssigned && m.briefRuns == 0; workedWithout && c.hasJustLeft() {
 		for p := range m.partitionsOf(topic) {
 			p.suspended = 0
@@ -60,11 +53,11 @@ func (c *classifier) followAbsence(topic *topicCommitsTracker) {
 	}
 	threshold := c.tracker.settings.Policy.GroupStopped.OrZero()
 	pagesAfter := c.overall.LateAfter + threshold
-	ticketCameFirst := waited < pagesAfter && besideOthers >= cadence.ListenerTicketAfter(c.overall.LateAfter, topic.usualPause, threshold)
-	lostJustBefore := wasAssigned && m.emptied.Sub(topic.assignedUntil) < startingUp
+	ticketCameFirst := waited < pagesAfter && besideOthers >= cadence.ListenerTicketAfter(c.overall.LateAfter, topic.guesses.UsualPause(), threshold)
+	lostJustBefore := wasAssigned && m.seen.Emptied.Sub(topic.assignedUntil) < StartingUp
 	// Without an assignment, it takes a crash loop for several absences to add up. Two may be restarts.
-	addsUp := wasAssigned || m.briefRuns >= crashLoop
-	pageIsDue := waited >= pagesAfter && (addsUp || c.sample.Ended.Sub(m.emptied) >= pagesAfter)
+	addsUp := wasAssigned || m.briefRuns >= CrashLoop
+	pageIsDue := waited >= pagesAfter && (addsUp || c.sample.Ended.Sub(m.seen.Emptied) >= pagesAfter)
 	switch {
 	case ticketCameFirst:
 	case lostJustBefore, pageIsDue:

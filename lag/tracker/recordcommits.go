@@ -5,44 +5,36 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/cadence"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
-// recordCommits applies the sweep's committed offsets to the group's state.
-func (c *classifier) recordCommits() {
-	m, at := c.tracked, c.sample.Ended
+// recordCommits applies the sweep's committed offsets to the group's state. elapsed is the observed time
+// since they were last read.
+func (c *classifier) recordCommits(elapsed time.Duration) {
+	m := c.tracked
 	m.setPositionShift(c.tracker.positionShift(c.group.Name))
-	moved, unreadable := false, false
-	var waiting time.Duration
-	for i := range c.group.Commits {
+	sweep := Sweep{At: c.sample.Ended, Observed: elapsed, Members: c.group.LeastMembers(), Uncommitted: len(m.uncommitted) > 0}
+	learned := make([]*Topic, len(m.topics))
+	for i, topic := range m.topics {
 		commits := &c.group.Commits[i]
-		moved = c.recordTopic(commits, m.topics[i]) || moved
+		seen := c.recordTopic(commits, topic)
+		m.guesses.Learn(&topic.guesses, seen, topic.readUntil)
+		learned[i] = &topic.guesses
+
 		hidden := c.view.Hides(commits.Topic) // for up to a day, in which the group's other topics must be judged
-		unreadable = unreadable || !hidden && slices.ContainsFunc(commits.Partitions, func(c lag.Commit) bool { return !c.Offset.IsKnown() })
-		waiting = max(waiting, m.topics[i].longestWait)
+		unreadable := !hidden && slices.ContainsFunc(commits.Partitions, func(c lag.Commit) bool { return !c.Offset.IsKnown() })
+		sweep.Moved, sweep.Unreadable = sweep.Moved || seen.Moved, sweep.Unreadable || unreadable
+		sweep.Waiting = max(sweep.Waiting, seen.LongestWait)
 	}
-	members, known := c.group.LeastMembers()
-	if moved || members > 0 {
-		m.active = at
-	}
-	if m.active.Equal(at) || waiting == 0 {
-		m.settled = at
-	}
-	if known {
-		m.observeMembers(members, moved, waiting, at)
-		m.observeStart(members, at)
-	} else if moved && !m.selfAssigned {
-		m.seemsEmpty = false // a member has probably committed, but nothing is learned from that guess
-	}
-	m.endSweep(moved, !unreadable, at, c.tracker.settings.Period)
+	m.seen = m.seen.After(sweep)
+	c.guesser = c.tracker.guesses.Observe(m.guesses, c.result, m.seen, sweep.Members, learned)
 }
 
-// recordTopic applies the committed offsets of one topic, and reports whether any has moved.
-func (c *classifier) recordTopic(commits *lag.TopicCommits, topic *topicCommitsTracker) (moved bool) {
-	at, period, shift := c.sample.Ended, c.tracker.settings.Period, c.tracked.shift
-	var ended cadence.Wait // the longest wait that ends now
-	topic.longestWait = 0
+// recordTopic applies the committed offsets of one topic, and returns what they show.
+func (c *classifier) recordTopic(commits *lag.TopicCommits, topic *topicCommitsTracker) Commits {
+	at, period, shift := c.sample.Ended, c.view.Period, c.tracked.shift
+	seen := Commits{At: at, Paused: c.view.Outages.Clock(outage.Group(c.group.Name)).Paused()}
+	hasMembers := c.group.LeastMembers().OrZero() > 0
 	for k, commit := range commits.Partitions {
 		m := &topic.partitions[k]
 		m.paused = c.paused(commits.Topic, commit.Partition)
@@ -51,34 +43,23 @@ func (c *classifier) recordTopic(commits *lag.TopicCommits, topic *topicCommitsT
 		case !known:
 			continue
 		case m.read == nil:
-			moved = moved || !c.tracked.read.IsZero()
+			seen.Moved = seen.Moved || !c.tracked.seen.Read.IsZero()
 			m.cycled = c.firstCommit(commits.Topic, commit.Partition)
 		case committed+shift != m.committed:
-			moved = true
-			m.progressed = c.isProgress(m, committed+shift)
-			topic.moved = true
+			seen.Moved, topic.moved = true, true
+			hadMembers := c.tracked.seen.HasMembers() && lag.ObservedTime(*m.read, at, period) > 0
+			m.style.Commit(hasMembers && committed+shift > m.committed, hadMembers)
 			topic.readership = lag.ReadershipAssigned
-			c.tracked.committedAfter = later(c.tracked.committedAfter, *m.read)
-			if w := m.wait(at, period); w.Length > ended.Length {
-				ended = w
+			c.tracked.committedAfter = lag.Later(c.tracked.committedAfter, *m.read)
+			if w := m.wait(at, period); w.Length > seen.Ended.Length {
+				seen.Ended = w
 			}
 		}
 		m.observe(committed+shift, c.tracker.ended, period)
-		topic.longestWait = max(topic.longestWait, m.waited)
+		seen.LongestWait = max(seen.LongestWait, m.waited)
 	}
-	if moved {
-		topic.noteWork(at)
-	}
-	if c.tracker.outages.Clock(outage.Group(c.group.Name)).Paused() {
-		topic.waits.Interrupt()
-	}
-	ended.Presence = c.tracked.presence(at.Add(-ended.Length))
-	ended.LastEmpty = c.tracked.emptyAt
-	topic.waits.Add(ended)
-	topic.waits.Advance(at, topic.readUntil)
-	topic.learnPauses(at)
-	topic.rhythm = topic.waits.Rhythm()
-	return moved
+	seen.Left = topic.readership.Left()
+	return seen
 }
 
 // firstCommit reports whether a committed offset that is new to the tracker was made
@@ -89,4 +70,14 @@ func (c *classifier) firstCommit(topic string, partition int32) bool {
 		return true // an earlier sweep saw the partition without a committed offset
 	}
 	return recently && c.group.Members.OrZero() == 0
+}
+
+// paused reports whether the present time does not count against the group on a partition.
+// The wait does not grow meanwhile, so there may be no condition yet, and then no report names a delay.
+func (c *classifier) paused(topic string, partition int32) bool {
+	outages := &c.view.Outages
+	if !outages.Recent() {
+		return false
+	}
+	return outages.Clock(outage.Group(c.group.Name)).Paused() || outages.Clock(outage.Readers(outage.Key{Topic: topic, Partition: partition})).Paused()
 }

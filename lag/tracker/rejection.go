@@ -5,18 +5,19 @@ import "time"
 // A broker that rejects the exporter's credentials is running, and may well serve the applications. Such a
 // sweep is therefore no outage, and its time counts against a group whose record has waited through it.
 
-// observeRejection adds the time since the previous sweep, if there was one, to the unobserved time of every
+// ObserveRejection adds the time since the previous sweep, if there was one, to the unobserved time of every
 // committed offset. Nothing is learned from that time.
-func (t *Tracker) observeRejection(previous *time.Time, at time.Time) {
+func (t *GroupstateTracker) ObserveRejection(at time.Time) {
 	for _, g := range t.groups { // there are none before the first sweep
 		for _, topic := range g.topics {
-			topic.waits.Interrupt()
+			topic.guesses.Interrupt()
 			for i := range topic.partitions {
-				topic.partitions[i].unobserved += at.Sub(*previous)
+				topic.partitions[i].unobserved += at.Sub(*t.ended)
 				topic.partitions[i].cycled = false
 			}
 		}
 	}
+	t.ended = &at
 }
 
 // countUnobserved adds the unobserved time to the present wait, as far as the next record is that old.

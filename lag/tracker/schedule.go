@@ -3,7 +3,6 @@ package tracker
 import (
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
@@ -20,28 +19,31 @@ type schedule struct {
 	backlog cadence.Wait
 }
 
-// notePause applies a sweep in which the group has left the topic.
-func (m *topicCommitsTracker) notePause(at time.Time) {
+// UsualPause returns how long the topic usually has no member, if its listener runs on a schedule, or else 0.
+func (m *Topic) UsualPause() time.Duration { return m.usualPause }
+
+// ObserveLeft applies a sweep in which the group has left the topic. backlog is its largest one there.
+func (m *Topic) ObserveLeft(at time.Time, backlog cadence.Wait) {
 	if m.schedule == nil {
 		m.schedule = &schedule{}
 		m.schedule.pauses.Idled(at, m.work.length())
 	}
-	s := m.schedule
-	if s.pausedAt.IsZero() {
-		s.pausedAt = at
+	if m.schedule.pausedAt.IsZero() {
+		m.schedule.pausedAt = at
 	}
-	s.backlog = cadence.Wait{}
-	var largest lag.Offset
-	for i := range m.partitions {
-		if p := &m.partitions[i]; p.end-p.committed > largest {
-			largest = p.end - p.committed
-			s.backlog = cadence.Wait{Partition: p.partition, Until: int64(p.backlogEnd())}
-		}
+	m.left, m.schedule.backlog = true, backlog
+}
+
+// ObserveKept applies any other sweep.
+func (m *Topic) ObserveKept(at time.Time, hasMember bool) {
+	m.left = false
+	if hasMember && m.longestWait == 0 {
+		m.noteWork(at)
 	}
 }
 
 // noteWork applies a sweep in which the group committed on the topic, or had a member for which nothing waited.
-func (m *topicCommitsTracker) noteWork(at time.Time) {
+func (m *Topic) noteWork(at time.Time) {
 	switch s := m.schedule; {
 	case s == nil:
 	case s.pausedAt.IsZero():
@@ -54,12 +56,4 @@ func (m *topicCommitsTracker) noteWork(at time.Time) {
 		s.pausedAt = time.Time{}
 	}
 	m.work.extend(at)
-}
-
-// learnPauses counts the pauses whose backlog has been read, and updates the usual pause.
-func (m *topicCommitsTracker) learnPauses(at time.Time) {
-	if s := m.schedule; s != nil {
-		s.pauses.Advance(at, m.readUntil)
-		m.usualPause = s.pauses.UsualPause()
-	}
 }

@@ -1,10 +1,54 @@
 package tracker
 
-import "github.com/lso-exporter/lso-exporter/lag"
+import (
+	"maps"
+	"slices"
 
-// sharePosition is the start offset and the lag that Kafka reports for a share group, and the offset that
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+// Tracker follows the positions of share groups.
+type ShareTracker struct {
+	groups map[string]positions
+}
+
+// New returns a tracker without state.
+func NewShare() *ShareTracker { return &ShareTracker{groups: make(map[string]positions)} }
+
+type positions map[lag.TopicPartition]position
+
+// Preview returns the groups of the next sample, in which each share group has its positions as Commits.
+func (t *ShareTracker) Preview(s *lag.Sample) []lag.Group {
+	groups, _ := t.advance(s)
+	return groups
+}
+
+// Observe is like Preview, and keeps the positions.
+func (t *ShareTracker) Observe(s *lag.Sample) []lag.Group {
+	groups, next := t.advance(s)
+	maps.Copy(t.groups, next)
+	return groups
+}
+
+func (t *ShareTracker) advance(s *lag.Sample) (groups []lag.Group, next map[string]positions) {
+	if !slices.ContainsFunc(s.Groups, func(g lag.Group) bool { return g.Shares.IsKnown() }) {
+		return s.Groups, nil
+	}
+	groups, next = slices.Clone(s.Groups), make(map[string]positions)
+	for i, g := range groups {
+		if g.Shares.IsKnown() {
+			groups[i], next[g.Name] = withPositions(g, t.groups[g.Name], s)
+		}
+	}
+	return groups, next
+}
+
+// Forget drops a group's state.
+func (t *ShareTracker) Forget(group string) { delete(t.groups, group) }
+
+// position is the start offset and the lag that Kafka reports for a share group, and the offset that
 // the group reads next.
-type sharePosition struct {
+type position struct {
 	start, next lag.Offset
 	lag         lag.Count
 }
@@ -14,8 +58,8 @@ type sharePosition struct {
 // Kafka's start offset omits the last acknowledgement, but Kafka's lag includes it. The high watermark
 // minus the lag is therefore the better position. The lag is read after the high watermark, so that
 // difference varies while records arrive. The difference counts only when the group is known to have moved.
-func (m sharePosition) advance(known bool, p lag.SharePartition, highWatermark lag.OptionalInt[lag.Offset]) sharePosition {
-	now := sharePosition{p.Start.OrZero(), p.Start.OrZero(), p.Lag.OrZero()}
+func (m position) advance(known bool, p lag.SharePartition, highWatermark lag.OptionalInt[lag.Offset]) position {
+	now := position{p.Start.OrZero(), p.Start.OrZero(), p.Lag.OrZero()}
 	end, read := highWatermark.Get()
 	// A reset can leave the start offset as it was. The previous lag was read before this high watermark, so
 	// their difference is the highest position that the group can have had then.
@@ -36,20 +80,12 @@ func (m sharePosition) advance(known bool, p lag.SharePartition, highWatermark l
 	return now
 }
 
-// positions returns the group with its positions as Commits. A share group commits nothing, but every
+// withPositions returns a group with its positions as Commits. A share group commits nothing, but every
 // record below its position is processed. next is the group's state after the sample.
-func (t *Tracker) positions(g *lag.Group, s *lag.Sample) (with *lag.Group, next map[lag.TopicPartition]sharePosition) {
-	shares, known := g.Shares.Get()
-	if !known {
-		return g, nil
-	}
-	var before map[lag.TopicPartition]sharePosition
-	if m := t.groups[g.Name]; m != nil {
-		before = m.shares
-	}
-	copied, next := *g, make(map[lag.TopicPartition]sharePosition)
-	copied.CommitsRead, copied.Commits = true, nil
-	for _, share := range shares {
+func withPositions(g lag.Group, before positions, s *lag.Sample) (with lag.Group, next positions) {
+	next = make(positions)
+	g.CommitsRead, g.Commits = true, nil
+	for _, share := range g.Shares.OrZero() {
 		commits, topic := lag.TopicCommits{Topic: share.Topic}, s.Topic(share.Topic)
 		for _, p := range share.Partitions {
 			if !p.Start.IsKnown() || topic == nil {
@@ -60,28 +96,36 @@ func (t *Tracker) positions(g *lag.Group, s *lag.Sample) (with *lag.Group, next 
 				end = read.HighWatermark.Value()
 			}
 			key := lag.TopicPartition{Topic: share.Topic, Partition: p.Partition}
-			position, tracked := before[key]
-			next[key] = position.advance(tracked, p, end)
+			previous, tracked := before[key]
+			next[key] = previous.advance(tracked, p, end)
 			commits.Partitions = append(commits.Partitions, lag.Commit{Partition: p.Partition, Offset: lag.KnownInt(next[key].next)})
 		}
-		copied.Commits = append(copied.Commits, commits)
+		g.Commits = append(g.Commits, commits)
 	}
-	return &copied, next
+	return g, next
 }
 
-// readsUncommitted reports whether a group reads up to the high watermark by its configuration, or by
-// the operator's. That is Kafka's default for share groups.
-func (t *Tracker) readsUncommitted(g *lag.Group) bool {
-	byGroupConfig := g.Type == lag.ShareGroup && !g.ShareReadCommitted
-	return byGroupConfig || t.settings.ReadUncommitted(g.Name)
+// Present moves what the other parts have found for a share group into the fields for share groups.
+func Present(view *lag.View, s *lag.Sample) {
+	for i := range s.Groups {
+		if shares, known := s.Groups[i].Shares.Get(); known {
+			g := &view.Groups[i]
+			g.ShareTopics, g.Topics = g.Topics, nil
+			g.Uncommitted, g.Orphans = lag.OptionalInt[lag.Count]{}, lag.OptionalInt[lag.Count]{} // they describe committed offsets
+			shareSetLags(g, shares)
+		}
+	}
 }
 
-// setShareLags makes each lag the backlog at the group's isolation level. It is at most the
-// coordinator's figure, which omits the acknowledged records above the position.
-func setShareLags(g *lag.GroupView) {
-	reported := make(map[lag.TopicPartition]lag.OptionalInt[lag.Count], len(g.Shares))
-	for _, share := range g.Shares {
-		reported[lag.TopicPartition{Topic: share.Topic, Partition: share.Partition}] = share.Lag
+// setLags copies a share group's offsets, and makes each lag the backlog at the group's isolation level. That
+// is at most the coordinator's figure, which omits the acknowledged records above the position.
+func shareSetLags(g *lag.GroupView, shares []lag.TopicShares) {
+	reported := make(map[lag.TopicPartition]lag.OptionalInt[lag.Count])
+	for _, share := range shares {
+		for _, p := range share.Partitions {
+			g.Shares = append(g.Shares, lag.ShareView{Topic: share.Topic, SharePartition: p})
+			reported[lag.TopicPartition{Topic: share.Topic, Partition: p.Partition}] = p.Lag
+		}
 	}
 	for i := range g.ShareTopics {
 		t := &g.ShareTopics[i]
@@ -104,12 +148,4 @@ func setShareLags(g *lag.GroupView) {
 	}
 }
 
-// setShares copies a share group's offsets.
-func setShares(g *lag.GroupView, of *lag.Group) {
-	shares, _ := of.Shares.Get()
-	for i := range shares {
-		for _, p := range shares[i].Partitions {
-			g.Shares = append(g.Shares, lag.ShareView{Topic: shares[i].Topic, SharePartition: p})
-		}
-	}
-}
+// This part lets the other parts of the tracker treat a share group (KIP-932) like a group that commits.

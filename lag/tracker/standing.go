@@ -23,16 +23,10 @@ const (
 	startWindow = 2 * time.Minute
 	// briefRun is the longest life of a test or a pipeline run.
 	briefRun = 30 * time.Minute
-	// crashLoop is how many starts without a commit show that something restarts a consumer. One
-	// may be a developer's second try.
-	crashLoop = 2
-	// longestBackoff is how long a crash loop may be without members: Kubernetes' five minutes, and
-	// as much again for a slow start.
-	longestBackoff = 10 * time.Minute
 )
 
 // observeListing starts the watch again after a gap in which groups may have been hidden.
-func (t *Tracker) observeListing(s *lag.Sample) {
+func (t *GuessTracker) observeListing(s *lag.Sample) {
 	if s.Ended.Sub(t.listed) > max(startWindow, lag.IntervalPeriods*t.settings.Period) {
 		t.began = s.Ended
 	}
@@ -44,7 +38,7 @@ func (t *Tracker) observeListing(s *lag.Sample) {
 
 // firstSeenOfNew classifies a group that the tracker sees for the first time. A scope names
 // or finds an application that somebody deployed, whenever it first shows.
-func (t *Tracker) firstSeenOfNew(view *lag.View) firstSeen {
+func (t *GuessTracker) firstSeenOfNew(view *lag.View) firstSeen {
 	if view.Coverage.Scoped || view.Ended.Sub(t.began) <= startWindow {
 		return idleAtStart
 	}
@@ -52,96 +46,96 @@ func (t *Tracker) firstSeenOfNew(view *lag.View) firstSeen {
 }
 
 // observeStart recognizes a group that was running when it was first seen. A group that commits
-// without members shows that only with its next checkpoint, which may take as long as rareJob.
-func (m *groupTracker) observeStart(members int, at time.Time) {
+// without members shows that only with its next checkpoint, which may take as long as activity.RareJob.
+func (m *Group) observeStart(members int, at time.Time) {
 	window := startWindow
 	if members == 0 {
-		window = rareJob
+		window = RareJob
 	}
-	activeSoonAfter := m.active.Equal(at) && at.Sub(m.first) <= window
+	activeSoonAfter := m.seen.Active.Equal(at) && at.Sub(m.seen.First) <= window
 	if m.firstSeen == idleAtStart && activeSoonAfter {
 		m.firstSeen = runningAtStart
 	}
 }
 
-// crashes reports whether members keep joining without a commit.
-func (m *groupTracker) crashes(now time.Time) bool {
-	return m.starts >= crashLoop && now.Sub(m.active) <= longestBackoff
-}
-
 // outlivedTest reports whether the group has worked for longer than a test does.
-func (c *classifier) outlivedTest() bool { return max(c.rhythm.Total, c.tracked.served) >= briefRun }
+func (g *Guesser) outlivedTest() bool { return max(g.rhythm.Total, g.tracked.seen.Served) >= briefRun }
 
 // proven reports whether the group's own history, or the configuration, shows that it should be running.
-func (c *classifier) proven() bool {
-	if c.tracked.firstSeen == runningAtStart || c.result.Familiarity == lag.Declared {
+func (g *Guesser) proven() bool {
+	if g.tracked.firstSeen == runningAtStart || g.result.Familiarity == lag.Declared {
 		return true
 	}
-	scheduled := c.outlivedTest() && c.rhythm.Habits[cadence.WithoutMembers].Recurs
-	service := max(c.rhythm.Evidence, c.tracked.served) >= cadence.LongRun
+	scheduled := g.outlivedTest() && g.rhythm.Habits[cadence.WithoutMembers].Recurs
+	service := max(g.rhythm.Evidence, g.tracked.seen.Served) >= cadence.LongRun
 	return scheduled || service
 }
 
-// declared reports whether the group has a declared interval, and the operator has not also made it ephemeral.
-func (c *classifier) declared() bool {
-	return c.result.Rhythm.Declared && c.tracked.lifespan != ephemeral
-}
-
-// declaredDuty returns the duty of a declared group without members, however long it has been away.
-func (c *classifier) declaredDuty() lag.Duty {
-	if c.tracked.lifespan == perhapsEphemeral {
-		return lag.DutyLikely
-	}
-	return lag.DutyExpected
-}
-
-// duty returns the first duty that applies.
-func (c *classifier) duty() lag.Duty {
-	m, now := c.tracked, c.sample.Ended
-	steady := slices.ContainsFunc(m.topics, func(t *topicCommitsTracker) bool { return t.work.length() >= cadence.SteadyRun })
-	oldAndCommits := m.firstSeen != appeared && m.commits > 0 // only a new group can be a test
-	worked := c.outlivedTest() || steady || oldAndCommits
-	proven := c.proven() || m.inherited.overdue()
-	// Only time with records to read counts, so a quiet weekend does not retire a group.
-	awayWithRecords := now.Sub(m.settled)
-	hasMembers := !m.joined.IsZero() // a failed description removes no member
-	// A job without members first shows with its first checkpoint. So does a group that was abandoned long
-	// ago, when the exporter is granted its ACL.
-	committedUnseen := m.firstSeen == appeared && len(m.topics) > 0
+// Duty returns the first duty that applies to an undeclared group.
+// expectedFor is how long records may wait before the group counts as abandoned.
+func (g *Guesser) Duty(expectedFor time.Duration) lag.Duty {
+	m := g.tracked
+	proven := g.proven() || m.inherited.overdue()
 	switch {
-	case hasMembers && proven && !c.ephemeral:
+	case m.seen.HasMembers() && proven:
 		return lag.DutyExpected
-	case hasMembers:
+	case m.seen.HasMembers():
 		return lag.DutyTrying
-	case m.lifespan == ephemeral:
-		return lag.DutyNone
-	case m.active.IsZero() && committedUnseen && max(awayWithRecords, m.oldestUnread) < c.expectedFor:
-		return lag.DutyUnproven
-	case m.active.IsZero():
-		return m.withoutEvidence() // but see applyDeclaration
-	case m.successor != nil && awayWithRecords < c.expectedFor:
-		return lag.DutyReplaced
-	case m.successor != nil:
-		return lag.DutyNone
-	case c.declared():
-		return c.declaredDuty()
-	case proven && awayWithRecords < c.expectedFor:
+	}
+	if duty, excused := g.Excuse(expectedFor); excused {
+		return duty
+	}
+	steady := slices.ContainsFunc(m.topics, func(t *Topic) bool { return t.work.length() >= cadence.SteadyRun })
+	oldAndCommits := m.firstSeen != appeared && m.seen.Commits > 0 // only a new group can be a test
+	worked := g.outlivedTest() || steady || oldAndCommits
+	switch recent := g.awayWithRecords() < expectedFor; {
+	case proven && recent:
 		return lag.DutyExpected
 	case proven:
 		return lag.DutyLapsed
-	case m.crashes(now):
+	case m.seen.Crashes():
 		return lag.DutyTrying
-	case worked && awayWithRecords < c.expectedFor:
+	case worked && recent:
 		return lag.DutyLikely
-	case awayWithRecords < c.expectedFor:
+	case recent:
 		return lag.DutyUnproven
 	}
 	return m.withoutEvidence()
 }
 
+// Excuse returns the duty of a group without members that was never seen to run, or that has a successor.
+func (g *Guesser) Excuse(expectedFor time.Duration) (duty lag.Duty, excused bool) {
+	// A job without members first shows with its first checkpoint. So does a group that was abandoned long
+	// ago, when the exporter is granted its ACL.
+	m := g.tracked
+	committedUnseen := m.firstSeen == appeared && len(m.topics) > 0
+	switch {
+	case m.seen.Active.IsZero() && committedUnseen && max(g.awayWithRecords(), m.oldestUnread) < expectedFor:
+		return lag.DutyUnproven, true
+	case m.seen.Active.IsZero():
+		return m.withoutEvidence(), true
+	case m.successor != nil && g.awayWithRecords() < expectedFor:
+		g.result.Successor = m.successor.name
+		return lag.DutyReplaced, true
+	case m.successor != nil:
+		return lag.DutyNone, true
+	}
+	return duty, false
+}
+
+// awayWithRecords counts only time with records to read, so that a quiet weekend does not retire a group.
+func (g *Guesser) awayWithRecords() time.Duration { return g.now.Sub(g.tracked.seen.Settled) }
+
+// ObserveUnread applies the age of an unread record of a group without members.
+func (g *Guesser) ObserveUnread(age time.Duration) {
+	if m := g.tracked; m.seen.Active.IsZero() {
+		m.oldestUnread = max(m.oldestUnread, age)
+	}
+}
+
 // withoutEvidence returns the duty of a group that the tracker has no reason to await. An earlier
 // exporter may know better, unless the group is newer than this exporter.
-func (m *groupTracker) withoutEvidence() lag.Duty {
+func (m *Group) withoutEvidence() lag.Duty {
 	if m.firstSeen == appeared {
 		return lag.DutyNone
 	}

@@ -1,4 +1,4 @@
-package tracker
+package tracker_test
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // act is what a group does in one sweep.
@@ -66,7 +67,7 @@ type groupScenario struct {
 
 // timeline returns each change of a property of g1, with its time.
 func (c groupScenario) timeline(property func(*lag.GroupView) string) string {
-	tracker, offsets := New(lag.Settings{Period: lagtest.Tick, Policy: c.policy}), make(map[string]lag.Offset)
+	views, offsets := tracker.New(lag.Settings{Period: lagtest.Tick, Policy: c.policy}), make(map[string]lag.Offset)
 	var changes []string
 	var last string
 	for now := time.Duration(0); now <= c.length; now += lagtest.Tick {
@@ -89,7 +90,7 @@ func (c groupScenario) timeline(property func(*lag.GroupView) string) string {
 		slices.SortFunc(groups, func(a, b lag.Group) int { return strings.Compare(a.Name, b.Name) })
 		s := lagtest.Sample(now.Seconds(), lagtest.Topic(1, lagtest.Read(now.Seconds(), 0, 0, end, end, end)), groups...)
 		s.Coverage.Scoped = c.scoped
-		view := tracker.Observe(s)
+		view := views.Observe(s)
 		i := slices.IndexFunc(view.Groups, func(g lag.GroupView) bool { return g.Name == "g1" })
 		if i >= 0 && property(&view.Groups[i]) != last {
 			last = property(&view.Groups[i])
@@ -228,27 +229,16 @@ func TestWhenTheUsualWaitIsKnown(t *testing.T) {
 	}
 }
 
-func TestFamily(t *testing.T) {
-	for name, want := range map[string]string{
-		"cache-7f3a": "cache", "cache-e7f3a": "cache", "app.cache-5d9f7c-xzxbz": "app.cache", "report3": "report", "billing": "", "7f3a": "", "-7": "",
-		"prod-eu1-billing": "prod-billing", "k8s-search-v2": "k-search", "cache-9b2c7b36-fade-4b2f": "cache",
-	} {
-		if got := Family(name); got != want {
-			t.Errorf("%s: %q, want %q", name, got, want)
-		}
-	}
-}
-
 func TestGroupsThatAReloadRevealsAreNotNew(t *testing.T) {
 	for reloads, want := range map[bool]lag.Duty{false: lag.DutyUnproven, true: lag.DutyUnknown} {
-		tracker := New(lag.Settings{Period: lagtest.Tick})
+		views := tracker.New(lag.Settings{Period: lagtest.Tick})
 		for now := 0.0; now < 300; now += 10 {
-			tracker.Observe(lagtest.Sample(now, nil))
+			views.Observe(lagtest.Sample(now, nil))
 		}
 		if reloads {
-			tracker.Reconfigure(lag.Settings{Period: lagtest.Tick})
+			views.Reconfigure(lag.Settings{Period: lagtest.Tick})
 		}
-		if got := tracker.Observe(lagtest.Sample(300, lagtest.Topic(1, lagtest.Read(300, 0, 0, 9, 9, 9)), lagtest.Committed(5))).Groups[0].Duty; got != want {
+		if got := views.Observe(lagtest.Sample(300, lagtest.Topic(1, lagtest.Read(300, 0, 0, 9, 9, 9)), lagtest.Committed(5))).Groups[0].Duty; got != want {
 			t.Errorf("reloads %t: duty %d, want %d", reloads, got, want)
 		}
 	}
@@ -256,29 +246,14 @@ func TestGroupsThatAReloadRevealsAreNotNew(t *testing.T) {
 
 func TestGroupsBehindASilentCoordinatorAreNotNew(t *testing.T) {
 	for kind, want := range map[lag.MissKind]lag.Duty{lag.MissNoLeader: lag.DutyUnproven, lag.MissUnreachable: lag.DutyUnknown} {
-		tracker := New(lag.Settings{Period: lagtest.Tick})
+		views := tracker.New(lag.Settings{Period: lagtest.Tick})
 		for now := 0.0; now < 300; now += 10 {
 			s := lagtest.Sample(now, nil)
 			s.Missed = []lag.Miss{{Kind: kind}}
-			tracker.Observe(s)
+			views.Observe(s)
 		}
-		if got := tracker.Observe(lagtest.Sample(300, lagtest.Topic(1, lagtest.Read(300, 0, 0, 9, 9, 9)), lagtest.Committed(5))).Groups[0].Duty; got != want {
+		if got := views.Observe(lagtest.Sample(300, lagtest.Topic(1, lagtest.Read(300, 0, 0, 9, 9, 9)), lagtest.Committed(5))).Groups[0].Duty; got != want {
 			t.Errorf("after %s: duty %d, want %d", kind, got, want)
-		}
-	}
-}
-
-func TestTheOldestRecordDatesAWaitThatBeganEarlier(t *testing.T) {
-	for reason, c := range map[string]struct {
-		commitTracker
-		want time.Duration
-	}{
-		"a nightly pause":       {commitTracker{waited: 90 * time.Minute}, 20 * time.Hour},
-		"perhaps a backfill":    {commitTracker{waited: 90*time.Minute - 1}, 90*time.Minute - 1},
-		"its start was watched": {commitTracker{waited: 2 * time.Hour, cycled: true}, 2 * time.Hour},
-	} {
-		if c.backdate(20 * time.Hour); c.waited != c.want {
-			t.Errorf("%s: %v, want %v", reason, c.waited, c.want)
 		}
 	}
 }

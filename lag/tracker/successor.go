@@ -41,7 +41,7 @@ const (
 // newcomer is a group that has appeared recently, and that commits.
 type newcomer struct {
 	name, family string
-	tracked      *groupTracker
+	tracked      *Group
 }
 
 var (
@@ -54,10 +54,10 @@ var (
 	counter = regexp.MustCompile(`V?\d[^-._]*`)
 )
 
-// Family returns the part of a group's name that deployments keep: the name without its generated
+// familyOf returns the part of a group's name that deployments keep: the name without its generated
 // words. The first word keeps its letters up to a digit. The family is empty for a name without
 // digits, which nothing has generated.
-func Family(group string) string {
+func familyOf(group string) string {
 	if !strings.ContainsAny(group, "0123456789") {
 		return ""
 	}
@@ -76,7 +76,7 @@ func stem(group string) string {
 }
 
 // findNewcomers lists the groups that may replace another group, as of the previous sweep.
-func (t *Tracker) findNewcomers(s *lag.Sample) {
+func (t *GuessTracker) findNewcomers(s *lag.Sample) {
 	t.newcomers = t.newcomers[:0]
 	for i := range s.Groups {
 		g := &s.Groups[i]
@@ -84,10 +84,9 @@ func (t *Tracker) findNewcomers(s *lag.Sample) {
 		if m == nil || m.firstSeen != appeared {
 			continue
 		}
-		members, _ := g.LeastMembers()
-		working := m.commits > 0 && members > 0
-		if working && s.Ended.Sub(m.first) <= newFor {
-			t.newcomers = append(t.newcomers, newcomer{g.Name, Family(g.Name), m})
+		working := m.seen.Commits > 0 && g.LeastMembers().OrZero() > 0
+		if working && s.Ended.Sub(m.seen.First) <= newFor {
+			t.newcomers = append(t.newcomers, newcomer{g.Name, familyOf(g.Name), m})
 		}
 	}
 }
@@ -97,7 +96,7 @@ type inheritance struct {
 	limit time.Duration // how long its records may wait; 0 if it has replaced no such group
 	away  time.Duration // how long records have waited since it was last active; it keeps a value above the limit
 
-	nextOffset bool // the old group's groupTracker.nextOffset
+	nextOffset bool // the old group's Group.nextOffset
 }
 
 // exceededBy reports whether the old group would have paged after a wait.
@@ -106,25 +105,27 @@ func (i inheritance) exceededBy(wait time.Duration) bool { return i.limit > 0 &&
 // overdue reports whether the group has once stayed away for longer than the old group could.
 func (i inheritance) overdue() bool { return i.exceededBy(i.away) }
 
-// findSuccessor records the group that has taken over from a group whose members have left.
-func (c *classifier) findSuccessor() {
-	m := c.tracked
+// FindSuccessor records the group that has taken over from a group whose members have left. lateAfter is
+// that of the group's most patient expectation.
+func (g *Guesser) FindSuccessor(lateAfter time.Duration) {
+	g.lateAfter = lateAfter
+	m := g.tracked
 	switch {
-	case m.active.Equal(c.sample.Ended):
-		c.setSuccessor(nil)
-	case m.successor != nil && !c.declarationAllows(m.successor): // since a reload
-		c.setSuccessor(nil)
+	case m.seen.Active.Equal(g.now):
+		g.setSuccessor(nil)
+	case m.successor != nil && !g.declarationAllows(m.successor): // since a reload
+		g.setSuccessor(nil)
 	case m.successor != nil:
-		c.reviewSuccessor()
-	case !c.stoppedTooLong():
-		c.setSuccessor(c.similarNewcomer(m.active.Add(c.tracker.settings.StillAfter)))
+		g.reviewSuccessor()
+	case !g.stoppedTooLong():
+		g.setSuccessor(g.similarNewcomer(m.seen.Active.Add(g.settings.StillAfter)))
 	}
 }
 
 // setSuccessor also takes back what former successors have inherited, so that a rollback does not page. A limit is
 // passed on only once, because another replaced group would otherwise restore it.
-func (c *classifier) setSuccessor(next *newcomer) {
-	m := c.tracked
+func (g *Guesser) setSuccessor(next *newcomer) {
+	m := g.tracked
 	for former := m.successor; former != nil; former = former.tracked.successor {
 		if next != nil && former.tracked == next.tracked {
 			break // it may have its limit from another group
@@ -134,54 +135,54 @@ func (c *classifier) setSuccessor(next *newcomer) {
 	m.successor = next
 	if next != nil {
 		next.tracked.inherited.nextOffset = m.nextOffset
-		c.passOnLimit(&next.tracked.inherited)
+		g.passOnLimit(&next.tracked.inherited)
 	}
 }
 
 // passOnLimit gives a successor the group's limit, if the group's own stop would page.
-func (c *classifier) passOnLimit(to *inheritance) {
-	switch late := c.overall.LateAfter; {
-	case c.ephemeral:
-	case c.proven() && c.provisional(cadence.WithoutMembers):
-		to.limit = c.longestAbsence(cadence.LateAfter(late, cadence.ProvisionalWait))
-	case c.proven():
-		to.limit = c.longestAbsence(late)
-	case c.tracked.inherited.limit > 0: // a further release
-		to.limit = max(c.tracked.inherited.limit, c.longestAbsence(late))
+func (g *Guesser) passOnLimit(to *inheritance) {
+	switch late := g.lateAfter; {
+	case g.result.Ephemeral:
+	case g.proven() && g.provisional(cadence.WithoutMembers):
+		to.limit = g.longestAbsence(cadence.LateAfter(late, cadence.ProvisionalWait))
+	case g.proven():
+		to.limit = g.longestAbsence(late)
+	case g.tracked.inherited.limit > 0: // a further release
+		to.limit = max(g.tracked.inherited.limit, g.longestAbsence(late))
 	}
 }
 
 // longestAbsence returns how long a successor may stay away. It may restart, and pause as the old group did.
-func (c *classifier) longestAbsence(lateAfter time.Duration) time.Duration {
-	return max(longestBackoff, lateAfter+c.tracker.settings.Policy.GroupStopped.OrZero())
+func (g *Guesser) longestAbsence(lateAfter time.Duration) time.Duration {
+	return max(LongestBackoff, lateAfter+g.settings.Policy.GroupStopped.OrZero())
 }
 
 // reviewSuccessor gives up a successor that has left for good, and ran no longer than a test does.
-func (c *classifier) reviewSuccessor() {
-	successor := c.tracked.successor.tracked
+func (g *Guesser) reviewSuccessor() {
+	successor := g.tracked.successor.tracked
 	// A complete sweep without the group shows that it was deleted. Any other gap shows nothing.
-	deletedFor := max(0, c.tracker.complete.Sub(successor.read))
-	hasLeft := deletedFor > 0 || successor.read.After(later(successor.active, successor.emptied))
-	if !hasLeft || successor.active.Sub(successor.first) >= briefRun {
+	deletedFor := max(0, g.tracker.complete.Sub(successor.seen.Read))
+	hasLeft := deletedFor > 0 || successor.seen.Read.After(lag.Later(successor.seen.Active, successor.seen.Emptied))
+	if !hasLeft || successor.seen.Active.Sub(successor.seen.First) >= briefRun {
 		return
 	}
-	if next := c.similarNewcomer(c.sample.Ended); next != nil {
-		c.setSuccessor(next) // a further release, or another pod of the same one
-	} else if successor.inherited.away+deletedFor >= c.longestAbsence(c.overall.LateAfter) {
-		c.setSuccessor(nil)
+	if next := g.similarNewcomer(g.now); next != nil {
+		g.setSuccessor(next) // a further release, or another pod of the same one
+	} else if successor.inherited.away+deletedFor >= g.longestAbsence(g.lateAfter) {
+		g.setSuccessor(nil)
 	}
 }
 
 // countAbsence adds a sweep to the absence of a new group. Time without input does not count, because a service
 // may scale to zero. It follows the group's duty, so the old group can give up a brief successor before that pages.
-func (c *classifier) countAbsence(v *lag.GroupView, elapsed time.Duration) {
-	switch m := c.tracked; {
+func (g *Guesser) countAbsence(v *lag.GroupView, elapsed time.Duration) {
+	switch m := g.tracked; {
 	case m.firstSeen != appeared, m.inherited.overdue():
-	case m.active.Equal(c.sample.Ended):
+	case m.seen.Active.Equal(g.now):
 		m.inherited.away = 0
-	case v.Empty() && slices.ContainsFunc(v.Topics, c.hasWaitingRecord):
+	case v.Empty() && slices.ContainsFunc(v.Topics, g.hasWaitingRecord):
 		if m.inherited.exceededBy(m.inherited.away + elapsed) { // only now, because the search visits every group
-			c.deferToRelease()
+			g.deferToRelease()
 		}
 		m.inherited.away += elapsed
 	}
@@ -191,14 +192,14 @@ func (c *classifier) countAbsence(v *lag.GroupView, elapsed time.Duration) {
 // An autoscaler can remove the very pod whose group was taken for the successor.
 //
 // A group that is over ten minutes older than the successor may be another service, so it excuses nothing.
-func (c *classifier) deferToRelease() {
-	m, family := c.tracked, Family(c.group.Name)
-	for name, other := range c.tracker.groups {
-		asNew := other.firstSeen == appeared && other.first.After(m.first.Add(-handover))
-		if deleted := other.read.Before(c.tracker.complete); deleted || !asNew {
+func (g *Guesser) deferToRelease() {
+	m, family := g.tracked, familyOf(g.result.Name)
+	for name, other := range g.tracker.groups {
+		asNew := other.firstSeen == appeared && other.seen.First.After(m.seen.First.Add(-handover))
+		if deleted := other.seen.Read.Before(g.tracker.complete); deleted || !asNew {
 			continue
 		}
-		if other == m || !other.commitsOnTopicsOf(m) || Family(name) != family {
+		if other == m || !other.commitsOnTopicsOf(m) || familyOf(name) != family {
 			continue
 		}
 		m.inherited.away = min(m.inherited.away, other.inherited.away)
@@ -212,8 +213,8 @@ func (c *classifier) deferToRelease() {
 // can be a marker, and a single record can be one that a last-record client has processed.
 //
 // Without the Read ACL, two transaction markers look like a record.
-func (c *classifier) hasWaitingRecord(t lag.GroupTopicView) bool {
-	commitsNextOffset := c.tracked.nextOffset || c.tracked.inherited.nextOffset
+func (g *Guesser) hasWaitingRecord(t lag.GroupTopicView) bool {
+	commitsNextOffset := g.tracked.nextOffset || g.tracked.inherited.nextOffset
 	for row := range t.AllPartitions {
 		moreThanOne := row.LSOLag.OrZero() > 1 && row.Readable != lag.KnownInt(lag.Count(1))
 		hasRecord := moreThanOne || row.RecordSeen && commitsNextOffset
@@ -225,22 +226,22 @@ func (c *classifier) hasWaitingRecord(t lag.GroupTopicView) bool {
 }
 
 // similarNewcomer returns a group that can replace this group and had appeared by a time, or nil.
-func (c *classifier) similarNewcomer(by time.Time) *newcomer {
-	m := c.tracked
-	if c.selfAssigned() || len(m.topics) == 0 {
+func (g *Guesser) similarNewcomer(by time.Time) *newcomer {
+	m := g.tracked
+	if g.SelfAssigned() || len(m.topics) == 0 {
 		return nil
 	}
-	from := later(m.first, m.active.Add(-handover))
+	from := lag.Later(m.seen.First, m.seen.Active.Add(-handover))
 	var family string
-	for _, n := range c.tracker.newcomers {
-		inTime := n.tracked.first.After(from) && !n.tracked.first.After(by)
+	for _, n := range g.tracker.newcomers {
+		inTime := n.tracked.seen.First.After(from) && !n.tracked.seen.First.After(by)
 		if !inTime || n.family == "" {
 			continue
 		}
 		if family == "" {
-			family = stem(c.group.Name) // only the new name needs a digit, as when billing becomes billing-v2
+			family = stem(g.result.Name) // only the new name needs a digit, as when billing becomes billing-v2
 		}
-		if n.family == family && n.tracked.commitsOnTopicsOf(m) && c.declarationAllows(&n) {
+		if n.family == family && n.tracked.commitsOnTopicsOf(m) && g.declarationAllows(&n) {
 			return new(n)
 		}
 	}
@@ -249,14 +250,14 @@ func (c *classifier) similarNewcomer(by time.Time) *newcomer {
 
 // declarationAllows reports whether a new group may replace this group. Groups with separate declarations
 // are separate services, however similar their names are.
-func (c *classifier) declarationAllows(n *newcomer) bool {
-	return !c.result.Rhythm.Declared || c.tracker.settings.Policy.DeclaredTogether(c.group.Name, n.name)
+func (g *Guesser) declarationAllows(n *newcomer) bool {
+	return !g.result.Rhythm.Declared || g.settings.Policy.DeclaredTogether(g.result.Name, n.name)
 }
 
 // commitsOnTopicsOf reports whether the group has committed offsets on every topic that another group read.
-func (m *groupTracker) commitsOnTopicsOf(other *groupTracker) bool {
+func (m *Group) commitsOnTopicsOf(other *Group) bool {
 	for _, t := range other.topics {
-		if !t.readership.Left() && m.commitsOn(t.topic) == nil {
+		if !t.left && !m.commitsOn(t.name) {
 			return false
 		}
 	}
@@ -266,16 +267,16 @@ func (m *groupTracker) commitsOnTopicsOf(other *groupTracker) bool {
 // stoppedTooLong reports whether the group's commit has been late for Policy.GroupStopped, in one stop or a crash
 // loop. That is the earliest time at which a stop pages, so a successor never ends such a page. The page
 // itself can be later, as for a group whose usual wait is still being learned.
-func (c *classifier) stoppedTooLong() bool {
-	stops := c.tracked.stops
-	return c.sample.Ended.Sub(stops.last) < betweenStops && stops.length() >= c.tracker.settings.Policy.GroupStopped.OrZero()
+func (g *Guesser) stoppedTooLong() bool {
+	stops := g.tracked.stops
+	return g.now.Sub(stops.last) < betweenStops && stops.length() >= g.settings.Policy.GroupStopped.OrZero()
 }
 
 // noteStops extends the group's series of stops, begins a new series, or ends it once the group has caught up.
-func (c *classifier) noteStops(v *lag.GroupView) {
-	stops, now := &c.tracked.stops, c.sample.Ended
-	if !c.hasLongWait {
-		if !slices.ContainsFunc(v.Topics, c.hasBacklog) {
+func (g *Guesser) noteStops(v *lag.GroupView, hasLongWait bool) {
+	stops, now := &g.tracked.stops, g.now
+	if !hasLongWait {
+		if !slices.ContainsFunc(v.Topics, g.hasBacklog) {
 			*stops = timeRange{}
 		}
 		return
@@ -296,10 +297,10 @@ func (c *classifier) noteStops(v *lag.GroupView) {
 }
 
 // hasBacklog reports whether the group may have an old record to read on a topic, as a crash loop has.
-func (c *classifier) hasBacklog(t lag.GroupTopicView) bool {
+func (g *Guesser) hasBacklog(t lag.GroupTopicView) bool {
 	if t.Left {
 		return false
 	}
 	age, known := t.LSOLagFor.Get()
-	return !known || age >= c.tracker.settings.StillAfter
+	return !known || age >= g.settings.StillAfter
 }

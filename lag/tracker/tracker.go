@@ -1,3 +1,4 @@
+// Package tracker turns consecutive samples into views. It only runs the parts that package lag lists, in order.
 package tracker
 
 import (
@@ -6,62 +7,82 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/coordinator"
 	"github.com/lso-exporter/lso-exporter/lag/logtime"
-	"github.com/lso-exporter/lso-exporter/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag/producer"
 	"github.com/lso-exporter/lso-exporter/lag/readable"
 	"github.com/lso-exporter/lso-exporter/lag/stall"
 	"github.com/lso-exporter/lso-exporter/lag/verdict"
 )
 
-// Tracker turns consecutive samples of one cluster into views and keeps the state between them. Create
-// a tracker with New. It is not safe for concurrent use.
+// Tracker keeps the state between the samples of one cluster. It is not safe for concurrent use.
 type Tracker struct {
-	settings   *lag.Settings
-	generation int        // of settings, from 1
-	sweeps     uint64     // number of samples observed
-	ended      *time.Time // the end of the last sweep, which its committed offsets share
+	settings *lag.Settings // which all parts share
 
-	complete time.Time // the end of the last sweep that read everything
-	// began is since when the tracker has watched the same groups without a gap, and listed when it
-	// last did.
-	began, listed time.Time
-
-	stalls      *stall.Tracker
-	times       *logtime.Tracker
-	records     *readable.Tracker
-	verdicts    *verdict.Tracker
-	producers   *producer.Tracker
-	log         *coordinator.Tracker
-	groups      map[string]*groupTracker
-	outages     outage.Tracker
-	writers     map[string]*writer          // by application
-	writerIndex writerIndex                 // of the last sweep that read the metadata
-	above       map[groupPartition]struct{} // committed offsets above the HWM in the previous sweep
-	undescribed map[string]bool             // the topics that this sweep may not describe
-
-	// Buffers that Observe reuses.
-	newcomers []newcomer
-	aboveNow  map[groupPartition]struct{}
-}
-
-// groupPartition identifies a committed offset.
-type groupPartition struct {
-	group, topic string
-	partition    int32
+	stalls       stall.Tracker
+	times        logtime.Tracker
+	records      *readable.Tracker
+	verdicts     verdict.Tracker
+	producers    *producer.Tracker
+	coordinators *coordinator.Tracker
+	shares       *ShareTracker
+	lags         *GrouplagTracker
+	groups       *GroupstateTracker
+	outages      *AffectedTracker
+	*Planner
 }
 
 // New returns a tracker without state. It panics if the settings are invalid.
 func New(s lag.Settings) *Tracker {
-	settings, times, verdicts := new(s.WithDefaults()), &logtime.Tracker{}, &verdict.Tracker{}
-	return &Tracker{
-		stalls: &stall.Tracker{}, times: times, records: readable.New(times), verdicts: verdicts,
-		producers: producer.New(settings, verdicts), log: coordinator.New(),
-		settings:   settings,
-		generation: 1,
-		writers:    make(map[string]*writer),
-		groups:     make(map[string]*groupTracker),
-		above:      make(map[groupPartition]struct{}),
-		aboveNow:   make(map[groupPartition]struct{}),
+	t := &Tracker{settings: new(s.WithDefaults()), coordinators: coordinator.New(), shares: NewShare(), lags: NewGrouplag()}
+	t.records = readable.New(&t.times)
+	t.producers = producer.New(t.settings, &t.verdicts)
+	t.groups = NewGroupstate(t.settings, t.records)
+	t.outages = NewAffected(t.settings, &t.stalls, t.producers, t.lags, t.groups)
+	t.Planner = NewNextsweep(t.settings, &t.stalls, &t.times, t.records, t.shares, t.groups)
+	return t
+}
+
+// Observe applies the next sample and returns the resulting view. The tracker keeps no
+// reference to the sample, but the view shares its strings, Cluster, Audit and Missed.
+func (t *Tracker) Observe(sample lag.Sample) *lag.View {
+	s := &sample
+	s.Topics = s.WithHiddenTopics()
+	s.Groups = t.shares.Observe(s)
+	s.Groups = t.groups.WithOmittedCommits(s)
+	view := lag.NewView(s, t.settings.Period)
+	if view.Rejected() {
+		t.observePartitions(view, s)
+		t.groups.ObserveRejection(s.Ended)
+		return view
+	}
+
+	t.outages.Begin(view, s)
+	t.observePartitions(view, s)
+	t.coordinators.Observe(view, s)
+	t.lags.Observe(view, s)
+	t.groups.Observe(view, s)
+	Present(view, s)
+	SetBlockedGroups(view)
+	t.outages.End(view, s)
+
+	t.settle(view)
+	return view
+}
+
+func (t *Tracker) observePartitions(view *lag.View, s *lag.Sample) {
+	t.stalls.Observe(view, s)
+	t.times.Observe(view, s)
+	t.records.Observe(view, s)
+	t.verdicts.Observe(view, s)
+	t.producers.Observe(view, s)
+}
+
+// settle shows the finished view to the earlier parts, so that they drop what is no longer needed.
+func (t *Tracker) settle(view *lag.View) {
+	t.times.Trim(view)
+	t.producers.Settle(view)
+	for _, group := range t.groups.Expire(view) {
+		t.shares.Forget(group)
+		t.lags.Forget(group)
 	}
 }
 
@@ -69,54 +90,11 @@ func New(s lag.Settings) *Tracker {
 // invalid.
 func (t *Tracker) Reconfigure(s lag.Settings) {
 	*t.settings = s.WithDefaults()
-	t.generation++
-	t.listed = time.Time{} // other groups may come into view
+	t.groups.Reconfigure()
 }
 
 // SetPeriod replaces Settings.Period, which grows while a cluster is slow. It must be positive.
 func (t *Tracker) SetPeriod(period time.Duration) { t.settings.Period = period }
-
-// Observe applies the next sample and returns the resulting view. The tracker keeps no
-// reference to the sample, but the view shares its strings, Cluster, Audit and Missed.
-func (t *Tracker) Observe(s lag.Sample) *lag.View {
-	previous := t.ended
-	t.sweeps, t.ended = t.sweeps+1, new(s.Ended)
-	s.Topics, t.undescribed = s.WithHiddenTopics(), s.Undescribed()
-	view := lag.NewView(&s, t.settings.Period)
-	if view.Rejected() {
-		t.observeTopics(view, &s)
-		t.observeRejection(previous, s.Ended)
-		return view
-	}
-	t.beginOutages(&s)
-	t.stopGroups(&s)
-	t.noteGrowth(view, &s)
-	view.Outages = t.outages.Set
-	t.observeTopics(view, &s)
-	t.log.Observe(view, &s)
-	t.observeGroups(view, &s)
-	t.markLeftovers(view)
-	t.findWaitingProducers(view)
-	t.findWaitingGroups(view, &s)
-	t.findUnseenGroups(view)
-	view.Outages = t.outages.End()
-	t.times.Trim(view)
-	t.forgetGroups(s.Ended)
-	t.producers.Settle(view)
-	setBlockedGroups(view)
-	if view.CompleteBesideHidden() {
-		t.complete = view.Ended
-	}
-	return view
-}
-
-func (t *Tracker) observeTopics(view *lag.View, s *lag.Sample) {
-	t.stalls.Observe(view, s)
-	t.times.Observe(view, s)
-	t.records.Observe(view, s)
-	t.verdicts.Observe(view, s)
-	t.producers.Observe(view, s)
-}
 
 // WantEndings returns the fetches that show whether transactions have timed out.
 func (t *Tracker) WantEndings(s *lag.Sample) []lag.WantedEnding { return t.producers.WantEndings(s) }

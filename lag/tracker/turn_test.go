@@ -1,4 +1,4 @@
-package tracker
+package tracker_test
 
 import (
 	"testing"
@@ -6,6 +6,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // Partition 0 waits for almost ten minutes. Its member commits on other partitions until 100 s before the
@@ -24,7 +25,7 @@ func TestWorkOnABacklogRestartsAWait(t *testing.T) {
 		"another member's":      {behind: 300, others: 1, anotherMember: true, want: 10*time.Minute - lagtest.Tick},
 		"it omits a single one": {behind: 300, others: 2, want: 10*time.Minute - lagtest.Tick},
 	} {
-		tracker := New(lag.Settings{Period: lagtest.Tick})
+		views := tracker.New(lag.Settings{Period: lagtest.Tick})
 		var view *lag.View
 		for sweep := range lag.Offset(last + 1) {
 			now, end := float64(10*sweep), 1000+10*sweep
@@ -40,7 +41,7 @@ func TestWorkOnABacklogRestartsAWait(t *testing.T) {
 				g.Commits[0].Partitions = append(g.Commits[0].Partitions, lag.Commit{Partition: p + 1, Offset: lag.KnownInt(1000 + 10*min(sweep, last-10) - c.behind)})
 				g.Assignment.OrZero()[0].Partitions = append(g.Assignment.OrZero()[0].Partitions, lag.AssignedPartition{Partition: p + 1, Member: owner})
 			}
-			view = tracker.Observe(lagtest.Sample(now, lagtest.Topic(1, partitions...), g))
+			view = views.Observe(lagtest.Sample(now, lagtest.Topic(1, partitions...), g))
 			row := view.Groups[0].Topics[0].Partitions[0]
 			if stopped := row.State == lag.StateStopped; stopped != (row.IdleFor() >= time.Minute) || (stopped && view.Groups[0].Topics[0].State != lag.StateStopped) {
 				t.Fatalf("%s: %s after %v idle", reason, row.State, row.IdleFor())

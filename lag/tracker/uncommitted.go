@@ -24,7 +24,7 @@ const baselineRetention = 20 * time.Minute
 func (c *classifier) classifyUncommitted(v *lag.GroupView) {
 	assignment, known := c.group.Assignment.Get()
 	otherProtocol := c.group.Members.OrZero() > 0 && !c.group.Assigns()
-	if c.ephemeral || otherProtocol {
+	if c.result.Ephemeral || otherProtocol {
 		return
 	}
 	if len(v.Topics) == 0 && len(assignment) == 0 {
@@ -49,7 +49,7 @@ func (c *classifier) classifyUncommitted(v *lag.GroupView) {
 			continue
 		}
 		t := lag.GroupTopicView{Topic: assigned.Topic}
-		c.expectOn(&t, nil)
+		c.expectOn(&t, &Topic{})
 		t.Uncommitted = c.uncommittedRows(&t, assigned.Partitions)
 		t.State = firstState(t.Uncommitted)
 		v.UncommittedTopics = append(v.UncommittedTopics, t)
@@ -116,7 +116,7 @@ func (c *classifier) addHiddenBacklogs(v *lag.GroupView) {
 // lastAssignment returns the partitions of a group that has never committed and is between two
 // assignments. Nothing else shows which topics a service reads that crashes on its first record.
 func (c *classifier) lastAssignment() []lag.TopicAssignment {
-	if c.sample.Ended.Sub(c.tracked.active) > longestBackoff {
+	if c.sample.Ended.Sub(c.tracked.seen.Active) > LongestBackoff {
 		c.tracked.assigned = nil
 	}
 	return c.tracked.assigned
@@ -210,7 +210,7 @@ func (c *classifier) shouldRead(t *lag.GroupTopicView, row *lag.GroupPartitionVi
 		return row.Unassigned
 	}
 	awaited := c.result.Duty.Awaited() || c.result.Duty == lag.DutyReplaced
-	commits := len(c.result.Topics) > 0 || c.selfAssigned()
+	commits := len(c.result.Topics) > 0 || c.selfAssigned
 	return awaited && commits && !c.result.ReadsPartially
 }
 
@@ -219,7 +219,7 @@ func (c *classifier) hasReader(t *lag.GroupTopicView) bool {
 	if t.Left {
 		return false
 	}
-	return c.group.Members.OrZero() > 0 || c.selfAssigned()
+	return c.group.Members.OrZero() > 0 || c.selfAssigned
 }
 
 // baseline returns the state of a partition without a committed offset, updated for

@@ -1,4 +1,4 @@
-package tracker
+package tracker_test
 
 import (
 	"testing"
@@ -6,6 +6,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // withoutDescription returns a group whose description failed. Its state is empty if its listing failed too.
@@ -17,11 +18,11 @@ func withoutDescription(state string, offsets ...lag.Offset) lag.Group {
 
 // afterSweeps returns a group after some sweeps, in which partition 0 grows and partition 1 stays at offset 9.
 func afterSweeps(policy lag.Policy, sweeps ...lag.Group) (last lag.GroupView) {
-	tracker := New(lag.Settings{Period: 10 * time.Second, Policy: policy})
+	views := tracker.New(lag.Settings{Period: 10 * time.Second, Policy: policy})
 	for i, g := range sweeps {
 		seconds, end := float64(10*i), lag.Offset(10*(i+1))
 		topics := lagtest.Topic(1, lagtest.Read(seconds, 0, 0, end, end, end), lagtest.Read(seconds, 1, 0, 9, 9, 9))
-		last = tracker.Observe(lagtest.Sample(seconds, topics, g)).Groups[0]
+		last = views.Observe(lagtest.Sample(seconds, topics, g)).Groups[0]
 	}
 	return last
 }
@@ -107,7 +108,7 @@ func TestAGuessedMemberRestartsNoClock(t *testing.T) {
 
 func TestASuccessorNeedsNoDescription(t *testing.T) {
 	const renamed = 900 // seconds
-	tracker := New(lag.Settings{Period: 10 * time.Second})
+	views := tracker.New(lag.Settings{Period: 10 * time.Second})
 	var old lag.GroupView
 	for now := lag.Offset(0); now < 2*renamed; now += 10 {
 		groups := []lag.Group{withoutDescription("Stable", now)}
@@ -116,7 +117,7 @@ func TestASuccessorNeedsNoDescription(t *testing.T) {
 			groups = []lag.Group{withoutDescription("Empty", renamed), groups[0]}
 		}
 		seconds := float64(now)
-		old = tracker.Observe(lagtest.Sample(seconds, lagtest.Topic(1, lagtest.Read(seconds, 0, 0, now, now, now)), groups...)).Groups[0]
+		old = views.Observe(lagtest.Sample(seconds, lagtest.Topic(1, lagtest.Read(seconds, 0, 0, now, now, now)), groups...)).Groups[0]
 	}
 	if old.Duty != lag.DutyReplaced {
 		t.Errorf("the duty is %d, want DutyReplaced", old.Duty)

@@ -1,16 +1,12 @@
 package tracker
 
-import (
-	"time"
-
-	"github.com/lso-exporter/lso-exporter/lag"
-)
+import "github.com/lso-exporter/lso-exporter/lag"
 
 // unread is a group's position below the high watermark of a sample.
 type unread struct {
 	topic     *lag.Topic
 	partition *lag.Partition
-	commit    *commitTracker    // before the sample; nil if the committed offset is new
+	wait      Wait
 	view      lag.PartitionView // the partition's offsets only
 
 	committed, position lag.Offset
@@ -29,37 +25,24 @@ func (u *unread) locate(p *lag.Partition, committed lag.Offset) bool {
 	return u.position < u.view.HighWatermark.OrZero()
 }
 
-// A topicReader is a group's committed offsets on one topic of a sample, with the state before that
-// sample.
-type topicReader struct {
-	commits []lag.Commit
-	before  *topicCommitsTracker // nil if the group is new there
-	shift   lag.Offset           // see Tracker.positionShift
-	pending lag.Offset           // the part of shift that is not applied to before yet
-	limits  lag.Limits           // see Policy.FetchEarly
-
-	live, readUncommitted bool
+// A reader is a group on one topic.
+type reader struct {
+	Reader
+	limits lag.Limits // see lag.Policy.FetchEarly
 }
 
 // readers returns the groups that read each topic, as far as they pass a test.
-func (t *Tracker) readers(s *lag.Sample, test func(topic string, r topicReader) bool) map[string][]topicReader {
-	readers := make(map[string][]topicReader)
-	for i := range s.Groups {
-		g, _ := t.positions(&s.Groups[i], s)
-		if !g.CommitsRead {
+func (p *Planner) readers(s *lag.Sample, test func(topic string, r *reader) bool) map[string][]reader {
+	readers, groups := make(map[string][]reader), p.shares.Preview(s)
+	var r reader
+	for i := range groups {
+		if !groups[i].CommitsRead {
 			continue
 		}
-		tracked := t.groups[g.Name]
-		r := topicReader{shift: t.positionShift(g.Name), live: t.live(g, s.Ended), readUncommitted: t.readsUncommitted(g)}
-		r.limits = t.settings.Policy.FetchEarly(g.Name)
-		if tracked != nil {
-			r.pending = r.shift - tracked.shift
-		}
-		for _, c := range g.Commits {
-			r.commits = c.Partitions
-			r.before = tracked.commitsOn(c.Topic)
-			if test(c.Topic, r) {
-				readers[c.Topic] = append(readers[c.Topic], r)
+		r.limits = p.settings.Policy.FetchEarly(groups[i].Name)
+		for topic, state := range p.groups.Readers(s, &groups[i]) {
+			if r.Reader = state; test(topic.Name, &r) {
+				readers[topic.Name] = append(readers[topic.Name], r)
 			}
 		}
 	}
@@ -71,52 +54,47 @@ func (t *Tracker) readers(s *lag.Sample, test func(topic string, r topicReader) 
 //
 // It visits one topic after the other. The groups of a topic share the state of its partitions,
 // and loading that from memory is most of the cost.
-func (t *Tracker) eachUnread(s *lag.Sample, readers map[string][]topicReader, f func(*unread)) {
+func (p *Planner) eachUnread(s *lag.Sample, readers map[string][]reader, f func(*unread)) {
 	for _, live := range []bool{true, false} {
 		u := &unread{live: live}
 		for i := range s.Topics {
-			for _, r := range readers[s.Topics[i].Name] {
-				if r.live == live {
-					t.eachUnreadOn(s, &s.Topics[i], r, u, f)
+			ofTopic := readers[s.Topics[i].Name]
+			for j := range ofTopic {
+				if ofTopic[j].Live == live {
+					p.eachUnreadOn(s, &s.Topics[i], &ofTopic[j], u, f)
 				}
 			}
 		}
 	}
 }
 
-// live reports whether a group has members or was recently active.
-func (t *Tracker) live(g *lag.Group, now time.Time) bool {
-	if g.Members.OrZero() > 0 {
-		return true
+// eachUnreadOn is eachUnread for one group on one topic.
+func (p *Planner) eachUnreadOn(s *lag.Sample, topic *lag.Topic, r *reader, u *unread, f func(*unread)) {
+	u.topic, u.readership, u.limits = topic, r.Readership, lag.Limits{}
+	if !p.records.DeniesRead(topic) {
+		u.limits = r.earlyLimits(topic)
 	}
-	m := t.groups[g.Name]
-	if m == nil || m.lifespan == ephemeral {
-		return false
+	for _, c := range r.Commits {
+		if committed, known := c.Offset.Get(); known && u.locate(topic.Partition(c.Partition), committed+r.Shift) {
+			u.wait = p.groups.Wait(s, &r.Reader, c.Partition, u.committed)
+			u.readUncommitted = r.ReadUncommitted || committed > u.view.LastStable.OrZero()
+			f(u)
+		}
 	}
-	return now.Sub(m.active) < t.settings.Policy.GroupSeen
 }
 
-// eachUnreadOn is eachUnread for one group on one topic.
-func (t *Tracker) eachUnreadOn(s *lag.Sample, topic *lag.Topic, r topicReader, u *unread, f func(*unread)) {
-	before := &topicCommitsTracker{}
-	if r.before != nil && !lag.Recreated(r.before.id, topic.ID) {
-		before = r.before
-	}
-	readUncommitted := r.readUncommitted || s.Ended.Sub(before.uncommitted) < readUncommittedRetention
-	var limits lag.Limits
-	if !t.records.DeniesRead(topic) {
-		limits = r.earlyLimits(topic)
-	}
-	for _, c := range r.commits {
-		if committed, known := c.Offset.Get(); known && u.locate(topic.Partition(c.Partition), committed+r.shift) {
-			u.topic, u.commit = topic, before.commit(c.Partition)
-			if u.commit != nil && r.pending != 0 {
-				u.commit = new(*u.commit)
-				u.commit.shiftBy(r.pending)
+// eachUncommitted calls f for each partition without a committed offset on which records have arrived.
+func (p *Planner) eachUncommitted(s *lag.Sample, f func(*unread)) {
+	for i := range s.Groups {
+		for _, backlog := range p.groups.Backlogs(s, s.Groups[i].Name) {
+			u := unread{topic: s.Topic(backlog.Topic), wait: backlog.Wait, live: true}
+			if u.topic == nil || !u.locate(u.topic.Partition(backlog.Partition), backlog.From) {
+				continue
 			}
-			u.readership, u.limits = before.readership, limits
-			u.readUncommitted = readUncommitted || committed > u.view.LastStable.OrZero()
-			f(u)
+			if p.settings.Policy.FetchEarly(s.Groups[i].Name) != (lag.Limits{}) && !p.records.DeniesRead(u.topic) {
+				u.limits = lag.Limits{Offsets: 1} // such a partition has no lag to compare with the limits
+			}
+			f(&u)
 		}
 	}
 }

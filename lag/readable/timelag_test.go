@@ -1,7 +1,6 @@
-package tracker
+package readable_test
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/lag/tracker"
 )
 
 // story simulates a partition and its consumer in ten-second steps.
@@ -56,7 +56,7 @@ func TestTimeLag(t *testing.T) {
 // play runs the scenario and checks every age.
 func (s *story) play(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, uint64(len(s.reason))))
-	tracker := New(lag.Settings{Period: lagtest.Tick})
+	views := tracker.New(lag.Settings{Period: lagtest.Tick})
 	l := &lagtest.TrueLog{}
 	committed := lag.Offset(0)
 	known, due, questions := 0, 0, 0
@@ -76,10 +76,10 @@ func (s *story) play(t *testing.T) {
 		l.First = s.start(i, l.End())
 		sinceStart++
 		if s.restarts(i) {
-			tracker, sinceStart = New(lag.Settings{Period: lagtest.Tick}), 1
+			views, sinceStart = tracker.New(lag.Settings{Period: lagtest.Tick}), 1
 		}
 		lso := s.held(i, l.End())
-		row, requested := s.sweep(tracker, l, committed, lso, now)
+		row, requested := s.sweep(views, l, committed, lso, now)
 		questions += requested
 
 		position := max(committed, l.First)
@@ -117,7 +117,7 @@ func (s *story) play(t *testing.T) {
 
 // sweep feeds the log to a tracker, with four rounds of timestamp lookups, and
 // returns the group's row.
-func (s *story) sweep(tracker *Tracker, l *lagtest.TrueLog, committed, lso lag.Offset, now time.Time) (row lag.GroupPartitionView, requested int) {
+func (s *story) sweep(views *tracker.Tracker, l *lagtest.TrueLog, committed, lso lag.Offset, now time.Time) (row lag.GroupPartitionView, requested int) {
 	w := &lag.Window{Sent: now, Answered: now}
 	p := lag.Partition{
 		Leader: 1, LogStart: lag.Reading{Offset: l.First, Within: w}, LastStable: lag.Reading{Offset: lso, Within: w}, HighWatermark: lag.Reading{Offset: l.End(), Within: w}, LogEnd: lag.Reading{Offset: l.End(), Within: w},
@@ -125,7 +125,7 @@ func (s *story) sweep(tracker *Tracker, l *lagtest.TrueLog, committed, lso lag.O
 	g := lagtest.GroupOf(lag.TopicCommits{Topic: "t", Partitions: lagtest.Commits(committed)})
 	sample := lag.Sample{Started: now, Ended: now, Cluster: lag.Known(lag.Cluster{}), Topics: lagtest.Topic(1, p), Groups: []lag.Group{g}}
 	for range 4 {
-		wants := tracker.SearchDates(&sample)(&sample)
+		wants := views.SearchDates(&sample)(&sample)
 		if len(wants) == 0 || s.noIndex {
 			break
 		}
@@ -133,7 +133,7 @@ func (s *story) sweep(tracker *Tracker, l *lagtest.TrueLog, committed, lso lag.O
 		read := &sample.Topics[0].Partitions[0]
 		read.Datings = append(read.Datings, l.Find(wants[0].Timestamp))
 	}
-	v := tracker.Observe(sample)
+	v := views.Observe(sample)
 	return v.Groups[0].Topics[0].Partitions[0], requested
 }
 
@@ -141,72 +141,14 @@ func (s *story) sweep(tracker *Tracker, l *lagtest.TrueLog, committed, lso lag.O
 // enough.
 func TestHealthyGroupsNeedNoLookups(t *testing.T) {
 	s := &story{}
-	tracker := New(lag.Settings{Period: lagtest.Tick})
+	views := tracker.New(lag.Settings{Period: lagtest.Tick})
 	l := &lagtest.TrueLog{}
 	for i := range 100 {
 		now := lagtest.Start.Add(time.Duration(i) * lagtest.Tick)
 		committed := l.End()
-		if _, requested := s.sweep(tracker, l, committed, l.End(), now); requested > 0 {
+		if _, requested := s.sweep(views, l, committed, l.End(), now); requested > 0 {
 			t.Fatalf("sweep %d: %d lookups", i, requested)
 		}
 		l.Append(now.Add(time.Second), 10, 0)
 	}
-}
-
-// Fetch is used only for stopped groups and stalled partitions, only below the
-// LSO, and never twice for the same range.
-func TestWantFetches(t *testing.T) {
-	group := func(name string, offsets ...lag.Offset) lag.Group {
-		g := lagtest.Committed(offsets...)
-		g.Name, g.Members = name, lag.KnownInt(1)
-		return g
-	}
-	for _, c := range []struct {
-		reason  string
-		sweeps  int // before, thirty seconds apart
-		fetched []lag.Fetch
-		lso     lag.Offset
-		groups  []lag.Group
-		want    string
-	}{
-		{"nothing is stalled in the first sweep", 0, nil, 9, []lag.Group{group("g", 5)}, "[]"},
-		{"still", 2, nil, 9, []lag.Group{group("g", 5)}, "[{t 0 5 false false true}]"},
-		{"caught up", 2, nil, 9, []lag.Group{group("g", 9)}, "[]"},
-		{"committed below the log start, which is the high watermark", 2, nil, 2, []lag.Group{group("g", 1)}, "[]"},
-		{"two groups at one position are one fetch, the highest first", 2, nil, 9, []lag.Group{group("g", 5), group("h", 3), group("i", 5)}, "[{t 0 5 false false true} {t 0 3 false false true}]"},
-		{"known data is not requested again", 2, []lag.Fetch{{From: 5, Until: 9, Committed: 4, All: 4}}, 9, []lag.Group{group("g", 5)}, "[]"},
-		{"a record was seen, and the rest exceeds one response", 2, []lag.Fetch{{From: 5, Until: 6, Committed: 1, All: 1}}, 9, []lag.Group{group("g", 5)}, "[]"},
-		{"a part was seen without a record", 2, []lag.Fetch{{From: 5, Until: 6}}, 9, []lag.Group{group("g", 5)}, "[{t 0 6 false false true}]"},
-		{"the batch was larger than the response", 2, []lag.Fetch{{From: 5, Until: 5, Large: true}}, 9, []lag.Group{group("g", 5)}, "[{t 0 5 true false true}]"},
-		{"refused", 2, []lag.Fetch{{From: 5, Until: 5, Failed: lag.MissUnauthorized}}, 9, []lag.Group{group("g", 5)}, "[]"},
-		{"the leader did not respond", 2, []lag.Fetch{{From: 5, Until: 5, Failed: lag.MissTimeout}}, 9, []lag.Group{group("g", 5)}, "[{t 0 5 false false true}]"},
-	} {
-		t.Run(c.reason, func(t *testing.T) {
-			tracker := New(lag.Settings{Period: 30 * time.Second})
-			sampleAt := func(i int) lag.Sample {
-				p := lagtest.Read(float64(30*i), 0, 2, c.lso, c.lso, c.lso)
-				return lagtest.Sample(float64(30*i), lagtest.Topic(1, p), c.groups...)
-			}
-			for i := range c.sweeps {
-				s := sampleAt(i)
-				s.Topics[0].Partitions[0].Fetches = c.fetched
-				tracker.Observe(s)
-			}
-			s := sampleAt(c.sweeps)
-			if got := fmt.Sprint(tracker.WantFetches(&s)); got != c.want {
-				t.Errorf("%s, want %s", got, c.want)
-			}
-		})
-	}
-
-	t.Run("a group that moves on a partition that is stalled", func(t *testing.T) {
-		tracker := New(lag.Settings{Period: lagtest.Tick})
-		for i, want := range []string{"[]", "[{t 0 6 false false true}]", "[{t 0 7 false false true}]"} {
-			s := lagtest.Sample(float64(10*i), lagtest.Topic(1, lagtest.Read(float64(10*i), 0, 0, 9, 20, 20)), group("g", lag.Offset(5+i)))
-			if got := fmt.Sprint(tracker.WantFetches(&s)); got != want {
-				t.Errorf("sweep %d: %s, want %s", i, got, want)
-			}
-			tracker.Observe(s)
-		}
-	})
 }
