@@ -1,33 +1,34 @@
-// Package lag turns samples of a cluster into views: offsets, lags, group states and
-// blockers (docs/concepts/offsets-and-lag.md). It uses no clock, goroutine, I/O, Kafka
-// client or Prometheus library. Package collector reads samples, and package judge
-// judges views.
+// Package lag has the core's data: a [Sample], which is what one sweep has read from a cluster, and a [View],
+// which has offsets, lags, group states and blockers (docs/concepts/offsets-and-lag.md). Package collector
+// reads samples, and package judge judges views. Nothing in this folder uses a clock, goroutine, I/O, Kafka
+// client or Prometheus library.
 //
 // Every view satisfies these invariants:
 //
-//   - Log start offset ≤ LSO ≤ HWM ≤ LEO.
+//   - Log start offset ≤ LSO ≤ HWM ≤ LEO (offsets.go).
 //   - No lag is negative.
-//   - A sum with an unknown part is unknown.
+//   - A sum with an unknown part is unknown (groupsum.go).
 //   - A value missing from the sample is unknown, never 0, −1 or the previous value.
 //
-// # Files
+// # The parts
 //
-// Start with tracker.go, where [Tracker.Observe] turns a [Sample] (sample.go) into a [View] (view.go)
-// under a [Policy] (policy.go). A file named …view.go has a part of the view, and …tracker.go the
-// state behind it. The other files decide these subjects:
+// Package tracker turns samples into views, by running these packages. Each owns its state, and imports
+// only those above it.
 //
-//   - Partitions: their offsets and stalls (partition.go), and the times of past offsets (history*.go).
-//   - The transaction that holds an LSO: its [Blocker] (blocker*.go), the responses on it (lookup.go,
-//     transaction.go), its verdict (finding.go, verdict.go), and its outcome (outcome.go, ended.go).
-//   - Producers: their usual durations (application.go, held.go), and their aborts and fencing
-//     (transactionlog.go, ending.go, takeover.go).
-//   - A group's lag: in offsets (group.go), in time (timelag.go), and in records that it can read
-//     (fetch.go, unread.go).
-//   - A group's state: what it is (classifier.go, groupstate.go), when a commit is late (rhythm.go,
-//     expectation.go), and whether the group should be running (duty.go, standing.go, readership.go,
-//     successor.go).
-//   - Kafka faults: the groups and producers that they affect (outage*.go).
-//   - The requests that the next sweep should add (want*.go).
-//   - The audit of the brokers' configuration (audit*.go).
-//   - What a view lacks, and why (errors.go, coverage.go, scope.go).
+//	stall        how long the LSO is below the HWM, and how long it has not moved
+//	logtime      when an offset was appended
+//	readable     whether a lag holds a record that a group can read, and how old that is
+//	verdict      the transaction that holds an LSO, and its verdict
+//	producer     that transaction's application, its usual duration and its timeouts
+//	coordinator  the transaction log, and the listings of transactional IDs
+//	share        the positions of share groups
+//	grouplag     the LSO lag and the HWM lag
+//	activity     when a group had members, and when it committed
+//	guess        what an undeclared group probably intends
+//	groupstate   how long records have waited, and whether a group is stopped or blocked
+//	affected     the groups and producers that Kafka cannot serve
+//	nextsweep    the fetches and timestamp lookups that groups need
+//
+// Three packages serve the parts and the judge alike: cadence learns usual waits, identity compares names, and
+// outage has the faults and the clocks that they stop.
 package lag

@@ -5,10 +5,15 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/affected"
 	"github.com/lso-exporter/lso-exporter/lag/coordinator"
+	"github.com/lso-exporter/lso-exporter/lag/grouplag"
+	"github.com/lso-exporter/lso-exporter/lag/groupstate"
 	"github.com/lso-exporter/lso-exporter/lag/logtime"
+	"github.com/lso-exporter/lso-exporter/lag/nextsweep"
 	"github.com/lso-exporter/lso-exporter/lag/producer"
 	"github.com/lso-exporter/lso-exporter/lag/readable"
+	"github.com/lso-exporter/lso-exporter/lag/share"
 	"github.com/lso-exporter/lso-exporter/lag/stall"
 	"github.com/lso-exporter/lso-exporter/lag/verdict"
 )
@@ -23,21 +28,21 @@ type Tracker struct {
 	verdicts     verdict.Tracker
 	producers    *producer.Tracker
 	coordinators *coordinator.Tracker
-	shares       *ShareTracker
-	lags         *GrouplagTracker
-	groups       *GroupstateTracker
-	outages      *AffectedTracker
-	*Planner
+	shares       *share.Tracker
+	lags         *grouplag.Tracker
+	groups       *groupstate.Tracker
+	outages      *affected.Tracker
+	*nextsweep.Planner
 }
 
 // New returns a tracker without state. It panics if the settings are invalid.
 func New(s lag.Settings) *Tracker {
-	t := &Tracker{settings: new(s.WithDefaults()), coordinators: coordinator.New(), shares: NewShare(), lags: NewGrouplag()}
+	t := &Tracker{settings: new(s.WithDefaults()), coordinators: coordinator.New(), shares: share.New(), lags: grouplag.New()}
 	t.records = readable.New(&t.times)
 	t.producers = producer.New(t.settings, &t.verdicts)
-	t.groups = NewGroupstate(t.settings, t.records)
-	t.outages = NewAffected(t.settings, &t.stalls, t.producers, t.lags, t.groups)
-	t.Planner = NewNextsweep(t.settings, &t.stalls, &t.times, t.records, t.shares, t.groups)
+	t.groups = groupstate.New(t.settings, t.records)
+	t.outages = affected.New(t.settings, &t.stalls, t.producers, t.lags, t.groups)
+	t.Planner = nextsweep.New(t.settings, &t.stalls, &t.times, t.records, t.shares, t.groups)
 	return t
 }
 
@@ -60,8 +65,8 @@ func (t *Tracker) Observe(sample lag.Sample) *lag.View {
 	t.coordinators.Observe(view, s)
 	t.lags.Observe(view, s)
 	t.groups.Observe(view, s)
-	Present(view, s)
-	SetBlockedGroups(view)
+	share.Present(view, s)
+	groupstate.SetBlockedGroups(view)
 	t.outages.End(view, s)
 
 	t.settle(view)

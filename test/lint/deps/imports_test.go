@@ -21,6 +21,16 @@ var (
 		{"lag", "config"},
 		{"internal", "docs"},
 	}
+	// coreLayers are below lag. Package lag describes them.
+	coreLayers = order{
+		{"tracker"},
+		{"affected", "nextsweep"},
+		{"groupstate"},
+		{"guess"},
+		{"readable", "producer"},
+		{"stall", "logtime", "verdict", "coordinator", "share", "grouplag", "activity"},
+		{"cadence", "identity", "outage", "internal"},
+	}
 	// collectorLayers are below collector/internal. No reader depends on another.
 	collectorLayers = order{
 		{"offsets", "groups", "txn", "records", "audit", "replicas", "logdirs", "availability", "epochs"},
@@ -75,6 +85,7 @@ func folderIn(root, pkg string) (folder string, inRoot bool) {
 
 func TestImportsPointDown(t *testing.T) {
 	exporterLayers.check(t, "")
+	coreLayers.check(t, "lag/")
 	collectorLayers.check(t, "collector/internal/")
 }
 
