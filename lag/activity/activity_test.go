@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 func TestWhatMembersShow(t *testing.T) {

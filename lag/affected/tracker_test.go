@@ -9,11 +9,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/affected"
 	"github.com/lso-exporter/lso-exporter/lag/grouplag"
 	"github.com/lso-exporter/lso-exporter/lag/groupstate"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag/producer"
 	"github.com/lso-exporter/lso-exporter/lag/stall"
 	"github.com/lso-exporter/lso-exporter/lag/tracker"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 var (

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 // The completing duration is derived from the ID counts that saw the same ID

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 // logged is a record of transactional ID x, of application a, with a timeout of

@@ -2,7 +2,7 @@ package coordinator
 
 import (
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 func observe(tracker *Tracker, s lag.Sample) *lag.View {

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 // TestPendingCommits checks how long a group has had a pending commit. Activity

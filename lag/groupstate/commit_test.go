@@ -6,7 +6,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/activity"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 func TestGroupsAreForgotten(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 	"github.com/lso-exporter/lso-exporter/lag/tracker"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 // TestOwners checks partition owners, and committed offsets on partitions that are no

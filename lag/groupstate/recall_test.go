@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 	"github.com/lso-exporter/lso-exporter/lag/tracker"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 // The listener of t hangs, and then loses its member. The group's other listener ends 20 seconds later.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 	"github.com/lso-exporter/lso-exporter/lag/tracker"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 // quietLog is a partition with a committed record at each offset from firstRecord on.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 // learn runs the timestamp lookups that the history requests for an offset, and

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 	"github.com/lso-exporter/lso-exporter/lag/logtime"
 	"github.com/lso-exporter/lso-exporter/lag/tracker"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 // logShapes return the number of records in one second of a log.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 	"github.com/lso-exporter/lso-exporter/lag/tracker"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 // A Fetch request can name a partition only once, so each sweep serves one position.

@@ -8,10 +8,10 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/testutil/matrix"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 	"github.com/lso-exporter/lso-exporter/lag/stall"
 	"github.com/lso-exporter/lso-exporter/lag/verdict"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 func newTracker() *Tracker {

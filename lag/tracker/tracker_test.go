@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 // TestViewsAreImmutable holds a view while the next sweeps are observed.

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/internal/lagtest"
 	"github.com/lso-exporter/lso-exporter/lag/stall"
 	"github.com/lso-exporter/lso-exporter/lag/tracker"
 	"github.com/lso-exporter/lso-exporter/lag/verdict"
+	"github.com/lso-exporter/lso-exporter/test/lagtest"
 )
 
 // open returns a producer with an open transaction and the client timestamp of
