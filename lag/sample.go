@@ -1,11 +1,9 @@
 package lag
 
 import (
-	"slices"
-	"sort"
-	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/sorted"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
@@ -284,24 +282,12 @@ type Commit struct {
 
 // Topic returns a topic of the sample, or nil.
 func (s *Sample) Topic(name string) *Topic {
-	i, found := sort.Find(len(s.Topics), func(i int) int { return strings.Compare(name, s.Topics[i].Name) })
-	if !found {
-		return nil
-	}
-	return &s.Topics[i]
+	return sorted.Find(s.Topics, name, func(t *Topic) string { return t.Name })
 }
 
 // Partition returns a partition of the topic, or nil.
 func (t *Topic) Partition(number int32) *Partition {
-	if i := int(number); i >= 0 && i < len(t.Partitions) && t.Partitions[i].Number == number {
-		return &t.Partitions[i]
-	}
-	i, found := slices.BinarySearchFunc(t.Partitions, number,
-		func(p Partition, number int32) int { return int(p.Number) - int(number) })
-	if !found {
-		return nil
-	}
-	return &t.Partitions[i]
+	return sorted.Partition(t.Partitions, number, func(p *Partition) int32 { return p.Number })
 }
 
 // Assigns reports whether the group's protocol assigns partitions to members.
@@ -326,4 +312,9 @@ func (g *Group) LeastMembers() OptionalInt[int] {
 		return KnownInt(0)
 	}
 	return KnownInt(1)
+}
+
+// CommitsOn returns the group's committed offsets on a topic, or nil.
+func (g *Group) CommitsOn(topic string) *TopicCommits {
+	return sorted.Find(g.Commits, topic, func(c *TopicCommits) string { return c.Topic })
 }

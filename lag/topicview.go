@@ -1,8 +1,9 @@
 package lag
 
 import (
-	"slices"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/sorted"
 )
 
 // TopicView is one topic of a view.
@@ -23,15 +24,7 @@ type TopicView struct {
 
 // Partition returns a partition of the topic, or nil.
 func (v *TopicView) Partition(number int32) *PartitionView {
-	if i := int(number); i >= 0 && i < len(v.Partitions) && v.Partitions[i].Number == number {
-		return &v.Partitions[i]
-	}
-	i, found := slices.BinarySearchFunc(v.Partitions, number,
-		func(p PartitionView, number int32) int { return int(p.Number) - int(number) })
-	if !found {
-		return nil
-	}
-	return &v.Partitions[i]
+	return sorted.Partition(v.Partitions, number, func(p *PartitionView) int32 { return p.Number })
 }
 
 // PartitionView is one partition of a view. Known offsets satisfy LogStart ≤ LastStable

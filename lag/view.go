@@ -2,10 +2,10 @@ package lag
 
 import (
 	"slices"
-	"sort"
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/sorted"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
@@ -225,11 +225,7 @@ func ObservedTime(from, to time.Time, period time.Duration) time.Duration {
 
 // Topic returns a topic of the view, or nil.
 func (v *View) Topic(name string) *TopicView {
-	i, found := sort.Find(len(v.Topics), func(i int) int { return strings.Compare(name, v.Topics[i].Name) })
-	if !found {
-		return nil
-	}
-	return &v.Topics[i]
+	return sorted.Find(v.Topics, name, func(t *TopicView) string { return t.Name })
 }
 
 // Later returns the later of two times.

@@ -5,7 +5,6 @@ package grouplag
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -165,11 +164,8 @@ func (c *commitTally) addAssigned(view *lag.View, g *lag.Group) {
 		c.certain = false
 		return
 	}
-	for i := range assignment {
-		name := assignment[i].Topic
-		_, committed := slices.BinarySearchFunc(g.Commits, name,
-			func(c lag.TopicCommits, name string) int { return strings.Compare(c.Topic, name) })
-		if topic := view.Topic(name); topic != nil && !committed {
+	for _, assigned := range assignment {
+		if topic := view.Topic(assigned.Topic); topic != nil && g.CommitsOn(assigned.Topic) == nil {
 			c.add(topic, nil)
 		}
 	}

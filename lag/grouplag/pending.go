@@ -1,11 +1,10 @@
 package grouplag
 
 import (
-	"cmp"
 	"maps"
-	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/sorted"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
@@ -78,12 +77,9 @@ func (t *Tracker) Forget(group string) { delete(t.pending, group) }
 
 // committedOffset returns the group's committed offset on a partition.
 func committedOffset(g *lag.Group, key lag.TopicPartition) lag.OptionalInt[lag.Offset] {
-	for _, t := range g.Commits {
-		if t.Topic != key.Topic {
-			continue
-		}
-		if i, ok := slices.BinarySearchFunc(t.Partitions, key.Partition, func(c lag.Commit, n int32) int { return cmp.Compare(c.Partition, n) }); ok {
-			return t.Partitions[i].Offset
+	if t := g.CommitsOn(key.Topic); t != nil {
+		if c := sorted.Partition(t.Partitions, key.Partition, func(c *lag.Commit) int32 { return c.Partition }); c != nil {
+			return c.Offset
 		}
 	}
 	return lag.OptionalInt[lag.Offset]{}

@@ -14,18 +14,9 @@ func (m *commitTracker) observeDeletion(s *stateInputs, attendance lag.Attendanc
 	if m.watched == 0 || mayBeReading {
 		m.leftBehind = s.LastStable
 	}
-	if s.LogStart <= s.Committed {
-		m.gapHeldRecord = false
-		return
-	}
-	switch {
-	case m.records.SawDeletedRecord(&s.Range):
-		m.gapHeldRecord = true
-	case s.LogStart > m.leftBehind: // these offsets arrived after the consumer had left, or after the first deletion
-		m.gapHeldRecord = true
-	case s.LogStart-s.Committed > lag.MostMarkers:
-		m.gapHeldRecord = true
-	}
+	arrivedLater := s.LogStart > m.leftBehind
+	heldRecord := m.gapHeldRecord || arrivedLater || s.LogStart-s.Committed > lag.MostMarkers || m.records.SawDeletedRecord(&s.Range)
+	m.gapHeldRecord = s.LogStart > s.Committed && heldRecord
 }
 
 // awaitsCommitOfGap reports whether deleted offsets count as a wait. Those that were gone before the

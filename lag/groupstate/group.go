@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/sorted"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/activity"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
@@ -149,15 +150,7 @@ func (m *topicCommitsTracker) align(commits []lag.Commit) {
 
 // commit returns the state of a partition's committed offset, or nil.
 func (m *topicCommitsTracker) commit(partition int32) *commitTracker {
-	if i := int(partition); i >= 0 && i < len(m.partitions) && m.partitions[i].partition == partition {
-		return &m.partitions[i]
-	}
-	i, found := slices.BinarySearchFunc(m.partitions, partition,
-		func(m commitTracker, number int32) int { return int(m.partition) - int(number) })
-	if !found {
-		return nil
-	}
-	return &m.partitions[i]
+	return sorted.Partition(m.partitions, partition, func(m *commitTracker) int32 { return m.partition })
 }
 
 // readUntil returns how far the group has read a partition, for cadence.Waits.Advance.

@@ -1,9 +1,7 @@
 package groupstate
 
 import (
-	"slices"
-	"strings"
-
+	"github.com/lso-exporter/lso-exporter/internal/sorted"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -24,23 +22,18 @@ func (c *classifier) setOwners(g *lag.GroupView) {
 
 // assignedOn returns the assigned partitions of a topic.
 func assignedOn(assignment []lag.TopicAssignment, topic string) []lag.AssignedPartition {
-	at, found := slices.BinarySearchFunc(assignment, topic, func(a lag.TopicAssignment, name string) int { return strings.Compare(a.Topic, name) })
-	if !found {
-		return nil
+	if t := sorted.Find(assignment, topic, func(a *lag.TopicAssignment) string { return a.Topic }); t != nil {
+		return t.Partitions
 	}
-	return assignment[at].Partitions
+	return nil
 }
 
 // setOwner sets Owner or Unassigned. A partition that moves between members has neither.
 func setOwner(r *lag.GroupPartitionView, assigned []lag.AssignedPartition, members []lag.Member) {
-	at, found := int(r.Partition), true
-	if at < 0 || at >= len(assigned) || assigned[at].Partition != r.Partition { // usually, all are assigned
-		at, found = slices.BinarySearchFunc(assigned, r.Partition, func(a lag.AssignedPartition, number int32) int { return int(a.Partition) - int(number) })
-	}
-	switch {
-	case !found:
+	switch a := sorted.Partition(assigned, r.Partition, func(a *lag.AssignedPartition) int32 { return a.Partition }); {
+	case a == nil:
 		r.Unassigned = len(members) > 0
-	case assigned[at].Member >= 0 && assigned[at].Member < len(members):
-		r.Owner = &members[assigned[at].Member]
+	case a.Member >= 0 && a.Member < len(members):
+		r.Owner = &members[a.Member]
 	}
 }
