@@ -1,28 +1,17 @@
 package lag
 
 import (
-	"time"
-
 	"github.com/lso-exporter/lso-exporter/internal/sorted"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // Sample holds the data that one sweep read from a cluster. Data that was not read is
-// absent, with the reason in Missed. A Tracker neither retains nor modifies a sample.
+// absent, with the reason in Missed. The tracker neither retains nor modifies a sample.
 type Sample struct {
-	// Started and Ended are the sweep's start and end times.
-	Started, Ended time.Time
-
-	// Cluster is known if the Metadata request succeeded. Otherwise Topics and Groups are
-	// empty and Failure holds the error.
-	Cluster Optional[Cluster]
+	Sweep
 
 	// Topics holds every topic that Metadata listed, sorted by name.
 	Topics []Topic
-
-	// Hidden holds the topics that earlier samples had, and that the principal may no longer describe.
-	// It is sorted. Each has an error in Missed, and stays for at most HiddenAtMost.
-	Hidden []string
 
 	// Groups holds every listed group, sorted by name. It omits groups whose coordinator
 	// did not respond.
@@ -49,9 +38,6 @@ type Sample struct {
 	// LogCoverage says whose records are among TransactionRecords.
 	LogCoverage LogCoverage
 
-	// SlowBrokers are the brokers for which the sweep had too little time, in the order of their IDs.
-	SlowBrokers []SlowBroker
-
 	// Census is the latest listing of transactional IDs, or nil if no listing exists or the listing has
 	// expired.
 	Census *Census
@@ -61,64 +47,6 @@ type Sample struct {
 	Intents []string
 	// ListedIDs are the transactional IDs in that listing. It is empty without one.
 	ListedIDs IDSet
-
-	// Audit is the latest finished audit, or nil.
-	Audit *Audit
-
-	// Storage holds replica offsets and log directories, if they are collected.
-	Storage Storage
-
-	// Retention holds the topics on which a group is behind, by name.
-	Retention map[string]Retention
-
-	// Coverage is what the sweep was meant to read.
-	Coverage Coverage
-
-	// SeesAllTopics says whether the principal may describe a topic that has no ACL of its own. It is read only
-	// for sweeps of some groups' topics.
-	SeesAllTopics Optional[bool]
-
-	// Elections has the partitions whose leader epoch has risen since their offsets were last read. Only
-	// conclusive sweeps read them.
-	Elections []Election
-
-	// Missed lists the collection errors.
-	Missed []Miss
-
-	// Failure is set if the sweep read nothing. It has one line per address tried.
-	Failure string
-
-	// Offsetless is set if every offset request failed. It has one line per leader.
-	Offsetless string
-
-	// Unmatched lists the filters and scopes that selected nothing.
-	Unmatched []Unmatched
-
-	// Scope lists what a scoped exporter watches, and why. It is unknown without a scope.
-	Scope Optional[[]Watch]
-}
-
-// Cluster is the cluster as Metadata describes it.
-type Cluster struct {
-	ID         string
-	Controller BrokerID // NoBroker where unknown
-	Brokers    []Broker // by id
-}
-
-// An Election says how much of a partition's log a new leader has kept.
-type Election struct {
-	Topic     string
-	Partition int32
-	// Kept is the offset at which the records of the earlier leader end. Those from there on were written later.
-	Kept Offset
-}
-
-// Broker is one broker of the cluster.
-type Broker struct {
-	ID   BrokerID
-	Host string
-	Port int32
-	Rack string
 }
 
 // Topic is one topic as Metadata and ListOffsets describe it.
@@ -154,13 +82,13 @@ type Partition struct {
 	// Lookup is the result of the blocker lookup, or nil if there was none.
 	Lookup *Lookup
 
-	// Datings are the results for Tracker.SearchDates, in request order.
+	// Datings are the results for each WantedDate, in request order.
 	Datings []Dating
 
-	// Fetches are the results for Tracker.WantFetches.
+	// Fetches are the results for each WantedFetch.
 	Fetches []Fetch
 
-	// Ending is the result for Tracker.WantEndings, or nil.
+	// Ending is the result for a WantedEnding, or nil.
 	Ending *Ending
 }
 

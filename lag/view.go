@@ -12,25 +12,16 @@ import (
 // View is the result of a sweep. It is immutable, so renderers share it without locks.
 // All durations are as of the sweep, and renderers do not extrapolate them.
 type View struct {
-	// Started and Ended are the sweep's; Period is the tracker's.
-	Started, Ended time.Time
-	Period         time.Duration
+	Sweep
 
-	// Cluster is known if the Metadata request succeeded.
-	Cluster Optional[Cluster]
+	// Period is the tracker's.
+	Period time.Duration
 
 	Topics []TopicView // by name
 	Groups []GroupView // by name
 
-	// Hidden is that of the sample. Topics has these topics as unreadable, and the offsets of groups
-	// on them are unknown.
-	Hidden []string
-
 	// Outages says which groups and transactions Kafka cannot serve (docs/concepts/paging.md).
 	Outages outage.Set
-
-	// Audit is the latest audit, or nil. It has its own timestamp.
-	Audit *Audit
 
 	// TransactionalIDs counts the IDs by state and application. Completing has one entry
 	// per coordinator with a completing transaction, sorted by broker. Both are as of the
@@ -63,37 +54,6 @@ type View struct {
 	// producers whose transactions seem to fail. Durations are lower bounds.
 	Fetched []EndedTransaction
 
-	// Storage holds replica offsets and log directories, if they are collected.
-	Storage Storage
-
-	// Retention holds the topics on which a group is behind, by name.
-	Retention map[string]Retention
-
-	// Coverage is what the sweep was meant to read.
-	Coverage Coverage
-
-	// SeesAllTopics and Elections are those of the sample.
-	SeesAllTopics Optional[bool]
-	Elections     []Election
-
-	// Missed lists the collection errors. A complete sweep has only those that Complete ignores.
-	Missed []Miss
-
-	// SlowBrokers are those of the sample.
-	SlowBrokers []SlowBroker
-
-	// Failure is set if the sweep read nothing.
-	Failure string
-
-	// Offsetless is set if every offset request failed. It has one line per leader.
-	Offsetless string
-
-	// Unmatched lists the filters and scopes that selected nothing.
-	Unmatched []Unmatched
-
-	// Scope lists what a scoped exporter watches, and why. It is unknown without a scope.
-	Scope Optional[[]Watch]
-
 	// Skewed counts the timestamp lookups whose record timestamp was later than the
 	// record's observation. The writer's clock is then ahead of the exporter's.
 	Skewed int
@@ -102,13 +62,7 @@ type View struct {
 // NewView returns what a sample shows by itself: its topics with their offsets, and the data that passes
 // through unchanged. The parts of the tracker add what needs earlier samples.
 func NewView(s *Sample, period time.Duration) *View {
-	view := &View{
-		Started: s.Started, Ended: s.Ended, Period: period,
-		Cluster: s.Cluster, Audit: s.Audit, Missed: s.Missed, Failure: s.Failure, Offsetless: s.Offsetless,
-		Unmatched: s.Unmatched, Scope: s.Scope, Coverage: s.Coverage, SeesAllTopics: s.SeesAllTopics, Elections: s.Elections,
-		Storage: s.Storage, Retention: s.Retention, Hidden: s.Hidden, SlowBrokers: s.SlowBrokers,
-		Topics: make([]TopicView, len(s.Topics)),
-	}
+	view := &View{Sweep: s.Sweep, Period: period, Topics: make([]TopicView, len(s.Topics))}
 	total, inconsistent := 0, 0
 	for i := range s.Topics {
 		total += len(s.Topics[i].Partitions)
