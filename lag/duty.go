@@ -23,7 +23,7 @@ const (
 // group is declared and has records to read.
 //
 // A stop pages from DutyTrying on. With DutyLikely, DutyUnproven and DutyReplaced, it gets a ticket.
-// classifier.duty in standing.go decides the duty.
+// groupstate/declared.go decides the duty of a declared group, and guess/duty.go that of the others.
 type Duty uint8
 
 // The duties, from the least evidence to the most.

@@ -43,7 +43,7 @@ type Lookup struct {
 	LastStableFailed Reason
 
 	// Confirmed is the result of checking the partition's leader and the coordinator
-	// against all brokers. It is empty unless Tracker.WantConfirmations requested the
+	// against all brokers. It is empty unless a WantedConfirmation requested the
 	// check.
 	//
 	//   - ReasonNone: a majority agreed and no broker had a newer leader epoch.

@@ -9,7 +9,7 @@ package lag
 //
 // Only an assignment of other topics takes a topic out of ReadershipAssigned, and only an assignment of
 // the topic or a commit brings it back. A rebalance changes nothing. Nor does a time without members,
-// unless the group is declared; see recall.go.
+// unless the group is declared; see groupstate/recall.go.
 type Readership uint8
 
 // The readerships.

@@ -7,7 +7,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
 )
 
-// Settings configure a Tracker. Every field except Period has a default for its zero
+// Settings configure the tracker. Every field except Period has a default for its zero
 // value.
 type Settings struct {
 	// Period is the time between the starts of two sweeps.

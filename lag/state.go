@@ -9,7 +9,7 @@ import (
 // small number, because every committed offset has one. Its text is its name in metrics and JSON.
 type GroupState int8
 
-// The states. stateInputs.state in groupstate.go decides that of a partition. A topic has the first state
+// The states. groupstate/state.go decides that of a partition. A topic has the first state
 // in this list that any of its partitions has, but is inactive only if all are.
 const (
 	// StateUnknown: the sweep lacks an offset on which the state depends. It has no sample and no name.

@@ -3,7 +3,7 @@ package lag
 // Verdict classifies a blocker.
 type Verdict string
 
-// The verdicts. Every sweep evaluates the table at evidence.find in finding.go.
+// The verdicts. Every sweep evaluates the table in verdict/finding.go.
 const (
 	// Completing: the outcome is decided and the markers are being written.
 	Completing Verdict = "completing"

@@ -47,7 +47,7 @@ func New(s lag.Settings) *Tracker {
 }
 
 // Observe applies the next sample and returns the resulting view. The tracker keeps no
-// reference to the sample, but the view shares its strings, Cluster, Audit and Missed.
+// reference to the sample, but the view shares its strings and its Sweep.
 func (t *Tracker) Observe(sample lag.Sample) *lag.View {
 	s := &sample
 	s.Topics = s.WithHiddenTopics()
