@@ -45,15 +45,13 @@ func (o *logOutput) use(c config.Log) {
 	o.present.Store(form)
 }
 
-func (o *logOutput) logger() zerolog.Logger { return zerolog.New(o).With().Timestamp().Logger() }
+func (o *logOutput) logger() zerolog.Logger {
+	return zerolog.New(o).Sample(o).With().Timestamp().Logger()
+}
+
+// Sample implements zerolog.Sampler. A logger's own level is fixed, but its sampler is asked before each
+// line is built.
+func (o *logOutput) Sample(level zerolog.Level) bool { return level >= o.present.Load().level }
 
 // Write implements io.Writer.
 func (o *logOutput) Write(line []byte) (int, error) { return o.present.Load().writer.Write(line) }
-
-// WriteLevel implements zerolog.LevelWriter.
-func (o *logOutput) WriteLevel(level zerolog.Level, line []byte) (int, error) {
-	if level < o.present.Load().level {
-		return len(line), nil
-	}
-	return o.Write(line)
-}

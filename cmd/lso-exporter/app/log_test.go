@@ -23,3 +23,16 @@ func TestLogOutput(t *testing.T) {
 		t.Errorf("logged %q", lines)
 	}
 }
+
+// The collector describes each request at debug level, which must cost nothing at a higher one.
+func TestLineBelowTheLevelIsNotBuilt(t *testing.T) {
+	o := newLogOutput(new(strings.Builder), config.Log{Level: "info", Format: "json"})
+	derived := o.logger().With().Str("cluster", "a").Logger()
+	if derived.Debug().Enabled() {
+		t.Error("a debug line is built at info level")
+	}
+	o.use(config.Log{Level: "debug", Format: "json"})
+	if !derived.Debug().Enabled() {
+		t.Error("a debug line is not built after a reload to debug level")
+	}
+}

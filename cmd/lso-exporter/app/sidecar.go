@@ -56,7 +56,7 @@ func (s Sidecar) Run() {
 			return
 		}
 		c := config.Salvage(s.Process.Stop, config.Sources{File: s.Flags.File, Environment: s.Process.Environment, Flags: s.Flags})
-		logger := newLogOutput(s.Process.Stderr, c.Log).logger()
+		logger := NewLogger(s.Process.Stderr, c.Log)
 		if reason := inOneLine(err); reason != logged {
 			event := logger.Error().Str("reason", reason)
 			if s.Flags.File == "" && !slices.ContainsFunc(s.Process.Environment, isSetting) {
