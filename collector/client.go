@@ -43,7 +43,7 @@ func WithPatience(ctx context.Context, patience time.Duration) context.Context {
 // Kafka is a Client that connects with franz-go. It checks the cluster ID of each new
 // connection, and repeats a request once if its connection was closed while idle.
 type Kafka struct {
-	network   *kafka.Network
+	*kafka.Network
 	connector *security.Connector
 }
 
@@ -69,17 +69,5 @@ func (k *Kafka) Principal() string { return k.connector.Principal() }
 // Close closes the connector and all connections. Current and later requests fail.
 func (k *Kafka) Close() {
 	k.connector.Close()
-	k.network.Close()
-}
-
-// Seeds implements Client. The IDs are negative.
-func (k *Kafka) Seeds() []int32 { return k.network.Seeds() }
-
-// Address returns the host:port of a seed or broker, or "" if it is unknown.
-func (k *Kafka) Address(broker int32) string { return k.network.Address(broker) }
-
-// Request implements Client. A Metadata request for all topics updates the broker
-// addresses. Errors name the address.
-func (k *Kafka) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
-	return k.network.Request(ctx, broker, req)
+	k.Network.Close()
 }

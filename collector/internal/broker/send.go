@@ -86,6 +86,15 @@ type Requests map[int32][]kmsg.Request
 // Add appends a request for a broker.
 func (r Requests) Add(id int32, req kmsg.Request) { r[id] = append(r[id], req) }
 
+// ListOffsets returns one request for each broker's query.
+func ListOffsets(queries map[int32]kafka.OffsetQuery, replica int32, isolation int8) Requests {
+	requests := make(Requests)
+	for id, query := range queries {
+		requests.Add(id, query.Request(replica, isolation))
+	}
+	return requests
+}
+
 // SendAll sends each broker its requests in order, up to the first failure, and all
 // brokers in parallel. Calls to apply do not overlap. It returns the failures.
 // Optional requests after the first are dropped unless the round is Unhurried.

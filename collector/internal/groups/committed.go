@@ -38,20 +38,20 @@ func (s *session) byUrgency(a, b string) int {
 // offsetFetch requests the offsets of groups on all topics, or on the scope's
 // partitions. With RequireStable, a pending offset would hide the committed one.
 func (s *session) offsetFetch(names ...string) kmsg.Request {
-	requested := make([]kmsg.OffsetFetchRequestGroup, len(names))
-	for i, name := range names {
-		requested[i] = requestedGroup(name, s.entries[name].claim.requested())
-	}
-	return kafka.OffsetFetch(requested, false)
+	return kafka.OffsetFetch(requestedGroups(names, func(name string) []lag.TopicPartitions { return s.entries[name].claim.requested() }), false)
 }
 
-func requestedGroup(name string, topics []lag.TopicPartitions) kmsg.OffsetFetchRequestGroup {
-	g := kmsg.NewOffsetFetchRequestGroup()
-	g.Group = name
-	for _, t := range topics {
-		g.Topics = append(g.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: t.Topic, Partitions: t.Partitions})
+func requestedGroups(names []string, partitions func(group string) []lag.TopicPartitions) []kmsg.OffsetFetchRequestGroup {
+	groups := make([]kmsg.OffsetFetchRequestGroup, len(names))
+	for i, name := range names {
+		g := kmsg.NewOffsetFetchRequestGroup()
+		g.Group = name
+		for _, t := range partitions(name) {
+			g.Topics = append(g.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: t.Topic, Partitions: t.Partitions})
+		}
+		groups[i] = g
 	}
-	return g
+	return groups
 }
 
 func (s *session) applyCommitted(resp *kmsg.OffsetFetchResponse, from broker.Origin) {

@@ -71,11 +71,7 @@ func (r *Result) readPendingFrom(ctx context.Context, c broker.Caller, topo *top
 		return sizes[name] == 0
 	})
 	request := func(names ...string) kmsg.Request {
-		requested := make([]kmsg.OffsetFetchRequestGroup, len(names))
-		for i, name := range names {
-			requested[i] = requestedGroup(name, partitions[name])
-		}
-		return kafka.OffsetFetch(requested, true)
+		return kafka.OffsetFetch(requestedGroups(names, func(name string) []lag.TopicPartitions { return partitions[name] }), true)
 	}
 	apply := func(resp *kmsg.OffsetFetchResponse, from broker.Origin) {
 		for _, fetched := range fetchedGroups(resp, from) {

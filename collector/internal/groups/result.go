@@ -56,12 +56,10 @@ func topicsOf(g *lag.Group) (names []string) {
 	for _, t := range g.Commits {
 		names = append(names, t.Topic)
 	}
-	assignment, _ := g.Assignment.Get()
-	for _, t := range assignment {
+	for _, t := range g.Assignment.OrZero() {
 		names = append(names, t.Topic)
 	}
-	shares, _ := g.Shares.Get()
-	for _, t := range shares {
+	for _, t := range g.Shares.OrZero() {
 		names = append(names, t.Topic)
 	}
 	slices.Sort(names)
@@ -70,9 +68,7 @@ func topicsOf(g *lag.Group) (names []string) {
 
 func (r *Result) inScope(group, topic string, partition int32) bool {
 	owned := r.owned[group]
-	return owned == nil || slices.ContainsFunc(owned, func(t lag.TopicPartitions) bool {
-		return t.Topic == topic && slices.Contains(t.Partitions, partition)
-	})
+	return owned == nil || slices.Contains(partitionsOn(owned, topic), partition)
 }
 
 // group returns the group of that name if the broker coordinates it, or nil.

@@ -223,8 +223,7 @@ func partitionsOf(g *lag.Group) (topics []lag.TopicPartitions) {
 			numbers[t.Topic] = append(numbers[t.Topic], c.Partition)
 		}
 	}
-	assignment, _ := g.Assignment.Get()
-	for _, t := range assignment {
+	for _, t := range g.Assignment.OrZero() {
 		for _, p := range t.Partitions {
 			numbers[t.Topic] = append(numbers[t.Topic], p.Partition)
 		}

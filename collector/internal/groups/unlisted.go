@@ -72,8 +72,7 @@ func (r *Reader) dropNewPartitions(topo *topology.Topology, result *Result, refr
 func reportHiddenTopics(ctx context.Context, c broker.Caller, source *metadata.Reader, result *Result) {
 	consumers := make(map[string][]string) // by topic
 	for i := range result.Groups {
-		assignment, _ := result.Groups[i].Assignment.Get()
-		for _, t := range assignment {
+		for _, t := range result.Groups[i].Assignment.OrZero() {
 			if source.Last().Topic(t.Topic) == nil {
 				consumers[t.Topic] = append(consumers[t.Topic], result.Groups[i].Name)
 			}

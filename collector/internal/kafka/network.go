@@ -90,7 +90,8 @@ func (n *Network) endpoint(broker int32) *endpoint {
 	return n.endpoints[broker]
 }
 
-// Request implements Client.
+// Request implements Client. A Metadata request for all topics updates the broker
+// addresses. Errors name the address.
 func (n *Network) Request(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	e := n.endpoint(broker)
 	if e == nil {

@@ -3,6 +3,7 @@ package offsets
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -112,12 +113,11 @@ const overBudgetEvery = 8
 func (p *Pass) identify(ctx context.Context, id int32, leaderships map[int32]leadership) int32 {
 	var query kafka.OffsetQuery
 	leaders := make(map[topology.Key]int32)
-	for _, topic := range topicsOf(leaderships) {
-		for _, leader := range broker.IDs(leaderships) {
-			if l := leaderships[leader]; l.Topic == topic {
-				query, leaders[l.Key] = query.With(topic, l.Partition, l.epoch, kafka.TimestampLatest), leader
-			}
-		}
+	byTopic := broker.IDs(leaderships) // a request must not repeat a topic
+	slices.SortStableFunc(byTopic, func(a, b int32) int { return strings.Compare(leaderships[a].Topic, leaderships[b].Topic) })
+	for _, leader := range byTopic {
+		l := leaderships[leader]
+		query, leaders[l.Key] = query.With(l.Topic, l.Partition, l.epoch, kafka.TimestampLatest), leader
 	}
 	if len(query) == 0 || p.caller.Budget() <= 0 && p.caller.Number%overBudgetEvery != 0 {
 		return -1
@@ -134,13 +134,4 @@ func (p *Pass) identify(ctx context.Context, id int32, leaderships map[int32]lea
 		return id
 	}
 	return other
-}
-
-// topicsOf returns each topic once, because a request must not repeat one.
-func topicsOf(leaderships map[int32]leadership) (topics []string) {
-	for _, l := range leaderships {
-		topics = append(topics, l.Topic)
-	}
-	slices.Sort(topics)
-	return slices.Compact(topics)
 }

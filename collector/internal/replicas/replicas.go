@@ -69,9 +69,5 @@ func requests(online []int32, topo *topology.Topology, owned func(string) bool, 
 			}
 		}
 	}
-	all := make(broker.Requests)
-	for id, query := range queries {
-		all.Add(id, query.Request(kafka.ReplicaDebugging, 0))
-	}
-	return all
+	return broker.ListOffsets(queries, kafka.ReplicaDebugging, 0)
 }

@@ -60,10 +60,7 @@ type Topic struct {
 }
 
 // Key identifies a partition across sweeps.
-type Key struct {
-	Topic     string
-	Partition int32
-}
+type Key = lag.TopicPartition
 
 // Coordinators holds the leader of each partition of an internal topic.
 type Coordinators []lag.Term
@@ -161,10 +158,7 @@ func coordinatorsOf(partitions []kmsg.MetadataResponseTopicPartition) Coordinato
 }
 
 func partitionOf(p *kmsg.MetadataResponseTopicPartition) lag.Partition {
-	leader := lag.BrokerID(p.Leader)
-	if leader < 0 {
-		leader = lag.NoBroker
-	}
+	leader := max(lag.BrokerID(p.Leader), lag.NoBroker)
 	preferred := lag.NoBroker
 	if len(p.Replicas) > 0 {
 		preferred = lag.BrokerID(p.Replicas[0])
@@ -247,7 +241,7 @@ func (t *Topology) TopicAt(index int) *Topic {
 
 // KeyAt returns the key of the partition at an index.
 func (t *Topology) KeyAt(index int) Key {
-	return Key{t.TopicAt(index).Name, t.Partitions[index].Number}
+	return Key{Topic: t.TopicAt(index).Name, Partition: t.Partitions[index].Number}
 }
 
 // ReplicasAt returns the brokers that host the partition at an index.

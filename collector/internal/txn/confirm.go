@@ -96,7 +96,7 @@ func checkLeader(view *topology.Topology, key topology.Key, topic lag.TopicID, u
 	id, term := view.TopicAt(i).ID, topology.TermOf(&view.Partitions[i])
 	epochs := term.Epoch >= 0 && used.Epoch >= 0
 	switch {
-	case id != topic && id != (lag.TopicID{}) && topic != (lag.TopicID{}):
+	case lag.Recreated(topic, id):
 		return differs
 	case epochs && term.Epoch > used.Epoch, !epochs && term.Leader != used.Leader: // without epochs it may be newer
 		return knowsNewer

@@ -98,13 +98,13 @@ func (n *Counter) count(ctx context.Context, coverage *coverage, census *lag.Cen
 	n.listed = lag.NewIDSet(maps.Keys(states))
 	describe := make(map[int32][]string)
 	for id, from := range listedBy {
-		if decided(string(states[id])) && len(describe[from]) < maxIDs {
+		if states[id].Preparing() && len(describe[from]) < maxIDs {
 			describe[from] = append(describe[from], id)
 		}
 	}
 	coverage.addProbes(describe, n.ProbePrefix, nil)
 	coverage.describe(ctx, describe, func(from int32, s kmsg.DescribeTransactionsResponseTransactionState) {
-		if decided(s.State) && s.ErrorCode == 0 && s.StartTimestamp >= 0 {
+		if lag.TransactionState(s.State).Preparing() && s.ErrorCode == 0 && s.StartTimestamp >= 0 {
 			census.Deciding = append(census.Deciding, lag.DecidingTransaction{ID: s.TransactionalID, Start: time.UnixMilli(s.StartTimestamp), Coordinator: lag.BrokerID(from)})
 		}
 	})

@@ -239,8 +239,3 @@ func unusedIDs(prefix string, n int) []string {
 	}
 	return ids
 }
-
-// decided reports whether a state has an outcome whose markers are being written.
-func decided(state string) bool {
-	return state == string(lag.PrepareCommit) || state == string(lag.PrepareAbort)
-}

@@ -72,8 +72,7 @@ func (l leaders) describeProducers(ctx context.Context, inTrouble func(topic str
 func (l leaders) producerRequests(leader int32, targets []target, maxUnknown int) (requests []kmsg.Request, deferred []target) {
 	largest := 0
 	for _, t := range l.targets[leader] {
-		rows, _ := t.stall.rows.Get()
-		largest = max(largest, rows)
+		largest = max(largest, t.stall.rows.OrZero())
 	}
 	var batches [][]target
 	total := 0
@@ -198,10 +197,7 @@ func (l leaders) readAgain(ctx context.Context, coverage *coverage) {
 			}
 		}
 	}
-	requests := make(broker.Requests)
-	for leader, query := range queries {
-		requests.Add(leader, query.Request(kafka.ReplicaConsumer, kafka.ReadCommitted))
-	}
+	requests := broker.ListOffsets(queries, kafka.ReplicaConsumer, kafka.ReadCommitted)
 	failures := sendAll(ctx, l.caller.As(lag.APILastStableAgain), requests, func(resp *kmsg.ListOffsetsResponse, from broker.Origin) {
 		for topic, result := range kafka.Offsets(resp) {
 			if coverage != nil && topic == kafka.TransactionStateTopic {

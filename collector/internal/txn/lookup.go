@@ -125,8 +125,8 @@ func compareTransactions(a, b lag.Transaction) int {
 func listTransactions(ctx context.Context, coverage *coverage, producers map[lag.ProducerID]bool, allOngoing bool) (found []lag.Transaction) {
 	coverage.list(ctx, listRequests(producers, allOngoing), func(coordinator int32, s kmsg.ListTransactionsResponseTransactionState) {
 		blocker, wanted := producers[lag.ProducerID(s.ProducerID)]
-		ongoing := s.TransactionState == string(lag.Ongoing)
-		if blocker || (wanted && decided(s.TransactionState)) || (allOngoing && ongoing) {
+		state := lag.TransactionState(s.TransactionState)
+		if blocker || (wanted && state.Preparing()) || (allOngoing && state == lag.Ongoing) {
 			found = append(found, lag.Transaction{ID: s.TransactionalID, Producer: lag.ProducerID(s.ProducerID), Coordinator: lag.BrokerID(coordinator)})
 		}
 	})

@@ -171,7 +171,7 @@ func (s *Scope) readBroker(ctx context.Context, c broker.Caller, topo *topology.
 			continue
 		}
 		l.ids = append(l.ids, t.TransactionalID)
-		if t.TransactionState == string(lag.Ongoing) || decided(t.TransactionState) {
+		if state := lag.TransactionState(t.TransactionState); state == lag.Ongoing || state.Preparing() {
 			open = append(open, t.TransactionalID)
 		}
 	}
