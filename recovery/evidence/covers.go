@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/judge/advice"
-	judged "github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 )
@@ -67,9 +66,9 @@ func (all Covers) AddTo(b Blocked, e *lag.Evidence) bool {
 // Unwatched returns the partitions of a blocker's transaction that a view lacks.
 func Unwatched(view *lag.View, b *lag.Blocker) (partitions []logread.TopicPartition) {
 	for _, t := range b.Topics {
-		topic := judged.Topic(view, t.Topic)
+		topic := view.Topic(t.Topic)
 		for _, number := range t.Partitions {
-			if topic == nil || judged.Partition(topic, number) == nil {
+			if topic == nil || topic.Partition(number) == nil {
 				partitions = append(partitions, logread.TopicPartition{Topic: t.Topic, Number: number})
 			}
 		}

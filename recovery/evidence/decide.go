@@ -246,7 +246,7 @@ func (o *observations) corroborate(all, owners []transaction) bool {
 		return true
 	}
 	partition, m := o.Elsewhere.Partition, o.Elsewhere.Marker
-	if markerOutcome(m) != t.decision() {
+	if m.Type.Outcome() != t.decision() {
 		o.note("Other partitions: %s has the transaction's %s marker at offset %d, which contradicts the coordinator's log.", partition, m.Type, m.Offset)
 		return false
 	}

@@ -24,8 +24,7 @@ func (s *session) verifiesPartitions(ctx context.Context) bool {
 	if !s.verifies.IsKnown() {
 		s.verifies = lag.Known(s.cluster.VerifiesPartitions(ctx))
 	}
-	verified, _ := s.verifies.Get()
-	return verified
+	return s.verifies.OrZero()
 }
 
 // inquiry reads the evidence on one subject. Each read is made only if the decision needs it.
@@ -125,7 +124,7 @@ func (q *inquiry) readPrevious(ctx context.Context) {
 func (q *inquiry) widen(s *search) *search {
 	oldest, latest := q.records[0].ProducerEpoch, q.records[len(q.records)-1].ProducerEpoch
 	sinceMs := int64(math.MinInt64)
-	if markers, _ := q.previous.Get(); markers.Previous != nil && markers.Previous.ProducerEpoch == oldest {
+	if markers := q.previous.OrZero(); markers.Previous != nil && markers.Previous.ProducerEpoch == oldest {
 		sinceMs = markers.Previous.WrittenMs - recentMs - maxSkewMs
 	}
 	for _, p := range q.Kept.Of(q.Key()) {
@@ -178,7 +177,7 @@ func (q *inquiry) conclude(ctx context.Context, found *search) {
 		q.Facts = append(q.Facts, rejected...)
 	}
 	if q.Incomplete && q.failure != nil {
-		markers, _ := q.previous.Get()
+		markers := q.previous.OrZero()
 		previousUnknown := markers.Previous == nil && !markers.None
 		lacksNeededMarker := q.Shared && previousUnknown
 		unexplained := q.gap || q.Reason == lag.OutcomeCompacted || lacksNeededMarker
@@ -194,7 +193,7 @@ func (q *inquiry) conclude(ctx context.Context, found *search) {
 			q.Proof.Epochs = append(q.Proof.Epochs, trimmed(e))
 		}
 	}
-	if previous, _ := q.previous.Get(); q.ending != nil {
+	if previous := q.previous.OrZero(); q.ending != nil {
 		q.markedInTurn = whole.markedInTurn(q.records, previous, *q.ending)
 	}
 	q.trace = q.traceIn(h)
@@ -229,7 +228,7 @@ func (q *inquiry) refine(ctx context.Context) {
 	// Kafka 3.6.0 has the setting, but does not apply it to offset commits. Records that were
 	// not read may have ended, so a later transaction proves no lost marker.
 	q.verified = q.Partition.Topic != offsetsTopic && len(q.records[0].Runs) > 0 && q.verifiesPartitions(ctx)
-	markers, _ := q.previous.Get()
+	markers := q.previous.OrZero()
 	if markers.Previous == nil {
 		return
 	}
@@ -246,11 +245,10 @@ func (q *inquiry) leaderChanged() bool {
 
 // observations returns what has been read so far, for each epoch of the records.
 func (q *inquiry) observations(ctx context.Context, source string, h history) []observations {
-	markers, _ := q.previous.Get()
 	var all []observations
 	for _, records := range q.records {
 		all = append(all, observations{
-			Epoch:         proof.Epoch{Records: records, Markers: markers, Verified: q.verified, Source: source, History: h},
+			Epoch:         proof.Epoch{Records: records, Markers: q.previous.OrZero(), Verified: q.verified, Source: source, History: h},
 			leaderChanged: q.leaderChanged(),
 			unread:        q.failure != nil,
 			elsewhere: &elsewhere{partition: q.Partition, later: q.later, markerIn: func(tp logread.TopicPartition, t transaction) (*proof.Marker, error) {

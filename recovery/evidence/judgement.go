@@ -32,7 +32,7 @@ func (s *Stretch) Judgement() *Judgement {
 	for _, e := range s.batches.epochs {
 		for _, run := range e.Runs {
 			if run.FirstOffset > s.LastOffset() {
-				j.Ranges = append(j.Ranges, Proven{markerOutcome(*s.Marker), run.FirstOffset, run.LastOffset})
+				j.Ranges = append(j.Ranges, Proven{s.Marker.Type.Outcome(), run.FirstOffset, run.LastOffset})
 			}
 		}
 	}

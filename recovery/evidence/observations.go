@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/text"
-	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
 )
@@ -47,13 +46,6 @@ type elsewhere struct {
 	// markerIn returns a marker in a partition that has t's marker epoch and directly follows
 	// records of t's data epoch, or nil.
 	markerIn func(tp logread.TopicPartition, t transaction) (*proof.Marker, error)
-}
-
-func markerOutcome(m proof.Marker) lag.Outcome {
-	if m.Type == logread.Commit {
-		return lag.OutcomeCommitted
-	}
-	return lag.OutcomeAborted
 }
 
 // instant prints a time in milliseconds.

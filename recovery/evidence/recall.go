@@ -125,7 +125,7 @@ func (r Recollection) NextMarker(ctx context.Context, cluster *logread.Cluster) 
 		return ""
 	}
 	for _, t := range s.history.transactions() {
-		if t.Offset > after.Offset && slices.Contains(t.Partitions, logread.TopicPartition{Topic: r.from.Topic, Number: r.from.Partition}) {
+		if t.Offset > after.Offset && slices.Contains(t.Partitions, r.from.TopicPartition()) {
 			return map[lag.Outcome]logread.Marker{lag.OutcomeCommitted: logread.Commit, lag.OutcomeAborted: logread.Abort}[t.outcome]
 		}
 	}

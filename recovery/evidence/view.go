@@ -28,16 +28,12 @@ type Blocked struct {
 
 // Key identifies the blocker's proof.
 func (b Blocked) Key() proof.Key {
-	p, _ := b.Producer.Get()
-	start, _ := p.Start.Get()
-	return proof.Key{Topic: b.Partition.Topic, Partition: b.Partition.Number, ProducerID: int64(p.ID), StartOffset: int64(start)}
+	p := b.Producer.OrZero()
+	return proof.KeyIn(b.Partition, int64(p.ID), int64(p.Start.OrZero()))
 }
 
 // Located reports whether the blocker's producer and start offset are known.
-func (b Blocked) Located() bool {
-	p, _ := b.Producer.Get()
-	return p.Start.IsKnown()
-}
+func (b Blocked) Located() bool { return b.Producer.OrZero().Start.IsKnown() }
 
 // MayRun reports whether the blocker is a live transaction, or can be one for all that the brokers show.
 // An abort, a restart or the timeout then ends every open record of its producer.
@@ -47,7 +43,7 @@ func (b Blocked) MayRun() bool {
 
 // crowded reports whether other transactions are open behind the blocker.
 func (b Blocked) crowded() bool {
-	open, _ := b.OpenTransactions.Get()
+	open := b.OpenTransactions.OrZero()
 	return open > 1 || open == 1 && !b.Located()
 }
 

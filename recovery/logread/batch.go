@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/internal/recordbatch"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // Marker is the type of a transaction marker.
@@ -22,6 +23,14 @@ const (
 	Commit Marker = "COMMIT"
 	Abort  Marker = "ABORT"
 )
+
+// Outcome returns the outcome that a marker stands for.
+func (m Marker) Outcome() lag.Outcome {
+	if m == Commit {
+		return lag.OutcomeCommitted
+	}
+	return lag.OutcomeAborted
+}
 
 // Batch is a record batch with a valid checksum.
 type Batch struct {

@@ -4,6 +4,7 @@
 package logread
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -84,6 +86,11 @@ type TopicPartition struct {
 // String returns the partition's name in Kafka's notation.
 func (tp TopicPartition) String() string { return fmt.Sprintf("%s-%d", tp.Topic, tp.Number) }
 
+// Compare orders partitions by topic, then by number.
+func (tp TopicPartition) Compare(other TopicPartition) int {
+	return cmp.Or(strings.Compare(tp.Topic, other.Topic), cmp.Compare(tp.Number, other.Number))
+}
+
 // leadership is a partition's leader, or -1, and its leader epoch.
 type leadership struct{ leader, epoch int32 }
 
@@ -119,7 +126,8 @@ func (s Source) Wait(ctx context.Context, d time.Duration) error {
 	return ctx.Err()
 }
 
-func (s Source) report(format string, a ...any) {
+// Report passes a description of the current step to Progress.
+func (s Source) Report(format string, a ...any) {
 	if s.Progress != nil {
 		s.Progress(fmt.Sprintf(format, a...))
 	}
@@ -139,7 +147,7 @@ func (c *Cluster) readMetadata(ctx context.Context, brokers []int32) error {
 	}
 	var failures []error
 	for _, broker := range brokers {
-		resp, err := request[*kmsg.MetadataResponse](ctx, c.Source, broker, &kmsg.MetadataRequest{Version: 12, Topics: topics})
+		resp, err := Request[*kmsg.MetadataResponse](ctx, c.Source, broker, &kmsg.MetadataRequest{Version: 12, Topics: topics})
 		if err != nil {
 			failures = append(failures, err)
 			continue
@@ -199,7 +207,7 @@ func (c *Cluster) Absent(ctx context.Context, topic string) bool {
 	if c.topics[topic] != nil || at < 0 {
 		return false
 	}
-	resp, err := request[*kmsg.MetadataResponse](ctx, c.Source, c.brokers[at], &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}})
+	resp, err := Request[*kmsg.MetadataResponse](ctx, c.Source, c.brokers[at], &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}})
 	return err == nil && len(resp.Topics) == 1 && resp.Topics[0].ErrorCode == kerr.UnknownTopicOrPartition.Code
 }
 
@@ -231,7 +239,7 @@ func (c *Cluster) Confirm(ctx context.Context, topics []string) func(TopicPartit
 	}
 	var views []map[string][]leadership
 	for _, broker := range c.brokers {
-		if resp, err := request[*kmsg.MetadataResponse](ctx, c.Source, broker, req); err == nil {
+		if resp, err := Request[*kmsg.MetadataResponse](ctx, c.Source, broker, req); err == nil {
 			views = append(views, leaderships(resp))
 		}
 	}
@@ -282,17 +290,9 @@ func (c *Cluster) leadership(tp TopicPartition) (leadership, error) {
 	return list[tp.Number], nil
 }
 
-// Request is like Client.Request, but has a timeout and honours quotas.
-func Request[R kmsg.Response](ctx context.Context, s Source, broker int32, req kmsg.Request) (R, error) {
-	return request[R](ctx, s, broker, req)
-}
-
-// Report passes a description of the current step to Progress.
-func (s Source) Report(format string, a ...any) { s.report(format, a...) }
-
-// request sends a request, then waits for the throttle time of the response. Waiting
+// Request is like Client.Request, but has a timeout and waits for the throttle time of the response. Waiting
 // here keeps that time out of the next request's timeout.
-func request[R kmsg.Response](ctx context.Context, s Source, broker int32, req kmsg.Request) (R, error) {
+func Request[R kmsg.Response](ctx context.Context, s Source, broker int32, req kmsg.Request) (R, error) {
 	if err := s.silent[broker]; err != nil {
 		return *new(R), err
 	}
@@ -305,7 +305,7 @@ func request[R kmsg.Response](ctx context.Context, s Source, broker int32, req k
 	if throttled, ok := resp.(kmsg.ThrottleResponse); ok && err == nil {
 		if ms, _ := throttled.Throttle(); ms > 0 {
 			pause := time.Duration(ms) * time.Millisecond
-			s.report("waiting %v for the client quota of broker %d", pause, broker)
+			s.Report("waiting %v for the client quota of broker %d", pause, broker)
 			err = s.Wait(ctx, pause)
 		}
 	}

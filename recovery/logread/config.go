@@ -39,7 +39,7 @@ func (c *Cluster) TopicConfig(ctx context.Context, tp TopicPartition) (TopicConf
 		return TopicConfig{}, err
 	}
 	req := &kmsg.DescribeConfigsRequest{Version: 4, Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: tp.Topic}}}
-	resp, err := request[*kmsg.DescribeConfigsResponse](ctx, c.Source, l.leader, req)
+	resp, err := Request[*kmsg.DescribeConfigsResponse](ctx, c.Source, l.leader, req)
 	switch {
 	case err != nil:
 	case len(resp.Resources) != 1:
@@ -137,7 +137,7 @@ func (c *Cluster) Access(ctx context.Context, tp TopicPartition) (Access, error)
 		if err != nil {
 			return err
 		}
-		resp, err = request[*kmsg.MetadataResponse](ctx, c.Source, leader, &kmsg.MetadataRequest{
+		resp, err = Request[*kmsg.MetadataResponse](ctx, c.Source, leader, &kmsg.MetadataRequest{
 			Version: 10, // the last one with the cluster's operations
 			Topics:  []kmsg.MetadataRequestTopic{{Topic: &tp.Topic}}, IncludeClusterAuthorizedOperations: true, IncludeTopicAuthorizedOperations: true,
 		})
@@ -159,7 +159,7 @@ func (c *Cluster) LacksMarkers(ctx context.Context, tp TopicPartition) bool {
 	if err != nil {
 		return false
 	}
-	resp, err := request[*kmsg.ApiVersionsResponse](ctx, c.Source, leader, &kmsg.ApiVersionsRequest{ClientSoftwareName: "lso-exporter", ClientSoftwareVersion: "1"})
+	resp, err := Request[*kmsg.ApiVersionsResponse](ctx, c.Source, leader, &kmsg.ApiVersionsRequest{ClientSoftwareName: "lso-exporter", ClientSoftwareVersion: "1"})
 	isMarkers := func(api kmsg.ApiVersionsResponseApiKey) bool { return api.ApiKey == kmsg.WriteTxnMarkers.Int16() }
 	return err == nil && resp.ErrorCode == 0 && !slices.ContainsFunc(resp.ApiKeys, isMarkers)
 }

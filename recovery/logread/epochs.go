@@ -33,7 +33,7 @@ func (c *Cluster) EpochEnds(ctx context.Context, epochs map[TopicPartition]int32
 		}
 	}
 	for leader, partitions := range byLeader {
-		resp, err := request[*kmsg.OffsetForLeaderEpochResponse](ctx, c.Source, leader, c.epochRequest(partitions, epochs))
+		resp, err := Request[*kmsg.OffsetForLeaderEpochResponse](ctx, c.Source, leader, c.epochRequest(partitions, epochs))
 		for _, tp := range partitions {
 			found[tp] = epochEndOf(tp, resp, err)
 		}

@@ -98,7 +98,7 @@ func (p *Partition) listOffset(ctx context.Context, timestamp int64, isolation i
 		req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: p.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{
 			{Partition: p.Number, CurrentLeaderEpoch: l.epoch, Timestamp: timestamp},
 		}}}
-		resp, err := request[*kmsg.ListOffsetsResponse](ctx, p.cluster.Source, l.leader, req)
+		resp, err := Request[*kmsg.ListOffsetsResponse](ctx, p.cluster.Source, l.leader, req)
 		if err != nil {
 			return err
 		}
@@ -133,7 +133,7 @@ func (p *Partition) fetchAs(ctx context.Context, offset int64, isolation int8, m
 		req.MinBytes, req.MaxWaitMillis = 1, 2000 // time for a read from tiered storage
 		req.Topics = []kmsg.FetchRequestTopic{{Topic: p.Topic, Partitions: []kmsg.FetchRequestTopicPartition{wanted}}}
 		for {
-			resp, err := request[*kmsg.FetchResponse](ctx, p.cluster.Source, l.leader, req)
+			resp, err := Request[*kmsg.FetchResponse](ctx, p.cluster.Source, l.leader, req)
 			switch {
 			case err != nil:
 				return err
@@ -175,7 +175,7 @@ func (c *Cluster) Retry(ctx context.Context, send func() error) error {
 		if err == nil || attempt == maxAttempts || !transient(err) {
 			return err
 		}
-		c.report("retrying: %v", err)
+		c.Report("retrying: %v", err)
 		if c.Wait(ctx, time.Duration(attempt)*retryPause) != nil {
 			return ctx.Err()
 		}

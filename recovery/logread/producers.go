@@ -58,7 +58,7 @@ func (c *Cluster) describeProducers(ctx context.Context, partitions []TopicParti
 	byLeader := make(map[int32][]TopicPartition)
 	for _, tp := range partitions {
 		l, err := c.leadership(tp)
-		found[tp] = (Producers{Err: err})
+		found[tp] = Producers{Err: err}
 		if err == nil {
 			byLeader[l.leader] = append(byLeader[l.leader], tp)
 		}
@@ -76,7 +76,7 @@ func (c *Cluster) describeProducers(ctx context.Context, partitions []TopicParti
 			}
 			var resp *kmsg.DescribeProducersResponse
 			if failure == nil {
-				resp, failure = request[*kmsg.DescribeProducersResponse](ctx, c.Source, leader, req)
+				resp, failure = Request[*kmsg.DescribeProducersResponse](ctx, c.Source, leader, req)
 			}
 			for _, tp := range batch {
 				found[tp] = producersOf(tp, resp, failure)
@@ -133,7 +133,7 @@ func (c *Cluster) Transactions(ctx context.Context, producers []int64) ([]Transa
 func (c *Cluster) transactionsAt(ctx context.Context, broker int32, producers []int64) ([]Transaction, error) {
 	list := kmsg.NewPtrListTransactionsRequest()
 	list.ProducerIDFilters = producers
-	listed, err := request[*kmsg.ListTransactionsResponse](ctx, c.Source, broker, list)
+	listed, err := Request[*kmsg.ListTransactionsResponse](ctx, c.Source, broker, list)
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +148,7 @@ func (c *Cluster) transactionsAt(ctx context.Context, broker int32, producers []
 }
 
 func (c *Cluster) describe(ctx context.Context, broker int32, ids []string) (found []Transaction, err error) {
-	resp, err := request[*kmsg.DescribeTransactionsResponse](ctx, c.Source, broker, &kmsg.DescribeTransactionsRequest{TransactionalIDs: ids})
+	resp, err := Request[*kmsg.DescribeTransactionsResponse](ctx, c.Source, broker, &kmsg.DescribeTransactionsRequest{TransactionalIDs: ids})
 	if err != nil {
 		return nil, err
 	}
@@ -220,7 +220,7 @@ func (c *Cluster) Verification(ctx context.Context) Verification {
 		list := kmsg.NewPtrListTransactionsRequest()
 		list.Version = 1
 		list.ProducerIDFilters = []int64{-1} // matches nothing
-		resp, err := request[*kmsg.ListTransactionsResponse](ctx, c.Source, broker, list)
+		resp, err := Request[*kmsg.ListTransactionsResponse](ctx, c.Source, broker, list)
 		return err != nil || resp.Version < 1
 	}
 	return Verification{Records: true, OffsetCommits: !slices.ContainsFunc(c.brokers, mayBeKafka36)}
@@ -244,7 +244,7 @@ func (c *Cluster) ProducerExpiration(ctx context.Context) (shortest time.Duratio
 
 // brokerSetting returns an empty value if the setting cannot be read.
 func (c *Cluster) brokerSetting(ctx context.Context, broker int32, name string) (value string, source kmsg.ConfigSource) {
-	resp, err := request[*kmsg.DescribeConfigsResponse](ctx, c.Source, broker, &kmsg.DescribeConfigsRequest{Version: 4, Resources: []kmsg.DescribeConfigsRequestResource{
+	resp, err := Request[*kmsg.DescribeConfigsResponse](ctx, c.Source, broker, &kmsg.DescribeConfigsRequest{Version: 4, Resources: []kmsg.DescribeConfigsRequestResource{
 		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: fmt.Sprint(broker), ConfigNames: []string{name}},
 	}})
 	if err != nil || len(resp.Resources) != 1 {

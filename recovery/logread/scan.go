@@ -26,7 +26,7 @@ func (p *Partition) Batches(ctx context.Context, from, to int64, budget *Budget)
 	return func(yield func(*Batch, error) bool) {
 		for next := from; max(next, p.LogStart) < to; {
 			next = max(next, p.LogStart)
-			p.cluster.report("reading %s at offset %d of %d", p, next, p.HighWatermark)
+			p.cluster.Report("reading %s at offset %d of %d", p, next, p.HighWatermark)
 			batches, err := p.batchesAt(ctx, next)
 			if err != nil {
 				yield(nil, err)

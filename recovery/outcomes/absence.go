@@ -3,10 +3,8 @@ package outcomes
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	faults "github.com/lso-exporter/lso-exporter/lag/outage"
 )
@@ -22,7 +20,7 @@ type absence struct {
 	since, lastRead time.Time
 	cause           absenceCause
 	// before and after are unknown if no view had the partition's offsets at that time.
-	before, after lag.Optional[position]
+	before, after position
 	// inSync has the last in-sync replicas before the return, or is empty if no view showed them.
 	inSync []int32
 	// aborted means that the transaction log has shown an abort in the partition's topic meanwhile.
@@ -40,8 +38,9 @@ const (
 	leaderless
 )
 
-// position is what a view shows of a readable partition.
+// position is what a view shows of a readable partition. The zero value is unknown.
 type position struct {
+	known                     bool
 	lastStable, highWatermark lag.Offset
 	leaderEpoch               lag.LeaderEpoch
 	leader                    lag.BrokerID
@@ -49,13 +48,14 @@ type position struct {
 }
 
 // positionOf accepts nil.
-func positionOf(p *lag.PartitionView) lag.Optional[position] {
+func positionOf(p *lag.PartitionView) position {
 	if p == nil || !p.LastStable.IsKnown() {
-		return lag.Optional[position]{}
+		return position{}
 	}
-	lso, _ := p.LastStable.Get()
-	hwm, _ := p.HighWatermark.Get()
-	return lag.Known(position{lso, hwm, p.LeaderEpoch, p.Leader, p.Replicas, p.InSync})
+	return position{
+		known: true, lastStable: p.LastStable.OrZero(), highWatermark: p.HighWatermark.OrZero(),
+		leaderEpoch: p.LeaderEpoch, leader: p.Leader, replicas: p.Replicas, inSync: p.InSync,
+	}
 }
 
 // absences finds the partitions that return from an outage, by comparing consecutive views.
@@ -87,7 +87,7 @@ func (as *absences) observe(view *lag.View) (returned []*absence) {
 		p := partitionAt(view, at)
 		a.after, a.aborted = positionOf(p), a.aborted || aborted[at.Topic]
 		unwatched := p == nil && (complete || view.Ended.Sub(a.since) > forgetAfter)
-		if !a.after.IsKnown() && !unwatched {
+		if !a.after.known && !unwatched {
 			a.cause = max(a.cause, a.causeIn(view, p))
 			a.noteInSync(view, p)
 			continue
@@ -97,9 +97,7 @@ func (as *absences) observe(view *lag.View) (returned []*absence) {
 			returned = append(returned, a)
 		}
 	}
-	slices.SortFunc(returned, func(a, b *absence) int {
-		return cmp.Or(strings.Compare(a.place.Topic, b.place.Topic), cmp.Compare(a.place.Number, b.place.Number))
-	})
+	slices.SortFunc(returned, func(a, b *absence) int { return a.place.Compare(b.place.TopicPartition) })
 	return returned
 }
 
@@ -118,7 +116,7 @@ func (as *absences) start(view *lag.View, cluster string) {
 func (as *absences) addMissing(view *lag.View) {
 	for i := range as.previous.Topics {
 		was := &as.previous.Topics[i]
-		topic := history.Topic(view, was.Name)
+		topic := view.Topic(was.Name)
 		for j := range was.Partitions {
 			before, p := &was.Partitions[j], partitionIn(topic, was.Partitions[j].Number)
 			if !interrupted(before, p) {
@@ -154,7 +152,7 @@ func (as *absences) addUnwatched(view *lag.View, aborted map[string]bool) {
 		topic := &view.Topics[i]
 		var was *lag.TopicView
 		if as.previous != nil {
-			was = history.Topic(as.previous, topic.Name)
+			was = as.previous.Topic(topic.Name)
 		}
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
@@ -162,7 +160,7 @@ func (as *absences) addUnwatched(view *lag.View, aborted map[string]bool) {
 				continue
 			}
 			before := positionOf(partitionIn(was, p.Number))
-			if last, _ := before.Get(); p.LeaderEpoch > last.leaderEpoch {
+			if p.LeaderEpoch > before.leaderEpoch {
 				a := &absence{place: placeIn(as.cluster, topic, p.Number), since: view.Ended, lastRead: view.Started, before: before}
 				as.current[a.place] = cmp.Or(as.current[a.place], a)
 			}
@@ -175,7 +173,7 @@ func interrupted(before, p *lag.PartitionView) bool {
 	switch {
 	case !before.LastStable.IsKnown():
 		return p != nil && p.Leader == lag.NoBroker
-	case !positionOf(p).IsKnown():
+	case !positionOf(p).known:
 		return true
 	case p.LeaderEpoch <= before.LeaderEpoch:
 		return false
@@ -209,66 +207,51 @@ func (a *absence) causeIn(view *lag.View, p *lag.PartitionView) absenceCause {
 }
 
 func (a *absence) mayHaveLostMarker() bool {
-	before, _ := a.before.Get()
-	after, read := a.after.Get()
-	return a.cause == leaderless || (a.cause == unexplained && read && after.leaderEpoch != before.leaderEpoch)
+	return a.cause == leaderless || (a.cause == unexplained && a.after.known && a.after.leaderEpoch != a.before.leaderEpoch)
 }
 
 // mayCoverLostMarker reports that a transaction is open after an election that can have lost a marker.
 func (a *absence) mayCoverLostMarker() bool {
-	after, _ := a.after.Get()
-	return after.lastStable < after.highWatermark && a.mayHideOutage()
+	return a.after.lastStable < a.after.highWatermark && a.mayHideOutage()
 }
 
 // mayHaveAbortedHang reports that an abort has followed such an election before any view could show the hang.
 func (a *absence) mayHaveAbortedHang() bool {
-	before, known := a.before.Get()
-	after, _ := a.after.Get()
-	return known && a.aborted && after.highWatermark > before.highWatermark && a.mayHideOutage()
+	return a.before.known && a.aborted && a.after.highWatermark > a.before.highWatermark && a.mayHideOutage()
 }
 
 // mayHideOutage reports an election that can have lost a marker unnoticed. Losing and regaining a leader raises
 // the leader epoch twice, so a single election in which an in-sync replica could take over, as in a rolling
 // restart, has lost none.
 func (a *absence) mayHideOutage() bool {
-	before, known := a.before.Get()
-	after, _ := a.after.Get()
-	handedOver := known && after.leaderEpoch == before.leaderEpoch+1 && before.inSync > 1
-	return after.leaderEpoch > before.leaderEpoch && !handedOver
+	handedOver := a.before.known && a.after.leaderEpoch == a.before.leaderEpoch+1 && a.before.inSync > 1
+	return a.after.leaderEpoch > a.before.leaderEpoch && !handedOver
 }
 
 // mayBeTruncated reports an election in which a replica without all records can have won.
 func (a *absence) mayBeTruncated() bool {
-	before, known := a.before.Get()
-	after, read := a.after.Get()
-	incomplete := before.inSync < before.replicas || after.highWatermark < before.highWatermark
-	return known && read && after.leaderEpoch > before.leaderEpoch && incomplete
+	incomplete := a.before.inSync < a.before.replicas || a.after.highWatermark < a.before.highWatermark
+	return a.before.known && a.after.known && a.after.leaderEpoch > a.before.leaderEpoch && incomplete
 }
 
 // electedUncleanly reports that a replica outside the ISR has ended an outage. Offsets cannot show
 // whether it lacks records that were written after the last sweep.
 func (a *absence) electedUncleanly() bool {
-	after, read := a.after.Get()
-	return read && a.cause == leaderless && len(a.inSync) > 0 && !slices.Contains(a.inSync, int32(after.leader))
+	return a.after.known && a.cause == leaderless && len(a.inSync) > 0 && !slices.Contains(a.inSync, int32(a.after.leader))
 }
 
 // electionUnknown reports that neither offsets nor the ISR can rule out an unclean election.
 func (a *absence) electionUnknown() bool {
-	after, _ := a.after.Get()
-	return !a.before.IsKnown() && len(a.inSync) == 0 && after.replicas > 1
+	return !a.before.known && len(a.inSync) == 0 && a.after.replicas > 1
 }
 
 // hadTransaction reports whether a view showed an open transaction before or after the absence.
 func (a *absence) hadTransaction() bool {
-	before, _ := a.before.Get()
-	after, _ := a.after.Get()
-	return before.lastStable < before.highWatermark || after.lastStable < after.highWatermark
+	return a.before.lastStable < a.before.highWatermark || a.after.lastStable < a.after.highWatermark
 }
 
 // idle reports that no transaction was open before the absence, and that the log has not changed since.
 func (a *absence) idle() bool {
-	before, known := a.before.Get()
-	after, read := a.after.Get()
-	unchanged := known && read && after.highWatermark == before.highWatermark
+	unchanged := a.before.known && a.after.known && a.after.highWatermark == a.before.highWatermark
 	return unchanged && !a.hadTransaction() && !a.mayBeTruncated() && !a.electedUncleanly()
 }

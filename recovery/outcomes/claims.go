@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -66,9 +65,7 @@ func (cs *claims) add(at place, key proof.Key, now time.Time) *claim {
 // all returns the claims by partition and start offset.
 func (cs *claims) all() []*claim {
 	all := slices.Concat(slices.Collect(maps.Values(cs.byPlace))...)
-	slices.SortFunc(all, func(a, b *claim) int {
-		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.StartOffset, b.StartOffset))
-	})
+	slices.SortFunc(all, func(a, b *claim) int { return a.Key.Compare(b.Key) })
 	return all
 }
 
@@ -128,7 +125,7 @@ func (cs *claims) addIntents(view *lag.View) {
 	}
 	eachPartition(view, func(at place, _ *lag.PartitionView) {
 		for _, i := range announced.In(at.cluster, at.topicID, at.TopicPartition) {
-			c := cs.add(at, proof.Key{Topic: at.Topic, Partition: at.Number, ProducerID: i.ProducerID, StartOffset: i.StartOffset}, view.Ended)
+			c := cs.add(at, proof.KeyIn(at.TopicPartition, i.ProducerID, i.StartOffset), view.Ended)
 			c.reopen()
 			cs.intents[i.ID] = time.Time{}
 		}
@@ -183,10 +180,8 @@ func endedIn(p *lag.PartitionView, start lag.Offset) bool {
 	if b := p.Blocker; b != nil && b.OpenStarts != nil {
 		return !slices.Contains(b.OpenStarts, start)
 	}
-	if b := p.Blocker; b != nil { // retention moves the LSO past an open transaction
-		if producer, _ := b.Producer.Get(); producer.Start == lag.KnownInt(start) {
-			return false
-		}
+	if b := p.Blocker; b != nil && b.Producer.OrZero().Start == lag.KnownInt(start) {
+		return false // retention moves the LSO past an open transaction
 	}
 	lso, read := p.LastStable.Get()
 	return read && lso > start

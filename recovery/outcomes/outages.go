@@ -294,9 +294,8 @@ func (c *check) advance(view *lag.View, known *claims) {
 // handOver leaves a hang with a proven outcome to its claim, which need not scan up to the marker.
 // Proof from before the return does not count, because the outage can have lost a later marker.
 func (c *check) handOver(known *claims) {
-	after, _ := c.after.Get()
 	for _, k := range known.byPlace[c.place] {
-		if at := slices.Index(c.open, k.StartOffset); at >= 0 && k.provenBefore >= max(int64(after.highWatermark), k.StartOffset+1) {
+		if at := slices.Index(c.open, k.StartOffset); at >= 0 && k.provenBefore >= max(int64(c.after.highWatermark), k.StartOffset+1) {
 			c.open = slices.Delete(c.open, at, at+1)
 			c.claims = append(c.claims, k)
 		}

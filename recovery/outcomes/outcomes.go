@@ -159,7 +159,7 @@ func (f *Finder) observe(at place, p *lag.PartitionView) (due bool) {
 			f.claims.add(at, b.Key(), f.now) // its end counts even if it gets no proof
 		}
 		h.blocker, h.seen = evidence.Blocked{Partition: b.Partition, Blocker: new(*p.Blocker)}, f.now
-		h.highWatermark, _ = p.HighWatermark.Get()
+		h.highWatermark = p.HighWatermark.OrZero()
 		h.observeStarts(p.Blocker.OpenStarts)
 		h.queued = h.queued || h.due(f.now) || h.behindDue(f.now)
 	case h == nil || !read:
@@ -211,8 +211,7 @@ func (h *hang) behindDue(now time.Time) bool {
 
 // grown reports whether a blocker's producer has written to the partition since an earlier view.
 func grown(earlier, b *lag.Blocker) bool {
-	before, _ := earlier.Producer.Get()
-	now, _ := b.Producer.Get()
+	before, now := earlier.Producer.OrZero(), b.Producer.OrZero()
 	return before.Epoch != now.Epoch || !before.LastTimestamp.Equal(now.LastTimestamp)
 }
 
@@ -239,22 +238,12 @@ func (h *hang) evidenceOn(b *lag.Blocker, now time.Time) *lag.Evidence {
 }
 
 // behindAged returns the hangs behind this one that are still open, with their age at a time.
-func (h *hang) behindAged(now time.Time) (list []lag.Hang) {
-	for _, behind := range h.evidence.Behind {
-		aged := *behind.Blocker
-		aged.Age += now.Sub(h.behindAt)
-		if h.starts == nil || slices.Contains(h.starts, startOf(behind)) {
-			list = append(list, lag.Hang{Blocker: &aged, Evidence: behind.Evidence})
-		}
-	}
-	return list
+func (h *hang) behindAged(now time.Time) []lag.Hang {
+	ended := func(behind lag.Hang) bool { return h.starts != nil && !slices.Contains(h.starts, startOf(behind)) }
+	return slices.DeleteFunc(aged(h.evidence.Behind, now.Sub(h.behindAt)), ended)
 }
 
-func startOf(h lag.Hang) lag.Offset {
-	producer, _ := h.Blocker.Producer.Get()
-	start, _ := producer.Start.Get()
-	return start
-}
+func startOf(h lag.Hang) lag.Offset { return h.Blocker.Producer.OrZero().Start.OrZero() }
 
 // Proofs returns the encoded proofs of the current hangs and undelivered records whose key is selected. It
 // decompresses one at a time.

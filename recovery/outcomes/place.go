@@ -3,7 +3,6 @@ package outcomes
 import (
 	"encoding/base64"
 
-	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
@@ -16,7 +15,7 @@ type place struct {
 }
 
 func placeOf(p *proof.Proof) place {
-	return place{p.ClusterID, p.TopicID, logread.TopicPartition{Topic: p.Topic, Number: p.Partition}}
+	return place{p.ClusterID, p.TopicID, p.TopicPartition()}
 }
 
 func placeIn(cluster string, topic *lag.TopicView, number int32) place {
@@ -29,10 +28,9 @@ func placeIn(cluster string, topic *lag.TopicView, number int32) place {
 
 // eachPartition calls a function for the partitions of a view.
 func eachPartition(view *lag.View, visit func(place, *lag.PartitionView)) {
-	cluster, _ := view.Cluster.Get()
 	for i := range view.Topics {
 		topic := &view.Topics[i]
-		at := placeIn(cluster.ID, topic, 0)
+		at := placeIn(view.Cluster.OrZero().ID, topic, 0)
 		for j := range topic.Partitions {
 			at.Number = topic.Partitions[j].Number
 			visit(at, &topic.Partitions[j])
@@ -42,7 +40,7 @@ func eachPartition(view *lag.View, visit func(place, *lag.PartitionView)) {
 
 // partitionAt returns a partition of a view, or nil.
 func partitionAt(view *lag.View, at place) *lag.PartitionView {
-	return partitionIn(history.Topic(view, at.Topic), at.Number)
+	return partitionIn(view.Topic(at.Topic), at.Number)
 }
 
 // partitionIn returns a partition of a topic, or nil. The topic may be nil.
@@ -50,5 +48,5 @@ func partitionIn(topic *lag.TopicView, number int32) *lag.PartitionView {
 	if topic == nil {
 		return nil
 	}
-	return history.Partition(topic, number)
+	return topic.Partition(number)
 }

@@ -57,15 +57,13 @@ const (
 )
 
 func newReading(c *check, now time.Time) *reading {
-	before, known := c.before.Get()
-	after, read := c.after.Get()
-	r := &reading{of: c, overdue: now.Sub(c.dueSince) >= checkLimit, survived: int64(before.highWatermark)}
-	if read {
-		r.survived = min(r.survived, int64(after.highWatermark))
+	r := &reading{of: c, overdue: now.Sub(c.dueSince) >= checkLimit, survived: int64(c.before.highWatermark)}
+	if c.after.known {
+		r.survived = min(r.survived, int64(c.after.highWatermark))
 	}
-	r.window.Until = int64(after.highWatermark)
-	if after.leaderEpoch > before.leaderEpoch {
-		r.window.LeaderEpoch = int32(after.leaderEpoch)
+	r.window.Until = int64(c.after.highWatermark)
+	if c.after.leaderEpoch > c.before.leaderEpoch {
+		r.window.LeaderEpoch = int32(c.after.leaderEpoch)
 	}
 	switch {
 	case c.rest != nil:
@@ -74,9 +72,9 @@ func newReading(c *check, now time.Time) *reading {
 	case len(c.open) > 0:
 		r.window = evidence.Window{From: slices.Min(c.open), Until: slices.Max(c.open) + 1, Starts: slices.Clone(c.open)}
 		r.repeated = true
-	case known:
-		r.window.From, r.window.MarkedFrom = int64(before.lastStable), int64(before.highWatermark)
-		r.stable = read && after.lastStable == after.highWatermark
+	case c.before.known:
+		r.window.From, r.window.MarkedFrom = int64(c.before.lastStable), int64(c.before.highWatermark)
+		r.stable = c.after.known && c.after.lastStable == c.after.highWatermark
 	}
 	r.window.Limits = evidence.Bounded
 	if c.kind.ofPast() {
@@ -89,7 +87,7 @@ func newReading(c *check, now time.Time) *reading {
 }
 
 // located reports whether the window begins at the LSO before the outage, or continues an earlier one.
-func (r *reading) located() bool { return r.repeated || (r.of.before.IsKnown() && !r.truncated()) }
+func (r *reading) located() bool { return r.repeated || (r.of.before.known && !r.truncated()) }
 
 // runReadings reads a batch, and returns the part of it that has had its turn.
 func runReadings(ctx context.Context, client logread.Client, batch []*reading) []*reading {
@@ -251,7 +249,7 @@ func (r *reading) doubtUnread(reason lag.OutcomeReason, now time.Time) {
 	r.doubtTruncation(now)
 	if reason != "" {
 		c.doubt(r.window.Start(), r.window.Until-1, reason, now)
-		c.outage.Unlisted = c.outage.Unlisted || !r.located() || !c.after.IsKnown()
+		c.outage.Unlisted = c.outage.Unlisted || !r.located() || !c.after.known
 	}
 	c.doubted = c.doubted || r.writers == hidden
 }

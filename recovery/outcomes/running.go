@@ -58,8 +58,8 @@ func awaitedBy(unfinished []*check) map[place]awaited {
 	for _, c := range unfinished {
 		a := all[c.place]
 		a.spanning = append(a.spanning, c.open...)
-		if after, _ := c.after.Get(); c.state == checkDue && c.kind != ofFailover {
-			a.unreadBefore = max(a.unreadBefore, int64(after.highWatermark))
+		if c.state == checkDue && c.kind != ofFailover {
+			a.unreadBefore = max(a.unreadBefore, int64(c.after.highWatermark))
 		}
 		all[c.place] = a
 	}
@@ -206,8 +206,7 @@ func (set runningSet) connect(blockers []evidence.Blocked) {
 func (set runningSet) queued() []*running {
 	batch := slices.DeleteFunc(slices.Collect(maps.Values(set)), func(r *running) bool { return !r.queued })
 	slices.SortFunc(batch, func(a, b *running) int {
-		return cmp.Or(strings.Compare(a.blocker.TransactionalID, b.blocker.TransactionalID),
-			strings.Compare(a.place.Topic, b.place.Topic), cmp.Compare(a.place.Number, b.place.Number))
+		return cmp.Or(strings.Compare(a.blocker.TransactionalID, b.blocker.TransactionalID), a.place.Compare(b.place.TopicPartition))
 	})
 	return batch[:min(len(batch), runningBatchSize)]
 }

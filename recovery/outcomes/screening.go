@@ -26,8 +26,7 @@ type screening struct {
 }
 
 func newScreening(c *check) *screening {
-	after, _ := c.after.Get()
-	return &screening{of: c, lastStable: int64(after.lastStable)}
+	return &screening{of: c, lastStable: int64(c.after.lastStable)}
 }
 
 // runScreenings sends one request to each leader. It describes the producers only of the partitions

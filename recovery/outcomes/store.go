@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/klauspost/compress/s2"
 
@@ -74,9 +73,7 @@ func (s *store) find(at place, key proof.Key) *kept {
 // list returns the selected proofs, by partition and start offset.
 func (s *store) list(selected func(proof.Key) bool) []*kept {
 	list := slices.DeleteFunc(s.all(), func(k *kept) bool { return !selected(k.key) })
-	slices.SortFunc(list, func(a, b *kept) int {
-		return cmp.Or(strings.Compare(a.key.Topic, b.key.Topic), cmp.Compare(a.key.Partition, b.key.Partition), cmp.Compare(a.key.StartOffset, b.key.StartOffset))
-	})
+	slices.SortFunc(list, func(a, b *kept) int { return a.key.Compare(b.key) })
 	return list
 }
 

@@ -18,13 +18,12 @@ func findTruncations(ctx context.Context, cluster *logread.Cluster, batch []*rea
 		epochs := make(map[logread.TopicPartition]int32)
 		var asked, later []*reading
 		for _, r := range batch {
-			before, known := r.of.before.Get()
 			switch _, taken := epochs[r.of.place.TopicPartition]; {
-			case !known, r.repeated:
+			case !r.of.before.known, r.repeated:
 			case taken:
 				later = append(later, r)
 			default:
-				epochs[r.of.place.TopicPartition] = int32(before.leaderEpoch)
+				epochs[r.of.place.TopicPartition] = int32(r.of.before.leaderEpoch)
 				asked = append(asked, r)
 			}
 		}
@@ -49,22 +48,19 @@ func (r *reading) applyEpochEnd(end logread.EpochEnd) {
 
 // truncated reports whether the log has lost offsets that a view had seen.
 func (r *reading) truncated() bool {
-	before, _ := r.of.before.Get()
-	return r.survived < int64(before.highWatermark)
+	return r.survived < int64(r.of.before.highWatermark)
 }
 
 // doubtTruncation records the offsets that an election has removed, or where it may have removed some.
 func (r *reading) doubtTruncation(now time.Time) {
 	c := r.of
-	before, known := c.before.Get()
-	after, _ := c.after.Get()
 	switch {
 	case r.repeated:
 	case r.truncated():
-		c.recordRemoval(r.survived, int64(before.highWatermark)-1, now)
-	case known && c.electedUncleanly():
-		c.doubt(r.survived, int64(before.highWatermark)-1, lag.OutcomeTruncated, now)
+		c.recordRemoval(r.survived, int64(c.before.highWatermark)-1, now)
+	case c.before.known && c.electedUncleanly():
+		c.doubt(r.survived, int64(c.before.highWatermark)-1, lag.OutcomeTruncated, now)
 	case c.electedUncleanly(), c.electionUnknown() && r.writers == transactional:
-		c.doubt(r.window.From, int64(after.highWatermark)-1, lag.OutcomeTruncated, now)
+		c.doubt(r.window.From, int64(c.after.highWatermark)-1, lag.OutcomeTruncated, now)
 	}
 }

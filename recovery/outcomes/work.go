@@ -133,8 +133,7 @@ func (f *Finder) nextHangs() (batch []job) {
 	}
 	// Those that were never read go first. One producer's hangs share their history.
 	slices.SortFunc(queued, func(a, b *hang) int {
-		return cmp.Or(cmp.Compare(a.again, b.again), strings.Compare(a.blocker.TransactionalID, b.blocker.TransactionalID),
-			strings.Compare(a.place.Topic, b.place.Topic), cmp.Compare(a.place.Number, b.place.Number))
+		return cmp.Or(cmp.Compare(a.again, b.again), strings.Compare(a.blocker.TransactionalID, b.blocker.TransactionalID), a.place.Compare(b.place.TopicPartition))
 	})
 	for _, h := range queued[:min(len(queued), batchSize)] {
 		if len(batch) > 0 && h.again == alone {
@@ -161,7 +160,7 @@ func (f *Finder) read(ctx context.Context, timeout time.Duration, client logread
 		return slices.Repeat([]evidence.Finding{{Evidence: evidence.Failure(err), Provisional: true}}, len(blockers))
 	}
 	return evidence.ForHangs(ctx, cluster, blockers, now, func(key proof.Key) *proof.Set {
-		return f.kept(place{cluster.ID, cluster.TopicID(key.Topic), logread.TopicPartition{Topic: key.Topic, Number: key.Partition}}, key)
+		return f.kept(place{cluster.ID, cluster.TopicID(key.Topic), key.TopicPartition()}, key)
 	})
 }
 

@@ -188,13 +188,9 @@ func (s *search) shortfall() string {
 			text.Span(max(s.began.Sub(s.complete), 0)), s.cut))
 	}
 	if len(s.unexamined) > 0 && len(s.aborted) == 0 {
-		first := slices.MinFunc(slices.Collect(maps.Keys(s.unexamined)), comparePartitions)
+		first := slices.MinFunc(slices.Collect(maps.Keys(s.unexamined)), logread.TopicPartition.Compare)
 		parts = append(parts, fmt.Sprintf("the exporter could not check whether the aborts before its start have lost committed records in %s (%v)",
 			text.Count(len(s.unexamined), "partition"), s.unexamined[first]))
 	}
 	return strings.Join(parts, "; ")
-}
-
-func comparePartitions(a, b logread.TopicPartition) int {
-	return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Number, b.Number))
 }

@@ -180,7 +180,7 @@ func (w *worker) findElections(ctx context.Context) {
 	if len(due) == 0 {
 		return
 	}
-	partitions := slices.SortedFunc(maps.Keys(due), comparePartitions)
+	partitions := slices.SortedFunc(maps.Keys(due), logread.TopicPartition.Compare)
 	var topics []string
 	for _, tp := range partitions {
 		topics = append(topics, tp.Topic)

@@ -7,6 +7,7 @@
 package proof
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,6 +21,21 @@ type Key struct {
 	Partition   int32  `json:"partition"`
 	ProducerID  int64  `json:"producer_id"`
 	StartOffset int64  `json:"start_offset"`
+}
+
+// KeyIn returns the key of a producer's transaction that starts at an offset of a partition.
+func KeyIn(tp logread.TopicPartition, producer, start int64) Key {
+	return Key{Topic: tp.Topic, Partition: tp.Number, ProducerID: producer, StartOffset: start}
+}
+
+// TopicPartition returns the partition of the transaction.
+func (k Key) TopicPartition() logread.TopicPartition {
+	return logread.TopicPartition{Topic: k.Topic, Number: k.Partition}
+}
+
+// Compare orders transactions by partition, then by start offset.
+func (k Key) Compare(other Key) int {
+	return cmp.Or(k.TopicPartition().Compare(other.TopicPartition()), cmp.Compare(k.StartOffset, other.StartOffset))
 }
 
 // Proof is the evidence on a producer's open records in one partition.

@@ -64,7 +64,7 @@ func (s *search) receiptFor(l lead) (ledger.Receipt, bool) {
 }
 
 func keyOf(tp logread.TopicPartition, receipt ledger.Receipt) proof.Key {
-	return proof.Key{Topic: tp.Topic, Partition: tp.Number, ProducerID: receipt.ProducerID, StartOffset: receipt.StartOffset}
+	return proof.KeyIn(tp, receipt.ProducerID, receipt.StartOffset)
 }
 
 // withholds reports whether a receipt's first record has an ABORT marker, and no command has delivered it.
@@ -87,7 +87,7 @@ func (s *search) addRecorded(ctx context.Context, tp logread.TopicPartition, rec
 func (s *search) addWithheld(ctx context.Context, key proof.Key, rest answerState) {
 	place, known := placeOf(key), s.recorded(key)
 	named := slices.ContainsFunc(s.deleted, func(r Range) bool { return r.place().Includes(place) })
-	mayBeSuperseded := len(known.Stated) > 0 && s.isCompacted(ctx, partitionOf(key)) // their delivery leaves no copy
+	mayBeSuperseded := len(known.Stated) > 0 && s.isCompacted(ctx, key.TopicPartition()) // their delivery leaves no copy
 	overruled := rest >= corrected && !mayBeSuperseded
 	switch {
 	case named && rest == correcting:

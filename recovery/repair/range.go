@@ -73,8 +73,7 @@ func (req Request) ranges() []Range {
 	if !given {
 		return req.Ranges
 	}
-	number, _ := req.Partition.Get()
-	return append(slices.Clip(req.Ranges), Range{TopicPartition: logread.TopicPartition{Topic: req.Topics[0], Number: number}, First: start})
+	return append(slices.Clip(req.Ranges), Range{TopicPartition: logread.TopicPartition{Topic: req.Topics[0], Number: req.Partition.OrZero()}, First: start})
 }
 
 // namesStart reports whether one of Ranges is the transaction with a start offset.

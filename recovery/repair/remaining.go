@@ -92,12 +92,8 @@ func (p *Plan) findHanging(ctx context.Context, cluster *logread.Cluster, rest *
 	return nil
 }
 
-func partitionOf(key proof.Key) logread.TopicPartition {
-	return logread.TopicPartition{Topic: key.Topic, Number: key.Partition}
-}
-
 func placeOf(key proof.Key) result.Place {
-	return result.In(partitionOf(key)).Of(key.ProducerID).At(key.StartOffset)
+	return result.In(key.TopicPartition()).Of(key.ProducerID).At(key.StartOffset)
 }
 
 func (p *Plan) actsOn(place result.Place) bool {

@@ -247,22 +247,21 @@ func (r *Repairer) proveOwnerless(ctx context.Context, items []*Item) error {
 
 // adopt applies a sweep's verdict, and reports whether another sweep is pointless.
 func (i *Item) adopt(view *lag.View) (settled bool) {
-	for _, topic := range view.Topics {
-		for _, p := range topic.Partitions {
-			if topic.Name != i.Topic || p.Number != i.Partition || p.Blocker == nil {
-				continue
-			}
-			b := p.Blocker
-			producer, _ := b.Producer.Get()
-			switch {
-			case int64(producer.ID) != i.ProducerID || producer.Start != lag.KnownInt(lag.Offset(i.StartOffset)):
-			case b.Verdict == lag.Ownerless:
-				i.Verdict, i.Reason = b.Verdict, ""
-			case b.Verdict == lag.Unknown && i.Verdict == lag.Unknown:
-				i.Reason, i.oldBroker = b.Reason, denial.LacksTransactionAPIs(view)
-			}
-			return b.Reason != lag.ReasonNotYetConfirmed
-		}
+	topic := view.Topic(i.Topic)
+	if topic == nil {
+		return false
 	}
-	return false
+	p := topic.Partition(i.Partition)
+	if p == nil || p.Blocker == nil {
+		return false
+	}
+	b := p.Blocker
+	switch producer := b.Producer.OrZero(); {
+	case int64(producer.ID) != i.ProducerID || producer.Start != lag.KnownInt(lag.Offset(i.StartOffset)):
+	case b.Verdict == lag.Ownerless:
+		i.Verdict, i.Reason = b.Verdict, ""
+	case b.Verdict == lag.Unknown && i.Verdict == lag.Unknown:
+		i.Reason, i.oldBroker = b.Reason, denial.LacksTransactionAPIs(view)
+	}
+	return b.Reason != lag.ReasonNotYetConfirmed
 }

@@ -118,7 +118,7 @@ func (p *Plan) partitionLines(items []*Item) (lines []string) {
 func (p *Plan) isStillHeld(tp logread.TopicPartition) bool {
 	return slices.ContainsFunc(p.openBefore, func(before proof.Key) bool {
 		after, open := p.producersAfter[tp].Open(before.ProducerID)
-		return partitionOf(before) == tp && open && after.CurrentTxnStartOffset == before.StartOffset
+		return before.TopicPartition() == tp && open && after.CurrentTxnStartOffset == before.StartOffset
 	})
 }
 

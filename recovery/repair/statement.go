@@ -19,19 +19,11 @@ var (
 	errNothingToState   = errors.New("the range has no record of an ended transaction that can have lost its marker: run the command without --commit and --abort to list such records")
 )
 
-// outcomeOf returns the outcome that a marker stands for.
-func outcomeOf(m logread.Marker) lag.Outcome {
-	if m == logread.Commit {
-		return lag.OutcomeCommitted
-	}
-	return lag.OutcomeAborted
-}
-
 // statement returns the ended records to which --commit or --abort applies. Only proof overrules the
 // operator. The choice for an open transaction applies to no ended one.
 func (s *search) statement() (restore.Statement, error) {
 	req := s.plan.request
-	all := restore.Statement{Outcome: outcomeOf(req.Marker), Records: make(map[proof.Key]ledger.Spans)}
+	all := restore.Statement{Outcome: req.Marker.Outcome(), Records: make(map[proof.Key]ledger.Spans)}
 	if req.Marker == "" || slices.ContainsFunc(s.plan.Transactions, req.atStart) {
 		return all, nil
 	}

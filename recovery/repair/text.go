@@ -128,8 +128,7 @@ func (p *Plan) nothingFound() string {
 	case topicsHidden:
 		return inReadable + onlyOpen
 	case req.StartOffset.IsKnown():
-		start, _ := req.StartOffset.Get()
-		return fmt.Sprintf("Nothing to repair: no transaction is open at offset %d, and none of its records there awaits delivery. Remove --start-offset to look for later ones.\n", start)
+		return fmt.Sprintf("Nothing to repair: no transaction is open at offset %d, and none of its records there awaits delivery. Remove --start-offset to look for later ones.\n", req.StartOffset.OrZero())
 	case req.checksEnded(), req.looksBack():
 		return "Nothing to repair: no selected transaction hangs, and none of the checked records awaits delivery.\n"
 	}
@@ -176,7 +175,7 @@ func (p *Plan) writeGroup(out *strings.Builder, group []*Item) {
 			continue
 		}
 		for _, span := range i.aborted.Stated {
-			fact("Stated:", fmt.Sprintf("The records in %s at offsets %d to %d are %s.", i.open.Partition, span.First, span.Last, outcomeOf(p.request.Marker)))
+			fact("Stated:", fmt.Sprintf("The records in %s at offsets %d to %d are %s.", i.open.Partition, span.First, span.Last, p.request.Marker.Outcome()))
 		}
 	}
 	if onlyRecordsOutcome(group) {

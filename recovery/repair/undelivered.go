@@ -160,8 +160,7 @@ func (req Request) inRanges(a *restore.AbortedTransaction, s restore.Search) boo
 		return s.Statement.Records[a.Key()] != nil
 	}
 	return s.Judged[a.Key()] != nil || slices.ContainsFunc(req.Ranges, func(r Range) bool {
-		last, _ := r.Last.Get()
-		return r.TopicPartition == a.TopicPartition() && r.First <= a.StartOffset && a.StartOffset <= max(r.First, last)
+		return r.TopicPartition == a.TopicPartition() && r.First <= a.StartOffset && a.StartOffset <= max(r.First, r.Last.OrZero())
 	})
 }
 

@@ -107,7 +107,7 @@ func (req Request) unresolvedIn(a *restore.AbortedTransaction) Unresolved {
 }
 
 func (p *Plan) addUnresolved(u Unresolved, records ledger.Spans, parts []evidence.Part) {
-	if u.Outcome != outcomeOf(u.Marker) {
+	if u.Outcome != u.Marker.Outcome() {
 		p.list(u.at(records, parts))
 	}
 }

@@ -94,7 +94,7 @@ type UnexaminedError struct {
 
 // Error implements error.
 func (e UnexaminedError) Error() string {
-	return fmt.Sprintf("%s-%d at offset %d: %v", e.Key.Topic, e.Key.Partition, e.Key.StartOffset, e.Err)
+	return fmt.Sprintf("%s at offset %d: %v", e.Key.TopicPartition(), e.Key.StartOffset, e.Err)
 }
 
 // Unwrap returns the cause.
@@ -134,7 +134,7 @@ func FindAborted(ctx context.Context, cluster *logread.Cluster, l *ledger.Ledger
 // keysIn returns the transactions of a partition that some source knows, oldest first.
 func (s Search) keysIn(tp logread.TopicPartition, digest ledger.Digest, l *ledger.Ledger, unsettled []proof.Key) (keys []proof.Key) {
 	add := func(producer, start int64) {
-		keys = append(keys, proof.Key{Topic: tp.Topic, Partition: tp.Number, ProducerID: producer, StartOffset: start})
+		keys = append(keys, proof.KeyIn(tp, producer, start))
 	}
 	for _, t := range s.Saved {
 		if t.TopicPartition() == tp {
@@ -147,7 +147,7 @@ func (s Search) keysIn(tp logread.TopicPartition, digest ledger.Digest, l *ledge
 		}
 	}
 	for _, key := range slices.AppendSeq(slices.Clip(unsettled), maps.Keys(s.Judged)) {
-		if key.Topic == tp.Topic && key.Partition == tp.Number {
+		if key.TopicPartition() == tp {
 			add(key.ProducerID, key.StartOffset)
 		}
 	}
@@ -166,7 +166,7 @@ func (s Search) examine(ctx context.Context, c *Claim, from sources) (*AbortedTr
 	if !known.announced() && (givenUp || onlyIntents) {
 		return &AbortedTransaction{Transaction: c.transaction(ctx, cluster), Closed: true, Accepted: givenUp}, nil
 	}
-	log, err := cluster.Partition(ctx, c.partition())
+	log, err := cluster.Partition(ctx, c.TopicPartition())
 	if err != nil {
 		return nil, err
 	}
@@ -278,7 +278,7 @@ func (c *Claim) apply(s Statement) (stated ledger.Spans) {
 // savedAs returns the backup of a claim's transaction, or nil.
 func (s Search) savedAs(cluster *logread.Cluster, c *Claim) *backup.Transaction {
 	for _, t := range s.Saved {
-		sameTransaction := t.ClusterID == cluster.ID && t.Is(c.partition(), c.ProducerID, c.StartOffset)
+		sameTransaction := t.ClusterID == cluster.ID && t.Is(c.TopicPartition(), c.ProducerID, c.StartOffset)
 		hasRecordOutcomes := t.Version > 1
 		isRestore := strings.HasPrefix(t.TransactionalID, ledger.Prefix)
 		if sameTransaction && hasRecordOutcomes && !isRestore {

@@ -132,7 +132,7 @@ func (a *Auditor) locate(ctx context.Context, c *Claim, from sources) (standing,
 	if c.standing != unmarked {
 		return c.standing, nil
 	}
-	log, err := a.cluster.Partition(ctx, c.partition())
+	log, err := a.cluster.Partition(ctx, c.TopicPartition())
 	if err != nil {
 		return unmarked, err
 	}
@@ -194,7 +194,7 @@ func (a *Auditor) compare(ctx context.Context, c *Claim, copied bool) (lag.Ended
 // records. Only their content could show that they have a copy, or need none because their key has a newer value.
 func (a *Auditor) auditHeaders(ctx context.Context, c *Claim, copied bool) (lag.EndedHang, error) {
 	end, oldestMs := c.report(lag.HangUndelivered, c.committed, 0), int64(math.MaxInt64)
-	for b, err := range batchesOf(ctx, a.cluster, c.partition(), c.ProducerID, int64(end.First)) {
+	for b, err := range batchesOf(ctx, a.cluster, c.TopicPartition(), c.ProducerID, int64(end.First)) {
 		if err != nil {
 			return lag.EndedHang{}, err
 		}
@@ -209,7 +209,7 @@ func (a *Auditor) auditHeaders(ctx context.Context, c *Claim, copied bool) (lag.
 			break
 		}
 	}
-	if config, err := a.cluster.TopicConfig(ctx, c.partition()); err == nil && end.Records > 0 {
+	if config, err := a.cluster.TopicConfig(ctx, c.TopicPartition()); err == nil && end.Records > 0 {
 		end.Remains = lag.Known(remainsOf(config, oldestMs))
 	}
 	if remains, _ := end.Remains.Get(); copied || remains.Compacted {
@@ -231,10 +231,10 @@ type window struct {
 }
 
 func (a *Auditor) read(ctx context.Context, c *Claim) (*window, error) {
-	d, err := newDestination(ctx, a.cluster, c.partition())
+	d, err := newDestination(ctx, a.cluster, c.TopicPartition())
 	w := &window{destination: d, configured: err == nil, oldestMs: math.MaxInt64, firstOffset: math.MaxInt64}
 	if errors.Is(err, logread.ErrNoConfig) {
-		d.Partition, err = a.cluster.Partition(ctx, c.partition())
+		d.Partition, err = a.cluster.Partition(ctx, c.TopicPartition())
 	}
 	if err != nil {
 		return nil, err

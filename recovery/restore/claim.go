@@ -64,10 +64,6 @@ type Claim struct {
 	resume int64
 }
 
-func (c *Claim) partition() logread.TopicPartition {
-	return logread.TopicPartition{Topic: c.Topic, Number: c.Partition}
-}
-
 // intents are the intents on one transaction.
 type intents []ledger.Intent
 
@@ -127,7 +123,7 @@ type sources struct {
 }
 
 func (c *Claim) sources(cluster *logread.Cluster, l *ledger.Ledger, kept *proof.Set, limits evidence.Limits) sources {
-	digest := partitionDigest(cluster.ID, c.TopicID, c.partition())
+	digest := partitionDigest(cluster.ID, c.TopicID, c.TopicPartition())
 	from := sources{cluster: cluster, known: intentsOn(l, digest, c.ProducerID, c.StartOffset), kept: kept, limits: limits}
 	from.receipts = l.Receipts[digest].Of(c.ProducerID)
 	from.copied, from.restores = copiesIn(l, digest)
@@ -164,7 +160,7 @@ const (
 // resolve determines the proven records, and reads their marker.
 func (c *Claim) resolve(ctx context.Context, log *logread.Partition, from sources) (standing, error) {
 	cluster := from.cluster
-	if open, err := isOpen(ctx, cluster, c.partition(), c.ProducerID, c.StartOffset); err != nil {
+	if open, err := isOpen(ctx, cluster, c.TopicPartition(), c.ProducerID, c.StartOffset); err != nil {
 		return unmarked, err
 	} else if open {
 		c.OpenLogStart = log.LogStart
@@ -299,7 +295,7 @@ func (c *Claim) transaction(ctx context.Context, cluster *logread.Cluster) *back
 // records ends at the marker, or with the batch that reaches an offset.
 func (c *Claim) records(ctx context.Context, cluster *logread.Cluster, first, last int64) iter.Seq2[backup.Record, error] {
 	return func(yield func(backup.Record, error) bool) {
-		for b, err := range batchesOf(ctx, cluster, c.partition(), c.ProducerID, first) {
+		for b, err := range batchesOf(ctx, cluster, c.TopicPartition(), c.ProducerID, first) {
 			if err == nil && b.Control() {
 				return
 			}

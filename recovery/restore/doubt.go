@@ -117,7 +117,7 @@ func (a *Auditor) auditDoubt(ctx context.Context, c *Claim, known intents) (lag.
 	case !c.partlyProven, a.cluster.Deleted(ctx, c.Topic, c.TopicID):
 		return c.report(lag.HangUnproven, c.doubtful, 0), nil
 	}
-	log, err := a.cluster.Partition(ctx, c.partition())
+	log, err := a.cluster.Partition(ctx, c.TopicPartition())
 	if err != nil {
 		return lag.EndedHang{}, err
 	}
@@ -126,7 +126,7 @@ func (a *Auditor) auditDoubt(ctx context.Context, c *Claim, known intents) (lag.
 	if first == nil {
 		return c.report(lag.HangUnproven, c.doubtful, 0), err
 	}
-	if config, err := a.cluster.TopicConfig(ctx, c.partition()); err == nil { // an error only costs the deadline
+	if config, err := a.cluster.TopicConfig(ctx, c.TopicPartition()); err == nil { // an error only costs the deadline
 		end.Remains = lag.Known(remainsOf(config, first.FirstTimestamp))
 	}
 	return end, nil

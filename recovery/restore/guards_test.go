@@ -294,7 +294,7 @@ func TestOnlyCommittedRecordsAreAnnounced(t *testing.T) {
 
 func TestUncommittedCopiesSettleNothing(t *testing.T) {
 	c := &Claim{}
-	digest := partitionDigest("", "", c.partition())
+	digest := partitionDigest("", "", c.TopicPartition())
 	running := ledger.Entry{Manifest: ledger.Manifest{{Source: digest, Destination: digest, Originals: ledger.Spans{{Last: 1}}}}}
 	l := &ledger.Ledger{Producers: map[int64]ledger.Entry{otherProducer: running}}
 	if copied := c.sources(&logread.Cluster{}, l, nil, evidence.Limits{}).copied; len(copied) > 0 {

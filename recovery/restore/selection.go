@@ -46,7 +46,6 @@ func (req Request) selectsSource(t *backup.Transaction) bool {
 }
 
 func (req Request) selectsOffset(offset int64) bool {
-	from, _ := req.From.Get()
 	to, limited := req.To.Get()
-	return offset >= from && (!limited || offset <= to)
+	return offset >= req.From.OrZero() && (!limited || offset <= to)
 }
